@@ -28,10 +28,10 @@ import { LogShipper } from './log-shipper.ts';
 import { openTarget, refuseForeignEndpoint } from './open-target.ts';
 import { restoreObjects } from './partial/restore-objects.ts';
 import type { ScratchOptions } from './partial/scratch-server.ts';
-import { adoptGtids, chooseBackup, logAfter, replayLog } from './replay.ts';
+import { adoptGtids, binlogToReplay, chooseBackup, replayLog } from './replay.ts';
 import type { RestoreDestination } from './restore.ts';
 import { requireEmpty, restoreSnapshot } from './restore.ts';
-import { wallTimeReached } from './shipped-log.ts';
+import { uploadedUpToWallTime } from './shipped-log.ts';
 import { type GcHold, takeBackup } from './take-backup.ts';
 import { BackupError, type BackupTarget } from './target.ts';
 import type { JobControl } from './worker-pool.ts';
@@ -51,11 +51,11 @@ export interface BackupServiceOptions {
 }
 
 const CONCURRENCY = 4;
-const MAX_RECORDS = 100;
+const MAX_JOB_RECORDS = 100;
 
 type Writable<T> = { -readonly [K in keyof T]: T[K] };
 
-type Work = (target: BackupTarget, record: Writable<BackupRecord>) => Promise<Manifest>;
+type BackupJobBody = (target: BackupTarget, record: Writable<BackupRecord>) => Promise<Manifest>;
 
 function progressOf(options: BackupOptions | RestoreOptions, record: Writable<BackupRecord>): JobControl {
   return {
@@ -73,9 +73,9 @@ function toBackupError(error: unknown): unknown {
 
 export class BackupService implements Backups {
   readonly #options: BackupServiceOptions;
-  readonly #records: Writable<BackupRecord>[] = [];
+  readonly #jobRecords: Writable<BackupRecord>[] = [];
   #sql: SqlLayer | undefined;
-  readonly #shipper: LogShipper | undefined;
+  readonly #binlogShipper: LogShipper | undefined;
 
   constructor(options: BackupServiceOptions) {
     this.#options = options;
@@ -86,7 +86,7 @@ export class BackupService implements Backups {
     };
     const timestampNowMs = (): number => this.#clockHistory.skew.nowMs();
     const leases = (): JobLeases => (this.#sql as SqlLayer).catalog.leases;
-    this.#shipper = binlog && new LogShipper({ ...options, binlog, leases, skewedPeriods, timestampNowMs });
+    this.#binlogShipper = binlog && new LogShipper({ ...options, binlog, leases, skewedPeriods, timestampNowMs });
   }
 
   get #clockHistory(): ClockHistory {
@@ -96,11 +96,11 @@ export class BackupService implements Backups {
   /** Connects the service to the SQL layer, which is created after it. No statement runs before this call. */
   attach(sql: SqlLayer): void {
     this.#sql = sql;
-    this.#shipper?.start();
+    this.#binlogShipper?.start();
   }
 
   get records(): readonly BackupRecord[] {
-    return this.#records;
+    return this.#jobRecords;
   }
 
   backUp(options: BackupOptions): Promise<BackupRecord> {
@@ -135,8 +135,8 @@ export class BackupService implements Backups {
     return this.#exclusiveRestore(options, async (target, record) => {
       const { until, objects } = options;
       const manifest = await chooseBackup(target, options, objects);
-      const log = until && (await logAfter(target, manifest, until));
-      const warnings = this.#warningsOf(target, options);
+      const log = until && (await binlogToReplay(target, manifest, until));
+      const warnings = this.#warningCollectorFor(target, options);
       await restoreObjects(this.#place, {
         ...progressOf(options, record),
         target,
@@ -157,7 +157,7 @@ export class BackupService implements Backups {
     return { ...this.#options, ...this.#options.env, sql: this.#sql as SqlLayer };
   }
 
-  #exclusiveRestore(options: RestoreOptions, restore: Work): Promise<BackupRecord> {
+  #exclusiveRestore(options: RestoreOptions, restore: BackupJobBody): Promise<BackupRecord> {
     return this.#runJob('restore', options, async (target, record) => {
       const session = (this.#sql as SqlLayer).sessions.openInternal(RESTORE_LOCK.connectionId, NO_CLIENT);
       try {
@@ -179,16 +179,16 @@ export class BackupService implements Backups {
     const { sql } = place;
     const { until } = options;
     const manifest = await chooseBackup(target, options, undefined);
-    const log = until && (await logAfter(target, manifest, until));
+    const log = until && (await binlogToReplay(target, manifest, until));
     await requireEmpty(place);
     // The new cluster does not inherit timestamps that a clock jump had put ahead.
     const copiedMs = physicalMsOf(BigInt(manifest.ts) as Ts) - (manifest.clockSkewMs ?? 0);
-    await this.#raiseTimestamps(Math.max(copiedMs, log === undefined ? 0 : wallTimeReached(log.to)) + 1);
+    await this.#advanceTimestampOracle(Math.max(copiedMs, log === undefined ? 0 : uploadedUpToWallTime(log.to)) + 1);
     await restoreSnapshot(place, target, manifest, progressOf(options, record));
     const adopted = manifest.log?.gtids ?? '';
     if (this.#options.binlog !== undefined && adopted !== '') await adoptGtids(sql, adopted);
     if (log !== undefined) {
-      const warnings = this.#warningsOf(target, options);
+      const warnings = this.#warningCollectorFor(target, options);
       record.message = 'replaying the binary log';
       try {
         await replayLog(sql, log, { checkInterrupted: () => options.checkInterrupted(), warn: warnings.add });
@@ -201,7 +201,10 @@ export class BackupService implements Backups {
   }
 
   /** All warnings of a restore go to the client and the log, and SHOW RESTORES keeps the first. */
-  #warningsOf({ url }: BackupTarget, options: RestoreOptions): { add(message: string): void; first(): string } {
+  #warningCollectorFor(
+    { url }: BackupTarget,
+    options: RestoreOptions,
+  ): { add(message: string): void; first(): string } {
     let first = '';
     return {
       add: (message) => {
@@ -214,7 +217,7 @@ export class BackupService implements Backups {
   }
 
   /** Advances the timestamp oracle, so that all future commits are newer than the restored data. */
-  async #raiseTimestamps(toMs: number): Promise<void> {
+  async #advanceTimestampOracle(toMs: number): Promise<void> {
     const { cluster, storage } = this.#options;
     try {
       await cluster.ask({ kind: 'raise-timestamps', toMs });
@@ -229,12 +232,12 @@ export class BackupService implements Backups {
   async #runJob(
     kind: BackupRecord['kind'],
     { target: url, keyFile, connectionId }: BackupOptions | RestoreOptions,
-    work: Work,
+    work: BackupJobBody,
   ): Promise<BackupRecord> {
     const { env } = this.#options;
     const { clock } = env;
     const target = await openTarget(env, url, keyFile);
-    const other = this.#records.find(({ state }) => state === 'Running');
+    const other = this.#jobRecords.find(({ state }) => state === 'Running');
     if (other !== undefined)
       throw new BackupError(
         `a ${other.kind} with ${other.target} is already running on this server: wait until it ends`,
@@ -251,8 +254,8 @@ export class BackupService implements Backups {
       connectionId,
       message: '',
     };
-    this.#records.unshift(record);
-    this.#records.splice(MAX_RECORDS);
+    this.#jobRecords.unshift(record);
+    this.#jobRecords.splice(MAX_JOB_RECORDS);
     try {
       const { ts, bytes } = await work(target, record);
       return Object.assign(record, { state: 'Completed', progress: 1, ts: BigInt(ts), bytes });
@@ -278,21 +281,21 @@ export class BackupService implements Backups {
   }
 
   async logStatus(): Promise<LogBackupStatus | undefined> {
-    return this.#shipper?.status();
+    return this.#binlogShipper?.status();
   }
 
   /** The status of the binlog backup if this server uploads the binlog, and otherwise undefined. */
   get shipped(): LogBackupStatus | undefined {
-    return this.#shipper?.own;
+    return this.#binlogShipper?.own;
   }
 
   #requireShipper(): LogShipper {
-    if (this.#shipper === undefined)
+    if (this.#binlogShipper === undefined)
       throw new BackupError('the binary log is disabled: start the server with --binlog on');
-    return this.#shipper;
+    return this.#binlogShipper;
   }
 
   async close(): Promise<void> {
-    await this.#shipper?.close();
+    await this.#binlogShipper?.close();
   }
 }

@@ -10,16 +10,16 @@ import { createHash } from 'node:crypto';
 import { crc32 } from 'node:zlib';
 import { copyBytes, type Key, type KvPair, keyFromBytes, partitionPoint, viewOf } from '../base/index.ts';
 import type { PackedRows } from '../engine/index.ts';
-import type { BaseBlocks, FileIndex, IndexedBlock } from './block-index.ts';
+import type { BaseBackupBlocks, FileIndex, IndexedBlock } from './block-index.ts';
 import { BackupError, type TargetReader, type TargetWriter } from './target.ts';
 
 const MAGIC = Buffer.from('SHOALKV1');
-const KIND = { pairs: 1, end: 2 } as const;
+const BLOCK_KIND = { pairs: 1, end: 2 } as const;
 const HEADER_BYTES = 9;
 const PAIR_HEADER_BYTES = 8;
-const END_BYTES = 16;
+const END_BLOCK_BYTES = 16;
 /** The offset of the first key in a block of pairs. */
-const FIRST_KEY_AT = HEADER_BYTES + PAIR_HEADER_BYTES;
+const FIRST_KEY_OFFSET = HEADER_BYTES + PAIR_HEADER_BYTES;
 const DIGEST_DIGITS = 32;
 const BLOCK_BYTES = 1 << 20;
 /**
@@ -37,7 +37,7 @@ export interface BlockWriterOptions {
   /** The name of the file in the backup target. */
   readonly name: string;
   /** The blocks of the base backup. An unchanged block is referenced instead of being written again. */
-  readonly base?: BaseBlocks | undefined;
+  readonly base?: BaseBackupBlocks | undefined;
 }
 
 /**
@@ -69,39 +69,39 @@ class BlockChecksums {
 export class BlockWriter {
   readonly #writer: TargetWriter;
   readonly #name: string;
-  readonly #base: BaseBlocks | undefined;
+  readonly #baseBackupBlocks: BaseBackupBlocks | undefined;
   readonly #blocks: IndexedBlock[] = [];
   #block = Buffer.allocUnsafeSlow(BLOCK_BYTES);
   #view = viewOf(this.#block);
   #usedBytes = HEADER_BYTES;
-  #sums = new BlockChecksums(KIND.pairs);
-  #bytes = 0;
-  #pairs = 0;
-  #added = 0;
+  #blockChecksums = new BlockChecksums(BLOCK_KIND.pairs);
+  #writtenBytes = 0;
+  #pairCount = 0;
+  #newlyAddedBytes = 0;
   #checksum = 0;
 
   constructor(writer: TargetWriter, { name, base }: BlockWriterOptions) {
     this.#writer = writer;
     this.#name = name;
-    this.#base = base;
+    this.#baseBackupBlocks = base;
   }
 
   /** Returns the number of bytes added since the last call. */
   takeBytes(): number {
-    const added = this.#added;
-    this.#added = 0;
+    const added = this.#newlyAddedBytes;
+    this.#newlyAddedBytes = 0;
     return added;
   }
 
   async addPacked(rows: PackedRows): Promise<void> {
-    const base = this.#base;
+    const base = this.#baseBackupBlocks;
     for (let from = 0; from < rows.count; ) {
-      if (base !== undefined && crossesBoundaryAt(rows, from, base)) await this.#flush(KIND.pairs);
-      const to = base?.cut === undefined ? rows.count : firstAtOrAfter(rows, from, base.cut.bytes);
+      if (base !== undefined && rowCrossesBlockBoundary(rows, from, base)) await this.#flush(BLOCK_KIND.pairs);
+      const to = base?.cut === undefined ? rows.count : firstRowAtOrAfterKey(rows, from, base.cut.bytes);
       await this.#addRows(rows, from, to);
       from = to;
     }
-    this.#sums.takeUpTo(this.#block, this.#usedBytes);
+    this.#blockChecksums.takeUpTo(this.#block, this.#usedBytes);
   }
 
   async #addRows({ bytes, places }: PackedRows, from: number, to: number): Promise<void> {
@@ -112,7 +112,7 @@ export class BlockWriter {
       const value = places[row + 2]!;
       const valueEnd = places[row + 3]!;
       const length = keyEnd - key + valueEnd - value;
-      if (this.#usedBytes + PAIR_HEADER_BYTES + length > this.#block.length) await this.#makeRoom(length);
+      if (this.#usedBytes + PAIR_HEADER_BYTES + length > this.#block.length) await this.#ensureBlockCapacity(length);
       const at = this.#beginPair(keyEnd - key, valueEnd - value);
       copyBytes(view, key, this.#view, at, keyEnd - key);
       copyBytes(view, value, this.#view, at + keyEnd - key, valueEnd - value);
@@ -121,9 +121,10 @@ export class BlockWriter {
 
   async addPairs(pairs: readonly KvPair[]): Promise<void> {
     for (const { key, value } of pairs) {
-      if (this.#base !== undefined && crossesBoundary(key, this.#base)) await this.#flush(KIND.pairs);
+      if (this.#baseBackupBlocks !== undefined && keyCrossesBlockBoundary(key, this.#baseBackupBlocks))
+        await this.#flush(BLOCK_KIND.pairs);
       const length = key.length + value.length;
-      if (this.#usedBytes + PAIR_HEADER_BYTES + length > this.#block.length) await this.#makeRoom(length);
+      if (this.#usedBytes + PAIR_HEADER_BYTES + length > this.#block.length) await this.#ensureBlockCapacity(length);
       const at = this.#beginPair(key.length, value.length);
       this.#block.write(key, at, 'latin1');
       this.#block.set(value, at + key.length);
@@ -136,80 +137,80 @@ export class BlockWriter {
     this.#view.setUint32(at, keyLength);
     this.#view.setUint32(at + 4, valueLength);
     this.#usedBytes = at + PAIR_HEADER_BYTES + keyLength + valueLength;
-    this.#pairs++;
-    this.#added += PAIR_HEADER_BYTES + keyLength + valueLength;
+    this.#pairCount++;
+    this.#newlyAddedBytes += PAIR_HEADER_BYTES + keyLength + valueLength;
     return at + PAIR_HEADER_BYTES;
   }
 
-  async #makeRoom(length: number): Promise<void> {
-    await this.#flush(KIND.pairs);
+  async #ensureBlockCapacity(length: number): Promise<void> {
+    await this.#flush(BLOCK_KIND.pairs);
     const size = Math.max(BLOCK_BYTES, HEADER_BYTES + PAIR_HEADER_BYTES + length);
     if (size !== this.#block.length) this.#block = Buffer.allocUnsafeSlow(size);
     this.#view = viewOf(this.#block);
   }
 
   async #flush(kind: number): Promise<void> {
-    if (this.#bytes === 0) await this.#append(MAGIC);
+    if (this.#writtenBytes === 0) await this.#append(MAGIC);
     if (this.#usedBytes === HEADER_BYTES) return;
     const block = this.#block.subarray(0, this.#usedBytes);
     block[0] = kind;
     block.writeUInt32BE(this.#usedBytes - HEADER_BYTES, 1);
-    const sums = kind === KIND.pairs ? this.#sums : new BlockChecksums(kind);
+    const sums = kind === BLOCK_KIND.pairs ? this.#blockChecksums : new BlockChecksums(kind);
     sums.takeUpTo(block, block.length);
     block.writeUInt32BE(sums.checksum, 5);
     this.#usedBytes = HEADER_BYTES;
-    this.#sums = new BlockChecksums(KIND.pairs);
-    if (kind === KIND.pairs && this.#tryReuseBaseBlock(block, sums.digest())) return;
+    this.#blockChecksums = new BlockChecksums(BLOCK_KIND.pairs);
+    if (kind === BLOCK_KIND.pairs && this.#tryReuseBaseBlock(block, sums.digest())) return;
     this.#checksum = crc32(block.subarray(0, HEADER_BYTES), this.#checksum);
     await this.#append(block);
   }
 
   #tryReuseBaseBlock(block: Buffer, digest: string): boolean {
-    const key = block.toString('hex', FIRST_KEY_AT, FIRST_KEY_AT + block.readUInt32BE(HEADER_BYTES));
-    const same = this.#base?.same(key, digest, block.length);
-    const own = { file: this.#name, at: this.#bytes, bytes: block.length, checksum: block.readUInt32BE(5) };
+    const key = block.toString('hex', FIRST_KEY_OFFSET, FIRST_KEY_OFFSET + block.readUInt32BE(HEADER_BYTES));
+    const same = this.#baseBackupBlocks?.same(key, digest, block.length);
+    const own = { file: this.#name, at: this.#writtenBytes, bytes: block.length, checksum: block.readUInt32BE(5) };
     this.#blocks.push(same ?? { key, digest, ...own });
     return same !== undefined;
   }
 
   async #append(bytes: Buffer): Promise<void> {
     await this.#writer.append(bytes);
-    this.#bytes += bytes.length;
+    this.#writtenBytes += bytes.length;
   }
 
   /** Writes the end block and commits the file, which is then durable and visible. */
   async finish(): Promise<FileIndex> {
-    await this.#flush(KIND.pairs);
-    this.#block.writeBigUInt64BE(BigInt(this.#pairs), HEADER_BYTES);
-    this.#block.writeBigUInt64BE(BigInt(this.#bytes), HEADER_BYTES + 8);
-    this.#usedBytes = HEADER_BYTES + END_BYTES;
-    await this.#flush(KIND.end);
+    await this.#flush(BLOCK_KIND.pairs);
+    this.#block.writeBigUInt64BE(BigInt(this.#pairCount), HEADER_BYTES);
+    this.#block.writeBigUInt64BE(BigInt(this.#writtenBytes), HEADER_BYTES + 8);
+    this.#usedBytes = HEADER_BYTES + END_BLOCK_BYTES;
+    await this.#flush(BLOCK_KIND.end);
     await this.#writer.commit();
-    return { bytes: this.#bytes, pairs: this.#pairs, checksum: hex(this.#checksum), blocks: this.#blocks };
+    return { bytes: this.#writtenBytes, pairs: this.#pairCount, checksum: hex(this.#checksum), blocks: this.#blocks };
   }
 }
 
-function isAtOrAfter({ bytes, places }: PackedRows, row: number, cut: Buffer): boolean {
+function isRowAtOrAfterKey({ bytes, places }: PackedRows, row: number, cut: Buffer): boolean {
   return bytes.compare(cut, 0, cut.length, places[4 * row], places[4 * row + 1]) >= 0;
 }
 
 /** Returns the first row after `from` whose key is at or after `cut`, or the row count if there is none. */
-function firstAtOrAfter(rows: PackedRows, from: number, cut: Buffer): number {
-  if (!isAtOrAfter(rows, rows.count - 1, cut)) return rows.count;
-  return partitionPoint(from + 1, rows.count - 1, (row) => !isAtOrAfter(rows, row, cut));
+function firstRowAtOrAfterKey(rows: PackedRows, from: number, cut: Buffer): number {
+  if (!isRowAtOrAfterKey(rows, rows.count - 1, cut)) return rows.count;
+  return partitionPoint(from + 1, rows.count - 1, (row) => !isRowAtOrAfterKey(rows, row, cut));
 }
 
 /**
  * Advances past every block boundary at or before the row, and returns whether there was one. There are several if
  * whole blocks were deleted.
  */
-function crossesBoundaryAt(rows: PackedRows, row: number, base: BaseBlocks): boolean {
+function rowCrossesBlockBoundary(rows: PackedRows, row: number, base: BaseBackupBlocks): boolean {
   let isPassed = false;
-  for (; base.cut !== undefined && isAtOrAfter(rows, row, base.cut.bytes); base.pass()) isPassed = true;
+  for (; base.cut !== undefined && isRowAtOrAfterKey(rows, row, base.cut.bytes); base.pass()) isPassed = true;
   return isPassed;
 }
 
-function crossesBoundary(key: Key, base: BaseBlocks): boolean {
+function keyCrossesBlockBoundary(key: Key, base: BaseBackupBlocks): boolean {
   let isPassed = false;
   for (; base.cut !== undefined && key >= base.cut.key; base.pass()) isPassed = true;
   return isPassed;
@@ -223,8 +224,8 @@ function hex(checksum: number): string {
 export class BlockReader {
   readonly #reader: TargetReader;
   readonly #name: string;
-  #at = 0;
-  #pairs = 0;
+  #readOffset = 0;
+  #pairCount = 0;
   #checksum = 0;
   #buffer = Buffer.allocUnsafeSlow(BLOCK_BYTES);
   /** The offset and checksum of the last block read. */
@@ -235,8 +236,8 @@ export class BlockReader {
     this.#name = name;
   }
 
-  #damaged(what: string): BackupError {
-    return new BackupError(`${this.#name} is damaged (${what} at byte ${this.#at}): use another backup`);
+  #corruptionError(what: string): BackupError {
+    return new BackupError(`${this.#name} is damaged (${what} at byte ${this.#readOffset}): use another backup`);
   }
 
   /**
@@ -244,54 +245,54 @@ export class BlockReader {
    * BackupError if the file is corrupt.
    */
   async next(): Promise<Buffer | undefined> {
-    if (this.#at === 0) {
+    if (this.#readOffset === 0) {
       const magic = await this.#reader.read(0, MAGIC.length);
-      if (!magic.equals(MAGIC)) throw this.#damaged('invalid file header');
-      this.#at = MAGIC.length;
+      if (!magic.equals(MAGIC)) throw this.#corruptionError('invalid file header');
+      this.#readOffset = MAGIC.length;
     }
     const { header, contents } = await this.#read();
     this.#checksum = crc32(header, this.#checksum);
-    if (header[0] === KIND.end) return this.#end(contents);
-    this.last = { at: this.#at, checksum: header.readUInt32BE(5) };
-    this.#at += HEADER_BYTES + contents.length;
+    if (header[0] === BLOCK_KIND.end) return this.#verifyEndBlock(contents);
+    this.last = { at: this.#readOffset, checksum: header.readUInt32BE(5) };
+    this.#readOffset += HEADER_BYTES + contents.length;
     return contents;
   }
 
   /** Returns the block at an offset. Throws BackupError if it does not have the given checksum. */
   async blockAt(at: number, checksum: number): Promise<Buffer> {
-    this.#at = at;
+    this.#readOffset = at;
     const { header, contents } = await this.#read();
-    if (header.readUInt32BE(5) !== checksum) throw this.#damaged('a block does not match the index');
+    if (header.readUInt32BE(5) !== checksum) throw this.#corruptionError('a block does not match the index');
     return contents;
   }
 
   async #read(): Promise<{ readonly header: Buffer; readonly contents: Buffer }> {
-    const header = await this.#reader.read(this.#at, HEADER_BYTES);
-    if (header.length < HEADER_BYTES) throw this.#damaged('unexpected end of file');
+    const header = await this.#reader.read(this.#readOffset, HEADER_BYTES);
+    if (header.length < HEADER_BYTES) throw this.#corruptionError('unexpected end of file');
     const length = header.readUInt32BE(1);
-    if (length > MAX_BLOCK_BYTES || this.#at + HEADER_BYTES + length > this.#reader.bytes)
-      throw this.#damaged('unexpected end of file');
+    if (length > MAX_BLOCK_BYTES || this.#readOffset + HEADER_BYTES + length > this.#reader.bytes)
+      throw this.#corruptionError('unexpected end of file');
     if (length > this.#buffer.length) this.#buffer = Buffer.allocUnsafeSlow(length);
-    const contents = await this.#reader.read(this.#at + HEADER_BYTES, length, this.#buffer);
-    if (contents.length < length) throw this.#damaged('unexpected end of file');
+    const contents = await this.#reader.read(this.#readOffset + HEADER_BYTES, length, this.#buffer);
+    if (contents.length < length) throw this.#corruptionError('unexpected end of file');
     if (header.readUInt32BE(5) !== crc32(contents, crc32(header.subarray(0, 1))))
-      throw this.#damaged('a block does not match its checksum');
+      throw this.#corruptionError('a block does not match its checksum');
     return { header, contents };
   }
 
-  #end(contents: Buffer): undefined {
+  #verifyEndBlock(contents: Buffer): undefined {
     const isWhole =
-      contents.length === END_BYTES &&
-      contents.readBigUInt64BE(8) === BigInt(this.#at) &&
-      this.#at + HEADER_BYTES + END_BYTES === this.#reader.bytes;
-    if (!isWhole) throw this.#damaged('blocks are missing');
-    this.#pairs = Number(contents.readBigUInt64BE(0));
+      contents.length === END_BLOCK_BYTES &&
+      contents.readBigUInt64BE(8) === BigInt(this.#readOffset) &&
+      this.#readOffset + HEADER_BYTES + END_BLOCK_BYTES === this.#reader.bytes;
+    if (!isWhole) throw this.#corruptionError('blocks are missing');
+    this.#pairCount = Number(contents.readBigUInt64BE(0));
     return undefined;
   }
 
   /** Valid after `next` has returned undefined. */
   get summary(): FileSummary {
-    return { bytes: this.#reader.bytes, pairs: this.#pairs, checksum: hex(this.#checksum) };
+    return { bytes: this.#reader.bytes, pairs: this.#pairCount, checksum: hex(this.#checksum) };
   }
 }
 

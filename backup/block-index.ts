@@ -37,7 +37,7 @@ interface StoredIndex extends FileSummary {
 }
 
 /** Returns the name of the index for a data file. */
-const indexName = (file: string): string => file.replace(/\.data$/, '.index');
+const indexFileName = (file: string): string => file.replace(/\.data$/, '.index');
 
 export async function writeIndex(target: BackupTarget, file: string, { blocks, ...summary }: FileIndex): Promise<void> {
   const numbers = new Map<string, number>();
@@ -47,12 +47,12 @@ export async function writeIndex(target: BackupTarget, file: string, { blocks, .
     return [block.key, block.digest, number, block.at, block.bytes, block.checksum];
   });
   const index: StoredIndex = { format: FORMAT, ...summary, files: [...numbers.keys()], blocks: stored };
-  await target.put(indexName(file), encodeRecord(index, 0));
+  await target.put(indexFileName(file), encodeRecord(index, 0));
 }
 
 /** Returns undefined if the file has no index, as in backups made by earlier versions. */
 export async function readIndex(target: BackupTarget, file: string): Promise<FileIndex | undefined> {
-  const stored = await readRecord<StoredIndex>(target, indexName(file));
+  const stored = await readRecord<StoredIndex>(target, indexFileName(file));
   if (stored === undefined) return undefined;
   const { files, blocks, bytes, pairs, checksum } = stored;
   return {
@@ -65,10 +65,10 @@ export async function readIndex(target: BackupTarget, file: string): Promise<Fil
 }
 
 /** A cursor over the blocks of the base backup in a key range, in key order. */
-export class BaseBlocks {
+export class BaseBackupBlocks {
   readonly #blocks: ReadonlyMap<string, IndexedBlock>;
   readonly #boundaries: readonly { readonly key: Key; readonly bytes: Buffer }[];
-  #next = 0;
+  #nextBoundaryIndex = 0;
 
   constructor(blocks: readonly IndexedBlock[]) {
     this.#blocks = new Map(blocks.map((block) => [block.key, block]));
@@ -80,12 +80,12 @@ export class BaseBlocks {
 
   /** The next block boundary: the first key of the next block of the base. */
   get cut(): { readonly key: Key; readonly bytes: Buffer } | undefined {
-    return this.#boundaries[this.#next];
+    return this.#boundaries[this.#nextBoundaryIndex];
   }
 
   /** Advances to the following boundary. */
   pass(): void {
-    this.#next++;
+    this.#nextBoundaryIndex++;
   }
 
   /** Returns the block of the base with the same contents, if there is one. */
@@ -96,11 +96,11 @@ export class BaseBlocks {
 }
 
 /** Returns the blocks of `base` that begin in a key range. Keys are hexadecimal, and '' is the end of the key space. */
-export async function baseBlocksIn(
+export async function readBaseBackupBlocks(
   target: BackupTarget,
   base: Manifest,
   { start, end }: { readonly start: string; readonly end: string },
-): Promise<BaseBlocks> {
+): Promise<BaseBackupBlocks> {
   const blocks: IndexedBlock[] = [];
   for (const file of base.files) {
     if ((file.end !== '' && file.end <= start) || (end !== '' && file.start >= end)) continue;
@@ -112,5 +112,5 @@ export async function baseBlocksIn(
     for (const block of index?.blocks ?? [])
       if (block.key >= start && (end === '' || block.key < end)) blocks.push(block);
   }
-  return new BaseBlocks(blocks);
+  return new BaseBackupBlocks(blocks);
 }

@@ -7,7 +7,7 @@ import { type KeyRange, type KvPair, partitionPoint } from '../base/index.ts';
 import { BlockReader, pairsOf } from './block-file.ts';
 import type { IndexedBlock } from './block-index.ts';
 import { readIndex } from './block-index.ts';
-import { type CopiedFile, folderOf, type Manifest } from './layout.ts';
+import { type BackupDataFile, folderOf, type Manifest } from './layout.ts';
 import { isBelow, rangeOf, rangesWithin } from './plan.ts';
 import { BackupError, type BackupTarget, type TargetReader } from './target.ts';
 
@@ -15,19 +15,19 @@ import { BackupError, type BackupTarget, type TargetReader } from './target.ts';
  * Yields the contents of each block, valid until the next one. Throws BackupError for missing or corrupt data, possibly
  * only after the last block.
  */
-export function blocksOf(target: BackupTarget, manifest: Manifest, file: CopiedFile): AsyncGenerator<Buffer> {
+export function blocksOf(target: BackupTarget, manifest: Manifest, file: BackupDataFile): AsyncGenerator<Buffer> {
   const name = `${folderOf(manifest)}/${file.file}`;
-  return manifest.base === undefined ? ownBlocks(target, name, file) : indexedBlocks(target, name);
+  return manifest.base === undefined ? blocksStoredInFile(target, name, file) : readBlocksViaIndex(target, name);
 }
 
 /**
  * Yields the pairs of a file that are inside `ranges`, which are disjoint and in key order. It reads only the blocks that
  * can contain them, unless the backup is too old to have a block index.
  */
-export async function* pairsWithin(
+export async function* pairsInKeyRanges(
   target: BackupTarget,
   manifest: Manifest,
-  file: CopiedFile,
+  file: BackupDataFile,
   ranges: readonly KeyRange[],
 ): AsyncGenerator<readonly KvPair[]> {
   const wanted = rangesWithin(rangeOf(file), ranges);
@@ -40,7 +40,7 @@ export async function* pairsWithin(
     const keys = rangeOf({ ...file, start: key, end: all[at + 1]?.key ?? file.end });
     return rangesWithin(keys, wanted).length > 0;
   });
-  const blocks = overlapping === undefined ? blocksOf(target, manifest, file) : listedBlocks(target, overlapping);
+  const blocks = overlapping === undefined ? blocksOf(target, manifest, file) : readGivenBlocks(target, overlapping);
   for await (const block of blocks) {
     yield pairsOf(block).filter(({ key }) => {
       const range = wanted[partitionPoint(0, wanted.length, (at) => isBelow(wanted[at] as KeyRange, key))];
@@ -52,10 +52,10 @@ export async function* pairsWithin(
 export type BlockLocationListener = (place: { readonly at: number; readonly checksum: number }) => void;
 
 /** Yields only the blocks stored in the data file `name`, and calls `take` with the offset and checksum of each. */
-export async function* ownBlocks(
+export async function* blocksStoredInFile(
   target: BackupTarget,
   name: string,
-  { bytes, pairs, checksum }: CopiedFile,
+  { bytes, pairs, checksum }: BackupDataFile,
   take?: BlockLocationListener,
 ): AsyncGenerator<Buffer> {
   const shown = `${target.url}/${name}`;
@@ -82,13 +82,13 @@ async function requireFile(target: BackupTarget, name: string): Promise<TargetRe
   return reader;
 }
 
-async function* indexedBlocks(target: BackupTarget, name: string): AsyncGenerator<Buffer> {
+async function* readBlocksViaIndex(target: BackupTarget, name: string): AsyncGenerator<Buffer> {
   const index = await readIndex(target, name);
   if (index === undefined) throw new BackupError(`the index of ${target.url}/${name} is missing: use another backup`);
-  yield* listedBlocks(target, index.blocks);
+  yield* readGivenBlocks(target, index.blocks);
 }
 
-async function* listedBlocks(target: BackupTarget, listed: readonly IndexedBlock[]): AsyncGenerator<Buffer> {
+async function* readGivenBlocks(target: BackupTarget, listed: readonly IndexedBlock[]): AsyncGenerator<Buffer> {
   const readers = new Map<string, TargetReader>();
   const files = new Map<string, BlockReader>();
   try {

@@ -7,22 +7,22 @@ import { BackupError, type BackupTarget, type TargetReader, type TargetWriter } 
 
 const PARTIAL_SUFFIX = '.part';
 /** A backup fails rather than leave less free space than this. */
-const RESERVED_BYTES = 64 << 20;
+const RESERVED_DISK_BYTES = 64 << 20;
 /** The free space is checked each time this many bytes have been written. */
 const BYTES_PER_SPACE_CHECK = 64 << 20;
 /** The limit on unsynced bytes. The fsync of a commit on the same disk may have to wait for all of them. */
-const UNSYNCED_BYTES = 4 << 20;
+const MAX_UNSYNCED_BYTES = 4 << 20;
 
-const LOCAL = /^(?:local|file):\/\//i;
+const LOCAL_URL_SCHEME = /^(?:local|file):\/\//i;
 
 /** Returns the directory that a URL or a plain path names. Throws BackupError if it is invalid. */
 export function directoryOf(url: string): string {
   const scheme = /^([a-z][a-z0-9+.-]*):\/\//i.exec(url)?.[1];
-  if (scheme !== undefined && !LOCAL.test(url))
+  if (scheme !== undefined && !LOCAL_URL_SCHEME.test(url))
     throw new BackupError(
       `${scheme}:// is not supported: use s3://BUCKET/FOLDER or local:///DIRECTORY (which may be a network mount)`,
     );
-  const path = url.replace(LOCAL, '');
+  const path = url.replace(LOCAL_URL_SCHEME, '');
   if (!isAbsolute(path))
     throw new BackupError(
       `'${url}' is not an absolute path: use local:/// followed by the full path, as in local:///backup/shop`,
@@ -56,7 +56,7 @@ export class DirectoryTarget implements BackupTarget {
     this.url = `local://${this.#directory}`;
   }
 
-  async #try<T>(work: () => Promise<T>): Promise<T> {
+  async #withBackupErrors<T>(work: () => Promise<T>): Promise<T> {
     try {
       return await work();
     } catch (error) {
@@ -75,32 +75,32 @@ export class DirectoryTarget implements BackupTarget {
   }
 
   list(folder: string): Promise<readonly string[]> {
-    return this.#try(async () => {
+    return this.#withBackupErrors(async () => {
       const names = await this.#disk.list(this.#path(folder)).catch(ignoreNotFound);
       return names?.filter((name) => !name.endsWith(PARTIAL_SUFFIX)) ?? [];
     });
   }
 
   get(name: string): Promise<Buffer | undefined> {
-    return this.#try(async () => {
+    return this.#withBackupErrors(async () => {
       const bytes = await this.#disk.readFile(this.#path(name));
       return bytes && Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
     });
   }
 
   put(name: string, contents: Uint8Array): Promise<void> {
-    return this.#try(async () => this.#disk.replaceFile(await this.#makeFolderOf(name), contents));
+    return this.#withBackupErrors(async () => this.#disk.replaceFile(await this.#makeFolderOf(name), contents));
   }
 
   open(name: string): Promise<TargetReader | undefined> {
-    return this.#try(async () => {
+    return this.#withBackupErrors(async () => {
       const file = await this.#disk.open(this.#path(name), { create: false, isReadOnly: true }).catch(ignoreNotFound);
       if (file === undefined) return undefined;
       const bytes = await file.size();
       return {
         bytes,
         read: (at, length, into) =>
-          this.#try(async () => {
+          this.#withBackupErrors(async () => {
             const read = await file.read(at, length, into);
             return Buffer.from(read.buffer, read.byteOffset, read.byteLength);
           }),
@@ -110,7 +110,7 @@ export class DirectoryTarget implements BackupTarget {
   }
 
   create(name: string): Promise<TargetWriter> {
-    return this.#try(async () => {
+    return this.#withBackupErrors(async () => {
       const path = await this.#makeFolderOf(name);
       const partial = `${path}${PARTIAL_SUFFIX}`;
       await this.#disk.remove(partial);
@@ -120,27 +120,27 @@ export class DirectoryTarget implements BackupTarget {
       let syncedTo = 0;
       return {
         append: (bytes) =>
-          this.#try(async () => {
+          this.#withBackupErrors(async () => {
             if (at >= lookAt) {
               lookAt = at + BYTES_PER_SPACE_CHECK;
-              if ((await this.#disk.freeBytes(this.#directory)) < RESERVED_BYTES)
+              if ((await this.#disk.freeBytes(this.#directory)) < RESERVED_DISK_BYTES)
                 throw new DiskError('ENOSPC', `${partial}: the disk is nearly full`);
             }
             await file.write(at, [bytes]);
             at += bytes.length;
-            if (at - syncedTo < UNSYNCED_BYTES) return;
+            if (at - syncedTo < MAX_UNSYNCED_BYTES) return;
             await file.sync();
             syncedTo = at;
           }),
         commit: () =>
-          this.#try(async () => {
+          this.#withBackupErrors(async () => {
             await file.sync();
             await file.close();
             await this.#disk.rename(partial, path);
             await this.#disk.syncDirectory(join(path, '..'));
           }),
         abandon: () =>
-          this.#try(async () => {
+          this.#withBackupErrors(async () => {
             await file.close();
             await this.#disk.remove(partial);
           }),
@@ -149,7 +149,7 @@ export class DirectoryTarget implements BackupTarget {
   }
 
   extend(name: string, at: number, bytes: readonly Uint8Array[]): Promise<void> {
-    return this.#try(async () => {
+    return this.#withBackupErrors(async () => {
       const file = await this.#disk.open(await this.#makeFolderOf(name), { create: true });
       try {
         await file.writeDurably(at, bytes);
@@ -160,7 +160,7 @@ export class DirectoryTarget implements BackupTarget {
   }
 
   remove(name: string): Promise<void> {
-    return this.#try(() => this.#disk.remove(this.#path(name)));
+    return this.#withBackupErrors(() => this.#disk.remove(this.#path(name)));
   }
 
   /**
@@ -188,7 +188,7 @@ export class DirectoryTarget implements BackupTarget {
   }
 
   #lockLocally(name: string): Promise<{ release(): Promise<void> }> {
-    return this.#try(async () => {
+    return this.#withBackupErrors(async () => {
       try {
         return await this.#disk.lock(await this.#makeFolderOf(name));
       } catch (error) {

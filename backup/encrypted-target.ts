@@ -4,34 +4,35 @@
  */
 
 import { type BackupKey, type FileCipher, OVERHEAD_BYTES } from './backup-key.ts';
-import { decodeRecord, ENCRYPTED_FORMAT, encodeRecord, FORMAT, MARKER_FILE, type TargetMarker } from './layout.ts';
+import { type BackupMarkerFile, decodeRecord, ENCRYPTED_FORMAT, encodeRecord, FORMAT, MARKER_FILE } from './layout.ts';
 import { BackupError, type BackupTarget, type TargetReader, type TargetWriter } from './target.ts';
 
 /** Files are encrypted in segments of this size, so that a part can be read without the rest. */
 const SEGMENT_BYTES = 256 << 10;
 const STORED_SEGMENT_BYTES = SEGMENT_BYTES + OVERHEAD_BYTES;
 /** The suffix of the folder that holds the segments of an appendable file. */
-const SEGMENTS = '.segments';
+const SEGMENTS_SUFFIX = '.segments';
 /** The position of the only segment of a small file. */
-const WHOLE = 'whole';
+const SINGLE_SEGMENT_LABEL = 'whole';
 const EMPTY = Buffer.alloc(0);
 
-interface EncryptedMarker extends TargetMarker {
+interface EncryptedMarker extends BackupMarkerFile {
   /** An empty segment, in hexadecimal. It decrypts only with the right key. */
   readonly keyCheck: string;
 }
 
 /** The state of an appendable file. */
-interface GrowingFile {
+interface AppendableFile {
   readonly name: string;
   /** The length of each segment. All but the last one are full. */
   readonly lengths: number[];
   lastWritten?: { readonly index: number; readonly contents: Buffer };
 }
 
-const positionOf = (index: number, isLast: boolean): string => `${index}${isLast ? ' last' : ''}`;
-const segmentName = (name: string, index: number, length: number): string => `${name}${SEGMENTS}/${index}-${length}`;
-const sizeOf = ({ lengths }: GrowingFile): number => lengths.reduce((sum, length) => sum + length, 0);
+const segmentPositionLabel = (index: number, isLast: boolean): string => `${index}${isLast ? ' last' : ''}`;
+const segmentName = (name: string, index: number, length: number): string =>
+  `${name}${SEGMENTS_SUFFIX}/${index}-${length}`;
+const sizeOf = ({ lengths }: AppendableFile): number => lengths.reduce((sum, length) => sum + length, 0);
 
 /** Returns a reader over decrypted segments. It caches the last one, because most reads are sequential. */
 function segmentReader(
@@ -55,40 +56,40 @@ function segmentReader(
 
 export class EncryptedTarget implements BackupTarget {
   readonly url: string;
-  readonly #stored: BackupTarget;
+  readonly #underlyingTarget: BackupTarget;
   readonly #key: BackupKey;
   /** The file that was extended last. */
-  #growing: GrowingFile | undefined;
+  #appendableFile: AppendableFile | undefined;
 
   constructor(stored: BackupTarget, key: BackupKey) {
     this.url = stored.url;
-    this.#stored = stored;
+    this.#underlyingTarget = stored;
     this.#key = key;
   }
 
   async list(folder: string): Promise<readonly string[]> {
-    const names = await this.#stored.list(folder);
-    return names.map((name) => (name.endsWith(SEGMENTS) ? name.slice(0, -SEGMENTS.length) : name)).sort();
+    const names = await this.#underlyingTarget.list(folder);
+    return names.map((name) => (name.endsWith(SEGMENTS_SUFFIX) ? name.slice(0, -SEGMENTS_SUFFIX.length) : name)).sort();
   }
 
   async get(name: string): Promise<Buffer | undefined> {
-    const stored = await this.#stored.get(name);
-    if (name === MARKER_FILE) return stored && this.#checkMarker(stored);
-    if (stored !== undefined) return this.#decrypt(this.#key.cipherFor(name), name, WHOLE, stored);
-    const reader = await this.#openGrowing(name);
+    const stored = await this.#underlyingTarget.get(name);
+    if (name === MARKER_FILE) return stored && this.#checkMarkerFile(stored);
+    if (stored !== undefined) return this.#decrypt(this.#key.cipherFor(name), name, SINGLE_SEGMENT_LABEL, stored);
+    const reader = await this.#openAppendableFile(name);
     return reader?.read(0, reader.bytes);
   }
 
   put(name: string, contents: Uint8Array): Promise<void> {
     const cipher = this.#key.cipherFor(name);
-    if (name !== MARKER_FILE) return this.#stored.put(name, cipher.encrypt(WHOLE, contents));
-    const { id } = decodeRecord<TargetMarker>(Buffer.from(contents), name);
+    if (name !== MARKER_FILE) return this.#underlyingTarget.put(name, cipher.encrypt(SINGLE_SEGMENT_LABEL, contents));
+    const { id } = decodeRecord<BackupMarkerFile>(Buffer.from(contents), name);
     const mark: EncryptedMarker = { format: ENCRYPTED_FORMAT, id, keyCheck: cipher.encrypt(id, EMPTY).toString('hex') };
-    return this.#stored.put(name, encodeRecord(mark));
+    return this.#underlyingTarget.put(name, encodeRecord(mark));
   }
 
   /** Every operation reads the marker file first, so a wrong key is detected before anything is read or written. */
-  #checkMarker(stored: Buffer): Buffer {
+  #checkMarkerFile(stored: Buffer): Buffer {
     const { format, id, keyCheck } = decodeRecord<EncryptedMarker>(
       stored,
       `${this.url}/${MARKER_FILE}`,
@@ -110,24 +111,24 @@ export class EncryptedTarget implements BackupTarget {
   }
 
   async open(name: string): Promise<TargetReader | undefined> {
-    const stored = await this.#stored.open(name);
-    if (stored === undefined) return this.#openGrowing(name);
+    const stored = await this.#underlyingTarget.open(name);
+    if (stored === undefined) return this.#openAppendableFile(name);
     const cipher = this.#key.cipherFor(name);
     const count = Math.ceil(stored.bytes / STORED_SEGMENT_BYTES);
     const load = async (index: number): Promise<Buffer> => {
       const segment = await stored.read(index * STORED_SEGMENT_BYTES, STORED_SEGMENT_BYTES);
-      return this.#decrypt(cipher, name, positionOf(index, index === count - 1), segment);
+      return this.#decrypt(cipher, name, segmentPositionLabel(index, index === count - 1), segment);
     };
     return segmentReader(Math.max(0, stored.bytes - count * OVERHEAD_BYTES), load, () => stored.close());
   }
 
   async create(name: string): Promise<TargetWriter> {
-    const stored = await this.#stored.create(name);
+    const stored = await this.#underlyingTarget.create(name);
     const cipher = this.#key.cipherFor(name);
     const segment = Buffer.allocUnsafeSlow(SEGMENT_BYTES);
     let [index, used] = [0, 0];
     const flush = async (isLast: boolean): Promise<void> => {
-      await stored.append(cipher.encrypt(positionOf(index++, isLast), segment.subarray(0, used)));
+      await stored.append(cipher.encrypt(segmentPositionLabel(index++, isLast), segment.subarray(0, used)));
       used = 0;
     };
     return {
@@ -153,10 +154,11 @@ export class EncryptedTarget implements BackupTarget {
    * length is part of its name, so an uploader that has lost its lease cannot replace a longer one.
    */
   async extend(name: string, at: number, parts: readonly Uint8Array[]): Promise<void> {
-    const known = this.#growing?.name === name && at <= sizeOf(this.#growing) ? this.#growing : undefined;
+    const known =
+      this.#appendableFile?.name === name && at <= sizeOf(this.#appendableFile) ? this.#appendableFile : undefined;
     // If this write fails, the segments must be listed again.
-    this.#growing = undefined;
-    const file = known ?? (await this.#findGrowing(name));
+    this.#appendableFile = undefined;
+    const file = known ?? (await this.#findAppendableFile(name));
     if (at > sizeOf(file)) throw new BackupError(`${this.url}: a part of ${name} is missing: start a new backup`);
     const cipher = this.#key.cipherFor(name);
     const bytes = Buffer.concat(parts);
@@ -165,20 +167,23 @@ export class EncryptedTarget implements BackupTarget {
       const part = bytes.subarray(done, done + SEGMENT_BYTES - offset);
       const old = file.lastWritten?.index === index ? file.lastWritten.contents : await this.#readSegment(file, index);
       const contents = Buffer.concat([old.subarray(0, offset), part, old.subarray(offset + part.length)]);
-      await this.#stored.put(segmentName(name, index, contents.length), cipher.encrypt(String(index), contents));
+      await this.#underlyingTarget.put(
+        segmentName(name, index, contents.length),
+        cipher.encrypt(String(index), contents),
+      );
       if (old.length > 0 && old.length < contents.length)
-        await this.#stored.remove(segmentName(name, index, old.length));
+        await this.#underlyingTarget.remove(segmentName(name, index, old.length));
       file.lengths[index] = contents.length;
       file.lastWritten = { index, contents };
       done += part.length;
     }
-    this.#growing = file;
+    this.#appendableFile = file;
   }
 
   /** Finds the longest version of each segment, up to the first gap. */
-  async #findGrowing(name: string): Promise<GrowingFile> {
+  async #findAppendableFile(name: string): Promise<AppendableFile> {
     const longest = new Map<number, number>();
-    for (const entry of await this.#stored.list(`${name}${SEGMENTS}`)) {
+    for (const entry of await this.#underlyingTarget.list(`${name}${SEGMENTS_SUFFIX}`)) {
       const [, index, length] = /^(\d+)-(\d+)$/.exec(entry) ?? [];
       if (index !== undefined) longest.set(Number(index), Math.max(Number(length), longest.get(Number(index)) ?? 0));
     }
@@ -190,23 +195,23 @@ export class EncryptedTarget implements BackupTarget {
     return { name, lengths };
   }
 
-  async #readSegment({ name, lengths }: GrowingFile, index: number): Promise<Buffer> {
+  async #readSegment({ name, lengths }: AppendableFile, index: number): Promise<Buffer> {
     let length = lengths[index];
     if (length === undefined) return EMPTY;
     for (;;) {
-      const stored = await this.#stored.get(segmentName(name, index, length));
+      const stored = await this.#underlyingTarget.get(segmentName(name, index, length));
       if (stored?.length === length + OVERHEAD_BYTES)
         return this.#decrypt(this.#key.cipherFor(name), name, String(index), stored);
       // A running upload may have replaced the segment with a longer one since it was listed.
-      const current: number = (await this.#findGrowing(name)).lengths[index] ?? 0;
+      const current: number = (await this.#findAppendableFile(name)).lengths[index] ?? 0;
       if (current <= length)
         throw new BackupError(`${this.url}/${name} is damaged in segment ${index}: use another backup`);
       length = current;
     }
   }
 
-  async #openGrowing(name: string): Promise<TargetReader | undefined> {
-    const file = await this.#findGrowing(name);
+  async #openAppendableFile(name: string): Promise<TargetReader | undefined> {
+    const file = await this.#findAppendableFile(name);
     if (file.lengths.length === 0) return undefined;
     return segmentReader(
       sizeOf(file),
@@ -216,12 +221,12 @@ export class EncryptedTarget implements BackupTarget {
   }
 
   async remove(name: string): Promise<void> {
-    this.#growing = undefined;
-    await this.#stored.remove(name);
-    await this.#stored.remove(`${name}${SEGMENTS}`);
+    this.#appendableFile = undefined;
+    await this.#underlyingTarget.remove(name);
+    await this.#underlyingTarget.remove(`${name}${SEGMENTS_SUFFIX}`);
   }
 
   lock(): Promise<{ release(): Promise<void> }> {
-    return this.#stored.lock();
+    return this.#underlyingTarget.lock();
   }
 }

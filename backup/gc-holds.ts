@@ -8,40 +8,40 @@ import type { PdClient } from '../pd/index.ts';
 import type { GcHold } from './take-backup.ts';
 
 /** The lifetime of the GC barrier, and therefore the time within which an interrupted backup can be resumed. */
-const BARRIER_SECONDS = 3600;
-const NAME = 'shoal-backup';
+const GC_BARRIER_TTL_SECONDS = 3600;
+const GC_BARRIER_NAME = 'shoal-backup';
 
 /** The hold of a single process. The garbage collector consults it through `neededAfter`. */
 export class LocalGcHold implements GcHold {
-  #ts: Ts | undefined;
+  #protectedTs: Ts | undefined;
 
   async hold(ts: Ts): Promise<void> {
-    this.#ts = ts;
+    this.#protectedTs = ts;
   }
 
   async release(): Promise<void> {
-    this.#ts = undefined;
+    this.#protectedTs = undefined;
   }
 
   /** Releases the hold, because it would never expire. Old versions are kept for ten minutes in any case. */
   leave(): void {
-    this.#ts = undefined;
+    this.#protectedTs = undefined;
   }
 
   /** Returns the older of the held timestamp and `other`, the timestamp that another reader needs. */
   neededAfter(other: Ts | undefined): Ts | undefined {
-    if (this.#ts === undefined || other === undefined) return this.#ts ?? other;
-    return other < this.#ts ? other : this.#ts;
+    if (this.#protectedTs === undefined || other === undefined) return this.#protectedTs ?? other;
+    return other < this.#protectedTs ? other : this.#protectedTs;
   }
 }
 
 /** Returns a hold that uses a GC barrier in PD. `who` identifies the gateway. */
-export function barrierHold(pd: PdClient, who: string): GcHold {
-  const name = `${NAME} ${who}`;
+export function pdGcBarrierHold(pd: PdClient, who: string): GcHold {
+  const name = `${GC_BARRIER_NAME} ${who}`;
   let ts: Ts | undefined;
   return {
     hold: async (wanted) => {
-      await pd.setGcBarrier(name, wanted, BARRIER_SECONDS);
+      await pd.setGcBarrier(name, wanted, GC_BARRIER_TTL_SECONDS);
       ts = wanted;
     },
     release: async () => {

@@ -1,9 +1,9 @@
 /** The public API of `backup`. */
 export { BackupService } from './backup-service.ts';
-export { barrierHold, LocalGcHold } from './gc-holds.ts';
+export { LocalGcHold, pdGcBarrierHold } from './gc-holds.ts';
 export type { Manifest } from './layout.ts';
 export { openTarget } from './open-target.ts';
-export { isS3, withVariables } from './s3/s3-location.ts';
+export { isS3, withParametersFromEnv } from './s3/s3-location.ts';
 export { scopeText } from './scope.ts';
 export type { GcHold } from './take-backup.ts';
 export { BackupError } from './target.ts';

@@ -15,21 +15,21 @@ export const FORMAT = 1;
 /** The format version in the marker file of an encrypted target. Its other files have FORMAT once decrypted. */
 export const ENCRYPTED_FORMAT = 2;
 /** The format version of the plan and the manifest of a partial backup, which earlier versions must not restore. */
-export const PARTIAL_FORMAT = 3;
+export const PARTIAL_BACKUP_FORMAT = 3;
 /**
  * The format version of the plan and the manifest of a whole or partial backup with global indexes or vectors, which
  * versions before 0.13.0 would misread.
  */
 export const EXTENDED_SCHEMA_FORMAT = 4;
 export const MARKER_FILE = 'shoal-backup.json';
-const COPIES = 'copies';
+const FULL_BACKUPS_FOLDER = 'copies';
 /** The folder of incremental backups. */
-const INCREMENTS = 'increments';
+const INCREMENTAL_BACKUPS_FOLDER = 'increments';
 /** The folder of partial backups, both full and incremental. Versions before 0.6.0 do not look into it. */
-const PARTIAL = 'partial';
-const CHECKSUM = /\n([0-9a-f]{8})\n$/;
+const PARTIAL_BACKUPS_FOLDER = 'partial';
+const CHECKSUM_TRAILER = /\n([0-9a-f]{8})\n$/;
 
-export interface TargetMarker {
+export interface BackupMarkerFile {
   readonly format: number;
   /** A random id that distinguishes targets with the same path on different machines. */
   readonly id: string;
@@ -68,7 +68,7 @@ export interface BackupPlan {
   readonly ranges: readonly PlannedRange[];
 }
 
-export interface CopiedFile extends PlannedRange {
+export interface BackupDataFile extends PlannedRange {
   /** The size of the data file. In an incremental backup it excludes unchanged blocks, which `pairs` still counts. */
   readonly bytes: number;
   readonly pairs: number;
@@ -83,14 +83,14 @@ export interface Manifest extends Omit<BackupPlan, 'ranges'> {
   readonly systemTimeZone?: string | undefined;
   readonly bytes: number;
   readonly pairs: number;
-  readonly files: readonly CopiedFile[];
+  readonly files: readonly BackupDataFile[];
   /** The folders of the earlier backups that store unchanged blocks of this one. */
   readonly needs?: readonly string[] | undefined;
 }
 
 export function folderOf({ ts, base, scope }: Pick<BackupPlan, 'ts' | 'base' | 'scope'>): string {
-  if (scope !== undefined) return `${PARTIAL}/${ts}`;
-  return `${base === undefined ? COPIES : INCREMENTS}/${ts}`;
+  if (scope !== undefined) return `${PARTIAL_BACKUPS_FOLDER}/${ts}`;
+  return `${base === undefined ? FULL_BACKUPS_FOLDER : INCREMENTAL_BACKUPS_FOLDER}/${ts}`;
 }
 
 export const planName = (folder: string): string => `${folder}/plan.json`;
@@ -109,7 +109,7 @@ export function decodeRecord<T extends { readonly format: number }>(
   ...otherFormats: readonly number[]
 ): T {
   const text = bytes.toString();
-  const [end = '', checksum] = CHECKSUM.exec(text) ?? [];
+  const [end = '', checksum] = CHECKSUM_TRAILER.exec(text) ?? [];
   const json = text.slice(0, text.length - end.length);
   if (checksum === undefined || Number.parseInt(checksum, 16) !== crc32(json))
     throw new BackupError(`${name} is damaged: use another backup`);
@@ -126,16 +126,16 @@ export async function readRecord<T extends { readonly format: number }>(
   name: string,
 ): Promise<T | undefined> {
   const bytes = await target.get(name);
-  return bytes && decodeRecord<T>(bytes, `${target.url}/${name}`, PARTIAL_FORMAT, EXTENDED_SCHEMA_FORMAT);
+  return bytes && decodeRecord<T>(bytes, `${target.url}/${name}`, PARTIAL_BACKUP_FORMAT, EXTENDED_SCHEMA_FORMAT);
 }
 
 /**
  * Returns the marker file of a target, or undefined if the target is empty. Throws BackupError if it holds unrelated
  * files.
  */
-export async function readMarker(target: BackupTarget): Promise<TargetMarker | undefined> {
+export async function readMarker(target: BackupTarget): Promise<BackupMarkerFile | undefined> {
   const bytes = await target.get(MARKER_FILE);
-  const mark = bytes && decodeRecord<TargetMarker>(bytes, `${target.url}/${MARKER_FILE}`, ENCRYPTED_FORMAT);
+  const mark = bytes && decodeRecord<BackupMarkerFile>(bytes, `${target.url}/${MARKER_FILE}`, ENCRYPTED_FORMAT);
   if (mark?.format === ENCRYPTED_FORMAT)
     throw new BackupError(
       `the backups in ${target.url} are encrypted: give their key with --key-file or ENCRYPTION_KEYFILE`,
@@ -146,25 +146,25 @@ export async function readMarker(target: BackupTarget): Promise<TargetMarker | u
   throw new BackupError(`${target.url} is not empty and holds no backups (${names[0]}): choose an empty directory`);
 }
 
-export async function requireMarker(target: BackupTarget): Promise<TargetMarker> {
+export async function requireMarker(target: BackupTarget): Promise<BackupMarkerFile> {
   const mark = await readMarker(target);
   if (mark === undefined) throw new BackupError(`there is no backup in ${target.url}`);
   return mark;
 }
 
 /** Returns the marker file of a target, and creates it if the target is empty. */
-export async function createMarker(target: BackupTarget, random: Random): Promise<TargetMarker> {
+export async function createMarker(target: BackupTarget, random: Random): Promise<BackupMarkerFile> {
   const found = await readMarker(target);
   if (found !== undefined) return found;
-  const mark: TargetMarker = { format: FORMAT, id: Buffer.from(random.bytes(8)).toString('hex') };
+  const mark: BackupMarkerFile = { format: FORMAT, id: Buffer.from(random.bytes(8)).toString('hex') };
   await target.put(MARKER_FILE, encodeRecord(mark));
   return mark;
 }
 
 /** Returns the folders of all backups, complete or not, oldest first. */
-export async function copiesIn(target: BackupTarget): Promise<readonly string[]> {
+export async function listBackupFolders(target: BackupTarget): Promise<readonly string[]> {
   const found: { readonly ts: bigint; readonly folder: string }[] = [];
-  for (const parent of [COPIES, INCREMENTS, PARTIAL])
+  for (const parent of [FULL_BACKUPS_FOLDER, INCREMENTAL_BACKUPS_FOLDER, PARTIAL_BACKUPS_FOLDER])
     for (const name of await target.list(parent))
       if (/^\d+$/.test(name)) found.push({ ts: BigInt(name), folder: `${parent}/${name}` });
   return found.sort((left, right) => Number(left.ts - right.ts)).map(({ folder }) => folder);
@@ -173,7 +173,7 @@ export async function copiesIn(target: BackupTarget): Promise<readonly string[]>
 /** Returns the manifests of the complete backups, oldest first. */
 export async function manifestsIn(target: BackupTarget): Promise<readonly Manifest[]> {
   const manifests: Manifest[] = [];
-  for (const folder of await copiesIn(target)) {
+  for (const folder of await listBackupFolders(target)) {
     const manifest = await readRecord<Manifest>(target, manifestName(folder));
     if (manifest !== undefined) manifests.push(manifest);
   }

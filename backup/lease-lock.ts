@@ -31,7 +31,7 @@ export class LeaseLock {
   readonly #name: string;
   #state: typeof WAITING | 'held' = WAITING;
   #timer: TimerHandle | undefined;
-  #renewed: Promise<void> = Promise.resolve();
+  #pendingRenewal: Promise<void> = Promise.resolve();
   #isLost = false;
 
   private constructor(env: LeaseEnv, files: LeaseFiles, owner: string) {
@@ -43,12 +43,12 @@ export class LeaseLock {
   /** `owner` is hexadecimal, and no other live process may use it. Throws BackupError if another process holds the lock. */
   static async take(env: LeaseEnv, files: LeaseFiles, owner = randomHex(env)): Promise<LeaseLock> {
     const lock = new LeaseLock(env, files, owner);
-    await lock.#write();
+    await lock.#writeLeaseFile();
     try {
-      await lock.#waitForOthers();
-      if (!(await lock.#exists())) throw lockedError(files.url, 'it has taken over the lock');
+      await lock.#waitForOtherLeases();
+      if (!(await lock.#leaseFileExists())) throw lockedError(files.url, 'it has taken over the lock');
       lock.#state = 'held';
-      await lock.#write();
+      await lock.#writeLeaseFile();
     } catch (error) {
       // A lease that cannot be removed expires.
       await files.remove(lock.#name).catch(reportIfBug);
@@ -62,21 +62,22 @@ export class LeaseLock {
   async release(): Promise<void> {
     this.#timer?.cancel();
     this.#timer = undefined;
-    await this.#renewed;
-    if (this.#isLost || !(await this.#exists())) throw lockedError(this.#files.url, 'it has taken over the lock');
+    await this.#pendingRenewal;
+    if (this.#isLost || !(await this.#leaseFileExists()))
+      throw lockedError(this.#files.url, 'it has taken over the lock');
     await this.#files.remove(this.#name);
   }
 
-  #write(): Promise<void> {
+  #writeLeaseFile(): Promise<void> {
     return this.#files.put(this.#name, Buffer.from(`${this.#state} ${randomHex(this.#env)}\n`));
   }
 
-  async #exists(): Promise<boolean> {
+  async #leaseFileExists(): Promise<boolean> {
     return (await this.#files.get(this.#name)) !== undefined;
   }
 
   /** Returns when every other lease is gone or has expired. Of two waiting processes, the one with the greater name gives up. */
-  async #waitForOthers(): Promise<void> {
+  async #waitForOtherLeases(): Promise<void> {
     const { clock, timers } = this.#env;
     const names = (await this.#files.list('')).filter((name) => LEASE_NAME.test(name) && name !== this.#name);
     const others = new Map<string, { readonly text: string; readonly sinceMs: number } | undefined>();
@@ -96,20 +97,20 @@ export class LeaseLock {
       }
       if (others.size === 0) return;
       await pause(timers, POLL_MS);
-      if (!(await this.#exists())) return;
-      await this.#write();
+      if (!(await this.#leaseFileExists())) return;
+      await this.#writeLeaseFile();
     }
   }
 
   #renewLater(): void {
     this.#timer = this.#env.timers.after(RENEW_MS, () => {
-      this.#renewed = this.#renew();
+      this.#pendingRenewal = this.#renew();
     });
   }
 
   async #renew(): Promise<void> {
     try {
-      if (await this.#exists()) await this.#write();
+      if (await this.#leaseFileExists()) await this.#writeLeaseFile();
       else this.#isLost = true;
     } catch (error) {
       // The target is unreachable. The backup's own writes will report that.

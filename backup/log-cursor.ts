@@ -6,8 +6,8 @@ import {
   isGtidEvent,
   LENGTH_AT,
   MAGIC,
-  type ReadEvent,
-  type ReadGtid,
+  type ParsedEvent,
+  type ParsedGtidEvent,
   readEvents,
   readGtid,
 } from '../binlog/index.ts';
@@ -28,12 +28,12 @@ export interface LogToReplay {
   readonly systemTimeZone?: string | undefined;
 }
 
-export interface LoggedEvent extends ReadEvent {
+export interface LoggedEvent extends ParsedEvent {
   /** The whole event, with its header and checksum. */
   readonly bytes: Buffer;
 }
 
-function* split(events: Buffer): Generator<LoggedEvent> {
+function* splitIntoEvents(events: Buffer): Generator<LoggedEvent> {
   for (const event of readEvents(events, 0))
     yield { ...event, bytes: events.subarray(event.at, event.at + events.readUInt32LE(event.at + LENGTH_AT)) };
 }
@@ -41,7 +41,7 @@ function* split(events: Buffer): Generator<LoggedEvent> {
 export class LogCursor {
   readonly #log: LogToReplay;
   #file = '';
-  #current: ReadGtid | undefined;
+  #currentGtid: ParsedGtidEvent | undefined;
 
   constructor(log: LogToReplay) {
     this.#log = log;
@@ -51,7 +51,7 @@ export class LogCursor {
   get reachedMs(): number {
     const { until, to } = this.#log;
     if (until === 'end') return to.reachedMs;
-    return 'timeMs' in until ? until.timeMs : (this.#current?.committedMicros ?? 0) / 1000;
+    return 'timeMs' in until ? until.timeMs : (this.#currentGtid?.committedMicros ?? 0) / 1000;
   }
 
   /** The GTID that is the recovery point, as long as the events have not reached it. */
@@ -71,14 +71,14 @@ export class LogCursor {
       try {
         // Each file begins with a format description event, which is needed to decode the others.
         for await (const start of eventsOf(reader, MAGIC.length, reader.bytes, this.#file)) {
-          yield* split(start.subarray(0, start.readUInt32LE(LENGTH_AT)));
+          yield* splitIntoEvents(start.subarray(0, start.readUInt32LE(LENGTH_AT)));
           break;
         }
         const begin = file === from.file ? from.position : MAGIC.length;
         const end = file === to.file ? to.position : reader.bytes;
         for await (const events of eventsOf(reader, begin, end, this.#file)) {
-          for (const event of split(events)) {
-            if (isGtidEvent(event.type) && !this.#enter(readGtid(event.type, event.body))) return;
+          for (const event of splitIntoEvents(events)) {
+            if (isGtidEvent(event.type) && !this.#enterTransaction(readGtid(event.type, event.body))) return;
             yield event;
           }
         }
@@ -94,16 +94,16 @@ export class LogCursor {
 
   #isAtTargetGtid(): boolean {
     const { until } = this.#log;
-    if (this.#current === undefined || typeof until !== 'object' || !('gtid' in until)) return false;
-    return gtidText(this.#current) === until.gtid.toLowerCase();
+    if (this.#currentGtid === undefined || typeof until !== 'object' || !('gtid' in until)) return false;
+    return gtidText(this.#currentGtid) === until.gtid.toLowerCase();
   }
 
   /** Returns false for the first transaction after the recovery point. */
-  #enter(gtid: ReadGtid): boolean {
+  #enterTransaction(gtid: ParsedGtidEvent): boolean {
     const { until } = this.#log;
     const isLate = typeof until === 'object' && 'timeMs' in until && gtid.committedMicros > until.timeMs * 1000;
     if (isLate || this.#isAtTargetGtid()) return false;
-    this.#current = gtid;
+    this.#currentGtid = gtid;
     return true;
   }
 }

@@ -10,13 +10,16 @@ import type { Storage } from '../tikv-lite/index.ts';
 /** The duration of the uploader's lease, after which another gateway takes over. */
 const LEASE_MS = 15_000;
 const TARGET_KEY: Key = keyOf('mshoal:backup:log');
-const SHIPPER_KEY: Key = keyOf('mshoal:backup:shipper');
+const SHIPPER_LEASE_KEY: Key = keyOf('mshoal:backup:shipper');
 /** The target's URL with its parameters, which may include credentials. */
-const ACCESS_KEY: Key = keyOf('mshoal:backup:access');
+const CREDENTIAL_URL_KEY: Key = keyOf('mshoal:backup:access');
 /**
  * The key range that backups exclude. Otherwise, read access to a backup would reveal the credentials to write to it.
  */
-export const secretRange: KeyRange & { readonly end: Key } = { start: ACCESS_KEY, end: nextKey(ACCESS_KEY) };
+export const secretRange: KeyRange & { readonly end: Key } = {
+  start: CREDENTIAL_URL_KEY,
+  end: nextKey(CREDENTIAL_URL_KEY),
+};
 
 export interface LogBackupTask {
   readonly target: string;
@@ -44,8 +47,8 @@ export async function readLogBackupTask(storage: Storage): Promise<LogBackupTask
   return decode(await storage.getLatest(TARGET_KEY));
 }
 
-export async function readAccess(storage: Storage): Promise<string | undefined> {
-  const value = await storage.getLatest(ACCESS_KEY);
+export async function readCredentialUrl(storage: Storage): Promise<string | undefined> {
+  const value = await storage.getLatest(CREDENTIAL_URL_KEY);
   return value && Buffer.from(value).toString();
 }
 
@@ -53,15 +56,15 @@ export function writeLogBackupTask(storage: Storage, order: LogBackupTask | unde
   return inTransaction(storage, (transaction) => {
     if (order === undefined) {
       transaction.delete(TARGET_KEY);
-      transaction.delete(SHIPPER_KEY);
+      transaction.delete(SHIPPER_LEASE_KEY);
     } else transaction.put(TARGET_KEY, encode(order));
-    if (access === undefined) transaction.delete(ACCESS_KEY);
-    else transaction.put(ACCESS_KEY, Buffer.from(access));
+    if (access === undefined) transaction.delete(CREDENTIAL_URL_KEY);
+    else transaction.put(CREDENTIAL_URL_KEY, Buffer.from(access));
   });
 }
 
-export async function readShipper(storage: Storage): Promise<ShipperRecord | undefined> {
-  return decode(await storage.getLatest(SHIPPER_KEY));
+export async function readShipperRecord(storage: Storage): Promise<ShipperRecord | undefined> {
+  return decode(await storage.getLatest(SHIPPER_LEASE_KEY));
 }
 
 /**
@@ -74,10 +77,10 @@ export function acquireShipperLease(
   status: LogBackupStatus | undefined,
 ): Promise<boolean> {
   return inTransaction(storage, async (transaction) => {
-    const lease = await leases.acquire(transaction, decode<ShipperRecord>(await transaction.get(SHIPPER_KEY)));
+    const lease = await leases.acquire(transaction, decode<ShipperRecord>(await transaction.get(SHIPPER_LEASE_KEY)));
     const untilMs = physicalMsOf(transaction.startTs) + LEASE_MS;
     if (lease !== undefined)
-      transaction.put(SHIPPER_KEY, encode({ ...lease, untilMs, status } satisfies ShipperRecord));
+      transaction.put(SHIPPER_LEASE_KEY, encode({ ...lease, untilMs, status } satisfies ShipperRecord));
     return lease !== undefined;
   });
 }

@@ -23,17 +23,17 @@ import {
   type JobLeases,
   type LogBackupStatus,
   type LogPosition,
+  persistedSettingKeyRanges,
   type SkewedPeriod,
-  settingRanges,
 } from '../sql/index.ts';
 import { type Storage, TransactionError } from '../tikv-lite/index.ts';
 import { createMarker, manifestsIn, readMarker } from './layout.ts';
 import {
   acquireShipperLease,
   type LogBackupTask,
-  readAccess,
+  readCredentialUrl,
   readLogBackupTask,
-  readShipper,
+  readShipperRecord,
   writeLogBackupTask,
 } from './log-record.ts';
 import { openTarget } from './open-target.ts';
@@ -42,9 +42,9 @@ import {
   addSettings,
   logFolder,
   readSettings,
-  readShipped,
-  type SettingsAt,
+  readUploadProgress,
   type SettingsFile,
+  type SettingsSnapshot,
   writeShipped,
 } from './shipped-log.ts';
 import { BackupError, type BackupTarget } from './target.ts';
@@ -63,15 +63,15 @@ export interface LogShipperOptions {
 
 const POLL_MS = 1000;
 /** The interval for renewing the lease, and for updating the progress file in the target while the binlog is idle. */
-const RENEW_MS = 5000;
+const LEASE_RENEW_MS = 5000;
 /**
  * Settings changed longer ago than this are recorded as changed at this age, because older versions may have been
  * garbage collected.
  */
-const MAX_LOOKBACK_MS = 300_000;
+const MAX_SETTINGS_HISTORY_MS = 300_000;
 /** A warning is logged after this many consecutive failures. */
 const FAILURES_BEFORE_WARNING = 3;
-const PAGE = 256;
+const SCAN_PAGE_SIZE = 256;
 
 /** The upload of one binlog to one target. */
 class LogUpload {
@@ -84,14 +84,14 @@ class LogUpload {
   reachedMs: number;
   behindBytes = 0;
   readonly #options: LogShipperOptions;
-  #saved = '';
-  #savedMs = 0;
-  #settingsEnd: number;
-  #settings: string;
-  #settingsMs: number;
+  #lastSavedProgress = '';
+  #progressSavedAtMs = 0;
+  #settingsFileEnd: number;
+  #lastSettingsText: string;
+  #settingsTimeMs: number;
   /** The error that ended the binlog stream. */
   failure: unknown;
-  readonly #ended: Promise<void>;
+  readonly #uploadEnded: Promise<void>;
 
   private constructor(
     options: LogShipperOptions,
@@ -104,14 +104,14 @@ class LogUpload {
     this.start = start;
     this.#position = place;
     this.reachedMs = reachedMs;
-    this.#settings = textOf(all.at(-1)?.pairs);
-    this.#settingsEnd = end;
-    this.#settingsMs = all.at(-1)?.atMs ?? order.sinceMs;
+    this.#lastSettingsText = settingsText(all.at(-1)?.pairs);
+    this.#settingsFileEnd = end;
+    this.#settingsTimeMs = all.at(-1)?.atMs ?? order.sinceMs;
     this.copy = new LogCopy({
       write: (file, position, bytes) => target.extend(`${logFolder(start)}/${file}`, position, bytes),
     });
     const request = { ...place, gtids: undefined, waits: true, checksum: 'CRC32', heartbeatMs: 0 } as const;
-    this.#ended = options.binlog.dump(request, this.copy).then(
+    this.#uploadEnded = options.binlog.dump(request, this.copy).then(
       () => {
         this.failure ??= new BackupError('the binary log stream ended unexpectedly');
       },
@@ -131,7 +131,7 @@ class LogUpload {
     if (file === '' || record === undefined) throw new BackupError('the binary log has not started yet');
     const start = decodeBinlogStart(record).after;
     const names = new Set((await binlog.files()).map(({ name }) => name));
-    const shipped = await readShipped(target, start);
+    const shipped = await readUploadProgress(target, start);
     const settings = await readSettings(target, start);
     const parts = { order, target, start, reachedMs: shipped?.reachedMs ?? order.sinceMs };
     if (shipped !== undefined && names.has(shipped.file))
@@ -167,13 +167,13 @@ class LogUpload {
     this.behindBytes = isAtEnd ? 0 : await this.#bytesBehind(place);
     const nowMs = env.clock.monotonicMs();
     const text = `${place.file}:${place.position} ${JSON.stringify(skewedPeriods)}`;
-    if (text !== this.#saved || nowMs - this.#savedMs >= RENEW_MS) {
+    if (text !== this.#lastSavedProgress || nowMs - this.#progressSavedAtMs >= LEASE_RENEW_MS) {
       await writeShipped(this.target, this.start, {
         ...place,
         reachedMs,
         ...(skewedPeriods.length > 0 && { skewedPeriods }),
       });
-      [this.#saved, this.#savedMs] = [text, nowMs];
+      [this.#lastSavedProgress, this.#progressSavedAtMs] = [text, nowMs];
       // Report progress only after it is durable, because an operator may rely on it to delete the cluster.
       this.reachedMs = reachedMs;
     }
@@ -181,7 +181,7 @@ class LogUpload {
 
   /** Makes the next round record its progress even if the binlog is idle. */
   saveSoon(): void {
-    this.#savedMs = Number.NEGATIVE_INFINITY;
+    this.#progressSavedAtMs = Number.NEGATIVE_INFINITY;
   }
 
   async #bytesBehind({ file, position }: LogPosition): Promise<number> {
@@ -192,35 +192,36 @@ class LogUpload {
 
   /** Records the changes of persisted global variables with their times, because the binlog does not contain them. */
   async #backUpSettings(ms: number): Promise<void> {
-    const sinceMs = Math.max(this.#settingsMs, ms - MAX_LOOKBACK_MS);
+    const sinceMs = Math.max(this.#settingsTimeMs, ms - MAX_SETTINGS_HISTORY_MS);
     // The first entry records the initial values.
-    if (this.#settingsEnd === 0)
-      await this.#addChanges(sinceMs - 1, { atMs: sinceMs, pairs: await this.#settingsAt(sinceMs) });
-    await this.#addChanges(sinceMs, { atMs: ms, pairs: await this.#settingsAt(ms) });
-    this.#settingsMs = ms;
+    if (this.#settingsFileEnd === 0)
+      await this.#appendSettingsChanges(sinceMs - 1, { atMs: sinceMs, pairs: await this.#settingsAt(sinceMs) });
+    await this.#appendSettingsChanges(sinceMs, { atMs: ms, pairs: await this.#settingsAt(ms) });
+    this.#settingsTimeMs = ms;
   }
 
   /**
    * Finds the millisecond of each change between `sinceMs` and `to` by binary search, and appends it to the settings
    * file.
    */
-  async #addChanges(sinceMs: number, to: SettingsAt): Promise<void> {
-    if (textOf(to.pairs) === this.#settings) return;
+  async #appendSettingsChanges(sinceMs: number, to: SettingsSnapshot): Promise<void> {
+    if (settingsText(to.pairs) === this.#lastSettingsText) return;
     if (to.atMs - sinceMs > 1) {
       const atMs = Math.floor((sinceMs + to.atMs) / 2);
-      await this.#addChanges(sinceMs, { atMs, pairs: await this.#settingsAt(atMs) });
-      return this.#addChanges(atMs, to);
+      await this.#appendSettingsChanges(sinceMs, { atMs, pairs: await this.#settingsAt(atMs) });
+      return this.#appendSettingsChanges(atMs, to);
     }
-    this.#settingsEnd = await addSettings(this.target, this.start, this.#settingsEnd, to);
-    this.#settings = textOf(to.pairs);
+    this.#settingsFileEnd = await addSettings(this.target, this.start, this.#settingsFileEnd, to);
+    this.#lastSettingsText = settingsText(to.pairs);
   }
 
   async #settingsAt(ms: number): Promise<readonly KvPair[]> {
     const snapshot = this.#options.storage.snapshot(composeTs(ms, 0));
     const pairs: KvPair[] = [];
-    for (const range of settingRanges) {
+    for (const range of persistedSettingKeyRanges) {
       const scanner = snapshot.scan(range, {});
-      for (let page = await scanner.next(PAGE); page.length > 0; page = await scanner.next(PAGE)) pairs.push(...page);
+      for (let page = await scanner.next(SCAN_PAGE_SIZE); page.length > 0; page = await scanner.next(SCAN_PAGE_SIZE))
+        pairs.push(...page);
       scanner.close();
     }
     return pairs;
@@ -228,25 +229,25 @@ class LogUpload {
 
   async close(): Promise<void> {
     this.copy.leave();
-    await this.#ended;
+    await this.#uploadEnded;
     await this.copy.flush().catch(reportIfBug);
   }
 }
 
-function textOf(pairs: readonly KvPair[] = []): string {
+function settingsText(pairs: readonly KvPair[] = []): string {
   return pairs.map(({ key, value }) => `${key}=${Buffer.from(value).toString('latin1')}`).join('\n');
 }
 
 export class LogShipper {
   readonly #options: LogShipperOptions;
   readonly #pollTask: PeriodicTask;
-  #shipping: LogUpload | undefined;
-  #message = '';
+  #activeUpload: LogUpload | undefined;
+  #statusMessage = '';
   /** The last status before the upload failed. */
-  #failed: LogBackupStatus | undefined;
+  #statusBeforeFailure: LogBackupStatus | undefined;
   /** The number of consecutive failures. */
   #failures = 0;
-  #renewedMs = Number.NEGATIVE_INFINITY;
+  #leaseRenewedAtMs = Number.NEGATIVE_INFINITY;
   /** A URL with temporary credentials is never stored. The gateway that received it uses it for that order, until they expire. */
   #temporaryAccess: { readonly sinceMs: number; readonly url: string } | undefined;
 
@@ -262,8 +263,8 @@ export class LogShipper {
   async close(): Promise<void> {
     this.#pollTask.close();
     await this.#pollTask.untilIdle();
-    this.#shipping?.saveSoon();
-    await this.#shipping?.round().catch(reportIfBug);
+    this.#activeUpload?.saveSoon();
+    await this.#activeUpload?.round().catch(reportIfBug);
     await this.#stopShipping();
   }
 
@@ -284,13 +285,14 @@ export class LogShipper {
 
   /** The status of this gateway's upload, or undefined if it is not the uploader. */
   get own(): LogBackupStatus | undefined {
-    if (this.#shipping === undefined) return this.#failed && this.#asOfNow(this.#failed);
-    const { order, place, reachedMs, behindBytes } = this.#shipping;
+    if (this.#activeUpload === undefined)
+      return this.#statusBeforeFailure && this.#withCurrentLag(this.#statusBeforeFailure);
+    const { order, place, reachedMs, behindBytes } = this.#activeUpload;
     const { file, position } = place;
-    return this.#asOfNow({ ...this.#initialStatus(order), file, position, reachedMs, behindBytes });
+    return this.#withCurrentLag({ ...this.#initialStatus(order), file, position, reachedMs, behindBytes });
   }
 
-  #asOfNow(status: LogBackupStatus): LogBackupStatus {
+  #withCurrentLag(status: LogBackupStatus): LogBackupStatus {
     const lagMs = this.#options.timestampNowMs() - status.reachedMs;
     return { ...status, lagSeconds: Math.max(0, Math.round(lagMs / 1000)) };
   }
@@ -300,15 +302,15 @@ export class LogShipper {
     const { storage } = this.#options;
     const order = await readLogBackupTask(storage);
     if (order === undefined) return undefined;
-    this.#shipping?.saveSoon();
-    const known = this.own ?? (await readShipper(storage))?.status;
-    return this.#asOfNow(known?.target === order.target ? known : this.#initialStatus(order));
+    this.#activeUpload?.saveSoon();
+    const known = this.own ?? (await readShipperRecord(storage))?.status;
+    return this.#withCurrentLag(known?.target === order.target ? known : this.#initialStatus(order));
   }
 
   #initialStatus({ target, sinceMs }: LogBackupTask): LogBackupStatus {
-    const state = this.#message === '' ? 'shipping' : 'failing';
+    const state = this.#statusMessage === '' ? 'shipping' : 'failing';
     const nothing = { file: '', position: 0, behindBytes: 0, lagSeconds: 0 };
-    return { target, state, ...nothing, reachedMs: sinceMs, message: this.#message };
+    return { target, state, ...nothing, reachedMs: sinceMs, message: this.#statusMessage };
   }
 
   async #poll(): Promise<void> {
@@ -316,17 +318,17 @@ export class LogShipper {
     try {
       const order = await readLogBackupTask(storage);
       // A repeated BACKUP LOGS for the same target may carry new credentials.
-      const current = this.#shipping?.order;
+      const current = this.#activeUpload?.order;
       if (current !== undefined && (current.targetId !== order?.targetId || current.sinceMs !== order.sinceMs))
         await this.#stopShipping();
-      if (this.#failed?.target !== order?.target) this.#failed = undefined;
+      if (this.#statusBeforeFailure?.target !== order?.target) this.#statusBeforeFailure = undefined;
       if (order === undefined) return;
       if (!(await this.#mayShip(order))) return await this.#stopShipping();
-      this.#failed ??= this.#shipping === undefined ? this.#initialStatus(order) : undefined;
-      this.#shipping ??= await LogUpload.begin(this.#options, order, await this.#open(order));
-      await this.#shipping.round();
-      this.#message = '';
-      this.#failed = undefined;
+      this.#statusBeforeFailure ??= this.#activeUpload === undefined ? this.#initialStatus(order) : undefined;
+      this.#activeUpload ??= await LogUpload.begin(this.#options, order, await this.#open(order));
+      await this.#activeUpload.round();
+      this.#statusMessage = '';
+      this.#statusBeforeFailure = undefined;
       this.#failures = 0;
     } catch (error) {
       const message = messageOf(error);
@@ -336,10 +338,10 @@ export class LogShipper {
       // logged.
       if (++this.#failures === FAILURES_BEFORE_WARNING)
         logger.warn({ err: error }, 'binlog backup upload keeps failing; will retry');
-      this.#message = message;
+      this.#statusMessage = message;
       const last = this.own;
-      this.#failed = last && { ...last, state: 'failing', message };
-      if (this.#shipping?.failure !== undefined || error instanceof BackupError) await this.#stopShipping();
+      this.#statusBeforeFailure = last && { ...last, state: 'failing', message };
+      if (this.#activeUpload?.failure !== undefined || error instanceof BackupError) await this.#stopShipping();
     }
   }
 
@@ -347,29 +349,29 @@ export class LogShipper {
   async #mayShip(order: LogBackupTask): Promise<boolean> {
     const { storage, env } = this.#options;
     const nowMs = env.clock.monotonicMs();
-    if (this.#shipping !== undefined && nowMs - this.#renewedMs < RENEW_MS) return true;
-    if (this.#shipping === undefined && !(await this.#canReachTarget(order))) return false;
+    if (this.#activeUpload !== undefined && nowMs - this.#leaseRenewedAtMs < LEASE_RENEW_MS) return true;
+    if (this.#activeUpload === undefined && !(await this.#canReachTarget(order))) return false;
     if (!(await acquireShipperLease(storage, this.#options.leases(), this.own))) return false;
-    this.#renewedMs = nowMs;
+    this.#leaseRenewedAtMs = nowMs;
     return true;
   }
 
   async #canReachTarget(order: LogBackupTask): Promise<boolean> {
     const mark = await readMarker(await this.#open(order));
     if (mark?.id === order.targetId) return true;
-    this.#message = `${order.target} on this server is not the target that BACKUP LOGS was started with`;
+    this.#statusMessage = `${order.target} on this server is not the target that BACKUP LOGS was started with`;
     return false;
   }
 
   async #open({ target, sinceMs, keyFile }: LogBackupTask): Promise<BackupTarget> {
     const { storage, env } = this.#options;
     if (this.#temporaryAccess?.sinceMs === sinceMs) return openTarget(env, this.#temporaryAccess.url, keyFile);
-    return openTarget(env, (await readAccess(storage)) ?? target, keyFile);
+    return openTarget(env, (await readCredentialUrl(storage)) ?? target, keyFile);
   }
 
   async #stopShipping(): Promise<void> {
-    const shipping = this.#shipping;
-    this.#shipping = undefined;
+    const shipping = this.#activeUpload;
+    this.#activeUpload = undefined;
     await shipping?.close();
   }
 }

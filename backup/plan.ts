@@ -5,7 +5,7 @@ import type { RegionStatus } from '../tikv-lite/index.ts';
 import type { PlannedRange } from './layout.ts';
 
 /** The target size of a data file. Small regions share a file. */
-const FILE_BYTES = 128 << 20;
+const TARGET_FILE_BYTES = 128 << 20;
 
 export function hexOf(key: Key | undefined): string {
   return key === undefined ? '' : keyToBytes(key).toString('hex');
@@ -50,7 +50,7 @@ export function planRanges(regions: readonly Pick<RegionStatus, 'keys' | 'statis
   let bytes = 0;
   for (const { keys, statistics } of regions) {
     const last = starts.at(-1) as Key;
-    if (bytes > 0 && bytes + statistics.approximateBytes > FILE_BYTES && keys.start > last) {
+    if (bytes > 0 && bytes + statistics.approximateBytes > TARGET_FILE_BYTES && keys.start > last) {
       starts.push(keys.start);
       bytes = 0;
     }

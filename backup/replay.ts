@@ -7,9 +7,9 @@ import { MAGIC, SourceDecoder } from '../binlog/index.ts';
 import { GtidSet, parseGtid } from '../engine/index.ts';
 import { quoteString } from '../parser/index.ts';
 import {
-  type AppliedLog,
   ApplyFailure,
   applyLog,
+  type BinlogToApply,
   openInternalSession,
   type RestoreOptions,
   type ResultRow,
@@ -24,7 +24,7 @@ import { type BackupLogPosition, type Manifest, manifestsIn } from './layout.ts'
 import { LogCursor, type LogToReplay, type RestorePoint } from './log-cursor.ts';
 import { filesBetween, gtidsBefore } from './log-events.ts';
 import { covers, type Scope, scopeText } from './scope.ts';
-import { logFolder, readSettings, readShipped, type UploadProgress } from './shipped-log.ts';
+import { logFolder, readSettings, readUploadProgress, type UploadProgress } from './shipped-log.ts';
 import { BackupError, type BackupTarget } from './target.ts';
 
 export function timeText(ms: number): string {
@@ -51,14 +51,16 @@ export async function chooseBackup(
     const newest = scopeText(complete.at(-1)?.scope ?? []);
     throw new BackupError(`${target.url} has no backup of ${missing}: the newest one is for RESTORE ${newest}`);
   }
-  const manifest = all.findLast((copy) => isBefore(copy, until) && copy.timeMs <= (backupMs ?? copy.timeMs));
+  const manifest = all.findLast(
+    (copy) => isBeforeRestorePoint(copy, until) && copy.timeMs <= (backupMs ?? copy.timeMs),
+  );
   if (manifest !== undefined) return manifest;
   throw new BackupError(
     `the oldest backup in ${target.url} was taken at ${timeText(all[0]?.timeMs ?? 0)}, which is after the requested restore point: choose a later point`,
   );
 }
 
-function isBefore({ timeMs, log }: Manifest, until: RestorePoint | undefined): boolean {
+function isBeforeRestorePoint({ timeMs, log }: Manifest, until: RestorePoint | undefined): boolean {
   if (until === undefined || until === 'end') return true;
   if ('timeMs' in until) return timeMs <= until.timeMs;
   const gtid = parseGtid(until.gtid);
@@ -76,13 +78,13 @@ export async function adoptGtids({ sessions }: SqlLayer, gtids: string): Promise
 }
 
 /** Returns the part of the binlog to replay. Throws BackupError if the binlog does not reach the recovery point. */
-export async function logAfter(
+export async function binlogToReplay(
   target: BackupTarget,
   { log, timeMs, systemTimeZone }: Manifest,
   until: RestorePoint,
 ): Promise<LogToReplay> {
-  const to = log && (await readShipped(target, log.start));
-  if (log === undefined || to === undefined || isBehind(to, log)) {
+  const to = log && (await readUploadProgress(target, log.start));
+  if (log === undefined || to === undefined || isUploadBeforePosition(to, log)) {
     const remedy = 'BACKUP LOGS TO has to run before the backup';
     throw new BackupError(
       `${target.url} has no binary log that continues from the backup taken at ${timeText(timeMs)}: ${remedy}`,
@@ -96,14 +98,14 @@ export async function logAfter(
     throw new BackupError(
       `the binary log in ${target.url} ends at ${timeText(to.reachedMs)}: choose an earlier time, or 'end'`,
     );
-  return { from: await shippedPosition(target, log, to), to, target, until, systemTimeZone };
+  return { from: await uploadedBinlogPosition(target, log, to), to, target, until, systemTimeZone };
 }
 
 /**
  * Returns the position from which to replay. If no transaction follows `place` in its file, the start of a later file
  * is equivalent, and the upload may have begun there. Throws BackupError if transactions are missing.
  */
-async function shippedPosition(
+async function uploadedBinlogPosition(
   target: BackupTarget,
   place: BackupLogPosition,
   to: UploadProgress,
@@ -117,11 +119,11 @@ async function shippedPosition(
   throw new BackupError(`${target.url}/${folder}/${place.file} is missing: use another backup`);
 }
 
-function isBehind(to: UploadProgress, { file, position }: BackupLogPosition): boolean {
+function isUploadBeforePosition(to: UploadProgress, { file, position }: BackupLogPosition): boolean {
   return to.file < file || (to.file === file && to.position < position);
 }
 
-export type ReplayOptions = Pick<AppliedLog, 'filter' | 'dividesTransactions' | 'checkInterrupted' | 'warn'>;
+export type ReplayOptions = Pick<BinlogToApply, 'filter' | 'dividesTransactions' | 'checkInterrupted' | 'warn'>;
 
 /** Throws BackupError on failure. The transactions before the failure remain applied. */
 export async function replayLog(sql: SqlLayer, log: LogToReplay, options: ReplayOptions): Promise<void> {

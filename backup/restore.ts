@@ -16,12 +16,12 @@ import {
 import { tablePrefix } from '../engine/index.ts';
 import {
   isSchemaKey,
-  lastIdIn,
-  reserveTables,
+  lastGlobalIdIn,
+  reserveTableIds,
   restoreSchema,
   type SqlLayer,
   tableNameIn,
-  whyNotEmpty,
+  whyClusterNotEmpty,
 } from '../sql/index.ts';
 import { type ClusterView, type Storage, TransactionError } from '../tikv-lite/index.ts';
 import { pairsOf } from './block-file.ts';
@@ -40,12 +40,12 @@ export interface RestoreDestination {
 
 /** The size of one transaction, which must fit into the messages between stores. */
 const TRANSACTION_BYTES = 1 << 20;
-const TRANSACTION_PAIRS = 4096;
+const KV_PAIRS_PER_TRANSACTION = 4096;
 
 /** Throws BackupError if the cluster is not empty. */
 export async function requireEmpty({ sql }: RestoreDestination): Promise<void> {
   await sql.context.accounts.refresh();
-  const reason = await whyNotEmpty(sql.catalog, sql.context.accounts.all());
+  const reason = await whyClusterNotEmpty(sql.catalog, sql.context.accounts.all());
   if (reason !== undefined) throw notEmpty(reason);
 }
 
@@ -60,13 +60,13 @@ export async function restoreSnapshot(
   options: JobControl,
 ): Promise<void> {
   const { storage, sql } = place;
-  const last = await lastIdOf(target, manifest);
-  if (!(await reserveTables(sql.catalog, last))) throw notEmpty('a database was created during the restore');
+  const last = await lastAllocatedIdOf(target, manifest);
+  if (!(await reserveTableIds(sql.catalog, last))) throw notEmpty('a database was created during the restore');
   // These table ids are reserved, so any rows in their range were left by an interrupted restore.
   const rows: KeyRange = { start: tablePrefix(0 as TableId), end: tablePrefix((Number(last) + 1) as TableId) };
   await storage.destroyRange(rows);
   try {
-    await splitAndScatter(
+    await splitAndScatterRegions(
       place.cluster,
       manifest.files.slice(1).map((file) => rangeOf(file).start),
     );
@@ -82,10 +82,10 @@ export async function restoreSnapshot(
 }
 
 /** Returns the last id that the backed-up cluster allocated. Schema keys sort before all rows, so this reads little. */
-async function lastIdOf(target: BackupTarget, manifest: Manifest): Promise<bigint> {
+async function lastAllocatedIdOf(target: BackupTarget, manifest: Manifest): Promise<bigint> {
   for (const file of manifest.files) {
     for await (const block of blocksOf(target, manifest, file)) {
-      const last = lastIdIn(pairsOf(block));
+      const last = lastGlobalIdIn(pairsOf(block));
       if (last !== undefined) return last;
     }
   }
@@ -93,7 +93,7 @@ async function lastIdOf(target: BackupTarget, manifest: Manifest): Promise<bigin
 }
 
 /** Pre-splits and scatters regions, so that all stores share the writes from the start. */
-export async function splitAndScatter(cluster: ClusterView, boundaries: readonly Key[]): Promise<void> {
+export async function splitAndScatterRegions(cluster: ClusterView, boundaries: readonly Key[]): Promise<void> {
   if (boundaries.length === 0 || (await cluster.stores()).length < 2) return;
   const { regionIds } = await cluster.split(boundaries);
   await cluster.scatter(regionIds);
@@ -135,7 +135,7 @@ export async function writeRows(
   let [first, bytes] = [0, 0];
   for (const [at, { key, value }] of rows.entries()) {
     bytes += key.length + value.length;
-    if (bytes < TRANSACTION_BYTES && at + 1 - first < TRANSACTION_PAIRS && at + 1 < rows.length) continue;
+    if (bytes < TRANSACTION_BYTES && at + 1 - first < KV_PAIRS_PER_TRANSACTION && at + 1 < rows.length) continue;
     const bulk = storage.beginBulkWrite(await storage.currentTs(), { writesNewKeys: true });
     try {
       const rejected = await bulk.write(rows.slice(first, at + 1), false);

@@ -20,26 +20,26 @@ export interface UploadProgress {
 }
 
 /** The values of the persisted global variables from a point in time on. */
-export interface SettingsAt {
+export interface SettingsSnapshot {
   readonly atMs: number;
   readonly pairs: readonly KvPair[];
 }
 
-const LOGS = 'log';
+const BINLOG_FOLDER = 'log';
 
 /** `start` identifies the binlog, since a cluster may have had several. */
 export function logFolder(start: string): string {
-  return `${LOGS}/${start}`;
+  return `${BINLOG_FOLDER}/${start}`;
 }
 
 export function logsIn(target: BackupTarget): Promise<readonly string[]> {
-  return target.list(LOGS);
+  return target.list(BINLOG_FOLDER);
 }
 
 const progressFileName = (start: string): string => `${logFolder(start)}/shipped.json`;
 const settingsName = (start: string): string => `${logFolder(start)}/settings`;
 
-export function readShipped(target: BackupTarget, start: string): Promise<UploadProgress | undefined> {
+export function readUploadProgress(target: BackupTarget, start: string): Promise<UploadProgress | undefined> {
   return readRecord<UploadProgress>(target, progressFileName(start));
 }
 
@@ -48,7 +48,7 @@ export function writeShipped(target: BackupTarget, start: string, to: Omit<Uploa
 }
 
 /** Encodes one line: a CRC32, then JSON with the time and the pairs (keys in hexadecimal, values in base64). */
-function encodeSettings({ atMs, pairs }: SettingsAt): Buffer {
+function encodeSettings({ atMs, pairs }: SettingsSnapshot): Buffer {
   const text = JSON.stringify([
     atMs,
     pairs.map(({ key, value }) => [keyToBytes(key).toString('hex'), Buffer.from(value).toString('base64')]),
@@ -56,7 +56,7 @@ function encodeSettings({ atMs, pairs }: SettingsAt): Buffer {
   return Buffer.from(`${crc32(text).toString(16).padStart(8, '0')} ${text}\n`);
 }
 
-function decodeSettings(line: string): SettingsAt | undefined {
+function decodeSettings(line: string): SettingsSnapshot | undefined {
   const text = line.slice(9);
   if (Number.parseInt(line.slice(0, 8), 16) !== crc32(text)) return undefined;
   const [atMs, pairs] = JSON.parse(text) as [number, [string, string][]];
@@ -70,7 +70,7 @@ function decodeSettings(line: string): SettingsAt | undefined {
 }
 
 export interface SettingsFile {
-  readonly all: readonly SettingsAt[];
+  readonly all: readonly SettingsSnapshot[];
   /** The offset for the next line. A torn last line is overwritten. */
   readonly end: number;
 }
@@ -78,7 +78,7 @@ export interface SettingsFile {
 /** Throws BackupError if a complete line is corrupt. */
 export async function readSettings(target: BackupTarget, start: string): Promise<SettingsFile> {
   const bytes = (await target.get(settingsName(start))) ?? Buffer.alloc(0);
-  const all: SettingsAt[] = [];
+  const all: SettingsSnapshot[] = [];
   let end = 0;
   for (let next = bytes.indexOf('\n'); next >= 0; next = bytes.indexOf('\n', end)) {
     const settings = decodeSettings(bytes.toString('utf8', end, next));
@@ -95,7 +95,7 @@ export async function addSettings(
   target: BackupTarget,
   start: string,
   at: number,
-  settings: SettingsAt,
+  settings: SettingsSnapshot,
 ): Promise<number> {
   const line = encodeSettings(settings);
   await target.extend(settingsName(start), at, [line]);
@@ -103,7 +103,7 @@ export async function addSettings(
 }
 
 /** Returns `reachedMs` without the skew by which the timestamps of the cluster were ahead of its clock. */
-export function wallTimeReached({ reachedMs, skewedPeriods = [] }: UploadProgress): number {
+export function uploadedUpToWallTime({ reachedMs, skewedPeriods = [] }: UploadProgress): number {
   const period = skewedPeriods.findLast(({ fromMs, untilMs }) => fromMs <= reachedMs && reachedMs <= untilMs);
   return reachedMs - Math.max(0, period?.skewMs ?? 0);
 }

@@ -29,20 +29,20 @@ import {
 } from '../sql/index.ts';
 import { type ClusterView, PACKED_PAIRS, type Snapshot, type Storage, TransactionError } from '../tikv-lite/index.ts';
 import { BlockReader, BlockWriter } from './block-file.ts';
-import { baseBlocksIn, type FileIndex, readIndex, writeIndex } from './block-index.ts';
+import { type FileIndex, readBaseBackupBlocks, readIndex, writeIndex } from './block-index.ts';
 import {
+  type BackupDataFile,
   type BackupLogPosition,
   type BackupPlan,
-  type CopiedFile,
-  copiesIn,
   EXTENDED_SCHEMA_FORMAT,
   encodeRecord,
   FORMAT,
   folderOf,
+  listBackupFolders,
   type Manifest,
   manifestName,
   manifestsIn,
-  PARTIAL_FORMAT,
+  PARTIAL_BACKUP_FORMAT,
   type PlannedRange,
   planName,
   readRecord,
@@ -66,7 +66,7 @@ export interface GcHold {
   leave(): void;
 }
 
-export interface CopySource {
+export interface BackupSource {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly storage: Storage;
@@ -88,16 +88,16 @@ export interface CopyOptions extends JobControl {
 
 const GC_HOLD_RENEW_MS = 60_000;
 /** The number of pairs to read between yields to the event loop. */
-const PAGE_PAIRS = 256;
+const KV_PAIRS_PER_PAGE = 256;
 
-export async function takeBackup(source: CopySource, target: BackupTarget, options: CopyOptions): Promise<Manifest> {
+export async function takeBackup(source: BackupSource, target: BackupTarget, options: CopyOptions): Promise<Manifest> {
   try {
-    const base = await baseFor(target, options);
+    const base = await findBaseBackup(target, options);
     const plan = (await resumablePlan(source, target, base, options)) ?? (await newPlan(source, target, base, options));
     const { ranges, ...rest } = plan;
     const copying = new SnapshotBackup(source, target, plan, base, options);
     const files = await copying.run();
-    const sum = (of: (file: CopiedFile) => number): number => files.reduce((total, file) => total + of(file), 0);
+    const sum = (of: (file: BackupDataFile) => number): number => files.reduce((total, file) => total + of(file), 0);
     const manifest: Manifest = {
       ...rest,
       version: source.version,
@@ -120,13 +120,13 @@ export async function takeBackup(source: CopySource, target: BackupTarget, optio
  * Returns the base for an incremental backup, which has the same scope. If no such backup is old enough, the new one is
  * a full backup.
  */
-async function baseFor(target: BackupTarget, { sinceMs, scope }: CopyOptions): Promise<Manifest | undefined> {
+async function findBaseBackup(target: BackupTarget, { sinceMs, scope }: CopyOptions): Promise<Manifest | undefined> {
   if (sinceMs === undefined) return undefined;
   return (await manifestsIn(target)).findLast((copy) => copy.timeMs <= sinceMs && isSameScope(copy.scope, scope));
 }
 
 /** Returns the key ranges that a backup at `ts` contains, in key order. The records with credentials are left out. */
-async function contentsOf(storage: Storage, ts: Ts, scope: Scope): Promise<readonly KeyRange[]> {
+async function keyRangesToBackUp(storage: Storage, ts: Ts, scope: Scope): Promise<readonly KeyRange[]> {
   if (scope === undefined)
     return rangesWithout({ start: MIN_KEY }, secretRange).flatMap((range) => rangesWithout(range, channelRange));
   const ranges = await rangesOfObjects(storage.snapshot(ts), scope);
@@ -135,13 +135,13 @@ async function contentsOf(storage: Storage, ts: Ts, scope: Scope): Promise<reado
 }
 
 /** Returns the oldest format whose readers understand the tables. */
-async function formatOf(storage: Storage, ts: Ts, scope: Scope): Promise<number> {
+async function requiredFormatVersion(storage: Storage, ts: Ts, scope: Scope): Promise<number> {
   if (await containsExtendedSchema(storage.snapshot(ts), scope)) return EXTENDED_SCHEMA_FORMAT;
-  return scope === undefined ? FORMAT : PARTIAL_FORMAT;
+  return scope === undefined ? FORMAT : PARTIAL_BACKUP_FORMAT;
 }
 
 async function newPlan(
-  source: CopySource,
+  source: BackupSource,
   target: BackupTarget,
   base: Manifest | undefined,
   { scope }: CopyOptions,
@@ -150,10 +150,10 @@ async function newPlan(
   const ts = await storage.currentTs();
   const clockSkewMs = physicalMsOf(ts) - source.clock.nowMs();
   await garbage.hold(ts);
-  const contents = await contentsOf(storage, ts, scope);
+  const contents = await keyRangesToBackUp(storage, ts, scope);
   const regions = await cluster.regions({ start: MIN_KEY });
   const plan: BackupPlan = {
-    format: await formatOf(storage, ts, scope),
+    format: await requiredFormatVersion(storage, ts, scope),
     serverUuid,
     ts: String(ts),
     timeMs: physicalMsOf(ts),
@@ -176,25 +176,25 @@ async function logPositionAt(storage: Storage, binlog: BinaryLog, ts: Ts): Promi
 
 /** Returns the plan of the newest interrupted backup that can be resumed, and deletes the other incomplete backups. */
 async function resumablePlan(
-  source: CopySource,
+  source: BackupSource,
   target: BackupTarget,
   base: Manifest | undefined,
   { scope }: CopyOptions,
 ): Promise<BackupPlan | undefined> {
   let found: BackupPlan | undefined;
-  for (const folder of [...(await copiesIn(target))].reverse()) {
+  for (const folder of [...(await listBackupFolders(target))].reverse()) {
     if ((await target.get(manifestName(folder))) !== undefined) continue;
     const isWanted = found === undefined && folder.startsWith(folderOf({ ts: '', base: base?.ts, scope }));
     const plan = isWanted ? await readRecord<BackupPlan>(target, planName(folder)) : undefined;
     const isOurs = plan?.serverUuid === source.serverUuid && plan.base === base?.ts && isSameScope(plan.scope, scope);
-    if (isOurs && (await isReadable(source, BigInt(plan.ts) as Ts))) found = plan;
+    if (isOurs && (await isSnapshotReadable(source, BigInt(plan.ts) as Ts))) found = plan;
     else await target.remove(folder);
   }
   return found;
 }
 
 /** Returns whether the snapshot at `ts` is still readable, and protects it from garbage collection if so. */
-async function isReadable({ storage, garbage }: CopySource, ts: Ts): Promise<boolean> {
+async function isSnapshotReadable({ storage, garbage }: BackupSource, ts: Ts): Promise<boolean> {
   try {
     await garbage.hold(ts);
     await storage.snapshot(ts).get(binlogStartKey);
@@ -208,22 +208,22 @@ async function isReadable({ storage, garbage }: CopySource, ts: Ts): Promise<boo
 
 /** Writes the data files of a plan concurrently. */
 class SnapshotBackup {
-  readonly #source: CopySource;
+  readonly #source: BackupSource;
   readonly #target: BackupTarget;
   readonly #plan: BackupPlan;
-  readonly #base: Manifest | undefined;
-  readonly #dependencies = new Set<string>();
+  readonly #baseManifest: Manifest | undefined;
+  readonly #referencedBackupFolders = new Set<string>();
   readonly #options: CopyOptions;
   readonly #snapshot: Snapshot;
-  readonly #sinceMs: number;
+  readonly #startedAtMs: number;
   readonly #workers = new WorkerPool();
   readonly #task: Task;
   #gcHoldRenewedMs: number;
-  #bytes = 0;
-  #done = 0;
+  #processedBytes = 0;
+  #completedCount = 0;
 
   constructor(
-    source: CopySource,
+    source: BackupSource,
     target: BackupTarget,
     plan: BackupPlan,
     base: Manifest | undefined,
@@ -232,26 +232,26 @@ class SnapshotBackup {
     this.#source = source;
     this.#target = target;
     this.#plan = plan;
-    this.#base = base;
+    this.#baseManifest = base;
     this.#options = options;
     const { checkInterrupted } = options;
     this.#snapshot = source.storage.snapshot(BigInt(plan.ts) as Ts, { checkInterrupted });
-    this.#sinceMs = source.clock.monotonicMs();
-    this.#gcHoldRenewedMs = this.#sinceMs;
+    this.#startedAtMs = source.clock.monotonicMs();
+    this.#gcHoldRenewedMs = this.#startedAtMs;
     this.#task = new Task(source, { priority: 'low' });
   }
 
-  async run(): Promise<readonly CopiedFile[]> {
+  async run(): Promise<readonly BackupDataFile[]> {
     const { ranges } = this.#plan;
-    const files: CopiedFile[] = [];
+    const files: BackupDataFile[] = [];
     const release = this.#snapshot.hold();
     try {
-      const contents = await contentsOf(this.#source.storage, this.#snapshot.ts, this.#plan.scope);
+      const contents = await keyRangesToBackUp(this.#source.storage, this.#snapshot.ts, this.#plan.scope);
       await this.#workers.run(ranges, this.#options.concurrency, async (range, at) => {
         const { blocks, ...summary } = (await this.#existingFileIndex(range)) ?? (await this.#write(range, contents));
         files[at] = { ...range, ...summary };
-        for (const { file } of blocks) this.#dependencies.add(file.slice(0, file.lastIndexOf('/')));
-        this.#done++;
+        for (const { file } of blocks) this.#referencedBackupFolders.add(file.slice(0, file.lastIndexOf('/')));
+        this.#completedCount++;
       });
     } finally {
       release();
@@ -261,7 +261,7 @@ class SnapshotBackup {
 
   /** The folders of earlier backups that store blocks of this one. */
   get needs(): readonly string[] {
-    return [...this.#dependencies].filter((folder) => folder !== folderOf(this.#plan)).sort();
+    return [...this.#referencedBackupFolders].filter((folder) => folder !== folderOf(this.#plan)).sort();
   }
 
   #nameOf({ file }: PlannedRange): string {
@@ -291,11 +291,11 @@ class SnapshotBackup {
 
   async #write(range: PlannedRange, contents: readonly KeyRange[]): Promise<FileIndex> {
     const name = this.#nameOf(range);
-    const base = this.#base && (await baseBlocksIn(this.#target, this.#base, range));
+    const base = this.#baseManifest && (await readBaseBackupBlocks(this.#target, this.#baseManifest, range));
     const writer = await this.#target.create(name);
     try {
       const file = new BlockWriter(writer, { name, base });
-      for (const part of rangesWithin(rangeOf(range), contents)) await this.#writePart(file, part);
+      for (const part of rangesWithin(rangeOf(range), contents)) await this.#writeKeyRange(file, part);
       const index = await file.finish();
       await writeIndex(this.#target, name, index);
       return index;
@@ -305,18 +305,18 @@ class SnapshotBackup {
     }
   }
 
-  async #writePart(file: BlockWriter, range: KeyRange): Promise<void> {
+  async #writeKeyRange(file: BlockWriter, range: KeyRange): Promise<void> {
     const scanner = this.#snapshot.scan(range, {});
     try {
       for (;;) {
         // Uncached data is returned in packed form only for large pages. Small pages would fill the cache and cost
         // three times as much.
-        const packed = (await scanner.nextPacked?.(PAGE_PAIRS)) ?? (await scanner.nextPacked?.(PACKED_PAIRS));
+        const packed = (await scanner.nextPacked?.(KV_PAIRS_PER_PAGE)) ?? (await scanner.nextPacked?.(PACKED_PAIRS));
         if (packed !== undefined && packed.count > 0) {
           await file.addPacked(packed);
           packed.release?.();
         } else {
-          const pairs = await scanner.next(PAGE_PAIRS);
+          const pairs = await scanner.next(KV_PAIRS_PER_PAGE);
           if (pairs.length === 0) return;
           await file.addPairs(pairs);
         }
@@ -333,8 +333,8 @@ class SnapshotBackup {
   async #throttle(bytes: number): Promise<void> {
     const { clock, timers, garbage } = this.#source;
     const { maxBytesPerSecond, checkInterrupted, progress } = this.#options;
-    this.#bytes += bytes;
-    progress(this.#bytes, this.#done / this.#plan.ranges.length);
+    this.#processedBytes += bytes;
+    progress(this.#processedBytes, this.#completedCount / this.#plan.ranges.length);
     checkInterrupted();
     this.#workers.checkOthers();
     const nowMs = clock.monotonicMs();
@@ -342,7 +342,7 @@ class SnapshotBackup {
       this.#gcHoldRenewedMs = nowMs;
       await garbage.hold(this.#snapshot.ts);
     }
-    const aheadMs = (this.#bytes / maxBytesPerSecond) * 1000 - (nowMs - this.#sinceMs);
+    const aheadMs = (this.#processedBytes / maxBytesPerSecond) * 1000 - (nowMs - this.#startedAtMs);
     await (aheadMs >= 1 ? pause(timers, aheadMs) : this.#task.yield());
   }
 }

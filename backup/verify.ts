@@ -2,18 +2,18 @@
 
 import { DamagedLog, MAGIC, readEvents } from '../binlog/index.ts';
 import { readIndex } from './block-index.ts';
-import { ownBlocks } from './copied-file.ts';
+import { blocksStoredInFile } from './copied-file.ts';
 import {
-  type CopiedFile,
-  copiesIn,
+  type BackupDataFile,
   folderOf,
+  listBackupFolders,
   type Manifest,
   manifestName,
   readRecord,
   requireMarker,
 } from './layout.ts';
 import { eventsOf, filesBetween } from './log-events.ts';
-import { logFolder, logsIn, readSettings, readShipped, type UploadProgress } from './shipped-log.ts';
+import { logFolder, logsIn, readSettings, readUploadProgress, type UploadProgress } from './shipped-log.ts';
 import { BackupError, type BackupTarget } from './target.ts';
 
 export interface VerifyResult {
@@ -36,7 +36,7 @@ export async function verifyTarget(target: BackupTarget): Promise<VerifyResult> 
     if (!(error instanceof BackupError)) throw error;
     faults.push(error.message);
   };
-  for (const folder of await copiesIn(target)) {
+  for (const folder of await listBackupFolders(target)) {
     const before = faults.length;
     const manifest = await readRecord<Manifest>(target, manifestName(folder)).catch(addFault);
     if (manifest !== undefined)
@@ -55,7 +55,7 @@ export async function verifyTarget(target: BackupTarget): Promise<VerifyResult> 
 
 /** Verifies every binlog event up to the uploaded position. */
 async function verifyLog(target: BackupTarget, start: string): Promise<VerifyResult['logs'][number] | undefined> {
-  const to = await readShipped(target, start);
+  const to = await readUploadProgress(target, start);
   if (to === undefined) return undefined;
   await readSettings(target, start);
   const names = (await target.list(logFolder(start))).filter((name) => /\.\d+$/.test(name) && name <= to.file);
@@ -91,13 +91,13 @@ type VerifiedBlocks = Map<string, Map<number, number>>;
 async function verifyFile(
   target: BackupTarget,
   manifest: Manifest,
-  file: CopiedFile,
+  file: BackupDataFile,
   sound: VerifiedBlocks,
 ): Promise<void> {
   const name = `${folderOf(manifest)}/${file.file}`;
   const own = new Map<number, number>();
   sound.set(name, own);
-  for await (const _ of ownBlocks(target, name, file, ({ at, checksum }) => own.set(at, checksum)));
+  for await (const _ of blocksStoredInFile(target, name, file, ({ at, checksum }) => own.set(at, checksum)));
   if (manifest.base === undefined) return;
   const index = await readIndex(target, name);
   if (index === undefined) throw new BackupError(`the index of ${target.url}/${name} is missing: use another backup`);

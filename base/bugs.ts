@@ -10,7 +10,7 @@ export const RECOVERED_BUG = 'recovered from an internal error; please report it
 /** Each message is reported once. Beyond this number, the least recent is forgotten and may be reported again. */
 const MAX_TRACKED_BUGS = 100;
 
-const reported = new LruCache<string, true>(MAX_TRACKED_BUGS);
+const reportedBugs = new LruCache<string, true>(MAX_TRACKED_BUGS);
 let report = (error: Error): void =>
   process.emitWarning(`Shoal ${RECOVERED_BUG}: ${error.stack}`, { code: 'SHOAL_BUG' });
 
@@ -28,8 +28,8 @@ export function isBug(error: unknown): error is Error {
 
 /** Call it with an error that is otherwise ignored. */
 export function reportIfBug(error: unknown): undefined {
-  if (!isBug(error) || reported.get(error.message) === true) return;
-  reported.set(error.message, true);
+  if (!isBug(error) || reportedBugs.get(error.message) === true) return;
+  reportedBugs.set(error.message, true);
   report(error);
 }
 

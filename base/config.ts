@@ -8,14 +8,14 @@
  */
 
 import type { z } from 'zod';
-import { ConfigError, ConfigFile, isTree, type Tree } from './config-file.ts';
+import { ConfigError, ConfigFile, type ConfigTree, isConfigTree } from './config-file.ts';
 import { closestName } from './spelling.ts';
 
-function merge(base: Tree, over: Tree): Tree {
-  const merged: Tree = { ...base };
+function merge(base: ConfigTree, over: ConfigTree): ConfigTree {
+  const merged: ConfigTree = { ...base };
   for (const [key, value] of Object.entries(over)) {
     const old = merged[key];
-    merged[key] = isTree(old) && isTree(value) ? merge(old, value) : value;
+    merged[key] = isConfigTree(old) && isConfigTree(value) ? merge(old, value) : value;
   }
   return merged;
 }
@@ -36,16 +36,16 @@ function isKubernetesServiceVariable(name: string, text: string | undefined): bo
   return name.endsWith('_PORT') && /^(tcp|udp|sctp):\/\//.test(text ?? '');
 }
 
-function fromEnvironment(defaults: Tree, variables: Readonly<Record<string, string | undefined>>): Tree {
-  const tree: Tree = {};
+function fromEnvironment(defaults: ConfigTree, variables: Readonly<Record<string, string | undefined>>): ConfigTree {
+  const tree: ConfigTree = {};
   const known = new Set<string>();
   for (const [table, settings] of Object.entries(defaults)) {
-    for (const key of Object.keys(isTree(settings) ? settings : {})) {
+    for (const key of Object.keys(isConfigTree(settings) ? settings : {})) {
       const name = `SHOAL_${table}_${key}`.replaceAll('-', '_').toUpperCase();
       known.add(name);
       const text = variables[name];
       if (text !== undefined && !isKubernetesServiceVariable(name, text))
-        tree[table] = { ...(tree[table] as Tree | undefined), [key]: parseScalar(text) };
+        tree[table] = { ...(tree[table] as ConfigTree | undefined), [key]: parseScalar(text) };
     }
   }
   const unknown = Object.keys(variables).find(
@@ -61,9 +61,9 @@ function suggestion(name: string | undefined): string {
 }
 
 /** Returns the key or table that is probably meant: one with a similar name, at best in the same table. */
-function intendedKey(defaults: Tree, path: readonly PropertyKey[]): string | undefined {
+function intendedKey(defaults: ConfigTree, path: readonly PropertyKey[]): string | undefined {
   const keys = Object.entries(defaults).flatMap(([table, settings]) =>
-    Object.keys(isTree(settings) ? settings : {}).map((key) => ({ table, key })),
+    Object.keys(isConfigTree(settings) ? settings : {}).map((key) => ({ table, key })),
   );
   const given = String(path.at(-1));
   const among = (candidates: typeof keys): string | undefined => {
@@ -78,8 +78,8 @@ function intendedKey(defaults: Tree, path: readonly PropertyKey[]): string | und
 }
 
 function hasKey(tree: unknown, [table, key]: readonly PropertyKey[]): boolean {
-  const settings = isTree(tree) ? tree[String(table)] : undefined;
-  return key === undefined ? settings !== undefined : isTree(settings) && String(key) in settings;
+  const settings = isConfigTree(tree) ? tree[String(table)] : undefined;
+  return key === undefined ? settings !== undefined : isConfigTree(settings) && String(key) in settings;
 }
 
 export interface ConfigSources {
@@ -91,9 +91,9 @@ export interface ConfigSources {
 
 /** Merges and validates the sources. Throws a ConfigError that names the key and the problem. */
 export function loadConfig<Schema extends z.ZodType>(schema: Schema, sources: ConfigSources): z.infer<Schema> {
-  const defaults = schema.parse({}) as Tree;
+  const defaults = schema.parse({}) as ConfigTree;
   const file = sources.file && new ConfigFile(sources.file.path, sources.file.text);
-  const overrides = merge(fromEnvironment(defaults, sources.environment), sources.flags as Tree);
+  const overrides = merge(fromEnvironment(defaults, sources.environment), sources.flags as ConfigTree);
   const result = schema.safeParse(merge(file?.values ?? {}, overrides));
   if (result.success) return result.data;
   const origin = (path: readonly PropertyKey[]): string =>

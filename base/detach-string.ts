@@ -1,7 +1,7 @@
 /** Copies a substring so that it does not keep its source string in memory. */
 
 /** V8 already copies substrings that are shorter than this. */
-const MIN_SLICED_LENGTH = 13;
+const MIN_SLICED_STRING_LENGTH = 13;
 /** Longer strings are not copied, because their own length already dominates the memory accounting. */
 const MAX_COPIED_LENGTH = 1 << 18;
 
@@ -10,5 +10,5 @@ const MAX_COPIED_LENGTH = 1 << 18;
  * alive, so call this before storing one for a long time.
  */
 export function detachString(text: string): string {
-  return text.length < MIN_SLICED_LENGTH || text.length > MAX_COPIED_LENGTH ? text : ` ${text}`.slice(1);
+  return text.length < MIN_SLICED_STRING_LENGTH || text.length > MAX_COPIED_LENGTH ? text : ` ${text}`.slice(1);
 }

@@ -11,17 +11,17 @@
  */
 
 /** The collection is replaced once the number of insertions exceeds its size by this much. */
-const REBUILD_INTERVAL = 64;
+const MIN_INSERTS_BETWEEN_REBUILDS = 64;
 /** A larger collection is not replaced, because its entries are not short-lived. */
-const MAX_COPIED_ENTRIES = 1024;
+const MAX_SIZE_FOR_REBUILD = 1024;
 
 function isRebuildDue(added: number, size: number): boolean {
-  return added >= REBUILD_INTERVAL + size && size <= MAX_COPIED_ENTRIES;
+  return added >= MIN_INSERTS_BETWEEN_REBUILDS + size && size <= MAX_SIZE_FOR_REBUILD;
 }
 
 export class GcFriendlyMap<K, V> {
   #entries = new Map<K, V>();
-  #added = 0;
+  #insertsSinceRebuild = 0;
 
   get size(): number {
     return this.#entries.size;
@@ -36,9 +36,9 @@ export class GcFriendlyMap<K, V> {
   }
 
   set(key: K, value: V): void {
-    if (isRebuildDue(++this.#added, this.#entries.size)) {
+    if (isRebuildDue(++this.#insertsSinceRebuild, this.#entries.size)) {
       this.#entries = new Map(this.#entries);
-      this.#added = 0;
+      this.#insertsSinceRebuild = 0;
     }
     this.#entries.set(key, value);
   }
@@ -70,16 +70,16 @@ export class GcFriendlyMap<K, V> {
 
 export class GcFriendlySet<T> {
   #members = new Set<T>();
-  #added = 0;
+  #insertsSinceRebuild = 0;
 
   get size(): number {
     return this.#members.size;
   }
 
   add(member: T): void {
-    if (isRebuildDue(++this.#added, this.#members.size)) {
+    if (isRebuildDue(++this.#insertsSinceRebuild, this.#members.size)) {
       this.#members = new Set(this.#members);
-      this.#added = 0;
+      this.#insertsSinceRebuild = 0;
     }
     this.#members.add(member);
   }

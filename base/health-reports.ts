@@ -3,19 +3,19 @@
 import type { Clock } from './env/env.ts';
 
 /** A report is ignored after this time. */
-const VALID_MS = 3000;
+const REPORT_TTL_MS = 3000;
 /** How long a disk must have been full to count as a trouble. Members that share the disk have reported it by then. */
-export const FULL_DISK_ONSET_MS = 2500;
+export const FULL_DISK_DEBOUNCE_MS = 2500;
 
 export class HealthReports<Id, Trouble, Report extends { readonly trouble: Trouble | undefined }> {
   readonly #clock: Clock;
-  readonly #troubles: readonly Trouble[];
+  readonly #problemKinds: readonly Trouble[];
   readonly #latestReports = new Map<Id, { readonly report: Report; readonly atMs: number }>();
 
   /** `troubles` lists the mildest first. */
   constructor(clock: Clock, troubles: readonly Trouble[]) {
     this.#clock = clock;
-    this.#troubles = troubles;
+    this.#problemKinds = troubles;
   }
 
   set(id: Id, report: Report): void {
@@ -25,7 +25,7 @@ export class HealthReports<Id, Trouble, Report extends { readonly trouble: Troub
   /** Returns the member's report, unless it is outdated. */
   get(id: Id): Report | undefined {
     const heard = this.#latestReports.get(id);
-    if (heard === undefined || this.#clock.monotonicMs() - heard.atMs < VALID_MS) return heard?.report;
+    if (heard === undefined || this.#clock.monotonicMs() - heard.atMs < REPORT_TTL_MS) return heard?.report;
     this.#latestReports.delete(id);
     return undefined;
   }
@@ -40,7 +40,7 @@ export class HealthReports<Id, Trouble, Report extends { readonly trouble: Troub
 
   /** Returns 0 for no trouble, and more for a worse one. */
   severityOf(trouble: Trouble | undefined): number {
-    return trouble === undefined ? 0 : 1 + this.#troubles.indexOf(trouble);
+    return trouble === undefined ? 0 : 1 + this.#problemKinds.indexOf(trouble);
   }
 
   /** Returns the member's trouble if it is worse than `own`. */

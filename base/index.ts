@@ -22,7 +22,7 @@ export {
   decodeDouble,
   decodeInt64,
   decodeUint64,
-  decodeUint64Int,
+  decodeUint64PreferNumber,
   encodeBytes,
   encodeDouble,
   encodeInt64,
@@ -70,11 +70,11 @@ export { InterruptibleWaits } from './env/interruptible-waits.ts';
 export { type FileImage, MemoryDisk } from './env/memory-disk.ts';
 export { openFilesLimit } from './env/open-files.ts';
 export {
-  type NewFile,
   OutsideFileError,
   type OutsideFiles,
   type RandomAccessFile,
   type SourceFile,
+  type WritableOutputFile,
 } from './env/outside-files.ts';
 export { pause, within } from './env/pauses.ts';
 export { PeriodicTask } from './env/periodic-task.ts';
@@ -84,13 +84,13 @@ export { loadInstalled, programDirectory } from './env/real/installed-package.ts
 export { realEnv } from './env/real/real-env.ts';
 export { realOutsideFiles } from './env/real/real-outside-files.ts';
 export { backgroundProcesses, connectToParent, realProcesses } from './env/real/real-processes.ts';
-export { realThreads, startThread, threadStart } from './env/real/real-threads.ts';
+export { parentThreadLink, realThreads, startThread } from './env/real/real-threads.ts';
 export { runtime } from './env/real/runtime.ts';
 export { acceptTlsByRelay } from './env/real/tls-relay.ts';
 export { listenOnSocket } from './env/real/unix-socket.ts';
 export { wallClock } from './env/real/wall-clock.ts';
 export { SeededRandom } from './env/seeded-random.ts';
-export type { Thread, ThreadStart } from './env/threads.ts';
+export type { ParentThreadLink, Thread } from './env/threads.ts';
 export { type SpanOptions, TRACE_PARENT_BYTES, type Tracer, traceParentOf } from './env/trace.ts';
 export { unavailableInBrowser } from './env/unavailable.ts';
 export { messageOf } from './error-message.ts';
@@ -108,7 +108,7 @@ export {
   whyTooNew,
 } from './feature-versions.ts';
 export { GcFriendlyMap, GcFriendlySet } from './gc-friendly-map.ts';
-export { FULL_DISK_ONSET_MS, HealthReports } from './health-reports.ts';
+export { FULL_DISK_DEBOUNCE_MS, HealthReports } from './health-reports.ts';
 export { Hysteresis } from './hysteresis.ts';
 export type {
   ColumnId,
@@ -137,7 +137,7 @@ export {
 } from './ids.ts';
 export { createLogger, type Logger } from './log.ts';
 export { apportion } from './memory/apportion.ts';
-export { paceHeap } from './memory/heap-pacing.ts';
+export { startHeapGrowthTuning } from './memory/heap-pacing.ts';
 export { MemoryBudget } from './memory/memory-budget.ts';
 export {
   defaultBudgetMb,
@@ -166,14 +166,14 @@ export {
   yieldNow,
   yieldToSockets,
 } from './scheduler/task.ts';
-export { isMuchSlower, SLOW_DISK_ONSET_MS, SyncLatency, typicalOf } from './slow-disk.ts';
+export { isMuchSlower, medianLatency, SLOW_DISK_DEBOUNCE_MS, SyncLatency } from './slow-disk.ts';
 export { SoftMap } from './soft-map.ts';
 export { cooperativeSort } from './sort/cooperative-sort.ts';
 export { ExternalSort } from './sort/external-sort.ts';
 export {
   arrayOrder,
   type BatchSource,
-  type Gather,
+  type GatherRows,
   KWayMerge,
   type RowOrder,
   singleBatch,

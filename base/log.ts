@@ -23,11 +23,11 @@ const SECRETS = ['password', 'authenticationString', 'privateKey'];
  * The most output to buffer while standard error is not writable, for example on a full disk. Further lines are
  * dropped.
  */
-const MAX_WAITING_BYTES = 1 << 20;
+const MAX_BUFFERED_BYTES = 1 << 20;
 
 /** The server keeps running even if its log cannot be written. */
 function standardError(): DestinationStream {
-  const stream = pino.destination({ dest: 2, sync: true, maxLength: MAX_WAITING_BYTES, retryEAGAIN: () => false });
+  const stream = pino.destination({ dest: 2, sync: true, maxLength: MAX_BUFFERED_BYTES, retryEAGAIN: () => false });
   stream.on('error', () => undefined);
   return isatty(2) ? { write: (line) => void stream.write(readableLine(line)) } : stream;
 }

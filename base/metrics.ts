@@ -24,7 +24,7 @@ export interface LabelledValue {
 }
 
 /** The longest interval that a timer accepts. */
-const NEVER_MS = 2 ** 31 - 1;
+const MAX_TIMER_DELAY_MS = 2 ** 31 - 1;
 const NANOSECONDS_PER_SECOND = 1e9;
 
 export class Metrics {
@@ -38,7 +38,11 @@ export class Metrics {
 
   /** Adds the standard process metrics: CPU, memory, event loop delay and garbage collection. */
   collectProcessMetrics(): void {
-    collectDefaultMetrics({ register: this.#registry, prefix: 'shoal_', eventLoopMonitoringPrecision: NEVER_MS });
+    collectDefaultMetrics({
+      register: this.#registry,
+      prefix: 'shoal_',
+      eventLoopMonitoringPrecision: MAX_TIMER_DELAY_MS,
+    });
     this.#replaceEventLoopDelay();
   }
 

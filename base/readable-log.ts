@@ -27,7 +27,7 @@ function printable(text: string): string {
   );
 }
 
-function shown(value: unknown): string {
+function formatFieldValue(value: unknown): string {
   return printable(typeof value === 'string' ? value : JSON.stringify(value));
 }
 
@@ -36,8 +36,8 @@ export function readableLine(json: string): string {
   const { time, level, msg = '', err, error, ...fields } = JSON.parse(json) as LogLine;
   const at = new Date(time).toTimeString().slice(0, 8);
   const cause = err?.message ?? error;
-  const why = cause === undefined ? '' : `: ${shown(cause)}`;
-  const others = Object.entries(fields).map(([name, value]) => `${name} ${shown(value)}`);
+  const why = cause === undefined ? '' : `: ${formatFieldValue(cause)}`;
+  const others = Object.entries(fields).map(([name, value]) => `${name} ${formatFieldValue(value)}`);
   const details = others.length === 0 ? '' : ` (${others.join(', ')})`;
   return `${at} ${(LEVELS[level] ?? String(level)).padEnd(5)} ${printable(msg)}${why}${details}\n`;
 }

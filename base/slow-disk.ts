@@ -10,11 +10,11 @@ const SLOW_SYNC_MS = 80;
 /** A slow disk takes this many times as long as the others. */
 const SLOW_FACTOR = 4;
 /** How long a disk must stay slow before its member gives up leadership. */
-export const SLOW_DISK_ONSET_MS = 2500;
-const SAMPLES = 5;
+export const SLOW_DISK_DEBOUNCE_MS = 2500;
+const LATENCY_SAMPLE_COUNT = 5;
 const SLOW_IN_A_ROW = 3;
 /** A sync that is still running counts as the latency once it has taken this long. */
-const STUCK_MS = 1000;
+const STUCK_SYNC_MS = 1000;
 
 /**
  * Measures the latency of a log's syncs. The time in which the event loop was busy is left out, because a leader that
@@ -23,27 +23,27 @@ const STUCK_MS = 1000;
 export class SyncLatency {
   readonly #clock: Pick<Clock, 'monotonicMs' | 'idleMs'>;
   readonly #samples: number[] = [];
-  #beganMs: number | undefined;
+  #syncStartedAtMs: number | undefined;
 
   constructor(clock: Pick<Clock, 'monotonicMs' | 'idleMs'>) {
     this.#clock = clock;
   }
 
   begin(): void {
-    this.#beganMs = this.#nowMs();
+    this.#syncStartedAtMs = this.#nowMs();
   }
 
   end(): void {
-    if (this.#samples.push(this.#runningMs()) > SAMPLES) this.#samples.shift();
-    this.#beganMs = undefined;
+    if (this.#samples.push(this.#currentSyncElapsedMs()) > LATENCY_SAMPLE_COUNT) this.#samples.shift();
+    this.#syncStartedAtMs = undefined;
   }
 
   /** The median of the last few syncs, or undefined before the first. */
   get medianMs(): number | undefined {
-    const runningMs = this.#runningMs();
+    const runningMs = this.#currentSyncElapsedMs();
     const sorted = this.#samples.toSorted((a, b) => a - b);
     const medianMs = sorted[(sorted.length - 1) >> 1];
-    return runningMs >= STUCK_MS ? Math.max(runningMs, medianMs ?? 0) : medianMs;
+    return runningMs >= STUCK_SYNC_MS ? Math.max(runningMs, medianMs ?? 0) : medianMs;
   }
 
   /**
@@ -51,9 +51,9 @@ export class SyncLatency {
    * slow, because single ones often are on a busy machine.
    */
   isSlow(othersMs: readonly number[]): boolean {
-    const runningMs = this.#runningMs();
+    const runningMs = this.#currentSyncElapsedMs();
     const fastestMs = this.#samples.length < SLOW_IN_A_ROW ? 0 : Math.min(...this.#samples.slice(-SLOW_IN_A_ROW));
-    return isMuchSlower(runningMs >= STUCK_MS ? runningMs : fastestMs, typicalOf(othersMs));
+    return isMuchSlower(runningMs >= STUCK_SYNC_MS ? runningMs : fastestMs, medianLatency(othersMs));
   }
 
   /**
@@ -61,12 +61,12 @@ export class SyncLatency {
    * long to show that its disk is slow, or that it has recovered.
    */
   needsProbe(othersMs: readonly number[]): boolean {
-    if (this.#beganMs !== undefined) return false;
-    return this.isSlow(othersMs) || isMuchSlower(this.#samples.at(-1), typicalOf(othersMs));
+    if (this.#syncStartedAtMs !== undefined) return false;
+    return this.isSlow(othersMs) || isMuchSlower(this.#samples.at(-1), medianLatency(othersMs));
   }
 
-  #runningMs(): number {
-    return this.#beganMs === undefined ? 0 : this.#nowMs() - this.#beganMs;
+  #currentSyncElapsedMs(): number {
+    return this.#syncStartedAtMs === undefined ? 0 : this.#nowMs() - this.#syncStartedAtMs;
   }
 
   #nowMs(): number {
@@ -79,6 +79,6 @@ export function isMuchSlower(ownMs: number | undefined, otherMs: number | undefi
 }
 
 /** Returns the upper median, so that a slow disk is slower than most of the others. */
-export function typicalOf(latenciesMs: readonly number[]): number | undefined {
+export function medianLatency(latenciesMs: readonly number[]): number | undefined {
   return latenciesMs.toSorted((a, b) => a - b)[latenciesMs.length >> 1];
 }

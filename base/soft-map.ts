@@ -3,14 +3,14 @@
  * earlier if the heap is nearly full.
  */
 
-const all: { forget(): void }[] = [];
+const allSoftMaps: { forget(): void }[] = [];
 
 /** Use it only for module-level constants, because a SoftMap itself is never garbage-collected. */
 export class SoftMap<K extends object, V> {
   #entries = new WeakMap<K, V>();
 
   constructor() {
-    all.push(this);
+    allSoftMaps.push(this);
   }
 
   get(key: K): V | undefined {
@@ -27,5 +27,5 @@ export class SoftMap<K extends object, V> {
 }
 
 export function forgetSoftMaps(): void {
-  for (const map of all) map.forget();
+  for (const map of allSoftMaps) map.forget();
 }

@@ -3,19 +3,19 @@
  * first read.
  */
 
-const PARTS_PER_PIECE = 4096;
+const STRINGS_PER_JOIN = 4096;
 
 export class TextBuilder {
   #parts: string[] = [];
-  #pieces = '';
+  #joinedText = '';
 
   add(part: string): void {
-    if (this.#parts.push(part) < PARTS_PER_PIECE) return;
-    this.#pieces += this.#parts.join('');
+    if (this.#parts.push(part) < STRINGS_PER_JOIN) return;
+    this.#joinedText += this.#parts.join('');
     this.#parts = [];
   }
 
   toString(): string {
-    return this.#pieces + this.#parts.join('');
+    return this.#joinedText + this.#parts.join('');
   }
 }

@@ -23,7 +23,7 @@ export interface UnicodeForm {
 const SIGNATURE_BYTES = 4;
 const LONE_SURROGATE = /\p{Surrogate}/u;
 /** The first bytes of files that are often mistaken for text, in hexadecimal. */
-const OTHER_FORMATS: readonly (readonly [RegExp, string])[] = [
+const OTHER_FORMAT_SIGNATURES: readonly (readonly [RegExp, string])[] = [
   [/^(fffe0000|0000feff)/, 'the file is in UTF-32; save it as UTF-8'],
   [/^1f8b08/, 'the file is compressed with gzip; decompress it first'],
   [/^504b0304/, 'the file is a ZIP archive; extract it first'],
@@ -35,7 +35,7 @@ const OTHER_FORMATS: readonly (readonly [RegExp, string])[] = [
  */
 export function unicodeFormOf(start: Uint8Array): UnicodeForm {
   const hex = Buffer.from(start.subarray(0, SIGNATURE_BYTES)).toString('hex');
-  for (const [signature, problem] of OTHER_FORMATS) if (signature.test(hex)) throw new TextFileError(problem);
+  for (const [signature, problem] of OTHER_FORMAT_SIGNATURES) if (signature.test(hex)) throw new TextFileError(problem);
   if (hex.startsWith('efbbbf')) return { encoding: 'utf-8', markBytes: 3 };
   if (hex.startsWith('fffe')) return { encoding: 'utf-16le', markBytes: 2 };
   if (hex.startsWith('feff')) return { encoding: 'utf-16be', markBytes: 2 };
@@ -47,16 +47,17 @@ export function unicodeFormOf(start: Uint8Array): UnicodeForm {
 export class TextFileDecoder {
   #encoding: UnicodeForm['encoding'] | undefined;
   /** The start of the file while it is too short to recognize, or an incomplete character. */
-  #held: Buffer = Buffer.alloc(0);
+  #undecodedBytes: Buffer = Buffer.alloc(0);
   #line = 1;
 
   /** Returns the converted bytes that are complete. Throws TextFileError. */
   write(chunk: Uint8Array, { isLast = false } = {}): Buffer {
-    let bytes = this.#held.length === 0 ? partOf(chunk, 0, chunk.length) : Buffer.concat([this.#held, chunk]);
-    this.#held = Buffer.alloc(0);
+    let bytes =
+      this.#undecodedBytes.length === 0 ? partOf(chunk, 0, chunk.length) : Buffer.concat([this.#undecodedBytes, chunk]);
+    this.#undecodedBytes = Buffer.alloc(0);
     if (this.#encoding === undefined) {
       if (bytes.length < SIGNATURE_BYTES && !isLast) {
-        this.#held = Buffer.from(bytes);
+        this.#undecodedBytes = Buffer.from(bytes);
         return Buffer.alloc(0);
       }
       const { encoding, markBytes } = unicodeFormOf(bytes);
@@ -70,10 +71,10 @@ export class TextFileDecoder {
     const units = Buffer.from(bytes.subarray(0, bytes.length - (bytes.length % 2)));
     const all = (this.#encoding === 'utf-16be' ? units.swap16() : units).toString('utf16le');
     const text = /[\ud800-\udbff]/.test(all.slice(-1)) ? all.slice(0, -1) : all;
-    this.#held = Buffer.from(bytes.subarray(2 * text.length));
+    this.#undecodedBytes = Buffer.from(bytes.subarray(2 * text.length));
     const invalidAt = text.search(LONE_SURROGATE);
     this.#line += lineAt(text, invalidAt < 0 ? text.length : invalidAt) - 1;
-    if (invalidAt >= 0 || (isLast && this.#held.length > 0))
+    if (invalidAt >= 0 || (isLast && this.#undecodedBytes.length > 0))
       throw new TextFileError(`line ${this.#line}: the text is not valid UTF-16`);
     return Buffer.from(text);
   }

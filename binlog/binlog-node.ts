@@ -30,10 +30,10 @@ import {
   decodeBinlogStart,
   encodeBinlogRecord,
   inTransaction,
-  type LogEventLine,
   type LogFile,
   type LogPosition,
   type LogStatus,
+  type ShowBinlogEventsRow,
 } from '../sql/index.ts';
 import { ChangesCollectedError, type FeedStall, type Storage } from '../tikv-lite/index.ts';
 import { eventFormatAt, useNewestFormat } from './event-format.ts';
@@ -41,9 +41,9 @@ import { IncompleteLog } from './files/recover-log.ts';
 import { startNoteCleanup } from './note-cleanup.ts';
 import { HistoryLostError, Pipeline, type PipelineOptions } from './pipeline.ts';
 import type { ServedLog } from './serve/served-log.ts';
-import { CATCH_UP_MS, servePipeline } from './serve-pipeline.ts';
-import { earliest, mayBeSideLog, SideLogs } from './side-logs.ts';
-import { type OtherWriters, takeOver } from './take-over.ts';
+import { CATCH_UP_TIMEOUT_MS, servePipeline } from './serve-pipeline.ts';
+import { earliest, mayBeSecondaryLog, SecondaryBinlogs } from './side-logs.ts';
+import { copyLogFromPeer, type PeerBinlogNodes } from './take-over.ts';
 
 export interface BinlogOptions extends PipelineOptions {
   /** The source UUID of the GTIDs that Shoal assigns. */
@@ -53,7 +53,7 @@ export interface BinlogOptions extends PipelineOptions {
   /** The active feature version of a single server. The default is the newest. */
   readonly featureVersion?: number | undefined;
   /** The other binlog nodes, from which this node can copy files after it has fallen too far behind. */
-  readonly others?: OtherWriters | undefined;
+  readonly others?: PeerBinlogNodes | undefined;
 }
 
 interface RunningLog {
@@ -72,7 +72,7 @@ const RECORD_BYTES = 1 << 20;
 
 export class BinlogNode implements BinaryLog {
   readonly #options: BinlogOptions;
-  readonly #running: Promise<void>;
+  readonly #runLoop: Promise<void>;
   /** The most recently opened pipeline. After it has ended, its files still report their last state. */
   #current: RunningLog | undefined;
   /** Settles with the next attempt to open the log. */
@@ -81,22 +81,27 @@ export class BinlogNode implements BinaryLog {
   #historyLostError: HistoryLostError | undefined;
   #hasLostHistory = false;
   /** True from the first attempt to copy the files of another node until the log is open or has stopped. */
-  #isCopying = false;
-  #endPause: (() => void) | undefined;
+  #isCopyingFromPeer = false;
+  #cancelRetryPause: (() => void) | undefined;
   #isClosed = false;
-  readonly #noteCleanup: PeriodicTask;
-  readonly #resetChecks: PeriodicTask;
-  readonly #sideLogs: SideLogs;
+  readonly #metadataCleanupTask: PeriodicTask;
+  readonly #binlogResetPollTask: PeriodicTask;
+  readonly #sideLogs: SecondaryBinlogs;
 
   private constructor(options: BinlogOptions) {
     this.#options = options;
-    this.#sideLogs = new SideLogs(options);
+    this.#sideLogs = new SecondaryBinlogs(options);
     this.#opening = this.#open();
-    this.#running = this.#run();
-    this.#noteCleanup = startNoteCleanup(options.storage, options.env.timers, options.logger, () => this.neededAfter);
-    const round = (): Promise<void> => this.#followReset();
-    this.#resetChecks = new PeriodicTask({ timers: options.env.timers, intervalMs: RETRY_MS, round });
-    if (options.others !== undefined) this.#resetChecks.start();
+    this.#runLoop = this.#run();
+    this.#metadataCleanupTask = startNoteCleanup(
+      options.storage,
+      options.env.timers,
+      options.logger,
+      () => this.neededAfter,
+    );
+    const round = (): Promise<void> => this.#applyBinlogReset();
+    this.#binlogResetPollTask = new PeriodicTask({ timers: options.env.timers, intervalMs: RETRY_MS, round });
+    if (options.others !== undefined) this.#binlogResetPollTask.start();
   }
 
   /**
@@ -120,13 +125,13 @@ export class BinlogNode implements BinaryLog {
 
   async close(): Promise<void> {
     this.#isClosed = true;
-    this.#noteCleanup.close();
-    this.#resetChecks.close();
-    await Promise.all([this.#noteCleanup.untilIdle(), this.#resetChecks.untilIdle()]);
-    this.#endPause?.();
+    this.#metadataCleanupTask.close();
+    this.#binlogResetPollTask.close();
+    await Promise.all([this.#metadataCleanupTask.untilIdle(), this.#binlogResetPollTask.untilIdle()]);
+    this.#cancelRetryPause?.();
     const running = await this.#opening.catch(reportIfBug);
     await running?.pipeline.close();
-    await this.#running;
+    await this.#runLoop;
     await this.#sideLogs.close();
   }
 
@@ -154,7 +159,8 @@ export class BinlogNode implements BinaryLog {
   /** Returns why another node should be asked for this log or file, or undefined if this one can respond. */
   whyUnavailable(name: string): string | undefined {
     if (this.#isClosed) return 'it is stopping';
-    if (this.#isCopying && !this.#hasLostHistory) return 'it has yet to copy missing files from another binlog node';
+    if (this.#isCopyingFromPeer && !this.#hasLostHistory)
+      return 'it has yet to copy missing files from another binlog node';
     return this.#sideLogs.hasLost(name) ? `${name} is not being written` : undefined;
   }
 
@@ -178,9 +184,10 @@ export class BinlogNode implements BinaryLog {
         this.#historyLostError = error;
       }
     }
-    if (!(await this.#takeOver(this.#historyLostError))) {
-      if ((await readStart(this.#options.storage)).start.hasEnded !== true) throw this.#stop(this.#historyLostError);
-      await this.#startSuccessor(this.#historyLostError);
+    if (!(await this.#copyLogFromPeer(this.#historyLostError))) {
+      if ((await readBinlogStart(this.#options.storage)).start.hasEnded !== true)
+        throw this.#stopOnLostHistory(this.#historyLostError);
+      await this.#startSuccessorLog(this.#historyLostError);
     }
     this.#historyLostError = undefined;
     this.#hasLostHistory = false;
@@ -189,19 +196,19 @@ export class BinlogNode implements BinaryLog {
 
   /** Replaces incomplete files with those of another node. Rejects with `error` if no other node has them. */
   async #replaceFiles(error: IncompleteLog): Promise<RunningLog> {
-    const { start } = await readStart(this.#options.storage);
-    if (!(await this.#takeOver({ message: error.problem, start }, { isIncomplete: true }))) throw error;
+    const { start } = await readBinlogStart(this.#options.storage);
+    if (!(await this.#copyLogFromPeer({ message: error.problem, start }, { isIncomplete: true }))) throw error;
     return this.#openOnce();
   }
 
   /** Stops the binlog. Continuing would omit committed transactions, so only the operator may decide that. */
-  #stop({ message }: HistoryLostError): Error {
+  #stopOnLostHistory({ message }: HistoryLostError): Error {
     const error = new Error(
       `${BINLOG_HISTORY_LOST} (${message}); run RESET MASTER, then give every consumer a new snapshot`,
     );
     if (!this.#hasLostHistory) this.#options.logger.error(`the binlog has stopped: ${error.message}`);
     this.#hasLostHistory = true;
-    this.#isCopying = false;
+    this.#isCopyingFromPeer = false;
     return error;
   }
 
@@ -209,18 +216,18 @@ export class BinlogNode implements BinaryLog {
    * Copies the missing files from another node. Returns false if no other node has the binlog. Rejects while a node
    * that may have it is unreachable.
    */
-  async #takeOver(
+  async #copyLogFromPeer(
     { message, start }: Pick<HistoryLostError, 'message' | 'start'>,
     { isIncomplete = false } = {},
   ): Promise<boolean> {
     const { others, logger, storage } = this.#options;
-    const record = await readStart(storage);
+    const record = await readBinlogStart(storage);
     // A new binlog was started in the meantime.
     if (record.start.after !== start.after) return true;
     if (others === undefined || record.start.hasEnded === true) return false;
-    this.#isCopying = true;
+    this.#isCopyingFromPeer = true;
     try {
-      await takeOver({ ...this.#options, ...this.#options.env, ...record, isIncomplete }, others.log);
+      await copyLogFromPeer({ ...this.#options, ...this.#options.env, ...record, isIncomplete }, others.log);
       logger.warn(`${message}; copied the missing files from another binlog node`);
       return true;
     } catch (error) {
@@ -231,7 +238,7 @@ export class BinlogNode implements BinaryLog {
 
   async #openOnce(): Promise<RunningLog> {
     const { storage, settings, serverUuid, env } = this.#options;
-    const { start } = await readStart(storage);
+    const { start } = await readBinlogStart(storage);
     const set = start.settings === undefined ? await storage.getLatest(binlogSettingsKey) : undefined;
     const first = start.settings ?? (set === undefined ? settings : decodeBinlogSettings(set));
     const used = (set: BinlogSettings): void => this.#sideLogs.follow(set);
@@ -239,7 +246,7 @@ export class BinlogNode implements BinaryLog {
     used(pipeline.files.settings);
     const served = servePipeline(pipeline, { env, storage, serverUuid, subject: 'the binlog' });
     this.#current = { pipeline, served, start };
-    this.#isCopying = false;
+    this.#isCopyingFromPeer = false;
     return this.#current;
   }
 
@@ -259,31 +266,31 @@ export class BinlogNode implements BinaryLog {
         if (error instanceof HistoryLostError) this.#historyLostError = error;
         else if (!this.#hasLostHistory)
           this.#options.logger.error({ err: error }, 'failed to write the binlog; will retry');
-        await this.#pause();
+        await this.#pauseBeforeRetry();
       }
       if (!this.#isClosed) this.#opening = this.#open();
     }
   }
 
   /** A pipeline learns of RESET MASTER through its change feed. If that is held up, the pipeline has to be ended here. */
-  async #followReset(): Promise<void> {
+  async #applyBinlogReset(): Promise<void> {
     const running = this.#current;
     if (running?.pipeline.holdUp === undefined) return;
-    const { start } = await readStart(this.#options.storage);
+    const { start } = await readBinlogStart(this.#options.storage);
     if (start.after !== running.start.after) await running.pipeline.close();
   }
 
   /** Starts a new binlog after the old one was switched off for a while. Consumers need a new snapshot. */
-  async #startSuccessor({ message, last, start }: HistoryLostError): Promise<void> {
+  async #startSuccessorLog({ message, last, start }: HistoryLostError): Promise<void> {
     this.#options.logger.warn(`${message}; starting a new binlog, so consumers need a new snapshot`);
     // One extra purged GTID represents the transactions that were committed in between.
     await beginLog(this.#options, { purged: Number(last.gtid) + 1, firstFile: last.file + 1 }, start);
   }
 
-  #pause(): Promise<void> {
+  #pauseBeforeRetry(): Promise<void> {
     return new Promise((resolve) => {
       const timer = this.#options.env.timers.after(RETRY_MS, resolve);
-      this.#endPause = () => {
+      this.#cancelRetryPause = () => {
         timer.cancel();
         resolve();
       };
@@ -292,7 +299,7 @@ export class BinlogNode implements BinaryLog {
 
   async #servedLog(): Promise<ServedLog> {
     try {
-      const running = await within(this.#options.env.timers, CATCH_UP_MS, this.#opening);
+      const running = await within(this.#options.env.timers, CATCH_UP_TIMEOUT_MS, this.#opening);
       if (running === undefined) throw new Error('the binlog is still being opened');
       return running.served;
     } catch (error) {
@@ -351,7 +358,7 @@ export class BinlogNode implements BinaryLog {
    */
   async #sideLog(name: string): Promise<ServedLog | undefined> {
     const known = this.#sideLogs.of(name);
-    if (known !== undefined || !mayBeSideLog(name)) return known;
+    if (known !== undefined || !mayBeSecondaryLog(name)) return known;
     await this.#withMainLog((served) => served.status());
     return this.#sideLogs.of(name);
   }
@@ -360,7 +367,7 @@ export class BinlogNode implements BinaryLog {
     return this.#withNamedLog(log, (served) => served.files());
   }
 
-  async *events(from: Partial<LogPosition>): AsyncIterable<LogEventLine> {
+  async *events(from: Partial<LogPosition>): AsyncIterable<ShowBinlogEventsRow> {
     yield* ((await this.#sideLog(from.file ?? '')) ?? (await this.#servedLog())).events(from);
   }
 
@@ -376,7 +383,7 @@ export class BinlogNode implements BinaryLog {
 
 const EMPTY_STATUS: LogStatus = { file: '', position: 0, executed: GtidSet.empty, purged: GtidSet.empty };
 
-async function readStart(storage: Storage): Promise<{ readonly start: BinlogStart; readonly startTs: Ts }> {
+async function readBinlogStart(storage: Storage): Promise<{ readonly start: BinlogStart; readonly startTs: Ts }> {
   const record = await storage.getLatest(binlogStartKey);
   assert(record !== undefined, 'the binlog start record must exist');
   const start = decodeBinlogStart(record);

@@ -10,10 +10,10 @@ import type { CommittedChange } from '../tikv-lite/index.ts';
 import type { LogFiles } from './files/log-files.ts';
 import type { CommittedTransaction } from './merge/committed-transaction.ts';
 import type { TransactionMerge } from './merge/transaction-merge.ts';
-import type { LogEntry, Translation } from './translate/log-entry.ts';
+import type { LogEntry, TranslatedTransaction } from './translate/log-entry.ts';
 import type { Translator } from './translate/translator.ts';
 
-export interface EmitterParts {
+export interface EmitterDependencies {
   /** The start record of the binlog being written. */
   readonly start: BinlogStart;
   readonly merge: TransactionMerge;
@@ -25,25 +25,25 @@ export interface EmitterParts {
   readonly ended: (error: unknown) => void;
 }
 
-export class Emitter {
-  readonly #parts: EmitterParts;
+export class TransactionEmitter {
+  readonly #dependencies: EmitterDependencies;
   #resolvedTs: Ts;
   #writing: Promise<void> | undefined;
   #isClosed = false;
 
-  constructor(parts: EmitterParts) {
-    this.#parts = parts;
+  constructor(parts: EmitterDependencies) {
+    this.#dependencies = parts;
     this.#resolvedTs = parts.files.resumeAfter;
   }
 
   changes(changes: readonly CommittedChange[]): ValueOrPromise<void> {
-    return this.#isClosed ? undefined : this.#parts.merge.add(changes);
+    return this.#isClosed ? undefined : this.#dependencies.merge.add(changes);
   }
 
   resolved(ts: Ts): void {
     this.#resolvedTs = ts;
     if (this.#isClosed || this.#writing !== undefined) return;
-    this.#writing = this.#write().then(
+    this.#writing = this.#writeResolvedTransactions().then(
       () => {
         this.#writing = undefined;
         if (this.#resolvedTs > ts) this.resolved(this.#resolvedTs);
@@ -56,19 +56,19 @@ export class Emitter {
   async close(): Promise<void> {
     this.#isClosed = true;
     await this.#writing;
-    await this.#parts.merge.close();
+    await this.#dependencies.merge.close();
   }
 
   #end(error: unknown): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    this.#parts.ended(error);
+    this.#dependencies.ended(error);
   }
 
   /** Writes all transactions up to the latest resolved ts. */
-  async #write(): Promise<void> {
-    const { merge, files } = this.#parts;
-    const task = new Task(this.#parts);
+  async #writeResolvedTransactions(): Promise<void> {
+    const { merge, files } = this.#dependencies;
+    const task = new Task(this.#dependencies);
     while (!this.#isClosed) {
       const ts = this.#resolvedTs;
       const next = merge.next(ts);
@@ -85,28 +85,28 @@ export class Emitter {
   }
 
   #append(transaction: CommittedTransaction): ValueOrPromise<void> {
-    const translation = this.#parts.translator.translate(transaction);
-    if (isPromise(translation)) return translation.then((arrived) => this.#put(transaction, arrived));
-    return this.#put(transaction, translation);
+    const translation = this.#dependencies.translator.translate(transaction);
+    if (isPromise(translation)) return translation.then((arrived) => this.#writeTranslation(transaction, arrived));
+    return this.#writeTranslation(transaction, translation);
   }
 
   /** A shutdown does not wait for the rest, because the next start repeats the whole commit. */
   async #appendAll(entries: AsyncIterable<LogEntry>): Promise<void> {
     for await (const entry of entries) {
-      await this.#parts.files.append(entry);
+      await this.#dependencies.files.append(entry);
       if (this.#isClosed) return;
     }
   }
 
-  #put(transaction: CommittedTransaction, translation: Translation): ValueOrPromise<void> {
+  #writeTranslation(transaction: CommittedTransaction, translation: TranslatedTransaction): ValueOrPromise<void> {
     const { entries, later, isLogged, settings, rotates, start } = translation;
-    const { files } = this.#parts;
+    const { files } = this.#dependencies;
     transaction.close();
     let appended = isLogged ? files.sync(transaction.commitTs) : undefined;
     for (const entry of entries) appended = chain(appended, () => files.append(entry));
     if (later !== undefined) appended = chain(appended, () => this.#appendAll(later));
     if (settings !== undefined) files.use(settings);
-    if (start !== undefined && start.after !== this.#parts.start.after) this.#end(undefined);
+    if (start !== undefined && start.after !== this.#dependencies.start.after) this.#end(undefined);
     if (!rotates) return appended;
     return isPromise(appended)
       ? appended.then(() => files.rotate(transaction.commitTs))

@@ -3,17 +3,17 @@
 import { hasFeature } from '../base/index.ts';
 import {
   binlogSettingsKey,
-  CASCADE_FORMAT,
   decodeBinlogSettings,
-  EVENT_FORMAT,
   encodeBinlogRecord,
   inTransaction,
+  MIN_FORMAT_FOR_CASCADES,
+  NEWEST_EVENT_FORMAT,
 } from '../sql/index.ts';
 import type { Storage } from '../tikv-lite/index.ts';
 
 /** Returns the newest event format that the active feature version allows. */
 export function eventFormatAt(featureVersion: number): number {
-  return hasFeature(featureVersion, 'recorded-cascades') ? EVENT_FORMAT : CASCADE_FORMAT - 1;
+  return hasFeature(featureVersion, 'recorded-cascades') ? NEWEST_EVENT_FORMAT : MIN_FORMAT_FOR_CASCADES - 1;
 }
 
 /**
@@ -32,5 +32,5 @@ export async function useNewestFormat(storage: Storage, featureVersion: number):
     hasChanged = true;
   });
   if (hasChanged) storage.notices?.publish('settings');
-  return eventFormat === EVENT_FORMAT;
+  return eventFormat === NEWEST_EVENT_FORMAT;
 }

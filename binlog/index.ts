@@ -4,7 +4,7 @@ export { BinlogNode, endLog, gcLimitOf } from './binlog-node.ts';
 export { useNewestFormat } from './event-format.ts';
 export { LogFiles, type LogFilesOptions } from './files/log-files.ts';
 export { EventBuffer } from './format/event-buffer.ts';
-export { DamagedLog, type ReadEvent, readEvents } from './format/event-reader.ts';
+export { DamagedLog, type ParsedEvent, readEvents } from './format/event-reader.ts';
 export {
   CHECKSUM_BYTES,
   EVENT,
@@ -16,10 +16,10 @@ export {
   ROWS_FLAG,
 } from './format/event-types.ts';
 export { gtid, previousGtids, type QueryEvent, query, rotate, xid } from './format/events.ts';
-export { placeEvents, signEvent } from './format/place-events.ts';
+export { assignEventPositions, writeEventChecksum } from './format/place-events.ts';
 export { beginRows, finishRows, imagesOf, writeImage } from './format/rows-event.ts';
 export { readRows, tableNumberOf } from './format/rows-reader.ts';
-export { gtidText, type ReadGtid, readGtid, readQuery } from './format/statement-reader.ts';
+export { gtidText, type ParsedGtidEvent, readGtid, readQuery } from './format/statement-reader.ts';
 export { isReplicated, tableFormat } from './format/table-format.ts';
 export { tableMap } from './format/table-map.ts';
 export { type MappedTable, readTableMap } from './format/table-reader.ts';
@@ -29,8 +29,8 @@ export { TransactionMerge } from './merge/transaction-merge.ts';
 export { hasLog, openBinlogNode } from './open-node.ts';
 export { SessionDecoder } from './replay/session-decoder.ts';
 export { SourceDecoder } from './replay/stream-decoder.ts';
-export { endOfBranch } from './serve/event-lines.ts';
+export { xaPrepareInfo } from './serve/event-lines.ts';
 export { ServedLog } from './serve/served-log.ts';
-export type { OtherWriters } from './take-over.ts';
+export type { PeerBinlogNodes } from './take-over.ts';
 export { type DefinitionChange, definitionChange, TrackedSchema } from './translate/followed-schema.ts';
 export { Translator } from './translate/translator.ts';

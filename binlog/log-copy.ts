@@ -4,17 +4,17 @@
  */
 
 import type { DumpClient, LogPosition } from '../sql/index.ts';
-import { FILE_FLAGS_AT } from './files/listed-files.ts';
+import { FILE_FLAGS_OFFSET } from './files/listed-files.ts';
 import { logName, logNumber } from './files/log-names.ts';
 import {
   CHECKSUM_BYTES,
   EVENT,
   EVENT_FLAG,
+  EVENT_TYPE_OFFSET,
   FLAGS_AT,
   HEADER_BYTES,
   MAGIC,
   POSITION_AT,
-  TYPE_AT,
 } from './format/event-types.ts';
 
 export interface LogCopyOptions {
@@ -26,18 +26,18 @@ export interface LogCopyOptions {
   readonly isEnd?: ((event: Buffer) => boolean) | undefined;
 }
 
-const WRITE_BYTES = 1 << 20;
+const WRITE_BATCH_BYTES = 1 << 20;
 
 export class LogCopy implements DumpClient {
   readonly #options: LogCopyOptions;
   #file = '';
   #position = 0;
   /** The buffered events, which end at `#position`. */
-  #waiting: Buffer[] = [];
-  #waitingBytes = 0;
+  #unwrittenBuffers: Buffer[] = [];
+  #unwrittenBytes = 0;
   #writing: Promise<void> = Promise.resolve();
   #written: LogPosition = { file: '', position: 0 };
-  readonly #wake: (() => void)[] = [];
+  readonly #wakeCallbacks: (() => void)[] = [];
   isGone = false;
 
   constructor(options: LogCopyOptions) {
@@ -50,30 +50,30 @@ export class LogCopy implements DumpClient {
   }
 
   onGone(wake: () => void): void {
-    this.#wake.push(wake);
+    this.#wakeCallbacks.push(wake);
   }
 
   /** Ends the dump. */
   leave(): void {
     this.isGone = true;
-    for (const wake of this.#wake.splice(0)) wake();
+    for (const wake of this.#wakeCallbacks.splice(0)) wake();
   }
 
   send(event: Uint8Array): Promise<void> | undefined {
     if (this.isGone) return undefined;
     const bytes = Buffer.from(event);
-    const type = bytes[TYPE_AT];
+    const type = bytes[EVENT_TYPE_OFFSET];
     if (type === EVENT.heartbeat) return undefined;
     if (type === EVENT.rotate && (bytes.readUInt16LE(FLAGS_AT) & EVENT_FLAG.artificial) !== 0)
-      return this.#moveTo(bytes);
+      return this.#handleRotateEvent(bytes);
     // A dump that starts in the middle of a file repeats the format description, which must not be copied.
     if (type === EVENT.formatDescription && bytes.readUInt32LE(POSITION_AT) === 0) return undefined;
     if (this.#options.isEnd?.(bytes) === true) {
       this.leave();
       return undefined;
     }
-    this.#put(bytes);
-    return this.#waitingBytes < WRITE_BYTES ? undefined : this.flush();
+    this.#bufferBytes(bytes);
+    return this.#unwrittenBytes < WRITE_BATCH_BYTES ? undefined : this.flush();
   }
 
   /** Resolves when all events received so far are written. After a write has failed, it always rejects. */
@@ -82,31 +82,36 @@ export class LogCopy implements DumpClient {
     return this.#writing;
   }
 
-  async #moveTo(rotate: Buffer): Promise<void> {
+  async #handleRotateEvent(rotate: Buffer): Promise<void> {
     await this.flush();
     const name = rotate.toString('latin1', HEADER_BYTES + 8, rotate.length - CHECKSUM_BYTES);
     const number = logNumber(name, this.#options.name);
     const next = number === undefined ? this.#file : logName(number);
     if (this.#file !== '' && next !== this.#file)
-      await this.#options.write(this.#file, FILE_FLAGS_AT, [Uint8Array.of(0, 0)]);
+      await this.#options.write(this.#file, FILE_FLAGS_OFFSET, [Uint8Array.of(0, 0)]);
     this.#file = next;
     this.#position = Number(rotate.readBigUInt64LE(HEADER_BYTES));
     if (this.#position > MAGIC.length) return;
     this.#position = 0;
-    this.#put(Buffer.from(MAGIC));
+    this.#bufferBytes(Buffer.from(MAGIC));
   }
 
-  #put(bytes: Buffer): void {
-    this.#waiting.push(bytes);
-    this.#waitingBytes += bytes.length;
+  #bufferBytes(bytes: Buffer): void {
+    this.#unwrittenBuffers.push(bytes);
+    this.#unwrittenBytes += bytes.length;
     this.#position += bytes.length;
   }
 
   async #write(): Promise<void> {
-    if (this.#waitingBytes === 0) return;
-    const [file, end, from, bytes] = [this.#file, this.#position, this.#position - this.#waitingBytes, this.#waiting];
-    this.#waiting = [];
-    this.#waitingBytes = 0;
+    if (this.#unwrittenBytes === 0) return;
+    const [file, end, from, bytes] = [
+      this.#file,
+      this.#position,
+      this.#position - this.#unwrittenBytes,
+      this.#unwrittenBuffers,
+    ];
+    this.#unwrittenBuffers = [];
+    this.#unwrittenBytes = 0;
     await this.#options.write(file, from, bytes);
     this.#written = { file, position: end };
   }

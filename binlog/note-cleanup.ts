@@ -6,8 +6,8 @@
  */
 
 import { type KeyRange, type Logger, PeriodicTask, type Timers, type Ts, type ValueOrPromise } from '../base/index.ts';
-import { binlogNotes } from '../sql/index.ts';
-import { orderRecords, type Storage, TransactionError } from '../tikv-lite/index.ts';
+import { binlogMetadataRange } from '../sql/index.ts';
+import { orderRecordRange, type Storage, TransactionError } from '../tikv-lite/index.ts';
 
 const INTERVAL_MS = 5000;
 const DELETE_BATCH_SIZE = 1000;
@@ -29,8 +29,8 @@ export function startNoteCleanup(
     round: async () => {
       const ts = await readUpTo();
       if (ts === undefined) return;
-      await deleteUpTo(storage, binlogNotes, ts, () => rounds.isClosed);
-      if (storage.isTikv === true) await deleteUpTo(storage, orderRecords, ts, () => rounds.isClosed);
+      await deleteUpTo(storage, binlogMetadataRange, ts, () => rounds.isClosed);
+      if (storage.isTikv === true) await deleteUpTo(storage, orderRecordRange, ts, () => rounds.isClosed);
     },
     // A transaction error is harmless, and the next round retries. It means that another node was faster, the store is
     // busy, or the snapshot is too old after a long pause.

@@ -30,10 +30,10 @@ import {
   type Storage,
   TransactionError,
 } from '../tikv-lite/index.ts';
-import { Emitter } from './emitter.ts';
+import { TransactionEmitter } from './emitter.ts';
 import { LogFiles } from './files/log-files.ts';
 import { TransactionMerge } from './merge/transaction-merge.ts';
-import { type LogForm, Translator } from './translate/translator.ts';
+import { type SecondaryLogFormat, Translator } from './translate/translator.ts';
 
 export interface PipelineOptions {
   readonly env: Pick<Env, 'clock' | 'disk' | 'host' | 'timers'>;
@@ -50,7 +50,7 @@ export interface PipelineOptions {
   /** The name, sync UUID and form are set only for a side log; see `SideLog`. */
   readonly name?: string | undefined;
   readonly syncUuid?: string | undefined;
-  readonly form?: LogForm | undefined;
+  readonly form?: SecondaryLogFormat | undefined;
   /** Called whenever the binlog settings change. */
   readonly used?: ((settings: BinlogSettings) => void) | undefined;
 }
@@ -81,7 +81,7 @@ export class Pipeline {
   readonly ended: Promise<void>;
   readonly #end: (error: unknown) => void;
   readonly #subscription: FeedSubscription;
-  readonly #emitter: Emitter;
+  readonly #emitter: TransactionEmitter;
 
   #closed: Promise<void> | undefined;
 
@@ -102,7 +102,7 @@ export class Pipeline {
     });
     this.#end = end;
     const merge = new TransactionMerge({ files: temporaryFiles, maxBytes: memoryBytes });
-    this.#emitter = new Emitter({ ...env, start, merge, translator, files, ended: end });
+    this.#emitter = new TransactionEmitter({ ...env, start, merge, translator, files, ended: end });
     this.#subscription = feed.subscribe({
       // Lease renewals are left out. Each change makes all stores advance their resolved ts, also for idle regions.
       ranges: [{ start: MIN_KEY, end: gatewayRecords.start }, { start: gatewayRecords.end as Key }],

@@ -11,7 +11,7 @@ import type { Pipeline } from './pipeline.ts';
 import { ServedLog } from './serve/served-log.ts';
 
 /** How long a statement waits for a binlog that is opening or lagging. */
-export const CATCH_UP_MS = 60_000;
+export const CATCH_UP_TIMEOUT_MS = 60_000;
 
 export interface ServeOptions {
   readonly env: Pick<Env, 'timers'>;
@@ -25,7 +25,7 @@ export function servePipeline(pipeline: Pipeline, { env, storage, serverUuid, su
   const { timers } = env;
   const catchUp = async (): Promise<void> => {
     const reached = pipeline.reach(await storage.currentTs()).then(() => true);
-    if ((await within(timers, CATCH_UP_MS, reached)) !== true)
+    if ((await within(timers, CATCH_UP_TIMEOUT_MS, reached)) !== true)
       throw sqlErrors.binlogLoggingImpossible(`${subject} ${reasonForLag(pipeline)}`);
   };
   return new ServedLog({ files: pipeline.files, timers, serverUuid, catchUp });

@@ -10,27 +10,27 @@ import { sqlErrors } from '../engine/index.ts';
 import { type BinlogSettings, MARIADB_LOG, type SideLog } from '../sql/index.ts';
 import { HistoryLostError, Pipeline, type PipelineOptions } from './pipeline.ts';
 import type { ServedLog } from './serve/served-log.ts';
-import { CATCH_UP_MS, servePipeline } from './serve-pipeline.ts';
-import { type OtherWriters, takeOver } from './take-over.ts';
+import { CATCH_UP_TIMEOUT_MS, servePipeline } from './serve-pipeline.ts';
+import { copyLogFromPeer, type PeerBinlogNodes } from './take-over.ts';
 
 const RETRY_MS = 2000;
 
-type SideOptions = PipelineOptions & { readonly others?: OtherWriters | undefined };
+type SecondaryLogOptions = PipelineOptions & { readonly others?: PeerBinlogNodes | undefined };
 
-class SideNode {
+class SecondaryLogWriter {
   readonly side: SideLog;
-  readonly #options: SideOptions;
-  readonly #running: Promise<void>;
+  readonly #options: SecondaryLogOptions;
+  readonly #runLoop: Promise<void>;
   #pipeline: Pipeline | undefined;
   #served: ServedLog | undefined;
   hasLostHistory = false;
   #isClosed = false;
-  #wake: (() => void)[] = [];
+  #wakeCallbacks: (() => void)[] = [];
 
-  constructor(options: SideOptions, side: SideLog) {
+  constructor(options: SecondaryLogOptions, side: SideLog) {
     this.side = side;
     this.#options = options;
-    this.#running = this.#run();
+    this.#runLoop = this.#run();
   }
 
   get neededAfter(): Ts {
@@ -39,7 +39,11 @@ class SideNode {
 
   async served(): Promise<ServedLog> {
     if (this.#served === undefined)
-      await within(this.#options.env.timers, CATCH_UP_MS, new Promise<void>((resolve) => this.#wake.push(resolve)));
+      await within(
+        this.#options.env.timers,
+        CATCH_UP_TIMEOUT_MS,
+        new Promise<void>((resolve) => this.#wakeCallbacks.push(resolve)),
+      );
     if (this.#served === undefined) throw sqlErrors.binlogLoggingImpossible(`${this.side.name} is not being written`);
     return this.#served;
   }
@@ -47,14 +51,14 @@ class SideNode {
   async close(): Promise<void> {
     this.#isClosed = true;
     await this.#pipeline?.close();
-    await this.#running;
+    await this.#runLoop;
   }
 
   async #run(): Promise<void> {
     const { logger, env, others } = this.#options;
     for (let isLogged = false; !this.#isClosed; ) {
       try {
-        if (this.hasLostHistory && others !== undefined) await this.#takeOver(others);
+        if (this.hasLostHistory && others !== undefined) await this.#copyLogFromPeer(others);
         const pipeline = await this.#open();
         this.hasLostHistory = false;
         isLogged = false;
@@ -83,10 +87,10 @@ class SideNode {
     }
   }
 
-  #takeOver({ log }: OtherWriters): Promise<void> {
+  #copyLogFromPeer({ log }: PeerBinlogNodes): Promise<void> {
     const { name, start } = this.side;
     const own = { name, start, startTs: BigInt(start.after) as Ts, settings: start.settings as BinlogSettings };
-    return takeOver({ ...this.#options, ...this.#options.env, ...own }, log);
+    return copyLogFromPeer({ ...this.#options, ...this.#options.env, ...own }, log);
   }
 
   async #open(): Promise<Pipeline> {
@@ -97,72 +101,72 @@ class SideNode {
     const pipeline = await Pipeline.open({ ...this.#options, name, syncUuid, form }, start, settings);
     this.#pipeline = pipeline;
     this.#served = servePipeline(pipeline, { env, storage, serverUuid: start.uuid, subject: name });
-    for (const wake of this.#wake.splice(0)) wake();
+    for (const wake of this.#wakeCallbacks.splice(0)) wake();
     return pipeline;
   }
 }
 
-export class SideLogs {
-  readonly #options: SideOptions;
-  readonly #nodes = new Map<string, SideNode>();
+export class SecondaryBinlogs {
+  readonly #options: SecondaryLogOptions;
+  readonly #writersByName = new Map<string, SecondaryLogWriter>();
   /** Serializes the removal of side logs. */
-  #changing: Promise<void> = Promise.resolve();
+  #pendingReconfiguration: Promise<void> = Promise.resolve();
 
   /** `options` are those of the main binlog. */
-  constructor(options: SideOptions) {
+  constructor(options: SecondaryLogOptions) {
     this.#options = options;
   }
 
   get neededAfter(): Ts | undefined {
     let least: Ts | undefined;
-    for (const { neededAfter, hasLostHistory } of this.#nodes.values())
+    for (const { neededAfter, hasLostHistory } of this.#writersByName.values())
       if (!hasLostHistory && (least === undefined || neededAfter < least)) least = neededAfter;
     return least;
   }
 
   get haveLostHistory(): boolean {
-    return [...this.#nodes.values()].some(({ hasLostHistory }) => hasLostHistory);
+    return [...this.#writersByName.values()].some(({ hasLostHistory }) => hasLostHistory);
   }
 
   /** Returns whether this node cannot open the side log with this name or file, because GC has removed its history. */
   hasLost(name: string): boolean {
-    return this.#nodes.get(name.replace(/\.\d+$/, ''))?.hasLostHistory === true;
+    return this.#writersByName.get(name.replace(/\.\d+$/, ''))?.hasLostHistory === true;
   }
 
   /** Opens and closes side logs to match the settings. */
   follow({ sides = [] }: Pick<BinlogSettings, 'sides'>): void {
-    const isSame = (node: SideNode): boolean =>
+    const isSame = (node: SecondaryLogWriter): boolean =>
       sides.some(({ name, start }) => name === node.side.name && start.after === node.side.start.after);
-    for (const [name, node] of this.#nodes) if (!isSame(node)) this.#drop(name, node);
+    for (const [name, node] of this.#writersByName) if (!isSame(node)) this.#drop(name, node);
     for (const side of sides) {
-      if (this.#nodes.has(side.name)) continue;
+      if (this.#writersByName.has(side.name)) continue;
       const directory = this.#directoryOf(side.name);
-      this.#nodes.set(side.name, new SideNode({ ...this.#options, directory }, side));
+      this.#writersByName.set(side.name, new SecondaryLogWriter({ ...this.#options, directory }, side));
     }
   }
 
   /** Returns a side log by its name or the name of one of its files, or undefined if there is no such side log. */
   of(name: string): Promise<ServedLog> | undefined {
-    return this.#nodes.get(name.replace(/\.\d+$/, ''))?.served();
+    return this.#writersByName.get(name.replace(/\.\d+$/, ''))?.served();
   }
 
   async close(): Promise<void> {
-    await this.#changing;
-    await Promise.all([...this.#nodes.values()].map((node) => node.close()));
+    await this.#pendingReconfiguration;
+    await Promise.all([...this.#writersByName.values()].map((node) => node.close()));
   }
 
   #directoryOf(name: string): string {
     return `${this.#options.directory}-${name}`;
   }
 
-  #drop(name: string, node: SideNode): void {
-    this.#nodes.delete(name);
+  #drop(name: string, node: SecondaryLogWriter): void {
+    this.#writersByName.delete(name);
     const { env, logger } = this.#options;
     const dropped = async (): Promise<void> => {
       await node.close();
-      if (!this.#nodes.has(name)) await env.disk.remove(this.#directoryOf(name));
+      if (!this.#writersByName.has(name)) await env.disk.remove(this.#directoryOf(name));
     };
-    this.#changing = this.#changing
+    this.#pendingReconfiguration = this.#pendingReconfiguration
       .then(dropped)
       .catch((error: unknown) =>
         logger.warn(
@@ -174,7 +178,7 @@ export class SideLogs {
 }
 
 /** Returns whether the name could be that of a side log or one of its files. */
-export function mayBeSideLog(name: string): boolean {
+export function mayBeSecondaryLog(name: string): boolean {
   return name.startsWith(MARIADB_LOG) || name.startsWith('stream');
 }
 

@@ -25,14 +25,14 @@ import { EVENT, isGtidEvent, MAGIC } from './format/event-types.ts';
 import { LogCopy } from './log-copy.ts';
 
 /** The other binlog nodes of the cluster. */
-export interface OtherWriters {
+export interface PeerBinlogNodes {
   /** A client that uses any reachable node. */
   readonly log: Pick<BinaryLog, 'files' | 'dump'>;
   /** Returns whether another node is running, or may return before GC removes the history that it needs. */
   areExpected(): Promise<boolean>;
 }
 
-export interface OwnLog extends Files {
+export interface LocalBinlog extends Files {
   /** The free disk space that the binlog must not use. */
   readonly reserveBytes?: number | undefined;
   /** Set for a side log. */
@@ -50,7 +50,7 @@ export interface OwnLog extends Files {
  * Copies the missing files and writes a checkpoint, after which they can be opened. Rejects with SqlError if no other
  * node has the binlog.
  */
-export async function takeOver(own: OwnLog, others: OtherWriters['log']): Promise<void> {
+export async function copyLogFromPeer(own: LocalBinlog, others: PeerBinlogNodes['log']): Promise<void> {
   const { disk, directory, storage, start, startTs, settings } = own;
   // Copy up to a second boundary, because later transactions then need no dependency state from these files.
   const second = Math.floor(physicalMsOf(await storage.currentTs()) / 1000);
@@ -58,7 +58,7 @@ export async function takeOver(own: OwnLog, others: OtherWriters['log']): Promis
   const files = await others.files(own.name);
   if (files.some(({ name }) => logNumber(name, own.name) === undefined))
     throw sqlErrors.binlogLoggingImpossible(`the other binlog node does not offer ${own.name}`);
-  const from = await firstMissing(own, files);
+  const from = await firstMissingPosition(own, files);
   const copy = copyInto(own, second);
   await others.dump({ ...from, gtids: undefined, waits: false, checksum: 'CRC32', heartbeatMs: 0 }, copy);
   await copy.flush();
@@ -77,7 +77,7 @@ export async function takeOver(own: OwnLog, others: OtherWriters['log']): Promis
  * Returns the position of the local checkpoint if the other nodes can continue from it. Otherwise, removes the local
  * files and returns the start of their binlog.
  */
-async function firstMissing(own: OwnLog, files: readonly LogFile[]): Promise<LogPosition> {
+async function firstMissingPosition(own: LocalBinlog, files: readonly LogFile[]): Promise<LogPosition> {
   const { disk, directory, startTs, isIncomplete = false } = own;
   const checkpoint = await readCheckpoint(disk, directory).catch(ignoreDamage);
   const file = checkpoint && files.find(({ name }) => logNumber(name, own.name) === checkpoint.file);
@@ -89,7 +89,7 @@ async function firstMissing(own: OwnLog, files: readonly LogFile[]): Promise<Log
 }
 
 /** Returns a dump client that copies events up to the first transaction of `endSecond`. */
-function copyInto({ disk, directory, name: log, reserveBytes = 0 }: OwnLog, endSecond: number): LogCopy {
+function copyInto({ disk, directory, name: log, reserveBytes = 0 }: LocalBinlog, endSecond: number): LogCopy {
   return new LogCopy({
     name: log,
     isEnd: (event) => {

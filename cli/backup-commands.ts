@@ -8,37 +8,37 @@ import { type Command, InvalidArgumentError, Option } from 'commander';
 import { quoteIdentifier, quoteShownString } from '../parser/quoting.ts';
 import { type LoginFlags, withLoginFlags } from './shell/login-flags.ts';
 
-interface KeyFlags {
+interface EncryptionKeyFlags {
   readonly keyFile?: string;
 }
 
-interface ObjectFlags {
+interface ObjectSelectionFlags {
   readonly database?: readonly string[];
   readonly table?: readonly string[];
   readonly as?: string;
 }
 
-interface BackupFlags extends LoginFlags, KeyFlags, ObjectFlags {
+interface BackupFlags extends LoginFlags, EncryptionKeyFlags, ObjectSelectionFlags {
   readonly log?: boolean;
   readonly incremental?: boolean;
   readonly rateLimit?: number;
 }
 
-interface RestoreFlags extends LoginFlags, KeyFlags, ObjectFlags {
+interface RestoreFlags extends LoginFlags, EncryptionKeyFlags, ObjectSelectionFlags {
   readonly backupTime?: string;
   readonly until?: string;
 }
 
-const TEMPORARY_CREDENTIALS =
+const TEMPORARY_CREDENTIALS_WARNING =
   'shoal: warning: temporary credentials are not stored; when they expire or the server restarts, the binlog backup needs the server to have its own credentials\n';
 const GTID = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}(:\w+)?:\d+$/i;
 
-function positive(text: string): number {
+function parsePositiveNumber(text: string): number {
   if (/^[1-9]\d{0,5}$/.test(text)) return Number(text);
   throw new InvalidArgumentError('Expected a positive integer.');
 }
 
-function keyOption({ keyFile }: KeyFlags): string {
+function keyOption({ keyFile }: EncryptionKeyFlags): string {
   return keyFile === undefined ? '' : ` ENCRYPTION_KEYFILE = ${quoteShownString(resolve(keyFile))}`;
 }
 
@@ -58,7 +58,7 @@ function tableOption(verb: string): Option {
 }
 
 /** Returns the part of the statement that names the objects. A table's name is divided at its first dot. */
-function objectsText({ database, table, as }: ObjectFlags): string {
+function objectSelectionSql({ database, table, as }: ObjectSelectionFlags): string {
   const nameText = (name: string): string =>
     table === undefined
       ? quoteIdentifier(name)
@@ -86,15 +86,15 @@ export function addBackupCommands(program: Command): void {
     .option('--log', 'also back up the binlog continuously, which `restore --until` needs')
     .option('--incremental', 'write only the changes since the newest backup in the target')
     .option('--key-file <file>', 'encrypt the backup with the key in this file on the server')
-    .option('--rate-limit <MB/s>', 'the maximum backup speed', positive)
+    .option('--rate-limit <MB/s>', 'the maximum backup speed', parsePositiveNumber)
     .action(async (target: string | undefined, flags: BackupFlags) => {
       if (target === undefined) return runStatements(flags, ['SHOW BACKUPS', 'SHOW BACKUP LOGS STATUS']);
       const { urlFor } = await import('./backup-targets.ts');
       const url = quoteShownString(urlFor(flags, target));
       const limit = flags.rateLimit === undefined ? '' : ` RATE_LIMIT = ${flags.rateLimit} MB/SECOND`;
       const last = flags.incremental === true ? " LAST_BACKUP = 'newest'" : '';
-      const copy = `BACKUP ${objectsText(flags)} TO ${url}${limit}${last}${keyOption(flags)}`;
-      if (flags.log === true && /[?&]session[-_]token=/i.test(url)) process.stderr.write(TEMPORARY_CREDENTIALS);
+      const copy = `BACKUP ${objectSelectionSql(flags)} TO ${url}${limit}${last}${keyOption(flags)}`;
+      if (flags.log === true && /[?&]session[-_]token=/i.test(url)) process.stderr.write(TEMPORARY_CREDENTIALS_WARNING);
       await runStatements(flags, flags.log === true ? [`BACKUP LOGS TO ${url}${keyOption(flags)}`, copy] : [copy]);
     });
 
@@ -118,7 +118,7 @@ export function addBackupCommands(program: Command): void {
       const name = until !== undefined && GTID.test(until) ? 'RESTORED_GTID' : 'RESTORED_TS';
       const option = until === undefined ? '' : ` ${name} = ${quoteShownString(until)}`;
       const { urlFor } = await import('./backup-targets.ts');
-      const restore = `RESTORE ${objectsText(server)} FROM ${quoteShownString(urlFor(server, target))}${backup}${option}${keyOption(server)}`;
+      const restore = `RESTORE ${objectSelectionSql(server)} FROM ${quoteShownString(urlFor(server, target))}${backup}${option}${keyOption(server)}`;
       await runStatements(server, objects.length === 0 && until === undefined ? [restore] : [restore, 'SHOW WARNINGS']);
     });
 
@@ -127,7 +127,7 @@ export function addBackupCommands(program: Command): void {
     .description('verify the checksums of a backup; no server is needed')
     .argument('<target>', 'the directory or S3 URL of the backup')
     .option('--key-file <file>', 'the key of an encrypted backup')
-    .action(async (target: string, { keyFile }: KeyFlags) => {
+    .action(async (target: string, { keyFile }: EncryptionKeyFlags) => {
       const { printVerified } = await import('./backup-targets.ts');
       process.exitCode = await printVerified(target, keyFile);
     });

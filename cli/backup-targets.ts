@@ -5,7 +5,7 @@
 
 import { resolve } from 'node:path';
 import type { Manifest } from '../backup/index.ts';
-import { BackupError, isS3, openTarget, scopeText, verifyTarget, withVariables } from '../backup/index.ts';
+import { BackupError, isS3, openTarget, scopeText, verifyTarget, withParametersFromEnv } from '../backup/index.ts';
 import { realEnv } from '../base/index.ts';
 import type { LoginFlags } from './shell/login-flags.ts';
 
@@ -17,7 +17,7 @@ function urlOf(target: string): string {
 /** Adds the AWS credentials of this shell only for a server on this machine; any other server uses its own. */
 export function urlFor({ host }: LoginFlags, target: string): string {
   const isHere = ['127.0.0.1', '::1', 'localhost'].includes(host);
-  return isHere && isS3(target) ? withVariables(target, process.env) : urlOf(target);
+  return isHere && isS3(target) ? withParametersFromEnv(target, process.env) : urlOf(target);
 }
 
 function timeOf({ timeMs }: Pick<Manifest, 'timeMs'>): string {

@@ -15,7 +15,7 @@ export function addressText({ host, port }: Address): string {
 }
 
 /** Returns the address that other processes connect to: the configured one, or else the bound one. */
-export function advertised(configured: string, bound: Address): string {
+export function advertisedAddress(configured: string, bound: Address): string {
   return configured === '' ? addressText(bound) : configured;
 }
 

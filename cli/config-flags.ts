@@ -10,12 +10,12 @@ type Flags = Readonly<Record<string, KeyName>>;
 const LOG: Flags = { '--log-level <level>': 'log.level' };
 const MEMORY: Flags = { '--memory-budget-mb <size>': 'limits.memory-budget-mb' };
 const PD: Flags = { '--pd <host:port,…>': 'pd.endpoints' };
-const TLS: Flags = {
+const TLS_FLAGS: Flags = {
   '--ca <file>': 'security.ca-path',
   '--cert <file>': 'security.cert-path',
   '--key <file>': 'security.key-path',
 };
-const SQL: Flags = {
+const SQL_FLAGS: Flags = {
   '--data-dir <dir>': 'server.data-dir',
   '--host <address>': 'server.host',
   '--sql-port <port>': 'server.sql-port',
@@ -37,7 +37,7 @@ function nodeFlags(table: 'pd' | 'store' | 'binlog' | 'columnar'): Flags {
     '--addr <host:port>': `${table}.addr`,
     '--advertise-addr <host:port>': `${table}.advertise-addr`,
     '--status-port <port>': `${table}.status-port`,
-    ...TLS,
+    ...TLS_FLAGS,
     '--cert-allowed-cn <name,…>': 'security.cert-allowed-cn',
     ...MEMORY,
     ...LOG,
@@ -46,7 +46,7 @@ function nodeFlags(table: 'pd' | 'store' | 'binlog' | 'columnar'): Flags {
 
 export const CONFIG_FLAGS: Readonly<Record<ConfigurableCommand, Flags>> = {
   start: {
-    ...SQL,
+    ...SQL_FLAGS,
     '--memory': 'server.memory',
     '--init <file>': 'server.init',
     '--binlog <mode>': 'binlog.mode',
@@ -58,7 +58,7 @@ export const CONFIG_FLAGS: Readonly<Record<ConfigurableCommand, Flags>> = {
     '--join <host:port,…>': 'node.join',
     '--pd-members <count>': 'node.pd-members',
     '--labels <key=value,…>': 'store.labels',
-    ...TLS,
+    ...TLS_FLAGS,
     '--cert-allowed-cn <name,…>': 'security.cert-allowed-cn',
   },
   pd: {
@@ -74,10 +74,10 @@ export const CONFIG_FLAGS: Readonly<Record<ConfigurableCommand, Flags>> = {
     '--labels <key=value,…>': 'store.labels',
     '--shortcuts <mode>': 'store.shortcuts',
   },
-  sql: { ...PD, ...SQL, ...TLS, '--labels <key=value,…>': 'server.labels' },
+  sql: { ...PD, ...SQL_FLAGS, ...TLS_FLAGS, '--labels <key=value,…>': 'server.labels' },
   binlog: { ...PD, ...nodeFlags('binlog') },
   columnar: { ...PD, ...nodeFlags('columnar') },
-  ctl: { ...PD, ...TLS },
+  ctl: { ...PD, ...TLS_FLAGS },
 };
 
 /** Second names of flags: the one that the mysql client uses, and the one of `shoal playground`. */

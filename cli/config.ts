@@ -23,14 +23,14 @@ function key<T extends z.ZodType>(schema: T, commands: readonly ConfigurableComm
   return schema;
 }
 
-const SQL = ['start', 'sql'] as const;
-const SCHEDULING = ['start', 'pd'] as const;
-const STORAGE = ['start', 'store'] as const;
-const COLUMNAR = ['start', 'sql', 'columnar'] as const;
-const PD_CLIENTS = ['store', 'sql', 'binlog', 'columnar', 'ctl'] as const;
-const CLUSTER = ['pd', ...PD_CLIENTS] as const;
+const SQL_COMMANDS = ['start', 'sql'] as const;
+const SCHEDULING_COMMANDS = ['start', 'pd'] as const;
+const STORAGE_COMMANDS = ['start', 'store'] as const;
+const COLUMNAR_COMMANDS = ['start', 'sql', 'columnar'] as const;
+const PD_CLIENT_COMMANDS = ['store', 'sql', 'binlog', 'columnar', 'ctl'] as const;
+const CLUSTER_COMMANDS = ['pd', ...PD_CLIENT_COMMANDS] as const;
 /** `shoal start` uses mutual TLS only as a node. */
-const MUTUAL_TLS = ['start', ...CLUSTER] as const;
+const MUTUAL_TLS_COMMANDS = ['start', ...CLUSTER_COMMANDS] as const;
 
 const port = z.number().int().min(0).max(65_535);
 const megabytes = z.number().int().min(1).max(1_048_576);
@@ -65,7 +65,7 @@ const bareAddress = z.preprocess(
 );
 const addresses = z.preprocess(parseList, z.array(bareAddress));
 
-const STATUS_PORT = 'The HTTP port for metrics and health checks, or 0 for any free port.';
+const STATUS_PORT_HELP = 'The HTTP port for metrics and health checks, or 0 for any free port.';
 
 /** The keys that every process with a gRPC listener has, apart from its `addr`. */
 function nodeKeys(command: ServerCommand, statusPort: number) {
@@ -75,23 +75,27 @@ function nodeKeys(command: ServerCommand, statusPort: number) {
       [command],
       'The address that other processes connect to, if it differs from the listening address.',
     ),
-    'status-port': key(port.default(statusPort), [command], STATUS_PORT),
+    'status-port': key(port.default(statusPort), [command], STATUS_PORT_HELP),
     'data-dir': key(z.string().min(1).default(`shoal-${command}`), [command], 'The data directory.'),
   };
 }
 
 const server = z.strictObject({
-  host: key(z.string().min(1).default('127.0.0.1'), SQL, 'The address that the MySQL and status ports listen on.'),
-  'sql-port': key(port.default(4000), SQL, 'The port for MySQL clients, or 0 for any free port.'),
+  host: key(
+    z.string().min(1).default('127.0.0.1'),
+    SQL_COMMANDS,
+    'The address that the MySQL and status ports listen on.',
+  ),
+  'sql-port': key(port.default(4000), SQL_COMMANDS, 'The port for MySQL clients, or 0 for any free port.'),
   socket: key(
     path.default(''),
-    SQL,
+    SQL_COMMANDS,
     'The path of a Unix socket for MySQL clients, in addition to the port. Every local user may connect to it, as `localhost`. With several gateways, the first one listens on it.',
   ),
-  'status-port': key(port.default(10_080), SQL, STATUS_PORT),
+  'status-port': key(port.default(10_080), SQL_COMMANDS, STATUS_PORT_HELP),
   'data-dir': key(
     z.string().min(1).default('shoal-data'),
-    SQL,
+    SQL_COMMANDS,
     'The data directory. A gateway stores no table data there, only its certificate, logs and temporary files.',
   ),
   stores: key(
@@ -111,32 +115,32 @@ const server = z.strictObject({
   ),
   init: key(
     path.default(''),
-    SQL,
+    SQL_COMMANDS,
     'A SQL script to run at startup if the server has no databases yet. If a statement fails, the server exits and keeps the effects of the earlier statements.',
   ),
   'hold-upgrade': key(
     z.boolean().default(false),
-    SQL,
+    SQL_COMMANDS,
     'Keep the features of a new release off, so that the upgrade can be rolled back. In a cluster, set it on every gateway.',
   ),
   'graceful-wait-s': key(
     z.number().int().min(0).max(3600).default(0),
-    SQL,
+    SQL_COMMANDS,
     "How long a gateway or node keeps serving after SIGTERM while `/health` already fails, so that load balancers can notice. This is TiDB's `graceful-wait-before-shutdown`.",
   ),
   'drain-s': key(
     z.number().int().min(0).max(3600).default(15),
-    SQL,
+    SQL_COMMANDS,
     'How long a stopping gateway or node then waits for open transactions to finish before it closes their connections.',
   ),
   'max-connections': key(
     z.number().int().min(1).max(100_000).default(1000),
-    SQL,
+    SQL_COMMANDS,
     'The initial value of `max_connections`. It is lowered if the limit on open files is too small for it.',
   ),
   'secure-file-priv': key(
     path.default('NULL'),
-    SQL,
+    SQL_COMMANDS,
     'The directory that INTO OUTFILE, LOAD DATA and LOAD_FILE() may use: NULL for none, "" for any.',
   ),
   'mysql-version': key(
@@ -147,12 +151,12 @@ const server = z.strictObject({
         z.enum(['stored', '8.0', '8.4']),
       )
       .default('stored'),
-    SQL,
+    SQL_COMMANDS,
     'The MySQL version to announce, 8.0 or 8.4. The database stores the choice, and a new one starts with 8.4.',
   ),
   'strict-compatibility': key(
     z.boolean().default(false),
-    SQL,
+    SQL_COMMANDS,
     'Refuse statements that have no effect or that a MySQL replica cannot follow, instead of warning. This is the initial value of `shoal_strict_compatibility`.',
   ),
   labels: key(
@@ -199,13 +203,17 @@ const network = z.union(
 const proxyProtocol = z.strictObject({
   networks: key(
     z.preprocess(parseList, z.array(network)).default([]),
-    SQL,
+    SQL_COMMANDS,
     'The addresses or CIDR networks of the load balancers that send PROXY protocol headers to the MySQL port. They can claim any client address, so list nothing else. `*` means all addresses.',
   ),
-  'header-timeout-s': key(seconds.default(5), SQL, 'How long a load balancer may take to send the whole header.'),
+  'header-timeout-s': key(
+    seconds.default(5),
+    SQL_COMMANDS,
+    'How long a load balancer may take to send the whole header.',
+  ),
   fallbackable: key(
     z.boolean().default(false),
-    SQL,
+    SQL_COMMANDS,
     'Also accept connections without a header from these networks, as direct clients.',
   ),
 });
@@ -213,12 +221,12 @@ const proxyProtocol = z.strictObject({
 const pd = z.strictObject({
   addr: key(
     address.default('127.0.0.1:2379'),
-    CLUSTER,
+    CLUSTER_COMMANDS,
     'The address that PD serves gRPC on. Other processes connect to it if `endpoints` is empty.',
   ),
   endpoints: key(
     addresses.default([]),
-    PD_CLIENTS,
+    PD_CLIENT_COMMANDS,
     'The addresses of all PD members (default: 127.0.0.1:2379, or `pd.addr` if that is set).',
   ),
   name: key(
@@ -243,27 +251,27 @@ const pd = z.strictObject({
   ...nodeKeys('pd', 2378),
   'max-store-down-s': key(
     z.number().int().min(30).max(604_800).default(1800),
-    SCHEDULING,
+    SCHEDULING_COMMANDS,
     'How long a store may be unreachable before PD recreates its replicas on other stores.',
   ),
   'merge-schedule-limit': key(
     z.number().int().min(0).max(64).default(8),
-    SCHEDULING,
+    SCHEDULING_COMMANDS,
     'The maximum number of concurrent region merges. 0 turns merging off.',
   ),
   'max-merge-region-mb': key(
     megabytes.default(54),
-    SCHEDULING,
+    SCHEDULING_COMMANDS,
     'A region is merged into a neighbor only if it is no larger than this.',
   ),
   'max-merge-region-keys': key(
     z.number().int().min(0).default(540_000),
-    SCHEDULING,
+    SCHEDULING_COMMANDS,
     'A region is merged into a neighbor only if it has no more keys than this.',
   ),
   'split-merge-interval-s': key(
     z.number().int().min(0).max(604_800).default(3600),
-    SCHEDULING,
+    SCHEDULING_COMMANDS,
     'How long after a split a region is protected from merging.',
   ),
   'tikv-only': key(
@@ -282,17 +290,17 @@ const store = z.strictObject({
   ...nodeKeys('store', 20_180),
   labels: key(
     labels.default({}),
-    STORAGE,
+    STORAGE_COMMANDS,
     'The location of the store or node, such as zone=z1,host=h1. PD uses it to place replicas.',
   ),
   'range-cache-mb': key(
     optionalMegabytes.default(0),
-    STORAGE,
+    STORAGE_COMMANDS,
     'The size of the in-memory cache of hot key ranges. 0 means a share of the memory budget.',
   ),
   shortcuts: key(
     z.enum(['on', 'off']).default('on'),
-    STORAGE,
+    STORAGE_COMMANDS,
     'Caches and shortcuts of the storage layer: on or off. They include the range cache, stored row counts and the bulk ingestion of a single server. Turning them off makes the store slower and shows whether one of them causes a wrong result.',
   ),
   'tikv-only': key(
@@ -302,28 +310,32 @@ const store = z.strictObject({
   ),
   'block-cache-mb': key(
     optionalMegabytes.default(0),
-    STORAGE,
+    STORAGE_COMMANDS,
     'The memory for blocks, indexes and Bloom filters of the data files. 0 means a share of the memory budget.',
   ),
   'region-split-mb': key(
     megabytes.default(256),
-    STORAGE,
+    STORAGE_COMMANDS,
     'The target size of a region. A region is split when it reaches 1.5 times this size. A server with one store splits regions only if this key or `region-split-keys` is changed.',
   ),
   'region-split-keys': key(
     z.number().int().min(2).default(2_560_000),
-    STORAGE,
+    STORAGE_COMMANDS,
     'The target number of keys in a region. A region is split when it reaches 1.5 times this number.',
   ),
-  'split-check-interval-s': key(seconds.default(10), STORAGE, 'How often the size of growing regions is checked.'),
+  'split-check-interval-s': key(
+    seconds.default(10),
+    STORAGE_COMMANDS,
+    'How often the size of growing regions is checked.',
+  ),
   'pd-heartbeat-interval-s': key(
     seconds.default(60),
-    STORAGE,
+    STORAGE_COMMANDS,
     'How often each region is reported to PD even if it has not changed.',
   ),
   'consistency-check-interval-s': key(
     z.number().int().min(0).max(31_536_000).default(86_400),
-    STORAGE,
+    STORAGE_COMMANDS,
     'How often the replicas of each region are compared. 0 turns the periodic check off.',
   ),
 });
@@ -332,11 +344,11 @@ const security = z
   .strictObject({
     'ca-path': key(
       path.default(''),
-      MUTUAL_TLS,
+      MUTUAL_TLS_COMMANDS,
       'The CA certificate (PEM) for mutual TLS between the processes of a cluster. Set all three keys or none. A single server ignores them.',
     ),
-    'cert-path': key(path.default(''), MUTUAL_TLS, 'The certificate (PEM) of this process for mutual TLS.'),
-    'key-path': key(path.default(''), MUTUAL_TLS, 'The private key (PEM) of this process for mutual TLS.'),
+    'cert-path': key(path.default(''), MUTUAL_TLS_COMMANDS, 'The certificate (PEM) of this process for mutual TLS.'),
+    'key-path': key(path.default(''), MUTUAL_TLS_COMMANDS, 'The private key (PEM) of this process for mutual TLS.'),
     'cert-allowed-cn': key(
       z.preprocess(parseList, z.array(z.string().min(1))).default([]),
       ['start', 'pd', 'store', 'binlog', 'columnar'],
@@ -358,25 +370,25 @@ const limits = z.strictObject({
   ),
   'statement-memory-mb': key(
     optionalMegabytes.default(0),
-    SQL,
+    SQL_COMMANDS,
     'The memory limit of one statement. A statement spills to disk at half of the limit, and fails with error 1037 if it still exceeds the limit. 0 means a share of the memory budget. It is capped at a quarter of the heap limit.',
   ),
   'server-memory-mb': key(
     optionalMegabytes.default(0),
-    SQL,
+    SQL_COMMANDS,
     'The memory limit of all running statements together. 0 means a share of the memory budget. It is capped at a third of the heap limit.',
   ),
 });
 
-const helper = z.strictObject({
+const queryWorkerSection = z.strictObject({
   mode: key(
     z.enum(['auto', 'all', 'off']).default('auto'),
-    SQL,
+    SQL_COMMANDS,
     'Whether expensive queries run in a separate helper process: auto or off. `all` sends every eligible query there, and is meant for tests.',
   ),
   'memory-mb': key(
     optionalMegabytes.default(0),
-    COLUMNAR,
+    COLUMNAR_COMMANDS,
     'The heap limit of each helper process, and of the process for columnar replicas. 0 means a share of the memory budget.',
   ),
 });
@@ -384,45 +396,45 @@ const helper = z.strictObject({
 const columnar = z.strictObject({
   mode: key(
     z.enum(['on', 'off']).default('on'),
-    COLUMNAR,
+    COLUMNAR_COMMANDS,
     'Whether columnar replicas are maintained. With `off`, all queries read the row store.',
   ),
   'memory-mb': key(
     optionalMegabytes.default(0),
-    COLUMNAR,
+    COLUMNAR_COMMANDS,
     'The memory limit of all columnar replicas together, including the cache of their files. 0 means a share of the memory budget. A replica may be many times larger.',
   ),
   threads: key(
     z.number().int().min(0).max(256).default(0),
-    COLUMNAR,
+    COLUMNAR_COMMANDS,
     'The number of threads that queries on columnar replicas may use together. 0 means half of the cores of the machine or the container, and at most 8.',
   ),
   auto: key(
     z.boolean().default(false),
-    SQL,
+    SQL_COMMANDS,
     'Create columnar replicas automatically for large tables that are often scanned.',
   ),
   'auto-memory-mb': key(
     optionalMegabytes.default(0),
-    SQL,
+    SQL_COMMANDS,
     'The memory limit of all automatic replicas together, without the cache. 0 means half of `memory-mb`.',
   ),
   'auto-disk-mb': key(
     optionalMegabytes.default(0),
-    SQL,
+    SQL_COMMANDS,
     'The disk limit of all automatic replicas together. 0 means the same as `auto-memory-mb`.',
   ),
   addr: key(address.default('127.0.0.1:20150'), ['columnar'], 'The address that the columnar node serves gRPC on.'),
   ...nodeKeys('columnar', 20_191),
 });
 
-const flight = z.strictObject({
-  mode: key(z.enum(['on', 'off']).default('off'), SQL, 'Whether the Arrow Flight SQL endpoint is open.'),
-  host: key(z.string().min(1).default('127.0.0.1'), SQL, 'The address that the endpoint listens on.'),
-  port: key(port.default(31_337), SQL, 'The port of the endpoint, or 0 for any free port.'),
+const arrowFlightSection = z.strictObject({
+  mode: key(z.enum(['on', 'off']).default('off'), SQL_COMMANDS, 'Whether the Arrow Flight SQL endpoint is open.'),
+  host: key(z.string().min(1).default('127.0.0.1'), SQL_COMMANDS, 'The address that the endpoint listens on.'),
+  port: key(port.default(31_337), SQL_COMMANDS, 'The port of the endpoint, or 0 for any free port.'),
   tls: key(
     z.enum(['auto', 'on', 'off']).default('auto'),
-    SQL,
+    SQL_COMMANDS,
     'Whether the endpoint uses TLS, with the certificate of the MySQL port. `auto` uses TLS unless `host` is a loopback address.',
   ),
 });
@@ -430,7 +442,7 @@ const flight = z.strictObject({
 const binlog = z.strictObject({
   mode: key(
     z.enum(['on', 'off']).default('on'),
-    SQL,
+    SQL_COMMANDS,
     'Whether the server has a binary log for replicas and CDC tools: on or off.',
   ),
   addr: key(address.default('127.0.0.1:20170'), ['binlog'], 'The address that the binlog node serves gRPC on.'),
@@ -466,9 +478,9 @@ export const configSchema = z.strictObject({
   store: store.default(store.parse({})),
   security: security.default(security.parse({})),
   limits: limits.default(limits.parse({})),
-  helper: helper.default(helper.parse({})),
+  helper: queryWorkerSection.default(queryWorkerSection.parse({})),
   columnar: columnar.default(columnar.parse({})),
-  flight: flight.default(flight.parse({})),
+  flight: arrowFlightSection.default(arrowFlightSection.parse({})),
   binlog: binlog.default(binlog.parse({})),
   log: log.default(log.parse({})),
   trace: trace.default(trace.parse({})),

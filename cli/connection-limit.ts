@@ -9,7 +9,7 @@ import { type Disk, type Logger, openFilesLimit } from '../base/index.ts';
 /**
  * The file descriptors reserved for everything but clients. With a very low limit, half of them are reserved instead.
  */
-const OTHER_FILES = 256;
+const RESERVED_FILE_DESCRIPTORS = 256;
 
 export async function connectionLimit(disk: Disk, wanted: number, log: Logger): Promise<number> {
   const limit = await hardConnectionLimit(disk);
@@ -23,5 +23,5 @@ export async function connectionLimit(disk: Disk, wanted: number, log: Logger): 
 /** Returns the hard limit on connections, which SET GLOBAL max_connections cannot raise. */
 export async function hardConnectionLimit(disk: Disk): Promise<number> {
   const files = (await openFilesLimit(disk)) ?? Number.POSITIVE_INFINITY;
-  return Math.max(files - OTHER_FILES, Math.floor(files / 2));
+  return Math.max(files - RESERVED_FILE_DESCRIPTORS, Math.floor(files / 2));
 }

@@ -10,7 +10,7 @@ function reachableHost(host: string): string {
   return host === '0.0.0.0' || host === '::' ? DEFAULT.host : host;
 }
 
-function authority({ host, port }: Address): string {
+function urlAuthority({ host, port }: Address): string {
   return addressText({ host: reachableHost(host), port });
 }
 
@@ -21,10 +21,10 @@ export function waysToConnect(sql: Address, status: Address): string {
   return [
     `  Shell:        shoal shell${flags}`,
     `  Any client:   mysql --host ${host} --port ${sql.port} --user root`,
-    `  Dashboard:    http://${authority(status)}`,
+    `  Dashboard:    http://${urlAuthority(status)}`,
   ].join('\n');
 }
 
 export function serverGreeting(sql: Address, status: Address): string {
-  return `Shoal is ready: mysql://root@${authority(sql)}\n${waysToConnect(sql, status)}`;
+  return `Shoal is ready: mysql://root@${urlAuthority(sql)}\n${waysToConnect(sql, status)}`;
 }

@@ -5,12 +5,12 @@
 
 import { fileURLToPath } from 'node:url';
 import { type Logger, type MemoryPlan, realProcesses } from '../base/index.ts';
-import type { ColumnarSettings, HelperSettings } from '../sql/index.ts';
+import type { ColumnarSettings, QueryWorkerSettings } from '../sql/index.ts';
 import type { ChangeFeed } from '../tikv-lite/index.ts';
 import type { Config } from './config.ts';
 import { MEGABYTE } from './schedule-options.ts';
 
-const SCRIPT = fileURLToPath(new URL('./helper.js', import.meta.url));
+const QUERY_WORKER_SCRIPT = fileURLToPath(new URL('./helper.js', import.meta.url));
 
 /** Returns the settings of the process that holds columnar replicas, or undefined if they are disabled. */
 export function columnarSettings(
@@ -26,7 +26,7 @@ export function columnarSettings(
   return {
     feed,
     processes: realProcesses,
-    script: SCRIPT,
+    script: QUERY_WORKER_SCRIPT,
     heapMegabytes: plan.columnarHeapMb,
     copiesMegabytes,
     threads: columnar.threads,
@@ -48,16 +48,16 @@ export function columnarSettings(
 }
 
 /** Returns undefined if helper processes are disabled. */
-export function helperSettings(
+export function queryWorkerSettings(
   { helper }: Config,
   { helpers }: MemoryPlan,
   temporaryDirectory: string,
   log: Logger,
-): HelperSettings | undefined {
+): QueryWorkerSettings | undefined {
   if (helper.mode === 'off') return undefined;
   return {
     processes: realProcesses,
-    script: SCRIPT,
+    script: QUERY_WORKER_SCRIPT,
     heapMegabytes: helpers.heapMb,
     extra: { count: helpers.extraCount, heapMegabytes: helpers.extraHeapMb },
     takesHeavyQueries: helpers.takesHeavyQueries,

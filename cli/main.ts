@@ -68,47 +68,49 @@ const program = new Command('shoal')
   .showHelpAfterError();
 
 /** Adds a command that runs a server process. */
-function role(name: ServerCommand, description: string): Command {
+function addServerCommand(name: ServerCommand, description: string): Command {
   return withConfigFlags(program.command(name).description(description), name)
     .option('--json', 'print one JSON line for each listener, then {"ready":true}')
     .addOption(new Option('--end-with-input', 'exit when standard input is closed').hideHelp());
 }
 
-role('start', 'run a complete database server, alone or as a node of a cluster').action(async (given: StartFlags) => {
-  const flags = { ...given, binlog: given.binlog ?? (given.memory === true ? 'off' : undefined) };
-  await withErrorReport(async () => {
-    const config = configOf('start', flags);
-    checkNodeSettings(config, flags);
-    if (config.node.addr !== '') return run('start', flags, config, (await import('./node/node.ts')).openNode);
-    const { storesOf } = await import('./several-stores/store-count.ts');
-    const stores = await storesOf(config);
-    if (stores === 1) return run('start', flags, config, (await import('./single-server.ts')).openSingleServer);
-    const { runSeveralStores } = await import('./several-stores/run.ts');
-    await runSeveralStores(config, { stores, ...flags });
-  });
-});
+addServerCommand('start', 'run a complete database server, alone or as a node of a cluster').action(
+  async (given: StartFlags) => {
+    const flags = { ...given, binlog: given.binlog ?? (given.memory === true ? 'off' : undefined) };
+    await withErrorReport(async () => {
+      const config = configOf('start', flags);
+      checkNodeSettings(config, flags);
+      if (config.node.addr !== '') return run('start', flags, config, (await import('./node/node.ts')).openNode);
+      const { storesOf } = await import('./several-stores/store-count.ts');
+      const stores = await storesOf(config);
+      if (stores === 1) return run('start', flags, config, (await import('./single-server.ts')).openSingleServer);
+      const { runSeveralStores } = await import('./several-stores/run.ts');
+      await runSeveralStores(config, { stores, ...flags });
+    });
+  },
+);
 
-role('pd', 'run a member of the placement driver (PD) of a cluster').action((flags: CommonFlags) =>
+addServerCommand('pd', 'run a member of the placement driver (PD) of a cluster').action((flags: CommonFlags) =>
   withErrorReport(async () => run('pd', flags, configOf('pd', flags), (await import('./roles/pd.ts')).openPdRole)),
 );
 
-role('store', 'run a storage node of a cluster').action((flags: CommonFlags) =>
+addServerCommand('store', 'run a storage node of a cluster').action((flags: CommonFlags) =>
   withErrorReport(async () =>
     run('store', flags, configOf('store', flags), (await import('./roles/store.ts')).openStoreRole),
   ),
 );
 
-role('sql', 'run a MySQL gateway of a cluster').action((flags: CommonFlags) =>
+addServerCommand('sql', 'run a MySQL gateway of a cluster').action((flags: CommonFlags) =>
   withErrorReport(async () => run('sql', flags, configOf('sql', flags), (await import('./roles/sql.ts')).openSqlRole)),
 );
 
-role('binlog', 'run a node that writes the binary log of a cluster').action((flags: CommonFlags) =>
+addServerCommand('binlog', 'run a node that writes the binary log of a cluster').action((flags: CommonFlags) =>
   withErrorReport(async () =>
     run('binlog', flags, configOf('binlog', flags), (await import('./roles/binlog.ts')).openBinlogRole),
   ),
 );
 
-role('columnar', 'run a node that holds columnar replicas for a cluster').action((flags: CommonFlags) =>
+addServerCommand('columnar', 'run a node that holds columnar replicas for a cluster').action((flags: CommonFlags) =>
   withErrorReport(async () =>
     run('columnar', flags, configOf('columnar', flags), (await import('./roles/columnar.ts')).openColumnarRole),
   ),

@@ -20,7 +20,7 @@ import type { Config, ServerCommand } from './config.ts';
 const MEGABYTE = 1024 * 1024;
 
 /** The default budget leaves the rest of the memory to the operating system and its page cache. */
-const DEFAULT_SHARE = 0.8;
+const DEFAULT_MEMORY_FRACTION = 0.8;
 
 interface RoleMemory {
   readonly minMb: number;
@@ -74,7 +74,7 @@ function overridesOf({ store, limits, helper, columnar }: Config, { hasSql }: Me
 function budgetMbOf({ limits }: Config, host: Host, subject: string, minMb: number): number {
   const availableMb = Math.floor(host.memoryBytes / MEGABYTE);
   const configuredMb = limits['memory-budget-mb'];
-  if (configuredMb === 0) return defaultBudgetMb(availableMb, DEFAULT_SHARE);
+  if (configuredMb === 0) return defaultBudgetMb(availableMb, DEFAULT_MEMORY_FRACTION);
   const refusal = (reason: string): ConfigError =>
     new ConfigError(`limits.memory-budget-mb: ${configuredMb} MiB is ${reason}`);
   if (configuredMb < minMb) throw refusal(`too little; ${subject} needs at least ${minMb} MiB`);
@@ -103,10 +103,10 @@ export function memorySettings(command: ServerCommand, config: Config, machine: 
   const isConfigured = config.limits['memory-budget-mb'] > 0;
   const heapLimitBytes = isConfigured ? Math.min(machine.heapLimitBytes, halfBytes) : machine.heapLimitBytes;
   const memory = new MemoryBudget({ ...machine, heapLimitBytes }, plan, { isWholeProcess: true });
-  return { config: withSizes(config, memory), memory };
+  return { config: withPlannedMemorySizes(config, memory), memory };
 }
 
-function withSizes(config: Config, { plan, host }: MemoryBudget): Config {
+function withPlannedMemorySizes(config: Config, { plan, host }: MemoryBudget): Config {
   const { store, limits, helper, columnar } = config;
   const shares = memoryShares(host);
   const within = (configuredMb: number, shareBytes: number): number =>

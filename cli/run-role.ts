@@ -11,10 +11,10 @@ import {
   type Logger,
   type MemoryBudget,
   Opened,
-  paceHeap,
   RECOVERED_BUG,
   realEnv,
   reportBugsTo,
+  startHeapGrowthTuning,
 } from '../base/index.ts';
 import type { Config, ServerCommand } from './config.ts';
 import { memorySettings } from './memory-settings.ts';
@@ -55,7 +55,7 @@ export interface RunOptions {
 }
 
 /** `config` and `memory` come from `memorySettings`, and `env.host` is the budget's. */
-export interface ProcessParts {
+export interface ProcessContext {
   readonly env: Env;
   readonly config: Config;
   readonly log: Logger;
@@ -63,7 +63,7 @@ export interface ProcessParts {
 }
 
 /** If it rejects, the caller closes `opened`. */
-export type OpenRole = (parts: ProcessParts, opened: Opened) => Promise<RunningRole>;
+export type OpenRole = (parts: ProcessContext, opened: Opened) => Promise<RunningRole>;
 
 /** Prints the output of `--json`: one line for each listener or process, and then the line that says it is ready. */
 export function printReady(lines: readonly object[]): void {
@@ -72,7 +72,7 @@ export function printReady(lines: readonly object[]): void {
 
 const INPUT_ENDED = 'standard input closed';
 /** The shutdown timeout after the parent has died. The processes that a graceful shutdown needs may be gone too. */
-const LAST_MS = 5000;
+const ORPHAN_SHUTDOWN_TIMEOUT_MS = 5000;
 
 /**
  * Resolves when the process should shut down: on the first SIGINT or SIGTERM (a second one exits immediately), when its
@@ -119,7 +119,7 @@ async function tracerOf({ trace }: Config, log: Logger): Promise<OpenTracer | un
   return openTracer(settings);
 }
 
-async function expulsionOf({ expelled }: RunningRole, log: Logger): Promise<string> {
+async function untilRemovedFromCluster({ expelled }: RunningRole, log: Logger): Promise<string> {
   const reason = await (expelled ?? new Promise<never>(() => undefined));
   log.fatal({ reason }, 'this process was removed from the cluster; shutting down');
   process.exitCode = 1;
@@ -144,7 +144,7 @@ export async function runRole(
   const stopped = untilStopped(options.endsWithInput);
   const tracer = await tracerOf(config, log);
   const env: Env = { ...realEnv, host: memory.host, tracer };
-  const pacing = paceHeap(env.host, env.timers);
+  const pacing = startHeapGrowthTuning(env.host, env.timers);
   const opened = new Opened();
   const opening = open({ env, config, log, memory }, opened).catch(async (error: unknown) => {
     await opened.close();
@@ -160,9 +160,10 @@ export async function runRole(
     .catch((error: unknown) =>
       log.warn({ err: error }, 'a background step of the startup failed; the server keeps running'),
     );
-  const reason = await Promise.race([stopped, expulsionOf(running, log)]);
+  const reason = await Promise.race([stopped, untilRemovedFromCluster(running, log)]);
   log.info({ reason }, 'stopping');
-  const last = reason === INPUT_ENDED ? realEnv.timers.after(LAST_MS, () => process.exit(1)) : undefined;
+  const last =
+    reason === INPUT_ENDED ? realEnv.timers.after(ORPHAN_SHUTDOWN_TIMEOUT_MS, () => process.exit(1)) : undefined;
   const late =
     running.closesWithinMs === undefined
       ? undefined

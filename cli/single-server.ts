@@ -13,7 +13,7 @@ import {
   localCompaction,
   MemoryEngine,
   measureStoreMemory,
-  openLoneStore,
+  openStandaloneStore,
   openStorage,
   refuseForeignDirectory,
   type Store,
@@ -21,7 +21,7 @@ import {
 } from '../tikv-lite/index.ts';
 import { lockDirectory } from './cluster-options.ts';
 import type { Config } from './config.ts';
-import type { ProcessParts, RunningRole } from './run-role.ts';
+import type { ProcessContext, RunningRole } from './run-role.ts';
 import { scheduleOf, splitLimitsOf } from './schedule-options.ts';
 import { openSqlFrontEnd } from './sql-front-end.ts';
 import { registerBinlogMetrics } from './status/binlog-metrics.ts';
@@ -37,10 +37,10 @@ function registerMetrics(metrics: Metrics, store: Store, storage: LocalStorage):
 }
 
 async function openStore(
-  { env, config, log, memory }: ProcessParts,
+  { env, config, log, memory }: ProcessContext,
   heat: HeatHistory,
   opened: Opened,
-): ReturnType<typeof openLoneStore> {
+): ReturnType<typeof openStandaloneStore> {
   const engine = config.server.memory ? new MemoryEngine() : undefined;
   const shortcuts = config.store.shortcuts === 'on';
   if (!shortcuts) engine?.disableShortcuts();
@@ -51,7 +51,7 @@ async function openStore(
   await disk.makeDirectory(directory);
   opened.add(await lockDirectory(disk, pdDirectory), (lock) => lock.release());
   return opened.add(
-    await openLoneStore(env, {
+    await openStandaloneStore(env, {
       directory,
       pdDirectory,
       address: `${address}:${sqlPort}`,
@@ -70,16 +70,16 @@ async function openStore(
 }
 
 /** Replaces the data directory with a temporary one, which holds spill files and is removed at shutdown. */
-function inMemory({ disk, host, random }: Env, config: Config, opened: Opened): Config {
+function inMemoryConfig({ disk, host, random }: Env, config: Config, opened: Opened): Config {
   const name = `shoal-${Buffer.from(random.bytes(8)).toString('hex')}`;
   const directory = opened.add(join(host.temporaryDirectory, name), (it) => disk.remove(it));
   return { ...config, server: { ...config.server, 'data-dir': directory } };
 }
 
 /** Opens the store, PD, the SQL layer and its listeners. Rejects with StoreError, DiskError or a listen error. */
-export async function openSingleServer(parts: ProcessParts, opened: Opened): Promise<RunningRole> {
+export async function openSingleServer(parts: ProcessContext, opened: Opened): Promise<RunningRole> {
   const { env, config: given, log, memory } = parts;
-  const config = given.server.memory ? inMemory(env, given, opened) : given;
+  const config = given.server.memory ? inMemoryConfig(env, given, opened) : given;
   const stored = config.server.memory ? { ...env, disk: new MemoryDisk() } : env;
   const { clock, timers } = env;
   const hasLog = config.binlog.mode === 'on';

@@ -19,7 +19,7 @@ import {
   version,
 } from '../base/index.ts';
 import { SessionDecoder, SourceDecoder } from '../binlog/index.ts';
-import { gatewayTopics, type Topics } from '../dashboard/index.ts';
+import { gatewayReportProviders, type ReportProviders } from '../dashboard/index.ts';
 import { SqlError } from '../engine/index.ts';
 import {
   type BinaryLog,
@@ -28,9 +28,9 @@ import {
   type LogBackupStatus,
   type LogReader,
   MySqlServer,
-  type Offload,
   openSql,
   type ProxyProtocolOptions,
+  type QueryOffloader,
   QueryStatistics,
   type ResourceShare,
   type SqlLayer,
@@ -42,10 +42,10 @@ import type { Config } from './config.ts';
 import { connectionLimit, hardConnectionLimit } from './connection-limit.ts';
 import { openFlight } from './flight.ts';
 import { serverGreeting } from './greeting.ts';
-import { columnarSettings, helperSettings } from './helper-settings.ts';
+import { columnarSettings, queryWorkerSettings } from './helper-settings.ts';
 import { runInitScript } from './init-script.ts';
-import { type OwnMember, ownReport } from './members/own-report.ts';
-import type { ProcessParts, RunningRole } from './run-role.ts';
+import { type LocalClusterMember, localMemberReport } from './members/own-report.ts';
+import type { ProcessContext, RunningRole } from './run-role.ts';
 import { MEGABYTE } from './schedule-options.ts';
 import { secureFolder } from './secure-folder.ts';
 import { exportMetric } from './status/metric-definitions.ts';
@@ -61,7 +61,7 @@ const SECOND_MS = 1000;
 
 export interface SqlFrontEndOptions extends Pick<SqlOptions, 'featureVersion' | 'binlogVersions' | 'advertisedHost'> {
   /** The sections of the configuration that the process reports in addition to those of a gateway. */
-  readonly moreTables?: OwnMember['tables'] | undefined;
+  readonly moreTables?: LocalClusterMember['tables'] | undefined;
   readonly storage: Storage;
   /** Whether other gateways use the same storage. */
   readonly isShared: boolean;
@@ -76,9 +76,9 @@ export interface SqlFrontEndOptions extends Pick<SqlOptions, 'featureVersion' | 
   /** The directory in which this process persists its columnar replicas. */
   readonly copiesDirectory?: string | undefined;
   /** Collects reports from the other processes of the cluster. Absent in a single-process server. */
-  readonly members?: ((own: () => OwnMember) => ClusterMembers) | undefined;
+  readonly members?: ((own: () => LocalClusterMember) => ClusterMembers) | undefined;
   /** The report topics of the layers below SQL that run in this process. */
-  readonly topics?: Topics | undefined;
+  readonly topics?: ReportProviders | undefined;
   /** Absent if log_bin is OFF. */
   readonly binlog?: BinaryLog | undefined;
   /** Returns this process's current certificate for mutual TLS within the cluster, in PEM. */
@@ -106,7 +106,7 @@ const RESERVED_DISK_BYTES = 128 * MEGABYTE;
 
 /** The configuration sections that a gateway and a single-process server use. */
 const GATEWAY_TABLES = ['server', 'proxy-protocol', 'limits', 'helper', 'columnar', 'security', 'log'] as const;
-const SERVER_TABLES = [
+const SERVER_CONFIG_SECTIONS = [
   'server',
   'proxy-protocol',
   'limits',
@@ -128,12 +128,12 @@ function proxyProtocolOf({ 'proxy-protocol': settings }: Config): ProxyProtocolO
   return { networks, isHeaderOptional: fallbackable, headerTimeoutMs: timeoutSeconds * SECOND_MS };
 }
 
-function singleServerMembers(own: () => OwnMember): ClusterMembers {
-  return { own: (request) => ownReport(own(), request), others: async () => [] };
+function singleServerMembers(own: () => LocalClusterMember): ClusterMembers {
+  return { own: (request) => localMemberReport(own(), request), others: async () => [] };
 }
 
-async function openLayer(
-  { env, config, log, memory: memoryBudget }: ProcessParts,
+async function openConfiguredSqlLayer(
+  { env, config, log, memory: memoryBudget }: ProcessContext,
   maxConnections: number,
   options: SqlFrontEndOptions,
   history: MetricHistory,
@@ -142,14 +142,14 @@ async function openLayer(
   const { 'sql-port': port, 'status-port': statusPort } = config.server;
   const { advertisedHost: host = config.server.host, moreTables = [] } = options;
   // Other gateways can ask for a report while the layer is still opening.
-  let sqlTopics: Topics = {};
-  const own = (): OwnMember => ({
+  let sqlTopics: ReportProviders = {};
+  const own = (): LocalClusterMember => ({
     type: 'tidb',
     instance: `${host}:${port}`,
     statusAddress: `${host}:${statusPort}`,
     config,
     memory: memoryBudget,
-    tables: isShared ? [...GATEWAY_TABLES, ...moreTables] : SERVER_TABLES,
+    tables: isShared ? [...GATEWAY_TABLES, ...moreTables] : SERVER_CONFIG_SECTIONS,
     topics: { metrics: (sinceMs) => history.report(sinceMs), ...sqlTopics, ...options.topics },
   });
   const shares = memoryShares(env.host);
@@ -190,7 +190,7 @@ async function openLayer(
       const cause = error instanceof SqlError ? { errno: error.errno } : { err: error };
       log.warn({ event, ...cause }, 'a scheduled event failed; it runs again when it is next due');
     },
-    helpers: helperSettings(config, memoryBudget.plan, directory, log),
+    helpers: queryWorkerSettings(config, memoryBudget.plan, directory, log),
     columnar: columnarSettings(config, memoryBudget.plan, directory, log, { feed, copiesDirectory }),
     columnarNodes: options.columnarNodes,
     version,
@@ -215,7 +215,7 @@ async function openLayer(
   const { offload } = layer;
   if (offload !== undefined) memoryBudget.measureProcesses('helpers', () => offload.helpers.processIds);
   backups.attach(layer);
-  sqlTopics = gatewayTopics(layer);
+  sqlTopics = gatewayReportProviders(layer);
   const close = async (): Promise<void> => {
     await backups.close();
     await layer.close();
@@ -225,7 +225,7 @@ async function openLayer(
 
 function registerBackupMetrics(metrics: Metrics, sql: SqlLayer): void {
   const { context } = sql;
-  exportMetric(metrics, 'shoal_backup_failed', () => Number(hasFailed(sql)));
+  exportMetric(metrics, 'shoal_backup_failed', () => Number(hasLastBackupFailed(sql)));
   const shipped = (of: (status: LogBackupStatus) => number) => (): ReadonlyMap<string, number> => {
     const status = context.backups?.shipped;
     return new Map(status === undefined ? [] : [[status.target, of(status)]]);
@@ -268,7 +268,7 @@ function registerChannelMetrics(metrics: Metrics, channels: NonNullable<SqlLayer
   exportMetric(metrics, 'shoal_replication_transactions', () => channels.applied);
 }
 
-function hasFailed({ context }: SqlLayer): boolean {
+function hasLastBackupFailed({ context }: SqlLayer): boolean {
   const last = context.backups?.records.find(({ kind, state }) => kind === 'backup' && state !== 'Running');
   return last?.state === 'Failed';
 }
@@ -302,7 +302,7 @@ function registerResourceMetrics(metrics: Metrics, { context: { resources } }: S
   );
 }
 
-function registerHelperMetrics(metrics: Metrics, offload: Offload): void {
+function registerQueryWorkerMetrics(metrics: Metrics, offload: QueryOffloader): void {
   const { helpers } = offload;
   exportMetric(metrics, 'shoal_helper_processes', () => helpers.processIds.length);
   exportMetric(metrics, 'shoal_helper_running', () => helpers.load);
@@ -338,7 +338,7 @@ function registerReaderMetrics(
 
 /** Rejects if a step fails. The caller must then close `opened`. */
 export async function openSqlFrontEnd(
-  parts: ProcessParts,
+  parts: ProcessContext,
   opened: Opened,
   options: SqlFrontEndOptions,
 ): Promise<RunningRole> {
@@ -346,7 +346,7 @@ export async function openSqlFrontEnd(
   const { server: settings } = config;
   const maxConnections = await connectionLimit(env.disk, settings['max-connections'], log);
   const history = opened.add(new MetricHistory(env));
-  const sql = opened.add(await openLayer(parts, maxConnections, options, history));
+  const sql = opened.add(await openConfiguredSqlLayer(parts, maxConnections, options, history));
   if (settings.init !== '') await runInitScript(sql, settings.init, log);
   const keys = options.certificateDisk ?? env.disk;
   const certificate = await certificateIn(keys, env.clock, settings['data-dir']);
@@ -374,7 +374,7 @@ export async function openSqlFrontEnd(
   exportMetric(metrics, 'shoal_sql_connections_accepted', () => server.acceptedCount);
   registerQueryMetrics(metrics, server);
   registerResourceMetrics(metrics, sql);
-  if (sql.offload !== undefined) registerHelperMetrics(metrics, sql.offload);
+  if (sql.offload !== undefined) registerQueryWorkerMetrics(metrics, sql.offload);
   if (sql.columnar !== undefined) registerColumnarMetrics(metrics, sql.context.clockHistory.skew, sql.columnar);
   if (options.binlog !== undefined) registerReaderMetrics(metrics, sql.context.clockHistory.skew, sql, options.binlog);
   registerBackupMetrics(metrics, sql);

@@ -11,7 +11,7 @@ import { reportIfBug } from '../base/index.ts';
 
 const POLL_MS = 250;
 /** Matches `a & b` but not `a && b`: a command that the shell runs in the background. */
-const BACKGROUND = /(^|[^&])&($|[^&])/;
+const SHELL_BACKGROUND_OPERATOR = /(^|[^&])&($|[^&])/;
 
 interface ProcessInfo {
   readonly pid: number;
@@ -47,7 +47,7 @@ function findNpm(environment: Readonly<Record<string, string | undefined>>): Pro
   if (environment['npm_command'] === undefined) return undefined;
   const shell = processInfo(process.ppid);
   const [, flag, command = ''] = argumentsOf(process.ppid);
-  if (shell === undefined || flag !== '-c' || BACKGROUND.test(command)) return undefined;
+  if (shell === undefined || flag !== '-c' || SHELL_BACKGROUND_OPERATOR.test(command)) return undefined;
   const [title = ''] = argumentsOf(shell.parent);
   return /^npm\b/.test(title) ? processInfo(shell.parent) : undefined;
 }

@@ -6,7 +6,7 @@
 import { createPrivateKey, createPublicKey, X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
 import { type Clock, ConfigError, type Disk, reportIfBug } from '../base/index.ts';
-import { makePasswordKey, makeServerCertificate, type TlsCredentials } from '../sql/index.ts';
+import { generateRsaPrivateKey, makeServerCertificate, type TlsCredentials } from '../sql/index.ts';
 
 const KEY_FILE = 'server-key.pem';
 const CERTIFICATE_FILE = 'server-cert.pem';
@@ -29,7 +29,7 @@ export function keyMatchesCertificate(key: string, certificate: string): boolean
   }
 }
 
-async function authorityIn(disk: Disk, path: string): Promise<string | undefined> {
+async function readCaCertificate(disk: Disk, path: string): Promise<string | undefined> {
   const authority = await readText(disk, path);
   try {
     if (authority !== undefined) new X509Certificate(authority);
@@ -63,7 +63,7 @@ export async function certificateIn(
   const keyPath = join(directory, KEY_FILE);
   const certificatePath = join(directory, CERTIFICATE_FILE);
   const [key, certificate] = await Promise.all([readText(disk, keyPath), readText(disk, certificatePath)]);
-  const authority = await authorityIn(disk, join(directory, AUTHORITY_FILE));
+  const authority = await readCaCertificate(disk, join(directory, AUTHORITY_FILE));
   if (key !== undefined && certificate !== undefined) {
     if (keyMatchesCertificate(key, certificate)) return async () => ({ key, certificate, authority });
     throw new ConfigError(
@@ -102,7 +102,7 @@ export async function passwordKeyIn(disk: Disk, directory: string): Promise<stri
     if (isPasswordKey(known)) return known;
     throw new ConfigError(`${path} is damaged; remove it to generate a new key`);
   }
-  const key = await makePasswordKey();
+  const key = await generateRsaPrivateKey();
   const publicKey = createPublicKey(key).export({ type: 'spki', format: 'pem' });
   await disk.replaceFile(path, Buffer.from(key));
   await disk.replaceFile(join(directory, PUBLIC_PASSWORD_KEY_FILE), Buffer.from(publicKey));

@@ -8,8 +8,8 @@ export interface CallSite {
   readonly position: string;
 }
 
-const FRAME = /^\s*at (?:.*? \(|async )?(.+?):(\d+:\d+)\)?$/;
-const FOREIGN = /^node:|[\\/]node_modules[\\/]/;
+const STACK_FRAME_PATTERN = /^\s*at (?:.*? \(|async )?(.+?):(\d+:\d+)\)?$/;
+const LIBRARY_PATH_PATTERN = /^node:|[\\/]node_modules[\\/]/;
 
 /**
  * Returns the callers of `callee`, innermost first. The list ends where a module loader or test runner called the user's code, so it does
@@ -20,9 +20,10 @@ export function callSitesOf(callee: (...args: never[]) => unknown): readonly Cal
   Error.captureStackTrace(trace, callee);
   const sites: CallSite[] = [];
   for (const line of String(trace.stack).split('\n')) {
-    const [, place, position = ''] = FRAME.exec(line) ?? [];
+    const [, place, position = ''] = STACK_FRAME_PATTERN.exec(line) ?? [];
     if (place === undefined) continue;
-    if (!FOREIGN.test(place)) sites.push({ path: place.startsWith('file:') ? fileURLToPath(place) : place, position });
+    if (!LIBRARY_PATH_PATTERN.test(place))
+      sites.push({ path: place.startsWith('file:') ? fileURLToPath(place) : place, position });
     else if (sites.length > 0) break;
   }
   return sites;

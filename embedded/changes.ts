@@ -25,7 +25,7 @@ import {
 import { databasesAt } from '../sql/index.ts';
 import { unfakedTimers } from './environment.ts';
 import type { Instance } from './instance.ts';
-import { type ToValue, valueFunction } from './values.ts';
+import { type JsValueConverter, jsValueConverter } from './values.ts';
 
 /** A position in the change stream. A consumer stores it together with its own results, to resume from there. */
 export type ChangeToken = string;
@@ -48,8 +48,8 @@ export interface ChangesOptions {
   readonly from?: ChangeToken;
 }
 
-const MAX_BYTES = 16 << 20;
-const TOKEN = /^(\d+)-(\d+)-(\d+)$/;
+const MAX_BUFFERED_BYTES = 16 << 20;
+const CHANGE_TOKEN_PATTERN = /^(\d+)-(\d+)-(\d+)$/;
 
 interface ChangePosition {
   readonly commitTs: Ts;
@@ -59,13 +59,13 @@ interface ChangePosition {
 }
 
 function parseToken(token: ChangeToken): ChangePosition {
-  const [, commitTs, startTs, count] = TOKEN.exec(token) ?? [];
+  const [, commitTs, startTs, count] = CHANGE_TOKEN_PATTERN.exec(token) ?? [];
   if (commitTs === undefined) throw new TypeError(`${token} is not a valid change token`);
   return { commitTs: BigInt(commitTs) as Ts, startTs: BigInt(startTs ?? 0) as Ts, count: Number(count) };
 }
 
 /** A signal that wakes the waiter. If there is none, the next wait returns immediately. */
-class Signal {
+class WakeUpSignal {
   #resolve: () => void = () => undefined;
   #signaled = new Promise<void>((resolve) => (this.#resolve = resolve));
 
@@ -83,7 +83,7 @@ class Signal {
  * Yields the changes after `from` until `closed` resolves. Throws if GC has removed changes since the token; at least
  * ten minutes are kept. @internal
  */
-export async function* changesOf(
+export async function* streamChanges(
   { storage, feed }: Pick<Instance, 'storage' | 'feed'>,
   { zone, from, closed }: { readonly zone: TimeZone; readonly from: ChangePosition; readonly closed: Promise<void> },
 ): AsyncGenerator<Change> {
@@ -97,8 +97,8 @@ export async function* changesOf(
     directory: join(realEnv.host.temporaryDirectory, `shoal-changes-${process.pid}-${from.commitTs}`),
     quotaBytes: Number.MAX_SAFE_INTEGER,
   });
-  const merge = new TransactionMerge({ files, maxBytes: MAX_BYTES });
-  const signal = new Signal();
+  const merge = new TransactionMerge({ files, maxBytes: MAX_BUFFERED_BYTES });
+  const signal = new WakeUpSignal();
   let resolvedTs = after;
   let failure: Error | undefined;
   let isClosed = false;
@@ -133,7 +133,7 @@ export async function* changesOf(
       if (failure !== undefined) throw failure;
       const transaction = await merge.next(resolvedTs);
       if (transaction === undefined) await signal.next();
-      else yield* changesIn(transaction, schema, zone, from);
+      else yield* changesInTransaction(transaction, schema, zone, from);
     }
   } finally {
     subscription.close();
@@ -142,7 +142,7 @@ export async function* changesOf(
   }
 }
 
-async function* changesIn(
+async function* changesInTransaction(
   transaction: CommittedTransaction,
   schema: TrackedSchema,
   zone: TimeZone,
@@ -203,13 +203,13 @@ function readerOf(table: TableInfo, zone: TimeZone): RowReader {
 class RowReader {
   readonly zone: TimeZone;
   readonly #decoder: RowDecoder;
-  readonly #columns: readonly { readonly name: string; readonly toValue: ToValue }[];
+  readonly #columns: readonly { readonly name: string; readonly toValue: JsValueConverter }[];
 
   constructor(table: TableInfo, zone: TimeZone) {
     this.zone = zone;
     const columns = table.columns.filter(isReplicated);
     this.#decoder = new RowDecoder(table, columns);
-    this.#columns = columns.map(({ name, type }) => ({ name, toValue: valueFunction(type, zone) }));
+    this.#columns = columns.map(({ name, type }) => ({ name, toValue: jsValueConverter(type, zone) }));
   }
 
   read(key: KeyChange['key'], row: Uint8Array): Record<string, unknown> {
@@ -224,7 +224,7 @@ class RowReader {
 }
 
 /** @internal */
-export async function startOf(
+export async function resolveStartPosition(
   { storage }: Pick<Instance, 'storage'>,
   { from }: ChangesOptions,
 ): Promise<ChangePosition> {

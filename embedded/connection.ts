@@ -20,12 +20,12 @@ import { parameterOf } from './values.ts';
  * The client capabilities that mysql2 sets: FOUND_ROWS (an UPDATE counts matched rows) and LOCAL_FILES (LOAD DATA
  * LOCAL).
  */
-const CAPABILITIES = 0x02 | 0x80;
-const UTF8MB4 = 255;
+const CLIENT_CAPABILITY_FLAGS = 0x02 | 0x80;
+const UTF8MB4_COLLATION_ID = 255;
 /** The capacity of the LRU cache of prepared statements. */
-const MAX_PREPARED = 100;
+const MAX_PREPARED_STATEMENTS = 100;
 
-interface Prepared {
+interface CachedPreparedStatement {
   readonly id: number;
   readonly parameterCount: number;
 }
@@ -38,10 +38,10 @@ export interface ConnectionOptions {
 export class Connection extends Statements implements Session {
   readonly #session: SqlSession;
   readonly #zone: TimeZone;
-  readonly #prepared = new LruCache<string, Prepared>(MAX_PREPARED, {
+  readonly #prepared = new LruCache<string, CachedPreparedStatement>(MAX_PREPARED_STATEMENTS, {
     onEvict: ({ id }) => this.#session.closeStatement(id),
   });
-  #last: Promise<unknown> = Promise.resolve();
+  #queueTail: Promise<unknown> = Promise.resolve();
   #isClosed = false;
 
   private constructor(session: SqlSession, zone: TimeZone) {
@@ -65,10 +65,10 @@ export class Connection extends Statements implements Session {
       host: 'localhost',
       connectionId: server.newConnectionId(),
       database,
-      collationId: UTF8MB4,
+      collationId: UTF8MB4_COLLATION_ID,
       attributes: new Map<string, string>(),
       tls: false,
-      capabilities: CAPABILITIES,
+      capabilities: CLIENT_CAPABILITY_FLAGS,
     };
     connection = new Connection(await sessions.open(identity, control), zone);
     return connection;
@@ -118,7 +118,7 @@ export class Connection extends Statements implements Session {
     if (this.#isClosed) return;
     this.#isClosed = true;
     this.#session.interrupt();
-    await this.#last;
+    await this.#queueTail;
     await this.#session.close();
   }
 
@@ -127,11 +127,11 @@ export class Connection extends Statements implements Session {
   }
 
   #enqueue<T>(work: () => Promise<T>): Promise<T> {
-    const done = this.#last.then(() => {
+    const done = this.#queueTail.then(() => {
       if (this.#isClosed) throw new Error('the connection is closed');
       return work();
     });
-    this.#last = Promise.allSettled([done]);
+    this.#queueTail = Promise.allSettled([done]);
     return done;
   }
 
@@ -143,7 +143,7 @@ export class Connection extends Statements implements Session {
     await this.#session.execute(id, bound, writer);
   }
 
-  async #prepare(text: string): Promise<Prepared> {
+  async #prepare(text: string): Promise<CachedPreparedStatement> {
     const { statementId, parameterTypes } = await this.#session.prepare(Buffer.from(text), { followsSession: true });
     const prepared = { id: statementId, parameterCount: parameterTypes.length };
     this.#prepared.set(text, prepared);

@@ -14,7 +14,7 @@ export interface CreateOptions extends ShoalOptions {
   readonly from?: Snapshot;
 }
 
-const KNOWN = [
+const KNOWN_OPTION_NAMES = [
   'dataDir',
   'database',
   'timeZone',
@@ -27,8 +27,8 @@ const KNOWN = [
   'memoryBudgetMb',
 ];
 /** Matches the names that other libraries use for the data directory, in lower case and without separators. */
-const DIRECTORY_NAME = /^(data|db|database|storage)?(dir|directory|path|folder|file|filename|location)$/;
-const MAX_TYPOS = 2;
+const DATA_DIR_SYNONYMS = /^(data|db|database|storage)?(dir|directory|path|folder|file|filename|location)$/;
+const MAX_SUGGESTION_EDIT_DISTANCE = 2;
 
 /** Throws TypeError for what would otherwise open a database in memory by mistake. Other unknown options raise a process warning. */
 export function createOptionsOf(first: unknown, second: unknown): CreateOptions {
@@ -36,7 +36,7 @@ export function createOptionsOf(first: unknown, second: unknown): CreateOptions 
   const given = (hasPath ? second : (first ?? second)) ?? {};
   if (typeof given !== 'object' || Array.isArray(given) || given instanceof Snapshot || given instanceof Uint8Array)
     throw new TypeError('Shoal.create takes a directory, an object of options such as { dataDir, from }, or both');
-  for (const name of Object.keys(given)) if (!KNOWN.includes(name)) reportUnknown(name);
+  for (const name of Object.keys(given)) if (!KNOWN_OPTION_NAMES.includes(name)) reportUnknownOption(name);
   const { dataDir, ...options } = given as CreateOptions;
   if (hasPath && dataDir !== undefined) throw new TypeError('the directory is given both as a path and as dataDir');
   if (![undefined, true, false].includes(options.holdUpgrade)) throw new TypeError('holdUpgrade must be a boolean');
@@ -65,11 +65,11 @@ function directoryOf(place: unknown): string | undefined {
   return text.startsWith('file://.') ? text.slice('file://'.length) : fileURLToPath(text);
 }
 
-function reportUnknown(name: string): void {
+function reportUnknownOption(name: string): void {
   const plain = name.toLowerCase().replace(/[^a-z]/g, '');
-  if (DIRECTORY_NAME.test(plain) || isWithinEdits(plain, 'datadir', MAX_TYPOS))
+  if (DATA_DIR_SYNONYMS.test(plain) || isWithinEdits(plain, 'datadir', MAX_SUGGESTION_EDIT_DISTANCE))
     throw new TypeError(`unknown option '${name}': the directory for the data is called dataDir`);
-  process.emitWarning(`Shoal ignores the unknown option '${name}'. The options are ${KNOWN.join(', ')}.`, {
+  process.emitWarning(`Shoal ignores the unknown option '${name}'. The options are ${KNOWN_OPTION_NAMES.join(', ')}.`, {
     code: 'SHOAL_UNKNOWN_OPTION',
   });
 }

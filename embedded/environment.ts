@@ -22,8 +22,8 @@ import {
 } from '../base/index.ts';
 
 const monotonicMs = performance.now.bind(performance);
-const genuineNow = Date.now;
-const startedMs = genuineNow() - monotonicMs();
+const unfakedDateNow = Date.now;
+const startedMs = unfakedDateNow() - monotonicMs();
 
 export const unfakedTimers = withScheduler(
   { monotonicMs },
@@ -49,11 +49,11 @@ const storageClock: Clock = {
  * Returns the SQL clock in microseconds. A faked clock has whole milliseconds, as the test expects, and the real one
  * has microseconds.
  */
-function microsOf(now: (() => number) | undefined): () => number {
-  const genuine = wallClock(genuineNow, monotonicMs);
+function microsecondClock(now: (() => number) | undefined): () => number {
+  const genuine = wallClock(unfakedDateNow, monotonicMs);
   return () => {
     if (now !== undefined) return Math.floor(now() * 1000);
-    return Date.now === genuineNow ? genuine() : Math.floor(Date.now() * 1000);
+    return Date.now === unfakedDateNow ? genuine() : Math.floor(Date.now() * 1000);
   };
 }
 
@@ -76,14 +76,14 @@ export function embeddedEnv({
   random = realEnv.random,
 }: EmbeddedEnvOptions): EmbeddedEnv {
   const storage: Env = { ...realEnv, disk, host, timers: unfakedTimers, clock: storageClock };
-  return { storage, sql: { ...storage, random, clock: { ...storageClock, nowMicros: microsOf(now) } } };
+  return { storage, sql: { ...storage, random, clock: { ...storageClock, nowMicros: microsecondClock(now) } } };
 }
 
 /**
  * All statements of the host program count as one task. A loop of statements that are served from memory would otherwise never
  * return to the event loop, and whatever it waits for would never happen.
  */
-export const hostProgram = new Task({ clock: storageClock, timers: unfakedTimers }, { priority: 'high' });
+export const hostApplicationTask = new Task({ clock: storageClock, timers: unfakedTimers }, { priority: 'high' });
 
 const FOREVER_MS = 2 ** 31 - 1;
 
@@ -93,29 +93,29 @@ const FOREVER_MS = 2 ** 31 - 1;
  */
 class KeepAlive {
   readonly #timer = setInterval(() => undefined, FOREVER_MS).unref();
-  #waiting = 0;
-  #isHeld = false;
-  #isReleasing = false;
+  #pendingOperations = 0;
+  #keepsProcessAlive = false;
+  #isTimerUnrefScheduled = false;
 
   async during<T>(work: ValueOrPromise<T>): Promise<T> {
-    this.#waiting++;
-    if (!this.#isHeld) {
-      this.#isHeld = true;
+    this.#pendingOperations++;
+    if (!this.#keepsProcessAlive) {
+      this.#keepsProcessAlive = true;
       this.#timer.ref();
     }
     try {
       return await work;
     } finally {
-      if (--this.#waiting === 0 && !this.#isReleasing) this.#scheduleRelease();
+      if (--this.#pendingOperations === 0 && !this.#isTimerUnrefScheduled) this.#scheduleTimerUnref();
     }
   }
 
-  #scheduleRelease(): void {
-    this.#isReleasing = true;
+  #scheduleTimerUnref(): void {
+    this.#isTimerUnrefScheduled = true;
     setImmediate(() => {
-      this.#isReleasing = false;
-      if (this.#waiting > 0) return;
-      this.#isHeld = false;
+      this.#isTimerUnrefScheduled = false;
+      if (this.#pendingOperations > 0) return;
+      this.#keepsProcessAlive = false;
       this.#timer.unref();
     });
   }

@@ -42,12 +42,12 @@ export function fromDriverError(error: unknown): unknown {
 }
 
 /** The stack of a call into the library. A statement runs later, when that stack is gone. @internal */
-export interface Caller {
+export interface CallerStack {
   readonly stack?: string;
 }
 
 /** Captures the frames above `method`. They are formatted only if the statement fails. @internal */
-export function callerOf(method: (...args: never[]) => unknown): Caller {
+export function captureCallerStack(method: (...args: never[]) => unknown): CallerStack {
   const caller = {};
   // Older versions of Firefox and Safari lack this function.
   Error.captureStackTrace?.(caller, method);
@@ -55,7 +55,7 @@ export function callerOf(method: (...args: never[]) => unknown): Caller {
 }
 
 /** Replaces the stack of an error that the caller's input has caused. Other errors keep theirs. @internal */
-export function withCallerStack(error: unknown, caller: Caller): unknown {
+export function withCallerStack(error: unknown, caller: CallerStack): unknown {
   if (!(error instanceof SqlError || error instanceof ArgumentError) || caller.stack === undefined) return error;
   // V8 starts a stack with the error's name, and other engines start it with the first frame.
   const frames = caller.stack.replace(/^Error:? *\n?/, '');

@@ -41,7 +41,7 @@ import {
   type MemoryEngine,
   MemoryStore,
   measureStoreMemory,
-  openLoneStore,
+  openStandaloneStore,
   openStorage,
   type RegionHost,
   storeMemoryOptions,
@@ -50,8 +50,8 @@ import { embeddedEnv, unfakedTimers } from './environment.ts';
 import type { Faults } from './faults.ts';
 import { embeddedBudget } from './memory.ts';
 import { wrapSessions } from './session-wrapper.ts';
-import { slowed } from './slow-disk.ts';
-import { packageThreads } from './worker-threads.ts';
+import { withInjectedDelay } from './slow-disk.ts';
+import { bundledWorkerLauncher } from './worker-threads.ts';
 
 export interface InstanceOptions {
   /** A data directory or an in-memory engine. The instance modifies it. */
@@ -79,7 +79,7 @@ export interface Instance {
 }
 
 /** The storage below the SQL layer. */
-interface Stored {
+interface StorageBackend {
   readonly featureVersion?: number;
   readonly host: RegionHost;
   readonly oracle: TimestampOracle;
@@ -94,7 +94,7 @@ const MAX_CONNECTIONS = 10_000;
 /** A placeholder address. The store does not listen on a port. */
 const ADDRESS = '127.0.0.1:0';
 /** The value of `datadir` for an in-memory database. */
-const NO_DIRECTORY = 'shoal-data';
+const IN_MEMORY_DATADIR = 'shoal-data';
 
 export async function openInstance(options: InstanceOptions): Promise<Instance> {
   const opened = new Opened();
@@ -107,7 +107,7 @@ export async function openInstance(options: InstanceOptions): Promise<Instance> 
 }
 
 /** The script of the worker thread for columnar replicas. */
-const COLUMNAR_SCRIPT = 'helper.js';
+const COLUMNAR_WORKER_SCRIPT = 'helper.js';
 
 /** A browser's spill files are in memory, outside the JavaScript heap. */
 const SPILL_QUOTA_BYTES = runtime === 'browser' ? 1 << 30 : Number.MAX_SAFE_INTEGER;
@@ -117,11 +117,16 @@ function temporaryFiles(directory: string): TemporaryFiles {
   return new TemporaryFiles(realEnv.disk, { directory, quotaBytes: SPILL_QUOTA_BYTES });
 }
 
-function ownDirectory(random: Random): string {
+function uniqueTempDirectory(random: Random): string {
   return join(realEnv.host.temporaryDirectory, `shoal-${Buffer.from(random.bytes(8)).toString('hex')}`);
 }
 
-function storeInMemory(env: Env, engine: MemoryEngine, { faults, shortcuts }: InstanceOptions, opened: Opened): Stored {
+function storeInMemory(
+  env: Env,
+  engine: MemoryEngine,
+  { faults, shortcuts }: InstanceOptions,
+  opened: Opened,
+): StorageBackend {
   const { clock, timers } = env;
   const delay = (): Promise<void> | undefined =>
     faults.diskDelayMs > 0 ? pause(unfakedTimers, faults.diskDelayMs) : undefined;
@@ -130,15 +135,15 @@ function storeInMemory(env: Env, engine: MemoryEngine, { faults, shortcuts }: In
   return { host, oracle, cluster, feed, copy: () => store.copy() };
 }
 
-async function storeInDirectory(
+async function openDiskBackend(
   env: Env,
   directory: string,
   { shortcuts, holdUpgrade }: InstanceOptions,
   memory: MemoryBudget,
   opened: Opened,
-): Promise<Stored> {
+): Promise<StorageBackend> {
   const lone = opened.add(
-    await openLoneStore(env, {
+    await openStandaloneStore(env, {
       directory,
       pdDirectory: join(directory, 'pd'),
       address: ADDRESS,
@@ -165,7 +170,7 @@ async function storeInDirectory(
  * Returns a copy with the binlog marked as switched off. The binlog belongs to the data directory: a copy does not
  * write it, and data restored from a copy is not in it.
  */
-async function withoutLog({ clock, timers }: Env, engine: MemoryEngine): Promise<MemoryEngine> {
+async function copyWithBinlogDisabled({ clock, timers }: Env, engine: MemoryEngine): Promise<MemoryEngine> {
   const store = new MemoryStore({ engine, clock, timers });
   const { host, oracle } = store;
   const storage = await openStorage({ host, oracle, clock, timers });
@@ -179,11 +184,11 @@ async function withoutLog({ clock, timers }: Env, engine: MemoryEngine): Promise
 async function open(options: InstanceOptions, opened: Opened): Promise<Instance> {
   const { place, timeZone, now, random, faults } = options;
   const memory = embeddedBudget(options.memoryBudgetMb, typeof place === 'string' ? 'disk' : 'memory');
-  const env = embeddedEnv({ disk: slowed(realEnv.disk, faults), host: memory.host, now, random });
+  const env = embeddedEnv({ disk: withInjectedDelay(realEnv.disk, faults), host: memory.host, now, random });
   // The first condition lets the browser build leave out Raft, LevelDB and the binlog.
   const isStored = runtime !== 'browser' && typeof place === 'string';
   const { host, oracle, recordSafePoint, cluster, feed, featureVersion, copy } = isStored
-    ? await storeInDirectory(env.storage, place, options, memory, opened)
+    ? await openDiskBackend(env.storage, place, options, memory, opened)
     : storeInMemory(env.storage, place as MemoryEngine, options, opened);
   const { clock, timers } = env.storage;
   let binlog: BinlogNode | undefined;
@@ -201,7 +206,7 @@ async function open(options: InstanceOptions, opened: Opened): Promise<Instance>
       opened,
     );
   } else mayHaveLog = false;
-  const aside = ownDirectory(realEnv.random);
+  const aside = uniqueTempDirectory(realEnv.random);
   const sql = opened.add(
     await openSql({
       env: env.sql,
@@ -216,7 +221,7 @@ async function open(options: InstanceOptions, opened: Opened): Promise<Instance>
       version,
       mysqlVersion: options.mysqlVersion,
       systemTimeZone: timeZone,
-      variables: { port: 0, datadir: `${isStored ? place : NO_DIRECTORY}/`, max_connections: MAX_CONNECTIONS },
+      variables: { port: 0, datadir: `${isStored ? place : IN_MEMORY_DATADIR}/`, max_connections: MAX_CONNECTIONS },
       temporaryFiles: temporaryFiles(aside),
       memoryBudget: memory,
       columnar:
@@ -224,8 +229,8 @@ async function open(options: InstanceOptions, opened: Opened): Promise<Instance>
           ? undefined
           : {
               feed,
-              processes: packageThreads,
-              script: COLUMNAR_SCRIPT,
+              processes: bundledWorkerLauncher,
+              script: COLUMNAR_WORKER_SCRIPT,
               heapMegabytes: memory.plan.columnarHeapMb,
               copiesMegabytes: memory.plan.parts.columnarData,
               temporaryDirectory: aside,
@@ -253,7 +258,7 @@ async function open(options: InstanceOptions, opened: Opened): Promise<Instance>
     server,
     storage,
     feed,
-    copy: async () => (binlog === undefined ? copy() : withoutLog(env.storage, await copy())),
+    copy: async () => (binlog === undefined ? copy() : copyWithBinlogDisabled(env.storage, await copy())),
     close: () => opened.close(),
   };
 }

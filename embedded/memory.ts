@@ -5,7 +5,7 @@ import { defaultBudgetMb, MemoryBudget, MIN_SERVER_BUDGET_MB, planMemory, realEn
 const MEGABYTE = 1024 * 1024;
 
 /** The default budget leaves the rest of the memory to the application. A browser reports only the page's own limit. */
-const DEFAULT_SHARE = runtime === 'browser' ? 1 : 0.5;
+const DEFAULT_MEMORY_FRACTION = runtime === 'browser' ? 1 : 0.5;
 
 const availableMb = (): number => Math.floor(realEnv.host.memoryBytes / MEGABYTE);
 
@@ -21,7 +21,7 @@ export function checkMemoryBudget(budgetMb: unknown): void {
 
 export function embeddedBudget(configuredMb: number | undefined, store: 'disk' | 'memory'): MemoryBudget {
   const { host } = realEnv;
-  const budgetMb = configuredMb ?? defaultBudgetMb(availableMb(), DEFAULT_SHARE);
+  const budgetMb = configuredMb ?? defaultBudgetMb(availableMb(), DEFAULT_MEMORY_FRACTION);
   const plan = planMemory(
     { budgetMb, heapLimitMb: Math.floor(host.heapLimitBytes / MEGABYTE) },
     { hasSql: true, store, hasHelpers: false, hasColumnar: runtime !== 'browser' },

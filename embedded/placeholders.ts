@@ -10,29 +10,29 @@ import { placeholderOffsets, quoteIdentifier } from '../parser/index.ts';
 import type { Parameter } from './api.ts';
 import { ArgumentError } from './errors.ts';
 
-export interface Expanded {
+export interface ExpandedSql {
   readonly text: string;
   readonly values: readonly Parameter[];
 }
 
-const BEFORE_ROWS = /\bVALUES?\s*$/i;
+const ENDS_WITH_VALUES_KEYWORD = /\bVALUES?\s*$/i;
 const BEFORE_ASSIGNMENTS = /\b(SET|KEY\s+UPDATE)\s*$/i;
 
 function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
   return Object.prototype.toString.call(value) === '[object Object]';
 }
 
-function list(values: readonly Parameter[]): Expanded {
+function expandList(values: readonly Parameter[]): ExpandedSql {
   return { text: values.length === 0 ? 'NULL' : new Array(values.length).fill('?').join(','), values };
 }
 
-function rows(values: readonly Parameter[]): Expanded {
+function expandRows(values: readonly Parameter[]): ExpandedSql {
   if (values.length === 0 || !values.every((row): row is Parameter[] => Array.isArray(row) && row.length > 0))
     throw new ArgumentError('VALUES ? takes an array of one or more rows, each of which is an array of values');
-  return { text: values.map((row) => `(${list(row).text})`).join(','), values: values.flat(1) };
+  return { text: values.map((row) => `(${expandList(row).text})`).join(','), values: values.flat(1) };
 }
 
-function assignments(record: Readonly<Record<string, unknown>>): Expanded {
+function expandAssignments(record: Readonly<Record<string, unknown>>): ExpandedSql {
   const names = Object.keys(record);
   if (names.length === 0) throw new ArgumentError('SET ? takes an object with at least one column');
   return { text: names.map((name) => `${qualifiedName(name)} = ?`).join(', '), values: Object.values(record) };
@@ -43,13 +43,13 @@ function qualifiedName(name: unknown): string {
   return name.split('.').map(quoteIdentifier).join('.');
 }
 
-function identifiers(value: Parameter): Expanded {
+function expandIdentifiers(value: Parameter): ExpandedSql {
   return { text: (Array.isArray(value) ? value : [value]).map(qualifiedName).join(', '), values: [] };
 }
 
-function expandOne(before: string, value: Parameter): Expanded {
-  if (Array.isArray(value)) return BEFORE_ROWS.test(before) ? rows(value) : list(value);
-  return isRecord(value) && BEFORE_ASSIGNMENTS.test(before) ? assignments(value) : list([value]);
+function expandPlaceholder(before: string, value: Parameter): ExpandedSql {
+  if (Array.isArray(value)) return ENDS_WITH_VALUES_KEYWORD.test(before) ? expandRows(value) : expandList(value);
+  return isRecord(value) && BEFORE_ASSIGNMENTS.test(before) ? expandAssignments(value) : expandList([value]);
 }
 
 export function checkParameterCount(expected: number, given: number): void {
@@ -57,7 +57,7 @@ export function checkParameterCount(expected: number, given: number): void {
     throw new ArgumentError(`the statement has ${expected} parameters, ${given} values were given`);
 }
 
-export function expandPlaceholders(sql: string, parameters: readonly Parameter[]): Expanded {
+export function expandPlaceholders(sql: string, parameters: readonly Parameter[]): ExpandedSql {
   if (!sql.includes('??') && !parameters.some((value) => Array.isArray(value) || isRecord(value)))
     return { text: sql, values: parameters };
   const bytes = Buffer.from(sql);
@@ -69,7 +69,7 @@ export function expandPlaceholders(sql: string, parameters: readonly Parameter[]
   const values = starts.flatMap((at, i) => {
     const before = bytes.toString('utf8', from, at);
     const isIdentifier = bytes[at + 1] === bytes[at];
-    const part = isIdentifier ? identifiers(parameters[i]) : expandOne(before, parameters[i]);
+    const part = isIdentifier ? expandIdentifiers(parameters[i]) : expandPlaceholder(before, parameters[i]);
     text += before + part.text;
     from = at + (isIdentifier ? 2 : 1);
     return part.values;

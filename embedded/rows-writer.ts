@@ -3,13 +3,13 @@
 import { type Batch, declaredName, type TimeZone } from '../engine/index.ts';
 import type { OkResult, ResultColumn, ResultWriter } from '../sql/index.ts';
 import type { Field, Result } from './api.ts';
-import { type ToValue, valueFunction } from './values.ts';
+import { type JsValueConverter, jsValueConverter } from './values.ts';
 
 export class RowsWriter implements ResultWriter {
   readonly #zone: TimeZone;
   readonly #rowMode: 'object' | 'array';
   #fields: readonly Field[] = [];
-  #values: readonly ToValue[] = [];
+  #valueConverters: readonly JsValueConverter[] = [];
   #rows: unknown[] = [];
   #ok: OkResult | undefined;
 
@@ -24,7 +24,7 @@ export class RowsWriter implements ResultWriter {
 
   columns(columns: readonly ResultColumn[]): void {
     this.#fields = columns.map(fieldOf);
-    this.#values = columns.map(({ type }) => valueFunction(type, this.#zone));
+    this.#valueConverters = columns.map(({ type }) => jsValueConverter(type, this.#zone));
     this.#rows = [];
   }
 
@@ -41,13 +41,14 @@ export class RowsWriter implements ResultWriter {
   #objectAt(batch: Batch, row: number): Record<string, unknown> {
     const fields = this.#fields;
     const object: Record<string, unknown> = {};
-    for (let i = 0; i < fields.length; i++) set(object, (fields[i] as Field).name, this.#valueAt(batch, row, i));
+    for (let i = 0; i < fields.length; i++)
+      setOwnProperty(object, (fields[i] as Field).name, this.#valueAt(batch, row, i));
     return object;
   }
 
   #valueAt(batch: Batch, row: number, column: number): unknown {
     const value = batch.columns[column]?.values[row] ?? null;
-    return value === null ? null : this.#values[column]?.(value);
+    return value === null ? null : this.#valueConverters[column]?.(value);
   }
 
   end(): void {}
@@ -63,7 +64,7 @@ function fieldOf({ name, table, type }: ResultColumn): Field {
 }
 
 /** Sets a property, even if the column is named `__proto__`. */
-function set(object: Record<string, unknown>, name: string, value: unknown): void {
+function setOwnProperty(object: Record<string, unknown>, name: string, value: unknown): void {
   if (name !== '__proto__') object[name] = value;
   else Object.defineProperty(object, name, { value, enumerable: true, writable: true, configurable: true });
 }

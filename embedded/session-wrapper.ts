@@ -5,7 +5,7 @@
 
 import { isPromise, type ValueOrPromise } from '../base/index.ts';
 import type { ResultWriter, SessionFactory, SqlSession } from '../sql/index.ts';
-import { hostProgram, keepAlive } from './environment.ts';
+import { hostApplicationTask, keepAlive } from './environment.ts';
 import { errorOf, type Faults } from './faults.ts';
 
 /** The error that mysql2 reports for a lost connection, for sessions that have no socket. */
@@ -17,7 +17,7 @@ class ConnectionLost extends Error {
   }
 }
 
-const IGNORED: ResultWriter = { ok: () => {}, columns: () => {}, rows: () => {}, end: () => {} };
+const DISCARDING_WRITER: ResultWriter = { ok: () => {}, columns: () => {}, rows: () => {}, end: () => {} };
 
 /** Wraps a session factory. `cut` closes a connection without a response. */
 export function wrapSessions(
@@ -48,14 +48,14 @@ function wrapSession(session: SqlSession, lose: () => void, faults: Faults): Sql
   const texts = new Map<number, string>();
 
   const run = (text: () => string, statement: () => ValueOrPromise<void>): ValueOrPromise<void> => {
-    const pause = hostProgram.yieldIfDue();
+    const pause = hostApplicationTask.yieldIfDue();
     if (pause !== undefined) return withKeepAlive(pause.then(() => run(text, statement)));
     return withKeepAlive(faults.isPlanned ? runFaulty(text(), statement) : statement());
   };
 
   const runFaulty = async (text: string, statement: () => ValueOrPromise<void>): Promise<void> => {
     const fault = faults.take(text);
-    if (fault === 'deadlock') await query(Buffer.from('ROLLBACK'), IGNORED, { multiStatements: false });
+    if (fault === 'deadlock') await query(Buffer.from('ROLLBACK'), DISCARDING_WRITER, { multiStatements: false });
     if (fault === 'deadlock' || fault === 'lock-wait-timeout') throw errorOf(fault);
     if (fault !== 'connection-lost') await statement();
     if (fault === undefined) return;

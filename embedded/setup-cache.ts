@@ -11,16 +11,16 @@ import { DiskError, pause, realEnv, recoverWith, reportIfBug, reportIfDecoderBug
 import type { CallSite } from './call-site.ts';
 import { unfakedTimers } from './environment.ts';
 import { Snapshot } from './snapshot.ts';
-import { filesOf } from './watched-files.ts';
+import { expandPaths } from './watched-files.ts';
 
-const POLL_MS = 20;
+const LOCK_POLL_MS = 20;
 /** The maximum number of cached snapshots. The oldest is removed when another is added. */
 const MAX_CACHED_SNAPSHOTS = 50;
 const EXTENSION = '.snapshot';
 /**
  * Marks a cache key whose call site has created several setups. They cannot be distinguished, so they are never cached.
  */
-const AMBIGUOUS_EXTENSION = '.ambiguous';
+const AMBIGUOUS_KEY_MARKER_EXTENSION = '.ambiguous';
 
 export interface Setup {
   readonly run: () => Promise<Snapshot>;
@@ -34,46 +34,47 @@ export interface Setup {
   readonly callers: readonly CallSite[] | undefined;
 }
 
-interface Recipe extends Setup {
+interface SetupWithIdentity extends Setup {
   readonly identity: string;
 }
 
 /** How often `prepared` was called without a key, by identity. There is one entry for each call site. */
-const calls = new Map<string, number>();
+const callCountsByCallSite = new Map<string, number>();
 
 /** Returns a function that loads the setup's result from the cache, or runs the setup and stores its result. */
 export function cachedSetup(setup: Setup): () => Promise<Snapshot> {
   const identity = JSON.stringify([version, setup.inputs, setup.callers]);
-  if (setup.callers !== undefined) calls.set(identity, (calls.get(identity) ?? 0) + 1);
-  return () => prepare({ ...setup, identity });
+  if (setup.callers !== undefined) callCountsByCallSite.set(identity, (callCountsByCallSite.get(identity) ?? 0) + 1);
+  return () => loadOrBuildSnapshot({ ...setup, identity });
 }
 
-async function prepare(recipe: Recipe): Promise<Snapshot> {
+async function loadOrBuildSnapshot(recipe: SetupWithIdentity): Promise<Snapshot> {
   const directory = cacheDirectory();
   await mkdir(directory, { recursive: true });
-  const base = join(directory, await nameOf(recipe));
+  const base = join(directory, await cacheFileName(recipe));
   // The marker protects later runs that reach only one of the calls, for example because of a test filter.
-  if ((calls.get(recipe.identity) ?? 0) > 1) await writeFile(`${base}${AMBIGUOUS_EXTENSION}`, '');
-  if (existsSync(`${base}${AMBIGUOUS_EXTENSION}`)) return recipe.run();
+  if ((callCountsByCallSite.get(recipe.identity) ?? 0) > 1)
+    await writeFile(`${base}${AMBIGUOUS_KEY_MARKER_EXTENSION}`, '');
+  if (existsSync(`${base}${AMBIGUOUS_KEY_MARKER_EXTENSION}`)) return recipe.run();
   const path = `${base}${EXTENSION}`;
   for (;;) {
     const known = await load(path);
     if (known !== undefined) return known;
     const lock = await tryLock(`${path}.lock`);
     if (lock === undefined) {
-      await pause(unfakedTimers, POLL_MS);
+      await pause(unfakedTimers, LOCK_POLL_MS);
       continue;
     }
     try {
       // Another process may have finished the setup in the meantime.
-      return (await load(path)) ?? (await make(recipe, path));
+      return (await load(path)) ?? (await buildAndSaveSnapshot(recipe, path));
     } finally {
       await lock.release();
     }
   }
 }
 
-async function make(recipe: Recipe, path: string): Promise<Snapshot> {
+async function buildAndSaveSnapshot(recipe: SetupWithIdentity, path: string): Promise<Snapshot> {
   const snapshot = await recipe.run();
   await snapshot.save(path);
   await evictOldSnapshots(join(path, '..'));
@@ -102,13 +103,13 @@ function cacheDirectory(): string {
     : join(realEnv.host.temporaryDirectory, 'shoal-prepared');
 }
 
-async function nameOf({ identity, callers = [], files }: Recipe): Promise<string> {
+async function cacheFileName({ identity, callers = [], files }: SetupWithIdentity): Promise<string> {
   const hash = createHash('sha256');
   const add = (part: string | Uint8Array): void => void hash.update(`${part.length}:`).update(part);
   add(identity);
   // Code that was evaluated from a string has no file.
   for (const { path } of callers) add(await readFile(path).catch(recoverWith(() => '')));
-  for (const path of filesOf(files)) {
+  for (const path of expandPaths(files)) {
     add(path);
     add(await readFile(path));
   }
@@ -117,7 +118,7 @@ async function nameOf({ identity, callers = [], files }: Recipe): Promise<string
 
 async function evictOldSnapshots(directory: string): Promise<void> {
   const names = (await readdir(directory)).filter(
-    (name) => name.endsWith(EXTENSION) || name.endsWith(AMBIGUOUS_EXTENSION),
+    (name) => name.endsWith(EXTENSION) || name.endsWith(AMBIGUOUS_KEY_MARKER_EXTENSION),
   );
   const aged = await Promise.all(
     names.map(async (name) => ({

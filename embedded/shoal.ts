@@ -7,7 +7,7 @@ import type { ImportOptions, ImportResult } from '../importer/api.ts';
 import { quoteIdentifier } from '../sql/index.ts';
 import { MemoryEngine } from '../tikv-lite/index.ts';
 import type { Listening, Mysql2Options, Queryable, Result, Session, ShoalOptions } from './api.ts';
-import { type Change, type ChangesOptions, changesOf, startOf } from './changes.ts';
+import { type Change, type ChangesOptions, resolveStartPosition, streamChanges } from './changes.ts';
 import { Connection } from './connection.ts';
 import { type CreateOptions, createOptionsOf } from './create-options.ts';
 import { keepAlive } from './environment.ts';
@@ -17,12 +17,12 @@ import { type Instance, type InstanceOptions, openInstance } from './instance.ts
 import { openListener } from './listener.ts';
 import { mysql2Zone } from './mysql2-zone.ts';
 import { initializeDirectory, stageReplacement } from './restore-directory.ts';
-import { openedSnapshot, type Snapshot, snapshotOf } from './snapshot.ts';
+import { decodedSnapshotOf, type Snapshot, snapshotOf } from './snapshot.ts';
 import { type Query, Statements } from './statements.ts';
 import { streamPair } from './stream-pair.ts';
 
 const DEFAULT_DATABASE = 'test';
-const warnedZones = new Set<string>();
+const warnedTimeZones = new Set<string>();
 
 interface Settings extends ShoalOptions {
   readonly database: string;
@@ -34,26 +34,26 @@ interface Settings extends ShoalOptions {
 export class Shoal extends Statements implements AsyncDisposable {
   readonly #settings: Settings;
   #instance: Instance;
-  #main: Connection | Promise<Connection>;
+  #mainConnection: Connection | Promise<Connection>;
   /** The snapshot that `reset` restores by default. */
-  readonly #origin: Snapshot | undefined;
+  readonly #initialSnapshot: Snapshot | undefined;
   /** The idle connections that `transaction` reuses. */
-  #idle: Connection[] = [];
+  #idleConnections: Connection[] = [];
   readonly #listeners = new Set<Listening>();
   #closed: Promise<void> | undefined;
   /** Resolves when the running reset has succeeded or failed. */
   #resetting: Promise<void> | undefined;
   /** Ends the open change streams. */
-  #end: () => void = () => undefined;
-  #ended = new Promise<void>((resolve) => (this.#end = resolve));
+  #signalChangeStreamsEnd: () => void = () => undefined;
+  #changeStreamsEnded = new Promise<void>((resolve) => (this.#signalChangeStreamsEnd = resolve));
 
   private constructor(settings: Settings, instance: Instance, main: Connection, origin: Snapshot | undefined) {
     super();
     if (!(main instanceof Connection)) throw new TypeError('use await Shoal.create() instead of new Shoal()');
     this.#settings = settings;
     this.#instance = instance;
-    this.#main = main;
-    this.#origin = origin;
+    this.#mainConnection = main;
+    this.#initialSnapshot = origin;
   }
 
   /**
@@ -67,7 +67,7 @@ export class Shoal extends Statements implements AsyncDisposable {
   }
 
   static async #create({ from, ...options }: CreateOptions): Promise<Shoal> {
-    const source = from === undefined ? undefined : openedSnapshot(from);
+    const source = from === undefined ? undefined : decodedSnapshotOf(from);
     const { database = source?.settings.database ?? DEFAULT_DATABASE, timeZone = 'UTC', dataDir } = options;
     const zone = findTimeZone(timeZone);
     if (zone === undefined) throw new RangeError(`there is no time zone called ${timeZone}`);
@@ -88,24 +88,24 @@ export class Shoal extends Statements implements AsyncDisposable {
 
   /** @internal */
   runQuery<Row>(query: Query): Promise<Result<Row>> {
-    const main = this.#main;
+    const main = this.#mainConnection;
     const isReady = main instanceof Connection && !main.isClosed;
     if (isReady && this.#closed === undefined && this.#resetting === undefined) return main.runQuery<Row>(query);
-    return this.#open(async () => (await this.#connected()).runQuery<Row>(query));
+    return this.#runWhenReady(async () => (await this.#ensureMainConnection()).runQuery<Row>(query));
   }
 
   /** @internal */
   runScript(script: string | Uint8Array): Promise<void> {
-    return this.#open(async () => (await this.#connected()).runScript(script));
+    return this.#runWhenReady(async () => (await this.#ensureMainConnection()).runScript(script));
   }
 
   /**
    * Runs `work` in a transaction on a separate connection. Commits if `work` resolves, and rolls back if it rejects.
    */
   async transaction<T>(work: (session: Queryable) => Promise<T>): Promise<T> {
-    const { instance, connection } = await this.#open(async () => {
+    const { instance, connection } = await this.#runWhenReady(async () => {
       const instance = this.#instance;
-      return { instance, connection: this.#idle.pop() ?? (await Connection.open(instance, this.#settings)) };
+      return { instance, connection: this.#idleConnections.pop() ?? (await Connection.open(instance, this.#settings)) };
     });
     let result: T;
     try {
@@ -118,12 +118,12 @@ export class Shoal extends Statements implements AsyncDisposable {
     }
     await connection.reset();
     await connection.query(`USE ${quoteIdentifier(this.#settings.database)}`);
-    if (instance === this.#instance) this.#idle.push(connection);
+    if (instance === this.#instance) this.#idleConnections.push(connection);
     return result;
   }
 
   session(): Promise<Session> {
-    return this.#open(() => Connection.open(this.#instance, this.#settings));
+    return this.#runWhenReady(() => Connection.open(this.#instance, this.#settings));
   }
 
   /**
@@ -132,13 +132,13 @@ export class Shoal extends Statements implements AsyncDisposable {
    */
   changes(options: ChangesOptions = {}): AsyncIterable<Change> {
     const instance = this.#instance;
-    const place = this.#open(() => startOf(instance, options));
+    const place = this.#runWhenReady(() => resolveStartPosition(instance, options));
     void Promise.allSettled([place]);
     const { zone } = this.#settings;
-    const closed = this.#ended;
+    const closed = this.#changeStreamsEnded;
     return {
       async *[Symbol.asyncIterator]() {
-        yield* changesOf(instance, { zone, from: await place, closed });
+        yield* streamChanges(instance, { zone, from: await place, closed });
       },
     };
   }
@@ -151,9 +151,11 @@ export class Shoal extends Statements implements AsyncDisposable {
     if (runtime === 'browser') throw unavailableInBrowser('db.import()');
     const { importForLibrary } = await import('../importer/library.ts');
     const login = { stream: () => this.#connect(), user: 'root', database: this.#settings.database };
-    return this.#open(() => keepAlive.during(importForLibrary(login, file, options))).catch((error: unknown) => {
-      throw fromDriverError(error);
-    });
+    return this.#runWhenReady(() => keepAlive.during(importForLibrary(login, file, options))).catch(
+      (error: unknown) => {
+        throw fromDriverError(error);
+      },
+    );
   }
 
   /** Fault injection, for testing retries. */
@@ -165,8 +167,8 @@ export class Shoal extends Statements implements AsyncDisposable {
     if (runtime === 'browser') throw unavailableInBrowser('db.mysql2');
     const { database, timeZone, zone, now = Date.now } = this.#settings;
     const { timezone, isExact } = mysql2Zone(zone, now());
-    if (!isExact && !warnedZones.has(timeZone)) {
-      warnedZones.add(timeZone);
+    if (!isExact && !warnedTimeZones.has(timeZone)) {
+      warnedTimeZones.add(timeZone);
       const effect = `mysql2 converts all dates with the current offset of ${timeZone}, ${timezone}, and ignores daylight saving time`;
       process.emitWarning(`${effect}. Run the process with TZ=${timeZone} to get exact dates.`, {
         code: 'SHOAL_MYSQL2_TIME_ZONE',
@@ -183,7 +185,7 @@ export class Shoal extends Statements implements AsyncDisposable {
     if (runtime === 'browser') throw unavailableInBrowser('db.listen()');
     const { database } = this.#settings;
     const accept = this.#accept.bind(this);
-    const listener = await this.#open(() => openListener(portOrPath, { database, accept }));
+    const listener = await this.#runWhenReady(() => openListener(portOrPath, { database, accept }));
     const close = (): Promise<void> => {
       this.#listeners.delete(listening);
       return listener.close();
@@ -199,7 +201,7 @@ export class Shoal extends Statements implements AsyncDisposable {
    */
   async snapshot(): Promise<Snapshot> {
     const { database } = this.#settings;
-    return this.#open(async () => snapshotOf(await keepAlive.during(this.#instance.copy()), { database }));
+    return this.#runWhenReady(async () => snapshotOf(await keepAlive.during(this.#instance.copy()), { database }));
   }
 
   /** Opens an in-memory copy of the database. */
@@ -212,8 +214,8 @@ export class Shoal extends Statements implements AsyncDisposable {
    * Restores a snapshot, by default the initial contents. All connections are closed, and pools reconnect by
    * themselves. If the process ends in the meantime, a data directory holds either the old or the new contents.
    */
-  reset(to: Snapshot | undefined = this.#origin): Promise<void> {
-    return this.#open(async () => {
+  reset(to: Snapshot | undefined = this.#initialSnapshot): Promise<void> {
+    return this.#runWhenReady(async () => {
       if (to === undefined) throw new TypeError('resetting a database with a dataDir requires a snapshot');
       const reset = keepAlive.during(this.#reset(to));
       const ended = (): void => {
@@ -225,27 +227,27 @@ export class Shoal extends Statements implements AsyncDisposable {
   }
 
   async #reset(to: Snapshot): Promise<void> {
-    const { data } = openedSnapshot(to);
+    const { data } = decodedSnapshotOf(to);
     const { dataDir } = this.#settings;
     const before = this.#instance;
     // In memory, both instances are briefly open. A directory can be open only once, so the old instance closes first.
     if (dataDir !== undefined) {
       await stageReplacement(dataDir, data);
-      this.#endChanges();
+      this.#endChangeStreams();
       await before.close();
     }
     const instance = await openInstance(instanceOptions(this.#settings, dataDir ?? data.copy()));
-    this.#main = await openMainConnection(instance, this.#settings);
+    this.#mainConnection = await openMainConnection(instance, this.#settings);
     this.#instance = instance;
-    this.#idle = [];
+    this.#idleConnections = [];
     if (dataDir !== undefined) return;
-    this.#endChanges();
+    this.#endChangeStreams();
     await before.close();
   }
 
-  #endChanges(): void {
-    this.#end();
-    this.#ended = new Promise((resolve) => (this.#end = resolve));
+  #endChangeStreams(): void {
+    this.#signalChangeStreamsEnd();
+    this.#changeStreamsEnded = new Promise((resolve) => (this.#signalChangeStreamsEnd = resolve));
   }
 
   /** Stops running statements and releases the files. The process can exit without this call. */
@@ -260,23 +262,23 @@ export class Shoal extends Statements implements AsyncDisposable {
 
   async #close(): Promise<void> {
     await this.#resetting;
-    this.#end();
+    this.#signalChangeStreamsEnd();
     for (const listening of this.#listeners) await listening.close();
-    await (await this.#main).close();
+    await (await this.#mainConnection).close();
     await this.#instance.close();
   }
 
   /** Returns the connection of `query` and `run`, and reopens it if it was closed. */
-  async #connected(): Promise<Connection> {
-    const main = await this.#main;
+  async #ensureMainConnection(): Promise<Connection> {
+    const main = await this.#mainConnection;
     if (!main.isClosed) return main;
-    this.#main = Connection.open(this.#instance, this.#settings);
-    return this.#main;
+    this.#mainConnection = Connection.open(this.#instance, this.#settings);
+    return this.#mainConnection;
   }
 
-  #open<T>(work: () => Promise<T>): Promise<T> {
+  #runWhenReady<T>(work: () => Promise<T>): Promise<T> {
     if (this.#closed !== undefined) return Promise.reject(new Error('the database is closed'));
-    return this.#resetting === undefined ? work() : this.#resetting.then(() => this.#open(work));
+    return this.#resetting === undefined ? work() : this.#resetting.then(() => this.#runWhenReady(work));
   }
 
   #connect(): Duplex {

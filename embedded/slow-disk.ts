@@ -4,7 +4,7 @@ import { type Disk, type DiskFile, pause } from '../base/index.ts';
 import { unfakedTimers } from './environment.ts';
 import type { Faults } from './faults.ts';
 
-export function slowed(disk: Disk, faults: Faults): Disk {
+export function withInjectedDelay(disk: Disk, faults: Faults): Disk {
   const later = <A extends unknown[]>(write: (...args: A) => Promise<void>) => {
     return async (...args: A): Promise<void> => {
       if (faults.diskDelayMs > 0) await pause(unfakedTimers, faults.diskDelayMs);

@@ -4,7 +4,7 @@
  */
 
 import { type FileImage, type Key, type KvPair, MemoryDisk } from '../base/index.ts';
-import { copyInMemory, MemoryEngine, openLoneStore } from '../tikv-lite/index.ts';
+import { copyInMemory, MemoryEngine, openStandaloneStore } from '../tikv-lite/index.ts';
 import { embeddedEnv } from './environment.ts';
 
 export interface ContentsWithLog {
@@ -25,7 +25,7 @@ export async function readWithLog({ files = [], pairs }: ContentsWithLog, next: 
   const known: KvPair[] = [];
   for (let i = 0; i < pairs; i++) known.push({ key: next().toString('latin1') as Key, value: next() });
   const { storage } = embeddedEnv({ disk: MemoryDisk.of(images), now: undefined, random: undefined });
-  const store = await openLoneStore(storage, {
+  const store = await openStandaloneStore(storage, {
     directory: DIRECTORY,
     pdDirectory: `${DIRECTORY}/pd`,
     address: '127.0.0.1:0',

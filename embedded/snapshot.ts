@@ -31,21 +31,21 @@ interface Contents extends SnapshotSettings {
   readonly pairs: number;
 }
 
-interface Opened {
+interface DecodedSnapshot {
   /** The snapshot owns this data. Copy it before modifying it. */
   readonly data: MemoryEngine;
   readonly settings: SnapshotSettings;
 }
 
 /** The contents of each snapshot, which are kept out of the public class. */
-const contentsOf = new WeakMap<Snapshot, Opened>();
+const decodedSnapshots = new WeakMap<Snapshot, DecodedSnapshot>();
 
 export class Snapshot {
   private constructor() {}
 
   /** Returns the contents of a snapshot file, for example to keep them in a browser's IndexedDB. */
   async toBytes(): Promise<Uint8Array> {
-    return encode(openedSnapshot(this));
+    return encode(decodedSnapshotOf(this));
   }
 
   /** Reads the result of `toBytes`, or the contents of a snapshot file. Rejects like `load`. */
@@ -92,18 +92,18 @@ async function read(bytes: Buffer, name: string): Promise<Snapshot> {
 /** Creates a snapshot, which takes ownership of `data`. @internal */
 export function snapshotOf(data: MemoryEngine, settings: SnapshotSettings): Snapshot {
   const snapshot = Reflect.construct(Snapshot, []) as Snapshot;
-  contentsOf.set(snapshot, { data, settings });
+  decodedSnapshots.set(snapshot, { data, settings });
   return snapshot;
 }
 
 /** @internal */
-export function openedSnapshot(snapshot: Snapshot): Opened {
-  const known = contentsOf.get(snapshot);
+export function decodedSnapshotOf(snapshot: Snapshot): DecodedSnapshot {
+  const known = decodedSnapshots.get(snapshot);
   if (known === undefined) throw new TypeError('this is not a snapshot');
   return known;
 }
 
-async function encode({ data, settings }: Opened): Promise<Uint8Array> {
+async function encode({ data, settings }: DecodedSnapshot): Promise<Uint8Array> {
   const pairs = data.scan(FULL_SCAN, Number.MAX_SAFE_INTEGER, false);
   const contents: Contents = { ...settings, pairs: pairs.length };
   const parts: Uint8Array[] = [...lengthPrefixed(Buffer.from(JSON.stringify(contents)))];

@@ -1,7 +1,7 @@
 /** The methods that run statements, which a database and its sessions share. They validate the caller's arguments. */
 
 import type { Parameter, Queryable, QueryOptions, Result } from './api.ts';
-import { ArgumentError, type Caller, callerOf, withCallerStack } from './errors.ts';
+import { ArgumentError, type CallerStack, captureCallerStack, withCallerStack } from './errors.ts';
 
 /** One statement with valid arguments. @internal */
 export interface Query {
@@ -31,7 +31,7 @@ function textOfTemplate(parts: TemplateStringsArray): string {
   return parts.join('?');
 }
 
-async function calledBy<T>(caller: Caller, work: () => Promise<T>): Promise<T> {
+async function runWithCallerStack<T>(caller: CallerStack, work: () => Promise<T>): Promise<T> {
   try {
     return await work();
   } catch (error) {
@@ -51,18 +51,22 @@ export abstract class Statements implements Queryable {
     options: QueryOptions,
   ): Promise<Result<Row>>;
   query(sql: string, parameters?: readonly Parameter[], options?: QueryOptions): Promise<Result<unknown>> {
-    return calledBy(callerOf(Statements.prototype.query), () => this.runQuery(queryOf(sql, parameters, options)));
+    return runWithCallerStack(captureCallerStack(Statements.prototype.query), () =>
+      this.runQuery(queryOf(sql, parameters, options)),
+    );
   }
 
   sql<Row = Record<string, unknown>>(
     parts: TemplateStringsArray,
     ...values: readonly Parameter[]
   ): Promise<Result<Row>> {
-    return calledBy(callerOf(Statements.prototype.sql), () => this.runQuery(queryOf(textOfTemplate(parts), values)));
+    return runWithCallerStack(captureCallerStack(Statements.prototype.sql), () =>
+      this.runQuery(queryOf(textOfTemplate(parts), values)),
+    );
   }
 
   run(script: string | Uint8Array): Promise<void> {
-    return calledBy(callerOf(Statements.prototype.run), () => this.runScript(script));
+    return runWithCallerStack(captureCallerStack(Statements.prototype.run), () => this.runScript(script));
   }
 
   /** @internal */

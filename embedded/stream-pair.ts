@@ -5,8 +5,8 @@
 
 import { Duplex } from 'node:stream';
 
-class End extends Duplex {
-  other: End | undefined;
+class StreamEndpoint extends Duplex {
+  other: StreamEndpoint | undefined;
   /** The callback of the pending write, which is called when this end reads again. */
   #resumeWriter: (() => void) | undefined;
 
@@ -34,7 +34,7 @@ class End extends Duplex {
     // Deliver asynchronously, like a socket, because a writer does not expect a response during its write call.
     void Promise.resolve().then(() => {
       if (other === undefined || other.destroyed) done();
-      else other.#take(chunk, done);
+      else other.#receiveChunk(chunk, done);
     });
   }
 
@@ -52,14 +52,14 @@ class End extends Duplex {
   }
 
   /** Copies the chunk, because the writer may reuse its buffer after `done`. */
-  #take(chunk: Uint8Array, done: () => void): void {
+  #receiveChunk(chunk: Uint8Array, done: () => void): void {
     if (this.push(Buffer.from(chunk))) done();
     else this.#resumeWriter = done;
   }
 }
 
 export function streamPair(): [Duplex, Duplex] {
-  const [one, other] = [new End(), new End()];
+  const [one, other] = [new StreamEndpoint(), new StreamEndpoint()];
   one.other = other;
   other.other = one;
   return [one, other];

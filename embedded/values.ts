@@ -26,10 +26,10 @@ const DATETIME = fieldTypes.datetime(3);
 const NULL: BoundParameter = { value: null, type: fieldTypes.null() };
 const MAX_SIGNED = 2n ** 63n - 1n;
 
-export type ToValue = (value: Exclude<Datum, null>) => unknown;
+export type JsValueConverter = (value: Exclude<Datum, null>) => unknown;
 
 /** Returns the function that converts a column's values to JavaScript values. */
-export function valueFunction(type: FieldType, zone: TimeZone): ToValue {
+export function jsValueConverter(type: FieldType, zone: TimeZone): JsValueConverter {
   const textOf = textFunction(type);
   switch (type.class) {
     case 'int':
@@ -82,14 +82,14 @@ export function parameterOf(value: unknown, zone: TimeZone): BoundParameter {
  * Returns an object's built-in type. `instanceof` fails here, because fake timers replace Date and Jest runs tests in
  * another realm.
  */
-function kindOf(value: object): string {
+function objectTypeName(value: object): string {
   return Object.prototype.toString.call(value).slice('[object '.length, -1);
 }
 
 /** Throws TypeError for a Map, Set, Promise, Blob or the like, which JSON.stringify would turn into `{}`. */
-function refuseOpaque(_name: string, value: unknown): unknown {
+function rejectUnserializable(_name: string, value: unknown): unknown {
   if (typeof value !== 'object' || value === null) return value;
-  const kind = kindOf(value);
+  const kind = objectTypeName(value);
   const isOpaque = /^(Map|Set|Promise|Error|Blob|File)$/.test(kind) || Object.keys(value).length === 0;
   if (!isOpaque || /^(Object|Array|String|Number|Boolean)$/.test(kind)) return value;
   throw new ArgumentError(`${kind} is not a valid SQL or JSON value; convert it to a plain object, an array or bytes`);
@@ -98,10 +98,10 @@ function refuseOpaque(_name: string, value: unknown): unknown {
 function objectParameter(value: object, zone: TimeZone): BoundParameter {
   if (ArrayBuffer.isView(value))
     return boundBytes(new Uint8Array(value.buffer, value.byteOffset, value.byteLength).slice());
-  const kind = kindOf(value);
+  const kind = objectTypeName(value);
   if (kind === 'ArrayBuffer' || kind === 'SharedArrayBuffer')
     return boundBytes(new Uint8Array(value as ArrayBuffer).slice());
-  if (kind !== 'Date') return boundText(JSON.stringify(value, refuseOpaque));
+  if (kind !== 'Date') return boundText(JSON.stringify(value, rejectUnserializable));
   const micros = (value as Date).getTime() * 1000;
   const date = Number.isNaN(micros) ? undefined : localTimeAt(micros, zone);
   if (date === undefined) throw new ArgumentError('an invalid Date is not a valid SQL value; pass null for NULL');

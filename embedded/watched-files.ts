@@ -12,11 +12,11 @@ const WILDCARD = /[*?]/;
  * Returns the sorted paths, with forward slashes. Throws if an entry matches nothing, because a typo would otherwise go
  * unnoticed.
  */
-export function filesOf(names: readonly string[]): readonly string[] {
-  return [...new Set(names.flatMap(filesOfOne))].sort();
+export function expandPaths(names: readonly string[]): readonly string[] {
+  return [...new Set(names.flatMap(expandPath))].sort();
 }
 
-function filesOfOne(name: string): readonly string[] {
+function expandPath(name: string): readonly string[] {
   const found = WILDCARD.test(name) ? filesMatching(name) : existsSync(name) ? filesUnder(name) : [];
   if (found.length === 0) throw new Error(`${name}: no such file`);
   return found;

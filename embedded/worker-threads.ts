@@ -25,6 +25,6 @@ function pathOf(script: string): string {
 const workers = runtime === 'bun' ? backgroundProcesses : realThreads;
 
 /** Takes the file name of a script of the package, and looks for it only when a thread is needed. */
-export const packageThreads: Processes = {
+export const bundledWorkerLauncher: Processes = {
   start: (script, ...rest) => workers.start(pathOf(script), ...rest),
 };

@@ -1,20 +1,20 @@
 /** The public API of `engine`. */
 
-export { allCharsets, findCharset, inWholeUnits, unitBytes } from './charset/charset.ts';
+export { allCharsets, codeUnitBytes, findCharset, padToCodeUnits } from './charset/charset.ts';
 export type { Charset, Collation } from './charset/collation.ts';
 export {
   allCollations,
   binaryCollation,
   defaultCollation,
   findCollation,
-  storedCollation,
+  legacyCollationVariant,
 } from './charset/collations.ts';
 export { replaceUnmappedCodes } from './charset/unmapped-codes.ts';
-export { shownBytes, validPrefixBytes } from './charset/valid-prefix.ts';
+export { formatBytesForError, validPrefixBytes } from './charset/valid-prefix.ts';
 export { trimEndSpaces } from './charset/weighted-order.ts';
 export { INDEX_FUNCTIONS, type IndexMetric, vectorDistance } from './embedding/distance.ts';
 export { FLOAT_BYTES, parseVector, unpackVector, vectorText, vectorType } from './embedding/vector-value.ts';
-export { lazyWorkspace, type Workspace } from './embedding/workspace.ts';
+export { lazyWasmWorkspace, type WasmWorkspace } from './embedding/workspace.ts';
 export { decodeBatch, encodeBatch } from './encoding/batch-codec.ts';
 export { decimalBinarySize, decodeDecimalBinary, encodeDecimalBinary } from './encoding/decimal-binary.ts';
 export { FixedWidthPairs } from './encoding/fixed-width-pairs.ts';
@@ -41,7 +41,7 @@ export {
   needsRestoredData,
   skipKeyPart,
 } from './encoding/key-datum.ts';
-export { type PackedAppender, packedAppender } from './encoding/packed-appender.ts';
+export { type PackedRowsToColumns, packedAppender } from './encoding/packed-appender.ts';
 export { indexAppender, type RowAppender, recordAppender } from './encoding/row-appender.ts';
 export {
   appendIntHandles,
@@ -57,6 +57,7 @@ export { RowEncoder } from './encoding/row-encoder.ts';
 export { HEADER_BYTES as ROW_HEADER_BYTES, LARGE_FLAG as LARGE_ROW } from './encoding/row-format.ts';
 export {
   decodeIntHandle,
+  enclosingIndexRange,
   encodeIntHandle,
   HANDLE_START,
   type Handle,
@@ -66,7 +67,6 @@ export {
   indexIdOfKey,
   indexPrefix,
   indexRange,
-  indexRangeAround,
   isIndexKey,
   isRecordKey,
   recordKey,
@@ -79,9 +79,9 @@ export {
 export { indexRanges, keyUnder, rangeIds, recordRanges, storedIds, tableRanges } from './encoding/table-ranges.ts';
 export {
   instantOf,
-  isSkipped,
+  isInDstGap,
+  laterAmbiguousTime,
   localTimeAt,
-  secondOccurrence,
   timestampFromUtc,
   timestampToUtc,
 } from './encoding/time-zone-shift.ts';
@@ -97,8 +97,8 @@ export {
   type AggregateOrder,
   isAggregateName,
   resolveAggregate,
-  type SplitAggregate,
   splitAggregate,
+  type TwoPhaseAggregate,
 } from './expression/aggregate/descriptor.ts';
 export { averageOf } from './expression/aggregate/sum.ts';
 export {
@@ -110,13 +110,13 @@ export {
   zeroValue,
 } from './expression/assignment/assign.ts';
 export { integerRange } from './expression/assignment/assign-number.ts';
-export type { JsonMember, JsonResponse } from './expression/assignment/json-member.ts';
+export type { JsonMember, OnEmptyOrErrorAction } from './expression/assignment/json-member.ts';
 export type { AssignmentTarget } from './expression/assignment/site.ts';
 export { converter } from './expression/cast/cast.ts';
 export { resolveCast, resolveCollate, resolveConvertUsing } from './expression/cast/explicit-cast.ts';
 export { castTo } from './expression/cast/implicit-cast.ts';
 export { textFunction } from './expression/cast/text-of.ts';
-export { asLocalTime, localTimeOperand, timestampBound } from './expression/cast/timestamp-comparison.ts';
+export { asLocalTime, localTimeOperand, localTimeToTimestampBound } from './expression/cast/timestamp-comparison.ts';
 export { involvesVectors, isVector } from './expression/cast/vector-cast.ts';
 export { coercibilityOf } from './expression/collation-aggregation.ts';
 export { type Comparator, comparatorOf, nullsFirst, sortComparatorOf } from './expression/compare.ts';
@@ -133,9 +133,9 @@ export { hasComputedScale, roundedToDeclaredScale } from './expression/computed-
 export { type CompiledConjunction, compileConjunction } from './expression/conjunction.ts';
 export type { ResolveOptions } from './expression/definition.ts';
 export {
+  type ContextOverrides,
   countWarnings,
   deriveEvaluation,
-  type EvaluationChanges,
   withIgnore,
   withStrictMode,
 } from './expression/derived-evaluation.ts';
@@ -143,12 +143,12 @@ export { divisionByZero, reportDataError, tooLongForPacket } from './expression/
 export type {
   EvaluationContext,
   FileContents,
-  LongCallStep,
   MemoryTracker,
+  ResumableCallStep,
   SessionFunctions,
   SourcePositionWait,
+  SpillPurpose,
   SpillSpace,
-  SpillUse,
   SqlMode,
   TypedValue,
 } from './expression/evaluation-context.ts';
@@ -161,21 +161,21 @@ export type {
   ParameterExpression,
 } from './expression/expression.ts';
 export { operandsOf } from './expression/expression.ts';
-export { evaluateQuietly, foldConstants } from './expression/fold.ts';
+export { evaluateIfWarningFree, foldConstants } from './expression/fold.ts';
 export { type ComparisonOperator, compareRows } from './expression/functions/comparison.ts';
-export { DATE_SUM_SIGNS } from './expression/functions/date-arithmetic.ts';
+export { DATE_ADD_SIGNS } from './expression/functions/date-arithmetic.ts';
 export { MAX_UNIX_SECONDS, zoneNamed } from './expression/functions/date-convert.ts';
 export { MATCH } from './expression/functions/fulltext.ts';
 export { resolveAssignment, resolveUserVariable } from './expression/functions/information.ts';
 export { type JsonValueOptions, resolveJsonValue } from './expression/functions/json-value.ts';
-export { type LikePiece, likeMatcher, likePieces, nameMatcher } from './expression/functions/like.ts';
-export { invalidLogarithm, nearestPower, roundDouble } from './expression/functions/numeric.ts';
+export { type LikeSegment, likeMatcher, likeSegments, nameMatcher } from './expression/functions/like.ts';
+export { correctlyRoundedPower, invalidLogarithm, roundDouble } from './expression/functions/numeric.ts';
 export { isStrongEnough } from './expression/functions/password-strength.ts';
 export { limitValue } from './expression/functions/subquery-checks.ts';
 export { isMetricName, isVectorFunction } from './expression/functions/vector.ts';
 export { compositeKey, type GroupKey, groupKeyOf } from './expression/group-key.ts';
 export type { CipherRequest, HostCodecs, KeyDerivation } from './expression/host-codecs.ts';
-export { insertCell, mergePatch, putJson, removeJson } from './expression/json/change-json.ts';
+export { insertArrayElement, mergePatch, putJson, removeJson } from './expression/json/change-json.ts';
 export { compareJson } from './expression/json/compare-json.ts';
 export { parseJsonPath } from './expression/json/json-path.ts';
 export { parseJsonText, tryParseJson } from './expression/json/parse-json.ts';
@@ -210,11 +210,11 @@ export {
   type WindowDescriptor,
 } from './expression/window/window-function.ts';
 export { checkMemoryFor } from './expression/working-memory.ts';
-export { prefixName, SearchedRow, type SearchStatistics } from './fulltext/relevance.ts';
+export { prefixStatisticsKey, type SearchStatistics, TokenizedRow } from './fulltext/relevance.ts';
 export { parseSearch, type SearchNode } from './fulltext/search-query.ts';
-export { STOPWORDS, type Words, wordsOf } from './fulltext/words.ts';
+export { type FulltextTokenizer, STOPWORDS, tokenizerFor } from './fulltext/words.ts';
 export { findReferenceSystem, REFERENCE_SYSTEMS } from './geometry/reference-systems.ts';
-export { SPATIAL_INDEX_FORMAT, SpatialWindow, spatialGroupOf, spatialKeyOf } from './geometry/spatial-key.ts';
+export { SPATIAL_INDEX_FORMAT, SpatialQueryWindow, sizeClassKeyRange, spatialKeyOf } from './geometry/spatial-key.ts';
 export { LENGTH_UNITS } from './geometry/units.ts';
 export { Apply, type ApplyKind, type ApplyOptions } from './operator/apply.ts';
 export { columnExpressions } from './operator/columns.ts';
@@ -222,15 +222,15 @@ export { Distinct } from './operator/distinct.ts';
 export { Filter } from './operator/filter.ts';
 export { HashAggregation } from './operator/hash-aggregation.ts';
 export { HashJoin, type JoinKind, type JoinOptions } from './operator/hash-join.ts';
-export { compileJsonTable, JsonTable, type JsonTableColumn, type JsonTablePart } from './operator/json-table.ts';
+export { compileJsonTable, JsonTable, type JsonTableColumn, type JsonTablePathClause } from './operator/json-table.ts';
 export { type FoundRows, Limit } from './operator/limit.ts';
 export type { Operator } from './operator/operator.ts';
 export { OrderedMerge } from './operator/ordered-merge.ts';
 export { TimeSlicedOperator, TimeSlicer } from './operator/pace.ts';
 export { Projection } from './operator/projection.ts';
-export { drain, forEachSequentially, pull } from './operator/pull.ts';
+export { drainBatches, forEachSequentially, pullNextBatch } from './operator/pull.ts';
 export { RecursiveUnion, type RecursiveUnionOptions } from './operator/recursive-union.ts';
-export { RowBound } from './operator/row-bound.ts';
+export { TopNCutoff } from './operator/row-bound.ts';
 export { type BufferContext, SpillableRowBuffer } from './operator/row-buffer.ts';
 export { RowByRow } from './operator/row-by-row.ts';
 export { SetOperation, type SetOperationOptions } from './operator/set-operation.ts';
@@ -244,15 +244,15 @@ export { Values } from './operator/values.ts';
 export { makeWindow, Window, type WindowOptions } from './operator/window.ts';
 export { type CompiledWindowFunction, compileWindowFunction } from './operator/window-partition.ts';
 export {
+  type PartitionDeclarationStyle,
   type PartitionInfo,
   type PartitioningInfo,
   type PartitionLeaf,
-  type PartitionListing,
   type PartitionPart,
   type PartitionRule,
   partitionLeaves,
 } from './schema/partitioning.ts';
-export { plainColumn, plainTable } from './schema/plain.ts';
+export { plainColumn, tableWithDefaults } from './schema/plain.ts';
 export {
   type CheckInfo,
   type ColumnDefault,
@@ -263,7 +263,6 @@ export {
   hasEntryPerRow,
   type IndexColumn,
   type IndexInfo,
-  identityOf,
   isClusteredKey,
   isGlobalIndex,
   isOrderedIndex,
@@ -271,11 +270,11 @@ export {
   lacksSpatialEntries,
   type ReferentialAction,
   type SchemaState,
+  stableTableId,
   type TableInfo,
   type ViewInfo,
 } from './schema/schema.ts';
 export {
-  clockText,
   DateTime,
   daysInMonth,
   EPOCH_DAY_NUMBER,
@@ -284,6 +283,7 @@ export {
   MICROS_PER_MINUTE,
   MICROS_PER_SECOND,
   roundMicros,
+  timeOfDayText,
   truncateMicros,
 } from './types/date-time.ts';
 export {
@@ -301,7 +301,6 @@ export { quotientScale } from './types/decimal-division.ts';
 export {
   computedScaleOf,
   declaredName,
-  declaredType,
   type FieldType,
   isBitString,
   isTextVector,
@@ -309,6 +308,7 @@ export {
   type TypeName,
   type VectorFormat,
   type VectorInfo,
+  withoutComputedScale,
   withVectorFormat,
 } from './types/field-type.ts';
 export {
@@ -346,7 +346,7 @@ export {
   jsonObject,
 } from './types/json.ts';
 export { type NumberPrefix, parseDoublePrefix, restIsSpace } from './types/number-parse.ts';
-export { doubleCastText, doubleText, fixedText, floatCastText, floatText } from './types/number-text.ts';
+export { doubleCastText, doubleText, fixedPointText, floatCastText, floatText } from './types/number-text.ts';
 export {
   clampTime,
   fractionMicros,

@@ -3,11 +3,11 @@
 import { type FieldType, fieldTypes, SqlError, UTC } from '../engine/index.ts';
 import { ParquetSource } from '../sql/execution/files/parquet/index.ts';
 import { columnNames } from './columns/names.ts';
-import { declarations, type NamedType } from './columns/plan.ts';
+import { type ColumnNameAndType, declarations } from './columns/plan.ts';
 import { fileChunks } from './formats/text.ts';
-import type { Imported } from './import-rows.ts';
-import { ImportError, type ReadContext, shown } from './reading.ts';
-import type { Loaded, Target } from './target.ts';
+import type { RowImportResult } from './import-rows.ts';
+import { ImportError, quoteForMessage, type ReadContext } from './reading.ts';
+import type { LoadResult, TargetTable } from './target.ts';
 
 /** A key needs a type of limited length. */
 const KEY_TYPES: Readonly<Record<string, string>> = { LONGTEXT: 'VARCHAR(255)', LONGBLOB: 'VARBINARY(255)' };
@@ -33,10 +33,10 @@ async function withImportErrors<T>(work: Promise<T>): Promise<T> {
 /** Reads the rows as the server would, in order to find damaged pages and values that would be changed. */
 async function dryRun(
   source: ParquetSource,
-  columns: readonly NamedType[],
+  columns: readonly ColumnNameAndType[],
   { settings }: ReadContext,
-): Promise<Loaded> {
-  const targetOf = ({ type }: NamedType): FieldType | undefined =>
+): Promise<LoadResult> {
+  const targetOf = ({ type }: ColumnNameAndType): FieldType | undefined =>
     /^json/i.test(type) ? fieldTypes.json() : /^time\b/i.test(type) ? fieldTypes.time(6) : undefined;
   await source.convertFor(columns.map(targetOf), UTC);
   let rowCount = 0;
@@ -48,7 +48,7 @@ async function dryRun(
   return { rowCount, warnings: source.warnings.map(({ message }) => `${message}.`) };
 }
 
-export async function importParquet(reading: ReadContext, target: Target): Promise<Imported> {
+export async function importParquet(reading: ReadContext, target: TargetTable): Promise<RowImportResult> {
   const { settings } = reading;
   const source = await withImportErrors(ParquetSource.open(reading.name, reading.file));
   const types = await withImportErrors(source.sqlTypes());
@@ -59,7 +59,7 @@ export async function importParquet(reading: ReadContext, target: Target): Promi
       const stored = types[at] as string;
       if (type !== undefined && mayRound(stored, type))
         notes.push(
-          `Column ${shown(name)} is ${stored} in the file and ${type} in the table, so its values may have been rounded.`,
+          `Column ${quoteForMessage(name)} is ${stored} in the file and ${type} in the table, so its values may have been rounded.`,
         );
       return { name, type: type ?? (key.includes(name.toLowerCase()) ? KEY_TYPES[stored] : undefined) ?? stored };
     },

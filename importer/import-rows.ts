@@ -5,9 +5,9 @@
  */
 
 import type { ImportFormat, ImportProgress, ImportResult } from './api.ts';
-import { converter } from './columns/column-type.ts';
-import { type Plan, planOf } from './columns/plan.ts';
-import { Profile } from './columns/profile.ts';
+import { cellConverter } from './columns/column-type.ts';
+import { type ImportColumnPlan, planImportColumns } from './columns/plan.ts';
+import { ColumnProfile } from './columns/profile.ts';
 import { rowsOf } from './formats/detect.ts';
 import { SAMPLE_CHARACTERS } from './limits.ts';
 import {
@@ -19,32 +19,32 @@ import {
   type Row,
   textOf,
 } from './reading.ts';
-import type { Target } from './target.ts';
+import type { TargetTable } from './target.ts';
 
 type RowFormat = Exclude<ImportFormat, 'parquet'>;
-export type Imported = Omit<ImportResult, 'database' | 'table' | 'format'>;
+export type RowImportResult = Omit<ImportResult, 'database' | 'table' | 'format'>;
 
 const DEFAULT_NULLS = ['', '\\N'];
-const SPECIAL = /[\\\t\n]/;
+const CHARACTERS_TO_ESCAPE = /[\\\t\n]/;
 
 class PlanChanged extends Error {}
 
 /** One pass over the rows, which profiles them as they are read. */
-class Scan {
+class ProfilingPass {
   readonly reading: ReadContext;
-  readonly profiles: Profile[];
+  readonly profiles: ColumnProfile[];
   rowCount = 0;
   /** The size of the values that have been read. */
   characters = 0;
   readonly #batches: Batches;
-  readonly #nulls: readonly string[];
+  readonly #nullMarkers: readonly string[];
 
   /** A second pass continues the profiles of the first, so it also notices if the file has changed. */
-  constructor(reading: ReadContext, format: RowFormat, profiles: Profile[] = []) {
+  constructor(reading: ReadContext, format: RowFormat, profiles: ColumnProfile[] = []) {
     this.reading = reading;
     this.profiles = profiles;
     this.#batches = rowsOf(reading, format);
-    this.#nulls = reading.settings.null ?? DEFAULT_NULLS;
+    this.#nullMarkers = reading.settings.null ?? DEFAULT_NULLS;
   }
 
   /** Returns undefined at the end of the file. */
@@ -52,19 +52,19 @@ class Scan {
     const { value: rows } = await this.#batches.next();
     if (rows === undefined) return undefined;
     const { settings, names, share } = this.reading;
-    this.#widen(names.length);
-    for (const row of rows) this.#add(row);
+    this.#growColumnCount(names.length);
+    for (const row of rows) this.#profileRow(row);
     this.rowCount += rows.length;
     settings.onProgress?.({ phase, share });
     return rows;
   }
 
-  #widen(width: number): void {
-    while (this.profiles.length < width) this.profiles.push(new Profile(this.reading.settings));
+  #growColumnCount(width: number): void {
+    while (this.profiles.length < width) this.profiles.push(new ColumnProfile(this.reading.settings));
   }
 
-  #add({ line, cells }: Row): void {
-    this.#widen(cells.length);
+  #profileRow({ line, cells }: Row): void {
+    this.#growColumnCount(cells.length);
     this.characters += cells.length + 1;
     for (let at = 0; at < cells.length; at++) {
       const cell = cells[at];
@@ -72,9 +72,9 @@ class Scan {
       const text = textOf(cell);
       this.characters += text.length;
       // An empty string of JSON is a value, unless the user says otherwise.
-      const mayBeNull = isFreeText(cell) || this.#nulls !== DEFAULT_NULLS;
-      if (mayBeNull && this.#nulls.includes(text)) cells[at] = null;
-      else (this.profiles[at] as Profile).add(cell, line);
+      const mayBeNull = isFreeText(cell) || this.#nullMarkers !== DEFAULT_NULLS;
+      if (mayBeNull && this.#nullMarkers.includes(text)) cells[at] = null;
+      else (this.profiles[at] as ColumnProfile).add(cell, line);
     }
   }
 
@@ -84,10 +84,13 @@ class Scan {
 }
 
 /** Returns the function that encodes rows in the default format of LOAD DATA. */
-function encoder({ columns }: Plan, { profiles, reading }: Scan): (rows: readonly Row[]) => Buffer {
+function encoder(
+  { columns }: ImportColumnPlan,
+  { profiles, reading }: ProfilingPass,
+): (rows: readonly Row[]) => Buffer {
   const fields = columns.map(({ position, conversion }, at) => ({
     position,
-    convert: converter(conversion, profiles[position] as Profile, reading.settings),
+    convert: cellConverter(conversion, profiles[position] as ColumnProfile, reading.settings),
     end: at === columns.length - 1 ? '\n' : '\t',
   }));
   return (rows) => {
@@ -96,7 +99,8 @@ function encoder({ columns }: Plan, { profiles, reading }: Scan): (rows: readonl
       for (const { position, convert, end } of fields) {
         const cell = cells[position];
         const text = cell === undefined || cell === null ? null : convert(cell);
-        lines += (text === null ? '\\N' : SPECIAL.test(text) ? text.replace(/[\\\t\n]/g, '\\$&') : text) + end;
+        lines +=
+          (text === null ? '\\N' : CHARACTERS_TO_ESCAPE.test(text) ? text.replace(/[\\\t\n]/g, '\\$&') : text) + end;
       }
     }
     return Buffer.from(lines);
@@ -104,24 +108,24 @@ function encoder({ columns }: Plan, { profiles, reading }: Scan): (rows: readonl
 }
 
 export class RowImport {
-  readonly #target: Target;
+  readonly #target: TargetTable;
   readonly #format: RowFormat;
-  readonly #first: Scan;
+  readonly #firstPass: ProfilingPass;
 
-  constructor(reading: ReadContext, format: RowFormat, target: Target) {
+  constructor(reading: ReadContext, format: RowFormat, target: TargetTable) {
     this.#target = target;
     this.#format = format;
-    this.#first = new Scan(reading, format);
+    this.#firstPass = new ProfilingPass(reading, format);
   }
 
-  async run(): Promise<Imported> {
-    const first = this.#first;
+  async run(): Promise<RowImportResult> {
+    const first = this.#firstPass;
     try {
       const isDry = first.reading.settings.dryRun === true;
       const warnings = isDry ? undefined : await this.#loadWithSampleTypes();
       while ((await first.next('analyzing')) !== undefined);
-      const plan = planOf(first.reading, first.profiles, this.#target.existing);
-      const later = isDry ? [] : (warnings ?? (await this.#loadAgain(plan)));
+      const plan = planImportColumns(first.reading, first.profiles, this.#target.existing);
+      const later = isDry ? [] : (warnings ?? (await this.#reloadWithPlan(plan)));
       const { detected, notes } = first.reading;
       const columns = plan.columns.map(({ name, type }) => ({ name, type }));
       return { rowCount: first.rowCount, columns, ...detected, notes: [...notes, ...plan.notes, ...later] };
@@ -131,9 +135,9 @@ export class RowImport {
   }
 
   /** Returns undefined while the rows so far are ambiguous or do not fit. */
-  #currentPlan(): Plan | undefined {
+  #currentPlan(): ImportColumnPlan | undefined {
     try {
-      return planOf(this.#first.reading, this.#first.profiles, this.#target.existing);
+      return planImportColumns(this.#firstPass.reading, this.#firstPass.profiles, this.#target.existing);
     } catch (error) {
       if (error instanceof ImportError) return undefined;
       throw error;
@@ -142,7 +146,7 @@ export class RowImport {
 
   /** Returns the server's warnings, or undefined if nothing was loaded because the sample does not determine the plan. */
   async #loadWithSampleTypes(): Promise<readonly string[] | undefined> {
-    const scan = this.#first;
+    const scan = this.#firstPass;
     const sample: (readonly Row[])[] = [];
     while (scan.characters < SAMPLE_CHARACTERS) {
       const rows = await scan.next('loading');
@@ -158,9 +162,9 @@ export class RowImport {
     }
   }
 
-  async #loadAgain(plan: Plan): Promise<readonly string[]> {
-    const { reading, profiles } = this.#first;
-    const scan = new Scan(newReadContext(reading, reading.settings), this.#format, profiles);
+  async #reloadWithPlan(plan: ImportColumnPlan): Promise<readonly string[]> {
+    const { reading, profiles } = this.#firstPass;
+    const scan = new ProfilingPass(newReadContext(reading, reading.settings), this.#format, profiles);
     try {
       return await this.#load(plan, scan, []);
     } catch (error) {
@@ -170,15 +174,19 @@ export class RowImport {
     }
   }
 
-  async #load(plan: Plan, scan: Scan, sample: (readonly Row[])[]): Promise<readonly string[]> {
+  async #load(plan: ImportColumnPlan, scan: ProfilingPass, sample: (readonly Row[])[]): Promise<readonly string[]> {
     try {
-      return (await this.#target.load(plan.columns, 'text', this.#encoded(plan, scan, sample))).warnings;
+      return (await this.#target.load(plan.columns, 'text', this.#encodedBatches(plan, scan, sample))).warnings;
     } catch (error) {
-      throw await this.#withLine(error);
+      throw await this.#errorWithLineNumber(error);
     }
   }
 
-  async *#encoded(plan: Plan, scan: Scan, sample: (readonly Row[])[]): AsyncGenerator<Buffer> {
+  async *#encodedBatches(
+    plan: ImportColumnPlan,
+    scan: ProfilingPass,
+    sample: (readonly Row[])[],
+  ): AsyncGenerator<Buffer> {
     const encode = encoder(plan, scan);
     const planned = JSON.stringify(plan.columns);
     for (const rows of sample.splice(0)) yield encode(rows);
@@ -189,11 +197,11 @@ export class RowImport {
   }
 
   /** Replaces the row number in an error of the server with the line of the file. */
-  async #withLine(error: unknown): Promise<unknown> {
+  async #errorWithLineNumber(error: unknown): Promise<unknown> {
     const [, message, row] =
       /^(.*) at row (\d+)$/s.exec((error as { readonly sqlMessage?: string }).sqlMessage ?? '') ?? [];
     if (message === undefined) return error;
-    const { reading } = this.#first;
+    const { reading } = this.#firstPass;
     let rest = Number(row) - 1;
     for await (const rows of rowsOf(newReadContext(reading, reading.settings), this.#format)) {
       if (rest < rows.length) return new ImportError(message, rows[rest]?.line);

@@ -7,15 +7,15 @@ import { tableNameOf } from './columns/names.ts';
 import { EXTENSION, formatOf } from './formats/detect.ts';
 import { RowImport } from './import-rows.ts';
 import { checkOptionsApply, settingsOf } from './options.ts';
-import { ImportError, type Input, newReadContext, type Settings } from './reading.ts';
-import { type ImportConnection, Target } from './target.ts';
+import { ImportError, type ImportInputFile, newReadContext, type Settings } from './reading.ts';
+import { type ImportConnection, TargetTable } from './target.ts';
 
 export { OPTION_NAMES } from './options.ts';
 
 /** The path of a regular file, or the contents of one. `name` replaces the file's own name in determining the format and the table. */
 export type ImportSource = { readonly path: string; readonly name?: string } | Uint8Array;
 
-async function open(source: ImportSource): Promise<Input> {
+async function open(source: ImportSource): Promise<ImportInputFile> {
   if (ArrayBuffer.isView(source)) {
     const read = async (offset: number, length: number): Promise<Uint8Array> =>
       source.subarray(offset, offset + length);
@@ -47,7 +47,7 @@ export async function importFile(
     const format = await formatOf(newReadContext(input, settings));
     checkOptionsApply(settings, format);
     const reading = newReadContext(input, settings);
-    const target = await Target.open(
+    const target = await TargetTable.open(
       connection,
       settings.table ?? tableNameOf(input.name.replace(EXTENSION, ''), reading),
       settings,

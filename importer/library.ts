@@ -6,7 +6,7 @@ import { recoverWith } from '../base/index.ts';
 import type { ImportOptions, ImportResult } from './api.ts';
 import { type ImportSource, importFile } from './index.ts';
 
-function propertyOf(name: string, value?: string | number | boolean): string {
+function describeOption(name: string, value?: string | number | boolean): string {
   if (value === undefined) return `the option ${name}`;
   return `{ ${name}: ${typeof value === 'string' ? `'${value}'` : value} }`;
 }
@@ -37,7 +37,7 @@ export async function importForLibrary(
       { driver, encode: (sql) => sql, connect: () => createConnection(login) },
       source,
       options,
-      propertyOf,
+      describeOption,
     );
   } finally {
     await driver.end().catch(recoverWith(() => driver.destroy()));

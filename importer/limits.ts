@@ -11,9 +11,9 @@ export const MAX_RECORD_CHARACTERS = 16 * MIB;
 /** InnoDB's limit. */
 export const MAX_COLUMNS = 1017;
 /** The nesting of JSON and XML. MySQL's JSON type has the same limit. */
-export const MAX_DEPTH = 100;
+export const MAX_NESTING_DEPTH = 100;
 /** Rows that are left out at the end are held in memory. */
-export const MAX_SKIP_LAST = 10_000;
+export const MAX_SKIPPED_TRAILING_ROWS = 10_000;
 
 /** A workbook is held in memory in its compressed form. */
 export const MAX_WORKBOOK_BYTES = 256 * MIB;
@@ -23,7 +23,7 @@ export const MAX_SHEET_BYTES = 1024 * MIB;
 /** The uncompressed size of the shared strings, which are held in memory. */
 export const MAX_SHARED_STRINGS_BYTES = 256 * MIB;
 /** The uncompressed size of any other part, and of any part that is compressed by more than `MAX_COMPRESSION_RATIO`. */
-export const MAX_SMALL_PART_BYTES = 32 * MIB;
+export const MAX_WORKBOOK_METADATA_BYTES = 32 * MIB;
 export const MAX_COMPRESSION_RATIO = 200;
 /** Excel's limit. */
 export const MAX_CELL_CHARACTERS = 32_767;

@@ -21,14 +21,14 @@ export interface Settings extends ImportOptions {
   option(name: keyof ImportOptions, value?: string | number | boolean): string;
 }
 
-export interface Input {
+export interface ImportInputFile {
   /** The file's name without its directory. It is empty for data without a name. */
   readonly name: string;
   readonly file: RandomAccessFile;
 }
 
 /** One pass over the file. The readers record here what they find. */
-export interface ReadContext extends Input {
+export interface ReadContext extends ImportInputFile {
   readonly settings: Settings;
   readonly notes: Set<string>;
   readonly detected: { -readonly [Key in 'encoding' | 'separator' | 'header' | 'sheet']?: ImportResult[Key] & {} };
@@ -71,7 +71,7 @@ export function isFreeText(cell: NonNullable<Cell>): boolean {
 }
 
 /** Quotes a value for a message. It is shortened, and control characters are escaped. */
-export function shown(text: string): string {
+export function quoteForMessage(text: string): string {
   const quoted = JSON.stringify(text.length > 60 ? `${text.slice(0, 60)}…` : text);
   return quoted.replace(/[\x7f-\x9f]/g, (control) => `\\u00${control.charCodeAt(0).toString(16)}`);
 }
@@ -84,6 +84,6 @@ export function countLines(text: string, from = 0, to = text.length, lineEnd = '
   return count;
 }
 
-export function newReadContext({ name, file }: Input, settings: Settings): ReadContext {
+export function newReadContext({ name, file }: ImportInputFile, settings: Settings): ReadContext {
   return { name, file, settings, notes: new Set(), detected: {}, names: [], share: 0 };
 }

@@ -3,7 +3,7 @@
 import { Readable } from 'node:stream';
 import type { Connection, ResultSetHeader } from 'mysql2/promise';
 import { quoteIdentifier, quoteQualified, quoteString, STREAM_END_MARKER } from '../parser/index.ts';
-import type { NamedType, PlannedColumn, TableColumn } from './columns/plan.ts';
+import type { ColumnNameAndType, PlannedColumn, TableColumn } from './columns/plan.ts';
 import { CHUNK_BYTES } from './limits.ts';
 import { ImportError, type Settings } from './reading.ts';
 
@@ -16,12 +16,12 @@ export interface ImportConnection {
   connect(): Promise<Connection>;
 }
 
-export interface Loaded {
+export interface LoadResult {
   readonly rowCount: number;
   readonly warnings: readonly string[];
 }
 
-type LoadedColumn = NamedType & Partial<Pick<PlannedColumn, 'conversion'>>;
+type LoadedColumn = ColumnNameAndType & Partial<Pick<PlannedColumn, 'conversion'>>;
 
 /** The library's default database. It is created if no other is selected. */
 const DEFAULT_DATABASE = 'test';
@@ -30,14 +30,14 @@ const QUERY_INTERRUPTED = 1317;
 /** Whatever the server's defaults are, a value that does not fit is an error, and an id of 0 stays 0. */
 const SESSION_SETTINGS = `sql_mode = 'STRICT_ALL_TABLES,NO_ZERO_DATE,NO_ZERO_IN_DATE,ERROR_FOR_DIVISION_BY_ZERO,NO_AUTO_VALUE_ON_ZERO',
   autocommit = 1, sql_select_limit = 18446744073709551615, net_read_timeout = 3600`;
-const TEXT_OPTIONS = [
+const TEXT_IMPORT_OPTIONS = [
   "character_set = 'utf8mb4'",
   "fields_terminated_by = '\\t'",
   "fields_enclosed_by = ''",
   "lines_terminated_by = '\\n'",
 ];
 
-export class Target {
+export class TargetTable {
   readonly database: string;
   readonly table: string;
   /** The columns of the table, if rows are added to one that exists. */
@@ -49,7 +49,7 @@ export class Target {
   private constructor(
     connection: ImportConnection,
     settings: Settings,
-    place: Pick<Target, 'database' | 'table' | 'existing'> & { readonly createsDatabase: boolean },
+    place: Pick<TargetTable, 'database' | 'table' | 'existing'> & { readonly createsDatabase: boolean },
   ) {
     this.#connection = connection;
     this.#settings = settings;
@@ -60,17 +60,17 @@ export class Target {
   }
 
   /** Throws if the table exists and should not, or the other way round. */
-  static async open(connection: ImportConnection, table: string, settings: Settings): Promise<Target> {
+  static async open(connection: ImportConnection, table: string, settings: Settings): Promise<TargetTable> {
     await connection.driver.query(`SET ${SESSION_SETTINGS}`);
-    const selected = settings.database ?? (await rowsOf(connection, 'SELECT DATABASE()'))[0]?.[0];
+    const selected = settings.database ?? (await queryRows(connection, 'SELECT DATABASE()'))[0]?.[0];
     const database = selected ?? DEFAULT_DATABASE;
-    const schemas = await rowsOf(
+    const schemas = await queryRows(
       connection,
       `SELECT 1 FROM information_schema.SCHEMATA WHERE SCHEMA_NAME = ${quoteString(database)}`,
     );
     if (schemas.length === 0 && selected !== undefined)
       throw new ImportError(`the database ${database} does not exist, or the account has no access to it`);
-    const columns = await rowsOf(
+    const columns = await queryRows(
       connection,
       `SELECT COLUMN_NAME, COLUMN_TYPE, EXTRA FROM information_schema.COLUMNS
        WHERE TABLE_SCHEMA = ${quoteString(database)} AND TABLE_NAME = ${quoteString(table)} ORDER BY ORDINAL_POSITION`,
@@ -84,7 +84,7 @@ export class Target {
     const existing = appends
       ? columns.map(([name = '', type = '', extra = '']) => ({ name, type, isInvisible: extra.includes('INVISIBLE') }))
       : undefined;
-    return new Target(connection, settings, { database, table, existing, createsDatabase: schemas.length === 0 });
+    return new TargetTable(connection, settings, { database, table, existing, createsDatabase: schemas.length === 0 });
   }
 
   /**
@@ -95,7 +95,7 @@ export class Target {
     columns: readonly LoadedColumn[],
     format: 'text' | 'parquet',
     data: AsyncIterable<Buffer>,
-  ): Promise<Loaded> {
+  ): Promise<LoadResult> {
     const { driver, encode } = this.#connection;
     const { signal } = this.#settings;
     if (this.#createsDatabase)
@@ -118,7 +118,7 @@ export class Target {
     let result: ResultSetHeader;
     try {
       [result] = await driver.query<ResultSetHeader>({
-        sql: encode(this.#statement(columns, format)),
+        sql: encode(this.#buildLoadStatement(columns, format)),
         infileStreamFactory: () => stream,
       });
     } catch (error) {
@@ -153,29 +153,29 @@ export class Target {
   async #warnings(count: number): Promise<string[]> {
     if (count === 0) return [];
     const distinct = new Map<string, string>();
-    for (const [, , message = ''] of await rowsOf(this.#connection, 'SHOW WARNINGS')) {
+    for (const [, , message = ''] of await queryRows(this.#connection, 'SHOW WARNINGS')) {
       const key = message.replace(/ at row \d+$/, '');
       if (!distinct.has(key) && distinct.size < MAX_WARNINGS) distinct.set(key, `The server warned: ${message}.`);
     }
     return [...distinct.values(), ...(count > distinct.size ? [`The server gave ${count} warnings in all.`] : [])];
   }
 
-  #statement(columns: readonly LoadedColumn[], format: 'text' | 'parquet'): string {
+  #buildLoadStatement(columns: readonly LoadedColumn[], format: 'text' | 'parquet'): string {
     const fields = columns.map(({ name, conversion }, at) =>
       conversion === 'hex' ? `@hex${at}` : quoteIdentifier(name),
     );
     const assignments = columns.flatMap(({ name, conversion }, at) =>
       conversion === 'hex' ? [`${quoteIdentifier(name)} = UNHEX(@hex${at})`] : [],
     );
-    const options = format === 'text' ? [...TEXT_OPTIONS] : [];
-    if (this.existing === undefined) options.push(`create_table = ${quoteString(this.#definitions(columns))}`);
+    const options = format === 'text' ? [...TEXT_IMPORT_OPTIONS] : [];
+    if (this.existing === undefined) options.push(`create_table = ${quoteString(this.#columnDefinitionsSql(columns))}`);
     const clause = (word: string, items: readonly string[]): string =>
       items.length === 0 ? '' : `${word} ${items.join(', ')}`;
     return `IMPORT INTO ${quoteQualified(this.database, this.table)} (${fields.join(', ')}) ${clause('SET', assignments)}
       FROM STREAM FORMAT '${format === 'text' ? 'csv' : 'parquet'}' ${clause('WITH', options)}`;
   }
 
-  #definitions(columns: readonly NamedType[]): string {
+  #columnDefinitionsSql(columns: readonly ColumnNameAndType[]): string {
     const { primaryKey = [] } = this.#settings;
     const definitions = columns.map(({ name, type }) => `${quoteIdentifier(name)} ${type}`);
     return [...definitions, ...(primaryKey.length === 0 ? [] : [`PRIMARY KEY (${nameList(primaryKey)})`])].join(', ');
@@ -186,7 +186,7 @@ function nameList(names: readonly string[]): string {
   return names.map(quoteIdentifier).join(', ');
 }
 
-async function rowsOf(
+async function queryRows(
   { driver, encode }: ImportConnection,
   sql: string,
 ): Promise<readonly (readonly (string | undefined)[])[]> {

@@ -2,11 +2,11 @@
 
 import { SqlError } from '../engine/index.ts';
 import { quoteAccount, quoteString } from '../parser/index.ts';
-import { isInternalAccount, parseSqlMode, selectedText, selectsAccount } from '../sql/index.ts';
+import { filterStatementText, isInternalAccount, parseSqlMode, selectsAccount } from '../sql/index.ts';
 import type { Connection } from './connection.ts';
 import { ERRNO, hasErrno, ServerError, unlessErrno } from './errors.ts';
 import { type Migration, updateState } from './migration.ts';
-import type { Problem } from './schema.ts';
+import type { MigrationProblem } from './schema.ts';
 import { effectiveSelection } from './selection.ts';
 import { replaceInBytes } from './sql-text.ts';
 
@@ -94,10 +94,13 @@ export async function dropAccounts(migration: Migration): Promise<void> {
 }
 
 /** Creates the accounts without privileges. Returns those that the target refuses. */
-export async function createAccounts(migration: Migration, accounts: readonly Account[]): Promise<readonly Problem[]> {
+export async function createAccounts(
+  migration: Migration,
+  accounts: readonly Account[],
+): Promise<readonly MigrationProblem[]> {
   const { target, progress } = migration;
   await updateState(migration, { accounts: accounts.map(({ name }) => name) });
-  const problems: Problem[] = [];
+  const problems: MigrationProblem[] = [];
   for (const { name, definition } of accounts) {
     try {
       // Replication may have created the account since an earlier copy.
@@ -114,12 +117,12 @@ export async function createAccounts(migration: Migration, accounts: readonly Ac
 }
 
 /** Returns one GRANT for each privilege of a GRANT. */
-function singleGrants(grant: string): readonly string[] {
+function splitGrantByPrivilege(grant: string): readonly string[] {
   const [, privileges, rest] = /^GRANT ([A-Z_ ,]+?)( ON .*)$/s.exec(grant) ?? [];
   return privileges?.split(/, ?/).map((privilege) => `GRANT ${privilege}${rest}`) ?? [grant];
 }
 
-async function refusal(target: Connection, statement: string): Promise<string | undefined> {
+async function runAndGetError(target: Connection, statement: string): Promise<string | undefined> {
   try {
     return (await target.run(statement)).warnings.find(({ errno }) => errno === ERRNO.optionIgnored)?.message;
   } catch (error) {
@@ -134,7 +137,7 @@ function selectedGrant({ state, progress }: Migration, grant: string): string | 
   if (grant.startsWith('REVOKE')) return grant;
   const origin = { database: '', invoker: undefined, sqlMode: parseSqlMode('') };
   try {
-    const selected = selectedText(effectiveSelection(state), Buffer.from(grant), origin)?.toString();
+    const selected = filterStatementText(effectiveSelection(state), Buffer.from(grant), origin)?.toString();
     if (selected !== grant)
       progress.warn(
         `${selected === undefined ? 'not' : 'only partly'} copied: ${grant}: it names something that is not migrated`,
@@ -151,19 +154,22 @@ function selectedGrant({ state, progress }: Migration, grant: string): string | 
  * Grants privileges and roles, after all objects and accounts exist. A privilege that cannot be granted is a warning. A
  * partial revoke that cannot be copied is a problem, because the account would have more privileges than on the source.
  */
-export async function grantPrivileges(migration: Migration, accounts: readonly Account[]): Promise<readonly Problem[]> {
+export async function grantPrivileges(
+  migration: Migration,
+  accounts: readonly Account[],
+): Promise<readonly MigrationProblem[]> {
   const { target, progress } = migration;
-  const problems: Problem[] = [];
+  const problems: MigrationProblem[] = [];
   for (const { name, grants, defaultRoles } of accounts) {
     const roles = defaultRoles === undefined ? [] : [`ALTER USER ${sqlAccount(name)} DEFAULT ROLE ${defaultRoles}`];
     for (const statement of [...grants, ...roles].flatMap((grant) => selectedGrant(migration, grant) ?? [])) {
-      if ((await refusal(target, statement)) === undefined) continue;
+      if ((await runAndGetError(target, statement)) === undefined) continue;
       if (statement.startsWith('REVOKE')) {
         problems.push({ excludable: name, text: `account ${name}: Shoal has no partial revokes: ${statement}` });
         continue;
       }
-      for (const single of singleGrants(statement).flatMap((grant) => selectedGrant(migration, grant) ?? [])) {
-        const reason = await refusal(target, single);
+      for (const single of splitGrantByPrivilege(statement).flatMap((grant) => selectedGrant(migration, grant) ?? [])) {
+        const reason = await runAndGetError(target, single);
         if (reason !== undefined) progress.warn(`not copied: ${single}: ${reason}`);
       }
     }

@@ -6,7 +6,7 @@ import type { Connection, NamedRow } from './connection.ts';
 import { MigrationError } from './errors.ts';
 import type { Migration } from './migration.ts';
 import { effectiveSelection } from './selection.ts';
-import { describePosition, type Position } from './snapshot.ts';
+import { type BinlogPosition, describePosition } from './snapshot.ts';
 
 export const CHANNEL = 'migrate';
 const FOR_CHANNEL = `FOR CHANNEL '${CHANNEL}'`;
@@ -65,13 +65,13 @@ function filePosition(file: string, offset: number): string {
 }
 
 /** Creates the stopped channel at the position of the copied snapshot. */
-export async function createChannel(migration: Migration, { file, offset, gtids }: Position): Promise<void> {
+export async function createChannel(migration: Migration, { file, offset, gtids }: BinlogPosition): Promise<void> {
   const { target } = migration;
   if (gtids) await target.run(`SET GLOBAL gtid_purged = ${quoteString(`+${gtids}`)}`);
   await changeSource(migration, gtids === undefined ? filePosition(file, offset) : 'SOURCE_AUTO_POSITION = 1');
 }
 
-function appliedPosition(status: NamedRow): Pick<Position, 'file' | 'offset'> {
+function appliedPosition(status: NamedRow): Pick<BinlogPosition, 'file' | 'offset'> {
   return { file: status['Relay_Source_Log_File'] ?? '', offset: Number(status['Exec_Source_Log_Pos']) };
 }
 
@@ -89,7 +89,11 @@ export async function restartChannel(migration: Migration): Promise<void> {
   await startChannel(target);
 }
 
-async function hasApplied(target: Connection, status: NamedRow, { file, offset, gtids }: Position): Promise<boolean> {
+async function hasApplied(
+  target: Connection,
+  status: NamedRow,
+  { file, offset, gtids }: BinlogPosition,
+): Promise<boolean> {
   if (status['Auto_Position'] === '1' && gtids !== undefined) {
     return (await target.value(`SELECT GTID_SUBSET(${quoteString(gtids)}, @@GLOBAL.gtid_executed)`)) === '1';
   }
@@ -109,7 +113,7 @@ function stoppedError(status: NamedRow): MigrationError {
 }
 
 /** Waits until the target has applied everything up to the position. Throws if the channel fails. */
-export async function waitForPosition({ env, target, progress }: Migration, position: Position): Promise<void> {
+export async function waitForPosition({ env, target, progress }: Migration, position: BinlogPosition): Promise<void> {
   let lag: string | undefined;
   let connectedMs = env.clock.monotonicMs();
   const describe = (): string => `Replicating up to ${describePosition(position)}${lag ? `: ${lag} s behind` : ''}`;
@@ -127,7 +131,7 @@ export async function waitForPosition({ env, target, progress }: Migration, posi
 }
 
 /** Brings the stopped channel to exactly this position, which it must not have passed, and leaves it stopped there. */
-export async function advanceTo(migration: Migration, position: Position): Promise<void> {
+export async function replicateUpToPosition(migration: Migration, position: BinlogPosition): Promise<void> {
   const { target } = migration;
   const status = await requireStatus(target);
   if (await hasApplied(target, status, position)) return;

@@ -7,11 +7,11 @@ import { readAccounts } from './accounts.ts';
 import type { Connection } from './connection.ts';
 import { MigrationError } from './errors.ts';
 import type { Migration } from './migration.ts';
-import { listDatabases, listObjects, type Problem, problemWith, readSchema, type Schema } from './schema.ts';
+import { listDatabases, listObjects, type MigrationProblem, problemWith, readSchema, type Schema } from './schema.ts';
 import { plainName } from './sql-text.ts';
 import { createState, dropState } from './state.ts';
-import { createPrograms, createTables, dropDatabases, dropPrograms } from './target-schema.ts';
-import { compareSystemZones, zonedColumns } from './time-zones.ts';
+import { createStoredPrograms, createTables, dropDatabases, dropStoredPrograms } from './target-schema.ts';
+import { compareSystemZones, zoneDependentColumns } from './time-zones.ts';
 
 /** Without these privileges, the source would hide some objects without an error. */
 const SCHEMA_READ_PRIVILEGES = ['SELECT', 'SHOW VIEW', 'TRIGGER', 'EVENT'];
@@ -22,13 +22,13 @@ const SOURCE_PRIVILEGES = [
   'REPLICATION SLAVE',
   'REPLICATION CLIENT',
 ];
-const MARIADB_NAMES: Readonly<Record<string, string>> = { 'BINLOG MONITOR': 'REPLICATION CLIENT' };
+const MARIADB_PRIVILEGE_ALIASES: Readonly<Record<string, string>> = { 'BINLOG MONITOR': 'REPLICATION CLIENT' };
 /** Settings that change what the statements of an application do. */
 const COMPARED_SETTINGS = ['sql_mode', 'time_zone', 'transaction_isolation', 'lower_case_table_names'];
 /** A source that keeps its binlog for less time may purge the snapshot's position during a long copy. */
 const MIN_RETENTION_SECONDS = 24 * 3600;
 
-export function failIfAny(problems: readonly Problem[], outcome: string): void {
+export function failIfAny(problems: readonly MigrationProblem[], outcome: string): void {
   if (problems.length === 0) return;
   const names = new Set(problems.flatMap(({ excludable }) => excludable ?? []));
   const lines = [
@@ -42,7 +42,7 @@ export function failIfAny(problems: readonly Problem[], outcome: string): void {
 async function missingPrivileges(server: Connection, required: readonly string[]): Promise<readonly string[]> {
   const grants = await server.rows('SHOW GRANTS');
   const held = grants.flatMap(([grant = '']) => /^GRANT (.*?) ON \*\.\* TO /.exec(grant)?.[1]?.split(/, ?/) ?? []);
-  const names = held.map((name) => MARIADB_NAMES[name] ?? name);
+  const names = held.map((name) => MARIADB_PRIVILEGE_ALIASES[name] ?? name);
   // A partial revoke hides a database in spite of a global privilege.
   const revoked = grants.flatMap(([grant = '']) => /^REVOKE (.*?) ON /.exec(grant)?.[1]?.split(/, ?/) ?? []);
   return required.filter(
@@ -50,11 +50,11 @@ async function missingPrivileges(server: Connection, required: readonly string[]
   );
 }
 
-async function checkBinlog({ source, progress }: Migration): Promise<readonly Problem[]> {
+async function checkBinlog({ source, progress }: Migration): Promise<readonly MigrationProblem[]> {
   const names = ['log_bin', 'binlog_format', 'log_slave_updates', 'log_replica_updates', 'binlog_expire_logs_seconds'];
   const settings = await source.variables(...names);
   if (settings['log_bin'] !== 'ON') return [{ text: 'the source has no binlog; restart it with --log-bin' }];
-  const problems: Problem[] = [];
+  const problems: MigrationProblem[] = [];
   if (settings['binlog_format'] !== 'ROW') {
     const remedy = 'set it to ROW globally, and reconnect the clients';
     problems.push({ text: `the source has binlog_format = ${settings['binlog_format']}; ${remedy}` });
@@ -73,8 +73,8 @@ async function checkBinlog({ source, progress }: Migration): Promise<readonly Pr
   return problems;
 }
 
-async function checkTarget({ source, target, progress, state }: Migration): Promise<readonly Problem[]> {
-  const problems: Problem[] = [];
+async function checkTarget({ source, target, progress, state }: Migration): Promise<readonly MigrationProblem[]> {
+  const problems: MigrationProblem[] = [];
   const [theirs, ours] = [await source.variables(...COMPARED_SETTINGS), await target.variables(...COMPARED_SETTINGS)];
   for (const [name, value] of Object.entries(theirs)) {
     if (value !== ours[name]) progress.warn(`${name} is '${value}' on the source and '${ours[name]}' on the target`);
@@ -89,7 +89,7 @@ async function checkTarget({ source, target, progress, state }: Migration): Prom
   return [...problems, ...(await occupiedDatabases(target, state))];
 }
 
-async function occupiedDatabases(target: Connection, state: Migration['state']): Promise<readonly Problem[]> {
+async function occupiedDatabases(target: Connection, state: Migration['state']): Promise<readonly MigrationProblem[]> {
   const selected = state.ownDatabases.filter((name) => selectsDatabase(state.selection, name));
   const objects = await listObjects(target, selected);
   return selected.flatMap((database) => {
@@ -100,18 +100,23 @@ async function occupiedDatabases(target: Connection, state: Migration['state']):
   });
 }
 
-async function unknownDatabases({ source, state }: Migration): Promise<readonly Problem[]> {
+async function unknownDatabases({ source, state }: Migration): Promise<readonly MigrationProblem[]> {
   const names = (await listDatabases(source)).map(({ name }) => name);
   const unknown = state.selection.databases.filter((name) => !names.includes(name) || isSystemDatabase(name));
   return unknown.map((name) => ({ text: `the source has no user database named ${name}` }));
 }
 
 /** Finds the foreign keys between a migrated table and one that stays on the source. */
-export async function checkForeignKeys({ source, target, progress, state }: Migration): Promise<readonly Problem[]> {
+export async function checkForeignKeys({
+  source,
+  target,
+  progress,
+  state,
+}: Migration): Promise<readonly MigrationProblem[]> {
   const rows =
     await source.rows(`SELECT DISTINCT CONSTRAINT_SCHEMA, TABLE_NAME, UNIQUE_CONSTRAINT_SCHEMA, REFERENCED_TABLE_NAME
     FROM information_schema.REFERENTIAL_CONSTRAINTS`);
-  const problems: Problem[] = [];
+  const problems: MigrationProblem[] = [];
   for (const [database = '', name = '', parentDatabase = '', parentName = ''] of rows) {
     const child = { kind: 'TABLE', database, name } as const;
     const parent = { database: parentDatabase, name: parentName };
@@ -129,31 +134,31 @@ export async function checkForeignKeys({ source, target, progress, state }: Migr
   return problems;
 }
 
-function describe({ databases, tables, programs }: Schema, accounts: number): string {
+function summarizeSchema({ databases, tables, programs }: Schema, accounts: number): string {
   const views = programs.filter(({ kind }) => kind === 'VIEW').length;
   const parts = [counted(databases.length, 'database'), counted(tables.length, 'table'), counted(views, 'view')];
   return `${parts.join(', ')}, ${counted(programs.length - views, 'stored program')} and ${counted(accounts, 'account')}`;
 }
 
 /** Leaves the target as it was before the trial. */
-export async function undoTrial(migration: Migration): Promise<void> {
-  await dropPrograms(migration);
+export async function undoSchemaDryRun(migration: Migration): Promise<void> {
+  await dropStoredPrograms(migration);
   await dropDatabases(migration, migration.state.databases);
   await dropState(migration.target);
 }
 
 /** Creates every object, without rows, on the target. The objects stay there. */
-async function trySchema(migration: Migration): Promise<readonly Problem[]> {
+async function dryRunSchemaCreation(migration: Migration): Promise<readonly MigrationProblem[]> {
   const { source, target, progress, state } = migration;
   const taken = (await listObjects(target, state.ownDatabases)).map(({ database }) => database);
   const schema = await readSchema(source, { ...state.selection, excluded: [...state.selection.excluded, ...taken] });
   const accounts = await readAccounts(migration);
-  progress.line(`Checking ${describe(schema, accounts.length)}`);
+  progress.line(`Checking ${summarizeSchema(schema, accounts.length)}`);
   for (const table of schema.tables.filter(({ isTransactional }) => !isTransactional)) {
     progress.warn(`table ${plainName(table)} is not InnoDB, so its writers wait while it is copied or compared`);
   }
   for (const table of schema.tables) {
-    for (const { name } of zonedColumns(table)) {
+    for (const { name } of zoneDependentColumns(table)) {
       progress.warn(
         `table ${plainName(table)}: Shoal computes the virtual column ${name} in the writer's time zone, not the reader's`,
       );
@@ -161,7 +166,7 @@ async function trySchema(migration: Migration): Promise<readonly Problem[]> {
   }
   await createState(target, state);
   const tables = await createTables(migration, schema);
-  return [...schema.unreadable, ...tables, ...(await createPrograms(migration, schema, accounts))];
+  return [...schema.unreadable, ...tables, ...(await createStoredPrograms(migration, schema, accounts))];
 }
 
 /** Throws with a list of all problems. If there is none, the trial objects stay on the target. */
@@ -183,10 +188,10 @@ export async function runChecks(migration: Migration): Promise<void> {
     problems.push(
       ...(await progress.during(
         () => 'Creating the objects on the target',
-        () => trySchema(migration),
+        () => dryRunSchemaCreation(migration),
       )),
     );
-    if (problems.length > 0) await undoTrial(migration);
+    if (problems.length > 0) await undoSchemaDryRun(migration);
   }
   failIfAny(problems, 'nothing was copied');
 }

@@ -2,7 +2,7 @@
 
 import { quoteIdentifier } from '../parser/index.ts';
 import type { Column, Table } from './schema.ts';
-import { zonedColumns } from './time-zones.ts';
+import { zoneDependentColumns } from './time-zones.ts';
 
 /**
  * - `plain`: numbers and times, whose text is exact and ASCII.
@@ -26,21 +26,21 @@ export function storedColumns({ columns }: Table): readonly Column[] {
   return columns.filter(({ isVirtual }) => !isVirtual);
 }
 
-export function readExpression(column: Column): string {
+export function selectExpression(column: Column): string {
   const [name, kind] = [quoteIdentifier(column.name), kindOf(column)];
   if (kind === 'float') return `${name} + 0e0`;
   if (column.type === 'vector') return `CAST(${name} AS BINARY)`;
   return kind === 'bits' ? `CAST(${name} AS UNSIGNED)` : name;
 }
 
-/** Like `readExpression`, for a target session in any time zone. A zero TIMESTAMP takes no offset. */
-export function readWithOffset(column: Column): string {
-  const value = readExpression(column);
+/** Like `selectExpression`, for a target session in any time zone. A zero TIMESTAMP takes no offset. */
+export function selectWithZoneOffset(column: Column): string {
+  const value = selectExpression(column);
   return column.type === 'timestamp' ? `CONCAT(${value}, IF(YEAR(${value}) > 0, '+00:00', ''))` : value;
 }
 
 /** Returns the part of LOAD DATA after the table's name. Fields are separated by tabs and escaped with backslashes. */
-export function loadClauses(columns: readonly Column[]): string {
+export function loadDataClauses(columns: readonly Column[]): string {
   // The target reads UTF-8 faster than binary data.
   const isBinary = columns.some((column) => kindOf(column) === 'bytes');
   const assignments: string[] = [];
@@ -55,7 +55,7 @@ export function loadClauses(columns: readonly Column[]): string {
   return `CHARACTER SET ${isBinary ? 'binary' : 'utf8mb4'} (${fields.join(', ')})${set}`;
 }
 
-/** Returns the SQL literal for a value that `readExpression` has read. */
+/** Returns the SQL literal for a value that `selectExpression` has read. */
 export function literalOf(column: Column, value: Buffer | null): string {
   if (value === null) return 'NULL';
   const kind = kindOf(column);
@@ -68,18 +68,18 @@ export function literalOf(column: Column, value: Buffer | null): string {
  * Returns the binary exponent and the mantissa of a number as integers. MySQL shortens the text of a DOUBLE inside an
  * expression. The odd offset keeps rounding errors of the logarithm away from powers of two.
  */
-function exactFloat(name: string): string {
+function exactFloatExpression(name: string): string {
   const exponent = `FLOOR(LOG2(GREATEST(ABS(${name} + 0e0), 1e-307)) - 0.4321e0)`;
   return `CONCAT(CAST(${exponent} AS SIGNED), ':', CAST(${name} / POW(2, ${exponent}) * POW(2, 55) AS SIGNED))`;
 }
 
 /** Returns an expression for a 32-bit hash of a row, which has the same value in MySQL, MariaDB and Shoal. */
 export function rowHash(table: Table): string {
-  const zoned = zonedColumns(table);
+  const zoned = zoneDependentColumns(table);
   const parts = table.columns.map((column) => {
     if (zoned.includes(column)) return "''";
     const kind = kindOf(column);
-    const value = kind === 'float' ? exactFloat(quoteIdentifier(column.name)) : readExpression(column);
+    const value = kind === 'float' ? exactFloatExpression(quoteIdentifier(column.name)) : selectExpression(column);
     // Strings are hashed separately, which avoids ambiguous separators, mixed character sets and max_allowed_packet.
     const text = kind === 'plain' || kind === 'bits' ? `CONCAT(${value})` : `CRC32(${value})`;
     // The number of a member says nothing about its text.

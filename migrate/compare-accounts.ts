@@ -15,25 +15,25 @@ const PRIVILEGE = new RegExp(`(\\w+(?: \\w+)*)(?: \\(((?:${NAME}|, )+)\\))?`, 'g
 const ROLE_GRANT = new RegExp(`^GRANT ((?:${NAME}|[@,])+) TO `);
 const ROLE = new RegExp(`(${NAME})(?:@(${NAME}))?`, 'g');
 /** Shoal keeps only the first authentication factor. */
-const FURTHER_FACTORS = / AND IDENTIFIED .*?(?= REQUIRE )/;
+const EXTRA_AUTH_FACTORS = / AND IDENTIFIED .*?(?= REQUIRE )/;
 /** The clauses of SHOW CREATE USER that MariaDB and Shoal print alike. */
 const PORTABLE_CLAUSES = /\*[0-9A-F]{40}|ACCOUNT LOCK|REQUIRE (?:SSL|X509)|MAX_(?:\w+_HOUR|USER_CONNECTIONS) [1-9]\d*/g;
 
 /** What can be granted on both servers. The copy has warned about everything else. */
-interface Grantable {
+interface GrantableOnBothServers {
   readonly privileges: ReadonlySet<string>;
   hasLevel(database: string, name: string): boolean;
   hasRole(name: string): boolean;
 }
 
-function rolesIn(list: string | undefined, { hasRole }: Grantable): readonly string[] {
+function rolesIn(list: string | undefined, { hasRole }: GrantableOnBothServers): readonly string[] {
   return [...(list ?? '').matchAll(ROLE)]
     .map(([, user = '', host = '%']) => `${unquoteName(user)}@${unquoteName(host)}`)
     .filter(hasRole);
 }
 
 /** Splits a row of SHOW GRANTS into single privileges and roles. */
-function rightsIn(grant: string, grantable: Grantable): readonly string[] {
+function privilegesAndRolesIn(grant: string, grantable: GrantableOnBothServers): readonly string[] {
   const admin = grant.endsWith(' WITH ADMIN OPTION') ? ' WITH ADMIN OPTION' : '';
   const [, list, level, database = '', name = ''] = PRIVILEGE_GRANT.exec(grant) ?? [];
   if (list === undefined)
@@ -54,7 +54,7 @@ async function knownPrivileges(server: Connection): Promise<readonly string[]> {
   return names.filter((name) => !['USAGE', 'PROXY', 'GRANT OPTION'].includes(name));
 }
 
-async function readGrantable({ source, target, state }: Migration, schema: Schema): Promise<Grantable> {
+async function readGrantable({ source, target, state }: Migration, schema: Schema): Promise<GrantableOnBothServers> {
   const selection = effectiveSelection(state);
   const [theirs, ours] = [await knownPrivileges(source), await knownPrivileges(target)];
   // Privileges outlive their object, but cannot be granted without it.
@@ -69,21 +69,21 @@ async function readGrantable({ source, target, state }: Migration, schema: Schem
   };
 }
 
-function differencesOf(
+function accountDifferences(
   { isMariaDb }: Migration,
   theirs: Account,
   ours: Account,
-  grantable: Grantable,
+  grantable: GrantableOnBothServers,
 ): readonly string[] {
   const optionsOf = ({ definition }: Account): string | undefined => {
     const text = definition.toString('latin1');
-    return isMariaDb ? text.match(PORTABLE_CLAUSES)?.sort().join() : text.replace(FURTHER_FACTORS, '');
+    return isMariaDb ? text.match(PORTABLE_CLAUSES)?.sort().join() : text.replace(EXTRA_AUTH_FACTORS, '');
   };
   const grantee = ` TO ${quoteIdentifier(theirs.name.slice(0, theirs.name.lastIndexOf('@')))}`;
   const rightsOf = ({ grants, defaultRoles }: Account): ReadonlySet<string> =>
     new Set([
       // MariaDB also lists the grants of the roles that a role has.
-      ...grants.filter((grant) => grant.includes(grantee)).flatMap((grant) => rightsIn(grant, grantable)),
+      ...grants.filter((grant) => grant.includes(grantee)).flatMap((grant) => privilegesAndRolesIn(grant, grantable)),
       ...(isMariaDb ? [] : rolesIn(defaultRoles, grantable).map((role) => `the default role ${role}`)),
     ]);
   const [expected, found] = [rightsOf(theirs), rightsOf(ours)];
@@ -110,7 +110,7 @@ export async function compareAccounts(
   for (const theirs of accounts) {
     const name = theirs.name.replace(/@$/, '@%');
     if (unmatched.delete(name))
-      differences.push(...differencesOf(migration, theirs, await readAccount(target, name), grantable));
+      differences.push(...accountDifferences(migration, theirs, await readAccount(target, name), grantable));
     else differences.push(`account ${name} is missing on the target`);
   }
   for (const name of unmatched) {

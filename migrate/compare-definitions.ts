@@ -11,21 +11,24 @@ import type { Migration } from './migration.ts';
 import {
   listObjects,
   type ObjectName,
-  type Program,
   readProgram,
   readSchema,
   type Schema,
+  type StoredProgramOrView,
   showCreateTable,
   type Table,
 } from './schema.ts';
 import { plainName, replaceInBytes, sqlName } from './sql-text.ts';
 import { createObject, dropObjects } from './target-schema.ts';
 
-type SchemaObject = Table | Program;
+type SchemaObject = Table | StoredProgramOrView;
 
-const TRIAL = { database: MIGRATION_DATABASE, name: 'trial' };
+const SCRATCH_OBJECT_NAME = { database: MIGRATION_DATABASE, name: 'trial' };
 const IDENTIFIER = '(?:`(?:[^`]|``)*`|"(?:[^"]|"")*"|[^\\s.(`"]+)';
-const OWN_NAME = new RegExp(`^(.*? (?:TABLE|VIEW|FUNCTION|PROCEDURE|EVENT) )${IDENTIFIER}(?:\\.${IDENTIFIER})?`, 's');
+const CREATED_OBJECT_NAME = new RegExp(
+  `^(.*? (?:TABLE|VIEW|FUNCTION|PROCEDURE|EVENT) )${IDENTIFIER}(?:\\.${IDENTIFIER})?`,
+  's',
+);
 const EVENT_STATUS = /( ON COMPLETION (?:NOT )?PRESERVE) (?:ENABLE|DISABLE(?: ON \w+)?)/;
 /** A trigger may be shown as it was written. The groups are its definer, its time, its event, its table and its body. */
 const TRIGGER = new RegExp(
@@ -33,14 +36,14 @@ const TRIGGER = new RegExp(
   'is',
 );
 /** Shoal's own options, such as AUTO_ID_CACHE, may be set before the cutover. */
-const NOT_COMPARED = / \/\*T!.*?\*\/|,$/gm;
+const IGNORED_DDL_FRAGMENTS = / \/\*T!.*?\*\/|,$/gm;
 /** MySQL shows these characters as question marks in members and comments. The checksums cover the members. */
 const FOUR_BYTE_CHARACTER = /[\xf0-\xf4][\x80-\xbf]{3}/g;
 /** MySQL converts the literals of an expression to the character set of its columns when it alters the table. */
-const INTRODUCED = /\b_([a-z\d]+)(?:'((?:[^'\\]|\\.)*)'| 0x([\dA-F]+))/g;
+const LITERAL_WITH_INTRODUCER = /\b_([a-z\d]+)(?:'((?:[^'\\]|\\.)*)'| 0x([\dA-F]+))/g;
 const NAME_OR_LITERAL = /`(?:[^`]|``)*`|'(?:[^'\\]|\\.)*'|\b\d+\b|^.*? VIEW /gs;
 const COLLATION_OR_QUOTED = /`[^`]*`|'(?:[^'\\]|\\.)*'| CHARACTER SET (\w+)(?: COLLATE (\w+))?| COLLATE (\w+)/g;
-const SHOWN_CHARACTERS = 200;
+const MAX_DIFF_CHARACTERS = 200;
 
 function asUtf8(literal: string, charset: string, quoted: string | undefined, hex = ''): string {
   const unescaped = quoted?.replace(/\\(.)/g, (_, character: string) => (character === '0' ? '\0' : character));
@@ -70,12 +73,12 @@ function labelOf(object: ObjectName): string {
 }
 
 /** Returns the parts of a definition, whose order has no meaning, as binary strings. */
-function partsOf(object: SchemaObject): readonly string[] {
+function definitionClauses(object: SchemaObject): readonly string[] {
   const text = object.definition.toString('latin1');
   if (!('settings' in object)) {
     const lines = withUniformCollations(text)
-      .replace(INTRODUCED, asUtf8)
-      .replace(NOT_COMPARED, '')
+      .replace(LITERAL_WITH_INTRODUCER, asUtf8)
+      .replace(IGNORED_DDL_FRAGMENTS, '')
       .replace(FOUR_BYTE_CHARACTER, '?')
       .split('\n')
       .slice(1);
@@ -83,12 +86,12 @@ function partsOf(object: SchemaObject): readonly string[] {
       line.startsWith('  `') ? `column ${i + 1}${line.slice(1)}` : line.replace(/^[ )]+/, ''),
     );
   }
-  if (object.kind !== 'TRIGGER') return [text.replace(OWN_NAME, '$1').replace(EVENT_STATUS, '$1')];
+  if (object.kind !== 'TRIGGER') return [text.replace(CREATED_OBJECT_NAME, '$1').replace(EVENT_STATUS, '$1')];
   const [, definer, time, event, table, body = text] = TRIGGER.exec(text) ?? [];
   return [`${definer} ${time} ${event} ${table}`.replace(/[`"]/g, '').toLowerCase(), body.trim().replace(/\s*;$/, '')];
 }
 
-function without(parts: readonly string[], others: readonly string[]): readonly string[] {
+function clausesMissingFrom(parts: readonly string[], others: readonly string[]): readonly string[] {
   const known = new Set(others);
   return parts.filter((part) => !known.has(part));
 }
@@ -100,32 +103,32 @@ function sqlModeOf(object: SchemaObject): string | undefined {
 function isSame(theirs: SchemaObject, ours: SchemaObject): boolean {
   return (
     sqlModeOf(theirs) === sqlModeOf(ours) &&
-    partsOf(theirs).toSorted().join('\n') === partsOf(ours).toSorted().join('\n')
+    definitionClauses(theirs).toSorted().join('\n') === definitionClauses(ours).toSorted().join('\n')
   );
 }
 
 /** Returns the source's object as the target shows it, or unchanged if the target cannot create it. */
-async function asTargetShows(migration: Migration, object: SchemaObject): Promise<SchemaObject> {
+async function normalizeOnTarget(migration: Migration, object: SchemaObject): Promise<SchemaObject> {
   const { target } = migration;
   const exact = 'settings' in object ? object.definition : await exactDefinition(migration, object);
   if (object.kind === 'TRIGGER' || !Buffer.isBuffer(exact)) return object;
-  const trial = { ...object, ...TRIAL };
-  const text = exact.toString('latin1').replace(OWN_NAME, `$1${sqlName(TRIAL)}`);
+  const trial = { ...object, ...SCRATCH_OBJECT_NAME };
+  const text = exact.toString('latin1').replace(CREATED_OBJECT_NAME, `$1${sqlName(SCRATCH_OBJECT_NAME)}`);
   // A killed command may have left its trial object.
   await dropObjects(
     target,
-    (await listObjects(target, [TRIAL.database])).filter(({ name }) => name === TRIAL.name),
+    (await listObjects(target, [SCRATCH_OBJECT_NAME.database])).filter(({ name }) => name === SCRATCH_OBJECT_NAME.name),
   );
   if ((await createObject(target, { ...trial, definition: Buffer.from(text, 'latin1') })) instanceof Error)
     return object;
-  await leaveDatabase(migration);
+  await useSystemDatabase(migration);
   const shown = await ('settings' in trial ? readProgram(target, trial) : showCreateTable(target, trial));
   await dropObjects(target, [trial]);
   return { ...object, ...shown };
 }
 
 /** SHOW CREATE VIEW omits the name of the current database, and the source's session has none. */
-async function leaveDatabase({ target }: Migration): Promise<void> {
+async function useSystemDatabase({ target }: Migration): Promise<void> {
   await target.run('USE mysql');
 }
 
@@ -139,7 +142,7 @@ async function replaceRewrittenView(
   ours: SchemaObject,
 ): Promise<boolean> {
   const wordsOf = (view: SchemaObject): string =>
-    [...new Set(partsOf(view).join().match(NAME_OR_LITERAL))].sort().join();
+    [...new Set(definitionClauses(view).join().match(NAME_OR_LITERAL))].sort().join();
   if (wordsOf(original) !== wordsOf(ours)) return false;
   const definition = replaceInBytes(original.definition, /^CREATE /, 'CREATE OR REPLACE ');
   if ((await createObject(target, { ...original, definition })) instanceof Error) return false;
@@ -152,16 +155,19 @@ async function differenceOf(
   original: SchemaObject,
   ours: SchemaObject,
 ): Promise<string | undefined> {
-  const theirs = isSame(original, ours) ? original : await asTargetShows(migration, original);
+  const theirs = isSame(original, ours) ? original : await normalizeOnTarget(migration, original);
   if (isSame(theirs, ours)) return undefined;
   if (ours.kind === 'VIEW' && (await replaceRewrittenView(migration, original, ours))) return undefined;
   // The body of a program may contain secrets.
   if (ours.kind !== 'TABLE') return `${labelOf(ours)} has another definition on the target`;
-  const [missing, added] = [without(partsOf(theirs), partsOf(ours)), without(partsOf(ours), partsOf(theirs))];
+  const [missing, added] = [
+    clausesMissingFrom(definitionClauses(theirs), definitionClauses(ours)),
+    clausesMissingFrom(definitionClauses(ours), definitionClauses(theirs)),
+  ];
   const describe = (server: string, [part]: readonly string[]): readonly string[] =>
     part === undefined
       ? []
-      : [`only the ${server} has ${Buffer.from(part, 'latin1').toString().slice(0, SHOWN_CHARACTERS)}`];
+      : [`only the ${server} has ${Buffer.from(part, 'latin1').toString().slice(0, MAX_DIFF_CHARACTERS)}`];
   const text = `${labelOf(ours)}: ${[...describe('source', missing), ...describe('target', added)].join(', and ')}`;
   if (missing.length > 0 || !added.every((part) => part.startsWith('KEY '))) return text;
   // A further index that is not unique changes no result.
@@ -186,7 +192,7 @@ export async function compareDefinitions(migration: Migration, schema: Schema): 
   const own = ownDatabases.filter(
     (name) => !databases.includes(name) && !schema.databases.some((each) => each.name === name),
   );
-  await leaveDatabase(migration);
+  await useSystemDatabase(migration);
   const found = await readSchema(migration.target, { ...selection, excluded: [...selection.excluded, ...own] });
   const unmatched = new Map([...found.tables, ...found.programs].map((object) => [labelOf(object), object]));
   const differences = [...databaseDifferences(schema, found), ...schema.unreadable.map(({ text }) => text)];

@@ -5,12 +5,12 @@
  */
 
 import { counted, defined } from '../base/index.ts';
-import { advanceTo, startChannel, stopChannel, waitForPosition } from './channel.ts';
+import { replicateUpToPosition, startChannel, stopChannel, waitForPosition } from './channel.ts';
 import { storedColumns } from './column-values.ts';
 import { compareAccounts } from './compare-accounts.ts';
 import { compareDefinitions } from './compare-definitions.ts';
 import type { Connection } from './connection.ts';
-import { MAX_PASSES, tooMuchDdl } from './copy.ts';
+import { MAX_PASSES, repeatedSchemaChangeError } from './copy.ts';
 import { ERRNO, MigrationError, unlessErrno } from './errors.ts';
 import type { Migration } from './migration.ts';
 import type { Table } from './schema.ts';
@@ -25,7 +25,7 @@ import {
 import { plainName } from './sql-text.ts';
 import { checksum } from './table-copy.ts';
 
-const MAX_LISTED = 50;
+const MAX_LISTED_DIFFERENCES = 50;
 /** The errors of a target that has applied DDL since its snapshot. */
 const SCHEMA_CHANGE_ERRNOS = [ERRNO.definitionChanged, ERRNO.noSuchTable, ERRNO.unknownColumn];
 
@@ -87,7 +87,7 @@ async function openSnapshots(
       wants,
       pins: () => comparison.changed.size > 0,
     });
-    await advanceTo(migration, snapshot.position);
+    await replicateUpToPosition(migration, snapshot.position);
     await Promise.all(readers.map(startSnapshotTransaction));
     comparison.differences.push(
       ...(await compareDefinitions(migration, snapshot.schema)),
@@ -128,10 +128,10 @@ export async function compareServers(migration: Migration): Promise<void> {
   const comparison: Comparison = { compared: new Map(), changed: new Set(), differences: [] };
   const { compared, changed, differences } = comparison;
   for (let pass = 1; !(await comparePass(migration, comparison)); pass++) {
-    if (pass === MAX_PASSES) throw tooMuchDdl([...changed].filter((name) => !compared.has(name)));
+    if (pass === MAX_PASSES) throw repeatedSchemaChangeError([...changed].filter((name) => !compared.has(name)));
   }
   if (differences.length > 0) {
-    const lines = differences.slice(0, MAX_LISTED).map((text) => `  - ${text}`);
+    const lines = differences.slice(0, MAX_LISTED_DIFFERENCES).map((text) => `  - ${text}`);
     const remedy = 'Make sure that nothing else writes to the target, then repair it with shoal migrate --resync';
     throw new MigrationError([`found ${counted(differences.length, 'difference')}`, ...lines, remedy].join('\n'));
   }

@@ -32,18 +32,18 @@ export const SESSION_SETTINGS = `NAMES utf8mb4, character_set_results = binary, 
   wait_timeout = ${WEEK_SECONDS}, net_read_timeout = ${WEEK_SECONDS}, net_write_timeout = ${WEEK_SECONDS}`;
 
 /** The driver takes statements as binary strings. */
-export function binaryOf(sql: string | Buffer): string {
+export function toBinaryString(sql: string | Buffer): string {
   return Buffer.from(sql).toString('latin1');
 }
 
 export class Connection {
   readonly #driver: Driver;
   /** The server's name in messages. */
-  readonly #server: string;
+  readonly #serverLabel: string;
 
   private constructor(driver: Driver, server: string) {
     this.#driver = driver;
-    this.#server = server;
+    this.#serverLabel = server;
     driver.config.typeCast = false;
     // A connection that breaks while it is idle fails at its next statement.
     driver.on('error', () => {});
@@ -64,16 +64,18 @@ export class Connection {
     return connection;
   }
 
-  #explain({ errno, sqlState, message }: DriverError): MigrationError {
-    if (errno !== undefined && sqlState !== undefined) return new ServerError(this.#server, errno, message);
-    return new MigrationError(`lost the connection to ${this.#server} (${message}); run the command again to resume`);
+  #toMigrationError({ errno, sqlState, message }: DriverError): MigrationError {
+    if (errno !== undefined && sqlState !== undefined) return new ServerError(this.#serverLabel, errno, message);
+    return new MigrationError(
+      `lost the connection to ${this.#serverLabel} (${message}); run the command again to resume`,
+    );
   }
 
   async #query(sql: string | Buffer, file?: Readable): Promise<[unknown, FieldPacket[]]> {
     try {
-      return await this.#driver.query({ sql: binaryOf(sql), ...(file && { infileStreamFactory: () => file }) });
+      return await this.#driver.query({ sql: toBinaryString(sql), ...(file && { infileStreamFactory: () => file }) });
     } catch (error) {
-      throw this.#explain(error as DriverError);
+      throw this.#toMigrationError(error as DriverError);
     }
   }
 
@@ -134,12 +136,12 @@ export class Connection {
     };
     core.on('error', finish);
     try {
-      const query = core.query(binaryOf(sql));
+      const query = core.query(toBinaryString(sql));
       query.on('result', (row) => add(row as unknown as RawRow));
       query.on('error', finish).on('end', finish);
       for (;;) {
         if (outcome === 'running' && bytes < BATCH_BYTES) await new Promise<void>((resolve) => (wake = resolve));
-        if (typeof outcome === 'object') throw this.#explain(outcome);
+        if (typeof outcome === 'object') throw this.#toMigrationError(outcome);
         const [full, isLast] = [batch, outcome !== 'running'];
         [batch, bytes] = [[], 0];
         core.resume();

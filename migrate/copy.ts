@@ -10,15 +10,15 @@ import { checkForeignKeys, failIfAny } from './checks.ts';
 import { MigrationError } from './errors.ts';
 import type { Migration } from './migration.ts';
 import type { Table } from './schema.ts';
-import { describePosition, isSmall, openSnapshot, type Position, readTables, type Snapshot } from './snapshot.ts';
+import { type BinlogPosition, describePosition, isSmall, openSnapshot, readTables, type Snapshot } from './snapshot.ts';
 import { plainName } from './sql-text.ts';
 import { copyTable } from './table-copy.ts';
-import { createPrograms, createTables, dropPrograms, raiseCounters } from './target-schema.ts';
+import { createStoredPrograms, createTables, dropStoredPrograms, raiseAutoIncrementCounters } from './target-schema.ts';
 
 export const MAX_PASSES = 10;
-const RESUMABLE = 'solve them and run the command again to resume';
+const RESUME_HINT = 'solve them and run the command again to resume';
 
-export function tooMuchDdl(tables: Iterable<string>): MigrationError {
+export function repeatedSchemaChangeError(tables: Iterable<string>): MigrationError {
   const remedy = 'pause the schema changes on the source, and run the command again to resume';
   return new MigrationError(`DDL changed ${[...tables].join(', ')} during each of ${MAX_PASSES} snapshots; ${remedy}`);
 }
@@ -54,11 +54,11 @@ async function copyTables(migration: Migration, snapshot: Snapshot): Promise<rea
   return changed;
 }
 
-async function copyInPasses(migration: Migration): Promise<Position> {
+async function copyInPasses(migration: Migration): Promise<BinlogPosition> {
   const { target, progress } = migration;
   const changed = new Set<string>();
   let known: ReadonlySet<string> | undefined;
-  await dropPrograms(migration);
+  await dropStoredPrograms(migration);
   for (let pass = 1; pass <= MAX_PASSES; pass++) {
     // A pinned table makes DDL on the source wait, so more tables are pinned only as passes fail.
     const pins = (table: Table): boolean =>
@@ -68,23 +68,23 @@ async function copyInPasses(migration: Migration): Promise<Position> {
     progress.line(`Copying the snapshot at ${describePosition(position)}`);
     failIfAny(
       [...schema.unreadable, ...(await checkForeignKeys(migration)), ...(await createTables(migration, schema))],
-      RESUMABLE,
+      RESUME_HINT,
     );
     const unread = (await copyTables(migration, snapshot)).map(plainName);
     if (unread.length === 0) {
-      await raiseCounters(target, schema.tables);
-      failIfAny(await createPrograms(migration, schema, accounts), RESUMABLE);
+      await raiseAutoIncrementCounters(target, schema.tables);
+      failIfAny(await createStoredPrograms(migration, schema, accounts), RESUME_HINT);
       return position;
     }
     progress.line(`DDL has changed ${unread.join(', ')} since the snapshot; continuing with a new one`);
     for (const name of unread) changed.add(name);
     known = new Set(schema.tables.map(plainName));
   }
-  throw tooMuchDdl(changed);
+  throw repeatedSchemaChangeError(changed);
 }
 
 /** Returns the position of the snapshot. */
-export async function copySnapshot(migration: Migration): Promise<Position> {
+export async function copySnapshot(migration: Migration): Promise<BinlogPosition> {
   const { target, state } = migration;
   if (state.allowedLocalFiles) return copyInPasses(migration);
   await target.run('SET GLOBAL local_infile = ON');

@@ -10,17 +10,17 @@ import { type Migration, updateState } from './migration.ts';
 import type { Login } from './options.ts';
 import { readSchema } from './schema.ts';
 import { isPartial } from './selection.ts';
-import { describePosition, type Position, readPosition } from './snapshot.ts';
+import { type BinlogPosition, describePosition, readPosition } from './snapshot.ts';
 import { sqlName } from './sql-text.ts';
 import { dropState } from './state.ts';
-import { raiseCounters } from './target-schema.ts';
+import { raiseAutoIncrementCounters } from './target-schema.ts';
 import { prepareFailback } from './way-back.ts';
 
 /** A source that is not read-only must write nothing for this long. */
 const NO_WRITES_WAIT_MS = 3000;
 
 /** Throws if the source has committed anything since `before`. */
-async function requireNoWrites(migration: Migration, before: Position): Promise<void> {
+async function requireNoWrites(migration: Migration, before: BinlogPosition): Promise<void> {
   const now = await readPosition(migration.source);
   if (now.gtids === undefined ? describePosition(now) === describePosition(before) : now.gtids === before.gtids) return;
   const variable = migration.isMariaDb ? 'read_only' : 'super_read_only';
@@ -66,7 +66,7 @@ export async function cutOver(migration: Migration, targetLogin: Login, allowsWr
   }
   if (state.phase === 'replicating') await finishReplication(migration, allowsWrites);
   await removeChannel(target);
-  await raiseCounters(target, (await readSchema(source, state.selection)).tables);
+  await raiseAutoIncrementCounters(target, (await readSchema(source, state.selection)).tables);
   const events = await alterEnabledEvents(migration);
   const statements = await prepareFailback(migration, targetLogin, events);
   for (const alter of events) await target.run(`${alter} ENABLE`);

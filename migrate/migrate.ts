@@ -3,30 +3,30 @@
 import type { Selection } from '../sql/index.ts';
 import { listAccounts } from './accounts.ts';
 import { CHANNEL, createChannel, removeChannel, restartChannel, startChannel } from './channel.ts';
-import { runChecks, undoTrial } from './checks.ts';
+import { runChecks, undoSchemaDryRun } from './checks.ts';
 import { compareServers } from './compare.ts';
 import type { Connection } from './connection.ts';
 import { copySnapshot } from './copy.ts';
 import { cutOver } from './cutover.ts';
 import { MigrationError } from './errors.ts';
-import { type Migration, Servers, updateState } from './migration.ts';
+import { type Migration, MigrationConnections, updateState } from './migration.ts';
 import type { Login, MigrateFlags, MigrationHost, Progress, SourceUrl } from './options.ts';
 import { listDatabases } from './schema.ts';
 import { pauseRowExpiry, warnAboutShoalObjects } from './shoal-source.ts';
 import { dropState, loadState, type MigrationState } from './state.ts';
 import { adoptReplicatedObjects } from './target-schema.ts';
 
-function givenSelection(url: SourceUrl | undefined, flags: MigrateFlags): Selection {
+function selectionFromArguments(url: SourceUrl | undefined, flags: MigrateFlags): Selection {
   const databases = new Set([...(url?.database === undefined ? [] : [url.database]), ...(flags.databases ?? [])]);
   return { databases: [...databases].sort(), excluded: flags.exclude ?? [], hasAccounts: flags.accounts };
 }
 
-async function identify(server: Connection): Promise<{ id: string; isMariaDb: boolean; isShoal: boolean }> {
+async function identifyServer(server: Connection): Promise<{ id: string; isMariaDb: boolean; isShoal: boolean }> {
   const { server_uuid, server_id = '', version = '' } = await server.variables('server_uuid', 'server_id', 'version');
   return { id: server_uuid ?? server_id, isMariaDb: version.includes('MariaDB'), isShoal: await server.isShoal() };
 }
 
-async function newState(
+async function newMigrationState(
   target: Connection,
   known: Pick<MigrationState, 'source' | 'sourceId'>,
   selection: Selection,
@@ -57,8 +57,9 @@ async function openMigration(
   if (login === undefined) throw new MigrationError('name the source, as in shoal migrate mysql://USER@HOST:3306');
   const sourceLogin = withPassword(login);
   const source = await servers.openSource(sourceLogin);
-  const { id, ...kind } = await identify(source);
-  if (id === (await identify(target)).id) throw new MigrationError('the source and the target are the same server');
+  const { id, ...kind } = await identifyServer(source);
+  if (id === (await identifyServer(target)).id)
+    throw new MigrationError('the source and the target are the same server');
   const { password: _, ...address } = login;
   const parts = { env, servers, sourceLogin, source, target, ...kind, threads: flags.threads, progress };
   if (isBegun && saved.sourceId !== id) {
@@ -68,8 +69,11 @@ async function openMigration(
     );
   }
   if (isBegun) return { ...parts, state: { ...saved, source: address } };
-  if (saved !== undefined) await undoTrial({ ...parts, state: saved });
-  return { ...parts, state: await newState(target, { source: address, sourceId: id }, givenSelection(url, flags)) };
+  if (saved !== undefined) await undoSchemaDryRun({ ...parts, state: saved });
+  return {
+    ...parts,
+    state: await newMigrationState(target, { source: address, sourceId: id }, selectionFromArguments(url, flags)),
+  };
 }
 
 /** A migration that has begun keeps its selection. Exclusions can be added whenever the data is about to be copied. */
@@ -94,7 +98,7 @@ function addExclusions(migration: Migration, given: Selection, willCopy: boolean
   };
 }
 
-async function copyAndFollow(migration: Migration, isResync: boolean): Promise<void> {
+async function copyAndReplicate(migration: Migration, isResync: boolean): Promise<void> {
   const { servers, target, progress } = migration;
   if (migration.state.phase === 'stopped') throw new MigrationError('the cutover has begun; finish it with --cutover');
   if (migration.state.phase === 'replicating' && !isResync) {
@@ -120,7 +124,7 @@ async function copyAndFollow(migration: Migration, isResync: boolean): Promise<v
   );
 }
 
-async function abandon(target: Connection, progress: Progress): Promise<void> {
+async function abandonMigration(target: Connection, progress: Progress): Promise<void> {
   const state = await loadState(target);
   if (state === undefined) throw new MigrationError('the target has no migration in progress');
   await removeChannel(target);
@@ -131,37 +135,37 @@ async function abandon(target: Connection, progress: Progress): Promise<void> {
   );
 }
 
-async function runSteps(
+async function runMigrationSteps(
   host: MigrationHost,
-  servers: Servers,
+  servers: MigrationConnections,
   url: SourceUrl | undefined,
   flags: MigrateFlags,
 ): Promise<void> {
   const { progress } = host;
   if (flags.allowSourceWrites && !flags.cutover) throw new MigrationError('--allow-source-writes needs --cutover');
   const target = await servers.openTarget();
-  if (flags.abandon) return abandon(target, progress);
+  if (flags.abandon) return abandonMigration(target, progress);
   const migration = await openMigration(host, { servers, target }, url, flags);
   const { phase } = migration.state;
   if (phase === 'checking') {
     if (migration.isShoal) await warnAboutShoalObjects(migration);
     await runChecks(migration);
-    if (flags.check) await undoTrial(migration);
+    if (flags.check) await undoSchemaDryRun(migration);
     progress.line('The checks found no problem');
     if (flags.check) return;
   } else if (flags.check) {
     throw new MigrationError('the migration has already begun; run the command without --check to resume it');
   }
-  addExclusions(migration, givenSelection(url, flags), phase === 'copying' || flags.resync === true);
+  addExclusions(migration, selectionFromArguments(url, flags), phase === 'copying' || flags.resync === true);
   if (flags.cutover) await cutOver(migration, flags, flags.allowSourceWrites === true);
-  else await copyAndFollow(migration, flags.resync === true);
+  else await copyAndReplicate(migration, flags.resync === true);
 }
 
 /** Without `url`, the recorded migration continues. Rejects with MigrationError. */
 export async function migrate(host: MigrationHost, url: SourceUrl | undefined, flags: MigrateFlags): Promise<void> {
-  const servers = new Servers(host, flags);
+  const servers = new MigrationConnections(host, flags);
   try {
-    await runSteps(host, servers, url, flags);
+    await runMigrationSteps(host, servers, url, flags);
   } finally {
     servers.end();
   }

@@ -8,9 +8,9 @@ import { type MigrationState, saveState } from './state.ts';
 const LOCK = 'shoal_migrate';
 /** The time that the target gets to notice that an earlier command was killed. */
 const LOCK_WAIT_SECONDS = 15;
-const WORKER_WAIT_SECONDS = 3600;
+const WORKER_LOCK_TIMEOUT_SECONDS = 3600;
 /** The time that a read of the source waits for DDL on its table. */
-const SOURCE_WAIT_SECONDS = 60;
+const SOURCE_LOCK_TIMEOUT_SECONDS = 60;
 
 /**
  * The copy is not written to the target's binlog. Like a loaded dump, it is represented there by `gtid_purged`, so the
@@ -28,10 +28,10 @@ const SOURCE_SETTINGS = [
 ];
 
 /** Opens and tracks connections, so that all of them are closed when the command ends. */
-export class Servers {
+export class MigrationConnections {
   readonly #host: MigrationHost;
   readonly #target: Login;
-  readonly #open = new Set<Connection>();
+  readonly #openConnections = new Set<Connection>();
   #hasEnded = false;
 
   constructor(host: MigrationHost, target: Login) {
@@ -41,7 +41,7 @@ export class Servers {
 
   async openSource(login: Login): Promise<Connection> {
     const connection = this.#track(await Connection.open(this.#host, 'source', login));
-    await connection.run(`SET lock_wait_timeout = ${SOURCE_WAIT_SECONDS}`);
+    await connection.run(`SET lock_wait_timeout = ${SOURCE_LOCK_TIMEOUT_SECONDS}`);
     for (const setting of SOURCE_SETTINGS) await unlessErrno(connection.run(`SET ${setting}`), ERRNO.unknownVariable);
     return connection;
   }
@@ -65,7 +65,7 @@ export class Servers {
   /** Waits for the statements that a killed command left running, which could otherwise commit rows later. */
   async waitForEarlierWorkers(target: Connection): Promise<void> {
     for (let worker = 0; worker < MAX_THREADS; worker++) {
-      if (!(await this.#lock(target, `${LOCK}_${worker}`, WORKER_WAIT_SECONDS))) {
+      if (!(await this.#lock(target, `${LOCK}_${worker}`, WORKER_LOCK_TIMEOUT_SECONDS))) {
         throw new MigrationError('the target still runs a statement of an earlier shoal migrate; see SHOW PROCESSLIST');
       }
       await target.run(`DO RELEASE_LOCK('${LOCK}_${worker}')`);
@@ -78,7 +78,7 @@ export class Servers {
     await connection.run('SET shoal_copied_rows = ON');
     // A DELETE that scans a table must not lock all of its rows.
     await connection.run('SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED');
-    if (await this.#lock(connection, `${LOCK}_${worker}`, WORKER_WAIT_SECONDS)) return connection;
+    if (await this.#lock(connection, `${LOCK}_${worker}`, WORKER_LOCK_TIMEOUT_SECONDS)) return connection;
     throw new MigrationError('the target still runs an earlier statement of the copy; see SHOW PROCESSLIST');
   }
 
@@ -94,7 +94,7 @@ export class Servers {
 
   #track(connection: Connection): Connection {
     if (this.#hasEnded) connection.close();
-    else this.#open.add(connection);
+    else this.#openConnections.add(connection);
     return connection;
   }
 
@@ -104,19 +104,19 @@ export class Servers {
 
   close(connections: Iterable<Connection>): void {
     for (const connection of [...connections]) {
-      if (this.#open.delete(connection)) connection.close();
+      if (this.#openConnections.delete(connection)) connection.close();
     }
   }
 
   /** Closes all connections, including those that are still being opened. */
   end(): void {
     this.#hasEnded = true;
-    this.close(this.#open);
+    this.close(this.#openConnections);
   }
 }
 
 export interface Migration extends Pick<MigrationHost, 'env' | 'progress'> {
-  readonly servers: Servers;
+  readonly servers: MigrationConnections;
   readonly sourceLogin: Login;
   /** The main connections. */
   readonly source: Connection;

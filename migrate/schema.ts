@@ -39,7 +39,7 @@ export interface Table extends ObjectName {
 }
 
 /** A view or stored program. */
-export interface Program extends ObjectName {
+export interface StoredProgramOrView extends ObjectName {
   /** The CREATE statement, in the character set of the client that sent it. */
   readonly definition: Buffer;
   /** The assignments for SET that restore the session in which it was created. */
@@ -50,22 +50,22 @@ export interface Schema {
   readonly databases: readonly Database[];
   readonly tables: readonly Table[];
   /** Routines come first, then views, triggers in the order in which they fire, and events. */
-  readonly programs: readonly Program[];
+  readonly programs: readonly StoredProgramOrView[];
   /** The objects whose definitions the server refused to show. */
-  readonly unreadable: readonly Problem[];
+  readonly unreadable: readonly MigrationProblem[];
 }
 
-export interface Problem {
+export interface MigrationProblem {
   /** The name for `--exclude`, if that is a remedy. */
   readonly excludable?: string;
   readonly text: string;
 }
 
-export function problemWith(object: ObjectName, reason: string): Problem {
+export function problemWith(object: ObjectName, reason: string): MigrationProblem {
   return { excludable: plainName(object), text: `${object.kind.toLowerCase()} ${plainName(object)}: ${reason}` };
 }
 
-const COUNTER = /(\n\)[^\n']*?) AUTO_INCREMENT=(\d+)/;
+const AUTO_INCREMENT_OPTION = /(\n\)[^\n']*?) AUTO_INCREMENT=(\d+)/;
 const NOT_FOUND_ERRNOS = [
   ERRNO.badDatabase,
   ERRNO.noSuchTable,
@@ -123,9 +123,9 @@ export async function showCreateTable(
 ): Promise<Pick<Table, 'definition' | 'nextId'>> {
   const [row] = await server.rawRows(`SHOW CREATE TABLE ${sqlName(table)}`);
   const text = row?.[1] ?? Buffer.alloc(0);
-  const counter = COUNTER.exec(text.toString('latin1'))?.[2];
+  const counter = AUTO_INCREMENT_OPTION.exec(text.toString('latin1'))?.[2];
   return {
-    definition: replaceInBytes(text, COUNTER, '$1'),
+    definition: replaceInBytes(text, AUTO_INCREMENT_OPTION, '$1'),
     nextId: counter === undefined ? undefined : BigInt(counter),
   };
 }
@@ -141,16 +141,16 @@ async function readColumns(server: Connection, databases: readonly string[]): Pr
   return tables;
 }
 
-type TableFacts = Omit<Table, keyof ObjectName | 'definition' | 'nextId'> & { readonly type: string | undefined };
+type TableMetadata = Omit<Table, keyof ObjectName | 'definition' | 'nextId'> & { readonly type: string | undefined };
 
-async function readTableFacts(server: Connection, databases: readonly string[]): Promise<Map<string, TableFacts>> {
+async function readTableFacts(server: Connection, databases: readonly string[]): Promise<Map<string, TableMetadata>> {
   const columns = await readColumns(server, databases);
   const rows =
     await server.rows(`SELECT TABLE_SCHEMA, TABLE_NAME, TABLE_TYPE, ENGINE, CREATE_TIME, CREATE_OPTIONS, TABLE_ROWS
     FROM information_schema.TABLES WHERE TABLE_SCHEMA ${sqlInList(databases)} AND TABLE_TYPE <> 'VIEW'`);
   // Shoal keeps the name of the engine that a table was given, but all its tables have transactions.
   const isShoal = await server.isShoal();
-  const facts = new Map<string, TableFacts>();
+  const facts = new Map<string, TableMetadata>();
   for (const [database = '', name = '', type, engine, createTime, options = '', count = '0'] of rows) {
     const key = sqlName({ database, name });
     facts.set(key, {
@@ -166,7 +166,7 @@ async function readTableFacts(server: Connection, databases: readonly string[]):
 }
 
 /** Returns the first row of a result, converted to a character set. */
-async function rowIn(server: Connection, charset: string, sql: string): Promise<RawRow> {
+async function queryRowInCharset(server: Connection, charset: string, sql: string): Promise<RawRow> {
   await server.run(`SET character_set_results = ${quoteString(charset)}`);
   try {
     return (await server.rawRows(sql))[0] ?? [];
@@ -175,14 +175,14 @@ async function rowIn(server: Connection, charset: string, sql: string): Promise<
   }
 }
 
-export async function readProgram(server: Connection, object: ObjectName): Promise<Program | undefined> {
+export async function readProgram(server: Connection, object: ObjectName): Promise<StoredProgramOrView | undefined> {
   const show = `SHOW CREATE ${object.kind} ${sqlName(object)}`;
   const [row = []] = await server.rawRows(show);
   const shown = SHOW_CREATE_COLUMNS[object.kind] ?? SHOW_ROUTINE_COLUMNS;
   const charset = String(row[shown.settings.character_set_client] ?? 'utf8mb4');
   // Unless it is asked for a character set, Shoal before 0.10.0 returns the statement in UTF-8, not as the client sent it.
   const isRecoded = !charset.startsWith('utf8') && (await server.isShoal());
-  const definition = (isRecoded ? await rowIn(server, charset, show) : row)[shown.statement];
+  const definition = (isRecoded ? await queryRowInCharset(server, charset, show) : row)[shown.statement];
   const settings = Object.entries(shown.settings).map(
     ([name, column]) => `${name} = ${quoteString(String(row[column]).replace(REMOVED_MODES, ''))}`,
   );
@@ -209,7 +209,12 @@ export async function readSchema(server: Connection, selection: Selection): Prom
   const objects = (await listObjects(server, names)).filter((object) => selectsObject(selection, object));
   const facts = await readTableFacts(server, names);
   const orphans = await orphanTriggers(server, selection, names);
-  const schema = { databases, tables: [] as Table[], programs: [] as Program[], unreadable: [] as Problem[] };
+  const schema = {
+    databases,
+    tables: [] as Table[],
+    programs: [] as StoredProgramOrView[],
+    unreadable: [] as MigrationProblem[],
+  };
   const read = async (object: ObjectName): Promise<void> => {
     if (object.kind === 'TRIGGER' && orphans.has(plainName(object))) return;
     if (object.kind !== 'TABLE') {
@@ -242,7 +247,7 @@ export async function isUnchanged(server: Connection, table: Table): Promise<boo
 }
 
 /** Returns whether a selected table has another engine than InnoDB. */
-export async function hasOtherEngines(server: Connection, selection: Selection): Promise<boolean> {
+export async function hasNonInnoDbTables(server: Connection, selection: Selection): Promise<boolean> {
   if (await server.isShoal()) return false;
   const rows = await server.rows(`SELECT TABLE_SCHEMA, TABLE_NAME FROM information_schema.TABLES
     WHERE TABLE_SCHEMA NOT IN ('information_schema', 'performance_schema') AND ENGINE <> 'InnoDB'`);

@@ -32,7 +32,7 @@ export function unionOf(first: Selection, second: Selection): Selection {
 }
 
 /** Returns MySQL's table rules that select the same rows. Account statements count as changes of the `mysql` database. */
-export function tableRules({
+export function tableFilterRules({
   databases,
   excluded,
   hasAccounts,
@@ -52,7 +52,7 @@ export function tableRules({
 
 /** Returns the table rules as options of CHANGE REPLICATION FILTER. */
 export function replicationFilter(selection: Selection): string {
-  const rules = tableRules(selection);
+  const rules = tableFilterRules(selection);
   const list = (patterns: readonly string[]): string => `(${patterns.map(quoteString).join(', ')})`;
   const tables = rules.ignore_table.map((name) =>
     name

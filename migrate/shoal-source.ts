@@ -5,10 +5,10 @@ import type { Connection } from './connection.ts';
 import { ERRNO, unlessErrno } from './errors.ts';
 import type { Migration } from './migration.ts';
 
-const MAX_LISTED = 20;
+const MAX_LISTED_OBJECTS = 20;
 
 /** The objects that exist only in Shoal and that no definition includes, with a query for the name of each. */
-const NOT_COPIED: Readonly<Record<string, string>> = {
+const UNCOPIED_OBJECT_KINDS: Readonly<Record<string, string>> = {
   'columnar replicas':
     "SELECT CONCAT(TABLE_SCHEMA, '.', TABLE_NAME) FROM information_schema.TIFLASH_REPLICA ORDER BY 1",
   'resource groups': 'SELECT RESOURCE_GROUP_NAME FROM information_schema.RESOURCE_GROUPS ORDER BY 1',
@@ -18,16 +18,16 @@ const NOT_COPIED: Readonly<Record<string, string>> = {
 
 /** Warns about the objects that the source has and the target lacks, and that the migration will not copy. */
 export async function warnAboutShoalObjects({ source, target, progress }: Migration): Promise<void> {
-  for (const [kind, query] of Object.entries(NOT_COPIED)) {
+  for (const [kind, query] of Object.entries(UNCOPIED_OBJECT_KINDS)) {
     // An earlier version may lack the feature, and the account may lack the privilege.
     const theirs = await unlessErrno(source.rows(query), ERRNO.accessDenied, ERRNO.syntax, ERRNO.noSuchTable);
     const ours = new Set((await target.rows(query)).map(([name]) => name));
     const names = theirs?.map(([name]) => name).filter((name) => !ours.has(name));
     if (names === undefined) progress.warn(`${kind} are not copied, and those of the source cannot be listed`);
     else if (names.length > 0) {
-      const more = names.length > MAX_LISTED ? ` and ${names.length - MAX_LISTED} more` : '';
+      const more = names.length > MAX_LISTED_OBJECTS ? ` and ${names.length - MAX_LISTED_OBJECTS} more` : '';
       progress.warn(
-        `${kind} are not copied; repeat them on the target: ${names.slice(0, MAX_LISTED).join(', ')}${more}`,
+        `${kind} are not copied; repeat them on the target: ${names.slice(0, MAX_LISTED_OBJECTS).join(', ')}${more}`,
       );
     }
   }

@@ -15,13 +15,13 @@ import { type Account, readAccounts } from './accounts.ts';
 import type { Connection } from './connection.ts';
 import { ERRNO, hasErrno, MigrationError, unlessErrno } from './errors.ts';
 import type { Migration } from './migration.ts';
-import { hasOtherEngines, isUnchanged, readSchema, type Schema, type Table } from './schema.ts';
+import { hasNonInnoDbTables, isUnchanged, readSchema, type Schema, type Table } from './schema.ts';
 import { sqlName } from './sql-text.ts';
 
 /** Writers queue behind the read lock while it waits for a long statement, so it gives up soon and tries again. */
 const LOCK_WAIT_SECONDS = 3;
 const LOCK_ATTEMPTS = 10;
-const PAUSE_MS = 2000;
+const LOCK_RETRY_DELAY_MS = 2000;
 /** Tables up to this size take no noticeable time to read. */
 const SMALL_TABLE_ROWS = 10_000;
 const SCHEMA_CHANGE_ERRNOS = [
@@ -32,18 +32,18 @@ const SCHEMA_CHANGE_ERRNOS = [
   ERRNO.deadlock,
 ];
 
-export interface Position {
+export interface BinlogPosition {
   readonly file: string;
   readonly offset: number;
   /** Undefined if the server does not run with gtid_mode = ON. */
   readonly gtids: string | undefined;
 }
 
-export function describePosition({ file, offset }: Position): string {
+export function describePosition({ file, offset }: BinlogPosition): string {
   return `${file}:${offset}`;
 }
 
-export async function readPosition(server: Connection): Promise<Position> {
+export async function readPosition(server: Connection): Promise<BinlogPosition> {
   const rows = await unlessErrno(server.namedRows('SHOW BINARY LOG STATUS'), ERRNO.syntax);
   const [status] = rows ?? (await server.namedRows('SHOW MASTER STATUS'));
   if (status === undefined) throw new MigrationError('the source has no binlog; restart it with --log-bin');
@@ -77,7 +77,7 @@ async function lockSource(migration: Migration): Promise<{ locker: Connection; h
     servers.close([locker]);
     if (attempt === LOCK_ATTEMPTS) throw new MigrationError(`cannot take a snapshot of the source: ${locked}`);
     progress.warn(`cannot take a snapshot of the source yet: ${locked}`);
-    await pause(env.timers, PAUSE_MS);
+    await pause(env.timers, LOCK_RETRY_DELAY_MS);
   }
 }
 
@@ -125,7 +125,7 @@ export interface SnapshotOptions {
 
 export interface Snapshot {
   readonly readers: readonly Connection[];
-  readonly position: Position;
+  readonly position: BinlogPosition;
   readonly schema: Schema;
   readonly accounts: readonly Account[];
   /** The wanted tables, in reading order. */
@@ -144,7 +144,7 @@ export async function openSnapshot(migration: Migration, { wants, pins }: Snapsh
   try {
     await Promise.all(readers.map(startSnapshotTransaction));
     const position = await readPosition(locker);
-    const allowsWrites = hasBackupLock && !(await hasOtherEngines(source, state.selection));
+    const allowsWrites = hasBackupLock && !(await hasNonInnoDbTables(source, state.selection));
     if (allowsWrites) await locker.run('UNLOCK TABLES');
     const schema = await readSchema(source, state.selection);
     const accounts = await readAccounts(migration);

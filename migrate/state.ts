@@ -10,7 +10,7 @@ import { ERRNO, MigrationError, unlessErrno } from './errors.ts';
 import type { Login } from './options.ts';
 import { type QualifiedName, sqlName } from './sql-text.ts';
 
-const FORMAT = 1;
+const STATE_FORMAT_VERSION = 1;
 
 export interface MigrationState {
   /** `checking`: the target has only trial objects. `replicating`: the copy is complete. */
@@ -33,7 +33,7 @@ export async function loadState(target: Connection): Promise<MigrationState | un
   const query = target.rows(`SELECT format, state FROM ${MIGRATION_DATABASE}.migration`);
   const [row] = (await unlessErrno(query, ERRNO.badDatabase, ERRNO.noSuchTable)) ?? [];
   if (row === undefined) return undefined;
-  if (Number(row[0]) !== FORMAT)
+  if (Number(row[0]) !== STATE_FORMAT_VERSION)
     throw new MigrationError('a newer version of Shoal began this migration; use it to finish');
   return JSON.parse(row[1] ?? '') as MigrationState;
 }
@@ -51,7 +51,7 @@ export async function createState(target: Connection, state: MigrationState): Pr
 
 export async function saveState(target: Connection, state: MigrationState): Promise<void> {
   await target.run(
-    `REPLACE INTO ${MIGRATION_DATABASE}.migration VALUES (${FORMAT}, ${quoteString(JSON.stringify(state))})`,
+    `REPLACE INTO ${MIGRATION_DATABASE}.migration VALUES (${STATE_FORMAT_VERSION}, ${quoteString(JSON.stringify(state))})`,
   );
 }
 
@@ -60,7 +60,7 @@ export async function dropState(target: Connection): Promise<void> {
 }
 
 /** Returns, by table name, a hash of the definitions that the table had on both servers when it was created. */
-export async function loadFingerprints(
+export async function loadTableFingerprints(
   target: Connection,
 ): Promise<ReadonlyMap<string | undefined, string | undefined>> {
   const rows = await target.rows(`SELECT name, fingerprint FROM ${MIGRATION_DATABASE}.tables`);

@@ -11,10 +11,10 @@ import { quoteIdentifier, quoteString } from '../parser/index.ts';
 import {
   kindOf,
   literalOf,
-  loadClauses,
-  readExpression,
-  readWithOffset,
+  loadDataClauses,
   rowHash,
+  selectExpression,
+  selectWithZoneOffset,
   storedColumns,
 } from './column-values.ts';
 import type { Connection, RawRow, Warning } from './connection.ts';
@@ -29,11 +29,11 @@ const PACKET_BYTES = 256 * 1024;
 /** The size of one transaction where the bulk path is not available. */
 const TRANSACTION_BYTES = 4 * 1024 * 1024;
 const DELETED_ROWS_PER_TRANSACTION = 50_000;
-const ROWS_PER_BUCKET = 8;
-const MIN_BUCKETS = 64;
-const MAX_BUCKETS = 1 << 17;
+const ROWS_PER_CHECKSUM_BUCKET = 8;
+const MIN_CHECKSUM_BUCKETS = 64;
+const MAX_CHECKSUM_BUCKETS = 1 << 17;
 /** If a larger share of the buckets differs, the bulk path is faster than a repair. */
-const MAX_REPAIRED_SHARE = 0.25;
+const MAX_RECOPIED_FRACTION = 0.25;
 
 export interface TableCopy {
   readonly source: Connection;
@@ -58,8 +58,8 @@ async function loadRows(copy: TableCopy, condition: string, isBulk: boolean): Pr
   const columns = storedColumns(table);
   const name = sqlName(table);
   // A table that has only virtual columns still has rows.
-  const values = columns.map(mayDependOnZone(table) ? readWithOffset : readExpression).join(', ') || '0';
-  const clauses = columns.length === 0 ? '(@unused)' : loadClauses(columns);
+  const values = columns.map(mayDependOnZone(table) ? selectWithZoneOffset : selectExpression).join(', ') || '0';
+  const clauses = columns.length === 0 ? '(@unused)' : loadDataClauses(columns);
   const batches = source.batches(`SELECT ${values} FROM ${name} WHERE ${condition}`);
   let next = await batches.next();
   async function* file(): AsyncGenerator<Buffer> {
@@ -83,7 +83,7 @@ async function loadRows(copy: TableCopy, condition: string, isBulk: boolean): Pr
 }
 
 /** `row` has the values of the columns, followed by the string paths of each JSON column. */
-function typedRow(copy: TableCopy, columns: readonly Column[], row: RawRow): string {
+function typedJsonRowSql(copy: TableCopy, columns: readonly Column[], row: RawRow): string {
   let paths = columns.length;
   const values = columns.map((column, i) => {
     const value = row[i] ?? null;
@@ -97,18 +97,20 @@ function typedRow(copy: TableCopy, columns: readonly Column[], row: RawRow): str
   return `(${values.join(', ')})`;
 }
 
-async function insertTypedRows(
+async function insertTypedJsonRows(
   copy: TableCopy,
   json: readonly string[],
   condition: string,
 ): Promise<Warning | undefined> {
   const columns = storedColumns(copy.table);
   const name = sqlName(copy.table);
-  const values = [...columns.map(readWithOffset), ...json.map(stringPaths)].join(', ');
+  const values = [...columns.map(selectWithZoneOffset), ...json.map(stringPaths)].join(', ');
   const insert = `INSERT INTO ${name} (${columns.map((column) => quoteIdentifier(column.name)).join(', ')}) VALUES `;
   let warning: Warning | undefined;
   for await (const rows of copy.source.batches(`SELECT ${values} FROM ${name} WHERE ${condition}`)) {
-    const { warnings } = await copy.target.run(insert + rows.map((row) => typedRow(copy, columns, row)).join(', '));
+    const { warnings } = await copy.target.run(
+      insert + rows.map((row) => typedJsonRowSql(copy, columns, row)).join(', '),
+    );
     warning ??= warnings[0];
     copy.advance(rows.length);
   }
@@ -128,7 +130,7 @@ async function copyRows(copy: TableCopy, condition: string, isBulk: boolean): Pr
       ? [await loadRows(copy, condition, isBulk)]
       : [
           await loadRows(copy, `${condition} AND NOT ${isTyped}`, isBulk),
-          await insertTypedRows(copy, json, `${condition} AND ${isTyped}`),
+          await insertTypedJsonRows(copy, json, `${condition} AND ${isTyped}`),
         ];
   if (isZoned) await target.run("SET time_zone = '+00:00'");
   const warning = warnings.find((each) => each !== undefined);
@@ -154,11 +156,14 @@ async function bucketChecksums(server: Connection, table: Table, buckets: number
 }
 
 /** Returns false, without changing anything, if too many rows differ. */
-async function repair(copy: TableCopy): Promise<boolean> {
+async function recopyDifferingRows(copy: TableCopy): Promise<boolean> {
   const { source, target, table } = copy;
   const name = sqlName(table);
   const rows = Number(await target.value(`SELECT COUNT(*) FROM ${name}`));
-  const buckets = Math.min(Math.max(Math.ceil(rows / ROWS_PER_BUCKET), MIN_BUCKETS), MAX_BUCKETS);
+  const buckets = Math.min(
+    Math.max(Math.ceil(rows / ROWS_PER_CHECKSUM_BUCKET), MIN_CHECKSUM_BUCKETS),
+    MAX_CHECKSUM_BUCKETS,
+  );
   const [expected, found] = await Promise.all([
     bucketChecksums(source, table, buckets),
     bucketChecksums(target, table, buckets),
@@ -169,7 +174,7 @@ async function repair(copy: TableCopy): Promise<boolean> {
     if (expected[at] === found[at] && expected[at + 1] === found[at + 1]) equalRows += Number(found[at]);
     else different.push(bucket);
   }
-  if (different.length > buckets * MAX_REPAIRED_SHARE) return false;
+  if (different.length > buckets * MAX_RECOPIED_FRACTION) return false;
   copy.advance(equalRows);
   if (different.length === 0) return true;
   const condition = `${rowHash(table)} % ${buckets} IN (${different.join()})`;
@@ -186,7 +191,7 @@ export async function copyTable(copy: TableCopy): Promise<boolean> {
   const name = sqlName(table);
   try {
     if ((await target.value(`SELECT 1 FROM ${name} LIMIT 1`)) !== undefined) {
-      if (await repair(copy)) return true;
+      if (await recopyDifferingRows(copy)) return true;
       await target.run(`TRUNCATE TABLE ${name}`);
     }
     await copyRows(copy, 'TRUE', !table.isPartitioned);

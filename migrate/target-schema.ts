@@ -11,25 +11,25 @@ import { type Migration, updateState } from './migration.ts';
 import {
   listDatabases,
   listObjects,
+  type MigrationProblem,
   type ObjectName,
-  type Problem,
-  type Program,
   problemWith,
   type Schema,
+  type StoredProgramOrView,
   showCreateTable,
   type Table,
 } from './schema.ts';
 import { replaceInBytes, sqlName } from './sql-text.ts';
-import { loadFingerprints, saveFingerprint } from './state.ts';
+import { loadTableFingerprints, saveFingerprint } from './state.ts';
 
 const ENABLED_EVENT = /^(.*? ON COMPLETION (?:NOT )?PRESERVE )(?:ENABLE|DISABLE ON REPLICA)\b/s;
 /** MySQL's warnings about deprecated syntax, which say nothing about the copy. */
-const DEPRECATIONS = [1287, 1681, 3719, 3720, 3778, 4095];
+const DEPRECATION_WARNING_CODES = [1287, 1681, 3719, 3720, 3778, 4095];
 
 /** Runs CREATE, and returns the target's warnings or its error. An event stays disabled until the cutover. */
 export async function createObject(
   target: Connection,
-  object: Table | Program,
+  object: Table | StoredProgramOrView,
 ): Promise<readonly Warning[] | ServerError> {
   const { kind, database, definition } = object;
   const statement = kind === 'EVENT' ? replaceInBytes(definition, ENABLED_EVENT, '$1DISABLE ON SLAVE') : definition;
@@ -49,16 +49,19 @@ export async function createObject(
 }
 
 /** Creates an object and reports the warnings. Returns the target's error if it refuses. */
-async function create({ target, progress }: Migration, object: Table | Program): Promise<ServerError | undefined> {
+async function createAndReportWarnings(
+  { target, progress }: Migration,
+  object: Table | StoredProgramOrView,
+): Promise<ServerError | undefined> {
   const outcome = await createObject(target, object);
   if (outcome instanceof ServerError) return outcome;
   for (const { errno, message } of outcome) {
-    if (!DEPRECATIONS.includes(errno)) progress.warn(problemWith(object, message).text);
+    if (!DEPRECATION_WARNING_CODES.includes(errno)) progress.warn(problemWith(object, message).text);
   }
   return undefined;
 }
 
-function refused(object: ObjectName, { reason, errno }: ServerError): Problem {
+function creationFailureProblem(object: ObjectName, { reason, errno }: ServerError): MigrationProblem {
   return problemWith(object, `${reason} (error ${errno})`);
 }
 
@@ -75,7 +78,7 @@ async function copiedObjects(
 }
 
 /** Drops the migration's accounts, views and stored programs. No trigger may exist while rows are copied. */
-export async function dropPrograms(migration: Migration): Promise<void> {
+export async function dropStoredPrograms(migration: Migration): Promise<void> {
   const objects = await copiedObjects(migration);
   await dropObjects(
     migration.target,
@@ -120,7 +123,7 @@ export async function adoptReplicatedObjects(migration: Migration): Promise<void
   await updateState(migration, { databases: [...databases, ...added] });
 }
 
-async function createDatabases(migration: Migration, { databases }: Schema): Promise<readonly Problem[]> {
+async function createDatabases(migration: Migration, { databases }: Schema): Promise<readonly MigrationProblem[]> {
   const { target, state } = migration;
   const names = databases.map(({ name }) => name);
   const [own] = await listObjects(
@@ -137,7 +140,7 @@ async function createDatabases(migration: Migration, { databases }: Schema): Pro
     state.databases.filter((name) => !names.includes(name)),
   );
   await updateState(migration, { databases: names });
-  const problems: Problem[] = [];
+  const problems: MigrationProblem[] = [];
   for (const { name, collation } of databases) {
     try {
       await target.run(`CREATE DATABASE IF NOT EXISTS ${quoteIdentifier(name)} COLLATE ${collation}`);
@@ -156,10 +159,10 @@ async function fingerprintOf(target: Connection, table: Table): Promise<string> 
 }
 
 /** Gives the target the databases and tables of the schema. A table that is unchanged on both sides keeps its rows. */
-export async function createTables(migration: Migration, schema: Schema): Promise<readonly Problem[]> {
+export async function createTables(migration: Migration, schema: Schema): Promise<readonly MigrationProblem[]> {
   const { target } = migration;
   const problems = [...(await createDatabases(migration, schema))];
-  const fingerprints = await loadFingerprints(target);
+  const fingerprints = await loadTableFingerprints(target);
   const missing = new Map<string, Table>();
   for (const table of schema.tables) {
     const definition = await exactDefinition(migration, table);
@@ -173,15 +176,15 @@ export async function createTables(migration: Migration, schema: Schema): Promis
     else await dropObjects(target, [found]);
   }
   for (const table of missing.values()) {
-    const error = await create(migration, table);
+    const error = await createAndReportWarnings(migration, table);
     if (error === undefined) await saveFingerprint(target, table, await fingerprintOf(target, table));
-    else problems.push(refused(table, error));
+    else problems.push(creationFailureProblem(table, error));
   }
   return problems;
 }
 
 /** Raises the AUTO_INCREMENT counters to the source's, so that the ids of deleted rows are not used again. */
-export async function raiseCounters(target: Connection, tables: readonly Table[]): Promise<void> {
+export async function raiseAutoIncrementCounters(target: Connection, tables: readonly Table[]): Promise<void> {
   for (const table of tables) {
     if (table.nextId === undefined || table.nextId <= ((await showCreateTable(target, table)).nextId ?? 0n)) continue;
     await target.run(`ALTER TABLE ${sqlName(table)} AUTO_INCREMENT = ${table.nextId}`);
@@ -189,30 +192,33 @@ export async function raiseCounters(target: Connection, tables: readonly Table[]
 }
 
 /** Creates programs in order. A view that names a missing table is tried again for as long as other views succeed. */
-async function createInOrder(migration: Migration, programs: readonly Program[]): Promise<readonly Problem[]> {
-  const problems: Problem[] = [];
+async function createInDependencyOrder(
+  migration: Migration,
+  programs: readonly StoredProgramOrView[],
+): Promise<readonly MigrationProblem[]> {
+  const problems: MigrationProblem[] = [];
   for (let pending = programs; ; ) {
-    const waiting = new Map<Program, ServerError>();
+    const waiting = new Map<StoredProgramOrView, ServerError>();
     for (const program of pending) {
-      const error = await create(migration, program);
+      const error = await createAndReportWarnings(migration, program);
       if (error === undefined) continue;
       if (program.kind === 'VIEW' && error.errno === ERRNO.noSuchTable) waiting.set(program, error);
-      else problems.push(refused(program, error));
+      else problems.push(creationFailureProblem(program, error));
     }
     if (waiting.size === pending.length)
-      return [...problems, ...[...waiting].map(([view, error]) => refused(view, error))];
+      return [...problems, ...[...waiting].map(([view, error]) => creationFailureProblem(view, error))];
     pending = [...waiting.keys()];
   }
 }
 
 /** Creates accounts, views and stored programs. Events stay disabled, because their changes arrive by replication. */
-export async function createPrograms(
+export async function createStoredPrograms(
   migration: Migration,
   schema: Schema,
   accounts: readonly Account[],
-): Promise<readonly Problem[]> {
+): Promise<readonly MigrationProblem[]> {
   const refusedAccounts = await createAccounts(migration, accounts);
   const created = accounts.filter(({ name }) => !refusedAccounts.some(({ excludable }) => excludable === name));
-  const refusedPrograms = await createInOrder(migration, schema.programs);
+  const refusedPrograms = await createInDependencyOrder(migration, schema.programs);
   return [...refusedPrograms, ...refusedAccounts, ...(await grantPrivileges(migration, created))];
 }

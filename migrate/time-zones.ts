@@ -7,13 +7,13 @@ import type { Column, Table } from './schema.ts';
 
 const EXPRESSION_INDEX = /KEY `.*` \((.*,)?\(/;
 /** Instants in winter, in summer, and between the dates on which America and Europe change their clocks. */
-const SAMPLES = [1995, 2010, 2020].flatMap((year) =>
+const SAMPLE_UNIX_TIMES = [1995, 2010, 2020].flatMap((year) =>
   ['01-15', '03-20', '07-15', '10-30'].map((day) => Date.parse(`${year}-${day}`) / 1000),
 );
 
 /** Servers name their system zone by an ambiguous abbreviation, so the zones are compared by their offsets. */
 async function systemZoneOf(server: Connection): Promise<{ name: string | undefined; times: string }> {
-  const conversions = SAMPLES.map((seconds) => `FROM_UNIXTIME(${seconds})`);
+  const conversions = SAMPLE_UNIX_TIMES.map((seconds) => `FROM_UNIXTIME(${seconds})`);
   await server.run("SET time_zone = 'SYSTEM'");
   const [[name, ...times] = []] = await server.rows(`SELECT @@system_time_zone, ${conversions.join(', ')}`);
   await server.run("SET time_zone = '+00:00'");
@@ -33,7 +33,7 @@ export async function compareSystemZones({ source, target, progress }: Migration
  * Returns the virtual columns that are computed from or into a TIMESTAMP. MySQL computes them in the reader's time zone
  * and Shoal in the writer's, so their values cannot be compared.
  */
-export function zonedColumns({ columns, definition }: Table): readonly Column[] {
+export function zoneDependentColumns({ columns, definition }: Table): readonly Column[] {
   const lines = definition.toString().split('\n');
   const inputs = new Set(columns.filter(({ type }) => type === 'timestamp'));
   for (const column of columns.filter(({ isVirtual }) => isVirtual)) {
@@ -46,5 +46,5 @@ export function zonedColumns({ columns, definition }: Table): readonly Column[] 
 /** Returns whether the target may have to compute values that depend on the session's time zone. */
 export function mayDependOnZone(table: Table): boolean {
   const hasTimestamp = table.columns.some(({ type }) => type === 'timestamp');
-  return zonedColumns(table).length > 0 || (hasTimestamp && EXPRESSION_INDEX.test(table.definition.toString()));
+  return zoneDependentColumns(table).length > 0 || (hasTimestamp && EXPRESSION_INDEX.test(table.definition.toString()));
 }

@@ -7,10 +7,10 @@ import { quoteString } from '../parser/index.ts';
 import { parseReplicaSelections, type Selection } from '../sql/index.ts';
 import type { Migration } from './migration.ts';
 import type { Login } from './options.ts';
-import { effectiveSelection, isPartial, replicationFilter, tableRules, unionOf } from './selection.ts';
+import { effectiveSelection, isPartial, replicationFilter, tableFilterRules, unionOf } from './selection.ts';
 
 /** Records on the target what the source may receive, including what earlier migrations have moved from there. */
-async function registerSelection({ target, state }: Migration): Promise<Selection> {
+async function registerFailbackFilter({ target, state }: Migration): Promise<Selection> {
   const selections = new Map(parseReplicaSelections((await target.value('SELECT @@binlog_replica_selections')) ?? ''));
   const [earlier, own] = [selections.get(state.sourceId), effectiveSelection(state)];
   const selection = earlier === undefined ? own : unionOf(earlier, own);
@@ -72,7 +72,7 @@ async function mariaDbFailback(
   }
   await target.run('SET GLOBAL binlog_mariadb = ON');
   return [
-    ...Object.entries(tableRules(selection)).map(
+    ...Object.entries(tableFilterRules(selection)).map(
       ([rule, values]) => `SET GLOBAL replicate_${rule} = ${quoteString(values.join())};`,
     ),
     `CHANGE MASTER TO MASTER_HOST = ${quoteString(host)}, MASTER_PORT = ${port}, MASTER_USER = ${quoteString(user)},`,
@@ -88,9 +88,9 @@ export async function prepareFailback(
   alterEvents: readonly string[],
 ): Promise<readonly string[]> {
   const { isMariaDb, progress } = migration;
-  const selection = await registerSelection(migration);
+  const selection = await registerFailbackFilter(migration);
   if (isPartial(selection)) {
-    const options = Object.entries(tableRules(selection)).flatMap(([rule, values]) =>
+    const options = Object.entries(tableFilterRules(selection)).flatMap(([rule, values]) =>
       values.map((value) => `  replicate_${rule} = ${isMariaDb ? '' : 'shoal:'}${value}`),
     );
     progress.warn(

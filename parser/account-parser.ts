@@ -25,7 +25,7 @@ import { decodeSource, sourceBytes } from './source.ts';
 import type { Mutable } from './token-reader.ts';
 import { TOKEN } from './tokens.ts';
 
-const RESOURCES = [
+const RESOURCE_LIMIT_OPTIONS = [
   'MAX_QUERIES_PER_HOUR',
   'MAX_UPDATES_PER_HOUR',
   'MAX_CONNECTIONS_PER_HOUR',
@@ -73,10 +73,10 @@ export abstract class AccountParser extends DdlParser {
       return { kind: 'current-user' };
     }
     const user = this.identifierOrText();
-    return { kind: 'account', user, host: this.#host() };
+    return { kind: 'account', user, host: this.#parseHost() };
   }
 
-  #host(): string {
+  #parseHost(): string {
     if (this.type !== TOKEN.userVariable) return '%';
     const host = variableName(this.source, this.start, this.tokens.ends[this.index]!, this.mode);
     this.index++;
@@ -92,7 +92,7 @@ export abstract class AccountParser extends DdlParser {
   /** Parses the rest of CREATE USER. */
   protected createUser(start: number): CreateUser {
     const ifNotExists = this.ifNotExists();
-    const users = this.#userSpecifications();
+    const users = this.#parseUserSpecifications();
     const defaultRoles = this.acceptAll('DEFAULT', 'ROLE') ? this.accountNames() : [];
     return {
       kind: 'create-user',
@@ -112,18 +112,18 @@ export abstract class AccountParser extends DdlParser {
     if (this.is('USER') && this.peekIs(1, '(')) {
       this.index += 2;
       this.expect(')');
-      users = [this.#authentication({ kind: 'current-user' })];
-    } else users = this.#userSpecifications();
+      users = [this.#parseAuthentication({ kind: 'current-user' })];
+    } else users = this.#parseUserSpecifications();
     const defaultRoles = this.acceptAll('DEFAULT', 'ROLE') ? this.roleSelection() : undefined;
     return { kind: 'alter-user', ifExists, users, defaultRoles, options: this.#userOptions(), start, end: this.end };
   }
 
-  #userSpecifications(): UserSpecification[] {
-    return this.commaList(() => this.#authentication(this.accountName()));
+  #parseUserSpecifications(): UserSpecification[] {
+    return this.commaList(() => this.#parseAuthentication(this.accountName()));
   }
 
   /** Parses the IDENTIFIED, REPLACE, RETAIN and DISCARD clauses after an account name. */
-  #authentication(account: AccountName): UserSpecification {
+  #parseAuthentication(account: AccountName): UserSpecification {
     const user: Mutable<UserSpecification> = {
       account,
       plugin: undefined,
@@ -137,20 +137,20 @@ export abstract class AccountParser extends DdlParser {
     };
     for (;;) {
       // The credentials of an additional factor must not overwrite those of the first.
-      if (this.accept('IDENTIFIED')) this.#identified(user.hasMoreFactors ? { ...user } : user);
+      if (this.accept('IDENTIFIED')) this.#parseIdentifiedClause(user.hasMoreFactors ? { ...user } : user);
       else if (this.accept('REPLACE')) user.replace = this.stringText();
       else if (this.acceptAll('RETAIN', 'CURRENT', 'PASSWORD')) user.retainCurrent = true;
       else if (this.acceptAll('DISCARD', 'OLD', 'PASSWORD')) user.discardOld = true;
-      else if (this.#additionalFactor()) user.hasMoreFactors = true;
+      else if (this.#acceptAuthFactor()) user.hasMoreFactors = true;
       else return user;
     }
   }
 
-  #identified(user: Mutable<UserSpecification>): void {
+  #parseIdentifiedClause(user: Mutable<UserSpecification>): void {
     if (this.accept('WITH')) {
       user.plugin = this.identifierOrText();
       if (this.accept('AS')) {
-        user.authenticationString = this.#hash();
+        user.authenticationString = this.#parsePasswordHash();
         return;
       }
     }
@@ -160,7 +160,7 @@ export abstract class AccountParser extends DdlParser {
     else user.password = this.stringText();
   }
 
-  #hash(): Uint8Array {
+  #parsePasswordHash(): Uint8Array {
     const literal = this.literal();
     if (literal?.kind === 'string') return literal.bytes ?? Buffer.from(literal.value, 'utf8');
     if (literal?.kind === 'bytes') return literal.bytes;
@@ -170,7 +170,7 @@ export abstract class AccountParser extends DdlParser {
   /**
    * Skips the keywords of a second or third factor (AND IDENTIFIED …, ADD 2 FACTOR …), which is not kept in the AST.
    */
-  #additionalFactor(): boolean {
+  #acceptAuthFactor(): boolean {
     if (this.is('AND') && this.peekIs(1, 'IDENTIFIED')) {
       this.index++;
       return true;
@@ -191,23 +191,23 @@ export abstract class AccountParser extends DdlParser {
       attribute: undefined,
     };
     for (;;) {
-      if (this.accept('REQUIRE')) options.require = this.#require();
-      else if (this.accept('WITH')) options.resources = this.#resources();
+      if (this.accept('REQUIRE')) options.require = this.#parseRequireClause();
+      else if (this.accept('WITH')) options.resources = this.#parseResourceLimits();
       else if (this.isAny('PASSWORD', 'FAILED_LOGIN_ATTEMPTS', 'PASSWORD_LOCK_TIME'))
-        password.push(this.#passwordOption());
+        password.push(this.#parsePasswordOption());
       else if (this.accept('ACCOUNT')) options.locked = this.expectOneOf('LOCK', 'UNLOCK') === 'LOCK';
       else if (this.accept('COMMENT')) options.comment = this.stringText();
-      else if (this.acceptAll('RESOURCE', 'GROUP')) options.resourceGroup = this.#groupOfAccount();
+      else if (this.acceptAll('RESOURCE', 'GROUP')) options.resourceGroup = this.#parseResourceGroupName();
       else if (this.accept('ATTRIBUTE')) options.attribute = this.stringText();
       else return options;
     }
   }
 
-  #groupOfAccount(): string {
+  #parseResourceGroupName(): string {
     return this.accept('DEFAULT') ? 'default' : this.identifierOrText();
   }
 
-  #require(): UserOptions['require'] {
+  #parseRequireClause(): UserOptions['require'] {
     const word = this.acceptKeyword('NONE', 'SSL', 'X509');
     if (word !== undefined) return word;
     const items: { readonly name: string; readonly value: string }[] = [];
@@ -219,17 +219,21 @@ export abstract class AccountParser extends DdlParser {
     return items;
   }
 
-  #resources(): UserOptions['resources'] {
+  #parseResourceLimits(): UserOptions['resources'] {
     const resources: { readonly name: string; readonly value: number }[] = [];
-    for (let word = this.acceptOneOf(...RESOURCES); word !== undefined; word = this.acceptOneOf(...RESOURCES)) {
+    for (
+      let word = this.acceptOneOf(...RESOURCE_LIMIT_OPTIONS);
+      word !== undefined;
+      word = this.acceptOneOf(...RESOURCE_LIMIT_OPTIONS)
+    ) {
       resources.push({ name: word.toLowerCase(), value: this.integer() });
     }
     return resources;
   }
 
-  #passwordOption(): string {
+  #parsePasswordOption(): string {
     const first = this.index;
-    if (this.accept('PASSWORD')) this.#passwordRule();
+    if (this.accept('PASSWORD')) this.#parsePasswordRule();
     else if (this.accept('FAILED_LOGIN_ATTEMPTS')) this.integer();
     else {
       this.expect('PASSWORD_LOCK_TIME');
@@ -238,7 +242,7 @@ export abstract class AccountParser extends DdlParser {
     return this.wordsFrom(first);
   }
 
-  #passwordRule(): void {
+  #parsePasswordRule(): void {
     const word = this.expectOneOf('EXPIRE', 'HISTORY', 'REUSE', 'REQUIRE');
     if (word === 'REUSE') this.expect('INTERVAL');
     else if (word === 'REQUIRE') this.expect('CURRENT');
@@ -307,28 +311,28 @@ export abstract class AccountParser extends DdlParser {
   protected grant(): UtilityStatement {
     const { start } = this;
     this.expect('GRANT');
-    if (this.accept('PROXY')) return this.#proxy(start, 'grant-proxy');
-    if (!this.#hasOn()) return this.#grantRoles(start);
-    const privileges = this.#privileges();
+    if (this.accept('PROXY')) return this.#parseProxyGrant(start, 'grant-proxy');
+    if (!this.#hasOnClause()) return this.#parseGrantRoles(start);
+    const privileges = this.#parsePrivileges();
     this.expect('ON');
-    const on = this.#privilegeLevel();
+    const on = this.#parsePrivilegeLevel();
     this.expect('TO');
-    const to = this.#userSpecifications();
-    return { kind: 'grant', privileges, on, to, ...this.#grantTail(), start, end: this.end };
+    const to = this.#parseUserSpecifications();
+    return { kind: 'grant', privileges, on, to, ...this.#parseGrantOptions(), start, end: this.end };
   }
 
   /** Returns whether the statement has an ON clause, which distinguishes privileges from roles. */
-  #hasOn(): boolean {
+  #hasOnClause(): boolean {
     return this.tokens.symbols.includes('ON', this.index);
   }
 
-  #grantTail(): Pick<GrantPrivileges, 'grantOption' | 'accountClauses'> {
+  #parseGrantOptions(): Pick<GrantPrivileges, 'grantOption' | 'accountClauses'> {
     let grantOption = false;
     const accountClauses: string[] = [];
-    if (this.accept('REQUIRE') && this.#require() !== 'none') accountClauses.push('REQUIRE');
+    if (this.accept('REQUIRE') && this.#parseRequireClause() !== 'none') accountClauses.push('REQUIRE');
     while (this.accept('WITH')) {
       if (this.acceptAll('GRANT', 'OPTION')) grantOption = true;
-      else accountClauses.push(...this.#resources().map(({ name }) => name.toUpperCase()));
+      else accountClauses.push(...this.#parseResourceLimits().map(({ name }) => name.toUpperCase()));
       if (this.acceptAll('GRANT', 'OPTION')) grantOption = true;
     }
     if (this.accept('AS')) {
@@ -338,7 +342,7 @@ export abstract class AccountParser extends DdlParser {
     return { grantOption, accountClauses };
   }
 
-  #grantRoles(start: number): UtilityStatement {
+  #parseGrantRoles(start: number): UtilityStatement {
     const roles = this.accountNames();
     this.expect('TO');
     const to = this.accountNames();
@@ -346,7 +350,7 @@ export abstract class AccountParser extends DdlParser {
     return { kind: 'grant-roles', roles, to, adminOption, start, end: this.end };
   }
 
-  #proxy(start: number, kind: 'grant-proxy' | 'revoke-proxy'): UtilityStatement {
+  #parseProxyGrant(start: number, kind: 'grant-proxy' | 'revoke-proxy'): UtilityStatement {
     this.expect('ON');
     const proxied = this.accountName();
     this.expect(kind === 'grant-proxy' ? 'TO' : 'FROM');
@@ -359,19 +363,19 @@ export abstract class AccountParser extends DdlParser {
     const { start } = this;
     this.expect('REVOKE');
     const ifExists = this.ifExists();
-    if (this.accept('PROXY')) return this.#proxy(start, 'revoke-proxy');
-    const revoked = this.#revoked();
+    if (this.accept('PROXY')) return this.#parseProxyGrant(start, 'revoke-proxy');
+    const revoked = this.#parseRevokedItems();
     this.expect('FROM');
     const from = this.accountNames();
     const ignoreUnknownUser = this.acceptAll('IGNORE', 'UNKNOWN', 'USER');
     return { ...revoked, ifExists, from, ignoreUnknownUser, start, end: this.end };
   }
 
-  #revoked(): Pick<RevokePrivileges, 'kind' | 'privileges' | 'on'> | Pick<RevokeRoles, 'kind' | 'roles'> {
-    if (this.#hasOn()) {
-      const privileges = this.#privileges();
+  #parseRevokedItems(): Pick<RevokePrivileges, 'kind' | 'privileges' | 'on'> | Pick<RevokeRoles, 'kind' | 'roles'> {
+    if (this.#hasOnClause()) {
+      const privileges = this.#parsePrivileges();
       this.expect('ON');
-      return { kind: 'revoke', privileges, on: this.#privilegeLevel() };
+      return { kind: 'revoke', privileges, on: this.#parsePrivilegeLevel() };
     }
     if (!this.accept('ALL')) return { kind: 'revoke-roles', roles: this.accountNames() };
     this.accept('PRIVILEGES');
@@ -379,31 +383,31 @@ export abstract class AccountParser extends DdlParser {
     return { kind: 'revoke', privileges: [], on: undefined };
   }
 
-  #privileges(): Privilege[] {
+  #parsePrivileges(): Privilege[] {
     if (this.accept('ALL')) return [{ name: this.accept('PRIVILEGES') ? 'ALL PRIVILEGES' : 'ALL', columns: [] }];
     return this.commaList(() =>
-      this.clause(this.index, { name: this.#privilegeName(), columns: this.optionalIdentifiersInParentheses() }),
+      this.clause(this.index, { name: this.#parsePrivilegeName(), columns: this.optionalIdentifiersInParentheses() }),
     );
   }
 
-  #privilegeName(): string {
+  #parsePrivilegeName(): string {
     for (const words of STATIC_PRIVILEGES) if (this.acceptAll(...words)) return words.join(' ');
     return this.identifierOrText().toUpperCase();
   }
 
-  #privilegeLevel(): PrivilegeLevel {
+  #parsePrivilegeLevel(): PrivilegeLevel {
     const isName = this.peekIs(1, '.') || this.peekIs(1, 'TO') || this.peekIs(1, 'FROM');
     const object = isName ? undefined : this.acceptKeyword('TABLE', 'FUNCTION', 'PROCEDURE', 'LIBRARY');
     const from = this.index;
-    const first = this.#nameOrStar();
+    const first = this.#parseNameOrStar();
     const level = this.accept('.')
-      ? { object, schema: first, name: this.#nameOrStar() }
+      ? { object, schema: first, name: this.#parseNameOrStar() }
       : { object, schema: undefined, name: first };
     this.clause(from, 'granted-object');
     return level;
   }
 
-  #nameOrStar(): string {
+  #parseNameOrStar(): string {
     return this.accept('*') ? '*' : this.identifier().name;
   }
 }

@@ -22,14 +22,14 @@ export class AlterTableParser extends DefinitionParser {
     this.#lock = undefined;
     const actions: AlterTableAction[] = [];
     if (!this.atEnd) {
-      do this.#element(actions);
+      do this.#parseAlterListItem(actions);
       while (this.accept(','));
       if (this.is('PARTITION')) actions.push({ kind: 'partition-by', partitioning: this.partitioning() });
       else if (this.acceptAll('REMOVE', 'PARTITIONING')) actions.push({ kind: 'remove-partitioning' });
     }
     const [action] = actions;
     if (action?.kind === 'maintain-partition' && action.operation !== 'rebuild' && actions.length === 1) {
-      return this.#maintenance(table, action, start);
+      return this.#parsePartitionMaintenance(table, action, start);
     }
     return { kind: 'alter-table', table, actions, algorithm: this.#algorithm, lock: this.#lock, start, end: this.end };
   }
@@ -38,7 +38,7 @@ export class AlterTableParser extends DefinitionParser {
    * Converts ANALYZE, CHECK, OPTIMIZE or REPAIR PARTITION to a maintenance statement, which returns rows and changes no
    * schema.
    */
-  #maintenance(
+  #parsePartitionMaintenance(
     table: TableName,
     { operation, partitions }: Extract<AlterTableAction, { readonly kind: 'maintain-partition' }>,
     start: number,
@@ -60,28 +60,28 @@ export class AlterTableParser extends DefinitionParser {
     return { ...common, kind: 'table-maintenance', operation, partitions, options: [] };
   }
 
-  #element(actions: AlterTableAction[]): void {
-    if (this.#modifier()) return;
+  #parseAlterListItem(actions: AlterTableAction[]): void {
+    if (this.#acceptAlgorithmOrLock()) return;
     const from = this.index;
-    const parsed = this.#actions();
+    const parsed = this.#parseActions();
     if (parsed.length === 1) this.clause(from, parsed[0]);
     for (const action of parsed) actions.push(action);
   }
 
   /** Parses one action, or several for ADD with a parenthesised list. */
-  #actions(): AlterTableAction[] {
-    if (this.accept('ADD')) return this.#add();
-    if (this.accept('DROP')) return [this.#drop()];
+  #parseActions(): AlterTableAction[] {
+    if (this.accept('ADD')) return this.#parseAddAction();
+    if (this.accept('DROP')) return [this.#parseDropAction()];
     if (this.is('PARTITION') && this.peekIs(1, 'BY'))
       return [{ kind: 'partition-by', partitioning: this.partitioning() }];
     if (this.accept('PARTITION'))
       return [{ kind: 'partition-placement', partition: this.identifier(), policy: this.placementPolicy() }];
     const options = this.tableOptions();
-    return [options.length > 0 ? { kind: 'options', options } : this.#change()];
+    return [options.length > 0 ? { kind: 'options', options } : this.#parseChangeColumn()];
   }
 
   /** Parses ALGORITHM= and LOCK=. Returns whether there was one. */
-  #modifier(): boolean {
+  #acceptAlgorithmOrLock(): boolean {
     const { algorithm, lock } = this.algorithmAndLock();
     if (algorithm !== undefined) this.#algorithm = algorithm;
     if (lock !== undefined) this.#lock = lock;
@@ -94,17 +94,17 @@ export class AlterTableParser extends DefinitionParser {
     for (;;) {
       const from = this.index;
       if (this.acceptOption('ALGORITHM')) {
-        algorithm = this.#choice(ALGORITHMS);
+        algorithm = this.#parseKeywordChoice(ALGORITHMS);
         this.clause(from, 'algorithm');
       } else if (this.acceptOption('LOCK')) {
-        lock = this.#choice(LOCKS);
+        lock = this.#parseKeywordChoice(LOCKS);
         this.clause(from, 'lock');
       } else return { algorithm, lock };
     }
   }
 
   /** Parses one of `choices`. The word need not be a keyword. */
-  #choice<T extends string>(choices: { readonly [word: string]: T }): T {
+  #parseKeywordChoice<T extends string>(choices: { readonly [word: string]: T }): T {
     const word = this.tokenText.toUpperCase();
     const choice = choices[word];
     if (choice === undefined) throw this.unexpected();
@@ -114,14 +114,16 @@ export class AlterTableParser extends DefinitionParser {
 
   /* ------------------------------------------------------------------ ADD and DROP */
 
-  #add(): AlterTableAction[] {
-    if (this.is('PARTITION')) return [this.#addPartition()];
+  #parseAddAction(): AlterTableAction[] {
+    if (this.is('PARTITION')) return [this.#parseAddPartition()];
     if (this.isConstraint) return [{ kind: 'add-constraint', constraint: this.constraint() }];
-    if (this.is('STATS_EXTENDED')) return [this.#asWritten()];
+    if (this.is('STATS_EXTENDED')) return [this.#parseActionAsText()];
     this.accept('COLUMN');
     const ifNotExists = this.condition('not-exists');
     if (!this.is('('))
-      return [{ kind: 'add-column', ifNotExists, column: this.columnDefinition(), position: this.#position() }];
+      return [
+        { kind: 'add-column', ifNotExists, column: this.columnDefinition(), position: this.#parseColumnPosition() },
+      ];
     const element = (): AlterTableAction =>
       this.isConstraint
         ? { kind: 'add-constraint', constraint: this.constraint() }
@@ -129,7 +131,7 @@ export class AlterTableParser extends DefinitionParser {
     return this.listInParentheses(() => this.clause(this.index, element()));
   }
 
-  #addPartition(): AlterTableAction {
+  #parseAddPartition(): AlterTableAction {
     this.expect('PARTITION');
     const ifNotExists = this.condition('not-exists');
     this.accept('NO_WRITE_TO_BINLOG');
@@ -139,12 +141,12 @@ export class AlterTableParser extends DefinitionParser {
     return { kind: 'add-partition', ifNotExists, definitions: this.partitionDefinitions(), count: undefined };
   }
 
-  #position(): ColumnPosition {
+  #parseColumnPosition(): ColumnPosition {
     if (this.accept('FIRST')) return this.clause(this.index - 1, { kind: 'first' } as const);
     return this.accept('AFTER') ? { kind: 'after', column: this.identifier() } : undefined;
   }
 
-  #drop(): AlterTableAction {
+  #parseDropAction(): AlterTableAction {
     switch (this.symbol) {
       case 'PRIMARY': {
         const isInComment = isInTidbComment(this.source, this.start);
@@ -176,7 +178,7 @@ export class AlterTableParser extends DefinitionParser {
         return { kind: 'drop-partition', ifExists, partitions: this.identifierList() };
       }
       case 'STATS_EXTENDED':
-        return this.#asWritten();
+        return this.#parseActionAsText();
       default: {
         this.accept('COLUMN');
         const ifExists = this.condition('exists');
@@ -189,14 +191,14 @@ export class AlterTableParser extends DefinitionParser {
 
   /* ------------------------------------------------------------------ everything else */
 
-  #change(): AlterTableAction {
+  #parseChangeColumn(): AlterTableAction {
     switch (this.symbol) {
       case 'MODIFY': {
         this.index++;
         this.accept('COLUMN');
         const ifExists = this.condition('exists');
         const column = this.columnDefinition();
-        return { kind: 'modify-column', ifExists, column, position: this.#position() };
+        return { kind: 'modify-column', ifExists, column, position: this.#parseColumnPosition() };
       }
       case 'CHANGE': {
         this.index++;
@@ -204,14 +206,14 @@ export class AlterTableParser extends DefinitionParser {
         const ifExists = this.condition('exists');
         const from = this.columnName();
         const column = this.columnDefinition();
-        return { kind: 'change-column', ifExists, from, column, position: this.#position() };
+        return { kind: 'change-column', ifExists, from, column, position: this.#parseColumnPosition() };
       }
       case 'RENAME':
         this.index++;
-        return this.#rename();
+        return this.#parseRenameAction();
       case 'ALTER':
         this.index++;
-        return this.#alter();
+        return this.#parseAlterAction();
       case 'CONVERT': {
         this.expect('CONVERT', 'TO');
         if (!this.acceptCharset()) throw this.unexpected();
@@ -225,21 +227,21 @@ export class AlterTableParser extends DefinitionParser {
       case 'SET':
         return this.tiflashReplica();
       default:
-        return this.#simple() ?? this.#partitionAction();
+        return this.#parseKeywordAction() ?? this.#parsePartitionAction();
     }
   }
 
-  #rename(): AlterTableAction {
+  #parseRenameAction(): AlterTableAction {
     if (this.accept('COLUMN')) return { kind: 'rename-column', ...this.renaming(() => this.identifier()) };
     if (this.acceptOneOf('INDEX', 'KEY')) return { kind: 'rename-index', ...this.renaming(() => this.indexName()) };
     if (this.acceptOneOf('TO', 'AS') === undefined) this.accept('=');
     return { kind: 'rename-table', to: this.tableName() };
   }
 
-  #alter(): AlterTableAction {
+  #parseAlterAction(): AlterTableAction {
     if (this.accept('INDEX')) {
       const index = this.indexName();
-      return { kind: 'set-index-visibility', index, visible: this.#visibility() };
+      return { kind: 'set-index-visibility', index, visible: this.#parseVisibility() };
     }
     const word = this.acceptOneOf('CHECK', 'CONSTRAINT');
     if (word !== undefined) {
@@ -258,12 +260,12 @@ export class AlterTableParser extends DefinitionParser {
         column,
         format: this.expectOneOf('TEXT', 'BINARY') === 'TEXT' ? 'text' : 'binary',
       };
-    if (!this.accept('DEFAULT')) return { kind: 'set-column-visibility', column, visible: this.#visibility() };
+    if (!this.accept('DEFAULT')) return { kind: 'set-column-visibility', column, visible: this.#parseVisibility() };
     const { value, parenthesised } = this.defaultValue();
     return { kind: 'set-default', column, value, parenthesised };
   }
 
-  #visibility(): boolean {
+  #parseVisibility(): boolean {
     return this.expectOneOf('VISIBLE', 'INVISIBLE') === 'VISIBLE';
   }
 
@@ -275,7 +277,7 @@ export class AlterTableParser extends DefinitionParser {
     return { kind: 'set-tiflash-replica', count, labels };
   }
 
-  #simple(): AlterTableAction | undefined {
+  #parseKeywordAction(): AlterTableAction | undefined {
     if (this.acceptAll('ENABLE', 'KEYS')) return { kind: 'enable-keys' };
     if (this.acceptAll('DISABLE', 'KEYS')) return { kind: 'disable-keys' };
     if (this.acceptAll('WITH', 'VALIDATION')) return { kind: 'validation', enabled: true };
@@ -285,15 +287,15 @@ export class AlterTableParser extends DefinitionParser {
     if (this.accept('FORCE')) return { kind: 'force' };
     if (this.accept('SECONDARY_LOAD')) return { kind: 'secondary-load' };
     if (this.accept('SECONDARY_UNLOAD')) return { kind: 'secondary-unload' };
-    if (this.isAny('CACHE', 'NOCACHE')) return this.#asWritten();
+    if (this.isAny('CACHE', 'NOCACHE')) return this.#parseActionAsText();
     const verb = this.acceptKeyword('DISCARD', 'IMPORT');
     if (verb === undefined) return undefined;
-    const partitions = this.accept('PARTITION') ? this.#partitionNames() : undefined;
+    const partitions = this.accept('PARTITION') ? this.#parsePartitionNames() : undefined;
     this.expect('TABLESPACE');
     return { kind: `${verb}-tablespace`, partitions };
   }
 
-  #asWritten(): AlterTableAction {
+  #parseActionAsText(): AlterTableAction {
     const { start } = this;
     this.skipToEnd();
     return { kind: 'other', text: this.text(start, this.end) };
@@ -301,7 +303,7 @@ export class AlterTableParser extends DefinitionParser {
 
   /* ------------------------------------------------------------------ partitions */
 
-  #partitionAction(): AlterTableAction {
+  #parsePartitionAction(): AlterTableAction {
     const word = this.expectKeyword(
       'TRUNCATE',
       'COALESCE',
@@ -317,32 +319,32 @@ export class AlterTableParser extends DefinitionParser {
     this.acceptOneOf('NO_WRITE_TO_BINLOG', 'LOCAL');
     switch (word) {
       case 'truncate':
-        return { kind: 'truncate-partition', partitions: this.#partitionNames() };
+        return { kind: 'truncate-partition', partitions: this.#parsePartitionNames() };
       case 'coalesce':
         return { kind: 'coalesce-partition', count: this.integer() };
       case 'reorganize':
-        return this.#reorganize();
+        return this.#parseReorganizePartition();
       case 'exchange':
-        return this.#exchange();
+        return this.#parseExchangePartition();
       default: {
-        const partitions = this.#partitionNames();
+        const partitions = this.#parsePartitionNames();
         while (this.acceptOneOf('QUICK', 'FAST', 'MEDIUM', 'EXTENDED', 'CHANGED', 'USE_FRM') !== undefined);
         return { kind: 'maintain-partition', operation: word, partitions };
       }
     }
   }
 
-  #partitionNames(): PartitionNames {
+  #parsePartitionNames(): PartitionNames {
     return this.accept('ALL') ? 'all' : this.identifierList();
   }
 
-  #reorganize(): AlterTableAction {
+  #parseReorganizePartition(): AlterTableAction {
     const partitions: Identifier[] = this.is('INTO') || this.atEnd ? [] : this.identifierList();
     const into = this.accept('INTO') ? this.partitionDefinitions() : [];
     return { kind: 'reorganize-partition', partitions, into };
   }
 
-  #exchange(): AlterTableAction {
+  #parseExchangePartition(): AlterTableAction {
     const partition = this.identifier();
     this.expect('WITH', 'TABLE');
     const table = this.tableName();

@@ -1,6 +1,6 @@
 /** The abstract syntax tree (AST) of DDL statements. The invariants in `ast.ts` apply. */
 
-import type { DataType, Expression, Identifier, OrderItem, QueryExpression, Span, TableName } from './ast.ts';
+import type { DataType, Expression, Identifier, OrderItem, QueryExpression, SourceSpan, TableName } from './ast.ts';
 import type { EventDefinition, ProgramDefinition, RoutineCharacteristics } from './ast-program.ts';
 
 /* ------------------------------------------------------------------ databases */
@@ -11,17 +11,17 @@ export interface DatabaseOptions {
   readonly encryption: boolean | undefined;
   /** READ ONLY = 0 | 1 | DEFAULT (ALTER DATABASE). */
   readonly readOnly: boolean | undefined;
-  readonly placementPolicy: PolicyReference | undefined;
+  readonly placementPolicy: PlacementPolicyReference | undefined;
 }
 
-export interface CreateDatabase extends Span {
+export interface CreateDatabase extends SourceSpan {
   readonly kind: 'create-database';
   readonly ifNotExists: boolean;
   readonly name: Identifier;
   readonly options: DatabaseOptions;
 }
 
-export interface AlterDatabase extends Span {
+export interface AlterDatabase extends SourceSpan {
   readonly kind: 'alter-database';
   /** Undefined means the current database. */
   readonly name: Identifier | undefined;
@@ -30,7 +30,7 @@ export interface AlterDatabase extends Span {
   readonly tiflashReplicas?: number;
 }
 
-export interface DropDatabase extends Span {
+export interface DropDatabase extends SourceSpan {
   readonly kind: 'drop-database';
   readonly ifExists: boolean;
   readonly name: Identifier;
@@ -153,21 +153,21 @@ export type TableOption =
   | { readonly kind: 'comment'; readonly text: string }
   | { readonly kind: 'auto-increment'; readonly value: number | bigint }
   | { readonly kind: 'union'; readonly tables: readonly TableName[] }
-  | { readonly kind: 'placement-policy'; readonly policy: PolicyReference }
+  | { readonly kind: 'placement-policy'; readonly policy: PlacementPolicyReference }
   /** TTL = column + INTERVAL n unit. */
   | { readonly kind: 'ttl'; readonly expression: Expression; readonly isInComment: boolean }
   /** Every other option: row_format, key_block_size, stats_persistent, shard_row_id_bits, auto_id_cache … */
   | { readonly kind: 'other'; readonly name: string; readonly value: string | number | bigint | undefined };
 
 /** PLACEMENT POLICY = name (TiDB). */
-export interface PolicyReference {
+export interface PlacementPolicyReference {
   /** Undefined means DEFAULT, which removes the policy. */
   readonly name: string | undefined;
   /** True if the clause is in a TiDB-specific comment, in which case the policy need not exist. */
   readonly isInComment: boolean;
 }
 
-export interface CreateTable extends Span {
+export interface CreateTable extends SourceSpan {
   readonly kind: 'create-table';
   readonly temporary: boolean;
   readonly ifNotExists: boolean;
@@ -186,7 +186,7 @@ export interface CreateTableSelect {
   readonly query: QueryExpression;
 }
 
-export interface CreateTableLike extends Span {
+export interface CreateTableLike extends SourceSpan {
   readonly kind: 'create-table-like';
   readonly temporary: boolean;
   readonly ifNotExists: boolean;
@@ -228,38 +228,38 @@ export type PartitionValues =
   | { readonly kind: 'less-than'; readonly values: readonly (Expression | 'maxvalue')[] }
   | { readonly kind: 'in'; readonly values: readonly (Expression | 'default')[] };
 
-export interface DropTable extends Span {
+export interface DropTable extends SourceSpan {
   readonly kind: 'drop-table';
   readonly temporary: boolean;
   readonly ifExists: boolean;
   readonly tables: readonly TableName[];
 }
 
-export interface RenameTable extends Span {
+export interface RenameTable extends SourceSpan {
   readonly kind: 'rename-table';
   readonly renames: readonly { readonly from: TableName; readonly to: TableName }[];
 }
 
-export interface TruncateTable extends Span {
+export interface TruncateTable extends SourceSpan {
   readonly kind: 'truncate-table';
   readonly table: TableName;
 }
 
 /** FLASHBACK TABLE or RECOVER TABLE, after DROP or TRUNCATE. */
-export interface FlashbackTable extends Span {
+export interface FlashbackTable extends SourceSpan {
   readonly kind: 'flashback-table';
   readonly table: TableName;
   readonly to: TableName | undefined;
 }
 
-export interface FlashbackDatabase extends Span {
+export interface FlashbackDatabase extends SourceSpan {
   readonly kind: 'flashback-database';
   readonly name: Identifier;
   readonly to: Identifier | undefined;
 }
 
 /** FLASHBACK TABLE … TO TIMESTAMP or TO TSO. It changes rows only. */
-export interface FlashbackToTimestamp extends Span {
+export interface FlashbackToTimestamp extends SourceSpan {
   readonly kind: 'flashback-to-timestamp';
   readonly tables: readonly TableName[];
   /** A string holds the digits of a TSO. */
@@ -268,7 +268,7 @@ export interface FlashbackToTimestamp extends Span {
 
 /* ------------------------------------------------------------------ ALTER TABLE */
 
-export interface AlterTable extends Span {
+export interface AlterTable extends SourceSpan {
   readonly kind: 'alter-table';
   readonly table: TableName;
   readonly actions: readonly AlterTableAction[];
@@ -371,7 +371,7 @@ export type AlterTableAction =
   | {
       readonly kind: 'partition-placement';
       readonly partition: Identifier;
-      readonly policy: PolicyReference;
+      readonly policy: PlacementPolicyReference;
     }
   | { readonly kind: 'remove-ttl' }
   /** An action that is recognised but has no effect in Shoal (CACHE, NOCACHE, ADD STATS_EXTENDED …), as written. */
@@ -381,7 +381,7 @@ export type PartitionNames = 'all' | readonly Identifier[];
 
 /* ------------------------------------------------------------------ indexes and views */
 
-export interface CreateIndex extends Span {
+export interface CreateIndex extends SourceSpan {
   readonly kind: 'create-index';
   readonly type: 'unique' | 'index' | 'fulltext' | 'spatial' | 'vector';
   readonly ifNotExists: boolean;
@@ -393,7 +393,7 @@ export interface CreateIndex extends Span {
   readonly lock: AlterTable['lock'];
 }
 
-export interface DropIndex extends Span {
+export interface DropIndex extends SourceSpan {
   readonly kind: 'drop-index';
   readonly ifExists: boolean;
   readonly name: Identifier;
@@ -402,7 +402,7 @@ export interface DropIndex extends Span {
   readonly lock: AlterTable['lock'];
 }
 
-export interface CreateView extends Span {
+export interface CreateView extends SourceSpan {
   readonly kind: 'create-view';
   /** ALTER VIEW replaces a view and requires it to exist. */
   readonly mode: 'create' | 'create or replace' | 'alter';
@@ -416,7 +416,7 @@ export interface CreateView extends Span {
   readonly checkOption: 'cascaded' | 'local' | undefined;
 }
 
-export interface DropView extends Span {
+export interface DropView extends SourceSpan {
   readonly kind: 'drop-view';
   readonly ifExists: boolean;
   readonly views: readonly TableName[];
@@ -430,7 +430,7 @@ export type AccountName =
   | { readonly kind: 'current-user' };
 
 /** CREATE PROCEDURE, FUNCTION, TRIGGER, EVENT. */
-export interface CreateProgram extends Span {
+export interface CreateProgram extends SourceSpan {
   readonly kind: 'create-program';
   readonly type: 'procedure' | 'function' | 'trigger' | 'event';
   readonly orReplace: boolean;
@@ -442,7 +442,7 @@ export interface CreateProgram extends Span {
   readonly body: string;
 }
 
-export interface AlterProgram extends Span {
+export interface AlterProgram extends SourceSpan {
   readonly kind: 'alter-program';
   readonly type: 'procedure' | 'function' | 'event';
   /** Set only for an event. */
@@ -452,7 +452,7 @@ export interface AlterProgram extends Span {
   readonly body: string;
 }
 
-export interface DropProgram extends Span {
+export interface DropProgram extends SourceSpan {
   readonly kind: 'drop-program';
   readonly type: 'procedure' | 'function' | 'trigger' | 'event';
   readonly ifExists: boolean;
@@ -460,7 +460,7 @@ export interface DropProgram extends Span {
 }
 
 /** CREATE, ALTER and DROP SEQUENCE (TiDB). */
-export interface SequenceStatement extends Span {
+export interface SequenceStatement extends SourceSpan {
   readonly kind: 'sequence';
   readonly action: 'create' | 'alter' | 'drop';
   readonly names: readonly TableName[];

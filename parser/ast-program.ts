@@ -4,7 +4,7 @@
  * `ast.ts` apply.
  */
 
-import type { DataType, Expression, Identifier, IntervalUnit, QueryExpression, Span, TableName } from './ast.ts';
+import type { DataType, Expression, Identifier, IntervalUnit, QueryExpression, SourceSpan, TableName } from './ast.ts';
 import type { Statement } from './statement.ts';
 
 export interface RoutineParameter {
@@ -65,11 +65,11 @@ export interface EventDefinition {
 }
 
 /** CREATE FUNCTION … SONAME, which defines a loadable function in a shared library. */
-export interface LoadableDefinition {
+export interface LoadableFunctionDefinition {
   readonly kind: 'loadable';
 }
 
-export type ProgramDefinition = RoutineDefinition | TriggerDefinition | EventDefinition | LoadableDefinition;
+export type ProgramDefinition = RoutineDefinition | TriggerDefinition | EventDefinition | LoadableFunctionDefinition;
 
 /* ------------------------------------------------------------------ bodies */
 
@@ -83,15 +83,15 @@ export type BodyStatement =
   | OpenCursor
   | FetchCursor
   | CloseCursor
-  | SqlInBody;
+  | EmbeddedSqlStatement;
 
 /** Any other statement. */
-export interface SqlInBody extends Span {
+export interface EmbeddedSqlStatement extends SourceSpan {
   readonly kind: 'sql';
   readonly statement: Statement;
 }
 
-export interface Block extends Span {
+export interface Block extends SourceSpan {
   readonly kind: 'block';
   readonly label: Identifier | undefined;
   readonly declarations: readonly Declaration[];
@@ -123,26 +123,26 @@ export type HandlerCondition =
   | { readonly kind: 'named'; readonly name: Identifier }
   | { readonly kind: 'sqlwarning' | 'not-found' | 'sqlexception' };
 
-export interface IfStatement extends Span {
+export interface IfStatement extends SourceSpan {
   readonly kind: 'if';
-  readonly branches: readonly BodyBranch[];
+  readonly branches: readonly ConditionalBranch[];
   readonly otherwise: readonly BodyStatement[] | undefined;
 }
 
 /** A CASE statement. Without `operand`, each WHEN has its own condition. */
-export interface CaseStatement extends Span {
+export interface CaseStatement extends SourceSpan {
   readonly kind: 'case-statement';
   readonly operand: Expression | undefined;
-  readonly branches: readonly BodyBranch[];
+  readonly branches: readonly ConditionalBranch[];
   readonly otherwise: readonly BodyStatement[] | undefined;
 }
 
-export interface BodyBranch {
+export interface ConditionalBranch {
   readonly when: Expression;
   readonly statements: readonly BodyStatement[];
 }
 
-export interface LoopStatement extends Span {
+export interface LoopStatement extends SourceSpan {
   readonly kind: 'loop' | 'while' | 'repeat';
   readonly label: Identifier | undefined;
   /** The condition of WHILE or UNTIL. LOOP has none. */
@@ -150,28 +150,28 @@ export interface LoopStatement extends Span {
   readonly statements: readonly BodyStatement[];
 }
 
-export interface JumpStatement extends Span {
+export interface JumpStatement extends SourceSpan {
   readonly kind: 'leave' | 'iterate';
   readonly label: Identifier;
 }
 
-export interface ReturnStatement extends Span {
+export interface ReturnStatement extends SourceSpan {
   readonly kind: 'return';
   readonly value: Expression;
 }
 
-export interface OpenCursor extends Span {
+export interface OpenCursor extends SourceSpan {
   readonly kind: 'open';
   readonly cursor: Identifier;
 }
 
-export interface FetchCursor extends Span {
+export interface FetchCursor extends SourceSpan {
   readonly kind: 'fetch';
   readonly cursor: Identifier;
   readonly targets: readonly Identifier[];
 }
 
-export interface CloseCursor extends Span {
+export interface CloseCursor extends SourceSpan {
   readonly kind: 'close';
   readonly cursor: Identifier;
 }

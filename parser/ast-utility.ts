@@ -1,12 +1,12 @@
 /** The AST of session, transaction, account and administration statements. The invariants in `ast.ts` apply. */
 
-import type { Expression, Identifier, Span, TableName, UserVariable, VariableScope } from './ast.ts';
+import type { Expression, Identifier, SourceSpan, TableName, UserVariable, VariableScope } from './ast.ts';
 import type { AccountName, PartitionNames } from './ast-ddl.ts';
-import type { PLACEMENT_COUNTS, PLACEMENT_TEXTS } from './placement-names.ts';
+import type { PLACEMENT_STRING_OPTIONS, REPLICA_COUNT_OPTIONS } from './placement-names.ts';
 
 /* ------------------------------------------------------------------ transactions */
 
-export interface StartTransaction extends Span {
+export interface StartTransaction extends SourceSpan {
   readonly kind: 'start-transaction';
   readonly consistentSnapshot: boolean;
   readonly access: 'read only' | 'read write' | undefined;
@@ -17,18 +17,18 @@ export interface StartTransaction extends Span {
 }
 
 /** COMMIT and ROLLBACK. If `chain` or `release` is undefined, @@completion_type decides. */
-export interface EndTransaction extends Span {
+export interface EndTransaction extends SourceSpan {
   readonly kind: 'commit' | 'rollback';
   readonly chain: boolean | undefined;
   readonly release: boolean | undefined;
 }
 
-export interface SavepointStatement extends Span {
+export interface SavepointStatement extends SourceSpan {
   readonly kind: 'savepoint' | 'rollback-to-savepoint' | 'release-savepoint';
   readonly name: Identifier;
 }
 
-export interface SetTransaction extends Span {
+export interface SetTransaction extends SourceSpan {
   readonly kind: 'set-transaction';
   /** Undefined means only the next transaction. */
   readonly scope: 'global' | 'session' | undefined;
@@ -37,7 +37,7 @@ export interface SetTransaction extends Span {
   readonly asOf: Expression | undefined;
 }
 
-export interface LockTables extends Span {
+export interface LockTables extends SourceSpan {
   readonly kind: 'lock-tables';
   readonly tables: readonly {
     readonly table: TableName;
@@ -47,11 +47,11 @@ export interface LockTables extends Span {
 }
 
 /** UNLOCK TABLES, LOCK INSTANCE FOR BACKUP, UNLOCK INSTANCE. */
-export interface LockControl extends Span {
+export interface LockControl extends SourceSpan {
   readonly kind: 'unlock-tables' | 'lock-instance' | 'unlock-instance';
 }
 
-export interface XaStatement extends Span {
+export interface XaStatement extends SourceSpan {
   readonly kind: 'xa';
   readonly action: 'start' | 'end' | 'prepare' | 'commit' | 'rollback' | 'recover';
   /** The XID, with `gtrid` and `bqual` as latin1 strings of their bytes. It is undefined for RECOVER. */
@@ -61,7 +61,7 @@ export interface XaStatement extends Span {
 
 /* ------------------------------------------------------------------ SET */
 
-export interface SetStatement extends Span {
+export interface SetStatement extends SourceSpan {
   readonly kind: 'set';
   readonly assignments: readonly SetAssignment[];
 }
@@ -92,7 +92,7 @@ export type SetAssignment =
       readonly value: Expression;
     };
 
-export interface SetPassword extends Span {
+export interface SetPassword extends SourceSpan {
   readonly kind: 'set-password';
   /** Undefined means the current user. */
   readonly account: AccountName | undefined;
@@ -102,12 +102,12 @@ export interface SetPassword extends Span {
   readonly retainCurrent: boolean;
 }
 
-export interface SetRole extends Span {
+export interface SetRole extends SourceSpan {
   readonly kind: 'set-role';
   readonly roles: RoleSelection;
 }
 
-export interface SetDefaultRole extends Span {
+export interface SetDefaultRole extends SourceSpan {
   readonly kind: 'set-default-role';
   readonly roles: RoleSelection;
   readonly accounts: readonly AccountName[];
@@ -119,7 +119,7 @@ export type RoleSelection =
   | { readonly kind: 'roles'; readonly roles: readonly AccountName[] };
 
 /** CREATE BINDING, DROP BINDING and SET BINDING (TiDB). The statements inside them are kept as text. */
-export type BindingStatement = Span & { readonly kind: 'binding'; readonly scope: 'global' | 'session' } & (
+export type BindingStatement = SourceSpan & { readonly kind: 'binding'; readonly scope: 'global' | 'session' } & (
     | { readonly action: 'create'; readonly original: string; readonly hinted: string }
     | {
         readonly action: 'drop' | 'enable' | 'disable';
@@ -128,7 +128,7 @@ export type BindingStatement = Span & { readonly kind: 'binding'; readonly scope
   );
 
 /** SET RESOURCE GROUP name [FOR thread…]. */
-export interface SetResourceGroup extends Span {
+export interface SetResourceGroup extends SourceSpan {
   readonly kind: 'set-resource-group';
   readonly name: Identifier;
   /** The connection ids. An empty list means the current session. */
@@ -141,7 +141,7 @@ export interface ResourceGroupOption {
   readonly value: string | number | true | null | readonly ResourceGroupOption[];
 }
 
-export interface ResourceGroupStatement extends Span {
+export interface ResourceGroupStatement extends SourceSpan {
   readonly kind: 'resource-group';
   readonly action: 'create' | 'alter' | 'drop';
   /** IF EXISTS or IF NOT EXISTS. */
@@ -151,14 +151,14 @@ export interface ResourceGroupStatement extends Span {
 }
 
 /** QUERY WATCH, for runaway queries. */
-export type QueryWatchStatement = Span & { readonly kind: 'query-watch' } & (
+export type QueryWatchStatement = SourceSpan & { readonly kind: 'query-watch' } & (
     | { readonly action: 'add'; readonly options: readonly ResourceGroupOption[] }
     | { readonly action: 'remove'; readonly id: number }
   );
 
 /* ------------------------------------------------------------------ SHOW and DESCRIBE */
 
-export interface ShowStatement extends Span {
+export interface ShowStatement extends SourceSpan {
   readonly kind: 'show';
   readonly what: ShowTarget;
   readonly filter: ShowFilter | undefined;
@@ -272,7 +272,7 @@ export interface ShowLimit {
 }
 
 /** DESCRIBE t [column | 'wildcard']. */
-export interface DescribeTable extends Span {
+export interface DescribeTable extends SourceSpan {
   readonly kind: 'describe-table';
   readonly table: TableName;
   readonly column: string | undefined;
@@ -280,55 +280,55 @@ export interface DescribeTable extends Span {
 
 /* ------------------------------------------------------------------ session */
 
-export interface UseDatabase extends Span {
+export interface UseDatabase extends SourceSpan {
   readonly kind: 'use';
   readonly database: Identifier;
 }
 
 /** KILL [CONNECTION | QUERY] expression; TiDB's KILL TIDB is the same. */
-export interface KillStatement extends Span {
+export interface KillStatement extends SourceSpan {
   readonly kind: 'kill';
   readonly target: 'connection' | 'query';
   readonly id: Expression;
 }
 
-export interface DoStatement extends Span {
+export interface DoStatement extends SourceSpan {
   readonly kind: 'do';
   readonly expressions: readonly Expression[];
 }
 
-export interface CallStatement extends Span {
+export interface CallStatement extends SourceSpan {
   readonly kind: 'call';
   readonly procedure: TableName;
   readonly args: readonly Expression[];
 }
 
-export interface PrepareStatement extends Span {
+export interface PrepareStatement extends SourceSpan {
   readonly kind: 'prepare';
   readonly name: Identifier;
   readonly source: { readonly kind: 'text'; readonly text: string } | UserVariable;
 }
 
-export interface ExecuteStatement extends Span {
+export interface ExecuteStatement extends SourceSpan {
   readonly kind: 'execute';
   readonly name: Identifier;
   readonly variables: readonly UserVariable[];
 }
 
-export interface DeallocateStatement extends Span {
+export interface DeallocateStatement extends SourceSpan {
   readonly kind: 'deallocate';
   readonly name: Identifier;
 }
 
 /** SIGNAL and RESIGNAL. */
-export interface SignalStatement extends Span {
+export interface SignalStatement extends SourceSpan {
   readonly kind: 'signal' | 'resignal';
   readonly sqlState: string | undefined;
   readonly condition: Identifier | undefined;
   readonly items: readonly { readonly name: string; readonly value: Expression }[];
 }
 
-export interface GetDiagnostics extends Span {
+export interface GetDiagnostics extends SourceSpan {
   readonly kind: 'get-diagnostics';
   readonly area: 'current' | 'stacked';
   /** Undefined: statement information. */
@@ -336,7 +336,7 @@ export interface GetDiagnostics extends Span {
   readonly items: readonly { readonly target: UserVariable | Identifier; readonly name: string }[];
 }
 
-export interface HandlerStatement extends Span {
+export interface HandlerStatement extends SourceSpan {
   readonly kind: 'handler';
   readonly table: TableName;
   readonly action: 'open' | 'read' | 'close';
@@ -351,23 +351,23 @@ export interface HandlerRead {
   /**
    * Either a step relative to the previous row, or a comparison with index values that selects the first matching row.
    */
-  readonly to: HandlerStep | { readonly operator: HandlerOperator; readonly values: readonly string[] };
+  readonly to: HandlerReadDirection | { readonly operator: HandlerOperator; readonly values: readonly string[] };
   readonly where: string | undefined;
   /** The SQL text after LIMIT. */
   readonly limit: string | undefined;
 }
 
-export type HandlerStep = 'first' | 'next' | 'prev' | 'last';
+export type HandlerReadDirection = 'first' | 'next' | 'prev' | 'last';
 export type HandlerOperator = '=' | '<' | '<=' | '>' | '>=';
 
-export interface HelpStatement extends Span {
+export interface HelpStatement extends SourceSpan {
   readonly kind: 'help';
   readonly topic: string;
 }
 
 /* ------------------------------------------------------------------ maintenance */
 
-export interface TableMaintenance extends Span {
+export interface TableMaintenance extends SourceSpan {
   readonly kind: 'table-maintenance';
   /** NO_WRITE_TO_BINLOG, or LOCAL. */
   readonly isLocal: boolean;
@@ -381,7 +381,7 @@ export interface TableMaintenance extends Span {
   readonly options: readonly string[];
 }
 
-export interface AnalyzeTable extends Span {
+export interface AnalyzeTable extends SourceSpan {
   readonly kind: 'analyze-table';
   /** NO_WRITE_TO_BINLOG, or LOCAL. */
   readonly isLocal: boolean;
@@ -398,7 +398,7 @@ export interface AnalyzeTable extends Span {
   readonly options: readonly { readonly name: string; readonly value: number }[];
 }
 
-export interface FlushStatement extends Span {
+export interface FlushStatement extends SourceSpan {
   readonly kind: 'flush';
   /** NO_WRITE_TO_BINLOG, or LOCAL. */
   readonly isLocal: boolean;
@@ -408,20 +408,20 @@ export interface FlushStatement extends Span {
   readonly lock: 'read lock' | 'for export' | undefined;
 }
 
-export interface ResetStatement extends Span {
+export interface ResetStatement extends SourceSpan {
   readonly kind: 'reset';
   /** 'master', 'binary logs and gtids', 'persist x' …, in lower case. */
   readonly target: string;
 }
 
-export interface PurgeBinaryLogs extends Span {
+export interface PurgeBinaryLogs extends SourceSpan {
   readonly kind: 'purge-binary-logs';
   readonly to: string | undefined;
   readonly before: Expression | undefined;
 }
 
 /** TiDB's BACKUP DATABASE and TABLE, RESTORE DATABASE and TABLE, BACKUP LOGS TO and STOP BACKUP LOGS. */
-export interface BackupStatement extends Span {
+export interface BackupStatement extends SourceSpan {
   readonly kind: 'backup';
   readonly action: 'backup' | 'restore' | 'ship-log' | 'stop-log';
   /** At most one of these lists has entries, and none for `DATABASE *`. Only RESTORE can give a new name. */
@@ -434,7 +434,7 @@ export interface BackupStatement extends Span {
 }
 
 /** BINLOG 'base64'. */
-export interface BinlogStatement extends Span {
+export interface BinlogStatement extends SourceSpan {
   readonly kind: 'binlog';
   readonly text: string;
 }
@@ -468,7 +468,7 @@ export type ReplicationCommand =
   | { readonly action: 'group-replication' };
 
 /** CHANGE REPLICATION SOURCE and FILTER, and START, STOP and RESET REPLICA. */
-export interface ReplicationStatement extends Span {
+export interface ReplicationStatement extends SourceSpan {
   readonly kind: 'replication';
   readonly command: ReplicationCommand;
   readonly channel: string | undefined;
@@ -503,7 +503,7 @@ export interface UserOptions {
   readonly resourceGroup?: string | undefined;
 }
 
-export interface CreateUser extends Span {
+export interface CreateUser extends SourceSpan {
   readonly kind: 'create-user';
   readonly ifNotExists: boolean;
   readonly users: readonly UserSpecification[];
@@ -511,7 +511,7 @@ export interface CreateUser extends Span {
   readonly options: UserOptions;
 }
 
-export interface AlterUser extends Span {
+export interface AlterUser extends SourceSpan {
   readonly kind: 'alter-user';
   readonly ifExists: boolean;
   readonly users: readonly UserSpecification[];
@@ -519,18 +519,18 @@ export interface AlterUser extends Span {
   readonly options: UserOptions;
 }
 
-export interface DropUser extends Span {
+export interface DropUser extends SourceSpan {
   readonly kind: 'drop-user';
   readonly ifExists: boolean;
   readonly accounts: readonly AccountName[];
 }
 
-export interface RenameUser extends Span {
+export interface RenameUser extends SourceSpan {
   readonly kind: 'rename-user';
   readonly renames: readonly { readonly from: AccountName; readonly to: AccountName }[];
 }
 
-export interface RoleStatement extends Span {
+export interface RoleStatement extends SourceSpan {
   readonly kind: 'create-role' | 'drop-role';
   /** IF NOT EXISTS or IF EXISTS. */
   readonly conditional: boolean;
@@ -550,7 +550,7 @@ export interface PrivilegeLevel {
   readonly name: string;
 }
 
-export interface GrantPrivileges extends Span {
+export interface GrantPrivileges extends SourceSpan {
   readonly kind: 'grant';
   readonly privileges: readonly Privilege[];
   readonly on: PrivilegeLevel;
@@ -560,7 +560,7 @@ export interface GrantPrivileges extends Span {
   readonly accountClauses: readonly string[];
 }
 
-export interface RevokePrivileges extends Span {
+export interface RevokePrivileges extends SourceSpan {
   readonly kind: 'revoke';
   readonly ifExists: boolean;
   /** For REVOKE ALL PRIVILEGES, GRANT OPTION, this is empty and `on` is undefined. */
@@ -570,14 +570,14 @@ export interface RevokePrivileges extends Span {
   readonly ignoreUnknownUser: boolean;
 }
 
-export interface GrantRoles extends Span {
+export interface GrantRoles extends SourceSpan {
   readonly kind: 'grant-roles';
   readonly roles: readonly AccountName[];
   readonly to: readonly AccountName[];
   readonly adminOption: boolean;
 }
 
-export interface RevokeRoles extends Span {
+export interface RevokeRoles extends SourceSpan {
   readonly kind: 'revoke-roles';
   readonly ifExists: boolean;
   readonly roles: readonly AccountName[];
@@ -586,7 +586,7 @@ export interface RevokeRoles extends Span {
 }
 
 /** GRANT PROXY and REVOKE PROXY. */
-export interface ProxyStatement extends Span {
+export interface ProxyGrantStatement extends SourceSpan {
   readonly kind: 'grant-proxy' | 'revoke-proxy';
   readonly proxied: AccountName;
   readonly accounts: readonly AccountName[];
@@ -609,17 +609,17 @@ export type AdminAction =
   | { readonly kind: 'why'; readonly subject: 'region' | 'store'; readonly id: number }
   | { readonly kind: 'other'; readonly text: string };
 
-export interface AdminStatement extends Span {
+export interface AdminStatement extends SourceSpan {
   readonly kind: 'admin';
   readonly action: AdminAction;
 }
 
 export type PlacementOption =
-  | { readonly name: (typeof PLACEMENT_TEXTS)[number]; readonly value: string }
-  | { readonly name: (typeof PLACEMENT_COUNTS)[number]; readonly value: number };
+  | { readonly name: (typeof PLACEMENT_STRING_OPTIONS)[number]; readonly value: string }
+  | { readonly name: (typeof REPLICA_COUNT_OPTIONS)[number]; readonly value: number };
 
 /** CREATE, ALTER and DROP PLACEMENT POLICY (TiDB). */
-export interface PlacementPolicyStatement extends Span {
+export interface PlacementPolicyStatement extends SourceSpan {
   readonly kind: 'placement-policy';
   readonly action: 'create' | 'alter' | 'drop';
   readonly orReplace: boolean;
@@ -630,7 +630,7 @@ export interface PlacementPolicyStatement extends Span {
 }
 
 /** SET CONFIG PD | TIKV | TIDB | 'host:port' name = value (TiDB). */
-export interface SetConfig extends Span {
+export interface SetConfig extends SourceSpan {
   readonly kind: 'set-config';
   /** `pd`, `tikv` …, or host:port. */
   readonly target: string;
@@ -640,7 +640,7 @@ export interface SetConfig extends Span {
 }
 
 /** SPLIT [PARTITION] TABLE t [INDEX i] BETWEEN … AND … REGIONS n | BY (…), (…). */
-export interface SplitStatement extends Span {
+export interface SplitStatement extends SourceSpan {
   readonly kind: 'split';
   readonly table: TableName;
   readonly partitions: readonly Identifier[];
@@ -659,7 +659,7 @@ export interface SplitStatement extends Span {
  * A statement that is recognised but rejected as not supported, such as CREATE SERVER, CREATE TABLESPACE or INSTALL
  * PLUGIN.
  */
-export interface OtherStatement extends Span {
+export interface UnparsedStatement extends SourceSpan {
   readonly kind: 'other';
   /** The leading words in upper case, e.g. 'CREATE TABLESPACE'. */
   readonly command: string;
@@ -690,10 +690,10 @@ export type UtilityStatement =
   | KillStatement
   | LockControl
   | LockTables
-  | OtherStatement
+  | UnparsedStatement
   | PlacementPolicyStatement
   | PrepareStatement
-  | ProxyStatement
+  | ProxyGrantStatement
   | PurgeBinaryLogs
   | QueryWatchStatement
   | RenameUser

@@ -8,10 +8,10 @@
  */
 
 import type { TypeName } from '../engine/index.ts';
-import type { PlainRows } from './plain-rows.ts';
+import type { LiteralInsertRows } from './plain-rows.ts';
 
 /** Byte offsets into the source text. */
-export interface Span {
+export interface SourceSpan {
   readonly start: number;
   readonly end: number;
 }
@@ -34,7 +34,7 @@ export type Expression =
   | ParameterMarker
   | ColumnReference
   | DefaultValue
-  | InsertedValue
+  | InsertValuesFunction
   | LogicalExpression
   | UnaryExpression
   | BinaryExpression
@@ -83,7 +83,7 @@ export type Literal =
   | BooleanLiteral
   | TemporalLiteral;
 
-export interface StringLiteral extends Span {
+export interface StringLiteral extends SourceSpan {
   readonly kind: 'string';
   /** The value with escapes resolved and adjacent literals joined. As in MySQL, `\%` and `\_` keep their backslash. */
   readonly value: string;
@@ -97,7 +97,7 @@ export interface StringLiteral extends Span {
 }
 
 /** An unsigned integer up to 2^64 − 1; a leading minus is a unary expression, so −2^63 stays exact. */
-export interface IntegerLiteral extends Span {
+export interface IntegerLiteral extends SourceSpan {
   readonly kind: 'integer';
   /** A number up to 2^53 − 1, else a bigint. */
   readonly value: number | bigint;
@@ -107,14 +107,14 @@ export interface IntegerLiteral extends Span {
 }
 
 /** Digits with a point, or an integer beyond 2^64 − 1: exact DECIMAL. */
-export interface DecimalLiteral extends Span {
+export interface DecimalLiteral extends SourceSpan {
   readonly kind: 'decimal';
   readonly text: string;
   readonly slot: number;
 }
 
 /** A number with an exponent: DOUBLE. */
-export interface FloatLiteral extends Span {
+export interface FloatLiteral extends SourceSpan {
   readonly kind: 'float';
   readonly value: number;
   readonly text: string;
@@ -122,7 +122,7 @@ export interface FloatLiteral extends Span {
 }
 
 /** x'…', 0x…, b'…', 0b…: a binary string that acts as an integer in numeric context. */
-export interface BytesLiteral extends Span {
+export interface BytesLiteral extends SourceSpan {
   readonly kind: 'bytes';
   readonly notation: 'hex' | 'bit';
   readonly bytes: Uint8Array;
@@ -130,29 +130,29 @@ export interface BytesLiteral extends Span {
   readonly slot: number;
 }
 
-export interface NullLiteral extends Span {
+export interface NullLiteral extends SourceSpan {
   readonly kind: 'null';
 }
 
-export interface BooleanLiteral extends Span {
+export interface BooleanLiteral extends SourceSpan {
   readonly kind: 'boolean';
   readonly value: boolean;
 }
 
 /** DATE'…', TIME'…', TIMESTAMP'…' and {d '…'}, {t '…'}, {ts '…'}; the value is not checked here. */
-export interface TemporalLiteral extends Span {
+export interface TemporalLiteral extends SourceSpan {
   readonly kind: 'temporal';
   readonly type: 'date' | 'time' | 'timestamp';
   readonly value: string;
 }
 
 /** A `?` placeholder. `index` counts from 0 in source order. */
-export interface ParameterMarker extends Span {
+export interface ParameterMarker extends SourceSpan {
   readonly kind: 'parameter';
   readonly index: number;
 }
 
-export interface ColumnReference extends Span {
+export interface ColumnReference extends SourceSpan {
   readonly kind: 'column';
   readonly schema: Identifier | undefined;
   readonly table: Identifier | undefined;
@@ -160,26 +160,26 @@ export interface ColumnReference extends Span {
 }
 
 /** DEFAULT as a value (column undefined) and DEFAULT(column). */
-export interface DefaultValue extends Span {
+export interface DefaultValue extends SourceSpan {
   readonly kind: 'default';
   readonly column: ColumnReference | undefined;
 }
 
 /** VALUES(column) in ON DUPLICATE KEY UPDATE. */
-export interface InsertedValue extends Span {
+export interface InsertValuesFunction extends SourceSpan {
   readonly kind: 'inserted-value';
   readonly column: ColumnReference;
 }
 
 /** Two or more operands; nested operands of the same operator are merged into one list. */
-export interface LogicalExpression extends Span {
+export interface LogicalExpression extends SourceSpan {
   readonly kind: 'logical';
   readonly operator: 'and' | 'or';
   readonly operands: readonly Expression[];
 }
 
 /** `!` is parsed as 'not'. As in MySQL, a unary plus creates no node. */
-export interface UnaryExpression extends Span {
+export interface UnaryExpression extends SourceSpan {
   readonly kind: 'unary';
   readonly operator: '-' | '~' | 'not';
   readonly operand: Expression;
@@ -205,7 +205,7 @@ export type BinaryOperator =
   | '||'
   | 'sounds like';
 
-export interface BinaryExpression extends Span {
+export interface BinaryExpression extends SourceSpan {
   readonly kind: 'binary';
   readonly operator: BinaryOperator;
   readonly left: Expression;
@@ -213,7 +213,7 @@ export interface BinaryExpression extends Span {
 }
 
 /** `left = ANY (query)`; SOME is ANY. */
-export interface QuantifiedComparison extends Span {
+export interface QuantifiedComparison extends SourceSpan {
   readonly kind: 'quantified';
   readonly operator: ComparisonOperator;
   readonly quantifier: 'any' | 'all';
@@ -221,21 +221,21 @@ export interface QuantifiedComparison extends Span {
   readonly query: QueryExpression;
 }
 
-export interface InList extends Span {
+export interface InList extends SourceSpan {
   readonly kind: 'in-list';
   readonly operand: Expression;
   readonly list: readonly Expression[];
   readonly negated: boolean;
 }
 
-export interface InSubquery extends Span {
+export interface InSubquery extends SourceSpan {
   readonly kind: 'in-subquery';
   readonly operand: Expression;
   readonly query: QueryExpression;
   readonly negated: boolean;
 }
 
-export interface BetweenExpression extends Span {
+export interface BetweenExpression extends SourceSpan {
   readonly kind: 'between';
   readonly operand: Expression;
   readonly low: Expression;
@@ -243,7 +243,7 @@ export interface BetweenExpression extends Span {
   readonly negated: boolean;
 }
 
-export interface LikeExpression extends Span {
+export interface LikeExpression extends SourceSpan {
   readonly kind: 'like';
   readonly operand: Expression;
   readonly pattern: Expression;
@@ -251,44 +251,44 @@ export interface LikeExpression extends Span {
   readonly negated: boolean;
 }
 
-export interface RegexpExpression extends Span {
+export interface RegexpExpression extends SourceSpan {
   readonly kind: 'regexp';
   readonly operand: Expression;
   readonly pattern: Expression;
   readonly negated: boolean;
 }
 
-export interface IsExpression extends Span {
+export interface IsExpression extends SourceSpan {
   readonly kind: 'is';
   readonly operand: Expression;
   readonly test: 'null' | 'true' | 'false' | 'unknown';
   readonly negated: boolean;
 }
 
-export interface MemberOfExpression extends Span {
+export interface MemberOfExpression extends SourceSpan {
   readonly kind: 'member-of';
   readonly operand: Expression;
   readonly array: Expression;
 }
 
 /** Two or more items: (a, b) or ROW(a, b). */
-export interface RowConstructor extends Span {
+export interface RowConstructor extends SourceSpan {
   readonly kind: 'row';
   readonly items: readonly Expression[];
 }
 
-export interface ExistsExpression extends Span {
+export interface ExistsExpression extends SourceSpan {
   readonly kind: 'exists';
   readonly query: QueryExpression;
 }
 
 /** A query in parentheses used as a value or row. */
-export interface ScalarSubquery extends Span {
+export interface ScalarSubquery extends SourceSpan {
   readonly kind: 'subquery';
   readonly query: QueryExpression;
 }
 
-export interface CaseExpression extends Span {
+export interface CaseExpression extends SourceSpan {
   readonly kind: 'case';
   readonly operand: Expression | undefined;
   readonly branches: readonly { readonly when: Expression; readonly result: Expression }[];
@@ -336,7 +336,7 @@ export interface CastType {
 }
 
 /** CAST(operand AS type), CONVERT(operand, type), BINARY operand. */
-export interface CastExpression extends Span {
+export interface CastExpression extends SourceSpan {
   readonly kind: 'cast';
   readonly operand: Expression;
   readonly type: CastType;
@@ -344,14 +344,14 @@ export interface CastExpression extends Span {
   readonly timeZone: string | undefined;
 }
 
-export interface ConvertUsing extends Span {
+export interface ConvertUsing extends SourceSpan {
   readonly kind: 'convert-using';
   readonly operand: Expression;
   /** The name in lower case. */
   readonly charset: string;
 }
 
-export interface CollateExpression extends Span {
+export interface CollateExpression extends SourceSpan {
   readonly kind: 'collate';
   readonly operand: Expression;
   /** The name in lower case. */
@@ -364,7 +364,7 @@ export interface CollateExpression extends Span {
  * becomes 'locate'(a, b), and SUBSTR, SUBSTRING and MID with FROM … FOR become 'substring'(a, from, for). `a MOD b` is
  * the operator '%'.
  */
-export interface FunctionCall extends Span {
+export interface FunctionCall extends SourceSpan {
   readonly kind: 'call';
   /** For stored functions: db.f(…). */
   readonly schema: Identifier | undefined;
@@ -372,7 +372,7 @@ export interface FunctionCall extends Span {
   readonly args: readonly Expression[];
 }
 
-export interface TrimFunction extends Span {
+export interface TrimFunction extends SourceSpan {
   readonly kind: 'trim';
   readonly side: 'both' | 'leading' | 'trailing';
   /** Undefined means spaces. */
@@ -402,14 +402,14 @@ export type IntervalUnit =
   | 'day_hour'
   | 'year_month';
 
-export interface ExtractFunction extends Span {
+export interface ExtractFunction extends SourceSpan {
   readonly kind: 'extract';
   readonly unit: IntervalUnit;
   readonly operand: Expression;
 }
 
 /** TIMESTAMPADD(unit, left, right) and TIMESTAMPDIFF(unit, left, right). */
-export interface TimestampFunction extends Span {
+export interface TimestampFunction extends SourceSpan {
   readonly kind: 'timestamp-function';
   readonly name: 'timestampadd' | 'timestampdiff';
   readonly unit: IntervalUnit;
@@ -418,7 +418,7 @@ export interface TimestampFunction extends Span {
 }
 
 /** `d + INTERVAL n unit`, DATE_ADD and ADDDATE, and the corresponding subtractions. */
-export interface DateArithmetic extends Span {
+export interface DateArithmetic extends SourceSpan {
   readonly kind: 'date-arithmetic';
   readonly operator: '+' | '-';
   readonly operand: Expression;
@@ -427,43 +427,43 @@ export interface DateArithmetic extends Span {
 }
 
 /** CHAR(65, 66 USING utf8mb4). */
-export interface CharFunction extends Span {
+export interface CharFunction extends SourceSpan {
   readonly kind: 'char';
   readonly args: readonly Expression[];
   readonly charset: string | undefined;
 }
 
-export interface WeightStringFunction extends Span {
+export interface WeightStringFunction extends SourceSpan {
   readonly kind: 'weight-string';
   readonly operand: Expression;
   readonly as: 'char' | 'binary' | undefined;
   readonly length: number | undefined;
 }
 
-export type JsonResponse =
+export type JsonOnEmptyOrError =
   | { readonly kind: 'null' }
   | { readonly kind: 'error' }
   | { readonly kind: 'default'; readonly value: Expression };
 
 /** JSON_VALUE(document, path RETURNING type … ON EMPTY … ON ERROR). */
-export interface JsonValueFunction extends Span {
+export interface JsonValueFunction extends SourceSpan {
   readonly kind: 'json-value';
   readonly document: Expression;
   readonly path: Expression;
   readonly returning: CastType | undefined;
-  readonly onEmpty: JsonResponse | undefined;
-  readonly onError: JsonResponse | undefined;
+  readonly onEmpty: JsonOnEmptyOrError | undefined;
+  readonly onError: JsonOnEmptyOrError | undefined;
 }
 
 /** `column->'$.path'`, `column->>'$.path'` (unquote). */
-export interface JsonExtractOperator extends Span {
+export interface JsonExtractOperator extends SourceSpan {
   readonly kind: 'json-extract';
   readonly column: ColumnReference;
   readonly path: StringLiteral;
   readonly unquote: boolean;
 }
 
-export interface MatchAgainst extends Span {
+export interface MatchAgainst extends SourceSpan {
   readonly kind: 'match';
   readonly columns: readonly ColumnReference[];
   readonly against: Expression;
@@ -491,7 +491,7 @@ export type AggregateName =
   | 'approx_count_distinct'
   | 'approx_percentile';
 
-export interface AggregateFunction extends Span {
+export interface AggregateFunction extends SourceSpan {
   readonly kind: 'aggregate';
   readonly name: AggregateName;
   readonly distinct: boolean;
@@ -505,7 +505,7 @@ export interface AggregateFunction extends Span {
   readonly over: Window | undefined;
 }
 
-export interface WindowFunction extends Span {
+export interface WindowFunction extends SourceSpan {
   readonly kind: 'window-function';
   readonly name:
     | 'row_number'
@@ -527,7 +527,7 @@ export interface WindowFunction extends Span {
 }
 
 /** @name, as written; MySQL compares these names without regard to case. */
-export interface UserVariable extends Span {
+export interface UserVariable extends SourceSpan {
   readonly kind: 'user-variable';
   readonly name: string;
 }
@@ -535,7 +535,7 @@ export interface UserVariable extends Span {
 export type VariableScope = 'global' | 'session' | 'persist' | 'persist_only';
 
 /** @@name, @@session.name; `name` in lower case, with a dot for structured variables (`hot.key_buffer_size`). */
-export interface SystemVariable extends Span {
+export interface SystemVariable extends SourceSpan {
   readonly kind: 'system-variable';
   /** LOCAL is parsed as 'session'. */
   readonly scope: VariableScope | undefined;
@@ -543,7 +543,7 @@ export interface SystemVariable extends Span {
 }
 
 /** `@name := value`. */
-export interface VariableAssignment extends Span {
+export interface VariableAssignment extends SourceSpan {
   readonly kind: 'variable-assignment';
   readonly name: string;
   readonly value: Expression;
@@ -593,7 +593,7 @@ export interface NamedWindow {
  * A query body with its WITH, ORDER BY, LIMIT, locking and INTO clauses. Redundant parentheses are removed, so a nested
  * QueryExpression appears as `body` or as an operand only if it has clauses of its own.
  */
-export interface QueryExpression extends Span {
+export interface QueryExpression extends SourceSpan {
   readonly kind: 'query';
   readonly with: WithClause | undefined;
   readonly body: QueryBody;
@@ -606,7 +606,7 @@ export interface QueryExpression extends Span {
 export type QueryBody = Select | SetOperation | ValuesRows | TableQuery | QueryExpression;
 
 /** UNION, EXCEPT or INTERSECT. The tree reflects that INTERSECT binds tighter than the other two. */
-export interface SetOperation extends Span {
+export interface SetOperation extends SourceSpan {
   readonly kind: 'set-operation';
   readonly operator: 'union' | 'except' | 'intersect';
   readonly all: boolean;
@@ -615,13 +615,13 @@ export interface SetOperation extends Span {
 }
 
 /** VALUES ROW(…), ROW(…). */
-export interface ValuesRows extends Span {
+export interface ValuesRows extends SourceSpan {
   readonly kind: 'values';
   readonly rows: readonly (readonly Expression[])[];
 }
 
 /** TABLE t. */
-export interface TableQuery extends Span {
+export interface TableQuery extends SourceSpan {
   readonly kind: 'table-query';
   readonly table: TableName;
 }
@@ -638,7 +638,7 @@ export interface CommonTableExpression {
   readonly query: QueryExpression;
 }
 
-export interface Select extends Span {
+export interface Select extends SourceSpan {
   readonly kind: 'select';
   readonly hints: readonly Hint[];
   readonly distinct: boolean;
@@ -678,7 +678,7 @@ export interface SelectExpression {
 }
 
 /** `*`, `t.*`, `db.t.*`. */
-export interface SelectWildcard extends Span {
+export interface SelectWildcard extends SourceSpan {
   readonly kind: 'wildcard';
   readonly schema: Identifier | undefined;
   readonly table: Identifier | undefined;
@@ -718,7 +718,7 @@ export type IntoClause =
       readonly kind: 'outfile';
       readonly file: string;
       readonly charset: string | undefined;
-      readonly format: DataFormat;
+      readonly format: DelimitedFileFormat;
     }
   | { readonly kind: 'dumpfile'; readonly file: string }
   /** INTO OUTFILE … FORMAT PARQUET. */
@@ -731,7 +731,7 @@ export interface LocalVariable {
 }
 
 /** The FIELDS and LINES clauses of LOAD DATA and INTO OUTFILE. Undefined means MySQL's default. */
-export interface DataFormat {
+export interface DelimitedFileFormat {
   readonly fieldsTerminatedBy: string | undefined;
   readonly fieldsEnclosedBy: string | undefined;
   readonly fieldsOptionallyEnclosed: boolean;
@@ -744,7 +744,7 @@ export interface DataFormat {
 
 export type TableReference = BaseTable | DerivedTable | JsonTable | Join;
 
-export interface BaseTable extends Span {
+export interface BaseTable extends SourceSpan {
   readonly kind: 'table';
   readonly table: TableName;
   readonly alias: Identifier | undefined;
@@ -767,7 +767,7 @@ export interface IndexHint {
   readonly indexes: readonly Identifier[];
 }
 
-export interface DerivedTable extends Span {
+export interface DerivedTable extends SourceSpan {
   readonly kind: 'derived-table';
   readonly query: QueryExpression;
   readonly alias: Identifier;
@@ -775,7 +775,7 @@ export interface DerivedTable extends Span {
   readonly lateral: boolean;
 }
 
-export interface JsonTable extends Span {
+export interface JsonTable extends SourceSpan {
   readonly kind: 'json-table';
   readonly document: Expression;
   readonly path: string;
@@ -790,13 +790,13 @@ export type JsonTableColumn =
       readonly name: Identifier;
       readonly type: DataType;
       readonly path: string;
-      readonly onEmpty: JsonResponse | undefined;
-      readonly onError: JsonResponse | undefined;
+      readonly onEmpty: JsonOnEmptyOrError | undefined;
+      readonly onError: JsonOnEmptyOrError | undefined;
     }
   | { readonly kind: 'nested'; readonly path: string; readonly columns: readonly JsonTableColumn[] };
 
 /** Joins without condition are CROSS; a parenthesised comma list is a chain of cross joins. */
-export interface Join extends Span {
+export interface Join extends SourceSpan {
   readonly kind: 'join';
   readonly type: 'inner' | 'cross' | 'left' | 'right' | 'full' | 'straight';
   readonly natural: boolean;
@@ -840,7 +840,7 @@ export interface Assignment {
 }
 
 /** INSERT and REPLACE. INSERT … SET is represented as a column list with one row. */
-export interface Insert extends Span {
+export interface Insert extends SourceSpan {
   readonly kind: 'insert';
   readonly hints: readonly Hint[];
   readonly replace: boolean;
@@ -860,10 +860,14 @@ export type InsertSource =
    * A row may be empty, as in VALUES (), and its items may be `DefaultValue`. The rows in `plain` precede `rows`; see
    * `ParseOptions.passesPlainRows`.
    */
-  | { readonly kind: 'rows'; readonly plain: PlainRows | undefined; readonly rows: readonly (readonly Expression[])[] }
+  | {
+      readonly kind: 'rows';
+      readonly plain: LiteralInsertRows | undefined;
+      readonly rows: readonly (readonly Expression[])[];
+    }
   | { readonly kind: 'query'; readonly query: QueryExpression };
 
-export interface Update extends Span {
+export interface Update extends SourceSpan {
   readonly kind: 'update';
   readonly with: WithClause | undefined;
   readonly hints: readonly Hint[];
@@ -877,7 +881,7 @@ export interface Update extends Span {
   readonly limit: Limit | undefined;
 }
 
-export interface Delete extends Span {
+export interface Delete extends SourceSpan {
   readonly kind: 'delete';
   readonly with: WithClause | undefined;
   readonly hints: readonly Hint[];
@@ -892,7 +896,7 @@ export interface Delete extends Span {
   readonly limit: Limit | undefined;
 }
 
-export interface LoadData extends Span {
+export interface LoadData extends SourceSpan {
   readonly kind: 'load-data';
   readonly format: 'data' | 'xml' | 'parquet';
   readonly local: boolean;
@@ -902,7 +906,7 @@ export interface LoadData extends Span {
   readonly table: TableName;
   readonly partitions: readonly Identifier[];
   readonly charset: string | undefined;
-  readonly fields: DataFormat;
+  readonly fields: DelimitedFileFormat;
   /** LOAD XML … ROWS IDENTIFIED BY. */
   readonly rowsIdentifiedBy: string | undefined;
   readonly ignoreLines: number;

@@ -6,7 +6,7 @@
 import type { BindingStatement } from './ast-utility.ts';
 import { ResourceParser } from './resource-parser.ts';
 
-export const BINDABLE_STARTS = ['SELECT', 'WITH', '(', 'INSERT', 'REPLACE', 'UPDATE', 'DELETE'] as const;
+export const BINDABLE_FIRST_TOKENS = ['SELECT', 'WITH', '(', 'INSERT', 'REPLACE', 'UPDATE', 'DELETE'] as const;
 
 export abstract class BindingParser extends ResourceParser {
   /** Parses the rest of CREATE BINDING or DROP BINDING. Returns undefined for any other statement. */
@@ -15,10 +15,11 @@ export abstract class BindingParser extends ResourceParser {
     if (!this.peekIs(at, 'BINDING') || this.peekIs(at + 1, 'FROM')) return undefined;
     const scope = this.is('GLOBAL') ? 'global' : 'session';
     this.index += at + 1;
-    if (action === 'drop') return { kind: 'binding', action, scope, target: this.#target(), start, end: this.end };
-    const original = this.accept('FOR') ? this.#statementText() : undefined;
+    if (action === 'drop')
+      return { kind: 'binding', action, scope, target: this.#parseDigestOrStatement(), start, end: this.end };
+    const original = this.accept('FOR') ? this.#parseStatementText() : undefined;
     this.expect('USING');
-    const hinted = this.#statementText();
+    const hinted = this.#parseStatementText();
     return { kind: 'binding', action, scope, original: original ?? hinted, hinted, start, end: this.end };
   }
 
@@ -29,25 +30,25 @@ export abstract class BindingParser extends ResourceParser {
     if (status !== 'ENABLED' && status !== 'DISABLED') return undefined;
     this.index += 3;
     const action = status === 'ENABLED' ? 'enable' : 'disable';
-    return { kind: 'binding', action, scope: 'global', target: this.#target(), start, end: this.end };
+    return { kind: 'binding', action, scope: 'global', target: this.#parseDigestOrStatement(), start, end: this.end };
   }
 
-  #target(): { readonly digest: string } | { readonly text: string } {
+  #parseDigestOrStatement(): { readonly digest: string } | { readonly text: string } {
     this.expect('FOR');
     if (this.is('SQL') && this.wordAt(1) === 'DIGEST') {
       this.index += 2;
       return { digest: this.stringText() };
     }
-    const text = this.#statementText();
+    const text = this.#parseStatementText();
     // A statement has only one binding, so the hinted statement adds nothing.
-    if (this.accept('USING')) this.#statementText();
+    if (this.accept('USING')) this.#parseStatementText();
     return { text };
   }
 
   /** Reads up to the end, or up to a USING after which the statement begins again. */
-  #statementText(): string {
+  #parseStatementText(): string {
     const { start } = this;
-    const first = this.expectOneOf(...BINDABLE_STARTS);
+    const first = this.expectOneOf(...BINDABLE_FIRST_TOKENS);
     const startsAgain = (): boolean =>
       this.is('USING') && this.peekIs(1, first) && (first !== '(' || this.isQueryAt(this.index + 1));
     while (!this.atEnd && !startsAgain()) this.index++;

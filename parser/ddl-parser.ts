@@ -25,13 +25,13 @@ import type {
 import type { EventDefinition, ProgramDefinition, RoutineCharacteristics } from './ast-program.ts';
 import type { AnalyzeTable, TableMaintenance } from './ast-utility.ts';
 import { isFunctionKeyword } from './function-names.ts';
-import type { DefinitionStatement } from './statement.ts';
+import type { DdlStatement } from './statement.ts';
 import type { Mutable } from './token-reader.ts';
 
 type ProgramType = CreateProgram['type'];
 
 /** The clauses between CREATE and the object type. */
-interface CreatePrefix {
+interface CreateModifiers {
   readonly orReplace: boolean;
   readonly algorithm: CreateView['algorithm'];
   readonly definer: AccountName | undefined;
@@ -47,25 +47,25 @@ export abstract class DdlParser extends AlterTableParser {
   /* ------------------------------------------------------------------ CREATE */
 
   /** Parses the rest of a CREATE of a schema object. Returns undefined, without advancing, for any other object. */
-  protected createObject(start: number): DefinitionStatement | undefined {
+  protected createObject(start: number): DdlStatement | undefined {
     if (this.acceptOneOf('DATABASE', 'SCHEMA') !== undefined) {
       const ifNotExists = this.ifNotExists();
       const name = this.identifier();
       return { kind: 'create-database', ifNotExists, name, options: this.databaseOptions(), start, end: this.end };
     }
-    if (this.is('TABLE') || (this.is('TEMPORARY') && this.peekIs(1, 'TABLE'))) return this.#createTable(start);
+    if (this.is('TABLE') || (this.is('TEMPORARY') && this.peekIs(1, 'TABLE'))) return this.#parseCreateTable(start);
     if (this.is('GLOBAL') && this.peekIs(1, 'TEMPORARY')) {
       this.index++;
       this.clause(this.index - 1, 'extension');
-      return this.#createTable(start);
+      return this.#parseCreateTable(start);
     }
     if (this.isAny('INDEX', 'UNIQUE', 'FULLTEXT', 'SPATIAL', 'VECTOR') && !this.#isSpatialReference)
-      return this.#createIndex(start);
-    if (this.is('SEQUENCE')) return this.#sequence(start, 'create');
+      return this.#parseCreateIndex(start);
+    if (this.is('SEQUENCE')) return this.#parseSequenceStatement(start, 'create');
     if (
       this.isAny('OR', 'ALGORITHM', 'DEFINER', 'SQL', 'VIEW', 'PROCEDURE', 'FUNCTION', 'TRIGGER', 'EVENT', 'AGGREGATE')
     ) {
-      return this.#createWithPrefix(start);
+      return this.#parseCreateWithModifiers(start);
     }
     return undefined;
   }
@@ -110,21 +110,21 @@ export abstract class DdlParser extends AlterTableParser {
     if (isFunctionKeyword(word)) throw this.unexpected();
   }
 
-  #createTable(start: number): CreateTable | CreateTableLike {
+  #parseCreateTable(start: number): CreateTable | CreateTableLike {
     const temporary = this.accept('TEMPORARY');
     this.expect('TABLE');
     const ifNotExists = this.ifNotExists();
     if (this.peekIs(1, '(') && (this.touchesNext || this.mode.ignoreSpace)) this.#refuseFunctionKeyword();
     const table = this.tableName();
-    const like = this.#like();
+    const like = this.#parseLikeTable();
     if (like !== undefined) {
       return { kind: 'create-table-like', temporary, ifNotExists, table, like, start, end: this.end };
     }
-    const { columns, constraints } = this.#elements();
+    const { columns, constraints } = this.#parseTableElements();
     const options = this.tableOptions();
     const partitioning = this.is('PARTITION') ? this.partitioning() : undefined;
-    const deletesRowsOnCommit = this.#onCommit() === 'DELETE';
-    const as = this.#tableSelect();
+    const deletesRowsOnCommit = this.#parseOnCommitClause() === 'DELETE';
+    const as = this.#parseTableSelect();
     if (columns.length === 0 && as === undefined) throw this.unexpected();
     return {
       kind: 'create-table',
@@ -143,7 +143,7 @@ export abstract class DdlParser extends AlterTableParser {
   }
 
   /** Parses TiDB's ON COMMIT DELETE ROWS or ON COMMIT PRESERVE ROWS. */
-  #onCommit(): 'DELETE' | 'PRESERVE' | undefined {
+  #parseOnCommitClause(): 'DELETE' | 'PRESERVE' | undefined {
     const from = this.index;
     if (!this.acceptAll('ON', 'COMMIT')) return undefined;
     const word = this.expectOneOf('DELETE', 'PRESERVE');
@@ -153,7 +153,7 @@ export abstract class DdlParser extends AlterTableParser {
   }
 
   /** Parses an optional LIKE t or (LIKE t). */
-  #like(): TableName | undefined {
+  #parseLikeTable(): TableName | undefined {
     if (this.accept('LIKE')) return this.tableName();
     if (!this.acceptAll('(', 'LIKE')) return undefined;
     const like = this.tableName();
@@ -161,7 +161,10 @@ export abstract class DdlParser extends AlterTableParser {
     return like;
   }
 
-  #elements(): { readonly columns: readonly ColumnDefinition[]; readonly constraints: readonly TableConstraint[] } {
+  #parseTableElements(): {
+    readonly columns: readonly ColumnDefinition[];
+    readonly constraints: readonly TableConstraint[];
+  } {
     const columns: ColumnDefinition[] = [];
     const constraints: TableConstraint[] = [];
     if (this.isQueryAt(this.index) || !this.accept('(')) return { columns, constraints };
@@ -173,7 +176,7 @@ export abstract class DdlParser extends AlterTableParser {
     return { columns, constraints };
   }
 
-  #tableSelect(): CreateTable['as'] {
+  #parseTableSelect(): CreateTable['as'] {
     const duplicates = this.acceptKeyword('IGNORE', 'REPLACE');
     const hasAs = this.accept('AS');
     const isQuery = this.isAny('SELECT', 'WITH', 'VALUES', 'TABLE', '(');
@@ -181,7 +184,7 @@ export abstract class DdlParser extends AlterTableParser {
     return { duplicates, query: this.query() };
   }
 
-  #createIndex(start: number): CreateIndex {
+  #parseCreateIndex(start: number): CreateIndex {
     const type = this.acceptKeyword('UNIQUE', 'FULLTEXT', 'SPATIAL', 'VECTOR') ?? 'index';
     if (type === 'vector') this.clause(this.index - 1, 'extension');
     this.expect('INDEX');
@@ -196,7 +199,7 @@ export abstract class DdlParser extends AlterTableParser {
     return { kind: 'create-index', type, ifNotExists, name, table, parts, options, ...modifiers, start, end: this.end };
   }
 
-  #createWithPrefix(start: number): DefinitionStatement {
+  #parseCreateWithModifiers(start: number): DdlStatement {
     const prefix = this.createPrefix();
     if (this.accept('VIEW')) return this.createView(start, prefix.orReplace ? 'create or replace' : 'create', prefix);
     this.accept('AGGREGATE');
@@ -221,11 +224,11 @@ export abstract class DdlParser extends AlterTableParser {
     };
   }
 
-  protected createPrefix(): CreatePrefix {
+  protected createPrefix(): CreateModifiers {
     const orReplace = this.acceptAll('OR', 'REPLACE');
-    let algorithm: CreatePrefix['algorithm'];
+    let algorithm: CreateModifiers['algorithm'];
     let definer: AccountName | undefined;
-    let security: CreatePrefix['security'];
+    let security: CreateModifiers['security'];
     for (;;) {
       if (this.accept('ALGORITHM')) {
         this.expect('=');
@@ -239,7 +242,7 @@ export abstract class DdlParser extends AlterTableParser {
     }
   }
 
-  protected createView(start: number, mode: CreateView['mode'], prefix: CreatePrefix): CreateView {
+  protected createView(start: number, mode: CreateView['mode'], prefix: CreateModifiers): CreateView {
     const ifNotExists = mode === 'create' && this.ifNotExists();
     const view = this.tableName();
     const columns = this.optionalIdentifiersInParentheses();
@@ -270,7 +273,7 @@ export abstract class DdlParser extends AlterTableParser {
   /* ------------------------------------------------------------------ ALTER */
 
   /** Parses the rest of an ALTER of a schema object. Returns undefined, without advancing, for any other object. */
-  protected alterObject(start: number): DefinitionStatement | AnalyzeTable | TableMaintenance | undefined {
+  protected alterObject(start: number): DdlStatement | AnalyzeTable | TableMaintenance | undefined {
     switch (this.symbol) {
       case 'TABLE':
         return this.alterTable(start);
@@ -285,17 +288,17 @@ export abstract class DdlParser extends AlterTableParser {
         return { kind: 'alter-database', name, options, ...replicas, start, end: this.end };
       }
       case 'SEQUENCE':
-        return this.#sequence(start, 'alter');
+        return this.#parseSequenceStatement(start, 'alter');
       case 'PROCEDURE':
       case 'FUNCTION':
-        return this.#alterProgram(start, undefined);
+        return this.#parseAlterProgram(start, undefined);
       case 'ALGORITHM':
       case 'DEFINER':
       case 'SQL':
       case 'VIEW':
       case 'EVENT': {
         const prefix = this.createPrefix();
-        if (this.is('EVENT')) return this.#alterProgram(start, prefix.definer);
+        if (this.is('EVENT')) return this.#parseAlterProgram(start, prefix.definer);
         this.expect('VIEW');
         return this.createView(start, 'alter', prefix);
       }
@@ -304,7 +307,7 @@ export abstract class DdlParser extends AlterTableParser {
     }
   }
 
-  #alterProgram(start: number, definer: AccountName | undefined): AlterProgram {
+  #parseAlterProgram(start: number, definer: AccountName | undefined): AlterProgram {
     const type = this.expectKeyword('PROCEDURE', 'FUNCTION', 'EVENT');
     const name = this.tableName();
     const from = this.start;
@@ -317,7 +320,7 @@ export abstract class DdlParser extends AlterTableParser {
   /* ------------------------------------------------------------------ DROP, RENAME, TRUNCATE */
 
   /** Parses the rest of a DROP of a schema object. Returns undefined, without advancing, for any other object. */
-  protected dropObject(start: number): DefinitionStatement | undefined {
+  protected dropObject(start: number): DdlStatement | undefined {
     switch (this.symbol) {
       case 'DATABASE':
       case 'SCHEMA': {
@@ -328,7 +331,7 @@ export abstract class DdlParser extends AlterTableParser {
       case 'TEMPORARY':
       case 'TABLE':
       case 'TABLES':
-        return this.#dropTable(start);
+        return this.#parseDropTable(start);
       case 'VIEW': {
         this.index++;
         const ifExists = this.ifExists();
@@ -348,15 +351,15 @@ export abstract class DdlParser extends AlterTableParser {
       case 'FUNCTION':
       case 'TRIGGER':
       case 'EVENT':
-        return this.#dropProgram(start);
+        return this.#parseDropProgram(start);
       case 'SEQUENCE':
-        return this.#sequence(start, 'drop');
+        return this.#parseSequenceStatement(start, 'drop');
       default:
         return undefined;
     }
   }
 
-  #dropTable(start: number): DropTable {
+  #parseDropTable(start: number): DropTable {
     const temporary = this.accept('TEMPORARY');
     this.expectOneOf('TABLE', 'TABLES');
     const ifExists = this.ifExists();
@@ -365,7 +368,7 @@ export abstract class DdlParser extends AlterTableParser {
     return { kind: 'drop-table', temporary, ifExists, tables, start, end: this.end };
   }
 
-  #dropProgram(start: number): DropProgram {
+  #parseDropProgram(start: number): DropProgram {
     const type = this.expectKeyword('PROCEDURE', 'FUNCTION', 'TRIGGER', 'EVENT');
     const ifExists = this.ifExists();
     return { kind: 'drop-program', type, ifExists, name: this.tableName(), start, end: this.end };
@@ -387,7 +390,7 @@ export abstract class DdlParser extends AlterTableParser {
 
   /* ------------------------------------------------------------------ sequences */
 
-  #sequence(start: number, action: SequenceStatement['action']): SequenceStatement {
+  #parseSequenceStatement(start: number, action: SequenceStatement['action']): SequenceStatement {
     this.expect('SEQUENCE');
     this.ifNotExists();
     this.ifExists();

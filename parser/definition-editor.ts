@@ -11,7 +11,7 @@ import type { Statement } from './statement.ts';
 import { StatementParser } from './statement-parser.ts';
 import { sourceText, type TokenList } from './tokens.ts';
 
-export class DefinitionEditor {
+export class DdlTextEditor {
   /** The nodes of this tree are the keys for `replace` and `append`. */
   readonly statement: Statement;
   /** The first piece of syntax at which MySQL 8.0 would stop with a syntax error, if there is any. */
@@ -19,9 +19,9 @@ export class DefinitionEditor {
   readonly #tokens: TokenList;
   readonly #clauses: Clause[] = [];
   /** Indexes of the tokens that are left out. */
-  readonly #omitted = new Set<number>();
+  readonly #omittedTokens = new Set<number>();
   /** Text to write after a token, by the token's index. */
-  readonly #inserted = new Map<number, string>();
+  readonly #insertedTextByToken = new Map<number, string>();
 
   /** Throws the same errors as `parse`. */
   constructor(text: string, mode: ParserMode, { keepsExtensions = false } = {}) {
@@ -36,12 +36,12 @@ export class DefinitionEditor {
   }
 
   get isEdited(): boolean {
-    return this.#omitted.size > 0 || this.#inserted.size > 0;
+    return this.#omittedTokens.size > 0 || this.#insertedTextByToken.size > 0;
   }
 
   omit(key: ClauseKey): void {
     for (const { from, to } of this.#find(key)) {
-      for (let i = from; i < to; i++) this.#omitted.add(i);
+      for (let i = from; i < to; i++) this.#omittedTokens.add(i);
     }
   }
 
@@ -51,7 +51,7 @@ export class DefinitionEditor {
   }
 
   append(key: ClauseKey, text: string): void {
-    for (const { to } of this.#find(key)) this.#inserted.set(to - 1, sourceOf(` ${text} `));
+    for (const { to } of this.#find(key)) this.#insertedTextByToken.set(to - 1, sourceOf(` ${text} `));
   }
 
   /** Gives MySQL a binary string for each VECTOR type, which follows in a comment that only Shoal executes. */
@@ -62,9 +62,9 @@ export class DefinitionEditor {
       ['vector-cast', 'BINARY'],
     ] as const) {
       for (const { from, to } of this.#find(key)) {
-        if (this.#omitted.has(from)) continue;
+        if (this.#omittedTokens.has(from)) continue;
         const words = starts.slice(from, to).map((start, i) => source.slice(start, ends[from + i]));
-        this.#inserted.set(to - 1, ` ${replacement} /*T![vector] ${words.join('')} */ `);
+        this.#insertedTextByToken.set(to - 1, ` ${replacement} /*T![vector] ${words.join('')} */ `);
       }
       this.omit(key);
     }
@@ -78,12 +78,12 @@ export class DefinitionEditor {
       if (isInTidbComment(source, start)) continue;
       let words = '';
       for (let i = from; i < to; i++) {
-        this.#omitted.add(i);
+        this.#omittedTokens.add(i);
         words += (i > from && starts[i] !== ends[i - 1] ? ' ' : '') + source.slice(starts[i], ends[i]);
       }
       // Executable comments do not nest, and mysqldump puts the body of an event into one.
       const isNested = source.lastIndexOf('/*!', start) > source.lastIndexOf('*/', start);
-      this.#inserted.set(to - 1, isNested ? `*/ /*T! ${words} */ /*! ` : `/*T! ${words} */`);
+      this.#insertedTextByToken.set(to - 1, isNested ? `*/ /*T! ${words} */ /*! ` : `/*T! ${words} */`);
     }
   }
 
@@ -91,26 +91,28 @@ export class DefinitionEditor {
   prependActions(actions: readonly string[]): void {
     const [table] = this.#find('altered-table');
     if (table === undefined || actions.length === 0) return;
-    this.#omitLeftovers();
+    this.#omitDanglingSyntax();
     const { symbols } = this.#tokens;
-    const next = symbols.findIndex((_, i) => i >= table.to && (!this.#omitted.has(i) || this.#inserted.has(i)));
+    const next = symbols.findIndex(
+      (_, i) => i >= table.to && (!this.#omittedTokens.has(i) || this.#insertedTextByToken.has(i)),
+    );
     const endsList = next === symbols.length - 1 || /^(;|PARTITION|REMOVE)$/.test(symbols[next] ?? '');
-    const earlier = this.#inserted.get(table.to - 1) ?? ' ';
-    this.#inserted.set(table.to - 1, earlier + sourceOf(`${actions.join(', ')}${endsList ? '' : ','} `));
+    const earlier = this.#insertedTextByToken.get(table.to - 1) ?? ' ';
+    this.#insertedTextByToken.set(table.to - 1, earlier + sourceOf(`${actions.join(', ')}${endsList ? '' : ','} `));
   }
 
   toString(): string {
     const { source, starts, ends } = this.#tokens;
-    this.#omitLeftovers();
+    this.#omitDanglingSyntax();
     let text = '';
     let from = 0;
     const write = (part: string): void => {
       text += text.endsWith(' ') ? part.replace(/^ +/, '') : part;
     };
     for (const [i, end] of ends.entries()) {
-      if (!this.#omitted.has(i) && !this.#inserted.has(i)) continue;
-      write(source.slice(from, this.#omitted.has(i) ? starts[i] : end));
-      write(this.#inserted.get(i) ?? ' ');
+      if (!this.#omittedTokens.has(i) && !this.#insertedTextByToken.has(i)) continue;
+      write(source.slice(from, this.#omittedTokens.has(i) ? starts[i] : end));
+      write(this.#insertedTextByToken.get(i) ?? ' ');
       from = end;
     }
     write(source.slice(from));
@@ -122,16 +124,17 @@ export class DefinitionEditor {
   }
 
   /** Omits the commas that no longer separate anything, and `ADD [COLUMN] ( )`. */
-  #omitLeftovers(): void {
+  #omitDanglingSyntax(): void {
     const { symbols } = this.#tokens;
     const first = this.#find('altered-table')[0]?.to ?? 0;
     const kept: number[] = [];
-    const last = (): string | undefined => (this.#inserted.has(kept.at(-1) ?? -1) ? '' : symbols[kept.at(-1) ?? -1]);
-    const dropLast = (): void => void this.#omitted.add(kept.pop() ?? -1);
+    const last = (): string | undefined =>
+      this.#insertedTextByToken.has(kept.at(-1) ?? -1) ? '' : symbols[kept.at(-1) ?? -1];
+    const dropLast = (): void => void this.#omittedTokens.add(kept.pop() ?? -1);
     for (let i = first; i < symbols.length; i++) {
       const symbol = symbols[i];
-      if (this.#omitted.has(i)) {
-        if (this.#inserted.has(i)) kept.push(i);
+      if (this.#omittedTokens.has(i)) {
+        if (this.#insertedTextByToken.has(i)) kept.push(i);
         continue;
       }
       const endsList =
@@ -143,7 +146,7 @@ export class DefinitionEditor {
         dropLast();
       }
       const isStrayComma = symbol === ',' && (kept.length === 0 || last() === ',' || last() === '(');
-      if (isEmptyAdd || isStrayComma) this.#omitted.add(i);
+      if (isEmptyAdd || isStrayComma) this.#omittedTokens.add(i);
       else kept.push(i);
     }
   }

@@ -11,7 +11,7 @@ import type {
   Partitioning,
   PartitionMethod,
   PartitionValues,
-  PolicyReference,
+  PlacementPolicyReference,
   ReferenceAction,
   TableConstraint,
   TableOption,
@@ -25,7 +25,7 @@ import { TOKEN } from './tokens.ts';
  * The keywords of the table options whose value is one number, word or string. The AST joins the keywords with
  * underscores.
  */
-const PLAIN_OPTIONS: readonly (readonly string[])[] = [
+const GENERIC_TABLE_OPTIONS: readonly (readonly string[])[] = [
   ['MAX_ROWS'],
   ['MIN_ROWS'],
   ['AVG_ROW_LENGTH'],
@@ -91,7 +91,7 @@ export interface Clause {
 export class DefinitionParser extends DmlParser {
   #clauses: Clause[] | undefined;
 
-  /** Makes the parser add the position of each clause to `clauses`, for `DefinitionEditor`. */
+  /** Makes the parser add the position of each clause to `clauses`, for `DdlTextEditor`. */
   recordClauses(clauses: Clause[]): void {
     this.#clauses = clauses;
   }
@@ -138,13 +138,13 @@ export class DefinitionParser extends DmlParser {
     const options: ColumnOption[] = isSerial
       ? [{ kind: 'not-null' }, { kind: 'auto-increment' }, { kind: 'unique' }]
       : [];
-    const next = (): ColumnOption | undefined => this.clause(this.index, this.#columnOption());
+    const next = (): ColumnOption | undefined => this.clause(this.index, this.#parseColumnOption());
     for (let option = next(); option !== undefined; option = next()) options.push(option);
     const last = options.findLast((option) => option.kind === 'collate');
     return { name, type: last === undefined ? type : { ...type, collation: last.collation }, options };
   }
 
-  #columnOption(): ColumnOption | undefined {
+  #parseColumnOption(): ColumnOption | undefined {
     if (this.accept('NULL')) return { kind: 'null' };
     if (this.acceptAll('NOT', 'NULL')) return { kind: 'not-null' };
     if (this.accept('DEFAULT')) return this.defaultValue();
@@ -154,32 +154,32 @@ export class DefinitionParser extends DmlParser {
     switch (this.symbol) {
       case 'ON':
         this.expect('ON', 'UPDATE');
-        return { kind: 'on-update-now', fractionDigits: this.#nowDigits() };
+        return { kind: 'on-update-now', fractionDigits: this.#parseCurrentTimestampPrecision() };
       case 'SERIAL':
         this.expect('SERIAL', 'DEFAULT', 'VALUE');
         return { kind: 'serial-default' };
       case 'PRIMARY':
         this.expect('PRIMARY', 'KEY');
-        return { kind: 'primary-key', clustered: this.#clustered(), ...this.#indexScope() };
+        return { kind: 'primary-key', clustered: this.#parseClustered(), ...this.#parseIndexScope() };
       case 'KEY':
         this.index++;
-        return { kind: 'primary-key', clustered: this.#clustered(), ...this.#indexScope() };
+        return { kind: 'primary-key', clustered: this.#parseClustered(), ...this.#parseIndexScope() };
       case 'UNIQUE':
         this.index++;
         this.accept('KEY');
-        return { kind: 'unique', ...this.#indexScope() };
+        return { kind: 'unique', ...this.#parseIndexScope() };
       case 'REFERENCES':
-        return { kind: 'references', references: this.#references() };
+        return { kind: 'references', references: this.#parseReferences() };
       case 'CHECK':
       case 'CONSTRAINT':
-        return this.#columnCheck();
+        return this.#parseColumnCheck();
       default:
-        return this.#rareColumnOption();
+        return this.#parseRareColumnOption();
     }
   }
 
-  #rareColumnOption(): ColumnOption | undefined {
-    if (this.isAny('GENERATED', 'AS')) return this.#generated();
+  #parseRareColumnOption(): ColumnOption | undefined {
+    if (this.isAny('GENERATED', 'AS')) return this.#parseGeneratedColumn();
     if (this.accept('COLUMN_FORMAT'))
       return { kind: 'column-format', format: this.expectKeyword('FIXED', 'DYNAMIC', 'DEFAULT') };
     if (this.accept('STORAGE')) return { kind: 'storage', storage: this.expectKeyword('DISK', 'MEMORY', 'DEFAULT') };
@@ -189,7 +189,7 @@ export class DefinitionParser extends DmlParser {
     if (this.accept('VISIBLE')) return { kind: 'visible' };
     if (this.accept('INVISIBLE')) return { kind: 'invisible' };
     if (this.accept('SRID')) return { kind: 'srid', srid: this.integer() };
-    return this.is('AUTO_RANDOM') ? this.#autoRandom() : undefined;
+    return this.is('AUTO_RANDOM') ? this.#parseAutoRandom() : undefined;
   }
 
   /** Parses the value after DEFAULT: a signed literal, NOW, or an expression in parentheses. */
@@ -208,14 +208,14 @@ export class DefinitionParser extends DmlParser {
   }
 
   /** Parses CURRENT_TIMESTAMP or a synonym, and returns its fractional precision. */
-  #nowDigits(): number {
+  #parseCurrentTimestampPrecision(): number {
     const call = this.expression();
     if (call.kind !== 'call' || call.name !== 'now') throw this.unexpected();
     const [digits] = call.args;
     return digits?.kind === 'integer' ? Number(digits.value) : 0;
   }
 
-  #clustered(): boolean | undefined {
+  #parseClustered(): boolean | undefined {
     const word = this.acceptOneOf('CLUSTERED', 'NONCLUSTERED');
     if (word === undefined) return undefined;
     this.clause(this.index - 1, 'extension');
@@ -223,19 +223,19 @@ export class DefinitionParser extends DmlParser {
   }
 
   /** Parses an optional GLOBAL or LOCAL. */
-  #indexScope(): { readonly global: boolean } | undefined {
+  #parseIndexScope(): { readonly global: boolean } | undefined {
     const word = this.acceptOneOf('GLOBAL', 'LOCAL');
     if (word === undefined) return undefined;
     this.clause(this.index - 1, 'extension');
     return { global: word === 'GLOBAL' };
   }
 
-  #columnCheck(): ColumnOption {
+  #parseColumnCheck(): ColumnOption {
     const name = this.accept('CONSTRAINT') && !this.is('CHECK') ? this.identifier() : undefined;
-    return { kind: 'check', name, ...this.#checkBody() };
+    return { kind: 'check', name, ...this.#parseCheckConstraintBody() };
   }
 
-  #checkBody(): { readonly expression: Expression; readonly enforced: boolean } {
+  #parseCheckConstraintBody(): { readonly expression: Expression; readonly enforced: boolean } {
     this.expect('CHECK');
     const expression = this.expressionInParentheses();
     return { expression, enforced: this.enforcement() ?? true };
@@ -247,7 +247,7 @@ export class DefinitionParser extends DmlParser {
     return this.acceptAll('NOT', 'ENFORCED') ? false : undefined;
   }
 
-  #generated(): ColumnOption {
+  #parseGeneratedColumn(): ColumnOption {
     if (this.accept('GENERATED')) this.expect('ALWAYS');
     this.expect('AS');
     const expression = this.expressionInParentheses();
@@ -255,7 +255,7 @@ export class DefinitionParser extends DmlParser {
     return { kind: 'generated', expression, stored };
   }
 
-  #autoRandom(): ColumnOption {
+  #parseAutoRandom(): ColumnOption {
     const isInComment = isInTidbComment(this.source, this.start);
     this.expect('AUTO_RANDOM');
     let shardBits: number | undefined;
@@ -277,42 +277,42 @@ export class DefinitionParser extends DmlParser {
   }
 
   protected constraint(): TableConstraint {
-    return this.clause(this.index, this.#constraint());
+    return this.clause(this.index, this.#parseConstraint());
   }
 
-  #constraint(): TableConstraint {
+  #parseConstraint(): TableConstraint {
     let symbol: Identifier | undefined;
     if (this.accept('CONSTRAINT') && !this.isAny('PRIMARY', 'UNIQUE', 'FOREIGN', 'CHECK')) symbol = this.identifier();
     switch (this.symbol) {
       case 'CHECK':
-        return { kind: 'check', name: symbol, ...this.#checkBody() };
+        return { kind: 'check', name: symbol, ...this.#parseCheckConstraintBody() };
       case 'FOREIGN':
-        return this.#foreignKey(symbol);
+        return this.#parseForeignKey(symbol);
       case 'PRIMARY':
         this.expect('PRIMARY', 'KEY');
-        return this.#index('primary', symbol);
+        return this.#parseIndex('primary', symbol);
       case 'UNIQUE':
         this.index++;
         this.acceptOneOf('INDEX', 'KEY');
-        return this.#index('unique', symbol);
+        return this.#parseIndex('unique', symbol);
       case 'VECTOR':
         this.clause(this.index++, 'extension');
         this.acceptOneOf('INDEX', 'KEY');
-        return this.#index('vector', undefined);
+        return this.#parseIndex('vector', undefined);
       case 'FULLTEXT':
       case 'SPATIAL': {
         const type = this.symbol === 'FULLTEXT' ? 'fulltext' : 'spatial';
         this.index++;
         this.acceptOneOf('INDEX', 'KEY');
-        return this.#index(type, undefined);
+        return this.#parseIndex(type, undefined);
       }
       default:
         this.expectOneOf('INDEX', 'KEY');
-        return this.#index('index', undefined);
+        return this.#parseIndex('index', undefined);
     }
   }
 
-  #index(
+  #parseIndex(
     type: 'primary' | 'unique' | 'index' | 'fulltext' | 'spatial' | 'vector',
     symbol: Identifier | undefined,
   ): TableConstraint {
@@ -340,7 +340,7 @@ export class DefinitionParser extends DmlParser {
     return isNext;
   }
 
-  #vectorIndexOption(options: Mutable<IndexOptions>): void {
+  #parseVectorIndexOption(options: Mutable<IndexOptions>): void {
     if (this.#acceptName('distance')) {
       this.accept('=');
       options.distance = this.identifierOrText().toLowerCase();
@@ -351,10 +351,10 @@ export class DefinitionParser extends DmlParser {
   }
 
   protected keyParts(): KeyPart[] {
-    return this.listInParentheses(() => this.#keyPart());
+    return this.listInParentheses(() => this.#parseKeyPart());
   }
 
-  #keyPart(): KeyPart {
+  #parseKeyPart(): KeyPart {
     if (this.is('(')) {
       const expression = this.expressionInParentheses();
       return { kind: 'expression', expression, descending: this.acceptOneOf('ASC', 'DESC') === 'DESC' };
@@ -373,37 +373,37 @@ export class DefinitionParser extends DmlParser {
       clustered: undefined,
       global: undefined,
     };
-    while (this.#indexOption(options));
+    while (this.#parseIndexOption(options));
     return options;
   }
 
-  #indexOption(options: Mutable<IndexOptions>): boolean {
+  #parseIndexOption(options: Mutable<IndexOptions>): boolean {
     const { index: from, symbol } = this;
     if (this.isAny('USING', 'TYPE')) options.using = this.indexUsing();
     else if (this.accept('COMMENT')) options.comment = this.joinedText();
     else if (this.acceptOneOf('VISIBLE', 'INVISIBLE')) options.visible = symbol === 'VISIBLE';
-    else if (this.isAny('CLUSTERED', 'NONCLUSTERED')) options.clustered = this.#clustered();
-    else if (this.isAny('GLOBAL', 'LOCAL')) options.global = this.#indexScope()?.global;
+    else if (this.isAny('CLUSTERED', 'NONCLUSTERED')) options.clustered = this.#parseClustered();
+    else if (this.isAny('GLOBAL', 'LOCAL')) options.global = this.#parseIndexScope()?.global;
     else if (this.accept('WITH')) {
       this.expect('PARSER');
       options.parser = this.identifier().name;
     } else if (this.acceptOption('KEY_BLOCK_SIZE')) this.integer();
     else if (this.acceptOption('ENGINE_ATTRIBUTE') || this.acceptOption('SECONDARY_ENGINE_ATTRIBUTE'))
       this.stringText();
-    else this.#vectorIndexOption(options);
+    else this.#parseVectorIndexOption(options);
     return this.index > from;
   }
 
-  #foreignKey(symbol: Identifier | undefined): TableConstraint {
+  #parseForeignKey(symbol: Identifier | undefined): TableConstraint {
     this.expect('FOREIGN', 'KEY');
     this.condition('not-exists');
     const indexName = this.is('(') ? undefined : this.identifier();
     const columns = this.identifiersInParentheses();
-    const references = this.#references();
+    const references = this.#parseReferences();
     return { kind: 'foreign-key', name: symbol, indexName, columns, references };
   }
 
-  #references(): ForeignKeyReference {
+  #parseReferences(): ForeignKeyReference {
     this.expect('REFERENCES');
     const table = this.clause(this.index, this.tableName());
     const columns = this.optionalIdentifiersInParentheses();
@@ -411,13 +411,13 @@ export class DefinitionParser extends DmlParser {
     let onDelete: ReferenceAction | undefined;
     let onUpdate: ReferenceAction | undefined;
     while (this.accept('ON')) {
-      if (this.expectOneOf('DELETE', 'UPDATE') === 'DELETE') onDelete = this.#referenceAction();
-      else onUpdate = this.#referenceAction();
+      if (this.expectOneOf('DELETE', 'UPDATE') === 'DELETE') onDelete = this.#parseReferenceAction();
+      else onUpdate = this.#parseReferenceAction();
     }
     return { table, columns, match, onDelete, onUpdate };
   }
 
-  #referenceAction(): ReferenceAction {
+  #parseReferenceAction(): ReferenceAction {
     if (this.accept('RESTRICT')) return 'restrict';
     if (this.accept('CASCADE')) return 'cascade';
     if (this.acceptAll('NO', 'ACTION')) return 'no action';
@@ -443,10 +443,10 @@ export class DefinitionParser extends DmlParser {
   }
 
   protected tableOption(): TableOption | undefined {
-    return this.clause(this.index, this.#tableOption());
+    return this.clause(this.index, this.#parseTableOption());
   }
 
-  #tableOption(): TableOption | undefined {
+  #parseTableOption(): TableOption | undefined {
     const before = this.index;
     const isDefault = this.accept('DEFAULT');
     if (this.acceptCharset()) {
@@ -468,25 +468,25 @@ export class DefinitionParser extends DmlParser {
     if (this.acceptOption('AUTO_INCREMENT')) return { kind: 'auto-increment', value: this.wideInteger() };
     if (this.acceptOption('UNION'))
       return { kind: 'union', tables: this.listInParentheses(() => this.tableName(), 'may be empty') };
-    if (!this.accept('TTL')) return this.#plainOption();
+    if (!this.accept('TTL')) return this.#parseGenericTableOption();
     this.expect('=');
     return { kind: 'ttl', isInComment: isInTidbComment(this.source, this.start), expression: this.bitExpression() };
   }
 
-  #plainOption(): TableOption | undefined {
+  #parseGenericTableOption(): TableOption | undefined {
     if (this.acceptAll('START', 'TRANSACTION')) return { kind: 'other', name: 'start_transaction', value: undefined };
     if (this.is('PLACEMENT')) return { kind: 'placement-policy', policy: this.placementPolicy() };
-    for (const words of PLAIN_OPTIONS) {
+    for (const words of GENERIC_TABLE_OPTIONS) {
       if (!words.every((word, i) => this.tokens.symbols[this.index + i] === word)) continue;
       this.index += words.length;
       this.accept('=');
-      return { kind: 'other', name: words.join('_').toLowerCase(), value: this.#optionValue() };
+      return { kind: 'other', name: words.join('_').toLowerCase(), value: this.#parseOptionValue() };
     }
     return undefined;
   }
 
   /** Parses PLACEMENT POLICY [=] name | 'name' | DEFAULT | SET DEFAULT. */
-  protected placementPolicy(): PolicyReference {
+  protected placementPolicy(): PlacementPolicyReference {
     const isInComment = isInTidbComment(this.source, this.start);
     this.expect('PLACEMENT', 'POLICY');
     this.accept('=');
@@ -495,7 +495,7 @@ export class DefinitionParser extends DmlParser {
     return { name: name?.toLowerCase() === 'default' ? undefined : name, isInComment };
   }
 
-  #optionValue(): string | number | bigint | undefined {
+  #parseOptionValue(): string | number | bigint | undefined {
     const { type } = this;
     if (type === TOKEN.integer) return this.wideInteger();
     if (type === TOKEN.decimal || type === TOKEN.float) {
@@ -512,18 +512,19 @@ export class DefinitionParser extends DmlParser {
 
   protected partitioning(): Partitioning {
     this.expect('PARTITION', 'BY');
-    const method = this.#partitionMethod();
+    const method = this.#parsePartitionMethod();
     let count: number | undefined;
     let subpartition: Partitioning['subpartition'];
     if (this.accept('PARTITIONS')) count = this.integer();
     if (this.acceptAll('SUBPARTITION', 'BY')) {
       if (!this.isAny('LINEAR', 'HASH', 'KEY')) throw this.unexpected();
-      const inner = this.#partitionMethod();
+      const inner = this.#parsePartitionMethod();
       subpartition = { method: inner, count: this.accept('SUBPARTITIONS') ? this.integer() : undefined };
     }
     const { start } = this;
     const definitions = this.is('(') ? this.partitionDefinitions() : [];
-    const problem = definitions.length === 0 ? undefined : problemOf({ method, count, subpartition, definitions });
+    const problem =
+      definitions.length === 0 ? undefined : partitioningErrorMessage({ method, count, subpartition, definitions });
     if (problem !== undefined) throw syntaxError(this.source, start, problem);
     const from = this.index;
     if (!this.acceptAll('UPDATE', 'INDEXES')) return { method, count, subpartition, definitions };
@@ -535,7 +536,7 @@ export class DefinitionParser extends DmlParser {
     return { method, count, subpartition, definitions, updatedIndexes };
   }
 
-  #partitionMethod(): PartitionMethod {
+  #parsePartitionMethod(): PartitionMethod {
     const linear = this.accept('LINEAR');
     if (this.accept('HASH')) return { kind: 'hash', linear, expression: this.expressionInParentheses() };
     if (this.accept('KEY')) {
@@ -552,35 +553,37 @@ export class DefinitionParser extends DmlParser {
   }
 
   protected partitionDefinitions(): PartitionDefinition[] {
-    return this.listInParentheses(() => this.#partitionDefinition());
+    return this.listInParentheses(() => this.#parsePartitionDefinition());
   }
 
-  #partitionDefinition(): PartitionDefinition {
+  #parsePartitionDefinition(): PartitionDefinition {
     this.expect('PARTITION');
     const name = this.identifier();
-    const values = this.#partitionValues();
-    const options = this.#partitionOptions();
+    const values = this.#parsePartitionValues();
+    const options = this.#parsePartitionOptions();
     const subpartitions = this.is('(')
       ? this.listInParentheses(() => {
           this.expect('SUBPARTITION');
           const inner = this.type === TOKEN.string ? { name: this.stringText(), quoted: true } : this.identifier();
-          return { name: inner, options: this.#partitionOptions() };
+          return { name: inner, options: this.#parsePartitionOptions() };
         })
       : [];
     return { name, values, options, subpartitions };
   }
 
-  #partitionOptions(): TableOption[] {
+  #parsePartitionOptions(): TableOption[] {
     const options: TableOption[] = [];
     for (let option = this.tableOption(); option !== undefined; option = this.tableOption()) options.push(option);
     return options;
   }
 
-  #partitionValues(): PartitionValues | undefined {
+  #parsePartitionValues(): PartitionValues | undefined {
     if (this.accept('DEFAULT')) return { kind: 'in', values: ['default'] };
     if (!this.accept('VALUES')) return undefined;
     if (this.accept('IN')) {
-      const values = this.listInParentheses(() => (this.accept('DEFAULT') ? 'default' : this.#listValue()));
+      const values = this.listInParentheses(() =>
+        this.accept('DEFAULT') ? 'default' : this.#parseListPartitionValue(),
+      );
       return { kind: 'in', values };
     }
     this.expect('LESS', 'THAN');
@@ -592,13 +595,13 @@ export class DefinitionParser extends DmlParser {
   }
 
   /** Parses a value, or (a, b) for LIST COLUMNS. */
-  #listValue(): Expression {
+  #parseListPartitionValue(): Expression {
     return this.clause(this.index, this.expression());
   }
 }
 
 /** Returns the syntax error message that MySQL gives for inconsistent partition definitions, if any. */
-function problemOf({ method, count, subpartition, definitions }: Partitioning): string | undefined {
+function partitioningErrorMessage({ method, count, subpartition, definitions }: Partitioning): string | undefined {
   if (count !== undefined && count !== definitions.length) {
     return 'Wrong number of partitions defined, mismatch with previous setting';
   }

@@ -12,17 +12,17 @@ import { LITERAL_TOKENS, TOKEN, type TokenList } from './tokens.ts';
 import { unquotedPasswordAt } from './unquoted-password.ts';
 
 /** Only this much of a longer statement is read, because the rest is normally the rows of an INSERT. */
-const MAX_READ_BYTES = 16_384;
+const MAX_DIGEST_INPUT_BYTES = 16_384;
 const MAX_DIGEST_CHARACTERS = 1_024;
 
-const VALUE = '?';
-const VALUES = '?, ...';
-const ROW = '(?)';
-const LONG_ROW = '(...)';
+const VALUE_PLACEHOLDER = '?';
+const VALUE_LIST_PLACEHOLDER = '?, ...';
+const SINGLE_VALUE_ROW = '(?)';
+const MULTI_VALUE_ROW = '(...)';
 const MORE_ROWS_SUFFIX = ' /* , ... */';
 
 /** Keywords that the server prints by another of their spellings. */
-const SPELLINGS = new Map(
+const CANONICAL_KEYWORD_SPELLINGS = new Map(
   [
     'ANY SOME, BIGINT INT8, CHAR CHARACTER, COLUMNS FIELDS, CURRENT_DATE CURDATE, CURRENT_TIME CURTIME',
     'CURRENT_TIMESTAMP NOW, DATABASE SCHEMA, DATABASES SCHEMAS, DAY SQL_TSI_DAY, DEC DECIMAL, DESCRIBE EXPLAIN',
@@ -52,8 +52,8 @@ const OPERAND_WORDS = new Set(['END', 'NULL', 'TRUE', 'FALSE', 'NOW', 'CURDATE']
 
 /** Returns the digest of a statement. It never throws, because invalid SQL has a digest too. */
 export function digestText(text: Uint8Array | string, mode: ParserMode = DEFAULT_PARSER_MODE): string {
-  const isLong = text.length > MAX_READ_BYTES;
-  const source = sourceOf(isLong ? text.slice(0, MAX_READ_BYTES) : text);
+  const isLong = text.length > MAX_DIGEST_INPUT_BYTES;
+  const source = sourceOf(isLong ? text.slice(0, MAX_DIGEST_INPUT_BYTES) : text);
   const pieces = new Digest(tokenize(source, 0, mode)).pieces();
   if (isLong) pieces.length = 1 + pieces.findLastIndex((piece) => piece.endsWith(MORE_ROWS_SUFFIX));
   const joined = pieces.join(' ').replaceAll('@ ', '@');
@@ -64,7 +64,7 @@ export function digestText(text: Uint8Array | string, mode: ParserMode = DEFAULT
  * Returns the text by which a plan binding matches statements. It is the whole digest in lower case, without optimizer
  * hints, index hints and STRAIGHT_JOIN, and it does not depend on whether names are quoted.
  */
-export function bindingText(text: Uint8Array | string, mode: ParserMode): string {
+export function planBindingText(text: Uint8Array | string, mode: ParserMode): string {
   const tokens = tokenize(sourceOf(text), 0, mode);
   const plain: TokenList = { ...tokens, types: [], starts: [], ends: [], symbols: [] };
   for (let at = 0; at < tokens.types.length; at++) {
@@ -102,9 +102,9 @@ function lastHintToken({ types, symbols }: TokenList, at: number, before: string
 class Digest {
   readonly #tokens: TokenList;
   readonly #outputTokens: string[] = [];
-  #depth = 0;
+  #parenthesisDepth = 0;
   /** The parenthesis depth of the current GROUP BY or ORDER BY, in which a number is a column position. */
-  #byDepth = -1;
+  #groupOrOrderByDepth = -1;
 
   constructor(tokens: TokenList) {
     this.#tokens = tokens;
@@ -114,8 +114,8 @@ class Digest {
     const { types } = this.#tokens;
     const unquoted = unquotedPasswordAt(this.#tokens);
     for (let at = 0; at < types.length && types[at] !== TOKEN.end; at++) {
-      if (at === unquoted) return [...this.#outputTokens, VALUE];
-      this.#take(at, types[at]!);
+      if (at === unquoted) return [...this.#outputTokens, VALUE_PLACEHOLDER];
+      this.#appendToken(at, types[at]!);
     }
     return this.#outputTokens;
   }
@@ -124,46 +124,52 @@ class Digest {
     return decodeSource(this.#tokens.source.slice(this.#tokens.starts[at], this.#tokens.ends[at]));
   }
 
-  #take(at: number, type: number): void {
+  #appendToken(at: number, type: number): void {
     const pieces = this.#outputTokens;
     const symbol = this.#tokens.symbols[at]!;
     if (VALUE_TYPES.has(type)) {
       if (type === TOKEN.integer && this.#isOrdinal(at)) pieces.push(this.#textOf(at));
-      else this.#value();
+      else this.#appendPlaceholder();
     } else if (type === TOKEN.quotedIdentifier) pieces.push(unquoted(this.#textOf(at)));
-    else if (type === TOKEN.userVariable) this.#variable(this.#textOf(at));
-    else if (symbol === '(') this.#open();
-    else if (symbol === ')') this.#close();
-    else if (symbol === 'NULL' && pieces.at(-1) !== 'IS' && pieces.at(-1) !== 'NOT') this.#value();
-    else if (symbol !== '') this.#keyword(symbol);
-    else pieces.push(type === TOKEN.word ? this.#name(at) : this.#textOf(at));
+    else if (type === TOKEN.userVariable) this.#appendVariable(this.#textOf(at));
+    else if (symbol === '(') this.#openParenthesis();
+    else if (symbol === ')') this.#closeParenthesis();
+    else if (symbol === 'NULL' && pieces.at(-1) !== 'IS' && pieces.at(-1) !== 'NOT') this.#appendPlaceholder();
+    else if (symbol !== '') this.#appendKeyword(symbol);
+    else pieces.push(type === TOKEN.word ? this.#identifierText(at) : this.#textOf(at));
   }
 
-  #keyword(symbol: string): void {
-    this.#outputTokens.push(SPELLINGS.get(symbol) ?? symbol);
-    if (symbol === 'BY') this.#byDepth = this.#depth;
-    else if (this.#depth === this.#byDepth && symbol !== ',' && symbol !== 'ASC' && symbol !== 'DESC') {
-      this.#byDepth = /^[A-Z]/.test(symbol) ? -1 : this.#byDepth;
+  #appendKeyword(symbol: string): void {
+    this.#outputTokens.push(CANONICAL_KEYWORD_SPELLINGS.get(symbol) ?? symbol);
+    if (symbol === 'BY') this.#groupOrOrderByDepth = this.#parenthesisDepth;
+    else if (
+      this.#parenthesisDepth === this.#groupOrOrderByDepth &&
+      symbol !== ',' &&
+      symbol !== 'ASC' &&
+      symbol !== 'DESC'
+    ) {
+      this.#groupOrOrderByDepth = /^[A-Z]/.test(symbol) ? -1 : this.#groupOrOrderByDepth;
     }
   }
 
-  #name(at: number): string {
+  #identifierText(at: number): string {
     const text = this.#textOf(at);
     const upper = text.toUpperCase();
-    if (KEYWORD_FUNCTIONS.has(upper) && this.#tokens.symbols[at + 1] === '(') return SPELLINGS.get(upper) ?? upper;
+    if (KEYWORD_FUNCTIONS.has(upper) && this.#tokens.symbols[at + 1] === '(')
+      return CANONICAL_KEYWORD_SPELLINGS.get(upper) ?? upper;
     const isIntroducer = text.startsWith('_') && this.#tokens.types[at + 1] === TOKEN.string;
     return isIntroducer ? '(_charset)' : `\`${text}\``;
   }
 
   /** Adds a user variable. `text` includes the @. */
-  #variable(text: string): void {
+  #appendVariable(text: string): void {
     this.#outputTokens.push('@');
     if (text[1] === '`') this.#outputTokens.push(unquoted(text.slice(1)));
-    else this.#value();
+    else this.#appendPlaceholder();
   }
 
   #isOrdinal(at: number): boolean {
-    if (this.#depth !== this.#byDepth) return false;
+    if (this.#parenthesisDepth !== this.#groupOrOrderByDepth) return false;
     const before = this.#outputTokens.at(-1);
     const { types, symbols } = this.#tokens;
     const next = symbols[at + 1]!;
@@ -172,34 +178,34 @@ class Digest {
   }
 
   /** Adds a placeholder for a value. It absorbs a preceding sign and merges with preceding values. */
-  #value(): void {
+  #appendPlaceholder(): void {
     const pieces = this.#outputTokens;
     const sign = pieces.at(-1);
     if ((sign === '-' || sign === '+') && !isOperand(pieces.at(-2))) pieces.pop();
     const before = pieces.at(-2);
-    if (pieces.at(-1) === ',' && (before === VALUE || before === VALUES)) {
+    if (pieces.at(-1) === ',' && (before === VALUE_PLACEHOLDER || before === VALUE_LIST_PLACEHOLDER)) {
       pieces.pop();
-      pieces[pieces.length - 1] = VALUES;
-    } else pieces.push(VALUE);
+      pieces[pieces.length - 1] = VALUE_LIST_PLACEHOLDER;
+    } else pieces.push(VALUE_PLACEHOLDER);
   }
 
-  #open(): void {
+  #openParenthesis(): void {
     this.#outputTokens.push('(');
-    this.#depth++;
+    this.#parenthesisDepth++;
   }
 
   /** Handles a closing parenthesis. A row of only values is collapsed, and merged with equal rows before it. */
-  #close(): void {
+  #closeParenthesis(): void {
     const pieces = this.#outputTokens;
-    if (this.#depth === this.#byDepth) this.#byDepth = -1;
-    this.#depth--;
+    if (this.#parenthesisDepth === this.#groupOrOrderByDepth) this.#groupOrOrderByDepth = -1;
+    this.#parenthesisDepth--;
     const last = pieces.at(-1);
-    if (pieces.at(-2) !== '(' || (last !== VALUE && last !== VALUES)) {
+    if (pieces.at(-2) !== '(' || (last !== VALUE_PLACEHOLDER && last !== VALUE_LIST_PLACEHOLDER)) {
       pieces.push(')');
       return;
     }
     pieces.length -= 2;
-    const row = last === VALUE && pieces.at(-1) !== 'IN' ? ROW : LONG_ROW;
+    const row = last === VALUE_PLACEHOLDER && pieces.at(-1) !== 'IN' ? SINGLE_VALUE_ROW : MULTI_VALUE_ROW;
     const before = pieces.at(-2);
     if (pieces.at(-1) === ',' && (before === row || before === row + MORE_ROWS_SUFFIX)) {
       pieces.pop();

@@ -38,8 +38,8 @@ export class DmlParser extends QueryParser {
     this.accept('INTO');
     const table = this.tableName();
     const partitions = this.partitionList();
-    const { columns, source } = this.#columnsAndSource();
-    const rowAlias = this.is('AS') ? this.#rowAlias() : undefined;
+    const { columns, source } = this.#parseColumnsAndSource();
+    const rowAlias = this.is('AS') ? this.#parseRowAlias() : undefined;
     const onDuplicateKeyUpdate =
       !replace && this.acceptAll('ON', 'DUPLICATE', 'KEY', 'UPDATE') ? this.assignments() : [];
     return {
@@ -59,7 +59,7 @@ export class DmlParser extends QueryParser {
     };
   }
 
-  #columnsAndSource(): { readonly columns: ColumnReference[] | undefined; readonly source: InsertSource } {
+  #parseColumnsAndSource(): { readonly columns: ColumnReference[] | undefined; readonly source: InsertSource } {
     if (this.accept('SET')) {
       const assignments = this.assignments();
       const row = assignments.map((assignment) => assignment.value);
@@ -70,10 +70,10 @@ export class DmlParser extends QueryParser {
     }
     const hasColumns = this.is('(') && !this.isQueryAt(this.index);
     const columns = hasColumns ? this.listInParentheses(() => this.columnReference(), 'may be empty') : undefined;
-    return { columns, source: this.#source() };
+    return { columns, source: this.#parseInsertSource() };
   }
 
-  #source(): InsertSource {
+  #parseInsertSource(): InsertSource {
     const isRows = this.is('VALUE') || (this.is('VALUES') && !this.peekIs(1, 'ROW'));
     if (!isRows) return { kind: 'query', query: this.query() };
     this.index++;
@@ -84,7 +84,7 @@ export class DmlParser extends QueryParser {
     return { kind: 'rows', plain, rows };
   }
 
-  #rowAlias(): { readonly name: Identifier; readonly columns: readonly Identifier[] } {
+  #parseRowAlias(): { readonly name: Identifier; readonly columns: readonly Identifier[] } {
     this.expect('AS');
     return { name: this.identifier(), columns: this.optionalIdentifiersInParentheses() };
   }
@@ -107,7 +107,7 @@ export class DmlParser extends QueryParser {
     const tables = this.tableReferences();
     this.expect('SET');
     const assignments = this.assignments();
-    const tail = this.#tail();
+    const tail = this.#parseWhereOrderLimit();
     return {
       kind: 'update',
       with: clause,
@@ -122,13 +122,13 @@ export class DmlParser extends QueryParser {
     };
   }
 
-  #tail(): Pick<Update, 'where' | 'orderBy' | 'limit'> {
-    const where = this.#where();
+  #parseWhereOrderLimit(): Pick<Update, 'where' | 'orderBy' | 'limit'> {
+    const where = this.#parseWhere();
     const orderBy = this.acceptAll('ORDER', 'BY') ? this.orderItems() : [];
     return { where, orderBy, limit: this.limitClause() };
   }
 
-  #where(): Expression | undefined {
+  #parseWhere(): Expression | undefined {
     return this.accept('WHERE') ? this.expression() : undefined;
   }
 
@@ -142,27 +142,30 @@ export class DmlParser extends QueryParser {
       else if (this.accept('IGNORE')) modifiers.ignore = true;
       else break;
     }
-    const { targets, from } = this.#deleteTables();
-    const tail = targets === undefined ? this.#tail() : { where: this.#where(), orderBy: [], limit: undefined };
+    const { targets, from } = this.#parseDeleteTables();
+    const tail =
+      targets === undefined
+        ? this.#parseWhereOrderLimit()
+        : { where: this.#parseWhere(), orderBy: [], limit: undefined };
     return { kind: 'delete', with: clause, hints, ...modifiers, targets, from, ...tail, start, end: this.end };
   }
 
   /** Parses the three forms `FROM t`, `t1, t2 FROM refs` and `FROM t1, t2 USING refs`. */
-  #deleteTables(): { readonly targets: TableName[] | undefined; readonly from: TableReference[] } {
+  #parseDeleteTables(): { readonly targets: TableName[] | undefined; readonly from: TableReference[] } {
     if (!this.accept('FROM')) {
-      const targets = this.#deleteTargets();
+      const targets = this.#parseDeleteTargets();
       this.expect('FROM');
       return { targets, from: this.tableReferences() };
     }
     const first = this.index;
-    const targets = this.#deleteTargets();
+    const targets = this.#parseDeleteTargets();
     if (this.accept('USING')) return { targets, from: this.tableReferences() };
     this.index = first;
     return { targets: undefined, from: [this.baseTable()] };
   }
 
   /** Parses table names, each optionally followed by `.*`. */
-  #deleteTargets(): TableName[] {
+  #parseDeleteTargets(): TableName[] {
     return this.commaList(() => {
       const first = this.identifier();
       let name: TableName = { schema: undefined, name: first };
@@ -198,8 +201,8 @@ export class DmlParser extends QueryParser {
     const charset = this.acceptCharset() ? this.charsetName() : undefined;
     const rowsIdentifiedBy = this.acceptAll('ROWS', 'IDENTIFIED', 'BY') ? this.literalText() : undefined;
     const fields = this.dataFormat();
-    const ignoreLines = this.#ignoreLines();
-    const columns = this.is('(') ? this.#loadColumns() : [];
+    const ignoreLines = this.#parseIgnoreLines();
+    const columns = this.is('(') ? this.#parseLoadColumns() : [];
     const assignments = this.accept('SET') ? this.assignments() : [];
     return {
       kind: 'load-data',
@@ -226,7 +229,7 @@ export class DmlParser extends QueryParser {
     const { start, index } = this;
     this.expect('IMPORT', 'INTO');
     const table = this.tableName();
-    const columns = this.is('(') ? this.#loadColumns() : [];
+    const columns = this.is('(') ? this.#parseLoadColumns() : [];
     const assignments = this.accept('SET') ? this.assignments() : [];
     this.expect('FROM');
     if (this.isAny('SELECT', 'WITH', '(')) {
@@ -236,7 +239,7 @@ export class DmlParser extends QueryParser {
     const isStream = this.accept('STREAM');
     const file = isStream ? '' : this.stringText();
     const format = this.accept('FORMAT') ? this.identifierOrText().toLowerCase() : undefined;
-    const options = this.accept('WITH') ? this.commaList(() => this.#importOption()) : [];
+    const options = this.accept('WITH') ? this.commaList(() => this.#parseImportOption()) : [];
     return {
       kind: 'load-data',
       format: 'data',
@@ -258,21 +261,21 @@ export class DmlParser extends QueryParser {
     };
   }
 
-  #importOption(): ImportClauses['options'][number] {
+  #parseImportOption(): ImportClauses['options'][number] {
     const name = this.identifier().name.toLowerCase();
     if (!this.accept('=')) return { name, value: undefined };
     return { name, value: this.type === TOKEN.string ? this.stringText() : this.integer() };
   }
 
   /** Parses an optional IGNORE n LINES. */
-  #ignoreLines(): number {
+  #parseIgnoreLines(): number {
     if (!this.accept('IGNORE')) return 0;
     const count = this.integer();
     this.expectOneOf('LINES', 'ROWS');
     return count;
   }
 
-  #loadColumns(): (ColumnReference | UserVariable)[] {
+  #parseLoadColumns(): (ColumnReference | UserVariable)[] {
     const column = (): ColumnReference | UserVariable =>
       this.type === TOKEN.userVariable ? this.userVariable() : this.columnReference();
     return this.listInParentheses(column, 'may be empty');

@@ -23,10 +23,10 @@ import { misplacedInto, syntaxError } from './syntax-error.ts';
 import { TOKEN } from './tokens.ts';
 import { plainCast } from './type-parser.ts';
 
-const OR_LEVEL = 1;
-const XOR_LEVEL = 2;
-const AND_LEVEL = 3;
-const COMPARISON_LEVEL = 4;
+const OR_PRECEDENCE = 1;
+const XOR_PRECEDENCE = 2;
+const AND_PRECEDENCE = 3;
+const COMPARISON_PRECEDENCE = 4;
 
 interface BitOperator {
   readonly level: number;
@@ -58,13 +58,13 @@ function endsWithInto(body: QueryBody): boolean {
 }
 
 export abstract class ExpressionParser extends FunctionParser {
-  #closing: number[] | undefined;
+  #closingParenthesisIndexes: number[] | undefined;
 
   protected expression(): Expression {
     this.enter();
     const outerHeight = this.height;
     this.height = 0;
-    const expression = this.#logical(OR_LEVEL);
+    const expression = this.#parseLogical(OR_PRECEDENCE);
     this.raise(this.height);
     if (this.height < outerHeight) this.height = outerHeight;
     this.leave();
@@ -80,63 +80,63 @@ export abstract class ExpressionParser extends FunctionParser {
     return expression;
   }
 
-  #logical(minimum: number): Expression {
-    let left = this.#negation();
+  #parseLogical(minimum: number): Expression {
+    let left = this.#parseNegation();
     for (;;) {
-      const level = this.#logicalLevel();
+      const level = this.#logicalOperatorPrecedence();
       if (level < minimum || level === 0) return left;
-      left = level === XOR_LEVEL ? this.#xor(left) : this.#chain(left, level);
+      left = level === XOR_PRECEDENCE ? this.#parseXor(left) : this.#parseAndOrChain(left, level);
     }
   }
 
-  #xor(left: Expression): Expression {
+  #parseXor(left: Expression): Expression {
     this.index++;
     const leftHeight = this.height;
     this.height = 0;
-    const right = this.#logical(AND_LEVEL);
+    const right = this.#parseLogical(AND_PRECEDENCE);
     this.raise(Math.max(leftHeight, this.height));
     return { kind: 'binary', operator: 'xor', left, right, start: left.start, end: right.end };
   }
 
   /** Parses a chain of ANDs or of ORs into one flat node, regardless of parentheses. */
-  #chain(first: Expression, level: number): Expression {
-    const operator = level === OR_LEVEL ? 'or' : 'and';
+  #parseAndOrChain(first: Expression, level: number): Expression {
+    const operator = level === OR_PRECEDENCE ? 'or' : 'and';
     const operands: Expression[] = [];
     pushOperands(operands, first, operator);
     let height = this.height;
     do {
       this.index++;
       this.height = 0;
-      pushOperands(operands, this.#logical(level + 1), operator);
+      pushOperands(operands, this.#parseLogical(level + 1), operator);
       height = Math.max(height, this.height);
-    } while (this.#logicalLevel() === level);
+    } while (this.#logicalOperatorPrecedence() === level);
     this.raise(height);
     return { kind: 'logical', operator, operands, start: first.start, end: this.end };
   }
 
   /** Returns the precedence level of the logical operator at the cursor, or 0 if there is none. */
-  #logicalLevel(): number {
+  #logicalOperatorPrecedence(): number {
     switch (this.symbol) {
       case 'AND':
       case '&&':
-        return AND_LEVEL;
+        return AND_PRECEDENCE;
       case 'OR':
-        return OR_LEVEL;
+        return OR_PRECEDENCE;
       case '||':
-        return this.mode.pipesAsConcat ? 0 : OR_LEVEL;
+        return this.mode.pipesAsConcat ? 0 : OR_PRECEDENCE;
       case 'XOR':
-        return XOR_LEVEL;
+        return XOR_PRECEDENCE;
       default:
         return 0;
     }
   }
 
-  #negation(): Expression {
-    if (!this.is('NOT') || this.mode.highNotPrecedence) return this.#comparison();
+  #parseNegation(): Expression {
+    if (!this.is('NOT') || this.mode.highNotPrecedence) return this.#parseComparison();
     const { start } = this;
     this.index++;
     this.enter();
-    const operand = this.#logical(COMPARISON_LEVEL);
+    const operand = this.#parseLogical(COMPARISON_PRECEDENCE);
     this.leave();
     this.raise(this.height);
     return { kind: 'unary', operator: 'not', operand, start, end: this.end };
@@ -144,11 +144,11 @@ export abstract class ExpressionParser extends FunctionParser {
 
   /* ------------------------------------------------------------------ comparisons and IS */
 
-  #comparison(): Expression {
-    let left = this.#predicate();
+  #parseComparison(): Expression {
+    let left = this.#parsePredicate();
     for (;;) {
       if (this.is('IS')) {
-        const test = this.#is(left);
+        const test = this.#parseIsPredicate(left);
         this.raise(this.height);
         left = test;
         if (test.test !== 'null') return left;
@@ -159,12 +159,12 @@ export abstract class ExpressionParser extends FunctionParser {
       this.index++;
       const leftHeight = this.height;
       this.height = 0;
-      left = this.#comparisonRight(left, operator);
+      left = this.#parseComparisonRight(left, operator);
       this.raise(Math.max(leftHeight, this.height));
     }
   }
 
-  #comparisonRight(left: Expression, operator: ComparisonOperator): Expression {
+  #parseComparisonRight(left: Expression, operator: ComparisonOperator): Expression {
     const quantifier = this.isAny('ANY', 'SOME', 'ALL') && this.peekIs(1, '(') ? this.symbol : undefined;
     if (quantifier !== undefined) {
       if (operator === '<=>') throw syntaxError(this.source, this.tokens.starts[this.index - 1]!);
@@ -175,11 +175,11 @@ export abstract class ExpressionParser extends FunctionParser {
       const { start } = left;
       return { kind: 'quantified', operator, quantifier: any ? 'any' : 'all', left, query, start, end: this.end };
     }
-    const right = this.#predicate();
+    const right = this.#parsePredicate();
     return { kind: 'binary', operator, left, right, start: left.start, end: right.end };
   }
 
-  #is(operand: Expression): IsExpression {
+  #parseIsPredicate(operand: Expression): IsExpression {
     this.index++;
     const negated = this.accept('NOT');
     const word = this.expectOneOf('NULL', 'TRUE', 'FALSE', 'UNKNOWN');
@@ -189,14 +189,14 @@ export abstract class ExpressionParser extends FunctionParser {
 
   /* ------------------------------------------------------------------ predicates */
 
-  #predicate(): Expression {
+  #parsePredicate(): Expression {
     const operand = this.bitExpression();
     const isNegated = this.is('NOT') && this.#isPredicateWord(this.tokens.symbols[this.index + 1]!);
     if (!isNegated && !this.#isPredicateWord(this.symbol)) return operand;
     if (isNegated) this.index++;
     const operandHeight = this.height;
     this.height = 0;
-    const predicate = this.#predicateOf(operand, isNegated);
+    const predicate = this.#parsePredicateAfterOperand(operand, isNegated);
     this.raise(Math.max(operandHeight, this.height));
     return predicate;
   }
@@ -216,23 +216,23 @@ export abstract class ExpressionParser extends FunctionParser {
     }
   }
 
-  #predicateOf(operand: Expression, negated: boolean): Expression {
+  #parsePredicateAfterOperand(operand: Expression, negated: boolean): Expression {
     const { start } = operand;
     switch (this.symbol) {
       case 'IN':
         this.index++;
-        return this.#in(operand, negated);
+        return this.#parseInPredicate(operand, negated);
       case 'BETWEEN': {
         this.index++;
         const low = this.bitExpression();
         this.expect('AND');
-        const high = this.#predicate();
+        const high = this.#parsePredicate();
         return { kind: 'between', operand, low, high, negated, start, end: this.end };
       }
       case 'LIKE': {
         this.index++;
-        const pattern = this.#concatenation();
-        const escapeWith = this.accept('ESCAPE') ? this.#concatenation() : undefined;
+        const pattern = this.#parseConcatenation();
+        const escapeWith = this.accept('ESCAPE') ? this.#parseConcatenation() : undefined;
         return { kind: 'like', operand, pattern, escape: escapeWith, negated, start, end: this.end };
       }
       case 'REGEXP':
@@ -242,11 +242,11 @@ export abstract class ExpressionParser extends FunctionParser {
         return { kind: 'regexp', operand, pattern, negated, start, end: this.end };
       }
       default:
-        return this.#rarePredicate(operand, negated);
+        return this.#parseRarePredicate(operand, negated);
     }
   }
 
-  #rarePredicate(operand: Expression, negated: boolean): Expression {
+  #parseRarePredicate(operand: Expression, negated: boolean): Expression {
     const { start } = operand;
     if (negated) throw this.unexpected();
     if (this.acceptAll('SOUNDS', 'LIKE')) {
@@ -259,7 +259,7 @@ export abstract class ExpressionParser extends FunctionParser {
     return { kind: 'member-of', operand, array, start, end: this.end };
   }
 
-  #in(operand: Expression, negated: boolean): Expression {
+  #parseInPredicate(operand: Expression, negated: boolean): Expression {
     const { start } = operand;
     if (this.isQueryAt(this.index)) {
       const query = this.queryInParentheses();
@@ -273,23 +273,24 @@ export abstract class ExpressionParser extends FunctionParser {
   /* ------------------------------------------------------------------ arithmetic */
 
   protected bitExpression(): Expression {
-    return this.#arithmetic(1);
+    return this.#parseArithmetic(1);
   }
 
-  #arithmetic(minimum: number): Expression {
-    let left = this.is('INTERVAL') && !this.isIntervalFunction() ? this.#leadingInterval() : this.#concatenation();
+  #parseArithmetic(minimum: number): Expression {
+    let left =
+      this.is('INTERVAL') && !this.isIntervalFunction() ? this.#parseLeadingInterval() : this.#parseConcatenation();
     for (;;) {
       const found = BIT_OPERATORS.get(this.symbol);
       if (found === undefined || found.level < minimum) return left;
       this.index++;
       const leftHeight = this.height;
       this.height = 0;
-      left = this.#arithmeticRight(left, found);
+      left = this.#parseArithmeticRight(left, found);
       this.raise(Math.max(leftHeight, this.height));
     }
   }
 
-  #arithmeticRight(left: Expression, { level, operator }: BitOperator): Expression {
+  #parseArithmeticRight(left: Expression, { level, operator }: BitOperator): Expression {
     const { start } = left;
     if ((operator === '+' || operator === '-') && this.is('INTERVAL') && !this.isIntervalFunction()) {
       this.index++;
@@ -297,18 +298,18 @@ export abstract class ExpressionParser extends FunctionParser {
       const unit = this.intervalUnit();
       return { kind: 'date-arithmetic', operator, operand: left, amount, unit, start, end: this.end };
     }
-    const right = this.#arithmetic(level + 1);
+    const right = this.#parseArithmetic(level + 1);
     return { kind: 'binary', operator, left, right, start, end: right.end };
   }
 
   /** Parses INTERVAL n unit + date. */
-  #leadingInterval(): Expression {
+  #parseLeadingInterval(): Expression {
     const { start } = this;
     this.expect('INTERVAL');
     const amount = this.expression();
     const unit = this.intervalUnit();
     this.expect('+');
-    const operand = this.#concatenation();
+    const operand = this.#parseConcatenation();
     return { kind: 'date-arithmetic', operator: '+', operand, amount, unit, start, end: this.end };
   }
 
@@ -327,25 +328,25 @@ export abstract class ExpressionParser extends FunctionParser {
     return false;
   }
 
-  #concatenation(): Expression {
-    let left = this.#unary();
+  #parseConcatenation(): Expression {
+    let left = this.#parseUnary();
     if (!this.mode.pipesAsConcat) return left;
     while (this.accept('||')) {
       const leftHeight = this.height;
       this.height = 0;
-      const right = this.#unary();
+      const right = this.#parseUnary();
       this.raise(Math.max(leftHeight, this.height));
       left = { kind: 'binary', operator: '||', left, right, start: left.start, end: right.end };
     }
     return left;
   }
 
-  #unary(): Expression {
+  #parseUnary(): Expression {
     const { start, symbol } = this;
-    if (symbol === '' || !this.#isUnaryOperator(symbol)) return this.#collated();
+    if (symbol === '' || !this.#isUnaryOperator(symbol)) return this.#parseCollated();
     this.index++;
     this.enter();
-    const operand = this.#unary();
+    const operand = this.#parseUnary();
     this.leave();
     if (symbol === '+') return operand;
     this.raise(this.height);
@@ -370,8 +371,8 @@ export abstract class ExpressionParser extends FunctionParser {
     }
   }
 
-  #collated(): Expression {
-    let operand = this.#primary();
+  #parseCollated(): Expression {
+    let operand = this.#parsePrimary();
     while (this.accept('COLLATE')) {
       const collation = this.collationName();
       this.raise(this.height);
@@ -382,26 +383,26 @@ export abstract class ExpressionParser extends FunctionParser {
 
   /* ------------------------------------------------------------------ primaries */
 
-  #primary(): Expression {
+  #parsePrimary(): Expression {
     const { start, type } = this;
     if (this.height === 0) this.height = 1;
-    if (type === TOKEN.word || type === TOKEN.quotedIdentifier) return this.#namePrimary(start);
-    if (type === TOKEN.operator) return this.#operatorPrimary(start);
-    if (type === TOKEN.userVariable) return this.#variableOrAssignment(start);
-    return this.literal() ?? this.#reservedPrimary(start);
+    if (type === TOKEN.word || type === TOKEN.quotedIdentifier) return this.#parseNamePrimary(start);
+    if (type === TOKEN.operator) return this.#parseOperatorPrimary(start);
+    if (type === TOKEN.userVariable) return this.#parseVariableOrAssignment(start);
+    return this.literal() ?? this.#parseReservedPrimary(start);
   }
 
-  #namePrimary(start: number): Expression {
+  #parseNamePrimary(start: number): Expression {
     if (this.isCall) return this.namedFunction(start);
     const literal = this.literal();
     if (literal !== undefined) return literal;
     if (this.peekIs(1, '.') && this.peekIs(3, '(')) return this.identifierCall(start);
     if (this.type === TOKEN.quotedIdentifier && this.peekIs(1, '(')) return this.identifierCall(start);
     const column = this.columnReference();
-    return this.isAny('->', '->>') ? this.#jsonExtract(column) : column;
+    return this.isAny('->', '->>') ? this.#parseJsonExtract(column) : column;
   }
 
-  #jsonExtract(column: ColumnReference): JsonExtractOperator {
+  #parseJsonExtract(column: ColumnReference): JsonExtractOperator {
     const unquote = this.is('->>');
     this.index++;
     if (this.type !== TOKEN.string) throw this.unexpected();
@@ -409,21 +410,21 @@ export abstract class ExpressionParser extends FunctionParser {
     return { kind: 'json-extract', column, path, unquote, start: column.start, end: this.end };
   }
 
-  #variableOrAssignment(start: number): Expression {
+  #parseVariableOrAssignment(start: number): Expression {
     const variable = this.userVariable();
     if (!this.accept(':=')) return variable;
     const value = this.expression();
     return { kind: 'variable-assignment', name: variable.name, value, start, end: this.end };
   }
 
-  #operatorPrimary(start: number): Expression {
+  #parseOperatorPrimary(start: number): Expression {
     switch (this.symbol) {
       case '(':
-        return this.#parenthesised(start);
+        return this.#parseParenthesised(start);
       case '@@':
         return this.systemVariable();
       case '{':
-        return this.#odbc(start);
+        return this.#parseOdbcEscape(start);
       default:
         throw this.unexpected();
     }
@@ -433,7 +434,7 @@ export abstract class ExpressionParser extends FunctionParser {
    * Parses a subquery, a row, or a parenthesised expression. The parentheses create no node but are included in its
    * span.
    */
-  #parenthesised(start: number): Expression {
+  #parseParenthesised(start: number): Expression {
     if (this.isQueryAt(this.index)) {
       const query = this.queryInParentheses();
       return { kind: 'subquery', query, start, end: this.end };
@@ -448,10 +449,10 @@ export abstract class ExpressionParser extends FunctionParser {
     return { kind: 'row', items, start, end: this.closeParenthesis() };
   }
 
-  #reservedPrimary(start: number): Expression {
+  #parseReservedPrimary(start: number): Expression {
     switch (this.symbol) {
       case 'CASE':
-        return this.#case(start);
+        return this.#parseCase(start);
       case 'EXISTS': {
         this.index++;
         if (!this.isQueryAt(this.index)) throw this.unexpected();
@@ -482,7 +483,7 @@ export abstract class ExpressionParser extends FunctionParser {
     }
   }
 
-  #case(start: number): Expression {
+  #parseCase(start: number): Expression {
     this.expect('CASE');
     const operand = this.is('WHEN') ? undefined : this.expression();
     const branches: { readonly when: Expression; readonly result: Expression }[] = [];
@@ -501,7 +502,7 @@ export abstract class ExpressionParser extends FunctionParser {
    * Parses the ODBC escapes { d '…' }, { t '…' } and { ts '…' }. As in MySQL, any other word is ignored, as in { fn
    * NOW() }.
    */
-  #odbc(start: number): Expression {
+  #parseOdbcEscape(start: number): Expression {
     this.index++;
     const word = this.identifier().name.toLowerCase();
     const type = ({ d: 'DATE', t: 'TIME', ts: 'TIMESTAMP' } as const)[word];
@@ -556,9 +557,9 @@ export abstract class ExpressionParser extends FunctionParser {
 
   /** Returns the token index of the parenthesis that closes the one at `open`, or −1. */
   protected closingOf(open: number): number {
-    this.#closing ??= [];
-    if (open >= this.#closing.length) this.#matchParentheses(this.#closing);
-    return this.#closing[open]!;
+    this.#closingParenthesisIndexes ??= [];
+    if (open >= this.#closingParenthesisIndexes.length) this.#matchParentheses(this.#closingParenthesisIndexes);
+    return this.#closingParenthesisIndexes[open]!;
   }
 
   /** Extends `closing` to all tokens so far. The body of a stored program is tokenized one statement at a time. */

@@ -28,10 +28,10 @@ export const AGGREGATES = new Map<string, AggregateName>([
 ]);
 
 /** The aggregates whose names are not keywords, so that white space may precede the parenthesis. */
-export const SPACED_AGGREGATES = new Set(['avg', 'approx_count_distinct', 'approx_percentile']);
+export const NON_KEYWORD_AGGREGATES = new Set(['avg', 'approx_count_distinct', 'approx_percentile']);
 
 /** The function names that are keywords only if the parenthesis follows immediately, or under IGNORE_SPACE. */
-export const ADJACENT_FUNCTIONS = new Set([
+export const IGNORE_SPACE_FUNCTIONS = new Set([
   'adddate',
   'cast',
   'curdate',
@@ -52,21 +52,29 @@ export const ADJACENT_FUNCTIONS = new Set([
 ]);
 
 /** The subset of ADJACENT_FUNCTIONS that the AST keeps as calls with the same name. */
-const CALLS = new Set(['curdate', 'curtime', 'now', 'session_user', 'substring', 'sysdate', 'system_user']);
+const SPACE_SENSITIVE_CALL_NAMES = new Set([
+  'curdate',
+  'curtime',
+  'now',
+  'session_user',
+  'substring',
+  'sysdate',
+  'system_user',
+]);
 
-const ORDINARY_NAMES = new Set(['adddate', 'subdate', 'session_user', 'system_user', 'sysdate']);
+const NONRESERVED_FUNCTION_NAMES = new Set(['adddate', 'subdate', 'session_user', 'system_user', 'sysdate']);
 
 /** Returns whether the word cannot be a name if a parenthesis follows immediately. */
 export function isFunctionKeyword(word: string): boolean {
-  if (ADJACENT_FUNCTIONS.has(word)) return !ORDINARY_NAMES.has(word);
-  return AGGREGATES.has(word) && !SPACED_AGGREGATES.has(word) && !word.startsWith('json_');
+  if (IGNORE_SPACE_FUNCTIONS.has(word)) return !NONRESERVED_FUNCTION_NAMES.has(word);
+  return AGGREGATES.has(word) && !NON_KEYWORD_AGGREGATES.has(word) && !word.startsWith('json_');
 }
 
 /**
  * Returns whether a call by this name would mean something else without a space before the parenthesis, as in `count
  * (a)`.
  */
-export function isAdjacencySensitive(name: string): boolean {
-  if (ADJACENT_FUNCTIONS.has(name)) return !CALLS.has(name);
-  return AGGREGATES.has(name) && !SPACED_AGGREGATES.has(name);
+export function isAffectedByIgnoreSpace(name: string): boolean {
+  if (IGNORE_SPACE_FUNCTIONS.has(name)) return !SPACE_SENSITIVE_CALL_NAMES.has(name);
+  return AGGREGATES.has(name) && !NON_KEYWORD_AGGREGATES.has(name);
 }

@@ -10,7 +10,7 @@ import type {
   CharFunction,
   ColumnReference,
   Expression,
-  JsonResponse,
+  JsonOnEmptyOrError,
   JsonValueFunction,
   MatchAgainst,
   OrderItem,
@@ -19,7 +19,7 @@ import type {
   WindowFunction,
   WindowSpecification,
 } from './ast.ts';
-import { ADJACENT_FUNCTIONS, AGGREGATES, SPACED_AGGREGATES } from './function-names.ts';
+import { AGGREGATES, IGNORE_SPACE_FUNCTIONS, NON_KEYWORD_AGGREGATES } from './function-names.ts';
 import type { Keyword } from './keywords.ts';
 import { MAX_IF_CHAIN, MAX_NESTED_IFS } from './limits.ts';
 import { stringLiteral } from './literal-nodes.ts';
@@ -30,7 +30,7 @@ import { TypeParser } from './type-parser.ts';
 type WindowFunctionName = WindowFunction['name'];
 
 /** One IF in a chain of nested IF calls. */
-interface IfLink {
+interface NestedIfCall {
   readonly start: number;
   readonly condition: Expression;
   readonly result: Expression;
@@ -38,7 +38,7 @@ interface IfLink {
 
 /** The kinds of expression that are not allowed as the row count of NTILE, LAG and LEAD. */
 const NON_INTEGER_LITERALS: ReadonlySet<string> = new Set(['null', 'string', 'decimal', 'float', 'unary', 'aggregate']);
-const WINDOW_ARGUMENTS: Readonly<Record<WindowFunctionName, readonly [number, number]>> = {
+const WINDOW_FUNCTION_ARITY: Readonly<Record<WindowFunctionName, readonly [number, number]>> = {
   row_number: [0, 0],
   rank: [0, 0],
   dense_rank: [0, 0],
@@ -53,7 +53,7 @@ const WINDOW_ARGUMENTS: Readonly<Record<WindowFunctionName, readonly [number, nu
 };
 
 const WINDOW_FUNCTIONS = new Map(
-  Object.keys(WINDOW_ARGUMENTS).map((name) => [name.toUpperCase(), name as WindowFunctionName]),
+  Object.keys(WINDOW_FUNCTION_ARITY).map((name) => [name.toUpperCase(), name as WindowFunctionName]),
 );
 
 /** Reserved words that are ordinary functions when a parenthesis follows. */
@@ -70,10 +70,10 @@ const RESERVED_FUNCTIONS = new Set<string>([
 ] satisfies Keyword[]);
 
 /** Reserved words that begin functions with a syntax of their own. */
-const SYNTAX_FUNCTIONS = new Set<string>(['CHAR', 'CONVERT', 'DEFAULT', 'MOD', 'VALUES'] satisfies Keyword[]);
+const SPECIAL_SYNTAX_FUNCTIONS = new Set<string>(['CHAR', 'CONVERT', 'DEFAULT', 'MOD', 'VALUES'] satisfies Keyword[]);
 
 /** Functions that may be written without parentheses, under the name the tree uses. */
-const BARE_FUNCTIONS = new Map<string, string>([
+const OPTIONAL_PARENTHESES_FUNCTIONS = new Map<string, string>([
   ['CURRENT_DATE', 'curdate'],
   ['CURRENT_TIME', 'curtime'],
   ['CURRENT_TIMESTAMP', 'now'],
@@ -96,19 +96,19 @@ export abstract class FunctionParser extends TypeParser {
   /** Parses a function that starts with a reserved word. Returns undefined if there is none. */
   protected reservedFunction(start: number): Expression | undefined {
     const { symbol } = this;
-    const bare = BARE_FUNCTIONS.get(symbol);
-    if (bare !== undefined) return this.#bareFunction(start, bare);
+    const bare = OPTIONAL_PARENTHESES_FUNCTIONS.get(symbol);
+    if (bare !== undefined) return this.#parseOptionalParenthesesCall(start, bare);
     if (!this.peekIs(1, '(')) {
-      if (this.#mustBeCalled(symbol)) this.index++;
+      if (this.#isReservedFunctionName(symbol)) this.index++;
       return undefined;
     }
     const windowFunction = WINDOW_FUNCTIONS.get(symbol);
-    if (windowFunction !== undefined) return this.#windowFunction(start, windowFunction);
+    if (windowFunction !== undefined) return this.#parseWindowFunction(start, windowFunction);
     switch (symbol) {
       case 'CHAR':
-        return this.#char(start);
+        return this.#parseChar(start);
       case 'CONVERT':
-        return this.#convert(start);
+        return this.#parseConvert(start);
       case 'DEFAULT':
         this.index += 2;
         return { kind: 'default', column: this.columnReference(), start, end: this.closeParenthesis() };
@@ -116,19 +116,19 @@ export abstract class FunctionParser extends TypeParser {
         this.index += 2;
         return { kind: 'inserted-value', column: this.columnReference(), start, end: this.closeParenthesis() };
       case 'MOD':
-        return this.#mod(start);
+        return this.#parseMod(start);
       case 'IF':
-        return this.#if(start);
+        return this.#parseIf(start);
       default:
-        return RESERVED_FUNCTIONS.has(symbol) ? this.#call(start, symbol.toLowerCase()) : undefined;
+        return RESERVED_FUNCTIONS.has(symbol) ? this.#parseCall(start, symbol.toLowerCase()) : undefined;
     }
   }
 
   /**
    * Returns whether a reserved word needs a parenthesis after it, so that a syntax error is reported at the next token.
    */
-  #mustBeCalled(symbol: string): boolean {
-    return WINDOW_FUNCTIONS.has(symbol) || RESERVED_FUNCTIONS.has(symbol) || SYNTAX_FUNCTIONS.has(symbol);
+  #isReservedFunctionName(symbol: string): boolean {
+    return WINDOW_FUNCTIONS.has(symbol) || RESERVED_FUNCTIONS.has(symbol) || SPECIAL_SYNTAX_FUNCTIONS.has(symbol);
   }
 
   /** Parses a call whose name is not reserved. The cursor is on the name, and `(` follows. */
@@ -136,45 +136,45 @@ export abstract class FunctionParser extends TypeParser {
     const name = this.source.slice(start, this.tokens.ends[this.index]!).toLowerCase();
     if (this.touchesNext || this.mode.ignoreSpace) {
       const aggregate = AGGREGATES.get(name);
-      if (aggregate !== undefined) return this.#aggregate(start, aggregate);
-      const special = ADJACENT_FUNCTIONS.has(name) ? this.#adjacentFunction(start, name) : undefined;
+      if (aggregate !== undefined) return this.#parseAggregate(start, aggregate);
+      const special = IGNORE_SPACE_FUNCTIONS.has(name) ? this.#parseSpaceSensitiveFunction(start, name) : undefined;
       if (special !== undefined) return special;
-    } else if (SPACED_AGGREGATES.has(name)) return this.#aggregate(start, AGGREGATES.get(name)!);
+    } else if (NON_KEYWORD_AGGREGATES.has(name)) return this.#parseAggregate(start, AGGREGATES.get(name)!);
     switch (this.symbol) {
       case 'TIMESTAMPADD':
       case 'TIMESTAMPDIFF':
-        return this.#timestampFunction(start, this.symbol === 'TIMESTAMPADD' ? 'timestampadd' : 'timestampdiff');
+        return this.#parseTimestampFunction(start, this.symbol === 'TIMESTAMPADD' ? 'timestampadd' : 'timestampdiff');
       case 'GET_FORMAT':
-        return this.#getFormat(start);
+        return this.#parseGetFormat(start);
       case 'WEIGHT_STRING':
-        return this.#weightString(start);
+        return this.#parseWeightString(start);
       case 'JSON_VALUE':
-        return this.#jsonValue(start);
+        return this.#parseJsonValue(start);
       default:
-        return this.#call(start, name);
+        return this.#parseCall(start, name);
     }
   }
 
-  #adjacentFunction(start: number, name: string): Expression | undefined {
+  #parseSpaceSensitiveFunction(start: number, name: string): Expression | undefined {
     switch (name) {
       case 'cast':
-        return this.#cast(start);
+        return this.#parseCast(start);
       case 'extract':
-        return this.#extract(start);
+        return this.#parseExtract(start);
       case 'trim':
-        return this.#trim(start);
+        return this.#parseTrim(start);
       case 'position':
-        return this.#position(start);
+        return this.#parsePosition(start);
       case 'mid':
       case 'substr':
       case 'substring':
-        return this.#substring(start);
+        return this.#parseSubstring(start);
       case 'adddate':
       case 'date_add':
-        return this.#dateFunction(start, name, '+');
+        return this.#parseDateFunction(start, name, '+');
       case 'subdate':
       case 'date_sub':
-        return this.#dateFunction(start, name, '-');
+        return this.#parseDateFunction(start, name, '-');
       default:
         return undefined;
     }
@@ -182,9 +182,9 @@ export abstract class FunctionParser extends TypeParser {
 
   /* ------------------------------------------------------------------ calls by name */
 
-  #call(start: number, name: string): Expression {
+  #parseCall(start: number, name: string): Expression {
     this.index++;
-    const args = this.#arguments(name);
+    const args = this.#parseArguments(name);
     return { kind: 'call', schema: undefined, name, args, start, end: this.end };
   }
 
@@ -192,8 +192,8 @@ export abstract class FunctionParser extends TypeParser {
    * Parses IF(a, b, IF(c, d, …)) iteratively, because generated statements nest hundreds of them. A long chain becomes
    * an equivalent flat CASE. A wrong number of arguments is error 1064.
    */
-  #if(start: number): Expression {
-    const links: IfLink[] = [];
+  #parseIf(start: number): Expression {
+    const links: NestedIfCall[] = [];
     for (let at = start; ; at = this.start) {
       this.index += 2;
       const condition = this.expression();
@@ -224,7 +224,7 @@ export abstract class FunctionParser extends TypeParser {
     const first = this.identifier();
     const schema = this.accept('.') ? first : undefined;
     const { name } = schema === undefined ? first : this.identifier();
-    const args = this.#arguments(name);
+    const args = this.#parseArguments(name);
     return { kind: 'call', schema, name: name.toLowerCase(), args, start, end: this.end };
   }
 
@@ -232,7 +232,7 @@ export abstract class FunctionParser extends TypeParser {
    * Parses an argument list, which may be empty. Named arguments are error 1583, because only loadable functions accept
    * them.
    */
-  #arguments(name: string): Expression[] {
+  #parseArguments(name: string): Expression[] {
     this.expect('(');
     const args: Expression[] = [];
     if (this.accept(')')) return args;
@@ -256,9 +256,9 @@ export abstract class FunctionParser extends TypeParser {
    * Parses a function whose parentheses are optional, such as CURRENT_TIMESTAMP, CURRENT_TIMESTAMP() or
    * CURRENT_TIMESTAMP(n).
    */
-  #bareFunction(start: number, name: string): Expression {
+  #parseOptionalParenthesesCall(start: number, name: string): Expression {
     this.index++;
-    const args = this.is('(') ? this.#arguments(name) : [];
+    const args = this.is('(') ? this.#parseArguments(name) : [];
     return { kind: 'call', schema: undefined, name, args, start, end: this.end };
   }
 
@@ -279,7 +279,7 @@ export abstract class FunctionParser extends TypeParser {
 
   /* ------------------------------------------------------------------ functions with their own syntax */
 
-  #cast(start: number): Expression {
+  #parseCast(start: number): Expression {
     this.index += 2;
     const operand = this.expression();
     let timeZone: string | undefined;
@@ -292,7 +292,7 @@ export abstract class FunctionParser extends TypeParser {
     return { kind: 'cast', operand, type, timeZone, start, end: this.closeParenthesis() };
   }
 
-  #convert(start: number): Expression {
+  #parseConvert(start: number): Expression {
     this.index += 2;
     const operand = this.expression();
     if (this.accept('USING')) {
@@ -305,7 +305,7 @@ export abstract class FunctionParser extends TypeParser {
   }
 
   /** Parses MOD(a, b) as a % b. */
-  #mod(start: number): Expression {
+  #parseMod(start: number): Expression {
     this.index += 2;
     const left = this.expression();
     this.expect(',');
@@ -313,14 +313,14 @@ export abstract class FunctionParser extends TypeParser {
     return { kind: 'binary', operator: '%', left, right, start, end: this.closeParenthesis() };
   }
 
-  #char(start: number): CharFunction {
+  #parseChar(start: number): CharFunction {
     this.index += 2;
     const args = this.expressionList();
     const charset = this.accept('USING') ? this.charsetName() : undefined;
     return { kind: 'char', args, charset, start, end: this.closeParenthesis() };
   }
 
-  #extract(start: number): Expression {
+  #parseExtract(start: number): Expression {
     this.index += 2;
     const unit = this.intervalUnit();
     this.expect('FROM');
@@ -328,7 +328,7 @@ export abstract class FunctionParser extends TypeParser {
     return { kind: 'extract', unit, operand, start, end: this.closeParenthesis() };
   }
 
-  #trim(start: number): Expression {
+  #parseTrim(start: number): Expression {
     this.index += 2;
     const side = this.acceptKeyword('LEADING', 'TRAILING', 'BOTH') ?? 'both';
     const isSided = this.tokens.symbols[this.index - 1] !== '(';
@@ -346,7 +346,7 @@ export abstract class FunctionParser extends TypeParser {
     return { kind: 'trim', side, remove, operand, start, end: this.closeParenthesis() };
   }
 
-  #position(start: number): Expression {
+  #parsePosition(start: number): Expression {
     this.index += 2;
     const needle = this.bitExpression();
     this.expect('IN');
@@ -355,7 +355,7 @@ export abstract class FunctionParser extends TypeParser {
     return { kind: 'call', schema: undefined, name: 'locate', args: [needle, haystack], start, end: this.end };
   }
 
-  #substring(start: number): Expression {
+  #parseSubstring(start: number): Expression {
     this.index += 2;
     const args = [this.expression()];
     const separator = this.expectOneOf('FROM', ',');
@@ -365,7 +365,7 @@ export abstract class FunctionParser extends TypeParser {
   }
 
   /** Parses DATE_ADD(d, INTERVAL n unit) and its relatives. ADDDATE(d, n) adds days. */
-  #dateFunction(start: number, name: string, operator: '+' | '-'): Expression {
+  #parseDateFunction(start: number, name: string, operator: '+' | '-'): Expression {
     this.index += 2;
     const operand = this.expression();
     this.expect(',');
@@ -379,7 +379,7 @@ export abstract class FunctionParser extends TypeParser {
   protected abstract isIntervalFunction(): boolean;
   protected abstract closingOf(open: number): number;
 
-  #timestampFunction(start: number, name: 'timestampadd' | 'timestampdiff'): Expression {
+  #parseTimestampFunction(start: number, name: 'timestampadd' | 'timestampdiff'): Expression {
     this.index += 2;
     const unit = this.intervalUnit();
     this.expect(',');
@@ -390,7 +390,7 @@ export abstract class FunctionParser extends TypeParser {
   }
 
   /** Parses GET_FORMAT(DATE, 'USA'). The type keyword becomes an upper-case string argument. */
-  #getFormat(start: number): Expression {
+  #parseGetFormat(start: number): Expression {
     this.index += 2;
     const at = this.start;
     const type = this.expectOneOf('DATE', 'TIME', 'DATETIME', 'TIMESTAMP');
@@ -402,7 +402,7 @@ export abstract class FunctionParser extends TypeParser {
     return { kind: 'call', schema: undefined, name: 'get_format', args: [word, locale], start, end: this.end };
   }
 
-  #weightString(start: number): Expression {
+  #parseWeightString(start: number): Expression {
     this.index += 2;
     const operand = this.expression();
     const as = this.accept('AS') ? this.expectKeyword('CHAR', 'BINARY') : undefined;
@@ -410,7 +410,7 @@ export abstract class FunctionParser extends TypeParser {
     return { kind: 'weight-string', operand, as, length, start, end: this.closeParenthesis() };
   }
 
-  #jsonValue(start: number): Expression {
+  #parseJsonValue(start: number): Expression {
     this.index += 2;
     const document = this.expression();
     this.expect(',');
@@ -422,10 +422,10 @@ export abstract class FunctionParser extends TypeParser {
 
   /** Parses the ON EMPTY and ON ERROR clauses of JSON_VALUE and of JSON_TABLE columns. */
   protected jsonResponses(): Pick<JsonValueFunction, 'onEmpty' | 'onError'> {
-    let onEmpty: JsonResponse | undefined;
-    let onError: JsonResponse | undefined;
+    let onEmpty: JsonOnEmptyOrError | undefined;
+    let onError: JsonOnEmptyOrError | undefined;
     while (this.isAny('NULL', 'ERROR', 'DEFAULT')) {
-      const response = this.#jsonResponse();
+      const response = this.#parseJsonFallback();
       this.expect('ON');
       if (this.expectOneOf('EMPTY', 'ERROR') === 'EMPTY') onEmpty = response;
       else onError = response;
@@ -433,7 +433,7 @@ export abstract class FunctionParser extends TypeParser {
     return { onEmpty, onError };
   }
 
-  #jsonResponse(): JsonResponse {
+  #parseJsonFallback(): JsonOnEmptyOrError {
     const kind = this.expectKeyword('NULL', 'ERROR', 'DEFAULT');
     return kind === 'default' ? { kind, value: this.bitExpression() } : { kind };
   }
@@ -445,11 +445,11 @@ export abstract class FunctionParser extends TypeParser {
     if (parenthesised) this.expect(')');
     this.expect('AGAINST', '(');
     const against = this.bitExpression();
-    const mode = this.#matchMode();
+    const mode = this.#parseMatchMode();
     return { kind: 'match', columns, against, mode, start, end: this.closeParenthesis() };
   }
 
-  #matchMode(): MatchAgainst['mode'] {
+  #parseMatchMode(): MatchAgainst['mode'] {
     if (this.acceptAll('IN', 'BOOLEAN', 'MODE')) return 'boolean';
     if (this.acceptAll('IN', 'NATURAL', 'LANGUAGE', 'MODE')) {
       return this.acceptAll('WITH', 'QUERY', 'EXPANSION') ? 'natural with query expansion' : 'natural';
@@ -459,7 +459,7 @@ export abstract class FunctionParser extends TypeParser {
 
   /* ------------------------------------------------------------------ aggregates and windows */
 
-  #aggregate(start: number, name: AggregateName): AggregateFunction {
+  #parseAggregate(start: number, name: AggregateName): AggregateFunction {
     this.index += 2;
     const distinct = this.acceptOneOf('DISTINCT', 'DISTINCTROW') !== undefined;
     if (!distinct) this.accept('ALL');
@@ -473,13 +473,13 @@ export abstract class FunctionParser extends TypeParser {
       throw this.unexpected();
     }
     this.expect(')');
-    const over = this.is('OVER') ? this.#over() : undefined;
+    const over = this.is('OVER') ? this.#parseOverClause() : undefined;
     return { kind: 'aggregate', name, distinct, args, orderBy, separator, over, start, end: this.end };
   }
 
-  #windowFunction(start: number, name: WindowFunctionName): WindowFunction {
+  #parseWindowFunction(start: number, name: WindowFunctionName): WindowFunction {
     this.index += 2;
-    const [least, most] = WINDOW_ARGUMENTS[name];
+    const [least, most] = WINDOW_FUNCTION_ARITY[name];
     const args = this.is(')') && least === 0 ? [] : this.expressionList();
     if (args.length < least || args.length > most) throw this.unexpected();
     const count = name === 'ntile' ? args[0] : name === 'lag' || name === 'lead' ? args[1] : undefined;
@@ -489,11 +489,11 @@ export abstract class FunctionParser extends TypeParser {
     if (name === 'nth_value' && this.accept('FROM')) fromLast = this.expectOneOf('FIRST', 'LAST') === 'LAST';
     const nulls = this.acceptKeyword('RESPECT', 'IGNORE');
     if (nulls !== undefined) this.expect('NULLS');
-    const over = this.#over();
+    const over = this.#parseOverClause();
     return { kind: 'window-function', name, args, nulls, fromLast, over, start, end: this.end };
   }
 
-  #over(): Window {
+  #parseOverClause(): Window {
     this.expect('OVER');
     if (!this.is('(')) return { kind: 'window-name', name: this.identifier() };
     return { kind: 'window-specification', specification: this.windowSpecification() };

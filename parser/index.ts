@@ -4,25 +4,25 @@ export type * from './ast.ts';
 export type * from './ast-ddl.ts';
 export type * from './ast-program.ts';
 export type * from './ast-utility.ts';
-export { DefinitionEditor } from './definition-editor.ts';
-export { bindingText, digestText, KEYWORD_FUNCTIONS } from './digest.ts';
+export { DdlTextEditor } from './definition-editor.ts';
+export { digestText, KEYWORD_FUNCTIONS, planBindingText } from './digest.ts';
 export { STREAM_END_MARKER } from './dml-parser.ts';
 export { flashbackTarget } from './flashback-target.ts';
 export { NONRESERVED_WORDS, RESERVED_WORDS } from './keywords.ts';
-export { ListEditor } from './list-editor.ts';
+export { SqlListEditor } from './list-editor.ts';
 export { isLeafKind, isLiteralKind } from './literals.ts';
 export { withLowerCaseTableNames } from './lower-case-names.ts';
-export { type LiteralSlots, type Normalized, Normalizer, SLOT } from './normalize.ts';
+export { type ExtractedLiterals, LITERAL_KIND, type NormalizedStatement, Normalizer } from './normalize.ts';
 export {
   type MeasuredStatement,
   type ParseOptions,
   parse,
   parseExpression,
-  parseMeasured,
+  parseWithMemorySize,
   placeholderOffsets,
   StatementText,
 } from './parse.ts';
-export { PLACEMENT_COUNTS, PLACEMENT_TEXTS } from './placement-names.ts';
+export { PLACEMENT_STRING_OPTIONS, REPLICA_COUNT_OPTIONS } from './placement-names.ts';
 export type { PlainValue } from './plain-rows.ts';
 export { groupByText, printExpression, printQuery } from './print.ts';
 export { isSameUnion } from './query/unions.ts';

@@ -8,7 +8,7 @@
 import { sqlErrors } from '../engine/index.ts';
 import { EXTENSION_WORDS, NONRESERVED_WORDS, RESERVED_WORDS } from './keywords.ts';
 import { endOfQuoted } from './literal-text.ts';
-import { PlainRows } from './plain-rows.ts';
+import { LiteralInsertRows } from './plain-rows.ts';
 import { codeAt } from './source.ts';
 import { DEFAULT_VERSION_ID, type ParserMode } from './sql-mode.ts';
 import { tokenMemory } from './token-memory.ts';
@@ -18,9 +18,9 @@ const WORD_CHAR = 1;
 const DIGIT = 2;
 const SPACE = 4;
 const HEX_DIGIT = 8;
-const CLASSES = makeClasses();
+const CHARACTER_CLASSES = buildCharacterClasses();
 
-function makeClasses(): Uint8Array {
+function buildCharacterClasses(): Uint8Array {
   const classes = new Uint8Array(256);
   for (let c = 0; c < 256; c++) {
     const char = String.fromCharCode(c);
@@ -69,7 +69,7 @@ function equalsUpperCase(source: string, start: number, word: string): boolean {
 const HINTABLE = new Set(['SELECT', 'INSERT', 'REPLACE', 'UPDATE', 'DELETE', 'WITH']);
 
 /** After one of these keywords, an INSERT can no longer have a VALUES list. */
-const INSTEAD_OF_ROWS = new Set(['SELECT', 'SET', 'TABLE', 'WITH', 'ON']);
+const KEYWORDS_PRECLUDING_VALUES = new Set(['SELECT', 'SET', 'TABLE', 'WITH', 'ON']);
 
 const TWO_CHAR_OPERATORS = new Set(['<=', '>=', '<>', '!=', '<<', '>>', '||', '&&', ':=', '->', '@@']);
 const ONE_CHAR_OPERATORS: readonly string[] = Array.from({ length: 128 }, (_, c) =>
@@ -92,7 +92,7 @@ export function tokenize(
 
 /**
  * Like `tokenize`, for a statement that is executed directly. The literal rows of an INSERT become one token
- * (`PlainRows`).
+ * (`LiteralInsertRows`).
  */
 export function tokenizeToRun(source: string, from: number, mode: ParserMode, maxMemoryBytes?: number): TokenList {
   return new Lexer(newTokens(source, maxMemoryBytes), from, mode, false).run(true);
@@ -137,7 +137,7 @@ class Lexer {
   /** A TiDB feature comment is open inside a version comment. */
   #insideNestedComment = false;
   /** Set after a dot: the next word is a name, whatever it looks like. */
-  #nameFollows = false;
+  #expectsIdentifier = false;
 
   constructor(tokens: TokenList, from: number, mode: ParserMode, acceptsParameters: boolean) {
     this.#source = tokens.source;
@@ -165,31 +165,31 @@ class Lexer {
         break;
       }
       if (this.#isClientTerminator(start)) break;
-      this.#next(start, char);
-      if (isBeforeRows) isBeforeRows = this.#seekRows();
+      this.#scanToken(start, char);
+      if (isBeforeRows) isBeforeRows = this.#seekInsertValues();
     }
     const end = Math.min(this.#position, length);
     this.#tokens.isInComment = this.#insideVersionComment;
-    this.#push(TOKEN.end, end, end, '');
+    this.#pushToken(TOKEN.end, end, end, '');
     return this.#tokens;
   }
 
   /** Looks for the literal rows of an INSERT. It is called after each token until it returns false. */
-  #seekRows(): boolean {
+  #seekInsertValues(): boolean {
     const { symbols } = this.#tokens;
     if (symbols[0] !== 'INSERT' && symbols[0] !== 'REPLACE') return false;
     const last = symbols[symbols.length - 1]!;
-    if (last !== 'VALUES' && last !== 'VALUE') return !INSTEAD_OF_ROWS.has(last);
-    const rows = PlainRows.at(this.#source, this.#position, this.#mode);
+    if (last !== 'VALUES' && last !== 'VALUE') return !KEYWORDS_PRECLUDING_VALUES.has(last);
+    const rows = LiteralInsertRows.at(this.#source, this.#position, this.#mode);
     // A table or a column may be called `value`.
     if (rows === undefined) return last === 'VALUE';
     this.#tokens.plainRows = rows;
-    this.#push(TOKEN.plainRows, rows.start, rows.end, '');
+    this.#pushToken(TOKEN.plainRows, rows.start, rows.end, '');
     return false;
   }
 
   /** Adds a token and returns its end offset. */
-  #push(type: number, start: number, end: number, symbol: string): number {
+  #pushToken(type: number, start: number, end: number, symbol: string): number {
     const tokens = this.#tokens;
     tokens.memoryBytes += tokenMemory(type, symbol);
     if (tokens.memoryBytes > tokens.maxMemoryBytes)
@@ -215,29 +215,29 @@ class Lexer {
     return true;
   }
 
-  #next(start: number, char: number): number {
-    const charClass = CLASSES[char]!;
+  #scanToken(start: number, char: number): number {
+    const charClass = CHARACTER_CLASSES[char]!;
     if (charClass & WORD_CHAR) {
-      if (this.#nameFollows) return this.#name(start);
-      return charClass & DIGIT ? this.#number(start) : this.#word(start, char);
+      if (this.#expectsIdentifier) return this.#scanIdentifier(start);
+      return charClass & DIGIT ? this.#scanNumber(start) : this.#scanWord(start, char);
     }
-    this.#nameFollows = false;
+    this.#expectsIdentifier = false;
     switch (char) {
       case 0x27:
-        return this.#quoted(start, start, TOKEN.string, !this.#mode.noBackslashEscapes);
+        return this.#scanQuotedToken(start, start, TOKEN.string, !this.#mode.noBackslashEscapes);
       case 0x22:
-        if (this.#mode.ansiQuotes) return this.#quoted(start, start, TOKEN.quotedIdentifier, false);
-        return this.#quoted(start, start, TOKEN.string, !this.#mode.noBackslashEscapes);
+        if (this.#mode.ansiQuotes) return this.#scanQuotedToken(start, start, TOKEN.quotedIdentifier, false);
+        return this.#scanQuotedToken(start, start, TOKEN.string, !this.#mode.noBackslashEscapes);
       case 0x60:
-        return this.#quoted(start, start, TOKEN.quotedIdentifier, false);
+        return this.#scanQuotedToken(start, start, TOKEN.quotedIdentifier, false);
       case 0x3f:
-        return this.#parameter(start);
+        return this.#scanParameterMarker(start);
       case 0x2e:
-        return this.#dot(start);
+        return this.#scanDot(start);
       case 0x40:
-        return this.#at(start);
+        return this.#scanAtSign(start);
       default:
-        return this.#operator(start, char);
+        return this.#scanOperator(start, char);
     }
   }
 
@@ -248,17 +248,17 @@ class Lexer {
     for (;;) {
       const start = this.#position;
       const char = codeAt(source, start);
-      if (CLASSES[char]! & SPACE) {
+      if (CHARACTER_CLASSES[char]! & SPACE) {
         this.#position = start + 1;
-        this.#nameFollows = false;
+        this.#expectsIdentifier = false;
       } else if (char === 0x23) this.#skipLine();
       else if (char === 0x2d && codeAt(source, start + 1) === 0x2d && this.#isBlankOrEnd(start + 2)) this.#skipLine();
       else if (char === 0x2f && codeAt(source, start + 1) === 0x2a) {
-        if (!this.#comment(start)) return;
+        if (!this.#scanComment(start)) return;
       } else if (char === 0x2a && this.#insideVersionComment && codeAt(source, start + 1) === 0x2f) {
         this.#insideVersionComment = this.#insideNestedComment;
         this.#insideNestedComment = false;
-        this.#remove(start, start + 2);
+        this.#recordRemovedRange(start, start + 2);
       } else return;
     }
   }
@@ -272,24 +272,24 @@ class Lexer {
     this.#position = end < 0 ? this.#source.length : end + 1;
   }
 
-  #remove(start: number, end: number): void {
+  #recordRemovedRange(start: number, end: number): void {
     this.#tokens.removed.push(start, end);
     this.#position = end;
   }
 
   /**
-   * Consumes the comment at `start`. Returns false if it is unterminated, which `#operator` turns into an invalid
+   * Consumes the comment at `start`. Returns false if it is unterminated, which `#scanOperator` turns into an invalid
    * token.
    */
-  #comment(start: number): boolean {
+  #scanComment(start: number): boolean {
     const source = this.#source;
     const third = codeAt(source, start + 2);
-    if (third === 0x21) return this.#versionComment(start);
-    if (third === 0x54 && codeAt(source, start + 3) === 0x21) return this.#tidbComment(start);
+    if (third === 0x21) return this.#scanVersionComment(start);
+    if (third === 0x54 && codeAt(source, start + 3) === 0x21) return this.#scanTidbComment(start);
     if (third === 0x2b && HINTABLE.has(this.#tokens.symbols.at(-1) ?? '')) {
       const end = source.indexOf('*/', start + 3);
       if (end < 0) return false;
-      this.#push(TOKEN.hint, start, end + 2, '');
+      this.#pushToken(TOKEN.hint, start, end + 2, '');
       return true;
     }
     const end = source.indexOf('*/', start + 2);
@@ -299,19 +299,19 @@ class Lexer {
   }
 
   /** Handles a versioned comment. The version has five digits, or six if white space follows. */
-  #versionComment(start: number): boolean {
+  #scanVersionComment(start: number): boolean {
     let at = start + 3;
-    while (at < start + 9 && CLASSES[codeAt(this.#source, at)]! & DIGIT) at++;
-    if (at === start + 9 && !(CLASSES[codeAt(this.#source, at)]! & SPACE)) at--;
+    while (at < start + 9 && CHARACTER_CLASSES[codeAt(this.#source, at)]! & DIGIT) at++;
+    if (at === start + 9 && !(CHARACTER_CLASSES[codeAt(this.#source, at)]! & SPACE)) at--;
     const digits = at - start - 3;
     if (digits < 5) {
       this.#insideVersionComment = true;
-      this.#remove(start, start + 3);
+      this.#recordRemovedRange(start, start + 3);
       return true;
     }
     if (Number(this.#source.slice(start + 3, at)) <= (this.#mode.versionId ?? DEFAULT_VERSION_ID)) {
       this.#insideVersionComment = true;
-      this.#remove(start, at);
+      this.#recordRemovedRange(start, at);
       return true;
     }
     return this.#skipNestedComment(start);
@@ -334,12 +334,12 @@ class Lexer {
         at = close + 2;
       }
     }
-    this.#remove(start, at);
+    this.#recordRemovedRange(start, at);
     return true;
   }
 
   /** Handles a TiDB feature comment, which starts with slash, star, `T!` and an optional [feature,…]. */
-  #tidbComment(start: number): boolean {
+  #scanTidbComment(start: number): boolean {
     let at = start + 4;
     if (codeAt(this.#source, at) === 0x5b) {
       const close = this.#source.indexOf(']', at);
@@ -348,20 +348,20 @@ class Lexer {
     }
     this.#insideNestedComment = this.#insideVersionComment;
     this.#insideVersionComment = true;
-    this.#remove(start, at);
+    this.#recordRemovedRange(start, at);
     return true;
   }
 
   /* ------------------------------------------------------------------ words and numbers */
 
-  #word(start: number, first: number): number {
+  #scanWord(start: number, first: number): number {
     const source = this.#source;
     if (codeAt(source, start + 1) === 0x27) {
       const lower = first | 0x20;
-      if (lower === 0x78) return this.#quotedDigits(start, HEX_DIGIT, TOKEN.hex);
-      if (lower === 0x62) return this.#quotedDigits(start, DIGIT, TOKEN.bit);
+      if (lower === 0x78) return this.#scanQuotedDigits(start, HEX_DIGIT, TOKEN.hex);
+      if (lower === 0x62) return this.#scanQuotedDigits(start, DIGIT, TOKEN.bit);
       if (lower === 0x6e) {
-        return this.#quoted(start, start + 1, TOKEN.nationalString, !this.#mode.noBackslashEscapes);
+        return this.#scanQuotedToken(start, start + 1, TOKEN.nationalString, !this.#mode.noBackslashEscapes);
       }
     }
     let end = start;
@@ -370,56 +370,56 @@ class Lexer {
     do {
       hash = hashChar(hash, char);
       char = codeAt(source, ++end);
-    } while (CLASSES[char]! & WORD_CHAR);
+    } while (CHARACTER_CLASSES[char]! & WORD_CHAR);
     const length = end - start;
     for (let slot = hash & (KEYWORD_SLOTS - 1); keywordTable[slot] !== ''; slot = (slot + 1) & (KEYWORD_SLOTS - 1)) {
       const word = keywordTable[slot]!;
       if (word.length === length && equalsUpperCase(source, start, word)) {
-        return this.#push(keywordTypes[slot]!, start, end, word);
+        return this.#pushToken(keywordTypes[slot]!, start, end, word);
       }
     }
-    return this.#push(TOKEN.word, start, end, '');
+    return this.#pushToken(TOKEN.word, start, end, '');
   }
 
   /** Reads a word directly after a dot, which is never a keyword or a number. */
-  #name(start: number): number {
-    this.#nameFollows = false;
-    return this.#push(TOKEN.word, start, this.#spanOf(start, WORD_CHAR), '');
+  #scanIdentifier(start: number): number {
+    this.#expectsIdentifier = false;
+    return this.#pushToken(TOKEN.word, start, this.#skipCharacterClass(start, WORD_CHAR), '');
   }
 
-  #spanOf(start: number, charClass: number): number {
+  #skipCharacterClass(start: number, charClass: number): number {
     let end = start;
-    while (CLASSES[codeAt(this.#source, end)]! & charClass) end++;
+    while (CHARACTER_CLASSES[codeAt(this.#source, end)]! & charClass) end++;
     return end;
   }
 
-  #number(start: number): number {
+  #scanNumber(start: number): number {
     const source = this.#source;
-    const digitsEnd = this.#spanOf(start, DIGIT);
+    const digitsEnd = this.#skipCharacterClass(start, DIGIT);
     const next = codeAt(source, digitsEnd);
-    if (next === 0x2e) return this.#fraction(start, digitsEnd + 1);
-    if (!(CLASSES[next]! & WORD_CHAR)) return this.#push(TOKEN.integer, start, digitsEnd, '');
+    if (next === 0x2e) return this.#scanFraction(start, digitsEnd + 1);
+    if (!(CHARACTER_CLASSES[next]! & WORD_CHAR)) return this.#pushToken(TOKEN.integer, start, digitsEnd, '');
     const exponentEnd = this.#exponentEnd(digitsEnd);
-    if (exponentEnd > 0) return this.#push(TOKEN.float, start, exponentEnd, '');
-    const wordEnd = this.#spanOf(start, WORD_CHAR);
+    if (exponentEnd > 0) return this.#pushToken(TOKEN.float, start, exponentEnd, '');
+    const wordEnd = this.#skipCharacterClass(start, WORD_CHAR);
     if (digitsEnd === start + 1 && codeAt(source, start) === 0x30 && wordEnd > start + 2) {
-      if (next === 0x78 && this.#spanOf(start + 2, HEX_DIGIT) === wordEnd) {
-        return this.#push(TOKEN.hex, start, wordEnd, '');
+      if (next === 0x78 && this.#skipCharacterClass(start + 2, HEX_DIGIT) === wordEnd) {
+        return this.#pushToken(TOKEN.hex, start, wordEnd, '');
       }
       if (next === 0x62 && /^[01]+$/.test(source.slice(start + 2, wordEnd))) {
-        return this.#push(TOKEN.bit, start, wordEnd, '');
+        return this.#pushToken(TOKEN.bit, start, wordEnd, '');
       }
     }
-    return this.#push(TOKEN.word, start, wordEnd, '');
+    return this.#pushToken(TOKEN.word, start, wordEnd, '');
   }
 
   /** `fractionStart` is the offset after the decimal point. */
-  #fraction(start: number, fractionStart: number): number {
-    const end = this.#spanOf(fractionStart, DIGIT);
+  #scanFraction(start: number, fractionStart: number): number {
+    const end = this.#skipCharacterClass(fractionStart, DIGIT);
     const exponentEnd = this.#exponentEnd(end);
-    if (exponentEnd > 0) return this.#push(TOKEN.float, start, exponentEnd, '');
-    if ((codeAt(this.#source, end) | 0x20) === 0x65) return this.#push(TOKEN.invalid, start, end, '');
-    return this.#push(TOKEN.decimal, start, end, '');
+    if (exponentEnd > 0) return this.#pushToken(TOKEN.float, start, exponentEnd, '');
+    if ((codeAt(this.#source, end) | 0x20) === 0x65) return this.#pushToken(TOKEN.invalid, start, end, '');
+    return this.#pushToken(TOKEN.decimal, start, end, '');
   }
 
   /** Returns the end of the exponent that starts at `at`, or 0 if there is none. */
@@ -429,17 +429,17 @@ class Lexer {
     let digits = at + 1;
     const sign = codeAt(source, digits);
     if (sign === 0x2b || sign === 0x2d) digits++;
-    const end = this.#spanOf(digits, DIGIT);
+    const end = this.#skipCharacterClass(digits, DIGIT);
     return end > digits ? end : 0;
   }
 
-  #dot(start: number): number {
-    const next = CLASSES[codeAt(this.#source, start + 1)]!;
+  #scanDot(start: number): number {
+    const next = CHARACTER_CLASSES[codeAt(this.#source, start + 1)]!;
     const last = this.#tokens.ends.at(-1);
     const afterName = last === start && isName(this.#tokens.types.at(-1)!);
-    if (next & DIGIT && !afterName) return this.#fraction(start, start + 1);
-    this.#nameFollows = (next & WORD_CHAR) !== 0;
-    return this.#push(TOKEN.operator, start, start + 1, '.');
+    if (next & DIGIT && !afterName) return this.#scanFraction(start, start + 1);
+    this.#expectsIdentifier = (next & WORD_CHAR) !== 0;
+    return this.#pushToken(TOKEN.operator, start, start + 1, '.');
   }
 
   /* ------------------------------------------------------------------ quotes, variables, operators */
@@ -448,61 +448,63 @@ class Lexer {
    * Reads a quoted token that starts at `start` and has its opening quote at `open`. A doubled quote is an escaped
    * quote.
    */
-  #quoted(start: number, open: number, type: number, escapes: boolean): number {
+  #scanQuotedToken(start: number, open: number, type: number, escapes: boolean): number {
     const end = endOfQuoted(this.#source, open, escapes);
-    return this.#push(end === undefined ? TOKEN.invalid : type, start, end ?? this.#source.length, '');
+    return this.#pushToken(end === undefined ? TOKEN.invalid : type, start, end ?? this.#source.length, '');
   }
 
   /** Reads x'…' or b'…'. An odd number of hex digits or any other character makes the token invalid. */
-  #quotedDigits(start: number, digitClass: number, type: number): number {
-    const end = this.#spanOf(start + 2, digitClass);
+  #scanQuotedDigits(start: number, digitClass: number, type: number): number {
+    const end = this.#skipCharacterClass(start + 2, digitClass);
     const closed = codeAt(this.#source, end) === 0x27;
     const length = end - start - 2;
     const valid = type === TOKEN.hex ? length % 2 === 0 : !/[2-9]/.test(this.#source.slice(start + 2, end));
-    if (!closed || !valid) return this.#push(TOKEN.invalid, start, end, '');
-    return this.#push(type, start, end + 1, '');
+    if (!closed || !valid) return this.#pushToken(TOKEN.invalid, start, end, '');
+    return this.#pushToken(type, start, end + 1, '');
   }
 
   /** Reads `@@`, which must be followed directly by a name. */
-  #systemVariable(start: number): number {
-    const end = this.#push(TOKEN.operator, start, start + 2, '@@');
+  #scanSystemVariable(start: number): number {
+    const end = this.#pushToken(TOKEN.operator, start, start + 2, '@@');
     const next = codeAt(this.#source, end);
-    return CLASSES[next]! & WORD_CHAR || next === 0x60 ? end : this.#push(TOKEN.invalid, end, end, '');
+    return CHARACTER_CLASSES[next]! & WORD_CHAR || next === 0x60 ? end : this.#pushToken(TOKEN.invalid, end, end, '');
   }
 
   /** Reads a `?` placeholder. It is invalid if a name follows directly. */
-  #parameter(start: number): number {
-    const touchesName = (CLASSES[codeAt(this.#source, start + 1)]! & WORD_CHAR) !== 0;
+  #scanParameterMarker(start: number): number {
+    const touchesName = (CHARACTER_CLASSES[codeAt(this.#source, start + 1)]! & WORD_CHAR) !== 0;
     const type = this.#acceptsParameters && !touchesName ? TOKEN.parameter : TOKEN.invalid;
-    return this.#push(type, start, start + 1, '');
+    return this.#pushToken(type, start, start + 1, '');
   }
 
   /** Reads a user variable. A lone `@` is the variable with an empty name. */
-  #at(start: number): number {
+  #scanAtSign(start: number): number {
     const source = this.#source;
     const next = codeAt(source, start + 1);
-    if (next === 0x40) return this.#systemVariable(start);
+    if (next === 0x40) return this.#scanSystemVariable(start);
     if (next === 0x27 || next === 0x22 || next === 0x60) {
       const escapes = next !== 0x60 && !this.#mode.noBackslashEscapes && !(next === 0x22 && this.#mode.ansiQuotes);
-      return this.#quoted(start, start + 1, TOKEN.userVariable, escapes);
+      return this.#scanQuotedToken(start, start + 1, TOKEN.userVariable, escapes);
     }
     let end = start + 1;
-    while (CLASSES[codeAt(source, end)]! & WORD_CHAR || codeAt(source, end) === 0x2e) end++;
-    return this.#push(TOKEN.userVariable, start, end, '');
+    while (CHARACTER_CLASSES[codeAt(source, end)]! & WORD_CHAR || codeAt(source, end) === 0x2e) end++;
+    return this.#pushToken(TOKEN.userVariable, start, end, '');
   }
 
-  #operator(start: number, char: number): number {
+  #scanOperator(start: number, char: number): number {
     const source = this.#source;
     const next = codeAt(source, start + 1);
-    if (char === 0x2f && next === 0x2a) return this.#push(TOKEN.invalid, start, source.length, '');
+    if (char === 0x2f && next === 0x2a) return this.#pushToken(TOKEN.invalid, start, source.length, '');
     if (next === 0x3d || next === 0x3e || next === 0x3c || next === 0x7c || next === 0x26) {
       const three = source.slice(start, start + 3);
-      if (three === '<=>' || three === '->>') return this.#push(TOKEN.operator, start, start + 3, internThree(three));
+      if (three === '<=>' || three === '->>')
+        return this.#pushToken(TOKEN.operator, start, start + 3, internThree(three));
       const two = three.slice(0, 2);
-      if (TWO_CHAR_OPERATORS.has(two)) return this.#push(TOKEN.operator, start, start + 2, internTwo(two));
+      if (TWO_CHAR_OPERATORS.has(two))
+        return this.#pushToken(TOKEN.operator, start, start + 2, internTwoCharOperator(two));
     }
     const symbol = ONE_CHAR_OPERATORS[char] ?? '';
-    return this.#push(symbol === '' ? TOKEN.invalid : TOKEN.operator, start, start + 1, symbol);
+    return this.#pushToken(symbol === '' ? TOKEN.invalid : TOKEN.operator, start, start + 1, symbol);
   }
 }
 
@@ -517,8 +519,10 @@ function internThree(operator: string): string {
   return operator === '<=>' ? '<=>' : '->>';
 }
 
-const interned = new Map([...TWO_CHAR_OPERATORS].map((operator) => [operator, operator === '!=' ? '<>' : operator]));
+const internedOperators = new Map(
+  [...TWO_CHAR_OPERATORS].map((operator) => [operator, operator === '!=' ? '<>' : operator]),
+);
 
-function internTwo(operator: string): string {
-  return interned.get(operator)!;
+function internTwoCharOperator(operator: string): string {
+  return internedOperators.get(operator)!;
 }

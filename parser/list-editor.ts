@@ -10,7 +10,7 @@ import type { TokenList } from './tokens.ts';
 /** The index of an item's first token, and the index after its last. */
 type TokenRange = readonly [from: number, to: number];
 
-class ListParser extends StatementParser {
+class ListRecordingParser extends StatementParser {
   readonly lists = new Map<readonly unknown[], readonly TokenRange[]>();
 
   protected override commaList<T>(item: () => T): T[] {
@@ -32,24 +32,24 @@ export interface EmptyList {
   readonly text: string;
 }
 
-export class ListEditor {
+export class SqlListEditor {
   /** The arrays of this tree are the lists for `keep`. */
   readonly statement: Statement;
   readonly #tokens: TokenList;
-  readonly #lists: ListParser['lists'];
+  readonly #lists: ListRecordingParser['lists'];
   /** The new text of tokens, by their index. */
-  readonly #replaced = new Map<number, string>();
+  readonly #replacementByToken = new Map<number, string>();
 
   /** Throws the same errors as `parse`. */
   constructor(text: Uint8Array, mode: ParserMode) {
     this.#tokens = tokenize(sourceOf(text), 0, mode);
-    const parser = new ListParser(this.#tokens, mode, undefined);
+    const parser = new ListRecordingParser(this.#tokens, mode, undefined);
     this.statement = parser.wholeStatement();
     this.#lists = parser.lists;
   }
 
   get isEdited(): boolean {
-    return this.#replaced.size > 0;
+    return this.#replacementByToken.size > 0;
   }
 
   /** Keeps only the wanted items of a list. Returns whether there are any. */
@@ -67,7 +67,7 @@ export class ListEditor {
   toBuffer(): Buffer {
     const { source, starts, ends } = this.#tokens;
     let [text, from] = ['', 0];
-    for (const [index, replacement] of [...this.#replaced].sort(([a], [b]) => a - b)) {
+    for (const [index, replacement] of [...this.#replacementByToken].sort(([a], [b]) => a - b)) {
       text += source.slice(from, starts[index]) + replacement;
       from = ends[index] ?? source.length;
     }
@@ -75,6 +75,6 @@ export class ListEditor {
   }
 
   #replace(from: number, to: number, text: string): void {
-    for (let index = from; index < to; index++) this.#replaced.set(index, index === from ? text : '');
+    for (let index = from; index < to; index++) this.#replacementByToken.set(index, index === from ? text : '');
   }
 }

@@ -23,7 +23,7 @@ import { TokenReader } from './token-reader.ts';
 import { TOKEN, type TokenList } from './tokens.ts';
 
 /** The byte offsets of the literals that the normaliser found in the same source, in ascending order. */
-export interface SlotPositions {
+export interface ParameterizedLiteralOffsets {
   readonly count: number;
   readonly starts: { readonly [index: number]: number };
 }
@@ -59,18 +59,18 @@ const UNITS = new Map<string, IntervalUnit>(
 const TSI_PREFIX = 'SQL_TSI_';
 
 export class LiteralParser extends TokenReader {
-  readonly #slots: SlotPositions | undefined;
+  readonly #parameterizedLiterals: ParameterizedLiteralOffsets | undefined;
   #slotCursor = 0;
   #parameterCount = 0;
 
-  constructor(tokens: TokenList, mode: ParserMode, slots: SlotPositions | undefined) {
+  constructor(tokens: TokenList, mode: ParserMode, slots: ParameterizedLiteralOffsets | undefined) {
     super(tokens, mode);
-    this.#slots = slots;
+    this.#parameterizedLiterals = slots;
   }
 
   /** Returns the slot of the literal at byte offset `start`, or −1. */
   protected slotAt(start: number): number {
-    const slots = this.#slots;
+    const slots = this.#parameterizedLiterals;
     if (slots === undefined) return -1;
     if (this.#slotCursor > 0 && slots.starts[this.#slotCursor - 1]! >= start) this.#slotCursor = 0;
     while (this.#slotCursor < slots.count && slots.starts[this.#slotCursor]! < start) this.#slotCursor++;
@@ -87,34 +87,34 @@ export class LiteralParser extends TokenReader {
       case TOKEN.integer:
       case TOKEN.decimal:
       case TOKEN.float:
-        return this.#number(start);
+        return this.#parseNumber(start);
       case TOKEN.string:
       case TOKEN.nationalString:
         return this.stringLiteral(undefined, start);
       case TOKEN.hex:
       case TOKEN.bit:
-        return this.#bytes(start, undefined);
+        return this.#parseBytes(start, undefined);
       case TOKEN.parameter:
-        return this.#parameter(start);
+        return this.#parseParameter(start);
       case TOKEN.userVariable:
         return this.userVariable();
       case TOKEN.word:
-        return this.#literalAfterWord(start);
+        return this.#parseLiteralAfterWord(start);
       case TOKEN.reserved:
-        return this.#reservedLiteral(start);
+        return this.#parseKeywordLiteral(start);
       default:
         return undefined;
     }
   }
 
-  #reservedLiteral(start: number): Literal | undefined {
+  #parseKeywordLiteral(start: number): Literal | undefined {
     if (this.accept('NULL')) return { kind: 'null', start, end: this.end };
     if (this.accept('TRUE')) return { kind: 'boolean', value: true, start, end: this.end };
     if (this.accept('FALSE')) return { kind: 'boolean', value: false, start, end: this.end };
     return undefined;
   }
 
-  #number(start: number): Literal {
+  #parseNumber(start: number): Literal {
     const literal = numberLiteral(this.source, this.type, this.slotAt(start), start, this.tokens.ends[this.index]!);
     this.index++;
     return literal;
@@ -133,21 +133,21 @@ export class LiteralParser extends TokenReader {
     return stringLiteral(raw, charset, national, slot, start, this.end);
   }
 
-  #bytes(start: number, charset: string | undefined): BytesLiteral {
+  #parseBytes(start: number, charset: string | undefined): BytesLiteral {
     const notation = this.type === TOKEN.hex ? 'hex' : 'bit';
     const text = this.tokenText;
     this.index++;
     return bytesLiteral(text, notation, charset, start, this.end);
   }
 
-  #parameter(start: number): ParameterMarker {
+  #parseParameter(start: number): ParameterMarker {
     if (this.#parameterCount >= MAX_PARAMETERS) throw sqlErrors.psManyParam();
     this.index++;
     return { kind: 'parameter', index: this.#parameterCount++, start, end: this.end };
   }
 
   /** Parses a literal with an introducer (`_utf8mb4'…'`) or a temporal literal (DATE'…'). */
-  #literalAfterWord(start: number): Literal | undefined {
+  #parseLiteralAfterWord(start: number): Literal | undefined {
     const next = this.peekType(1);
     if (next !== TOKEN.string && next !== TOKEN.hex && next !== TOKEN.bit) return undefined;
     if (next === TOKEN.string) {
@@ -158,7 +158,7 @@ export class LiteralParser extends TokenReader {
     if (!word.startsWith('_') || !isCharacterSetName(word.slice(1))) return undefined;
     this.index++;
     const charset = word.slice(1).toLowerCase();
-    return next === TOKEN.string ? this.stringLiteral(charset, start) : this.#bytes(start, charset);
+    return next === TOKEN.string ? this.stringLiteral(charset, start) : this.#parseBytes(start, charset);
   }
 
   protected temporalLiteral(start: number, type: 'DATE' | 'TIME' | 'TIMESTAMP'): TemporalLiteral {

@@ -32,7 +32,7 @@ export function unquoteString(source: string, start: number, end: number, mode: 
   const quote = source.charCodeAt(start);
   const content = source.slice(start + 1, end - 1);
   const escapes = !mode.noBackslashEscapes && content.includes('\\');
-  return escapes ? withoutEscapes(content, quote) : undouble(content, quote);
+  return escapes ? withoutEscapes(content, quote) : collapseDoubledQuotes(content, quote);
 }
 
 /**
@@ -43,7 +43,7 @@ function withoutEscapes(content: string, quote: number): string {
   let length = 0;
   for (let i = 0; i < bytes.length; i++) {
     if (bytes[i] === BACKSLASH) {
-      const meant = escaped(content.charAt(++i));
+      const meant = decodeEscape(content.charAt(++i));
       for (let k = 0; k < meant.length; k++) bytes[length++] = meant.charCodeAt(k);
     } else {
       if (bytes[i] === quote) i++;
@@ -54,7 +54,7 @@ function withoutEscapes(content: string, quote: number): string {
 }
 
 /** `\%` and `\_` keep their backslash, which LIKE needs; unknown escapes lose it. */
-function escaped(char: string): string {
+function decodeEscape(char: string): string {
   switch (char) {
     case '0':
       return '\0';
@@ -77,14 +77,14 @@ function escaped(char: string): string {
   }
 }
 
-function undouble(content: string, quote: number): string {
+function collapseDoubledQuotes(content: string, quote: number): string {
   const char = String.fromCharCode(quote);
   return content.includes(char) ? content.replaceAll(char + char, char) : content;
 }
 
 /** Returns the name inside backticks or, under ANSI_QUOTES, double quotes. */
 export function unquoteIdentifier(source: string, start: number, end: number): string {
-  return undouble(source.slice(start + 1, end - 1), source.charCodeAt(start));
+  return collapseDoubledQuotes(source.slice(start + 1, end - 1), source.charCodeAt(start));
 }
 
 /** Returns the name in a user variable token: @name, @'name', @"name" or @`name`. */

@@ -32,14 +32,14 @@ export function withLowerCaseTableNames(text: Buffer, mode: ParserMode): Buffer 
 
 function tableNamesIn(statement: object): Set<unknown> {
   const names = new Set<unknown>();
-  for (const node of treeNodes(statement)) for (const name of ownNames(node as Node)) names.add(name);
+  for (const node of treeNodes(statement)) for (const name of tableNamesOfNode(node as Node)) names.add(name);
   // A stored program is named like a table, but keeps the case of its name.
   const { kind, name } = statement as Node;
   if (String(kind).endsWith('-program')) names.delete((name as Node)['name']);
   return names;
 }
 
-function ownNames(node: Node): readonly unknown[] {
+function tableNamesOfNode(node: Node): readonly unknown[] {
   const { kind, schema, table, name, alias, rowAlias } = node;
   switch (kind) {
     case undefined:

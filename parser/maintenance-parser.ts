@@ -37,14 +37,14 @@ export abstract class MaintenanceParser extends ReplicationParser {
   protected analyze(): AnalyzeTable {
     const { start } = this;
     this.expect('ANALYZE');
-    const isLocal = this.#isLocal();
+    const isLocal = this.#acceptNoWriteToBinlog();
     if (this.accept('INCREMENTAL')) this.clause(this.index - 1, 'extension');
     this.expectOneOf('TABLE', 'TABLES');
     const tables = this.tableNames();
     let from = this.index;
     const partitions = this.accept('PARTITION') ? this.identifierList() : [];
     this.clause(from, 'extension');
-    const histogram = this.#histogram();
+    const histogram = this.#parseHistogram();
     from = this.index;
     let columns: Identifier[] = [];
     let indexes: Identifier[] = [];
@@ -52,7 +52,7 @@ export abstract class MaintenanceParser extends ReplicationParser {
     else if (this.acceptOneOf('ALL', 'PREDICATE') !== undefined) this.expect('COLUMNS');
     else if (this.accept('INDEX'))
       indexes = this.isIdentifier() || this.is('PRIMARY') ? this.commaList(() => this.indexName()) : [];
-    const options = this.accept('WITH') ? this.#analyzeOptions() : [];
+    const options = this.accept('WITH') ? this.#parseAnalyzeOptions() : [];
     this.clause(from, 'extension');
     return {
       kind: 'analyze-table',
@@ -68,12 +68,12 @@ export abstract class MaintenanceParser extends ReplicationParser {
     };
   }
 
-  #isLocal(): boolean {
+  #acceptNoWriteToBinlog(): boolean {
     return this.acceptOneOf('NO_WRITE_TO_BINLOG', 'LOCAL') !== undefined;
   }
 
   /** Parses an optional UPDATE HISTOGRAM ON a, b WITH n BUCKETS or DROP HISTOGRAM ON a. */
-  #histogram(): AnalyzeTable['histogram'] {
+  #parseHistogram(): AnalyzeTable['histogram'] {
     const action = this.acceptKeyword('UPDATE', 'DROP');
     if (action === undefined) return undefined;
     this.expect('HISTOGRAM', 'ON');
@@ -92,7 +92,7 @@ export abstract class MaintenanceParser extends ReplicationParser {
     return { action, columns, buckets };
   }
 
-  #analyzeOptions(): AnalyzeTable['options'] {
+  #parseAnalyzeOptions(): AnalyzeTable['options'] {
     return this.commaList(() => {
       const literal = this.literal();
       const value =
@@ -106,7 +106,7 @@ export abstract class MaintenanceParser extends ReplicationParser {
   protected tableMaintenance(): UtilityStatement {
     const { start } = this;
     const operation = this.expectKeyword('CHECK', 'OPTIMIZE', 'REPAIR', 'CHECKSUM');
-    const isLocal = this.#isLocal();
+    const isLocal = this.#acceptNoWriteToBinlog();
     this.expectOneOf('TABLE', 'TABLES');
     const tables = this.tableNames();
     const options: string[] = [];
@@ -132,8 +132,8 @@ export abstract class MaintenanceParser extends ReplicationParser {
     if (isLoad) this.expect('INTO', 'CACHE');
     const tables = this.commaList(() => {
       const table = this.tableName();
-      if (this.accept('PARTITION')) this.#namesOr('ALL');
-      if (this.acceptOneOf('INDEX', 'KEY') !== undefined) this.#namesOr('PRIMARY');
+      if (this.accept('PARTITION')) this.#skipNameList('ALL');
+      if (this.acceptOneOf('INDEX', 'KEY') !== undefined) this.#skipNameList('PRIMARY');
       if (isLoad) this.acceptAll('IGNORE', 'LEAVES');
       return table;
     });
@@ -143,20 +143,20 @@ export abstract class MaintenanceParser extends ReplicationParser {
     return { kind: 'table-maintenance', isLocal: true, operation, keyCache, tables, options: [], start, end: this.end };
   }
 
-  #namesOr(word: 'ALL' | 'PRIMARY'): void {
+  #skipNameList(word: 'ALL' | 'PRIMARY'): void {
     this.listInParentheses(() => this.accept(word) || this.identifier(), 'may be empty');
   }
 
   protected flush(): FlushStatement {
     const { start } = this;
     this.expect('FLUSH');
-    const isLocal = this.#isLocal();
-    if (this.acceptOneOf('TABLES', 'TABLE') !== undefined) return this.#flushTables(start, isLocal);
-    const targets = this.commaList(() => this.#flushTarget());
+    const isLocal = this.#acceptNoWriteToBinlog();
+    if (this.acceptOneOf('TABLES', 'TABLE') !== undefined) return this.#parseFlushTables(start, isLocal);
+    const targets = this.commaList(() => this.#parseFlushTarget());
     return { kind: 'flush', isLocal, targets, tables: [], lock: undefined, start, end: this.end };
   }
 
-  #flushTables(start: number, isLocal: boolean): FlushStatement {
+  #parseFlushTables(start: number, isLocal: boolean): FlushStatement {
     const tables: TableName[] = this.isIdentifier() ? this.tableNames() : [];
     let lock: FlushStatement['lock'];
     if (this.acceptAll('WITH', 'READ', 'LOCK')) lock = 'read lock';
@@ -164,7 +164,7 @@ export abstract class MaintenanceParser extends ReplicationParser {
     return { kind: 'flush', isLocal, targets: ['tables'], tables, lock, start, end: this.end };
   }
 
-  #flushTarget(): string {
+  #parseFlushTarget(): string {
     for (const words of FLUSH_TARGETS) {
       if (!this.acceptAll(...words)) continue;
       if (words[0] === 'RELAY' && this.acceptAll('FOR', 'CHANNEL')) this.identifierOrText();
@@ -211,7 +211,7 @@ export abstract class MaintenanceParser extends ReplicationParser {
     const all = { databases: [], tables: [] };
     if (this.acceptAll('STOP', 'BACKUP', 'LOGS'))
       return { kind: 'backup', action: 'stop-log', ...all, target: '', options: [], start, end: this.end };
-    if (this.acceptAll('BACKUP', 'LOGS')) return this.#backupOf('ship-log', all, start);
+    if (this.acceptAll('BACKUP', 'LOGS')) return this.#parseBackupScope('ship-log', all, start);
     const action = this.is('RESTORE') ? 'restore' : 'backup';
     const isOfTables = this.peekIs(1, 'TABLE');
     if (!this.isAny('BACKUP', 'RESTORE') || !(isOfTables || this.peekIs(1, 'DATABASE') || this.peekIs(1, 'SCHEMA')))
@@ -219,11 +219,15 @@ export abstract class MaintenanceParser extends ReplicationParser {
     this.index += 2;
     const list = <Name>(name: () => Name): readonly { readonly name: Name; readonly as: Name | undefined }[] =>
       this.commaList(() => ({ name: name(), as: action === 'restore' && this.accept('AS') ? name() : undefined }));
-    if (isOfTables) return this.#backupOf(action, { ...all, tables: list(() => this.tableName()) }, start);
-    return this.#backupOf(action, this.accept('*') ? all : { ...all, databases: list(() => this.identifier()) }, start);
+    if (isOfTables) return this.#parseBackupScope(action, { ...all, tables: list(() => this.tableName()) }, start);
+    return this.#parseBackupScope(
+      action,
+      this.accept('*') ? all : { ...all, databases: list(() => this.identifier()) },
+      start,
+    );
   }
 
-  #backupOf(
+  #parseBackupScope(
     action: BackupStatement['action'],
     objects: Pick<BackupStatement, 'databases' | 'tables'>,
     start: number,
@@ -235,13 +239,13 @@ export abstract class MaintenanceParser extends ReplicationParser {
       const name = this.identifier().name.toLowerCase();
       this.accept('=');
       const value = this.type === TOKEN.integer ? this.integer() : this.identifierOrText();
-      if (typeof value === 'number' && this.peekIs(1, '/')) this.#megabytesPerSecond();
+      if (typeof value === 'number' && this.peekIs(1, '/')) this.#parseRateLimitUnit();
       options.push({ name, value });
     }
     return { kind: 'backup', action, ...objects, target, options, start, end: this.end };
   }
 
-  #megabytesPerSecond(): void {
+  #parseRateLimitUnit(): void {
     if (this.text(this.start, this.start + 'MB'.length).toUpperCase() !== 'MB') throw this.unexpected();
     this.index++;
     this.expect('/', 'SECOND');
@@ -250,10 +254,10 @@ export abstract class MaintenanceParser extends ReplicationParser {
   protected admin(): AdminStatement {
     const { start } = this;
     this.expect('ADMIN');
-    return { kind: 'admin', action: this.#adminAction(), start, end: this.end };
+    return { kind: 'admin', action: this.#parseAdminAction(), start, end: this.end };
   }
 
-  #adminAction(): AdminAction {
+  #parseAdminAction(): AdminAction {
     if (this.acceptAll('SHOW', 'DDL', 'JOBS')) {
       const limit = this.type === TOKEN.integer ? this.integer() : undefined;
       return { kind: 'show-ddl-jobs', limit, where: this.accept('WHERE') ? this.expression() : undefined };
@@ -262,16 +266,16 @@ export abstract class MaintenanceParser extends ReplicationParser {
       this.index += 2;
       return { kind: 'show-ddl' };
     }
-    if (this.acceptAll('CANCEL', 'DDL', 'JOBS')) return { kind: 'cancel-ddl-jobs', jobIds: this.#jobIds() };
-    if (this.acceptAll('PAUSE', 'DDL', 'JOBS')) return { kind: 'pause-ddl-jobs', jobIds: this.#jobIds() };
-    if (this.acceptAll('RESUME', 'DDL', 'JOBS')) return { kind: 'resume-ddl-jobs', jobIds: this.#jobIds() };
+    if (this.acceptAll('CANCEL', 'DDL', 'JOBS')) return { kind: 'cancel-ddl-jobs', jobIds: this.#parseJobIds() };
+    if (this.acceptAll('PAUSE', 'DDL', 'JOBS')) return { kind: 'pause-ddl-jobs', jobIds: this.#parseJobIds() };
+    if (this.acceptAll('RESUME', 'DDL', 'JOBS')) return { kind: 'resume-ddl-jobs', jobIds: this.#parseJobIds() };
     if (this.acceptAll('CHECK', 'TABLE')) return { kind: 'check-table', tables: this.tableNames() };
     if (this.acceptAll('CHECKSUM', 'TABLE')) return { kind: 'checksum-table', tables: this.tableNames() };
     if (this.is('CHECK') && this.peekIs(1, 'INDEX') && this.peekType(4) === TOKEN.end)
-      return this.#adminIndex('check-index');
-    if (this.is('RECOVER') && this.peekIs(1, 'INDEX')) return this.#adminIndex('recover-index');
-    if (this.is('CLEANUP') && this.peekIs(1, 'INDEX')) return this.#adminIndex('cleanup-index');
-    const why = this.#adminWhy();
+      return this.#parseAdminIndex('check-index');
+    if (this.is('RECOVER') && this.peekIs(1, 'INDEX')) return this.#parseAdminIndex('recover-index');
+    if (this.is('CLEANUP') && this.peekIs(1, 'INDEX')) return this.#parseAdminIndex('cleanup-index');
+    const why = this.#parseAdminWhy();
     if (why !== undefined) return why;
     const from = this.start;
     if (this.type !== TOKEN.word && this.type !== TOKEN.reserved) throw this.unexpected();
@@ -279,7 +283,7 @@ export abstract class MaintenanceParser extends ReplicationParser {
     return { kind: 'other', text: this.text(from, this.end) };
   }
 
-  #adminWhy(): AdminAction | undefined {
+  #parseAdminWhy(): AdminAction | undefined {
     const words = this.text(this.start, this.source.length);
     const [, subject, id] = /^why\s+(region|store)\s+(\d{1,15})\s*;?\s*$/i.exec(words) ?? [];
     if (subject === undefined) return undefined;
@@ -287,11 +291,11 @@ export abstract class MaintenanceParser extends ReplicationParser {
     return { kind: 'why', subject: subject.toLowerCase() as 'region' | 'store', id: Number(id) };
   }
 
-  #jobIds(): number[] {
+  #parseJobIds(): number[] {
     return this.commaList(() => this.integer());
   }
 
-  #adminIndex(kind: 'check-index' | 'recover-index' | 'cleanup-index'): AdminAction {
+  #parseAdminIndex(kind: 'check-index' | 'recover-index' | 'cleanup-index'): AdminAction {
     this.index += 2;
     const table = this.tableName();
     return { kind, table, index: this.indexName() };
@@ -306,22 +310,22 @@ export abstract class MaintenanceParser extends ReplicationParser {
     const table = this.tableName();
     const partitions = this.partitionList();
     const index = this.accept('INDEX') ? this.indexName() : undefined;
-    return { kind: 'split', table, partitions, index, by: this.#splitBy(), start, end: this.end };
+    return { kind: 'split', table, partitions, index, by: this.#parseSplitBy(), start, end: this.end };
   }
 
-  #splitBy(): SplitStatement['by'] {
+  #parseSplitBy(): SplitStatement['by'] {
     if (this.accept('BETWEEN')) {
-      const low = this.#splitRow();
+      const low = this.#parseSplitPoint();
       this.expect('AND');
-      const high = this.#splitRow();
+      const high = this.#parseSplitPoint();
       this.expect('REGIONS');
       return { kind: 'between', low, high, regions: this.integer() };
     }
     this.expect('BY');
-    return { kind: 'values', rows: this.commaList(() => this.#splitRow()) };
+    return { kind: 'values', rows: this.commaList(() => this.#parseSplitPoint()) };
   }
 
-  #splitRow(): Expression[] {
+  #parseSplitPoint(): Expression[] {
     return this.listInParentheses(() => this.expression(), 'may be empty');
   }
 }

@@ -21,30 +21,30 @@ import { decodeSource, isWellFormed } from './source.ts';
 import type { ParserMode } from './sql-mode.ts';
 
 /** Longer statements are not cached, because bulk loads would evict everything else. */
-const MAX_LENGTH = 65_536;
-const MAX_SLOTS = 2_048;
-const MAX_DEPTH = 64;
+const MAX_STATEMENT_BYTES = 65_536;
+const MAX_EXTRACTED_LITERALS = 2_048;
+const MAX_PARENTHESIS_DEPTH = 64;
 
 /** The kinds of literals. Each number is the byte that replaces such a literal in the skeleton. */
-export const SLOT = { integer: 1, bigInteger: 2, decimal: 3, float: 4, string: 5 } as const;
+export const LITERAL_KIND = { integer: 1, bigInteger: 2, decimal: 3, float: 4, string: 5 } as const;
 
-const WORD = 1;
-const DIGIT = 2;
-const SPACE = 4;
-const CLASSES = makeClasses();
+const WORD_CHAR_CLASS = 1;
+const DIGIT_CHAR_CLASS = 2;
+const SPACE_CHAR_CLASS = 4;
+const CHARACTER_CLASSES = buildCharacterClasses();
 
-function makeClasses(): Uint8Array {
+function buildCharacterClasses(): Uint8Array {
   const classes = new Uint8Array(256);
   for (let c = 0; c < 256; c++) {
-    if (/[A-Za-z0-9_$]/.test(String.fromCharCode(c)) || c >= 0x80) classes[c]! |= WORD;
-    if (c >= 0x30 && c <= 0x39) classes[c]! |= DIGIT;
-    if (c === 0x20 || (c >= 0x09 && c <= 0x0d)) classes[c]! |= SPACE;
+    if (/[A-Za-z0-9_$]/.test(String.fromCharCode(c)) || c >= 0x80) classes[c]! |= WORD_CHAR_CLASS;
+    if (c >= 0x30 && c <= 0x39) classes[c]! |= DIGIT_CHAR_CLASS;
+    if (c === 0x20 || (c >= 0x09 && c <= 0x0d)) classes[c]! |= SPACE_CHAR_CLASS;
   }
   return classes;
 }
 
 /** The effect of a keyword on the literals that follow it. */
-const ACTION = {
+const KEYWORD_EFFECT = {
   none: 0,
   /** SELECT, ORDER, GROUP: a select list or ordinals follow, so literals are part of the shape. */
   shape: 1,
@@ -58,20 +58,20 @@ const ACTION = {
   refuse: 5,
 } as const;
 
-const ACTION_WORDS: readonly (readonly [number, string])[] = [
-  [ACTION.shape, 'SELECT ORDER GROUP WINDOW'],
-  [ACTION.values, 'FROM WHERE LIMIT HAVING ON SET'],
-  [ACTION.keepNext, 'DATE TIME TIMESTAMP ESCAPE'],
+const KEYWORDS_BY_EFFECT: readonly (readonly [number, string])[] = [
+  [KEYWORD_EFFECT.shape, 'SELECT ORDER GROUP WINDOW'],
+  [KEYWORD_EFFECT.values, 'FROM WHERE LIMIT HAVING ON SET'],
+  [KEYWORD_EFFECT.keepNext, 'DATE TIME TIMESTAMP ESCAPE'],
   [
-    ACTION.grouping,
+    KEYWORD_EFFECT.grouping,
     'IN VALUES VALUE AND OR XOR NOT BETWEEN LIKE DISTINCT ANY SOME ALL EXISTS JOIN BY WHEN THEN ELSE CASE DIV AS ROW ' +
       'USING UNION EXCEPT INTERSECT TABLE REGEXP RLIKE IS OFFSET RETURNING',
   ],
-  [ACTION.refuse, 'OUTFILE DUMPFILE PROCEDURE'],
+  [KEYWORD_EFFECT.refuse, 'OUTFILE DUMPFILE PROCEDURE'],
 ];
 
 /** The kind of the previous token. */
-const PREVIOUS_TOKEN = {
+const PREVIOUS_TOKEN_KIND = {
   anything: 0,
   /** A name, which makes a following parenthesis a function call. */
   name: 1,
@@ -80,29 +80,29 @@ const PREVIOUS_TOKEN = {
   keeper: 3,
 } as const;
 
-const TABLE_SIZE = 512;
-const tableWords: string[] = new Array<string>(TABLE_SIZE).fill('');
-const tableActions = new Uint8Array(TABLE_SIZE);
-for (const [action, words] of ACTION_WORDS) {
+const KEYWORD_TABLE_SIZE = 512;
+const keywordHashTable: string[] = new Array<string>(KEYWORD_TABLE_SIZE).fill('');
+const keywordEffects = new Uint8Array(KEYWORD_TABLE_SIZE);
+for (const [action, words] of KEYWORDS_BY_EFFECT) {
   for (const word of words.split(' ')) {
     let hash = 0;
     for (let i = 0; i < word.length; i++) hash = (Math.imul(hash, 31) + word.charCodeAt(i)) | 0;
-    let slot = hash & (TABLE_SIZE - 1);
-    while (tableWords[slot] !== '') slot = (slot + 1) & (TABLE_SIZE - 1);
-    tableWords[slot] = word;
-    tableActions[slot] = action;
+    let slot = hash & (KEYWORD_TABLE_SIZE - 1);
+    while (keywordHashTable[slot] !== '') slot = (slot + 1) & (KEYWORD_TABLE_SIZE - 1);
+    keywordHashTable[slot] = word;
+    keywordEffects[slot] = action;
   }
 }
 
-const FIRST_WORDS = new Set(['SELECT', 'INSERT', 'UPDATE', 'DELETE', 'REPLACE', 'WITH']);
+const CACHEABLE_STATEMENT_KEYWORDS = new Set(['SELECT', 'INSERT', 'UPDATE', 'DELETE', 'REPLACE', 'WITH']);
 
 /** The literals of one statement, which are decoded on demand. They are valid until the normaliser's next run. */
-export interface LiteralSlots {
+export interface ExtractedLiterals {
   readonly count: number;
   /** Byte offset of each literal. */
   readonly starts: Uint32Array;
   readonly ends: Uint32Array;
-  /** `SLOT` kinds. */
+  /** `LITERAL_KIND` kinds. */
   readonly kinds: Uint8Array;
   /**
    * Returns the value: a number or bigint for an integer, the text of a decimal, a number for a float, or a string.
@@ -112,10 +112,10 @@ export interface LiteralSlots {
 }
 
 /** A statement's cache key. Valid until the normaliser's next run. */
-export interface Normalized {
+export interface NormalizedStatement {
   /** 53 bits of the skeleton's hash, for a Map; equal hashes do not prove equal skeletons. */
   readonly hash: number;
-  readonly literals: LiteralSlots;
+  readonly literals: ExtractedLiterals;
   /** The byte offsets of the terminating semicolon (or the end of the text) and of the next statement. */
   readonly end: number;
   readonly next: number;
@@ -126,62 +126,62 @@ export interface Normalized {
 }
 
 /** A reusable normaliser, one per session. It is not re-entrant, because its results point into it. */
-export class Normalizer implements Normalized, LiteralSlots {
+export class Normalizer implements NormalizedStatement, ExtractedLiterals {
   hash = 0;
   end = 0;
   next = 0;
   count = 0;
-  readonly starts = new Uint32Array(MAX_SLOTS);
-  readonly ends = new Uint32Array(MAX_SLOTS);
-  readonly kinds = new Uint8Array(MAX_SLOTS);
-  readonly #skeleton = new Uint8Array(MAX_LENGTH);
-  readonly #base = new Uint8Array(MAX_DEPTH);
-  readonly #inShape = new Uint8Array(MAX_DEPTH);
-  #length = 0;
-  #depth = 0;
-  /** The kind of the previous token, from `PREVIOUS_TOKEN`. */
+  readonly starts = new Uint32Array(MAX_EXTRACTED_LITERALS);
+  readonly ends = new Uint32Array(MAX_EXTRACTED_LITERALS);
+  readonly kinds = new Uint8Array(MAX_EXTRACTED_LITERALS);
+  readonly #normalizedBytes = new Uint8Array(MAX_STATEMENT_BYTES);
+  readonly #keepLiteralsDefaultByDepth = new Uint8Array(MAX_PARENTHESIS_DEPTH);
+  readonly #keepLiteralsByDepth = new Uint8Array(MAX_PARENTHESIS_DEPTH);
+  #normalizedLength = 0;
+  #parenthesisDepth = 0;
+  /** The kind of the previous token, from `PREVIOUS_TOKEN_KIND`. */
   #previousToken = 0;
-  /** The second result of `#token`. */
-  #mark = 0;
-  /** The end offset of the token that `#number` or `#word` read. */
+  /** The second result of `#scanToken`. */
+  #scannedLiteralKind = 0;
+  /** The end offset of the token that `#scanNumber` or `#scanWord` read. */
   #tokenEnd = 0;
   #bytes: Uint8Array = EMPTY;
   #mode: ParserMode | undefined;
 
-  get literals(): LiteralSlots {
+  get literals(): ExtractedLiterals {
     return this;
   }
 
   /**
    * Returns undefined if the statement is not cacheable. `bytes` (UTF-8) must not change while the result is in use.
    */
-  normalize(bytes: Uint8Array, mode: ParserMode, from = 0): Normalized | undefined {
-    if (bytes.length - from > MAX_LENGTH) return undefined;
+  normalize(bytes: Uint8Array, mode: ParserMode, from = 0): NormalizedStatement | undefined {
+    if (bytes.length - from > MAX_STATEMENT_BYTES) return undefined;
     this.#bytes = bytes;
     this.#mode = mode;
-    this.#length = 0;
+    this.#normalizedLength = 0;
     this.count = 0;
     return this.#startsWithKnownVerb(from) && this.#scan(from) ? this : undefined;
   }
 
   matches(skeleton: Uint8Array): boolean {
-    const length = this.#length;
+    const length = this.#normalizedLength;
     if (skeleton.length !== length) return false;
-    const own = this.#skeleton;
+    const own = this.#normalizedBytes;
     for (let i = 0; i < length; i++) if (own[i] !== skeleton[i]) return false;
     return true;
   }
 
   skeleton(): Uint8Array {
-    return this.#skeleton.slice(0, this.#length);
+    return this.#normalizedBytes.slice(0, this.#normalizedLength);
   }
 
   value(slot: number): number | bigint | string | undefined {
     const kind = this.kinds[slot];
     const text = latin1(this.#bytes, this.starts[slot]!, this.ends[slot]!);
-    if (kind === SLOT.integer || kind === SLOT.bigInteger) return integerValue(text);
-    if (kind === SLOT.decimal) return text;
-    if (kind === SLOT.float) return Number.isFinite(Number(text)) ? Number(text) : undefined;
+    if (kind === LITERAL_KIND.integer || kind === LITERAL_KIND.bigInteger) return integerValue(text);
+    if (kind === LITERAL_KIND.decimal) return text;
+    if (kind === LITERAL_KIND.float) return Number.isFinite(Number(text)) ? Number(text) : undefined;
     const raw = unquoteString(text, 0, text.length, this.#mode!);
     const decoded = decodeSource(raw);
     return isWellFormed(raw, decoded) ? decoded : undefined;
@@ -193,43 +193,43 @@ export class Normalizer implements Normalized, LiteralSlots {
     let at = from;
     while (at < bytes.length) {
       const byte = bytes[at]!;
-      const next = CLASSES[byte]! & SPACE || byte === 0x28 ? at + 1 : this.#commentEnd(at, byte);
+      const next = CHARACTER_CLASSES[byte]! & SPACE_CHAR_CLASS || byte === 0x28 ? at + 1 : this.#commentEnd(at, byte);
       if (next <= 0) break;
       at = next;
     }
     let end = at;
-    while (end < bytes.length && CLASSES[bytes[end]!]! & WORD) end++;
-    return end - at < 8 && FIRST_WORDS.has(latin1(bytes, at, end).toUpperCase());
+    while (end < bytes.length && CHARACTER_CLASSES[bytes[end]!]! & WORD_CHAR_CLASS) end++;
+    return end - at < 8 && CACHEABLE_STATEMENT_KEYWORDS.has(latin1(bytes, at, end).toUpperCase());
   }
 
   /** Walks the text token by token, copying each to the skeleton or taking it as a literal. */
   #scan(from: number): boolean {
     const bytes = this.#bytes;
     const { length } = bytes;
-    const skeleton = this.#skeleton;
+    const skeleton = this.#normalizedBytes;
     let at = from;
     let out = 0;
     let hash1 = 0x811c9dc5;
     let hash2 = 0;
-    this.#depth = 0;
-    this.#inShape[0] = 0;
-    this.#base[0] = 0;
-    this.#previousToken = PREVIOUS_TOKEN.anything;
+    this.#parenthesisDepth = 0;
+    this.#keepLiteralsByDepth[0] = 0;
+    this.#keepLiteralsDefaultByDepth[0] = 0;
+    this.#previousToken = PREVIOUS_TOKEN_KIND.anything;
     this.end = length;
     this.next = length;
     while (at < length) {
-      this.#mark = 0;
-      const end = this.#token(at, bytes[at]!);
+      this.#scannedLiteralKind = 0;
+      const end = this.#scanToken(at, bytes[at]!);
       if (end < 0) return false;
       if (end === at) {
         this.end = at;
         this.next = at + 1;
-        while (this.next < length && CLASSES[bytes[this.next]!]! & SPACE) this.next++;
+        while (this.next < length && CHARACTER_CLASSES[bytes[this.next]!]! & SPACE_CHAR_CLASS) this.next++;
         break;
       }
-      const mark = this.#mark;
+      const mark = this.#scannedLiteralKind;
       if (mark > 0) {
-        if (!this.#take(mark, at, end)) return false;
+        if (!this.#recordLiteral(mark, at, end)) return false;
         skeleton[out++] = mark;
         hash1 = Math.imul(hash1 ^ mark, 0x01000193);
         hash2 = (Math.imul(hash2, 31) + mark) | 0;
@@ -243,135 +243,136 @@ export class Normalizer implements Normalized, LiteralSlots {
       }
       at = end;
     }
-    this.#length = out;
+    this.#normalizedLength = out;
     this.hash = (hash1 >>> 0) + (hash2 & 0x1f_ffff) * 0x1_0000_0000;
-    return this.#depth === 0;
+    return this.#parenthesisDepth === 0;
   }
 
   /**
    * Returns the end of the token at `at`, or `at` itself for the terminating semicolon, or −1 if the statement is not
-   * cacheable. Sets `#mark` to a literal's kind, to 0 to copy the token, or to −1 to drop it.
+   * cacheable. Sets `#scannedLiteralKind` to a literal's kind, to 0 to copy the token, or to −1 to drop it.
    */
-  #token(at: number, byte: number): number {
+  #scanToken(at: number, byte: number): number {
     const bytes = this.#bytes;
-    const byteClass = CLASSES[byte]!;
-    if (byteClass & SPACE) {
+    const byteClass = CHARACTER_CLASSES[byte]!;
+    if (byteClass & SPACE_CHAR_CLASS) {
       let end = at + 1;
-      while (CLASSES[bytes[end]!]! & SPACE) end++;
+      while (CHARACTER_CLASSES[bytes[end]!]! & SPACE_CHAR_CLASS) end++;
       return end;
     }
-    if (byteClass & DIGIT || (byte === 0x2e && CLASSES[bytes[at + 1]!]! & DIGIT)) {
-      this.#mark = this.#number(at);
-      return this.#literal(PREVIOUS_TOKEN.anything);
+    if (byteClass & DIGIT_CHAR_CLASS || (byte === 0x2e && CHARACTER_CLASSES[bytes[at + 1]!]! & DIGIT_CHAR_CLASS)) {
+      this.#scannedLiteralKind = this.#scanNumber(at);
+      return this.#finishLiteral(PREVIOUS_TOKEN_KIND.anything);
     }
-    if (byteClass & WORD) return this.#name(at, byte);
+    if (byteClass & WORD_CHAR_CLASS) return this.#scanIdentifier(at, byte);
     switch (byte) {
       case 0x27:
       case 0x22:
-        return this.#text(at, byte);
+        return this.#scanStringLiteral(at, byte);
       case 0x60:
-        this.#previousToken = PREVIOUS_TOKEN.name;
-        return this.#quoted(at, byte);
+        this.#previousToken = PREVIOUS_TOKEN_KIND.name;
+        return this.#quotedTokenEnd(at, byte);
       case 0x28:
-        return this.#open(at);
+        return this.#openParenthesis(at);
       case 0x29:
-        this.#previousToken = PREVIOUS_TOKEN.anything;
-        return --this.#depth < 0 ? -1 : at + 1;
+        this.#previousToken = PREVIOUS_TOKEN_KIND.anything;
+        return --this.#parenthesisDepth < 0 ? -1 : at + 1;
       case 0x2e:
-        return this.#dot(at);
+        return this.#scanDot(at);
       case 0x3b:
         return at;
       default:
-        return this.#operator(at, byte);
+        return this.#scanOperator(at, byte);
     }
   }
 
   /** Finishes a literal token. It is copied to the skeleton if it is part of the shape. */
-  #literal(before: number): number {
-    if (this.#inShape[this.#depth] === 1 || this.#previousToken === PREVIOUS_TOKEN.keeper) this.#mark = 0;
+  #finishLiteral(before: number): number {
+    if (this.#keepLiteralsByDepth[this.#parenthesisDepth] === 1 || this.#previousToken === PREVIOUS_TOKEN_KIND.keeper)
+      this.#scannedLiteralKind = 0;
     this.#previousToken = before;
     return this.#tokenEnd;
   }
 
-  #name(at: number, byte: number): number {
-    const action = this.#word(at);
+  #scanIdentifier(at: number, byte: number): number {
+    const action = this.#scanWord(at);
     const end = this.#tokenEnd;
-    if (this.#bytes[end] === 0x27 && isPrefix(byte, end - at)) return -1;
+    if (this.#bytes[end] === 0x27 && isLiteralPrefix(byte, end - at)) return -1;
     if (byte === 0x5f && this.#stringFollows(end)) return -1;
-    this.#previousToken = PREVIOUS_TOKEN.anything;
+    this.#previousToken = PREVIOUS_TOKEN_KIND.anything;
     switch (action) {
-      case ACTION.shape:
-        this.#inShape[this.#depth] = 1;
+      case KEYWORD_EFFECT.shape:
+        this.#keepLiteralsByDepth[this.#parenthesisDepth] = 1;
         return end;
-      case ACTION.values:
-        this.#inShape[this.#depth] = this.#base[this.#depth]!;
+      case KEYWORD_EFFECT.values:
+        this.#keepLiteralsByDepth[this.#parenthesisDepth] = this.#keepLiteralsDefaultByDepth[this.#parenthesisDepth]!;
         return end;
-      case ACTION.grouping:
+      case KEYWORD_EFFECT.grouping:
         return end;
-      case ACTION.keepNext:
-        this.#previousToken = this.#stringFollows(end) ? PREVIOUS_TOKEN.keeper : PREVIOUS_TOKEN.name;
+      case KEYWORD_EFFECT.keepNext:
+        this.#previousToken = this.#stringFollows(end) ? PREVIOUS_TOKEN_KIND.keeper : PREVIOUS_TOKEN_KIND.name;
         return end;
-      case ACTION.refuse:
+      case KEYWORD_EFFECT.refuse:
         return -1;
       default:
-        this.#previousToken = PREVIOUS_TOKEN.name;
+        this.#previousToken = PREVIOUS_TOKEN_KIND.name;
         return end;
     }
   }
 
   /** Reads '…' or "…". Adjacent strings form one literal, which makes the statement uncacheable. */
-  #text(at: number, quote: number): number {
-    const end = this.#quoted(at, quote);
+  #scanStringLiteral(at: number, quote: number): number {
+    const end = this.#quotedTokenEnd(at, quote);
     if (quote === 0x22 && this.#mode!.ansiQuotes) {
-      this.#previousToken = PREVIOUS_TOKEN.name;
+      this.#previousToken = PREVIOUS_TOKEN_KIND.name;
       return end;
     }
-    if (end < 0 || this.#previousToken === PREVIOUS_TOKEN.string) return -1;
-    this.#mark = SLOT.string;
+    if (end < 0 || this.#previousToken === PREVIOUS_TOKEN_KIND.string) return -1;
+    this.#scannedLiteralKind = LITERAL_KIND.string;
     this.#tokenEnd = end;
-    return this.#literal(PREVIOUS_TOKEN.string);
+    return this.#finishLiteral(PREVIOUS_TOKEN_KIND.string);
   }
 
   /** Opens a parenthesis. After a name it is a function call, so everything inside is part of the shape. */
-  #open(at: number): number {
-    const outer = this.#inShape[this.#depth]!;
-    if (++this.#depth >= MAX_DEPTH) return -1;
-    const inShape = outer === 1 || this.#previousToken === PREVIOUS_TOKEN.name ? 1 : 0;
-    this.#inShape[this.#depth] = inShape;
-    this.#base[this.#depth] = inShape;
-    this.#previousToken = PREVIOUS_TOKEN.anything;
+  #openParenthesis(at: number): number {
+    const outer = this.#keepLiteralsByDepth[this.#parenthesisDepth]!;
+    if (++this.#parenthesisDepth >= MAX_PARENTHESIS_DEPTH) return -1;
+    const inShape = outer === 1 || this.#previousToken === PREVIOUS_TOKEN_KIND.name ? 1 : 0;
+    this.#keepLiteralsByDepth[this.#parenthesisDepth] = inShape;
+    this.#keepLiteralsDefaultByDepth[this.#parenthesisDepth] = inShape;
+    this.#previousToken = PREVIOUS_TOKEN_KIND.anything;
     return at + 1;
   }
 
-  #dot(at: number): number {
+  #scanDot(at: number): number {
     const bytes = this.#bytes;
     let end = at + 1;
-    while (CLASSES[bytes[end]!]! & WORD) end++;
-    this.#previousToken = PREVIOUS_TOKEN.name;
+    while (CHARACTER_CLASSES[bytes[end]!]! & WORD_CHAR_CLASS) end++;
+    this.#previousToken = PREVIOUS_TOKEN_KIND.name;
     return end;
   }
 
-  #operator(at: number, byte: number): number {
+  #scanOperator(at: number, byte: number): number {
     const bytes = this.#bytes;
     const next = bytes[at + 1];
     if (byte === 0x2d && next === 0x3e) {
-      this.#previousToken = PREVIOUS_TOKEN.keeper;
+      this.#previousToken = PREVIOUS_TOKEN_KIND.keeper;
       return bytes[at + 2] === 0x3e ? at + 3 : at + 2;
     }
     const comment = this.#commentEnd(at, byte);
     if (comment !== 0) {
       const isHint = byte === 0x2f && bytes[at + 2] === 0x2b;
-      this.#mark = isHint ? 0 : -1;
+      this.#scannedLiteralKind = isHint ? 0 : -1;
       return comment;
     }
     if (byte === 0x40 && (next === 0x27 || next === 0x22)) return -1;
-    this.#previousToken = PREVIOUS_TOKEN.anything;
+    this.#previousToken = PREVIOUS_TOKEN_KIND.anything;
     return at + 1;
   }
 
-  #take(kind: number, start: number, end: number): boolean {
+  #recordLiteral(kind: number, start: number, end: number): boolean {
     const slot = this.count;
-    if (slot >= MAX_SLOTS) return false;
+    if (slot >= MAX_EXTRACTED_LITERALS) return false;
     this.kinds[slot] = kind;
     this.starts[slot] = start;
     this.ends[slot] = end;
@@ -380,27 +381,27 @@ export class Normalizer implements Normalized, LiteralSlots {
   }
 
   /** Returns the kind of the number at `at`, or 0 for a name that starts with digits. Sets `#tokenEnd`. */
-  #number(at: number): number {
+  #scanNumber(at: number): number {
     const bytes = this.#bytes;
     let end = at;
-    while (CLASSES[bytes[end]!]! & DIGIT) end++;
-    let kind: number = end - at < 16 ? SLOT.integer : this.#wideKind(at, end);
+    while (CHARACTER_CLASSES[bytes[end]!]! & DIGIT_CHAR_CLASS) end++;
+    let kind: number = end - at < 16 ? LITERAL_KIND.integer : this.#longIntegerKind(at, end);
     if (bytes[end] === 0x2e) {
       end++;
-      while (CLASSES[bytes[end]!]! & DIGIT) end++;
-      kind = SLOT.decimal;
+      while (CHARACTER_CLASSES[bytes[end]!]! & DIGIT_CHAR_CLASS) end++;
+      kind = LITERAL_KIND.decimal;
     }
     if ((bytes[end]! | 0x20) === 0x65) {
       let digits = end + 1;
       if (bytes[digits] === 0x2b || bytes[digits] === 0x2d) digits++;
-      if (CLASSES[bytes[digits]!]! & DIGIT) {
-        while (CLASSES[bytes[digits]!]! & DIGIT) digits++;
+      if (CHARACTER_CLASSES[bytes[digits]!]! & DIGIT_CHAR_CLASS) {
+        while (CHARACTER_CLASSES[bytes[digits]!]! & DIGIT_CHAR_CLASS) digits++;
         this.#tokenEnd = digits;
-        return SLOT.float;
+        return LITERAL_KIND.float;
       }
     }
-    if (CLASSES[bytes[end]!]! & WORD) {
-      while (CLASSES[bytes[end]!]! & WORD) end++;
+    if (CHARACTER_CLASSES[bytes[end]!]! & WORD_CHAR_CLASS) {
+      while (CHARACTER_CLASSES[bytes[end]!]! & WORD_CHAR_CLASS) end++;
       kind = 0;
     }
     this.#tokenEnd = end;
@@ -408,45 +409,49 @@ export class Normalizer implements Normalized, LiteralSlots {
   }
 
   /** Returns the kind of a long integer. Above 2^63 − 1 it is unsigned, and above 2^64 − 1 a decimal. */
-  #wideKind(at: number, end: number): number {
+  #longIntegerKind(at: number, end: number): number {
     const value = integerValue(latin1(this.#bytes, at, end));
-    if (value === undefined) return SLOT.decimal;
-    return value > 9_223_372_036_854_775_807n ? SLOT.bigInteger : SLOT.integer;
+    if (value === undefined) return LITERAL_KIND.decimal;
+    return value > 9_223_372_036_854_775_807n ? LITERAL_KIND.bigInteger : LITERAL_KIND.integer;
   }
 
   /** Returns the action of the word at `at`. Sets `#tokenEnd`. */
-  #word(at: number): number {
+  #scanWord(at: number): number {
     const bytes = this.#bytes;
     let end = at;
     let hash = 0;
-    while (CLASSES[bytes[end]!]! & WORD) {
+    while (CHARACTER_CLASSES[bytes[end]!]! & WORD_CHAR_CLASS) {
       const byte = bytes[end++]!;
       hash = (Math.imul(hash, 31) + (byte >= 0x61 && byte <= 0x7a ? byte - 0x20 : byte)) | 0;
     }
     this.#tokenEnd = end;
-    if (end - at > 10) return ACTION.none;
-    for (let slot = hash & (TABLE_SIZE - 1); tableWords[slot] !== ''; slot = (slot + 1) & (TABLE_SIZE - 1)) {
-      if (equalsWord(bytes, at, end, tableWords[slot]!)) return tableActions[slot]!;
+    if (end - at > 10) return KEYWORD_EFFECT.none;
+    for (
+      let slot = hash & (KEYWORD_TABLE_SIZE - 1);
+      keywordHashTable[slot] !== '';
+      slot = (slot + 1) & (KEYWORD_TABLE_SIZE - 1)
+    ) {
+      if (equalsWord(bytes, at, end, keywordHashTable[slot]!)) return keywordEffects[slot]!;
     }
-    return ACTION.none;
+    return KEYWORD_EFFECT.none;
   }
 
   /** Returns whether the next token after `at` is a string, hex or bit literal. */
   #stringFollows(at: number): boolean {
     const bytes = this.#bytes;
     let next = at;
-    while (CLASSES[bytes[next]!]! & SPACE) next++;
+    while (CHARACTER_CLASSES[bytes[next]!]! & SPACE_CHAR_CLASS) next++;
     const byte = bytes[next];
     return (
       byte === 0x27 ||
       byte === 0x22 ||
-      (bytes[next + 1] === 0x27 && byte !== undefined && isPrefix(byte, 1)) ||
+      (bytes[next + 1] === 0x27 && byte !== undefined && isLiteralPrefix(byte, 1)) ||
       (byte === 0x30 && (bytes[next + 1] === 0x78 || bytes[next + 1] === 0x62))
     );
   }
 
   /** Returns the end of a quoted token, or −1 if it is unterminated. */
-  #quoted(at: number, quote: number): number {
+  #quotedTokenEnd(at: number, quote: number): number {
     const bytes = this.#bytes;
     const escapes = quote !== 0x60 && !this.#mode!.noBackslashEscapes && !(quote === 0x22 && this.#mode!.ansiQuotes);
     for (let i = at + 1; i < bytes.length; i++) {
@@ -479,7 +484,7 @@ export class Normalizer implements Normalized, LiteralSlots {
 const EMPTY = new Uint8Array(0);
 
 /** Returns whether a word is the prefix of x'…', b'…' or n'…'. */
-function isPrefix(byte: number, length: number): boolean {
+function isLiteralPrefix(byte: number, length: number): boolean {
   const lower = byte | 0x20;
   return length === 1 && (lower === 0x78 || lower === 0x62 || lower === 0x6e);
 }

@@ -3,7 +3,7 @@
 import { sqlErrors } from '../engine/index.ts';
 import type { Expression } from './ast.ts';
 import { tokenize, tokenizeToRun } from './lexer.ts';
-import type { SlotPositions } from './literal-parser.ts';
+import type { ParameterizedLiteralOffsets } from './literal-parser.ts';
 import { sourceOf } from './source.ts';
 import { DEFAULT_PARSER_MODE, type ParserMode } from './sql-mode.ts';
 import type { Statement } from './statement.ts';
@@ -15,11 +15,11 @@ export interface ParseOptions {
   /** The session's sql_mode. By default, none of the flags that affect parsing is set. */
   readonly sqlMode?: ParserMode | undefined;
   /** Literal positions from `normalize` of the same text: literal nodes then carry their slot numbers. */
-  readonly literalSlots?: SlotPositions | undefined;
+  readonly literalSlots?: ParameterizedLiteralOffsets | undefined;
   /** False for a statement that is executed directly, in which `?` is a syntax error. */
   readonly acceptsParameters?: boolean | undefined;
   /**
-   * If true, long lists of literal rows in an INSERT are parsed lazily (`PlainRows`). It is only for directly executed
+   * If true, long lists of literal rows in an INSERT are parsed lazily (`LiteralInsertRows`). It is only for directly executed
    * statements.
    */
   readonly passesPlainRows?: boolean | undefined;
@@ -47,11 +47,11 @@ export interface MeasuredStatement extends Pick<ParsedStatement, 'memoryBytes'> 
  * wording, 1065 for an empty statement, or 1436 for too deep nesting.
  */
 export function parse(text: Uint8Array | string, options: ParseOptions = {}): Statement {
-  return parseMeasured(text, options).statement;
+  return parseWithMemorySize(text, options).statement;
 }
 
 /** Like `parse`, but also returns the memory estimate, for callers that keep the AST. */
-export function parseMeasured(text: Uint8Array | string, options: ParseOptions): MeasuredStatement {
+export function parseWithMemorySize(text: Uint8Array | string, options: ParseOptions): MeasuredStatement {
   const source = sourceOf(text);
   const { statement, next, memoryBytes } = parseSource(source, 0, options);
   if (statement === undefined) throw sqlErrors.emptyQuery();
@@ -89,18 +89,18 @@ function parseSource(source: string, from: number, options: ParseOptions): Parse
   if (tokens.types[0] === TOKEN.end) return parseEmptyStatement(source, from, tokens.statementEnd);
   const statement = new StatementParser(tokens, mode, options.literalSlots).wholeStatement();
   const { statementEnd: end, nextStatement: next, memoryBytes } = tokens;
-  return { statement, end, next: isLeftOver(source, next) ? source.length : next, memoryBytes };
+  return { statement, end, next: onlySeparatorsRemain(source, next) ? source.length : next, memoryBytes };
 }
 
 /** Handles a statement of only white space and comments. Extra semicolons are allowed only at the end of the text. */
 function parseEmptyStatement(source: string, from: number, end: number): ParsedStatement {
-  if (!isLeftOver(source, end)) throw syntaxError(source, end);
+  if (!onlySeparatorsRemain(source, end)) throw syntaxError(source, end);
   const hasComment = /\S/.test(source.slice(from, end));
   const statement: Statement | undefined = hasComment ? { kind: 'comment', start: from, end } : undefined;
   return { statement, end, next: source.length, memoryBytes: 0 };
 }
 
-function isLeftOver(source: string, from: number): boolean {
+function onlySeparatorsRemain(source: string, from: number): boolean {
   for (let at = from; at < source.length; at++) {
     const char = source.charCodeAt(at);
     if (char !== 0x3b && char !== 0x20 && (char < 0x09 || char > 0x0d)) return false;
@@ -110,7 +110,7 @@ function isLeftOver(source: string, from: number): boolean {
 
 /** Checks that only comments, white space and trailing semicolons follow a statement, as MySQL does. */
 function expectEndOfInput(source: string, from: number, options: ParseOptions): void {
-  if (isLeftOver(source, from)) return;
+  if (onlySeparatorsRemain(source, from)) return;
   const tokens = tokenize(source, from, options.sqlMode ?? DEFAULT_PARSER_MODE, true, options.maxMemoryBytes);
   if (tokens.types[0] !== TOKEN.end) throw syntaxError(source, tokens.starts[0]!);
   parseEmptyStatement(source, from, tokens.statementEnd);

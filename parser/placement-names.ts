@@ -1,6 +1,6 @@
 /** The names of the options of TiDB's placement policies. */
 
-export const PLACEMENT_TEXTS = [
+export const PLACEMENT_STRING_OPTIONS = [
   'PRIMARY_REGION',
   'REGIONS',
   'SCHEDULE',
@@ -10,4 +10,4 @@ export const PLACEMENT_TEXTS = [
   'LEARNER_CONSTRAINTS',
   'SURVIVAL_PREFERENCES',
 ] as const;
-export const PLACEMENT_COUNTS = ['VOTERS', 'FOLLOWERS', 'LEARNERS'] as const;
+export const REPLICA_COUNT_OPTIONS = ['VOTERS', 'FOLLOWERS', 'LEARNERS'] as const;

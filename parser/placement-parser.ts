@@ -1,7 +1,7 @@
 /** Parses CREATE, ALTER and DROP PLACEMENT POLICY. */
 
 import type { PlacementOption, PlacementPolicyStatement } from './ast-utility.ts';
-import { PLACEMENT_COUNTS, PLACEMENT_TEXTS } from './placement-names.ts';
+import { PLACEMENT_STRING_OPTIONS, REPLICA_COUNT_OPTIONS } from './placement-names.ts';
 import { TransactionParser } from './transaction-parser.ts';
 
 export abstract class PlacementParser extends TransactionParser {
@@ -17,22 +17,22 @@ export abstract class PlacementParser extends TransactionParser {
     this.expect('PLACEMENT', 'POLICY');
     const isConditional = action === 'create' ? this.ifNotExists() : this.ifExists();
     const policy = this.identifier();
-    const options = action === 'drop' ? [] : this.#options();
+    const options = action === 'drop' ? [] : this.#parseOptions();
     return { kind: 'placement-policy', action, orReplace, isConditional, policy, options, start, end: this.end };
   }
 
   /** Parses one or more options, with or without commas between them. */
-  #options(): PlacementOption[] {
+  #parseOptions(): PlacementOption[] {
     const options: PlacementOption[] = [];
-    do options.push(this.#option());
+    do options.push(this.#parseOption());
     while (this.accept(',') || this.isIdentifier());
     return options;
   }
 
-  #option(): PlacementOption {
+  #parseOption(): PlacementOption {
     const word = this.isIdentifier() ? this.tokenText.toUpperCase() : '';
-    const text = PLACEMENT_TEXTS.find((name) => name === word);
-    const count = PLACEMENT_COUNTS.find((name) => name === word);
+    const text = PLACEMENT_STRING_OPTIONS.find((name) => name === word);
+    const count = REPLICA_COUNT_OPTIONS.find((name) => name === word);
     if (text === undefined && count === undefined) throw this.unexpected();
     this.index++;
     this.accept('=');

@@ -14,7 +14,7 @@ import type {
   Expression,
   FrameBound,
   Identifier,
-  JsonResponse,
+  JsonOnEmptyOrError,
   Literal,
   OrderItem,
   QueryExpression,
@@ -23,7 +23,7 @@ import type {
   Window,
   WindowSpecification,
 } from './ast.ts';
-import { isAdjacencySensitive } from './function-names.ts';
+import { isAffectedByIgnoreSpace } from './function-names.ts';
 import { quoteIdentifier, quoteQualified, quoteString } from './quoting.ts';
 
 /** Prints a subquery. `print.ts` supplies this function. */
@@ -99,13 +99,13 @@ export class ExpressionPrinter {
       case 'subquery':
         return `(${this.#printQuery(node.query)})`;
       default:
-        return this.#operator(node);
+        return this.#printOperator(node);
     }
   }
 
   /** Prints an expression as an operand, in parentheses unless it is atomic. */
   operand(node: Expression): string {
-    return isUnit(node) ? this.print(node) : `(${this.print(node)})`;
+    return isAtomicExpression(node) ? this.print(node) : `(${this.print(node)})`;
   }
 
   list(nodes: readonly Expression[]): string {
@@ -123,7 +123,7 @@ export class ExpressionPrinter {
     return items.map((item) => `${this.print(item.expression)}${item.descending ? ' desc' : ''}`).join(', ');
   }
 
-  #operator(node: Exclude<Expression, Literal>): string {
+  #printOperator(node: Exclude<Expression, Literal>): string {
     switch (node.kind) {
       case 'logical':
         return node.operands.map((operand) => this.operand(operand)).join(` ${node.operator} `);
@@ -135,19 +135,19 @@ export class ExpressionPrinter {
       case 'quantified':
         return `${this.operand(node.left)} ${node.operator} ${node.quantifier} (${this.#printQuery(node.query)})`;
       case 'in-list':
-        return `${this.operand(node.operand)}${not(node.negated)} in (${node.list.map((item) => this.operand(item)).join(', ')})`;
+        return `${this.operand(node.operand)}${notKeywordIf(node.negated)} in (${node.list.map((item) => this.operand(item)).join(', ')})`;
       case 'in-subquery':
-        return `${this.operand(node.operand)}${not(node.negated)} in (${this.#printQuery(node.query)})`;
+        return `${this.operand(node.operand)}${notKeywordIf(node.negated)} in (${this.#printQuery(node.query)})`;
       case 'between':
-        return `${this.operand(node.operand)}${not(node.negated)} between ${this.operand(node.low)} and ${this.operand(node.high)}`;
+        return `${this.operand(node.operand)}${notKeywordIf(node.negated)} between ${this.operand(node.low)} and ${this.operand(node.high)}`;
       case 'like': {
         const suffix = node.escape === undefined ? '' : ` escape ${this.operand(node.escape)}`;
-        return `${this.operand(node.operand)}${not(node.negated)} like ${this.operand(node.pattern)}${suffix}`;
+        return `${this.operand(node.operand)}${notKeywordIf(node.negated)} like ${this.operand(node.pattern)}${suffix}`;
       }
       case 'regexp':
-        return `${this.operand(node.operand)}${not(node.negated)} regexp ${this.operand(node.pattern)}`;
+        return `${this.operand(node.operand)}${notKeywordIf(node.negated)} regexp ${this.operand(node.pattern)}`;
       case 'is':
-        return `${this.operand(node.operand)} is${not(node.negated)} ${node.test}`;
+        return `${this.operand(node.operand)} is${notKeywordIf(node.negated)} ${node.test}`;
       case 'member-of':
         return `${this.operand(node.operand)} member of (${this.print(node.array)})`;
       case 'collate':
@@ -157,13 +157,13 @@ export class ExpressionPrinter {
       case 'json-extract':
         return `${this.column(node.column)}${node.unquote ? '->>' : '->'}${printLiteral(node.path)}`;
       case 'case':
-        return this.#case(node);
+        return this.#printCase(node);
       default:
-        return this.#call(node as CallLike);
+        return this.#printCallLike(node as CallLike);
     }
   }
 
-  #case(node: Extract<Expression, { readonly kind: 'case' }>): string {
+  #printCase(node: Extract<Expression, { readonly kind: 'case' }>): string {
     const operand = node.operand === undefined ? '' : ` ${this.operand(node.operand)}`;
     const branches = node.branches.map(
       (branch) => ` when ${this.operand(branch.when)} then ${this.operand(branch.result)}`,
@@ -172,10 +172,10 @@ export class ExpressionPrinter {
     return `case${operand}${branches.join('')}${otherwise} end`;
   }
 
-  #call(node: CallLike): string {
+  #printCallLike(node: CallLike): string {
     switch (node.kind) {
       case 'call':
-        return this.#function(node);
+        return this.#printFunctionCall(node);
       case 'row':
         return `row(${this.list(node.items)})`;
       case 'cast': {
@@ -208,50 +208,50 @@ export class ExpressionPrinter {
         return `match (${columns}) against (${this.operand(node.against)}${matchMode(node.mode)})`;
       }
       case 'aggregate':
-        return this.#aggregate(node);
+        return this.#printAggregate(node);
       case 'window-function':
-        return this.#windowFunction(node);
+        return this.#printWindowFunction(node);
       default:
         return assertNever(node);
     }
   }
 
-  #function(node: Extract<Expression, { readonly kind: 'call' }>): string {
+  #printFunctionCall(node: Extract<Expression, { readonly kind: 'call' }>): string {
     if (node.name === 'get_format') {
       const [type, locale] = node.args;
       const word = type?.kind === 'string' ? type.value : 'DATE';
       return `get_format(${word}, ${locale === undefined ? 'null' : this.print(locale)})`;
     }
     const args = `(${this.list(node.args)})`;
-    if (node.schema === undefined) return `${node.name}${isAdjacencySensitive(node.name) ? ' ' : ''}${args}`;
+    if (node.schema === undefined) return `${node.name}${isAffectedByIgnoreSpace(node.name) ? ' ' : ''}${args}`;
     return `${printIdentifier(node.schema)}.${quoteIdentifier(node.name)}${args}`;
   }
 
   /** Prints the ON EMPTY and ON ERROR clauses. */
-  responses(onEmpty: JsonResponse | undefined, onError: JsonResponse | undefined): string {
-    const empty = onEmpty === undefined ? '' : ` ${this.#response(onEmpty)} on empty`;
-    return onError === undefined ? empty : `${empty} ${this.#response(onError)} on error`;
+  responses(onEmpty: JsonOnEmptyOrError | undefined, onError: JsonOnEmptyOrError | undefined): string {
+    const empty = onEmpty === undefined ? '' : ` ${this.#printJsonFallback(onEmpty)} on empty`;
+    return onError === undefined ? empty : `${empty} ${this.#printJsonFallback(onError)} on error`;
   }
 
-  #response(response: JsonResponse): string {
+  #printJsonFallback(response: JsonOnEmptyOrError): string {
     return response.kind === 'default' ? `default ${this.operand(response.value)}` : response.kind;
   }
 
-  #aggregate(node: AggregateFunction): string {
+  #printAggregate(node: AggregateFunction): string {
     const args = node.args.length === 0 ? '*' : this.list(node.args);
     const order = node.orderBy.length === 0 ? '' : ` order by ${this.order(node.orderBy)}`;
     const separator = node.separator === undefined ? '' : ` separator ${quoteString(node.separator)}`;
     const call = `${node.name}(${node.distinct ? 'distinct ' : ''}${args}${order}${separator})`;
-    return node.over === undefined ? call : `${call} over ${this.#window(node.over)}`;
+    return node.over === undefined ? call : `${call} over ${this.#printWindow(node.over)}`;
   }
 
-  #windowFunction(node: Extract<Expression, { readonly kind: 'window-function' }>): string {
+  #printWindowFunction(node: Extract<Expression, { readonly kind: 'window-function' }>): string {
     const last = node.fromLast ? ' from last' : '';
     const nulls = node.nulls === undefined ? '' : ` ${node.nulls} nulls`;
-    return `${node.name}(${this.list(node.args)})${last}${nulls} over ${this.#window(node.over)}`;
+    return `${node.name}(${this.list(node.args)})${last}${nulls} over ${this.#printWindow(node.over)}`;
   }
 
-  #window(window: Window): string {
+  #printWindow(window: Window): string {
     return window.kind === 'window-name'
       ? printIdentifier(window.name)
       : this.windowSpecification(window.specification);
@@ -264,13 +264,16 @@ export class ExpressionPrinter {
     if (window.orderBy.length > 0) parts.push(`order by ${this.order(window.orderBy)}`);
     if (window.frame !== undefined) {
       const { unit, start, end, exclusion } = window.frame;
-      const range = end === undefined ? this.#bound(start) : `between ${this.#bound(start)} and ${this.#bound(end)}`;
+      const range =
+        end === undefined
+          ? this.#printFrameBound(start)
+          : `between ${this.#printFrameBound(start)} and ${this.#printFrameBound(end)}`;
       parts.push(`${unit} ${range}${exclusion === undefined ? '' : ` exclude ${exclusion}`}`);
     }
     return `(${parts.join(' ')})`;
   }
 
-  #bound(bound: FrameBound): string {
+  #printFrameBound(bound: FrameBound): string {
     if (bound.kind !== 'preceding' && bound.kind !== 'following') return bound.kind.replace('-', ' ');
     const value = this.operand(bound.value);
     return bound.unit === undefined ? `${value} ${bound.kind}` : `interval ${value} ${bound.unit} ${bound.kind}`;
@@ -298,7 +301,7 @@ type CallLike = Extract<
   }
 >;
 
-const COMPOUND = new Set<Expression['kind']>([
+const COMPOUND_EXPRESSION_KINDS = new Set<Expression['kind']>([
   'logical',
   'unary',
   'binary',
@@ -316,11 +319,11 @@ const COMPOUND = new Set<Expression['kind']>([
   'variable-assignment',
 ]);
 
-function isUnit(node: Expression): boolean {
-  return !COMPOUND.has(node.kind);
+function isAtomicExpression(node: Expression): boolean {
+  return !COMPOUND_EXPRESSION_KINDS.has(node.kind);
 }
 
-function not(negated: boolean): string {
+function notKeywordIf(negated: boolean): string {
   return negated ? ' not' : '';
 }
 

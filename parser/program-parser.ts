@@ -6,8 +6,8 @@
 import { sqlErrors } from '../engine/index.ts';
 import type { Expression, Identifier } from './ast.ts';
 import type {
-  BodyBranch,
   BodyStatement,
+  ConditionalBranch,
   ConditionValue,
   Declaration,
   EventDefinition,
@@ -29,7 +29,7 @@ import { TOKEN } from './tokens.ts';
 
 type ProgramType = 'procedure' | 'function' | 'trigger' | 'event';
 
-const CONTAINER_ENDS = ['END', 'ELSE', 'ELSEIF', 'WHEN', 'UNTIL'] as const;
+const BLOCK_END_KEYWORDS = ['END', 'ELSE', 'ELSEIF', 'WHEN', 'UNTIL'] as const;
 
 export abstract class ProgramParser extends BindingParser {
   /** Parses a statement that is also allowed outside stored programs. */
@@ -40,18 +40,18 @@ export abstract class ProgramParser extends BindingParser {
     switch (type) {
       case 'procedure':
       case 'function':
-        return this.#routine(type);
+        return this.#parseRoutine(type);
       case 'trigger':
-        return this.#trigger();
+        return this.#parseTrigger();
       case 'event':
         this.expect('ON', 'SCHEDULE');
-        return this.#event(this.#schedule());
+        return this.#parseEvent(this.#parseSchedule());
     }
   }
 
   /* ------------------------------------------------------------------ headers */
 
-  #routine(type: 'procedure' | 'function'): ProgramDefinition {
+  #parseRoutine(type: 'procedure' | 'function'): ProgramDefinition {
     if (type === 'function' && this.is('RETURNS')) {
       // This is a loadable function in a shared library.
       this.skipToEnd();
@@ -59,7 +59,7 @@ export abstract class ProgramParser extends BindingParser {
     }
     const textStart = this.tokens.ends[this.index]!;
     this.expect('(');
-    const parameters = this.is(')') ? [] : this.commaList(() => this.#parameter(type));
+    const parameters = this.is(')') ? [] : this.commaList(() => this.#parseParameter(type));
     const parameterText = this.text(textStart, this.start);
     this.expect(')');
     let returns: RoutineDefinition['returns'];
@@ -68,10 +68,10 @@ export abstract class ProgramParser extends BindingParser {
       returns = this.dataType();
     }
     const characteristics = this.routineCharacteristics();
-    return { kind: 'routine', parameters, parameterText, returns, characteristics, ...this.#body() };
+    return { kind: 'routine', parameters, parameterText, returns, characteristics, ...this.#parseBody() };
   }
 
-  #parameter(type: 'procedure' | 'function'): RoutineParameter {
+  #parseParameter(type: 'procedure' | 'function'): RoutineParameter {
     const word = type === 'procedure' ? this.acceptKeyword('IN', 'OUT', 'INOUT') : undefined;
     const name = this.identifier();
     return { mode: word ?? 'in', name, type: this.dataType() };
@@ -99,7 +99,7 @@ export abstract class ProgramParser extends BindingParser {
     }
   }
 
-  #trigger(): TriggerDefinition {
+  #parseTrigger(): TriggerDefinition {
     const time = this.expectOneOf('BEFORE', 'AFTER') === 'BEFORE' ? 'before' : 'after';
     const event = this.expectKeyword('INSERT', 'UPDATE', 'DELETE');
     this.expect('ON');
@@ -107,10 +107,10 @@ export abstract class ProgramParser extends BindingParser {
     this.expect('FOR', 'EACH', 'ROW');
     const kind = this.acceptKeyword('FOLLOWS', 'PRECEDES');
     const order = kind && { kind, trigger: this.identifier() };
-    return { kind: 'trigger', time, event, table, order, ...this.#body() };
+    return { kind: 'trigger', time, event, table, order, ...this.#parseBody() };
   }
 
-  #schedule(): EventSchedule {
+  #parseSchedule(): EventSchedule {
     const part = () => this.clause(this.index, this.expression());
     if (this.accept('AT')) return { kind: 'at', at: part() };
     this.expect('EVERY');
@@ -121,23 +121,23 @@ export abstract class ProgramParser extends BindingParser {
     return { kind: 'every', amount, unit, starts, ends };
   }
 
-  #event(schedule: EventSchedule | undefined): EventDefinition {
-    const preserve = this.#preserve();
+  #parseEvent(schedule: EventSchedule | undefined): EventDefinition {
+    const preserve = this.#parseOnCompletionPreserve();
     const renameTo = schedule === undefined && this.acceptAll('RENAME', 'TO') ? this.tableName() : undefined;
-    const status = this.#eventStatus();
+    const status = this.#parseEventStatus();
     const comment = this.accept('COMMENT') ? this.stringText() : undefined;
-    const body = this.accept('DO') ? this.#body() : { body: undefined, bodyText: undefined };
+    const body = this.accept('DO') ? this.#parseBody() : { body: undefined, bodyText: undefined };
     return { kind: 'event', schedule, preserve, renameTo, status, comment, ...body };
   }
 
-  #preserve(): boolean | undefined {
+  #parseOnCompletionPreserve(): boolean | undefined {
     if (!this.acceptAll('ON', 'COMPLETION')) return undefined;
     const isKept = !this.accept('NOT');
     this.expect('PRESERVE');
     return isKept;
   }
 
-  #eventStatus(): EventDefinition['status'] {
+  #parseEventStatus(): EventDefinition['status'] {
     if (this.accept('ENABLE')) return 'enabled';
     if (!this.accept('DISABLE')) return undefined;
     if (!this.accept('ON')) return 'disabled';
@@ -147,62 +147,62 @@ export abstract class ProgramParser extends BindingParser {
 
   /** Parses the part of ALTER EVENT that follows the name. */
   protected eventChanges(): EventDefinition {
-    return this.#event(this.acceptAll('ON', 'SCHEDULE') ? this.#schedule() : undefined);
+    return this.#parseEvent(this.acceptAll('ON', 'SCHEDULE') ? this.#parseSchedule() : undefined);
   }
 
   /* ------------------------------------------------------------------ bodies */
 
-  #body(): { readonly body: BodyStatement; readonly bodyText: string } {
+  #parseBody(): { readonly body: BodyStatement; readonly bodyText: string } {
     const from = this.start;
-    const body = this.#bodyStatement();
+    const body = this.#parseBodyStatement();
     // A comment after a single-statement body is part of the body.
     const end = body.kind === 'block' ? this.end : this.start;
     return { body, bodyText: this.text(from, end).trimEnd() };
   }
 
   /** Consumes the semicolon after a statement in a compound statement, and tokenizes the text that follows. */
-  #semicolon(): void {
+  #expectSemicolon(): void {
     if (!this.atEnd || this.tokens.statementEnd >= this.source.length) throw this.unexpected();
     tokenizeNextStatement(this.tokens, this.mode);
     this.index++;
   }
 
-  #statements(): BodyStatement[] {
+  #parseStatements(): BodyStatement[] {
     const statements: BodyStatement[] = [];
-    while (!this.isAny(...CONTAINER_ENDS)) {
-      statements.push(this.#bodyStatement());
-      this.#semicolon();
+    while (!this.isAny(...BLOCK_END_KEYWORDS)) {
+      statements.push(this.#parseBodyStatement());
+      this.#expectSemicolon();
     }
     return statements;
   }
 
-  #someStatements(): BodyStatement[] {
-    const statements = this.#statements();
+  #parseNonEmptyStatements(): BodyStatement[] {
+    const statements = this.#parseStatements();
     if (statements.length === 0) throw this.unexpected();
     return statements;
   }
 
-  #bodyStatement(): BodyStatement {
+  #parseBodyStatement(): BodyStatement {
     this.enter();
-    const statement = this.#anyBodyStatement();
+    const statement = this.#dispatchBodyStatement();
     this.leave();
     return statement;
   }
 
-  #anyBodyStatement(): BodyStatement {
+  #dispatchBodyStatement(): BodyStatement {
     const { start } = this;
-    if (this.isIdentifier() && this.peekIs(1, ':')) return this.#labelled();
+    if (this.isIdentifier() && this.peekIs(1, ':')) return this.#parseLabelledStatement();
     switch (this.symbol) {
       case 'BEGIN':
-        return this.#block(undefined);
+        return this.#parseBlock(undefined);
       case 'IF':
-        return this.#if();
+        return this.#parseIf();
       case 'CASE':
-        return this.#case();
+        return this.#parseCase();
       case 'LOOP':
       case 'WHILE':
       case 'REPEAT':
-        return this.#loop(undefined);
+        return this.#parseLoop(undefined);
       case 'LEAVE':
       case 'ITERATE':
         return { kind: this.expectKeyword('LEAVE', 'ITERATE'), label: this.identifier(), start, end: this.end };
@@ -213,67 +213,67 @@ export abstract class ProgramParser extends BindingParser {
       case 'CLOSE':
         return { kind: this.expectKeyword('OPEN', 'CLOSE'), cursor: this.identifier(), start, end: this.end };
       case 'FETCH':
-        return this.#fetch();
+        return this.#parseFetch();
       default:
         return { kind: 'sql', statement: this.anyStatement(), start, end: this.end };
     }
   }
 
-  #labelled(): BodyStatement {
+  #parseLabelledStatement(): BodyStatement {
     const label = this.identifier();
     this.expect(':');
-    return this.is('BEGIN') ? this.#block(label) : this.#loop(label);
+    return this.is('BEGIN') ? this.#parseBlock(label) : this.#parseLoop(label);
   }
 
   /** Parses the optional label after END, which must match the opening label. */
-  #endLabel(label: Identifier | undefined): void {
+  #parseEndLabel(label: Identifier | undefined): void {
     if (!this.isIdentifier()) return;
     const end = this.identifier();
     if (end.name.toLowerCase() !== label?.name.toLowerCase()) throw sqlErrors.spLabelMismatch(end.name);
   }
 
-  #block(label: Identifier | undefined): BodyStatement {
+  #parseBlock(label: Identifier | undefined): BodyStatement {
     const { start } = this;
     this.expect('BEGIN');
     const declarations: Declaration[] = [];
     while (this.accept('DECLARE')) {
-      declarations.push(this.#declaration());
-      this.#semicolon();
+      declarations.push(this.#parseDeclaration());
+      this.#expectSemicolon();
     }
-    const statements = this.#statements();
+    const statements = this.#parseStatements();
     this.expect('END');
-    this.#endLabel(label);
+    this.#parseEndLabel(label);
     return { kind: 'block', label, declarations, statements, start, end: this.end };
   }
 
-  #if(): BodyStatement {
+  #parseIf(): BodyStatement {
     const { start } = this;
     this.expect('IF');
-    return { kind: 'if', ...this.#branches('ELSEIF', 'IF'), start, end: this.end };
+    return { kind: 'if', ...this.#parseBranches('ELSEIF', 'IF'), start, end: this.end };
   }
 
   /** Parses an IF or CASE statement from its first condition to its end. */
-  #branches(next: 'ELSEIF' | 'WHEN', last: 'IF' | 'CASE'): Pick<IfStatement, 'branches' | 'otherwise'> {
-    const branches: BodyBranch[] = [];
+  #parseBranches(next: 'ELSEIF' | 'WHEN', last: 'IF' | 'CASE'): Pick<IfStatement, 'branches' | 'otherwise'> {
+    const branches: ConditionalBranch[] = [];
     do {
       const when = this.expression();
       this.expect('THEN');
-      branches.push({ when, statements: this.#someStatements() });
+      branches.push({ when, statements: this.#parseNonEmptyStatements() });
     } while (this.accept(next));
-    const otherwise = this.accept('ELSE') ? this.#someStatements() : undefined;
+    const otherwise = this.accept('ELSE') ? this.#parseNonEmptyStatements() : undefined;
     this.expect('END', last);
     return { branches, otherwise };
   }
 
-  #case(): BodyStatement {
+  #parseCase(): BodyStatement {
     const { start } = this;
     this.expect('CASE');
     const operand: Expression | undefined = this.is('WHEN') ? undefined : this.expression();
     this.expect('WHEN');
-    return { kind: 'case-statement', operand, ...this.#branches('WHEN', 'CASE'), start, end: this.end };
+    return { kind: 'case-statement', operand, ...this.#parseBranches('WHEN', 'CASE'), start, end: this.end };
   }
 
-  #loop(label: Identifier | undefined): LoopStatement {
+  #parseLoop(label: Identifier | undefined): LoopStatement {
     const { start } = this;
     const word = this.expectOneOf('LOOP', 'WHILE', 'REPEAT');
     let condition: Expression | undefined;
@@ -281,18 +281,18 @@ export abstract class ProgramParser extends BindingParser {
       condition = this.expression();
       this.expect('DO');
     }
-    const statements = this.#someStatements();
+    const statements = this.#parseNonEmptyStatements();
     if (word === 'REPEAT') {
       this.expect('UNTIL');
       condition = this.expression();
     }
     this.expect('END', word);
-    this.#endLabel(label);
+    this.#parseEndLabel(label);
     const kinds = { LOOP: 'loop', WHILE: 'while', REPEAT: 'repeat' } as const;
     return { kind: kinds[word], label, condition, statements, start, end: this.end };
   }
 
-  #fetch(): BodyStatement {
+  #parseFetch(): BodyStatement {
     const { start } = this;
     this.expect('FETCH');
     if (!this.acceptAll('NEXT', 'FROM')) this.accept('FROM');
@@ -303,32 +303,32 @@ export abstract class ProgramParser extends BindingParser {
 
   /* ------------------------------------------------------------------ DECLARE */
 
-  #declaration(): Declaration {
+  #parseDeclaration(): Declaration {
     const action = this.acceptKeyword('CONTINUE', 'EXIT');
     if (action !== undefined && this.accept('HANDLER')) {
       this.expect('FOR');
-      const conditions = this.commaList(() => this.#handlerCondition());
-      return { kind: 'handler', action, conditions, body: this.#bodyStatement() };
+      const conditions = this.commaList(() => this.#parseHandlerCondition());
+      return { kind: 'handler', action, conditions, body: this.#parseBodyStatement() };
     }
     if (action !== undefined) this.index--;
     const names = this.identifierList();
     const [name] = names;
     if (names.length === 1 && name !== undefined) {
-      if (this.acceptAll('CURSOR', 'FOR')) return { kind: 'cursor', name, query: this.#cursorQuery() };
-      if (this.acceptAll('CONDITION', 'FOR')) return { kind: 'condition', name, value: this.#conditionValue() };
+      if (this.acceptAll('CURSOR', 'FOR')) return { kind: 'cursor', name, query: this.#parseCursorQuery() };
+      if (this.acceptAll('CONDITION', 'FOR')) return { kind: 'condition', name, value: this.#parseConditionValue() };
     }
     const type = this.dataType();
     return { kind: 'variables', names, type, value: this.accept('DEFAULT') ? this.expression() : undefined };
   }
 
-  #cursorQuery(): (Declaration & { readonly kind: 'cursor' })['query'] {
+  #parseCursorQuery(): (Declaration & { readonly kind: 'cursor' })['query'] {
     if (!this.isAny('SELECT', '(', 'WITH', 'TABLE', 'VALUES')) throw this.unexpected();
     const query = this.query();
     if (query.into !== undefined) throw sqlErrors.spBadCursorSelect();
     return query;
   }
 
-  #conditionValue(): ConditionValue {
+  #parseConditionValue(): ConditionValue {
     if (this.accept('SQLSTATE')) {
       this.accept('VALUE');
       const sqlState = this.stringText();
@@ -341,11 +341,11 @@ export abstract class ProgramParser extends BindingParser {
     return { kind: 'errno', errno };
   }
 
-  #handlerCondition(): HandlerCondition {
+  #parseHandlerCondition(): HandlerCondition {
     if (this.accept('SQLWARNING')) return { kind: 'sqlwarning' };
     if (this.accept('SQLEXCEPTION')) return { kind: 'sqlexception' };
     if (this.acceptAll('NOT', 'FOUND')) return { kind: 'not-found' };
     if (this.isIdentifier() && !this.is('SQLSTATE')) return { kind: 'named', name: this.identifier() };
-    return this.#conditionValue();
+    return this.#parseConditionValue();
   }
 }

@@ -4,7 +4,7 @@ import { sqlErrors } from '../engine/index.ts';
 import type {
   BaseTable,
   CommonTableExpression,
-  DataFormat,
+  DelimitedFileFormat,
   DerivedTable,
   Expression,
   FrameBound,
@@ -34,25 +34,25 @@ import type {
 import { ExpressionParser } from './expression-parser.ts';
 import { parseHints } from './hint-text.ts';
 import { MAX_SET_OPERATIONS, UNION_GROUP } from './limits.ts';
-import { combinedSets, cubeSets, listedSets, rollupSets } from './query/grouping-sets.ts';
+import { concatenateGroupingSets, crossProductOfSets, cubeSets, rollupSets } from './query/grouping-sets.ts';
 import { JoinChain, type JoinOperator } from './query/join-chain.ts';
 import { isSameUnion } from './query/unions.ts';
-import { nameOfAlias, resultName } from './result-name.ts';
+import { nameOfAlias, resultColumnName } from './result-name.ts';
 import { decodeSource } from './source.ts';
 import { misplacedInto, nestingTooDeep, repeatedInto } from './syntax-error.ts';
 import type { Mutable, TokenSymbol } from './token-reader.ts';
 import { TOKEN } from './tokens.ts';
 
-const INTERSECT_LEVEL = 2;
+const INTERSECT_PRECEDENCE = 2;
 /** The tokens that may follow a table in FROM. */
 const AFTER_TABLE = [
   ')', ',', 'WHERE', 'ON', 'USING', 'JOIN', 'INNER', 'CROSS', 'LEFT', 'RIGHT', 'NATURAL', 'STRAIGHT_JOIN', 'GROUP',
   'HAVING', 'WINDOW', 'ORDER', 'LIMIT', 'UNION', 'INTO', 'FOR', 'SET',
 ] as const; // biome-ignore format: a list of words
-const AFTER_ALIAS = [
+const TOKENS_AFTER_ALIAS = [
   ...AFTER_TABLE, '}', 'USE', 'IGNORE', 'FORCE', 'TABLESAMPLE', 'EXCEPT', 'INTERSECT', 'LOCK', 'WITH', 'PARTITION',
 ] as const; // biome-ignore format: a list of words
-const UNION_LEVEL = 1;
+const UNION_PRECEDENCE = 1;
 
 /** The SELECT options that do not affect the result. */
 const IGNORED_SELECT_OPTIONS = [
@@ -64,7 +64,7 @@ const IGNORED_SELECT_OPTIONS = [
   'SQL_CACHE',
 ] as const;
 
-export const DEFAULT_FORMAT: DataFormat = {
+export const DEFAULT_FORMAT: DelimitedFileFormat = {
   fieldsTerminatedBy: undefined,
   fieldsEnclosedBy: undefined,
   fieldsOptionallyEnclosed: false,
@@ -75,7 +75,7 @@ export const DEFAULT_FORMAT: DataFormat = {
 
 export class QueryParser extends ExpressionParser {
   /** An INTO clause that appeared before FROM, until the enclosing query takes it. */
-  #earlyInto: IntoClause | undefined;
+  #intoBeforeFrom: IntoClause | undefined;
 
   /* ------------------------------------------------------------------ query expressions */
 
@@ -90,13 +90,13 @@ export class QueryParser extends ExpressionParser {
   }
 
   protected queryAfterWith(start: number, clause: WithClause | undefined): QueryExpression {
-    const body = this.#setOperations(UNION_LEVEL);
-    let into = this.#takeEarlyInto();
+    const body = this.#parseSetOperations(UNION_PRECEDENCE);
+    let into = this.#takeIntoBeforeFrom();
     const orderBy = this.acceptAll('ORDER', 'BY') ? this.orderItems() : [];
     const limit = this.limitClause();
-    if (into === undefined && this.is('INTO')) into = this.#into();
-    const locking = this.#lockingClauses();
-    if (into === undefined && this.is('INTO')) into = this.#into();
+    if (into === undefined && this.is('INTO')) into = this.#parseInto();
+    const locking = this.#parseLockingClauses();
+    if (into === undefined && this.is('INTO')) into = this.#parseInto();
     if (into !== undefined && this.is('INTO')) throw repeatedInto();
     const isBare =
       clause === undefined && orderBy.length === 0 && limit === undefined && locking.length === 0 && into === undefined;
@@ -104,19 +104,19 @@ export class QueryParser extends ExpressionParser {
     return { kind: 'query', with: clause, body, orderBy, limit, locking, into, start, end: this.end };
   }
 
-  #takeEarlyInto(): IntoClause | undefined {
-    const into = this.#earlyInto;
-    this.#earlyInto = undefined;
+  #takeIntoBeforeFrom(): IntoClause | undefined {
+    const into = this.#intoBeforeFrom;
+    this.#intoBeforeFrom = undefined;
     return into;
   }
 
   protected withClause(): WithClause {
     this.expect('WITH');
     const recursive = this.accept('RECURSIVE');
-    return { recursive, tables: this.commaList(() => this.#commonTableExpression()) };
+    return { recursive, tables: this.commaList(() => this.#parseCommonTableExpression()) };
   }
 
-  #commonTableExpression(): CommonTableExpression {
+  #parseCommonTableExpression(): CommonTableExpression {
     const name = this.identifier();
     const columns = this.optionalIdentifiersInParentheses();
     this.expect('AS');
@@ -124,20 +124,20 @@ export class QueryParser extends ExpressionParser {
     return { name, columns, query };
   }
 
-  #setOperations(minimum: number): QueryBody {
-    let left = this.#queryPrimary();
+  #parseSetOperations(minimum: number): QueryBody {
+    let left = this.#parseQueryPrimary();
     let count = 0;
     /** The number of operands in the last group of `left` (see `unions.ts`). */
     let grouped = 0;
     for (;;) {
-      const level = this.is('INTERSECT') ? INTERSECT_LEVEL : this.isAny('UNION', 'EXCEPT') ? UNION_LEVEL : 0;
+      const level = this.is('INTERSECT') ? INTERSECT_PRECEDENCE : this.isAny('UNION', 'EXCEPT') ? UNION_PRECEDENCE : 0;
       if (level < minimum) return left;
-      if (this.#takeEarlyInto() !== undefined || (left.kind === 'query' && left.into !== undefined))
+      if (this.#takeIntoBeforeFrom() !== undefined || (left.kind === 'query' && left.into !== undefined))
         throw misplacedInto();
       const operator = this.expectKeyword('INTERSECT', 'UNION', 'EXCEPT');
       const all = this.accept('ALL');
       if (!all) this.accept('DISTINCT');
-      const right = this.#setOperations(level + 1);
+      const right = this.#parseSetOperations(level + 1);
       const { end } = this;
       const joined = (first: QueryBody): SetOperation => ({
         kind: 'set-operation',
@@ -159,13 +159,13 @@ export class QueryParser extends ExpressionParser {
     }
   }
 
-  #queryPrimary(): QueryBody {
+  #parseQueryPrimary(): QueryBody {
     const { start } = this;
     switch (this.symbol) {
       case 'SELECT':
-        return this.#select(start);
+        return this.#parseSelect(start);
       case 'VALUES':
-        return this.#values(start);
+        return this.#parseValues(start);
       case 'TABLE': {
         this.index++;
         const table = this.tableName();
@@ -175,14 +175,14 @@ export class QueryParser extends ExpressionParser {
         this.index++;
         const inner = this.query();
         this.expect(')');
-        return isPlain(inner) ? inner.body : inner;
+        return hasNoOuterClauses(inner) ? inner.body : inner;
       }
       default:
         throw this.unexpected();
     }
   }
 
-  #values(start: number): QueryBody {
+  #parseValues(start: number): QueryBody {
     this.expect('VALUES');
     const rows = this.commaList(() => {
       this.expect('ROW');
@@ -213,20 +213,20 @@ export class QueryParser extends ExpressionParser {
 
   /* ------------------------------------------------------------------ SELECT */
 
-  #select(start: number): Select {
+  #parseSelect(start: number): Select {
     this.expect('SELECT');
     const hints = this.hints();
-    const options = this.#selectOptions();
-    const items = this.commaList(() => this.#selectItem());
-    const into = this.is('INTO') ? this.#into() : undefined;
+    const options = this.#parseSelectOptions();
+    const items = this.commaList(() => this.#parseSelectItem());
+    const into = this.is('INTO') ? this.#parseInto() : undefined;
     const hasFrom = this.accept('FROM');
     const from = hasFrom && !this.accept('DUAL') ? this.tableReferences() : [];
     const where = this.accept('WHERE') ? this.expression() : undefined;
-    const groupBy = this.acceptAll('GROUP', 'BY') ? this.#groupBy() : undefined;
+    const groupBy = this.acceptAll('GROUP', 'BY') ? this.#parseGroupBy() : undefined;
     const having = this.accept('HAVING') ? this.expression() : undefined;
-    const windows = this.accept('WINDOW') ? this.commaList(() => this.#namedWindow()) : [];
+    const windows = this.accept('WINDOW') ? this.commaList(() => this.#parseNamedWindow()) : [];
     const qualify = this.accept('QUALIFY') ? this.expression() : undefined;
-    if (into !== undefined) this.#earlyInto = into;
+    if (into !== undefined) this.#intoBeforeFrom = into;
     return {
       kind: 'select',
       hints,
@@ -243,7 +243,7 @@ export class QueryParser extends ExpressionParser {
     };
   }
 
-  #selectOptions(): Pick<Select, 'distinct' | 'straightJoin' | 'calcFoundRows' | 'options'> {
+  #parseSelectOptions(): Pick<Select, 'distinct' | 'straightJoin' | 'calcFoundRows' | 'options'> {
     let distinct = false;
     let all = false;
     let straightJoin = false;
@@ -270,8 +270,8 @@ export class QueryParser extends ExpressionParser {
     return parseHints(text);
   }
 
-  #selectItem(): SelectItem {
-    const wildcard = this.#wildcard();
+  #parseSelectItem(): SelectItem {
+    const wildcard = this.#parseWildcard();
     if (wildcard !== undefined) return wildcard;
     const firstToken = this.index;
     const expression = this.expression();
@@ -279,12 +279,12 @@ export class QueryParser extends ExpressionParser {
     const alias = this.selectAlias();
     const name =
       alias === undefined
-        ? resultName(expression, this.tokens, firstToken, lastToken, this.mode)
+        ? resultColumnName(expression, this.tokens, firstToken, lastToken, this.mode)
         : nameOfAlias(alias.name);
     return { kind: 'expression', expression, alias, name };
   }
 
-  #wildcard(): SelectItem | undefined {
+  #parseWildcard(): SelectItem | undefined {
     const { start } = this;
     if (this.accept('*')) return { kind: 'wildcard', schema: undefined, table: undefined, start, end: this.end };
     if (!this.isIdentifier() || !this.peekIs(1, '.')) return undefined;
@@ -301,26 +301,26 @@ export class QueryParser extends ExpressionParser {
     return { kind: 'wildcard', schema, table, start, end: this.end };
   }
 
-  #groupBy(): GroupBy {
+  #parseGroupBy(): GroupBy {
     const items: OrderItem[] = [];
     const first = this.index;
     let isPlain = true;
     const elements = this.commaList(() => {
-      const sets = this.#groupingElement(items);
+      const sets = this.#parseGroupingElement(items);
       isPlain &&= sets === undefined;
-      return sets ?? [[items.push(this.#orderItem()) - 1]];
+      return sets ?? [[items.push(this.#parseOrderItem()) - 1]];
     });
     if (isPlain) {
       if (this.acceptAll('WITH', 'CUBE')) return { items, rollup: false, sets: cubeSets(elements.flat()) };
       return { items, rollup: this.acceptAll('WITH', 'ROLLUP') };
     }
-    const sets = combinedSets(elements);
+    const sets = crossProductOfSets(elements);
     const isRollup = elements.length === 1 && this.peekIs(first - this.index, 'ROLLUP');
     return isRollup && sets.length === items.length + 1 ? { items, rollup: true } : { items, rollup: false, sets };
   }
 
   /** Parses ROLLUP, CUBE, GROUPING SETS or `()`, if one comes next, and adds its expressions to `items`. */
-  #groupingElement(items: OrderItem[]): readonly GroupingSet[] | undefined {
+  #parseGroupingElement(items: OrderItem[]): readonly GroupingSet[] | undefined {
     const list = <T>(item: () => T): T[] => {
       this.enter();
       const parsed = this.commaList(item);
@@ -329,7 +329,7 @@ export class QueryParser extends ExpressionParser {
       return parsed;
     };
     const set = (): GroupingSet => {
-      const { expression, descending } = this.#orderItem();
+      const { expression, descending } = this.#parseOrderItem();
       const members = expression.kind === 'row' ? expression.items : [expression];
       return members.map((member) => items.push({ expression: member, descending }) - 1);
     };
@@ -338,15 +338,16 @@ export class QueryParser extends ExpressionParser {
     if (opens('(', ')')) return [[]];
     if (opens('ROLLUP', '(')) return rollupSets(list(set));
     if (opens('CUBE', '(')) return cubeSets(list(set));
-    if (opens('GROUPING', 'SETS', '(')) return listedSets(list(() => this.#groupingElement(items) ?? [set()]));
+    if (opens('GROUPING', 'SETS', '('))
+      return concatenateGroupingSets(list(() => this.#parseGroupingElement(items) ?? [set()]));
     return undefined;
   }
 
   protected orderItems(): OrderItem[] {
-    return this.commaList(() => this.#orderItem());
+    return this.commaList(() => this.#parseOrderItem());
   }
 
-  #orderItem(): OrderItem {
+  #parseOrderItem(): OrderItem {
     const expression = this.expression();
     return { expression, descending: this.acceptOneOf('ASC', 'DESC') === 'DESC' };
   }
@@ -365,17 +366,17 @@ export class QueryParser extends ExpressionParser {
     return this.columnReference();
   }
 
-  #lockingClauses(): LockingClause[] {
+  #parseLockingClauses(): LockingClause[] {
     const clauses: LockingClause[] = [];
     for (;;) {
       if (this.acceptAll('LOCK', 'IN', 'SHARE', 'MODE')) {
         clauses.push({ strength: 'share', tables: [], wait: 'wait', waitSeconds: undefined, legacy: true });
-      } else if (this.accept('FOR')) clauses.push(this.#lockingClause());
+      } else if (this.accept('FOR')) clauses.push(this.#parseLockingClause());
       else return clauses;
     }
   }
 
-  #lockingClause(): LockingClause {
+  #parseLockingClause(): LockingClause {
     const strength = this.expectOneOf('UPDATE', 'SHARE') === 'UPDATE' ? 'update' : 'share';
     const tables = this.accept('OF') ? this.tableNames() : [];
     let wait: LockingClause['wait'] = 'wait';
@@ -386,7 +387,7 @@ export class QueryParser extends ExpressionParser {
     return { strength, tables, wait, waitSeconds, legacy: false };
   }
 
-  #into(): IntoClause {
+  #parseInto(): IntoClause {
     this.expect('INTO');
     if (this.accept('DUMPFILE')) return { kind: 'dumpfile', file: this.stringText() };
     if (this.accept('OUTFILE')) {
@@ -412,8 +413,8 @@ export class QueryParser extends ExpressionParser {
   }
 
   /** Parses the FIELDS and LINES clauses of LOAD DATA and INTO OUTFILE. */
-  protected dataFormat(): DataFormat {
-    const format: Mutable<DataFormat> = { ...DEFAULT_FORMAT };
+  protected dataFormat(): DelimitedFileFormat {
+    const format: Mutable<DelimitedFileFormat> = { ...DEFAULT_FORMAT };
     if (this.acceptOneOf('FIELDS', 'COLUMNS') !== undefined) {
       for (;;) {
         if (this.acceptAll('TERMINATED', 'BY')) format.fieldsTerminatedBy = this.literalText();
@@ -445,7 +446,7 @@ export class QueryParser extends ExpressionParser {
 
   /* ------------------------------------------------------------------ windows */
 
-  #namedWindow(): NamedWindow {
+  #parseNamedWindow(): NamedWindow {
     const name = this.identifier();
     this.expect('AS');
     return { name, specification: this.windowSpecification() };
@@ -456,37 +457,37 @@ export class QueryParser extends ExpressionParser {
     const name = this.isIdentifier() && !this.isAny('GROUPS') ? this.identifier() : undefined;
     const partitionBy = this.acceptAll('PARTITION', 'BY') ? this.expressionList() : [];
     const orderBy = this.acceptAll('ORDER', 'BY') ? this.orderItems() : [];
-    const frame = this.isAny('ROWS', 'RANGE', 'GROUPS') ? this.#frame() : undefined;
+    const frame = this.isAny('ROWS', 'RANGE', 'GROUPS') ? this.#parseFrame() : undefined;
     this.expect(')');
     return { name, partitionBy, orderBy, frame };
   }
 
-  #frame(): WindowFrame {
+  #parseFrame(): WindowFrame {
     const unit = this.expectKeyword('ROWS', 'RANGE', 'GROUPS');
     if (!this.accept('BETWEEN'))
-      return { unit, start: this.#frameBound(), end: undefined, exclusion: this.#exclusion() };
-    const start = this.#frameBound();
+      return { unit, start: this.#parseFrameBound(), end: undefined, exclusion: this.#parseFrameExclusion() };
+    const start = this.#parseFrameBound();
     this.expect('AND');
-    return { unit, start, end: this.#frameBound(), exclusion: this.#exclusion() };
+    return { unit, start, end: this.#parseFrameBound(), exclusion: this.#parseFrameExclusion() };
   }
 
-  #frameBound(): FrameBound {
+  #parseFrameBound(): FrameBound {
     if (this.acceptAll('CURRENT', 'ROW')) return { kind: 'current-row' };
     if (this.accept('UNBOUNDED')) return { kind: `unbounded-${this.expectKeyword('PRECEDING', 'FOLLOWING')}` };
     const isInterval = this.accept('INTERVAL');
-    const value = isInterval ? this.expression() : this.#frameValue();
+    const value = isInterval ? this.expression() : this.#parseFrameValue();
     const unit = isInterval ? this.intervalUnit() : undefined;
     return { kind: this.expectKeyword('PRECEDING', 'FOLLOWING'), value, unit };
   }
 
   /** Parses a numeric literal or a `?` placeholder. */
-  #frameValue(): Expression {
+  #parseFrameValue(): Expression {
     const isNumber = [TOKEN.integer, TOKEN.decimal, TOKEN.float, TOKEN.parameter].some((type) => type === this.type);
     if (!isNumber) throw this.unexpected();
     return this.literal()!;
   }
 
-  #exclusion(): WindowFrame['exclusion'] {
+  #parseFrameExclusion(): WindowFrame['exclusion'] {
     if (!this.accept('EXCLUDE')) return undefined;
     if (this.acceptAll('CURRENT', 'ROW')) return 'current row';
     if (this.acceptAll('NO', 'OTHERS')) return 'no others';
@@ -501,15 +502,15 @@ export class QueryParser extends ExpressionParser {
 
   /** Parses a table factor and its joins. */
   protected tableReference(): TableReference {
-    let table = this.#tableFactor();
+    let table = this.#parseTableFactor();
     const chain = new JoinChain(table);
     for (;;) {
       const left = table;
       const followsFull = this.is('JOIN') && this.peekIs(-1, 'FULL') && !this.peekIs(-2, 'AS');
-      const operator = this.#joinOperator();
+      const operator = this.#parseJoinOperator();
       if (operator === undefined) break;
       this.enter();
-      table = this.#tableFactor();
+      table = this.#parseTableFactor();
       chain.push(operator, table, this.end);
       while (chain.takesCondition) {
         if (this.accept('ON')) {
@@ -541,7 +542,7 @@ export class QueryParser extends ExpressionParser {
     return alias !== undefined && qualifiers.has(table.name.name) && !qualifiers.has(alias.name);
   }
 
-  #joinOperator(): JoinOperator | undefined {
+  #parseJoinOperator(): JoinOperator | undefined {
     switch (this.symbol) {
       case 'JOIN':
       case 'INNER':
@@ -557,12 +558,12 @@ export class QueryParser extends ExpressionParser {
         return { type: 'straight', natural: false };
       case 'LEFT':
       case 'RIGHT':
-        return this.#outerJoin(false);
+        return this.#parseOuterJoin(false);
       case 'FULL':
-        return this.peekIs(1, 'OUTER') || this.peekIs(1, 'JOIN') ? this.#outerJoin(false) : undefined;
+        return this.peekIs(1, 'OUTER') || this.peekIs(1, 'JOIN') ? this.#parseOuterJoin(false) : undefined;
       case 'NATURAL':
         this.index++;
-        if (this.isAny('LEFT', 'RIGHT', 'FULL')) return this.#outerJoin(true);
+        if (this.isAny('LEFT', 'RIGHT', 'FULL')) return this.#parseOuterJoin(true);
         this.accept('INNER');
         this.expect('JOIN');
         return { type: 'inner', natural: true };
@@ -571,26 +572,27 @@ export class QueryParser extends ExpressionParser {
     }
   }
 
-  #outerJoin(natural: boolean): JoinOperator {
+  #parseOuterJoin(natural: boolean): JoinOperator {
     const type = this.expectKeyword('LEFT', 'RIGHT', 'FULL');
     this.accept('OUTER');
     this.expect('JOIN');
     return { type, natural };
   }
 
-  #tableFactor(): TableReference {
+  #parseTableFactor(): TableReference {
     const { start } = this;
-    if (this.is('(')) return this.isQueryAt(this.index) ? this.#derivedTable(start, false) : this.#joinInParentheses();
+    if (this.is('('))
+      return this.isQueryAt(this.index) ? this.#parseDerivedTable(start, false) : this.#parseJoinInParentheses();
     if (this.accept('LATERAL')) {
       if (!this.isQueryAt(this.index)) throw this.unexpected();
-      return this.#derivedTable(start, true);
+      return this.#parseDerivedTable(start, true);
     }
-    if (this.is('JSON_TABLE')) return this.#jsonTable(start);
-    if (this.is('{')) return this.#odbcJoin();
+    if (this.is('JSON_TABLE')) return this.#parseJsonTable(start);
+    if (this.is('{')) return this.#parseOdbcJoin();
     return this.baseTable();
   }
 
-  #derivedTable(start: number, lateral: boolean): DerivedTable {
+  #parseDerivedTable(start: number, lateral: boolean): DerivedTable {
     const query = this.queryInParentheses();
     const hasAs = this.accept('AS');
     if (!hasAs && !this.isIdentifier()) {
@@ -602,7 +604,7 @@ export class QueryParser extends ExpressionParser {
   }
 
   /** Parses (t1, t2 JOIN t3 …). Commas inside parentheses are cross joins. */
-  #joinInParentheses(): TableReference {
+  #parseJoinInParentheses(): TableReference {
     this.enter();
     this.expect('(');
     const references = this.tableReferences();
@@ -622,7 +624,7 @@ export class QueryParser extends ExpressionParser {
   }
 
   /** Parses the ODBC escape { OJ t1 LEFT JOIN t2 ON … }. */
-  #odbcJoin(): TableReference {
+  #parseOdbcJoin(): TableReference {
     this.expect('{');
     this.identifier();
     const reference = this.tableReference();
@@ -634,11 +636,11 @@ export class QueryParser extends ExpressionParser {
     const { start } = this;
     const table = this.tableName();
     const partitions = this.partitionList();
-    const asOf = this.#asOf();
-    const sample = this.#sample();
+    const asOf = this.#parseAsOfTimestamp();
+    const sample = this.#parseTableSample();
     const hasAs = this.accept('AS');
     const alias = hasAs || this.#isAlias() ? this.identifier() : undefined;
-    const indexHints = this.#indexHints();
+    const indexHints = this.#parseIndexHints();
     return {
       kind: 'table',
       table,
@@ -646,7 +648,7 @@ export class QueryParser extends ExpressionParser {
       partitions,
       indexHints,
       asOf,
-      sample: sample ?? this.#sample(),
+      sample: sample ?? this.#parseTableSample(),
       start,
       end: this.end,
     };
@@ -657,7 +659,7 @@ export class QueryParser extends ExpressionParser {
     if (this.is('FULL')) return !this.peekIs(1, 'OUTER');
     if (!this.is('QUALIFY')) return this.isIdentifier();
     if (this.peekIs(1, 'LEFT') || this.peekIs(1, 'RIGHT')) return !this.peekIs(2, '(');
-    return this.peekType(1) === TOKEN.end || AFTER_ALIAS.some((symbol) => this.peekIs(1, symbol));
+    return this.peekType(1) === TOKEN.end || TOKENS_AFTER_ALIAS.some((symbol) => this.peekIs(1, symbol));
   }
 
   /** Parses an optional PARTITION (p0, p1). */
@@ -665,12 +667,12 @@ export class QueryParser extends ExpressionParser {
     return this.is('PARTITION') && this.peekIs(1, '(') && ++this.index > 0 ? this.identifiersInParentheses() : [];
   }
 
-  #asOf(): Expression | undefined {
+  #parseAsOfTimestamp(): Expression | undefined {
     if (!this.acceptAll('AS', 'OF', 'TIMESTAMP')) return undefined;
     return this.expression();
   }
 
-  #sample(): TableSample | undefined {
+  #parseTableSample(): TableSample | undefined {
     if (!this.is('TABLESAMPLE') || !(this.peekIs(1, '(') || this.peekIs(2, '('))) return undefined;
     this.index++;
     const method = this.acceptKeyword('SYSTEM', 'BERNOULLI', 'REGIONS');
@@ -681,7 +683,7 @@ export class QueryParser extends ExpressionParser {
     return { method, percentage };
   }
 
-  #indexHints(): IndexHint[] {
+  #parseIndexHints(): IndexHint[] {
     const hints: IndexHint[] = [];
     for (;;) {
       const action = this.acceptKeyword('USE', 'FORCE', 'IGNORE');
@@ -705,30 +707,30 @@ export class QueryParser extends ExpressionParser {
 
   /* ------------------------------------------------------------------ JSON_TABLE */
 
-  #jsonTable(start: number): JsonTable {
+  #parseJsonTable(start: number): JsonTable {
     this.expect('JSON_TABLE', '(');
     const document = this.expression();
     this.expect(',');
     const path = this.joinedText();
-    const columns = this.#jsonColumns();
+    const columns = this.#parseJsonColumns();
     this.expect(')');
     this.accept('AS');
     const alias = this.identifier();
     return { kind: 'json-table', document, path, columns, alias, start, end: this.end };
   }
 
-  #jsonColumns(): JsonTableColumn[] {
+  #parseJsonColumns(): JsonTableColumn[] {
     this.expect('COLUMNS');
-    return this.listInParentheses(() => this.#jsonColumn());
+    return this.listInParentheses(() => this.#parseJsonColumn());
   }
 
-  #jsonColumn(): JsonTableColumn {
+  #parseJsonColumn(): JsonTableColumn {
     if (this.is('NESTED') && (this.peekIs(1, 'PATH') || this.peekType(1) === TOKEN.string)) {
       this.index++;
       this.accept('PATH');
       const path = this.joinedText();
       this.enter();
-      const columns = this.#jsonColumns();
+      const columns = this.#parseJsonColumns();
       this.leave();
       return { kind: 'nested', path, columns };
     }
@@ -744,7 +746,7 @@ export class QueryParser extends ExpressionParser {
 }
 
 /** Returns whether a query has no clauses of its own, so that its parentheses are redundant. */
-function isPlain(query: QueryExpression): boolean {
+function hasNoOuterClauses(query: QueryExpression): boolean {
   return (
     query.with === undefined &&
     query.orderBy.length === 0 &&

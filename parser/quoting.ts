@@ -11,18 +11,18 @@ function withBackslash(character: string): string {
   return ESCAPES[character] ?? `\\${character}`;
 }
 
-function enclosed(text: string, quote: string): string {
+function encloseInQuotes(text: string, quote: string): string {
   return quote + text.replaceAll(quote, quote + quote) + quote;
 }
 
 /** Quotes a name with backticks, which are valid in every sql_mode. */
 export function quoteIdentifier(name: string): string {
-  return enclosed(name, '`');
+  return encloseInQuotes(name, '`');
 }
 
 /** Quotes a name with double quotes, as MySQL prints it under ANSI_QUOTES. */
 export function quoteAnsiIdentifier(name: string): string {
-  return enclosed(name, '"');
+  return encloseInQuotes(name, '"');
 }
 
 /** Returns the name inside backticks or double quotes. A name without quotes is returned unchanged. */
@@ -53,7 +53,7 @@ export function quoteString(text: string): string {
 
 /** Quotes a string for a session with the given sql_mode. */
 export function quoteStringFor(mode: { readonly noBackslashEscapes: boolean }, text: string): string {
-  return mode.noBackslashEscapes ? enclosed(text, "'") : quoteString(text);
+  return mode.noBackslashEscapes ? encloseInQuotes(text, "'") : quoteString(text);
 }
 
 /** Returns a string literal that means the same in every sql_mode. */
@@ -64,12 +64,12 @@ export function quoteHexString(text: string): string {
 
 /** Quotes a string as SHOW CREATE prints comments, defaults and the elements of ENUM and SET. */
 export function quoteShownString(text: string): string {
-  return enclosed(text.replace(/[\0\n\\]/g, withBackslash), "'");
+  return encloseInQuotes(text.replace(/[\0\n\\]/g, withBackslash), "'");
 }
 
 /** Quotes a string as a partition's bound is stored and printed. Control characters are not escaped. */
 export function quotePartitionValue(text: string): string {
-  return enclosed(text.replaceAll('\\', withBackslash), "'");
+  return encloseInQuotes(text.replaceAll('\\', withBackslash), "'");
 }
 
 /** Quotes a string as MySQL does in the statements that it rewrites for the binary log. */

@@ -6,13 +6,13 @@ import { TOKEN } from './tokens.ts';
 
 type ValueKind = 'text' | 'integer' | 'number' | 'integers' | 'word';
 
-function kinds(lists: Readonly<Partial<Record<ValueKind, string>>>): ReadonlyMap<string, ValueKind> {
+function valueKindsByOption(lists: Readonly<Partial<Record<ValueKind, string>>>): ReadonlyMap<string, ValueKind> {
   return new Map(
     Object.entries(lists).flatMap(([kind, names]) => names.split(/\s+/).map((name) => [name, kind as ValueKind])),
   );
 }
 
-const SOURCE_OPTIONS = kinds({
+const SOURCE_OPTIONS = valueKindsByOption({
   text: `SOURCE_BIND SOURCE_HOST SOURCE_USER SOURCE_PASSWORD SOURCE_LOG_FILE RELAY_LOG_FILE NETWORK_NAMESPACE
     SOURCE_COMPRESSION_ALGORITHMS SOURCE_SSL_CA SOURCE_SSL_CAPATH SOURCE_SSL_CERT SOURCE_SSL_CRL SOURCE_SSL_CRLPATH
     SOURCE_SSL_KEY SOURCE_SSL_CIPHER SOURCE_TLS_VERSION SOURCE_PUBLIC_KEY_PATH`,
@@ -24,77 +24,77 @@ const SOURCE_OPTIONS = kinds({
   word: `PRIVILEGE_CHECKS_USER REQUIRE_TABLE_PRIMARY_KEY_CHECK ASSIGN_GTIDS_TO_ANONYMOUS_TRANSACTIONS
     SOURCE_TLS_CIPHERSUITES`,
 });
-const UNTIL_OPTIONS = kinds({
+const UNTIL_OPTIONS = valueKindsByOption({
   text: 'SOURCE_LOG_FILE RELAY_LOG_FILE SQL_BEFORE_GTIDS SQL_AFTER_GTIDS',
   integer: 'SOURCE_LOG_POS RELAY_LOG_POS',
 });
-const CONNECTION_OPTIONS = kinds({ text: 'USER PASSWORD DEFAULT_AUTH PLUGIN_DIR' });
+const CONNECTION_OPTIONS = valueKindsByOption({ text: 'USER PASSWORD DEFAULT_AUTH PLUGIN_DIR' });
 
 export abstract class ReplicationParser extends PlacementParser {
   /** Parses a statement that starts with CHANGE, START, STOP or RESET. */
   protected replication(): ReplicationStatement {
     const { start } = this;
-    const command = this.#command();
+    const command = this.#parseCommand();
     const channel = this.acceptAll('FOR', 'CHANNEL') ? this.identifierOrText() : undefined;
     return { kind: 'replication', command, channel, start, end: this.end };
   }
 
-  #command(): ReplicationCommand {
+  #parseCommand(): ReplicationCommand {
     const verb = this.expectOneOf('CHANGE', 'START', 'STOP', 'RESET');
-    if (verb === 'CHANGE') return this.#change();
+    if (verb === 'CHANGE') return this.#parseChangeReplication();
     const object = this.expectOneOf('REPLICA', 'SLAVE', 'GROUP_REPLICATION');
     if (object === 'GROUP_REPLICATION') {
       this.skipToEnd();
       return { action: 'group-replication' };
     }
     if (verb === 'RESET') return { action: 'reset', all: this.accept('ALL') };
-    const threads = this.#isThread() ? this.commaList(() => this.#thread()) : ['receiver', 'applier'];
+    const threads = this.#isThreadType() ? this.commaList(() => this.#parseThreadType()) : ['receiver', 'applier'];
     const selected = { receiver: threads.includes('receiver'), applier: threads.includes('applier') };
     if (verb === 'STOP') return { action: 'stop', ...selected };
-    const until = this.accept('UNTIL') ? this.commaList(() => this.#option(UNTIL_OPTIONS)) : [];
+    const until = this.accept('UNTIL') ? this.commaList(() => this.#parseOption(UNTIL_OPTIONS)) : [];
     const connection: ReplicationOption[] = [];
-    while (CONNECTION_OPTIONS.has(this.#word())) connection.push(this.#option(CONNECTION_OPTIONS));
+    while (CONNECTION_OPTIONS.has(this.#parseWord())) connection.push(this.#parseOption(CONNECTION_OPTIONS));
     return { action: 'start', ...selected, until, connection };
   }
 
-  #change(): ReplicationCommand {
+  #parseChangeReplication(): ReplicationCommand {
     if (this.acceptAll('REPLICATION', 'FILTER'))
-      return { action: 'change-filter', rules: this.commaList(() => this.#rule()) };
+      return { action: 'change-filter', rules: this.commaList(() => this.#parseFilterRule()) };
     if (!this.accept('MASTER')) this.expect('REPLICATION', 'SOURCE');
     this.expect('TO');
-    return { action: 'change-source', options: this.commaList(() => this.#option(SOURCE_OPTIONS)) };
+    return { action: 'change-source', options: this.commaList(() => this.#parseOption(SOURCE_OPTIONS)) };
   }
 
   /** Returns the current token in upper case and in its newer spelling, or '' if it is not a word. */
-  #word(): string {
+  #parseWord(): string {
     if (this.type !== TOKEN.word && this.type !== TOKEN.reserved) return '';
     return this.text(this.start, this.tokens.ends[this.index]!).toUpperCase().replace('MASTER_', 'SOURCE_');
   }
 
-  #isThread(): boolean {
-    return /^(IO|RELAY|SQL)_THREAD$/.test(this.#word());
+  #isThreadType(): boolean {
+    return /^(IO|RELAY|SQL)_THREAD$/.test(this.#parseWord());
   }
 
-  #thread(): string {
-    if (!this.#isThread()) throw this.unexpected();
-    const thread = this.#word() === 'SQL_THREAD' ? 'applier' : 'receiver';
+  #parseThreadType(): string {
+    if (!this.#isThreadType()) throw this.unexpected();
+    const thread = this.#parseWord() === 'SQL_THREAD' ? 'applier' : 'receiver';
     this.index++;
     return thread;
   }
 
-  #option(known: ReadonlyMap<string, ValueKind>): ReplicationOption {
-    const name = this.#word();
+  #parseOption(known: ReadonlyMap<string, ValueKind>): ReplicationOption {
+    const name = this.#parseWord();
     const kind = known.get(name);
     if (kind === undefined) throw this.unexpected();
     this.index++;
     this.expect('=');
-    return { name, value: this.#value(kind) };
+    return { name, value: this.#parseValue(kind) };
   }
 
-  #value(kind: ValueKind): ReplicationOption['value'] {
+  #parseValue(kind: ValueKind): ReplicationOption['value'] {
     if (kind === 'text') return this.stringText();
     if (kind === 'integers') return this.listInParentheses(() => this.integer(), 'may be empty');
-    if (kind === 'word') return this.#wordValue();
+    if (kind === 'word') return this.#parseWordValue();
     if (kind === 'integer' || (this.type !== TOKEN.decimal && this.type !== TOKEN.float)) return this.integer();
     const value = Number(this.text(this.start, this.tokens.ends[this.index]!));
     this.index++;
@@ -102,37 +102,37 @@ export abstract class ReplicationParser extends PlacementParser {
   }
 
   /** Parses a keyword, which is returned in upper case, or a string or account name. NULL becomes ''. */
-  #wordValue(): string {
+  #parseWordValue(): string {
     if (this.accept('NULL')) return '';
-    const word = this.#word();
+    const word = this.#parseWord();
     if (word !== '') this.index++;
     const value = word === '' ? this.identifierOrText() : word;
     if (this.type === TOKEN.userVariable) this.index++;
     return value;
   }
 
-  #rule(): { readonly name: string; readonly values: readonly (readonly string[])[] } {
-    const name = this.#word();
-    const value = this.#ruleValue(name);
+  #parseFilterRule(): { readonly name: string; readonly values: readonly (readonly string[])[] } {
+    const name = this.#parseWord();
+    const value = this.#filterValueParser(name);
     this.index++;
     this.expect('=');
     return { name, values: this.listInParentheses(value, 'may be empty') };
   }
 
-  #ruleValue(name: string): () => readonly string[] {
+  #filterValueParser(name: string): () => readonly string[] {
     if (/^REPLICATE_(DO|IGNORE)_DB$/.test(name)) return () => [this.identifier().name];
     if (/^REPLICATE_(WILD_(DO|IGNORE)_TABLE|SELECTION)$/.test(name)) return () => [this.stringText()];
-    if (/^REPLICATE_(DO|IGNORE)_TABLE$/.test(name)) return () => this.#twoNames('.');
+    if (/^REPLICATE_(DO|IGNORE)_TABLE$/.test(name)) return () => this.#parseTwoNames('.');
     if (name !== 'REPLICATE_REWRITE_DB') throw this.unexpected();
     return () => {
       this.expect('(');
-      const names = this.#twoNames(',');
+      const names = this.#parseTwoNames(',');
       this.expect(')');
       return names;
     };
   }
 
-  #twoNames(separator: '.' | ','): readonly string[] {
+  #parseTwoNames(separator: '.' | ','): readonly string[] {
     const first = this.identifier().name;
     this.expect(separator);
     return [first, this.identifier().name];

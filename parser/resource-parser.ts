@@ -11,36 +11,36 @@ export abstract class ResourceParser extends MaintenanceParser {
   /** Parses the rest of CREATE, ALTER or DROP RESOURCE GROUP. */
   protected resourceGroup(start: number, action: ResourceGroupStatement['action']): ResourceGroupStatement {
     const conditional = action === 'create' ? this.ifNotExists() : this.ifExists();
-    const name = this.#groupName();
-    const options = this.#options();
+    const name = this.#parseGroupName();
+    const options = this.#parseOptions();
     return { kind: 'resource-group', action, conditional, name, options, start, end: this.end };
   }
 
-  #groupName(): string {
+  #parseGroupName(): string {
     return this.accept('DEFAULT') ? 'default' : this.identifier().name;
   }
 
   /** Parses options, with or without commas, up to a closing parenthesis or the end. */
-  #options(): ResourceGroupOption[] {
+  #parseOptions(): ResourceGroupOption[] {
     const options: ResourceGroupOption[] = [];
     while (!this.atEnd && !this.is(')')) {
-      if (!this.accept(',')) options.push(this.#option());
+      if (!this.accept(',')) options.push(this.#parseOption());
     }
     return options;
   }
 
-  #option(): ResourceGroupOption {
-    const name = this.#word();
+  #parseOption(): ResourceGroupOption {
+    const name = this.#parseWord();
     if (FLAGS.has(name)) return { name, value: true };
     const hasSign = this.accept('=');
-    if (name === 'VCPU') return { name, value: this.#ranges() };
+    if (name === 'VCPU') return { name, value: this.#parseCpuRanges() };
     if (name === 'BURSTABLE' && !hasSign) return { name, value: true };
-    return { name, value: this.#value() };
+    return { name, value: this.#parseValue() };
   }
 
-  #value(): ResourceGroupOption['value'] {
+  #parseValue(): ResourceGroupOption['value'] {
     if (this.accept('(')) {
-      const options = this.#options();
+      const options = this.#parseOptions();
       this.expect(')');
       return options;
     }
@@ -48,16 +48,16 @@ export abstract class ResourceParser extends MaintenanceParser {
     if (this.accept('-')) return -this.integer();
     if (this.type === TOKEN.integer) return this.integer();
     if (this.type === TOKEN.string) return this.stringText();
-    const word = this.#word();
+    const word = this.#parseWord();
     if (word !== 'SWITCH_GROUP') return word;
     this.expect('(');
-    const group = this.#groupName();
+    const group = this.#parseGroupName();
     this.expect(')');
     return `${word}(${group})`;
   }
 
   /** Parses a word, which may be reserved, and returns it in upper case. */
-  #word(): string {
+  #parseWord(): string {
     if (this.type !== TOKEN.word && this.symbol === '') throw this.unexpected();
     if (!/^\w+$/.test(this.text(this.start, this.tokens.ends[this.index]!))) throw this.unexpected();
     const word = this.text(this.start, this.tokens.ends[this.index]!).toUpperCase();
@@ -66,7 +66,7 @@ export abstract class ResourceParser extends MaintenanceParser {
   }
 
   /** Parses a list of CPU ranges, such as 0-3,5. */
-  #ranges(): string {
+  #parseCpuRanges(): string {
     const ranges: string[] = [];
     do {
       const first = this.integer();
@@ -80,25 +80,25 @@ export abstract class ResourceParser extends MaintenanceParser {
     const { start } = this;
     if (!this.is('QUERY') || this.wordAt(1) !== 'WATCH') return undefined;
     this.index += 2;
-    const verb = this.#word();
+    const verb = this.#parseWord();
     if (verb === 'REMOVE') return { kind: 'query-watch', action: 'remove', id: this.integer(), start, end: this.end };
     if (verb !== 'ADD') throw this.unexpected();
     const options: ResourceGroupOption[] = [];
     while (!this.atEnd) {
       if (this.accept(',')) continue;
-      if (this.acceptAll('RESOURCE', 'GROUP')) options.push({ name: 'GROUP', value: this.#groupName() });
-      else if (this.wordAt(0) === 'SQL' || this.wordAt(0) === 'PLAN') options.push(this.#watched());
-      else options.push(this.#option());
+      if (this.acceptAll('RESOURCE', 'GROUP')) options.push({ name: 'GROUP', value: this.#parseGroupName() });
+      else if (this.wordAt(0) === 'SQL' || this.wordAt(0) === 'PLAN') options.push(this.#parseQueryWatchTarget());
+      else options.push(this.#parseOption());
     }
     return { kind: 'query-watch', action: 'add', options, start, end: this.end };
   }
 
   /** Parses SQL TEXT EXACT TO 'text', SQL DIGEST 'digest' or PLAN DIGEST 'digest'. */
-  #watched(): ResourceGroupOption {
-    const [what, by] = [this.#word(), this.#word()];
+  #parseQueryWatchTarget(): ResourceGroupOption {
+    const [what, by] = [this.#parseWord(), this.#parseWord()];
     if (by === 'DIGEST') return { name: `${what} DIGEST`, value: this.stringText() };
     if (what !== 'SQL' || by !== 'TEXT') throw this.unexpected();
-    const name = this.#word();
+    const name = this.#parseWord();
     this.expect('TO');
     return { name, value: this.stringText() };
   }

@@ -7,15 +7,15 @@ import type { ParserMode } from './sql-mode.ts';
 import { sourceText, TOKEN, type TokenList } from './tokens.ts';
 
 /** Leading white space and control characters are removed from names. */
-const LEADING = /^[\0-\x20\x7f]+/;
+const LEADING_SPACE_OR_CONTROL = /^[\0-\x20\x7f]+/;
 
 /** Returns the column name for an alias. */
 export function nameOfAlias(alias: string): string {
-  return alias.replace(LEADING, '');
+  return alias.replace(LEADING_SPACE_OR_CONTROL, '');
 }
 
 /** Returns the column name of an expression that spans the tokens `first` to `last`. */
-export function resultName(
+export function resultColumnName(
   expression: Expression,
   tokens: TokenList,
   first: number,
@@ -28,7 +28,7 @@ export function resultName(
     case 'null':
       return 'NULL';
     case 'string':
-      return firstStringText(tokens, first, mode).replace(LEADING, '');
+      return firstStringText(tokens, first, mode).replace(LEADING_SPACE_OR_CONTROL, '');
     case 'integer':
     case 'decimal':
     case 'float':

@@ -7,7 +7,7 @@ import type { Keyword } from './keywords.ts';
 import { TOKEN } from './tokens.ts';
 
 /** The forms that consist only of keywords. If one is a prefix of another, the longer comes first. */
-const BARE_TARGETS: readonly (readonly [BareShowKind, ...Keyword[]])[] = [
+const ARGUMENTLESS_SHOW_FORMS: readonly (readonly [BareShowKind, ...Keyword[]])[] = [
   ['databases', 'DATABASES'],
   ['databases', 'SCHEMAS'],
   ['character set', 'CHARACTER', 'SET'],
@@ -44,7 +44,7 @@ const BARE_TARGETS: readonly (readonly [BareShowKind, ...Keyword[]])[] = [
 ];
 
 /** The first keywords of the forms that are accepted but kept as text. */
-const OTHER_TARGETS = [
+const UNPARSED_SHOW_KEYWORDS = [
   'IMPORT',
   'IMPORTS',
   'STATS_EXTENDED',
@@ -58,23 +58,23 @@ export abstract class ShowParser extends AccountParser {
   protected show(): ShowStatement {
     const { start } = this;
     this.expect('SHOW');
-    const what = this.#target();
-    const filter = this.#filter();
+    const what = this.#parseTarget();
+    const filter = this.#parseFilter();
     return { kind: 'show', what, filter, start, end: this.end };
   }
 
-  #filter(): ShowFilter | undefined {
+  #parseFilter(): ShowFilter | undefined {
     if (this.accept('LIKE')) return { kind: 'like', pattern: this.joinedText() };
     if (this.accept('WHERE')) return { kind: 'where', condition: this.expression() };
     return undefined;
   }
 
-  #target(): ShowTarget {
-    if (this.acceptAll('REPLICA', 'STATUS')) return { kind: 'replica status', channel: this.#channel() };
-    if (this.acceptAll('SLAVE', 'STATUS')) return { kind: 'slave status', channel: this.#channel() };
-    for (const [kind, ...words] of BARE_TARGETS) {
+  #parseTarget(): ShowTarget {
+    if (this.acceptAll('REPLICA', 'STATUS')) return { kind: 'replica status', channel: this.#parseChannel() };
+    if (this.acceptAll('SLAVE', 'STATUS')) return { kind: 'slave status', channel: this.#parseChannel() };
+    for (const [kind, ...words] of ARGUMENTLESS_SHOW_FORMS) {
       if (!this.acceptAll(...words)) continue;
-      return kind === 'placement' && this.accept('FOR') ? this.#placementOf() : { kind };
+      return kind === 'placement' && this.accept('FOR') ? this.#parseShowPlacement() : { kind };
     }
     switch (this.symbol) {
       case 'FULL':
@@ -86,53 +86,53 @@ export abstract class ShowParser extends AccountParser {
       case 'INDEX':
       case 'INDEXES':
       case 'KEYS':
-        return this.#withFlags();
+        return this.#parseExtendedOrFull();
       case 'GLOBAL':
       case 'SESSION':
       case 'LOCAL':
       case 'BINDINGS':
       case 'VARIABLES':
       case 'STATUS':
-        return this.#scoped();
+        return this.#parseGlobalOrSession();
       case 'CREATE':
         this.index++;
-        return this.#create();
+        return this.#parseShowCreate();
       case 'GRANTS':
         this.index++;
-        return this.#grants();
+        return this.#parseGrants();
       case '':
-        return this.#count() ?? this.#other();
+        return this.#parseWarningOrErrorCount() ?? this.#parseTargetAsText();
       default:
-        return this.#listing() ?? this.#uncommonTarget() ?? this.#other();
+        return this.#parseObjectListing() ?? this.#parseUncommonTarget() ?? this.#parseTargetAsText();
     }
   }
 
   /* ------------------------------------------------------------------ listings */
 
-  #withFlags(): ShowTarget {
+  #parseExtendedOrFull(): ShowTarget {
     const extended = this.accept('EXTENDED');
     const full = this.accept('FULL');
     if (this.accept('PROCESSLIST')) return { kind: 'processlist', full };
-    if (this.accept('TABLES')) return { kind: 'tables', full, extended, database: this.#database() };
-    if (this.acceptOneOf('INDEX', 'INDEXES', 'KEYS')) return { kind: 'index', extended, table: this.#tableFrom() };
+    if (this.accept('TABLES')) return { kind: 'tables', full, extended, database: this.#parseDatabase() };
+    if (this.acceptOneOf('INDEX', 'INDEXES', 'KEYS')) return { kind: 'index', extended, table: this.#parseTableFrom() };
     this.expectOneOf('COLUMNS', 'FIELDS');
-    return { kind: 'columns', full, extended, table: this.#tableFrom() };
+    return { kind: 'columns', full, extended, table: this.#parseTableFrom() };
   }
 
   /** Parses an optional FROM db or IN db. */
-  #database(): Identifier | undefined {
+  #parseDatabase(): Identifier | undefined {
     return this.acceptOneOf('FROM', 'IN') === undefined ? undefined : this.identifier();
   }
 
   /** Parses FROM t [FROM db]. */
-  #tableFrom(): TableName {
+  #parseTableFrom(): TableName {
     this.expectOneOf('FROM', 'IN');
     const table = this.tableName();
-    const database = this.#database();
+    const database = this.#parseDatabase();
     return database === undefined ? table : { schema: database, name: table.name };
   }
 
-  #scoped(): ShowTarget {
+  #parseGlobalOrSession(): ShowTarget {
     const word = this.acceptOneOf('GLOBAL', 'SESSION', 'LOCAL');
     const scope = word === undefined ? undefined : word === 'GLOBAL' ? 'global' : 'session';
     if (this.accept('BINDINGS')) return { kind: 'bindings', scope: scope ?? 'session' };
@@ -140,19 +140,19 @@ export abstract class ShowParser extends AccountParser {
     return { kind, scope };
   }
 
-  #listing(): ShowTarget | undefined {
-    if (this.is('TABLE') && !this.peekIs(1, 'STATUS')) return this.#table();
-    if (this.acceptAll('TABLE', 'STATUS')) return { kind: 'table status', database: this.#database() };
-    if (this.accept('TRIGGERS')) return { kind: 'triggers', database: this.#database() };
-    if (this.accept('EVENTS')) return { kind: 'events', database: this.#database() };
-    if (this.acceptAll('OPEN', 'TABLES')) return { kind: 'open tables', database: this.#database() };
+  #parseObjectListing(): ShowTarget | undefined {
+    if (this.is('TABLE') && !this.peekIs(1, 'STATUS')) return this.#parseShowTable();
+    if (this.acceptAll('TABLE', 'STATUS')) return { kind: 'table status', database: this.#parseDatabase() };
+    if (this.accept('TRIGGERS')) return { kind: 'triggers', database: this.#parseDatabase() };
+    if (this.accept('EVENTS')) return { kind: 'events', database: this.#parseDatabase() };
+    if (this.acceptAll('OPEN', 'TABLES')) return { kind: 'open tables', database: this.#parseDatabase() };
     if (this.acceptAll('STORAGE', 'ENGINES') || this.accept('ENGINES')) return { kind: 'engines' };
-    if (this.accept('WARNINGS')) return { kind: 'warnings', limit: this.#limit() };
-    if (this.accept('ERRORS')) return { kind: 'errors', limit: this.#limit() };
+    if (this.accept('WARNINGS')) return { kind: 'warnings', limit: this.#parseLimit() };
+    if (this.accept('ERRORS')) return { kind: 'errors', limit: this.#parseLimit() };
     return undefined;
   }
 
-  #limit(): ShowLimit | undefined {
+  #parseLimit(): ShowLimit | undefined {
     if (!this.accept('LIMIT')) return undefined;
     const first = this.integer();
     if (this.accept(',')) return { offset: first, count: this.integer() };
@@ -160,7 +160,7 @@ export abstract class ShowParser extends AccountParser {
   }
 
   /** Parses COUNT(*) WARNINGS or COUNT(*) ERRORS. */
-  #count(): ShowTarget | undefined {
+  #parseWarningOrErrorCount(): ShowTarget | undefined {
     if (this.source.slice(this.start, this.start + 5).toUpperCase() !== 'COUNT' || !this.peekIs(1, '('))
       return undefined;
     this.index++;
@@ -169,7 +169,7 @@ export abstract class ShowParser extends AccountParser {
   }
 
   /** Parses SHOW TABLE t [PARTITION (…)] [INDEX i] REGIONS or SHOW TABLE t NEXT_ROW_ID. */
-  #table(): ShowTarget {
+  #parseShowTable(): ShowTarget {
     this.expect('TABLE');
     const table = this.tableName();
     if (this.accept('NEXT_ROW_ID')) return { kind: 'table next_row_id', table };
@@ -181,7 +181,7 @@ export abstract class ShowParser extends AccountParser {
 
   /* ------------------------------------------------------------------ SHOW CREATE and GRANTS */
 
-  #create(): ShowTarget {
+  #parseShowCreate(): ShowTarget {
     if (this.acceptOneOf('DATABASE', 'SCHEMA') !== undefined) {
       const ifNotExists = this.ifNotExists();
       return { kind: 'create database', ifNotExists, database: this.identifier() };
@@ -202,7 +202,7 @@ export abstract class ShowParser extends AccountParser {
   }
 
   /** Parses the rest of SHOW PLACEMENT FOR DATABASE d | TABLE t [PARTITION p]. */
-  #placementOf(): ShowTarget {
+  #parseShowPlacement(): ShowTarget {
     if (this.acceptOneOf('DATABASE', 'SCHEMA') !== undefined) {
       return { kind: 'placement of database', database: this.identifier() };
     }
@@ -211,7 +211,7 @@ export abstract class ShowParser extends AccountParser {
     return { kind: 'placement of table', table, partition: this.accept('PARTITION') ? this.identifier() : undefined };
   }
 
-  #grants(): ShowTarget {
+  #parseGrants(): ShowTarget {
     if (!this.accept('FOR')) return { kind: 'grants', account: undefined, using: [] };
     const name = this.accountName();
     const account = name.kind === 'current-user' ? undefined : name;
@@ -220,44 +220,44 @@ export abstract class ShowParser extends AccountParser {
 
   /* ------------------------------------------------------------------ logs, engines, profiles */
 
-  #uncommonTarget(): ShowTarget | undefined {
-    if (this.acceptAll('BINLOG', 'EVENTS')) return this.#events('binlog events');
-    if (this.acceptAll('RELAYLOG', 'EVENTS')) return this.#events('relaylog events');
+  #parseUncommonTarget(): ShowTarget | undefined {
+    if (this.acceptAll('BINLOG', 'EVENTS')) return this.#parseLogEvents('binlog events');
+    if (this.acceptAll('RELAYLOG', 'EVENTS')) return this.#parseLogEvents('relaylog events');
     if (this.accept('ENGINE')) {
       const engine = this.accept('ALL') ? 'all' : this.identifierOrText();
       return { kind: 'engine', engine, about: this.expectKeyword('STATUS', 'MUTEX', 'LOGS') };
     }
     if (this.acceptAll('PROCEDURE', 'CODE')) return { kind: 'procedure code', name: this.tableName() };
     if (this.acceptAll('FUNCTION', 'CODE')) return { kind: 'function code', name: this.tableName() };
-    return this.accept('PROFILE') ? this.#profile() : undefined;
+    return this.accept('PROFILE') ? this.#parseProfile() : undefined;
   }
 
-  #events(kind: 'binlog events' | 'relaylog events'): ShowTarget {
+  #parseLogEvents(kind: 'binlog events' | 'relaylog events'): ShowTarget {
     const file = this.accept('IN') ? this.stringText() : undefined;
     const position = this.accept('FROM') ? this.wideInteger() : undefined;
-    const limit = this.#limit();
-    return { kind, file, position, limit, channel: this.#channel() };
+    const limit = this.#parseLimit();
+    return { kind, file, position, limit, channel: this.#parseChannel() };
   }
 
   /** Parses an optional FOR CHANNEL 'x'. */
-  #channel(): string | undefined {
+  #parseChannel(): string | undefined {
     return this.acceptAll('FOR', 'CHANNEL') ? this.identifierOrText() : undefined;
   }
 
-  #profile(): ShowTarget {
+  #parseProfile(): ShowTarget {
     while (this.isAny('ALL', 'BLOCK', 'CONTEXT', 'CPU', 'IPC', 'MEMORY', 'PAGE', 'SOURCE', 'SWAPS')) {
       this.index++;
       this.acceptOneOf('IO', 'SWITCHES', 'FAULTS');
       this.accept(',');
     }
     if (this.acceptAll('FOR', 'QUERY')) this.integer();
-    return { kind: 'profile', limit: this.#limit() };
+    return { kind: 'profile', limit: this.#parseLimit() };
   }
 
   /** Keeps TiDB's remaining forms as text, up to a LIKE or WHERE filter. */
-  #other(): ShowTarget {
+  #parseTargetAsText(): ShowTarget {
     const from = this.start;
-    this.expectOneOf(...OTHER_TARGETS);
+    this.expectOneOf(...UNPARSED_SHOW_KEYWORDS);
     while (!this.atEnd && !this.isAny('LIKE', 'WHERE')) {
       const type = this.peekType(0);
       if (type === TOKEN.invalid || type === TOKEN.operator) throw this.unexpected();

@@ -39,10 +39,10 @@ const BLANKS = /(?:[ \t-\r]|\xef\xbb\xbf)*/y;
 const LINE_COMMENT = /#|--(?![^\x00- ])/y;
 const DELIMITER_COMMAND = /(?:delimiter|\\d)[ \t]+(?:(['"`])([^\x00- ]+)\1|([^\x00- ]+))/iy;
 const COMMENT_START = /\/\*(?:(M?)!(\d{5,6})?|T!)?/y;
-const PROGRAM_START =
+const STORED_PROGRAM_START =
   /(?:create|alter)\s+(?:or\s+replace\s+)?(?:definer\s*=[^;]{1,400}?\s)?(?:procedure|function|trigger|event)\b/iy;
 /** A compound statement ends with END and at most two more words, such as `END LOOP label`. */
-const MAY_END_PROGRAM = /\bend\b[^;]*$/i;
+const TRAILING_END_KEYWORD_PATTERN = /\bend\b[^;]*$/i;
 
 function matchAt(pattern: RegExp, text: string, at: number): RegExpExecArray | null {
   pattern.lastIndex = at;
@@ -50,7 +50,7 @@ function matchAt(pattern: RegExp, text: string, at: number): RegExpExecArray | n
 }
 
 /** Returns a pattern for everything that can end a statement, or begin quoted text or a comment. */
-function marksOf(delimiter: string): RegExp {
+function boundaryPatternFor(delimiter: string): RegExp {
   const escaped = delimiter.replace(/[^\w\x80-\xff]/g, '\\$&');
   return new RegExp(`${escaped}|['"\`]|${LINE_COMMENT.source}|/\\*|\\\\[gGc]`, 'g');
 }
@@ -59,24 +59,24 @@ function marksOf(delimiter: string): RegExp {
 export class ScriptSplitter {
   readonly #options: SplitOptions;
   #delimiter: string;
-  #marks: RegExp;
+  #boundaryPattern: RegExp;
   /** The part of the current line that has arrived. */
-  #unscanned = '';
+  #unscannedText = '';
   #line = 0;
   /** The current statement up to the line that is being scanned, with the block comments in front of it. */
-  #text = '';
-  /** Where in `#text` and on which line the first token is. Undefined while there are only comments. */
-  #start: { readonly offset: number; readonly line: number } | undefined;
+  #statementText = '';
+  /** Where in `#statementText` and on which line the first token is. Undefined while there are only comments. */
+  #statementStart: { readonly offset: number; readonly line: number } | undefined;
   /** What closes the quoted text or the comment that is open. */
-  #closer: string | undefined;
+  #quoteOrCommentEnd: string | undefined;
   #commentLine = 0;
-  /** The offset in `#text` of the last semicolon inside a stored program, or 0. */
-  #programSemicolon = 0;
+  /** The offset in `#statementText` of the last semicolon inside a stored program, or 0. */
+  #programBodySemicolonOffset = 0;
 
   constructor(options: SplitOptions = {}) {
     this.#options = options;
     this.#delimiter = options.delimiter ?? ';';
-    this.#marks = marksOf(this.#delimiter);
+    this.#boundaryPattern = boundaryPatternFor(this.#delimiter);
   }
 
   get delimiter(): string {
@@ -85,7 +85,7 @@ export class ScriptSplitter {
 
   /** True if the complete lines so far end inside a statement or a comment. */
   get isInStatement(): boolean {
-    return this.#start !== undefined || this.#closer !== undefined;
+    return this.#statementStart !== undefined || this.#quoteOrCommentEnd !== undefined;
   }
 
   /** Yields the items that end in the lines which these bytes complete. Throws ExpectedError for a huge statement. */
@@ -93,13 +93,15 @@ export class ScriptSplitter {
     const source = sourceOf(bytes);
     for (let from = 0; from < source.length; ) {
       const end = source.indexOf('\n', from) + 1 || source.length;
-      if (this.#text.length + this.#unscanned.length + end - from > MAX_STATEMENT_BYTES)
-        throw new ExpectedError(`line ${this.#start?.line ?? this.#line + 1}: the statement is longer than 500 MB`);
-      this.#unscanned += source.slice(from, end);
+      if (this.#statementText.length + this.#unscannedText.length + end - from > MAX_STATEMENT_BYTES)
+        throw new ExpectedError(
+          `line ${this.#statementStart?.line ?? this.#line + 1}: the statement is longer than 500 MB`,
+        );
+      this.#unscannedText += source.slice(from, end);
       from = end;
       if (source[end - 1] !== '\n') break;
-      const line = this.#unscanned;
-      this.#unscanned = '';
+      const line = this.#unscannedText;
+      this.#unscannedText = '';
       yield* this.#scan(line.endsWith('\r\n') && !this.#options.keepsLineEnds ? `${line.slice(0, -2)}\n` : line);
     }
   }
@@ -107,38 +109,39 @@ export class ScriptSplitter {
   /** Yields the remaining items. The last statement needs no delimiter. */
   *end(): Generator<ScriptItem> {
     // In a script without any LF, a CR outside quotes ends a line. Otherwise one comment would hide the whole script.
-    const lines = this.#line === 0 ? this.#unscanned.split('\r') : [this.#unscanned];
-    this.#unscanned = '';
+    const lines = this.#line === 0 ? this.#unscannedText.split('\r') : [this.#unscannedText];
+    this.#unscannedText = '';
     for (const [i, line] of lines.entries()) {
-      if (i > 0 && this.#text !== '') this.#text += this.#closer === undefined ? '\n' : '\r';
+      if (i > 0 && this.#statementText !== '')
+        this.#statementText += this.#quoteOrCommentEnd === undefined ? '\n' : '\r';
       yield* this.#scan(line);
     }
     // The server reports a comment that is never closed.
-    if (this.#closer !== undefined) this.#start ??= { offset: 0, line: this.#commentLine };
-    yield* this.#finish('');
+    if (this.#quoteOrCommentEnd !== undefined) this.#statementStart ??= { offset: 0, line: this.#commentLine };
+    yield* this.#finishStatement('');
   }
 
   *#scan(line: string): Generator<ScriptItem> {
     this.#line++;
     for (let at = 0; at < line.length; ) {
-      if (this.#closer !== undefined) at = this.#scanToCloser(line, at, this.#closer);
-      else if (this.#start === undefined) at = yield* this.#scanBeforeStatement(line, at);
+      if (this.#quoteOrCommentEnd !== undefined) at = this.#skipQuoteOrComment(line, at, this.#quoteOrCommentEnd);
+      else if (this.#statementStart === undefined) at = yield* this.#scanBeforeStatement(line, at);
       else at = yield* this.#scanStatement(line, at);
     }
   }
 
   #append(line: string, from: number, to: number): number {
-    this.#text += line.slice(from, to);
+    this.#statementText += line.slice(from, to);
     return to;
   }
 
-  #scanToCloser(line: string, from: number, closer: string): number {
+  #skipQuoteOrComment(line: string, from: number, closer: string): number {
     const hasEscapes = (closer === "'" || closer === '"') && this.#options.noBackslashEscapes?.() !== true;
     for (let at = line.indexOf(closer, from); at >= 0; at = line.indexOf(closer, at + 1)) {
       let backslashes = 0;
       if (hasEscapes) while (line[at - 1 - backslashes] === '\\') backslashes++;
       if (backslashes % 2 === 1) continue;
-      this.#closer = undefined;
+      this.#quoteOrCommentEnd = undefined;
       return this.#append(line, from, at + closer.length);
     }
     return this.#append(line, from, line.length);
@@ -152,55 +155,57 @@ export class ScriptSplitter {
     const command = matchAt(DELIMITER_COMMAND, line, at);
     if (command !== null) {
       this.#delimiter = command[2] ?? command[3]!;
-      this.#marks = marksOf(this.#delimiter);
-      this.#text = '';
+      this.#boundaryPattern = boundaryPatternFor(this.#delimiter);
+      this.#statementText = '';
       return line.length;
     }
     const length = this.#options.commandAt?.(line.slice(at), this.#delimiter) ?? 0;
     if (length > 0) {
-      this.#text = '';
+      this.#statementText = '';
       yield { kind: 'command', sql: sourceBytes(line.slice(at, at + length)), line: this.#line, isVertical: false };
-    } else this.#start = { offset: this.#text.length, line: this.#line };
+    } else this.#statementStart = { offset: this.#statementText.length, line: this.#line };
     return at + length;
   }
 
   *#scanStatement(line: string, from: number): Generator<ScriptItem, number> {
-    const found = matchAt(this.#marks, line, from);
+    const found = matchAt(this.#boundaryPattern, line, from);
     if (found === null) return this.#append(line, from, line.length);
     const [mark] = found;
     const at = this.#append(line, from, found.index);
     if (mark === this.#delimiter || mark.startsWith('\\')) {
-      if (mark === ';' && this.#isInsideProgram()) return this.#append(line, at, at + 1);
-      yield* this.#finish(mark);
+      if (mark === ';' && this.#isInsideStoredProgram()) return this.#append(line, at, at + 1);
+      yield* this.#finishStatement(mark);
       return at + mark.length;
     }
     if (mark === '/*') return this.#openComment(line, at);
     if (mark === '#' || mark === '--') return this.#append(line, at, line.length);
-    this.#closer = mark;
+    this.#quoteOrCommentEnd = mark;
     return this.#append(line, at, at + 1);
   }
 
   /** The content of a versioned comment counts as code, unless it is meant for a newer server or for MariaDB. */
   #openComment(line: string, at: number): number {
     const [start, mariadb, version] = matchAt(COMMENT_START, line, at)!;
-    if (start === '/*' || mariadb === 'M' || Number(version) > MAX_VERSION_ID) this.#closer = '*/';
+    if (start === '/*' || mariadb === 'M' || Number(version) > MAX_VERSION_ID) this.#quoteOrCommentEnd = '*/';
     this.#commentLine = this.#line;
     return this.#append(line, at, at + start.length);
   }
 
   /** Returns whether the statement defines a stored program whose body continues after a semicolon at this point. */
-  #isInsideProgram(): boolean {
-    const text = this.#text;
+  #isInsideStoredProgram(): boolean {
+    const text = this.#statementText;
     const isInside =
-      this.#programSemicolon > 0
-        ? !MAY_END_PROGRAM.test(text.slice(this.#programSemicolon)) || this.#continues(text)
-        : matchAt(PROGRAM_START, text, this.#start?.offset ?? 0) !== null && this.#continues(text);
-    if (isInside) this.#programSemicolon = text.length + 1;
+      this.#programBodySemicolonOffset > 0
+        ? !TRAILING_END_KEYWORD_PATTERN.test(text.slice(this.#programBodySemicolonOffset)) ||
+          this.#programBodyContinues(text)
+        : matchAt(STORED_PROGRAM_START, text, this.#statementStart?.offset ?? 0) !== null &&
+          this.#programBodyContinues(text);
+    if (isInside) this.#programBodySemicolonOffset = text.length + 1;
     return isInside;
   }
 
   /** The body continues if the text is no statement by itself, but the parser gets past a semicolon after it. */
-  #continues(text: string): boolean {
+  #programBodyContinues(text: string): boolean {
     const sqlMode = { ...DEFAULT_PARSER_MODE, noBackslashEscapes: this.#options.noBackslashEscapes?.() === true };
     const errorOf = (source: string): string | undefined => {
       try {
@@ -215,12 +220,12 @@ export class ScriptSplitter {
   }
 
   /** `\c` discards the statement. */
-  *#finish(mark: string): Generator<ScriptItem> {
-    const [text, start] = [this.#text, this.#start];
-    this.#text = '';
-    this.#start = undefined;
-    this.#closer = undefined;
-    this.#programSemicolon = 0;
+  *#finishStatement(mark: string): Generator<ScriptItem> {
+    const [text, start] = [this.#statementText, this.#statementStart];
+    this.#statementText = '';
+    this.#statementStart = undefined;
+    this.#quoteOrCommentEnd = undefined;
+    this.#programBodySemicolonOffset = 0;
     if (start === undefined || start.offset === text.length || mark === '\\c') return;
     yield { kind: 'statement', sql: sourceBytes(text), line: start.line, isVertical: mark === '\\G' };
   }

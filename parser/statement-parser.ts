@@ -11,7 +11,7 @@ import type {
   PrepareStatement,
   SignalStatement,
 } from './ast-utility.ts';
-import { BINDABLE_STARTS } from './binding-parser.ts';
+import { BINDABLE_FIRST_TOKENS } from './binding-parser.ts';
 import type { Keyword } from './keywords.ts';
 import { ProgramParser } from './program-parser.ts';
 import type { BatchStatement, Statement } from './statement.ts';
@@ -43,7 +43,7 @@ const OTHER_COMMANDS: readonly (readonly Keyword[])[] = [
 const LONE_COMMANDS = new Set<string>(['SHUTDOWN', 'RESTART', 'STATUS'] satisfies Keyword[]);
 
 /** The object types after CREATE, ALTER or DROP that Shoal does not support. */
-const OTHER_OBJECTS = new Set<string>([
+const UNSUPPORTED_OBJECT_TYPES = new Set<string>([
   'SERVER',
   'TABLESPACE',
   'UNDO',
@@ -83,7 +83,7 @@ const SIGNAL_ITEMS: ReadonlySet<string> = new Set([
 
 /** The condition and statement information items that GET DIAGNOSTICS may read. */
 const CONDITION_ITEMS: ReadonlySet<string> = new Set([...SIGNAL_ITEMS, 'returned_sqlstate']);
-const STATEMENT_ITEMS: ReadonlySet<string> = new Set(['number', 'row_count']);
+const STATEMENT_DIAGNOSTICS_ITEMS: ReadonlySet<string> = new Set(['number', 'row_count']);
 
 export class StatementParser extends ProgramParser {
   /** Parses all tokens as one statement. Throws error 1064 at the first unexpected token. */
@@ -107,7 +107,7 @@ export class StatementParser extends ProgramParser {
       case '(':
         return this.query();
       case 'WITH':
-        return this.#withStatement();
+        return this.#parseWithStatement();
       case 'INSERT':
       case 'REPLACE':
         return this.insert();
@@ -125,12 +125,18 @@ export class StatementParser extends ProgramParser {
       case 'SHOW':
         return this.show();
       default:
-        return this.#definition() ?? this.#session() ?? this.queryWatch() ?? this.#administration() ?? this.#other();
+        return (
+          this.#parseDdlStatement() ??
+          this.#parseSessionStatement() ??
+          this.queryWatch() ??
+          this.#parseAdministration() ??
+          this.#parseCommandAsText()
+        );
     }
   }
 
   /** Parses a query, UPDATE or DELETE that starts with WITH. */
-  #withStatement(): Statement {
+  #parseWithStatement(): Statement {
     const { start } = this;
     const clause = this.withClause();
     if (this.is('UPDATE')) return this.update(start, clause);
@@ -140,7 +146,7 @@ export class StatementParser extends ProgramParser {
 
   /* ------------------------------------------------------------------ DDL and accounts */
 
-  #definition(): Statement | undefined {
+  #parseDdlStatement(): Statement | undefined {
     const { start } = this;
     if (this.isPlacement) return this.placementStatement();
     switch (this.symbol) {
@@ -157,7 +163,7 @@ export class StatementParser extends ProgramParser {
         return this.alterObject(start) ?? this.#otherObject(start, 'ALTER');
       case 'DROP':
         this.index++;
-        if (this.is('PREPARE')) return this.#deallocate(start);
+        if (this.is('PREPARE')) return this.#parseDeallocate(start);
         if (this.accept('USER')) {
           const ifExists = this.ifExists();
           return { kind: 'drop-user', ifExists, accounts: this.accountNames(), start, end: this.end };
@@ -171,9 +177,9 @@ export class StatementParser extends ProgramParser {
       case 'TRUNCATE':
         return this.truncate();
       case 'FLASHBACK':
-        return this.#flashback(start);
+        return this.#parseFlashback(start);
       case 'RECOVER':
-        return this.#recover(start);
+        return this.#parseRecover(start);
       case 'GRANT':
         return this.grant();
       case 'REVOKE':
@@ -183,18 +189,18 @@ export class StatementParser extends ProgramParser {
     }
   }
 
-  #flashback(start: number): Statement | undefined {
+  #parseFlashback(start: number): Statement | undefined {
     if (this.acceptAll('FLASHBACK', 'DATABASE') || this.acceptAll('FLASHBACK', 'SCHEMA')) {
       const name = this.identifier();
       const isRenamed = this.accept('TO');
-      if (isRenamed && this.#isPointInTime()) return this.#unsupported(start, 'FLASHBACK DATABASE TO TIMESTAMP');
+      if (isRenamed && this.#isPointInTime()) return this.#parseUnsupported(start, 'FLASHBACK DATABASE TO TIMESTAMP');
       return { kind: 'flashback-database', name, to: isRenamed ? this.identifier() : undefined, start, end: this.end };
     }
     if (!this.acceptAll('FLASHBACK', 'TABLE')) return undefined;
     const tables = this.commaList(() => this.tableName());
     const hasTarget = this.accept('TO');
     if (hasTarget && this.#isPointInTime()) {
-      const time = this.accept('TIMESTAMP') ? this.expression() : this.#tso();
+      const time = this.accept('TIMESTAMP') ? this.expression() : this.#parseTsoTimestamp();
       return { kind: 'flashback-to-timestamp', tables, time, start, end: this.end };
     }
     const [table] = tables;
@@ -207,7 +213,7 @@ export class StatementParser extends ProgramParser {
     return this.isAny('TIMESTAMP', 'TSO') && this.peekType(1) !== TOKEN.end && !this.peekIs(1, '.');
   }
 
-  #tso(): string {
+  #parseTsoTimestamp(): string {
     this.expect('TSO');
     const { start } = this;
     this.index++;
@@ -217,33 +223,35 @@ export class StatementParser extends ProgramParser {
     throw this.unexpected();
   }
 
-  #recover(start: number): Statement {
+  #parseRecover(start: number): Statement {
     this.index++;
     this.expect('TABLE');
-    if (this.acceptAll('BY', 'JOB')) return this.#unsupported(start, 'RECOVER TABLE BY JOB');
+    if (this.acceptAll('BY', 'JOB')) return this.#parseUnsupported(start, 'RECOVER TABLE BY JOB');
     return { kind: 'flashback-table', table: this.tableName(), to: undefined, start, end: this.end };
   }
 
-  #unsupported(start: number, command: string): Statement {
+  #parseUnsupported(start: number, command: string): Statement {
     this.skipToEnd();
     return { kind: 'other', command, text: this.text(start, this.end), start, end: this.end };
   }
 
   #otherObject(start: number, verb: string): Statement {
-    if (!OTHER_OBJECTS.has(this.symbol)) throw this.unexpected();
-    return this.#unsupported(start, `${verb} ${this.symbol}`);
+    if (!UNSUPPORTED_OBJECT_TYPES.has(this.symbol)) throw this.unexpected();
+    return this.#parseUnsupported(start, `${verb} ${this.symbol}`);
   }
 
-  #other(): Statement {
+  #parseCommandAsText(): Statement {
     const { start } = this;
-    if (LONE_COMMANDS.has(this.symbol) && this.peekType(1) === TOKEN.end) return this.#unsupported(start, this.symbol);
-    for (const words of OTHER_COMMANDS) if (this.acceptAll(...words)) return this.#unsupported(start, words.join(' '));
+    if (LONE_COMMANDS.has(this.symbol) && this.peekType(1) === TOKEN.end)
+      return this.#parseUnsupported(start, this.symbol);
+    for (const words of OTHER_COMMANDS)
+      if (this.acceptAll(...words)) return this.#parseUnsupported(start, words.join(' '));
     throw this.unexpected();
   }
 
   /* ------------------------------------------------------------------ session */
 
-  #session(): Statement | undefined {
+  #parseSessionStatement(): Statement | undefined {
     const { start } = this;
     switch (this.symbol) {
       case 'USE':
@@ -252,9 +260,9 @@ export class StatementParser extends ProgramParser {
       case 'EXPLAIN':
       case 'DESCRIBE':
       case 'DESC':
-        return this.#explain();
+        return this.#parseExplain();
       case 'PREPARE':
-        return this.#prepare();
+        return this.#parsePrepare();
       case 'EXECUTE': {
         this.index++;
         const name = this.identifier();
@@ -263,14 +271,14 @@ export class StatementParser extends ProgramParser {
       }
       case 'DEALLOCATE':
         this.index++;
-        return this.#deallocate(start);
+        return this.#parseDeallocate(start);
       case 'DO':
         this.index++;
-        return { kind: 'do', expressions: this.#aliasedExpressions(), start, end: this.end };
+        return { kind: 'do', expressions: this.#parseAliasedExpressions(), start, end: this.end };
       case 'CALL':
-        return this.#call();
+        return this.#parseCall();
       case 'KILL':
-        return this.#kill();
+        return this.#parseKill();
       case 'SAVEPOINT':
       case 'RELEASE':
         return this.savepoint();
@@ -282,11 +290,11 @@ export class StatementParser extends ProgramParser {
         return this.unlock();
       case 'SIGNAL':
       case 'RESIGNAL':
-        return this.#signal();
+        return this.#parseSignal();
       case 'GET':
-        return this.#getDiagnostics();
+        return this.#parseGetDiagnostics();
       case 'HANDLER':
-        return this.#handler();
+        return this.#parseHandler();
       case 'HELP':
         this.index++;
         return { kind: 'help', topic: this.identifierOrText(), start, end: this.end };
@@ -296,7 +304,7 @@ export class StatementParser extends ProgramParser {
   }
 
   /** Parses the expressions of DO and CALL, whose aliases are accepted and ignored. */
-  #aliasedExpressions(): Expression[] {
+  #parseAliasedExpressions(): Expression[] {
     return this.commaList(() => {
       const expression = this.expression();
       if (this.accept('AS') || this.isIdentifier()) this.identifierOrText();
@@ -304,7 +312,7 @@ export class StatementParser extends ProgramParser {
     });
   }
 
-  #explain(): Statement {
+  #parseExplain(): Statement {
     const { start } = this;
     this.expectOneOf('EXPLAIN', 'DESCRIBE', 'DESC');
     const analyze = this.accept('ANALYZE');
@@ -318,19 +326,19 @@ export class StatementParser extends ProgramParser {
     if (this.acceptAll('FOR', 'DATABASE') || this.acceptAll('FOR', 'SCHEMA')) this.identifier();
     const isTable = !analyze && format === undefined && this.isIdentifier() && !this.isAny('DO');
     if (isTable) return this.describeTable(start);
-    const statement = this.#explainable();
+    const statement = this.#parseExplainable();
     return { kind: 'explain', analyze, format, into, target: { kind: 'statement', statement }, start, end: this.end };
   }
 
-  #explainable(): Statement {
-    if (!this.isAny(...BINDABLE_STARTS, 'TABLE', 'VALUES', 'ALTER', 'DO', 'LOAD')) throw this.unexpected();
+  #parseExplainable(): Statement {
+    if (!this.isAny(...BINDABLE_FIRST_TOKENS, 'TABLE', 'VALUES', 'ALTER', 'DO', 'LOAD')) throw this.unexpected();
     this.enter();
     const statement = this.anyStatement();
     this.leave();
     return statement;
   }
 
-  #prepare(): PrepareStatement {
+  #parsePrepare(): PrepareStatement {
     const { start } = this;
     this.expect('PREPARE');
     const name = this.identifier();
@@ -340,24 +348,24 @@ export class StatementParser extends ProgramParser {
     return { kind: 'prepare', name, source, start, end: this.end };
   }
 
-  #deallocate(start: number): Statement {
+  #parseDeallocate(start: number): Statement {
     this.expect('PREPARE');
     return { kind: 'deallocate', name: this.identifier(), start, end: this.end };
   }
 
-  #call(): Statement {
+  #parseCall(): Statement {
     const { start } = this;
     this.expect('CALL');
     const procedure = this.tableName();
     let args: Expression[] = [];
     if (this.accept('(')) {
-      args = this.is(')') ? [] : this.#aliasedExpressions();
+      args = this.is(')') ? [] : this.#parseAliasedExpressions();
       this.expect(')');
     }
     return { kind: 'call', procedure, args, start, end: this.end };
   }
 
-  #kill(): Statement {
+  #parseKill(): Statement {
     const { start } = this;
     this.expect('KILL');
     this.accept('TIDB');
@@ -365,7 +373,7 @@ export class StatementParser extends ProgramParser {
     return { kind: 'kill', target, id: this.expression(), start, end: this.end };
   }
 
-  #signal(): SignalStatement {
+  #parseSignal(): SignalStatement {
     const { start } = this;
     const kind = this.expectOneOf('SIGNAL', 'RESIGNAL') === 'SIGNAL' ? 'signal' : 'resignal';
     let sqlState: string | undefined;
@@ -375,69 +383,69 @@ export class StatementParser extends ProgramParser {
     }
     const condition = sqlState === undefined && this.isIdentifier() ? this.identifier() : undefined;
     if (kind === 'signal' && sqlState === undefined && condition === undefined) throw this.unexpected();
-    const items = this.accept('SET') ? this.commaList(() => this.#signalItem()) : [];
+    const items = this.accept('SET') ? this.commaList(() => this.#parseSignalItem()) : [];
     return { kind, sqlState, condition, items, start, end: this.end };
   }
 
   /** Parses one item of SIGNAL … SET. Its value must be a literal or a variable. */
-  #signalItem(): SignalStatement['items'][number] {
-    const name = this.#conditionItem(SIGNAL_ITEMS);
+  #parseSignalItem(): SignalStatement['items'][number] {
+    const name = this.#parseConditionItem(SIGNAL_ITEMS);
     this.expect('=');
     return { name, value: this.literal() ?? (this.is('@@') ? this.systemVariable() : this.columnReference()) };
   }
 
-  #conditionItem(known: ReadonlySet<string>): string {
+  #parseConditionItem(known: ReadonlySet<string>): string {
     const name = this.tokenText.toLowerCase();
     if (!known.has(name)) throw this.unexpected();
     this.index++;
     return name;
   }
 
-  #getDiagnostics(): GetDiagnostics {
+  #parseGetDiagnostics(): GetDiagnostics {
     const { start } = this;
     this.expect('GET');
     const area = this.acceptOneOf('CURRENT', 'STACKED') === 'STACKED' ? 'stacked' : 'current';
     this.expect('DIAGNOSTICS');
     const condition = this.accept('CONDITION') ? this.expression() : undefined;
-    const known = condition === undefined ? STATEMENT_ITEMS : CONDITION_ITEMS;
+    const known = condition === undefined ? STATEMENT_DIAGNOSTICS_ITEMS : CONDITION_ITEMS;
     const items = this.commaList(() => {
       const target = this.type === TOKEN.userVariable ? this.userVariable() : this.identifier();
       this.expect('=');
-      return { target, name: this.#conditionItem(known) };
+      return { target, name: this.#parseConditionItem(known) };
     });
     return { kind: 'get-diagnostics', area, condition, items, start, end: this.end };
   }
 
-  #handler(): HandlerStatement {
+  #parseHandler(): HandlerStatement {
     const { start } = this;
     this.expect('HANDLER');
     const table = this.tableName();
     const action = this.expectKeyword('OPEN', 'READ', 'CLOSE');
     const hasAs = action === 'open' && this.accept('AS');
     const alias = hasAs || (action === 'open' && this.isIdentifier()) ? this.identifier() : undefined;
-    const read = action === 'read' ? this.#handlerRead() : undefined;
+    const read = action === 'read' ? this.#parseHandlerRead() : undefined;
     return { kind: 'handler', table, action, alias, read, start, end: this.end };
   }
 
-  #handlerRead(): HandlerRead {
+  #parseHandlerRead(): HandlerRead {
     const step = this.acceptKeyword('FIRST', 'NEXT');
     const index = step === undefined ? this.indexName() : undefined;
-    const to = step ?? this.#handlerPosition();
-    const where = this.accept('WHERE') ? this.#asWritten(() => this.expression()) : undefined;
+    const to = step ?? this.#parseHandlerPosition();
+    const where = this.accept('WHERE') ? this.#captureSourceText(() => this.expression()) : undefined;
     const behind = this.tokens.starts[this.index + 1] ?? this.end;
     const limit = this.limitClause() === undefined ? undefined : this.text(behind, this.end);
     return { index, to, where, limit };
   }
 
-  #handlerPosition(): HandlerRead['to'] {
+  #parseHandlerPosition(): HandlerRead['to'] {
     const step = this.acceptKeyword('FIRST', 'NEXT', 'PREV', 'LAST');
     if (step !== undefined) return step;
     const operator = this.expectOneOf('=', '<', '<=', '>', '>=');
-    const values = this.listInParentheses(() => this.#asWritten(() => this.expression()));
+    const values = this.listInParentheses(() => this.#captureSourceText(() => this.expression()));
     return { operator, values };
   }
 
-  #asWritten(parse: () => unknown): string {
+  #captureSourceText(parse: () => unknown): string {
     const { start } = this;
     parse();
     return this.text(start, this.end);
@@ -445,7 +453,7 @@ export class StatementParser extends ProgramParser {
 
   /* ------------------------------------------------------------------ administration */
 
-  #administration(): Statement | undefined {
+  #parseAdministration(): Statement | undefined {
     const { start } = this;
     switch (this.symbol) {
       case 'START':
@@ -479,11 +487,11 @@ export class StatementParser extends ProgramParser {
       case 'SPLIT':
         return this.split();
       case 'BATCH':
-        return this.#batch();
+        return this.#parseBatchDml();
       case 'CACHE':
         return this.keyCacheStatement();
       case 'LOAD':
-        return this.peekIs(1, 'INDEX') ? this.keyCacheStatement() : this.#load();
+        return this.peekIs(1, 'INDEX') ? this.keyCacheStatement() : this.#parseLoad();
       case 'IMPORT':
         return this.peekIs(1, 'INTO') ? this.importInto() : undefined;
       default:
@@ -491,13 +499,13 @@ export class StatementParser extends ProgramParser {
     }
   }
 
-  #load(): Statement {
+  #parseLoad(): Statement {
     if (this.peekIs(1, 'DATA') || this.peekIs(1, 'XML')) return this.loadData();
     if (!this.peekIs(1, 'STATS')) throw this.unexpected();
-    return this.#unsupported(this.start, 'LOAD');
+    return this.#parseUnsupported(this.start, 'LOAD');
   }
 
-  #batch(): BatchStatement {
+  #parseBatchDml(): BatchStatement {
     const { start, index: from } = this;
     this.expect('BATCH');
     const column = this.accept('ON') ? this.columnReference() : undefined;

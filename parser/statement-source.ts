@@ -1,6 +1,6 @@
 /** Extracts the text of one statement from a longer source, so that it can be parsed again on its own. */
 
-import type { Span } from './ast.ts';
+import type { SourceSpan } from './ast.ts';
 import { tokenize, tokenizeNextStatement } from './lexer.ts';
 import { unquoteString } from './literal-text.ts';
 import { decodeSource, isWellFormed, sourceBytes, sourceOf } from './source.ts';
@@ -18,14 +18,14 @@ function allTokens(source: string, mode: ParserMode): TokenList {
  * A statement's span runs from its first token to its last, and either may be inside a versioned comment, as in the output of
  * mysqldump. Returns the text with balanced comments. Comments are kept, because other servers decide by them what to skip.
  */
-export function statementSource(bytes: Uint8Array, { start, end }: Span, mode: ParserMode): string {
+export function statementSource(bytes: Uint8Array, { start, end }: SourceSpan, mode: ParserMode): string {
   let source = sourceOf(bytes.subarray(start, end));
-  if (!source.includes('*/') && !source.includes('/*')) return decodeKeepingBytes(source, mode);
+  if (!source.includes('*/') && !source.includes('/*')) return decodeWithHexLiterals(source, mode);
   const { symbols, starts, isInComment } = allTokens(source, mode);
   // The end of a comment that began before the first token is read as two operators.
   const close = starts.find((at, i) => symbols[i] === '*' && symbols[i + 1] === '/' && starts[i + 1] === at + 1);
   if (close !== undefined) source = `${source.slice(0, close)} ${source.slice(close + 2)}`;
-  return decodeKeepingBytes(resolveVersionComments(isInComment ? `${source} */` : source, mode), mode);
+  return decodeWithHexLiterals(resolveVersionComments(isInComment ? `${source} */` : source, mode), mode);
 }
 
 /**
@@ -60,11 +60,11 @@ export function withoutVersionedComments(text: string, mode: ParserMode): string
 }
 
 /** The keywords that a value follows. Other strings, such as comments and account names, cannot be hexadecimal. */
-const BEFORE_VALUE = /^(DEFAULT|SELECT|RETURN|CASE|WHEN|THEN|ELSE|LIKE|BETWEEN|AND|BINARY|SEPARATOR)$/;
+const KEYWORDS_BEFORE_VALUE = /^(DEFAULT|SELECT|RETURN|CASE|WHEN|THEN|ELSE|LIKE|BETWEEN|AND|BINARY|SEPARATOR)$/;
 const TEXT_OPTIONS = /^(COMMENT|CONNECTION|DIRECTORY|PASSWORD)$/;
 
 /** Like `decodeSource`, but writes string literals that are not valid UTF-8 in hexadecimal, so that they keep their bytes. */
-export function decodeKeepingBytes(source: string, mode: ParserMode): string {
+export function decodeWithHexLiterals(source: string, mode: ParserMode): string {
   const decoded = decodeSource(source);
   if (isWellFormed(source, decoded)) return decoded;
   const { types, starts, ends, symbols } = allTokens(source, mode);
@@ -76,7 +76,7 @@ export function decodeKeepingBytes(source: string, mode: ParserMode): string {
     const isValue =
       types[i - 1] === TOKEN.operator
         ? !TEXT_OPTIONS.test(symbols[i - 2] ?? '')
-        : source[starts[i - 1]!] === '_' || BEFORE_VALUE.test(symbols[i - 1]!);
+        : source[starts[i - 1]!] === '_' || KEYWORDS_BEFORE_VALUE.test(symbols[i - 1]!);
     // Adjacent strings form one literal.
     let value = '';
     for (; types[i] === TOKEN.string; i++) value += unquoteString(source, starts[i]!, ends[i]!, mode);

@@ -1,6 +1,15 @@
 /** The union type of all statements, and the AST of the statements that contain another one (EXPLAIN and BATCH). */
 
-import type { ColumnReference, Delete, Expression, Insert, LoadData, QueryExpression, Span, Update } from './ast.ts';
+import type {
+  ColumnReference,
+  Delete,
+  Expression,
+  Insert,
+  LoadData,
+  QueryExpression,
+  SourceSpan,
+  Update,
+} from './ast.ts';
 import type * as ddl from './ast-ddl.ts';
 import type { UtilityStatement } from './ast-utility.ts';
 
@@ -11,13 +20,13 @@ export type Statement =
   | Delete
   | LoadData
   | ddl.FlashbackToTimestamp
-  | DefinitionStatement
+  | DdlStatement
   | UtilityStatement
   | ExplainStatement
   | BatchStatement
   | CommentStatement;
 
-export type DefinitionStatement =
+export type DdlStatement =
   | ddl.AlterDatabase
   | ddl.AlterProgram
   | ddl.AlterTable
@@ -39,7 +48,7 @@ export type DefinitionStatement =
   | ddl.TruncateTable;
 
 /** EXPLAIN, DESCRIBE and DESC of a statement; EXPLAIN t is a DescribeTable. */
-export interface ExplainStatement extends Span {
+export interface ExplainStatement extends SourceSpan {
   readonly kind: 'explain';
   readonly analyze: boolean;
   /**
@@ -54,7 +63,7 @@ export interface ExplainStatement extends Span {
 }
 
 /** BATCH [ON column] LIMIT n [DRY RUN [QUERY]] dml (TiDB). */
-export interface BatchStatement extends Span {
+export interface BatchStatement extends SourceSpan {
   readonly kind: 'batch';
   readonly column: ColumnReference | undefined;
   /** An integer literal, a `?` placeholder or a local variable. */
@@ -62,10 +71,10 @@ export interface BatchStatement extends Span {
   readonly dryRun: 'statements' | 'query' | undefined;
   readonly statement: Insert | Update | Delete;
   /** The delimiters of versioned comments within `statement`, which need not be balanced, and the skipped comments. */
-  readonly commentMarkers: readonly Span[];
+  readonly commentMarkers: readonly SourceSpan[];
 }
 
 /** A statement of only comments, which clients send as a ping. */
-export interface CommentStatement extends Span {
+export interface CommentStatement extends SourceSpan {
   readonly kind: 'comment';
 }

@@ -4,7 +4,7 @@ import { SqlError } from '../engine/index.ts';
 import { decodeSource } from './source.ts';
 import { withoutSecrets } from './url-secrets.ts';
 
-const NEAR_LIMIT = 80;
+const MAX_NEAR_TEXT_LENGTH = 80;
 
 export function misplacedInto(): SqlError {
   const rule = 'INTO is not allowed inside subqueries, and must be placed at end of UNION clauses.';
@@ -26,7 +26,7 @@ export function syntaxError(source: string, at: number, problem?: string): SqlEr
   while (end > at && /[;\s]/.test(source.charAt(end - 1))) end--;
   // Secrets are masked before the text is cut, because what follows a secret may be what identifies it.
   const rest = withoutSecrets(source.slice(at, end), source);
-  const near = decodeSource(rest.slice(0, NEAR_LIMIT)).replace(/\ufffd$/, '');
+  const near = decodeSource(rest.slice(0, MAX_NEAR_TEXT_LENGTH)).replace(/\ufffd$/, '');
   if (problem !== undefined) return new SqlError(1064, '42000', `${problem} near '${near}' at line ${line}`);
   const manual = 'check the manual that corresponds to your MySQL server version';
   const message = `You have an error in your SQL syntax; ${manual} for the right syntax to use near '${near}' at line ${line}`;

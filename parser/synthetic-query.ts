@@ -7,7 +7,7 @@ import type {
   QueryExpression,
   Select,
   SelectItem,
-  Span,
+  SourceSpan,
   TableReference,
 } from './ast.ts';
 
@@ -15,7 +15,7 @@ import type {
 export function plainSelect(
   items: readonly SelectItem[],
   from: readonly TableReference[],
-  { start, end }: Span,
+  { start, end }: SourceSpan,
 ): Select {
   return {
     kind: 'select',
@@ -42,7 +42,7 @@ export function plainQuery(body: Select): QueryExpression {
 }
 
 /** Returns `SELECT expression, …`. */
-export function queryOf(expressions: readonly Expression[], span: Span): QueryExpression {
+export function queryOf(expressions: readonly Expression[], span: SourceSpan): QueryExpression {
   const items = expressions.map(
     (expression): SelectItem => ({ kind: 'expression', expression, alias: undefined, name: '' }),
   );
@@ -50,6 +50,6 @@ export function queryOf(expressions: readonly Expression[], span: Span): QueryEx
 }
 
 /** Returns a reference to a column without a table name. */
-export function plainColumn(name: Identifier, { start, end }: Span): ColumnReference {
+export function plainColumn(name: Identifier, { start, end }: SourceSpan): ColumnReference {
   return { kind: 'column', schema: undefined, table: undefined, name, start, end };
 }

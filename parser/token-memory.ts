@@ -8,9 +8,9 @@ import { TOKEN } from './tokens.ts';
 const PUNCTUATION_BYTES = 32;
 const NUMBER_BYTES = 200;
 const OPERATOR_BYTES = 500;
-const OTHER_BYTES = 800;
+const DEFAULT_TOKEN_BYTES = 800;
 /** The cost of a SELECT, including the operators of its plan. */
-const QUERY_BYTES = 8000;
+const QUERY_BLOCK_MEMORY_BYTES = 8000;
 
 export function tokenMemory(type: number, symbol: string): number {
   switch (type) {
@@ -22,6 +22,6 @@ export function tokenMemory(type: number, symbol: string): number {
     case TOKEN.parameter:
       return OPERATOR_BYTES;
     default:
-      return symbol === 'SELECT' ? QUERY_BYTES : OTHER_BYTES;
+      return symbol === 'SELECT' ? QUERY_BLOCK_MEMORY_BYTES : DEFAULT_TOKEN_BYTES;
   }
 }

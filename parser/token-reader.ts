@@ -5,13 +5,13 @@
  */
 
 import { type SqlError, sqlErrors } from '../engine/index.ts';
-import type { Identifier, Span, TableName } from './ast.ts';
+import type { Identifier, SourceSpan, TableName } from './ast.ts';
 import type { Keyword } from './keywords.ts';
 import { MAX_NESTING, MAX_TREE_HEIGHT } from './limits.ts';
 import { unquoteIdentifier, unquoteString } from './literal-text.ts';
 import { decodeSource } from './source.ts';
 import type { ParserMode } from './sql-mode.ts';
-import { decodeKeepingBytes } from './statement-source.ts';
+import { decodeWithHexLiterals } from './statement-source.ts';
 import { nestingTooDeep, syntaxError } from './syntax-error.ts';
 import { sourceText, TOKEN, type TokenList } from './tokens.ts';
 
@@ -62,9 +62,9 @@ export class TokenReader {
   protected index = 0;
   /** The height of the most recently parsed expression tree; see `MAX_TREE_HEIGHT`. */
   protected height = 0;
-  #nesting = 0;
+  #nestingDepth = 0;
   /** The index of the farthest token at which `acceptAll` failed to match. */
-  #furthest = 0;
+  #furthestMismatchIndex = 0;
 
   constructor(tokens: TokenList, mode: ParserMode) {
     this.source = tokens.source;
@@ -124,7 +124,7 @@ export class TokenReader {
   protected acceptAll(...symbols: readonly TokenSymbol[]): boolean {
     for (let i = 0; i < symbols.length; i++) {
       if (this.peekIs(i, symbols[i]!)) continue;
-      if (this.index + i > this.#furthest) this.#furthest = this.index + i;
+      if (this.index + i > this.#furthestMismatchIndex) this.#furthestMismatchIndex = this.index + i;
       return false;
     }
     this.index += symbols.length;
@@ -180,7 +180,7 @@ export class TokenReader {
 
   /** Returns the syntax error for the next token, or for the farthest one that `acceptAll` reached. */
   protected unexpected(): SqlError {
-    return syntaxError(this.source, this.tokens.starts[Math.max(this.index, this.#furthest)]!);
+    return syntaxError(this.source, this.tokens.starts[Math.max(this.index, this.#furthestMismatchIndex)]!);
   }
 
   /** True if there is no gap between the next two tokens. */
@@ -192,11 +192,11 @@ export class TokenReader {
 
   /** Enters a nested construct; every call is paired with `leave`. */
   protected enter(): void {
-    if (++this.#nesting > MAX_NESTING) throw nestingTooDeep();
+    if (++this.#nestingDepth > MAX_NESTING) throw nestingTooDeep();
   }
 
   protected leave(): void {
-    this.#nesting--;
+    this.#nestingDepth--;
   }
 
   /** Records a node above subtrees of the given height. */
@@ -209,11 +209,11 @@ export class TokenReader {
 
   /** Returns the source between two offsets, without the markers of versioned comments. */
   protected text(start: number, end: number): string {
-    return sourceText(this.tokens, start, end, (source) => decodeKeepingBytes(source, this.mode));
+    return sourceText(this.tokens, start, end, (source) => decodeWithHexLiterals(source, this.mode));
   }
 
   /** Returns the parts of a span that `text` leaves out. */
-  protected commentMarkersIn({ start, end }: Span): readonly Span[] {
+  protected commentMarkersIn({ start, end }: SourceSpan): readonly SourceSpan[] {
     const { removed } = this.tokens;
     return removed.flatMap((at, i) =>
       i % 2 === 0 && at >= start && at < end ? { start: at, end: removed[i + 1]! } : [],

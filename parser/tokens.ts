@@ -1,6 +1,6 @@
 /** Token types and the token list of one statement, as parallel arrays. */
 
-import type { PlainRows } from './plain-rows.ts';
+import type { LiteralInsertRows } from './plain-rows.ts';
 import { decodeSource } from './source.ts';
 
 /** The token types. `TokenList.symbols` distinguishes individual keywords and operators. */
@@ -52,7 +52,7 @@ export interface TokenList {
   /** The source ranges that versioned comments remove, as start, end, start, end …. It is almost always empty. */
   readonly removed: number[];
   /** The rows of an INSERT that were scanned without being tokenized. */
-  plainRows: PlainRows | undefined;
+  plainRows: LiteralInsertRows | undefined;
   /** The memory estimate from `tokenMemory`, and its limit. */
   memoryBytes: number;
   readonly maxMemoryBytes: number;

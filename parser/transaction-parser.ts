@@ -15,7 +15,7 @@ import { ShowParser } from './show-parser.ts';
 import { TOKEN } from './tokens.ts';
 
 const MAX_XID_PART_BYTES = 64;
-const MAX_FORMAT_ID = 2 ** 63;
+const MAX_XID_FORMAT_ID = 2 ** 63;
 
 export abstract class TransactionParser extends ShowParser {
   /* ------------------------------------------------------------------ transactions */
@@ -43,7 +43,7 @@ export abstract class TransactionParser extends ShowParser {
     let asOf: Expression | undefined;
     do {
       if (this.acceptAll('WITH', 'CONSISTENT', 'SNAPSHOT')) consistentSnapshot = true;
-      else if (this.is('READ')) access = this.#access();
+      else if (this.is('READ')) access = this.#parseAccessMode();
       else break;
       if (this.acceptAll('AS', 'OF', 'TIMESTAMP')) asOf = this.expression();
     } while (this.accept(','));
@@ -51,7 +51,7 @@ export abstract class TransactionParser extends ShowParser {
   }
 
   /** Parses READ ONLY or READ WRITE. */
-  #access(): 'read only' | 'read write' {
+  #parseAccessMode(): 'read only' | 'read write' {
     this.expect('READ');
     return this.expectOneOf('ONLY', 'WRITE') === 'ONLY' ? 'read only' : 'read write';
   }
@@ -89,11 +89,11 @@ export abstract class TransactionParser extends ShowParser {
     this.expect('LOCK');
     if (this.acceptAll('INSTANCE', 'FOR', 'BACKUP')) return { kind: 'lock-instance', start, end: this.end };
     this.expectOneOf('TABLES', 'TABLE');
-    const tables: LockTables['tables'] = this.commaList(() => this.#tableLock());
+    const tables: LockTables['tables'] = this.commaList(() => this.#parseTableLock());
     return { kind: 'lock-tables', tables, start, end: this.end };
   }
 
-  #tableLock(): LockTables['tables'][number] {
+  #parseTableLock(): LockTables['tables'][number] {
     const table = this.tableName();
     const hasAs = this.accept('AS');
     const isAlias = hasAs || (this.isIdentifier() && !this.is('LOCAL'));
@@ -116,26 +116,26 @@ export abstract class TransactionParser extends ShowParser {
     this.expect('XA');
     const word = this.expectKeyword('START', 'BEGIN', 'END', 'PREPARE', 'COMMIT', 'ROLLBACK', 'RECOVER');
     const action = word === 'begin' ? 'start' : word;
-    const xid = action === 'recover' ? undefined : this.#xid();
-    return { kind: 'xa', action, xid, option: this.#xaOption(), start, end: this.end };
+    const xid = action === 'recover' ? undefined : this.#parseXid();
+    return { kind: 'xa', action, xid, option: this.#parseXaOption(), start, end: this.end };
   }
 
-  #xaOption(): XaStatement['option'] {
+  #parseXaOption(): XaStatement['option'] {
     if (this.acceptAll('ONE', 'PHASE')) return 'one phase';
     if (this.acceptAll('CONVERT', 'XID')) return 'convert xid';
     if (this.accept('SUSPEND')) return this.acceptAll('FOR', 'MIGRATE') ? 'suspend for migrate' : 'suspend';
     return this.acceptKeyword('JOIN', 'RESUME');
   }
 
-  #xid(): NonNullable<XaStatement['xid']> {
-    const gtrid = this.#xidPart();
-    const bqual = this.accept(',') ? this.#xidPart() : '';
-    const formatId = this.accept(',') ? this.#formatId() : 1;
-    if (formatId > MAX_FORMAT_ID) throw this.unexpected();
+  #parseXid(): NonNullable<XaStatement['xid']> {
+    const gtrid = this.#parseXidPart();
+    const bqual = this.accept(',') ? this.#parseXidPart() : '';
+    const formatId = this.accept(',') ? this.#parseFormatId() : 1;
+    if (formatId > MAX_XID_FORMAT_ID) throw this.unexpected();
     return { gtrid, bqual, formatId };
   }
 
-  #xidPart(): string {
+  #parseXidPart(): string {
     const literal = this.literal();
     if (literal?.kind !== 'string' && literal?.kind !== 'bytes') throw this.unexpected();
     const bytes = Buffer.from(literal.kind === 'bytes' ? literal.bytes : (literal.bytes ?? Buffer.from(literal.value)));
@@ -143,7 +143,7 @@ export abstract class TransactionParser extends ShowParser {
     return bytes.toString('latin1');
   }
 
-  #formatId(): number {
+  #parseFormatId(): number {
     if (this.type === TOKEN.integer) return this.integer();
     const literal = this.literal();
     if (literal?.kind !== 'bytes') throw this.unexpected();
@@ -164,19 +164,19 @@ export abstract class TransactionParser extends ShowParser {
       return this.setRole(start);
     }
     if (this.acceptAll('DEFAULT', 'ROLE')) return this.setDefaultRole(start);
-    if (this.acceptAll('RESOURCE', 'GROUP')) return this.#resourceGroup(start);
-    if (this.is('CONFIG') && !this.peekIs(1, '=') && !this.peekIs(1, ':=')) return this.#config(start);
-    return this.#setTransaction(start) ?? this.#setVariables(start);
+    if (this.acceptAll('RESOURCE', 'GROUP')) return this.#parseResourceGroup(start);
+    if (this.is('CONFIG') && !this.peekIs(1, '=') && !this.peekIs(1, ':=')) return this.#parseSetConfig(start);
+    return this.#parseSetTransaction(start) ?? this.#parseSetVariables(start);
   }
 
-  #resourceGroup(start: number): UtilityStatement {
+  #parseResourceGroup(start: number): UtilityStatement {
     const name = this.is('DEFAULT') ? this.takeIdentifier() : this.identifier();
     const threads = this.accept('FOR') ? this.commaList(() => this.integer()) : [];
     return { kind: 'set-resource-group', name, threads, start, end: this.end };
   }
 
   /** Parses SET CONFIG. The setting's name may contain dots and dashes, and may be quoted. */
-  #config(start: number): UtilityStatement {
+  #parseSetConfig(start: number): UtilityStatement {
     this.expect('CONFIG');
     const target = this.identifierOrText();
     const first = this.start;
@@ -184,10 +184,10 @@ export abstract class TransactionParser extends ShowParser {
     const name = this.source.slice(first, this.end).replaceAll('`', '').trim();
     this.expect('=');
     if (!/^[\w.-]+$/.test(name)) throw this.unexpected();
-    return { kind: 'set-config', target, name, value: this.#value(), start, end: this.end };
+    return { kind: 'set-config', target, name, value: this.#parseAssignedValue(), start, end: this.end };
   }
 
-  #setTransaction(start: number): SetTransaction | undefined {
+  #parseSetTransaction(start: number): SetTransaction | undefined {
     const scoped = this.isAny('GLOBAL', 'SESSION', 'LOCAL') && this.peekIs(1, 'TRANSACTION');
     if (!scoped && !(this.is('TRANSACTION') && !this.peekIs(1, '='))) return undefined;
     const word = this.acceptOneOf('GLOBAL', 'SESSION', 'LOCAL');
@@ -196,74 +196,74 @@ export abstract class TransactionParser extends ShowParser {
     let access: SetTransaction['access'];
     let asOf: Expression | undefined;
     do {
-      if (this.acceptAll('ISOLATION', 'LEVEL')) isolation = this.#isolationLevel();
-      else access = this.#access();
+      if (this.acceptAll('ISOLATION', 'LEVEL')) isolation = this.#parseIsolationLevel();
+      else access = this.#parseAccessMode();
       if (this.acceptAll('AS', 'OF', 'TIMESTAMP')) asOf = this.expression();
     } while (this.accept(','));
     const scope = word === undefined ? undefined : word === 'GLOBAL' ? 'global' : 'session';
     return { kind: 'set-transaction', scope, isolation, access, asOf, start, end: this.end };
   }
 
-  #isolationLevel(): NonNullable<SetTransaction['isolation']> {
+  #parseIsolationLevel(): NonNullable<SetTransaction['isolation']> {
     if (this.acceptAll('REPEATABLE', 'READ')) return 'repeatable read';
     if (this.accept('SERIALIZABLE')) return 'serializable';
     this.expect('READ');
     return this.expectOneOf('COMMITTED', 'UNCOMMITTED') === 'COMMITTED' ? 'read committed' : 'read uncommitted';
   }
 
-  #setVariables(start: number): SetStatement {
+  #parseSetVariables(start: number): SetStatement {
     let scope: VariableScope | undefined;
     const assignments = this.commaList(() => {
       // A scope such as GLOBAL also applies to the following assignments.
       scope = this.variableScope(undefined) ?? scope;
-      return this.#assignment(scope);
+      return this.#parseAssignment(scope);
     });
     return { kind: 'set', assignments, start, end: this.end };
   }
 
-  #assignment(scope: VariableScope | undefined): SetAssignment {
-    if (this.is('NAMES') && !this.peekIs(1, '=') && !this.peekIs(1, ':=')) return this.#names();
+  #parseAssignment(scope: VariableScope | undefined): SetAssignment {
+    if (this.is('NAMES') && !this.peekIs(1, '=') && !this.peekIs(1, ':=')) return this.#parseSetNames();
     if (this.acceptCharset()) {
       this.accept('=');
       // This statement accepts names that no other does, so they are validated when it is executed.
       const isName = this.isIdentifier() || this.type === TOKEN.string;
-      return { kind: 'charset', charset: isName ? this.identifierOrText() : this.#charsetOrDefault() };
+      return { kind: 'charset', charset: isName ? this.identifierOrText() : this.#parseCharsetOrDefault() };
     }
     if (this.type === TOKEN.userVariable) {
       const variable: UserVariable = this.userVariable();
-      this.#equals();
+      this.#expectAssignmentOperator();
       return { kind: 'user-variable', name: variable.name, value: this.expression() };
     }
     if (this.is('@@')) {
       // A name with `@@` is never a variable of a stored program, so it gets an explicit scope.
       const { scope: own = 'session', name } = this.systemVariable();
-      this.#equals();
-      return { kind: 'system-variable', scope: own, name, value: this.#value() };
+      this.#expectAssignmentOperator();
+      return { kind: 'system-variable', scope: own, name, value: this.#parseAssignedValue() };
     }
     if (scope === undefined && this.peekIs(1, '.') && /^(new|old)$/i.test(this.tokenText)) {
       const row = this.identifier();
       this.expect('.');
       const column = this.identifier();
-      this.#equals();
+      this.#expectAssignmentOperator();
       return { kind: 'row-variable', row, column, value: this.expression() };
     }
     const name = this.systemVariableName();
-    this.#equals();
-    return { kind: 'system-variable', scope, name, value: this.#value() };
+    this.#expectAssignmentOperator();
+    return { kind: 'system-variable', scope, name, value: this.#parseAssignedValue() };
   }
 
-  #equals(): void {
+  #expectAssignmentOperator(): void {
     if (!this.accept(':=')) this.expect('=');
   }
 
-  #names(): SetAssignment {
+  #parseSetNames(): SetAssignment {
     this.expect('NAMES');
-    const charset = this.#charsetOrDefault();
+    const charset = this.#parseCharsetOrDefault();
     const collation = this.accept('COLLATE') && !this.accept('DEFAULT') ? this.collationName() : undefined;
     return { kind: 'names', charset, collation };
   }
 
-  #charsetOrDefault(): string | undefined {
+  #parseCharsetOrDefault(): string | undefined {
     return this.accept('DEFAULT') ? undefined : this.charsetName();
   }
 
@@ -271,23 +271,23 @@ export abstract class TransactionParser extends ShowParser {
    * Parses DEFAULT, one of the keywords ON, ALL, BINARY, ROW and SYSTEM, or an expression. A bare name becomes a
    * string.
    */
-  #value(): Expression | 'default' {
+  #parseAssignedValue(): Expression | 'default' {
     if (this.is('DEFAULT') && !this.peekIs(1, '(')) {
       this.index++;
       return 'default';
     }
     const { start } = this;
     if (this.isAny('ON', 'ALL', 'BINARY', 'ROW', 'SYSTEM') && this.#endsValue(this.index + 1))
-      return this.#wordValue(start);
+      return this.#parseWordValue(start);
     const isBareWord = this.type === TOKEN.word && this.#endsValue(this.index + 1);
-    return isBareWord ? this.#wordValue(start) : this.expression();
+    return isBareWord ? this.#parseWordValue(start) : this.expression();
   }
 
   #endsValue(index: number): boolean {
     return this.tokens.symbols[index] === ',' || this.tokens.types[index] === TOKEN.end;
   }
 
-  #wordValue(start: number): Expression {
+  #parseWordValue(start: number): Expression {
     const value = this.takeIdentifier().name;
     const { end } = this;
     return { kind: 'string', value, national: false, charset: undefined, bytes: undefined, slot: -1, start, end };

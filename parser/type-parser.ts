@@ -36,7 +36,7 @@ const REAL_TYPES = new Map<string, DataTypeName>([
 ]);
 
 /** Types with an optional length and nothing else. */
-const LENGTH_TYPES = new Map<string, DataTypeName>([
+const TYPES_WITH_LENGTH = new Map<string, DataTypeName>([
   ['BIT', 'bit'],
   ['YEAR', 'year'],
   ['DATE', 'date'],
@@ -98,35 +98,35 @@ export class TypeParser extends LiteralParser {
   /** Parses a column's type with its attributes, up to the column options. */
   protected dataType(): DataType {
     if (this.is('VECTOR')) return plainType('vector', this.vectorDimension('vector-type'));
-    if (this.#acceptBeforeVector('LONGBLOB'))
+    if (this.#acceptVectorFallbackType('LONGBLOB'))
       return { ...plainType('vector', this.vectorDimension()), followsBlob: true };
     const word = this.symbol;
     const integer = INTEGER_TYPES.get(word);
     if (integer !== undefined) {
       this.index++;
       const length = this.optionalLength();
-      return this.#numeric(integer, length, undefined);
+      return this.#parseNumeric(integer, length, undefined);
     }
     const real = REAL_TYPES.get(word);
-    if (real !== undefined) return this.#realType(real, word);
-    const sized = LENGTH_TYPES.get(word);
+    if (real !== undefined) return this.#parseRealType(real, word);
+    const sized = TYPES_WITH_LENGTH.get(word);
     if (sized !== undefined) {
       this.index++;
       const type = plainType(sized, this.optionalLength());
-      return sized === 'year' ? { ...type, ...this.#signs() } : type;
+      return sized === 'year' ? { ...type, ...this.#parseUnsignedZerofill() } : type;
     }
     const text = TEXT_TYPES.get(word);
-    if (text !== undefined) return this.#textType(text);
+    if (text !== undefined) return this.#parseTextType(text);
     const spatial = SPATIAL_TYPES.get(word);
     if (spatial !== undefined) {
       this.index++;
       return plainType(spatial, undefined);
     }
-    return this.#otherType();
+    return this.#parseOtherType();
   }
 
   /** The binlog has a type that MySQL 8.0 knows, followed by VECTOR in a comment that only Shoal executes. */
-  #acceptBeforeVector(type: 'LONGBLOB' | 'BINARY'): boolean {
+  #acceptVectorFallbackType(type: 'LONGBLOB' | 'BINARY'): boolean {
     return this.peekIs(1, 'VECTOR') && !this.peekIs(2, ':') && this.accept(type);
   }
 
@@ -140,11 +140,11 @@ export class TypeParser extends LiteralParser {
     return this.optionalLength();
   }
 
-  #numeric(name: DataTypeName, length: number | undefined, scale: number | undefined): DataType {
-    return { ...plainType(name, length), scale, ...this.#signs() };
+  #parseNumeric(name: DataTypeName, length: number | undefined, scale: number | undefined): DataType {
+    return { ...plainType(name, length), scale, ...this.#parseUnsignedZerofill() };
   }
 
-  #signs(): { readonly unsigned: boolean; readonly zerofill: boolean } {
+  #parseUnsignedZerofill(): { readonly unsigned: boolean; readonly zerofill: boolean } {
     let unsigned = false;
     let zerofill = false;
     for (;;) {
@@ -155,27 +155,31 @@ export class TypeParser extends LiteralParser {
     return { unsigned: unsigned || zerofill, zerofill };
   }
 
-  #realType(name: DataTypeName, word: string): DataType {
+  #parseRealType(name: DataTypeName, word: string): DataType {
     this.index++;
     if (name === 'double') this.accept('PRECISION');
     const real = word === 'REAL' && this.mode.realAsFloat ? 'float' : name;
-    const { length, scale } = this.#optionalPrecision();
+    const { length, scale } = this.#parseOptionalPrecision();
     const bits = real === 'float' && scale === undefined ? length : undefined;
     // The precision exceeds that of DOUBLE. It is rejected later, where the column's name is known for the error
     // message.
-    if (bits !== undefined && bits > 53) return this.#numeric(real, bits, undefined);
+    if (bits !== undefined && bits > 53) return this.#parseNumeric(real, bits, undefined);
     const isWide = bits !== undefined && bits > 24;
-    return this.#numeric(isWide ? 'double' : real, real === 'float' && scale === undefined ? undefined : length, scale);
+    return this.#parseNumeric(
+      isWide ? 'double' : real,
+      real === 'float' && scale === undefined ? undefined : length,
+      scale,
+    );
   }
 
-  #textType(name: DataTypeName): DataType {
+  #parseTextType(name: DataTypeName): DataType {
     this.index++;
     const varying = name === 'char' && this.accept('VARYING');
     const length = this.optionalLength();
     return { ...plainType(varying ? 'varchar' : name, length), ...this.charsetAttributes() };
   }
 
-  #otherType(): DataType {
+  #parseOtherType(): DataType {
     switch (this.symbol) {
       case 'BOOL':
       case 'BOOLEAN':
@@ -187,19 +191,19 @@ export class TypeParser extends LiteralParser {
       case 'NATIONAL':
       case 'NCHAR':
       case 'NVARCHAR':
-        return this.#nationalType();
+        return this.#parseNationalType();
       case 'LONG':
-        return this.#longType();
+        return this.#parseLongType();
       case 'ENUM':
       case 'SET':
-        return this.#enumType(this.symbol === 'ENUM' ? 'enum' : 'set');
+        return this.#parseEnumType(this.symbol === 'ENUM' ? 'enum' : 'set');
       default:
         throw this.unexpected();
     }
   }
 
   /** Parses NATIONAL CHAR, NATIONAL VARCHAR, NCHAR, NCHAR VARYING, NVARCHAR and their synonyms. */
-  #nationalType(): DataType {
+  #parseNationalType(): DataType {
     const first = this.expectOneOf('NATIONAL', 'NCHAR', 'NVARCHAR');
     let varying = first === 'NVARCHAR';
     if (first === 'NATIONAL') {
@@ -213,7 +217,7 @@ export class TypeParser extends LiteralParser {
   }
 
   /** LONG, LONG VARCHAR, LONG CHAR VARYING are mediumtext; LONG VARBINARY is mediumblob. */
-  #longType(): DataType {
+  #parseLongType(): DataType {
     this.expect('LONG');
     if (this.accept('VARBINARY')) return plainType('mediumblob', undefined);
     if (this.acceptOneOf('CHAR', 'CHARACTER') !== undefined) this.expect('VARYING');
@@ -221,7 +225,7 @@ export class TypeParser extends LiteralParser {
     return { ...plainType('mediumtext', undefined), ...this.charsetAttributes() };
   }
 
-  #enumType(name: 'enum' | 'set'): DataType {
+  #parseEnumType(name: 'enum' | 'set'): DataType {
     this.index++;
     const elements = this.listInParentheses(() => this.textOrBytes());
     return { ...plainType(name, undefined), elements, ...this.charsetAttributes() };
@@ -276,7 +280,7 @@ export class TypeParser extends LiteralParser {
   }
 
   /** Parses an optional (n) or (n, m). */
-  #optionalPrecision(): { readonly length: number | undefined; readonly scale: number | undefined } {
+  #parseOptionalPrecision(): { readonly length: number | undefined; readonly scale: number | undefined } {
     if (!this.accept('(')) return { length: undefined, scale: undefined };
     const length = this.integer();
     const scale = this.accept(',') ? this.integer() : undefined;
@@ -285,13 +289,13 @@ export class TypeParser extends LiteralParser {
   }
 
   protected castType(): CastType {
-    const type = this.#castBase();
+    const type = this.#parseBaseCastType();
     return this.accept('ARRAY') ? { ...type, array: true } : type;
   }
 
-  #castBase(): CastType {
+  #parseBaseCastType(): CastType {
     if (this.is('VECTOR')) return plainCast('vector', this.vectorDimension('vector-cast'));
-    if (this.#acceptBeforeVector('BINARY')) return plainCast('vector', this.vectorDimension());
+    if (this.#acceptVectorFallbackType('BINARY')) return plainCast('vector', this.vectorDimension());
     const word = this.symbol;
     const name = CAST_TYPES.get(word) ?? SPATIAL_TYPES.get(word);
     if (name !== undefined) {
@@ -304,7 +308,7 @@ export class TypeParser extends LiteralParser {
       this.acceptOneOf('INT', 'INTEGER');
       return plainCast(word === 'SIGNED' ? 'signed' : 'unsigned');
     }
-    if (this.acceptOneOf('DECIMAL', 'DEC', 'NUMERIC') !== undefined) return this.#decimalCast();
+    if (this.acceptOneOf('DECIMAL', 'DEC', 'NUMERIC') !== undefined) return this.#parseDecimalCast();
     if (this.accept('NCHAR')) {
       return { ...plainCast('char', this.optionalLength()), charset: 'utf8mb3' };
     }
@@ -315,8 +319,8 @@ export class TypeParser extends LiteralParser {
     return { ...plainCast('char', length), charset: national ? 'utf8mb3' : charset, binaryCollation };
   }
 
-  #decimalCast(): CastType {
-    const { length, scale } = this.#optionalPrecision();
+  #parseDecimalCast(): CastType {
+    const { length, scale } = this.#parseOptionalPrecision();
     return plainCast('decimal', length, scale);
   }
 

@@ -7,7 +7,8 @@ const MASK = 'xxxxxx';
 /** These are masked wherever they occur, even in a URL that is put together from several strings. */
 const CREDENTIALS = /([?&](?:access|secret[-_]access|sse[-_]kms)[-_]key(?:[-_]id)?=|[?&]session[-_]token=)[^&'"\s]*/gi;
 /** In a backup URL, every other parameter is masked, because it may be a misspelled credential. */
-const HARMLESS = /^(endpoint|region|provider|force[-_]path[-_]style|storage[-_]class|sse|acl)=[\w.:/%[\]-]*$/i;
+const NON_SECRET_PARAMETERS =
+  /^(endpoint|region|provider|force[-_]path[-_]style|storage[-_]class|sse|acl)=[\w.:/%[\]-]*$/i;
 const STORAGE_URL = /\b(k?s3[an]?|gc?s|oss|azure|azblob):\//i;
 const BACKUP_STATEMENT =
   /\b(BACKUP|RESTORE)\s+(DATABASES?|SCHEMA|TABLES?|LOGS?|POINT)\b|^\s*(SHOW\s+)?(BACKUPS?|RESTORES?)\b/i;
@@ -23,7 +24,9 @@ export function withoutSecrets(text: string, statement = text): string {
 
 function maskedUrl(url: string): string {
   const plain = url.replace(/([?&])([^?&]+)/g, (whole, separator: string, parameter: string) =>
-    HARMLESS.test(parameter) ? whole : `${separator}${/^\s*[\w-]+=(?=[^=])/.exec(parameter)?.[0] ?? ''}${MASK}`,
+    NON_SECRET_PARAMETERS.test(parameter)
+      ? whole
+      : `${separator}${/^\s*[\w-]+=(?=[^=])/.exec(parameter)?.[0] ?? ''}${MASK}`,
   );
   // A secret before the host may contain any character, so the original text tells whether there is one.
   const start = /^[^?&]*?:\/+/.exec(url)?.[0];

@@ -21,15 +21,15 @@ export function* treeNodes(root: unknown, enters?: (node: TreeNode) => boolean):
   }
 }
 
-type KnownNode = Expression | BaseTable;
+type ExpressionOrTableNode = Expression | BaseTable;
 
 /** Returns the nodes of one kind, in the order of `treeNodes`. */
-export function nodesOfKind<Kind extends KnownNode['kind']>(
+export function nodesOfKind<Kind extends ExpressionOrTableNode['kind']>(
   root: unknown,
   kind: Kind,
   enters?: (node: TreeNode) => boolean,
-): Extract<KnownNode, { readonly kind: Kind }>[] {
-  const found: Extract<KnownNode, { readonly kind: Kind }>[] = [];
+): Extract<ExpressionOrTableNode, { readonly kind: Kind }>[] {
+  const found: Extract<ExpressionOrTableNode, { readonly kind: Kind }>[] = [];
   for (const node of treeNodes(root, enters)) if (node.kind === kind) found.push(node as (typeof found)[number]);
   return found;
 }

@@ -6,7 +6,7 @@
 import { assert } from '../base/index.ts';
 import type { RaftEvent, Trace } from './events.ts';
 import type { Storage } from './log/storage.ts';
-import { NONE } from './message.ts';
+import { NO_NODE_ID } from './message.ts';
 import type { Raft } from './raft.ts';
 
 /**
@@ -92,7 +92,7 @@ export function completeConfig(config: Config, trace: Trace | undefined): FullCo
     stepDownOnRemoval: config.stepDownOnRemoval ?? false,
     trace,
   };
-  assert(Number.isSafeInteger(full.id) && full.id !== NONE, 'a node id is a non-zero safe integer');
+  assert(Number.isSafeInteger(full.id) && full.id !== NO_NODE_ID, 'a node id is a non-zero safe integer');
   assert(full.heartbeatTick > 0, 'heartbeatTick must be greater than 0');
   assert(full.electionTick > full.heartbeatTick, 'electionTick must be greater than heartbeatTick');
   assert(full.maxInflightMsgs > 0, 'maxInflightMsgs must be greater than 0');

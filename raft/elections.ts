@@ -14,11 +14,11 @@ import {
   isTransferContext,
   type Message,
   type MessageType,
-  NONE,
+  NO_NODE_ID,
   type StateType,
 } from './message.ts';
 import type { Outbox } from './outbox.ts';
-import { isVoter, jointIds } from './quorum/quorum.ts';
+import { isVoter, jointVoterIds } from './quorum/quorum.ts';
 import type { Replication } from './replication.ts';
 import type { Progress } from './tracker/progress.ts';
 import type { ProgressTracker } from './tracker/tracker.ts';
@@ -52,9 +52,9 @@ export class Elections {
   readonly #node: ElectingNode;
   readonly #config: ElectionConfig;
   /** The target of the running leader transfer, or NONE. The leader drops proposals during a transfer. */
-  leadTransferee = NONE;
+  leadTransferee = NO_NODE_ID;
   /** Ticks since the last message of a leader (followers) or the last quorum check (leaders). */
-  #elapsed = 0;
+  #electionElapsedTicks = 0;
   #randomizedTimeout = 0;
 
   constructor(node: ElectingNode, config: ElectionConfig) {
@@ -67,9 +67,9 @@ export class Elections {
   /** Resets the votes, the transfer and the randomized timeout for a new term or role. */
   restart(): void {
     const { electionTick } = this.#config;
-    this.#elapsed = 0;
+    this.#electionElapsedTicks = 0;
     this.#randomizedTimeout = electionTick + this.#config.randomBelow(electionTick);
-    this.leadTransferee = NONE;
+    this.leadTransferee = NO_NODE_ID;
     this.#node.tracker.resetVotes();
   }
 
@@ -80,39 +80,39 @@ export class Elections {
 
   /** Advances the election clock. On a timeout, a follower campaigns and a leader checks its quorum. */
   tick(): void {
-    this.#elapsed += 1;
+    this.#electionElapsedTicks += 1;
     if (this.#node.state === 'StateLeader') this.#tickLeader();
     else this.#tickFollower();
   }
 
   /** Advances the clock without acting on a timeout. */
   tickQuiesced(): void {
-    this.#elapsed += 1;
+    this.#electionElapsedTicks += 1;
   }
 
   /** Resets the election clock after a message from the leader. */
   heardFromLeader(): void {
-    this.#elapsed = 0;
+    this.#electionElapsedTicks = 0;
   }
 
   #tickFollower(): void {
-    if (this.#elapsed < this.#randomizedTimeout || !this.#promotable()) return;
-    this.#elapsed = 0;
+    if (this.#electionElapsedTicks < this.#randomizedTimeout || !this.#promotable()) return;
+    this.#electionElapsedTicks = 0;
     this.campaign();
   }
 
   #tickLeader(): void {
-    if (this.#elapsed < this.#config.electionTick) return;
-    this.#elapsed = 0;
+    if (this.#electionElapsedTicks < this.#config.electionTick) return;
+    this.#electionElapsedTicks = 0;
     if (this.#config.checkQuorum) this.#checkQuorum();
-    this.leadTransferee = NONE;
+    this.leadTransferee = NO_NODE_ID;
   }
 
   #checkQuorum(): void {
     const { id: own, term, tracker } = this.#node;
     if (!tracker.quorumActive()) {
       this.#config.trace?.({ kind: 'quorum-lost' });
-      this.#node.becomeFollower(term, NONE);
+      this.#node.becomeFollower(term, NO_NODE_ID);
     }
     for (const [id, progress] of tracker.progress) {
       if (id !== own) progress.recentActive = false;
@@ -158,7 +158,7 @@ export class Elections {
     const request: MessageType = isPreVote ? 'MsgPreVote' : 'MsgVote';
     const termSought = isPreVote ? term + 1 : term;
     const last = log.lastEntryId;
-    for (const id of jointIds(tracker.deciding)) {
+    for (const id of jointVoterIds(tracker.deciding)) {
       if (id === own) {
         // This node's own vote counts only once it is durable, like any other.
         outbox.answerVote(isPreVote ? 'MsgPreVoteResp' : 'MsgVoteResp', id, termSought, 'granted');
@@ -182,7 +182,7 @@ export class Elections {
     const result = tracker.electionResult();
     this.#config.trace?.({ kind: 'vote-counted', message });
     if (result === 'VoteLost') {
-      this.#node.becomeFollower(term, NONE);
+      this.#node.becomeFollower(term, NO_NODE_ID);
     } else if (result === 'VoteWon') {
       if (state === 'StatePreCandidate') {
         this.#requestVotes('election');
@@ -201,9 +201,13 @@ export class Elections {
    */
   ignores(request: Message): boolean {
     const { checkQuorum, electionTick } = this.#config;
-    const isInLease = checkQuorum && this.#node.lead !== NONE && this.#elapsed < electionTick;
+    const isInLease = checkQuorum && this.#node.lead !== NO_NODE_ID && this.#electionElapsedTicks < electionTick;
     if (!isInLease || isTransferContext(request.context)) return false;
-    this.#config.trace?.({ kind: 'vote-during-lease', message: request, remainingTicks: electionTick - this.#elapsed });
+    this.#config.trace?.({
+      kind: 'vote-during-lease',
+      message: request,
+      remainingTicks: electionTick - this.#electionElapsedTicks,
+    });
     return true;
   }
 
@@ -214,7 +218,8 @@ export class Elections {
   voteRequested(request: Message): void {
     const { term, vote, lead, log, outbox } = this.#node;
     const isPreVote = request.type === 'MsgPreVote';
-    const canVote = vote === request.from || (vote === NONE && lead === NONE) || (isPreVote && request.term > term);
+    const canVote =
+      vote === request.from || (vote === NO_NODE_ID && lead === NO_NODE_ID) || (isPreVote && request.term > term);
     if (!canVote || !log.isUpToDate({ term: request.logTerm, index: request.index })) {
       this.reject(request);
       return;
@@ -222,7 +227,7 @@ export class Elections {
     this.#config.trace?.({ kind: 'vote-granted', message: request });
     outbox.answerVote(isPreVote ? 'MsgPreVoteResp' : 'MsgVoteResp', request.from, request.term, 'granted');
     if (isPreVote) return;
-    this.#elapsed = 0;
+    this.#electionElapsedTicks = 0;
     this.#node.vote = request.from;
   }
 
@@ -242,16 +247,16 @@ export class Elections {
       this.#config.trace?.({ kind: 'transfer-ignored', peer: transferee });
       return;
     }
-    if (this.leadTransferee !== NONE) {
+    if (this.leadTransferee !== NO_NODE_ID) {
       this.#config.trace?.({ kind: 'transfer-aborted', peer: this.leadTransferee });
-      this.leadTransferee = NONE;
+      this.leadTransferee = NO_NODE_ID;
     }
     if (transferee === own) {
       this.#config.trace?.({ kind: 'transfer-ignored', peer: transferee });
       return;
     }
     this.#config.trace?.({ kind: 'transfer-started', peer: transferee });
-    this.#elapsed = 0;
+    this.#electionElapsedTicks = 0;
     this.leadTransferee = transferee;
     if (progress.match === log.lastIndex) {
       this.#sendTimeoutNow(transferee);
@@ -275,7 +280,7 @@ export class Elections {
 
   /** Aborts the transfer if a membership change has removed the transferee from the voters. */
   recheckTransferee(): void {
-    if (this.leadTransferee === NONE) return;
-    if (!isVoter(this.#node.tracker.config.voters, this.leadTransferee)) this.leadTransferee = NONE;
+    if (this.leadTransferee === NO_NODE_ID) return;
+    if (!isVoter(this.#node.tracker.config.voters, this.leadTransferee)) this.leadTransferee = NO_NODE_ID;
   }
 }

@@ -37,8 +37,8 @@ export {
   isVoter,
   type JointConfig,
   jointCommittedIndex,
-  jointIds,
   jointVoteResult,
+  jointVoterIds,
   majorityCommittedIndex,
   majorityVoteResult,
 } from './quorum/quorum.ts';

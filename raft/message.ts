@@ -8,7 +8,7 @@
 
 import { uvarintLength } from '../base/index.ts';
 
-export const NONE = 0;
+export const NO_NODE_ID = 0;
 
 /** The `to` of MsgStorageAppend and `from` of MsgStorageAppendResp: the host's log writer. Never on the wire. */
 export const LOCAL_APPEND_THREAD = Number.MAX_SAFE_INTEGER;
@@ -152,7 +152,7 @@ export function blankMessage(type: MessageType, to: number, from: number, term: 
 
 /** Returns a message whose absent fields have their zero value. It is meant for decoders and tests. */
 export function newMessage(type: MessageType, to: number, fields: Partial<Message>): Message {
-  return Object.assign(blankMessage(type, to, NONE, 0), fields);
+  return Object.assign(blankMessage(type, to, NO_NODE_ID, 0), fields);
 }
 
 /** Returns an entry to propose. The leader assigns its term and index. */

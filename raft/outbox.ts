@@ -9,10 +9,10 @@ import { blankMessage, type Message, type MessageDraft, type MessageType } from 
 export class Outbox {
   messages: Message[] = [];
   messagesAfterAppend: Message[] = [];
-  readonly #id: number;
+  readonly #nodeId: number;
 
   constructor(id: number) {
-    this.#id = id;
+    this.#nodeId = id;
   }
 
   get isEmpty(): boolean {
@@ -21,11 +21,11 @@ export class Outbox {
 
   /** Returns a message from this node, which the caller fills in and posts. */
   draft(type: MessageType, to: number, term: number): MessageDraft {
-    return blankMessage(type, to, this.#id, term);
+    return blankMessage(type, to, this.#nodeId, term);
   }
 
   post(message: Message): void {
-    assert(message.to !== this.#id, 'a node may send only acknowledgements to itself');
+    assert(message.to !== this.#nodeId, 'a node may send only acknowledgements to itself');
     this.messages.push(message);
   }
 

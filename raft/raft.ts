@@ -35,7 +35,7 @@ import {
   isEmptyHardState,
   isFromLeader,
   type Message,
-  NONE,
+  NO_NODE_ID,
   newEntry,
   payloadsSize,
   type Snapshot,
@@ -57,8 +57,8 @@ export class Raft {
   readonly tracker: ProgressTracker;
   term = 0;
   /** The candidate that this node voted for in its term. */
-  vote = NONE;
-  lead = NONE;
+  vote = NO_NODE_ID;
+  lead = NO_NODE_ID;
   state: StateType = 'StateFollower';
   /** An upper bound on the index of the last conf change. No other may be proposed until this index is applied. */
   pendingConfIndex = 0;
@@ -86,14 +86,14 @@ export class Raft {
     this.log = new RaftLog(config.storage, config.maxCommittedSizePerReady, config.trace);
     this.tracker = new ProgressTracker();
     const { hardState, confState } = config.storage.initialState();
-    this.#switchToMembership(restoreMembership(confState, this.#changeContext()));
+    this.#switchToMembership(restoreMembership(confState, this.#newMemberContext()));
     if (!isEmptyHardState(hardState)) this.#loadState(hardState);
     if (config.applied > 0) {
       // Applied entries are committed, even if that commit index was never persisted.
       this.log.commitTo(config.applied);
       this.log.appliedTo(config.applied, 0);
     }
-    this.becomeFollower(this.term, NONE);
+    this.becomeFollower(this.term, NO_NODE_ID);
     this.#trace?.({ kind: 'started' });
   }
 
@@ -130,10 +130,10 @@ export class Raft {
         return 'ok';
       case 'MsgStorageAppendResp':
         if (message.index !== 0) this.log.stableTo({ term: message.logTerm, index: message.index });
-        if (message.snapshot !== undefined) this.#appliedSnapshot(message.snapshot);
+        if (message.snapshot !== undefined) this.#onSnapshotApplied(message.snapshot);
         return 'ok';
       case 'MsgStorageApplyResp':
-        this.#appliedEntries(message.entries);
+        this.#onEntriesApplied(message.entries);
         return 'ok';
       default:
         if (this.state === 'StateLeader') return this.#stepLeader(message);
@@ -149,9 +149,9 @@ export class Raft {
     if (this.state !== 'StateFollower') return;
     if (this.#config.readOnlyOption === 'leaseBased') {
       this.#trace?.({ kind: 'leader-kept-for-lease' });
-    } else if (this.lead !== NONE) {
+    } else if (this.lead !== NO_NODE_ID) {
       this.#trace?.({ kind: 'leader-forgotten' });
-      this.lead = NONE;
+      this.lead = NO_NODE_ID;
     }
   }
 
@@ -168,7 +168,7 @@ export class Raft {
   /** Applies a committed conf change. */
   applyConfChange(change: ConfChange | ConfChangeV2): ConfState {
     const v2 = asConfChangeV2(change);
-    const outcome = changeMembership(this.tracker, this.#changeContext(), protocolOf(v2), v2.changes);
+    const outcome = changeMembership(this.tracker, this.#newMemberContext(), protocolOf(v2), v2.changes);
     if (typeof outcome === 'string') assert(false, `a committed conf change is invalid: ${outcome}`);
     return this.#switchToMembership(outcome);
   }
@@ -182,7 +182,7 @@ export class Raft {
     const fromFuture = message.type === 'MsgPreVote' || (message.type === 'MsgPreVoteResp' && !message.reject);
     if (fromFuture) return true;
     this.#trace?.({ kind: 'higher-term', message });
-    this.becomeFollower(message.term, isFromLeader(message) ? message.from : NONE);
+    this.becomeFollower(message.term, isFromLeader(message) ? message.from : NO_NODE_ID);
     return true;
   }
 
@@ -203,7 +203,7 @@ export class Raft {
         this.#trace?.({ kind: 'lower-term', message });
       }
       // A snapshot holds committed state, regardless of the term.
-      if (message.snapshot !== undefined) this.#appliedSnapshot(message.snapshot);
+      if (message.snapshot !== undefined) this.#onSnapshotApplied(message.snapshot);
     } else {
       this.#trace?.({ kind: 'lower-term', message });
     }
@@ -222,12 +222,12 @@ export class Raft {
 
   // Roles
 
-  #reset(term: number): void {
+  #resetForTerm(term: number): void {
     if (this.term !== term) {
       this.term = term;
-      this.vote = NONE;
+      this.vote = NO_NODE_ID;
     }
-    this.lead = NONE;
+    this.lead = NO_NODE_ID;
     this.#heartbeatElapsed = 0;
     this.elections.restart();
     const last = this.log.lastIndex;
@@ -244,7 +244,7 @@ export class Raft {
   }
 
   becomeFollower(term: number, lead: number): void {
-    this.#reset(term);
+    this.#resetForTerm(term);
     this.lead = lead;
     this.state = 'StateFollower';
     this.#trace?.({ kind: 'role-changed' });
@@ -253,14 +253,14 @@ export class Raft {
   becomePreCandidate(): void {
     assert(this.state !== 'StateLeader', 'a leader must step down before it campaigns');
     this.tracker.resetVotes();
-    this.lead = NONE;
+    this.lead = NO_NODE_ID;
     this.state = 'StatePreCandidate';
     this.#trace?.({ kind: 'role-changed' });
   }
 
   becomeCandidate(): void {
     assert(this.state !== 'StateLeader', 'a leader must step down before it campaigns');
-    this.#reset(this.term + 1);
+    this.#resetForTerm(this.term + 1);
     this.vote = this.id;
     this.state = 'StateCandidate';
     this.#trace?.({ kind: 'role-changed' });
@@ -268,7 +268,7 @@ export class Raft {
 
   becomeLeader(): void {
     assert(this.state !== 'StateFollower', 'a follower must campaign before it leads');
-    this.#reset(this.term);
+    this.#resetForTerm(this.term);
     this.lead = this.id;
     this.state = 'StateLeader';
     const self = this.tracker.get(this.id);
@@ -326,7 +326,7 @@ export class Raft {
         this.#handleSnapshot(message);
         return 'ok';
       case 'MsgTransferLeader':
-        if (this.lead === NONE) {
+        if (this.lead === NO_NODE_ID) {
           this.#trace?.({ kind: 'message-dropped', message });
         } else {
           this.outbox.forward(message, this.lead, this.term);
@@ -338,7 +338,7 @@ export class Raft {
         this.elections.campaign('transfer');
         return 'ok';
       case 'MsgReadIndex':
-        if (this.lead === NONE) {
+        if (this.lead === NO_NODE_ID) {
           this.#trace?.({ kind: 'message-dropped', message });
           return 'readDropped';
         }
@@ -353,8 +353,8 @@ export class Raft {
   }
 
   #forwardProposal(message: Message): StepOutcome {
-    if (this.lead === NONE || this.#config.disableProposalForwarding) {
-      this.#trace?.({ kind: 'proposal-dropped', reason: this.lead === NONE ? 'no-leader' : 'not-leader' });
+    if (this.lead === NO_NODE_ID || this.#config.disableProposalForwarding) {
+      this.#trace?.({ kind: 'proposal-dropped', reason: this.lead === NO_NODE_ID ? 'no-leader' : 'not-leader' });
       return 'proposalDropped';
     }
     this.outbox.forward(message, this.lead, 0);
@@ -409,7 +409,7 @@ export class Raft {
       return false;
     }
     this.log.restore(snapshot);
-    this.#switchToMembership(restoreMembership(confState, this.#changeContext()));
+    this.#switchToMembership(restoreMembership(confState, this.#newMemberContext()));
     return true;
   }
 
@@ -447,7 +447,7 @@ export class Raft {
     assert(proposed.length > 0, 'a proposal must have an entry');
     if (this.tracker.get(this.id) === undefined) return 'proposalDropped';
     const { leadTransferee } = this.elections;
-    if (leadTransferee !== NONE) {
+    if (leadTransferee !== NO_NODE_ID) {
       this.#trace?.({ kind: 'proposal-dropped', reason: 'transferring' });
       return 'proposalDropped';
     }
@@ -508,19 +508,19 @@ export class Raft {
 
   // Applying and membership
 
-  #appliedEntries(entries: readonly Entry[]): void {
+  #onEntriesApplied(entries: readonly Entry[]): void {
     const last = entries.at(-1);
     if (last === undefined) return;
-    this.#appliedTo(last.index, entriesSize(entries));
+    this.#advanceAppliedIndex(last.index, entriesSize(entries));
     this.#uncommittedSize = Math.max(this.#uncommittedSize - payloadsSize(entries), 0);
   }
 
-  #appliedSnapshot(snapshot: Snapshot): void {
+  #onSnapshotApplied(snapshot: Snapshot): void {
     this.log.stableSnapshotTo(snapshot.index);
-    this.#appliedTo(snapshot.index, 0);
+    this.#advanceAppliedIndex(snapshot.index, 0);
   }
 
-  #appliedTo(index: number, size: number): void {
+  #advanceAppliedIndex(index: number, size: number): void {
     const applied = Math.max(index, this.log.applied);
     this.log.appliedTo(applied, size);
     const leaves = this.tracker.config.autoLeave && applied >= this.pendingConfIndex && this.state === 'StateLeader';
@@ -531,7 +531,7 @@ export class Raft {
     this.#trace?.({ kind: outcome === 'ok' ? 'leaving-joint' : 'leaving-joint-postponed' });
   }
 
-  #changeContext(): ChangeContext {
+  #newMemberContext(): ChangeContext {
     return { limits: this.#config, lastIndex: this.log.lastIndex };
   }
 
@@ -542,7 +542,7 @@ export class Raft {
     if (this.state !== 'StateLeader') return confState;
     const self = membership.progress.get(this.id);
     if (self === undefined || self.isLearner) {
-      if (this.#config.stepDownOnRemoval) this.becomeFollower(this.term, NONE);
+      if (this.#config.stepDownOnRemoval) this.becomeFollower(this.term, NO_NODE_ID);
       return confState;
     }
     if (this.maybeCommit()) this.replication.broadcastAppend();

@@ -24,7 +24,7 @@ import {
   LOCAL_APPLY_THREAD,
   type Message,
   NO_MESSAGES,
-  NONE,
+  NO_NODE_ID,
   newEntry,
   newMessage,
   type ReadState,
@@ -38,7 +38,7 @@ import type { Progress } from './tracker/progress.ts';
 import type { TrackerConfig } from './tracker/tracker.ts';
 
 function newReadRequest(context: Uint8Array): Message {
-  return newMessage('MsgReadIndex', NONE, { entries: [newEntry('EntryNormal', context)] });
+  return newMessage('MsgReadIndex', NO_NODE_ID, { entries: [newEntry('EntryNormal', context)] });
 }
 
 const NO_READS: readonly ReadState[] = Object.freeze([]);
@@ -63,7 +63,7 @@ export class RawNode {
   #previousLead: number;
   #previousState: SoftState['raftState'];
   #previousHardState: HardState;
-  #stepsOnAdvance: Message[] = [];
+  #messagesToStepOnAdvance: Message[] = [];
 
   /** Throws AssertionError if the configuration or the stored state is inconsistent. */
   constructor(config: Config) {
@@ -164,7 +164,7 @@ export class RawNode {
    * dropped in the meantime.
    */
   transferLeader(transferee: number): void {
-    this.#raft.step(newMessage('MsgTransferLeader', NONE, { from: transferee }));
+    this.#raft.step(newMessage('MsgTransferLeader', NO_NODE_ID, { from: transferee }));
   }
 
   /** The target of the running leader transfer, or 0. */
@@ -311,7 +311,7 @@ export class RawNode {
 
   /** Returns all pending work. The host is then responsible for it; see `Ready`. */
   ready(): Ready {
-    assert(this.#stepsOnAdvance.length === 0, 'the previous Ready has not been advanced');
+    assert(this.#messagesToStepOnAdvance.length === 0, 'the previous Ready has not been advanced');
     const raft = this.#raft;
     const { log } = raft;
     raft.replication.sendDueAppends();
@@ -328,8 +328,8 @@ export class RawNode {
     const { messages } = raft.outbox;
     let messagesAfterAppend = NO_MESSAGES;
     if (this.#asyncStorageWrites) this.#addStorageMessages(messages, entries, committedEntries, hardState, snapshot);
-    else messagesAfterAppend = this.#keepOwnMessages(committedEntries, snapshot);
-    this.#accept(softState, hardState, committedEntries);
+    else messagesAfterAppend = this.#deferMessagesToSelf(committedEntries, snapshot);
+    this.#acceptReady(softState, hardState, committedEntries);
     return {
       softState,
       hardState,
@@ -346,13 +346,13 @@ export class RawNode {
   /** Reports that the host has completed the last `Ready`. Do not call it with asyncStorageWrites. */
   advance(): void {
     assert(!this.#asyncStorageWrites, 'with asyncStorageWrites, the storage responses take the place of advance');
-    const steps = this.#stepsOnAdvance;
-    this.#stepsOnAdvance = [];
+    const steps = this.#messagesToStepOnAdvance;
+    this.#messagesToStepOnAdvance = [];
     for (const message of steps) this.#raft.step(message);
   }
 
   #propose(entry: Entry): StepOutcome {
-    const draft = blankMessage('MsgProp', NONE, this.id, 0);
+    const draft = blankMessage('MsgProp', NO_NODE_ID, this.id, 0);
     draft.entries = [entry];
     return this.#raft.step(draft);
   }
@@ -371,7 +371,7 @@ export class RawNode {
     return this.#raft.lead !== this.#previousLead || this.#raft.state !== this.#previousState;
   }
 
-  #accept(softState: SoftState | undefined, hardState: HardState | undefined, committed: readonly Entry[]): void {
+  #acceptReady(softState: SoftState | undefined, hardState: HardState | undefined, committed: readonly Entry[]): void {
     const raft = this.#raft;
     if (softState !== undefined) {
       this.#previousLead = softState.lead;
@@ -387,14 +387,14 @@ export class RawNode {
   }
 
   /** Keeps this node's messages to itself for `advance`, and returns the others, which only wait for durability. */
-  #keepOwnMessages(committed: readonly Entry[], snapshot: Snapshot | undefined): readonly Message[] {
+  #deferMessagesToSelf(committed: readonly Entry[], snapshot: Snapshot | undefined): readonly Message[] {
     const others: Message[] = [];
     for (const message of this.#raft.outbox.messagesAfterAppend) {
-      (message.to === this.id ? this.#stepsOnAdvance : others).push(message);
+      (message.to === this.id ? this.#messagesToStepOnAdvance : others).push(message);
     }
     const durable = this.#storageAppendResponse(snapshot);
-    if (durable !== undefined) this.#stepsOnAdvance.push(durable);
-    if (committed.length > 0) this.#stepsOnAdvance.push(this.#storageApplyResponse(committed));
+    if (durable !== undefined) this.#messagesToStepOnAdvance.push(durable);
+    if (committed.length > 0) this.#messagesToStepOnAdvance.push(this.#storageApplyResponse(committed));
     return others;
   }
 

@@ -7,13 +7,13 @@ import { keyFromBytes } from '../base/index.ts';
 import type { FullConfig } from './config.ts';
 import { MAX_PENDING_READS } from './limits.ts';
 import type { RaftLog } from './log/raft-log.ts';
-import { type Message, NONE, type ReadState, type StepOutcome } from './message.ts';
+import { type Message, NO_NODE_ID, type ReadState, type StepOutcome } from './message.ts';
 import type { Outbox } from './outbox.ts';
 import type { Replication } from './replication.ts';
 import type { ProgressTracker } from './tracker/tracker.ts';
 
 /** The parts of `Raft` that reads use. */
-export interface ReadingNode {
+export interface ReadIndexNode {
   readonly id: number;
   readonly term: number;
   readonly log: RaftLog;
@@ -37,7 +37,7 @@ function requestContextOf(message: Message): Uint8Array | undefined {
 }
 
 export class Reads {
-  readonly #node: ReadingNode;
+  readonly #node: ReadIndexNode;
   readonly #config: Pick<FullConfig, 'readOnlyOption' | 'trace'>;
   /** The reads that wait for a quorum, by context and in order of arrival. The host must make contexts unique. */
   readonly #pending = new Map<string, PendingRead>();
@@ -48,7 +48,7 @@ export class Reads {
   /** The results that the host has not fetched yet. */
   states: ReadState[] = [];
 
-  constructor(node: ReadingNode, config: Pick<FullConfig, 'readOnlyOption' | 'trace'>) {
+  constructor(node: ReadIndexNode, config: Pick<FullConfig, 'readOnlyOption' | 'trace'>) {
     this.#node = node;
     this.#config = config;
   }
@@ -72,10 +72,10 @@ export class Reads {
       return 'ok';
     }
     if (tracker.isOnlyVoter(id) || this.#config.readOnlyOption === 'leaseBased') {
-      this.#answer(message, log.committed);
+      this.#respondWithReadIndex(message, log.committed);
       return 'ok';
     }
-    if (!this.#await(message, context)) return 'readDropped';
+    if (!this.#queueForQuorum(message, context)) return 'readDropped';
     this.#node.replication.broadcastHeartbeat(context);
     return 'ok';
   }
@@ -84,10 +84,10 @@ export class Reads {
   requestedWithHeartbeat(message: Message): StepOutcome {
     const context = requestContextOf(message);
     if (context === undefined || !this.#node.committedInCurrentTerm) return 'readDropped';
-    return this.#await(message, context) ? 'ok' : 'readDropped';
+    return this.#queueForQuorum(message, context) ? 'ok' : 'readDropped';
   }
 
-  #await(message: Message, context: Uint8Array): boolean {
+  #queueForQuorum(message: Message, context: Uint8Array): boolean {
     if (this.#pending.size >= MAX_PENDING_READS) return false;
     const key = keyFromBytes(context);
     if (this.#pending.has(key)) return true;
@@ -113,7 +113,7 @@ export class Reads {
     // The heartbeat was sent after the earlier reads had arrived, so it confirms them too.
     for (const [key, read] of this.#pending) {
       this.#pending.delete(key);
-      this.#answer(read.request, read.index);
+      this.#respondWithReadIndex(read.request, read.index);
       if (read === confirmed) break;
     }
     if (this.#pending.size === 0) this.lastContext = undefined;
@@ -129,9 +129,9 @@ export class Reads {
     this.#config.trace?.({ kind: 'malformed', message });
   }
 
-  #answer(request: Message, index: number): void {
+  #respondWithReadIndex(request: Message, index: number): void {
     const { id, term, outbox } = this.#node;
-    if (request.from === NONE || request.from === id) {
+    if (request.from === NO_NODE_ID || request.from === id) {
       const requestContext = requestContextOf(request);
       if (requestContext !== undefined) this.states.push({ index, requestContext });
     } else {

@@ -32,9 +32,9 @@ export class Replication {
   readonly #node: ReplicatingNode;
   readonly #config: ReplicationConfig;
   /** With batchAppends, true if followers may need entries or a commit index. */
-  #appendsAreDue = false;
+  #needsAppendBroadcast = false;
   /** With lazyCommits, true if the commit index must be sent even without entries. */
-  #commitIsDue = false;
+  #needsCommitBroadcast = false;
 
   constructor(node: ReplicatingNode, config: ReplicationConfig) {
     this.#node = node;
@@ -43,14 +43,14 @@ export class Replication {
 
   /** Sends newly appended entries, or schedules them with batchAppends. */
   replicate(): void {
-    if (this.#config.batchAppends) this.#appendsAreDue = true;
+    if (this.#config.batchAppends) this.#needsAppendBroadcast = true;
     else this.broadcastAppend();
   }
 
   get hasAppendsToSend(): boolean {
     const { id: own, state, tracker, log } = this.#node;
-    if (!this.#appendsAreDue || state !== 'StateLeader') return false;
-    if (this.#sendsCommitAlone() && this.hasUnsentCommit) return true;
+    if (!this.#needsAppendBroadcast || state !== 'StateLeader') return false;
+    if (this.#sendsCommitOnlyAppend() && this.hasUnsentCommit) return true;
     for (const [id, progress] of tracker.progress) {
       if (id !== own && !progress.paused && progress.next <= log.lastIndex) return true;
     }
@@ -69,12 +69,12 @@ export class Replication {
 
   /** Schedules sending the commit index with the next `Ready`. */
   announceCommit(): void {
-    this.#appendsAreDue = true;
-    this.#commitIsDue = true;
+    this.#needsAppendBroadcast = true;
+    this.#needsCommitBroadcast = true;
   }
 
-  #sendsCommitAlone(): boolean {
-    return this.#commitIsDue || !this.#config.lazyCommits;
+  #sendsCommitOnlyAppend(): boolean {
+    return this.#needsCommitBroadcast || !this.#config.lazyCommits;
   }
 
   /** Sends each follower what it lacks, as far as its window allows. */
@@ -84,11 +84,11 @@ export class Replication {
     for (const id of tracker.ids) {
       const progress = tracker.get(id);
       if (id === own || progress === undefined) continue;
-      this.sendAppend(id, this.#sendsCommitAlone() && progress.canBumpCommit(log.committed));
+      this.sendAppend(id, this.#sendsCommitOnlyAppend() && progress.canBumpCommit(log.committed));
       while (this.sendAppend(id, false));
     }
-    this.#appendsAreDue = false;
-    this.#commitIsDue = false;
+    this.#needsAppendBroadcast = false;
+    this.#needsCommitBroadcast = false;
   }
 
   broadcastAppend(): void {
@@ -174,7 +174,7 @@ export class Replication {
     const { from } = message;
     progress.recentActive = true;
     if (message.reject) {
-      this.#rejected(message, progress);
+      this.#handleAppendRejection(message, progress);
       return false;
     }
     const probeConfirmed = progress.state === 'StateProbe' && progress.match === message.index;
@@ -190,7 +190,7 @@ export class Replication {
       progress.becomeReplicate();
     }
     const hasCommitted = this.#node.maybeCommit();
-    if (this.#config.batchAppends) this.#appendsAreDue = true;
+    if (this.#config.batchAppends) this.#needsAppendBroadcast = true;
     else if (hasCommitted) this.broadcastAppend();
     else if (from !== own && progress.canBumpCommit(log.committed)) this.sendAppend(from, true);
     if (from === own) return false;
@@ -199,7 +199,7 @@ export class Replication {
     return true;
   }
 
-  #rejected(message: Message, progress: Progress): void {
+  #handleAppendRejection(message: Message, progress: Progress): void {
     this.#config.trace?.({ kind: 'rejection-received', message });
     const { from, index, logTerm, rejectHint } = message;
     // The follower has no entry of a term above logTerm up to the hint; skip our own entries that it cannot have.

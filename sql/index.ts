@@ -1,27 +1,27 @@
 /** The public API of the `sql` layer. */
 
 export { quoteIdentifier } from '../parser/index.ts';
-export type { ApplierFilter, LoggedStatement, SelectedStatement } from './background/replica/applier-filter.ts';
+export type { ApplierFilter, LoggedStatement, StatementToApply } from './background/replica/applier-filter.ts';
 export { ApplyFailure } from './background/replica/apply-failure.ts';
-export { type AppliedLog, applyLog } from './background/replica/apply-log.ts';
+export { applyLog, type BinlogToApply } from './background/replica/apply-log.ts';
 export type { ColumnarSettings } from './columnar/columnar-replicas.ts';
 export { ColumnarNode } from './columnar/nodes/columnar-node.ts';
-export type { NodeLinks, PartRequest } from './columnar/nodes/node-links.ts';
+export type { NodeTransport, PartRequest } from './columnar/nodes/node-links.ts';
 export { withColumnarNodeList } from './columnar/nodes/node-list.ts';
 export type { NodeStatus } from './columnar/nodes/node-status.ts';
 export { generatedKeyOf } from './execution/ddl/compatibility/generated-key.ts';
 export { showCreateTable } from './execution/ddl/show-create.ts';
-export { OWN_TABLES } from './execution/ddl/statement-job.ts';
-export { ColumnsUnavailable, packFailure, unpackFailure } from './offload/failure.ts';
-export type { HelperSettings } from './offload/helper-pool.ts';
-export type { Offload } from './offload/offload.ts';
+export { READS_TEMPORARY_TABLES_FLAG } from './execution/ddl/statement-job.ts';
+export { ColumnsUnavailable, deserializeError, serializeError } from './offload/failure.ts';
+export type { QueryWorkerSettings } from './offload/helper-pool.ts';
+export type { QueryOffloader } from './offload/offload.ts';
 export type { PartStream } from './offload/parts.ts';
 export { openSql, type SqlLayer, type SqlOptions } from './open-sql.ts';
-export { makePasswordKey } from './protocol/mysql/auth/authenticator.ts';
+export { generateRsaPrivateKey } from './protocol/mysql/auth/authenticator.ts';
 export { hashCachingSha2Password } from './protocol/mysql/auth/caching-sha2-password.ts';
 export { hashNativePassword } from './protocol/mysql/auth/native-password.ts';
 export {
-  type Admission,
+  type AdmittedCredentials,
   checkPlainPassword,
   isStillAdmitted,
   type PlainCredentials,
@@ -48,49 +48,49 @@ export {
   BackedUpSchema,
   containsExtendedSchema,
   dataRanges,
-  definitionRanges,
   rangesOfObjects,
+  schemaKeyRanges,
 } from './schema/catalog/backed-up-schema.ts';
 export {
-  type BinlogNote,
+  type BinlogMetadataRecord,
   type BinlogSettings,
   type BinlogStart,
-  binlogNoteKey,
-  binlogNotes,
+  binlogMetadataKey,
+  binlogMetadataRange,
   binlogNotesOf,
   binlogRotationKey,
   binlogSettingsKey,
   binlogStartKey,
-  CASCADE_FORMAT,
   CHANNEL_FORMAT,
+  type DdlMetadataRecord,
   DEFAULT_EXPIRY_SECONDS,
-  DEFAULT_SLOT_BYTES,
-  type DefinitionNote,
-  decodeBinlogNote,
+  DEFAULT_SLOT_RETENTION_BYTES,
+  decodeBinlogMetadata,
   decodeBinlogSettings,
   decodeBinlogStart,
-  EVENT_FORMAT,
-  EXACT_FORMAT,
-  encodeBinlogNote,
+  encodeBinlogMetadata,
   encodeBinlogRecord,
-  GENERATED_KEY_FORMAT,
-  isBinlogImage,
+  isRowImageKey,
   MARIADB_LOG,
-  type PlacedNote,
+  type MetadataRecordPosition,
+  MIN_FORMAT_FOR_CASCADES,
+  MIN_FORMAT_FOR_GENERATED_KEYS,
+  MIN_FORMAT_FOR_REPLICAS,
+  MIN_FORMAT_FOR_TIME_ZONES,
+  MIN_MYSQL_IDENTICAL_FORMAT,
+  NEWEST_EVENT_FORMAT,
   PROGRAM_FORMAT,
   placeOfBinlogNote,
-  REPLICA_FORMAT,
-  type RowsNote,
+  type RecoveredRowsRecord,
   type SideLog,
   type TextNote,
   WRITES_FORMAT,
   type XaNote,
-  ZONE_FORMAT,
 } from './schema/catalog/binlog-records.ts';
 export { type BinlogSlot, readSlots } from './schema/catalog/binlog-slots.ts';
 export { databasesAt } from './schema/catalog/catalog.ts';
 export { type CatalogDatabase, CatalogSnapshot } from './schema/catalog/catalog-snapshot.ts';
-export { type DdlJob, decodeJob, type LoggedForm } from './schema/catalog/ddl-job.ts';
+export { type BinlogRewrite, type DdlJob, decodeJob } from './schema/catalog/ddl-job.ts';
 export { readActiveVersion } from './schema/catalog/feature-record.ts';
 export {
   CLIENT_COLLATION,
@@ -101,26 +101,26 @@ export {
 } from './schema/catalog/interned-settings.ts';
 export type { JobLease, JobLeases } from './schema/catalog/job-lease.ts';
 export { decodeDatabase, decodeTable } from './schema/catalog/meta-json.ts';
-export { definitionOf, type SchemaKey } from './schema/catalog/meta-keys.ts';
+export { parseSchemaKey, type SchemaKey } from './schema/catalog/meta-keys.ts';
 export { inTransaction } from './schema/catalog/metadata-transaction.ts';
 export {
   disableTtl,
   isSchemaKey,
-  lastIdIn,
-  reserveTables,
+  lastGlobalIdIn,
+  persistedSettingKeyRanges,
+  reserveTableIds,
   restoreSchema,
   restoreSettings,
   resumeEvents,
-  settingRanges,
   suspendEvents,
   tableNameIn,
-  whyNotEmpty,
+  whyClusterNotEmpty,
 } from './schema/catalog/restored-schema.ts';
 export { gatewayRecords } from './schema/catalog/schema-records.ts';
 export { hasShoalData, hasTidbData } from './schema/catalog/tidb-data.ts';
 export type { VirtualSchema, VirtualTable } from './schema/catalog/virtual-schema.ts';
 export type { AccountCredentials } from './schema/privilege/account-store.ts';
-export { hasZoneDependentRules } from './schema/table/zone-dependence.ts';
+export { hasTimeZoneDependentRules } from './schema/table/zone-dependence.ts';
 export { type ClockHistory, type SkewedPeriod, whyTimeIsUnreliable } from './session/cluster/clock-history.ts';
 export { ClockSkew, MAX_SKEW_MS } from './session/cluster/clock-skew.ts';
 export type { ClusterMembers, DetailRequest, LoadMetric, MemberReport } from './session/cluster/cluster-members.ts';
@@ -132,7 +132,7 @@ export { lockText, tablesById } from './session/monitoring/locks/lock-text.ts';
 export type { TransactionReport } from './session/monitoring/locks/transaction-reports.ts';
 export type { LogReader } from './session/replication/binlog-reader.ts';
 export { channelRange } from './session/replication/channels/channel-records.ts';
-export { selectedText } from './session/replication/selection/selected-statement.ts';
+export { filterStatementText } from './session/replication/selection/selected-statement.ts';
 export {
   isInternalAccount,
   isSystemDatabase,
@@ -145,7 +145,7 @@ export {
   selectsPrivileges,
 } from './session/replication/selection/selection.ts';
 export { serverUuid } from './session/replication/server-uuid.ts';
-export type { GroupShare as ResourceShare } from './session/resource-groups/share.ts';
+export type { ResourceGroupRuntime as ResourceShare } from './session/resource-groups/share.ts';
 export { CapturingWriter } from './session/state/capture.ts';
 export { clusterTransactions } from './session/state/cluster-transactions.ts';
 export type { ServerContext } from './session/state/server-context.ts';
@@ -159,18 +159,18 @@ export type {
   LogBackupStatus,
   ObjectName,
   ObjectRestoreOptions,
+  RestoredTableMapping,
   RestoreOptions,
-  TableCopy,
 } from './statement/backups.ts';
 export { RESTORE_LOCK } from './statement/backups.ts';
 export type {
   BinaryLog,
   DumpClient,
   DumpRequest,
-  LogEventLine,
   LogFile,
   LogPosition,
   LogStatus,
+  ShowBinlogEventsRow,
 } from './statement/binary-log.ts';
 export { BINLOG_HISTORY_LOST, BINLOG_STALLED_TEXT } from './statement/binary-log.ts';
 export type { BatchedTransaction } from './statement/binlog-metadata.ts';

@@ -2,7 +2,7 @@
 
 import type { Env, ValueOrPromise } from '../base/index.ts';
 import type { TableInfo } from '../engine/index.ts';
-import { LOST_NOTICE_MS, notifiedTask } from '../tikv-lite/index.ts';
+import { LOST_NOTICE_MS, noticeTriggeredTask } from '../tikv-lite/index.ts';
 import { DdlJobRunner } from './background/ddl-job-runner.ts';
 import { type EventFailureListener, EventScheduler } from './background/event-scheduler.ts';
 import { ChannelRunner } from './background/replica/channel-runner.ts';
@@ -14,8 +14,8 @@ import { ColumnarRouter } from './columnar/columnar-router.ts';
 import { ColumnarNodes, type ColumnarNodesOptions } from './columnar/nodes/columnar-nodes.ts';
 import { SqlPlanner } from './compiler/sql-planner.ts';
 import { createVirtualSchemas } from './infoschema/virtual-schemas.ts';
-import type { HelperSettings } from './offload/helper-pool.ts';
-import { Offload } from './offload/offload.ts';
+import type { QueryWorkerSettings } from './offload/helper-pool.ts';
+import { QueryOffloader } from './offload/offload.ts';
 import { Catalog } from './schema/catalog/catalog.ts';
 import { FeatureUpgrade, type FeatureUpgradeOptions } from './schema/catalog/feature-upgrade.ts';
 import { autoIncrementKey, rowIdKey } from './schema/catalog/meta-keys.ts';
@@ -23,7 +23,7 @@ import { SchemaSync } from './schema/catalog/schema-sync.ts';
 import { capabilitiesOf } from './schema/catalog/storage-capabilities.ts';
 import { PlacementSync } from './schema/placement/placement-sync.ts';
 import { StatisticsManager } from './schema/statistics/statistics-manager.ts';
-import { resumeIds } from './schema/table/resume-ids.ts';
+import { recoverIdCounters } from './schema/table/resume-ids.ts';
 import { addressOf, openServerContext, type SessionLayerOptions } from './session/dispatch/open-server-context.ts';
 import { SqlSessionFactory } from './session/dispatch/session-factory.ts';
 import { SlotTracker } from './session/replication/slot-tracker.ts';
@@ -49,7 +49,7 @@ export interface SqlOptions extends SessionLayerOptions {
   /** Creates the decoder for a connection to a replication source. Without it, this server cannot be a replica. */
   readonly openSourceDecoder?: (() => StreamDecoder) | undefined;
   /** Enables helper processes for expensive queries. Without it, all queries run in this process. */
-  readonly helpers?: HelperSettings | undefined;
+  readonly helpers?: QueryWorkerSettings | undefined;
   /** Enables columnar replicas. */
   readonly columnar?: ColumnarSettings | undefined;
   /** The transport to the cluster's columnar nodes, which hold the replicas if there are any. */
@@ -62,7 +62,7 @@ export interface SqlLayer {
   /** Finishes a rolling upgrade. Undefined on a single server. */
   readonly upgrade: FeatureUpgrade | undefined;
   readonly sessions: SqlSessionFactory;
-  readonly offload: Offload | undefined;
+  readonly offload: QueryOffloader | undefined;
   readonly columnar: { readonly replicas: ColumnarReplicas; readonly queries: ColumnarQueries } | undefined;
   /** The binlog's replication slots, if there is a binlog. */
   readonly slots: SlotTracker | undefined;
@@ -122,7 +122,7 @@ async function openCatalog(
 export async function openSql(options: SqlOptions): Promise<SqlLayer> {
   const { env, storage } = options;
   const { catalog, sync, upgrade } = await openCatalog(options);
-  if (sync === undefined) await resumeIds(catalog, env.clock);
+  if (sync === undefined) await recoverIdCounters(catalog, env.clock);
   const cluster = options.isShared === true ? options.cluster : undefined;
   catalog.cluster = cluster;
   const placement = new PlacementSync(env, catalog, cluster);
@@ -130,7 +130,7 @@ export async function openSql(options: SqlOptions): Promise<SqlLayer> {
   const statistics = await StatisticsManager.open({ env, catalog, isShared: sync !== undefined });
   const { helpers } = options;
   const tableRows = (tableId: number): number => catalog.statistics.rows(tableId) ?? 0;
-  const offload = helpers && new Offload(env, helpers, tableRows);
+  const offload = helpers && new QueryOffloader(env, helpers, tableRows);
   const replicas =
     options.columnar &&
     new ColumnarReplicas(env, storage, catalog, {
@@ -158,7 +158,7 @@ export async function openSql(options: SqlOptions): Promise<SqlLayer> {
     catalog.ids.peek(autoIncrementKey(table.databaseId, table.id));
   const schemas = createVirtualSchemas(context, () => catalog.snapshot(), { nextId, statistics });
   for (const schema of schemas) catalog.registerVirtualSchema(schema);
-  const accounts = notifiedTask({
+  const accounts = noticeTriggeredTask({
     timers: env.timers,
     notices: storage.notices,
     topics: ['settings'],
@@ -203,7 +203,7 @@ export async function openSql(options: SqlOptions): Promise<SqlLayer> {
           catalog.ids.forget(rowIdKey(info.id, id));
         }
       }
-      if (sync === undefined) await resumeIds(catalog, env.clock);
+      if (sync === undefined) await recoverIdCounters(catalog, env.clock);
       await context.accounts.reload();
       await context.persisted.reload(context.globals);
       await loadGcSettings(storage, context.globals);

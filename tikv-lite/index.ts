@@ -2,7 +2,7 @@
 
 export { CachedEngine } from './cache/cached-engine.ts';
 export { TransactionalBulkWrite } from './client/bulk-write.ts';
-export { ChangeNotices, LOST_NOTICE_MS, notifiedTask } from './client/change-notices.ts';
+export { ChangeNotices, LOST_NOTICE_MS, noticeTriggeredTask } from './client/change-notices.ts';
 export { ClusterStorage, openClusterStorage } from './client/cluster-storage.ts';
 export { type ClusterView, clusterViewOf, type RegionStatus, type StoreStatus } from './client/cluster-view.ts';
 export { GARBAGE_COLLECTION, type GcOptions } from './client/garbage-collector.ts';
@@ -14,20 +14,19 @@ export {
   isOrderRecord,
   ORDER_RECORD_FORMAT,
   orderRecordContents,
-  orderRecords,
+  orderRecordRange,
 } from './client/order-records.ts';
-export { changeRetention, DEFAULT_RETENTION, mayBeCollected, readRetention } from './client/retention.ts';
+export { changeRetention, DEFAULT_RETENTION, maxPossibleSafePoint, readRetention } from './client/retention.ts';
 export type { ConflictBackOff } from './client/storage.ts';
 export {
   BatchTooLargeError,
   type BulkWrite,
   type BulkWriteOptions,
   type Checkpoint,
-  type CommitBound,
+  type CommitTsUpperBound,
   type DagSelect,
   type DagStream,
   DeadlockError,
-  type EarlierWrite,
   type GarbageCollection,
   type LockOptions,
   type LockResult,
@@ -37,25 +36,26 @@ export {
   type Prefetcher,
   type PreparedLocks,
   type PreparedTransactions,
+  type PriorBufferedWrite,
   type Reader,
   type ReadOptions,
   type ReplicaRead,
   type Scanner,
   type ScanOptions,
   type Snapshot,
-  type Spill,
   type Storage,
   type Transaction,
   type TransactionActivity,
   TransactionError,
   type TransactionErrorKind,
   type TransactionOptions,
-  type TransactionRanges,
+  type TransactionRangeLocks,
+  type WriteSpillOptions,
 } from './client/storage.ts';
 export { areTikv, hasTikvStores } from './client/store-vendor.ts';
 export { tikvClusterViewOf } from './client/tikv-cluster-view.ts';
 export { overlayScanner } from './client/union-reader.ts';
-export { untilServed } from './client/until-served.ts';
+export { waitUntilStorageReady } from './client/until-served.ts';
 export { type CompiledDag, compileDag, type PairSource } from './coprocessor/compile-dag.ts';
 export type {
   DagAggregation,
@@ -84,7 +84,7 @@ export { MemoryEngine } from './kv/memory-engine.ts';
 export { LevelEngine, type LevelEngineOptions, openLevelEngine } from './leveldb/level-engine.ts';
 export type { RangeLock } from './mvcc/range-lock.ts';
 export { locksOfPage } from './mvcc/range-lock.ts';
-export { MAX_SESSION_KIND, type StatementOrder, sessionKindOf, statementOf } from './mvcc/statement-order.ts';
+export { MAX_SESSION_KIND, type StatementOrder, sessionKindOf, statementNumberOf } from './mvcc/statement-order.ts';
 export { dumpSegment } from './raftstore/log/dump.ts';
 export {
   type Bootstrap,
@@ -111,11 +111,11 @@ export { crc64 } from './raw/crc64.ts';
 export { localCompaction } from './server/compaction.ts';
 export { NODE_FILE, refuseForeignDirectory, refuseNodeDirectory } from './server/foreign-directory.ts';
 export { retryUntilPdResponds } from './server/join-cluster.ts';
-export { type LoneStore, openLoneStore } from './server/lone-store.ts';
+export { openStandaloneStore, type StandaloneStore } from './server/lone-store.ts';
 export { copyInMemory, copyToDirectory } from './server/memory-copies.ts';
 export { MemoryStore } from './server/memory-store.ts';
 export { PdWorker } from './server/pd-worker.ts';
-export { takeReplacement } from './server/replacement.ts';
+export { installReplacementStore } from './server/replacement.ts';
 export type { FlowListener } from './server/store-flow.ts';
 export { measureStoreMemory, storeMemoryOptions } from './server/store-memory.ts';
 export { openStoreNode, type StoreNode } from './server/store-node.ts';

@@ -11,7 +11,7 @@ import { type ApplierFilter, type LoggedStatement, type ObjectName, quoteIdentif
 import { type NeededTables, type QualifiedName, qualified } from './needed-tables.ts';
 
 /** A statement to run, and the objects that it changes. */
-interface Change {
+interface StatementWithTargets {
   readonly text: Buffer | string;
   readonly objects: readonly ObjectName[];
 }
@@ -21,7 +21,7 @@ function nameText({ database, table }: QualifiedName): string {
 }
 
 /** Returns nothing for a statement that is not a schema change. One that names several tables is divided. */
-function changesOf({ statement, text, database }: LoggedStatement): readonly Change[] {
+function changesOf({ statement, text, database }: LoggedStatement): readonly StatementWithTargets[] {
   const named = (name: Parameters<typeof qualified>[0]): QualifiedName => qualified(name, database);
   switch (statement.kind) {
     case 'create-database':

@@ -17,7 +17,7 @@ export interface QualifiedName {
 }
 
 /** Rows of the table `from` become rows of the table `to`. */
-interface Move {
+interface TableMove {
   readonly from: QualifiedName;
   readonly to: QualifiedName;
 }
@@ -27,9 +27,9 @@ export function qualified({ schema, name }: TableName, database: string): Qualif
 }
 
 /** Throws SqlError. */
-function movesOf({ text, sqlMode, database }: QueryEvent): readonly Move[] {
+function tableMovesOf({ text, sqlMode, database }: QueryEvent): readonly TableMove[] {
   const statement = parse(text, { sqlMode: parseSqlMode(sqlModeFromNumber(sqlMode)) });
-  const move = (from: TableName, to: TableName): Move => ({
+  const move = (from: TableName, to: TableName): TableMove => ({
     from: qualified(from, database),
     to: qualified(to, database),
   });
@@ -48,13 +48,13 @@ function keyOf({ database, table }: ObjectName): string {
 
 export class NeededTables {
   /** A whole database has the key of a name without a table. */
-  readonly #keys: Set<string>;
+  readonly #tableNameKeys: Set<string>;
 
-  private constructor(wanted: readonly ObjectName[], moves: readonly Move[]) {
-    this.#keys = new Set(wanted.map(keyOf));
-    for (let size = 0; size < this.#keys.size; ) {
-      size = this.#keys.size;
-      for (const { from, to } of moves) if (this.has(to)) this.#keys.add(keyOf(from));
+  private constructor(wanted: readonly ObjectName[], moves: readonly TableMove[]) {
+    this.#tableNameKeys = new Set(wanted.map(keyOf));
+    for (let size = 0; size < this.#tableNameKeys.size; ) {
+      size = this.#tableNameKeys.size;
+      for (const { from, to } of moves) if (this.has(to)) this.#tableNameKeys.add(keyOf(from));
     }
   }
 
@@ -65,12 +65,12 @@ export class NeededTables {
     pace: () => Promise<void> | undefined,
   ): Promise<NeededTables> {
     const cursor = new LogCursor(log);
-    const moves = new Map<string, Move>();
+    const moves = new Map<string, TableMove>();
     for await (const { type, body, flags } of cursor.events()) {
       await pace();
       const event = type === EVENT.query ? readQuery(body, flags) : undefined;
       if (event === undefined || !/^(?!GRANT ).*(rename|exchange)/is.test(event.text)) continue;
-      for (const move of movesOf(event)) moves.set(JSON.stringify(move), move);
+      for (const move of tableMovesOf(event)) moves.set(JSON.stringify(move), move);
     }
     if (cursor.missingGtid !== undefined)
       throw new BackupError(`the binary log in ${log.target.url} does not contain ${cursor.missingGtid}`);
@@ -79,6 +79,6 @@ export class NeededTables {
 
   /** A name without a table asks whether the whole database is needed. */
   has(name: ObjectName): boolean {
-    return this.#keys.has(keyOf(name)) || this.#keys.has(keyOf({ database: name.database }));
+    return this.#tableNameKeys.has(keyOf(name)) || this.#tableNameKeys.has(keyOf({ database: name.database }));
   }
 }

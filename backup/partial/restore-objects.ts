@@ -7,7 +7,7 @@
  */
 
 import { Task } from '../../base/index.ts';
-import { BackedUpSchema, definitionRanges, type ObjectRestoreOptions } from '../../sql/index.ts';
+import { BackedUpSchema, type ObjectRestoreOptions, schemaKeyRanges } from '../../sql/index.ts';
 import type { Manifest } from '../layout.ts';
 import type { LogToReplay } from '../log-cursor.ts';
 import { applyBackedUpLog, timeText } from '../replay.ts';
@@ -38,7 +38,7 @@ export async function restoreObjects(place: RestoreDestination, restore: ObjectR
   };
   const options: SourceOptions = { ...restore, pace };
   const create = async (source: PairSource, description: string): Promise<void> => {
-    const definitions = await readAll(source, definitionRanges);
+    const definitions = await readAll(source, schemaKeyRanges);
     await restore.create({ description, definitions, copy: (copies) => copyTables(source, place, copies) });
   };
   const backup = backupSource(target, manifest, options);
@@ -46,7 +46,7 @@ export async function restoreObjects(place: RestoreDestination, restore: ObjectR
 
   restore.report('reading the binary log');
   const needed = await NeededTables.find(log, restore.objects, pace);
-  const schema = new BackedUpSchema(await readAll(backup, definitionRanges));
+  const schema = new BackedUpSchema(await readAll(backup, schemaKeyRanges));
   const tables = [...schema.databases.values()].flatMap(({ info, tables }) =>
     [...tables.values()].filter(
       ({ name, view }) => view === undefined && needed.has({ database: info.name, table: name }),

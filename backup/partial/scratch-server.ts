@@ -6,7 +6,7 @@
 import { join } from 'node:path';
 import { type Env, Opened, TemporaryFiles } from '../../base/index.ts';
 import { openSql, type SqlLayer, type SqlOptions } from '../../sql/index.ts';
-import { openLoneStore, openStorage } from '../../tikv-lite/index.ts';
+import { openStandaloneStore, openStorage } from '../../tikv-lite/index.ts';
 
 export interface ScratchOptions extends Pick<SqlOptions, 'systemTimeZone' | 'memory'> {
   /** Its disk must be the real one, which the storage engine uses. */
@@ -17,7 +17,7 @@ export interface ScratchOptions extends Pick<SqlOptions, 'systemTimeZone' | 'mem
 
 const CACHE_BYTES = 16 << 20;
 /** Background jobs would change the tables, or waste time. */
-const VARIABLES = { event_scheduler: 'OFF', tidb_ttl_job_enable: 0, innodb_stats_auto_recalc: 0 };
+const NO_BACKGROUND_JOB_VARIABLES = { event_scheduler: 'OFF', tidb_ttl_job_enable: 0, innodb_stats_auto_recalc: 0 };
 
 export async function withScratchServer(
   { directory, ...options }: ScratchOptions,
@@ -31,13 +31,13 @@ export async function withScratchServer(
   try {
     await disk.makeDirectory(directory);
     const place = { directory, pdDirectory: join(directory, 'pd'), address: '127.0.0.1:0' };
-    const { node, pd } = opened.add(await openLoneStore(env, { ...place, cacheBytes: CACHE_BYTES }));
+    const { node, pd } = opened.add(await openStandaloneStore(env, { ...place, cacheBytes: CACHE_BYTES }));
     const storage = opened.add(await openStorage({ host: node.host, oracle: pd, clock, timers }));
     const sql = await openSql({
       ...options,
       storage,
       version,
-      variables: VARIABLES,
+      variables: NO_BACKGROUND_JOB_VARIABLES,
       temporaryFiles: new TemporaryFiles(disk, {
         directory: join(directory, 'tmp'),
         quotaBytes: Number.MAX_SAFE_INTEGER,

@@ -10,16 +10,16 @@ import {
   tablePrefix,
   withEntryPartition,
 } from '../../engine/index.ts';
-import { dataRanges, type TableCopy } from '../../sql/index.ts';
+import { dataRanges, type RestoredTableMapping } from '../../sql/index.ts';
 import type { Storage } from '../../tikv-lite/index.ts';
-import { pairsWithin } from '../copied-file.ts';
+import { pairsInKeyRanges } from '../copied-file.ts';
 import type { Manifest } from '../layout.ts';
 import { rangeOf } from '../plan.ts';
-import { type RestoreDestination, splitAndScatter, writeRows } from '../restore.ts';
+import { type RestoreDestination, splitAndScatterRegions, writeRows } from '../restore.ts';
 import type { BackupTarget } from '../target.ts';
 import { type JobControl, WorkerPool } from '../worker-pool.ts';
 
-const PAGE_PAIRS = 4096;
+const KV_PAIRS_PER_PAGE = 4096;
 
 /** The keys of a backup, or of a scratch server. */
 export interface PairSource {
@@ -42,7 +42,7 @@ export function backupSource(target: BackupTarget, manifest: Manifest, options: 
       const workers = new WorkerPool();
       let [bytes, done] = [0, 0];
       await workers.run(files, options.concurrency, async (file) => {
-        for await (const page of pairsWithin(target, manifest, file, ranges)) {
+        for await (const page of pairsInKeyRanges(target, manifest, file, ranges)) {
           await take(page);
           for (const { key, value } of page) bytes += key.length + value.length;
           options.progress(bytes, done / files.length);
@@ -64,7 +64,11 @@ export function storageSource(storage: Storage, { pace }: SourceOptions): PairSo
       for (const range of ranges) {
         const scanner = snapshot.scan(range, {});
         try {
-          for (let page = await scanner.next(PAGE_PAIRS); page.length > 0; page = await scanner.next(PAGE_PAIRS)) {
+          for (
+            let page = await scanner.next(KV_PAIRS_PER_PAGE);
+            page.length > 0;
+            page = await scanner.next(KV_PAIRS_PER_PAGE)
+          ) {
             await take(page);
             await pace();
           }
@@ -86,7 +90,7 @@ export async function readAll(source: PairSource, ranges: readonly KeyRange[]): 
 
 /** Where the keys of a table or of one of its partitions go. */
 interface Destination {
-  readonly copy: TableCopy;
+  readonly copy: RestoredTableMapping;
   readonly id: TableId;
   readonly prefix: Key;
 }
@@ -95,7 +99,7 @@ interface Destination {
 export async function copyTables(
   source: PairSource,
   { storage, cluster }: Pick<RestoreDestination, 'storage'> & Partial<Pick<RestoreDestination, 'cluster'>>,
-  copies: readonly TableCopy[],
+  copies: readonly RestoredTableMapping[],
 ): Promise<ReadonlyMap<number, number>> {
   const destinations = new Map<number | undefined, Destination>();
   for (const copy of copies) {
@@ -104,7 +108,7 @@ export async function copyTables(
       destinations.set(oldIds[at], { copy, id, prefix: tablePrefix(id) });
   }
   // The entries of a global index contain the ids of partitions, which can also change their order.
-  const withNewPartitions = ({ to }: TableCopy, entries: readonly KvPair[]): readonly KvPair[] =>
+  const withNewPartitions = ({ to }: RestoredTableMapping, entries: readonly KvPair[]): readonly KvPair[] =>
     entries
       .map((entry) => {
         const partition = defined(destinations.get(partitionOfEntry(entry.value)), 'an index entry has a partition');
@@ -115,7 +119,7 @@ export async function copyTables(
     const destination = destinations.get(tableIdOfKey(key));
     return destination === undefined ? [] : [keyUnder(destination.prefix, key)];
   });
-  if (cluster !== undefined) await splitAndScatter(cluster, boundaries.sort());
+  if (cluster !== undefined) await splitAndScatterRegions(cluster, boundaries.sort());
   const counts = new Map<number, number>();
   const ranges = copies.flatMap(({ from }) => dataRanges(from));
   ranges.sort((left, right) => (left.start < right.start ? -1 : 1));

@@ -9,7 +9,7 @@
 import { join } from 'node:path';
 import { type Disk, DiskError, type Network, reportIfBug } from '../../base/index.ts';
 import { BackupError } from '../target.ts';
-import { amazonUrl, type S3Credentials, type Variables } from './s3-location.ts';
+import { amazonUrl, type EnvironmentVariables, type S3Credentials } from './s3-location.ts';
 import { textIn } from './s3-xml.ts';
 
 export interface FoundCredentials {
@@ -21,7 +21,7 @@ export interface FoundCredentials {
 export interface SourceOptions {
   readonly disk: Pick<Disk, 'readFile'>;
   readonly network: Pick<Network, 'fetch'>;
-  readonly variables: Variables;
+  readonly variables: EnvironmentVariables;
   readonly region: string;
 }
 
@@ -37,14 +37,19 @@ const LOCAL_HOST = /^(localhost|127(\.\d+){3}|\[::1\]|169\.254\.170\.23?|\[fd00:
 export async function findCredentials(options: SourceOptions): Promise<FoundCredentials | undefined> {
   const { AWS_ACCESS_KEY_ID: id, AWS_SECRET_ACCESS_KEY: secret, AWS_SESSION_TOKEN: token } = options.variables;
   return (
-    found(id, secret, token) ??
+    toFoundCredentials(id, secret, token) ??
     (await fromWebIdentity(options)) ??
     (await fromSharedFile(options)) ??
     (await fromContainer(options))
   );
 }
 
-function found(id: unknown, secret: unknown, token: unknown, expiration?: unknown): FoundCredentials | undefined {
+function toFoundCredentials(
+  id: unknown,
+  secret: unknown,
+  token: unknown,
+  expiration?: unknown,
+): FoundCredentials | undefined {
   if (!id || !secret) return undefined;
   const expiresMs = Date.parse(String(expiration));
   const keys = { accessKeyId: String(id), secretAccessKey: String(secret) };
@@ -75,7 +80,7 @@ async function fromWebIdentity({
   const [id, secret, token, expiration] = ['AccessKeyId', 'SecretAccessKey', 'SessionToken', 'Expiration'].map((name) =>
     textIn(xml, name).trim(),
   );
-  return found(id, secret, token, expiration) ?? noCredentialsFrom('STS');
+  return toFoundCredentials(id, secret, token, expiration) ?? noCredentialsFrom('STS');
 }
 
 async function fromSharedFile({ disk, variables }: SourceOptions): Promise<FoundCredentials | undefined> {
@@ -84,7 +89,7 @@ async function fromSharedFile({ disk, variables }: SourceOptions): Promise<Found
   const path = named || (home && join(home, '.aws', 'credentials'));
   if (!path) return undefined;
   const section = sectionOf((await readText(disk, path)) ?? '', profile || 'default');
-  const result = found(
+  const result = toFoundCredentials(
     section.get('aws_access_key_id'),
     section.get('aws_secret_access_key'),
     section.get('aws_session_token'),
@@ -105,7 +110,7 @@ function sectionOf(ini: string, wanted: string): ReadonlyMap<string, string> {
 }
 
 /** Returns undefined where the variables name no endpoint. Throws BackupError for one that would expose the token. */
-export function containerEndpoint(variables: Variables): string | undefined {
+export function containerEndpoint(variables: EnvironmentVariables): string | undefined {
   const path = variables['AWS_CONTAINER_CREDENTIALS_RELATIVE_URI'];
   const text = path
     ? `http://${ECS_AGENT}/${path.replace(/^\//, '')}`
@@ -134,7 +139,7 @@ async function fromContainer({ disk, network, variables }: SourceOptions): Promi
     return noCredentialsFrom(source);
   }
   const { AccessKeyId: id, SecretAccessKey: secret, Token: sessionToken, Expiration: expiration } = fields;
-  return found(id, secret, sessionToken, expiration) ?? noCredentialsFrom(source);
+  return toFoundCredentials(id, secret, sessionToken, expiration) ?? noCredentialsFrom(source);
 }
 
 function noCredentialsFrom(source: string): never {

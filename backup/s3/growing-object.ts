@@ -9,26 +9,26 @@
 import { BackupError } from '../target.ts';
 import type { S3Client } from './s3-client.ts';
 import { deleteObject, listObjects } from './s3-objects.ts';
-import { type Piece, readPiece } from './s3-reader.ts';
+import { type ObjectSegment, readPiece } from './s3-reader.ts';
 
 /** Pieces of this size are not merged any further. */
-const MERGE_LIMIT_BYTES = 4 << 20;
+const MAX_MERGEABLE_SEGMENT_BYTES = 4 << 20;
 const OFFSET_DIGITS = 16;
 
-interface CachedPiece extends Piece {
+interface CachedSegment extends ObjectSegment {
   /** The cached contents, for pieces that may still be merged. */
   readonly contents?: Buffer | undefined;
 }
 
-interface PieceListing {
-  readonly pieces: readonly Piece[];
+interface SegmentListing {
+  readonly pieces: readonly ObjectSegment[];
   /** Objects left by an interrupted merge, whose bytes are also in other pieces. */
   readonly superfluous: readonly string[];
 }
 
 /** Returns the pieces of a file in order, up to the first gap. There are none if the file does not exist. */
-export async function piecesOf(client: S3Client, folder: string): Promise<PieceListing> {
-  const [pieces, superfluous]: [Piece[], string[]] = [[], []];
+export async function listSegments(client: S3Client, folder: string): Promise<SegmentListing> {
+  const [pieces, superfluous]: [ObjectSegment[], string[]] = [[], []];
   let reached = 0;
   for (const { key, bytes } of (await listObjects(client, `${folder}/`)).objects) {
     const place = key.slice(folder.length + 1);
@@ -45,10 +45,10 @@ export async function piecesOf(client: S3Client, folder: string): Promise<PieceL
   return { pieces, superfluous };
 }
 
-export class GrowingObject {
+export class AppendableObject {
   readonly #client: S3Client;
   readonly #folder: string;
-  #pieces: CachedPiece[] | undefined;
+  #segments: CachedSegment[] | undefined;
 
   constructor(client: S3Client, folder: string) {
     this.#client = client;
@@ -57,9 +57,9 @@ export class GrowingObject {
 
   /** Calls must not overlap. */
   async write(at: number, parts: readonly Uint8Array[]): Promise<void> {
-    const pieces = this.#pieces ?? (await this.#find());
+    const pieces = this.#segments ?? (await this.#findSegments());
     // If this write fails, the state of the folder is unknown and must be listed again.
-    this.#pieces = undefined;
+    this.#segments = undefined;
     const bytes = Buffer.concat(parts);
     const to = at + bytes.length;
     if (at > (pieces.at(-1)?.end ?? 0))
@@ -78,29 +78,29 @@ export class GrowingObject {
     const { objectHeaders } = this.#client.location;
     await this.#client.ask({ method: 'PUT', key, body: contents, headers: objectHeaders });
     const end = start + contents.length;
-    const held = contents.length < MERGE_LIMIT_BYTES ? contents : undefined;
+    const held = contents.length < MAX_MERGEABLE_SEGMENT_BYTES ? contents : undefined;
     pieces.splice(first, last - first, { key, at: start, end, skip: 0, contents: held });
     for (const old of touched) if (old.key !== key) await deleteObject(this.#client, old.key);
-    this.#pieces = pieces;
+    this.#segments = pieces;
   }
 
-  async #find(): Promise<CachedPiece[]> {
-    const { pieces, superfluous } = await piecesOf(this.#client, this.#folder);
+  async #findSegments(): Promise<CachedSegment[]> {
+    const { pieces, superfluous } = await listSegments(this.#client, this.#folder);
     for (const key of superfluous) await deleteObject(this.#client, key);
     return [...pieces];
   }
 
   /** Returns the index of the first piece to merge into the new one, which ends at offset `to`. */
-  #firstIndexToMerge(pieces: readonly CachedPiece[], first: number, to: number): number {
+  #firstIndexToMerge(pieces: readonly CachedSegment[], first: number, to: number): number {
     let from = first;
     for (; from > 0; from--) {
       const { at, end } = pieces[from - 1]!;
-      if (end - at > to - end || to - at > MERGE_LIMIT_BYTES) break;
+      if (end - at > to - end || to - at > MAX_MERGEABLE_SEGMENT_BYTES) break;
     }
     return from;
   }
 
-  async #contentsOf(pieces: readonly CachedPiece[], from: number, to: number): Promise<Buffer> {
+  async #contentsOf(pieces: readonly CachedSegment[], from: number, to: number): Promise<Buffer> {
     const parts: Buffer[] = [];
     for (const piece of pieces) {
       const [start, end] = [Math.max(from, piece.at), Math.min(to, piece.end)];

@@ -12,7 +12,7 @@ const REREAD_MS = 60_000;
 export class RenewedCredentials {
   readonly #env: Pick<Env, 'clock' | 'disk' | 'network'>;
   readonly #location: S3Location;
-  #found: FoundCredentials | undefined;
+  #cachedCredentials: FoundCredentials | undefined;
   #renewAtMs: number;
   #renewal: Promise<S3Credentials> | undefined;
 
@@ -20,14 +20,14 @@ export class RenewedCredentials {
     const { credentials } = location;
     this.#env = env;
     this.#location = location;
-    this.#found = credentials && { credentials };
+    this.#cachedCredentials = credentials && { credentials };
     this.#renewAtMs = Number.POSITIVE_INFINITY;
   }
 
   /** Returns valid credentials. Rejects with BackupError if there are none. */
   async current(): Promise<S3Credentials> {
     const { clock } = this.#env;
-    const known = this.#found;
+    const known = this.#cachedCredentials;
     if (known !== undefined && clock.nowMs() < this.#renewAtMs) return known.credentials;
     try {
       return await this.#renew();
@@ -48,7 +48,9 @@ export class RenewedCredentials {
     if (given !== undefined && given.sessionToken === undefined) return false;
     if (rejected === given && (await this.#find()) === undefined) return false;
     const next =
-      this.#found !== undefined && this.#found.credentials !== rejected ? this.#found.credentials : await this.#renew();
+      this.#cachedCredentials !== undefined && this.#cachedCredentials.credentials !== rejected
+        ? this.#cachedCredentials.credentials
+        : await this.#renew();
     return JSON.stringify(next) !== JSON.stringify(rejected);
   }
 
@@ -60,14 +62,14 @@ export class RenewedCredentials {
   /** Concurrent requests share one renewal. */
   #renew(): Promise<S3Credentials> {
     this.#renewal ??= this.#find()
-      .then((found) => this.#adopt(found))
+      .then((found) => this.#cacheCredentials(found))
       .finally(() => {
         this.#renewal = undefined;
       });
     return this.#renewal;
   }
 
-  #adopt(found: FoundCredentials | undefined): S3Credentials {
+  #cacheCredentials(found: FoundCredentials | undefined): S3Credentials {
     if (found === undefined) {
       const ways =
         'AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, a credentials file, a web identity or a container role';
@@ -77,7 +79,7 @@ export class RenewedCredentials {
     }
     const nowMs = this.#env.clock.nowMs();
     const { expiresMs } = found;
-    this.#found = found;
+    this.#cachedCredentials = found;
     this.#renewAtMs =
       expiresMs === undefined
         ? nowMs + REREAD_MS

@@ -20,7 +20,7 @@ export interface S3Request {
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: Uint8Array;
   /** The digests of `body`, if the caller has already computed them. */
-  readonly digests?: Digests;
+  readonly digests?: BodyDigests;
   /** An XML element that a successful response must have. S3 may send status 200 and then break off; the request is repeated then. */
   readonly result?: string;
   /** The size of the response, where it is large. It extends the timeout. */
@@ -31,7 +31,7 @@ export interface S3Request {
   readonly expected?: readonly number[];
 }
 
-export interface Digests {
+export interface BodyDigests {
   readonly sha256: Buffer;
   readonly md5: Buffer;
 }
@@ -65,7 +65,7 @@ const TRANSIENT_CODES = [
   'BadDigest',
 ];
 /** Other credentials may help. A response to HEAD has no code at all. */
-const CREDENTIAL_CODES = [
+const CREDENTIAL_ERROR_CODES = [
   'ExpiredToken',
   'InvalidToken',
   'TokenRefreshRequired',
@@ -73,7 +73,7 @@ const CREDENTIAL_CODES = [
   'SignatureDoesNotMatch',
   '',
 ];
-const REMEDIES: Readonly<Record<string, string>> = {
+const HINTS_BY_ERROR_CODE: Readonly<Record<string, string>> = {
   NoSuchBucket: 'create the bucket first',
   AccessDenied: 'the access key needs permission to list, read, write and delete objects there',
   InvalidAccessKeyId: 'the store does not know the access key',
@@ -95,7 +95,7 @@ function hexOf(character: string): string {
   return `%${character.charCodeAt(0).toString(16).toUpperCase()}`;
 }
 
-function digestsOf(body: Uint8Array = new Uint8Array(0)): Digests {
+function digestsOf(body: Uint8Array = new Uint8Array(0)): BodyDigests {
   return { sha256: createHash('sha256').update(body).digest(), md5: createHash('md5').update(body).digest() };
 }
 
@@ -134,7 +134,7 @@ export class S3Client {
     }
   }
 
-  async #attempt(request: S3Request, digests: Digests): Promise<S3Response | Failure> {
+  async #attempt(request: S3Request, digests: BodyDigests): Promise<S3Response | Failure> {
     const credentials = await this.#credentials.current();
     const answer = await this.#send(request, digests, credentials).catch((error: unknown) => this.#networkError(error));
     if (answer instanceof BackupError) return { error: answer, retry: 'later' };
@@ -150,13 +150,13 @@ export class S3Client {
     const code = textIn(text, 'Code');
     const error = this.#responseError(status, code, text);
     if (this.#correctRegionOrClock(answer, code, text)) return { error, retry: 'now' };
-    const isRejected = (status === 400 || status === 403) && CREDENTIAL_CODES.includes(code);
+    const isRejected = (status === 400 || status === 403) && CREDENTIAL_ERROR_CODES.includes(code);
     if (isRejected && (await this.#credentials.replace(credentials))) return { error, retry: 'now' };
     const isTransient = (status >= 500 && status !== 501) || status === 429 || TRANSIENT_CODES.includes(code);
     return { error, retry: isTransient ? 'later' : 'never' };
   }
 
-  async #send(request: S3Request, { sha256, md5 }: Digests, credentials: S3Credentials): Promise<S3Response> {
+  async #send(request: S3Request, { sha256, md5 }: BodyDigests, credentials: S3Credentials): Promise<S3Response> {
     const { method, key = '', query, headers, body, responseBytes = 0 } = request;
     const url = new URL(`${this.#bucketUrl()}/${encodedPath(key)}`);
     for (const [name, value] of Object.entries(query ?? {})) url.searchParams.set(name, value);
@@ -222,7 +222,7 @@ export class S3Client {
   #responseError(status: number, code: string, text: string): BackupError {
     const { shown } = this.location;
     const said = [code, textIn(text, 'Message')].filter((part) => part !== '').join(', ') || `status ${status}`;
-    const remedy = REMEDIES[code] ?? (status === 403 ? REMEDIES['AccessDenied'] : undefined);
+    const remedy = HINTS_BY_ERROR_CODE[code] ?? (status === 403 ? HINTS_BY_ERROR_CODE['AccessDenied'] : undefined);
     return new BackupError(
       `failed to access ${shown}: ${said.slice(0, 300)}${remedy === undefined ? '' : ` (${remedy})`}`,
     );

@@ -24,7 +24,7 @@ export interface S3Location {
   readonly isPathStyle: boolean;
   /** The credentials in the URL. Without them the process finds its own through `variables`. */
   readonly credentials: S3Credentials | undefined;
-  readonly variables: Variables;
+  readonly variables: EnvironmentVariables;
   /** The headers to set on every new object. */
   readonly objectHeaders: Readonly<Record<string, string>>;
 }
@@ -51,14 +51,14 @@ const PARAMETERS: ReadonlySet<string> = new Set([
 /** These providers require virtual-hosted-style addressing. */
 const VIRTUAL_HOST_PROVIDERS = ['alibaba', 'netease', 'aliyun'];
 
-export type Variables = Readonly<Record<string, string | undefined>>;
+export type EnvironmentVariables = Readonly<Record<string, string | undefined>>;
 
 export function isS3(url: string): boolean {
   return /^s3:\/\//i.test(url);
 }
 
 /** Parses a URL. Throws BackupError, whose message never includes the value of a parameter. */
-export function s3LocationOf(url: string, variables: Variables): S3Location {
+export function s3LocationOf(url: string, variables: EnvironmentVariables): S3Location {
   const [, bucket = '', path = '', query = ''] = URL_FORM.exec(url) ?? [];
   if (!BUCKET.test(bucket))
     throw new BackupError("the URL has no valid bucket name: use s3://BUCKET/FOLDER, as in 's3://backups/shop'");
@@ -144,7 +144,7 @@ function normalized(parameter: string): string {
   return parameter.toLowerCase().replaceAll('_', '-');
 }
 
-const FROM_VARIABLES = {
+const ENV_VARIABLES_BY_PARAMETER = {
   endpoint: ['AWS_ENDPOINT_URL_S3', 'AWS_ENDPOINT_URL'],
   region: ['AWS_REGION', 'AWS_DEFAULT_REGION'],
   'access-key': ['AWS_ACCESS_KEY_ID'],
@@ -156,11 +156,11 @@ const FROM_VARIABLES = {
  * Returns the URL with this process's AWS variables added as parameters, for a server with a different environment.
  * Credentials from the URL and from the variables are never mixed.
  */
-export function withVariables(url: string, variables: Variables): string {
+export function withParametersFromEnv(url: string, variables: EnvironmentVariables): string {
   const [plain = '', query = ''] = url.split(/\?(.*)/s);
   const added = new URLSearchParams(query);
   const hasCredentials = /(^|&)(secret[-_])?access[-_]key=/i.test(query);
-  for (const [name, sources] of Object.entries(FROM_VARIABLES)) {
+  for (const [name, sources] of Object.entries(ENV_VARIABLES_BY_PARAMETER)) {
     const value = sources.map((source) => variables[source]).find(Boolean);
     const isCredential = name !== 'endpoint' && name !== 'region';
     if (value !== undefined && !added.has(name) && !(isCredential && hasCredentials)) added.set(name, value);

@@ -5,16 +5,21 @@ import { BackupError, type TargetReader } from '../target.ts';
 import type { S3Client } from './s3-client.ts';
 
 /** The bytes of a file from `at` to `end`, which are stored in the object `key` starting at offset `skip`. */
-export interface Piece {
+export interface ObjectSegment {
   readonly key: string;
   readonly at: number;
   readonly end: number;
   readonly skip: number;
 }
 
-const WINDOW_BYTES = 4 << 20;
+const READ_WINDOW_BYTES = 4 << 20;
 
-export async function readPiece(client: S3Client, { key, at, end, skip }: Piece, from = at, to = end): Promise<Buffer> {
+export async function readPiece(
+  client: S3Client,
+  { key, at, end, skip }: ObjectSegment,
+  from = at,
+  to = end,
+): Promise<Buffer> {
   if (to <= from) return Buffer.alloc(0);
   const range = `bytes=${skip + from - at}-${skip + to - at - 1}`;
   const { body, status } = await client.ask({
@@ -34,13 +39,13 @@ export async function readPiece(client: S3Client, { key, at, end, skip }: Piece,
 export class S3Reader implements TargetReader {
   readonly bytes: number;
   readonly #client: S3Client;
-  readonly #pieces: readonly Piece[];
+  readonly #segments: readonly ObjectSegment[];
   /** The window being read and the prefetched next one, by window number. */
-  readonly #windows = new Map<number, Promise<Buffer>>();
+  readonly #cachedReadWindows = new Map<number, Promise<Buffer>>();
 
-  constructor(client: S3Client, pieces: readonly Piece[]) {
+  constructor(client: S3Client, pieces: readonly ObjectSegment[]) {
     this.#client = client;
-    this.#pieces = pieces;
+    this.#segments = pieces;
     this.bytes = pieces.at(-1)?.end ?? 0;
   }
 
@@ -48,9 +53,9 @@ export class S3Reader implements TargetReader {
     const end = Math.min(at + length, this.bytes);
     const parts: Buffer[] = [];
     for (let from = at; from < end; ) {
-      const number = Math.floor(from / WINDOW_BYTES);
-      const start = number * WINDOW_BYTES;
-      const part = (await this.#window(number)).subarray(from - start, end - start);
+      const number = Math.floor(from / READ_WINDOW_BYTES);
+      const start = number * READ_WINDOW_BYTES;
+      const part = (await this.#cachedReadWindow(number)).subarray(from - start, end - start);
       parts.push(part);
       from += part.length;
     }
@@ -60,24 +65,25 @@ export class S3Reader implements TargetReader {
     return into.subarray(0, used);
   }
 
-  #window(number: number): Promise<Buffer> {
-    const window = this.#fetch(number);
-    if ((number + 1) * WINDOW_BYTES < this.bytes) this.#fetch(number + 1).catch(reportIfBug);
-    for (const other of this.#windows.keys()) if (other < number || other > number + 1) this.#windows.delete(other);
+  #cachedReadWindow(number: number): Promise<Buffer> {
+    const window = this.#fetchReadWindow(number);
+    if ((number + 1) * READ_WINDOW_BYTES < this.bytes) this.#fetchReadWindow(number + 1).catch(reportIfBug);
+    for (const other of this.#cachedReadWindows.keys())
+      if (other < number || other > number + 1) this.#cachedReadWindows.delete(other);
     return window;
   }
 
-  #fetch(number: number): Promise<Buffer> {
-    let window = this.#windows.get(number);
+  #fetchReadWindow(number: number): Promise<Buffer> {
+    let window = this.#cachedReadWindows.get(number);
     if (window === undefined) {
-      window = this.#read(number * WINDOW_BYTES, Math.min(this.bytes, (number + 1) * WINDOW_BYTES));
-      this.#windows.set(number, window);
+      window = this.#read(number * READ_WINDOW_BYTES, Math.min(this.bytes, (number + 1) * READ_WINDOW_BYTES));
+      this.#cachedReadWindows.set(number, window);
     }
     return window;
   }
 
   async #read(from: number, to: number): Promise<Buffer> {
-    const touched = this.#pieces.filter(({ at, end }) => at < to && end > from);
+    const touched = this.#segments.filter(({ at, end }) => at < to && end > from);
     const parts: Buffer[] = [];
     for (const piece of touched)
       parts.push(await readPiece(this.#client, piece, Math.max(from, piece.at), Math.min(to, piece.end)));
@@ -85,7 +91,7 @@ export class S3Reader implements TargetReader {
   }
 
   async close(): Promise<void> {
-    await Promise.allSettled(this.#windows.values());
-    this.#windows.clear();
+    await Promise.allSettled(this.#cachedReadWindows.values());
+    this.#cachedReadWindows.clear();
   }
 }

@@ -4,7 +4,7 @@ import type { Env } from '../../base/index.ts';
 import { LruCache } from '../../base/index.ts';
 import { LeaseLock } from '../lease-lock.ts';
 import type { BackupTarget, TargetReader, TargetWriter } from '../target.ts';
-import { GrowingObject, piecesOf } from './growing-object.ts';
+import { AppendableObject, listSegments } from './growing-object.ts';
 import { S3Client } from './s3-client.ts';
 import type { S3Location } from './s3-location.ts';
 import { abortUpload, deleteObject, listObjects, listUploads } from './s3-objects.ts';
@@ -13,14 +13,14 @@ import { S3Writer } from './s3-writer.ts';
 
 const DELETED_AT_A_TIME = 16;
 /** The number of appendable files whose tails are cached. Only the newest files are appended to. */
-const MAX_GROWING_OBJECTS = 4;
+const MAX_APPENDABLE_OBJECTS = 4;
 
 export class S3Target implements BackupTarget {
   readonly url: string;
   readonly #env: Env;
   readonly #client: S3Client;
   readonly #prefix: string;
-  readonly #growing = new LruCache<string, GrowingObject>(MAX_GROWING_OBJECTS);
+  readonly #appendableObjects = new LruCache<string, AppendableObject>(MAX_APPENDABLE_OBJECTS);
 
   constructor(env: Env, location: S3Location) {
     this.url = location.shown;
@@ -48,7 +48,7 @@ export class S3Target implements BackupTarget {
     const { status, body } = await this.#client.ask({ method: 'GET', key: this.#key(name), expected: [404] });
     // No backup file is empty, and some stores return an empty object for a folder.
     if (status !== 404 && body.length > 0) return body;
-    const { pieces } = await piecesOf(this.#client, this.#key(name));
+    const { pieces } = await listSegments(this.#client, this.#key(name));
     if (pieces.length === 0) return undefined;
     const reader = new S3Reader(this.#client, pieces);
     return reader.read(0, reader.bytes);
@@ -64,7 +64,7 @@ export class S3Target implements BackupTarget {
     const { status, headers } = await this.#client.ask({ method: 'HEAD', key, expected: [404] });
     const end = Number(headers.get('content-length'));
     if (status !== 404 && end > 0) return new S3Reader(this.#client, [{ key, at: 0, end, skip: 0 }]);
-    const { pieces } = await piecesOf(this.#client, key);
+    const { pieces } = await listSegments(this.#client, key);
     return pieces.length === 0 ? undefined : new S3Reader(this.#client, pieces);
   }
 
@@ -73,10 +73,10 @@ export class S3Target implements BackupTarget {
   }
 
   async extend(name: string, at: number, bytes: readonly Uint8Array[]): Promise<void> {
-    let file = this.#growing.get(name);
+    let file = this.#appendableObjects.get(name);
     if (file === undefined) {
-      file = new GrowingObject(this.#client, this.#key(name));
-      this.#growing.set(name, file);
+      file = new AppendableObject(this.#client, this.#key(name));
+      this.#appendableObjects.set(name, file);
     }
     await file.write(at, bytes);
   }

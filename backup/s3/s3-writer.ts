@@ -6,12 +6,12 @@
 import { createHash } from 'node:crypto';
 import { reportIfBug } from '../../base/index.ts';
 import { BackupError, type TargetWriter } from '../target.ts';
-import type { Digests, S3Client } from './s3-client.ts';
+import type { BodyDigests, S3Client } from './s3-client.ts';
 import { abortUpload, listParts, listUploads, type Upload, type UploadedPart } from './s3-objects.ts';
 import { textIn } from './s3-xml.ts';
 
 const FIRST_PART_BYTES = 8 << 20;
-const PARTS_PER_STEP = 100;
+const PARTS_PER_SIZE_INCREASE = 100;
 /** S3's limit for one object. */
 export const MAX_PARTS = 10_000;
 /** AWS documents that completing an upload may take several minutes. */
@@ -21,8 +21,8 @@ const COMPLETE_TIMEOUT_MS = 15 * 60_000;
  * Returns the size of a part, counted from 0. The size of a file is not known in advance, so parts grow by 8 MiB after every hundred.
  * That allows 3.8 TiB, and small files need little memory.
  */
-export function growingPartBytes(index: number): number {
-  return FIRST_PART_BYTES * (1 + Math.floor(index / PARTS_PER_STEP));
+export function partBytesForIndex(index: number): number {
+  return FIRST_PART_BYTES * (1 + Math.floor(index / PARTS_PER_SIZE_INCREASE));
 }
 
 /** A part that is being filled. It is hashed as it grows, because hashing a large part at once would block the event loop. */
@@ -46,7 +46,7 @@ class Part {
     return taken.length;
   }
 
-  finish(): { readonly body: Buffer; readonly digests: Digests } {
+  finish(): { readonly body: Buffer; readonly digests: BodyDigests } {
     const digests = { sha256: this.#sha256.digest(), md5: this.#md5.digest() };
     return { body: this.memory.subarray(0, this.used), digests };
   }
@@ -57,7 +57,7 @@ export class S3Writer implements TargetWriter {
   readonly #key: string;
   readonly #partBytesOf: (index: number) => number;
   #part: Part | undefined;
-  #parts = 0;
+  #partCount = 0;
   /** The memory of the previous part: one is filled while the other one is sent. */
   #spareBuffer: Buffer | undefined;
   #bytes = 0;
@@ -66,7 +66,7 @@ export class S3Writer implements TargetWriter {
   readonly #etags: string[] = [];
   #sending: Promise<void> = Promise.resolve();
 
-  constructor(client: S3Client, key: string, partBytesOf = growingPartBytes) {
+  constructor(client: S3Client, key: string, partBytesOf = partBytesForIndex) {
     this.#partBytesOf = partBytesOf;
     this.#client = client;
     this.#key = key;
@@ -82,8 +82,8 @@ export class S3Writer implements TargetWriter {
   }
 
   #nextPart(): Part {
-    if (this.#parts === MAX_PARTS) throw new BackupError(`${this.#key} is too large for an object store`);
-    const sizeBytes = this.#partBytesOf(this.#parts++);
+    if (this.#partCount === MAX_PARTS) throw new BackupError(`${this.#key} is too large for an object store`);
+    const sizeBytes = this.#partBytesOf(this.#partCount++);
     const spare = this.#spareBuffer;
     this.#spareBuffer = undefined;
     return new Part(spare?.length === sizeBytes ? spare : Buffer.allocUnsafeSlow(sizeBytes));

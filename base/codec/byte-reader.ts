@@ -30,7 +30,7 @@ export class ByteReader {
   }
 
   skip(count: number): this {
-    this.#take(count);
+    this.#consumeBytes(count);
     return this;
   }
 
@@ -45,27 +45,27 @@ export class ByteReader {
   }
 
   u8(): number {
-    return this.#bytes[this.#take(1)] as number;
+    return this.#bytes[this.#consumeBytes(1)] as number;
   }
 
   u16le(): number {
-    return this.#view.getUint16(this.#take(2), true);
+    return this.#view.getUint16(this.#consumeBytes(2), true);
   }
 
   u32le(): number {
-    return this.#view.getUint32(this.#take(4), true);
+    return this.#view.getUint32(this.#consumeBytes(4), true);
   }
 
   u32be(): number {
-    return this.#view.getUint32(this.#take(4));
+    return this.#view.getUint32(this.#consumeBytes(4));
   }
 
   u64le(): bigint {
-    return this.#view.getBigUint64(this.#take(8), true);
+    return this.#view.getBigUint64(this.#consumeBytes(8), true);
   }
 
   f64le(): number {
-    return this.#view.getFloat64(this.#take(8), true);
+    return this.#view.getFloat64(this.#consumeBytes(8), true);
   }
 
   /** Reads an unsigned LEB128 varint. Returns a number if it is a safe integer, and a bigint otherwise. */
@@ -104,17 +104,17 @@ export class ByteReader {
 
   /** Returns a view of the next bytes, not a copy. */
   bytes(length: number): Buffer {
-    const start = this.#take(length);
+    const start = this.#consumeBytes(length);
     return this.#bytes.subarray(start, start + length);
   }
 
   binaryString(length: number): string {
-    const start = this.#take(length);
+    const start = this.#consumeBytes(length);
     return this.#bytes.toString('latin1', start, start + length);
   }
 
   utf8(length: number): string {
-    const start = this.#take(length);
+    const start = this.#consumeBytes(length);
     return this.#bytes.toString('utf8', start, start + length);
   }
 
@@ -132,7 +132,7 @@ export class ByteReader {
     return this.binaryString(this.uvarintNumber()) as Key;
   }
 
-  #take(count: number): number {
+  #consumeBytes(count: number): number {
     const start = this.#position;
     if (!(count >= 0) || start + count > this.#bytes.length) {
       throw new AssertionError(`truncated record: need ${count} bytes at offset ${start} of ${this.#bytes.length}`);

@@ -4,7 +4,7 @@
  * pass valid ones.
  */
 
-interface Coders {
+interface BufferStringMethods {
   utf8Slice(this: Uint8Array, start: number, end: number): string;
   latin1Slice(this: Uint8Array, start: number, end: number): string;
   utf8Write(this: Uint8Array, text: string, at: number, room: number): number;
@@ -12,20 +12,20 @@ interface Coders {
 }
 
 /** The native methods that `toString` and `write` call. */
-const { utf8Slice, latin1Slice, utf8Write, latin1Write } = Buffer.prototype as Coders;
+const { utf8Slice, latin1Slice, utf8Write, latin1Write } = Buffer.prototype as BufferStringMethods;
 
 type BufferView = new (memory: ArrayBufferLike, start: number, length: number) => Buffer;
 
 /** The constructor that `subarray` calls. */
-const View = Reflect.get(Buffer, Symbol.species) as BufferView;
+const BufferViewConstructor = Reflect.get(Buffer, Symbol.species) as BufferView;
 
 export function bufferOver(memory: ArrayBufferLike, start: number, length: number): Buffer {
-  return new View(memory, start, length);
+  return new BufferViewConstructor(memory, start, length);
 }
 
 /** Returns a view of the bytes, not a copy. Requires `start ≤ end ≤ bytes.length`. */
 export function partOf(bytes: Uint8Array, start: number, end: number): Buffer {
-  return new View(bytes.buffer, bytes.byteOffset + start, end - start);
+  return new BufferViewConstructor(bytes.buffer, bytes.byteOffset + start, end - start);
 }
 
 export function viewOf(bytes: Uint8Array): DataView {
@@ -37,8 +37,8 @@ const MAX_LOOP_COPY_BYTES = 384;
 
 export function copyBytes(source: DataView, from: number, target: DataView, to: number, length: number): void {
   if (length > MAX_LOOP_COPY_BYTES) {
-    new View(target.buffer, target.byteOffset + to, length).set(
-      new View(source.buffer, source.byteOffset + from, length),
+    new BufferViewConstructor(target.buffer, target.byteOffset + to, length).set(
+      new BufferViewConstructor(source.buffer, source.byteOffset + from, length),
     );
     return;
   }
@@ -57,14 +57,14 @@ export function readBinary(bytes: Uint8Array, start: number, end: number): strin
 }
 
 /** From this length on, text is measured before it is written. */
-const LONG_TEXT = 4096;
+const LONG_STRING_LENGTH = 4096;
 
 /**
  * Returns the space to reserve for text in UTF-8. It is exact for long text, because V8 runs a full garbage collection
  * whenever buffers have grown by some tens of megabytes, even if they are never filled.
  */
 export function maxUtf8Bytes(text: string): number {
-  return text.length < LONG_TEXT ? 3 * text.length : Buffer.byteLength(text);
+  return text.length < LONG_STRING_LENGTH ? 3 * text.length : Buffer.byteLength(text);
 }
 
 /** Returns the number of bytes written. The caller must reserve `maxUtf8Bytes` bytes. */

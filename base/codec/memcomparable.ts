@@ -5,9 +5,11 @@
 
 import { AssertionError } from '../assert.ts';
 
-const GROUP = 8;
+const GROUP_BYTES = 8;
 const PADS = ['', '\0', '\0\0', '\0\0\0', '\0\0\0\0', '\0\0\0\0\0', '\0\0\0\0\0\0', '\0\0\0\0\0\0\0'];
-const MARKERS = Array.from({ length: GROUP + 1 }, (_, count) => String.fromCharCode(0xff - (GROUP - count)));
+const GROUP_END_MARKERS = Array.from({ length: GROUP_BYTES + 1 }, (_, count) =>
+  String.fromCharCode(0xff - (GROUP_BYTES - count)),
+);
 const LAST_GROUP = '\0\0\0\0\0\0\0\0\xf7';
 const SIGN_BIT = 0x80000000;
 const TWO_32 = 0x1_0000_0000;
@@ -19,10 +21,10 @@ const TWO_32 = 0x1_0000_0000;
 export function encodeBytes(value: string): string {
   let encoded = '';
   let at = 0;
-  for (; at + GROUP <= value.length; at += GROUP) encoded += `${value.slice(at, at + GROUP)}\xff`;
+  for (; at + GROUP_BYTES <= value.length; at += GROUP_BYTES) encoded += `${value.slice(at, at + GROUP_BYTES)}\xff`;
   const rest = value.length - at;
   if (rest === 0) return encoded + LAST_GROUP;
-  return encoded + value.slice(at) + PADS[GROUP - rest] + MARKERS[rest];
+  return encoded + value.slice(at) + PADS[GROUP_BYTES - rest] + GROUP_END_MARKERS[rest];
 }
 
 /** A decoded value and the offset where the next one starts. */
@@ -34,19 +36,19 @@ export interface Decoded<T> {
 /** Throws AssertionError if the bytes at `at` are not a valid result of `encodeBytes`. */
 export function decodeBytes(encoded: string, at = 0): Decoded<string> {
   let value = '';
-  for (let group = at; ; group += GROUP + 1) {
-    const used = encoded.charCodeAt(group + GROUP) - (0xff - GROUP);
+  for (let group = at; ; group += GROUP_BYTES + 1) {
+    const used = encoded.charCodeAt(group + GROUP_BYTES) - (0xff - GROUP_BYTES);
     // A missing marker is NaN, which fails this comparison as well.
     if (!(used >= 0)) throw new AssertionError('malformed group of bytes in a key');
     value += encoded.slice(group, group + used);
-    if (used < GROUP) return { value, end: group + GROUP + 1 };
+    if (used < GROUP_BYTES) return { value, end: group + GROUP_BYTES + 1 };
   }
 }
 
 /** Returns the end offset of the `encodeBytes` value that starts at `at`, without decoding it. */
 export function skipBytes(encoded: string, at: number): number {
-  let end = at + GROUP + 1;
-  while (encoded.charCodeAt(end - 1) === 0xff) end += GROUP + 1;
+  let end = at + GROUP_BYTES + 1;
+  while (encoded.charCodeAt(end - 1) === 0xff) end += GROUP_BYTES + 1;
   return end;
 }
 
@@ -97,7 +99,7 @@ export function decodeUint64(encoded: string, at = 0): bigint {
 }
 
 /** Returns a number if the value is a safe integer, and a bigint otherwise. */
-export function decodeUint64Int(encoded: string, at = 0): number | bigint {
+export function decodeUint64PreferNumber(encoded: string, at = 0): number | bigint {
   checkLength(encoded, at);
   const high = readWord(encoded, at);
   if (high < 0x200000) return high * TWO_32 + readWord(encoded, at + 4);

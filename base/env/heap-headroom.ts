@@ -16,7 +16,7 @@ export const YOUNG_GENERATION_BYTES = 48 * MEGABYTE;
  * How much of the old generation must stay free. V8 aborts long before the heap is full: above 80 percent, once garbage
  * collection takes most of its time.
  */
-interface Margin {
+interface FreeHeapMargin {
   readonly share: number;
   readonly mostBytes: number;
 }
@@ -24,12 +24,12 @@ interface Margin {
 /**
  * Reaching the SHORT margin triggers a garbage collection. The objects that survive it must leave the FULL margin free.
  */
-const SHORT_MARGIN: Margin = { share: 0.2, mostBytes: 256 * MEGABYTE };
-const FULL_MARGIN: Margin = { share: 0.3, mostBytes: 384 * MEGABYTE };
+const LOW_HEAP_MARGIN: FreeHeapMargin = { share: 0.2, mostBytes: 256 * MEGABYTE };
+const HEAP_FULL_MARGIN: FreeHeapMargin = { share: 0.3, mostBytes: 384 * MEGABYTE };
 /** Operators spill at this margin, which leaves them room to finish before the FULL one is reached. */
-const SPILL_MARGIN: Margin = { share: 0.45, mostBytes: 768 * MEGABYTE };
+const SPILL_MARGIN: FreeHeapMargin = { share: 0.45, mostBytes: 768 * MEGABYTE };
 
-function reachesMargin({ share, mostBytes }: Margin, host: Host, moreBytes: number): boolean {
+function reachesMargin({ share, mostBytes }: FreeHeapMargin, host: Host, moreBytes: number): boolean {
   const oldBytes = Math.max(host.heapLimitBytes - YOUNG_GENERATION_BYTES, host.heapLimitBytes / 2);
   return host.heapUsedBytes() + moreBytes > oldBytes - Math.min(mostBytes, share * oldBytes);
 }
@@ -55,14 +55,14 @@ export function registerHeapCache(keeper: HeapCache): void {
  * collection. Otherwise it is cheap.
  */
 export function hasHeapHeadroom(host: Host, bytes: number): boolean {
-  if (!reachesMargin(SHORT_MARGIN, host, bytes)) return true;
+  if (!reachesMargin(LOW_HEAP_MARGIN, host, bytes)) return true;
   forgetSoftMaps();
   host.collectGarbage?.();
-  if (!reachesMargin(FULL_MARGIN, host, bytes)) return true;
+  if (!reachesMargin(HEAP_FULL_MARGIN, host, bytes)) return true;
   let wasAnyKept = false;
   for (const keeper of heapCaches) if (keeper.deref()?.giveUp() === true) wasAnyKept = true;
   if (wasAnyKept) host.collectGarbage?.();
-  return !reachesMargin(FULL_MARGIN, host, bytes);
+  return !reachesMargin(HEAP_FULL_MARGIN, host, bytes);
 }
 
 /** Returns whether operators should spill to disk, whatever the memory trackers say. */
@@ -72,5 +72,5 @@ export function isHeapTight(host: Host): boolean {
 
 /** Clears the soft maps if the heap is nearly full. For callers that allocate little and continue in any case. */
 export function relieveHeap(host: Host): void {
-  if (reachesMargin(SHORT_MARGIN, host, 0)) forgetSoftMaps();
+  if (reachesMargin(LOW_HEAP_MARGIN, host, 0)) forgetSoftMaps();
 }

@@ -23,7 +23,7 @@ class MemoryFile implements FileImage {
   static of({ size, pages }: FileImage): MemoryFile {
     const file = new MemoryFile();
     file.size = size;
-    for (const [number, bytes] of pages) file.#writable(number).set(bytes);
+    for (const [number, bytes] of pages) file.#writablePage(number).set(bytes);
     return file;
   }
 
@@ -53,7 +53,7 @@ class MemoryFile implements FileImage {
       for (let done = 0; done < buffer.byteLength; ) {
         const inPage = at % PAGE_BYTES;
         const count = Math.min(PAGE_BYTES - inPage, buffer.byteLength - done);
-        this.#writable((at - inPage) / PAGE_BYTES).set(buffer.subarray(done, done + count), inPage);
+        this.#writablePage((at - inPage) / PAGE_BYTES).set(buffer.subarray(done, done + count), inPage);
         done += count;
         at += count;
       }
@@ -67,12 +67,12 @@ class MemoryFile implements FileImage {
       const last = (size - inPage) / PAGE_BYTES;
       for (const number of this.pages.keys()) if (number > last) this.pages.delete(number);
       if (inPage === 0) this.pages.delete(last);
-      else if (this.pages.has(last)) this.#writable(last).fill(0, inPage);
+      else if (this.pages.has(last)) this.#writablePage(last).fill(0, inPage);
     }
     this.size = size;
   }
 
-  #writable(number: number): Uint8Array {
+  #writablePage(number: number): Uint8Array {
     const page = this.pages.get(number) ?? new Uint8Array(PAGE_BYTES);
     this.pages.set(number, page);
     return page;

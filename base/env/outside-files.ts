@@ -16,7 +16,7 @@ export class OutsideFileError extends Error {
   }
 }
 
-export interface OutsideFile {
+export interface ExternalFileInfo {
   readonly kind: 'regular' | 'pipe' | 'other';
   readonly sizeBytes: number;
 }
@@ -38,7 +38,7 @@ export interface RandomAccessFile {
 }
 
 /** A new file that is written sequentially. */
-export interface NewFile {
+export interface WritableOutputFile {
   append(bytes: Uint8Array): Promise<void>;
   close(): Promise<void>;
 }
@@ -47,11 +47,11 @@ export interface NewFile {
 export interface OutsideFiles {
   /** Resolves all symbolic links in a path. */
   realPath(path: string): Promise<string>;
-  describe(path: string): Promise<OutsideFile>;
+  describe(path: string): Promise<ExternalFileInfo>;
   /** Refuses a symbolic link as the last path component, so that one cannot be swapped in after `realPath`. */
   open(path: string): Promise<SourceFile>;
   /** Like `open`, but for random access to a regular file. */
   openRandomAccess(path: string): Promise<RandomAccessFile>;
   /** Fails if the path already exists, even as a dangling symbolic link. */
-  create(path: string): Promise<NewFile>;
+  create(path: string): Promise<WritableOutputFile>;
 }

@@ -35,7 +35,7 @@ export interface Processes {
 }
 
 /** The number of interrupts that a child remembers. */
-export const INTERRUPTED_SLOTS = 1024;
+export const MAX_REMEMBERED_INTERRUPTS = 1024;
 
 /** The child's end of the link to its parent. */
 export interface ParentLink {

@@ -20,7 +20,7 @@ export interface Thread extends ThreadPort {
 }
 
 /** A thread's link to the thread that started it. */
-export interface ThreadStart {
+export interface ParentThreadLink {
   readonly port: ThreadPort;
   readonly data: unknown;
 }

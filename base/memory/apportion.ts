@@ -7,7 +7,7 @@ export interface ShareRequest {
   readonly max?: number;
 }
 
-const BISECTIONS = 64;
+const BISECTION_ITERATIONS = 64;
 
 /**
  * Returns the whole amount of each claim. What an upper bound leaves over goes to the other claims. The amounts exceed
@@ -20,7 +20,7 @@ export function apportion(total: number, claims: readonly ShareRequest[]): reado
     );
   // Find the largest amount per unit of weight that fits.
   let [low, high] = [0, total];
-  for (let round = 0; round < BISECTIONS; round++) {
+  for (let round = 0; round < BISECTION_ITERATIONS; round++) {
     const middle = (low + high) / 2;
     if (amountsAt(middle).reduce((sum, amount) => sum + amount, 0) <= total) low = middle;
     else high = middle;

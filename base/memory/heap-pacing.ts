@@ -23,7 +23,7 @@ export function heapGrowthFor(usedBytes: number, shareBytes: number): number | u
 }
 
 /** Paces the garbage collector of the whole process until the returned task is closed. */
-export function paceHeap(host: Host, timers: Timers): PeriodicTask {
+export function startHeapGrowthTuning(host: Host, timers: Timers): PeriodicTask {
   const shareBytes = host.budget?.heapBytes ?? host.heapLimitBytes;
   let current: number | undefined;
   const round = (): void => {

@@ -22,18 +22,18 @@ export interface MemoryUse {
   readonly limitBytes: number;
 }
 
-type MeasuredPart = Exclude<MemoryPartName, 'heap' | 'statements' | 'other'>;
+type MeasuredComponent = Exclude<MemoryPartName, 'heap' | 'statements' | 'other'>;
 
 /** The parts that are in this process and outside its heap. */
-const STORE_PARTS: readonly MeasuredPart[] = ['range_cache', 'block_cache', 'write_buffers'];
+const STORE_COMPONENTS: readonly MeasuredComponent[] = ['range_cache', 'block_cache', 'write_buffers'];
 
 export class MemoryBudget {
   readonly plan: MemoryPlan;
   /** The host as the server's layers should see it: with the memory and the heap that the budget gives them. */
   readonly host: Host;
   readonly #isWholeProcess: boolean;
-  readonly #meters = new Map<MeasuredPart, () => number>();
-  #statements: { readonly usedBytes: number; readonly limitBytes: number } | undefined;
+  readonly #usageReaders = new Map<MeasuredComponent, () => number>();
+  #statementMemory: { readonly usedBytes: number; readonly limitBytes: number } | undefined;
 
   /** `isWholeProcess` is false for a database that shares its process with an application. */
   constructor(host: Host, plan: MemoryPlan, { isWholeProcess }: { readonly isWholeProcess: boolean }) {
@@ -47,24 +47,24 @@ export class MemoryBudget {
   }
 
   /** Reports the part from now on. */
-  measure(part: MeasuredPart, usedBytes: () => number): void {
-    this.#meters.set(part, usedBytes);
+  measure(part: MeasuredComponent, usedBytes: () => number): void {
+    this.#usageReaders.set(part, usedBytes);
   }
 
   /** Reports the memory of child processes as the part. Where it cannot be read, they count as nothing. */
-  measureProcesses(part: MeasuredPart, processIds: () => readonly (number | undefined)[]): void {
+  measureProcesses(part: MeasuredComponent, processIds: () => readonly (number | undefined)[]): void {
     const bytesOf = (id: number | undefined): number => (id === undefined ? 0 : (this.host.privateBytes?.(id) ?? 0));
     this.measure(part, () => processIds().reduce<number>((sum, id) => sum + bytesOf(id), 0));
   }
 
   /** Reports the memory of running statements apart from the rest of the heap. */
   measureStatements(account: { readonly usedBytes: number; readonly limitBytes: number }): void {
-    this.#statements = account;
+    this.#statementMemory = account;
   }
 
   usage(): readonly MemoryUse[] {
     const { parts } = this.plan;
-    const limitsMb: Readonly<Record<MeasuredPart, number>> = {
+    const limitsMb: Readonly<Record<MeasuredComponent, number>> = {
       range_cache: parts.rangeCache,
       block_cache: parts.blockCache,
       write_buffers: parts.writeBuffers,
@@ -72,15 +72,15 @@ export class MemoryBudget {
       columnar: parts.columnarProcess + parts.columnarData,
     };
     const heapBytes = this.host.heapResidentBytes?.() ?? this.host.heapUsedBytes();
-    const { usedBytes = 0, limitBytes = 0 } = this.#statements ?? {};
+    const { usedBytes = 0, limitBytes = 0 } = this.#statementMemory ?? {};
     const uses: MemoryUse[] = [
       { part: 'heap', usedBytes: Math.max(0, heapBytes - usedBytes), limitBytes: parts.heap * MEGABYTE - limitBytes },
     ];
-    if (this.#statements !== undefined) uses.push({ part: 'statements', usedBytes, limitBytes });
+    if (this.#statementMemory !== undefined) uses.push({ part: 'statements', usedBytes, limitBytes });
     let knownBytes = Math.max(heapBytes, usedBytes);
-    for (const [part, meter] of this.#meters) {
+    for (const [part, meter] of this.#usageReaders) {
       const use = { part, usedBytes: meter(), limitBytes: limitsMb[part] * MEGABYTE };
-      if (STORE_PARTS.includes(part)) knownBytes += use.usedBytes;
+      if (STORE_COMPONENTS.includes(part)) knownBytes += use.usedBytes;
       uses.push(use);
     }
     const ownBytes = this.#isWholeProcess ? this.host.privateBytes?.() : undefined;

@@ -31,7 +31,7 @@ export interface MemoryOverrides {
 }
 
 /** The helper processes, which run expensive queries. */
-export interface HelperPlan {
+export interface QueryWorkerMemoryPlan {
   /** The heap limit of the helper that queries share. */
   readonly heapMb: number;
   /** The number of further helpers, for queries that would block the first one, and the heap limit of each. */
@@ -65,27 +65,27 @@ export interface MemoryPlan {
   readonly writeBufferMb: number;
   /** The recent changes that a store keeps for change feeds. They are part of the reserve. */
   readonly recentChangesMb: number;
-  readonly helpers: HelperPlan;
+  readonly helpers: QueryWorkerMemoryPlan;
   readonly columnarHeapMb: number;
 }
 
-const ABSENT: ShareRequest = { weight: 0, min: 0 };
+const ZERO_SHARE_REQUEST: ShareRequest = { weight: 0, min: 0 };
 
 /** The range cache has an object in the heap for each page, so it is limited to this multiple of the heap. */
-const CACHE_PER_HEAP = 4;
+const MAX_CACHE_TO_HEAP_RATIO = 4;
 /** The storage engine and LevelDB each have an active memtable, and one that is being written out. */
-const MEMTABLES = 4;
+const MEMTABLE_COUNT = 4;
 const MAX_RECENT_CHANGES_MB = 32;
 
 /** What a child process needs in addition to the old generation of its heap. */
 const CHILD_OVERHEAD_MB = 24;
 const MAX_CHILD_HEAP_MB = 4096;
-const MIN_HELPER_MB = 72;
-const MAX_EXTRA_HELPERS = 3;
+const MIN_QUERY_WORKER_MB = 72;
+const MAX_EXTRA_QUERY_WORKERS = 3;
 /** The least share of the helpers' memory that the first one gets. */
-const FIRST_HELPER_SHARE = 5 / 8;
+const FIRST_QUERY_WORKER_SHARE = 5 / 8;
 /** With less for all helpers, a query has far more memory in the server than it would have in a helper. */
-const HEAVY_HELPERS_MB = 320;
+const MIN_HEAVY_QUERY_WORKERS_MB = 320;
 
 function fixedOr(sizeMb: number, claim: ShareRequest, partMb = sizeMb): ShareRequest {
   return sizeMb > 0 ? { weight: 0, min: Math.ceil(partMb) } : claim;
@@ -96,9 +96,9 @@ function shareRequestsOf(
   { heapMb = 0, rangeCacheMb = 0, blockCacheMb = 0, childHeapMb = 0, columnarDataMb = 0 }: MemoryOverrides,
   heapLimitMb: number,
 ): Readonly<Record<keyof MemoryParts, ShareRequest>> {
-  const onDisk = (claim: ShareRequest): ShareRequest => (store === 'disk' ? claim : ABSENT);
+  const onDisk = (claim: ShareRequest): ShareRequest => (store === 'disk' ? claim : ZERO_SHARE_REQUEST);
   const child = (claim: ShareRequest): ShareRequest => fixedOr(childHeapMb, claim, childHeapMb + CHILD_OVERHEAD_MB);
-  const maxCacheMb = CACHE_PER_HEAP * heapLimitMb;
+  const maxCacheMb = MAX_CACHE_TO_HEAP_RATIO * heapLimitMb;
   const maxChildMb = MAX_CHILD_HEAP_MB + CHILD_OVERHEAD_MB;
   return {
     reserve: { weight: 12, min: store === 'disk' ? 96 : 48, max: 1024 },
@@ -109,26 +109,28 @@ function shareRequestsOf(
     },
     rangeCache: onDisk(fixedOr(rangeCacheMb, { weight: 22, min: 27, max: maxCacheMb })),
     blockCache: onDisk(fixedOr(blockCacheMb, { weight: 10, min: 12 })),
-    writeBuffers: onDisk({ weight: 6, min: MEMTABLES * 8, max: MEMTABLES * 64 }),
-    helpers: hasHelpers ? child({ weight: 18, min: MIN_HELPER_MB, max: maxChildMb / FIRST_HELPER_SHARE }) : ABSENT,
-    columnarProcess: hasColumnar ? child({ weight: hasSql ? 11 : 60, min: 80, max: maxChildMb }) : ABSENT,
-    columnarData: hasColumnar ? fixedOr(columnarDataMb, { weight: hasSql ? 11 : 60, min: 16 }) : ABSENT,
+    writeBuffers: onDisk({ weight: 6, min: MEMTABLE_COUNT * 8, max: MEMTABLE_COUNT * 64 }),
+    helpers: hasHelpers
+      ? child({ weight: 18, min: MIN_QUERY_WORKER_MB, max: maxChildMb / FIRST_QUERY_WORKER_SHARE })
+      : ZERO_SHARE_REQUEST,
+    columnarProcess: hasColumnar ? child({ weight: hasSql ? 11 : 60, min: 80, max: maxChildMb }) : ZERO_SHARE_REQUEST,
+    columnarData: hasColumnar ? fixedOr(columnarDataMb, { weight: hasSql ? 11 : 60, min: 16 }) : ZERO_SHARE_REQUEST,
   };
 }
 
 /** Each further helper gets an eighth of the helpers' memory, and the first one the rest. */
-function helperPlanOf(partMb: number, configuredHeapMb: number): HelperPlan {
+function planQueryWorkerMemory(partMb: number, configuredHeapMb: number): QueryWorkerMemoryPlan {
   if (configuredHeapMb > 0) {
     const heapMb = configuredHeapMb;
-    return { heapMb, extraCount: MAX_EXTRA_HELPERS, extraHeapMb: heapMb, takesHeavyQueries: true };
+    return { heapMb, extraCount: MAX_EXTRA_QUERY_WORKERS, extraHeapMb: heapMb, takesHeavyQueries: true };
   }
-  const extraMb = Math.max(MIN_HELPER_MB, Math.floor(partMb / 8));
-  const extraCount = Math.min(MAX_EXTRA_HELPERS, Math.floor((partMb * (1 - FIRST_HELPER_SHARE)) / extraMb));
+  const extraMb = Math.max(MIN_QUERY_WORKER_MB, Math.floor(partMb / 8));
+  const extraCount = Math.min(MAX_EXTRA_QUERY_WORKERS, Math.floor((partMb * (1 - FIRST_QUERY_WORKER_SHARE)) / extraMb));
   return {
     heapMb: Math.max(0, partMb - extraCount * extraMb - CHILD_OVERHEAD_MB),
     extraCount,
     extraHeapMb: extraMb - CHILD_OVERHEAD_MB,
-    takesHeavyQueries: partMb >= HEAVY_HELPERS_MB,
+    takesHeavyQueries: partMb >= MIN_HEAVY_QUERY_WORKERS_MB,
   };
 }
 
@@ -147,9 +149,9 @@ export function planMemory(
     parts,
     plannedMb: sizes.reduce((sum, size) => sum + size, 0),
     rangeCacheMb: Math.floor(parts.rangeCache),
-    writeBufferMb: Math.floor(parts.writeBuffers / MEMTABLES),
+    writeBufferMb: Math.floor(parts.writeBuffers / MEMTABLE_COUNT),
     recentChangesMb: Math.min(MAX_RECENT_CHANGES_MB, Math.floor(parts.reserve / 12)),
-    helpers: helperPlanOf(parts.helpers, overrides.childHeapMb ?? 0),
+    helpers: planQueryWorkerMemory(parts.helpers, overrides.childHeapMb ?? 0),
     columnarHeapMb: Math.max(0, parts.columnarProcess - CHILD_OVERHEAD_MB),
   };
 }

@@ -9,8 +9,8 @@ import type { Host } from '../env/env.ts';
 const MEGABYTE = 1024 * 1024;
 
 /** The heap size of an idle server. */
-const IDLE_BYTES = 64 * MEGABYTE;
-const MIN_SHARED_BYTES = 32 * MEGABYTE;
+const IDLE_SERVER_HEAP_BYTES = 64 * MEGABYTE;
+const MIN_ALLOCATABLE_BYTES = 32 * MEGABYTE;
 
 /** The least share of the machine's memory that is left for use outside the heap. */
 const OFF_HEAP_SHARE = 0.3;
@@ -21,8 +21,8 @@ const ONE_STATEMENT_SHARE = 0.75;
 const TRANSACTION_SHARE = 1 / 4;
 const MIN_TRANSACTION_BYTES = 64 * MEGABYTE;
 const BUFFER_SHARE = 1 / 64;
-const MIN_BUFFER_BYTES = 8 * MEGABYTE;
-const MAX_BUFFER_BYTES = 32 * MEGABYTE;
+const MIN_WRITE_BUFFER_BYTES = 8 * MEGABYTE;
+const MAX_WRITE_BUFFER_BYTES = 32 * MEGABYTE;
 
 export interface MemoryShares {
   /** The memory limit for the operators of all running statements together, and for those of a single statement. */
@@ -47,8 +47,8 @@ export interface MemoryShares {
   readonly bufferBytes: number;
 }
 
-function sharedOf(heapBytes: number): number {
-  return Math.max(MIN_SHARED_BYTES, heapBytes - IDLE_BYTES);
+function allocatableHeapBytes(heapBytes: number): number {
+  return Math.max(MIN_ALLOCATABLE_BYTES, heapBytes - IDLE_SERVER_HEAP_BYTES);
 }
 
 export function memoryShares({
@@ -57,7 +57,7 @@ export function memoryShares({
   budget,
 }: Pick<Host, 'heapLimitBytes' | 'memoryBytes' | 'budget'>): MemoryShares {
   const usableBytes = Math.min(heapLimitBytes, memoryBytes * (1 - OFF_HEAP_SHARE));
-  const shared = sharedOf(Math.min(usableBytes, budget?.heapBytes ?? usableBytes));
+  const shared = allocatableHeapBytes(Math.min(usableBytes, budget?.heapBytes ?? usableBytes));
   const statementsBytes = Math.floor(shared * STATEMENTS_SHARE);
   const totalBytes = budget?.totalBytes ?? memoryBytes;
   const transactionBytes = totalBytes * TRANSACTION_SHARE;
@@ -67,14 +67,16 @@ export function memoryShares({
     helperStatementsBytes: Math.floor(shared * 0.55),
     planBytes: Math.floor(shared * 0.35),
     keptPlansBytes: Math.floor(shared * 0.08),
-    valueBytes: Math.floor(sharedOf(usableBytes) / 12),
+    valueBytes: Math.floor(allocatableHeapBytes(usableBytes) / 12),
     transactionKeysBytes: Math.floor(Math.max(MIN_TRANSACTION_BYTES, transactionBytes)),
-    bufferBytes: Math.floor(Math.min(MAX_BUFFER_BYTES, Math.max(MIN_BUFFER_BYTES, totalBytes * BUFFER_SHARE))),
+    bufferBytes: Math.floor(
+      Math.min(MAX_WRITE_BUFFER_BYTES, Math.max(MIN_WRITE_BUFFER_BYTES, totalBytes * BUFFER_SHARE)),
+    ),
   };
 }
 
 /** Returns the size of the heap that gives statements the wanted limits. Zero stands for any limit. */
 export function heapBytesFor(wanted: Pick<MemoryShares, 'statementsBytes' | 'statementBytes'>): number {
   const statementsBytes = Math.max(wanted.statementsBytes, wanted.statementBytes / ONE_STATEMENT_SHARE);
-  return IDLE_BYTES + Math.ceil(statementsBytes / STATEMENTS_SHARE);
+  return IDLE_SERVER_HEAP_BYTES + Math.ceil(statementsBytes / STATEMENTS_SHARE);
 }

@@ -16,7 +16,7 @@ type Connector = ReturnType<ChannelCredentials['_createSecureConnector']>;
 /** An HTTP/2 server that accepts a connection sends at least one frame header. */
 const FRAME_HEADER_BYTES = 9;
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
-const TLS_EXPECTED =
+const TLS_EXPECTED_MESSAGE =
   'the server closed the connection without a response; if it uses TLS, this process needs a certificate (--ca, --cert and --key)';
 
 const contexts = new WeakMap<RpcCertificates, tls.SecureContext>();
@@ -40,7 +40,7 @@ function handshakeProblem({ code = '', message }: NodeJS.ErrnoException): string
 }
 
 /** A server does not tell why it refuses a certificate, so the cause is derived from the certificate itself. */
-function refusalOf({ ca, cert }: RpcCertificates, nowMs: number): string {
+function certificateRejectionReason({ ca, cert }: RpcCertificates, nowMs: number): string {
   const chain = (pem: Uint8Array): X509Certificate[] =>
     (Buffer.from(pem).toString().match(CERTIFICATE) ?? []).map((text) => new X509Certificate(text));
   const authorities = chain(ca);
@@ -97,7 +97,7 @@ export class ClientSecurity extends ChannelCredentials {
     return {
       connect: async (socket) => {
         if (security !== undefined) return { socket: await this.#handshake(socket, security), secure: true };
-        this.#failure = () => (socket.bytesRead < FRAME_HEADER_BYTES ? TLS_EXPECTED : undefined);
+        this.#failure = () => (socket.bytesRead < FRAME_HEADER_BYTES ? TLS_EXPECTED_MESSAGE : undefined);
         return { socket, secure: false };
       },
       waitForReady: () => Promise.resolve(),
@@ -133,7 +133,7 @@ export class ClientSecurity extends ChannelCredentials {
       socket.once('secureConnect', () => {
         // In TLS 1.3 the server checks the client's certificate only after the client has finished its handshake.
         const ended = (): void =>
-          conclude(socket.bytesRead === 0 ? refusalOf(certificates, this.#clock.nowMs()) : undefined);
+          conclude(socket.bytesRead === 0 ? certificateRejectionReason(certificates, this.#clock.nowMs()) : undefined);
         socket.off('error', fail).once('end', ended).once('error', ended);
         resolve(socket);
       });

@@ -6,7 +6,7 @@ import type { MessageStream } from './service.ts';
 export class DeferredStream<In, Out> implements MessageStream<In, Out> {
   #stream: MessageStream<In, Out> | undefined;
   /** What was asked of the stream before it existed, in order. */
-  #deferred: ((stream: MessageStream<In, Out>) => void)[] = [];
+  #deferredActions: ((stream: MessageStream<In, Out>) => void)[] = [];
   #unsentMessages = 0;
   readonly #drainListeners: (() => void)[] = [];
   readonly #closeListeners: ((error: RpcError | undefined) => void)[] = [];
@@ -20,10 +20,10 @@ export class DeferredStream<In, Out> implements MessageStream<In, Out> {
   /** Continues the call on `stream`. */
   attach(stream: MessageStream<In, Out>): void {
     this.#stream = stream;
-    stream.onClose((error) => this.#closed(error));
-    stream.onDrain(() => this.#drained());
-    for (const action of this.#deferred.splice(0)) action(stream);
-    if (this.#unsentMessages > 0) this.#drained();
+    stream.onClose((error) => this.#handleClose(error));
+    stream.onDrain(() => this.#notifyDrained());
+    for (const action of this.#deferredActions.splice(0)) action(stream);
+    if (this.#unsentMessages > 0) this.#notifyDrained();
   }
 
   get peer(): string {
@@ -45,16 +45,16 @@ export class DeferredStream<In, Out> implements MessageStream<In, Out> {
   send(message: Out): boolean {
     if (this.#stream !== undefined) return this.#stream.send(message);
     this.#unsentMessages++;
-    this.#run((stream) => stream.send(message));
+    this.#runOrDefer((stream) => stream.send(message));
     return false;
   }
 
   onMessage(listener: (message: In) => void): void {
-    this.#run((stream) => stream.onMessage(listener));
+    this.#runOrDefer((stream) => stream.onMessage(listener));
   }
 
   onEnd(listener: () => void): void {
-    this.#run((stream) => stream.onEnd(listener));
+    this.#runOrDefer((stream) => stream.onEnd(listener));
   }
 
   onClose(listener: (error: RpcError | undefined) => void): void {
@@ -67,35 +67,35 @@ export class DeferredStream<In, Out> implements MessageStream<In, Out> {
   }
 
   pause(): void {
-    this.#run((stream) => stream.pause());
+    this.#runOrDefer((stream) => stream.pause());
   }
 
   resume(): void {
-    this.#run((stream) => stream.resume());
+    this.#runOrDefer((stream) => stream.resume());
   }
 
   end(): void {
-    this.#run((stream) => stream.end());
+    this.#runOrDefer((stream) => stream.end());
   }
 
   cancel(error: RpcError = new RpcError('cancelled', 'cancelled')): void {
     if (this.#stream !== undefined) this.#stream.cancel(error);
-    else queueMicrotask(() => (this.#stream === undefined ? this.#closed(error) : this.#stream.cancel(error)));
+    else queueMicrotask(() => (this.#stream === undefined ? this.#handleClose(error) : this.#stream.cancel(error)));
   }
 
-  #run(action: (stream: MessageStream<In, Out>) => void): void {
+  #runOrDefer(action: (stream: MessageStream<In, Out>) => void): void {
     if (this.#stream !== undefined) action(this.#stream);
-    else if (this.#outcome === undefined) this.#deferred.push(action);
+    else if (this.#outcome === undefined) this.#deferredActions.push(action);
   }
 
-  #drained(): void {
+  #notifyDrained(): void {
     for (const listener of this.#drainListeners) listener();
   }
 
-  #closed(error: RpcError | undefined): void {
+  #handleClose(error: RpcError | undefined): void {
     if (this.#outcome !== undefined) return;
     this.#outcome = { error };
-    this.#deferred = [];
+    this.#deferredActions = [];
     for (const listener of this.#closeListeners) listener(error);
   }
 }

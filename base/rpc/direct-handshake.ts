@@ -8,7 +8,7 @@ import { connect, type Server, type Socket } from 'node:net';
 import { reportIfBug } from '../bugs.ts';
 import type { Timers } from '../env/env.ts';
 import type { ClientSecurity } from './client-security.ts';
-import { DirectStream, frameOf, HEADER_BYTES, KEEPALIVE, OPEN } from './direct-stream.ts';
+import { DirectStream, frameOf, HEADER_BYTES, KEEPALIVE_FRAME, OPEN_FRAME } from './direct-stream.ts';
 import { HealthDefinition } from './generated/health.ts';
 import { HANDSHAKE_TIMEOUT_MS } from './limits.ts';
 import { rpcErrorOf } from './rpc-error.ts';
@@ -37,7 +37,7 @@ function readBytes(socket: Socket, length: number): Promise<Buffer | undefined> 
 }
 
 /** Returns the connected socket, or undefined if the server cannot be reached this way, as behind a gRPC proxy. */
-export async function openDirect(
+export async function openDirectStream(
   address: string,
   path: string,
   security: ClientSecurity,
@@ -48,10 +48,10 @@ export async function openDirect(
   const plain = connect({ host, port: Number(port) }).on('error', () => undefined);
   const timeout = timers.after(HANDSHAKE_TIMEOUT_MS, () => plain.destroy());
   const socket = await security.secure(plain).catch(reportIfBug);
-  socket?.write(frameOf(OPEN, Buffer.from(path)));
+  socket?.write(frameOf(OPEN_FRAME, Buffer.from(path)));
   const answer = socket && (await readBytes(socket, HEADER_BYTES));
   timeout.cancel();
-  if (answer?.equals(frameOf(KEEPALIVE)) === true) return socket;
+  if (answer?.equals(frameOf(KEEPALIVE_FRAME)) === true) return socket;
   plain.destroy();
   return undefined;
 }
@@ -59,7 +59,7 @@ export async function openDirect(
 /** The handler of a method with a request stream. It gets `reply` only if the method has a single response. */
 type StreamHandler = (stream: MessageStream<unknown, unknown>, reply?: (response: unknown) => void) => unknown;
 
-export class DirectAcceptor {
+export class DirectStreamAcceptor {
   /** For each method path, the function that takes over the socket of a call. */
   readonly #handlers = new Map<string, (socket: Socket) => void>();
   readonly #timers: Timers;
@@ -104,7 +104,7 @@ export class DirectAcceptor {
     socket.on('error', () => undefined).once('close', () => this.#sockets.delete(socket));
     const timeout = this.#timers.after(HANDSHAKE_TIMEOUT_MS, () => socket.destroy());
     const header = await readBytes(socket, HEADER_BYTES);
-    const isGrpc = header !== undefined && header[0] !== OPEN;
+    const isGrpc = header !== undefined && header[0] !== OPEN_FRAME;
     const length = isGrpc ? 0 : (header?.readUInt32BE(1) ?? 0);
     const path = length > 0 && length <= MAX_PATH_BYTES ? await readBytes(socket, length) : undefined;
     timeout.cancel();
@@ -114,7 +114,7 @@ export class DirectAcceptor {
       socket.unshift(header);
     } else if (handler === undefined) socket.destroy();
     else {
-      socket.write(frameOf(KEEPALIVE));
+      socket.write(frameOf(KEEPALIVE_FRAME));
       handler(socket);
     }
     return isGrpc;

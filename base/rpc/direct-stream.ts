@@ -18,15 +18,15 @@ import { RpcError, rpcErrorOf, statusCodeOf } from './rpc-error.ts';
 import type { MessageStream, MessageType, MethodDefinition } from './service.ts';
 
 /** The payload is the path of the method. Neither HTTP nor TLS begins with this byte. */
-export const OPEN = 0xd1;
-const MESSAGE = 1;
+export const OPEN_FRAME = 0xd1;
+const MESSAGE_FRAME = 1;
 /** The client has finished sending. */
-const END = 2;
+const END_FRAME = 2;
 /** The server has ended the call. The payload is a gRPC status code in one byte, and its message. */
-const STATUS = 3;
-export const KEEPALIVE = 4;
+const STATUS_FRAME = 3;
+export const KEEPALIVE_FRAME = 4;
 export const HEADER_BYTES = 5;
-const MAX_SILENT_CHECKS = 1 + CLIENT_KEEPALIVE_TIMEOUT_MS / CLIENT_KEEPALIVE_TIME_MS;
+const MAX_MISSED_KEEPALIVES = 1 + CLIENT_KEEPALIVE_TIMEOUT_MS / CLIENT_KEEPALIVE_TIME_MS;
 const NO_BYTES: Buffer = Buffer.alloc(0);
 
 export function frameOf(type: number, payload: Uint8Array = NO_BYTES): Buffer {
@@ -42,7 +42,7 @@ function withHeader(type: number, frame: Buffer): Buffer {
 export class DirectStream<In, Out> implements MessageStream<In, Out> {
   readonly peer: string;
   readonly #socket: Socket;
-  readonly #isPlain: boolean;
+  readonly #isPlaintext: boolean;
   readonly #isClient: boolean;
   readonly #incoming: MessageType<In>;
   readonly #outgoing: MessageType<Out>;
@@ -63,8 +63,8 @@ export class DirectStream<In, Out> implements MessageStream<In, Out> {
   #isClosed = false;
   /** The client has sent data after the server's last frame. */
   #isResponseDue = false;
-  #silentChecks = 0;
-  #nextCheck: TimerHandle | undefined;
+  #missedKeepalives = 0;
+  #keepaliveTimer: TimerHandle | undefined;
 
   /** The handshake on `socket` must be complete. */
   constructor(
@@ -80,10 +80,10 @@ export class DirectStream<In, Out> implements MessageStream<In, Out> {
     this.#outgoing = (this.#isClient ? requestType : responseType) as MessageType<Out>;
     this.#timers = timers;
     socket.setNoDelay(true).setKeepAlive(true, TCP_KEEPALIVE_MS);
-    this.#isPlain = !(socket instanceof TLSSocket);
-    if (this.#isPlain) readDirectly(socket, (chunk) => this.#receive(chunk));
+    this.#isPlaintext = !(socket instanceof TLSSocket);
+    if (this.#isPlaintext) readDirectly(socket, (chunk) => this.#receive(chunk));
     socket.on('data', (chunk: Buffer) => this.#receive(chunk)).resume();
-    socket.once('close', () => this.#closed());
+    socket.once('close', () => this.#handleClose());
   }
 
   header(): undefined {
@@ -119,7 +119,7 @@ export class DirectStream<In, Out> implements MessageStream<In, Out> {
     if (this.#hasEnded || this.#outcome !== undefined) return false;
     let frame: Buffer;
     try {
-      frame = withHeader(MESSAGE, encodeMessage(this.#outgoing, message, HEADER_BYTES));
+      frame = withHeader(MESSAGE_FRAME, encodeMessage(this.#outgoing, message, HEADER_BYTES));
     } catch (error) {
       this.cancel(new RpcError('internal', `failed to encode a message: ${String(error)}`));
       return false;
@@ -136,47 +136,48 @@ export class DirectStream<In, Out> implements MessageStream<In, Out> {
   resume(): void {
     this.#isPaused = false;
     this.#socket.resume();
-    if (!this.#isDelivering && this.#bufferedBytes >= this.#neededBytes) queueMicrotask(() => this.#deliver());
+    if (!this.#isDelivering && this.#bufferedBytes >= this.#neededBytes)
+      queueMicrotask(() => this.#deliverBufferedFrames());
   }
 
   end(): void {
     if (this.#hasEnded || this.#outcome !== undefined) return;
     this.#hasEnded = true;
-    if (this.#isClient) this.#write(frameOf(END));
-    else this.#finish(undefined);
+    if (this.#isClient) this.#write(frameOf(END_FRAME));
+    else this.#endWithStatus(undefined);
   }
 
   cancel(error: RpcError = new RpcError('cancelled', 'cancelled')): void {
     if (this.#outcome !== undefined) return;
-    if (this.#isClient) this.#drop(error);
-    else this.#finish(error);
+    if (this.#isClient) this.#destroySocket(error);
+    else this.#endWithStatus(error);
   }
 
   #write(frame: Buffer): boolean {
     if (this.#isClient) this.#expectResponse();
     else this.#isResponseDue = false;
-    const taken = this.#isPlain ? writeDirectly(this.#socket, frame, frame.length) : 0;
+    const taken = this.#isPlaintext ? writeDirectly(this.#socket, frame, frame.length) : 0;
     return taken === frame.length || this.#socket.write(frame.subarray(taken));
   }
 
   /** Sends the status after all earlier messages. The client closes the connection when it has read it. */
-  #finish(error: RpcError | undefined): void {
+  #endWithStatus(error: RpcError | undefined): void {
     this.#outcome = { error };
     const code = Buffer.of(error === undefined ? 0 : statusCodeOf(error));
-    this.#socket.end(frameOf(STATUS, Buffer.concat([code, Buffer.from(error?.message ?? '')])));
+    this.#socket.end(frameOf(STATUS_FRAME, Buffer.concat([code, Buffer.from(error?.message ?? '')])));
     this.#socket.resume();
-    queueMicrotask(() => this.#closed());
+    queueMicrotask(() => this.#handleClose());
   }
 
-  #drop(error: RpcError | undefined): void {
+  #destroySocket(error: RpcError | undefined): void {
     this.#outcome ??= { error };
     this.#socket.destroy();
   }
 
-  #closed(): void {
+  #handleClose(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    this.#nextCheck?.cancel();
+    this.#keepaliveTimer?.cancel();
     const code = this.#isClient ? 'unavailable' : 'cancelled';
     this.#outcome ??= { error: new RpcError(code, `the connection to ${this.peer} was closed`) };
     this.#chunks = [];
@@ -187,14 +188,14 @@ export class DirectStream<In, Out> implements MessageStream<In, Out> {
     if (this.#outcome !== undefined) return;
     if (this.#isClient) {
       this.#isResponseDue = false;
-      this.#silentChecks = 0;
+      this.#missedKeepalives = 0;
     } else this.#expectResponse();
     this.#chunks.push(chunk);
     this.#bufferedBytes += chunk.length;
-    this.#deliver();
+    this.#deliverBufferedFrames();
   }
 
-  #deliver(): void {
+  #deliverBufferedFrames(): void {
     if (this.#bufferedBytes < this.#neededBytes || this.#outcome !== undefined) return;
     const data = this.#chunks.length === 1 ? (this.#chunks[0] as Buffer) : Buffer.concat(this.#chunks);
     let start = 0;
@@ -204,7 +205,7 @@ export class DirectStream<In, Out> implements MessageStream<In, Out> {
       this.#neededBytes = HEADER_BYTES + (left < HEADER_BYTES ? 0 : data.readUInt32BE(start + 1));
       if (left < this.#neededBytes || this.#isPaused || this.#outcome !== undefined) break;
       const end = start + this.#neededBytes;
-      this.#handle(data[start] as number, partOf(data, start + HEADER_BYTES, end));
+      this.#handleFrame(data[start] as number, partOf(data, start + HEADER_BYTES, end));
       start = end;
     }
     this.#isDelivering = false;
@@ -212,11 +213,11 @@ export class DirectStream<In, Out> implements MessageStream<In, Out> {
     this.#chunks = start === data.length ? [] : [data.subarray(start)];
   }
 
-  #handle(type: number, payload: Buffer): void {
-    if (type === MESSAGE) this.#handleMessage(payload);
-    else if (type === END && !this.#isClient) for (const listener of this.#endListeners) listener();
-    else if (type === STATUS && this.#isClient) this.#handleStatus(payload);
-    else if (type !== KEEPALIVE) this.cancel(new RpcError('internal', `unexpected frame type ${type}`));
+  #handleFrame(type: number, payload: Buffer): void {
+    if (type === MESSAGE_FRAME) this.#handleMessage(payload);
+    else if (type === END_FRAME && !this.#isClient) for (const listener of this.#endListeners) listener();
+    else if (type === STATUS_FRAME && this.#isClient) this.#handleStatus(payload);
+    else if (type !== KEEPALIVE_FRAME) this.cancel(new RpcError('internal', `unexpected frame type ${type}`));
   }
 
   #handleMessage(payload: Buffer): void {
@@ -234,26 +235,26 @@ export class DirectStream<In, Out> implements MessageStream<In, Out> {
     const [code] = payload;
     if (code === 0) for (const listener of this.#endListeners) listener();
     const failure = (): Error => Object.assign(new Error(payload.toString('utf8', 1)), { code });
-    this.#drop(code === 0 ? undefined : rpcErrorOf(failure()));
+    this.#destroySocket(code === 0 ? undefined : rpcErrorOf(failure()));
   }
 
   #expectResponse(): void {
     this.#isResponseDue = true;
-    this.#nextCheck ??= this.#timers.after(CLIENT_KEEPALIVE_TIME_MS, () => this.#check());
+    this.#keepaliveTimer ??= this.#timers.after(CLIENT_KEEPALIVE_TIME_MS, () => this.#checkKeepalive());
   }
 
   /** A client counts checks, not time, so that a process that was stalled reads what has arrived before it gives up. */
-  #check(): void {
-    this.#nextCheck = undefined;
+  #checkKeepalive(): void {
+    this.#keepaliveTimer = undefined;
     if (this.#outcome !== undefined) return;
     if (!this.#isClient) {
-      if (this.#isResponseDue && !this.#socket.writableNeedDrain) this.#write(frameOf(KEEPALIVE));
+      if (this.#isResponseDue && !this.#socket.writableNeedDrain) this.#write(frameOf(KEEPALIVE_FRAME));
       // A paused server does not notice that the client sends more.
       if (this.#isPaused) this.#expectResponse();
     } else if (this.#isResponseDue) {
-      if (!this.#isPaused) this.#silentChecks++;
-      if (this.#silentChecks < MAX_SILENT_CHECKS) this.#expectResponse();
-      else this.#drop(new RpcError('unavailable', `${this.peer} does not respond`));
+      if (!this.#isPaused) this.#missedKeepalives++;
+      if (this.#missedKeepalives < MAX_MISSED_KEEPALIVES) this.#expectResponse();
+      else this.#destroySocket(new RpcError('unavailable', `${this.peer} does not respond`));
     }
   }
 }

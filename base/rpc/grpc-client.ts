@@ -8,7 +8,7 @@ import type { Clock, Timers } from '../env/env.ts';
 import type { Logger } from '../log.ts';
 import { ClientSecurity } from './client-security.ts';
 import { DeferredStream } from './deferred-stream.ts';
-import { DirectStreamsDefinition, openDirect } from './direct-handshake.ts';
+import { DirectStreamsDefinition, openDirectStream } from './direct-handshake.ts';
 import { DirectStream } from './direct-stream.ts';
 import { deserializerOf, serializerOf } from './grpc-server.ts';
 import { type GrpcCall, GrpcStream } from './grpc-stream.ts';
@@ -20,9 +20,9 @@ import {
   HANDSHAKE_TIMEOUT_MS,
   MAX_MESSAGE_BYTES,
   MAX_RECONNECT_MS,
+  MIN_DNS_REFRESH_MS,
   MIN_RECONNECT_MS,
-  MIN_RESOLUTION_MS,
-  WATCHED_KEEPALIVE_TIME_MS,
+  RECONNECT_ONLY_KEEPALIVE_MS,
 } from './limits.ts';
 import { RpcError, rpcErrorOf } from './rpc-error.ts';
 import type { RpcSecurity } from './security.ts';
@@ -76,11 +76,11 @@ export class GrpcChannel {
     this.#client = new Client(options.address, this.#security, {
       'grpc.max_receive_message_length': options.maxMessageBytes ?? MAX_MESSAGE_BYTES,
       'grpc.max_send_message_length': -1,
-      'grpc.keepalive_time_ms': options.isWatched === true ? WATCHED_KEEPALIVE_TIME_MS : CLIENT_KEEPALIVE_TIME_MS,
+      'grpc.keepalive_time_ms': options.isWatched === true ? RECONNECT_ONLY_KEEPALIVE_MS : CLIENT_KEEPALIVE_TIME_MS,
       'grpc.keepalive_timeout_ms': CLIENT_KEEPALIVE_TIMEOUT_MS,
       'grpc.initial_reconnect_backoff_ms': MIN_RECONNECT_MS,
       'grpc.max_reconnect_backoff_ms': MAX_RECONNECT_MS,
-      'grpc.dns_min_time_between_resolutions_ms': MIN_RESOLUTION_MS,
+      'grpc.dns_min_time_between_resolutions_ms': MIN_DNS_REFRESH_MS,
       'grpc-node.flow_control_window': FLOW_CONTROL_WINDOW_BYTES,
       'grpc.use_local_subchannel_pool': 1,
       'grpc.enable_retries': 0,
@@ -93,7 +93,8 @@ export class GrpcChannel {
   /** Returns a client for a service of the server. */
   client<S extends ServiceDefinition>(service: S): ServiceClient<S> {
     const methods: Record<string, unknown> = {};
-    for (const [name, method] of Object.entries(service.methods)) methods[name] = this.#method(service, method);
+    for (const [name, method] of Object.entries(service.methods))
+      methods[name] = this.#createMethodStub(service, method);
     return methods as ServiceClient<S>;
   }
 
@@ -110,11 +111,13 @@ export class GrpcChannel {
     this.#directCalls.add(call);
     call.onClose(() => this.#directCalls.delete(call));
     const method = service.methods[name as string] as MethodDefinition;
-    this.#negotiate(call, service, method, timers).catch((error: unknown) => call.cancel(rpcErrorOf(error)));
+    this.#negotiateDirectStream(call, service, method, timers).catch((error: unknown) =>
+      call.cancel(rpcErrorOf(error)),
+    );
     return call as MessageStream<ResponseOf<S['methods'][Name]>, unknown>;
   }
 
-  async #negotiate(
+  async #negotiateDirectStream(
     call: DeferredStream<unknown, unknown>,
     service: ServiceDefinition,
     method: MethodDefinition,
@@ -128,7 +131,7 @@ export class GrpcChannel {
       );
     const path = pathOf(service, method);
     const socket =
-      isOffered && !call.isClosed ? await openDirect(this.address, path, this.#security, timers) : undefined;
+      isOffered && !call.isClosed ? await openDirectStream(this.address, path, this.#security, timers) : undefined;
     if (call.isClosed) socket?.destroy();
     else if (socket === undefined) call.attach(this.#bidirectionalCall(path, method));
     else call.attach(new DirectStream(socket, 'client', method, timers));
@@ -173,7 +176,7 @@ export class GrpcChannel {
     this.#client.close();
   }
 
-  #method(service: ServiceDefinition, method: MethodDefinition): unknown {
+  #createMethodStub(service: ServiceDefinition, method: MethodDefinition): unknown {
     const path = pathOf(service, method);
     const serialize = serializerOf(method.requestType);
     const deserialize = deserializerOf(method.responseType);

@@ -16,7 +16,7 @@ import {
 import type { Address, Timers } from '../env/env.ts';
 import type { Logger } from '../log.ts';
 import { isPromise } from '../value-or-promise.ts';
-import { DirectAcceptor, DirectStreamsDefinition } from './direct-handshake.ts';
+import { DirectStreamAcceptor, DirectStreamsDefinition } from './direct-handshake.ts';
 import { HealthCheckResponse_ServingStatus } from './generated/health.ts';
 import { type GrpcCall, GrpcStream, headerOf } from './grpc-stream.ts';
 import type { IdentityGuard } from './identity.ts';
@@ -54,7 +54,7 @@ export class GrpcServer {
   readonly #security: RpcSecurity | RpcCertificate | undefined;
   readonly #logger: Logger | undefined;
   readonly #server: Server;
-  readonly #direct: DirectAcceptor | undefined;
+  readonly #directStreamAcceptor: DirectStreamAcceptor | undefined;
   readonly #services = new Set<string>();
   readonly #closeListeners: (() => void)[] = [];
 
@@ -80,17 +80,17 @@ export class GrpcServer {
       'grpc.keepalive_time_ms': SERVER_KEEPALIVE_TIME_MS,
       'grpc.keepalive_timeout_ms': SERVER_KEEPALIVE_TIMEOUT_MS,
     });
-    widenWindows(this.#server);
+    widenFlowControlWindows(this.#server);
     const timers = options.isTikvOnly === true ? undefined : options.directStreams;
-    this.#direct = timers && new DirectAcceptor(timers);
-    if (this.#direct !== undefined) this.#offerDirectStreams(this.#direct);
+    this.#directStreamAcceptor = timers && new DirectStreamAcceptor(timers);
+    if (this.#directStreamAcceptor !== undefined) this.#offerDirectStreams(this.#directStreamAcceptor);
     // This comes last, so that its listener runs first.
     const security = this.#security;
     if (security instanceof RpcSecurity)
       onHttp2Server(this.#server, (server) => admitClients(server as Http2SecureServer, security));
   }
 
-  #offerDirectStreams(acceptor: DirectAcceptor): void {
+  #offerDirectStreams(acceptor: DirectStreamAcceptor): void {
     const event = this.#security === undefined ? 'connection' : 'secureConnection';
     onHttp2Server(this.#server, (server) => acceptor.intercept(server, event));
     this.add(DirectStreamsDefinition, { check: () => ({ status: HealthCheckResponse_ServingStatus.SERVING }) });
@@ -139,8 +139,8 @@ export class GrpcServer {
         responseDeserialize: deserializerOf(method.responseType),
       };
       definition[name] = filters === undefined ? codecs : withFilters(codecs, filters);
-      implementation[name] = this.#handleWith(method, handler, pathOf(service, method));
-      if (method.requestStream) this.#direct?.add(pathOf(service, method), method, handler);
+      implementation[name] = this.#wrapHandler(method, handler, pathOf(service, method));
+      if (method.requestStream) this.#directStreamAcceptor?.add(pathOf(service, method), method, handler);
     }
     if (Object.keys(definition).length > 0) this.#server.addService(definition, implementation);
   }
@@ -180,10 +180,10 @@ export class GrpcServer {
     };
   }
 
-  #handleWith(method: MethodDefinition, unguarded: AnyHandler, path: string): UntypedHandleCall {
-    const handler = this.guard === undefined ? unguarded : guarded(this.guard, method, unguarded, path);
+  #wrapHandler(method: MethodDefinition, unguarded: AnyHandler, path: string): UntypedHandleCall {
+    const handler = this.guard === undefined ? unguarded : withIdentityCheck(this.guard, method, unguarded, path);
     if (!method.requestStream && !method.responseStream) return this.#unary(handler, path);
-    return streaming(method, handler);
+    return streamingHandler(method, handler);
   }
 
   #unary(handler: AnyHandler, path: string): handleUnaryCall<Message, Message> {
@@ -210,7 +210,12 @@ export class GrpcServer {
   }
 }
 
-function guarded(guard: IdentityGuard, method: MethodDefinition, handler: AnyHandler, path: string): AnyHandler {
+function withIdentityCheck(
+  guard: IdentityGuard,
+  method: MethodDefinition,
+  handler: AnyHandler,
+  path: string,
+): AnyHandler {
   if (!method.requestStream && !method.responseStream) {
     return (request, call) => {
       const refusal = guard.checkCall(call as UnaryCall, path);
@@ -234,7 +239,7 @@ function withFilters(method: GrpcServiceDefinition[string], filters: MessageFilt
 }
 
 /** Private members of the grpc-js server. */
-interface ServerParts {
+interface GrpcServerInternals {
   readonly commonServerOptions: { settings?: Settings };
   createHttp2Server(credentials: unknown): Http2Server;
 }
@@ -243,8 +248,8 @@ interface ServerParts {
  * Raises the HTTP/2 flow control window of a server. Node's default of 64 KiB limits throughput to a few megabytes per
  * second if the network has a few milliseconds of latency. grpc-js offers this option only for clients.
  */
-function widenWindows(server: Server): void {
-  const parts = server as unknown as ServerParts;
+function widenFlowControlWindows(server: Server): void {
+  const parts = server as unknown as GrpcServerInternals;
   const { settings } = parts.commonServerOptions;
   parts.commonServerOptions.settings = { ...settings, initialWindowSize: FLOW_CONTROL_WINDOW_BYTES };
   onHttp2Server(server, (created) =>
@@ -254,7 +259,7 @@ function widenWindows(server: Server): void {
 
 /** Calls `prepare` with each HTTP/2 server that grpc-js creates, before it listens. */
 function onHttp2Server(server: Server, prepare: (created: Http2Server) => void): void {
-  const parts = server as unknown as ServerParts;
+  const parts = server as unknown as GrpcServerInternals;
   const create = parts.createHttp2Server.bind(server);
   parts.createHttp2Server = (credentials) => {
     const created = create(credentials);
@@ -263,7 +268,7 @@ function onHttp2Server(server: Server, prepare: (created: Http2Server) => void):
   };
 }
 
-function streaming({ requestStream, responseStream }: MethodDefinition, handler: AnyHandler): UntypedHandleCall {
+function streamingHandler({ requestStream, responseStream }: MethodDefinition, handler: AnyHandler): UntypedHandleCall {
   return (untyped: unknown, callback?: Reply) => {
     const call = untyped as GrpcCall & Duplex & { readonly request?: Message };
     const sides = { readable: requestStream ? call : undefined, writable: responseStream ? call : undefined };

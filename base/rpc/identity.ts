@@ -16,7 +16,7 @@ const PD_HEADER = 'shoal-pd';
 const STORE_HEADER = 'shoal-store-id';
 /** A refused client retries several times a second, so at most one refusal is logged in this time. */
 const LOG_INTERVAL_MS = 10_000;
-const MAX_SHOWN_LENGTH = 24;
+const MAX_SHOWN_ID_LENGTH = 24;
 
 export interface RpcIdentity {
   readonly clusterId?: bigint | undefined;
@@ -64,10 +64,10 @@ export class IdentityGuard {
     if (cluster === undefined && call.header(PD_HEADER) === undefined && this.#options.isRequired?.(path) === true)
       return this.#wrongClusterError(call.peer, 'one that runs an earlier version of Shoal');
     if (cluster !== undefined && clusterId !== undefined && cluster !== String(clusterId))
-      return this.#wrongClusterError(call.peer, cluster.slice(0, MAX_SHOWN_LENGTH));
+      return this.#wrongClusterError(call.peer, cluster.slice(0, MAX_SHOWN_ID_LENGTH));
     const store = call.header(STORE_HEADER);
     if (store === undefined || storeId === undefined || store === String(storeId)) return undefined;
-    return new RpcError('failed-precondition', `this is store ${storeId}, not ${store.slice(0, MAX_SHOWN_LENGTH)}`);
+    return new RpcError('failed-precondition', `this is store ${storeId}, not ${store.slice(0, MAX_SHOWN_ID_LENGTH)}`);
   }
 
   /** Checks a cluster id that a message carries. 0 stands for none. */

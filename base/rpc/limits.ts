@@ -12,7 +12,7 @@ export const MAX_MESSAGE_BYTES = -1;
 export const CLIENT_KEEPALIVE_TIME_MS = 1_000;
 export const CLIENT_KEEPALIVE_TIMEOUT_MS = 2_000;
 /** The ping interval of a connection whose user detects a dead peer by itself, and needs pings only to reconnect. */
-export const WATCHED_KEEPALIVE_TIME_MS = 5_000;
+export const RECONNECT_ONLY_KEEPALIVE_MS = 5_000;
 /** The keepalive ping interval and timeout of a server, which only needs to drop dead clients. */
 export const SERVER_KEEPALIVE_TIME_MS = 10_000;
 export const SERVER_KEEPALIVE_TIMEOUT_MS = 3_000;
@@ -23,7 +23,7 @@ export const MAX_RECONNECT_MS = 3_000;
  * The minimum time before a DNS name is resolved again after a connection failure. A pod that has moved has a new
  * address.
  */
-export const MIN_RESOLUTION_MS = 1_000;
+export const MIN_DNS_REFRESH_MS = 1_000;
 /** The HTTP/2 flow control window: the number of bytes that a sender may have in flight on one connection. */
 export const FLOW_CONTROL_WINDOW_BYTES = 2 * 1024 * 1024;
 

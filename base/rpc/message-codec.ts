@@ -6,14 +6,16 @@
 import { BinaryReader, BinaryWriter } from '@bufbuild/protobuf/wire';
 import { partOf } from '../codec/bytes.ts';
 
-const SMALL = 0x8000_0000n;
+const SMALL_INTEGER_LIMIT = 0x8000_0000n;
 /** A larger buffer is released, so that one large message does not hold memory forever. */
-const MAX_RETAINED_BYTES = 1024 * 1024;
+const MAX_REUSED_BUFFER_BYTES = 1024 * 1024;
 const ONE_BYTE_NUMBERS = Array.from({ length: 0x80 }, (_, number) => BigInt(number));
 
 class MessageWriter extends BinaryWriter {
   override uint64(value: string | number | bigint): this {
-    return typeof value === 'bigint' && value >= 0n && value < SMALL ? this.uint32(Number(value)) : super.uint64(value);
+    return typeof value === 'bigint' && value >= 0n && value < SMALL_INTEGER_LIMIT
+      ? this.uint32(Number(value))
+      : super.uint64(value);
   }
 }
 
@@ -58,7 +60,7 @@ export function encodeMessage<T>(
   try {
     for (let i = 0; i < headerBytes; i++) shared.bool(false);
     const bytes = type.encode(message, shared).finish();
-    if (bytes.length > MAX_RETAINED_BYTES) shared = new MessageWriter();
+    if (bytes.length > MAX_REUSED_BUFFER_BYTES) shared = new MessageWriter();
     return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   } catch (error) {
     shared = new MessageWriter();

@@ -4,7 +4,7 @@ import type { RpcError } from './rpc-error.ts';
 import type { MessageStream } from './service.ts';
 
 /** The stream is paused when this many messages are waiting for the consumer. */
-const MAX_WAITING = 2;
+const MAX_BUFFERED_MESSAGES = 2;
 
 /**
  * Iterates over the incoming messages until the stream ends, and throws RpcError if the call fails. Call it
@@ -22,7 +22,7 @@ export function messagesOf<In>(stream: MessageStream<In, never>): AsyncIterableI
   };
   stream.onMessage((message) => {
     waiting.push(message);
-    if (waiting.length >= MAX_WAITING) stream.pause();
+    if (waiting.length >= MAX_BUFFERED_MESSAGES) stream.pause();
     notify();
   });
   stream.onEnd(() => {

@@ -15,7 +15,7 @@ export function serverCredentials(security: RpcSecurity | RpcCertificate | undef
     : ServerCredentials.createSsl(null, pairs);
 }
 
-function refusalOf(socket: TLSSocket, security: RpcSecurity): string | undefined {
+function clientRejectionReason(socket: TLSSocket, security: RpcSecurity): string | undefined {
   const { raw, subject } = socket.getPeerCertificate();
   if (raw === undefined) return 'the client sent no certificate';
   const name = String(subject?.CN ?? '');
@@ -36,7 +36,7 @@ export function admitClients(server: Http2SecureServer, security: RpcSecurity): 
     security.report({ direction: 'incoming', peer: socket.remoteAddress ?? 'unknown', cause });
   const listeners = server.listeners('secureConnection');
   server.removeAllListeners('secureConnection').on('secureConnection', (socket: TLSSocket) => {
-    const cause = refusalOf(socket, security);
+    const cause = clientRejectionReason(socket, security);
     if (cause === undefined) for (const listener of listeners) listener.call(server, socket);
     else {
       refuse(socket, cause);

@@ -44,13 +44,13 @@ export function tikvFiltersOf(service: string, method: string): MessageFilters |
   const types = METHOD_MESSAGES[`${service}/${method}`];
   if (types === undefined || TIKV_METHODS[service]?.split(/\s+/).includes(method) !== true) return undefined;
   return {
-    request: (bytes) => withoutExtensions(types.request, bytes),
-    response: (bytes) => withoutExtensions(types.response, bytes),
+    request: (bytes) => stripExtensionFields(types.request, bytes),
+    response: (bytes) => stripExtensionFields(types.response, bytes),
   };
 }
 
 /** Removes the extension fields from an encoded message, at every depth. */
-function withoutExtensions(type: string, bytes: Uint8Array): Buffer {
+function stripExtensionFields(type: string, bytes: Uint8Array): Buffer {
   const nested = EXTENDED_MESSAGES[type];
   if (nested === undefined) return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
   const reader = new BinaryReader(bytes);
@@ -60,7 +60,7 @@ function withoutExtensions(type: string, bytes: Uint8Array): Buffer {
     const child = nested[field];
     if (field >= FIRST_EXTENSION_FIELD) reader.skip(wireType, field);
     else if (child === undefined) writer.tag(field, wireType).raw(reader.skip(wireType, field));
-    else writer.tag(field, WireType.LengthDelimited).bytes(withoutExtensions(child, reader.bytes()));
+    else writer.tag(field, WireType.LengthDelimited).bytes(stripExtensionFields(child, reader.bytes()));
   }
   const kept = writer.finish();
   return Buffer.from(kept.buffer, kept.byteOffset, kept.length);

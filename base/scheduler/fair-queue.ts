@@ -37,7 +37,7 @@ export class SchedulingGroup {
 export class FairQueue {
   /** The groups that have waiting tasks. */
   readonly #groups = new Set<SchedulingGroup>();
-  #virtualMs = 0;
+  #virtualTimeMs = 0;
 
   get isEmpty(): boolean {
     return this.#groups.size === 0;
@@ -45,7 +45,7 @@ export class FairQueue {
 
   add(group: SchedulingGroup, task: WaitingTask): void {
     // A group earns no credit while it is idle.
-    if (group.waiting.length === 0) group.virtualMs = Math.max(group.virtualMs, this.#virtualMs);
+    if (group.waiting.length === 0) group.virtualMs = Math.max(group.virtualMs, this.#virtualTimeMs);
     group.waiting.push(task);
     this.#groups.add(group);
   }
@@ -60,7 +60,7 @@ export class FairQueue {
     if (group === undefined) return false;
     const task = group.waiting.shift();
     if (group.waiting.length === 0) this.#groups.delete(group);
-    this.#virtualMs = group.virtualMs;
+    this.#virtualTimeMs = group.virtualMs;
     task?.run();
     return true;
   }

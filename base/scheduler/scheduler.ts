@@ -15,7 +15,7 @@ import { UrgentWork } from './urgent-work.ts';
 /** How long a task may hold the event loop before it yields. */
 export const TIME_SLICE_MS = 1;
 /** Clients count as active for this long after a request, which covers the time of a commit. */
-export const CLIENTS_ACTIVE_MS = 5;
+export const RECENT_REQUEST_WINDOW_MS = 5;
 /** The longest delay of a low-priority slice, so that such work also proceeds on a server that is never idle. */
 const MAX_LOW_PRIORITY_DELAY_MS = 3;
 /** How often throttled groups are examined, which bounds the time that KILL takes to reach their tasks. */
@@ -29,21 +29,21 @@ export class Scheduler {
   readonly #timers: LoopTimers;
   readonly #idleMs: () => number;
   /** Waiting tasks that belong to no group, in order of arrival. */
-  #ungrouped: (() => void)[] = [];
-  #grouped = new FairQueue();
+  #ungroupedTasks: (() => void)[] = [];
+  #resourceGroupQueue = new FairQueue();
   #urgent: UrgentWork;
   /** Low-priority tasks wait one after the other, so that their delays add up. */
-  #lastLowPriority: Promise<void> = Promise.resolve();
+  #lowPriorityQueueTail: Promise<void> = Promise.resolve();
   #lastRequestMs = Number.NEGATIVE_INFINITY;
   #isDispatchDue = false;
   #throttleTimer: TimerHandle | undefined;
-  #wasLastUngrouped = false;
-  #skipsNext = false;
-  #skipped = 0;
+  #wasLastTaskUngrouped = false;
+  #skipsNextSlice = false;
+  #skippedSlices = 0;
   /** The busy time up to which work has been charged to a group. */
-  #chargedUntilMs = 0;
+  #cpuAccountedUntilMs = 0;
   /** The time charged to groups in this iteration of the loop. */
-  #iterationMs = 0;
+  #usedThisIterationMs = 0;
 
   /** `idleMs` returns the total time that the loop has waited for events; that time is charged to no group. */
   constructor(clock: Pick<Clock, 'monotonicMs'>, timers: LoopTimers, idleMs: () => number = () => 0) {
@@ -55,10 +55,10 @@ export class Scheduler {
 
   /** Forgets all waiting tasks. The simulator calls it when a machine crashes and loses its timers. */
   reset(): void {
-    this.#ungrouped = [];
-    this.#grouped = new FairQueue();
+    this.#ungroupedTasks = [];
+    this.#resourceGroupQueue = new FairQueue();
     this.#urgent = new UrgentWork(this.#clock, this.#timers, this.#wake);
-    this.#lastLowPriority = Promise.resolve();
+    this.#lowPriorityQueueTail = Promise.resolve();
     this.#isDispatchDue = false;
   }
 
@@ -67,21 +67,21 @@ export class Scheduler {
   /** Ends a slice of work that belongs to no group. Resolves in a later iteration, after the slices that already wait. */
   yield(): Promise<void> {
     return new Promise((resolve) => {
-      this.#ungrouped.push(resolve);
+      this.#ungroupedTasks.push(resolve);
       this.#wake();
     });
   }
 
   /** Like `yield`, but first waits briefly while clients are active. */
   yieldToClients(): Promise<void> {
-    this.#lastLowPriority = this.#lastLowPriority
+    this.#lowPriorityQueueTail = this.#lowPriorityQueueTail
       .then(() => this.waitWhileClientsAreActive(MAX_LOW_PRIORITY_DELAY_MS))
       .then(() => this.yield());
-    return this.#lastLowPriority;
+    return this.#lowPriorityQueueTail;
   }
 
   async waitWhileClientsAreActive(maxMs: number): Promise<void> {
-    for (let ms = 0; ms < maxMs && this.#clock.monotonicMs() - this.#lastRequestMs < CLIENTS_ACTIVE_MS; ms++) {
+    for (let ms = 0; ms < maxMs && this.#clock.monotonicMs() - this.#lastRequestMs < RECENT_REQUEST_WINDOW_MS; ms++) {
       await new Promise<void>((resolve) => this.#timers.after(1, resolve));
     }
   }
@@ -91,12 +91,12 @@ export class Scheduler {
     this.charge(group);
     return new Promise((resolve) => {
       const run = (): void => {
-        this.#chargedUntilMs = this.#busyMs();
+        this.#cpuAccountedUntilMs = this.#busyMs();
         // The slice runs after this call returns, so nothing else may be dispatched in this iteration.
-        this.#iterationMs = TIME_SLICE_MS;
+        this.#usedThisIterationMs = TIME_SLICE_MS;
         resolve();
       };
-      this.#grouped.add(group, { run, isCancelled });
+      this.#resourceGroupQueue.add(group, { run, isCancelled });
       this.#wake();
     });
   }
@@ -109,26 +109,26 @@ export class Scheduler {
   ): ValueOrPromise<T> {
     // The dispatch also marks the start of the next iteration.
     this.#wake();
-    const isFree = this.#grouped.isEmpty && this.#iterationMs < TIME_SLICE_MS;
-    if (isFree && (group.isBurstable || group.throttledForMs() === 0)) return this.#runCharged(group, work);
+    const isFree = this.#resourceGroupQueue.isEmpty && this.#usedThisIterationMs < TIME_SLICE_MS;
+    if (isFree && (group.isBurstable || group.throttledForMs() === 0)) return this.#runAndChargeGroup(group, work);
     return new Promise<T>((resolve, reject) => {
       const run = (): void => {
         try {
-          resolve(this.#runCharged(group, work));
+          resolve(this.#runAndChargeGroup(group, work));
         } catch (error) {
           reject(error);
         }
       };
-      this.#grouped.add(group, { run, isCancelled });
+      this.#resourceGroupQueue.add(group, { run, isCancelled });
     });
   }
 
   /** Charges `group` with the busy time since the last charge or dispatch, so that no time is counted twice. */
   charge(group: SchedulingGroup): void {
     const nowMs = this.#busyMs();
-    const ms = Math.max(0, nowMs - this.#chargedUntilMs);
-    this.#chargedUntilMs = nowMs;
-    this.#iterationMs += ms;
+    const ms = Math.max(0, nowMs - this.#cpuAccountedUntilMs);
+    this.#cpuAccountedUntilMs = nowMs;
+    this.#usedThisIterationMs += ms;
     group.charge(ms);
   }
 
@@ -146,7 +146,7 @@ export class Scheduler {
 
   /** Keeps this iteration free of ungrouped slices, for events of which the loop delivers only one per iteration. */
   skipNextSlice(): void {
-    this.#skipsNext = this.#ungrouped.length > 0 && this.#skipped < MAX_SKIPPED_SLICES;
+    this.#skipsNextSlice = this.#ungroupedTasks.length > 0 && this.#skippedSlices < MAX_SKIPPED_SLICES;
   }
 
   // ---- dispatching ------------------------------------------------------------------------------------------------------
@@ -155,8 +155,8 @@ export class Scheduler {
     return this.#clock.monotonicMs() - this.#idleMs();
   }
 
-  #runCharged<T>(group: SchedulingGroup, work: () => ValueOrPromise<T>): ValueOrPromise<T> {
-    this.#chargedUntilMs = this.#busyMs();
+  #runAndChargeGroup<T>(group: SchedulingGroup, work: () => ValueOrPromise<T>): ValueOrPromise<T> {
+    this.#cpuAccountedUntilMs = this.#busyMs();
     try {
       return work();
     } finally {
@@ -173,29 +173,31 @@ export class Scheduler {
   /** Runs once per iteration. While both queues have work, they get alternate iterations. */
   readonly #dispatch = (): void => {
     this.#isDispatchDue = false;
-    this.#iterationMs = 0;
-    const mustAlternate = this.#wasLastUngrouped && this.#grouped.hasRunnable();
-    this.#wasLastUngrouped = !mustAlternate && this.#dispatchUngrouped();
-    if (!this.#wasLastUngrouped) while (this.#iterationMs < TIME_SLICE_MS && this.#grouped.runNext());
+    this.#usedThisIterationMs = 0;
+    const mustAlternate = this.#wasLastTaskUngrouped && this.#resourceGroupQueue.hasRunnable();
+    this.#wasLastTaskUngrouped = !mustAlternate && this.#dispatchUngrouped();
+    if (!this.#wasLastTaskUngrouped)
+      while (this.#usedThisIterationMs < TIME_SLICE_MS && this.#resourceGroupQueue.runNext());
 
     this.#throttleTimer?.cancel();
-    if (this.#grouped.hasRunnable() || (this.#ungrouped.length > 0 && !this.#urgent.isPausing)) this.#wake();
-    else if (!this.#grouped.isEmpty) {
-      const delayMs = Math.min(this.#grouped.throttledForMs(), THROTTLE_POLL_MS);
+    if (this.#resourceGroupQueue.hasRunnable() || (this.#ungroupedTasks.length > 0 && !this.#urgent.isPausing))
+      this.#wake();
+    else if (!this.#resourceGroupQueue.isEmpty) {
+      const delayMs = Math.min(this.#resourceGroupQueue.throttledForMs(), THROTTLE_POLL_MS);
       this.#throttleTimer = this.#timers.after(delayMs, this.#wake);
     }
   };
 
   #dispatchUngrouped(): boolean {
-    if (this.#ungrouped.length === 0) return false;
-    if (this.#skipsNext) {
-      this.#skipsNext = false;
-      this.#skipped++;
+    if (this.#ungroupedTasks.length === 0) return false;
+    if (this.#skipsNextSlice) {
+      this.#skipsNextSlice = false;
+      this.#skippedSlices++;
       return false;
     }
     if (this.#urgent.pauseIfLate()) return false;
-    this.#skipped = 0;
-    this.#ungrouped.shift()?.();
+    this.#skippedSlices = 0;
+    this.#ungroupedTasks.shift()?.();
     return true;
   }
 }

@@ -6,13 +6,13 @@
 
 import { pause } from '../env/pauses.ts';
 import type { ValueOrPromise } from '../value-or-promise.ts';
-import { CLIENTS_ACTIVE_MS } from './scheduler.ts';
+import { RECENT_REQUEST_WINDOW_MS } from './scheduler.ts';
 import type { TaskEnv } from './task.ts';
 
 export type Steps<T> = Generator<void, T, void>;
 
 /** A single step can take tens of milliseconds, so ordinary time slices would not bound the delay of other work. */
-const WORK_MS = 50;
+const WORK_BEFORE_PAUSE_MS = 50;
 /** The longest pause, as a fraction of the work before it. */
 const PAUSE_FRACTION = 1 / 4;
 const ITEMS_PER_STEP = 64;
@@ -38,9 +38,9 @@ export function runSteps<T>(steps: Steps<T>, env: TaskEnv): ValueOrPromise<T> {
     const next = steps.next();
     if (next.done === true) return next.value;
     const workMs = clock.monotonicMs() - startMs;
-    if (workMs < WORK_MS) continue;
-    return pause(timers, CLIENTS_ACTIVE_MS)
-      .then(() => timers.scheduler.waitWhileClientsAreActive(workMs * PAUSE_FRACTION - CLIENTS_ACTIVE_MS))
+    if (workMs < WORK_BEFORE_PAUSE_MS) continue;
+    return pause(timers, RECENT_REQUEST_WINDOW_MS)
+      .then(() => timers.scheduler.waitWhileClientsAreActive(workMs * PAUSE_FRACTION - RECENT_REQUEST_WINDOW_MS))
       .then(() => runSteps(steps, env));
   }
 }

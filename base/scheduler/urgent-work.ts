@@ -9,10 +9,10 @@
 import type { Clock, TimerHandle, Timers } from '../env/env.ts';
 
 /** Urgent work is late when none has ended for this long. */
-const LATE_MS = 2;
+const STALL_THRESHOLD_MS = 2;
 /** The budget grows by this fraction of the time that passes. */
-const PAUSED_FRACTION = 1 / 4;
-const MAX_BUDGET_MS = 150;
+const PAUSE_BUDGET_REFILL_RATE = 1 / 4;
+const MAX_PAUSE_BUDGET_MS = 150;
 /** Timers are too coarse for shorter pauses. */
 const MIN_PAUSE_MS = 2;
 
@@ -20,49 +20,53 @@ export class UrgentWork {
   readonly #clock: Pick<Clock, 'monotonicMs'>;
   readonly #timers: Pick<Timers, 'after'>;
   readonly #onResume: () => void;
-  #running = 0;
+  #runningCount = 0;
   /** When the first urgent work began, or the last one ended. */
   #progressAtMs = 0;
-  #budgetMs = MAX_BUDGET_MS;
-  #budgetAtMs: number;
-  #pause: TimerHandle | undefined;
+  #pauseBudgetMs = MAX_PAUSE_BUDGET_MS;
+  #budgetUpdatedAtMs: number;
+  #pauseTimer: TimerHandle | undefined;
 
   constructor(clock: Pick<Clock, 'monotonicMs'>, timers: Pick<Timers, 'after'>, onResume: () => void) {
     this.#clock = clock;
     this.#timers = timers;
     this.#onResume = onResume;
-    this.#budgetAtMs = clock.monotonicMs();
+    this.#budgetUpdatedAtMs = clock.monotonicMs();
   }
 
   get isPausing(): boolean {
-    return this.#pause !== undefined;
+    return this.#pauseTimer !== undefined;
   }
 
   begin(): () => void {
-    if (this.#running++ === 0) this.#progressAtMs = this.#clock.monotonicMs();
-    return this.#end;
+    if (this.#runningCount++ === 0) this.#progressAtMs = this.#clock.monotonicMs();
+    return this.#onWorkEnded;
   }
 
-  readonly #end = (): void => {
-    if (--this.#running > 0) this.#progressAtMs = this.#clock.monotonicMs();
+  readonly #onWorkEnded = (): void => {
+    if (--this.#runningCount > 0) this.#progressAtMs = this.#clock.monotonicMs();
     if (this.isPausing) this.#resume();
   };
 
   /** Returns whether slices must wait. A pause lasts until some urgent work ends or the budget is spent. */
   pauseIfLate(): boolean {
-    if (this.isPausing || this.#running === 0) return this.isPausing;
+    if (this.isPausing || this.#runningCount === 0) return this.isPausing;
     const nowMs = this.#clock.monotonicMs();
-    if (nowMs - this.#progressAtMs < LATE_MS) return false;
-    this.#budgetMs = Math.min(MAX_BUDGET_MS, this.#budgetMs + PAUSED_FRACTION * (nowMs - this.#budgetAtMs));
-    this.#budgetAtMs = nowMs;
-    if (this.#budgetMs >= MIN_PAUSE_MS) this.#pause = this.#timers.after(Math.floor(this.#budgetMs), this.#resume);
+    if (nowMs - this.#progressAtMs < STALL_THRESHOLD_MS) return false;
+    this.#pauseBudgetMs = Math.min(
+      MAX_PAUSE_BUDGET_MS,
+      this.#pauseBudgetMs + PAUSE_BUDGET_REFILL_RATE * (nowMs - this.#budgetUpdatedAtMs),
+    );
+    this.#budgetUpdatedAtMs = nowMs;
+    if (this.#pauseBudgetMs >= MIN_PAUSE_MS)
+      this.#pauseTimer = this.#timers.after(Math.floor(this.#pauseBudgetMs), this.#resume);
     return this.isPausing;
   }
 
   readonly #resume = (): void => {
-    this.#pause?.cancel();
-    this.#pause = undefined;
-    this.#budgetMs -= this.#clock.monotonicMs() - this.#budgetAtMs;
+    this.#pauseTimer?.cancel();
+    this.#pauseTimer = undefined;
+    this.#pauseBudgetMs -= this.#clock.monotonicMs() - this.#budgetUpdatedAtMs;
     this.#onResume();
   };
 }

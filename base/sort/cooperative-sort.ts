@@ -4,8 +4,8 @@ import type { YieldPoint } from '../scheduler/task.ts';
 import { arrayOrder, KWayMerge, singleBatch } from './k-way-merge.ts';
 
 /** The items that are sorted, and that are merged, between two yield points. */
-const RUN_ITEMS = 2048;
-const MERGED_ITEMS = 4096;
+const ITEMS_PER_SORTED_RUN = 2048;
+const ITEMS_PER_MERGE_STEP = 4096;
 
 function compareStrings<T>(left: T, right: T): number {
   return left < right ? -1 : left === right ? 0 : 1;
@@ -29,7 +29,7 @@ export async function cooperativeSort<T>(
     run = [];
   };
   for (const item of items) {
-    if (run.push(item) < RUN_ITEMS) continue;
+    if (run.push(item) < ITEMS_PER_SORTED_RUN) continue;
     endRun();
     await yieldPoint();
   }
@@ -41,7 +41,7 @@ export async function cooperativeSort<T>(
   const sorted: T[] = [];
   for (void merge.load(); merge.first !== undefined; void merge.advance()) {
     const { batch, row } = merge.first;
-    if (sorted.push(batch[row]!) % MERGED_ITEMS === 0) await yieldPoint();
+    if (sorted.push(batch[row]!) % ITEMS_PER_MERGE_STEP === 0) await yieldPoint();
   }
   return sorted;
 }

@@ -7,15 +7,15 @@
 import type { YieldPoint } from '../scheduler/task.ts';
 import { SPILL_BLOCK_BYTES, type SpillBlock, type SpillFile, SpillReader } from '../spill/spill-file.ts';
 import { chain } from '../value-or-promise.ts';
-import { type BatchSource, type Gather, KWayMerge, type RowOrder, type Rows } from './k-way-merge.ts';
+import { type BatchSource, type GatherRows, KWayMerge, type RowOrder, type Rows } from './k-way-merge.ts';
 
 const MAX_FAN_IN = 64;
 /** The rows per batch in an intermediate merge. */
-const MERGED_ROWS = 1024;
+const MERGE_BATCH_ROWS = 1024;
 
 export interface ExternalSortOptions<B extends Rows, F extends SpillFile> {
   readonly order: RowOrder<B>;
-  readonly gather: Gather<B>;
+  readonly gather: GatherRows<B>;
   /** Appends the rows to the file as one or more blocks, and pushes those to `blocks`. */
   write(file: F, batch: B, blocks: SpillBlock[]): void;
   decode(block: Uint8Array): B;
@@ -43,19 +43,19 @@ export class ExternalSort<B extends Rows, F extends SpillFile> {
 
   /** Writes sorted rows to disk. No other method may be called until it has finished. */
   async addRun(rows: BatchSource<B>): Promise<void> {
-    this.#runs.push(await this.#write(rows));
+    this.#runs.push(await this.#writeSortedRun(rows));
   }
 
   /** Returns a loaded merge of all rows that have not been read yet. It replaces any merge that was returned earlier. */
   async merge(): Promise<KWayMerge<B>> {
     const { order, gather } = this.#options;
     if (this.#merge.width > 0 && this.#merge.width + this.#runs.length > this.#fanIn) {
-      this.#runs.unshift(await this.#write(this.#merge.batches(gather, MERGED_ROWS)));
+      this.#runs.unshift(await this.#writeSortedRun(this.#merge.batches(gather, MERGE_BATCH_ROWS)));
     }
     while (this.#runs.length > this.#fanIn) {
       const [runs, fanIn] = [this.#runs.splice(0), this.#fanIn];
       for (let at = 0; at < runs.length; at += fanIn) {
-        await this.addRun(new KWayMerge(order, runs.slice(at, at + fanIn)).batches(gather, MERGED_ROWS));
+        await this.addRun(new KWayMerge(order, runs.slice(at, at + fanIn)).batches(gather, MERGE_BATCH_ROWS));
       }
     }
     for (const run of this.#runs.splice(0)) this.#merge.add(run);
@@ -76,7 +76,7 @@ export class ExternalSort<B extends Rows, F extends SpillFile> {
     return Math.max(2, Math.floor((MAX_FAN_IN * SPILL_BLOCK_BYTES) / this.#largestBlockBytes));
   }
 
-  async #write(rows: BatchSource<B>): Promise<BatchSource<B>> {
+  async #writeSortedRun(rows: BatchSource<B>): Promise<BatchSource<B>> {
     const { isContinuous, createFile, write, decode, yieldPoint } = this.#options;
     const [shared] = isContinuous ? [] : this.#files;
     const file = shared ?? createFile();

@@ -20,7 +20,7 @@ export interface RowOrder<B extends Rows> {
 }
 
 /** Builds a batch whose row `i` is row `rows[i]` of `batches[batchOf[i]]`. */
-export type Gather<B> = (batches: readonly B[], batchOf: Uint32Array, rows: Uint32Array, length: number) => B;
+export type GatherRows<B> = (batches: readonly B[], batchOf: Uint32Array, rows: Uint32Array, length: number) => B;
 
 /** The next row of one source. */
 export interface MergeCursor<B> {
@@ -47,8 +47,8 @@ export class KWayMerge<B extends Rows> {
   readonly #order: RowOrder<B>;
   readonly #heap: Heap<Cursor<B>>;
   /** Sources whose next batch must be loaded before the first row is known. */
-  readonly #unloaded: Input<B>[] = [];
-  #added = 0;
+  readonly #inputsAwaitingBatch: Input<B>[] = [];
+  #addedInputCount = 0;
 
   constructor(order: RowOrder<B>, sources: readonly BatchSource<B>[] = []) {
     this.#order = order;
@@ -61,57 +61,57 @@ export class KWayMerge<B extends Rows> {
 
   /** The number of sources that have not ended. */
   get width(): number {
-    return this.#heap.items.length + this.#unloaded.length;
+    return this.#heap.items.length + this.#inputsAwaitingBatch.length;
   }
 
   /** The least row, or undefined at the end. It may be read only after `load` or `advance` has completed. */
   get first(): MergeCursor<B> | undefined {
-    assert(this.#unloaded.length === 0, 'all sources are loaded');
+    assert(this.#inputsAwaitingBatch.length === 0, 'all sources are loaded');
     return this.#heap.first;
   }
 
   /** Adds a source, which is allowed while the merge is running. */
   add(source: BatchSource<B>): void {
-    this.#unloaded.push({ source, rank: this.#added++ });
+    this.#inputsAwaitingBatch.push({ source, rank: this.#addedInputCount++ });
   }
 
   /** Loads a batch from each source that needs one. */
   load(): ValueOrPromise<void> {
-    for (let input = this.#unloaded.at(-1); input !== undefined; input = this.#unloaded.at(-1)) {
+    for (let input = this.#inputsAwaitingBatch.at(-1); input !== undefined; input = this.#inputsAwaitingBatch.at(-1)) {
       const batch = input.source.next();
       if (isPromise(batch)) {
         return batch.then((loaded) => {
-          this.#accept(loaded);
+          this.#acceptLoadedBatch(loaded);
           return this.load();
         });
       }
-      this.#accept(batch);
+      this.#acceptLoadedBatch(batch);
     }
   }
 
   /** Moves past the first row. */
   advance(): ValueOrPromise<void> {
-    if (!this.#step()) return this.load();
+    if (!this.#advanceTopCursor()) return this.load();
   }
 
   /** Returns a source that delivers the remaining rows in batches of at most `maxRows`. */
-  batches(gather: Gather<B>, maxRows: number): BatchSource<B> {
-    return { next: () => chain(this.load(), () => (this.width === 0 ? null : this.#take(gather, maxRows))) };
+  batches(gather: GatherRows<B>, maxRows: number): BatchSource<B> {
+    return { next: () => chain(this.load(), () => (this.width === 0 ? null : this.#takeMergedBatch(gather, maxRows))) };
   }
 
-  #accept(batch: B | null): void {
-    const input = this.#unloaded.pop()!;
+  #acceptLoadedBatch(batch: B | null): void {
+    const input = this.#inputsAwaitingBatch.pop()!;
     if (batch === null) return;
     const keys = this.#order.abbreviate?.(batch);
     this.#heap.add({ input, batch, keys, row: 0, key: keys?.[0] ?? 0, slot: 0 });
   }
 
   /** Returns false if the first source has reached the end of its batch. */
-  #step(): boolean {
+  #advanceTopCursor(): boolean {
     const cursor = this.#heap.first!;
     if (++cursor.row === cursor.batch.length) {
       this.#heap.shift();
-      this.#unloaded.push(cursor.input);
+      this.#inputsAwaitingBatch.push(cursor.input);
       return false;
     }
     if (cursor.keys !== undefined) cursor.key = cursor.keys[cursor.row]!;
@@ -119,7 +119,7 @@ export class KWayMerge<B extends Rows> {
     return true;
   }
 
-  #take(gather: Gather<B>, maxRows: number): B {
+  #takeMergedBatch(gather: GatherRows<B>, maxRows: number): B {
     const batches: B[] = [];
     for (const cursor of this.#heap.items) cursor.slot = batches.push(cursor.batch) - 1;
     const batchOf = new Uint32Array(maxRows);
@@ -129,7 +129,7 @@ export class KWayMerge<B extends Rows> {
       const { slot, row } = this.#heap.first!;
       batchOf[length] = slot;
       rows[length++] = row;
-    } while (this.#step() && length < maxRows);
+    } while (this.#advanceTopCursor() && length < maxRows);
     return gather(batches, batchOf, rows, length);
   }
 }

@@ -35,17 +35,20 @@ export class SpillFile {
   append(bytes: Uint8Array, memoryBytes = bytes.length): SpillBlock {
     assertOpen(!this.#isClosed, 'the spill file is closed');
     this.#file ??= this.#files.create();
-    return { offset: this.#access((file) => file.append(bytes)), length: bytes.length, memoryBytes };
+    return { offset: this.#withTemporaryFile((file) => file.append(bytes)), length: bytes.length, memoryBytes };
   }
 
   /** Backpressure: returns a promise while too much data waits for the disk. */
   whenWritten(): Promise<void> | undefined {
-    return this.#file && this.#access((file) => file.whenWritten()?.catch((error: unknown) => this.#fail(error, file)));
+    return (
+      this.#file &&
+      this.#withTemporaryFile((file) => file.whenWritten()?.catch((error: unknown) => this.#fail(error, file)))
+    );
   }
 
   /** Reads within one block or across adjacent ones. The caller must not change the result. */
   read(offset: number, length: number): ValueOrPromise<Uint8Array> {
-    return this.#access((file) => {
+    return this.#withTemporaryFile((file) => {
       const bytes = file.read(offset, length);
       return isPromise(bytes) ? bytes.catch((error: unknown) => this.#fail(error, file)) : bytes;
     });
@@ -53,7 +56,7 @@ export class SpillFile {
 
   /** Like `read`, but blocks the event loop. For small reads by callers that cannot wait. */
   readNow(offset: number, length: number): Uint8Array {
-    return this.#access((file) => file.readNow(offset, length));
+    return this.#withTemporaryFile((file) => file.readNow(offset, length));
   }
 
   /** Deletes the file. */
@@ -69,7 +72,7 @@ export class SpillFile {
     return error;
   }
 
-  #access<T>(action: (file: TemporaryFile) => T): T {
+  #withTemporaryFile<T>(action: (file: TemporaryFile) => T): T {
     assertOpen(!this.#isClosed, 'the spill file is closed');
     const file = defined(this.#file, 'the spill file is empty');
     try {
@@ -88,9 +91,9 @@ export class SpillFile {
 export class SpillReader {
   readonly #file: SpillFile;
   readonly #blocks: readonly SpillBlock[];
-  #next = 0;
+  #nextBlockIndex = 0;
   /** The bytes of the next blocks, as far as they have been read ahead. */
-  #ahead = NO_BYTES;
+  #readAheadBuffer = NO_BYTES;
 
   constructor(file: SpillFile, blocks: readonly SpillBlock[]) {
     this.#file = file;
@@ -99,12 +102,13 @@ export class SpillReader {
 
   /** Returns the bytes of the next block, which the caller must not change, or null at the end. */
   next(): ValueOrPromise<Uint8Array | null> {
-    const index = this.#next++;
+    const index = this.#nextBlockIndex++;
     const block = this.#blocks[index];
     if (block === undefined) return null;
-    const read = this.#ahead.length > 0 ? this.#ahead : this.#file.read(block.offset, this.#readLength(index));
+    const read =
+      this.#readAheadBuffer.length > 0 ? this.#readAheadBuffer : this.#file.read(block.offset, this.#readLength(index));
     return chain(read, (bytes) => {
-      this.#ahead = bytes.length > block.length ? bytes.subarray(block.length) : NO_BYTES;
+      this.#readAheadBuffer = bytes.length > block.length ? bytes.subarray(block.length) : NO_BYTES;
       return bytes.subarray(0, block.length);
     });
   }

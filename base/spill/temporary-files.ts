@@ -22,7 +22,7 @@ export interface TemporaryFilesOptions {
 const BUFFER_BYTES = 256 * 1024;
 
 /** `whenWritten` makes the writer wait if more than this many bytes are not yet on disk. */
-const MAX_WAITING_BYTES = 4 * 1024 * 1024;
+const MAX_UNWRITTEN_BYTES = 4 * 1024 * 1024;
 
 export class TemporaryFiles {
   readonly #disk: Disk;
@@ -63,7 +63,7 @@ export class TemporaryFiles {
     const path = `${this.#options.directory}/${++this.#createdCount}.tmp`;
     const file = new TemporaryFile(path, {
       open: () => this.#openFile(path),
-      grow: (bytes) => this.#grow(path, bytes),
+      grow: (bytes) => this.#reserveQuota(path, bytes),
       requireSpace: () => this.#requireSpace(path),
       remove: async (bytes, isOnDisk) => {
         this.#open.delete(file);
@@ -88,7 +88,7 @@ export class TemporaryFiles {
     return file;
   }
 
-  #grow(path: string, bytes: number): void {
+  #reserveQuota(path: string, bytes: number): void {
     if (this.#usedBytes + bytes > this.#options.quotaBytes) {
       throw new DiskError('ENOSPC', `${path}: temporary file quota exceeded (${this.#usedBytes} bytes in use)`);
     }
@@ -111,7 +111,7 @@ export class TemporaryFiles {
 }
 
 /** The services that a file needs from its `TemporaryFiles`. */
-interface Space {
+interface TemporaryFileOwner {
   open(): Promise<DiskFile>;
   /** Throws DiskError ENOSPC if the quota would be exceeded. */
   grow(bytes: number): void;
@@ -128,13 +128,13 @@ interface Chunk {
 /** Created by `TemporaryFiles.create`. All failures are DiskErrors, and after a failure the file can only be closed. */
 export class TemporaryFile {
   readonly path: string;
-  readonly #space: Space;
+  readonly #owner: TemporaryFileOwner;
   #file: DiskFile | undefined;
   #sizeBytes = 0;
   /** Everything before this offset can be read from the disk. */
   #writtenBytes = 0;
   /** The chunks that are waiting to be written, in offset order. */
-  #waiting: Chunk[] = [];
+  #unwrittenChunks: Chunk[] = [];
   /** Collects small writes that follow the waiting chunks. */
   #buffer: Chunk | undefined;
   #bufferedBytes = 0;
@@ -142,9 +142,9 @@ export class TemporaryFile {
   #failure: unknown;
   #isClosed = false;
 
-  constructor(path: string, space: Space) {
+  constructor(path: string, space: TemporaryFileOwner) {
     this.path = path;
-    this.#space = space;
+    this.#owner = space;
   }
 
   get sizeBytes(): number {
@@ -157,12 +157,12 @@ export class TemporaryFile {
    */
   append(bytes: Uint8Array): number {
     this.#requireOpen();
-    this.#space.grow(bytes.byteLength);
+    this.#owner.grow(bytes.byteLength);
     const offset = this.#sizeBytes;
     this.#sizeBytes += bytes.byteLength;
     if (bytes.byteLength >= BUFFER_BYTES / 4) {
       this.#enqueueBuffer();
-      this.#waiting.push({ offset, bytes });
+      this.#unwrittenChunks.push({ offset, bytes });
     } else {
       if (this.#bufferedBytes + bytes.byteLength > BUFFER_BYTES) this.#enqueueBuffer();
       this.#buffer ??= { offset, bytes: new Uint8Array(BUFFER_BYTES) };
@@ -176,7 +176,7 @@ export class TemporaryFile {
   /** Backpressure: returns a promise while too much data is waiting for the disk. The writer must await it. */
   whenWritten(): Promise<void> | undefined {
     this.#requireOpen();
-    if (this.#sizeBytes - this.#writtenBytes <= MAX_WAITING_BYTES) return undefined;
+    if (this.#sizeBytes - this.#writtenBytes <= MAX_UNWRITTEN_BYTES) return undefined;
     return this.#writing?.then(() => this.#requireOpen());
   }
 
@@ -185,7 +185,7 @@ export class TemporaryFile {
     this.#requireOpen();
     assert(offset >= 0 && offset + length <= this.#sizeBytes, 'read beyond the end of a temporary file');
     if (offset + length <= this.#writtenBytes) return this.#readDisk(offset, length);
-    for (const chunk of this.#buffer === undefined ? this.#waiting : [...this.#waiting, this.#buffer]) {
+    for (const chunk of this.#buffer === undefined ? this.#unwrittenChunks : [...this.#unwrittenChunks, this.#buffer]) {
       const start = offset - chunk.offset;
       if (start >= 0 && start + length <= chunk.bytes.byteLength) return chunk.bytes.subarray(start, start + length);
     }
@@ -203,8 +203,8 @@ export class TemporaryFile {
     if (written > 0 && parts[0]?.byteLength !== written) throw new DiskError('EIO', `${this.path} was truncated`);
     if (written === length) return defined(parts[0], 'the range must be on disk');
     for (const { offset: start, bytes } of this.#buffer === undefined
-      ? this.#waiting
-      : [...this.#waiting, this.#buffer]) {
+      ? this.#unwrittenChunks
+      : [...this.#unwrittenChunks, this.#buffer]) {
       const from = Math.max(offset + written, start);
       const to = Math.min(offset + length, start + bytes.byteLength);
       if (from < to) parts.push(bytes.subarray(from - start, to - start));
@@ -216,11 +216,11 @@ export class TemporaryFile {
   async close(): Promise<void> {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    this.#waiting = [];
+    this.#unwrittenChunks = [];
     this.#buffer = undefined;
     await this.#writing;
     await this.#file?.close();
-    await this.#space.remove(this.#sizeBytes, this.#file !== undefined);
+    await this.#owner.remove(this.#sizeBytes, this.#file !== undefined);
   }
 
   #requireOpen(): void {
@@ -230,7 +230,10 @@ export class TemporaryFile {
 
   #enqueueBuffer(): void {
     if (this.#buffer === undefined) return;
-    this.#waiting.push({ offset: this.#buffer.offset, bytes: this.#buffer.bytes.subarray(0, this.#bufferedBytes) });
+    this.#unwrittenChunks.push({
+      offset: this.#buffer.offset,
+      bytes: this.#buffer.bytes.subarray(0, this.#bufferedBytes),
+    });
     this.#buffer = undefined;
     this.#bufferedBytes = 0;
   }
@@ -244,21 +247,21 @@ export class TemporaryFile {
 
   /** Runs one write at a time. A failure is stored and thrown by the next operation on the file. */
   #startWriting(): void {
-    if (this.#waiting.length > 0) this.#writing ??= this.#writeWaiting();
+    if (this.#unwrittenChunks.length > 0) this.#writing ??= this.#writeQueuedChunks();
   }
 
-  async #writeWaiting(): Promise<void> {
+  async #writeQueuedChunks(): Promise<void> {
     try {
-      this.#file ??= await this.#space.open();
-      while (this.#waiting.length > 0) {
-        await this.#space.requireSpace();
-        const chunks = this.#waiting.slice();
+      this.#file ??= await this.#owner.open();
+      while (this.#unwrittenChunks.length > 0) {
+        await this.#owner.requireSpace();
+        const chunks = this.#unwrittenChunks.slice();
         await this.#file.write(
           this.#writtenBytes,
           chunks.map((chunk) => chunk.bytes),
         );
         for (const { bytes } of chunks) this.#writtenBytes += bytes.byteLength;
-        this.#waiting.splice(0, chunks.length);
+        this.#unwrittenChunks.splice(0, chunks.length);
       }
     } catch (error) {
       this.#failure = error;

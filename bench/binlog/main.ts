@@ -24,8 +24,8 @@ import {
   type Ts,
 } from '../../base/index.ts';
 import {
+  assignEventPositions,
   type CommittedTransaction,
-  placeEvents,
   type TransactionItem,
   TransactionMerge,
   Translator,
@@ -40,11 +40,11 @@ import {
   findTimeZone,
   type IndexInfo,
   plainColumn,
-  plainTable,
   RowEncoder,
   recordKey,
   type TableInfo,
   type TimeZone,
+  tableWithDefaults,
 } from '../../engine/index.ts';
 import { openTestStorage } from '../../test/sql/support/test-storage.ts';
 import type { CommittedChange } from '../../tikv-lite/index.ts';
@@ -67,7 +67,7 @@ const columns: readonly (readonly [string, FieldType, (id: number) => Datum])[] 
 ];
 
 function makeTable(): TableInfo {
-  const plain = plainTable({
+  const plain = tableWithDefaults({
     id: 100 as TableId,
     databaseId: 1 as DatabaseId,
     name: 'orders',
@@ -147,7 +147,7 @@ async function translateAll(
       const piece = isPromise(next) ? await next : next;
       if (piece.length === 0) break;
       bytes += piece.length;
-      if (signs) placeEvents(piece, bytes);
+      if (signs) assignEventPositions(piece, bytes);
     }
     entry.close();
   }

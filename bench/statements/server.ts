@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { createLogger, Opened, realEnv } from '../../base/index.ts';
 import { openBinlogNode } from '../../binlog/index.ts';
 import { openSql, type SqlSession } from '../../sql/index.ts';
-import { openLoneStore, openStorage } from '../../tikv-lite/index.ts';
+import { openStandaloneStore, openStorage } from '../../tikv-lite/index.ts';
 
 export interface ServerOptions {
   readonly cacheBytes: number;
@@ -25,7 +25,7 @@ export async function openServer({ cacheBytes, hasBinlog }: ServerOptions): Prom
   const opened = new Opened();
   const directory = opened.add(await mkdtemp(join(tmpdir(), 'shoal-bench-')), (it) => rm(it, { recursive: true }));
   const logger = createLogger({ level: 'warn' });
-  const lone = await openLoneStore(realEnv, {
+  const lone = await openStandaloneStore(realEnv, {
     directory,
     pdDirectory: join(directory, 'pd'),
     cacheBytes,

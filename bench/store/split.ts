@@ -12,7 +12,7 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { type Key, keyOf, type PeerId, type RegionId, realEnv } from '../../base/index.ts';
-import { LocalOracle } from '../../pd/index.ts';
+import { LocalTimestampOracle } from '../../pd/index.ts';
 import { type LocalStorage, openStorage, openStore, RegionHost, type Store } from '../../tikv-lite/index.ts';
 import { regionKeyOf } from '../../tikv-lite/raftstore/region-keys.ts';
 
@@ -85,7 +85,11 @@ function percentile(sorted: readonly number[], share: number): number {
 }
 
 const directory = await mkdtemp(join(tmpdir(), 'shoal-split-'));
-const oracle = await LocalOracle.open({ clock: realEnv.clock, disk: realEnv.disk, path: join(directory, 'tso') });
+const oracle = await LocalTimestampOracle.open({
+  clock: realEnv.clock,
+  disk: realEnv.disk,
+  path: join(directory, 'tso'),
+});
 const host = new RegionHost({ timers: realEnv.timers, oracle });
 const store = await openStore(realEnv, { directory: join(directory, 'store'), observers: [host] });
 const storage = await openStorage({ host, oracle, clock: realEnv.clock, timers: realEnv.timers });

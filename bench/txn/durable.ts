@@ -7,7 +7,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Key, realEnv } from '../../base/index.ts';
-import { LocalOracle } from '../../pd/index.ts';
+import { LocalTimestampOracle } from '../../pd/index.ts';
 import { openStorage, openStore, type Storage } from '../../tikv-lite/index.ts';
 
 const ROWS = 20_000;
@@ -18,7 +18,11 @@ const OPTIMISTIC = { mode: 'optimistic', maxMemoryBytes: 1 << 24 } as const;
 async function main(): Promise<void> {
   const directory = mkdtempSync(join(tmpdir(), 'shoal-bench-'));
   const store = await openStore(realEnv, { directory: join(directory, 'store') });
-  const oracle = await LocalOracle.open({ clock: realEnv.clock, disk: realEnv.disk, path: join(directory, 'tso') });
+  const oracle = await LocalTimestampOracle.open({
+    clock: realEnv.clock,
+    disk: realEnv.disk,
+    path: join(directory, 'tso'),
+  });
   const storage = await openStorage({
     regions: store.regions,
     oracle,

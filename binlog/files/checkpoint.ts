@@ -7,7 +7,7 @@
 import { crc32 } from 'node:zlib';
 import { type Disk, physicalMsOf, reportIfBug, type Ts } from '../../base/index.ts';
 import { GtidSet } from '../../engine/index.ts';
-import { type BinlogSettings, CASCADE_FORMAT } from '../../sql/index.ts';
+import { type BinlogSettings, MIN_FORMAT_FOR_CASCADES } from '../../sql/index.ts';
 import { DamagedLog } from '../format/event-reader.ts';
 import type { DependencyState } from './dependencies.ts';
 
@@ -40,9 +40,9 @@ export const FORMAT = 3;
 const BASELINE_FORMAT = 2;
 
 /** The fields that JSON cannot hold are stored as strings. */
-type TextField = 'startTs' | 'ts' | 'nextNumber' | 'foreign';
+type StringEncodedField = 'startTs' | 'ts' | 'nextNumber' | 'foreign';
 
-interface Stored extends Omit<Checkpoint, TextField>, Readonly<Record<TextField, string>> {
+interface StoredCheckpoint extends Omit<Checkpoint, StringEncodedField>, Readonly<Record<StringEncodedField, string>> {
   readonly format: number;
   /** The CRC-32 of all other fields. */
   readonly checksum?: number | undefined;
@@ -50,8 +50,8 @@ interface Stored extends Omit<Checkpoint, TextField>, Readonly<Record<TextField,
 
 export function writeCheckpoint(disk: Disk, directory: string, checkpoint: Checkpoint): Promise<void> {
   const { startTs, ts, file, position, nextNumber, foreign, sequence, syncSecond, dependencies, settings } = checkpoint;
-  const stored: Stored = {
-    format: (settings.eventFormat ?? 1) >= CASCADE_FORMAT ? FORMAT : BASELINE_FORMAT,
+  const stored: StoredCheckpoint = {
+    format: (settings.eventFormat ?? 1) >= MIN_FORMAT_FOR_CASCADES ? FORMAT : BASELINE_FORMAT,
     startTs: String(startTs),
     ts: String(ts),
     file,
@@ -63,18 +63,18 @@ export function writeCheckpoint(disk: Disk, directory: string, checkpoint: Check
     dependencies,
     settings,
   };
-  const signed: Stored = { ...stored, checksum: checksumOf(stored) };
+  const signed: StoredCheckpoint = { ...stored, checksum: checksumOf(stored) };
   return disk.replaceFile(`${directory}/${NAME}`, Buffer.from(`${JSON.stringify(signed)}\n`));
 }
 
-function checksumOf(stored: Stored): number {
+function checksumOf(stored: StoredCheckpoint): number {
   return crc32(JSON.stringify({ ...stored, checksum: undefined }));
 }
 
-function parsed(text: string, path: string): Stored {
-  let stored: Stored;
+function parseCheckpoint(text: string, path: string): StoredCheckpoint {
+  let stored: StoredCheckpoint;
   try {
-    stored = JSON.parse(text) as Stored;
+    stored = JSON.parse(text) as StoredCheckpoint;
   } catch (error) {
     reportIfBug(error);
     throw new DamagedLog(`${path} cannot be read`);
@@ -88,7 +88,7 @@ function parsed(text: string, path: string): Stored {
 export async function readCheckpoint(disk: Disk, directory: string): Promise<Checkpoint | undefined> {
   const bytes = await disk.readFile(`${directory}/${NAME}`);
   if (bytes === undefined) return undefined;
-  const stored = parsed(Buffer.from(bytes).toString(), `${directory}/${NAME}`);
+  const stored = parseCheckpoint(Buffer.from(bytes).toString(), `${directory}/${NAME}`);
   if (stored.format > FORMAT) {
     throw new Error(
       `${directory}/${NAME} has format ${stored.format}; this version of Shoal reads only formats up to ${FORMAT}`,

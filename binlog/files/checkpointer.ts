@@ -35,12 +35,12 @@ export class Checkpointer {
   readonly #log: CheckpointedLog;
   readonly #periodicTask: PeriodicTask;
   #saved: Checkpoint;
-  #marked: Checkpoint | undefined;
+  #pendingCheckpoint: Checkpoint | undefined;
   #saving: Promise<void> | undefined;
-  #listed = '';
+  #indexedFileList = '';
   #indexWritten: Promise<void> = Promise.resolve();
   #isFailing = false;
-  #waiting: (() => void)[] = [];
+  #saveWaiters: (() => void)[] = [];
 
   constructor(options: CheckpointerOptions, saved: Checkpoint, log: CheckpointedLog) {
     this.#options = options;
@@ -61,7 +61,7 @@ export class Checkpointer {
 
   /** True if the last marked checkpoint has been saved, so that a new one may be marked. */
   get isWanted(): boolean {
-    return this.#marked === undefined;
+    return this.#pendingCheckpoint === undefined;
   }
 
   start(): void {
@@ -79,15 +79,15 @@ export class Checkpointer {
     const { ts, file, position } = this.#saved;
     const isIdle = checkpoint.file === file && checkpoint.position === position;
     if (isIdle && physicalMsOf(checkpoint.ts) < physicalMsOf(ts) + IDLE_INTERVAL_MS) return;
-    this.#marked = checkpoint;
-    const waiting = this.#waiting;
-    this.#waiting = [];
+    this.#pendingCheckpoint = checkpoint;
+    const waiting = this.#saveWaiters;
+    this.#saveWaiters = [];
     for (const resolve of waiting) resolve();
   }
 
   /** Saves the marked checkpoint, after waiting for one to be marked if necessary. */
   async next(): Promise<void> {
-    if (this.#marked === undefined) await new Promise<void>((resolve) => this.#waiting.push(resolve));
+    if (this.#pendingCheckpoint === undefined) await new Promise<void>((resolve) => this.#saveWaiters.push(resolve));
     await this.save();
   }
 
@@ -100,7 +100,7 @@ export class Checkpointer {
 
   writeIndex(): Promise<void> {
     const numbers = this.#log.list();
-    this.#listed = String(numbers);
+    this.#indexedFileList = String(numbers);
     const write = (): Promise<void> => writeIndex(this.#options.disk, this.#options.directory, numbers);
     // An earlier list that landed last would name purged files, which the next start would take for lost ones.
     this.#indexWritten = this.#indexWritten.then(write, write);
@@ -108,14 +108,14 @@ export class Checkpointer {
   }
 
   async #save(): Promise<void> {
-    if (this.#marked === undefined) this.#log.mark();
-    const marked = this.#marked;
+    if (this.#pendingCheckpoint === undefined) this.#log.mark();
+    const marked = this.#pendingCheckpoint;
     if (marked === undefined) return;
     await this.#log.sync();
-    if (String(this.#log.list()) !== this.#listed) await this.writeIndex();
+    if (String(this.#log.list()) !== this.#indexedFileList) await this.writeIndex();
     await writeCheckpoint(this.#options.disk, this.#options.directory, marked);
     this.#saved = marked;
-    this.#marked = undefined;
+    this.#pendingCheckpoint = undefined;
     this.#isFailing = false;
   }
 

@@ -17,33 +17,35 @@ export interface DependencyState {
 const MAX_WRITE_SET_HISTORY = 25_000;
 
 export class Dependencies {
-  #second = 0;
-  #barrier = 0;
-  #writers = new Map<string, number>();
+  #currentCommitSecond = 0;
+  #minLastCommitted = 0;
+  #lastWriterByKey = new Map<string, number>();
 
   /** Resumes after transaction `sequence`, or from `state` if it is given. */
   constructor(sequence: number, state: DependencyState | undefined) {
-    this.#barrier = sequence;
+    this.#minLastCommitted = sequence;
     if (state === undefined) return;
-    this.#second = state.second;
-    this.#barrier = state.barrier;
-    this.#writers = new Map(state.writers);
+    this.#currentCommitSecond = state.second;
+    this.#minLastCommitted = state.barrier;
+    this.#lastWriterByKey = new Map(state.writers);
   }
 
   /** Returns the state to store in a checkpoint, or undefined if none is needed. */
   state(sequence: number, second: number): DependencyState | undefined {
     if (this.isFresh(sequence, second)) return undefined;
-    return { second: this.#second, barrier: this.#barrier, writers: [...this.#writers] };
+    return { second: this.#currentCommitSecond, barrier: this.#minLastCommitted, writers: [...this.#lastWriterByKey] };
   }
 
   /** Returns whether the history is irrelevant to transactions after `sequence` that commit in `second` or later. */
   isFresh(sequence: number, second: number): boolean {
-    return second > this.#second || (this.#writers.size === 0 && this.#barrier === sequence);
+    return (
+      second > this.#currentCommitSecond || (this.#lastWriterByKey.size === 0 && this.#minLastCommitted === sequence)
+    );
   }
 
   /** Resets the history, because sequence numbers restart in each file. */
   beginFile(): void {
-    this.#begin(0, this.#second);
+    this.#resetWriteSetHistory(0, this.#currentCommitSecond);
   }
 
   /**
@@ -51,23 +53,23 @@ export class Dependencies {
    * transactions, and all later ones depend on it.
    */
   lastBefore(sequence: number, second: number, names: ReadonlySet<string> | undefined): number {
-    if (second !== this.#second) this.#begin(sequence - 1, second);
+    if (second !== this.#currentCommitSecond) this.#resetWriteSetHistory(sequence - 1, second);
     if (names === undefined) {
-      this.#begin(sequence, second);
+      this.#resetWriteSetHistory(sequence, second);
       return sequence - 1;
     }
-    let last = this.#barrier;
+    let last = this.#minLastCommitted;
     for (const name of names) {
-      last = Math.max(last, this.#writers.get(name) ?? 0);
-      this.#writers.set(name, sequence);
+      last = Math.max(last, this.#lastWriterByKey.get(name) ?? 0);
+      this.#lastWriterByKey.set(name, sequence);
     }
-    if (this.#writers.size > MAX_WRITE_SET_HISTORY) this.#begin(sequence, second);
+    if (this.#lastWriterByKey.size > MAX_WRITE_SET_HISTORY) this.#resetWriteSetHistory(sequence, second);
     return last;
   }
 
-  #begin(barrier: number, second: number): void {
-    this.#barrier = barrier;
-    this.#second = second;
-    if (this.#writers.size > 0) this.#writers = new Map();
+  #resetWriteSetHistory(barrier: number, second: number): void {
+    this.#minLastCommitted = barrier;
+    this.#currentCommitSecond = second;
+    if (this.#lastWriterByKey.size > 0) this.#lastWriterByKey = new Map();
   }
 }

@@ -9,22 +9,22 @@ export function hasTag(wanted: LogEntry['gtid']): boolean {
 }
 
 export class GtidSequence {
-  readonly #source: string;
-  readonly #sourceBytes: Uint8Array;
+  readonly #sourceUuid: string;
+  readonly #sourceUuidBytes: Uint8Array;
   /** The next GTID number for this server. All lower numbers are taken. */
-  #next: bigint;
+  #nextGtidNumber: bigint;
   /** The GTIDs that other servers assigned, and those with tags. */
   #foreignGtids: GtidSet;
 
   constructor(source: string, next: bigint, foreign: GtidSet) {
-    this.#source = source;
-    this.#sourceBytes = sourceBytes(source);
-    this.#next = next;
+    this.#sourceUuid = source;
+    this.#sourceUuidBytes = sourceBytes(source);
+    this.#nextGtidNumber = next;
     this.#foreignGtids = foreign;
   }
 
   get next(): bigint {
-    return this.#next;
+    return this.#nextGtidNumber;
   }
 
   get foreign(): GtidSet {
@@ -32,7 +32,7 @@ export class GtidSequence {
   }
 
   get all(): GtidSet {
-    return this.#foreignGtids.union(GtidSet.of(this.#source, 1n, this.#next - 1n));
+    return this.#foreignGtids.union(GtidSet.of(this.#sourceUuid, 1n, this.#nextGtidNumber - 1n));
   }
 
   /** Adds the GTIDs of transactions that were applied without passing through the binlog. */
@@ -51,16 +51,17 @@ export class GtidSequence {
       const [uuid = '', tag] = wanted.source.split(':');
       return { source: sourceBytes(uuid), tag, number: wanted.number };
     }
-    while (!this.#foreignGtids.isEmpty && this.#foreignGtids.has(this.#source, this.#next)) this.#next++;
-    return { source: this.#sourceBytes, number: this.#next++ };
+    while (!this.#foreignGtids.isEmpty && this.#foreignGtids.has(this.#sourceUuid, this.#nextGtidNumber))
+      this.#nextGtidNumber++;
+    return { source: this.#sourceUuidBytes, number: this.#nextGtidNumber++ };
   }
 
   #nextWithTag(tag: string): Gtid {
-    const source = taggedSource(this.#source, tag);
+    const source = taggedSource(this.#sourceUuid, tag);
     return { source, number: this.#foreignGtids.firstUnused(source) };
   }
 
   #isTaken(source: string, number: bigint): boolean {
-    return (source === this.#source && number < this.#next) || this.#foreignGtids.has(source, number);
+    return (source === this.#sourceUuid && number < this.#nextGtidNumber) || this.#foreignGtids.has(source, number);
   }
 }

@@ -33,7 +33,7 @@ export interface LogDirectory {
 const HEAD_BYTES = 4096;
 const ROTATE_TAIL_BYTES = 16;
 /** The file offset of the flags of the first event. */
-export const FILE_FLAGS_AT = MAGIC.length + HEADER_BYTES - 2;
+export const FILE_FLAGS_OFFSET = MAGIC.length + HEADER_BYTES - 2;
 
 export async function fileNumbers(disk: Disk, directory: string): Promise<readonly number[]> {
   const numbers = (await disk.list(directory)).map((name) => logNumber(name)).filter((number) => number !== undefined);
@@ -112,7 +112,7 @@ async function truncateFile(disk: Disk, path: string, position: number): Promise
   const file = await disk.open(path, { create: false });
   try {
     await file.truncate(position);
-    await file.write(FILE_FLAGS_AT, [Uint8Array.of(EVENT_FLAG.inUse, 0)]);
+    await file.write(FILE_FLAGS_OFFSET, [Uint8Array.of(EVENT_FLAG.inUse, 0)]);
   } finally {
     await file.close();
   }

@@ -34,7 +34,7 @@ import { EventBuffer } from '../format/event-buffer.ts';
 import { DamagedLog } from '../format/event-reader.ts';
 import { MAGIC } from '../format/event-types.ts';
 import { formatDescription, gtid, previousGtids, rotate } from '../format/events.ts';
-import { placeEvents } from '../format/place-events.ts';
+import { assignEventPositions } from '../format/place-events.ts';
 import type { LogEntry } from '../translate/log-entry.ts';
 import { type Checkpoint, secondsOf } from './checkpoint.ts';
 import { Checkpointer } from './checkpointer.ts';
@@ -45,10 +45,10 @@ import type { ListedFile } from './listed-files.ts';
 import { logName, MAIN_LOG } from './log-names.ts';
 import { beginsWithEvent, LogReader } from './log-reader.ts';
 import { LogTail, type LogTailOptions } from './log-tail.ts';
-import { GtidRuns, type LoggedTransaction, visitTransactions } from './logged-transactions.ts';
+import { GtidSetBuilder, type LoggedTransaction, visitTransactions } from './logged-transactions.ts';
 import { type IndexedPosition, PositionIndex } from './position-index.ts';
 import { recoverLog } from './recover-log.ts';
-import { SlotFiles, type SlotFilesOptions } from './slot-files.ts';
+import { ReplicationSlotRetention, type SlotRetentionOptions } from './slot-files.ts';
 import { syncPoint } from './sync-points.ts';
 
 export interface LogFilesOptions extends Pick<LogTailOptions, 'recentBytes'> {
@@ -74,13 +74,13 @@ export interface LogFilesOptions extends Pick<LogTailOptions, 'recentBytes'> {
   /** Called whenever the settings change. */
   readonly used?: ((settings: BinlogSettings) => void) | undefined;
   /** Returns the replication slots by name. */
-  readonly slots?: SlotFilesOptions['slots'];
+  readonly slots?: SlotRetentionOptions['slots'];
 }
 
 /** The pause between two chunks of the corruption scan after a start. */
-const SCAN_PAUSE_MS = 10;
+const CORRUPTION_SCAN_PAUSE_MS = 10;
 
-export interface LogPlace {
+export interface BinlogCoordinates {
   readonly file: number;
   readonly position: number;
   readonly executed: GtidSet;
@@ -96,19 +96,19 @@ export class LogFiles {
   readonly #listeners = new Set<() => void>();
   readonly #readers = new Set<LogReader>();
   readonly #positionIndex = new PositionIndex();
-  readonly #slots: SlotFiles;
+  readonly #replicationSlots: ReplicationSlotRetention;
   readonly #out = new EventBuffer();
   /** The number of transactions in the last file. */
-  #sequence: number;
-  #syncSecond: number;
+  #sequenceNumber: number;
+  #syncPointSecond: number;
   /** The settings for the next transaction. */
   #settings: BinlogSettings;
-  #version: number;
+  #serverVersionId: number;
   /**
-   * The commit timestamp reached so far. `#isWhole` is true once no further transaction with this timestamp can arrive.
+   * The commit timestamp reached so far. `#isCommitTsComplete` is true once no further transaction with this timestamp can arrive.
    */
-  #ts: Ts;
-  #isWhole = true;
+  #reachedCommitTs: Ts;
+  #isCommitTsComplete = true;
   /** The commit timestamp of the last transaction in the files. After a restart it may be later than that. */
   #lastCommitTs: Ts;
   /** True while a transaction is partly written. If it failed, the binlog can only be closed. */
@@ -116,19 +116,19 @@ export class LogFiles {
   #isClosed = false;
   /** The corruption scan of the files that existed at startup. */
   #damageScan: Promise<void> = Promise.resolve();
-  #waiting: { readonly ts: Ts; readonly resolve: () => void; readonly reject: (error: Error) => void }[] = [];
+  #timestampWaiters: { readonly ts: Ts; readonly resolve: () => void; readonly reject: (error: Error) => void }[] = [];
 
   private constructor(options: LogFilesOptions, files: ListedFile[], checkpoint: Checkpoint) {
     this.#options = options;
-    this.#slots = new SlotFiles(options);
+    this.#replicationSlots = new ReplicationSlotRetention(options);
     this.#files = files;
-    this.#ts = checkpoint.ts;
+    this.#reachedCommitTs = checkpoint.ts;
     this.#lastCommitTs = checkpoint.ts;
-    this.#sequence = checkpoint.sequence;
-    this.#syncSecond = checkpoint.syncSecond ?? 0;
+    this.#sequenceNumber = checkpoint.sequence;
+    this.#syncPointSecond = checkpoint.syncSecond ?? 0;
     this.#dependencies = new Dependencies(checkpoint.sequence, checkpoint.dependencies);
     this.#settings = checkpoint.settings;
-    this.#version = versionIdOf(checkpoint.settings.serverVersion);
+    this.#serverVersionId = versionIdOf(checkpoint.settings.serverVersion);
     this.#gtids = new GtidSequence(options.start.uuid, checkpoint.nextNumber, checkpoint.foreign);
     this.#tail = new LogTail(
       { ...options, reserveBytes: options.reserveBytes ?? 0 },
@@ -136,10 +136,10 @@ export class LogFiles {
       checkpoint.position,
     );
     this.#checkpoints = new Checkpointer(options, checkpoint, {
-      mark: () => this.#markNow(),
+      mark: () => this.#markCheckpointNow(),
       sync: () => this.#tail.sync(),
       list: () => this.#files.map((file) => file.number),
-      saved: () => this.#expire(),
+      saved: () => this.#purgeExpiredFiles(),
     });
   }
 
@@ -149,13 +149,13 @@ export class LogFiles {
     await disk.makeDirectory(directory);
     const kept = await recoverLog(options);
     const log = new LogFiles(options, kept?.files ?? [], kept?.checkpoint ?? emptyCheckpoint(options));
-    if (kept === undefined) await log.#begin(options);
+    if (kept === undefined) await log.#initializeNewLog(options);
     log.#checkpoints.start();
     log.#damageScan = log.#scanForCorruption();
     return log;
   }
 
-  async #begin({ disk, directory, start, startTs }: LogFilesOptions): Promise<void> {
+  async #initializeNewLog({ disk, directory, start, startTs }: LogFilesOptions): Promise<void> {
     await disk.remove(directory);
     await disk.makeDirectory(directory);
     // Fail on a full disk instead of waiting. The binlog does not exist yet, and the caller retries.
@@ -174,7 +174,7 @@ export class LogFiles {
 
   /** The caller must append, in order, every transaction committed after this timestamp. */
   get resumeAfter(): Ts {
-    return this.#ts;
+    return this.#reachedCommitTs;
   }
 
   /** GC must keep all changes after this timestamp, because a restart resumes from it. */
@@ -194,9 +194,9 @@ export class LogFiles {
   append(entry: LogEntry): ValueOrPromise<void> {
     this.#advanceTo(entry.commitTs);
     const first = entry.next();
-    if (isPromise(first) || first.length < entry.byteLength) return this.#appendLong(entry, first);
+    if (isPromise(first) || first.length < entry.byteLength) return this.#appendLargeTransaction(entry, first);
     this.#putGtid(entry);
-    this.#put(first);
+    this.#appendEvents(first);
     entry.close();
     return this.#finishTransaction();
   }
@@ -208,8 +208,8 @@ export class LogFiles {
    */
   sync(commitTs: Ts): ValueOrPromise<void> {
     const { syncUuid } = this.#options;
-    if (syncUuid === undefined || secondsOf(commitTs) <= this.#syncSecond) return undefined;
-    this.#syncSecond = secondsOf(commitTs);
+    if (syncUuid === undefined || secondsOf(commitTs) <= this.#syncPointSecond) return undefined;
+    this.#syncPointSecond = secondsOf(commitTs);
     const number = this.#gtids.all.last(syncUuid) + 1n;
     return this.append(syncPoint(commitTs, { source: syncUuid, number }, this.#settings.serverId));
   }
@@ -217,9 +217,9 @@ export class LogFiles {
   /** Applies new settings from the current position on. */
   use(settings: BinlogSettings): void {
     if (settings === this.#settings) return;
-    if (settings.adopted !== this.#settings.adopted) this.#gtids.adopt(adoptedBy(settings));
+    if (settings.adopted !== this.#settings.adopted) this.#gtids.adopt(adoptedGtidsOf(settings));
     this.#settings = settings;
-    this.#version = versionIdOf(settings.serverVersion);
+    this.#serverVersionId = versionIdOf(settings.serverVersion);
     this.#options.used?.(settings);
   }
 
@@ -231,27 +231,28 @@ export class LogFiles {
   rotate(commitTs: Ts): ValueOrPromise<void> {
     this.#advanceTo(commitTs);
     this.#beginNextFile();
-    this.#wake();
+    this.#wakeWaiters();
     return this.#tail.room();
   }
 
   /** Records that every transaction committed up to `ts` has been appended. */
   reached(ts: Ts): void {
-    if (ts < this.#ts) return;
+    if (ts < this.#reachedCommitTs) return;
     assert(!this.#isMidTransaction, 'a transaction is still being appended');
-    this.#ts = ts;
-    this.#isWhole = true;
-    this.#markIfSmall(ts, ts);
-    const waiting = this.#waiting;
-    this.#waiting = waiting.filter((wait) => wait.ts > ts);
+    this.#reachedCommitTs = ts;
+    this.#isCommitTsComplete = true;
+    this.#checkpointIfNoDependencies(ts, ts);
+    const waiting = this.#timestampWaiters;
+    this.#timestampWaiters = waiting.filter((wait) => wait.ts > ts);
     for (const wait of waiting) if (wait.ts <= ts) wait.resolve();
   }
 
   /** Resolves once every transaction committed up to `ts` is in the binlog. Rejects if the binlog is closed first. */
   untilReached(ts: Ts): Promise<void> {
-    if (ts < this.#ts || (ts === this.#ts && this.#isWhole)) return Promise.resolve();
+    if (ts < this.#reachedCommitTs || (ts === this.#reachedCommitTs && this.#isCommitTsComplete))
+      return Promise.resolve();
     return new Promise((resolve, reject) => {
-      this.#waiting.push({ ts, resolve, reject });
+      this.#timestampWaiters.push({ ts, resolve, reject });
     });
   }
 
@@ -261,8 +262,8 @@ export class LogFiles {
    */
   async close(): Promise<void> {
     this.#isClosed = true;
-    for (const { reject } of this.#waiting.splice(0)) reject(new Error('the binlog was closed'));
-    this.#wake();
+    for (const { reject } of this.#timestampWaiters.splice(0)) reject(new Error('the binlog was closed'));
+    this.#wakeWaiters();
     this.#tail.failWhenFull();
     await this.#damageScan;
     await this.#checkpoints.close();
@@ -282,7 +283,7 @@ export class LogFiles {
   async #scanForCorruption(): Promise<void> {
     const { timers } = this.#options;
     for (const file of this.#files.slice(0, -1).reverse()) {
-      const goOn = (): Promise<boolean> => pause(timers, SCAN_PAUSE_MS).then(() => !this.#isClosed);
+      const goOn = (): Promise<boolean> => pause(timers, CORRUPTION_SCAN_PAUSE_MS).then(() => !this.#isClosed);
       if (!(await goOn())) return;
       try {
         const damage = await findDamage(this.#options, file, goOn);
@@ -298,22 +299,22 @@ export class LogFiles {
 
   #advanceTo(commitTs: Ts): void {
     assert(
-      !this.#isMidTransaction && commitTs >= this.#ts,
+      !this.#isMidTransaction && commitTs >= this.#reachedCommitTs,
       'transactions must be appended one at a time, in commit order',
     );
-    if (commitTs > this.#ts) this.#markIfSmall((commitTs - 1n) as Ts, commitTs);
-    this.#ts = commitTs;
-    this.#isWhole = false;
+    if (commitTs > this.#reachedCommitTs) this.#checkpointIfNoDependencies((commitTs - 1n) as Ts, commitTs);
+    this.#reachedCommitTs = commitTs;
+    this.#isCommitTsComplete = false;
   }
 
-  async #appendLong(entry: LogEntry, first: ValueOrPromise<Buffer>): Promise<void> {
+  async #appendLargeTransaction(entry: LogEntry, first: ValueOrPromise<Buffer>): Promise<void> {
     this.#isMidTransaction = true;
     try {
       this.#putGtid(entry);
       let bytes = 0;
       for (let piece = await first; piece.length > 0; piece = await entry.next()) {
         bytes += piece.length;
-        this.#put(piece);
+        this.#appendEvents(piece);
         await this.#tail.room();
       }
       assert(bytes === entry.byteLength, 'a transaction must have its declared length');
@@ -325,17 +326,17 @@ export class LogFiles {
   }
 
   #finishTransaction(): ValueOrPromise<void> {
-    this.#last().end = this.#tail.position;
-    this.#lastCommitTs = this.#ts;
-    if (this.#positionIndex.isWanted(this.#last().number, this.#last().end)) {
-      this.#positionIndex.add(this.#last().number, {
-        position: this.#last().end,
-        ts: this.#ts,
+    this.#lastFile().end = this.#tail.position;
+    this.#lastCommitTs = this.#reachedCommitTs;
+    if (this.#positionIndex.isWanted(this.#lastFile().number, this.#lastFile().end)) {
+      this.#positionIndex.add(this.#lastFile().number, {
+        position: this.#lastFile().end,
+        ts: this.#reachedCommitTs,
         executed: this.executed,
       });
     }
-    if (this.#last().end >= this.#settings.maxFileBytes) this.#beginNextFile();
-    this.#wake();
+    if (this.#lastFile().end >= this.#settings.maxFileBytes) this.#beginNextFile();
+    this.#wakeWaiters();
     return this.#tail.room();
   }
 
@@ -343,10 +344,10 @@ export class LogFiles {
     const out = this.#out;
     // MariaDB skips MySQL's GTID events, except for the tagged one, which it does not know.
     const wanted = this.name === MARIADB_LOG && hasTag(entry.gtid) ? undefined : entry.gtid;
-    if (hasTag(wanted) && !this.#last().allowsTags) this.#beginNextFile({ forTags: true });
+    if (hasTag(wanted) && !this.#lastFile().allowsTags) this.#beginNextFile({ forTags: true });
     const { source, tag, number } = this.#gtids.take(wanted);
     const seconds = secondsOf(entry.commitTs);
-    this.#sequence++;
+    this.#sequenceNumber++;
     out.clear();
     gtid(
       out,
@@ -356,28 +357,28 @@ export class LogFiles {
         tag,
         number,
         mayHoldStatements: entry.mayHoldStatements,
-        sequenceNumber: this.#sequence,
-        lastCommitted: this.#dependencies.lastBefore(this.#sequence, seconds, entry.writes),
+        sequenceNumber: this.#sequenceNumber,
+        lastCommitted: this.#dependencies.lastBefore(this.#sequenceNumber, seconds, entry.writes),
         committedMicros: physicalMsOf(entry.commitTs) * 1000,
         followingBytes: entry.byteLength,
-        serverVersion: this.#version,
+        serverVersion: this.#serverVersionId,
       },
     );
-    this.#put(out.view);
+    this.#appendEvents(out.view);
   }
 
-  #put(events: Uint8Array): void {
+  #appendEvents(events: Uint8Array): void {
     const { position } = this.#tail;
-    placeEvents(this.#tail.put(events), position);
+    assignEventPositions(this.#tail.put(events), position);
   }
 
   #beginNextFile({ forTags = false } = {}): void {
-    const { number } = this.#last();
-    const seconds = secondsOf(this.#ts);
+    const { number } = this.#lastFile();
+    const seconds = secondsOf(this.#reachedCommitTs);
     this.#out.clear();
     rotate(this.#out, { seconds, serverId: this.#settings.serverId }, logName(number + 1, this.name));
-    this.#put(this.#out.view);
-    this.#last().end = this.#tail.position;
+    this.#appendEvents(this.#out.view);
+    this.#lastFile().end = this.#tail.position;
     this.#beginFile(number + 1, seconds, forTags);
   }
 
@@ -396,20 +397,20 @@ export class LogFiles {
       isFirst: this.#files.length === 0,
     });
     previousGtids(out, { seconds, serverId }, previous);
-    this.#put(out.view);
-    this.#sequence = 0;
+    this.#appendEvents(out.view);
+    this.#sequenceNumber = 0;
     this.#dependencies.beginFile();
     const { position } = this.#tail;
     this.#files.push({ number, seconds, previous, allowsTags, head: position, end: position });
   }
 
-  #markNow(): void {
-    if (this.#isWhole && this.#checkpoints.isWanted) this.#markCheckpoint(this.#ts);
+  #markCheckpointNow(): void {
+    if (this.#isCommitTsComplete && this.#checkpoints.isWanted) this.#markCheckpoint(this.#reachedCommitTs);
   }
 
   /** Marks a checkpoint only if it needs no dependency state, which is the case about once a second. */
-  #markIfSmall(ts: Ts, nextTs: Ts): void {
-    if (this.#checkpoints.isWanted && this.#dependencies.isFresh(this.#sequence, secondsOf(nextTs)))
+  #checkpointIfNoDependencies(ts: Ts, nextTs: Ts): void {
+    if (this.#checkpoints.isWanted && this.#dependencies.isFresh(this.#sequenceNumber, secondsOf(nextTs)))
       this.#markCheckpoint(ts);
   }
 
@@ -418,18 +419,18 @@ export class LogFiles {
     this.#checkpoints.mark({
       startTs: this.#options.startTs,
       ts,
-      file: this.#last().number,
+      file: this.#lastFile().number,
       position: this.#tail.position,
       nextNumber: this.#gtids.next,
       foreign: this.#gtids.foreign,
-      sequence: this.#sequence,
-      syncSecond: this.#options.syncUuid === undefined ? undefined : this.#syncSecond,
-      dependencies: this.#dependencies.state(this.#sequence, secondsOf(ts)),
+      sequence: this.#sequenceNumber,
+      syncSecond: this.#options.syncUuid === undefined ? undefined : this.#syncPointSecond,
+      dependencies: this.#dependencies.state(this.#sequenceNumber, secondsOf(ts)),
       settings: this.#settings,
     });
   }
 
-  #wake(): void {
+  #wakeWaiters(): void {
     for (const listener of this.#listeners) listener();
   }
 
@@ -442,37 +443,39 @@ export class LogFiles {
   async purge(number: number): Promise<void> {
     // A restart needs the file of the last checkpoint.
     while (this.#checkpoints.saved.file < number) {
-      this.#markNow();
+      this.#markCheckpointNow();
       await this.#checkpoints.next();
     }
-    await this.#remove(number);
+    await this.#removeFilesBefore(number);
   }
 
   /** Removes the files that were last written before the given time. The current file is kept. */
   purgeBefore(timeMs: number): Promise<void> {
-    return this.purge(this.#firstSince(timeMs));
+    return this.purge(this.#firstFileSince(timeMs));
   }
 
-  async #expire(): Promise<void> {
+  async #purgeExpiredFiles(): Promise<void> {
     const { expireSeconds: seconds = DEFAULT_EXPIRY_SECONDS, keepsExpired } = this.#settings;
     if (seconds === 0 || keepsExpired === true) return;
-    const first = this.#firstSince(this.#options.clock.nowMs() - seconds * 1000);
-    await this.#remove(Math.min(first, this.#checkpoints.saved.file));
+    const first = this.#firstFileSince(this.#options.clock.nowMs() - seconds * 1000);
+    await this.#removeFilesBefore(Math.min(first, this.#checkpoints.saved.file));
   }
 
   /**
    * Returns the first file that was written at or after the time. A file's last write is the creation time of its
    * successor.
    */
-  #firstSince(timeMs: number): number {
+  #firstFileSince(timeMs: number): number {
     const next = this.#files.findIndex((file, i) => i > 0 && file.seconds * 1000 >= timeMs);
-    return next < 0 ? this.#last().number : defined(this.#files[next - 1], 'an earlier binlog file must exist').number;
+    return next < 0
+      ? this.#lastFile().number
+      : defined(this.#files[next - 1], 'an earlier binlog file must exist').number;
   }
 
-  async #remove(number: number): Promise<void> {
+  async #removeFilesBefore(number: number): Promise<void> {
     const { disk, directory } = this.#options;
     if (defined(this.#files[0], 'a binlog must have at least one file').number >= number) return;
-    const wanted = await this.#slots.firstKept(number, this.#files, this.#settings);
+    const wanted = await this.#replicationSlots.firstKept(number, this.#files, this.#settings);
     const first = Math.min(wanted, ...[...this.#readers].map((reader) => reader.file));
     const gone = this.#files.filter((file) => file.number < first);
     if (gone.length === 0) return;
@@ -509,16 +512,18 @@ export class LogFiles {
   }
 
   get purged(): GtidSet {
-    return defined(this.#files[0], 'a binlog must have at least one file').previous.union(adoptedBy(this.#settings));
+    return defined(this.#files[0], 'a binlog must have at least one file').previous.union(
+      adoptedGtidsOf(this.#settings),
+    );
   }
 
   /** Returns the position after all transactions committed up to `ts` and before all later ones. */
-  async placeAt(ts: Ts): Promise<LogPlace> {
+  async placeAt(ts: Ts): Promise<BinlogCoordinates> {
     if (ts >= this.#lastCommitTs)
-      return { file: this.#last().number, position: this.#last().end, executed: this.executed };
+      return { file: this.#lastFile().number, position: this.#lastFile().end, executed: this.executed };
     for (const file of this.#files.toReversed()) {
       const from = this.#positionIndex.last(file.number, (place) => place.ts <= ts);
-      const place = await this.#scan(file, from, (transaction) => transaction.commitTs <= ts);
+      const place = await this.#positionAfterLastMatch(file, from, (transaction) => transaction.commitTs <= ts);
       if (place !== undefined) return { file: file.number, ...place };
     }
     const [{ number, previous }] = this.#files as [ListedFile];
@@ -531,12 +536,12 @@ export class LogFiles {
   }
 
   /** Returns the position after the last transaction that satisfies `isWanted`, or undefined if there is none. */
-  async #scan(
+  async #positionAfterLastMatch(
     { number, previous }: ListedFile,
     from: IndexedPosition | undefined,
     isWanted: (transaction: LoggedTransaction) => boolean,
-  ): Promise<Pick<LogPlace, 'position' | 'executed'> | undefined> {
-    const executed = new GtidRuns(from?.executed ?? previous);
+  ): Promise<Pick<BinlogCoordinates, 'position' | 'executed'> | undefined> {
+    const executed = new GtidSetBuilder(from?.executed ?? previous);
     let position = from?.position;
     const reader = this.read(number, from?.position ?? MAGIC.length);
     await visitTransactions(reader, (transaction) => {
@@ -589,12 +594,12 @@ export class LogFiles {
     return reader;
   }
 
-  #last(): ListedFile {
+  #lastFile(): ListedFile {
     return defined(this.#files.at(-1), 'a binlog must have at least one file');
   }
 }
 
-function adoptedBy({ adopted = '' }: Pick<BinlogSettings, 'adopted'>): GtidSet {
+function adoptedGtidsOf({ adopted = '' }: Pick<BinlogSettings, 'adopted'>): GtidSet {
   return GtidSet.parse(adopted) ?? GtidSet.empty;
 }
 
@@ -606,7 +611,7 @@ function emptyCheckpoint({ start, startTs, settings }: LogFilesOptions): Checkpo
     file: start.firstFile,
     position: 0,
     nextNumber: BigInt(start.purged) + 1n,
-    foreign: adoptedBy(settings).union(adoptedBy(start)),
+    foreign: adoptedGtidsOf(settings).union(adoptedGtidsOf(start)),
     sequence: 0,
     settings,
   };

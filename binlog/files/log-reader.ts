@@ -9,11 +9,11 @@ import { DamagedLog } from '../format/event-reader.ts';
 import {
   CHECKSUM_BYTES,
   EVENT,
+  EVENT_TYPE_OFFSET,
   HEADER_BYTES,
   LENGTH_AT,
   POSITION_AT,
   POSITION_WRAP,
-  TYPE_AT,
 } from '../format/event-types.ts';
 import { checksumOf } from '../format/place-events.ts';
 import { logName } from './log-names.ts';
@@ -34,20 +34,20 @@ const CHUNK_BYTES = 1 << 20;
 
 export class LogReader {
   readonly #contents: LogContents;
-  #file: number;
+  #fileNumber: number;
   #position: number;
-  #open: DiskFile | undefined;
+  #openFile: DiskFile | undefined;
   /** The read buffer is reused, because allocating one per read would trigger full garbage collections. */
   #buffer: Buffer | undefined;
 
   constructor(contents: LogContents, file: number, position: number) {
     this.#contents = contents;
-    this.#file = file;
+    this.#fileNumber = file;
     this.#position = position;
   }
 
   get file(): number {
-    return this.#file;
+    return this.#fileNumber;
   }
 
   /** The position of the next chunk. */
@@ -57,8 +57,8 @@ export class LogReader {
 
   /** Moves to another position, which must be the start of an event. */
   async moveTo(file: number, position: number): Promise<void> {
-    if (file !== this.#file) await this.#closeFile();
-    this.#file = file;
+    if (file !== this.#fileNumber) await this.#closeFile();
+    this.#fileNumber = file;
     this.#position = position;
   }
 
@@ -67,10 +67,10 @@ export class LogReader {
    * next call. Throws DamagedLog.
    */
   next(): ValueOrPromise<Buffer | undefined> {
-    const end = this.#contents.endOf(this.#file);
-    if (end === undefined) throw new DamagedLog(`${logName(this.#file)} is gone`);
+    const end = this.#contents.endOf(this.#fileNumber);
+    if (end === undefined) throw new DamagedLog(`${logName(this.#fileNumber)} is gone`);
     if (this.#position >= end) return undefined;
-    const events = this.#contents.recent?.(this.#file, this.#position, end) ?? this.#read(end);
+    const events = this.#contents.recent?.(this.#fileNumber, this.#position, end) ?? this.#read(end);
     if (isPromise(events)) return events;
     this.#position += events.length;
     return events;
@@ -82,33 +82,33 @@ export class LogReader {
   }
 
   async #closeFile(): Promise<void> {
-    const open = this.#open;
-    this.#open = undefined;
+    const open = this.#openFile;
+    this.#openFile = undefined;
     await open?.close();
   }
 
   async #read(end: number): Promise<Buffer> {
     const { disk, directory } = this.#contents;
-    this.#open ??= await disk.open(`${directory}/${logName(this.#file)}`, { create: false });
+    this.#openFile ??= await disk.open(`${directory}/${logName(this.#fileNumber)}`, { create: false });
     const position = this.#position;
-    let bytes = await this.#bytes(position, Math.min(CHUNK_BYTES, end - position));
+    let bytes = await this.#readBytes(position, Math.min(CHUNK_BYTES, end - position));
     const first = bytes.length < HEADER_BYTES ? 0 : bytes.readUInt32LE(LENGTH_AT);
-    if (first > bytes.length && first <= end - position) bytes = await this.#bytes(position, first);
-    const length = wholeEvents(bytes, position, logName(this.#file));
+    if (first > bytes.length && first <= end - position) bytes = await this.#readBytes(position, first);
+    const length = completeEventsLength(bytes, position, logName(this.#fileNumber));
     this.#position = position + length;
     return bytes.subarray(0, length);
   }
 
-  async #bytes(position: number, length: number): Promise<Buffer> {
+  async #readBytes(position: number, length: number): Promise<Buffer> {
     this.#buffer ??= Buffer.allocUnsafeSlow(CHUNK_BYTES);
     const into = length <= CHUNK_BYTES ? this.#buffer : undefined;
-    const bytes = await (this.#open as DiskFile).read(position, length, into);
+    const bytes = await (this.#openFile as DiskFile).read(position, length, into);
     return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   }
 }
 
 /** Returns the length of the complete, intact events at the start of `bytes`. Throws DamagedLog if there are none. */
-function wholeEvents(bytes: Buffer, position: number, name: string): number {
+function completeEventsLength(bytes: Buffer, position: number, name: string): number {
   let at = 0;
   while (at + HEADER_BYTES <= bytes.length && at + bytes.readUInt32LE(at + LENGTH_AT) <= bytes.length) {
     if (!isIntact(bytes, at, position + at)) break;
@@ -128,7 +128,7 @@ function isIntact(bytes: Buffer, at: number, position: number): boolean {
   if (length < HEADER_BYTES + CHECKSUM_BYTES) return false;
   if (bytes.readUInt32LE(at + POSITION_AT) !== (position + length) % POSITION_WRAP) return false;
   const end = at + length;
-  if (bytes[at + TYPE_AT] === EVENT.formatDescription) {
+  if (bytes[at + EVENT_TYPE_OFFSET] === EVENT.formatDescription) {
     return bytes.readUInt32LE(end - CHECKSUM_BYTES) === checksumOf(bytes.subarray(at, end));
   }
   return bytes.readUInt32LE(end - CHECKSUM_BYTES) === crc32(bytes.subarray(at, end - CHECKSUM_BYTES));

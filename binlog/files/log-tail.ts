@@ -4,7 +4,7 @@
  */
 
 import { type Disk, DiskError, type DiskFile, type Logger, partOf, pause, type Timers } from '../../base/index.ts';
-import { FILE_FLAGS_AT } from './listed-files.ts';
+import { FILE_FLAGS_OFFSET } from './listed-files.ts';
 import { logName } from './log-names.ts';
 
 /** Consecutive complete events of one file. */
@@ -31,11 +31,11 @@ export interface LogTailOptions {
 }
 
 const CHUNK_BYTES = 256 << 10;
-const DEFAULT_RECENT_BYTES = 16 << 20;
+const DEFAULT_TAIL_CACHE_BYTES = 16 << 20;
 /** A write starts when this many bytes are buffered, or on a sync. */
-const WRITE_BYTES = 256 << 10;
+const WRITE_BATCH_BYTES = 256 << 10;
 /** Appends wait while more than this many bytes are unwritten. */
-const MAX_WAITING_BYTES = 8 << 20;
+const MAX_UNWRITTEN_BYTES = 8 << 20;
 /**
  * Sync after this many bytes. A single sync of hundreds of megabytes would block the Raft log on the same disk, and
  * with it all commits.
@@ -46,21 +46,21 @@ const FULL_DISK_PAUSE_MS = 1000;
 export class LogTail {
   readonly #options: LogTailOptions;
   #chunks: Chunk[] = [];
-  #file: number;
+  #fileNumber: number;
   #position: number;
-  #waitingBytes = 0;
+  #unwrittenBytes = 0;
   #unsyncedBytes = 0;
   #lastIncrementalSync: Promise<void> | undefined;
   #open: { readonly number: number; readonly file: DiskFile } | undefined;
   #writing: Promise<void> | undefined;
   #failure: unknown;
   #isDiskFull = false;
-  #failsWhenFull = false;
+  #failsWhenDiskFull = false;
 
   /** Continues at `position` of `file`. Call `beginFile` to start a new file. */
   constructor(options: LogTailOptions, file: number, position: number) {
     this.#options = options;
-    this.#file = file;
+    this.#fileNumber = file;
     this.#position = position;
   }
 
@@ -76,7 +76,7 @@ export class LogTail {
 
   /** Directs the following events to the start of a new file. */
   beginFile(number: number): void {
-    this.#file = number;
+    this.#fileNumber = number;
     this.#position = 0;
   }
 
@@ -92,14 +92,14 @@ export class LogTail {
     chunk.bytes.set(events, from);
     chunk.length += events.length;
     this.#position += events.length;
-    this.#waitingBytes += events.length;
+    this.#unwrittenBytes += events.length;
     return partOf(chunk.bytes, from, chunk.length);
   }
 
   /** Returns a promise to wait for if too many bytes are unwritten (backpressure). */
   room(): Promise<void> | undefined {
-    if (this.#waitingBytes >= WRITE_BYTES) this.#startWriting();
-    return this.#waitingBytes > MAX_WAITING_BYTES ? this.#waitUntilWritten() : undefined;
+    if (this.#unwrittenBytes >= WRITE_BATCH_BYTES) this.#startWriting();
+    return this.#unwrittenBytes > MAX_UNWRITTEN_BYTES ? this.#waitUntilWritten() : undefined;
   }
 
   /** Returns events from `position` up to at most `end`, if they are still in memory. */
@@ -128,16 +128,16 @@ export class LogTail {
 
   /** Makes a full disk fail writes instead of stalling them. */
   failWhenFull(): void {
-    this.#failsWhenFull = true;
+    this.#failsWhenDiskFull = true;
   }
 
   waitWhenFull(): void {
-    this.#failsWhenFull = false;
+    this.#failsWhenDiskFull = false;
   }
 
   /** Closes the file. Unsynced events may be lost. */
   async close(): Promise<void> {
-    this.#failsWhenFull = true;
+    this.#failsWhenDiskFull = true;
     await this.#writing;
     await this.#open?.file.close();
     this.#open = undefined;
@@ -145,7 +145,7 @@ export class LogTail {
 
   #hasRoom(chunk: Chunk, bytes: number): boolean {
     return (
-      chunk.file === this.#file &&
+      chunk.file === this.#fileNumber &&
       chunk.start + chunk.length === this.#position &&
       chunk.length + bytes <= chunk.bytes.length
     );
@@ -153,7 +153,7 @@ export class LogTail {
 
   #addChunk(bytes: number): Chunk {
     const room = Buffer.allocUnsafeSlow(Math.max(bytes, CHUNK_BYTES));
-    const chunk = { file: this.#file, start: this.#position, bytes: room, length: 0, written: 0 };
+    const chunk = { file: this.#fileNumber, start: this.#position, bytes: room, length: 0, written: 0 };
     this.#chunks.push(chunk);
     return chunk;
   }
@@ -163,7 +163,7 @@ export class LogTail {
   }
 
   async #waitUntilWritten(): Promise<void> {
-    while (this.#waitingBytes > 0 && this.#failure === undefined) {
+    while (this.#unwrittenBytes > 0 && this.#failure === undefined) {
       this.#startWriting();
       await this.#writing;
     }
@@ -189,7 +189,7 @@ export class LogTail {
       await this.#retryWhileFull(() => file.write(start + written, views));
       for (const [i, view] of views.entries()) {
         (chunks[i] as Chunk).written += view.length;
-        this.#waitingBytes -= view.length;
+        this.#unwrittenBytes -= view.length;
         this.#unsyncedBytes += view.length;
       }
       this.#evictOldChunks();
@@ -207,7 +207,7 @@ export class LogTail {
 
   #evictOldChunks(): void {
     let bytes = this.#chunks.reduce((sum, chunk) => sum + chunk.bytes.length, 0);
-    while (bytes > (this.#options.recentBytes ?? DEFAULT_RECENT_BYTES) && this.#chunks.length > 1) {
+    while (bytes > (this.#options.recentBytes ?? DEFAULT_TAIL_CACHE_BYTES) && this.#chunks.length > 1) {
       const [oldest] = this.#chunks as [Chunk];
       if (oldest.written < oldest.length) return;
       bytes -= oldest.bytes.length;
@@ -221,7 +221,7 @@ export class LogTail {
     const { disk, directory } = this.#options;
     if (this.#open !== undefined) {
       const { file } = this.#open;
-      await file.write(FILE_FLAGS_AT, [Uint8Array.of(0, 0)]);
+      await file.write(FILE_FLAGS_OFFSET, [Uint8Array.of(0, 0)]);
       await file.sync();
       await file.close();
       this.#open = undefined;
@@ -248,7 +248,7 @@ export class LogTail {
         this.#isDiskFull = false;
         return result;
       } catch (error) {
-        if (!(error instanceof DiskError && error.code === 'ENOSPC') || this.#failsWhenFull) throw error;
+        if (!(error instanceof DiskError && error.code === 'ENOSPC') || this.#failsWhenDiskFull) throw error;
         if (!this.#isDiskFull)
           logger.error({ directory, err: error }, 'the disk is full; the binlog is paused until space is available');
         this.#isDiskFull = true;

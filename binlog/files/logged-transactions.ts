@@ -32,7 +32,7 @@ export async function visitTransactions(
             end: from + event.at + gtid.transactionBytes,
           };
         }
-        const commitTs = commitOf(event.type, event.body, event.flags);
+        const commitTs = commitTsOfEvent(event.type, event.body, event.flags);
         if (commitTs === undefined || begun === undefined) continue;
         if (!visit({ ...begun, commitTs })) return;
       }
@@ -47,7 +47,7 @@ export async function visitTransactions(
  * Returns the commit timestamp if the event ends a transaction. It is stored as the XID. A QUERY event without an XID
  * carries it in a status variable that is irrelevant to its statement.
  */
-function commitOf(type: number, body: Buffer, flags: number): Ts | undefined {
+function commitTsOfEvent(type: number, body: Buffer, flags: number): Ts | undefined {
   if (type === EVENT.xid) return body.readBigUInt64LE(0) as Ts;
   if (type !== EVENT.query) return undefined;
   const { ddlXid, changedTables } = readQuery(body, flags);
@@ -55,32 +55,38 @@ function commitOf(type: number, body: Buffer, flags: number): Ts | undefined {
 }
 
 /** Accumulates GTIDs cheaply: consecutive numbers extend one interval, and the set is built only on request. */
-export class GtidRuns {
+export class GtidSetBuilder {
   #set: GtidSet;
-  #source = '';
-  #first = 1n;
-  #last = 0n;
+  #sourceUuid = '';
+  #intervalFirst = 1n;
+  #intervalLast = 0n;
 
   constructor(set: GtidSet) {
     this.#set = set;
   }
 
   add({ source, number }: Pick<LoggedTransaction, 'source' | 'number'>): void {
-    if (source === this.#source && number === this.#last + 1n) {
-      this.#last = number;
+    if (source === this.#sourceUuid && number === this.#intervalLast + 1n) {
+      this.#intervalLast = number;
       return;
     }
     this.#set = this.all;
-    [this.#source, this.#first, this.#last] = [source, number, number];
+    [this.#sourceUuid, this.#intervalFirst, this.#intervalLast] = [source, number, number];
   }
 
-  copy(): GtidRuns {
-    const copy = new GtidRuns(this.#set);
-    [copy.#source, copy.#first, copy.#last] = [this.#source, this.#first, this.#last];
+  copy(): GtidSetBuilder {
+    const copy = new GtidSetBuilder(this.#set);
+    [copy.#sourceUuid, copy.#intervalFirst, copy.#intervalLast] = [
+      this.#sourceUuid,
+      this.#intervalFirst,
+      this.#intervalLast,
+    ];
     return copy;
   }
 
   get all(): GtidSet {
-    return this.#source === '' ? this.#set : this.#set.union(GtidSet.of(this.#source, this.#first, this.#last));
+    return this.#sourceUuid === ''
+      ? this.#set
+      : this.#set.union(GtidSet.of(this.#sourceUuid, this.#intervalFirst, this.#intervalLast));
   }
 }

@@ -13,9 +13,9 @@ import { ignoreDamage } from '../format/event-reader.ts';
 import { type Checkpoint, secondsOf } from './checkpoint.ts';
 import { fileNumbers, type ListedFile, readHead } from './listed-files.ts';
 import { LogReader } from './log-reader.ts';
-import { GtidRuns, visitTransactions } from './logged-transactions.ts';
+import { GtidSetBuilder, visitTransactions } from './logged-transactions.ts';
 
-export interface LostLog {
+export interface LogWithoutCheckpoint {
   readonly disk: Disk;
   readonly directory: string;
   readonly start: BinlogStart;
@@ -25,7 +25,7 @@ export interface LostLog {
 
 /** Returns undefined if no file up to `lastFile` contains a transaction committed since the binlog started. */
 export async function findCheckpoint(
-  log: LostLog,
+  log: LogWithoutCheckpoint,
   lastFile = Number.POSITIVE_INFINITY,
 ): Promise<Checkpoint | undefined> {
   const { disk, directory } = log;
@@ -53,9 +53,9 @@ interface LastPosition {
  * Returns a checkpoint just before the last second in which a transaction was committed, or undefined for a file
  * without transactions.
  */
-async function findLastPosition(log: LostLog, file: ListedFile): Promise<LastPosition | undefined> {
+async function findLastPosition(log: LogWithoutCheckpoint, file: ListedFile): Promise<LastPosition | undefined> {
   const { disk, directory, start, startTs, settings } = log;
-  const executed = new GtidRuns(file.previous);
+  const executed = new GtidSetBuilder(file.previous);
   let [sequence, position, lastTs] = [0, file.head, 0n as Ts];
   let place: Pick<Checkpoint, 'ts' | 'position' | 'sequence'> | undefined;
   let names = executed;
@@ -72,24 +72,24 @@ async function findLastPosition(log: LostLog, file: ListedFile): Promise<LastPos
   });
   await visited.catch(ignoreDamage);
   if (place === undefined) return undefined;
-  const checkpoint = { ...place, ...numbersOf(names.all, start.uuid), startTs, file: file.number, settings };
+  const checkpoint = { ...place, ...gtidStateOf(names.all, start.uuid), startTs, file: file.number, settings };
   return { checkpoint, commitTs: lastTs };
 }
 
 /** Returns the GTID state with which to continue after `executed`. */
-function numbersOf(executed: GtidSet, uuid: string): Pick<Checkpoint, 'nextNumber' | 'foreign'> {
+function gtidStateOf(executed: GtidSet, uuid: string): Pick<Checkpoint, 'nextNumber' | 'foreign'> {
   const nextNumber = executed.last(uuid) + 1n;
   return { nextNumber, foreign: executed.minus(GtidSet.of(uuid, 1n, nextNumber - 1n)) };
 }
 
 /** Returns the state with which to continue at a position, which must be a transaction boundary. */
 export async function stateAtPosition(
-  { disk, directory }: Pick<LostLog, 'disk' | 'directory'>,
+  { disk, directory }: Pick<LogWithoutCheckpoint, 'disk' | 'directory'>,
   { file: number, position }: Pick<Checkpoint, 'file' | 'position'>,
   uuid: string,
 ): Promise<Pick<Checkpoint, 'file' | 'position' | 'sequence' | 'nextNumber' | 'foreign'>> {
   const { head, previous } = await readHead(disk, directory, number);
-  const executed = new GtidRuns(previous);
+  const executed = new GtidSetBuilder(previous);
   let sequence = 0;
   const reader = new LogReader({ disk, directory, endOf: () => position }, number, head);
   await visitTransactions(reader, (transaction) => {
@@ -97,5 +97,5 @@ export async function stateAtPosition(
     sequence++;
     return true;
   });
-  return { file: number, position, sequence, ...numbersOf(executed.all, uuid) };
+  return { file: number, position, sequence, ...gtidStateOf(executed.all, uuid) };
 }

@@ -39,7 +39,7 @@ export class PositionIndex {
     const before = this.last(file, isAt(place.position));
     places.splice(before === undefined ? 0 : places.lastIndexOf(before) + 1, 0, place);
     this.#files.set(file, places);
-    if (++this.#count > MAX_ENTRIES) this.#thinOut();
+    if (++this.#count > MAX_ENTRIES) this.#downsampleEntries();
   }
 
   /**
@@ -56,7 +56,7 @@ export class PositionIndex {
     this.#files.delete(file);
   }
 
-  #thinOut(): void {
+  #downsampleEntries(): void {
     this.#count = 0;
     for (const [file, places] of this.#files) {
       const kept = places.filter((_, i) => i % 2 === 1);

@@ -11,7 +11,7 @@ import { DamagedLog } from '../format/event-reader.ts';
 import { type Checkpoint, readCheckpoint } from './checkpoint.ts';
 import { findDamage } from './corruption-scan.ts';
 import { type FileDamage, type ListedFile, listFiles, truncateToCheckpoint } from './listed-files.ts';
-import { findCheckpoint, type LostLog } from './lost-checkpoint.ts';
+import { findCheckpoint, type LogWithoutCheckpoint } from './lost-checkpoint.ts';
 
 export interface RecoveredLog {
   readonly checkpoint: Checkpoint;
@@ -19,7 +19,7 @@ export interface RecoveredLog {
   readonly files: ListedFile[];
 }
 
-export interface RecoverOptions extends LostLog {
+export interface RecoverOptions extends LogWithoutCheckpoint {
   readonly logger: Logger;
   /** Returns whether the store still has every change after `ts`. */
   readonly reaches?: ((ts: Ts) => Promise<boolean>) | undefined;
@@ -55,7 +55,7 @@ export async function recoverLog(options: RecoverOptions): Promise<RecoveredLog 
     checkpoint = await readCheckpoint(disk, directory);
   } catch (error) {
     if (!(error instanceof DamagedLog)) throw error;
-    return regenerate(options, { error, file: Number.POSITIVE_INFINITY });
+    return regenerateDamagedLog(options, { error, file: Number.POSITIVE_INFINITY });
   }
   if (checkpoint === undefined) {
     const found = await findCheckpoint(options);
@@ -65,7 +65,7 @@ export async function recoverLog(options: RecoverOptions): Promise<RecoveredLog 
   }
   if (checkpoint.startTs !== startTs) return undefined;
   const { files, damage } = await listFiles(options, checkpoint);
-  if (damage !== undefined) return regenerate(options, damage);
+  if (damage !== undefined) return regenerateDamagedLog(options, damage);
   return resumeAt(options, await beforeCorruption(options, files, await newestCheckpoint(options, checkpoint)));
 }
 
@@ -76,7 +76,10 @@ async function resumeAt(options: RecoverOptions, checkpoint: Checkpoint): Promis
   return { checkpoint, files };
 }
 
-async function regenerate(options: RecoverOptions, { error, file }: FileDamage): Promise<RecoveredLog | undefined> {
+async function regenerateDamagedLog(
+  options: RecoverOptions,
+  { error, file }: FileDamage,
+): Promise<RecoveredLog | undefined> {
   const checkpoint = await findCheckpoint(options, file);
   if ((await options.reaches?.(checkpoint?.ts ?? options.startTs)) === false)
     throw new IncompleteLog(error.message, options.directory);

@@ -4,26 +4,26 @@
  */
 
 import type { Disk, Logger } from '../../base/index.ts';
-import { type BinlogSettings, type BinlogSlot, DEFAULT_SLOT_BYTES } from '../../sql/index.ts';
+import { type BinlogSettings, type BinlogSlot, DEFAULT_SLOT_RETENTION_BYTES } from '../../sql/index.ts';
 import type { ListedFile } from './listed-files.ts';
 import { logName, logNumber } from './log-names.ts';
 
 /** With less free disk space than this, slots retain no files. */
 const RESERVED_DISK_BYTES = 1 << 30;
 
-export interface SlotFilesOptions {
+export interface SlotRetentionOptions {
   readonly disk: Disk;
   readonly logger: Logger;
   readonly directory: string;
   readonly slots?: (() => Promise<ReadonlyMap<string, BinlogSlot>>) | undefined;
 }
 
-export class SlotFiles {
-  readonly #options: SlotFilesOptions;
+export class ReplicationSlotRetention {
+  readonly #options: SlotRetentionOptions;
   /** The slots that are being ignored and for which that has been logged. */
-  readonly #ignored = new Set<string>();
+  readonly #ignoredSlots = new Set<string>();
 
-  constructor(options: SlotFilesOptions) {
+  constructor(options: SlotRetentionOptions) {
     this.#options = options;
   }
 
@@ -33,14 +33,14 @@ export class SlotFiles {
     if (read === undefined || (settings.slots ?? '') === '') return wanted;
     const slots = await read();
     const isFull = (await disk.freeBytes(directory)) < RESERVED_DISK_BYTES;
-    const maxBytes = settings.slotMaxBytes ?? DEFAULT_SLOT_BYTES;
+    const maxBytes = settings.slotMaxBytes ?? DEFAULT_SLOT_RETENTION_BYTES;
     let first = wanted;
     for (const [name, { keptFrom }] of slots) {
       const from = logNumber(keptFrom) ?? 0;
       const kept = files.filter(({ number }) => number >= from && number < wanted);
       const bytes = kept.reduce((sum, { end }) => sum + end, 0);
       const [oldest] = kept;
-      if (oldest === undefined) this.#ignored.delete(name);
+      if (oldest === undefined) this.#ignoredSlots.delete(name);
       else if (isFull || bytes > maxBytes) this.#ignore(name, { bytes, isFull, before: logName(wanted) });
       else first = Math.min(first, oldest.number);
     }
@@ -48,8 +48,8 @@ export class SlotFiles {
   }
 
   #ignore(slot: string, details: Readonly<Record<string, unknown>>): void {
-    if (this.#ignored.has(slot)) return;
-    this.#ignored.add(slot);
+    if (this.#ignoredSlots.has(slot)) return;
+    this.#ignoredSlots.add(slot);
     this.#options.logger.error(
       { slot, ...details },
       'removing unread binlog files of a replication slot that retains too much data; its consumer needs a new snapshot',

@@ -15,7 +15,7 @@ import {
 } from '../../engine/index.ts';
 import type { EventBuffer } from './event-buffer.ts';
 
-export const FIELD = {
+export const MYSQL_TYPE = {
   tiny: 1,
   short: 2,
   long: 3,
@@ -48,38 +48,38 @@ export interface FieldCode {
   readonly metadata: readonly number[];
 }
 
-const NUMERIC: ReadonlySet<number> = new Set([
-  FIELD.tiny,
-  FIELD.short,
-  FIELD.int24,
-  FIELD.long,
-  FIELD.longLong,
-  FIELD.decimal,
-  FIELD.float,
-  FIELD.double,
-  FIELD.year,
+const NUMERIC_TYPES: ReadonlySet<number> = new Set([
+  MYSQL_TYPE.tiny,
+  MYSQL_TYPE.short,
+  MYSQL_TYPE.int24,
+  MYSQL_TYPE.long,
+  MYSQL_TYPE.longLong,
+  MYSQL_TYPE.decimal,
+  MYSQL_TYPE.float,
+  MYSQL_TYPE.double,
+  MYSQL_TYPE.year,
 ]);
 
 export function isNumeric({ type }: FieldCode): boolean {
-  return NUMERIC.has(type);
+  return NUMERIC_TYPES.has(type);
 }
 
 export function isEnum({ type, metadata }: FieldCode): boolean {
-  return type === FIELD.string && metadata[0] === FIELD.enum;
+  return type === MYSQL_TYPE.string && metadata[0] === MYSQL_TYPE.enum;
 }
 
 export function isSet({ type, metadata }: FieldCode): boolean {
-  return type === FIELD.string && metadata[0] === FIELD.set;
+  return type === MYSQL_TYPE.string && metadata[0] === MYSQL_TYPE.set;
 }
 
-export function hasMembers(code: FieldCode): boolean {
+export function isEnumOrSet(code: FieldCode): boolean {
   return isEnum(code) || isSet(code);
 }
 
 /** Returns whether the column is a character or binary string. */
 export function isText(code: FieldCode): boolean {
   const { type } = code;
-  return type === FIELD.varchar || type === FIELD.blob || (type === FIELD.string && !hasMembers(code));
+  return type === MYSQL_TYPE.varchar || type === MYSQL_TYPE.blob || (type === MYSQL_TYPE.string && !isEnumOrSet(code));
 }
 
 export type ValueWriter = (out: EventBuffer, value: NonNullable<Datum>) => void;
@@ -88,15 +88,15 @@ export interface ColumnFormat extends FieldCode {
   readonly write: ValueWriter;
 }
 
-const INTEGERS = {
-  tinyint: [FIELD.tiny, 1],
-  smallint: [FIELD.short, 2],
-  mediumint: [FIELD.int24, 3],
-  int: [FIELD.long, 4],
+const INTEGER_FORMATS = {
+  tinyint: [MYSQL_TYPE.tiny, 1],
+  smallint: [MYSQL_TYPE.short, 2],
+  mediumint: [MYSQL_TYPE.int24, 3],
+  int: [MYSQL_TYPE.long, 4],
 } as const;
 
 /** The size of the length prefix of each type. */
-const LONG_TEXTS = {
+const BLOB_LENGTH_PREFIX_BYTES = {
   tinytext: 1,
   text: 2,
   mediumtext: 3,
@@ -115,53 +115,54 @@ export const DATETIME_OFFSET = 0x80_0000_0000;
 
 /** Returns the format of a column. `declared` is set for types that are stored as plain bytes (VECTOR and geometry). */
 export function columnFormat(type: FieldType, declared?: string): ColumnFormat {
-  if (declared !== undefined) return bytesOf(declared === 'vector' ? FIELD.blob : FIELD.geometry);
+  if (declared !== undefined)
+    return lengthPrefixedFormat(declared === 'vector' ? MYSQL_TYPE.blob : MYSQL_TYPE.geometry);
   switch (type.name) {
     case 'tinyint':
     case 'smallint':
     case 'mediumint':
     case 'int': {
-      const [code, size] = INTEGERS[type.name];
+      const [code, size] = INTEGER_FORMATS[type.name];
       return { type: code, metadata: [], write: integerWriter(size) };
     }
     case 'bigint':
-      return { type: FIELD.longLong, metadata: [], write: (out, value) => void out.u64(value as number | bigint) };
+      return { type: MYSQL_TYPE.longLong, metadata: [], write: (out, value) => void out.u64(value as number | bigint) };
     case 'year':
       return {
-        type: FIELD.year,
+        type: MYSQL_TYPE.year,
         metadata: [],
         write: (out, value) => void out.u8(Math.max(0, (value as number) - 1900)),
       };
     case 'float':
-      return { type: FIELD.float, metadata: [4], write: (out, value) => void out.f32(value as number) };
+      return { type: MYSQL_TYPE.float, metadata: [4], write: (out, value) => void out.f32(value as number) };
     case 'double':
-      return { type: FIELD.double, metadata: [8], write: (out, value) => void out.f64(value as number) };
+      return { type: MYSQL_TYPE.double, metadata: [8], write: (out, value) => void out.f64(value as number) };
     case 'decimal': {
       const { length, scale } = type;
       const write: ValueWriter = (out, value) =>
         void out.binaryString(encodeDecimalBinary(value as Decimal, length, scale));
-      return { type: FIELD.decimal, metadata: [length, scale], write };
+      return { type: MYSQL_TYPE.decimal, metadata: [length, scale], write };
     }
     case 'bit': {
       const size = (type.length + 7) >> 3;
-      return { type: FIELD.bit, metadata: [type.length & 7, type.length >> 3], write: bitWriter(size) };
+      return { type: MYSQL_TYPE.bit, metadata: [type.length & 7, type.length >> 3], write: bitWriter(size) };
     }
     case 'date':
-      return { type: FIELD.date, metadata: [], write: writeDate };
+      return { type: MYSQL_TYPE.date, metadata: [], write: writeDate };
     case 'datetime':
-      return { type: FIELD.datetime, metadata: [type.scale], write: datetimeWriter(type.scale) };
+      return { type: MYSQL_TYPE.datetime, metadata: [type.scale], write: datetimeWriter(type.scale) };
     case 'timestamp':
-      return { type: FIELD.timestamp, metadata: [type.scale], write: timestampWriter(type.scale) };
+      return { type: MYSQL_TYPE.timestamp, metadata: [type.scale], write: timestampWriter(type.scale) };
     case 'time':
-      return { type: FIELD.time, metadata: [type.scale], write: timeWriter(type.scale) };
+      return { type: MYSQL_TYPE.time, metadata: [type.scale], write: timeWriter(type.scale) };
     case 'char':
     case 'binary':
-      return fixedText(type);
+      return fixedLengthStringFormat(type);
     case 'varchar':
     case 'varbinary': {
       const maxBytes = type.length * type.charset.maxBytes;
       const metadata = [maxBytes & 255, maxBytes >> 8];
-      return { type: FIELD.varchar, metadata, write: textWriter(type, maxBytes > 255 ? 2 : 1) };
+      return { type: MYSQL_TYPE.varchar, metadata, write: textWriter(type, maxBytes > 255 ? 2 : 1) };
     }
     case 'tinytext':
     case 'text':
@@ -171,14 +172,14 @@ export function columnFormat(type: FieldType, declared?: string): ColumnFormat {
     case 'blob':
     case 'mediumblob':
     case 'longblob': {
-      const size = LONG_TEXTS[type.name];
-      return { type: FIELD.blob, metadata: [size], write: textWriter(type, size) };
+      const size = BLOB_LENGTH_PREFIX_BYTES[type.name];
+      return { type: MYSQL_TYPE.blob, metadata: [size], write: textWriter(type, size) };
     }
     case 'enum': {
       const size = type.elements.length > 255 ? 2 : 1;
       return {
-        type: FIELD.string,
-        metadata: [FIELD.enum, size],
+        type: MYSQL_TYPE.string,
+        metadata: [MYSQL_TYPE.enum, size],
         write: (out, value) => void out.le(value as number, size),
       };
     }
@@ -187,11 +188,11 @@ export function columnFormat(type: FieldType, declared?: string): ColumnFormat {
       const size = bytes > 4 ? 8 : bytes;
       const write: ValueWriter =
         size === 8 ? (out, value) => void out.u64(value as number | bigint) : integerWriter(size);
-      return { type: FIELD.string, metadata: [FIELD.set, size], write };
+      return { type: MYSQL_TYPE.string, metadata: [MYSQL_TYPE.set, size], write };
     }
     case 'json':
       return {
-        type: FIELD.json,
+        type: MYSQL_TYPE.json,
         metadata: [4],
         write: (out, value) => void out.sizedBytes(encodeMysqlJson(value as Json), 4),
       };
@@ -202,7 +203,7 @@ export function columnFormat(type: FieldType, declared?: string): ColumnFormat {
   }
 }
 
-function bytesOf(type: number): ColumnFormat {
+function lengthPrefixedFormat(type: number): ColumnFormat {
   return { type, metadata: [4], write: (out, value) => void out.sizedBytes(value as Uint8Array, 4) };
 }
 
@@ -226,19 +227,19 @@ function bitWriter(size: number): ValueWriter {
 // ---- text and bytes -----------------------------------------------------------------------------------------------------
 
 /** Returns the format of CHAR and BINARY, whose trailing padding is not written. */
-function fixedText(type: FieldType): ColumnFormat {
+function fixedLengthStringFormat(type: FieldType): ColumnFormat {
   const maxBytes = type.length * type.charset.maxBytes;
-  const metadata = [FIELD.string ^ ((maxBytes & 0x300) >> 4), maxBytes & 255];
+  const metadata = [MYSQL_TYPE.string ^ ((maxBytes & 0x300) >> 4), maxBytes & 255];
   const lengthBytes = maxBytes > 255 ? 2 : 1;
   const write = textWriter(type, lengthBytes);
-  if (type.class !== 'bytes') return { type: FIELD.string, metadata, write };
+  if (type.class !== 'bytes') return { type: MYSQL_TYPE.string, metadata, write };
   const writeStripped: ValueWriter = (out, value) => {
     const bytes = value as Uint8Array;
     let end = bytes.length;
     while (end > 0 && bytes[end - 1] === 0) end--;
     out.sizedBytes(end === bytes.length ? bytes : bytes.subarray(0, end), lengthBytes);
   };
-  return { type: FIELD.string, metadata, write: writeStripped };
+  return { type: MYSQL_TYPE.string, metadata, write: writeStripped };
 }
 
 function textWriter({ class: kind, charset }: FieldType, lengthBytes: number): ValueWriter {
@@ -258,7 +259,7 @@ function writeDate(out: EventBuffer, value: NonNullable<Datum>): void {
 function datetimeWriter(scale: number): ValueWriter {
   return (out, value) => {
     const { date, micros } = value as DateTime;
-    out.be(DATETIME_OFFSET + date * 0x2_0000 + packClock(micros), 5);
+    out.be(DATETIME_OFFSET + date * 0x2_0000 + packTimeOfDay(micros), 5);
     writeFraction(out, micros % MICROS_PER_SECOND, scale);
   };
 }
@@ -275,7 +276,7 @@ function timeWriter(scale: number): ValueWriter {
   return (out, value) => {
     const micros = value as number;
     const magnitude = Math.abs(micros);
-    const packed = packClock(magnitude) * TWO_24 + (magnitude % MICROS_PER_SECOND);
+    const packed = packTimeOfDay(magnitude) * TWO_24 + (magnitude % MICROS_PER_SECOND);
     const signed = micros < 0 ? -packed : packed;
     if (scale > 4) out.be(signed + TIME_OFFSET * TWO_24, 6);
     else {
@@ -286,7 +287,7 @@ function timeWriter(scale: number): ValueWriter {
 }
 
 /** hour << 12 | minute << 6 | second */
-function packClock(micros: number): number {
+function packTimeOfDay(micros: number): number {
   const seconds = Math.floor(micros / MICROS_PER_SECOND);
   const minutes = Math.floor(seconds / 60);
   return (Math.floor(minutes / 60) << 12) | ((minutes % 60) << 6) | (seconds % 60);

@@ -5,12 +5,12 @@ import { Decompress } from 'fzstd';
 import { ByteReader } from '../../base/index.ts';
 import { DamagedLog } from './event-reader.ts';
 import { HEADER_BYTES, LENGTH_AT } from './event-types.ts';
-import { readPacked } from './table-reader.ts';
+import { readPackedInteger } from './table-reader.ts';
 
 const PAYLOAD_FIELD = { end: 0, compression: 2 } as const;
 const COMPRESSION = { zstd: 0, none: 255 } as const;
 /** The input of one decompression step. It expands to at most 32 MB. */
-const STEP_BYTES = 1024;
+const DECOMPRESS_STEP_BYTES = 1024;
 /** The largest event that MySQL and MariaDB write. */
 const MAX_EVENT_BYTES = 1 << 30;
 
@@ -23,7 +23,7 @@ export function* payloadEvents(body: Buffer): Generator<Buffer, void> {
     available += chunk.length;
     if (available < needed) continue;
     let rest = Buffer.concat(parts);
-    for (needed = neededBy(rest); rest.length >= needed; needed = neededBy(rest)) {
+    for (needed = bytesNeededForEvent(rest); rest.length >= needed; needed = bytesNeededForEvent(rest)) {
       yield rest.subarray(0, needed);
       rest = rest.subarray(needed);
     }
@@ -33,7 +33,7 @@ export function* payloadEvents(body: Buffer): Generator<Buffer, void> {
 }
 
 /** Returns the length of the first event, or that of a header if the length is not known yet. */
-function neededBy(events: Buffer): number {
+function bytesNeededForEvent(events: Buffer): number {
   const length = events.length < HEADER_BYTES ? HEADER_BYTES : events.readUInt32LE(LENGTH_AT);
   if (length < HEADER_BYTES || length > MAX_EVENT_BYTES) {
     throw new DamagedLog(`a compressed transaction has an event of ${length} bytes`);
@@ -44,9 +44,9 @@ function neededBy(events: Buffer): number {
 function* payloadChunks(body: Buffer): Generator<Uint8Array, void> {
   const reader = new ByteReader(body);
   let compression: number = COMPRESSION.none;
-  for (let field = readPacked(reader); field !== PAYLOAD_FIELD.end; field = readPacked(reader)) {
-    const value = reader.bytes(readPacked(reader));
-    if (field === PAYLOAD_FIELD.compression) compression = readPacked(new ByteReader(value));
+  for (let field = readPackedInteger(reader); field !== PAYLOAD_FIELD.end; field = readPackedInteger(reader)) {
+    const value = reader.bytes(readPackedInteger(reader));
+    if (field === PAYLOAD_FIELD.compression) compression = readPackedInteger(new ByteReader(value));
   }
   const payload = reader.bytes(reader.remaining);
   if (compression === COMPRESSION.none) return yield payload;
@@ -54,8 +54,8 @@ function* payloadChunks(body: Buffer): Generator<Uint8Array, void> {
   const chunks: Uint8Array[] = [];
   const stream = new Decompress((chunk) => void chunks.push(chunk));
   // MySQL flushes the zstd frame without always ending it, so no input is marked as the last.
-  for (let at = 0; at < payload.length; at += STEP_BYTES) {
-    stream.push(Uint8Array.from(payload.subarray(at, at + STEP_BYTES)));
+  for (let at = 0; at < payload.length; at += DECOMPRESS_STEP_BYTES) {
+    stream.push(Uint8Array.from(payload.subarray(at, at + DECOMPRESS_STEP_BYTES)));
     yield* chunks.splice(0);
   }
 }

@@ -1,6 +1,6 @@
 /**
  * A growable buffer for encoding binlog events. The events have the format of a binlog file, except that their end
- * position and checksum are left open. Both depend on where the event is placed in the file, and `placeEvents` fills
+ * position and checksum are left open. Both depend on where the event is placed in the file, and `assignEventPositions` fills
  * them in later. Numbers are little-endian unless stated otherwise.
  */
 
@@ -10,14 +10,14 @@ import { CHECKSUM_BYTES, type EventType, HEADER_BYTES } from './event-types.ts';
 const INITIAL_BYTES = 4096;
 const TWO_32 = 2 ** 32;
 /** ASCII strings up to this length are copied in a loop, which is cheaper than calling `Buffer.write`. */
-const SHORT_TEXT = 24;
-const wide = new DataView(new ArrayBuffer(8));
+const SHORT_STRING_LENGTH = 24;
+const scratchView = new DataView(new ArrayBuffer(8));
 
 export class EventBuffer {
   #bytes: Buffer;
   #length = 0;
   /** The offset of the event being written. */
-  #start = 0;
+  #eventStart = 0;
 
   constructor(initialBytes = INITIAL_BYTES) {
     this.#bytes = Buffer.allocUnsafeSlow(initialBytes);
@@ -29,7 +29,7 @@ export class EventBuffer {
 
   /** The length of the event being written. */
   get eventLength(): number {
-    return this.#length - this.#start;
+    return this.#length - this.#eventStart;
   }
 
   /** A view that the next write may invalidate. */
@@ -51,13 +51,13 @@ export class EventBuffer {
   /** Empties the buffer and keeps its capacity. */
   clear(): void {
     this.#length = 0;
-    this.#start = 0;
+    this.#eventStart = 0;
   }
 
   // ---- events ---------------------------------------------------------------------------------------------------------
 
   begin(type: EventType, seconds: number, serverId: number, flags = 0): this {
-    this.#start = this.#length;
+    this.#eventStart = this.#length;
     return this.u32(seconds).u8(type).u32(serverId).u32(0).u32(0).u16(flags);
   }
 
@@ -65,7 +65,7 @@ export class EventBuffer {
   end(): void {
     this.#reserve(CHECKSUM_BYTES);
     this.#length += CHECKSUM_BYTES;
-    this.#bytes.writeUInt32LE(this.#length - this.#start, this.#start + HEADER_BYTES - 10);
+    this.#bytes.writeUInt32LE(this.#length - this.#eventStart, this.#eventStart + HEADER_BYTES - 10);
   }
 
   /** Appends a previously encoded event with a new timestamp and server id. */
@@ -120,14 +120,14 @@ export class EventBuffer {
   }
 
   u16(value: number): this {
-    const at = this.#take(2);
+    const at = this.#allocateBytes(2);
     this.#bytes[at] = value;
     this.#bytes[at + 1] = value >>> 8;
     return this;
   }
 
   u24(value: number): this {
-    const at = this.#take(3);
+    const at = this.#allocateBytes(3);
     this.#bytes[at] = value;
     this.#bytes[at + 1] = value >>> 8;
     this.#bytes[at + 2] = value >>> 16;
@@ -136,7 +136,7 @@ export class EventBuffer {
 
   /** Negative values are written in two's complement. */
   u32(value: number): this {
-    const at = this.#take(4);
+    const at = this.#allocateBytes(4);
     this.#bytes[at] = value;
     this.#bytes[at + 1] = value >>> 8;
     this.#bytes[at + 2] = value >>> 16;
@@ -147,13 +147,13 @@ export class EventBuffer {
   /** Writes a safe integer or a bigint. Negative values are written in two's complement. */
   u64(value: number | bigint): this {
     if (typeof value === 'number') return this.u32((value % TWO_32) | 0).u32(Math.floor(value / TWO_32) | 0);
-    wide.setBigUint64(0, value, true);
-    return this.u32(wide.getInt32(0, true)).u32(wide.getInt32(4, true));
+    scratchView.setBigUint64(0, value, true);
+    return this.u32(scratchView.getInt32(0, true)).u32(scratchView.getInt32(4, true));
   }
 
   /** Writes the low `size` bytes of an integer up to 2^53, little-endian. */
   le(value: number, size: number): this {
-    const at = this.#take(size);
+    const at = this.#allocateBytes(size);
     let rest = value;
     for (let i = 0; i < size; i++) {
       this.#bytes[at + i] = rest % 256;
@@ -164,7 +164,7 @@ export class EventBuffer {
 
   /** Like `le`, but big-endian. */
   be(value: number, size: number): this {
-    const at = this.#take(size);
+    const at = this.#allocateBytes(size);
     let rest = value;
     for (let i = size - 1; i >= 0; i--) {
       this.#bytes[at + i] = rest % 256;
@@ -174,13 +174,13 @@ export class EventBuffer {
   }
 
   f32(value: number): this {
-    const at = this.#take(4);
+    const at = this.#allocateBytes(4);
     this.#bytes.writeFloatLE(value, at);
     return this;
   }
 
   f64(value: number): this {
-    const at = this.#take(8);
+    const at = this.#allocateBytes(8);
     this.#bytes.writeDoubleLE(value, at);
     return this;
   }
@@ -196,23 +196,23 @@ export class EventBuffer {
   // ---- bytes ----------------------------------------------------------------------------------------------------------
 
   bytes(value: Uint8Array): this {
-    const at = this.#take(value.length);
+    const at = this.#allocateBytes(value.length);
     this.#bytes.set(value, at);
     return this;
   }
 
   /** Writes a string with one byte per character. */
   binaryString(value: string): this {
-    const at = this.#take(value.length);
+    const at = this.#allocateBytes(value.length);
     this.#bytes.write(value, at, 'latin1');
     return this;
   }
 
   /** Writes a UTF-8 string with a length prefix of `lengthBytes`. */
   sizedText(value: string, lengthBytes: number): this {
-    const at = this.#take(lengthBytes);
+    const at = this.#allocateBytes(lengthBytes);
     const start = this.#length;
-    if (value.length > SHORT_TEXT || !this.#ascii(value)) {
+    if (value.length > SHORT_STRING_LENGTH || !this.#tryWriteAscii(value)) {
       this.#reserve(maxUtf8Bytes(value));
       this.#length = start + this.#bytes.write(value, start);
     }
@@ -222,21 +222,21 @@ export class EventBuffer {
 
   /** Writes bytes with a length prefix of `lengthBytes`. */
   sizedBytes(value: Uint8Array, lengthBytes: number): this {
-    const at = this.#take(lengthBytes);
+    const at = this.#allocateBytes(lengthBytes);
     this.#putLength(at, value.length, lengthBytes);
     return this.bytes(value);
   }
 
   /** Writes `count` zero bytes and returns their offset, for use with `setBit`. */
   zeros(count: number): number {
-    const at = this.#take(count);
+    const at = this.#allocateBytes(count);
     this.#bytes.fill(0, at, at + count);
     return at;
   }
 
   /** Writes `count` bytes of 0xff. */
   ones(count: number): this {
-    const at = this.#take(count);
+    const at = this.#allocateBytes(count);
     this.#bytes.fill(0xff, at, at + count);
     return this;
   }
@@ -247,7 +247,7 @@ export class EventBuffer {
   }
 
   /** Writes an ASCII string. Returns false without writing anything if a character is not ASCII. */
-  #ascii(value: string): boolean {
+  #tryWriteAscii(value: string): boolean {
     this.#reserve(value.length);
     const at = this.#length;
     for (let i = 0; i < value.length; i++) {
@@ -263,7 +263,7 @@ export class EventBuffer {
     for (let i = 0, rest = length; i < size; i++, rest = Math.floor(rest / 256)) this.#bytes[at + i] = rest;
   }
 
-  #take(count: number): number {
+  #allocateBytes(count: number): number {
     this.#reserve(count);
     const at = this.#length;
     this.#length = at + count;

@@ -3,7 +3,7 @@
 import { CHECKSUM_BYTES, EVENT, HEADER_BYTES, MAGIC } from './event-types.ts';
 import { checksumOf } from './place-events.ts';
 
-export interface ReadEvent {
+export interface ParsedEvent {
   readonly type: number;
   readonly seconds: number;
   readonly serverId: number;
@@ -25,7 +25,7 @@ export class DamagedLog extends Error {
 const ALGORITHM_FROM_END = CHECKSUM_BYTES + 1;
 
 /** Yields consecutive events. Throws DamagedLog for a truncated event or a wrong checksum. */
-export function* readEvents(bytes: Buffer, from = MAGIC.length): Generator<ReadEvent, void> {
+export function* readEvents(bytes: Buffer, from = MAGIC.length): Generator<ParsedEvent, void> {
   let hasChecksums = true;
   for (let at = from; at < bytes.length; at += bytes.readUInt32LE(at + 9)) {
     const event = readEvent(bytes, at, hasChecksums);
@@ -35,7 +35,7 @@ export function* readEvents(bytes: Buffer, from = MAGIC.length): Generator<ReadE
 }
 
 /** Reads one event. `hasChecksums` is what the last format description has announced. Throws like `readEvents`. */
-export function readEvent(bytes: Buffer, at: number, hasChecksums: boolean): ReadEvent {
+export function readEvent(bytes: Buffer, at: number, hasChecksums: boolean): ParsedEvent {
   const left = bytes.length - at;
   const length = left < HEADER_BYTES ? Number.POSITIVE_INFINITY : bytes.readUInt32LE(at + 9);
   if (length > left || length < HEADER_BYTES) throw new DamagedLog(`the event at ${at} ends early`);

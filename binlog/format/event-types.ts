@@ -62,7 +62,7 @@ export const ROWS_FLAG = {
 } as const;
 
 /** Flags of a TABLE_MAP. */
-export const MAP_FLAG = {
+export const TABLE_MAP_FLAG = {
   lengthsAreExact: 0x0001,
   /**
    * The statement's rows are related to others by foreign keys, so a replica must apply all earlier transactions first.
@@ -75,7 +75,7 @@ export const MAP_FLAG = {
 /** timestamp u32, type u8, server id u32, length u32, next position u32, flags u16. */
 export const HEADER_BYTES = 19;
 /** The offset of the flags in rows and TABLE_MAP events, after the table id. */
-export const ROWS_FLAGS_AT = HEADER_BYTES + 6;
+export const ROWS_FLAGS_OFFSET = HEADER_BYTES + 6;
 export const CHECKSUM_BYTES = 4;
 /** The magic number at the start of every binlog file. */
 export const MAGIC = Uint8Array.of(0xfe, 0x62, 0x69, 0x6e);
@@ -88,8 +88,8 @@ export function isGtidEvent(type: number): boolean {
 }
 
 /** The offsets of the fields in an event header. */
-export const TYPE_AT = 4;
-export const SERVER_ID_AT = 5;
+export const EVENT_TYPE_OFFSET = 4;
+export const SERVER_ID_OFFSET = 5;
 export const LENGTH_AT = 9;
 export const POSITION_AT = 13;
 export const FLAGS_AT = 17;

@@ -14,12 +14,12 @@ const CRC32 = 1;
  * The post-header length of each event type, starting at type 1, as in MySQL 8.0. The 15th is that of
  * FORMAT_DESCRIPTION itself.
  */
-const POST_HEADERS = [
+const POST_HEADER_LENGTHS = [
   0, 13, 0, 8, 0, 0, 0, 0, 4, 0, 4, 0, 0, 0, 98, 0, 4, 26, 8, 0, 0, 0, 8, 8, 8, 2, 0, 0, 0, 10, 10, 10, 42, 42, 0, 18,
   52, 0, 10, 40, 0,
 ];
 /** MySQL 8.4 lists one more type, and reads a tagged GTID event only in a file that lists it. */
-const POST_HEADERS_WITH_TAGS = [...POST_HEADERS.with(EVENT.formatDescription - 1, 99), 0];
+const TAGGED_GTID_POST_HEADER_LENGTHS = [...POST_HEADER_LENGTHS.with(EVENT.formatDescription - 1, 99), 0];
 /** The offset of the post-header lengths in the body of FORMAT_DESCRIPTION. */
 const POST_HEADERS_AT = 57;
 /** The type code that marks `last_committed` and `sequence_number` as logical timestamps. */
@@ -27,7 +27,7 @@ const LOGICAL_CLOCK = 2;
 const COMMIT_TIME_BYTES = 7;
 
 /** The timestamp and the server id in an event's header. */
-export interface Origin {
+export interface EventOrigin {
   readonly seconds: number;
   readonly serverId: number;
 }
@@ -39,7 +39,7 @@ export interface Origin {
  */
 export function formatDescription(
   out: EventBuffer,
-  { seconds, serverId }: Origin,
+  { seconds, serverId }: EventOrigin,
   serverVersion: string,
   {
     isInUse,
@@ -54,7 +54,7 @@ export function formatDescription(
     .bytes(version)
     .u32(isFirst ? seconds : 0)
     .u8(19)
-    .bytes(Uint8Array.from(allowsTags ? POST_HEADERS_WITH_TAGS : POST_HEADERS))
+    .bytes(Uint8Array.from(allowsTags ? TAGGED_GTID_POST_HEADER_LENGTHS : POST_HEADER_LENGTHS))
     .u8(CRC32);
   out.end();
 }
@@ -65,7 +65,7 @@ export function listsTaggedGtid(body: Buffer): boolean {
 }
 
 /** Writes PREVIOUS_GTIDS, the second event of a file, with the GTIDs of all earlier files. */
-export function previousGtids(out: EventBuffer, { seconds, serverId }: Origin, gtids: GtidSet): void {
+export function previousGtids(out: EventBuffer, { seconds, serverId }: EventOrigin, gtids: GtidSet): void {
   out.begin(EVENT.previousGtids, seconds, serverId, EVENT_FLAG.ignorable).bytes(gtids.toBytes());
   out.end();
 }
@@ -91,7 +91,7 @@ export interface GtidEvent {
 }
 
 /** Writes the GTID event that starts a transaction. */
-export function gtid(out: EventBuffer, { seconds, serverId }: Origin, event: GtidEvent): void {
+export function gtid(out: EventBuffer, { seconds, serverId }: EventOrigin, event: GtidEvent): void {
   if (event.tag !== undefined) {
     out.begin(EVENT.taggedGtid, seconds, serverId).bytes(taggedGtidBody(event));
     out.end();
@@ -180,7 +180,7 @@ const MAX_LISTED_DATABASES = 16;
 export const ALL_DATABASES = 254;
 
 /** Writes a QUERY event: a DDL statement, or BEGIN, SAVEPOINT or COMMIT. */
-export function query(out: EventBuffer, { seconds, serverId }: Origin, event: QueryEvent): void {
+export function query(out: EventBuffer, { seconds, serverId }: EventOrigin, event: QueryEvent): void {
   const database = Buffer.from(event.database);
   out.begin(EVENT.query, seconds, serverId, event.flags ?? 0);
   out
@@ -189,12 +189,12 @@ export function query(out: EventBuffer, { seconds, serverId }: Origin, event: Qu
     .u8(database.length)
     .u16(event.errno ?? 0);
   const status = new EventBuffer(128);
-  writeStatus(status, event);
+  writeStatusVariables(status, event);
   out.u16(status.length).bytes(status.view).bytes(database).u8(0).bytes(Buffer.from(event.text));
   out.end();
 }
 
-function writeStatus(out: EventBuffer, event: QueryEvent): void {
+function writeStatusVariables(out: EventBuffer, event: QueryEvent): void {
   const {
     increments,
     timeZone,
@@ -218,14 +218,17 @@ function writeStatus(out: EventBuffer, event: QueryEvent): void {
   if (invoker !== undefined) out.u8(STATUS.invoker).sizedText(invoker.user, 1).sizedText(invoker.host, 1);
   if (changedDatabases !== undefined) writeDatabases(out.u8(STATUS.changedDatabases), changedDatabases);
   if (microseconds !== undefined) out.u8(STATUS.microseconds).u24(microseconds);
-  if (event.timestampsAreNullable !== undefined) flag(out, STATUS.timestampsAreNullable, event.timestampsAreNullable);
+  if (event.timestampsAreNullable !== undefined)
+    writeBooleanStatusVariable(out, STATUS.timestampsAreNullable, event.timestampsAreNullable);
   if (ddlXid !== undefined) out.u8(STATUS.ddlXid).u64(ddlXid);
   if (defaultCollation !== undefined) out.u8(STATUS.defaultCollation).u16(defaultCollation);
-  if (event.requiresPrimaryKey !== undefined) flag(out, STATUS.requiresPrimaryKey, event.requiresPrimaryKey);
-  if (event.encryptsByDefault !== undefined) flag(out, STATUS.encryptsByDefault, event.encryptsByDefault);
+  if (event.requiresPrimaryKey !== undefined)
+    writeBooleanStatusVariable(out, STATUS.requiresPrimaryKey, event.requiresPrimaryKey);
+  if (event.encryptsByDefault !== undefined)
+    writeBooleanStatusVariable(out, STATUS.encryptsByDefault, event.encryptsByDefault);
 }
 
-function flag(out: EventBuffer, code: number, isSet: boolean): void {
+function writeBooleanStatusVariable(out: EventBuffer, code: number, isSet: boolean): void {
   out.u8(code).u8(isSet ? 1 : 0);
 }
 
@@ -239,20 +242,20 @@ function writeDatabases(out: EventBuffer, names: readonly string[] | 'all'): voi
 }
 
 /** Writes a ROWS_QUERY event with the SQL text of the statement whose rows follow. */
-export function rowsQuery(out: EventBuffer, { seconds, serverId }: Origin, text: string): void {
+export function rowsQuery(out: EventBuffer, { seconds, serverId }: EventOrigin, text: string): void {
   const bytes = Buffer.from(text);
   out.begin(EVENT.rowsQuery, seconds, serverId, EVENT_FLAG.ignorable).u8(Math.min(bytes.length, 255)).bytes(bytes);
   out.end();
 }
 
 /** Writes the XID event that commits a transaction. */
-export function xid(out: EventBuffer, { seconds, serverId }: Origin, number: bigint): void {
+export function xid(out: EventBuffer, { seconds, serverId }: EventOrigin, number: bigint): void {
   out.begin(EVENT.xid, seconds, serverId).u64(number);
   out.end();
 }
 
 /** Writes the XA_PREPARE event that prepares an XA transaction or commits it in one phase. */
-export function xaPrepare(out: EventBuffer, { seconds, serverId }: Origin, branch: XaBranch): void {
+export function xaPrepare(out: EventBuffer, { seconds, serverId }: EventOrigin, branch: XaBranch): void {
   const { formatId, gtrid, bqual, isOnePhase } = branch;
   out.begin(EVENT.xaPrepare, seconds, serverId).u8(isOnePhase ? 1 : 0);
   out.u32(formatId).u32(gtrid.length).u32(bqual.length).bytes(gtrid).bytes(bqual);
@@ -260,7 +263,7 @@ export function xaPrepare(out: EventBuffer, { seconds, serverId }: Origin, branc
 }
 
 /** Formats an XA transaction id as MySQL does. */
-export function branchName({ gtrid, bqual, formatId }: Omit<XaBranch, 'isOnePhase'>): string {
+export function xaXidText({ gtrid, bqual, formatId }: Omit<XaBranch, 'isOnePhase'>): string {
   const [first, second] = [gtrid, bqual].map((part) => `X'${Buffer.from(part).toString('hex')}'`);
   return `${first},${second},${formatId}`;
 }
@@ -273,7 +276,7 @@ export interface XaBranch {
 }
 
 /** Writes a ROTATE event, which names the next file. It ends a file or, if `artificial`, starts a client's stream. */
-export function rotate(out: EventBuffer, { seconds, serverId }: Origin, file: string, artificial = false): void {
+export function rotate(out: EventBuffer, { seconds, serverId }: EventOrigin, file: string, artificial = false): void {
   out.begin(EVENT.rotate, artificial ? 0 : seconds, serverId, artificial ? EVENT_FLAG.artificial : 0);
   out.u64(4).binaryString(file);
   out.end();

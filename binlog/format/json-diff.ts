@@ -3,7 +3,7 @@
 import { ByteReader } from '../../base/index.ts';
 import {
   decodeMysqlJson,
-  insertCell,
+  insertArrayElement,
   Json,
   type JsonNode,
   parseJsonPath,
@@ -11,7 +11,7 @@ import {
   removeJson,
 } from '../../engine/index.ts';
 import { DamagedLog } from './event-reader.ts';
-import { readPacked } from './table-reader.ts';
+import { readPackedInteger } from './table-reader.ts';
 
 const OPERATION = { replace: 0, insert: 1, remove: 2 } as const;
 
@@ -25,11 +25,11 @@ export function readJsonDiffs(row: ByteReader): (before: Json) => Json {
 
 function readDiff(reader: ByteReader): (root: JsonNode) => JsonNode {
   const operation = reader.u8();
-  const { legs } = parseJsonPath(reader.utf8(readPacked(reader)));
+  const { legs } = parseJsonPath(reader.utf8(readPackedInteger(reader)));
   if (operation === OPERATION.remove) return (root) => removeJson(root, legs);
-  const value = decodeMysqlJson(reader.bytes(readPacked(reader))).root;
+  const value = decodeMysqlJson(reader.bytes(readPackedInteger(reader))).root;
   if (operation === OPERATION.replace) return (root) => putJson(root, legs, value, 'replace');
   if (operation !== OPERATION.insert) throw new DamagedLog(`unknown operation ${operation} in a partial JSON update`);
   return (root) =>
-    legs.at(-1)?.kind === 'cell' ? insertCell(root, legs, value) : putJson(root, legs, value, 'insert');
+    legs.at(-1)?.kind === 'cell' ? insertArrayElement(root, legs, value) : putJson(root, legs, value, 'insert');
 }

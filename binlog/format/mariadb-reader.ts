@@ -2,7 +2,7 @@
 
 import { ByteReader } from '../../base/index.ts';
 import { EVENT } from './event-types.ts';
-import { branchName, type QueryEvent } from './events.ts';
+import { type QueryEvent, xaXidText } from './events.ts';
 
 export const MARIADB_EVENT = {
   annotateRows: 160,
@@ -39,7 +39,7 @@ export function readMariaDbGtid(body: Buffer): MariaDbGtid {
   let xid: string | undefined;
   if ((flags & (GTID_FLAG.preparedXa | GTID_FLAG.completedXa)) !== 0) {
     const [formatId, gtridLength, bqualLength] = [reader.u32le(), reader.u8(), reader.u8()];
-    xid = branchName({ formatId, gtrid: reader.bytes(gtridLength), bqual: reader.bytes(bqualLength) }).toLowerCase();
+    xid = xaXidText({ formatId, gtrid: reader.bytes(gtridLength), bqual: reader.bytes(bqualLength) }).toLowerCase();
   }
   const extra = reader.atEnd ? 0 : reader.u8();
   return {
@@ -52,13 +52,13 @@ export function readMariaDbGtid(body: Buffer): MariaDbGtid {
 /** MariaDB has this setting among the option bits. */
 const EXPLICIT_TIMESTAMP_DEFAULTS = 1 << 24;
 /** MariaDB's own collations start here: NO PAD variants at 1024, and those of UCA 14 at 2048. */
-const OWN_COLLATIONS = { noPad: 1024, utf8mb3: 2048, utf8mb4: 2304 };
+const MARIADB_COLLATION_BASE_IDS = { noPad: 1024, utf8mb3: 2048, utf8mb4: 2304 };
 const UTF8MB3_UNICODE_520_CI = 214;
 const UTF8MB4_0900_AI_CI = 255;
 
 function mysqlCollation(id: number): number {
-  if (id >= OWN_COLLATIONS.utf8mb4) return UTF8MB4_0900_AI_CI;
-  return id >= OWN_COLLATIONS.utf8mb3 ? UTF8MB3_UNICODE_520_CI : id % OWN_COLLATIONS.noPad;
+  if (id >= MARIADB_COLLATION_BASE_IDS.utf8mb4) return UTF8MB4_0900_AI_CI;
+  return id >= MARIADB_COLLATION_BASE_IDS.utf8mb3 ? UTF8MB3_UNICODE_520_CI : id % MARIADB_COLLATION_BASE_IDS.noPad;
 }
 
 /** Replaces the session settings of a statement by their closest equivalents in MySQL. */

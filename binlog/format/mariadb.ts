@@ -1,22 +1,22 @@
 /** Converts MySQL 8 features that MariaDB lacks (collations, JSON columns and some statements) for MariaDB replicas. */
 
 import { type ColumnInfo, findCollation, textFunction } from '../../engine/index.ts';
-import { type ColumnFormat, columnFormat, FIELD } from './column-format.ts';
+import { type ColumnFormat, columnFormat, MYSQL_TYPE } from './column-format.ts';
 import type { QueryEvent } from './events.ts';
 
 /** Collation ids above this one differ between MySQL and MariaDB, or do not exist in MariaDB. */
 const LAST_SHARED_COLLATION_ID = 247;
-const GENERAL = { id: 45, name: 'utf8mb4_general_ci' };
-const BINARY = { id: 46, name: 'utf8mb4_bin' };
+const GENERAL_COLLATION = { id: 45, name: 'utf8mb4_general_ci' };
+const BINARY_COLLATION = { id: 46, name: 'utf8mb4_bin' };
 
-function replacementOf(name: string): typeof GENERAL {
-  return /_(bin|cs)$/i.test(name) ? BINARY : GENERAL;
+function replacementCollation(name: string): typeof GENERAL_COLLATION {
+  return /_(bin|cs)$/i.test(name) ? BINARY_COLLATION : GENERAL_COLLATION;
 }
 
 /** Returns the id of the same or the closest collation in MariaDB. */
 export function mariaDbCollation(id: number): number {
   const collation = id > LAST_SHARED_COLLATION_ID ? findCollation(id) : undefined;
-  return collation?.charset === 'utf8mb4' ? replacementOf(collation.name).id : id;
+  return collation?.charset === 'utf8mb4' ? replacementCollation(collation.name).id : id;
 }
 
 /** Returns a column's format for MariaDB, which stores JSON as text. */
@@ -29,11 +29,11 @@ export function mariaDbColumn({ type, declaredType }: ColumnInfo): {
   const textOf = textFunction(type);
   return {
     format: {
-      type: FIELD.blob,
+      type: MYSQL_TYPE.blob,
       metadata: [4],
       write: (out, value) => void out.sizedText(textOf(value) ?? '', 4),
     },
-    collationId: BINARY.id,
+    collationId: BINARY_COLLATION.id,
   };
 }
 
@@ -41,16 +41,16 @@ export function mariaDbColumn({ type, declaredType }: ColumnInfo): {
  * Matches utf8mb4_0900 collation names. The first group matches strings, quoted names and comments, which are left
  * unchanged.
  */
-const COLLATIONS =
+const MYSQL_0900_COLLATION_PATTERN =
   /('(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*"|`[^`]*`|\/\*(?!!)[\s\S]*?\*\/)|\butf8mb4_(?:0900|\w+_0900)_\w+/gi;
 const START_TRANSACTION_SUFFIX = /(\n\)) START TRANSACTION(?= |$)/;
 
 /** Matches account management statements, which are omitted because MariaDB uses other authentication methods. */
-const ACCOUNTS =
+const ACCOUNT_STATEMENT_PATTERN =
   /^\s*(?:(?:create|alter|drop|rename)\s+(?:user|role)|grant|revoke|set\s+(?:password|default\s+role))\b/i;
 
 export function isOmittedForMariaDb({ text }: Pick<QueryEvent, 'text'>): boolean {
-  return ACCOUNTS.test(text);
+  return ACCOUNT_STATEMENT_PATTERN.test(text);
 }
 
 /** Rewrites a QUERY event to use only collations and syntax that MariaDB supports. */
@@ -60,7 +60,10 @@ export function mariaDbQuery<Event extends Pick<QueryEvent, 'collations'> & { re
   const collations = event.collations.map(mariaDbCollation) as [number, number, number];
   if (event.text === undefined) return { ...event, collations };
   const text = event.text
-    .replace(COLLATIONS, (found, quoted: string | undefined) => quoted ?? replacementOf(found).name)
+    .replace(
+      MYSQL_0900_COLLATION_PATTERN,
+      (found, quoted: string | undefined) => quoted ?? replacementCollation(found).name,
+    )
     .replace(START_TRANSACTION_SUFFIX, '$1');
   return { ...event, collations, text };
 }

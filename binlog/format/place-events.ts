@@ -6,34 +6,35 @@ import {
   CHECKSUM_BYTES,
   EVENT,
   EVENT_FLAG,
+  EVENT_TYPE_OFFSET,
   FLAGS_AT,
   LENGTH_AT,
   POSITION_AT,
   POSITION_WRAP,
-  TYPE_AT,
 } from './event-types.ts';
 
 /** Fills in the positions and checksums of the events, which start at `position`. Returns the position after them. */
-export function placeEvents(events: Buffer, position: number): number {
+export function assignEventPositions(events: Buffer, position: number): number {
   let end = position;
   for (let at = 0; at < events.length; ) {
     const length = events.readUInt32LE(at + LENGTH_AT);
     end += length;
     events.writeUInt32LE(end % POSITION_WRAP, at + POSITION_AT);
-    signEvent(events, at, at + length);
+    writeEventChecksum(events, at, at + length);
     at += length;
   }
   return end;
 }
 
 /** Writes the checksum of one event. */
-export function signEvent(events: Buffer, start = 0, end = events.length): void {
+export function writeEventChecksum(events: Buffer, start = 0, end = events.length): void {
   events.writeUInt32LE(checksumOf(events, start, end), end - CHECKSUM_BYTES);
 }
 
 export function checksumOf(events: Buffer, start = 0, end = events.length): number {
   const covered = partOf(events, start, end - CHECKSUM_BYTES);
-  const isInUse = covered[TYPE_AT] === EVENT.formatDescription && (covered[FLAGS_AT]! & EVENT_FLAG.inUse) !== 0;
+  const isInUse =
+    covered[EVENT_TYPE_OFFSET] === EVENT.formatDescription && (covered[FLAGS_AT]! & EVENT_FLAG.inUse) !== 0;
   if (!isInUse) return crc32(covered);
   const closed = Buffer.from(covered);
   closed[FLAGS_AT]! &= ~EVENT_FLAG.inUse;

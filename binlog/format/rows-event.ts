@@ -1,10 +1,10 @@
 /** Encodes WRITE_ROWS, UPDATE_ROWS and DELETE_ROWS events, and selects the columns of their row images. */
 
 import type { Datum } from '../../engine/index.ts';
-import { FIELD } from './column-format.ts';
+import { MYSQL_TYPE } from './column-format.ts';
 import { EventBuffer } from './event-buffer.ts';
 import { EVENT, ROWS_FLAG } from './event-types.ts';
-import type { Origin } from './events.ts';
+import type { EventOrigin } from './events.ts';
 import type { EventColumn, TableFormat } from './table-format.ts';
 
 /** binlog_row_image. */
@@ -26,11 +26,11 @@ const EMPTY_EXTRA_DATA_LENGTH = 2;
 /** Starts a rows event. Add rows with `writeImage`, and end the event with `finishRows`. */
 export function beginRows(
   out: EventBuffer,
-  { seconds, serverId }: Origin,
+  { seconds, serverId }: EventOrigin,
   kind: ChangeKind,
   tableNumber: number,
   table: TableFormat,
-  images: Images,
+  images: RowImageColumns,
   flags: number,
 ): void {
   out
@@ -48,7 +48,7 @@ export function finishRows(out: EventBuffer): void {
 }
 
 /** The positions of the columns in an event's before and after images. */
-export interface Images {
+export interface RowImageColumns {
   readonly before: readonly number[];
   readonly after: readonly number[];
   /**
@@ -59,7 +59,7 @@ export interface Images {
 }
 
 /** Column positions, or 'all' if the statement has no column list. */
-export type WrittenSet = ReadonlySet<number> | 'all';
+export type WrittenColumnSet = ReadonlySet<number> | 'all';
 
 export interface ImageRules {
   readonly image: RowImage;
@@ -67,13 +67,13 @@ export interface ImageRules {
    * The columns that the statement writes, if known. By default, these are all columns of an inserted row and the
    * changed columns of an updated row.
    */
-  readonly written?: WrittenSet | undefined;
+  readonly written?: WrittenColumnSet | undefined;
   /** False for older event formats, in which a unique key does not substitute for a missing primary key. */
   readonly knowsUniqueKeys?: boolean;
 }
 
 /** Returns the columns of a change's images. Changes with the same columns may share an event. */
-export function imagesOf(table: TableFormat, change: RowChange, rules: ImageRules): Images {
+export function imagesOf(table: TableFormat, change: RowChange, rules: ImageRules): RowImageColumns {
   const all = table.columns.map((_, i) => i);
   const { image, written, knowsUniqueKeys = true } = rules;
   if (image === 'full') return { before: all, after: all };
@@ -82,7 +82,7 @@ export function imagesOf(table: TableFormat, change: RowChange, rules: ImageRule
   const key = primary.length > 0 || !knowsUniqueKeys ? primary : (table.uniqueKey ?? []);
   const identity = key.length > 0 ? key.toSorted((left, right) => left - right) : all;
   const withFew = (few: (i: number) => boolean): readonly number[] =>
-    all.filter((i) => few(i) || (image === 'noblob' && !isLarge(table.columns[i] as EventColumn)));
+    all.filter((i) => few(i) || (image === 'noblob' && !isBlobColumn(table.columns[i] as EventColumn)));
   const found = withFew((i) => identity.includes(i));
   if (after === null) return { before: found, after: all };
   if (before === null)
@@ -97,8 +97,8 @@ export function imagesOf(table: TableFormat, change: RowChange, rules: ImageRule
 }
 
 /** Returns whether `noblob` omits the column. As in MySQL, it does not omit JSON. */
-function isLarge({ format }: EventColumn): boolean {
-  return format.type === FIELD.blob;
+function isBlobColumn({ format }: EventColumn): boolean {
+  return format.type === MYSQL_TYPE.blob;
 }
 
 export function isSameInImage({ format }: EventColumn, left: Datum, right: Datum): boolean {

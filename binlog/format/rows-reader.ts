@@ -6,13 +6,13 @@ import type { JsonPatch, ReplayedRow } from '../../sql/index.ts';
 import { DamagedLog } from './event-reader.ts';
 import { EVENT } from './event-types.ts';
 import { readJsonDiffs } from './json-diff.ts';
-import type { Images, RowChange } from './rows-event.ts';
-import { type MappedTable, readPacked } from './table-reader.ts';
+import type { RowChange, RowImageColumns } from './rows-event.ts';
+import { type MappedTable, readPackedInteger } from './table-reader.ts';
 import { type ValueReader, valueReader } from './value-reader.ts';
 
-export interface ReadRows {
+export interface ParsedRowsEvent {
   readonly flags: number;
-  readonly images: Images;
+  readonly images: RowImageColumns;
   readonly rows: readonly (RowChange & Pick<ReplayedRow, 'patches'>)[];
 }
 
@@ -21,32 +21,32 @@ export function tableNumberOf(body: Buffer): number {
   return body.readUIntLE(0, 6);
 }
 
-const WRITES: ReadonlySet<number> = new Set([EVENT.writeRows, EVENT.writeRowsV1]);
-const DELETES: ReadonlySet<number> = new Set([EVENT.deleteRows, EVENT.deleteRowsV1]);
+const WRITE_EVENT_TYPES: ReadonlySet<number> = new Set([EVENT.writeRows, EVENT.writeRowsV1]);
+const DELETE_EVENT_TYPES: ReadonlySet<number> = new Set([EVENT.deleteRows, EVENT.deleteRowsV1]);
 /** The bit in an after image's options that says that a bitmap of partially updated JSON columns follows. */
 const PARTIAL_JSON = 1;
 
 const valueReaders = new WeakMap<MappedTable, readonly ValueReader[]>();
 
-function readHead(type: number, reader: ByteReader): { flags: number; count: number; images: Images } {
+function readHead(type: number, reader: ByteReader): { flags: number; count: number; images: RowImageColumns } {
   const flags = reader.u16le();
   // Version 1 of the events, which MariaDB writes, has no extra data.
   if (type > EVENT.deleteRowsV1) reader.skip(reader.u16le() - 2);
-  const count = readPacked(reader);
+  const count = readPackedInteger(reader);
   const before = readBitmap(reader, count);
-  const after = WRITES.has(type) || DELETES.has(type) ? before : readBitmap(reader, count);
+  const after = WRITE_EVENT_TYPES.has(type) || DELETE_EVENT_TYPES.has(type) ? before : readBitmap(reader, count);
   return { flags, count, images: { before, after } };
 }
 
 /** Returns the offset of the first row in the body of a rows event. */
-export function rowImagesAt(type: number, body: Buffer): number {
+export function rowImagesOffset(type: number, body: Buffer): number {
   const reader = new ByteReader(body, 6);
   readHead(type, reader);
   return body.length - reader.remaining;
 }
 
 /** Decodes a rows event. Columns that are absent from an image are undefined in its row. */
-export function readRows(type: number, body: Buffer, table: MappedTable): ReadRows {
+export function readRows(type: number, body: Buffer, table: MappedTable): ParsedRowsEvent {
   const reader = new ByteReader(body, 6);
   const { flags, count, images } = readHead(type, reader);
   if (count !== table.columns.length) {
@@ -57,15 +57,16 @@ export function readRows(type: number, body: Buffer, table: MappedTable): ReadRo
     readers = table.columns.map((column, i) => valueReader(column.type, table.metadata[i] ?? []));
     valueReaders.set(table, readers);
   }
-  const rows: ReadRows['rows'][number][] = [];
+  const rows: ParsedRowsEvent['rows'][number][] = [];
   // An insert of only defaults has a minimal image without any bytes. Like a MySQL replica, take it for one row.
-  if (WRITES.has(type) && images.after.length === 0) rows.push({ before: null, after: new Array<Datum>(count) });
+  if (WRITE_EVENT_TYPES.has(type) && images.after.length === 0)
+    rows.push({ before: null, after: new Array<Datum>(count) });
   while (!reader.atEnd) {
     const { remaining } = reader;
-    const before = WRITES.has(type) ? null : readImage(reader, images.before, readers);
+    const before = WRITE_EVENT_TYPES.has(type) ? null : readImage(reader, images.before, readers);
     if (type === EVENT.partialUpdateRows)
       rows.push({ before, ...readPartialImage(reader, images.after, readers, table) });
-    else rows.push({ before, after: DELETES.has(type) ? null : readImage(reader, images.after, readers) });
+    else rows.push({ before, after: DELETE_EVENT_TYPES.has(type) ? null : readImage(reader, images.after, readers) });
     if (reader.remaining === remaining) throw new DamagedLog(`a row of ${table.name} has no columns`);
   }
   return { flags, images, rows };
@@ -101,7 +102,7 @@ function readPartialImage(
 ): { readonly after: readonly Datum[]; readonly patches: readonly JsonPatch[] } {
   const patches: JsonPatch[] = [];
   const own = [...readers];
-  if ((readPacked(reader) & PARTIAL_JSON) !== 0) {
+  if ((readPackedInteger(reader) & PARTIAL_JSON) !== 0) {
     // The bitmap has a bit for every JSON column of the table, whether or not the image has the column.
     const documents = table.columns.flatMap(({ type }, i) => (type.name === 'json' ? [i] : []));
     for (const bit of readBitmap(reader, documents.length)) {

@@ -4,19 +4,19 @@ import { ByteReader } from '../../base/index.ts';
 import { sourceText, taggedSource } from '../../engine/index.ts';
 import { EVENT } from './event-types.ts';
 import { ALL_DATABASES, type GtidEvent, type QueryEvent, STATUS, type XaBranch } from './events.ts';
-import { readPacked } from './table-reader.ts';
+import { readPackedInteger } from './table-reader.ts';
 import { readTaggedGtid } from './tagged-gtid.ts';
 
 /** A decoded GTID event, which has the length of the whole transaction instead of `followingBytes`. */
-export type ReadGtid = Omit<GtidEvent, 'followingBytes'> & { readonly transactionBytes: number };
+export type ParsedGtidEvent = Omit<GtidEvent, 'followingBytes'> & { readonly transactionBytes: number };
 
 const COMMIT_TIME_BYTES = 7;
 /** A status variable that Shoal does not write. */
 const COLLATION_DATABASE = 8;
 /** This bit in the commit time or the version means that the original server's value follows. */
-const HAS_ORIGINAL = { time: 2 ** 55, version: 2 ** 31 };
+const ORIGINAL_VALUE_PRESENT_BITS = { time: 2 ** 55, version: 2 ** 31 };
 
-export function readGtid(type: number, body: Uint8Array): ReadGtid {
+export function readGtid(type: number, body: Uint8Array): ParsedGtidEvent {
   if (type === EVENT.taggedGtid) return readTaggedGtid(body);
   const reader = new ByteReader(body);
   const mayHoldStatements = reader.u8() === 1;
@@ -25,17 +25,17 @@ export function readGtid(type: number, body: Uint8Array): ReadGtid {
   reader.skip(1);
   const [lastCommitted, sequenceNumber] = [Number(reader.u64le()), Number(reader.u64le())];
   const commitTime = readMicros(reader);
-  if (commitTime >= HAS_ORIGINAL.time) readMicros(reader);
-  const transactionBytes = readPacked(reader);
+  if (commitTime >= ORIGINAL_VALUE_PRESENT_BITS.time) readMicros(reader);
+  const transactionBytes = readPackedInteger(reader);
   return {
     source,
     number,
     mayHoldStatements,
     lastCommitted,
     sequenceNumber,
-    committedMicros: commitTime % HAS_ORIGINAL.time,
+    committedMicros: commitTime % ORIGINAL_VALUE_PRESENT_BITS.time,
     transactionBytes,
-    serverVersion: reader.u32le() % HAS_ORIGINAL.version,
+    serverVersion: reader.u32le() % ORIGINAL_VALUE_PRESENT_BITS.version,
   };
 }
 
@@ -59,7 +59,7 @@ export function readGtidHead(
 }
 
 /** Returns the offset of the statement's text in the body of a QUERY event. */
-export function queryTextAt(body: Buffer): number {
+export function queryTextOffset(body: Buffer): number {
   return 13 + body.readUInt16LE(11) + body.readUInt8(8) + 1;
 }
 
@@ -170,10 +170,10 @@ function readDatabases(status: ByteReader): readonly string[] | 'all' {
   });
 }
 
-export function gtidText(gtid: ReadGtid): string {
+export function gtidText(gtid: ParsedGtidEvent): string {
   return `${gtidSource(gtid)}:${gtid.number}`;
 }
 
-export function gtidSource({ source, tag }: ReadGtid): string {
+export function gtidSource({ source, tag }: ParsedGtidEvent): string {
   return taggedSource(sourceText(source), tag);
 }

@@ -36,9 +36,9 @@ export interface TableFormat {
   readonly isNearForeignKey: boolean;
 }
 
-type WrittenColumn = Pick<EventColumn, 'format' | 'collationId'>;
+type ColumnFormatAndCollation = Pick<EventColumn, 'format' | 'collationId'>;
 
-function plainColumn({ type, declaredType }: ColumnInfo): WrittenColumn {
+function defaultColumnFormat({ type, declaredType }: ColumnInfo): ColumnFormatAndCollation {
   return { format: columnFormat(type, declaredType), collationId: type.collation.id };
 }
 
@@ -57,19 +57,19 @@ export function tableFormat(database: string, table: TableInfo, isForMariaDb = f
       type: column.type,
       declaredType: column.declaredType,
       isVisible: !column.invisible,
-      ...(isForMariaDb ? mariaDbColumn(column) : plainColumn(column)),
+      ...(isForMariaDb ? mariaDbColumn(column) : defaultColumnFormat(column)),
     })),
     primaryKey: (primary?.columns ?? []).map((part) => ({
       column: positionOf(part),
       prefix: Math.max(0, part.prefixLength),
     })),
-    uniqueKey: table.indexes.find((index) => isLikePrimary(table, index))?.columns.map(positionOf) ?? [],
+    uniqueKey: table.indexes.find((index) => canServeAsPrimaryKey(table, index))?.columns.map(positionOf) ?? [],
     alwaysWritten: shown.flatMap(({ generated }, i) => (generated?.stored === false && indexed.has(i) ? [i] : [])),
     isNearForeignKey: false,
   };
 }
 
-function isLikePrimary({ columns: all }: TableInfo, { unique, columns }: IndexInfo): boolean {
+function canServeAsPrimaryKey({ columns: all }: TableInfo, { unique, columns }: IndexInfo): boolean {
   return (
     unique &&
     columns.every(({ columnOffset, prefixLength }) => {

@@ -2,15 +2,15 @@
 
 import { sqlErrors } from '../../engine/index.ts';
 import type { EventBuffer } from './event-buffer.ts';
-import { EVENT, MAP_FLAG } from './event-types.ts';
-import type { Origin } from './events.ts';
+import { EVENT, TABLE_MAP_FLAG } from './event-types.ts';
+import type { EventOrigin } from './events.ts';
 import type { TableFormat } from './table-format.ts';
 import { type RowMetadata, writeTableMetadata } from './table-metadata.ts';
 
 /** Writes a TABLE_MAP event. The rows events refer to the table by `tableNumber`. */
 export function tableMap(
   out: EventBuffer,
-  { seconds, serverId }: Origin,
+  { seconds, serverId }: EventOrigin,
   tableNumber: number,
   table: TableFormat,
   metadata: RowMetadata,
@@ -18,9 +18,9 @@ export function tableMap(
   const { columns } = table;
   out.begin(EVENT.tableMap, seconds, serverId).le(tableNumber, 6);
   out.u16(
-    MAP_FLAG.lengthsAreExact |
-      (table.isNearForeignKey ? MAP_FLAG.nearForeignKey : 0) |
-      (table.hasGeneratedKey === true ? MAP_FLAG.generatedKey : 0),
+    TABLE_MAP_FLAG.lengthsAreExact |
+      (table.isNearForeignKey ? TABLE_MAP_FLAG.nearForeignKey : 0) |
+      (table.hasGeneratedKey === true ? TABLE_MAP_FLAG.generatedKey : 0),
   );
   writeName(out, table.database);
   writeName(out, table.name);

@@ -4,7 +4,7 @@
  * some consumers stop at an unknown type.
  */
 
-import { FIELD, hasMembers, isNumeric, isText } from './column-format.ts';
+import { isEnumOrSet, isNumeric, isText, MYSQL_TYPE } from './column-format.ts';
 import { EventBuffer } from './event-buffer.ts';
 import type { EventColumn, TableFormat } from './table-format.ts';
 
@@ -12,7 +12,7 @@ import type { EventColumn, TableFormat } from './table-format.ts';
 export type RowMetadata = 'minimal' | 'full';
 
 /** Codes of the fields. */
-export const METADATA = {
+export const METADATA_FIELD_TYPE = {
   signedness: 1,
   defaultCharset: 2,
   columnCharset: 3,
@@ -43,66 +43,75 @@ export function writeTableMetadata(out: EventBuffer, table: TableFormat, metadat
   const { columns, primaryKey } = table;
   const texts = columns.filter(({ format }) => isText(format));
   const numbers = columns.filter(({ format }) => isNumeric(format));
-  const shapes = columns.filter(({ format }) => format.type === FIELD.geometry);
-  bits(
+  const shapes = columns.filter(({ format }) => format.type === MYSQL_TYPE.geometry);
+  writeBitmapField(
     out,
-    METADATA.signedness,
+    METADATA_FIELD_TYPE.signedness,
     numbers.map(({ type }) => type.unsigned || type.name === 'year'),
   );
-  charsets(out, texts, METADATA.defaultCharset, METADATA.columnCharset);
+  writeCharsetField(out, texts, METADATA_FIELD_TYPE.defaultCharset, METADATA_FIELD_TYPE.columnCharset);
   if (shapes.length > 0) {
-    field(out, METADATA.geometryType, (value) => {
+    writeMetadataField(out, METADATA_FIELD_TYPE.geometryType, (value) => {
       for (const { declaredType = 'geometry' } of shapes)
         value.packed(Math.max(0, GEOMETRY_TYPES.indexOf(declaredType)));
     });
   }
   if (metadata === 'minimal') return;
-  field(out, METADATA.columnName, (value) => {
+  writeMetadataField(out, METADATA_FIELD_TYPE.columnName, (value) => {
     for (const { name } of columns) writeLengthPrefixed(value, Buffer.from(name));
   });
   const [sets, enums] = (['set', 'enum'] as const).map((name) => columns.filter(({ type }) => type.name === name));
-  charsets(
+  writeCharsetField(
     out,
-    columns.filter(({ format }) => hasMembers(format)),
-    METADATA.enumAndSetDefaultCharset,
-    METADATA.enumAndSetColumnCharset,
+    columns.filter(({ format }) => isEnumOrSet(format)),
+    METADATA_FIELD_TYPE.enumAndSetDefaultCharset,
+    METADATA_FIELD_TYPE.enumAndSetColumnCharset,
   );
-  members(out, METADATA.setValues, sets ?? []);
-  members(out, METADATA.enumValues, enums ?? []);
+  writeEnumSetValues(out, METADATA_FIELD_TYPE.setValues, sets ?? []);
+  writeEnumSetValues(out, METADATA_FIELD_TYPE.enumValues, enums ?? []);
   if (primaryKey.length > 0) {
     const hasPrefix = primaryKey.some(({ prefix }) => prefix > 0);
-    field(out, hasPrefix ? METADATA.primaryKeyWithPrefix : METADATA.simplePrimaryKey, (value) => {
-      for (const { column, prefix } of primaryKey) {
-        value.packed(column);
-        if (hasPrefix) value.packed(prefix);
-      }
-    });
+    writeMetadataField(
+      out,
+      hasPrefix ? METADATA_FIELD_TYPE.primaryKeyWithPrefix : METADATA_FIELD_TYPE.simplePrimaryKey,
+      (value) => {
+        for (const { column, prefix } of primaryKey) {
+          value.packed(column);
+          if (hasPrefix) value.packed(prefix);
+        }
+      },
+    );
   }
-  bits(
+  writeBitmapField(
     out,
-    METADATA.visibility,
+    METADATA_FIELD_TYPE.visibility,
     columns.map(({ isVisible }) => isVisible),
   );
 }
 
-function field(out: EventBuffer, code: number, write: (value: EventBuffer) => void): void {
+function writeMetadataField(out: EventBuffer, code: number, write: (value: EventBuffer) => void): void {
   const value = new EventBuffer(64);
   write(value);
   out.u8(code).packed(value.length).bytes(value.view);
 }
 
 /** Writes a field with one bit per column, starting with the highest bit of the first byte. */
-function bits(out: EventBuffer, code: number, flags: readonly boolean[]): void {
+function writeBitmapField(out: EventBuffer, code: number, flags: readonly boolean[]): void {
   if (flags.length === 0) return;
   const bytes = Buffer.alloc((flags.length + 7) >> 3);
   flags.forEach((flag, i) => {
     if (flag) bytes[i >> 3]! |= 0x80 >> (i & 7);
   });
-  field(out, code, (value) => value.bytes(bytes));
+  writeMetadataField(out, code, (value) => value.bytes(bytes));
 }
 
 /** Writes either the most common collation with its exceptions, or one collation per column, choosing as MySQL does. */
-function charsets(out: EventBuffer, columns: readonly EventColumn[], defaultCode: number, columnCode: number): void {
+function writeCharsetField(
+  out: EventBuffer,
+  columns: readonly EventColumn[],
+  defaultCode: number,
+  columnCode: number,
+): void {
   if (columns.length === 0) return;
   const ids = columns.map(({ collationId }) => collationId);
   const counts = new Map<number, number>();
@@ -110,12 +119,12 @@ function charsets(out: EventBuffer, columns: readonly EventColumn[], defaultCode
   let [common, count] = [0, 0];
   for (const [id, uses] of counts) if (uses > count) [common, count] = [id, uses];
   if (ids.length < 1 + (ids.length - count) * 2) {
-    field(out, columnCode, (value) => {
+    writeMetadataField(out, columnCode, (value) => {
       for (const id of ids) value.packed(id);
     });
     return;
   }
-  field(out, defaultCode, (value) => {
+  writeMetadataField(out, defaultCode, (value) => {
     value.packed(common);
     ids.forEach((id, i) => {
       if (id !== common) value.packed(i).packed(id);
@@ -123,9 +132,9 @@ function charsets(out: EventBuffer, columns: readonly EventColumn[], defaultCode
   });
 }
 
-function members(out: EventBuffer, code: number, columns: readonly EventColumn[]): void {
+function writeEnumSetValues(out: EventBuffer, code: number, columns: readonly EventColumn[]): void {
   if (columns.length === 0) return;
-  field(out, code, (value) => {
+  writeMetadataField(out, code, (value) => {
     for (const { type } of columns) {
       value.packed(type.elements.length);
       for (const element of type.elements) writeLengthPrefixed(value, type.charset.encode(element));

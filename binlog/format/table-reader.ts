@@ -12,10 +12,19 @@ import {
   type FieldType,
   fieldTypes,
 } from '../../engine/index.ts';
-import { columnFormat, FIELD, type FieldCode, hasMembers, isEnum, isNumeric, isSet, isText } from './column-format.ts';
+import {
+  columnFormat,
+  type FieldCode,
+  isEnum,
+  isEnumOrSet,
+  isNumeric,
+  isSet,
+  isText,
+  MYSQL_TYPE,
+} from './column-format.ts';
 import { DamagedLog } from './event-reader.ts';
 import type { EventColumn, PrimaryKeyPart, TableFormat } from './table-format.ts';
-import { GEOMETRY_TYPES, METADATA } from './table-metadata.ts';
+import { GEOMETRY_TYPES, METADATA_FIELD_TYPE } from './table-metadata.ts';
 
 export interface MappedTable extends TableFormat {
   /** The table id that rows events refer to. */
@@ -25,21 +34,21 @@ export interface MappedTable extends TableFormat {
 }
 
 /** The type of MySQL 9's VECTOR, whose metadata and values are those of a LONGBLOB. */
-const VECTOR = 242;
+const MYSQL_TYPE_VECTOR = 242;
 
 const METADATA_BYTES: Readonly<Record<number, number>> = {
-  [FIELD.float]: 1,
-  [FIELD.double]: 1,
-  [FIELD.blob]: 1,
-  [FIELD.json]: 1,
-  [FIELD.geometry]: 1,
-  [FIELD.timestamp]: 1,
-  [FIELD.datetime]: 1,
-  [FIELD.time]: 1,
-  [FIELD.varchar]: 2,
-  [FIELD.bit]: 2,
-  [FIELD.decimal]: 2,
-  [FIELD.string]: 2,
+  [MYSQL_TYPE.float]: 1,
+  [MYSQL_TYPE.double]: 1,
+  [MYSQL_TYPE.blob]: 1,
+  [MYSQL_TYPE.json]: 1,
+  [MYSQL_TYPE.geometry]: 1,
+  [MYSQL_TYPE.timestamp]: 1,
+  [MYSQL_TYPE.datetime]: 1,
+  [MYSQL_TYPE.time]: 1,
+  [MYSQL_TYPE.varchar]: 2,
+  [MYSQL_TYPE.bit]: 2,
+  [MYSQL_TYPE.decimal]: 2,
+  [MYSQL_TYPE.string]: 2,
 };
 const collations = new Map(allCollations().map((collation) => [collation.id, collation]));
 
@@ -58,9 +67,9 @@ export function readTableMap(body: Uint8Array): MappedTable {
   const number = reader.u32le() + reader.u16le() * 2 ** 32;
   const isNearForeignKey = (reader.u16le() & 2) !== 0;
   const [database, name] = [readName(reader), readName(reader)];
-  const count = readPacked(reader);
-  const types = [...reader.bytes(count)].map((type) => (type === VECTOR ? FIELD.blob : type));
-  const metadata = new ByteReader(reader.bytes(readPacked(reader)));
+  const count = readPackedInteger(reader);
+  const types = [...reader.bytes(count)].map((type) => (type === MYSQL_TYPE_VECTOR ? MYSQL_TYPE.blob : type));
+  const metadata = new ByteReader(reader.bytes(readPackedInteger(reader)));
   const nullable = reader.bytes((count + 7) >> 3);
   const columns = types.map(
     (type, i): RawColumn => ({
@@ -75,7 +84,7 @@ export function readTableMap(body: Uint8Array): MappedTable {
       isVisible: true,
     }),
   );
-  const primaryKey = readOptional(reader, columns);
+  const primaryKey = readOptionalMetadata(reader, columns);
   return {
     number,
     database,
@@ -88,7 +97,7 @@ export function readTableMap(body: Uint8Array): MappedTable {
   };
 }
 
-export function readPacked(reader: ByteReader): number {
+export function readPackedInteger(reader: ByteReader): number {
   const first = reader.u8();
   if (first < 251) return first;
   if (first === 0xfc) return reader.u16le();
@@ -103,35 +112,42 @@ function readName(reader: ByteReader): string {
 }
 
 /** Reads the optional metadata into `columns` and returns the primary key. Unknown fields are skipped. */
-function readOptional(reader: ByteReader, columns: readonly RawColumn[]): readonly PrimaryKeyPart[] {
+function readOptionalMetadata(reader: ByteReader, columns: readonly RawColumn[]): readonly PrimaryKeyPart[] {
   const primaryKey: PrimaryKeyPart[] = [];
   const numbers = columns.filter(isNumeric);
   const texts = columns.filter(isText);
-  const lists = columns.filter(hasMembers);
+  const lists = columns.filter(isEnumOrSet);
   while (!reader.atEnd) {
     const code = reader.u8();
-    const value = new ByteReader(reader.bytes(readPacked(reader)));
-    if (code === METADATA.signedness)
+    const value = new ByteReader(reader.bytes(readPackedInteger(reader)));
+    if (code === METADATA_FIELD_TYPE.signedness)
       readBits(value, numbers, (column, bit) => Object.assign(column, { unsigned: bit }));
-    if (code === METADATA.defaultCharset || code === METADATA.enumAndSetDefaultCharset)
-      readDefaultCharset(value, code === METADATA.defaultCharset ? texts : lists);
-    if (code === METADATA.columnCharset || code === METADATA.enumAndSetColumnCharset) {
-      for (const column of code === METADATA.columnCharset ? texts : lists)
-        column.collation = collations.get(readPacked(value));
+    if (code === METADATA_FIELD_TYPE.defaultCharset || code === METADATA_FIELD_TYPE.enumAndSetDefaultCharset)
+      readDefaultCharset(value, code === METADATA_FIELD_TYPE.defaultCharset ? texts : lists);
+    if (code === METADATA_FIELD_TYPE.columnCharset || code === METADATA_FIELD_TYPE.enumAndSetColumnCharset) {
+      for (const column of code === METADATA_FIELD_TYPE.columnCharset ? texts : lists)
+        column.collation = collations.get(readPackedInteger(value));
     }
-    if (code === METADATA.columnName) for (const column of columns) column.name = value.utf8(readPacked(value));
-    if (code === METADATA.setValues) for (const column of columns.filter(isSet)) column.elements = readMembers(value);
-    if (code === METADATA.enumValues) for (const column of columns.filter(isEnum)) column.elements = readMembers(value);
-    if (code === METADATA.geometryType) {
-      for (const column of columns.filter(({ type }) => type === FIELD.geometry)) column.shape = readPacked(value);
+    if (code === METADATA_FIELD_TYPE.columnName)
+      for (const column of columns) column.name = value.utf8(readPackedInteger(value));
+    if (code === METADATA_FIELD_TYPE.setValues)
+      for (const column of columns.filter(isSet)) column.elements = readMembers(value);
+    if (code === METADATA_FIELD_TYPE.enumValues)
+      for (const column of columns.filter(isEnum)) column.elements = readMembers(value);
+    if (code === METADATA_FIELD_TYPE.geometryType) {
+      for (const column of columns.filter(({ type }) => type === MYSQL_TYPE.geometry))
+        column.shape = readPackedInteger(value);
     }
-    while ((code === METADATA.simplePrimaryKey || code === METADATA.primaryKeyWithPrefix) && !value.atEnd) {
+    while (
+      (code === METADATA_FIELD_TYPE.simplePrimaryKey || code === METADATA_FIELD_TYPE.primaryKeyWithPrefix) &&
+      !value.atEnd
+    ) {
       primaryKey.push({
-        column: readPacked(value),
-        prefix: code === METADATA.primaryKeyWithPrefix ? readPacked(value) : 0,
+        column: readPackedInteger(value),
+        prefix: code === METADATA_FIELD_TYPE.primaryKeyWithPrefix ? readPackedInteger(value) : 0,
       });
     }
-    if (code === METADATA.visibility)
+    if (code === METADATA_FIELD_TYPE.visibility)
       readBits(value, columns, (column, bit) => Object.assign(column, { isVisible: bit }));
   }
   return primaryKey;
@@ -150,21 +166,21 @@ function readBits(
 }
 
 function readDefaultCharset(value: ByteReader, columns: readonly RawColumn[]): void {
-  const common = collations.get(readPacked(value));
+  const common = collations.get(readPackedInteger(value));
   for (const column of columns) column.collation = common;
   while (!value.atEnd) {
-    const column = columns[readPacked(value)];
-    const collation = collations.get(readPacked(value));
+    const column = columns[readPackedInteger(value)];
+    const collation = collations.get(readPackedInteger(value));
     if (column !== undefined) column.collation = collation;
   }
 }
 
 function readMembers(value: ByteReader): readonly Uint8Array[] {
-  return Array.from({ length: readPacked(value) }, () => value.bytes(readPacked(value)));
+  return Array.from({ length: readPackedInteger(value) }, () => value.bytes(readPackedInteger(value)));
 }
 
 function eventColumn(column: RawColumn, i: number): EventColumn {
-  const declaredType = column.type === FIELD.geometry ? GEOMETRY_TYPES[column.shape] : undefined;
+  const declaredType = column.type === MYSQL_TYPE.geometry ? GEOMETRY_TYPES[column.shape] : undefined;
   const type = { ...fieldType(column), nullable: column.nullable };
   return {
     name: column.name ?? `@${i + 1}`,
@@ -180,37 +196,37 @@ function fieldType(column: RawColumn): FieldType {
   const { type, unsigned, metadata } = column;
   const [first = 0, second = 0] = metadata;
   switch (type) {
-    case FIELD.tiny:
+    case MYSQL_TYPE.tiny:
       return fieldTypes.tinyint({ unsigned });
-    case FIELD.short:
+    case MYSQL_TYPE.short:
       return fieldTypes.smallint({ unsigned });
-    case FIELD.int24:
+    case MYSQL_TYPE.int24:
       return fieldTypes.mediumint({ unsigned });
-    case FIELD.long:
+    case MYSQL_TYPE.long:
       return fieldTypes.int({ unsigned });
-    case FIELD.longLong:
+    case MYSQL_TYPE.longLong:
       return fieldTypes.bigint({ unsigned });
-    case FIELD.float:
+    case MYSQL_TYPE.float:
       return fieldTypes.float({ unsigned });
-    case FIELD.double:
+    case MYSQL_TYPE.double:
       return fieldTypes.double({ unsigned });
-    case FIELD.decimal:
+    case MYSQL_TYPE.decimal:
       return fieldTypes.decimal(first, second, { unsigned });
-    case FIELD.bit:
+    case MYSQL_TYPE.bit:
       return fieldTypes.bit(second * 8 + first);
-    case FIELD.year:
+    case MYSQL_TYPE.year:
       return fieldTypes.year();
-    case FIELD.date:
+    case MYSQL_TYPE.date:
       return fieldTypes.date();
-    case FIELD.datetime:
+    case MYSQL_TYPE.datetime:
       return fieldTypes.datetime(first);
-    case FIELD.timestamp:
+    case MYSQL_TYPE.timestamp:
       return fieldTypes.timestamp(first);
-    case FIELD.time:
+    case MYSQL_TYPE.time:
       return fieldTypes.time(first);
-    case FIELD.json:
+    case MYSQL_TYPE.json:
       return fieldTypes.json();
-    case FIELD.geometry:
+    case MYSQL_TYPE.geometry:
       return fieldTypes.longblob();
     default:
       return textType(column);
@@ -219,19 +235,19 @@ function fieldType(column: RawColumn): FieldType {
 
 function textType(column: RawColumn): FieldType {
   const { type, metadata } = column;
-  const collation = column.collation ?? (hasMembers(column) ? defaultCollation : binaryCollation);
+  const collation = column.collation ?? (isEnumOrSet(column) ? defaultCollation : binaryCollation);
   const [first = 0, second = 0] = metadata;
-  if (hasMembers(column)) {
+  if (isEnumOrSet(column)) {
     const { charset } = fieldTypes.char(1, collation);
     const elements = column.elements.map((element) => charset.decode(element) ?? '');
     return isEnum(column) ? fieldTypes.enum(elements, collation) : fieldTypes.set(elements, collation);
   }
   const characters = (maxBytes: number): number => maxBytes / fieldTypes.char(1, collation).charset.maxBytes;
-  if (type === FIELD.varchar) return fieldTypes.varchar(characters(first + second * 256), collation);
-  if (type === FIELD.string) {
-    return fieldTypes.char(characters(second + (((first ^ FIELD.string) & 0x30) << 4)), collation);
+  if (type === MYSQL_TYPE.varchar) return fieldTypes.varchar(characters(first + second * 256), collation);
+  if (type === MYSQL_TYPE.string) {
+    return fieldTypes.char(characters(second + (((first ^ MYSQL_TYPE.string) & 0x30) << 4)), collation);
   }
-  if (type !== FIELD.blob) throw new DamagedLog(`unknown column type ${type}`);
+  if (type !== MYSQL_TYPE.blob) throw new DamagedLog(`unknown column type ${type}`);
   const make = [fieldTypes.tinytext, fieldTypes.text, fieldTypes.mediumtext, fieldTypes.longtext][first - 1];
   if (make === undefined) throw new DamagedLog(`invalid BLOB length size ${first}`);
   return make(collation);

@@ -7,11 +7,11 @@ import { assert, ByteReader } from '../../base/index.ts';
 import { gtidTagBytes, readGtidTag } from '../../engine/index.ts';
 import { CHECKSUM_BYTES, HEADER_BYTES } from './event-types.ts';
 import type { GtidEvent } from './events.ts';
-import type { ReadGtid } from './statement-reader.ts';
+import type { ParsedGtidEvent } from './statement-reader.ts';
 
 const VERSION = 1;
 const UUID_BYTES = 16;
-const FIELD = {
+const GTID_FIELD_ID = {
   flags: 0,
   uuid: 1,
   number: 2,
@@ -24,7 +24,7 @@ const FIELD = {
 } as const;
 
 /** The number of low one bits in the first byte is the number of bytes that follow it. */
-function unsigned(given: number | bigint): readonly number[] {
+function encodeUnsignedVarint(given: number | bigint): readonly number[] {
   const value = BigInt(given);
   const size = Math.min(9, Math.ceil(value.toString(2).length / 7));
   const encoded = (value << BigInt(Math.min(size, 8))) | BigInt(2 ** (size - 1) - 1);
@@ -32,8 +32,8 @@ function unsigned(given: number | bigint): readonly number[] {
 }
 
 /** The lowest bit is the sign. No field of this event is negative. */
-function signed(value: number | bigint): readonly number[] {
-  return unsigned(BigInt(value) << 1n);
+function encodeSignedVarint(value: number | bigint): readonly number[] {
+  return encodeUnsignedVarint(BigInt(value) << 1n);
 }
 
 function readUnsigned(reader: ByteReader): bigint {
@@ -47,17 +47,23 @@ function readUnsigned(reader: ByteReader): bigint {
 export function taggedGtidBody(event: GtidEvent): Uint8Array {
   const encode = (size: number): readonly number[] => {
     const fields = [
-      [FIELD.flags, unsigned(Number(event.mayHoldStatements))],
-      [FIELD.uuid, [...event.source].flatMap(unsigned)],
-      [FIELD.number, signed(event.number)],
-      [FIELD.tag, gtidTagBytes(event.tag ?? '')],
-      [FIELD.lastCommitted, signed(event.lastCommitted)],
-      [FIELD.sequenceNumber, signed(event.sequenceNumber)],
-      [FIELD.commitTime, unsigned(event.committedMicros)],
-      [FIELD.transactionLength, unsigned(HEADER_BYTES + size + CHECKSUM_BYTES + event.followingBytes)],
-      [FIELD.serverVersion, unsigned(event.serverVersion)],
+      [GTID_FIELD_ID.flags, encodeUnsignedVarint(Number(event.mayHoldStatements))],
+      [GTID_FIELD_ID.uuid, [...event.source].flatMap(encodeUnsignedVarint)],
+      [GTID_FIELD_ID.number, encodeSignedVarint(event.number)],
+      [GTID_FIELD_ID.tag, gtidTagBytes(event.tag ?? '')],
+      [GTID_FIELD_ID.lastCommitted, encodeSignedVarint(event.lastCommitted)],
+      [GTID_FIELD_ID.sequenceNumber, encodeSignedVarint(event.sequenceNumber)],
+      [GTID_FIELD_ID.commitTime, encodeUnsignedVarint(event.committedMicros)],
+      [
+        GTID_FIELD_ID.transactionLength,
+        encodeUnsignedVarint(HEADER_BYTES + size + CHECKSUM_BYTES + event.followingBytes),
+      ],
+      [GTID_FIELD_ID.serverVersion, encodeUnsignedVarint(event.serverVersion)],
     ] as const;
-    return [...[VERSION, size, 0].flatMap(unsigned), ...fields.flatMap(([id, bytes]) => [...unsigned(id), ...bytes])];
+    return [
+      ...[VERSION, size, 0].flatMap(encodeUnsignedVarint),
+      ...fields.flatMap(([id, bytes]) => [...encodeUnsignedVarint(id), ...bytes]),
+    ];
   };
   // Two of the integers depend on the size of the body. It only grows from one attempt to the next, by at most their lengths.
   for (let size = 0; ; ) {
@@ -68,7 +74,7 @@ export function taggedGtidBody(event: GtidEvent): Uint8Array {
 }
 
 /** Throws AssertionError for a damaged event. The optional fields after the server version are not needed. */
-export function readTaggedGtid(body: Uint8Array): ReadGtid {
+export function readTaggedGtid(body: Uint8Array): ParsedGtidEvent {
   const reader = new ByteReader(body);
   const integer = (): number => Number(readUnsigned(reader));
   const field = <T>(id: number, read: () => T): T => {
@@ -81,14 +87,14 @@ export function readTaggedGtid(body: Uint8Array): ReadGtid {
   const [version, _size, _lastRequired] = [integer(), integer(), integer()];
   assert(version === VERSION, 'a tagged GTID event has a known version');
   return {
-    mayHoldStatements: (field(FIELD.flags, integer) & 1) === 1,
-    source: field(FIELD.uuid, () => Uint8Array.from({ length: UUID_BYTES }, integer)),
-    number: field(FIELD.number, () => readUnsigned(reader)) >> 1n,
-    tag: field(FIELD.tag, () => readGtidTag(reader)),
-    lastCommitted: field(FIELD.lastCommitted, integer) / 2,
-    sequenceNumber: field(FIELD.sequenceNumber, integer) / 2,
-    committedMicros: field(FIELD.commitTime, integer),
-    transactionBytes: field(FIELD.transactionLength, integer),
-    serverVersion: field(FIELD.serverVersion, integer),
+    mayHoldStatements: (field(GTID_FIELD_ID.flags, integer) & 1) === 1,
+    source: field(GTID_FIELD_ID.uuid, () => Uint8Array.from({ length: UUID_BYTES }, integer)),
+    number: field(GTID_FIELD_ID.number, () => readUnsigned(reader)) >> 1n,
+    tag: field(GTID_FIELD_ID.tag, () => readGtidTag(reader)),
+    lastCommitted: field(GTID_FIELD_ID.lastCommitted, integer) / 2,
+    sequenceNumber: field(GTID_FIELD_ID.sequenceNumber, integer) / 2,
+    committedMicros: field(GTID_FIELD_ID.commitTime, integer),
+    transactionBytes: field(GTID_FIELD_ID.transactionLength, integer),
+    serverVersion: field(GTID_FIELD_ID.serverVersion, integer),
   };
 }

@@ -149,7 +149,7 @@ function readBigEndian(reader: ByteReader, size: number): number {
 
 function readDateTime(reader: ByteReader, scale: number): DateTime {
   const packed = readBigEndian(reader, 5) - DATETIME_OFFSET;
-  const micros = clockMicros(packed % 0x2_0000) + readFraction(reader, scale);
+  const micros = packedTimeToMicros(packed % 0x2_0000) + readFraction(reader, scale);
   return new DateTime(Math.floor(packed / 0x2_0000), micros);
 }
 
@@ -168,11 +168,11 @@ function readTime(reader: ByteReader, scale: number): number {
     packed = whole * TWO_24 + fraction * (size === 2 ? 100 : 10_000);
   }
   const magnitude = Math.abs(packed);
-  const micros = clockMicros(Math.floor(magnitude / TWO_24)) + (magnitude % TWO_24);
+  const micros = packedTimeToMicros(Math.floor(magnitude / TWO_24)) + (magnitude % TWO_24);
   return packed < 0 ? -micros : micros;
 }
 
-function clockMicros(clock: number): number {
+function packedTimeToMicros(clock: number): number {
   return ((clock >>> 12) * 3600 + ((clock >>> 6) & 63) * 60 + (clock & 63)) * MICROS_PER_SECOND;
 }
 

@@ -4,7 +4,7 @@
  */
 
 import type { Key, Ts, ValueOrPromise } from '../../base/index.ts';
-import type { BinlogNote } from '../../sql/index.ts';
+import type { BinlogMetadataRecord } from '../../sql/index.ts';
 
 /**
  * One change of a key. A row that was changed several times has one entry per change, each with its own previous value.
@@ -21,13 +21,13 @@ export interface KeyChange {
 /**
  * A note, which is a binlog metadata record that the transaction wrote. It precedes the changes with the same order.
  */
-export interface PlacedBinlogNote {
+export interface OrderedMetadataRecord {
   readonly kind: 'note';
   readonly order: number;
-  readonly note: Exclude<BinlogNote, { readonly kind: 'image' }>;
+  readonly note: Exclude<BinlogMetadataRecord, { readonly kind: 'image' }>;
 }
 
-export type TransactionItem = KeyChange | PlacedBinlogNote;
+export type TransactionItem = KeyChange | OrderedMetadataRecord;
 
 export interface CommittedTransaction {
   readonly startTs: Ts;

@@ -7,7 +7,7 @@ import type { Key, Ts } from '../../base/index.ts';
 import { placeOfBinlogNote } from '../../sql/index.ts';
 import { type CommittedChange, decodeOrderRecord, isOrderRecord, orderRecordContents } from '../../tikv-lite/index.ts';
 
-export interface GatheredChange {
+export interface BufferedChange {
   readonly commitTs: Ts;
   readonly startTs: Ts;
   readonly order: number;
@@ -20,14 +20,14 @@ export interface GatheredChange {
 }
 
 /** Returns undefined for the cleanup of an order record. */
-export function gathered({
+export function toBufferedChange({
   commitTs,
   startTs,
   order,
   key,
   value,
   oldValue,
-}: CommittedChange): GatheredChange | undefined {
+}: CommittedChange): BufferedChange | undefined {
   if (isOrderRecord(key)) {
     const contents = orderRecordContents(key, value);
     const [first] = contents === undefined ? [] : decodeOrderRecord(contents);
@@ -49,68 +49,68 @@ export function gathered({
 }
 
 /** Compares two transactions by commit timestamp and then by start timestamp. */
-export function compareTransactions(left: TransactionName, right: TransactionName): number {
+export function compareTransactions(left: TransactionTimestamps, right: TransactionTimestamps): number {
   if (left.commitTs !== right.commitTs) return left.commitTs < right.commitTs ? -1 : 1;
   if (left.startTs === right.startTs) return 0;
   return left.startTs < right.startTs ? -1 : 1;
 }
 
-export interface TransactionName {
+export interface TransactionTimestamps {
   readonly commitTs: Ts;
   readonly startTs: Ts;
 }
 
 /** Compares two changes of one transaction. A note or an order record sorts before the changes that it describes. */
-export function compareInTransaction(left: GatheredChange, right: GatheredChange): number {
+export function compareInTransaction(left: BufferedChange, right: BufferedChange): number {
   if (left.order !== right.order) return left.order - right.order;
   if (left.isNote !== right.isNote) return left.isNote ? -1 : 1;
   if (left.key === right.key) return Number(right.isOrderRecord) - Number(left.isOrderRecord);
   return left.key < right.key ? -1 : 1;
 }
 
-export function compareChanges(left: GatheredChange, right: GatheredChange): number {
+export function compareChanges(left: BufferedChange, right: BufferedChange): number {
   return compareTransactions(left, right) || compareInTransaction(left, right);
 }
 
-const HEADER = 33;
+const HEADER_BYTES = 33;
 const HAS_VALUE = 1;
 const HAS_OLD_VALUE = 2;
-const IS_NOTE = 4;
-const IS_ORDER_RECORD = 8;
+const IS_METADATA_RECORD = 4;
+const IS_WRITE_ORDER_RECORD = 8;
 
 /** commit_ts(8) start_ts(8) order(8) flags(1) key length(4) value length(4) key value old value */
-export function encodeGathered(change: GatheredChange): Buffer {
+export function encodeBufferedChange(change: BufferedChange): Buffer {
   const { key, value, oldValue } = change;
-  const bytes = Buffer.allocUnsafeSlow(HEADER + key.length + (value?.length ?? 0) + (oldValue?.length ?? 0));
+  const bytes = Buffer.allocUnsafeSlow(HEADER_BYTES + key.length + (value?.length ?? 0) + (oldValue?.length ?? 0));
   bytes.writeBigUInt64BE(change.commitTs, 0);
   bytes.writeBigUInt64BE(change.startTs, 8);
   bytes.writeDoubleBE(change.order, 16);
   bytes[24] =
     (value === undefined ? 0 : HAS_VALUE) |
     (oldValue === undefined ? 0 : HAS_OLD_VALUE) |
-    (change.isNote ? IS_NOTE : 0) |
-    (change.isOrderRecord ? IS_ORDER_RECORD : 0);
+    (change.isNote ? IS_METADATA_RECORD : 0) |
+    (change.isOrderRecord ? IS_WRITE_ORDER_RECORD : 0);
   bytes.writeUInt32BE(key.length, 25);
   bytes.writeUInt32BE(value?.length ?? 0, 29);
-  let at = HEADER + bytes.write(key, HEADER, 'latin1');
+  let at = HEADER_BYTES + bytes.write(key, HEADER_BYTES, 'latin1');
   if (value !== undefined) bytes.set(value, at);
   at += value?.length ?? 0;
   if (oldValue !== undefined) bytes.set(oldValue, at);
   return bytes;
 }
 
-export function decodeGathered(record: Uint8Array): GatheredChange {
+export function decodeBufferedChange(record: Uint8Array): BufferedChange {
   const bytes = Buffer.from(record.buffer, record.byteOffset, record.byteLength);
   const flags = bytes[24]!;
-  const keyEnd = HEADER + bytes.readUInt32BE(25);
+  const keyEnd = HEADER_BYTES + bytes.readUInt32BE(25);
   const valueEnd = keyEnd + bytes.readUInt32BE(29);
   return {
     commitTs: bytes.readBigUInt64BE(0) as Ts,
     startTs: bytes.readBigUInt64BE(8) as Ts,
     order: bytes.readDoubleBE(16),
-    isNote: (flags & IS_NOTE) !== 0,
-    isOrderRecord: (flags & IS_ORDER_RECORD) !== 0,
-    key: bytes.toString('latin1', HEADER, keyEnd) as Key,
+    isNote: (flags & IS_METADATA_RECORD) !== 0,
+    isOrderRecord: (flags & IS_WRITE_ORDER_RECORD) !== 0,
+    key: bytes.toString('latin1', HEADER_BYTES, keyEnd) as Key,
     value: flags & HAS_VALUE ? bytes.subarray(keyEnd, valueEnd) : undefined,
     oldValue: flags & HAS_OLD_VALUE ? bytes.subarray(valueEnd) : undefined,
   };

@@ -3,18 +3,18 @@
 import { type Key, type RecordOrder, SortedRuns, type TemporaryFiles, type ValueOrPromise } from '../../base/index.ts';
 import type { CommittedTransaction, TransactionItem } from './committed-transaction.ts';
 import {
+  type BufferedChange,
   compareInTransaction,
-  decodeGathered,
-  encodeGathered,
-  type GatheredChange,
-  type TransactionName,
+  decodeBufferedChange,
+  encodeBufferedChange,
+  type TransactionTimestamps,
 } from './gathered-change.ts';
-import { type DecodedChange, decodeChange, isOriginal, itemOf } from './images.ts';
+import { type DecodedChange, decodeChange, isPreTransactionImage, toTransactionItem } from './images.ts';
 
 const ITEMS_PER_PAGE = 1024;
 
 /** Returns the next change of a transaction, or undefined at the end. */
-export type ChangeSource = () => ValueOrPromise<GatheredChange | undefined>;
+export type ChangeSource = () => ValueOrPromise<BufferedChange | undefined>;
 
 /** The result of an external sort. `close` deletes its files. */
 export interface SortedChanges {
@@ -23,13 +23,13 @@ export interface SortedChanges {
 }
 
 /** `source` must return the changes in order, each with its previous value. */
-export function largeTransaction(name: TransactionName, { source, close }: SortedChanges): CommittedTransaction {
+export function largeTransaction(name: TransactionTimestamps, { source, close }: SortedChanges): CommittedTransaction {
   const next = async (): Promise<readonly TransactionItem[]> => {
     const items: TransactionItem[] = [];
     while (items.length < ITEMS_PER_PAGE) {
       const change = await source();
       if (change === undefined) break;
-      const item = itemOf(decodeChange(change), undefined);
+      const item = toTransactionItem(decodeChange(change), undefined);
       if (item !== undefined) items.push(item);
     }
     return items;
@@ -38,21 +38,21 @@ export function largeTransaction(name: TransactionName, { source, close }: Sorte
 }
 
 /** Orders by key. The final change of a key comes first, because it carries the value from before the transaction. */
-const byKey: RecordOrder<GatheredChange> = {
+const byKey: RecordOrder<BufferedChange> = {
   compare(left, right) {
     const [one, other] = [decodeChange(left), decodeChange(right)];
     if (one.subject !== other.subject) return one.subject < other.subject ? -1 : 1;
     if (left.isNote !== right.isNote) return left.isNote ? 1 : -1;
     return left.order - right.order;
   },
-  encode: encodeGathered,
-  decode: decodeGathered,
+  encode: encodeBufferedChange,
+  decode: decodeBufferedChange,
 };
 
-const byOrder: RecordOrder<GatheredChange> = {
+const byWriteOrder: RecordOrder<BufferedChange> = {
   compare: compareInTransaction,
-  encode: encodeGathered,
-  decode: decodeGathered,
+  encode: encodeBufferedChange,
+  decode: decodeBufferedChange,
 };
 
 /**
@@ -70,7 +70,7 @@ export async function expandLargeTransaction(
 }
 
 /** Gives changes that are sorted by key their previous values. */
-async function* withPreviousValues(changes: AsyncIterable<GatheredChange>): AsyncGenerator<GatheredChange> {
+async function* withPreviousValues(changes: AsyncIterable<BufferedChange>): AsyncGenerator<BufferedChange> {
   let chain: KeyHistory | undefined;
   for await (const change of changes) {
     const reading = decodeChange(change);
@@ -86,11 +86,11 @@ async function* withPreviousValues(changes: AsyncIterable<GatheredChange>): Asyn
 }
 
 export async function sortInStatementOrder(
-  unsorted: AsyncIterable<GatheredChange>,
+  unsorted: AsyncIterable<BufferedChange>,
   files: TemporaryFiles,
   pieceBytes: number,
 ): Promise<SortedChanges> {
-  const sorted = new ChangeSorter(files, byOrder, pieceBytes);
+  const sorted = new ChangeSorter(files, byWriteOrder, pieceBytes);
   for await (const change of unsorted) await sorted.add(change);
   const changes = sorted.read();
   return {
@@ -102,57 +102,57 @@ export async function sortInStatementOrder(
 /** The successive values of one key. Its final change is read first and emitted last. */
 class KeyHistory {
   readonly key: Key;
-  readonly #final: GatheredChange | undefined;
-  #state: Uint8Array | undefined;
+  readonly #finalChange: BufferedChange | undefined;
+  #currentValue: Uint8Array | undefined;
 
   constructor({ change, subject }: DecodedChange) {
     this.key = subject;
-    this.#final = change.isNote ? undefined : change;
-    this.#state = this.#final?.oldValue;
+    this.#finalChange = change.isNote ? undefined : change;
+    this.#currentValue = this.#finalChange?.oldValue;
   }
 
   /**
    * Converts an image note to the change that it represents, and returns other notes unchanged. Returns undefined for
    * an original value.
    */
-  follow({ change, note }: DecodedChange): GatheredChange | undefined {
+  follow({ change, note }: DecodedChange): BufferedChange | undefined {
     if (note?.kind !== 'image') return change;
     const { value } = note;
-    if (isOriginal(change)) {
-      this.#state = value;
+    if (isPreTransactionImage(change)) {
+      this.#currentValue = value;
       return undefined;
     }
-    const unfolded = { ...change, isNote: false, key: this.key, value, oldValue: this.#state };
-    this.#state = value;
+    const unfolded = { ...change, isNote: false, key: this.key, value, oldValue: this.#currentValue };
+    this.#currentValue = value;
     return unfolded;
   }
 
-  end(): readonly GatheredChange[] {
-    return this.#final === undefined ? [] : [{ ...this.#final, oldValue: this.#state }];
+  end(): readonly BufferedChange[] {
+    return this.#finalChange === undefined ? [] : [{ ...this.#finalChange, oldValue: this.#currentValue }];
   }
 }
 
 /** An external sort that keeps at most `pieceBytes` of changes in memory. */
 class ChangeSorter {
-  readonly #runs: SortedRuns<GatheredChange>;
-  readonly #order: RecordOrder<GatheredChange>;
+  readonly #runs: SortedRuns<BufferedChange>;
+  readonly #order: RecordOrder<BufferedChange>;
   readonly #batchBytes: number;
-  #batch: GatheredChange[] = [];
+  #batch: BufferedChange[] = [];
   #bytes = 0;
 
-  constructor(files: TemporaryFiles, order: RecordOrder<GatheredChange>, pieceBytes: number) {
+  constructor(files: TemporaryFiles, order: RecordOrder<BufferedChange>, pieceBytes: number) {
     this.#runs = new SortedRuns(files, order);
     this.#order = order;
     this.#batchBytes = pieceBytes;
   }
 
-  add(change: GatheredChange): Promise<void> | undefined {
+  add(change: BufferedChange): Promise<void> | undefined {
     this.#batch.push(change);
     this.#bytes += sizeOf(change);
     return this.#bytes < this.#batchBytes ? undefined : this.#spillBatch();
   }
 
-  async *read(): AsyncGenerator<GatheredChange, void> {
+  async *read(): AsyncGenerator<BufferedChange, void> {
     try {
       await this.#spillBatch();
       for (let { head } = this.#runs; head !== undefined; { head } = this.#runs) {
@@ -173,6 +173,6 @@ class ChangeSorter {
 }
 
 /** Returns the approximate memory size of a change. */
-export function sizeOf({ key, value, oldValue }: GatheredChange): number {
+export function sizeOf({ key, value, oldValue }: BufferedChange): number {
   return 160 + key.length + (value?.length ?? 0) + (oldValue?.length ?? 0);
 }

@@ -8,25 +8,25 @@
 
 import type { Key, TemporaryFiles } from '../../base/index.ts';
 import { decodeOrderRecord } from '../../tikv-lite/index.ts';
-import { compareInTransaction, type GatheredChange } from './gathered-change.ts';
+import { type BufferedChange, compareInTransaction } from './gathered-change.ts';
 import { type ChangeSource, type SortedChanges, sortInStatementOrder } from './large-transaction.ts';
 
-class RecordedOrder {
-  #orders: ReadonlyMap<Key, number> = new Map();
+class RecordedWriteOrder {
+  #writeOrderByKey: ReadonlyMap<Key, number> = new Map();
 
   /** Takes the changes in sorted order, and returns each with its statement order. Returns undefined for a record. */
-  apply(change: GatheredChange): GatheredChange | undefined {
+  apply(change: BufferedChange): BufferedChange | undefined {
     if (change.isOrderRecord) {
-      this.#orders = new Map(decodeOrderRecord(change.value as Uint8Array));
+      this.#writeOrderByKey = new Map(decodeOrderRecord(change.value as Uint8Array));
       return undefined;
     }
-    const order = this.#orders.get(change.key);
+    const order = this.#writeOrderByKey.get(change.key);
     return order === undefined ? change : { ...change, order };
   }
 }
 
-export function inRecordedOrder(changes: readonly GatheredChange[]): GatheredChange[] {
-  const recorded = new RecordedOrder();
+export function inRecordedOrder(changes: readonly BufferedChange[]): BufferedChange[] {
+  const recorded = new RecordedWriteOrder();
   return changes.flatMap((change) => recorded.apply(change) ?? []).sort(compareInTransaction);
 }
 
@@ -36,11 +36,11 @@ export function inRecordedOrderOnDisk(
   files: TemporaryFiles,
   pieceBytes: number,
 ): Promise<SortedChanges> {
-  return sortInStatementOrder(withOrders(source), files, pieceBytes);
+  return sortInStatementOrder(withWriteOrder(source), files, pieceBytes);
 }
 
-async function* withOrders(source: ChangeSource): AsyncGenerator<GatheredChange> {
-  const recorded = new RecordedOrder();
+async function* withWriteOrder(source: ChangeSource): AsyncGenerator<BufferedChange> {
+  const recorded = new RecordedWriteOrder();
   for (let change = await source(); change !== undefined; change = await source()) {
     const ordered = recorded.apply(change);
     if (ordered !== undefined) yield ordered;

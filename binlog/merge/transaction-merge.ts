@@ -15,18 +15,18 @@ import {
   type Ts,
   type ValueOrPromise,
 } from '../../base/index.ts';
-import { isBinlogImage } from '../../sql/index.ts';
+import { isRowImageKey } from '../../sql/index.ts';
 import type { CommittedChange } from '../../tikv-lite/index.ts';
 import type { CommittedTransaction, TransactionItem } from './committed-transaction.ts';
 import {
+  type BufferedChange,
   compareChanges,
   compareInTransaction,
   compareTransactions,
-  decodeGathered,
-  encodeGathered,
-  type GatheredChange,
-  gathered,
-  type TransactionName,
+  decodeBufferedChange,
+  encodeBufferedChange,
+  type TransactionTimestamps,
+  toBufferedChange,
 } from './gathered-change.ts';
 import { expandChanges } from './images.ts';
 import { expandLargeTransaction, largeTransaction, type SortedChanges, sizeOf } from './large-transaction.ts';
@@ -39,8 +39,8 @@ export interface MergeOptions {
 }
 
 /** The changes of a transaction that are buffered in memory. */
-export interface PendingTransaction extends TransactionName {
-  readonly changes: GatheredChange[];
+export interface PendingTransaction extends TransactionTimestamps {
+  readonly changes: BufferedChange[];
   hasImages: boolean;
   hasOrderRecords: boolean;
 }
@@ -48,12 +48,12 @@ export interface PendingTransaction extends TransactionName {
 export class TransactionMerge {
   readonly #options: MergeOptions;
   readonly #queue = new Heap<PendingTransaction>((left, right) => compareTransactions(left, right) < 0);
-  readonly #open = new GcFriendlyMap<Ts, PendingTransaction>();
-  readonly #runs: SortedRuns<GatheredChange>;
+  readonly #pendingTransactions = new GcFriendlyMap<Ts, PendingTransaction>();
+  readonly #runs: SortedRuns<BufferedChange>;
   /** The spilled transactions that changed a row more than once. */
-  readonly #withImages = new Set<Ts>();
-  readonly #withOrderRecords = new Set<Ts>();
-  #bytes = 0;
+  readonly #transactionsWithRowImages = new Set<Ts>();
+  readonly #transactionsWithWriteOrder = new Set<Ts>();
+  #bufferedBytes = 0;
   #diskWork: Promise<void> = Promise.resolve();
   /** True while changes are being spilled and are readable neither in memory nor on disk. */
   #isSpilling = false;
@@ -62,23 +62,23 @@ export class TransactionMerge {
     this.#options = options;
     this.#runs = new SortedRuns(options.files, {
       compare: compareChanges,
-      encode: encodeGathered,
-      decode: decodeGathered,
+      encode: encodeBufferedChange,
+      decode: decodeBufferedChange,
     });
   }
 
   /** Buffers changes. If it returns a promise, a spill is running, and the caller must wait before adding more. */
   add(changes: readonly CommittedChange[]): ValueOrPromise<void> {
     for (const committed of changes) {
-      const change = gathered(committed);
+      const change = toBufferedChange(committed);
       if (change === undefined) continue;
       const transaction = this.#transactionOf(change);
       transaction.changes.push(change);
-      if (change.isNote && isBinlogImage(change.key)) transaction.hasImages = true;
+      if (change.isNote && isRowImageKey(change.key)) transaction.hasImages = true;
       if (change.isOrderRecord) transaction.hasOrderRecords = true;
-      this.#bytes += sizeOf(change);
+      this.#bufferedBytes += sizeOf(change);
     }
-    return this.#bytes > this.#options.maxBytes ? this.#spill() : undefined;
+    return this.#bufferedBytes > this.#options.maxBytes ? this.#spill() : undefined;
   }
 
   /**
@@ -86,23 +86,23 @@ export class TransactionMerge {
    * must have been added. The caller must read a transaction to its end before requesting the next.
    */
   next(ts: Ts): ValueOrPromise<CommittedTransaction | undefined> {
-    if (this.#isSpilling) return this.#onDisk(() => undefined).then(() => this.next(ts));
+    if (this.#isSpilling) return this.#enqueueDiskWork(() => undefined).then(() => this.next(ts));
     const { first } = this.#queue;
     const { head } = this.#runs;
     if (head !== undefined && (first === undefined || compareTransactions(head, first) <= 0))
-      return head.commitTs > ts ? undefined : this.#fromDisk(head);
+      return head.commitTs > ts ? undefined : this.#readSpilledTransaction(head);
     if (first === undefined || first.commitTs > ts) return undefined;
-    const changes = this.#takeFirst(first);
+    const changes = this.#dequeueFirstTransaction(first);
     return new SmallTransaction(first, first.hasOrderRecords ? inRecordedOrder(changes) : changes, first.hasImages);
   }
 
   close(): Promise<void> {
-    this.#open.clear();
-    return this.#onDisk(() => this.#runs.close());
+    this.#pendingTransactions.clear();
+    return this.#enqueueDiskWork(() => this.#runs.close());
   }
 
-  #transactionOf({ startTs, commitTs }: TransactionName): PendingTransaction {
-    const known = this.#open.get(startTs);
+  #transactionOf({ startTs, commitTs }: TransactionTimestamps): PendingTransaction {
+    const known = this.#pendingTransactions.get(startTs);
     if (known !== undefined) return known;
     const transaction: PendingTransaction = {
       startTs,
@@ -111,63 +111,63 @@ export class TransactionMerge {
       hasImages: false,
       hasOrderRecords: false,
     };
-    this.#open.set(startTs, transaction);
+    this.#pendingTransactions.set(startTs, transaction);
     this.#queue.add(transaction);
     return transaction;
   }
 
   /** Removes the first transaction from the queue and returns its changes in order. */
-  #takeFirst(transaction: PendingTransaction): GatheredChange[] {
+  #dequeueFirstTransaction(transaction: PendingTransaction): BufferedChange[] {
     this.#queue.shift();
-    this.#open.delete(transaction.startTs);
-    for (const change of transaction.changes) this.#bytes -= sizeOf(change);
+    this.#pendingTransactions.delete(transaction.startTs);
+    for (const change of transaction.changes) this.#bufferedBytes -= sizeOf(change);
     return transaction.changes.sort(compareInTransaction);
   }
 
   /** Like `takeFirst`, for changes that are about to be spilled. */
-  #takeForSpill(transaction: PendingTransaction): GatheredChange[] {
-    if (transaction.hasImages) this.#withImages.add(transaction.startTs);
-    if (transaction.hasOrderRecords) this.#withOrderRecords.add(transaction.startTs);
-    return this.#takeFirst(transaction);
+  #takeForSpill(transaction: PendingTransaction): BufferedChange[] {
+    if (transaction.hasImages) this.#transactionsWithRowImages.add(transaction.startTs);
+    if (transaction.hasOrderRecords) this.#transactionsWithWriteOrder.add(transaction.startTs);
+    return this.#dequeueFirstTransaction(transaction);
   }
 
   #spill(): Promise<void> {
-    const changes: GatheredChange[] = [];
+    const changes: BufferedChange[] = [];
     for (let { first } = this.#queue; first !== undefined; { first } = this.#queue) {
       for (const change of this.#takeForSpill(first)) changes.push(change);
     }
     this.#isSpilling = true;
-    return this.#onDisk(async () => {
+    return this.#enqueueDiskWork(async () => {
       await this.#runs.add(changes);
       this.#isSpilling = false;
     });
   }
 
   /** Serializes access to the spill files, because one transaction may be read while others are being spilled. */
-  #onDisk<R>(work: () => ValueOrPromise<R>): Promise<R> {
+  #enqueueDiskWork<R>(work: () => ValueOrPromise<R>): Promise<R> {
     const done = this.#diskWork.then(work);
     this.#diskWork = done.then(() => undefined, reportIfBug);
     return done;
   }
 
   /** Reads a transaction that is partly or wholly on disk. Any part still in memory is spilled first. */
-  async #fromDisk({ startTs, commitTs }: TransactionName): Promise<CommittedTransaction> {
+  async #readSpilledTransaction({ startTs, commitTs }: TransactionTimestamps): Promise<CommittedTransaction> {
     const { first: rest } = this.#queue;
     if (rest?.startTs === startTs) {
       const changes = this.#takeForSpill(rest);
-      await this.#onDisk(() => this.#runs.add(changes));
+      await this.#enqueueDiskWork(() => this.#runs.add(changes));
     }
-    const hasImages = this.#withImages.delete(startTs);
-    const hasOrderRecords = this.#withOrderRecords.delete(startTs);
-    const nextChange = (): Promise<GatheredChange | undefined> =>
-      this.#onDisk(async () => {
+    const hasImages = this.#transactionsWithRowImages.delete(startTs);
+    const hasOrderRecords = this.#transactionsWithWriteOrder.delete(startTs);
+    const nextChange = (): Promise<BufferedChange | undefined> =>
+      this.#enqueueDiskWork(async () => {
         const { head } = this.#runs;
         if (head?.startTs !== startTs) return undefined;
         await this.#runs.shift();
         return head;
       });
     const { files, maxBytes } = this.#options;
-    const known: GatheredChange[] = [];
+    const known: BufferedChange[] = [];
     let bytes = 0;
     for (let change = await nextChange(); change !== undefined; change = await nextChange()) {
       known.push(change);
@@ -184,31 +184,31 @@ export class TransactionMerge {
 }
 
 /** The number of changes converted per call, so that the caller can yield in between. */
-const PAGE = 1024;
+const ITEMS_PER_PAGE = 1024;
 
 class SmallTransaction implements CommittedTransaction {
   readonly startTs: Ts;
   readonly commitTs: Ts;
   /** The changes in statement order. */
-  #changes: readonly GatheredChange[];
-  readonly #hasImages: boolean;
-  #next = 0;
+  #changes: readonly BufferedChange[];
+  readonly #hasRowImages: boolean;
+  #nextIndex = 0;
 
-  constructor({ startTs, commitTs }: TransactionName, changes: readonly GatheredChange[], hasImages: boolean) {
+  constructor({ startTs, commitTs }: TransactionTimestamps, changes: readonly BufferedChange[], hasImages: boolean) {
     this.startTs = startTs;
     this.commitTs = commitTs;
     this.#changes = changes;
-    this.#hasImages = hasImages;
+    this.#hasRowImages = hasImages;
   }
 
   next(): readonly TransactionItem[] {
     const changes = this.#changes;
-    while (this.#next < changes.length) {
-      const first = this.#next;
+    while (this.#nextIndex < changes.length) {
+      const first = this.#nextIndex;
       // With images, later changes depend on earlier ones, so all are converted at once.
-      this.#next = this.#hasImages ? changes.length : first + PAGE;
-      const isWhole = first === 0 && this.#next >= changes.length;
-      const items = expandChanges(isWhole ? changes : changes.slice(first, this.#next), this.#hasImages);
+      this.#nextIndex = this.#hasRowImages ? changes.length : first + ITEMS_PER_PAGE;
+      const isWhole = first === 0 && this.#nextIndex >= changes.length;
+      const items = expandChanges(isWhole ? changes : changes.slice(first, this.#nextIndex), this.#hasRowImages);
       if (items.length > 0) return items;
     }
     return [];

@@ -8,23 +8,23 @@ import type { DumpRequest } from '../../sql/index.ts';
 import {
   CHECKSUM_BYTES,
   EVENT,
+  EVENT_TYPE_OFFSET,
   HEADER_BYTES,
   MAGIC,
   POSITION_AT,
   POSITION_WRAP,
-  TYPE_AT,
 } from '../format/event-types.ts';
 
-const ROTATE_NAME_AT = HEADER_BYTES + 8;
+const ROTATE_FILE_NAME_OFFSET = HEADER_BYTES + 8;
 
 export class DumpPosition {
   readonly #request: DumpRequest;
   #file = '';
   #position = 0;
-  #events = 0;
+  #eventCount = 0;
   /** True while a resumed dump is sending its initial events, which the client already has. */
-  #isRepeating = false;
-  #hasDescription = false;
+  #isResendingInitialEvents = false;
+  #hasFormatDescription = false;
 
   constructor(request: DumpRequest) {
     this.#request = request;
@@ -32,7 +32,7 @@ export class DumpPosition {
 
   /** The number of events received, including repeated ones. It shows whether a dump makes progress. */
   get events(): number {
-    return this.#events;
+    return this.#eventCount;
   }
 
   /**
@@ -40,7 +40,7 @@ export class DumpPosition {
    */
   next(purged: GtidSet): DumpRequest {
     const { gtids } = this.#request;
-    this.#isRepeating = this.#hasDescription && this.#position > MAGIC.length;
+    this.#isResendingInitialEvents = this.#hasFormatDescription && this.#position > MAGIC.length;
     const place = { file: this.#file, position: this.#position, gtids: gtids?.union(purged) };
     return { ...this.#request, ...place, checksum: this.#checksum };
   }
@@ -48,18 +48,18 @@ export class DumpPosition {
   /** A client that asked for NONE expects checksums once a format description has announced them. */
   get #checksum(): DumpRequest['checksum'] {
     const { checksum } = this.#request;
-    return checksum !== undefined && this.#hasDescription ? 'CRC32' : checksum;
+    return checksum !== undefined && this.#hasFormatDescription ? 'CRC32' : checksum;
   }
 
   /** Records an event as sent and returns true, unless the client already has it. */
   recordIfNew(event: Buffer): boolean {
-    this.#events++;
-    const type = event[TYPE_AT];
-    if (this.#isRepeating && (type === EVENT.rotate || type === EVENT.formatDescription)) {
-      this.#isRepeating = type === EVENT.rotate;
+    this.#eventCount++;
+    const type = event[EVENT_TYPE_OFFSET];
+    if (this.#isResendingInitialEvents && (type === EVENT.rotate || type === EVENT.formatDescription)) {
+      this.#isResendingInitialEvents = type === EVENT.rotate;
       return false;
     }
-    if (type === EVENT.formatDescription) this.#hasDescription = true;
+    if (type === EVENT.formatDescription) this.#hasFormatDescription = true;
     if (type === EVENT.rotate) this.#rotate(event);
     else this.#moveTo(event.readUInt32LE(POSITION_AT));
     return true;
@@ -67,7 +67,7 @@ export class DumpPosition {
 
   #rotate(event: Buffer): void {
     const hasChecksum = this.#checksum === 'CRC32';
-    this.#file = event.toString('latin1', ROTATE_NAME_AT, event.length - (hasChecksum ? CHECKSUM_BYTES : 0));
+    this.#file = event.toString('latin1', ROTATE_FILE_NAME_OFFSET, event.length - (hasChecksum ? CHECKSUM_BYTES : 0));
     this.#position = Number(event.readBigUInt64LE(HEADER_BYTES));
   }
 

@@ -3,10 +3,10 @@
 import type { Ts } from '../../base/index.ts';
 import { binlogpb, type GrpcServer, type MessageStream, RpcError } from '../../base/rpc/index.ts';
 import { GtidSet, SqlError } from '../../engine/index.ts';
-import type { BinaryLog, DumpClient, LogEventLine, LogStatus } from '../../sql/index.ts';
+import type { BinaryLog, DumpClient, LogStatus, ShowBinlogEventsRow } from '../../sql/index.ts';
 import type { BinlogNode } from '../binlog-node.ts';
 
-const LINES_PER_MESSAGE = 100;
+const LISTED_EVENTS_PER_MESSAGE = 100;
 const MESSAGE_BYTES = 256 * 1024;
 
 export function addBinlogService(server: GrpcServer, log: BinaryLog & Pick<BinlogNode, 'whyUnavailable'>): void {
@@ -39,8 +39,8 @@ export function addBinlogService(server: GrpcServer, log: BinaryLog & Pick<Binlo
     },
     showEvents: (stream, { file, position }) => {
       const from = { ...(file === '' ? {} : { file }), ...(position === 0n ? {} : { position: Number(position) }) };
-      const sent = ifAvailable(file, () => sendLines(log.events(from), stream));
-      finish(stream, sent);
+      const sent = ifAvailable(file, () => sendEventListing(log.events(from), stream));
+      endStreamAfter(stream, sent);
     },
     dump: (stream, request) => {
       const { file, position, hasGtids, gtids, waits, checksum, heartbeatMs } = request;
@@ -58,7 +58,7 @@ export function addBinlogService(server: GrpcServer, log: BinaryLog & Pick<Binlo
           client,
         ),
       );
-      finish(
+      endStreamAfter(
         stream,
         dump.then(() => client.pass()),
       );
@@ -87,7 +87,7 @@ function asStatus({ errno, sqlState, message }: SqlError): RpcError {
   return new RpcError('failed-precondition', `${errno} ${sqlState} ${message}`);
 }
 
-function finish(stream: MessageStream<never, never>, work: Promise<void>): void {
+function endStreamAfter(stream: MessageStream<never, never>, work: Promise<void>): void {
   work.then(
     () => stream.end(),
     (error: unknown) => {
@@ -97,8 +97,8 @@ function finish(stream: MessageStream<never, never>, work: Promise<void>): void 
   );
 }
 
-async function sendLines(
-  lines: AsyncIterable<LogEventLine>,
+async function sendEventListing(
+  lines: AsyncIterable<ShowBinlogEventsRow>,
   stream: MessageStream<never, binlogpb.EventLines>,
 ): Promise<void> {
   const flow = new FlowControl(stream);
@@ -106,7 +106,7 @@ async function sendLines(
   for await (const line of lines) {
     if (flow.isOver) return;
     waiting.push({ ...line, position: BigInt(line.position), end: BigInt(line.end) });
-    if (waiting.length >= LINES_PER_MESSAGE) await flow.send({ lines: waiting.splice(0) });
+    if (waiting.length >= LISTED_EVENTS_PER_MESSAGE) await flow.send({ lines: waiting.splice(0) });
   }
   await flow.send({ lines: waiting });
 }
@@ -114,7 +114,7 @@ async function sendLines(
 /** Wraps a gRPC stream with backpressure. */
 class FlowControl<Message> {
   readonly #stream: MessageStream<never, Message>;
-  readonly #ended: (() => void)[] = [];
+  readonly #endListeners: (() => void)[] = [];
   #resume: (() => void) | undefined;
   isOver = false;
 
@@ -124,13 +124,13 @@ class FlowControl<Message> {
     stream.onClose(() => {
       this.isOver = true;
       this.#resume?.();
-      for (const ended of this.#ended) ended();
+      for (const ended of this.#endListeners) ended();
     });
   }
 
   onEnd(ended: () => void): void {
     if (this.isOver) ended();
-    else this.#ended.push(ended);
+    else this.#endListeners.push(ended);
   }
 
   /** Sends a message. Returns a promise to wait for if the receiver is lagging. */

@@ -12,11 +12,11 @@ import {
   NEWEST_FEATURE_VERSION,
   prefixRange,
 } from '../../base/index.ts';
-import { CHANNEL_FORMAT, EVENT_FORMAT } from '../../sql/index.ts';
+import { CHANNEL_FORMAT, NEWEST_EVENT_FORMAT } from '../../sql/index.ts';
 import type { Storage } from '../../tikv-lite/index.ts';
 
 const PREFIX = 'mshoal:binlog:node:';
-const NODES: KeyRange = prefixRange(keyOf(PREFIX));
+const NODE_KEY_RANGE: KeyRange = prefixRange(keyOf(PREFIX));
 const MAX_NODES = 64;
 const RECORD_BYTES = 1 << 20;
 
@@ -30,7 +30,7 @@ export async function binlogAddresses(storage: Storage): Promise<readonly string
 
 /** Returns the newest feature version that each node supports, by address. */
 export async function nodeVersions(storage: Storage): Promise<ReadonlyMap<string, number>> {
-  const scanner = storage.snapshot(await storage.currentTs()).scan(NODES, { limit: MAX_NODES });
+  const scanner = storage.snapshot(await storage.currentTs()).scan(NODE_KEY_RANGE, { limit: MAX_NODES });
   try {
     const pairs = await scanner.next(MAX_NODES);
     return new Map(
@@ -58,7 +58,7 @@ interface NodeRecord {
 /** Registers or unregisters a node, so that gateways can find it. */
 export async function announceNode(storage: Storage, address: string, isThere: boolean): Promise<void> {
   const transaction = storage.begin(await storage.currentTs(), { mode: 'optimistic', maxMemoryBytes: RECORD_BYTES });
-  const record: NodeRecord = { eventFormat: EVENT_FORMAT, featureVersion: NEWEST_FEATURE_VERSION };
+  const record: NodeRecord = { eventFormat: NEWEST_EVENT_FORMAT, featureVersion: NEWEST_FEATURE_VERSION };
   if (isThere) transaction.put(nodeKey(address), Buffer.from(JSON.stringify(record)));
   else transaction.delete(nodeKey(address));
   await transaction.commit();

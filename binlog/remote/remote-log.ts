@@ -28,16 +28,16 @@ import {
   binlogStartKey,
   type DumpClient,
   type DumpRequest,
-  type LogEventLine,
   type LogFile,
   type LogPosition,
   type LogStatus,
+  type ShowBinlogEventsRow,
 } from '../../sql/index.ts';
 import type { Storage } from '../../tikv-lite/index.ts';
-import { LOST_NOTICE_MS, notifiedTask } from '../../tikv-lite/index.ts';
+import { LOST_NOTICE_MS, noticeTriggeredTask } from '../../tikv-lite/index.ts';
 import { startNoteCleanup } from '../note-cleanup.ts';
-import { readerOf } from '../serve/mariadb-client.ts';
-import { CATCH_UP_MS } from '../serve-pipeline.ts';
+import { wrapDumpClient } from '../serve/mariadb-client.ts';
+import { CATCH_UP_TIMEOUT_MS } from '../serve-pipeline.ts';
 import { DumpPosition } from './dump-position.ts';
 import { binlogAddresses } from './node-addresses.ts';
 
@@ -65,10 +65,10 @@ interface Node {
 }
 
 /** A request waits for the binlog to catch up. The node gives up first, so that the client learns the reason. */
-const CALL = { timeoutMs: CATCH_UP_MS + 5000 } as const;
-const CONNECT = { timeoutMs: 2000 } as const;
-const WATCH_MS = 1000;
-const UNREAD_MS = 60_000;
+const CALL_OPTIONS = { timeoutMs: CATCH_UP_TIMEOUT_MS + 5000 } as const;
+const CONNECT_OPTIONS = { timeoutMs: 2000 } as const;
+const STATUS_POLL_MS = 1000;
+const UNREAD_METADATA_RETENTION_MS = 60_000;
 /** The maximum number of attempts of a request that finds its node unavailable. */
 const MAX_ATTEMPTS = 5;
 /** How long a dump tries to fail over. Clients disconnect if they receive nothing for too long. */
@@ -82,40 +82,40 @@ const EMPTY_STATUS: LogStatus = { file: '', position: 0, executed: GtidSet.empty
 export class RemoteLog implements BinaryLog {
   readonly serverUuid: string;
   readonly #options: RemoteLogOptions;
-  readonly #watch: PeriodicTask;
-  readonly #noteCleanup: PeriodicTask;
+  readonly #statusPollTask: PeriodicTask;
+  readonly #metadataCleanupTask: PeriodicTask;
   #node: Node | undefined;
   /** The node that failed last. The search for another begins after it, because its port may still accept connections. */
   #failedAddress = '';
   /** False if the node is too old to publish change notices. */
-  #nodePublishes = true;
+  #nodePublishesStatus = true;
   written = EMPTY_STATUS;
 
   constructor(options: RemoteLogOptions) {
     this.#options = options;
     this.serverUuid = options.serverUuid;
     const { storage, timers, logger, isPassive } = options;
-    this.#watch = notifiedTask({
+    this.#statusPollTask = noticeTriggeredTask({
       timers,
       notices: isPassive === true ? undefined : storage.notices,
       topics: ['binlog'],
-      pollMs: WATCH_MS,
-      notifiedMs: () => (this.#nodePublishes ? LOST_NOTICE_MS : WATCH_MS),
+      pollMs: STATUS_POLL_MS,
+      notifiedMs: () => (this.#nodePublishesStatus ? LOST_NOTICE_MS : STATUS_POLL_MS),
       round: () => this.status().then(() => undefined),
     });
-    this.#noteCleanup = startNoteCleanup(storage, timers, logger, () => this.#unreadUpTo());
+    this.#metadataCleanupTask = startNoteCleanup(storage, timers, logger, () => this.#metadataCleanupCutoff());
     if (isPassive === true) this.close();
-    else this.#watch.startNow();
+    else this.#statusPollTask.startNow();
   }
 
   close(): void {
-    this.#watch.close();
-    this.#noteCleanup.close();
+    this.#statusPollTask.close();
+    this.#metadataCleanupTask.close();
     this.#node?.channel.close();
   }
 
   /** Returns whether the cluster has a binlog, which is not the case until a binlog node is started. */
-  async #hasBegun(): Promise<boolean> {
+  async #hasBinlogStarted(): Promise<boolean> {
     return this.#node !== undefined || (await this.#options.storage.getLatest(binlogStartKey)) !== undefined;
   }
 
@@ -123,16 +123,16 @@ export class RemoteLog implements BinaryLog {
    * Returns the timestamp up to which notes can be deleted in a cluster without a binlog. Transactions always write
    * notes, because a binlog may start at any time.
    */
-  async #unreadUpTo(): Promise<Ts | undefined> {
+  async #metadataCleanupCutoff(): Promise<Ts | undefined> {
     const { storage } = this.#options;
-    if (await this.#hasBegun()) return undefined;
-    return earlierTs(await storage.currentTs(), UNREAD_MS);
+    if (await this.#hasBinlogStarted()) return undefined;
+    return earlierTs(await storage.currentTs(), UNREAD_METADATA_RETENTION_MS);
   }
 
   async status(at?: Ts, log = ''): Promise<LogStatus> {
-    if (!(await this.#hasBegun())) return EMPTY_STATUS;
-    const answer = await this.#callNode((service) => service.status({ at: at ?? 0n, log }, CALL));
-    this.#nodePublishes = answer.publishesNotices;
+    if (!(await this.#hasBinlogStarted())) return EMPTY_STATUS;
+    const answer = await this.#callNode((service) => service.status({ at: at ?? 0n, log }, CALL_OPTIONS));
+    this.#nodePublishesStatus = answer.publishesNotices;
     const [executed, purged] = [answer.executed, answer.purged].map((bytes) => GtidSet.fromBytes(bytes));
     const status = { file: answer.file, position: Number(answer.position), executed, purged } as LogStatus;
     if (at === undefined && log === '') this.written = status;
@@ -140,8 +140,8 @@ export class RemoteLog implements BinaryLog {
   }
 
   async files(log = ''): Promise<readonly LogFile[]> {
-    if (!(await this.#hasBegun())) return [];
-    const { files } = await this.#callNode((service) => service.files({ log }, CALL));
+    if (!(await this.#hasBinlogStarted())) return [];
+    const { files } = await this.#callNode((service) => service.files({ log }, CALL_OPTIONS));
     return files.map(({ name, bytes }) => ({ name, bytes: Number(bytes) }));
   }
 
@@ -150,11 +150,11 @@ export class RemoteLog implements BinaryLog {
       'file' in until
         ? ({ $case: 'file', value: until.file } as const)
         : ({ $case: 'beforeMs', value: BigInt(Math.floor(until.beforeMs)) } as const);
-    await this.#callNode((service) => service.purge({ until: place }, CALL));
+    await this.#callNode((service) => service.purge({ until: place }, CALL_OPTIONS));
   }
 
-  async *events({ file = '', position = 0 }: Partial<LogPosition>): AsyncIterable<LogEventLine> {
-    const node = await this.#connected();
+  async *events({ file = '', position = 0 }: Partial<LogPosition>): AsyncIterable<ShowBinlogEventsRow> {
+    const node = await this.#connectedNode();
     try {
       for await (const { lines } of messagesOf(node.service.showEvents({ file, position: BigInt(position) })))
         for (const line of lines) yield { ...line, position: Number(line.position), end: Number(line.end) };
@@ -168,14 +168,14 @@ export class RemoteLog implements BinaryLog {
    * client.
    */
   async dump(request: DumpRequest, receiver: DumpClient): Promise<void> {
-    const client = readerOf(request, receiver);
-    if (!(await this.#hasBegun())) throw sqlErrors.sourceFatalErrorReadingBinlog('Binary log is not open');
+    const client = wrapDumpClient(request, receiver);
+    if (!(await this.#hasBinlogStarted())) throw sqlErrors.sourceFatalErrorReadingBinlog('Binary log is not open');
     const { clock, timers } = this.#options;
     const sent = new DumpPosition(request);
     for (let next = request, giveUpAtMs = 0, attempt = 1; ; attempt++) {
       const before = sent.events;
       try {
-        await this.#dumpFrom(await this.#connected(), next, sent, client);
+        await this.#dumpFrom(await this.#connectedNode(), next, sent, client);
         return;
       } catch (error) {
         if (client.isGone) return;
@@ -217,7 +217,7 @@ export class RemoteLog implements BinaryLog {
   /** Sends a request to any node, and fails over to the next if that node is unavailable. */
   async #callNode<T>(call: (service: Service) => Promise<T>): Promise<T> {
     for (let attempt = 1; ; attempt++) {
-      const node = await this.#connected();
+      const node = await this.#connectedNode();
       try {
         return await call(node.service);
       } catch (error) {
@@ -246,7 +246,7 @@ export class RemoteLog implements BinaryLog {
    * Returns the current node, or connects to the first reachable one. Throws if there is none instead of using the last
    * known status, which would give a table snapshot the wrong binlog position.
    */
-  async #connected(): Promise<Node> {
+  async #connectedNode(): Promise<Node> {
     if (this.#node !== undefined) return this.#node;
     const { storage, clock, security, clusterId } = this.#options;
     const except = this.#options.except?.();
@@ -255,7 +255,7 @@ export class RemoteLog implements BinaryLog {
     for (const address of [...addresses.slice(first), ...addresses.slice(0, first)]) {
       const channel = new GrpcChannel({ address, clock, security, expects: { clusterId } });
       try {
-        await channel.ready(CONNECT);
+        await channel.ready(CONNECT_OPTIONS);
         this.#node = { address, channel, service: channel.client(binlogpb.BinaryLogDefinition) };
         return this.#node;
       } catch (error) {

@@ -2,7 +2,7 @@
 
 import { type ColumnInfo, type FieldType, fieldTypes } from '../../engine/index.ts';
 import type { ColumnMatch, ReplayedRow, ReplayedRows } from '../../sql/index.ts';
-import { columnFormat, FIELD } from '../format/column-format.ts';
+import { columnFormat, MYSQL_TYPE } from '../format/column-format.ts';
 import { EVENT, ROWS_FLAG } from '../format/event-types.ts';
 import { readRows } from '../format/rows-reader.ts';
 import { type MappedTable, readTableMap } from '../format/table-reader.ts';
@@ -21,11 +21,11 @@ export const ROWS_KINDS: ReadonlyMap<number, ReplayedRows['kind']> = new Map([
 /** Dropping table maps between statements is safe, because every statement maps its tables again. */
 export const MAX_TABLE_MAPS = 4096;
 
-const FLAGS_AT = 6;
+const ROWS_FLAGS_OFFSET = 6;
 /** MariaDB's JSON is an alias of LONGTEXT. */
 const JSON_AS_TEXT: ColumnMatch = { kind: 'aliased', type: fieldTypes.longtext() };
 
-interface Binding {
+interface TargetTableBinding {
   readonly columns: readonly ColumnInfo[];
   readonly matches: readonly ColumnMatch[];
   /** The source's table with the types to which its values are decoded. */
@@ -37,7 +37,7 @@ export class SourceTable {
   readonly body: Buffer;
   readonly mapped: MappedTable;
   readonly #isMariaDb: boolean;
-  #binding: Binding | undefined;
+  #targetBinding: TargetTableBinding | undefined;
 
   constructor(body: Buffer, isMariaDb = false) {
     this.body = Buffer.from(body);
@@ -45,22 +45,22 @@ export class SourceTable {
     this.#isMariaDb = isMariaDb;
   }
 
-  boundTo(columns: readonly ColumnInfo[]): Binding {
-    if (this.#binding?.columns === columns) return this.#binding;
+  boundTo(columns: readonly ColumnInfo[]): TargetTableBinding {
+    if (this.#targetBinding?.columns === columns) return this.#targetBinding;
     const { mapped } = this;
-    const matches = columns.slice(0, mapped.columns.length).map((column, i) => this.#match(column, i));
+    const matches = columns.slice(0, mapped.columns.length).map((column, i) => this.#matchColumn(column, i));
     const typed = mapped.columns.map((column, i) => {
       const type = decodedType(matches[i], columns[i]) ?? column.type;
       return { ...column, type, format: columnFormat(type, column.declaredType) };
     });
-    this.#binding = { columns, matches, table: { ...mapped, columns: typed } };
-    return this.#binding;
+    this.#targetBinding = { columns, matches, table: { ...mapped, columns: typed } };
+    return this.#targetBinding;
   }
 
-  #match(column: ColumnInfo, i: number): ColumnMatch {
+  #matchColumn(column: ColumnInfo, i: number): ColumnMatch {
     const { columns, metadata } = this.mapped;
     const { format, type } = columns[i] as (typeof columns)[number];
-    if (this.#isMariaDb && format.type === FIELD.blob && column.type.name === 'json') return JSON_AS_TEXT;
+    if (this.#isMariaDb && format.type === MYSQL_TYPE.blob && column.type.name === 'json') return JSON_AS_TEXT;
     return matchTypes({ type: format.type, metadata: metadata[i] ?? [], fieldType: type }, column);
   }
 }
@@ -101,11 +101,11 @@ export class EventRows implements ReplayedRows {
   }
 
   get checksForeignKeys(): boolean {
-    return (this.body.readUInt16LE(FLAGS_AT) & ROWS_FLAG.noForeignKeyChecks) === 0;
+    return (this.body.readUInt16LE(ROWS_FLAGS_OFFSET) & ROWS_FLAG.noForeignKeyChecks) === 0;
   }
 
   get endsStatement(): boolean {
-    return (this.body.readUInt16LE(FLAGS_AT) & ROWS_FLAG.statementEnd) !== 0;
+    return (this.body.readUInt16LE(ROWS_FLAGS_OFFSET) & ROWS_FLAG.statementEnd) !== 0;
   }
 
   inDatabase(database: string): EventRows {

@@ -4,21 +4,21 @@ import { AssertionError, LruCache } from '../../base/index.ts';
 import { sqlErrors } from '../../engine/index.ts';
 import type { EventDecoder, ReplayedRows } from '../../sql/index.ts';
 import { eventName } from '../format/event-names.ts';
-import { DamagedLog, type ReadEvent, readEvents } from '../format/event-reader.ts';
+import { DamagedLog, type ParsedEvent, readEvents } from '../format/event-reader.ts';
 import { EVENT } from '../format/event-types.ts';
 import { tableNumberOf } from '../format/rows-reader.ts';
 import { EventRows, MAX_TABLE_MAPS, ROWS_KINDS, SourceTable } from './event-rows.ts';
 
 export class SessionDecoder implements EventDecoder {
   /** The last format description event, which says whether the following events have checksums. */
-  #format: Buffer | undefined;
+  #formatDescriptionEvent: Buffer | undefined;
   readonly #tables = new LruCache<number, SourceTable>(MAX_TABLE_MAPS);
 
   decode(events: Buffer): readonly ReplayedRows[] {
     const found: ReplayedRows[] = [];
     try {
       for (const event of this.#read(events)) {
-        const rows = this.#take(event);
+        const rows = this.#decodeEvent(event);
         if (rows !== undefined) found.push(rows);
       }
     } catch (error) {
@@ -30,16 +30,16 @@ export class SessionDecoder implements EventDecoder {
     return found;
   }
 
-  *#read(events: Buffer): Generator<ReadEvent, void> {
+  *#read(events: Buffer): Generator<ParsedEvent, void> {
     if (events.length === 0) throw sqlErrors.syntaxError();
-    const known = this.#format;
+    const known = this.#formatDescriptionEvent;
     if (events[4] === EVENT.formatDescription || known === undefined) {
       for (const event of readEvents(events, 0)) {
         if (event.type === EVENT.formatDescription) {
           const end = event.at + events.readUInt32LE(event.at + 9);
-          this.#format = Buffer.from(events.subarray(event.at, end));
+          this.#formatDescriptionEvent = Buffer.from(events.subarray(event.at, end));
           this.#tables.clear();
-        } else if (this.#format === undefined) {
+        } else if (this.#formatDescriptionEvent === undefined) {
           throw sqlErrors.noFormatDescriptionBeforeBinlogStatement(eventName(event.type));
         } else yield event;
       }
@@ -50,7 +50,7 @@ export class SessionDecoder implements EventDecoder {
     yield* all;
   }
 
-  #take(event: ReadEvent): ReplayedRows | undefined {
+  #decodeEvent(event: ParsedEvent): ReplayedRows | undefined {
     const { type, body } = event;
     if (type === EVENT.tableMap) {
       const table = new SourceTable(body);

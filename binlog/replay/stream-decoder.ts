@@ -16,25 +16,25 @@ import {
   versionIdOf,
 } from '../../sql/index.ts';
 import { inflateFrom, payloadEvents } from '../format/compressed-events.ts';
-import { DamagedLog, type ReadEvent, readEvent } from '../format/event-reader.ts';
+import { DamagedLog, type ParsedEvent, readEvent } from '../format/event-reader.ts';
 import { EVENT, EVENT_FLAG, HEADER_BYTES, POSITION_WRAP } from '../format/event-types.ts';
-import { branchName, COPIED_AS_MYSQL } from '../format/events.ts';
+import { COPIED_AS_MYSQL, xaXidText } from '../format/events.ts';
 import { fromMariaDbQuery, MARIADB_EVENT, readMariaDbGtid, UNCOMPRESSED_ROWS } from '../format/mariadb-reader.ts';
-import { rowImagesAt, tableNumberOf } from '../format/rows-reader.ts';
-import { queryTextAt, readGtidHead, readQuery, readXaPrepare } from '../format/statement-reader.ts';
+import { rowImagesOffset, tableNumberOf } from '../format/rows-reader.ts';
+import { queryTextOffset, readGtidHead, readQuery, readXaPrepare } from '../format/statement-reader.ts';
 import { EventRows, MAX_TABLE_MAPS, ROWS_KINDS, SourceTable } from './event-rows.ts';
 import { missingTableMap } from './missing-table-maps.ts';
 import { querySettings } from './query-settings.ts';
 
 /** A transaction is passed on in chunks of about this size. */
 const CHUNK_BYTES = 256 << 10;
-const MAX_THREADS = 4096;
+const MAX_TRACKED_THREADS = 4096;
 const NO_CHUNKS: readonly SourceChunk[] = [];
-const ROTATE_NAME_AT = 8;
-const VERSION = { at: 2, end: 52 };
+const ROTATE_FILE_NAME_OFFSET = 8;
+const SERVER_VERSION_OFFSETS = { at: 2, end: 52 };
 
 /** Events that change no data. Those that set the context of a statement are followed by one that is refused. */
-const IGNORED: ReadonlySet<number> = new Set([
+const IGNORED_EVENT_TYPES: ReadonlySet<number> = new Set([
   EVENT.stop,
   EVENT.intVar,
   EVENT.appendBlock,
@@ -76,14 +76,14 @@ export class SourceDecoder implements StreamDecoder {
   #open: OpenTransaction | undefined;
   #isInStatement = false;
   /** MySQL logs a transaction's zone only if its first statement used it, so each thread's last zone is remembered. */
-  readonly #zonesByThread = new LruCache<number, string>(MAX_THREADS);
+  readonly #zonesByThread = new LruCache<number, string>(MAX_TRACKED_THREADS);
   #timeZone: string | undefined;
   readonly #tables = new Map<number, SourceTable>();
-  readonly #snapshot: readonly CatalogDatabase[];
+  readonly #catalogSnapshot: readonly CatalogDatabase[];
 
   /** A restore passes the schema of the snapshot that the events follow. */
   constructor(snapshot: readonly CatalogDatabase[] = []) {
-    this.#snapshot = snapshot;
+    this.#catalogSnapshot = snapshot;
   }
 
   get position(): LogPosition {
@@ -103,29 +103,29 @@ export class SourceDecoder implements StreamDecoder {
       const chunk = this.#handleEvent(event);
       return chunk === undefined ? NO_CHUNKS : [chunk];
     } catch (error) {
-      throw this.#damaged(error);
+      throw this.#corruptEventError(error);
     }
   }
 
-  *#decodePayload({ body }: ReadEvent): Generator<SourceChunk, void> {
+  *#decodePayload({ body }: ParsedEvent): Generator<SourceChunk, void> {
     try {
       for (const bytes of payloadEvents(body)) {
         const chunk = this.#handleEvent(readEvent(bytes, 0, false));
         if (chunk !== undefined) yield chunk;
       }
     } catch (error) {
-      throw this.#damaged(error);
+      throw this.#corruptEventError(error);
     }
   }
 
-  #damaged(error: unknown): SqlError {
+  #corruptEventError(error: unknown): SqlError {
     return sqlErrors.damagedSourceEvent(this.#file, this.#position, (error as Error).message);
   }
 
-  #advance({ type, nextPosition, body }: ReadEvent, length: number): void {
+  #advance({ type, nextPosition, body }: ParsedEvent, length: number): void {
     this.#eventStart = this.#position;
     if (type === EVENT.rotate) {
-      this.#file = body.toString('utf8', ROTATE_NAME_AT);
+      this.#file = body.toString('utf8', ROTATE_FILE_NAME_OFFSET);
       this.#position = Number(body.readBigUInt64LE(0));
     } else if (nextPosition === 0) {
       // MariaDB leaves the position out within a transaction. Elsewhere the event is not part of the file.
@@ -135,10 +135,10 @@ export class SourceDecoder implements StreamDecoder {
     } else this.#position += (nextPosition - (this.#position % POSITION_WRAP) + POSITION_WRAP) % POSITION_WRAP;
   }
 
-  #handleEvent(event: ReadEvent): SourceChunk | undefined {
+  #handleEvent(event: ParsedEvent): SourceChunk | undefined {
     const { type, body } = event;
     if (this.#open !== undefined && type !== EVENT.heartbeat) this.#open.eventCount++;
-    if (ROWS_KINDS.has(type)) return this.#rows(event);
+    if (ROWS_KINDS.has(type)) return this.#handleRowsEvent(event);
     switch (type) {
       case EVENT.tableMap:
         return this.#handleTableMap(body);
@@ -146,20 +146,23 @@ export class SourceDecoder implements StreamDecoder {
       case EVENT.anonymousGtid:
       case EVENT.taggedGtid:
       case MARIADB_EVENT.gtid:
-        return this.#begin(event);
+        return this.#beginTransaction(event);
       case EVENT.query:
-        return this.#query(event);
+        return this.#handleQueryEvent(event);
       case MARIADB_EVENT.compressedQuery:
-        return this.#query({ ...event, body: inflateFrom(body, queryTextAt(body)) });
+        return this.#handleQueryEvent({ ...event, body: inflateFrom(body, queryTextOffset(body)) });
       case EVENT.xid:
-        return this.#end('commit');
+        return this.#endTransaction('commit');
       case EVENT.xaPrepare: {
         const branch = readXaPrepare(body);
-        this.#current().transaction.xid = branchName(branch).toLowerCase();
-        return this.#end(branch.isOnePhase ? 'commit' : 'prepare');
+        this.#current().transaction.xid = xaXidText(branch).toLowerCase();
+        return this.#endTransaction(branch.isOnePhase ? 'commit' : 'prepare');
       }
       case EVENT.formatDescription:
-        this.server = serverOf(body.toString('latin1', VERSION.at, VERSION.end), this.defaults);
+        this.server = serverOf(
+          body.toString('latin1', SERVER_VERSION_OFFSETS.at, SERVER_VERSION_OFFSETS.end),
+          this.defaults,
+        );
         return this.#positionUpdate();
       case EVENT.rotate:
       case EVENT.heartbeat:
@@ -169,19 +172,20 @@ export class SourceDecoder implements StreamDecoder {
     }
   }
 
-  #handleOtherEvent(event: ReadEvent): SourceChunk | undefined {
+  #handleOtherEvent(event: ParsedEvent): SourceChunk | undefined {
     const { type, body, flags } = event;
     const plain = UNCOMPRESSED_ROWS.get(type);
-    if (plain !== undefined) return this.#rows({ type: plain, body: inflateFrom(body, rowImagesAt(plain, body)) });
-    if (IGNORED.has(type) || (flags & EVENT_FLAG.ignorable) !== 0) return this.#positionUpdate();
+    if (plain !== undefined)
+      return this.#handleRowsEvent({ type: plain, body: inflateFrom(body, rowImagesOffset(plain, body)) });
+    if (IGNORED_EVENT_TYPES.has(type) || (flags & EVENT_FLAG.ignorable) !== 0) return this.#positionUpdate();
     if (type === EVENT.executeLoadQuery) return this.#unsupported(event, sqlErrors.sourceLogsStatements('LOAD DATA'));
     if (type === EVENT.incident) return this.#unsupported(event, sqlErrors.sourceIncident(body.toString('utf8', 3)));
     return this.#unsupported(event, sqlErrors.unsupportedSourceEvent(`an event of type ${type}`));
   }
 
-  #unsupported(event: ReadEvent, error: SqlError): SourceChunk | undefined {
+  #unsupported(event: ParsedEvent, error: SqlError): SourceChunk | undefined {
     if (this.#open === undefined) this.#openTransaction(event, {});
-    return this.#add({ kind: 'unsupported', error }, 0);
+    return this.#addTransactionStep({ kind: 'unsupported', error }, 0);
   }
 
   /** Reports the position after an event between transactions. */
@@ -191,7 +195,7 @@ export class SourceDecoder implements StreamDecoder {
     return { transaction: undefined, steps: [], bytes: HEADER_BYTES, end };
   }
 
-  #begin(event: ReadEvent): undefined {
+  #beginTransaction(event: ParsedEvent): undefined {
     if (this.#open !== undefined) throw new DamagedLog('a transaction begins before the previous one has ended');
     const { type, body } = event;
     if (type === MARIADB_EVENT.gtid) {
@@ -206,7 +210,7 @@ export class SourceDecoder implements StreamDecoder {
   }
 
   #openTransaction(
-    { serverId, seconds }: ReadEvent,
+    { serverId, seconds }: ParsedEvent,
     known: Partial<SourceTransaction>,
     isVoid = false,
   ): OpenTransaction {
@@ -215,7 +219,7 @@ export class SourceDecoder implements StreamDecoder {
     const start = { file: this.#file, position: this.#eventStart };
     const transaction = { gtid: undefined, serverId, seconds, start, isStatement: true, xid: undefined, ...known };
     this.#isInStatement = false;
-    this.#timeZone = this.#localZone();
+    this.#timeZone = this.#resolveSourceTimeZone();
     this.#open = { transaction, steps: [], bytes: HEADER_BYTES, eventCount: 1, isVoid };
     return this.#open;
   }
@@ -225,13 +229,13 @@ export class SourceDecoder implements StreamDecoder {
     throw new DamagedLog('the event is outside a transaction; start at the position of a GTID event');
   }
 
-  #query(event: ReadEvent): SourceChunk | undefined {
+  #handleQueryEvent(event: ParsedEvent): SourceChunk | undefined {
     const { body, flags, seconds } = event;
     const { transaction, isVoid } = this.#open ?? this.#openTransaction(event, {});
-    const text = body.subarray(queryTextAt(body));
+    const text = body.subarray(queryTextOffset(body));
     const query = this.#isMariaDb ? fromMariaDbQuery(readQuery(body, flags)) : readQuery(body, flags);
     if (query.timeZone !== undefined) this.#zonesByThread.set(query.threadId, query.timeZone);
-    this.#timeZone = this.#localZone(this.#zonesByThread.get(query.threadId));
+    this.#timeZone = this.#resolveSourceTimeZone(this.#zonesByThread.get(query.threadId));
     const [, word, xid] = /^(BEGIN|COMMIT|ROLLBACK|XA [A-Z]+)(?: (X'.*))?$/.exec(text.toString('latin1', 0, 512)) ?? [];
     if (word === 'BEGIN' || word === 'XA START') {
       transaction.isStatement = false;
@@ -239,12 +243,12 @@ export class SourceDecoder implements StreamDecoder {
       return undefined;
     }
     if (word === 'XA END') return undefined;
-    if (word === 'COMMIT' || isVoid) return this.#end('commit');
-    if (word === 'ROLLBACK') return this.#end('rollback');
+    if (word === 'COMMIT' || isVoid) return this.#endTransaction('commit');
+    if (word === 'ROLLBACK') return this.#endTransaction('rollback');
     if (xid !== undefined)
-      return this.#add({ kind: 'xa-end', xid: xid.toLowerCase(), commits: word === 'XA COMMIT' }, 0);
+      return this.#addTransactionStep({ kind: 'xa-end', xid: xid.toLowerCase(), commits: word === 'XA COMMIT' }, 0);
     const { database, invoker } = query;
-    return this.#add(
+    return this.#addTransactionStep(
       {
         kind: 'statement',
         server: this.server,
@@ -252,7 +256,7 @@ export class SourceDecoder implements StreamDecoder {
         text,
         database,
         usesDatabase: (flags & EVENT_FLAG.suppressUse) === 0,
-        settings: querySettings(query, seconds, this.#localZone(query.timeZone)),
+        settings: querySettings(query, seconds, this.#resolveSourceTimeZone(query.timeZone)),
         invoker: invoker === undefined || invoker.user === '' ? undefined : `${invoker.user}@${invoker.host}`,
       },
       body.length,
@@ -260,7 +264,7 @@ export class SourceDecoder implements StreamDecoder {
   }
 
   /** Returns this server's name for a time zone of the source. */
-  #localZone(name = this.defaults.timeZone): string | undefined {
+  #resolveSourceTimeZone(name = this.defaults.timeZone): string | undefined {
     return name === 'SYSTEM' ? (this.defaults.systemTimeZone ?? name) : name;
   }
 
@@ -271,30 +275,30 @@ export class SourceDecoder implements StreamDecoder {
     return undefined;
   }
 
-  #rows(event: Pick<ReadEvent, 'type' | 'body'>): SourceChunk | undefined {
+  #handleRowsEvent(event: Pick<ParsedEvent, 'type' | 'body'>): SourceChunk | undefined {
     const number = tableNumberOf(event.body);
-    const missing = this.#tables.has(number) ? undefined : missingTableMap(this.#snapshot, number);
+    const missing = this.#tables.has(number) ? undefined : missingTableMap(this.#catalogSnapshot, number);
     if (missing !== undefined) this.#handleTableMap(missing);
     const table = this.#tables.get(number);
     if (table === undefined)
       throw new DamagedLog('a rows event has no table map; start at the position of a GTID event');
     const rows = new EventRows(event, table, { startsStatement: !this.#isInStatement, timeZone: this.#timeZone });
     this.#isInStatement = !rows.endsStatement;
-    return this.#add({ kind: 'rows', rows }, event.body.length);
+    return this.#addTransactionStep({ kind: 'rows', rows }, event.body.length);
   }
 
-  #add(step: SourceStep, bytes: number): SourceChunk | undefined {
+  #addTransactionStep(step: SourceStep, bytes: number): SourceChunk | undefined {
     const open = this.#current();
     open.steps.push(step);
     open.bytes += bytes;
-    if (open.transaction.isStatement) return this.#end('commit');
+    if (open.transaction.isStatement) return this.#endTransaction('commit');
     if (open.bytes < CHUNK_BYTES) return undefined;
     const chunk = { transaction: open.transaction, steps: open.steps, bytes: open.bytes, end: undefined };
     [open.steps, open.bytes] = [[], 0];
     return chunk;
   }
 
-  #end(outcome: TransactionEnd['outcome']): SourceChunk {
+  #endTransaction(outcome: TransactionEnd['outcome']): SourceChunk {
     const { transaction, steps, bytes, eventCount } = this.#current();
     this.#open = undefined;
     return { transaction, steps, bytes, end: { file: this.#file, position: this.#position, outcome, eventCount } };

@@ -15,7 +15,7 @@ export interface DumpStart {
 export function startOf(files: LogFiles, serverUuid: string, request: DumpRequest): DumpStart {
   const { gtids, position } = request;
   const name = request.file.replaceAll('\0', '').replace(/^\.\//, '');
-  if (gtids !== undefined) requireHistory(files, serverUuid, gtids);
+  if (gtids !== undefined) requireGtidsAvailable(files, serverUuid, gtids);
   const named = name === '' ? undefined : files.files.find((file) => file.number === logNumber(name, files.name));
   if (name !== '' && named === undefined) {
     throw sqlErrors.sourceFatalErrorReadingBinlog('Could not find first log file name in binary log index file');
@@ -33,7 +33,7 @@ export function startOf(files: LogFiles, serverUuid: string, request: DumpReques
   return { file: file.number, position };
 }
 
-function requireHistory({ executed, purged }: LogFiles, serverUuid: string, gtids: GtidSet): void {
+function requireGtidsAvailable({ executed, purged }: LogFiles, serverUuid: string, gtids: GtidSet): void {
   if (gtids.last(serverUuid) > executed.last(serverUuid)) {
     throw sqlErrors.sourceFatalErrorReadingBinlog(
       "Replica has more GTIDs than the source has, using the source's SERVER_UUID. This may indicate that the the last binary log file was truncated or lost, e.g., after a power failure when sync_binlog != 1. The source may have rolled back transactions that were already replicated to the replica. Replicate any transactions that source has rolled back from replica to source, and/or commit empty transactions on source to account for transactions that have been committed on source but are not included in GTID_EXECUTED.",

@@ -11,21 +11,21 @@ import { logName } from '../files/log-names.ts';
 import type { LogReader } from '../files/log-reader.ts';
 import { DamagedLog } from '../format/event-reader.ts';
 import {
+  EVENT_TYPE_OFFSET,
   HEADER_BYTES,
   isGtidEvent,
   LENGTH_AT,
   MAGIC,
   POSITION_WRAP,
-  SERVER_ID_AT,
-  TYPE_AT,
+  SERVER_ID_OFFSET,
 } from '../format/event-types.ts';
 import { readGtid, readGtidHead } from '../format/statement-reader.ts';
 import type { DumpStart } from './dump-start.ts';
 import {
-  announcingNoChecksums,
   artificialRotate,
+  formatDescriptionToSend,
   heartbeatAt,
-  sentDescription,
+  withChecksumAlgorithmOff,
   withoutChecksum,
 } from './stream-events.ts';
 
@@ -46,16 +46,16 @@ export class Dump {
   /**
    * True until the first transaction of the file is skipped, when the position index may allow skipping many at once.
    */
-  #isFirst = true;
+  #isFirstSkipInFile = true;
   /** The position after the transactions skipped since the last sent event, or 0 if there are none. */
-  #skippedTo = 0;
+  #skippedToPosition = 0;
   /** True if the binlog has grown or the client has disconnected since the last read. */
   #hasPendingWakeUp = false;
   #wake: (() => void) | undefined;
   /** The heartbeat timer, which runs while nothing is sent. */
-  #alarm: TimerHandle | undefined;
+  #heartbeatTimer: TimerHandle | undefined;
   /** True if a heartbeat is due. */
-  #isOverdue = false;
+  #isHeartbeatDue = false;
 
   constructor(options: DumpOptions) {
     this.#options = options;
@@ -83,7 +83,7 @@ export class Dump {
       throw sqlErrors.sourceFatalErrorReadingBinlog('event read from binlog did not pass crc check');
     } finally {
       forget();
-      this.#stopAlarm();
+      this.#stopHeartbeatTimer();
       await this.#reader.close();
     }
   }
@@ -94,12 +94,12 @@ export class Dump {
     const head = await this.#reader.next();
     if (head === undefined) throw new DamagedLog(`${logName(file)} is empty`);
     const description = head.subarray(0, head.readUInt32LE(LENGTH_AT));
-    this.#serverId = description.readUInt32LE(SERVER_ID_AT);
-    await this.#sendGenerated(artificialRotate(this.#serverId, logName(file, files.name), position));
+    this.#serverId = description.readUInt32LE(SERVER_ID_OFFSET);
+    await this.#sendArtificialEvent(artificialRotate(this.#serverId, logName(file, files.name), position));
     const isFromMiddle = position > MAGIC.length;
-    const sent = sentDescription(description, isFromMiddle);
+    const sent = formatDescriptionToSend(description, isFromMiddle);
     const knowsChecksums = request.checksum !== undefined;
-    await client.send(knowsChecksums ? sent : announcingNoChecksums(sent));
+    await client.send(knowsChecksums ? sent : withChecksumAlgorithmOff(sent));
     this.#hasChecksums = knowsChecksums;
     if (isFromMiddle && !(await files.hasEventAt(file, position))) {
       // MySQL would read a garbage event length there and report a truncated event.
@@ -107,7 +107,7 @@ export class Dump {
         'binlog truncated in the middle of event; consider out of disk space on source',
       );
     }
-    this.#isFirst = true;
+    this.#isFirstSkipInFile = true;
     await this.#reader.moveTo(file, isFromMiddle ? position : MAGIC.length + description.length);
   }
 
@@ -124,7 +124,7 @@ export class Dump {
         await this.#sendEvents(events, from);
         continue;
       }
-      if (this.#skippedTo > 0) await this.#sendHeartbeat(this.#skippedTo);
+      if (this.#skippedToPosition > 0) await this.#sendHeartbeat(this.#skippedToPosition);
       if (isRotated) return true;
       if ((files.files.at(-1)?.number ?? 0) > this.#reader.file) continue;
       if (!request.waits) return false;
@@ -140,10 +140,10 @@ export class Dump {
     const { gtids } = request;
     for (let at = 0; at < events.length && !client.isGone; ) {
       const event = events.subarray(at, at + events.readUInt32LE(at + LENGTH_AT));
-      const knownBytes = gtids === undefined ? 0 : knownTransactionBytes(event, gtids);
+      const knownBytes = gtids === undefined ? 0 : skippableTransactionBytes(event, gtids);
       if (gtids !== undefined && knownBytes > 0) {
-        const known = this.#isFirst ? files.placeWithin(this.#reader.file, gtids) : undefined;
-        this.#isFirst = false;
+        const known = this.#isFirstSkipInFile ? files.placeWithin(this.#reader.file, gtids) : undefined;
+        this.#isFirstSkipInFile = false;
         at += knownBytes;
         if (known !== undefined) at = Math.max(at, known - position);
         await this.#skipTo(position + at);
@@ -151,8 +151,8 @@ export class Dump {
       }
       at += event.length;
       // A replica needs a heartbeat with the position after the skipped transactions.
-      if (this.#skippedTo > 0) await this.#sendHeartbeat(this.#skippedTo);
-      if (this.#alarm !== undefined) this.#stopAlarm();
+      if (this.#skippedToPosition > 0) await this.#sendHeartbeat(this.#skippedToPosition);
+      if (this.#heartbeatTimer !== undefined) this.#stopHeartbeatTimer();
       const behind = client.send(this.#hasChecksums ? event : withoutChecksum(event));
       if (behind !== undefined) await behind;
     }
@@ -160,58 +160,58 @@ export class Dump {
 
   /** Skips to `position`, the end of a transaction that the client already has. */
   async #skipTo(position: number): Promise<void> {
-    this.#skippedTo = position;
+    this.#skippedToPosition = position;
     if (position > this.#reader.position) await this.#reader.moveTo(this.#reader.file, position);
-    this.#startAlarm();
-    if (this.#isOverdue) await this.#sendHeartbeat(position);
+    this.#startHeartbeatTimer();
+    if (this.#isHeartbeatDue) await this.#sendHeartbeat(position);
   }
 
   async #sendHeartbeat(position: number): Promise<void> {
-    this.#skippedTo = 0;
-    this.#stopAlarm();
+    this.#skippedToPosition = 0;
+    this.#stopHeartbeatTimer();
     // A position that does not fit in 32 bits would appear to go backward.
     if (position >= POSITION_WRAP) return;
-    await this.#sendGenerated(
+    await this.#sendArtificialEvent(
       heartbeatAt(this.#serverId, logName(this.#reader.file, this.#options.files.name), position),
     );
   }
 
-  async #sendGenerated(event: Buffer): Promise<void> {
+  async #sendArtificialEvent(event: Buffer): Promise<void> {
     await this.#options.client.send(this.#hasChecksums ? event : withoutChecksum(event));
   }
 
   /** Waits until the binlog grows, the client disconnects, or a heartbeat is due, which it then sends. */
   async #waitForEvents(): Promise<void> {
-    this.#startAlarm();
-    if (!this.#hasPendingWakeUp && !this.#isOverdue) {
+    this.#startHeartbeatTimer();
+    if (!this.#hasPendingWakeUp && !this.#isHeartbeatDue) {
       await new Promise<void>((resolve) => {
         this.#wake = resolve;
       });
       this.#wake = undefined;
     }
-    if (this.#isOverdue) await this.#sendHeartbeat(this.#reader.position);
+    if (this.#isHeartbeatDue) await this.#sendHeartbeat(this.#reader.position);
   }
 
-  #startAlarm(): void {
+  #startHeartbeatTimer(): void {
     const { timers, request } = this.#options;
-    if (request.heartbeatMs === 0 || this.#alarm !== undefined || this.#isOverdue) return;
-    this.#alarm = timers.after(request.heartbeatMs, () => {
-      this.#alarm = undefined;
-      this.#isOverdue = true;
+    if (request.heartbeatMs === 0 || this.#heartbeatTimer !== undefined || this.#isHeartbeatDue) return;
+    this.#heartbeatTimer = timers.after(request.heartbeatMs, () => {
+      this.#heartbeatTimer = undefined;
+      this.#isHeartbeatDue = true;
       this.#wake?.();
     });
   }
 
-  #stopAlarm(): void {
-    this.#alarm?.cancel();
-    this.#alarm = undefined;
-    this.#isOverdue = false;
+  #stopHeartbeatTimer(): void {
+    this.#heartbeatTimer?.cancel();
+    this.#heartbeatTimer = undefined;
+    this.#isHeartbeatDue = false;
   }
 }
 
 /** Returns the length of the transaction that the event starts if its GTID is in the set, and otherwise 0. */
-function knownTransactionBytes(event: Buffer, known: GtidSet): number {
-  const type = event.readUInt8(TYPE_AT);
+function skippableTransactionBytes(event: Buffer, known: GtidSet): number {
+  const type = event.readUInt8(EVENT_TYPE_OFFSET);
   if (!isGtidEvent(type)) return 0;
   const body = event.subarray(HEADER_BYTES);
   const { source, number } = readGtidHead(type, body);

@@ -2,9 +2,9 @@
 
 import { GtidSet } from '../../engine/index.ts';
 import { quoteIdentifier } from '../../parser/index.ts';
-import type { ReadEvent } from '../format/event-reader.ts';
+import type { ParsedEvent } from '../format/event-reader.ts';
 import { EVENT, EVENT_FLAG } from '../format/event-types.ts';
-import { branchName } from '../format/events.ts';
+import { xaXidText } from '../format/events.ts';
 import { tableNumberOf } from '../format/rows-reader.ts';
 import { gtidText, readGtid, readQuery, readXaPrepare } from '../format/statement-reader.ts';
 import { readTableMap } from '../format/table-reader.ts';
@@ -17,10 +17,10 @@ const ROWS_FLAGS = [
   'COMPLETE_ROWS_F',
   'USE_SQL_FOREIGN_KEY_F',
 ];
-const ROWS_FLAGS_AT = 6;
+const ROWS_FLAGS_OFFSET = 6;
 const VERSION_BYTES = 50;
 
-export function eventInfo({ type, flags, body }: ReadEvent): string {
+export function eventInfo({ type, flags, body }: ParsedEvent): string {
   switch (type) {
     case EVENT.formatDescription:
       return `Server ver: ${body.toString('latin1', 2, 2 + VERSION_BYTES).replace(/\0.*$/s, '')}, Binlog ver: 4`;
@@ -46,7 +46,7 @@ export function eventInfo({ type, flags, body }: ReadEvent): string {
     case EVENT.xid:
       return `COMMIT /* xid=${body.readBigUInt64LE(0)} */`;
     case EVENT.xaPrepare:
-      return endOfBranch(body);
+      return xaPrepareInfo(body);
     case EVENT.rotate:
       return `${body.toString('latin1', 8)};pos=${body.readBigUInt64LE(0)}`;
     default:
@@ -55,9 +55,9 @@ export function eventInfo({ type, flags, body }: ReadEvent): string {
 }
 
 /** Returns the statement that corresponds to an XA_PREPARE event. */
-export function endOfBranch(body: Buffer): string {
+export function xaPrepareInfo(body: Buffer): string {
   const branch = readXaPrepare(body);
-  return `XA ${branch.isOnePhase ? 'COMMIT' : 'PREPARE'} ${branchName(branch)}${branch.isOnePhase ? ' ONE PHASE' : ''}`;
+  return `XA ${branch.isOnePhase ? 'COMMIT' : 'PREPARE'} ${xaXidText(branch)}${branch.isOnePhase ? ' ONE PHASE' : ''}`;
 }
 
 function queryInfo(body: Buffer, flags: number): string {
@@ -67,7 +67,7 @@ function queryInfo(body: Buffer, flags: number): string {
 }
 
 function rowsInfo(body: Buffer): string {
-  const bits = body.readUInt16LE(ROWS_FLAGS_AT);
+  const bits = body.readUInt16LE(ROWS_FLAGS_OFFSET);
   const set = ROWS_FLAGS.filter((_, bit) => (bits & (1 << bit)) !== 0);
   return [`table_id: ${tableNumberOf(body)}`, ...(set.length > 0 ? ['flags:', ...set] : [])].join(' ');
 }

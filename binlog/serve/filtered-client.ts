@@ -7,9 +7,9 @@
 import { sqlErrors } from '../../engine/index.ts';
 import type { DumpClient, DumpRequest } from '../../sql/index.ts';
 import { readEvent } from '../format/event-reader.ts';
-import { EVENT, isGtidEvent, TYPE_AT } from '../format/event-types.ts';
-import { signEvent } from '../format/place-events.ts';
-import { queryTextAt, readQuery } from '../format/statement-reader.ts';
+import { EVENT, EVENT_TYPE_OFFSET, isGtidEvent } from '../format/event-types.ts';
+import { writeEventChecksum } from '../format/place-events.ts';
+import { queryTextOffset, readQuery } from '../format/statement-reader.ts';
 
 type StatementFilter = NonNullable<DumpRequest['filterStatement']>;
 
@@ -41,7 +41,7 @@ export class FilteredClient implements DumpClient {
   }
 
   send(event: Uint8Array): Promise<void> | undefined {
-    const type = event[TYPE_AT] as number;
+    const type = event[EVENT_TYPE_OFFSET] as number;
     if (isGtidEvent(type)) this.#isAfterGtid = true;
     if (type !== EVENT.query || !this.#isAfterGtid) return this.#client.send(event);
     this.#isAfterGtid = false;
@@ -53,7 +53,7 @@ export class FilteredClient implements DumpClient {
     const query = readQuery(body, flags);
     if (TRANSACTION_CONTROL.test(query.text)) return event;
     const { database, invoker, collations, sqlMode } = query;
-    const text = body.subarray(queryTextAt(body));
+    const text = body.subarray(queryTextOffset(body));
     const kept = this.#filter({
       text,
       database,
@@ -65,7 +65,7 @@ export class FilteredClient implements DumpClient {
     if (kept === undefined) body.fill(0, LENGTHS_AT).fill(' ', BARE_TEXT_AT).write(NO_OP_STATEMENT, BARE_TEXT_AT);
     else if (kept.length <= text.length) kept.copy(text.fill(' '));
     else throw sqlErrors.sourceFatalErrorReadingBinlog('A filtered statement does not fit into its event; skip it');
-    if (this.#hasChecksums) signEvent(event);
+    if (this.#hasChecksums) writeEventChecksum(event);
     return event;
   }
 }

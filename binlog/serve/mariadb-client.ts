@@ -4,16 +4,20 @@
  */
 
 import type { DumpClient, DumpRequest } from '../../sql/index.ts';
-import { EVENT, HEADER_BYTES, TYPE_AT } from '../format/event-types.ts';
+import { EVENT, EVENT_TYPE_OFFSET, HEADER_BYTES } from '../format/event-types.ts';
 import { STATUS } from '../format/events.ts';
 import { mariaDbCollation } from '../format/mariadb.ts';
-import { signEvent } from '../format/place-events.ts';
+import { writeEventChecksum } from '../format/place-events.ts';
 import { FilteredClient } from './filtered-client.ts';
 
 /** Offsets in a QUERY event: the length of the database name, the length of the status variables, and their start. */
 const [DATABASE_LENGTH_AT, STATUS_LENGTH_AT, STATUS_AT] = [HEADER_BYTES + 8, HEADER_BYTES + 11, HEADER_BYTES + 13];
 /** The sizes of the status variables that may precede the collations, except the catalog, which has a length prefix. */
-const SIZES: Readonly<Record<number, number>> = { [STATUS.options]: 4, [STATUS.sqlMode]: 8, [STATUS.increments]: 4 };
+const STATUS_VARIABLE_SIZES: Readonly<Record<number, number>> = {
+  [STATUS.options]: 4,
+  [STATUS.sqlMode]: 8,
+  [STATUS.increments]: 4,
+};
 const START_TRANSACTION_SUFFIX = '\n) START TRANSACTION';
 
 export class MariaDbClient implements DumpClient {
@@ -34,7 +38,7 @@ export class MariaDbClient implements DumpClient {
   }
 
   send(event: Uint8Array): Promise<void> | undefined {
-    return this.#client.send(event[TYPE_AT] === EVENT.query ? this.#translated(event) : event);
+    return this.#client.send(event[EVENT_TYPE_OFFSET] === EVENT.query ? this.#translated(event) : event);
   }
 
   #translated(event: Uint8Array): Uint8Array {
@@ -44,13 +48,13 @@ export class MariaDbClient implements DumpClient {
     const words = bytes.lastIndexOf(START_TRANSACTION_SUFFIX);
     if (words > text && /^CREATE TABLE /i.test(bytes.toString('latin1', text, words)))
       bytes.fill(' ', words + 2, words + START_TRANSACTION_SUFFIX.length);
-    if (this.#hasChecksums) signEvent(bytes);
+    if (this.#hasChecksums) writeEventChecksum(bytes);
     return bytes;
   }
 }
 
 /** Wraps the client in those that rewrite events for it. */
-export function readerOf({ isMariaDb, checksum, filterStatement }: DumpRequest, client: DumpClient): DumpClient {
+export function wrapDumpClient({ isMariaDb, checksum, filterStatement }: DumpRequest, client: DumpClient): DumpClient {
   const reader = isMariaDb === true ? new MariaDbClient(client, checksum === 'CRC32') : client;
   return filterStatement === undefined ? reader : new FilteredClient(reader, filterStatement, checksum !== undefined);
 }
@@ -63,7 +67,7 @@ function replaceCollations(bytes: Buffer): void {
       for (let i = 0; i < 3; i++) bytes.writeUInt16LE(mariaDbCollation(bytes.readUInt16LE(at + 2 * i)), at + 2 * i);
       return;
     }
-    const size = code === STATUS.catalog ? 1 + (bytes[at] ?? 0) : SIZES[code];
+    const size = code === STATUS.catalog ? 1 + (bytes[at] ?? 0) : STATUS_VARIABLE_SIZES[code];
     if (size === undefined) return;
     at += size;
   }

@@ -6,10 +6,10 @@ import type {
   BinaryLog,
   DumpClient,
   DumpRequest,
-  LogEventLine,
   LogFile,
   LogPosition,
   LogStatus,
+  ShowBinlogEventsRow,
 } from '../../sql/index.ts';
 import type { LogFiles } from '../files/log-files.ts';
 import { logName, logNumber } from '../files/log-names.ts';
@@ -19,7 +19,7 @@ import { LENGTH_AT, MAGIC } from '../format/event-types.ts';
 import { Dump } from './dump.ts';
 import { type DumpStart, startOf } from './dump-start.ts';
 import { eventInfo } from './event-lines.ts';
-import { readerOf } from './mariadb-client.ts';
+import { wrapDumpClient } from './mariadb-client.ts';
 
 export interface ServedLogOptions {
   readonly files: LogFiles;
@@ -62,7 +62,7 @@ export class ServedLog implements BinaryLog {
     return files.files.map(({ number, end }) => ({ name: logName(number, files.name), bytes: end }));
   }
 
-  async *events({ file = '', position }: Partial<LogPosition>): AsyncIterable<LogEventLine> {
+  async *events({ file = '', position }: Partial<LogPosition>): AsyncIterable<ShowBinlogEventsRow> {
     const { files, catchUp } = this.#options;
     await catchUp();
     const found = files.files.find(({ number }) => file === '' || number === logNumber(file, files.name));
@@ -101,7 +101,7 @@ export class ServedLog implements BinaryLog {
   async dump(request: DumpRequest, client: DumpClient): Promise<void> {
     const { files, timers } = this.#options;
     const start = await this.#startOf(request);
-    await new Dump({ files, timers, request, client: readerOf(request, client), start }).run();
+    await new Dump({ files, timers, request, client: wrapDumpClient(request, client), start }).run();
   }
 
   /**
@@ -123,7 +123,7 @@ export class ServedLog implements BinaryLog {
   }
 }
 
-function* linesOf(file: string, events: Buffer, from: number): Generator<LogEventLine> {
+function* linesOf(file: string, events: Buffer, from: number): Generator<ShowBinlogEventsRow> {
   for (const event of readEvents(events, 0)) {
     const position = from + event.at;
     yield {

@@ -3,10 +3,10 @@
 import { EventBuffer } from '../format/event-buffer.ts';
 import { CHECKSUM_BYTES, EVENT_FLAG, FLAGS_AT, HEADER_BYTES, LENGTH_AT, POSITION_AT } from '../format/event-types.ts';
 import { heartbeat, rotate } from '../format/events.ts';
-import { signEvent } from '../format/place-events.ts';
+import { writeEventChecksum } from '../format/place-events.ts';
 
 /** The offset of the creation time in a format description, after the binlog version (u16) and the server version. */
-const CREATED_AT = HEADER_BYTES + 52;
+const CREATE_TIMESTAMP_OFFSET = HEADER_BYTES + 52;
 
 /** Returns the artificial ROTATE event that announces the file and position at the start of a dump and of each file. */
 export function artificialRotate(serverId: number, file: string, position: number): Buffer {
@@ -14,7 +14,7 @@ export function artificialRotate(serverId: number, file: string, position: numbe
   rotate(out, { seconds: 0, serverId }, file, true);
   const event = out.view;
   event.writeBigUInt64LE(BigInt(position), HEADER_BYTES);
-  signEvent(event);
+  writeEventChecksum(event);
   return event;
 }
 
@@ -24,7 +24,7 @@ export function heartbeatAt(serverId: number, file: string, position: number): B
   heartbeat(out, serverId, file);
   const event = out.view;
   event.writeUInt32LE(position, POSITION_AT);
-  signEvent(event);
+  writeEventChecksum(event);
   return event;
 }
 
@@ -32,13 +32,13 @@ export function heartbeatAt(serverId: number, file: string, position: number): B
  * Returns the format description to send, without the in-use flag. For a start in the middle of a file, the position
  * and the creation time are cleared, so that it does not look like a server restart.
  */
-export function sentDescription(description: Buffer, fromMiddle: boolean): Buffer {
+export function formatDescriptionToSend(description: Buffer, fromMiddle: boolean): Buffer {
   const event = Buffer.from(description);
   event.writeUInt16LE(event.readUInt16LE(FLAGS_AT) & ~EVENT_FLAG.inUse, FLAGS_AT);
   if (!fromMiddle) return event;
   event.writeUInt32LE(0, POSITION_AT);
-  event.writeUInt32LE(0, CREATED_AT);
-  signEvent(event);
+  event.writeUInt32LE(0, CREATE_TIMESTAMP_OFFSET);
+  writeEventChecksum(event);
   return event;
 }
 
@@ -50,9 +50,9 @@ export function withoutChecksum(event: Buffer): Buffer {
 }
 
 /** Returns a format description that announces no checksums. The event itself keeps its checksum field. */
-export function announcingNoChecksums(description: Buffer): Buffer {
+export function withChecksumAlgorithmOff(description: Buffer): Buffer {
   const event = Buffer.from(description);
   event[event.length - CHECKSUM_BYTES - 1] = 0;
-  signEvent(event);
+  writeEventChecksum(event);
   return event;
 }

@@ -14,29 +14,29 @@ import {
   type TableName,
 } from '../../parser/index.ts';
 import {
-  type BinlogNote,
+  type BinlogMetadataRecord,
   type DdlJob,
-  EXACT_FORMAT,
-  OWN_TABLES,
+  MIN_FORMAT_FOR_TIME_ZONES,
+  MIN_MYSQL_IDENTICAL_FORMAT,
   PROGRAM_FORMAT,
   parseSqlMode,
+  READS_TEMPORARY_TABLES_FLAG,
   sqlModeNumber,
   type TextNote,
-  ZONE_FORMAT,
 } from '../../sql/index.ts';
 import { EVENT_FLAG } from '../format/event-types.ts';
 import { COPIED_AS_MYSQL, type QueryEvent, STOPWORDS_OFF } from '../format/events.ts';
-import { hasOnlyExtensions, withoutConditions } from './ddl-extensions.ts';
+import { hasOnlyExtensions, withoutIfExistsClauses } from './ddl-extensions.ts';
 import {
   accountOf,
+  createTableSql,
   type DdlTextContext,
   definerOf,
   dropText,
-  filledTableText,
-  tableText,
+  populatedTableCreateSql,
   viewText,
 } from './ddl-text.ts';
-import { hasTransactions, type TableNames, type TrackedSchema } from './followed-schema.ts';
+import { hasTransactionalEngine, type TableNames, type TrackedSchema } from './followed-schema.ts';
 import { clientCollation, collationId, statusVariablesOf } from './status-variables.ts';
 
 const NO_FOREIGN_KEY_CHECKS = 1 << 26;
@@ -45,7 +45,12 @@ const NO_FOREIGN_KEY_CHECKS = 1 << 26;
 export type StatementRecord = Pick<DdlJob, 'query' | 'session' | 'connectionId' | 'database' | 'table' | 'logged'>;
 
 /** Returns the record of a statement that has no DDL job. */
-export function recordOf({ text, database = '', variables = {}, connectionId = 0 }: TextNote): StatementRecord {
+export function statementRecordOf({
+  text,
+  database = '',
+  variables = {},
+  connectionId = 0,
+}: TextNote): StatementRecord {
   return { query: text, session: { ...variables, database }, connectionId, database, table: '' };
 }
 
@@ -99,7 +104,7 @@ export function ddlEvent(
   if (statement?.kind === 'alter-table' && hasOnlyExtensions(statement))
     return { event: undefined, renaming: undefined };
   // CREATE TABLE … SELECT on an existing table does nothing and is not logged.
-  const isExact = eventOptions.eventFormat >= EXACT_FORMAT;
+  const isExact = eventOptions.eventFormat >= MIN_MYSQL_IDENTICAL_FORMAT;
   const isIdle = isExact && !eventOptions.hasChanged && statement?.kind === 'create-table';
   if (isIdle && statement.as !== undefined) return { event: undefined, renaming: undefined };
   const renamed = statement?.kind === 'alter-table' ? renamingOf(statement, database) : undefined;
@@ -116,9 +121,9 @@ export function ddlEvent(
     ],
     ddlXid: commitTs,
     defaultCollation: collationId(session['default_collation_for_utf8mb4']),
-    ...(statement === undefined || isProgramDdlInOldFormat(statement, eventOptions)
+    ...(statement === undefined || isLegacyStoredProgramDdl(statement, eventOptions)
       ? {}
-      : partsOf(statement, { job, database, schema }, eventOptions)),
+      : statementSpecificFields(statement, { job, database, schema }, eventOptions)),
     ...(eventOptions.invoker === undefined ? {} : { invoker: accountOf(eventOptions.invoker) }),
     ...(eventOptions.usesClock === true
       ? { timeZone: String(session['time_zone']), microseconds: microsecondsOf(job) }
@@ -126,7 +131,7 @@ export function ddlEvent(
   };
   const formed = isExact ? matchMysqlExactly(event, statement, { job, database, schema }, eventOptions) : event;
   return {
-    event: eventOptions.eventFormat >= ZONE_FORMAT ? withReplayHints(formed, statement, job) : formed,
+    event: eventOptions.eventFormat >= MIN_FORMAT_FOR_TIME_ZONES ? withReplayHints(formed, statement, job) : formed,
     renaming: renamed,
   };
 }
@@ -152,7 +157,7 @@ function addsFullText(statement: Statement | undefined, { text }: QueryEvent): b
 }
 
 /** Returns whether the statement is about a stored program, for which older formats have no special handling. */
-function isProgramDdlInOldFormat({ kind }: Statement, { eventFormat }: DdlEventOptions): boolean {
+function isLegacyStoredProgramDdl({ kind }: Statement, { eventFormat }: DdlEventOptions): boolean {
   return eventFormat < PROGRAM_FORMAT && /^(?:create|alter|drop)-program$/.test(kind);
 }
 
@@ -167,18 +172,18 @@ function matchMysqlExactly(
   const { options = 0, increments, locale } = statusVariablesOf(place.job.session);
   const exact = {
     ...rest,
-    ...(place.job.session[OWN_TABLES] === 1 ? { flags: EVENT_FLAG.threadSpecific } : {}),
+    ...(place.job.session[READS_TEMPORARY_TABLES_FLAG] === 1 ? { flags: EVENT_FLAG.threadSpecific } : {}),
     options,
     ...(increments === undefined ? {} : { increments }),
     ...(locale === undefined ? {} : { locale }),
   };
   if (eventOptions.hasRows === true && statement?.kind === 'create-table') {
     const { changedDatabases: _, timeZone: __, ...withRows } = exact;
-    return { ...withRows, text: filledTableText(statement, place) };
+    return { ...withRows, text: populatedTableCreateSql(statement, place) };
   }
   const isNumbered =
     statement === undefined ||
-    isProgramDdlInOldFormat(statement, eventOptions) ||
+    isLegacyStoredProgramDdl(statement, eventOptions) ||
     (eventOptions.hasChanged ? isTransactional(statement, place) : !KINDS_WITHOUT_XID.has(statement.kind));
   // Without an XID, store the commit timestamp in a status variable that is irrelevant to the statement.
   return isNumbered ? { ...exact, ddlXid } : { ...exact, changedTables: ddlXid };
@@ -187,7 +192,7 @@ function matchMysqlExactly(
 function isTransactional(statement: Statement, { job, schema }: DdlTextContext): boolean {
   if (statement.kind !== 'create-table') return true;
   const table = schema.tableNamed(job.database, job.table);
-  return table === undefined || hasTransactions(table);
+  return table === undefined || hasTransactionalEngine(table);
 }
 
 function renamingOf({ table, actions }: AlterTable, database: string): DdlEvent['renaming'] {
@@ -200,10 +205,10 @@ function renamingOf({ table, actions }: AlterTable, database: string): DdlEvent[
 }
 
 /** Returns the equivalent of a 'transaction' note (sql_log_bin and gtid_next) from the session of a DDL job. */
-export function noteOf({
+export function transactionMetadataOf({
   session,
   replicated,
-}: DdlJob): Extract<BinlogNote, { readonly kind: 'transaction' }> | undefined {
+}: DdlJob): Extract<BinlogMetadataRecord, { readonly kind: 'transaction' }> | undefined {
   const gtid = String(session['gtid_next'] ?? '');
   const isHidden = session['sql_log_bin'] === 0;
   if (replicated !== undefined) {
@@ -234,7 +239,11 @@ function readStatement(text: string, sqlMode: string): Statement | undefined {
 }
 
 /** Returns the fields of the event that depend on the kind of statement. */
-function partsOf(statement: Statement, place: DdlTextContext, { hasChanged }: DdlEventOptions): Partial<QueryEvent> {
+function statementSpecificFields(
+  statement: Statement,
+  place: DdlTextContext,
+  { hasChanged }: DdlEventOptions,
+): Partial<QueryEvent> {
   const { job, database } = place;
   const timeZone = String(job.session['time_zone'] ?? 'SYSTEM');
   switch (statement.kind) {
@@ -248,8 +257,8 @@ function partsOf(statement: Statement, place: DdlTextContext, { hasChanged }: Dd
     }
     case 'create-table':
       return {
-        text: tableText(statement, place),
-        ...changed(place, [statement.table]),
+        text: createTableSql(statement, place),
+        ...changedDatabasesOf(place, [statement.table]),
         ...(statement.columns.some(isTimestamp) ? { timestampsAreNullable: true } : {}),
         ...(statement.columns.some(hasTimeDefault) ? { timeZone } : {}),
         requiresPrimaryKey: false,
@@ -263,36 +272,36 @@ function partsOf(statement: Statement, place: DdlTextContext, { hasChanged }: Dd
           : [],
       );
       return {
-        ...changed(place, [statement.table]),
-        text: withoutConditions(job.query),
+        ...changedDatabasesOf(place, [statement.table]),
+        text: withoutIfExistsClauses(job.query),
         ...(columns.some(isTimestamp) ? { timestampsAreNullable: true } : {}),
         ...(dependsOnTime(statement, place) ? { timeZone } : {}),
-        ...(columns.some(isFilledPrecisely) ? { microseconds: microsecondsOf(job) } : {}),
+        ...(columns.some(defaultsToFractionalNow) ? { microseconds: microsecondsOf(job) } : {}),
         requiresPrimaryKey: false,
       };
     }
     case 'rename-table':
-      return changed(
+      return changedDatabasesOf(
         place,
         statement.renames.flatMap(({ from, to }) => [from, to]),
       );
     case 'create-index':
     case 'drop-index':
-      return { ...changed(place, [statement.table]), text: withoutConditions(job.query) };
+      return { ...changedDatabasesOf(place, [statement.table]), text: withoutIfExistsClauses(job.query) };
     case 'drop-table':
       return {
-        ...changed(place, statement.tables),
+        ...changedDatabasesOf(place, statement.tables),
         text: dropText(statement, database),
         flags: EVENT_FLAG.threadSpecific,
       };
     case 'create-view':
       return {
-        ...changed(place, [statement.view]),
+        ...changedDatabasesOf(place, [statement.view]),
         text: viewText(statement, place),
         ...(statement.mode === 'alter' ? {} : { invoker: definerOf(statement, place) }),
       };
     case 'drop-view':
-      return changed(place, statement.views);
+      return changedDatabasesOf(place, statement.views);
     case 'create-program':
       // SHOW TRIGGERS displays the creation time to a hundredth of a second.
       if (statement.type === 'trigger') return hasChanged ? { microseconds: microsecondsOf(job) } : {};
@@ -312,7 +321,10 @@ function partsOf(statement: Statement, place: DdlTextContext, { hasChanged }: Dd
   }
 }
 
-function changed({ database }: DdlTextContext, tables: readonly TableName[]): Pick<QueryEvent, 'changedDatabases'> {
+function changedDatabasesOf(
+  { database }: DdlTextContext,
+  tables: readonly TableName[],
+): Pick<QueryEvent, 'changedDatabases'> {
   const names = new Set(tables.map(({ schema }) => schema?.name ?? database));
   return { changedDatabases: [...names].sort().reverse() };
 }
@@ -327,10 +339,10 @@ function isTimestamp({ type }: ColumnDefinition): boolean {
  */
 function hasTimeDefault({ type, options }: ColumnDefinition): boolean {
   const isTime = type?.name === 'timestamp' || type?.name === 'datetime';
-  return isTime && options.some((option) => option.kind === 'default' && isTimeText(option.value));
+  return isTime && options.some((option) => option.kind === 'default' && isNonNullLiteral(option.value));
 }
 
-function isTimeText({ kind }: Expression): boolean {
+function isNonNullLiteral({ kind }: Expression): boolean {
   return isLiteralKind(kind) && kind !== 'null';
 }
 
@@ -339,22 +351,22 @@ function dependsOnTime({ actions, table }: AlterTable, { schema, database }: Ddl
     if (action.kind === 'set-default') {
       const columns = schema.tableNamed(table.schema?.name ?? database, table.name.name)?.columns;
       const column = columns?.find(({ name }) => name.toLowerCase() === action.column.name.toLowerCase());
-      return column?.type.class === 'datetime' && column.type.name !== 'date' && isTimeText(action.value);
+      return column?.type.class === 'datetime' && column.type.name !== 'date' && isNonNullLiteral(action.value);
     }
-    if (action.kind === 'add-column') return hasTimeDefault(action.column) || isFilledWithNow(action.column);
+    if (action.kind === 'add-column') return hasTimeDefault(action.column) || defaultsToNow(action.column);
     return (action.kind === 'modify-column' || action.kind === 'change-column') && hasTimeDefault(action.column);
   });
 }
 
 /** Returns whether existing rows receive the statement's time as the new column's value. */
-function isFilledWithNow({ options }: ColumnDefinition): boolean {
+function defaultsToNow({ options }: ColumnDefinition): boolean {
   return options.some(
     (option) => option.kind === 'default' && !option.parenthesised && !isLiteralKind(option.value.kind),
   );
 }
 
-function isFilledPrecisely(column: ColumnDefinition): boolean {
-  return isFilledWithNow(column) && (column.type?.length ?? 0) > 0;
+function defaultsToFractionalNow(column: ColumnDefinition): boolean {
+  return defaultsToNow(column) && (column.type?.length ?? 0) > 0;
 }
 
 /** Returns the microseconds of the statement's time. The event header has the seconds. */

@@ -6,7 +6,7 @@
 import type { AlterTable, AlterTableAction, CreateTable, IndexOptions, TableOption } from '../../parser/index.ts';
 
 /** TiDB's table options for data placement, id allocation and TTL. */
-const OTHER_OPTIONS: ReadonlySet<string> = new Set([
+const TIDB_TABLE_OPTIONS: ReadonlySet<string> = new Set([
   'shard_row_id_bits',
   'pre_split_regions',
   'auto_id_cache',
@@ -19,7 +19,7 @@ function isExtensionOption(option: TableOption): boolean {
   return (
     option.kind === 'ttl' ||
     option.kind === 'placement-policy' ||
-    (option.kind === 'other' && OTHER_OPTIONS.has(option.name))
+    (option.kind === 'other' && TIDB_TABLE_OPTIONS.has(option.name))
   );
 }
 
@@ -64,8 +64,9 @@ function isExtensionAction(action: AlterTableAction): boolean {
  * Matches MariaDB's IF [NOT] EXISTS for columns and indexes. The first group matches strings, quoted names and
  * comments, which are left unchanged.
  */
-const CONDITIONS = /('(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*"|`[^`]*`|\/\*[\s\S]*?\*\/)|\bif\s+(?:not\s+)?exists\s+/gi;
+const IF_EXISTS_PATTERN =
+  /('(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*"|`[^`]*`|\/\*[\s\S]*?\*\/)|\bif\s+(?:not\s+)?exists\s+/gi;
 
-export function withoutConditions(text: string): string {
-  return text.replace(CONDITIONS, (_, quoted: string | undefined) => quoted ?? '');
+export function withoutIfExistsClauses(text: string): string {
+  return text.replace(IF_EXISTS_PATTERN, (_, quoted: string | undefined) => quoted ?? '');
 }

@@ -8,13 +8,13 @@ import { chain, type SpillBlock, SpillFile, type TemporaryFiles, type ValueOrPro
 /** Beyond this many bytes of one transaction, `add` spills events to the temporary file. */
 const MAX_MEMORY_BYTES = 4 << 20;
 
-type Piece = Buffer | SpillBlock;
+type EventChunk = Buffer | SpillBlock;
 
-export class EntryPieces {
+export class SpillableEventChunks {
   readonly #file: SpillFile;
-  readonly #pieces: Piece[] = [];
+  readonly #chunks: EventChunk[] = [];
   #memoryBytes = 0;
-  #next = 0;
+  #nextChunkIndex = 0;
   byteLength = 0;
 
   constructor(temporaryFiles: TemporaryFiles) {
@@ -27,22 +27,22 @@ export class EntryPieces {
     this.byteLength += events.length;
     if (this.#memoryBytes + events.length <= MAX_MEMORY_BYTES) {
       this.#memoryBytes += events.length;
-      this.#pieces.push(events);
+      this.#chunks.push(events);
       return;
     }
-    this.#pieces.push(this.#file.append(events));
+    this.#chunks.push(this.#file.append(events));
   }
 
   /** Appends a chunk of events that stays in memory, and returns the index with which `replace` can change it later. */
   keep(events: Buffer): number {
     this.byteLength += events.length;
-    return this.#pieces.push(events) - 1;
+    return this.#chunks.push(events) - 1;
   }
 
   replace(place: number, events: Buffer): void {
-    const before = this.#pieces[place];
+    const before = this.#chunks[place];
     this.byteLength += events.length - (before?.length ?? 0);
-    this.#pieces[place] = events;
+    this.#chunks[place] = events;
   }
 
   /** Returns a promise to wait for if too much data is queued for the disk (backpressure), and otherwise undefined. */
@@ -54,9 +54,9 @@ export class EntryPieces {
    * Returns the next chunk of complete events, which the caller may modify. An empty buffer means that none are left.
    */
   next(): ValueOrPromise<Buffer> {
-    const piece = this.#pieces[this.#next];
+    const piece = this.#chunks[this.#nextChunkIndex];
     if (piece === undefined) return Buffer.alloc(0);
-    this.#next++;
+    this.#nextChunkIndex++;
     if (Buffer.isBuffer(piece)) return piece;
     return chain(this.#file.read(piece.offset, piece.length), (bytes) => Buffer.from(bytes));
   }

@@ -16,10 +16,10 @@ import type { TransactionEvents } from './transaction-events.ts';
 
 const PAGE_ROWS = 1024;
 /** The rows are logged as if they belonged to the transaction's first statement. */
-export const FILLING_ORDER = 2 ** 28;
+export const BULK_LOAD_WRITE_ORDER = 2 ** 28;
 
 /** Returns the bulk-filled table that `definitions` create or swap in, if any. `schema` must already include them. */
-export function filledTable(
+export function findBulkLoadedTable(
   definitions: readonly DefinitionChange[],
   schema: TrackedSchema,
   job: DdlJob | undefined,
@@ -45,7 +45,7 @@ export interface RowSource {
 }
 
 /** Yields the table's rows in pages. Throws ChangesCollectedError instead of a page that garbage collection may have changed. */
-export async function* rowsAt(
+export async function* readSnapshotRows(
   table: TrackedTable,
   { storage, commitTs }: RowSource,
 ): AsyncGenerator<readonly KvPair[]> {
@@ -69,9 +69,9 @@ export async function* rowsAt(
 }
 
 export async function writeRows(events: TransactionEvents, table: TrackedTable, source: RowSource): Promise<void> {
-  for await (const page of rowsAt(table, source)) {
+  for await (const page of readSnapshotRows(table, source)) {
     for (const { key, value } of page)
-      events.change(FILLING_ORDER, table, { beforeKey: key, before: undefined, afterKey: key, after: value });
+      events.change(BULK_LOAD_WRITE_ORDER, table, { beforeKey: key, before: undefined, afterKey: key, after: value });
     await (events.whenWritten() ?? source.task.yieldIfDue());
   }
 }

@@ -11,24 +11,24 @@ import {
   type CatalogDatabase,
   decodeDatabase,
   decodeTable,
-  definitionOf,
-  GENERATED_KEY_FORMAT,
   generatedKeyOf,
-  REPLICA_FORMAT,
+  MIN_FORMAT_FOR_GENERATED_KEYS,
+  MIN_FORMAT_FOR_REPLICAS,
+  parseSchemaKey,
   type SchemaKey,
 } from '../../sql/index.ts';
 import { EventBuffer } from '../format/event-buffer.ts';
-import type { Images } from '../format/rows-event.ts';
+import type { RowImageColumns } from '../format/rows-event.ts';
 import { type TableFormat, tableFormat } from '../format/table-format.ts';
 import { tableMap } from '../format/table-map.ts';
 import type { RowMetadata } from '../format/table-metadata.ts';
 import type { KeyChange } from '../merge/committed-transaction.ts';
 import { type HashScanRisks, hashScanRisks } from './hash-scan.ts';
-import { StoredRows } from './stored-rows.ts';
+import { StoredRowTranscoder } from './stored-rows.ts';
 import { hasOnlyRowKeys } from './write-set.ts';
 
 /** A table that refers to another one by a foreign key. */
-export interface ChildReference {
+export interface ChildForeignKey {
   readonly table: TrackedTable;
   readonly foreignKey: ForeignKeyInfo;
 }
@@ -39,11 +39,11 @@ export class TrackedTable {
   readonly info: TableInfo;
   readonly database: string;
   readonly format: TableFormat;
-  readonly rows: StoredRows;
+  readonly rows: StoredRowTranscoder;
   /** The table id in events, which identifies this version of the table's definition. */
   readonly number: number;
   /** The column lists of full row images. */
-  readonly allColumns: Images;
+  readonly allColumns: RowImageColumns;
   /** True if a cascading foreign key action may change its rows. */
   readonly isReachable: boolean;
   /** The table's self-referencing foreign key with ON DELETE CASCADE, if any. */
@@ -52,9 +52,9 @@ export class TrackedTable {
   /** False if the declared storage engine is non-transactional in MySQL. */
   readonly hasTransactions: boolean;
   readonly #schema: TrackedSchema;
-  readonly #maps: Partial<Record<RowMetadata, Buffer>> = {};
-  readonly #keyedMaps: Partial<Record<RowMetadata, Buffer>> = {};
-  #children: readonly ChildReference[] | undefined;
+  readonly #tableMapEvents: Partial<Record<RowMetadata, Buffer>> = {};
+  readonly #tableMapsWithUniqueKey: Partial<Record<RowMetadata, Buffer>> = {};
+  #childForeignKeys: readonly ChildForeignKey[] | undefined;
   /** Null until it has been computed. */
   #tables: readonly string[] | undefined | null = null;
 
@@ -63,9 +63,9 @@ export class TrackedTable {
     this.database = database;
     this.info = info;
     this.format = tableFormat(database, info, schema.isForMariaDb);
-    this.rows = new StoredRows(schema.hasJsonDefaults ? info : withoutJsonDefaults(info), this.format);
-    this.hasTransactions = hasTransactions(info);
-    this.number = numberOf(database, info);
+    this.rows = new StoredRowTranscoder(schema.hasJsonDefaults ? info : withoutJsonDefaults(info), this.format);
+    this.hasTransactions = hasTransactionalEngine(info);
+    this.number = tableMapIdOf(database, info);
     const all = this.format.columns.map((_, i) => i);
     this.allColumns = { before: all, after: all };
     this.selfReference = info.foreignKeys.find(
@@ -78,9 +78,9 @@ export class TrackedTable {
     );
   }
 
-  get children(): readonly ChildReference[] {
-    this.#children ??= this.#schema.childrenOf(this.database, this.info.name);
-    return this.#children;
+  get children(): readonly ChildForeignKey[] {
+    this.#childForeignKeys ??= this.#schema.childrenOf(this.database, this.info.name);
+    return this.#childForeignKeys;
   }
 
   /**
@@ -105,7 +105,7 @@ export class TrackedTable {
   map(metadata: RowMetadata, knowsUniqueKeys: boolean): Buffer {
     const { primaryKey, uniqueKey = [] } = this.format;
     const isReplaced = knowsUniqueKeys && primaryKey.length === 0 && uniqueKey.length > 0;
-    const maps = isReplaced ? this.#keyedMaps : this.#maps;
+    const maps = isReplaced ? this.#tableMapsWithUniqueKey : this.#tableMapEvents;
     let map = maps[metadata];
     if (map === undefined) {
       const out = new EventBuffer(256);
@@ -120,7 +120,7 @@ export class TrackedTable {
 }
 
 /**
- * Formats before `REPLICA_FORMAT` took the text of the value that older rows have in an added JSON column for the value itself.
+ * Formats before `MIN_FORMAT_FOR_REPLICAS` took the text of the value that older rows have in an added JSON column for the value itself.
  * The image is wrong, but every node has to write the same bytes until the format changes.
  */
 function withoutJsonDefaults(table: TableInfo): TableInfo {
@@ -133,7 +133,7 @@ function withoutJsonDefaults(table: TableInfo): TableInfo {
 const NON_TRANSACTIONAL_ENGINES: ReadonlySet<string> = new Set(['myisam', 'memory', 'csv', 'archive']);
 
 /** Returns whether the table's declared storage engine is transactional in MySQL. */
-export function hasTransactions({ options }: Pick<TableInfo, 'options'>): boolean {
+export function hasTransactionalEngine({ options }: Pick<TableInfo, 'options'>): boolean {
   return !NON_TRANSACTIONAL_ENGINES.has((options['engine'] ?? '').toLowerCase());
 }
 
@@ -142,13 +142,13 @@ export function isCascading(action: ForeignKeyInfo['onDelete']): boolean {
   return action === 'CASCADE' || action === 'SET NULL';
 }
 
-const NUMBER_BYTES = 6;
+const TABLE_MAP_ID_BYTES = 6;
 
 /**
  * Returns the table id for events. It must change with the definition and be the same on every node, so it is a hash of
  * the definition, excluding the parts that change only during an online schema change.
  */
-function numberOf(database: string, table: TableInfo): number {
+function tableMapIdOf(database: string, table: TableInfo): number {
   const { id, name, comment, charset, collation, foreignKeys, checks, options } = table;
   const columns = table.columns
     .filter(({ state }) => state === 'public')
@@ -168,7 +168,7 @@ function numberOf(database: string, table: TableInfo): number {
   const definition = [id, database, name, comment, charset, collation, columns, indexes, foreignKeys, checks, options];
   const digest = createHash('sha256').update(JSON.stringify(definition)).digest();
   // Stay below the value with all bits set, which means "no table".
-  return (digest.readUIntLE(0, NUMBER_BYTES) % (2 ** 47 - 1)) + 1;
+  return (digest.readUIntLE(0, TABLE_MAP_ID_BYTES) % (2 ** 47 - 1)) + 1;
 }
 
 export interface TableNames {
@@ -190,12 +190,12 @@ export class TrackedSchema {
   #references: Map<string, { readonly table: TableInfo; readonly foreignKey: ForeignKeyInfo }[]> | undefined;
 
   /** Maps partition ids to table ids. */
-  #partitions: Map<number, number> | undefined;
+  #tableIdByPartition: Map<number, number> | undefined;
 
   /** If true, tables are described with MariaDB's types. */
   readonly isForMariaDb: boolean;
 
-  #eventFormat = REPLICA_FORMAT;
+  #eventFormat = MIN_FORMAT_FOR_REPLICAS;
 
   constructor(databases: Iterable<CatalogDatabase>, isForMariaDb = false) {
     this.isForMariaDb = isForMariaDb;
@@ -206,11 +206,11 @@ export class TrackedSchema {
   }
 
   get hasJsonDefaults(): boolean {
-    return this.#eventFormat >= REPLICA_FORMAT;
+    return this.#eventFormat >= MIN_FORMAT_FOR_REPLICAS;
   }
 
   get flagsGeneratedKeys(): boolean {
-    return this.#eventFormat >= GENERATED_KEY_FORMAT && !this.isForMariaDb;
+    return this.#eventFormat >= MIN_FORMAT_FOR_GENERATED_KEYS && !this.isForMariaDb;
   }
 
   /** Sets the event format for the tables that are looked up from now on. */
@@ -232,14 +232,14 @@ export class TrackedSchema {
   }
 
   #tableOfPartition(id: number): number | undefined {
-    if (this.#partitions === undefined) {
-      this.#partitions = new Map();
+    if (this.#tableIdByPartition === undefined) {
+      this.#tableIdByPartition = new Map();
       for (const { info } of this.#tables.values()) {
         if (info.partitioning === undefined) continue;
-        for (const stored of storedIds(info)) this.#partitions.set(stored, info.id);
+        for (const stored of storedIds(info)) this.#tableIdByPartition.set(stored, info.id);
       }
     }
-    return this.#partitions.get(id);
+    return this.#tableIdByPartition.get(id);
   }
 
   databaseOf(table: TableInfo): string {
@@ -263,8 +263,8 @@ export class TrackedSchema {
     }
   }
 
-  childrenOf(database: string, name: string): readonly ChildReference[] {
-    const children = this.#referencesTo(database, name);
+  childrenOf(database: string, name: string): readonly ChildForeignKey[] {
+    const children = this.#foreignKeysReferencing(database, name);
     return children.flatMap(({ table, foreignKey }) => {
       const child = this.table(table.id);
       return child === undefined ? [] : [{ table: child, foreignKey }];
@@ -290,11 +290,11 @@ export class TrackedSchema {
       } else if (known?.info.databaseId === databaseId) this.#tables.delete(id);
     }
     this.#references = undefined;
-    this.#partitions = undefined;
+    this.#tableIdByPartition = undefined;
     for (const known of this.#tables.values()) known.followed = undefined;
   }
 
-  #referencesTo(
+  #foreignKeysReferencing(
     database: string,
     name: string,
   ): readonly { readonly table: TableInfo; readonly foreignKey: ForeignKeyInfo }[] {
@@ -320,6 +320,6 @@ export interface DefinitionChange {
 
 /** Returns undefined if the key is not a schema record. */
 export function definitionChange({ key, before, after }: KeyChange): DefinitionChange | undefined {
-  const definition = definitionOf(key);
+  const definition = parseSchemaKey(key);
   return definition && { definition, value: after, isKnown: before !== undefined };
 }

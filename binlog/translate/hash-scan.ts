@@ -50,23 +50,28 @@ export function hashScanRisks(table: TableInfo, format: TableFormat): HashScanRi
 }
 
 /** Follows the updates and deletions of one transaction in tables with `HashScanRisks`. */
-export class EventBreaks {
-  #wasAlone = false;
+export class RowsEventSplitter {
+  #lastRowNeededOwnEvent = false;
   /** Hashes of the old and the new rows of partitioned tables since the last break. */
-  readonly #old = new Set<number>();
-  readonly #new = new Set<number>();
+  readonly #beforeImageHashes = new Set<number>();
+  readonly #afterImageHashes = new Set<number>();
 
   /** Returns whether the change must start a new event. */
   precedes(risks: HashScanRisks, before: Row, after: Row | undefined): boolean {
     const isAlone = risks.mustKeepPosition(before, after);
     const hashes = risks.isPartitioned && after !== undefined ? ([hashOf(before), hashOf(after)] as const) : undefined;
-    const isChained = hashes !== undefined && (this.#new.has(hashes[0]) || this.#old.has(hashes[1]));
-    const breaks = isAlone || this.#wasAlone || isChained || this.#old.size + this.#new.size >= 2 * MAX_REMEMBERED_ROWS;
-    this.#wasAlone = isAlone;
-    if (breaks) for (const rows of [this.#old, this.#new]) rows.clear();
+    const isChained =
+      hashes !== undefined && (this.#afterImageHashes.has(hashes[0]) || this.#beforeImageHashes.has(hashes[1]));
+    const breaks =
+      isAlone ||
+      this.#lastRowNeededOwnEvent ||
+      isChained ||
+      this.#beforeImageHashes.size + this.#afterImageHashes.size >= 2 * MAX_REMEMBERED_ROWS;
+    this.#lastRowNeededOwnEvent = isAlone;
+    if (breaks) for (const rows of [this.#beforeImageHashes, this.#afterImageHashes]) rows.clear();
     if (hashes !== undefined) {
-      this.#old.add(hashes[0]);
-      this.#new.add(hashes[1]);
+      this.#beforeImageHashes.add(hashes[0]);
+      this.#afterImageHashes.add(hashes[1]);
     }
     return breaks;
   }

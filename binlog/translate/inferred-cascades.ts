@@ -6,9 +6,9 @@
 
 import type { Datum } from '../../engine/index.ts';
 import type { EventBuffer } from '../format/event-buffer.ts';
-import { ROWS_FLAG, ROWS_FLAGS_AT } from '../format/event-types.ts';
+import { ROWS_FLAG, ROWS_FLAGS_OFFSET } from '../format/event-types.ts';
 import type { ChangeKind } from '../format/rows-event.ts';
-import { type ChildReference, isCascading, type TrackedTable } from './followed-schema.ts';
+import { type ChildForeignKey, isCascading, type TrackedTable } from './followed-schema.ts';
 import { actionOf } from './reached-tables.ts';
 import type { StoredChange } from './transaction-events.ts';
 
@@ -21,7 +21,7 @@ interface PossibleCascade {
 
 export class InferredCascades {
   /** The events whose cause may still arrive. */
-  #open: PossibleCascade[] = [];
+  #candidateCascades: PossibleCascade[] = [];
   readonly #putsParentsFirst: boolean;
 
   /** `putsParentsFirst` is true if cascaded rows precede the rows that they cascade to in turn, as in MySQL. */
@@ -32,26 +32,29 @@ export class InferredCascades {
   /** Records the start of an event. Returns false if no foreign key action can have caused it. */
   note(table: TrackedTable, kind: ChangeKind, start: number, isGoingOn: boolean): boolean {
     if (kind === 'write' || !table.isReachable) return false;
-    const last = this.#open.at(-1);
+    const last = this.#candidateCascades.at(-1);
     if (isGoingOn && last !== undefined && last.table === table) last.starts.push(start);
-    else this.#open.push({ table, kind, starts: [start] });
+    else this.#candidateCascades.push({ table, kind, starts: [start] });
     return true;
   }
 
   /** Called when `change` starts an event. Flags the earlier events that it caused, directly or transitively. */
   causedBy(out: EventBuffer, table: TrackedTable, kind: ChangeKind, change: StoredChange): void {
-    if (this.#open.length === 0 || kind === 'write') return;
-    let causes = causesIn(table, kind).filter(({ child }) => causesCascade(table, child, kind, change));
+    if (this.#candidateCascades.length === 0 || kind === 'write') return;
+    let causes = cascadeCausesIn(table, kind).filter(({ child }) => causesCascade(table, child, kind, change));
     while (causes.length > 0) {
       const followed: PossibleCascade[] = [];
-      this.#open = this.#open.filter((earlier) => {
-        if (!causes.some((cause) => cause.child.table === earlier.table && isCause(cause, earlier.kind))) return true;
+      this.#candidateCascades = this.#candidateCascades.filter((earlier) => {
+        if (!causes.some((cause) => cause.child.table === earlier.table && isCascadeCause(cause, earlier.kind)))
+          return true;
         flagNoForeignKeyChecks(out, earlier.starts);
         followed.push(earlier);
         return false;
       });
       // In older event formats, transitively caused events precede their cause and are already flagged.
-      causes = this.#putsParentsFirst ? followed.flatMap((earlier) => causesIn(earlier.table, earlier.kind)) : [];
+      causes = this.#putsParentsFirst
+        ? followed.flatMap((earlier) => cascadeCausesIn(earlier.table, earlier.kind))
+        : [];
     }
   }
 
@@ -60,7 +63,7 @@ export class InferredCascades {
    * are in the binlog too.
    */
   leave(out: EventBuffer): void {
-    for (const open of this.#open) {
+    for (const open of this.#candidateCascades) {
       flagNoForeignKeyChecks(out, open.starts);
       open.starts = [];
     }
@@ -68,43 +71,46 @@ export class InferredCascades {
 
   /** Called at the end of a statement. Returns the remaining events, which the statement caused directly. */
   rest(): readonly Pick<PossibleCascade, 'table' | 'kind'>[] {
-    const rest = this.#open;
-    if (rest.length > 0) this.#open = [];
+    const rest = this.#candidateCascades;
+    if (rest.length > 0) this.#candidateCascades = [];
     return rest;
   }
 }
 
 function flagNoForeignKeyChecks(out: EventBuffer, starts: readonly number[]): void {
-  for (const start of starts) out.flag(start + ROWS_FLAGS_AT, ROWS_FLAG.noForeignKeyChecks);
+  for (const start of starts) out.flag(start + ROWS_FLAGS_OFFSET, ROWS_FLAG.noForeignKeyChecks);
 }
 
 /** A change of a table that may cascade through a foreign key. */
-interface Cause {
+interface CascadeCause {
   readonly table: TrackedTable;
   readonly kind: ChangeKind;
-  readonly child: ChildReference;
+  readonly child: ChildForeignKey;
 }
 
-function causesIn(table: TrackedTable, kind: ChangeKind): Cause[] {
+function cascadeCausesIn(table: TrackedTable, kind: ChangeKind): CascadeCause[] {
   return table.children.filter((child) => isCascading(actionOf(child, kind))).map((child) => ({ table, kind, child }));
 }
 
 /**
  * Returns whether the cause produces a change of kind `followed` in the child table. Self-referencing deletes share one
- * event; see `Orphan`.
+ * event; see `CascadeCandidateRow`.
  */
-function isCause({ table, kind, child }: Cause, followed: ChangeKind): boolean {
+function isCascadeCause({ table, kind, child }: CascadeCause, followed: ChangeKind): boolean {
   const goes = kind === 'delete' && actionOf(child, kind) === 'CASCADE';
   return followed === (goes ? 'delete' : 'update') && !(goes && child.table === table);
 }
 
 /** A deleted row that may have been deleted by a cascade from its parent in the same table. */
-export interface Orphan {
+export interface CascadeCandidateRow {
   goesWith(parent: StoredChange): boolean;
 }
 
 /** Returns undefined if the row cannot be deleted by a self-referencing foreign key. */
-export function orphanOf(table: TrackedTable, { beforeKey, before }: StoredChange): Orphan | undefined {
+export function cascadeCandidateOf(
+  table: TrackedTable,
+  { beforeKey, before }: StoredChange,
+): CascadeCandidateRow | undefined {
   const key = table.selfReference;
   if (key === undefined || before === undefined) return undefined;
   const valuesOf = (row: readonly Datum[], names: readonly string[]): readonly Datum[] =>
@@ -126,7 +132,7 @@ export function orphanOf(table: TrackedTable, { beforeKey, before }: StoredChang
 /** Returns whether a change cascades. An update does so only if it changed a referenced column. */
 function causesCascade(
   table: TrackedTable,
-  { foreignKey }: ChildReference,
+  { foreignKey }: ChildForeignKey,
   kind: ChangeKind,
   change: StoredChange,
 ): boolean {

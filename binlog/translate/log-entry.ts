@@ -21,14 +21,14 @@ export interface LogEntry {
   readonly byteLength: number;
   /**
    * Returns the next chunk of complete events, or an empty buffer at the end. The caller may fill in their positions
-   * and checksums (`placeEvents`).
+   * and checksums (`assignEventPositions`).
    */
   next(): ValueOrPromise<Buffer>;
   close(): void;
 }
 
 /** The effects of one store transaction on the binlog. */
-export interface Translation {
+export interface TranslatedTransaction {
   /** Usually one entry. There are none if nothing is logged, as for most changes to Shoal's internal records. */
   readonly entries: readonly LogEntry[];
   /** Further entries, which are produced on demand. They must be consumed before the next translation begins. */

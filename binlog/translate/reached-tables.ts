@@ -2,13 +2,13 @@
 
 import type { ForeignKeyInfo } from '../../engine/index.ts';
 import type { ChangeKind } from '../format/rows-event.ts';
-import { type ChildReference, isCascading, type TrackedTable } from './followed-schema.ts';
+import { type ChildForeignKey, isCascading, type TrackedTable } from './followed-schema.ts';
 
-export function actionOf({ foreignKey }: ChildReference, kind: ChangeKind): ForeignKeyInfo['onDelete'] {
+export function actionOf({ foreignKey }: ChildForeignKey, kind: ChangeKind): ForeignKeyInfo['onDelete'] {
   return kind === 'delete' ? foreignKey.onDelete : foreignKey.onUpdate;
 }
 
-interface Reached {
+interface CascadeTarget {
   readonly table: TrackedTable;
   readonly kind: ChangeKind;
   /** The tables on the path from the directly changed table. */
@@ -22,7 +22,7 @@ const MAX_CASCADE_PATHS = 256;
  * Returns the tables that cascading actions from `changed` may reach, in breadth-first order. With `byWays`, a table is
  * listed once per path. With `mayGo`, inserted rows count as deletes too, because they may have replaced others.
  */
-export function reachedTables(
+export function tablesReachedByCascade(
   changed: ReadonlyMap<TrackedTable, ChangeKind>,
   { byWays, mayGo }: { readonly byWays: boolean; readonly mayGo: boolean },
 ): TrackedTable[] {
@@ -31,9 +31,9 @@ export function reachedTables(
     const kind = mayGo ? 'delete' : change;
     if (kind === 'write' || root.children.length === 0) continue;
     const seen = new Set([root]);
-    const queue: Reached[] = [{ table: root, kind, path: [root] }];
+    const queue: CascadeTarget[] = [{ table: root, kind, path: [root] }];
     for (const at of queue) {
-      for (const child of byWays ? byName(at.table.children) : at.table.children) {
+      for (const child of byWays ? sortedByName(at.table.children) : at.table.children) {
         const { table } = child;
         const isKnown = byWays && queue.length < MAX_CASCADE_PATHS ? at.path.includes(table) : seen.has(table);
         if (!isCascading(actionOf(child, at.kind)) || isKnown) continue;
@@ -47,7 +47,7 @@ export function reachedTables(
   return reached;
 }
 
-function byName(children: readonly ChildReference[]): readonly ChildReference[] {
-  const nameOf = ({ table, foreignKey }: ChildReference): string => `${table.database}/${foreignKey.name}`;
+function sortedByName(children: readonly ChildForeignKey[]): readonly ChildForeignKey[] {
+  const nameOf = ({ table, foreignKey }: ChildForeignKey): string => `${table.database}/${foreignKey.name}`;
   return children.toSorted((left, right) => (nameOf(left) < nameOf(right) ? -1 : 1));
 }

@@ -6,8 +6,8 @@
  * only when the previous one has been appended. Checkpoints lie between commits, so a restart repeats all of them.
  */
 
-import type { DefinitionNote, RowsNote } from '../../sql/index.ts';
-import { FILLING_ORDER, type RowSource, rowsAt } from './filled-table.ts';
+import type { DdlMetadataRecord, RecoveredRowsRecord } from '../../sql/index.ts';
+import { BULK_LOAD_WRITE_ORDER, type RowSource, readSnapshotRows } from './filled-table.ts';
 import type { TrackedTable } from './followed-schema.ts';
 import type { LogEntry } from './log-entry.ts';
 import type { TransactionEvents } from './transaction-events.ts';
@@ -15,12 +15,12 @@ import type { TransactionEvents } from './transaction-events.ts';
 /** A transaction ends with the row that brings its stored size to this. Changing it needs a new event format. */
 const TRANSACTION_BYTES = 1 << 20;
 
-export type RecoveryStep = DefinitionNote | RowsNote;
+export type RecoveryStep = DdlMetadataRecord | RecoveredRowsRecord;
 
 /** Builds the entries of the transaction that is being translated. */
 export interface EntryBuilder {
   /** Returns undefined if this binlog omits the statement. */
-  statement(note: DefinitionNote): LogEntry | undefined;
+  statement(note: DdlMetadataRecord): LogEntry | undefined;
   /** Returns undefined if the table's rows belong to another stream. */
   table(id: number): TrackedTable | undefined;
   begin(): TransactionEvents;
@@ -58,13 +58,13 @@ async function* rowEntries(tableId: number, builder: EntryBuilder, source: RowSo
   if (table === undefined) return;
   let events: TransactionEvents | undefined;
   let bytes = 0;
-  for await (const page of rowsAt(table, source)) {
+  for await (const page of readSnapshotRows(table, source)) {
     for (const { key, value } of page) {
       if (events === undefined) {
         events = builder.begin();
-        events.set(FILLING_ORDER, { skipsForeignKeys: true });
+        events.set(BULK_LOAD_WRITE_ORDER, { skipsForeignKeys: true });
       }
-      events.change(FILLING_ORDER, table, { beforeKey: key, before: undefined, afterKey: key, after: value });
+      events.change(BULK_LOAD_WRITE_ORDER, table, { beforeKey: key, before: undefined, afterKey: key, after: value });
       bytes += key.length + value.length;
       if (bytes < TRANSACTION_BYTES) continue;
       yield builder.end(events);

@@ -45,7 +45,7 @@ const ENCODING = {
 } as const;
 
 /** The maximum size in an event, including any length prefix, of a value that is not a string or a decimal. */
-const MAX_FIXED_BYTES = 12;
+const MAX_FIXED_VALUE_BYTES = 12;
 const utc = findTimeZone('UTC') as TimeZone;
 const scratch = new DataView(new ArrayBuffer(8));
 
@@ -57,16 +57,16 @@ interface ColumnEncoding {
   readonly size: number;
 }
 
-export class StoredRows {
+export class StoredRowTranscoder {
   readonly #table: TableInfo;
   readonly #format: TableFormat;
   readonly #columns: readonly ColumnInfo[];
   readonly #encodings: readonly number[];
-  readonly #sizes: readonly number[];
-  readonly #ids: readonly number[];
+  readonly #columnSizes: readonly number[];
+  readonly #columnIds: readonly number[];
   /** The slot of each column in the previous row, which is usually the same in the next. */
-  readonly #hints: number[];
-  readonly #handleAt: number;
+  readonly #previousColumnSlots: number[];
+  readonly #handleOffsetInKey: number;
   readonly #decoders: (RowDecoder | undefined)[] = [];
   #fullRowDecoder: RowDecoder | undefined;
 
@@ -76,10 +76,10 @@ export class StoredRows {
     this.#columns = table.columns.filter(isReplicated);
     const ways = this.#columns.map((column, i) => encodingOf(table, column, format.columns[i]?.format.metadata ?? []));
     this.#encodings = ways.map(({ way }) => way);
-    this.#sizes = ways.map(({ size }) => size);
-    this.#ids = this.#columns.map(({ id }) => id);
-    this.#hints = this.#columns.map((_, i) => i);
-    this.#handleAt = recordPrefix(table.id).length;
+    this.#columnSizes = ways.map(({ size }) => size);
+    this.#columnIds = this.#columns.map(({ id }) => id);
+    this.#previousColumnSlots = this.#columns.map((_, i) => i);
+    this.#handleOffsetInKey = recordPrefix(table.id).length;
   }
 
   /** Decodes the values of the event's columns, with TIMESTAMP in UTC. */
@@ -91,10 +91,10 @@ export class StoredRows {
   /** Writes an image with all columns. */
   write(out: EventBuffer, key: Key, row: Uint8Array): void {
     const ways = this.#encodings;
-    const hints = this.#hints;
+    const hints = this.#previousColumnSlots;
     const count = ways.length;
     const nulls = out.length;
-    const room = row.length + count * MAX_FIXED_BYTES;
+    const room = row.length + count * MAX_FIXED_VALUE_BYTES;
     let bytes = out.room(room);
     let at = nulls + ((count + 7) >> 3);
     for (let i = nulls; i < at; i++) bytes[i] = 0;
@@ -106,15 +106,15 @@ export class StoredRows {
     const data = offsets + notNulls * (isLarge ? 4 : 2);
     for (let i = 0; i < count; i++) {
       const way = ways[i]!;
-      const size = this.#sizes[i]!;
+      const size = this.#columnSizes[i]!;
       if (way === ENCODING.handle) {
-        at = writeHandle(bytes, at, key, this.#handleAt, size);
+        at = writeRowIdFromKey(bytes, at, key, this.#handleOffsetInKey, size);
         continue;
       }
-      const id = this.#ids[i]!;
+      const id = this.#columnIds[i]!;
       let slot = hints[i]!;
       if (slot >= notNulls || (isLarge ? u32(row, ROW_HEADER_BYTES + slot * 4) : row[ROW_HEADER_BYTES + slot]) !== id) {
-        slot = findId(row, id, isLarge, notNulls, all);
+        slot = findColumnSlot(row, id, isLarge, notNulls, all);
         if (slot >= notNulls) {
           bytes[nulls + (i >> 3)]! |= 1 << (i & 7);
           continue;
@@ -122,8 +122,8 @@ export class StoredRows {
         if (slot >= 0) hints[i] = slot;
       }
       if (way !== ENCODING.long && slot >= 0) {
-        const start = slot === 0 ? data : data + endOf(row, offsets, slot - 1, isLarge);
-        const next = writeCell(bytes, at, row, start, data + endOf(row, offsets, slot, isLarge), way, size);
+        const start = slot === 0 ? data : data + columnEndOffset(row, offsets, slot - 1, isLarge);
+        const next = writeCell(bytes, at, row, start, data + columnEndOffset(row, offsets, slot, isLarge), way, size);
         if (next >= 0) {
           at = next;
           continue;
@@ -213,14 +213,14 @@ function u32(row: Uint8Array, at: number): number {
   return (row[at]! | (row[at + 1]! << 8) | (row[at + 2]! << 16) | (row[at + 3]! << 24)) >>> 0;
 }
 
-function endOf(row: Uint8Array, offsets: number, slot: number, isLarge: boolean): number {
+function columnEndOffset(row: Uint8Array, offsets: number, slot: number, isLarge: boolean): number {
   if (isLarge) return u32(row, offsets + slot * 4);
   const at = offsets + slot * 2;
   return row[at]! | (row[at + 1]! << 8);
 }
 
 /** Returns the slot of a column, or −1 if the row does not have it. Slots from `notNulls` on are NULL. */
-function findId(row: Uint8Array, id: number, isLarge: boolean, notNulls: number, all: number): number {
+function findColumnSlot(row: Uint8Array, id: number, isLarge: boolean, notNulls: number, all: number): number {
   for (let slot = 0; slot < all; slot++) {
     const found = isLarge ? u32(row, ROW_HEADER_BYTES + slot * 4) : row[ROW_HEADER_BYTES + slot]!;
     if (found === id) return slot;
@@ -234,7 +234,7 @@ function findId(row: Uint8Array, id: number, isLarge: boolean, notNulls: number,
 // ---- values ---------------------------------------------------------------------------------------------------------------
 
 /** Writes the low `size` bytes of an integer handle. Its sign bit is inverted in the key. */
-function writeHandle(out: Buffer, at: number, key: Key, handleAt: number, size: number): number {
+function writeRowIdFromKey(out: Buffer, at: number, key: Key, handleAt: number, size: number): number {
   for (let i = 0; i < size; i++) out[at + i] = key.charCodeAt(handleAt + 7 - i);
   if (size === 8) out[at + 7]! ^= 0x80;
   return at + size;
@@ -304,13 +304,13 @@ function writeInteger(
 }
 
 /** Strings up to this length are cheaper to copy in a loop than with a native call. */
-const SHORT_TEXT = 48;
+const SHORT_STRING_BYTES = 48;
 
 function writeText(out: Buffer, at: number, row: Uint8Array, start: number, end: number, lengthBytes: number): number {
   const length = end - start;
   for (let i = 0, rest = length; i < lengthBytes; i++, rest >>>= 8) out[at + i] = rest;
   const to = at + lengthBytes;
-  if (length <= SHORT_TEXT) for (let i = 0; i < length; i++) out[to + i] = row[start + i]!;
+  if (length <= SHORT_STRING_BYTES) for (let i = 0; i < length; i++) out[to + i] = row[start + i]!;
   else out.set(partOf(row, start, end), to);
   return to + length;
 }

@@ -8,37 +8,37 @@
  */
 
 import type { Key, TemporaryFiles, Ts } from '../../base/index.ts';
-import { statementOf } from '../../tikv-lite/index.ts';
+import { statementNumberOf } from '../../tikv-lite/index.ts';
 import { EventBuffer } from '../format/event-buffer.ts';
-import { EVENT_FLAG, HEADER_BYTES, MAP_FLAG, ROWS_FLAG, ROWS_FLAGS_AT } from '../format/event-types.ts';
-import { type Origin, type QueryEvent, query, rowsQuery } from '../format/events.ts';
+import { EVENT_FLAG, HEADER_BYTES, ROWS_FLAG, ROWS_FLAGS_OFFSET, TABLE_MAP_FLAG } from '../format/event-types.ts';
+import { type EventOrigin, type QueryEvent, query, rowsQuery } from '../format/events.ts';
 import {
   beginRows,
   type ChangeKind,
   finishRows,
   type ImageRules,
-  type Images,
   imagesOf,
   type RowImage,
+  type RowImageColumns,
   writeImage,
 } from '../format/rows-event.ts';
 import type { RowMetadata } from '../format/table-metadata.ts';
-import { EntryPieces } from './entry-pieces.ts';
+import { SpillableEventChunks } from './entry-pieces.ts';
 import type { TrackedTable } from './followed-schema.ts';
-import { EventBreaks } from './hash-scan.ts';
-import { InferredCascades, type Orphan, orphanOf } from './inferred-cascades.ts';
-import { reachedTables } from './reached-tables.ts';
+import { RowsEventSplitter } from './hash-scan.ts';
+import { type CascadeCandidateRow, cascadeCandidateOf, InferredCascades } from './inferred-cascades.ts';
+import { tablesReachedByCascade } from './reached-tables.ts';
 import { OPTION } from './status-variables.ts';
 import { endTransaction, ownFrame, type StatusVariables, type TransactionFrame } from './transaction-frame.ts';
 import type { WrittenColumns } from './written-columns.ts';
 
 /** MySQL's binlog_row_event_max_size, which excludes the event header. */
-const MAX_ROWS_BYTES = 8192;
+const MAX_ROWS_EVENT_BYTES = 8192;
 /** Events leave the buffer in chunks of about this size. */
 const CHUNK_BYTES = 1 << 20;
 
 /** The offset of the options in a QUERY event: after the header, the 13-byte post-header and the status code. */
-const OPTIONS_AT = HEADER_BYTES + 14;
+const QUERY_OPTIONS_OFFSET = HEADER_BYTES + 14;
 
 /** The session settings and properties of a statement that affect its rows events. */
 export interface StatementSettings {
@@ -92,14 +92,14 @@ interface OpenEvent {
   readonly start: number;
   readonly kind: ChangeKind;
   readonly table: TrackedTable;
-  readonly images: Images;
+  readonly images: RowImageColumns;
   readonly firstRowAt: number;
   /** The event's first row, until it is known whether a self-referencing foreign key deleted it (`selfReference`). */
-  undecided: Orphan | undefined;
+  undecided: CascadeCandidateRow | undefined;
 }
 
 export interface TransactionMetadata {
-  readonly origin: Origin;
+  readonly origin: EventOrigin;
   readonly metadata: RowMetadata;
   /** True if the events must match MySQL 9.7 exactly, which older event formats do not. */
   readonly isExact: boolean;
@@ -119,38 +119,38 @@ export class TransactionEvents {
   /** The time zone in which a replica must apply the following changes, if they depend on one. */
   timeZone: string | undefined;
   /** The time zone of the last QUERY event that had one. */
-  #loggedZone: string | undefined;
+  #loggedTimeZone: string | undefined;
   readonly #out: EventBuffer;
-  readonly #pieces: EntryPieces;
+  readonly #eventChunks: SpillableEventChunks;
   readonly #metadata: TransactionMetadata;
   #settings: { readonly statement: number; readonly settings: StatementSettings } | undefined;
   #statement: OpenStatement | undefined;
   #event: OpenEvent | undefined;
-  readonly #inferred: InferredCascades | undefined;
-  #breaks: EventBreaks | undefined;
+  readonly #inferredCascades: InferredCascades | undefined;
+  #eventSplitter: RowsEventSplitter | undefined;
   /** True if a changed table is transactional in MySQL. */
-  #hasTransactions = false;
+  #hasTransactionalTable = false;
   #hasRows = false;
   /** The state of the BEGIN event, which is 'open' while its options are not known yet. */
-  #begin: 'none' | 'open' | 'done' = 'none';
-  #firstPiece: Buffer | undefined;
+  #beginEventState: 'none' | 'open' | 'done' = 'none';
+  #firstChunk: Buffer | undefined;
   #frame: TransactionFrame | undefined;
 
   /** `out` must be empty and is used exclusively until `finish`. `frameOf` is called for the first change. */
   constructor(out: EventBuffer, temporaryFiles: TemporaryFiles, facts: TransactionMetadata) {
     this.#metadata = facts;
-    this.#inferred = facts.hasRecordedCascades ? undefined : new InferredCascades(facts.isExact);
+    this.#inferredCascades = facts.hasRecordedCascades ? undefined : new InferredCascades(facts.isExact);
     this.#out = out;
-    this.#pieces = new EntryPieces(temporaryFiles);
+    this.#eventChunks = new SpillableEventChunks(temporaryFiles);
   }
 
   get isEmpty(): boolean {
-    return this.#begin === 'none';
+    return this.#beginEventState === 'none';
   }
 
   /** Sets the settings of the statement that starts at `order`. */
   set(order: number, settings: StatementSettings): void {
-    this.#settings = { statement: statementOf(order), settings };
+    this.#settings = { statement: statementNumberOf(order), settings };
   }
 
   /**
@@ -159,7 +159,7 @@ export class TransactionEvents {
   query(order: number, database: string, text: string, session?: StatusVariables): void {
     this.#endStatement();
     const frame = this.begin(order);
-    this.#loggedZone = (session ?? frame.session).timeZone ?? this.#loggedZone;
+    this.#loggedTimeZone = (session ?? frame.session).timeZone ?? this.#loggedTimeZone;
     query(this.#out, this.#metadata.origin, {
       ...(session ?? frame.session),
       database,
@@ -176,46 +176,50 @@ export class TransactionEvents {
 
   change(order: number, table: TrackedTable, change: StoredChange): void {
     this.#hasRows = true;
-    this.#hasTransactions ||= table.hasTransactions;
+    this.#hasTransactionalTable ||= table.hasTransactions;
     if (this.timeZone !== undefined) this.#logTimeZone(order, this.timeZone);
-    const number = statementOf(order);
+    const number = statementNumberOf(order);
     if (this.#statement?.number !== number) this.#beginStatement(number, order);
-    if (change.isCascaded === true && this.#inferred === undefined) this.#flagFirstEvent(order);
+    if (change.isCascaded === true && this.#inferredCascades === undefined) this.#flagFirstEvent(order);
     const kind = change.before === undefined ? 'write' : change.after === undefined ? 'delete' : 'update';
     if (this.#needsNewEvent(table, change)) this.#closeEvent();
     const { rowImage: image = 'full', written } = this.#statement?.settings ?? DEFAULT_SETTINGS;
-    if (image === 'full') this.#wholeRow(table, kind, change);
+    if (image === 'full') this.#writeFullRowImage(table, kind, change);
     else
-      this.#partialRow(table, kind, change, {
+      this.#writePartialRowImage(table, kind, change, {
         image,
         written: written?.of(table, kind),
         knowsUniqueKeys: this.#metadata.knowsUniqueKeys,
       });
-    if (this.#inferred === undefined) this.#noteCause(table, kind, change);
+    if (this.#inferredCascades === undefined) this.#recordCascadeCause(table, kind, change);
   }
 
   #needsNewEvent({ hashScanRisks, rows }: TrackedTable, { beforeKey, before, afterKey, after }: StoredChange): boolean {
     if (hashScanRisks === undefined || before === undefined || !this.#metadata.keepsRowsApart) return false;
-    this.#breaks ??= new EventBreaks();
-    return this.#breaks.precedes(hashScanRisks, rows.read(beforeKey, before), after && rows.read(afterKey, after));
+    this.#eventSplitter ??= new RowsEventSplitter();
+    return this.#eventSplitter.precedes(
+      hashScanRisks,
+      rows.read(beforeKey, before),
+      after && rows.read(afterKey, after),
+    );
   }
 
   #logTimeZone(order: number, timeZone: string): void {
     const { session } = this.begin(order);
-    if (timeZone !== this.#loggedZone) this.query(order, '', TIME_ZONE_SAVEPOINT, { ...session, timeZone });
+    if (timeZone !== this.#loggedTimeZone) this.query(order, '', TIME_ZONE_SAVEPOINT, { ...session, timeZone });
   }
 
   /**
    * A replica applies an event with a cascaded row without foreign key checks, so that it does not cascade again. That
    * is right for the event's other rows too, because all their cascaded changes are logged.
    */
-  #noteCause(table: TrackedTable, kind: ChangeKind, { isCascaded }: StoredChange): void {
+  #recordCascadeCause(table: TrackedTable, kind: ChangeKind, { isCascaded }: StoredChange): void {
     const statement = this.#statement as OpenStatement;
     if (isCascaded === true) {
-      this.#out.flag((this.#event as OpenEvent).start + ROWS_FLAGS_AT, ROWS_FLAG.noForeignKeyChecks);
+      this.#out.flag((this.#event as OpenEvent).start + ROWS_FLAGS_OFFSET, ROWS_FLAG.noForeignKeyChecks);
       statement.cascaded ??= new Set();
       statement.cascaded.add(table);
-    } else rootOf(statement, table, kind);
+    } else recordChangedTable(statement, table, kind);
   }
 
   /**
@@ -225,11 +229,11 @@ export class TransactionEvents {
   #flagFirstEvent(order: number): void {
     const { number, mapped, mapsEnd, place, cascaded } = this.#statement as OpenStatement;
     if (mapped === undefined || cascaded !== undefined) return;
-    if (place === undefined) this.#out.flag(mapsEnd + ROWS_FLAGS_AT, ROWS_FLAG.noForeignKeyChecks);
+    if (place === undefined) this.#out.flag(mapsEnd + ROWS_FLAGS_OFFSET, ROWS_FLAG.noForeignKeyChecks);
     else this.#beginStatement(number, order);
   }
 
-  #wholeRow(table: TrackedTable, kind: ChangeKind, change: StoredChange): void {
+  #writeFullRowImage(table: TrackedTable, kind: ChangeKind, change: StoredChange): void {
     const { beforeKey, before, afterKey, after } = change;
     let event = this.#event;
     if (event === undefined || event.table !== table || event.kind !== kind || event.images !== table.allColumns)
@@ -238,10 +242,10 @@ export class TransactionEvents {
     const at = out.length;
     if (before !== undefined) table.rows.write(out, beforeKey, before);
     if (after !== undefined) table.rows.write(out, afterKey, after);
-    if (at > event.firstRowAt) this.#handleLaterRow(event, at, change);
+    if (at > event.firstRowAt) this.#handleSubsequentRow(event, at, change);
   }
 
-  #partialRow(table: TrackedTable, kind: ChangeKind, change: StoredChange, rules: ImageRules): void {
+  #writePartialRowImage(table: TrackedTable, kind: ChangeKind, change: StoredChange, rules: ImageRules): void {
     const { beforeKey, before, afterKey, after } = change;
     const old = before === undefined ? null : table.rows.read(beforeKey, before);
     const next = after === undefined ? null : table.rows.read(afterKey, after);
@@ -254,17 +258,18 @@ export class TransactionEvents {
     const at = out.length;
     if (old !== null) writeImage(out, table.format, images.before, old);
     if (next !== null) writeImage(out, table.format, images.after, next);
-    if (at > event.firstRowAt) this.#handleLaterRow(event, at, change);
+    if (at > event.firstRowAt) this.#handleSubsequentRow(event, at, change);
   }
 
   /** Handles a row that is not the first of its event. The row starts at offset `at`. */
-  #handleLaterRow(event: OpenEvent, at: number, change: StoredChange): void {
-    if (this.#out.length - event.start - HEADER_BYTES > MAX_ROWS_BYTES) this.#moveRow(event, at, change);
+  #handleSubsequentRow(event: OpenEvent, at: number, change: StoredChange): void {
+    if (this.#out.length - event.start - HEADER_BYTES > MAX_ROWS_EVENT_BYTES)
+      this.#moveRowToNewEvent(event, at, change);
     else if (event.undecided !== undefined) this.#confirmCascade(event, change);
   }
 
   /** Moves the row at offset `at` to a new event, because it makes its event too large. */
-  #moveRow({ table, kind, images }: OpenEvent, at: number, change: StoredChange): void {
+  #moveRowToNewEvent({ table, kind, images }: OpenEvent, at: number, change: StoredChange): void {
     const out = this.#out;
     const row = out.copy(at);
     out.moveTo(at);
@@ -275,7 +280,7 @@ export class TransactionEvents {
   #confirmCascade(event: OpenEvent, change: StoredChange): void {
     if (event.undecided?.goesWith(change) !== true) return;
     event.undecided = undefined;
-    this.#out.flag(event.start + ROWS_FLAGS_AT, ROWS_FLAG.noForeignKeyChecks);
+    this.#out.flag(event.start + ROWS_FLAGS_OFFSET, ROWS_FLAG.noForeignKeyChecks);
   }
 
   // ---- events -------------------------------------------------------------------------------------------------------------
@@ -284,7 +289,13 @@ export class TransactionEvents {
    * Starts a rows event with the change `first`. `isGoingOn` means that it continues the previous event, which reached
    * the size limit.
    */
-  #openEvent(table: TrackedTable, kind: ChangeKind, images: Images, first: StoredChange, isGoingOn = false): OpenEvent {
+  #openEvent(
+    table: TrackedTable,
+    kind: ChangeKind,
+    images: RowImageColumns,
+    first: StoredChange,
+    isGoingOn = false,
+  ): OpenEvent {
     const out = this.#out;
     this.#closeEvent();
     if (out.length > CHUNK_BYTES) this.#flushEvents();
@@ -301,10 +312,12 @@ export class TransactionEvents {
     }
     const start = out.length;
     beginRows(out, this.#metadata.origin, kind, table.number, table.format, images, statement.flags);
-    const undecided = kind === 'delete' && this.#inferred !== undefined ? orphanOf(table, first) : undefined;
+    const undecided =
+      kind === 'delete' && this.#inferredCascades !== undefined ? cascadeCandidateOf(table, first) : undefined;
     this.#event = { start, kind, table, images, firstRowAt: out.length, undecided };
-    if (!isGoingOn) this.#inferred?.causedBy(out, table, kind, first);
-    if (this.#inferred?.note(table, kind, start, isGoingOn) === false) rootOf(statement, table, kind);
+    if (!isGoingOn) this.#inferredCascades?.causedBy(out, table, kind, first);
+    if (this.#inferredCascades?.note(table, kind, start, isGoingOn) === false)
+      recordChangedTable(statement, table, kind);
     return this.#event;
   }
 
@@ -347,19 +360,19 @@ export class TransactionEvents {
     if (statement === undefined || event === undefined) return;
     const out = this.#out;
     this.#closeEvent();
-    out.flag(event.start + ROWS_FLAGS_AT, ROWS_FLAG.statementEnd);
-    for (const { table, kind } of this.#inferred?.rest() ?? []) rootOf(statement, table, kind);
+    out.flag(event.start + ROWS_FLAGS_OFFSET, ROWS_FLAG.statementEnd);
+    for (const { table, kind } of this.#inferredCascades?.rest() ?? []) recordChangedTable(statement, table, kind);
     const { changed } = statement;
-    const reached = reachedTables(changed, {
+    const reached = tablesReachedByCascade(changed, {
       byWays: this.#metadata.isExact,
       mayGo: statement.settings.replaces === true,
     });
     // A cascade that returns to a table may go on to others, which the paths above do not include.
     for (const table of statement.cascaded ?? [])
       if (!changed.has(table) && !reached.includes(table)) reached.push(table);
-    if (this.#begin === 'open') this.#setOptions(statement);
+    if (this.#beginEventState === 'open') this.#setBeginEventOptions(statement);
     this.#statement = undefined;
-    const isNear = statement.settings.skipsForeignKeys !== true && isNearForeignKey(changed);
+    const isNear = statement.settings.skipsForeignKeys !== true && involvesForeignKeys(changed);
     const { tables = [] } = statement.settings;
     const isMapped =
       reached.length === 0 &&
@@ -368,18 +381,18 @@ export class TransactionEvents {
       changed.has(statement.mapped as TrackedTable);
     if (isMapped && !isNear) return;
     const others = [...changed.keys(), ...reached].filter((table) => !tables.includes(table));
-    const maps = this.#mapsOf([...tables, ...others], isNear);
+    const maps = this.#tableMapEventsOf([...tables, ...others], isNear);
     if (statement.place === undefined) out.replace(statement.mapsAt, statement.mapsEnd, maps);
-    else this.#pieces.replace(statement.place, maps);
+    else this.#eventChunks.replace(statement.place, maps);
   }
 
-  #mapsOf(tables: readonly TrackedTable[], isNearForeignKey: boolean): Buffer {
+  #tableMapEventsOf(tables: readonly TrackedTable[], isNearForeignKey: boolean): Buffer {
     const { seconds, serverId } = this.#metadata.origin;
     const out = new EventBuffer(256 * tables.length);
     for (const table of tables) {
       const at = out.length;
       out.repeat(table.map(this.#metadata.metadata, this.#metadata.knowsUniqueKeys), seconds, serverId);
-      if (isNearForeignKey) out.flag(at + ROWS_FLAGS_AT, MAP_FLAG.nearForeignKey);
+      if (isNearForeignKey) out.flag(at + ROWS_FLAGS_OFFSET, TABLE_MAP_FLAG.nearForeignKey);
     }
     return out.view;
   }
@@ -391,21 +404,21 @@ export class TransactionEvents {
     const { timeZone } = this;
     const isInZone = timeZone === undefined || timeZone === frame.session.timeZone;
     this.#frame = isInZone ? frame : ownFrame({ ...frame.session, timeZone }, frame.branch);
-    this.#loggedZone = this.#frame.session.timeZone;
-    this.#begin = 'open';
+    this.#loggedTimeZone = this.#frame.session.timeZone;
+    this.#beginEventState = 'open';
     this.#out.repeat(this.#frame.first, this.#metadata.origin.seconds, this.#metadata.origin.serverId);
     return this.#frame;
   }
 
   /** Sets the options of BEGIN to those of the first rows event, which may result from a cascade. */
-  #setOptions({ options, mapsEnd, place }: OpenStatement): void {
-    this.#begin = 'done';
+  #setBeginEventOptions({ options, mapsEnd, place }: OpenStatement): void {
+    this.#beginEventState = 'done';
     const isCascaded =
-      place === undefined && (this.#out.byteAt(mapsEnd + ROWS_FLAGS_AT) & ROWS_FLAG.noForeignKeyChecks) !== 0;
+      place === undefined && (this.#out.byteAt(mapsEnd + ROWS_FLAGS_OFFSET) & ROWS_FLAG.noForeignKeyChecks) !== 0;
     const bits = (options | (isCascaded ? OPTION.noForeignKeyChecks : 0)) >>> 24;
     if (bits === 0) return;
-    if (this.#firstPiece === undefined) this.#out.flag(OPTIONS_AT + 3, bits);
-    else this.#firstPiece[OPTIONS_AT + 3]! |= bits;
+    if (this.#firstChunk === undefined) this.#out.flag(QUERY_OPTIONS_OFFSET + 3, bits);
+    else this.#firstChunk[QUERY_OPTIONS_OFFSET + 3]! |= bits;
   }
 
   // ---- chunks
@@ -417,51 +430,51 @@ export class TransactionEvents {
     const statement = this.#statement;
     const hasMaps = statement?.mapped !== undefined && statement.place === undefined;
     let passed = 0;
-    if (this.#firstPiece === undefined || hasMaps) {
+    if (this.#firstChunk === undefined || hasMaps) {
       passed = hasMaps ? statement.mapsAt : out.length;
       const front = out.copy(0, passed);
-      if (this.#firstPiece === undefined) this.#pieces.keep(front);
-      else this.#pieces.add(front);
-      this.#firstPiece ??= front;
+      if (this.#firstChunk === undefined) this.#eventChunks.keep(front);
+      else this.#eventChunks.add(front);
+      this.#firstChunk ??= front;
     }
     if (hasMaps) {
-      statement.place = this.#pieces.keep(out.copy(statement.mapsAt, statement.mapsEnd));
+      statement.place = this.#eventChunks.keep(out.copy(statement.mapsAt, statement.mapsEnd));
       passed = statement.mapsEnd;
     }
-    this.#inferred?.leave(out);
-    this.#pieces.add(out.copy(passed));
+    this.#inferredCascades?.leave(out);
+    this.#eventChunks.add(out.copy(passed));
     out.clear();
   }
 
   /** Returns a promise to wait for if too many bytes are waiting to be spilled. */
   whenWritten(): Promise<void> | undefined {
-    return this.#pieces.whenWritten();
+    return this.#eventChunks.whenWritten();
   }
 
   /** Writes the commit event and returns the chunks, which the caller then owns. */
-  finish(commitTs: Ts): EntryPieces {
+  finish(commitTs: Ts): SpillableEventChunks {
     this.#endStatement();
-    const isPlain = this.#metadata.isExact && this.#hasRows && !this.#hasTransactions;
+    const isPlain = this.#metadata.isExact && this.#hasRows && !this.#hasTransactionalTable;
     endTransaction(this.#out, this.#metadata.origin, this.begin(0), commitTs, isPlain);
-    this.#pieces.add(this.#out.copy());
+    this.#eventChunks.add(this.#out.copy());
     this.#out.clear();
-    return this.#pieces;
+    return this.#eventChunks;
   }
 }
 
-function rootOf({ changed }: OpenStatement, table: TrackedTable, kind: ChangeKind): void {
+function recordChangedTable({ changed }: OpenStatement, table: TrackedTable, kind: ChangeKind): void {
   const known = changed.get(table);
   if (known === undefined || known === 'write') changed.set(table, kind);
 }
 
 /** Returns whether foreign keys relate the changes to other rows. Deleting a child row does not count. */
-function isNearForeignKey(changed: ReadonlyMap<TrackedTable, ChangeKind>): boolean {
+function involvesForeignKeys(changed: ReadonlyMap<TrackedTable, ChangeKind>): boolean {
   for (const [table, kind] of changed)
     if (table.children.length > 0 || (kind !== 'delete' && table.info.foreignKeys.length > 0)) return true;
   return false;
 }
 
-function hasSameColumns(left: Images, right: Images): boolean {
+function hasSameColumns(left: RowImageColumns, right: RowImageColumns): boolean {
   return isSameList(left.before, right.before) && isSameList(left.after, right.after);
 }
 

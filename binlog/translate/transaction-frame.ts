@@ -7,7 +7,15 @@ import type { Ts } from '../../base/index.ts';
 import type { SessionSettings, XaNote } from '../../sql/index.ts';
 import { EventBuffer } from '../format/event-buffer.ts';
 import { EVENT_FLAG } from '../format/event-types.ts';
-import { branchName, type Origin, type QueryEvent, query, type XaBranch, xaPrepare, xid } from '../format/events.ts';
+import {
+  type EventOrigin,
+  type QueryEvent,
+  query,
+  type XaBranch,
+  xaPrepare,
+  xaXidText,
+  xid,
+} from '../format/events.ts';
 import { mariaDbQuery } from '../format/mariadb.ts';
 import { statusVariablesOf } from './status-variables.ts';
 
@@ -37,7 +45,7 @@ export interface TransactionFrame {
 }
 
 function frameOf(session: StatusVariables, branch?: XaNote): TransactionFrame {
-  const text = branch === undefined ? 'BEGIN' : `XA START ${branchName(branchOf(branch))}`;
+  const text = branch === undefined ? 'BEGIN' : `XA START ${xaXidText(xaBranchOf(branch))}`;
   const out = new EventBuffer(128);
   query(out, { seconds: 0, serverId: 0 }, { ...session, database: '', text, flags: EVENT_FLAG.suppressUse });
   return { session, first: out.copy(), branch };
@@ -45,7 +53,7 @@ function frameOf(session: StatusVariables, branch?: XaNote): TransactionFrame {
 
 export const LEGACY_FRAME = frameOf(LEGACY_VARIABLES);
 
-function branchOf({ gtrid, bqual, formatId, isOnePhase }: XaNote): XaBranch {
+function xaBranchOf({ gtrid, bqual, formatId, isOnePhase }: XaNote): XaBranch {
   return { formatId, gtrid: Buffer.from(gtrid, 'latin1'), bqual: Buffer.from(bqual, 'latin1'), isOnePhase };
 }
 
@@ -55,14 +63,14 @@ function branchOf({ gtrid, bqual, formatId, isOnePhase }: XaNote): XaBranch {
  */
 export function endTransaction(
   out: EventBuffer,
-  origin: Origin,
+  origin: EventOrigin,
   { branch, end, session }: TransactionFrame,
   commitTs: Ts,
   isPlain: boolean,
 ): void {
   if (branch !== undefined) {
-    query(out, origin, endingQuery(`XA END ${branchName(branchOf(branch))}`, end as StatusVariables, commitTs));
-    xaPrepare(out, origin, branchOf(branch));
+    query(out, origin, endingQuery(`XA END ${xaXidText(xaBranchOf(branch))}`, end as StatusVariables, commitTs));
+    xaPrepare(out, origin, xaBranchOf(branch));
   } else if (isPlain) {
     const { timeZone: _, ...rest } = session;
     query(out, origin, endingQuery('COMMIT', rest, commitTs));
@@ -70,8 +78,8 @@ export function endTransaction(
 }
 
 /** Returns the XA COMMIT or XA ROLLBACK event of a prepared XA transaction. */
-export function endOfBranch(branch: XaNote, session: StatusVariables, commitTs: Ts): QueryEvent {
-  const text = `XA ${branch.isRolledBack === true ? 'ROLLBACK' : 'COMMIT'} ${branchName(branchOf(branch))}`;
+export function xaCompletionEvent(branch: XaNote, session: StatusVariables, commitTs: Ts): QueryEvent {
+  const text = `XA ${branch.isRolledBack === true ? 'ROLLBACK' : 'COMMIT'} ${xaXidText(xaBranchOf(branch))}`;
   return endingQuery(text, session, commitTs);
 }
 
@@ -80,13 +88,13 @@ function endingQuery(text: string, session: StatusVariables, commitTs: Ts): Quer
 }
 
 /** Caches the BEGIN event for each session kind, which is a numbered set of session variables shared by the cluster. */
-export class SessionFrames {
-  readonly #kinds: Map<number, SessionSettings>;
+export class TransactionFrameCache {
+  readonly #sessionSettingsById: Map<number, SessionSettings>;
   readonly #frames = new Map<number, TransactionFrame>();
   readonly #isForMariaDb: boolean;
 
   constructor(kinds: Iterable<readonly [number, SessionSettings]>, isForMariaDb: boolean) {
-    this.#kinds = new Map(kinds);
+    this.#sessionSettingsById = new Map(kinds);
     this.#isForMariaDb = isForMariaDb;
   }
 
@@ -97,13 +105,13 @@ export class SessionFrames {
 
   /** Registers a session kind. Its settings never change. */
   add(kind: number, settings: SessionSettings): void {
-    this.#kinds.set(kind, settings);
+    this.#sessionSettingsById.set(kind, settings);
   }
 
   of(kind: number): TransactionFrame {
     let frame = this.#frames.get(kind);
     if (frame === undefined) {
-      frame = frameOf(this.partsOf(this.#kinds.get(kind) ?? {}));
+      frame = frameOf(this.partsOf(this.#sessionSettingsById.get(kind) ?? {}));
       this.#frames.set(kind, frame);
     }
     return frame;

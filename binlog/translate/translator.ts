@@ -7,52 +7,59 @@
  */
 
 import { type Key, physicalMsOf, type Task, type TemporaryFiles, type ValueOrPromise } from '../../base/index.ts';
-import { automaticGtidTag, identityOf, isRecordKey, parseGtid, tableIdOfKey } from '../../engine/index.ts';
+import { automaticGtidTag, isRecordKey, parseGtid, stableTableId, tableIdOfKey } from '../../engine/index.ts';
 import type { BatchedTransaction } from '../../sql/index.ts';
 import {
-  type BinlogNote,
+  type BinlogMetadataRecord,
+  type BinlogRewrite,
   type BinlogSettings,
   type BinlogStart,
   binlogRotationKey,
   binlogSettingsKey,
   binlogStartKey,
-  CASCADE_FORMAT,
   type CatalogDatabase,
   type DdlJob,
   decodeBinlogSettings,
   decodeBinlogStart,
   decodeJob,
   decodeSessionSettings,
-  EXACT_FORMAT,
-  hasZoneDependentRules,
-  type LoggedForm,
-  REPLICA_FORMAT,
+  hasTimeZoneDependentRules,
+  MIN_FORMAT_FOR_CASCADES,
+  MIN_FORMAT_FOR_REPLICAS,
+  MIN_FORMAT_FOR_TIME_ZONES,
+  MIN_MYSQL_IDENTICAL_FORMAT,
   type SessionSettings,
   type SideLog,
   settingsIdOfKey,
   WRITES_FORMAT,
   type XaNote,
-  ZONE_FORMAT,
 } from '../../sql/index.ts';
-import { type Storage, sessionKindOf, statementOf } from '../../tikv-lite/index.ts';
+import { type Storage, sessionKindOf, statementNumberOf } from '../../tikv-lite/index.ts';
 import { EventBuffer } from '../format/event-buffer.ts';
-import { type Origin, type QueryEvent, query } from '../format/events.ts';
+import { type EventOrigin, type QueryEvent, query } from '../format/events.ts';
 import { isOmittedForMariaDb, mariaDbQuery } from '../format/mariadb.ts';
 import type { CommittedTransaction, KeyChange, TransactionItem } from '../merge/committed-transaction.ts';
-import { type DdlEvent, type DdlEventOptions, ddlEvent, noteOf, recordOf, type StatementRecord } from './ddl-event.ts';
-import { EntryPieces } from './entry-pieces.ts';
-import { FILLING_ORDER, filledTable, writeRows } from './filled-table.ts';
+import {
+  type DdlEvent,
+  type DdlEventOptions,
+  ddlEvent,
+  type StatementRecord,
+  statementRecordOf,
+  transactionMetadataOf,
+} from './ddl-event.ts';
+import { SpillableEventChunks } from './entry-pieces.ts';
+import { BULK_LOAD_WRITE_ORDER, findBulkLoadedTable, writeRows } from './filled-table.ts';
 import { type DefinitionChange, definitionChange, TrackedSchema, type TrackedTable } from './followed-schema.ts';
-import type { LogEntry, Translation } from './log-entry.ts';
+import type { LogEntry, TranslatedTransaction } from './log-entry.ts';
 import { type EntryBuilder, type RecoveryStep, recoveryEntries } from './recovered-objects.ts';
 import { type StatementSettings, type StoredChange, TransactionEvents } from './transaction-events.ts';
 import {
-  endOfBranch,
   LEGACY_FRAME,
   ownFrame,
-  SessionFrames,
   type StatusVariables,
   type TransactionFrame,
+  TransactionFrameCache,
+  xaCompletionEvent,
 } from './transaction-frame.ts';
 import { WriteSet } from './write-set.ts';
 import { WrittenColumns } from './written-columns.ts';
@@ -68,11 +75,11 @@ export interface TranslatorOptions {
   /** Used to read the rows of bulk-filled tables. */
   readonly storage: Pick<Storage, 'snapshot' | 'garbage'>;
   readonly task: Task;
-  readonly form?: LogForm | undefined;
+  readonly form?: SecondaryLogFormat | undefined;
 }
 
 /** The differences between a side log and the main binlog. */
-export interface LogForm extends Pick<SideLog, 'part'> {
+export interface SecondaryLogFormat extends Pick<SideLog, 'part'> {
   /** If true, features that MariaDB lacks are converted or omitted. */
   readonly isForMariaDb: boolean;
 }
@@ -80,10 +87,10 @@ export interface LogForm extends Pick<SideLog, 'part'> {
 /** The number of items between two checks for whether to yield. */
 const ITEMS_PER_YIELD_CHECK = 256;
 
-type Note<Kind> = Extract<BinlogNote, { readonly kind: Kind }>;
+type MetadataRecord<Kind> = Extract<BinlogMetadataRecord, { readonly kind: Kind }>;
 
 export class Translator {
-  readonly #parts: TranslationContext;
+  readonly #context: TranslationContext;
   readonly #storage: Pick<Storage, 'snapshot' | 'garbage'>;
   readonly #task: Task;
   #settings: BinlogSettings;
@@ -91,8 +98,8 @@ export class Translator {
   constructor(options: TranslatorOptions) {
     const { databases, sessionKinds = [], settings, temporaryFiles, storage, task, form } = options;
     const schema = new TrackedSchema(databases, form?.isForMariaDb);
-    const sessions = new SessionFrames(sessionKinds, form?.isForMariaDb === true);
-    this.#parts = { schema, sessions, out: new EventBuffer(), temporaryFiles, form };
+    const sessions = new TransactionFrameCache(sessionKinds, form?.isForMariaDb === true);
+    this.#context = { schema, sessions, out: new EventBuffer(), temporaryFiles, form };
     this.#settings = settings;
     this.#storage = storage;
     this.#task = task;
@@ -102,43 +109,47 @@ export class Translator {
    * Translates a transaction. Calls must be sequential and in commit order. It reads the whole transaction, and the
    * caller closes it.
    */
-  translate(transaction: CommittedTransaction): ValueOrPromise<Translation> {
-    return this.#read(new TranslationState(transaction, this.#parts, this.#settings));
+  translate(transaction: CommittedTransaction): ValueOrPromise<TranslatedTransaction> {
+    return this.#readTransactionItems(new TranslationState(transaction, this.#context, this.#settings));
   }
 
-  #read(reading: TranslationState): ValueOrPromise<Translation> {
+  #readTransactionItems(reading: TranslationState): ValueOrPromise<TranslatedTransaction> {
     for (;;) {
       const items = reading.transaction.next();
       if (items instanceof Promise) return items.then((arrived) => this.#resume(reading, arrived));
       if (items.length === 0) return this.#finish(reading);
-      const pause = this.#take(reading, items, 0);
-      if (pause !== undefined) return pause.then(() => this.#read(reading));
+      const pause = this.#consumeItems(reading, items, 0);
+      if (pause !== undefined) return pause.then(() => this.#readTransactionItems(reading));
     }
   }
 
-  async #resume(reading: TranslationState, items: readonly TransactionItem[]): Promise<Translation> {
+  async #resume(reading: TranslationState, items: readonly TransactionItem[]): Promise<TranslatedTransaction> {
     if (items.length === 0) return this.#finish(reading);
-    await this.#take(reading, items, 0);
-    return this.#read(reading);
+    await this.#consumeItems(reading, items, 0);
+    return this.#readTransactionItems(reading);
   }
 
   /** Processes the items from `first` on. Returns a promise if it had to wait or yield. */
-  #take(reading: TranslationState, items: readonly TransactionItem[], first: number): Promise<void> | undefined {
+  #consumeItems(
+    reading: TranslationState,
+    items: readonly TransactionItem[],
+    first: number,
+  ): Promise<void> | undefined {
     for (let at = first; at < items.length; at += ITEMS_PER_YIELD_CHECK) {
       const next = at + ITEMS_PER_YIELD_CHECK;
       reading.take(items, at, Math.min(next, items.length));
       const pause =
         reading.whenWritten() ?? (items.length > ITEMS_PER_YIELD_CHECK ? this.#task.yieldIfDue() : undefined);
-      if (pause !== undefined) return pause.then(() => this.#take(reading, items, next));
+      if (pause !== undefined) return pause.then(() => this.#consumeItems(reading, items, next));
     }
     return undefined;
   }
 
-  #finish(reading: TranslationState): ValueOrPromise<Translation> {
+  #finish(reading: TranslationState): ValueOrPromise<TranslatedTransaction> {
     const { definitions, settings, rotates, start } = reading;
     this.#settings = settings;
     if (definitions.length > 0) {
-      this.#parts.schema.apply(definitions);
+      this.#context.schema.apply(definitions);
       const source = { storage: this.#storage, task: this.#task, commitTs: reading.transaction.commitTs };
       if (reading.steps.length > 0) {
         const later = recoveryEntries(reading.steps, reading.entryBuilder(), source);
@@ -147,7 +158,7 @@ export class Translator {
       const isRead = reading.isHidden || reading.hasOwnRows;
       const filled = isRead
         ? undefined
-        : (reading.refilledTable() ?? filledTable(definitions, this.#parts.schema, reading.job));
+        : (reading.refilledTable() ?? findBulkLoadedTable(definitions, this.#context.schema, reading.job));
       if (filled !== undefined && reading.beginFilling() && reading.has(filled)) {
         const written = writeRows(reading.events, filled, source);
         return written.then(() => ({ entries: reading.finish(), isLogged: true, settings, rotates, start }));
@@ -161,11 +172,11 @@ export class Translator {
 
 interface TranslationContext {
   readonly schema: TrackedSchema;
-  readonly sessions: SessionFrames;
+  readonly sessions: TransactionFrameCache;
   /** The buffer is reused for one transaction at a time. */
   readonly out: EventBuffer;
   readonly temporaryFiles: TemporaryFiles;
-  readonly form: LogForm | undefined;
+  readonly form: SecondaryLogFormat | undefined;
 }
 
 /** The state of one transaction while it is translated. */
@@ -176,82 +187,83 @@ class TranslationState {
   settings: BinlogSettings;
   rotates = false;
   start: BinlogStart | undefined;
-  readonly #parts: TranslationContext;
-  readonly #format: number;
+  readonly #context: TranslationContext;
+  readonly #eventFormat: number;
   #writes = new WriteSet();
   #events: TransactionEvents | undefined;
-  #transactionNote: Note<'transaction'> | undefined;
+  #transactionMetadata: MetadataRecord<'transaction'> | undefined;
   /** The replicated transactions of a batch that have not begun yet, last first. */
-  #following: BatchedTransaction[] = [];
+  #remainingBatchedTransactions: BatchedTransaction[] = [];
   #session: StatusVariables | undefined;
-  #branch: XaNote | undefined;
-  #hasLoggedJob = false;
+  #xaBranch: XaNote | undefined;
+  #hasLoggedDdlJob = false;
   /** The order of the last change of the latest cascade. */
-  #cascadeEnd = -1;
+  #lastCascadedWriteNumber = -1;
   #timeZone: string | undefined;
   /** The current statement on non-transactional tables, which MySQL logs as a transaction of its own. */
-  #nonTransactional: { readonly statement: number; readonly events: TransactionEvents } | undefined;
-  readonly #done: LogEntry[] = [];
+  #nonTransactionalStatement: { readonly statement: number; readonly events: TransactionEvents } | undefined;
+  readonly #finishedEntries: LogEntry[] = [];
   /** The entries of the batched transactions that have ended. */
-  readonly #batched: LogEntry[] = [];
-  #settings: { readonly order: number; readonly note: Note<'statement'> } | undefined;
+  readonly #finishedBatchEntries: LogEntry[] = [];
+  #settings: { readonly order: number; readonly note: MetadataRecord<'statement'> } | undefined;
   /** True if the transaction changed tables that belong to another stream. */
   hasOtherRows = false;
   /** True if the transaction contains the rows of a table that it creates. */
   hasOwnRows = false;
   /** A statement that is logged as text and has no DDL job, such as account management. */
-  #statement: Note<'query'> | undefined;
+  #statement: MetadataRecord<'query'> | undefined;
   #table: TrackedTable | undefined;
   /** The prefix of the record keys of `#table`. */
-  #prefix = '\uffff';
+  #tableKeyPrefix = '\uffff';
   /** A delete or insert that may be one half of an update that changed the row's key. */
-  #unpairedChange: KeyChange | undefined;
+  #pendingDeleteOrInsert: KeyChange | undefined;
 
   constructor(transaction: CommittedTransaction, parts: TranslationContext, settings: BinlogSettings) {
     this.transaction = transaction;
-    this.#parts = parts;
+    this.#context = parts;
     this.settings = settings;
-    this.#format = settings.eventFormat ?? 1;
-    parts.schema.useFormat(this.#format);
+    this.#eventFormat = settings.eventFormat ?? 1;
+    parts.schema.useFormat(this.#eventFormat);
   }
 
   /** Returns whether the event format matches MySQL 9.7 exactly, which older formats do not. */
   #matchesMysqlExactly(): boolean {
-    return this.#format >= EXACT_FORMAT;
+    return this.#eventFormat >= MIN_MYSQL_IDENTICAL_FORMAT;
   }
 
-  #origin(): Origin {
+  #origin(): EventOrigin {
     const seconds = Math.floor(physicalMsOf(this.transaction.commitTs) / 1000);
-    return { seconds, serverId: this.#transactionNote?.serverId ?? this.settings.serverId };
+    return { seconds, serverId: this.#transactionMetadata?.serverId ?? this.settings.serverId };
   }
 
   /** True if the transaction is not logged (sql_log_bin = 0). */
   get isHidden(): boolean {
-    return this.#transactionNote?.isHidden === true;
+    return this.#transactionMetadata?.isHidden === true;
   }
 
   get events(): TransactionEvents {
-    this.#events ??= this.#newEvents(this.#parts.out, () => this.#branch);
+    this.#events ??= this.#newEvents(this.#context.out, () => this.#xaBranch);
     return this.#events;
   }
 
   /** `branch` returns undefined for rows of non-transactional tables, which are not part of an XA transaction. */
   #newEvents(out: EventBuffer, branch: () => XaNote | undefined): TransactionEvents {
-    return new TransactionEvents(out, this.#parts.temporaryFiles, {
+    return new TransactionEvents(out, this.#context.temporaryFiles, {
       origin: this.#origin(),
       metadata: this.settings.rowMetadata,
       isExact: this.#matchesMysqlExactly(),
-      knowsUniqueKeys: this.#format >= WRITES_FORMAT,
+      knowsUniqueKeys: this.#eventFormat >= WRITES_FORMAT,
       hasRecordedCascades:
-        this.#format >= CASCADE_FORMAT && (this.#branch === undefined || this.#branch.recordsCascades === true),
-      keepsRowsApart: this.#format >= CASCADE_FORMAT,
+        this.#eventFormat >= MIN_FORMAT_FOR_CASCADES &&
+        (this.#xaBranch === undefined || this.#xaBranch.recordsCascades === true),
+      keepsRowsApart: this.#eventFormat >= MIN_FORMAT_FOR_CASCADES,
       frameOf: (order) => this.#frameOf(order, branch()),
     });
   }
 
   #frameOf(order: number, branch: XaNote | undefined): TransactionFrame {
     if (!this.#matchesMysqlExactly()) return LEGACY_FRAME;
-    const frame = this.#parts.sessions.of(sessionKindOf(order));
+    const frame = this.#context.sessions.of(sessionKindOf(order));
     if (this.#session === undefined && branch === undefined) return frame;
     return ownFrame(this.#session ?? frame.session, branch);
   }
@@ -259,23 +271,27 @@ class TranslationState {
   take(items: readonly TransactionItem[], from: number, to: number): void {
     for (let i = from; i < to; i++) {
       const item = items[i] as TransactionItem;
-      if (this.#following.length > 0) this.#splitBefore(item.order);
-      if (item.kind === 'note') this.#takeNote(item.order, item.note);
-      else if (item.key.startsWith(this.#prefix)) this.#takeRow(item);
-      else this.#takeKey(item);
+      if (this.#remainingBatchedTransactions.length > 0) this.#splitBatchBefore(item.order);
+      if (item.kind === 'note') this.#handleMetadataRecord(item.order, item.note);
+      else if (item.key.startsWith(this.#tableKeyPrefix)) this.#handleRowChange(item);
+      else this.#handleKeyChange(item);
     }
   }
 
   /** Ends the batched transactions whose changes all precede `order`. */
-  #splitBefore(order: number): void {
-    for (let next = this.#following.at(-1); next !== undefined && next.order <= order; next = this.#following.at(-1)) {
-      this.#following.pop();
-      this.#batched.push(...this.#finishTransaction());
-      this.#done.length = 0;
+  #splitBatchBefore(order: number): void {
+    for (
+      let next = this.#remainingBatchedTransactions.at(-1);
+      next !== undefined && next.order <= order;
+      next = this.#remainingBatchedTransactions.at(-1)
+    ) {
+      this.#remainingBatchedTransactions.pop();
+      this.#finishedBatchEntries.push(...this.#finishTransaction());
+      this.#finishedEntries.length = 0;
       this.#events = undefined;
       this.#timeZone = undefined;
       this.#writes = new WriteSet();
-      this.#transactionNote = { kind: 'transaction', gtid: next.gtid, serverId: next.serverId };
+      this.#transactionMetadata = { kind: 'transaction', gtid: next.gtid, serverId: next.serverId };
     }
   }
 
@@ -284,16 +300,16 @@ class TranslationState {
     return this.#events?.whenWritten();
   }
 
-  #takeNote(order: number, note: Exclude<BinlogNote, { readonly kind: 'image' }>): void {
+  #handleMetadataRecord(order: number, note: Exclude<BinlogMetadataRecord, { readonly kind: 'image' }>): void {
     this.#flushUnpairedChange();
     if (note.kind === 'transaction') {
-      this.#transactionNote = note;
-      this.#following = note.following?.toReversed() ?? [];
+      this.#transactionMetadata = note;
+      this.#remainingBatchedTransactions = note.following?.toReversed() ?? [];
     }
-    if (note.kind === 'begin') this.#session ??= this.#parts.sessions.partsOf(note.settings);
-    if (note.kind === 'xa') this.#branch = note;
-    if (note.kind === 'cascade') this.#cascadeEnd = note.lastOrder;
-    if (note.kind === 'zone' && this.#format >= ZONE_FORMAT) this.#timeZone = note.name;
+    if (note.kind === 'begin') this.#session ??= this.#context.sessions.partsOf(note.settings);
+    if (note.kind === 'xa') this.#xaBranch = note;
+    if (note.kind === 'cascade') this.#lastCascadedWriteNumber = note.lastOrder;
+    if (note.kind === 'zone' && this.#eventFormat >= MIN_FORMAT_FOR_TIME_ZONES) this.#timeZone = note.name;
     if (this.isHidden) return;
     if (note.kind === 'definition' || note.kind === 'rows') this.steps.push(note);
     if (note.kind === 'statement') {
@@ -301,31 +317,31 @@ class TranslationState {
       this.events.set(order, this.#settingsOf(note));
     }
     if (note.kind !== 'query') return;
-    if (note.opensTransaction === true) this.#addCreateTable(recordOf(note));
+    if (note.opensTransaction === true) this.#addCreateTable(statementRecordOf(note));
     else if (/^(savepoint|release|rollback)\b/i.test(note.text)) {
       // The rows before the statement may belong to another stream.
-      if (this.#events !== undefined || this.#parts.form?.part === undefined)
+      if (this.#events !== undefined || this.#context.form?.part === undefined)
         this.events.query(order, note.database ?? '', note.text, this.#sessionOf(note));
     } else this.#statement = note;
   }
 
-  #sessionOf({ variables = {} }: Note<'query'>): StatusVariables | undefined {
-    return this.#matchesMysqlExactly() ? this.#parts.sessions.partsOf(variables) : undefined;
+  #sessionOf({ variables = {} }: MetadataRecord<'query'>): StatusVariables | undefined {
+    return this.#matchesMysqlExactly() ? this.#context.sessions.partsOf(variables) : undefined;
   }
 
   /** Handles the first row of another table, or a key that is not a row. */
-  #takeKey(change: KeyChange): void {
+  #handleKeyChange(change: KeyChange): void {
     const { key } = change;
     const tableId = isRecordKey(key) ? tableIdOfKey(key) : undefined;
     if (tableId !== undefined) {
-      const known = this.#parts.schema.table(tableId);
+      const known = this.#context.schema.table(tableId);
       // The other half of an update may be in another partition of the same table.
       if (known === undefined || known !== this.#table) this.#flushUnpairedChange();
-      const table = known ?? this.#filledTable(tableId);
+      const table = known ?? this.#newlyCreatedTable(tableId);
       if (table === undefined) return;
       this.#table = table;
-      this.#prefix = key.slice(0, RECORD_PREFIX_LENGTH);
-      this.#takeRow(change);
+      this.#tableKeyPrefix = key.slice(0, RECORD_PREFIX_LENGTH);
+      this.#handleRowChange(change);
       return;
     }
     if (key === binlogRotationKey && change.after !== undefined) this.rotates = true;
@@ -333,7 +349,7 @@ class TranslationState {
     if (key === binlogSettingsKey && change.after !== undefined) this.settings = decodeBinlogSettings(change.after);
     const kind = settingsIdOfKey(key);
     if (kind !== undefined && change.after !== undefined)
-      this.#parts.sessions.add(kind, decodeSessionSettings(change.after));
+      this.#context.sessions.add(kind, decodeSessionSettings(change.after));
     const definition = definitionChange(change);
     if (definition !== undefined) this.definitions.push(definition);
   }
@@ -341,48 +357,48 @@ class TranslationState {
   /**
    * Returns a table that this transaction creates and fills. Its rows follow all of the transaction's schema records.
    */
-  #filledTable(id: number): TrackedTable | undefined {
+  #newlyCreatedTable(id: number): TrackedTable | undefined {
     const isNew = this.definitions.some(({ definition: own, value, isKnown }) => {
       return own.kind === 'table' && own.id === id && value !== undefined && !isKnown;
     });
-    if (!isNew || this.#format < WRITES_FORMAT) return undefined;
-    this.#parts.schema.apply(this.definitions);
+    if (!isNew || this.#eventFormat < WRITES_FORMAT) return undefined;
+    this.#context.schema.apply(this.definitions);
     this.hasOwnRows = true;
-    return this.beginFilling() ? this.#parts.schema.table(id) : undefined;
+    return this.beginFilling() ? this.#context.schema.table(id) : undefined;
   }
 
-  #takeRow(change: KeyChange): void {
+  #handleRowChange(change: KeyChange): void {
     if (this.isHidden) return;
     const { before, after, order, key } = change;
-    const half = this.#unpairedChange;
+    const half = this.#pendingDeleteOrInsert;
     if (before !== undefined && after !== undefined) {
       if (half !== undefined) this.#flushUnpairedChange();
-      if (Buffer.compare(before, after) !== 0) this.#change(order, key, before, key, after);
+      if (Buffer.compare(before, after) !== 0) this.#addRowChange(order, key, before, key, after);
       return;
     }
     if (before === undefined && after === undefined) return;
     if (half === undefined) {
-      this.#unpairedChange = change;
+      this.#pendingDeleteOrInsert = change;
       return;
     }
     if (half.order !== order || (half.before === undefined) === (before === undefined)) {
       this.#flushUnpairedChange();
-      this.#unpairedChange = change;
+      this.#pendingDeleteOrInsert = change;
       return;
     }
-    this.#unpairedChange = undefined;
+    this.#pendingDeleteOrInsert = undefined;
     const [gone, come] = before === undefined ? [half, change] : [change, half];
-    this.#change(order, gone.key, gone.before, come.key, come.after);
+    this.#addRowChange(order, gone.key, gone.before, come.key, come.after);
   }
 
   #flushUnpairedChange(): void {
-    const half = this.#unpairedChange;
+    const half = this.#pendingDeleteOrInsert;
     if (half === undefined) return;
-    this.#unpairedChange = undefined;
-    this.#change(half.order, half.key, half.before, half.key, half.after);
+    this.#pendingDeleteOrInsert = undefined;
+    this.#addRowChange(half.order, half.key, half.before, half.key, half.after);
   }
 
-  #change(
+  #addRowChange(
     order: number,
     beforeKey: Key,
     before: Uint8Array | undefined,
@@ -394,14 +410,14 @@ class TranslationState {
       this.hasOtherRows = true;
       return;
     }
-    const change = { beforeKey, before, afterKey, after, isCascaded: order <= this.#cascadeEnd };
+    const change = { beforeKey, before, afterKey, after, isCascaded: order <= this.#lastCascadedWriteNumber };
     if (
       this.#matchesMysqlExactly() &&
       !table.hasTransactions &&
-      (this.#branch === undefined || this.#format >= REPLICA_FORMAT)
+      (this.#xaBranch === undefined || this.#eventFormat >= MIN_FORMAT_FOR_REPLICAS)
     ) {
       // A replica could not roll these rows back.
-      if (this.#branch?.isRolledBack !== true) this.#addNonTransactional(order, table, change);
+      if (this.#xaBranch?.isRolledBack !== true) this.#addNonTransactional(order, table, change);
       return;
     }
     this.#writes.add(table, beforeKey, afterKey);
@@ -409,40 +425,40 @@ class TranslationState {
     this.events.change(order, table, change);
   }
 
-  #settingsOf({ locked, given = {}, inserts = false, ...rest }: Note<'statement'>): StatementSettings {
-    const written = this.#format >= WRITES_FORMAT ? new WrittenColumns(given, inserts) : undefined;
+  #settingsOf({ locked, given = {}, inserts = false, ...rest }: MetadataRecord<'statement'>): StatementSettings {
+    const written = this.#eventFormat >= WRITES_FORMAT ? new WrittenColumns(given, inserts) : undefined;
     const note = { ...rest, written };
     if (locked === undefined) return note;
-    const tables = locked.flatMap((id) => this.#parts.schema.table(id) ?? []);
+    const tables = locked.flatMap((id) => this.#context.schema.table(id) ?? []);
     return { ...note, tables: tables.filter((table) => table.hasTransactions && this.has(table)) };
   }
 
   #addNonTransactional(order: number, table: TrackedTable, change: StoredChange): void {
-    const statement = statementOf(order);
-    if (this.#nonTransactional?.statement !== statement) {
+    const statement = statementNumberOf(order);
+    if (this.#nonTransactionalStatement?.statement !== statement) {
       this.#finishNonTransactional();
       const events = this.#newEvents(new EventBuffer(), () => undefined);
       // A replica refuses a statement that maps tables with and without transactions (1785).
-      const mapped = this.#format >= REPLICA_FORMAT ? { tables: undefined } : {};
+      const mapped = this.#eventFormat >= MIN_FORMAT_FOR_REPLICAS ? { tables: undefined } : {};
       if (this.#settings !== undefined)
         events.set(this.#settings.order, { ...this.#settingsOf(this.#settings.note), ...mapped });
       events.timeZone = this.#timeZone;
-      this.#nonTransactional = { statement, events };
+      this.#nonTransactionalStatement = { statement, events };
     }
-    this.#nonTransactional.events.change(order, table, change);
+    this.#nonTransactionalStatement.events.change(order, table, change);
   }
 
   #finishNonTransactional(): void {
-    if (this.#nonTransactional === undefined) return;
-    const pieces = this.#nonTransactional.events.finish(this.transaction.commitTs);
-    this.#done.push({ ...this.#entry(pieces, false), writes: undefined });
-    this.#nonTransactional = undefined;
+    if (this.#nonTransactionalStatement === undefined) return;
+    const pieces = this.#nonTransactionalStatement.events.finish(this.transaction.commitTs);
+    this.#finishedEntries.push({ ...this.#buildLogEntry(pieces, false), writes: undefined });
+    this.#nonTransactionalStatement = undefined;
   }
 
   /** Returns whether this binlog contains the rows of the table. */
   has({ info }: TrackedTable): boolean {
-    const part = this.#parts.form?.part;
-    return part === undefined || identityOf(info) % part.count === part.index;
+    const part = this.#context.form?.part;
+    return part === undefined || stableTableId(info) % part.count === part.index;
   }
 
   // ---- finishing
@@ -450,69 +466,70 @@ class TranslationState {
 
   /** Returns the binlog entries. The schema must already include the transaction's changes. */
   finish(): readonly LogEntry[] {
-    if (this.#following.length > 0) this.#splitBefore(Number.POSITIVE_INFINITY);
+    if (this.#remainingBatchedTransactions.length > 0) this.#splitBatchBefore(Number.POSITIVE_INFINITY);
     const entries = this.#finishTransaction();
-    return this.#batched.length === 0 ? entries : [...this.#batched, ...entries];
+    return this.#finishedBatchEntries.length === 0 ? entries : [...this.#finishedBatchEntries, ...entries];
   }
 
   #finishTransaction(): readonly LogEntry[] {
     this.#flushUnpairedChange();
     this.#finishNonTransactional();
-    const entry = this.#last();
-    const end = entry && this.#endOfBranch();
-    const entries = [...this.#done, entry].filter((each) => each !== undefined);
+    const entry = this.#mainLogEntry();
+    const end = entry && this.#xaCompletionEntry();
+    const entries = [...this.#finishedEntries, entry].filter((each) => each !== undefined);
     // The GTID that the client chose can be used for only one binlog transaction.
-    const keepsGtid = (i: number): boolean => this.#format < REPLICA_FORMAT || i === entries.length - 1;
+    const keepsGtid = (i: number): boolean => this.#eventFormat < MIN_FORMAT_FOR_REPLICAS || i === entries.length - 1;
     return [...entries.map((each, i) => (keepsGtid(i) ? each : { ...each, gtid: undefined })), ...(end ? [end] : [])];
   }
 
   /** Returns the main entry: everything that is not logged as a separate transaction. */
-  #last(): LogEntry | undefined {
+  #mainLogEntry(): LogEntry | undefined {
     const { commitTs } = this.transaction;
     const { job } = this;
-    if (this.#loggedForm(job) !== undefined && !this.#hasLoggedJob) this.beginFilling();
-    if (job !== undefined && !this.#hasLoggedJob) {
-      this.#transactionNote ??= noteOf(job);
+    if (this.#rewrittenDdlOf(job) !== undefined && !this.#hasLoggedDdlJob) this.beginFilling();
+    if (job !== undefined && !this.#hasLoggedDdlJob) {
+      this.#transactionMetadata ??= transactionMetadataOf(job);
       // A replicated statement keeps its text, so it needs the time zone wherever its normalized form might.
-      const usesClock = this.#format >= ZONE_FORMAT && job.logged !== undefined;
-      const formed = this.#changeEvent(job, { usesClock });
+      const usesClock = this.#eventFormat >= MIN_FORMAT_FOR_TIME_ZONES && job.logged !== undefined;
+      const formed = this.#schemaChangeEvent(job, { usesClock });
       if (!this.isHidden && formed !== undefined) return this.#statementEntry(formed, job);
     }
     const statement = this.#statement;
     const events = this.#events;
     if (!this.isHidden && statement !== undefined && (events === undefined || events.isEmpty)) {
-      const record = recordOf(statement);
+      const record = statementRecordOf(statement);
       const event = this.#adaptForMariaDb(this.#ddlEvent(record, { hasChanged: false }).event);
       if (event !== undefined) return this.#statementEntry(event, record);
     }
-    if (this.#transactionNote?.gtid !== undefined && !this.isHidden && this.#done.length === 0) this.events.begin(0);
+    if (this.#transactionMetadata?.gtid !== undefined && !this.isHidden && this.#finishedEntries.length === 0)
+      this.events.begin(0);
     if (this.#events === undefined || this.#events.isEmpty) return undefined;
-    return this.#entry(this.#events.finish(commitTs), this.#hasLoggedJob);
+    return this.#buildLogEntry(this.#events.finish(commitTs), this.#hasLoggedDdlJob);
   }
 
   #ddlEvent(record: StatementRecord, options?: Partial<DdlEventOptions>): DdlEvent {
-    const eventOptions = { eventFormat: this.#format, hasChanged: true, ...options };
-    return ddlEvent(record, this.transaction.commitTs, this.#parts.schema, eventOptions);
+    const eventOptions = { eventFormat: this.#eventFormat, hasChanged: true, ...options };
+    return ddlEvent(record, this.transaction.commitTs, this.#context.schema, eventOptions);
   }
 
   /** Returns the event of a schema change. If the change renames its table, later rows get the new name. */
-  #changeEvent(record: StatementRecord, options: Partial<DdlEventOptions>): QueryEvent | undefined {
+  #schemaChangeEvent(record: StatementRecord, options: Partial<DdlEventOptions>): QueryEvent | undefined {
     const { event, renaming } = this.#ddlEvent(record, options);
-    if (renaming !== undefined) this.#parts.schema.rename(renaming.from, renaming.to);
+    if (renaming !== undefined) this.#context.schema.rename(renaming.from, renaming.to);
     return this.#adaptForMariaDb(event);
   }
 
   /** Adapts an event for MariaDB if necessary. Returns undefined if it must be omitted. */
   #adaptForMariaDb(event: QueryEvent | undefined): QueryEvent | undefined {
-    if (event === undefined || this.#parts.form?.isForMariaDb !== true) return event;
+    if (event === undefined || this.#context.form?.isForMariaDb !== true) return event;
     return isOmittedForMariaDb(event) ? undefined : mariaDbQuery(event);
   }
 
   /** Returns the separate transaction that commits or rolls back a prepared XA transaction. */
-  #endOfBranch(): LogEntry | undefined {
-    const branch = this.#branch;
+  #xaCompletionEntry(): LogEntry | undefined {
+    const branch = this.#xaBranch;
     if (!this.#matchesMysqlExactly() || branch === undefined || branch.isOnePhase) return undefined;
-    const event = endOfBranch(branch, this.#parts.sessions.partsOf(branch.settings), this.transaction.commitTs);
+    const event = xaCompletionEvent(branch, this.#context.sessions.partsOf(branch.settings), this.transaction.commitTs);
     return { ...this.#statementEntry(event), gtid: gtidOf(branch.endedAs) };
   }
 
@@ -520,65 +537,65 @@ class TranslationState {
   beginFilling(): boolean {
     const { job } = this;
     if (job === undefined) return true;
-    this.#transactionNote ??= noteOf(job);
+    this.#transactionMetadata ??= transactionMetadataOf(job);
     if (this.isHidden) return false;
-    if (this.#hasLoggedJob) return true;
-    const logged = this.#loggedForm(job);
-    const table = this.#parts.schema.tableNamed(job.database, job.table);
+    if (this.#hasLoggedDdlJob) return true;
+    const logged = this.#rewrittenDdlOf(job);
+    const table = this.#context.schema.tableNamed(job.database, job.table);
     // A replica computes the generated columns of the rows, and sql_mode affects their values.
     if (
-      this.#format >= ZONE_FORMAT &&
+      this.#eventFormat >= MIN_FORMAT_FOR_TIME_ZONES &&
       logged?.hasRows === true &&
       table?.columns.some(({ generated }) => generated !== undefined)
     )
-      this.#session = this.#parts.sessions.partsOf({ sql_mode: String(job.session['sql_mode']) });
-    if (this.#format >= ZONE_FORMAT && table !== undefined && hasZoneDependentRules(table)) {
+      this.#session = this.#context.sessions.partsOf({ sql_mode: String(job.session['sql_mode']) });
+    if (this.#eventFormat >= MIN_FORMAT_FOR_TIME_ZONES && table !== undefined && hasTimeZoneDependentRules(table)) {
       this.#timeZone = String(job.session['time_zone']);
       this.events.timeZone = this.#timeZone;
     }
     if (logged === undefined) this.#addCreateTable(job);
     else this.#addStatements(job, logged);
-    this.#hasLoggedJob = true;
+    this.#hasLoggedDdlJob = true;
     return true;
   }
 
-  #loggedForm(job: DdlJob | undefined): LoggedForm | undefined {
+  #rewrittenDdlOf(job: DdlJob | undefined): BinlogRewrite | undefined {
     // MySQL has run a replicated statement as it is. Its one GTID could not cover several normalized statements.
-    if (job?.replicated !== undefined && noteOf(job)?.gtid !== undefined) return undefined;
-    return this.#format >= REPLICA_FORMAT ? job?.logged : undefined;
+    if (job?.replicated !== undefined && transactionMetadataOf(job)?.gtid !== undefined) return undefined;
+    return this.#eventFormat >= MIN_FORMAT_FOR_REPLICAS ? job?.logged : undefined;
   }
 
   /** Returns the table whose rows are all logged after the job's statements, under the name that those give it. */
   refilledTable(): TrackedTable | undefined {
     const { job } = this;
-    if (job === undefined || this.#loggedForm(job)?.hasRows !== true) return undefined;
-    const id = this.#parts.schema.tableNamed(job.database, job.table)?.id;
-    return id !== undefined && this.beginFilling() ? this.#parts.schema.table(id) : undefined;
+    if (job === undefined || this.#rewrittenDdlOf(job)?.hasRows !== true) return undefined;
+    const id = this.#context.schema.tableNamed(job.database, job.table)?.id;
+    return id !== undefined && this.beginFilling() ? this.#context.schema.table(id) : undefined;
   }
 
   /** Adds the job's normalized statements, each as a separate transaction. */
   #addStatements(
     job: DdlJob,
-    { statements, hasRows, usesClock, skipsForeignKeys, sqlMode, invoker }: LoggedForm,
+    { statements, hasRows, usesClock, skipsForeignKeys, sqlMode, invoker }: BinlogRewrite,
   ): void {
     const session = {
       ...job.session,
       ...(sqlMode === undefined ? {} : { sql_mode: sqlMode }),
       // Rows of other tables may refer to the table while it is empty.
       ...(hasRows === true ? { foreign_key_checks: 0 } : {}),
-      ...(skipsForeignKeys === true && this.#format >= ZONE_FORMAT ? { foreign_key_checks: 0 } : {}),
+      ...(skipsForeignKeys === true && this.#eventFormat >= MIN_FORMAT_FOR_TIME_ZONES ? { foreign_key_checks: 0 } : {}),
     };
     for (const text of statements) {
       const record = { ...job, query: text, session };
-      const formed = this.#changeEvent(record, { usesClock, invoker });
-      if (formed !== undefined) this.#done.push(this.#statementEntry(formed, record));
+      const formed = this.#schemaChangeEvent(record, { usesClock, invoker });
+      if (formed !== undefined) this.#finishedEntries.push(this.#statementEntry(formed, record));
     }
-    if (hasRows === true) this.events.set(FILLING_ORDER, { skipsForeignKeys: true });
+    if (hasRows === true) this.events.set(BULK_LOAD_WRITE_ORDER, { skipsForeignKeys: true });
   }
 
   /** Returns the builder for the entries of `steps`. The schema must already include the transaction's changes. */
   entryBuilder(): EntryBuilder {
-    const { schema, out } = this.#parts;
+    const { schema, out } = this.#context;
     const { commitTs } = this.transaction;
     return {
       statement: ({ text, database, table = '', variables, connectionId }) => {
@@ -592,14 +609,14 @@ class TranslationState {
         return table !== undefined && this.has(table) ? table : undefined;
       },
       begin: () => this.#newEvents(out, () => undefined),
-      end: (events) => this.#entry(events.finish(commitTs), false),
+      end: (events) => this.#buildLogEntry(events.finish(commitTs), false),
     };
   }
 
   /** Adds the CREATE TABLE … START TRANSACTION statement. */
   #addCreateTable(job: StatementRecord): void {
     const { time_zone: _, ...settings } = job.session;
-    this.#session = this.#parts.sessions.partsOf(settings);
+    this.#session = this.#context.sessions.partsOf(settings);
     const event = this.#adaptForMariaDb(this.#ddlEvent(job, { hasRows: true }).event);
     // MySQL includes this variable in BEGIN too.
     if (event?.timestampsAreNullable === true) this.#session = { ...this.#session, timestampsAreNullable: true };
@@ -619,20 +636,20 @@ class TranslationState {
   /** Returns the entry of a statement. Its event has the `timestamp` of the record's session, or else the commit time. */
   #statementEntry(event: QueryEvent, record?: StatementRecord): LogEntry {
     const seconds = Math.floor(Number(record?.session['timestamp'] ?? this.#origin().seconds));
-    query(this.#parts.out, { ...this.#origin(), seconds }, event);
-    const pieces = new EntryPieces(this.#parts.temporaryFiles);
-    pieces.add(this.#parts.out.copy());
-    this.#parts.out.clear();
-    return this.#entry(pieces, true);
+    query(this.#context.out, { ...this.#origin(), seconds }, event);
+    const pieces = new SpillableEventChunks(this.#context.temporaryFiles);
+    pieces.add(this.#context.out.copy());
+    this.#context.out.clear();
+    return this.#buildLogEntry(pieces, true);
   }
 
-  #entry(pieces: EntryPieces, mayHoldStatements: boolean): LogEntry {
+  #buildLogEntry(pieces: SpillableEventChunks, mayHoldStatements: boolean): LogEntry {
     const { startTs, commitTs } = this.transaction;
     return {
       startTs,
       commitTs,
       mayHoldStatements,
-      gtid: gtidOf(this.#transactionNote?.gtid),
+      gtid: gtidOf(this.#transactionMetadata?.gtid),
       serverId: this.#origin().serverId,
       writes: mayHoldStatements || this.definitions.length > 0 ? undefined : this.#writes.names,
       byteLength: pieces.byteLength,

@@ -12,22 +12,22 @@ import type { TrackedTable } from './followed-schema.ts';
 const MAX_WRITE_SET_SIZE = 256;
 
 export class WriteSet {
-  #names: Set<string> | undefined = new Set();
+  #writtenKeys: Set<string> | undefined = new Set();
 
   /** The entries, or undefined if there are too many. */
   get names(): ReadonlySet<string> | undefined {
-    return this.#names;
+    return this.#writtenKeys;
   }
 
   add(table: TrackedTable, before: Key, after: Key): void {
-    const names = this.#names;
+    const names = this.#writtenKeys;
     if (names === undefined) return;
     const { tables } = table;
     if (tables === undefined) {
       names.add(before);
       if (after !== before) names.add(after);
     } else for (const name of tables) names.add(name);
-    if (names.size > MAX_WRITE_SET_SIZE) this.#names = undefined;
+    if (names.size > MAX_WRITE_SET_SIZE) this.#writtenKeys = undefined;
   }
 }
 

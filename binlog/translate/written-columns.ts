@@ -4,37 +4,37 @@
  */
 
 import { generatesIds } from '../../engine/index.ts';
-import type { BinlogNote } from '../../sql/index.ts';
-import type { ChangeKind, WrittenSet } from '../format/rows-event.ts';
+import type { BinlogMetadataRecord } from '../../sql/index.ts';
+import type { ChangeKind, WrittenColumnSet } from '../format/rows-event.ts';
 import { isReplicated } from '../format/table-format.ts';
 import type { TrackedTable } from './followed-schema.ts';
 
 /** The column ids by table id, as in `StatementMetadata.given`. */
-export type GivenColumns = NonNullable<Extract<BinlogNote, { readonly kind: 'statement' }>['given']>;
+export type AssignedColumns = NonNullable<Extract<BinlogMetadataRecord, { readonly kind: 'statement' }>['given']>;
 
 export class WrittenColumns {
-  readonly #given: GivenColumns;
-  readonly #inserts: boolean;
-  readonly #known = new Map<TrackedTable, Map<ChangeKind, ReadonlySet<number>>>();
+  readonly #assignedColumns: AssignedColumns;
+  readonly #isInsertStatement: boolean;
+  readonly #cachedColumnSets = new Map<TrackedTable, Map<ChangeKind, ReadonlySet<number>>>();
 
-  constructor(given: GivenColumns, inserts: boolean) {
-    this.#given = given;
-    this.#inserts = inserts;
+  constructor(given: AssignedColumns, inserts: boolean) {
+    this.#assignedColumns = given;
+    this.#isInsertStatement = inserts;
   }
 
   /**
    * Returns the positions of the written columns in the table's events. A foreign key action counts as writing all
    * columns.
    */
-  of(table: TrackedTable, kind: ChangeKind): WrittenSet {
-    const ids = this.#given[table.info.id];
-    if (ids === undefined || ids === 'all' || (this.#inserts && kind === 'update')) return 'all';
-    const byKind = this.#known.get(table) ?? new Map<ChangeKind, ReadonlySet<number>>();
+  of(table: TrackedTable, kind: ChangeKind): WrittenColumnSet {
+    const ids = this.#assignedColumns[table.info.id];
+    if (ids === undefined || ids === 'all' || (this.#isInsertStatement && kind === 'update')) return 'all';
+    const byKind = this.#cachedColumnSets.get(table) ?? new Map<ChangeKind, ReadonlySet<number>>();
     let written = byKind.get(kind);
     if (written === undefined) {
       written = columnsOf(table, kind, ids);
       byKind.set(kind, written);
-      this.#known.set(table, byKind);
+      this.#cachedColumnSets.set(table, byKind);
     }
     return written;
   }

@@ -27,16 +27,16 @@ export interface IssueOptions {
   readonly renew?: boolean | undefined;
 }
 
-interface Pair {
+interface CertificateAndKey {
   readonly certificate: string;
   readonly key: string;
 }
 
-export function pathsOf(directory: string, name: string): Pair {
+export function pathsOf(directory: string, name: string): CertificateAndKey {
   return { certificate: join(directory, `${name}.pem`), key: join(directory, `${name}-key.pem`) };
 }
 
-function readPair(directory: string, name: string, remedy: string): Pair {
+function readPair(directory: string, name: string, remedy: string): CertificateAndKey {
   const paths = pathsOf(directory, name);
   const missing = [paths.certificate, paths.key].find((path) => !existsSync(path));
   if (missing !== undefined) throw new ConfigError(`${missing} does not exist; ${remedy}`);
@@ -61,7 +61,7 @@ function checkNames({ kind, name, hosts = [] }: IssueOptions): void {
   if (invalid !== undefined) throw new ConfigError(`${invalid} is not a host name or an IP address; omit the port`);
 }
 
-function authorityIn(directory: string, nowMs: number): Pair {
+function readCertificateAuthority(directory: string, nowMs: number): CertificateAndKey {
   const authority = readPair(directory, AUTHORITY, 'create a CA with `shoal cert ca`, or choose another --dir');
   const { validTo } = new X509Certificate(authority.certificate);
   if (Date.parse(validTo) > nowMs) return authority;
@@ -69,7 +69,7 @@ function authorityIn(directory: string, nowMs: number): Pair {
 }
 
 /** A renewed CA must keep its name, which the certificates that it has signed refer to. */
-function commonNameOf({ kind, name }: IssueOptions, previous: Pair | undefined): string {
+function commonNameOf({ kind, name }: IssueOptions, previous: CertificateAndKey | undefined): string {
   if (kind !== 'ca') return name;
   if (previous === undefined) return `Shoal CA ${randomUUID().slice(0, 8)}`;
   const [, kept] = /^CN=([-\w. ]+)$/.exec(new X509Certificate(previous.certificate).subject) ?? [];
@@ -78,7 +78,7 @@ function commonNameOf({ kind, name }: IssueOptions, previous: Pair | undefined):
   return kept;
 }
 
-async function issue(directory: string, options: IssueOptions, nowMs: number): Promise<Pair> {
+async function issue(directory: string, options: IssueOptions, nowMs: number): Promise<CertificateAndKey> {
   checkNames(options);
   const { kind, name, hosts = [], days = DEFAULT_DAYS[kind], renew = false } = options;
   const paths = pathsOf(directory, name);
@@ -94,7 +94,7 @@ async function issue(directory: string, options: IssueOptions, nowMs: number): P
     commonName: commonNameOf(options, previous),
     hosts: names,
     validity: { nowMs, days },
-    issuer: kind === 'ca' ? undefined : authorityIn(directory, nowMs),
+    issuer: kind === 'ca' ? undefined : readCertificateAuthority(directory, nowMs),
     key: previous?.key,
   };
   const made = await makeCertificate(request);
@@ -106,7 +106,11 @@ async function issue(directory: string, options: IssueOptions, nowMs: number): P
 }
 
 /** Creates or renews a certificate, and returns the paths of its files. Throws ConfigError. */
-export async function issueCertificate(directory: string, options: IssueOptions, nowMs = Date.now()): Promise<Pair> {
+export async function issueCertificate(
+  directory: string,
+  options: IssueOptions,
+  nowMs = Date.now(),
+): Promise<CertificateAndKey> {
   try {
     return await issue(directory, options, nowMs);
   } catch (error) {

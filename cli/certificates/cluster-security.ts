@@ -19,7 +19,7 @@ type PathKey = 'ca-path' | 'cert-path' | 'key-path';
 
 const RELOAD_INTERVAL_MS = 5000;
 /** Peers reconnect several times per second, so the same failure is logged only once in this period. */
-const QUIET_MS = 60_000;
+const FAILURE_LOG_PERIOD_MS = 60_000;
 const MAX_FAILURES_PER_PERIOD = 100;
 
 /** Throws ConfigError if a file is missing or invalid, or if the certificate cannot be used now. */
@@ -70,7 +70,7 @@ function failureLogger({ clock }: Env, log: Logger): (failure: TlsFailure) => vo
   const logged = new Set<string>();
   let sinceMs = clock.monotonicMs();
   return ({ direction, peer, cause }) => {
-    if (clock.monotonicMs() - sinceMs > QUIET_MS) {
+    if (clock.monotonicMs() - sinceMs > FAILURE_LOG_PERIOD_MS) {
       logged.clear();
       sinceMs = clock.monotonicMs();
     }

@@ -14,7 +14,7 @@ export interface TlsStatus {
   readonly warnings: readonly string[];
 }
 
-export interface Exposure {
+export interface NetworkExposure {
   readonly hasTls: boolean;
   /** A gateway has no gRPC port, so what counts for it is where it connects to. */
   readonly verb: 'listens on' | 'connects to';
@@ -22,7 +22,7 @@ export interface Exposure {
 }
 
 /** Logs a warning if a host is beyond loopback and TLS is off. */
-export function checkExposure({ hasTls, verb, hosts }: Exposure, log: Logger): TlsStatus {
+export function checkExposure({ hasTls, verb, hosts }: NetworkExposure, log: Logger): TlsStatus {
   const host = hosts.find((it) => !isLoopback(it));
   if (hasTls || host === undefined) return { mutualTls: hasTls, warnings: [] };
   const warning = `This process ${verb} ${host} without TLS: anyone who can reach the cluster's ports can read and change all data. ${REMEDY}`;

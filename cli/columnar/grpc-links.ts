@@ -10,12 +10,12 @@ import {
   RpcError,
   type RpcSecurity,
 } from '../../base/rpc/index.ts';
-import type { ColumnarNode, NodeLinks, NodeStatus, PartRequest, PartStream } from '../../sql/index.ts';
-import { ColumnsUnavailable, packFailure, unpackFailure } from '../../sql/index.ts';
+import type { ColumnarNode, NodeStatus, NodeTransport, PartRequest, PartStream } from '../../sql/index.ts';
+import { ColumnsUnavailable, deserializeError, serializeError } from '../../sql/index.ts';
 
 const TIMEOUT_MS = 2000;
 /** The stream of a query fragment is paused when this many messages are unread (backpressure). */
-const MAX_WAITING = 4;
+const MAX_BUFFERED_MESSAGES = 4;
 
 type Definition = typeof columnar.ColumnarDefinition;
 type RunResponse = ResponseOf<Definition['methods']['run']>;
@@ -24,7 +24,7 @@ type RunResponse = ResponseOf<Definition['methods']['run']>;
  * Identifies the build and the major version of Node. Plans are sent in V8's serialization format, which another major
  * version may be unable to read.
  */
-export function programText(): string {
+export function buildAndNodeVersion(): string {
   return `${build} ${process.version.replace(/\..*/, '')}`;
 }
 
@@ -36,7 +36,7 @@ export interface NodeLinkOptions {
 }
 
 /** Keeps one gRPC channel for each node, created on first use. */
-export class GrpcNodeLinks implements NodeLinks {
+export class GrpcNodeLinks implements NodeTransport {
   readonly #options: NodeLinkOptions;
   readonly #channels = new Map<string, GrpcChannel>();
 
@@ -61,7 +61,7 @@ export class GrpcNodeLinks implements NodeLinks {
 
   start(address: string, { nodes, build, tables, ts, patienceMs, query }: PartRequest): PartStream {
     const patience = Number.isFinite(patienceMs) ? BigInt(patienceMs) : 0n;
-    return new GrpcPart(
+    return new GrpcPartialResultStream(
       address,
       this.#client(address).run({
         nodes: [...nodes],
@@ -80,7 +80,7 @@ export class GrpcNodeLinks implements NodeLinks {
   }
 }
 
-class GrpcPart implements PartStream {
+class GrpcPartialResultStream implements PartStream {
   readonly #stream: MessageStream<RunResponse, never>;
   readonly #messages: Buffer[] = [];
   #failure: Error | undefined;
@@ -89,9 +89,9 @@ class GrpcPart implements PartStream {
   constructor(address: string, stream: MessageStream<RunResponse, never>) {
     this.#stream = stream;
     stream.onMessage(({ kind }) => {
-      if (kind?.$case === 'failure') this.#failure = unpackFailure(kind.value);
+      if (kind?.$case === 'failure') this.#failure = deserializeError(kind.value);
       else if (kind !== undefined) this.#messages.push(bufferOf(kind.value));
-      if (this.#messages.length >= MAX_WAITING) stream.pause();
+      if (this.#messages.length >= MAX_BUFFERED_MESSAGES) stream.pause();
       this.#wake?.();
     });
     stream.onClose((error) => {
@@ -105,7 +105,7 @@ class GrpcPart implements PartStream {
     for (;;) {
       const message = this.#messages.shift();
       if (message !== undefined) {
-        if (this.#messages.length < MAX_WAITING) this.#stream.resume();
+        if (this.#messages.length < MAX_BUFFERED_MESSAGES) this.#stream.resume();
         return message;
       }
       if (this.#failure !== undefined) throw this.#failure;
@@ -162,7 +162,7 @@ export function addColumnarService(server: GrpcServer, node: () => ColumnarNode 
           },
           end: () => stream.end(),
           fail: (error) => {
-            send({ $case: 'failure', value: packFailure(error) });
+            send({ $case: 'failure', value: serializeError(error) });
             stream.end();
           },
         },

@@ -17,13 +17,13 @@ type SendRequest = (question: CtlRequest) => Promise<void>;
 
 const DEFAULT_LIMIT = 1000;
 
-function id(text: string): number {
+function parseId(text: string): number {
   if (/^[1-9]\d{0,14}$/.test(text)) return Number(text);
   throw new InvalidArgumentError('Expected a positive integer.');
 }
 
 /** The positional arguments of each kind of operator. */
-const OPERATORS: Readonly<Record<AdminOperator['kind'], readonly string[]>> = {
+const PD_OPERATOR_ARGUMENTS: Readonly<Record<AdminOperator['kind'], readonly string[]>> = {
   'transfer-leader': ['regionId', 'storeId'],
   'transfer-peer': ['regionId', 'fromStoreId', 'storeId'],
   'add-peer': ['regionId', 'storeId'],
@@ -56,7 +56,7 @@ export function addCtlCommands(ctl: Command, ask: SendRequest): void {
   addStoreCommands(ctl, ask);
   addColumnarCommands(ctl, ask);
   addRegionCommands(ctl, ask);
-  addHotCommands(ctl, ask);
+  addHotRegionCommands(ctl, ask);
   addSchedulingCommands(ctl, ask);
   addRuleCommands(ctl, ask);
   ctl
@@ -76,13 +76,13 @@ export function addCtlCommands(ctl: Command, ask: SendRequest): void {
     .action((stores: readonly string[], { yes, status }: { yes?: boolean; status?: boolean }) =>
       status === true
         ? ask({ kind: 'recovery' })
-        : ask({ kind: 'guided-recovery', storeIds: stores.map(id), isAgreed: yes === true }),
+        : ask({ kind: 'guided-recovery', storeIds: stores.map(parseId), isAgreed: yes === true }),
     );
   const why = ctl
     .command('why')
     .description('explain the scheduling of a region or store, and which rule or limit blocks it');
-  why.command('region <id>').action((text: string) => ask({ kind: 'why-region', regionId: id(text) }));
-  why.command('store <id>').action((text: string) => ask({ kind: 'why-store', storeId: id(text) }));
+  why.command('region <id>').action((text: string) => ask({ kind: 'why-region', regionId: parseId(text) }));
+  why.command('store <id>').action((text: string) => ask({ kind: 'why-store', storeId: parseId(text) }));
 }
 
 function addStoreCommands(ctl: Command, ask: SendRequest): void {
@@ -94,11 +94,11 @@ function addStoreCommands(ctl: Command, ask: SendRequest): void {
   store
     .command('remove <id>')
     .description('move all replicas off a store, then mark it as a tombstone')
-    .action((text: string) => ask({ kind: 'remove-store', storeId: id(text) }));
+    .action((text: string) => ask({ kind: 'remove-store', storeId: parseId(text) }));
   store
     .command('keep <id>')
     .description('cancel the removal of a store')
-    .action((text: string) => ask({ kind: 'keep-store', storeId: id(text) }));
+    .action((text: string) => ask({ kind: 'keep-store', storeId: parseId(text) }));
 }
 
 function addColumnarCommands(ctl: Command, ask: SendRequest): void {
@@ -125,24 +125,24 @@ function addRegionCommands(ctl: Command, ask: SendRequest): void {
   ctl
     .command('regions')
     .description('list the regions in key order')
-    .option('--store <id>', 'only regions with a replica on this store', id)
+    .option('--store <id>', 'only regions with a replica on this store', parseId)
     .addOption(new Option('--fault <fault>', 'only regions with this problem').choices(REGION_FAULTS))
     .option('--lost', 'only regions that have lost their quorum; see `recover`')
-    .option('--limit <count>', 'the maximum number of regions to list', id, DEFAULT_LIMIT)
+    .option('--limit <count>', 'the maximum number of regions to list', parseId, DEFAULT_LIMIT)
     .action(({ store, fault, lost, limit }: RegionFlags) =>
       ask({ kind: 'regions', limit, storeId: store, fault: lost === true ? 'no-majority' : fault }),
     );
   ctl
     .command('region <id>')
     .description('show one region')
-    .action((text: string) => ask({ kind: 'region', regionId: id(text) }));
+    .action((text: string) => ask({ kind: 'region', regionId: parseId(text) }));
   ctl
     .command('check [region]')
     .description('compare the replicas of one region or of all; a replica that differs from the majority is rebuilt')
-    .action((text?: string) => ask({ kind: 'check', regionId: text === undefined ? undefined : id(text) }));
+    .action((text?: string) => ask({ kind: 'check', regionId: text === undefined ? undefined : parseId(text) }));
 }
 
-function addHotCommands(ctl: Command, ask: SendRequest): void {
+function addHotRegionCommands(ctl: Command, ask: SendRequest): void {
   const hot = ctl.command('hot').description('show hot regions and the load on each store');
   hot
     .command('read')
@@ -165,16 +165,16 @@ function addSchedulingCommands(ctl: Command, ask: SendRequest): void {
     .action(() => ask({ kind: 'operators' }));
   const operator = ctl.command('operator').description('add or cancel an operator');
   const add = operator.command('add').description('start an operator on a region');
-  for (const [kind, names] of Object.entries(OPERATORS)) {
+  for (const [kind, names] of Object.entries(PD_OPERATOR_ARGUMENTS)) {
     add.command([kind, ...names.map(argumentText)].join(' ')).action((...texts: unknown[]) => {
-      const fields = names.map((name, at) => [name, id(String(texts[at]))]);
+      const fields = names.map((name, at) => [name, parseId(String(texts[at]))]);
       return ask({ kind: 'add-operator', operator: { kind, ...Object.fromEntries(fields) } as AdminOperator });
     });
   }
   operator
     .command('cancel <region>')
     .description('cancel the running operator of a region')
-    .action((text: string) => ask({ kind: 'cancel-operator', regionId: id(text) }));
+    .action((text: string) => ask({ kind: 'cancel-operator', regionId: parseId(text) }));
   ctl
     .command('schedulers')
     .description('list the schedulers, which move leaders and replicas automatically')
@@ -185,11 +185,11 @@ function addSchedulingCommands(ctl: Command, ask: SendRequest): void {
   scheduler
     .command('evict-leaders <store>')
     .description('move all leaders off a store and keep them away')
-    .action((text: string) => ask({ kind: 'evict-leaders', storeId: id(text) }));
+    .action((text: string) => ask({ kind: 'evict-leaders', storeId: parseId(text) }));
   scheduler
     .command('allow-leaders <store>')
     .description('allow leaders on the store again')
-    .action((text: string) => ask({ kind: 'allow-leaders', storeId: id(text) }));
+    .action((text: string) => ask({ kind: 'allow-leaders', storeId: parseId(text) }));
   const config = ctl.command('config').description('show or change the scheduling settings');
   config.action(() => ask({ kind: 'settings' }));
   config

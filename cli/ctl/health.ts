@@ -6,15 +6,15 @@ import { type Health, healthOf, problem } from '../../pd/index.ts';
 import { type GrpcPdClient, TikvPdApi } from '../../pd/rpc/index.ts';
 import { areTikv, clusterViewOf, openClusterStorage, tikvClusterViewOf } from '../../tikv-lite/index.ts';
 import { GrpcStoreClient } from '../../tikv-lite/server/index.ts';
-import { type MemberLinks, MemberSurvey } from '../members/member-service.ts';
+import { type MemberClients, MemberReportCollector } from '../members/member-service.ts';
 
 /** How long to wait for a list of processes. That of the binlog nodes is in the KV store. */
-const LIST_WAIT_MS = 5000;
+const MEMBER_LIST_TIMEOUT_MS = 5000;
 
 /** Requests to a cluster that is down go on after this has returned, so the process must exit. */
 export async function clusterHealth(
   pd: GrpcPdClient,
-  place: Pick<MemberLinks, 'endpoints' | 'security'>,
+  place: Pick<MemberClients, 'endpoints' | 'security'>,
 ): Promise<Health> {
   const { clock, timers, random } = realEnv;
   // If PD cannot list the stores, the observer reports why.
@@ -30,7 +30,7 @@ export async function clusterHealth(
   const storage = openClusterStorage({ pd, stores, isTikv, clock, timers, random });
   const links = { ...place, pd, storage, clock, timers, logger: createLogger({ level: 'silent' }) };
   const request = { topic: 'metrics', sinceMs: clock.nowMs() };
-  const { value: reports, error } = await new MemberSurvey(links, LIST_WAIT_MS).reports(request);
+  const { value: reports, error } = await new MemberReportCollector(links, MEMBER_LIST_TIMEOUT_MS).reports(request);
   const found = [...view.problems, ...memberProblems(reports, view, 'this machine')];
   if (error !== undefined)
     found.push(

@@ -9,12 +9,12 @@ import { removeBinlogNode } from '../roles/binlog-members.ts';
 
 const TIMEOUT_MS = 3000;
 
-interface Links extends Pick<GrpcChannelOptions, 'clock' | 'security'> {
+interface RpcOptions extends Pick<GrpcChannelOptions, 'clock' | 'security'> {
   readonly pd: GrpcPdClient;
   readonly storage: Storage;
 }
 
-async function requireQuorum(links: Links, remaining: readonly pdpb.Member[]): Promise<void> {
+async function requireQuorum(links: RpcOptions, remaining: readonly pdpb.Member[]): Promise<void> {
   const voters = remaining.filter(({ clientUrls }) => clientUrls.length > 0);
   const results = await Promise.allSettled(voters.map((one) => membersAt(addressOfMember(one), links, TIMEOUT_MS)));
   const up = results.filter((one, at) => one.status === 'fulfilled' && one.value.memberId === voters[at]?.memberId);
@@ -24,7 +24,7 @@ async function requireQuorum(links: Links, remaining: readonly pdpb.Member[]): P
   );
 }
 
-async function requireOtherBinlog(links: Links, removed: string): Promise<void> {
+async function requireAnotherBinlogNode(links: RpcOptions, removed: string): Promise<void> {
   const addresses = await binlogAddresses(links.storage);
   const results = await Promise.allSettled(
     addresses.map((address) =>
@@ -39,7 +39,7 @@ async function requireOtherBinlog(links: Links, removed: string): Promise<void> 
 }
 
 /** Returns what became of each role. Rejects with ConfigError or PdError, before any change, if the node is needed. */
-export async function removeNode(links: Links, address: string): Promise<Readonly<Record<string, string>>> {
+export async function removeNode(links: RpcOptions, address: string): Promise<Readonly<Record<string, string>>> {
   const { pd, storage } = links;
   const stores = (await pd.getAllStores({ includeTombstones: true })).filter((one) => one.address === address);
   const { members } = await pd.members();
@@ -49,7 +49,7 @@ export async function removeNode(links: Links, address: string): Promise<Readonl
       links,
       members.filter((one) => one !== member),
     );
-  await requireOtherBinlog(links, address);
+  await requireAnotherBinlogNode(links, address);
   const store = stores.find(({ state }) => state !== 'tombstone');
   if (store !== undefined) await pd.ask({ kind: 'remove-store', storeId: store.storeId });
   if (member !== undefined) {

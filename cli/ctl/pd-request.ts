@@ -31,7 +31,7 @@ export async function askPd(config: Config, question: CtlRequest, isJson: boolea
   const place = { endpoints: pdEndpoints(config), security: await readSecurity(realEnv, config) };
   if (question.kind === 'health') return printHealth(place, isJson);
   if (question.kind === 'guided-recovery') return withPd(place, (pd) => recover(pd, { ...question, isJson }));
-  const answer = question.kind === 'members' ? await members(place) : await ask(place, question);
+  const answer = question.kind === 'members' ? await members(place) : await executeCtlRequest(place, question);
   if (isJson) process.stdout.write(`${JSON.stringify(answer)}\n`);
   else process.stdout.write(textOf(question.kind === 'rules' ? ruleRows(answer as readonly RuleGroupJson[]) : answer));
 }
@@ -48,7 +48,7 @@ async function printHealth(place: PdConnectOptions, isJson: boolean): Promise<ne
   process.exit(health.state === 'healthy' ? 0 : 1);
 }
 
-function ask(
+function executeCtlRequest(
   place: PdConnectOptions,
   question: Exclude<CtlRequest, { kind: 'members' | 'guided-recovery' }>,
 ): Promise<unknown> {

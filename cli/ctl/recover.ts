@@ -5,7 +5,13 @@
 
 import { createInterface } from 'node:readline/promises';
 import { ConfigError, pause, realEnv, recoverWith } from '../../base/index.ts';
-import { type DataLossReport, type Loss, type PdAdmin, PdError, type RecoveryRecord } from '../../pd/index.ts';
+import {
+  type DataLossReport,
+  type PdAdmin,
+  PdError,
+  type PossibleDataLoss,
+  type RecoveryRecord,
+} from '../../pd/index.ts';
 import { tableText } from '../shell/table-text.ts';
 
 export interface RecoverOptions {
@@ -16,11 +22,11 @@ export interface RecoverOptions {
 
 const POLL_MS = 500;
 /** How long to wait for the surviving stores to report. They send a heartbeat every ten seconds. */
-const SURVEY_LIMIT_MS = 40_000;
-const SHOWN_REGIONS = 50;
+const LOSS_ASSESSMENT_TIMEOUT_MS = 40_000;
+const MAX_PRINTED_REGION_ROWS = 50;
 const LISTED_REGIONS = 200;
 
-const LOSSES: Readonly<Record<Loss, string>> = {
+const DATA_LOSS_DESCRIPTIONS: Readonly<Record<PossibleDataLoss, string>> = {
   nothing: 'no acknowledged writes: this replica was the leader',
   'last-writes': 'the latest writes, if only the lost stores had them',
   'later-writes': 'more than the latest writes: this replica was lagging',
@@ -32,7 +38,7 @@ export async function recover(pd: PdAdmin, { storeIds, isAgreed, isJson }: Recov
   const say = (text: string): void => {
     if (!isJson) process.stdout.write(text);
   };
-  const losses = await survey(pd, storeIds, say);
+  const losses = await assessDataLoss(pd, storeIds, say);
   if (losses.lostStores.length === 0) {
     say('Every region has a quorum: there is nothing to recover.\n');
     if (isJson) process.stdout.write(`${JSON.stringify(losses)}\n`);
@@ -42,15 +48,19 @@ export async function recover(pd: PdAdmin, { storeIds, isAgreed, isJson }: Recov
   if (!isAgreed) await requireConfirmation(isJson ? `${JSON.stringify(losses)}\n` : '');
   const lost = losses.lostStores.map(({ storeId }) => storeId);
   await pd.ask({ kind: 'recover', storeIds: lost });
-  const record = await watch(pd, say);
+  const record = await waitForRecovery(pd, say);
   if (isJson) process.stdout.write(`${JSON.stringify(record)}\n`);
   else process.stdout.write(outcomeOf(record));
   if (record.problem !== null) process.exitCode = 1;
 }
 
-async function survey(pd: PdAdmin, storeIds: readonly number[], say: (text: string) => void): Promise<DataLossReport> {
+async function assessDataLoss(
+  pd: PdAdmin,
+  storeIds: readonly number[],
+  say: (text: string) => void,
+): Promise<DataLossReport> {
   const { clock, timers } = realEnv;
-  const endMs = clock.monotonicMs() + SURVEY_LIMIT_MS;
+  const endMs = clock.monotonicMs() + LOSS_ASSESSMENT_TIMEOUT_MS;
   for (let attempt = 0; ; attempt++) {
     const isLate = clock.monotonicMs() > endMs;
     const losses = await pd.ask({ kind: 'losses', storeIds }).catch((error: unknown) => {
@@ -79,7 +89,7 @@ async function requireConfirmation(json: string): Promise<void> {
   if (answer.trim().toLowerCase() !== 'yes') throw new ConfigError('nothing was changed');
 }
 
-async function watch(pd: PdAdmin, say: (text: string) => void): Promise<RecoveryRecord> {
+async function waitForRecovery(pd: PdAdmin, say: (text: string) => void): Promise<RecoveryRecord> {
   let printedMs = 0;
   for (;;) {
     // Errors are ignored, because PD may be electing a new leader.
@@ -99,12 +109,12 @@ async function watch(pd: PdAdmin, say: (text: string) => void): Promise<Recovery
 function textOf({ lostStores, regionCount, regions }: DataLossReport): string {
   const stores = lostStores.map(({ storeId, address }) => `${storeId} (${address})`).join(', ');
   const rows = regions
-    .slice(0, SHOWN_REGIONS)
+    .slice(0, MAX_PRINTED_REGION_ROWS)
     .map(({ regionId, startKey, storeId, lastIndex, loss }) => [
       regionId === null ? '' : String(regionId),
       startKey === '' ? 'the first key' : startKey,
       storeId === null ? '' : `store ${storeId}, entry ${lastIndex}`,
-      LOSSES[loss],
+      DATA_LOSS_DESCRIPTIONS[loss],
     ]);
   const names = ['region', 'start key', 'recovered from', 'may be missing'];
   const table = rows.length === 0 ? '' : tableText({ names, isNumber: names.map(() => false), rows });

@@ -15,7 +15,7 @@ import type { RuleChangeRequest, RuleGroupJson, RuleJson } from '../../pd/index.
 import type { CtlRequest } from './commands.ts';
 
 /** The keys of groups, rules and label constraints. */
-const KEYS = [
+const RULE_JSON_KEYS = [
   ...['group_id', 'group_index', 'group_override', 'rules', 'id', 'index', 'override', 'start_key', 'end_key', 'role'],
   ...['count', 'label_constraints', 'location_labels', 'isolation_level', 'key', 'op', 'values'],
 ];
@@ -26,7 +26,7 @@ export function addRuleCommands(ctl: Command, ask: (question: CtlRequest) => Pro
   rules
     .command('set <file>')
     .description('replace rule groups or single rules from a JSON file in the format of `--json rules`')
-    .action(async (path: string) => ask(await changeIn(path)));
+    .action(async (path: string) => ask(await readRuleChangeFile(path)));
   rules
     .command('delete <group> [rule]')
     .description('delete a rule group, or one rule of it')
@@ -49,7 +49,7 @@ function parseJson(text: string): unknown {
 /** PD ignores unknown keys, because its own output has more of them. A rule would silently lose a misspelt constraint. */
 function refuseMisspeltKeys(json: string): void {
   for (const { 1: key = '', 2: colon, index } of json.matchAll(/"((?:[^"\\]|\\.)*)"(\s*:)?/g)) {
-    const meant = colon === undefined || KEYS.includes(key) ? undefined : closestName(key, KEYS);
+    const meant = colon === undefined || RULE_JSON_KEYS.includes(key) ? undefined : closestName(key, RULE_JSON_KEYS);
     if (meant !== undefined)
       throw new Error(`line ${lineAt(json, index)}: unknown key ${key} (did you mean ${meant}?)`);
   }
@@ -69,7 +69,7 @@ function errorOffset(text: string): number {
 }
 
 /** Rejects with ConfigError if the file is not JSON. PD validates the rules themselves. */
-async function changeIn(path: string): Promise<RuleChangeRequest> {
+async function readRuleChangeFile(path: string): Promise<RuleChangeRequest> {
   let value: unknown;
   try {
     value = parseJson(decodeTextFile(await readFile(path)));

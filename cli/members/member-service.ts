@@ -6,27 +6,27 @@
 import { type Clock, type Logger, recoverWith, reportIfBug, type Timers } from '../../base/index.ts';
 import { GrpcChannel, type GrpcServer, memberinfo, RpcError, type RpcSecurity } from '../../base/rpc/index.ts';
 import { binlogAddresses } from '../../binlog/remote/index.ts';
-import { LastKnown, type Refreshed } from '../../dashboard/index.ts';
+import { LastKnownValue, type RefreshResult } from '../../dashboard/index.ts';
 import { type GrpcPdClient, membersAt, TikvPdApi } from '../../pd/rpc/index.ts';
 import type { ClusterMembers, DetailRequest, MemberReport } from '../../sql/index.ts';
 import { withColumnarNodeList } from '../../sql/index.ts';
 import type { Storage } from '../../tikv-lite/index.ts';
-import { type OwnMember, ownReport } from './own-report.ts';
+import { type LocalClusterMember, localMemberReport } from './own-report.ts';
 
 const TIMEOUT_MS = 2000;
 
 /** Must be called before the server listens. `members` returns the roles that the process has opened so far. */
-export function addMemberService(server: GrpcServer, members: () => readonly OwnMember[]): void {
+export function addMemberService(server: GrpcServer, members: () => readonly LocalClusterMember[]): void {
   server.add(memberinfo.MemberInfoDefinition, {
     report: async ({ topic, sinceMs, type }) => {
       const member = members().find((one) => type === '' || one.type === type);
       if (member === undefined) throw new RpcError('unavailable', 'this role is not running in this process');
-      return { report: JSON.stringify(await ownReport(member, { topic, sinceMs: Number(sinceMs) })) };
+      return { report: JSON.stringify(await localMemberReport(member, { topic, sinceMs: Number(sinceMs) })) };
     },
   });
 }
 
-export interface MemberLinks {
+export interface MemberClients {
   readonly pd: GrpcPdClient;
   /** The configured PD addresses, as host:port. */
   readonly endpoints: readonly string[];
@@ -39,42 +39,42 @@ export interface MemberLinks {
 
 type ListedMember = Pick<MemberReport, 'type' | 'instance'> & Partial<MemberReport>;
 
-const LISTS = [pdMembers, stores, columnarNodes, binlogs] as const;
+const MEMBER_LISTERS = [pdMembers, stores, columnarNodes, listBinlogNodes] as const;
 
 /** Collects reports during an outage too: a list of processes that cannot be read is replaced by its last version. */
-export class MemberSurvey {
-  readonly #links: MemberLinks;
-  readonly #lists: readonly (() => Promise<Refreshed<readonly ListedMember[]>>)[];
+export class MemberReportCollector {
+  readonly #clients: MemberClients;
+  readonly #memberListers: readonly (() => Promise<RefreshResult<readonly ListedMember[]>>)[];
 
-  constructor(links: MemberLinks, waitMs: number) {
-    this.#links = links;
-    this.#lists = LISTS.map((list) => {
-      const known = new LastKnown(links.timers, waitMs, list === pdMembers ? configuredPdMembers(links) : []);
+  constructor(links: MemberClients, waitMs: number) {
+    this.#clients = links;
+    this.#memberListers = MEMBER_LISTERS.map((list) => {
+      const known = new LastKnownValue(links.timers, waitMs, list === pdMembers ? configuredPdMembers(links) : []);
       return () => known.refresh(() => list(links));
     });
   }
 
-  async reports(request: DetailRequest): Promise<Refreshed<readonly MemberReport[]>> {
-    const lists = await Promise.all(this.#lists.map((refresh) => refresh()));
-    const reports = lists.flatMap(({ value }) => value).map((place) => reportOf(this.#links, place, request));
+  async reports(request: DetailRequest): Promise<RefreshResult<readonly MemberReport[]>> {
+    const lists = await Promise.all(this.#memberListers.map((refresh) => refresh()));
+    const reports = lists.flatMap(({ value }) => value).map((place) => reportOf(this.#clients, place, request));
     return { value: await Promise.all(reports), error: lists.find(({ error }) => error !== undefined)?.error };
   }
 }
 
 /** Requests for a topic come from the dashboard. The system tables fail instead of showing an outdated list. */
-export function clusterMembers(links: MemberLinks, own: () => OwnMember): ClusterMembers {
-  const survey = new MemberSurvey(links, TIMEOUT_MS);
+export function clusterMembers(links: MemberClients, own: () => LocalClusterMember): ClusterMembers {
+  const survey = new MemberReportCollector(links, TIMEOUT_MS);
   return {
-    own: (request) => ownReport(own(), request),
+    own: (request) => localMemberReport(own(), request),
     others: async (request) => {
       if (request !== undefined) return (await survey.reports(request)).value;
-      const places = await Promise.all(LISTS.map((list) => list(links)));
+      const places = await Promise.all(MEMBER_LISTERS.map((list) => list(links)));
       return await Promise.all(places.flat().map((place) => reportOf(links, place, request)));
     },
   };
 }
 
-async function pdMembers(links: MemberLinks): Promise<readonly ListedMember[]> {
+async function pdMembers(links: MemberClients): Promise<readonly ListedMember[]> {
   for (const address of new Set([links.pd.leaderAddress, ...links.endpoints])) {
     try {
       const { members, leader } = await membersAt(address, links, TIMEOUT_MS);
@@ -91,11 +91,11 @@ async function pdMembers(links: MemberLinks): Promise<readonly ListedMember[]> {
   return configuredPdMembers(links);
 }
 
-function configuredPdMembers({ endpoints }: MemberLinks): readonly ListedMember[] {
+function configuredPdMembers({ endpoints }: MemberClients): readonly ListedMember[] {
   return endpoints.map((instance) => ({ type: 'pd', instance }));
 }
 
-async function stores({ pd }: MemberLinks): Promise<readonly ListedMember[]> {
+async function stores({ pd }: MemberClients): Promise<readonly ListedMember[]> {
   const known = await pd.getAllStores();
   return known.map(({ address, statusAddress, tikvBuild, version, startedAtMs }) => ({
     type: 'tikv',
@@ -106,26 +106,26 @@ async function stores({ pd }: MemberLinks): Promise<readonly ListedMember[]> {
 }
 
 /** An older version of PD does not support the request, and has no columnar nodes. */
-async function columnarNodes({ pd, storage }: MemberLinks): Promise<readonly ListedMember[]> {
+async function columnarNodes({ pd, storage }: MemberClients): Promise<readonly ListedMember[]> {
   const nodes = await withColumnarNodeList(pd, storage)
     .ask({ kind: 'columnar-nodes' })
     .catch(recoverWith(() => []));
   return nodes.map(({ address }) => ({ type: 'tiflash', instance: address }));
 }
 
-async function binlogs({ storage }: MemberLinks): Promise<readonly ListedMember[]> {
+async function listBinlogNodes({ storage }: MemberClients): Promise<readonly ListedMember[]> {
   return (await binlogAddresses(storage)).map((instance) => ({ type: 'binlog', instance }));
 }
 
 /** TiKV and its PD have no member service. What is known about them comes from PD. */
-async function withoutReport({ storage, security, timers }: MemberLinks, place: ListedMember): Promise<ListedMember> {
+async function withoutReport({ storage, security, timers }: MemberClients, place: ListedMember): Promise<ListedMember> {
   if (place.type !== 'pd' || storage.isTikv !== true) return { ...place, isLeader: undefined };
   const api = new TikvPdApi({ address: () => place.instance, security, timers });
   return { ...place, statusAddress: place.instance, ...(await api.member().catch(recoverWith(() => ({})))) };
 }
 
 async function reportOf(
-  links: MemberLinks,
+  links: MemberClients,
   place: ListedMember,
   wanted: DetailRequest | undefined,
 ): Promise<MemberReport> {

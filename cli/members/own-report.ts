@@ -5,25 +5,25 @@
 
 import { cpus, freemem, loadavg, totalmem } from 'node:os';
 import { type MemoryBudget, version } from '../../base/index.ts';
-import type { Topics } from '../../dashboard/index.ts';
+import type { ReportProviders } from '../../dashboard/index.ts';
 import type { DetailRequest, LoadMetric, MemberReport } from '../../sql/index.ts';
 import type { Config } from '../config.ts';
 
-export interface OwnMember extends Pick<MemberReport, 'type' | 'instance' | 'statusAddress'> {
+export interface LocalClusterMember extends Pick<MemberReport, 'type' | 'instance' | 'statusAddress'> {
   readonly config: Config;
   readonly memory: MemoryBudget;
   /** The sections of the configuration that the process uses. */
   readonly tables: readonly (keyof Config)[];
   /** The details that the process can add to its report, by topic. */
-  readonly topics: Topics;
+  readonly topics: ReportProviders;
   /** Another role reports the CPU and memory of this process. */
   readonly sharesProcess?: boolean;
 }
 
 const startedAtMs = Date.now() - Math.round(process.uptime() * 1000);
 
-export async function ownReport(
-  { config, memory, tables, topics, sharesProcess = false, ...place }: OwnMember,
+export async function localMemberReport(
+  { config, memory, tables, topics, sharesProcess = false, ...place }: LocalClusterMember,
   request: DetailRequest | undefined,
 ): Promise<MemberReport> {
   const isKnown = request !== undefined && Object.hasOwn(topics, request.topic);
@@ -32,8 +32,8 @@ export async function ownReport(
     ...place,
     version,
     startedAtMs,
-    config: flat(config, tables),
-    load: sharesProcess ? [] : load(memory),
+    config: flattenConfig(config, tables),
+    load: sharesProcess ? [] : loadMetricsOf(memory),
     details,
   };
 }
@@ -42,7 +42,7 @@ export async function ownReport(
  * Flattens the configuration into keys such as `store.range-cache-mb`. It contains no secrets, only the paths of key
  * files.
  */
-function flat(config: Config, tables: readonly (keyof Config)[]): Readonly<Record<string, string>> {
+function flattenConfig(config: Config, tables: readonly (keyof Config)[]): Readonly<Record<string, string>> {
   const entries = tables.flatMap((table) =>
     Object.entries(config[table]).map(([key, value]): [string, string] => [
       `${table}.${key}`,
@@ -52,7 +52,7 @@ function flat(config: Config, tables: readonly (keyof Config)[]): Readonly<Recor
   return Object.fromEntries(entries);
 }
 
-function load(memory: MemoryBudget): readonly LoadMetric[] {
+function loadMetricsOf(memory: MemoryBudget): readonly LoadMetric[] {
   const figures = (device: string, deviceName: string, values: Readonly<Record<string, number>>): LoadMetric[] =>
     Object.entries(values).map(([name, value]) => ({ device, deviceName, name, value: String(value) }));
   const [load1 = 0, load5 = 0, load15 = 0] = loadavg();

@@ -5,12 +5,12 @@ import type { ReplicatedPd } from '../../pd/rpc/index.ts';
 import { areTikv } from '../../tikv-lite/index.ts';
 import { parseAddress } from '../cluster-options.ts';
 
-type Links = Pick<GrpcChannelOptions, 'clock' | 'security'>;
+type RpcOptions = Pick<GrpcChannelOptions, 'clock' | 'security'>;
 
 export const PROBE_TIMEOUT_MS = 3000;
 
 /** Rejects with RpcError. */
-export function identityAt(address: string, links: Links): Promise<nodepb.Identity> {
+export function identityAt(address: string, links: RpcOptions): Promise<nodepb.Identity> {
   return callOnce({ ...links, address }, nodepb.NodeDefinition, (node) =>
     node.identify({}, { timeoutMs: PROBE_TIMEOUT_MS }),
   );
@@ -20,7 +20,7 @@ export function identityAt(address: string, links: Links): Promise<nodepb.Identi
 export async function checkAddress(
   caller: string,
   { address, token }: nodepb.AdmitRequest,
-  links: Links,
+  links: RpcOptions,
 ): Promise<void> {
   let cause = 'another node responds there';
   try {
@@ -43,7 +43,7 @@ export async function checkAddress(
   );
 }
 
-export function addAdmissionService(server: GrpcServer, member: Pick<ReplicatedPd, 'driver'>, links: Links): void {
+export function addAdmissionService(server: GrpcServer, member: Pick<ReplicatedPd, 'driver'>, links: RpcOptions): void {
   server.add(nodepb.AdmissionDefinition, {
     admit: async (request) => {
       const { driver } = member;

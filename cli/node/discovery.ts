@@ -13,17 +13,17 @@ import type { StartPlan } from './node-directory.ts';
 const RETRY_MS = 500;
 const LOG_INTERVAL_MS = 10_000;
 /** A running cluster reconnects to a lost member within this time. */
-const LISTEN_MS = MAX_RECONNECT_MS + 1000;
+const PEER_RECONNECT_WAIT_MS = MAX_RECONNECT_MS + 1000;
 /** A restart does not wait longer for the addresses in `--join`, which may be gone. */
 const CHECK_TIMEOUT_MS = 1000;
 
-function otherCluster(address: string, theirs: bigint, own: bigint): ConfigError {
+function clusterMismatchError(address: string, theirs: bigint, own: bigint): ConfigError {
   return new ConfigError(
     `--join ${address} belongs to cluster ${theirs}, but the data directory to cluster ${own}. Correct --join, or use an empty --data-dir`,
   );
 }
 
-function copiedDirectory(evidence: string): ConfigError {
+function copiedDirectoryError(evidence: string): ConfigError {
   return new ConfigError(`the data directory is a copy or is outdated: ${evidence}. Join with an empty --data-dir`);
 }
 
@@ -36,26 +36,26 @@ function joinFailure({ message }: RpcError): string {
 
 export class Discovery {
   readonly #grpc: GrpcServer;
-  readonly #links: RoleServer['links'];
-  readonly #self: nodepb.AdmitRequest;
-  #waitsFor = '';
+  readonly #rpcOptions: RoleServer['links'];
+  readonly #admitRequest: nodepb.AdmitRequest;
+  #waitReason = '';
 
   /** `token` is unique to this process. */
   constructor({ grpc, links, reachedAt }: Pick<RoleServer, 'grpc' | 'links' | 'reachedAt'>, token: string) {
     this.#grpc = grpc;
-    this.#links = links;
-    this.#self = { address: reachedAt, token };
-    grpc.add(nodepb.NodeDefinition, { identify: () => ({ token, waitsFor: this.#waitsFor }) });
+    this.#rpcOptions = links;
+    this.#admitRequest = { address: reachedAt, token };
+    grpc.add(nodepb.NodeDefinition, { identify: () => ({ token, waitsFor: this.#waitReason }) });
   }
 
   /** Returns the plan to follow, which for 'join' has the cluster and its PD members. Rejects with ConfigError. */
   async confirm(given: StartPlan): Promise<StartPlan> {
     if (given.kind === 'resume') return given;
-    await this.#retry(() => checkAddress('this machine', this.#self, this.#links));
-    if (given.clusterId === undefined) this.#waitsFor = given.peers[0] ?? '';
-    const plan = given.kind === 'join' ? await this.#retry(() => this.#find(given)) : given;
-    this.#waitsFor = '';
-    if (plan.kind === 'create') await this.#refuseIfExpected();
+    await this.#retry(() => checkAddress('this machine', this.#admitRequest, this.#rpcOptions));
+    if (given.clusterId === undefined) this.#waitReason = given.peers[0] ?? '';
+    const plan = given.kind === 'join' ? await this.#retry(() => this.#findCluster(given)) : given;
+    this.#waitReason = '';
+    if (plan.kind === 'create') await this.#refuseIfDirectoryLost();
     return plan;
   }
 
@@ -69,30 +69,30 @@ export class Discovery {
     memberIds?: readonly number[],
   ): Promise<void> {
     const checks = addresses.map(async (address) => {
-      const { header, members = [] } = (await this.#groupAt(address)) ?? {};
+      const { header, members = [] } = (await this.#pdMembersAt(address)) ?? {};
       const theirs = header?.clusterId ?? 0n;
       if (theirs === 0n) return;
-      if (theirs !== clusterId) throw otherCluster(address, theirs, clusterId);
+      if (theirs !== clusterId) throw clusterMismatchError(address, theirs, clusterId);
       if (memberIds === undefined || members.length === 0) return;
       if (!members.some(({ memberId }) => memberIds.includes(Number(memberId))))
-        throw copiedDirectory(`the cluster at ${address} has the same id, but other PD members`);
+        throw copiedDirectoryError(`the cluster at ${address} has the same id, but other PD members`);
     });
     await Promise.all(checks);
   }
 
   /** Rejects with ConfigError if the node of this directory has not moved, but still runs at its former address. */
   async refuseIfRunningAt(formerAddress: string, clusterId: bigint): Promise<void> {
-    if (formerAddress === this.#self.address) return;
-    if ((await this.#groupAt(formerAddress))?.header?.clusterId === clusterId)
-      throw copiedDirectory(`a node of this cluster still runs at its former address ${formerAddress}`);
+    if (formerAddress === this.#admitRequest.address) return;
+    if ((await this.#pdMembersAt(formerAddress))?.header?.clusterId === clusterId)
+      throw copiedDirectoryError(`a node of this cluster still runs at its former address ${formerAddress}`);
   }
 
-  #groupAt(address: string): Promise<pdpb.GetMembersResponse | undefined> {
-    return membersAt(address, this.#links, CHECK_TIMEOUT_MS).catch(recoverWith(() => undefined));
+  #pdMembersAt(address: string): Promise<pdpb.GetMembersResponse | undefined> {
+    return membersAt(address, this.#rpcOptions, CHECK_TIMEOUT_MS).catch(recoverWith(() => undefined));
   }
 
   async #retry<T>(attempt: () => Promise<T>): Promise<T> {
-    const { clock, timers, logger } = this.#links;
+    const { clock, timers, logger } = this.#rpcOptions;
     for (let logAtMs = 0; ; await pause(timers, RETRY_MS)) {
       try {
         return await attempt();
@@ -105,8 +105,8 @@ export class Discovery {
     }
   }
 
-  async #find({ peers, clusterId }: StartPlan): Promise<StartPlan> {
-    const others = peers.filter((peer) => peer !== this.#self.address);
+  async #findCluster({ peers, clusterId }: StartPlan): Promise<StartPlan> {
+    const others = peers.filter((peer) => peer !== this.#admitRequest.address);
     const results = await Promise.allSettled(others.map((peer) => this.#askToJoin(peer, clusterId)));
     const failures = results.flatMap((result, at) => {
       if (result.status === 'fulfilled') return [];
@@ -117,28 +117,28 @@ export class Discovery {
     if (more.some((plan) => plan.clusterId !== found?.clusterId))
       throw new ConfigError(`--join ${peers.join(',')}: these addresses belong to different clusters`);
     if (found !== undefined) return found;
-    if (await this.#mayCreate(others)) return { kind: 'create', clusterId: undefined, peers: [] };
+    if (await this.#mayCreateCluster(others)) return { kind: 'create', clusterId: undefined, peers: [] };
     throw new RpcError('unavailable', failures.join('; '));
   }
 
   /** The first node in a shared list creates the cluster, once all others confirm that they are empty and wait for it. */
-  async #mayCreate(others: readonly string[]): Promise<boolean> {
-    const { address } = this.#self;
-    if (this.#waitsFor !== address) return false;
-    const identities = others.map((peer) => identityAt(peer, this.#links).catch(recoverWith(() => undefined)));
+  async #mayCreateCluster(others: readonly string[]): Promise<boolean> {
+    const { address } = this.#admitRequest;
+    if (this.#waitReason !== address) return false;
+    const identities = others.map((peer) => identityAt(peer, this.#rpcOptions).catch(recoverWith(() => undefined)));
     return (await Promise.all(identities)).every((identity) => identity?.waitsFor === address);
   }
 
   async #askToJoin(peer: string, own: bigint | undefined): Promise<StartPlan> {
     try {
-      const { header, members, leader } = await membersAt(peer, this.#links, PROBE_TIMEOUT_MS);
+      const { header, members, leader } = await membersAt(peer, this.#rpcOptions, PROBE_TIMEOUT_MS);
       const clusterId = header?.clusterId ?? 0n;
       if (clusterId === 0n || leader === undefined) throw new RpcError('unavailable', 'its cluster has no PD leader');
-      if (own !== undefined && own !== clusterId) throw otherCluster(peer, clusterId, own);
+      if (own !== undefined && own !== clusterId) throw clusterMismatchError(peer, clusterId, own);
       // Calling the leader at its advertised address tests that direction too.
       const address = (leader.clientUrls[0] ?? addressOfMember(leader)).replace(/^https?:\/\//, '');
-      await callOnce({ ...this.#links, address, expects: { clusterId } }, nodepb.AdmissionDefinition, (pd) =>
-        pd.admit(this.#self, { timeoutMs: 2 * PROBE_TIMEOUT_MS }),
+      await callOnce({ ...this.#rpcOptions, address, expects: { clusterId } }, nodepb.AdmissionDefinition, (pd) =>
+        pd.admit(this.#admitRequest, { timeoutMs: 2 * PROBE_TIMEOUT_MS }),
       );
       return { kind: 'join', clusterId, peers: [...new Set([address, ...members.map(addressOfMember)])] };
     } catch (error) {
@@ -150,12 +150,12 @@ export class Discovery {
   }
 
   /** Detects a first node that has lost its directory, by the calls that the rest of its cluster keeps making. */
-  async #refuseIfExpected(): Promise<void> {
-    await pause(this.#links.timers, LISTEN_MS);
+  async #refuseIfDirectoryLost(): Promise<void> {
+    await pause(this.#rpcOptions.timers, PEER_RECONNECT_WAIT_MS);
     const caller = this.#grpc.guard?.expectedBy;
     if (caller === undefined) return;
     throw new ConfigError(
-      `the data directory is empty, but a running cluster (${caller}) expects one of its nodes at ${this.#self.address}. Correct --data-dir, or replace the lost node by adding --join with the address of another node`,
+      `the data directory is empty, but a running cluster (${caller}) expects one of its nodes at ${this.#admitRequest.address}. Correct --data-dir, or replace the lost node by adding --join with the address of another node`,
     );
   }
 }

@@ -13,9 +13,9 @@ import {
   type ReplicatedPd,
   removeMember,
 } from '../../pd/rpc/index.ts';
-import { announceBinlog, type BinlogRoleOptions, openBinlogPart } from '../roles/binlog.ts';
+import { announceBinlog, type BinlogRoleOptions, openBinlogComponent } from '../roles/binlog.ts';
 import { removeBinlogNode } from '../roles/binlog-members.ts';
-import { openPdPart, type PdPart, type PdRoleOptions, untilLeadingAlone } from '../roles/pd.ts';
+import { awaitSingleMemberElection, openPdComponent, type PdComponent, type PdRoleOptions } from '../roles/pd.ts';
 import type { RoleServer } from '../roles/role-server.ts';
 import type { StatusSource } from '../status/status-server.ts';
 import { writeRecord } from './node-directory.ts';
@@ -44,12 +44,12 @@ export class Membership {
   readonly #self: Pick<Member, 'name' | 'address'>;
   readonly #pdResources = new Opened();
   readonly #binlogResources = new Opened();
-  #pd: PdPart | undefined;
+  #pd: PdComponent | undefined;
   #binlog: StatusSource | undefined;
   #metrics: Metrics | undefined;
   #reconcileTask: PeriodicTask | undefined;
   /** The leader's latest list of members. */
-  #group: pdpb.GetMembersResponse | undefined;
+  #pdMembers: pdpb.GetMembersResponse | undefined;
   /** The addresses under which a binlog node of this node may still be registered although it does not run. */
   readonly #staleAddresses = new Set<string>();
   #reportRemoval: (reason: string) => void = () => undefined;
@@ -61,7 +61,7 @@ export class Membership {
     this.removed = new Promise((resolve) => {
       this.#reportRemoval = resolve;
     });
-    this.#reserveServices();
+    this.#registerPlaceholderServices();
   }
 
   get member(): ReplicatedPd | undefined {
@@ -90,7 +90,7 @@ export class Membership {
   async openMember(): Promise<void> {
     const { env } = this.#server.process;
     const members = [{ ...this.#self, memberId: newMemberId(env.random) }];
-    await untilLeadingAlone(env, await this.#openPd({ kind: 'group', members }));
+    await awaitSingleMemberElection(env, await this.#openPd({ kind: 'group', members }));
   }
 
   /** Resolves after the first round. Rejects if the binlog of an existing member cannot be opened. */
@@ -121,15 +121,15 @@ export class Membership {
   }
 
   /** A node without a member still names the members, so that its address works in `--join` and `--pd`. */
-  #reserveServices(): void {
+  #registerPlaceholderServices(): void {
     const { grpc } = this.#server;
     for (const service of SERVICES) grpc.reserve(service);
     grpc.reserve(pdpb.PDDefinition, {
       getMembers: () => {
         // Clients take the sender of a list with one member for that member.
-        if (this.#group === undefined || this.#group.members.length < 2)
+        if (this.#pdMembers === undefined || this.#pdMembers.members.length < 2)
           throw new RpcError('unavailable', 'that node is still starting');
-        return { ...this.#group, memberId: 0n };
+        return { ...this.#pdMembers, memberId: 0n };
       },
     });
   }
@@ -137,12 +137,12 @@ export class Membership {
   async #reconcile(place: MembershipOptions): Promise<void> {
     const { pd, storage, storeId, directory } = place;
     const { address } = this.#self;
-    this.#group = await pd.members();
-    const { members } = this.#group;
+    this.#pdMembers = await pd.members();
+    const { members } = this.#pdMembers;
     const ownId = this.member?.self.memberId;
     if (ownId !== undefined && !members.some(({ memberId }) => Number(memberId) === ownId)) await this.#leave();
     const state = (await pd.getStore(storeId))?.state;
-    if (this.#pd === undefined && state === 'up') await this.#fillVacancy(pd.leaderAddress, members);
+    if (this.#pd === undefined && state === 'up') await this.#fillPdVacancy(pd.leaderAddress, members);
     await this.#openBinlog(place);
     if (this.#binlog !== undefined) this.#staleAddresses.delete(address);
     for (const stale of this.#staleAddresses) await removeBinlogNode(pd, storage, stale);
@@ -152,31 +152,31 @@ export class Membership {
     await writeRecord(this.#server.process.env.disk, directory, { address, clusterId: String(pd.clusterId), peers });
   }
 
-  async #fillVacancy(leader: string, members: readonly pdpb.Member[]): Promise<void> {
+  async #fillPdVacancy(leader: string, members: readonly pdpb.Member[]): Promise<void> {
     const { links, process } = this.#server;
     const wanted = process.config.node['pd-members'];
     // A member at this address has lost its votes and its log, so it must not return under its id.
     const lost = members.find((member) => addressOfMember(member) === this.#self.address);
     if (lost !== undefined) await removeMember(leader, links, lost.memberId);
     else if (members.length >= wanted) return;
-    await this.#discardMember();
+    await this.#discardPdMember();
     const added = await addMember(leader, { ...links, ...this.#self }, wanted);
     if (added !== undefined) await this.#openPd({ kind: 'join', join: async () => added });
   }
 
   async #leave(): Promise<void> {
     this.#server.links.logger.warn("this node's PD member was removed; stopping it and the binlog node");
-    this.#reserveServices();
+    this.#registerPlaceholderServices();
     this.#staleAddresses.add(this.#self.address);
     await this.#binlogResources.close();
     this.#binlog = undefined;
     await this.#pdResources.close();
     this.#pd = undefined;
-    await this.#discardMember();
+    await this.#discardPdMember();
   }
 
   /** Renames the folder first, because a partly deleted member would be refused as damaged. */
-  async #discardMember(): Promise<void> {
+  async #discardPdMember(): Promise<void> {
     const { disk } = this.#server.process.env;
     const discarded = `${this.#directory}.removed`;
     await disk.remove(discarded);
@@ -189,13 +189,13 @@ export class Membership {
     const { name, address } = this.#self;
     try {
       const place = { name, directory: this.#directory, beginning, isOnNode: true };
-      this.#pd = await openPdPart(this.#server, place, this.#pdResources);
+      this.#pd = await openPdComponent(this.#server, place, this.#pdResources);
     } catch (error) {
       await this.#pdResources.close();
       throw error;
     }
     this.#pd.member.reachableAt(address);
-    this.#export(this.#pd.source, this.#pdResources);
+    this.#exportMetrics(this.#pd.source, this.#pdResources);
     return this.#pd.member;
   }
 
@@ -203,17 +203,17 @@ export class Membership {
     const server = this.#server;
     if (this.#pd === undefined || this.#binlog !== undefined || server.process.config.binlog.mode === 'off') return;
     try {
-      const node = await openBinlogPart(server, place, this.#binlogResources);
+      const node = await openBinlogComponent(server, place, this.#binlogResources);
       this.#binlog = await announceBinlog(server, node, place, this.#binlogResources);
     } catch (error) {
       server.grpc.reserve(binlogpb.BinaryLogDefinition);
       await this.#binlogResources.close();
       throw error;
     }
-    this.#export(this.#binlog, this.#binlogResources);
+    this.#exportMetrics(this.#binlog, this.#binlogResources);
   }
 
-  #export({ metrics }: StatusSource, opened: Opened): void {
+  #exportMetrics({ metrics }: StatusSource, opened: Opened): void {
     this.#metrics?.include(metrics);
     opened.add(metrics, (it) => this.#metrics?.exclude(it));
   }

@@ -7,18 +7,18 @@ import { join } from 'node:path';
 import { ConfigError, type Env, type Logger, Opened, recoverWith, within } from '../../base/index.ts';
 import { cdcpb, deadlock, debugpb, tikvpb } from '../../base/rpc/index.ts';
 import {
+  installReplacementStore,
   lockStoreDirectory,
   refuseForeignDirectory,
   retryUntilPdResponds,
-  takeReplacement,
 } from '../../tikv-lite/index.ts';
 import type { Config } from '../config.ts';
-import { holdHistory } from '../roles/binlog-members.ts';
+import { setBinlogGcBarrier } from '../roles/binlog-members.ts';
 import { RoleServer } from '../roles/role-server.ts';
 import { openGateway, openGatewayClients } from '../roles/sql.ts';
-import { openStorePart, type StorePart, type StoreRoleOptions } from '../roles/store.ts';
-import type { ProcessParts, RunningRole } from '../run-role.ts';
-import { storesIn } from '../several-stores/store-count.ts';
+import { openStorePart, type StoreComponent, type StoreRoleOptions } from '../roles/store.ts';
+import type { ProcessContext, RunningRole } from '../run-role.ts';
+import { readStoreCount } from '../several-stores/store-count.ts';
 import type { SqlFrontEndOptions } from '../sql-front-end.ts';
 import { Discovery } from './discovery.ts';
 import { Membership } from './membership.ts';
@@ -41,9 +41,9 @@ const STORE_SERVICES = [
 ] as const;
 
 /** The limit for deregistering, which needs other nodes. They may be stopping too. */
-const DEREGISTER_MS = 4000;
+const DEREGISTER_TIMEOUT_MS = 4000;
 /** The time for the handover and for closing the store, after which the process exits anyway. */
-const CLOSE_MS = 30_000;
+const CLOSE_TIMEOUT_MS = 30_000;
 
 /** The parts that write to the cluster when they close. Without a quorum they are abandoned, so that the store closes. */
 class ClusterClients extends Opened {
@@ -61,7 +61,7 @@ class ClusterClients extends Opened {
       () => true,
       recoverWith(() => false),
     );
-    if ((await within(this.#env.timers, DEREGISTER_MS, closing)) !== true)
+    if ((await within(this.#env.timers, DEREGISTER_TIMEOUT_MS, closing)) !== true)
       this.#log.warn('the cluster does not respond; stopping without deregistering this node');
   }
 }
@@ -85,11 +85,11 @@ async function lockAndVerifyDirectory(
 ): Promise<DirectoryState & Required<Pick<StoreRoleOptions, 'claimed'>>> {
   const { disk } = env;
   await refuseForeignDirectory(disk, directory);
-  if ((await storesIn(directory)) > 1)
+  if ((await readStoreCount(directory)) > 1)
     throw new ConfigError(
       `${directory} holds several stores, but a node has one: move the data with \`shoal backup\` and \`shoal restore\``,
     );
-  await takeReplacement(disk, directory, join(directory, 'pd'));
+  await installReplacementStore(disk, directory, join(directory, 'pd'));
   const claimed = opened.add(await lockStoreDirectory(env, { directory }), (it) => it.release());
   const storeClusterId = claimed.identity && BigInt(claimed.identity.clusterId);
   return { claimed, storeClusterId, record: await readRecord(disk, directory), pd: await pdStateIn(disk, directory) };
@@ -128,7 +128,7 @@ async function enterCluster(
 
 function gatewayOptions(
   config: Config,
-  { node, source }: StorePart,
+  { node, source }: StoreComponent,
   membership: Membership,
 ): Partial<SqlFrontEndOptions> {
   return {
@@ -148,7 +148,7 @@ function gatewayOptions(
 }
 
 /** Starts the node, waiting for as long as the cluster is unreachable. Rejects if a step fails. */
-export async function openNode(parts: ProcessParts, opened: Opened): Promise<RunningRole> {
+export async function openNode(parts: ProcessContext, opened: Opened): Promise<RunningRole> {
   const { env, config: given, log, memory } = parts;
   const config = nodeConfig(given, log);
   const { 'data-dir': directory } = config.server;
@@ -179,7 +179,7 @@ export async function openNode(parts: ProcessParts, opened: Opened): Promise<Run
     opened.add(membership, (it) => it.member?.handOver());
     opened.add(ownStore, (it) => it.handOver());
     if (membership.members.length === 1 && config.binlog.mode === 'on')
-      await retryUntilPdResponds(server.links, () => holdHistory(pd, reachedAt));
+      await retryUntilPdResponds(server.links, () => setBinlogGcBarrier(pd, reachedAt));
     const clients = await openGatewayClients(
       server.process,
       { pd, endpoints, security, tlsStatus, ownStore },
@@ -208,7 +208,7 @@ export async function openNode(parts: ProcessParts, opened: Opened): Promise<Run
           await opened.close();
         }
       },
-      closesWithinMs: (gateway.closesWithinMs ?? 0) + CLOSE_MS,
+      closesWithinMs: (gateway.closesWithinMs ?? 0) + CLOSE_TIMEOUT_MS,
       abandonsRequests: true,
     };
   } catch (error) {

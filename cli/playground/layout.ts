@@ -44,8 +44,8 @@ export interface PlannedProcess {
 
 export const HOST = '127.0.0.1';
 /** The number of ports that a playground may use, starting at its base port. */
-export const PORTS = 100;
-export const STATUS_OFFSET = 50;
+export const PORT_RANGE_SIZE = 100;
+export const STATUS_PORT_OFFSET = 50;
 
 export const PORT_RANGES: Readonly<Record<PlaygroundRole, { readonly offset: number; readonly most: number }>> = {
   /** Nodes take the place of gateways, and listen for each other on the ports of PD. */
@@ -74,7 +74,7 @@ function labelsOf(labels: string, at: number): string {
 }
 
 /** Returns all processes in startup order. */
-export function layOut(options: LayoutOptions): readonly PlannedProcess[] {
+export function planProcesses(options: LayoutOptions): readonly PlannedProcess[] {
   const { counts, directory, basePort, formerPdCount, labels, tlsFlags = [] } = options;
   const portOf = (role: PlaygroundRole, number: number): number => basePort + PORT_RANGES[role].offset + number - 1;
   const addresses = Array.from({ length: counts.node || counts.pd }, (_, i) => `${HOST}:${portOf('pd', i + 1)}`);
@@ -91,7 +91,7 @@ export function layOut(options: LayoutOptions): readonly PlannedProcess[] {
     Array.from({ length: counts[role] }, (_, i): PlannedProcess => {
       const port = portOf(role, i + 1);
       const name = nameOf(role, i + 1);
-      const place = { port, statusPort: port + STATUS_OFFSET, directory: join(directory, name) };
+      const place = { port, statusPort: port + STATUS_PORT_OFFSET, directory: join(directory, name) };
       const common = ['--status-port', String(place.statusPort), '--data-dir', place.directory, ...tlsFlags];
       const listen = role === 'sql' || role === 'node' ? ['--sql-port', String(port)] : ['--addr', `${HOST}:${port}`];
       const own = (role === 'store' || role === 'node') && labels !== undefined ? labelsOf(labels, i) : undefined;

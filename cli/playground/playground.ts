@@ -12,19 +12,19 @@ import { printReady, untilStopped } from '../run-role.ts';
 import { certificatesIn, flagsFor, prepareCertificates } from './certificates.ts';
 import {
   HOST,
-  layOut,
   nameOf,
   type PlannedProcess,
   type PlaygroundRole,
+  PORT_RANGE_SIZE,
   PORT_RANGES,
-  PORTS,
+  planProcesses,
   ROLES,
   type RoleCounts,
 } from './layout.ts';
 import type { ChildFlags, RoleProcess } from './part.ts';
 import { ProcessGroup } from './process-group.ts';
 import { checkTikvNodes, fatalErrorOf, tikvCommandOf, untilTikvReplicates } from './tikv/launch.ts';
-import { type NodePlace, planTikv, REPLICAS } from './tikv/nodes.ts';
+import { type NodePlacement, planTikv, REPLICAS } from './tikv/nodes.ts';
 import { findTikvPrograms } from './tikv/programs.ts';
 
 export interface PlaygroundFlags extends ChildFlags {
@@ -65,7 +65,7 @@ const MAX_BINLOG_WITH_COLUMNAR = 5;
 const MAX_PORT = 65_535;
 
 /** Returns how many processes of a role have a data directory from an earlier run. */
-function formerCount(directory: string, role: PlaygroundRole): number {
+function previousProcessCount(directory: string, role: PlaygroundRole): number {
   let count = 0;
   while (existsSync(join(directory, nameOf(role, count + 1)))) count++;
   return count;
@@ -76,7 +76,7 @@ function formerCount(directory: string, role: PlaygroundRole): number {
  * would lose data. Throws ConfigError for an invalid count.
  */
 function countOf(role: PlaygroundRole, given: number | undefined, directory: string): number {
-  const former = formerCount(directory, role);
+  const former = previousProcessCount(directory, role);
   const holdsData = role === 'store' || role === 'pd' || role === 'node';
   const flag = role === 'node' ? '--nodes' : `--${role}`;
   const count = given ?? (holdsData && former > 0 ? former : DEFAULT_COUNTS[role]);
@@ -92,22 +92,22 @@ function countOf(role: PlaygroundRole, given: number | undefined, directory: str
 }
 
 /** Returns whether the playground consists of equal nodes. Throws ConfigError if it would have separate roles too. */
-function usesNodes(flags: Partial<PlaygroundFlags>, directory: string): boolean {
-  if (flags.nodes === undefined && formerCount(directory, 'node') === 0) return false;
+function usesCombinedNodes(flags: Partial<PlaygroundFlags>, directory: string): boolean {
+  if (flags.nodes === undefined && previousProcessCount(directory, 'node') === 0) return false;
   const other = (['pd', 'store', 'sql', 'binlog', 'tikv'] as const).find((flag) => flags[flag] !== undefined);
   if (other !== undefined) throw new ConfigError(`--${other} does not apply to a playground of equal nodes (--nodes)`);
-  if (formerCount(directory, 'pd') > 0)
+  if (previousProcessCount(directory, 'pd') > 0)
     throw new ConfigError(`${directory} holds the data of separate roles; omit --nodes, or choose another --data-dir`);
   return true;
 }
 
 function plan({ dataDir, basePort, ...flags }: PlaygroundFlags): readonly PlannedProcess[] {
-  if (basePort === 0 || basePort + PORTS - 1 > MAX_PORT) {
+  if (basePort === 0 || basePort + PORT_RANGE_SIZE - 1 > MAX_PORT) {
     throw new ConfigError(
-      `--base-port ${basePort}: a playground needs ${PORTS} consecutive ports between 1 and ${MAX_PORT}`,
+      `--base-port ${basePort}: a playground needs ${PORT_RANGE_SIZE} consecutive ports between 1 and ${MAX_PORT}`,
     );
   }
-  const hasNodes = usesNodes(flags, dataDir);
+  const hasNodes = usesCombinedNodes(flags, dataDir);
   const countsOf = (role: PlaygroundRole): number => {
     if (role === 'node') return hasNodes ? countOf(role, flags.nodes, dataDir) : 0;
     return hasNodes && role !== 'columnar' ? 0 : countOf(role, flags[role], dataDir);
@@ -118,19 +118,19 @@ function plan({ dataDir, basePort, ...flags }: PlaygroundFlags): readonly Planne
       `--binlog ${counts.binlog}: at most ${MAX_BINLOG_WITH_COLUMNAR} binlog nodes are possible in a playground with columnar nodes`,
     );
   }
-  return layOut({
+  return planProcesses({
     counts,
     directory: dataDir,
     basePort,
     labels: flags.labels,
     tlsFlags: flags.tls === true ? flagsFor(dataDir, 'node') : [],
-    formerPdCount: formerCount(dataDir, 'pd'),
+    formerPdCount: previousProcessCount(dataDir, 'pd'),
   });
 }
 
 /** Throws ConfigError if an earlier run used the other kind of stores, or on TiKV another number of PD members. */
 function checkStorage({ dataDir, tikv, pd }: PlaygroundFlags): void {
-  const members = formerCount(dataDir, 'pd');
+  const members = previousProcessCount(dataDir, 'pd');
   if (members === 0) return;
   const wasTikv = existsSync(join(dataDir, nameOf('pd', 1), 'pd.toml'));
   if (wasTikv && tikv !== undefined && pd !== undefined && pd !== members)
@@ -141,11 +141,11 @@ function checkStorage({ dataDir, tikv, pd }: PlaygroundFlags): void {
 }
 
 /** Replaces the PD members and the stores by TiKV's. A PD member's status port becomes its peer port. */
-function onTikv(
+function planProcessesOnTikv(
   planned: readonly PlannedProcess[],
   { dataDir, tikv, tls }: PlaygroundFlags,
 ): readonly PlannedProcess[] {
-  const placesOf = (wanted: PlaygroundRole): readonly NodePlace[] =>
+  const placesOf = (wanted: PlaygroundRole): readonly NodePlacement[] =>
     planned
       .filter(({ role }) => role === wanted)
       .map(({ name, port, statusPort, labels }) => ({ name, port, secondPort: statusPort, labels }));
@@ -167,7 +167,7 @@ function commandOf({ words, tikv }: PlannedProcess): string {
   return command.map((word) => (/^[\w./:,=-]+$/.test(word) ? word : `'${word}'`)).join(' ');
 }
 
-function say(text: string): void {
+function printMessage(text: string): void {
   process.stderr.write(`[playground] ${text}\n`);
 }
 
@@ -203,25 +203,25 @@ export class Playground {
   readonly #allExited: Promise<string>;
   /** Resolves when a process exits during the startup. The others might wait for it forever. */
   readonly #failure: Promise<false>;
-  #failed: () => void = () => undefined;
-  #allEnded: (reason: string) => void = () => undefined;
+  #signalFailure: () => void = () => undefined;
+  #signalAllExited: (reason: string) => void = () => undefined;
 
   constructor(flags: PlaygroundFlags) {
     this.#flags = flags;
-    this.#group = new ProcessGroup(flags, (plan, ending) => this.#ended(plan, ending));
+    this.#group = new ProcessGroup(flags, (plan, ending) => this.#handleProcessExit(plan, ending));
     this.#failure = new Promise((resolve) => {
-      this.#failed = () => resolve(false);
+      this.#signalFailure = () => resolve(false);
     });
     this.#allExited = new Promise((resolve) => {
-      this.#allEnded = resolve;
+      this.#signalAllExited = resolve;
     });
   }
 
   /** Runs until it is stopped or every process has exited. Rejects with ConfigError if the flags are invalid. */
   async run(config: Config): Promise<void> {
     checkStorage(this.#flags);
-    const own = withSharedBudget(plan(this.#flags), config, realEnv.host, say);
-    const planned = this.#flags.tikv === undefined ? own : onTikv(own, this.#flags);
+    const own = withSharedBudget(plan(this.#flags), config, realEnv.host, printMessage);
+    const planned = this.#flags.tikv === undefined ? own : planProcessesOnTikv(own, this.#flags);
     await checkTikvNodes(planned.flatMap(({ tikv }) => tikv ?? []));
     mkdirSync(this.#flags.dataDir, { recursive: true });
     if (this.#flags.tls === true) await prepareCertificates(this.#flags.dataDir);
@@ -242,27 +242,27 @@ export class Playground {
   async #start(planned: readonly PlannedProcess[]): Promise<boolean> {
     const { signal } = this.#stopping;
     const nodes = planned.flatMap(({ tikv }) => tikv ?? []);
-    const formerStores = formerCount(this.#flags.dataDir, 'store');
+    const formerStores = previousProcessCount(this.#flags.dataDir, 'store');
     const isNew = formerStores === 0;
     if (!isNew && formerStores < Math.min(REPLICAS, nodes.filter(({ role }) => role === 'store').length))
-      say('PD keeps its number of replicas; raise it with `pd-ctl config set max-replicas N`');
+      printMessage('PD keeps its number of replicas; raise it with `pd-ctl config set max-replicas N`');
     for (const role of ROLES)
       if (signal.aborted || !(await this.#group.start(planned.filter((one) => one.role === role)))) return false;
     if (nodes.length > 0 && isNew && !(await untilTikvReplicates(nodes, signal)) && !signal.aborted)
-      say('some regions still lack replicas, so the cluster may not survive the loss of a store yet');
+      printMessage('some regions still lack replicas, so the cluster may not survive the loss of a store yet');
     return true;
   }
 
-  #ended(ended: PlannedProcess, ending: string): void {
+  #handleProcessExit(ended: PlannedProcess, ending: string): void {
     const { name, tikv } = ended;
     const fatal = tikv && fatalErrorOf(tikv);
     if (fatal !== undefined) process.stderr.write(`[${name}] ${fatal}\n`);
     if (!this.#isReady) {
-      say(`${name} could not start (${ending}); see its log lines above${tikv ? ` and ${tikv.logFile}` : ''}`);
-      this.#failed();
+      printMessage(`${name} could not start (${ending}); see its log lines above${tikv ? ` and ${tikv.logFile}` : ''}`);
+      this.#signalFailure();
       return;
     }
-    say(`${name} has exited: ${ending}. To start it again: ${commandOf(ended)}`);
-    if (this.#group.parts.length === 0) this.#allEnded('nothing is left');
+    printMessage(`${name} has exited: ${ending}. To start it again: ${commandOf(ended)}`);
+    if (this.#group.parts.length === 0) this.#signalAllExited('nothing is left');
   }
 }

@@ -16,15 +16,15 @@ import { type BinlogNode, useNewestFormat } from '../../binlog/index.ts';
 import { announceNode, nodeVersions } from '../../binlog/remote/index.ts';
 import type { GrpcPdClient } from '../../pd/rpc/index.ts';
 import { readActiveVersion } from '../../sql/index.ts';
-import { notifiedTask, type Storage } from '../../tikv-lite/index.ts';
+import { noticeTriggeredTask, type Storage } from '../../tikv-lite/index.ts';
 
 /** The renewal interval and the lifetime of a node's GC barrier. */
 const GC_BARRIER_RENEW_MS = 10_000;
 const GC_BARRIER_TTL_SECONDS = 24 * 3600;
 /** How often the active feature version is read during an upgrade, if there are no change notices. */
-const FORMAT_POLL_MS = 1000;
+const FORMAT_UPGRADE_POLL_MS = 1000;
 /** The prefix of a barrier's name, which is followed by the node's address. */
-const BARRIER = 'shoal-binlog ';
+const GC_BARRIER_PREFIX = 'shoal-binlog ';
 
 interface MembersOptions {
   readonly pd: GrpcPdClient;
@@ -34,15 +34,15 @@ interface MembersOptions {
 }
 
 /** Stops GC where it is, unless the node has a barrier. A former single server has none until its binlog is open. */
-export async function holdHistory(pd: GrpcPdClient, address: string): Promise<void> {
-  const name = `${BARRIER}${address}`;
+export async function setBinlogGcBarrier(pd: GrpcPdClient, address: string): Promise<void> {
+  const name = `${GC_BARRIER_PREFIX}${address}`;
   if (!(await pd.gcBarriers()).includes(name))
     await pd.setGcBarrier(name, (await pd.getGcState()).txnSafePoint, GC_BARRIER_TTL_SECONDS);
 }
 
 /** Removes a node for good, so that neither GC nor an upgrade waits for it. Returns false if there is no such node. */
 export async function removeBinlogNode(pd: GrpcPdClient, storage: Storage, address: string): Promise<boolean> {
-  const name = `${BARRIER}${address}`;
+  const name = `${GC_BARRIER_PREFIX}${address}`;
   if (!(await pd.gcBarriers()).includes(name) && !(await nodeVersions(storage)).has(address)) return false;
   await announceNode(storage, address, false);
   await pd.deleteGcBarrier(name);
@@ -63,7 +63,9 @@ export class BinlogMembers {
   async addresses(): Promise<readonly string[]> {
     const { pd, storage } = this.#options;
     const names = await pd.gcBarriers();
-    const holders = names.filter((name) => name.startsWith(BARRIER)).map((name) => name.slice(BARRIER.length));
+    const holders = names
+      .filter((name) => name.startsWith(GC_BARRIER_PREFIX))
+      .map((name) => name.slice(GC_BARRIER_PREFIX.length));
     return storage.isTikv === true ? [...new Set([...holders, ...(await nodeVersions(storage)).keys()])] : holders;
   }
 
@@ -83,10 +85,10 @@ export class BinlogMembers {
       round: async () => {
         // A node that has lost its history needs no old versions. It gives up its barrier, so that other nodes in the
         // same state do not wait for it.
-        if (node.hasLostHistory) await pd.setGcBarrier(`${BARRIER}${address}`, await storage.currentTs(), 1);
+        if (node.hasLostHistory) await pd.setGcBarrier(`${GC_BARRIER_PREFIX}${address}`, await storage.currentTs(), 1);
         // Until a node has opened its files, it does not know what it needs, and keeps the barrier of its last run.
         else if (node.neededAfter !== NO_TS || (await pd.getGcState()).txnSafePoint === NO_TS)
-          await pd.setGcBarrier(`${BARRIER}${address}`, node.neededAfter, GC_BARRIER_TTL_SECONDS);
+          await pd.setGcBarrier(`${GC_BARRIER_PREFIX}${address}`, node.neededAfter, GC_BARRIER_TTL_SECONDS);
       },
       failed: (error) => logger.warn({ err: error }, 'failed to renew the GC barrier of the binlog; will retry'),
     });
@@ -97,11 +99,11 @@ export class BinlogMembers {
   /** Upgrades the binlog to the newest event format that all nodes support and the active feature version allows. */
   renewFormat(): PeriodicTask {
     const { storage, timers, logger } = this.#options;
-    const renewal = notifiedTask({
+    const renewal = noticeTriggeredTask({
       timers,
       notices: storage.notices,
       topics: ['gateways'],
-      pollMs: FORMAT_POLL_MS,
+      pollMs: FORMAT_UPGRADE_POLL_MS,
       notifiedMs: () => GC_BARRIER_RENEW_MS,
       round: async () => {
         const supported = commonVersion(await this.versions());

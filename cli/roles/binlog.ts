@@ -4,13 +4,13 @@
  */
 
 import { ConfigError, hasFeature, Metrics, type Opened } from '../../base/index.ts';
-import { type BinlogNode, type OtherWriters, openBinlogNode } from '../../binlog/index.ts';
+import { type BinlogNode, openBinlogNode, type PeerBinlogNodes } from '../../binlog/index.ts';
 import { addBinlogService, announceNode, RemoteLog, startStatusNotices } from '../../binlog/remote/index.ts';
 import { ClockSkew, readActiveVersion, serverUuid as readServerUuid } from '../../sql/index.ts';
-import { type Storage, untilServed } from '../../tikv-lite/index.ts';
+import { type Storage, waitUntilStorageReady } from '../../tikv-lite/index.ts';
 import { watchClock } from '../clock-watch.ts';
 import { addressText, lockDirectory } from '../cluster-options.ts';
-import type { ProcessParts, RunningRole } from '../run-role.ts';
+import type { ProcessContext, RunningRole } from '../run-role.ts';
 import { registerBinlogMetrics } from '../status/binlog-metrics.ts';
 import type { StatusSource } from '../status/status-server.ts';
 import { BinlogMembers } from './binlog-members.ts';
@@ -18,14 +18,14 @@ import { type ClusterConnection, connectCluster } from './connect-cluster.ts';
 import { RoleServer } from './role-server.ts';
 
 /** The shutdown timeout. The files are safe even without a graceful shutdown. */
-const CLOSE_MS = 10_000;
+const CLOSE_TIMEOUT_MS = 10_000;
 
 export interface BinlogRoleOptions extends ClusterConnection {
   readonly directory: string;
 }
 
 /** Opens a binlog node and adds its service to `server`. `announceBinlog` must follow once the server listens. */
-export async function openBinlogPart(
+export async function openBinlogComponent(
   server: RoleServer,
   place: BinlogRoleOptions,
   opened: Opened,
@@ -37,7 +37,7 @@ export async function openBinlogPart(
   const serverUuid = await readServerUuid(storage, env.random);
   const members = new BinlogMembers(links);
   const except = (): string => server.reachedAt;
-  const others: OtherWriters = {
+  const others: PeerBinlogNodes = {
     log: opened.add(new RemoteLog({ ...links, clusterId: pd.clusterId, serverUuid, except, isPassive: true })),
     areExpected: async () => (await members.addresses()).some((address) => address !== server.reachedAt),
   };
@@ -70,18 +70,18 @@ export async function announceBinlog(
 }
 
 /** Starts the node, waiting for as long as the cluster is unreachable. Rejects if a step fails. */
-export async function openBinlogRole(parts: ProcessParts, opened: Opened): Promise<RunningRole> {
+export async function openBinlogRole(parts: ProcessContext, opened: Opened): Promise<RunningRole> {
   const { env, config } = parts;
   const { binlog: settings } = config;
   opened.add(await lockDirectory(env.disk, settings['data-dir']), (lock) => lock.release());
   const server = await RoleServer.open(parts, settings, opened);
   const place = { directory: settings['data-dir'], ...(await connectCluster(server, opened)) };
-  await untilServed({ ...server.links, storage: place.storage });
-  const node = await openBinlogPart(server, place, opened);
+  await waitUntilStorageReady({ ...server.links, storage: place.storage });
+  const node = await openBinlogComponent(server, place, opened);
   const address = await server.listen(opened);
   const greeting = `The binary log is ready on ${addressText(address)}: replicas connect to any SQL gateway`;
   const source = await announceBinlog(server, node, place, opened);
-  return { ...(await server.serve('binlog', source, greeting, opened)), closesWithinMs: CLOSE_MS };
+  return { ...(await server.serve('binlog', source, greeting, opened)), closesWithinMs: CLOSE_TIMEOUT_MS };
 }
 
 /**

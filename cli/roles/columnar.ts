@@ -7,22 +7,22 @@ import { join } from 'node:path';
 import { ConfigError, Metrics, type Opened, TemporaryFiles } from '../../base/index.ts';
 import { PdError } from '../../pd/index.ts';
 import { ColumnarNode, withColumnarNodeList } from '../../sql/index.ts';
-import { addressText, advertised, lockDirectory, parseAddress } from '../cluster-options.ts';
-import { addColumnarService, GrpcNodeLinks, programText } from '../columnar/grpc-links.ts';
+import { addressText, advertisedAddress, lockDirectory, parseAddress } from '../cluster-options.ts';
+import { addColumnarService, buildAndNodeVersion, GrpcNodeLinks } from '../columnar/grpc-links.ts';
 import { columnarSettings } from '../helper-settings.ts';
-import type { ProcessParts, RunningRole } from '../run-role.ts';
+import type { ProcessContext, RunningRole } from '../run-role.ts';
 import { exportMetric } from '../status/metric-definitions.ts';
 import { connectCluster } from './connect-cluster.ts';
 import { RoleServer } from './role-server.ts';
 
 /** Starts the node, waiting for as long as the cluster is unreachable. Rejects if a step fails. */
-export async function openColumnarRole(parts: ProcessParts, opened: Opened): Promise<RunningRole> {
+export async function openColumnarRole(parts: ProcessContext, opened: Opened): Promise<RunningRole> {
   const { env, config, log, memory } = parts;
   const { columnar: settings } = config;
   const wanted = parseAddress(settings.addr);
   if (wanted.port === 0)
     throw new ConfigError('columnar.addr: the port cannot be 0, because the node registers this address with PD');
-  const address = advertised(settings['advertise-addr'], wanted);
+  const address = advertisedAddress(settings['advertise-addr'], wanted);
   const { clock, disk } = env;
   const directory = settings['data-dir'];
   opened.add(await lockDirectory(disk, directory), (lock) => lock.release());
@@ -51,12 +51,12 @@ export async function openColumnarRole(parts: ProcessParts, opened: Opened): Pro
       driver: withColumnarNodeList(pd, storage),
       links,
       address,
-      build: programText(),
+      build: buildAndNodeVersion(),
       directory: join(directory, 'columnar'),
       columnar: { ...columnar, automatic: undefined },
       temporaryFiles,
       onRemoved: () => remove('the node was removed from the cluster'),
-    }).catch(explained),
+    }).catch(rethrowAsConfigError),
   );
   const running = node;
   memory.measureProcesses('columnar', () => [running.replicas?.processId]);
@@ -69,7 +69,7 @@ export async function openColumnarRole(parts: ProcessParts, opened: Opened): Pro
   return { ...(await server.serve('columnar', source, greeting, opened)), expelled };
 }
 
-function explained(error: unknown): never {
+function rethrowAsConfigError(error: unknown): never {
   if (!(error instanceof PdError) || error.kind !== 'invalid-value') throw error;
   throw new ConfigError(`this columnar node cannot join the cluster: ${error.message}`);
 }

@@ -5,7 +5,7 @@ import { callOnce, debugpb, kvrpcpb, RpcError, type RpcSecurity } from '../../ba
 import { PdError } from '../../pd/index.ts';
 import type { GrpcPdClient } from '../../pd/rpc/index.ts';
 import { hasShoalData, hasTidbData } from '../../sql/index.ts';
-import { hasTikvStores, openClusterStorage, TransactionError, untilServed } from '../../tikv-lite/index.ts';
+import { hasTikvStores, openClusterStorage, TransactionError, waitUntilStorageReady } from '../../tikv-lite/index.ts';
 import { GrpcStoreClient } from '../../tikv-lite/server/index.ts';
 
 const { V1, V1TTL } = kvrpcpb.APIVersion;
@@ -14,13 +14,13 @@ const RETRY_MS = 500;
 const SUPPORTED_API = 'Shoal needs storage.api-version = 1 and storage.enable-ttl = false';
 const TIDB_DATA = "this TiKV cluster holds TiDB's data, which uses the same keys as Shoal's";
 
-export interface ClusterLinks extends Pick<Env, 'clock' | 'timers' | 'random'> {
+export interface ClusterAccess extends Pick<Env, 'clock' | 'timers' | 'random'> {
   readonly pd: GrpcPdClient;
   readonly security: RpcSecurity | undefined;
   readonly logger: Logger;
 }
 
-async function apiVersionAt(address: string, { clock, security }: ClusterLinks): Promise<kvrpcpb.APIVersion> {
+async function apiVersionAt(address: string, { clock, security }: ClusterAccess): Promise<kvrpcpb.APIVersion> {
   const info = await callOnce({ address, clock, security }, debugpb.DebugDefinition, (store) =>
     store.getStoreInfo({}, { timeoutMs: TIMEOUT_MS }),
   );
@@ -28,7 +28,7 @@ async function apiVersionAt(address: string, { clock, security }: ClusterLinks):
 }
 
 /** Returns the first API version other than V1 among the stores that respond. Waits until one does. */
-async function apiVersionOf(links: ClusterLinks): Promise<kvrpcpb.APIVersion> {
+async function apiVersionOf(links: ClusterAccess): Promise<kvrpcpb.APIVersion> {
   for (let hasWarned = false; ; hasWarned = true) {
     const stores = await links.pd.getAllStores().catch((error: unknown) => {
       if (error instanceof PdError) return [];
@@ -48,11 +48,13 @@ async function apiVersionOf(links: ClusterLinks): Promise<kvrpcpb.APIVersion> {
 }
 
 /** Reads through a storage without garbage collection, which would write to PD. */
-async function readOwners(links: ClusterLinks): Promise<{ readonly isTidb: boolean; readonly isShoal: boolean }> {
+async function detectDataOwners(
+  links: ClusterAccess,
+): Promise<{ readonly isTidb: boolean; readonly isShoal: boolean }> {
   const stores = new GrpcStoreClient(links);
   const storage = openClusterStorage({ ...links, stores, isTikv: true });
   try {
-    await untilServed({ ...links, storage });
+    await waitUntilStorageReady({ ...links, storage });
     const snapshot = storage.snapshot(await storage.currentTs());
     return { isTidb: await hasTidbData(snapshot), isShoal: await hasShoalData(snapshot) };
   } catch (error) {
@@ -68,14 +70,14 @@ async function readOwners(links: ClusterLinks): Promise<{ readonly isTidb: boole
  * Returns whether the stores are TiKV. Throws ConfigError, without writing anything, if they hold TiDB's data or use
  * another API version. A cluster that Shoal has already used only gets a warning, so that its data stays accessible.
  */
-export async function detectTikv(links: ClusterLinks): Promise<boolean> {
+export async function detectTikv(links: ClusterAccess): Promise<boolean> {
   if (!(await hasTikvStores(links))) return false;
   const version = await apiVersionOf(links);
   const name = Object.entries(kvrpcpb.APIVersion).find(([, value]) => value === version)?.[0] ?? version;
   const api = `this TiKV cluster uses API ${name}, but ${SUPPORTED_API}`;
   // With V1TTL, TiKV serves no transactions at all.
   if (version === V1TTL) throw new ConfigError(`${api}; use a new cluster with these settings`);
-  const { isTidb, isShoal } = await readOwners(links);
+  const { isTidb, isShoal } = await detectDataOwners(links);
   const problem = isTidb ? TIDB_DATA : version === V1 ? undefined : api;
   if (problem === undefined) return true;
   if (!isShoal) throw new ConfigError(`${problem}; nothing was written. Give Shoal a TiKV cluster of its own`);

@@ -4,7 +4,7 @@ import { ConfigError, type Env, Metrics, MIN_KEY, type Opened, pause } from '../
 import { type ClusterHealth, type PlacementDriver, REGION_FAULTS, STORE_CONDITIONS } from '../../pd/index.ts';
 import {
   addReplicatedService,
-  askStores,
+  fetchRebuildReports,
   GrpcMemberTransport,
   isKnownMember,
   joinGroup,
@@ -13,12 +13,12 @@ import {
   parseInitialCluster,
   ReplicatedPd,
   type ReplicatedPdOptions,
-  rebuiltMap,
+  rebuildStateFromStores,
   verifyMemberDirectory,
 } from '../../pd/rpc/index.ts';
 import { addressText, lockDirectory, lockInKernel } from '../cluster-options.ts';
 import { addAdmissionService } from '../node/admission.ts';
-import type { ProcessParts, RunningRole } from '../run-role.ts';
+import type { ProcessContext, RunningRole } from '../run-role.ts';
 import { scheduleOf } from '../schedule-options.ts';
 import { registerHealthMetric } from '../status/health-metric.ts';
 import { exportMetric } from '../status/metric-definitions.ts';
@@ -26,14 +26,14 @@ import type { StatusSource } from '../status/status-server.ts';
 import { RoleServer } from './role-server.ts';
 
 const MAX_SHOWN_REGIONS = 1000;
-const ALL_REGIONS = 100_000;
+const REGION_SCAN_LIMIT = 100_000;
 /** How long startup waits for a single-member PD to elect itself. */
 const START_LIMIT_MS = 10_000;
 const START_POLL_MS = 5;
 
 export type PdRoleOptions = Pick<ReplicatedPdOptions, 'name' | 'directory' | 'beginning' | 'isOnNode'>;
 
-export interface PdPart {
+export interface PdComponent {
   readonly member: ReplicatedPd;
   readonly source: StatusSource;
 }
@@ -93,7 +93,7 @@ function metricsOf(member: ReplicatedPd): Metrics {
   exportMetric(
     metrics,
     'shoal_pd_regions',
-    ofDriver((driver) => driver.scanRegions({ start: MIN_KEY }, ALL_REGIONS).length),
+    ofDriver((driver) => driver.scanRegions({ start: MIN_KEY }, REGION_SCAN_LIMIT).length),
   );
   exportMetric(
     metrics,
@@ -138,7 +138,7 @@ function bootstrapModeOf({
     // A fresh member id keeps the lost members from recognizing this one if they come back.
     const self = { memberId: newMemberId(env.random), name, address };
     const rebuild = async (known: ReadonlyMap<string, string>): Promise<ReadonlyMap<string, string>> =>
-      rebuiltMap(known, await askStores(stores, links));
+      rebuildStateFromStores(known, await fetchRebuildReports(stores, links));
     return { kind: 'rebuild', self, source: stores.join(','), rebuild };
   }
   if (endpoints.length > 0) {
@@ -164,7 +164,7 @@ function bootstrapModeOf({
 }
 
 /** Opens a PD member and adds its services to `server`. Rejects with DiskError, ConfigError or PdError. */
-export async function openPdPart(server: RoleServer, place: PdRoleOptions, opened: Opened): Promise<PdPart> {
+export async function openPdComponent(server: RoleServer, place: PdRoleOptions, opened: Opened): Promise<PdComponent> {
   const { env, config, log } = server.process;
   const { links, reachedAt } = server;
   const { directory, beginning } = place;
@@ -191,17 +191,17 @@ export async function openPdPart(server: RoleServer, place: PdRoleOptions, opene
 }
 
 /** Starts the member. Rejects with DiskError, ConfigError or a listen error. */
-export async function openPdRole(parts: ProcessParts, opened: Opened): Promise<RunningRole> {
+export async function openPdRole(parts: ProcessContext, opened: Opened): Promise<RunningRole> {
   const { env, config } = parts;
   const server = await RoleServer.open(parts, config.pd, opened);
   const { name, 'data-dir': directory } = config.pd;
   const beginning = bootstrapModeOf(server);
-  const { member, source } = await openPdPart(server, { name, directory, beginning }, opened);
+  const { member, source } = await openPdComponent(server, { name, directory, beginning }, opened);
   const address = await server.listen(opened);
   member.reachableAt(server.reachedAt);
   const greeting = `The placement driver is ready: give stores and gateways --pd ${addressText(address)}`;
   const running = await server.serve('pd', source, greeting, opened);
-  await untilLeadingAlone(env, member);
+  await awaitSingleMemberElection(env, member);
   // Transfer leadership while the connections to the other members are still open.
   opened.add(member, (it) => it.handOver());
   return running;
@@ -211,7 +211,7 @@ export async function openPdRole(parts: ProcessParts, opened: Opened): Promise<R
  * Waits for a single-member PD to become the leader. With several members it does not wait, because the others may not
  * have been started yet.
  */
-export async function untilLeadingAlone({ clock, timers }: Env, member: ReplicatedPd): Promise<void> {
+export async function awaitSingleMemberElection({ clock, timers }: Env, member: ReplicatedPd): Promise<void> {
   const endMs = clock.monotonicMs() + START_LIMIT_MS;
   while (member.members.length === 1 && member.driver === undefined && clock.monotonicMs() < endMs)
     await pause(timers, START_POLL_MS);

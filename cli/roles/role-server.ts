@@ -5,15 +5,15 @@
 
 import type { Address, Env, Logger, Opened } from '../../base/index.ts';
 import { GrpcServer, IdentityGuard, type RpcSecurity } from '../../base/rpc/index.ts';
-import type { Topics } from '../../dashboard/index.ts';
+import type { ReportProviders } from '../../dashboard/index.ts';
 import type { StoreNode } from '../../tikv-lite/index.ts';
 import { INTERNAL_METHODS } from '../../tikv-lite/server/index.ts';
 import { openSecurity } from '../certificates/cluster-security.ts';
 import { checkExposure, type TlsStatus } from '../certificates/exposure.ts';
-import { addressText, advertised, parseAddress } from '../cluster-options.ts';
+import { addressText, advertisedAddress, parseAddress } from '../cluster-options.ts';
 import { addMemberService } from '../members/member-service.ts';
-import type { OwnMember } from '../members/own-report.ts';
-import type { ProcessParts, RunningRole } from '../run-role.ts';
+import type { LocalClusterMember } from '../members/own-report.ts';
+import type { ProcessContext, RunningRole } from '../run-role.ts';
 import { healthFailure } from '../status/health-check.ts';
 import { exportMetric } from '../status/metric-definitions.ts';
 import { MetricHistory } from '../status/metric-history.ts';
@@ -21,7 +21,7 @@ import { registerCertificates, registerDisk, registerMemory } from '../status/pr
 import { type StatusSource, startStatusServer } from '../status/status-server.ts';
 
 /** A report does not wait longer for the health check, so that the process still counts as responding. */
-const REPORT_LIMIT_MS = 500;
+const MEMBER_REPORT_TIMEOUT_MS = 500;
 
 export interface RoleServerSettings {
   readonly addr: string;
@@ -34,14 +34,14 @@ export interface RoleServerSettings {
 }
 
 export interface ReportedRole extends StatusSource {
-  readonly type: OwnMember['type'];
+  readonly type: LocalClusterMember['type'];
   /** The sections of the configuration that only this role uses. */
-  readonly tables: OwnMember['tables'];
-  readonly topics?: Topics;
+  readonly tables: LocalClusterMember['tables'];
+  readonly topics?: ReportProviders;
 }
 
 export class RoleServer {
-  readonly process: ProcessParts;
+  readonly process: ProcessContext;
   readonly security: RpcSecurity | undefined;
   readonly tlsStatus: TlsStatus;
   readonly grpc: GrpcServer;
@@ -50,10 +50,10 @@ export class RoleServer {
   store: StoreNode | undefined;
   readonly #settings: RoleServerSettings;
   readonly #guard: IdentityGuard;
-  readonly #members = new Set<OwnMember>();
+  readonly #members = new Set<LocalClusterMember>();
   #address: Address;
 
-  private constructor(process: ProcessParts, settings: RoleServerSettings, security: RpcSecurity | undefined) {
+  private constructor(process: ProcessContext, settings: RoleServerSettings, security: RpcSecurity | undefined) {
     const { env, log: logger } = process;
     this.process = process;
     this.security = security;
@@ -72,13 +72,13 @@ export class RoleServer {
     addMemberService(this.grpc, () => [...this.#members]);
   }
 
-  static async open(process: ProcessParts, settings: RoleServerSettings, opened: Opened): Promise<RoleServer> {
+  static async open(process: ProcessContext, settings: RoleServerSettings, opened: Opened): Promise<RoleServer> {
     return new RoleServer(process, settings, await openSecurity(process.env, process.config, process.log, opened));
   }
 
   /** The address that other processes connect to. If the configured port is 0, it is known only after `listen`. */
   get reachedAt(): string {
-    return advertised(this.#settings['advertise-addr'], this.#address);
+    return advertisedAddress(this.#settings['advertise-addr'], this.#address);
   }
 
   /** Empty if the port is chosen at startup. */
@@ -109,9 +109,9 @@ export class RoleServer {
     exportMetric(metrics, 'shoal_foreign_cluster_requests', () => this.#guard.foreignRequests);
     const sharesProcess = this.#settings.gatewayHost !== undefined;
     const history = opened.add(new MetricHistory(env, { sharesProcess }));
-    history.start(metrics, () => healthFailure(role, REPORT_LIMIT_MS, () => undefined));
+    history.start(metrics, () => healthFailure(role, MEMBER_REPORT_TIMEOUT_MS, () => undefined));
     const tables = [...role.tables, 'limits', 'security', 'log'] as const;
-    const topics: Topics = { metrics: (sinceMs) => history.report(sinceMs), ...role.topics };
+    const topics: ReportProviders = { metrics: (sinceMs) => history.report(sinceMs), ...role.topics };
     const member = { type, instance, statusAddress, config, memory, tables, topics, sharesProcess };
     this.#members.add(opened.add(member, (it) => void this.#members.delete(it)));
     return role;

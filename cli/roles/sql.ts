@@ -1,6 +1,6 @@
 /** `shoal sql`: a stateless MySQL gateway for a cluster. Any number of gateways can run at the same time. */
 
-import { barrierHold } from '../../backup/index.ts';
+import { pdGcBarrierHold } from '../../backup/index.ts';
 import type { Metrics, Opened, StoreId } from '../../base/index.ts';
 import type { RpcSecurity } from '../../base/rpc/index.ts';
 import { RemoteLog } from '../../binlog/remote/index.ts';
@@ -14,15 +14,15 @@ import {
   openClusterStorage,
   type StoreNode,
   tikvClusterViewOf,
-  untilServed,
+  waitUntilStorageReady,
 } from '../../tikv-lite/index.ts';
 import { GrpcStoreClient, openGrpcFeed, remoteCompaction } from '../../tikv-lite/server/index.ts';
 import { openSecurity } from '../certificates/cluster-security.ts';
 import { checkExposure, type TlsStatus } from '../certificates/exposure.ts';
 import { parseAddress, pdEndpoints } from '../cluster-options.ts';
-import { GrpcNodeLinks, programText } from '../columnar/grpc-links.ts';
+import { buildAndNodeVersion, GrpcNodeLinks } from '../columnar/grpc-links.ts';
 import { clusterMembers } from '../members/member-service.ts';
-import type { ProcessParts, RunningRole } from '../run-role.ts';
+import type { ProcessContext, RunningRole } from '../run-role.ts';
 import { openSqlFrontEnd, type SqlFrontEndOptions } from '../sql-front-end.ts';
 import { exportMetric } from '../status/metric-definitions.ts';
 import { BinlogMembers } from './binlog-members.ts';
@@ -31,7 +31,7 @@ import { detectTikv } from './detect-tikv.ts';
 /** The time allowed after draining for a gateway to deregister from the cluster. */
 const DEREGISTER_TIMEOUT_MS = 5000;
 
-export interface GatewayLinks {
+export interface GatewayConnectionOptions {
   readonly pd: GrpcPdClient;
   /** The configured addresses of PD. */
   readonly endpoints: readonly string[];
@@ -52,8 +52,8 @@ export interface GatewayClients
 
 /** Waits for as long as the cluster is unreachable. */
 export async function openGatewayClients(
-  { env, config, log }: ProcessParts,
-  { pd, endpoints, security, tlsStatus, ownStore }: GatewayLinks,
+  { env, config, log }: ProcessContext,
+  { pd, endpoints, security, tlsStatus, ownStore }: GatewayConnectionOptions,
   opened: Opened,
 ): Promise<GatewayClients> {
   const { clock, timers, random, tracer } = env;
@@ -75,7 +75,7 @@ export async function openGatewayClients(
       zone: config.server.labels['zone'],
     }),
   );
-  await untilServed({ storage, timers, logger: log });
+  await waitUntilStorageReady({ storage, timers, logger: log });
   const binlog =
     config.binlog.mode === 'off'
       ? undefined
@@ -83,7 +83,7 @@ export async function openGatewayClients(
           new RemoteLog({ ...links, clusterId: pd.clusterId, storage, serverUuid: await serverUuid(storage, random) }),
         );
   const feed = openGrpcFeed({ ...links, storage, ownStore });
-  const garbage = barrierHold(pd, Buffer.from(random.bytes(4)).toString('hex'));
+  const garbage = pdGcBarrierHold(pd, Buffer.from(random.bytes(4)).toString('hex'));
   return {
     stores,
     storage,
@@ -98,7 +98,7 @@ export async function openGatewayClients(
     columnarNodes: {
       driver: withColumnarNodeList(pd, storage),
       links: new GrpcNodeLinks({ clusterId: pd.clusterId, clock, security }),
-      build: programText(),
+      build: buildAndNodeVersion(),
     },
     clusterCertificate: security && (() => security.certificates.cert),
     tlsStatus,
@@ -106,7 +106,7 @@ export async function openGatewayClients(
 }
 
 /** Returns the stores whose circuit breaker is open. */
-function unreachable(stores: GrpcStoreClient): readonly StoreId[] {
+function unreachableStoreIds(stores: GrpcStoreClient): readonly StoreId[] {
   return [...stores.links()].filter(([, { isRefusing }]) => isRefusing).map(([id]) => id);
 }
 
@@ -136,7 +136,7 @@ function registerStoreMetrics(metrics: Metrics, stores: GrpcStoreClient, storage
 
 /** Opens the SQL layer and its ports. A node adds its other roles with `more`. Closing the result closes `opened`. */
 export async function openGateway(
-  parts: ProcessParts,
+  parts: ProcessContext,
   { stores, tlsStatus, ...below }: GatewayClients,
   more: Partial<SqlFrontEndOptions>,
   opened: Opened,
@@ -154,7 +154,7 @@ export async function openGateway(
     status: () => ({
       ...more.status?.(),
       labels: config.server.labels,
-      unreachableStores: unreachable(stores),
+      unreachableStores: unreachableStoreIds(stores),
       ...tlsStatus,
     }),
   });
@@ -163,7 +163,7 @@ export async function openGateway(
 }
 
 /** Starts the gateway, waiting for as long as the cluster is unreachable. Rejects if a step fails. */
-export async function openSqlRole(parts: ProcessParts, opened: Opened): Promise<RunningRole> {
+export async function openSqlRole(parts: ProcessContext, opened: Opened): Promise<RunningRole> {
   const { env, config, log } = parts;
   await env.disk.makeDirectory(config.server['data-dir']);
   const security = await openSecurity(env, config, log, opened);

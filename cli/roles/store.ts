@@ -20,7 +20,7 @@ import {
   GrpcStoreTransport,
 } from '../../tikv-lite/server/index.ts';
 import { addressText, parseAddress, pdEndpoints } from '../cluster-options.ts';
-import type { ProcessParts, RunningRole } from '../run-role.ts';
+import type { ProcessContext, RunningRole } from '../run-role.ts';
 import { splitLimitsOf } from '../schedule-options.ts';
 import { LeaderChanges } from '../status/leader-changes.ts';
 import { exportMetric } from '../status/metric-definitions.ts';
@@ -33,7 +33,7 @@ export interface StoreRoleOptions extends Pick<GrpcPdClientOptions, 'endpoints' 
   readonly claimed?: LockedDirectory;
 }
 
-export interface StorePart {
+export interface StoreComponent {
   readonly node: StoreNode;
   readonly pd: GrpcPdClient;
   readonly source: StatusSource;
@@ -77,7 +77,11 @@ function addStoreServices(server: RoleServer, node: StoreNode, pd: GrpcPdClient)
 }
 
 /** Opens a store and adds its services to `server`. A new store cannot open until PD is reachable. */
-export async function openStorePart(server: RoleServer, place: StoreRoleOptions, opened: Opened): Promise<StorePart> {
+export async function openStorePart(
+  server: RoleServer,
+  place: StoreRoleOptions,
+  opened: Opened,
+): Promise<StoreComponent> {
   const { env, config, log, memory } = server.process;
   const { store: settings } = config;
   // A store that already knows its cluster id opens without PD, because its regions need their replicas even while PD
@@ -126,7 +130,7 @@ export async function openStorePart(server: RoleServer, place: StoreRoleOptions,
 }
 
 /** Starts the store and resolves once it is registered with PD. Rejects if a step fails. */
-export async function openStoreRole(parts: ProcessParts, opened: Opened): Promise<RunningRole> {
+export async function openStoreRole(parts: ProcessContext, opened: Opened): Promise<RunningRole> {
   const { config } = parts;
   const { store: settings } = config;
   if (parseAddress(settings.addr).port === 0)

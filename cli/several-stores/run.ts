@@ -17,14 +17,14 @@ import {
   nameOf,
   type PlannedProcess,
   type PlaygroundRole,
+  PORT_RANGE_SIZE,
   PORT_RANGES,
-  PORTS,
-  STATUS_OFFSET,
+  STATUS_PORT_OFFSET,
 } from '../playground/layout.ts';
 import type { ChildFlags } from '../playground/part.ts';
 import { ProcessGroup } from '../playground/process-group.ts';
 import { printReady, untilStopped } from '../run-role.ts';
-import { saveStoreCount, storesIn } from './store-count.ts';
+import { readStoreCount, saveStoreCount } from './store-count.ts';
 
 export interface SeveralStoresFlags extends ChildFlags {
   readonly stores: number;
@@ -36,21 +36,23 @@ type SeparateRole = Exclude<PlaygroundRole, 'node'>;
 
 const MAX_PORT = 65_535;
 
-function layOut(config: Config, stores: number): readonly PlannedProcess[] {
+function planProcesses(config: Config, stores: number): readonly PlannedProcess[] {
   const { server, store, binlog, helper, 'proxy-protocol': proxies } = config;
   const { 'sql-port': base, 'data-dir': directory } = server;
-  if (base + PORTS - 1 > MAX_PORT)
-    throw new ConfigError(`--sql-port ${base}: several stores need ${PORTS} consecutive ports up to ${MAX_PORT}`);
-  const front = server['status-port'];
-  if (front >= base && front < base + PORTS)
+  if (base + PORT_RANGE_SIZE - 1 > MAX_PORT)
     throw new ConfigError(
-      `--status-port ${front}: with several stores, the ${PORTS} ports starting at ${base} are reserved`,
+      `--sql-port ${base}: several stores need ${PORT_RANGE_SIZE} consecutive ports up to ${MAX_PORT}`,
+    );
+  const front = server['status-port'];
+  if (front >= base && front < base + PORT_RANGE_SIZE)
+    throw new ConfigError(
+      `--status-port ${front}: with several stores, the ${PORT_RANGE_SIZE} ports starting at ${base} are reserved`,
     );
   const pd = `${HOST}:${base + PORT_RANGES.pd.offset}`;
   const plan = (role: SeparateRole, number: number, own: string, words: readonly string[]): PlannedProcess => {
     const port = base + PORT_RANGES[role].offset + number - 1;
     const isFront = role === 'sql' && number === 1;
-    const statusPort = isFront ? front : port + STATUS_OFFSET;
+    const statusPort = isFront ? front : port + STATUS_PORT_OFFSET;
     const listen = role === 'sql' ? ['--host', server.host, '--sql-port', String(port)] : ['--addr', `${HOST}:${port}`];
     const common = ['--data-dir', own, '--status-port', String(statusPort)];
     // The other gateways must not take the socket from a configuration file or the environment.
@@ -87,7 +89,7 @@ function layOut(config: Config, stores: number): readonly PlannedProcess[] {
 }
 
 /** Moves the binlog of a former single-store server into the data directory of the binlog node. */
-async function moveLog(directory: string): Promise<void> {
+async function moveBinlogDirectory(directory: string): Promise<void> {
   const { disk } = realEnv;
   const names = await disk.list(directory).catch((error: unknown) => {
     if (error instanceof DiskError && error.code === 'ENOENT') return [];
@@ -124,7 +126,7 @@ async function keepOneReplica(pd: string): Promise<void> {
 export async function runSeveralStores(config: Config, flags: SeveralStoresFlags): Promise<void> {
   const { 'data-dir': directory } = config.server;
   const warn = (message: string): void => void process.stderr.write(`shoal: ${message}\n`);
-  const planned = withSharedBudget(layOut(config, flags.stores), config, realEnv.host, warn);
+  const planned = withSharedBudget(planProcesses(config, flags.stores), config, realEnv.host, warn);
   let broke: (reason: string) => void = () => undefined;
   const broken = new Promise<string>((resolve) => {
     broke = resolve;
@@ -154,9 +156,9 @@ async function start(
 ): Promise<undefined> {
   const of = (...roles: readonly PlaygroundRole[]): readonly PlannedProcess[] =>
     planned.filter(({ role }) => roles.includes(role));
-  const isNew = (await storesIn(directory)) === 1;
+  const isNew = (await readStoreCount(directory)) === 1;
   await realEnv.disk.makeDirectory(directory);
-  if (isNew) await moveLog(directory);
+  if (isNew) await moveBinlogDirectory(directory);
   // A process that fails to start is reported by the `onEnd` callback.
   const never = new Promise<never>(() => undefined);
   if (!(await group.start(of('pd')))) return never;

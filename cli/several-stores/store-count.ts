@@ -7,14 +7,14 @@ import { ConfigError, realEnv } from '../../base/index.ts';
 import { refuseNodeDirectory } from '../../tikv-lite/index.ts';
 import type { Config } from '../config.ts';
 
-const NAME = 'STORES';
+const STORE_COUNT_FILE = 'STORES';
 
 function fileOf(directory: string): string {
-  return `${directory}/${NAME}`;
+  return `${directory}/${STORE_COUNT_FILE}`;
 }
 
 /** Returns the recorded number of stores, or 1 if there is no record. Throws ConfigError if the file is malformed. */
-export async function storesIn(directory: string): Promise<number> {
+export async function readStoreCount(directory: string): Promise<number> {
   const bytes = await realEnv.disk.readFile(fileOf(directory));
   if (bytes === undefined) return 1;
   const count = Number(Buffer.from(bytes).toString());
@@ -29,7 +29,7 @@ export async function saveStoreCount(directory: string, count: number): Promise<
 /** Returns the number of stores that `shoal start` must run. Throws ConfigError if the settings conflict. */
 export async function storesOf({ server }: Config): Promise<number> {
   const { 'data-dir': directory, stores: wanted, memory, init } = server;
-  const former = memory ? 1 : await storesIn(directory);
+  const former = memory ? 1 : await readStoreCount(directory);
   const count = wanted === 0 ? former : wanted;
   if (count < former) {
     throw new ConfigError(

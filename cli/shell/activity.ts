@@ -16,31 +16,31 @@ export interface ScriptPosition {
 }
 
 /** Work that takes less time shows no progress. */
-const QUIET_MS = 1000;
+const PROGRESS_DELAY_MS = 1000;
 const POLL_MS = 1000;
 /** The positions of Progress and Connection in the rows of SHOW BACKUPS and SHOW RESTORES. */
 const [PROGRESS_COLUMN, FINISH_COLUMN, CONNECTION_COLUMN] = [2, 5, 6];
 
-export class Activity {
+export class ProgressIndicator {
   script: ScriptPosition | undefined;
   upload: LocalFile | undefined;
   /** False while the shell waits for input. */
   isBusy = false;
   isCanceling = false;
   readonly #startedMs = performance.now();
-  #job: string | undefined;
+  #jobDescription: string | undefined;
 
   /** Returns undefined while there is nothing to show. */
   status(): string | undefined {
     const elapsedMs = performance.now() - this.#startedMs;
-    if (elapsedMs < QUIET_MS || !this.isBusy) return undefined;
+    if (elapsedMs < PROGRESS_DELAY_MS || !this.isBusy) return undefined;
     const hint = this.isCanceling ? 'canceling; Ctrl-C again disconnects' : 'Ctrl-C cancels';
-    return `${this.#work()}, ${Math.floor(elapsedMs / 1000)} s (${hint})`;
+    return `${this.#describeCurrentWork()}, ${Math.floor(elapsedMs / 1000)} s (${hint})`;
   }
 
-  #work(): string {
+  #describeCurrentWork(): string {
     const { script, upload } = this;
-    if (this.#job !== undefined) return this.#job;
+    if (this.#jobDescription !== undefined) return this.#jobDescription;
     if (upload !== undefined && upload.sizeBytes > 0)
       return `Sending ${progressBar(upload.stream.bytesRead, upload.sizeBytes)}`;
     if (script === undefined || (script.sizeBytes === 0 && script.statements === 0)) return 'Running';
@@ -51,7 +51,7 @@ export class Activity {
   /** Polls the server for the progress of the session's BACKUP or RESTORE until `signal` is aborted. Never rejects. */
   async followJob(session: ServerSession, kind: 'backup' | 'restore', signal: AbortSignal): Promise<void> {
     const label = kind === 'backup' ? 'Backing up' : 'Restoring';
-    this.#job = label;
+    this.#jobDescription = label;
     try {
       await setTimeout(POLL_MS / 2, undefined, { signal });
       await session.aside(async (rows) => {
@@ -60,7 +60,7 @@ export class Activity {
           const own = jobs.find(
             (job) => job[CONNECTION_COLUMN] === String(session.connectionId) && job[FINISH_COLUMN] === '',
           );
-          if (own !== undefined) this.#job = `${label} ${progressBar(Number(own[PROGRESS_COLUMN]), 100)}`;
+          if (own !== undefined) this.#jobDescription = `${label} ${progressBar(Number(own[PROGRESS_COLUMN]), 100)}`;
           await setTimeout(POLL_MS, undefined, { signal });
         }
       });
@@ -68,7 +68,7 @@ export class Activity {
       // The job has ended, or a second connection is not possible. Only the percentage is then missing.
       reportIfBug(error);
     } finally {
-      this.#job = undefined;
+      this.#jobDescription = undefined;
     }
   }
 }

@@ -5,7 +5,7 @@ import { createInterface } from 'node:readline';
 import { ReadStream } from 'node:tty';
 import { reportIfBug } from '../../base/index.ts';
 
-const INTERRUPTED = 130;
+const INTERRUPTED_EXIT_CODE = 130;
 
 /** Returns undefined if the process has no terminal. */
 export async function askPassword(): Promise<string | undefined> {
@@ -16,7 +16,7 @@ export async function askPassword(): Promise<string | undefined> {
   lines.on('SIGINT', () => {
     lines.close();
     process.stderr.write('\n');
-    process.exit(INTERRUPTED);
+    process.exit(INTERRUPTED_EXIT_CODE);
   });
   process.stderr.write('Enter password: ');
   const password = await new Promise<string>((resolve) => lines.once('line', resolve).once('close', () => resolve('')));

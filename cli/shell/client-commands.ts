@@ -63,7 +63,7 @@ export function parseCommand(text: string): ClientCommand | undefined {
 }
 
 /** For `SplitOptions.commandAt`. A command ends at the delimiter or at the end of its line. */
-export function commandAt(rest: string, delimiter: string): number {
+export function leadingCommandLength(rest: string, delimiter: string): number {
   const charset = CHARSET_IN_COMMENT.exec(rest);
   if (charset !== null) return charset[0].length;
   const { name } = nameAtStart(rest);

@@ -2,8 +2,8 @@
 
 import { assertNever, ExpectedError, partOf, TextFileDecoder } from '../../base/index.ts';
 import { quoteIdentifier, type ScriptItem, ScriptSplitter } from '../../parser/index.ts';
-import { Activity, type ScriptPosition } from './activity.ts';
-import { type ClientCommand, commandAt, helpText, parseCommand, unquoted } from './client-commands.ts';
+import { ProgressIndicator, type ScriptPosition } from './activity.ts';
+import { type ClientCommand, helpText, leadingCommandLength, parseCommand, unquoted } from './client-commands.ts';
 import { FORMATS, type Format } from './format-names.ts';
 import { localFileOf, openLocalFile } from './local-files.ts';
 import { defaultPagerCommand, type Output } from './output.ts';
@@ -27,13 +27,13 @@ export interface Script {
 }
 
 /** Why no further input runs. */
-export type Stop = 'failed' | 'disconnected' | 'interrupted' | 'exit';
+export type StopReason = 'failed' | 'disconnected' | 'interrupted' | 'exit';
 
 const MAX_SOURCE_DEPTH = 16;
 /** The first word of a statement is looked for this far. */
-const HEAD_BYTES = 4096;
+const STATEMENT_PREFIX_BYTES = 4096;
 const FIRST_WORD = /^(?:\/\*(?!!).*?\*\/|\/\*!\d*|\s)*([a-z]*)/is;
-const CHANGES_NAMES: ReadonlySet<string> = new Set([
+const SCHEMA_CHANGING_KEYWORDS: ReadonlySet<string> = new Set([
   'create',
   'alter',
   'drop',
@@ -56,11 +56,11 @@ export class Interpreter {
   #format: Format;
   #showsWarnings: boolean;
   #delimiter = ';';
-  #activity = new Activity();
-  #stop: Stop | undefined;
+  #activity = new ProgressIndicator();
+  #stopReason: StopReason | undefined;
   #hasFailed = false;
   #hasWarnedOfEncoding = false;
-  #depth = 0;
+  #sourceDepth = 0;
   /** Ends when the server has received the request to cancel, which must not hit the next statement. */
   #canceling: Promise<void> | undefined;
   #abandonCanceling = (): void => {};
@@ -91,9 +91,9 @@ export class Interpreter {
   }
 
   /** Returns undefined if the script ran to its end. Errors are printed. */
-  async run(script: Script): Promise<Stop | undefined> {
-    this.#activity = new Activity();
-    this.#stop = undefined;
+  async run(script: Script): Promise<StopReason | undefined> {
+    this.#activity = new ProgressIndicator();
+    this.#stopReason = undefined;
     this.#hasFailed = false;
     this.#hasWarnedOfEncoding = false;
     const wasConnected = this.#session.isConnected;
@@ -103,12 +103,12 @@ export class Interpreter {
     await this.#canceling;
     if (this.#options.isInteractive && wasConnected && !this.#session.isConnected)
       await this.#reconnect().catch((error) => this.#report(error, ''));
-    return this.#stop;
+    return this.#stopReason;
   }
 
   /** Handles Ctrl-C: the first one cancels the statement and the rest of the script, and the second one disconnects. */
   interrupt(): void {
-    this.#stop = 'interrupted';
+    this.#stopReason = 'interrupted';
     if (this.#activity.isCanceling) {
       this.#session.disconnect('closed by Ctrl-C');
       this.#abandonCanceling();
@@ -124,7 +124,7 @@ export class Interpreter {
 
   #newSplitter(): ScriptSplitter {
     const noBackslashEscapes = (): boolean => this.#session.noBackslashEscapes;
-    return new ScriptSplitter({ delimiter: this.#delimiter, commandAt, noBackslashEscapes });
+    return new ScriptSplitter({ delimiter: this.#delimiter, commandAt: leadingCommandLength, noBackslashEscapes });
   }
 
   async #runScript({ chunks, name, sizeBytes = 0 }: Script): Promise<void> {
@@ -135,8 +135,8 @@ export class Interpreter {
     const runItems = async (items: Iterable<ScriptItem>, chunkBytes = 0): Promise<boolean> => {
       const endBytes = position.readBytes + chunkBytes;
       for (const item of items) {
-        if (this.#stop !== undefined) {
-          if (this.#options.isInteractive && this.#stop !== 'exit')
+        if (this.#stopReason !== undefined) {
+          if (this.#options.isInteractive && this.#stopReason !== 'exit')
             this.#output.warn(`The rest of ${name ?? 'the input'} was not run.`);
           return false;
         }
@@ -146,7 +146,7 @@ export class Interpreter {
       }
       position.readBytes = endBytes;
       // Standard input may stay open, so a stopped script must not wait for more of it.
-      return this.#stop === undefined;
+      return this.#stopReason === undefined;
     };
     try {
       for await (const chunk of chunks)
@@ -155,7 +155,7 @@ export class Interpreter {
         await runItems(splitter.end());
     } catch (error) {
       this.#report(error, ` in ${name ?? 'the input'}`);
-      this.#stop ??= 'failed';
+      this.#stopReason ??= 'failed';
     } finally {
       this.#activity.script = outer;
       if (name === undefined) this.#delimiter = splitter.delimiter;
@@ -177,11 +177,11 @@ export class Interpreter {
       this.#report(error, place);
       // A deadlock, for example, ends the transaction, and KILL ends the connection.
       await this.#session.refreshStatus();
-      if (!this.#session.isConnected) this.#stop ??= 'disconnected';
-      if (!this.#options.force) this.#stop ??= 'failed';
+      if (!this.#session.isConnected) this.#stopReason ??= 'disconnected';
+      if (!this.#options.force) this.#stopReason ??= 'failed';
     } finally {
       await this.#canceling;
-      this.#activity.isBusy = this.#depth > 0;
+      this.#activity.isBusy = this.#sourceDepth > 0;
     }
   }
 
@@ -195,12 +195,12 @@ export class Interpreter {
   /** Replaces a connection that was lost at the prompt. A script never continues in another session. */
   async #requireConnection(): Promise<void> {
     const session = this.#session;
-    const isFirst = this.#depth === 0 && this.#activity.script?.statements === 0;
+    const isFirst = this.#sourceDepth === 0 && this.#activity.script?.statements === 0;
     if (!this.#options.isInteractive || !isFirst || session.isConnected) return;
     const wasTransactional = session.isInTransaction || !session.isAutocommit;
     await this.#reconnect();
     if (!wasTransactional) return;
-    this.#stop = 'disconnected';
+    this.#stopReason = 'disconnected';
     throw new ExpectedError('the statement was not run, because it was meant for the lost transaction');
   }
 
@@ -219,7 +219,7 @@ export class Interpreter {
   async #runStatement(sql: Uint8Array, format: Format): Promise<void> {
     const [session, activity] = [this.#session, this.#activity];
     await this.#requireConnection();
-    const head = partOf(sql, 0, Math.min(sql.length, HEAD_BYTES)).toString('latin1');
+    const head = partOf(sql, 0, Math.min(sql.length, STATEMENT_PREFIX_BYTES)).toString('latin1');
     const word = FIRST_WORD.exec(head)![1]!.toLowerCase();
     const path = word === 'load' ? localFileOf(sql, session.noBackslashEscapes) : undefined;
     const upload = path === undefined ? undefined : await openLocalFile(path);
@@ -231,9 +231,9 @@ export class Interpreter {
     const done = new AbortController();
     if ((word === 'backup' || word === 'restore') && process.stderr.isTTY)
       void activity.followJob(session, word, done.signal);
-    if (CHANGES_NAMES.has(word)) this.onNamesChanged();
+    if (SCHEMA_CHANGING_KEYWORDS.has(word)) this.onNamesChanged();
     try {
-      if (this.#stop !== undefined) return;
+      if (this.#stopReason !== undefined) return;
       const warnings = await printResults(session.run(sql, upload?.stream), this.#output, { ...this.#options, format });
       if (warnings > 0 && this.#showsWarnings) await this.#printWarnings();
       // Not every server reports the change. The query would clear the warnings, and a script has no prompt to update.
@@ -273,35 +273,36 @@ export class Interpreter {
       case 'warnings':
       case 'nowarning':
         this.#showsWarnings = name === 'warnings';
-        return this.#confirm(`Warnings are ${this.#showsWarnings ? 'printed' : 'only counted'}.`);
+        return this.#printConfirmation(`Warnings are ${this.#showsWarnings ? 'printed' : 'only counted'}.`);
       case 'pager':
         // A script must not be able to run programs.
-        if (!this.#options.isInteractive || this.#depth > 0) throw new ExpectedError('pager works only at the prompt');
+        if (!this.#options.isInteractive || this.#sourceDepth > 0)
+          throw new ExpectedError('pager works only at the prompt');
         this.#output.pager =
           argument === '' ? { when: 'auto', command: defaultPagerCommand() } : { when: 'always', command: argument };
-        return this.#confirm(`The pager is ${this.#output.pager.command}.`);
+        return this.#printConfirmation(`The pager is ${this.#output.pager.command}.`);
       case 'nopager':
         this.#output.pager = undefined;
-        return this.#confirm('The pager is off.');
+        return this.#printConfirmation('The pager is off.');
       case 'charset':
         return this.#runStatement(Buffer.from(`SET NAMES ${quoteIdentifier(unquoted(argument))}`), this.#format);
       case 'connect':
         this.#session.disconnect('closed by the command connect');
         await this.#session.reconnect();
-        return this.#confirm(`Started a new session with id ${this.#session.connectionId}.`);
+        return this.#printConfirmation(`Started a new session with id ${this.#session.connectionId}.`);
       case 'rehash':
         return this.onNamesChanged();
       case 'help':
         return this.#output.print(helpText());
       case 'exit':
-        this.#stop = 'exit';
+        this.#stopReason = 'exit';
         return;
       default:
         assertNever(name);
     }
   }
 
-  async #confirm(message: string): Promise<void> {
+  async #printConfirmation(message: string): Promise<void> {
     if (this.#options.hasSummaries) await this.#output.print(`${message}\n`);
   }
 
@@ -309,19 +310,19 @@ export class Interpreter {
     await this.#requireConnection();
     await this.#session.rows(`USE ${quoteIdentifier(database)}`);
     this.#session.database = database;
-    await this.#confirm('Database changed');
+    await this.#printConfirmation('Database changed');
   }
 
   async #source(path: string): Promise<void> {
-    if (this.#depth === MAX_SOURCE_DEPTH)
+    if (this.#sourceDepth === MAX_SOURCE_DEPTH)
       throw new ExpectedError(`source is nested more than ${MAX_SOURCE_DEPTH} times`);
     await this.#requireConnection();
     const { stream, sizeBytes } = await openLocalFile(path);
-    this.#depth++;
+    this.#sourceDepth++;
     try {
       await this.#runScript({ chunks: stream, name: path, sizeBytes });
     } finally {
-      this.#depth--;
+      this.#sourceDepth--;
       stream.destroy();
     }
   }
@@ -331,7 +332,7 @@ export class Interpreter {
     if (format === undefined)
       throw new ExpectedError(`unknown format '${name}'; the formats are ${FORMATS.join(', ')}`);
     this.#format = format;
-    await this.#confirm(`The format is ${format}.`);
+    await this.#printConfirmation(`The format is ${format}.`);
   }
 
   async #printStatus(): Promise<void> {

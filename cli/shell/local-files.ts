@@ -13,13 +13,13 @@ export interface LocalFile {
   readonly sizeBytes: number;
 }
 
-export function withHome(path: string): string {
+export function expandHomeDirectory(path: string): string {
   return path.replace(/^~(?=[/\\]|$)/, () => homedir());
 }
 
 /** Rejects with ExpectedError. The caller destroys the stream. */
 export async function openLocalFile(path: string): Promise<LocalFile> {
-  const handle = await open(withHome(path)).catch((error: NodeJS.ErrnoException) => {
+  const handle = await open(expandHomeDirectory(path)).catch((error: NodeJS.ErrnoException) => {
     throw new ExpectedError(
       `cannot read '${path}': ${error.code === 'ENOENT' ? 'there is no such file' : error.message}`,
     );

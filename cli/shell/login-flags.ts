@@ -23,7 +23,7 @@ function sslModeOf(text: string): SslMode {
  * Rewrites the two forms that commander cannot express. `-h` without a host asks for help. `-p` takes a password only
  * if it is attached, and otherwise asks for it.
  */
-function withMysqlForms(args: readonly string[], command: Command): string[] {
+function normalizeMysqlStyleFlags(args: readonly string[], command: Command): string[] {
   const takesValue = (flag: string | undefined): boolean =>
     flag !== undefined &&
     flag !== '-p' &&
@@ -51,7 +51,7 @@ async function completeLogin(command: Command): Promise<void> {
 
 export function withLoginFlags(command: Command): Command {
   const parseOptions = command.parseOptions.bind(command);
-  command.parseOptions = (args) => parseOptions(withMysqlForms(args, command));
+  command.parseOptions = (args) => parseOptions(normalizeMysqlStyleFlags(args, command));
   return command
     .helpOption('--help', 'display help for command; so does -h without a host')
     .hook('preAction', completeLogin)

@@ -3,18 +3,18 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import type { Writable } from 'node:stream';
 import { Progress } from '../progress.ts';
-import { visible, widthOf } from './text-width.ts';
+import { escapeControlCharacters, widthOf } from './text-width.ts';
 
 /** `auto` pages only what is higher than the terminal. */
 export type Pager = { readonly when: 'auto' | 'always'; readonly command: string } | undefined;
 
 /** Lets a pager have the keyboard, and returns a function that takes it back. */
-export type LendTerminal = () => () => void;
+export type SuspendTerminalInput = () => () => void;
 
 /** `less` then leaves the text on the screen, and scrolls wide tables sideways. */
 const LESS_OPTIONS = '-FSX';
 /** The exit codes of a shell for a command that it cannot run. */
-const NOT_RUNNABLE: ReadonlySet<number | null> = new Set([126, 127]);
+const NOT_RUNNABLE_EXIT_CODES: ReadonlySet<number | null> = new Set([126, 127]);
 
 export function defaultPagerCommand(): string {
   return process.env['PAGER'] || (process.platform === 'win32' ? 'more' : 'less');
@@ -43,7 +43,7 @@ export class Output {
   readonly progress = new Progress(process.stderr);
   readonly isTerminal = process.stdout.isTTY === true;
   pager: Pager;
-  lendTerminal: LendTerminal = () => () => {};
+  lendTerminal: SuspendTerminalInput = () => () => {};
   #running: RunningPager | undefined;
 
   get isPaging(): boolean {
@@ -57,12 +57,12 @@ export class Output {
 
   async print(text: string): Promise<void> {
     this.progress.clear();
-    await writeTo(process.stdout, this.isTerminal ? visible(text, '\n\t') : text);
+    await writeTo(process.stdout, this.isTerminal ? escapeControlCharacters(text, '\n\t') : text);
   }
 
   warn(message: string): void {
     this.progress.clear();
-    process.stderr.write(`${visible(message, '\n\t')}\n`);
+    process.stderr.write(`${escapeControlCharacters(message, '\n\t')}\n`);
   }
 
   /** Prints part of a result set. `endResult` must follow. */
@@ -70,8 +70,10 @@ export class Output {
     if (text === '') return;
     const { pager } = this;
     if (pager !== undefined && (pager.when === 'always' || isHigherThanTerminal(text)))
-      this.#running ??= this.#start(pager.command, text);
-    await (this.#running === undefined ? this.print(text) : writeTo(this.#running.child.stdin!, visible(text, '\n\t')));
+      this.#running ??= this.#startPager(pager.command, text);
+    await (this.#running === undefined
+      ? this.print(text)
+      : writeTo(this.#running.child.stdin!, escapeControlCharacters(text, '\n\t')));
   }
 
   /** Waits until the user has left the pager. */
@@ -81,13 +83,13 @@ export class Output {
     child.stdin!.end();
     await closed;
     this.#running = undefined;
-    if (child.pid !== undefined && !NOT_RUNNABLE.has(child.exitCode)) return;
+    if (child.pid !== undefined && !NOT_RUNNABLE_EXIT_CODES.has(child.exitCode)) return;
     await this.print(first);
     this.warn(`The pager '${this.pager?.command}' cannot be run and is now off. The output above may be incomplete.`);
     this.pager = undefined;
   }
 
-  #start(command: string, first: string): RunningPager {
+  #startPager(command: string, first: string): RunningPager {
     this.progress.clear();
     const takeBack = this.lendTerminal();
     const env = { LESS: LESS_OPTIONS, LESSCHARSET: 'utf-8', ...process.env };

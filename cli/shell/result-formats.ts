@@ -2,7 +2,7 @@
 
 import type { Format } from './format-names.ts';
 import { TableDrawing, type TableOptions, type TextRow } from './table-text.ts';
-import { paddingOf, visible, widthOf } from './text-width.ts';
+import { escapeControlCharacters, paddingOf, widthOf } from './text-width.ts';
 
 export interface Column {
   readonly name: string;
@@ -41,13 +41,13 @@ const table: FormatterFactory = (columns, options) =>
   new TableDrawing({ names: namesOf(columns), isNumber: columns.map(({ kind }) => kind === 'number') }, options);
 
 const vertical: FormatterFactory = (columns, { hasHeader }) => {
-  const names = columns.map(({ name }) => visible(name));
+  const names = columns.map(({ name }) => escapeControlCharacters(name));
   const width = Math.max(...names.map(widthOf));
   const labels = names.map((name) => (hasHeader ? `${paddingOf(name, width)}${name}: ` : ''));
   const stars = '*'.repeat(27);
   let count = 0;
   return lineFormatter('', (row) => {
-    const lines = row.map((value, column) => `${labels[column]}${visible(value ?? 'NULL', '\n\t')}\n`);
+    const lines = row.map((value, column) => `${labels[column]}${escapeControlCharacters(value ?? 'NULL', '\n\t')}\n`);
     return `${stars} ${++count}. row ${stars}\n${lines.join('')}`;
   });
 };
@@ -105,7 +105,8 @@ const jsonl: FormatterFactory = (columns) => {
 const MARKDOWN_SYNTAX = /[\\|`*<[~&]|(?<![\p{L}\p{N}])_|_(?![\p{L}\p{N}])/gu;
 
 const markdown: FormatterFactory = (columns) => {
-  const cell = (value: string): string => visible(value.replace(MARKDOWN_SYNTAX, '\\$&').replace(/\r?\n/g, '<br>'));
+  const cell = (value: string): string =>
+    escapeControlCharacters(value.replace(MARKDOWN_SYNTAX, '\\$&').replace(/\r?\n/g, '<br>'));
   const line = (row: TextRow): string => `| ${row.map((value) => cell(value ?? 'NULL')).join(' | ')} |\n`;
   const rule = line(columns.map(({ kind }) => (kind === 'number' ? '---:' : '---')));
   const lines = lineFormatter(line(namesOf(columns)) + rule, line);

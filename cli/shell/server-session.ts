@@ -152,12 +152,12 @@ export class ServerSession {
     if (core === undefined) throw closed.reason;
     for await (const event of queryEvents(core, { sql: encodeStatement(sql), file, closed })) {
       if (event.kind === 'end') this.#status = event.status;
-      if (event.kind === 'ok') this.#track(event.header);
+      if (event.kind === 'ok') this.#trackSessionState(event.header);
       yield event;
     }
   }
 
-  #track({ serverStatus, stateChanges }: ResultSetHeader & { readonly stateChanges?: StateChanges }): void {
+  #trackSessionState({ serverStatus, stateChanges }: ResultSetHeader & { readonly stateChanges?: StateChanges }): void {
     this.#status = serverStatus;
     this.clientCharset = stateChanges?.systemVariables['character_set_client'] ?? this.clientCharset;
     if (typeof stateChanges?.schema === 'string') this.database = stateChanges.schema || undefined;

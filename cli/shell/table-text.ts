@@ -1,6 +1,6 @@
 /** Draws tables with borders, as the mysql client does. */
 
-import { paddingOf, visible, widthOf } from './text-width.ts';
+import { escapeControlCharacters, paddingOf, widthOf } from './text-width.ts';
 
 export type TextRow = readonly (string | null)[];
 
@@ -54,7 +54,7 @@ export class TableDrawing {
     for (const [column, value] of row.entries()) {
       const text = value ?? 'NULL';
       for (const [i, part] of (this.#options.breaksLines ? text.split(/\r?\n/) : [text]).entries()) {
-        const cell = visible(part);
+        const cell = escapeControlCharacters(part);
         (lines[i] ??= [])[column] = cell;
         this.#widths[column] = Math.min(MAX_COLUMN_WIDTH, Math.max(this.#widths[column] ?? 0, widthOf(cell)));
       }

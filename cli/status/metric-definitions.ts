@@ -42,7 +42,7 @@ function gaugeSeries(
   };
 }
 
-function counterBy(
+function labeledCounter(
   label: string,
   commands: Commands,
   help: string,
@@ -60,9 +60,9 @@ function histogram(commands: Commands, help: string): MetricDefinition<Parameter
   return { type: 'histogram', commands, help, register: (to, name, read) => to.histogramOf(name, help, read) };
 }
 
-const SQL: Commands = ['start', 'sql'];
-const STORE: Commands = ['start', 'store'];
-const BINLOG: Commands = ['start', 'binlog'];
+const SQL_COMMANDS: Commands = ['start', 'sql'];
+const STORE_COMMANDS: Commands = ['start', 'store'];
+const BINLOG_COMMANDS: Commands = ['start', 'binlog'];
 
 export const METRICS = {
   shoal_health_problems: gaugeSeries(
@@ -71,93 +71,120 @@ export const METRICS = {
     'The problems of stores and regions that the PD leader sees, as in `shoal ctl health`. `store` is empty for a problem of regions.',
   ),
 
-  shoal_sql_connections: gauge(SQL, 'Open client connections.'),
-  shoal_sql_connection_limit: gauge(SQL, 'The maximum number of client connections.'),
-  shoal_xa_prepared_transactions: gauge(SQL, 'Prepared XA transactions in the cluster.'),
-  shoal_xa_oldest_prepared_seconds: gauge(SQL, 'The age of the oldest prepared XA transaction, or 0 if there is none.'),
-  shoal_sql_connections_accepted: gauge(SQL, 'Client connections accepted since the process started.'),
-  shoal_sql_query_seconds: histogram(SQL, 'Query latency, from receiving a query to sending its result.'),
-  shoal_sql_errors: counterBy('errno', SQL, 'Errors returned to clients, by MySQL error number.'),
+  shoal_sql_connections: gauge(SQL_COMMANDS, 'Open client connections.'),
+  shoal_sql_connection_limit: gauge(SQL_COMMANDS, 'The maximum number of client connections.'),
+  shoal_xa_prepared_transactions: gauge(SQL_COMMANDS, 'Prepared XA transactions in the cluster.'),
+  shoal_xa_oldest_prepared_seconds: gauge(
+    SQL_COMMANDS,
+    'The age of the oldest prepared XA transaction, or 0 if there is none.',
+  ),
+  shoal_sql_connections_accepted: gauge(SQL_COMMANDS, 'Client connections accepted since the process started.'),
+  shoal_sql_query_seconds: histogram(SQL_COMMANDS, 'Query latency, from receiving a query to sending its result.'),
+  shoal_sql_errors: labeledCounter('errno', SQL_COMMANDS, 'Errors returned to clients, by MySQL error number.'),
   shoal_txn_locks: gauge(['start'], 'Locks currently held by transactions.'),
   shoal_txn_waiting: gauge(['start'], 'Transactions that are waiting for a lock.'),
 
   shoal_resource_group_units: gaugeBy(
     'resource_group',
-    SQL,
+    SQL_COMMANDS,
     'Request units that the group has used since the process started.',
   ),
   shoal_resource_group_cpu_seconds: gaugeBy(
     'resource_group',
-    SQL,
+    SQL_COMMANDS,
     'Event loop time that the group has used since the process started.',
   ),
   shoal_resource_group_waiting: gaugeBy(
     'resource_group',
-    SQL,
+    SQL_COMMANDS,
     'Statements of the group that are waiting to be scheduled.',
   ),
 
-  shoal_helper_processes: gauge(SQL, 'Running helper processes, which execute expensive queries.'),
-  shoal_helper_running: gauge(SQL, 'Queries currently running in helper processes.'),
-  shoal_helper_queries: gauge(SQL, 'Queries sent to helper processes since the process started.'),
-  shoal_helper_deaths: gauge(SQL, 'Helper processes that have exited unexpectedly.'),
+  shoal_helper_processes: gauge(SQL_COMMANDS, 'Running helper processes, which execute expensive queries.'),
+  shoal_helper_running: gauge(SQL_COMMANDS, 'Queries currently running in helper processes.'),
+  shoal_helper_queries: gauge(SQL_COMMANDS, 'Queries sent to helper processes since the process started.'),
+  shoal_helper_deaths: gauge(SQL_COMMANDS, 'Helper processes that have exited unexpectedly.'),
 
-  shoal_columnar_copies: gauge([...SQL, 'columnar'], 'Tables whose columnar replica is ready for queries.'),
-  shoal_columnar_delay_seconds: gauge(SQL, 'The replication lag of the slowest columnar replica.'),
-  shoal_columnar_queries: gauge(SQL, 'Queries served from columnar replicas since the process started.'),
+  shoal_columnar_copies: gauge([...SQL_COMMANDS, 'columnar'], 'Tables whose columnar replica is ready for queries.'),
+  shoal_columnar_delay_seconds: gauge(SQL_COMMANDS, 'The replication lag of the slowest columnar replica.'),
+  shoal_columnar_queries: gauge(SQL_COMMANDS, 'Queries served from columnar replicas since the process started.'),
 
-  shoal_binlog_transactions: gauge(BINLOG, 'Transactions written to the binlog.'),
+  shoal_binlog_transactions: gauge(BINLOG_COMMANDS, 'Transactions written to the binlog.'),
   shoal_binlog_delay_seconds: gauge(
-    BINLOG,
+    BINLOG_COMMANDS,
     'The lag of the binlog: all commits older than this have been written to it.',
   ),
-  shoal_binlog_held_up_by: gauge(BINLOG, 'The id of the region that the binlog is waiting for, or 0 if there is none.'),
+  shoal_binlog_held_up_by: gauge(
+    BINLOG_COMMANDS,
+    'The id of the region that the binlog is waiting for, or 0 if there is none.',
+  ),
   shoal_binlog_history_lost: gauge(
-    BINLOG,
+    BINLOG_COMMANDS,
     '1 while the binlog is stopped because changes that it needs were garbage collected.',
   ),
-  shoal_binlog_readers: gauge(SQL, 'Replicas and CDC clients that are reading the binlog through this server.'),
-  shoal_binlog_reader_delay_seconds: gauge(SQL, 'The lag of the slowest binlog reader of this server.'),
-  shoal_binlog_slot_behind_bytes: gaugeBy('slot', SQL, "Binlog bytes that the slot's reader has not read yet."),
+  shoal_binlog_readers: gauge(
+    SQL_COMMANDS,
+    'Replicas and CDC clients that are reading the binlog through this server.',
+  ),
+  shoal_binlog_reader_delay_seconds: gauge(SQL_COMMANDS, 'The lag of the slowest binlog reader of this server.'),
+  shoal_binlog_slot_behind_bytes: gaugeBy(
+    'slot',
+    SQL_COMMANDS,
+    "Binlog bytes that the slot's reader has not read yet.",
+  ),
 
   shoal_replication_lag_seconds: gaugeBy(
     'channel',
-    SQL,
+    SQL_COMMANDS,
     'Seconds_Behind_Source of each channel that this server runs.',
   ),
   shoal_replication_running: gaugeBy(
     'channel',
-    SQL,
+    SQL_COMMANDS,
     '1 if the channel is connected to its source and applies its changes.',
   ),
-  shoal_replication_error: gaugeBy('channel', SQL, "The number of the channel's current error, or 0."),
-  shoal_replication_transactions: counterBy('channel', SQL, 'Source transactions that this server has applied.'),
+  shoal_replication_error: gaugeBy('channel', SQL_COMMANDS, "The number of the channel's current error, or 0."),
+  shoal_replication_transactions: labeledCounter(
+    'channel',
+    SQL_COMMANDS,
+    'Source transactions that this server has applied.',
+  ),
 
-  shoal_ttl_rows: counterBy(
+  shoal_ttl_rows: labeledCounter(
     'result',
-    SQL,
+    SQL_COMMANDS,
     'Rows that the row expiry jobs of this server have `scanned` or `deleted`, or `failed` to delete.',
   ),
 
-  shoal_backup_failed: gauge(SQL, '1 if the most recent backup on this server failed.'),
+  shoal_backup_failed: gauge(SQL_COMMANDS, '1 if the most recent backup on this server failed.'),
   shoal_backup_log_lag_seconds: gaugeBy(
     'target',
-    SQL,
+    SQL_COMMANDS,
     'The lag of the binlog backup: all commits older than this are in the backup.',
   ),
-  shoal_backup_log_behind_bytes: gaugeBy('target', SQL, 'Binlog bytes that have not been copied to the backup yet.'),
+  shoal_backup_log_behind_bytes: gaugeBy(
+    'target',
+    SQL_COMMANDS,
+    'Binlog bytes that have not been copied to the backup yet.',
+  ),
 
-  shoal_store_regions: gauge(STORE, 'Region replicas on the store.'),
+  shoal_store_regions: gauge(STORE_COMMANDS, 'Region replicas on the store.'),
   shoal_store_leaders: gauge(['store'], 'Regions whose Raft leader is on the store.'),
-  shoal_consistency_checks: counterBy(
+  shoal_consistency_checks: labeledCounter(
     'result',
     ['store'],
     'Comparisons of replicas that the store has led, by result.',
   ),
-  shoal_store_proposal_bytes: gauge(STORE, 'The total size of Raft proposals in flight.'),
-  shoal_store_refused_proposals: gauge(STORE, 'Raft proposals rejected by backpressure since the process started.'),
-  shoal_store_pending_bytes: gauge(STORE, 'Bytes that have been applied but not yet written to the storage engine.'),
-  shoal_store_slow_score: gauge(STORE, 'The slow score of the disk, from 1 (healthy) to 100.'),
+  shoal_store_proposal_bytes: gauge(STORE_COMMANDS, 'The total size of Raft proposals in flight.'),
+  shoal_store_refused_proposals: gauge(
+    STORE_COMMANDS,
+    'Raft proposals rejected by backpressure since the process started.',
+  ),
+  shoal_store_pending_bytes: gauge(
+    STORE_COMMANDS,
+    'Bytes that have been applied but not yet written to the storage engine.',
+  ),
+  shoal_store_slow_score: gauge(STORE_COMMANDS, 'The slow score of the disk, from 1 (healthy) to 100.'),
   shoal_store_unreachable: gaugeBy('store', ['sql'], "1 while the gateway's circuit breaker for the store is open."),
   shoal_store_reconnecting: gaugeBy(
     'store',
@@ -169,27 +196,27 @@ export const METRICS = {
     ['sql'],
     'Requests to the store that failed immediately because the circuit breaker was open.',
   ),
-  shoal_node_requests: counterBy(
+  shoal_node_requests: labeledCounter(
     'store',
     ['start'],
     "The requests of a node's gateway to its own store (`local`) and to other stores (`remote`). A single server has none.",
   ),
-  shoal_coprocessor_requests: counterBy(
+  shoal_coprocessor_requests: labeledCounter(
     'result',
     ['sql'],
     'Pushed-down requests that a store has `evaluated`, or for which the gateway has read the rows as a `fallback`.',
   ),
-  shoal_raft_log_bytes: gauge(STORE, 'The size of the Raft log on disk.'),
-  shoal_raft_log_writes: gauge(STORE, 'Synced writes to the Raft log since the process started.'),
+  shoal_raft_log_bytes: gauge(STORE_COMMANDS, 'The size of the Raft log on disk.'),
+  shoal_raft_log_writes: gauge(STORE_COMMANDS, 'Synced writes to the Raft log since the process started.'),
   shoal_raft_log_sync_seconds: gauge(
-    [...STORE, 'pd'],
+    [...STORE_COMMANDS, 'pd'],
     'The median duration of the recent syncs of the Raft log, or NaN if there were none.',
   ),
   shoal_raft_elections: gauge(
     ['pd', 'store'],
     'Raft elections that this process has won since it started, including leader transfers and excluding new regions.',
   ),
-  shoal_raft_applied_entries: gauge(STORE, 'Raft entries applied since the process started.'),
+  shoal_raft_applied_entries: gauge(STORE_COMMANDS, 'Raft entries applied since the process started.'),
 
   shoal_pd_leader: gauge(['pd'], '1 if this PD member is the leader.'),
   shoal_pd_disk_full: gauge(['pd'], '1 while this PD member avoids the leadership because its disk is full.'),
@@ -213,7 +240,7 @@ export const METRICS = {
     'Requests from processes of another cluster that were refused since the process started.',
   ),
   shoal_clock_skew_seconds: gauge(
-    [...SQL, 'binlog'],
+    [...SQL_COMMANDS, 'binlog'],
     "How far PD's timestamps are ahead of this process's clock. The value is negative if they are behind.",
   ),
   shoal_memory_budget_bytes: gauge(SERVER_COMMANDS, 'The memory budget of the process and its children.'),
@@ -233,9 +260,9 @@ export const METRICS = {
 } satisfies Record<`shoal_${string}`, MetricDefinition>;
 
 export type MetricName = keyof typeof METRICS;
-type ReadOf<Name extends MetricName> = Parameters<(typeof METRICS)[Name]['register']>[2];
+type MetricReaderOf<Name extends MetricName> = Parameters<(typeof METRICS)[Name]['register']>[2];
 
 /** Adds the metric to the registry. `read` is called at every scrape. */
-export function exportMetric<Name extends MetricName>(metrics: Metrics, name: Name, read: ReadOf<Name>): void {
-  (METRICS[name] as MetricDefinition<ReadOf<Name>>).register(metrics, name, read);
+export function exportMetric<Name extends MetricName>(metrics: Metrics, name: Name, read: MetricReaderOf<Name>): void {
+  (METRICS[name] as MetricDefinition<MetricReaderOf<Name>>).register(metrics, name, read);
 }

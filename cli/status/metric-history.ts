@@ -5,12 +5,12 @@
 
 import { type Env, type Metrics, type MetricValue, PeriodicTask } from '../../base/index.ts';
 import {
-  FAULTS,
-  GAUGES,
   type GaugeName,
-  HISTORY_MS,
+  HISTORY_RETENTION_MS,
   type MetricReport,
+  REGION_FAULT_LABELS,
   SAMPLE_INTERVAL_MS,
+  SAMPLED_GAUGES,
   type Sample,
   sum,
 } from '../../dashboard/index.ts';
@@ -50,18 +50,18 @@ function labelledValues(value: MetricValue | undefined): ReadonlyMap<string | nu
 
 export class MetricHistory {
   readonly #env: Pick<Env, 'clock' | 'timers'>;
-  readonly #sharesProcess: boolean;
+  readonly #omitsCpuAndMemory: boolean;
   readonly #task: PeriodicTask;
   readonly #samples: Sample[] = [];
   #metrics: Metrics | undefined;
-  #failure: (() => Promise<string | undefined>) | undefined;
+  #readHealthFailure: (() => Promise<string | undefined>) | undefined;
   /** The counters at the latest sample, and at the one before it. */
   #latest: Counters;
   #previous: Counters;
 
   /** With `sharesProcess`, CPU and memory are left out, because another role of the process records them. */
   constructor(env: Pick<Env, 'clock' | 'timers'>, { sharesProcess = false } = {}) {
-    this.#sharesProcess = sharesProcess;
+    this.#omitsCpuAndMemory = sharesProcess;
     this.#env = env;
     this.#latest = { monotonicMs: env.clock.monotonicMs(), cpuMs: cpuMs() };
     this.#previous = this.#latest;
@@ -74,7 +74,7 @@ export class MetricHistory {
 
   start(metrics: Metrics, failure?: () => Promise<string | undefined>): void {
     this.#metrics = metrics;
-    this.#failure = failure;
+    this.#readHealthFailure = failure;
     this.#task.start();
   }
 
@@ -92,7 +92,7 @@ export class MetricHistory {
   async record(): Promise<void> {
     const counters = await this.#counters();
     this.#samples.push(await this.#sample(this.#latest, counters));
-    if (this.#samples.length > HISTORY_MS / SAMPLE_INTERVAL_MS) this.#samples.shift();
+    if (this.#samples.length > HISTORY_RETENTION_MS / SAMPLE_INTERVAL_MS) this.#samples.shift();
     this.#previous = this.#latest;
     this.#latest = counters;
   }
@@ -106,7 +106,7 @@ export class MetricHistory {
     return {
       samples: this.#samples.filter(({ atMs }) => atMs > sinceMs),
       current,
-      failure: await this.#failure?.(),
+      failure: await this.#readHealthFailure?.(),
       unreachableStores: links.flatMap(([storeId, isBroken]) => (isBroken === 1 ? [Number(storeId)] : [])),
     };
   }
@@ -131,19 +131,19 @@ export class MetricHistory {
     const atMs = this.#env.clock.nowMs();
     const intervalMs = Math.max(1, Math.round(to.monotonicMs - from.monotonicMs));
     const gauges: Partial<Record<GaugeName, number>> = {};
-    for (const [field, name] of Object.entries<MetricName>(GAUGES) as [GaugeName, MetricName][]) {
+    for (const [field, name] of Object.entries<MetricName>(SAMPLED_GAUGES) as [GaugeName, MetricName][]) {
       const value = gaugeValue(await this.#read(name));
       if (value !== undefined) gauges[field] = value;
     }
     const faults = labelledValues(await this.#read('shoal_pd_region_faults'));
-    for (const [field, fault] of Object.entries(FAULTS) as [GaugeName, RegionFault][]) {
+    for (const [field, fault] of Object.entries(REGION_FAULT_LABELS) as [GaugeName, RegionFault][]) {
       const value = faults.get(fault);
       if (value !== undefined) gauges[field] = value;
     }
     return {
       atMs,
       intervalMs,
-      ...(!this.#sharesProcess && {
+      ...(!this.#omitsCpuAndMemory && {
         cpuCores: rounded((to.cpuMs - from.cpuMs) / intervalMs),
         memoryBytes: process.memoryUsage.rss(),
       }),

@@ -10,15 +10,15 @@ import type { Routes, StatusSource } from './status-server.ts';
  * The timeout of the health check: longer than any delay in a healthy process, and shorter than a load balancer's
  * timeout.
  */
-const HEALTH_LIMIT_MS = 2_000;
+const HEALTH_CHECK_TIMEOUT_MS = 2_000;
 
 /** Stands in for the Host header, which the HTTP/1.0 health checks of HAProxy do not have. */
 const UNNAMED_HOST = 'unnamed.invalid';
 
 function problemOf(source: StatusSource): Promise<string | undefined> {
-  return healthFailure(source, HEALTH_LIMIT_MS, () => {
+  return healthFailure(source, HEALTH_CHECK_TIMEOUT_MS, () => {
     const cause = source.outageCause?.();
-    return `the health check timed out after ${HEALTH_LIMIT_MS} ms${cause === undefined ? '' : `: ${cause}`}`;
+    return `the health check timed out after ${HEALTH_CHECK_TIMEOUT_MS} ms${cause === undefined ? '' : `: ${cause}`}`;
   });
 }
 

@@ -21,12 +21,12 @@ Examples:
   shoal export shop.items items.csv --spreadsheet   write CSV that is safe to open in Excel
   shoal export 'SELECT id FROM items' -D shop       print a result as CSV`;
 
-function count(text: string): number {
+function parseCount(text: string): number {
   if (!/^\d+$/.test(text)) throw new InvalidArgumentError('Expected a whole number.');
   return Number(text);
 }
 
-function separator(text: string): string {
+function parseSeparator(text: string): string {
   return text === 'tab' || text === '\\t' ? '\t' : text;
 }
 
@@ -53,13 +53,13 @@ export function addImportCommand(program: Command): void {
     .option('--dry-run', 'read the whole file and show the result, but change nothing')
     .option('--format <name>', 'csv, tsv, json, jsonl, xlsx or parquet')
     .option('--encoding <name>', 'such as utf-8, windows-1251 or shift_jis')
-    .option('--separator <text>', 'the field separator, such as ; or tab', separator)
+    .option('--separator <text>', 'the field separator, such as ; or tab', parseSeparator)
     .option('--quote <character>', 'the quote character, or none')
     .option('--header', 'the first row holds the column names')
     .option('--no-header', 'the first row is data')
-    .option('--skip <lines>', 'the number of lines above the table', count)
-    .option('--skip-first <rows>', 'the number of rows to leave out below the header', count)
-    .option('--skip-last <rows>', 'the number of rows to leave out at the end', count)
+    .option('--skip <lines>', 'the number of lines above the table', parseCount)
+    .option('--skip-first <rows>', 'the number of rows to leave out below the header', parseCount)
+    .option('--skip-last <rows>', 'the number of rows to leave out at the end', parseCount)
     .option('--null <text>', 'a value that means NULL; repeatable', addValue)
     .option('--date-order <order>', 'dmy, mdy or ymd')
     .option('--decimal <separator>', 'point or comma')

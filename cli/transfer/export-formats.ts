@@ -18,12 +18,12 @@ export interface CsvOptions {
 }
 
 /** Spreadsheets evaluate a field that starts with one of these signs, also in full width and after white space. */
-const FORMULA = /^\s*[=+\-@＝＋－＠]|^[\t\r]/;
+const SPREADSHEET_FORMULA_PREFIX = /^\s*[=+\-@＝＋－＠]|^[\t\r]/;
 /** Without this mark, Excel reads the file in the system's legacy encoding. */
 const BYTE_ORDER_MARK = '\ufeff';
 
 /** The words that may be part of a date, a time or a number, such as MARCH1, 9 am and 1E5. */
-const VALUE_WORD =
+const DATE_OR_NUMBER_WORD =
   /^([aeptz]|[ap]m|jan(uary)?|feb(ruary)?|mar(ch)?|apr(il)?|may|june?|july?|aug(ust)?|sep(t(ember)?)?|oct(ober)?|(nov|dec)(ember)?)$/i;
 /** A spreadsheet keeps this many digits of a number. */
 const SPREADSHEET_DIGITS = 15;
@@ -31,12 +31,12 @@ const SPREADSHEET_DIGITS = 15;
 const TEMPORAL_TYPES: ReadonlySet<number | undefined> = new Set([7, 10, 11, 12]);
 
 /** Returns whether a spreadsheet may read the text as a number, a date, a boolean or an error, or would remove its first character. */
-function looksLikeValue(text: string): boolean {
+function looksLikeSpreadsheetValue(text: string): boolean {
   if (/^'|^\s*(true|false|#N\/A|#[A-Z/0]+[!?])\s*$/i.test(text)) return true;
   return (
     /\p{Nd}/u.test(text) &&
     !/^\s*[[{]/.test(text) &&
-    (text.match(/\p{L}+/gu) ?? []).every((word) => VALUE_WORD.test(word))
+    (text.match(/\p{L}+/gu) ?? []).every((word) => DATE_OR_NUMBER_WORD.test(word))
   );
 }
 
@@ -49,14 +49,14 @@ export function textEncoder(
 ): Encoder {
   const isForSpreadsheet = options.spreadsheet === true;
   const withoutFormula = (text: string): string => {
-    if (format !== 'csv' || !FORMULA.test(text)) return text;
+    if (format !== 'csv' || !SPREADSHEET_FORMULA_PREFIX.test(text)) return text;
     if (isForSpreadsheet) return `'${text}`;
     warn('some text starts like a formula; if the file is meant for a spreadsheet, export it with --spreadsheet');
     return text;
   };
   const asText = (text: string): string => {
     if (text === options.null) warn('some text equals the value of --null, and cannot be told from NULL in the file');
-    return isForSpreadsheet && looksLikeValue(text) ? `'${text}` : withoutFormula(text);
+    return isForSpreadsheet && looksLikeSpreadsheetValue(text) ? `'${text}` : withoutFormula(text);
   };
   const asNumber = (text: string): string => {
     if (isForSpreadsheet && text.replace(/e.*|\D/g, '').replace(/^0+|0+$/g, '').length > SPREADSHEET_DIGITS)

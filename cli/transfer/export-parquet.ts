@@ -8,7 +8,7 @@ import { ParquetOutput } from '../../sql/execution/files/parquet/index.ts';
 import type { Encoder } from './export-formats.ts';
 
 /** The column types of the MySQL protocol. */
-const TYPE = {
+const MYSQL_TYPE = {
   tiny: 1,
   short: 2,
   long: 3,
@@ -40,33 +40,34 @@ function readerOf(field: FieldPacket): readonly [FieldType, (value: Buffer) => D
   const unsigned = (Number(field.flags) & UNSIGNED_FLAG) !== 0;
   const number = (value: Buffer): number => Number(value.toString());
   switch (columnType) {
-    case TYPE.tiny:
-    case TYPE.short:
-    case TYPE.int24:
-    case TYPE.year:
+    case MYSQL_TYPE.tiny:
+    case MYSQL_TYPE.short:
+    case MYSQL_TYPE.int24:
+    case MYSQL_TYPE.year:
       return [fieldTypes.int(), number];
-    case TYPE.long:
+    case MYSQL_TYPE.long:
       return [fieldTypes.int({ unsigned }), number];
-    case TYPE.longlong:
+    case MYSQL_TYPE.longlong:
       return [fieldTypes.bigint({ unsigned }), (value) => BigInt(value.toString())];
-    case TYPE.float:
+    case MYSQL_TYPE.float:
       return [fieldTypes.float(), number];
-    case TYPE.double:
+    case MYSQL_TYPE.double:
       return [fieldTypes.double(), number];
-    case TYPE.decimal: {
+    case MYSQL_TYPE.decimal: {
       // The length counts the sign and the decimal point.
       const precision = Math.min(MAX_PRECISION, columnLength - (unsigned ? 0 : 1) - (decimals > 0 ? 1 : 0));
       const type = fieldTypes.decimal(Math.max(precision, decimals, 1), decimals);
       return [type, (value) => defined(Decimal.parse(value.toString()), 'the server sends valid decimals')];
     }
-    case TYPE.date:
+    case MYSQL_TYPE.date:
       return [fieldTypes.date(), dateTimeOf];
-    case TYPE.datetime:
+    case MYSQL_TYPE.datetime:
       return [fieldTypes.datetime(6), dateTimeOf];
-    case TYPE.timestamp:
+    case MYSQL_TYPE.timestamp:
       return [fieldTypes.timestamp(6), dateTimeOf];
     default: {
-      const isBytes = characterSet === BINARY_CHARSET && columnType !== TYPE.json && columnType !== TYPE.time;
+      const isBytes =
+        characterSet === BINARY_CHARSET && columnType !== MYSQL_TYPE.json && columnType !== MYSQL_TYPE.time;
       return isBytes ? [fieldTypes.varbinary(columnLength), (value) => value] : [fieldTypes.text(), String];
     }
   }

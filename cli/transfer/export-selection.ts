@@ -73,19 +73,21 @@ function selectList(names: readonly string[], fields: readonly FieldPacket[], in
 }
 
 /** Returns the fewest digits that identify a single-precision number. */
-function shortFloat(value: Buffer): Buffer {
+function shortestFloatText(value: Buffer): Buffer {
   const exact = Number(value.toString());
   let digits = 1;
   while (digits < MAX_FLOAT_DIGITS && Math.fround(Number(exact.toPrecision(digits))) !== exact) digits++;
   return Buffer.from(String(Number(exact.toPrecision(digits))));
 }
 
-export function withShortFloats(
+export function withShortestFloatText(
   rows: readonly RawRow[],
   fields: readonly FieldPacket[] | undefined,
 ): readonly RawRow[] {
   if (fields?.some(({ columnType }) => columnType === FLOAT_TYPE) !== true) return rows;
   return rows.map((row) =>
-    row.map((value, at) => (value !== null && fields[at]?.columnType === FLOAT_TYPE ? shortFloat(value) : value)),
+    row.map((value, at) =>
+      value !== null && fields[at]?.columnType === FLOAT_TYPE ? shortestFloatText(value) : value,
+    ),
   );
 }

@@ -12,7 +12,7 @@ import type { LoginFlags } from '../shell/login-flags.ts';
 import { queryEvents, type RawRow } from '../shell/query-events.ts';
 import { withConnection } from './client.ts';
 import { type CsvOptions, type Encoder, textEncoder } from './export-formats.ts';
-import { selectionOf, withShortFloats } from './export-selection.ts';
+import { selectionOf, withShortestFloatText } from './export-selection.ts';
 
 const FORMATS = ['csv', 'json', 'jsonl', 'parquet'] as const;
 type Format = (typeof FORMATS)[number];
@@ -88,7 +88,7 @@ export function runExport(source: string, file: string, flags: ExportFlags): Pro
         if (event.kind === 'end') warningCount = event.warnings;
         if (event.kind !== 'rows' || encoder === undefined) continue;
         rowCount += event.rows.length;
-        yield* encoder.rows(withShortFloats(event.rows, fields));
+        yield* encoder.rows(withShortestFloatText(event.rows, fields));
       }
       if (encoder === undefined) throw new Error('the statement returned no result');
       yield* encoder.end();

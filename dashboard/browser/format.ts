@@ -1,7 +1,7 @@
 /** Formats numbers, sizes and times. An unknown value becomes a dash. */
 
-type Maybe = number | null | undefined;
-export type Format = (value: Maybe) => string;
+type OptionalNumber = number | null | undefined;
+export type Format = (value: OptionalNumber) => string;
 
 function format(text: (value: number) => string): Format {
   return (value) => (value === null || value === undefined ? '–' : text(value));

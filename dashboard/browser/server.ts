@@ -15,7 +15,7 @@ export const login = new Shared(JSON.parse(sessionStorage.getItem(LOGIN_KEY) ?? 
 login.subscribe(() => sessionStorage.setItem(LOGIN_KEY, JSON.stringify(login.value)));
 
 /** Changes when an action has made the shown data obsolete. */
-const revision = new Shared(0);
+const dataRevision = new Shared(0);
 let token = document.querySelector<HTMLInputElement>('input[name=token]')?.value ?? '';
 
 export class LoginRequired extends Error {}
@@ -50,7 +50,7 @@ export async function act<Name extends keyof Actions>(name: Name, body: Actions[
 export async function kill(target: 'query' | 'connection', id: number): Promise<void> {
   const body = new URLSearchParams({ token, target, id: String(id) });
   await request('kill', { method: 'POST', headers: sessionHeader(), body, redirect: 'manual' });
-  revision.set(revision.value + 1);
+  dataRevision.set(dataRevision.value + 1);
 }
 
 export interface Loaded<T> {
@@ -62,7 +62,7 @@ export interface Loaded<T> {
 /** Loads a view, and loads it again at intervals while the page is visible. */
 export function useView<Name extends keyof Views>(name: Name, intervalMs: number, query = ''): Loaded<Views[Name]> {
   const [loaded, setLoaded] = useState<Loaded<Views[Name]>>({ data: undefined, error: undefined });
-  const currentRevision = useShared(revision);
+  const currentRevision = useShared(dataRevision);
   useEffect(() => {
     let timer: number | undefined;
     let isLoading = false;

@@ -11,7 +11,7 @@ export const MAX_FAILURES = 50;
 const MAX_TEXT_CHARACTERS = 1024;
 
 /** The details that a process can add to its report, by topic. */
-export type Topics = Readonly<Record<string, (sinceMs: number) => unknown>>;
+export type ReportProviders = Readonly<Record<string, (sinceMs: number) => unknown>>;
 
 export interface StatementsReport {
   readonly digests: readonly Digest[];
@@ -23,7 +23,7 @@ export interface JobsReport {
   readonly columnar: readonly Omit<ColumnarJob, 'gateway'>[];
 }
 
-export type ReadersReport = readonly Omit<BinlogReader, 'gateway'>[];
+export type BinlogReadersReport = readonly Omit<BinlogReader, 'gateway'>[];
 
 /**
  * Runs a query of system tables in an internal session. The query must name its columns after the fields of `Row`, and
@@ -84,7 +84,7 @@ async function jobs(sql: SqlLayer): Promise<JobsReport> {
   return { backups, columnar };
 }
 
-function readers(sql: SqlLayer): Promise<ReadersReport> {
+function binlogReadersReport(sql: SqlLayer): Promise<BinlogReadersReport> {
   return systemRows(
     sql,
     `SELECT CONCAT(USER, '@', HOST) AS account, FILE AS file, POSITION AS position, BEHIND_BYTES AS lagBytes,
@@ -92,6 +92,6 @@ function readers(sql: SqlLayer): Promise<ReadersReport> {
   );
 }
 
-export function gatewayTopics(sql: SqlLayer): Topics {
-  return { statements: () => statements(sql), jobs: () => jobs(sql), readers: () => readers(sql) };
+export function gatewayReportProviders(sql: SqlLayer): ReportProviders {
+  return { statements: () => statements(sql), jobs: () => jobs(sql), readers: () => binlogReadersReport(sql) };
 }

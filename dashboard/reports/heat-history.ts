@@ -9,27 +9,27 @@
 import { type Clock, decodeInt64, type Key } from '../../base/index.ts';
 import { HANDLE_START, INDEX_VALUES_START, indexIdOfKey, isIndexKey, tableIdOfKey } from '../../engine/index.ts';
 import type { FlowListener } from '../../tikv-lite/index.ts';
-import { HISTORY_MS, SAMPLE_INTERVAL_MS, sum } from './samples.ts';
+import { HISTORY_RETENTION_MS, SAMPLE_INTERVAL_MS, sum } from './samples.ts';
 
 const MAX_BINS = 32;
 /** The busiest tables and indexes of a round. The others are counted together. */
-const MAX_PARTS = 32;
+const MAX_TABLES_AND_INDEXES = 32;
 /** Beyond this number of sampled keys in a round, only every nth is used. */
 const MAX_SAMPLES = 4096;
 /** Heartbeats are more frequent during a recovery. */
-const MAX_ROUNDS = (2 * HISTORY_MS) / SAMPLE_INTERVAL_MS;
+const MAX_HEAT_SNAPSHOTS = (2 * HISTORY_RETENTION_MS) / SAMPLE_INTERVAL_MS;
 const INTEGER_BYTES = 8;
 /** A column of a key begins with a type flag, which is inverted if it is descending. An integer handle has none. */
 const [SIGNED_FLAG, UNSIGNED_FLAG, LAST_FLAG] = [3, 4, 10];
 /** The number of leading bytes that give the position of a key that does not begin with an integer. */
-export const PREFIX_BYTES = 6;
+export const KEY_POSITION_PREFIX_BYTES = 6;
 
 export const METADATA_TABLE_ID = 0;
 /** Stands for the load that no sampled key represents, and for the parts beyond the limit. */
 export const OTHER_TABLE_ID = -1;
 
 /** The rows of a table or partition, or one of its indexes. */
-export interface KeyPart {
+export interface TableOrIndex {
   readonly tableId: number;
   /** 0 for the rows. */
   readonly indexId: number;
@@ -40,30 +40,30 @@ export interface KeyPart {
   readonly keys: 'integer' | 'bytes' | 'start';
 }
 
-export interface PartHeat extends KeyPart {
+export interface TableOrIndexHeat extends TableOrIndex {
   /** Bin `n` has the positions from `n * width` up to `(n + 1) * width`. */
   readonly width: number;
   readonly bins: readonly (readonly [bin: number, keysRead: number, keysWritten: number])[];
 }
 
-export interface HeatRound {
+export interface HeatSnapshot {
   readonly atMs: number;
   readonly intervalMs: number;
-  readonly parts: readonly PartHeat[];
+  readonly parts: readonly TableOrIndexHeat[];
 }
 
-interface Point {
+interface TrafficSample {
   readonly position: number;
   readonly reads: number;
   readonly writes: number;
 }
 
-type Located = KeyPart & Pick<Point, 'position'>;
+type KeyLocation = TableOrIndex & Pick<TrafficSample, 'position'>;
 
-const METADATA: Located = { tableId: METADATA_TABLE_ID, indexId: 0, keys: 'start', position: 0 };
-const OTHER: Located = { ...METADATA, tableId: OTHER_TABLE_ID };
+const METADATA_LOCATION: KeyLocation = { tableId: METADATA_TABLE_ID, indexId: 0, keys: 'start', position: 0 };
+const OTHER_KEYS_LOCATION: KeyLocation = { ...METADATA_LOCATION, tableId: OTHER_TABLE_ID };
 
-export function partKey({ tableId, indexId, keys }: KeyPart): string {
+export function tableOrIndexKey({ tableId, indexId, keys }: TableOrIndex): string {
   return `${tableId} ${indexId} ${keys}`;
 }
 
@@ -80,12 +80,12 @@ function bytesAsNumber(key: Key, start: number, length: number): number {
   return value;
 }
 
-function locate(key: Key): Located {
+function locate(key: Key): KeyLocation {
   const tableId = tableIdOfKey(key);
-  if (tableId === undefined) return METADATA;
+  if (tableId === undefined) return METADATA_LOCATION;
   const indexId = isIndexKey(key) ? indexIdOfKey(key) : 0;
   const start = indexId === 0 ? HANDLE_START : INDEX_VALUES_START;
-  const at = (keys: KeyPart['keys'], position: number | bigint): Located => ({
+  const at = (keys: TableOrIndex['keys'], position: number | bigint): KeyLocation => ({
     tableId,
     indexId,
     keys,
@@ -98,10 +98,10 @@ function locate(key: Key): Located {
   if (flag === SIGNED_FLAG) return at('integer', decodeInt64(padded, start + 1));
   if (flag === UNSIGNED_FLAG) return at('integer', bytesAsNumber(padded, start + 1, INTEGER_BYTES));
   if (indexId === 0 && flag > LAST_FLAG && flag < 0xff - LAST_FLAG) return at('integer', decodeInt64(padded, start));
-  return at('bytes', bytesAsNumber(padded, start, PREFIX_BYTES));
+  return at('bytes', bytesAsNumber(padded, start, KEY_POSITION_PREFIX_BYTES));
 }
 
-function heatOf({ tableId, indexId, keys }: KeyPart, points: readonly Point[]): PartHeat {
+function heatOf({ tableId, indexId, keys }: TableOrIndex, points: readonly TrafficSample[]): TableOrIndexHeat {
   const first = points.reduce((least, { position }) => Math.min(least, position), Number.POSITIVE_INFINITY);
   const last = points.reduce((most, { position }) => Math.max(most, position), first);
   const width = binWidth(first, last, MAX_BINS);
@@ -115,10 +115,10 @@ function heatOf({ tableId, indexId, keys }: KeyPart, points: readonly Point[]): 
   return { tableId, indexId, keys, width, bins: counts };
 }
 
-function partsOf(regions: Parameters<FlowListener>[0]): readonly PartHeat[] {
-  const parts = new Map<string, { readonly part: KeyPart; readonly points: Point[]; load: number }>();
-  const add = (located: Located, count: number, isWrite: boolean): void => {
-    const key = partKey(located);
+function heatByTableOrIndex(regions: Parameters<FlowListener>[0]): readonly TableOrIndexHeat[] {
+  const parts = new Map<string, { readonly part: TableOrIndex; readonly points: TrafficSample[]; load: number }>();
+  const add = (located: KeyLocation, count: number, isWrite: boolean): void => {
+    const key = tableOrIndexKey(located);
     const entry = parts.get(key) ?? { part: located, points: [], load: 0 };
     parts.set(key, entry);
     entry.points.push({ position: located.position, reads: isWrite ? 0 : count, writes: isWrite ? count : 0 });
@@ -130,25 +130,25 @@ function partsOf(regions: Parameters<FlowListener>[0]): readonly PartHeat[] {
       const keys = isWrite ? flow.keysWritten : flow.keysRead;
       if (keys === 0) continue;
       const used = samples.filter((sample) => sample.isWrite === isWrite).filter((_, at) => at % step === 0);
-      if (used.length === 0) add(OTHER, keys, isWrite);
-      for (const { key, isRaw } of used) add(isRaw ? OTHER : locate(key), keys / used.length, isWrite);
+      if (used.length === 0) add(OTHER_KEYS_LOCATION, keys, isWrite);
+      for (const { key, isRaw } of used) add(isRaw ? OTHER_KEYS_LOCATION : locate(key), keys / used.length, isWrite);
     }
   }
   const sorted = [...parts.values()].sort((a, b) => b.load - a.load);
-  const kept = sorted.slice(0, MAX_PARTS).map(({ part, points }) => heatOf(part, points));
-  const rest = sorted.slice(MAX_PARTS).flatMap(({ points }) => points);
+  const kept = sorted.slice(0, MAX_TABLES_AND_INDEXES).map(({ part, points }) => heatOf(part, points));
+  const rest = sorted.slice(MAX_TABLES_AND_INDEXES).flatMap(({ points }) => points);
   if (rest.length === 0) return kept;
   const total = {
     position: 0,
     reads: sum(rest.map(({ reads }) => reads)),
     writes: sum(rest.map(({ writes }) => writes)),
   };
-  return [...kept, heatOf(OTHER, [total])];
+  return [...kept, heatOf(OTHER_KEYS_LOCATION, [total])];
 }
 
 export class HeatHistory {
   readonly #clock: Pick<Clock, 'nowMs'>;
-  #rounds: HeatRound[] = [];
+  #snapshots: HeatSnapshot[] = [];
 
   constructor(clock: Pick<Clock, 'nowMs'>) {
     this.#clock = clock;
@@ -156,13 +156,13 @@ export class HeatHistory {
 
   readonly record: FlowListener = (regions, intervalMs) => {
     const atMs = this.#clock.nowMs();
-    const parts = partsOf(regions);
-    if (parts.length > 0) this.#rounds.push({ atMs, intervalMs: Math.round(intervalMs), parts });
-    this.#rounds = this.since(atMs - HISTORY_MS).slice(-MAX_ROUNDS);
+    const parts = heatByTableOrIndex(regions);
+    if (parts.length > 0) this.#snapshots.push({ atMs, intervalMs: Math.round(intervalMs), parts });
+    this.#snapshots = this.since(atMs - HISTORY_RETENTION_MS).slice(-MAX_HEAT_SNAPSHOTS);
   };
 
   /** Returns the rounds after a Unix time, oldest first. Rounds without load are left out. */
-  since(sinceMs: number): readonly HeatRound[] {
-    return this.#rounds.filter(({ atMs }) => atMs > sinceMs);
+  since(sinceMs: number): readonly HeatSnapshot[] {
+    return this.#snapshots.filter(({ atMs }) => atMs > sinceMs);
   }
 }

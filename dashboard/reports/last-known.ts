@@ -5,13 +5,13 @@
 
 import { reportIfBug, type Timers, within } from '../../base/index.ts';
 
-export interface Refreshed<T> {
+export interface RefreshResult<T> {
   readonly value: T;
   /** Why the value is not current. */
   readonly error: Error | undefined;
 }
 
-export class LastKnown<T> {
+export class LastKnownValue<T> {
   readonly #timers: Timers;
   readonly #waitMs: number;
   #value: T;
@@ -24,7 +24,7 @@ export class LastKnown<T> {
   }
 
   /** Never rejects. */
-  async refresh(load: () => Promise<T>): Promise<Refreshed<T>> {
+  async refresh(load: () => Promise<T>): Promise<RefreshResult<T>> {
     if (this.#overdueLoads === 0) {
       const loading = this.#load(load);
       const loaded = await within(this.#timers, this.#waitMs, loading);
@@ -35,7 +35,7 @@ export class LastKnown<T> {
     return { value: this.#value, error: new Error(`no response within ${this.#waitMs / 1000} seconds`) };
   }
 
-  async #load(load: () => Promise<T>): Promise<Refreshed<T>> {
+  async #load(load: () => Promise<T>): Promise<RefreshResult<T>> {
     try {
       this.#value = await load();
       return { value: this.#value, error: undefined };

@@ -5,7 +5,7 @@ import type { MemberReport } from '../../sql/index.ts';
 import type { PdHealth, StoreSummary } from './pd-health.ts';
 import type { MetricReport } from './samples.ts';
 
-const NAMES: Readonly<Record<MemberReport['type'], string>> = {
+const MEMBER_TYPE_LABELS: Readonly<Record<MemberReport['type'], string>> = {
   tidb: 'Gateway',
   pd: 'PD member',
   tikv: 'Store',
@@ -24,37 +24,37 @@ export function memberProblems(reports: readonly MemberReport[], pd: PdHealth, o
     reports.some(({ type, instance, isDown }) => type === 'tikv' && instance === address && isDown === true);
   return [
     ...stores.flatMap((store) => {
-      const found = isSilent(store) ? silentStore(store, pd, observer) : unassessedStore(store, pd);
-      return found.length > 0 ? found : brokenLinks(store, reports);
+      const found = isSilent(store) ? unresponsiveStoreProblems(store, pd, observer) : storeStateProblems(store, pd);
+      return found.length > 0 ? found : storeConnectivityProblems(store, reports);
     }),
     ...reports.flatMap((report) => processProblems(report, pd)),
   ];
 }
 
-function nameOf({ storeId, address }: StoreSummary): string {
+function storeLabel({ storeId, address }: StoreSummary): string {
   return `Store ${storeId} at ${address}`;
 }
 
-function silentStore(store: StoreSummary, pd: PdHealth, observer: string): readonly Problem[] {
+function unresponsiveStoreProblems(store: StoreSummary, pd: PdHealth, observer: string): readonly Problem[] {
   const subject = { storeId: store.storeId, address: store.address };
-  if (!pd.isAssessed) return [problem('store-down', `${nameOf(store)} is down`, subject)];
-  const message = `${nameOf(store)} does not respond to ${observer}, although PD has heard from it recently`;
+  if (!pd.isAssessed) return [problem('store-down', `${storeLabel(store)} is down`, subject)];
+  const message = `${storeLabel(store)} does not respond to ${observer}, although PD has heard from it recently`;
   return [problem('store-unreachable', message, subject)];
 }
 
 /** A PD that reports no problems still knows the state of a store. */
-function unassessedStore(store: StoreSummary, pd: PdHealth): readonly Problem[] {
+function storeStateProblems(store: StoreSummary, pd: PdHealth): readonly Problem[] {
   const { storeId, address, state } = store;
   if (pd.isAssessed || (state !== 'down' && state !== 'disconnected')) return [];
-  return [problem('store-down', `${nameOf(store)} is ${state}`, { storeId, address })];
+  return [problem('store-down', `${storeLabel(store)} is ${state}`, { storeId, address })];
 }
 
-function brokenLinks(store: StoreSummary, reports: readonly MemberReport[]): readonly Problem[] {
+function storeConnectivityProblems(store: StoreSummary, reports: readonly MemberReport[]): readonly Problem[] {
   const { storeId, address } = store;
   return reports
     .filter((report) => metricsOf(report)?.unreachableStores?.includes(storeId) === true)
     .map(({ type, instance }) => {
-      const message = `${NAMES[type]} at ${instance} cannot reach store ${storeId} at ${address}`;
+      const message = `${MEMBER_TYPE_LABELS[type]} at ${instance} cannot reach store ${storeId} at ${address}`;
       return problem('store-unreachable', message, { storeId, address });
     });
 }
@@ -65,7 +65,7 @@ function metricsOf({ details }: MemberReport): MetricReport | undefined {
 
 function processProblems(report: MemberReport, pd: PdHealth): readonly Problem[] {
   const { type, instance: address, isDown } = report;
-  const name = `${NAMES[type]} at ${address}`;
+  const name = `${MEMBER_TYPE_LABELS[type]} at ${address}`;
   const isListedStore = type === 'tikv' && pd.stores.some((store) => store.address === address);
   if (isDown === true) return isListedStore ? [] : [problem('process-down', `${name} is down`, { address })];
   const { failure, current } = metricsOf(report) ?? {};

@@ -3,11 +3,11 @@
 import type { Timers } from '../../base/index.ts';
 import { PdError, type Problem, problem, type StoreResponse } from '../../pd/index.ts';
 import type { ClusterView } from '../../tikv-lite/index.ts';
-import { LastKnown } from './last-known.ts';
+import { LastKnownValue } from './last-known.ts';
 import { lostQuorums, withTikvRemedy } from './tikv-problems.ts';
 
 /** Longer than the timeout of a call to PD, whose own error says more. */
-const PD_WAIT_MS = 4000;
+const PD_TIMEOUT_MS = 4000;
 
 export type StoreSummary = Pick<
   StoreResponse,
@@ -27,17 +27,21 @@ export interface PdHealth {
 
 export class PdObserver {
   readonly #cluster: ClusterView;
-  readonly #known: LastKnown<PdHealth>;
-  readonly #quorums: LastKnown<readonly Problem[]>;
+  readonly #lastKnownHealth: LastKnownValue<PdHealth>;
+  readonly #quorumProblems: LastKnownValue<readonly Problem[]>;
 
   constructor(cluster: ClusterView, timers: Timers) {
     this.#cluster = cluster;
-    this.#known = new LastKnown<PdHealth>(timers, PD_WAIT_MS, { stores: [], problems: [], isAssessed: false });
-    this.#quorums = new LastKnown<readonly Problem[]>(timers, PD_WAIT_MS, []);
+    this.#lastKnownHealth = new LastKnownValue<PdHealth>(timers, PD_TIMEOUT_MS, {
+      stores: [],
+      problems: [],
+      isAssessed: false,
+    });
+    this.#quorumProblems = new LastKnownValue<readonly Problem[]>(timers, PD_TIMEOUT_MS, []);
   }
 
   async ask(): Promise<PdHealth> {
-    const { value, error } = await this.#known.refresh(() => this.#load());
+    const { value, error } = await this.#lastKnownHealth.refresh(() => this.#load());
     return error === undefined ? value : { stores: value.stores, problems: [problemOf(error)], isAssessed: false };
   }
 
@@ -48,7 +52,7 @@ export class PdObserver {
     const down = new Set(
       found.flatMap(({ condition, storeId }) => (condition === 'store-down' ? (storeId ?? []) : [])),
     );
-    const quorums = down.size === 0 ? [] : (await this.#quorums.refresh(() => lostQuorums(cluster, down))).value;
+    const quorums = down.size === 0 ? [] : (await this.#quorumProblems.refresh(() => lostQuorums(cluster, down))).value;
     return [...found, ...quorums].map(withTikvRemedy);
   }
 

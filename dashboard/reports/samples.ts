@@ -4,10 +4,10 @@ import type { RegionFault } from '../../pd/index.ts';
 
 export const SAMPLE_INTERVAL_MS = 10_000;
 
-export const HISTORY_MS = 3_600_000;
+export const HISTORY_RETENTION_MS = 3_600_000;
 
 /** The recorded gauges. Of a gauge with a label, the largest value is recorded. */
-export const GAUGES = {
+export const SAMPLED_GAUGES = {
   connections: 'shoal_sql_connections',
   diskFreeBytes: 'shoal_disk_free_bytes',
   diskCapacityBytes: 'shoal_disk_capacity_bytes',
@@ -25,13 +25,13 @@ export const GAUGES = {
 } as const;
 
 /** The recorded values of `shoal_pd_region_faults`. */
-export const FAULTS = {
+export const REGION_FAULT_LABELS = {
   regionsWithDownReplica: 'down-peer',
   regionsWithLaggingReplica: 'pending-peer',
   regionsWithMissingReplica: 'miss-peer',
 } as const satisfies Record<string, RegionFault>;
 
-export type GaugeName = keyof typeof GAUGES | keyof typeof FAULTS;
+export type GaugeName = keyof typeof SAMPLED_GAUGES | keyof typeof REGION_FAULT_LABELS;
 
 /** The activity of a process during the `intervalMs` before `atMs`. It lacks the metrics that its role does not have. */
 export interface Sample extends Readonly<Partial<Record<GaugeName, number>>> {

@@ -8,7 +8,7 @@ import type { Plan, SchemaObject } from '../reports/api.ts';
 const EXPLAINABLE = /^(\(|select\b|with\b|table\b|insert\b|replace\b|update\b|delete\b)/i;
 /** White space and comments, except those that MySQL executes. */
 const LEADING_COMMENT = /^(\s+|\/\*(?!!)[\s\S]*?\*\/|(--\s|#).*)/;
-const MAX_OBJECTS = 2000;
+const MAX_SCHEMA_OBJECTS = 2000;
 
 function withoutLeadingComments(sql: string): string {
   let text = sql;
@@ -62,7 +62,7 @@ export async function schemaObjects(
     `SELECT COLUMN_NAME, CONCAT(COLUMN_TYPE, IF(COLUMN_KEY = 'PRI', ', key', '')) FROM information_schema.COLUMNS
       WHERE TABLE_SCHEMA = ? AND TABLE_NAME = ? ORDER BY ORDINAL_POSITION`,
   ][names.length];
-  const rows = await execute(session, `${query} LIMIT ${MAX_OBJECTS}`, () => names.map(boundText));
+  const rows = await execute(session, `${query} LIMIT ${MAX_SCHEMA_OBJECTS}`, () => names.map(boundText));
   return rows.map(([name = '', detail = '']) => ({ name, detail }));
 }
 

@@ -9,7 +9,7 @@ export const MAX_RESULT_ROWS = 1000;
 const MAX_RESULTS = 20;
 const MAX_VALUE_CHARACTERS = 4096;
 /** The limit for all values of one request. An empty value counts as one character. */
-const MAX_CHARACTERS = 2 << 20;
+const MAX_TOTAL_CHARACTERS = 2 << 20;
 
 type Mutable<T> = { -readonly [Field in keyof T]: T[Field] };
 
@@ -28,7 +28,7 @@ export class BoundedResults implements ResultWriter {
   omittedResults = 0;
   #current: (Mutable<ResultSet> & { rows: (string | null)[][] }) | undefined;
   #formatters: readonly ReturnType<typeof formatter>[] = [];
-  #characters = 0;
+  #totalCharacters = 0;
 
   ok({ affectedRows, warnings }: OkResult): void {
     this.#add({ columns: [], rows: [], affectedRows, warnings, isTruncated: false });
@@ -46,13 +46,13 @@ export class BoundedResults implements ResultWriter {
   rows(batch: Batch): void {
     const result = this.#current;
     for (let row = 0; result !== undefined && row < batch.length; row++) {
-      result.isTruncated = result.rows.length >= MAX_RESULT_ROWS || this.#characters >= MAX_CHARACTERS;
+      result.isTruncated = result.rows.length >= MAX_RESULT_ROWS || this.#totalCharacters >= MAX_TOTAL_CHARACTERS;
       if (result.isTruncated) return;
       const values = this.#formatters.map((format, at) => {
         const value = batch.columns[at]?.values[row] ?? null;
         return value === null ? null : format(value);
       });
-      for (const value of values) this.#characters += 1 + (value?.length ?? 0);
+      for (const value of values) this.#totalCharacters += 1 + (value?.length ?? 0);
       result.rows.push(values);
     }
   }

@@ -4,24 +4,24 @@ import { defined, type Env, messageOf, reportIfBug } from '../../base/index.ts';
 import { healthOf, type Problem, problem } from '../../pd/index.ts';
 import { type DetailRequest, type MemberReport, type SqlLayer, tablesById } from '../../sql/index.ts';
 import type { HeatMap, History, Member, Status } from '../reports/api.ts';
-import type { HeatRound } from '../reports/heat-history.ts';
-import { LastKnown, type Refreshed } from '../reports/last-known.ts';
+import type { HeatSnapshot } from '../reports/heat-history.ts';
+import { LastKnownValue, type RefreshResult } from '../reports/last-known.ts';
 import { memberProblems } from '../reports/member-problems.ts';
 import { PdObserver } from '../reports/pd-health.ts';
 import type { MetricReport, Sample } from '../reports/samples.ts';
 import { historyOf, loadOf } from './graphs.ts';
 import { heatMapOf } from './heat-map.ts';
 import { gatewayReports, MemberHistories } from './member-reports.ts';
-import { SharedResult } from './shared-result.ts';
+import { TtlCachedResult } from './shared-result.ts';
 import { currentSample, memberOf, roleOf } from './topology.ts';
 
 const REPORTS_TTL_MS = 2000;
 /** Longer than the time after which a request gives up on one unresponsive gateway. */
-const GATEWAYS_WAIT_MS = 4000;
+const GATEWAY_REPORTS_TIMEOUT_MS = 4000;
 
 type ClusterStatus = Pick<Status, 'state' | 'problems' | 'problemDetails' | 'members' | 'load' | 'isTikv'>;
 
-interface Survey extends Pick<Status, 'members' | 'load'> {
+interface ClusterSnapshot extends Pick<Status, 'members' | 'load'> {
   readonly found: readonly Problem[];
 }
 
@@ -30,11 +30,11 @@ export class ClusterMonitor {
   readonly #sql: SqlLayer;
   readonly #isCluster: boolean;
   readonly #samples = new MemberHistories<Sample>();
-  readonly #heat = new MemberHistories<HeatRound>();
+  readonly #heatMapHistories = new MemberHistories<HeatSnapshot>();
   readonly #pd: PdObserver;
-  readonly #gateways: LastKnown<readonly MemberReport[]>;
-  readonly #status: SharedResult<Survey>;
-  readonly #heatReports: SharedResult<unknown>;
+  readonly #gateways: LastKnownValue<readonly MemberReport[]>;
+  readonly #status: TtlCachedResult<ClusterSnapshot>;
+  readonly #heatMapRefresh: TtlCachedResult<unknown>;
   /** Shown while the cluster does not respond. */
   #lastMembers: Status['members'] = [];
 
@@ -43,17 +43,17 @@ export class ClusterMonitor {
     this.#sql = sql;
     this.#isCluster = sql.context.gateways !== undefined;
     this.#pd = new PdObserver(defined(sql.context.cluster, 'a server with a dashboard has a PD'), env.timers);
-    this.#gateways = new LastKnown<readonly MemberReport[]>(env.timers, GATEWAYS_WAIT_MS, []);
-    this.#status = new SharedResult(env, REPORTS_TTL_MS, () => this.#collectStatus());
-    this.#heatReports = new SharedResult(env, REPORTS_TTL_MS, () => this.#collectHeat());
+    this.#gateways = new LastKnownValue<readonly MemberReport[]>(env.timers, GATEWAY_REPORTS_TIMEOUT_MS, []);
+    this.#status = new TtlCachedResult(env, REPORTS_TTL_MS, () => this.#collectStatus());
+    this.#heatMapRefresh = new TtlCachedResult(env, REPORTS_TTL_MS, () => this.#collectHeatMapSamples());
   }
 
   /** `ownFailure` resolves to the reason why this gateway's health check fails, if it does. */
   async status(ownFailure: Promise<string | undefined>): Promise<ClusterStatus> {
     const { found, members, load } = await this.#status.get().catch(
-      (error: unknown): Survey => ({
+      (error: unknown): ClusterSnapshot => ({
         found: [problem('server-unavailable', `The members are shown as last seen: ${messageOf(error)}`)],
-        members: this.#lastMembers.map(unknown),
+        members: this.#lastMembers.map(withUnknownState),
         load: loadOf([]),
       }),
     );
@@ -80,12 +80,12 @@ export class ClusterMonitor {
   }
 
   async heat(spanMs: number): Promise<HeatMap> {
-    await this.#heatReports.get();
-    const rounds = this.#heat.members.flatMap(({ entries }) => entries);
+    await this.#heatMapRefresh.get();
+    const rounds = this.#heatMapHistories.members.flatMap(({ entries }) => entries);
     return heatMapOf(rounds, tablesById(this.#sql.catalog.snapshot()), this.#env.clock.nowMs(), spanMs);
   }
 
-  async #collectStatus(): Promise<Survey> {
+  async #collectStatus(): Promise<ClusterSnapshot> {
     const { context } = this.#sql;
     let listError: Error | undefined;
     const collect = async (sinceMs: number): Promise<readonly MemberReport[]> => {
@@ -108,14 +108,14 @@ export class ClusterMonitor {
       const unheard = this.#lastMembers.filter(
         ({ role, address }) => role === 'gateway' && address !== context.address,
       );
-      members.push(...unheard.map(unknown));
+      members.push(...unheard.map(withUnknownState));
     }
     this.#lastMembers = members.sort((a, b) => a.address.localeCompare(b.address));
     return { found, members, load: loadOf(reports.flatMap((report) => currentSample(report) ?? [])) };
   }
 
   /** Gateways reach each other through the stores, so during an outage there is only this gateway's report. */
-  async #gatewayReports(request: DetailRequest): Promise<Refreshed<readonly MemberReport[]>> {
+  async #gatewayReports(request: DetailRequest): Promise<RefreshResult<readonly MemberReport[]>> {
     const { context } = this.#sql;
     const all = await this.#gateways.refresh(() => gatewayReports(context, request));
     if (all.error === undefined) return all;
@@ -125,16 +125,20 @@ export class ClusterMonitor {
     };
   }
 
-  #collectHeat(): Promise<unknown> {
+  #collectHeatMapSamples(): Promise<unknown> {
     const { context } = this.#sql;
     const collect = async (sinceMs: number): Promise<readonly MemberReport[]> => {
       const request = { topic: 'heat', sinceMs };
       return this.#isCluster ? ((await context.members?.others(request)) ?? []) : gatewayReports(context, request);
     };
-    return this.#heat.update(this.#env.clock.nowMs(), collect, (details) => details as readonly HeatRound[]);
+    return this.#heatMapHistories.update(
+      this.#env.clock.nowMs(),
+      collect,
+      (details) => details as readonly HeatSnapshot[],
+    );
   }
 }
 
-function unknown(member: Member): Member {
+function withUnknownState(member: Member): Member {
   return { ...member, state: 'Unknown', cpuCores: null, memoryBytes: null, memory: null };
 }

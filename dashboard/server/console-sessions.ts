@@ -6,7 +6,12 @@
 import { HTTPException } from 'hono/http-exception';
 import { type Env, PeriodicTask, reportIfBug } from '../../base/index.ts';
 import { SqlError, sqlErrors } from '../../engine/index.ts';
-import { type Admission, type ClientSession, isStillAdmitted, type SqlSessionFactory } from '../../sql/index.ts';
+import {
+  type AdmittedCredentials,
+  type ClientSession,
+  isStillAdmitted,
+  type SqlSessionFactory,
+} from '../../sql/index.ts';
 import type { QueryOutcome } from '../reports/api.ts';
 import { BoundedResults } from './bounded-results.ts';
 import { CLIENT_ATTRIBUTES, type Client } from './visitors.ts';
@@ -15,7 +20,7 @@ export const MAX_CONSOLE_SESSIONS = 32;
 /** A session that is unused for this long is closed, which rolls back its transaction. */
 export const CONSOLE_IDLE_MS = 15 * 60_000;
 const IDLE_CHECK_MS = 60_000;
-const UTF8MB4 = 255;
+const UTF8MB4_COLLATION_ID = 255;
 
 export interface ConsoleOptions {
   readonly env: Pick<Env, 'clock' | 'timers' | 'random'>;
@@ -28,17 +33,17 @@ export function errorText({ errno, sqlState, message }: SqlError): string {
 }
 
 export class ConsoleSession {
-  readonly admission: Admission;
+  readonly admission: AdmittedCredentials;
   readonly #clock: Env['clock'];
   readonly #session: ClientSession;
-  #running: Promise<unknown> | undefined;
-  #usedMs: number;
+  #runningQuery: Promise<unknown> | undefined;
+  #lastUsedMs: number;
 
-  constructor(clock: Env['clock'], admission: Admission, session: ClientSession) {
+  constructor(clock: Env['clock'], admission: AdmittedCredentials, session: ClientSession) {
     this.admission = admission;
     this.#clock = clock;
     this.#session = session;
-    this.#usedMs = clock.monotonicMs();
+    this.#lastUsedMs = clock.monotonicMs();
     session.setMultiStatements(true);
   }
 
@@ -47,23 +52,23 @@ export class ConsoleSession {
   }
 
   get idleMs(): number {
-    return this.#running === undefined ? this.#clock.monotonicMs() - this.#usedMs : 0;
+    return this.#runningQuery === undefined ? this.#clock.monotonicMs() - this.#lastUsedMs : 0;
   }
 
   touch(): void {
-    this.#usedMs = this.#clock.monotonicMs();
+    this.#lastUsedMs = this.#clock.monotonicMs();
   }
 
   /** Runs one or more statements. Throws HTTPException 409 if the previous ones are still running. */
   async query(sql: string): Promise<QueryOutcome> {
-    if (this.#running !== undefined)
+    if (this.#runningQuery !== undefined)
       throw new HTTPException(409, { message: 'The previous statement is still running.' });
     const outcome = this.#run(sql);
-    this.#running = outcome.catch(reportIfBug);
+    this.#runningQuery = outcome.catch(reportIfBug);
     try {
       return await outcome;
     } finally {
-      this.#running = undefined;
+      this.#runningQuery = undefined;
       this.touch();
     }
   }
@@ -95,55 +100,55 @@ export class ConsoleSession {
 
   async close(): Promise<void> {
     this.#session.interrupt();
-    await this.#running;
+    await this.#runningQuery;
     await this.#session.close();
   }
 }
 
 export class ConsoleSessions {
   readonly #options: ConsoleOptions;
-  readonly #logins = new Map<string, ConsoleSession>();
-  readonly #expiry: PeriodicTask;
+  readonly #sessionsByLogin = new Map<string, ConsoleSession>();
+  readonly #idleExpiryTask: PeriodicTask;
   /** The sessions that are being opened, or that serve a single request. */
-  #transient = 0;
+  #transientSessionCount = 0;
 
   constructor(options: ConsoleOptions) {
     this.#options = options;
-    const intervalMs = (): number => (this.#logins.size === 0 ? Number.POSITIVE_INFINITY : IDLE_CHECK_MS);
-    this.#expiry = new PeriodicTask({ timers: options.env.timers, intervalMs, round: () => this.#closeIdle() });
-    this.#expiry.start();
+    const intervalMs = (): number => (this.#sessionsByLogin.size === 0 ? Number.POSITIVE_INFINITY : IDLE_CHECK_MS);
+    this.#idleExpiryTask = new PeriodicTask({ timers: options.env.timers, intervalMs, round: () => this.#closeIdle() });
+    this.#idleExpiryTask.start();
   }
 
   /** Returns the id of a new login. Throws SqlError. */
-  logIn(admission: Admission): Promise<{ readonly id: string; readonly session: ConsoleSession }> {
-    return this.#counted(this.#logins.size, async () => {
+  logIn(admission: AdmittedCredentials): Promise<{ readonly id: string; readonly session: ConsoleSession }> {
+    return this.#withinSessionLimit(this.#sessionsByLogin.size, async () => {
       const id = Buffer.from(this.#options.env.random.bytes(32)).toString('hex');
       const opened = await this.#open(admission, () => void this.logOut(id));
       const session = new ConsoleSession(this.#options.env.clock, admission, opened);
-      this.#logins.set(id, session);
-      this.#expiry.wake(IDLE_CHECK_MS);
+      this.#sessionsByLogin.set(id, session);
+      this.#idleExpiryTask.wake(IDLE_CHECK_MS);
       return { id, session };
     });
   }
 
   /** Returns undefined if the login has ended, belongs to another address, or its password is no longer valid. */
   async find(id: string, host: string): Promise<ConsoleSession | undefined> {
-    const session = this.#logins.get(id);
+    const session = this.#sessionsByLogin.get(id);
     if (session?.admission.host !== host) return undefined;
     if (!(await isStillAdmitted(this.#options.sessions, session.admission))) await this.logOut(id);
     session.touch();
-    return this.#logins.get(id);
+    return this.#sessionsByLogin.get(id);
   }
 
   async logOut(id: string): Promise<void> {
-    const session = this.#logins.get(id);
-    this.#logins.delete(id);
+    const session = this.#sessionsByLogin.get(id);
+    this.#sessionsByLogin.delete(id);
     await session?.close();
   }
 
   /** Runs `work` in a new session of a client that has been authenticated. It does not disturb the console's session. */
   withSession<T>(client: Client, work: (session: ClientSession) => Promise<T>): Promise<T> {
-    return this.#counted(0, async () => {
+    return this.#withinSessionLimit(0, async () => {
       const session = await this.#open(client, () => undefined);
       try {
         return await work(session);
@@ -154,24 +159,30 @@ export class ConsoleSessions {
   }
 
   async close(): Promise<void> {
-    this.#expiry.close();
-    await Promise.all([...this.#logins.keys()].map((id) => this.logOut(id)));
+    this.#idleExpiryTask.close();
+    await Promise.all([...this.#sessionsByLogin.keys()].map((id) => this.logOut(id)));
   }
 
   /** Throws 1040 if the transient sessions and `others` have reached the limit. */
-  async #counted<T>(others: number, work: () => Promise<T>): Promise<T> {
-    if (others + this.#transient >= MAX_CONSOLE_SESSIONS) throw sqlErrors.conCountError();
-    this.#transient++;
+  async #withinSessionLimit<T>(others: number, work: () => Promise<T>): Promise<T> {
+    if (others + this.#transientSessionCount >= MAX_CONSOLE_SESSIONS) throw sqlErrors.conCountError();
+    this.#transientSessionCount++;
     try {
       return await work();
     } finally {
-      this.#transient--;
+      this.#transientSessionCount--;
     }
   }
 
   #open({ user, host }: Client, disconnect: () => void): Promise<ClientSession> {
     const { sessions, newConnectionId } = this.#options;
-    const identity = { user, host, connectionId: newConnectionId(), database: undefined, collationId: UTF8MB4 };
+    const identity = {
+      user,
+      host,
+      connectionId: newConnectionId(),
+      database: undefined,
+      collationId: UTF8MB4_COLLATION_ID,
+    };
     const requestLocalFile = (): never => {
       throw sqlErrors.notAllowedCommand();
     };
@@ -182,6 +193,6 @@ export class ConsoleSessions {
   }
 
   async #closeIdle(): Promise<void> {
-    for (const [id, session] of this.#logins) if (session.idleMs >= CONSOLE_IDLE_MS) await this.logOut(id);
+    for (const [id, session] of this.#sessionsByLogin) if (session.idleMs >= CONSOLE_IDLE_MS) await this.logOut(id);
   }
 }

@@ -16,13 +16,13 @@ import { type Address, DiskError, type Env, messageOf, reportIfBug } from '../..
 import { SqlError } from '../../engine/index.ts';
 import type { MySqlServer, SqlLayer } from '../../sql/index.ts';
 import { type Actions, type Jobs, LOGIN_REQUIRED, SESSION_HEADER, TOKEN_HEADER, type Views } from '../reports/api.ts';
-import { HISTORY_MS } from '../reports/samples.ts';
+import { HISTORY_RETENTION_MS } from '../reports/samples.ts';
 import { kill, planOf, schemaObjects } from './account-queries.ts';
 import { ClusterMonitor } from './cluster-monitor.ts';
 import { type ConsoleSession, ConsoleSessions, errorText } from './console-sessions.ts';
-import { SharedResult } from './shared-result.ts';
-import { activity, jobs, largestTables, replication, slowQueries, statements } from './sql-views.ts';
-import { addressOf, type Client, type Visitor, Visitors } from './visitors.ts';
+import { TtlCachedResult } from './shared-result.ts';
+import { jobs, largestTables, loadActivityView, replication, slowQueries, statements } from './sql-views.ts';
+import { addressOf, type Client, type Visitor, VisitorAuthenticator } from './visitors.ts';
 
 export interface DashboardOptions {
   readonly env: Env;
@@ -33,13 +33,13 @@ export interface DashboardOptions {
 }
 
 /** The files that the build makes from `dashboard/browser/`, with their content types. */
-const FILES = {
+const STATIC_FILES = {
   'app.js': 'text/javascript; charset=utf-8',
   'app.css': 'text/css; charset=utf-8',
   'icon.svg': 'image/svg+xml',
 } as const;
 
-const HEADERS = {
+const RESPONSE_HEADERS = {
   'Content-Security-Policy':
     "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; form-action 'self'; frame-ancestors 'none'; base-uri 'none'",
   'Cache-Control': 'no-store',
@@ -53,7 +53,7 @@ const MINUTE_MS = 60_000;
 
 type Handler<T> = (context: Context, visitor: Visitor) => Promise<T>;
 
-function page(token: string): ReturnType<typeof html> {
+function renderPage(token: string): ReturnType<typeof html> {
   return html`<!doctype html>
 <html lang="en">
 <head>
@@ -72,7 +72,7 @@ function page(token: string): ReturnType<typeof html> {
 </html>`;
 }
 
-function failure(context: Context, error: unknown): Response {
+function errorResponse(context: Context, error: unknown): Response {
   if (error instanceof HTTPException) return error.getResponse();
   if (error instanceof SqlError) return context.text(errorText(error), 409);
   return context.text(messageOf(error), 503);
@@ -83,35 +83,35 @@ function loginRequired(): HTTPException {
 }
 
 /** Returns the time span that the `minutes` parameter asks for. */
-function spanOf({ req }: Context): number {
+function requestedTimeSpanMs({ req }: Context): number {
   const spanMs = Math.floor(Number(req.query('minutes'))) * MINUTE_MS;
-  return spanMs > 0 && spanMs < HISTORY_MS ? spanMs : HISTORY_MS;
+  return spanMs > 0 && spanMs < HISTORY_RETENTION_MS ? spanMs : HISTORY_RETENTION_MS;
 }
 
 export class Dashboard {
   readonly #options: DashboardOptions;
-  readonly #files: ReadonlyMap<string, string>;
-  readonly #visitors: Visitors;
+  readonly #staticFiles: ReadonlyMap<string, string>;
+  readonly #authenticator: VisitorAuthenticator;
   readonly #consoles: ConsoleSessions;
-  readonly #activity: SharedResult<Views['activity']>;
+  readonly #activity: TtlCachedResult<Views['activity']>;
 
   private constructor(options: DashboardOptions, files: ReadonlyMap<string, string>) {
     const { env, sql, server } = options;
     this.#options = options;
-    this.#files = files;
-    this.#visitors = new Visitors(sql.sessions, env);
+    this.#staticFiles = files;
+    this.#authenticator = new VisitorAuthenticator(sql.sessions, env);
     this.#consoles = new ConsoleSessions({
       env,
       sessions: sql.sessions,
       newConnectionId: () => server.newConnectionId(),
     });
-    this.#activity = this.#shared(activity);
+    this.#activity = this.#cachedView(loadActivityView);
   }
 
   /** Reads the browser's files once, because an upgrade may replace them while the process runs. */
   static async open(options: DashboardOptions): Promise<Dashboard> {
     const files = new Map<string, string>();
-    for (const name of Object.keys(FILES)) {
+    for (const name of Object.keys(STATIC_FILES)) {
       const path = fileURLToPath(new URL(`./dashboard/${name}`, import.meta.url));
       const bytes = await options.env.disk.readFile(path);
       if (bytes === undefined) throw new DiskError('ENOENT', `the dashboard's file ${path} is missing`);
@@ -124,26 +124,26 @@ export class Dashboard {
   mount(app: Hono, problem: () => Promise<string | undefined>): void {
     const route = (method: 'GET' | 'POST', path: string, handle: Handler<Response>): void => {
       app.on(method, path, bodyLimit({ maxSize: MAX_BODY_BYTES, onError: refuseLargeBody }), async (context) => {
-        for (const [name, value] of Object.entries(HEADERS)) context.header(name, value);
+        for (const [name, value] of Object.entries(RESPONSE_HEADERS)) context.header(name, value);
         try {
-          return await handle(context, await this.#visitors.admit(context));
+          return await handle(context, await this.#authenticator.admit(context));
         } catch (error) {
-          return failure(context, error);
+          return errorResponse(context, error);
         }
       });
     };
-    route('GET', '/', async (context) => context.html(page(this.#visitors.token)));
-    for (const [name, type] of Object.entries(FILES)) {
+    route('GET', '/', async (context) => context.html(renderPage(this.#authenticator.token)));
+    for (const [name, type] of Object.entries(STATIC_FILES)) {
       route('GET', `/assets/${name}`, async (context) =>
-        context.body(this.#files.get(name) ?? '', 200, { 'Content-Type': type }),
+        context.body(this.#staticFiles.get(name) ?? '', 200, { 'Content-Type': type }),
       );
     }
-    for (const [name, view] of Object.entries(this.#views(problem))) {
+    for (const [name, view] of Object.entries(this.#viewHandlers(problem))) {
       route('GET', `/api/${name}`, async (context, visitor) => context.json<object>(await view(context, visitor)));
     }
-    for (const [name, action] of Object.entries(this.#actions())) {
+    for (const [name, action] of Object.entries(this.#actionHandlers())) {
       route('POST', `/api/${name}`, async (context, visitor) => {
-        this.#visitors.checkOrigin(context, context.req.header(TOKEN_HEADER));
+        this.#authenticator.checkOrigin(context, context.req.header(TOKEN_HEADER));
         return context.json<object>(await action(context, visitor));
       });
     }
@@ -154,15 +154,15 @@ export class Dashboard {
     return this.#consoles.close();
   }
 
-  #shared<T>(load: (sql: SqlLayer) => Promise<T>): SharedResult<T> {
-    return new SharedResult(this.#options.env, VIEW_TTL_MS, () => load(this.#options.sql));
+  #cachedView<T>(load: (sql: SqlLayer) => Promise<T>): TtlCachedResult<T> {
+    return new TtlCachedResult(this.#options.env, VIEW_TTL_MS, () => load(this.#options.sql));
   }
 
-  #views(problem: () => Promise<string | undefined>): { readonly [Name in keyof Views]: Handler<Views[Name]> } {
+  #viewHandlers(problem: () => Promise<string | undefined>): { readonly [Name in keyof Views]: Handler<Views[Name]> } {
     const { env, sql, address } = this.#options;
     const monitor = new ClusterMonitor(env, sql);
     const getter = <T>(load: (sql: SqlLayer) => Promise<T>): Handler<T> => {
-      const result = this.#shared(load);
+      const result = this.#cachedView(load);
       return () => result.get();
     };
     const allJobs = getter(jobs);
@@ -172,10 +172,10 @@ export class Dashboard {
         ...address,
         version: sql.context.version,
         nowMs: env.clock.nowMs(),
-        token: this.#visitors.token,
+        token: this.#authenticator.token,
       }),
-      history: (context) => monitor.history(spanOf(context)),
-      heat: (context) => monitor.heat(spanOf(context)),
+      history: (context) => monitor.history(requestedTimeSpanMs(context)),
+      heat: (context) => monitor.heat(requestedTimeSpanMs(context)),
       tables: getter(largestTables),
       statements: getter(statements),
       slow: getter(slowQueries),
@@ -191,7 +191,7 @@ export class Dashboard {
     return { ...all, backups: all.backups.map((job) => ({ ...job, target: '', message: '' })) };
   }
 
-  #actions(): { readonly [Name in keyof Actions]: Handler<Actions[Name][1]> } {
+  #actionHandlers(): { readonly [Name in keyof Actions]: Handler<Actions[Name][1]> } {
     const consoles = this.#consoles;
     const body = async <Shape extends z.ZodRawShape>({ req }: Context, shape: Shape) => {
       const { data } = z.object(shape).safeParse(await req.json().catch(reportIfBug));
@@ -201,7 +201,7 @@ export class Dashboard {
     return {
       login: async (context) => {
         const credentials = await body(context, { user: z.string().max(256), password: z.string().max(1024) });
-        const { id, session } = await consoles.logIn(await this.#visitors.logIn(context, credentials));
+        const { id, session } = await consoles.logIn(await this.#authenticator.logIn(context, credentials));
         return { session: id, account: session.account };
       },
       logout: async (context) => {
@@ -210,7 +210,7 @@ export class Dashboard {
       },
       query: async (context) => {
         const { sql } = await body(context, { sql: z.string() });
-        const session = await this.#console(context);
+        const session = await this.#consoleSessionOf(context);
         // The statement is cancelled if the browser stops waiting for it.
         const { signal } = context.req.raw;
         const cancel = (): void => session.cancel();
@@ -218,7 +218,7 @@ export class Dashboard {
         return session.query(sql).finally(() => signal.removeEventListener('abort', cancel));
       },
       cancel: async (context) => {
-        (await this.#console(context)).cancel();
+        (await this.#consoleSessionOf(context)).cancel();
         return {};
       },
       schema: async (context) => {
@@ -226,37 +226,37 @@ export class Dashboard {
           database: z.string().optional(),
           table: z.string().optional(),
         });
-        const { admission } = await this.#console(context);
+        const { admission } = await this.#consoleSessionOf(context);
         return consoles.withSession(admission, (session) => schemaObjects(session, database, table));
       },
       plan: async (context, visitor) => {
         const { database, sql } = await body(context, { database: z.string().nullable(), sql: z.string() });
-        return consoles.withSession(await this.#loggedIn(context, visitor), (session) =>
+        return consoles.withSession(await this.#requireLogin(context, visitor), (session) =>
           planOf(session, database, sql),
         );
       },
     };
   }
 
-  async #console(context: Context): Promise<ConsoleSession> {
+  async #consoleSessionOf(context: Context): Promise<ConsoleSession> {
     const session = await this.#consoles.find(context.req.header(SESSION_HEADER) ?? '', addressOf(context));
     if (session === undefined) throw loginRequired();
     return session;
   }
 
   /** Returns the account of the console's login if the request names one, and otherwise the visitor's. */
-  async #loggedIn(context: Context, visitor: Visitor): Promise<Client> {
+  async #requireLogin(context: Context, visitor: Visitor): Promise<Client> {
     if (visitor.isLoggedIn && context.req.header(SESSION_HEADER) === undefined) return visitor;
-    return (await this.#console(context)).admission;
+    return (await this.#consoleSessionOf(context)).admission;
   }
 
   async #kill(context: Context, visitor: Visitor): Promise<Response> {
     const { token, id, target } = await context.req.parseBody();
-    this.#visitors.checkOrigin(context, token);
+    this.#authenticator.checkOrigin(context, token);
     if (typeof id !== 'string' || !/^\d{1,10}$/.test(id)) return context.text('The connection id is invalid.', 403);
     const isConnection = target === 'connection';
     const needsLogin = isConnection || context.req.header(SESSION_HEADER) !== undefined;
-    const client = needsLogin ? await this.#loggedIn(context, visitor) : visitor;
+    const client = needsLogin ? await this.#requireLogin(context, visitor) : visitor;
     await this.#consoles.withSession(client, (session) =>
       kill(session, isConnection ? 'CONNECTION' : 'QUERY', Number(id)),
     );

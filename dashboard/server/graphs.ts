@@ -5,7 +5,7 @@ import type { History, Load, Series } from '../reports/api.ts';
 import { type GaugeName, SAMPLE_INTERVAL_MS, type Sample, sum } from '../reports/samples.ts';
 
 /** The newest point is shown only when every member has had this long to record it. */
-const SETTLE_MS = 1500;
+const NEWEST_SAMPLE_DELAY_MS = 1500;
 
 export interface NamedSamples {
   readonly name: string;
@@ -48,7 +48,7 @@ export function loadOf(samples: readonly Sample[]): Load {
 }
 
 /** Returns the sample for each time. A sample that was delayed also stands for the times that it skipped. */
-function aligned(samples: readonly Sample[], timesMs: readonly number[]): readonly (Sample | undefined)[] {
+function alignSamplesToTimes(samples: readonly Sample[], timesMs: readonly number[]): readonly (Sample | undefined)[] {
   const byTime = new Map<number, Sample>();
   for (const sample of samples) {
     const last = Math.round(sample.atMs / SAMPLE_INTERVAL_MS);
@@ -65,10 +65,10 @@ function series(name: string, values: readonly (number | null | undefined)[]): r
 }
 
 export function historyOf(members: readonly NamedSamples[], nowMs: number, spanMs: number): History {
-  const endMs = Math.floor((nowMs - SETTLE_MS) / SAMPLE_INTERVAL_MS) * SAMPLE_INTERVAL_MS;
+  const endMs = Math.floor((nowMs - NEWEST_SAMPLE_DELAY_MS) / SAMPLE_INTERVAL_MS) * SAMPLE_INTERVAL_MS;
   const points = spanMs / SAMPLE_INTERVAL_MS;
   const timesMs = Array.from({ length: points }, (_, at) => endMs - (points - 1 - at) * SAMPLE_INTERVAL_MS);
-  const lines = members.map((member) => ({ ...member, samples: aligned(member.samples, timesMs) }));
+  const lines = members.map((member) => ({ ...member, samples: alignSamplesToTimes(member.samples, timesMs) }));
   const byTime = timesMs.map((_, at) => lines.flatMap(({ samples }) => samples[at] ?? []));
 
   const ofGateways = (name: string, figure: (samples: readonly Sample[]) => number | null): readonly Series[] =>

@@ -6,18 +6,18 @@ import type { tablesById } from '../../sql/index.ts';
 import type { HeatGroup, HeatMap } from '../reports/api.ts';
 import {
   binWidth,
-  type HeatRound,
-  type KeyPart,
+  type HeatSnapshot,
+  KEY_POSITION_PREFIX_BYTES,
   METADATA_TABLE_ID,
   OTHER_TABLE_ID,
-  type PartHeat,
-  PREFIX_BYTES,
-  partKey,
+  type TableOrIndex,
+  type TableOrIndexHeat,
+  tableOrIndexKey,
 } from '../reports/heat-history.ts';
 import { SAMPLE_INTERVAL_MS, sum } from '../reports/samples.ts';
 
 const MAX_COLUMNS = 90;
-const MAX_GROUPS = 24;
+const MAX_ROW_GROUPS = 24;
 const MAX_ROWS_IN_GROUP = 16;
 
 type Tables = ReturnType<typeof tablesById>;
@@ -29,15 +29,15 @@ interface NamedTable {
 }
 
 /** The statistics of one part in one round. */
-interface TimedHeat extends PartHeat {
+interface TimedHeat extends TableOrIndexHeat {
   readonly fromMs: number;
   readonly toMs: number;
 }
 
-type Axis = Omit<HeatMap, 'groups'>;
+type TimeAxis = Omit<HeatMap, 'groups'>;
 
 /** Returns the tables by the ids under which their keys are stored. */
-function byStoredId(tables: Tables): ReadonlyMap<number, NamedTable> {
+function tablesByPhysicalId(tables: Tables): ReadonlyMap<number, NamedTable> {
   const named = new Map<number, NamedTable>();
   for (const { database, info } of tables.values()) {
     const [name, { partitioning }] = [`${database}.${info.name}`, info];
@@ -50,7 +50,7 @@ function byStoredId(tables: Tables): ReadonlyMap<number, NamedTable> {
   return named;
 }
 
-function titleOf({ tableId, indexId }: KeyPart, tables: ReadonlyMap<number, NamedTable>): Omit<HeatGroup, 'rows'> {
+function titleOf({ tableId, indexId }: TableOrIndex, tables: ReadonlyMap<number, NamedTable>): Omit<HeatGroup, 'rows'> {
   if (tableId === METADATA_TABLE_ID) return { table: 'Metadata', part: '' };
   if (tableId === OTHER_TABLE_ID) return { table: 'Other', part: '' };
   const { name = `Table ${tableId}`, info, partition } = tables.get(tableId) ?? {};
@@ -59,31 +59,31 @@ function titleOf({ tableId, indexId }: KeyPart, tables: ReadonlyMap<number, Name
   return { table: name, part: parts.flat().join(', ') };
 }
 
-function rangeText({ keys }: KeyPart, bin: number, width: number): string {
+function keyRangeLabel({ keys }: TableOrIndex, bin: number, width: number): string {
   if (keys === 'start') return '';
   const first = BigInt(bin) * BigInt(width);
   // The bytes in which the keys of a row may have any value are left out.
-  const digits = 2 * Math.max(1, PREFIX_BYTES - Math.floor(Math.log2(width) / 8));
+  const digits = 2 * Math.max(1, KEY_POSITION_PREFIX_BYTES - Math.floor(Math.log2(width) / 8));
   const [from, to] = [first, first + BigInt(width) - 1n].map((position) =>
     keys === 'integer'
       ? position.toLocaleString('en-US')
       : `0x${position
           .toString(16)
-          .padStart(2 * PREFIX_BYTES, '0')
+          .padStart(2 * KEY_POSITION_PREFIX_BYTES, '0')
           .slice(0, digits)}…`,
   );
   return from === to ? `${from}` : `${from} – ${to}`;
 }
 
 /** Combines the rows of two kinds of keys in one table or index. Scans from its start are added to its first row. */
-function joinRows(upper: HeatGroup['rows'], lower: HeatGroup['rows']): HeatGroup['rows'] {
+function mergeHeatMapRows(upper: HeatGroup['rows'], lower: HeatGroup['rows']): HeatGroup['rows'] {
   const [[first, ...others], [scans]] = [upper, lower];
   if (first === undefined || scans?.range !== '') return [...upper, ...lower];
   const add = (kind: 'reads' | 'writes'): number[] => first[kind].map((value, at) => value + (scans[kind][at] ?? 0));
   return [{ range: first.range, reads: add('reads'), writes: add('writes') }, ...others];
 }
 
-function rowsOf(rounds: readonly TimedHeat[], { startMs, columnMs, columns }: Axis): HeatGroup['rows'] {
+function heatMapRows(rounds: readonly TimedHeat[], { startMs, columnMs, columns }: TimeAxis): HeatGroup['rows'] {
   let [first, last, width] = [Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY, 1];
   for (const round of rounds) {
     width = Math.max(width, round.width);
@@ -93,7 +93,7 @@ function rowsOf(rounds: readonly TimedHeat[], { startMs, columnMs, columns }: Ax
   width = binWidth(first, last, MAX_ROWS_IN_GROUP, width);
   const firstBin = Math.floor(first / width);
   const rows = Array.from({ length: Math.floor(last / width) - firstBin + 1 }, (_, at) => ({
-    range: rangeText(rounds[0]!, firstBin + at, width),
+    range: keyRangeLabel(rounds[0]!, firstBin + at, width),
     reads: new Array<number>(columns).fill(0),
     writes: new Array<number>(columns).fill(0),
   }));
@@ -116,7 +116,7 @@ function rowsOf(rounds: readonly TimedHeat[], { startMs, columnMs, columns }: Ax
 }
 
 /** Returns the heat map of the busiest tables and indexes during the last `spanMs`. */
-export function heatMapOf(rounds: readonly HeatRound[], tables: Tables, nowMs: number, spanMs: number): HeatMap {
+export function heatMapOf(rounds: readonly HeatSnapshot[], tables: Tables, nowMs: number, spanMs: number): HeatMap {
   const columnMs = Math.ceil(spanMs / MAX_COLUMNS / SAMPLE_INTERVAL_MS) * SAMPLE_INTERVAL_MS;
   const columns = Math.ceil(spanMs / columnMs);
   // Every store has reported the time up to one heartbeat interval ago.
@@ -126,15 +126,15 @@ export function heatMapOf(rounds: readonly HeatRound[], tables: Tables, nowMs: n
   for (const { atMs, intervalMs, parts: heats } of rounds) {
     if (atMs <= axis.startMs || atMs - intervalMs >= endMs) continue;
     for (const heat of heats) {
-      appendTo(parts, partKey(heat), { ...heat, fromMs: atMs - intervalMs, toMs: atMs });
+      appendTo(parts, tableOrIndexKey(heat), { ...heat, fromMs: atMs - intervalMs, toMs: atMs });
     }
   }
-  const named = byStoredId(tables);
+  const named = tablesByPhysicalId(tables);
   const busiest = [...parts.values()]
     .map((list) => ({ list, load: sum(list.flatMap(({ bins }) => bins.map(([, reads, writes]) => reads + writes))) }))
     .sort((a, b) => b.load - a.load)
-    .slice(0, MAX_GROUPS)
-    .map(({ list }) => ({ ...list[0]!, ...titleOf(list[0]!, named), rows: rowsOf(list, axis) }))
+    .slice(0, MAX_ROW_GROUPS)
+    .map(({ list }) => ({ ...list[0]!, ...titleOf(list[0]!, named), rows: heatMapRows(list, axis) }))
     .sort(
       (a, b) =>
         Number(b.tableId > 0) - Number(a.tableId > 0) ||
@@ -146,7 +146,7 @@ export function heatMapOf(rounds: readonly HeatRound[], tables: Tables, nowMs: n
   for (const { table, part, rows } of busiest) {
     const last = groups.at(-1);
     const upper = last?.table === table && last.part === part ? groups.pop()?.rows : undefined;
-    groups.push({ table, part, rows: joinRows(upper ?? [], rows) });
+    groups.push({ table, part, rows: mergeHeatMapRows(upper ?? [], rows) });
   }
   return { ...axis, groups };
 }

@@ -2,11 +2,11 @@
 
 import { LruCache } from '../../base/index.ts';
 import type { DetailRequest, MemberReport, ServerContext } from '../../sql/index.ts';
-import { HISTORY_MS } from '../reports/samples.ts';
+import { HISTORY_RETENTION_MS } from '../reports/samples.ts';
 
 const MAX_MEMBERS = 512;
 /** A request overlaps the previous one by this much, which covers the differences between the members' clocks. */
-const OVERLAP_MS = 30_000;
+const CLOCK_SKEW_MARGIN_MS = 30_000;
 
 type Cluster = Pick<ServerContext, 'members' | 'gateways' | 'address'>;
 
@@ -29,7 +29,7 @@ export async function gatewayDetails<Details>(
   );
 }
 
-export interface MemberEntries<Entry> {
+export interface MemberHistory<Entry> {
   readonly type: MemberReport['type'];
   readonly instance: string;
   /** Oldest first. */
@@ -41,12 +41,12 @@ export interface MemberEntries<Entry> {
  * restarted are kept.
  */
 export class MemberHistories<Entry extends { readonly atMs: number }> {
-  readonly #members = new LruCache<string, MemberEntries<Entry>>(MAX_MEMBERS);
+  readonly #members = new LruCache<string, MemberHistory<Entry>>(MAX_MEMBERS);
   /** The members that responded to the previous request, and its time. */
-  #upToDate = new Set<string>();
+  #upToDateMembers = new Set<string>();
   #updatedMs = 0;
 
-  get members(): readonly MemberEntries<Entry>[] {
+  get members(): readonly MemberHistory<Entry>[] {
     return [...this.#members.entries.values()].sort((a, b) => a.instance.localeCompare(b.instance));
   }
 
@@ -56,11 +56,11 @@ export class MemberHistories<Entry extends { readonly atMs: number }> {
     collect: (sinceMs: number) => Promise<readonly MemberReport[]>,
     entriesOf: (details: unknown) => readonly Entry[],
   ): Promise<readonly MemberReport[]> {
-    const keyOf = ({ type, instance }: Omit<MemberEntries<Entry>, 'entries'>): string => `${type} ${instance}`;
+    const keyOf = ({ type, instance }: Omit<MemberHistory<Entry>, 'entries'>): string => `${type} ${instance}`;
     const hasDetails = ({ details }: MemberReport): boolean => details !== undefined;
-    const sinceMs = Math.max(0, this.#updatedMs - OVERLAP_MS);
+    const sinceMs = Math.max(0, this.#updatedMs - CLOCK_SKEW_MARGIN_MS);
     let reports = await collect(sinceMs);
-    const hasMissedSome = reports.filter(hasDetails).some((report) => !this.#upToDate.has(keyOf(report)));
+    const hasMissedSome = reports.filter(hasDetails).some((report) => !this.#upToDateMembers.has(keyOf(report)));
     if (sinceMs > 0 && hasMissedSome) reports = await collect(0);
     for (const { type, instance, details } of reports.filter(hasDetails)) {
       const known = this.#members.get(keyOf({ type, instance }))?.entries ?? [];
@@ -68,11 +68,11 @@ export class MemberHistories<Entry extends { readonly atMs: number }> {
       this.#members.set(keyOf({ type, instance }), { type, instance, entries: [...known, ...added] });
     }
     for (const member of this.members) {
-      const entries = member.entries.filter(({ atMs }) => atMs > nowMs - HISTORY_MS);
+      const entries = member.entries.filter(({ atMs }) => atMs > nowMs - HISTORY_RETENTION_MS);
       if (entries.length === 0) this.#members.delete(keyOf(member));
       else this.#members.set(keyOf(member), { ...member, entries });
     }
-    this.#upToDate = new Set(reports.filter(hasDetails).map(keyOf));
+    this.#upToDateMembers = new Set(reports.filter(hasDetails).map(keyOf));
     this.#updatedMs = nowMs;
     return reports;
   }

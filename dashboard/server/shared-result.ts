@@ -5,7 +5,7 @@ import { type Env, within } from '../../base/index.ts';
 /** Longer than the time after which a request gives up on one unresponsive member. */
 const TIMEOUT_MS = 8000;
 
-export class SharedResult<T> {
+export class TtlCachedResult<T> {
   readonly #env: Pick<Env, 'clock' | 'timers'>;
   readonly #ttlMs: number;
   readonly #load: () => Promise<T>;

@@ -4,10 +4,10 @@ import { groupBy, physicalMsOf, type Ts } from '../../base/index.ts';
 import { clusterTransactions, lockText, type SqlLayer, type TransactionReport, tablesById } from '../../sql/index.ts';
 import type * as api from '../reports/api.ts';
 import {
+  type BinlogReadersReport,
   type JobsReport,
   MAX_DIGESTS,
   MAX_FAILURES,
-  type ReadersReport,
   type StatementsReport,
   systemRows,
 } from '../reports/gateway-topics.ts';
@@ -15,24 +15,24 @@ import { gatewayDetails } from './member-reports.ts';
 
 const MAX_ROWS = 100;
 
-const RUNNING = `SELECT ID AS id, INSTANCE AS gateway, CONCAT(USER, '@', HOST) AS account, DB AS \`database\`, TIME AS seconds,
+const RUNNING_STATEMENTS_SQL = `SELECT ID AS id, INSTANCE AS gateway, CONCAT(USER, '@', HOST) AS account, DB AS \`database\`, TIME AS seconds,
   STATE AS state, LEFT(INFO, 1024) AS statement FROM information_schema.CLUSTER_PROCESSLIST
   WHERE COMMAND NOT IN ('Sleep', 'Binlog Dump', 'Binlog Dump GTID') AND ID <> 0 ORDER BY TIME DESC, ID LIMIT ${MAX_ROWS}`;
 
-const SLOW = `SELECT UNIX_TIMESTAMP(Time) * 1000 AS atMs, INSTANCE AS gateway, CONCAT(User, '@', Host) AS account,
+const SLOW_QUERIES_SQL = `SELECT UNIX_TIMESTAMP(Time) * 1000 AS atMs, INSTANCE AS gateway, CONCAT(User, '@', Host) AS account,
   DB AS \`database\`, LEFT(Query, 8192) AS statement, Query_time * 1000 AS tookMs, Process_keys AS rowsExamined,
   Result_rows AS rowsSent FROM information_schema.CLUSTER_SLOW_QUERY ORDER BY Time DESC LIMIT ${MAX_ROWS}`;
 
-const TABLES = `SELECT TABLE_SCHEMA AS \`database\`, TABLE_NAME AS name, TABLE_ROWS AS \`rows\`, DATA_LENGTH + INDEX_LENGTH AS bytes
+const TABLE_SIZES_SQL = `SELECT TABLE_SCHEMA AS \`database\`, TABLE_NAME AS name, TABLE_ROWS AS \`rows\`, DATA_LENGTH + INDEX_LENGTH AS bytes
   FROM information_schema.TABLES
   WHERE TABLE_TYPE = 'BASE TABLE' AND TABLE_SCHEMA NOT IN ('mysql', 'sys', 'performance_schema') ORDER BY bytes DESC, 1, 2 LIMIT 20`;
 
-const DDL_JOBS = `SELECT JOB_ID AS id, CONCAT_WS('.', j.DB_NAME, NULLIF(j.TABLE_NAME, '')) AS name, JOB_TYPE AS type, STATE AS state,
+const DDL_JOBS_SQL = `SELECT JOB_ID AS id, CONCAT_WS('.', j.DB_NAME, NULLIF(j.TABLE_NAME, '')) AS name, JOB_TYPE AS type, STATE AS state,
   SCHEMA_STATE AS schemaState, ROW_COUNT AS rowsDone, TABLE_ID AS tableId, UNIX_TIMESTAMP(START_TIME) * 1000 AS startedMs,
   UNIX_TIMESTAMP(END_TIME) * 1000 AS finishedMs
   FROM information_schema.DDL_JOBS j ORDER BY END_TIME IS NULL DESC, JOB_ID DESC LIMIT 30`;
 
-const CHANNELS = `SELECT CHANNEL_NAME AS name, CONCAT(HOST, ':', PORT) AS source,
+const REPLICATION_CHANNELS_SQL = `SELECT CHANNEL_NAME AS name, CONCAT(HOST, ':', PORT) AS source,
   CAST(r.SERVICE_STATE AS CHAR) AS receiver, CAST(a.SERVICE_STATE AS CHAR) AS applier,
   IF(YEAR(APPLYING_TRANSACTION_IMMEDIATE_COMMIT_TIMESTAMP) > 0,
     TIMESTAMPDIFF(SECOND, APPLYING_TRANSACTION_IMMEDIATE_COMMIT_TIMESTAMP, NOW()),
@@ -43,11 +43,11 @@ const CHANNELS = `SELECT CHANNEL_NAME AS name, CONCAT(HOST, ':', PORT) AS source
   JOIN performance_schema.replication_applier_status_by_worker a USING (CHANNEL_NAME) ORDER BY CHANNEL_NAME`;
 
 export function largestTables(sql: SqlLayer): Promise<readonly api.TableSize[]> {
-  return systemRows(sql, TABLES);
+  return systemRows(sql, TABLE_SIZES_SQL);
 }
 
 /** Combines the items that have the same key. */
-function merged<T>(items: readonly T[], keyOf: (item: T) => string, merge: (a: T, b: T) => T): T[] {
+function mergeByKey<T>(items: readonly T[], keyOf: (item: T) => string, merge: (a: T, b: T) => T): T[] {
   return [...groupBy(items, keyOf).values()].map((group) => group.reduce(merge));
 }
 
@@ -69,12 +69,12 @@ function addDigests(a: api.Digest, b: api.Digest): api.Digest {
 
 export async function statements({ context }: SqlLayer): Promise<api.Statements> {
   const reports = (await gatewayDetails<StatementsReport>(context, 'statements')).map(([, report]) => report);
-  const digests = merged(
+  const digests = mergeByKey(
     reports.flatMap((report) => report.digests),
     ({ database, text }) => `${database}\0${text}`,
     addDigests,
   );
-  const failures = merged(
+  const failures = mergeByKey(
     reports.flatMap((report) => report.failures),
     ({ database, digest }) => `${database}\0${digest}`,
     (a, b) => ({ ...(a.atMs > b.atMs ? a : b), count: a.count + b.count }),
@@ -90,7 +90,7 @@ export async function slowQueries(sql: SqlLayer): Promise<api.SlowQueries> {
   return {
     isLogOn: globals.number('slow_query_log') === 1,
     thresholdMs: globals.number('long_query_time') * 1000,
-    queries: await systemRows(sql, SLOW),
+    queries: await systemRows(sql, SLOW_QUERIES_SQL),
   };
 }
 
@@ -106,9 +106,9 @@ function transactionOf(report: TransactionReport): api.OpenTransaction {
   };
 }
 
-export async function activity(sql: SqlLayer): Promise<api.Activity> {
+export async function loadActivityView(sql: SqlLayer): Promise<api.Activity> {
   const [running, reports] = await Promise.all([
-    systemRows<api.RunningStatement>(sql, RUNNING),
+    systemRows<api.RunningStatement>(sql, RUNNING_STATEMENTS_SQL),
     clusterTransactions(sql.context, false),
   ]);
   const byId = new Map(reports.map((report) => [report.id, transactionOf(report)]));
@@ -133,7 +133,7 @@ export async function activity(sql: SqlLayer): Promise<api.Activity> {
 
 export async function jobs(sql: SqlLayer): Promise<api.Jobs> {
   const [ddl, reports] = await Promise.all([
-    systemRows<Omit<api.DdlJob, 'rows'> & { readonly tableId: number }>(sql, DDL_JOBS),
+    systemRows<Omit<api.DdlJob, 'rows'> & { readonly tableId: number }>(sql, DDL_JOBS_SQL),
     gatewayDetails<JobsReport>(sql.context, 'jobs'),
   ]);
   const backups = reports.flatMap(([gateway, report]) => report.backups.map((job) => ({ ...job, gateway })));
@@ -147,8 +147,8 @@ export async function jobs(sql: SqlLayer): Promise<api.Jobs> {
 
 export async function replication(sql: SqlLayer): Promise<api.Replication> {
   const [channels, reports] = await Promise.all([
-    systemRows<api.Channel>(sql, CHANNELS),
-    gatewayDetails<ReadersReport>(sql.context, 'readers'),
+    systemRows<api.Channel>(sql, REPLICATION_CHANNELS_SQL),
+    gatewayDetails<BinlogReadersReport>(sql.context, 'readers'),
   ]);
   return {
     channels,

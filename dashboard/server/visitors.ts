@@ -13,19 +13,24 @@ import type { Context } from 'hono';
 import { HTTPException } from 'hono/http-exception';
 import { type Env, LruCache } from '../../base/index.ts';
 import { SqlError } from '../../engine/index.ts';
-import { type Admission, checkPlainPassword, isStillAdmitted, type SqlSessionFactory } from '../../sql/index.ts';
-import { LastKnown } from '../reports/last-known.ts';
+import {
+  type AdmittedCredentials,
+  checkPlainPassword,
+  isStillAdmitted,
+  type SqlSessionFactory,
+} from '../../sql/index.ts';
+import { LastKnownValue } from '../reports/last-known.ts';
 
 const ROOT = 'root';
 /** The Host headers of a local browser. Any other name that resolves to this machine may be a DNS rebinding attack. */
 const LOOPBACK_HOSTS = /^(localhost|127\.\d+\.\d+\.\d+|\[::1\])(:\d+)?$/;
 const MAX_CACHED_PASSWORDS = 64;
 /** How long a request that only looks waits for the current accounts. */
-const ACCOUNTS_WAIT_MS = 2000;
+const ACCOUNT_REFRESH_TIMEOUT_MS = 2000;
 export const CLIENT_ATTRIBUTES: ReadonlyMap<string, string> = new Map([['_client_name', 'Shoal dashboard']]);
 
 /** A user name and the client's address, which together select an account. */
-export type Client = Pick<Admission, 'user' | 'host'>;
+export type Client = Pick<AdmittedCredentials, 'user' | 'host'>;
 
 export interface Visitor extends Client {
   /** False for a local browser that is treated as root. */
@@ -42,7 +47,7 @@ export function addressOf(context: Context): string {
 }
 
 /** Returns whether the request has a loopback Host header and did not pass through a proxy. */
-function isDirect({ req }: Context): boolean {
+function isUnproxiedLoopback({ req }: Context): boolean {
   const isForwarded = ['x-forwarded-for', 'x-real-ip', 'forwarded'].some((name) => req.header(name) !== undefined);
   return !isForwarded && LOOPBACK_HOSTS.test(req.header('host') ?? '');
 }
@@ -61,18 +66,18 @@ function basicCredentials({ req }: Context): Credentials | undefined {
   return user === undefined || password === undefined ? undefined : { user, password };
 }
 
-export class Visitors {
+export class VisitorAuthenticator {
   /** The CSRF token. Only a visitor can read it. */
   readonly token: string;
   readonly #sessions: SqlSessionFactory;
-  readonly #accounts: LastKnown<void>;
+  readonly #accountRefresh: LastKnownValue<void>;
   /** The page sends its password with every request, and verifying one is deliberately slow. The key is a hash. */
-  readonly #admissions = new LruCache<string, Admission>(MAX_CACHED_PASSWORDS);
+  readonly #verifiedLogins = new LruCache<string, AdmittedCredentials>(MAX_CACHED_PASSWORDS);
 
   constructor(sessions: SqlSessionFactory, { timers, random }: Pick<Env, 'timers' | 'random'>) {
     this.token = Buffer.from(random.bytes(16)).toString('hex');
     this.#sessions = sessions;
-    this.#accounts = new LastKnown<void>(timers, ACCOUNTS_WAIT_MS, undefined);
+    this.#accountRefresh = new LastKnownValue<void>(timers, ACCOUNT_REFRESH_TIMEOUT_MS, undefined);
   }
 
   /** Throws HTTPException 401 or 403, and 503 for a POST while the accounts cannot be read. */
@@ -83,9 +88,9 @@ export class Visitors {
     }
     await this.#refreshAccounts(context);
     const host = addressOf(context);
-    if (isDirect(context) && this.#isRootOpen(host)) return { user: ROOT, host, isLoggedIn: false };
+    if (isUnproxiedLoopback(context) && this.#isRootOpen(host)) return { user: ROOT, host, isLoggedIn: false };
     const given = basicCredentials(context);
-    const isAdmitted = given !== undefined && (await this.#hasPassword(context, given));
+    const isAdmitted = given !== undefined && (await this.#verifyPassword(context, given));
     if (isAdmitted && this.#sessions.loaded.holdsGlobally(given.user, host, 'PROCESS')) {
       return { user: given.user, host, isLoggedIn: true };
     }
@@ -97,7 +102,7 @@ export class Visitors {
 
   async #refreshAccounts({ req }: Context): Promise<void> {
     const refresh = (): Promise<void> => this.#sessions.refreshAccounts();
-    if (req.method !== 'POST') return (await this.#accounts.refresh(refresh)).value;
+    if (req.method !== 'POST') return (await this.#accountRefresh.refresh(refresh)).value;
     await refresh().catch((error: unknown) => {
       throw error instanceof SqlError ? new HTTPException(503, { message: error.message }) : error;
     });
@@ -111,9 +116,9 @@ export class Visitors {
   }
 
   /** Verifies a password for a request that `admit` has passed, and reports a failure to the logs. Throws SqlError or HTTPException 403. */
-  async logIn(context: Context, { user, password }: Credentials): Promise<Admission> {
+  async logIn(context: Context, { user, password }: Credentials): Promise<AdmittedCredentials> {
     // Accounts without a password are only for local clients, and a local proxy may forward remote ones.
-    if (password === '' && !isDirect(context)) {
+    if (password === '' && !isUnproxiedLoopback(context)) {
       throw new HTTPException(403, {
         message: 'An account without a password can log in only from the server’s machine.',
       });
@@ -136,15 +141,15 @@ export class Visitors {
     return this.#sessions.loaded.holdsGlobally(ROOT, host, 'PROCESS');
   }
 
-  async #hasPassword(context: Context, given: Credentials): Promise<boolean> {
+  async #verifyPassword(context: Context, given: Credentials): Promise<boolean> {
     const key = createHash('sha256')
       .update(JSON.stringify([this.token, addressOf(context), given]))
       .digest('hex');
-    const known = this.#admissions.get(key);
+    const known = this.#verifiedLogins.get(key);
     if (known !== undefined && (await isStillAdmitted(this.#sessions.loaded, known))) return true;
-    this.#admissions.delete(key);
+    this.#verifiedLogins.delete(key);
     try {
-      this.#admissions.set(key, await this.logIn(context, given));
+      this.#verifiedLogins.set(key, await this.logIn(context, given));
       return true;
     } catch (error) {
       if (error instanceof SqlError) return false;

@@ -2,12 +2,12 @@
  * Ordering for the `_bin` collations and for `binary`, which compare code points or encoded bytes instead of weights.
  */
 
-import { plainAbbreviator } from './abbreviated-keys.ts';
+import { binaryAbbreviator } from './abbreviated-keys.ts';
 import { trimEndSpaces, type WeightedOrder } from './weighted-order.ts';
 
 const SURROGATES = /[\ud800-\udfff]/;
 
-function compareUnits(left: string, right: string): number {
+function compareCodeUnits(left: string, right: string): number {
   return left < right ? -1 : left > right ? 1 : 0;
 }
 
@@ -16,7 +16,7 @@ function compareUnits(left: string, right: string): number {
  * range.
  */
 export function compareCodePoints(left: string, right: string): number {
-  if (!SURROGATES.test(left) && !SURROGATES.test(right)) return compareUnits(left, right);
+  if (!SURROGATES.test(left) && !SURROGATES.test(right)) return compareCodeUnits(left, right);
   let at = 0;
   while (at < left.length && at < right.length) {
     const a = left.codePointAt(at) ?? 0;
@@ -42,7 +42,7 @@ function utf8Key(text: string): string {
 
 /** The binary order of Unicode character sets. Sort keys are UTF-8, which preserves code point order. */
 export function codePointOrder(padSpace: boolean): WeightedOrder {
-  const head = plainAbbreviator(128, padSpace);
+  const head = binaryAbbreviator(128, padSpace);
   const primaryWeights = (codePoint: number): readonly number[] => [codePoint];
   if (!padSpace) return { compare: compareCodePoints, sortKey: utf8Key, head, primaryWeights };
   return {
@@ -55,9 +55,9 @@ export function codePointOrder(padSpace: boolean): WeightedOrder {
 
 /** The order of `binary`, whose values are already binary strings. */
 export const byteOrder: WeightedOrder = {
-  compare: compareUnits,
+  compare: compareCodeUnits,
   sortKey: (text) => text,
-  head: plainAbbreviator(256, false),
+  head: binaryAbbreviator(256, false),
 };
 
 /** The order of the encoded bytes, for non-Unicode character sets. */
@@ -68,7 +68,7 @@ export function encodedOrder(encode: (text: string) => Uint8Array, padSpace: boo
   };
   return {
     compare: (left, right) =>
-      padSpace ? comparePadded(key(left), key(right), compareUnits) : compareUnits(key(left), key(right)),
+      padSpace ? comparePadded(key(left), key(right), compareCodeUnits) : compareCodeUnits(key(left), key(right)),
     sortKey: key,
   };
 }

@@ -11,7 +11,7 @@ export class CharacterClasses {
   readonly known = new Uint16Array(CODE_UNITS);
   readonly #compare: Compare;
   /** One code unit of each class so far, in the order of the collation. */
-  readonly #members: number[] = [];
+  readonly #classRepresentatives: number[] = [];
 
   constructor(compare: Compare) {
     this.#compare = compare;
@@ -21,7 +21,7 @@ export class CharacterClasses {
   of(code: number): number {
     const known = this.known[code] as number;
     if (known !== 0 || isSurrogate(code)) return known;
-    const members = this.#members;
+    const members = this.#classRepresentatives;
     const order = (at: number): number =>
       this.#compare(String.fromCharCode(members[at] as number), String.fromCharCode(code));
     const at = partitionPoint(0, members.length, (i) => order(i) < 0);

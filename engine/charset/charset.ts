@@ -157,7 +157,7 @@ function codecOf(name: string): Codec {
 }
 
 /** Returns whether the character set has codes without a Unicode mapping; see `unmapped-codes.ts`. */
-function hasOwnCodes(name: string): boolean {
+function hasUnmappedCodes(name: string): boolean {
   const characters = singleByteCharacters[name];
   if (characters !== undefined) return name !== 'ascii' && characterCodes(characters).includes(NO_CHARACTER);
   return name in iconvNames && name !== 'gb18030';
@@ -175,7 +175,7 @@ function makeCharset([name, defaultCollation, description, maxBytes]: (typeof ch
     defaultCollation,
     description,
     maxBytes,
-    hasOwnCodes: hasOwnCodes(name),
+    hasOwnCodes: hasUnmappedCodes(name),
     encode: (text) => get().encode(text),
     decode: (bytes) => get().decode(bytes),
     decodeExactly: (bytes) => (get().decodeExactly ?? get().decode)(bytes),
@@ -202,13 +202,13 @@ export function findCharset(name: string): Charset | undefined {
 }
 
 /** Returns the byte length of the shortest character. */
-export function unitBytes({ name }: Charset): number {
+export function codeUnitBytes({ name }: Charset): number {
   return name === 'utf32' ? 4 : name === 'ucs2' || name === 'utf16' || name === 'utf16le' ? 2 : 1;
 }
 
 /** Pads with leading zero bytes to a whole number of code units, as MySQL does for ucs2, utf16 and utf32. */
-export function inWholeUnits(bytes: Uint8Array, charset: Charset): Uint8Array {
-  const unit = unitBytes(charset);
+export function padToCodeUnits(bytes: Uint8Array, charset: Charset): Uint8Array {
+  const unit = codeUnitBytes(charset);
   const missing = (unit - (bytes.length % unit)) % unit;
   return missing === 0 ? bytes : Buffer.concat([new Uint8Array(missing), bytes]);
 }

@@ -22,25 +22,25 @@ import { findTailoring, tailoredOrder } from './tailored-order.ts';
 import { implicitWeights, type Weights, WeightTable } from './weight-table.ts';
 import { type WeightedOrder, type WeightedOrderOptions, weightedOrder } from './weighted-order.ts';
 
-const REPLACEMENT: Weights = [0xfffd];
-const SECONDARY: Weights = [0x20];
-const TERTIARY: Weights = [0x02];
+const REPLACEMENT_CHARACTER_WEIGHTS: Weights = [0xfffd];
+const DEFAULT_SECONDARY_WEIGHTS: Weights = [0x20];
+const DEFAULT_TERTIARY_WEIGHTS: Weights = [0x02];
 
 const generalCi = new WeightTable(generalCiWeights, {
-  computed: (codePoint) => (codePoint > 0xffff ? REPLACEMENT : [codePoint]),
+  computed: (codePoint) => (codePoint > 0xffff ? REPLACEMENT_CHARACTER_WEIGHTS : [codePoint]),
   decomposeHangul: false,
 });
 const unicodeCi = new WeightTable(unicodeCiWeights, {
-  computed: (codePoint) => (codePoint > 0xffff ? REPLACEMENT : implicitWeights(codePoint)),
+  computed: (codePoint) => (codePoint > 0xffff ? REPLACEMENT_CHARACTER_WEIGHTS : implicitWeights(codePoint)),
   decomposeHangul: false,
 });
 const uca0900 = [
   new WeightTable(uca0900Primary, { computed: implicitWeights, decomposeHangul: true }),
-  new WeightTable(uca0900Secondary, { computed: () => SECONDARY, decomposeHangul: true }),
-  new WeightTable(uca0900Tertiary, { computed: () => TERTIARY, decomposeHangul: true }),
+  new WeightTable(uca0900Secondary, { computed: () => DEFAULT_SECONDARY_WEIGHTS, decomposeHangul: true }),
+  new WeightTable(uca0900Tertiary, { computed: () => DEFAULT_TERTIARY_WEIGHTS, decomposeHangul: true }),
 ].map((table) => (codePoint: number) => table.of(codePoint));
 
-function once<Key, Value>(make: (key: Key) => Value): (key: Key) => Value {
+function memoize<Key, Value>(make: (key: Key) => Value): (key: Key) => Value {
   const made = new Map<Key, Value>();
   return (key) => {
     let value = made.get(key);
@@ -66,11 +66,11 @@ const unicode520Root: WeightedOrderOptions = {
   levels: [(codePoint) => (codePoint > 0xffff ? implicitWeights(codePoint) : unicodeCi.of(codePoint))],
 };
 
-const uca0900Order = once((levels: number) => weightedOrder(uca0900Root(levels)));
-const generalOrder = once((_: 'general') =>
+const uca0900Order = memoize((levels: number) => weightedOrder(uca0900Root(levels)));
+const generalOrder = memoize((_: 'general') =>
   weightedOrder({ levels: [(codePoint) => generalCi.of(codePoint)], padSpace: true, weightBytes: 2 }),
 );
-const unicodeOrder = once((_: 'unicode') => weightedOrder(unicodeRoot));
+const unicodeOrder = memoize((_: 'unicode') => weightedOrder(unicodeRoot));
 
 function singleByteOrder(
   charset: Charset,
@@ -92,7 +92,7 @@ function singleByteOrder(
 }
 
 /** The weights in which latin1_german2_ci (phone book order) differs from latin1_german1_ci. */
-const PHONE_BOOK = {
+const LATIN1_GERMAN2_WEIGHTS = {
   äÄ: [0x41, 0x45],
   öÖ: [0x4f, 0x45],
   üÜ: [0x55, 0x45],
@@ -106,11 +106,11 @@ const PHONE_BOOK = {
 const unicodeCharsets = new Set(['utf8mb4', 'utf8mb3', 'ucs2', 'utf16', 'utf16le', 'utf32']);
 
 /** Returns the number of comparison levels of a collation in the 0900 family. */
-function levelsOf(name: string): number {
+function comparisonLevelCount(name: string): number {
   return name.endsWith('_as_cs') ? 3 : name.endsWith('_as_ci') ? 2 : 1;
 }
 
-function hasOwnOrder(name: string, charset: string): boolean {
+function hasTailoredOrder(name: string, charset: string): boolean {
   return name === 'latin1_german2_ci' || (unicodeCharsets.has(charset) && findTailoring(name) !== undefined);
 }
 
@@ -118,9 +118,14 @@ function hasOwnOrder(name: string, charset: string): boolean {
 function languageOrder(name: string, charset: Charset): WeightedOrder {
   const tailoring = unicodeCharsets.has(charset.name) ? findTailoring(name) : undefined;
   if (tailoring === undefined) {
-    return singleByteOrder(charset, defined(singleByteWeights['latin1_german1_ci'], name), true, PHONE_BOOK);
+    return singleByteOrder(
+      charset,
+      defined(singleByteWeights['latin1_german1_ci'], name),
+      true,
+      LATIN1_GERMAN2_WEIGHTS,
+    );
   }
-  if (name.includes('_0900_')) return tailoredOrder(tailoring, uca0900Root(levelsOf(name)));
+  if (name.includes('_0900_')) return tailoredOrder(tailoring, uca0900Root(comparisonLevelCount(name)));
   return tailoredOrder(tailoring, name.endsWith('_unicode_520_ci') ? unicode520Root : unicodeRoot);
 }
 
@@ -128,7 +133,7 @@ function orderOf(name: string, charset: Charset, padSpace: boolean): WeightedOrd
   if (charset.name === 'binary') return byteOrder;
   if (unicodeCharsets.has(charset.name)) {
     if (name.endsWith('_bin')) return codePointOrder(padSpace);
-    if (name.includes('_0900_')) return uca0900Order(levelsOf(name));
+    if (name.includes('_0900_')) return uca0900Order(comparisonLevelCount(name));
     return name.includes('_general_') ? generalOrder('general') : unicodeOrder('unicode');
   }
   const weights = singleByteWeights[name];
@@ -139,14 +144,14 @@ function orderOf(name: string, charset: Charset, padSpace: boolean): WeightedOrd
 function makeCollation(row: (typeof collationRows)[number]): Collation {
   const [name, charsetName, , , , padSpace] = row;
   const charset = (): Charset => defined(findCharset(charsetName), `collation ${name} has a character set`);
-  const root = describe(row, () => orderOf(name, charset(), padSpace));
-  if (!hasOwnOrder(name, charsetName)) return root;
-  const own = describe(row, () => languageOrder(name, charset()));
+  const root = lazyCollation(row, () => orderOf(name, charset(), padSpace));
+  if (!hasTailoredOrder(name, charsetName)) return root;
+  const own = lazyCollation(row, () => languageOrder(name, charset()));
   return Object.assign(own, { stored: root });
 }
 
 /** Creates a collation whose order is built on first use. */
-function describe(
+function lazyCollation(
   [name, charsetName, id, isDefault, sortLength, padSpace]: (typeof collationRows)[number],
   make: () => WeightedOrder,
 ): Collation {
@@ -189,20 +194,20 @@ const collations: readonly Collation[] = collationRows.map(makeCollation);
 const byName = new Map(collations.map((collation) => [collation.name, collation]));
 const byId = new Map(collations.map((collation) => [collation.id, collation]));
 
-function required(name: string): Collation {
+function requireCollation(name: string): Collation {
   const collation = byName.get(name);
   if (collation === undefined) throw new Error(`collation ${name} is missing from the tables`);
   return collation;
 }
 
 /** Returns the variant of the collation that columns use if they were created before tailorings were supported. */
-export function storedCollation(collation: Collation): Collation {
+export function legacyCollationVariant(collation: Collation): Collation {
   return collation.stored ?? collation;
 }
 
 /** utf8mb4_0900_ai_ci, the default of MySQL 8.0. */
-export const defaultCollation = required('utf8mb4_0900_ai_ci');
-export const binaryCollation = required('binary');
+export const defaultCollation = requireCollation('utf8mb4_0900_ai_ci');
+export const binaryCollation = requireCollation('binary');
 
 /** Returns all collations, ordered by id. */
 export function allCollations(): readonly Collation[] {

@@ -11,16 +11,16 @@ import type { Charset } from './collation.ts';
 
 export type Codec = Pick<Charset, 'encode' | 'decode' | 'canEncode'> & Partial<Pick<Charset, 'decodeExactly'>>;
 
-const PLANE = 0xf0000;
+const PRIVATE_USE_PLANE_START = 0xf0000;
 const THREE_BYTES_PLANE = 0x100000;
-const THREE_BYTES = 0x8f;
+const THREE_BYTE_LEAD = 0x8f;
 const PRIVATE_USE_CODES = /([\u{f0000}-\u{10ffff}])/u;
 const QUESTION_MARK = Buffer.from('?');
 
 type Ranges = readonly (readonly [number, number])[];
 
 /** The valid lead and trail bytes of two-byte characters. */
-const PAIRS: Readonly<Record<string, readonly [heads: Ranges, tails: Ranges]>> = {
+const DOUBLE_BYTE_RANGES: Readonly<Record<string, readonly [heads: Ranges, tails: Ranges]>> = {
   big5: [[[0xa1, 0xf9]], [[0x40, 0x7e], [0xa1, 0xfe]]], // biome-ignore format: one line a character set
   cp932: [[[0x81, 0x9f], [0xe0, 0xfc]], [[0x40, 0x7e], [0x80, 0xfc]]], // biome-ignore format: one line a character set
   eucjpms: [[[0xa1, 0xfe]], [[0xa1, 0xfe]]],
@@ -37,12 +37,12 @@ const PAIRS: Readonly<Record<string, readonly [heads: Ranges, tails: Ranges]>> =
  */
 const UNKNOWN_LEAD_BYTES: Readonly<Record<string, readonly number[]>> = { ujis: [0xad, 0xf9, 0xfa, 0xfb, 0xfc] };
 
-function isIn(ranges: Ranges, byte: number | undefined): boolean {
+function isInRanges(ranges: Ranges, byte: number | undefined): boolean {
   return byte !== undefined && ranges.some(([first, last]) => byte >= first && byte <= last);
 }
 
 export function privateUseCharacter(code: number): string {
-  return String.fromCodePoint(PLANE + code);
+  return String.fromCodePoint(PRIVATE_USE_PLANE_START + code);
 }
 
 /** Replaces the kept codes in a string of `charset`, as conversion to another character set does. */
@@ -56,7 +56,7 @@ export function replaceUnmappedCodes(text: string, charset: Charset): string {
 
 /** Extends the codec `known` to all well-formed codes of the character set. */
 export function withUnmappedCodes(name: string, known: Codec): Codec {
-  const pairs = PAIRS[name];
+  const pairs = DOUBLE_BYTE_RANGES[name];
   if (pairs === undefined) return known;
   const [heads, tails] = pairs;
   const unknownHeads = UNKNOWN_LEAD_BYTES[name] ?? [];
@@ -65,9 +65,10 @@ export function withUnmappedCodes(name: string, known: Codec): Codec {
   /** Returns undefined if the bytes are not a well-formed code. */
   const ownCodeAt = (bytes: Uint8Array, at: number): { readonly text: string; readonly width: number } | undefined => {
     const [head, second, third] = [bytes[at] as number, bytes[at + 1], bytes[at + 2]];
-    if (isIn(heads, head) && isIn(tails, second))
+    if (isInRanges(heads, head) && isInRanges(tails, second))
       return { text: privateUseCharacter(head * 256 + (second as number)), width: 2 };
-    if (!hasThree || head !== THREE_BYTES || !isIn(tails, second) || !isIn(tails, third)) return undefined;
+    if (!hasThree || head !== THREE_BYTE_LEAD || !isInRanges(tails, second) || !isInRanges(tails, third))
+      return undefined;
     return { text: String.fromCodePoint(THREE_BYTES_PLANE + (second as number) * 256 + (third as number)), width: 3 };
   };
 
@@ -110,7 +111,7 @@ export function withUnmappedCodes(name: string, known: Codec): Codec {
   const bytesOf = (character: string): Uint8Array => {
     const code = character.codePointAt(0) as number;
     const bytes = [(code >> 8) & 0xff, code & 0xff];
-    if (code >= THREE_BYTES_PLANE) bytes.unshift(THREE_BYTES);
+    if (code >= THREE_BYTES_PLANE) bytes.unshift(THREE_BYTE_LEAD);
     return ownCodeAt(Uint8Array.from(bytes), 0)?.text === character ? Uint8Array.from(bytes) : QUESTION_MARK;
   };
 

@@ -7,7 +7,7 @@ export function validPrefixBytes(charset: Charset, bytes: Uint8Array): number {
   let at = 0;
   let step = Math.max(bytes.length, charset.maxBytes);
   while (at < bytes.length) {
-    const end = lastBoundary(charset, bytes, at, Math.min(at + step, bytes.length));
+    const end = lastCharacterBoundary(charset, bytes, at, Math.min(at + step, bytes.length));
     if (end > at) at = end;
     else if (step === charset.maxBytes) break;
     else step = Math.max(step >>> 1, charset.maxBytes);
@@ -16,7 +16,7 @@ export function validPrefixBytes(charset: Charset, bytes: Uint8Array): number {
 }
 
 /** Returns the last character boundary close to `limit`, or `from` if the bytes in between are invalid. */
-function lastBoundary(charset: Charset, bytes: Uint8Array, from: number, limit: number): number {
+function lastCharacterBoundary(charset: Charset, bytes: Uint8Array, from: number, limit: number): number {
   const first = Math.max(from + 1, limit - charset.maxBytes + 1);
   for (let end = limit; end >= first; end--) {
     if (charset.decode(bytes.subarray(from, end)) !== undefined) return end;
@@ -25,16 +25,16 @@ function lastBoundary(charset: Charset, bytes: Uint8Array, from: number, limit: 
 }
 
 /** How many bytes of a bad string MySQL shows: \xF0\x9F\x90\x9F… */
-const SHOWN_BYTES = 6;
+const MAX_BYTES_IN_ERROR = 6;
 
 /** Formats invalid bytes as MySQL's messages do. */
-export function shownBytes(bytes: Uint8Array): string {
+export function formatBytesForError(bytes: Uint8Array): string {
   let shown = '';
-  for (const byte of bytes.subarray(0, SHOWN_BYTES)) {
+  for (const byte of bytes.subarray(0, MAX_BYTES_IN_ERROR)) {
     shown +=
       byte >= 0x20 && byte < 0x7f
         ? String.fromCharCode(byte)
         : `\\x${byte.toString(16).toUpperCase().padStart(2, '0')}`;
   }
-  return bytes.length > SHOWN_BYTES ? `${shown}...` : shown;
+  return bytes.length > MAX_BYTES_IN_ERROR ? `${shown}...` : shown;
 }

@@ -12,14 +12,14 @@ import { ByteReader, partitionPoint } from '../../base/index.ts';
 /** The weights of one code point. Ignorable characters have none. */
 export type Weights = readonly number[];
 
-interface Run {
+interface CodePointRun {
   readonly start: number;
   readonly end: number;
   readonly weights: Weights;
   readonly step: number;
 }
 
-function* decodeRuns(base64: string): Generator<Run, undefined> {
+function* decodeRuns(base64: string): Generator<CodePointRun, undefined> {
   const reader = new ByteReader(Buffer.from(base64, 'base64'));
   const next = (): number => reader.uvarintNumber();
   const nextSigned = (): number => Number(reader.varint());
@@ -53,19 +53,19 @@ export interface WeightTableOptions {
 export class WeightTable {
   readonly #options: WeightTableOptions;
   /** The runs are decoded lazily, because decoding all of them takes about 10 ms. */
-  readonly #runs: Run[] = [];
-  readonly #undecoded: Iterator<Run, undefined>;
+  readonly #runs: CodePointRun[] = [];
+  readonly #undecodedRuns: Iterator<CodePointRun, undefined>;
   /** A cache for the Basic Multilingual Plane, in pages of 256 code points that are allocated on first use. */
-  readonly #pages: ((Weights | undefined)[] | undefined)[] = new Array(0x100).fill(undefined);
+  readonly #weightCachePages: ((Weights | undefined)[] | undefined)[] = new Array(0x100).fill(undefined);
 
   constructor(base64: string, options: WeightTableOptions) {
-    this.#undecoded = decodeRuns(base64);
+    this.#undecodedRuns = decodeRuns(base64);
     this.#options = options;
   }
 
   of(codePoint: number): Weights {
     if (codePoint > 0xffff) return this.#find(codePoint);
-    const page = (this.#pages[codePoint >> 8] ??= new Array(0x100).fill(undefined));
+    const page = (this.#weightCachePages[codePoint >> 8] ??= new Array(0x100).fill(undefined));
     return (page[codePoint & 0xff] ??= this.#find(codePoint));
   }
 
@@ -75,20 +75,20 @@ export class WeightTable {
     const run = runs[partitionPoint(0, runs.length, (at) => runs[at]!.end <= codePoint)];
     if (run !== undefined && run.start <= codePoint) return weightsInRun(run, codePoint);
     if (this.#options.decomposeHangul && codePoint >= HANGUL_START && codePoint < HANGUL_END) {
-      return this.#hangul(codePoint);
+      return this.#hangulWeights(codePoint);
     }
     return this.#options.computed(codePoint);
   }
 
   #decodeUpTo(codePoint: number): void {
     while ((this.#runs.at(-1)?.end ?? 0) <= codePoint) {
-      const run = this.#undecoded.next().value;
+      const run = this.#undecodedRuns.next().value;
       if (run === undefined) return;
       this.#runs.push(run);
     }
   }
 
-  #hangul(codePoint: number): Weights {
+  #hangulWeights(codePoint: number): Weights {
     const index = codePoint - HANGUL_START;
     const trailing = index % 28;
     return [
@@ -99,7 +99,7 @@ export class WeightTable {
   }
 }
 
-function weightsInRun(run: Run, codePoint: number): Weights {
+function weightsInRun(run: CodePointRun, codePoint: number): Weights {
   const offset = (codePoint - run.start) * run.step;
   if (offset === 0) return run.weights;
   const last = run.weights.length - 1;

@@ -48,9 +48,9 @@ export function trimEndSpaces(text: string): string {
 class WeightCursor {
   readonly #text: string;
   readonly #weightsOf: (codePoint: number) => Weights;
-  #at = 0;
-  #pending: Weights = [];
-  #pendingAt = 0;
+  #textOffset = 0;
+  #pendingWeights: Weights = [];
+  #pendingWeightIndex = 0;
 
   constructor(text: string, weightsOf: (codePoint: number) => Weights) {
     this.#text = text;
@@ -59,14 +59,14 @@ class WeightCursor {
 
   /** Returns the next weight, or -1 at the end. */
   next(): number {
-    while (this.#pendingAt >= this.#pending.length) {
-      if (this.#at >= this.#text.length) return -1;
-      const codePoint = this.#text.codePointAt(this.#at) ?? 0;
-      this.#at += codePoint > 0xffff ? 2 : 1;
-      this.#pending = this.#weightsOf(codePoint);
-      this.#pendingAt = 0;
+    while (this.#pendingWeightIndex >= this.#pendingWeights.length) {
+      if (this.#textOffset >= this.#text.length) return -1;
+      const codePoint = this.#text.codePointAt(this.#textOffset) ?? 0;
+      this.#textOffset += codePoint > 0xffff ? 2 : 1;
+      this.#pendingWeights = this.#weightsOf(codePoint);
+      this.#pendingWeightIndex = 0;
     }
-    return this.#pending[this.#pendingAt++] ?? -1;
+    return this.#pendingWeights[this.#pendingWeightIndex++] ?? -1;
   }
 }
 
@@ -98,10 +98,10 @@ function isHighSurrogate(code: number): boolean {
 /** The size of the scratch buffer for building keys. It can be shared because key building is synchronous. */
 const SCRATCH_BYTES = 4096;
 /** The space that is kept free for one more weight and the separators of all levels. */
-const SCRATCH_MARGIN = 8;
+const SCRATCH_HEADROOM_BYTES = 8;
 const scratch = Buffer.alloc(SCRATCH_BYTES);
 /** From this length on, writing bytes and converting them once is faster than string concatenation. */
-const LONG_TEXT = 8;
+const MIN_LENGTH_FOR_SCRATCH_BUFFER = 8;
 /** In a group key, this prefix marks a weight that no ASCII character has. The weight follows as one code unit. */
 const OTHER_WEIGHT = '\x80';
 
@@ -177,7 +177,7 @@ export function weightedOrder(options: WeightedOrderOptions): WeightedOrder {
         const codePoint = text.codePointAt(i) as number;
         if (codePoint > 0xffff) i++;
         for (const weight of weightsOf(codePoint)) {
-          if (at > SCRATCH_BYTES - SCRATCH_MARGIN) {
+          if (at > SCRATCH_BYTES - SCRATCH_HEADROOM_BYTES) {
             key += scratch.toString('latin1', 0, at);
             at = 0;
           }
@@ -194,7 +194,8 @@ export function weightedOrder(options: WeightedOrderOptions): WeightedOrder {
     if (!isSingleLevel || trimmed.length > SCRATCH_BYTES) return anySortKey(trimmed);
     const table = ascii ?? fillAscii();
     const { length } = trimmed;
-    if (length >= LONG_TEXT && length * weightBytes <= SCRATCH_BYTES) return longSortKey(trimmed, table);
+    if (length >= MIN_LENGTH_FOR_SCRATCH_BUFFER && length * weightBytes <= SCRATCH_BYTES)
+      return longSortKey(trimmed, table);
     return shortSortKey(trimmed);
   };
 

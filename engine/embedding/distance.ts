@@ -3,7 +3,7 @@
 import { sqlErrors } from '../errors/sql-errors.ts';
 import { KERNEL_BYTES } from './kernel-bytes.ts';
 import { dimensionOf } from './vector-value.ts';
-import { lazyWorkspace } from './workspace.ts';
+import { lazyWasmWorkspace } from './workspace.ts';
 
 /** 'dot' is the inner product. */
 export type Metric = 'cosine' | 'l2' | 'l1' | 'dot';
@@ -12,8 +12,8 @@ export type Metric = 'cosine' | 'l2' | 'l1' | 'dot';
 export const INDEX_FUNCTIONS = { cosine: 'vec_cosine_distance', l2: 'vec_l2_distance' } as const;
 export type IndexMetric = keyof typeof INDEX_FUNCTIONS;
 
-const STEP_BYTES = 8;
-const workspaceOf = lazyWorkspace<Record<Metric, (size: number) => number>>(KERNEL_BYTES);
+const KERNEL_STRIDE_BYTES = 8;
+const wasmWorkspaceFor = lazyWasmWorkspace<Record<Metric, (size: number) => number>>(KERNEL_BYTES);
 
 /** Throws error 1105. */
 export function requireSameDimension(left: Uint8Array, right: Uint8Array): void {
@@ -23,8 +23,8 @@ export function requireSameDimension(left: Uint8Array, right: Uint8Array): void 
 /** Returns null for the cosine distance of a zero vector. Throws error 1105 if the dimensions differ. */
 export function vectorDistance(metric: Metric, left: Uint8Array, right: Uint8Array): number | null {
   requireSameDimension(left, right);
-  const size = Math.max(1, Math.ceil(left.length / STEP_BYTES)) * STEP_BYTES;
-  const { kernels, bytes } = workspaceOf(2 * size);
+  const size = Math.max(1, Math.ceil(left.length / KERNEL_STRIDE_BYTES)) * KERNEL_STRIDE_BYTES;
+  const { kernels, bytes } = wasmWorkspaceFor(2 * size);
   if (size > left.length) bytes.fill(0, left.length, 2 * size);
   bytes.set(left);
   bytes.set(right, size);

@@ -29,10 +29,10 @@ function viewOf({ buffer, byteOffset, byteLength }: Uint8Array): DataView {
 
 /** Returns a value that shares the memory of `elements`. Throws error 1105 if they are not a valid vector. */
 export function packVector({ buffer, byteOffset, byteLength }: Float32Array): Uint8Array {
-  return validated(new Uint8Array(buffer, byteOffset, byteLength));
+  return validateVector(new Uint8Array(buffer, byteOffset, byteLength));
 }
 
-function validated(packed: Uint8Array): Uint8Array {
+function validateVector(packed: Uint8Array): Uint8Array {
   if (packed.length % FLOAT_BYTES !== 0) throw sqlErrors.invalidPackedVector(packed.length);
   if (dimensionOf(packed) > MAX_DIMENSION) throw sqlErrors.tooManyDimensions(MAX_DIMENSION);
   const view = viewOf(packed);
@@ -43,11 +43,11 @@ function validated(packed: Uint8Array): Uint8Array {
   return packed;
 }
 
-const FLAT_LIST = /^\s*\[[\s\d,.eE+-]*\]\s*$/;
+const NUMBER_ARRAY_PATTERN = /^\s*\[[\s\d,.eE+-]*\]\s*$/;
 
 /** Parses a JSON array of numbers. Throws error 1105. */
 export function parseVector(text: string): Uint8Array {
-  if (!FLAT_LIST.test(text)) {
+  if (!NUMBER_ARRAY_PATTERN.test(text)) {
     if (/\bnan\b/i.test(text)) throw sqlErrors.nanInVector();
     throw /\binf(inity)?\b/i.test(text) ? sqlErrors.infinityInVector() : sqlErrors.invalidVectorText(text);
   }
@@ -69,9 +69,9 @@ const SPACE = 0x20;
  * would end with an element above 10^17 or below 10^-18.
  */
 export function vectorOfBytes(bytes: Uint8Array): Uint8Array {
-  if (bytes[0] !== OPENING_BRACKET && bytes[0] !== SPACE) return validated(bytes);
+  if (bytes[0] !== OPENING_BRACKET && bytes[0] !== SPACE) return validateVector(bytes);
   const text = Buffer.from(bytes).toString('latin1');
-  return /^ *\[[ -~\t\r\n]*\][ \r\n]*$/.test(text) ? parseVector(text) : validated(bytes);
+  return /^ *\[[ -~\t\r\n]*\][ \r\n]*$/.test(text) ? parseVector(text) : validateVector(bytes);
 }
 
 /** Formats a vector with the fewest digits that preserve each element. */
@@ -83,15 +83,15 @@ export function vectorText(packed: Uint8Array): string {
 }
 
 /** The powers of ten that are exact doubles. */
-const POWERS = Array.from({ length: 23 }, (_, exponent) => Number(`1e${exponent}`));
-const MIN_DIGITS = 6;
-const MAX_DIGITS = 9;
+const POWERS_OF_TEN = Array.from({ length: 23 }, (_, exponent) => Number(`1e${exponent}`));
+const MIN_SIGNIFICANT_DIGITS = 6;
+const MAX_SIGNIFICANT_DIGITS = 9;
 
 function elementText(element: number): string {
   if (element === 0) return Object.is(element, -0) ? '-0' : '0';
   const integerDigits = Math.floor(Math.log10(Math.abs(element))) + 1;
-  for (let digits = MIN_DIGITS; digits <= MAX_DIGITS; digits++) {
-    const power = POWERS[digits - integerDigits];
+  for (let digits = MIN_SIGNIFICANT_DIGITS; digits <= MAX_SIGNIFICANT_DIGITS; digits++) {
+    const power = POWERS_OF_TEN[digits - integerDigits];
     const rounded = power === undefined ? Number(element.toPrecision(digits)) : Math.round(element * power) / power;
     if (Math.fround(rounded) === element) return String(rounded);
   }

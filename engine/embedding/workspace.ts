@@ -8,9 +8,9 @@ declare const WebAssembly: {
   readonly Instance: new (module: object, imports: object) => { readonly exports: unknown };
 };
 
-const PAGE_BYTES = 65_536;
+const WASM_PAGE_BYTES = 65_536;
 
-export interface Workspace<Kernels> {
+export interface WasmWorkspace<Kernels> {
   readonly kernels: Kernels;
   readonly bytes: Uint8Array;
   readonly floats: Float32Array;
@@ -21,14 +21,14 @@ export interface Workspace<Kernels> {
  * Returns a function that provides a workspace of at least the given size. Its contents are valid until the next call.
  * A memory that is too small is replaced instead of grown, because a detached buffer slows down all typed arrays.
  */
-export function lazyWorkspace<Kernels>(base64: string): (bytes: number) => Workspace<Kernels> {
+export function lazyWasmWorkspace<Kernels>(base64: string): (bytes: number) => WasmWorkspace<Kernels> {
   let compiled: object | undefined;
-  let workspace: Workspace<Kernels> | undefined;
+  let workspace: WasmWorkspace<Kernels> | undefined;
   return (bytes) => {
     if (workspace !== undefined && workspace.bytes.length >= bytes) return workspace;
     if (typeof WebAssembly === 'undefined') throw sqlErrors.notSupportedYet('vector distances without WebAssembly');
     compiled ??= new WebAssembly.Module(Buffer.from(base64, 'base64'));
-    const memory = new WebAssembly.Memory({ initial: Math.ceil((2 * bytes) / PAGE_BYTES) });
+    const memory = new WebAssembly.Memory({ initial: Math.ceil((2 * bytes) / WASM_PAGE_BYTES) });
     const kernels = new WebAssembly.Instance(compiled, { workspace: { memory } }).exports as Kernels;
     const { buffer } = memory;
     workspace = {

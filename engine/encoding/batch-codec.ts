@@ -17,28 +17,28 @@ import type { Batch } from '../vector/batch.ts';
 import { plainVector } from '../vector/row-store.ts';
 import { decodeJson, encodeJson } from './json-binary.ts';
 
-const HEADER = 8;
+const HEADER_BYTES = 8;
 
 /** The column encodings. */
-const NULLS = 0;
-const INT32 = 1;
-const FLOAT64 = 2;
-const INTEGERS = 3;
-const TEXTS = 4;
-const BYTES = 5;
-const DECIMALS = 6;
-const LONG_DECIMALS = 7;
-const DATE_TIMES = 8;
-const JSONS = 9;
+const ENCODING_ALL_NULL = 0;
+const ENCODING_INT32 = 1;
+const ENCODING_FLOAT64 = 2;
+const ENCODING_INTEGERS = 3;
+const ENCODING_STRINGS = 4;
+const ENCODING_BYTES = 5;
+const ENCODING_DECIMALS = 6;
+const ENCODING_LONG_DECIMALS = 7;
+const ENCODING_DATETIMES = 8;
+const ENCODING_JSON = 9;
 /** Strings of which some are bytes, because a client sent text that is invalid in its character set. */
-const TEXTS_AND_BYTES = 10;
+const ENCODING_STRINGS_AND_BYTES = 10;
 
 /** The scale that stands for NULL. */
-const NULL_SCALE = 255;
+const NULL_DECIMAL_MARKER = 255;
 
 class SectionWriter {
   readonly #sections: Uint8Array[] = [];
-  #bytes = HEADER;
+  #bytes = HEADER_BYTES;
 
   form(form: number): void {
     this.section(Uint8Array.of(form));
@@ -47,7 +47,7 @@ class SectionWriter {
   section(contents: ArrayBufferView): void {
     const bytes = new Uint8Array(contents.buffer, contents.byteOffset, contents.byteLength);
     this.#sections.push(bytes);
-    this.#bytes += HEADER + wholeWords(bytes.byteLength);
+    this.#bytes += HEADER_BYTES + alignTo8Bytes(bytes.byteLength);
   }
 
   finish(rows: number, columns: number): Uint8Array {
@@ -55,11 +55,11 @@ class SectionWriter {
     const view = new DataView(result.buffer);
     view.setUint32(0, rows, true);
     view.setUint32(4, columns, true);
-    let at = HEADER;
+    let at = HEADER_BYTES;
     for (const section of this.#sections) {
       view.setUint32(at, section.byteLength, true);
-      result.set(section, at + HEADER);
-      at += HEADER + wholeWords(section.byteLength);
+      result.set(section, at + HEADER_BYTES);
+      at += HEADER_BYTES + alignTo8Bytes(section.byteLength);
     }
     return result;
   }
@@ -68,7 +68,7 @@ class SectionWriter {
 class SectionReader {
   readonly #bytes: Uint8Array;
   readonly #view: DataView;
-  #at = HEADER;
+  #readOffset = HEADER_BYTES;
 
   constructor(bytes: Uint8Array) {
     this.#bytes = bytes.byteOffset % 8 === 0 ? bytes : new Uint8Array(bytes);
@@ -84,9 +84,9 @@ class SectionReader {
   }
 
   section(): Buffer {
-    const length = this.#view.getUint32(this.#at, true);
-    const start = this.#bytes.byteOffset + this.#at + HEADER;
-    this.#at += HEADER + wholeWords(length);
+    const length = this.#view.getUint32(this.#readOffset, true);
+    const start = this.#bytes.byteOffset + this.#readOffset + HEADER_BYTES;
+    this.#readOffset += HEADER_BYTES + alignTo8Bytes(length);
     return Buffer.from(this.#bytes.buffer, start, length);
   }
 
@@ -101,7 +101,7 @@ class SectionReader {
   }
 }
 
-function wholeWords(bytes: number): number {
+function alignTo8Bytes(bytes: number): number {
   return Math.ceil(bytes / 8) * 8;
 }
 
@@ -109,7 +109,7 @@ export function encodeBatch(batch: Batch): Uint8Array {
   const writer = new SectionWriter();
   for (const { type, values } of batch.columns) {
     assert(values.length === batch.length, 'each column of a batch has one value for each row');
-    if (values.every((value) => value === null)) writer.form(NULLS);
+    if (values.every((value) => value === null)) writer.form(ENCODING_ALL_NULL);
     else encodeColumn(type, values, writer);
   }
   return writer.finish(batch.length, batch.columns.length);
@@ -129,7 +129,7 @@ function encodeColumn(type: FieldType, values: readonly Datum[], writer: Section
       encodeStrings(values, writer);
       break;
     case 'bytes':
-      writer.form(BYTES);
+      writer.form(ENCODING_BYTES);
       encodeBytes(values as readonly (Uint8Array | null)[], writer);
       break;
     case 'decimal':
@@ -139,7 +139,7 @@ function encodeColumn(type: FieldType, values: readonly Datum[], writer: Section
       encodeDateTimes(values as readonly (DateTime | null)[], writer);
       break;
     case 'json':
-      writer.form(JSONS);
+      writer.form(ENCODING_JSON);
       encodeBytes(
         values.map((value) => (value === null ? null : encodeJson(value as Json))),
         writer,
@@ -154,22 +154,22 @@ function encodeColumn(type: FieldType, values: readonly Datum[], writer: Section
 function decodeColumn(reader: SectionReader, length: number): Datum[] {
   const form = reader.section()[0];
   switch (form) {
-    case NULLS:
+    case ENCODING_ALL_NULL:
       return new Array<Datum>(length).fill(null);
-    case TEXTS:
+    case ENCODING_STRINGS:
       return decodeTexts(reader);
-    case TEXTS_AND_BYTES: {
+    case ENCODING_STRINGS_AND_BYTES: {
       const texts = decodeTexts(reader);
       return decodeBytes(reader).map((bytes, i) => bytes ?? texts[i]!);
     }
-    case BYTES:
+    case ENCODING_BYTES:
       return decodeBytes(reader);
-    case JSONS:
+    case ENCODING_JSON:
       return decodeBytes(reader).map((bytes) => (bytes === null ? null : decodeJson(bytes)));
-    case DECIMALS:
-    case LONG_DECIMALS:
-      return decodeDecimals(reader, form === LONG_DECIMALS);
-    case DATE_TIMES:
+    case ENCODING_DECIMALS:
+    case ENCODING_LONG_DECIMALS:
+      return decodeDecimals(reader, form === ENCODING_LONG_DECIMALS);
+    case ENCODING_DATETIMES:
       return decodeDateTimes(reader);
     default:
       return decodeNumbers(reader, defined(form, 'a column has a form'));
@@ -181,25 +181,25 @@ function decodeColumn(reader: SectionReader, length: number): Datum[] {
 function encodeNumbers(values: readonly (number | bigint | null)[], writer: SectionWriter): void {
   const nulls = new Uint8Array(values.length);
   let hasNull = false;
-  let form = INT32;
+  let form = ENCODING_INT32;
   for (let i = 0; i < values.length; i++) {
     const value = values[i]!;
     if (value === null) {
       nulls[i] = 1;
       hasNull = true;
-    } else if (typeof value === 'bigint') form = INTEGERS;
+    } else if (typeof value === 'bigint') form = ENCODING_INTEGERS;
     else {
       assert(typeof value === 'number', 'a numeric column must hold numbers');
-      if (form === INT32 && !Object.is(value | 0, value)) form = FLOAT64;
+      if (form === ENCODING_INT32 && !Object.is(value | 0, value)) form = ENCODING_FLOAT64;
     }
   }
   writer.form(form);
   writer.section(hasNull ? nulls : new Uint8Array(0));
-  if (form === INTEGERS) {
+  if (form === ENCODING_INTEGERS) {
     encodeIntegers(values, writer);
     return;
   }
-  const numbers = form === INT32 ? new Int32Array(values.length) : new Float64Array(values.length);
+  const numbers = form === ENCODING_INT32 ? new Int32Array(values.length) : new Float64Array(values.length);
   for (let i = 0; i < values.length; i++) numbers[i] = (values[i] ?? 0) as number;
   writer.section(numbers);
 }
@@ -220,13 +220,15 @@ function encodeIntegers(values: readonly (number | bigint | null)[], writer: Sec
 function decodeNumbers(reader: SectionReader, form: number): Datum[] {
   const nulls = reader.section();
   const result: Datum[] =
-    form === INTEGERS ? decodeIntegers(reader) : listOf(form === INT32 ? reader.int32() : reader.float64());
+    form === ENCODING_INTEGERS
+      ? decodeIntegers(reader)
+      : toPlainArray(form === ENCODING_INT32 ? reader.int32() : reader.float64());
   for (let i = 0; i < nulls.length; i++) if (nulls[i] === 1) result[i] = null;
   return result;
 }
 
 /** `Array.from` would use an iterator and take ten times as long. */
-function listOf(numbers: Int32Array | Float64Array): number[] {
+function toPlainArray(numbers: Int32Array | Float64Array): number[] {
   const list = new Array<number>(numbers.length);
   for (let i = 0; i < numbers.length; i++) list[i] = numbers[i]!;
   return list;
@@ -244,11 +246,11 @@ function decodeIntegers(reader: SectionReader): Datum[] {
 const TWO_BYTE_CHARACTER = /[^\u0000-\u00ff]/;
 
 /** Longer strings are decoded individually, because in V8 a longer substring keeps its whole parent string alive. */
-const MAX_COPIED_CHARACTERS = 12;
+const V8_MAX_COPIED_SUBSTRING = 12;
 
 function encodeStrings(values: readonly Datum[], writer: SectionWriter): void {
   const hasBytes = values.some((value) => value instanceof Uint8Array);
-  writer.form(hasBytes ? TEXTS_AND_BYTES : TEXTS);
+  writer.form(hasBytes ? ENCODING_STRINGS_AND_BYTES : ENCODING_STRINGS);
   const texts = hasBytes ? values.map((value) => (value instanceof Uint8Array ? null : value)) : values;
   encodeTexts(texts as readonly (string | null)[], writer);
   if (!hasBytes) return;
@@ -272,7 +274,7 @@ function decodeTexts(reader: SectionReader): Datum[] {
   const bytes = reader.section();
   const encoding = width === 2 ? 'utf16le' : 'latin1';
   const result = new Array<Datum>(lengths.length);
-  const all = bytes.length <= lengths.length * MAX_COPIED_CHARACTERS ? bytes.toString(encoding) : undefined;
+  const all = bytes.length <= lengths.length * V8_MAX_COPIED_SUBSTRING ? bytes.toString(encoding) : undefined;
   let at = 0;
   for (let i = 0; i < lengths.length; i++) {
     const length = lengths[i]!;
@@ -281,7 +283,7 @@ function decodeTexts(reader: SectionReader): Datum[] {
       continue;
     }
     result[i] =
-      all !== undefined && length <= MAX_COPIED_CHARACTERS
+      all !== undefined && length <= V8_MAX_COPIED_SUBSTRING
         ? all.substring(at, at + length)
         : bytes.toString(encoding, at * width, (at + length) * width);
     at += length;
@@ -314,10 +316,10 @@ function encodeDecimals(values: readonly (Decimal | null)[], writer: SectionWrit
   let isLong = false;
   for (let i = 0; i < values.length; i++) {
     const value = values[i]!;
-    scales[i] = value === null ? NULL_SCALE : value.scale;
-    if (value !== null && (typeof value.coefficient === 'bigint' || value.scale >= NULL_SCALE)) isLong = true;
+    scales[i] = value === null ? NULL_DECIMAL_MARKER : value.scale;
+    if (value !== null && (typeof value.coefficient === 'bigint' || value.scale >= NULL_DECIMAL_MARKER)) isLong = true;
   }
-  writer.form(isLong ? LONG_DECIMALS : DECIMALS);
+  writer.form(isLong ? ENCODING_LONG_DECIMALS : ENCODING_DECIMALS);
   if (isLong) {
     encodeTexts(
       values.map((value) => (value === null ? null : `${value.coefficient}e${value.scale}`)),
@@ -338,13 +340,13 @@ function decodeDecimals(reader: SectionReader, isLong: boolean): Datum[] {
     });
   }
   const scales = reader.section();
-  return listOf(reader.float64()).map((coefficient, i) =>
-    scales[i] === NULL_SCALE ? null : new Decimal(coefficient, scales[i]!),
+  return toPlainArray(reader.float64()).map((coefficient, i) =>
+    scales[i] === NULL_DECIMAL_MARKER ? null : new Decimal(coefficient, scales[i]!),
   );
 }
 
 function encodeDateTimes(values: readonly (DateTime | null)[], writer: SectionWriter): void {
-  writer.form(DATE_TIMES);
+  writer.form(ENCODING_DATETIMES);
   writer.section(new Int32Array(values.map((value) => value?.date ?? -1)));
   writer.section(new Int32Array(values.map((value) => value?.repeatSeconds ?? 0)));
   writer.section(new Float64Array(values.map((value) => value?.micros ?? 0)));
@@ -353,7 +355,7 @@ function encodeDateTimes(values: readonly (DateTime | null)[], writer: SectionWr
 function decodeDateTimes(reader: SectionReader): Datum[] {
   const dates = reader.int32();
   const repeatSeconds = reader.int32();
-  return listOf(reader.float64()).map((micros, i) =>
+  return toPlainArray(reader.float64()).map((micros, i) =>
     dates[i] === -1 ? null : new DateTime(dates[i]!, micros, repeatSeconds[i]),
   );
 }

@@ -9,20 +9,20 @@
 import { canonicalInt } from '../types/datum.ts';
 import { Decimal } from '../types/decimal.ts';
 
-const GROUP = 9;
+const DIGITS_PER_GROUP = 9;
 /** A number with this many digits is always a safe integer. */
 const SAFE_DIGITS = 15;
 /** The size in bytes of a group of 0 to 9 digits. */
 export const DECIMAL_GROUP_BYTES = [0, 1, 1, 2, 2, 3, 3, 4, 4, 4] as const;
-const POWERS = Array.from({ length: 10 }, (_, i) => 10 ** i);
+const POWERS_OF_TEN = Array.from({ length: 10 }, (_, i) => 10 ** i);
 
 export function decimalBinarySize(precision: number, scale: number): number {
   const integer = precision - scale;
   return (
-    Math.floor(integer / GROUP) * 4 +
-    (DECIMAL_GROUP_BYTES[integer % GROUP] as number) +
-    Math.floor(scale / GROUP) * 4 +
-    (DECIMAL_GROUP_BYTES[scale % GROUP] as number)
+    Math.floor(integer / DIGITS_PER_GROUP) * 4 +
+    (DECIMAL_GROUP_BYTES[integer % DIGITS_PER_GROUP] as number) +
+    Math.floor(scale / DIGITS_PER_GROUP) * 4 +
+    (DECIMAL_GROUP_BYTES[scale % DIGITS_PER_GROUP] as number)
   );
 }
 
@@ -44,10 +44,10 @@ export function encodeDecimalBinary(value: Decimal, precision: number, scale: nu
     }
   };
   const integer = precision - scale;
-  if (integer % GROUP > 0) put(integer % GROUP);
-  for (let i = 0; i < Math.floor(integer / GROUP); i++) put(GROUP);
-  for (let i = 0; i < Math.floor(scale / GROUP); i++) put(GROUP);
-  if (scale % GROUP > 0) put(scale % GROUP);
+  if (integer % DIGITS_PER_GROUP > 0) put(integer % DIGITS_PER_GROUP);
+  for (let i = 0; i < Math.floor(integer / DIGITS_PER_GROUP); i++) put(DIGITS_PER_GROUP);
+  for (let i = 0; i < Math.floor(scale / DIGITS_PER_GROUP); i++) put(DIGITS_PER_GROUP);
+  if (scale % DIGITS_PER_GROUP > 0) put(scale % DIGITS_PER_GROUP);
   return encoded;
 }
 
@@ -61,20 +61,24 @@ export function readDecimal(bytes: Uint8Array, at: number, precision: number, sc
   // There is at most one full group of nine digits on each side of the point.
   for (let group = 0; group < 4; group++) {
     const digits =
-      group === 0 ? integer % GROUP : group === 3 ? scale % GROUP : digitsOfNine(group === 1 ? integer : scale);
+      group === 0
+        ? integer % DIGITS_PER_GROUP
+        : group === 3
+          ? scale % DIGITS_PER_GROUP
+          : nextFullGroupDigits(group === 1 ? integer : scale);
     if (digits === 0) continue;
     let part = 0;
     for (let left = DECIMAL_GROUP_BYTES[digits] as number; left > 0; left--) {
       const flip = position === at ? mask ^ 0x80 : mask;
       part = part * 256 + ((bytes[position++] as number) ^ flip);
     }
-    value = value * (POWERS[digits] as number) + part;
+    value = value * (POWERS_OF_TEN[digits] as number) + part;
   }
   return new Decimal(mask === 0 ? value : 0 - value, scale);
 }
 
-function digitsOfNine(digits: number): number {
-  return digits >= GROUP ? GROUP : 0;
+function nextFullGroupDigits(digits: number): number {
+  return digits >= DIGITS_PER_GROUP ? DIGITS_PER_GROUP : 0;
 }
 
 /** Returns the byte at an index, which lets the decoder read both a Uint8Array and a binary string. */
@@ -93,14 +97,14 @@ export function decodeDecimalBinary(byteAt: ByteAt, at: number, precision: numbe
       const flip = (negative ? 0xff : 0) ^ (position === at ? 0x80 : 0);
       group = group * 256 + (byteAt(position++) ^ flip);
     }
-    if (small) low = low * (POWERS[count] as number) + group;
-    else wide = wide * BigInt(POWERS[count] as number) + BigInt(group);
+    if (small) low = low * (POWERS_OF_TEN[count] as number) + group;
+    else wide = wide * BigInt(POWERS_OF_TEN[count] as number) + BigInt(group);
   };
   const integer = precision - scale;
-  if (integer % GROUP > 0) take(integer % GROUP);
-  for (let i = 0; i < Math.floor(integer / GROUP); i++) take(GROUP);
-  for (let i = 0; i < Math.floor(scale / GROUP); i++) take(GROUP);
-  if (scale % GROUP > 0) take(scale % GROUP);
+  if (integer % DIGITS_PER_GROUP > 0) take(integer % DIGITS_PER_GROUP);
+  for (let i = 0; i < Math.floor(integer / DIGITS_PER_GROUP); i++) take(DIGITS_PER_GROUP);
+  for (let i = 0; i < Math.floor(scale / DIGITS_PER_GROUP); i++) take(DIGITS_PER_GROUP);
+  if (scale % DIGITS_PER_GROUP > 0) take(scale % DIGITS_PER_GROUP);
   if (small) return new Decimal(negative ? 0 - low : low, scale);
   return new Decimal(canonicalInt(negative ? -wide : wide), scale);
 }

@@ -26,7 +26,7 @@ import type { FieldType } from '../types/field-type.ts';
 import type { TimeZone } from '../types/time-zone.ts';
 import type { Batch } from '../vector/batch.ts';
 import { FixedWidthPairs } from './fixed-width-pairs.ts';
-import { IntegerKeys } from './integer-keys.ts';
+import { IntegerKeyEncoder } from './integer-keys.ts';
 import { decodeKeyPart, encodeKeyDatum, encodeKeyPart, needsRestoredData, skipKeyPart } from './key-datum.ts';
 import { RowDecoder } from './row-decoder.ts';
 import { RowEncoder } from './row-encoder.ts';
@@ -37,13 +37,13 @@ import { timestampFromUtc, timestampToUtc } from './time-zone-shift.ts';
 const VERSION_FLAG = 125;
 const PARTITION_FLAG = 126;
 const COMMON_HANDLE_FLAG = 127;
-const CLUSTERED_VERSION = 1;
+const CLUSTERED_VALUE_VERSION = 1;
 /** Values with options are padded to this length, so that they cannot be mistaken for a bare handle. */
 const MIN_VALUE_BYTES = 10;
 const HANDLE_BYTES = 8;
 const PARTITION_BYTES = 8;
 /** The value of an entry whose key holds all its information. */
-const BARE_VALUE = Buffer.of(0x30);
+const EMPTY_INDEX_VALUE = Buffer.of(0x30);
 
 export interface IndexEntry {
   readonly key: Key;
@@ -72,10 +72,10 @@ export class IndexCodec {
   readonly #isGlobal: boolean;
   readonly #columns: readonly ColumnInfo[];
   /** The columns that are stored as restored data in the value, and their encoder. Empty if no column needs it. */
-  readonly #restored: readonly ColumnInfo[];
-  readonly #restoredEncoder: RowEncoder | undefined;
-  readonly #integerKeys: IntegerKeys | undefined;
-  #wholeDecoder: EntryDecoder | undefined;
+  readonly #restoredDataColumns: readonly ColumnInfo[];
+  readonly #restoredDataEncoder: RowEncoder | undefined;
+  readonly #integerKeyEncoder: IntegerKeyEncoder | undefined;
+  #allColumnsDecoder: EntryDecoder | undefined;
 
   constructor(table: TableInfo, index: IndexInfo) {
     this.index = index;
@@ -89,22 +89,23 @@ export class IndexCodec {
       return column;
     });
     this.#isGlobal = index.global === true;
-    this.#integerKeys = this.#isGlobal ? undefined : IntegerKeys.of(table, index, this.#columns);
-    this.#restored = restoredColumns(table, index, this.#columns);
-    this.#restoredEncoder = this.#restored.length > 0 ? RowEncoder.ofTableRows(this.#restored) : undefined;
+    this.#integerKeyEncoder = this.#isGlobal ? undefined : IntegerKeyEncoder.of(table, index, this.#columns);
+    this.#restoredDataColumns = restoredColumns(table, index, this.#columns);
+    this.#restoredDataEncoder =
+      this.#restoredDataColumns.length > 0 ? RowEncoder.ofTableRows(this.#restoredDataColumns) : undefined;
   }
 
   /** The table columns that an entry depends on, apart from the handle. */
   get columnOffsets(): readonly number[] {
-    return [...new Set([...this.#columns, ...this.#restored].map(({ offset }) => offset))];
+    return [...new Set([...this.#columns, ...this.#restoredDataColumns].map(({ offset }) => offset))];
   }
 
   /** Returns the index entry of a row. `row[i]` is the value of table column i. */
   encode(row: readonly Datum[], handle: Handle, zone: TimeZone): IndexEntry {
-    const key = this.#integerKeys?.keyOf(row, handle);
-    if (key === undefined) return this.#encodeParts(row, handle, zone);
+    const key = this.#integerKeyEncoder?.keyOf(row, handle);
+    if (key === undefined) return this.#encodeEntryByColumn(row, handle, zone);
     const distinct = this.index.unique;
-    return { key, value: distinct ? this.#value(row, handle, true, zone) : BARE_VALUE, distinct };
+    return { key, value: distinct ? this.#encodeIndexValue(row, handle, true, zone) : EMPTY_INDEX_VALUE, distinct };
   }
 
   /**
@@ -113,25 +114,25 @@ export class IndexCodec {
    */
   encodeEvenly({ columns, length }: Batch): FixedWidthPairs | undefined {
     if (this.index.unique) return undefined;
-    const tails = this.#integerKeys?.tailsOf(
+    const tails = this.#integerKeyEncoder?.tailsOf(
       columns.map(({ values }) => values),
       length,
     );
-    return tails && new FixedWidthPairs(this.prefix, tails, tails.length / length, BARE_VALUE);
+    return tails && new FixedWidthPairs(this.prefix, tails, tails.length / length, EMPTY_INDEX_VALUE);
   }
 
-  #encodeParts(row: readonly Datum[], handle: Handle, zone: TimeZone): IndexEntry {
-    const parts = this.#parts(row, zone);
+  #encodeEntryByColumn(row: readonly Datum[], handle: Handle, zone: TimeZone): IndexEntry {
+    const parts = this.#encodeKeyColumns(row, zone);
     const distinct = this.index.unique && !parts.hasNull;
     const key = distinct ? parts.key : parts.key + this.#keySuffix(handle);
-    return { key: key as Key, value: this.#value(row, handle, distinct, zone), distinct };
+    return { key: key as Key, value: this.#encodeIndexValue(row, handle, distinct, zone), distinct };
   }
 
   /** Returns only the key of the entry, for deletes. */
   encodeKey(row: readonly Datum[], handle: Handle, zone: TimeZone): Key {
-    const key = this.#integerKeys?.keyOf(row, handle);
+    const key = this.#integerKeyEncoder?.keyOf(row, handle);
     if (key !== undefined) return key;
-    const parts = this.#parts(row, zone);
+    const parts = this.#encodeKeyColumns(row, zone);
     if (this.index.unique && !parts.hasNull) return parts.key as Key;
     return (parts.key + this.#keySuffix(handle)) as Key;
   }
@@ -140,19 +141,19 @@ export class IndexCodec {
     const { isCommonHandle, pkIsHandle } = this.#table;
     if (!this.#isGlobal) return handleInIndexKey(handle, isCommonHandle);
     const suffix = handleInIndexKey(handle.slice(0, -PARTITION_BYTES), isCommonHandle);
-    return isCommonHandle || pkIsHandle ? suffix : partitionOption(handle) + suffix;
+    return isCommonHandle || pkIsHandle ? suffix : encodePartitionIdField(handle) + suffix;
   }
 
   /** Returns the key prefix of the entries with the given values in their leading columns. */
   encodePrefix(values: readonly Datum[], zone: TimeZone): Key {
     let key: string = this.prefix;
-    for (let i = 0; i < values.length; i++) key += this.#part(i, values[i] ?? null, zone);
+    for (let i = 0; i < values.length; i++) key += this.#encodeKeyColumn(i, values[i] ?? null, zone);
     return key as Key;
   }
 
   /** Encodes one value of the index column `position`, for a range bound. */
   encodeColumn(position: number, value: Datum, zone: TimeZone): string {
-    return this.#part(position, value, zone);
+    return this.#encodeKeyColumn(position, value, zone);
   }
 
   decodeHandle(key: Key, value: Uint8Array): Handle {
@@ -163,8 +164,8 @@ export class IndexCodec {
 
   /** Returns the values of all index columns. */
   decode(key: Key, value: Uint8Array, zone: TimeZone): Datum[] {
-    this.#wholeDecoder ??= this.decoderOf(this.#columns.map((_, position) => position));
-    return this.#wholeDecoder(key, value, zone);
+    this.#allColumnsDecoder ??= this.decoderOf(this.#columns.map((_, position) => position));
+    return this.#allColumnsDecoder(key, value, zone);
   }
 
   /**
@@ -174,13 +175,15 @@ export class IndexCodec {
   decoderOf(positions: readonly number[]): EntryDecoder {
     const parts = this.index.columns;
     const columns = positions.map((position) => this.#columns[position] as ColumnInfo);
-    const inValue = this.#restored.filter((column) => columns.includes(column) && needsRestoredData(column.type));
+    const inValue = this.#restoredDataColumns.filter(
+      (column) => columns.includes(column) && needsRestoredData(column.type),
+    );
     const restoredAt = columns.map((column) => inValue.indexOf(column));
     // Restored data may repeat columns of the handle, so it is decoded as a row of a table without a clustered key.
     const plainTable = { ...this.#table, isCommonHandle: false, pkIsHandle: false };
     const rowDecoder = inValue.length === 0 ? undefined : new RowDecoder(plainTable, inValue);
     return (key, value, zone) => {
-      const row = rowDecoder && restoredRow(value);
+      const row = rowDecoder && restoredDataOf(value);
       const restored = row && rowDecoder?.decode('', row, zone);
       const values: Datum[] = [];
       let at = INDEX_VALUES_START;
@@ -196,7 +199,7 @@ export class IndexCodec {
         }
         for (; passed < position; passed++) at = skipKeyPart(key, at, (parts[passed] as IndexColumn).descending);
         const decoded = decodeKeyPart(key, at, type, descending);
-        values.push(fromKey(decoded.value, type, zone));
+        values.push(keyDatumToColumnValue(decoded.value, type, zone));
         at = decoded.end;
         passed++;
       }
@@ -204,18 +207,18 @@ export class IndexCodec {
     };
   }
 
-  #parts(row: readonly Datum[], zone: TimeZone): { key: string; hasNull: boolean } {
+  #encodeKeyColumns(row: readonly Datum[], zone: TimeZone): { key: string; hasNull: boolean } {
     let key: string = this.prefix;
     let hasNull = false;
     for (let i = 0; i < this.#columns.length; i++) {
       const value = row[(this.#columns[i] as ColumnInfo).offset] ?? null;
       if (value === null) hasNull = true;
-      key += this.#part(i, value, zone);
+      key += this.#encodeKeyColumn(i, value, zone);
     }
     return { key, hasNull };
   }
 
-  #part(position: number, value: Datum, zone: TimeZone): string {
+  #encodeKeyColumn(position: number, value: Datum, zone: TimeZone): string {
     const part = this.index.columns[position];
     const { type } = this.#columns[position] as ColumnInfo;
     assert(part !== undefined, 'the position must be that of an index column');
@@ -226,29 +229,29 @@ export class IndexCodec {
     return encodeKeyPart(stored, type, part.descending);
   }
 
-  #value(row: readonly Datum[], handle: Handle, distinct: boolean, zone: TimeZone): Buffer {
-    const restored = this.#restoredEncoder?.encode(row, zone);
-    if (!this.#isGlobal) return this.#valueWith(handle, distinct, restored);
-    const partition = Buffer.from(partitionOption(handle), 'latin1');
+  #encodeIndexValue(row: readonly Datum[], handle: Handle, distinct: boolean, zone: TimeZone): Buffer {
+    const restored = this.#restoredDataEncoder?.encode(row, zone);
+    if (!this.#isGlobal) return this.#assembleIndexValue(handle, distinct, restored);
+    const partition = Buffer.from(encodePartitionIdField(handle), 'latin1');
     const options = restored === undefined ? partition : Buffer.concat([partition, restored]);
-    return this.#valueWith(handle.slice(0, -PARTITION_BYTES), distinct, options);
+    return this.#assembleIndexValue(handle.slice(0, -PARTITION_BYTES), distinct, options);
   }
 
   /** `options` are the partition id and the restored data, as far as the entry has them. */
-  #valueWith(handle: Handle, distinct: boolean, options: Buffer | undefined): Buffer {
-    if (this.#table.isCommonHandle) return clusteredValue(distinct ? handle : undefined, options);
-    if (options === undefined) return distinct ? Buffer.from(unsignHandle(handle), 'latin1') : BARE_VALUE;
-    const tail = distinct ? Buffer.from(unsignHandle(handle), 'latin1') : padding(1 + options.length);
+  #assembleIndexValue(handle: Handle, distinct: boolean, options: Buffer | undefined): Buffer {
+    if (this.#table.isCommonHandle) return encodeClusteredTableValue(distinct ? handle : undefined, options);
+    if (options === undefined) return distinct ? Buffer.from(flipHandleSignBit(handle), 'latin1') : EMPTY_INDEX_VALUE;
+    const tail = distinct ? Buffer.from(flipHandleSignBit(handle), 'latin1') : padding(1 + options.length);
     return Buffer.concat([Buffer.of(tail.length), options, tail]);
   }
 }
 
-function partitionOption(handle: Handle): string {
+function encodePartitionIdField(handle: Handle): string {
   return String.fromCharCode(PARTITION_FLAG) + handle.slice(-PARTITION_BYTES);
 }
 
 /** Returns the offset in a value at which the partition id and the restored data may follow. */
-function optionsStart(bytes: Buffer): number {
+function optionalFieldsOffset(bytes: Buffer): number {
   const at = bytes[1] === VERSION_FLAG ? 3 : 1;
   return bytes[at] === COMMON_HANDLE_FLAG ? at + 3 + bytes.readUInt16BE(at + 1) : at;
 }
@@ -257,7 +260,7 @@ function optionsStart(bytes: Buffer): number {
 export function partitionOfEntry(value: Uint8Array): TableId | undefined {
   if (value.length <= HANDLE_BYTES) return undefined;
   const bytes = asBuffer(value);
-  const at = optionsStart(bytes);
+  const at = optionalFieldsOffset(bytes);
   if (bytes[at] !== PARTITION_FLAG) return undefined;
   return Number(decodeInt64(bytes.toString('latin1', at + 1, at + 1 + PARTITION_BYTES), 0)) as TableId;
 }
@@ -270,7 +273,7 @@ export function withEntryPartition(
 ): { readonly key: Key; readonly value: Uint8Array } {
   const id = encodeInt64(partition);
   const bytes = Buffer.from(value);
-  bytes.write(id, optionsStart(bytes) + 1, 'latin1');
+  bytes.write(id, optionalFieldsOffset(bytes) + 1, 'latin1');
   const hasRowIdInKey = !table.pkIsHandle && !table.isCommonHandle && bytes[0] !== HANDLE_BYTES;
   if (!hasRowIdInKey) return { key, value: bytes };
   const end = key.length - HANDLE_BYTES - 1;
@@ -289,7 +292,7 @@ function handleInValue({ isCommonHandle, isUnique }: EntryLayout, value: Uint8Ar
     const tail = value.length === HANDLE_BYTES ? HANDLE_BYTES : (bytes[0] as number);
     if (tail < HANDLE_BYTES) return undefined;
     if (value.length > HANDLE_BYTES && !isUnique) return undefined;
-    return unsignHandle(bytes.toString('latin1', bytes.length - HANDLE_BYTES));
+    return flipHandleSignBit(bytes.toString('latin1', bytes.length - HANDLE_BYTES));
   }
   const at = bytes[1] === VERSION_FLAG ? 3 : 1;
   if (bytes[at] !== COMMON_HANDLE_FLAG) return undefined;
@@ -305,10 +308,10 @@ function handleInKey({ isCommonHandle, descending }: EntryLayout, key: Key): Han
 }
 
 /** Returns the restored data in an entry's value, if it has any. */
-function restoredRow(value: Uint8Array): Buffer | undefined {
+function restoredDataOf(value: Uint8Array): Buffer | undefined {
   if (value.length <= HANDLE_BYTES) return undefined;
   const bytes = asBuffer(value);
-  let at = optionsStart(bytes);
+  let at = optionalFieldsOffset(bytes);
   if (bytes[at] === PARTITION_FLAG) at += 1 + PARTITION_BYTES;
   const end = bytes.length - (bytes[0] as number);
   return at < end && bytes[at] === ROW_VERSION ? partOf(bytes, at, end) : undefined;
@@ -329,8 +332,8 @@ function restoredColumns(table: TableInfo, index: IndexInfo, columns: readonly C
   return index.primary ? own : [...new Set([...own, ...ofHandle])];
 }
 
-function clusteredValue(handle: Handle | undefined, options: Buffer | undefined): Buffer {
-  const parts: Buffer[] = [Buffer.of(0, VERSION_FLAG, CLUSTERED_VERSION)];
+function encodeClusteredTableValue(handle: Handle | undefined, options: Buffer | undefined): Buffer {
+  const parts: Buffer[] = [Buffer.of(0, VERSION_FLAG, CLUSTERED_VALUE_VERSION)];
   if (handle !== undefined) {
     if (handle.length > 0xffff) throw new AssertionError('common handle is longer than its length field');
     parts.push(Buffer.of(COMMON_HANDLE_FLAG, handle.length >> 8, handle.length & 255), Buffer.from(handle, 'latin1'));
@@ -344,7 +347,7 @@ function padding(length: number): Buffer {
 }
 
 /** In values an integer handle is plain big-endian two's complement, in keys its sign bit is inverted. */
-function unsignHandle(handle: Handle): string {
+function flipHandleSignBit(handle: Handle): string {
   return String.fromCharCode(handle.charCodeAt(0) ^ 0x80) + handle.slice(1);
 }
 
@@ -352,7 +355,7 @@ function asBuffer(bytes: Uint8Array): Buffer {
   return Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 
-function fromKey(value: Datum, type: FieldType, zone: TimeZone): Datum {
+function keyDatumToColumnValue(value: Datum, type: FieldType, zone: TimeZone): Datum {
   return value !== null && type.name === 'timestamp' ? timestampFromUtc(value as DateTime, zone) : value;
 }
 

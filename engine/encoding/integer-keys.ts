@@ -12,25 +12,25 @@ import { encodeIntHandle, type Handle, handleInIndexKey, INDEX_VALUES_START, ind
 
 const TWO_32 = 2 ** 32;
 
-export class IntegerKeys {
-  readonly #offsets: Int32Array;
-  readonly #bytes: Uint8Array;
+export class IntegerKeyEncoder {
+  readonly #columnOffsets: Int32Array;
+  readonly #keyBuffer: Uint8Array;
   /** The key suffix, after the index prefix, in which all values are zero. */
-  readonly #zeros: Uint8Array;
+  readonly #zeroKeySuffix: Uint8Array;
 
   /** Returns undefined if the index does not qualify. */
-  static of(table: TableInfo, index: IndexInfo, columns: readonly ColumnInfo[]): IntegerKeys | undefined {
+  static of(table: TableInfo, index: IndexInfo, columns: readonly ColumnInfo[]): IntegerKeyEncoder | undefined {
     if (table.isCommonHandle || index.columns.some(({ descending }) => descending)) return undefined;
     if (columns.some(({ type }) => type.class !== 'int')) return undefined;
     const zeros = columns.map(({ type }) => encodeKeyDatum(0, type)).join('');
     const handle = index.unique ? '' : handleInIndexKey(encodeIntHandle(0), false);
-    return new IntegerKeys(columns, (indexPrefix(table.id, index.id) + zeros + handle) as Key);
+    return new IntegerKeyEncoder(columns, (indexPrefix(table.id, index.id) + zeros + handle) as Key);
   }
 
   private constructor(columns: readonly ColumnInfo[], ofZeros: Key) {
-    this.#offsets = Int32Array.from(columns, ({ offset }) => offset);
-    this.#bytes = new Uint8Array(keyToBytes(ofZeros));
-    this.#zeros = this.#bytes.slice(INDEX_VALUES_START);
+    this.#columnOffsets = Int32Array.from(columns, ({ offset }) => offset);
+    this.#keyBuffer = new Uint8Array(keyToBytes(ofZeros));
+    this.#zeroKeySuffix = this.#keyBuffer.slice(INDEX_VALUES_START);
   }
 
   /**
@@ -38,8 +38,8 @@ export class IntegerKeys {
    * four bytes.
    */
   keyOf(row: readonly Datum[], handle: Handle): Key | undefined {
-    const bytes = this.#bytes;
-    const offsets = this.#offsets;
+    const bytes = this.#keyBuffer;
+    const offsets = this.#columnOffsets;
     let end = INDEX_VALUES_START;
     for (let i = 0; i < offsets.length; i++) {
       const value = row[offsets[i]!];
@@ -60,10 +60,10 @@ export class IntegerKeys {
    * are numbers.
    */
   tailsOf(parts: readonly (readonly Datum[])[], count: number): Uint8Array | undefined {
-    const tailBytes = this.#zeros.length;
-    const tails = Buffer.allocUnsafeSlow(count * tailBytes).fill(this.#zeros);
+    const tailBytes = this.#zeroKeySuffix.length;
+    const tails = Buffer.allocUnsafeSlow(count * tailBytes).fill(this.#zeroKeySuffix);
     const view = viewOf(tails);
-    return parts.every((values, part) => putParts(view, part * INT_PART_BYTES + 1, tailBytes, values))
+    return parts.every((values, part) => writeKeyColumns(view, part * INT_PART_BYTES + 1, tailBytes, values))
       ? tails
       : undefined;
   }
@@ -72,7 +72,7 @@ export class IntegerKeys {
 /**
  * Overwrites encoded zeros, whose first bit shows whether the type is signed. Returns false if a value is not a number.
  */
-function putParts(view: DataView, first: number, step: number, values: readonly Datum[]): boolean {
+function writeKeyColumns(view: DataView, first: number, step: number, values: readonly Datum[]): boolean {
   const zero = view.getInt32(first);
   for (let at = first, end = view.byteLength, i = 0; at < end; at += step, i++) {
     const value = values[i];

@@ -14,18 +14,18 @@ import { Decimal, digitCount } from '../types/decimal.ts';
 import { isJsonArray, isJsonObject, Json, type JsonNode, type JsonOpaque, type JsonTemporal } from '../types/json.ts';
 import { decimalBinarySize, decodeDecimalBinary, encodeDecimalBinary } from './decimal-binary.ts';
 
-const OBJECT = 1;
-const ARRAY = 3;
-const LITERAL = 4;
-const INT64 = 9;
-const UINT64 = 10;
-const FLOAT64 = 11;
-const STRING = 12;
-const OPAQUE = 13;
-const DATE = 14;
-const DATETIME = 15;
-const TIMESTAMP = 16;
-const TIME = 17;
+const TYPE_OBJECT = 1;
+const TYPE_ARRAY = 3;
+const TYPE_LITERAL = 4;
+const TYPE_INT64 = 9;
+const TYPE_UINT64 = 10;
+const TYPE_FLOAT64 = 11;
+const TYPE_STRING = 12;
+const TYPE_OPAQUE = 13;
+const TYPE_DATE = 14;
+const TYPE_DATETIME = 15;
+const TYPE_TIMESTAMP = 16;
+const TYPE_TIME = 17;
 
 const LITERAL_NULL = 0;
 const LITERAL_TRUE = 1;
@@ -35,7 +35,7 @@ const LITERAL_FALSE = 2;
 const DECIMAL_FIELD_TYPE = 246;
 const MAX_INT64 = 0x7fff_ffff_ffff_ffffn;
 const CONTAINER_HEADER = 8;
-const KEY_ENTRY = 6;
+const KEY_ENTRY_BYTES = 6;
 const VALUE_ENTRY = 5;
 const NANOS_PER_MICRO = 1000;
 
@@ -43,14 +43,14 @@ const NANOS_PER_MICRO = 1000;
  * The writer is reused while it is smaller than this, because allocating a buffer costs more than encoding a typical
  * document.
  */
-const MAX_KEPT_BYTES = 1 << 20;
+const MAX_REUSED_BUFFER_BYTES = 1 << 20;
 let kept = new ByteWriter();
 
 export function encodeJson({ root }: Json): Buffer {
   const writer = kept;
   writer.clear();
   writePayload(writer.u8(typeCode(root)), root);
-  if (writer.length > MAX_KEPT_BYTES) kept = new ByteWriter();
+  if (writer.length > MAX_REUSED_BUFFER_BYTES) kept = new ByteWriter();
   return writer.toBytes();
 }
 
@@ -61,36 +61,36 @@ export function decodeJson(bytes: Uint8Array): Json {
 /** Moves through the objects of an encoded document without decoding them. */
 export class BinaryJsonCursor {
   bytes: Uint8Array = Buffer.alloc(0);
-  #words: DataView = new DataView(new ArrayBuffer(0));
+  #dataView: DataView = new DataView(new ArrayBuffer(0));
   /** The type byte of the current value, which is never 0. */
-  type = LITERAL;
+  type = TYPE_LITERAL;
   /** Where the payload of the current value starts. */
   start = 0;
 
   /** Moves to the root of the document at `at`. `words` is a view of `bytes`. */
   open(bytes: Uint8Array, words: DataView, at: number): void {
     this.bytes = bytes;
-    this.#words = words;
+    this.#dataView = words;
     this.type = bytes[at]!;
     this.start = at + 1;
   }
 
   /** Moves to the member with this UTF-8 key. Returns false if the current value has none. */
   enter(key: Uint8Array): boolean {
-    if (this.type !== OBJECT) return false;
+    if (this.type !== TYPE_OBJECT) return false;
     const { bytes, start } = this;
-    const words = this.#words;
+    const words = this.#dataView;
     const count = words.getInt32(start, true);
     for (let i = 0; i < count; i++) {
-      const keyEntry = start + CONTAINER_HEADER + i * KEY_ENTRY;
+      const keyEntry = start + CONTAINER_HEADER + i * KEY_ENTRY_BYTES;
       if (words.getUint16(keyEntry + 4, true) !== key.length) continue;
       const name = start + words.getInt32(keyEntry, true);
       let same = 0;
       while (same < key.length && bytes[name + same] === key[same]) same++;
       if (same < key.length) continue;
-      const entry = start + CONTAINER_HEADER + count * KEY_ENTRY + i * VALUE_ENTRY;
+      const entry = start + CONTAINER_HEADER + count * KEY_ENTRY_BYTES + i * VALUE_ENTRY;
       this.type = bytes[entry]!;
-      this.start = this.type === LITERAL ? entry + 1 : start + words.getInt32(entry + 1, true);
+      this.start = this.type === TYPE_LITERAL ? entry + 1 : start + words.getInt32(entry + 1, true);
       return true;
     }
     return false;
@@ -99,10 +99,11 @@ export class BinaryJsonCursor {
   /** Where the payload of the current value ends. */
   get end(): number {
     const { bytes, type, start } = this;
-    if (type === OBJECT || type === ARRAY) return start + this.#words.getInt32(start + 4, true);
-    if (type !== STRING && type !== OPAQUE) return start + (type === LITERAL ? 1 : type === TIME ? 12 : 8);
+    if (type === TYPE_OBJECT || type === TYPE_ARRAY) return start + this.#dataView.getInt32(start + 4, true);
+    if (type !== TYPE_STRING && type !== TYPE_OPAQUE)
+      return start + (type === TYPE_LITERAL ? 1 : type === TYPE_TIME ? 12 : 8);
     let length = 0;
-    for (let at = type === OPAQUE ? start + 1 : start, shift = 0; ; shift += 7) {
+    for (let at = type === TYPE_OPAQUE ? start + 1 : start, shift = 0; ; shift += 7) {
       const byte = bytes[at++]!;
       length |= (byte & 0x7f) << shift;
       if (byte < 0x80) return at + length;
@@ -111,7 +112,7 @@ export class BinaryJsonCursor {
 
   /** Where the UTF-8 bytes of the current value start, if it is a string. */
   get stringStart(): number | undefined {
-    if (this.type !== STRING) return undefined;
+    if (this.type !== TYPE_STRING) return undefined;
     let at = this.start;
     while (this.bytes[at]! >= 0x80) at++;
     return at + 1;
@@ -119,12 +120,12 @@ export class BinaryJsonCursor {
 
   /** The current value if it is a signed integer. It is rounded beyond 2^53. */
   get integer(): number | undefined {
-    if (this.type !== INT64) return undefined;
-    return this.#words.getInt32(this.start + 4, true) * 2 ** 32 + this.#words.getUint32(this.start, true);
+    if (this.type !== TYPE_INT64) return undefined;
+    return this.#dataView.getInt32(this.start + 4, true) * 2 ** 32 + this.#dataView.getUint32(this.start, true);
   }
 
   get double(): number | undefined {
-    return this.type === FLOAT64 ? this.#words.getFloat64(this.start, true) : undefined;
+    return this.type === TYPE_FLOAT64 ? this.#dataView.getFloat64(this.start, true) : undefined;
   }
 
   decode(): JsonNode {
@@ -133,24 +134,24 @@ export class BinaryJsonCursor {
 }
 
 function typeCode(node: JsonNode): number {
-  if (node === null || typeof node === 'boolean') return LITERAL;
-  if (typeof node === 'bigint') return node > MAX_INT64 ? UINT64 : INT64;
-  if (typeof node === 'number') return FLOAT64;
-  if (typeof node === 'string') return STRING;
-  if (isJsonArray(node)) return ARRAY;
-  if (isJsonObject(node)) return OBJECT;
-  if (node instanceof Decimal) return OPAQUE;
+  if (node === null || typeof node === 'boolean') return TYPE_LITERAL;
+  if (typeof node === 'bigint') return node > MAX_INT64 ? TYPE_UINT64 : TYPE_INT64;
+  if (typeof node === 'number') return TYPE_FLOAT64;
+  if (typeof node === 'string') return TYPE_STRING;
+  if (isJsonArray(node)) return TYPE_ARRAY;
+  if (isJsonObject(node)) return TYPE_OBJECT;
+  if (node instanceof Decimal) return TYPE_OPAQUE;
   switch (node.kind) {
     case 'date':
-      return DATE;
+      return TYPE_DATE;
     case 'datetime':
-      return DATETIME;
+      return TYPE_DATETIME;
     case 'timestamp':
-      return TIMESTAMP;
+      return TYPE_TIMESTAMP;
     case 'time':
-      return TIME;
+      return TYPE_TIME;
     case 'opaque':
-      return OPAQUE;
+      return TYPE_OPAQUE;
   }
 }
 
@@ -187,7 +188,7 @@ function writeLeaf(writer: ByteWriter, node: JsonTemporal | JsonOpaque): void {
 function writeContainer(writer: ByteWriter, keys: readonly string[], values: readonly JsonNode[]): void {
   const start = writer.length;
   const keyEntries = start + CONTAINER_HEADER;
-  const valueEntries = keyEntries + keys.length * KEY_ENTRY;
+  const valueEntries = keyEntries + keys.length * KEY_ENTRY_BYTES;
   writer.u32le(values.length).u32le(0);
   for (const key of keys) {
     const length = Buffer.byteLength(key);
@@ -196,7 +197,7 @@ function writeContainer(writer: ByteWriter, keys: readonly string[], values: rea
   }
   for (const value of values) writer.u8(typeCode(value)).u32le(0);
   for (let i = 0; i < keys.length; i++) {
-    writer.setU32le(keyEntries + i * KEY_ENTRY, writer.length - start);
+    writer.setU32le(keyEntries + i * KEY_ENTRY_BYTES, writer.length - start);
     writer.utf8(keys[i]!);
   }
   for (let i = 0; i < values.length; i++) {
@@ -211,30 +212,30 @@ function writeContainer(writer: ByteWriter, keys: readonly string[], values: rea
 /** The reader must be at the start of the payload. Its position afterwards is unspecified. */
 function decodePayload(reader: ByteReader, code: number): JsonNode {
   switch (code) {
-    case LITERAL:
+    case TYPE_LITERAL:
       return decodeLiteral(reader.u8());
-    case INT64:
+    case TYPE_INT64:
       return BigInt.asIntN(64, reader.u64le());
-    case UINT64:
+    case TYPE_UINT64:
       return reader.u64le();
-    case FLOAT64:
+    case TYPE_FLOAT64:
       return reader.f64le();
-    case STRING:
+    case TYPE_STRING:
       return reader.utf8(Number(reader.uvarint()));
-    case OPAQUE:
+    case TYPE_OPAQUE:
       return decodeOpaque(reader);
-    case DATE:
-    case DATETIME:
-    case TIMESTAMP: {
+    case TYPE_DATE:
+    case TYPE_DATETIME:
+    case TYPE_TIMESTAMP: {
       const low = reader.u32le();
-      const kind = code === DATE ? 'date' : code === DATETIME ? 'datetime' : 'timestamp';
+      const kind = code === TYPE_DATE ? 'date' : code === TYPE_DATETIME ? 'datetime' : 'timestamp';
       return { kind, value: DateTime.fromPacked(reader.u32le(), low) };
     }
-    case TIME:
+    case TYPE_TIME:
       return { kind: 'time', value: Number(BigInt.asIntN(64, reader.u64le())) / NANOS_PER_MICRO };
-    case ARRAY:
+    case TYPE_ARRAY:
       return decodeArray(reader);
-    case OBJECT:
+    case TYPE_OBJECT:
       return decodeObject(reader);
     default:
       throw new AssertionError(`unknown JSON type code ${code}`);
@@ -267,10 +268,10 @@ function decodeArray(reader: ByteReader): JsonNode {
 function decodeObject(reader: ByteReader): JsonNode {
   const start = reader.position;
   const count = reader.u32le();
-  const valueEntries = start + CONTAINER_HEADER + count * KEY_ENTRY;
+  const valueEntries = start + CONTAINER_HEADER + count * KEY_ENTRY_BYTES;
   const members = new Map<string, JsonNode>();
   for (let i = 0; i < count; i++) {
-    const offset = reader.moveTo(start + CONTAINER_HEADER + i * KEY_ENTRY).u32le();
+    const offset = reader.moveTo(start + CONTAINER_HEADER + i * KEY_ENTRY_BYTES).u32le();
     const length = reader.u16le();
     members.set(reader.moveTo(start + offset).utf8(length), decodeEntry(reader, start, valueEntries + i * VALUE_ENTRY));
   }
@@ -281,5 +282,5 @@ function decodeObject(reader: ByteReader): JsonNode {
 function decodeEntry(reader: ByteReader, start: number, entry: number): JsonNode {
   const code = reader.moveTo(entry).u8();
   const offset = reader.u32le();
-  return code === LITERAL ? decodeLiteral(offset & 255) : decodePayload(reader.moveTo(start + offset), code);
+  return code === TYPE_LITERAL ? decodeLiteral(offset & 255) : decodePayload(reader.moveTo(start + offset), code);
 }

@@ -19,18 +19,18 @@ import {
 } from '../types/json.ts';
 import { encodeDecimalBinary } from './decimal-binary.ts';
 
-const SMALL_OBJECT = 0;
-const SMALL_ARRAY = 2;
+const TYPE_SMALL_OBJECT = 0;
+const TYPE_SMALL_ARRAY = 2;
 /** Added to the type code of a small container to get that of a large one. */
-const LARGE = 1;
-const LITERAL = 4;
-const INT16 = 5;
-const INT32 = 7;
-const INT64 = 9;
-const UINT64 = 10;
-const DOUBLE = 11;
-const STRING = 12;
-const OPAQUE = 15;
+const LARGE_FORMAT_BIT = 1;
+const TYPE_LITERAL = 4;
+const TYPE_INT16 = 5;
+const TYPE_INT32 = 7;
+const TYPE_INT64 = 9;
+const TYPE_UINT64 = 10;
+const TYPE_DOUBLE = 11;
+const TYPE_STRING = 12;
+const TYPE_OPAQUE = 15;
 
 const LITERALS = { null: 0, true: 1, false: 2 } as const;
 /** MySQL's field types of opaque values. */
@@ -48,7 +48,7 @@ export function encodeMysqlJson({ root }: Json): Buffer {
 
 /** Returns the size of the encoded document in bytes. */
 export function mysqlJsonSize({ root }: Json): number {
-  return 1 + measure(root, []);
+  return 1 + measureEncodedSize(root, []);
 }
 
 function isContainer(node: JsonNode): node is Container {
@@ -59,7 +59,7 @@ function isContainer(node: JsonNode): node is Container {
  * Returns the size of a value without its type byte. Appends to `areLarge` whether each container needs the large
  * format, in preorder.
  */
-function measure(node: JsonNode, areLarge: boolean[]): number {
+function measureEncodedSize(node: JsonNode, areLarge: boolean[]): number {
   if (!isContainer(node)) return leafSize(node);
   const place = areLarge.push(false) - 1;
   let [keys, count, contents, int32s] = [0, 0, 0, 0];
@@ -69,124 +69,124 @@ function measure(node: JsonNode, areLarge: boolean[]): number {
   }
   for (const value of node.values()) {
     count++;
-    const code = isContainer(value) ? undefined : leafCode(value);
-    if (code === INT32) int32s++;
-    else if (!isInlined(code, false)) contents += measure(value, areLarge);
+    const code = isContainer(value) ? undefined : leafTypeCode(value);
+    if (code === TYPE_INT32) int32s++;
+    else if (!isInlined(code, false)) contents += measureEncodedSize(value, areLarge);
   }
-  const small = headSize(keys, count, 2) + contents + 4 * int32s;
+  const small = containerHeaderSize(keys, count, 2) + contents + 4 * int32s;
   if (small <= MAX_SMALL_SIZE) return small;
   areLarge[place] = true;
-  return headSize(keys, count, 4) + contents;
+  return containerHeaderSize(keys, count, 4) + contents;
 }
 
 /** Returns whether a value is inlined in its entry. A container, whose `code` is undefined, never is. */
 function isInlined(code: number | undefined, isLarge: boolean): code is number {
-  return code === LITERAL || code === INT16 || (isLarge && code === INT32);
+  return code === TYPE_LITERAL || code === TYPE_INT16 || (isLarge && code === TYPE_INT32);
 }
 
-function headSize(keys: number, values: number, wordSize: number): number {
+function containerHeaderSize(keys: number, values: number, wordSize: number): number {
   return 2 * wordSize + keys * (wordSize + 2) + values * (wordSize + 1);
 }
 
-function leafCode(node: Leaf): number {
-  if (node === null || typeof node === 'boolean') return LITERAL;
-  if (typeof node === 'number') return DOUBLE;
-  if (typeof node === 'string') return STRING;
-  if (typeof node !== 'bigint') return OPAQUE;
-  if (node >= -0x8000n && node < 0x8000n) return INT16;
-  if (node >= -0x8000_0000n && node < 0x8000_0000n) return INT32;
+function leafTypeCode(node: Leaf): number {
+  if (node === null || typeof node === 'boolean') return TYPE_LITERAL;
+  if (typeof node === 'number') return TYPE_DOUBLE;
+  if (typeof node === 'string') return TYPE_STRING;
+  if (typeof node !== 'bigint') return TYPE_OPAQUE;
+  if (node >= -0x8000n && node < 0x8000n) return TYPE_INT16;
+  if (node >= -0x8000_0000n && node < 0x8000_0000n) return TYPE_INT32;
   // MySQL's parser treats positive integers beyond 32 bits as unsigned.
-  return node > 0xffff_ffffn ? UINT64 : INT64;
+  return node > 0xffff_ffffn ? TYPE_UINT64 : TYPE_INT64;
 }
 
 function leafSize(node: Leaf): number {
   if (node === null || typeof node === 'boolean') return 1;
-  if (typeof node === 'string') return withLength(Buffer.byteLength(node));
-  if (typeof node === 'object') return 1 + withLength(opaqueOf(node).bytes.length);
-  const code = leafCode(node);
-  return code === INT16 ? 2 : code === INT32 ? 4 : 8;
+  if (typeof node === 'string') return sizeWithLengthPrefix(Buffer.byteLength(node));
+  if (typeof node === 'object') return 1 + sizeWithLengthPrefix(opaqueOf(node).bytes.length);
+  const code = leafTypeCode(node);
+  return code === TYPE_INT16 ? 2 : code === TYPE_INT32 ? 4 : 8;
 }
 
 /** Returns `bytes` plus the size of its varint length prefix. */
-function withLength(bytes: number): number {
+function sizeWithLengthPrefix(bytes: number): number {
   let size = bytes + 1;
   for (let rest = bytes >>> 7; rest > 0; rest >>>= 7) size++;
   return size;
 }
 
 /** Returns the number that encodes a value that can be inlined. */
-function smallValueOf(node: Leaf): number {
+function inlinedValueOf(node: Leaf): number {
   if (typeof node === 'bigint') return Number(node);
   return node === null ? LITERALS.null : node === true ? LITERALS.true : LITERALS.false;
 }
 
 class DocumentWriter {
   readonly bytes: Buffer;
-  readonly #areLarge: boolean[] = [];
-  #containers = 0;
-  #at = 1;
+  readonly #largeFormatByContainer: boolean[] = [];
+  #containersWritten = 0;
+  #writeOffset = 1;
 
   constructor(root: JsonNode) {
-    this.bytes = Buffer.allocUnsafe(1 + measure(root, this.#areLarge));
-    this.bytes[0] = this.#value(root);
+    this.bytes = Buffer.allocUnsafe(1 + measureEncodedSize(root, this.#largeFormatByContainer));
+    this.bytes[0] = this.#writeValue(root);
   }
 
   /** Writes a value and returns its type code. */
-  #value(node: JsonNode): number {
-    if (isContainer(node)) return this.#container(node);
-    const code = leafCode(node);
-    if (typeof node === 'string') this.#text(node, this.#length(Buffer.byteLength(node)));
-    else if (typeof node === 'number') this.#at = this.bytes.writeDoubleLE(node, this.#at);
-    else if (typeof node === 'object' && node !== null) this.#opaque(opaqueOf(node));
-    else if (code === INT64 || code === UINT64)
-      this.#at = this.bytes.writeBigUInt64LE(BigInt.asUintN(64, node as bigint), this.#at);
-    else this.#at = this.#put(this.#at, smallValueOf(node), leafSize(node));
+  #writeValue(node: JsonNode): number {
+    if (isContainer(node)) return this.#writeContainer(node);
+    const code = leafTypeCode(node);
+    if (typeof node === 'string') this.#writeString(node, this.#writeLength(Buffer.byteLength(node)));
+    else if (typeof node === 'number') this.#writeOffset = this.bytes.writeDoubleLE(node, this.#writeOffset);
+    else if (typeof node === 'object' && node !== null) this.#writeOpaque(opaqueOf(node));
+    else if (code === TYPE_INT64 || code === TYPE_UINT64)
+      this.#writeOffset = this.bytes.writeBigUInt64LE(BigInt.asUintN(64, node as bigint), this.#writeOffset);
+    else this.#writeOffset = this.#writeIntegerAt(this.#writeOffset, inlinedValueOf(node), leafSize(node));
     return code;
   }
 
-  #container(node: Container): number {
-    const isLarge = this.#areLarge[this.#containers++] === true;
+  #writeContainer(node: Container): number {
+    const isLarge = this.#largeFormatByContainer[this.#containersWritten++] === true;
     const word = isLarge ? 4 : 2;
-    const start = this.#at;
+    const start = this.#writeOffset;
     const count = isJsonObject(node) ? node.size : node.length;
-    this.#at += headSize(isJsonObject(node) ? count : 0, count, word);
+    this.#writeOffset += containerHeaderSize(isJsonObject(node) ? count : 0, count, word);
     let entry = start + 2 * word;
     for (const key of isJsonObject(node) ? node.keys() : []) {
       const length = Buffer.byteLength(key);
-      entry = this.#put(this.#put(entry, this.#at - start, word), length, 2);
-      this.#text(key, length);
+      entry = this.#writeIntegerAt(this.#writeIntegerAt(entry, this.#writeOffset - start, word), length, 2);
+      this.#writeString(key, length);
     }
     for (const value of node.values()) {
-      const code = isContainer(value) ? undefined : leafCode(value);
+      const code = isContainer(value) ? undefined : leafTypeCode(value);
       const isInEntry = isInlined(code, isLarge);
-      this.#put(entry + 1, isInEntry ? smallValueOf(value as Leaf) : this.#at - start, word);
-      this.bytes[entry] = isInEntry ? code : this.#value(value);
+      this.#writeIntegerAt(entry + 1, isInEntry ? inlinedValueOf(value as Leaf) : this.#writeOffset - start, word);
+      this.bytes[entry] = isInEntry ? code : this.#writeValue(value);
       entry += 1 + word;
     }
-    this.#put(this.#put(start, count, word), this.#at - start, word);
-    return (isJsonObject(node) ? SMALL_OBJECT : SMALL_ARRAY) + (isLarge ? LARGE : 0);
+    this.#writeIntegerAt(this.#writeIntegerAt(start, count, word), this.#writeOffset - start, word);
+    return (isJsonObject(node) ? TYPE_SMALL_OBJECT : TYPE_SMALL_ARRAY) + (isLarge ? LARGE_FORMAT_BIT : 0);
   }
 
-  #opaque({ fieldType, bytes }: Opaque): void {
-    this.bytes[this.#at++] = fieldType;
-    this.#length(bytes.length);
-    this.bytes.set(bytes, this.#at);
-    this.#at += bytes.length;
+  #writeOpaque({ fieldType, bytes }: Opaque): void {
+    this.bytes[this.#writeOffset++] = fieldType;
+    this.#writeLength(bytes.length);
+    this.bytes.set(bytes, this.#writeOffset);
+    this.#writeOffset += bytes.length;
   }
 
-  #text(text: string, bytes: number): void {
-    this.#at += this.bytes.write(text, this.#at, bytes);
+  #writeString(text: string, bytes: number): void {
+    this.#writeOffset += this.bytes.write(text, this.#writeOffset, bytes);
   }
 
-  #length(length: number): number {
+  #writeLength(length: number): number {
     let rest = length;
-    for (; rest >= 0x80; rest >>>= 7) this.bytes[this.#at++] = rest | 0x80;
-    this.bytes[this.#at++] = rest;
+    for (; rest >= 0x80; rest >>>= 7) this.bytes[this.#writeOffset++] = rest | 0x80;
+    this.bytes[this.#writeOffset++] = rest;
     return length;
   }
 
   /** Writes a little-endian, sign-extended integer and returns the offset after it. */
-  #put(at: number, value: number, size: number): number {
+  #writeIntegerAt(at: number, value: number, size: number): number {
     for (let i = 0; i < size; i++) this.bytes[at + i] = value >> (8 * i);
     return at + size;
   }

@@ -13,7 +13,7 @@ import {
   decodeBytes,
   decodeDouble,
   decodeInt64,
-  decodeUint64Int,
+  decodeUint64PreferNumber,
   encodeBytes,
   encodeDouble,
   encodeInt64,
@@ -43,16 +43,16 @@ export const INT_PART_BYTES = 9;
 
 /** Returns whether strings of this type cannot be recovered from a key, and must also be stored in the value. */
 export function needsRestoredData(type: FieldType): boolean {
-  return type.class === 'string' && (type.collation.padSpace || !keepsText(type));
+  return type.class === 'string' && (type.collation.padSpace || !keyPreservesString(type));
 }
 
-function keepsText(type: FieldType): boolean {
+function keyPreservesString(type: FieldType): boolean {
   const { collation } = type;
   return collation.isBinary || (collation.name.endsWith('_bin') && collation.charset.startsWith('utf8mb'));
 }
 
 /** Returns the key bytes of a string under its collation, before memcomparable encoding. */
-export function textKey(text: string, type: FieldType): string {
+export function stringSortKey(text: string, type: FieldType): string {
   return type.collation.isBinary ? textToBinary(text) : type.collation.sortKey(text);
 }
 
@@ -64,7 +64,7 @@ export function encodeKeyDatum(value: Datum, type: FieldType): string {
         ? UINT_FLAG + encodeUint64(value as number | bigint)
         : INT_FLAG + encodeInt64(value as number | bigint);
     case 'string':
-      return BYTES_FLAG + encodeBytes(textKey(value as string, type));
+      return BYTES_FLAG + encodeBytes(stringSortKey(value as string, type));
     case 'bytes':
       return BYTES_FLAG + encodeBytes(binaryStringOf(value as Uint8Array));
     case 'datetime': {
@@ -131,7 +131,7 @@ export function decodeKeyDatum(key: string, at: number, type: FieldType): Decode
 }
 
 function decodeUnsigned(key: string, at: number, type: FieldType): Datum {
-  if (type.class !== 'datetime') return decodeUint64Int(key, at);
+  if (type.class !== 'datetime') return decodeUint64PreferNumber(key, at);
   return DateTime.fromPacked(readWord(key, at), readWord(key, at + 4));
 }
 

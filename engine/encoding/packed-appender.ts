@@ -8,14 +8,14 @@ import { indexAppender } from './row-appender.ts';
 import { appendIntHandles, type PackedRows, RowDecoder } from './row-decoder.ts';
 
 /** Appends all rows to `vectors`, one array per wanted column. */
-export type PackedAppender = (vectors: readonly Datum[][], rows: PackedRows, zone: TimeZone) => void;
+export type PackedRowsToColumns = (vectors: readonly Datum[][], rows: PackedRows, zone: TimeZone) => void;
 
 /** Decodes records, or entries of an index that holds all wanted columns. `offsets` are table columns; −1 is the hidden row id. */
 export function packedAppender(
   table: TableInfo,
   index: IndexInfo | undefined,
   offsets: readonly number[],
-): PackedAppender {
+): PackedRowsToColumns {
   if (offsets.length === 0) return () => undefined;
   if (index !== undefined) return packedIndexAppender(table, index, offsets);
   const columns = offsets.filter((offset) => offset >= 0).map((offset) => table.columns[offset] as ColumnInfo);
@@ -32,7 +32,7 @@ export function packedAppender(
   };
 }
 
-function packedIndexAppender(table: TableInfo, index: IndexInfo, offsets: readonly number[]): PackedAppender {
+function packedIndexAppender(table: TableInfo, index: IndexInfo, offsets: readonly number[]): PackedRowsToColumns {
   const append = indexAppender(table, index, offsets);
   return (vectors, { bytes, places, count }, zone) => {
     for (let at = 0; at < 4 * count; at += 4) {

@@ -38,7 +38,7 @@ import {
 import { decodeIntHandle, HANDLE_START, type Handle, handleOfRecordKey } from './table-keys.ts';
 import { timestampFromUtc } from './time-zone-shift.ts';
 
-const SHORT_TEXT = 12;
+const SHORT_STRING_BYTES = 12;
 
 /** Describes which primary key columns a table's handles contain. */
 export interface HandleLayout {
@@ -85,67 +85,67 @@ export function bytesOfPacked({ count, places }: Pick<PackedRows, 'count' | 'pla
 }
 
 export class RowDecoder {
-  readonly #ids: readonly number[];
+  readonly #columnIds: readonly number[];
   readonly #types: readonly FieldType[];
   readonly #layouts: readonly ValueLayout[];
   readonly #defaults: readonly Datum[];
   /** For each column, the part of the handle that holds it, or −1. */
-  readonly #handleParts: readonly number[];
+  readonly #handlePartByColumn: readonly number[];
   readonly #handleTypes: readonly FieldType[];
-  readonly #intHandle: boolean;
-  readonly #anyInHandle: boolean;
+  readonly #isIntHandle: boolean;
+  readonly #hasColumnsInHandle: boolean;
   /** The number of leading signed integer parts in a common handle. These have a fixed offset in every key. */
-  readonly #intParts: number;
+  readonly #leadingIntHandleParts: number;
   /** The slot of each column in the previous row, which is usually its slot in the next one too. */
-  readonly #hints: number[];
+  readonly #lastSlotByColumn: number[];
 
   /** Decodes `columns` of `table`, in that order. */
   constructor(table: TableInfo, columns: readonly ColumnInfo[]) {
     const layout = handleLayoutOf(table);
-    this.#ids = columns.map((column) => column.id);
+    this.#columnIds = columns.map((column) => column.id);
     this.#types = columns.map((column) => column.type);
     this.#layouts = this.#types.map(layoutOf);
     this.#defaults = columns.map((column) => column.originDefault ?? null);
-    this.#handleParts = columns.map((column) =>
+    this.#handlePartByColumn = columns.map((column) =>
       isStoredInHandle(table, column) ? layout.columnOffsets.indexOf(column.offset) : -1,
     );
-    this.#anyInHandle = this.#handleParts.some((part) => part >= 0);
+    this.#hasColumnsInHandle = this.#handlePartByColumn.some((part) => part >= 0);
     this.#handleTypes = layout.columnOffsets.map((offset) => (table.columns[offset] as ColumnInfo).type);
-    this.#intHandle = layout.isInt;
+    this.#isIntHandle = layout.isInt;
     const other = this.#handleTypes.findIndex((type) => type.class !== 'int' || type.unsigned);
-    this.#intParts = other < 0 ? this.#handleTypes.length : other;
-    this.#hints = columns.map(() => 0);
+    this.#leadingIntHandleParts = other < 0 ? this.#handleTypes.length : other;
+    this.#lastSlotByColumn = columns.map(() => 0);
   }
 
   /** Returns the wanted columns of one row. `zone` is the session time zone, for TIMESTAMP values. */
   decode(handle: Handle, row: Uint8Array, zone: TimeZone): Datum[] {
-    const values: Datum[] = new Array(this.#ids.length);
-    const reader = openRow(row);
-    const handleValues = this.#anyInHandle ? this.#readHandle(handle, zone) : undefined;
-    for (let i = 0; i < values.length; i++) values[i] = this.#column(reader, i, handleValues, zone);
+    const values: Datum[] = new Array(this.#columnIds.length);
+    const reader = viewEncodedRow(row);
+    const handleValues = this.#hasColumnsInHandle ? this.#readHandle(handle, zone) : undefined;
+    for (let i = 0; i < values.length; i++) values[i] = this.#decodeColumn(reader, i, handleValues, zone);
     return values;
   }
 
   /** Appends the wanted columns of one row to `vectors`, one array per column. */
   appendTo(vectors: readonly Datum[][], handle: Handle, row: Uint8Array, zone: TimeZone): void {
-    const reader = openRow(row);
-    const handleValues = this.#anyInHandle ? this.#readHandle(handle, zone) : undefined;
+    const reader = viewEncodedRow(row);
+    const handleValues = this.#hasColumnsInHandle ? this.#readHandle(handle, zone) : undefined;
     for (let i = 0; i < vectors.length; i++) {
-      (vectors[i] as Datum[]).push(this.#column(reader, i, handleValues, zone));
+      (vectors[i] as Datum[]).push(this.#decodeColumn(reader, i, handleValues, zone));
     }
   }
 
   /** Like `appendTo`, but takes the record key instead of the handle. */
   appendRecord(vectors: readonly Datum[][], key: Key, row: Uint8Array, zone: TimeZone): void {
-    if (!this.#intHandle) {
-      this.appendTo(vectors, this.#anyInHandle ? handleOfRecordKey(key) : '', row, zone);
+    if (!this.#isIntHandle) {
+      this.appendTo(vectors, this.#hasColumnsInHandle ? handleOfRecordKey(key) : '', row, zone);
       return;
     }
-    const reader = openRow(row);
+    const reader = viewEncodedRow(row);
     for (let i = 0; i < vectors.length; i++) {
       const value =
-        (this.#handleParts[i] as number) < 0
-          ? this.#column(reader, i, undefined, zone)
+        (this.#handlePartByColumn[i] as number) < 0
+          ? this.#decodeColumn(reader, i, undefined, zone)
           : decodeIntHandle(key, this.#handleTypes[0]?.unsigned, HANDLE_START);
       (vectors[i] as Datum[]).push(value);
     }
@@ -156,10 +156,11 @@ export class RowDecoder {
     let handles: readonly (readonly Datum[])[] | undefined;
     for (let i = 0; i < vectors.length; i++) {
       const vector = vectors[i] as Datum[];
-      const part = this.#handleParts[i] as number;
+      const part = this.#handlePartByColumn[i] as number;
       if (part < 0) this.#appendColumn(vector, i, rows, zone);
-      else if (this.#intHandle) appendIntHandles(vector, rows, this.#handleTypes[0]?.unsigned === true);
-      else if (part < this.#intParts) appendIntHandles(vector, rows, false, HANDLE_START + part * INT_PART_BYTES + 1);
+      else if (this.#isIntHandle) appendIntHandles(vector, rows, this.#handleTypes[0]?.unsigned === true);
+      else if (part < this.#leadingIntHandleParts)
+        appendIntHandles(vector, rows, false, HANDLE_START + part * INT_PART_BYTES + 1);
       else {
         handles ??= this.#readHandles(rows, zone);
         for (const values of handles) vector.push(values[part] as Datum);
@@ -170,13 +171,20 @@ export class RowDecoder {
   #appendColumn(vector: Datum[], i: number, { bytes, places, count }: PackedRows, zone: TimeZone): void {
     const layout = this.#layouts[i] as ValueLayout;
     for (let row = 0; row < count; ) {
-      const found = locate(bytes, places, row, Math.min(count, row + LOCATED_ROWS), this.#ids[i]!, this.#hints[i]!);
+      const found = locateColumnValues(
+        bytes,
+        places,
+        row,
+        Math.min(count, row + ROWS_PER_DECODE_PASS),
+        this.#columnIds[i]!,
+        this.#lastSlotByColumn[i]!,
+      );
       if (found === 0) {
-        opened.open(bytes, places[4 * row++ + 2] as number);
-        vector.push(this.#column(opened, i, undefined, zone));
+        sharedRowView.open(bytes, places[4 * row++ + 2] as number);
+        vector.push(this.#decodeColumn(sharedRowView, i, undefined, zone));
       } else if (layout === LAYOUT_INT) appendInts(vector, bytes, found);
       else if (layout === LAYOUT_TEXT) appendTexts(vector, bytes, found);
-      else appendOthers(vector, bytes, found, layout, zone);
+      else appendGenericValues(vector, bytes, found, layout, zone);
       row += found;
     }
   }
@@ -190,26 +198,26 @@ export class RowDecoder {
     return handles;
   }
 
-  #column(row: OpenRow, i: number, handleValues: readonly Datum[] | undefined, zone: TimeZone): Datum {
-    const part = this.#handleParts[i] as number;
+  #decodeColumn(row: EncodedRowView, i: number, handleValues: readonly Datum[] | undefined, zone: TimeZone): Datum {
+    const part = this.#handlePartByColumn[i] as number;
     if (part >= 0) return (handleValues as readonly Datum[])[part] as Datum;
-    const id = this.#ids[i] as number;
-    let slot = this.#hints[i] as number;
+    const id = this.#columnIds[i] as number;
+    let slot = this.#lastSlotByColumn[i] as number;
     if (slot >= row.notNulls || row.idAt(slot) !== id) {
       slot = row.find(id, 0, row.notNulls);
-      if (slot < 0) return row.find(id, row.notNulls, row.count) >= 0 ? null : this.#default(i, zone);
-      this.#hints[i] = slot;
+      if (slot < 0) return row.find(id, row.notNulls, row.count) >= 0 ? null : this.#defaultValue(i, zone);
+      this.#lastSlotByColumn[i] = slot;
     }
     return readValue(row.bytes, row.startOf(slot), row.endOf(slot), this.#layouts[i] as ValueLayout, zone);
   }
 
-  #default(i: number, zone: TimeZone): Datum {
+  #defaultValue(i: number, zone: TimeZone): Datum {
     const value = this.#defaults[i] as Datum;
     return value !== null && this.#layouts[i] === LAYOUT_TIMESTAMP ? timestampFromUtc(value as DateTime, zone) : value;
   }
 
   #readHandle(handle: Handle, zone: TimeZone): Datum[] {
-    return decodeHandle(handle, this.#handleTypes, this.#intHandle, zone);
+    return decodeHandle(handle, this.#handleTypes, this.#isIntHandle, zone);
   }
 }
 
@@ -228,29 +236,31 @@ export function decodeHandle(handle: Handle, types: readonly FieldType[], isInt:
 }
 
 /** The parsed header of the row being read. One instance is reused, which is safe because decoding is synchronous. */
-class OpenRow {
+class EncodedRowView {
   bytes: Buffer = Buffer.alloc(0);
   notNulls = 0;
   count = 0;
-  #large = false;
-  #idsAt = 0;
-  #offsetsAt = 0;
-  #dataAt = 0;
+  #isLargeFormat = false;
+  #columnIdsStart = 0;
+  #offsetTableStart = 0;
+  #dataStart = 0;
 
   /** The row begins at `start` of `bytes`. */
   open(bytes: Buffer, start: number): void {
     if (bytes[start] !== ROW_VERSION) throw new AssertionError(`row format ${bytes[start]} is not known`);
     this.bytes = bytes;
-    this.#large = ((bytes[start + 1] as number) & LARGE_FLAG) !== 0;
+    this.#isLargeFormat = ((bytes[start + 1] as number) & LARGE_FLAG) !== 0;
     this.notNulls = u16(bytes, start + 2);
     this.count = this.notNulls + u16(bytes, start + 4);
-    this.#idsAt = start + HEADER_BYTES;
-    this.#offsetsAt = this.#idsAt + this.count * (this.#large ? 4 : 1);
-    this.#dataAt = this.#offsetsAt + this.notNulls * (this.#large ? 4 : 2);
+    this.#columnIdsStart = start + HEADER_BYTES;
+    this.#offsetTableStart = this.#columnIdsStart + this.count * (this.#isLargeFormat ? 4 : 1);
+    this.#dataStart = this.#offsetTableStart + this.notNulls * (this.#isLargeFormat ? 4 : 2);
   }
 
   idAt(slot: number): number {
-    return this.#large ? u32(this.bytes, this.#idsAt + slot * 4) : (this.bytes[this.#idsAt + slot] as number);
+    return this.#isLargeFormat
+      ? u32(this.bytes, this.#columnIdsStart + slot * 4)
+      : (this.bytes[this.#columnIdsStart + slot] as number);
   }
 
   /** Finds a column id in the slots `from` to `to` − 1 by binary search. Returns −1 if it is absent. */
@@ -269,25 +279,25 @@ class OpenRow {
   }
 
   startOf(slot: number): number {
-    return slot === 0 ? this.#dataAt : this.endOf(slot - 1);
+    return slot === 0 ? this.#dataStart : this.endOf(slot - 1);
   }
 
   endOf(slot: number): number {
-    const at = this.#offsetsAt;
-    return this.#dataAt + (this.#large ? u32(this.bytes, at + slot * 4) : u16(this.bytes, at + slot * 2));
+    const at = this.#offsetTableStart;
+    return this.#dataStart + (this.#isLargeFormat ? u32(this.bytes, at + slot * 4) : u16(this.bytes, at + slot * 2));
   }
 }
 
-const opened = new OpenRow();
+const sharedRowView = new EncodedRowView();
 
-function openRow(row: Uint8Array): OpenRow {
-  opened.open(Buffer.isBuffer(row) ? row : Buffer.from(row.buffer, row.byteOffset, row.byteLength), 0);
-  return opened;
+function viewEncodedRow(row: Uint8Array): EncodedRowView {
+  sharedRowView.open(Buffer.isBuffer(row) ? row : Buffer.from(row.buffer, row.byteOffset, row.byteLength), 0);
+  return sharedRowView;
 }
 
-const LOCATED_ROWS = 256;
+const ROWS_PER_DECODE_PASS = 256;
 /** The start and end offset of each value that `locate` has found. */
-const located = new Int32Array(2 * LOCATED_ROWS);
+const valueOffsetPairs = new Int32Array(2 * ROWS_PER_DECODE_PASS);
 
 /**
  * Locates a column in the rows `from` to `to` − 1, and returns how many rows it handled. It stops at the first row that
@@ -295,7 +305,14 @@ const located = new Int32Array(2 * LOCATED_ROWS);
  *
  * Locating and decoding are separate short loops, because V8 optimizes those early in a scan.
  */
-function locate(bytes: Buffer, places: Int32Array, from: number, to: number, id: number, slot: number): number {
+function locateColumnValues(
+  bytes: Buffer,
+  places: Int32Array,
+  from: number,
+  to: number,
+  id: number,
+  slot: number,
+): number {
   let row = from;
   for (; row < to; row++) {
     const start = places[4 * row + 2]!;
@@ -306,22 +323,25 @@ function locate(bytes: Buffer, places: Int32Array, from: number, to: number, id:
     const at = ends + 2 * slot;
     const data = ends + 2 * notNulls;
     const before = bytes[at - 2]! | (bytes[at - 1]! << 8);
-    located[2 * (row - from)] = data + (slot === 0 ? 0 : before);
-    located[2 * (row - from) + 1] = data + (bytes[at]! | (bytes[at + 1]! << 8));
+    valueOffsetPairs[2 * (row - from)] = data + (slot === 0 ? 0 : before);
+    valueOffsetPairs[2 * (row - from) + 1] = data + (bytes[at]! | (bytes[at + 1]! << 8));
   }
   return row - from;
 }
 
 function appendInts(vector: Datum[], bytes: Buffer, count: number): void {
-  for (let at = 0; at < 2 * count; at += 2) vector.push(readInt(bytes, located[at]!, located[at + 1]!));
+  for (let at = 0; at < 2 * count; at += 2)
+    vector.push(readInt(bytes, valueOffsetPairs[at]!, valueOffsetPairs[at + 1]!));
 }
 
 function appendTexts(vector: Datum[], bytes: Buffer, count: number): void {
-  for (let at = 0; at < 2 * count; at += 2) vector.push(readText(bytes, located[at]!, located[at + 1]!));
+  for (let at = 0; at < 2 * count; at += 2)
+    vector.push(readText(bytes, valueOffsetPairs[at]!, valueOffsetPairs[at + 1]!));
 }
 
-function appendOthers(vector: Datum[], bytes: Buffer, count: number, layout: ValueLayout, zone: TimeZone): void {
-  for (let at = 0; at < 2 * count; at += 2) vector.push(readValue(bytes, located[at]!, located[at + 1]!, layout, zone));
+function appendGenericValues(vector: Datum[], bytes: Buffer, count: number, layout: ValueLayout, zone: TimeZone): void {
+  for (let at = 0; at < 2 * count; at += 2)
+    vector.push(readValue(bytes, valueOffsetPairs[at]!, valueOffsetPairs[at + 1]!, layout, zone));
 }
 
 /** Appends the integer handles of record keys, or the integers at another fixed `offset` in the keys. */
@@ -354,9 +374,9 @@ function readValue(bytes: Buffer, start: number, end: number, layout: ValueLayou
     case LAYOUT_BYTES:
       return Uint8Array.prototype.slice.call(bytes, start, end);
     case LAYOUT_DATETIME:
-      return readPacked(bytes, start, end);
+      return readPackedDateTime(bytes, start, end);
     case LAYOUT_TIMESTAMP:
-      return timestampFromUtc(readPacked(bytes, start, end), zone);
+      return timestampFromUtc(readPackedDateTime(bytes, start, end), zone);
     case LAYOUT_TIME:
       return Number(readInt(bytes, start, end)) / NANOS_PER_MICRO;
     case LAYOUT_REAL:
@@ -414,13 +434,13 @@ function readUint(bytes: Buffer, start: number, end: number): number | bigint {
   }
 }
 
-function readPacked(bytes: Buffer, start: number, end: number): DateTime {
+function readPackedDateTime(bytes: Buffer, start: number, end: number): DateTime {
   if (end - start === 8) return DateTime.fromPacked(u32(bytes, start + 4), u32(bytes, start));
   return DateTime.fromPacked(0, readUint(bytes, start, end) as number);
 }
 
 function readText(bytes: Buffer, start: number, end: number): string {
-  if (end - start <= SHORT_TEXT) {
+  if (end - start <= SHORT_STRING_BYTES) {
     let text = '';
     let i = start;
     for (; i < end; i++) {
@@ -437,9 +457,9 @@ function readReal(bytes: Buffer, start: number): number {
   const high = bytes.readUInt32BE(start);
   const low = bytes.readUInt32BE(start + 4);
   const positive = high >= SIGN_BIT;
-  realView.setUint32(0, positive ? high ^ SIGN_BIT : ~high);
-  realView.setUint32(4, positive ? low : ~low);
-  return realView.getFloat64(0);
+  doubleScratchView.setUint32(0, positive ? high ^ SIGN_BIT : ~high);
+  doubleScratchView.setUint32(4, positive ? low : ~low);
+  return doubleScratchView.getFloat64(0);
 }
 
-const realView = new DataView(new ArrayBuffer(8));
+const doubleScratchView = new DataView(new ArrayBuffer(8));

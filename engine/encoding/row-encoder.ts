@@ -33,12 +33,12 @@ import {
 import { timestampToUtc } from './time-zone-shift.ts';
 
 /** Shorter ASCII text is cheaper to copy in a loop than through a native call. */
-const SHORT_TEXT = 24;
-const MAX_SMALL_DATA = 0xffff;
+const LOOP_COPY_LENGTH_LIMIT = 24;
+const MAX_SMALL_FORMAT_BYTES = 0xffff;
 const INITIAL_SCRATCH_BYTES = 4096;
 const MAX_KEPT_SCRATCH_BYTES = 4 << 20;
-const POWERS = Array.from({ length: 10 }, (_, i) => 10 ** i);
-const GROUP_UNIT = 1_000_000_000;
+const POWERS_OF_TEN = Array.from({ length: 10 }, (_, i) => 10 ** i);
+const DECIMAL_GROUP_BASE = 1_000_000_000;
 /** The maximum encoded size of a value other than a string, a binary value or JSON. */
 const MAX_SCALAR_BYTES = 64;
 
@@ -47,15 +47,15 @@ let scratch = Buffer.allocUnsafeSlow(INITIAL_SCRATCH_BYTES);
 let memory = scratch.buffer;
 let view = new DataView(memory);
 
-function reserve(needed: number): void {
+function ensureScratchCapacity(needed: number): void {
   if (needed <= scratch.length) return;
   const before = scratch;
   // The extra sixteenth keeps the columns after a long value from causing another copy of it.
-  renew(Math.max(needed + (needed >>> 4), scratch.length * 2));
+  reallocateScratch(Math.max(needed + (needed >>> 4), scratch.length * 2));
   scratch.set(before);
 }
 
-function renew(bytes: number): void {
+function reallocateScratch(bytes: number): void {
   scratch = Buffer.allocUnsafeSlow(bytes);
   memory = scratch.buffer;
   view = new DataView(memory);
@@ -63,13 +63,13 @@ function renew(bytes: number): void {
 
 export class RowEncoder {
   /** The positions of the columns in the input, ordered by column id. */
-  readonly #positions: readonly number[];
-  readonly #ids: readonly number[];
+  readonly #columnPositions: readonly number[];
+  readonly #columnIds: readonly number[];
   readonly #layouts: readonly ValueLayout[];
   readonly #types: readonly FieldType[];
-  readonly #wideIds: boolean;
+  readonly #hasLargeColumnIds: boolean;
   /** The end offsets of the values in the row being built. */
-  readonly #ends: number[] = [];
+  readonly #valueEndOffsets: number[] = [];
 
   /** Returns an encoder that takes whole table rows and writes only `columns`. */
   static ofTableRows(columns: readonly ColumnInfo[]): RowEncoder {
@@ -83,37 +83,42 @@ export class RowEncoder {
   constructor(columns: readonly Pick<ColumnInfo, 'id' | 'type'>[], offsets?: readonly number[]) {
     const positions = columns.map((_, i) => i).sort((a, b) => (columns[a]?.id ?? 0) - (columns[b]?.id ?? 0));
     const sorted = positions.map((position) => columns[position] as Pick<ColumnInfo, 'id' | 'type'>);
-    this.#positions = positions.map((position) => offsets?.[position] ?? position);
-    this.#ids = sorted.map((column) => column.id);
+    this.#columnPositions = positions.map((position) => offsets?.[position] ?? position);
+    this.#columnIds = sorted.map((column) => column.id);
     this.#types = sorted.map((column) => column.type);
     this.#layouts = this.#types.map(layoutOf);
-    this.#wideIds = this.#ids.some((id) => id > 255);
+    this.#hasLargeColumnIds = this.#columnIds.some((id) => id > 255);
   }
 
   /** `zone` is the session time zone, from which TIMESTAMP values are converted to UTC. The caller owns the result. */
   encode(values: readonly Datum[], zone: TimeZone): Buffer {
-    const count = this.#ids.length;
+    const count = this.#columnIds.length;
     // The header format is known only after the last value, so reserve space for the large one.
     const dataAt = HEADER_BYTES + 8 * count;
-    reserve(dataAt + MAX_SCALAR_BYTES);
+    ensureScratchCapacity(dataAt + MAX_SCALAR_BYTES);
     let end = dataAt;
     let notNulls = 0;
     for (let i = 0; i < count; i++) {
-      const value = values[this.#positions[i] as number] ?? null;
+      const value = values[this.#columnPositions[i] as number] ?? null;
       if (value === null) continue;
       end = writeValue(value, this.#layouts[i] as ValueLayout, this.#types[i] as FieldType, zone, end);
-      this.#ends[notNulls++] = end - dataAt;
+      this.#valueEndOffsets[notNulls++] = end - dataAt;
     }
-    const start = this.#writeHeader(values, notNulls, dataAt, this.#wideIds || end - dataAt > MAX_SMALL_DATA);
+    const start = this.#writeHeader(
+      values,
+      notNulls,
+      dataAt,
+      this.#hasLargeColumnIds || end - dataAt > MAX_SMALL_FORMAT_BYTES,
+    );
     const row = Buffer.allocUnsafe(end - start);
     row.set(bufferOver(memory, start, end - start));
-    if (scratch.length > MAX_KEPT_SCRATCH_BYTES) renew(INITIAL_SCRATCH_BYTES);
+    if (scratch.length > MAX_KEPT_SCRATCH_BYTES) reallocateScratch(INITIAL_SCRATCH_BYTES);
     return row;
   }
 
   /** Writes the header so that it ends at `dataAt`, and returns its start offset. */
   #writeHeader(values: readonly Datum[], notNulls: number, dataAt: number, large: boolean): number {
-    const count = this.#ids.length;
+    const count = this.#columnIds.length;
     const idSize = large ? 4 : 1;
     const offsetsAt = dataAt - notNulls * (large ? 4 : 2);
     const idsAt = offsetsAt - count * idSize;
@@ -123,14 +128,14 @@ export class RowEncoder {
     view.setUint16(start + 2, notNulls, true);
     view.setUint16(start + 4, count - notNulls, true);
     for (let i = 0, valueSlot = 0, nullSlot = notNulls; i < count; i++) {
-      const isNull = (values[this.#positions[i] as number] ?? null) === null;
+      const isNull = (values[this.#columnPositions[i] as number] ?? null) === null;
       const idAt = idsAt + (isNull ? nullSlot++ : valueSlot++) * idSize;
-      if (large) view.setUint32(idAt, this.#ids[i] as number, true);
-      else scratch[idAt] = this.#ids[i] as number;
+      if (large) view.setUint32(idAt, this.#columnIds[i] as number, true);
+      else scratch[idAt] = this.#columnIds[i] as number;
     }
     for (let slot = 0; slot < notNulls; slot++) {
-      if (large) view.setUint32(offsetsAt + slot * 4, this.#ends[slot] as number, true);
-      else view.setUint16(offsetsAt + slot * 2, this.#ends[slot] as number, true);
+      if (large) view.setUint32(offsetsAt + slot * 4, this.#valueEndOffsets[slot] as number, true);
+      else view.setUint16(offsetsAt + slot * 2, this.#valueEndOffsets[slot] as number, true);
     }
     return start;
   }
@@ -155,10 +160,10 @@ function writeValue(value: Datum, layout: ValueLayout, type: FieldType, zone: Ti
       end = writeBytes(value as Uint8Array, at);
       break;
     case LAYOUT_DATETIME:
-      end = writePacked(value as DateTime, at);
+      end = writePackedDateTime(value as DateTime, at);
       break;
     case LAYOUT_TIMESTAMP:
-      end = writePacked(timestampToUtc(value as DateTime, zone), at);
+      end = writePackedDateTime(timestampToUtc(value as DateTime, zone), at);
       break;
     case LAYOUT_TIME:
       end = writeInt((value as number) * NANOS_PER_MICRO, at);
@@ -175,7 +180,7 @@ function writeValue(value: Datum, layout: ValueLayout, type: FieldType, zone: Ti
     default:
       throw new AssertionError(`unknown value layout ${layout}`);
   }
-  if (end + MAX_SCALAR_BYTES > scratch.length) reserve(end + MAX_SCALAR_BYTES);
+  if (end + MAX_SCALAR_BYTES > scratch.length) ensureScratchCapacity(end + MAX_SCALAR_BYTES);
   return end;
 }
 
@@ -220,7 +225,7 @@ function writeUint(value: number | bigint, at: number): number {
   return at + 8;
 }
 
-function writePacked(value: DateTime, at: number): number {
+function writePackedDateTime(value: DateTime, at: number): number {
   const high = value.packedHigh;
   if (high === 0) return writeUint(value.packedLow, at);
   view.setUint32(at, value.packedLow, true);
@@ -230,7 +235,7 @@ function writePacked(value: DateTime, at: number): number {
 
 function writeText(text: string, at: number): number {
   const length = text.length;
-  if (length <= SHORT_TEXT) {
+  if (length <= LOOP_COPY_LENGTH_LIMIT) {
     let i = 0;
     for (; i < length; i++) {
       const code = text.charCodeAt(i);
@@ -239,12 +244,12 @@ function writeText(text: string, at: number): number {
     }
     if (i === length) return at + length;
   }
-  reserve(at + maxUtf8Bytes(text));
+  ensureScratchCapacity(at + maxUtf8Bytes(text));
   return at + writeUtf8(scratch, at, text);
 }
 
 function writeBytes(bytes: Uint8Array, at: number): number {
-  reserve(at + bytes.length);
+  ensureScratchCapacity(at + bytes.length);
   scratch.set(bytes, at);
   return at + bytes.length;
 }
@@ -280,19 +285,19 @@ function writeDecimal(value: Decimal, type: FieldType, at: number): number {
 function writeSmallDecimal(coefficient: number, integerDigits: number, scale: number, at: number): number {
   const mask = coefficient < 0 ? 0xff : 0;
   const magnitude = Math.abs(coefficient);
-  const unit = POWERS[scale] as number;
+  const unit = POWERS_OF_TEN[scale] as number;
   const integer = Math.floor(magnitude / unit);
   let end = at;
   if (integerDigits > 9) {
-    end = writeGroup(Math.floor(integer / GROUP_UNIT), integerDigits - 9, mask, end);
-    end = writeGroup(integer % GROUP_UNIT, 9, mask, end);
-  } else end = writeGroup(integer, integerDigits, mask, end);
-  end = writeGroup(magnitude - integer * unit, scale, mask, end);
+    end = writeDecimalDigitGroup(Math.floor(integer / DECIMAL_GROUP_BASE), integerDigits - 9, mask, end);
+    end = writeDecimalDigitGroup(integer % DECIMAL_GROUP_BASE, 9, mask, end);
+  } else end = writeDecimalDigitGroup(integer, integerDigits, mask, end);
+  end = writeDecimalDigitGroup(magnitude - integer * unit, scale, mask, end);
   scratch[at] = (scratch[at] as number) ^ 0x80;
   return end;
 }
 
-function writeGroup(value: number, digits: number, mask: number, at: number): number {
+function writeDecimalDigitGroup(value: number, digits: number, mask: number, at: number): number {
   const size = DECIMAL_GROUP_BYTES[digits] as number;
   for (let i = 0, shift = (size - 1) * 8; i < size; i++, shift -= 8) scratch[at + i] = ((value >>> shift) & 255) ^ mask;
   return at + size;

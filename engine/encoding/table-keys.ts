@@ -20,7 +20,7 @@ export type Handle = string;
 
 const RECORD_INFIX = '_r';
 const INDEX_INFIX = '_i';
-const ID_END = 9;
+const TABLE_ID_END = 9;
 const INFIX_END = 11;
 /** The offset of the handle in a record key. */
 export const HANDLE_START = INFIX_END;
@@ -76,22 +76,22 @@ export function handleInIndexKey(handle: Handle, isCommonHandle: boolean): strin
 
 /** Returns the table id of a key with the prefix `t`, or undefined for other keys. */
 export function tableIdOfKey(key: Key): TableId | undefined {
-  if (key.length < ID_END || key.charCodeAt(0) !== 0x74) return undefined;
+  if (key.length < TABLE_ID_END || key.charCodeAt(0) !== 0x74) return undefined;
   return Number(decodeInt64(key, 1)) as TableId;
 }
 
 export function isRecordKey(key: Key): boolean {
-  return key.length > INFIX_END && key[ID_END + 1] === RECORD_INFIX[1] && key[ID_END] === RECORD_INFIX[0];
+  return key.length > INFIX_END && key[TABLE_ID_END + 1] === RECORD_INFIX[1] && key[TABLE_ID_END] === RECORD_INFIX[0];
 }
 
 export function isIndexKey(key: Key): boolean {
-  return key.length >= INDEX_ID_END && key.slice(ID_END, INFIX_END) === INDEX_INFIX;
+  return key.length >= INDEX_ID_END && key.slice(TABLE_ID_END, INFIX_END) === INDEX_INFIX;
 }
 
 /** Returns the range of the index, or of the table's records, that contains `range`. */
-export function indexRangeAround({ start, end }: KeyRange): KeyRange | undefined {
+export function enclosingIndexRange({ start, end }: KeyRange): KeyRange | undefined {
   if (tableIdOfKey(start) === undefined) return undefined;
-  const isRecords = start.startsWith(RECORD_INFIX, ID_END);
+  const isRecords = start.startsWith(RECORD_INFIX, TABLE_ID_END);
   if (!isRecords && !isIndexKey(start)) return undefined;
   const whole = prefixRange(start.slice(0, isRecords ? INFIX_END : INDEX_ID_END) as Key);
   return end !== undefined && whole.end !== undefined && end <= whole.end ? whole : undefined;

@@ -8,29 +8,29 @@ import { partitionLeaves } from '../schema/partitioning.ts';
 import { type IndexInfo, isGlobalIndex, type TableInfo } from '../schema/schema.ts';
 import { indexRange, recordRange, tablePrefix, tableRange } from './table-keys.ts';
 
-type Stored = Pick<TableInfo, 'id' | 'partitioning'>;
-type Indexed = Stored & Pick<TableInfo, 'indexes'>;
+type TableWithPartitions = Pick<TableInfo, 'id' | 'partitioning'>;
+type TableWithIndexes = TableWithPartitions & Pick<TableInfo, 'indexes'>;
 
 /** Returns the physical table ids, in partition order. */
-export function storedIds({ id, partitioning }: Stored): readonly TableId[] {
+export function storedIds({ id, partitioning }: TableWithPartitions): readonly TableId[] {
   return partitioning === undefined ? [id] : partitionLeaves(partitioning).map((leaf) => leaf.id);
 }
 
-export function recordRanges(table: Stored): readonly KeyRange[] {
+export function recordRanges(table: TableWithPartitions): readonly KeyRange[] {
   return storedIds(table).map(recordRange);
 }
 
 /** Returns the ids of all key ranges that hold rows or index entries. */
-export function rangeIds(table: Indexed): readonly TableId[] {
+export function rangeIds(table: TableWithIndexes): readonly TableId[] {
   return table.indexes.some(isGlobalIndex) ? [table.id, ...storedIds(table)] : storedIds(table);
 }
 
 /** Returns the ranges of all rows and index entries. */
-export function tableRanges(table: Indexed): readonly KeyRange[] {
+export function tableRanges(table: TableWithIndexes): readonly KeyRange[] {
   return rangeIds(table).map(tableRange);
 }
 
-export function indexRanges(table: Stored, index: IndexInfo): readonly KeyRange[] {
+export function indexRanges(table: TableWithPartitions, index: IndexInfo): readonly KeyRange[] {
   return (isGlobalIndex(index) ? [table.id] : storedIds(table)).map((id) => indexRange(id, index.id));
 }
 

@@ -19,7 +19,7 @@ export function localTimeAt(utcMicros: number, zone: TimeZone): DateTime | undef
  * Converts a time that was written with an offset to the zone. The fraction is carried separately, because a double
  * cannot hold the microseconds of distant years.
  */
-export function fromOffset(value: DateTime, offsetSeconds: number, zone: TimeZone): DateTime | undefined {
+export function fromUtcOffsetToZone(value: DateTime, offsetSeconds: number, zone: TimeZone): DateTime | undefined {
   const local = localTimeAt(value.truncateTo(0).toEpochMicros() - offsetSeconds * MICROS_PER_SECOND, zone);
   return local && new DateTime(local.date, local.micros + value.microsecond, local.repeatSeconds);
 }
@@ -27,22 +27,22 @@ export function fromOffset(value: DateTime, offsetSeconds: number, zone: TimeZon
 /** Returns the microseconds since the epoch. The local time must not have a zero part. */
 export function instantOf(local: DateTime, zone: TimeZone): number {
   const micros = local.toEpochMicros();
-  return (local.repeatSeconds > 0 ? secondInstantOf(micros, zone) : undefined) ?? zone.toUtcMicros(micros);
+  return (local.repeatSeconds > 0 ? laterAmbiguousInstant(micros, zone) : undefined) ?? zone.toUtcMicros(micros);
 }
 
-function secondInstantOf(localMicros: number, zone: TimeZone): number | undefined {
+function laterAmbiguousInstant(localMicros: number, zone: TimeZone): number | undefined {
   const instant = localMicros - zone.offsetSecondsAt(localMicros + MICROS_PER_DAY) * MICROS_PER_SECOND;
   return zone.repeatSecondsAt(instant) > 0 ? instant : undefined;
 }
 
 /** Returns undefined unless the local time occurs twice. */
-export function secondOccurrence(local: DateTime, zone: TimeZone): DateTime | undefined {
-  const instant = local.hasZeroPart ? undefined : secondInstantOf(local.toEpochMicros(), zone);
+export function laterAmbiguousTime(local: DateTime, zone: TimeZone): DateTime | undefined {
+  const instant = local.hasZeroPart ? undefined : laterAmbiguousInstant(local.toEpochMicros(), zone);
   return instant === undefined ? undefined : local.withRepeatSeconds(zone.repeatSecondsAt(instant));
 }
 
 /** Returns whether the local time never occurs, because the clocks were set forward over it. */
-export function isSkipped(local: DateTime, zone: TimeZone): boolean {
+export function isInDstGap(local: DateTime, zone: TimeZone): boolean {
   if (zone.isFixed || local.hasZeroPart) return false;
   const micros = local.truncateTo(0).toEpochMicros();
   const instant = zone.toUtcMicros(micros);

@@ -10,16 +10,17 @@ export interface SystemFailure {
   readonly reason: string;
 }
 
-function failure(number: number, message: string, { errno, reason }: SystemFailure): SqlError {
+function osFailureError(number: number, message: string, { errno, reason }: SystemFailure): SqlError {
   return generalError(number, `${message} (OS errno ${errno} - ${reason})`);
 }
 
 export const fileErrors = {
-  cannotCreateFile: (path: string, cause: SystemFailure) => failure(1, `Can't create/write to file '${path}'`, cause),
-  cannotReadFile: (path: string, cause: SystemFailure) => failure(2, `Error reading file '${path}'`, cause),
-  cannotWriteFile: (path: string, cause: SystemFailure) => failure(3, `Error writing file '${path}'`, cause),
-  cannotGetStat: (path: string, cause: SystemFailure) => failure(13, `Can't get stat of '${path}'`, cause),
-  fileNotFound: (path: string, cause: SystemFailure) => failure(29, `File '${path}' not found`, cause),
+  cannotCreateFile: (path: string, cause: SystemFailure) =>
+    osFailureError(1, `Can't create/write to file '${path}'`, cause),
+  cannotReadFile: (path: string, cause: SystemFailure) => osFailureError(2, `Error reading file '${path}'`, cause),
+  cannotWriteFile: (path: string, cause: SystemFailure) => osFailureError(3, `Error writing file '${path}'`, cause),
+  cannotGetStat: (path: string, cause: SystemFailure) => osFailureError(13, `Can't get stat of '${path}'`, cause),
+  fileNotFound: (path: string, cause: SystemFailure) => osFailureError(29, `File '${path}' not found`, cause),
   notParquet: (file: string, reason: string) =>
     generalError(1105, `File '${file}' cannot be read as Parquet: ${reason}`),
   parquetFieldWithoutColumn: (field: string, table: string) =>

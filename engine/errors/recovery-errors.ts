@@ -2,7 +2,7 @@
 
 import { error } from './sql-error.ts';
 
-const FROM_BACKUP = 'Restore it from a backup';
+const RESTORE_FROM_BACKUP_HINT = 'Restore it from a backup';
 
 export const recoveryErrors = {
   notInRecycleBin: (what: 'dropped/truncated table' | 'dropped database', name: string) =>
@@ -15,7 +15,7 @@ export const recoveryErrors = {
     error(
       8055,
       'HY000',
-      `Cannot flash back table '${table}': the time is older than tidb_gc_life_time. ${FROM_BACKUP}`,
+      `Cannot flash back table '${table}': the time is older than tidb_gc_life_time. ${RESTORE_FROM_BACKUP_HINT}`,
     ),
   restoreOntoTable: (table: string) =>
     error(1050, '42S01', `Table '${table}' already exists. Use RESTORE TABLE ... AS with another name`),

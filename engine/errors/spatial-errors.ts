@@ -2,7 +2,7 @@
 
 import { error } from './sql-error.ts';
 
-const PARAMETER = 'A parameter of function';
+const PARAMETER_MESSAGE_PREFIX = 'A parameter of function';
 
 export const spatialErrors = {
   invalidHash: (hash: string, name: string) =>
@@ -35,7 +35,7 @@ export const spatialErrors = {
       ? error(
           3731,
           '22S02',
-          `${PARAMETER} ${name} contains a geometry with longitude ${value.toFixed(6)}, which is out of range. It must be within (-180.000000, 180.000000].`,
+          `${PARAMETER_MESSAGE_PREFIX} ${name} contains a geometry with longitude ${value.toFixed(6)}, which is out of range. It must be within (-180.000000, 180.000000].`,
         )
       : error(
           3616,
@@ -47,7 +47,7 @@ export const spatialErrors = {
       ? error(
           3732,
           '22S03',
-          `${PARAMETER} ${name} contains a geometry with latitude ${value.toFixed(6)}, which is out of range. It must be within [-90.000000, 90.000000].`,
+          `${PARAMETER_MESSAGE_PREFIX} ${name} contains a geometry with latitude ${value.toFixed(6)}, which is out of range. It must be within [-90.000000, 90.000000].`,
         )
       : error(
           3617,

@@ -16,7 +16,7 @@ import type { ResolveOptions } from './definition.ts';
 import type { Coercibility, Expression } from './expression.ts';
 import { binaryCollation, binaryCollationOf } from './result-types.ts';
 
-export interface StringShape {
+export interface CollationDerivation {
   readonly collation: Collation;
   readonly coercibility: Coercibility;
 }
@@ -24,16 +24,16 @@ export interface StringShape {
 /** The collation of JSON values that are used as strings. */
 export const jsonCollation = defined(findCollation('utf8mb4_bin'), 'utf8mb4_bin exists');
 
-const NAMES = ['EXPLICIT', 'NONE', 'IMPLICIT', 'SYSCONST', 'COERCIBLE', 'NUMERIC', 'IGNORABLE'] as const;
+const COERCIBILITY_NAMES = ['EXPLICIT', 'NONE', 'IMPLICIT', 'SYSCONST', 'COERCIBLE', 'NUMERIC', 'IGNORABLE'] as const;
 
 export function coercibilityOf(expression: Expression): Coercibility {
   if (expression.type.class === 'null') return 6;
   if (expression.type.class === 'json') return 2;
-  const natural = isCharacter(expression) ? (expression.kind === 'column' ? 2 : 4) : 5;
+  const natural = isCharacterString(expression) ? (expression.kind === 'column' ? 2 : 4) : 5;
   return expression.coercibility ?? natural;
 }
 
-function isCharacter(expression: Expression): boolean {
+function isCharacterString(expression: Expression): boolean {
   switch (expression.type.class) {
     case 'string':
     case 'bytes':
@@ -46,43 +46,43 @@ function isCharacter(expression: Expression): boolean {
   }
 }
 
-function shapeOf(expression: Expression, options: ResolveOptions): StringShape {
+function derivationOf(expression: Expression, options: ResolveOptions): CollationDerivation {
   if (expression.type.class === 'json') return { collation: jsonCollation, coercibility: 2 };
   return {
-    collation: isCharacter(expression) ? expression.type.collation : options.collationConnection,
+    collation: isCharacterString(expression) ? expression.type.collation : options.collationConnection,
     coercibility: coercibilityOf(expression),
   };
 }
 
-const UNICODE = new Set(['utf8mb4', 'utf8mb3', 'ucs2', 'utf16', 'utf16le', 'utf32']);
+const UNICODE_CHARSETS = new Set(['utf8mb4', 'utf8mb3', 'ucs2', 'utf16', 'utf16le', 'utf32']);
 
 /** Returns whether the character set `whole` can represent every string of `part`. */
-function isSuperset(whole: string, part: string): boolean {
+function isCharsetSuperset(whole: string, part: string): boolean {
   if (part === 'ascii') return true;
-  if (!UNICODE.has(whole)) return false;
-  return !UNICODE.has(part) || (whole !== 'utf8mb3' && part === 'utf8mb3') || whole === 'utf8mb4';
+  if (!UNICODE_CHARSETS.has(whole)) return false;
+  return !UNICODE_CHARSETS.has(part) || (whole !== 'utf8mb3' && part === 'utf8mb3') || whole === 'utf8mb4';
 }
 
 /** Returns the side whose collation wins, or undefined if the mix is illegal. */
-function stronger(left: StringShape, right: StringShape): StringShape | undefined {
+function dominantCollation(left: CollationDerivation, right: CollationDerivation): CollationDerivation | undefined {
   const one = left.collation;
   const two = right.collation;
   if (one.charset === 'binary' && two.charset === 'binary')
     return left.coercibility <= right.coercibility ? left : right;
   if (one.charset === 'binary') return left.coercibility <= right.coercibility ? left : right;
   if (two.charset === 'binary') return right.coercibility <= left.coercibility ? right : left;
-  if (one.charset === two.charset) return strongerOfOneCharset(left, right);
+  if (one.charset === two.charset) return dominantWithinCharset(left, right);
   if (left.coercibility !== right.coercibility) {
     const [strong, weak] = left.coercibility < right.coercibility ? [left, right] : [right, left];
-    if (weak.coercibility >= 3 || isSuperset(strong.collation.charset, weak.collation.charset)) return strong;
-    return isSuperset(weak.collation.charset, strong.collation.charset) ? weak : undefined;
+    if (weak.coercibility >= 3 || isCharsetSuperset(strong.collation.charset, weak.collation.charset)) return strong;
+    return isCharsetSuperset(weak.collation.charset, strong.collation.charset) ? weak : undefined;
   }
-  if (isSuperset(one.charset, two.charset)) return left;
-  if (isSuperset(two.charset, one.charset)) return right;
+  if (isCharsetSuperset(one.charset, two.charset)) return left;
+  if (isCharsetSuperset(two.charset, one.charset)) return right;
   return left.coercibility >= 3 ? left : undefined;
 }
 
-function strongerOfOneCharset(left: StringShape, right: StringShape): StringShape | undefined {
+function dominantWithinCharset(left: CollationDerivation, right: CollationDerivation): CollationDerivation | undefined {
   if (left.coercibility !== right.coercibility) return left.coercibility < right.coercibility ? left : right;
   // Prefer the legacy variant of a collation, in which older columns are sorted.
   if (left.collation.id === right.collation.id) return left.collation.stored === undefined ? right : left;
@@ -101,27 +101,27 @@ export function aggregateCollations(
   operation: string,
   options: ResolveOptions,
   forComparison: boolean,
-): StringShape {
-  let result: StringShape | undefined;
+): CollationDerivation {
+  let result: CollationDerivation | undefined;
   for (const arg of args) {
     if (arg.type.class === 'null') continue;
-    const shape = shapeOf(arg, options);
-    result = result === undefined ? shape : stronger(result, shape);
-    if (result === undefined) throw illegalMix(args, operation, options);
+    const shape = derivationOf(arg, options);
+    result = result === undefined ? shape : dominantCollation(result, shape);
+    if (result === undefined) throw illegalCollationMixError(args, operation, options);
   }
   if (result === undefined) {
     return args.length > 0 && !forComparison
       ? { collation: binaryCollation, coercibility: 6 }
       : { collation: options.collationConnection, coercibility: 4 };
   }
-  if (result.coercibility === 1 && forComparison) throw illegalMix(args, operation, options);
+  if (result.coercibility === 1 && forComparison) throw illegalCollationMixError(args, operation, options);
   return result.coercibility >= 5 ? { collation: options.collationConnection, coercibility: 4 } : result;
 }
 
-function illegalMix(args: readonly Expression[], operation: string, options: ResolveOptions): SqlError {
+function illegalCollationMixError(args: readonly Expression[], operation: string, options: ResolveOptions): SqlError {
   const parts = args.map((arg): readonly [string, string] => {
-    const { collation, coercibility } = shapeOf(arg, options);
-    return [collation.name, NAMES[coercibility]];
+    const { collation, coercibility } = derivationOf(arg, options);
+    return [collation.name, COERCIBILITY_NAMES[coercibility]];
   });
   if (parts.length === 2) return sqlErrors.cantAggregate2Collations(parts[0]!, parts[1]!, operation);
   if (parts.length === 3) return sqlErrors.cantAggregate3Collations(parts[0]!, parts[1]!, parts[2]!, operation);

@@ -15,11 +15,11 @@ import {
 } from './compiled-node.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
 import type { Expression } from './expression.ts';
-import { compileKeyedOr } from './keyed-or.ts';
-import { compileLongIn } from './long-in.ts';
+import { compileOrAsHashLookup } from './keyed-or.ts';
+import { compileLongInList } from './long-in.ts';
 import { findFunction, functionTraits } from './registry.ts';
 import { asTruthValue, truthOf } from './truth.ts';
-import { withDetachedString, withMemoryCheck } from './working-memory.ts';
+import { withCopiedSubstring, withMemoryCheck } from './working-memory.ts';
 
 export interface CompiledExpression {
   readonly type: FieldType;
@@ -62,12 +62,12 @@ function compileNode(expression: Expression): CompiledNode {
       return (expression.mayFail === true ? fallibleParameterNode : parameterNode)(expression.type, expression.index);
     case 'call': {
       const compileLong =
-        expression.name === 'or' ? compileKeyedOr : expression.name === 'in' ? compileLongIn : undefined;
+        expression.name === 'or' ? compileOrAsHashLookup : expression.name === 'in' ? compileLongInList : undefined;
       const long = compileLong?.(expression, compileNode);
       if (long !== undefined) return long;
       const definition = defined(findFunction(expression.name), `function ${expression.name} is not registered`);
       const args = expression.args.map((arg, i) => withMemoryCheck(expression.name, i, compileNode(arg)));
-      return withDetachedString(expression, definition.compile(expression, args));
+      return withCopiedSubstring(expression, definition.compile(expression, args));
     }
     default:
       return assertNever(expression);

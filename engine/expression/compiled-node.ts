@@ -65,7 +65,15 @@ export function constantNode(type: FieldType, value: Datum): CompiledNode {
 
 export function parameterNode(type: FieldType, index: number): CompiledNode {
   const row: RowFunction = (_row, context) => context.parameters[index] as Datum;
-  return { type, constant: true, sequential: false, quiet: true, columns: [], row, values: broadcast(row) };
+  return {
+    type,
+    constant: true,
+    sequential: false,
+    quiet: true,
+    columns: [],
+    row,
+    values: repeatValueAcrossBatch(row),
+  };
 }
 
 /** Creates the node for a parameter that throws the error of its subquery, if that has failed. */
@@ -75,10 +83,18 @@ export function fallibleParameterNode(type: FieldType, index: number): CompiledN
     if (error !== undefined) throw error;
     return context.parameters[index] as Datum;
   };
-  return { type, constant: true, sequential: false, quiet: false, columns: [], row, values: broadcast(row) };
+  return {
+    type,
+    constant: true,
+    sequential: false,
+    quiet: false,
+    columns: [],
+    row,
+    values: repeatValueAcrossBatch(row),
+  };
 }
 
-function broadcast(row: RowFunction): BatchFunction {
+function repeatValueAcrossBatch(row: RowFunction): BatchFunction {
   return (batch, context) => new Array<Datum>(batch.length).fill(row(NO_ROW, context));
 }
 
@@ -99,7 +115,7 @@ export interface NodeTraits {
   readonly quiet?: boolean;
 }
 
-function frame(traits: NodeTraits, args: readonly CompiledNode[]) {
+function nodeMetadata(traits: NodeTraits, args: readonly CompiledNode[]) {
   return {
     type: traits.type,
     constant: traits.pure && args.every((arg) => arg.constant),
@@ -110,15 +126,19 @@ function frame(traits: NodeTraits, args: readonly CompiledNode[]) {
 }
 
 /** Avoids an object spread, which would cost more than the rest of compiling a node. */
-function nodeOf(shape: ReturnType<typeof frame>, row: RowFunction, values: BatchFunction): CompiledNode {
+function createCompiledNode(
+  shape: ReturnType<typeof nodeMetadata>,
+  row: RowFunction,
+  values: BatchFunction,
+): CompiledNode {
   const { type, constant, sequential, quiet, columns } = shape;
   return { type, constant, sequential, quiet, columns, row, values };
 }
 
 /** Evaluates `row` once for each row of the batch, or only once if the node is constant. */
 export function liftRows(traits: NodeTraits, args: readonly CompiledNode[], row: RowFunction): CompiledNode {
-  const shape = frame(traits, args);
-  return nodeOf(shape, row, shape.constant ? broadcast(row) : rowByRow(shape.columns, row));
+  const shape = nodeMetadata(traits, args);
+  return createCompiledNode(shape, row, shape.constant ? repeatValueAcrossBatch(row) : rowByRow(shape.columns, row));
 }
 
 /** Turns a row function that reads `columns` into a batch function. */
@@ -144,50 +164,50 @@ export function liftNullary(traits: NodeTraits, fn: (context: EvaluationContext)
 }
 
 /** Chooses between a loop and, for constant or sequential nodes, the row function. */
-function withLoop(
+function nodeWithBatchLoop(
   traits: NodeTraits,
   args: readonly CompiledNode[],
   row: RowFunction,
   loop: BatchFunction,
 ): CompiledNode {
-  const shape = frame(traits, args);
-  if (shape.constant) return nodeOf(shape, row, broadcast(row));
-  const isRowByRow = shape.sequential || args.some(mayBeLong);
-  return nodeOf(shape, row, isRowByRow ? rowByRow(shape.columns, row) : loop);
+  const shape = nodeMetadata(traits, args);
+  if (shape.constant) return createCompiledNode(shape, row, repeatValueAcrossBatch(row));
+  const isRowByRow = shape.sequential || args.some(mayProduceLongValues);
+  return createCompiledNode(shape, row, isRowByRow ? rowByRow(shape.columns, row) : loop);
 }
 
 /** Computed strings that may be this long are not materialized for a whole batch. */
-const LONG_VALUE = 65_536;
+const LONG_STRING_LENGTH = 65_536;
 
 /**
  * Returns whether a computed value may be long. Such values are evaluated row by row, so that only one is held at a
  * time.
  */
-export function mayBeLong({
+export function mayProduceLongValues({
   type,
   constant,
   plainColumn,
 }: Pick<CompiledNode, 'type' | 'constant' | 'plainColumn'>): boolean {
   if (constant || plainColumn !== undefined) return false;
-  return (type.class === 'string' || type.class === 'bytes') && (type.length < 0 || type.length >= LONG_VALUE);
+  return (type.class === 'string' || type.class === 'bytes') && (type.length < 0 || type.length >= LONG_STRING_LENGTH);
 }
 
-export type Scalar1 = (context: EvaluationContext, a: never) => Datum;
-export type Scalar2 = (context: EvaluationContext, a: never, b: never) => Datum;
-export type Scalar3 = (context: EvaluationContext, a: never, b: never, c: never) => Datum;
-type Loose1 = (context: EvaluationContext, a: Datum) => Datum;
-type Loose2 = (context: EvaluationContext, a: Datum, b: Datum) => Datum;
-type Loose3 = (context: EvaluationContext, a: Datum, b: Datum, c: Datum) => Datum;
+export type UnaryScalar = (context: EvaluationContext, a: never) => Datum;
+export type BinaryScalar = (context: EvaluationContext, a: never, b: never) => Datum;
+export type TernaryScalar = (context: EvaluationContext, a: never, b: never, c: never) => Datum;
+type UntypedUnaryScalar = (context: EvaluationContext, a: Datum) => Datum;
+type UntypedBinaryScalar = (context: EvaluationContext, a: Datum, b: Datum) => Datum;
+type UntypedTernaryScalar = (context: EvaluationContext, a: Datum, b: Datum, c: Datum) => Datum;
 
 /** Lifts a function of one argument. A NULL argument gives NULL without a call. */
-export function lift1(traits: NodeTraits, a: CompiledNode, scalar: Scalar1): CompiledNode {
-  const fn = scalar as Loose1;
+export function vectorizeUnary(traits: NodeTraits, a: CompiledNode, scalar: UnaryScalar): CompiledNode {
+  const fn = scalar as UntypedUnaryScalar;
   const arg = a.row;
   const row: RowFunction = (input, context) => {
     const x = arg(input, context);
     return x === null ? null : fn(context, x);
   };
-  return withLoop(traits, [a], row, (batch, context) => {
+  return nodeWithBatchLoop(traits, [a], row, (batch, context) => {
     const xs = a.values(batch, context);
     const result = new Array<Datum>(batch.length);
     for (let i = 0; i < result.length; i++) {
@@ -198,8 +218,13 @@ export function lift1(traits: NodeTraits, a: CompiledNode, scalar: Scalar1): Com
   });
 }
 
-export function lift2(traits: NodeTraits, a: CompiledNode, b: CompiledNode, scalar: Scalar2): CompiledNode {
-  const fn = scalar as Loose2;
+export function vectorizeBinary(
+  traits: NodeTraits,
+  a: CompiledNode,
+  b: CompiledNode,
+  scalar: BinaryScalar,
+): CompiledNode {
+  const fn = scalar as UntypedBinaryScalar;
   const left = a.row;
   const right = b.row;
   const row: RowFunction = (input, context) => {
@@ -207,7 +232,7 @@ export function lift2(traits: NodeTraits, a: CompiledNode, b: CompiledNode, scal
     const y = right(input, context);
     return x === null || y === null ? null : fn(context, x, y);
   };
-  return withLoop(traits, [a, b], row, (batch, context) => {
+  return nodeWithBatchLoop(traits, [a, b], row, (batch, context) => {
     // A constant operand raises its warnings first.
     const constants = b.constant ? b.values(batch, context) : undefined;
     const xs = a.values(batch, context);
@@ -222,21 +247,21 @@ export function lift2(traits: NodeTraits, a: CompiledNode, b: CompiledNode, scal
   });
 }
 
-export function lift3(
+export function vectorizeTernary(
   traits: NodeTraits,
   a: CompiledNode,
   b: CompiledNode,
   c: CompiledNode,
-  scalar: Scalar3,
+  scalar: TernaryScalar,
 ): CompiledNode {
-  const fn = scalar as Loose3;
+  const fn = scalar as UntypedTernaryScalar;
   const row: RowFunction = (input, context) => {
     const x = a.row(input, context);
     const y = b.row(input, context);
     const z = c.row(input, context);
     return x === null || y === null || z === null ? null : fn(context, x, y, z);
   };
-  return withLoop(traits, [a, b, c], row, (batch, context) => {
+  return nodeWithBatchLoop(traits, [a, b, c], row, (batch, context) => {
     const xs = a.values(batch, context);
     const ys = b.values(batch, context);
     const zs = c.values(batch, context);
@@ -272,7 +297,7 @@ export function liftMany(
     }
     return sawNull && propagate ? null : fn(context, values);
   };
-  return withLoop(traits, args, row, (batch, context) => {
+  return nodeWithBatchLoop(traits, args, row, (batch, context) => {
     const inputs = args.map((arg) => arg.values(batch, context));
     const result = new Array<Datum>(batch.length);
     const values = new Array<Datum>(args.length);

@@ -9,12 +9,12 @@
 
 import { MAX_DECIMAL_SCALE } from '../types/decimal.ts';
 import { quotientScale } from '../types/decimal-division.ts';
-import { computedScaleOf, declaredType, type FieldType } from '../types/field-type.ts';
+import { computedScaleOf, type FieldType, withoutComputedScale } from '../types/field-type.ts';
 import type { CallExpression, Expression } from './expression.ts';
 import { bigintType, withNullable } from './result-types.ts';
 
 /** The functions whose result has the fraction digits of one of their arguments. */
-const PASSING_DIGITS: ReadonlySet<string> = new Set([
+const SCALE_PRESERVING_FUNCTIONS: ReadonlySet<string> = new Set([
   '+',
   '-',
   '%',
@@ -30,7 +30,7 @@ const PASSING_DIGITS: ReadonlySet<string> = new Set([
 ]);
 
 /** Operators that round their result themselves if their type has no computed scale. Unlike ROUND, they run in the coprocessor. */
-const SELF_ROUNDING: ReadonlySet<string> = new Set(['+', '-', '*', '/']);
+const SELF_ROUNDING_OPERATORS: ReadonlySet<string> = new Set(['+', '-', '*', '/']);
 
 export function hasComputedScale({ type }: Pick<Expression, 'type'>): boolean {
   return type.computedScale !== undefined;
@@ -39,7 +39,7 @@ export function hasComputedScale({ type }: Pick<Expression, 'type'>): boolean {
 /** Returns `type` for values with up to `digits` fraction digits. */
 export function withComputedScale(type: FieldType, digits: number): FieldType {
   const computedScale = Math.min(digits, MAX_DECIMAL_SCALE);
-  return computedScale > type.scale ? { ...type, computedScale } : declaredType(type);
+  return computedScale > type.scale ? { ...type, computedScale } : withoutComputedScale(type);
 }
 
 /** Returns the type of a quotient whose declared type is `type`. */
@@ -60,7 +60,7 @@ function derivedType({ name, args, type }: CallExpression): FieldType {
   if (!args.some(hasComputedScale)) return type;
   const scales = args.map((arg) => (arg.type.class === 'decimal' ? computedScaleOf(arg.type) : 0));
   if (name === '*') return withComputedScale(type, scales[0]! + scales[1]!);
-  if (!PASSING_DIGITS.has(name)) return type;
+  if (!SCALE_PRESERVING_FUNCTIONS.has(name)) return type;
   return withComputedScale(
     type,
     scales.reduce((most, scale) => Math.max(most, scale)),
@@ -70,8 +70,8 @@ function derivedType({ name, args, type }: CallExpression): FieldType {
 /** Rounds the extra digits of an expression away. Other expressions are returned as they are. */
 export function roundedToDeclaredScale(expression: Expression): Expression {
   if (!hasComputedScale(expression)) return expression;
-  const type = declaredType(expression.type);
-  if (expression.kind === 'call' && SELF_ROUNDING.has(expression.name)) return { ...expression, type };
+  const type = withoutComputedScale(expression.type);
+  if (expression.kind === 'call' && SELF_ROUNDING_OPERATORS.has(expression.name)) return { ...expression, type };
   const digits: Expression = { kind: 'constant', value: type.scale, type: withNullable(bigintType(), false) };
   return { kind: 'call', name: 'round', args: [expression, digits], type };
 }

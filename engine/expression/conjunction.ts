@@ -27,7 +27,7 @@ export function compileConjunction(conditions: readonly Expression[]): CompiledC
     columns,
     sequential: false,
     steps,
-    select: (batch, context) => selectInSteps(steps, batch, context),
+    select: (batch, context) => applyPredicatesInOrder(steps, batch, context),
     test: (row, context) => steps.every((step) => step.test(row, context)),
   };
 }
@@ -40,14 +40,14 @@ function conjunction(conditions: readonly Expression[]): Expression {
   return { kind: 'call', name: 'and', args, type: withNullable(booleanType(), true) };
 }
 
-function selectInSteps(
+function applyPredicatesInOrder(
   steps: readonly CompiledPredicate[],
   batch: Batch,
   context: Parameters<CompiledPredicate['select']>[1],
 ): Selection {
   let rows: Selection | undefined;
   for (const step of steps) {
-    const input = rows === undefined ? batch : columnsAt(batch, step.columns, rows);
+    const input = rows === undefined ? batch : gatherSelectedRows(batch, step.columns, rows);
     const passing = step.select(input, context);
     if (passing.length === 0) return passing;
     if (passing.length < input.length) rows = rows === undefined ? passing : gatherValues(rows, passing);
@@ -56,7 +56,7 @@ function selectInSteps(
 }
 
 /** Gathers `rows` of the wanted columns. The other columns are left unchanged, because the step does not read them. */
-function columnsAt(batch: Batch, wanted: readonly number[], rows: Selection): Batch {
+function gatherSelectedRows(batch: Batch, wanted: readonly number[], rows: Selection): Batch {
   const columns: Vector[] = batch.columns.slice();
   for (const at of wanted) {
     const { type, values } = columns[at]!;

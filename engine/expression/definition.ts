@@ -46,7 +46,7 @@ export interface FunctionDefinition {
 
 export type ArgumentKind = 'int' | 'real' | 'decimal' | 'text' | 'bytes' | 'datetime' | 'time' | 'json' | 'any';
 
-export interface KindValue {
+export interface ValueByArgumentKind {
   readonly int: number | bigint;
   readonly real: number;
   readonly decimal: Decimal;
@@ -58,15 +58,15 @@ export interface KindValue {
   readonly any: Exclude<Datum, null>;
 }
 
-export type KindValues<K extends readonly ArgumentKind[]> = { [I in keyof K]: KindValue[K[I]] };
+export type ArgumentValues<K extends readonly ArgumentKind[]> = { [I in keyof K]: ValueByArgumentKind[K[I]] };
 
 /** A result type and, for strings, its coercibility. */
-export interface ResultShape {
+export interface ResolvedResultType {
   readonly type: FieldType;
   readonly coercibility?: Coercibility | undefined;
 }
 
-export interface ResultRequest {
+export interface ResultTypeInputs {
   /** The arguments after implicit casts. */
   readonly args: readonly Expression[];
   /** The arguments as written. */
@@ -77,9 +77,9 @@ export interface ResultRequest {
   readonly options: ResolveOptions;
 }
 
-export type ResultRule = FieldType | ((request: ResultRequest) => FieldType | ResultShape);
+export type ResultTypeRule = FieldType | ((request: ResultTypeInputs) => FieldType | ResolvedResultType);
 
-export type ScalarBody<K extends readonly ArgumentKind[]> = (
+export type ScalarImplementation<K extends readonly ArgumentKind[]> = (
   context: EvaluationContext,
-  ...values: KindValues<K>
+  ...values: ArgumentValues<K>
 ) => Datum;

@@ -4,9 +4,9 @@
  */
 
 import type { SqlError, SqlWarning } from '../errors/sql-error.ts';
-import type { EvaluationContext, LongCallStep } from './evaluation-context.ts';
+import type { EvaluationContext, ResumableCallStep } from './evaluation-context.ts';
 
-export type EvaluationChanges = Partial<
+export type ContextOverrides = Partial<
   Pick<EvaluationContext, 'parameters' | 'parameterErrors' | 'ignoreErrors' | 'statementKind' | 'sqlMode' | 'timeZone'>
 > & {
   /** Receives the warnings instead of the base context. */
@@ -15,7 +15,7 @@ export type EvaluationChanges = Partial<
   readonly defer?: (report: () => void) => void;
 };
 
-class DerivedEvaluation implements EvaluationContext {
+class OverridingEvaluationContext implements EvaluationContext {
   readonly parameters: EvaluationContext['parameters'];
   readonly parameterErrors: EvaluationContext['parameterErrors'];
   readonly ignoreErrors: boolean;
@@ -25,13 +25,13 @@ class DerivedEvaluation implements EvaluationContext {
   /** The number of warnings raised through this context. */
   warnings = 0;
   readonly #base: EvaluationContext;
-  readonly #defer: EvaluationChanges['defer'];
-  readonly #hear: EvaluationChanges['hear'];
+  readonly #deferWarning: ContextOverrides['defer'];
+  readonly #onWarning: ContextOverrides['hear'];
 
-  constructor(base: EvaluationContext, changes: EvaluationChanges) {
+  constructor(base: EvaluationContext, changes: ContextOverrides) {
     this.#base = base;
-    this.#defer = changes.defer;
-    this.#hear = changes.hear;
+    this.#deferWarning = changes.defer;
+    this.#onWarning = changes.hear;
     this.parameters = changes.parameters ?? base.parameters;
     this.parameterErrors = changes.parameterErrors ?? base.parameterErrors;
     this.ignoreErrors = changes.ignoreErrors ?? base.ignoreErrors;
@@ -106,16 +106,16 @@ class DerivedEvaluation implements EvaluationContext {
 
   warn(warning: SqlWarning): void {
     this.warnings++;
-    if (this.#defer !== undefined) this.#defer(() => this.#base.warn(warning));
-    else if (this.#hear === undefined) this.#base.warn(warning);
-    else this.#hear(warning.errno, warning.level);
+    if (this.#deferWarning !== undefined) this.#deferWarning(() => this.#base.warn(warning));
+    else if (this.#onWarning === undefined) this.#base.warn(warning);
+    else this.#onWarning(warning.errno, warning.level);
   }
 
   warnError(error: SqlError): void {
     this.warnings++;
-    if (this.#defer !== undefined) this.#defer(() => this.#base.warnError(error));
-    else if (this.#hear === undefined) this.#base.warnError(error);
-    else this.#hear(error.errno, 'Warning');
+    if (this.#deferWarning !== undefined) this.#deferWarning(() => this.#base.warnError(error));
+    else if (this.#onWarning === undefined) this.#base.warnError(error);
+    else this.#onWarning(error.errno, 'Warning');
   }
 
   checkInterrupted(): void {
@@ -126,7 +126,7 @@ class DerivedEvaluation implements EvaluationContext {
     return this.#base.yieldIfDue?.();
   }
 
-  beforeLongCall(step?: LongCallStep): void {
+  beforeLongCall(step?: ResumableCallStep): void {
     this.#base.beforeLongCall?.(step);
   }
 }
@@ -136,12 +136,12 @@ export function countWarnings(base: EvaluationContext): {
   readonly evaluation: EvaluationContext;
   readonly count: () => number;
 } {
-  const evaluation = new DerivedEvaluation(base, {});
+  const evaluation = new OverridingEvaluationContext(base, {});
   return { evaluation, count: () => evaluation.warnings };
 }
 
-export function deriveEvaluation(base: EvaluationContext, changes: EvaluationChanges): EvaluationContext {
-  return new DerivedEvaluation(base, changes);
+export function deriveEvaluation(base: EvaluationContext, changes: ContextOverrides): EvaluationContext {
+  return new OverridingEvaluationContext(base, changes);
 }
 
 /** Returns a context for IGNORE, in which data errors become warnings. */

@@ -15,7 +15,7 @@ import type { HostCodecs } from './host-codecs.ts';
  * Advances a long-running function call by one step, and returns whether it has finished. Throws whatever the call
  * would throw.
  */
-export type LongCallStep = () => boolean;
+export type ResumableCallStep = () => boolean;
 
 export interface EvaluationContext {
   /** Values of ParameterExpression by index. */
@@ -59,7 +59,7 @@ export interface EvaluationContext {
    * Called before a long computation that cannot yield. Throws StatementSuspended if the statement can continue in a
    * helper process. Only in that case is `step` run, to find out whether the call would fail anyway.
    */
-  readonly beforeLongCall?: ((step?: LongCallStep) => void) | undefined;
+  readonly beforeLongCall?: ((step?: ResumableCallStep) => void) | undefined;
   /** The statement's memory tracker, which throws when the quota is exceeded. */
   readonly memory: MemoryTracker;
   /** The space for spilling to disk. Without it, operators keep everything in memory, up to the quota. */
@@ -67,12 +67,12 @@ export interface EvaluationContext {
 }
 
 /** The purpose for which an operator buffers rows. MySQL has a separate limit for each but columnar loops. */
-export type SpillUse = 'sort' | 'join' | 'table' | 'loops';
+export type SpillPurpose = 'sort' | 'join' | 'table' | 'loops';
 
 /** Temporary disk space for the operators of a statement. */
 export interface SpillSpace {
   /** Returns whether an operator that holds `heldBytes` should spill instead of allocating `moreBytes` more. */
-  isDue(use: SpillUse, heldBytes: number, moreBytes: number): boolean;
+  isDue(use: SpillPurpose, heldBytes: number, moreBytes: number): boolean;
   /** Creates an empty file, which the caller must close. */
   create(): TemporaryFile;
 }

@@ -18,14 +18,14 @@ export function isSameForAllRows(value: Expression): boolean {
   return functionTraits(value.name).volatility === 'immutable' && value.args.every(isSameForAllRows);
 }
 
-export interface FixedValues {
+export interface CompiledRuntimeConstants {
   /** Whether none of the values can warn or throw. */
   readonly quiet: boolean;
   readonly valuesIn: (context: EvaluationContext) => Datum[];
 }
 
 /** Constants and parameters are read directly, because creating a closure for each would dominate the cost. */
-export function compileFixed(values: readonly Expression[], compile: Compile): FixedValues {
+export function compileRuntimeConstants(values: readonly Expression[], compile: Compile): CompiledRuntimeConstants {
   const compiled = values.map((value) => (value.kind === 'call' ? compile(value) : undefined));
   return {
     quiet: compiled.every((node) => node?.quiet !== false),

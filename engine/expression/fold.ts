@@ -27,12 +27,12 @@ export function foldConstants(expression: Expression, context: EvaluationContext
   const call = changed ? { ...expression, args } : expression;
   if (functionTraits(call.name).volatility !== 'immutable' || !args.every((arg) => arg.kind === 'constant'))
     return call;
-  const value = evaluateQuietly(call, context);
+  const value = evaluateIfWarningFree(call, context);
   return value === undefined ? call : { kind: 'constant', value, type: call.type, coercibility: coercibilityOf(call) };
 }
 
 /** Returns the value of an expression without columns, or undefined if it warns or fails. Nothing is reported. */
-export function evaluateQuietly(expression: Expression, context: EvaluationContext): Datum | undefined {
+export function evaluateIfWarningFree(expression: Expression, context: EvaluationContext): Datum | undefined {
   if (expression.kind === 'constant') return expression.value;
   let warned = false;
   const quiet = deriveEvaluation(context, {

@@ -53,4 +53,4 @@ export const READS_SESSION: FunctionTraits = { ...VOLATILE, inTableDefinitions: 
 export const WRITES_SESSION: FunctionTraits = { ...READS_SESSION, hasSideEffects: true };
 
 /** Waits for time, a lock or other state of the server. */
-export const WAITS: FunctionTraits = { ...WRITES_SESSION, waits: true, runsOn: 'gateway' };
+export const BLOCKING_TRAITS: FunctionTraits = { ...WRITES_SESSION, waits: true, runsOn: 'gateway' };

@@ -51,7 +51,7 @@ function timestampKey(value: DateTime): GroupKey {
 /** The capacity of the key cache in `textKey`. After this many misses, a cache with a low hit rate is bypassed. */
 const MAX_CACHED_STRINGS = 16_384;
 /** Longer strings are not cached, because the cache is not charged to any statement. */
-const MAX_CACHED_LENGTH = 128;
+const MAX_CACHED_STRING_LENGTH = 128;
 
 /** Keys of ASCII strings are cheap to compute. Keys of other strings are cached for as long as values repeat. */
 function textKey(collation: Collation): (value: Datum) => GroupKey {
@@ -63,7 +63,7 @@ function textKey(collation: Collation): (value: Datum) => GroupKey {
     const ascii = collation.asciiGroupKey(text);
     if (ascii !== undefined) return ascii;
     const isInVain = misses >= MAX_CACHED_STRINGS && hits < misses;
-    if (isInVain || text.length > MAX_CACHED_LENGTH) return collation.groupKey(text);
+    if (isInVain || text.length > MAX_CACHED_STRING_LENGTH) return collation.groupKey(text);
     const remembered = known.get(text);
     if (remembered !== undefined) {
       hits++;

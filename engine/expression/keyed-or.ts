@@ -7,14 +7,14 @@
 import type { Datum } from '../types/datum.ts';
 import { type CompiledNode, liftRows } from './compiled-node.ts';
 import { type CallExpression, type Expression, operandsOf } from './expression.ts';
-import { type Compile, compileFixed, isSameForAllRows } from './fixed-values.ts';
+import { type Compile, compileRuntimeConstants, isSameForAllRows } from './fixed-values.ts';
 import { compositeKey, groupKeyOf } from './group-key.ts';
-import { onceInExecution } from './once-in-execution.ts';
+import { memoizePerExecution } from './once-in-execution.ts';
 import { truthOf } from './truth.ts';
 
 /** Fewer disjuncts are just as fast to evaluate in sequence. */
-const MANY_DISJUNCTS = 32;
-const KEYED_CLASSES: ReadonlySet<string> = new Set(['int', 'real', 'decimal', 'string', 'bytes', 'datetime']);
+const HASH_DISJUNCT_THRESHOLD = 32;
+const HASHABLE_TYPE_CLASSES: ReadonlySet<string> = new Set(['int', 'real', 'decimal', 'string', 'bytes', 'datetime']);
 
 /** A condition `column = value`. `subject` identifies the column. */
 interface Equality {
@@ -30,9 +30,9 @@ interface DisjunctsByKey {
 }
 
 /** Returns undefined if the OR does not have this form. */
-export function compileKeyedOr(or: CallExpression, compile: Compile): CompiledNode | undefined {
+export function compileOrAsHashLookup(or: CallExpression, compile: Compile): CompiledNode | undefined {
   const written = operandsOf('or', or);
-  if (written.length < MANY_DISJUNCTS) return undefined;
+  if (written.length < HASH_DISJUNCT_THRESHOLD) return undefined;
   const { shared, isAll } = sharedEqualities(written);
   if (shared.length === 0) return undefined;
   const columns = shared.map(({ column }) => compile(column));
@@ -46,16 +46,16 @@ export function compileKeyedOr(or: CallExpression, compile: Compile): CompiledNo
     const own = equalitiesOf(side);
     return shared.map(({ subject }) => equalityOn(subject, own)!.value);
   });
-  const { quiet, valuesIn } = compileFixed(fixed, compile);
-  const sidesIn = onceInExecution(fixed, (context) => {
+  const { quiet, valuesIn } = compileRuntimeConstants(fixed, compile);
+  const sidesIn = memoizePerExecution(fixed, (context) => {
     const values = valuesIn(context);
-    return byKeys(written.map((_, i) => keyOf(values.slice(i * shared.length, (i + 1) * shared.length))));
+    return groupDisjunctsByKey(written.map((_, i) => keyOf(values.slice(i * shared.length, (i + 1) * shared.length))));
   });
   const traits = { type: or.type, pure: true, quiet };
   return liftRows(traits, isAll ? columns : sides, (row, context) => {
     const key = keyOf(columns.map((column) => column.row(row, context)));
     let answer: Datum = 0;
-    for (const at of key === undefined ? written.keys() : candidates(sidesIn(context), key)) {
+    for (const at of key === undefined ? written.keys() : candidateDisjuncts(sidesIn(context), key)) {
       const side = (sides[at] ??= compile(written[at]!));
       const truth = truthOf(side.type)(side.row(row, context));
       if (truth === 1) return 1;
@@ -65,7 +65,7 @@ export function compileKeyedOr(or: CallExpression, compile: Compile): CompiledNo
   });
 }
 
-function byKeys(keys: readonly (string | undefined)[]): DisjunctsByKey {
+function groupDisjunctsByKey(keys: readonly (string | undefined)[]): DisjunctsByKey {
   const byKey = new Map<string, number[]>();
   const withNull: number[] = [];
   for (const [i, key] of keys.entries()) {
@@ -76,7 +76,7 @@ function byKeys(keys: readonly (string | undefined)[]): DisjunctsByKey {
   return { byKey, withNull };
 }
 
-function candidates({ byKey, withNull }: DisjunctsByKey, key: string): readonly number[] {
+function candidateDisjuncts({ byKey, withNull }: DisjunctsByKey, key: string): readonly number[] {
   return [...(byKey.get(key) ?? []), ...withNull];
 }
 
@@ -112,8 +112,8 @@ function equalitiesOf(side: Expression): readonly Equality[] {
     const isAlike =
       value.type.class === 'null' ||
       (value.type.class === kind && (kind !== 'string' || value.type.collation === collation));
-    const subject = subjectOf(column);
-    if (subject !== undefined && KEYED_CLASSES.has(kind) && isAlike && isSameForAllRows(value))
+    const subject = comparedColumnKey(column);
+    if (subject !== undefined && HASHABLE_TYPE_CLASSES.has(kind) && isAlike && isSameForAllRows(value))
       found.push({ subject, column, value });
   }
   return found;
@@ -123,7 +123,7 @@ function equalitiesOf(side: Expression): readonly Equality[] {
  * Returns the index of the compared column, or its complement for an integer column cast to DOUBLE. Some client
  * libraries send every number as a double.
  */
-function subjectOf(compared: Expression): number | undefined {
+function comparedColumnKey(compared: Expression): number | undefined {
   if (compared.kind !== 'call') return compared.kind === 'column' ? compared.index : undefined;
   const [column] = compared.args;
   const isDouble = compared.name === 'cast' && compared.type.name === 'double';

@@ -5,9 +5,9 @@ import type { CallExpression, Expression } from './expression.ts';
 import { functionTraits } from './registry.ts';
 
 /** An expression counts as slow if its calls have more operands than this in total. */
-const MANY_OPERANDS = 1000;
+const SLOW_OPERAND_COUNT = 1000;
 /** The length in characters from which a value is slow to process. */
-const LONG_VALUE = 16_383;
+const SLOW_VALUE_LENGTH = 16_383;
 
 /** Constant subexpressions are computed only once, so they do not count. */
 export function mayTakeLong(expression: Expression): boolean {
@@ -21,10 +21,10 @@ export function mayTakeLong(expression: Expression): boolean {
     // An IN list is a single hash lookup.
     operands += part.name === 'in' ? 1 : part.args.length;
     isSlow ||=
-      operands > MANY_OPERANDS ||
+      operands > SLOW_OPERAND_COUNT ||
       functionTraits(part.name).duration === 'pattern' ||
-      part.args.some(isLong) ||
-      makesLong(part);
+      part.args.some(mayBeLongValue) ||
+      expandsToLongValue(part);
     return true;
   };
   readsRow(expression);
@@ -32,18 +32,18 @@ export function mayTakeLong(expression: Expression): boolean {
 }
 
 /** Returns true for functions like REPEAT, which turn a batch of short values into one of long values. */
-function makesLong(call: CallExpression): boolean {
-  return call.type.class !== 'json' && isLong(call) && !call.args.some(({ type }) => isLongType(type));
+function expandsToLongValue(call: CallExpression): boolean {
+  return call.type.class !== 'json' && mayBeLongValue(call) && !call.args.some(({ type }) => allowsLongValues(type));
 }
 
 /** Column values do not count, because the size of a batch is limited in bytes. */
-function isLong(expression: Expression): boolean {
+function mayBeLongValue(expression: Expression): boolean {
   if (expression.kind === 'column') return false;
-  if (expression.kind === 'call' && expression.name === 'cast') return expression.args.some(isLong);
-  return isLongType(expression.type);
+  if (expression.kind === 'call' && expression.name === 'cast') return expression.args.some(mayBeLongValue);
+  return allowsLongValues(expression.type);
 }
 
-function isLongType(type: FieldType): boolean {
+function allowsLongValues(type: FieldType): boolean {
   if (type.class === 'json') return true;
-  return (type.class === 'string' || type.class === 'bytes') && (type.length < 0 || type.length >= LONG_VALUE);
+  return (type.class === 'string' || type.class === 'bytes') && (type.length < 0 || type.length >= SLOW_VALUE_LENGTH);
 }

@@ -7,12 +7,12 @@ import type { EvaluationContext } from './evaluation-context.ts';
 import type { Expression } from './expression.ts';
 
 /** The value is recomputed whenever a parameter in `fixed` changes, as the parameters of a correlated subquery do. */
-export function onceInExecution<T>(
+export function memoizePerExecution<T>(
   fixed: readonly Expression[],
   make: (context: EvaluationContext) => T,
 ): (context: EvaluationContext) => T {
   const slots: number[] = [];
-  addChanging(fixed, slots);
+  collectMutableParameterSlots(fixed, slots);
   const all = new WeakMap<EvaluationContext, { readonly given: readonly unknown[]; readonly made: T }>();
   return (context) => {
     const { parameters } = context;
@@ -25,9 +25,9 @@ export function onceInExecution<T>(
 }
 
 /** Collects the parameters that can change during an execution. The client's placeholders cannot. */
-function addChanging(expressions: readonly Expression[], slots: number[]): void {
+function collectMutableParameterSlots(expressions: readonly Expression[], slots: number[]): void {
   for (const expression of expressions) {
-    if (expression.kind === 'call') addChanging(expression.args, slots);
+    if (expression.kind === 'call') collectMutableParameterSlots(expression.args, slots);
     else if (expression.kind === 'parameter' && expression.origin !== 'marker') slots.push(expression.index);
   }
 }

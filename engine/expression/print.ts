@@ -5,7 +5,7 @@ import { Decimal } from '../types/decimal.ts';
 import type { FieldType } from '../types/field-type.ts';
 import type { CallExpression, Expression } from './expression.ts';
 
-const INFIX = new Set([
+const INFIX_OPERATORS = new Set([
   '+',
   '-',
   '*',
@@ -54,7 +54,7 @@ function printCall({ name, args, type }: CallExpression, isWhole: boolean): stri
   if (name === 'cast' || name === 'to decimal' || name === 'to charset') return printed[0]!;
   if (name === 'earliest timestamp' || name === 'latest timestamp') return printed[0]!;
   if (name === 'unary -') return `-(${printed[0]})`;
-  if (args.length === 2 && INFIX.has(name)) {
+  if (args.length === 2 && INFIX_OPERATORS.has(name)) {
     return `(${printed[0]} ${name === 'div' ? 'DIV' : name} ${printed[1]})`;
   }
   if (name === 'cast as' || name === 'cast to length') return `cast(${printed[0]} as ${castName(type)})`;

@@ -8,7 +8,7 @@ import { timestampBoundFunctions } from './cast/timestamp-comparison.ts';
 import type { FunctionDefinition } from './definition.ts';
 import type { Expression } from './expression.ts';
 import { DEPENDS_ON_SETTINGS, type FunctionTraits } from './function-traits.ts';
-import { amountFunctions } from './functions/amounts.ts';
+import { unitFormatFunctions } from './functions/amounts.ts';
 import { arithmeticFunctions } from './functions/arithmetic.ts';
 import { bitFunctions } from './functions/bit.ts';
 import { comparisonFunctions } from './functions/comparison.ts';
@@ -65,7 +65,7 @@ for (const definition of [
   ...encryptionFunctions,
   ...replicationFunctions,
   loadFile,
-  ...amountFunctions,
+  ...unitFormatFunctions,
   ...xmlFunctions,
   ...vectorFunctions,
   ...spatialConversionFunctions,

@@ -23,7 +23,13 @@ export function binaryCollationOf(collation: Collation): Collation {
 /** The scale of a DOUBLE or FLOAT without declared digits. */
 export const NOT_FIXED = 31;
 
-function make(name: TypeName, typeClass: TypeClass, length: number, scale: number, unsigned: boolean): FieldType {
+function makeFieldType(
+  name: TypeName,
+  typeClass: TypeClass,
+  length: number,
+  scale: number,
+  unsigned: boolean,
+): FieldType {
   return {
     name,
     class: typeClass,
@@ -38,21 +44,21 @@ function make(name: TypeName, typeClass: TypeClass, length: number, scale: numbe
   };
 }
 
-const BIGINT = make('bigint', 'int', 20, 0, false);
-const BIGINT_UNSIGNED = make('bigint', 'int', 20, 0, true);
-const BOOLEAN = make('bigint', 'int', 1, 0, false);
-const DOUBLE = make('double', 'real', 23, NOT_FIXED, false);
-const NULL = make('null', 'null', 0, 0, false);
-const JSON_TYPE = make('json', 'json', 4294967295, 0, false);
-const DATE = make('date', 'datetime', 10, 0, false);
+const BIGINT = makeFieldType('bigint', 'int', 20, 0, false);
+const BIGINT_UNSIGNED = makeFieldType('bigint', 'int', 20, 0, true);
+const BOOLEAN = makeFieldType('bigint', 'int', 1, 0, false);
+const DOUBLE = makeFieldType('double', 'real', 23, NOT_FIXED, false);
+const NULL = makeFieldType('null', 'null', 0, 0, false);
+const JSON_TYPE = makeFieldType('json', 'json', 4294967295, 0, false);
+const DATE = makeFieldType('date', 'datetime', 10, 0, false);
 
 export function bigintType(unsigned = false, length = 20): FieldType {
   if (length === 20) return unsigned ? BIGINT_UNSIGNED : BIGINT;
-  return make('bigint', 'int', length, 0, unsigned);
+  return makeFieldType('bigint', 'int', length, 0, unsigned);
 }
 
 /** The result type of functions that return an integer of unknown size. Its length includes a sign. */
-export function wholeType(unsigned = false): FieldType {
+export function widestIntegerType(unsigned = false): FieldType {
   return bigintType(unsigned, 21);
 }
 
@@ -62,7 +68,7 @@ export function booleanType(): FieldType {
 }
 
 export function doubleType(scale = NOT_FIXED): FieldType {
-  return scale === NOT_FIXED ? DOUBLE : make('double', 'real', 23, scale, false);
+  return scale === NOT_FIXED ? DOUBLE : makeFieldType('double', 'real', 23, scale, false);
 }
 
 /** Widens FLOAT to DOUBLE, as arithmetic does. */
@@ -71,7 +77,7 @@ export function asDouble(type: FieldType): FieldType {
 }
 
 export function decimalType(precision: number, scale: number, unsigned = false): FieldType {
-  return make('decimal', 'decimal', precision, scale, unsigned);
+  return makeFieldType('decimal', 'decimal', precision, scale, unsigned);
 }
 
 export function nullType(): FieldType {
@@ -87,15 +93,15 @@ export function dateType(): FieldType {
 }
 
 export function datetimeType(fsp: number): FieldType {
-  return make('datetime', 'datetime', fsp === 0 ? 19 : 20 + fsp, fsp, false);
+  return makeFieldType('datetime', 'datetime', fsp === 0 ? 19 : 20 + fsp, fsp, false);
 }
 
 export function timeType(fsp: number): FieldType {
-  return make('time', 'time', fsp === 0 ? 10 : 11 + fsp, fsp, false);
+  return makeFieldType('time', 'time', fsp === 0 ? 10 : 11 + fsp, fsp, false);
 }
 
 export function yearType(): FieldType {
-  return make('year', 'int', 4, 0, true);
+  return makeFieldType('year', 'int', 4, 0, true);
 }
 
 const MAX_VARCHAR_BYTES = 65_535;
@@ -119,7 +125,11 @@ export function stringType(length: number, collation: Collation): FieldType {
         : binary
           ? 'longblob'
           : 'longtext';
-  return { ...make(name, binary ? 'bytes' : 'string', Math.min(length, UNKNOWN_LENGTH), 0, false), charset, collation };
+  return {
+    ...makeFieldType(name, binary ? 'bytes' : 'string', Math.min(length, UNKNOWN_LENGTH), 0, false),
+    charset,
+    collation,
+  };
 }
 
 export function bytesType(length: number): FieldType {

@@ -7,16 +7,23 @@ import { binaryStringOf, bytesOfBinaryString } from '../encoding/text-bytes.ts';
 import type { Datum } from '../types/datum.ts';
 import { castTo } from './cast/implicit-cast.ts';
 import { castToTextLossless } from './cast/lossless-cast.ts';
-import { aggregateCollations, type StringShape } from './collation-aggregation.ts';
-import { type CompiledNode, lift1, lift2, lift3, liftMany, liftNullary } from './compiled-node.ts';
+import { aggregateCollations, type CollationDerivation } from './collation-aggregation.ts';
+import {
+  type CompiledNode,
+  liftMany,
+  liftNullary,
+  vectorizeBinary,
+  vectorizeTernary,
+  vectorizeUnary,
+} from './compiled-node.ts';
 import type {
   ArgumentKind,
   FunctionDefinition,
-  KindValue,
+  ResolvedResultType,
   ResolveOptions,
-  ResultRule,
-  ResultShape,
-  ScalarBody,
+  ResultTypeRule,
+  ScalarImplementation,
+  ValueByArgumentKind,
 } from './definition.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
 import type { CallExpression, Expression } from './expression.ts';
@@ -28,20 +35,20 @@ export interface ScalarSpec<K extends readonly ArgumentKind[]> {
   readonly args: K;
   /** The number of trailing `args` that are optional. */
   readonly optional?: number;
-  readonly result: ResultRule;
+  readonly result: ResultTypeRule;
   readonly traits: FunctionTraits;
   /** Whether the other string arguments take the collation of the first, which the function modifies. */
   readonly followsFirst?: boolean;
-  readonly evaluate: ScalarBody<K>;
+  readonly evaluate: ScalarImplementation<K>;
 }
 
-export interface BoundScalarSpec<K extends readonly ArgumentKind[]> extends Omit<ScalarSpec<K>, 'evaluate'> {
+export interface ScalarFactorySpec<K extends readonly ArgumentKind[]> extends Omit<ScalarSpec<K>, 'evaluate'> {
   /** For bodies that depend on argument types or the result's scale or collation. */
-  readonly bind: (call: CallExpression) => ScalarBody<K>;
+  readonly bind: (call: CallExpression) => ScalarImplementation<K>;
 }
 
 /** The result rule of a function that returns NULL only if an argument is NULL. */
-export function nullableWithArguments(type: ResultShape['type']): ResultRule {
+export function nullableIfArgumentsNullable(type: ResolvedResultType['type']): ResultTypeRule {
   return ({ args }) =>
     withNullable(
       type,
@@ -53,7 +60,7 @@ type AnyBody = (context: EvaluationContext, ...values: never[]) => Datum;
 
 /** Defines a function with a fixed list of arguments. It returns NULL if any argument is NULL. */
 export function scalar<const K extends readonly ArgumentKind[]>(
-  spec: ScalarSpec<K> | BoundScalarSpec<K>,
+  spec: ScalarSpec<K> | ScalarFactorySpec<K>,
 ): FunctionDefinition {
   const { name, args: kinds, optional = 0, traits } = spec;
   const pure = traits.volatility === 'immutable';
@@ -62,10 +69,10 @@ export function scalar<const K extends readonly ArgumentKind[]>(
     minArgs: kinds.length - optional,
     maxArgs: kinds.length,
     traits,
-    resolve: (args, options) => resolveWithKinds(name, args, (i) => kinds[i]!, spec, options),
+    resolve: (args, options) => resolveWithArgumentKinds(name, args, (i) => kinds[i]!, spec, options),
     compile: (call, args) => {
       const body = ('bind' in spec ? spec.bind(call) : spec.evaluate) as unknown as AnyBody;
-      return liftBody(call, args, pure, body, (i) => kinds[i] === 'text');
+      return vectorizeBody(call, args, pure, body, (i) => kinds[i] === 'text');
     },
   };
 }
@@ -76,35 +83,37 @@ export interface VariadicSpec<K extends ArgumentKind> {
   readonly maxArgs?: number;
   /** The kind of all arguments, or a function of their position. */
   readonly kind: K | ((index: number, count: number) => K);
-  readonly result: ResultRule;
+  readonly result: ResultTypeRule;
   readonly traits: FunctionTraits;
 }
 
 /** Defines a function with any number of arguments. It returns NULL if any argument is NULL. */
 export function variadic<K extends ArgumentKind>(
-  spec: VariadicSpec<K> & { readonly evaluate: (context: EvaluationContext, values: KindValue[K][]) => Datum },
+  spec: VariadicSpec<K> & {
+    readonly evaluate: (context: EvaluationContext, values: ValueByArgumentKind[K][]) => Datum;
+  },
 ): FunctionDefinition {
-  return many(spec, 'propagate', () => spec.evaluate as ManyBody);
+  return defineVariadic(spec, 'propagate', () => spec.evaluate as ManyBody);
 }
 
 /** Defines a function with any number of arguments, whose body receives the NULLs. */
 export function variadicWithNulls<K extends ArgumentKind>(
   spec: VariadicSpec<K> &
     (
-      | { readonly evaluate: (context: EvaluationContext, values: (KindValue[K] | null)[]) => Datum }
+      | { readonly evaluate: (context: EvaluationContext, values: (ValueByArgumentKind[K] | null)[]) => Datum }
       | {
           readonly bind: (
             call: CallExpression,
-          ) => (context: EvaluationContext, values: (KindValue[K] | null)[]) => Datum;
+          ) => (context: EvaluationContext, values: (ValueByArgumentKind[K] | null)[]) => Datum;
         }
     ),
 ): FunctionDefinition {
-  return many(spec, 'pass', (call) => ('bind' in spec ? spec.bind(call) : spec.evaluate) as ManyBody);
+  return defineVariadic(spec, 'pass', (call) => ('bind' in spec ? spec.bind(call) : spec.evaluate) as ManyBody);
 }
 
 type ManyBody = (context: EvaluationContext, values: Datum[]) => Datum;
 
-function many<K extends ArgumentKind>(
+function defineVariadic<K extends ArgumentKind>(
   spec: VariadicSpec<K>,
   nullRule: 'propagate' | 'pass',
   bodyOf: (call: CallExpression) => ManyBody,
@@ -118,7 +127,7 @@ function many<K extends ArgumentKind>(
     minArgs: spec.minArgs,
     maxArgs: spec.maxArgs ?? Number.POSITIVE_INFINITY,
     traits,
-    resolve: (args, options) => resolveWithKinds(name, args, (i) => kindOf(i, args.length), spec, options),
+    resolve: (args, options) => resolveWithArgumentKinds(name, args, (i) => kindOf(i, args.length), spec, options),
     compile: (call, args) => {
       const plain = bodyOf(call);
       const textual = args.some((arg, i) => arg.type.class === 'bytes' && kindOf(i, args.length) === 'text');
@@ -140,15 +149,15 @@ function bridgeMany(body: ManyBody, isText: (index: number, count: number) => bo
   };
 }
 
-function resolveWithKinds(
+function resolveWithArgumentKinds(
   name: string,
   args: readonly Expression[],
   kindOf: (index: number) => ArgumentKind,
-  { result: rule, followsFirst = false }: { readonly result: ResultRule; readonly followsFirst?: boolean },
+  { result: rule, followsFirst = false }: { readonly result: ResultTypeRule; readonly followsFirst?: boolean },
   options: ResolveOptions,
 ): Expression {
   const texts = args.filter((_, i) => (followsFirst ? i === 0 : kindOf(i) === 'text'));
-  const shape: StringShape =
+  const shape: CollationDerivation =
     texts.length > 0
       ? aggregateCollations(texts, name, options, false)
       : { collation: options.collationConnection, coercibility: 4 };
@@ -158,7 +167,7 @@ function resolveWithKinds(
       : castTo(arg, kindOf(i), shape.collation),
   );
   const answer = typeof rule === 'function' ? rule({ args: converted, originals: args, ...shape, options }) : rule;
-  const { type, coercibility } = toResultShape(answer);
+  const { type, coercibility } = toResolvedResultType(answer);
   return {
     kind: 'call',
     name,
@@ -168,12 +177,12 @@ function resolveWithKinds(
   };
 }
 
-function toResultShape(answer: ResultShape['type'] | ResultShape): ResultShape {
+function toResolvedResultType(answer: ResolvedResultType['type'] | ResolvedResultType): ResolvedResultType {
   return 'class' in answer ? { type: answer } : answer;
 }
 
 /** Chooses the `lift` function for the argument count. The body sees byte arrays as binary strings. */
-function liftBody(
+function vectorizeBody(
   call: CallExpression,
   args: readonly CompiledNode[],
   pure: boolean,
@@ -182,22 +191,22 @@ function liftBody(
 ): CompiledNode {
   const traits = { type: call.type, pure };
   const textual = args.some((arg, i) => isText(i) && arg.type.class === 'bytes');
-  const body = textual ? bridgeBytes(original, isText, call.type.class === 'bytes') : original;
+  const body = textual ? adaptForBinaryStrings(original, isText, call.type.class === 'bytes') : original;
   switch (args.length) {
     case 0:
       return liftNullary(traits, body as (context: EvaluationContext) => Datum);
     case 1:
-      return lift1(traits, args[0]!, body);
+      return vectorizeUnary(traits, args[0]!, body);
     case 2:
-      return lift2(traits, args[0]!, args[1]!, body);
+      return vectorizeBinary(traits, args[0]!, args[1]!, body);
     case 3:
-      return lift3(traits, args[0]!, args[1]!, args[2]!, body);
+      return vectorizeTernary(traits, args[0]!, args[1]!, args[2]!, body);
     default:
       return liftMany(traits, args, 'propagate', (context, values) => body(context, ...(values as never[])));
   }
 }
 
-function bridgeBytes(body: AnyBody, isText: (index: number) => boolean, returnsBytes: boolean): AnyBody {
+function adaptForBinaryStrings(body: AnyBody, isText: (index: number) => boolean, returnsBytes: boolean): AnyBody {
   return (context, ...values) => {
     const inputs = (values as Datum[]).map((value, i) =>
       value instanceof Uint8Array && isText(i) ? binaryStringOf(value) : value,

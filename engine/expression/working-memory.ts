@@ -7,7 +7,7 @@
 import { detachString } from '../../base/index.ts';
 import type { Datum } from '../types/datum.ts';
 import type { FieldType } from '../types/field-type.ts';
-import { type CompiledNode, lift1 } from './compiled-node.ts';
+import { type CompiledNode, vectorizeUnary } from './compiled-node.ts';
 import type { MemoryTracker } from './evaluation-context.ts';
 import type { CallExpression } from './expression.ts';
 
@@ -52,8 +52,8 @@ export function withMemoryCheck(name: string, position: number, argument: Compil
   if (!needsMemoryCheck(argument.type)) return argument;
   const need = MEMORY_COSTS.find(({ functions, argument: at = position }) => at === position && functions.test(name));
   if (need === undefined) return argument;
-  return lift1({ type: argument.type, pure: true }, argument, (context, value: string | Uint8Array): Datum => {
-    if (value.length > SHORT_VALUE) checkMemoryFor(context.memory, need.bytes * countOf(need.mark, value));
+  return vectorizeUnary({ type: argument.type, pure: true }, argument, (context, value: string | Uint8Array): Datum => {
+    if (value.length > SHORT_VALUE) checkMemoryFor(context.memory, need.bytes * countOccurrences(need.mark, value));
     return value;
   });
 }
@@ -63,21 +63,23 @@ const SUBSTRING_FUNCTIONS =
   /^(?:left|right|mid|substr|[lr]?trim|[lr]pad|insert|replace|regexp_(?:substr|replace)|extractvalue|json_(?:unquote|value)|cast to length)/;
 
 /** A string of at most this many characters takes about as much memory as a substring is charged anyway. */
-const SHORT_PARENT = 64;
+const SUBSTRING_COPY_THRESHOLD = 64;
 
 /**
  * Copies the result of a substring function. A V8 substring keeps its whole parent alive, but the operators that retain
  * values, such as sorts, joins and aggregations, account for it only by its own length.
  */
-export function withDetachedString({ name, args: [text] }: CallExpression, result: CompiledNode): CompiledNode {
+export function withCopiedSubstring({ name, args: [text] }: CallExpression, result: CompiledNode): CompiledNode {
   if (result.type.class !== 'string' || text === undefined || !SUBSTRING_FUNCTIONS.test(name)) return result;
   const { class: kind, length } = text.type;
-  if (kind !== 'json' && length >= 0 && length <= SHORT_PARENT) return result;
+  if (kind !== 'json' && length >= 0 && length <= SUBSTRING_COPY_THRESHOLD) return result;
   const traits = { type: result.type, pure: true, quiet: true };
-  return lift1(traits, result, (_context, part: Datum) => (typeof part === 'string' ? detachString(part) : part));
+  return vectorizeUnary(traits, result, (_context, part: Datum) =>
+    typeof part === 'string' ? detachString(part) : part,
+  );
 }
 
-function countOf(mark: string | undefined, value: string | Uint8Array): number {
+function countOccurrences(mark: string | undefined, value: string | Uint8Array): number {
   if (mark === undefined) return value.length;
   const code = mark.charCodeAt(0);
   let count = 0;

@@ -6,7 +6,7 @@
 import { LruCache } from '../../base/index.ts';
 import { defaultCollation, findCollation } from '../charset/collations.ts';
 import type { SearchNode } from './search-query.ts';
-import { type Words, wordsOf } from './words.ts';
+import { type FulltextTokenizer, tokenizerFor } from './words.ts';
 
 /**
  * The parsed query and the index statistics that MATCH needs, as plain values. They are computed once for each
@@ -14,64 +14,66 @@ import { type Words, wordsOf } from './words.ts';
  */
 export interface SearchStatistics {
   readonly collation: string;
-  readonly parser: Words['parser'];
+  readonly parser: FulltextTokenizer['parser'];
   readonly hasStopwords: boolean;
   readonly nodes: readonly SearchNode[];
   readonly documents: number;
-  /** The number of rows that contain each word, by word key. A prefix is listed under `prefixName`. */
+  /** The number of rows that contain each word, by word key. A prefix is listed under `prefixStatisticsKey`. */
   readonly counts: Readonly<Record<string, number>>;
 }
 
 /** Returns the name under which the statistics of `word*` are kept apart from those of `word`. */
-export function prefixName(key: string): string {
+export function prefixStatisticsKey(key: string): string {
   return `${key}\0*`;
 }
 
 /** The searched columns of one row, tokenized once for each search. */
-export class SearchedRow {
+export class TokenizedRow {
   /** The word keys of each column, in order. */
-  readonly #texts: readonly (readonly string[])[];
-  readonly #counts = new Map<string, number>();
+  readonly #wordsByColumn: readonly (readonly string[])[];
+  readonly #wordCounts = new Map<string, number>();
 
-  constructor(texts: readonly (string | null)[], words: Words) {
-    this.#texts = texts.map((text) => (text === null ? [] : words.split(text).map((word) => this.#add(word, words))));
+  constructor(texts: readonly (string | null)[], words: FulltextTokenizer) {
+    this.#wordsByColumn = texts.map((text) =>
+      text === null ? [] : words.split(text).map((word) => this.#addWord(word, words)),
+    );
   }
 
-  #add(word: string, words: Words): string {
+  #addWord(word: string, words: FulltextTokenizer): string {
     const key = words.key(word);
-    if (words.isIndexed(word)) this.#counts.set(key, (this.#counts.get(key) ?? 0) + 1);
+    if (words.isIndexed(word)) this.#wordCounts.set(key, (this.#wordCounts.get(key) ?? 0) + 1);
     return key;
   }
 
   /** The frequency in this row of each indexed word. */
   get counts(): ReadonlyMap<string, number> {
-    return this.#counts;
+    return this.#wordCounts;
   }
 
   /** Returns the frequency of a word. For a prefix, it is that of the smallest word that begins with it. */
   count(key: string, isPrefix: boolean): number {
-    if (!isPrefix) return this.#counts.get(key) ?? 0;
+    if (!isPrefix) return this.#wordCounts.get(key) ?? 0;
     let first: string | undefined;
-    for (const found of this.#counts.keys())
+    for (const found of this.#wordCounts.keys())
       if (found.startsWith(key) && (first === undefined || found < first)) first = found;
-    return first === undefined ? 0 : (this.#counts.get(first) ?? 0);
+    return first === undefined ? 0 : (this.#wordCounts.get(first) ?? 0);
   }
 
   hasPhrase(keys: readonly string[], distance: number | undefined): boolean {
-    return this.#texts.some((text) =>
-      distance === undefined ? isWithin(text, keys) : areNear(text, new Set(keys), distance),
+    return this.#wordsByColumn.some((text) =>
+      distance === undefined ? containsPhrase(text, keys) : areWithinDistance(text, new Set(keys), distance),
     );
   }
 }
 
-function isWithin(text: readonly string[], keys: readonly string[]): boolean {
+function containsPhrase(text: readonly string[], keys: readonly string[]): boolean {
   for (let at = text.indexOf(keys[0] as string); at >= 0; at = text.indexOf(keys[0] as string, at + 1))
     if (keys.every((key, i) => text[at + i] === key)) return true;
   return false;
 }
 
 /** Returns whether all keys occur within a window of `distance` words. */
-function areNear(text: readonly string[], keys: ReadonlySet<string>, distance: number): boolean {
+function areWithinDistance(text: readonly string[], keys: ReadonlySet<string>, distance: number): boolean {
   const last = new Map<string, number>();
   for (const [at, word] of text.entries()) {
     if (!keys.has(word)) continue;
@@ -81,14 +83,14 @@ function areNear(text: readonly string[], keys: ReadonlySet<string>, distance: n
   return false;
 }
 
-interface Found {
+interface MatchResult {
   isFound: boolean;
   shift: number;
   /** The frequency of each word that contributes to the rank, by its name in the statistics, in evaluation order. */
   readonly words: Map<string, number>;
 }
 
-export class Relevance {
+export class RelevanceScorer {
   readonly #statistics: SearchStatistics;
 
   constructor(figures: SearchStatistics) {
@@ -96,15 +98,15 @@ export class Relevance {
   }
 
   /** Returns the relevance, or 0 if the row does not match. */
-  of(row: SearchedRow): number {
-    const found = findAll(this.#statistics.nodes, row);
+  of(row: TokenizedRow): number {
+    const found = matchNodes(this.#statistics.nodes, row);
     if (!found.isFound) return 0;
     let rank = Math.fround(found.shift);
-    for (const [name, count] of found.words) rank = Math.fround(rank + Math.fround(count * this.#weight(name)));
+    for (const [name, count] of found.words) rank = Math.fround(rank + Math.fround(count * this.#termWeight(name)));
     return rank;
   }
 
-  #weight(name: string): number {
+  #termWeight(name: string): number {
     const { documents, counts } = this.#statistics;
     const having = counts[name] ?? 0;
     if (having === 0) return 0;
@@ -113,44 +115,44 @@ export class Relevance {
   }
 }
 
-function findAll(nodes: readonly SearchNode[], row: SearchedRow): Found {
-  const all: Found = { isFound: false, shift: 0, words: new Map() };
+function matchNodes(nodes: readonly SearchNode[], row: TokenizedRow): MatchResult {
+  const all: MatchResult = { isFound: false, shift: 0, words: new Map() };
   let isRequired = false;
   let lacksRequired = false;
   for (const node of nodes) {
     if (node.operator === '+' || node.operator === '-') continue;
-    const found = find(node, row);
+    const found = matchNode(node, row);
     if (!found.isFound || (node.operator === '~' && !all.isFound)) continue;
-    take(all, found);
-    if (node.operator !== '') all.shift = limited(all.shift + (node.operator === '>' ? 1 : -1));
+    mergeMatchInto(all, found);
+    if (node.operator !== '') all.shift = clampRankAdjustment(all.shift + (node.operator === '>' ? 1 : -1));
   }
   for (const node of nodes) {
     if (node.operator !== '+') continue;
     isRequired = true;
-    const found = find(node, row);
-    if (found.isFound) take(all, found);
+    const found = matchNode(node, row);
+    if (found.isFound) mergeMatchInto(all, found);
     else lacksRequired = true;
   }
   if (isRequired) all.isFound = !lacksRequired;
-  if (all.isFound && nodes.some((node) => node.operator === '-' && find(node, row).isFound)) all.isFound = false;
+  if (all.isFound && nodes.some((node) => node.operator === '-' && matchNode(node, row).isFound)) all.isFound = false;
   return all;
 }
 
-function take(all: Found, { shift, words }: Found): void {
+function mergeMatchInto(all: MatchResult, { shift, words }: MatchResult): void {
   all.isFound = true;
-  all.shift = limited(all.shift + shift);
+  all.shift = clampRankAdjustment(all.shift + shift);
   for (const [name, count] of words) if (!all.words.has(name)) all.words.set(name, count);
 }
 
-function limited(shift: number): number {
+function clampRankAdjustment(shift: number): number {
   return Math.max(-1, Math.min(1, shift));
 }
 
-function find(node: SearchNode, row: SearchedRow): Found {
+function matchNode(node: SearchNode, row: TokenizedRow): MatchResult {
   switch (node.kind) {
     case 'word': {
       const count = row.count(node.key, node.isPrefix);
-      const name = node.isPrefix ? prefixName(node.key) : node.key;
+      const name = node.isPrefix ? prefixStatisticsKey(node.key) : node.key;
       return { isFound: count > 0, shift: 0, words: new Map(count > 0 ? [[name, count]] : []) };
     }
     case 'phrase': {
@@ -159,20 +161,25 @@ function find(node: SearchNode, row: SearchedRow): Found {
       return { isFound, shift: 0, words: new Map(isFound ? indexed.map((key) => [key, row.count(key, false)]) : []) };
     }
     case 'group':
-      return findAll(node.nodes, row);
+      return matchNodes(node.nodes, row);
   }
 }
 
-const MAX_CACHED = 8;
-const relevanceCache = new LruCache<string, { readonly relevance: Relevance; readonly words: Words }>(MAX_CACHED);
+const RELEVANCE_CACHE_SIZE = 8;
+const relevanceCache = new LruCache<string, { readonly relevance: RelevanceScorer; readonly words: FulltextTokenizer }>(
+  RELEVANCE_CACHE_SIZE,
+);
 
 /** Decodes the statistics from their parameter string. Recent ones are cached. */
-export function relevanceOf(text: string): { readonly relevance: Relevance; readonly words: Words } {
+export function relevanceOf(text: string): { readonly relevance: RelevanceScorer; readonly words: FulltextTokenizer } {
   let found = relevanceCache.get(text);
   if (found === undefined) {
     const figures = JSON.parse(text) as SearchStatistics;
     const collation = findCollation(figures.collation) ?? defaultCollation;
-    found = { relevance: new Relevance(figures), words: wordsOf(collation, figures.parser, figures.hasStopwords) };
+    found = {
+      relevance: new RelevanceScorer(figures),
+      words: tokenizerFor(collation, figures.parser, figures.hasStopwords),
+    };
     relevanceCache.set(text, found);
   }
   return found;

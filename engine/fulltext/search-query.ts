@@ -5,7 +5,7 @@
  */
 
 import { sqlErrors } from '../errors/sql-errors.ts';
-import { NGRAM_LENGTH, type Words } from './words.ts';
+import { type FulltextTokenizer, NGRAM_LENGTH } from './words.ts';
 
 /**
  * `+` requires a term and `-` excludes it. `>` and `<` raise and lower its relevance. `~` lowers the relevance of rows
@@ -28,14 +28,14 @@ export type SearchNode =
     }
   | { readonly kind: 'group'; readonly operator: SearchOperator; readonly nodes: readonly SearchNode[] };
 
-const MAX_PHRASE = 128;
+const MAX_PHRASE_WORDS = 128;
 const MAX_DEPTH = 64;
 
-export function parseSearch(text: string, isBoolean: boolean, words: Words): readonly SearchNode[] {
-  return isBoolean ? new BooleanParser(text, words).parse() : naturalNodes(text, words);
+export function parseSearch(text: string, isBoolean: boolean, words: FulltextTokenizer): readonly SearchNode[] {
+  return isBoolean ? new BooleanParser(text, words).parse() : parseNaturalLanguage(text, words);
 }
 
-function naturalNodes(text: string, words: Words): readonly SearchNode[] {
+function parseNaturalLanguage(text: string, words: FulltextTokenizer): readonly SearchNode[] {
   const nodes: SearchNode[] = [];
   for (const [part, phrase] of text.matchAll(/"([^"\n]*)"|[^"]+/g)) {
     if (phrase !== undefined) nodes.push(...phraseNodes(phrase, '', undefined, words));
@@ -52,14 +52,14 @@ function phraseNodes(
   text: string,
   operator: SearchOperator,
   distance: number | undefined,
-  words: Words,
+  words: FulltextTokenizer,
 ): readonly SearchNode[] {
   const all = words.split(text);
   const first = all.findIndex((word) => words.isIndexed(word));
   if (first < 0) return operator === '+' ? [{ kind: 'phrase', operator, keys: [], indexed: [], distance }] : [];
   const keys = all.slice(first).map((word) => words.key(word));
   const indexed = all.filter((word) => words.isIndexed(word)).map((word) => words.key(word));
-  if (indexed.length > MAX_PHRASE) throw sqlErrors.tooManyWordsInPhrase();
+  if (indexed.length > MAX_PHRASE_WORDS) throw sqlErrors.tooManyWordsInPhrase();
   if (keys.length === 1) return [wordNode(keys[0] as string, operator)];
   return [{ kind: 'phrase', operator, keys, indexed, distance }];
 }
@@ -74,11 +74,11 @@ const OPERATORS: ReadonlySet<string> = new Set(['+', '-', '>', '<', '~']);
 
 class BooleanParser {
   readonly #tokens: readonly Token[];
-  readonly #words: Words;
-  #at = 0;
+  readonly #tokenizer: FulltextTokenizer;
+  #tokenIndex = 0;
 
-  constructor(text: string, words: Words) {
-    this.#words = words;
+  constructor(text: string, words: FulltextTokenizer) {
+    this.#tokenizer = words;
     this.#tokens = [...text.matchAll(TOKEN)].map(([, phrase, term, symbol]): Token => {
       if (phrase !== undefined) return { kind: 'phrase', text: phrase };
       return term === undefined ? { kind: 'symbol', text: symbol as string } : { kind: 'term', text: term };
@@ -86,50 +86,52 @@ class BooleanParser {
   }
 
   parse(): readonly SearchNode[] {
-    const nodes = this.#nodes(0);
-    if (this.#at < this.#tokens.length) throw this.#unexpected(', expecting $end');
+    const nodes = this.#parseNodes(0);
+    if (this.#tokenIndex < this.#tokens.length) throw this.#unexpected(', expecting $end');
     return nodes;
   }
 
-  #nodes(depth: number): readonly SearchNode[] {
+  #parseNodes(depth: number): readonly SearchNode[] {
     const nodes: SearchNode[] = [];
     if (depth > MAX_DEPTH) throw this.#unexpected('');
-    for (let token = this.#tokens[this.#at]; token !== undefined; token = this.#tokens[this.#at]) {
+    for (let token = this.#tokens[this.#tokenIndex]; token !== undefined; token = this.#tokens[this.#tokenIndex]) {
       if (token.kind === 'symbol' && (token.text === ')' || token.text === '@')) break;
       const isOperator = token.kind === 'symbol' && OPERATORS.has(token.text);
-      if (isOperator) this.#at++;
-      nodes.push(...this.#operand(isOperator ? (token.text as SearchOperator) : '', depth));
+      if (isOperator) this.#tokenIndex++;
+      nodes.push(...this.#parseOperand(isOperator ? (token.text as SearchOperator) : '', depth));
     }
     return nodes;
   }
 
-  #operand(operator: SearchOperator, depth: number): readonly SearchNode[] {
-    const token = this.#tokens[this.#at];
-    if (token?.kind === 'term') return this.#term(operator);
+  #parseOperand(operator: SearchOperator, depth: number): readonly SearchNode[] {
+    const token = this.#tokens[this.#tokenIndex];
+    if (token?.kind === 'term') return this.#parseTerm(operator);
     if (token?.kind === 'phrase') {
-      this.#at++;
-      return phraseNodes(token.text, operator, this.#distance(), this.#words);
+      this.#tokenIndex++;
+      return phraseNodes(token.text, operator, this.#parseProximityDistance(), this.#tokenizer);
     }
     if (token?.text === '(') {
-      this.#at++;
-      const nodes = this.#nodes(depth + 1);
-      if (this.#tokens[this.#at]?.text !== ')') throw this.#unexpected('');
-      this.#at++;
+      this.#tokenIndex++;
+      const nodes = this.#parseNodes(depth + 1);
+      if (this.#tokens[this.#tokenIndex]?.text !== ')') throw this.#unexpected('');
+      this.#tokenIndex++;
       return [{ kind: 'group', operator, nodes }];
     }
     if (token?.text !== '*') throw this.#unexpected('');
-    while (this.#tokens[this.#at]?.text === '*' && this.#tokens[this.#at]?.kind === 'symbol') this.#at++;
-    if (this.#tokens[this.#at]?.kind !== 'term') throw this.#unexpected(", expecting FTS_TERM or FTS_NUMB or '*'");
-    return this.#term(operator);
+    while (this.#tokens[this.#tokenIndex]?.text === '*' && this.#tokens[this.#tokenIndex]?.kind === 'symbol')
+      this.#tokenIndex++;
+    if (this.#tokens[this.#tokenIndex]?.kind !== 'term')
+      throw this.#unexpected(", expecting FTS_TERM or FTS_NUMB or '*'");
+    return this.#parseTerm(operator);
   }
 
-  #term(operator: SearchOperator): readonly SearchNode[] {
-    const { text } = this.#tokens[this.#at] as Token;
-    this.#at++;
-    const next = this.#tokens[this.#at];
+  #parseTerm(operator: SearchOperator): readonly SearchNode[] {
+    const { text } = this.#tokens[this.#tokenIndex] as Token;
+    this.#tokenIndex++;
+    const next = this.#tokens[this.#tokenIndex];
     const isPrefix = next?.kind === 'symbol' && next.text === '*';
-    if (isPrefix) this.#at++;
-    const words = this.#words;
+    if (isPrefix) this.#tokenIndex++;
+    const words = this.#tokenizer;
     if (words.parser === 'ngram') {
       if (isPrefix && [...text].length < NGRAM_LENGTH) return [wordNode(words.key(text), operator, true)];
       return phraseNodes(text, operator, undefined, words);
@@ -138,16 +140,16 @@ class BooleanParser {
     return parts.map((part, i) => wordNode(words.key(part), operator, isPrefix && i === parts.length - 1));
   }
 
-  #distance(): number | undefined {
-    const [sign, count] = this.#tokens.slice(this.#at, this.#at + 2);
+  #parseProximityDistance(): number | undefined {
+    const [sign, count] = this.#tokens.slice(this.#tokenIndex, this.#tokenIndex + 2);
     if (sign?.kind !== 'symbol' || sign.text !== '@' || count?.kind !== 'term' || !/^\d+$/.test(count.text))
       return undefined;
-    this.#at += 2;
+    this.#tokenIndex += 2;
     return Number(count.text) || undefined;
   }
 
   #unexpected(expecting: string): Error {
-    const token = this.#tokens[this.#at];
+    const token = this.#tokens[this.#tokenIndex];
     const name = token === undefined ? '$end' : token.kind === 'symbol' ? `'${token.text}'` : 'FTS_TERM';
     return sqlErrors.searchSyntax(`syntax error, unexpected ${name}${expecting}`);
   }

@@ -4,7 +4,7 @@
  */
 
 import type { Collation } from '../charset/collation.ts';
-import { storedCollation } from '../charset/collations.ts';
+import { legacyCollationVariant } from '../charset/collations.ts';
 
 /** The parser of an index. Undefined means the built-in one. */
 export type WordParser = 'ngram' | undefined;
@@ -25,20 +25,20 @@ const WORD = /[\p{L}\p{M}\p{N}_]+/gu;
 const MAX_CACHED_KEYS = 20_000;
 
 /** The tokenizer for one collation and parser. */
-export class Words {
+export class FulltextTokenizer {
   readonly parser: WordParser;
   /** Stopwords are indexed like other words. */
   readonly hasStopwords: boolean;
   readonly #collation: Collation;
   /** Words are case-sensitive only under `_bin` collations. */
   readonly #keepsCase: boolean;
-  readonly #characters = new Map<string, string>();
-  readonly #keys = new Map<string, string>();
+  readonly #keyByCharacter = new Map<string, string>();
+  readonly #keyByWord = new Map<string, string>();
 
   constructor(collation: Collation, parser: WordParser, hasStopwords: boolean) {
     this.hasStopwords = hasStopwords;
     this.parser = parser;
-    this.#collation = storedCollation(collation);
+    this.#collation = legacyCollationVariant(collation);
     this.#keepsCase = collation.name.endsWith('_bin');
   }
 
@@ -57,21 +57,21 @@ export class Words {
 
   /** Returns a key that is the same for equal words. The key of a word's prefix is a prefix of the word's key. */
   key(word: string): string {
-    let key = this.#keys.get(word);
+    let key = this.#keyByWord.get(word);
     if (key !== undefined) return key;
     key = '';
     for (const character of this.#keepsCase ? word : word.toLowerCase()) key += this.#characterKey(character);
-    if (this.#keys.size >= MAX_CACHED_KEYS) this.#keys.clear();
-    this.#keys.set(word, key);
+    if (this.#keyByWord.size >= MAX_CACHED_KEYS) this.#keyByWord.clear();
+    this.#keyByWord.set(word, key);
     return key;
   }
 
   #characterKey(character: string): string {
-    let key = this.#characters.get(character);
+    let key = this.#keyByCharacter.get(character);
     if (key === undefined) {
       const { isBinary } = this.#collation;
       key = isBinary ? Buffer.from(character, 'utf8').toString('latin1') : this.#collation.sortKey(character);
-      this.#characters.set(character, key);
+      this.#keyByCharacter.set(character, key);
     }
     return key;
   }
@@ -94,15 +94,15 @@ function ngrams(text: string): readonly string[] {
   return found;
 }
 
-const known = new Map<string, Words>();
+const tokenizerCache = new Map<string, FulltextTokenizer>();
 
 /** Returns a shared tokenizer, so that its key caches are reused. */
-export function wordsOf(collation: Collation, parser: WordParser, hasStopwords = false): Words {
+export function tokenizerFor(collation: Collation, parser: WordParser, hasStopwords = false): FulltextTokenizer {
   const name = `${collation.name} ${parser ?? ''} ${hasStopwords}`;
-  let words = known.get(name);
+  let words = tokenizerCache.get(name);
   if (words === undefined) {
-    words = new Words(collation, parser, hasStopwords);
-    known.set(name, words);
+    words = new FulltextTokenizer(collation, parser, hasStopwords);
+    tokenizerCache.set(name, words);
   }
   return words;
 }

@@ -4,7 +4,7 @@ import { signedArea } from './measure.ts';
 import { isWellFormed, PART_KINDS, type Position, type Shape, type ShapeKind } from './shape.ts';
 
 /** Returns the most specific collection type that can hold the parts. */
-export function collected(parts: readonly Shape[]): Shape {
+export function narrowestCollectionOf(parts: readonly Shape[]): Shape {
   const kinds = ['multipoint', 'multilinestring', 'multipolygon'] as const;
   const kind = kinds.find((multiple) => parts.every((part) => part.kind === PART_KINDS[multiple]));
   return { kind: kind ?? 'geomcollection', parts };
@@ -16,34 +16,34 @@ const line = (points: readonly Position[]): Shape => ({ kind: 'linestring', poin
  * Converts a shape as CAST does, or returns undefined if that is impossible. Ring orientation is not changed; see
  * `hasRightRings`.
  */
-export function asKind(shape: Shape, kind: ShapeKind): Shape | undefined {
-  const made = shape.kind === kind ? shape : converted(shape, kind);
+export function castShape(shape: Shape, kind: ShapeKind): Shape | undefined {
+  const made = shape.kind === kind ? shape : convertShapeKind(shape, kind);
   return made?.kind === kind && isWellFormed(made) ? made : undefined;
 }
 
-function converted(shape: Shape, kind: ShapeKind): Shape | undefined {
+function convertShapeKind(shape: Shape, kind: ShapeKind): Shape | undefined {
   const parts = 'parts' in shape ? shape.parts : [shape];
   if (kind === 'geomcollection') return { kind, parts };
   if (parts.length === 1 && parts[0]?.kind === kind) return parts[0];
-  if (parts.every((part) => part.kind === PART_KINDS[kind])) return collected(parts);
+  if (parts.every((part) => part.kind === PART_KINDS[kind])) return narrowestCollectionOf(parts);
   const lines = parts.flatMap((part) => (part.kind === 'linestring' ? [part.points] : []));
   const rings = parts.flatMap((part) => (part.kind === 'polygon' ? part.rings : []));
   switch (`${shape.kind} ${kind}`) {
     case 'linestring multipoint':
-      return collected(lines.flat().map((at) => ({ kind: 'point', at })));
+      return narrowestCollectionOf(lines.flat().map((at) => ({ kind: 'point', at })));
     case 'multipoint linestring':
       return line(parts.flatMap((part) => (part.kind === 'point' ? [part.at] : [])));
     case 'linestring polygon':
     case 'multilinestring polygon':
       return { kind: 'polygon', rings: lines };
     case 'multilinestring multipolygon':
-      return collected(lines.map((ring) => ({ kind: 'polygon', rings: [ring] })));
+      return narrowestCollectionOf(lines.map((ring) => ({ kind: 'polygon', rings: [ring] })));
     case 'polygon linestring':
       return rings.length === 1 ? line(rings.flat()) : undefined;
     case 'polygon multilinestring':
-      return collected(rings.map(line));
+      return narrowestCollectionOf(rings.map(line));
     case 'multipolygon multilinestring':
-      return rings.length === parts.length ? collected(rings.map(line)) : undefined;
+      return rings.length === parts.length ? narrowestCollectionOf(rings.map(line)) : undefined;
     default:
       return undefined;
   }
@@ -55,14 +55,20 @@ export function hasRightRings(shape: Shape): boolean {
   return shape.kind !== 'polygon' || shape.rings.every((ring, at) => signedArea(ring) > 0 === (at === 0));
 }
 
-const RADIUS = 6_378_137;
+const EQUATORIAL_RADIUS_METERS = 6_378_137;
 const DEGREE = Math.PI / 180;
 
 /** Projects from WGS 84 to Web Mercator. */
 export function toWebMercator([longitude, latitude]: Position): Position {
-  return [RADIUS * (longitude * DEGREE), RADIUS * Math.log(Math.tan(Math.PI / 4 + (latitude * DEGREE) / 2))];
+  return [
+    EQUATORIAL_RADIUS_METERS * (longitude * DEGREE),
+    EQUATORIAL_RADIUS_METERS * Math.log(Math.tan(Math.PI / 4 + (latitude * DEGREE) / 2)),
+  ];
 }
 
 export function fromWebMercator([x, y]: Position): Position {
-  return [x / RADIUS / DEGREE, (Math.PI / 2 - 2 * Math.atan(Math.exp(-y / RADIUS))) / DEGREE];
+  return [
+    x / EQUATORIAL_RADIUS_METERS / DEGREE,
+    (Math.PI / 2 - 2 * Math.atan(Math.exp(-y / EQUATORIAL_RADIUS_METERS))) / DEGREE,
+  ];
 }

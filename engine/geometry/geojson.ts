@@ -3,7 +3,7 @@
 import type { JsonNode } from '../types/json.ts';
 import { isWellFormed, PART_KINDS, type Position, type Shape, type ShapeKind } from './shape.ts';
 
-const NAMES: Readonly<Record<ShapeKind, string>> = {
+const GEOJSON_TYPE_NAMES: Readonly<Record<ShapeKind, string>> = {
   point: 'Point',
   linestring: 'LineString',
   polygon: 'Polygon',
@@ -12,11 +12,13 @@ const NAMES: Readonly<Record<ShapeKind, string>> = {
   multipolygon: 'MultiPolygon',
   geomcollection: 'GeometryCollection',
 };
-const KINDS = new Map(Object.entries(NAMES).map(([kind, name]) => [name.toLowerCase(), kind as ShapeKind]));
+const KINDS_BY_TYPE_NAME = new Map(
+  Object.entries(GEOJSON_TYPE_NAMES).map(([kind, name]) => [name.toLowerCase(), kind as ShapeKind]),
+);
 
 /** Writes the members in MySQL's order, with coordinates rounded to `digits` decimal places. */
 export function geoJson(shape: Shape, digits: number): Map<string, JsonNode> {
-  const type: [string, JsonNode] = ['type', NAMES[shape.kind]];
+  const type: [string, JsonNode] = ['type', GEOJSON_TYPE_NAMES[shape.kind]];
   if (shape.kind === 'geomcollection')
     return new Map([type, ['geometries', shape.parts.map((part) => geoJson(part, digits))]]);
   return new Map([type, ['coordinates', coordinates(shape, digits)]]);
@@ -52,7 +54,7 @@ export function readGeoJson(node: JsonNode | undefined, depth = 0): Shape | unde
   if (!(node instanceof Map) || depth > MAX_DEPTH) return undefined;
   const type = String(node.get('type')).toLowerCase();
   if (type === 'feature') return readGeoJson(node.get('geometry'), depth + 1);
-  const kind = type === 'featurecollection' ? 'geomcollection' : KINDS.get(type);
+  const kind = type === 'featurecollection' ? 'geomcollection' : KINDS_BY_TYPE_NAME.get(type);
   if (kind === undefined) return undefined;
   if (kind !== 'geomcollection') {
     const shape = shapeOf(kind, node.get('coordinates'));

@@ -43,7 +43,7 @@ export function centroidOf(shape: Shape): Position | undefined {
       return;
     }
     if (dimensionOf(part) !== dimension) return;
-    for (const [at, size] of weights(part)) {
+    for (const [at, size] of weightedCentroidPoints(part)) {
       first ??= at;
       x += at[0] * size;
       y += at[1] * size;
@@ -54,7 +54,7 @@ export function centroidOf(shape: Shape): Position | undefined {
   return weight === 0 ? first : [x / weight, y / weight];
 }
 
-function weights(shape: Shape): readonly (readonly [Position, number])[] {
+function weightedCentroidPoints(shape: Shape): readonly (readonly [Position, number])[] {
   if (shape.kind === 'point') return [[shape.at, 1]];
   if (shape.kind === 'linestring') {
     return shape.points.slice(1).map((to, i) => {
@@ -104,7 +104,7 @@ export function sphereDistance([x1, y1]: Position, [x2, y2]: Position, radius: n
   return 2 * radius * Math.asin(Math.min(1, Math.sqrt(half)));
 }
 
-const AXIS = 6_378_137;
+const SEMI_MAJOR_AXIS_METERS = 6_378_137;
 const FLATTENING = 1 / 298.257223563;
 
 /** Andoyer's formula on the WGS 84 ellipsoid, which is accurate to first order in the flattening. */
@@ -120,7 +120,7 @@ export function ellipsoidDistance([x1, y1]: Position, [x2, y2]: Position): numbe
   const greater = (Math.sin(latitude1) + Math.sin(latitude2)) ** 2;
   const h = cosine === 1 ? 0 : (angle + 3 * sine) / (1 - cosine);
   const g = cosine === -1 ? 0 : (angle - 3 * sine) / (1 + cosine);
-  return AXIS * (angle - (FLATTENING / 4) * (h * lesser + g * greater));
+  return SEMI_MAJOR_AXIS_METERS * (angle - (FLATTENING / 4) * (h * lesser + g * greater));
 }
 
 /** Returns the area in square meters on the WGS 84 ellipsoid, with the sign of `signedArea`. */

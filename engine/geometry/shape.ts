@@ -88,7 +88,7 @@ export function mapPositions(shape: Shape, map: (at: Position) => Position): Sha
   }
 }
 
-export function swapped([x, y]: Position): Position {
+export function swapAxes([x, y]: Position): Position {
   return [y, x];
 }
 

@@ -16,33 +16,33 @@ import { type Key, type KeyRange, prefixNextKey } from '../../base/index.ts';
 import type { Datum } from '../types/datum.ts';
 import { findReferenceSystem } from './reference-systems.ts';
 import { type Box, boxOf, type Shape } from './shape.ts';
-import { boxOnSphere, projected } from './sphere.ts';
+import { boxOnSphere, projectOntoPlane } from './sphere.ts';
 import { readGeometry } from './wkb.ts';
 
 /** Any change to the key of a geometry, also through `boxOnSphere`, needs a new number. */
 export const SPATIAL_INDEX_FORMAT = 1;
 
-const CLASS_AT = 4;
+const SIZE_CLASS_OFFSET = 4;
 const POSITION_AT = 6;
-const POSITION_BYTES = 10;
-const BOX_AT = POSITION_AT + POSITION_BYTES;
+const CURVE_POSITION_BYTES = 10;
+const BOUNDING_BOX_OFFSET = POSITION_AT + CURVE_POSITION_BYTES;
 /** The offset of the byte order flag in a geometry. */
-const BYTE_ORDER_AT = 4;
+const BYTE_ORDER_OFFSET = 4;
 
 /** The size class of boxes that are a single point. The class of another box is a biased exponent above its sides. */
-const POINT = 0;
+const POINT_SIZE_CLASS = 0;
 /** An empty geometry, which no relation holds for. */
-const EMPTY = 0x1000;
+const EMPTY_SIZE_CLASS = 0x1000;
 /** A value without a usable box. Every search finds it, so that the condition decides, or raises its error. */
-const UNBOUNDED = 0x1001;
+const UNBOUNDED_SIZE_CLASS = 0x1001;
 /** Size classes differ by a factor of 2^2. */
-const CLASS_STEP = 2;
+const SIZE_CLASS_EXPONENT_STEP = 2;
 
 /** The largest number of cells by which a search covers its window in one quadrant of one group. */
-const MAX_CELLS = 12;
+const MAX_COVERING_CELLS = 12;
 
 /** Geographic boxes are rounded to this many steps per degree, so that keys do not depend on the last bit of a sine. */
-const STEPS_PER_DEGREE = 2 ** 24;
+const GRID_UNITS_PER_DEGREE = 2 ** 24;
 /** The degrees by which a geographic window is widened, to make up for rounding. */
 const MARGIN_DEGREES = 1e-6;
 /** Beyond this latitude, longitudes are too close together to exclude anything. */
@@ -57,7 +57,7 @@ interface Bounds {
 
 /** Returns undefined for a value on which a relation may fail wherever the other geometry lies. */
 function boundsOf(value: Datum): Bounds | undefined {
-  const geometry = value instanceof Uint8Array && value[BYTE_ORDER_AT] === 1 ? readGeometry(value) : undefined;
+  const geometry = value instanceof Uint8Array && value[BYTE_ORDER_OFFSET] === 1 ? readGeometry(value) : undefined;
   if (geometry === undefined) return undefined;
   const { srid, shape } = geometry;
   const isGeographic = findReferenceSystem(srid)?.isGeographic === true;
@@ -72,8 +72,8 @@ function boundsOf(value: Datum): Bounds | undefined {
 function geographicBox(shape: Shape): Box | undefined {
   const box = boxOnSphere(shape) as Box;
   const isLarge = box.maxX - box.minX > 90 || box.maxY - box.minY > 90;
-  if (isLarge && projected([shape]) === undefined) return undefined;
-  const round = (degrees: number): number => Math.round(degrees * STEPS_PER_DEGREE) / STEPS_PER_DEGREE;
+  if (isLarge && projectOntoPlane([shape]) === undefined) return undefined;
+  const round = (degrees: number): number => Math.round(degrees * GRID_UNITS_PER_DEGREE) / GRID_UNITS_PER_DEGREE;
   const [minY, maxY] = [round(box.minY), round(box.maxY)];
   if (Number.isFinite(box.minX) && minY > -POLAR_LATITUDE && maxY < POLAR_LATITUDE)
     return { minX: round(box.minX), minY, maxX: round(box.maxX), maxY };
@@ -86,46 +86,55 @@ function geographicBox(shape: Shape): Box | undefined {
 export function spatialKeyOf(value: Datum): Buffer {
   const bounds = boundsOf(value);
   const box = bounds?.box;
-  const sizeClass = bounds === undefined ? UNBOUNDED : box === undefined ? EMPTY : sizeClassOf(box);
-  const corners = box === undefined ? [] : [box.minX, box.minY, ...(sizeClass === POINT ? [] : [box.maxX, box.maxY])];
-  const key = Buffer.alloc(box === undefined ? POSITION_AT : BOX_AT + 8 * corners.length);
+  const sizeClass =
+    bounds === undefined ? UNBOUNDED_SIZE_CLASS : box === undefined ? EMPTY_SIZE_CLASS : sizeClassOf(box);
+  const corners =
+    box === undefined ? [] : [box.minX, box.minY, ...(sizeClass === POINT_SIZE_CLASS ? [] : [box.maxX, box.maxY])];
+  const key = Buffer.alloc(box === undefined ? POSITION_AT : BOUNDING_BOX_OFFSET + 8 * corners.length);
   key.writeUInt32BE(bounds?.srid ?? 0);
-  key.writeUInt16BE(sizeClass, CLASS_AT);
+  key.writeUInt16BE(sizeClass, SIZE_CLASS_OFFSET);
   if (box === undefined) return key;
-  key.set(positionOf(quadrantOf(box.minX < 0, box.minY < 0), Math.abs(box.minX), Math.abs(box.minY)), POSITION_AT);
-  for (const [i, coordinate] of corners.entries()) key.writeDoubleBE(coordinate, BOX_AT + 8 * i);
+  key.set(zOrderPosition(quadrantOf(box.minX < 0, box.minY < 0), Math.abs(box.minX), Math.abs(box.minY)), POSITION_AT);
+  for (const [i, coordinate] of corners.entries()) key.writeDoubleBE(coordinate, BOUNDING_BOX_OFFSET + 8 * i);
   return key;
 }
 
 function sizeClassOf({ minX, minY, maxX, maxY }: Box): number {
   const side = Math.max(maxX - minX, maxY - minY);
-  return side === 0 ? POINT : CLASS_STEP * Math.ceil((exponentOf(side) + 1) / CLASS_STEP);
+  return side === 0
+    ? POINT_SIZE_CLASS
+    : SIZE_CLASS_EXPONENT_STEP * Math.ceil((exponentOf(side) + 1) / SIZE_CLASS_EXPONENT_STEP);
 }
 
-function boxIn(key: Buffer): Box {
-  const [minX, minY] = [key.readDoubleBE(BOX_AT), key.readDoubleBE(BOX_AT + 8)];
-  if (key.readUInt16BE(CLASS_AT) === POINT) return { minX, minY, maxX: minX, maxY: minY };
-  return { minX, minY, maxX: key.readDoubleBE(BOX_AT + 16), maxY: key.readDoubleBE(BOX_AT + 24) };
+function readBoundingBox(key: Buffer): Box {
+  const [minX, minY] = [key.readDoubleBE(BOUNDING_BOX_OFFSET), key.readDoubleBE(BOUNDING_BOX_OFFSET + 8)];
+  if (key.readUInt16BE(SIZE_CLASS_OFFSET) === POINT_SIZE_CLASS) return { minX, minY, maxX: minX, maxY: minY };
+  return {
+    minX,
+    minY,
+    maxX: key.readDoubleBE(BOUNDING_BOX_OFFSET + 16),
+    maxY: key.readDoubleBE(BOUNDING_BOX_OFFSET + 24),
+  };
 }
 
 /** Returns the range of the keys in the same group as `key`. */
-export function spatialGroupOf(key: Buffer): KeyRange {
+export function sizeClassKeyRange(key: Buffer): KeyRange {
   const start = key.toString('latin1', 0, POSITION_AT) as Key;
   return { start, end: prefixNextKey(start) };
 }
 
 /** A search for the keys whose boxes meet the box of a geometry. */
-export class SpatialWindow {
+export class SpatialQueryWindow {
   readonly #srid: number;
   /** The largest magnitude of a corner's coordinates. */
-  readonly #limit: number;
+  readonly #maxCoordinate: number;
   /** A geographic box is repeated one turn to the west and to the east. An empty geometry has none. */
   readonly #boxes: readonly Box[];
 
   /** Returns undefined if the value has no usable box, so that every row must be tested. */
-  static of(value: Datum): SpatialWindow | undefined {
+  static of(value: Datum): SpatialQueryWindow | undefined {
     const bounds = boundsOf(value);
-    return bounds && new SpatialWindow(bounds);
+    return bounds && new SpatialQueryWindow(bounds);
   }
 
   private constructor({ srid, isGeographic, box }: Bounds) {
@@ -140,7 +149,7 @@ export class SpatialWindow {
         maxY: box.maxY + MARGIN_DEGREES,
       }));
     }
-    this.#limit = isGeographic ? 180 : Number.MAX_VALUE;
+    this.#maxCoordinate = isGeographic ? 180 : Number.MAX_VALUE;
   }
 
   /**
@@ -148,13 +157,13 @@ export class SpatialWindow {
    * SRID, because the relations raise an error for its rows.
    */
   rangesIn(key: Buffer): readonly KeyRange[] | undefined {
-    const sizeClass = key.readUInt16BE(CLASS_AT);
-    const group = spatialGroupOf(key);
-    if (sizeClass === UNBOUNDED) return [group];
+    const sizeClass = key.readUInt16BE(SIZE_CLASS_OFFSET);
+    const group = sizeClassKeyRange(key);
+    if (sizeClass === UNBOUNDED_SIZE_CLASS) return [group];
     if (key.readUInt32BE() !== this.#srid) return undefined;
-    if (sizeClass === EMPTY) return [];
-    const size = sizeClass === POINT ? 0 : powerOfTwo(sizeClass);
-    const limit = this.#limit;
+    if (sizeClass === EMPTY_SIZE_CLASS) return [];
+    const size = sizeClass === POINT_SIZE_CLASS ? 0 : powerOfTwo(sizeClass);
+    const limit = this.#maxCoordinate;
     const corners = ({ minX, minY, maxX, maxY }: Box): Box => ({
       minX: Math.max(minX - size, -limit),
       minY: Math.max(minY - size, -limit),
@@ -163,14 +172,14 @@ export class SpatialWindow {
     });
     const keyAt = (position: Buffer): Key => (group.start + position.toString('latin1')) as Key;
     return this.#boxes
-      .flatMap((box) => positionsIn(corners(box)))
+      .flatMap((box) => coveringZOrderRanges(corners(box)))
       .map(([first, last]) => ({ start: keyAt(first), end: prefixNextKey(keyAt(last)) }));
   }
 
   /** Returns whether the row of a key in these ranges must be tested. */
   meets(key: Buffer): boolean {
-    if (key.readUInt16BE(CLASS_AT) === UNBOUNDED) return true;
-    const { minX, minY, maxX, maxY } = boxIn(key);
+    if (key.readUInt16BE(SIZE_CLASS_OFFSET) === UNBOUNDED_SIZE_CLASS) return true;
+    const { minX, minY, maxX, maxY } = readBoundingBox(key);
     return this.#boxes.some((box) => minX <= box.maxX && box.minX <= maxX && minY <= box.maxY && box.minY <= maxY);
   }
 }
@@ -183,19 +192,19 @@ type Interval = readonly [number, number];
 const quadrantOf = (isWest: boolean, isSouth: boolean): number => (isWest ? 2 : 0) + (isSouth ? 1 : 0);
 
 /** `x` and `y` are magnitudes. */
-function positionOf(quadrant: number, x: number, y: number): Buffer {
+function zOrderPosition(quadrant: number, x: number, y: number): Buffer {
   const exponent = exponentOf(Math.max(x, y));
   const scale = powerOfTwo(Math.max(1, exponent));
   const [column, row] = [Math.floor((x / scale) * 2 ** 31), Math.floor((y / scale) * 2 ** 31)];
-  const position = Buffer.alloc(POSITION_BYTES);
+  const position = Buffer.alloc(CURVE_POSITION_BYTES);
   position.writeUInt16BE((quadrant << 12) | exponent);
-  position.writeUInt32BE(2 * spread(column >>> 16) + spread(row >>> 16), 2);
-  position.writeUInt32BE(2 * spread(column & 0xffff) + spread(row & 0xffff), 6);
+  position.writeUInt32BE(2 * spreadBitsForInterleave(column >>> 16) + spreadBitsForInterleave(row >>> 16), 2);
+  position.writeUInt32BE(2 * spreadBitsForInterleave(column & 0xffff) + spreadBitsForInterleave(row & 0xffff), 6);
   return position;
 }
 
 /** Moves bit i of a 16-bit number to bit 2i. */
-function spread(bits: number): number {
+function spreadBitsForInterleave(bits: number): number {
   const bytes = (bits | (bits << 8)) & 0x00ff00ff;
   const nibbles = (bytes | (bytes << 4)) & 0x0f0f0f0f;
   const pairs = (nibbles | (nibbles << 2)) & 0x33333333;
@@ -203,20 +212,25 @@ function spread(bits: number): number {
 }
 
 /** Returns the first and last positions of stretches of the curve that together cover the box. */
-function positionsIn({ minX, minY, maxX, maxY }: Box): readonly (readonly [Buffer, Buffer])[] {
-  return magnitudesOf(minX, maxX).flatMap((x) =>
-    magnitudesOf(minY, maxY).flatMap((y) => {
+function coveringZOrderRanges({ minX, minY, maxX, maxY }: Box): readonly (readonly [Buffer, Buffer])[] {
+  return splitIntervalBySign(minX, maxX).flatMap((x) =>
+    splitIntervalBySign(minY, maxY).flatMap((y) => {
       const quadrant = quadrantOf(x.isNegative, y.isNegative);
-      const [columns, rows] = cellsOf(x.interval, y.interval);
+      const [columns, rows] = coveringGridCells(x.interval, y.interval);
       return columns.flatMap(([left, right]) =>
-        rows.map(([low, high]) => [positionOf(quadrant, left, low), positionOf(quadrant, right, high)] as const),
+        rows.map(
+          ([low, high]) => [zOrderPosition(quadrant, left, low), zOrderPosition(quadrant, right, high)] as const,
+        ),
       );
     }),
   );
 }
 
 /** Cuts an interval at zero, and returns the magnitudes on each side. */
-function magnitudesOf(low: number, high: number): { readonly isNegative: boolean; readonly interval: Interval }[] {
+function splitIntervalBySign(
+  low: number,
+  high: number,
+): { readonly isNegative: boolean; readonly interval: Interval }[] {
   if (low > high) return [];
   return [
     ...(low < 0 ? [{ isNegative: true, interval: [Math.max(0, -high), -low] as const }] : []),
@@ -224,25 +238,25 @@ function magnitudesOf(low: number, high: number): { readonly isNegative: boolean
   ];
 }
 
-/** Cuts a box along the finest grid that gives at most `MAX_CELLS` cells, and returns their columns and rows. */
-function cellsOf(x: Interval, y: Interval): readonly [readonly Interval[], readonly Interval[]] {
+/** Cuts a box along the finest grid that gives at most `MAX_COVERING_CELLS` cells, and returns their columns and rows. */
+function coveringGridCells(x: Interval, y: Interval): readonly [readonly Interval[], readonly Interval[]] {
   const side = Math.max(x[1] - x[0], y[1] - y[0]);
   let cells: readonly [readonly Interval[], readonly Interval[]] = [[x], [y]];
   for (let exponent = exponentOf(side); exponent > Math.max(0, exponentOf(side) - 4); exponent--) {
-    const [columns, rows] = [cut(x, powerOfTwo(exponent)), cut(y, powerOfTwo(exponent))];
-    if (columns.length * rows.length > MAX_CELLS) break;
+    const [columns, rows] = [splitInterval(x, powerOfTwo(exponent)), splitInterval(y, powerOfTwo(exponent))];
+    if (columns.length * rows.length > MAX_COVERING_CELLS) break;
     cells = [columns, rows];
   }
   return cells;
 }
 
 /** Cuts an interval before each multiple of `step`, as far as the precision of a double allows. */
-function cut([low, high]: Interval, step: number): readonly Interval[] {
+function splitInterval([low, high]: Interval, step: number): readonly Interval[] {
   const parts: Interval[] = [];
   for (let start = low; ; ) {
     const next = (Math.floor(start / step) + 1) * step;
     if (next > high || next <= start) return [...parts, [start, high]];
-    parts.push([start, doubleBelow(next)]);
+    parts.push([start, nextSmallerDouble(next)]);
     start = next;
   }
 }
@@ -250,23 +264,23 @@ function cut([low, high]: Interval, step: number): readonly Interval[] {
 /* ------------------------------------------------------------------ the bits of a double */
 
 const INFINITE_EXPONENT = 0x7ff;
-const bits = new DataView(new ArrayBuffer(8));
+const doubleBitsView = new DataView(new ArrayBuffer(8));
 
 /** Returns the biased exponent. */
 function exponentOf(value: number): number {
-  bits.setFloat64(0, value);
-  return (bits.getUint16(0) >> 4) & INFINITE_EXPONENT;
+  doubleBitsView.setFloat64(0, value);
+  return (doubleBitsView.getUint16(0) >> 4) & INFINITE_EXPONENT;
 }
 
 /** Returns the smallest double with a positive biased exponent. Unlike `**`, this is exact on every engine. */
 function powerOfTwo(exponent: number): number {
-  bits.setUint32(0, Math.min(exponent, INFINITE_EXPONENT) << 20);
-  bits.setUint32(4, 0);
-  return bits.getFloat64(0);
+  doubleBitsView.setUint32(0, Math.min(exponent, INFINITE_EXPONENT) << 20);
+  doubleBitsView.setUint32(4, 0);
+  return doubleBitsView.getFloat64(0);
 }
 
-function doubleBelow(positive: number): number {
-  bits.setFloat64(0, positive);
-  bits.setBigUint64(0, bits.getBigUint64(0) - 1n);
-  return bits.getFloat64(0);
+function nextSmallerDouble(positive: number): number {
+  doubleBitsView.setFloat64(0, positive);
+  doubleBitsView.setBigUint64(0, doubleBitsView.getBigUint64(0) - 1n);
+  return doubleBitsView.getFloat64(0);
 }

@@ -28,7 +28,7 @@ const plus = (a: Vector, b: Vector, factor = 1): Vector => [
 ];
 const angle = (a: Vector, b: Vector): number => Math.atan2(Math.hypot(...cross(a, b)), dot(a, b));
 
-function unit(vector: Vector): Vector {
+function normalizeVector(vector: Vector): Vector {
   const length = Math.hypot(...vector);
   return [vector[0] / length, vector[1] / length, vector[2] / length];
 }
@@ -46,25 +46,25 @@ function positionOf([x, y, z]: Vector): Position {
 /* ------------------------------------------------------------------ projection */
 
 /** The points within `radius` radians of `center`. A cap is smaller than a hemisphere, so it also holds their edges. */
-interface Cap {
+interface SphericalCap {
   readonly center: Vector;
   readonly radius: number;
 }
 
 /** The projection loses precision towards the horizon, at 90°. */
-const MAX_RADIUS = 89.9 * DEGREE;
+const MAX_CAP_RADIUS = 89.9 * DEGREE;
 const MAX_CENTERING_STEPS = 1000;
 
 /** Returns a cap around the points, or undefined if none is found. */
-function capOf(positions: readonly Position[]): Cap | undefined {
+function boundingCapOf(positions: readonly Position[]): SphericalCap | undefined {
   const points = positions.map(vectorOf);
   // Gilbert's algorithm approaches the point of the convex hull that is nearest to the origin, which is the best center.
   let inHull = points.reduce((sum, point) => plus(sum, point, 1 / points.length), [0, 0, 0]);
-  for (let step = 0; step < MAX_CENTERING_STEPS && dot(inHull, inHull) > Math.cos(MAX_RADIUS) ** 2; step++) {
-    const center = unit(inHull);
+  for (let step = 0; step < MAX_CENTERING_STEPS && dot(inHull, inHull) > Math.cos(MAX_CAP_RADIUS) ** 2; step++) {
+    const center = normalizeVector(inHull);
     const farthest = points.reduce((a, b) => (dot(b, center) < dot(a, center) ? b : a));
     const radius = angle(center, farthest);
-    if (radius <= MAX_RADIUS) return { center, radius };
+    if (radius <= MAX_CAP_RADIUS) return { center, radius };
     const toward = plus(farthest, inHull, -1);
     inHull = plus(inHull, toward, Math.min(1, -dot(inHull, toward) / dot(toward, toward)));
   }
@@ -72,11 +72,11 @@ function capOf(positions: readonly Position[]): Cap | undefined {
 }
 
 /** Returns the gnomonic projections of the shapes, or undefined if they do not lie in one hemisphere. */
-export function projected(shapes: readonly Shape[]): readonly Shape[] | undefined {
+export function projectOntoPlane(shapes: readonly Shape[]): readonly Shape[] | undefined {
   const positions = shapes.flatMap(positionsOf);
-  const center = capOf(positions)?.center;
+  const center = boundingCapOf(positions)?.center;
   if (center === undefined) return undefined;
-  const east = unit(cross(Math.abs(center[2]) > 0.9 ? [1, 0, 0] : [0, 0, 1], center));
+  const east = normalizeVector(cross(Math.abs(center[2]) > 0.9 ? [1, 0, 0] : [0, 0, 1], center));
   const north = cross(center, east);
   const project = (at: Position): Position => {
     const point = vectorOf(at);
@@ -101,7 +101,7 @@ function edgeSplitter(positions: readonly Position[]): (line: readonly Position[
   const between = ([from, to]: Edge): readonly Position[] => {
     const isMeridian = from[0] === to[0];
     if (!isMeridian && (from[1] !== 0 || to[1] !== 0)) return [];
-    const offset = (at: Position): number => (isMeridian ? at[1] - from[1] : eastward(from[0], at[0]));
+    const offset = (at: Position): number => (isMeridian ? at[1] - from[1] : eastwardDegrees(from[0], at[0]));
     const share = (at: Position): number => offset(at) / offset(to);
     const candidates = isMeridian ? (byLongitude.get(from[0]) ?? []) : onEquator;
     return candidates.filter((at) => share(at) > 0 && share(at) < 1).sort((a, b) => share(a) - share(b));
@@ -110,7 +110,7 @@ function edgeSplitter(positions: readonly Position[]): (line: readonly Position[
 }
 
 /** Returns the degrees from one longitude to another on the shorter way. They are negative towards the west. */
-function eastward(from: number, to: number): number {
+function eastwardDegrees(from: number, to: number): number {
   const degrees = to - from;
   return degrees > 180 ? degrees - 360 : degrees < -180 ? degrees + 360 : degrees;
 }
@@ -136,17 +136,17 @@ function edgesOf(line: readonly Position[]): Edge[] {
 
 /** Returns undefined if the parts of the shapes that are near each other do not lie in one hemisphere. */
 export function isRelatedOnSphere(relation: Relation, left: Shape, right: Shape): boolean | undefined {
-  const [a, b] = projected([left, right]) ?? [];
+  const [a, b] = projectOntoPlane([left, right]) ?? [];
   if (a !== undefined && b !== undefined) return isRelated(relation, a, b);
   // Cutting a line into edges changes its boundary, which only these two relations ignore.
   const cutsLines = relation === 'intersects' || relation === 'disjoint';
   const [leftParts, rightParts] = [partsOf(left, cutsLines), partsOf(right, cutsLines)];
-  const [nearLeft, nearRight] = [nearTo(leftParts, right), nearTo(rightParts, left)];
+  const [nearLeft, nearRight] = [partsNearShape(leftParts, right), partsNearShape(rightParts, left)];
   if (nearLeft.length === 0 || nearRight.length === 0) return relation === 'disjoint';
   if (nearLeft.length < leftParts.length && (relation === 'within' || relation === 'equals')) return false;
   if (nearRight.length < rightParts.length && (relation === 'contains' || relation === 'equals')) return false;
   if (relation === 'crosses' || relation === 'overlaps') return undefined;
-  const [c, d] = projected([nearLeft, nearRight].map((parts) => ({ kind: 'geomcollection', parts }))) ?? [];
+  const [c, d] = projectOntoPlane([nearLeft, nearRight].map((parts) => ({ kind: 'geomcollection', parts }))) ?? [];
   return c === undefined || d === undefined ? undefined : isRelated(relation, c, d);
 }
 
@@ -160,13 +160,13 @@ function partsOf(shape: Shape, cutsLines: boolean): readonly Shape[] {
 const CAP_MARGIN = 1e-9;
 
 /** Drops the parts that certainly do not meet `other`. */
-function nearTo(parts: readonly Shape[], other: Shape): readonly Shape[] {
-  const whole = capOf(positionsOf(other));
-  const caps = whole === undefined ? partsOf(other, true).map((part) => capOf(positionsOf(part))) : [whole];
-  const mayMeet = (a: Cap | undefined, b: Cap | undefined): boolean =>
+function partsNearShape(parts: readonly Shape[], other: Shape): readonly Shape[] {
+  const whole = boundingCapOf(positionsOf(other));
+  const caps = whole === undefined ? partsOf(other, true).map((part) => boundingCapOf(positionsOf(part))) : [whole];
+  const mayMeet = (a: SphericalCap | undefined, b: SphericalCap | undefined): boolean =>
     a === undefined || b === undefined || angle(a.center, b.center) <= a.radius + b.radius + CAP_MARGIN;
   return parts.filter((part) => {
-    const own = capOf(positionsOf(part));
+    const own = boundingCapOf(positionsOf(part));
     return caps.some((cap) => mayMeet(own, cap));
   });
 }
@@ -185,7 +185,7 @@ function distanceToEdges(from: Shape, to: Shape): number {
   let least = Number.POSITIVE_INFINITY;
   for (const at of positionsOf(from)) {
     for (const edge of edges) {
-      const foot = footOn(edge, vectorOf(at));
+      const foot = perpendicularFootOnEdge(edge, vectorOf(at));
       for (const end of foot === undefined ? edge : [foot]) least = Math.min(least, ellipsoidDistance(at, end));
     }
   }
@@ -193,9 +193,9 @@ function distanceToEdges(from: Shape, to: Shape): number {
 }
 
 /** Returns the point of the edge's great circle that is nearest to `point`, if it lies between the edge's ends. */
-function footOn(edge: Edge, point: Vector): Position | undefined {
+function perpendicularFootOnEdge(edge: Edge, point: Vector): Position | undefined {
   const [a, b] = [vectorOf(edge[0]), vectorOf(edge[1])];
-  const normal = unit(cross(a, plus(b, a, -1)));
+  const normal = normalizeVector(cross(a, plus(b, a, -1)));
   const foot = plus(point, normal, -dot(point, normal));
   return dot(cross(a, foot), normal) > 0 && dot(cross(foot, b), normal) > 0 ? positionOf(foot) : undefined;
 }
@@ -215,12 +215,15 @@ export function boxOnSphere(shape: Shape): Box | undefined {
   };
   for (const edge of edges) {
     // An edge bends towards the pole.
-    const extremes = edge[0][0] === edge[1][0] ? [] : [footOn(edge, [0, 0, 1]), footOn(edge, [0, 0, -1])];
+    const extremes =
+      edge[0][0] === edge[1][0]
+        ? []
+        : [perpendicularFootOnEdge(edge, [0, 0, 1]), perpendicularFootOnEdge(edge, [0, 0, -1])];
     for (const at of [...edge, ...extremes]) if (at !== undefined) include(at[1]);
   }
   for (const part of partsOf(shape, false)) {
     const shell = part.kind === 'polygon' ? (part.rings[0] ?? []) : [];
-    const turn = edgesOf(shell).reduce((sum, [from, to]) => sum + eastward(from[0], to[0]), 0);
+    const turn = edgesOf(shell).reduce((sum, [from, to]) => sum + eastwardDegrees(from[0], to[0]), 0);
     if (Math.abs(turn) > 180) include(shell.reduce((sum, [, latitude]) => sum + latitude, 0) < 0 ? -90 : 90);
   }
   return { ...longitudesOf(edges), minY, maxY };
@@ -229,7 +232,7 @@ export function boxOnSphere(shape: Shape): Box | undefined {
 /** Returns the complement of the widest gap between the edges. */
 function longitudesOf(edges: readonly Edge[]): Pick<Box, 'minX' | 'maxX'> {
   const spans = edges
-    .map(([[from], [to]]) => (eastward(from, to) < 0 ? ([to, from] as const) : ([from, to] as const)))
+    .map(([[from], [to]]) => (eastwardDegrees(from, to) < 0 ? ([to, from] as const) : ([from, to] as const)))
     .map(([west, east]) => ({ west, east: east < west ? east + 360 : east }))
     .sort((a, b) => a.west - b.west);
   const last = spans.reduce((most, { east }) => Math.max(most, east), -180);
@@ -245,7 +248,7 @@ function longitudesOf(edges: readonly Edge[]): Pick<Box, 'minX' | 'maxX'> {
 }
 
 /** Turns one of two boxes once around the globe if they then overlap more, so that they compare as in the plane. */
-export function alignedBoxes(a: Box, b: Box): readonly [Box, Box] {
+export function alignBoxLongitudes(a: Box, b: Box): readonly [Box, Box] {
   const turned = (box: Box): Box => ({ ...box, minX: box.minX + 360, maxX: box.maxX + 360 });
   const overlap = ([c, d]: readonly [Box, Box]): number => Math.min(c.maxX, d.maxX) - Math.max(c.minX, d.minX);
   const pairs: readonly (readonly [Box, Box])[] = [

@@ -102,7 +102,7 @@ export type Relation =
  * parts.
  */
 export function isRelated(relation: Relation, left: Shape, right: Shape): boolean {
-  const [a, b] = [merged(left), merged(right)];
+  const [a, b] = [unionOfParts(left), unionOfParts(right)];
   switch (relation) {
     case 'within':
       return RelateOp.contains(b, a);
@@ -113,9 +113,9 @@ export function isRelated(relation: Relation, left: Shape, right: Shape): boolea
   }
 }
 
-function merged(shape: Shape): JstsGeometry {
+function unionOfParts(shape: Shape): JstsGeometry {
   if (shape.kind !== 'geomcollection') return toJsts(shape);
-  const [first, ...rest] = shape.parts.map(merged);
+  const [first, ...rest] = shape.parts.map(unionOfParts);
   if (first === undefined) return toJsts({ kind: 'geomcollection', parts: [] });
   return rest.reduce((whole, part) => SnapIfNeededOverlayOp.overlayOp(whole, part, OverlayOp.UNION), first);
 }
@@ -130,16 +130,16 @@ const OVERLAYS: Readonly<Record<Overlay, number>> = {
 };
 
 export function overlay(operation: Overlay, left: Shape, right: Shape): Shape {
-  const found = fromJsts(SnapIfNeededOverlayOp.overlayOp(merged(left), merged(right), OVERLAYS[operation]));
+  const found = fromJsts(SnapIfNeededOverlayOp.overlayOp(unionOfParts(left), unionOfParts(right), OVERLAYS[operation]));
   const given = new Set([left, right].flatMap(positionsOf).map(String));
-  return fromNewCorner(found, (at) => !given.has(String(at)));
+  return startRingsAtIntersection(found, (at) => !given.has(String(at)));
 }
 
 /** Rotates each ring to begin where the two outlines cross, as in MySQL. */
-function fromNewCorner(shape: Shape, isNew: (at: Position) => boolean): Shape {
+function startRingsAtIntersection(shape: Shape, isNew: (at: Position) => boolean): Shape {
   if (shape.kind === 'polygon') return { kind: 'polygon', rings: shape.rings.map((ring) => rotateRing(ring, isNew)) };
   if (!('parts' in shape)) return shape;
-  return { ...shape, parts: shape.parts.map((part) => fromNewCorner(part, isNew)) };
+  return { ...shape, parts: shape.parts.map((part) => startRingsAtIntersection(part, isNew)) };
 }
 
 function rotateRing(ring: readonly Position[], isNew: (at: Position) => boolean): readonly Position[] {

@@ -35,50 +35,50 @@ export function writeGeometry({ srid, shape }: Geometry): Uint8Array {
 
 class WkbReader {
   readonly #view: DataView;
-  #at = 0;
+  #offset = 0;
 
   constructor(bytes: Uint8Array) {
     this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   }
 
   get isAtEnd(): boolean {
-    return this.#at === this.#view.byteLength;
+    return this.#offset === this.#view.byteLength;
   }
 
   #hasRemaining(bytes: number): boolean {
-    return this.#view.byteLength - this.#at >= bytes;
+    return this.#view.byteLength - this.#offset >= bytes;
   }
 
   shape(depth: number): Shape | undefined {
     if (!this.#hasRemaining(5) || depth > MAX_DEPTH) return undefined;
-    const order = this.#view.getUint8(this.#at);
+    const order = this.#view.getUint8(this.#offset);
     if (order > 1) return undefined;
     const isLittle = order === 1;
-    const kind = SHAPE_KINDS[this.#view.getUint32(this.#at + 1, isLittle) - 1];
-    this.#at += 5;
+    const kind = SHAPE_KINDS[this.#view.getUint32(this.#offset + 1, isLittle) - 1];
+    this.#offset += 5;
     switch (kind) {
       case undefined:
         return undefined;
       case 'point': {
-        const at = this.#positions(1, isLittle)?.[0];
+        const at = this.#readPoints(1, isLittle)?.[0];
         return at && { kind, at };
       }
       case 'linestring': {
-        const points = this.#counted(isLittle);
+        const points = this.#readCountPrefixedPoints(isLittle);
         return points && { kind, points };
       }
       case 'polygon': {
-        const count = this.#count(isLittle, 4);
+        const count = this.#readCount(isLittle, 4);
         const rings: (readonly Position[])[] = [];
         for (let i = 0; i < (count ?? 0); i++) {
-          const ring = this.#counted(isLittle);
+          const ring = this.#readCountPrefixedPoints(isLittle);
           if (ring === undefined) return undefined;
           rings.push(ring);
         }
         return count === undefined ? undefined : { kind, rings };
       }
       default: {
-        const count = this.#count(isLittle, 5);
+        const count = this.#readCount(isLittle, 5);
         const parts: Shape[] = [];
         for (let i = 0; i < (count ?? 0); i++) {
           const part = this.shape(depth + 1);
@@ -91,23 +91,26 @@ class WkbReader {
   }
 
   /** Reads a count. Returns undefined if the remaining input cannot hold that many items of at least `bytes` each. */
-  #count(isLittle: boolean, bytes: number): number | undefined {
+  #readCount(isLittle: boolean, bytes: number): number | undefined {
     if (!this.#hasRemaining(4)) return undefined;
-    const count = this.#view.getUint32(this.#at, isLittle);
-    this.#at += 4;
+    const count = this.#view.getUint32(this.#offset, isLittle);
+    this.#offset += 4;
     return this.#hasRemaining(count * bytes) ? count : undefined;
   }
 
-  #counted(isLittle: boolean): readonly Position[] | undefined {
-    const count = this.#count(isLittle, POSITION_BYTES);
-    return count === undefined ? undefined : this.#positions(count, isLittle);
+  #readCountPrefixedPoints(isLittle: boolean): readonly Position[] | undefined {
+    const count = this.#readCount(isLittle, POSITION_BYTES);
+    return count === undefined ? undefined : this.#readPoints(count, isLittle);
   }
 
-  #positions(count: number, isLittle: boolean): readonly Position[] | undefined {
+  #readPoints(count: number, isLittle: boolean): readonly Position[] | undefined {
     if (!this.#hasRemaining(count * POSITION_BYTES)) return undefined;
     const positions: Position[] = [];
-    for (let i = 0; i < count; i++, this.#at += POSITION_BYTES)
-      positions.push([this.#view.getFloat64(this.#at, isLittle), this.#view.getFloat64(this.#at + 8, isLittle)]);
+    for (let i = 0; i < count; i++, this.#offset += POSITION_BYTES)
+      positions.push([
+        this.#view.getFloat64(this.#offset, isLittle),
+        this.#view.getFloat64(this.#offset + 8, isLittle),
+      ]);
     return positions;
   }
 }

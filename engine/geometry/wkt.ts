@@ -6,7 +6,7 @@ import { isWellFormed, PART_KINDS, type Position, type Shape, type ShapeKind } f
 const MAX_DEPTH = 256;
 const TOKEN = /\s*([a-z]+|[-+]?(?:\d+\.?\d*|\.\d+)(?:e[-+]?\d+)?|[(),])/iy;
 
-const NAMES: Readonly<Record<string, ShapeKind>> = {
+const KINDS_BY_KEYWORD: Readonly<Record<string, ShapeKind>> = {
   POINT: 'point',
   LINESTRING: 'linestring',
   POLYGON: 'polygon',
@@ -25,7 +25,7 @@ export function readWkt(text: string): Shape | undefined {
 
 class WktReader {
   readonly #tokens: string[] = [];
-  #at = 0;
+  #tokenIndex = 0;
 
   constructor(text: string) {
     TOKEN.lastIndex = 0;
@@ -38,80 +38,80 @@ class WktReader {
   }
 
   get isAtEnd(): boolean {
-    return this.#at === this.#tokens.length;
+    return this.#tokenIndex === this.#tokens.length;
   }
 
-  #take(token: string): boolean {
-    if (this.#tokens[this.#at] !== token) return false;
-    this.#at++;
+  #tryConsume(token: string): boolean {
+    if (this.#tokens[this.#tokenIndex] !== token) return false;
+    this.#tokenIndex++;
     return true;
   }
 
   shape(depth: number): Shape | undefined {
-    const kind = depth > MAX_DEPTH ? undefined : NAMES[this.#tokens[this.#at++] ?? ''];
+    const kind = depth > MAX_DEPTH ? undefined : KINDS_BY_KEYWORD[this.#tokens[this.#tokenIndex++] ?? ''];
     if (kind === undefined) return undefined;
     if (kind === 'geomcollection') {
-      if (this.#take('EMPTY')) return { kind, parts: [] };
-      if (this.#tokens[this.#at] === '(' && this.#tokens[this.#at + 1] === ')') {
-        this.#at += 2;
+      if (this.#tryConsume('EMPTY')) return { kind, parts: [] };
+      if (this.#tokens[this.#tokenIndex] === '(' && this.#tokens[this.#tokenIndex + 1] === ')') {
+        this.#tokenIndex += 2;
         return { kind, parts: [] };
       }
-      const parts = this.#list(() => this.shape(depth + 1));
+      const parts = this.#parseList(() => this.shape(depth + 1));
       return parts && { kind, parts };
     }
-    return this.#body(kind);
+    return this.#parseShapeBody(kind);
   }
 
-  #body(kind: ShapeKind): Shape | undefined {
+  #parseShapeBody(kind: ShapeKind): Shape | undefined {
     switch (kind) {
       case 'point': {
-        const at = this.#list(() => this.#position());
+        const at = this.#parseList(() => this.#parsePosition());
         return at?.length === 1 ? { kind, at: at[0] as Position } : undefined;
       }
       case 'linestring': {
-        const points = this.#list(() => this.#position());
+        const points = this.#parseList(() => this.#parsePosition());
         return points && { kind, points };
       }
       case 'polygon': {
-        const rings = this.#list(() => this.#list(() => this.#position()));
+        const rings = this.#parseList(() => this.#parseList(() => this.#parsePosition()));
         return rings && { kind, rings };
       }
       case 'multipoint': {
-        const areWrapped = this.#tokens[this.#at + 1] === '(';
-        const parts = this.#list((): Shape | undefined => {
-          if (areWrapped) return this.#body('point');
-          const at = this.#position();
+        const areWrapped = this.#tokens[this.#tokenIndex + 1] === '(';
+        const parts = this.#parseList((): Shape | undefined => {
+          if (areWrapped) return this.#parseShapeBody('point');
+          const at = this.#parsePosition();
           return at && { kind: 'point', at };
         });
         return parts && { kind, parts };
       }
       default: {
-        const parts = this.#list(() => this.#body(PART_KINDS[kind] as ShapeKind));
+        const parts = this.#parseList(() => this.#parseShapeBody(PART_KINDS[kind] as ShapeKind));
         return parts && ({ kind, parts } as Shape);
       }
     }
   }
 
-  #list<T>(item: () => T | undefined): T[] | undefined {
-    if (!this.#take('(')) return undefined;
+  #parseList<T>(item: () => T | undefined): T[] | undefined {
+    if (!this.#tryConsume('(')) return undefined;
     const items: T[] = [];
     do {
       const next = item();
       if (next === undefined) return undefined;
       items.push(next);
-    } while (this.#take(','));
-    return this.#take(')') ? items : undefined;
+    } while (this.#tryConsume(','));
+    return this.#tryConsume(')') ? items : undefined;
   }
 
-  #position(): Position | undefined {
-    const [x, y] = [this.#number(), this.#number()];
+  #parsePosition(): Position | undefined {
+    const [x, y] = [this.#parseNumber(), this.#parseNumber()];
     return x === undefined || y === undefined ? undefined : [x, y];
   }
 
-  #number(): number | undefined {
-    const token = this.#tokens[this.#at];
+  #parseNumber(): number | undefined {
+    const token = this.#tokens[this.#tokenIndex];
     if (token === undefined || !/^[-+.\d]/.test(token)) return undefined;
-    this.#at++;
+    this.#tokenIndex++;
     return Number(token);
   }
 }

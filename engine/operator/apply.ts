@@ -61,7 +61,7 @@ export interface ApplyOptions {
 }
 
 /** A run of the inner plan of a join, which has more rows than have been returned. */
-interface OpenRun {
+interface InnerPlanCursor {
   readonly inner: Operator;
   readonly outer: Datum[];
   hasRows: boolean;
@@ -72,16 +72,16 @@ export class Apply implements Operator {
   readonly #outer: Operator;
   readonly #options: ApplyOptions;
   readonly #context: EvaluationContext;
-  #batch: Batch | null = null;
-  #row = 0;
+  #outerBatch: Batch | null = null;
+  #outerRowIndex = 0;
   /** The first row of the batch for which nothing was prefetched. */
-  #prefetchedEnd = 0;
-  #overflow: Batch | null = null;
+  #prefetchedRowsEnd = 0;
+  #pendingOutput: Batch | null = null;
   /** The result of the last run and its parameter values, for the kinds with one result per outer row. */
   #cachedResult: Datum | undefined;
   #cachedResultKey: readonly Datum[] = [];
-  #warningsBefore = 0;
-  #open: OpenRun | undefined;
+  #warningCountBeforeSubquery = 0;
+  #innerPlanCursor: InnerPlanCursor | undefined;
   /** A batch is returned as soon as it has this many rows. */
   #targetBatchRows: number;
 
@@ -89,78 +89,79 @@ export class Apply implements Operator {
     this.#outer = outer;
     this.#options = options;
     this.#context = context;
-    this.output = outputOf(outer.output, options);
+    this.output = outputTypesOf(outer.output, options);
     this.#targetBatchRows = Math.max(1, Math.min(MAX_BATCH_ROWS, options.expectedRows ?? MAX_BATCH_ROWS));
   }
 
   open(): ValueOrPromise<void> {
-    this.#batch = null;
-    this.#overflow = null;
+    this.#outerBatch = null;
+    this.#pendingOutput = null;
     this.#cachedResult = undefined;
     return this.#outer.open();
   }
 
   async next(): Promise<Batch | null> {
-    if (this.#overflow !== null) return this.#takeOverflow(this.#overflow);
+    if (this.#pendingOutput !== null) return this.#takePendingOutput(this.#pendingOutput);
     const result = new RowStore(this.output);
     const wanted = this.#options.isSequential === true ? 1 : this.#targetBatchRows;
     this.#targetBatchRows = Math.min(MAX_BATCH_ROWS, 2 * this.#targetBatchRows);
     while (result.length < wanted) {
-      if (this.#open !== undefined) {
-        await this.#combine(this.#open, result, wanted);
+      if (this.#innerPlanCursor !== undefined) {
+        await this.#appendJoinedRows(this.#innerPlanCursor, result, wanted);
         continue;
       }
-      if (this.#batch === null || this.#row >= this.#batch.length) {
+      if (this.#outerBatch === null || this.#outerRowIndex >= this.#outerBatch.length) {
         if (result.length > 0) break;
-        this.#batch = await this.#outer.next();
-        this.#row = 0;
-        this.#prefetchedEnd = 0;
-        if (this.#batch === null) break;
+        this.#outerBatch = await this.#outer.next();
+        this.#outerRowIndex = 0;
+        this.#prefetchedRowsEnd = 0;
+        if (this.#outerBatch === null) break;
         this.#context.checkInterrupted();
       }
       const { prefetch } = this.#options;
-      if (prefetch !== undefined && this.#row >= this.#prefetchedEnd) {
-        const end = Math.min(this.#batch.length, this.#row + wanted);
-        this.#prefetchedEnd = this.#row + (await prefetch.fetch(this.#batch, this.#row, end));
+      if (prefetch !== undefined && this.#outerRowIndex >= this.#prefetchedRowsEnd) {
+        const end = Math.min(this.#outerBatch.length, this.#outerRowIndex + wanted);
+        this.#prefetchedRowsEnd =
+          this.#outerRowIndex + (await prefetch.fetch(this.#outerBatch, this.#outerRowIndex, end));
       }
-      await this.#run(rowAt(this.#batch, this.#row++), result);
+      await this.#runInnerPlan(rowAt(this.#outerBatch, this.#outerRowIndex++), result);
     }
     if (result.length === 0) return null;
-    return result.length > 2 * MAX_BATCH_ROWS ? this.#takeOverflow(result.view()) : result.view();
+    return result.length > 2 * MAX_BATCH_ROWS ? this.#takePendingOutput(result.view()) : result.view();
   }
 
-  #takeOverflow(batch: Batch): Batch {
+  #takePendingOutput(batch: Batch): Batch {
     if (batch.length <= MAX_BATCH_ROWS) {
-      this.#overflow = null;
+      this.#pendingOutput = null;
       return batch;
     }
-    this.#overflow = sliceBatch(batch, MAX_BATCH_ROWS, batch.length);
+    this.#pendingOutput = sliceBatch(batch, MAX_BATCH_ROWS, batch.length);
     return sliceBatch(batch, 0, MAX_BATCH_ROWS);
   }
 
-  async #run(outer: Datum[], result: RowStore): Promise<void> {
+  async #runInnerPlan(outer: Datum[], result: RowStore): Promise<void> {
     const { bindings, parameters, forget, warnings, guard } = this.#options;
     if (guard !== undefined && !guard.test(outer, this.#context)) {
-      this.#addEmpty(outer, result);
+      this.#appendUnmatchedRow(outer, result);
       return;
     }
     if (this.#cachedResult !== undefined && this.#hasSameParameters(outer)) {
-      this.#add(outer, this.#cachedResult, result);
+      this.#appendSubqueryResult(outer, this.#cachedResult, result);
       return;
     }
     if (forget !== undefined) await forget();
     for (const { column, parameter } of bindings) parameters[parameter] = outer[column]!;
-    this.#warningsBefore = warnings?.() ?? 0;
+    this.#warningCountBeforeSubquery = warnings?.() ?? 0;
     const inner = this.#options.inner();
     const { kind } = this.#options;
     if (kind === 'inner' || kind === 'left') {
-      this.#open = { inner, outer, hasRows: false };
+      this.#innerPlanCursor = { inner, outer, hasRows: false };
       return inner.open();
     }
     try {
       const opening = inner.open();
       if (opening !== undefined) await opening;
-      await this.#consume(inner, outer, result);
+      await this.#consumeInnerRows(inner, outer, result);
     } finally {
       await inner.close();
     }
@@ -173,53 +174,53 @@ export class Apply implements Operator {
     return this.#options.bindings.every(({ column }, i) => outer[column] === this.#cachedResultKey[i]);
   }
 
-  async #consume(inner: Operator, outer: Datum[], result: RowStore): Promise<void> {
+  async #consumeInnerRows(inner: Operator, outer: Datum[], result: RowStore): Promise<void> {
     const { kind, warnings, bindings } = this.#options;
-    if (kind === 'any') return this.#any(inner, outer, result);
-    const answer = kind === 'scalar' ? await scalarOf(inner) : (await inner.next()) === null ? 0 : 1;
+    if (kind === 'any') return this.#evaluateAnySubquery(inner, outer, result);
+    const answer = kind === 'scalar' ? await readScalarSubquery(inner) : (await inner.next()) === null ? 0 : 1;
     this.#cachedResult = undefined;
-    if (warnings !== undefined && warnings() === this.#warningsBefore) {
+    if (warnings !== undefined && warnings() === this.#warningCountBeforeSubquery) {
       this.#cachedResult = answer;
       this.#cachedResultKey = bindings.map(({ column }) => outer[column]!);
     }
-    this.#add(outer, answer, result);
+    this.#appendSubqueryResult(outer, answer, result);
   }
 
-  #add(outer: Datum[], answer: Datum, result: RowStore): void {
+  #appendSubqueryResult(outer: Datum[], answer: Datum, result: RowStore): void {
     const { kind } = this.#options;
     if (kind === 'scalar' || kind === 'exists') result.appendRow([...outer, answer]);
     else if ((answer === 1) === (kind === 'semi')) result.appendRow(outer);
   }
 
   /** Adds the rows of a run until the result has `wanted` rows or the run ends. */
-  async #combine(run: OpenRun, result: RowStore, wanted: number): Promise<void> {
+  async #appendJoinedRows(run: InnerPlanCursor, result: RowStore, wanted: number): Promise<void> {
     const { inner, outer } = run;
     for (let batch = await inner.next(); batch !== null; batch = await inner.next()) {
       run.hasRows = true;
       for (let i = 0; i < batch.length; i++) result.appendRow([...outer, ...rowAt(batch, i)]);
       if (result.length >= wanted) return;
     }
-    if (!run.hasRows) this.#addEmpty(outer, result);
-    await this.#closeRun();
+    if (!run.hasRows) this.#appendUnmatchedRow(outer, result);
+    await this.#closeInnerExecution();
     const pause = this.#context.yieldIfDue?.();
     if (pause !== undefined) await pause;
   }
 
-  #closeRun(): ValueOrPromise<void> {
-    const run = this.#open;
-    this.#open = undefined;
+  #closeInnerExecution(): ValueOrPromise<void> {
+    const run = this.#innerPlanCursor;
+    this.#innerPlanCursor = undefined;
     return run?.inner.close();
   }
 
   /** Adds the result for an outer row for which the inner plan has no row. */
-  #addEmpty(outer: Datum[], result: RowStore): void {
+  #appendUnmatchedRow(outer: Datum[], result: RowStore): void {
     const { kind, innerOutput } = this.#options;
     if (kind === 'left') result.appendRow([...outer, ...innerOutput.map(() => null)]);
     else if (kind === 'any') result.appendRow([...outer, 0]);
-    else if (kind !== 'inner') this.#add(outer, kind === 'scalar' ? null : 0, result);
+    else if (kind !== 'inner') this.#appendSubqueryResult(outer, kind === 'scalar' ? null : 0, result);
   }
 
-  async #any(inner: Operator, outer: Datum[], result: RowStore): Promise<void> {
+  async #evaluateAnySubquery(inner: Operator, outer: Datum[], result: RowStore): Promise<void> {
     let answer: Datum = 0;
     for (let batch = await inner.next(); batch !== null && answer !== 1; batch = await inner.next()) {
       for (let i = 0; i < batch.length && answer !== 1; i++) {
@@ -232,20 +233,20 @@ export class Apply implements Operator {
   }
 
   close(): ValueOrPromise<void> {
-    this.#batch = null;
-    this.#overflow = null;
-    const closed = chain(this.#closeRun(), () => this.#options.prefetch?.close?.());
+    this.#outerBatch = null;
+    this.#pendingOutput = null;
+    const closed = chain(this.#closeInnerExecution(), () => this.#options.prefetch?.close?.());
     return chain(closed, () => this.#outer.close());
   }
 }
 
-async function scalarOf(inner: Operator): Promise<Datum> {
+async function readScalarSubquery(inner: Operator): Promise<Datum> {
   const first = await inner.next();
   if (first !== null && (first.length > 1 || (await inner.next()) !== null)) throw sqlErrors.subqueryNo1Row();
   return first === null ? null : first.columns[0]!.values[0]!;
 }
 
-function outputOf(outer: readonly FieldType[], options: ApplyOptions): FieldType[] {
+function outputTypesOf(outer: readonly FieldType[], options: ApplyOptions): FieldType[] {
   switch (options.kind) {
     case 'inner':
       return [...outer, ...options.innerOutput];

@@ -15,9 +15,9 @@ import type { Batch } from '../vector/batch.ts';
 import { gatherBatch, nullVector, plainVector } from '../vector/row-store.ts';
 import type { BlockReader } from './block-reader.ts';
 import type { JoinOptions } from './hash-join.ts';
-import { JoinTable } from './join-table.ts';
+import { JoinHashTable } from './join-table.ts';
 import type { Operator } from './operator.ts';
-import { Probe } from './probe.ts';
+import { HashJoinProbe } from './probe.ts';
 
 export class ChunkedJoin implements Operator {
   readonly output: readonly FieldType[];
@@ -26,10 +26,10 @@ export class ChunkedJoin implements Operator {
   readonly #options: JoinOptions;
   readonly #context: EvaluationContext;
   #batches: AsyncGenerator<Batch> | undefined;
-  #table: JoinTable | undefined;
+  #table: JoinHashTable | undefined;
   /** For each left row, whether it has matched and whether a comparison was unknown. */
-  #matched = new Flags();
-  #unknown = new Flags();
+  #matchedLeftRows = new RowFlags();
+  #unknownMatchRows = new RowFlags();
   #trackedBytes = 0;
 
   constructor(
@@ -48,8 +48,8 @@ export class ChunkedJoin implements Operator {
 
   open(): void {
     this.#batches = undefined;
-    this.#matched = new Flags();
-    this.#unknown = new Flags();
+    this.#matchedLeftRows = new RowFlags();
+    this.#unknownMatchRows = new RowFlags();
   }
 
   async next(): Promise<Batch | null> {
@@ -64,12 +64,12 @@ export class ChunkedJoin implements Operator {
       yield* this.#probeAll(table);
       table.release();
     }
-    yield* this.#settle();
+    yield* this.#emitAfterLastChunk();
   }
 
   /** Loads as many right rows as fit into memory, but at least one batch. */
-  async #nextChunk(): Promise<JoinTable | undefined> {
-    const table = new JoinTable(this.#right.output, this.#options, this.#context);
+  async #nextChunk(): Promise<JoinHashTable | undefined> {
+    const table = new JoinHashTable(this.#right.output, this.#options, this.#context);
     this.#table = table;
     while (table.length === 0 || this.#context.spill?.isDue('join', table.bytes, 0) !== true) {
       const batch = await this.#right.next();
@@ -79,17 +79,17 @@ export class ChunkedJoin implements Operator {
     return table.length === 0 ? undefined : table;
   }
 
-  async *#probeAll(table: JoinTable): AsyncGenerator<Batch, undefined> {
+  async *#probeAll(table: JoinHashTable): AsyncGenerator<Batch, undefined> {
     const { kind } = this.#options;
     const returnsPairs = kind === 'inner' || kind === 'left';
     const options: JoinOptions = { ...this.#options, kind: kind === 'left' ? 'inner' : kind };
     const asksUnknown = kind === 'null-aware anti' || kind === 'mark';
     let start = 0;
-    for (const rows = this.#leftRows(); ; ) {
+    for (const rows = this.#leftBatchReader(); ; ) {
       const batch = await rows();
       if (batch === null) return;
-      const matched = this.#matched.slice(start, batch.length);
-      const probe = new Probe(batch, table, options, this.#context, this.output, matched);
+      const matched = this.#matchedLeftRows.slice(start, batch.length);
+      const probe = new HashJoinProbe(batch, table, options, this.#context, this.output, matched);
       if (returnsPairs) {
         for (let pairs = probe.next(); pairs !== null; pairs = probe.next()) {
           if (pairs !== undefined) yield pairs;
@@ -97,7 +97,7 @@ export class ChunkedJoin implements Operator {
         }
       } else {
         while (!probe.settle()) await this.#yieldPoint();
-        if (asksUnknown) markUnknown(probe, this.#unknown.slice(start, batch.length));
+        if (asksUnknown) markUnknownMatches(probe, this.#unknownMatchRows.slice(start, batch.length));
       }
       start += batch.length;
       this.#trackMemory();
@@ -105,7 +105,7 @@ export class ChunkedJoin implements Operator {
   }
 
   /** Restarts the left side and returns a function that reads it. */
-  #leftRows(): () => Promise<Batch | null> {
+  #leftBatchReader(): () => Promise<Batch | null> {
     this.#left.open();
     return async () => {
       await this.#yieldPoint();
@@ -119,29 +119,31 @@ export class ChunkedJoin implements Operator {
   }
 
   #trackMemory(): void {
-    const bytes = this.#matched.bytes + this.#unknown.bytes;
+    const bytes = this.#matchedLeftRows.bytes + this.#unknownMatchRows.bytes;
     this.#context.memory.consume(bytes - this.#trackedBytes);
     this.#trackedBytes = bytes;
   }
 
   /** Emits the output that depends on all chunks, such as unmatched left rows. */
-  async *#settle(): AsyncGenerator<Batch, undefined> {
+  async *#emitAfterLastChunk(): AsyncGenerator<Batch, undefined> {
     const { kind } = this.#options;
     if (kind === 'inner') return;
     let start = 0;
-    for (const rows = this.#leftRows(); ; ) {
+    for (const rows = this.#leftBatchReader(); ; ) {
       const batch = await rows();
       if (batch === null) return;
-      const matched = this.#matched.slice(start, batch.length);
-      const unknown = this.#unknown.slice(start, batch.length);
+      const matched = this.#matchedLeftRows.slice(start, batch.length);
+      const unknown = this.#unknownMatchRows.slice(start, batch.length);
       start += batch.length;
       const answer =
-        kind === 'mark' ? this.#marked(batch, matched, unknown) : this.#selectOutputRows(batch, matched, unknown);
+        kind === 'mark'
+          ? this.#withMatchColumn(batch, matched, unknown)
+          : this.#selectOutputRows(batch, matched, unknown);
       if (answer.length > 0) yield answer;
     }
   }
 
-  #marked(batch: Batch, matched: Uint8Array, unknown: Uint8Array): Batch {
+  #withMatchColumn(batch: Batch, matched: Uint8Array, unknown: Uint8Array): Batch {
     const marks = new Array<Datum>(batch.length);
     for (let i = 0; i < marks.length; i++) marks[i] = matched[i] === 1 ? 1 : unknown[i] === 1 ? null : 0;
     return { length: batch.length, columns: [...batch.columns, plainVector(this.output.at(-1)!, marks)] };
@@ -167,7 +169,7 @@ export class ChunkedJoin implements Operator {
   }
 }
 
-function markUnknown(probe: Probe, unknown: Uint8Array): void {
+function markUnknownMatches(probe: HashJoinProbe, unknown: Uint8Array): void {
   const isUnknown = probe.unknowns();
   for (let i = 0; i < unknown.length; i++) {
     if (unknown[i] === 0 && probe.matched[i] === 0 && isUnknown(i)) unknown[i] = 1;
@@ -175,7 +177,7 @@ function markUnknown(probe: Probe, unknown: Uint8Array): void {
 }
 
 /** A growable array with one flag byte for each row. */
-class Flags {
+class RowFlags {
   #bytes = new Uint8Array(1024);
 
   get bytes(): number {

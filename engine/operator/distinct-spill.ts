@@ -13,10 +13,10 @@ import type { FieldType } from '../types/field-type.ts';
 import type { Batch } from '../vector/batch.ts';
 import { gatherBatch, plainVector } from '../vector/row-store.ts';
 import type { BlockReader } from './block-reader.ts';
-import { Partitions } from './partitions.ts';
+import { SpillPartitions } from './partitions.ts';
 import { BatchSpillFile } from './spill-file.ts';
 
-const GROUP_TYPE = bigintType();
+const GROUP_ID_TYPE = bigintType();
 
 /** Handles one aggregate of an aggregation. */
 export class DistinctSpill {
@@ -24,9 +24,9 @@ export class DistinctSpill {
   readonly #args: readonly CompiledExpression[];
   readonly #types: readonly FieldType[];
   readonly #context: EvaluationContext;
-  readonly #level: number;
+  readonly #spillLevel: number;
   #file: BatchSpillFile | undefined;
-  #parts: Partitions | undefined;
+  #partitions: SpillPartitions | undefined;
 
   /** `types` are the column types of the input rows. */
   constructor(
@@ -40,7 +40,7 @@ export class DistinctSpill {
     this.#args = args;
     this.#types = types;
     this.#context = context;
-    this.#level = level;
+    this.#spillLevel = level;
   }
 
   /**
@@ -51,21 +51,21 @@ export class DistinctSpill {
     const { distinct, heldBytes = 0 } = this.#accumulator;
     const { spill } = this.#context;
     if (distinct === undefined || spill === undefined) return;
-    if (this.#parts !== undefined) return this.#add(batch, distinct.refused, this.#parts);
+    if (this.#partitions !== undefined) return this.#add(batch, distinct.refused, this.#partitions);
     if (!spill.isDue('table', heldBytes, 0)) return;
     distinct.close();
     this.#file = new BatchSpillFile(spill);
-    const input = { types: [...this.#types, GROUP_TYPE], keys: this.#args };
-    this.#parts = new Partitions(this.#file, input, this.#context, this.#level);
+    const input = { types: [...this.#types, GROUP_ID_TYPE], keys: this.#args };
+    this.#partitions = new SpillPartitions(this.#file, input, this.#context, this.#spillLevel);
   }
 
-  #add(batch: Batch, groups: Int32Array, parts: Partitions): ValueOrPromise<void> {
+  #add(batch: Batch, groups: Int32Array, parts: SpillPartitions): ValueOrPromise<void> {
     const rows: number[] = [];
     for (let i = 0; i < groups.length; i++) if (groups[i]! >= 0) rows.push(i);
     if (rows.length === 0) return;
     const refused = gatherBatch(batch, rows);
     const numbers = plainVector(
-      GROUP_TYPE,
+      GROUP_ID_TYPE,
       rows.map((row) => groups[row]!),
     );
     return parts.add({ length: rows.length, columns: [...refused.columns, numbers] });
@@ -73,17 +73,17 @@ export class DistinctSpill {
 
   /** Called at the end of the input, to feed the spilled rows to the aggregate. */
   settle(): ValueOrPromise<void> {
-    return this.#parts === undefined ? undefined : this.#settleParts(this.#parts);
+    return this.#partitions === undefined ? undefined : this.#aggregatePartitions(this.#partitions);
   }
 
-  async #settleParts(parts: Partitions): Promise<void> {
-    for (const part of parts.finish()) if (!part.isEmpty) await this.#settlePart(part);
+  async #aggregatePartitions(parts: SpillPartitions): Promise<void> {
+    for (const part of parts.finish()) if (!part.isEmpty) await this.#aggregatePartition(part);
     await this.close();
   }
 
-  async #settlePart(part: BlockReader): Promise<void> {
+  async #aggregatePartition(part: BlockReader): Promise<void> {
     this.#accumulator.distinct?.reopen(this.#context);
-    const deeper = new DistinctSpill(this.#accumulator, this.#args, this.#types, this.#context, this.#level + 1);
+    const deeper = new DistinctSpill(this.#accumulator, this.#args, this.#types, this.#context, this.#spillLevel + 1);
     try {
       part.open();
       for (let batch = await part.next(); batch !== null; batch = await part.next()) {
@@ -103,7 +103,7 @@ export class DistinctSpill {
   close(): ValueOrPromise<void> {
     const file = this.#file;
     this.#file = undefined;
-    this.#parts = undefined;
+    this.#partitions = undefined;
     return file?.close();
   }
 }

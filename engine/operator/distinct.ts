@@ -14,7 +14,7 @@ import { columnExpressions } from './columns.ts';
 import { Grouping } from './grouping.ts';
 import { HashSpill } from './hash-spill.ts';
 import type { Operator } from './operator.ts';
-import { pull } from './pull.ts';
+import { pullNextBatch } from './pull.ts';
 
 export class Distinct implements Operator {
   readonly output: readonly FieldType[];
@@ -36,12 +36,14 @@ export class Distinct implements Operator {
   }
 
   open(): ValueOrPromise<void> {
-    return chain(this.#release(), () => this.#input.open());
+    return chain(this.#releaseResources(), () => this.#input.open());
   }
 
   next(): ValueOrPromise<Batch | null> {
     if (this.#spill?.isFinished === true) return this.#spill.next();
-    return pull(this.#input, this.#context, (batch) => (batch === null ? this.#end() : this.#unseenRows(batch)));
+    return pullNextBatch(this.#input, this.#context, (batch) =>
+      batch === null ? this.#nextAfterInputEnds() : this.#unseenRows(batch),
+    );
   }
 
   #unseenRows(batch: Batch): ValueOrPromise<Batch | undefined> {
@@ -64,7 +66,7 @@ export class Distinct implements Operator {
     this.#spill = new HashSpill(this.#context, this.#spillLevel, { types: this.output, keys: this.#columns });
   }
 
-  #end(): ValueOrPromise<Batch | null> {
+  #nextAfterInputEnds(): ValueOrPromise<Batch | null> {
     if (this.#spill === undefined) return null;
     this.#clearSeen();
     this.#spill.finish((part) => new Distinct(part, this.#context, this.#spillLevel + 1));
@@ -77,7 +79,7 @@ export class Distinct implements Operator {
     this.#seen = new Grouping(this.#columns, false);
   }
 
-  #release(): ValueOrPromise<void> {
+  #releaseResources(): ValueOrPromise<void> {
     this.#clearSeen();
     const overflow = this.#spill;
     this.#spill = undefined;
@@ -85,6 +87,6 @@ export class Distinct implements Operator {
   }
 
   close(): ValueOrPromise<void> {
-    return chain(this.#release(), () => this.#input.close());
+    return chain(this.#releaseResources(), () => this.#input.close());
   }
 }

@@ -7,19 +7,19 @@ import type { FieldType } from '../types/field-type.ts';
 import type { Batch } from '../vector/batch.ts';
 import { gatherBatch } from '../vector/row-store.ts';
 import type { Operator } from './operator.ts';
-import { pull } from './pull.ts';
+import { pullNextBatch } from './pull.ts';
 
 export class Filter implements Operator {
   readonly output: readonly FieldType[];
   readonly #input: Operator;
   readonly #context: EvaluationContext;
-  readonly #process: (batch: Batch | null) => Batch | null | undefined;
+  readonly #filterBatch: (batch: Batch | null) => Batch | null | undefined;
 
   constructor(input: Operator, predicate: CompiledPredicate, context: EvaluationContext) {
     this.output = input.output;
     this.#input = input;
     this.#context = context;
-    this.#process = (batch) => {
+    this.#filterBatch = (batch) => {
       if (batch === null) return null;
       const rows = predicate.select(batch, context);
       if (rows.length === 0) return undefined;
@@ -32,7 +32,7 @@ export class Filter implements Operator {
   }
 
   next(): ValueOrPromise<Batch | null> {
-    return pull(this.#input, this.#context, this.#process);
+    return pullNextBatch(this.#input, this.#context, this.#filterBatch);
   }
 
   close(): ValueOrPromise<void> {

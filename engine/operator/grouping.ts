@@ -8,49 +8,49 @@ import type { EvaluationContext } from '../expression/evaluation-context.ts';
 import type { Datum } from '../types/datum.ts';
 import type { Batch } from '../vector/batch.ts';
 import { RowStore, valuesBytes } from '../vector/row-store.ts';
-import { KeyNumbers } from './key-numbers.ts';
+import { CompositeKeyDictionary } from './key-numbers.ts';
 
 export class Grouping {
   readonly #expressions: readonly CompiledExpression[];
-  readonly #numbers: KeyNumbers;
+  readonly #groupIds: CompositeKeyDictionary;
   /** The key values of each group's first row. Empty unless `keepsKeys` is set. */
   readonly keys: RowStore;
-  readonly #keepsKeys: boolean;
-  #count = 0;
-  #isClosed = false;
+  readonly #storesKeyValues: boolean;
+  #groupCount = 0;
+  #rejectsNewGroups = false;
   #valueBytes = 0;
 
   constructor(expressions: readonly CompiledExpression[], keepsKeys = true) {
     const types = expressions.map((expression) => expression.type);
     this.#expressions = expressions;
-    this.#numbers = new KeyNumbers(types);
+    this.#groupIds = new CompositeKeyDictionary(types);
     this.keys = new RowStore(types);
-    this.#keepsKeys = keepsKeys;
+    this.#storesKeyValues = keepsKeys;
   }
 
   get count(): number {
-    return this.#count;
+    return this.#groupCount;
   }
 
   /** The estimated heap size. */
   get bytes(): number {
-    return this.#valueBytes + this.#numbers.bytes;
+    return this.#valueBytes + this.#groupIds.bytes;
   }
 
   /** Stops adding new groups. */
   close(): void {
-    this.#isClosed = true;
+    this.#rejectsNewGroups = true;
   }
 
   /** Returns the group of each row. After `close`, rows with new keys get −1. */
   assign(batch: Batch, context: EvaluationContext): Int32Array {
     const columns = this.#expressions.map((expression) => expression.evaluate(batch, context).values);
-    return this.#assign(columns, batch.length);
+    return this.#assignGroupIds(columns, batch.length);
   }
 
   /** Adds a group that has no rows. */
   add(keys: readonly Datum[]): void {
-    this.#assign(
+    this.#assignGroupIds(
       keys.map((value) => [value]),
       1,
     );
@@ -59,16 +59,16 @@ export class Grouping {
   /** Returns the rows whose keys appear for the first time, in order. */
   newRows(batch: Batch, context: EvaluationContext): number[] {
     const known = this.count;
-    return firstRows(this.assign(batch, context), known);
+    return firstRowsOfNewGroups(this.assign(batch, context), known);
   }
 
-  #assign(columns: readonly (readonly Datum[])[], length: number): Int32Array {
-    const groups = this.#numbers.assign(columns, length, !this.#isClosed);
-    if (this.#isClosed) return groups;
-    const rows = firstRows(groups, this.#count);
+  #assignGroupIds(columns: readonly (readonly Datum[])[], length: number): Int32Array {
+    const groups = this.#groupIds.assign(columns, length, !this.#rejectsNewGroups);
+    if (this.#rejectsNewGroups) return groups;
+    const rows = firstRowsOfNewGroups(groups, this.#groupCount);
     if (rows.length === 0) return groups;
-    this.#count += rows.length;
-    if (!this.#keepsKeys) return groups;
+    this.#groupCount += rows.length;
+    if (!this.#storesKeyValues) return groups;
     const values = columns.map((column) => rows.map((row) => column[row]!));
     this.keys.appendColumns(values, rows.length);
     for (const column of values) this.#valueBytes += valuesBytes(column);
@@ -77,7 +77,7 @@ export class Grouping {
 }
 
 /** Returns the first row of each new group, given that `known` groups existed before. */
-function firstRows(groups: Int32Array, known: number): number[] {
+function firstRowsOfNewGroups(groups: Int32Array, known: number): number[] {
   let next = known;
   const rows: number[] = [];
   for (let i = 0; i < groups.length; i++) {

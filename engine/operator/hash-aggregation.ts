@@ -18,16 +18,16 @@ import { DistinctSpill } from './distinct-spill.ts';
 import { Grouping } from './grouping.ts';
 import { HashSpill } from './hash-spill.ts';
 import type { Operator } from './operator.ts';
-import { drain, forEachSequentially } from './pull.ts';
+import { drainBatches, forEachSequentially } from './pull.ts';
 
 /** The estimated heap size of one group's state in one accumulator. */
-const STATE_BYTES = 24;
+const ACCUMULATOR_STATE_BYTES = 24;
 
 /** Group numbers for a batch whose rows all belong to group 0. */
-const FIRST_GROUP = new Int32Array(MAX_BATCH_ROWS);
+const ZERO_GROUP_IDS = new Int32Array(MAX_BATCH_ROWS);
 
-export function firstGroup(length: number): Int32Array {
-  return length <= MAX_BATCH_ROWS ? FIRST_GROUP.subarray(0, length) : new Int32Array(length);
+export function zeroGroupIds(length: number): Int32Array {
+  return length <= MAX_BATCH_ROWS ? ZERO_GROUP_IDS.subarray(0, length) : new Int32Array(length);
 }
 
 /** Tells the accumulators that the groups `from` to `to` − 1 are complete. */
@@ -56,7 +56,7 @@ export class HashAggregation implements Operator {
   #spill: HashSpill | undefined;
   /** The spill state of the DISTINCT aggregates. */
   #distinctSpills: readonly DistinctSpill[] = [];
-  #position: number | undefined;
+  #nextOutputGroup: number | undefined;
   #trackedBytes = 0;
 
   constructor(
@@ -76,8 +76,8 @@ export class HashAggregation implements Operator {
   }
 
   open(): ValueOrPromise<void> {
-    return chain(this.#release(), () => {
-      this.#position = undefined;
+    return chain(this.#releaseResources(), () => {
+      this.#nextOutputGroup = undefined;
       this.#accumulators = this.#aggregates.map((aggregate) => aggregate.accumulator());
       this.#distinctSpills = this.#aggregates.flatMap(({ distinctArgs }, a) =>
         distinctArgs === undefined
@@ -89,18 +89,18 @@ export class HashAggregation implements Operator {
   }
 
   next(): ValueOrPromise<Batch | null> {
-    if (this.#position !== undefined) return this.#emit(this.#position);
+    if (this.#nextOutputGroup !== undefined) return this.#emitGroups(this.#nextOutputGroup);
     if (this.#groupBy.length === 0) for (const accumulator of this.#accumulators) accumulator.reserve(1);
-    const consumed = drain(this.#input, this.#context, (batch) => this.#consume(batch));
+    const consumed = drainBatches(this.#input, this.#context, (batch) => this.#consume(batch));
     return chain(
       chain(consumed, () => forEachSequentially(this.#distinctSpills, (spill) => spill.settle())),
-      () => this.#emit(0),
+      () => this.#emitGroups(0),
     );
   }
 
   #consume(batch: Batch): ValueOrPromise<void> {
     const isOneGroup = this.#groupBy.length === 0;
-    const groups = isOneGroup ? firstGroup(batch.length) : this.#grouping.assign(batch, this.#context);
+    const groups = isOneGroup ? zeroGroupIds(batch.length) : this.#grouping.assign(batch, this.#context);
     for (const accumulator of this.#accumulators) {
       if (!isOneGroup) accumulator.reserve(this.#grouping.count);
       if (isOneGroup && accumulator.addRows !== undefined) accumulator.addRows(batch.length);
@@ -114,7 +114,7 @@ export class HashAggregation implements Operator {
   }
 
   #trackMemory(): void {
-    const bytes = this.#grouping.bytes + this.#grouping.count * this.#accumulators.length * STATE_BYTES;
+    const bytes = this.#grouping.bytes + this.#grouping.count * this.#accumulators.length * ACCUMULATOR_STATE_BYTES;
     if (bytes > this.#trackedBytes) {
       this.#context.memory.consume(bytes - this.#trackedBytes);
       this.#trackedBytes = bytes;
@@ -130,15 +130,15 @@ export class HashAggregation implements Operator {
     return bytes;
   }
 
-  #emit(start: number): ValueOrPromise<Batch | null> {
+  #emitGroups(start: number): ValueOrPromise<Batch | null> {
     const total = this.#groupBy.length === 0 ? 1 : this.#grouping.count;
     const end = Math.min(start + MAX_BATCH_ROWS, total);
-    this.#position = end;
-    if (start >= end) return this.#emitRest();
-    return chain(finishGroups(this.#accumulators, start, end, this.#context), () => this.#results(start, end));
+    this.#nextOutputGroup = end;
+    if (start >= end) return this.#emitSpilledGroups();
+    return chain(finishGroups(this.#accumulators, start, end, this.#context), () => this.#resultBatch(start, end));
   }
 
-  #results(start: number, end: number): Batch {
+  #resultBatch(start: number, end: number): Batch {
     const keys = this.#grouping.keys.slice(start, end);
     const results = this.#accumulators.map((accumulator, c) => {
       const values = new Array<Datum>(end - start);
@@ -149,12 +149,12 @@ export class HashAggregation implements Operator {
   }
 
   /** Returns the groups of the spilled rows. */
-  #emitRest(): ValueOrPromise<Batch | null> {
+  #emitSpilledGroups(): ValueOrPromise<Batch | null> {
     const overflow = this.#spill;
     if (overflow === undefined) return null;
     if (!overflow.isFinished) {
       this.#clearGroups();
-      this.#position = 0;
+      this.#nextOutputGroup = 0;
       overflow.finish(
         (part) => new HashAggregation(part, this.#groupBy, this.#aggregates, this.#context, this.#spillLevel + 1),
       );
@@ -169,7 +169,7 @@ export class HashAggregation implements Operator {
     this.#grouping = new Grouping(this.#groupBy);
   }
 
-  #release(): ValueOrPromise<void> {
+  #releaseResources(): ValueOrPromise<void> {
     this.#clearGroups();
     const overflow = this.#spill;
     this.#spill = undefined;
@@ -182,6 +182,6 @@ export class HashAggregation implements Operator {
   }
 
   close(): ValueOrPromise<void> {
-    return chain(this.#release(), () => this.#input.close());
+    return chain(this.#releaseResources(), () => this.#input.close());
   }
 }

@@ -24,10 +24,10 @@ import type { Batch } from '../vector/batch.ts';
 import { batchBytes, MAX_BATCH_ROWS } from '../vector/row-store.ts';
 import { ChunkedJoin } from './chunked-join.ts';
 import { HashSpill } from './hash-spill.ts';
-import { JoinTable } from './join-table.ts';
+import { JoinHashTable } from './join-table.ts';
 import type { Operator } from './operator.ts';
-import { Probe } from './probe.ts';
-import { drain } from './pull.ts';
+import { HashJoinProbe } from './probe.ts';
+import { drainBatches } from './pull.ts';
 
 export type JoinKind = 'inner' | 'left' | 'semi' | 'anti' | 'null-aware anti' | 'mark';
 
@@ -46,7 +46,7 @@ export interface JoinOptions {
 }
 
 /** A partition that is still too large after this many rounds has few distinct keys, so further rounds are useless. */
-const MAX_LEVELS = 3;
+const MAX_SPILL_LEVELS = 3;
 const [LEFT, RIGHT] = [0, 1];
 
 export class HashJoin implements Operator {
@@ -55,11 +55,11 @@ export class HashJoin implements Operator {
   readonly #right: Operator;
   readonly #options: JoinOptions;
   readonly #context: EvaluationContext;
-  readonly #level: number;
-  #table: JoinTable | undefined;
+  readonly #spillLevel: number;
+  #table: JoinHashTable | undefined;
   #isBuilt = false;
-  #overflow: HashSpill | undefined;
-  #probe: Probe | undefined;
+  #spilledPartitions: HashSpill | undefined;
+  #probe: HashJoinProbe | undefined;
   #leftDone = false;
 
   /** `level` is the recursion depth of spilling, which is 0 for the original inputs. */
@@ -68,32 +68,35 @@ export class HashJoin implements Operator {
     this.#right = right;
     this.#options = options;
     this.#context = context;
-    this.#level = level;
-    this.output = outputOf(left.output, right.output, options);
+    this.#spillLevel = level;
+    this.output = outputTypesOf(left.output, right.output, options);
   }
 
   /** Known once `next` has returned for the first time. */
   get hasSpilled(): boolean {
-    return this.#overflow !== undefined;
+    return this.#spilledPartitions !== undefined;
   }
 
   open(): ValueOrPromise<void> {
-    return chain(this.#release(), () => {
+    return chain(this.#releaseResources(), () => {
       this.#leftDone = false;
       return chain(this.#right.open(), () => this.#left.open());
     });
   }
 
   next(): ValueOrPromise<Batch | null> {
-    if (this.#isBuilt) return this.#overflow === undefined ? this.#pull(this.#table!) : this.#overflow.next();
-    const table = new JoinTable(this.#right.output, this.#options, this.#context);
+    if (this.#isBuilt)
+      return this.#spilledPartitions === undefined
+        ? this.#nextJoinedBatch(this.#table!)
+        : this.#spilledPartitions.next();
+    const table = new JoinHashTable(this.#right.output, this.#options, this.#context);
     this.#table = table;
-    const built = drain(this.#right, this.#context, (batch) => this.#addBuildRows(batch, table));
+    const built = drainBatches(this.#right, this.#context, (batch) => this.#addBuildRows(batch, table));
     return chain(built, () => chain(this.#partitionProbeSide(), () => this.next()));
   }
 
-  #addBuildRows(batch: Batch, table: JoinTable): ValueOrPromise<void> {
-    if (this.#overflow !== undefined) return this.#overflow.inputs[RIGHT]!.add(batch);
+  #addBuildRows(batch: Batch, table: JoinHashTable): ValueOrPromise<void> {
+    if (this.#spilledPartitions !== undefined) return this.#spilledPartitions.inputs[RIGHT]!.add(batch);
     const bytes = batchBytes(batch);
     if (this.#context.spill?.isDue('join', table.bytes, bytes) !== true) {
       table.add(batch, bytes);
@@ -105,16 +108,16 @@ export class HashJoin implements Operator {
   /** If false, a spilled join is a `ChunkedJoin`. A NULL key of the null-aware kinds affects the rows of all partitions. */
   get #isPartitioned(): boolean {
     const { kind, leftKeys } = this.#options;
-    return leftKeys.length > 0 && kind !== 'null-aware anti' && kind !== 'mark' && this.#level < MAX_LEVELS;
+    return leftKeys.length > 0 && kind !== 'null-aware anti' && kind !== 'mark' && this.#spillLevel < MAX_SPILL_LEVELS;
   }
 
   /** Moves the hash table's rows and one more batch to disk. */
-  async #spill(table: JoinTable, batch: Batch): Promise<void> {
+  async #spill(table: JoinHashTable, batch: Batch): Promise<void> {
     const left = { types: this.#left.output, keys: this.#isPartitioned ? this.#options.leftKeys : [] };
     const right = { types: this.#right.output, keys: this.#isPartitioned ? this.#options.rightKeys : [] };
-    this.#overflow = new HashSpill(this.#context, this.#level, left, right);
+    this.#spilledPartitions = new HashSpill(this.#context, this.#spillLevel, left, right);
     this.#table = undefined;
-    const partitions = this.#overflow.inputs[RIGHT]!;
+    const partitions = this.#spilledPartitions.inputs[RIGHT]!;
     for (let start = 0; start < table.length; start += MAX_BATCH_ROWS)
       await partitions.add(table.slice(start, start + MAX_BATCH_ROWS));
     table.release();
@@ -123,19 +126,19 @@ export class HashJoin implements Operator {
 
   /** A spilled join must partition the whole left side too before it can return rows. */
   #partitionProbeSide(): ValueOrPromise<void> {
-    const overflow = this.#overflow;
-    const met = overflow && drain(this.#left, this.#context, (batch) => overflow.inputs[LEFT]!.add(batch));
+    const overflow = this.#spilledPartitions;
+    const met = overflow && drainBatches(this.#left, this.#context, (batch) => overflow.inputs[LEFT]!.add(batch));
     return chain(met, () => {
       overflow?.finish((left, right) =>
         this.#isPartitioned
-          ? new HashJoin(left, right, this.#options, this.#context, this.#level + 1)
+          ? new HashJoin(left, right, this.#options, this.#context, this.#spillLevel + 1)
           : new ChunkedJoin(left, right, this.output, this.#options, this.#context),
       );
       this.#isBuilt = true;
     });
   }
 
-  #pull(table: JoinTable): ValueOrPromise<Batch | null> {
+  #nextJoinedBatch(table: JoinHashTable): ValueOrPromise<Batch | null> {
     for (;;) {
       if (this.#probe !== undefined) {
         const answer = this.#probe.next();
@@ -143,7 +146,7 @@ export class HashJoin implements Operator {
         if (answer === null) this.#probe = undefined;
         this.#context.checkInterrupted();
         const pause = this.#context.yieldIfDue?.();
-        if (pause !== undefined) return pause.then(() => this.#pull(table));
+        if (pause !== undefined) return pause.then(() => this.#nextJoinedBatch(table));
         if (answer === undefined) continue;
       }
       if (this.#leftDone) return null;
@@ -151,39 +154,39 @@ export class HashJoin implements Operator {
       const batch = this.#left.next();
       if (isPromise(batch)) {
         return batch.then((arrived) => {
-          this.#accept(arrived, table);
-          return this.#pull(table);
+          this.#acceptProbeBatch(arrived, table);
+          return this.#nextJoinedBatch(table);
         });
       }
-      this.#accept(batch, table);
+      this.#acceptProbeBatch(batch, table);
     }
   }
 
-  #accept(batch: Batch | null, table: JoinTable): void {
+  #acceptProbeBatch(batch: Batch | null, table: JoinHashTable): void {
     if (batch === null) {
       this.#leftDone = true;
       return;
     }
     this.#context.checkInterrupted();
-    this.#probe = new Probe(batch, table, this.#options, this.#context, this.output);
+    this.#probe = new HashJoinProbe(batch, table, this.#options, this.#context, this.output);
   }
 
-  #release(): ValueOrPromise<void> {
+  #releaseResources(): ValueOrPromise<void> {
     this.#isBuilt = false;
     this.#table?.release();
     this.#table = undefined;
     this.#probe = undefined;
-    const overflow = this.#overflow;
-    this.#overflow = undefined;
+    const overflow = this.#spilledPartitions;
+    this.#spilledPartitions = undefined;
     return overflow?.close();
   }
 
   close(): ValueOrPromise<void> {
-    return chain(this.#release(), () => chain(this.#left.close(), () => this.#right.close()));
+    return chain(this.#releaseResources(), () => chain(this.#left.close(), () => this.#right.close()));
   }
 }
 
-function outputOf(left: readonly FieldType[], right: readonly FieldType[], options: JoinOptions): FieldType[] {
+function outputTypesOf(left: readonly FieldType[], right: readonly FieldType[], options: JoinOptions): FieldType[] {
   const nullable = (types: readonly FieldType[]) => types.map((type) => withNullable(type, true));
   switch (options.kind) {
     case 'inner':

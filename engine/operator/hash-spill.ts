@@ -10,21 +10,21 @@ import type { Batch } from '../vector/batch.ts';
 import { gatherBatch } from '../vector/row-store.ts';
 import type { BlockReader } from './block-reader.ts';
 import type { Operator } from './operator.ts';
-import { type KeyedInput, Partitions } from './partitions.ts';
+import { type KeyedInput, SpillPartitions } from './partitions.ts';
 import { BatchSpillFile } from './spill-file.ts';
 
 export class HashSpill {
   readonly #file: BatchSpillFile;
   /** All inputs are partitioned alike, so equal keys land in corresponding partitions. */
-  readonly inputs: readonly Partitions[];
+  readonly inputs: readonly SpillPartitions[];
   /** The operators of the partitions that have not been reached. Undefined until the input has ended. */
   #pendingPartitions: Operator[] | undefined;
-  #current: Operator | undefined;
+  #currentPartition: Operator | undefined;
 
   /** The context must have spill space. */
   constructor(context: EvaluationContext, level: number, ...inputs: readonly KeyedInput[]) {
     this.#file = new BatchSpillFile(context.spill!);
-    this.inputs = inputs.map((input) => new Partitions(this.#file, input, context, level));
+    this.inputs = inputs.map((input) => new SpillPartitions(this.#file, input, context, level));
   }
 
   /** Spills those rows of an input that have no group. */
@@ -49,22 +49,22 @@ export class HashSpill {
 
   /** Returns the output of the partitions. Each operator is opened when it is reached, and closed when it is exhausted. */
   next(): ValueOrPromise<Batch | null> {
-    const current = this.#current;
+    const current = this.#currentPartition;
     if (current === undefined) {
-      this.#current = this.#pendingPartitions?.shift();
-      return this.#current === undefined ? null : chain(this.#current.open(), () => this.next());
+      this.#currentPartition = this.#pendingPartitions?.shift();
+      return this.#currentPartition === undefined ? null : chain(this.#currentPartition.open(), () => this.next());
     }
-    return chain(current.next(), (batch) => batch ?? chain(this.#closeCurrent(), () => this.next()));
+    return chain(current.next(), (batch) => batch ?? chain(this.#closeCurrentPartition(), () => this.next()));
   }
 
-  #closeCurrent(): ValueOrPromise<void> {
-    const current = this.#current;
-    this.#current = undefined;
+  #closeCurrentPartition(): ValueOrPromise<void> {
+    const current = this.#currentPartition;
+    this.#currentPartition = undefined;
     return current?.close();
   }
 
   close(): ValueOrPromise<void> {
     this.#pendingPartitions = [];
-    return chain(this.#closeCurrent(), () => this.#file.close());
+    return chain(this.#closeCurrentPartition(), () => this.#file.close());
   }
 }

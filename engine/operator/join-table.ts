@@ -12,34 +12,34 @@ import type { FieldType } from '../types/field-type.ts';
 import type { Batch, Vector } from '../vector/batch.ts';
 import { batchBytes, gatherValues, plainVector, RowStore } from '../vector/row-store.ts';
 import type { JoinOptions } from './hash-join.ts';
-import { KeyNumbers } from './key-numbers.ts';
+import { CompositeKeyDictionary } from './key-numbers.ts';
 
 /** The estimated heap size of one row's chain entry. */
-const CHAIN_BYTES = 8;
+const HASH_CHAIN_BYTES = 8;
 
 type KeyFunction = (value: Datum) => GroupKey;
 
-interface NullRow {
+interface NullKeyRow {
   readonly row: number;
   readonly parts: readonly (GroupKey | null)[];
 }
 
-export class JoinTable {
+export class JoinHashTable {
   readonly #store: RowStore;
   readonly #options: JoinOptions;
   readonly #context: EvaluationContext;
   readonly #leftFunctions: readonly KeyFunction[];
-  readonly #rightFunctions: readonly KeyFunction[];
+  readonly #rightKeyFunctions: readonly KeyFunction[];
   /** The keys that are not null-safe. */
   readonly #strictKeys: readonly number[];
-  readonly #keys: KeyNumbers;
+  readonly #keyIds: CompositeKeyDictionary;
   /** The first and last row of each key's chain. */
-  readonly #heads: number[] = [];
-  readonly #tails: number[] = [];
+  readonly #chainHeads: number[] = [];
+  readonly #chainTails: number[] = [];
   /** The next row with the same key, or −1 at the end of the chain. */
   #nextInChain = new Int32Array(64);
   /** The rows with a NULL key part and their keys, for the null-aware kinds. */
-  readonly #nullRows: NullRow[] = [];
+  readonly #nullKeyRows: NullKeyRow[] = [];
   #chargedBytes = 0;
 
   constructor(types: readonly FieldType[], options: JoinOptions, context: EvaluationContext) {
@@ -47,9 +47,9 @@ export class JoinTable {
     this.#options = options;
     this.#context = context;
     this.#leftFunctions = options.leftKeys.map((key) => groupKeyOf(key.type));
-    this.#rightFunctions = options.rightKeys.map((key) => groupKeyOf(key.type));
+    this.#rightKeyFunctions = options.rightKeys.map((key) => groupKeyOf(key.type));
     this.#strictKeys = options.rightKeys.flatMap((_, i) => (options.nullSafeKeys?.includes(i) === true ? [] : [i]));
-    this.#keys = new KeyNumbers(options.rightKeys.map((key) => key.type));
+    this.#keyIds = new CompositeKeyDictionary(options.rightKeys.map((key) => key.type));
   }
 
   get length(): number {
@@ -62,17 +62,17 @@ export class JoinTable {
 
   /** `rowBytes` is the heap size of the batch. */
   add(batch: Batch, rowBytes = batchBytes(batch)): void {
-    const before = this.#keys.bytes;
+    const before = this.#keyIds.bytes;
     const start = this.#store.length;
     this.#store.append(batch);
     this.#reserve(this.#store.length);
     const columns = this.#evaluate(this.#options.rightKeys, batch);
-    const keys = this.#keys.assign(columns, batch.length, true);
+    const keys = this.#keyIds.assign(columns, batch.length, true);
     for (let i = 0; i < batch.length; i++) {
-      if (this.#isUnhashed(columns, i)) this.#keepUnhashed(columns, i, start + i);
-      else this.#chain(keys[i]!, start + i);
+      if (this.#hasNullKey(columns, i)) this.#recordNullKeyRow(columns, i, start + i);
+      else this.#appendToChain(keys[i]!, start + i);
     }
-    const bytes = rowBytes + batch.length * CHAIN_BYTES + this.#keys.bytes - before;
+    const bytes = rowBytes + batch.length * HASH_CHAIN_BYTES + this.#keyIds.bytes - before;
     this.#chargedBytes += bytes;
     this.#context.memory.consume(bytes);
   }
@@ -98,38 +98,38 @@ export class JoinTable {
     return keys.map((key) => key.evaluate(batch, this.#context).values);
   }
 
-  #isUnhashed(columns: readonly (readonly Datum[])[], row: number): boolean {
+  #hasNullKey(columns: readonly (readonly Datum[])[], row: number): boolean {
     for (const key of this.#strictKeys) if (columns[key]![row] === null) return true;
     return false;
   }
 
-  #keepUnhashed(columns: readonly (readonly Datum[])[], index: number, row: number): void {
+  #recordNullKeyRow(columns: readonly (readonly Datum[])[], index: number, row: number): void {
     this.#nextInChain[row] = -1;
     if (this.#options.kind !== 'null-aware anti' && this.#options.kind !== 'mark') return;
     const parts = columns.map((values, c) =>
-      values[index] === null ? null : this.#rightFunctions[c]!(values[index]!),
+      values[index] === null ? null : this.#rightKeyFunctions[c]!(values[index]!),
     );
-    this.#nullRows.push({ row, parts });
+    this.#nullKeyRows.push({ row, parts });
   }
 
-  #chain(key: number, row: number): void {
+  #appendToChain(key: number, row: number): void {
     this.#nextInChain[row] = -1;
-    while (this.#heads.length <= key) {
-      this.#heads.push(-1);
-      this.#tails.push(-1);
+    while (this.#chainHeads.length <= key) {
+      this.#chainHeads.push(-1);
+      this.#chainTails.push(-1);
     }
-    if (this.#heads[key] === -1) this.#heads[key] = row;
-    else this.#nextInChain[this.#tails[key]!] = row;
-    this.#tails[key] = row;
+    if (this.#chainHeads[key] === -1) this.#chainHeads[key] = row;
+    else this.#nextInChain[this.#chainTails[key]!] = row;
+    this.#chainTails[key] = row;
   }
 
   /** Returns the first candidate row for each row of a left batch, or −1. */
   probe(batch: Batch): Int32Array {
     const columns = this.#evaluate(this.#options.leftKeys, batch);
-    const rows = this.#keys.assign(columns, batch.length, false);
+    const rows = this.#keyIds.assign(columns, batch.length, false);
     for (let i = 0; i < rows.length; i++) {
       const key = rows[i]!;
-      rows[i] = key < 0 || this.#isUnhashed(columns, i) ? -1 : (this.#heads[key] ?? -1);
+      rows[i] = key < 0 || this.#hasNullKey(columns, i) ? -1 : (this.#chainHeads[key] ?? -1);
     }
     return rows;
   }
@@ -159,7 +159,7 @@ export class JoinTable {
     const columns = this.#evaluate(this.#options.leftKeys, batch);
     return (left) => {
       const parts = columns.map((values, c) => (values[left] === null ? null : this.#leftFunctions[c]!(values[left]!)));
-      const candidates = parts.includes(null) ? this.#allRows() : this.#nullRows;
+      const candidates = parts.includes(null) ? this.#allRows() : this.#nullKeyRows;
       for (const { row, parts: others } of candidates) {
         const compatible = parts.every((part, c) => part === null || others[c] === null || part === others[c]);
         if (compatible && belongs(left, row)) return true;
@@ -168,14 +168,14 @@ export class JoinTable {
     };
   }
 
-  #allRowsCache: readonly NullRow[] | undefined;
+  #allRowsCache: readonly NullKeyRow[] | undefined;
 
-  #allRows(): readonly NullRow[] {
+  #allRows(): readonly NullKeyRow[] {
     if (this.#allRowsCache !== undefined) return this.#allRowsCache;
     const columns = this.#evaluate(this.#options.rightKeys, this.#store.view());
     this.#allRowsCache = Array.from({ length: this.#store.length }, (_, row) => ({
       row,
-      parts: columns.map((values, c) => (values[row] === null ? null : this.#rightFunctions[c]!(values[row]!))),
+      parts: columns.map((values, c) => (values[row] === null ? null : this.#rightKeyFunctions[c]!(values[row]!))),
     }));
     return this.#allRowsCache;
   }

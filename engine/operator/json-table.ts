@@ -21,10 +21,10 @@ const FUNCTION_NAME = 'json_table';
 const INVALID_VALUE_FOR_CAST = 3156;
 
 /** A path with its columns and nested paths. `at` is the index of a column in the output row. */
-export interface JsonTablePart {
+export interface JsonTablePathClause {
   readonly path: JsonPath;
   readonly columns: readonly JsonTableColumn[];
-  readonly nested: readonly JsonTablePart[];
+  readonly nested: readonly JsonTablePathClause[];
 }
 
 export type JsonTableColumn =
@@ -32,18 +32,18 @@ export type JsonTableColumn =
   | { readonly kind: 'exists'; readonly at: number; readonly path: JsonPath; readonly member: JsonMember }
   | { readonly kind: 'value'; readonly at: number; readonly path: JsonPath; readonly member: JsonMember };
 
-type Fill = (strict: EvaluationContext, node: JsonNode, ordinal: number) => Datum;
+type ColumnEvaluator = (strict: EvaluationContext, node: JsonNode, ordinal: number) => Datum;
 
-interface CompiledPart {
+interface CompiledPathClause {
   readonly path: JsonPath;
-  readonly fills: readonly { readonly at: number; readonly fill: Fill }[];
-  readonly nested: readonly CompiledPart[];
+  readonly fills: readonly { readonly at: number; readonly fill: ColumnEvaluator }[];
+  readonly nested: readonly CompiledPathClause[];
 }
 
-export type CompiledJsonTable = CompiledPart;
+export type CompiledJsonTable = CompiledPathClause;
 
 /** Called once per plan. */
-export function compileJsonTable({ path, columns, nested }: JsonTablePart): CompiledJsonTable {
+export function compileJsonTable({ path, columns, nested }: JsonTablePathClause): CompiledJsonTable {
   return {
     path,
     fills: columns.map((column) => ({ at: column.at, fill: compileColumn(column) })),
@@ -51,7 +51,7 @@ export function compileJsonTable({ path, columns, nested }: JsonTablePart): Comp
   };
 }
 
-function compileColumn(column: JsonTableColumn): Fill {
+function compileColumn(column: JsonTableColumn): ColumnEvaluator {
   if (column.kind === 'ordinality') return (_strict, _node, ordinal) => ordinal;
   const { path, member } = column;
   const read: JsonMemberReader = jsonMemberReader(member, {
@@ -124,7 +124,7 @@ function documentOf(value: Datum, { memory }: EvaluationContext): JsonNode | und
  * Yields each time `row` is complete. Sibling nested paths are evaluated in sequence. A parent without nested rows
  * still produces one row.
  */
-function* rowsOf(part: CompiledPart, root: JsonNode, row: Datum[], strict: EvaluationContext): Generator<void> {
+function* rowsOf(part: CompiledPathClause, root: JsonNode, row: Datum[], strict: EvaluationContext): Generator<void> {
   let ordinal = 0;
   for (const node of selectJson(root, part.path)) {
     ordinal++;
@@ -135,13 +135,13 @@ function* rowsOf(part: CompiledPart, root: JsonNode, row: Datum[], strict: Evalu
         hasRows = true;
         yield;
       }
-      clear(nested, row);
+      setColumnsToNull(nested, row);
     }
     if (!hasRows) yield;
   }
 }
 
-function clear(part: CompiledPart, row: Datum[]): void {
+function setColumnsToNull(part: CompiledPathClause, row: Datum[]): void {
   for (const { at } of part.fills) row[at] = null;
-  for (const nested of part.nested) clear(nested, row);
+  for (const nested of part.nested) setColumnsToNull(nested, row);
 }

@@ -9,44 +9,44 @@ import type { Datum } from '../types/datum.ts';
 import type { FieldType } from '../types/field-type.ts';
 import { datumBytes } from '../vector/row-store.ts';
 import { newInt32s } from '../vector/small-arrays.ts';
-import { NumberTable } from './number-table.ts';
+import { NumberHashTable } from './number-table.ts';
 
 /** The estimated heap size of a Map entry. */
 const ENTRY_BYTES = 48;
 
-/** The capacity of the `#numberByString` cache. If it fills up with a low hit rate, it is dropped. */
+/** The capacity of the `#idByString` cache. If it fills up with a low hit rate, it is dropped. */
 const MAX_CACHED_STRINGS = 16_384;
 
 /** The maximum number of strings that are distinguished by their abbreviated keys alone. */
-const UNKEYED_TEXTS = 1024;
+const MAX_ABBREVIATED_KEY_ENTRIES = 1024;
 
 /**
  * The first strings of the column, for as long as their abbreviated keys are all distinct. No full collation keys are
  * needed until then.
  */
-interface UnkeyedTexts {
+interface AbbreviatedKeyIndex {
   readonly headOf: KeyAbbreviator;
-  readonly heads: NumberTable;
+  readonly heads: NumberHashTable;
   readonly texts: string[];
 }
 
 export class KeyDictionary {
   readonly #keyOf: (value: Datum) => GroupKey;
   readonly #isText: boolean;
-  readonly #numbers = new NumberTable();
-  readonly #others = new Map<GroupKey | null, number>();
+  readonly #idByNumericKey = new NumberHashTable();
+  readonly #idByOtherKey = new Map<GroupKey | null, number>();
   /** A cache for strings that differ from their collation key, so that the key is not computed again. */
-  #numberByString: Map<string, number> | undefined = new Map();
-  #unkeyed: UnkeyedTexts | undefined;
+  #idByString: Map<string, number> | undefined = new Map();
+  #abbreviatedKeyIndex: AbbreviatedKeyIndex | undefined;
   #cacheHits = 0;
   #count = 0;
-  #bytes = 0;
+  #memoryBytes = 0;
 
   constructor(type: FieldType) {
     this.#keyOf = groupKeyOf(type);
     this.#isText = type.class === 'string';
     const headOf = this.#isText ? type.collation.head : undefined;
-    this.#unkeyed = headOf && { headOf, heads: new NumberTable(), texts: [] };
+    this.#abbreviatedKeyIndex = headOf && { headOf, heads: new NumberHashTable(), texts: [] };
   }
 
   get count(): number {
@@ -54,18 +54,18 @@ export class KeyDictionary {
   }
 
   get bytes(): number {
-    return this.#bytes + this.#numbers.bytes;
+    return this.#memoryBytes + this.#idByNumericKey.bytes;
   }
 
   /** Returns the number of each value. A new value gets the next number, or −1 unless `canGrow` is set. */
   numbersOf(values: readonly Datum[], length: number, canGrow: boolean): Int32Array {
     const numbers = newInt32s(length);
-    for (let i = this.#numberByHeads(values, numbers, canGrow); i < length; i++) {
+    for (let i = this.#assignIdsByAbbreviatedKey(values, numbers, canGrow); i < length; i++) {
       const value = values[i]!;
-      if (this.#isText && value !== null) numbers[i] = this.#numberOfText(value as string, canGrow);
+      if (this.#isText && value !== null) numbers[i] = this.#idOfString(value as string, canGrow);
       else {
         const key = value === null ? null : this.#keyOf(value);
-        numbers[i] = typeof key === 'number' ? this.#numberOf(key, canGrow) : this.#numberOfOther(key, canGrow);
+        numbers[i] = typeof key === 'number' ? this.#idOfNumericKey(key, canGrow) : this.#idOfOtherKey(key, canGrow);
       }
     }
     return numbers;
@@ -75,57 +75,57 @@ export class KeyDictionary {
    * Numbers values by their abbreviated keys, and returns how many it handled. If that is not all, full keys are used
    * from now on.
    */
-  #numberByHeads(values: readonly Datum[], numbers: Int32Array, canGrow: boolean): number {
-    if (this.#unkeyed === undefined) return 0;
-    const { headOf, heads, texts } = this.#unkeyed;
+  #assignIdsByAbbreviatedKey(values: readonly Datum[], numbers: Int32Array, canGrow: boolean): number {
+    if (this.#abbreviatedKeyIndex === undefined) return 0;
+    const { headOf, heads, texts } = this.#abbreviatedKeyIndex;
     let i = 0;
-    for (; i < numbers.length && canGrow && texts.length < UNKEYED_TEXTS; i++) {
+    for (; i < numbers.length && canGrow && texts.length < MAX_ABBREVIATED_KEY_ENTRIES; i++) {
       const text = values[i] as string | null;
       if (text === null) break;
       const head = headOf(text, 0);
       if (heads.get(head) >= 0) break;
       numbers[i] = heads.add(head, this.#count++);
       texts.push(text);
-      this.#bytes += ENTRY_BYTES + datumBytes(text);
+      this.#memoryBytes += ENTRY_BYTES + datumBytes(text);
     }
     if (i === numbers.length) return i;
-    this.#unkeyed = undefined;
+    this.#abbreviatedKeyIndex = undefined;
     this.#count = 0;
-    this.#bytes = 0;
-    for (const text of texts) this.#numberOfText(text, true);
+    this.#memoryBytes = 0;
+    for (const text of texts) this.#idOfString(text, true);
     return i;
   }
 
-  #numberOf(key: number, canGrow: boolean): number {
-    const found = this.#numbers.get(key);
-    return found >= 0 || !canGrow ? found : this.#numbers.add(key, this.#count++);
+  #idOfNumericKey(key: number, canGrow: boolean): number {
+    const found = this.#idByNumericKey.get(key);
+    return found >= 0 || !canGrow ? found : this.#idByNumericKey.add(key, this.#count++);
   }
 
-  #numberOfOther(key: GroupKey | null, canGrow: boolean): number {
-    const found = this.#others.get(key);
+  #idOfOtherKey(key: GroupKey | null, canGrow: boolean): number {
+    const found = this.#idByOtherKey.get(key);
     if (found !== undefined || !canGrow) return found ?? -1;
-    this.#others.set(key, this.#count);
-    this.#bytes += ENTRY_BYTES + datumBytes(key);
+    this.#idByOtherKey.set(key, this.#count);
+    this.#memoryBytes += ENTRY_BYTES + datumBytes(key);
     return this.#count++;
   }
 
-  #numberOfText(text: string, canGrow: boolean): number {
-    const known = this.#numberByString?.get(text);
+  #idOfString(text: string, canGrow: boolean): number {
+    const known = this.#idByString?.get(text);
     if (known !== undefined) {
       this.#cacheHits++;
       return known;
     }
     const key = this.#keyOf(text);
-    const number = this.#numberOfOther(key, canGrow);
+    const number = this.#idOfOtherKey(key, canGrow);
     if (number >= 0 && key !== text) this.#cacheString(text, number);
     return number;
   }
 
   #cacheString(text: string, number: number): void {
-    if (this.#numberByString === undefined) return;
-    if (this.#numberByString.size < MAX_CACHED_STRINGS) {
-      this.#numberByString.set(text, number);
-      this.#bytes += ENTRY_BYTES;
-    } else if (this.#cacheHits < MAX_CACHED_STRINGS) this.#numberByString = undefined;
+    if (this.#idByString === undefined) return;
+    if (this.#idByString.size < MAX_CACHED_STRINGS) {
+      this.#idByString.set(text, number);
+      this.#memoryBytes += ENTRY_BYTES;
+    } else if (this.#cacheHits < MAX_CACHED_STRINGS) this.#idByString = undefined;
   }
 }

@@ -7,26 +7,26 @@
 import type { Datum } from '../types/datum.ts';
 import type { FieldType } from '../types/field-type.ts';
 import { KeyDictionary } from './key-dictionary.ts';
-import { NumberTable } from './number-table.ts';
+import { NumberHashTable } from './number-table.ts';
 
 /** Two numbers below this limit combine into one safe integer. More keys would not fit into memory anyway. */
-const MAX_NUMBERS = 2 ** 26;
+const MAX_KEY_IDS = 2 ** 26;
 
-export class KeyNumbers {
+export class CompositeKeyDictionary {
   readonly #dictionaries: readonly KeyDictionary[];
   /** For each further column, maps the pair (number so far, number in this column) to a new number. */
-  readonly #pairs: readonly NumberTable[];
+  readonly #idPairTables: readonly NumberHashTable[];
 
   constructor(types: readonly FieldType[]) {
     this.#dictionaries = types.map((type) => new KeyDictionary(type));
-    this.#pairs = types.slice(1).map(() => new NumberTable());
+    this.#idPairTables = types.slice(1).map(() => new NumberHashTable());
   }
 
   /** The estimated heap size. */
   get bytes(): number {
     let bytes = 0;
     for (const dictionary of this.#dictionaries) bytes += dictionary.bytes;
-    for (const table of this.#pairs) bytes += table.bytes;
+    for (const table of this.#idPairTables) bytes += table.bytes;
     return bytes;
   }
 
@@ -37,20 +37,20 @@ export class KeyNumbers {
     let numbers = this.#dictionaries[0]?.numbersOf(columns[0]!, length, canGrow) ?? new Int32Array(length);
     for (let c = 1; c < columns.length; c++) {
       const next = this.#dictionaries[c]!.numbersOf(columns[c]!, length, canGrow);
-      numbers = combine(this.#pairs[c - 1]!, numbers, next, canGrow);
+      numbers = combineKeyIds(this.#idPairTables[c - 1]!, numbers, next, canGrow);
     }
     return numbers;
   }
 }
 
 /** Writes the numbers of the pairs into `left`. */
-function combine(table: NumberTable, left: Int32Array, right: Int32Array, canGrow: boolean): Int32Array {
+function combineKeyIds(table: NumberHashTable, left: Int32Array, right: Int32Array, canGrow: boolean): Int32Array {
   for (let i = 0; i < left.length; i++) {
     if (left[i]! < 0 || right[i]! < 0) {
       left[i] = -1;
       continue;
     }
-    const key = left[i]! * MAX_NUMBERS + right[i]!;
+    const key = left[i]! * MAX_KEY_IDS + right[i]!;
     const found = table.get(key);
     left[i] = found >= 0 || !canGrow ? found : table.add(key, table.size);
   }

@@ -23,8 +23,8 @@ export interface KeyColumn {
 }
 
 /** The maximum number of rows in one sort, so that a head and a row number fit into one double. */
-export const MAX_SORTED_ROWS = 65_536;
-const SORT_PREFIX_LEVELS = 2 ** 53 / MAX_SORTED_ROWS;
+export const MAX_ROWS_PER_SORT = 65_536;
+const DISTINCT_SORT_PREFIX_VALUES = 2 ** 53 / MAX_ROWS_PER_SORT;
 
 /** Below this count, a comparison sort is faster than radix sort. */
 const MIN_RADIX_SORT_ROWS = 1024;
@@ -33,23 +33,23 @@ const SECONDS_PER_DAY = 86_400;
 const MICROS_PER_SECOND = 1_000_000;
 /** Powers of ten up to here are exact doubles. */
 const MAX_EXACT_SCALE = 22;
-const POWERS = Array.from({ length: MAX_EXACT_SCALE + 1 }, (_, i) => 10 ** i);
+const POWERS_OF_TEN = Array.from({ length: MAX_EXACT_SCALE + 1 }, (_, i) => 10 ** i);
 const SORT_PREFIX_BYTES = 6;
 
 export class KeyOrder {
   readonly #keys: readonly KeyColumn[];
   readonly #comparators: readonly Comparator[];
   /** Whether equal heads imply equal keys. */
-  #isExact: boolean;
+  #isSortPrefixExact: boolean;
 
   constructor(keys: readonly KeyColumn[]) {
     this.#keys = keys;
     this.#comparators = keys.map(({ type }) => nullsFirst(sortComparatorOf(type)));
-    this.#isExact = keys.length === 1 && isNumeric(keys[0]!.type);
+    this.#isSortPrefixExact = keys.length === 1 && isNumeric(keys[0]!.type);
   }
 
   get isExact(): boolean {
-    return this.#isExact;
+    return this.#isSortPrefixExact;
   }
 
   /** Compares two rows, from the same batch or different ones. Returns a negative number, zero or a positive number. */
@@ -81,7 +81,7 @@ export class KeyOrder {
   sharedPrefix(batch: Batch): string {
     const { column, type } = this.#keys[0]!;
     return type.class === 'string' && type.collation.head !== undefined
-      ? prefixOf(batch.columns[column]!.values as readonly (string | null)[])
+      ? commonStringPrefix(batch.columns[column]!.values as readonly (string | null)[])
       : '';
   }
 
@@ -92,58 +92,60 @@ export class KeyOrder {
   heads(batch: Batch, from: number): Float64Array {
     const { column, type, descending } = this.#keys[0]!;
     const heads = newFloat64s(batch.length);
-    this.#fill(heads, batch.columns[column]!.values, type, from);
+    this.#computeSortPrefixes(heads, batch.columns[column]!.values, type, from);
     if (descending) for (let i = 0; i < heads.length; i++) heads[i] = 0 - heads[i]!;
     return heads;
   }
 
-  #fill(heads: Float64Array, values: readonly Datum[], type: FieldType, from: number): void {
+  #computeSortPrefixes(heads: Float64Array, values: readonly Datum[], type: FieldType, from: number): void {
     switch (type.class) {
       case 'string':
-        fillTexts(heads, values as readonly (string | null)[], type.collation, from);
+        fillStringPrefixes(heads, values as readonly (string | null)[], type.collation, from);
         break;
       case 'decimal':
-        fill(heads, values, (value) => decimalSortPrefix(value as Decimal));
+        fillSortPrefixes(heads, values, (value) => decimalSortPrefix(value as Decimal));
         break;
       case 'datetime': {
         const headOf = type.name === 'timestamp' ? timestampSortPrefix : dateTimeSortPrefix;
-        fill(heads, values, (value) => headOf(value as DateTime));
+        fillSortPrefixes(heads, values, (value) => headOf(value as DateTime));
         break;
       }
       case 'bytes':
-        fill(heads, values, (value) => (type.vector !== undefined ? 0 : bytesSortPrefix(value as Uint8Array)));
+        fillSortPrefixes(heads, values, (value) =>
+          type.vector !== undefined ? 0 : bytesSortPrefix(value as Uint8Array),
+        );
         break;
       case 'json':
-        fill(heads, values, () => 0);
+        fillSortPrefixes(heads, values, () => 0);
         break;
       default:
-        if (!fillNumbers(heads, values as readonly (number | bigint | null)[])) this.#isExact = false;
+        if (!fillNumberPrefixes(heads, values as readonly (number | bigint | null)[])) this.#isSortPrefixExact = false;
     }
   }
 
   /** Returns the row numbers in sorted order. The sort is stable, and takes at most MAX_SORTED_ROWS rows. */
   sort(batch: Batch, heads: Float64Array): Uint32Array {
-    assert(heads.length <= MAX_SORTED_ROWS, 'a sort run must not exceed MAX_SORTED_ROWS');
+    assert(heads.length <= MAX_ROWS_PER_SORT, 'a sort run must not exceed MAX_SORTED_ROWS');
     const range = rangeOf(heads);
     const packed = packSortPrefixes(heads, range);
     if (packed.length < MIN_RADIX_SORT_ROWS) packed.sort();
-    else radixSort(packed, MAX_SORTED_ROWS);
+    else radixSort(packed, MAX_ROWS_PER_SORT);
     const order = newUint32s(packed.length);
-    for (let i = 0; i < order.length; i++) order[i] = packed[i]! - levelOf(packed[i]!) * MAX_SORTED_ROWS;
-    if (this.#isExact && range.isWhole) return order;
+    for (let i = 0; i < order.length; i++) order[i] = packed[i]! - unpackSortPrefix(packed[i]!) * MAX_ROWS_PER_SORT;
+    if (this.#isSortPrefixExact && range.isWhole) return order;
     let start = 0;
-    let level = levelOf(packed[0] ?? 0);
+    let level = unpackSortPrefix(packed[0] ?? 0);
     for (let i = 1; i <= packed.length; i++) {
-      const next = i === packed.length ? -1 : levelOf(packed[i]!);
+      const next = i === packed.length ? -1 : unpackSortPrefix(packed[i]!);
       if (next === level) continue;
-      if (i - start > 1) this.#sortEqual(order.subarray(start, i), batch, heads);
+      if (i - start > 1) this.#sortPrefixTies(order.subarray(start, i), batch, heads);
       start = i;
       level = next;
     }
     return order;
   }
 
-  #sortEqual(rows: Uint32Array, batch: Batch, heads: Float64Array): void {
+  #sortPrefixTies(rows: Uint32Array, batch: Batch, heads: Float64Array): void {
     const sorted = Array.from(rows).sort((left, right) => {
       const order = heads[left]! - heads[right]!;
       return order === 0 || Number.isNaN(order) ? this.compare(batch, left, batch, right) : order;
@@ -157,8 +159,8 @@ function isNumeric({ class: name }: FieldType): boolean {
 }
 
 /** Extracts the scaled head. The row number is obtained by subtraction, because `%` would call into the C library. */
-function levelOf(packed: number): number {
-  return Math.floor(packed * (1 / MAX_SORTED_ROWS));
+function unpackSortPrefix(packed: number): number {
+  return Math.floor(packed * (1 / MAX_ROWS_PER_SORT));
 }
 
 interface SortPrefixRange {
@@ -182,7 +184,7 @@ function rangeOf(heads: Float64Array): SortPrefixRange {
   }
   return min > max
     ? { min: 0, max: 0, isWhole: true }
-    : { min, max, isWhole: areWhole && max - min < SORT_PREFIX_LEVELS - 3 };
+    : { min, max, isWhole: areWhole && max - min < DISTINCT_SORT_PREFIX_VALUES - 3 };
 }
 
 /**
@@ -191,7 +193,7 @@ function rangeOf(heads: Float64Array): SortPrefixRange {
  */
 function packSortPrefixes(heads: Float64Array, { min, max, isWhole }: SortPrefixRange): Float64Array {
   const range = max - min;
-  const levels = SORT_PREFIX_LEVELS - 3;
+  const levels = DISTINCT_SORT_PREFIX_VALUES - 3;
   // This is infinite if all heads are equal or nearly so, and 0 if their range overflows. The rows are then compared
   // individually.
   const stretch = levels / range;
@@ -200,16 +202,16 @@ function packSortPrefixes(heads: Float64Array, { min, max, isWhole }: SortPrefix
   for (let i = 0; i < heads.length; i++) {
     const head = heads[i]!;
     let level = 0;
-    if (head === Number.POSITIVE_INFINITY) level = SORT_PREFIX_LEVELS - 1;
+    if (head === Number.POSITIVE_INFINITY) level = DISTINCT_SORT_PREFIX_VALUES - 1;
     else if (head !== Number.NEGATIVE_INFINITY) level = factor === 0 ? 1 : Math.floor((head - min) * factor) + 1;
-    packed[i] = level * MAX_SORTED_ROWS + i;
+    packed[i] = level * MAX_ROWS_PER_SORT + i;
   }
   return packed;
 }
 
 /* ------------------------------------------------------------------ heads by type; NULL sorts first */
 
-function fill(heads: Float64Array, values: readonly Datum[], headOf: (value: Datum) => number): void {
+function fillSortPrefixes(heads: Float64Array, values: readonly Datum[], headOf: (value: Datum) => number): void {
   for (let i = 0; i < heads.length; i++) {
     const value = values[i]!;
     heads[i] = value === null ? Number.NEGATIVE_INFINITY : headOf(value);
@@ -217,7 +219,7 @@ function fill(heads: Float64Array, values: readonly Datum[], headOf: (value: Dat
 }
 
 /** Returns false if some head does not represent its value exactly. */
-function fillNumbers(heads: Float64Array, values: readonly (number | bigint | null)[]): boolean {
+function fillNumberPrefixes(heads: Float64Array, values: readonly (number | bigint | null)[]): boolean {
   let isExact = true;
   for (let i = 0; i < heads.length; i++) {
     const value = values[i]!;
@@ -231,7 +233,7 @@ function fillNumbers(heads: Float64Array, values: readonly (number | bigint | nu
   return isExact;
 }
 
-function fillTexts(
+function fillStringPrefixes(
   heads: Float64Array,
   values: readonly (string | null)[],
   { head: headOf }: Collation,
@@ -247,7 +249,7 @@ function fillTexts(
 function decimalSortPrefix(value: Decimal): number {
   const { coefficient, scale } = value;
   return typeof coefficient === 'number' && scale <= MAX_EXACT_SCALE
-    ? coefficient / POWERS[scale]!
+    ? coefficient / POWERS_OF_TEN[scale]!
     : Number(value.toString());
 }
 
@@ -267,7 +269,7 @@ function bytesSortPrefix(value: Uint8Array): number {
 }
 
 /** Only an ASCII prefix counts, because skipping it cannot change how the rest compares. */
-function prefixOf(values: readonly (string | null)[]): string {
+function commonStringPrefix(values: readonly (string | null)[]): string {
   const first = values.find((value) => value !== null) ?? '';
   let length = 0;
   while (length < first.length && first.charCodeAt(length) < 128) length++;

@@ -9,7 +9,7 @@ import type { FieldType } from '../types/field-type.ts';
 import type { Batch } from '../vector/batch.ts';
 import { sliceBatch } from '../vector/row-store.ts';
 import type { Operator } from './operator.ts';
-import { drain, pull } from './pull.ts';
+import { drainBatches, pullNextBatch } from './pull.ts';
 
 /**
  * Receives the row count for FOUND_ROWS(): all input rows with `countsAll`, and otherwise those up to the end of the
@@ -26,8 +26,8 @@ export class Limit implements Operator {
   readonly #context: EvaluationContext;
   readonly #count: number;
   readonly #offset: number;
-  readonly #found: FoundRows | undefined;
-  #skip = 0;
+  readonly #foundRowsCounter: FoundRows | undefined;
+  #rowsToSkip = 0;
   #remainingRows = 0;
   /** The number of rows after the limit. */
   #rowsPastLimit = 0;
@@ -44,44 +44,44 @@ export class Limit implements Operator {
     this.#context = context;
     this.#count = options.count;
     this.#offset = options.offset;
-    this.#found = found;
+    this.#foundRowsCounter = found;
   }
 
   open(): ValueOrPromise<void> {
     this.#rowsPastLimit = 0;
-    this.#skip = this.#offset;
+    this.#rowsToSkip = this.#offset;
     this.#remainingRows = this.#count;
     return this.#input.open();
   }
 
   next(): ValueOrPromise<Batch | null> {
-    if (this.#remainingRows <= 0) return this.#countRest();
-    return pull(this.#input, this.#context, (batch) => {
+    if (this.#remainingRows <= 0) return this.#countRowsPastLimit();
+    return pullNextBatch(this.#input, this.#context, (batch) => {
       if (batch === null) return null;
-      if (this.#skip >= batch.length) {
-        this.#skip -= batch.length;
+      if (this.#rowsToSkip >= batch.length) {
+        this.#rowsToSkip -= batch.length;
         return undefined;
       }
-      const start = this.#skip;
+      const start = this.#rowsToSkip;
       const end = Math.min(batch.length, start + this.#remainingRows);
-      this.#skip = 0;
+      this.#rowsToSkip = 0;
       this.#remainingRows -= end - start;
       this.#rowsPastLimit += batch.length - end;
       return start === 0 && end === batch.length ? batch : sliceBatch(batch, start, end);
     });
   }
 
-  #countRest(): ValueOrPromise<null> {
-    if (this.#found?.countsAll !== true) return null;
-    const counted = drain(this.#input, this.#context, (batch) => {
+  #countRowsPastLimit(): ValueOrPromise<null> {
+    if (this.#foundRowsCounter?.countsAll !== true) return null;
+    const counted = drainBatches(this.#input, this.#context, (batch) => {
       this.#rowsPastLimit += batch.length;
     });
     return chain(counted, () => null);
   }
 
   close(): ValueOrPromise<void> {
-    const found = this.#offset - this.#skip + this.#count - this.#remainingRows;
-    this.#found?.note(this.#found.countsAll ? found + this.#rowsPastLimit : found);
+    const found = this.#offset - this.#rowsToSkip + this.#count - this.#remainingRows;
+    this.#foundRowsCounter?.note(this.#foundRowsCounter.countsAll ? found + this.#rowsPastLimit : found);
     return this.#input.close();
   }
 }

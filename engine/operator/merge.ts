@@ -1,6 +1,6 @@
 /** Adapts batches of rows to the k-way merge of `base`. */
 
-import { type BatchSource, type Gather, KWayMerge, type RowOrder } from '../../base/index.ts';
+import { type BatchSource, type GatherRows, KWayMerge, type RowOrder } from '../../base/index.ts';
 import type { Datum } from '../types/datum.ts';
 import type { FieldType } from '../types/field-type.ts';
 import type { Batch } from '../vector/batch.ts';
@@ -38,7 +38,7 @@ export function rowOrder(order: KeyOrder, sharedLength: number): RowOrder<Batch>
   };
 }
 
-export function gatherColumns(types: readonly FieldType[]): Gather<Batch> {
+export function gatherColumns(types: readonly FieldType[]): GatherRows<Batch> {
   return (batches, batchOf, rows, length) => {
     const columns = types.map((type, c) => {
       const sources = batches.map((batch) => batch.columns[c]!.values);

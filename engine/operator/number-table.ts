@@ -5,27 +5,27 @@
 
 import { newFloat64s, newInt32s } from '../vector/small-arrays.ts';
 
-const EMPTY = -1;
-const FIRST_CAPACITY = 64;
+const EMPTY_SLOT = -1;
+const INITIAL_CAPACITY = 64;
 
 /** Empty tables share these arrays, because most statements never add an entry. */
 const NO_KEYS = new Float64Array(0);
 const NO_VALUES = new Int32Array(0);
 
-const double = new Float64Array(1);
-const halves = new Int32Array(double.buffer);
+const hashScratchDouble = new Float64Array(1);
+const hashScratchWords = new Int32Array(hashScratchDouble.buffer);
 
 function hashOf(key: number): number {
   if ((key | 0) === key) return Math.imul(key, 0x9e37_79b1);
-  double[0] = key;
-  return Math.imul(halves[0]! ^ Math.imul(halves[1]!, 0x85eb_ca6b), 0x9e37_79b1);
+  hashScratchDouble[0] = key;
+  return Math.imul(hashScratchWords[0]! ^ Math.imul(hashScratchWords[1]!, 0x85eb_ca6b), 0x9e37_79b1);
 }
 
-export class NumberTable {
+export class NumberHashTable {
   #keys: Float64Array = NO_KEYS;
   #values: Int32Array = NO_VALUES;
   /** The right shift that turns a hash into a slot index. */
-  #shift = 32;
+  #hashShift = 32;
   #size = 0;
 
   get size(): number {
@@ -38,12 +38,12 @@ export class NumberTable {
 
   /** Returns −1 if the key is absent. */
   get(key: number): number {
-    if (this.#size === 0) return EMPTY;
+    if (this.#size === 0) return EMPTY_SLOT;
     const keys = this.#keys;
     const values = this.#values;
     const mask = keys.length - 1;
-    let at = hashOf(key) >>> this.#shift;
-    while (values[at] !== EMPTY && keys[at] !== key) at = (at + 1) & mask;
+    let at = hashOf(key) >>> this.#hashShift;
+    while (values[at] !== EMPTY_SLOT && keys[at] !== key) at = (at + 1) & mask;
     return values[at]!;
   }
 
@@ -56,8 +56,8 @@ export class NumberTable {
 
   #put(key: number, value: number): void {
     const mask = this.#keys.length - 1;
-    let at = hashOf(key) >>> this.#shift;
-    while (this.#values[at] !== EMPTY) at = (at + 1) & mask;
+    let at = hashOf(key) >>> this.#hashShift;
+    while (this.#values[at] !== EMPTY_SLOT) at = (at + 1) & mask;
     this.#keys[at] = key;
     this.#values[at] = value;
   }
@@ -65,10 +65,10 @@ export class NumberTable {
   #grow(): void {
     const keys = this.#keys;
     const values = this.#values;
-    const capacity = Math.max(FIRST_CAPACITY, 2 * keys.length);
+    const capacity = Math.max(INITIAL_CAPACITY, 2 * keys.length);
     this.#keys = newFloat64s(capacity);
-    this.#values = newInt32s(capacity).fill(EMPTY);
-    this.#shift = 32 - Math.log2(capacity);
-    for (let i = 0; i < keys.length; i++) if (values[i] !== EMPTY) this.#put(keys[i]!, values[i]!);
+    this.#values = newInt32s(capacity).fill(EMPTY_SLOT);
+    this.#hashShift = 32 - Math.log2(capacity);
+    for (let i = 0; i < keys.length; i++) if (values[i] !== EMPTY_SLOT) this.#put(keys[i]!, values[i]!);
   }
 }

@@ -16,12 +16,12 @@ import type { Operator } from './operator.ts';
  * The maximum bounds how many slow rows can follow fast ones without a yield. Three slices are long enough to outweigh the fixed
  * cost of a batch in a wide expression.
  */
-const ROW_BATCHES = { firstSize: 0, maxSize: 32, slices: 3 };
+const BATCH_SIZER_OPTIONS = { firstSize: 0, maxSize: 32, slices: 3 };
 
 export class TimeSlicer {
   readonly #context: EvaluationContext;
-  readonly #batches = new BatchSizer(ROW_BATCHES);
-  #sinceMicros = 0;
+  readonly #batchSizer = new BatchSizer(BATCH_SIZER_OPTIONS);
+  #sliceStartMicros = 0;
 
   constructor(context: EvaluationContext) {
     this.#context = context;
@@ -30,9 +30,9 @@ export class TimeSlicer {
   /** Returns the size of the next batch, based on the time that the previous one took. */
   nextRows(): number {
     const nowMicros = this.#context.currentMicros();
-    this.#batches.record((nowMicros - this.#sinceMicros) / 1000);
-    this.#sinceMicros = nowMicros;
-    return this.#batches.size;
+    this.#batchSizer.record((nowMicros - this.#sliceStartMicros) / 1000);
+    this.#sliceStartMicros = nowMicros;
+    return this.#batchSizer.size;
   }
 
   /** Called between two batches, to yield if that is due. Throws if the statement was interrupted. */
@@ -64,8 +64,8 @@ export class TimeSlicedOperator implements Operator {
   readonly #input: Operator;
   readonly #slicer: TimeSlicer;
   /** The batch that is being split, and the position in it. */
-  #rest: Batch | null = null;
-  #start = 0;
+  #unfinishedBatch: Batch | null = null;
+  #nextRowIndex = 0;
 
   constructor(input: Operator, context: EvaluationContext) {
     this.output = input.output;
@@ -74,24 +74,24 @@ export class TimeSlicedOperator implements Operator {
   }
 
   open(): ValueOrPromise<void> {
-    this.#rest = null;
+    this.#unfinishedBatch = null;
     return this.#input.open();
   }
 
   next(): ValueOrPromise<Batch | null> {
-    const rest = this.#rest;
-    if (rest !== null) return chain(this.#slicer.pause(), () => this.#slice(rest, this.#start));
+    const rest = this.#unfinishedBatch;
+    if (rest !== null) return chain(this.#slicer.pause(), () => this.#slice(rest, this.#nextRowIndex));
     return chain(this.#input.next(), (batch) => batch && this.#slice(batch, 0));
   }
 
   #slice(batch: Batch, start: number): Batch {
-    this.#start = Math.min(batch.length, start + this.#slicer.nextRows());
-    this.#rest = this.#start < batch.length ? batch : null;
-    return sliceBatch(batch, start, this.#start);
+    this.#nextRowIndex = Math.min(batch.length, start + this.#slicer.nextRows());
+    this.#unfinishedBatch = this.#nextRowIndex < batch.length ? batch : null;
+    return sliceBatch(batch, start, this.#nextRowIndex);
   }
 
   close(): ValueOrPromise<void> {
-    this.#rest = null;
+    this.#unfinishedBatch = null;
     return this.#input.close();
   }
 }

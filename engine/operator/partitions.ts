@@ -14,7 +14,7 @@ import { gatherBatch, RowStore } from '../vector/row-store.ts';
 import { BlockReader } from './block-reader.ts';
 import type { BatchSpillFile } from './spill-file.ts';
 
-export const PARTITIONS = 16;
+export const PARTITION_COUNT = 16;
 
 /** The number of rows that a partition buffers before it writes them. */
 const BUFFERED_ROWS = 512;
@@ -25,7 +25,7 @@ export interface KeyedInput {
   readonly keys: readonly CompiledExpression[];
 }
 
-export class Partitions {
+export class SpillPartitions {
   readonly #context: EvaluationContext;
   readonly #keys: readonly CompiledExpression[];
   readonly #file: BatchSpillFile;
@@ -33,7 +33,7 @@ export class Partitions {
   readonly #keyFunctions: readonly ((value: Datum) => GroupKey)[];
   readonly #seed: number;
   readonly #buffers: RowStore[];
-  readonly #parts: SpillBlock[][];
+  readonly #blocksByPartition: SpillBlock[][];
 
   /** `level` is the recursion depth, which is 0 for the original input. */
   constructor(file: BatchSpillFile, { types, keys }: KeyedInput, context: EvaluationContext, level: number) {
@@ -43,46 +43,46 @@ export class Partitions {
     this.#types = types;
     this.#keyFunctions = keys.map(({ type }) => groupKeyOf(type));
     this.#seed = Math.imul(level + 1, 0x9e37_79b1);
-    this.#buffers = Array.from({ length: PARTITIONS }, () => new RowStore(types));
-    this.#parts = Array.from({ length: PARTITIONS }, () => []);
+    this.#buffers = Array.from({ length: PARTITION_COUNT }, () => new RowStore(types));
+    this.#blocksByPartition = Array.from({ length: PARTITION_COUNT }, () => []);
   }
 
   add(batch: Batch): ValueOrPromise<void> {
     if (this.#keys.length === 0) {
-      this.#file.write(batch, this.#parts[0]!);
+      this.#file.write(batch, this.#blocksByPartition[0]!);
       return this.#file.whenWritten();
     }
     const keys = this.#keys.map((key) => key.evaluate(batch, this.#context).values);
-    const rows: number[][] = Array.from({ length: PARTITIONS }, () => []);
-    for (let i = 0; i < batch.length; i++) rows[this.#partOf(keys, i)]!.push(i);
-    for (let part = 0; part < PARTITIONS; part++) {
+    const rows: number[][] = Array.from({ length: PARTITION_COUNT }, () => []);
+    for (let i = 0; i < batch.length; i++) rows[this.#partitionOf(keys, i)]!.push(i);
+    for (let part = 0; part < PARTITION_COUNT; part++) {
       if (rows[part]!.length === 0) continue;
       const buffer = this.#buffers[part]!;
       buffer.append(gatherBatch(batch, rows[part]!));
-      if (buffer.length >= BUFFERED_ROWS) this.#write(part);
+      if (buffer.length >= BUFFERED_ROWS) this.#flushPartition(part);
     }
     return this.#file.whenWritten();
   }
 
-  #partOf(keys: readonly (readonly Datum[])[], row: number): number {
+  #partitionOf(keys: readonly (readonly Datum[])[], row: number): number {
     let hash = this.#seed;
     for (let c = 0; c < keys.length; c++) {
       const value = keys[c]![row]!;
       hash = value === null ? Math.imul(hash, 31) : hashKey(this.#keyFunctions[c]!(value), hash);
     }
-    return (Math.imul(hash ^ (hash >>> 15), 0x2c1b_3c6d) >>> 16) % PARTITIONS;
+    return (Math.imul(hash ^ (hash >>> 15), 0x2c1b_3c6d) >>> 16) % PARTITION_COUNT;
   }
 
-  #write(part: number): void {
+  #flushPartition(part: number): void {
     const buffer = this.#buffers[part]!;
-    this.#file.write(buffer.view(), this.#parts[part]!);
+    this.#file.write(buffer.view(), this.#blocksByPartition[part]!);
     this.#buffers[part] = new RowStore(this.#types);
   }
 
   /** Returns a reader for each partition. No rows may be added afterwards. */
   finish(): readonly BlockReader[] {
-    for (let part = 0; part < PARTITIONS; part++) if (this.#buffers[part]!.length > 0) this.#write(part);
-    return this.#parts.map((blocks) => new BlockReader(this.#file, blocks, this.#types));
+    for (let part = 0; part < PARTITION_COUNT; part++) if (this.#buffers[part]!.length > 0) this.#flushPartition(part);
+    return this.#blocksByPartition.map((blocks) => new BlockReader(this.#file, blocks, this.#types));
   }
 }
 

@@ -6,30 +6,30 @@ import type { FieldType } from '../types/field-type.ts';
 import type { Batch, Vector } from '../vector/batch.ts';
 import { gatherBatch, gatherValues, MAX_BATCH_ROWS, plainVector } from '../vector/row-store.ts';
 import type { JoinOptions } from './hash-join.ts';
-import type { JoinTable } from './join-table.ts';
+import type { JoinHashTable } from './join-table.ts';
 import { TimeSlicer } from './pace.ts';
 
 /** Works in steps of about MAX_BATCH_ROWS candidate pairs. */
-export class Probe {
+export class HashJoinProbe {
   readonly #batch: Batch;
-  readonly #table: JoinTable;
+  readonly #table: JoinHashTable;
   readonly #options: JoinOptions;
   readonly #context: EvaluationContext;
-  readonly #output: readonly FieldType[];
-  readonly #heads: Int32Array;
+  readonly #outputTypes: readonly FieldType[];
+  readonly #chainHeadByRow: Int32Array;
   /** Holds 1 for each left row that has matched. */
   readonly matched: Uint8Array;
-  readonly #wantsPairs: boolean;
+  readonly #emitsJoinedRows: boolean;
   readonly #slicer: TimeSlicer | undefined;
-  #row = 0;
-  #chain: number;
+  #probeRowIndex = 0;
+  #hashChainCursor: number;
   /** For a left join, the rows before this one have been emitted. */
-  #settled = 0;
+  #emittedLeftRows = 0;
   #finished = false;
 
   constructor(
     batch: Batch,
-    table: JoinTable,
+    table: JoinHashTable,
     options: JoinOptions,
     context: EvaluationContext,
     output: readonly FieldType[],
@@ -39,17 +39,17 @@ export class Probe {
     this.#table = table;
     this.#options = options;
     this.#context = context;
-    this.#output = output;
-    this.#heads = table.probe(batch);
+    this.#outputTypes = output;
+    this.#chainHeadByRow = table.probe(batch);
     this.matched = matched;
-    this.#wantsPairs = options.kind === 'inner' || options.kind === 'left';
+    this.#emitsJoinedRows = options.kind === 'inner' || options.kind === 'left';
     this.#slicer = options.isPaced === true ? new TimeSlicer(context) : undefined;
-    this.#chain = this.#heads[0] ?? -1;
+    this.#hashChainCursor = this.#chainHeadByRow[0] ?? -1;
   }
 
   /** Returns the output of one step, undefined if the step found no match, or null at the end. */
   next(): Batch | null | undefined {
-    if (this.#row < this.#batch.length) return this.#nextMatches() ?? undefined;
+    if (this.#probeRowIndex < this.#batch.length) return this.#nextMatches() ?? undefined;
     if (this.#finished) return null;
     this.#finished = true;
     return this.#finish();
@@ -57,40 +57,41 @@ export class Probe {
 
   /** Runs one step without returning its matches. Returns true at the end. */
   settle(): boolean {
-    if (this.#row < this.#batch.length) this.#nextMatches();
-    return this.#row >= this.#batch.length;
+    if (this.#probeRowIndex < this.#batch.length) this.#nextMatches();
+    return this.#probeRowIndex >= this.#batch.length;
   }
 
   /** Collects and tests one step's candidate pairs. Returns the matching ones if the join kind outputs pairs. */
   #nextMatches(): Batch | null {
     const lefts: number[] = [];
     const rights: number[] = [];
-    const once = !this.#wantsPairs && this.#options.residual === undefined;
+    const once = !this.#emitsJoinedRows && this.#options.residual === undefined;
     const pairs = this.#slicer?.nextRows() ?? MAX_BATCH_ROWS;
-    while (this.#row < this.#batch.length && lefts.length < pairs) {
-      if (this.#chain < 0 || (!this.#wantsPairs && this.matched[this.#row] === 1)) {
-        this.#row++;
-        this.#chain = this.#heads[this.#row] ?? -1;
+    while (this.#probeRowIndex < this.#batch.length && lefts.length < pairs) {
+      if (this.#hashChainCursor < 0 || (!this.#emitsJoinedRows && this.matched[this.#probeRowIndex] === 1)) {
+        this.#probeRowIndex++;
+        this.#hashChainCursor = this.#chainHeadByRow[this.#probeRowIndex] ?? -1;
         continue;
       }
-      lefts.push(this.#row);
-      rights.push(this.#chain);
-      this.#chain = once ? -1 : this.#table.following(this.#chain);
+      lefts.push(this.#probeRowIndex);
+      rights.push(this.#hashChainCursor);
+      this.#hashChainCursor = once ? -1 : this.#table.following(this.#hashChainCursor);
     }
-    if (this.#options.kind === 'left') return this.#leftRows(lefts, rights);
-    return lefts.length === 0 ? null : this.#test(lefts, rights);
+    if (this.#options.kind === 'left') return this.#leftJoinOutput(lefts, rights);
+    return lefts.length === 0 ? null : this.#applyResidualFilter(lefts, rights);
   }
 
   /** Returns the matching pairs, interleaved in order with the unmatched left rows. */
-  #leftRows(lefts: readonly number[], rights: readonly number[]): Batch | null {
+  #leftJoinOutput(lefts: readonly number[], rights: readonly number[]): Batch | null {
     const { residual } = this.#options;
-    const selection = lefts.length === 0 ? undefined : residual?.select(this.#pairs(lefts, rights), this.#context);
+    const selection =
+      lefts.length === 0 ? undefined : residual?.select(this.#joinedBatch(lefts, rights), this.#context);
     const rows: number[] = [];
     const partners: number[] = [];
     const settle = (end: number): void => {
-      for (; this.#settled < end; this.#settled++) {
-        if (this.matched[this.#settled] === 1) continue;
-        rows.push(this.#settled);
+      for (; this.#emittedLeftRows < end; this.#emittedLeftRows++) {
+        if (this.matched[this.#emittedLeftRows] === 1) continue;
+        rows.push(this.#emittedLeftRows);
         partners.push(-1);
       }
     };
@@ -102,28 +103,28 @@ export class Probe {
       rows.push(lefts[pair]!);
       partners.push(rights[pair]!);
     }
-    settle(this.#row);
-    return rows.length === 0 ? null : this.#pairs(rows, partners);
+    settle(this.#probeRowIndex);
+    return rows.length === 0 ? null : this.#joinedBatch(rows, partners);
   }
 
-  #test(lefts: number[], rights: number[]): Batch | null {
+  #applyResidualFilter(lefts: number[], rights: number[]): Batch | null {
     const { residual } = this.#options;
-    if (residual === undefined && !this.#wantsPairs) {
+    if (residual === undefined && !this.#emitsJoinedRows) {
       for (const left of lefts) this.matched[left] = 1;
       return null;
     }
-    const pairs = this.#pairs(lefts, rights);
+    const pairs = this.#joinedBatch(lefts, rights);
     const selection = residual?.select(pairs, this.#context);
     const count = selection === undefined ? lefts.length : selection.length;
     for (let i = 0; i < count; i++) {
       const pair = selection === undefined ? i : selection[i]!;
       this.matched[lefts[pair]!] = 1;
     }
-    if (!this.#wantsPairs || count === 0) return null;
+    if (!this.#emitsJoinedRows || count === 0) return null;
     return selection === undefined || count === pairs.length ? pairs : gatherBatch(pairs, selection);
   }
 
-  #pairs(lefts: readonly number[], rights: readonly number[]): Batch {
+  #joinedBatch(lefts: readonly number[], rights: readonly number[]): Batch {
     const columns: Vector[] = this.#batch.columns.map((column) =>
       plainVector(column.type, gatherValues(column.values, lefts)),
     );
@@ -161,7 +162,7 @@ export class Probe {
     const unknown = this.unknowns();
     const marks = new Array<Datum>(this.#batch.length);
     for (let i = 0; i < marks.length; i++) marks[i] = this.matched[i] === 1 ? 1 : unknown(i) ? null : 0;
-    const mark = plainVector(this.#output.at(-1)!, marks);
+    const mark = plainVector(this.#outputTypes.at(-1)!, marks);
     return { length: this.#batch.length, columns: [...this.#batch.columns, mark] };
   }
 
@@ -172,7 +173,7 @@ export class Probe {
   unknowns(): (row: number) => boolean {
     const { residual } = this.#options;
     return this.#table.unknownTest(this.#batch, (left, right) =>
-      residual === undefined ? true : residual.select(this.#pairs([left], [right]), this.#context).length === 1,
+      residual === undefined ? true : residual.select(this.#joinedBatch([left], [right]), this.#context).length === 1,
     );
   }
 }

@@ -5,7 +5,7 @@
 
 import { chain, type ValueOrPromise } from '../../base/index.ts';
 import type { CompiledExpression } from '../expression/compile.ts';
-import { mayBeLong } from '../expression/compiled-node.ts';
+import { mayProduceLongValues } from '../expression/compiled-node.ts';
 import type { EvaluationContext } from '../expression/evaluation-context.ts';
 import type { Datum } from '../types/datum.ts';
 import type { FieldType } from '../types/field-type.ts';
@@ -16,7 +16,7 @@ import type { Operator } from './operator.ts';
 type Project = (batch: Batch, expressions: readonly CompiledExpression[], context: EvaluationContext) => Batch;
 
 /** The target size of an output batch with long values. */
-const SLICE_BYTES = 1024 * 1024;
+const TARGET_OUTPUT_BATCH_BYTES = 1024 * 1024;
 /** The size of the first batch, before the length of the values is known. */
 const FIRST_SLICE_ROWS = 1;
 
@@ -26,10 +26,10 @@ export class Projection implements Operator {
   readonly #expressions: readonly CompiledExpression[];
   readonly #context: EvaluationContext;
   readonly #project: Project;
-  readonly #mayBeLong: boolean;
+  readonly #mayProduceLongValues: boolean;
   /** The batch that is being split, and the position in it. */
-  #rest: Batch | null = null;
-  #start = 0;
+  #unfinishedBatch: Batch | null = null;
+  #nextRowIndex = 0;
   #sliceRows = FIRST_SLICE_ROWS;
 
   constructor(input: Operator, expressions: readonly CompiledExpression[], context: EvaluationContext) {
@@ -38,38 +38,38 @@ export class Projection implements Operator {
     this.#expressions = expressions;
     this.#context = context;
     this.#project = expressions.some((expression) => expression.sequential) ? projectRows : projectColumns;
-    this.#mayBeLong = expressions.some(mayBeLong);
+    this.#mayProduceLongValues = expressions.some(mayProduceLongValues);
   }
 
   open(): ValueOrPromise<void> {
-    this.#rest = null;
+    this.#unfinishedBatch = null;
     return this.#input.open();
   }
 
   next(): ValueOrPromise<Batch | null> {
-    if (this.#rest !== null) return this.#nextSlice(this.#rest);
+    if (this.#unfinishedBatch !== null) return this.#nextSlice(this.#unfinishedBatch);
     return chain(this.#input.next(), (batch) => {
       if (batch === null) return null;
       this.#context.checkInterrupted();
-      if (!this.#mayBeLong) return this.#project(batch, this.#expressions, this.#context);
-      this.#start = 0;
+      if (!this.#mayProduceLongValues) return this.#project(batch, this.#expressions, this.#context);
+      this.#nextRowIndex = 0;
       return this.#nextSlice(batch);
     });
   }
 
   #nextSlice(batch: Batch): Batch {
-    const start = this.#start;
+    const start = this.#nextRowIndex;
     const end = Math.min(start + this.#sliceRows, batch.length);
     const rows = start === 0 && end === batch.length ? batch : sliceBatch(batch, start, end);
     const slice = this.#project(rows, this.#expressions, this.#context);
-    this.#sliceRows = Math.max(1, Math.floor((SLICE_BYTES * slice.length) / batchBytes(slice)));
-    this.#start = end;
-    this.#rest = end < batch.length ? batch : null;
+    this.#sliceRows = Math.max(1, Math.floor((TARGET_OUTPUT_BATCH_BYTES * slice.length) / batchBytes(slice)));
+    this.#nextRowIndex = end;
+    this.#unfinishedBatch = end < batch.length ? batch : null;
     return slice;
   }
 
   close(): ValueOrPromise<void> {
-    this.#rest = null;
+    this.#unfinishedBatch = null;
     return this.#input.close();
   }
 }

@@ -9,22 +9,22 @@ import type { Batch } from '../vector/batch.ts';
 import type { Operator } from './operator.ts';
 
 /** Passes every batch of `input` to `consume`, which may return a promise. */
-export function drain(
+export function drainBatches(
   input: Operator,
   context: EvaluationContext,
   consume: (batch: Batch) => ValueOrPromise<void>,
 ): ValueOrPromise<void> {
   for (;;) {
     const batch = input.next();
-    if (isPromise(batch)) return drainLater(input, context, consume, batch);
+    if (isPromise(batch)) return drainBatchesAsync(input, context, consume, batch);
     if (batch === null) return;
     context.checkInterrupted();
     const pause = consume(batch) ?? context.yieldIfDue?.();
-    if (pause !== undefined) return drainLater(input, context, consume, pause as Promise<undefined>);
+    if (pause !== undefined) return drainBatchesAsync(input, context, consume, pause as Promise<undefined>);
   }
 }
 
-async function drainLater(
+async function drainBatchesAsync(
   input: Operator,
   context: EvaluationContext,
   consume: (batch: Batch) => ValueOrPromise<void>,
@@ -46,24 +46,25 @@ async function drainLater(
  * Pulls from `input` until `process` returns a batch or null; undefined requests another batch. `process` receives null
  * at the end of the input, and again on any later pull.
  */
-export function pull(
+export function pullNextBatch(
   input: Operator,
   context: EvaluationContext,
   process: (batch: Batch | null) => ValueOrPromise<Batch | null | undefined>,
 ): ValueOrPromise<Batch | null> {
   for (;;) {
     const batch = input.next();
-    if (isPromise(batch)) return pullLater(input, context, process, batch);
+    if (isPromise(batch)) return pullNextBatchAsync(input, context, process, batch);
     if (batch !== null) context.checkInterrupted();
     const answer = process(batch);
-    if (isPromise(answer)) return answer.then((late) => (late === undefined ? pull(input, context, process) : late));
+    if (isPromise(answer))
+      return answer.then((late) => (late === undefined ? pullNextBatch(input, context, process) : late));
     if (answer !== undefined) return answer;
     const pause = context.yieldIfDue?.();
-    if (pause !== undefined) return pause.then(() => pull(input, context, process));
+    if (pause !== undefined) return pause.then(() => pullNextBatch(input, context, process));
   }
 }
 
-async function pullLater(
+async function pullNextBatchAsync(
   input: Operator,
   context: EvaluationContext,
   process: (batch: Batch | null) => ValueOrPromise<Batch | null | undefined>,

@@ -3,15 +3,15 @@
  * sort.
  */
 
-const DIGITS = 1 << 11;
+const RADIX_BUCKETS = 1 << 11;
 
 /** Stably sorts non-negative safe integers by `floor(number / unit)`. `unit` must be a power of two. */
 export function radixSort(numbers: Float64Array, unit: number): void {
   let from = numbers;
   let to: Float64Array = new Float64Array(numbers.length);
   const greatest = greatestOf(numbers);
-  for (let place = unit; place <= greatest; place *= DIGITS) {
-    distribute(from, to, 1 / place, startsOf(from, 1 / place));
+  for (let place = unit; place <= greatest; place *= RADIX_BUCKETS) {
+    distributeIntoBuckets(from, to, 1 / place, bucketStartOffsets(from, 1 / place));
     [from, to] = [to, from];
   }
   if (from !== numbers) numbers.set(from);
@@ -24,13 +24,13 @@ function greatestOf(numbers: Float64Array): number {
 }
 
 /** Returns the start offset of each digit's bucket. */
-function startsOf(numbers: Float64Array, factor: number): Uint32Array {
-  const starts = new Uint32Array(DIGITS + 1);
-  for (let i = 0; i < numbers.length; i++) starts[((numbers[i]! * factor) & (DIGITS - 1)) + 1]!++;
-  for (let digit = 1; digit < DIGITS; digit++) starts[digit]! += starts[digit - 1]!;
+function bucketStartOffsets(numbers: Float64Array, factor: number): Uint32Array {
+  const starts = new Uint32Array(RADIX_BUCKETS + 1);
+  for (let i = 0; i < numbers.length; i++) starts[((numbers[i]! * factor) & (RADIX_BUCKETS - 1)) + 1]!++;
+  for (let digit = 1; digit < RADIX_BUCKETS; digit++) starts[digit]! += starts[digit - 1]!;
   return starts;
 }
 
-function distribute(from: Float64Array, to: Float64Array, factor: number, starts: Uint32Array): void {
-  for (let i = 0; i < from.length; i++) to[starts[(from[i]! * factor) & (DIGITS - 1)]!++] = from[i]!;
+function distributeIntoBuckets(from: Float64Array, to: Float64Array, factor: number, starts: Uint32Array): void {
+  for (let i = 0; i < from.length; i++) to[starts[(from[i]! * factor) & (RADIX_BUCKETS - 1)]!++] = from[i]!;
 }

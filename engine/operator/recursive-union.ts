@@ -27,11 +27,11 @@ export class RecursiveUnion implements Operator {
   readonly #seed: Operator;
   readonly #options: RecursiveUnionOptions;
   readonly #context: EvaluationContext;
-  #seen: Grouping;
-  #current: Operator;
+  #seenRows: Grouping;
+  #currentInput: Operator;
   /** The rows of this iteration and of the previous one. */
-  #collected: SpillableRowBuffer;
-  #working: SpillableRowBuffer | undefined;
+  #nextIterationRows: SpillableRowBuffer;
+  #workingTable: SpillableRowBuffer | undefined;
   #depth = 0;
   #chargedBytes = 0;
 
@@ -45,60 +45,60 @@ export class RecursiveUnion implements Operator {
     this.#seed = seed;
     this.#options = options;
     this.#context = context;
-    this.#seen = new Grouping(columnExpressions(output), false);
-    this.#current = seed;
-    this.#collected = new SpillableRowBuffer(output, context);
+    this.#seenRows = new Grouping(columnExpressions(output), false);
+    this.#currentInput = seed;
+    this.#nextIterationRows = new SpillableRowBuffer(output, context);
   }
 
   open(): ValueOrPromise<void> {
-    this.#seen = new Grouping(columnExpressions(this.output), false);
-    this.#current = this.#seed;
-    this.#collected = new SpillableRowBuffer(this.output, this.#context);
+    this.#seenRows = new Grouping(columnExpressions(this.output), false);
+    this.#currentInput = this.#seed;
+    this.#nextIterationRows = new SpillableRowBuffer(this.output, this.#context);
     this.#depth = 0;
     return this.#seed.open();
   }
 
   async next(): Promise<Batch | null> {
     for (;;) {
-      const batch = await this.#current.next();
+      const batch = await this.#currentInput.next();
       if (batch !== null) {
         this.#context.checkInterrupted();
         const fresh = this.#options.distinct ? this.#unseenRows(batch) : batch;
         if (fresh === undefined) continue;
-        await this.#collected.append(fresh);
+        await this.#nextIterationRows.append(fresh);
         return sliceBatch(fresh, 0, fresh.length);
       }
-      if (this.#collected.length === 0) return null;
-      await this.#nextRound();
+      if (this.#nextIterationRows.length === 0) return null;
+      await this.#startNextIteration();
     }
   }
 
-  async #nextRound(): Promise<void> {
-    if (this.#depth > 0) await this.#current.close();
+  async #startNextIteration(): Promise<void> {
+    if (this.#depth > 0) await this.#currentInput.close();
     if (++this.#depth > this.#options.maxDepth + 1) throw sqlErrors.cteMaxRecursionDepth(this.#depth);
-    await this.#working?.close();
-    const working = this.#collected;
-    this.#working = working;
-    this.#collected = new SpillableRowBuffer(this.output, this.#context);
-    this.#current = this.#options.step(() => working.reader());
-    await this.#current.open();
+    await this.#workingTable?.close();
+    const working = this.#nextIterationRows;
+    this.#workingTable = working;
+    this.#nextIterationRows = new SpillableRowBuffer(this.output, this.#context);
+    this.#currentInput = this.#options.step(() => working.reader());
+    await this.#currentInput.open();
     await this.#context.yieldIfDue?.();
   }
 
   #unseenRows(batch: Batch): Batch | undefined {
-    const rows = this.#seen.newRows(batch, this.#context);
-    this.#context.memory.consume(this.#seen.bytes - this.#chargedBytes);
-    this.#chargedBytes = this.#seen.bytes;
+    const rows = this.#seenRows.newRows(batch, this.#context);
+    this.#context.memory.consume(this.#seenRows.bytes - this.#chargedBytes);
+    this.#chargedBytes = this.#seenRows.bytes;
     return rows.length === 0 ? undefined : gatherBatch(batch, rows);
   }
 
   async close(): Promise<void> {
     this.#context.memory.release(this.#chargedBytes);
     this.#chargedBytes = 0;
-    this.#seen = new Grouping(columnExpressions(this.output), false);
-    await this.#working?.close();
-    await this.#collected.close();
-    if (this.#depth > 0) await this.#current.close();
+    this.#seenRows = new Grouping(columnExpressions(this.output), false);
+    await this.#workingTable?.close();
+    await this.#nextIterationRows.close();
+    if (this.#depth > 0) await this.#currentInput.close();
     await this.#seed.close();
   }
 }

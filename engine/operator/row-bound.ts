@@ -7,12 +7,12 @@
 import type { Batch } from '../vector/batch.ts';
 import type { KeyOrder } from './key-order.ts';
 
-export class RowBound {
-  #last: { readonly order: KeyOrder; readonly row: Batch } | undefined;
+export class TopNCutoff {
+  #cutoffRow: { readonly order: KeyOrder; readonly row: Batch } | undefined;
 
   /** `row` is the last row that TopN keeps, as a batch of one row. */
   moveTo(order: KeyOrder, row: Batch): void {
-    this.#last = { order, row };
+    this.#cutoffRow = { order, row };
   }
 
   /**
@@ -20,7 +20,7 @@ export class RowBound {
    * key's column.
    */
   passing(batch: Batch): readonly number[] | undefined {
-    if (this.#last === undefined) return undefined;
-    return this.#last.order.notAfter(batch, this.#last.row);
+    if (this.#cutoffRow === undefined) return undefined;
+    return this.#cutoffRow.order.notAfter(batch, this.#cutoffRow.row);
   }
 }

@@ -86,7 +86,7 @@ export class SpillableRowBuffer {
 class BatchReader implements Operator {
   readonly output: readonly FieldType[];
   readonly #batches: readonly Batch[];
-  #next = 0;
+  #nextBatchIndex = 0;
 
   constructor(types: readonly FieldType[], batches: readonly Batch[]) {
     this.output = types;
@@ -94,12 +94,12 @@ class BatchReader implements Operator {
   }
 
   open(): void {
-    this.#next = 0;
+    this.#nextBatchIndex = 0;
   }
 
   /** Returns a copy, because the caller owns the batch. */
   next(): Batch | null {
-    const batch = this.#batches[this.#next++];
+    const batch = this.#batches[this.#nextBatchIndex++];
     return batch === undefined ? null : sliceBatch(batch, 0, batch.length);
   }
 
@@ -107,18 +107,18 @@ class BatchReader implements Operator {
 }
 
 /** An operator whose actual source is created when it is opened. */
-export class Deferred implements Operator {
+export class LazyOperator implements Operator {
   readonly output: readonly FieldType[];
-  readonly #make: () => ValueOrPromise<Operator>;
+  readonly #createSource: () => ValueOrPromise<Operator>;
   #source: Operator | undefined;
 
   constructor(output: readonly FieldType[], make: () => ValueOrPromise<Operator>) {
     this.output = output;
-    this.#make = make;
+    this.#createSource = make;
   }
 
   open(): ValueOrPromise<void> {
-    return chain(this.#make(), (source) => {
+    return chain(this.#createSource(), (source) => {
       this.#source = source;
       return source.open();
     });

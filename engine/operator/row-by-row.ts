@@ -13,7 +13,7 @@ export class RowByRow implements Operator {
   readonly output: readonly FieldType[];
   readonly #input: Operator;
   #batch: Batch | null = null;
-  #next = 0;
+  #nextRowIndex = 0;
 
   constructor(input: Operator) {
     this.output = input.output;
@@ -27,13 +27,13 @@ export class RowByRow implements Operator {
 
   next(): ValueOrPromise<Batch | null> {
     const batch = this.#batch;
-    if (batch !== null && this.#next < batch.length) {
-      const row = this.#next++;
+    if (batch !== null && this.#nextRowIndex < batch.length) {
+      const row = this.#nextRowIndex++;
       return sliceBatch(batch, row, row + 1);
     }
     return chain(this.#input.next(), (arrived) => {
       this.#batch = arrived;
-      this.#next = 0;
+      this.#nextRowIndex = 0;
       return arrived === null ? null : this.next();
     });
   }

@@ -13,7 +13,7 @@ import type { Datum } from '../types/datum.ts';
 import type { FieldType } from '../types/field-type.ts';
 import type { Batch } from '../vector/batch.ts';
 import { plainVector, sliceBatch } from '../vector/row-store.ts';
-import { firstGroup } from './hash-aggregation.ts';
+import { zeroGroupIds } from './hash-aggregation.ts';
 import type { Operator } from './operator.ts';
 import { SpillableRowBuffer } from './row-buffer.ts';
 import type { WindowOptions } from './window.ts';
@@ -22,7 +22,7 @@ import type { CompiledWindowFunction } from './window-partition.ts';
 const RANKINGS: ReadonlySet<string> = new Set(['row_number', 'rank', 'dense_rank']);
 
 /** Returns whether all functions of the window can be streamed. */
-export function isRunning({ frame, functions }: WindowOptions): boolean {
+export function isStreamableWindow({ frame, functions }: WindowOptions): boolean {
   const isToRow = frame?.unit === 'rows' && frame.end.kind === 'current-row';
   const isFromStart = frame === undefined || (isToRow && frame.start.kind === 'unbounded-preceding');
   return isFromStart && functions.every((each) => RANKINGS.has(each.name) || each.aggregate !== undefined);
@@ -34,13 +34,13 @@ export class RunningWindow implements Operator {
   readonly #options: WindowOptions;
   readonly #context: EvaluationContext;
   readonly #partition: GroupBoundaries;
-  readonly #peers: GroupBoundaries;
+  readonly #peerBoundaries: GroupBoundaries;
   #batches: AsyncGenerator<Batch, undefined> | undefined;
   /** The rows from earlier batches that are waiting for their last peer. */
   #pendingRows: SpillableRowBuffer;
   #accumulators: readonly (Accumulator | undefined)[] = [];
   /** The number of rows in the partition before the first waiting row. */
-  #rowsBeforePending = 0;
+  #rowNumberBeforePendingRows = 0;
   #rowNumber = 0;
   #rank = 0;
   #denseRank = 0;
@@ -52,7 +52,7 @@ export class RunningWindow implements Operator {
     this.#context = context;
     this.#partition = new GroupBoundaries(options.partitionBy, context);
     const orderBy = options.orderBy.map((item) => item.expression);
-    this.#peers = new GroupBoundaries(orderBy, context);
+    this.#peerBoundaries = new GroupBoundaries(orderBy, context);
     this.#pendingRows = new SpillableRowBuffer(input.output, context);
   }
 
@@ -62,35 +62,35 @@ export class RunningWindow implements Operator {
   }
 
   async next(): Promise<Batch | null> {
-    this.#batches ??= this.#run();
+    this.#batches ??= this.#produceBatches();
     const { value, done } = await this.#batches.next();
     return done === true ? null : value;
   }
 
-  async *#run(): AsyncGenerator<Batch, undefined> {
+  async *#produceBatches(): AsyncGenerator<Batch, undefined> {
     this.#startPartition();
     for (let batch = await this.#input.next(); batch !== null; batch = await this.#input.next()) {
       this.#context.checkInterrupted();
-      yield* this.#take(batch);
+      yield* this.#processBatch(batch);
       await this.#context.yieldIfDue?.();
     }
-    yield* this.#release(this.#values());
+    yield* this.#emitPendingRows(this.#currentFunctionValues());
   }
 
-  async *#take(batch: Batch): AsyncGenerator<Batch, undefined> {
+  async *#processBatch(batch: Batch): AsyncGenerator<Batch, undefined> {
     const inputs = this.#options.functions.map((each) => argumentsOf(each, batch, this.#context));
     const columns = this.#options.functions.map(() => new Array<Datum>(batch.length));
     const isNewPartition = this.#partition.changes(batch);
-    const isNewPeer = this.#peers.changes(batch);
+    const isNewPeer = this.#peerBoundaries.changes(batch);
     const isRowByRow = this.#options.frame !== undefined;
     let start = 0;
     for (let row = 0; row < batch.length; row++) {
       const startsPartition = isNewPartition[row] === 1;
       if (startsPartition || isNewPeer[row] === 1 || isRowByRow) {
         this.#accumulate(inputs, start, row);
-        const values = this.#values();
-        if (this.#pendingRows.length > 0) yield* this.#release(values);
-        this.#fill(columns, values, start, row);
+        const values = this.#currentFunctionValues();
+        if (this.#pendingRows.length > 0) yield* this.#emitPendingRows(values);
+        this.#fillResultColumns(columns, values, start, row);
         start = row;
         if (startsPartition) this.#startPartition();
       }
@@ -101,8 +101,8 @@ export class RunningWindow implements Operator {
       this.#rowNumber++;
     }
     this.#accumulate(inputs, start, batch.length);
-    if (start > 0) yield withColumns(sliceBatch(batch, 0, start), this.#options, columns);
-    if (this.#pendingRows.length === 0) this.#rowsBeforePending = this.#rowNumber - (batch.length - start);
+    if (start > 0) yield withResultColumns(sliceBatch(batch, 0, start), this.#options, columns);
+    if (this.#pendingRows.length === 0) this.#rowNumberBeforePendingRows = this.#rowNumber - (batch.length - start);
     await this.#pendingRows.append(sliceBatch(batch, start, batch.length));
   }
 
@@ -126,12 +126,12 @@ export class RunningWindow implements Operator {
   #accumulate(inputs: readonly Batch[], start: number, end: number): void {
     if (start === end) return;
     for (let f = 0; f < inputs.length; f++) {
-      this.#accumulators[f]?.add(sliceBatch(inputs[f]!, start, end), firstGroup(end - start), this.#context);
+      this.#accumulators[f]?.add(sliceBatch(inputs[f]!, start, end), zeroGroupIds(end - start), this.#context);
     }
   }
 
   /** Returns the value of each function for the rows seen so far. The row number is that of the last one. */
-  #values(): Datum[] {
+  #currentFunctionValues(): Datum[] {
     return this.#options.functions.map(({ name }, f) => {
       const accumulator = this.#accumulators[f];
       if (accumulator !== undefined) return accumulator.result(0, this.#context);
@@ -140,7 +140,7 @@ export class RunningWindow implements Operator {
   }
 
   /** Fills in the results of rows `start` to `end` − 1, which are the most recent ones. */
-  #fill(columns: readonly Datum[][], values: readonly Datum[], start: number, end: number): void {
+  #fillResultColumns(columns: readonly Datum[][], values: readonly Datum[], start: number, end: number): void {
     for (let f = 0; f < columns.length; f++) {
       const column = columns[f]!;
       const isNumber = this.#options.functions[f]!.name === 'row_number';
@@ -149,19 +149,19 @@ export class RunningWindow implements Operator {
   }
 
   /** Emits the waiting rows, now that their last peer has arrived. */
-  async *#release(values: readonly Datum[]): AsyncGenerator<Batch, undefined> {
+  async *#emitPendingRows(values: readonly Datum[]): AsyncGenerator<Batch, undefined> {
     const waiting = this.#pendingRows;
     this.#pendingRows = new SpillableRowBuffer(this.#input.output, this.#context);
     const reader = waiting.reader();
     await reader.open();
-    let number = this.#rowsBeforePending;
+    let number = this.#rowNumberBeforePendingRows;
     for (let batch = await reader.next(); batch !== null; batch = await reader.next()) {
       const { length } = batch;
       const columns = this.#options.functions.map(({ name }, f) =>
         Array.from({ length }, (_, row): Datum => (name === 'row_number' ? number + row + 1 : values[f]!)),
       );
       number += length;
-      yield withColumns(batch, this.#options, columns);
+      yield withResultColumns(batch, this.#options, columns);
     }
     await waiting.close();
   }
@@ -174,7 +174,7 @@ export class RunningWindow implements Operator {
 }
 
 /** Appends the result columns to the batch, cut to its length. */
-function withColumns(batch: Batch, { functions }: WindowOptions, columns: readonly Datum[][]): Batch {
+function withResultColumns(batch: Batch, { functions }: WindowOptions, columns: readonly Datum[][]): Batch {
   const added = columns.map((values, f) => plainVector(functions[f]!.type, values.slice(0, batch.length)));
   return { length: batch.length, columns: [...batch.columns, ...added] };
 }
@@ -192,7 +192,7 @@ export class GroupBoundaries {
   readonly #keys: readonly CompiledExpression[];
   readonly #comparators: readonly Comparator[];
   readonly #context: EvaluationContext;
-  #last: readonly Datum[] | undefined;
+  #previousKeys: readonly Datum[] | undefined;
 
   constructor(keys: readonly CompiledExpression[], context: EvaluationContext) {
     this.#keys = keys;
@@ -203,18 +203,18 @@ export class GroupBoundaries {
   /** Returns 1 for each row whose keys differ from those of the previous row, and for the very first row. */
   changes(batch: Batch): Uint8Array {
     const changes = new Uint8Array(batch.length);
-    if (this.#last === undefined) changes[0] = 1;
+    if (this.#previousKeys === undefined) changes[0] = 1;
     const columns = this.#keys.map((key) => key.evaluate(batch, this.#context).values);
     for (const [c, values] of columns.entries()) {
       const compare = this.#comparators[c]!;
-      const before = this.#last?.[c];
+      const before = this.#previousKeys?.[c];
       if (before !== undefined && compare(before, values[0]!) !== 0) changes[0] = 1;
       for (let row = 1; row < values.length; row++) {
         const [left, right] = [values[row - 1]!, values[row]!];
         if (left !== right && compare(left, right) !== 0) changes[row] = 1;
       }
     }
-    this.#last = columns.map((values) => values[batch.length - 1]!);
+    this.#previousKeys = columns.map((values) => values[batch.length - 1]!);
     return changes;
   }
 }

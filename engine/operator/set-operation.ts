@@ -14,7 +14,7 @@ import { columnExpressions } from './columns.ts';
 import { Grouping } from './grouping.ts';
 import { HashSpill } from './hash-spill.ts';
 import type { Operator } from './operator.ts';
-import { drain, pull } from './pull.ts';
+import { drainBatches, pullNextBatch } from './pull.ts';
 
 export interface SetOperationOptions {
   readonly kind: 'intersect' | 'except';
@@ -28,14 +28,14 @@ export class SetOperation implements Operator {
   readonly #options: SetOperationOptions;
   readonly #context: EvaluationContext;
   readonly #columns: readonly CompiledExpression[];
-  readonly #level: number;
+  readonly #spillDepth: number;
   #grouping: Grouping;
   /** The number of right rows in each group. */
-  #counts: number[] = [];
+  #rightRowCounts: number[] = [];
   /** For DISTINCT, the groups that have already been returned. */
-  #returned = new Set<number>();
-  #overflow: HashSpill | undefined;
-  #built = false;
+  #returnedGroups = new Set<number>();
+  #spilledPartitions: HashSpill | undefined;
+  #isHashTableBuilt = false;
   #chargedBytes = 0;
 
   constructor(left: Operator, right: Operator, options: SetOperationOptions, context: EvaluationContext, level = 0) {
@@ -45,26 +45,26 @@ export class SetOperation implements Operator {
     this.#options = options;
     this.#context = context;
     this.#columns = columnExpressions(left.output);
-    this.#level = level;
+    this.#spillDepth = level;
     this.#grouping = new Grouping(this.#columns, false);
   }
 
   open(): ValueOrPromise<void> {
-    return chain(this.#release(), () => {
-      this.#built = false;
+    return chain(this.#releaseResources(), () => {
+      this.#isHashTableBuilt = false;
       return chain(this.#right.open(), () => this.#left.open());
     });
   }
 
   next(): ValueOrPromise<Batch | null> {
-    if (this.#built) return this.#probe();
-    const counted = drain(this.#right, this.#context, (batch) => {
+    if (this.#isHashTableBuilt) return this.#probe();
+    const counted = drainBatches(this.#right, this.#context, (batch) => {
       const groups = this.#grouping.assign(batch, this.#context);
-      for (const group of groups) if (group >= 0) this.#counts[group] = (this.#counts[group] ?? 0) + 1;
-      return this.#spillOrCharge(batch, groups, 'right');
+      for (const group of groups) if (group >= 0) this.#rightRowCounts[group] = (this.#rightRowCounts[group] ?? 0) + 1;
+      return this.#spillOrChargeMemory(batch, groups, 'right');
     });
     return chain(counted, () => {
-      this.#built = true;
+      this.#isHashTableBuilt = true;
       return this.#probe();
     });
   }
@@ -73,46 +73,47 @@ export class SetOperation implements Operator {
    * Once spilling has begun, spills the rows without a group. Until then, charges the memory of new groups and starts
    * spilling if it is short.
    */
-  #spillOrCharge(batch: Batch, groups: Int32Array, side: 'left' | 'right'): ValueOrPromise<void> {
-    if (this.#overflow !== undefined) return this.#overflow.add(batch, groups, side === 'left' ? 0 : 1);
+  #spillOrChargeMemory(batch: Batch, groups: Int32Array, side: 'left' | 'right'): ValueOrPromise<void> {
+    if (this.#spilledPartitions !== undefined)
+      return this.#spilledPartitions.add(batch, groups, side === 'left' ? 0 : 1);
     const { bytes } = this.#grouping;
     this.#context.memory.consume(bytes - this.#chargedBytes);
     this.#chargedBytes = bytes;
     if (this.#context.spill?.isDue('table', bytes, 0) !== true) return;
     this.#grouping.close();
     const input = { types: this.output, keys: this.#columns };
-    this.#overflow = new HashSpill(this.#context, this.#level, input, input);
+    this.#spilledPartitions = new HashSpill(this.#context, this.#spillDepth, input, input);
   }
 
   #probe(): ValueOrPromise<Batch | null> {
-    if (this.#overflow?.isFinished === true) return this.#overflow.next();
-    return pull(this.#left, this.#context, (batch) => {
-      if (batch === null) return this.#end();
+    if (this.#spilledPartitions?.isFinished === true) return this.#spilledPartitions.next();
+    return pullNextBatch(this.#left, this.#context, (batch) => {
+      if (batch === null) return this.#nextSpilledBatch();
       const rows: number[] = [];
       const groups = this.#grouping.assign(batch, this.#context);
       for (let i = 0; i < groups.length; i++) if (groups[i]! >= 0 && this.#shouldEmit(groups[i]!)) rows.push(i);
       const found = rows.length === 0 ? undefined : gatherBatch(batch, rows);
-      return chain(this.#spillOrCharge(batch, groups, 'left'), () => found);
+      return chain(this.#spillOrChargeMemory(batch, groups, 'left'), () => found);
     });
   }
 
-  #end(): ValueOrPromise<Batch | null> {
-    if (this.#overflow === undefined) return null;
+  #nextSpilledBatch(): ValueOrPromise<Batch | null> {
+    if (this.#spilledPartitions === undefined) return null;
     this.#clearGroups();
-    this.#overflow.finish(
-      (left, right) => new SetOperation(left, right, this.#options, this.#context, this.#level + 1),
+    this.#spilledPartitions.finish(
+      (left, right) => new SetOperation(left, right, this.#options, this.#context, this.#spillDepth + 1),
     );
-    return this.#overflow.next();
+    return this.#spilledPartitions.next();
   }
 
   #shouldEmit(group: number): boolean {
-    const count = this.#counts[group] ?? 0;
+    const count = this.#rightRowCounts[group] ?? 0;
     if (!this.#options.all) {
-      if (count > 0 !== (this.#options.kind === 'intersect') || this.#returned.has(group)) return false;
-      this.#returned.add(group);
+      if (count > 0 !== (this.#options.kind === 'intersect') || this.#returnedGroups.has(group)) return false;
+      this.#returnedGroups.add(group);
       return true;
     }
-    if (count > 0) this.#counts[group] = count - 1;
+    if (count > 0) this.#rightRowCounts[group] = count - 1;
     return count > 0 === (this.#options.kind === 'intersect');
   }
 
@@ -120,18 +121,18 @@ export class SetOperation implements Operator {
     this.#context.memory.release(this.#chargedBytes);
     this.#chargedBytes = 0;
     this.#grouping = new Grouping(this.#columns, false);
-    this.#counts = [];
-    this.#returned = new Set();
+    this.#rightRowCounts = [];
+    this.#returnedGroups = new Set();
   }
 
-  #release(): ValueOrPromise<void> {
+  #releaseResources(): ValueOrPromise<void> {
     this.#clearGroups();
-    const overflow = this.#overflow;
-    this.#overflow = undefined;
+    const overflow = this.#spilledPartitions;
+    this.#spilledPartitions = undefined;
     return overflow?.close();
   }
 
   close(): ValueOrPromise<void> {
-    return chain(this.#release(), () => chain(this.#left.close(), () => this.#right.close()));
+    return chain(this.#releaseResources(), () => chain(this.#left.close(), () => this.#right.close()));
   }
 }

@@ -5,8 +5,8 @@ import type { EvaluationContext } from '../expression/evaluation-context.ts';
 import type { FieldType } from '../types/field-type.ts';
 import type { Batch } from '../vector/batch.ts';
 import type { Operator } from './operator.ts';
-import { drain } from './pull.ts';
-import { KeyedRows, SortedRows, type SortItem } from './sorted-rows.ts';
+import { drainBatches } from './pull.ts';
+import { SortedRows, type SortItem, SortKeyAppender } from './sorted-rows.ts';
 
 export class Sort implements Operator {
   readonly output: readonly FieldType[];
@@ -31,10 +31,10 @@ export class Sort implements Operator {
 
   next(): ValueOrPromise<Batch | null> {
     if (this.#rows !== undefined) return this.#rows.next();
-    const keyed = new KeyedRows(this.output, this.#items, this.#context);
+    const keyed = new SortKeyAppender(this.output, this.#items, this.#context);
     const rows = new SortedRows(this.output, keyed, this.#context);
     this.#rows = rows;
-    const collected = drain(this.#input, this.#context, (batch) => rows.add(keyed.with(batch)));
+    const collected = drainBatches(this.#input, this.#context, (batch) => rows.add(keyed.with(batch)));
     return chain(collected, () => rows.next());
   }
 

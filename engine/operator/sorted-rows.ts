@@ -12,18 +12,18 @@ import type { EvaluationContext } from '../expression/evaluation-context.ts';
 import type { FieldType } from '../types/field-type.ts';
 import type { Batch } from '../vector/batch.ts';
 import { batchBytes, MAX_BATCH_ROWS, RowStore, sliceBatch } from '../vector/row-store.ts';
-import { KeyOrder, MAX_SORTED_ROWS } from './key-order.ts';
+import { KeyOrder, MAX_ROWS_PER_SORT } from './key-order.ts';
 import { gatherColumns, mergeRuns, rowOrder, type SortedRun } from './merge.ts';
 import { BatchSpillFile } from './spill-file.ts';
 
 /** The size of a run whose rows may need full comparisons, which takes a few milliseconds to sort. */
-const MAX_COMPARED_ROWS = 16_384;
+const MAX_COMPARISON_SORT_ROWS = 16_384;
 
 /** Batches of long values are split into parts of at most this size. */
-const MAX_ADDED_BYTES = 4 * 1024 * 1024;
+const MAX_INPUT_SLICE_BYTES = 4 * 1024 * 1024;
 
 /** The estimated heap overhead of sorting one row. */
-const ORDER_BYTES = 20;
+const SORT_BYTES_PER_ROW = 20;
 
 export interface SortItem {
   readonly expression: CompiledExpression;
@@ -31,10 +31,10 @@ export interface SortItem {
 }
 
 /** Appends the computed sort keys to rows as additional columns. */
-export class KeyedRows {
+export class SortKeyAppender {
   readonly types: readonly FieldType[];
   readonly order: KeyOrder;
-  readonly #computed: readonly CompiledExpression[];
+  readonly #computedSortKeys: readonly CompiledExpression[];
   readonly #context: EvaluationContext;
 
   constructor(types: readonly FieldType[], items: readonly SortItem[], context: EvaluationContext) {
@@ -45,69 +45,69 @@ export class KeyedRows {
     });
     this.types = [...types, ...computed.map((expression) => expression.type)];
     this.order = new KeyOrder(keys);
-    this.#computed = computed;
+    this.#computedSortKeys = computed;
     this.#context = context;
   }
 
   with(batch: Batch): Batch {
-    if (this.#computed.length === 0) return batch;
-    const keys = this.#computed.map((expression) => expression.evaluate(batch, this.#context));
+    if (this.#computedSortKeys.length === 0) return batch;
+    const keys = this.#computedSortKeys.map((expression) => expression.evaluate(batch, this.#context));
     return { length: batch.length, columns: [...batch.columns, ...keys] };
   }
 }
 
 export class SortedRows {
-  readonly #keyed: KeyedRows;
+  readonly #sortKeyAppender: SortKeyAppender;
   readonly #context: EvaluationContext;
-  readonly #output: readonly FieldType[];
+  readonly #outputTypes: readonly FieldType[];
   #store: RowStore;
   #runs: SortedRun[] = [];
   #spilled: ExternalSort<Batch, BatchSpillFile> | undefined;
   #merge: BatchSource<Batch> | undefined;
   #chargedBytes = 0;
 
-  constructor(types: readonly FieldType[], keyed: KeyedRows, context: EvaluationContext) {
-    this.#keyed = keyed;
+  constructor(types: readonly FieldType[], keyed: SortKeyAppender, context: EvaluationContext) {
+    this.#sortKeyAppender = keyed;
     this.#context = context;
-    this.#output = types;
+    this.#outputTypes = types;
     this.#store = new RowStore(keyed.types);
   }
 
-  /** Adds rows that `KeyedRows.with` has extended with their keys. */
+  /** Adds rows that `SortKeyAppender.with` has extended with their keys. */
   add(batch: Batch): ValueOrPromise<void> {
-    const bytes = batchBytes(batch) + batch.length * ORDER_BYTES;
-    if (bytes > MAX_ADDED_BYTES && batch.length > 1) {
+    const bytes = batchBytes(batch) + batch.length * SORT_BYTES_PER_ROW;
+    if (bytes > MAX_INPUT_SLICE_BYTES && batch.length > 1) {
       const middle = batch.length >> 1;
       return chain(this.add(sliceBatch(batch, 0, middle)), () => this.add(sliceBatch(batch, middle, batch.length)));
     }
     if (this.#chargedBytes > 0 && this.#context.spill?.isDue('sort', this.#chargedBytes, bytes) === true) {
-      return this.#spill().then(() => this.#keep(batch, bytes));
+      return this.#spill().then(() => this.#bufferBatch(batch, bytes));
     }
-    this.#keep(batch, bytes);
+    this.#bufferBatch(batch, bytes);
   }
 
-  #keep(batch: Batch, bytes: number): void {
+  #bufferBatch(batch: Batch, bytes: number): void {
     this.#context.memory.consume(bytes);
     this.#chargedBytes += bytes;
-    const most = this.#keyed.order.isExact ? MAX_SORTED_ROWS : MAX_COMPARED_ROWS;
-    if (this.#store.length + batch.length > most) this.#closeRun();
+    const most = this.#sortKeyAppender.order.isExact ? MAX_ROWS_PER_SORT : MAX_COMPARISON_SORT_ROWS;
+    if (this.#store.length + batch.length > most) this.#finishSortedRun();
     this.#store.append(batch);
   }
 
-  #closeRun(): void {
+  #finishSortedRun(): void {
     if (this.#store.length === 0) return;
     const rows = this.#store.view();
-    const { order } = this.#keyed;
+    const { order } = this.#sortKeyAppender;
     const prefix = order.sharedPrefix(rows);
     const sorted = order.sort(rows, order.heads(rows, prefix.length));
     this.#runs.push({ rows: this.#store.gather(sorted), prefix });
-    this.#store = new RowStore(this.#keyed.types);
+    this.#store = new RowStore(this.#sortKeyAppender.types);
   }
 
   /** Merges the runs in memory into one run on disk. */
   async #spill(): Promise<void> {
-    this.#closeRun();
-    const { order, types } = this.#keyed;
+    this.#finishSortedRun();
+    const { order, types } = this.#sortKeyAppender;
     const context = this.#context;
     this.#spilled ??= new ExternalSort({
       order: rowOrder(order, 0),
@@ -129,9 +129,11 @@ export class SortedRows {
   /** Returns the next rows without their keys, or null at the end. No rows may be added after the first call. */
   next(): ValueOrPromise<Batch | null> {
     if (this.#merge !== undefined) return this.#merge.next();
-    this.#closeRun();
+    this.#finishSortedRun();
     const spilled = this.#spilled;
-    const merged = spilled ? this.#mergeSpilled(spilled) : mergeRuns(this.#runs, this.#keyed.order, this.#output);
+    const merged = spilled
+      ? this.#mergeSpilled(spilled)
+      : mergeRuns(this.#runs, this.#sortKeyAppender.order, this.#outputTypes);
     return chain(merged, (merge) => {
       this.#merge = merge;
       return merge.next();
@@ -140,7 +142,7 @@ export class SortedRows {
 
   async #mergeSpilled(spilled: ExternalSort<Batch, BatchSpillFile>): Promise<BatchSource<Batch>> {
     if (this.#runs.length > 0) await this.#spill();
-    return (await spilled.merge()).batches(gatherColumns(this.#output), MAX_BATCH_ROWS);
+    return (await spilled.merge()).batches(gatherColumns(this.#outputTypes), MAX_BATCH_ROWS);
   }
 
   close(): ValueOrPromise<void> {
@@ -148,7 +150,7 @@ export class SortedRows {
     this.#chargedBytes = 0;
     this.#runs = [];
     this.#merge = undefined;
-    this.#store = new RowStore(this.#keyed.types);
+    this.#store = new RowStore(this.#sortKeyAppender.types);
     const spilled = this.#spilled;
     this.#spilled = undefined;
     return spilled?.close();

@@ -7,15 +7,15 @@ import { chain, isPromise, type ValueOrPromise } from '../../base/index.ts';
 import type { EvaluationContext } from '../expression/evaluation-context.ts';
 import type { FieldType } from '../types/field-type.ts';
 import type { Operator } from './operator.ts';
-import { drain } from './pull.ts';
-import { Deferred, SpillableRowBuffer } from './row-buffer.ts';
+import { drainBatches } from './pull.ts';
+import { LazyOperator, SpillableRowBuffer } from './row-buffer.ts';
 
 export class Spool {
   readonly output: readonly FieldType[];
   readonly #input: Operator;
   readonly #context: EvaluationContext;
   readonly #rows: SpillableRowBuffer;
-  #filling: ValueOrPromise<void> | null = null;
+  #pendingMaterialization: ValueOrPromise<void> | null = null;
 
   constructor(input: Operator, context: EvaluationContext) {
     this.output = input.output;
@@ -26,18 +26,18 @@ export class Spool {
 
   /** Returns a new reader that starts at the first row. */
   reader(): Operator {
-    return new Deferred(this.output, () => chain(this.#fill(), () => this.#rows.reader()));
+    return new LazyOperator(this.output, () => chain(this.#materializeInput(), () => this.#rows.reader()));
   }
 
-  #fill(): ValueOrPromise<void> {
-    if (this.#filling !== null) return this.#filling;
+  #materializeInput(): ValueOrPromise<void> {
+    if (this.#pendingMaterialization !== null) return this.#pendingMaterialization;
     const filled = chain(this.#input.open(), () =>
-      drain(this.#input, this.#context, (batch) => this.#rows.append(batch)),
+      drainBatches(this.#input, this.#context, (batch) => this.#rows.append(batch)),
     );
-    this.#filling = filled;
+    this.#pendingMaterialization = filled;
     if (isPromise(filled)) {
       return filled.then(() => {
-        this.#filling = undefined;
+        this.#pendingMaterialization = undefined;
       });
     }
     return filled;

@@ -13,9 +13,9 @@ import type { Datum } from '../types/datum.ts';
 import type { FieldType } from '../types/field-type.ts';
 import type { Batch } from '../vector/batch.ts';
 import { RowStore, sliceBatch } from '../vector/row-store.ts';
-import { finishGroups, firstGroup } from './hash-aggregation.ts';
+import { finishGroups, zeroGroupIds } from './hash-aggregation.ts';
 import type { Operator } from './operator.ts';
-import { pull } from './pull.ts';
+import { pullNextBatch } from './pull.ts';
 
 /** The accumulators are replaced after this many groups, because they keep the state of every group they have seen. */
 const MANY_GROUPS = 4096;
@@ -29,9 +29,9 @@ export class StreamingAggregation implements Operator {
   readonly #comparators: readonly Comparator[];
   #accumulators: readonly Accumulator[] = [];
   /** The number of groups in the accumulators. The last one is still open. */
-  #count = 0;
-  #openKeys: readonly Datum[] = [];
-  #ended = false;
+  #groupCount = 0;
+  #currentGroupKeys: readonly Datum[] = [];
+  #isInputExhausted = false;
 
   constructor(
     input: Operator,
@@ -48,46 +48,49 @@ export class StreamingAggregation implements Operator {
   }
 
   open(): ValueOrPromise<void> {
-    this.#ended = false;
+    this.#isInputExhausted = false;
     this.#resetAccumulators();
-    if (this.#groupBy.length === 0) this.#count = 1;
+    if (this.#groupBy.length === 0) this.#groupCount = 1;
     for (const accumulator of this.#accumulators) accumulator.reserve(1);
     return this.#input.open();
   }
 
   next(): ValueOrPromise<Batch | null> {
-    if (this.#ended) return null;
-    return pull(this.#input, this.#context, (batch) => (batch === null ? this.#last() : this.#consume(batch)));
+    if (this.#isInputExhausted) return null;
+    return pullNextBatch(this.#input, this.#context, (batch) =>
+      batch === null ? this.#emitLastGroup() : this.#consume(batch),
+    );
   }
 
   #resetAccumulators(): void {
-    this.#release();
+    this.#releaseAccumulatorMemory();
     this.#accumulators = this.#aggregates.map((aggregate) => aggregate.accumulator());
-    this.#count = 0;
+    this.#groupCount = 0;
   }
 
-  #release(): void {
+  #releaseAccumulatorMemory(): void {
     for (const { heldBytes } of this.#accumulators) this.#context.memory.release(heldBytes ?? 0);
     this.#accumulators = [];
   }
 
-  #last(): ValueOrPromise<Batch | null> {
-    this.#ended = true;
-    if (this.#count === 0) return null;
+  #emitLastGroup(): ValueOrPromise<Batch | null> {
+    this.#isInputExhausted = true;
+    if (this.#groupCount === 0) return null;
     const closed = new RowStore(this.output);
-    return chain(this.#closeOpen(closed), () => closed.view());
+    return chain(this.#emitCurrentGroup(closed), () => closed.view());
   }
 
-  #closeOpen(closed: RowStore): ValueOrPromise<void> {
-    const finished = finishGroups(this.#accumulators, this.#count - 1, this.#count, this.#context);
-    return chain(finished, () => this.#close([this.#openKeys], closed));
+  #emitCurrentGroup(closed: RowStore): ValueOrPromise<void> {
+    const finished = finishGroups(this.#accumulators, this.#groupCount - 1, this.#groupCount, this.#context);
+    return chain(finished, () => this.#emitGroups([this.#currentGroupKeys], closed));
   }
 
   #consume(batch: Batch): ValueOrPromise<Batch | undefined> {
     const closed = new RowStore(this.output);
-    const isFull = this.#count >= MANY_GROUPS || this.#accumulators.some(({ heldBytes }) => heldBytes !== undefined);
-    return chain(isFull && this.#count > 0 ? this.#finishOpen(batch, closed) : batch, (rest) => {
-      if (rest.length > 0) this.#add(rest, closed);
+    const isFull =
+      this.#groupCount >= MANY_GROUPS || this.#accumulators.some(({ heldBytes }) => heldBytes !== undefined);
+    return chain(isFull && this.#groupCount > 0 ? this.#finishCurrentGroup(batch, closed) : batch, (rest) => {
+      if (rest.length > 0) this.#aggregateBatch(rest, closed);
       return closed.length === 0 ? undefined : closed.view();
     });
   }
@@ -95,33 +98,33 @@ export class StreamingAggregation implements Operator {
   /**
    * Adds the rows that belong to the open group. If it ends, replaces the accumulators and returns the remaining rows.
    */
-  #finishOpen(batch: Batch, closed: RowStore): ValueOrPromise<Batch> {
+  #finishCurrentGroup(batch: Batch, closed: RowStore): ValueOrPromise<Batch> {
     const columns = this.#keysOf(batch);
     let end = 0;
-    while (end < batch.length && this.#isSame(columns, end, this.#openKeys)) end++;
+    while (end < batch.length && this.#rowHasGroupKeys(columns, end, this.#currentGroupKeys)) end++;
     if (end > 0) {
-      const groups = new Int32Array(end).fill(this.#count - 1);
+      const groups = new Int32Array(end).fill(this.#groupCount - 1);
       const rows = sliceBatch(batch, 0, end);
       for (const accumulator of this.#accumulators) accumulator.add(rows, groups, this.#context);
     }
     if (end === batch.length) return sliceBatch(batch, end, end);
-    return chain(this.#closeOpen(closed), () => {
+    return chain(this.#emitCurrentGroup(closed), () => {
       this.#resetAccumulators();
       return sliceBatch(batch, end, batch.length);
     });
   }
 
-  #add(batch: Batch, closed: RowStore): void {
+  #aggregateBatch(batch: Batch, closed: RowStore): void {
     const columns = this.#keysOf(batch);
     /** The keys of the group that was open and of the following ones. */
-    const keys: (readonly Datum[])[] = this.#count === 0 ? [] : [this.#openKeys];
-    const groups = columns.length === 0 ? firstGroup(batch.length) : this.#numberGroups(columns, batch.length, keys);
+    const keys: (readonly Datum[])[] = this.#groupCount === 0 ? [] : [this.#currentGroupKeys];
+    const groups = columns.length === 0 ? zeroGroupIds(batch.length) : this.#numberGroups(columns, batch.length, keys);
     for (const accumulator of this.#accumulators) {
-      accumulator.reserve(this.#count);
+      accumulator.reserve(this.#groupCount);
       accumulator.add(batch, groups, this.#context);
     }
-    this.#openKeys = keys.pop() ?? [];
-    this.#close(keys, closed, 1);
+    this.#currentGroupKeys = keys.pop() ?? [];
+    this.#emitGroups(keys, closed, 1);
   }
 
   #keysOf(batch: Batch): readonly (readonly Datum[])[] {
@@ -133,17 +136,17 @@ export class StreamingAggregation implements Operator {
     const groups = new Int32Array(length);
     let open = keys[0];
     for (let row = 0; row < length; row++) {
-      if (open === undefined || !this.#isSame(columns, row, open)) {
+      if (open === undefined || !this.#rowHasGroupKeys(columns, row, open)) {
         open = columns.map((values) => values[row]!);
         keys.push(open);
-        this.#count++;
+        this.#groupCount++;
       }
-      groups[row] = this.#count - 1;
+      groups[row] = this.#groupCount - 1;
     }
     return groups;
   }
 
-  #isSame(columns: readonly (readonly Datum[])[], row: number, keys: readonly Datum[]): boolean {
+  #rowHasGroupKeys(columns: readonly (readonly Datum[])[], row: number, keys: readonly Datum[]): boolean {
     for (let c = 0; c < columns.length; c++) {
       const value = columns[c]![row]!;
       const key = keys[c]!;
@@ -153,8 +156,8 @@ export class StreamingAggregation implements Operator {
   }
 
   /** Emits the groups with these keys, which are followed by `open` unfinished groups. */
-  #close(keys: readonly (readonly Datum[])[], closed: RowStore, open = 0): void {
-    const first = this.#count - open - keys.length;
+  #emitGroups(keys: readonly (readonly Datum[])[], closed: RowStore, open = 0): void {
+    const first = this.#groupCount - open - keys.length;
     const columns = this.#groupBy.map((_, c) => keys.map((key) => key[c]!));
     const results = this.#accumulators.map((accumulator) =>
       keys.map((_, i) => accumulator.result(first + i, this.#context)),
@@ -163,7 +166,7 @@ export class StreamingAggregation implements Operator {
   }
 
   close(): ValueOrPromise<void> {
-    this.#release();
+    this.#releaseAccumulatorMemory();
     return this.#input.close();
   }
 }

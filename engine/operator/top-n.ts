@@ -9,15 +9,15 @@ import type { EvaluationContext } from '../expression/evaluation-context.ts';
 import type { FieldType } from '../types/field-type.ts';
 import type { Batch } from '../vector/batch.ts';
 import { batchBytes, gatherBatch, MAX_BATCH_ROWS, RowStore, sliceBatch } from '../vector/row-store.ts';
-import { MAX_SORTED_ROWS } from './key-order.ts';
+import { MAX_ROWS_PER_SORT } from './key-order.ts';
 import type { FoundRows } from './limit.ts';
 import type { Operator } from './operator.ts';
-import { drain } from './pull.ts';
-import type { RowBound } from './row-bound.ts';
-import { KeyedRows, SortedRows, type SortItem } from './sorted-rows.ts';
+import { drainBatches } from './pull.ts';
+import type { TopNCutoff } from './row-bound.ts';
+import { SortedRows, type SortItem, SortKeyAppender } from './sorted-rows.ts';
 
 /** A larger limit uses a full sort. */
-const MAX_KEPT_ROWS = MAX_SORTED_ROWS / 4;
+const MAX_KEPT_ROWS = MAX_ROWS_PER_SORT / 4;
 /** The minimum buffer size. It is small because an early bound lets the scan skip more rows. */
 const MIN_ROWS_BEFORE_TRIM = 128;
 
@@ -28,14 +28,14 @@ export class TopN implements Operator {
   readonly #items: readonly SortItem[];
   readonly #rowLimit: number;
   readonly #offset: number;
-  readonly #found: FoundRows | undefined;
-  readonly #bound: RowBound | undefined;
+  readonly #foundRowsCounter: FoundRows | undefined;
+  readonly #cutoff: TopNCutoff | undefined;
   /** The number of input rows. */
-  #seen = 0;
-  #best: BestRows | undefined;
+  #inputRowCount = 0;
+  #topRows: TopRowsBuffer | undefined;
   /** The full sort, which takes over if too many rows must be kept. */
-  #all: SortedRows | undefined;
-  #position: number | undefined;
+  #fullSortFallback: SortedRows | undefined;
+  #outputPosition: number | undefined;
 
   constructor(
     input: Operator,
@@ -43,7 +43,7 @@ export class TopN implements Operator {
     options: { readonly count: number; readonly offset: number },
     context: EvaluationContext,
     found?: FoundRows,
-    bound?: RowBound,
+    bound?: TopNCutoff,
   ) {
     this.output = input.output;
     this.#input = input;
@@ -51,49 +51,51 @@ export class TopN implements Operator {
     this.#context = context;
     this.#rowLimit = options.count + options.offset;
     this.#offset = options.offset;
-    this.#found = found;
-    this.#bound = bound;
+    this.#foundRowsCounter = found;
+    this.#cutoff = bound;
   }
 
   open(): ValueOrPromise<void> {
-    this.#position = undefined;
-    this.#seen = 0;
-    return chain(this.#release(), () => this.#input.open());
+    this.#outputPosition = undefined;
+    this.#inputRowCount = 0;
+    return chain(this.#releaseMemory(), () => this.#input.open());
   }
 
   next(): ValueOrPromise<Batch | null> {
-    if (this.#rowLimit === this.#offset && this.#found?.countsAll !== true) return null;
-    if (this.#position !== undefined) return this.#emit();
-    const keyed = new KeyedRows(this.output, this.#items, this.#context);
+    if (this.#rowLimit === this.#offset && this.#foundRowsCounter?.countsAll !== true) return null;
+    if (this.#outputPosition !== undefined) return this.#emit();
+    const keyed = new SortKeyAppender(this.output, this.#items, this.#context);
     const all = (): SortedRows => new SortedRows(this.output, keyed, this.#context);
-    if (this.#rowLimit > MAX_KEPT_ROWS) this.#all = all();
-    const best = new BestRows(keyed, this.#rowLimit, this.#context, this.#bound);
-    this.#best = best;
-    const collected = drain(this.#input, this.#context, (batch) => {
-      this.#seen += batch.length;
+    if (this.#rowLimit > MAX_KEPT_ROWS) this.#fullSortFallback = all();
+    const best = new TopRowsBuffer(keyed, this.#rowLimit, this.#context, this.#cutoff);
+    this.#topRows = best;
+    const collected = drainBatches(this.#input, this.#context, (batch) => {
+      this.#inputRowCount += batch.length;
       const rows = keyed.with(batch);
-      if (this.#all !== undefined) return this.#all.add(rows);
+      if (this.#fullSortFallback !== undefined) return this.#fullSortFallback.add(rows);
       if (best.add(rows)) return;
-      this.#all = all();
+      this.#fullSortFallback = all();
       const before = best.take();
-      return chain(before.length === 0 ? undefined : this.#all.add(before), () => this.#all?.add(rows));
+      return chain(before.length === 0 ? undefined : this.#fullSortFallback.add(before), () =>
+        this.#fullSortFallback?.add(rows),
+      );
     });
     return chain(collected, () => {
-      this.#position = 0;
+      this.#outputPosition = 0;
       return this.#emit();
     });
   }
 
   #emit(): ValueOrPromise<Batch | null> {
-    if (this.#all === undefined) {
-      const start = Math.max(this.#position ?? 0, this.#offset);
-      this.#position = start + MAX_BATCH_ROWS;
-      return this.#best?.slice(start, start + MAX_BATCH_ROWS, this.output.length) ?? null;
+    if (this.#fullSortFallback === undefined) {
+      const start = Math.max(this.#outputPosition ?? 0, this.#offset);
+      this.#outputPosition = start + MAX_BATCH_ROWS;
+      return this.#topRows?.slice(start, start + MAX_BATCH_ROWS, this.output.length) ?? null;
     }
-    return chain(this.#all.next(), (batch) => {
-      const start = this.#position ?? 0;
+    return chain(this.#fullSortFallback.next(), (batch) => {
+      const start = this.#outputPosition ?? 0;
       if (batch === null || start >= this.#rowLimit) return null;
-      this.#position = start + batch.length;
+      this.#outputPosition = start + batch.length;
       const from = Math.max(this.#offset - start, 0);
       const to = Math.min(this.#rowLimit - start, batch.length);
       if (from >= to) return this.#emit();
@@ -101,46 +103,48 @@ export class TopN implements Operator {
     });
   }
 
-  #release(): ValueOrPromise<void> {
-    this.#best?.release();
-    this.#best = undefined;
-    const all = this.#all;
-    this.#all = undefined;
+  #releaseMemory(): ValueOrPromise<void> {
+    this.#topRows?.release();
+    this.#topRows = undefined;
+    const all = this.#fullSortFallback;
+    this.#fullSortFallback = undefined;
     return all?.close();
   }
 
   close(): ValueOrPromise<void> {
-    this.#found?.note(this.#found.countsAll ? this.#seen : Math.min(this.#seen, this.#rowLimit));
-    return chain(this.#release(), () => this.#input.close());
+    this.#foundRowsCounter?.note(
+      this.#foundRowsCounter.countsAll ? this.#inputRowCount : Math.min(this.#inputRowCount, this.#rowLimit),
+    );
+    return chain(this.#releaseMemory(), () => this.#input.close());
   }
 }
 
 /** The first rows in sort order, held in memory. */
-class BestRows {
-  readonly #keyed: KeyedRows;
+class TopRowsBuffer {
+  readonly #sortKeyAppender: SortKeyAppender;
   readonly #rowLimit: number;
-  readonly #threshold: number;
+  readonly #trimThresholdRows: number;
   readonly #context: EvaluationContext;
-  readonly #shared: RowBound | undefined;
+  readonly #sharedCutoff: TopNCutoff | undefined;
   #store: RowStore;
   /** The last row currently kept, as a batch of one row. */
-  #bound: { readonly row: Batch; readonly head: number } | undefined;
+  #cutoff: { readonly row: Batch; readonly head: number } | undefined;
   #isSorted = true;
   #chargedBytes = 0;
 
   /** `shared` receives every new bound. */
-  constructor(keyed: KeyedRows, keep: number, context: EvaluationContext, shared: RowBound | undefined) {
-    this.#shared = shared;
-    this.#keyed = keyed;
+  constructor(keyed: SortKeyAppender, keep: number, context: EvaluationContext, shared: TopNCutoff | undefined) {
+    this.#sharedCutoff = shared;
+    this.#sortKeyAppender = keyed;
     this.#rowLimit = keep;
-    this.#threshold = Math.max(2 * keep, MIN_ROWS_BEFORE_TRIM);
+    this.#trimThresholdRows = Math.max(2 * keep, MIN_ROWS_BEFORE_TRIM);
     this.#context = context;
     this.#store = new RowStore(keyed.types);
   }
 
   /** Returns false, without adding the rows, if memory is short. */
   add(batch: Batch): boolean {
-    const rows = this.#bound === undefined ? batch : this.#candidates(batch, this.#bound);
+    const rows = this.#cutoff === undefined ? batch : this.#rowsBeforeCutoff(batch, this.#cutoff);
     if (rows.length === 0) return true;
     const bytes = batchBytes(rows);
     if (this.#context.spill?.isDue('sort', this.#chargedBytes, bytes) === true) {
@@ -151,13 +155,13 @@ class BestRows {
     this.#chargedBytes += bytes;
     this.#store.append(rows);
     this.#isSorted = false;
-    if (this.#store.length >= this.#threshold) this.#trimToLimit();
+    if (this.#store.length >= this.#trimThresholdRows) this.#trimToLimit();
     return true;
   }
 
   /** Returns the rows that sort before the bound. On a tie, the earlier row wins. */
-  #candidates(batch: Batch, { row, head }: { readonly row: Batch; readonly head: number }): Batch {
-    const { order } = this.#keyed;
+  #rowsBeforeCutoff(batch: Batch, { row, head }: { readonly row: Batch; readonly head: number }): Batch {
+    const { order } = this.#sortKeyAppender;
     const heads = order.heads(batch, 0);
     const { isExact } = order;
     const rows: number[] = [];
@@ -172,17 +176,17 @@ class BestRows {
   #trimToLimit(): void {
     if (this.#isSorted) return;
     const rows = this.#store.view();
-    const { order, types } = this.#keyed;
+    const { order, types } = this.#sortKeyAppender;
     const sorted = order.sort(rows, order.heads(rows, order.sharedPrefix(rows).length)).subarray(0, this.#rowLimit);
     const kept = new RowStore(types);
     kept.append(this.#store.gather(sorted));
-    this.#release(Math.floor(this.#chargedBytes * (1 - kept.length / rows.length)));
+    this.#releaseMemory(Math.floor(this.#chargedBytes * (1 - kept.length / rows.length)));
     this.#store = kept;
     this.#isSorted = true;
     if (kept.length < this.#rowLimit || kept.length === 0) return;
     const last = kept.slice(kept.length - 1, kept.length);
-    this.#bound = { row: last, head: order.heads(last, 0)[0]! };
-    this.#shared?.moveTo(order, last);
+    this.#cutoff = { row: last, head: order.heads(last, 0)[0]! };
+    this.#sharedCutoff?.moveTo(order, last);
   }
 
   /** Returns a range of the sorted rows with their first `columns` columns, or undefined past the end. */
@@ -196,16 +200,16 @@ class BestRows {
   /** Removes and returns all buffered rows. */
   take(): Batch {
     const rows = this.#store.view();
-    this.#store = new RowStore(this.#keyed.types);
+    this.#store = new RowStore(this.#sortKeyAppender.types);
     this.release();
     return rows;
   }
 
   release(): void {
-    this.#release(this.#chargedBytes);
+    this.#releaseMemory(this.#chargedBytes);
   }
 
-  #release(bytes: number): void {
+  #releaseMemory(bytes: number): void {
     this.#context.memory.release(bytes);
     this.#chargedBytes -= bytes;
   }

@@ -9,7 +9,7 @@ import { forEachSequentially } from './pull.ts';
 export class UnionAll implements Operator {
   readonly output: readonly FieldType[];
   readonly #inputs: readonly Operator[];
-  #current = 0;
+  #currentInputIndex = 0;
 
   constructor(inputs: readonly Operator[], output: readonly FieldType[]) {
     this.output = output;
@@ -17,23 +17,23 @@ export class UnionAll implements Operator {
   }
 
   open(): ValueOrPromise<void> {
-    this.#current = 0;
+    this.#currentInputIndex = 0;
     return forEachSequentially(this.#inputs, (input) => input.open());
   }
 
   next(): ValueOrPromise<Batch | null> {
-    while (this.#current < this.#inputs.length) {
-      const batch = this.#inputs[this.#current]!.next();
+    while (this.#currentInputIndex < this.#inputs.length) {
+      const batch = this.#inputs[this.#currentInputIndex]!.next();
       if (isPromise(batch)) return batch.then((arrived) => this.#onBatch(arrived));
       if (batch !== null) return batch;
-      this.#current++;
+      this.#currentInputIndex++;
     }
     return null;
   }
 
   #onBatch(batch: Batch | null): ValueOrPromise<Batch | null> {
     if (batch !== null) return batch;
-    this.#current++;
+    this.#currentInputIndex++;
     return this.next();
   }
 

@@ -15,8 +15,8 @@ import type { Datum } from '../types/datum.ts';
 import type { FieldType } from '../types/field-type.ts';
 import type { Batch } from '../vector/batch.ts';
 import { plainVector, rowAt, sliceBatch } from '../vector/row-store.ts';
-import { firstGroup } from './hash-aggregation.ts';
-import { KeyedRows, type SortItem } from './sorted-rows.ts';
+import { zeroGroupIds } from './hash-aggregation.ts';
+import { type SortItem, SortKeyAppender } from './sorted-rows.ts';
 
 export interface CompiledWindowFunction {
   readonly name: string;
@@ -59,7 +59,7 @@ export class Partition {
     const end = new Array<number>(length).fill(length);
     if (orderBy.length > 0) {
       const types = rows.columns.map(({ type }) => type);
-      const keyed = new KeyedRows(types, orderBy, context);
+      const keyed = new SortKeyAppender(types, orderBy, context);
       const keys = keyed.with(rows);
       for (let i = 1; i < length; i++) start[i] = keyed.order.compare(keys, i - 1, keys, i) === 0 ? start[i - 1]! : i;
       for (let i = length - 2; i >= 0; i--) end[i] = start[i + 1] === start[i] ? end[i + 1]! : i + 1;
@@ -142,15 +142,15 @@ export function computeWindow(
   const { length } = partition;
   switch (each.name) {
     case 'row_number':
-      return fill(length, (row) => row + 1);
+      return fillColumn(length, (row) => row + 1);
     case 'rank':
-      return fill(length, (row) => partition.peerStart[row]! + 1);
+      return fillColumn(length, (row) => partition.peerStart[row]! + 1);
     case 'dense_rank':
       return denseRanks(partition);
     case 'percent_rank':
-      return fill(length, (row) => (length === 1 ? 0 : partition.peerStart[row]! / (length - 1)));
+      return fillColumn(length, (row) => (length === 1 ? 0 : partition.peerStart[row]! / (length - 1)));
     case 'cume_dist':
-      return fill(length, (row) => partition.peerEnd[row]! / length);
+      return fillColumn(length, (row) => partition.peerEnd[row]! / length);
     case 'ntile':
       return ntile(each, partition, context);
     case 'lag':
@@ -161,15 +161,15 @@ export function computeWindow(
   }
 }
 
-function fill(length: number, valueAt: (row: number) => Datum): Datum[] {
+function fillColumn(length: number, valueAt: (row: number) => Datum): Datum[] {
   return Array.from({ length }, (_, row) => valueAt(row));
 }
 
 /** The number of rows between checks for yielding. It is small because each row's frame may have a million rows. */
-const ROWS_PER_CHECK = 8;
+const ROWS_PER_YIELD_CHECK = 8;
 
 /** Like `fill` for slow rows: it yields periodically, and the statement can be interrupted. */
-function fillInSlices(
+function fillColumnWithYields(
   length: number,
   context: EvaluationContext,
   valueAt: (row: number) => Datum,
@@ -177,7 +177,7 @@ function fillInSlices(
   const values: Datum[] = [];
   const goOn = (): Promise<void> | undefined => {
     while (values.length < length) {
-      if (values.push(valueAt(values.length)) % ROWS_PER_CHECK !== 0) continue;
+      if (values.push(valueAt(values.length)) % ROWS_PER_YIELD_CHECK !== 0) continue;
       context.checkInterrupted();
       const pause = context.yieldIfDue?.();
       if (pause !== undefined) return pause;
@@ -193,7 +193,7 @@ function fillInSlices(
 
 function denseRanks(partition: Partition): Datum[] {
   let rank = 0;
-  return fill(partition.length, (row) => (partition.peerStart[row] === row ? ++rank : rank));
+  return fillColumn(partition.length, (row) => (partition.peerStart[row] === row ? ++rank : rank));
 }
 
 function ntile(each: CompiledWindowFunction, partition: Partition, context: EvaluationContext): Datum[] {
@@ -202,7 +202,7 @@ function ntile(each: CompiledWindowFunction, partition: Partition, context: Eval
   const size = Math.floor(partition.length / buckets);
   const larger = partition.length % buckets;
   const inLarger = larger * (size + 1);
-  return fill(partition.length, (row) =>
+  return fillColumn(partition.length, (row) =>
     row < inLarger ? Math.floor(row / (size + 1)) + 1 : larger + Math.floor((row - inLarger) / size) + 1,
   );
 }
@@ -214,7 +214,7 @@ function leadOrLag(each: CompiledWindowFunction, partition: Partition, context: 
   if (distance < 0) throw sqlErrors.wrongArguments(each.name);
   const by = each.name === 'lag' ? -distance : distance;
   const defaults = otherwise?.evaluate(partition.rows, context).values;
-  return fill(partition.length, (row) => {
+  return fillColumn(partition.length, (row) => {
     const source = row + by;
     if (source >= 0 && source < partition.length) return values[source]!;
     return defaults === undefined ? null : defaults[row]!;
@@ -224,10 +224,10 @@ function leadOrLag(each: CompiledWindowFunction, partition: Partition, context: 
 function frameValues(each: CompiledWindowFunction, partition: Partition, context: EvaluationContext): Datum[] {
   const { values } = each.args[0]!.evaluate(partition.rows, context);
   const given = each.name === 'nth_value' ? each.args[1]!.evaluateRow([], context) : 1;
-  if (given === null) return fill(partition.length, () => null);
+  if (given === null) return fillColumn(partition.length, () => null);
   const nth = Number(given);
   if (nth <= 0) throw sqlErrors.wrongArguments('nth_value');
-  return fill(partition.length, (row) => {
+  return fillColumn(partition.length, (row) => {
     const [start, end] = partition.frameOf(row);
     const index = each.name === 'last_value' ? end - 1 : start + nth - 1;
     return index >= start && index < end ? values[index]! : null;
@@ -247,7 +247,7 @@ const ORDER_INSENSITIVE_AGGREGATES: ReadonlySet<string> = new Set([
 ]);
 const EXACT_TYPE_CLASSES: ReadonlySet<string> = new Set(['int', 'decimal', 'datetime', 'time']);
 
-function isUnordered({ name, args }: CompiledWindowFunction): boolean {
+function isOrderInsensitive({ name, args }: CompiledWindowFunction): boolean {
   return (
     name === 'count' ||
     (ORDER_INSENSITIVE_AGGREGATES.has(name) && args.every(({ type }) => EXACT_TYPE_CLASSES.has(type.class)))
@@ -272,11 +272,11 @@ function aggregateOverFrames(
   let from = 0;
   let to = 0;
   let last: Datum = null;
-  const isBackward = partition.isOpenEnded && isUnordered(each);
+  const isBackward = partition.isOpenEnded && isOrderInsensitive(each);
   const add = (into: Accumulator, start: number, end: number): void => {
-    if (end > start) into.add(sliceBatch(inputs, start, end), firstGroup(end - start), context);
+    if (end > start) into.add(sliceBatch(inputs, start, end), zeroGroupIds(end - start), context);
   };
-  const values = fillInSlices(partition.length, context, (step) => {
+  const values = fillColumnWithYields(partition.length, context, (step) => {
     const [start, end] = partition.frameOf(isBackward ? partition.length - 1 - step : step);
     if (accumulator !== undefined && start === from && end === to) return last;
     if (!isBackward && start > from && start <= to && end >= to && accumulator?.remove !== undefined) {

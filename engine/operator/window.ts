@@ -11,8 +11,8 @@ import type { FieldType } from '../types/field-type.ts';
 import type { Batch } from '../vector/batch.ts';
 import { batchBytes, MAX_BATCH_ROWS, plainVector, RowStore, sliceBatch } from '../vector/row-store.ts';
 import type { Operator } from './operator.ts';
-import { forEachSequentially, pull } from './pull.ts';
-import { GroupBoundaries, isRunning, RunningWindow } from './running-window.ts';
+import { forEachSequentially, pullNextBatch } from './pull.ts';
+import { GroupBoundaries, isStreamableWindow, RunningWindow } from './running-window.ts';
 import type { SortItem } from './sorted-rows.ts';
 import { type CompiledWindowFunction, computeWindow, Partition } from './window-partition.ts';
 
@@ -37,7 +37,7 @@ export class Window implements Operator {
   #store: RowStore;
   /** The results of completed partitions. */
   #results: Batch[] = [];
-  #offset = 0;
+  #outputOffset = 0;
   #chargedBytes = 0;
 
   constructor(input: Operator, options: WindowOptions, context: EvaluationContext) {
@@ -55,14 +55,14 @@ export class Window implements Operator {
 
   next(): ValueOrPromise<Batch | null> {
     if (this.#results.length > 0) return this.#emit();
-    return pull(this.#input, this.#context, (batch) =>
-      chain(batch === null ? this.#finish() : this.#collect(batch), () =>
+    return pullNextBatch(this.#input, this.#context, (batch) =>
+      chain(batch === null ? this.#computePartition() : this.#bufferPartitionRows(batch), () =>
         this.#results.length > 0 ? this.#emit() : batch === null ? null : undefined,
       ),
     );
   }
 
-  #collect(batch: Batch): ValueOrPromise<void> {
+  #bufferPartitionRows(batch: Batch): ValueOrPromise<void> {
     const bytes = batchBytes(batch);
     this.#context.memory.consume(bytes);
     this.#chargedBytes += bytes;
@@ -73,13 +73,13 @@ export class Window implements Operator {
     const finished = forEachSequentially(ends, (end) => {
       if (end > start) this.#store.append(sliceBatch(batch, start, end));
       start = end;
-      return this.#finish();
+      return this.#computePartition();
     });
     return chain(finished, () => this.#store.append(start === 0 ? batch : sliceBatch(batch, start, batch.length)));
   }
 
   /** Computes the functions for the completed partition. */
-  #finish(): ValueOrPromise<void> {
+  #computePartition(): ValueOrPromise<void> {
     if (this.#store.length === 0) return;
     const rows = this.#store.view();
     this.#store = new RowStore(this.#input.output);
@@ -97,19 +97,19 @@ export class Window implements Operator {
   #emit(): Batch | null {
     const batch = this.#results[0];
     if (batch === undefined) return null;
-    const start = this.#offset;
+    const start = this.#outputOffset;
     const end = Math.min(start + MAX_BATCH_ROWS, batch.length);
-    this.#offset = end;
+    this.#outputOffset = end;
     const answer = start === 0 && end === batch.length ? batch : sliceBatch(batch, start, end);
     if (end < batch.length) return answer;
     this.#results.shift();
-    this.#offset = 0;
-    if (this.#results.length === 0) this.#releaseReturned();
+    this.#outputOffset = 0;
+    if (this.#results.length === 0) this.#releaseEmittedBatches();
     return answer;
   }
 
   /** Releases the memory of the rows already returned. Only the start of the next partition remains. */
-  #releaseReturned(): void {
+  #releaseEmittedBatches(): void {
     const kept = this.#store.length === 0 ? 0 : batchBytes(this.#store.view());
     this.#context.memory.release(this.#chargedBytes - kept);
     this.#chargedBytes = kept;
@@ -119,7 +119,7 @@ export class Window implements Operator {
     this.#context.memory.release(this.#chargedBytes);
     this.#chargedBytes = 0;
     this.#results = [];
-    this.#offset = 0;
+    this.#outputOffset = 0;
     this.#store = new RowStore(this.#input.output);
     return this.#input.close();
   }
@@ -127,5 +127,5 @@ export class Window implements Operator {
 
 /** Chooses the streaming operator if the functions allow it, and otherwise the buffering one. */
 export function makeWindow(input: Operator, options: WindowOptions, context: EvaluationContext): Operator {
-  return isRunning(options) ? new RunningWindow(input, options, context) : new Window(input, options, context);
+  return isStreamableWindow(options) ? new RunningWindow(input, options, context) : new Window(input, options, context);
 }

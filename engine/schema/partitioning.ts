@@ -23,13 +23,13 @@ export interface PartitioningInfo extends PartitionRule {
   /** Never empty. */
   readonly partitions: readonly PartitionInfo[];
   /** How the partitions were specified, which SHOW CREATE TABLE reproduces. */
-  readonly listing: PartitionListing;
+  readonly listing: PartitionDeclarationStyle;
   /** How the subpartitions were specified. */
-  readonly subpartitionListing?: PartitionListing | undefined;
+  readonly subpartitionListing?: PartitionDeclarationStyle | undefined;
 }
 
 /** Partitions are listed by name, given as a count with generated names, or omitted, which means a single one. */
-export type PartitionListing = 'names' | 'number' | 'nothing';
+export type PartitionDeclarationStyle = 'names' | 'number' | 'nothing';
 
 export interface PartitionPart {
   /** The id of the key range. It is unused for a partition that has subpartitions. */
@@ -57,21 +57,21 @@ export interface PartitionLeaf {
   readonly subpartition: number;
 }
 
-const leaves = new WeakMap<PartitioningInfo, readonly PartitionLeaf[]>();
+const partitionLeafCache = new WeakMap<PartitioningInfo, readonly PartitionLeaf[]>();
 
 /**
  * Returns the key ranges in definition order. Subpartition s of partition p has the index p × (subpartitions per
  * partition) + s.
  */
 export function partitionLeaves(partitioning: PartitioningInfo): readonly PartitionLeaf[] {
-  let found = leaves.get(partitioning);
+  let found = partitionLeafCache.get(partitioning);
   if (found === undefined) {
     found = partitioning.partitions.flatMap((partition, at): readonly PartitionLeaf[] =>
       partition.subpartitions.length === 0
         ? [{ id: partition.id, partition: at, subpartition: -1 }]
         : partition.subpartitions.map(({ id }, subpartition) => ({ id, partition: at, subpartition })),
     );
-    leaves.set(partitioning, found);
+    partitionLeafCache.set(partitioning, found);
   }
   return found;
 }

@@ -21,10 +21,10 @@ export function plainColumn(offset: number, name: string, type: FieldType): Colu
   };
 }
 
-type Named = Pick<TableInfo, 'id' | 'databaseId' | 'name' | 'charset' | 'collation' | 'columns'>;
+type RequiredTableFields = Pick<TableInfo, 'id' | 'databaseId' | 'name' | 'charset' | 'collation' | 'columns'>;
 
 /** Returns a table without indexes or constraints, whose rows have hidden row ids. */
-export function plainTable(named: Named): TableInfo {
+export function tableWithDefaults(named: RequiredTableFields): TableInfo {
   return {
     ...named,
     comment: '',

@@ -35,7 +35,7 @@ export interface DatabaseInfo {
 export interface TableInfo {
   /** The id of the key range that holds the rows and indexes. TRUNCATE and table rebuilds assign a new one. */
   readonly id: TableId;
-  /** The permanent id of the table, if it differs from `id`; see `identityOf`. */
+  /** The permanent id of the table, if it differs from `id`; see `stableTableId`. */
   readonly identity?: TableId | undefined;
   readonly databaseId: DatabaseId;
   readonly name: string;
@@ -80,7 +80,7 @@ export interface TableInfo {
  * Returns the permanent id of a table, which survives changes of its key range. Statistics and placement refer
  * to it.
  */
-export function identityOf(table: Pick<TableInfo, 'id' | 'identity'>): TableId {
+export function stableTableId(table: Pick<TableInfo, 'id' | 'identity'>): TableId {
   return table.identity ?? table.id;
 }
 

@@ -41,7 +41,7 @@ export interface ParsedDateTime {
 
 const DAY_FIELD = 2;
 const SECOND_FIELD = 5;
-const MAX_PART = 999_999;
+const MAX_FIELD_VALUE = 999_999;
 
 function isDigit(code: number): boolean {
   return code >= 48 && code <= 57;
@@ -97,9 +97,9 @@ function twoDigits(text: string, at: number): number {
 
 class DateTimeScanner {
   readonly #text: string;
-  #at = 0;
-  readonly #parts = [0, 0, 0, 0, 0, 0];
-  #fields = 0;
+  #textOffset = 0;
+  readonly #fieldValues = [0, 0, 0, 0, 0, 0];
+  #fieldCount = 0;
   #yearDigits = 4;
   #microsecond = 0;
   #roundUp = false;
@@ -111,112 +111,117 @@ class DateTimeScanner {
 
   parse(rules: DateRules): ParsedDateTime | undefined {
     this.#skipSpaces();
-    if (!isDigit(this.#code())) return undefined;
+    if (!isDigit(this.#currentCharCode())) return undefined;
     if (!this.#readFields()) return undefined;
-    const offsetSeconds = this.#readOffset();
+    const offsetSeconds = this.#readZoneOffset();
     if (offsetSeconds === 'invalid') return undefined;
-    const value = this.#value(rules);
+    const value = this.#buildDateTime(rules);
     if (value === undefined) return undefined;
     this.#skipSpaces();
-    const truncated = this.#at < this.#text.length;
-    return { value, hasTime: this.#fields > 3, truncated, offsetSeconds, fsp: this.#fsp };
+    const truncated = this.#textOffset < this.#text.length;
+    return { value, hasTime: this.#fieldCount > 3, truncated, offsetSeconds, fsp: this.#fsp };
   }
 
-  #code(): number {
-    return this.#at < this.#text.length ? this.#text.charCodeAt(this.#at) : -1;
+  #currentCharCode(): number {
+    return this.#textOffset < this.#text.length ? this.#text.charCodeAt(this.#textOffset) : -1;
   }
 
   #skipSpaces(): void {
-    while (isSpace(this.#code())) this.#at++;
+    while (isSpace(this.#currentCharCode())) this.#textOffset++;
   }
 
   /**
    * Returns whether the value has no separators. The length of its leading digits then determines the width of the
    * year.
    */
-  #isCompact(): boolean {
-    let end = this.#at;
+  #isUndelimitedFormat(): boolean {
+    let end = this.#textOffset;
     while (isDigit(this.#text.charCodeAt(end)) || this.#text[end] === 'T') end++;
-    const digits = end - this.#at;
+    const digits = end - this.#textOffset;
     const compact = end >= this.#text.length || this.#text[end] === '.';
     if (compact) this.#yearDigits = digits === 4 || digits === 8 || digits >= 14 ? 4 : 2;
     return compact;
   }
 
   #readFields(): boolean {
-    const compact = this.#isCompact();
-    for (let field = 0; field <= SECOND_FIELD && isDigit(this.#code()); field++) {
-      const start = this.#at;
+    const compact = this.#isUndelimitedFormat();
+    for (let field = 0; field <= SECOND_FIELD && isDigit(this.#currentCharCode()); field++) {
+      const start = this.#textOffset;
       const limit = compact ? (field === 0 ? this.#yearDigits : 2) : Number.POSITIVE_INFINITY;
       let value = 0;
-      while (isDigit(this.#code()) && this.#at - start < limit && value <= MAX_PART) {
-        value = value * 10 + this.#code() - 48;
-        this.#at++;
+      while (isDigit(this.#currentCharCode()) && this.#textOffset - start < limit && value <= MAX_FIELD_VALUE) {
+        value = value * 10 + this.#currentCharCode() - 48;
+        this.#textOffset++;
       }
-      if (value > MAX_PART) return false;
-      if (field === 0 && !compact) this.#yearDigits = this.#at - start;
-      this.#parts[field] = value;
-      this.#fields = field + 1;
-      if (!this.#betweenFields(field, compact)) break;
+      if (value > MAX_FIELD_VALUE) return false;
+      if (field === 0 && !compact) this.#yearDigits = this.#textOffset - start;
+      this.#fieldValues[field] = value;
+      this.#fieldCount = field + 1;
+      if (!this.#advanceToNextField(field, compact)) break;
     }
     return true;
   }
 
   /** Skips the separator after a field. Returns false if the value ends here. */
-  #betweenFields(field: number, compact: boolean): boolean {
-    if (this.#at >= this.#text.length) return false;
-    if (field === DAY_FIELD && this.#text[this.#at] === 'T' && isDigit(this.#text.charCodeAt(this.#at + 1))) {
-      this.#at++;
+  #advanceToNextField(field: number, compact: boolean): boolean {
+    if (this.#textOffset >= this.#text.length) return false;
+    if (
+      field === DAY_FIELD &&
+      this.#text[this.#textOffset] === 'T' &&
+      isDigit(this.#text.charCodeAt(this.#textOffset + 1))
+    ) {
+      this.#textOffset++;
       return true;
     }
     if (field === SECOND_FIELD) {
       this.#readFraction();
       return false;
     }
-    if (compact && this.#code() === 46 && field < DAY_FIELD + 1 && this.#fields < 6) return this.#separator(field);
-    if (compact && isDigit(this.#code())) return true;
-    return this.#separator(field);
+    if (compact && this.#currentCharCode() === 46 && field < DAY_FIELD + 1 && this.#fieldCount < 6)
+      return this.#skipSeparator(field);
+    if (compact && isDigit(this.#currentCharCode())) return true;
+    return this.#skipSeparator(field);
   }
 
-  #separator(field: number): boolean {
-    const start = this.#at;
-    while (isPunctuation(this.#code()) || isSpace(this.#code())) {
-      if (isSpace(this.#code()) && field !== DAY_FIELD) break;
-      this.#at++;
+  #skipSeparator(field: number): boolean {
+    const start = this.#textOffset;
+    while (isPunctuation(this.#currentCharCode()) || isSpace(this.#currentCharCode())) {
+      if (isSpace(this.#currentCharCode()) && field !== DAY_FIELD) break;
+      this.#textOffset++;
     }
-    if (this.#at > start && isDigit(this.#code())) return true;
-    this.#at = start;
+    if (this.#textOffset > start && isDigit(this.#currentCharCode())) return true;
+    this.#textOffset = start;
     return false;
   }
 
   #readFraction(): void {
-    if (this.#code() !== 46) return;
-    this.#at++;
+    if (this.#currentCharCode() !== 46) return;
+    this.#textOffset++;
     let digits = 0;
-    for (; isDigit(this.#code()); this.#at++, digits++) {
-      if (digits < 6) this.#microsecond = this.#microsecond * 10 + this.#code() - 48;
-      else if (digits === 6) this.#roundUp = this.#code() >= 53;
+    for (; isDigit(this.#currentCharCode()); this.#textOffset++, digits++) {
+      if (digits < 6) this.#microsecond = this.#microsecond * 10 + this.#currentCharCode() - 48;
+      else if (digits === 6) this.#roundUp = this.#currentCharCode() >= 53;
     }
     this.#fsp = Math.min(digits, 6);
     this.#microsecond *= 10 ** (6 - this.#fsp);
   }
 
   /** Reads an offset such as `+hh:mm` directly after the seconds or the fraction. */
-  #readOffset(): number | undefined | 'invalid' {
-    if (this.#fields < 6) return undefined;
-    const rest = this.#text.slice(this.#at).trimEnd();
+  #readZoneOffset(): number | undefined | 'invalid' {
+    if (this.#fieldCount < 6) return undefined;
+    const rest = this.#text.slice(this.#textOffset).trimEnd();
     const match = /^([+-])(\d\d):(\d\d)/.exec(rest);
     if (match === null) return undefined;
     if (match[0] !== rest) return 'invalid';
     const [hours, minutes] = [Number(match[2]), Number(match[3])];
     const seconds = (hours * 60 + minutes) * 60;
     if (minutes > 59 || seconds > 14 * 3600 || (match[1] === '-' && seconds === 0)) return 'invalid';
-    this.#at = this.#text.length;
+    this.#textOffset = this.#text.length;
     return match[1] === '-' ? -seconds : seconds;
   }
 
-  #value(rules: DateRules): DateTime | undefined {
-    const [givenYear, month, day, hour, minute, second] = this.#parts as [
+  #buildDateTime(rules: DateRules): DateTime | undefined {
+    const [givenYear, month, day, hour, minute, second] = this.#fieldValues as [
       number,
       number,
       number,
@@ -224,10 +229,10 @@ class DateTimeScanner {
       number,
       number,
     ];
-    const isZero = this.#parts.every((part) => part === 0) && this.#microsecond === 0;
+    const isZero = this.#fieldValues.every((part) => part === 0) && this.#microsecond === 0;
     let year = givenYear;
     if (this.#yearDigits === 2 && !isZero) year += year < 70 ? 2000 : 1900;
-    if (this.#fields < 3) return undefined;
+    if (this.#fieldCount < 3) return undefined;
     if (year > 9999 || month > 12 || day > 31 || hour > 23 || minute > 59 || second > 59) return undefined;
     if (!followsDateRules(year, month, day, rules, isZero)) return undefined;
     const value = DateTime.of(year, month, day, hour, minute, second, this.#microsecond);
@@ -252,7 +257,7 @@ export function dateTimeFromNumber(
   value: number,
   rules: DateRules,
 ): { readonly value: DateTime; readonly hasTime: boolean } | undefined {
-  const number = expandNumber(value);
+  const number = expandTwoDigitYear(value);
   if (number === undefined) return undefined;
   const hasTime = number > 99_991_231;
   const date = hasTime ? Math.floor(number / 1_000_000) : number;
@@ -265,7 +270,7 @@ export function dateTimeFromNumber(
 }
 
 /** Expands a two-digit year. Returns undefined for a number that cannot be a date. */
-function expandNumber(value: number): number | undefined {
+function expandTwoDigitYear(value: number): number | undefined {
   if (value === 0) return 0;
   if (value < 101) return undefined;
   if (value <= 691_231) return value + 20_000_000;

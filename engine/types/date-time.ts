@@ -47,7 +47,7 @@ export class DateTime {
   /** Creates the date with a TO_DAYS number. Returns undefined outside 0000-01-01 to 9999-12-31. */
   static fromDayNumber(dayNumber: number, micros = 0): DateTime | undefined {
     if (dayNumber < 1 || dayNumber > MAX_DAY_NUMBER) return undefined;
-    return new DateTime(dateOfDay(dayNumber), micros);
+    return new DateTime(packedDateFromDayNumber(dayNumber), micros);
   }
 
   /** Creates a value from microseconds since 1970-01-01 00:00:00, without any time zone conversion. */
@@ -221,17 +221,17 @@ export class DateTime {
 
   /** `YYYY-MM-DD hh:mm:ss` and `fsp` digits of fraction. */
   toString(fsp = 0): string {
-    return `${this.toDateString()} ${clockText(this.micros, fsp)}`;
+    return `${this.toDateString()} ${timeOfDayText(this.micros, fsp)}`;
   }
 
   /** The upper 32 bits of MySQL's packed 64-bit form: year-month-day and the top of hour-minute-second. */
   get packedHigh(): number {
-    return this.date * 512 + (packClock(this.micros) >>> 8);
+    return this.date * 512 + (packTimeOfDay(this.micros) >>> 8);
   }
 
   /** The lower 32 bits of the packed form: the rest of hour-minute-second, microseconds. */
   get packedLow(): number {
-    return (packClock(this.micros) & 255) * 0x1000000 + (this.micros % MICROS_PER_SECOND);
+    return (packTimeOfDay(this.micros) & 255) * 0x1000000 + (this.micros % MICROS_PER_SECOND);
   }
 
   static fromPacked(high: number, low: number): DateTime {
@@ -251,7 +251,7 @@ function packDate(year: number, month: number, day: number): number {
   return (year * 13 + month) * 32 + day;
 }
 
-function packClock(micros: number): number {
+function packTimeOfDay(micros: number): number {
   const seconds = Math.floor(micros / MICROS_PER_SECOND);
   const minutes = Math.floor(seconds / 60);
   return (Math.floor(minutes / 60) << 12) | ((minutes % 60) << 6) | (seconds % 60);
@@ -270,7 +270,7 @@ export function truncateMicros(micros: number, fsp: number): number {
 }
 
 /** `hh:mm:ss` and `fsp` digits of fraction; `micros` is not negative, hours may exceed 99. */
-export function clockText(micros: number, fsp: number): string {
+export function timeOfDayText(micros: number, fsp: number): string {
   const seconds = Math.floor(micros / MICROS_PER_SECOND);
   const minutes = Math.floor(seconds / 60);
   const hours = Math.floor(minutes / 60);
@@ -309,7 +309,7 @@ let lastDay = 0;
 let lastDate = 0;
 
 /** Returns the packed date for a day number; the inverse of `dayNumberOf`. */
-function dateOfDay(dayNumber: number): number {
+function packedDateFromDayNumber(dayNumber: number): number {
   if (dayNumber === lastDay) return lastDate;
   let year = Math.trunc((dayNumber * 100) / 36_525);
   const correction = Math.trunc(((Math.trunc((year - 1) / 100) + 1) * 3) / 4);

@@ -8,18 +8,18 @@ import { Decimal, MAX_DECIMAL_SCALE } from './decimal.ts';
 import type { FieldType } from './field-type.ts';
 
 const DIGITS_PER_WORD = 9;
-const POWERS = Array.from({ length: 16 }, (_, i) => 10 ** i);
+const POWERS_OF_TEN = Array.from({ length: 16 }, (_, i) => 10 ** i);
 
-function toWords(digits: number): number {
+function roundUpToWordDigits(digits: number): number {
   return Math.ceil(digits / DIGITS_PER_WORD) * DIGITS_PER_WORD;
 }
 
 /** Returns the number of fraction digits that are computed. `increment` is div_precision_increment. */
 export function quotientScale(dividendScale: number, divisorScale: number, increment: number): number {
-  const left = toWords(dividendScale);
-  const right = toWords(divisorScale);
+  const left = roundUpToWordDigits(dividendScale);
+  const right = roundUpToWordDigits(divisorScale);
   const extra = Math.max(0, increment - (left - dividendScale) - (right - divisorScale));
-  return toWords(left + right + extra);
+  return roundUpToWordDigits(left + right + extra);
 }
 
 /** Returns x / y as a value of `type`, rounded to the declared scale unless the type has a computed one. `y` is not zero. */
@@ -31,8 +31,8 @@ export function divideDecimals(x: Decimal, y: Decimal, type: FieldType, incremen
 
 /** Returns x × 10^shift / y, truncated. */
 function shiftedQuotient(x: number | bigint, y: number | bigint, shift: number): number | bigint {
-  if (typeof x === 'number' && typeof y === 'number' && shift < POWERS.length) {
-    const dividend = x * POWERS[shift]!;
+  if (typeof x === 'number' && typeof y === 'number' && shift < POWERS_OF_TEN.length) {
+    const dividend = x * POWERS_OF_TEN[shift]!;
     if (Number.isSafeInteger(dividend)) return (dividend - (dividend % y)) / y + 0;
   }
   return canonicalInt((BigInt(x) * 10n ** BigInt(shift)) / BigInt(y));

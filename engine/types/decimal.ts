@@ -15,13 +15,13 @@ export const MAX_DECIMAL_SCALE = 30;
 
 const DIGITS_PER_WORD = 9;
 /** MySQL computes in nine words of nine digits. */
-const WORDS = 9;
+const MAX_DECIMAL_WORDS = 9;
 
-const SMALL_POWERS = Array.from({ length: 16 }, (_, i) => 10 ** i);
-const POWERS = Array.from({ length: 160 }, (_, i) => 10n ** BigInt(i));
+const SMALL_POWERS_OF_TEN = Array.from({ length: 16 }, (_, i) => 10 ** i);
+const BIGINT_POWERS_OF_TEN = Array.from({ length: 160 }, (_, i) => 10n ** BigInt(i));
 
-function power(exponent: number): bigint {
-  return POWERS[exponent] ?? 10n ** BigInt(exponent);
+function powerOfTen(exponent: number): bigint {
+  return BIGINT_POWERS_OF_TEN[exponent] ?? 10n ** BigInt(exponent);
 }
 
 export class Decimal {
@@ -67,7 +67,10 @@ export class Decimal {
   /** Whether the value exceeds 65 integer digits, or the 81 digits in total that MySQL computes with. */
   get isOutOfRange(): boolean {
     if (typeof this.coefficient === 'number') return false;
-    return this.integerDigits > MAX_DECIMAL_PRECISION || this.integerDigits + this.scale > WORDS * DIGITS_PER_WORD;
+    return (
+      this.integerDigits > MAX_DECIMAL_PRECISION ||
+      this.integerDigits + this.scale > MAX_DECIMAL_WORDS * DIGITS_PER_WORD
+    );
   }
 
   negate(): Decimal {
@@ -81,12 +84,12 @@ export class Decimal {
   add(other: Decimal): Decimal {
     if (this.scale === other.scale) return new Decimal(addInts(this.coefficient, other.coefficient), this.scale);
     const scale = Math.max(this.scale, other.scale);
-    return new Decimal(addInts(scaled(this, scale), scaled(other, scale)), scale);
+    return new Decimal(addInts(coefficientAtScale(this, scale), coefficientAtScale(other, scale)), scale);
   }
 
   sub(other: Decimal): Decimal {
     const scale = Math.max(this.scale, other.scale);
-    return new Decimal(subtractInts(scaled(this, scale), scaled(other, scale)), scale);
+    return new Decimal(subtractInts(coefficientAtScale(this, scale), coefficientAtScale(other, scale)), scale);
   }
 
   /** Returns the product, rounded to at most 30 fraction digits. */
@@ -99,8 +102,8 @@ export class Decimal {
   mod(other: Decimal): Decimal | undefined {
     if (other.coefficient === 0) return undefined;
     const scale = Math.max(this.scale, other.scale);
-    const dividend = scaled(this, scale);
-    const divisor = scaled(other, scale);
+    const dividend = coefficientAtScale(this, scale);
+    const divisor = coefficientAtScale(other, scale);
     if (typeof dividend === 'number' && typeof divisor === 'number') {
       return new Decimal((dividend % divisor) + 0, scale);
     }
@@ -111,7 +114,7 @@ export class Decimal {
   intDiv(other: Decimal): bigint | undefined {
     if (other.coefficient === 0) return undefined;
     const scale = Math.max(this.scale, other.scale);
-    return BigInt(scaled(this, scale)) / BigInt(scaled(other, scale));
+    return BigInt(coefficientAtScale(this, scale)) / BigInt(coefficientAtScale(other, scale));
   }
 
   /**
@@ -143,8 +146,8 @@ export class Decimal {
     const right = other.coefficient;
     if (this.scale === other.scale) return left < right ? -1 : left > right ? 1 : 0;
     const scale = Math.max(this.scale, other.scale);
-    const a = scaled(this, scale);
-    const b = scaled(other, scale);
+    const a = coefficientAtScale(this, scale);
+    const b = coefficientAtScale(other, scale);
     return a < b ? -1 : a > b ? 1 : 0;
   }
 
@@ -155,7 +158,7 @@ export class Decimal {
   /** Returns the nearest double. */
   toNumber(): number {
     if (typeof this.coefficient === 'number' && this.scale < 16) {
-      return this.coefficient / (SMALL_POWERS[this.scale] as number);
+      return this.coefficient / (SMALL_POWERS_OF_TEN[this.scale] as number);
     }
     return Number(this.toString());
   }
@@ -196,7 +199,7 @@ export class Decimal {
 
   /** Returns the value of DECIMAL(precision, scale) with the largest magnitude and the given sign. */
   static limit(precision: number, scale: number, negative: boolean): Decimal {
-    const magnitude = power(precision) - 1n;
+    const magnitude = powerOfTen(precision) - 1n;
     return new Decimal(canonicalInt(negative ? -magnitude : magnitude), scale);
   }
 }
@@ -218,7 +221,7 @@ export function digitCount(value: number | bigint): number {
  * value is undefined if there is no number. Exponents beyond the range of DECIMAL are clamped.
  */
 export function parseDecimalPrefix(text: string): { readonly value: Decimal | undefined; readonly length: number } {
-  const plain = plainDecimal(text);
+  const plain = parsePlainDecimal(text);
   if (plain !== undefined) return { value: plain, length: text.length };
   const match = /^[ \t\n\v\f\r]*([+-]?)(?:(\d+)(?:\.(\d*))?|\.(\d+))(?:[eE]([+-]?\d+))?/.exec(text);
   if (match === null) return { value: undefined, length: 0 };
@@ -240,7 +243,7 @@ export function parseDecimalPrefix(text: string): { readonly value: Decimal | un
 const MAX_PARSED_DIGITS = 1300;
 
 /** A fast path for short numbers with at most a minus sign and a point. */
-function plainDecimal(text: string): Decimal | undefined {
+function parsePlainDecimal(text: string): Decimal | undefined {
   const { length } = text;
   if (length > 15) return undefined;
   const first = text[0] === '-' ? 1 : 0;
@@ -261,7 +264,7 @@ function applyExponent(coefficient: number | bigint, scale: number): Decimal {
     const value = new Decimal(coefficient, scale);
     return scale > MAX_DECIMAL_SCALE ? value.round(MAX_DECIMAL_SCALE) : value;
   }
-  return new Decimal(multiplyInts(coefficient, canonicalInt(power(Math.min(-scale, 200)))), 0);
+  return new Decimal(multiplyInts(coefficient, canonicalInt(powerOfTen(Math.min(-scale, 200)))), 0);
 }
 
 function addInts(left: number | bigint, right: number | bigint): number | bigint {
@@ -289,37 +292,37 @@ function multiplyInts(left: number | bigint, right: number | bigint): number | b
 }
 
 /** Returns the coefficient at `scale`, which must not be below the value's own. */
-function scaled(value: Decimal, scale: number): number | bigint {
+function coefficientAtScale(value: Decimal, scale: number): number | bigint {
   const shift = scale - value.scale;
   if (shift === 0) return value.coefficient;
   if (shift < 16 && typeof value.coefficient === 'number') {
-    return multiplyInts(value.coefficient, SMALL_POWERS[shift] as number);
+    return multiplyInts(value.coefficient, SMALL_POWERS_OF_TEN[shift] as number);
   }
-  return canonicalInt(BigInt(value.coefficient) * power(shift));
+  return canonicalInt(BigInt(value.coefficient) * powerOfTen(shift));
 }
 
 function rescale(value: Decimal, scale: number, mode: 'half-up' | 'truncate'): Decimal {
   const target = scale > 0 ? scale : 0;
-  if (scale >= value.scale) return scale === value.scale ? value : new Decimal(scaled(value, scale), scale);
+  if (scale >= value.scale) return scale === value.scale ? value : new Decimal(coefficientAtScale(value, scale), scale);
   const drop = value.scale - scale;
   const quotient = divideByPower(value.coefficient, drop, mode);
   return scale >= 0
     ? new Decimal(quotient, target)
-    : new Decimal(multiplyInts(quotient, canonicalInt(power(-scale))), 0);
+    : new Decimal(multiplyInts(quotient, canonicalInt(powerOfTen(-scale))), 0);
 }
 
 function divideByPower(coefficient: number | bigint, exponent: number, mode: 'half-up' | 'truncate'): number | bigint {
   if (typeof coefficient === 'number') {
     if (exponent >= 17) return 0;
     if (exponent < 16) {
-      const divisor = SMALL_POWERS[exponent] as number;
+      const divisor = SMALL_POWERS_OF_TEN[exponent] as number;
       const rest = coefficient % divisor;
       const quotient = (coefficient - rest) / divisor + 0;
       if (mode === 'truncate' || Math.abs(rest) * 2 < divisor) return quotient;
       return coefficient < 0 ? quotient - 1 : quotient + 1;
     }
   }
-  const divisor = power(exponent);
+  const divisor = powerOfTen(exponent);
   const dividend = BigInt(coefficient);
   return mode === 'truncate' ? canonicalInt(dividend / divisor) : roundedQuotient(dividend, divisor);
 }

@@ -116,7 +116,7 @@ export function computedScaleOf(type: FieldType): number {
 }
 
 /** Returns the type without its computed scale. */
-export function declaredType(type: FieldType): FieldType {
+export function withoutComputedScale(type: FieldType): FieldType {
   if (type.computedScale === undefined) return type;
   const { computedScale: _, ...declared } = type;
   return declared;

@@ -16,12 +16,12 @@ function charsetOf(collation: Collation): Charset {
 
 const binaryCharset = charsetOf(binaryCollation);
 
-const NO_ELEMENTS: readonly string[] = [];
+const NO_ENUM_ELEMENTS: readonly string[] = [];
 
-type Parts = Partial<Omit<FieldType, 'name' | 'class' | 'nullable' | 'geometry' | 'inDigits'>>;
+type TypeAttributes = Partial<Omit<FieldType, 'name' | 'class' | 'nullable' | 'geometry' | 'inDigits'>>;
 
 /** Avoids an object spread, which is slow, because a statement may create a type for each of thousands of values. */
-function make(name: TypeName, typeClass: TypeClass, parts: Parts, nullable = true): FieldType {
+function makeFieldType(name: TypeName, typeClass: TypeClass, parts: TypeAttributes, nullable = true): FieldType {
   return {
     name,
     class: typeClass,
@@ -32,7 +32,7 @@ function make(name: TypeName, typeClass: TypeClass, parts: Parts, nullable = tru
     scale: parts.scale ?? 0,
     charset: parts.charset ?? binaryCharset,
     collation: parts.collation ?? binaryCollation,
-    elements: parts.elements ?? NO_ELEMENTS,
+    elements: parts.elements ?? NO_ENUM_ELEMENTS,
   };
 }
 
@@ -65,7 +65,7 @@ export const INTEGER_BYTES: Readonly<Record<IntegerName, number>> = {
 
 function integer(name: IntegerName, options: NumberOptions = {}): FieldType {
   const unsigned = options.unsigned === true || options.zerofill === true;
-  return make(name, 'int', {
+  return makeFieldType(name, 'int', {
     unsigned,
     zerofill: options.zerofill === true,
     length: options.length ?? INTEGER_WIDTHS[name][unsigned ? 1 : 0],
@@ -73,11 +73,11 @@ function integer(name: IntegerName, options: NumberOptions = {}): FieldType {
 }
 
 function text(name: TypeName, length: number, collation: Collation): FieldType {
-  if (collation.charset === 'binary') return bytes(binaryTwin(name), length);
-  return make(name, 'string', { length, collation, charset: charsetOf(collation) });
+  if (collation.charset === 'binary') return bytes(binaryTypeNameOf(name), length);
+  return makeFieldType(name, 'string', { length, collation, charset: charsetOf(collation) });
 }
 
-function binaryTwin(name: TypeName): TypeName {
+function binaryTypeNameOf(name: TypeName): TypeName {
   switch (name) {
     case 'char':
       return 'binary';
@@ -95,11 +95,11 @@ function binaryTwin(name: TypeName): TypeName {
 }
 
 function bytes(name: TypeName, length: number): FieldType {
-  return make(name, 'bytes', { length });
+  return makeFieldType(name, 'bytes', { length });
 }
 
 function temporal(name: TypeName, typeClass: TypeClass, width: number, fsp: number): FieldType {
-  return make(name, typeClass, { length: fsp > 0 ? width + 1 + fsp : width, scale: fsp });
+  return makeFieldType(name, typeClass, { length: fsp > 0 ? width + 1 + fsp : width, scale: fsp });
 }
 
 /** The capacities of the TEXT and BLOB types in bytes. */
@@ -119,7 +119,7 @@ export const fieldTypes = {
   /** BOOLEAN and the results of comparisons. */
   boolean: () => integer('tinyint', { length: 1 }),
   decimal: (precision = 10, scale = 0, options: NumberOptions = {}) =>
-    make('decimal', 'decimal', {
+    makeFieldType('decimal', 'decimal', {
       length: precision,
       scale,
       unsigned: options.unsigned === true || options.zerofill === true,
@@ -128,8 +128,8 @@ export const fieldTypes = {
   float: (options: NumberOptions & { readonly scale?: number } = {}) => real('float', 12, options),
   double: (options: NumberOptions & { readonly scale?: number } = {}) => real('double', 22, options),
   /** BIT(n): an unsigned integer of n bits. */
-  bit: (bits = 1) => make('bit', 'int', { unsigned: true, length: bits }),
-  year: () => make('year', 'int', { unsigned: true, zerofill: true, length: 4 }),
+  bit: (bits = 1) => makeFieldType('bit', 'int', { unsigned: true, length: bits }),
+  year: () => makeFieldType('year', 'int', { unsigned: true, zerofill: true, length: 4 }),
   date: () => temporal('date', 'datetime', 10, 0),
   datetime: (fsp = 0) => temporal('datetime', 'datetime', 19, fsp),
   timestamp: (fsp = 0) => temporal('timestamp', 'datetime', 19, fsp),
@@ -149,22 +149,22 @@ export const fieldTypes = {
   mediumblob: () => bytes('mediumblob', TEXT_BYTES.medium),
   longblob: () => bytes('longblob', TEXT_BYTES.long),
   enum: (elements: readonly string[], collation = defaultCollation) =>
-    make('enum', 'enum', {
+    makeFieldType('enum', 'enum', {
       elements,
       collation,
       charset: charsetOf(collation),
       length: Math.max(0, ...elements.map((element) => characterCount(element))),
     }),
   set: (elements: readonly string[], collation = defaultCollation) =>
-    make('set', 'set', {
+    makeFieldType('set', 'set', {
       elements,
       collation,
       charset: charsetOf(collation),
       length: elements.reduce((sum, element) => sum + characterCount(element), Math.max(0, elements.length - 1)),
     }),
-  json: () => make('json', 'json', { length: TEXT_BYTES.long }),
+  json: () => makeFieldType('json', 'json', { length: TEXT_BYTES.long }),
   /** The bare literal NULL. */
-  null: () => make('null', 'null', { length: 0 }),
+  null: () => makeFieldType('null', 'null', { length: 0 }),
 } as const;
 
 function real(
@@ -172,7 +172,7 @@ function real(
   width: number,
   options: NumberOptions & { readonly scale?: number },
 ): FieldType {
-  return make(name, 'real', {
+  return makeFieldType(name, 'real', {
     length: options.length ?? width,
     scale: options.scale ?? UNSPECIFIED_SCALE,
     unsigned: options.unsigned === true || options.zerofill === true,
@@ -184,7 +184,7 @@ export function withNullable(type: FieldType, nullable: boolean): FieldType {
   if (type.nullable === nullable) return type;
   return 'geometry' in type || 'vector' in type || 'inDigits' in type
     ? { ...type, nullable }
-    : make(type.name, type.class, type, nullable);
+    : makeFieldType(type.name, type.class, type, nullable);
 }
 
 export function notNull(type: FieldType): FieldType {

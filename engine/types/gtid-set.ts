@@ -12,12 +12,12 @@ import { assert, ByteReader, ByteWriter } from '../../base/index.ts';
 type Interval = readonly [bigint, bigint];
 
 const UUID_PATTERN = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
-const NUMBERS = /^(\d{1,19})(?:-(\d{1,19}))?$/;
-const TAG = /^[a-z_][a-z0-9_]{0,31}$/;
+const INTERVAL_PATTERN = /^(\d{1,19})(?:-(\d{1,19}))?$/;
+const TAG_PATTERN = /^[a-z_][a-z0-9_]{0,31}$/;
 /** In the binary form of a set with tags, the first and the last byte of the number of sources are this marker. */
-const TAGGED_FORM = 1n;
-const SOURCE_BYTES = 16;
-const MAX_NUMBER = 2n ** 63n - 1n;
+const TAGGED_ENCODING_MARKER = 1n;
+const SOURCE_UUID_BYTES = 16;
+const MAX_TRANSACTION_NUMBER = 2n ** 63n - 1n;
 
 export interface Gtid {
   /** `uuid` or `uuid:tag`, in lower case. */
@@ -54,7 +54,7 @@ export class GtidSet {
       for (const item of items) {
         const run = parseInterval(item.replace(/\s+/g, ''));
         if (run !== undefined) intervalsOf(found, source).push(run);
-        else if (TAG.test(item)) source = taggedSource(uuid, item);
+        else if (TAG_PATTERN.test(item)) source = taggedSource(uuid, item);
         else return undefined;
       }
     }
@@ -66,9 +66,9 @@ export class GtidSet {
     const reader = new ByteReader(bytes);
     const found = new Map<string, Interval[]>();
     const header = reader.u64le();
-    const hasTags = header >> 56n === TAGGED_FORM;
+    const hasTags = header >> 56n === TAGGED_ENCODING_MARKER;
     for (let sources = hasTags ? BigInt.asUintN(48, header >> 8n) : header; sources > 0n; sources--) {
-      const uuid = sourceText(reader.bytes(SOURCE_BYTES));
+      const uuid = sourceText(reader.bytes(SOURCE_UUID_BYTES));
       const runs = intervalsOf(found, taggedSource(uuid, hasTags ? readGtidTag(reader) : ''));
       for (let count = reader.u64le(); count > 0n; count--) {
         const first = reader.u64le();
@@ -120,7 +120,7 @@ export class GtidSet {
   minus(other: GtidSet): GtidSet {
     const left = new Map<string, readonly Interval[]>();
     for (const [source, runs] of this.#intervals)
-      left.set(source, (other.#intervals.get(source) ?? []).reduce(without, runs));
+      left.set(source, (other.#intervals.get(source) ?? []).reduce(subtractInterval, runs));
     return GtidSet.#from(left);
   }
 
@@ -143,7 +143,7 @@ export class GtidSet {
     const writer = new ByteWriter();
     const { hasTags } = this;
     const count = BigInt(this.#intervals.size);
-    writer.u64le(hasTags ? (TAGGED_FORM << 56n) | (count << 8n) | TAGGED_FORM : count);
+    writer.u64le(hasTags ? (TAGGED_ENCODING_MARKER << 56n) | (count << 8n) | TAGGED_ENCODING_MARKER : count);
     for (const [source, runs] of this.#intervals) {
       const [uuid = '', tag = ''] = source.split(':');
       writer.bytes(sourceBytes(uuid));
@@ -163,7 +163,12 @@ export function parseGtid(text: string): Gtid | undefined {
     .map((item) => item.trim());
   const digits = tags.pop() ?? '';
   const number = digits.includes('-') ? undefined : parseInterval(digits)?.[0];
-  if (number === undefined || !UUID_PATTERN.test(uuid) || tags.length > 1 || !tags.every((tag) => TAG.test(tag)))
+  if (
+    number === undefined ||
+    !UUID_PATTERN.test(uuid) ||
+    tags.length > 1 ||
+    !tags.every((tag) => TAG_PATTERN.test(tag))
+  )
     return undefined;
   return { source: taggedSource(uuid, tags[0]), number };
 }
@@ -171,7 +176,7 @@ export function parseGtid(text: string): Gtid | undefined {
 /** Returns the tag of `AUTOMATIC:tag`, which is a value of gtid_next, or undefined for any other text. */
 export function automaticGtidTag(text: string): string | undefined {
   const tag = /^automatic:\s*(\w+)$/.exec(text.trim().toLowerCase())?.[1];
-  return tag !== undefined && TAG.test(tag) ? tag : undefined;
+  return tag !== undefined && TAG_PATTERN.test(tag) ? tag : undefined;
 }
 
 export function taggedSource(uuid: string, tag = ''): string {
@@ -191,7 +196,7 @@ export function readGtidTag(reader: ByteReader): string {
   const tag = Buffer.from(reader.bytes(reader.u8() >> 1))
     .toString()
     .toLowerCase();
-  assert(tag === '' || TAG.test(tag), 'a GTID tag is an identifier of at most 32 characters');
+  assert(tag === '' || TAG_PATTERN.test(tag), 'a GTID tag is an identifier of at most 32 characters');
   return tag;
 }
 
@@ -211,10 +216,10 @@ export function sourceText(bytes: Uint8Array): string {
 }
 
 function parseInterval(text: string): Interval | undefined {
-  const match = NUMBERS.exec(text);
+  const match = INTERVAL_PATTERN.exec(text);
   if (match === null) return undefined;
   const [first, last] = [BigInt(match[1] ?? ''), BigInt(match[2] ?? match[1] ?? '')];
-  return first === 0n || last > MAX_NUMBER ? undefined : [first, last];
+  return first === 0n || last > MAX_TRANSACTION_NUMBER ? undefined : [first, last];
 }
 
 function merge(runs: readonly Interval[]): readonly Interval[] {
@@ -228,7 +233,7 @@ function merge(runs: readonly Interval[]): readonly Interval[] {
   return merged;
 }
 
-function without(runs: readonly Interval[], [first, last]: Interval): readonly Interval[] {
+function subtractInterval(runs: readonly Interval[], [first, last]: Interval): readonly Interval[] {
   return runs.flatMap((run): Interval[] => {
     if (last < run[0] || first > run[1]) return [run];
     const rest: Interval[] = [];

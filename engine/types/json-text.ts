@@ -3,7 +3,7 @@
  * temporal values in quotes.
  */
 
-import { clockText, type DateTime } from './date-time.ts';
+import { type DateTime, timeOfDayText } from './date-time.ts';
 import { Decimal } from './decimal.ts';
 import type { JsonNode, JsonOpaque, JsonTemporal } from './json.ts';
 import { doubleText } from './number-text.ts';
@@ -43,7 +43,7 @@ function jsonDoubleText(value: number): string {
  * Formats a temporal value without quotes, as JSON_UNQUOTE does. Datetimes and times always have six fraction digits.
  */
 export function temporalText(node: JsonTemporal): string {
-  if (typeof node.value === 'number') return `${node.value < 0 ? '-' : ''}${clockText(Math.abs(node.value), 6)}`;
+  if (typeof node.value === 'number') return `${node.value < 0 ? '-' : ''}${timeOfDayText(Math.abs(node.value), 6)}`;
   const value: DateTime = node.value;
   return node.kind === 'date' ? value.toDateString() : value.toString(6);
 }

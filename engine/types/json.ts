@@ -75,41 +75,41 @@ export function isJsonObject(node: JsonNode): node is JsonObject {
   return node instanceof Map;
 }
 
-interface SizedMember {
+interface MemberWithKeyLength {
   readonly key: string;
   readonly value: JsonNode;
   readonly bytes: number;
 }
 
 /** Orders the keys of one object as MySQL stores them: shorter UTF-8 first, then by bytes. */
-function compareSized(left: SizedMember, right: SizedMember): number {
+function compareMemberKeys(left: MemberWithKeyLength, right: MemberWithKeyLength): number {
   return left.bytes - right.bytes || compareCodePoints(left.key, right.key);
 }
 
 /** Builds an object from members in any order. If a key is repeated, the last member wins. */
 export function jsonObject(members: Iterable<readonly [string, JsonNode]>): JsonObject {
-  const sized: SizedMember[] = [];
+  const sized: MemberWithKeyLength[] = [];
   for (const [key, value] of members) sized.push({ key, value, bytes: Buffer.byteLength(key) });
-  if (sized.length > 1) sized.sort(compareSized);
+  if (sized.length > 1) sized.sort(compareMemberKeys);
   const object = new Map<string, JsonNode>();
   for (const { key, value } of sized) object.set(key, value);
   return object;
 }
 
-const MEMBERS_PER_SLICE = 2048;
+const MEMBERS_PER_YIELD = 2048;
 
 /** Like `jsonObject` for very many members, yielding while it sorts them. */
 export async function largeJsonObject(
   members: Iterable<readonly [string, JsonNode]>,
   yieldPoint: YieldPoint,
 ): Promise<JsonObject> {
-  function* sized(): Generator<SizedMember> {
+  function* sized(): Generator<MemberWithKeyLength> {
     for (const [key, value] of members) yield { key, value, bytes: Buffer.byteLength(key) };
   }
   const object = new Map<string, JsonNode>();
-  for (const [i, { key, value }] of (await cooperativeSort(sized(), yieldPoint, compareSized)).entries()) {
+  for (const [i, { key, value }] of (await cooperativeSort(sized(), yieldPoint, compareMemberKeys)).entries()) {
     object.set(key, value);
-    if (i % MEMBERS_PER_SLICE === 0) await yieldPoint();
+    if (i % MEMBERS_PER_YIELD === 0) await yieldPoint();
   }
   return object;
 }

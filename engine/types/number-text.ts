@@ -12,7 +12,7 @@ export function doubleText(value: number): string {
 
 /** Formats a FLOAT for a result set, with six significant digits. */
 export function floatText(value: number): string {
-  return floatInWidth(value, Number.POSITIVE_INFINITY);
+  return floatTextInWidth(value, Number.POSITIVE_INFINITY);
 }
 
 /** Formats a double that is converted to a string, as by CAST, CONCAT or a CHAR column. */
@@ -23,7 +23,7 @@ export function doubleCastText(value: number): string {
 
 /** Formats a float that is converted to a string. */
 export function floatCastText(value: number): string {
-  return floatInWidth(value, FLOAT_CAST_WIDTH);
+  return floatTextInWidth(value, FLOAT_CAST_WIDTH);
 }
 
 /** Formats a double with as many digits as fit into `width` characters. Returns undefined if not even one fits. */
@@ -37,13 +37,13 @@ export function doubleTextInWidth(value: number, width: number): string | undefi
   return undefined;
 }
 
-function floatInWidth(value: number, width: number): string {
+function floatTextInWidth(value: number, width: number): string {
   if (value === 0) return Object.is(value, -0) ? '-0' : '0';
-  return gcvt(trimZeros(sixDigits(value)), width);
+  return gcvt(trimZeros(toSixSignificantDigits(value)), width);
 }
 
 /** Returns the form d.ddddde±x, rounded half to even. */
-function sixDigits(value: number): string {
+function toSixSignificantDigits(value: number): string {
   const exact = value.toExponential(25);
   const at = exact.indexOf('.') + 6;
   const isHalf = /^50*e/.test(exact.slice(at));
@@ -66,13 +66,13 @@ function gcvt(exponential: string, width: number): string {
   const exponent = Number(exponential.slice(at + 1));
   const digits = mantissa.replace(/[-.]/g, '');
   const sign = mantissa.startsWith('-') ? '-' : '';
-  const plain = plainDigits(digits, exponent);
+  const plain = positionalNotation(digits, exponent);
   if (plain !== undefined && plain.length + sign.length <= width) return sign + plain;
   const fraction = digits.length > 1 ? `.${digits.slice(1)}` : '';
   return `${sign}${digits[0]}${fraction}e${exponent}`;
 }
 
-function plainDigits(digits: string, exponent: number): string | undefined {
+function positionalNotation(digits: string, exponent: number): string | undefined {
   if (exponent < -15 || (exponent >= 15 && digits.length <= exponent + 1)) return undefined;
   if (exponent < 0) return `0.${'0'.repeat(-exponent - 1)}${digits}`;
   if (digits.length <= exponent + 1) return digits.padEnd(exponent + 1, '0');
@@ -80,7 +80,7 @@ function plainDigits(digits: string, exponent: number): string | undefined {
 }
 
 /** Formats DOUBLE(M,D) and FLOAT(M,D) with exactly `scale` fraction digits. */
-export function fixedText(value: number, scale: number): string {
+export function fixedPointText(value: number, scale: number): string {
   const text =
     Math.abs(value) < 1e21 ? value.toFixed(scale) : `${BigInt(value)}${scale > 0 ? `.${'0'.repeat(scale)}` : ''}`;
   return text;

@@ -3,7 +3,7 @@
  * between −838:59:59 and 838:59:59.
  */
 
-import { clockText, MICROS_PER_DAY, MICROS_PER_HOUR, MICROS_PER_MINUTE, MICROS_PER_SECOND } from './date-time.ts';
+import { MICROS_PER_DAY, MICROS_PER_HOUR, MICROS_PER_MINUTE, MICROS_PER_SECOND, timeOfDayText } from './date-time.ts';
 import { dateTimeFromNumber, LENIENT_DATES, parseDateTime } from './date-time-parse.ts';
 
 /** 838:59:59. */
@@ -20,7 +20,7 @@ export interface ParsedTime {
 
 /** `hh:mm:ss` and `fsp` digits of fraction, with a sign. */
 export function timeText(micros: number, fsp = 0): string {
-  return micros < 0 ? `-${clockText(-micros, fsp)}` : clockText(micros, fsp);
+  return micros < 0 ? `-${timeOfDayText(-micros, fsp)}` : timeOfDayText(micros, fsp);
 }
 
 export function clampTime(micros: number): number {
@@ -51,14 +51,14 @@ export function parseTime(text: string, cutsFraction = false): ParsedTime | unde
     // The year of an invalid datetime must not be read as minutes and seconds.
     if (full === undefined && /^\d{4}-\d\d?-\d\d?\s+\d/.test(body)) return undefined;
   }
-  return parseClock(body, negative, cutsFraction);
+  return parseTimeFields(body, negative, cutsFraction);
 }
 
 /** A field above this value makes the string invalid. */
-const MAX_DIGITS = 2 ** 32 - 1;
+const MAX_FIELD_VALUE = 2 ** 32 - 1;
 
 /** Parses `[days ]hh[:mm[:ss]]` or `hhmmss`, with an optional fraction. */
-function parseClock(body: string, negative: boolean, cutsFraction: boolean): ParsedTime | undefined {
+function parseTimeFields(body: string, negative: boolean, cutsFraction: boolean): ParsedTime | undefined {
   const match =
     /^(?:(\d+)\s+)?(\d+)\s*:(\d+)(?::(\d+))?(?:\.(\d*))?/.exec(body) ??
     /^(\d+)\s+(?=..)(\d+)()()(?:\.(\d*))?/.exec(body) ??
@@ -68,7 +68,7 @@ function parseClock(body: string, negative: boolean, cutsFraction: boolean): Par
   const [whole, days = '', hours = '', minutes = '', seconds = '', fraction = ''] = match;
   const compact = hours === '';
   const number = Number(seconds);
-  if (Math.max(Number(days), Number(hours), number) > MAX_DIGITS) return undefined;
+  if (Math.max(Number(days), Number(hours), number) > MAX_FIELD_VALUE) return undefined;
   const clock = compact
     ? [0, Math.floor(number / 10_000), Math.floor(number / 100) % 100, number % 100]
     : [Number(days), Number(hours), Number(minutes), number];
@@ -80,10 +80,10 @@ function parseClock(body: string, negative: boolean, cutsFraction: boolean): Par
     minute * MICROS_PER_MINUTE +
     second * MICROS_PER_SECOND +
     fractionMicros(cutsFraction ? fraction.slice(0, 6) : fraction);
-  return bounded(negative ? 0 - magnitude : magnitude, whole.length < body.length);
+  return clampedParsedTime(negative ? 0 - magnitude : magnitude, whole.length < body.length);
 }
 
-function bounded(micros: number, truncated: boolean): ParsedTime {
+function clampedParsedTime(micros: number, truncated: boolean): ParsedTime {
   const value = clampTime(micros);
   return { value, truncated, outOfRange: value !== micros };
 }
@@ -109,5 +109,5 @@ export function timeFromNumber(value: number): ParsedTime | undefined {
   const [hour, minute, second] = [Math.floor(whole / 10_000), Math.floor(whole / 100) % 100, whole % 100];
   if (minute > 59 || second > 59) return undefined;
   const micros = hour * MICROS_PER_HOUR + minute * MICROS_PER_MINUTE + second * MICROS_PER_SECOND;
-  return bounded(value < 0 ? 0 - micros : micros, false);
+  return clampedParsedTime(value < 0 ? 0 - micros : micros, false);
 }

@@ -25,19 +25,19 @@ const MAX_OFFSET_SECONDS = 14 * 3600;
 class FixedTimeZone implements TimeZone {
   readonly name: string;
   readonly isFixed = true;
-  readonly #seconds: number;
+  readonly #utcOffsetSeconds: number;
 
   constructor(name: string, seconds: number) {
     this.name = name;
-    this.#seconds = seconds;
+    this.#utcOffsetSeconds = seconds;
   }
 
   offsetSecondsAt(): number {
-    return this.#seconds;
+    return this.#utcOffsetSeconds;
   }
 
   toUtcMicros(localMicros: number): number {
-    return localMicros - this.#seconds * MICROS_PER_SECOND;
+    return localMicros - this.#utcOffsetSeconds * MICROS_PER_SECOND;
   }
 
   repeatSecondsAt(): number {
@@ -64,7 +64,7 @@ class NamedTimeZone implements TimeZone {
   readonly isFixed = false;
   readonly #format: Intl.DateTimeFormat;
   /** The transitions in each period of YEAR_SECONDS. The first entry is a day before the period starts. */
-  readonly #slices = new Map<number, readonly Transition[]>();
+  readonly #transitionsByYear = new Map<number, readonly Transition[]>();
 
   constructor(name: string, format: Intl.DateTimeFormat) {
     this.name = name;
@@ -83,10 +83,10 @@ class NamedTimeZone implements TimeZone {
   /** Returns the last transition that is not after the instant. */
   #transitionAt(utcSeconds: number): Transition {
     const slice = Math.floor(utcSeconds / YEAR_SECONDS);
-    let transitions = this.#slices.get(slice);
+    let transitions = this.#transitionsByYear.get(slice);
     if (transitions === undefined) {
       transitions = this.#findTransitions(slice * YEAR_SECONDS - DAY_SECONDS, (slice + 1) * YEAR_SECONDS);
-      this.#slices.set(slice, transitions);
+      this.#transitionsByYear.set(slice, transitions);
     }
     let at = transitions.length - 1;
     while (transitions[at]!.from > utcSeconds) at--;
@@ -107,7 +107,10 @@ class NamedTimeZone implements TimeZone {
   }
 
   #transitionBetween(fromMicros: number, toMicros: number): number {
-    const seconds = this.#bisect(Math.floor(fromMicros / MICROS_PER_SECOND), Math.floor(toMicros / MICROS_PER_SECOND));
+    const seconds = this.#bisectTransition(
+      Math.floor(fromMicros / MICROS_PER_SECOND),
+      Math.floor(toMicros / MICROS_PER_SECOND),
+    );
     return seconds * MICROS_PER_SECOND;
   }
 
@@ -118,7 +121,7 @@ class NamedTimeZone implements TimeZone {
       const to = Math.min(from + step, end);
       const known = transitions.at(-1)?.offset ?? 0;
       if (this.#offsetFromIntl(to) === known) continue;
-      const at = this.#bisect(from, to);
+      const at = this.#bisectTransition(from, to);
       const offset = this.#offsetFromIntl(at);
       transitions.push({ from: at, offset, repeatsUntil: at + Math.max(0, known - offset) });
     }
@@ -126,7 +129,7 @@ class NamedTimeZone implements TimeZone {
   }
 
   /** Returns the first second after `low` that has a different offset. */
-  #bisect(low: number, high: number): number {
+  #bisectTransition(low: number, high: number): number {
     const offset = this.#offsetFromIntl(low);
     return partitionPoint(low + 1, high, (instant) => this.#offsetFromIntl(instant) === offset);
   }
@@ -143,7 +146,7 @@ class NamedTimeZone implements TimeZone {
 }
 
 const OFFSET = /^([+-])(\d{1,2}):(\d{2})$/;
-const MAX_ZONES = 1000;
+const MAX_CACHED_ZONES = 1000;
 const zones = new Map<string, TimeZone>();
 
 function offsetZone(name: string): TimeZone | undefined {
@@ -185,7 +188,7 @@ export function findTimeZone(name: string): TimeZone | undefined {
   const isUtc = /^(utc|gmt|etc\/utc)$/i.test(name);
   const zone = offsetZone(name) ?? (isUtc ? new FixedTimeZone(name, 0) : namedZone(name));
   if (zone === undefined) return undefined;
-  if (zones.size >= MAX_ZONES) zones.clear();
+  if (zones.size >= MAX_CACHED_ZONES) zones.clear();
   zones.set(name, zone);
   return zone;
 }

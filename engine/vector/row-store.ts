@@ -111,13 +111,13 @@ export function nullRow(width: number): Datum[] {
   return row;
 }
 
-const NO_VALUES = nullRow(1);
-NO_VALUES.pop();
+const EMPTY_DATUM_ARRAY = nullRow(1);
+EMPTY_DATUM_ARRAY.pop();
 
 /** Returns empty arrays to append to, which keep the same V8 elements kind whatever they hold. */
 export function emptyVectors(count: number): Datum[][] {
   const vectors: Datum[][] = [];
-  for (let i = 0; i < count; i++) vectors.push(NO_VALUES.slice());
+  for (let i = 0; i < count; i++) vectors.push(EMPTY_DATUM_ARRAY.slice());
   return vectors;
 }
 

@@ -1,10 +1,17 @@
 /** Chooses the type of one column and the conversion of its values. No conversion changes a value. */
 
 import { defined } from '../../base/index.ts';
-import { type Cell, ImportError, isFreeText, type Settings, shown, textOf } from '../reading.ts';
+import { type Cell, ImportError, isFreeText, quoteForMessage, type Settings, textOf } from '../reading.ts';
 import { type DateOrder, ISO, parseMoment } from './dates.ts';
 import { type DecimalMark, numberText, parseNumber } from './numbers.ts';
-import { DATE, type Example, FITS, NUMBER, PLAIN_NUMBER, type Profile } from './profile.ts';
+import {
+  CANDIDATE_TYPE_BITS,
+  type ColumnProfile,
+  DATE,
+  type ExampleCell,
+  NUMBER_TYPE_MASK,
+  PLAIN_NUMBER,
+} from './profile.ts';
 
 export type Conversion = 'text' | 'json' | 'hex' | 'boolean' | 'time' | DecimalMark | DateOrder;
 
@@ -18,7 +25,7 @@ export interface ColumnContext {
   readonly settings: Settings;
   readonly notes: string[];
   /** The profiles of all columns. */
-  readonly profiles: readonly Profile[];
+  readonly profiles: readonly ColumnProfile[];
   readonly isCommaSeparated: boolean;
   readonly isJson: boolean;
   /** False if so many columns are text that VARCHAR would exceed the row size. */
@@ -29,27 +36,27 @@ const VARCHAR_CHARACTERS = 255;
 /** A UTF-16 code unit takes at most three bytes in UTF-8. */
 const TEXT_CHARACTERS = Math.floor(65_535 / 3);
 /** FLOAT(p) with more bits than this is DOUBLE. */
-const FLOAT_BITS = 24;
+const MAX_FLOAT_PRECISION_BITS = 24;
 const BINARY_TYPE = /^(bit|(var)?binary|\w*blob|geom\w+|(multi)?(point|linestring|polygon))$/;
 
-function describeExample({ line, text }: Example): string {
-  return `${shown(text)} on line ${line}`;
+function describeExample({ line, text }: ExampleCell): string {
+  return `${quoteForMessage(text)} on line ${line}`;
 }
 
 /** Chooses between two interpretations that both fit. Another column that fits only one of them decides. */
-function decide<Choice extends DecimalMark | DateOrder>(
+function resolveAmbiguousNotation<Choice extends DecimalMark | DateOrder>(
   name: string,
-  profile: Profile,
+  profile: ColumnProfile,
   [first, second]: readonly [Choice, Choice],
   { settings, notes, profiles, isCommaSeparated }: ColumnContext,
 ): Choice {
-  const both = FITS[first] | FITS[second];
+  const both = CANDIDATE_TYPE_BITS[first] | CANDIDATE_TYPE_BITS[second];
   const { ambiguous } = profile.examples;
-  if ((profile.fits & both) !== both) return (profile.fits & FITS[second]) === 0 ? first : second;
+  if ((profile.fits & both) !== both) return (profile.fits & CANDIDATE_TYPE_BITS[second]) === 0 ? first : second;
   if (ambiguous === undefined) return first;
   const key = first === 'point' ? 'decimal' : 'dateOrder';
   const evident = [first, second].filter((choice) =>
-    profiles.some(({ fits, count }) => count > 0 && fits === FITS[choice]),
+    profiles.some(({ fits, count }) => count > 0 && fits === CANDIDATE_TYPE_BITS[choice]),
   );
   const isUsual = key === 'decimal' && isCommaSeparated && ambiguous.text.includes('.') && !evident.includes(second);
   const choice = evident.length === 1 ? evident[0] : isUsual ? first : undefined;
@@ -57,31 +64,33 @@ function decide<Choice extends DecimalMark | DateOrder>(
     const doubt = key === 'decimal' ? 'a decimal or a thousands separator' : 'the day or the month first';
     const remedy = `choose with ${settings.option(key, first)} or ${settings.option(key, second)}`;
     throw new ImportError(
-      `${shown(ambiguous.text)} in column ${shown(name)} may have ${doubt}; ${remedy}`,
+      `${quoteForMessage(ambiguous.text)} in column ${quoteForMessage(name)} may have ${doubt}; ${remedy}`,
       ambiguous.line,
     );
   }
   const reason = evident.length === 1 ? 'like another column' : 'as is usual in comma-separated files';
   notes.push(
-    `Column ${shown(name)} has ambiguous values, such as ${describeExample(ambiguous)}. It was read as with ${settings.option(key, choice)}, ${reason}.`,
+    `Column ${quoteForMessage(name)} has ambiguous values, such as ${describeExample(ambiguous)}. It was read as with ${settings.option(key, choice)}, ${reason}.`,
   );
   return choice;
 }
 
-function decimalMarkOf(name: string, profile: Profile, context: ColumnContext): DecimalMark {
-  return decide(name, profile, ['point', 'comma'], context);
+function decimalMarkOf(name: string, profile: ColumnProfile, context: ColumnContext): DecimalMark {
+  return resolveAmbiguousNotation(name, profile, ['point', 'comma'], context);
 }
 
-function dateOrderOf(name: string, profile: Profile, context: ColumnContext): DateOrder {
+function dateOrderOf(name: string, profile: ColumnProfile, context: ColumnContext): DateOrder {
   const { settings, notes } = context;
   if (profile.hasOffset)
-    notes.push(`The times in column ${shown(name)} that have a UTC offset were converted to the session's time zone.`);
-  return settings.dateOrder ?? decide(name, profile, ['dmy', 'mdy'], context);
+    notes.push(
+      `The times in column ${quoteForMessage(name)} that have a UTC offset were converted to the session's time zone.`,
+    );
+  return settings.dateOrder ?? resolveAmbiguousNotation(name, profile, ['dmy', 'mdy'], context);
 }
 
-function textType(name: string, profile: Profile, { settings, notes, allowsVarchar }: ColumnContext): ColumnType {
+function textType(name: string, profile: ColumnProfile, { settings, notes, allowsVarchar }: ColumnContext): ColumnType {
   const { misfit, code, shortYear, inexactJson, statedText } = profile.examples;
-  const explain = (reason: string): unknown => notes.push(`Column ${shown(name)} is text ${reason}.`);
+  const explain = (reason: string): unknown => notes.push(`Column ${quoteForMessage(name)} is text ${reason}.`);
   if (profile.hasJson && inexactJson !== undefined)
     explain(`because the JSON type would round ${describeExample(inexactJson)}`);
   else if (shortYear !== undefined)
@@ -110,7 +119,7 @@ function textType(name: string, profile: Profile, { settings, notes, allowsVarch
   return { type, conversion: profile.hasJson ? 'json' : 'text' };
 }
 
-export function isText({ fits, count, examples }: Profile): boolean {
+export function isText({ fits, count, examples }: ColumnProfile): boolean {
   return fits === 0 || count === 0 || examples.code !== undefined || examples.statedText !== undefined;
 }
 
@@ -120,33 +129,33 @@ export function isText({ fits, count, examples }: Profile): boolean {
  */
 function agreesOnDecimalMark(
   name: string,
-  { fits }: Profile,
+  { fits }: ColumnProfile,
   { settings, notes, profiles, isCommaSeparated }: ColumnContext,
 ): boolean {
-  if (fits !== FITS.comma || settings.decimal !== undefined) return true;
+  if (fits !== CANDIDATE_TYPE_BITS.comma || settings.decimal !== undefined) return true;
   const [point, comma] = [settings.option('decimal', 'point'), settings.option('decimal', 'comma')];
-  if (!profiles.some((other) => other.fits === FITS.point && !isText(other))) {
+  if (!profiles.some((other) => other.fits === CANDIDATE_TYPE_BITS.point && !isText(other))) {
     if (isCommaSeparated)
-      notes.push(`Column ${shown(name)} was read with decimal commas. To keep it as text, use ${point}.`);
+      notes.push(`Column ${quoteForMessage(name)} was read with decimal commas. To keep it as text, use ${point}.`);
     return true;
   }
   if (!isCommaSeparated)
     throw new ImportError(
-      `column ${shown(name)} seems to have decimal commas, and another column decimal points; choose with ${point} or ${comma}`,
+      `column ${quoteForMessage(name)} seems to have decimal commas, and another column decimal points; choose with ${point} or ${comma}`,
     );
   notes.push(
-    `Column ${shown(name)} is text because another column has decimal points. If it has decimal commas, give it a numeric type with ${settings.option('types')}.`,
+    `Column ${quoteForMessage(name)} is text because another column has decimal points. If it has decimal commas, give it a numeric type with ${settings.option('types')}.`,
   );
   return false;
 }
 
-export function inferredType(name: string, profile: Profile, context: ColumnContext): ColumnType {
+export function inferredType(name: string, profile: ColumnProfile, context: ColumnContext): ColumnType {
   const { fits, hasJson, hasTime, decimals, examples } = profile;
   if (hasJson && examples.inexactJson === undefined) return { type: 'JSON', conversion: 'json' };
   if (isText(profile) || !agreesOnDecimalMark(name, profile, context)) return textType(name, profile, context);
   const precision = decimals === 0 ? '' : '(6)';
-  if (fits === FITS.boolean) return { type: 'BOOLEAN', conversion: 'boolean' };
-  if (fits === FITS.time) return { type: `TIME${precision}`, conversion: 'time' };
+  if (fits === CANDIDATE_TYPE_BITS.boolean) return { type: 'BOOLEAN', conversion: 'boolean' };
+  if (fits === CANDIDATE_TYPE_BITS.time) return { type: `TIME${precision}`, conversion: 'time' };
   if ((fits & DATE) !== 0)
     return { type: hasTime ? `DATETIME${precision}` : 'DATE', conversion: dateOrderOf(name, profile, context) };
   const conversion = decimalMarkOf(name, profile, context);
@@ -155,21 +164,24 @@ export function inferredType(name: string, profile: Profile, context: ColumnCont
 }
 
 /** Checks the values against a type that the user or an existing table gives. The server would round them without an error. */
-export function declaredType(name: string, type: string, profile: Profile, context: ColumnContext): ColumnType {
+export function declaredType(name: string, type: string, profile: ColumnProfile, context: ColumnContext): ColumnType {
   const [, base = '', first = '0', second] =
     /^\s*(\w*)\s*(?:\(\s*(\d+)\s*(?:,\s*(\d+))?)?/.exec(type.toLowerCase()) ?? [];
   const { fits, count, examples } = profile;
-  const refuse = (example: Example | undefined, problem: string): never => {
-    const value = example === undefined ? 'the values' : shown(example.text);
-    throw new ImportError(`column ${shown(name)} has the type ${type}, which ${problem} ${value}`, example?.line);
+  const refuse = (example: ExampleCell | undefined, problem: string): never => {
+    const value = example === undefined ? 'the values' : quoteForMessage(example.text);
+    throw new ImportError(
+      `column ${quoteForMessage(name)} has the type ${type}, which ${problem} ${value}`,
+      example?.line,
+    );
   };
   const require = (kinds: number): void => {
     if ((fits & kinds) === 0) refuse(examples.misfit, 'cannot hold');
   };
-  const note = (example: Example | undefined, effect: string): void => {
+  const note = (example: ExampleCell | undefined, effect: string): void => {
     if (example !== undefined)
       context.notes.push(
-        `Column ${shown(name)} has the type ${type}, so values such as ${describeExample(example)} ${effect}.`,
+        `Column ${quoteForMessage(name)} has the type ${type}, so values such as ${describeExample(example)} ${effect}.`,
       );
   };
   if (BINARY_TYPE.test(base) && examples.hex !== undefined && examples.notHex === undefined) {
@@ -183,13 +195,13 @@ export function declaredType(name: string, type: string, profile: Profile, conte
   if (base === 'json') note(examples.inexactJson, 'may have been rounded');
   if (base === 'json') return { type, conversion: context.isJson ? 'json' : 'text' };
   if (/^((tiny|small|medium|big)?int(eger)?|bool(ean)?|dec(imal)?|numeric|float|double|real)$/.test(base)) {
-    if (fits === FITS.boolean) return { type, conversion: 'boolean' };
-    require(NUMBER);
+    if (fits === CANDIDATE_TYPE_BITS.boolean) return { type, conversion: 'boolean' };
+    require(NUMBER_TYPE_MASK);
     const conversion = decimalMarkOf(name, profile, context);
     const isFloating = /^(float|double|real)$/.test(base);
     if ((second !== undefined || !isFloating) && profile.numbers[conversion].neededScale > Number(second ?? 0))
       refuse(examples.finest, 'would round');
-    const isSingle = base === 'float' && (second !== undefined || Number(first) <= FLOAT_BITS);
+    const isSingle = base === 'float' && (second !== undefined || Number(first) <= MAX_FLOAT_PRECISION_BITS);
     const rounded = profile.rounded[conversion][isSingle ? 'float' : 'double'];
     if (isFloating && rounded !== undefined) refuse(rounded, 'would round');
     note(examples.code, 'lost their leading zeros or plus sign');
@@ -200,7 +212,7 @@ export function declaredType(name: string, type: string, profile: Profile, conte
       refuse(examples.shortYear, `needs ${context.settings.option('dateOrder')} to read`);
     // In a column that is declared as TIME, 12:30 is a time of day, and the server checks the values.
     if (base === 'time' && fits === 0) return { type, conversion: 'time' };
-    require(base === 'time' ? FITS.time : DATE);
+    require(base === 'time' ? CANDIDATE_TYPE_BITS.time : DATE);
     if (base === 'date' && examples.timeOfDay !== undefined) refuse(examples.timeOfDay, 'would lose the time of');
     if (profile.decimals > Number(first)) refuse(examples.finest, 'would round');
     return { type, conversion: base === 'time' ? 'time' : dateOrderOf(name, profile, context) };
@@ -210,9 +222,9 @@ export function declaredType(name: string, type: string, profile: Profile, conte
 }
 
 /** Returns the function that gives the text of a value in MySQL's notation, or null for a missing value. */
-export function converter(
+export function cellConverter(
   conversion: Conversion,
-  profile: Profile,
+  profile: ColumnProfile,
   settings: Settings,
 ): (cell: NonNullable<Cell>) => string | null {
   if (conversion === 'text') return textOf;

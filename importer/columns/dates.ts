@@ -2,7 +2,7 @@
 
 export type DateOrder = 'dmy' | 'mdy' | 'ymd';
 
-export interface Moment {
+export interface ParsedDateCell {
   /** In MySQL's notation. */
   readonly text: string;
   readonly hasTime: boolean;
@@ -12,15 +12,15 @@ export interface Moment {
   readonly hasOffset: boolean;
 }
 
-const MAX_LENGTH = 48;
-const MAX_DECIMALS = 6;
+const MAX_DATE_TEXT_LENGTH = 48;
+const MAX_FRACTION_DIGITS = 6;
 const MONTHS = 'january february march april may june july august september october november december'.split(' ');
 /** The forms that are already MySQL's notation. */
 export const ISO = /^\d{4}-\d\d-\d\d(?: (?:[01]\d|2[0-3]):[0-5]\d:[0-5]\d)?$/;
-const NUMERIC = /^(\d{1,4})([-/.])(\d{1,2})\2(\d{1,4})(.*)$/;
-const DAY_AND_NAME = /^(\d{1,2})\.?[ -]([a-z]{3,9})\.?[ -](\d{4})(.*)$/i;
-const NAME_AND_DAY = /^([a-z]{3,9})\.? (\d{1,2}),? (\d{4})(.*)$/i;
-const CLOCK =
+const NUMERIC_DATE_PATTERN = /^(\d{1,4})([-/.])(\d{1,2})\2(\d{1,4})(.*)$/;
+const DAY_THEN_MONTH_NAME = /^(\d{1,2})\.?[ -]([a-z]{3,9})\.?[ -](\d{4})(.*)$/i;
+const MONTH_NAME_THEN_DAY = /^([a-z]{3,9})\.? (\d{1,2}),? (\d{4})(.*)$/i;
+const TIME_OF_DAY_PATTERN =
   /^(?:T|,? )(\d{1,2}):([0-5]\d)(?::([0-5]\d)(?:[.,](\d{1,9}))?)?(?:\s?([ap])m)? ?(Z|UTC|[+-](?:0\d|1[0-4])(?::?[0-5]\d)?)?$/i;
 /** A time needs its seconds, because 12:30 may also be minutes and seconds, or a score. */
 const TIME = /^-?(\d{1,3}):[0-5]\d:[0-5]\d(?:\.(\d{1,6}))?$/;
@@ -37,7 +37,7 @@ function twoDigits(value: number): string {
 }
 
 /** Returns whether the text starts with three numbers whose order is not evident from a four-digit year in front. */
-export function dependsOnOrder(text: string): boolean {
+export function dependsOnDateOrder(text: string): boolean {
   return /^\d{1,2}[-/.]\d/.test(text);
 }
 
@@ -47,9 +47,10 @@ function dateParts(
   order: DateOrder,
   isOrderGiven: boolean,
 ): readonly [string, number, string, string] | undefined {
-  const numeric = NUMERIC.exec(text);
+  const numeric = NUMERIC_DATE_PATTERN.exec(text);
   if (numeric === null) {
-    const [, first = '', second = '', year = '', rest = ''] = DAY_AND_NAME.exec(text) ?? NAME_AND_DAY.exec(text) ?? [];
+    const [, first = '', second = '', year = '', rest = ''] =
+      DAY_THEN_MONTH_NAME.exec(text) ?? MONTH_NAME_THEN_DAY.exec(text) ?? [];
     const [day, name] = /^\d/.test(first) ? [first, second] : [second, first];
     return year === ''
       ? undefined
@@ -67,28 +68,28 @@ function dateParts(
   return year.length === 2 && isOrderGiven ? [(year < '70' ? '20' : '19') + year, Number(month), day, rest] : undefined;
 }
 
-export function parseMoment(text: string, order: DateOrder, isOrderGiven: boolean): Moment | undefined {
+export function parseMoment(text: string, order: DateOrder, isOrderGiven: boolean): ParsedDateCell | undefined {
   if (ISO.test(text)) {
     if (!isDate(Number(text.slice(0, 4)), Number(text.slice(5, 7)), Number(text.slice(8, 10)))) return undefined;
     const hasTime = text.length > 10;
     return { text, hasTime, isMidnight: !hasTime || text.endsWith('00:00:00'), decimals: 0, hasOffset: false };
   }
-  const parts = text.length > MAX_LENGTH ? undefined : dateParts(text, order, isOrderGiven);
+  const parts = text.length > MAX_DATE_TEXT_LENGTH ? undefined : dateParts(text, order, isOrderGiven);
   if (parts === undefined) return undefined;
   const [year, month, day, rest] = parts;
   if (!isDate(Number(year), month, Number(day))) return undefined;
   const date = `${year}-${twoDigits(month)}-${day.padStart(2, '0')}`;
   return rest === ''
     ? { text: date, hasTime: false, isMidnight: true, decimals: 0, hasOffset: false }
-    : withClock(date, rest);
+    : withTimeOfDay(date, rest);
 }
 
-function withClock(date: string, clock: string): Moment | undefined {
-  const match = CLOCK.exec(clock);
+function withTimeOfDay(date: string, clock: string): ParsedDateCell | undefined {
+  const match = TIME_OF_DAY_PATTERN.exec(clock);
   if (match === null) return undefined;
   const [, hours, minutes, seconds = '00', written = '', half, zone] = match;
   const fraction = written.replace(/0+$/, '');
-  if (Number(hours) > (half === undefined ? 23 : 12) || fraction.length > MAX_DECIMALS) return undefined;
+  if (Number(hours) > (half === undefined ? 23 : 12) || fraction.length > MAX_FRACTION_DIGITS) return undefined;
   const hour = half === undefined ? Number(hours) : (Number(hours) % 12) + (half.toLowerCase() === 'p' ? 12 : 0);
   const time = `${twoDigits(hour)}:${minutes}:${seconds}${fraction === '' ? '' : '.'}${fraction}${zone === undefined ? '' : offsetOf(zone)}`;
   return {

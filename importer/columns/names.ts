@@ -1,6 +1,6 @@
 /** Derives valid table and column names from a file. */
 
-import { ImportError, type ReadContext, shown } from '../reading.ts';
+import { ImportError, quoteForMessage, type ReadContext } from '../reading.ts';
 
 const MAX_NAME_CHARACTERS = 64;
 
@@ -31,7 +31,7 @@ export function columnNames(written: readonly string[], notes: string[]): readon
       name = `${validName(base, MAX_NAME_CHARACTERS - 5)}_${count}`;
     taken.add(name.toLowerCase());
     if (text.trim() !== '' && name !== text.trim().normalize())
-      notes.push(`The column ${shown(text)} is called ${shown(name)}.`);
+      notes.push(`The column ${quoteForMessage(text)} is called ${quoteForMessage(name)}.`);
     return name;
   });
 }

@@ -2,7 +2,7 @@
 
 export type DecimalMark = 'point' | 'comma';
 
-export interface WrittenNumber {
+export interface NumberTextParts {
   readonly sign: string;
   readonly whole: string;
   readonly fraction: string;
@@ -14,7 +14,7 @@ const PATTERNS: Readonly<Record<DecimalMark, RegExp>> = {
   point: /^([+-]?)(\d*|[1-9]\d{0,2}([,'’\xa0\u202f])\d{3}(?:\3\d{3})*)(?:\.(\d+))?(?:[eE]([+-]?\d{1,3}))?$/,
   comma: /^([+-]?)(\d*|[1-9]\d{0,2}([.'’\xa0\u202f])\d{3}(?:\3\d{3})*)(?:,(\d+))?(?:[eE]([+-]?\d{1,3}))?$/,
 };
-const MAX_LENGTH = 400;
+const MAX_NUMBER_TEXT_LENGTH = 400;
 /** The limit of `toExponential`. */
 const MAX_PRINTED_DIGITS = 100;
 const BIGINT_SAFE_DIGITS = 18;
@@ -22,10 +22,10 @@ const DOUBLE_SAFE_DIGITS = 15;
 const DECIMAL_PRECISIONS = [18, 38, 65];
 const MAX_DECIMAL_SCALE = 30;
 /** Numbers with more decimals than this are taken to be computed, and become DOUBLE if that loses nothing. */
-const MAX_FIXED_SCALE = 9;
+const MAX_PREFERRED_DECIMAL_SCALE = 9;
 
-export function parseNumber(text: string, mark: DecimalMark): WrittenNumber | undefined {
-  const match = text.length > MAX_LENGTH ? null : PATTERNS[mark].exec(text);
+export function parseNumber(text: string, mark: DecimalMark): NumberTextParts | undefined {
+  const match = text.length > MAX_NUMBER_TEXT_LENGTH ? null : PATTERNS[mark].exec(text);
   if (match === null) return undefined;
   const [, sign = '', grouped = '', separator, fraction = '', exponent = '0'] = match;
   if (grouped === '' && fraction === '') return undefined;
@@ -37,11 +37,11 @@ export function parseNumber(text: string, mark: DecimalMark): WrittenNumber | un
   };
 }
 
-export function numberText({ sign, whole, fraction, exponent }: WrittenNumber): string {
+export function numberText({ sign, whole, fraction, exponent }: NumberTextParts): string {
   return `${sign}${whole || '0'}${fraction === '' ? '' : '.'}${fraction}${exponent === 0 ? '' : `e${exponent}`}`;
 }
 
-export function fitsBigint(number: WrittenNumber): boolean {
+export function fitsBigint(number: NumberTextParts): boolean {
   const { sign, whole, fraction, exponent } = number;
   if (fraction.length > exponent) return false;
   if (whole.length + exponent <= BIGINT_SAFE_DIGITS) return true;
@@ -50,7 +50,7 @@ export function fitsBigint(number: WrittenNumber): boolean {
 }
 
 /** Returns whether the nearest double prints as the same number. */
-export function fitsDouble(number: WrittenNumber): boolean {
+export function fitsDouble(number: NumberTextParts): boolean {
   const { whole, fraction, exponent } = number;
   if (exponent === 0 && whole.length + fraction.length <= DOUBLE_SAFE_DIGITS) return true;
   const significant = (digits: string): string => digits.replace(/^0+|0+$/g, '');
@@ -61,7 +61,7 @@ export function fitsDouble(number: WrittenNumber): boolean {
 export type FloatType = 'float' | 'double';
 
 /** Returns whether the nearest floating-point number agrees with the number in all of its significant digits. */
-export function keepsDigits(number: WrittenNumber, type: FloatType): boolean {
+export function fitsWithoutPrecisionLoss(number: NumberTextParts, type: FloatType): boolean {
   const digits = (number.whole + number.fraction).replace(/^0+|0+$/g, '');
   if (digits === '') return true;
   const value = Math.abs(Number(numberText(number)));
@@ -86,7 +86,7 @@ export class NumberRange {
     return wholeDigits <= this.#wholeDigits && scale <= this.neededScale && wholeDigits + scale <= DOUBLE_SAFE_DIGITS;
   }
 
-  add(number: WrittenNumber): void {
+  add(number: NumberTextParts): void {
     const { whole, fraction, exponent } = number;
     const scale = fraction.length - exponent;
     this.#wholeDigits = Math.max(this.#wholeDigits, whole.length + exponent);
@@ -104,7 +104,7 @@ export class NumberRange {
     const scale = this.#scale;
     const precision =
       scale > MAX_DECIMAL_SCALE ? undefined : DECIMAL_PRECISIONS.find((each) => each >= this.#wholeDigits + scale);
-    if (this.#fitsDouble && (scale > MAX_FIXED_SCALE || precision === undefined)) return 'DOUBLE';
+    if (this.#fitsDouble && (scale > MAX_PREFERRED_DECIMAL_SCALE || precision === undefined)) return 'DOUBLE';
     return precision === undefined ? undefined : `DECIMAL(${precision},${scale})`;
   }
 }

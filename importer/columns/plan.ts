@@ -1,33 +1,36 @@
 /** Derives the columns of the import from the profiles of the file's columns. */
 
-import { ImportError, type ReadContext, type Settings, shown } from '../reading.ts';
+import { ImportError, quoteForMessage, type ReadContext, type Settings } from '../reading.ts';
 import { type ColumnType, declaredType, inferredType, isText } from './column-type.ts';
 import { columnNames } from './names.ts';
-import type { Profile } from './profile.ts';
+import type { ColumnProfile } from './profile.ts';
 
 /** This many columns of VARCHAR(255) leave room for others in MySQL's row size of 65,535 bytes. */
 const MAX_VARCHAR_COLUMNS = 50;
 
-export interface NamedType {
+export interface ColumnNameAndType {
   readonly name: string;
   readonly type: string;
 }
 
-export interface TableColumn extends NamedType {
+export interface TableColumn extends ColumnNameAndType {
   readonly isInvisible: boolean;
 }
 
-export interface PlannedColumn extends ColumnType, NamedType {
+export interface PlannedColumn extends ColumnType, ColumnNameAndType {
   /** The position of its cells in a row. */
   readonly position: number;
 }
 
-export interface Plan {
+export interface ImportColumnPlan {
   readonly columns: readonly PlannedColumn[];
   readonly notes: readonly string[];
 }
 
-function named<Column extends { readonly name: string }>(columns: readonly Column[], name: string): Column | undefined {
+function findColumnByName<Column extends { readonly name: string }>(
+  columns: readonly Column[],
+  name: string,
+): Column | undefined {
   return columns.find((column) => column.name.toLowerCase() === name.toLowerCase());
 }
 
@@ -37,21 +40,23 @@ function named<Column extends { readonly name: string }>(columns: readonly Colum
  */
 export function declarations(
   names: readonly string[],
-  existing: readonly NamedType[] | undefined,
+  existing: readonly ColumnNameAndType[] | undefined,
   settings: Settings,
 ): readonly { readonly name: string; readonly type?: string }[] {
   const given = Object.entries(settings.types ?? {}).map(([name, type]) => ({ name, type }));
   const columns = names.map((name) => ({ name }));
   for (const name of [...given.map((each) => each.name), ...(settings.primaryKey ?? [])]) {
-    if (named(columns, name) === undefined)
-      throw new ImportError(`the file has no column ${shown(name)}; its columns are ${names.map(shown).join(', ')}`);
+    if (findColumnByName(columns, name) === undefined)
+      throw new ImportError(
+        `the file has no column ${quoteForMessage(name)}; its columns are ${names.map(quoteForMessage).join(', ')}`,
+      );
   }
   return names.map((name) => {
-    if (existing === undefined) return { ...named(given, name), name };
-    const column = named(existing, name);
+    if (existing === undefined) return { ...findColumnByName(given, name), name };
+    const column = findColumnByName(existing, name);
     if (column !== undefined) return column;
     throw new ImportError(
-      `the table has no column ${shown(name)}; its columns are ${existing.map((each) => shown(each.name)).join(', ')}`,
+      `the table has no column ${quoteForMessage(name)}; its columns are ${existing.map((each) => quoteForMessage(each.name)).join(', ')}`,
     );
   });
 }
@@ -67,11 +72,11 @@ function namesByPosition(existing: readonly TableColumn[], count: number, notes:
 }
 
 /** `existing` holds the columns of the table that the rows are added to. Throws if the file is ambiguous or does not fit. */
-export function planOf(
+export function planImportColumns(
   reading: ReadContext,
-  profiles: readonly Profile[],
+  profiles: readonly ColumnProfile[],
   existing: readonly TableColumn[] | undefined,
-): Plan {
+): ImportColumnPlan {
   const { settings, detected } = reading;
   const notes: string[] = [];
   const isPositional = existing !== undefined && detected.header === false;
@@ -79,7 +84,7 @@ export function planOf(
   const used = [...profiles.keys()].filter(
     (at) =>
       (reading.names[at] ?? '').trim() !== '' ||
-      (profiles[at] as Profile).longest > 0 ||
+      (profiles[at] as ColumnProfile).longest > 0 ||
       (detected.header === false && at < reading.names.length && detected.sheet === undefined),
   );
   const [first] = used;
@@ -104,7 +109,7 @@ export function planOf(
   const columns = declarations(columnNames(written, notes), existing, settings).map(
     ({ name, type }, at): PlannedColumn => {
       const position = positions[at] as number;
-      const profile = profiles[position] as Profile;
+      const profile = profiles[position] as ColumnProfile;
       const chosen =
         type === undefined ? inferredType(name, profile, context) : declaredType(name, type, profile, context);
       const { missing } = profile.examples;
@@ -114,9 +119,9 @@ export function planOf(
         chosen.conversion !== 'text' &&
         chosen.conversion !== 'json'
       ) {
-        const example = `${shown(missing.text)} on line ${missing.line}`;
+        const example = `${quoteForMessage(missing.text)} on line ${missing.line}`;
         notes.push(
-          `In column ${shown(name)}, values such as ${example} became NULL. To say which values do, use ${settings.option('null')}.`,
+          `In column ${quoteForMessage(name)}, values such as ${example} became NULL. To say which values do, use ${settings.option('null')}.`,
         );
       }
       return { name, position, ...chosen };

@@ -4,34 +4,34 @@
  */
 
 import { type Cell, isFreeText, type Settings, type TypedCell, textOf } from '../reading.ts';
-import { type DateOrder, dependsOnOrder, parseMoment, timeDecimals } from './dates.ts';
+import { type DateOrder, dependsOnDateOrder, parseMoment, timeDecimals } from './dates.ts';
 import {
   type DecimalMark,
   type FloatType,
   fitsBigint,
   fitsDouble,
-  keepsDigits,
+  fitsWithoutPrecisionLoss,
   NumberRange,
   parseNumber,
 } from './numbers.ts';
 
 /** The interpretations, as bits of a set. */
-export const FITS = { boolean: 1, point: 2, comma: 4, dmy: 8, mdy: 16, ymd: 32, time: 64 } as const;
-export const NUMBER = FITS.point | FITS.comma;
-export const DATE = FITS.dmy | FITS.mdy | FITS.ymd;
-const ANY = FITS.boolean | NUMBER | DATE | FITS.time;
+export const CANDIDATE_TYPE_BITS = { boolean: 1, point: 2, comma: 4, dmy: 8, mdy: 16, ymd: 32, time: 64 } as const;
+export const NUMBER_TYPE_MASK = CANDIDATE_TYPE_BITS.point | CANDIDATE_TYPE_BITS.comma;
+export const DATE = CANDIDATE_TYPE_BITS.dmy | CANDIDATE_TYPE_BITS.mdy | CANDIDATE_TYPE_BITS.ymd;
+const ALL_TYPES_MASK = CANDIDATE_TYPE_BITS.boolean | NUMBER_TYPE_MASK | DATE | CANDIDATE_TYPE_BITS.time;
 
 /** A text column is examined for this many values, to tell whether it is mostly numbers or dates. */
-const EXAMINED_VALUES = 1000;
-const MISSING = /^(null|na|n\/a|#n\/a|nan)$/i;
+const TEXT_SAMPLE_VALUES = 1000;
+const MISSING_VALUE_PATTERN = /^(null|na|n\/a|#n\/a|nan)$/i;
 const INTEGER = /^-?[1-9]\d*$|^0$/;
 export const PLAIN_NUMBER = /^-?(?:0|[1-9]\d*)(?:\.\d+)?$/;
 /** A number whose notation carries information, as in a postal code or a phone number. */
-const CODE = /^(\+|-?0\d)/;
+const LEADING_ZERO_OR_PLUS = /^(\+|-?0\d)/;
 /** Identifiers that would parse as numbers: 12E3, and 192.168.100.200 with a decimal comma. */
-const IDENTIFIER = /^\d+e\d+$|^([12]\d\d|[1-9]\d?)(\.[0-2]\d\d){3}$/i;
+const NUMBER_LIKE_IDENTIFIER = /^\d+e\d+$|^([12]\d\d|[1-9]\d?)(\.[0-2]\d\d){3}$/i;
 /** A number with a currency or a unit, or in a JSON string. */
-const AMOUNT = /^-?(\p{Sc} ?)?-?\d[\d.,]*(?:(?: \d{3})+,\d+)?( ?[%\p{Sc}]| \p{L}{1,3})?$/u;
+const NUMBER_WITH_UNIT = /^-?(\p{Sc} ?)?-?\d[\d.,]*(?:(?: \d{3})+,\d+)?( ?[%\p{Sc}]| \p{L}{1,3})?$/u;
 const SHORT_DATE = /^\d{1,2}([-/])\d{1,2}\1\d\d\b|^\d\d\.\d\d\.\d\d\b/;
 /** Bytes as `shoal export` writes them. */
 const HEX = /^0x[\dA-Fa-f]*$/;
@@ -40,7 +40,7 @@ const FLOAT_SAFE_DIGITS = 6;
 
 type ProfileSettings = Pick<Settings, 'dateOrder' | 'decimal' | 'null' | 'append' | 'types'>;
 
-export interface Example {
+export interface ExampleCell {
   readonly line: number;
   readonly text: string;
 }
@@ -49,13 +49,16 @@ export interface Example {
 export function looksLikeValue(cell: Cell | undefined): boolean {
   const text = textOf(cell);
   return (
-    !isFreeText(cell ?? '') || MISSING.test(text) || SHORT_DATE.test(text) || new Profile({}).fitsOf(text, 0) !== 0
+    !isFreeText(cell ?? '') ||
+    MISSING_VALUE_PATTERN.test(text) ||
+    SHORT_DATE.test(text) ||
+    new ColumnProfile({}).fitsOf(text, 0) !== 0
   );
 }
 
-export class Profile {
+export class ColumnProfile {
   /** The set of interpretations that fit all values. */
-  fits = ANY;
+  fits = ALL_TYPES_MASK;
   /** The number of values, without NULL. It stops growing once the column is known to be text. */
   count = 0;
   /** How many of those fit any interpretation. */
@@ -72,103 +75,111 @@ export class Profile {
   /** The first value of each kind that needs an explanation. */
   readonly examples: {
     /** The value that ruled out the last interpretation. */
-    misfit?: Example;
-    missing?: Example;
-    code?: Example;
+    misfit?: ExampleCell;
+    missing?: ExampleCell;
+    code?: ExampleCell;
     /** A text cell of a workbook. */
-    statedText?: Example;
-    hex?: Example;
-    notHex?: Example;
-    ambiguous?: Example;
-    shortYear?: Example;
-    inexactJson?: Example;
-    timeOfDay?: Example;
+    statedText?: ExampleCell;
+    hex?: ExampleCell;
+    notHex?: ExampleCell;
+    ambiguous?: ExampleCell;
+    shortYear?: ExampleCell;
+    inexactJson?: ExampleCell;
+    timeOfDay?: ExampleCell;
     /** The value with the most decimals. */
-    finest?: Example;
+    finest?: ExampleCell;
   } = {};
   /** The first number that each floating-point type would round. It is only looked for if column types are given. */
-  readonly rounded: Record<DecimalMark, { [Type in FloatType]?: Example }> = { point: {}, comma: {} };
+  readonly rounded: Record<DecimalMark, { [Type in FloatType]?: ExampleCell }> = { point: {}, comma: {} };
   readonly #settings: ProfileSettings;
 
   constructor(settings: ProfileSettings) {
     const { dateOrder, decimal } = settings;
     this.#settings = settings;
-    if (dateOrder !== undefined) this.fits &= ~DATE | FITS[dateOrder];
-    if (decimal !== undefined) this.fits &= ~NUMBER | FITS[decimal];
+    if (dateOrder !== undefined) this.fits &= ~DATE | CANDIDATE_TYPE_BITS[dateOrder];
+    if (decimal !== undefined) this.fits &= ~NUMBER_TYPE_MASK | CANDIDATE_TYPE_BITS[decimal];
   }
 
   /** Returns whether the text stands for a missing value in a column that is not text. */
   isMissing(text: string): boolean {
-    return text.length <= 4 && (text === '' || (this.#settings.null === undefined && MISSING.test(text)));
+    return text.length <= 4 && (text === '' || (this.#settings.null === undefined && MISSING_VALUE_PATTERN.test(text)));
   }
 
   add(cell: string | TypedCell, line: number): void {
     const text = textOf(cell);
     if (text.length > this.longest) this.longest = text.length;
     if (typeof cell !== 'string' && cell.kind === 'json') this.#addJson(text, line);
-    if (this.#settings.append === true || this.#settings.types !== undefined) this.#addForGivenType(cell, line);
-    if (this.fits === 0 && this.count >= EXAMINED_VALUES) return;
+    if (this.#settings.append === true || this.#settings.types !== undefined) this.#profileForDeclaredType(cell, line);
+    if (this.fits === 0 && this.count >= TEXT_SAMPLE_VALUES) return;
     if (this.isMissing(text)) {
       this.examples.missing ??= { line, text };
       return;
     }
     const fits = this.fitsOf(isFreeText(cell) ? text : cell, line);
-    if (typeof cell !== 'string' && cell.kind === 'text' && !this.#hasGivenNotation(fits))
+    if (typeof cell !== 'string' && cell.kind === 'text' && !this.#hasConfiguredNotation(fits))
       this.examples.statedText ??= { line, text };
     this.count++;
     if (fits !== 0) this.typedCount++;
-    else if (AMOUNT.test(text) && !CODE.test(text)) this.amountCount++;
+    else if (NUMBER_WITH_UNIT.test(text) && !LEADING_ZERO_OR_PLUS.test(text)) this.amountCount++;
     this.fits &= fits;
     if (this.fits === 0) this.examples.misfit ??= { line, text };
   }
 
   /** An option that describes how numbers or dates are written asks for such text to be converted. */
-  #hasGivenNotation(fits: number): boolean {
+  #hasConfiguredNotation(fits: number): boolean {
     const { decimal, dateOrder } = this.#settings;
-    return ((fits & NUMBER) !== 0 && decimal !== undefined) || ((fits & DATE) !== 0 && dateOrder !== undefined);
+    return (
+      ((fits & NUMBER_TYPE_MASK) !== 0 && decimal !== undefined) || ((fits & DATE) !== 0 && dateOrder !== undefined)
+    );
   }
 
   /** Records what only matters for a type that is not inferred. */
-  #addForGivenType(cell: string | TypedCell, line: number): void {
+  #profileForDeclaredType(cell: string | TypedCell, line: number): void {
     const text = textOf(cell);
     if (text.length % 2 === 0 && HEX.test(text)) this.examples.hex ??= { line, text };
     else this.examples.notHex ??= { line, text };
     if (isFreeText(cell) && (text[0] === '[' || text[0] === '{')) this.#findInexactJson(text, line);
-    if ((this.fits & NUMBER) === 0 || (text.length <= FLOAT_SAFE_DIGITS && !/e/i.test(text))) return;
+    if ((this.fits & NUMBER_TYPE_MASK) === 0 || (text.length <= FLOAT_SAFE_DIGITS && !/e/i.test(text))) return;
     for (const mark of ['point', 'comma'] as const) {
       const rounded = this.rounded[mark];
-      const number = (this.fits & FITS[mark]) === 0 ? undefined : parseNumber(text, isFreeText(cell) ? mark : 'point');
+      const number =
+        (this.fits & CANDIDATE_TYPE_BITS[mark]) === 0
+          ? undefined
+          : parseNumber(text, isFreeText(cell) ? mark : 'point');
       if (number === undefined) continue;
-      if (rounded.float === undefined && !keepsDigits(number, 'float')) rounded.float = { line, text };
-      if (!fitsDouble(number) && !keepsDigits(number, 'double')) rounded.double ??= { line, text };
+      if (rounded.float === undefined && !fitsWithoutPrecisionLoss(number, 'float')) rounded.float = { line, text };
+      if (!fitsDouble(number) && !fitsWithoutPrecisionLoss(number, 'double')) rounded.double ??= { line, text };
     }
   }
 
   /** Returns the interpretations of one value, and records its extent. */
   fitsOf(cell: string | TypedCell, line: number): number {
     if (typeof cell !== 'string') {
-      if (cell.kind === 'number') return this.#addUnambiguous(cell.text, line);
+      if (cell.kind === 'number') return this.#addUnambiguousNumber(cell.text, line);
       return cell.kind === 'string' ? this.#addTemporal(cell.text, line) : 0;
     }
-    if (this.#isCovered(cell)) return cell.includes('.') ? FITS.point : NUMBER;
-    if (INTEGER.test(cell)) return this.#addUnambiguous(cell, line);
-    if (/^(true|false)$/i.test(cell)) return FITS.boolean;
+    if (this.#fitsKnownNumberRange(cell)) return cell.includes('.') ? CANDIDATE_TYPE_BITS.point : NUMBER_TYPE_MASK;
+    if (INTEGER.test(cell)) return this.#addUnambiguousNumber(cell, line);
+    if (/^(true|false)$/i.test(cell)) return CANDIDATE_TYPE_BITS.boolean;
     // The kind that fitted the earlier values is tried first. No value is both a number and a date.
-    if ((this.fits & NUMBER) === 0) return this.#addTemporal(cell, line) || this.#addNumber(cell, line);
+    if ((this.fits & NUMBER_TYPE_MASK) === 0) return this.#addTemporal(cell, line) || this.#addNumber(cell, line);
     return this.#addNumber(cell, line) || this.#addTemporal(cell, line);
   }
 
   /** Most values of a numeric column are plain numbers that tell nothing new, and need not be parsed. */
-  #isCovered(text: string): boolean {
-    if ((this.fits & FITS.point) === 0 || !PLAIN_NUMBER.test(text)) return false;
+  #fitsKnownNumberRange(text: string): boolean {
+    if ((this.fits & CANDIDATE_TYPE_BITS.point) === 0 || !PLAIN_NUMBER.test(text)) return false;
     const { point, comma } = this.numbers;
     const sign = text.startsWith('-') ? 1 : 0;
     const mark = text.indexOf('.');
-    if (mark >= 0) return this.fits === FITS.point && point.covers(mark - sign, text.length - mark - 1);
-    return point.covers(text.length - sign, 0) && (this.fits === FITS.point || comma.covers(text.length - sign, 0));
+    if (mark >= 0) return this.fits === CANDIDATE_TYPE_BITS.point && point.covers(mark - sign, text.length - mark - 1);
+    return (
+      point.covers(text.length - sign, 0) &&
+      (this.fits === CANDIDATE_TYPE_BITS.point || comma.covers(text.length - sign, 0))
+    );
   }
 
-  #addUnambiguous(text: string, line: number): number {
+  #addUnambiguousNumber(text: string, line: number): number {
     const number = parseNumber(text, 'point');
     if (number === undefined) return 0;
     const { point, comma } = this.numbers;
@@ -176,11 +187,11 @@ export class Profile {
     point.add(number);
     comma.add(number);
     if (point.neededScale > before) this.examples.finest = { line, text };
-    return NUMBER;
+    return NUMBER_TYPE_MASK;
   }
 
   #addNumber(text: string, line: number): number {
-    if (this.#settings.decimal === undefined && IDENTIFIER.test(text)) return 0;
+    if (this.#settings.decimal === undefined && NUMBER_LIKE_IDENTIFIER.test(text)) return 0;
     let fits = 0;
     for (const mark of ['point', 'comma'] as const) {
       const number = parseNumber(text, mark);
@@ -188,17 +199,18 @@ export class Profile {
       const range = this.numbers[mark];
       const before = range.neededScale;
       range.add(number);
-      if (range.neededScale > before && (this.fits & FITS[mark]) !== 0) this.examples.finest = { line, text };
-      fits |= FITS[mark];
+      if (range.neededScale > before && (this.fits & CANDIDATE_TYPE_BITS[mark]) !== 0)
+        this.examples.finest = { line, text };
+      fits |= CANDIDATE_TYPE_BITS[mark];
     }
-    if (fits !== 0 && CODE.test(text)) this.examples.code ??= { line, text };
-    if (fits === NUMBER && /[.,]/.test(text)) this.examples.ambiguous ??= { line, text };
+    if (fits !== 0 && LEADING_ZERO_OR_PLUS.test(text)) this.examples.code ??= { line, text };
+    if (fits === NUMBER_TYPE_MASK && /[.,]/.test(text)) this.examples.ambiguous ??= { line, text };
     return fits;
   }
 
   #addTemporal(text: string, line: number): number {
     const { dateOrder } = this.#settings;
-    const isOrdered = dependsOnOrder(text);
+    const isOrdered = dependsOnDateOrder(text);
     const orders: readonly DateOrder[] = dateOrder !== undefined ? [dateOrder] : isOrdered ? ['dmy', 'mdy'] : ['ymd'];
     let fits = 0;
     let other: string | undefined;
@@ -207,21 +219,21 @@ export class Profile {
       if (moment === undefined) continue;
       if (other !== undefined && other !== moment.text) this.examples.ambiguous ??= { line, text };
       other = moment.text;
-      fits |= isOrdered ? FITS[order] : DATE;
+      fits |= isOrdered ? CANDIDATE_TYPE_BITS[order] : DATE;
       this.hasTime ||= moment.hasTime;
       this.hasOffset ||= moment.hasOffset;
       if (!moment.isMidnight) this.examples.timeOfDay ??= { line, text };
-      this.#addDecimals(moment.decimals, text, line);
+      this.#recordFractionDigits(moment.decimals, text, line);
     }
     if (fits !== 0) return fits;
     if (dateOrder === undefined && this.count === 0 && SHORT_DATE.test(text)) this.examples.shortYear = { line, text };
     const decimals = timeDecimals(text);
     if (decimals === undefined) return 0;
-    this.#addDecimals(decimals, text, line);
-    return FITS.time;
+    this.#recordFractionDigits(decimals, text, line);
+    return CANDIDATE_TYPE_BITS.time;
   }
 
-  #addDecimals(decimals: number, text: string, line: number): void {
+  #recordFractionDigits(decimals: number, text: string, line: number): void {
     if (decimals <= this.decimals) return;
     this.decimals = decimals;
     this.examples.finest = { line, text };

@@ -2,14 +2,22 @@
 
 import Papa from 'papaparse';
 import { MAX_RECORD_CHARACTERS } from '../limits.ts';
-import { type Batches, countLines, ImportError, type ReadContext, type Row, type Settings, shown } from '../reading.ts';
+import {
+  type Batches,
+  countLines,
+  ImportError,
+  quoteForMessage,
+  type ReadContext,
+  type Row,
+  type Settings,
+} from '../reading.ts';
 import { textChunks } from './text.ts';
 
 /** In order of preference. A comma is the most likely to be part of the values. */
 const SEPARATORS = ['\t', ';', '|', ','];
 const SNIFFED_ROWS = 200;
 /** A separator must split at least this share of the rows evenly, or else the file has one column. */
-const MIN_CONSISTENCY = 0.3;
+const MIN_FIELD_COUNT_CONSISTENCY = 0.3;
 /** Excel's way to state the separator. */
 const SEPARATOR_LINE = /^"?sep=(.)"?(?:\r\n|\r|\n)/i;
 const LINE = /[^\r\n]*(?:\r\n|\r|\n)/y;
@@ -22,14 +30,14 @@ interface Dialect {
   readonly quote: string | undefined;
 }
 
-interface Step {
+interface ParsedCsvRow {
   readonly data: readonly [string[]];
   readonly errors: readonly Papa.ParseError[];
   readonly meta: { readonly cursor: number };
 }
 
 /** Calls `step` for each row that has a line end. */
-function parse(text: string, { delimiter, newline, quote }: Dialect, step: (row: Step) => void): void {
+function parse(text: string, { delimiter, newline, quote }: Dialect, step: (row: ParsedCsvRow) => void): void {
   const quoting = quote === undefined ? { fastMode: true } : { quoteChar: quote };
   new Papa.Parser({ delimiter, newline, ...quoting, step: step as () => void }).parse(text, 0, true);
 }
@@ -63,7 +71,7 @@ function dialectOf(
           .join(' ');
   const newline = /\r[^\n]/.test(unquoted) && !unquoted.includes('\n') ? '\r' : '\n';
   let best: Dialect = { delimiter: stated ?? fallback, newline, quote };
-  let bestShare = MIN_CONSISTENCY;
+  let bestShare = MIN_FIELD_COUNT_CONSISTENCY;
   for (const separator of stated === undefined ? SEPARATORS : [stated]) {
     // A quote opens a field only directly after the delimiter, so a space that always follows the separator is made part of it.
     for (const delimiter of [separator, `${separator} `]) {
@@ -75,38 +83,38 @@ function dialectOf(
 }
 
 class CsvReader {
-  readonly #reading: ReadContext;
+  readonly #readContext: ReadContext;
   readonly #dialect: Dialect;
   #line: number;
   /** The text of an incomplete row. */
-  #rest = '';
-  #hasTrimmed = false;
+  #unparsedText = '';
+  #hasTrimmedFields = false;
 
   constructor(reading: ReadContext, dialect: Dialect, line: number) {
-    this.#reading = reading;
+    this.#readContext = reading;
     this.#dialect = dialect;
     this.#line = line;
   }
 
   /** Returns the rows that `chunk` completes. It is undefined at the end of the file. */
   rows(chunk: string | undefined): readonly Row[] {
-    if (chunk === undefined && this.#rest === '') return [];
+    if (chunk === undefined && this.#unparsedText === '') return [];
     const { newline, quote } = this.#dialect;
-    const text = this.#rest + (chunk ?? newline);
+    const text = this.#unparsedText + (chunk ?? newline);
     const rows: Row[] = [];
     let start = 0;
     parse(text, this.#dialect, ({ data: [cells], errors, meta: { cursor } }) => {
       if (errors.length > 0)
         throw this.#quoteError('a quoted field has text after its closing quote, or is not closed');
       const source = text.slice(start, cursor);
-      this.#clean(cells, source);
+      this.#cleanFields(cells, source);
       rows.push({ line: this.#line, cells, hasQuotes: quote !== undefined && source.includes(quote) });
       this.#line += countLines(source, 0, source.length, newline);
       start = cursor;
     });
-    this.#rest = text.slice(start);
-    if (chunk === undefined && this.#rest !== '') throw this.#quoteError('a quoted field is not closed');
-    if (this.#rest.length > MAX_RECORD_CHARACTERS)
+    this.#unparsedText = text.slice(start);
+    if (chunk === undefined && this.#unparsedText !== '') throw this.#quoteError('a quoted field is not closed');
+    if (this.#unparsedText.length > MAX_RECORD_CHARACTERS)
       throw new ImportError(
         `the row exceeds the limit of ${MAX_RECORD_CHARACTERS} characters, or a quote is not closed`,
         this.#line,
@@ -115,12 +123,12 @@ class CsvReader {
   }
 
   #quoteError(problem: string): ImportError {
-    const remedy = `write a quote inside a field twice, or use ${this.#reading.settings.option('quote', 'none')} if the file does not quote its fields`;
+    const remedy = `write a quote inside a field twice, or use ${this.#readContext.settings.option('quote', 'none')} if the file does not quote its fields`;
     return new ImportError(`${problem}; ${remedy}`, this.#line);
   }
 
   /** Removes the CR of a CRLF, and the spaces around unquoted fields. `source` is the text of the row. */
-  #clean(fields: string[], source: string): void {
+  #cleanFields(fields: string[], source: string): void {
     const last = fields.length - 1;
     const final = fields[last] as string;
     if (final.endsWith('\r') && !this.#isQuoted(final, source)) fields[last] = final.replace(/\r{1,2}$/, '');
@@ -129,7 +137,7 @@ class CsvReader {
     const hasOther = otherAt >= 0 && otherAt !== source.length - 2;
     if (hasOther && fields.some((field) => field.includes(other) && !this.#isQuoted(field, source)))
       throw new ImportError('the file mixes CR and LF line ends; convert it to one kind', this.#line);
-    if (this.#reading.settings.keepSpaces === true) return;
+    if (this.#readContext.settings.keepSpaces === true) return;
     for (let at = 0; at <= last; at++) {
       const field = fields[at] as string;
       if (field === '' || (field.charCodeAt(0) !== SPACE && field.charCodeAt(field.length - 1) !== SPACE)) continue;
@@ -146,10 +154,10 @@ class CsvReader {
   #trimmed(field: string): string {
     const { quote } = this.#dialect;
     const text = field.trim();
-    if (text !== '' && !this.#hasTrimmed) {
-      this.#hasTrimmed = true;
-      const { notes, settings } = this.#reading;
-      const example = `such as ${shown(field)} on line ${this.#line}`;
+    if (text !== '' && !this.#hasTrimmedFields) {
+      this.#hasTrimmedFields = true;
+      const { notes, settings } = this.#readContext;
+      const example = `such as ${quoteForMessage(field)} on line ${this.#line}`;
       notes.add(
         `Spaces around unquoted fields were removed, ${example}. To keep them, use ${settings.option('keepSpaces', true)}.`,
       );

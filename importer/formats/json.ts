@@ -3,25 +3,33 @@
  * long numbers, so the values are cut from the record's text.
  */
 
-import { MAX_COLUMNS, MAX_DEPTH, MAX_RECORD_CHARACTERS } from '../limits.ts';
-import { type Batches, type Cell, countLines, ImportError, type ReadContext, type Row, shown } from '../reading.ts';
+import { MAX_COLUMNS, MAX_NESTING_DEPTH, MAX_RECORD_CHARACTERS } from '../limits.ts';
+import {
+  type Batches,
+  type Cell,
+  countLines,
+  ImportError,
+  quoteForMessage,
+  type ReadContext,
+  type Row,
+} from '../reading.ts';
 import { textChunks } from './text.ts';
 
-const INCOMPLETE = -1;
+const INCOMPLETE_VALUE = -1;
 const NEXT_TOKEN = /[^ \t\r\n,:]/g;
-const STRUCTURE = /["[\]{}]/g;
+const QUOTE_OR_BRACKET = /["[\]{}]/g;
 const SCALAR_END = /[ \t\r\n,\]}]/g;
 const LONE_SURROGATE = /\p{Surrogate}/u;
 
 /** The text of a JSON value, and the line on which it starts. */
-interface Located {
+interface JsonTextWithLine {
   readonly text: string;
   readonly line: number;
 }
 
 function find(pattern: RegExp, text: string, from: number): number {
   pattern.lastIndex = from;
-  return pattern.test(text) ? pattern.lastIndex - 1 : INCOMPLETE;
+  return pattern.test(text) ? pattern.lastIndex - 1 : INCOMPLETE_VALUE;
 }
 
 function stringEnd(text: string, start: number): number {
@@ -30,7 +38,7 @@ function stringEnd(text: string, start: number): number {
     while (text[at - 1 - backslashes] === '\\') backslashes++;
     if (backslashes % 2 === 0) return at + 1;
   }
-  return INCOMPLETE;
+  return INCOMPLETE_VALUE;
 }
 
 /** Returns the offset after the value at `start`. It does not validate the value. */
@@ -38,19 +46,20 @@ function valueEnd(text: string, start: number, line: number): number {
   if (text[start] === '"') return stringEnd(text, start);
   if (text[start] !== '{' && text[start] !== '[') return find(SCALAR_END, text, start);
   let depth = 0;
-  for (let at = start; at !== INCOMPLETE; at = find(STRUCTURE, text, at)) {
+  for (let at = start; at !== INCOMPLETE_VALUE; at = find(QUOTE_OR_BRACKET, text, at)) {
     const character = text[at];
     at = character === '"' ? stringEnd(text, at) : at + 1;
-    if (at === INCOMPLETE) break;
+    if (at === INCOMPLETE_VALUE) break;
     if (character === '{' || character === '[') depth++;
     else if (character !== '"' && --depth === 0) return at;
-    if (depth > MAX_DEPTH) throw new ImportError(`the record is nested more than ${MAX_DEPTH} levels deep`, line);
+    if (depth > MAX_NESTING_DEPTH)
+      throw new ImportError(`the record is nested more than ${MAX_NESTING_DEPTH} levels deep`, line);
   }
-  return INCOMPLETE;
+  return INCOMPLETE_VALUE;
 }
 
 /** Returns the members of an object as they are written, each with its offset. Throws if the object is invalid. */
-function membersOf({ text, line }: Located): readonly (readonly [name: string, value: string, at: number])[] {
+function membersOf({ text, line }: JsonTextWithLine): readonly (readonly [name: string, value: string, at: number])[] {
   try {
     JSON.parse(text);
   } catch (error) {
@@ -73,7 +82,8 @@ function membersOf({ text, line }: Located): readonly (readonly [name: string, v
 function unquoted(source: string, line: number): string {
   if (!source.includes('\\')) return source.slice(1, -1);
   const text = JSON.parse(source) as string;
-  if (LONE_SURROGATE.test(text)) throw new ImportError(`the string ${shown(text)} has half of a surrogate pair`, line);
+  if (LONE_SURROGATE.test(text))
+    throw new ImportError(`the string ${quoteForMessage(text)} has half of a surrogate pair`, line);
   return text;
 }
 
@@ -86,92 +96,96 @@ function cellOf(source: string, line: number): Cell {
 
 /** Splits a stream into the objects at its top level, or in its top-level array. */
 class RecordSplitter {
-  #place: 'start' | 'objects' | 'array' | 'after array' = 'start';
-  #rest = '';
+  #scanState: 'start' | 'objects' | 'array' | 'after array' = 'start';
+  #unparsedText = '';
   #line: number;
   /** An incomplete record is scanned again only once the text has this length, which avoids quadratic time. */
-  #wantedLength = 0;
+  #minRescanLength = 0;
 
   constructor(line: number) {
     this.#line = line;
   }
 
   get isArray(): boolean {
-    return this.#place === 'array' || this.#place === 'after array';
+    return this.#scanState === 'array' || this.#scanState === 'after array';
   }
 
   /** Returns the records that `chunk` completes. It is undefined at the end of the file. */
-  records(chunk: string | undefined): readonly Located[] {
-    this.#rest += chunk ?? '';
-    const text = this.#rest;
-    if (chunk !== undefined && text.length < this.#wantedLength) return [];
-    const records: Located[] = [];
+  records(chunk: string | undefined): readonly JsonTextWithLine[] {
+    this.#unparsedText += chunk ?? '';
+    const text = this.#unparsedText;
+    if (chunk !== undefined && text.length < this.#minRescanLength) return [];
+    const records: JsonTextWithLine[] = [];
     let done = 0;
-    for (let at = find(NEXT_TOKEN, text, 0); at !== INCOMPLETE; at = find(NEXT_TOKEN, text, done)) {
+    for (let at = find(NEXT_TOKEN, text, 0); at !== INCOMPLETE_VALUE; at = find(NEXT_TOKEN, text, done)) {
       this.#line += countLines(text, done, at);
       done = at;
-      const isRecord = this.#enter(text, at);
+      const isRecord = this.#startsRecordAt(text, at);
       const end = isRecord ? valueEnd(text, at, this.#line) : at + 1;
-      if (end === INCOMPLETE) break;
+      if (end === INCOMPLETE_VALUE) break;
       if (isRecord) records.push({ text: text.slice(at, end), line: this.#line });
       this.#line += countLines(text, at, end);
       done = end;
     }
-    this.#rest = text.slice(done);
-    this.#wantedLength = Math.min(2 * this.#rest.length, MAX_RECORD_CHARACTERS);
-    if (this.#rest.length > MAX_RECORD_CHARACTERS)
+    this.#unparsedText = text.slice(done);
+    this.#minRescanLength = Math.min(2 * this.#unparsedText.length, MAX_RECORD_CHARACTERS);
+    if (this.#unparsedText.length > MAX_RECORD_CHARACTERS)
       throw new ImportError(
         `the object exceeds the limit of ${MAX_RECORD_CHARACTERS} characters, or is not closed`,
         this.#line,
       );
-    if (chunk === undefined && this.#rest.startsWith('{'))
+    if (chunk === undefined && this.#unparsedText.startsWith('{'))
       throw new ImportError('the object that starts here is not closed', this.#line);
-    if (chunk === undefined && this.#place === 'array')
+    if (chunk === undefined && this.#scanState === 'array')
       throw new ImportError('the file ends before its array is closed', this.#line);
     return records;
   }
 
   /** Returns true at the start of a record, and false at a bracket of the top-level array. */
-  #enter(text: string, at: number): boolean {
+  #startsRecordAt(text: string, at: number): boolean {
     const character = text[at];
-    const place = this.#place;
-    if (character === '[' && place === 'start') this.#place = 'array';
-    else if (character === ']' && place === 'array') this.#place = 'after array';
+    const place = this.#scanState;
+    if (character === '[' && place === 'start') this.#scanState = 'array';
+    else if (character === ']' && place === 'array') this.#scanState = 'after array';
     else if (character !== '{' || place === 'after array') {
       const expected = place === 'after array' ? 'the end of the file' : 'a JSON object for each row';
-      throw new ImportError(`expected ${expected}, but found ${shown(text.slice(at, at + 30))}`, this.#line);
-    } else if (place === 'start') this.#place = 'objects';
+      throw new ImportError(`expected ${expected}, but found ${quoteForMessage(text.slice(at, at + 30))}`, this.#line);
+    } else if (place === 'start') this.#scanState = 'objects';
     return character === '{';
   }
 }
 
 /** Returns the records of a file that consists of one object, which may be a wrapper such as `{"count": 2, "items": […]}`. */
-function unwrapped(object: Located, { settings, notes }: ReadContext): readonly Located[] {
+function recordsInWrapperObject(
+  object: JsonTextWithLine,
+  { settings, notes }: ReadContext,
+): readonly JsonTextWithLine[] {
   const members = membersOf(object);
   const { records: wanted } = settings;
   const arrays = members.filter(([name, value]) => (wanted === undefined ? /^\[\s*\{/.test(value) : name === wanted));
   const [chosen] = arrays;
   if (chosen === undefined) {
-    if (wanted !== undefined) throw new ImportError(`the top-level object has no member ${shown(wanted)}`);
+    if (wanted !== undefined) throw new ImportError(`the top-level object has no member ${quoteForMessage(wanted)}`);
     notes.add('The file holds a single object, which became one row.');
     return [object];
   }
   const asOneRow = `import the object as one row with ${settings.option('format', 'jsonl')}`;
   if (arrays.length > 1) {
-    const names = arrays.map(([name]) => shown(name)).join(', ');
+    const names = arrays.map(([name]) => quoteForMessage(name)).join(', ');
     throw new ImportError(
       `the file has several arrays of records (${names}); choose one with ${settings.option('records')}, or ${asOneRow}`,
     );
   }
   const [name, value, at] = chosen;
-  if (wanted === undefined) notes.add(`The rows are those of the member ${shown(name)}. You can instead ${asOneRow}.`);
+  if (wanted === undefined)
+    notes.add(`The rows are those of the member ${quoteForMessage(name)}. You can instead ${asOneRow}.`);
   const splitter = new RecordSplitter(object.line + countLines(object.text, 0, at));
   return [...splitter.records(value), ...splitter.records(undefined)];
 }
 
 export async function* jsonRows(reading: ReadContext, format: 'json' | 'jsonl'): Batches {
   const positions = new Map<string, number>();
-  const rowOf = (record: Located): Row => {
+  const rowOf = (record: JsonTextWithLine): Row => {
     const { line } = record;
     const cells: Row['cells'] = [];
     for (const [name, value] of membersOf(record)) {
@@ -179,14 +193,15 @@ export async function* jsonRows(reading: ReadContext, format: 'json' | 'jsonl'):
       if (positions.size > MAX_COLUMNS)
         throw new ImportError(`the records have more than ${MAX_COLUMNS} different keys`, line);
       const position = positions.get(name) as number;
-      if (cells[position] !== undefined) throw new ImportError(`the record has the key ${shown(name)} twice`, line);
+      if (cells[position] !== undefined)
+        throw new ImportError(`the record has the key ${quoteForMessage(name)} twice`, line);
       cells[position] = cellOf(value, line);
     }
     return { line, cells };
   };
   const splitter = new RecordSplitter(1);
   // The first record is held back until it is known not to be the only one.
-  let held: readonly Located[] = [];
+  let held: readonly JsonTextWithLine[] = [];
   let count = 0;
   for await (const chunk of textChunks(reading)) {
     const records = splitter.records(chunk);
@@ -199,5 +214,5 @@ export async function* jsonRows(reading: ReadContext, format: 'json' | 'jsonl'):
   const last = splitter.records(undefined);
   held = held.concat(last);
   const isSingle = format === 'json' && count + last.length === 1 && !splitter.isArray;
-  yield (isSingle ? unwrapped(held[0] as Located, reading) : held).map(rowOf);
+  yield (isSingle ? recordsInWrapperObject(held[0] as JsonTextWithLine, reading) : held).map(rowOf);
 }

@@ -4,11 +4,20 @@ import { parseMoment } from '../columns/dates.ts';
 import { parseNumber } from '../columns/numbers.ts';
 import { looksLikeValue } from '../columns/profile.ts';
 import { MAX_COLUMNS, SAMPLE_CHARACTERS } from '../limits.ts';
-import { type Batches, type Cell, ImportError, type ReadContext, type Row, shown, textOf } from '../reading.ts';
+import {
+  type Batches,
+  type Cell,
+  ImportError,
+  quoteForMessage,
+  type ReadContext,
+  type Row,
+  textOf,
+} from '../reading.ts';
 
 const SAMPLE_ROWS = 200;
 const MAX_TITLE_ROWS = 50;
-const TOTAL = /^((grand |sub-?)?totals?|totale|totaal|sum|summe|gesamt(summe)?|итого|всего|合計|合计|总计|합계)\s*:?$/i;
+const TOTALS_ROW_LABEL =
+  /^((grand |sub-?)?totals?|totale|totaal|sum|summe|gesamt(summe)?|итого|всего|合計|合计|总计|합계)\s*:?$/i;
 
 interface SampledRow extends Row {
   readonly followsBlank: boolean;
@@ -18,7 +27,7 @@ function isEmpty(cell: Cell | undefined): boolean {
   return textOf(cell) === '';
 }
 
-function filled({ cells }: Row): readonly (Cell | undefined)[] {
+function nonEmptyCells({ cells }: Row): readonly (Cell | undefined)[] {
   return cells.filter((cell) => !isEmpty(cell));
 }
 
@@ -26,8 +35,8 @@ function isComment({ cells }: Row): boolean {
   return /^#+ \S/.test(textOf(cells[0]));
 }
 
-function hasValues(row: Row): boolean {
-  return filled(row).some(looksLikeValue);
+function hasNonHeaderValues(row: Row): boolean {
+  return nonEmptyCells(row).some(looksLikeValue);
 }
 
 /** Returns the position of the table's first row. Only sparse rows can be titles, so a full row of data is never skipped. */
@@ -35,7 +44,7 @@ function tableStart(rows: readonly SampledRow[]): number {
   const body = rows.slice(rows.length >> 1);
   const used = new Set(body.flatMap(({ cells }) => cells.flatMap((cell, at) => (isEmpty(cell) ? [] : [at]))));
   const width = used.size;
-  const counts = rows.slice(0, MAX_TITLE_ROWS).map((row) => (isComment(row) ? 0 : filled(row).length));
+  const counts = rows.slice(0, MAX_TITLE_ROWS).map((row) => (isComment(row) ? 0 : nonEmptyCells(row).length));
   // A row that reaches the last column may lack one value, as does the header above an unnamed index.
   const firstFull = counts.findIndex(
     (count, at) => count > 0 && count >= width - (isEmpty(rows[at]?.cells[Math.max(...used)]) ? 0 : 1),
@@ -45,13 +54,13 @@ function tableStart(rows: readonly SampledRow[]): number {
     const [row, count] = [rows[at] as SampledRow, counts[at] as number];
     const widestTitle = Math.max(0, ...counts.slice(0, at));
     const areTitles = widestTitle <= Math.max(2, Math.ceil(width / 2)) && (widestTitle < count || row.followsBlank);
-    return areTitles && count >= Math.max(width - 1, Math.min(width, 2)) && !hasValues(row);
+    return areTitles && count >= Math.max(width - 1, Math.min(width, 2)) && !hasNonHeaderValues(row);
   });
-  const header = headers.findLast((at) => rows.slice(at + 1, at + 3).some(hasValues)) ?? headers[0];
+  const header = headers.findLast((at) => rows.slice(at + 1, at + 3).some(hasNonHeaderValues)) ?? headers[0];
   if (header !== undefined || width < 3) return header ?? 0;
   return Math.max(
     0,
-    counts.findIndex((count, at) => count > 1 || hasValues(rows[at] as Row)),
+    counts.findIndex((count, at) => count > 1 || hasNonHeaderValues(rows[at] as Row)),
   );
 }
 
@@ -67,23 +76,23 @@ function hasLabelAboveValues([first, ...others]: readonly Row[]): boolean {
 /** A header has no values, or a label above a column of values, or dates above numbers, or consecutive years. */
 function startsWithHeader(rows: readonly Row[]): boolean {
   const [first] = rows;
-  if (first === undefined || !hasValues(first) || hasLabelAboveValues(rows)) return true;
+  if (first === undefined || !hasNonHeaderValues(first) || hasLabelAboveValues(rows)) return true;
   const isDate = (cell: Cell | undefined): boolean => parseMoment(textOf(cell), 'ymd', false) !== undefined;
   const isNumber = (cell: Cell | undefined): boolean => parseNumber(textOf(cell), 'point') !== undefined;
   if (first.cells.filter((cell, at) => isDate(cell) && isNumber(rows[1]?.cells[at])).length > 1) return true;
-  const years = filled(first).filter(looksLikeValue).map(textOf);
+  const years = nonEmptyCells(first).filter(looksLikeValue).map(textOf);
   return (
     years.length > 1 && years.every((year, at) => /^(19|20)\d\d$/.test(year) && Number(year) === Number(years[0]) + at)
   );
 }
 
-function isTotal(row: Row): boolean {
-  const [label, ...others] = filled(row);
-  return TOTAL.test(textOf(label).trim()) && others.length > 0 && others.every(looksLikeValue);
+function isTotalsRow(row: Row): boolean {
+  const [label, ...others] = nonEmptyCells(row);
+  return TOTALS_ROW_LABEL.test(textOf(label).trim()) && others.length > 0 && others.every(looksLikeValue);
 }
 
 /** Yields the rows that are not blank and are below the skipped lines. The first batch is the sample. */
-async function* sampled(
+async function* batchesWithSampleFirst(
   batches: Batches,
   { settings, notes }: ReadContext,
 ): AsyncGenerator<readonly SampledRow[], void> {
@@ -127,7 +136,7 @@ function takeHeader(sample: readonly SampledRow[], reading: ReadContext): readon
   const first = sample[start];
   if (first === undefined) throw new ImportError('the file has no data');
   if (start > 0) {
-    const title = shown(textOf(filled(sample[0] as Row)[0]));
+    const title = quoteForMessage(textOf(nonEmptyCells(sample[0] as Row)[0]));
     notes.add(
       `The lines above line ${first.line} were skipped as a title (${title}). To set their number, use ${settings.option('skip')}.`,
     );
@@ -135,22 +144,22 @@ function takeHeader(sample: readonly SampledRow[], reading: ReadContext): readon
   const hasHeader = settings.header ?? startsWithHeader(head.slice(start));
   reading.detected.header = hasHeader;
   names.push(...Array.from(first.cells, (cell) => (hasHeader ? textOf(cell) : '')));
-  if (settings.header === undefined && !(hasHeader && head.slice(start + 1).some(hasValues))) {
+  if (settings.header === undefined && !(hasHeader && head.slice(start + 1).some(hasNonHeaderValues))) {
     const choice = hasHeader ? 'the column names' : 'data';
     notes.add(
       `Line ${first.line} was read as ${choice}. If that is wrong, use ${settings.option('header', !hasHeader)}.`,
     );
   }
   const data = sample.slice(start + (hasHeader ? 1 : 0));
-  if (hasHeader && settings.skipFirst === undefined) refuseUnits(data.slice(0, SAMPLE_ROWS), reading);
+  if (hasHeader && settings.skipFirst === undefined) rejectUnitsRow(data.slice(0, SAMPLE_ROWS), reading);
   return data;
 }
 
-function refuseUnits(rows: readonly Row[], { settings }: ReadContext): void {
+function rejectUnitsRow(rows: readonly Row[], { settings }: ReadContext): void {
   const [first] = rows;
-  if (first === undefined || rows.length < 3 || hasValues(first) || !hasLabelAboveValues(rows)) return;
+  if (first === undefined || rows.length < 3 || hasNonHeaderValues(first) || !hasLabelAboveValues(rows)) return;
   const remedy = `leave it out with ${settings.option('skipFirst', 1)}, or keep it with ${settings.option('skipFirst', 0)}`;
-  const start = shown(textOf(filled(first)[0]));
+  const start = quoteForMessage(textOf(nonEmptyCells(first)[0]));
   throw new ImportError(
     `the row below the header looks like units or a second header (${start}); ${remedy}`,
     first.line,
@@ -158,31 +167,31 @@ function refuseUnits(rows: readonly Row[], { settings }: ReadContext): void {
 }
 
 /** In delimited text, a row of another length usually means a stray separator or a truncated file. */
-function checkLength({ line, cells }: Row, { names, settings, detected }: ReadContext): void {
+function checkCellCount({ line, cells }: Row, { names, settings, detected }: ReadContext): void {
   if (cells.length === names.length) return;
   const problem = `the row has ${cells.length} ${cells.length === 1 ? 'field' : 'fields'}, but the first row has ${names.length}`;
   if (cells.length > names.length) {
     if (cells.slice(names.length).every(isEmpty)) return;
-    const remedy = `quote the values that contain ${shown(detected.separator ?? '')}, or use ${settings.option('separator')} or ${settings.option('skip')}`;
+    const remedy = `quote the values that contain ${quoteForMessage(detected.separator ?? '')}, or use ${settings.option('separator')} or ${settings.option('skip')}`;
     throw new ImportError(`${problem}; ${remedy}`, line);
   }
   const lacksOnlyUnnamed = detected.header === true && names.slice(cells.length).every((name) => name === '');
   if (lacksOnlyUnnamed || settings.allowShortRows === true) return;
   const remedy = `use ${settings.option('allowShortRows', true)} to fill it with NULL, or ${settings.option('skipLast')} to leave out a footer`;
-  throw new ImportError(`${problem} (it starts with ${shown(textOf(cells[0]))}); ${remedy}`, line);
+  throw new ImportError(`${problem} (it starts with ${quoteForMessage(textOf(cells[0]))}); ${remedy}`, line);
 }
 
 /** Yields the data rows. */
 export async function* tableRows(batches: Batches, reading: ReadContext): Batches {
   const { settings, detected, notes } = reading;
   const checked = (rows: readonly Row[]): readonly Row[] => {
-    if (detected.separator !== undefined) for (const row of rows) checkLength(row, reading);
+    if (detected.separator !== undefined) for (const row of rows) checkCellCount(row, reading);
     return rows;
   };
   let held: readonly Row[] | undefined;
   let afterBlank: Row | undefined;
   let skipped = settings.skipFirst ?? 0;
-  for await (const batch of sampled(batches, reading)) {
+  for await (const batch of batchesWithSampleFirst(batches, reading)) {
     const data = held === undefined ? takeHeader(batch, reading) : batch;
     afterBlank ??= data.find(({ followsBlank }) => followsBlank);
     const rows = (held ?? []).concat(data.slice(skipped));
@@ -197,10 +206,10 @@ export async function* tableRows(batches: Batches, reading: ReadContext): Batche
     );
   const [last] = held ?? [];
   if (settings.skipLast !== undefined || last === undefined) return;
-  if (isTotal(last)) {
+  if (isTotalsRow(last)) {
     const remedy = `leave it out with ${settings.option('skipLast', 1)}, or keep it with ${settings.option('skipLast', 0)}`;
     throw new ImportError(
-      `the last row looks like a row of totals (${shown(textOf(filled(last)[0]))}); ${remedy}`,
+      `the last row looks like a row of totals (${quoteForMessage(textOf(nonEmptyCells(last)[0]))}); ${remedy}`,
       last.line,
     );
   }

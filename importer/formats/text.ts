@@ -30,7 +30,7 @@ export async function* fileChunks(reading: ReadContext): AsyncGenerator<Buffer, 
   }
 }
 
-async function* plainChunks(reading: ReadContext): AsyncGenerator<Buffer, void> {
+async function* decompressedChunks(reading: ReadContext): AsyncGenerator<Buffer, void> {
   const [first, second] = await reading.file.read(0, Math.min(2, reading.file.sizeBytes));
   if (first !== 0x1f || second !== 0x8b) return yield* fileChunks(reading);
   const source = Readable.from(fileChunks(reading), { objectMode: false });
@@ -85,7 +85,7 @@ function unicodeDecoding(encoding: string): Decode {
   };
 }
 
-function otherDecoding(encoding: iconv.Encoding): Decode {
+function legacyDecoding(encoding: iconv.Encoding): Decode {
   const decoder = iconv.getDecoder(encoding);
   return (bytes) => {
     const text = bytes === undefined ? (decoder.end() ?? '') : decoder.write(bytes);
@@ -94,16 +94,16 @@ function otherDecoding(encoding: iconv.Encoding): Decode {
 }
 
 class Decoder {
-  readonly #reading: ReadContext;
+  readonly #readContext: ReadContext;
   readonly #encoding: iconv.Encoding;
   readonly #decode: Decode;
 
   constructor(reading: ReadContext, encoding: string) {
     if (!(iconv.encodingExists(encoding) as boolean)) throw new ImportError(`there is no encoding called ${encoding}`);
-    this.#reading = reading;
+    this.#readContext = reading;
     this.#encoding = encoding;
     const form = /^utf-?(8|16[lb]e)$/i.exec(encoding)?.[1];
-    this.#decode = form === undefined ? otherDecoding(encoding) : unicodeDecoding(`utf-${form}`);
+    this.#decode = form === undefined ? legacyDecoding(encoding) : unicodeDecoding(`utf-${form}`);
     reading.detected.encoding = encoding;
   }
 
@@ -114,7 +114,7 @@ class Decoder {
     const damaged = bytes === undefined ? '' : iconv.decode(withoutReplacements(bytes), this.#encoding);
     // The chunk may start inside a character.
     const at = damaged.indexOf(REPLACEMENT, /^\ufffd*/.exec(damaged)?.[0].length);
-    const remedy = `repair it, or name the file's encoding with ${this.#reading.settings.option('encoding')}`;
+    const remedy = `repair it, or name the file's encoding with ${this.#readContext.settings.option('encoding')}`;
     throw new ImportError(
       `the text is not valid ${this.#encoding}; ${remedy}`,
       line + countLines(damaged, 0, Math.max(0, at)),
@@ -127,7 +127,7 @@ class Decoder {
  * other bytes.
  */
 export async function* textChunks(reading: ReadContext): AsyncGenerator<string, void> {
-  const chunks = plainChunks(reading);
+  const chunks = decompressedChunks(reading);
   let decoder: Decoder | undefined;
   let line = 1;
   let isFirst = true;

@@ -3,7 +3,7 @@
 import type { Cell } from '../reading.ts';
 
 /** One section of a format such as 00000-0000. */
-interface CodePattern {
+interface ZeroPaddedFormat {
   /** The largest value to which the section applies. */
   readonly limit: number;
   /** The text before each digit. */
@@ -12,11 +12,11 @@ interface CodePattern {
 
 export type NumberFormat =
   | { readonly kind: 'number' | 'date' | 'time' | 'duration' }
-  | { readonly kind: 'code'; readonly patterns: readonly CodePattern[] };
+  | { readonly kind: 'code'; readonly patterns: readonly ZeroPaddedFormat[] };
 
 /** A larger number that is shown as a time of day is a date and time. A smaller one may be a sum of times, and fits the TIME type. */
 const MAX_TIME_DAYS = 838 / 24;
-const ELAPSED_TIME_ID = 46;
+const ELAPSED_TIME_FORMAT_ID = 46;
 /** Excel's limit. */
 const MAX_FORMAT_CHARACTERS = 255;
 const DAY_MS = 86_400_000;
@@ -30,7 +30,7 @@ const LAST_DAY_MS = Date.UTC(10_000, 0, 1);
 export function numberFormat(id: number, code: string | undefined): NumberFormat {
   if (code === undefined) {
     const within = (first: number, last: number): boolean => id >= first && id <= last;
-    if (id === ELAPSED_TIME_ID) return { kind: 'duration' };
+    if (id === ELAPSED_TIME_FORMAT_ID) return { kind: 'duration' };
     if (within(18, 21) || within(32, 33) || within(45, 47)) return { kind: 'time' };
     return { kind: within(14, 22) || within(27, 36) || within(50, 58) ? 'date' : 'number' };
   }
@@ -39,13 +39,13 @@ export function numberFormat(id: number, code: string | undefined): NumberFormat
   if (/\[[hms]/i.test(symbols)) return { kind: 'duration' };
   if (/[hs]/i.test(symbols)) return { kind: 'time' };
   if (/m/i.test(symbols)) return { kind: 'date' };
-  const patterns = code.length > MAX_FORMAT_CHARACTERS ? [] : codePatterns(code);
+  const patterns = code.length > MAX_FORMAT_CHARACTERS ? [] : zeroPaddedFormats(code);
   return patterns.length === 0 ? { kind: 'number' } : { kind: 'code', patterns };
 }
 
 /** Returns the sections for positive numbers, if they pad an integer with zeros. Text after the last digit is a unit, and is left out. */
-function codePatterns(code: string): readonly CodePattern[] {
-  const patterns: CodePattern[] = [];
+function zeroPaddedFormats(code: string): readonly ZeroPaddedFormat[] {
+  const patterns: ZeroPaddedFormat[] = [];
   for (const section of code.split(';')) {
     const tokens = section.match(/"[^"]*"|\[[^\]]*\]|[\\_*]?./g) ?? [];
     if (!/^0[0#]+$/.test(tokens.filter((token) => /^[0#?.,%e]$/i.test(token)).join(''))) break;
@@ -61,7 +61,7 @@ function codePatterns(code: string): readonly CodePattern[] {
   return patterns;
 }
 
-function codeCell(value: number, { prefixes }: CodePattern): Cell {
+function zeroPaddedCell(value: number, { prefixes }: ZeroPaddedFormat): Cell {
   const digits = String(value).padStart(prefixes.length, '0');
   const extra = digits.length - prefixes.length;
   const text = prefixes.map((prefix, at) => prefix + digits.slice(at === 0 ? 0 : extra + at, extra + at + 1)).join('');
@@ -78,15 +78,15 @@ export function numberCell(value: number, format: NumberFormat | undefined, syst
   }
   if (kind === 'date' && value >= 0 && !(system === 1900 && (value < 1 || Math.floor(value) === FALSE_LEAP_DAY))) {
     const epochMs = milliseconds - (UNIX_EPOCH[system] - (system === 1900 && value < FALSE_LEAP_DAY ? 1 : 0)) * DAY_MS;
-    if (epochMs < LAST_DAY_MS) return isoCell(new Date(epochMs).toISOString());
+    if (epochMs < LAST_DAY_MS) return isoDateCell(new Date(epochMs).toISOString());
   }
   const pattern = format?.kind === 'code' ? format.patterns.find(({ limit }) => value <= limit) : undefined;
-  if (pattern !== undefined && Number.isSafeInteger(value) && value >= 0) return codeCell(value, pattern);
+  if (pattern !== undefined && Number.isSafeInteger(value) && value >= 0) return zeroPaddedCell(value, pattern);
   return { kind: 'number', text: String(value) };
 }
 
 /** Returns an ISO 8601 date of a sheet, which has no time zone, without the parts that are zero. */
-export function isoCell(text: string): string {
+export function isoDateCell(text: string): string {
   return text
     .replace(/(\.0+)?Z?$/, '')
     .replace(/T00:00:00$/, '')

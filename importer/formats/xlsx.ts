@@ -8,14 +8,14 @@ import {
   MAX_SHEET_BYTES,
   MAX_WORKBOOK_BYTES,
 } from '../limits.ts';
-import { type Batches, type Cell, ImportError, type ReadContext, type Row, shown } from '../reading.ts';
-import { isoCell, type NumberFormat, numberCell, numberFormat } from './xlsx-numbers.ts';
+import { type Batches, type Cell, ImportError, quoteForMessage, type ReadContext, type Row } from '../reading.ts';
+import { isoDateCell, type NumberFormat, numberCell, numberFormat } from './xlsx-numbers.ts';
 import { type Attributes, type XmlHandler, ZippedXml } from './zipped-xml.ts';
 
 const WORKBOOK = 'xl/workbook.xml';
 /** The number of sheets, and of chunks in each, that are searched for a table. */
-const SEARCHED_SHEETS = 20;
-const SEARCHED_CHUNKS = 16;
+const MAX_TABLE_SEARCH_SHEETS = 20;
+const MAX_TABLE_SEARCH_CHUNKS = 16;
 
 interface Sheet {
   readonly name: string;
@@ -135,7 +135,7 @@ class SheetReader implements XmlHandler {
   merged: string | undefined;
   hiddenRow: number | undefined;
   readonly #workbook: Workbook;
-  readonly #rich = new RichText();
+  readonly #richText = new RichText();
   #rows: Row[] = [];
   #row: Row = { line: 0, cells: [] };
   #column = -1;
@@ -168,15 +168,15 @@ class SheetReader implements XmlHandler {
       this.#hasFormula = false;
     } else if (name === 'f') this.#hasFormula = true;
     else if (name === 'mergeCell') this.merged ??= range;
-    else this.#rich.open(name);
+    else this.#richText.open(name);
   }
 
   close(name: string, text: string): void {
     if (name === 'v') this.#value = text;
-    else if (name === 'is') this.#value = this.#rich.take();
+    else if (name === 'is') this.#value = this.#richText.take();
     else if (name === 'row') this.#rows.push(this.#row);
     else if (name === 'c') this.#addCell();
-    else this.#rich.close(name, text);
+    else this.#richText.close(name, text);
   }
 
   #addCell(): void {
@@ -192,7 +192,7 @@ class SheetReader implements XmlHandler {
     if (this.#column >= MAX_COLUMNS) throw new ImportError(`the sheet has more than ${MAX_COLUMNS} columns`, line);
     const cell = this.#cellOf(type, value, Number(style ?? 0));
     if (cell === undefined || this.#column < 0)
-      throw new ImportError(`the workbook is damaged: cell ${reference} has the value ${shown(value)}`, line);
+      throw new ImportError(`the workbook is damaged: cell ${reference} has the value ${quoteForMessage(value)}`, line);
     cells[this.#column] = cell;
   }
 
@@ -200,7 +200,7 @@ class SheetReader implements XmlHandler {
     const { strings, formats, dateSystem } = this.#workbook;
     if (type === 's') return textCell(strings[Number(value)]);
     if (type === 'b') return String(value === '1' || value === 'true');
-    if (type === 'd') return isoCell(value);
+    if (type === 'd') return isoDateCell(value);
     if (type === 'e') return value;
     if (type !== 'n') return textCell(type === 'str' ? unescaped(value) : value);
     if (!Number.isFinite(Number(value))) return undefined;
@@ -215,7 +215,7 @@ async function sheetWithTable(workbook: Workbook): Promise<Sheet | undefined> {
   const visible = workbook.sheets.filter(({ isHidden }) => !isHidden);
   if (visible.length < 2) return visible[0];
   let filled: Sheet | undefined;
-  for (const sheet of visible.slice(0, SEARCHED_SHEETS)) {
+  for (const sheet of visible.slice(0, MAX_TABLE_SEARCH_SHEETS)) {
     const reader = new SheetReader(workbook);
     let wideRows = 0;
     let chunks = 0;
@@ -224,7 +224,7 @@ async function sheetWithTable(workbook: Workbook): Promise<Sheet | undefined> {
       if (widths.some((width) => width > 0)) filled ??= sheet;
       wideRows += widths.filter((width) => width > 1).length;
       if (wideRows > 1) return sheet;
-      if (++chunks === SEARCHED_CHUNKS) break;
+      if (++chunks === MAX_TABLE_SEARCH_CHUNKS) break;
     }
   }
   return filled ?? visible[0];
@@ -239,13 +239,13 @@ export async function* xlsxRows(reading: ReadContext): Batches {
     wanted === undefined ? await sheetWithTable(workbook) : sheets.find(({ name }) => name.toLowerCase() === wanted);
   const others = sheets
     .filter((each) => each !== sheet)
-    .map(({ name }) => shown(name))
+    .map(({ name }) => quoteForMessage(name))
     .join(', ');
   if (sheet === undefined)
     throw new ImportError(`the sheet was not found; choose one of ${others} with ${settings.option('sheet')}`);
   if (wanted === undefined && others !== '')
     notes.add(
-      `Only the sheet ${shown(sheet.name)} was read. To read another (${others}), use ${settings.option('sheet')}.`,
+      `Only the sheet ${quoteForMessage(sheet.name)} was read. To read another (${others}), use ${settings.option('sheet')}.`,
     );
   reading.detected.sheet = sheet.name;
   const reader = new SheetReader(workbook);
@@ -255,6 +255,6 @@ export async function* xlsxRows(reading: ReadContext): Batches {
     yield reader.take();
   }
   if (reader.merged !== undefined)
-    notes.add(`Of merged cells, such as ${shown(reader.merged)}, only the first has the value.`);
+    notes.add(`Of merged cells, such as ${quoteForMessage(reader.merged)}, only the first has the value.`);
   if (reader.hiddenRow !== undefined) notes.add(`Hidden rows, such as row ${reader.hiddenRow}, were read too.`);
 }

@@ -8,9 +8,9 @@ import yauzl from 'yauzl';
 
 import {
   MAX_COMPRESSION_RATIO,
-  MAX_DEPTH,
+  MAX_NESTING_DEPTH,
   MAX_RECORD_CHARACTERS,
-  MAX_SMALL_PART_BYTES,
+  MAX_WORKBOOK_METADATA_BYTES,
   MAX_WORKBOOK_PARTS,
 } from '../limits.ts';
 import { ImportError } from '../reading.ts';
@@ -24,7 +24,7 @@ export interface XmlHandler {
   close?(name: string, text: string): void;
 }
 
-function damaged(error: unknown): ImportError {
+function corruptFileError(error: unknown): ImportError {
   return error instanceof ImportError ? error : new ImportError(`the workbook is damaged: ${(error as Error).message}`);
 }
 
@@ -58,7 +58,7 @@ export class ZippedXml {
       });
       return new ZippedXml(zip, entries);
     } catch (error) {
-      throw damaged(error);
+      throw corruptFileError(error);
     }
   }
 
@@ -66,7 +66,7 @@ export class ZippedXml {
     return this.#entries.has(path.toLowerCase());
   }
 
-  async read(path: string, handler: XmlHandler, maxBytes = MAX_SMALL_PART_BYTES): Promise<void> {
+  async read(path: string, handler: XmlHandler, maxBytes = MAX_WORKBOOK_METADATA_BYTES): Promise<void> {
     for await (const _share of this.stream(path, handler, maxBytes));
   }
 
@@ -76,10 +76,10 @@ export class ZippedXml {
     if (entry === undefined) throw new ImportError(`the workbook is damaged: it has no part ${path}`);
     // The stated size can be trusted, because yauzl fails as soon as the data exceeds it.
     const { uncompressedSize: size, compressedSize } = entry;
-    const limit = Math.min(maxBytes, Math.max(MAX_SMALL_PART_BYTES, compressedSize * MAX_COMPRESSION_RATIO));
+    const limit = Math.min(maxBytes, Math.max(MAX_WORKBOOK_METADATA_BYTES, compressedSize * MAX_COMPRESSION_RATIO));
     if (size > limit)
       throw new ImportError(`the part ${path} of the workbook expands to ${size} bytes, above the limit of ${limit}`);
-    const parser = new LimitedParser(handler);
+    const parser = new SizeLimitedXmlParser(handler);
     const decoder = new TextDecoder('utf-8', { fatal: true });
     let bytesRead = 0;
     let checksum = 0;
@@ -94,12 +94,12 @@ export class ZippedXml {
       if (checksum >>> 0 !== entry.crc32) throw new Error(`the checksum of ${path} is wrong`);
       parser.close();
     } catch (error) {
-      throw damaged(error);
+      throw corruptFileError(error);
     }
   }
 }
 
-class LimitedParser {
+class SizeLimitedXmlParser {
   readonly #parser = new SaxesParser();
   #depth = 0;
   #text = '';
@@ -112,8 +112,8 @@ class LimitedParser {
     this.#parser.on('text', addText);
     this.#parser.on('cdata', addText);
     this.#parser.on('opentag', ({ name, attributes }) => {
-      if (++this.#depth > MAX_DEPTH)
-        throw new ImportError(`the workbook's XML is nested more than ${MAX_DEPTH} levels deep`);
+      if (++this.#depth > MAX_NESTING_DEPTH)
+        throw new ImportError(`the workbook's XML is nested more than ${MAX_NESTING_DEPTH} levels deep`);
       this.#text = '';
       this.#charactersSinceTag = 0;
       handler.open(localName(name), attributes);

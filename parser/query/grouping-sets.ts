@@ -18,17 +18,17 @@ export function rollupSets(list: Sets): Sets {
 
 /** Returns every subset of the list. */
 export function cubeSets(list: Sets): Sets {
-  return combinedSets(list.map((set) => [set, []]));
+  return crossProductOfSets(list.map((set) => [set, []]));
 }
 
 /** Returns the sets of all elements, as GROUPING SETS does. */
-export function listedSets(elements: readonly Sets[]): Sets {
+export function concatenateGroupingSets(elements: readonly Sets[]): Sets {
   checkCount(elements.reduce((count, sets) => count + sets.length, 0));
   return elements.flat();
 }
 
 /** Returns every combination of one set from each element, as the list of GROUP BY does. */
-export function combinedSets(elements: readonly Sets[]): Sets {
+export function crossProductOfSets(elements: readonly Sets[]): Sets {
   checkCount(elements.reduce((count, sets) => count * sets.length, 1));
   return elements.reduce<Sets>((all, sets) => all.flatMap((first) => sets.map((set) => [...first, ...set])), [[]]);
 }

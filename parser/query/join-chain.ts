@@ -17,7 +17,7 @@ export class JoinChain {
   readonly #operands: TableReference[];
   readonly #operators: JoinOperator[] = [];
   /** The joins that this chain created. Only these may be rearranged, not those that were in parentheses. */
-  readonly #made = new Set<TableReference>();
+  readonly #rearrangeableJoins = new Set<TableReference>();
   /** The number of joins pushed so far. */
   joins = 0;
 
@@ -29,7 +29,7 @@ export class JoinChain {
     this.joins++;
     if (operator.natural) {
       const left = this.#operands.pop()!;
-      this.#operands.push(this.#make(operator, left, right, undefined, [], end));
+      this.#operands.push(this.#createJoin(operator, left, right, undefined, [], end));
     } else {
       this.#operators.push(operator);
       this.#operands.push(right);
@@ -46,7 +46,7 @@ export class JoinChain {
     assert(operator !== undefined, 'a join condition needs an open join');
     const right = this.#operands.pop()!;
     const left = this.#operands.pop()!;
-    this.#operands.push(this.#make(operator, left, right, on, using, end));
+    this.#operands.push(this.#createJoin(operator, left, right, on, using, end));
   }
 
   /** Turns the open join `table full JOIN …` into a full outer join of `table`, which loses that alias. */
@@ -66,7 +66,7 @@ export class JoinChain {
   finish(): TableReference {
     let left = this.#operands[0]!;
     for (let i = 0; i < this.#operators.length; i++) {
-      left = this.#graft(left, this.#operators[i]!, this.#operands[i + 1]!);
+      left = this.#joinToLeftmostOperand(left, this.#operators[i]!, this.#operands[i + 1]!);
     }
     return left;
   }
@@ -74,9 +74,9 @@ export class JoinChain {
   /**
    * Cross-joins `left` with `right`. If `right` is a join of this chain, `left` is attached to its leftmost operand.
    */
-  #graft(left: TableReference, operator: JoinOperator, right: TableReference): TableReference {
-    if (right.kind !== 'join' || !this.#made.has(right)) {
-      return this.#make(
+  #joinToLeftmostOperand(left: TableReference, operator: JoinOperator, right: TableReference): TableReference {
+    if (right.kind !== 'join' || !this.#rearrangeableJoins.has(right)) {
+      return this.#createJoin(
         { ...operator, type: operator.type === 'inner' ? 'cross' : operator.type },
         left,
         right,
@@ -85,12 +85,16 @@ export class JoinChain {
         right.end,
       );
     }
-    const grafted: Join = { ...right, left: this.#graft(left, operator, right.left), start: left.start };
-    this.#made.add(grafted);
+    const grafted: Join = {
+      ...right,
+      left: this.#joinToLeftmostOperand(left, operator, right.left),
+      start: left.start,
+    };
+    this.#rearrangeableJoins.add(grafted);
     return grafted;
   }
 
-  #make(
+  #createJoin(
     operator: JoinOperator,
     left: TableReference,
     right: TableReference,
@@ -99,7 +103,7 @@ export class JoinChain {
     end: number,
   ): Join {
     const join: Join = { kind: 'join', ...operator, left, right, on, using, start: left.start, end };
-    this.#made.add(join);
+    this.#rearrangeableJoins.add(join);
     return join;
   }
 }

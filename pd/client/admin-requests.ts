@@ -6,22 +6,22 @@
 import { z } from 'zod';
 import { reportIfBug } from '../../base/index.ts';
 import { REGION_FAULTS } from '../health/region-faults.ts';
-import { refuse } from '../protocol/messages.ts';
+import { rejectPdRequest } from '../protocol/messages.ts';
 import type { RuleGroupJson, RuleJson } from '../schedule/rules/rule-json.ts';
 
-const MAX_LIST = 50_000;
+const MAX_LIST_ITEMS = 50_000;
 
 const id = z.int().positive();
 const text = z.string().max(1000);
 
 /** The length is checked before the items are. */
 function listOf<Item>(item: z.ZodType<Item>): z.ZodType<readonly Item[]> {
-  return z.custom((value) => Array.isArray(value) && value.length <= MAX_LIST).pipe(z.array(item));
+  return z.custom((value) => Array.isArray(value) && value.length <= MAX_LIST_ITEMS).pipe(z.array(item));
 }
 
 const ranges = listOf(z.object({ start: text, end: text }));
 
-const OPERATOR = z.discriminatedUnion('kind', [
+const SCHEDULING_OPERATOR_SCHEMA = z.discriminatedUnion('kind', [
   z.object({ kind: z.enum(['transfer-leader', 'add-peer', 'remove-peer']), regionId: id, storeId: id }),
   z.object({ kind: z.literal('transfer-peer'), regionId: id, fromStoreId: id, storeId: id }),
   z.object({ kind: z.enum(['split-region', 'scatter-region']), regionId: id }),
@@ -29,7 +29,7 @@ const OPERATOR = z.discriminatedUnion('kind', [
 ]);
 
 /** Changes placement rules atomically. `rule-json.ts` validates the groups and rules. */
-const RULE_CHANGE = z.object({
+const RULE_CHANGE_SCHEMA = z.object({
   kind: z.literal('change-rules'),
   /** Each group replaces the group with the same id. */
   groups: listOf(z.custom<RuleGroupJson>()).optional(),
@@ -46,7 +46,7 @@ const ADMIN_REQUEST = z.discriminatedUnion('kind', [
   z.object({ kind: z.enum(['remove-store', 'keep-store', 'why-store']), storeId: id }),
   z.object({ kind: z.literal('regions'), limit: id, storeId: id.optional(), fault: z.enum(REGION_FAULTS).optional() }),
   z.object({ kind: z.enum(['region', 'why-region', 'cancel-operator']), regionId: id }),
-  z.object({ kind: z.literal('add-operator'), operator: OPERATOR }),
+  z.object({ kind: z.literal('add-operator'), operator: SCHEDULING_OPERATOR_SCHEMA }),
   // Lists the hot regions, the hottest first.
   z.object({ kind: z.literal('hot-regions'), flow: z.enum(['read', 'write']) }),
   z.object({ kind: z.literal('set'), name: text, value: text }),
@@ -54,7 +54,7 @@ const ADMIN_REQUEST = z.discriminatedUnion('kind', [
   z.object({ kind: z.enum(['evict-leaders', 'allow-leaders']), storeId: id }),
   // Lists the groups whose id starts with `prefix`; '' lists all groups.
   z.object({ kind: z.literal('rules'), prefix: text }),
-  RULE_CHANGE,
+  RULE_CHANGE_SCHEMA,
   z.object({ kind: z.literal('placement-states'), ranges }),
   // Unsafe recovery: 'losses' reports what abandoning the stores would lose, and 'recover' abandons them. An empty list
   // selects the unreachable stores that regions need for a quorum.
@@ -78,8 +78,8 @@ const ADMIN_REQUEST = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('raise-timestamps'), toMs: id }),
 ]);
 
-export type AdminOperator = Readonly<z.infer<typeof OPERATOR>>;
-export type RuleChangeRequest = Readonly<z.infer<typeof RULE_CHANGE>>;
+export type AdminOperator = Readonly<z.infer<typeof SCHEDULING_OPERATOR_SCHEMA>>;
+export type RuleChangeRequest = Readonly<z.infer<typeof RULE_CHANGE_SCHEMA>>;
 export type AdminRequest = Readonly<z.infer<typeof ADMIN_REQUEST>>;
 
 /** Parses an administration request. Throws PdError 'invalid-value' if it is malformed or unknown to this version. */
@@ -88,6 +88,6 @@ export function parseAdminRequest(json: string): AdminRequest {
     return ADMIN_REQUEST.parse(JSON.parse(json));
   } catch (error) {
     reportIfBug(error);
-    return refuse('the administration request is malformed or not supported by this version of PD');
+    return rejectPdRequest('the administration request is malformed or not supported by this version of PD');
   }
 }

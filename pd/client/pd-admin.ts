@@ -9,9 +9,9 @@ import type { RegionFault } from '../health/region-faults.ts';
 import { PdError } from '../protocol/messages.ts';
 import type { PeerRole, RegionEpoch, StoreDescriptor } from '../protocol/meta.ts';
 import type { RecoveryRecord } from '../protocol/recovery-record.ts';
-import type { StoreTrouble } from '../protocol/store-trouble.ts';
+import type { StoreFault } from '../protocol/store-trouble.ts';
 import type { DataLossReport } from '../recovery/recovery.ts';
-import type { Reason } from '../schedule/explain-region.ts';
+import type { SchedulingReason } from '../schedule/explain-region.ts';
 import type { OperatorRecord } from '../schedule/operator-controller.ts';
 import type { RuleGroupJson } from '../schedule/rules/rule-json.ts';
 import type { Settings } from '../schedule/settings.ts';
@@ -19,7 +19,7 @@ import type { StoreCondition } from '../schedule/store-condition.ts';
 import type { AdminRequest } from './admin-requests.ts';
 
 /** Region keys in hexadecimal; an empty end is the end of the key space. */
-export interface HexRange {
+export interface HexKeyRange {
   readonly start: string;
   readonly end: string;
 }
@@ -47,12 +47,12 @@ export interface StoreResponse
   readonly capacityBytes: number | null;
   readonly availableBytes: number | null;
   /** The worst first. Earlier versions of PD send neither this field nor `syncMs`. */
-  readonly troubles?: readonly StoreTroubleResponse[];
+  readonly troubles?: readonly StoreFaultResponse[];
   /** The median duration of the store's recent Raft log syncs, or null if it has reported none. */
   readonly syncMs?: number | null;
 }
 
-export interface StoreTroubleResponse extends StoreTrouble {
+export interface StoreFaultResponse extends StoreFault {
   /** How long this PD leader has known of the trouble. */
   readonly forMs: number;
 }
@@ -122,36 +122,36 @@ export interface ColumnarNodeResponse {
   readonly address: string;
 }
 
-export interface FeatureResponse {
+export interface FeatureVersionResponse {
   readonly activeVersion: number;
   readonly processes: readonly ProcessVersion[];
 }
 
 /** The longest time for which PD holds back the response to 'await-notices'. */
-export const NOTICE_WAIT_MS = 30_000;
+export const NOTIFICATION_LONG_POLL_MS = 30_000;
 /** The topic that PD itself publishes when a columnar node joins or is removed. */
 export const COLUMNAR_NODES_TOPIC = 'columnar-nodes';
 
-export interface NoticeCursor {
+export interface NotificationCursor {
   readonly boardId: string;
   readonly sequence: number;
 }
 
-export interface NoticeResponse {
-  readonly cursor: NoticeCursor;
+export interface NotificationResponse {
+  readonly cursor: NotificationCursor;
   /** Null if PD does not know the request's cursor, so that notices may have been missed. */
   readonly topics: readonly string[] | null;
 }
 
 /** Returns how long PD may deliberately delay its response to a request. */
 export function longPollMsOf(question: AdminRequest): number {
-  return question.kind === 'await-notices' && question.after !== undefined ? NOTICE_WAIT_MS : 0;
+  return question.kind === 'await-notices' && question.after !== undefined ? NOTIFICATION_LONG_POLL_MS : 0;
 }
 
 interface ResponsesByKind {
-  readonly features: FeatureResponse;
-  readonly 'activate-features': FeatureResponse;
-  readonly 'await-notices': NoticeResponse;
+  readonly features: FeatureVersionResponse;
+  readonly 'activate-features': FeatureVersionResponse;
+  readonly 'await-notices': NotificationResponse;
   readonly 'hot-regions': readonly HotRegionResponse[];
   readonly 'hot-stores': readonly HotStoreResponse[];
   readonly health: ClusterHealth;
@@ -162,8 +162,8 @@ interface ResponsesByKind {
   readonly 'safe-points': SafePointResponse;
   readonly regions: readonly RegionResponse[];
   readonly region: RegionResponse;
-  readonly 'why-store': readonly Reason[];
-  readonly 'why-region': readonly Reason[];
+  readonly 'why-store': readonly SchedulingReason[];
+  readonly 'why-region': readonly SchedulingReason[];
   readonly set: Settings;
   readonly rules: readonly RuleGroupJson[];
   readonly 'placement-states': readonly PlacementState[];
@@ -184,7 +184,7 @@ export interface PdAdmin {
 }
 
 /** Asks for the feature versions. A PD that does not know the request is at the baseline. Rejects with PdError. */
-export async function fetchFeatures(pd: PdAdmin): Promise<FeatureResponse> {
+export async function fetchFeatures(pd: PdAdmin): Promise<FeatureVersionResponse> {
   try {
     return await pd.ask({ kind: 'features' });
   } catch (error) {

@@ -14,7 +14,7 @@ import type {
   StoreHeartbeat,
 } from '../protocol/messages.ts';
 import type { Region, StoreDescriptor } from '../protocol/meta.ts';
-import type { Inventory, RecoveryOrders } from '../protocol/recovery-orders.ts';
+import type { RecoveryOrders, StoreReplicaInventory } from '../protocol/recovery-orders.ts';
 import type { PdAdmin } from './pd-admin.ts';
 import type { TimestampOracle } from './timestamp-oracle.ts';
 
@@ -35,7 +35,7 @@ export interface PdClient extends TimestampOracle, PdAdmin {
    * Sends a store heartbeat. During unsafe recovery it resolves with the store's next orders, and `inventory` is the
    * store's response to the previous ones.
    */
-  storeHeartbeat(heartbeat: StoreHeartbeat, inventory?: Inventory): Promise<RecoveryOrders | undefined>;
+  storeHeartbeat(heartbeat: StoreHeartbeat, inventory?: StoreReplicaInventory): Promise<RecoveryOrders | undefined>;
   /** Returns the last heartbeat of a store, or undefined if there has been none since PD started. */
   getStoreReport(storeId: StoreId): Promise<StoreHeartbeat | undefined>;
 

@@ -11,7 +11,7 @@ export type TikvRegionStats = Pick<
 >;
 
 /** The values by which PD balances either the leaders or all replicas of a store. */
-export interface StoreBalance {
+export interface StoreBalanceScores {
   readonly count: number;
   readonly weight: number | null;
   readonly score: number | null;
@@ -21,8 +21,8 @@ export interface StoreBalance {
 export interface TikvStoreStats {
   /** Set if the store's heartbeats are overdue. */
   readonly trouble: 'disconnected' | 'down' | undefined;
-  readonly leaders: StoreBalance;
-  readonly regions: StoreBalance;
+  readonly leaders: StoreBalanceScores;
+  readonly regions: StoreBalanceScores;
 }
 
 /** The maps are by id. Every call may reject with PdError. */

@@ -18,7 +18,7 @@ import type { StoreDescriptor } from '../protocol/meta.ts';
 /** The feature versions of stores up to Shoal 0.8.0, which announced a number from 1 to 4, or none. */
 const EARLIER_STORE_VERSIONS: readonly number[] = [10, 12, 13, 14, BASELINE_FEATURE_VERSION];
 
-interface VersionedState {
+interface FeatureVersionState {
   readonly stores: ReadonlyMap<StoreId, StoreDescriptor>;
   /** Undefined until a version above the baseline is activated. */
   readonly featureVersion?: number | undefined;
@@ -29,7 +29,7 @@ export function withFeatureVersion(tikvVersion: string, featureVersion: number):
   return `${tikvVersion}+shoal.${featureVersion}`;
 }
 
-function announcedVersion({ version }: StoreDescriptor): number {
+function storeFeatureVersion({ version }: StoreDescriptor): number {
   const announced = Number(/\+shoal\.(\d+)$/.exec(version)?.[1] ?? 0);
   return EARLIER_STORE_VERSIONS[announced] ?? announced;
 }
@@ -38,19 +38,19 @@ function announcedVersion({ version }: StoreDescriptor): number {
 export function storeVersions(stores: Iterable<StoreDescriptor>): readonly ProcessVersion[] {
   return [...stores]
     .filter(({ state }) => state !== 'tombstone')
-    .map((store) => ({ process: `store ${store.storeId} at ${store.address}`, version: announcedVersion(store) }));
+    .map((store) => ({ process: `store ${store.storeId} at ${store.address}`, version: storeFeatureVersion(store) }));
 }
 
-export function activeVersionOf({ featureVersion, stores }: VersionedState): number {
+export function activeVersionOf({ featureVersion, stores }: FeatureVersionState): number {
   return featureVersion ?? Math.min(BASELINE_FEATURE_VERSION, commonVersion(storeVersions(stores.values())));
 }
 
-export function featuresOf(state: VersionedState): ActiveFeatures {
+export function featuresOf(state: FeatureVersionState): ActiveFeatures {
   return featuresAt(activeVersionOf(state));
 }
 
 /** Activates `version` if it is newer than the active one, and all stores and PD `members` support it. */
-export function withActiveVersion<State extends VersionedState>(
+export function withActiveVersion<State extends FeatureVersionState>(
   state: State,
   version: number,
   members: readonly ProcessVersion[],
@@ -61,8 +61,8 @@ export function withActiveVersion<State extends VersionedState>(
 }
 
 /** Throws PdError 'incompatible-version' if the store does not support the active version. */
-export function checkStoreVersion({ featureVersion = 0 }: VersionedState, store: StoreDescriptor): void {
-  const version = announcedVersion(store);
+export function checkStoreVersion({ featureVersion = 0 }: FeatureVersionState, store: StoreDescriptor): void {
+  const version = storeFeatureVersion(store);
   if (version >= featureVersion) return;
   throw new PdError(
     'incompatible-version',

@@ -5,8 +5,8 @@
  */
 
 import type { Key, RegionId, StoreId } from '../../base/index.ts';
-import { LOAD_KEYS, loadOfRead, loadOfWrite } from '../protocol/load.ts';
-import type { RegionFlow, StoreHeartbeat } from '../protocol/messages.ts';
+import { LOAD_SAMPLE_KEY_COUNT, loadOfRead, loadOfWrite } from '../protocol/load.ts';
+import type { RegionTraffic, StoreHeartbeat } from '../protocol/messages.ts';
 import type { Region } from '../protocol/meta.ts';
 import type { RegionInfo } from './region-info.ts';
 import type { RegionTree } from './region-tree.ts';
@@ -18,7 +18,7 @@ export interface FlowRate {
   readonly requests: number;
 }
 
-export interface Heat extends FlowRate {
+export interface HotRegionRate extends FlowRate {
   /** The number of consecutive store heartbeats in which the rate was above the hot threshold. */
   readonly degree: number;
 }
@@ -31,9 +31,9 @@ export interface HotRegion {
   readonly regionId: RegionId;
   readonly leader: StoreId | undefined;
   readonly stores: readonly StoreId[];
-  readonly read: Heat;
-  readonly write: Heat;
-  /** The keys of the last report at which the region could be split. See `RegionFlow`. */
+  readonly read: HotRegionRate;
+  readonly write: HotRegionRate;
+  /** The keys of the last report at which the region could be split. See `RegionTraffic`. */
   readonly loadKeys: readonly Key[];
   readonly spanningWrites: number;
   /** The rates of the last report alone. */
@@ -59,8 +59,8 @@ const HOT_THRESHOLDS: Readonly<Record<FlowKind, FlowRate>> = {
   read: { bytes: 8192, keys: 128, requests: 128 },
   write: { bytes: 1024, keys: 32, requests: 32 },
 };
-const COLD: Heat = { bytes: 0, keys: 0, requests: 0, degree: 0 };
-const NO_FLOW: Omit<RegionFlow, 'regionId'> = {
+const ZERO_RATE: HotRegionRate = { bytes: 0, keys: 0, requests: 0, degree: 0 };
+const ZERO_TRAFFIC: Omit<RegionTraffic, 'regionId'> = {
   bytesRead: 0,
   keysRead: 0,
   readRequests: 0,
@@ -73,8 +73,8 @@ const MAX_REGIONS_PER_STORE = 1000;
 
 export class HotRegions {
   readonly #regions = new Map<RegionId, HotRegion>();
-  readonly #loads = new Map<StoreId, number>();
-  readonly #noises = new Map<StoreId, number>();
+  readonly #loadByStore = new Map<StoreId, number>();
+  readonly #loadNoiseByStore = new Map<StoreId, number>();
   #totalLoad = 0;
 
   /** The sum of the loads of all stores. */
@@ -96,12 +96,12 @@ export class HotRegions {
 
   /** Returns the load that hot regions put on a store, in point reads per second. */
   loadOf(storeId: StoreId): number {
-    return this.#loads.get(storeId) ?? 0;
+    return this.#loadByStore.get(storeId) ?? 0;
   }
 
   /** Returns by how much a store's load typically differs from one report to the next. */
   noiseOf(storeId: StoreId): number {
-    return this.#noises.get(storeId) ?? 0;
+    return this.#loadNoiseByStore.get(storeId) ?? 0;
   }
 
   /** Records the traffic in a store heartbeat. Regions that the store leads but does not report count as idle. */
@@ -112,12 +112,13 @@ export class HotRegions {
       const info = regions.get(region.regionId);
       if (info?.leader?.storeId !== storeId) continue;
       reported.add(region.regionId);
-      this.#update(info, region, flow.intervalMs);
+      this.#updateRegionRates(info, region, flow.intervalMs);
     }
     for (const { regionId, leader } of [...this.#regions.values()]) {
       const info = regions.get(regionId);
-      if (info === undefined) this.#set(regionId, undefined);
-      else if (leader === storeId && !reported.has(regionId)) this.#update(info, NO_FLOW, flow.intervalMs);
+      if (info === undefined) this.#setHotRegion(regionId, undefined);
+      else if (leader === storeId && !reported.has(regionId))
+        this.#updateRegionRates(info, ZERO_TRAFFIC, flow.intervalMs);
     }
   }
 
@@ -125,7 +126,7 @@ export class HotRegions {
   moved({ region, leader }: RegionInfo): void {
     const known = this.#regions.get(region.regionId);
     if (known === undefined) return;
-    this.#set(region.regionId, {
+    this.#setHotRegion(region.regionId, {
       ...known,
       leader: leader?.storeId,
       stores: region.peers.map(({ storeId }) => storeId),
@@ -143,16 +144,25 @@ export class HotRegions {
       const read = { ...whole.read, ...scaled(whole.read, share) };
       const write = { ...whole.write, ...scaled(whole.write, share) };
       const noise = Math.round(whole.noise * share);
-      this.#set(regionId, { ...whole, regionId, read, write, noise, loadKeys: [], change: 'split', isEstimated: true });
+      this.#setHotRegion(regionId, {
+        ...whole,
+        regionId,
+        read,
+        write,
+        noise,
+        loadKeys: [],
+        change: 'split',
+        isEstimated: true,
+      });
     }
   }
 
-  #update({ region, leader }: RegionInfo, flow: Omit<RegionFlow, 'regionId'>, intervalMs: number): void {
+  #updateRegionRates({ region, leader }: RegionInfo, flow: Omit<RegionTraffic, 'regionId'>, intervalMs: number): void {
     const { regionId } = region;
     const known = this.#regions.get(regionId);
     const place = { regionId, leader: leader?.storeId, stores: region.peers.map(({ storeId }) => storeId) };
     if (known?.change !== undefined) {
-      this.#set(regionId, { ...known, ...place, change: undefined });
+      this.#setHotRegion(regionId, { ...known, ...place, change: undefined });
       return;
     }
     const perSecond = MS_PER_SECOND / intervalMs;
@@ -162,38 +172,38 @@ export class HotRegions {
     const share =
       known === undefined ? 1 : Math.max(known.isEstimated ? ESTIMATE_SHARE : 0, 1 - 2 ** (-intervalMs / HALF_LIFE_MS));
     const noise = known?.noise ?? 0;
-    const difference = known === undefined ? 0 : Math.abs(leaderWork(rates) - leaderWork(known));
+    const difference = known === undefined ? 0 : Math.abs(leaderOnlyLoad(rates) - leaderOnlyLoad(known));
     const next: HotRegion = {
       ...place,
-      loadKeys: flow.loadKeys?.slice(0, LOAD_KEYS) ?? [],
+      loadKeys: flow.loadKeys?.slice(0, LOAD_SAMPLE_KEY_COUNT) ?? [],
       spanningWrites: flow.spanningWrites ?? 0,
       latest: rates,
       change: undefined,
       isEstimated: false,
       noise: Math.round(noise + ((difference - noise) * share) / 2),
-      read: movingAverage('read', known?.read ?? COLD, rates.read, share),
-      write: movingAverage('write', known?.write ?? COLD, rates.write, share),
+      read: movingAverage('read', known?.read ?? ZERO_RATE, rates.read, share),
+      write: movingAverage('write', known?.write ?? ZERO_RATE, rates.write, share),
     };
-    this.#set(regionId, next.read.degree + next.write.degree === 0 ? undefined : next);
+    this.#setHotRegion(regionId, next.read.degree + next.write.degree === 0 ? undefined : next);
   }
 
-  #set(regionId: RegionId, next: HotRegion | undefined): void {
+  #setHotRegion(regionId: RegionId, next: HotRegion | undefined): void {
     const known = this.#regions.get(regionId);
-    if (known !== undefined) this.#count(known, -1);
+    if (known !== undefined) this.#adjustStoreLoads(known, -1);
     if (next === undefined) {
       this.#regions.delete(regionId);
       return;
     }
     this.#regions.set(regionId, next);
-    this.#count(next, 1);
+    this.#adjustStoreLoads(next, 1);
   }
 
-  #count(region: HotRegion, sign: 1 | -1): void {
+  #adjustStoreLoads(region: HotRegion, sign: 1 | -1): void {
     const { leader, noise } = region;
-    if (leader !== undefined) this.#noises.set(leader, this.noiseOf(leader) + sign * noise);
+    if (leader !== undefined) this.#loadNoiseByStore.set(leader, this.noiseOf(leader) + sign * noise);
     for (const storeId of region.stores) {
       const work = sign * loadOnStore(region, storeId);
-      this.#loads.set(storeId, this.loadOf(storeId) + work);
+      this.#loadByStore.set(storeId, this.loadOf(storeId) + work);
       this.#totalLoad += work;
     }
   }
@@ -204,7 +214,7 @@ function scaled({ bytes, keys, requests }: FlowRate, factor: number): FlowRate {
   return { bytes: scale(bytes), keys: scale(keys), requests: scale(requests) };
 }
 
-function movingAverage(kind: FlowKind, old: Heat, now: FlowRate, share: number): Heat {
+function movingAverage(kind: FlowKind, old: HotRegionRate, now: FlowRate, share: number): HotRegionRate {
   const mix = (before: number, after: number): number => Math.round(before + (after - before) * share);
   const rate = {
     bytes: mix(old.bytes, now.bytes),
@@ -216,14 +226,14 @@ function movingAverage(kind: FlowKind, old: Heat, now: FlowRate, share: number):
   return { ...rate, degree: isMuch ? old.degree + 1 : 0 };
 }
 
-function writeWork({ write }: Rates): number {
+function regionWriteLoad({ write }: Rates): number {
   return Math.round(loadOfWrite(write.requests, write.keys, write.bytes));
 }
 
 /** Returns the load that moves to another store with a leader transfer. */
-export function leaderWork(region: Rates): number {
+export function leaderOnlyLoad(region: Rates): number {
   const { requests, keys, bytes } = region.read;
-  return Math.round(loadOfRead(requests, keys, bytes)) + writeWork(region);
+  return Math.round(loadOfRead(requests, keys, bytes)) + regionWriteLoad(region);
 }
 
 /**
@@ -231,5 +241,5 @@ export function leaderWork(region: Rates): number {
  * and validates writes.
  */
 export function loadOnStore(region: HotRegion, storeId: StoreId): number {
-  return writeWork(region) + (region.leader === storeId ? leaderWork(region) : 0);
+  return regionWriteLoad(region) + (region.leader === storeId ? leaderOnlyLoad(region) : 0);
 }

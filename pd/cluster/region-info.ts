@@ -80,7 +80,7 @@ export function isJoint(region: Region): boolean {
 }
 
 /** Returns whether the peer is a voter once the joint state has been left. */
-export function isFutureVoter({ role }: PeerDescriptor): boolean {
+export function isVoterInNewConfig({ role }: PeerDescriptor): boolean {
   return role === 'voter' || role === 'incoming-voter';
 }
 
@@ -105,6 +105,6 @@ export function isHealthy({ downPeers, pendingPeers }: RegionInfo): boolean {
 /** The minimum size that a region counts for, so that empty regions are balanced too. */
 export const MIN_REGION_BYTES = 1 << 20;
 
-export function weightOf({ approximateBytes }: RegionInfo): number {
+export function regionWeightBytes({ approximateBytes }: RegionInfo): number {
   return Math.max(approximateBytes, MIN_REGION_BYTES);
 }

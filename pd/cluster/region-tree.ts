@@ -7,7 +7,7 @@
 import sortedBtree from 'sorted-btree';
 import { assert, type Key, type KeyRange, MIN_KEY, type RegionId, type StoreId } from '../../base/index.ts';
 import type { Region } from '../protocol/meta.ts';
-import { type RegionInfo, weightOf } from './region-info.ts';
+import { type RegionInfo, regionWeightBytes } from './region-info.ts';
 import { type RegionEntry, type StoreLoad, StoreRegions } from './store-regions.ts';
 
 const { default: BTree } = sortedBtree;
@@ -30,7 +30,7 @@ export class RegionTree {
   readonly #byId = new Map<RegionId, RegionEntry>();
   readonly #byStart = new BTree<Key, RegionEntry>(undefined, compareKeys);
   readonly #stores = new Map<StoreId, StoreRegions>();
-  #reportedCount = 0;
+  #reportedRegionCount = 0;
 
   get size(): number {
     return this.#byId.size;
@@ -131,7 +131,7 @@ export class RegionTree {
 
   /** The number of regions for which this PD instance has received a heartbeat. */
   get heardCount(): number {
-    return this.#reportedCount;
+    return this.#reportedRegionCount;
   }
 
   /** True if the known regions cover the whole key space. */
@@ -151,49 +151,49 @@ export class RegionTree {
   #update(entry: RegionEntry, info: RegionInfo): void {
     const known = entry.info;
     entry.info = info;
-    if (known.isHeard !== info.isHeard) this.#reportedCount += info.isHeard ? 1 : -1;
+    if (known.isHeard !== info.isHeard) this.#reportedRegionCount += info.isHeard ? 1 : -1;
     if (hasSamePlacement(known, info)) {
-      const bytes = weightOf(info) - weightOf(known);
+      const bytes = regionWeightBytes(info) - regionWeightBytes(known);
       if (bytes !== 0) for (const { storeId } of info.region.peers) this.#regionsOn(storeId).peerBytes += bytes;
       return;
     }
-    this.#subtract(known);
-    this.#add(entry);
+    this.#removeFromStoreIndex(known);
+    this.#addToStoreIndex(entry);
   }
 
   #insert(info: RegionInfo): void {
     const entry = { info };
     this.#byId.set(info.region.regionId, entry);
     this.#byStart.set(info.region.range.start, entry);
-    if (info.isHeard) this.#reportedCount++;
-    this.#add(entry);
+    if (info.isHeard) this.#reportedRegionCount++;
+    this.#addToStoreIndex(entry);
   }
 
   #remove(info: RegionInfo): void {
     const { regionId, range } = info.region;
     assert(this.#byId.delete(regionId) && this.#byStart.delete(range.start), 'both indexes hold the same regions');
-    if (info.isHeard) this.#reportedCount--;
-    this.#subtract(info);
+    if (info.isHeard) this.#reportedRegionCount--;
+    this.#removeFromStoreIndex(info);
   }
 
-  #add(entry: RegionEntry): void {
+  #addToStoreIndex(entry: RegionEntry): void {
     const { info } = entry;
     const { region, leader, pendingPeers } = info;
     for (const { storeId } of region.peers) {
       const regions = this.#regionsOn(storeId);
       regions.peers.set(region.regionId, entry);
-      regions.peerBytes += weightOf(info);
+      regions.peerBytes += regionWeightBytes(info);
     }
     for (const { storeId } of pendingPeers) this.#regionsOn(storeId).pendingCount++;
     if (leader !== undefined) this.#regionsOn(leader.storeId).leaders.set(region.regionId, entry);
   }
 
-  #subtract(info: RegionInfo): void {
+  #removeFromStoreIndex(info: RegionInfo): void {
     const { region, leader, pendingPeers } = info;
     for (const { storeId } of region.peers) {
       const regions = this.#regionsOn(storeId);
       regions.peers.delete(region.regionId);
-      regions.peerBytes -= weightOf(info);
+      regions.peerBytes -= regionWeightBytes(info);
     }
     for (const { storeId } of pendingPeers) this.#regionsOn(storeId).pendingCount--;
     if (leader !== undefined) this.#regionsOn(leader.storeId).leaders.delete(region.regionId);

@@ -4,9 +4,9 @@ import type { RegionId, StoreId } from '../../base/index.ts';
 import type { StoreActivity } from '../protocol/activity.ts';
 
 /** A heartbeat that was sent early, because of a trouble, covers too little time for its rates to count. */
-const MIN_INTERVAL_MS = 3000;
+const MIN_REPORT_INTERVAL_MS = 3000;
 /** A report outlasts one lost heartbeat. */
-const VALID_MS = 25_000;
+const REPORT_TTL_MS = 25_000;
 
 export interface RecentActivity {
   readonly last: StoreActivity;
@@ -15,34 +15,41 @@ export interface RecentActivity {
 }
 
 export class StoreActivities {
-  readonly #recent = new Map<StoreId, RecentActivity>();
-  readonly #used = new Map<StoreId, { readonly regions: ReadonlySet<RegionId>; readonly heardAtMs: number }>();
+  readonly #recentActivityByStore = new Map<StoreId, RecentActivity>();
+  readonly #accessedRegionsByStore = new Map<
+    StoreId,
+    { readonly regions: ReadonlySet<RegionId>; readonly heardAtMs: number }
+  >();
 
   get recent(): ReadonlyMap<StoreId, RecentActivity> {
-    return this.#recent;
+    return this.#recentActivityByStore;
   }
 
   /** Records a report, and returns whether its rates count. */
   heard(storeId: StoreId, last: StoreActivity, heardAtMs: number): boolean {
-    if (last.usedRegions.length === 0) this.#used.delete(storeId);
-    else this.#used.set(storeId, { regions: new Set(last.usedRegions), heardAtMs });
-    if (last.intervalMs < MIN_INTERVAL_MS) return false;
-    this.#recent.set(storeId, { last, previous: this.#recent.get(storeId)?.last, heardAtMs });
+    if (last.usedRegions.length === 0) this.#accessedRegionsByStore.delete(storeId);
+    else this.#accessedRegionsByStore.set(storeId, { regions: new Set(last.usedRegions), heardAtMs });
+    if (last.intervalMs < MIN_REPORT_INTERVAL_MS) return false;
+    this.#recentActivityByStore.set(storeId, {
+      last,
+      previous: this.#recentActivityByStore.get(storeId)?.last,
+      heardAtMs,
+    });
     return true;
   }
 
   /** Forgets the stores that have fallen silent. */
   expire(nowMs: number): void {
-    for (const reports of [this.#recent, this.#used])
-      for (const [storeId, { heardAtMs }] of reports) if (nowMs - heardAtMs > VALID_MS) reports.delete(storeId);
+    for (const reports of [this.#recentActivityByStore, this.#accessedRegionsByStore])
+      for (const [storeId, { heardAtMs }] of reports) if (nowMs - heardAtMs > REPORT_TTL_MS) reports.delete(storeId);
   }
 
   /** Returns whether the clients of the store's node have used the region lately. */
   isUsedOn(storeId: StoreId, regionId: RegionId): boolean {
-    return this.#used.get(storeId)?.regions.has(regionId) === true;
+    return this.#accessedRegionsByStore.get(storeId)?.regions.has(regionId) === true;
   }
 
   isUsedOnAnyNode(regionId: RegionId): boolean {
-    return [...this.#used.values()].some(({ regions }) => regions.has(regionId));
+    return [...this.#accessedRegionsByStore.values()].some(({ regions }) => regions.has(regionId));
   }
 }

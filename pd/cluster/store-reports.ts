@@ -13,12 +13,12 @@ export interface StoreReport {
 }
 
 /** A running store reconnects within this time after its connection breaks. */
-const RECONNECT_MS = 2000;
+const RECONNECT_GRACE_MS = 2000;
 
 export class StoreReports {
   readonly #reports = new Map<StoreId, StoreReport>();
   /** The time at which the connection broke, for each disconnected store. */
-  readonly #brokenAtMs = new Map<StoreId, number>();
+  readonly #disconnectedAtMs = new Map<StoreId, number>();
 
   heard(heartbeat: StoreHeartbeat, heardAtMs: number, heardAtWallMs: number): void {
     this.connected(heartbeat.storeId);
@@ -36,17 +36,17 @@ export class StoreReports {
   }
 
   connected(storeId: StoreId): void {
-    this.#brokenAtMs.delete(storeId);
+    this.#disconnectedAtMs.delete(storeId);
   }
 
   connectionBroke(storeId: StoreId, nowMs: number): void {
-    this.#brokenAtMs.set(storeId, nowMs);
+    this.#disconnectedAtMs.set(storeId, nowMs);
   }
 
   /** Returns whether the store's connection broke and the store has not reconnected in time. */
   isCutOff(storeId: StoreId, nowMs: number): boolean {
-    const brokenAtMs = this.#brokenAtMs.get(storeId);
-    return brokenAtMs !== undefined && nowMs - brokenAtMs >= RECONNECT_MS;
+    const brokenAtMs = this.#disconnectedAtMs.get(storeId);
+    return brokenAtMs !== undefined && nowMs - brokenAtMs >= RECONNECT_GRACE_MS;
   }
 
   /**

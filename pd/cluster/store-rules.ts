@@ -27,7 +27,7 @@ export function clusterVersion(stores: Stores): StoreVersion | undefined {
  * one, which becomes a tombstone. A known store that moved to the address with its data replaces nothing, because
  * addresses may be reassigned while stores are stopped. The other store keeps its stale address until it registers again.
  */
-export function withStore(
+export function withRegisteredStore(
   stores: Stores,
   store: StoreDescriptor,
   checkDisplaced: (former: StoreDescriptor) => void,

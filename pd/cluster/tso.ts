@@ -13,27 +13,27 @@
 import { assert, type Clock, composeTs, LOGICALS_PER_MS, type Ts } from '../../base/index.ts';
 
 /** How far ahead of use the durable bound is kept (PD's tso-save-interval). */
-export const SAVE_AHEAD_MS = 3000;
+export const TSO_SAVE_WINDOW_MS = 3000;
 /** The fraction by which timestamps slow down while they are far ahead of the wall clock. */
-export const CATCH_UP_SHARE = 0.01;
+export const CLOCK_SLEW_FRACTION = 0.01;
 /** Timestamps that are ahead by no more than this, as after a restart, wait for the wall clock. */
-const MAX_WAIT_MS = 10_000;
+const MAX_WALL_CLOCK_WAIT_MS = 10_000;
 /** When the logical counter would exceed this value, the physical part advances even though the clock has not. */
-const LOGICAL_PUSH = LOGICALS_PER_MS - 1;
+const MAX_LOGICAL_COUNTER = LOGICALS_PER_MS - 1;
 
 export class TimestampState {
   #physicalMs: number;
   #logical = 0;
-  #boundMs: number;
+  #persistedUpperBoundMs: number;
   /** The physical time of the timestamps at `#monotonicMs`, with fractions of a millisecond. */
-  #runningMs: number;
+  #fractionalPhysicalMs: number;
   #monotonicMs: number | undefined;
 
   /** `durableBoundMs` is the bound read from disk, or 0 for a new cluster. */
   constructor(durableBoundMs: number, nowMs: number) {
     this.#physicalMs = Math.max(durableBoundMs, nowMs);
-    this.#boundMs = durableBoundMs;
-    this.#runningMs = this.#physicalMs;
+    this.#persistedUpperBoundMs = durableBoundMs;
+    this.#fractionalPhysicalMs = this.#physicalMs;
   }
 
   /** Returns the time to pass to `take` and `wantedBoundMs`: the wall clock, unless that is far behind the timestamps. */
@@ -42,15 +42,16 @@ export class TimestampState {
     const monotonicMs = clock.monotonicMs();
     const elapsedMs = monotonicMs - (this.#monotonicMs ?? monotonicMs);
     this.#monotonicMs = monotonicMs;
-    const runningMs = this.#runningMs + elapsedMs * (1 - CATCH_UP_SHARE);
-    this.#runningMs = runningMs - wallMs > MAX_WAIT_MS ? runningMs : Math.max(this.#runningMs, wallMs);
-    return Math.floor(this.#runningMs);
+    const runningMs = this.#fractionalPhysicalMs + elapsedMs * (1 - CLOCK_SLEW_FRACTION);
+    this.#fractionalPhysicalMs =
+      runningMs - wallMs > MAX_WALL_CLOCK_WAIT_MS ? runningMs : Math.max(this.#fractionalPhysicalMs, wallMs);
+    return Math.floor(this.#fractionalPhysicalMs);
   }
 
   /** Returns the next bound to persist, or undefined while the current one is far enough ahead. */
   wantedBoundMs(nowMs: number): number | undefined {
     const needMs = Math.max(this.#physicalMs, nowMs);
-    return this.#boundMs - needMs < SAVE_AHEAD_MS / 2 ? needMs + SAVE_AHEAD_MS : undefined;
+    return this.#persistedUpperBoundMs - needMs < TSO_SAVE_WINDOW_MS / 2 ? needMs + TSO_SAVE_WINDOW_MS : undefined;
   }
 
   /** Raises all future timestamps to at least `physicalMs`, regardless of the clock. */
@@ -58,13 +59,13 @@ export class TimestampState {
     if (physicalMs <= this.#physicalMs) return;
     this.#physicalMs = physicalMs;
     this.#logical = 0;
-    this.#runningMs = Math.max(this.#runningMs, physicalMs);
+    this.#fractionalPhysicalMs = Math.max(this.#fractionalPhysicalMs, physicalMs);
   }
 
   /** Records that `boundMs` has been persisted. */
   boundSaved(boundMs: number): void {
-    assert(boundMs >= this.#boundMs, 'the durable bound never goes back');
-    this.#boundMs = boundMs;
+    assert(boundMs >= this.#persistedUpperBoundMs, 'the durable bound never goes back');
+    this.#persistedUpperBoundMs = boundMs;
   }
 
   /**
@@ -78,11 +79,11 @@ export class TimestampState {
     if (nowMs > physicalMs) {
       physicalMs = nowMs;
       logical = 0;
-    } else if (logical + count > LOGICAL_PUSH) {
+    } else if (logical + count > MAX_LOGICAL_COUNTER) {
       physicalMs += 1;
       logical = 0;
     }
-    if (physicalMs >= this.#boundMs) return undefined;
+    if (physicalMs >= this.#persistedUpperBoundMs) return undefined;
     this.#physicalMs = physicalMs;
     this.#logical = logical + count;
     return composeTs(physicalMs, this.#logical);

@@ -18,16 +18,16 @@ export const REGION_FAULTS = [
 ] as const;
 export type RegionFault = (typeof REGION_FAULTS)[number];
 
-export interface SilentReplicas {
+export interface UnresponsiveReplicas {
   readonly regionIds: RegionId[];
   readonly leaderStoreIds: Set<StoreId>;
 }
 
-export interface RegionSurvey {
+export interface RegionHealthSummary {
   /** The number of regions with each fault. */
   readonly counts: Readonly<Record<RegionFault, number>>;
   /** The replicas that their leaders report as down, by their store. */
-  readonly silent: ReadonlyMap<StoreId, SilentReplicas>;
+  readonly silent: ReadonlyMap<StoreId, UnresponsiveReplicas>;
   /** The regions that lack replicas although the cluster has enough stores for them. */
   readonly incomplete: readonly RegionId[];
 }
@@ -48,9 +48,9 @@ export function faultsOf(view: ClusterView, info: RegionInfo): readonly RegionFa
 }
 
 /** Visits every region. */
-export function surveyRegions(view: ClusterView): RegionSurvey {
+export function summarizeRegionHealth(view: ClusterView): RegionHealthSummary {
   const counts = Object.fromEntries(REGION_FAULTS.map((fault) => [fault, 0])) as Record<RegionFault, number>;
-  const silent = new Map<StoreId, SilentReplicas>();
+  const silent = new Map<StoreId, UnresponsiveReplicas>();
   const incomplete: RegionId[] = [];
   for (const info of view.regions.values()) {
     const { region, leader, downPeers } = info;

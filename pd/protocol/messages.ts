@@ -6,7 +6,7 @@
 import type { Key, PeerId, RegionId, StoreId, Ts } from '../../base/index.ts';
 import type { StoreActivity } from './activity.ts';
 import type { PeerDescriptor, Region, RegionEpoch } from './meta.ts';
-import type { StoreTrouble } from './store-trouble.ts';
+import type { StoreFault } from './store-trouble.ts';
 
 export interface RegionWithLeader {
   readonly region: Region;
@@ -42,7 +42,7 @@ export interface RegionHeartbeat {
 }
 
 /** The read and write traffic during an interval. */
-export interface Flow {
+export interface ReadWriteTraffic {
   readonly bytesRead: number;
   readonly keysRead: number;
   readonly readRequests: number;
@@ -51,7 +51,7 @@ export interface Flow {
   readonly writeRequests: number;
 }
 
-export interface RegionFlow extends Flow {
+export interface RegionTraffic extends ReadWriteTraffic {
   readonly regionId: RegionId;
   /**
    * Ascending region keys, each of which stands for an equal part of the load. They are present only for a store's
@@ -63,11 +63,11 @@ export interface RegionFlow extends Flow {
 }
 
 /** The traffic of the regions that a store leads, since its previous heartbeat. */
-export interface StoreFlow {
+export interface StoreTraffic {
   readonly intervalMs: number;
-  readonly total: Flow;
+  readonly total: ReadWriteTraffic;
   /** Only the regions with significant traffic. */
-  readonly regions: readonly RegionFlow[];
+  readonly regions: readonly RegionTraffic[];
 }
 
 /** The report that a store sends every ten seconds, and whenever a trouble begins or ends. */
@@ -85,11 +85,11 @@ export interface StoreHeartbeat {
   /** The slowness of the store's disk, from 1 to 100. The default is 1. */
   readonly slowScore?: number;
   /** Absent if the store does not measure its traffic. */
-  readonly flow?: StoreFlow | undefined;
+  readonly flow?: StoreTraffic | undefined;
   /** Absent if the store runs an earlier release. */
   readonly activity?: StoreActivity | undefined;
   /** Absent if the store has none. */
-  readonly troubles?: readonly StoreTrouble[] | undefined;
+  readonly troubles?: readonly StoreFault[] | undefined;
   /** The median duration of the store's recent Raft log syncs. Absent if it has measured none. */
   readonly syncMs?: number | undefined;
   /** The stores that have told this one that they cannot reach PD. Absent if there are none. */
@@ -160,6 +160,6 @@ export class PdError extends Error {
 }
 
 /** Rejects a request that PD cannot accept. */
-export function refuse(message: string): never {
+export function rejectPdRequest(message: string): never {
   throw new PdError('invalid-value', message);
 }

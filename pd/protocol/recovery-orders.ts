@@ -20,7 +20,7 @@ export interface ReplicaReport {
   readonly leadsAlone: boolean;
 }
 
-export interface Inventory {
+export interface StoreReplicaInventory {
   /** The round of the orders to which this inventory responds. */
   readonly round: number;
   readonly replicas: readonly ReplicaReport[];

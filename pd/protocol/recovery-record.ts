@@ -6,7 +6,7 @@
 import type { StoreId } from '../../base/index.ts';
 
 /** The data that a region may have lost with the abandoned stores. */
-export type Loss =
+export type PossibleDataLoss =
   /** The surviving replica was the last leader known to PD, so it has all acknowledged writes. */
   | 'nothing'
   /** The surviving replica was a follower, so the most recent writes may be lost. */
@@ -25,7 +25,7 @@ export interface LostRegion {
   /** The store of the replica from which the region is recovered, and the last index of its Raft log. */
   readonly storeId: number | null;
   readonly lastIndex: number | null;
-  readonly loss: Loss;
+  readonly loss: PossibleDataLoss;
 }
 
 export interface RecoveryRecord {

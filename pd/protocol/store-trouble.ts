@@ -12,29 +12,29 @@ import type { PeerId, RegionId } from '../../base/index.ts';
  * - 'no-pd': the store cannot reach PD, although other stores can.
  * - 'disk-slow': its Raft log syncs take much longer than those of the other stores.
  */
-export const STORE_TROUBLES = ['failed', 'unreachable', 'diverged', 'disk-full', 'no-pd', 'disk-slow'] as const;
-export type StoreTroubleKind = (typeof STORE_TROUBLES)[number];
+export const STORE_FAULT_KINDS = ['failed', 'unreachable', 'diverged', 'disk-full', 'no-pd', 'disk-slow'] as const;
+export type StoreFaultKind = (typeof STORE_FAULT_KINDS)[number];
 
 export interface ReplicaId {
   readonly regionId: RegionId;
   readonly peerId: PeerId;
 }
 
-export interface StoreTrouble {
-  readonly kind: StoreTroubleKind;
+export interface StoreFault {
+  readonly kind: StoreFaultKind;
   /** The cause in one line, for the operator. */
   readonly reason: string;
   /** The replicas that must be rebuilt. Only 'diverged' has them. */
   readonly replicas?: readonly ReplicaId[] | undefined;
 }
 
-export function findTrouble<Trouble extends StoreTrouble>(
+export function findStoreFault<Trouble extends StoreFault>(
   troubles: readonly Trouble[] | undefined,
-  kind: StoreTroubleKind,
+  kind: StoreFaultKind,
 ): Trouble | undefined {
   return troubles?.find((trouble) => trouble.kind === kind);
 }
 
-export function worstFirst<Trouble extends StoreTrouble>(troubles: readonly Trouble[]): readonly Trouble[] {
-  return troubles.toSorted((a, b) => STORE_TROUBLES.indexOf(a.kind) - STORE_TROUBLES.indexOf(b.kind));
+export function sortFaultsBySeverity<Trouble extends StoreFault>(troubles: readonly Trouble[]): readonly Trouble[] {
+  return troubles.toSorted((a, b) => STORE_FAULT_KINDS.indexOf(a.kind) - STORE_FAULT_KINDS.indexOf(b.kind));
 }

@@ -14,7 +14,7 @@ import { groupBy, type Key, type KeyRange, type RegionId, type StoreId } from '.
 import { infoWithoutHeartbeat } from '../cluster/region-info.ts';
 import { RegionTree } from '../cluster/region-tree.ts';
 import type { Region } from '../protocol/meta.ts';
-import type { Inventory, ReplicaReport } from '../protocol/recovery-orders.ts';
+import type { ReplicaReport, StoreReplicaInventory } from '../protocol/recovery-orders.ts';
 import { hasMajority } from '../schedule/quorum.ts';
 
 interface Replica extends ReplicaReport {
@@ -28,7 +28,7 @@ export interface SurvivingRegion {
 }
 
 /** A range without a surviving replica. */
-export interface Gap {
+export interface KeyRangeGap {
   readonly range: KeyRange;
   /** The store on which to create the empty region, preferably one that holds a neighbouring region. */
   readonly storeId: StoreId;
@@ -38,12 +38,12 @@ export interface RecoveryPlan {
   readonly lead: readonly SurvivingRegion[];
   readonly shrink: readonly SurvivingRegion[];
   readonly remove: readonly Replica[];
-  readonly gaps: readonly Gap[];
+  readonly gaps: readonly KeyRangeGap[];
   /** True if there is nothing left to do or to wait for. */
   readonly isDone: boolean;
 }
 
-export function planRecovery(inventories: ReadonlyMap<StoreId, Inventory>): RecoveryPlan {
+export function planRecovery(inventories: ReadonlyMap<StoreId, StoreReplicaInventory>): RecoveryPlan {
   const replicas = [...inventories].flatMap(([storeId, inventory]) =>
     inventory.replicas.map((replica): Replica => ({ ...replica, storeId })),
   );
@@ -57,7 +57,7 @@ export function planRecovery(inventories: ReadonlyMap<StoreId, Inventory>): Reco
     const known = byRegion.get(region.regionId) ?? [];
     const leading = known.find(({ leadsAlone }) => leadsAlone);
     if (leading !== undefined) shrink.push({ region, from: leading });
-    else lead.push({ region, from: mostAdvanced(region, known) });
+    else lead.push({ region, from: mostUpToDateReplica(region, known) });
   }
   const remove = replicas.filter(
     ({ region }) => newest.get(region.regionId) === undefined && !hasMajority(region, isThere),
@@ -82,7 +82,7 @@ function newestRegions(replicas: readonly Replica[]): RegionTree {
 /**
  * Returns the replica with the most up-to-date log, as Raft compares logs. Only voters are considered if any survive.
  */
-function mostAdvanced(region: Region, replicas: readonly Replica[]): Replica {
+function mostUpToDateReplica(region: Region, replicas: readonly Replica[]): Replica {
   const votes = (replica: Replica): boolean =>
     region.peers.some(({ peerId, role }) => peerId === replica.peerId && role !== 'learner');
   const voters = replicas.filter(votes);
@@ -93,8 +93,8 @@ function mostAdvanced(region: Region, replicas: readonly Replica[]): Replica {
   });
 }
 
-function gapsBetween(tree: RegionTree, stores: readonly StoreId[]): readonly Gap[] {
-  const gaps: Gap[] = [];
+function gapsBetween(tree: RegionTree, stores: readonly StoreId[]): readonly KeyRangeGap[] {
+  const gaps: KeyRangeGap[] = [];
   const [anyStore] = stores;
   if (anyStore === undefined) return gaps;
   let reached: Key | undefined = '' as Key;
@@ -111,7 +111,10 @@ function gapsBetween(tree: RegionTree, stores: readonly StoreId[]): readonly Gap
 }
 
 /** Returns whether any remaining replica overlaps the range. */
-export function isRangeOccupied({ start, end }: KeyRange, inventories: ReadonlyMap<StoreId, Inventory>): boolean {
+export function isRangeOccupied(
+  { start, end }: KeyRange,
+  inventories: ReadonlyMap<StoreId, StoreReplicaInventory>,
+): boolean {
   for (const { replicas } of inventories.values()) {
     for (const { region } of replicas) {
       if (region.peers.length === 0) continue;

@@ -20,21 +20,21 @@ import {
 import { type Stores, withStoreState } from '../cluster/store-rules.ts';
 import { PdError } from '../protocol/messages.ts';
 import { compareEpochs, type Region } from '../protocol/meta.ts';
-import type { Inventory, RecoveryOrders } from '../protocol/recovery-orders.ts';
+import type { RecoveryOrders, StoreReplicaInventory } from '../protocol/recovery-orders.ts';
 import { type LostRegion, MAX_RECORDED_REGIONS, type RecoveryRecord, withStep } from '../protocol/recovery-record.ts';
 import type { ClusterView } from '../schedule/cluster-view.ts';
 import { isMissing, regionsWithoutMajority } from '../schedule/quorum.ts';
 import type { DurableState } from '../state/durable-state.ts';
 import {
-  type Gap,
   isRangeOccupied,
+  type KeyRangeGap,
   planRecovery,
   type RecoveryPlan,
   regionIdsOn,
   type SurvivingRegion,
 } from './plan.ts';
 
-export interface RecoveryHost {
+export interface RecoveryDependencies {
   readonly logger: Logger | undefined;
   state(): DurableState;
   view(): ClusterView;
@@ -54,41 +54,41 @@ export interface DataLossReport {
 }
 
 /** One round of orders to all surviving stores, with their responses. */
-interface Round {
+interface RecoveryRound {
   readonly number: number;
   readonly orders: ReadonlyMap<StoreId, RecoveryOrders>;
-  readonly inventories: Map<StoreId, Inventory>;
+  readonly inventories: Map<StoreId, StoreReplicaInventory>;
   readonly beganAtMs: number;
 }
 
-interface Survey {
+interface DataLossAssessment {
   readonly lost: readonly StoreId[];
-  readonly round: Round;
+  readonly round: RecoveryRound;
 }
 
 /** The timeout of a round. A store reports within ten seconds and needs about as long to execute an order. */
-const ROUND_LIMIT_MS = 120_000;
+const ROUND_TIMEOUT_MS = 120_000;
 /** The timeout for a recovery without progress, such as when regions wait for each other. Each new step restarts it. */
 const NO_PROGRESS_TIMEOUT_MS = 300_000;
 /** Reports older than this are collected again before a decision is based on them. */
-const SURVEY_LIFE_MS = 120_000;
+const LOSS_ASSESSMENT_TTL_MS = 120_000;
 const FULL_KEY_RANGE: KeyRange = { start: '' as Key };
 
 export class Recovery {
-  readonly #host: RecoveryHost;
-  #lastRound = 0;
-  #survey: Survey | undefined;
-  #round: Round | undefined;
+  readonly #host: RecoveryDependencies;
+  #lastRoundId = 0;
+  #lossAssessment: DataLossAssessment | undefined;
+  #round: RecoveryRound | undefined;
   #isPlanning = false;
-  #progressAtMs = 0;
+  #lastProgressAtMs = 0;
 
-  constructor(host: RecoveryHost) {
+  constructor(host: RecoveryDependencies) {
     this.#host = host;
     if (!this.isRunning) return;
     // The descriptors known to PD may be newer than the surviving replicas.
     host.view().regions.forget(FULL_KEY_RANGE);
-    this.#progressAtMs = host.nowMs();
-    this.#round = this.#newRound(this.#live(), () => ({}));
+    this.#lastProgressAtMs = host.nowMs();
+    this.#round = this.#newRound(this.#liveStoreIds(), () => ({}));
   }
 
   get record(): RecoveryRecord | undefined {
@@ -105,8 +105,8 @@ export class Recovery {
   }
 
   /** Handles a store heartbeat. Returns the store's orders, unless it has already responded in this round. */
-  heard(storeId: StoreId, inventory: Inventory | undefined): RecoveryOrders | undefined {
-    const round = this.#round ?? this.#survey?.round;
+  heard(storeId: StoreId, inventory: StoreReplicaInventory | undefined): RecoveryOrders | undefined {
+    const round = this.#round ?? this.#lossAssessment?.round;
     if (round === undefined || !round.orders.has(storeId)) return undefined;
     if (inventory?.round === round.number) round.inventories.set(storeId, inventory);
     if (round === this.#round && isComplete(round)) this.#planNextRound(round);
@@ -116,9 +116,9 @@ export class Recovery {
   tick(): void {
     const round = this.#round;
     if (round === undefined || this.#isPlanning || !this.isRunning) return;
-    if (this.#host.nowMs() - round.beganAtMs < ROUND_LIMIT_MS) return;
+    if (this.#host.nowMs() - round.beganAtMs < ROUND_TIMEOUT_MS) return;
     const silent = [...round.orders.keys()].filter((storeId) => !round.inventories.has(storeId));
-    this.#end(`${storesText(silent)} did not answer in time`).catch((error: unknown) => {
+    this.#finishRecovery(`${storesText(silent)} did not answer in time`).catch((error: unknown) => {
       this.#host.logger?.warn({ err: error }, 'unsafe recovery: failed to persist the final state');
     });
   }
@@ -129,7 +129,7 @@ export class Recovery {
    */
   losses(storeIds: readonly StoreId[]): DataLossReport {
     if (this.isRunning) throw new PdError('invalid-value', 'a recovery is in progress: `recover --status` shows it');
-    const lost = this.#checked(storeIds);
+    const lost = this.#validateLostStores(storeIds);
     const { stores } = this.#host.state();
     const describe = (storeId: StoreId): { storeId: number; address: string } => ({
       storeId,
@@ -137,7 +137,7 @@ export class Recovery {
     });
     const none = { lostStores: lost.map(describe), waitingFor: [], regionCount: 0, regions: [] };
     if (lost.length === 0) return none;
-    const { round } = this.#surveyOf(lost);
+    const { round } = this.#lossAssessmentFor(lost);
     const view = this.#host.view();
     const waiting = [...round.orders.keys()].filter((storeId) => !round.inventories.has(storeId));
     if (waiting.length > 0) {
@@ -168,7 +168,7 @@ export class Recovery {
     const record: RecoveryRecord = {
       lostStores: lost,
       startedAtMs,
-      lastVersion: this.#lastVersion(),
+      lastVersion: this.#highestEpochVersion(),
       endedAtMs: null,
       problem: null,
       steps: [{ atMs: startedAtMs, text: `abandoned ${storesText(lost)}` }],
@@ -183,12 +183,12 @@ export class Recovery {
       { lostStores: lost, regionCount },
       'unsafe recovery started: the lost stores are permanently removed',
     );
-    this.#survey = undefined;
-    this.#progressAtMs = startedAtMs;
-    this.#round = this.#newRound(this.#live(), () => ({}));
+    this.#lossAssessment = undefined;
+    this.#lastProgressAtMs = startedAtMs;
+    this.#round = this.#newRound(this.#liveStoreIds(), () => ({}));
   }
 
-  #checked(storeIds: readonly StoreId[]): readonly StoreId[] {
+  #validateLostStores(storeIds: readonly StoreId[]): readonly StoreId[] {
     const { stores } = this.#host.state();
     const view = this.#host.view();
     const unheard = [...view.stores.keys()].filter((storeId) => lacksHeartbeat(view, storeId));
@@ -209,32 +209,32 @@ export class Recovery {
     return [...missed].filter((storeId) => stores.has(storeId) && isMissing(view, storeId));
   }
 
-  #surveyOf(lost: readonly StoreId[]): Survey {
-    const known = this.#survey;
+  #lossAssessmentFor(lost: readonly StoreId[]): DataLossAssessment {
+    const known = this.#lossAssessment;
     const isSame = known?.lost.length === lost.length && known.lost.every((storeId) => lost.includes(storeId));
-    if (isSame && this.#host.nowMs() - known.round.beganAtMs < SURVEY_LIFE_MS) return known;
-    const live = this.#live().filter((storeId) => !lost.includes(storeId));
-    this.#survey = { lost, round: this.#newRound(live, () => ({})) };
-    return this.#survey;
+    if (isSame && this.#host.nowMs() - known.round.beganAtMs < LOSS_ASSESSMENT_TTL_MS) return known;
+    const live = this.#liveStoreIds().filter((storeId) => !lost.includes(storeId));
+    this.#lossAssessment = { lost, round: this.#newRound(live, () => ({})) };
+    return this.#lossAssessment;
   }
 
   /** Returns the stores that are not tombstones. */
-  #live(): readonly StoreId[] {
+  #liveStoreIds(): readonly StoreId[] {
     return [...this.#host.state().stores.values()].flatMap(({ storeId, state }) =>
       state === 'tombstone' ? [] : [storeId],
     );
   }
 
-  #newRound(stores: readonly StoreId[], ordersFor: (storeId: StoreId) => Partial<RecoveryOrders>): Round {
+  #newRound(stores: readonly StoreId[], ordersFor: (storeId: StoreId) => Partial<RecoveryOrders>): RecoveryRound {
     const beganAtMs = this.#host.nowMs();
     // Round numbers must exceed those of earlier PD leaders, whose orders may still be in flight.
-    this.#lastRound = Math.max(this.#lastRound + 1, beganAtMs);
-    const none = { round: this.#lastRound, lost: [], lead: [], shrink: [], remove: [], create: [] };
+    this.#lastRoundId = Math.max(this.#lastRoundId + 1, beganAtMs);
+    const none = { round: this.#lastRoundId, lost: [], lead: [], shrink: [], remove: [], create: [] };
     const orders = new Map(stores.map((storeId) => [storeId, { ...none, ...ordersFor(storeId) }]));
-    return { number: this.#lastRound, orders, inventories: new Map(), beganAtMs };
+    return { number: this.#lastRoundId, orders, inventories: new Map(), beganAtMs };
   }
 
-  #planNextRound(round: Round): void {
+  #planNextRound(round: RecoveryRound): void {
     if (this.#isPlanning) return;
     this.#isPlanning = true;
     this.#plan(round)
@@ -248,18 +248,18 @@ export class Recovery {
       });
   }
 
-  async #plan(round: Round): Promise<void> {
+  async #plan(round: RecoveryRound): Promise<void> {
     const plan = planRecovery(round.inventories);
     if (plan.isDone) {
-      await this.#end(null);
+      await this.#finishRecovery(null);
       return;
     }
     const { lead, shrink, remove } = plan;
     const isLast = lead.length + shrink.length + remove.length === 0;
     const create = isLast ? await this.#emptyRegions(plan.gaps, round.inventories) : [];
     await this.#recordStep(describe(plan, create));
-    if (this.#host.nowMs() - this.#progressAtMs > NO_PROGRESS_TIMEOUT_MS) {
-      await this.#end('some regions are making no progress; see the logs of the stores');
+    if (this.#host.nowMs() - this.#lastProgressAtMs > NO_PROGRESS_TIMEOUT_MS) {
+      await this.#finishRecovery('some regions are making no progress; see the logs of the stores');
       return;
     }
     const { regions } = this.#host.view();
@@ -277,7 +277,10 @@ export class Recovery {
     }));
   }
 
-  async #emptyRegions(gaps: readonly Gap[], inventories: ReadonlyMap<StoreId, Inventory>): Promise<readonly Region[]> {
+  async #emptyRegions(
+    gaps: readonly KeyRangeGap[],
+    inventories: ReadonlyMap<StoreId, StoreReplicaInventory>,
+  ): Promise<readonly Region[]> {
     const free = gaps.filter(({ range }) => !isRangeOccupied(range, inventories));
     if (free.length === 0) return [];
     const firstId = await this.#host.allocateIds(2 * free.length);
@@ -288,10 +291,10 @@ export class Recovery {
     });
   }
 
-  #lastVersion(): number {
+  #highestEpochVersion(): number {
     let last = 0;
     for (const { region } of this.#host.view().regions.values()) last = Math.max(last, region.epoch.version);
-    for (const { replicas } of this.#survey?.round.inventories.values() ?? [])
+    for (const { replicas } of this.#lossAssessment?.round.inventories.values() ?? [])
       for (const { region } of replicas) last = Math.max(last, region.epoch.version);
     return last;
   }
@@ -299,12 +302,12 @@ export class Recovery {
   /** Records a step, unless it is the same as the previous one. */
   async #recordStep(text: string): Promise<void> {
     if (this.record?.steps.at(-1)?.text === text) return;
-    this.#progressAtMs = this.#host.nowMs();
+    this.#lastProgressAtMs = this.#host.nowMs();
     this.#host.logger?.warn({ step: text }, 'unsafe recovery: starting the next step');
-    await this.#changeRecord((record) => withStep(record, this.#progressAtMs, text));
+    await this.#changeRecord((record) => withStep(record, this.#lastProgressAtMs, text));
   }
 
-  async #end(problem: string | null): Promise<void> {
+  async #finishRecovery(problem: string | null): Promise<void> {
     this.#round = undefined;
     const endedAtMs = this.#host.nowMs();
     this.#host.logger?.warn({ problem }, 'unsafe recovery ended');
@@ -345,7 +348,7 @@ function lacksHeartbeat(view: ClusterView, storeId: StoreId): boolean {
   return view.stores.get(storeId)?.heartbeat === undefined && !isMissing(view, storeId);
 }
 
-function isComplete({ orders, inventories }: Round): boolean {
+function isComplete({ orders, inventories }: RecoveryRound): boolean {
   return inventories.size === orders.size;
 }
 
@@ -358,7 +361,7 @@ function withoutStores(stores: Stores, lost: readonly StoreId[]): Stores {
 /** Returns the stores that have a peer in these regions but did not survive, including those abandoned earlier. */
 function lostStoresOf(
   survivals: readonly SurvivingRegion[],
-  inventories: ReadonlyMap<StoreId, Inventory>,
+  inventories: ReadonlyMap<StoreId, StoreReplicaInventory>,
 ): readonly StoreId[] {
   const members = survivals.flatMap(({ region, from }) => [...region.peers, ...from.region.peers]);
   return [...new Set(members.map(({ storeId }) => storeId))].filter((storeId) => !inventories.has(storeId));

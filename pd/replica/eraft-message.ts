@@ -32,7 +32,7 @@ const WIRE_TYPES: Readonly<Partial<Record<MessageType, eraftpb.MessageType>>> = 
   MsgReadIndex: eraftpb.MessageType.MsgReadIndex,
   MsgReadIndexResp: eraftpb.MessageType.MsgReadIndexResp,
 };
-const TYPES = new Map(Object.entries(WIRE_TYPES).map(([type, wire]) => [wire, type as MessageType]));
+const MESSAGE_TYPES_BY_WIRE = new Map(Object.entries(WIRE_TYPES).map(([type, wire]) => [wire, type as MessageType]));
 const ENTRY_TYPES: readonly EntryType[] = ['EntryNormal', 'EntryConfChange', 'EntryConfChangeV2'];
 const NO_BYTES = new Uint8Array(0);
 
@@ -68,7 +68,7 @@ export function snapshotFromProto({ data, metadata }: eraftpb.Snapshot): Snapsho
     index: Number(metadata?.index ?? 0n),
     term: Number(metadata?.term ?? 0n),
     confState: confStateFromProto(metadata?.confState),
-    data: ownBytes(data),
+    data: copyOutOfFrame(data),
   };
 }
 
@@ -88,12 +88,12 @@ export function entryFromProto(entry: eraftpb.Entry): Entry {
     type: ENTRY_TYPES[entry.entryType] ?? 'EntryNormal',
     term: Number(entry.term),
     index: Number(entry.index),
-    data: ownBytes(entry.data),
+    data: copyOutOfFrame(entry.data),
   };
 }
 
 /** Copies bytes, so that keeping them does not retain the whole network frame. */
-export function ownBytes(bytes: Uint8Array): Uint8Array {
+export function copyOutOfFrame(bytes: Uint8Array): Uint8Array {
   return bytes.length === 0 ? NO_BYTES : new Uint8Array(bytes);
 }
 
@@ -123,7 +123,7 @@ export function messageToProto(message: Message): eraftpb.Message {
 
 /** Returns undefined for an unknown message type. */
 export function messageFromProto(message: eraftpb.Message): Message | undefined {
-  const type = TYPES.get(message.msgType);
+  const type = MESSAGE_TYPES_BY_WIRE.get(message.msgType);
   if (type === undefined) return undefined;
   return newMessage(type, Number(message.to), {
     from: Number(message.from),
@@ -135,6 +135,6 @@ export function messageFromProto(message: eraftpb.Message): Message | undefined 
     snapshot: message.snapshot === undefined ? undefined : snapshotFromProto(message.snapshot),
     reject: message.reject,
     rejectHint: Number(message.rejectHint),
-    context: message.context.length === 0 ? undefined : ownBytes(message.context),
+    context: message.context.length === 0 ? undefined : copyOutOfFrame(message.context),
   });
 }

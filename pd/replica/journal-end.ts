@@ -17,7 +17,7 @@ export interface JournalPosition {
 
 const POSITION_BYTES = 16;
 
-export class JournalEnd {
+export class JournalEndMarkerFile {
   readonly #disk: Disk;
   readonly #path: string;
   #file: DiskFile | undefined;

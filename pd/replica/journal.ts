@@ -14,8 +14,8 @@ import { type Disk, DiskError, type DiskFile, reportIfBug } from '../../base/ind
 import { encodeMessage, pdmemberpb } from '../../base/rpc/index.ts';
 import type { Entry, HardState, Snapshot } from '../../raft/index.ts';
 import { entryFromProto, entryToProto, snapshotFromProto, snapshotToProto } from './eraft-message.ts';
-import { JournalEnd, type JournalPosition } from './journal-end.ts';
-import { JOURNAL_BYTES } from './limits.ts';
+import { JournalEndMarkerFile, type JournalPosition } from './journal-end.ts';
+import { JOURNAL_COMPACTION_BYTES } from './limits.ts';
 
 export interface JournalRecord {
   readonly hardState: HardState;
@@ -27,7 +27,7 @@ export interface JournalRecord {
 const HEADER_BYTES = 16;
 const MAGIC = 0x53504401;
 /** Each record starts with its length and its checksum. */
-const PREFIX_BYTES = 8;
+const RECORD_PREFIX_BYTES = 8;
 
 interface StoredFile extends JournalPosition {
   readonly rounds: readonly JournalRecord[];
@@ -45,17 +45,17 @@ export interface OpenedJournal {
 export class Journal {
   readonly #disk: Disk;
   readonly #directory: string;
-  readonly #recordedEnd: JournalEnd;
+  readonly #endMarkerFile: JournalEndMarkerFile;
   #file: DiskFile | undefined;
-  #number: number;
-  #end = 0;
-  #fullBytes = 0;
+  #fileSequenceNumber: number;
+  #endOffset = 0;
+  #compactionThresholdBytes = 0;
 
   private constructor(disk: Disk, directory: string, number: number) {
     this.#disk = disk;
     this.#directory = directory;
-    this.#number = number;
-    this.#recordedEnd = new JournalEnd(disk, directory);
+    this.#fileSequenceNumber = number;
+    this.#endMarkerFile = new JournalEndMarkerFile(disk, directory);
   }
 
   /**
@@ -63,19 +63,19 @@ export class Journal {
    * `append`. Rejects with DiskError.
    */
   static async open(disk: Disk, directory: string): Promise<OpenedJournal> {
-    const recorded = await new JournalEnd(disk, directory).read();
+    const recorded = await new JournalEndMarkerFile(disk, directory).read();
     const files = [await readFile(disk, pathOf(directory, 0)), await readFile(disk, pathOf(directory, 1))];
     const newest = files.reduce((best, file) => ((file?.number ?? 0) > (best?.number ?? 0) ? file : best));
     let number = newest?.number ?? 0;
     // A recovery continues a damaged journal. It must neither reuse a lost file's number nor overwrite the intact file.
     if (recorded !== undefined && recorded.number > number) number += 2 * Math.ceil((recorded.number - number) / 2);
-    const damage = damageOf(directory, newest, recorded);
+    const damage = findJournalCorruption(directory, newest, recorded);
     return { journal: new Journal(disk, directory, number), rounds: newest?.rounds ?? [], damage };
   }
 
   /** True if it is time to switch files with `begin`. */
   get isFull(): boolean {
-    return this.#end >= this.#fullBytes;
+    return this.#endOffset >= this.#compactionThresholdBytes;
   }
 
   /**
@@ -83,12 +83,12 @@ export class Journal {
    * called again before `append`.
    */
   async begin(round: JournalRecord): Promise<void> {
-    const number = this.#number + 1;
+    const number = this.#fileSequenceNumber + 1;
     const path = pathOf(this.#directory, number % 2);
-    const header = headerOf(number);
-    const record = recordOf(number, round);
+    const header = encodeFileHeader(number);
+    const record = encodeRecord(number, round);
     const bytes = HEADER_BYTES + record.length;
-    const fullBytes = Math.max(JOURNAL_BYTES, 4 * bytes);
+    const fullBytes = Math.max(JOURNAL_COMPACTION_BYTES, 4 * bytes);
     const file = await this.#disk.open(path, { create: true });
     try {
       // Preallocate the file, so that later appends need no free disk space.
@@ -101,30 +101,30 @@ export class Journal {
     }
     const former = this.#file;
     this.#file = file;
-    this.#number = number;
-    this.#end = bytes;
-    this.#fullBytes = fullBytes;
+    this.#fileSequenceNumber = number;
+    this.#endOffset = bytes;
+    this.#compactionThresholdBytes = fullBytes;
     await former?.close();
-    await this.#recordedEnd.write({ number, end: bytes });
+    await this.#endMarkerFile.write({ number, end: bytes });
   }
 
   /** Resolves when the record is durable. After a failure, only the same record may be appended next. */
   async append(round: JournalRecord): Promise<void> {
     if (this.#file === undefined) throw new DiskError('EIO', 'the PD journal is not open for writing');
-    const record = recordOf(this.#number, round);
-    await this.#file.writeDurably(this.#end, [record]);
-    this.#end += record.length;
-    await this.#recordedEnd.write({ number: this.#number, end: this.#end });
+    const record = encodeRecord(this.#fileSequenceNumber, round);
+    await this.#file.writeDurably(this.#endOffset, [record]);
+    this.#endOffset += record.length;
+    await this.#endMarkerFile.write({ number: this.#fileSequenceNumber, end: this.#endOffset });
   }
 
   async close(): Promise<void> {
     await this.#file?.close();
     this.#file = undefined;
-    await this.#recordedEnd.close();
+    await this.#endMarkerFile.close();
   }
 }
 
-function damageOf(
+function findJournalCorruption(
   directory: string,
   newest: StoredFile | undefined,
   recorded: JournalPosition | undefined,
@@ -141,7 +141,7 @@ function pathOf(directory: string, turn: number): string {
   return `${directory}/journal-${turn}`;
 }
 
-function headerOf(number: number): Buffer {
+function encodeFileHeader(number: number): Buffer {
   const header = Buffer.alloc(HEADER_BYTES);
   header.writeUInt32BE(MAGIC, 0);
   header.writeDoubleBE(number, 4);
@@ -149,14 +149,14 @@ function headerOf(number: number): Buffer {
   return header;
 }
 
-function recordOf(number: number, { hardState, snapshot, entries }: JournalRecord): Buffer {
+function encodeRecord(number: number, { hardState, snapshot, entries }: JournalRecord): Buffer {
   const { term, vote, commit } = hardState;
   const payload = encodeMessage(pdmemberpb.Round, {
     hardState: { term: BigInt(term), vote: BigInt(vote), commit: BigInt(commit) },
     snapshot: snapshot && snapshotToProto(snapshot),
     entries: entries.map(entryToProto),
   });
-  const prefix = Buffer.alloc(PREFIX_BYTES);
+  const prefix = Buffer.alloc(RECORD_PREFIX_BYTES);
   prefix.writeUInt32BE(payload.length, 0);
   prefix.writeUInt32BE(crc32(payload, number), 4);
   return Buffer.concat([prefix, payload]);
@@ -168,23 +168,23 @@ async function readFile(disk: Disk, path: string): Promise<StoredFile | undefine
   if (contents === undefined || contents.byteLength < HEADER_BYTES) return undefined;
   const bytes = Buffer.from(contents.buffer, contents.byteOffset, contents.byteLength);
   const number = bytes.readDoubleBE(4);
-  if (!headerOf(number).equals(bytes.subarray(0, HEADER_BYTES))) return undefined;
+  if (!encodeFileHeader(number).equals(bytes.subarray(0, HEADER_BYTES))) return undefined;
   const rounds: JournalRecord[] = [];
   let end = HEADER_BYTES;
   for (let payload = payloadAt(bytes, end, number); payload !== undefined; payload = payloadAt(bytes, end, number)) {
     rounds.push(decodeRecord(payload));
-    end += PREFIX_BYTES + payload.length;
+    end += RECORD_PREFIX_BYTES + payload.length;
   }
-  const nextAt = end + PREFIX_BYTES > bytes.length ? end : end + PREFIX_BYTES + bytes.readUInt32BE(end);
+  const nextAt = end + RECORD_PREFIX_BYTES > bytes.length ? end : end + RECORD_PREFIX_BYTES + bytes.readUInt32BE(end);
   const hasHole = payloadAt(bytes, nextAt, number) !== undefined;
   return rounds.length === 0 ? undefined : { number, end, rounds, hasHole };
 }
 
 /** Returns undefined unless an intact record of the file with this sequence number begins at `at`. */
 function payloadAt(bytes: Buffer, at: number, number: number): Buffer | undefined {
-  if (at + PREFIX_BYTES > bytes.length) return undefined;
+  if (at + RECORD_PREFIX_BYTES > bytes.length) return undefined;
   const length = bytes.readUInt32BE(at);
-  const payload = bytes.subarray(at + PREFIX_BYTES, at + PREFIX_BYTES + length);
+  const payload = bytes.subarray(at + RECORD_PREFIX_BYTES, at + RECORD_PREFIX_BYTES + length);
   const isIntact = length > 0 && payload.length === length && crc32(payload, number) === bytes.readUInt32BE(at + 4);
   return isIntact ? payload : undefined;
 }

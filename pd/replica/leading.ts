@@ -4,9 +4,9 @@
  */
 
 import type { Clock, Ts, ValueOrPromise } from '../../base/index.ts';
-import { BoundedOracle } from '../server/bounded-oracle.ts';
+import { DurableTimestampOracle } from '../server/bounded-oracle.ts';
 import { type DurableState, StateKeeper } from '../state/durable-state.ts';
-import { notLeading, type Replica } from './replica.ts';
+import { notLeaderError, type Replica } from './replica.ts';
 import { changeBetween } from './shared-map.ts';
 import { mapOfState, tsoBoundChange, tsoBoundInMap } from './shared-state.ts';
 
@@ -20,7 +20,7 @@ export function replicatedState(replica: Replica, state: DurableState): StateKee
   let saved = mapOfState(state);
   return new StateKeeper(state, {
     checkWritable() {
-      if (replica.term !== term) throw notLeading();
+      if (replica.term !== term) throw notLeaderError();
     },
     async save(next) {
       const map = mapOfState(next);
@@ -32,7 +32,7 @@ export function replicatedState(replica: Replica, state: DurableState): StateKee
 }
 
 /** A timestamp oracle that issues timestamps only while the leader lease is held. */
-export class LeaderOracle extends BoundedOracle {
+export class LeaderTimestampOracle extends DurableTimestampOracle {
   readonly #replica: Replica;
   readonly #term: number;
 
@@ -48,7 +48,7 @@ export class LeaderOracle extends BoundedOracle {
   /** Rejects with PdError 'unavailable' when this is no longer the leader of its term. */
   override getTsBatch(count: number): ValueOrPromise<Ts> {
     this.#replica.noteRequest();
-    if (this.#replica.term !== this.#term || !this.#replica.leads) return Promise.reject(notLeading());
+    if (this.#replica.term !== this.#term || !this.#replica.leads) return Promise.reject(notLeaderError());
     return super.getTsBatch(count);
   }
 }

@@ -10,18 +10,18 @@ import type { RawNode } from '../../raft/index.ts';
 import { LEASE_MS } from './limits.ts';
 
 /** The read index context holds the term, the round number and the send time. */
-const CONTEXT_BYTES = 24;
+const READ_INDEX_CONTEXT_BYTES = 24;
 
 export class Lease {
   readonly #node: RawNode;
   readonly #nowMs: () => number;
   readonly #isOnlyVoter: () => boolean;
-  #untilMs = 0;
+  #expiresAtMs = 0;
   #electedAtMs = 0;
-  /** The term that `#untilMs` belongs to. */
+  /** The term that `#expiresAtMs` belongs to. */
   #term = 0;
-  #rounds = 0;
-  #transferTerm = 0;
+  #renewalCount = 0;
+  #leaderTransferTerm = 0;
 
   /** The only voter of a group (`isAlone`) needs no lease, because no other member can be elected. */
   constructor(node: RawNode, nowMs: () => number, isAlone: () => boolean) {
@@ -32,12 +32,12 @@ export class Lease {
 
   get isHeld(): boolean {
     const { isLeader, term } = this.#node;
-    return isLeader && (this.#isOnlyVoter() || (term === this.#term && this.#nowMs() < this.#untilMs));
+    return isLeader && (this.#isOnlyVoter() || (term === this.#term && this.#nowMs() < this.#expiresAtMs));
   }
 
   /** Call this before Raft's tick, so that the heartbeats of that tick renew the lease. */
   tick(): void {
-    if (this.#node.beatsNext && !this.#isOnlyVoter()) this.#node.readIndexWithHeartbeat(this.#newRound());
+    if (this.#node.beatsNext && !this.#isOnlyVoter()) this.#node.readIndexWithHeartbeat(this.#newRenewalContext());
   }
 
   /** Call this when the node has become leader, before it sends its first messages. */
@@ -51,31 +51,31 @@ export class Lease {
    */
   begin(): void {
     const { term } = this.#node;
-    if (this.#isOnlyVoter() || term === this.#transferTerm) return;
-    this.#untilMs = this.#electedAtMs + LEASE_MS;
+    if (this.#isOnlyVoter() || term === this.#leaderTransferTerm) return;
+    this.#expiresAtMs = this.#electedAtMs + LEASE_MS;
     this.#term = term;
-    this.#node.readIndex(this.#newRound());
+    this.#node.readIndex(this.#newRenewalContext());
   }
 
   /** Extends the lease after a majority has acknowledged a round of heartbeats. */
   confirmed(context: Uint8Array): void {
-    if (context.byteLength !== CONTEXT_BYTES) return;
+    if (context.byteLength !== READ_INDEX_CONTEXT_BYTES) return;
     const buffer = Buffer.from(context.buffer, context.byteOffset, context.byteLength);
     const term = buffer.readDoubleBE(0);
-    if (term !== this.#node.term || term === this.#transferTerm) return;
-    this.#untilMs = buffer.readDoubleBE(16) + LEASE_MS;
+    if (term !== this.#node.term || term === this.#leaderTransferTerm) return;
+    this.#expiresAtMs = buffer.readDoubleBE(16) + LEASE_MS;
     this.#term = term;
   }
 
   handOver(): void {
-    this.#transferTerm = this.#node.term;
-    this.#untilMs = 0;
+    this.#leaderTransferTerm = this.#node.term;
+    this.#expiresAtMs = 0;
   }
 
-  #newRound(): Uint8Array {
-    const context = Buffer.alloc(CONTEXT_BYTES);
+  #newRenewalContext(): Uint8Array {
+    const context = Buffer.alloc(READ_INDEX_CONTEXT_BYTES);
     context.writeDoubleBE(this.#node.term, 0);
-    context.writeDoubleBE(++this.#rounds, 8);
+    context.writeDoubleBE(++this.#renewalCount, 8);
     context.writeDoubleBE(this.#nowMs(), 16);
     return context;
   }

@@ -5,12 +5,12 @@ export const TICK_MS = 50;
 /** Overdue ticks run at most this many at a time, so that messages from the leader are processed in between. */
 export const MAX_TICKS_PER_TIMER = 2;
 /** The maximum number of overdue ticks that are made up for. Any others are dropped. */
-export const MAX_LATE_TICKS = 10;
+export const MAX_CATCH_UP_TICKS = 10;
 /** The interval between the leader's heartbeats. */
 export const HEARTBEAT_TICKS = 2;
 /**
  * The interval between heartbeats while the leader has few requests. It must be at most half the lease, and less than
- * `MAX_LATE_TICKS`, after which a follower's timer fires.
+ * `MAX_CATCH_UP_TICKS`, after which a follower's timer fires.
  */
 export const IDLE_HEARTBEAT_TICKS = 8;
 /** A leader with fewer requests for timestamps per tick, on average, counts as idle. */
@@ -18,7 +18,7 @@ export const BUSY_REQUESTS_PER_TICK = 2;
 /** A member grants no vote for this long after it last heard from the leader. */
 export const ELECTION_TICKS = 20;
 /** A follower campaigns after a random further delay of up to this many ticks, which makes split votes rare. */
-export const ELECTION_SPREAD_TICKS = 6;
+export const ELECTION_JITTER_TICKS = 6;
 /** The minimum time before a candidate repeats its vote requests. */
 export const VOTE_RETRY_TICKS = 4;
 /**
@@ -28,13 +28,13 @@ export const VOTE_RETRY_TICKS = 4;
 export const LEASE_MS = 800;
 
 /** The minimum size at which the journal switches to its other file. */
-export const JOURNAL_BYTES = 1 << 20;
+export const JOURNAL_COMPACTION_BYTES = 1 << 20;
 /** The number of entries kept after log compaction, so that a slightly lagging member needs no snapshot. */
-export const KEPT_ENTRIES = 500;
+export const RETAINED_LOG_ENTRIES = 500;
 /** The delay before a failed journal write is retried. */
 export const WRITE_RETRY_MS = 200;
 /** The maximum number of proposals waiting to be applied. Further proposals are rejected. */
-export const MAX_WAITING_CHANGES = 10_000;
+export const MAX_PENDING_PROPOSALS = 10_000;
 /** The maximum size of a group. Every change waits for a majority of the members. */
 export const MAX_MEMBERS = 9;
 
@@ -46,6 +46,6 @@ export const LEADER_EVICTION_RETRY_MS = 3000;
 export const UNHEALTHY_ELECTION_TICKS = 2 * ELECTION_TICKS;
 
 /** A member leads for at least this long before it hands over to the node with the clients. */
-export const MIN_LEADING_MS = 30_000;
+export const MIN_LEADER_TENURE_MS = 30_000;
 /** The pause after such a handover has failed, because each attempt interrupts the timestamps. */
-export const AFFINITY_COOLDOWN_MS = 300_000;
+export const LEADER_TRANSFER_RETRY_MS = 300_000;

@@ -5,22 +5,22 @@
 
 import {
   type Clock,
-  FULL_DISK_ONSET_MS,
+  FULL_DISK_DEBOUNCE_MS,
   HealthReports,
   Hysteresis,
   isMuchSlower,
   type Logger,
-  SLOW_DISK_ONSET_MS,
+  SLOW_DISK_DEBOUNCE_MS,
   SyncLatency,
 } from '../../base/index.ts';
 import { MIN_FREE_DISK_BYTES } from './limits.ts';
 
 /** The mildest first. The journal is preallocated, so a member with a full disk still serves until its state grows. */
-export const MEMBER_TROUBLES = ['disk-full', 'disk-slow'] as const;
-export type MemberTrouble = (typeof MEMBER_TROUBLES)[number];
+export const MEMBER_DISK_FAULTS = ['disk-full', 'disk-slow'] as const;
+export type MemberDiskFault = (typeof MEMBER_DISK_FAULTS)[number];
 
-export interface MemberReport {
-  readonly trouble: MemberTrouble | undefined;
+export interface MemberHealthReport {
+  readonly trouble: MemberDiskFault | undefined;
   /** The median duration of the member's recent journal syncs. */
   readonly syncMs: number | undefined;
   /** Unlike the trouble, this is true as soon as the disk is full. */
@@ -31,40 +31,40 @@ export class MemberHealth {
   readonly latency: SyncLatency;
   readonly #clock: Clock;
   readonly #logger: Logger | undefined;
-  readonly #others: HealthReports<number, MemberTrouble, MemberReport>;
-  readonly #isFull = new Hysteresis(FULL_DISK_ONSET_MS);
-  readonly #isSlow = new Hysteresis(SLOW_DISK_ONSET_MS);
-  #report: MemberReport = { trouble: undefined, syncMs: undefined, isFull: false };
+  readonly #peerHealthReports: HealthReports<number, MemberDiskFault, MemberHealthReport>;
+  readonly #isDiskFull = new Hysteresis(FULL_DISK_DEBOUNCE_MS);
+  readonly #isDiskSlow = new Hysteresis(SLOW_DISK_DEBOUNCE_MS);
+  #report: MemberHealthReport = { trouble: undefined, syncMs: undefined, isFull: false };
 
   constructor(clock: Clock, logger: Logger | undefined) {
     this.#clock = clock;
     this.#logger = logger;
-    this.#others = new HealthReports(clock, MEMBER_TROUBLES);
+    this.#peerHealthReports = new HealthReports(clock, MEMBER_DISK_FAULTS);
     this.latency = new SyncLatency(clock);
   }
 
   /** This member's health as of the last `update`. */
-  get report(): MemberReport {
+  get report(): MemberHealthReport {
     return this.#report;
   }
 
   /** Whether the journal should be synced only to measure the disk. */
   get needsProbe(): boolean {
-    return this.latency.needsProbe(this.#otherSyncsMs());
+    return this.latency.needsProbe(this.#peerSyncLatenciesMs());
   }
 
-  heard(memberId: number, report: MemberReport): void {
-    this.#others.set(memberId, report);
+  heard(memberId: number, report: MemberHealthReport): void {
+    this.#peerHealthReports.set(memberId, report);
   }
 
   /** Reevaluates the health of this member. Call it at least once a second. */
   update(freeBytes: number): void {
     const nowMs = this.#clock.monotonicMs();
     const isFull = freeBytes < MIN_FREE_DISK_BYTES;
-    this.#isFull.observe(isFull, nowMs);
-    const isSlow = this.#isSlow.observe(this.latency.isSlow(this.#otherSyncsMs()), nowMs);
+    this.#isDiskFull.observe(isFull, nowMs);
+    const isSlow = this.#isDiskSlow.observe(this.latency.isSlow(this.#peerSyncLatenciesMs()), nowMs);
     const former = this.#report.trouble;
-    const trouble = isSlow ? 'disk-slow' : this.#isFull.isOn ? 'disk-full' : undefined;
+    const trouble = isSlow ? 'disk-slow' : this.#isDiskFull.isOn ? 'disk-full' : undefined;
     this.#report = { trouble, syncMs: this.latency.medianMs, isFull };
     if (trouble === former) return;
     if (trouble === undefined) this.#logger?.info({ trouble: former }, 'this PD member has recovered');
@@ -73,19 +73,23 @@ export class MemberHealth {
   }
 
   /** Returns the trouble of another member if it is worse than this one's. */
-  worseTroubleOf(memberId: number): MemberTrouble | undefined {
-    return this.#others.troubleWorseThan(this.#report.trouble, memberId);
+  worseTroubleOf(memberId: number): MemberDiskFault | undefined {
+    return this.#peerHealthReports.troubleWorseThan(this.#report.trouble, memberId);
   }
 
   /** Returns whether another member is known to be fitter to lead than this one. */
   isFitter(memberId: number): boolean {
-    const other = this.#others.get(memberId);
+    const other = this.#peerHealthReports.get(memberId);
     const { trouble, syncMs } = this.#report;
-    if (other === undefined || this.#others.severityOf(other.trouble) >= this.#others.severityOf(trouble)) return false;
+    if (
+      other === undefined ||
+      this.#peerHealthReports.severityOf(other.trouble) >= this.#peerHealthReports.severityOf(trouble)
+    )
+      return false;
     return trouble === 'disk-slow' ? isMuchSlower(syncMs, other.syncMs) : !other.isFull;
   }
 
-  #otherSyncsMs(): readonly number[] {
-    return this.#others.current().flatMap(({ syncMs }) => syncMs ?? []);
+  #peerSyncLatenciesMs(): readonly number[] {
+    return this.#peerHealthReports.current().flatMap(({ syncMs }) => syncMs ?? []);
   }
 }

@@ -10,24 +10,24 @@
 import { crc32 } from 'node:zlib';
 import { assert, ConfigError, type Disk, DiskError, whyTooNew } from '../../base/index.ts';
 import { EMPTY_CONF_STATE } from '../../raft/index.ts';
-import { readBoundFile } from '../server/local-oracle.ts';
+import { readTsoUpperBound } from '../server/local-oracle.ts';
 import { verifyStandaloneDirectory } from '../server/verify-standalone.ts';
 import {
   type DurableState,
   IncompatibleFileError,
-  isDamage,
+  isCorruptionError,
   markStateMoved,
   readStandaloneState,
 } from '../state/durable-state.ts';
 import { Journal, type JournalRecord, type OpenedJournal } from './journal.ts';
 import type { Member } from './member.ts';
-import { mapInJournal } from './rebuild.ts';
+import { replayJournalState } from './rebuild.ts';
 import { encodeMap, type MapChange, type SharedMap, withChange } from './shared-map.ts';
-import { mapOfState, newMember, tsoBoundChange } from './shared-state.ts';
+import { mapOfState, memberAddition, tsoBoundChange } from './shared-state.ts';
 
 /** The format of a member file with a feature version. Releases that know no feature versions refuse it. */
 export const FORMAT = 2;
-const BASELINE_FORMAT = 1;
+const BASELINE_FORMAT_VERSION = 1;
 
 interface MemberRecord extends Member {
   readonly format: number;
@@ -89,8 +89,8 @@ export async function verifyMemberDirectory(
   beginning: MemberInit,
 ): Promise<StoredMember> {
   const hasState = (await disk.readFile(`${directory}/cluster`)) !== undefined;
-  const lone = await readStandaloneState(disk, `${directory}/cluster`).catch(explainUnreadable);
-  const record = await readRecord(disk, `${directory}/member`).catch(explainUnreadable);
+  const lone = await readStandaloneState(disk, `${directory}/cluster`).catch(throwUnreadableMemberError);
+  const record = await readRecord(disk, `${directory}/member`).catch(throwUnreadableMemberError);
   const opened = await Journal.open(disk, directory);
   const stored = { ...opened, lone, record };
   if (beginning.kind === 'rebuild' && (lone !== undefined || record?.source !== beginning.source)) return stored;
@@ -117,8 +117,8 @@ function damagedMember(problem: string): DiskError {
   );
 }
 
-function explainUnreadable(error: unknown): never {
-  throw isDamage(error) ? damagedMember(error.message) : error;
+function throwUnreadableMemberError(error: unknown): never {
+  throw isCorruptionError(error) ? damagedMember(error.message) : error;
 }
 
 /**
@@ -151,12 +151,12 @@ export async function openMember(
       `${name} is a member of an existing cluster, but ${directory} is empty: remove the member, then start it with --join`,
     );
   }
-  const state = lone === undefined ? new Map<string, string>() : await mapOfStandalonePd(disk, directory, lone);
+  const state = lone === undefined ? new Map<string, string>() : await convertStandalonePdState(disk, directory, lone);
   const first = beginning.kind === 'join' ? EMPTY_JOURNAL_RECORD : firstJournalRecord(beginning.members, state);
-  return await begin(disk, directory, self, journal, first);
+  return await initializeMember(disk, directory, self, journal, first);
 }
 
-async function begin(
+async function initializeMember(
   disk: Disk,
   directory: string,
   self: Member,
@@ -165,7 +165,7 @@ async function begin(
   source?: string,
 ): Promise<OpenedMember> {
   await journal.begin(first);
-  const text = `${JSON.stringify({ format: BASELINE_FORMAT, ...self, source, checksum: checksumOf(self) } satisfies MemberRecord)}\n`;
+  const text = `${JSON.stringify({ format: BASELINE_FORMAT_VERSION, ...self, source, checksum: checksumOf(self) } satisfies MemberRecord)}\n`;
   await disk.replaceFile(`${directory}/member`, Buffer.from(text));
   await markStateMoved(disk, `${directory}/cluster`);
   return { self, journal, rounds: [first] };
@@ -179,8 +179,8 @@ export async function recordFeatureVersion(disk: Disk, directory: string, featur
   await disk.replaceFile(path, Buffer.from(`${JSON.stringify({ ...record, format: FORMAT, featureVersion })}\n`));
 }
 
-async function mapOfStandalonePd(disk: Disk, directory: string, state: DurableState): Promise<SharedMap> {
-  return withChange(mapOfState(state), tsoBoundChange(await readBoundFile(disk, `${directory}/tso`)));
+async function convertStandalonePdState(disk: Disk, directory: string, state: DurableState): Promise<SharedMap> {
+  return withChange(mapOfState(state), tsoBoundChange(await readTsoUpperBound(disk, `${directory}/tso`)));
 }
 
 async function rebuiltMember(
@@ -190,8 +190,15 @@ async function rebuiltMember(
   { journal, rounds }: Pick<OpenedMember, 'journal' | 'rounds'>,
   lone: DurableState | undefined,
 ): Promise<OpenedMember> {
-  const known = lone === undefined ? mapInJournal(rounds) : await mapOfStandalonePd(disk, directory, lone);
-  return await begin(disk, directory, self, journal, firstJournalRecord([self], await rebuild(known)), source);
+  const known = lone === undefined ? replayJournalState(rounds) : await convertStandalonePdState(disk, directory, lone);
+  return await initializeMember(
+    disk,
+    directory,
+    self,
+    journal,
+    firstJournalRecord([self], await rebuild(known)),
+    source,
+  );
 }
 
 /** A joining member starts with an empty log and receives the state from the leader. */
@@ -199,7 +206,7 @@ const EMPTY_JOURNAL_RECORD: JournalRecord = { hardState: { term: 0, vote: 0, com
 
 /** Returns the initial snapshot, which is identical on all members of the group. */
 function firstJournalRecord(members: readonly Member[], state: SharedMap): JournalRecord {
-  const put = Object.assign({}, ...members.map((member) => newMember(member).put)) as MapChange['put'] & object;
+  const put = Object.assign({}, ...members.map((member) => memberAddition(member).put)) as MapChange['put'] & object;
   const voters = members.map(({ memberId }) => memberId).sort((a, b) => a - b);
   const data = encodeMap(withChange(state, { put }));
   return {
@@ -235,7 +242,7 @@ async function readRecord(disk: Disk, path: string): Promise<MemberRecord | unde
       whyTooNew('it', featureVersion) ??
       (format > FORMAT ? `it has format ${format}, this version reads ${FORMAT}` : undefined);
     if (tooNew !== undefined) throw new IncompatibleFileError(`${problem}: ${tooNew}`);
-    if (format === FORMAT || format === BASELINE_FORMAT) return record;
+    if (format === FORMAT || format === BASELINE_FORMAT_VERSION) return record;
     throw new RangeError('it has no valid format number');
   } catch (error) {
     throw error instanceof IncompatibleFileError ? error : new DiskError('EIO', `${problem}: ${String(error)}`);

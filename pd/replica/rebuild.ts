@@ -23,7 +23,7 @@ import { applyChange, decodeMap, type SharedMap, withChange } from './shared-map
 import { mapOfState, stateInMap, tsoBoundChange, tsoBoundInMap, withoutMembers } from './shared-state.ts';
 
 /** What one store reports for the rebuild. */
-export interface StoreEvidence {
+export interface StoreRebuildReport {
   readonly clusterId: bigint;
   readonly store: StoreDescriptor;
   /** The highest region, peer or store id that the store knows. */
@@ -34,11 +34,11 @@ export interface StoreEvidence {
 }
 
 /** Safety margins, because the last timestamps and ids that the lost PD issued may not have reached any store. */
-const TIME_MARGIN_MS = 10_000;
-const ID_MARGIN = 1_000_000_000;
+const TIMESTAMP_SAFETY_GAP_MS = 10_000;
+const ID_REUSE_SAFETY_GAP = 1_000_000_000;
 
 /** Applies all entries in a member's journal, including uncommitted ones, and returns the resulting map. */
-export function mapInJournal(rounds: readonly JournalRecord[]): SharedMap {
+export function replayJournalState(rounds: readonly JournalRecord[]): SharedMap {
   let map: SharedMap = new Map();
   for (const { snapshot, entries } of rounds) {
     if (snapshot !== undefined && snapshot.index > 0) map = decodeMap(snapshot.data);
@@ -54,7 +54,7 @@ export function mapInJournal(rounds: readonly JournalRecord[]): SharedMap {
  * Returns the rebuilt state. Throws PdError 'invalid-value' if the stores and the directory belong to different
  * clusters.
  */
-export function rebuiltMap(known: SharedMap, witnesses: readonly StoreEvidence[]): SharedMap {
+export function rebuildStateFromStores(known: SharedMap, witnesses: readonly StoreRebuildReport[]): SharedMap {
   const [first] = witnesses;
   if (first === undefined) throw new PdError('invalid-value', 'at least one store is needed to rebuild PD');
   const { clusterId } = first;
@@ -74,12 +74,12 @@ export function rebuiltMap(known: SharedMap, witnesses: readonly StoreEvidence[]
   const state: DurableState = {
     ...before,
     stores,
-    idBound: Math.max(before.idBound, ...witnesses.map(({ maxId }) => maxId)) + ID_MARGIN,
-    bootstrapRegion: before.bootstrapRegion ?? anyRegion(first.store.storeId),
+    idBound: Math.max(before.idBound, ...witnesses.map(({ maxId }) => maxId)) + ID_REUSE_SAFETY_GAP,
+    bootstrapRegion: before.bootstrapRegion ?? placeholderBootstrapRegion(first.store.storeId),
     gc: { ...before.gc, gcSafePoint: safePoint, txnSafePoint: most(before.gc.txnSafePoint, safePoint) },
   };
   const seenMs = physicalMsOf(most(...witnesses.map(({ maxTs }) => maxTs)));
-  const boundMs = Math.max(tsoBoundInMap(known), seenMs) + TIME_MARGIN_MS;
+  const boundMs = Math.max(tsoBoundInMap(known), seenMs) + TIMESTAMP_SAFETY_GAP_MS;
   const kept = withoutMembers(known);
   return withChange(new Map([...kept, ...mapOfState(state)]), tsoBoundChange(boundMs));
 }
@@ -88,7 +88,7 @@ export function rebuiltMap(known: SharedMap, witnesses: readonly StoreEvidence[]
  * Returns a placeholder that covers all keys until the first heartbeat. Its epoch is older than that of any real
  * region.
  */
-function anyRegion(storeId: StoreId): DurableState['bootstrapRegion'] {
+function placeholderBootstrapRegion(storeId: StoreId): DurableState['bootstrapRegion'] {
   return {
     regionId: 1 as RegionId,
     range: { start: MIN_KEY as Key },

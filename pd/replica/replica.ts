@@ -30,27 +30,27 @@ import type { Journal, JournalRecord } from './journal.ts';
 import { Lease } from './lease.ts';
 import {
   BUSY_REQUESTS_PER_TICK,
-  ELECTION_SPREAD_TICKS,
+  ELECTION_JITTER_TICKS,
   ELECTION_TICKS,
   HEARTBEAT_TICKS,
   IDLE_HEARTBEAT_TICKS,
-  KEPT_ENTRIES,
   LEADER_EVICTION_RETRY_MS,
-  MAX_LATE_TICKS,
+  MAX_CATCH_UP_TICKS,
+  MAX_PENDING_PROPOSALS,
   MAX_TICKS_PER_TIMER,
-  MAX_WAITING_CHANGES,
+  RETAINED_LOG_ENTRIES,
   TICK_MS,
   UNHEALTHY_ELECTION_TICKS,
   VOTE_RETRY_TICKS,
   WRITE_RETRY_MS,
 } from './limits.ts';
-import { MemberHealth, type MemberReport } from './member-health.ts';
+import { MemberHealth, type MemberHealthReport } from './member-health.ts';
 import { applyChange, decodeMap, encodeChange, encodeMap, type MapChange, type SharedMap } from './shared-map.ts';
 
 /** Messages may be lost, duplicated or delayed. */
 export interface MemberTransport {
   /** `health` goes to the receivers along with the messages. */
-  send(messages: readonly Message[], health: MemberReport): void;
+  send(messages: readonly Message[], health: MemberHealthReport): void;
   /** Called when a message arrives from a member, which shows that the member is reachable. */
   heard?(memberId: number): void;
 }
@@ -69,7 +69,7 @@ export interface ReplicaOptions {
   readonly logger?: Logger | undefined;
 }
 
-interface Waiter {
+interface PendingProposal {
   readonly term: number;
   readonly resolve: () => void;
   readonly reject: (error: Error) => void;
@@ -90,17 +90,17 @@ export class Replica {
   /** The number of ticks that the timer was set to wait for. */
   #timerTicks = 1;
   /** The requests since the timer last fired. */
-  #requests = 0;
-  readonly #waiters = new Map<number, Waiter>();
+  #requestsSinceTick = 0;
+  readonly #pendingProposals = new Map<number, PendingProposal>();
   readonly #listeners: (() => void)[] = [];
   /**
    * No vote is granted before this time, because a lease that was acknowledged before the restart may still be valid.
    */
-  readonly #votesFromMs: number;
-  #map: SharedMap = new Map();
+  readonly #mayVoteAfterMs: number;
+  #replicatedState: SharedMap = new Map();
   #confState: ConfState = EMPTY_CONF_STATE;
   #hardState: HardState;
-  #applied: number;
+  #appliedIndex: number;
   /** The term of the last applied entry. */
   #appliedTerm = 0;
   #tickedAtMs: number;
@@ -108,12 +108,12 @@ export class Replica {
   #voteRetryTicks = 0;
   #voteAttempts = 0;
   /** The ticks since the leader was last heard in which this member was not allowed to campaign. */
-  #deferredTicks = 0;
-  #evacuatedAtMs = Number.NEGATIVE_INFINITY;
+  #electionDeferralTicks = 0;
+  #lastLeaderEvictionMs = Number.NEGATIVE_INFINITY;
   /** The journal write that only measures the disk, while it runs. */
-  #probing: Promise<unknown> | undefined;
-  #isRunning = false;
-  #running: Promise<void> = Promise.resolve();
+  #pendingDiskProbe: Promise<unknown> | undefined;
+  #isReadyLoopRunning = false;
+  #readyLoopDone: Promise<void> = Promise.resolve();
   #isClosed = false;
 
   private constructor(options: ReplicaOptions) {
@@ -123,23 +123,23 @@ export class Replica {
     this.health = new MemberHealth(clock, options.logger);
     this.#hardState = restore(this.#storage, rounds);
     const { index, confState, data } = this.#storage.snapshot();
-    this.#applied = index;
-    this.#map = decodeMap(data);
+    this.#appliedIndex = index;
+    this.#replicatedState = decodeMap(data);
     this.#confState = confState;
     this.#tickedAtMs = clock.monotonicMs();
-    this.#votesFromMs = this.#hardState.term === 0 ? 0 : clock.monotonicMs() + ELECTION_MS;
+    this.#mayVoteAfterMs = this.#hardState.term === 0 ? 0 : clock.monotonicMs() + ELECTION_MS;
     this.#node = new RawNode({
       id: options.memberId,
       electionTick: ELECTION_TICKS,
       heartbeatTick: HEARTBEAT_TICKS,
       storage: this.#storageOfRaft(),
-      randomBelow: () => 1 + random.below(ELECTION_SPREAD_TICKS),
+      randomBelow: () => 1 + random.below(ELECTION_JITTER_TICKS),
       applied: index,
       checkQuorum: true,
       preVote: true,
       disableProposalForwarding: true,
       stepDownOnRemoval: true,
-      ...(options.logger?.isLevelEnabled('debug') === true && { onEvent: raftLog(options.logger) }),
+      ...(options.logger?.isLevelEnabled('debug') === true && { onEvent: raftEventLogger(options.logger) }),
     });
     this.#lease = new Lease(
       this.#node,
@@ -151,14 +151,14 @@ export class Replica {
   /** Switches to a fresh journal file and starts the member. Rejects with DiskError. */
   static async start(options: ReplicaOptions): Promise<Replica> {
     const replica = new Replica(options);
-    await replica.#timed(() => options.journal.begin(replica.#fullStateRecord()));
+    await replica.#measureWriteLatency(() => options.journal.begin(replica.#fullStateRecord()));
     replica.#tick();
     return replica;
   }
 
   /** The state that results from the entries applied on this member. */
   get map(): SharedMap {
-    return this.#map;
+    return this.#replicatedState;
   }
 
   get members(): ConfState {
@@ -175,7 +175,7 @@ export class Replica {
   }
 
   get appliedIndex(): number {
-    return this.#applied;
+    return this.#appliedIndex;
   }
 
   /** The id of the leader known to this member, or 0 if there is none. */
@@ -237,32 +237,32 @@ export class Replica {
   }
 
   /** `health` is the sender's report. Earlier versions send none. */
-  receive(messages: readonly Message[], health?: MemberReport): void {
+  receive(messages: readonly Message[], health?: MemberHealthReport): void {
     if (this.#isClosed) return;
     if (health !== undefined && messages[0] !== undefined) this.health.heard(messages[0].from, health);
     const nowMs = this.#options.clock.monotonicMs();
-    const mayVote = nowMs >= this.#votesFromMs;
+    const mayVote = nowMs >= this.#mayVoteAfterMs;
     const { transport } = this.#options;
     for (const message of messages) {
       transport.heard?.(message.from);
       const isVote = message.type === 'MsgVote' || message.type === 'MsgPreVote';
-      if (isVote) this.#catchUp();
+      if (isVote) this.#runOverdueTicks();
       if (message.to === this.memberId && (mayVote || !isVote)) this.#node.step(message);
       if (isFromLeader(message) && message.from === this.#node.lead) this.#onLeaderContact(nowMs);
     }
-    this.#run();
+    this.#startReadyLoop();
   }
 
   /** Counts a request that depends on the lease. A busy leader renews its lease more often, so that it outlasts longer stalls. */
   noteRequest(): void {
-    this.#requests++;
+    this.#requestsSinceTick++;
   }
 
   /** A follower's timer fires only if the leader falls silent. */
   #onLeaderContact(nowMs: number): void {
     this.#tickedAtMs = nowMs;
-    this.#deferredTicks = 0;
-    this.#tickAfter(MAX_LATE_TICKS);
+    this.#electionDeferralTicks = 0;
+    this.#tickAfter(MAX_CATCH_UP_TICKS);
   }
 
   #tickAfter(ticks: number): void {
@@ -277,20 +277,20 @@ export class Replica {
     this.health.update(freeBytes);
     if (this.health.needsProbe) this.#probeDisk();
     const nowMs = this.#options.clock.monotonicMs();
-    if (!this.#node.isLeader || nowMs - this.#evacuatedAtMs < LEADER_EVICTION_RETRY_MS) return;
+    if (!this.#node.isLeader || nowMs - this.#lastLeaderEvictionMs < LEADER_EVICTION_RETRY_MS) return;
     const heir = this.#confState.voters.find((id) => this.health.isFitter(id) && this.#isCaughtUp(id));
     if (heir === undefined) return;
-    this.#evacuatedAtMs = nowMs;
+    this.#lastLeaderEvictionMs = nowMs;
     void this.handOver(heir);
   }
 
   /** Appends a record that changes nothing. Only journal writes wait for it, so it delays no heartbeat. */
   #probeDisk(): void {
     const { journal } = this.#options;
-    if (this.#isRunning || this.#isClosed || this.#probing !== undefined || journal.isFull) return;
+    if (this.#isReadyLoopRunning || this.#isClosed || this.#pendingDiskProbe !== undefined || journal.isFull) return;
     const round = { hardState: this.#hardState, entries: [] };
-    this.#probing = this.#untilWritten(() => journal.append(round)).finally(() => {
-      this.#probing = undefined;
+    this.#pendingDiskProbe = this.#untilWritten(() => journal.append(round)).finally(() => {
+      this.#pendingDiskProbe = undefined;
     });
   }
 
@@ -313,23 +313,23 @@ export class Replica {
     if (to === undefined || to === this.memberId) return;
     this.#lease.handOver();
     this.#tickAfter(1);
-    this.#changed();
+    this.#notifyListeners();
     this.#node.transferLeader(to);
-    this.#run();
+    this.#startReadyLoop();
     const { clock, timers } = this.#options;
     const untilMs = clock.monotonicMs() + ELECTION_MS;
     while (this.#node.isLeader && clock.monotonicMs() < untilMs) await pause(timers, TICK_MS);
     // The transferee might still campaign after the timeout, so only a new term can have a lease again.
     if (this.#node.isLeader) this.#node.standAgain();
-    this.#run();
+    this.#startReadyLoop();
   }
 
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#timer?.cancel();
-    this.#rejectWaiters('closed');
-    await this.#running;
-    await this.#probing;
+    this.#rejectPendingProposals('closed');
+    await this.#readyLoopDone;
+    await this.#pendingDiskProbe;
     await this.#options.journal.close();
   }
 
@@ -340,30 +340,31 @@ export class Replica {
 
   #tick(): void {
     if (this.#isAlone && !this.#node.isLeader) this.#node.campaign();
-    for (let due = this.#timerTicks > 1 ? this.#skipTicks() : this.#dueTicks(MAX_TICKS_PER_TIMER); due > 0; due--) {
+    for (let due = this.#timerTicks > 1 ? this.#skipIdleTicks() : this.#dueTicks(MAX_TICKS_PER_TIMER); due > 0; due--) {
       this.#lease.tick();
       if (this.#defersElection()) this.#node.tickQuiesced();
       else this.#node.tick();
     }
     this.#retryVoteRequests();
-    const isIdle = this.#options.isOnNode !== true && this.#requests < BUSY_REQUESTS_PER_TICK * this.#timerTicks;
-    this.#requests = 0;
-    const isSteady = this.leads && this.#waiters.size === 0;
+    const isIdle =
+      this.#options.isOnNode !== true && this.#requestsSinceTick < BUSY_REQUESTS_PER_TICK * this.#timerTicks;
+    this.#requestsSinceTick = 0;
+    const isSteady = this.leads && this.#pendingProposals.size === 0;
     this.#tickAfter(isSteady ? (isIdle ? IDLE_HEARTBEAT_TICKS : HEARTBEAT_TICKS) : 1);
-    this.#run();
+    this.#startReadyLoop();
   }
 
   /** An unfit member campaigns late, so that it wins only if no other can. It votes as usual meanwhile. */
   #defersElection(): boolean {
     if (this.health.report.trouble === undefined || this.#node.isLeader) return false;
-    return this.#deferredTicks++ < UNHEALTHY_ELECTION_TICKS;
+    return this.#electionDeferralTicks++ < UNHEALTHY_ELECTION_TICKS;
   }
 
   /**
    * Counts the ticks that the timer has slept through. Returns the number of the last ones, which the caller runs, and in
    * which a leader sends its heartbeats.
    */
-  #skipTicks(): number {
+  #skipIdleTicks(): number {
     const nowMs = this.#options.clock.monotonicMs();
     const due = Math.min(Math.round((nowMs - this.#tickedAtMs) / TICK_MS), this.#timerTicks);
     for (let tick = HEARTBEAT_TICKS; tick < due; tick++) this.#node.tickQuiesced();
@@ -375,9 +376,9 @@ export class Replica {
    * Runs overdue ticks. Raft measures the leader's silence in ticks, so a member that is late with them would wrongly
    * reject a vote.
    */
-  #catchUp(): void {
+  #runOverdueTicks(): void {
     if (this.#node.isLeader) return;
-    for (let due = this.#dueTicks(MAX_LATE_TICKS); due > 0; due--) this.#node.tickQuiesced();
+    for (let due = this.#dueTicks(MAX_CATCH_UP_TICKS); due > 0; due--) this.#node.tickQuiesced();
   }
 
   /**
@@ -386,7 +387,7 @@ export class Replica {
    */
   #dueTicks(most: number): number {
     const nowMs = this.#options.clock.monotonicMs();
-    this.#tickedAtMs = Math.max(this.#tickedAtMs, nowMs - MAX_LATE_TICKS * TICK_MS);
+    this.#tickedAtMs = Math.max(this.#tickedAtMs, nowMs - MAX_CATCH_UP_TICKS * TICK_MS);
     const due = Math.min(Math.floor((nowMs - this.#tickedAtMs) / TICK_MS), most);
     this.#tickedAtMs += due * TICK_MS;
     return due;
@@ -412,22 +413,22 @@ export class Replica {
   }
 
   #propose(propose: () => StepOutcome): Promise<void> {
-    if (!this.leads || this.#waiters.size >= MAX_WAITING_CHANGES) return Promise.reject(notLeading());
-    if (propose() !== 'ok') return Promise.reject(notLeading());
+    if (!this.leads || this.#pendingProposals.size >= MAX_PENDING_PROPOSALS) return Promise.reject(notLeaderError());
+    if (propose() !== 'ok') return Promise.reject(notLeaderError());
     const { lastIndex, term } = this.#node;
     return new Promise((resolve, reject) => {
-      this.#waiters.set(lastIndex, { term, resolve, reject });
-      this.#run();
+      this.#pendingProposals.set(lastIndex, { term, resolve, reject });
+      this.#startReadyLoop();
     });
   }
 
   /** Starts processing Raft's `Ready` batches, unless that is already running. */
-  #run(): void {
-    if (this.#isRunning || this.#isClosed || !this.#node.hasReady()) return;
-    this.#isRunning = true;
-    this.#running = this.#processReadyLoop().finally(() => {
-      this.#isRunning = false;
-      this.#run();
+  #startReadyLoop(): void {
+    if (this.#isReadyLoopRunning || this.#isClosed || !this.#node.hasReady()) return;
+    this.#isReadyLoopRunning = true;
+    this.#readyLoopDone = this.#processReadyLoop().finally(() => {
+      this.#isReadyLoopRunning = false;
+      this.#startReadyLoop();
     });
   }
 
@@ -441,7 +442,7 @@ export class Replica {
       this.#send(ready.messagesAfterAppend);
       this.#apply(ready);
       this.#node.advance();
-      this.#changed();
+      this.#notifyListeners();
       if (this.#options.journal.isFull) await this.#compactJournal();
     }
   }
@@ -470,14 +471,14 @@ export class Replica {
 
   async #compactJournal(): Promise<void> {
     const { index } = this.#newestSnapshot();
-    this.#storage.compact(Math.max(this.#storage.firstIndex() - 1, index - KEPT_ENTRIES));
+    this.#storage.compact(Math.max(this.#storage.firstIndex() - 1, index - RETAINED_LOG_ENTRIES));
     await this.#untilWritten(() => this.#options.journal.begin(this.#fullStateRecord()));
   }
 
   /** Returns a snapshot at the applied index. An older one might not include the member that needs it. */
   #newestSnapshot(): Snapshot {
-    if (this.#applied > this.#storage.snapshot().index) {
-      this.#storage.createSnapshot(this.#applied, encodeMap(this.#map), this.#confState);
+    if (this.#appliedIndex > this.#storage.snapshot().index) {
+      this.#storage.createSnapshot(this.#appliedIndex, encodeMap(this.#replicatedState), this.#confState);
     }
     return this.#storage.snapshot();
   }
@@ -504,10 +505,10 @@ export class Replica {
   }
 
   async #untilWritten(write: () => Promise<void>): Promise<boolean> {
-    if (this.#probing !== undefined) await this.#probing;
+    if (this.#pendingDiskProbe !== undefined) await this.#pendingDiskProbe;
     for (let tries = 0; !this.#isClosed; tries++) {
       try {
-        await this.#timed(write);
+        await this.#measureWriteLatency(write);
         return true;
       } catch (error) {
         if (tries === 0) this.#options.logger?.error({ err: error }, 'failed to write the PD journal; will retry');
@@ -517,7 +518,7 @@ export class Replica {
     return false;
   }
 
-  async #timed(write: () => Promise<void>): Promise<void> {
+  async #measureWriteLatency(write: () => Promise<void>): Promise<void> {
     this.health.latency.begin();
     try {
       await write();
@@ -528,13 +529,13 @@ export class Replica {
 
   #apply({ snapshot, committedEntries, readStates }: Ready): void {
     if (snapshot !== undefined) {
-      this.#map = decodeMap(snapshot.data);
+      this.#replicatedState = decodeMap(snapshot.data);
       this.#confState = snapshot.confState;
-      this.#applied = snapshot.index;
+      this.#appliedIndex = snapshot.index;
     }
     for (const entry of committedEntries) this.#applyEntry(entry);
     for (const { requestContext } of readStates) this.#lease.confirmed(requestContext);
-    if (!this.#node.isLeader && this.#waiters.size > 0) this.#rejectWaiters('the leader has changed');
+    if (!this.#node.isLeader && this.#pendingProposals.size > 0) this.#rejectPendingProposals('the leader has changed');
   }
 
   #applyEntry(entry: Entry): void {
@@ -542,31 +543,31 @@ export class Replica {
     const change = decodeConfChange(entry);
     if (change !== undefined) {
       this.#confState = this.#node.applyConfChange(change);
-      if (change.context.length > 0) this.#map = applyChange(this.#map, change.context);
-    } else if (data.length > 0) this.#map = applyChange(this.#map, data);
-    this.#applied = index;
+      if (change.context.length > 0) this.#replicatedState = applyChange(this.#replicatedState, change.context);
+    } else if (data.length > 0) this.#replicatedState = applyChange(this.#replicatedState, data);
+    this.#appliedIndex = index;
     if (this.#node.isLeader && term === this.#node.term && term !== this.#appliedTerm) this.#lease.begin();
     this.#appliedTerm = term;
-    const waiter = this.#waiters.get(index);
+    const waiter = this.#pendingProposals.get(index);
     if (waiter === undefined) return;
-    this.#waiters.delete(index);
+    this.#pendingProposals.delete(index);
     if (waiter.term === term) waiter.resolve();
-    else waiter.reject(notLeading());
+    else waiter.reject(notLeaderError());
   }
 
-  #rejectWaiters(reason: string): void {
-    const waiters = [...this.#waiters.values()];
-    this.#waiters.clear();
+  #rejectPendingProposals(reason: string): void {
+    const waiters = [...this.#pendingProposals.values()];
+    this.#pendingProposals.clear();
     for (const { reject } of waiters) reject(new PdError('unavailable', `not leader: ${reason}`));
   }
 
-  #changed(): void {
+  #notifyListeners(): void {
     for (const listener of this.#listeners) listener();
   }
 }
 
 /** Logs Raft's events without the entries and snapshots in them. */
-function raftLog(logger: Logger): NonNullable<Config['onEvent']> {
+function raftEventLogger(logger: Logger): NonNullable<Config['onEvent']> {
   return (event, { state, term, lead }) => {
     const message =
       'message' in event ? `${event.message.type} of term ${event.message.term} from ${event.message.from}` : undefined;
@@ -575,7 +576,7 @@ function raftLog(logger: Logger): NonNullable<Config['onEvent']> {
   };
 }
 
-export function notLeading(): PdError {
+export function notLeaderError(): PdError {
   return new PdError('unavailable', 'not leader');
 }
 

@@ -23,22 +23,22 @@ import type { ScheduleConfig } from '../schedule/config.ts';
 import { PlacementDriver } from '../server/placement-driver.ts';
 import { newClusterState } from '../state/durable-state.ts';
 import { RegionFile } from '../state/region-file.ts';
-import { LeaderOracle, replicatedState } from './leading.ts';
-import { AFFINITY_COOLDOWN_MS, MAX_MEMBERS, MIN_LEADING_MS } from './limits.ts';
+import { LeaderTimestampOracle, replicatedState } from './leading.ts';
+import { LEADER_TRANSFER_RETRY_MS, MAX_MEMBERS, MIN_LEADER_TENURE_MS } from './limits.ts';
 import { type Member, newMemberId } from './member.ts';
-import type { MemberReport } from './member-health.ts';
+import type { MemberHealthReport } from './member-health.ts';
 import { type MemberInit, openMember, recordFeatureVersion } from './open-member.ts';
-import { type MemberTransport, notLeading, Replica } from './replica.ts';
+import { type MemberTransport, notLeaderError, Replica } from './replica.ts';
 import {
   clusterIdInMap,
   featureVersionInMap,
   hasStarted,
   isRemoved,
   mapOfState,
+  memberAddition,
   memberRemoval,
+  memberStartedChange,
   membersInMap,
-  newMember,
-  startedMember,
   stateInMap,
 } from './shared-state.ts';
 
@@ -65,7 +65,7 @@ export interface MemberState extends Member {
 }
 
 /** Keeps cluster ids within the safe integer range. */
-const ID_BITS = 47;
+const CLUSTER_ID_BITS = 47;
 const MAINTENANCE_MS = 500;
 const HEALTH_CHECK_MS = 1000;
 
@@ -76,9 +76,9 @@ export class ReplicatedPd {
   /** The sender addresses of received messages, for members that are not in this member's log yet. */
   readonly #observedAddresses: Map<number, string>;
   /** The feature versions that the other members announced with their latest messages. */
-  readonly #versions = new Map<number, number>();
+  readonly #featureVersionByMember = new Map<number, number>();
   /** The feature version that is known to be in the member file. */
-  #recordedVersion = 0;
+  #persistedFeatureVersion = 0;
   readonly #maintenance: PeriodicTask;
   readonly #healthChecks: PeriodicTask;
   /** The free disk space when it was last measured. */
@@ -88,13 +88,13 @@ export class ReplicatedPd {
   #pd: PlacementDriver | undefined;
   /** The term of the running or starting PlacementDriver, or 0. */
   #term = 0;
-  #ending: Promise<void> = Promise.resolve();
+  #pendingStepDown: Promise<void> = Promise.resolve();
   /** The current address of this member. */
   #address: string;
   /** The earliest time at which this member hands over to the node with the clients. */
   #nextAffinityMoveMs = 0;
   /** The target of such a handover, until it is seen to lead. */
-  #followed: number | undefined;
+  #leaderTransferTarget: number | undefined;
   #isClosed = false;
 
   private constructor(options: ReplicatedPdOptions, self: Member, replica: Replica, heardAt: Map<number, string>) {
@@ -103,17 +103,17 @@ export class ReplicatedPd {
     this.#address = self.address;
     this.replica = replica;
     this.#observedAddresses = heardAt;
-    replica.onChange(() => this.#followLeadership());
+    replica.onChange(() => this.#onLeadershipChange());
     this.#maintenance = new PeriodicTask({
       timers: options.env.timers,
       intervalMs: MAINTENANCE_MS,
-      round: () => this.#maintain(),
+      round: () => this.#runMaintenance(),
     });
     this.#maintenance.start();
     const { timers } = options.env;
     this.#healthChecks = new PeriodicTask({ timers, intervalMs: HEALTH_CHECK_MS, round: () => this.#checkHealth() });
     this.#healthChecks.start();
-    this.#followLeadership();
+    this.#onLeadershipChange();
   }
 
   /** Rejects with ConfigError, DiskError, or an error thrown by a callback of `beginning`. */
@@ -151,12 +151,12 @@ export class ReplicatedPd {
   receive(
     messages: readonly Message[],
     address: string,
-    health?: MemberReport,
+    health?: MemberHealthReport,
     featureVersion = NEWEST_FEATURE_VERSION,
   ): void {
     const [first] = messages;
     if (first !== undefined) this.#observedAddresses.set(first.from, address);
-    if (first !== undefined) this.#versions.set(first.from, featureVersion);
+    if (first !== undefined) this.#featureVersionByMember.set(first.from, featureVersion);
     this.replica.receive(messages, health);
   }
 
@@ -195,7 +195,7 @@ export class ReplicatedPd {
    * if this member is not the leader, and 'invalid-value' if a voter has the name or address.
    */
   async addMember(name: string, address: string): Promise<Member> {
-    if (this.driver === undefined) throw notLeading();
+    if (this.driver === undefined) throw notLeaderError();
     const { members } = this;
     const taken = members.find((member) => member.name === name || member.address === address);
     if (taken !== undefined && !taken.isLearner) {
@@ -209,7 +209,7 @@ export class ReplicatedPd {
         `cannot add a PD member: there are ${members.length} members already, which is the maximum`,
       );
     const member = { memberId: newMemberId(this.#options.env.random), name, address };
-    await this.replica.changeMember('AddLearnerNode', member.memberId, newMember(member));
+    await this.replica.changeMember('AddLearnerNode', member.memberId, memberAddition(member));
     this.#options.logger?.info(member, 'added a PD member as a learner');
     return member;
   }
@@ -219,7 +219,7 @@ export class ReplicatedPd {
    * leadership and rejects, so that the caller retries on the new leader.
    */
   async removeMember(memberId: number): Promise<void> {
-    if (this.driver === undefined) throw notLeading();
+    if (this.driver === undefined) throw notLeaderError();
     const { members } = this;
     const member = members.find((one) => one.memberId === memberId);
     if (member === undefined) throw new PdError('invalid-value', `no member has the id ${memberId}`);
@@ -227,7 +227,7 @@ export class ReplicatedPd {
       throw new PdError('invalid-value', `cannot remove ${member.name}: it is the only placement driver`);
     if (memberId === this.self.memberId) {
       await this.handOver();
-      throw notLeading();
+      throw notLeaderError();
     }
     await this.replica.changeMember('RemoveNode', memberId, memberRemoval(memberId));
     this.#options.logger?.info(member, 'removed a PD member');
@@ -254,8 +254,8 @@ export class ReplicatedPd {
     await this.replica.handOver();
     this.#maintenance.close();
     this.#healthChecks.close();
-    this.#end();
-    await this.#ending;
+    this.#stopLeading();
+    await this.#pendingStepDown;
     await this.replica.close();
   }
 
@@ -263,26 +263,27 @@ export class ReplicatedPd {
   #checkHealth(): void {
     if (this.replica.members.voters.length < 2) return;
     this.replica.checkHealth(this.#freeBytes);
-    void this.#measureSpace();
+    void this.#measureFreeDiskSpace();
   }
 
   /** Hands over to the member on the node whose clients make most requests. A node's store has the same address. */
   async #moveLeaderNearClients(): Promise<void> {
     const { env, logger } = this.#options;
     const nowMs = env.clock.monotonicMs();
-    if (this.replica.leaderId === this.#followed) [this.#followed, this.#nextAffinityMoveMs] = [undefined, 0];
+    if (this.replica.leaderId === this.#leaderTransferTarget)
+      [this.#leaderTransferTarget, this.#nextAffinityMoveMs] = [undefined, 0];
     const home = this.driver?.admin.pdHome;
     if (home === undefined || home === this.#address || nowMs < this.#nextAffinityMoveMs) return;
     const member = this.members.find(({ address, isLearner }) => address === home && !isLearner);
     if (member === undefined || !this.replica.activeMembers.includes(member.memberId)) return;
     if (this.replica.health.worseTroubleOf(member.memberId) !== undefined) return;
     logger?.info({ to: member.name }, 'transferring the PD leadership to the node whose clients make most requests');
-    this.#nextAffinityMoveMs = nowMs + AFFINITY_COOLDOWN_MS;
-    this.#followed = member.memberId;
+    this.#nextAffinityMoveMs = nowMs + LEADER_TRANSFER_RETRY_MS;
+    this.#leaderTransferTarget = member.memberId;
     await this.replica.handOver(member.memberId);
   }
 
-  async #measureSpace(): Promise<void> {
+  async #measureFreeDiskSpace(): Promise<void> {
     if (this.#isMeasuringSpace) return;
     this.#isMeasuringSpace = true;
     const { env, directory } = this.#options;
@@ -290,30 +291,30 @@ export class ReplicatedPd {
     this.#isMeasuringSpace = false;
   }
 
-  #followLeadership(): void {
+  #onLeadershipChange(): void {
     const { leads, term } = this.replica;
-    if (this.#term !== 0 && (term !== this.#term || !this.replica.isLeader)) this.#end();
+    if (this.#term !== 0 && (term !== this.#term || !this.replica.isLeader)) this.#stopLeading();
     if (!leads || this.#term !== 0 || this.#isClosed) return;
     this.#term = term;
-    this.#begin(term).catch((error: unknown) => {
+    this.#startLeading(term).catch((error: unknown) => {
       this.#options.logger?.warn({ err: error }, 'failed to start serving as PD leader; will retry');
       if (this.#term === term) this.#term = 0;
     });
   }
 
-  async #begin(term: number): Promise<void> {
+  async #startLeading(term: number): Promise<void> {
     const { env, logger, schedule } = this.#options;
     const replica = this.replica;
     let state = stateInMap(replica.map);
     if (state === undefined) {
-      state = newClusterState(BigInt(1 + env.random.below(2 ** ID_BITS)), env.clock.nowMs());
+      state = newClusterState(BigInt(1 + env.random.below(2 ** CLUSTER_ID_BITS)), env.clock.nowMs());
       await replica.write({ put: Object.fromEntries(mapOfState(state)) });
     }
     const tooNew = whyTooNew('the cluster', state.featureVersion);
     if (tooNew !== undefined) throw new ConfigError(tooNew);
-    const oracle = new LeaderOracle(replica, env.clock);
+    const oracle = new LeaderTimestampOracle(replica, env.clock);
     await oracle.extend();
-    await this.#ending;
+    await this.#pendingStepDown;
     if (this.#term !== term || this.#isClosed) return;
     const file = new RegionFile(env.disk, env.timers, `${this.#options.directory}/regions`, state.bootstrapRegion);
     const driver = new PlacementDriver({
@@ -326,7 +327,7 @@ export class ReplicatedPd {
       memberVersions: () => this.#memberVersions(),
     });
     this.#pd = driver;
-    this.#nextAffinityMoveMs = Math.max(this.#nextAffinityMoveMs, env.clock.monotonicMs() + MIN_LEADING_MS);
+    this.#nextAffinityMoveMs = Math.max(this.#nextAffinityMoveMs, env.clock.monotonicMs() + MIN_LEADER_TENURE_MS);
     // A single member has no leader changes that an operator needs to know of.
     logger?.[this.members.length > 1 ? 'warn' : 'info'](
       { name: this.self.name, term },
@@ -342,30 +343,33 @@ export class ReplicatedPd {
   #memberVersions(): readonly ProcessVersion[] {
     return this.members
       .filter(({ memberId }) => memberId !== this.self.memberId)
-      .map(({ memberId, name }) => ({ process: `PD member ${name}`, version: this.#versions.get(memberId) ?? 0 }));
+      .map(({ memberId, name }) => ({
+        process: `PD member ${name}`,
+        version: this.#featureVersionByMember.get(memberId) ?? 0,
+      }));
   }
 
   async #recordFeatureVersion(): Promise<void> {
     const { env, directory, logger } = this.#options;
     const version = this.featureVersion;
-    if (version <= this.#recordedVersion) return;
+    if (version <= this.#persistedFeatureVersion) return;
     try {
       await recordFeatureVersion(env.disk, directory, version);
-      this.#recordedVersion = version;
+      this.#persistedFeatureVersion = version;
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
       logger?.warn({ err: error }, 'failed to record the feature version in the member file; will retry');
     }
   }
 
-  #end(): void {
+  #stopLeading(): void {
     const driver = this.#pd;
     this.#pd = undefined;
     this.#term = 0;
     if (driver === undefined) return;
     this.#options.logger?.info({ name: this.self.name }, 'this member is no longer the PD leader');
     for (const listener of this.#listeners) listener(undefined);
-    this.#ending = driver.close().catch((error: unknown) => {
+    this.#pendingStepDown = driver.close().catch((error: unknown) => {
       this.#options.logger?.warn({ err: error }, 'failed to shut down cleanly after losing the PD leadership');
     });
   }
@@ -374,8 +378,8 @@ export class ReplicatedPd {
    * The periodic task. Every member records a new feature version. The leader also promotes one learner that has caught
    * up, marks active members as started, and replicates a change of its own address.
    */
-  async #maintain(): Promise<void> {
-    this.#followLeadership();
+  async #runMaintenance(): Promise<void> {
+    this.#onLeadershipChange();
     await this.#recordFeatureVersion();
     await this.#moveLeaderNearClients();
     if (this.driver === undefined) return;
@@ -384,11 +388,11 @@ export class ReplicatedPd {
     const { members } = this;
     for (const memberId of this.replica.activeMembers) {
       const isNew = !hasStarted(this.replica.map, memberId) && members.some((one) => one.memberId === memberId);
-      if (isNew) await this.replica.write(startedMember(memberId)).catch(reportIfBug);
+      if (isNew) await this.replica.write(memberStartedChange(memberId)).catch(reportIfBug);
     }
     const self = members.find(({ memberId }) => memberId === this.self.memberId);
     if (self === undefined || self.address === this.#address) return;
     const { memberId, name } = self;
-    await this.replica.write(newMember({ memberId, name, address: this.#address })).catch(reportIfBug);
+    await this.replica.write(memberAddition({ memberId, name, address: this.#address })).catch(reportIfBug);
   }
 }

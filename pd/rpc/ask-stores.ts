@@ -3,7 +3,7 @@
 import { pause, type StoreId, type Ts } from '../../base/index.ts';
 import { callOnce, debugpb, type RpcContext, rpcErrorOf } from '../../base/rpc/index.ts';
 import { PdError } from '../protocol/messages.ts';
-import type { StoreEvidence } from '../replica/rebuild.ts';
+import type { StoreRebuildReport } from '../replica/rebuild.ts';
 
 const TIMEOUT_MS = 10_000;
 /** How long to wait for a store that may still be starting. */
@@ -13,16 +13,19 @@ const RETRY_MS = 500;
 const TIKV_VERSION = '8.5.0';
 
 /** Rejects with PdError 'invalid-value' if a store is unreachable for a minute or is still connected to a PD. */
-export function askStores(addresses: readonly string[], options: RpcContext): Promise<readonly StoreEvidence[]> {
-  return Promise.all(addresses.map((address) => askWithRetries(address, options)));
+export function fetchRebuildReports(
+  addresses: readonly string[],
+  options: RpcContext,
+): Promise<readonly StoreRebuildReport[]> {
+  return Promise.all(addresses.map((address) => fetchReportWithRetries(address, options)));
 }
 
-async function askWithRetries(address: string, options: RpcContext): Promise<StoreEvidence> {
+async function fetchReportWithRetries(address: string, options: RpcContext): Promise<StoreRebuildReport> {
   const { clock, timers, logger } = options;
   const endMs = clock.monotonicMs() + RETRY_DEADLINE_MS;
   for (let tries = 0; ; tries++) {
     try {
-      return await askStore(address, options);
+      return await fetchRebuildReport(address, options);
     } catch (error) {
       if (error instanceof PdError) throw error;
       const { code, message } = rpcErrorOf(error);
@@ -34,7 +37,7 @@ async function askWithRetries(address: string, options: RpcContext): Promise<Sto
   }
 }
 
-async function askStore(address: string, { clock, security }: RpcContext): Promise<StoreEvidence> {
+async function fetchRebuildReport(address: string, { clock, security }: RpcContext): Promise<StoreRebuildReport> {
   return await callOnce({ address, clock, security }, debugpb.DebugDefinition, async (debug) => {
     const { clusterId } = await debug.getClusterInfo({}, { timeoutMs: TIMEOUT_MS });
     const info = await debug.getStoreInfo({}, { timeoutMs: TIMEOUT_MS });
@@ -43,11 +46,11 @@ async function askStore(address: string, { clock, security }: RpcContext): Promi
         'invalid-value',
         `the store at ${address} is still connected to a PD; use --join with that PD instead of --recover-from`,
       );
-    return evidenceOf(clusterId, info);
+    return rebuildReportFromProto(clusterId, info);
   });
 }
 
-function evidenceOf(clusterId: bigint, info: debugpb.GetStoreInfoResponse): StoreEvidence {
+function rebuildReportFromProto(clusterId: bigint, info: debugpb.GetStoreInfoResponse): StoreRebuildReport {
   return {
     clusterId,
     store: {

@@ -8,11 +8,11 @@ import { parseAdminRequest } from '../client/admin-requests.ts';
 import { PdError } from '../protocol/messages.ts';
 import type { PlacementDriver } from '../server/placement-driver.ts';
 import { storeHeartbeatFromProto, storeHeartbeatToProto, timestampToProto } from './convert-heartbeat.ts';
-import { inventoryFromProto, ordersToProto } from './convert-recovery.ts';
+import { ordersToProto, replicaInventoryFromProto } from './convert-recovery.ts';
 import { regionFromProto, storeFromProto, storeToProto } from './metapb.ts';
-import type { PdReplies } from './responder.ts';
+import type { PdUnaryHandlers } from './responder.ts';
 
-export function clusterHandlers(driver: PlacementDriver): PdReplies {
+export function clusterHandlers(driver: PlacementDriver): PdUnaryHandlers {
   return {
     isBootstrapped: () => ({
       bootstrapped: driver.isBootstrapped,
@@ -46,7 +46,7 @@ export function clusterHandlers(driver: PlacementDriver): PdReplies {
     storeHeartbeat: (request) => {
       const heartbeat = storeHeartbeatFromProto(given(request.stats, 'the store heartbeat has no statistics'));
       const { storeReport } = request;
-      const orders = driver.storeHeartbeat(heartbeat, storeReport && inventoryFromProto(storeReport));
+      const orders = driver.storeHeartbeat(heartbeat, storeReport && replicaInventoryFromProto(storeReport));
       const store = driver.getStore(heartbeat.storeId);
       return {
         clusterVersion: driver.clusterVersion,

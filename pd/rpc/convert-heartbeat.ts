@@ -15,19 +15,19 @@ import {
 import { eraftpb, pdpb } from '../../base/rpc/index.ts';
 import type { RegionInfo } from '../cluster/region-info.ts';
 import type {
-  Flow,
   PeerChange,
   PeerChangeKind,
+  ReadWriteTraffic,
   RegionHeartbeat,
   RegionInstruction,
-  StoreFlow,
   StoreHeartbeat,
+  StoreTraffic,
 } from '../protocol/messages.ts';
-import { STORE_TROUBLES, type StoreTrouble } from '../protocol/store-trouble.ts';
+import { STORE_FAULT_KINDS, type StoreFault } from '../protocol/store-trouble.ts';
 import { activityFromProto, activityToProto } from './convert-activity.ts';
 import { peerFromProto, peerToProto, regionFromProto, regionToProto } from './metapb.ts';
 
-const CHANGES: Readonly<Record<PeerChangeKind, eraftpb.ConfChangeType>> = {
+const CONF_CHANGE_TYPES: Readonly<Record<PeerChangeKind, eraftpb.ConfChangeType>> = {
   'add-voter': eraftpb.ConfChangeType.AddNode,
   'add-learner': eraftpb.ConfChangeType.AddLearnerNode,
   remove: eraftpb.ConfChangeType.RemoveNode,
@@ -106,7 +106,7 @@ export function storeHeartbeatToProto(heartbeat: StoreHeartbeat): pdpb.StoreStat
     receivingSnapCount: heartbeat.receivingSnapshots,
     isBusy: heartbeat.isBusy,
     slowScore: BigInt(Math.floor(heartbeat.slowScore ?? 1)),
-    ...(heartbeat.flow === undefined ? {} : flowToProto(heartbeat.flow)),
+    ...(heartbeat.flow === undefined ? {} : trafficStatsToProto(heartbeat.flow)),
     activity: heartbeat.activity && activityToProto(heartbeat.activity),
     troubles: heartbeat.troubles?.map(troubleToProto) ?? [],
     syncMicros: BigInt(Math.ceil((heartbeat.syncMs ?? 0) * MICROS_PER_MS)),
@@ -114,7 +114,7 @@ export function storeHeartbeatToProto(heartbeat: StoreHeartbeat): pdpb.StoreStat
   });
 }
 
-function troubleToProto({ kind, reason, replicas = [] }: StoreTrouble): pdpb.StoreTrouble {
+function troubleToProto({ kind, reason, replicas = [] }: StoreFault): pdpb.StoreTrouble {
   return {
     kind,
     reason,
@@ -122,9 +122,9 @@ function troubleToProto({ kind, reason, replicas = [] }: StoreTrouble): pdpb.Sto
   };
 }
 
-function troublesFromProto(troubles: readonly pdpb.StoreTrouble[]): readonly StoreTrouble[] {
+function troublesFromProto(troubles: readonly pdpb.StoreTrouble[]): readonly StoreFault[] {
   return troubles.flatMap((trouble) => {
-    const kind = STORE_TROUBLES.find((known) => known === trouble.kind);
+    const kind = STORE_FAULT_KINDS.find((known) => known === trouble.kind);
     const replicas = trouble.replicas.map(({ regionId, peerId }) => ({
       regionId: Number(regionId) as RegionId,
       peerId: Number(peerId) as PeerId,
@@ -134,31 +134,31 @@ function troublesFromProto(troubles: readonly pdpb.StoreTrouble[]): readonly Sto
 }
 
 /** All reads are reported as Get, and all writes as Put. */
-function queriesToProto({ readRequests, writeRequests }: Flow): pdpb.QueryStats {
+function requestCountsToProto({ readRequests, writeRequests }: ReadWriteTraffic): pdpb.QueryStats {
   return pdpb.QueryStats.create({ Get: BigInt(readRequests), Put: BigInt(writeRequests) });
 }
 
-type FlowFields = Pick<
+type TrafficStatsFields = Pick<
   pdpb.StoreStats,
   'interval' | 'bytesRead' | 'keysRead' | 'bytesWritten' | 'keysWritten' | 'queryStats' | 'peerStats'
 >;
 
 /** The interval is in seconds, and only its length matters. */
-function flowToProto({ intervalMs, total, regions }: StoreFlow): FlowFields {
+function trafficStatsToProto({ intervalMs, total, regions }: StoreTraffic): TrafficStatsFields {
   return {
     interval: { startTimestamp: 0n, endTimestamp: BigInt(Math.max(1, Math.round(intervalMs / MS_PER_SECOND))) },
     bytesRead: BigInt(total.bytesRead),
     keysRead: BigInt(total.keysRead),
     bytesWritten: BigInt(total.bytesWritten),
     keysWritten: BigInt(total.keysWritten),
-    queryStats: queriesToProto(total),
+    queryStats: requestCountsToProto(total),
     peerStats: regions.map((flow) => ({
       regionId: BigInt(flow.regionId),
       readBytes: BigInt(flow.bytesRead),
       readKeys: BigInt(flow.keysRead),
       writtenBytes: BigInt(flow.bytesWritten),
       writtenKeys: BigInt(flow.keysWritten),
-      queryStats: queriesToProto(flow),
+      queryStats: requestCountsToProto(flow),
       loadKeys: flow.loadKeys?.map(keyToBytes) ?? [],
       spanningWritesPercent: Math.round(100 * (flow.spanningWrites ?? 0)),
     })),
@@ -167,7 +167,7 @@ function flowToProto({ intervalMs, total, regions }: StoreFlow): FlowFields {
 
 const NO_QUERIES = pdpb.QueryStats.create();
 
-function requestsFromProto(queries = NO_QUERIES): Pick<Flow, 'readRequests' | 'writeRequests'> {
+function requestCountsFromProto(queries = NO_QUERIES): Pick<ReadWriteTraffic, 'readRequests' | 'writeRequests'> {
   const { Get, Scan, Coprocessor, GC, Delete, DeleteRange, Put, Prewrite, AcquirePessimisticLock } = queries;
   return {
     readRequests: Number(Get + Scan + Coprocessor),
@@ -177,7 +177,7 @@ function requestsFromProto(queries = NO_QUERIES): Pick<Flow, 'readRequests' | 'w
   };
 }
 
-function flowFromProto(stats: pdpb.StoreStats): StoreFlow | undefined {
+function trafficStatsFromProto(stats: pdpb.StoreStats): StoreTraffic | undefined {
   const { interval } = stats;
   if (interval === undefined || interval.endTimestamp <= interval.startTimestamp) return undefined;
   return {
@@ -187,7 +187,7 @@ function flowFromProto(stats: pdpb.StoreStats): StoreFlow | undefined {
       keysRead: Number(stats.keysRead),
       bytesWritten: Number(stats.bytesWritten),
       keysWritten: Number(stats.keysWritten),
-      ...requestsFromProto(stats.queryStats),
+      ...requestCountsFromProto(stats.queryStats),
     },
     regions: stats.peerStats.map((peer) => ({
       regionId: Number(peer.regionId) as RegionId,
@@ -195,7 +195,7 @@ function flowFromProto(stats: pdpb.StoreStats): StoreFlow | undefined {
       keysRead: Number(peer.readKeys),
       bytesWritten: Number(peer.writtenBytes),
       keysWritten: Number(peer.writtenKeys),
-      ...requestsFromProto(peer.queryStats),
+      ...requestCountsFromProto(peer.queryStats),
       ...(peer.loadKeys.length === 0 ? {} : { loadKeys: peer.loadKeys.map(keyFromBytes) }),
       ...(peer.spanningWritesPercent > 0 && { spanningWrites: peer.spanningWritesPercent / 100 }),
     })),
@@ -215,7 +215,7 @@ export function storeHeartbeatFromProto(stats: pdpb.StoreStats): StoreHeartbeat 
     receivingSnapshots: stats.receivingSnapCount,
     isBusy: stats.isBusy,
     slowScore: Math.max(1, Number(stats.slowScore)),
-    flow: flowFromProto(stats),
+    flow: trafficStatsFromProto(stats),
     ...(stats.activity && { activity: activityFromProto(stats.activity) }),
     ...(stats.troubles.length > 0 && { troubles: troublesFromProto(stats.troubles) }),
     ...(stats.syncMicros > 0n && { syncMs: Number(stats.syncMicros) / MICROS_PER_MS }),
@@ -280,7 +280,7 @@ export function instructionFromProto(response: pdpb.RegionHeartbeatResponse): Re
 }
 
 function changeToProto({ kind, peer }: PeerChange): pdpb.ChangePeer {
-  return { peer: peerToProto(peer), changeType: CHANGES[kind] };
+  return { peer: peerToProto(peer), changeType: CONF_CHANGE_TYPES[kind] };
 }
 
 function changesFromProto(changes: readonly pdpb.ChangePeer[]): PeerChange[] {

@@ -2,10 +2,10 @@
 
 import type { PeerId, RegionId, StoreId } from '../../base/index.ts';
 import { type pdpb, raft_serverpb } from '../../base/rpc/index.ts';
-import type { Inventory, RecoveryOrders, ReplicaReport } from '../protocol/recovery-orders.ts';
+import type { RecoveryOrders, ReplicaReport, StoreReplicaInventory } from '../protocol/recovery-orders.ts';
 import { regionFromProto, regionToProto } from './metapb.ts';
 
-export function inventoryToProto({ round, replicas }: Inventory): pdpb.StoreReport {
+export function replicaInventoryToProto({ round, replicas }: StoreReplicaInventory): pdpb.StoreReport {
   return { step: BigInt(round), peerReports: replicas.map(replicaToProto) };
 }
 
@@ -22,7 +22,7 @@ function replicaToProto(replica: ReplicaReport): pdpb.PeerReport {
   };
 }
 
-export function inventoryFromProto({ step, peerReports }: pdpb.StoreReport): Inventory {
+export function replicaInventoryFromProto({ step, peerReports }: pdpb.StoreReport): StoreReplicaInventory {
   return {
     round: Number(step),
     replicas: peerReports.flatMap(({ regionState, raftState, ...report }): ReplicaReport[] => {
@@ -51,7 +51,7 @@ export function ordersToProto({ round, lost, lead, shrink, remove, create }: Rec
   };
 }
 
-export function ordersFromProto(plan: pdpb.RecoveryPlan): RecoveryOrders {
+export function recoveryOrdersFromProto(plan: pdpb.RecoveryPlan): RecoveryOrders {
   const { failedStores = [], enterForceLeaders = [] } = plan.forceLeader ?? {};
   return {
     round: Number(plan.step),

@@ -6,7 +6,7 @@
 import { pdpb, RpcError } from '../../base/rpc/index.ts';
 import { PdError, type PdErrorKind } from '../protocol/messages.ts';
 
-const TYPES: Readonly<Partial<Record<PdErrorKind, pdpb.ErrorType>>> = {
+const PROTO_ERROR_TYPES: Readonly<Partial<Record<PdErrorKind, pdpb.ErrorType>>> = {
   'not-bootstrapped': pdpb.ErrorType.NOT_BOOTSTRAPPED,
   'already-bootstrapped': pdpb.ErrorType.ALREADY_BOOTSTRAPPED,
   'store-tombstone': pdpb.ErrorType.STORE_TOMBSTONE,
@@ -19,9 +19,9 @@ const TYPES: Readonly<Partial<Record<PdErrorKind, pdpb.ErrorType>>> = {
  * pdpb has no error type for an unknown store, so it is recognized by its message. TiKV clients match both halves of
  * the second form.
  */
-const NOT_KNOWN = /^(store \d+ is not known|invalid store ID \d+, not found)$/;
-const KINDS = new Map<pdpb.ErrorType, PdErrorKind>(
-  Object.entries(TYPES).map(([kind, type]) => [type, kind as PdErrorKind]),
+const UNKNOWN_STORE_MESSAGE = /^(store \d+ is not known|invalid store ID \d+, not found)$/;
+const ERROR_KINDS_BY_PROTO = new Map<pdpb.ErrorType, PdErrorKind>(
+  Object.entries(PROTO_ERROR_TYPES).map(([kind, type]) => [type, kind as PdErrorKind]),
 );
 
 /** Returns the error for a response header. Throws RpcError if the error must be sent as a gRPC status. */
@@ -29,15 +29,15 @@ export function errorToProto(error: unknown): pdpb.Error {
   if (!(error instanceof PdError)) throw error;
   if (error.kind === 'unavailable') throw new RpcError('unavailable', error.message);
   if (error.kind === 'cluster-mismatch') throw new RpcError('failed-precondition', error.message);
-  return { type: TYPES[error.kind] ?? pdpb.ErrorType.UNKNOWN, message: error.message };
+  return { type: PROTO_ERROR_TYPES[error.kind] ?? pdpb.ErrorType.UNKNOWN, message: error.message };
 }
 
 /** Throws PdError when the header of a response carries an error. */
 export function checkHeader(header: pdpb.ResponseHeader | undefined): void {
   const error = header?.error;
   if (error === undefined || error.type === pdpb.ErrorType.OK) return;
-  const isUnknownStore = error.type === pdpb.ErrorType.UNKNOWN && NOT_KNOWN.test(error.message);
-  const kind = isUnknownStore ? 'store-not-found' : KINDS.get(error.type);
+  const isUnknownStore = error.type === pdpb.ErrorType.UNKNOWN && UNKNOWN_STORE_MESSAGE.test(error.message);
+  const kind = isUnknownStore ? 'store-not-found' : ERROR_KINDS_BY_PROTO.get(error.type);
   throw new PdError(kind ?? 'invalid-value', error.message);
 }
 

@@ -7,13 +7,13 @@ import { MAX_TS, type Ts } from '../../base/index.ts';
 import type { pdpb } from '../../base/rpc/index.ts';
 import { type FullGcState, GC_WORKER, type GcBarrier } from '../cluster/gc.ts';
 import type { PlacementDriver } from '../server/placement-driver.ts';
-import type { PdReplies } from './responder.ts';
+import type { PdUnaryHandlers } from './responder.ts';
 
 const MS_PER_SECOND = 1000;
 /** A TTL of at least this many seconds never expires. */
 const FOREVER_SECONDS = 1n << 40n;
 
-export function gcStateHandlers(driver: PlacementDriver, nowMs: () => number): PdReplies {
+export function gcStateHandlers(driver: PlacementDriver, nowMs: () => number): PdUnaryHandlers {
   return {
     getGCState: (request) => ({
       gcState: stateToProto(driver.gcState, request.excludeGcBarriers, nowMs()),
@@ -46,7 +46,7 @@ export function gcStateHandlers(driver: PlacementDriver, nowMs: () => number): P
   };
 }
 
-export function serviceSafePointHandlers(driver: PlacementDriver, nowMs: () => number): PdReplies {
+export function serviceSafePointHandlers(driver: PlacementDriver, nowMs: () => number): PdUnaryHandlers {
   return {
     getGCSafePoint: () => ({
       safePoint: driver.gcState.gcSafePoint,

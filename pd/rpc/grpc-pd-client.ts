@@ -29,15 +29,15 @@ import {
   type StoreHeartbeat,
 } from '../protocol/messages.ts';
 import type { Region, StoreDescriptor } from '../protocol/meta.ts';
-import type { Inventory, RecoveryOrders } from '../protocol/recovery-orders.ts';
+import type { RecoveryOrders, StoreReplicaInventory } from '../protocol/recovery-orders.ts';
 import { downPeersFromProto, storeHeartbeatFromProto, storeHeartbeatToProto } from './convert-heartbeat.ts';
-import { inventoryToProto, ordersFromProto } from './convert-recovery.ts';
+import { recoveryOrdersFromProto, replicaInventoryToProto } from './convert-recovery.ts';
 import { checkHeader } from './errors.ts';
 import { HeartbeatStream } from './heartbeat-stream.ts';
 import { CALL_TIMEOUT_MS, LeaderFinder, type LeaderFinderOptions } from './leader-finder.ts';
 import { endToProto, peerFromProto, regionFromProto, regionToProto, storeFromProto, storeToProto } from './metapb.ts';
 import { type PdCall, pdCallOf } from './pd-calls.ts';
-import { GcStates, type SafePoints } from './safe-points.ts';
+import { GcStateApiClient, type SafePoints } from './safe-points.ts';
 import { ServiceSafePoints } from './service-safe-points.ts';
 import { TsoStream } from './tso-stream.ts';
 
@@ -47,7 +47,7 @@ const SPLIT_TIMEOUT_MS = 30_000;
 /** TiKV's PD skips a region that is being moved or lacks replicas. With this many retries it waits 1.5 s for it. */
 const SPLIT_RETRIES = 3n;
 /** Signals to PD members that this client finds the leader by itself, so that they do not forward its calls. */
-const COMPONENT = 'shoal';
+const CALLER_COMPONENT_NAME = 'shoal';
 
 export class GrpcPdClient implements PdClient {
   readonly clusterId: bigint;
@@ -62,9 +62,9 @@ export class GrpcPdClient implements PdClient {
     this.#ownMember = ownMember;
     this.clusterId = leader.clusterId;
     this.#leader = leader;
-    const header = pdpb.RequestHeader.create({ clusterId: leader.clusterId, callerComponent: COMPONENT });
+    const header = pdpb.RequestHeader.create({ clusterId: leader.clusterId, callerComponent: CALLER_COMPONENT_NAME });
     this.#call = pdCallOf(leader, header);
-    this.#safePoints = new GcStates(this.#call);
+    this.#safePoints = new GcStateApiClient(this.#call);
     this.#tso = new TsoStream({ leader, timers, header });
     this.#heartbeats = new HeartbeatStream({
       open: () => leader.current.service.regionHeartbeat(),
@@ -143,12 +143,15 @@ export class GrpcPdClient implements PdClient {
     return (await this.#call('getAllStores', { excludeTombstoneStores })).stores.map(storeFromProto);
   }
 
-  async storeHeartbeat(heartbeat: StoreHeartbeat, inventory?: Inventory): Promise<RecoveryOrders | undefined> {
+  async storeHeartbeat(
+    heartbeat: StoreHeartbeat,
+    inventory?: StoreReplicaInventory,
+  ): Promise<RecoveryOrders | undefined> {
     this.#heartbeats.greet(heartbeat.storeId);
     const stats = storeHeartbeatToProto(heartbeat);
-    const storeReport = inventory && inventoryToProto(inventory);
+    const storeReport = inventory && replicaInventoryToProto(inventory);
     const { recoveryPlan } = await this.#call('storeHeartbeat', { stats, storeReport });
-    return recoveryPlan && ordersFromProto(recoveryPlan);
+    return recoveryPlan && recoveryOrdersFromProto(recoveryPlan);
   }
 
   /** The leader count in the result is 0, because pdpb does not carry it. */
@@ -268,7 +271,7 @@ export class GrpcPdClient implements PdClient {
     try {
       return await use(points);
     } catch (error) {
-      const isOlder = error instanceof PdError && error.kind === 'unsupported' && points instanceof GcStates;
+      const isOlder = error instanceof PdError && error.kind === 'unsupported' && points instanceof GcStateApiClient;
       if (!isOlder) throw error;
       this.#safePoints = new ServiceSafePoints(this.#leader, this.#call);
       return await use(this.#safePoints);

@@ -21,7 +21,7 @@ export interface HeartbeatStreamOptions {
 
 const RETRY_MS = 500;
 /** Heartbeats are dropped while this many are unsent. They are periodic, so nothing is lost permanently. */
-const MAX_UNSENT = 100_000;
+const MAX_UNSENT_HEARTBEATS = 100_000;
 
 export class HeartbeatStream {
   readonly #options: HeartbeatStreamOptions;
@@ -48,7 +48,7 @@ export class HeartbeatStream {
   send(heartbeat: RegionHeartbeat): void {
     if (this.#isClosed || this.#isBroken) return;
     const call = (this.#call ??= this.#connect());
-    if (call.unsentMessages < MAX_UNSENT) call.send(regionHeartbeatToProto(this.#options.header, heartbeat));
+    if (call.unsentMessages < MAX_UNSENT_HEARTBEATS) call.send(regionHeartbeatToProto(this.#options.header, heartbeat));
   }
 
   /** Switches to a new PD leader, which has no heartbeats of the regions yet. */

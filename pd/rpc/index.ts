@@ -1,11 +1,11 @@
 /** The second entry point of `pd`: the gRPC server and client, and the replicated PD. */
 
-export { messageFromProto, messageToProto, ownBytes } from '../replica/eraft-message.ts';
+export { copyOutOfFrame, messageFromProto, messageToProto } from '../replica/eraft-message.ts';
 export { type Member, newMemberId, parseInitialCluster } from '../replica/member.ts';
 export { verifyMemberDirectory } from '../replica/open-member.ts';
-export { rebuiltMap } from '../replica/rebuild.ts';
+export { rebuildStateFromStores } from '../replica/rebuild.ts';
 export { ReplicatedPd, type ReplicatedPdOptions } from '../replica/replicated-pd.ts';
-export { askStores } from './ask-stores.ts';
+export { fetchRebuildReports } from './ask-stores.ts';
 export { GrpcPdClient, type GrpcPdClientOptions } from './grpc-pd-client.ts';
 export { addMember, addressOfMember, isKnownMember, joinGroup, membersAt, removeMember } from './join-group.ts';
 export { GrpcMemberTransport } from './member-transport.ts';

@@ -16,10 +16,14 @@ export interface JoinOptions extends RpcContext {
 const TIMEOUT_MS = 10_000;
 const RETRY_MS = 500;
 
-type Links = Pick<JoinOptions, 'clock' | 'security'>;
+type ConnectionOptions = Pick<JoinOptions, 'clock' | 'security'>;
 
 /** Returns the members as the one at `address` knows them. Rejects with RpcError. */
-export function membersAt(address: string, links: Links, timeoutMs: number): Promise<pdpb.GetMembersResponse> {
+export function membersAt(
+  address: string,
+  links: ConnectionOptions,
+  timeoutMs: number,
+): Promise<pdpb.GetMembersResponse> {
   return callOnce({ ...links, address }, pdpb.PDDefinition, (pd) =>
     pd.getMembers(pdpb.GetMembersRequest.create(), { timeoutMs }),
   );
@@ -32,7 +36,7 @@ export function addressOfMember({ peerUrls }: pdpb.Member): string {
 /** Adds a learner. Returns undefined if the group has `maxMembers` others. Rejects with RpcError. */
 export async function addMember(
   endpoint: string,
-  { name, address, clock, security }: Links & Pick<JoinOptions, 'name' | 'address'>,
+  { name, address, clock, security }: ConnectionOptions & Pick<JoinOptions, 'name' | 'address'>,
   maxMembers?: number,
 ): Promise<Member | undefined> {
   const peerURLs = [`${security === undefined ? 'http' : 'https'}://${address}`];
@@ -43,7 +47,7 @@ export async function addMember(
 }
 
 /** Rejects with RpcError. */
-export async function removeMember(endpoint: string, links: Links, memberId: bigint): Promise<void> {
+export async function removeMember(endpoint: string, links: ConnectionOptions, memberId: bigint): Promise<void> {
   await callOnce({ ...links, address: endpoint }, etcdserverpb.ClusterDefinition, (cluster) =>
     cluster.memberRemove({ ID: memberId }, { timeoutMs: TIMEOUT_MS }),
   );
@@ -68,7 +72,7 @@ export async function joinGroup(options: JoinOptions): Promise<Member> {
   }
 }
 
-const LIST_TIMEOUT_MS = 1000;
+const MEMBER_LIST_TIMEOUT_MS = 1000;
 
 /** Returns whether another member knows that `self` has run before. Unreachable members count as not knowing it. */
 export async function isKnownMember(
@@ -78,7 +82,7 @@ export async function isKnownMember(
 ): Promise<boolean> {
   const answers = others.map(async ({ address }) => {
     const list = await callOnce({ address, clock, security }, etcdserverpb.ClusterDefinition, (cluster) =>
-      cluster.memberList({ linearizable: false }, { timeoutMs: LIST_TIMEOUT_MS }),
+      cluster.memberList({ linearizable: false }, { timeoutMs: MEMBER_LIST_TIMEOUT_MS }),
     ).catch(reportIfBug);
     return list?.members.some(({ ID, clientURLs }) => ID === BigInt(self.memberId) && clientURLs.length > 0);
   });

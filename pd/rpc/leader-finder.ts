@@ -30,7 +30,7 @@ export interface LeaderFinderOptions extends RpcContext {
 export type PdService = ServiceClient<typeof pdpb.PDDefinition>;
 
 /** A connection to one PD member. */
-export interface PdLink {
+export interface PdConnection {
   readonly address: string;
   readonly channel: GrpcChannel;
   readonly service: PdService;
@@ -39,36 +39,36 @@ export interface PdLink {
 /** The timeout of ordinary calls. */
 export const CALL_TIMEOUT_MS = 3000;
 /** A call without a response for this long starts a search for the leader. */
-export const SILENCE_MS = 300;
+export const LEADER_SEARCH_AFTER_MS = 300;
 const PROBE_TIMEOUT_MS = 1000;
 const FIRST_PROBE_TIMEOUT_MS = 3000;
 /** The polling interval while there is no leader. */
 const PROBE_INTERVAL_MS = 50;
 /** A search that outlasts a normal election polls less often, because PD may be short of CPU. */
 const BACK_OFF_AFTER_MS = 2000;
-const BACKED_OFF_MS = 250;
+const BACKOFF_PROBE_INTERVAL_MS = 250;
 /** After this long without a leader, which is longer than a normal election, calls fail immediately. */
-const LOST_AFTER_MS = 4000;
+const NO_LEADER_TIMEOUT_MS = 4000;
 /** The polling interval while no member is reachable at startup. */
 const RETRY_MS = 500;
 /** The age at which the list of members is refreshed, for a single PD and for a group. */
 const SINGLE_REFRESH_MS = 5000;
-const GROUP_REFRESH_MS = 60_000;
+const GROUP_MEMBERS_REFRESH_MS = 60_000;
 
 export class LeaderFinder {
   readonly #options: LeaderFinderOptions;
-  readonly #links = new Map<string, PdLink>();
+  readonly #connectionsByAddress = new Map<string, PdConnection>();
   /** The configured and the discovered addresses of the members. */
   #addresses: ReadonlySet<string>;
-  readonly #probesInFlight = new Set<PdLink>();
-  readonly #moveListeners = new Set<() => void>();
+  readonly #probesInFlight = new Set<PdConnection>();
+  readonly #leaderChangeListeners = new Set<() => void>();
   /** The last known leader. */
-  #current: PdLink;
+  #leaderConnection: PdConnection;
   #clusterId = 0n;
-  #search: Promise<void> | undefined;
+  #pendingLeaderSearch: Promise<void> | undefined;
   #searchingSinceMs = 0;
   #refreshedAtMs: number;
-  #isFound = false;
+  #isLeaderFound = false;
   #onLeaderFound: () => void = () => undefined;
   #isClosed = false;
 
@@ -78,7 +78,7 @@ export class LeaderFinder {
     this.#options = options;
     this.#refreshedAtMs = options.clock.monotonicMs();
     this.#addresses = new Set(options.endpoints);
-    this.#current = this.#link(first);
+    this.#leaderConnection = this.#connectionTo(first);
   }
 
   /** Retries without a time limit until a member reports its cluster id. Rejects if a server is not a PD. */
@@ -87,14 +87,14 @@ export class LeaderFinder {
     const { endpoints, timers, logger, clusterId } = options;
     if (clusterId !== undefined) {
       finder.#clusterId = clusterId;
-      void finder.suspect(finder.#current);
+      void finder.suspect(finder.#leaderConnection);
       return finder;
     }
     /** Log each unreachable address only once. */
     const logged = new Set<string>();
     for (;;) {
       const links = endpoints
-        .map((address) => finder.#link(address))
+        .map((address) => finder.#connectionTo(address))
         .filter((link) => !finder.#probesInFlight.has(link));
       const answers = links.map(async (link) => {
         const { address } = link;
@@ -115,7 +115,7 @@ export class LeaderFinder {
         throw error;
       }
       if (finder.#clusterId === 0n) continue;
-      if (!finder.#isFound) void finder.suspect(finder.#current);
+      if (!finder.#isLeaderFound) void finder.suspect(finder.#leaderConnection);
       return finder;
     }
   }
@@ -124,8 +124,8 @@ export class LeaderFinder {
     return this.#clusterId;
   }
 
-  get current(): PdLink {
-    return this.#current;
+  get current(): PdConnection {
+    return this.#leaderConnection;
   }
 
   /** True if PD has several members, so that the leader can change. */
@@ -135,36 +135,39 @@ export class LeaderFinder {
 
   /** True if no leader has been found for a while. Calls then fail immediately, and the caller may retry. */
   get isLost(): boolean {
-    return this.#search !== undefined && this.#options.clock.monotonicMs() - this.#searchingSinceMs > LOST_AFTER_MS;
+    return (
+      this.#pendingLeaderSearch !== undefined &&
+      this.#options.clock.monotonicMs() - this.#searchingSinceMs > NO_LEADER_TIMEOUT_MS
+    );
   }
 
   /** Registers a listener that is called when the leader changes. */
   onMove(listener: () => void): void {
-    this.#moveListeners.add(listener);
+    this.#leaderChangeListeners.add(listener);
   }
 
   /**
    * Reports a problem with the leader and starts a search. Resolves when a leader is found, which may be the same one.
    */
-  suspect(link: PdLink): Promise<void> {
-    if (link !== this.#current || this.#isClosed) return Promise.resolve();
+  suspect(link: PdConnection): Promise<void> {
+    if (link !== this.#leaderConnection || this.#isClosed) return Promise.resolve();
     if (!this.isGroup) return this.#askForMembers();
-    this.#search ??= this.#searchLeader().finally(() => {
-      this.#search = undefined;
+    this.#pendingLeaderSearch ??= this.#searchLeader().finally(() => {
+      this.#pendingLeaderSearch = undefined;
     });
-    return this.#search;
+    return this.#pendingLeaderSearch;
   }
 
   /** Refreshes an old list of members in the background. Once the only known member has died, it would be too late. */
   refresh(): void {
     const ageMs = this.#options.clock.monotonicMs() - this.#refreshedAtMs;
-    if (ageMs < (this.#addresses.size > 1 ? GROUP_REFRESH_MS : SINGLE_REFRESH_MS) || this.#isClosed) return;
+    if (ageMs < (this.#addresses.size > 1 ? GROUP_MEMBERS_REFRESH_MS : SINGLE_REFRESH_MS) || this.#isClosed) return;
     void this.#askForMembers();
   }
 
   #askForMembers(): Promise<void> {
     this.#refreshedAtMs = this.#options.clock.monotonicMs();
-    return this.#probe(this.#current, PROBE_TIMEOUT_MS).catch(reportIfBug);
+    return this.#probe(this.#leaderConnection, PROBE_TIMEOUT_MS).catch(reportIfBug);
   }
 
   /**
@@ -172,7 +175,7 @@ export class LeaderFinder {
    * each response by `longPollMs`, which does not count as silence.
    */
   async call<Response>(
-    request: (service: PdService, options: CallOptions, link: PdLink) => Promise<Response>,
+    request: (service: PdService, options: CallOptions, link: PdConnection) => Promise<Response>,
     timeoutMs: number,
     longPollMs = 0,
   ): Promise<Response> {
@@ -182,17 +185,17 @@ export class LeaderFinder {
     for (;;) {
       if (this.#isClosed) throw new PdError('unavailable', 'the PD client is closed');
       if (this.isLost) throw new PdError('unavailable', 'PD has no leader');
-      const link = this.#current;
+      const link = this.#leaderConnection;
       try {
         const call = request(link.service, { timeoutMs: endMs + longPollMs - clock.monotonicMs() }, link);
-        return await this.#whileLeading(link, call, SILENCE_MS + longPollMs);
+        return await this.#whileLeading(link, call, LEADER_SEARCH_AFTER_MS + longPollMs);
       } catch (error) {
         const isAway = error instanceof RpcError && error.code === 'unavailable';
         if (isAway && !this.isGroup) await this.suspect(link);
         const leftMs = endMs - clock.monotonicMs() - PROBE_INTERVAL_MS;
         if (!isAway || !this.isGroup || this.#isClosed || leftMs <= 0) throw pdErrorOf(error);
         await within(timers, leftMs, this.suspect(link));
-        if (link === this.#current) await pause(timers, PROBE_INTERVAL_MS / 2);
+        if (link === this.#leaderConnection) await pause(timers, PROBE_INTERVAL_MS / 2);
         if (clock.monotonicMs() >= endMs) throw pdErrorOf(error);
       }
     }
@@ -201,41 +204,42 @@ export class LeaderFinder {
   close(): void {
     this.#isClosed = true;
     this.#onLeaderFound();
-    for (const { channel } of this.#links.values()) channel.close();
+    for (const { channel } of this.#connectionsByAddress.values()) channel.close();
   }
 
   /** Returns the call's response. Rejects with 'unavailable' if the leader changes first. */
-  async #whileLeading<Response>(link: PdLink, call: Promise<Response>, silenceMs: number): Promise<Response> {
+  async #whileLeading<Response>(link: PdConnection, call: Promise<Response>, silenceMs: number): Promise<Response> {
     if (!this.isGroup) return await call;
     const watch = this.#options.timers.after(silenceMs, () => void this.suspect(link));
     let moved = (): void => undefined;
     const leaves = new Promise<never>((_, reject) => {
       moved = () => reject(new RpcError('unavailable', `${link.address} is no longer the PD leader`));
     });
-    this.#moveListeners.add(moved);
+    this.#leaderChangeListeners.add(moved);
     try {
       return await Promise.race([call, leaves]);
     } finally {
       watch.cancel();
-      this.#moveListeners.delete(moved);
+      this.#leaderChangeListeners.delete(moved);
     }
   }
 
   async #searchLeader(): Promise<void> {
-    this.#isFound = false;
+    this.#isLeaderFound = false;
     this.#searchingSinceMs = this.#options.clock.monotonicMs();
     const found = new Promise<void>((resolve) => {
       this.#onLeaderFound = resolve;
     });
-    while (!this.#isFound && !this.#isClosed) {
-      for (const address of this.#addresses) this.#probe(this.#link(address), PROBE_TIMEOUT_MS).catch(reportIfBug);
+    while (!this.#isLeaderFound && !this.#isClosed) {
+      for (const address of this.#addresses)
+        this.#probe(this.#connectionTo(address), PROBE_TIMEOUT_MS).catch(reportIfBug);
       const isLong = this.#options.clock.monotonicMs() - this.#searchingSinceMs > BACK_OFF_AFTER_MS;
-      await within(this.#options.timers, isLong ? BACKED_OFF_MS : PROBE_INTERVAL_MS, found);
+      await within(this.#options.timers, isLong ? BACKOFF_PROBE_INTERVAL_MS : PROBE_INTERVAL_MS, found);
     }
   }
 
   /** Asks one member for the leader. Only one such request per member is in flight. Rejects with PdError. */
-  async #probe(link: PdLink, timeoutMs: number): Promise<void> {
+  async #probe(link: PdConnection, timeoutMs: number): Promise<void> {
     if (this.#probesInFlight.has(link))
       throw new PdError('unavailable', `the PD member at ${link.address} has not answered the previous request yet`);
     this.#probesInFlight.add(link);
@@ -248,7 +252,7 @@ export class LeaderFinder {
     }
   }
 
-  #onMembersResponse(link: PdLink, response: pdpb.GetMembersResponse): void {
+  #onMembersResponse(link: PdConnection, response: pdpb.GetMembersResponse): void {
     const { header, members, leader, memberId } = response;
     checkHeader(header);
     const clusterId = header?.clusterId ?? 0n;
@@ -266,25 +270,25 @@ export class LeaderFinder {
       this.#addresses = new Set([...this.#options.endpoints, ...advertised]);
     }
     // Use the first link that reports being the leader, because one member may be known by two addresses.
-    if (isLeader && !this.#isFound) this.#moveTo(link);
+    if (isLeader && !this.#isLeaderFound) this.#switchLeader(link);
   }
 
-  #moveTo(link: PdLink): void {
-    this.#isFound = true;
+  #switchLeader(link: PdConnection): void {
+    this.#isLeaderFound = true;
     this.#onLeaderFound();
-    if (link === this.#current || this.#isClosed) return;
+    if (link === this.#leaderConnection || this.#isClosed) return;
     this.#options.logger?.info({ address: link.address }, 'the PD leader has changed');
-    this.#current = link;
-    for (const listener of [...this.#moveListeners]) listener();
+    this.#leaderConnection = link;
+    for (const listener of [...this.#leaderChangeListeners]) listener();
   }
 
-  #link(address: string): PdLink {
-    let link = this.#links.get(address);
+  #connectionTo(address: string): PdConnection {
+    let link = this.#connectionsByAddress.get(address);
     if (link === undefined) {
       const { clock, security } = this.#options;
       const channel = new GrpcChannel({ address, clock, security, isWatched: true, expects: { isPd: true } });
       link = { address, channel, service: channel.client(pdpb.PDDefinition) };
-      this.#links.set(address, link);
+      this.#connectionsByAddress.set(address, link);
     }
     return link;
   }

@@ -23,13 +23,13 @@ interface Request {
 }
 type UnaryHandler = (request: Request, call: unknown) => Promise<object>;
 type AnyStream = MessageStream<Request, object>;
-type Streaming = (stream: AnyStream) => void;
+type StreamHandler = (stream: AnyStream) => void;
 
 const TIMEOUT_MS = 3000;
 /** The timeout of SplitRegions, which waits for the splits. */
 const LONG_TIMEOUT_MS = 30_000;
 
-export interface LeadingServiceOptions {
+export interface LeaderForwardingOptions {
   readonly member: ReplicatedPd;
   /** Creates the handlers for the calls that only the leader serves. */
   readonly handlersOf: (driver: PlacementDriver) => PdHandlers;
@@ -38,13 +38,13 @@ export interface LeadingServiceOptions {
 }
 
 export class LeadingService {
-  readonly #options: LeadingServiceOptions;
+  readonly #options: LeaderForwardingOptions;
   readonly #streams = new Set<AnyStream>();
   #handlers: PdHandlers = {};
-  #servedBy: PlacementDriver | undefined;
+  #pdOfCachedHandlers: PlacementDriver | undefined;
   #leader: { readonly address: string; readonly channel: GrpcChannel } | undefined;
 
-  constructor(options: LeadingServiceOptions) {
+  constructor(options: LeaderForwardingOptions) {
     this.#options = options;
     // After a change of leadership, existing streams point to the wrong member.
     options.member.onLeading(() => {
@@ -55,8 +55,9 @@ export class LeadingService {
   get handlers(): PdHandlers {
     const handlers: Record<string, unknown> = {};
     for (const [name, { requestStream, responseStream }] of Object.entries(pdpb.PDDefinition.methods)) {
-      if (requestStream && responseStream) handlers[name] = (stream: AnyStream) => this.#stream(name, stream);
-      else if (!responseStream) handlers[name] = (request: Request, call: unknown) => this.#call(name, request, call);
+      if (requestStream && responseStream) handlers[name] = (stream: AnyStream) => this.#handleStream(name, stream);
+      else if (!responseStream)
+        handlers[name] = (request: Request, call: unknown) => this.#handleUnaryCall(name, request, call);
     }
     return handlers as PdHandlers;
   }
@@ -66,11 +67,11 @@ export class LeadingService {
   }
 
   /** Returns the handler of a call, or undefined if this member is not the leader. */
-  #handler(name: string): unknown {
+  #findHandler(name: string): unknown {
     const { driver } = this.#options.member;
     if (driver === undefined) return undefined;
-    if (driver !== this.#servedBy) {
-      this.#servedBy = driver;
+    if (driver !== this.#pdOfCachedHandlers) {
+      this.#pdOfCachedHandlers = driver;
       this.#handlers = this.#options.handlersOf(driver);
     }
     const handler = this.#handlers[name as keyof PdHandlers];
@@ -78,20 +79,20 @@ export class LeadingService {
     return handler;
   }
 
-  async #call(name: string, request: Request, call: unknown): Promise<object> {
-    const handler = this.#handler(name) as UnaryHandler | undefined;
+  async #handleUnaryCall(name: string, request: Request, call: unknown): Promise<object> {
+    const handler = this.#findHandler(name) as UnaryHandler | undefined;
     if (handler !== undefined) return await handler(request, call);
-    const forward = this.#service(request)[name as 'getStore'] as (
+    const forward = this.#leaderClient(request)[name as 'getStore'] as (
       request: Request,
       options: object,
     ) => Promise<object>;
     return await forward(request, { timeoutMs: name === 'splitRegions' ? LONG_TIMEOUT_MS : TIMEOUT_MS });
   }
 
-  #stream(name: string, stream: AnyStream): void {
+  #handleStream(name: string, stream: AnyStream): void {
     this.#streams.add(stream);
     stream.onClose(() => this.#streams.delete(stream));
-    const handler = this.#handler(name) as Streaming | undefined;
+    const handler = this.#findHandler(name) as StreamHandler | undefined;
     if (handler !== undefined) handler(stream);
     else this.#forwardStream(name, stream);
   }
@@ -112,7 +113,7 @@ export class LeadingService {
   }
 
   #connect(name: string, request: Request, stream: AnyStream): MessageStream<object, Request> {
-    const open = this.#service(request)[name as 'tso'] as unknown as () => MessageStream<object, Request>;
+    const open = this.#leaderClient(request)[name as 'tso'] as unknown as () => MessageStream<object, Request>;
     const onward = open();
     onward.onMessage((response) => stream.send(response));
     onward.onClose((error) => (error === undefined ? stream.end() : stream.cancel(error)));
@@ -123,7 +124,7 @@ export class LeadingService {
    * Returns a client of the leader for forwarding a request. Throws RpcError 'unavailable' if the caller discovers the
    * leader by itself.
    */
-  #service({ header }: Request): ServiceClient<typeof pdpb.PDDefinition> {
+  #leaderClient({ header }: Request): ServiceClient<typeof pdpb.PDDefinition> {
     const follows = (header?.callerComponent ?? '') !== '' || (header?.callerId ?? '') !== '';
     if (follows) throw notLeader();
     return this.leader.client(pdpb.PDDefinition);

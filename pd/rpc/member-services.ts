@@ -9,7 +9,7 @@ import { SAVED_SAFE_POINT } from '../cluster/gc.ts';
 import type { MemberState } from '../replica/replicated-pd.ts';
 
 /** One member's view of the PD group. */
-export interface Group {
+export interface PdMembership {
   /** The cluster id, or 0 while it is not known. */
   readonly clusterId: bigint;
   readonly selfId: number;
@@ -20,7 +20,7 @@ export interface Group {
   readonly txnSafePoint: Ts;
 }
 
-export function memberHandlers(group: Group, isSecure: boolean): Handlers<typeof pdpb.PDDefinition> {
+export function memberHandlers(group: PdMembership, isSecure: boolean): Handlers<typeof pdpb.PDDefinition> {
   return {
     getMembers: () => {
       const { clusterId, selfId, leaderId } = group;
@@ -43,11 +43,11 @@ export function memberHandlers(group: Group, isSecure: boolean): Handlers<typeof
   };
 }
 
-export function etcdHeader({ clusterId, selfId, term }: Group): etcdserverpb.ResponseHeader {
+export function etcdHeader({ clusterId, selfId, term }: PdMembership): etcdserverpb.ResponseHeader {
   return { clusterId, memberId: BigInt(selfId), revision: 1n, raftTerm: BigInt(term) };
 }
 
-export function etcdMembers({ members }: Group, isSecure: boolean): etcdserverpb.Member[] {
+export function etcdMembers({ members }: PdMembership, isSecure: boolean): etcdserverpb.Member[] {
   return members.map((member) => {
     const peerURLs = [urlOf(member, isSecure)];
     const { memberId, name, isLearner, hasStarted } = member;
@@ -55,14 +55,14 @@ export function etcdMembers({ members }: Group, isSecure: boolean): etcdserverpb
   });
 }
 
-export function listHandlers(group: Group, isSecure: boolean): Handlers<typeof etcdserverpb.ClusterDefinition> {
+export function listHandlers(group: PdMembership, isSecure: boolean): Handlers<typeof etcdserverpb.ClusterDefinition> {
   return {
     memberList: () =>
       etcdserverpb.MemberListResponse.create({ header: etcdHeader(group), members: etcdMembers(group, isSecure) }),
   };
 }
 
-export function keyHandlers(group: Group): Handlers<typeof etcdserverpb.KVDefinition> {
+export function keyHandlers(group: PdMembership): Handlers<typeof etcdserverpb.KVDefinition> {
   return {
     range: ({ key, rangeEnd }) => {
       if (rangeEnd.length > 0)

@@ -6,7 +6,7 @@ import { groupBy, NEWEST_FEATURE_VERSION } from '../../base/index.ts';
 import { GrpcChannel, type MessageStream, pdmemberpb, type RpcContext } from '../../base/rpc/index.ts';
 import type { Message } from '../../raft/index.ts';
 import { messageToProto } from '../replica/eraft-message.ts';
-import type { MemberReport } from '../replica/member-health.ts';
+import type { MemberHealthReport } from '../replica/member-health.ts';
 import type { MemberTransport } from '../replica/replica.ts';
 
 export interface MemberTransportOptions extends RpcContext {
@@ -18,11 +18,11 @@ export interface MemberTransportOptions extends RpcContext {
 }
 
 /** The maximum number of queued frames per member. Further messages are dropped, and Raft resends them. */
-const MAX_UNSENT = 256;
+const MAX_UNSENT_MESSAGES = 256;
 /** The delay between two attempts to connect to a member. */
 const RECONNECT_MS = 100;
 /** A stream that closes within this time counts as a failed connection attempt. */
-const SHORT_LIFE_MS = 1000;
+const MIN_HEALTHY_STREAM_MS = 1000;
 
 export class GrpcMemberTransport implements MemberTransport {
   readonly #options: MemberTransportOptions;
@@ -33,7 +33,7 @@ export class GrpcMemberTransport implements MemberTransport {
     this.#options = options;
   }
 
-  send(messages: readonly Message[], health: MemberReport): void {
+  send(messages: readonly Message[], health: MemberHealthReport): void {
     if (this.#isClosed) return;
     for (const [to, batch] of groupBy(messages, ({ to }) => to)) {
       const address = this.#options.addressOf(to);
@@ -70,7 +70,7 @@ class MemberLink {
   readonly #options: MemberTransportOptions;
   readonly #channel: GrpcChannel;
   #stream: MessageStream<unknown, pdmemberpb.Messages> | undefined;
-  #isPaused = false;
+  #isAwaitingReconnect = false;
   #failures = 0;
   #hasLoggedRejection = false;
 
@@ -86,10 +86,10 @@ class MemberLink {
     return this.#failures > 1;
   }
 
-  send(messages: readonly Message[], { trouble, syncMs, isFull }: MemberReport): void {
-    if (this.#isPaused) return;
+  send(messages: readonly Message[], { trouble, syncMs, isFull }: MemberHealthReport): void {
+    if (this.#isAwaitingReconnect) return;
     const stream = (this.#stream ??= this.#connect());
-    if (stream.unsentMessages >= MAX_UNSENT) return;
+    if (stream.unsentMessages >= MAX_UNSENT_MESSAGES) return;
     const { clusterId, address } = this.#options;
     const health = { trouble: trouble ?? '', syncMs: syncMs ?? -1, isFull };
     stream.send({
@@ -102,7 +102,7 @@ class MemberLink {
   }
 
   close(): void {
-    this.#isPaused = true;
+    this.#isAwaitingReconnect = true;
     this.#stream?.cancel();
     this.#channel.close();
   }
@@ -113,7 +113,7 @@ class MemberLink {
     stream.onMessage(() => undefined);
     const openedAtMs = this.#options.clock.monotonicMs();
     stream.onClose((error) => {
-      if (this.#isPaused || stream !== this.#stream) return;
+      if (this.#isAwaitingReconnect || stream !== this.#stream) return;
       if (error?.code === 'failed-precondition' && !this.#hasLoggedRejection) {
         this.#hasLoggedRejection = true;
         this.#options.logger?.error(
@@ -122,10 +122,10 @@ class MemberLink {
         );
       }
       this.#stream = undefined;
-      this.#failures = this.#options.clock.monotonicMs() - openedAtMs < SHORT_LIFE_MS ? this.#failures + 1 : 1;
-      this.#isPaused = true;
+      this.#failures = this.#options.clock.monotonicMs() - openedAtMs < MIN_HEALTHY_STREAM_MS ? this.#failures + 1 : 1;
+      this.#isAwaitingReconnect = true;
       this.#options.timers.after(RECONNECT_MS, () => {
-        this.#isPaused = false;
+        this.#isAwaitingReconnect = false;
       });
     });
     return stream;

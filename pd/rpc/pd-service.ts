@@ -6,13 +6,13 @@ import type { PlacementDriver } from '../server/placement-driver.ts';
 import { clusterHandlers } from './cluster-handlers.ts';
 import { gcStateHandlers, serviceSafePointHandlers } from './gc-handlers.ts';
 import {
-  changeHandlers,
   lookUpHandlers,
+  regionChangeHandlers,
   serveHeartbeats,
-  serveQueries,
+  serveRegionQueries,
   tikvOnlySplitHandlers,
 } from './region-handlers.ts';
-import { Responder } from './responder.ts';
+import { PdResponseBuilder } from './responder.ts';
 import { serveTso } from './tso-service.ts';
 
 /** Returns the handlers of the calls that the PD leader serves. */
@@ -21,13 +21,13 @@ export function leaderHandlers(
   clock: Clock,
   { guard, isTikvOnly }: Pick<GrpcServer, 'guard' | 'isTikvOnly'>,
 ): Handlers<typeof pdpb.PDDefinition> {
-  const responder = new Responder(driver.clusterId, guard);
+  const responder = new PdResponseBuilder(driver.clusterId, guard);
   const nowMs = (): number => clock.nowMs();
   return {
     ...responder.handlersOf({
       ...clusterHandlers(driver),
       ...lookUpHandlers(driver),
-      ...changeHandlers(driver),
+      ...regionChangeHandlers(driver),
       ...(isTikvOnly && tikvOnlySplitHandlers(driver)),
       ...gcStateHandlers(driver, nowMs),
       ...serviceSafePointHandlers(driver, nowMs),
@@ -39,7 +39,7 @@ export function leaderHandlers(
           error: { type: pdpb.ErrorType.GLOBAL_CONFIG_NOT_FOUND, message: `no configuration ${name}` },
         })),
       }),
-    queryRegion: (stream) => serveQueries(driver, responder, stream),
+    queryRegion: (stream) => serveRegionQueries(driver, responder, stream),
     regionHeartbeat: (stream) => serveHeartbeats(driver, responder, stream),
     tso: (stream) => serveTso(driver, stream, (header) => responder.checkCluster(header, stream.peer)),
   };

@@ -10,7 +10,7 @@ import { given } from './cluster-handlers.ts';
 import { downPeersToProto, instructionToProto, regionHeartbeatFromProto } from './convert-heartbeat.ts';
 import { errorToProto } from './errors.ts';
 import { peerToProto, rangeFromProto, regionFromProto, regionToProto } from './metapb.ts';
-import type { PdReplies, Responder } from './responder.ts';
+import type { PdResponseBuilder, PdUnaryHandlers } from './responder.ts';
 
 /** Instructions are dropped while this many are unsent on a stream. PD repeats them later. */
 const MAX_UNSENT_INSTRUCTIONS = 1024;
@@ -23,7 +23,7 @@ const OPERATOR_STATUS: Readonly<Record<OperatorState, pdpb.OperatorStatus>> = {
   replaced: pdpb.OperatorStatus.REPLACE,
 };
 
-export function lookUpHandlers(driver: PlacementDriver): PdReplies {
+export function lookUpHandlers(driver: PlacementDriver): PdUnaryHandlers {
   return {
     getRegion: ({ regionKey }) => regionResponse(driver.getRegion(keyFromBytes(regionKey))),
     getPrevRegion: ({ regionKey }) => regionResponse(driver.getPrevRegion(keyFromBytes(regionKey))),
@@ -53,7 +53,7 @@ export function lookUpHandlers(driver: PlacementDriver): PdReplies {
   };
 }
 
-export function changeHandlers(driver: PlacementDriver): PdReplies {
+export function regionChangeHandlers(driver: PlacementDriver): PdUnaryHandlers {
   return {
     askBatchSplit: async (request) => {
       const region = regionFromProto(given(request.region, 'the request has no region'));
@@ -93,7 +93,7 @@ export function changeHandlers(driver: PlacementDriver): PdReplies {
 }
 
 /** Like TiKV's PD, counts a key that is already a boundary as unfinished, and returns only the new regions. */
-export function tikvOnlySplitHandlers(driver: PlacementDriver): PdReplies {
+export function tikvOnlySplitHandlers(driver: PlacementDriver): PdUnaryHandlers {
   return {
     splitRegions: async ({ splitKeys }) => {
       const keys = splitKeys.map(keyFromBytes).filter((key) => driver.getRegion(key)?.region.range.start !== key);
@@ -106,7 +106,7 @@ export function tikvOnlySplitHandlers(driver: PlacementDriver): PdReplies {
 
 export function serveHeartbeats(
   driver: PlacementDriver,
-  responder: Responder,
+  responder: PdResponseBuilder,
   stream: MessageStream<pdpb.RegionHeartbeatRequest, pdpb.RegionHeartbeatResponse>,
 ): void {
   const listener: InstructionListener = (instruction) => {
@@ -122,15 +122,15 @@ export function serveHeartbeats(
   stream.onClose(() => driver.dropListener(listener));
 }
 
-export function serveQueries(
+export function serveRegionQueries(
   driver: PlacementDriver,
-  responder: Responder,
+  responder: PdResponseBuilder,
   stream: MessageStream<pdpb.QueryRegionRequest, pdpb.QueryRegionResponse>,
 ): void {
   stream.onMessage((request) => {
     try {
       responder.checkCluster(request.header);
-      stream.send({ ...query(driver, request), header: responder.header });
+      stream.send({ ...queryRegions(driver, request), header: responder.header });
     } catch (error) {
       if (!(error instanceof PdError)) throw error;
       const header = { ...responder.header, error: errorToProto(error) };
@@ -141,7 +141,7 @@ export function serveQueries(
 }
 
 /** Returns the region id for each key (0 if there is none), and each of those regions once. */
-function query(driver: PlacementDriver, request: pdpb.QueryRegionRequest): pdpb.QueryRegionResponse {
+function queryRegions(driver: PlacementDriver, request: pdpb.QueryRegionRequest): pdpb.QueryRegionResponse {
   const regionsById = new Map<bigint, pdpb.RegionResponse>();
   const note = (info: RegionInfo | undefined): bigint => {
     if (info === undefined) return 0n;
@@ -162,7 +162,7 @@ function scanRanges(driver: PlacementDriver, request: pdpb.BatchScanRegionsReque
     const left = request.limit > 0 ? request.limit - infos.length : 0;
     if (request.limit > 0 && left <= 0) break;
     const found = driver.scanRegions(range, left);
-    if (request.containAllKeyRange && !covers(found, range.start, range.end, left)) {
+    if (request.containAllKeyRange && !coversKeyRange(found, range.start, range.end, left)) {
       throw new PdError('regions-have-gaps', 'the regions do not cover the whole range at the moment');
     }
     infos.push(...found.filter(({ region }) => infos.at(-1)?.region.regionId !== region.regionId));
@@ -171,7 +171,7 @@ function scanRanges(driver: PlacementDriver, request: pdpb.BatchScanRegionsReque
 }
 
 /** Returns whether the regions cover `start` to `end` without gaps, or as much of it as the limit allowed. */
-function covers(infos: readonly RegionInfo[], start: Key, end: Key | undefined, limit: number): boolean {
+function coversKeyRange(infos: readonly RegionInfo[], start: Key, end: Key | undefined, limit: number): boolean {
   let reached: Key | undefined = start;
   for (const { region } of infos) {
     if (reached === undefined || region.range.start > reached) return false;

@@ -19,16 +19,23 @@ import {
 import { PdError } from '../protocol/messages.ts';
 import { messageFromProto } from '../replica/eraft-message.ts';
 import { addressOfUrl } from '../replica/member.ts';
-import { MEMBER_TROUBLES } from '../replica/member-health.ts';
+import { MEMBER_DISK_FAULTS } from '../replica/member-health.ts';
 import type { ReplicatedPd } from '../replica/replicated-pd.ts';
 import { stateInMap } from '../replica/shared-state.ts';
 import { LeadingService } from './leading-service.ts';
-import { etcdHeader, etcdMembers, type Group, keyHandlers, listHandlers, memberHandlers } from './member-services.ts';
+import {
+  etcdHeader,
+  etcdMembers,
+  keyHandlers,
+  listHandlers,
+  memberHandlers,
+  type PdMembership,
+} from './member-services.ts';
 import { leaderHandlers } from './pd-service.ts';
 
 /** The time limit for a membership change, including any election. */
-const CHANGE_LIMIT_MS = 8000;
-const CHANGE_TIMEOUT_MS = 5000;
+const MEMBERSHIP_CHANGE_DEADLINE_MS = 8000;
+const MEMBERSHIP_RPC_TIMEOUT_MS = 5000;
 const RETRY_MS = 100;
 
 /**
@@ -37,7 +44,7 @@ const RETRY_MS = 100;
 export function addReplicatedService(server: GrpcServer, member: ReplicatedPd, options: RpcContext): { close(): void } {
   const { clock, security } = options;
   const isSecure = security !== undefined;
-  const group = groupOf(member);
+  const group = membershipOf(member);
   const leading = new LeadingService({
     member,
     handlersOf: (driver) => leaderHandlers(driver, clock, server),
@@ -52,7 +59,7 @@ export function addReplicatedService(server: GrpcServer, member: ReplicatedPd, o
   return leading;
 }
 
-function groupOf(member: ReplicatedPd): Group {
+function membershipOf(member: ReplicatedPd): PdMembership {
   return {
     get clusterId() {
       return member.clusterId ?? 0n;
@@ -107,7 +114,7 @@ function takeMessages(
       messages.flatMap((message) => messageFromProto(message) ?? []),
       address,
       health && {
-        trouble: MEMBER_TROUBLES.find((known) => known === health.trouble),
+        trouble: MEMBER_DISK_FAULTS.find((known) => known === health.trouble),
         syncMs: health.syncMs < 0 ? undefined : health.syncMs,
         isFull: health.isFull,
       },
@@ -122,7 +129,7 @@ function takeMessages(
  * leader.
  */
 function addMemberChanges(server: GrpcServer, pd: ReplicatedPd, leading: LeadingService, options: RpcContext): void {
-  const group = groupOf(pd);
+  const group = membershipOf(pd);
   const isSecure = options.security !== undefined;
   server.add(etcdserverpb.ClusterDefinition, {
     ...listHandlers(group, isSecure),
@@ -140,7 +147,7 @@ function addMemberChanges(server: GrpcServer, pd: ReplicatedPd, leading: Leading
           const member = members.find(({ ID }) => ID === BigInt(memberId));
           return { header: etcdHeader(group), member, members };
         },
-        (leader) => leader.client(etcdserverpb.ClusterDefinition).memberAdd(request, CALL),
+        (leader) => leader.client(etcdserverpb.ClusterDefinition).memberAdd(request, MEMBERSHIP_CALL_OPTIONS),
       ),
     memberRemove: (request) =>
       atLeader(
@@ -149,7 +156,7 @@ function addMemberChanges(server: GrpcServer, pd: ReplicatedPd, leading: Leading
           if (!pd.isRemoved(memberId)) await pd.removeMember(memberId);
           return { header: etcdHeader(group), members: etcdMembers(group, isSecure) };
         },
-        (leader) => leader.client(etcdserverpb.ClusterDefinition).memberRemove(request, CALL),
+        (leader) => leader.client(etcdserverpb.ClusterDefinition).memberRemove(request, MEMBERSHIP_CALL_OPTIONS),
       ),
   });
   server.add(etcdserverpb.MaintenanceDefinition, {
@@ -171,7 +178,7 @@ function addMemberChanges(server: GrpcServer, pd: ReplicatedPd, leading: Leading
           await pd.handOver(Number(request.targetID));
           return { header: etcdHeader(group) };
         },
-        (leader) => leader.client(etcdserverpb.MaintenanceDefinition).moveLeader(request, CALL),
+        (leader) => leader.client(etcdserverpb.MaintenanceDefinition).moveLeader(request, MEMBERSHIP_CALL_OPTIONS),
       ),
   });
 
@@ -181,7 +188,7 @@ function addMemberChanges(server: GrpcServer, pd: ReplicatedPd, leading: Leading
    */
   async function atLeader<T>(here: () => Promise<T>, there: (leader: GrpcChannel) => Promise<T>): Promise<T> {
     const { clock, timers } = options;
-    const endMs = clock.monotonicMs() + CHANGE_LIMIT_MS;
+    const endMs = clock.monotonicMs() + MEMBERSHIP_CHANGE_DEADLINE_MS;
     for (;;) {
       try {
         return pd.driver === undefined ? await there(leading.leader) : await here();
@@ -194,7 +201,7 @@ function addMemberChanges(server: GrpcServer, pd: ReplicatedPd, leading: Leading
   }
 }
 
-const CALL = { timeoutMs: CHANGE_TIMEOUT_MS };
+const MEMBERSHIP_CALL_OPTIONS = { timeoutMs: MEMBERSHIP_RPC_TIMEOUT_MS };
 
 function asRpcError(error: unknown): RpcError {
   if (error instanceof RpcError) return error;

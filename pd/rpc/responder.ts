@@ -13,11 +13,11 @@ interface Request {
 }
 
 /** Unary handlers that return only the fields that they set, and may throw PdError. */
-export type PdReplies = {
+export type PdUnaryHandlers = {
   readonly [M in PdMethod]?: (request: PdRequest<M>) => ValueOrPromise<Partial<PdResponse<M>>>;
 };
 
-export class Responder {
+export class PdResponseBuilder {
   readonly clusterId: bigint;
   readonly #guard: IdentityGuard | undefined;
 
@@ -42,7 +42,7 @@ export class Responder {
   }
 
   /** Returns handlers that add the response header, and that report a thrown PdError in that header. */
-  handlersOf(replies: PdReplies): Handlers<typeof pdpb.PDDefinition> {
+  handlersOf(replies: PdUnaryHandlers): Handlers<typeof pdpb.PDDefinition> {
     return Object.fromEntries(
       Object.entries(replies).map(([method, reply]) => [method, this.#handler(method as PdMethod, reply)]),
     );

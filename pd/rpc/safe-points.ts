@@ -17,7 +17,7 @@ export interface SafePoints {
   barriers(): Promise<readonly string[]>;
 }
 
-export class GcStates implements SafePoints {
+export class GcStateApiClient implements SafePoints {
   readonly #call: PdCall;
 
   constructor(call: PdCall) {

@@ -13,10 +13,10 @@ import type { PdCall } from './pd-calls.ts';
 import type { SafePoints } from './safe-points.ts';
 
 /** The largest int64, which is the only TTL that PD accepts for `gc_worker`. */
-const FOREVER = MAX_TS >> 1n;
-const KEY = Buffer.from(SAVED_SAFE_POINT);
+const INFINITE_TTL = MAX_TS >> 1n;
+const SAVED_SAFE_POINT_KEY = Buffer.from(SAVED_SAFE_POINT);
 
-interface Saved {
+interface SavedSafePoint {
   readonly txnSafePoint: Ts;
   /** The etcd revision of the key, or 0 if it does not exist yet. */
   readonly revision: bigint;
@@ -32,17 +32,17 @@ export class ServiceSafePoints implements SafePoints {
   }
 
   async state(): Promise<GcState> {
-    const [{ txnSafePoint }, gcSafePoint] = await Promise.all([this.#saved(), this.#gcSafePoint()]);
+    const [{ txnSafePoint }, gcSafePoint] = await Promise.all([this.#loadSavedSafePoint(), this.#gcSafePoint()]);
     return { gcSafePoint, txnSafePoint: txnSafePoint > gcSafePoint ? txnSafePoint : gcSafePoint };
   }
 
   async advanceTxn(target: Ts): Promise<Ts> {
-    const { minSafePoint } = await this.#updateSafePoint(GC_WORKER, target, FOREVER);
+    const { minSafePoint } = await this.#updateSafePoint(GC_WORKER, target, INFINITE_TTL);
     return await this.#save(minSafePoint < target ? (minSafePoint as Ts) : target);
   }
 
   async advanceGc(target: Ts): Promise<Ts> {
-    const { txnSafePoint } = await this.#saved();
+    const { txnSafePoint } = await this.#loadSavedSafePoint();
     const safePoint = target < txnSafePoint ? target : txnSafePoint;
     return (await this.#call('updateGCSafePoint', { safePoint })).newSafePoint as Ts;
   }
@@ -72,8 +72,8 @@ export class ServiceSafePoints implements SafePoints {
     return (await this.#call('getGCSafePoint', {})).safePoint as Ts;
   }
 
-  async #saved(): Promise<Saved> {
-    const request = etcdserverpb.RangeRequest.create({ key: KEY });
+  async #loadSavedSafePoint(): Promise<SavedSafePoint> {
+    const request = etcdserverpb.RangeRequest.create({ key: SAVED_SAFE_POINT_KEY });
     const { kvs } = await this.#leader.call(
       (_pd, options, { channel }) => channel.client(etcdserverpb.KVDefinition).range(request, options),
       CALL_TIMEOUT_MS,
@@ -91,17 +91,17 @@ export class ServiceSafePoints implements SafePoints {
    */
   async #save(txnSafePoint: Ts): Promise<Ts> {
     for (;;) {
-      const saved = await this.#saved();
+      const saved = await this.#loadSavedSafePoint();
       if (saved.txnSafePoint >= txnSafePoint) return saved.txnSafePoint;
       const value = Buffer.from(String(txnSafePoint));
       const isUnchanged = etcdserverpb.Compare.create({
         target: etcdserverpb.Compare_CompareTarget.MOD,
-        key: KEY,
+        key: SAVED_SAFE_POINT_KEY,
         targetUnion: { $case: 'modRevision', value: saved.revision },
       });
       const request = etcdserverpb.TxnRequest.create({
         compare: [isUnchanged],
-        success: [{ request: { $case: 'requestPut', value: { key: KEY, value } } }],
+        success: [{ request: { $case: 'requestPut', value: { key: SAVED_SAFE_POINT_KEY, value } } }],
       });
       const { succeeded } = await this.#leader.call(
         (_pd, options, { channel }) => channel.client(etcdserverpb.KVDefinition).txn(request, options),

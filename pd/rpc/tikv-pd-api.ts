@@ -9,54 +9,54 @@ import { PdError } from '../protocol/messages.ts';
 import { CALL_TIMEOUT_MS } from './leader-finder.ts';
 
 const MEGABYTE = 1 << 20;
-const number = z.number().default(0);
+const NUMBER_OR_ZERO_SCHEMA = z.number().default(0);
 
-const REGIONS = z.object({
+const REGIONS_RESPONSE_SCHEMA = z.object({
   regions: z
     .array(
       z.object({
         id: z.number(),
-        approximate_size: number,
-        approximate_keys: number,
-        written_bytes: number,
-        read_bytes: number,
+        approximate_size: NUMBER_OR_ZERO_SCHEMA,
+        approximate_keys: NUMBER_OR_ZERO_SCHEMA,
+        written_bytes: NUMBER_OR_ZERO_SCHEMA,
+        read_bytes: NUMBER_OR_ZERO_SCHEMA,
       }),
     )
     .nullish(),
 });
 
-const STORES = z.object({
+const STORES_RESPONSE_SCHEMA = z.object({
   stores: z.array(
     z.object({
       store: z.object({ id: z.number(), state_name: z.string() }),
       status: z.object({
-        leader_count: number,
-        leader_weight: number,
-        leader_score: number,
-        leader_size: number,
-        region_count: number,
-        region_weight: number,
-        region_score: number,
-        region_size: number,
+        leader_count: NUMBER_OR_ZERO_SCHEMA,
+        leader_weight: NUMBER_OR_ZERO_SCHEMA,
+        leader_score: NUMBER_OR_ZERO_SCHEMA,
+        leader_size: NUMBER_OR_ZERO_SCHEMA,
+        region_count: NUMBER_OR_ZERO_SCHEMA,
+        region_weight: NUMBER_OR_ZERO_SCHEMA,
+        region_score: NUMBER_OR_ZERO_SCHEMA,
+        region_size: NUMBER_OR_ZERO_SCHEMA,
       }),
     }),
   ),
 });
 
-const HOT_PEER = z.object({
+const HOT_PEER_SCHEMA = z.object({
   region_id: z.number(),
   store_id: z.number(),
   stores: z.array(z.number()).nullish(),
-  hot_degree: number,
-  flow_bytes: number,
-  flow_keys: number,
-  flow_query: number,
+  hot_degree: NUMBER_OR_ZERO_SCHEMA,
+  flow_bytes: NUMBER_OR_ZERO_SCHEMA,
+  flow_keys: NUMBER_OR_ZERO_SCHEMA,
+  flow_query: NUMBER_OR_ZERO_SCHEMA,
 });
-const HOT_REGIONS = z
-  .object({ as_leader: z.record(z.string(), z.object({ statistics: z.array(HOT_PEER).nullish() })).nullish() })
+const HOT_REGIONS_SCHEMA = z
+  .object({ as_leader: z.record(z.string(), z.object({ statistics: z.array(HOT_PEER_SCHEMA).nullish() })).nullish() })
   .nullable();
 
-const STATUS = z.object({ version: z.string(), start_timestamp: number });
+const STATUS_RESPONSE_SCHEMA = z.object({ version: z.string(), start_timestamp: NUMBER_OR_ZERO_SCHEMA });
 
 export interface TikvPdApiOptions {
   /** Returns the host:port of the member to ask. */
@@ -76,7 +76,7 @@ export class TikvPdApi implements TikvPdStats {
   async regions({ start, end }: KeyRange, limit: number): Promise<ReadonlyMap<number, TikvRegionStats>> {
     const escaped = (key = ''): string => Buffer.from(key, 'latin1').toString('hex').replace(/../g, '%$&');
     const path = `regions/key?key=${escaped(start)}&end_key=${escaped(end)}&limit=${limit}`;
-    const { regions } = await this.#get(path, REGIONS);
+    const { regions } = await this.#get(path, REGIONS_RESPONSE_SCHEMA);
     return new Map(
       regions?.map((region) => [
         region.id,
@@ -91,7 +91,7 @@ export class TikvPdApi implements TikvPdStats {
   }
 
   async stores(): Promise<ReadonlyMap<number, TikvStoreStats>> {
-    const { stores } = await this.#get('stores', STORES);
+    const { stores } = await this.#get('stores', STORES_RESPONSE_SCHEMA);
     return new Map(
       stores.map(({ store: { id, state_name: state }, status }) => [
         id,
@@ -115,7 +115,7 @@ export class TikvPdApi implements TikvPdStats {
   }
 
   async hotRegions(flow: string): Promise<readonly HotRegionResponse[]> {
-    const stores = (await this.#get(`hotspot/regions/${flow}`, HOT_REGIONS))?.as_leader ?? {};
+    const stores = (await this.#get(`hotspot/regions/${flow}`, HOT_REGIONS_SCHEMA))?.as_leader ?? {};
     return Object.values(stores)
       .flatMap(({ statistics }) => statistics ?? [])
       .map((peer) => ({
@@ -131,7 +131,7 @@ export class TikvPdApi implements TikvPdStats {
 
   /** Describes the member itself. Without the header, a follower would forward the request to the leader. */
   async member(): Promise<{ readonly version: string; readonly startedAtMs: number }> {
-    const status = await this.#get('status', STATUS, { 'PD-Allow-follower-handle': 'true' });
+    const status = await this.#get('status', STATUS_RESPONSE_SCHEMA, { 'PD-Allow-follower-handle': 'true' });
     return { version: status.version.replace(/^v/, ''), startedAtMs: status.start_timestamp * 1000 };
   }
 

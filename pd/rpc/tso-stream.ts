@@ -12,11 +12,11 @@ import { type MessageStream, pdpb } from '../../base/rpc/index.ts';
 import { PdError } from '../protocol/messages.ts';
 import { timestampFromProto } from './convert-heartbeat.ts';
 import { checkHeader } from './errors.ts';
-import { type LeaderFinder, type PdLink, SILENCE_MS } from './leader-finder.ts';
+import { LEADER_SEARCH_AFTER_MS, type LeaderFinder, type PdConnection } from './leader-finder.ts';
 
 type TsoCall = MessageStream<pdpb.TsoResponse, pdpb.TsoRequest>;
 
-interface Waiter {
+interface TimestampWaiter {
   readonly resolve: (ts: Ts) => void;
   readonly reject: (error: Error) => void;
 }
@@ -30,26 +30,26 @@ export interface TsoStreamOptions {
 const MAX_BATCH = 10_000;
 const MAX_WAITERS = 1_000_000;
 /** The maximum number of batches in flight. */
-const MAX_BATCHES_SENT = 2;
+const MAX_BATCHES_IN_FLIGHT = 2;
 const RETRY_MS = 50;
 /** The waiting callers are rejected after this many consecutive checks without a response. */
-const MAX_SILENT_CHECKS = 10;
+const MAX_WATCHDOG_MISSES = 10;
 
 export class TsoStream {
   readonly #leader: LeaderFinder;
   readonly #timers: Timers;
   readonly #header: pdpb.RequestHeader;
   #call: TsoCall | undefined;
-  #link: PdLink | undefined;
-  #waiting: Waiter[] = [];
+  #link: PdConnection | undefined;
+  #unsentRequests: TimestampWaiter[] = [];
   /** The batches in flight, in order. */
-  #sent: Waiter[][] = [];
+  #batchesInFlight: TimestampWaiter[][] = [];
   #isFlushing = false;
   /** True while the leader is being searched for. Nothing is sent in the meantime. */
   #isAwaitingRetry = false;
-  #hasAnswered = false;
+  #hasReceivedResponse = false;
   #hasWatchdog = false;
-  #silentChecks = 0;
+  #watchdogMisses = 0;
   #isClosed = false;
 
   constructor({ leader, timers, header }: TsoStreamOptions) {
@@ -64,21 +64,21 @@ export class TsoStream {
     return new Promise((resolve, reject) => {
       const refusal = this.#isClosed
         ? 'closed'
-        : this.#waiting.length >= MAX_WAITERS
+        : this.#unsentRequests.length >= MAX_WAITERS
           ? 'too many requests are waiting for timestamps'
           : this.#isAwaitingRetry && this.#leader.isLost && 'PD has no leader';
       if (refusal !== false) {
         reject(new PdError('unavailable', refusal));
         return;
       }
-      this.#waiting.push({ resolve, reject });
-      if (this.#sent.length < MAX_BATCHES_SENT) this.#flushSoon();
+      this.#unsentRequests.push({ resolve, reject });
+      if (this.#batchesInFlight.length < MAX_BATCHES_IN_FLIGHT) this.#flushSoon();
     });
   }
 
   close(): void {
     this.#isClosed = true;
-    this.#giveUp('closed');
+    this.#abandonStream('closed');
   }
 
   #flushSoon(): void {
@@ -90,10 +90,14 @@ export class TsoStream {
   #flush(): void {
     this.#isFlushing = false;
     if (this.#isClosed) return;
-    while (!this.#isAwaitingRetry && this.#waiting.length > 0 && this.#sent.length < MAX_BATCHES_SENT) {
+    while (
+      !this.#isAwaitingRetry &&
+      this.#unsentRequests.length > 0 &&
+      this.#batchesInFlight.length < MAX_BATCHES_IN_FLIGHT
+    ) {
       const call = (this.#call ??= this.#connect());
-      const batch = this.#waiting.splice(0, MAX_BATCH);
-      this.#sent.push(batch);
+      const batch = this.#unsentRequests.splice(0, MAX_BATCH);
+      this.#batchesInFlight.push(batch);
       call.send({ header: this.#header, count: batch.length, dcLocation: '' });
     }
     this.#startWatchdog();
@@ -109,7 +113,7 @@ export class TsoStream {
 
   #onResponse(call: TsoCall, response: pdpb.TsoResponse): void {
     if (call !== this.#call) return;
-    const batch = this.#sent[0];
+    const batch = this.#batchesInFlight[0];
     const { timestamp, count, header } = response;
     try {
       checkHeader(header);
@@ -121,8 +125,8 @@ export class TsoStream {
       this.#onStreamError(call, 'the response does not match any request');
       return;
     }
-    this.#hasAnswered = true;
-    this.#sent.shift();
+    this.#hasReceivedResponse = true;
+    this.#batchesInFlight.shift();
     const last = timestampFromProto(timestamp);
     let ts = last - BigInt(count - 1);
     for (const { resolve } of batch) resolve(ts++ as Ts);
@@ -139,8 +143,8 @@ export class TsoStream {
       this.#rejectWaiters(message);
       return;
     }
-    this.#waiting = [...this.#sent.flat(), ...this.#waiting];
-    this.#sent = [];
+    this.#unsentRequests = [...this.#batchesInFlight.flat(), ...this.#unsentRequests];
+    this.#batchesInFlight = [];
     this.#isAwaitingRetry = true;
     void this.#waitBeforeRetry(link).then(() => {
       this.#isAwaitingRetry = false;
@@ -149,16 +153,16 @@ export class TsoStream {
   }
 
   /** Waits until a leader is found, plus a short delay if it is the same one that just failed. */
-  async #waitBeforeRetry(link: PdLink): Promise<void> {
+  async #waitBeforeRetry(link: PdConnection): Promise<void> {
     await this.#leader.suspect(link);
     if (link === this.#leader.current) await pause(this.#timers, RETRY_MS);
   }
 
   #rejectWaiters(message: string): void {
     const error = new PdError('unavailable', `no timestamp from the placement driver: ${message}`);
-    const waiters = [...this.#sent.flat(), ...this.#waiting];
-    this.#sent = [];
-    this.#waiting = [];
+    const waiters = [...this.#batchesInFlight.flat(), ...this.#unsentRequests];
+    this.#batchesInFlight = [];
+    this.#unsentRequests = [];
     for (const { reject } of waiters) reject(error);
   }
 
@@ -167,19 +171,19 @@ export class TsoStream {
     if (this.#hasWatchdog || this.#isClosed) return;
     this.#hasWatchdog = true;
     this.#leader.refresh();
-    this.#hasAnswered = false;
-    this.#timers.after(SILENCE_MS, () => {
+    this.#hasReceivedResponse = false;
+    this.#timers.after(LEADER_SEARCH_AFTER_MS, () => {
       this.#hasWatchdog = false;
-      if (this.#sent.length === 0 && this.#waiting.length === 0) return;
-      this.#silentChecks = this.#hasAnswered ? 0 : this.#silentChecks + 1;
-      if (this.#silentChecks > 0 && this.#link !== undefined) void this.#leader.suspect(this.#link);
-      if (this.#silentChecks >= MAX_SILENT_CHECKS) this.#giveUp('the request timed out');
+      if (this.#batchesInFlight.length === 0 && this.#unsentRequests.length === 0) return;
+      this.#watchdogMisses = this.#hasReceivedResponse ? 0 : this.#watchdogMisses + 1;
+      if (this.#watchdogMisses > 0 && this.#link !== undefined) void this.#leader.suspect(this.#link);
+      if (this.#watchdogMisses >= MAX_WATCHDOG_MISSES) this.#abandonStream('the request timed out');
       this.#startWatchdog();
     });
   }
 
-  #giveUp(message: string): void {
-    this.#silentChecks = 0;
+  #abandonStream(message: string): void {
+    this.#watchdogMisses = 0;
     const call = this.#call;
     this.#call = undefined;
     call?.cancel();

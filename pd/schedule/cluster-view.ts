@@ -8,7 +8,7 @@ import type { StoreHeartbeat } from '../protocol/messages.ts';
 import type { StoreDescriptor } from '../protocol/meta.ts';
 import type { LeaderPreferences } from './affinity/leader-homes.ts';
 import type { ScheduleConfig } from './config.ts';
-import type { RuleBook } from './rules/rule-book.ts';
+import type { PlacementRuleIndex } from './rules/rule-book.ts';
 import { conditionOf, type StoreLiveness } from './store-condition.ts';
 
 export interface StoreView extends StoreLiveness {
@@ -19,7 +19,7 @@ export interface StoreView extends StoreLiveness {
 }
 
 /** A load-based split whose effect PD is measuring, or which did not help. */
-export interface SplitTrial {
+export interface LoadSplitTrial {
   readonly range: KeyRange;
   readonly key: Key;
   /** Throughput is measured in keys of this kind, because a split increases the number of requests by itself. */
@@ -31,9 +31,9 @@ export interface SplitTrial {
   untilMs: number;
 }
 
-export interface SplitTrialsView {
+export interface LoadSplitTrialsView {
   /** Returns a trial that overlaps the range. */
-  find(range: KeyRange): Readonly<SplitTrial> | undefined;
+  find(range: KeyRange): Readonly<LoadSplitTrial> | undefined;
   /** Returns whether the range may be split for load. */
   admits(range: KeyRange): boolean;
 }
@@ -43,13 +43,13 @@ export interface ClusterView {
   /** The monotonic time. */
   readonly nowMs: number;
   readonly regions: RegionTree;
-  readonly rules: RuleBook;
+  readonly rules: PlacementRuleIndex;
   /** All stores except tombstones. */
   readonly stores: ReadonlyMap<StoreId, StoreView>;
   readonly hot?: HotRegions | undefined;
   readonly activities?: StoreActivities | undefined;
   readonly homes?: LeaderPreferences | undefined;
-  readonly trials?: SplitTrialsView | undefined;
+  readonly trials?: LoadSplitTrialsView | undefined;
   /** The store whose disk is so slow that its leaders are evicted. */
   readonly slowStore?: StoreId | undefined;
   /** The split time of recently split regions. */
@@ -61,14 +61,14 @@ export interface ClusterView {
 }
 
 /** Scheduling starts only when this fraction of the known regions has sent a heartbeat. */
-const MIN_REPORTED_RATIO = 0.8;
+const MIN_REPORTED_REGION_RATIO = 0.8;
 
 export function hasEnoughHeartbeats({ regions }: ClusterView): boolean {
-  return regions.heardCount >= MIN_REPORTED_RATIO * regions.size;
+  return regions.heardCount >= MIN_REPORTED_REGION_RATIO * regions.size;
 }
 
 /** Leaders are not moved for this long after a split, because the stores are still busy with the new regions. */
-const RECENT_SPLIT_MS = 10_000;
+const SPLIT_COOLDOWN_MS = 10_000;
 /** Splits within this interval of each other count as one series. */
 export const SPLIT_STEP_MS = 2000;
 export const MAX_RECENT_SPLIT_MS = 60_000;
@@ -80,7 +80,7 @@ export const MAX_RECENT_SPLIT_MS = 60_000;
 export function isRecentlySplit({ splits, splitRunMs = 0, nowMs }: ClusterView, regionId: RegionId): boolean {
   const splitAtMs = splits?.get(regionId);
   if (splitAtMs === undefined) return false;
-  return nowMs - splitAtMs < Math.min(Math.max(RECENT_SPLIT_MS, splitRunMs + SPLIT_STEP_MS), MAX_RECENT_SPLIT_MS);
+  return nowMs - splitAtMs < Math.min(Math.max(SPLIT_COOLDOWN_MS, splitRunMs + SPLIT_STEP_MS), MAX_RECENT_SPLIT_MS);
 }
 
 /**
@@ -94,15 +94,15 @@ export function earliestScatterMs({ splits, splitRunMs = 0, nowMs }: ClusterView
 
 /** Returns whether a store may receive leaders. */
 export function mayLead(view: ClusterView, store: StoreView): boolean {
-  return refusalToLead(view, store) === undefined;
+  return whyStoreCannotLead(view, store) === undefined;
 }
 
 /** The reason why a store receives no leaders. */
-export type LeaderRefusal = 'not-serving' | 'troubled' | 'slow' | 'evicted' | 'busy';
+export type LeaderIneligibility = 'not-serving' | 'troubled' | 'slow' | 'evicted' | 'busy';
 
-export function refusalToLead(view: ClusterView, store: StoreView): LeaderRefusal | undefined {
+export function whyStoreCannotLead(view: ClusterView, store: StoreView): LeaderIneligibility | undefined {
   if (!isServing(view, store)) return 'not-serving';
-  if (isTroubled(store)) return 'troubled';
+  if (hasStoreFault(store)) return 'troubled';
   if (store.store.storeId === view.slowStore) return 'slow';
   if (view.config.evictLeaderStores.includes(store.store.storeId)) return 'evicted';
   return store.heartbeat?.isBusy === true ? 'busy' : undefined;
@@ -112,7 +112,7 @@ export function refusalToLead(view: ClusterView, store: StoreView): LeaderRefusa
  * Returns whether a store has a trouble that affects all its regions. Such a store hands over its leaders by itself, and
  * receives no new leaders or peers.
  */
-export function isTroubled({ heartbeat, isReportedWithoutPd }: StoreView): boolean {
+export function hasStoreFault({ heartbeat, isReportedWithoutPd }: StoreView): boolean {
   return isReportedWithoutPd === true || heartbeat?.troubles?.some(({ kind }) => kind !== 'diverged') === true;
 }
 

@@ -12,7 +12,7 @@ import { leaderDemandOf } from './affinity/client-demand.ts';
 import { LeaderPreferences } from './affinity/leader-homes.ts';
 import { checkDivergedReplicas } from './checkers/diverged-replica-checker.ts';
 import { checkJointState } from './checkers/joint-state-checker.ts';
-import { checkDroppedMerge, checkMerge } from './checkers/merge-checker.ts';
+import { checkDroppedRangeMerge, checkMerge } from './checkers/merge-checker.ts';
 import { checkRuleBoundaries } from './checkers/rule-boundary-checker.ts';
 import { checkRules } from './checkers/rule-checker.ts';
 import { type ClusterView, hasEnoughHeartbeats, MAX_RECENT_SPLIT_MS, SPLIT_STEP_MS } from './cluster-view.ts';
@@ -30,32 +30,32 @@ import { SplitTrials } from './split-trials.ts';
 import { conditionOf } from './store-condition.ts';
 
 /** A scheduler may start this many operators per tick, or one per store if that is more. */
-const MIN_NEW_OPERATORS = 16;
+const BASE_OPERATORS_PER_TICK = 16;
 /** The number of regions checked per tick for each down or offline store. It exceeds what the store limit lets move. */
-const CHECKED_PER_STORE = 8;
+const REGIONS_CHECKED_PER_STORE = 8;
 const MAX_RECENT_SPLITS = 100_000;
 /** A boundary that is forgotten is merged after the usual interval. */
-const MAX_DROPPED_BOUNDARIES = 100_000;
-const MIN_PAUSE_MS = 400;
-const MAX_PAUSE_MS = 5000;
+const MAX_DROPPED_RANGE_BOUNDARIES = 100_000;
+const MIN_SCHEDULER_INTERVAL_MS = 400;
+const MAX_SCHEDULER_INTERVAL_MS = 5000;
 
 export class Coordinator {
   readonly operators = new OperatorController();
   readonly #schedulers = newSchedulers();
   readonly #activities = new StoreActivities();
   readonly #leaderPreferences = new LeaderPreferences();
-  readonly #trials = new SplitTrials();
+  readonly #loadSplitTrials = new SplitTrials();
   #preferredPdLeader: string | undefined;
   readonly #slowStores = new SlowStores();
   #slowStore: StoreId | undefined;
   readonly #recentSplits = new LruCache<RegionId, number>(MAX_RECENT_SPLITS);
   /** The region boundaries inside dropped tables. */
-  readonly #droppedBoundaries = new LruCache<Key, true>(MAX_DROPPED_BOUNDARIES);
+  readonly #droppedRangeBoundaries = new LruCache<Key, true>(MAX_DROPPED_RANGE_BOUNDARIES);
   #lastSplitAtMs = Number.NEGATIVE_INFINITY;
-  #splitRunMs = 0;
+  #splitSeriesDurationMs = 0;
   /** The recently changed regions, which are checked ahead of the patrol. */
-  readonly #suspects = new Set<RegionId>();
-  #cursor: Key = MIN_KEY;
+  readonly #regionsToRecheck = new Set<RegionId>();
+  #regionScanCursor: Key = MIN_KEY;
   #startedAtMs: number | undefined;
   #hasMoreWork = false;
 
@@ -68,7 +68,7 @@ export class Coordinator {
   ): RegionInstruction | undefined {
     const { regionId } = info.region;
     const isScheduled = this.operators.has(regionId);
-    if (isChanged && !isScheduled) this.#suspects.add(regionId);
+    if (isChanged && !isScheduled) this.#regionsToRecheck.add(regionId);
     if (!isScheduled) return undefined;
     const instruction = this.operators.advance(info, config, nowMs);
     if (!this.operators.has(regionId)) {
@@ -99,15 +99,15 @@ export class Coordinator {
 
   regionsSplit(regionIds: readonly RegionId[], nowMs: number): void {
     const sinceMs = nowMs - this.#lastSplitAtMs;
-    this.#splitRunMs = sinceMs < SPLIT_STEP_MS ? this.#splitRunMs + sinceMs : 0;
+    this.#splitSeriesDurationMs = sinceMs < SPLIT_STEP_MS ? this.#splitSeriesDurationMs + sinceMs : 0;
     this.#lastSplitAtMs = nowMs;
     for (const regionId of regionIds) this.#recentSplits.set(regionId, nowMs);
   }
 
   /** Lets the regions in a range of dropped data merge without waiting for `splitMergeIntervalMs`. */
   rangeDropped(range: KeyRange, { regions }: ClusterView): void {
-    for (const { region } of regions.scan(range, MAX_DROPPED_BOUNDARIES))
-      if (region.range.start >= range.start) this.#droppedBoundaries.set(region.range.start, true);
+    for (const { region } of regions.scan(range, MAX_DROPPED_RANGE_BOUNDARIES))
+      if (region.range.start >= range.start) this.#droppedRangeBoundaries.set(region.range.start, true);
   }
 
   /** True if an operator has ended while more work was waiting, so that `feed` should run before the next tick. */
@@ -139,7 +139,7 @@ export class Coordinator {
     this.#activities.expire(view.nowMs);
     this.#leaderPreferences.tick(view);
     if (hasEnoughHeartbeats(view)) {
-      this.#patrol(view);
+      this.#patrolRegions(view);
       this.#undoSplits(view);
       this.#schedule(view);
     }
@@ -154,10 +154,10 @@ export class Coordinator {
       ...seen,
       slowStore: this.#slowStore,
       splits: this.#recentSplits.entries,
-      splitRunMs: this.#splitRunMs,
+      splitRunMs: this.#splitSeriesDurationMs,
       activities: this.#activities,
       homes: this.#leaderPreferences,
-      trials: this.#trials,
+      trials: this.#loadSplitTrials,
     };
   }
 
@@ -190,17 +190,17 @@ export class Coordinator {
     }
   }
 
-  #patrol(view: ClusterView): void {
+  #patrolRegions(view: ClusterView): void {
     const { config, regions } = view;
-    for (const regionId of this.#suspects) {
+    for (const regionId of this.#regionsToRecheck) {
       const info = regions.get(regionId);
-      if (info !== undefined) this.#check(info, view);
+      if (info !== undefined) this.#checkRegion(info, view);
     }
-    this.#suspects.clear();
+    this.#regionsToRecheck.clear();
     if (regions.size > config.patrolBatch) this.#checkLeavingStores(view);
-    const batch = regions.scan({ start: this.#cursor }, config.patrolBatch);
-    for (const info of batch) this.#check(info, view);
-    this.#cursor = batch.length < config.patrolBatch ? MIN_KEY : (batch.at(-1)?.region.range.end ?? MIN_KEY);
+    const batch = regions.scan({ start: this.#regionScanCursor }, config.patrolBatch);
+    for (const info of batch) this.#checkRegion(info, view);
+    this.#regionScanCursor = batch.length < config.patrolBatch ? MIN_KEY : (batch.at(-1)?.region.range.end ?? MIN_KEY);
   }
 
   /** Checks the regions of down and offline stores directly, because the patrol can take minutes to reach them. */
@@ -209,14 +209,14 @@ export class Coordinator {
     for (const store of view.stores.values()) {
       const condition = conditionOf(store, config);
       if (condition === 'up' || condition === 'disconnected') continue;
-      for (const info of regions.peersInTurn(store.store.storeId, CHECKED_PER_STORE)) {
+      for (const info of regions.peersInTurn(store.store.storeId, REGIONS_CHECKED_PER_STORE)) {
         if (this.operators.count('replica') >= config.replicaScheduleLimit) return;
-        this.#check(info, view);
+        this.#checkRegion(info, view);
       }
     }
   }
 
-  #check(info: RegionInfo, view: ClusterView): void {
+  #checkRegion(info: RegionInfo, view: ClusterView): void {
     const { operators } = this;
     const { config } = view;
     if (!info.isHeard || info.leader === undefined || operators.has(info.region.regionId)) return;
@@ -235,7 +235,7 @@ export class Coordinator {
     }
     if (operators.count('merge') >= 2 * config.mergeScheduleLimit) return;
     const merge =
-      checkDroppedMerge(view, info, operators, (boundary) => this.#droppedBoundaries.entries.has(boundary)) ??
+      checkDroppedRangeMerge(view, info, operators, (boundary) => this.#droppedRangeBoundaries.entries.has(boundary)) ??
       (this.#lacksSplitHistory(view) ? undefined : checkMerge(view, info, operators, this.#recentSplits.entries));
     if (merge !== undefined) operators.addPair(merge.source, merge.target, view);
   }
@@ -248,13 +248,13 @@ export class Coordinator {
   #undoSplits(view: ClusterView): void {
     const { operators } = this;
     if (view.config.pausedSchedulers.includes('balance-hot-region')) return;
-    for (const { source, target } of this.#trials.review(view, operators))
+    for (const { source, target } of this.#loadSplitTrials.review(view, operators))
       if (operators.count('merge') < 2 * view.config.mergeScheduleLimit) operators.addPair(source, target, view);
   }
 
   /** Records an operator that a scheduler has started. */
-  #started(name: SchedulerName, plan: OperatorPlan, view: ClusterView): void {
-    this.#trials.operatorStarted(view, plan);
+  #onOperatorStarted(name: SchedulerName, plan: OperatorPlan, view: ClusterView): void {
+    this.#loadSplitTrials.operatorStarted(view, plan);
     if (!plan.steps.some(({ kind }) => kind === 'transfer-leader')) return;
     const info = view.regions.get(plan.regionId);
     // A leader that is held on its store leaves only because the store lacks CPU time or disk space.
@@ -276,15 +276,15 @@ export class Coordinator {
    * Runs a scheduler and returns the regions for which it started operators. A scheduler that finds no work backs off
    * exponentially.
    */
-  #run(scheduler: ScheduledScheduler, view: ClusterView): readonly RegionId[] {
-    const { kind, limitOf } = LIMITS[scheduler.name];
-    const most = Math.max(MIN_NEW_OPERATORS, view.stores.size);
+  #run(scheduler: SchedulerRunState, view: ClusterView): readonly RegionId[] {
+    const { kind, limitOf } = LIMITS_BY_SCHEDULER[scheduler.name];
+    const most = Math.max(BASE_OPERATORS_PER_TICK, view.stores.size);
     const mayBegin = Math.min(limitOf(view.config) - this.operators.count(kind), most);
     const begun: RegionId[] = [];
     if (mayBegin > 0) {
-      for (const plan of PROPOSALS[scheduler.name](view, this.operators)) {
+      for (const plan of SCHEDULER_FUNCTIONS[scheduler.name](view, this.operators)) {
         if (!this.operators.add(plan, view)) break;
-        this.#started(scheduler.name, plan, view);
+        this.#onOperatorStarted(scheduler.name, plan, view);
         begun.push(plan.regionId);
         if (begun.length >= mayBegin) break;
       }
@@ -294,32 +294,33 @@ export class Coordinator {
     // Keep the pause short after splits. Otherwise, all regions that became movable during a long pause would move at
     // once.
     const awaitsRegions = scheduler.name === 'balance-leader' && view.nowMs - this.#lastSplitAtMs < MAX_RECENT_SPLIT_MS;
-    const mostMs = awaitsRegions || scheduler.name === 'leader-affinity' ? MIN_PAUSE_MS : MAX_PAUSE_MS;
-    scheduler.pauseMs = begun.length > 0 ? 0 : Math.min(mostMs, 2 * scheduler.pauseMs + MIN_PAUSE_MS);
+    const mostMs =
+      awaitsRegions || scheduler.name === 'leader-affinity' ? MIN_SCHEDULER_INTERVAL_MS : MAX_SCHEDULER_INTERVAL_MS;
+    scheduler.pauseMs = begun.length > 0 ? 0 : Math.min(mostMs, 2 * scheduler.pauseMs + MIN_SCHEDULER_INTERVAL_MS);
     scheduler.nextAtMs = view.nowMs + scheduler.pauseMs;
     return begun;
   }
 }
 
-interface Limit {
+interface OperatorLimit {
   /** The kind of operator that counts against the limit. */
   readonly kind: OperatorKind;
   readonly limitOf: (config: ScheduleConfig) => number;
 }
 
-const LEADERS: Limit = { kind: 'leader', limitOf: (config) => config.leaderScheduleLimit };
+const LEADER_OPERATOR_LIMIT: OperatorLimit = { kind: 'leader', limitOf: (config) => config.leaderScheduleLimit };
 
-export const LIMITS: Readonly<Record<SchedulerName, Limit>> = {
-  'evict-leader': LEADERS,
-  'balance-leader': LEADERS,
-  'leader-affinity': LEADERS,
+export const LIMITS_BY_SCHEDULER: Readonly<Record<SchedulerName, OperatorLimit>> = {
+  'evict-leader': LEADER_OPERATOR_LIMIT,
+  'balance-leader': LEADER_OPERATOR_LIMIT,
+  'leader-affinity': LEADER_OPERATOR_LIMIT,
   'balance-region': { kind: 'region', limitOf: (config) => config.regionScheduleLimit },
   'balance-hot-region': { kind: 'hot', limitOf: (config) => config.hotRegionScheduleLimit },
 };
 
-type Propose = (view: ClusterView, operators: OperatorController) => Iterable<OperatorPlan>;
+type SchedulerFunction = (view: ClusterView, operators: OperatorController) => Iterable<OperatorPlan>;
 
-const PROPOSALS: Readonly<Record<SchedulerName, Propose>> = {
+const SCHEDULER_FUNCTIONS: Readonly<Record<SchedulerName, SchedulerFunction>> = {
   'evict-leader': evictLeader,
   'balance-leader': balanceLeader,
   'balance-region': balanceRegion,
@@ -327,13 +328,13 @@ const PROPOSALS: Readonly<Record<SchedulerName, Propose>> = {
   'leader-affinity': leaderAffinity,
 };
 
-interface ScheduledScheduler {
+interface SchedulerRunState {
   readonly name: SchedulerName;
   nextAtMs: number;
   pauseMs: number;
   isBusy: boolean;
 }
 
-function newSchedulers(): ScheduledScheduler[] {
+function newSchedulers(): SchedulerRunState[] {
   return SCHEDULERS.map((name) => ({ name, nextAtMs: 0, pauseMs: 0, isBusy: false }));
 }

@@ -1,22 +1,25 @@
 /** Explains, for `shoal ctl why`, whether a hot region is moved and how much load a store has. */
 
 import type { StoreId } from '../../base/index.ts';
-import { leaderWork } from '../cluster/hot-regions.ts';
+import { leaderOnlyLoad } from '../cluster/hot-regions.ts';
 import type { RegionInfo } from '../cluster/region-info.ts';
 import type { ClusterView, StoreView } from './cluster-view.ts';
-import type { ExplainContext, Reason } from './explain-region.ts';
-import { cpuOf, refusalToRelieve } from './saturation.ts';
+import type { ExplainContext, SchedulingReason } from './explain-region.ts';
+import { cpuOf, whyNotOffloadStore } from './saturation.ts';
 import { durationText } from './settings.ts';
 import { isSplitWorthwhile } from './split-trials.ts';
 
 /** Returns no reasons for a region that is not hot. */
-export function explainHeat({ view }: Pick<ExplainContext, 'view'>, { region, leader }: RegionInfo): readonly Reason[] {
+export function explainHeat(
+  { view }: Pick<ExplainContext, 'view'>,
+  { region, leader }: RegionInfo,
+): readonly SchedulingReason[] {
   const { hot, config } = view;
   const found = hot?.get(region.regionId);
   if (hot === undefined || found === undefined) return [];
   const { read, write } = found;
   const flow = `is hot: ${read.requests} reads and ${write.requests} writes a second`;
-  const not = (verdict: Reason['verdict'], text: string): readonly Reason[] => [
+  const not = (verdict: SchedulingReason['verdict'], text: string): readonly SchedulingReason[] => [
     { about: 'heat', verdict, text: `${flow}; ${text}` },
   ];
   if (config.pausedSchedulers.includes('balance-hot-region')) return not('forbidden', 'balance-hot-region is paused');
@@ -34,17 +37,17 @@ export function explainHeat({ view }: Pick<ExplainContext, 'view'>, { region, le
     return not('waiting', text);
   }
   const loads = region.peers.map(({ storeId }) => `${hot.loadOf(storeId)} on store ${storeId}`).join(', ');
-  const notes = [`its leader on store ${leader?.storeId} adds a load of ${leaderWork(found)}`, `loads: ${loads}`];
-  if (leader !== undefined) notes.push(...reliefNotes(view, leader.storeId));
+  const notes = [`its leader on store ${leader?.storeId} adds a load of ${leaderOnlyLoad(found)}`, `loads: ${loads}`];
+  if (leader !== undefined) notes.push(...explainCpuSaturation(view, leader.storeId));
   if (!isSplitWorthwhile(found)) notes.push('the two-phase commits after a split would cost more than it gains');
   return not('fine', notes.join('; '));
 }
 
-function reliefNotes(view: ClusterView, storeId: StoreId): readonly string[] {
+function explainCpuSaturation(view: ClusterView, storeId: StoreId): readonly string[] {
   const cpu = cpuOf(view, storeId);
   if (cpu === undefined) return [];
   const usage = `store ${storeId} uses ${Math.round(100 * cpu.busy)} % of a core`;
-  const refusal = refusalToRelieve(view, storeId);
+  const refusal = whyNotOffloadStore(view, storeId);
   if (refusal === undefined) return [`${usage} and is saturated`];
   const causes = {
     'not-saturated': `it is not steadily at hot-region-store-cpu (${view.config.hotRegionStoreCpu} %)`,
@@ -54,10 +57,10 @@ function reliefNotes(view: ClusterView, storeId: StoreId): readonly string[] {
   return [`${usage} and keeps its load, because ${causes[refusal]}`];
 }
 
-export function heatOfStore(view: ClusterView, { store: { storeId } }: StoreView): readonly Reason[] {
+export function explainStoreLoad(view: ClusterView, { store: { storeId } }: StoreView): readonly SchedulingReason[] {
   const { hot, stores } = view;
   if (hot === undefined || hot.size === 0) return [];
   const average = [...stores.keys()].reduce((sum, id) => sum + hot.loadOf(id), 0) / Math.max(1, stores.size);
   const text = `its load from hot regions is ${hot.loadOf(storeId)}; the average is ${Math.round(average)}`;
-  return [{ about: 'heat', verdict: 'fine', text: [text, ...reliefNotes(view, storeId)].join('; ') }];
+  return [{ about: 'heat', verdict: 'fine', text: [text, ...explainCpuSaturation(view, storeId)].join('; ') }];
 }

@@ -24,17 +24,17 @@ import type { OperatorPlan } from './operator.ts';
 import type { OperatorController } from './operator-controller.ts';
 import { hasMajority, isMissing } from './quorum.ts';
 import { whyReplaced } from './replaced-peers.ts';
-import { fitRegion, isPlain } from './rules/fit.ts';
+import { fitRegion, isSingleUnconstrainedRule } from './rules/fit.ts';
 import { meetsIsolationLevel } from './rules/isolation.ts';
 import { admitsStore, DEFAULT_GROUP, DEFAULT_RULE, type PlacementRule, ruleText } from './rules/placement-rule.ts';
 import { isMovable } from './schedulers/balance-region.ts';
-import { type PeerRefusal, refusalToTakePeer, Scores } from './scores.ts';
+import { type PeerRejectionReason, StoreBalanceScores, whyCannotTakePeer } from './scores.ts';
 import { durationText } from './settings.ts';
 import { describeStep } from './step.ts';
 import { failureOf } from './store-condition.ts';
 import { troublesOf } from './store-troubles.ts';
 
-export interface Reason {
+export interface SchedulingReason {
   readonly about: 'operator' | 'replicas' | 'merge' | 'leader' | 'balance' | 'heat' | 'store';
   /**
    * 'under-way' and 'next' mean that an operator is running or about to start. 'waiting' resolves by itself,
@@ -51,11 +51,11 @@ export interface ExplainContext {
   readonly view: ClusterView;
 }
 
-export function explainRegion(asked: ExplainContext, info: RegionInfo): readonly Reason[] {
+export function explainRegion(asked: ExplainContext, info: RegionInfo): readonly SchedulingReason[] {
   const { view, operators } = asked;
   const { regionId } = info.region;
   const operator = operators.find(regionId);
-  const former: Reason[] = [];
+  const former: SchedulingReason[] = [];
   if (operator !== undefined) {
     const { description, steps, state, done } = operator;
     if (operators.has(regionId))
@@ -80,7 +80,7 @@ export function explainRegion(asked: ExplainContext, info: RegionInfo): readonly
 }
 
 /** Returns the reason why PD cannot schedule the region at all, if there is one. */
-function whyNotScheduled(view: ClusterView, info: RegionInfo): Reason | undefined {
+function whyNotScheduled(view: ClusterView, info: RegionInfo): SchedulingReason | undefined {
   const { heardCount, size } = view.regions;
   const missing = info.region.peers.filter(({ storeId }) => isMissing(view, storeId));
   if (!hasMajority(info.region, (storeId) => !isMissing(view, storeId))) {
@@ -112,7 +112,7 @@ function storeText(view: ClusterView, storeId: number): string {
 /** A placeholder id. The plans made here are only displayed and never run. */
 const NO_ID = 0 as PeerId;
 
-export function explainReplicas({ view, operators }: ExplainContext, info: RegionInfo): readonly Reason[] {
+export function explainReplicas({ view, operators }: ExplainContext, info: RegionInfo): readonly SchedulingReason[] {
   const { config } = view;
   const dry = { ...view, takePeerId: () => NO_ID };
   const plan =
@@ -121,29 +121,33 @@ export function explainReplicas({ view, operators }: ExplainContext, info: Regio
     checkRuleBoundaries(view, info) ??
     checkRules(dry, info, operators);
   if (plan !== undefined) {
-    if (operators.count('replica') < config.replicaScheduleLimit) return [planned(plan)];
+    if (operators.count('replica') < config.replicaScheduleLimit) return [explainPlannedOperator(plan)];
     const text = `${plan.description} waits: replica-schedule-limit lets ${config.replicaScheduleLimit} run at a time`;
     return [{ about: 'replicas', verdict: 'waiting', text }];
   }
   const { fits, misfits } = fitRegion(view, info);
-  const lacking = fits.flatMap((fit): Reason[] => {
+  const lacking = fits.flatMap((fit): SchedulingReason[] => {
     const leaving = fit.peers.filter((peer) => whyReplaced(view, info, peer) !== undefined);
     const missing = fit.rule.count - fit.peers.length + leaving.length;
     return missing > 0 ? [explainNoTargetStore(view, info, { operators, missing, rule: fit.rule })] : [];
   });
   if (lacking.length > 0) return lacking;
-  const silent = info.region.peers.flatMap(({ storeId }): Reason[] => {
+  const silent = info.region.peers.flatMap(({ storeId }): SchedulingReason[] => {
     const store = view.stores.get(storeId);
     if (store === undefined || isServing(view, store)) return [];
     return [
-      { about: 'replicas', verdict: 'waiting', text: `its replica on store ${storeId} ${replacedIn(view, store)}` },
+      {
+        about: 'replicas',
+        verdict: 'waiting',
+        text: `its replica on store ${storeId} ${describeReplacementDelay(view, store)}`,
+      },
     ];
   });
   if (silent.length > 0) return silent;
   const rules = fits.map(({ rule }) => rule);
   if (misfits > 0) return [{ about: 'replicas', verdict: 'waiting', text: wrongRole(view, info, rules) }];
   const count = fits.reduce((sum, { peers }) => sum + peers.length, 0);
-  const kept = isPlain(rules) ? '' : `; the rules are ${rules.map(namedRule).join('; ')}`;
+  const kept = isSingleUnconstrainedRule(rules) ? '' : `; the rules are ${rules.map(describeRule).join('; ')}`;
   return [{ about: 'replicas', verdict: 'fine', text: `${count} of ${count}, all on stores that are up${kept}` }];
 }
 
@@ -154,22 +158,22 @@ function wrongRole(view: ClusterView, { leader, region }: RegionInfo, rules: rea
     if (store === undefined || storeId === leader?.storeId) return [];
     return `store ${storeId} ${mayLead(view, store) ? 'could lead' : 'cannot lead now'}`;
   });
-  return `its leader on store ${leader?.storeId} violates ${rules.map(namedRule).join('; ')}; ${refusals.join('; ')}`;
+  return `its leader on store ${leader?.storeId} violates ${rules.map(describeRule).join('; ')}; ${refusals.join('; ')}`;
 }
 
 /** Formats a rule like `2 voters where region in a, b (TiDB_DDL_77/table_rule_77_0)`. */
-function namedRule(rule: PlacementRule): string {
+function describeRule(rule: PlacementRule): string {
   return `${ruleText(rule)} (${rule.groupId}/${rule.id})`;
 }
 
 /** Describes when a replica on an unreachable store will be replaced. */
-export function replacedIn({ config }: ClusterView, { silentMs }: StoreView): string {
+export function describeReplacementDelay({ config }: ClusterView, { silentMs }: StoreView): string {
   const leftMs = Math.max(0, config.maxStoreDownMs - silentMs);
   const when = leftMs > 0 ? `in ${durationText(leftMs)}` : 'as soon as its leader also reports it down';
   return `is rebuilt elsewhere after max-store-down-time (${durationText(config.maxStoreDownMs)}), ${when}`;
 }
 
-function planned({ description, steps }: OperatorPlan): Reason {
+function explainPlannedOperator({ description, steps }: OperatorPlan): SchedulingReason {
   return { about: 'replicas', verdict: 'next', text: `${description}: ${steps.map(describeStep).join(', ')}` };
 }
 
@@ -181,11 +185,11 @@ function explainNoTargetStore(
     missing,
     rule,
   }: Pick<ExplainContext, 'operators'> & { readonly missing: number; readonly rule: PlacementRule },
-): Reason {
+): SchedulingReason {
   const admitted = [...view.stores.values()].filter(({ store }) => admitsStore(rule, store.labels));
   const others = admitted.filter(({ store }) => peerOnStore(info.region, store.storeId) === undefined);
   const isDefault = rule.groupId === DEFAULT_GROUP && rule.id === DEFAULT_RULE;
-  const named = isDefault ? '' : ` by the rule ${namedRule(rule)}`;
+  const named = isDefault ? '' : ` by the rule ${describeRule(rule)}`;
   const what = `${missing} of ${rule.count} replicas ${missing === 1 ? 'needs' : 'need'} a store${named}`;
   if (others.length === 0 && !isDefault) {
     const text = `${what}; ${admitted.length} of ${view.stores.size} stores match its labels, and each already has a replica: add a store`;
@@ -197,7 +201,7 @@ function explainNoTargetStore(
   }
   const present = info.region.peers.map(({ storeId }) => storeId);
   const refusals = others.map((store) => {
-    const refusal = refusalToTakePeer(view, store, operators);
+    const refusal = whyCannotTakePeer(view, store, operators);
     const free = meetsIsolationLevel(view, rule, store, present)
       ? 'is free'
       : `shares a failure domain with another replica (${rule.isolationLevel})`;
@@ -207,7 +211,7 @@ function explainNoTargetStore(
   return { about: 'replicas', verdict: 'forbidden', text: `${what}: ${refusals.join('; ')}` };
 }
 
-export function refusalText(view: ClusterView, seen: StoreView, refusal: PeerRefusal): string {
+export function refusalText(view: ClusterView, seen: StoreView, refusal: PeerRejectionReason): string {
   const { config } = view;
   switch (refusal) {
     case 'not-serving':
@@ -232,7 +236,7 @@ export function refusalText(view: ClusterView, seen: StoreView, refusal: PeerRef
 
 /* ------------------------------------------------------------------ merging and balance */
 
-const OBSTACLES: Readonly<Record<MergeObstacle, string>> = {
+const MERGE_OBSTACLE_MESSAGES: Readonly<Record<MergeObstacle, string>> = {
   unmeasured: 'its size is not known yet',
   'split-lately': 'it was split off less than split-merge-interval ago',
   hot: 'it is hot',
@@ -242,15 +246,19 @@ const OBSTACLES: Readonly<Record<MergeObstacle, string>> = {
   stores: 'one of its stores is not up',
 };
 
-function explainMerge({ view, operators, startedAtMs }: ExplainContext, info: RegionInfo): Reason {
+function explainMerge({ view, operators, startedAtMs }: ExplainContext, info: RegionInfo): SchedulingReason {
   const { config, nowMs, regions, splits = new Map() } = view;
-  const not = (verdict: Reason['verdict'], text: string): Reason => ({ about: 'merge', verdict, text });
+  const not = (verdict: SchedulingReason['verdict'], text: string): SchedulingReason => ({
+    about: 'merge',
+    verdict,
+    text,
+  });
   if (config.mergeScheduleLimit === 0) return not('forbidden', 'merge-schedule-limit is 0');
   if (!isSmall(view, info)) {
     return not('fine', 'it is larger than max-merge-region-size, or has more keys than max-merge-region-keys');
   }
   const obstacle = obstacleToMerge(view, info, operators, splits);
-  if (obstacle !== undefined) return not('waiting', OBSTACLES[obstacle]);
+  if (obstacle !== undefined) return not('waiting', MERGE_OBSTACLE_MESSAGES[obstacle]);
   const sinceStartMs = nowMs - (startedAtMs ?? nowMs);
   if (sinceStartMs < config.splitMergeIntervalMs) {
     const left = durationText(config.splitMergeIntervalMs - sinceStartMs);
@@ -261,27 +269,35 @@ function explainMerge({ view, operators, startedAtMs }: ExplainContext, info: Re
   if (neighbours.length === 0) return not('fine', 'it has no neighbour');
   const why = neighbours.map((other) => {
     const reason = obstacleToMerge(view, other, operators, splits);
-    return `region ${other.region.regionId}: ${reason === undefined ? 'can be the merge target' : OBSTACLES[reason]}`;
+    return `region ${other.region.regionId}: ${reason === undefined ? 'can be the merge target' : MERGE_OBSTACLE_MESSAGES[reason]}`;
   });
   return not('waiting', why.join('; '));
 }
 
-function explainLeader({ view, operators }: ExplainContext, { region, leader }: RegionInfo): Reason {
+function explainLeader({ view, operators }: ExplainContext, { region, leader }: RegionInfo): SchedulingReason {
   const { pausedSchedulers, leaderScheduleLimit } = view.config;
-  const say = (verdict: Reason['verdict'], text: string): Reason => ({ about: 'leader', verdict, text });
+  const say = (verdict: SchedulingReason['verdict'], text: string): SchedulingReason => ({
+    about: 'leader',
+    verdict,
+    text,
+  });
   if (pausedSchedulers.includes('balance-leader'))
     return say('forbidden', 'balance-leader is paused (paused-schedulers)');
   if (leaderScheduleLimit === 0) return say('forbidden', 'leader-schedule-limit is 0');
   if (isRecentlySplit(view, region.regionId))
     return say('waiting', 'its leader stays for ten seconds after a split, or as long as that took, up to a minute');
-  const scores = new Scores(view, operators);
+  const scores = new StoreBalanceScores(view, operators);
   const leaders = region.peers.map(({ storeId }) => `${scores.leaders(storeId)} on store ${storeId}`).join(', ');
   return say('fine', `is on store ${leader?.storeId}; leaders: ${leaders}`);
 }
 
-function explainBalance({ view, operators }: ExplainContext, info: RegionInfo): Reason {
+function explainBalance({ view, operators }: ExplainContext, info: RegionInfo): SchedulingReason {
   const { pausedSchedulers, regionScheduleLimit } = view.config;
-  const say = (verdict: Reason['verdict'], text: string): Reason => ({ about: 'balance', verdict, text });
+  const say = (verdict: SchedulingReason['verdict'], text: string): SchedulingReason => ({
+    about: 'balance',
+    verdict,
+    text,
+  });
   if (pausedSchedulers.includes('balance-region'))
     return say('forbidden', 'balance-region is paused (paused-schedulers)');
   if (regionScheduleLimit === 0) return say('forbidden', 'region-schedule-limit is 0');

@@ -3,31 +3,31 @@
  * a down or offline store.
  */
 
-import { demandOfStore } from './affinity/explain-affinity.ts';
-import { type LeaderRefusal, refusalToLead, type StoreView } from './cluster-view.ts';
-import { heatOfStore } from './explain-hot-region.ts';
-import { type ExplainContext, explainReplicas, type Reason, refusalText } from './explain-region.ts';
-import { refusalToTakePeer } from './scores.ts';
+import { explainClientDemand } from './affinity/explain-affinity.ts';
+import { type LeaderIneligibility, type StoreView, whyStoreCannotLead } from './cluster-view.ts';
+import { explainStoreLoad } from './explain-hot-region.ts';
+import { type ExplainContext, explainReplicas, refusalText, type SchedulingReason } from './explain-region.ts';
+import { whyCannotTakePeer } from './scores.ts';
 import { durationText } from './settings.ts';
 import { conditionOf, failureOf } from './store-condition.ts';
 import { troublesOf } from './store-troubles.ts';
 
 /** The number of reasons listed for the blocked regions of a down or offline store. */
-const SHOWN_REGIONS = 3;
+const MAX_LISTED_REGIONS = 3;
 
-export function explainStore(asked: ExplainContext, store: StoreView): readonly Reason[] {
+export function explainStore(asked: ExplainContext, store: StoreView): readonly SchedulingReason[] {
   return [
-    conditionReason(asked, store),
-    ...troubleReasons(asked, store),
-    ...obstacles(asked, store),
-    peerReason(asked, store),
-    leaderReason(asked, store),
-    ...demandOfStore(asked.view, store.store.storeId),
-    ...heatOfStore(asked.view, store),
+    explainStoreCondition(asked, store),
+    ...explainStoreFaults(asked, store),
+    ...explainBlockedRegions(asked, store),
+    explainReplicaEligibility(asked, store),
+    explainLeaderEligibility(asked, store),
+    ...explainClientDemand(asked.view, store.store.storeId),
+    ...explainStoreLoad(asked.view, store),
   ];
 }
 
-function conditionReason({ view }: ExplainContext, store: StoreView): Reason {
+function explainStoreCondition({ view }: ExplainContext, store: StoreView): SchedulingReason {
   const about = 'store';
   const { config, regions } = view;
   const silent = durationText(store.silentMs);
@@ -54,20 +54,20 @@ function conditionReason({ view }: ExplainContext, store: StoreView): Reason {
   }
 }
 
-function troubleReasons({ view }: ExplainContext, store: StoreView): readonly Reason[] {
+function explainStoreFaults({ view }: ExplainContext, store: StoreView): readonly SchedulingReason[] {
   return troublesOf(view, store)
     .filter(({ kind }) => kind !== 'unreachable')
     .map(({ kind, reason }) => ({ about: 'store', verdict: 'forbidden', text: `${kind}: ${reason}` }));
 }
 
-function obstacles(asked: ExplainContext, store: StoreView): readonly Reason[] {
+function explainBlockedRegions(asked: ExplainContext, store: StoreView): readonly SchedulingReason[] {
   const { view, operators } = asked;
   const condition = conditionOf(store, view.config);
   if (condition !== 'down' && condition !== 'offline') return [];
   const { storeId } = store.store;
-  const found: Reason[] = [];
+  const found: SchedulingReason[] = [];
   for (const info of view.regions.peersOn(storeId)) {
-    if (found.length >= SHOWN_REGIONS) break;
+    if (found.length >= MAX_LISTED_REGIONS) break;
     if (operators.has(info.region.regionId)) continue;
     for (const { verdict, text } of explainReplicas(asked, info)) {
       found.push({ about: 'replicas', verdict, text: `region ${info.region.regionId}: ${text}` });
@@ -76,8 +76,8 @@ function obstacles(asked: ExplainContext, store: StoreView): readonly Reason[] {
   return found;
 }
 
-function peerReason({ view, operators }: ExplainContext, store: StoreView): Reason {
-  const refusal = refusalToTakePeer(view, store, operators);
+function explainReplicaEligibility({ view, operators }: ExplainContext, store: StoreView): SchedulingReason {
+  const refusal = whyCannotTakePeer(view, store, operators);
   if (refusal === undefined) return { about: 'replicas', verdict: 'fine', text: 'it can accept new replicas' };
   const verdict = refusal === 'not-serving' || refusal === 'low-space' ? 'forbidden' : 'waiting';
   return {
@@ -87,7 +87,7 @@ function peerReason({ view, operators }: ExplainContext, store: StoreView): Reas
   };
 }
 
-const LEADER_REFUSALS: Readonly<Record<LeaderRefusal, string>> = {
+const LEADER_REFUSALS: Readonly<Record<LeaderIneligibility, string>> = {
   'not-serving': 'it is not up',
   troubled: 'it is in trouble',
   slow: 'its disk is slow (slow-store-score)',
@@ -95,9 +95,9 @@ const LEADER_REFUSALS: Readonly<Record<LeaderRefusal, string>> = {
   busy: 'it is overloaded',
 };
 
-function leaderReason({ view }: ExplainContext, store: StoreView): Reason {
+function explainLeaderEligibility({ view }: ExplainContext, store: StoreView): SchedulingReason {
   const { storeId } = store.store;
-  const refusal = refusalToLead(view, store);
+  const refusal = whyStoreCannotLead(view, store);
   const leads = `it leads ${view.regions.loadOf(storeId).leaderCount} regions`;
   if (refusal === undefined) return { about: 'leader', verdict: 'fine', text: leads };
   return { about: 'leader', verdict: 'forbidden', text: `${leads} and gets no more: ${LEADER_REFUSALS[refusal]}` };

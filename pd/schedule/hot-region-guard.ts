@@ -9,7 +9,7 @@ import type { ClusterView } from './cluster-view.ts';
 import type { OperatorController } from './operator-controller.ts';
 
 /** A region with less than this fraction of the average store load may move freely. */
-const FREE_SHARE = 0.1;
+const NEGLIGIBLE_LOAD_FRACTION = 0.1;
 
 /** Returns the load of each store once the running operators have finished. */
 export function projectedLoads({ hot, stores }: ClusterView, operators: OperatorController): Map<StoreId, number> {
@@ -43,7 +43,7 @@ export function worsensHotLoad(
   const region = hot?.get(regionId);
   if (hot === undefined || region === undefined) return false;
   const work = loadOnStore(region, from);
-  if (work <= (hot.totalLoad / stores.size) * FREE_SHARE) return false;
+  if (work <= (hot.totalLoad / stores.size) * NEGLIGIBLE_LOAD_FRACTION) return false;
   const loads = projectedLoads(view, operators);
   return (loads.get(to) ?? 0) + work > (loads.get(from) ?? 0) - hot.noiseOf(from);
 }

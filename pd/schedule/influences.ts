@@ -4,39 +4,39 @@
  */
 
 import type { StoreId } from '../../base/index.ts';
-import { changesAhead, type Influence, NO_INFLUENCE, type Operator, type StoreChange } from './operator.ts';
+import { changesAhead, type Operator, type StoreChange, type StoreLoadDelta, ZERO_LOAD_DELTA } from './operator.ts';
 
-interface Counted {
+interface RecordedOperatorInfluence {
   readonly at: number;
   readonly leader: StoreId | undefined;
   readonly changes: readonly StoreChange[];
 }
 
-export class Influences {
-  readonly #byStore = new Map<StoreId, Influence>();
-  readonly #counted = new Map<Operator, Counted>();
+export class PendingOperatorInfluences {
+  readonly #byStore = new Map<StoreId, StoreLoadDelta>();
+  readonly #influenceByOperator = new Map<Operator, RecordedOperatorInfluence>();
 
-  on(storeId: StoreId): Influence {
-    return this.#byStore.get(storeId) ?? NO_INFLUENCE;
+  on(storeId: StoreId): StoreLoadDelta {
+    return this.#byStore.get(storeId) ?? ZERO_LOAD_DELTA;
   }
 
   /** Updates an operator's influence after it started, advanced a step, or its region changed leader. */
   count(operator: Operator, leader: StoreId | undefined): void {
-    const counted = this.#counted.get(operator);
+    const counted = this.#influenceByOperator.get(operator);
     if (counted?.at === operator.at && counted.leader === leader) return;
-    if (counted !== undefined) this.#add(counted.changes, -1);
+    if (counted !== undefined) this.#applyStoreChanges(counted.changes, -1);
     const changes = changesAhead(operator, leader);
-    this.#add(changes, 1);
-    this.#counted.set(operator, { at: operator.at, leader, changes });
+    this.#applyStoreChanges(changes, 1);
+    this.#influenceByOperator.set(operator, { at: operator.at, leader, changes });
   }
 
   forget(operator: Operator): void {
-    const counted = this.#counted.get(operator);
-    if (counted !== undefined) this.#add(counted.changes, -1);
-    this.#counted.delete(operator);
+    const counted = this.#influenceByOperator.get(operator);
+    if (counted !== undefined) this.#applyStoreChanges(counted.changes, -1);
+    this.#influenceByOperator.delete(operator);
   }
 
-  #add(changes: readonly StoreChange[], sign: 1 | -1): void {
+  #applyStoreChanges(changes: readonly StoreChange[], sign: 1 | -1): void {
     for (const { storeId, leaders, peers, bytes } of changes) {
       const old = this.on(storeId);
       this.#byStore.set(storeId, {

@@ -7,7 +7,7 @@
 import type { StoreId } from '../../base/index.ts';
 import { isJoint, isPeerHealthy, peerOnStore, type RegionInfo } from '../cluster/region-info.ts';
 import type { PeerDescriptor } from '../protocol/meta.ts';
-import type { Step } from './step.ts';
+import type { OperatorStep } from './step.ts';
 
 export interface MembershipGoal {
   /** The final voters: existing peers, and new peers with fresh ids. */
@@ -19,7 +19,7 @@ export interface MembershipGoal {
 }
 
 /** Returns the steps, or undefined if the region has no leader, is in a joint state, or would have no voters. */
-export function planMembership(info: RegionInfo, goal: MembershipGoal): Step[] | undefined {
+export function planMembership(info: RegionInfo, goal: MembershipGoal): OperatorStep[] | undefined {
   const { region, leader } = info;
   if (leader === undefined || isJoint(region) || goal.voters.length === 0) return undefined;
   const { voters, learners = [] } = goal;
@@ -32,7 +32,7 @@ export function planMembership(info: RegionInfo, goal: MembershipGoal): Step[] |
   const demoted = region.peers.filter(({ role, storeId }) => role === 'voter' && !voterStores.has(storeId));
   const leaving = region.peers.filter(({ storeId }) => !voterStores.has(storeId) && !learnerStores.has(storeId));
 
-  const steps: Step[] = [...voters, ...learners].filter(isNew).map((peer) => ({ kind: 'add-learner', peer }));
+  const steps: OperatorStep[] = [...voters, ...learners].filter(isNew).map((peer) => ({ kind: 'add-learner', peer }));
   let leaderStore = leader.storeId;
   const leadAt = (storeId: StoreId): void => {
     if (storeId === leaderStore) return;
@@ -60,16 +60,16 @@ export function planMembership(info: RegionInfo, goal: MembershipGoal): Step[] |
   } else {
     steps.push(...exchangeRoles(promoted, falling));
   }
-  steps.push(...leaving.map((peer): Step => ({ kind: 'remove-peer', peer })));
+  steps.push(...leaving.map((peer): OperatorStep => ({ kind: 'remove-peer', peer })));
   if (goal.leaderStore !== undefined && voterStores.has(goal.leaderStore)) leadAt(goal.leaderStore);
   return steps;
 }
 
-function exchangeRoles(promoted: readonly PeerDescriptor[], demoted: readonly PeerDescriptor[]): Step[] {
+function exchangeRoles(promoted: readonly PeerDescriptor[], demoted: readonly PeerDescriptor[]): OperatorStep[] {
   const transient = promoted.length + demoted.length;
   if (transient === 0) return [];
   const [only] = promoted;
   if (transient === 1 && only !== undefined) return [{ kind: 'promote', peer: only }];
-  const enter: Step = { kind: 'enter-joint', promoted, demoted };
+  const enter: OperatorStep = { kind: 'enter-joint', promoted, demoted };
   return transient === 1 ? [enter] : [enter, { kind: 'leave-joint', transient }];
 }

@@ -9,16 +9,16 @@ import type { RegionInfo } from '../cluster/region-info.ts';
 import type { RegionTree } from '../cluster/region-tree.ts';
 import type { RegionInstruction } from '../protocol/messages.ts';
 import { compareEpochs } from '../protocol/meta.ts';
-import { type ClusterView, isTroubled } from './cluster-view.ts';
+import { type ClusterView, hasStoreFault } from './cluster-view.ts';
 import type { ScheduleConfig } from './config.ts';
-import { Influences } from './influences.ts';
+import { PendingOperatorInfluences } from './influences.ts';
 import {
-  costOf,
-  type Influence,
   Operator,
   type OperatorKind,
   type OperatorPlan,
   type OperatorState,
+  regionMoveCost,
+  type StoreLoadDelta,
 } from './operator.ts';
 import { instructionFor, isDone, isImpossible, isSlow } from './step.ts';
 import { StoreLimits } from './store-limit.ts';
@@ -35,7 +35,7 @@ export interface OperatorRecord {
   readonly done: number;
 }
 
-const MAX_RECORDS = 1000;
+const MAX_OPERATOR_HISTORY = 1000;
 const MAX_OPERATORS = 10_000;
 /**
  * The maximum number of concurrent leader transfers before non-urgent ones wait, because each transfer briefly
@@ -45,9 +45,9 @@ const MAX_NON_URGENT_TRANSFERS = 4;
 
 export class OperatorController {
   readonly #operators = new Map<RegionId, Operator>();
-  readonly #records = new LruCache<RegionId, OperatorRecord>(MAX_RECORDS);
+  readonly #records = new LruCache<RegionId, OperatorRecord>(MAX_OPERATOR_HISTORY);
   readonly #limits = new StoreLimits();
-  readonly #influences = new Influences();
+  readonly #influences = new PendingOperatorInfluences();
   /** The regions with a leader transfer in progress. */
   readonly #leaderTransfers = new Set<RegionId>();
   #hasDeferredTransfers = false;
@@ -94,9 +94,9 @@ export class OperatorController {
     const operator = new Operator(plan, info, view.nowMs);
     const current = this.#operators.get(plan.regionId);
     if (current !== undefined && current.priority >= operator.priority) return false;
-    if (plan.kind !== 'admin' && !this.#admits(operator, view)) return false;
-    if (current !== undefined) this.#end(current, 'replaced');
-    this.#charge(operator, view);
+    if (plan.kind !== 'admin' && !this.#canAdmitOperator(operator, view)) return false;
+    if (current !== undefined) this.#finishOperator(current, 'replaced');
+    this.#consumeStoreLimit(operator, view);
     this.#operators.set(plan.regionId, operator);
     this.#counts[plan.kind]++;
     this.#influences.count(operator, info.leader?.storeId);
@@ -115,7 +115,7 @@ export class OperatorController {
   cancel(regionId: RegionId): boolean {
     const operator = this.#operators.get(regionId);
     if (operator === undefined) return false;
-    this.#end(operator, 'cancelled');
+    this.#finishOperator(operator, 'cancelled');
     return true;
   }
 
@@ -132,11 +132,11 @@ export class OperatorController {
     this.#influences.count(operator, info.leader?.storeId);
     const { step } = operator;
     if (step === undefined) {
-      this.#end(operator, 'success');
+      this.#finishOperator(operator, 'success');
       return undefined;
     }
     if (isImpossible(step, info) || operator.isOutdatedBy(info)) {
-      this.#end(operator, 'cancelled');
+      this.#finishOperator(operator, 'cancelled');
       return undefined;
     }
     if (nowMs < operator.stepSinceMs || nowMs - operator.sentAtMs < config.resendMs) return undefined;
@@ -163,9 +163,10 @@ export class OperatorController {
     for (const operator of [...this.#operators.values()]) {
       const { regionId } = operator.plan;
       const info = regions.get(regionId);
-      if (info === undefined) this.#end(operator, operator.step?.kind === 'merge' ? 'success' : 'cancelled');
-      else if (isTimedOut(operator, config, nowMs)) this.#end(operator, 'timeout');
-      else if (hasLostTarget(operator, regions) || waitsForLostStore(operator, view)) this.#end(operator, 'cancelled');
+      if (info === undefined) this.#finishOperator(operator, operator.step?.kind === 'merge' ? 'success' : 'cancelled');
+      else if (isTimedOut(operator, config, nowMs)) this.#finishOperator(operator, 'timeout');
+      else if (hasLostTarget(operator, regions) || waitsForLostStore(operator, view))
+        this.#finishOperator(operator, 'cancelled');
       else {
         const instruction = this.advance(info, config, nowMs);
         if (instruction !== undefined) instructions.push(instruction);
@@ -180,7 +181,7 @@ export class OperatorController {
   }
 
   /** Returns the changes that all running operators will still make on the store. */
-  influenceOn(storeId: StoreId): Influence {
+  influenceOn(storeId: StoreId): StoreLoadDelta {
     return this.#influences.on(storeId);
   }
 
@@ -189,15 +190,15 @@ export class OperatorController {
     return this.#limits.admits(kind, storeId, config.storeLimitPerMinute, nowMs);
   }
 
-  #admits(operator: Operator, view: ClusterView): boolean {
+  #canAdmitOperator(operator: Operator, view: ClusterView): boolean {
     return operator.plan.steps.every((step) => {
       if (step.kind === 'add-learner') return this.admitsStore('add', step.peer.storeId, view);
       return step.kind !== 'remove-peer' || this.admitsStore('remove', step.peer.storeId, view);
     });
   }
 
-  #charge(operator: Operator, { config, nowMs }: ClusterView): void {
-    const cost = costOf(operator.weightBytes);
+  #consumeStoreLimit(operator: Operator, { config, nowMs }: ClusterView): void {
+    const cost = regionMoveCost(operator.weightBytes);
     for (const step of operator.plan.steps) {
       if (step.kind !== 'add-learner' && step.kind !== 'remove-peer') continue;
       const kind = step.kind === 'add-learner' ? 'add' : 'remove';
@@ -206,7 +207,7 @@ export class OperatorController {
   }
 
   /** Ends an operator. The two operators of a merge end together. */
-  #end(operator: Operator, state: OperatorState): void {
+  #finishOperator(operator: Operator, state: OperatorState): void {
     const { regionId, kind, partner } = operator.plan;
     operator.state = state;
     this.#operators.delete(regionId);
@@ -215,7 +216,7 @@ export class OperatorController {
     this.#counts[kind]--;
     this.#records.set(regionId, recordOf(operator));
     const other = partner === undefined ? undefined : this.#operators.get(partner);
-    if (other?.plan.partner === regionId) this.#end(other, state);
+    if (other?.plan.partner === regionId) this.#finishOperator(other, state);
   }
 }
 
@@ -238,7 +239,7 @@ function hasLostTarget({ step, plan }: Operator, regions: RegionTree): boolean {
 function waitsForLostStore({ step }: Operator, { stores, config }: ClusterView): boolean {
   if (step?.kind !== 'add-learner' && step?.kind !== 'transfer-leader') return false;
   const store = stores.get(step.kind === 'add-learner' ? step.peer.storeId : step.to);
-  return store === undefined || store.silentMs >= config.storeDisconnectedMs || isTroubled(store);
+  return store === undefined || store.silentMs >= config.storeDisconnectedMs || hasStoreFault(store);
 }
 
 function isTimedOut(operator: Operator, config: ScheduleConfig, nowMs: number): boolean {

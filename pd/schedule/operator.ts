@@ -1,8 +1,8 @@
 /** An operator, as in TiKV's PD: a sequence of steps that changes one region. */
 
 import type { RegionId, StoreId } from '../../base/index.ts';
-import { MIN_REGION_BYTES, type RegionInfo, weightOf } from '../cluster/region-info.ts';
-import { confChangesOf, confChangesSoFar, describeStep, type Step } from './step.ts';
+import { MIN_REGION_BYTES, type RegionInfo, regionWeightBytes } from '../cluster/region-info.ts';
+import { confChangesOf, confChangesSoFar, describeStep, type OperatorStep } from './step.ts';
 
 /** The kind determines the operator's priority and the limit that it counts against. */
 export type OperatorKind = 'leader' | 'region' | 'hot' | 'replica' | 'merge' | 'admin';
@@ -14,7 +14,7 @@ export interface OperatorPlan {
   readonly kind: OperatorKind;
   /** The reason for the operator, shown to administrators and by GetOperator. */
   readonly description: string;
-  readonly steps: readonly Step[];
+  readonly steps: readonly OperatorStep[];
   /** True if the operator's leader transfer is not urgent and may wait for others. */
   readonly isPatient?: boolean;
   /** No instruction is sent before this time, and the step timeout starts then. */
@@ -48,12 +48,12 @@ export class Operator {
 
   constructor(plan: OperatorPlan, info: RegionInfo, nowMs: number) {
     this.plan = plan;
-    this.weightBytes = weightOf(info);
+    this.weightBytes = regionWeightBytes(info);
     this.confVer = info.region.epoch.confVer;
     this.stepSinceMs = Math.max(nowMs, plan.notBeforeMs ?? nowMs);
   }
 
-  get step(): Step | undefined {
+  get step(): OperatorStep | undefined {
     return this.plan.steps[this.at];
   }
 
@@ -61,7 +61,7 @@ export class Operator {
   isOutdatedBy(info: RegionInfo): boolean {
     const { steps } = this.plan;
     let expected = this.confVer;
-    for (let at = 0; at < this.at; at++) expected += confChangesOf(steps[at] as Step);
+    for (let at = 0; at < this.at; at++) expected += confChangesOf(steps[at] as OperatorStep);
     if (this.step !== undefined) expected += confChangesSoFar(this.step, info);
     return info.region.epoch.confVer > expected;
   }
@@ -70,7 +70,7 @@ export class Operator {
     return PRIORITIES[this.plan.kind];
   }
 
-  get rest(): readonly Step[] {
+  get rest(): readonly OperatorStep[] {
     return this.plan.steps.slice(this.at);
   }
 
@@ -81,15 +81,15 @@ export class Operator {
 }
 
 /** The changes that running operators will make on a store. */
-export interface Influence {
+export interface StoreLoadDelta {
   readonly leaders: number;
   readonly bytes: number;
   readonly peers: number;
 }
 
-export const NO_INFLUENCE: Influence = { leaders: 0, bytes: 0, peers: 0 };
+export const ZERO_LOAD_DELTA: StoreLoadDelta = { leaders: 0, bytes: 0, peers: 0 };
 
-export interface StoreChange extends Influence {
+export interface StoreChange extends StoreLoadDelta {
   readonly storeId: StoreId;
 }
 
@@ -116,10 +116,10 @@ export function changesAhead(operator: Operator, leader: StoreId | undefined): r
 }
 
 /** Returns the store limit cost of moving a region of this size. */
-export function costOf(weightBytes: number): number {
-  return weightBytes >= LARGE_REGION_BYTES ? LARGE_COST : SMALL_COST;
+export function regionMoveCost(weightBytes: number): number {
+  return weightBytes >= LARGE_REGION_BYTES ? LARGE_REGION_MOVE_COST : SMALL_REGION_MOVE_COST;
 }
 
 const LARGE_REGION_BYTES = 20 * MIN_REGION_BYTES;
-export const LARGE_COST = 1000;
-const SMALL_COST = 200;
+export const LARGE_REGION_MOVE_COST = 1000;
+const SMALL_REGION_MOVE_COST = 200;

@@ -1,20 +1,20 @@
 /** Quorum checks: whether enough voters of a region are reachable to elect a leader. */
 
 import type { StoreId } from '../../base/index.ts';
-import { isFutureVoter, isJoint } from '../cluster/region-info.ts';
+import { isJoint, isVoterInNewConfig } from '../cluster/region-info.ts';
 import type { PeerDescriptor, Region } from '../protocol/meta.ts';
 import type { ClusterView } from './cluster-view.ts';
-import { failureOf, isSilent } from './store-condition.ts';
+import { failureOf, isHeartbeatOverdue } from './store-condition.ts';
 
 type IsStoreAvailable = (storeId: StoreId) => boolean;
 
 export function hasMajority(region: Region, isThere: IsStoreAvailable): boolean {
-  if (!isMajority(region.peers.filter(isFutureVoter), isThere)) return false;
-  return !isJoint(region) || isMajority(region.peers.filter(isPresentVoter), isThere);
+  if (!isMajority(region.peers.filter(isVoterInNewConfig), isThere)) return false;
+  return !isJoint(region) || isMajority(region.peers.filter(isVoterInOldConfig), isThere);
 }
 
 /** Returns whether the peer is a voter in the old configuration of a joint state. */
-function isPresentVoter({ role }: PeerDescriptor): boolean {
+function isVoterInOldConfig({ role }: PeerDescriptor): boolean {
   return role === 'voter' || role === 'demoting-voter';
 }
 
@@ -25,7 +25,7 @@ function isMajority(voters: readonly PeerDescriptor[], isThere: IsStoreAvailable
 /** Returns whether a store is unknown, removed, unreachable or failed, regardless of its administrative state. */
 export function isMissing({ stores, config }: Pick<ClusterView, 'stores' | 'config'>, storeId: StoreId): boolean {
   const store = stores.get(storeId);
-  return store === undefined || isSilent(store, config) || failureOf(store) !== undefined;
+  return store === undefined || isHeartbeatOverdue(store, config) || failureOf(store) !== undefined;
 }
 
 /**

@@ -35,17 +35,17 @@ export function isSaturated(view: ClusterView, storeId: StoreId): boolean {
 }
 
 /** Returns whether a node works mostly for its own clients. A remote request would cost it more than a local one. */
-export function servesOwnClients({ activities }: ClusterView, storeId: StoreId): boolean {
+export function servesLocalClients({ activities }: ClusterView, storeId: StoreId): boolean {
   const last = activities?.recent.get(storeId)?.last;
   return last !== undefined && last.gatewayRequests > last.servedRequests;
 }
 
 /** The reason why no load is moved off a store. */
-export type ReliefRefusal = 'not-saturated' | 'own-clients' | 'no-room';
+export type NoOffloadReason = 'not-saturated' | 'own-clients' | 'no-room';
 
-export function refusalToRelieve(view: ClusterView, storeId: StoreId): ReliefRefusal | undefined {
+export function whyNotOffloadStore(view: ClusterView, storeId: StoreId): NoOffloadReason | undefined {
   if (cpuOf(view, storeId) !== undefined && !isSaturated(view, storeId)) return 'not-saturated';
-  if (servesOwnClients(view, storeId)) return 'own-clients';
+  if (servesLocalClients(view, storeId)) return 'own-clients';
   for (const [id, store] of view.stores)
     if (id !== storeId && mayLead(view, store) && hasCpuHeadroom(view, id)) return undefined;
   return 'no-room';

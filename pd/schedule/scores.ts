@@ -5,7 +5,7 @@
 import type { StoreId } from '../../base/index.ts';
 import type { StoreHeartbeat } from '../protocol/messages.ts';
 import type { ClusterView, StoreView } from './cluster-view.ts';
-import { isServing, isTroubled } from './cluster-view.ts';
+import { hasStoreFault, isServing } from './cluster-view.ts';
 import type { ScheduleConfig } from './config.ts';
 import type { OperatorController } from './operator-controller.ts';
 
@@ -42,7 +42,7 @@ function regionScore(bytes: number, { heartbeat }: StoreView, config: ScheduleCo
 }
 
 /** The current scores of the stores, with running operators counted as finished. */
-export class Scores {
+export class StoreBalanceScores {
   readonly #view: ClusterView;
   readonly #operators: OperatorController;
 
@@ -64,7 +64,7 @@ export class Scores {
 }
 
 /** The reason why a store receives no new peer. */
-export type PeerRefusal =
+export type PeerRejectionReason =
   | 'not-serving'
   | 'troubled'
   | 'pending-peers'
@@ -74,19 +74,19 @@ export type PeerRefusal =
   | 'store-limit';
 
 export function canTakePeer(view: ClusterView, store: StoreView, operators: OperatorController): boolean {
-  return refusalToTakePeer(view, store, operators) === undefined;
+  return whyCannotTakePeer(view, store, operators) === undefined;
 }
 
 /** Returns the reason why a store cannot receive a peer, or undefined if it can. */
-export function refusalToTakePeer(
+export function whyCannotTakePeer(
   view: ClusterView,
   store: StoreView,
   operators: OperatorController,
-): PeerRefusal | undefined {
+): PeerRejectionReason | undefined {
   const { config, regions } = view;
   const { storeId } = store.store;
   if (!isServing(view, store)) return 'not-serving';
-  if (isTroubled(store)) return 'troubled';
+  if (hasStoreFault(store)) return 'troubled';
   if (regions.loadOf(storeId).pendingCount >= config.maxPendingPeerCount) return 'pending-peers';
   const { heartbeat } = store;
   if (heartbeat !== undefined) {

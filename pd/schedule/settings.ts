@@ -16,7 +16,7 @@ interface Setting {
   read(text: string): Partial<ScheduleConfig>;
 }
 
-type KeyOf<Value> = {
+type ConfigKeyOfType<Value> = {
   [Key in keyof ScheduleConfig]: ScheduleConfig[Key] extends Value ? Key : never;
 }[keyof ScheduleConfig];
 
@@ -27,14 +27,14 @@ const MEGABYTE = 1 << 20;
 const MAX_LABELS = 10;
 const UNITS: Readonly<Record<string, number>> = { ms: 1, s: SECOND_MS, m: MINUTE_MS, h: HOUR_MS };
 
-interface Range {
+interface IntegerSettingRange {
   readonly from: number;
   readonly to: number;
   /** The factor from the setting's unit to the unit in ScheduleConfig. */
   readonly unit?: number;
 }
 
-function integerSetting(key: KeyOf<number>, { from, to, unit = 1 }: Range): Setting {
+function integerSetting(key: ConfigKeyOfType<number>, { from, to, unit = 1 }: IntegerSettingRange): Setting {
   return {
     show: (config) => String(config[key] / unit),
     read: (text) => {
@@ -45,7 +45,7 @@ function integerSetting(key: KeyOf<number>, { from, to, unit = 1 }: Range): Sett
   };
 }
 
-function ratio(key: KeyOf<number>): Setting {
+function ratioSetting(key: ConfigKeyOfType<number>): Setting {
   return {
     show: (config) => String(config[key]),
     read: (text) => {
@@ -56,7 +56,7 @@ function ratio(key: KeyOf<number>): Setting {
   };
 }
 
-function duration(key: KeyOf<number>, leastMs: number): Setting {
+function durationSetting(key: ConfigKeyOfType<number>, leastMs: number): Setting {
   return {
     show: (config) => durationText(config[key]),
     read: (text) => {
@@ -113,7 +113,7 @@ const SETTINGS: Readonly<Record<string, Setting>> = {
   'max-replicas': integerSetting('maxReplicas', { from: 1, to: 9 }),
   'location-labels': locationLabels,
   'isolation-level': isolationLevel,
-  'max-store-down-time': duration('maxStoreDownMs', MIN_STORE_DOWN_MS),
+  'max-store-down-time': durationSetting('maxStoreDownMs', MIN_STORE_DOWN_MS),
   'leader-schedule-limit': integerSetting('leaderScheduleLimit', { from: 0, to: 10_000 }),
   'region-schedule-limit': integerSetting('regionScheduleLimit', { from: 0, to: 10_000 }),
   'replica-schedule-limit': integerSetting('replicaScheduleLimit', { from: 0, to: 10_000 }),
@@ -124,18 +124,18 @@ const SETTINGS: Readonly<Record<string, Setting>> = {
   'hot-region-store-cpu': integerSetting('hotRegionStoreCpu', { from: 0, to: 100 }),
   'max-merge-region-size': integerSetting('maxMergeRegionBytes', { from: 0, to: 1_048_576, unit: MEGABYTE }),
   'max-merge-region-keys': integerSetting('maxMergeRegionKeys', { from: 0, to: 1e12 }),
-  'split-merge-interval': duration('splitMergeIntervalMs', 0),
+  'split-merge-interval': durationSetting('splitMergeIntervalMs', 0),
   'max-snapshot-count': integerSetting('maxSnapshotCount', { from: 1, to: 10_000 }),
   'max-pending-peer-count': integerSetting('maxPendingPeerCount', { from: 1, to: 1_000_000 }),
   'store-limit': integerSetting('storeLimitPerMinute', { from: 1, to: 1_000_000 }),
-  'low-space-ratio': ratio('lowSpaceRatio'),
+  'low-space-ratio': ratioSetting('lowSpaceRatio'),
   'slow-store-score': integerSetting('slowStoreScore', { from: 1, to: 101 }),
   'evict-leader-stores': evictLeaderStores,
   'paused-schedulers': pausedSchedulers,
 };
 
 /** Returns the startup configuration with the stored settings applied. */
-export function scheduleWith(config: ScheduleConfig, settings: Settings): ScheduleConfig {
+export function applyScheduleSettings(config: ScheduleConfig, settings: Settings): ScheduleConfig {
   let changed = config;
   for (const [name, text] of Object.entries(settings)) {
     try {

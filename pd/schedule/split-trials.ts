@@ -4,40 +4,40 @@
  */
 
 import type { KeyRange } from '../../base/index.ts';
-import { type HotRegion, leaderWork } from '../cluster/hot-regions.ts';
+import { type HotRegion, leaderOnlyLoad } from '../cluster/hot-regions.ts';
 import type { RegionInfo } from '../cluster/region-info.ts';
 import { loadOfWrite } from '../protocol/load.ts';
 import { hasRuleBoundaryBetween, type MergePlan, obstacleToMerge, planMerge } from './checkers/merge-checker.ts';
-import type { ClusterView, SplitTrial, SplitTrialsView } from './cluster-view.ts';
+import type { ClusterView, LoadSplitTrial, LoadSplitTrialsView } from './cluster-view.ts';
 import type { OperatorPlan } from './operator.ts';
 import type { OperatorController } from './operator-controller.ts';
 import { isSaturated } from './saturation.ts';
 
 /** In this time, one half moves to another store and the decaying rates reach their new level. */
-const TRIAL_MS = 90_000;
+const TRIAL_DURATION_MS = 90_000;
 const RETRY_MS = 3_600_000;
 /** A smaller change of the throughput counts as none. */
-const MARGIN = 0.05;
+const THROUGHPUT_NOISE_MARGIN = 0.05;
 /** No region is split for load while this many trials are running or have failed lately. */
 const MAX_TRIALS = 1000;
-const MAX_PARTS = 64;
+const MAX_MEASURED_REGIONS = 64;
 /**
  * A store that led one write of a transaction leads two and follows two once the transaction spans both halves. A leader
  * pays for a write twice, so the cost rises from 2 to 6.
  */
 const EXTRA_WRITES = 4;
 /** A two-phase commit also writes and deletes a lock for each key. */
-const EXTRA_KEYS = 2;
+const TWO_PHASE_EXTRA_KEYS = 2;
 
 /** Returns whether the load that a store loses with half of a region exceeds that of the extra two-phase commits. */
 export function isSplitWorthwhile(region: HotRegion): boolean {
-  return leaderWork(region) / 2 > loadOfWrite(EXTRA_WRITES * region.spanningWrites * region.write.requests, 0, 0);
+  return leaderOnlyLoad(region) / 2 > loadOfWrite(EXTRA_WRITES * region.spanningWrites * region.write.requests, 0, 0);
 }
 
-export class SplitTrials implements SplitTrialsView {
-  readonly #trials = new Set<SplitTrial>();
+export class SplitTrials implements LoadSplitTrialsView {
+  readonly #trials = new Set<LoadSplitTrial>();
 
-  find({ start, end }: KeyRange): Readonly<SplitTrial> | undefined {
+  find({ start, end }: KeyRange): Readonly<LoadSplitTrial> | undefined {
     return [...this.#trials].find(
       ({ range }) => (end === undefined || range.start < end) && (range.end === undefined || start < range.end),
     );
@@ -56,25 +56,25 @@ export class SplitTrials implements SplitTrialsView {
     const measure = region.read.keys >= region.write.keys ? 'read' : 'write';
     // The decaying rate lags behind a load that has just begun.
     const keys = Math.max(region[measure].keys, region.latest[measure].keys);
-    const baseline = measure === 'read' ? keys : keys * (1 + EXTRA_KEYS * region.spanningWrites);
-    this.#trials.add({ range, key, measure, baseline, state: 'running', untilMs: view.nowMs + TRIAL_MS });
+    const baseline = measure === 'read' ? keys : keys * (1 + TWO_PHASE_EXTRA_KEYS * region.spanningWrites);
+    this.#trials.add({ range, key, measure, baseline, state: 'running', untilMs: view.nowMs + TRIAL_DURATION_MS });
   }
 
   /** Judges the trials that have ended, and yields the merges that undo the failed ones. */
   *review(view: ClusterView, operators: OperatorController): Generator<MergePlan> {
     for (const trial of this.#trials) {
-      if (view.nowMs >= trial.untilMs) this.#end(trial, view);
+      if (view.nowMs >= trial.untilMs) this.#finishTrial(trial, view);
       if (trial.state !== 'undoing') continue;
       const halves = halvesOf(view, trial);
       if (halves === undefined) trial.state = 'undone';
-      const merge = halves && planUndo(view, operators, halves);
+      const merge = halves && planMergeBack(view, operators, halves);
       if (merge !== undefined) yield merge;
     }
   }
 
-  #end(trial: SplitTrial, view: ClusterView): void {
+  #finishTrial(trial: LoadSplitTrial, view: ClusterView): void {
     const wasSplit = view.regions.find(trial.key)?.region.range.start === trial.key;
-    if (trial.state === 'running' && wasSplit && !hasHelped(view, trial)) {
+    if (trial.state === 'running' && wasSplit && !hasSplitImprovedThroughput(view, trial)) {
       trial.state = 'undoing';
       trial.untilMs = view.nowMs + RETRY_MS;
     } else this.#trials.delete(trial);
@@ -82,25 +82,27 @@ export class SplitTrials implements SplitTrialsView {
 }
 
 /** A split has helped if the throughput rose, or if it stayed the same and no longer saturates a store. */
-function hasHelped(view: ClusterView, { range, measure, baseline }: SplitTrial): boolean {
-  const parts = view.regions.scan(range, MAX_PARTS);
+function hasSplitImprovedThroughput(view: ClusterView, { range, measure, baseline }: LoadSplitTrial): boolean {
+  const parts = view.regions.scan(range, MAX_MEASURED_REGIONS);
   const keys = parts.reduce((sum, { region }) => sum + (view.hot?.get(region.regionId)?.[measure].keys ?? 0), 0);
   const leaders = new Set(parts.flatMap(({ leader }) => leader?.storeId ?? []));
   const isRelieved = ![...leaders].some((storeId) => isSaturated(view, storeId));
-  return leaders.size > 1 && keys >= baseline * (isRelieved ? 1 - MARGIN : 1 + MARGIN);
+  return (
+    leaders.size > 1 && keys >= baseline * (isRelieved ? 1 - THROUGHPUT_NOISE_MARGIN : 1 + THROUGHPUT_NOISE_MARGIN)
+  );
 }
 
 type Halves = readonly [left: RegionInfo, right: RegionInfo];
 
 /** Returns undefined once the halves have been merged or split further. */
-function halvesOf({ regions }: ClusterView, { range, key }: SplitTrial): Halves | undefined {
+function halvesOf({ regions }: ClusterView, { range, key }: LoadSplitTrial): Halves | undefined {
   const [left, right] = [regions.find(range.start), regions.find(key)];
   if (left?.region.range.start !== range.start || left.region.range.end !== key) return undefined;
   return right !== undefined && right.region.range.end === range.end ? [left, right] : undefined;
 }
 
 /** Unlike an ordinary merge, this one accepts regions that are hot, large or new. */
-function planUndo(view: ClusterView, operators: OperatorController, halves: Halves): MergePlan | undefined {
+function planMergeBack(view: ClusterView, operators: OperatorController, halves: Halves): MergePlan | undefined {
   const cold = { ...view, hot: undefined };
   if (halves.some((half) => obstacleToMerge(cold, half, operators, new Map()) !== undefined)) return undefined;
   return hasRuleBoundaryBetween(view, ...halves) ? undefined : planMerge(view, ...halves, 'undo-hot-split');

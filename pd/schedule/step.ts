@@ -4,11 +4,11 @@
  */
 
 import { assertNever, type Key, type StoreId } from '../../base/index.ts';
-import { isFutureVoter, isJoint, isPeerHealthy, peerOnStore, type RegionInfo } from '../cluster/region-info.ts';
+import { isJoint, isPeerHealthy, isVoterInNewConfig, peerOnStore, type RegionInfo } from '../cluster/region-info.ts';
 import type { PeerChange, RegionInstruction } from '../protocol/messages.ts';
 import type { PeerDescriptor, Region } from '../protocol/meta.ts';
 
-export type Step =
+export type OperatorStep =
   | { readonly kind: 'transfer-leader'; readonly to: StoreId }
   | { readonly kind: 'add-learner'; readonly peer: PeerDescriptor }
   /** A learner becomes a voter. */
@@ -30,11 +30,11 @@ export type Step =
   | { readonly kind: 'split'; readonly keys: readonly Key[]; readonly version: number };
 
 /** Returns whether the step may have to wait for work on the region's data. */
-export function isSlow(step: Step): boolean {
+export function isSlow(step: OperatorStep): boolean {
   return step.kind === 'add-learner' || step.kind === 'merge' || step.kind === 'split';
 }
 
-export function isDone(step: Step, info: RegionInfo): boolean {
+export function isDone(step: OperatorStep, info: RegionInfo): boolean {
   const { region } = info;
   switch (step.kind) {
     case 'transfer-leader':
@@ -64,12 +64,12 @@ export function isDone(step: Step, info: RegionInfo): boolean {
 }
 
 /** Returns whether the region has changed so that the step is no longer possible. */
-export function isImpossible(step: Step, info: RegionInfo): boolean {
+export function isImpossible(step: OperatorStep, info: RegionInfo): boolean {
   const { region } = info;
   switch (step.kind) {
     case 'transfer-leader': {
       const peer = peerOnStore(region, step.to);
-      return peer === undefined || !isFutureVoter(peer);
+      return peer === undefined || !isVoterInNewConfig(peer);
     }
     case 'add-learner': {
       const peer = peerOnStore(region, step.peer.storeId);
@@ -90,7 +90,7 @@ export function isImpossible(step: Step, info: RegionInfo): boolean {
 }
 
 /** Returns the amount by which the completed step increases the region's conf_ver. */
-export function confChangesOf(step: Step): number {
+export function confChangesOf(step: OperatorStep): number {
   switch (step.kind) {
     case 'add-learner':
     case 'promote':
@@ -110,13 +110,13 @@ export function confChangesOf(step: Step): number {
 }
 
 /** Returns the amount by which a step in progress may already have increased the conf_ver. */
-export function confChangesSoFar(step: Step, { region }: RegionInfo): number {
+export function confChangesSoFar(step: OperatorStep, { region }: RegionInfo): number {
   if (step.kind === 'add-learner') return findPeer(region, step.peer) === undefined ? 0 : 1;
   return step.kind === 'merge' ? 1 : 0;
 }
 
 /** Returns the instruction for a step, or undefined if the region has no leader or no valid instruction exists now. */
-export function instructionFor(step: Step, info: RegionInfo): RegionInstruction | undefined {
+export function instructionFor(step: OperatorStep, info: RegionInfo): RegionInstruction | undefined {
   const { region, leader } = info;
   if (leader === undefined) return undefined;
   const address = { regionId: region.regionId, epoch: region.epoch, target: leader };
@@ -154,7 +154,7 @@ export function instructionFor(step: Step, info: RegionInfo): RegionInstruction 
   }
 }
 
-export function describeStep(step: Step): string {
+export function describeStep(step: OperatorStep): string {
   switch (step.kind) {
     case 'transfer-leader':
       return `transfer the leader to store ${step.to}`;

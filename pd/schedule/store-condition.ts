@@ -2,7 +2,7 @@
 
 import type { StoreHeartbeat } from '../protocol/messages.ts';
 import type { StoreDescriptor } from '../protocol/meta.ts';
-import { findTrouble } from '../protocol/store-trouble.ts';
+import { findStoreFault } from '../protocol/store-trouble.ts';
 import type { ScheduleConfig } from './config.ts';
 
 /**
@@ -29,15 +29,15 @@ export function conditionOf(
 ): StoreCondition {
   if (heard.store.state !== 'up') return heard.store.state;
   if (heard.silentMs >= config.maxStoreDownMs || failureOf(heard) !== undefined) return 'down';
-  return isSilent(heard, config) ? 'disconnected' : 'up';
+  return isHeartbeatOverdue(heard, config) ? 'disconnected' : 'up';
 }
 
 /** Returns whether PD has lost contact with the store. */
-export function isSilent(heard: StoreLiveness, config: Pick<ScheduleConfig, 'storeDisconnectedMs'>): boolean {
+export function isHeartbeatOverdue(heard: StoreLiveness, config: Pick<ScheduleConfig, 'storeDisconnectedMs'>): boolean {
   return heard.isCutOff === true || heard.silentMs >= config.storeDisconnectedMs;
 }
 
 /** Returns the reason if the store's last heartbeat said that it has failed. */
 export function failureOf({ heartbeat }: Pick<StoreLiveness, 'heartbeat'>): string | undefined {
-  return findTrouble(heartbeat?.troubles, 'failed')?.reason;
+  return findStoreFault(heartbeat?.troubles, 'failed')?.reason;
 }

@@ -1,11 +1,11 @@
 /** The store limit: token buckets that limit how many peers each store may gain, and may lose, per minute. */
 
 import type { StoreId } from '../../base/index.ts';
-import { LARGE_COST } from './operator.ts';
+import { LARGE_REGION_MOVE_COST } from './operator.ts';
 
 export type LimitKind = 'add' | 'remove';
 
-interface Bucket {
+interface TokenBucket {
   tokens: number;
   filledAtMs: number;
 }
@@ -16,11 +16,11 @@ const MIN_BURST = 2;
 const BURST_MS = 10_000;
 
 export class StoreLimits {
-  readonly #buckets: Readonly<Record<LimitKind, Map<StoreId, Bucket>>> = { add: new Map(), remove: new Map() };
+  readonly #buckets: Readonly<Record<LimitKind, Map<StoreId, TokenBucket>>> = { add: new Map(), remove: new Map() };
 
   /** Returns whether the bucket has any tokens left. */
   admits(kind: LimitKind, storeId: StoreId, perMinute: number, nowMs: number): boolean {
-    return this.#filled(kind, storeId, perMinute, nowMs).tokens > 0;
+    return this.#refilledBucket(kind, storeId, perMinute, nowMs).tokens > 0;
   }
 
   /**
@@ -28,12 +28,12 @@ export class StoreLimits {
    * longer.
    */
   charge(kind: LimitKind, storeId: StoreId, cost: number, perMinute: number, nowMs: number): void {
-    this.#filled(kind, storeId, perMinute, nowMs).tokens -= cost;
+    this.#refilledBucket(kind, storeId, perMinute, nowMs).tokens -= cost;
   }
 
-  #filled(kind: LimitKind, storeId: StoreId, perMinute: number, nowMs: number): Bucket {
-    const perMs = (perMinute * LARGE_COST) / MINUTE_MS;
-    const capacity = Math.max(MIN_BURST * LARGE_COST, perMs * BURST_MS);
+  #refilledBucket(kind: LimitKind, storeId: StoreId, perMinute: number, nowMs: number): TokenBucket {
+    const perMs = (perMinute * LARGE_REGION_MOVE_COST) / MINUTE_MS;
+    const capacity = Math.max(MIN_BURST * LARGE_REGION_MOVE_COST, perMs * BURST_MS);
     const buckets = this.#buckets[kind];
     let bucket = buckets.get(storeId);
     if (bucket === undefined) {

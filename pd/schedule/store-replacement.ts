@@ -5,20 +5,20 @@
  */
 
 import { LruCache, type StoreId } from '../../base/index.ts';
-import { isFutureVoter } from '../cluster/region-info.ts';
+import { isVoterInNewConfig } from '../cluster/region-info.ts';
 import { PdError } from '../protocol/messages.ts';
 import type { StoreDescriptor } from '../protocol/meta.ts';
 import { type ClusterView, isServing } from './cluster-view.ts';
 import { durationText } from './settings.ts';
-import { isSilent } from './store-condition.ts';
+import { isHeartbeatOverdue } from './store-condition.ts';
 
 /** Allows for a heartbeat of the former store that was in flight when the new store first registered. */
-const UNDERWAY_MS = 1000;
-const SHOWN_REGIONS = 3;
+const IN_FLIGHT_HEARTBEAT_MS = 1000;
+const MAX_LISTED_REGIONS = 3;
 /** The maximum number of waiting stores. Beyond it, the wait of the least recently seen store restarts. */
-const MAX_CLAIMS = 1000;
+const MAX_ADDRESS_CLAIMS = 1000;
 
-interface Claim {
+interface StoreAddressClaim {
   readonly address: string;
   /** When the store first tried to register at the address. */
   readonly sinceMs: number;
@@ -26,7 +26,7 @@ interface Claim {
 
 /** Tracks the stores that wait to register at the address of another store. */
 export class AddressClaims {
-  readonly #claims = new LruCache<StoreId, Claim>(MAX_CLAIMS);
+  readonly #claims = new LruCache<StoreId, StoreAddressClaim>(MAX_ADDRESS_CLAIMS);
 
   /**
    * Throws PdError 'unavailable' while it is too early to know whether the former store has left the address, and
@@ -37,9 +37,9 @@ export class AddressClaims {
     const claim = earlier?.address === address ? earlier : { address, sinceMs: view.nowMs };
     this.#claims.set(storeId, claim);
     const isKnown = view.stores.has(storeId);
-    if (isKnown && this.#isMoving(view, former)) return;
-    checkSilent(view, former, view.nowMs - claim.sinceMs);
-    if (!isKnown) checkUnneeded(view, former);
+    if (isKnown && this.#isChangingAddress(view, former)) return;
+    requireNoRecentHeartbeat(view, former, view.nowMs - claim.sinceMs);
+    if (!isKnown) requireNoDependentRegions(view, former);
   }
 
   /** Forgets the claim of a store that has registered. */
@@ -48,7 +48,7 @@ export class AddressClaims {
   }
 
   /** Returns whether a store has claimed another address since its last heartbeat, as when two stores swap theirs. */
-  #isMoving({ stores, nowMs }: ClusterView, { storeId, address }: StoreDescriptor): boolean {
+  #isChangingAddress({ stores, nowMs }: ClusterView, { storeId, address }: StoreDescriptor): boolean {
     const claim = this.#claims.get(storeId);
     if (claim === undefined || claim.address === address) return false;
     return nowMs - claim.sinceMs <= (stores.get(storeId)?.silentMs ?? 0);
@@ -56,10 +56,10 @@ export class AddressClaims {
 }
 
 /** `askedMs` is how long the other store has been trying to register. */
-function checkSilent(view: ClusterView, { storeId, address }: StoreDescriptor, askedMs: number): void {
+function requireNoRecentHeartbeat(view: ClusterView, { storeId, address }: StoreDescriptor, askedMs: number): void {
   const known = view.stores.get(storeId);
-  if (known === undefined || isSilent(known, view.config)) return;
-  if (known.silentMs + UNDERWAY_MS < askedMs) {
+  if (known === undefined || isHeartbeatOverdue(known, view.config)) return;
+  if (known.silentMs + IN_FLIGHT_HEARTBEAT_MS < askedMs) {
     throw new PdError(
       'invalid-value',
       `store ${storeId} is running at ${address}; give the new store a different address`,
@@ -72,10 +72,10 @@ function checkSilent(view: ClusterView, { storeId, address }: StoreDescriptor, a
   );
 }
 
-function checkUnneeded(view: ClusterView, { storeId, address }: StoreDescriptor): void {
-  const needed = regionsThatNeed(view, storeId);
+function requireNoDependentRegions(view: ClusterView, { storeId, address }: StoreDescriptor): void {
+  const needed = regionsDependingOnStore(view, storeId);
   if (needed.length === 0) return;
-  const shown = needed.slice(0, SHOWN_REGIONS).join(', ');
+  const shown = needed.slice(0, MAX_LISTED_REGIONS).join(', ');
   throw new PdError(
     'invalid-value',
     `store ${storeId}, which had the address ${address}, cannot be replaced: it is needed for the quorum of ` +
@@ -84,10 +84,10 @@ function checkUnneeded(view: ClusterView, { storeId, address }: StoreDescriptor)
 }
 
 /** Returns the regions that would have no quorum without the store. */
-function regionsThatNeed(view: ClusterView, storeId: StoreId): readonly number[] {
+function regionsDependingOnStore(view: ClusterView, storeId: StoreId): readonly number[] {
   const needed: number[] = [];
   for (const { region } of view.regions.peersOn(storeId)) {
-    const voters = region.peers.filter(isFutureVoter);
+    const voters = region.peers.filter(isVoterInNewConfig);
     const there = voters.filter((peer) => {
       const store = peer.storeId === storeId ? undefined : view.stores.get(peer.storeId);
       return store !== undefined && (isServing(view, store) || store.store.state === 'offline');

@@ -5,43 +5,47 @@
 
 import type { RegionId, StoreId } from '../../base/index.ts';
 import type { AdminOperator } from '../client/admin-requests.ts';
-import { isFutureVoter, peerOnStore, type RegionInfo } from '../cluster/region-info.ts';
-import { PdError, refuse } from '../protocol/messages.ts';
+import { isVoterInNewConfig, peerOnStore, type RegionInfo } from '../cluster/region-info.ts';
+import { PdError, rejectPdRequest } from '../protocol/messages.ts';
 import type { PeerDescriptor } from '../protocol/meta.ts';
 import { planMerge } from '../schedule/checkers/merge-checker.ts';
 import { type ClusterView, isServing } from '../schedule/cluster-view.ts';
 import { planMembership } from '../schedule/membership-plan.ts';
 import type { OperatorPlan } from '../schedule/operator.ts';
 import { scatter } from '../schedule/schedulers/scatter.ts';
-import type { Step } from '../schedule/step.ts';
+import type { OperatorStep } from '../schedule/step.ts';
 
 /** Returns one plan, or two for a merge: one for the source and one for the target. */
 export function plansFor(view: ClusterView, wanted: AdminOperator): readonly OperatorPlan[] {
   const info = regionOf(view, wanted.regionId);
   const { regionId } = info.region;
-  const plan = (steps: readonly Step[]): readonly OperatorPlan[] => [
+  const plan = (steps: readonly OperatorStep[]): readonly OperatorPlan[] => [
     { regionId, kind: 'admin', description: `admin-${wanted.kind}`, steps },
   ];
   switch (wanted.kind) {
     case 'transfer-leader': {
       const peer = peerOnStore(info.region, storeOf(view, wanted.storeId));
-      if (peer?.role !== 'voter') refuse(`store ${wanted.storeId} has no voter of region ${regionId}`);
+      if (peer?.role !== 'voter') rejectPdRequest(`store ${wanted.storeId} has no voter of region ${regionId}`);
       return plan([{ kind: 'transfer-leader', to: peer.storeId }]);
     }
     case 'add-peer':
-      return plan(members(info, [...votersOf(info), newPeer(view, info, wanted.storeId)]));
+      return plan(membershipSteps(info, [...votersOf(info), newPeer(view, info, wanted.storeId)]));
     case 'remove-peer':
-      return plan(members(info, without(info, wanted.storeId), wanted.storeId));
+      return plan(membershipSteps(info, votersExceptOnStore(info, wanted.storeId), wanted.storeId));
     case 'transfer-peer':
       return plan(
-        members(info, [...without(info, wanted.fromStoreId), newPeer(view, info, wanted.storeId)], wanted.fromStoreId),
+        membershipSteps(
+          info,
+          [...votersExceptOnStore(info, wanted.fromStoreId), newPeer(view, info, wanted.storeId)],
+          wanted.fromStoreId,
+        ),
       );
     case 'split-region':
       return plan([{ kind: 'split', keys: [], version: info.region.epoch.version }]);
     case 'scatter-region': {
       const { plans, unfit } = scatter(view, [regionId]);
       if (unfit.length > 0)
-        refuse(`region ${regionId} cannot be moved now; 'shoal ctl why region ${regionId}' shows the reason`);
+        rejectPdRequest(`region ${regionId} cannot be moved now; 'shoal ctl why region ${regionId}' shows the reason`);
       return plans;
     }
     case 'merge-region':
@@ -58,31 +62,36 @@ export function regionOf({ regions }: ClusterView, regionId: number): RegionInfo
 function storeOf(view: ClusterView, storeId: number): StoreId {
   const store = view.stores.get(storeId as StoreId);
   if (store === undefined) throw new PdError('store-not-found', `store ${storeId} is not known`);
-  if (!isServing(view, store)) refuse(`store ${storeId} is not up`);
+  if (!isServing(view, store)) rejectPdRequest(`store ${storeId} is not up`);
   return store.store.storeId;
 }
 
 function votersOf({ region }: RegionInfo): readonly PeerDescriptor[] {
-  return region.peers.filter(isFutureVoter);
+  return region.peers.filter(isVoterInNewConfig);
 }
 
 function newPeer(view: ClusterView, { region }: RegionInfo, to: number): PeerDescriptor {
   const storeId = storeOf(view, to);
-  if (peerOnStore(region, storeId) !== undefined) refuse(`store ${storeId} has a replica of region ${region.regionId}`);
+  if (peerOnStore(region, storeId) !== undefined)
+    rejectPdRequest(`store ${storeId} has a replica of region ${region.regionId}`);
   const peerId = view.takePeerId();
   if (peerId === undefined) throw new PdError('unavailable', 'no peer id is available yet; try again');
   return { peerId, storeId, role: 'voter' };
 }
 
-function without(info: RegionInfo, storeId: number): readonly PeerDescriptor[] {
+function votersExceptOnStore(info: RegionInfo, storeId: number): readonly PeerDescriptor[] {
   const staying = votersOf(info).filter((peer) => peer.storeId !== storeId);
   if (staying.length === info.region.peers.length)
-    refuse(`store ${storeId} has no replica of region ${info.region.regionId}`);
+    rejectPdRequest(`store ${storeId} has no replica of region ${info.region.regionId}`);
   return staying;
 }
 
 /** Plans the steps to the given voters. `leaving` is the store that loses its replica, whatever its role. */
-function members(info: RegionInfo, voters: readonly PeerDescriptor[], leaving?: number): readonly Step[] {
+function membershipSteps(
+  info: RegionInfo,
+  voters: readonly PeerDescriptor[],
+  leaving?: number,
+): readonly OperatorStep[] {
   // Other learners are kept.
   const learners = info.region.peers.filter(
     ({ role, storeId }) =>
@@ -90,15 +99,15 @@ function members(info: RegionInfo, voters: readonly PeerDescriptor[], leaving?: 
   );
   const steps = planMembership(info, { voters, learners });
   if (steps !== undefined) return steps;
-  return refuse(`the replicas of region ${info.region.regionId} cannot be changed in this way now`);
+  return rejectPdRequest(`the replicas of region ${info.region.regionId} cannot be changed in this way now`);
 }
 
 function mergePlans(view: ClusterView, info: RegionInfo, target: RegionInfo): readonly OperatorPlan[] {
   const { left, right } = view.regions.neighbours(info);
   if (target !== left && target !== right)
-    refuse(`regions ${info.region.regionId} and ${target.region.regionId} are not adjacent`);
+    rejectPdRequest(`regions ${info.region.regionId} and ${target.region.regionId} are not adjacent`);
   const plan = planMerge(view, info, target);
   if (plan === undefined)
-    return refuse(`the replicas of region ${info.region.regionId} cannot be changed in this way now`);
+    return rejectPdRequest(`the replicas of region ${info.region.regionId} cannot be changed in this way now`);
   return [plan.source, plan.target].map((half) => ({ ...half, kind: 'admin', description: 'admin-merge-region' }));
 }

@@ -9,36 +9,36 @@ import type { FullGcState, GcBarrier } from '../cluster/gc.ts';
 /** Smaller differences are noise from reading the two clocks at different times. */
 const JITTER_MS = 100;
 
-export class BarrierClock {
+export class GcBarrierExpiryClock {
   readonly #clock: Clock;
   /** The wall clock minus the monotonic clock when each barrier got its expiry. */
-  readonly #offsets = new WeakMap<GcBarrier, number>();
+  readonly #wallClockOffsets = new WeakMap<GcBarrier, number>();
   /** The same for barriers that were stored before this PD began to lead. */
   readonly #offsetAtStartMs: number;
 
   constructor(clock: Clock) {
     this.#clock = clock;
-    this.#offsetAtStartMs = this.#offsetMs();
+    this.#offsetAtStartMs = this.#wallClockOffsetMs();
   }
 
   /** Records that the expiry of `barrier` was computed from the wall clock just now. */
   stamp(barrier: GcBarrier): GcBarrier {
-    this.#offsets.set(barrier, this.#offsetMs());
+    this.#wallClockOffsets.set(barrier, this.#wallClockOffsetMs());
     return barrier;
   }
 
   /** Returns the state with every expiry moved by as much as the wall clock has jumped since it was set. */
   corrected(state: FullGcState): FullGcState {
-    const offsetMs = this.#offsetMs();
+    const offsetMs = this.#wallClockOffsetMs();
     const barriers = state.barriers.map((barrier) => {
-      const jumpMs = Math.round(offsetMs - (this.#offsets.get(barrier) ?? this.#offsetAtStartMs));
+      const jumpMs = Math.round(offsetMs - (this.#wallClockOffsets.get(barrier) ?? this.#offsetAtStartMs));
       if (barrier.expiresAtMs === undefined || Math.abs(jumpMs) < JITTER_MS) return barrier;
       return this.stamp({ ...barrier, expiresAtMs: barrier.expiresAtMs + jumpMs });
     });
     return { ...state, barriers };
   }
 
-  #offsetMs(): number {
+  #wallClockOffsetMs(): number {
     return this.#clock.nowMs() - this.#clock.monotonicMs();
   }
 }

@@ -14,11 +14,11 @@ export interface TsoBoundStorage {
   close(): Promise<void>;
 }
 
-export class BoundedOracle implements TimestampOracle {
+export class DurableTimestampOracle implements TimestampOracle {
   readonly #clock: Clock;
   readonly #boundStorage: TsoBoundStorage;
   readonly #state: TimestampState;
-  #saving: Promise<void> | undefined;
+  #pendingBoundSave: Promise<void> | undefined;
 
   /** `durableMs` is the last persisted bound, or 0 for a new cluster. */
   constructor(clock: Clock, durableMs: number, keeper: TsoBoundStorage) {
@@ -28,7 +28,7 @@ export class BoundedOracle implements TimestampOracle {
   }
 
   async close(): Promise<void> {
-    await this.#saving?.catch(reportIfBug);
+    await this.#pendingBoundSave?.catch(reportIfBug);
     await this.#boundStorage.close();
   }
 
@@ -41,7 +41,7 @@ export class BoundedOracle implements TimestampOracle {
     const nowMs = this.#state.nowMs(this.#clock);
     const ts = this.#state.take(nowMs, count);
     if (ts === undefined) return this.extend().then(() => this.getTsBatch(count));
-    if (this.#saving === undefined && this.#state.wantedBoundMs(nowMs) !== undefined) {
+    if (this.#pendingBoundSave === undefined && this.#state.wantedBoundMs(nowMs) !== undefined) {
       // A failure is ignored here. The call that exhausts the bound saves it again and reports the error.
       this.extend().catch(reportIfBug);
     }
@@ -56,13 +56,13 @@ export class BoundedOracle implements TimestampOracle {
 
   /** Persists the next bound if it is due. Rejects if the keeper fails. */
   extend(): Promise<void> {
-    this.#saving ??= this.#save().finally(() => {
-      this.#saving = undefined;
+    this.#pendingBoundSave ??= this.#persistUpperBound().finally(() => {
+      this.#pendingBoundSave = undefined;
     });
-    return this.#saving;
+    return this.#pendingBoundSave;
   }
 
-  async #save(): Promise<void> {
+  async #persistUpperBound(): Promise<void> {
     const boundMs = this.#state.wantedBoundMs(this.#state.nowMs(this.#clock));
     if (boundMs === undefined) return;
     await this.#boundStorage.save(boundMs);

@@ -7,7 +7,7 @@ import { NEWEST_FEATURE_VERSION, type ProcessVersion, type RegionId, type StoreI
 import type { AdminOperator, AdminRequest, RuleChangeRequest } from '../client/admin-requests.ts';
 import type {
   AdminResponse,
-  FeatureResponse,
+  FeatureVersionResponse,
   PdAdmin,
   RegionResponse,
   SafePointResponse,
@@ -22,11 +22,11 @@ import { HealthReporter } from '../health/cluster-problems.ts';
 import { faultsOf } from '../health/region-faults.ts';
 import { PdError } from '../protocol/messages.ts';
 import type { StoreDescriptor } from '../protocol/meta.ts';
-import { hexKeysOf, type Recovery, type RecoveryHost } from '../recovery/recovery.ts';
+import { hexKeysOf, type Recovery, type RecoveryDependencies } from '../recovery/recovery.ts';
 import type { ClusterView } from '../schedule/cluster-view.ts';
 import { SCHEDULERS, type ScheduleConfig, type SchedulerName } from '../schedule/config.ts';
-import { type Coordinator, LIMITS } from '../schedule/coordinator.ts';
-import { type ExplainContext, explainRegion, type Reason } from '../schedule/explain-region.ts';
+import { type Coordinator, LIMITS_BY_SCHEDULER } from '../schedule/coordinator.ts';
+import { type ExplainContext, explainRegion, type SchedulingReason } from '../schedule/explain-region.ts';
 import { explainStore } from '../schedule/explain-store.ts';
 import { type Settings, shownSettings, withSetting } from '../schedule/settings.ts';
 import { conditionOf } from '../schedule/store-condition.ts';
@@ -34,15 +34,15 @@ import type { DurableState } from '../state/durable-state.ts';
 import { plansFor, regionOf } from './admin-plans.ts';
 import { columnarNodes, withColumnarNode, withoutColumnarNode } from './columnar-nodes.ts';
 import { hotRegions, hotStores } from './hot-region-admin.ts';
-import type { NoticeBoard } from './notice-board.ts';
-import { placementStates, rangeOfHex, ruleChangeOf, rulesAfter, shownRules } from './rule-admin.ts';
+import type { TopicNotifier } from './notice-board.ts';
+import { listRuleGroups, placementStates, rangeOfHex, ruleChangeOf, rulesAfterChange } from './rule-admin.ts';
 import type { TroubleLog } from './trouble-log.ts';
 
 /** The parts of PlacementDriver that the administration API uses. */
-export interface AdminHost extends Pick<RecoveryHost, 'state' | 'view' | 'change'> {
+export interface ClusterAdminDependencies extends Pick<RecoveryDependencies, 'state' | 'view' | 'change'> {
   readonly coordinator: Coordinator;
   readonly recovery: Recovery;
-  readonly notices: NoticeBoard;
+  readonly notices: TopicNotifier;
   readonly troubles: TroubleLog;
   /** Returns all stores, including tombstones. */
   stores(): readonly StoreDescriptor[];
@@ -60,10 +60,10 @@ const MAX_REGIONS = 100_000;
 const IDS_PER_OPERATOR = 10;
 
 export class ClusterAdmin implements PdAdmin {
-  readonly #host: AdminHost;
+  readonly #host: ClusterAdminDependencies;
   readonly #health = new HealthReporter();
 
-  constructor(host: AdminHost) {
+  constructor(host: ClusterAdminDependencies) {
     this.#host = host;
   }
 
@@ -98,7 +98,7 @@ export class ClusterAdmin implements PdAdmin {
       case 'why-store':
         return this.#explainStore(question.storeId);
       case 'rules':
-        return shownRules(this.#host.state().rules, this.#host.view(), question.prefix);
+        return listRuleGroups(this.#host.state().rules, this.#host.view(), question.prefix);
       case 'placement-states':
         return placementStates(this.#host.view(), this.#host.coordinator.operators, question.ranges);
       case 'losses':
@@ -117,14 +117,14 @@ export class ClusterAdmin implements PdAdmin {
       case 'await-notices':
         return await this.#host.notices.next(question.after);
       case 'set':
-        return await this.#set(() => [question.name, question.value]);
+        return await this.#updateScheduleSetting(() => [question.name, question.value]);
       default:
         await this.#applyCommand(question);
         return null;
     }
   }
 
-  #features(): FeatureResponse {
+  #features(): FeatureVersionResponse {
     const state = this.#host.state();
     const leader = { process: 'the PD leader', version: NEWEST_FEATURE_VERSION };
     const processes = [leader, ...this.#host.memberVersions(), ...storeVersions(state.stores.values())];
@@ -160,7 +160,7 @@ export class ClusterAdmin implements PdAdmin {
       case 'publish-notices':
         return this.#host.notices.publish(question.topics);
       case 'add-operator':
-        return await this.#begin(question.operator);
+        return await this.#startOperator(question.operator);
       case 'cancel-operator':
         if (this.#host.coordinator.operators.cancel(question.regionId as RegionId)) return;
         throw new PdError('invalid-value', `no operator is running for region ${question.regionId}`);
@@ -168,14 +168,20 @@ export class ClusterAdmin implements PdAdmin {
       case 'resume-scheduler': {
         const name = schedulerOf(question.name);
         const isPaused = question.kind === 'pause-scheduler';
-        await this.#set((config) => ['paused-schedulers', withItem(config.pausedSchedulers, name, isPaused)]);
+        await this.#updateScheduleSetting((config) => [
+          'paused-schedulers',
+          listTextTogglingItem(config.pausedSchedulers, name, isPaused),
+        ]);
         return;
       }
       case 'evict-leaders':
       case 'allow-leaders': {
         const storeId = this.#store(question.storeId).storeId;
         const isEvicted = question.kind === 'evict-leaders';
-        await this.#set((config) => ['evict-leader-stores', withItem(config.evictLeaderStores, storeId, isEvicted)]);
+        await this.#updateScheduleSetting((config) => [
+          'evict-leader-stores',
+          listTextTogglingItem(config.evictLeaderStores, storeId, isEvicted),
+        ]);
         return;
       }
       default:
@@ -183,7 +189,9 @@ export class ClusterAdmin implements PdAdmin {
     }
   }
 
-  async #set(next: (config: ScheduleConfig) => readonly [name: string, value: string]): Promise<Settings> {
+  async #updateScheduleSetting(
+    next: (config: ScheduleConfig) => readonly [name: string, value: string],
+  ): Promise<Settings> {
     await this.#host.change((state) => {
       const [name, value] = next(this.#host.view().config);
       return { ...state, settings: withSetting(state.settings, name, value) };
@@ -194,11 +202,11 @@ export class ClusterAdmin implements PdAdmin {
   async #changeRules(question: RuleChangeRequest): Promise<void> {
     const change = ruleChangeOf(question);
     const state = this.#host.state();
-    if (question.isTrial === true) rulesAfter(state.rules, change, this.#host.view());
-    else await this.#host.change((now) => ({ ...now, rules: rulesAfter(now.rules, change, this.#host.view()) }));
+    if (question.isTrial === true) rulesAfterChange(state.rules, change, this.#host.view());
+    else await this.#host.change((now) => ({ ...now, rules: rulesAfterChange(now.rules, change, this.#host.view()) }));
   }
 
-  async #begin(operator: AdminOperator): Promise<void> {
+  async #startOperator(operator: AdminOperator): Promise<void> {
     await this.#host.prepareIds(IDS_PER_OPERATOR);
     const { operators } = this.#host.coordinator;
     const view = this.#host.view();
@@ -254,7 +262,7 @@ export class ClusterAdmin implements PdAdmin {
     const { config } = this.#host.view();
     const { operators } = this.#host.coordinator;
     return SCHEDULERS.map((name) => {
-      const { kind, limitOf } = LIMITS[name];
+      const { kind, limitOf } = LIMITS_BY_SCHEDULER[name];
       const state = config.pausedSchedulers.includes(name) ? 'paused' : 'running';
       return { name, state, limit: limitOf(config), operators: operators.count(kind) };
     });
@@ -273,7 +281,7 @@ export class ClusterAdmin implements PdAdmin {
     };
   }
 
-  #explainStore(storeId: number): readonly Reason[] {
+  #explainStore(storeId: number): readonly SchedulingReason[] {
     const store = this.#store(storeId);
     const asked = this.#explainContext();
     const seen = asked.view.stores.get(store.storeId) ?? { store, heartbeat: undefined, silentMs: 0 };
@@ -308,7 +316,7 @@ function schedulerOf(text: string): SchedulerName {
   throw new PdError('invalid-value', `there is no scheduler ${text}; there are ${SCHEDULERS.join(', ')}`);
 }
 
-function withItem<Item>(items: readonly Item[], item: Item, isIn: boolean): string {
+function listTextTogglingItem<Item>(items: readonly Item[], item: Item, isIn: boolean): string {
   const others = items.filter((one) => one !== item);
   return (isIn ? [...others, item] : others).join(',');
 }

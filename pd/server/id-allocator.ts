@@ -6,16 +6,16 @@
 import { reportIfBug } from '../../base/index.ts';
 import type { StateKeeper } from '../state/durable-state.ts';
 
-const WINDOW = 1000;
+const IDS_PER_RESERVATION = 1000;
 
 export class IdAllocator {
-  readonly #file: StateKeeper;
+  readonly #stateKeeper: StateKeeper;
   #next: number;
   #isReserving = false;
 
   /** Ids that were reserved but not used before a restart are skipped. */
   constructor(file: StateKeeper) {
-    this.#file = file;
+    this.#stateKeeper = file;
     this.#next = file.state.idBound;
   }
 
@@ -24,23 +24,23 @@ export class IdAllocator {
     const first = this.#next;
     const end = first + count;
     this.#next = end;
-    if (end > this.#file.state.idBound) {
-      await this.#raiseBound(end + WINDOW);
+    if (end > this.#stateKeeper.state.idBound) {
+      await this.#raiseBound(end + IDS_PER_RESERVATION);
     }
     return first;
   }
 
   /** Returns one id from the persisted window without waiting, or undefined while the next window is being reserved. */
   takeNow(): number | undefined {
-    const { idBound } = this.#file.state;
-    if (idBound - this.#next < WINDOW / 2) this.#reserve();
+    const { idBound } = this.#stateKeeper.state;
+    if (idBound - this.#next < IDS_PER_RESERVATION / 2) this.#reserveIdRange();
     return this.#next < idBound ? this.#next++ : undefined;
   }
 
   /** Reserves enough ids for `count` calls of `takeNow`. Rejects like `allocate`. */
   async prepare(count: number): Promise<void> {
     const bound = this.#next + count;
-    if (bound > this.#file.state.idBound) await this.#raiseBound(bound + WINDOW);
+    if (bound > this.#stateKeeper.state.idBound) await this.#raiseBound(bound + IDS_PER_RESERVATION);
   }
 
   /** Marks all ids below `id` as used. */
@@ -49,10 +49,10 @@ export class IdAllocator {
   }
 
   /** Reserves the next window in the background. After a failure, a later call tries again. */
-  #reserve(): void {
+  #reserveIdRange(): void {
     if (this.#isReserving) return;
     this.#isReserving = true;
-    this.#raiseBound(this.#next + WINDOW)
+    this.#raiseBound(this.#next + IDS_PER_RESERVATION)
       .catch(reportIfBug)
       .finally(() => {
         this.#isReserving = false;
@@ -60,6 +60,6 @@ export class IdAllocator {
   }
 
   async #raiseBound(bound: number): Promise<void> {
-    await this.#file.change((state) => (state.idBound >= bound ? state : { ...state, idBound: bound }));
+    await this.#stateKeeper.change((state) => (state.idBound >= bound ? state : { ...state, idBound: bound }));
   }
 }

@@ -7,8 +7,8 @@
  */
 
 import { type Clock, type Disk, DiskError, type DiskFile } from '../../base/index.ts';
-import { SAVE_AHEAD_MS } from '../cluster/tso.ts';
-import { BoundedOracle, type TsoBoundStorage } from './bounded-oracle.ts';
+import { TSO_SAVE_WINDOW_MS } from '../cluster/tso.ts';
+import { DurableTimestampOracle, type TsoBoundStorage } from './bounded-oracle.ts';
 
 export interface LocalOracleOptions {
   readonly clock: Clock;
@@ -20,7 +20,7 @@ export interface LocalOracleOptions {
 }
 
 /** Returns the bound in the file, or 0 if there is no file. Rejects if the content is invalid. */
-export async function readBoundFile(disk: Disk, path: string): Promise<number> {
+export async function readTsoUpperBound(disk: Disk, path: string): Promise<number> {
   const bytes = await disk.readFile(path);
   if (bytes === undefined) return 0;
   const text = Buffer.from(bytes).toString('latin1').trim();
@@ -29,11 +29,11 @@ export async function readBoundFile(disk: Disk, path: string): Promise<number> {
   return Number(text);
 }
 
-class BoundFile implements TsoBoundStorage {
+class TsoUpperBoundFile implements TsoBoundStorage {
   readonly #disk: Disk;
   readonly #path: string;
   #file: DiskFile | undefined;
-  #digits = 0;
+  #storedDigitCount = 0;
 
   constructor(disk: Disk, path: string) {
     this.#disk = disk;
@@ -42,8 +42,8 @@ class BoundFile implements TsoBoundStorage {
 
   async save(boundMs: number): Promise<void> {
     const text = Buffer.from(String(boundMs), 'latin1');
-    if (this.#file !== undefined && text.length === this.#digits) await this.#file.writeDurably(0, [text]);
-    else await this.#replace(text);
+    if (this.#file !== undefined && text.length === this.#storedDigitCount) await this.#file.writeDurably(0, [text]);
+    else await this.#replaceFile(text);
   }
 
   async close(): Promise<void> {
@@ -53,14 +53,14 @@ class BoundFile implements TsoBoundStorage {
   /** Opens the file, whose bound has `digits` digits. */
   async open(digits: number): Promise<void> {
     this.#file = await this.#disk.open(this.#path, { create: false });
-    this.#digits = digits;
+    this.#storedDigitCount = digits;
   }
 
   /**
    * Replaces the file. This is needed for the first bound, and when the number of digits changes after a clock that was
    * years behind.
    */
-  async #replace(text: Buffer): Promise<void> {
+  async #replaceFile(text: Buffer): Promise<void> {
     await this.#disk.replaceFile(this.#path, text);
     const former = this.#file;
     await this.open(text.length);
@@ -68,15 +68,15 @@ class BoundFile implements TsoBoundStorage {
   }
 }
 
-export class LocalOracle extends BoundedOracle {
+export class LocalTimestampOracle extends DurableTimestampOracle {
   /** Reads the durable bound and persists a new one. */
-  static async open({ clock, disk, path, wasUsed = false }: LocalOracleOptions): Promise<LocalOracle> {
-    const durableMs = await readBoundFile(disk, path);
-    const file = new BoundFile(disk, path);
+  static async open({ clock, disk, path, wasUsed = false }: LocalOracleOptions): Promise<LocalTimestampOracle> {
+    const durableMs = await readTsoUpperBound(disk, path);
+    const file = new TsoUpperBoundFile(disk, path);
     if (durableMs > 0) await file.open(String(durableMs).length);
     // After a restart, timestamps run ahead of the clock by up to the width of the bound.
-    const leastMs = durableMs === 0 && wasUsed ? clock.nowMs() + SAVE_AHEAD_MS : durableMs;
-    const oracle = new LocalOracle(clock, leastMs, file);
+    const leastMs = durableMs === 0 && wasUsed ? clock.nowMs() + TSO_SAVE_WINDOW_MS : durableMs;
+    const oracle = new LocalTimestampOracle(clock, leastMs, file);
     await oracle.extend();
     return oracle;
   }

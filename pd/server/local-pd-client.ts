@@ -16,7 +16,7 @@ import type {
   StoreHeartbeat,
 } from '../protocol/messages.ts';
 import type { Region, StoreDescriptor } from '../protocol/meta.ts';
-import type { Inventory, RecoveryOrders } from '../protocol/recovery-orders.ts';
+import type { RecoveryOrders, StoreReplicaInventory } from '../protocol/recovery-orders.ts';
 import { type PlacementDriver, statisticsOf, withLeader } from './placement-driver.ts';
 
 export class LocalPdClient implements PdClient {
@@ -57,7 +57,10 @@ export class LocalPdClient implements PdClient {
     return this.#pd.getAllStores(options);
   }
 
-  async storeHeartbeat(heartbeat: StoreHeartbeat, inventory?: Inventory): Promise<RecoveryOrders | undefined> {
+  async storeHeartbeat(
+    heartbeat: StoreHeartbeat,
+    inventory?: StoreReplicaInventory,
+  ): Promise<RecoveryOrders | undefined> {
     return this.#pd.storeHeartbeat(heartbeat, inventory);
   }
 

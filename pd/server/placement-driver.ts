@@ -43,7 +43,7 @@ import {
   checkRemoval,
   clusterVersion,
   isRegisteredAtAddress,
-  withStore,
+  withRegisteredStore,
   withStoreState,
 } from '../cluster/store-rules.ts';
 import {
@@ -56,26 +56,26 @@ import {
   type StoreHeartbeat,
 } from '../protocol/messages.ts';
 import { compareEpochs, type Region, type StoreDescriptor } from '../protocol/meta.ts';
-import type { Inventory, RecoveryOrders } from '../protocol/recovery-orders.ts';
-import { Recovery, type RecoveryHost } from '../recovery/recovery.ts';
+import type { RecoveryOrders, StoreReplicaInventory } from '../protocol/recovery-orders.ts';
+import { Recovery, type RecoveryDependencies } from '../recovery/recovery.ts';
 import type { ClusterView, StoreView } from '../schedule/cluster-view.ts';
 import { DEFAULT_SCHEDULE, type ScheduleConfig } from '../schedule/config.ts';
 import { Coordinator } from '../schedule/coordinator.ts';
 import type { OperatorRecord } from '../schedule/operator-controller.ts';
 import { isMissing } from '../schedule/quorum.ts';
 import { defaultRule, type RuleGroups } from '../schedule/rules/placement-rule.ts';
-import { RuleBook } from '../schedule/rules/rule-book.ts';
-import { type Settings, scheduleWith } from '../schedule/settings.ts';
+import { PlacementRuleIndex } from '../schedule/rules/rule-book.ts';
+import { applyScheduleSettings, type Settings } from '../schedule/settings.ts';
 import { conditionOf, type StoreCondition } from '../schedule/store-condition.ts';
 import { AddressClaims } from '../schedule/store-replacement.ts';
 import { type DurableState, newClusterState, openStateFile, type StateKeeper } from '../state/durable-state.ts';
 import { RegionFile } from '../state/region-file.ts';
-import { BarrierClock } from './barrier-clock.ts';
-import type { BoundedOracle } from './bounded-oracle.ts';
+import { GcBarrierExpiryClock } from './barrier-clock.ts';
+import type { DurableTimestampOracle } from './bounded-oracle.ts';
 import { ClusterAdmin } from './cluster-admin.ts';
 import { IdAllocator } from './id-allocator.ts';
-import { LocalOracle } from './local-oracle.ts';
-import { NoticeBoard } from './notice-board.ts';
+import { LocalTimestampOracle } from './local-oracle.ts';
+import { TopicNotifier } from './notice-board.ts';
 import { TroubleLog } from './trouble-log.ts';
 
 export interface PlacementDriverOptions {
@@ -99,7 +99,7 @@ export interface PdDependencies {
   readonly schedule?: Partial<ScheduleConfig> | undefined;
   readonly state: StateKeeper;
   /** The PlacementDriver closes the oracle. */
-  readonly oracle: BoundedOracle;
+  readonly oracle: DurableTimestampOracle;
   /** The previously known regions, none of which has sent a heartbeat yet. The PlacementDriver closes the file. */
   readonly regions: RegionFile;
   /** Returns the feature versions of the other PD members. It is 0 for a member that has not been heard from. */
@@ -107,15 +107,15 @@ export interface PdDependencies {
 }
 
 const MAX_SCANNED_REGIONS = 100_000;
-const MAX_SPLITS = 10_000;
-const MAX_IDS = 1_000_000;
+const MAX_SPLITS_PER_REQUEST = 10_000;
+const MAX_IDS_PER_REQUEST = 1_000_000;
 /** Keeps cluster ids within the safe integer range. */
 const CLUSTER_ID_BITS = 47;
 /**
  * The assumed upper bound on ids used per second. Each start of PD reserves a whole window of ids, which outweighs
  * splits, peer moves and new stores.
  */
-const IDS_PER_SECOND = 1000;
+const MAX_IDS_PER_SECOND = 1000;
 const TICK_MS = 500;
 const RESCHEDULE_DELAY_MS = 50;
 const SPLIT_WAIT_MS = 20_000;
@@ -123,7 +123,7 @@ const SPLIT_POLL_MS = 50;
 const MAX_SPLIT_POLL_MS = 400;
 
 /** How far timestamps may be raised above the wall clock. TiKV's PD has the same limit for reset-ts. */
-const MAX_AHEAD_MS = 24 * 3_600_000;
+const MAX_TSO_AHEAD_MS = 24 * 3_600_000;
 
 export class PlacementDriver {
   readonly clusterId: bigint;
@@ -131,52 +131,54 @@ export class PlacementDriver {
   readonly #logger: Logger | undefined;
   readonly #stateKeeper: StateKeeper;
   readonly #ids: IdAllocator;
-  readonly #oracle: BoundedOracle;
+  readonly #oracle: DurableTimestampOracle;
   readonly #tree: RegionTree;
-  readonly #parts: PdDependencies;
+  readonly #dependencies: PdDependencies;
   readonly #reports = new StoreReports();
-  readonly #hot = new HotRegions();
+  readonly #hotRegions = new HotRegions();
   readonly #listeners = new Map<StoreId, InstructionListener>();
   /** The startup configuration, which stored settings override. */
-  readonly #startSchedule: ScheduleConfig;
-  #lastSchedule: { readonly settings: Settings; readonly config: ScheduleConfig } | undefined;
+  readonly #initialScheduleConfig: ScheduleConfig;
+  #cachedScheduleConfig: { readonly settings: Settings; readonly config: ScheduleConfig } | undefined;
   /** The state of each store at the last tick. */
-  #conditions: ReadonlyMap<StoreId, StoreCondition> = new Map();
-  readonly #troubles: TroubleLog;
+  #previousStoreStates: ReadonlyMap<StoreId, StoreCondition> = new Map();
+  readonly #storeFaultLog: TroubleLog;
   readonly #addressClaims = new AddressClaims();
   readonly admin: ClusterAdmin;
   readonly recovery: Recovery;
   readonly #coordinator = new Coordinator();
-  #lastRules: { readonly groups: RuleGroups; readonly config: ScheduleConfig; readonly book: RuleBook } | undefined;
-  readonly #notices: NoticeBoard;
+  #cachedPlacementRules:
+    | { readonly groups: RuleGroups; readonly config: ScheduleConfig; readonly book: PlacementRuleIndex }
+    | undefined;
+  readonly #topicNotifier: TopicNotifier;
   readonly #ticks: PeriodicTask;
-  readonly #barrierClock: BarrierClock;
+  readonly #barrierClock: GcBarrierExpiryClock;
   #isReschedulePending = false;
   #isClosed = false;
 
   constructor(parts: PdDependencies) {
     const { env, logger, state, oracle, regions, schedule } = parts;
-    this.#parts = parts;
+    this.#dependencies = parts;
     this.#env = env;
     this.#logger = logger;
     this.#stateKeeper = state;
-    this.#barrierClock = new BarrierClock(env.clock);
+    this.#barrierClock = new GcBarrierExpiryClock(env.clock);
     this.#ids = new IdAllocator(state);
-    this.#ids.skipTo(idsUsedBy(env.clock.nowMs(), state.state));
+    this.#ids.skipTo(maxIdsAllocatedAt(env.clock.nowMs(), state.state));
     this.#oracle = oracle;
     this.#tree = regions.tree;
-    this.#startSchedule = { ...DEFAULT_SCHEDULE, ...schedule };
-    const host: RecoveryHost = {
+    this.#initialScheduleConfig = { ...DEFAULT_SCHEDULE, ...schedule };
+    const host: RecoveryDependencies = {
       logger,
       state: () => this.#state,
       view: () => this.#view(),
-      change: (change) => this.#change(change),
+      change: (change) => this.#updateDurableState(change),
       allocateIds: (count) => this.allocateIds(count),
       nowMs: () => env.clock.nowMs(),
     };
     this.recovery = new Recovery(host);
-    this.#notices = new NoticeBoard(env);
-    this.#troubles = new TroubleLog(logger);
+    this.#topicNotifier = new TopicNotifier(env);
+    this.#storeFaultLog = new TroubleLog(logger);
     this.admin = this.#newAdmin(host);
     this.clusterId = state.state.clusterId;
     this.#ticks = new PeriodicTask({ timers: env.timers, intervalMs: TICK_MS, round: () => this.#tick() });
@@ -193,7 +195,7 @@ export class PlacementDriver {
       return newClusterState(clusterId, clock.nowMs());
     };
     const state = await openStateFile(disk, `${directory}/cluster`, newState);
-    const oracle = await LocalOracle.open({
+    const oracle = await LocalTimestampOracle.open({
       clock,
       disk,
       path: `${directory}/tso`,
@@ -224,12 +226,12 @@ export class PlacementDriver {
   async bootstrap(store: StoreDescriptor, region: Region): Promise<void> {
     checkBootstrap(store, region);
     const highestId = Math.max(store.storeId, highestIdOf(region));
-    await this.#change((state) => {
+    await this.#updateDurableState((state) => {
       if (state.bootstrapRegion !== undefined) {
         throw new PdError('already-bootstrapped', `cluster ${state.clusterId} has been bootstrapped already`);
       }
       const idBound = Math.max(state.idBound, highestId + 1);
-      const stores = withStore(state.stores, store, () => undefined);
+      const stores = withRegisteredStore(state.stores, store, () => undefined);
       // A new cluster has no earlier release to go back to, so it does not wait for members that have yet to start.
       const members = this.#memberVersions().filter(({ version }) => version > 0);
       const version = commonVersion([...members, ...storeVersions([store])]);
@@ -244,8 +246,8 @@ export class PlacementDriver {
   }
 
   async allocateIds(count: number): Promise<number> {
-    checkCount(count, MAX_IDS, 'ids');
-    return await durably(() => this.#ids.allocate(count));
+    checkCount(count, MAX_IDS_PER_REQUEST, 'ids');
+    return await withRetryableWriteErrors(() => this.#ids.allocate(count));
   }
 
   async putStore(store: StoreDescriptor): Promise<void> {
@@ -254,10 +256,10 @@ export class PlacementDriver {
     const started = { ...store, lastHeartbeatMs: 0 };
     const change = (state: DurableState): DurableState => {
       checkStoreVersion(state, store);
-      const stores = withStore(state.stores, started, (former) => this.#checkDisplaced(former, store));
+      const stores = withRegisteredStore(state.stores, started, (former) => this.#checkAddressTakeover(former, store));
       return { ...state, stores };
     };
-    await durably(() =>
+    await withRetryableWriteErrors(() =>
       this.#stateKeeper.change(change).catch((error: unknown) => {
         // Accept a known store despite the disk error. Otherwise, a server that shares a full disk with PD could not
         // start.
@@ -296,7 +298,7 @@ export class PlacementDriver {
    * 'invalid-value' if too few stores would remain.
    */
   async removeStore(storeId: StoreId): Promise<void> {
-    await this.#change((state) => {
+    await this.#updateDurableState((state) => {
       checkRemoval(state.stores, storeId, this.#schedule.maxReplicas);
       return { ...state, stores: withStoreState(state.stores, storeId, 'offline') };
     });
@@ -304,13 +306,13 @@ export class PlacementDriver {
 
   /** Cancels the removal of an offline store. Throws PdError 'store-not-found' or 'store-tombstone'. */
   async keepStore(storeId: StoreId): Promise<void> {
-    await this.#change((state) => ({ ...state, stores: withStoreState(state.stores, storeId, 'up') }));
+    await this.#updateDurableState((state) => ({ ...state, stores: withStoreState(state.stores, storeId, 'up') }));
   }
 
   /** Throws PdError 'invalid-value' if the time is more than a day ahead, which indicates a wrong clock. */
   async #raiseTimestamps(toMs: number): Promise<void> {
     const nowMs = this.#env.clock.nowMs();
-    if (toMs - nowMs > MAX_AHEAD_MS) {
+    if (toMs - nowMs > MAX_TSO_AHEAD_MS) {
       const [wanted, now] = [toMs, nowMs].map((ms) => new Date(ms).toISOString());
       throw new PdError(
         'invalid-value',
@@ -321,7 +323,7 @@ export class PlacementDriver {
   }
 
   /** Handles a store heartbeat. During unsafe recovery, returns the store's orders. */
-  storeHeartbeat(heartbeat: StoreHeartbeat, inventory?: Inventory): RecoveryOrders | undefined {
+  storeHeartbeat(heartbeat: StoreHeartbeat, inventory?: StoreReplicaInventory): RecoveryOrders | undefined {
     this.#checkBootstrapped();
     const { storeId } = heartbeat;
     const store = this.#state.stores.get(storeId);
@@ -329,7 +331,7 @@ export class PlacementDriver {
     if (store.state === 'tombstone') throw new PdError('store-tombstone', `store ${storeId} was permanently removed`);
     this.#reports.heard(heartbeat, this.#nowMs, this.#env.clock.nowMs());
     this.#coordinator.storeHeard(heartbeat, this.#nowMs);
-    this.#hot.heard(heartbeat, this.#tree);
+    this.#hotRegions.heard(heartbeat, this.#tree);
     return this.recovery.heard(storeId, inventory);
   }
 
@@ -338,7 +340,7 @@ export class PlacementDriver {
   }
 
   #memberVersions(): readonly ProcessVersion[] {
-    return this.#parts.memberVersions?.() ?? [];
+    return this.#dependencies.memberVersions?.() ?? [];
   }
 
   get maxReplicas(): number {
@@ -375,16 +377,16 @@ export class PlacementDriver {
    * `listener` asynchronously.
    */
   regionHeartbeat(heartbeat: RegionHeartbeat, listener: InstructionListener): boolean {
-    if (!this.isBootstrapped || this.#isGone(heartbeat.leader.storeId)) return false;
+    if (!this.isBootstrapped || this.#isTombstoneStore(heartbeat.leader.storeId)) return false;
     this.greet(heartbeat.leader.storeId, listener);
     const nowMs = this.#nowMs;
     const known = this.#tree.get(heartbeat.region.regionId);
     const info = infoOfHeartbeat(heartbeat, nowMs, known);
     if (!this.#putRegion(info, known)) return false;
-    const isChanged = known === undefined || !known.isHeard || isWorthSaving(known, info);
+    const isChanged = known === undefined || !known.isHeard || shouldPersistRegion(known, info);
     if (isChanged) {
       this.#ids.skipTo(highestIdOf(heartbeat.region) + 1);
-      this.#hot.moved(info);
+      this.#hotRegions.moved(info);
     }
     const instruction = this.#coordinator.regionHeard(info, isChanged, this.#schedule, nowMs);
     if (instruction !== undefined && !this.recovery.isRunning) this.#send(instruction);
@@ -407,7 +409,7 @@ export class PlacementDriver {
   }
 
   /** Returns whether a store is a tombstone, whose heartbeats must be ignored. */
-  #isGone(storeId: StoreId): boolean {
+  #isTombstoneStore(storeId: StoreId): boolean {
     return this.#state.stores.get(storeId)?.state === 'tombstone';
   }
 
@@ -417,7 +419,7 @@ export class PlacementDriver {
    */
   async askBatchSplit(region: Region, count: number): Promise<readonly SplitIds[]> {
     this.#checkBootstrapped();
-    checkCount(count, MAX_SPLITS, 'splits');
+    checkCount(count, MAX_SPLITS_PER_REQUEST, 'splits');
     if (this.recovery.isRunning) throw new PdError('unavailable', 'regions cannot be split during unsafe recovery');
     const known = this.#tree.get(region.regionId);
     if (known === undefined) throw new PdError('region-not-found', `region ${region.regionId} is not known`);
@@ -442,7 +444,7 @@ export class PlacementDriver {
       regions.map(({ regionId }) => regionId),
       this.#nowMs,
     );
-    this.#hot.split(regions);
+    this.#hotRegions.split(regions);
     const first = regions[0];
     const parent = first === undefined ? undefined : this.#tree.find(first.range.start);
     const storeId = parent?.leader?.storeId;
@@ -478,7 +480,7 @@ export class PlacementDriver {
   /** Spreads the peers and leaders of regions over the stores. Returns the regions that cannot be moved now. */
   async scatterRegions(regionIds: readonly RegionId[]): Promise<readonly RegionId[]> {
     this.#checkBootstrapped();
-    await durably(() => this.#ids.prepare(regionIds.length * this.#schedule.maxReplicas));
+    await withRetryableWriteErrors(() => this.#ids.prepare(regionIds.length * this.#schedule.maxReplicas));
     return this.#coordinator.scatter(regionIds, this.#view());
   }
 
@@ -553,8 +555,8 @@ export class PlacementDriver {
     if (this.#isClosed) return;
     this.#isClosed = true;
     this.#ticks.close();
-    this.#notices.close();
-    await this.#parts.regions.close();
+    this.#topicNotifier.close();
+    await this.#dependencies.regions.close();
     await this.#oracle.close();
   }
 
@@ -568,27 +570,27 @@ export class PlacementDriver {
 
   get #schedule(): ScheduleConfig {
     const { settings } = this.#state;
-    if (this.#lastSchedule?.settings !== settings) {
-      this.#lastSchedule = { settings, config: scheduleWith(this.#startSchedule, settings) };
+    if (this.#cachedScheduleConfig?.settings !== settings) {
+      this.#cachedScheduleConfig = { settings, config: applyScheduleSettings(this.#initialScheduleConfig, settings) };
     }
-    return this.#lastSchedule.config;
+    return this.#cachedScheduleConfig.config;
   }
 
   /** The resolved placement rules. They are rebuilt only when the rule groups or the scheduling configuration change. */
-  get #rules(): RuleBook {
+  get #rules(): PlacementRuleIndex {
     const [groups, config] = [this.#state.rules, this.#schedule];
-    if (this.#lastRules?.groups !== groups || this.#lastRules.config !== config)
-      this.#lastRules = { groups, config, book: new RuleBook(groups, defaultRule(config)) };
-    return this.#lastRules.book;
+    if (this.#cachedPlacementRules?.groups !== groups || this.#cachedPlacementRules.config !== config)
+      this.#cachedPlacementRules = { groups, config, book: new PlacementRuleIndex(groups, defaultRule(config)) };
+    return this.#cachedPlacementRules.book;
   }
 
-  #newAdmin(host: RecoveryHost): ClusterAdmin {
+  #newAdmin(host: RecoveryDependencies): ClusterAdmin {
     return new ClusterAdmin({
       ...host,
       coordinator: this.#coordinator,
       recovery: this.recovery,
-      notices: this.#notices,
-      troubles: this.#troubles,
+      notices: this.#topicNotifier,
+      troubles: this.#storeFaultLog,
       view: () => {
         this.#checkBootstrapped();
         return this.#view();
@@ -599,12 +601,12 @@ export class PlacementDriver {
       gcState: () => this.gcState,
       memberVersions: () => this.#memberVersions(),
       raiseTimestamps: (toMs: number) => this.#raiseTimestamps(toMs),
-      prepareIds: (count) => durably(() => this.#ids.prepare(count)),
+      prepareIds: (count) => withRetryableWriteErrors(() => this.#ids.prepare(count)),
     });
   }
 
   /** Throws PdError unless `claimant` may take the address of `former`. */
-  #checkDisplaced(former: StoreDescriptor, claimant: StoreDescriptor): void {
+  #checkAddressTakeover(former: StoreDescriptor, claimant: StoreDescriptor): void {
     this.#addressClaims.check(this.#view(), former, claimant);
     this.#logger?.warn(
       { storeId: former.storeId, newcomer: claimant.storeId, address: former.address },
@@ -628,20 +630,20 @@ export class PlacementDriver {
   #logStoreChanges(): void {
     const { conditions } = this;
     for (const [storeId, condition] of conditions) {
-      const former = this.#conditions.get(storeId);
+      const former = this.#previousStoreStates.get(storeId);
       if (former === condition || (former === undefined && condition === 'up')) continue;
       const details = { storeId, address: this.#state.stores.get(storeId)?.address, state: condition, former };
       const isBad = condition === 'disconnected' || condition === 'down';
       this.#logger?.[isBad ? 'warn' : 'info'](details, 'the state of a store changed');
     }
-    this.#conditions = conditions;
+    this.#previousStoreStates = conditions;
   }
 
   #tick(): void {
     if (!this.isBootstrapped) return;
     this.#logStoreChanges();
     const view = this.#view();
-    this.#troubles.update(view);
+    this.#storeFaultLog.update(view);
     this.recovery.tick();
     if (this.recovery.isRunning) return;
     for (const instruction of this.#coordinator.tick(view)) this.#send(instruction);
@@ -670,7 +672,7 @@ export class PlacementDriver {
       nowMs,
       regions: this.#tree,
       rules: this.#rules,
-      hot: this.#hot,
+      hot: this.#hotRegions,
       stores,
       takePeerId: () => this.#ids.takeNow() as PeerId | undefined,
     };
@@ -685,7 +687,7 @@ export class PlacementDriver {
       if (this.#coordinator.operators.influenceOn(storeId).peers > 0) continue;
       // A new PD leader does not know yet which regions the store has.
       if (this.#tree.heardCount < this.#tree.size || !this.#tree.isWhole) continue;
-      this.#change((now) => ({ ...now, stores: withStoreState(now.stores, storeId, 'tombstone') })).catch(
+      this.#updateDurableState((now) => ({ ...now, stores: withStoreState(now.stores, storeId, 'tombstone') })).catch(
         (error: unknown) =>
           this.#logger?.warn({ err: error, storeId }, 'failed to mark a drained store as tombstone; will retry'),
       );
@@ -709,17 +711,20 @@ export class PlacementDriver {
 
   #putRegion(info: RegionInfo, known = this.#tree.get(info.region.regionId)): boolean {
     if (!this.#tree.put(info)) return false;
-    if (known === undefined || isWorthSaving(known, info)) this.#parts.regions.changed();
+    if (known === undefined || shouldPersistRegion(known, info)) this.#dependencies.regions.changed();
     return true;
   }
 
   async #changeGc(change: (gc: FullGcState) => FullGcState): Promise<FullGcState> {
-    const { gc } = await this.#change((state) => ({ ...state, gc: change(this.#barrierClock.corrected(state.gc)) }));
+    const { gc } = await this.#updateDurableState((state) => ({
+      ...state,
+      gc: change(this.#barrierClock.corrected(state.gc)),
+    }));
     return gc;
   }
 
-  #change(change: (state: DurableState) => DurableState): Promise<DurableState> {
-    return durably(() => this.#stateKeeper.change(change));
+  #updateDurableState(change: (state: DurableState) => DurableState): Promise<DurableState> {
+    return withRetryableWriteErrors(() => this.#stateKeeper.change(change));
   }
 }
 
@@ -737,15 +742,15 @@ export function withLeader({ region, leader }: RegionInfo): RegionWithLeader {
  * Returns an upper bound on the ids allocated since the cluster was created, based on the clock. A state restored from
  * a backup does not know about later allocations, so PD starts above this bound.
  */
-function idsUsedBy(nowMs: number, { createdAtMs }: DurableState): number {
-  return createdAtMs === 0 ? 0 : Math.floor(Math.max(0, nowMs - createdAtMs) / 1000) * IDS_PER_SECOND;
+function maxIdsAllocatedAt(nowMs: number, { createdAtMs }: DurableState): number {
+  return createdAtMs === 0 ? 0 : Math.floor(Math.max(0, nowMs - createdAtMs) / 1000) * MAX_IDS_PER_SECOND;
 }
 
 function highestIdOf({ regionId, peers }: Region): number {
   return Math.max(regionId, ...peers.map(({ peerId }) => peerId));
 }
 
-function isWorthSaving(known: RegionInfo, info: RegionInfo): boolean {
+function shouldPersistRegion(known: RegionInfo, info: RegionInfo): boolean {
   return compareEpochs(known.region.epoch, info.region.epoch) !== 0 || known.leader?.peerId !== info.leader?.peerId;
 }
 
@@ -755,7 +760,7 @@ function checkCount(count: number, limit: number, what: string): void {
 }
 
 /** Reports a failed write as PdError 'unavailable', so that callers retry. */
-async function durably<T>(action: () => Promise<T>): Promise<T> {
+async function withRetryableWriteErrors<T>(action: () => Promise<T>): Promise<T> {
   try {
     return await action();
   } catch (error) {

@@ -5,7 +5,7 @@
 import type { KeyRange } from '../../base/index.ts';
 import { type Key, keyFromBytes } from '../../base/index.ts';
 import type { RuleChangeRequest } from '../client/admin-requests.ts';
-import type { AdminResponse, HexRange, PlacementState } from '../client/pd-admin.ts';
+import type { AdminResponse, HexKeyRange, PlacementState } from '../client/pd-admin.ts';
 import { isHealthy, type RegionInfo } from '../cluster/region-info.ts';
 import { PdError } from '../protocol/messages.ts';
 import type { ClusterView } from '../schedule/cluster-view.ts';
@@ -19,7 +19,7 @@ import { groupJson, groupOf, ruleOf } from '../schedule/rules/rule-json.ts';
 const HEX = /^([0-9a-f]{2})*$/i;
 
 /** Lists the rule groups, including the default rule even if it was never set explicitly. */
-export function shownRules(groups: RuleGroups, { config }: ClusterView, prefix: string): AdminResponse<'rules'> {
+export function listRuleGroups(groups: RuleGroups, { config }: ClusterView, prefix: string): AdminResponse<'rules'> {
   return withDefault(groups, defaultRule(config))
     .filter(({ id }) => id.startsWith(prefix))
     .map(groupJson);
@@ -30,7 +30,7 @@ export function ruleChangeOf({ groups, rules, dropped }: RuleChangeRequest): Rul
 }
 
 /** Returns the rules after a change. Throws PdError 'invalid-value' if they cannot be satisfied. */
-export function rulesAfter(groups: RuleGroups, change: RuleChange, view: ClusterView): RuleGroups {
+export function rulesAfterChange(groups: RuleGroups, change: RuleChange, view: ClusterView): RuleGroups {
   const stores = [...view.stores.values()].map(({ store }) => store);
   return changedRules(groups, change, { stores, fallback: defaultRule(view.config) });
 }
@@ -38,18 +38,18 @@ export function rulesAfter(groups: RuleGroups, change: RuleChange, view: Cluster
 export function placementStates(
   view: ClusterView,
   operators: OperatorController,
-  ranges: readonly HexRange[],
+  ranges: readonly HexKeyRange[],
 ): readonly PlacementState[] {
   return ranges.map((range) => {
     const regions = view.regions.scan(rangeOfHex(range), MAX_REGIONS);
-    const states = new Set(regions.map((info) => stateOf(view, operators, info)));
+    const states = new Set(regions.map((info) => placementStateOf(view, operators, info)));
     return states.has('pending') ? 'pending' : states.has('in-progress') ? 'in-progress' : 'scheduled';
   });
 }
 
 const MAX_REGIONS = 100_000;
 
-function stateOf(view: ClusterView, operators: OperatorController, info: RegionInfo): PlacementState {
+function placementStateOf(view: ClusterView, operators: OperatorController, info: RegionInfo): PlacementState {
   const hasBorders = view.rules.bordersIn(info.region.range, 1).length > 0;
   if (!hasBorders && isHealthy(info) && satisfiesRules(fitRegion(view, info))) return 'scheduled';
   return operators.has(info.region.regionId) ? 'in-progress' : 'pending';
@@ -60,6 +60,6 @@ function keyOfHex(text: string): Key {
   return keyFromBytes(Buffer.from(text, 'hex'));
 }
 
-export function rangeOfHex({ start, end }: HexRange): KeyRange {
+export function rangeOfHex({ start, end }: HexKeyRange): KeyRange {
   return { start: keyOfHex(start), end: end === '' ? undefined : keyOfHex(end) };
 }

@@ -1,22 +1,22 @@
 /** Logs when a trouble of a store begins and ends, and remembers since when PD has known of it. */
 
 import type { Logger, StoreId } from '../../base/index.ts';
-import type { StoreTroubleResponse } from '../client/pd-admin.ts';
-import { findTrouble, type StoreTroubleKind } from '../protocol/store-trouble.ts';
+import type { StoreFaultResponse } from '../client/pd-admin.ts';
+import { findStoreFault, type StoreFaultKind } from '../protocol/store-trouble.ts';
 import type { ClusterView, StoreView } from '../schedule/cluster-view.ts';
 import { troublesOf } from '../schedule/store-troubles.ts';
 
 export class TroubleLog {
   readonly #logger: Logger | undefined;
-  #sinceMs: ReadonlyMap<StoreId, ReadonlyMap<StoreTroubleKind, number>> = new Map();
+  #troubleStartMs: ReadonlyMap<StoreId, ReadonlyMap<StoreFaultKind, number>> = new Map();
 
   constructor(logger: Logger | undefined) {
     this.#logger = logger;
   }
 
   /** Returns the current troubles of a store with their durations. */
-  of(view: ClusterView, store: StoreView): readonly StoreTroubleResponse[] {
-    const sinceMs = this.#sinceMs.get(store.store.storeId);
+  of(view: ClusterView, store: StoreView): readonly StoreFaultResponse[] {
+    const sinceMs = this.#troubleStartMs.get(store.store.storeId);
     return troublesOf(view, store).map((trouble) => ({
       ...trouble,
       forMs: Math.round(view.nowMs - (sinceMs?.get(trouble.kind) ?? view.nowMs)),
@@ -24,10 +24,10 @@ export class TroubleLog {
   }
 
   update(view: ClusterView): void {
-    const next = new Map<StoreId, ReadonlyMap<StoreTroubleKind, number>>();
+    const next = new Map<StoreId, ReadonlyMap<StoreFaultKind, number>>();
     for (const [storeId, store] of view.stores) {
       const troubles = troublesOf(view, store);
-      const former = this.#sinceMs.get(storeId);
+      const former = this.#troubleStartMs.get(storeId);
       const details = { storeId, address: store.store.address };
       // An unreachable store is logged as a change of its state.
       for (const { kind, reason } of troubles) {
@@ -35,12 +35,12 @@ export class TroubleLog {
           this.#logger?.warn({ ...details, trouble: kind, reason }, 'a store reports a problem');
       }
       for (const kind of former?.keys() ?? []) {
-        if (findTrouble(troubles, kind) === undefined && kind !== 'unreachable')
+        if (findStoreFault(troubles, kind) === undefined && kind !== 'unreachable')
           this.#logger?.info({ ...details, trouble: kind }, 'a store no longer reports a problem');
       }
       if (troubles.length > 0)
         next.set(storeId, new Map(troubles.map(({ kind }) => [kind, former?.get(kind) ?? view.nowMs])));
     }
-    this.#sinceMs = next;
+    this.#troubleStartMs = next;
   }
 }

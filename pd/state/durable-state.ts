@@ -28,8 +28,8 @@ import type { Settings } from '../schedule/settings.ts';
 export const FORMAT = 3;
 const BASELINE_FORMAT = 1;
 /** The format of the marker file that is left when the state moves into a PD group. It has no other content. */
-export const MEMBER_FORMAT = 2;
-const MEMBER_MARK = Buffer.from(`{ "format": ${MEMBER_FORMAT} }\n`);
+export const MOVED_MARKER_FORMAT = 2;
+const MOVED_MARKER_CONTENTS = Buffer.from(`{ "format": ${MOVED_MARKER_FORMAT} }\n`);
 /** The checksum is the last field and covers everything before it. Files of earlier versions have none. */
 const CHECKSUM = /,\n "checksum": "([0-9a-f]{8})"\n\}\n$/;
 
@@ -80,7 +80,7 @@ interface StateStorage {
 export class StateKeeper {
   readonly #storage: StateStorage;
   #state: DurableState;
-  #tail: Promise<unknown> = Promise.resolve();
+  #lastQueuedChange: Promise<unknown> = Promise.resolve();
 
   constructor(state: DurableState, storage: StateStorage) {
     this.#state = state;
@@ -96,14 +96,14 @@ export class StateKeeper {
    * Rejects if `change` throws or the write fails, and the state in memory is then unchanged.
    */
   change(change: (state: DurableState) => DurableState): Promise<DurableState> {
-    const changed = this.#tail.then(async () => {
+    const changed = this.#lastQueuedChange.then(async () => {
       this.#storage.checkWritable?.();
       const next = change(this.#state);
       if (next !== this.#state) await this.#storage.save(next);
       this.#state = next;
       return next;
     });
-    this.#tail = changed.catch(reportIfBug);
+    this.#lastQueuedChange = changed.catch(reportIfBug);
     return changed;
   }
 }
@@ -200,13 +200,13 @@ export function stateOf({ gc, ...record }: StateRecord): DurableState {
  */
 export async function readStandaloneState(disk: Disk, path: string): Promise<DurableState | undefined> {
   const bytes = await disk.readFile(path);
-  return bytes === undefined || MEMBER_MARK.equals(bytes) ? undefined : decodeState(bytes, path);
+  return bytes === undefined || MOVED_MARKER_CONTENTS.equals(bytes) ? undefined : decodeState(bytes, path);
 }
 
 /** Replaces the state file with a marker, so that versions that know only this file refuse to open the directory. */
 export async function markStateMoved(disk: Disk, path: string): Promise<void> {
   const bytes = await disk.readFile(path);
-  if (bytes === undefined || !MEMBER_MARK.equals(bytes)) await disk.replaceFile(path, MEMBER_MARK);
+  if (bytes === undefined || !MOVED_MARKER_CONTENTS.equals(bytes)) await disk.replaceFile(path, MOVED_MARKER_CONTENTS);
 }
 
 /** A file of PD that is intact, but that this process must not use. The remedies for damage do not apply to it. */
@@ -217,7 +217,7 @@ export class IncompatibleFileError extends DiskError {
 }
 
 /** Returns whether reading a file of PD has failed because the file is damaged. */
-export function isDamage(error: unknown): error is DiskError {
+export function isCorruptionError(error: unknown): error is DiskError {
   return error instanceof DiskError && error.code === 'EIO' && !(error instanceof IncompatibleFileError);
 }
 
@@ -238,7 +238,7 @@ function decodeState(bytes: Uint8Array, path: string): DurableState {
 }
 
 function whyIncompatible({ format, featureVersion }: StateRecord & { readonly format: number }): string | undefined {
-  if (format === MEMBER_FORMAT) return 'the directory now belongs to a PD group; start it with `shoal pd`';
+  if (format === MOVED_MARKER_FORMAT) return 'the directory now belongs to a PD group; start it with `shoal pd`';
   if (typeof format !== 'number' || format < BASELINE_FORMAT) throw new RangeError('it has no valid format number');
   return format > FORMAT ? `it has format ${format}, this version reads ${FORMAT}` : whyTooNew('it', featureVersion);
 }

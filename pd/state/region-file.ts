@@ -30,7 +30,7 @@ const SAVE_INTERVAL_MS = 5000;
 /** With more regions, the save interval grows in proportion, so that saving takes a constant share of the time. */
 const REGIONS_PER_INTERVAL = 20_000;
 /** The number of regions serialized before yielding to the event loop. */
-const REGIONS_PER_SLICE = 2000;
+const REGIONS_PER_YIELD = 2000;
 
 /**
  * One region: id, start key and end key in base64 ('' for no end), confVer, version, peers, and the leader's peer id (0
@@ -117,10 +117,10 @@ export class RegionFile {
     const pieces: Buffer[] = [];
     let start: Key | undefined = MIN_KEY;
     while (start !== undefined) {
-      const infos: readonly RegionInfo[] = this.tree.scan({ start }, REGIONS_PER_SLICE);
+      const infos: readonly RegionInfo[] = this.tree.scan({ start }, REGIONS_PER_YIELD);
       const text = infos.map((info) => JSON.stringify(recordOf(info))).join();
       if (infos.length > 0) pieces.push(Buffer.from(pieces.length === 0 ? text : `,${text}`));
-      start = infos.length < REGIONS_PER_SLICE ? undefined : infos.at(-1)?.region.range.end;
+      start = infos.length < REGIONS_PER_YIELD ? undefined : infos.at(-1)?.region.range.end;
       if (start !== undefined) await yieldNow(this.#timers);
     }
     const json = Buffer.concat([Buffer.from('['), ...pieces, Buffer.from(']')]);

@@ -51,11 +51,11 @@ export function protocolOf(change: ConfChangeV2): ChangeProtocol {
   return change.transition === 'JointImplicit' || change.changes.length > 1 ? 'jointAutoLeave' : 'simple';
 }
 
-function putNumber(out: ByteWriter, field: number, value: number): void {
+function writeVarintField(out: ByteWriter, field: number, value: number): void {
   if (value !== 0) out.u8(field << 3).uvarint(value);
 }
 
-function putBytes(out: ByteWriter, field: number, value: Uint8Array): void {
+function writeBytesField(out: ByteWriter, field: number, value: Uint8Array): void {
   out.u8((field << 3) | 2).sizedBytes(value);
 }
 
@@ -66,26 +66,26 @@ export function encodeConfChange(change: ConfChange | ConfChangeV2): {
 } {
   const out = new ByteWriter();
   if (change.kind === 'ConfChange') {
-    putNumber(out, 2, TYPES.indexOf(change.type));
-    putNumber(out, 3, change.nodeId);
-    if (change.context.length > 0) putBytes(out, 4, change.context);
+    writeVarintField(out, 2, TYPES.indexOf(change.type));
+    writeVarintField(out, 3, change.nodeId);
+    if (change.context.length > 0) writeBytesField(out, 4, change.context);
     return { type: 'EntryConfChange', data: Uint8Array.from(out.written) };
   }
-  putNumber(out, 1, TRANSITIONS.indexOf(change.transition));
+  writeVarintField(out, 1, TRANSITIONS.indexOf(change.transition));
   for (const { type, nodeId } of change.changes) {
     const single = new ByteWriter();
-    putNumber(single, 1, TYPES.indexOf(type));
-    putNumber(single, 2, nodeId);
-    putBytes(out, 2, single.written);
+    writeVarintField(single, 1, TYPES.indexOf(type));
+    writeVarintField(single, 2, nodeId);
+    writeBytesField(out, 2, single.written);
   }
-  if (change.context.length > 0) putBytes(out, 3, change.context);
+  if (change.context.length > 0) writeBytesField(out, 3, change.context);
   return { type: 'EntryConfChangeV2', data: Uint8Array.from(out.written) };
 }
 
-type Field = { readonly number: number; readonly value: number; readonly bytes: Uint8Array };
+type ProtobufField = { readonly number: number; readonly value: number; readonly bytes: Uint8Array };
 
-function readFields(data: Uint8Array): readonly Field[] {
-  const fields: Field[] = [];
+function readFields(data: Uint8Array): readonly ProtobufField[] {
+  const fields: ProtobufField[] = [];
   for (const reader = new ByteReader(data); !reader.atEnd; ) {
     const tag = reader.uvarintNumber();
     const value = reader.uvarintNumber();
@@ -102,7 +102,7 @@ function typeOf(value: number): ConfChangeType {
   return defined(TYPES[value], `unexpected conf change type ${value}`);
 }
 
-function decodeSingle(data: Uint8Array): ConfChangeSingle {
+function decodeSingleChange(data: Uint8Array): ConfChangeSingle {
   let type: ConfChangeType = 'AddNode';
   let nodeId = 0;
   for (const field of readFields(data)) {
@@ -128,7 +128,7 @@ function decodeV2(data: Uint8Array): ConfChangeV2 {
   const changes: ConfChangeSingle[] = [];
   for (const field of readFields(data)) {
     if (field.number === 1) transition = defined(TRANSITIONS[field.value], `unexpected transition ${field.value}`);
-    else if (field.number === 2) changes.push(decodeSingle(field.bytes));
+    else if (field.number === 2) changes.push(decodeSingleChange(field.bytes));
     else if (field.number === 3) context = field.bytes.slice();
   }
   return { kind: 'ConfChangeV2', transition, changes, context };

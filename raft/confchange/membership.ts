@@ -7,7 +7,7 @@
  */
 
 import { assert } from '../../base/index.ts';
-import { type ConfState, NONE } from '../message.ts';
+import { type ConfState, NO_NODE_ID } from '../message.ts';
 import { isVoter, type VoterSet } from '../quorum/quorum.ts';
 import { Progress, type ProgressLimits } from '../tracker/progress.ts';
 import type { ProgressMap, TrackerConfig } from '../tracker/tracker.ts';
@@ -56,7 +56,7 @@ export function changeMembership(
   const known = new Map(from.progress);
   for (const { type, nodeId } of changes) {
     // A host cancels a change by clearing its node id.
-    if (nodeId === NONE || type === 'UpdateNode') continue;
+    if (nodeId === NO_NODE_ID || type === 'UpdateNode') continue;
     if (type === 'RemoveNode') roles.delete(nodeId);
     else roles.set(nodeId, type === 'AddNode' ? 'voter' : 'learner');
     // If a later change adds the node again, nothing is known about its log.

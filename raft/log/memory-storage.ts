@@ -29,7 +29,7 @@ export class MemoryStorage implements Storage {
   }
 
   entries(lo: number, hi: number, maxSize: number): readonly Entry[] | LogGap {
-    const offset = this.#offset();
+    const offset = this.#dummyEntryIndex();
     if (lo <= offset) return 'compacted';
     assert(hi <= this.lastIndex() + 1, `entry ${hi - 1} was requested, but the log ends at ${this.lastIndex()}`);
     if (this.#entries.length === 1) return 'unavailable';
@@ -37,17 +37,17 @@ export class MemoryStorage implements Storage {
   }
 
   term(index: number): number | LogGap {
-    const offset = this.#offset();
+    const offset = this.#dummyEntryIndex();
     if (index < offset) return 'compacted';
     return this.#entries[index - offset]?.term ?? 'unavailable';
   }
 
   lastIndex(): number {
-    return this.#offset() + this.#entries.length - 1;
+    return this.#dummyEntryIndex() + this.#entries.length - 1;
   }
 
   firstIndex(): number {
-    return this.#offset() + 1;
+    return this.#dummyEntryIndex() + 1;
   }
 
   snapshot(): Snapshot {
@@ -80,7 +80,7 @@ export class MemoryStorage implements Storage {
 
   /** Discards the entries up to and including `index`. Returns false if they are already gone. */
   compact(index: number): boolean {
-    const offset = this.#offset();
+    const offset = this.#dummyEntryIndex();
     if (index <= offset) return false;
     assert(index <= this.lastIndex(), `the log ends at ${this.lastIndex()} and cannot be compacted to ${index}`);
     const last = this.#entries[index - offset]!;
@@ -96,11 +96,11 @@ export class MemoryStorage implements Storage {
     const start = fresh[0];
     if (start === undefined) return;
     assert(start.index <= this.lastIndex() + 1, `entry ${start.index} would leave a gap after ${this.lastIndex()}`);
-    this.#entries.length = start.index - this.#offset();
+    this.#entries.length = start.index - this.#dummyEntryIndex();
     for (const entry of fresh) this.#entries.push(entry);
   }
 
-  #offset(): number {
+  #dummyEntryIndex(): number {
     return this.#entries[0]!.index;
   }
 }

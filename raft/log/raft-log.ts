@@ -21,15 +21,15 @@ export class RaftLog {
   readonly #trace: Trace | undefined;
   readonly #maxApplyingSize: number;
   /** The entries that are not known to be durable. They hide any entries of the storage from `#tailStart` on. */
-  #tail: Entry[] = [];
+  #unstableEntries: Entry[] = [];
   #tailStart: number;
   /** The first index that the host has not been asked to write. It is in the tail, or directly after it. */
-  #nextToWrite: number;
+  #nextIndexToPersist: number;
   /** A received snapshot that is not durable yet. It hides the whole storage. */
   #snapshot: Snapshot | undefined;
   #isWritingSnapshot = false;
   #committed: number;
-  #applying: number;
+  #applyingIndex: number;
   #applied: number;
   #applyingSize = 0;
   #applyingPaused = false;
@@ -38,11 +38,11 @@ export class RaftLog {
     const compacted = storage.firstIndex() - 1;
     this.#storage = storage;
     this.#tailStart = storage.lastIndex() + 1;
-    this.#nextToWrite = this.#tailStart;
+    this.#nextIndexToPersist = this.#tailStart;
     this.#trace = trace;
     this.#maxApplyingSize = maxApplyingSize;
     this.#committed = compacted;
-    this.#applying = compacted;
+    this.#applyingIndex = compacted;
     this.#applied = compacted;
   }
 
@@ -60,7 +60,7 @@ export class RaftLog {
   }
 
   get lastIndex(): number {
-    if (this.#tail.length > 0) return this.#tailEnd - 1;
+    if (this.#unstableEntries.length > 0) return this.#tailEnd - 1;
     return this.#snapshot?.index ?? this.#storage.lastIndex();
   }
 
@@ -72,7 +72,7 @@ export class RaftLog {
   }
 
   term(index: number): number | LogGap {
-    const unstable = index < this.#tailStart ? this.#snapshot : this.#tail[index - this.#tailStart];
+    const unstable = index < this.#tailStart ? this.#snapshot : this.#unstableEntries[index - this.#tailStart];
     if (unstable?.index === index) return unstable.term;
     if (index + 1 < this.firstIndex) return 'compacted';
     return index > this.lastIndex ? 'unavailable' : this.#storage.term(index);
@@ -156,10 +156,10 @@ export class RaftLog {
     if (first.index < this.#tailEnd) {
       this.#trace?.({ kind: 'log-truncated', index: first.index });
       this.#tailStart = Math.min(this.#tailStart, first.index);
-      this.#tail.length = first.index - this.#tailStart;
-      this.#nextToWrite = Math.min(this.#nextToWrite, first.index);
+      this.#unstableEntries.length = first.index - this.#tailStart;
+      this.#nextIndexToPersist = Math.min(this.#nextIndexToPersist, first.index);
     }
-    for (const entry of entries) this.#tail.push(entry);
+    for (const entry of entries) this.#unstableEntries.push(entry);
     return this.lastIndex;
   }
 
@@ -196,9 +196,9 @@ export class RaftLog {
   restore(snapshot: Snapshot): void {
     this.#trace?.({ kind: 'restoring', index: snapshot.index, term: snapshot.term });
     this.#committed = snapshot.index;
-    this.#tail = [];
+    this.#unstableEntries = [];
     this.#tailStart = snapshot.index + 1;
-    this.#nextToWrite = this.#tailStart;
+    this.#nextIndexToPersist = this.#tailStart;
     this.#snapshot = snapshot;
     this.#isWritingSnapshot = false;
   }
@@ -212,34 +212,34 @@ export class RaftLog {
   }
 
   get hasNextUnstableEntries(): boolean {
-    return this.#nextToWrite < this.#tailEnd;
+    return this.#nextIndexToPersist < this.#tailEnd;
   }
 
   nextUnstableEntries(): readonly Entry[] {
-    return this.hasNextUnstableEntries ? this.#copyOfTail(this.#nextToWrite, this.#tailEnd) : NO_ENTRIES;
+    return this.hasNextUnstableEntries ? this.#copyOfTail(this.#nextIndexToPersist, this.#tailEnd) : NO_ENTRIES;
   }
 
   /** True if any entries are not durable yet, whether or not the host has received them. */
   get hasUnstableEntries(): boolean {
-    return this.#tail.length > 0;
+    return this.#unstableEntries.length > 0;
   }
 
   /** Records that the host has been asked to write all current entries and the snapshot. */
   acceptUnstable(): void {
-    this.#nextToWrite = this.#tailEnd;
+    this.#nextIndexToPersist = this.#tailEnd;
     this.#isWritingSnapshot = this.#snapshot !== undefined;
   }
 
   /** Records that the log is durable up to an entry. It is ignored if that entry has since been overwritten. */
   stableTo({ index, term }: EntryId): void {
     const count = index + 1 - this.#tailStart;
-    if (count <= 0 || this.#tail[count - 1]?.term !== term) {
+    if (count <= 0 || this.#unstableEntries[count - 1]?.term !== term) {
       this.#trace?.({ kind: 'stale-write', index, term });
       return;
     }
-    this.#tail = count === this.#tail.length ? [] : this.#tail.slice(count);
+    this.#unstableEntries = count === this.#unstableEntries.length ? [] : this.#unstableEntries.slice(count);
     this.#tailStart = index + 1;
-    this.#nextToWrite = Math.max(this.#nextToWrite, this.#tailStart);
+    this.#nextIndexToPersist = Math.max(this.#nextIndexToPersist, this.#tailStart);
   }
 
   stableSnapshotTo(index: number): void {
@@ -248,22 +248,24 @@ export class RaftLog {
 
   /** With `allowUnstable` entries may be applied in the same step that makes them durable. */
   hasNextCommittedEntries(allowUnstable: boolean): boolean {
-    return !this.#applyingPaused && !this.hasPendingSnapshot && this.#applying < this.#maxAppliableIndex(allowUnstable);
+    return (
+      !this.#applyingPaused && !this.hasPendingSnapshot && this.#applyingIndex < this.#maxAppliableIndex(allowUnstable)
+    );
   }
 
   nextCommittedEntries(allowUnstable: boolean): readonly Entry[] {
     if (!this.hasNextCommittedEntries(allowUnstable)) return NO_ENTRIES;
     const room = this.#maxApplyingSize - this.#applyingSize;
     assert(room > 0, () => `${this.#applyingSize} bytes are being applied, which leaves no room for more`);
-    const entries = this.slice(this.#applying + 1, this.#maxAppliableIndex(allowUnstable) + 1, room);
-    assert(typeof entries !== 'string', () => `committed entries after ${this.#applying} are gone`);
+    const entries = this.slice(this.#applyingIndex + 1, this.#maxAppliableIndex(allowUnstable) + 1, room);
+    assert(typeof entries !== 'string', () => `committed entries after ${this.#applyingIndex} are gone`);
     return entries;
   }
 
   /** Records that the host received the committed entries up to `index`, which total `size` bytes. */
   acceptApplying(index: number, size: number, allowUnstable: boolean): void {
     assert(index <= this.#committed, () => `entry ${index} is being applied but is not committed`);
-    this.#applying = index;
+    this.#applyingIndex = index;
     this.#applyingSize += size;
     this.#applyingPaused =
       this.#applyingSize >= this.#maxApplyingSize || index < this.#maxAppliableIndex(allowUnstable);
@@ -276,7 +278,7 @@ export class RaftLog {
       () => `the applied index ${index} must be between ${this.#applied} and ${this.#committed}`,
     );
     this.#applied = index;
-    this.#applying = Math.max(this.#applying, index);
+    this.#applyingIndex = Math.max(this.#applyingIndex, index);
     this.#applyingSize = Math.max(this.#applyingSize - size, 0);
     this.#applyingPaused = this.#applyingSize >= this.#maxApplyingSize;
   }
@@ -288,21 +290,21 @@ export class RaftLog {
   /** How far the host is with writing and applying, for diagnostics. */
   get cursors(): Readonly<Record<'applying' | 'tailStart' | 'tailEnd' | 'nextToWrite', number>> {
     return {
-      applying: this.#applying,
+      applying: this.#applyingIndex,
       tailStart: this.#tailStart,
       tailEnd: this.#tailEnd,
-      nextToWrite: this.#nextToWrite,
+      nextToWrite: this.#nextIndexToPersist,
     };
   }
 
   get #tailEnd(): number {
-    return this.#tailStart + this.#tail.length;
+    return this.#tailStart + this.#unstableEntries.length;
   }
 
   /** The host gets copies, so that a later truncation does not affect it. */
   #copyOfTail(lo: number, hi: number): readonly Entry[] {
     assert(this.#tailStart <= lo && lo <= hi && hi <= this.#tailEnd, 'the entries must be in the unstable tail');
-    return this.#tail.slice(lo - this.#tailStart, hi - this.#tailStart);
+    return this.#unstableEntries.slice(lo - this.#tailStart, hi - this.#tailStart);
   }
 
   #maxAppliableIndex(allowUnstable: boolean): number {

@@ -13,14 +13,14 @@ export interface JointConfig {
 export type VoteResult = 'VotePending' | 'VoteLost' | 'VoteWon';
 
 /** The commit index of an empty majority, which imposes no limit. */
-const COMMITS_EVERYTHING = Number.POSITIVE_INFINITY;
+const EMPTY_QUORUM_COMMIT_INDEX = Number.POSITIVE_INFINITY;
 
 /** Returns the highest index that a voter is known to have, or undefined if it is unknown. */
 export type AckedIndex = (id: number) => number | undefined;
 
 /** Returns the largest index that a majority of `voters` has acknowledged. */
 export function majorityCommittedIndex(voters: VoterSet, acked: AckedIndex): number {
-  if (voters.size === 0) return COMMITS_EVERYTHING;
+  if (voters.size === 0) return EMPTY_QUORUM_COMMIT_INDEX;
   if (voters.size === 1) {
     for (const id of voters) return acked(id) ?? 0;
   }
@@ -59,7 +59,7 @@ export function jointVoteResult(config: JointConfig, votes: ReadonlyMap<number, 
 }
 
 /** Returns the voters of both halves in ascending order. */
-export function jointIds(config: JointConfig): readonly number[] {
+export function jointVoterIds(config: JointConfig): readonly number[] {
   return [...new Set([...config.incoming, ...config.outgoing])].sort((a, b) => a - b);
 }
 

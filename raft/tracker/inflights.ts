@@ -8,8 +8,8 @@ export class Inflights {
   readonly #maxCount: number;
   readonly #maxBytes: number;
   /** The last index and the size of each message, oldest first. */
-  readonly #indexes: number[] = [];
-  readonly #sizes: number[] = [];
+  readonly #lastEntryIndexes: number[] = [];
+  readonly #messageSizes: number[] = [];
   #bytes = 0;
 
   /** `maxBytes` may be exceeded by the one message that crosses it. */
@@ -19,32 +19,32 @@ export class Inflights {
   }
 
   get count(): number {
-    return this.#indexes.length;
+    return this.#lastEntryIndexes.length;
   }
 
   get full(): boolean {
-    return this.#indexes.length >= this.#maxCount || this.#bytes >= this.#maxBytes;
+    return this.#lastEntryIndexes.length >= this.#maxCount || this.#bytes >= this.#maxBytes;
   }
 
   /** Records a message whose last entry has `index`. */
   add(index: number, bytes: number): void {
     assert(!this.full, 'entries were sent although the window is full');
-    this.#indexes.push(index);
-    this.#sizes.push(bytes);
+    this.#lastEntryIndexes.push(index);
+    this.#messageSizes.push(bytes);
     this.#bytes += bytes;
   }
 
   /** Frees the messages up to and including the one that ends at `index`. */
   freeUpTo(index: number): void {
-    while (this.#indexes.length > 0 && this.#indexes[0]! <= index) {
-      this.#indexes.shift();
-      this.#bytes -= this.#sizes.shift()!;
+    while (this.#lastEntryIndexes.length > 0 && this.#lastEntryIndexes[0]! <= index) {
+      this.#lastEntryIndexes.shift();
+      this.#bytes -= this.#messageSizes.shift()!;
     }
   }
 
   reset(): void {
-    this.#indexes.length = 0;
-    this.#sizes.length = 0;
+    this.#lastEntryIndexes.length = 0;
+    this.#messageSizes.length = 0;
     this.#bytes = 0;
   }
 }

@@ -34,16 +34,16 @@ export const EMPTY_TRACKER_CONFIG: TrackerConfig = {
   autoLeave: false,
 };
 
-function ascending(ids: Iterable<number>): readonly number[] {
+function sortedIds(ids: Iterable<number>): readonly number[] {
   return [...ids].sort((a, b) => a - b);
 }
 
 export function confStateOf(config: TrackerConfig): ConfState {
   return {
-    voters: ascending(config.voters.incoming),
-    votersOutgoing: ascending(config.voters.outgoing),
-    learners: ascending(config.learners),
-    learnersNext: ascending(config.learnersNext),
+    voters: sortedIds(config.voters.incoming),
+    votersOutgoing: sortedIds(config.voters.outgoing),
+    learners: sortedIds(config.learners),
+    learnersNext: sortedIds(config.learnersNext),
     autoLeave: config.autoLeave,
   };
 }
@@ -51,12 +51,12 @@ export function confStateOf(config: TrackerConfig): ConfState {
 export class ProgressTracker {
   #config: TrackerConfig = EMPTY_TRACKER_CONFIG;
   #progress: ProgressMap = new Map();
-  #ids: readonly number[] = [];
+  #memberIds: readonly number[] = [];
   /** The voters that count for a quorum: all except those that unsafe recovery has abandoned. */
   #effectiveVoters: JointConfig = EMPTY_TRACKER_CONFIG.voters;
   #excludedVoters: { readonly gone: VoterSet; readonly last: number } | undefined;
   readonly #votes = new Map<number, boolean>();
-  readonly #acked = (id: number): number | undefined => this.#progress.get(id)?.match;
+  readonly #ackedIndexOf = (id: number): number | undefined => this.#progress.get(id)?.match;
 
   get config(): TrackerConfig {
     return this.#config;
@@ -68,14 +68,14 @@ export class ProgressTracker {
 
   /** All members, ascending. */
   get ids(): readonly number[] {
-    return this.#ids;
+    return this.#memberIds;
   }
 
   /** Switches to a configuration. `progress` must contain exactly its members. */
   switchTo(config: TrackerConfig, progress: ProgressMap): void {
     this.#config = config;
     this.#progress = progress;
-    this.#ids = ascending(progress.keys());
+    this.#memberIds = sortedIds(progress.keys());
     this.#updateEffectiveVoters();
   }
 
@@ -116,7 +116,7 @@ export class ProgressTracker {
 
   /** Returns the largest index that a quorum has acknowledged. */
   committedIndex(): number {
-    return jointCommittedIndex(this.#effectiveVoters, this.#acked);
+    return jointCommittedIndex(this.#effectiveVoters, this.#ackedIndexOf);
   }
 
   /** Returns whether a quorum has responded since `recentActive` was last cleared. */

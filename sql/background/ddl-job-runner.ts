@@ -8,7 +8,7 @@
 import type { Env, PeriodicTask } from '../../base/index.ts';
 import { SqlError, sqlErrors } from '../../engine/index.ts';
 import { quoteIdentifier } from '../../parser/index.ts';
-import { LOST_NOTICE_MS, notifiedTask } from '../../tikv-lite/index.ts';
+import { LOST_NOTICE_MS, noticeTriggeredTask } from '../../tikv-lite/index.ts';
 import { rollBackJob } from '../execution/ddl/online-job.ts';
 import { runWithValues } from '../protocol/mysql/bound-query.ts';
 import type { Catalog } from '../schema/catalog/catalog.ts';
@@ -32,22 +32,22 @@ const POLL_MS = 2_000;
 export class DdlJobRunner {
   readonly #catalog: Catalog;
   readonly #sessions: SqlSessionFactory;
-  readonly #spatial: SpatialBackfill;
+  readonly #spatialBackfill: SpatialBackfill;
   readonly #pollTask: PeriodicTask;
   #session: ClientSession | undefined;
   #hasSeenJobs = false;
 
   constructor(env: Env, catalog: Catalog, sessions: SqlSessionFactory, onBackfillFailure?: BackfillFailureListener) {
-    this.#spatial = new SpatialBackfill(env.clock, catalog, sessions, onBackfillFailure);
+    this.#spatialBackfill = new SpatialBackfill(env.clock, catalog, sessions, onBackfillFailure);
     this.#catalog = catalog;
     this.#sessions = sessions;
-    this.#pollTask = notifiedTask({
+    this.#pollTask = noticeTriggeredTask({
       timers: env.timers,
       notices: catalog.storage.notices,
       topics: ['schema', 'gateways'],
       pollMs: POLL_MS,
       delayMs: POLL_MS,
-      notifiedMs: () => (this.#hasSeenJobs || !this.#spatial.isComplete ? POLL_MS : LOST_NOTICE_MS),
+      notifiedMs: () => (this.#hasSeenJobs || !this.#spatialBackfill.isComplete ? POLL_MS : LOST_NOTICE_MS),
       round: () => this.#poll(),
     });
   }
@@ -62,7 +62,7 @@ export class DdlJobRunner {
     this.#catalog.isClosing = true;
     this.#session?.kill('query');
     await this.#pollTask.untilIdle();
-    await this.#spatial.close();
+    await this.#spatialBackfill.close();
   }
 
   async #poll(): Promise<void> {
@@ -74,7 +74,7 @@ export class DdlJobRunner {
       const own = await this.#takeOver(job);
       if (own !== undefined) await this.#finish(own);
     }
-    if (!this.#pollTask.isClosed) await this.#spatial.poll();
+    if (!this.#pollTask.isClosed) await this.#spatialBackfill.poll();
   }
 
   /** Returns undefined if another server holds the job, or has taken it since it was `found`. */
@@ -97,7 +97,7 @@ export class DdlJobRunner {
     if (job.work !== undefined && job.state === 'running') {
       this.#catalog.resumed.set(job.id, job);
       try {
-        await this.#runAgain(job);
+        await this.#rerunJobStatement(job);
       } catch (error) {
         // The statement has rolled back its job, or failed before reaching it.
         if (!(error instanceof SqlError)) throw error;
@@ -112,7 +112,7 @@ export class DdlJobRunner {
     });
   }
 
-  async #runAgain({ session: variables, query }: DdlJob): Promise<void> {
+  async #rerunJobStatement({ session: variables, query }: DdlJob): Promise<void> {
     const session = openInternalSession(this.#sessions);
     this.#session = session;
     const run = (sql: string): Promise<unknown> => resultOf(session, sql);

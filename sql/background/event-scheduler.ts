@@ -8,13 +8,13 @@ import { type Env, PeriodicTask, reportIfBug } from '../../base/index.ts';
 import { findTimeZone, SqlError } from '../../engine/index.ts';
 import { quoteQualified } from '../../parser/index.ts';
 import { TransactionError } from '../../tikv-lite/index.ts';
-import { dueAt, isOver } from '../execution/program/event-times.ts';
-import { writeBinlogNote } from '../schema/catalog/binlog-records.ts';
+import { dueAt, hasScheduleEnded } from '../execution/program/event-times.ts';
+import { putBinlogMetadata } from '../schema/catalog/binlog-records.ts';
 import type { Catalog } from '../schema/catalog/catalog.ts';
 import { encodeCounter, parseCounter } from '../schema/catalog/id-allocator.ts';
 import { isSameLease, type JobLease } from '../schema/catalog/job-lease.ts';
 import { encodeRecord, readRecord } from '../schema/catalog/json-records.ts';
-import { eventLeaseKey, eventTimeKey } from '../schema/catalog/meta-keys.ts';
+import { eventLastDueKey, eventLeaseKey } from '../schema/catalog/meta-keys.ts';
 import { inTransaction } from '../schema/catalog/metadata-transaction.ts';
 import { runEvent } from '../session/commands/programs/run-event.ts';
 import type { ClientSession } from '../session/dispatch/client-session.ts';
@@ -24,10 +24,10 @@ import type { ServerContext } from '../session/state/server-context.ts';
 import { requireVariable } from '../session/variables/variable-definition.ts';
 import type { ProgramInfo } from '../statement/program-info.ts';
 
-const SCHEDULER = requireVariable('event_scheduler');
+const EVENT_SCHEDULER_VARIABLE = requireVariable('event_scheduler');
 const POLL_MS = 1000;
 /** The maximum number of events that run at once. Others wait for the next poll. */
-const MAX_RUNNING = 16;
+const MAX_RUNNING_EVENTS = 16;
 
 /** An event has no client to send its error to. `event` is its name with the database. */
 export type EventFailureListener = (event: string, error: unknown) => void;
@@ -40,8 +40,8 @@ export class EventScheduler {
   readonly #onFailure: EventFailureListener | undefined;
   readonly #pollTask: PeriodicTask;
   /** The time at which this scheduler started. Recurring events that were due earlier are not caught up. */
-  readonly #openedSeconds: number;
-  readonly #running = new Map<number, { readonly session: ClientSession; readonly done: Promise<void> }>();
+  readonly #startedAtSeconds: number;
+  readonly #runningEvents = new Map<number, { readonly session: ClientSession; readonly done: Promise<void> }>();
 
   constructor(
     env: Env,
@@ -55,11 +55,11 @@ export class EventScheduler {
     this.#catalog = catalog;
     this.#server = server;
     this.#sessions = sessions;
-    this.#openedSeconds = Math.floor(env.clock.nowMs() / 1000);
+    this.#startedAtSeconds = Math.floor(env.clock.nowMs() / 1000);
     this.#pollTask = new PeriodicTask({
       timers: env.timers,
       intervalMs: POLL_MS,
-      round: () => this.#runDue(this.#events()),
+      round: () => this.#runDueEvents(this.#events()),
     });
   }
 
@@ -70,31 +70,32 @@ export class EventScheduler {
   async close(): Promise<void> {
     this.#pollTask.close();
     await this.#pollTask.untilIdle();
-    const running = [...this.#running.values()];
+    const running = [...this.#runningEvents.values()];
     for (const { session } of running) session.kill('query');
     await Promise.all(running.map(({ done }) => done));
   }
 
   #events(): readonly ProgramInfo[] {
-    if (this.#server.globals.get(SCHEDULER) !== 'ON') return [];
+    if (this.#server.globals.get(EVENT_SCHEDULER_VARIABLE) !== 'ON') return [];
     return [...this.#catalog.snapshot().databases.values()].flatMap(({ programs }) =>
       [...(programs?.values() ?? [])].filter(({ event }) => event?.status === 'ENABLED'),
     );
   }
 
-  async #runDue(events: readonly ProgramInfo[]): Promise<void> {
+  async #runDueEvents(events: readonly ProgramInfo[]): Promise<void> {
     const now = Math.floor(this.#env.clock.nowMs() / 1000);
     for (const info of events) {
       const { event, id } = info;
-      if (event === undefined || this.#running.has(id) || this.#running.size >= MAX_RUNNING) continue;
+      if (event === undefined || this.#runningEvents.has(id) || this.#runningEvents.size >= MAX_RUNNING_EVENTS)
+        continue;
       const zone = findTimeZone(event.timeZone) ?? this.#server.systemTimeZone;
       const due = dueAt(event, undefined, now, zone);
       // After downtime, missed one-time events still run, but missed occurrences of recurring events are skipped.
-      const isMissed = event.every !== undefined && (due ?? 0) < this.#openedSeconds - POLL_MS / 1000;
+      const isMissed = event.every !== undefined && (due ?? 0) < this.#startedAtSeconds - POLL_MS / 1000;
       const claim = due === undefined ? 'passed' : await this.#acquireLease(id, due, { isMissed });
       if (claim === 'later') continue;
-      if (claim !== 'passed') this.#begin(info, claim);
-      if (isOver(event, now)) await this.#retire(info);
+      if (claim !== 'passed') this.#startEvent(info, claim);
+      if (hasScheduleEnded(event, now)) await this.#dropOrDisableEvent(info);
     }
   }
 
@@ -110,10 +111,10 @@ export class EventScheduler {
     const { storage, leases } = this.#catalog;
     try {
       return await inTransaction(storage, async (transaction) => {
-        if (Number(parseCounter(await transaction.get(eventTimeKey(id)))) >= due) return 'passed';
+        if (Number(parseCounter(await transaction.get(eventLastDueKey(id)))) >= due) return 'passed';
         const lease = await leases.acquire(transaction, await readRecord<JobLease>(transaction, eventLeaseKey(id)));
         if (lease === undefined) return 'later';
-        transaction.put(eventTimeKey(id), encodeCounter(BigInt(due)));
+        transaction.put(eventLastDueKey(id), encodeCounter(BigInt(due)));
         if (isMissed) return 'passed';
         transaction.put(eventLeaseKey(id), encodeRecord(lease));
         return lease;
@@ -132,20 +133,20 @@ export class EventScheduler {
     }).catch(reportIfBug);
   }
 
-  #begin(info: ProgramInfo, lease: JobLease): void {
+  #startEvent(info: ProgramInfo, lease: JobLease): void {
     const session = openInternalSession(this.#sessions);
     const end = async (): Promise<void> => {
       await this.#release(info.id, lease);
-      this.#running.delete(info.id);
+      this.#runningEvents.delete(info.id);
       await session.close();
     };
     const done = runEvent(session.session, info)
       .catch((error: unknown) => this.#onFailure?.(`${info.database}.${info.name}`, error))
       .then(end);
-    this.#running.set(info.id, { session, done });
+    this.#runningEvents.set(info.id, { session, done });
   }
 
-  async #retire({ id, database, name }: ProgramInfo): Promise<void> {
+  async #dropOrDisableEvent({ id, database, name }: ProgramInfo): Promise<void> {
     try {
       await this.#catalog.change((schema) => {
         const owner = schema.snapshot.database(database);
@@ -155,11 +156,11 @@ export class EventScheduler {
           schema.putProgram(owner.info, { ...event, event: { ...event.event, status: 'DISABLED' } });
         } else {
           schema.dropProgram(owner.info, event);
-          schema.transaction.delete(eventTimeKey(id));
+          schema.transaction.delete(eventLastDueKey(id));
           // A replica does not run the event, so it would never drop it.
           const text = `DROP EVENT IF EXISTS ${quoteQualified(database, name)}`;
           if (this.#server.globals.number('log_bin') === 1)
-            writeBinlogNote(schema.transaction, 1, { kind: 'query', text, database });
+            putBinlogMetadata(schema.transaction, 1, { kind: 'query', text, database });
         }
       });
     } catch (error) {

@@ -16,7 +16,7 @@ import { STRICT_COMPATIBILITY } from '../statement/compatibility.ts';
 const RETRY_MS = 60_000;
 
 /** The statement changes no definition, so it is not logged, and the rules for new definitions do not apply. */
-const SETTINGS = `SET sql_log_bin = OFF, sql_mode = '', sql_require_primary_key = OFF, ${STRICT_COMPATIBILITY} = OFF`;
+const SESSION_SETTINGS_SQL = `SET sql_log_bin = OFF, sql_mode = '', sql_require_primary_key = OFF, ${STRICT_COMPATIBILITY} = OFF`;
 
 export type BackfillFailureListener = (table: string, error: unknown) => void;
 
@@ -26,9 +26,9 @@ export class SpatialBackfill {
   readonly #sessions: SqlSessionFactory;
   readonly #onFailure: BackfillFailureListener | undefined;
   /** The last schema version in which every index had entries. */
-  #completeVersion: number | undefined;
+  #backfilledSchemaVersion: number | undefined;
   #retryAtMs = 0;
-  #running: Promise<void> | undefined;
+  #runningBackfill: Promise<void> | undefined;
   #session: ClientSession | undefined;
 
   constructor(clock: Clock, catalog: Catalog, sessions: SqlSessionFactory, onFailure?: BackfillFailureListener) {
@@ -40,21 +40,21 @@ export class SpatialBackfill {
 
   /** True if `poll` has found nothing to do in the current schema. */
   get isComplete(): boolean {
-    return this.#completeVersion === this.#catalog.snapshot().version;
+    return this.#backfilledSchemaVersion === this.#catalog.snapshot().version;
   }
 
   /** Starts a backfill if one is due, and does not wait for it. */
   async poll(): Promise<void> {
     const { version, databases } = this.#catalog.snapshot();
-    if (version === this.#completeVersion || this.#running !== undefined) return;
+    if (version === this.#backfilledSchemaVersion || this.#runningBackfill !== undefined) return;
     if (this.#clock.monotonicMs() < this.#retryAtMs) return;
     const tables = [...databases.values()].flatMap(({ info, tables }) =>
       [...tables.values()].filter(needsBackfill).map((table) => ({ database: info.name, name: table.name })),
     );
-    if (tables.length === 0) this.#completeVersion = version;
+    if (tables.length === 0) this.#backfilledSchemaVersion = version;
     else if (await this.#catalog.features.isActive('spatial-entries')) {
-      this.#running = this.#backfillAll(tables).finally(() => {
-        this.#running = undefined;
+      this.#runningBackfill = this.#backfillAll(tables).finally(() => {
+        this.#runningBackfill = undefined;
       });
     }
   }
@@ -62,7 +62,7 @@ export class SpatialBackfill {
   /** The catalog must be closing, so that a running job keeps its progress. */
   async close(): Promise<void> {
     this.#session?.kill('query');
-    await this.#running;
+    await this.#runningBackfill;
   }
 
   async #backfillAll(tables: readonly { readonly database: string; readonly name: string }[]): Promise<void> {
@@ -84,7 +84,7 @@ export class SpatialBackfill {
     const session = openInternalSession(this.#sessions);
     this.#session = session;
     try {
-      await resultOf(session, SETTINGS);
+      await resultOf(session, SESSION_SETTINGS_SQL);
       if (!this.#catalog.isClosing) await resultOf(session, `ALTER TABLE ${table} ENABLE KEYS`);
     } finally {
       this.#session = undefined;

@@ -11,8 +11,8 @@ import { scanAll } from '../schema/catalog/range-scans.ts';
 const STATUS_PREFIX = 'mshoal:ttl:table:';
 const HISTORY_PREFIX = 'mshoal:ttl:job:';
 /** The number of jobs that have ever ended. */
-const ENDED_COUNT: Key = keyOf('mshoal:ttl:ended');
-const HISTORY_JOBS = 1000;
+const ENDED_JOB_COUNT_KEY: Key = keyOf('mshoal:ttl:ended');
+const MAX_HISTORY_JOBS = 1000;
 
 export interface TtlJob {
   readonly id: string;
@@ -78,9 +78,9 @@ export async function putTtlJob(transaction: Transaction, status: TtlStatus, job
     return;
   }
   transaction.put(statusKey(identity), encodeRecord({ identity, last: job }));
-  const count = (await readRecord<number>(transaction, ENDED_COUNT)) ?? 0;
-  transaction.put(keyOf(`${HISTORY_PREFIX}${count % HISTORY_JOBS}`), encodeRecord(job));
-  transaction.put(ENDED_COUNT, encodeRecord(count + 1));
+  const count = (await readRecord<number>(transaction, ENDED_JOB_COUNT_KEY)) ?? 0;
+  transaction.put(keyOf(`${HISTORY_PREFIX}${count % MAX_HISTORY_JOBS}`), encodeRecord(job));
+  transaction.put(ENDED_JOB_COUNT_KEY, encodeRecord(count + 1));
 }
 
 export function deleteTtlStatus(transaction: Transaction, identity: number): void {

@@ -5,7 +5,7 @@
  */
 
 import { type Logger, PeriodicTask, pause, reportIfBug, Task } from '../../base/index.ts';
-import { identityOf, SqlError, type TableInfo } from '../../engine/index.ts';
+import { SqlError, stableTableId, type TableInfo } from '../../engine/index.ts';
 import type { Catalog } from '../schema/catalog/catalog.ts';
 import { allTables, type CatalogSnapshot } from '../schema/catalog/catalog-snapshot.ts';
 import { isSameLease } from '../schema/catalog/job-lease.ts';
@@ -21,11 +21,11 @@ import { isInTtlWindow } from '../session/variables/ttl-settings.ts';
 import { requireVariable } from '../session/variables/variable-definition.ts';
 import { RESTORE_LOCK } from '../statement/backups.ts';
 import { deleteTtlStatus, putTtlJob, readTtlStatus, readTtlStatuses, type TtlJob } from './ttl-records.ts';
-import { type ExpiringTable, expiringTable, isJobOf, type RowBatch, TtlWorker } from './ttl-worker.ts';
+import { type ExpiringTable, expiringTable, jobMatchesTable, type RowBatch, TtlWorker } from './ttl-worker.ts';
 
 const POLL_MS = 1000;
 /** The progress of a job is saved after each slice. */
-const SLICE_MS = 1000;
+const JOB_TIME_SLICE_MS = 1000;
 /** How soon a gateway looks again at a job that another one runs, that has failed, or that is paused. */
 const RETRY_MS = 5000;
 /** After so many consecutive lock conflicts, a job skips locked rows until a DELETE succeeds. The next job finds them again. */
@@ -34,7 +34,7 @@ const DELETE_ATTEMPTS = 3;
 const LOCK_CONFLICTS: ReadonlySet<number> = new Set([1205, 1213]);
 
 /** Returns why the variables of this server forbid row expiry at the moment, or undefined if they allow it. */
-function pausingVariable({ globals, env }: ServerContext): string | undefined {
+function pauseReasonFromVariables({ globals, env }: ServerContext): string | undefined {
   if (globals.number('tidb_ttl_job_enable') === 0) return 'tidb_ttl_job_enable is OFF';
   if (globals.number('read_only') === 1 || globals.number('super_read_only') === 1) return 'the server is read-only';
   return isInTtlWindow(globals, env.clock.nowMs()) ? undefined : 'outside the schedule window';
@@ -42,7 +42,7 @@ function pausingVariable({ globals, env }: ServerContext): string | undefined {
 
 /** Returns why no rows expire at the moment, or undefined if jobs may run. */
 export async function whyTtlIsPaused(server: ServerContext): Promise<string | undefined> {
-  const reason = pausingVariable(server);
+  const reason = pauseReasonFromVariables(server);
   if (reason !== undefined) return reason;
   // A source's binlog, like the one that a restore replays, already contains the deletes of expired rows.
   const { storage } = server;
@@ -77,8 +77,8 @@ export class TtlScheduler {
   /** The tables with an enabled TTL, by identity. */
   #tracked = new Map<number, TrackedTable>();
   /** True if a table has left `#tracked`, so that its status record may be obsolete. */
-  #hasLostTables = false;
-  #round: Promise<void> | undefined;
+  #hasUntrackedTables = false;
+  #runningExpiryPass: Promise<void> | undefined;
   #session: ClientSession | undefined;
   #nextDeleteMs = 0;
 
@@ -103,18 +103,18 @@ export class TtlScheduler {
   async close(): Promise<void> {
     this.#pollTask.close();
     this.#session?.kill('query');
-    await this.#round?.catch(reportIfBug);
+    await this.#runningExpiryPass?.catch(reportIfBug);
   }
 
   /** Gives each table whose job is due or running one time slice. Returns undefined if there is nothing to do. */
   poll(): Promise<void> | undefined {
-    if (this.#round !== undefined) return this.#round;
+    if (this.#runningExpiryPass !== undefined) return this.#runningExpiryPass;
     const due = this.#dueTables();
-    if (due.length === 0 && !this.#hasLostTables) return undefined;
-    this.#round = this.#runRound(due).finally(() => {
-      this.#round = undefined;
+    if (due.length === 0 && !this.#hasUntrackedTables) return undefined;
+    this.#runningExpiryPass = this.#runExpiryPass(due).finally(() => {
+      this.#runningExpiryPass = undefined;
     });
-    return this.#round;
+    return this.#runningExpiryPass;
   }
 
   get #nowMs(): number {
@@ -122,13 +122,13 @@ export class TtlScheduler {
   }
 
   #dueTables(): readonly TrackedTable[] {
-    this.#followSchema();
-    if (this.#tracked.size === 0 || pausingVariable(this.#server) !== undefined) return [];
+    this.#refreshTrackedTables();
+    if (this.#tracked.size === 0 || pauseReasonFromVariables(this.#server) !== undefined) return [];
     const nowMs = this.#nowMs;
     return [...this.#tracked.values()].filter(({ nextCheckMs }) => nextCheckMs <= nowMs);
   }
 
-  #followSchema(): void {
+  #refreshTrackedTables(): void {
     const schema = this.#catalog.snapshot();
     if (schema === this.#schema) return;
     const before = this.#tracked;
@@ -138,31 +138,31 @@ export class TtlScheduler {
     for (const { info: database, tables } of schema.databases.values()) {
       for (const info of tables.values()) {
         const table = expiringTable(database.name, info);
-        if (earlier?.table(database.name, info.name) !== info) this.#reportFraction(database.name, info);
+        if (earlier?.table(database.name, info.name) !== info) this.#warnOfFractionalInterval(database.name, info);
         if (table === undefined) continue;
-        const known = before.get(identityOf(info));
+        const known = before.get(stableTableId(info));
         this.#tracked.set(
-          identityOf(info),
+          stableTableId(info),
           known?.table.info === info ? known : { table, nextCheckMs: 0, failures: 0 },
         );
       }
     }
-    if ([...before.keys()].some((identity) => !this.#tracked.has(identity))) this.#hasLostTables = true;
+    if ([...before.keys()].some((identity) => !this.#tracked.has(identity))) this.#hasUntrackedTables = true;
   }
 
-  #reportFraction(database: string, info: TableInfo): void {
+  #warnOfFractionalInterval(database: string, info: TableInfo): void {
     const ttl = ttlOf(info);
     if (ttl?.isEnabled !== true || !isFractional(ttl)) return;
     // An earlier version may have left a running job, which must be cancelled.
-    this.#hasLostTables = true;
+    this.#hasUntrackedTables = true;
     this.#logger?.warn(
       { table: `${database}.${info.name}`, interval: ttl.interval },
       'the TTL interval is not a whole number; no rows expire until ALTER TABLE sets another',
     );
   }
 
-  async #runRound(due: readonly TrackedTable[]): Promise<void> {
-    if (this.#hasLostTables) await this.#forgetLostTables();
+  async #runExpiryPass(due: readonly TrackedTable[]): Promise<void> {
+    if (this.#hasUntrackedTables) await this.#cleanUpUntrackedTables();
     if (due.length === 0) return;
     // A gateway of an earlier version would ignore REMOVE TTL.
     if ((await whyTtlIsPaused(this.#server)) !== undefined || !(await this.#catalog.features.isActive('row-expiry'))) {
@@ -187,14 +187,14 @@ export class TtlScheduler {
   }
 
   #mustStop(): boolean {
-    return this.#pollTask.isClosed || pausingVariable(this.#server) !== undefined;
+    return this.#pollTask.isClosed || pauseReasonFromVariables(this.#server) !== undefined;
   }
 
   /** Cancels the jobs of tables that no longer expire, and deletes the status of those without a TTL. */
-  async #forgetLostTables(): Promise<void> {
+  async #cleanUpUntrackedTables(): Promise<void> {
     await inTransaction(this.#catalog.storage, async (transaction) => {
       const { databases } = await this.#catalog.reload();
-      const settings = new Map(allTables(databases).map((table) => [identityOf(table) as number, ttlOf(table)]));
+      const settings = new Map(allTables(databases).map((table) => [stableTableId(table) as number, ttlOf(table)]));
       for (const status of await readTtlStatuses(transaction)) {
         const ttl = settings.get(status.identity);
         if (status.current !== undefined && !isActive(ttl))
@@ -202,15 +202,15 @@ export class TtlScheduler {
         if (ttl === undefined) deleteTtlStatus(transaction, status.identity);
       }
     });
-    this.#hasLostTables = false;
+    this.#hasUntrackedTables = false;
   }
 
   async #processTable(tracked: TrackedTable, worker: TtlWorker): Promise<void> {
     const claimed = worker.isCurrent ? await this.#acquireJob(tracked, worker) : undefined;
     if (claimed === undefined) return;
-    const job = await this.#runSlice(tracked, worker, claimed);
+    const job = await this.#runJobTimeSlice(tracked, worker, claimed);
     await inTransaction(this.#catalog.storage, async (transaction) => {
-      const status = await readTtlStatus(transaction, identityOf(tracked.table.info));
+      const status = await readTtlStatus(transaction, stableTableId(tracked.table.info));
       if (status.current?.id === job.id && isSameLease(status.current, job))
         await putTtlJob(transaction, status, { ...job, updateMs: this.#nowMs });
     });
@@ -225,11 +225,11 @@ export class TtlScheduler {
     const { table } = tracked;
     const { storage, leases } = this.#catalog;
     return inTransaction(storage, async (transaction) => {
-      const status = await readTtlStatus(transaction, identityOf(table.info));
+      const status = await readTtlStatus(transaction, stableTableId(table.info));
       const { current, last } = status;
       if (current?.owner === leases.owner) return current;
       if (current === undefined) {
-        const isRepeated = last?.status === 'finished' && isJobOf({ ...last, tableId: table.info.id }, table);
+        const isRepeated = last?.status === 'finished' && jobMatchesTable({ ...last, tableId: table.info.id }, table);
         tracked.nextCheckMs = isRepeated ? last.startMs + table.ttl.jobIntervalMs : 0;
         if (tracked.nextCheckMs > this.#nowMs) return undefined;
       }
@@ -269,11 +269,11 @@ export class TtlScheduler {
   }
 
   /** Returns the job with its new progress. */
-  async #runSlice(tracked: TrackedTable, worker: TtlWorker, claimed: TtlJob): Promise<TtlJob> {
-    if (!isJobOf(claimed, tracked.table)) return { ...claimed, status: 'cancelled' };
+  async #runJobTimeSlice(tracked: TrackedTable, worker: TtlWorker, claimed: TtlJob): Promise<TtlJob> {
+    if (!jobMatchesTable(claimed, tracked.table)) return { ...claimed, status: 'cancelled' };
     const { env, globals } = this.#server;
     const task = new Task(env, { priority: 'low' });
-    const endMs = env.clock.monotonicMs() + SLICE_MS;
+    const endMs = env.clock.monotonicMs() + JOB_TIME_SLICE_MS;
     let job = claimed;
     await worker.configure(String(globals.get(requireVariable('time_zone'))));
     for (;;) {
@@ -284,7 +284,7 @@ export class TtlScheduler {
       for (const batch of batches) {
         if (batch.expired.length > 0) await this.#throttleDeletes();
         const next =
-          this.#mustStop() || !worker.isCurrent ? undefined : await this.#process(tracked, worker, job, batch);
+          this.#mustStop() || !worker.isCurrent ? undefined : await this.#processBatch(tracked, worker, job, batch);
         if (next === undefined) return job;
         job = next;
         if (env.clock.monotonicMs() >= endMs) return job;
@@ -295,7 +295,12 @@ export class TtlScheduler {
   }
 
   /** Returns the job after the batch, or undefined if the batch has to be tried again. */
-  async #process(tracked: TrackedTable, worker: TtlWorker, job: TtlJob, batch: RowBatch): Promise<TtlJob | undefined> {
+  async #processBatch(
+    tracked: TrackedTable,
+    worker: TtlWorker,
+    job: TtlJob,
+    batch: RowBatch,
+  ): Promise<TtlJob | undefined> {
     const passed: TtlJob = {
       ...job,
       position: batch.end,

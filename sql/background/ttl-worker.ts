@@ -33,10 +33,10 @@ import { offsetText } from '../session/variables/ttl-settings.ts';
 import type { TtlJob } from './ttl-records.ts';
 
 /** A job yields to applications on lock conflicts, and does not depend on the global values of these variables. */
-const SETTINGS =
+const SESSION_SETTINGS_SQL =
   "SET sql_mode = 'ALLOW_INVALID_DATES', sql_safe_updates = OFF, completion_type = 'NO_CHAIN', " +
   "transaction_isolation = 'READ-COMMITTED', innodb_lock_wait_timeout = 1, lock_wait_timeout = 1, NAMES utf8mb4";
-const EARLIEST = '0001-01-01 00:00:00';
+const EARLIEST_DATETIME = '0001-01-01 00:00:00';
 
 /** A table whose rows expire, under its current name. */
 export interface ExpiringTable {
@@ -54,7 +54,7 @@ export function expiringTable(database: string, info: TableInfo): ExpiringTable 
 }
 
 /** Returns whether the job was started for this key range and this setting. */
-export function isJobOf(job: TtlJob, { info, ttl }: ExpiringTable): boolean {
+export function jobMatchesTable(job: TtlJob, { info, ttl }: ExpiringTable): boolean {
   return job.tableId === info.id && job.columnId === ttl.columnId && job.interval === ttl.interval;
 }
 
@@ -89,7 +89,7 @@ export class TtlWorker {
     await this.configure(offset);
     const [row] = await resultOf(this.#session, `SELECT NOW(6) - INTERVAL ${ttl.interval} AS cutoff`);
     const cutoff = row?.['cutoff'];
-    if (!(cutoff instanceof DateTime)) return { cutoff: EARLIEST, zone: offset };
+    if (!(cutoff instanceof DateTime)) return { cutoff: EARLIEST_DATETIME, zone: offset };
     // If the clocks were changed within the interval, the earlier of the two readings never expires a row too soon.
     const local = timestampFromUtc(timestampToUtc(cutoff, findTimeZone(offset) as TimeZone), zone);
     const isEarlier = column.type.name !== 'timestamp' && local.compare(cutoff) < 0;
@@ -98,7 +98,7 @@ export class TtlWorker {
 
   /** Sets the time zone in which triggers and generated columns are evaluated. Call it before `delete`. */
   async configure(zone: string): Promise<void> {
-    await resultOf(this.#session, `${SETTINGS}, time_zone = ${quoteString(zone)}`);
+    await resultOf(this.#session, `${SESSION_SETTINGS_SQL}, time_zone = ${quoteString(zone)}`);
   }
 
   /**

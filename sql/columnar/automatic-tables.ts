@@ -5,23 +5,23 @@
  */
 
 import {
+  AUTO_REPLICA_IDLE_MS,
   AUTO_REPLICA_MIN_SCANS,
   AUTO_REPLICA_RETRY_MS,
-  HALF_LIFE_MS,
-  IDLE_MS,
   MAX_TRACKED_TABLES,
-  MIN_COLUMN_BYTES,
+  MIN_BYTES_PER_VALUE,
   MIN_COLUMNAR_ROWS,
+  READ_COUNT_HALF_LIFE_MS,
 } from './limits.ts';
 import type { ReplicaSize } from './replica-frames.ts';
 
-export interface Budget {
+export interface ReplicaSizeBudget {
   readonly memoryBytes: number;
   readonly diskBytes: number;
 }
 
 interface TableUsage {
-  /** The number of rows that queries have read, with exponential decay (`HALF_LIFE_MS`). */
+  /** The number of rows that queries have read, with exponential decay (`READ_COUNT_HALF_LIFE_MS`). */
   read: number;
   atMs: number;
   hasReplica: boolean;
@@ -36,11 +36,11 @@ export interface LargeRead {
   readonly rows: number;
 }
 
-export class AutomaticTables {
-  readonly #budget: Budget;
+export class AutomaticReplicaPolicy {
+  readonly #budget: ReplicaSizeBudget;
   readonly #usageByTable = new Map<number, TableUsage>();
 
-  constructor(budget: Budget) {
+  constructor(budget: ReplicaSizeBudget) {
     this.#budget = budget;
   }
 
@@ -65,13 +65,13 @@ export class AutomaticTables {
   /** Records a query that used columnar replicas or would have used them. */
   note({ tables, rows }: LargeRead, nowMs: number): void {
     for (const table of tables) {
-      const watched = this.#watch(table, nowMs);
+      const watched = this.#trackTableUsage(table, nowMs);
       watched.read = decayedReads(watched, nowMs) + rows;
       watched.atMs = nowMs;
     }
   }
 
-  #watch(table: number, nowMs: number): TableUsage {
+  #trackTableUsage(table: number, nowMs: number): TableUsage {
     const known = this.#usageByTable.get(table);
     if (known !== undefined) return known;
     if (this.#usageByTable.size >= MAX_TRACKED_TABLES) this.#evictLeastRead(nowMs);
@@ -81,7 +81,7 @@ export class AutomaticTables {
   }
 
   #evictLeastRead(nowMs: number): void {
-    const least = leastRead(this.#tablesByReplicaState(false), nowMs);
+    const least = leastReadTable(this.#tablesByReplicaState(false), nowMs);
     if (least !== undefined) this.#usageByTable.delete(least);
   }
 
@@ -93,7 +93,7 @@ export class AutomaticTables {
     if (watched === undefined || watched.hasReplica || nowMs < watched.refusedUntilMs) return false;
     const read = decayedReads(watched, nowMs);
     if (read < AUTO_REPLICA_MIN_SCANS * Math.max(rows, MIN_COLUMNAR_ROWS)) return false;
-    if (rows * columns * MIN_COLUMN_BYTES > this.#budget.diskBytes) {
+    if (rows * columns * MIN_BYTES_PER_VALUE > this.#budget.diskBytes) {
       this.end(table, `would take more than ${megabytes(this.#budget.diskBytes)} MB of disk`, nowMs);
       return false;
     }
@@ -104,7 +104,7 @@ export class AutomaticTables {
 
   /** Keeps a replica whose files remain from before a restart. */
   resume(table: number, nowMs: number): void {
-    const watched = this.#watch(table, nowMs);
+    const watched = this.#trackTableUsage(table, nowMs);
     watched.hasReplica = true;
     watched.reason = 'had a copy before the server started';
   }
@@ -126,12 +126,12 @@ export class AutomaticTables {
   /** Drops idle replicas, and then the least read ones until the total size is within the budget. */
   trim(sizes: ReadonlyMap<number, ReplicaSize>, nowMs: number): void {
     for (const [table, { hasReplica, atMs }] of this.#usageByTable) {
-      if (hasReplica && nowMs - atMs > IDLE_MS) this.end(table, 'has not been read for long', nowMs);
+      if (hasReplica && nowMs - atMs > AUTO_REPLICA_IDLE_MS) this.end(table, 'has not been read for long', nowMs);
     }
     for (;;) {
       const kept = this.#tablesByReplicaState(true);
       const full = this.#exceededBudget(kept.map(([table]) => sizes.get(table)));
-      const least = full === undefined ? undefined : leastRead(kept, nowMs);
+      const least = full === undefined ? undefined : leastReadTable(kept, nowMs);
       if (least === undefined) return;
       this.end(least, `all copies together would take more than ${full}`, nowMs);
     }
@@ -139,7 +139,7 @@ export class AutomaticTables {
 
   /** Drops the least read automatic replica, to free memory for an explicitly requested one. */
   evictLeastRead(nowMs: number): void {
-    const least = leastRead(this.#tablesByReplicaState(true), nowMs);
+    const least = leastReadTable(this.#tablesByReplicaState(true), nowMs);
     if (least !== undefined) this.end(least, 'gave way to a copy that was asked for', nowMs);
   }
 
@@ -153,10 +153,10 @@ export class AutomaticTables {
 }
 
 function decayedReads({ read, atMs }: TableUsage, nowMs: number): number {
-  return read * 0.5 ** ((nowMs - atMs) / HALF_LIFE_MS);
+  return read * 0.5 ** ((nowMs - atMs) / READ_COUNT_HALF_LIFE_MS);
 }
 
-function leastRead(tables: readonly (readonly [number, TableUsage])[], nowMs: number): number | undefined {
+function leastReadTable(tables: readonly (readonly [number, TableUsage])[], nowMs: number): number | undefined {
   let least: number | undefined;
   let fewest = Number.POSITIVE_INFINITY;
   for (const [table, watched] of tables) {

@@ -8,8 +8,8 @@ import { chain, defined, type ValueOrPromise } from '../../base/index.ts';
 import { type Batch, type FieldType, type Operator, sqlErrors } from '../../engine/index.ts';
 import { SelectPlan } from '../execution/executor/select-plan.ts';
 import { ColumnsUnavailable } from '../offload/failure.ts';
-import type { TableRows } from '../offload/plan-weight.ts';
-import { type Execution, relayOf } from '../offload/relay.ts';
+import type { TableRowCountLookup } from '../offload/plan-weight.ts';
+import { offloadedQueryFactory, type SelectExecution } from '../offload/relay.ts';
 import type { NearestSearch } from '../planning/plan/physical-plan.ts';
 import { readEngines } from '../planning/plan/read-engines.ts';
 import type { ResultWriter } from '../protocol/mysql/session-port.ts';
@@ -17,56 +17,60 @@ import type { PlanOffload } from '../session/state/plan-offload.ts';
 import type { RunningSession, StatementRun } from '../session/state/statement-run.ts';
 import type { ExecutablePlan, StatementOutcome, VectorSearchRequest } from '../statement/statement-context.ts';
 import type { ColumnarRouter } from './columnar-router.ts';
-import { repeatsParts, rowsOf } from './engine-choice.ts';
+import { rowsOf, scansReplicaPerOuterRow } from './engine-choice.ts';
 import { MAX_LAG_WAIT_MS, MIN_COLUMNAR_ROWS, MIN_VECTOR_SEARCH_ROWS } from './limits.ts';
 import { searchReplicas } from './vector-search/remote-search.ts';
 
 type Outcome = ValueOrPromise<StatementOutcome> | undefined;
 
 export class ColumnarQueries implements PlanOffload {
-  readonly #columns: ColumnarRouter;
+  readonly #columnarRouter: ColumnarRouter;
   /** Handles the plans that do not use columnar replicas. */
-  readonly #rowOffload: PlanOffload | undefined;
-  readonly #tableRows: TableRows;
+  readonly #rowStoreOffload: PlanOffload | undefined;
+  readonly #tableRows: TableRowCountLookup;
   /** The estimated number of rows that each plan reads. It is computed only if automatic replicas are enabled. */
-  readonly #rowsRead = new WeakMap<SelectPlan, number>();
+  readonly #estimatedRowsByPlan = new WeakMap<SelectPlan, number>();
   /** The number of queries that columnar replicas have served. */
   queries = 0;
 
-  constructor(columns: ColumnarRouter, others: PlanOffload | undefined, tableRows: TableRows) {
-    this.#columns = columns;
-    this.#rowOffload = others;
+  constructor(columns: ColumnarRouter, others: PlanOffload | undefined, tableRows: TableRowCountLookup) {
+    this.#columnarRouter = columns;
+    this.#rowStoreOffload = others;
     this.#tableRows = tableRows;
   }
 
   execute(plan: ExecutablePlan, run: StatementRun, session: RunningSession, writer: ResultWriter): Outcome {
-    if (this.#columns.isWatching && plan instanceof SelectPlan) this.#recordRowReads(plan);
+    if (this.#columnarRouter.isWatching && plan instanceof SelectPlan) this.#recordRowReads(plan);
     if (!(plan instanceof SelectPlan) || plan.columnarTables.length === 0) {
-      return this.#rowOffload?.execute(plan, run, session, writer);
+      return this.#rowStoreOffload?.execute(plan, run, session, writer);
     }
     const execution = { plan, run, session, writer };
     return chain(run.transaction.consistentReader(), (reader) => {
       const ts = run.transaction.committedReadTs;
-      const route = this.#columns.route();
-      const relay = ts === undefined ? undefined : relayOf(execution, { columnsAt: ts, spread: route.spread });
-      if (route.spread !== undefined && readsRows(run) && repeatsParts(plan.physical)) {
-        return this.#rows(execution, new ColumnsUnavailable('a part of the query is computed for each row'));
+      const route = this.#columnarRouter.route();
+      const relay =
+        ts === undefined ? undefined : offloadedQueryFactory(execution, { columnsAt: ts, spread: route.spread });
+      if (route.spread !== undefined && allowsRowStore(run) && scansReplicaPerOuterRow(plan.physical)) {
+        return this.#executeOnRowStore(
+          execution,
+          new ColumnsUnavailable('a part of the query is computed for each row'),
+        );
       }
       if (ts === undefined || relay === undefined) {
         const reason =
           ts === undefined
             ? 'the transaction has written or locks its reads'
             : 'the query depends on state in the SQL server';
-        return this.#rows(execution, new ColumnsUnavailable(reason));
+        return this.#executeOnRowStore(execution, new ColumnsUnavailable(reason));
       }
       const query = new ColumnarQuery(plan, {
         start: async () => {
-          const limitMs = readsRows(run) ? MAX_LAG_WAIT_MS : Number.POSITIVE_INFINITY;
+          const limitMs = allowsRowStore(run) ? MAX_LAG_WAIT_MS : Number.POSITIVE_INFINITY;
           const waitLimit = { limitMs, checkInterrupted: () => run.checkInterrupted() };
           const { host, nodes } = await route.reach(plan.columnarTables, ts, waitLimit);
           return relay(host, reader, nodes);
         },
-        rows: (reason) => this.#rows(execution, reason),
+        rows: (reason) => this.#executeOnRowStore(execution, reason),
         begun: () => {
           for (const warning of plan.physical.context.warnings) run.warn(warning);
           this.queries++;
@@ -86,7 +90,7 @@ export class ColumnarQueries implements PlanOffload {
     // A count of 0 may mean that it is not known.
     if (!probe.isForced && rows > 0 && rows < MIN_VECTOR_SEARCH_ROWS) return undefined;
     if (!readEngines(run.variable('tidb_isolation_read_engines').value).columns) return undefined;
-    const batches = await searchReplicas(this.#columns.route(), request, run, session);
+    const batches = await searchReplicas(this.#columnarRouter.route(), request, run, session);
     if (batches !== undefined) this.queries++;
     return batches;
   }
@@ -94,25 +98,28 @@ export class ColumnarQueries implements PlanOffload {
   /** Reports a large read to the policy for automatic replicas. */
   #recordRowReads(plan: SelectPlan): void {
     if (plan.readTables === undefined) return;
-    let rows = this.#rowsRead.get(plan);
+    let rows = this.#estimatedRowsByPlan.get(plan);
     if (rows === undefined) {
       rows = rowsOf(plan.physical, this.#tableRows);
-      this.#rowsRead.set(plan, rows);
+      this.#estimatedRowsByPlan.set(plan, rows);
     }
-    if (rows >= MIN_COLUMNAR_ROWS) this.#columns.note(plan.readTables, rows);
+    if (rows >= MIN_COLUMNAR_ROWS) this.#columnarRouter.note(plan.readTables, rows);
   }
 
-  #rows({ plan, run, session, writer }: Execution, reason: ColumnsUnavailable): ValueOrPromise<StatementOutcome> {
-    if (!readsRows(run)) throw sqlErrors.noColumnarAccess(reason.message);
-    return this.#rowOffload?.execute(plan.onRowStore, run, session, writer) ?? plan.execute(run);
+  #executeOnRowStore(
+    { plan, run, session, writer }: SelectExecution,
+    reason: ColumnsUnavailable,
+  ): ValueOrPromise<StatementOutcome> {
+    if (!allowsRowStore(run)) throw sqlErrors.noColumnarAccess(reason.message);
+    return this.#rowStoreOffload?.execute(plan.onRowStore, run, session, writer) ?? plan.execute(run);
   }
 }
 
-function readsRows(run: StatementRun): boolean {
+function allowsRowStore(run: StatementRun): boolean {
   return readEngines(run.variable('tidb_isolation_read_engines').value).rows;
 }
 
-interface Engines {
+interface ColumnarAndRowEngines {
   /** Rejects with ColumnsUnavailable. */
   start(): Promise<Operator>;
   /** Runs the query on the row store. Throws if the session forbids that. */
@@ -124,11 +131,11 @@ interface Engines {
 class ColumnarQuery implements Operator {
   readonly output: readonly FieldType[];
   readonly #plan: SelectPlan;
-  readonly #engines: Engines;
+  readonly #engines: ColumnarAndRowEngines;
   #source: Operator | undefined;
   #hasReturnedRows = false;
 
-  constructor(plan: SelectPlan, engines: Engines) {
+  constructor(plan: SelectPlan, engines: ColumnarAndRowEngines) {
     this.output = plan.columns.map(({ type }) => type);
     this.#plan = plan;
     this.#engines = engines;
@@ -139,29 +146,29 @@ class ColumnarQuery implements Operator {
       this.#source = await this.#engines.start();
       await this.#source.open();
     } catch (error) {
-      await this.#readRows(error);
+      await this.#fallBackToRowStore(error);
     }
   }
 
   async next(): Promise<Batch | null> {
     try {
-      const batch = await this.#opened().next();
+      const batch = await this.#requireOpenSource().next();
       if (!this.#hasReturnedRows) this.#engines.begun();
       this.#hasReturnedRows = true;
       return batch;
     } catch (error) {
       if (this.#hasReturnedRows) throw error;
-      await this.#readRows(error);
+      await this.#fallBackToRowStore(error);
       return this.next();
     }
   }
 
-  #opened(): Operator {
+  #requireOpenSource(): Operator {
     return defined(this.#source, 'the query is open');
   }
 
   /** Falls back to the row store after ColumnsUnavailable. Rethrows any other error. */
-  async #readRows(error: unknown): Promise<void> {
+  async #fallBackToRowStore(error: unknown): Promise<void> {
     if (!(error instanceof ColumnsUnavailable)) throw error;
     await this.#source?.close();
     this.#source = undefined;

@@ -24,19 +24,19 @@ import type { Catalog } from '../schema/catalog/catalog.ts';
 import { needsColumnarReplica } from '../schema/catalog/columnar-replicas.ts';
 import { isTemporaryTable } from '../schema/catalog/temporary-ids.ts';
 import type { ColumnarReplicaStatus, ColumnarStatus } from '../session/state/columnar-status.ts';
-import { AutomaticTables, type Budget } from './automatic-tables.ts';
+import { AutomaticReplicaPolicy, type ReplicaSizeBudget } from './automatic-tables.ts';
 import {
   BACKOFF_RESET_MS,
+  EVICTION_CHECK_INTERVAL_MS,
   FIRST_RETRY_MS,
+  KILL_CHECK_INTERVAL_MS,
   MAX_RETRY_MS,
-  POLL_MS,
-  STOPPING_MS,
-  TRIM_MS,
+  QUERY_CANCEL_TIMEOUT_MS,
   WORKER_IDLE_EXIT_MS,
 } from './limits.ts';
-import type { NodeTable } from './nodes/node-status.ts';
-import { type KeepsFiles, ReplicaFeeder } from './replica-feeder.ts';
-import { decodeReplicaAck, IN_MEMORY, type ReplicaAck, tableOfFiles } from './replica-frames.ts';
+import type { NodeTableStatus } from './nodes/node-status.ts';
+import { type KeepFilesPredicate, ReplicaFeeder } from './replica-feeder.ts';
+import { decodeReplicaAck, IN_MEMORY, type ReplicaAck, tableIdOfDirectory } from './replica-frames.ts';
 import { type Shard, shardText } from './shard.ts';
 
 export interface ColumnarSettings {
@@ -64,7 +64,7 @@ export interface ColumnarSettings {
    */
   readonly temporaryFiles?: TemporaryFiles | undefined;
   /** Enables automatic replicas for frequently scanned tables, and limits their total size. */
-  readonly automatic?: Budget | undefined;
+  readonly automatic?: ReplicaSizeBudget | undefined;
   /** Called when an automatic replica is created or dropped. */
   readonly onAutomatic?: ((table: string, hasReplica: boolean, reason: string) => void) | undefined;
   /** Called when a replica fails. The replica is then rebuilt. */
@@ -72,7 +72,7 @@ export interface ColumnarSettings {
 }
 
 /** Limits how long a query waits for its replicas to catch up. */
-export interface WaitLimit {
+export interface CatchUpWaitLimit {
   readonly limitMs: number;
   /** Called periodically during the wait. */
   checkInterrupted(): void;
@@ -86,18 +86,18 @@ export class ColumnarReplicas implements ColumnarStatus {
   /** By table id. */
   readonly #replicas = new Map<number, ReplicaFeeder>();
   /** The receivers of acknowledgements, by replica number. */
-  readonly #channels = new Map<number, (ack: ReplicaAck) => void>();
+  readonly #ackHandlers = new Map<number, (ack: ReplicaAck) => void>();
   /** The tables whose replica has failed and is waiting to be rebuilt. */
   readonly #failures = new Map<number, { readonly count: number; readonly timer: TimerHandle }>();
   /** The policy for automatic replicas, or undefined if they are disabled. */
-  readonly #automatic: AutomaticTables | undefined;
-  readonly #trims: PeriodicTask;
+  readonly #automaticPolicy: AutomaticReplicaPolicy | undefined;
+  readonly #evictionTask: PeriodicTask;
   readonly #releaseHistory: (() => void) | undefined;
-  #host: HelperHost | undefined;
+  #workerHost: HelperHost | undefined;
   /** The timer that stops the process once it has no replicas. */
   #idleExitTimer: TimerHandle | undefined;
-  #lastNumber = 0;
-  #processes = 0;
+  #lastReplicaNumber = 0;
+  #startedProcessCount = 0;
   #isClosed = false;
   #isSuspended = false;
   /** Changes whenever a table gains or loses its replica. */
@@ -108,9 +108,13 @@ export class ColumnarReplicas implements ColumnarStatus {
     this.#storage = storage;
     this.#catalog = catalog;
     this.#settings = settings;
-    this.#automatic = settings.automatic && new AutomaticTables(settings.automatic);
-    this.#trims = new PeriodicTask({ timers: env.timers, intervalMs: TRIM_MS, round: () => this.#trim() });
-    if (this.#automatic !== undefined) this.#trims.start();
+    this.#automaticPolicy = settings.automatic && new AutomaticReplicaPolicy(settings.automatic);
+    this.#evictionTask = new PeriodicTask({
+      timers: env.timers,
+      intervalMs: EVICTION_CHECK_INTERVAL_MS,
+      round: () => this.#evictAutomaticReplicas(),
+    });
+    if (this.#automaticPolicy !== undefined) this.#evictionTask.start();
     this.#releaseHistory = storage.garbage?.holdAt(() => this.reachedTs);
     catalog.onChange = () => this.#reconcileReplicas();
     this.#reconcileReplicas();
@@ -128,14 +132,14 @@ export class ColumnarReplicas implements ColumnarStatus {
   }
 
   /** Returns the table that stores rows under a physical table id. */
-  #ownerOf(id: number): TableInfo | undefined {
+  #tableOfPhysicalId(id: number): TableInfo | undefined {
     const table = this.#catalog.snapshot().tableById(id);
     return table?.id === id && table.partitioning !== undefined ? undefined : table;
   }
 
   /** EXCHANGE PARTITION passes a physical table to another table, which may have a replica too. */
   readonly #keepsFiles = (id: number): boolean => {
-    const table = this.#ownerOf(id);
+    const table = this.#tableOfPhysicalId(id);
     return table !== undefined && !this.#isSuspended && this.#needsReplica(table);
   };
 
@@ -153,8 +157,8 @@ export class ColumnarReplicas implements ColumnarStatus {
     if (directory === undefined || this.#isClosed) return;
     try {
       for (const name of await disk.list(directory)) {
-        const id = tableOfFiles(name);
-        if (id === undefined || this.#keepsFiles(id) || this.#resumes(id)) continue;
+        const id = tableIdOfDirectory(name);
+        if (id === undefined || this.#keepsFiles(id) || this.#resumeAutomaticReplica(id)) continue;
         await disk.remove(join(directory, name));
       }
     } catch (error) {
@@ -170,20 +174,20 @@ export class ColumnarReplicas implements ColumnarStatus {
     for (const [id, replica] of this.#replicas) {
       const table = wanted.get(id);
       if (table !== undefined) replica.define(table, this.#keepsFiles);
-      else this.#drop(id, this.#keepsFiles);
+      else this.#dropReplica(id, this.#keepsFiles);
     }
     for (const [id, { timer }] of this.#failures) {
       if (wanted.has(id)) continue;
       timer.cancel();
       this.#failures.delete(id);
     }
-    this.#automatic?.keepOnly((id) => this.#catalog.snapshot().tableById(id)?.id === id);
+    this.#automaticPolicy?.keepOnly((id) => this.#catalog.snapshot().tableById(id)?.id === id);
     for (const table of wanted.values()) {
       if (!this.#replicas.has(table.id) && !this.#failures.has(table.id)) this.#createReplica(table, 0);
     }
-    if (wanted.size > 0) this.#keepProcess();
-    else if (this.#host !== undefined)
-      this.#idleExitTimer ??= this.#env.timers.after(WORKER_IDLE_EXIT_MS, () => this.#endProcess());
+    if (wanted.size > 0) this.#cancelIdleExit();
+    else if (this.#workerHost !== undefined)
+      this.#idleExitTimer ??= this.#env.timers.after(WORKER_IDLE_EXIT_MS, () => this.#stopWorkerProcess());
   }
 
   /** Suspends the local replicas while columnar nodes hold the replicas, or resumes them. */
@@ -201,26 +205,27 @@ export class ColumnarReplicas implements ColumnarStatus {
       temporaryFiles: this.#settings.temporaryFiles,
       mayResume: failures === 0 && this.#settings.directory !== undefined,
       connect: (onAck) => {
-        const number = ++this.#lastNumber;
-        this.#channels.set(number, (ack) => {
+        const number = ++this.#lastReplicaNumber;
+        this.#ackHandlers.set(number, (ack) => {
           onAck(ack);
-          if (this.isAutomatic(table.id)) this.#trim();
+          if (this.isAutomatic(table.id)) this.#evictAutomaticReplicas();
         });
         return {
           number,
           send: (...parts) => host.sendToReplica(number, ...parts),
-          close: () => this.#channels.delete(number),
+          close: () => this.#ackHandlers.delete(number),
         };
       },
       changed: () => this.epoch++,
-      failed: (reason, readyMs) => this.#failed(replica.table, reason, readyMs > BACKOFF_RESET_MS ? 0 : failures),
+      failed: (reason, readyMs) =>
+        this.#onReplicaFailed(replica.table, reason, readyMs > BACKOFF_RESET_MS ? 0 : failures),
     });
     this.#replicas.set(table.id, replica);
     void replica.start();
   }
 
-  #failed(table: TableInfo, reason: string, failures: number): void {
-    this.#drop(table.id);
+  #onReplicaFailed(table: TableInfo, reason: string, failures: number): void {
+    this.#dropReplica(table.id);
     if (this.#isClosed) return;
     this.#settings.onFailure?.(table.name, reason);
     const delayMs = Math.min(FIRST_RETRY_MS * 2 ** failures, MAX_RETRY_MS);
@@ -232,11 +237,11 @@ export class ColumnarReplicas implements ColumnarStatus {
     // The failure is recorded first, because a change recreates every wanted replica that is not waiting for a retry.
     this.#failures.set(table.id, { count: failures + 1, timer });
     const nowMs = this.#env.clock.monotonicMs();
-    if (needsColumnarReplica(table)) this.#change((automatic) => automatic.evictLeastRead(nowMs));
-    else this.#change((automatic) => automatic.end(table.id, reason, nowMs));
+    if (needsColumnarReplica(table)) this.#updateAutomaticPolicy((automatic) => automatic.evictLeastRead(nowMs));
+    else this.#updateAutomaticPolicy((automatic) => automatic.end(table.id, reason, nowMs));
   }
 
-  #drop(tableId: number, keepsFiles?: KeepsFiles): void {
+  #dropReplica(tableId: number, keepsFiles?: KeepFilesPredicate): void {
     const replica = this.#replicas.get(tableId);
     if (replica === undefined) return;
     this.#replicas.delete(tableId);
@@ -247,12 +252,12 @@ export class ColumnarReplicas implements ColumnarStatus {
   // ---- automatic replicas ----
 
   isAutomatic(tableId: number): boolean {
-    return this.#automatic?.has(tableId) === true;
+    return this.#automaticPolicy?.has(tableId) === true;
   }
 
   /** Whether automatic replicas are enabled, so that callers should report reads with `note`. */
   get isWatching(): boolean {
-    return this.#automatic !== undefined;
+    return this.#automaticPolicy !== undefined;
   }
 
   /** Records that a large query reads these tables, from either the row store or replicas. */
@@ -262,7 +267,7 @@ export class ColumnarReplicas implements ColumnarStatus {
     const known = tables.flatMap((id) => catalog.tableById(id) ?? []);
     const unasked = known.filter((table) => !needsColumnarReplica(table) && !isTemporaryTable(table));
     if (unasked.length === 0) return;
-    this.#change((automatic) => {
+    this.#updateAutomaticPolicy((automatic) => {
       automatic.note({ tables: unasked.map(({ id }) => id), rows }, nowMs);
       for (const { id, columns } of unasked) {
         const size = { rows: this.#catalog.statistics.rows(id) ?? 0, columns: columns.length };
@@ -271,21 +276,21 @@ export class ColumnarReplicas implements ColumnarStatus {
     });
   }
 
-  #resumes(physicalId: number): boolean {
-    const table = this.#ownerOf(physicalId);
-    if (table === undefined || this.#automatic === undefined) return false;
-    this.#change((automatic) => automatic.resume(table.id, this.#env.clock.monotonicMs()));
+  #resumeAutomaticReplica(physicalId: number): boolean {
+    const table = this.#tableOfPhysicalId(physicalId);
+    if (table === undefined || this.#automaticPolicy === undefined) return false;
+    this.#updateAutomaticPolicy((automatic) => automatic.resume(table.id, this.#env.clock.monotonicMs()));
     return true;
   }
 
-  #trim(): void {
+  #evictAutomaticReplicas(): void {
     const sizes = new Map([...this.#replicas].map(([id, { size }]) => [id, size]));
-    this.#change((automatic) => automatic.trim(sizes, this.#env.clock.monotonicMs()));
+    this.#updateAutomaticPolicy((automatic) => automatic.trim(sizes, this.#env.clock.monotonicMs()));
   }
 
   /** Applies `decide` to the policy, and then creates and drops replicas accordingly. */
-  #change(decide: (automatic: AutomaticTables) => void): void {
-    const automatic = this.#automatic;
+  #updateAutomaticPolicy(decide: (automatic: AutomaticReplicaPolicy) => void): void {
+    const automatic = this.#automaticPolicy;
     if (automatic === undefined || this.#isClosed) return;
     const before = automatic.copied();
     decide(automatic);
@@ -302,7 +307,7 @@ export class ColumnarReplicas implements ColumnarStatus {
   // ---- the process ----------------------------------------------------------------------------------------------------
 
   #ensureWorker(): HelperHost {
-    if (this.#host !== undefined) return this.#host;
+    if (this.#workerHost !== undefined) return this.#workerHost;
     const { copiesMegabytes, temporaryDirectory, directory: kept, shard } = this.#settings;
     const moreArguments = [
       String(copiesMegabytes),
@@ -312,37 +317,37 @@ export class ColumnarReplicas implements ColumnarStatus {
     ];
     const start = {
       ...this.#settings,
-      directory: `${temporaryDirectory}/columnar-${++this.#processes}`,
+      directory: `${temporaryDirectory}/columnar-${++this.#startedProcessCount}`,
       moreArguments,
     };
     const host = new HelperHost(this.#env, start, new ReadProxy(this.#env), (_, queries, error) => {
       void this.#removeOldFiles();
       for (const query of queries) query.end(new ColumnsUnavailable(error.message));
       // A process that was stopped on purpose may exit after its successor has taken over the replicas.
-      if (this.#host !== host) return;
-      this.#host = undefined;
+      if (this.#workerHost !== host) return;
+      this.#workerHost = undefined;
       for (const replica of [...this.#replicas.values()]) replica.fail(error);
     });
-    host.stoppingMs = STOPPING_MS;
-    host.onReplicaAck = (number, body) => this.#channels.get(number)?.(decodeReplicaAck(body));
-    this.#host = host;
+    host.stoppingMs = QUERY_CANCEL_TIMEOUT_MS;
+    host.onReplicaAck = (number, body) => this.#ackHandlers.get(number)?.(decodeReplicaAck(body));
+    this.#workerHost = host;
     return host;
   }
 
-  #keepProcess(): void {
+  #cancelIdleExit(): void {
     this.#idleExitTimer?.cancel();
     this.#idleExitTimer = undefined;
   }
 
-  #endProcess(): void {
-    this.#keepProcess();
-    const host = this.#host;
-    this.#host = undefined;
+  #stopWorkerProcess(): void {
+    this.#cancelIdleExit();
+    const host = this.#workerHost;
+    this.#workerHost = undefined;
     host?.kill();
   }
 
   get processId(): number | undefined {
-    return this.#host?.processId;
+    return this.#workerHost?.processId;
   }
 
   // ---- readers --------------------------------------------------------------------------------------------------------
@@ -368,7 +373,7 @@ export class ColumnarReplicas implements ColumnarStatus {
   }
 
   /** Returns the status of each local replica, for a columnar node to report to gateways. */
-  tables(): readonly NodeTable[] {
+  tables(): readonly NodeTableStatus[] {
     return [...this.#replicas].map(([id, replica]) => ({
       id,
       isAvailable: replica.isReady,
@@ -386,10 +391,10 @@ export class ColumnarReplicas implements ColumnarStatus {
   statusOf(table: TableInfo): ColumnarReplicaStatus {
     const replica = this.#replicas.get(table.id);
     const { memoryBytes = 0, diskBytes = 0 } = replica?.size ?? {};
-    const reason = needsColumnarReplica(table) ? undefined : this.#automatic?.reasonOf(table.id);
+    const reason = needsColumnarReplica(table) ? undefined : this.#automaticPolicy?.reasonOf(table.id);
     return {
       isAvailable: replica?.isReady === true,
-      progress: replica === undefined ? 0 : this.#progressOf(replica),
+      progress: replica === undefined ? 0 : this.#loadProgressOf(replica),
       isAutomatic: this.isAutomatic(table.id),
       reason,
       memoryBytes,
@@ -398,7 +403,7 @@ export class ColumnarReplicas implements ColumnarStatus {
     };
   }
 
-  #progressOf({ isReady, loadedRows, table }: ReplicaFeeder): number {
+  #loadProgressOf({ isReady, loadedRows, table }: ReplicaFeeder): number {
     const rows = this.#catalog.statistics.rows(table.id) ?? 0;
     return isReady ? 1 : Math.min(0.99, loadedRows / Math.max(1, rows));
   }
@@ -407,9 +412,9 @@ export class ColumnarReplicas implements ColumnarStatus {
    * Returns the replica process once the replicas have every commit up to `ts`. Rejects with ColumnsUnavailable if a
    * replica was dropped or does not catch up in time. Also rejects with any error that `checkInterrupted` throws.
    */
-  async reach(tables: readonly number[], ts: Ts, { limitMs, checkInterrupted }: WaitLimit): Promise<HelperHost> {
+  async reach(tables: readonly number[], ts: Ts, { limitMs, checkInterrupted }: CatchUpWaitLimit): Promise<HelperHost> {
     const replicas = tables.map((id) => this.#replicas.get(id));
-    const host = this.#host;
+    const host = this.#workerHost;
     if (host === undefined || replicas.some((replica) => replica?.isReady !== true)) {
       throw new ColumnsUnavailable('a table has no available columnar replica');
     }
@@ -420,7 +425,7 @@ export class ColumnarReplicas implements ColumnarStatus {
     const { clock, timers } = this.#env;
     const endMs = clock.monotonicMs() + limitMs;
     for (;;) {
-      const hasReached = await within(timers, POLL_MS, reached);
+      const hasReached = await within(timers, KILL_CHECK_INTERVAL_MS, reached);
       if (hasReached === true) return host;
       checkInterrupted();
       const isLate = hasReached === undefined && clock.monotonicMs() > endMs;
@@ -430,11 +435,11 @@ export class ColumnarReplicas implements ColumnarStatus {
 
   close(): void {
     this.#isClosed = true;
-    this.#trims.close();
+    this.#evictionTask.close();
     this.#releaseHistory?.();
     this.#catalog.onChange = undefined;
     for (const { timer } of this.#failures.values()) timer.cancel();
-    for (const id of [...this.#replicas.keys()]) this.#drop(id);
-    this.#endProcess();
+    for (const id of [...this.#replicas.keys()]) this.#dropReplica(id);
+    this.#stopWorkerProcess();
   }
 }

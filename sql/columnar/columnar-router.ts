@@ -10,7 +10,7 @@ import type { PartSource } from '../offload/parts.ts';
 import type { ShardedReplicas } from '../offload/task.ts';
 import { needsColumnarReplica } from '../schema/catalog/columnar-replicas.ts';
 import type { ColumnarReplicaStatus, ColumnarStatus } from '../session/state/columnar-status.ts';
-import type { ColumnarReplicas, WaitLimit } from './columnar-replicas.ts';
+import type { CatchUpWaitLimit, ColumnarReplicas } from './columnar-replicas.ts';
 import type { ColumnarNodes } from './nodes/columnar-nodes.ts';
 
 /** The route from one query to the replicas. */
@@ -20,7 +20,7 @@ export interface ColumnarRoute {
   reach(
     tables: readonly number[],
     ts: Ts,
-    waitLimit: WaitLimit,
+    waitLimit: CatchUpWaitLimit,
   ): Promise<{ readonly host: QueryHost; readonly nodes?: PartSource | undefined }>;
 }
 

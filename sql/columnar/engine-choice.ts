@@ -6,7 +6,7 @@
 import { sqlErrors, type TableInfo } from '../../engine/index.ts';
 import type { PreparedPlan, PreparedQuery } from '../planning/binder/prepare-query.ts';
 import { COLUMNAR_QUERY_COST, ROW_EVAL_COST, remoteReadCost } from '../planning/optimizer/cost-units.ts';
-import { AS_PLANNED, outputRows, PhysicalCosts, sumCosts } from '../planning/optimizer/physical-cost.ts';
+import { outputRows, PhysicalCosts, PLAN_TIME_ESTIMATES, sumCosts } from '../planning/optimizer/physical-cost.ts';
 import { findsRecords, type PhysicalPlan, physicalChildren, usesVectorIndex } from '../planning/plan/physical-plan.ts';
 import { needsColumnarReplica } from '../schema/catalog/columnar-replicas.ts';
 import { isTemporaryTable } from '../schema/catalog/temporary-ids.ts';
@@ -15,7 +15,7 @@ export interface AvailableReplicas {
   isReady(tableId: number): boolean;
 }
 
-export interface Choice {
+export interface EngineChoiceInput {
   /** The plan for the row store. */
   readonly plan: PreparedQuery;
   readonly copies: AvailableReplicas;
@@ -25,26 +25,27 @@ export interface Choice {
 }
 
 /** Chooses for a session that allows both engines. */
-export function chooseEngine({ plan, copies, tableRows, overColumns }: Choice): PreparedQuery {
-  const plans = plansOf(plan);
+export function chooseEngine({ plan, copies, tableRows, overColumns }: EngineChoiceInput): PreparedQuery {
+  const plans = planAndSubqueries(plan);
   const hasReplica = plans.flatMap(tablesOf).some((table) => !isTemporaryTable(table) && copies.isReady(table.id));
   if (!hasReplica || plan.context.locksRows || plans.some(isColumnar) || !mayGainFromReplicas(plan, tableRows))
     return plan;
   // These indexes also decide which rows are returned, or in which order.
-  if (plans.some((one) => usesVectorIndex(one) || searchesText(one))) return plan;
+  if (plans.some((one) => usesVectorIndex(one) || usesFullTextSearch(one))) return plan;
   const columnar = overColumns();
-  const isCheaper = plansOf(columnar).some(isColumnar) && queryCost(columnar, tableRows) < queryCost(plan, tableRows);
+  const isCheaper =
+    planAndSubqueries(columnar).some(isColumnar) && queryCost(columnar, tableRows) < queryCost(plan, tableRows);
   return isCheaper ? { ...columnar, rowStorePlan: plan } : plan;
 }
 
 /** Returns false if the plan costs less than any query on columnar replicas does. */
-export function mayGainFromReplicas(plan: PreparedPlan, tableRows: Choice['tableRows']): boolean {
+export function mayGainFromReplicas(plan: PreparedPlan, tableRows: EngineChoiceInput['tableRows']): boolean {
   return queryCost(plan, tableRows) > COLUMNAR_QUERY_COST;
 }
 
-function queryCost(query: PreparedPlan, tableRows: Choice['tableRows']): number {
-  const plans = plansOf(query);
-  const costs = new PhysicalCosts({ ...AS_PLANNED, scannedRows: (scan) => rowsRead(scan, tableRows) });
+function queryCost(query: PreparedPlan, tableRows: EngineChoiceInput['tableRows']): number {
+  const plans = planAndSubqueries(query);
+  const costs = new PhysicalCosts({ ...PLAN_TIME_ESTIMATES, scannedRows: (scan) => rowsRead(scan, tableRows) });
   const cost = sumCosts(plans.map((plan) => costs.of(plan)));
   if (!plans.some(isColumnar)) return cost.total + cost.pushedDown;
   const decoding = outputRows(query.plan) * ROW_EVAL_COST;
@@ -52,8 +53,8 @@ function queryCost(query: PreparedPlan, tableRows: Choice['tableRows']): number 
 }
 
 /** Throws error 1815 if the plan reads the row store. */
-export function requireColumns(plan: PreparedPlan, copies: AvailableReplicas): void {
-  const tables = plansOf(plan)
+export function requireColumnarPlan(plan: PreparedPlan, copies: AvailableReplicas): void {
+  const tables = planAndSubqueries(plan)
     .flatMap(rowStoreTables)
     .filter((table) => !isTemporaryTable(table));
   const missing = tables.find(({ id }) => !copies.isReady(id));
@@ -67,23 +68,23 @@ export function requireColumns(plan: PreparedPlan, copies: AvailableReplicas): v
  * Returns whether the query scans a replica for each outer row. On columnar nodes, each scan would be a
  * remote call.
  */
-export function repeatsParts(plan: PreparedPlan): boolean {
+export function scansReplicaPerOuterRow(plan: PreparedPlan): boolean {
   const repeats = (step: PhysicalPlan): boolean =>
     (step.kind === 'apply' && step.isRepeated && isColumnar(step.right)) || physicalChildren(step).some(repeats);
-  return plansOf(plan).some(repeats);
+  return planAndSubqueries(plan).some(repeats);
 }
 
 /** Estimates how many rows the query reads from the row store. */
 export function rowsOf(plan: PreparedPlan, tableRows: (tableId: number) => number): number {
-  return plansOf(plan).reduce((sum, each) => sum + rowsRead(each, tableRows), 0);
+  return planAndSubqueries(plan).reduce((sum, each) => sum + rowsRead(each, tableRows), 0);
 }
 
 /** Returns whether any table of the query is declared to have a columnar replica. */
 export function declaresColumnar(plan: PreparedPlan): boolean {
-  return plansOf(plan).some((each) => tablesOf(each).some((table) => needsColumnarReplica(table)));
+  return planAndSubqueries(plan).some((each) => tablesOf(each).some((table) => needsColumnarReplica(table)));
 }
 
-function plansOf({ plan, initial }: PreparedPlan): readonly PhysicalPlan[] {
+function planAndSubqueries({ plan, initial }: PreparedPlan): readonly PhysicalPlan[] {
   return [plan, ...initial.map((subquery) => subquery.plan)];
 }
 
@@ -103,8 +104,8 @@ function isColumnar(plan: PhysicalPlan): boolean {
   return plan.kind === 'scan' ? plan.isColumnar === true : physicalChildren(plan).some(isColumnar);
 }
 
-function searchesText(plan: PhysicalPlan): boolean {
-  return plan.kind === 'text-search' || physicalChildren(plan).some(searchesText);
+function usesFullTextSearch(plan: PhysicalPlan): boolean {
+  return plan.kind === 'text-search' || physicalChildren(plan).some(usesFullTextSearch);
 }
 
 function rowsRead(plan: PhysicalPlan, tableRows: (tableId: number) => number): number {

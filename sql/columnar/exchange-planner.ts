@@ -18,7 +18,7 @@ import type { PlanOf } from './compute/pipeline/fusable.ts';
 import { columnOf, expressionsOf } from './plan-properties.ts';
 
 /** How the rows of a scan are shared out: in blocks (morsels) that threads claim, or by the value of one column. */
-export type Split = { readonly kind: 'morsels' } | { readonly kind: 'key'; readonly column: number };
+export type ScanPartitioning = { readonly kind: 'morsels' } | { readonly kind: 'key'; readonly column: number };
 
 /** A subplan as the workers run it. */
 export interface Fragment {
@@ -30,7 +30,7 @@ export interface Fragment {
    * - `input`: the rows are computed elsewhere, and `plan` receives them through exchanges.
    */
   readonly role: 'partitioned' | 'replicated' | 'input';
-  readonly split?: Split;
+  readonly split?: ScanPartitioning;
   readonly children: readonly Fragment[];
   /** The estimated cost including the children's, in the subclass's unit. */
   readonly cost: number;
@@ -54,7 +54,7 @@ export function isDeterministic(plan: PhysicalPlan): boolean {
 }
 
 export abstract class ExchangePlanner {
-  readonly #known = new WeakMap<PhysicalPlan, Map<number | undefined, Fragment | undefined>>();
+  readonly #fragmentCache = new WeakMap<PhysicalPlan, Map<number | undefined, Fragment | undefined>>();
 
   /** If true, the input of a DISTINCT aggregate is partitioned by its argument. Otherwise the workers send its values. */
   protected abstract readonly partitionsDistinctValues: boolean;
@@ -75,11 +75,11 @@ export abstract class ExchangePlanner {
 
   /** Returns the cheapest way to compute the top operator on all workers, if there is one. */
   protected parallelize(plan: PhysicalPlan): ParallelPlan | undefined {
-    if (!this.#mayRun(plan)) return undefined;
-    return cheapest([this.#gather(this.partition(plan)), this.#inTwoPhases(plan)]);
+    if (!this.#canRunOnWorkers(plan)) return undefined;
+    return cheapest([this.#gather(this.partition(plan)), this.#twoPhasePlan(plan)]);
   }
 
-  #mayRun(plan: PhysicalPlan): boolean {
+  #canRunOnWorkers(plan: PhysicalPlan): boolean {
     return isDeterministic(plan) && this.supports(plan);
   }
 
@@ -90,12 +90,12 @@ export abstract class ExchangePlanner {
   }
 
   /** Each worker reduces its own rows, and the operator runs again over the results. */
-  #inTwoPhases(plan: PhysicalPlan): ParallelPlan | undefined {
+  #twoPhasePlan(plan: PhysicalPlan): ParallelPlan | undefined {
     if (plan.kind === 'aggregate')
       return this.#partialAggregation({ ...plan, isOrdered: false, countedTable: undefined }, plan);
     if (plan.kind !== 'distinct' && plan.kind !== 'top-n' && plan.kind !== 'limit') return undefined;
     const partial = plan.kind === 'distinct' ? plan : this.localLimit(plan);
-    const fragment = partial && this.#over(partial, [this.partition(plan.child)], plan);
+    const fragment = partial && this.#fragmentOverInputs(partial, [this.partition(plan.child)], plan);
     return this.#gather(fragment, (child) => ({ ...plan, child }));
   }
 
@@ -105,7 +105,7 @@ export abstract class ExchangePlanner {
     const [by, ...others] = new Set(distinct.map(({ descriptor }) => columnOf(descriptor.args[0])));
     if (others.length > 0 || (distinct.length > 0 && by === undefined)) return undefined;
     const phases = splitAggregation(plan, {
-      resolve: RESOLVE,
+      resolve: AGGREGATE_RESOLVE_OPTIONS,
       all: (all) => [...all],
       computes: () => true,
       hasOwnValues,
@@ -113,7 +113,7 @@ export abstract class ExchangePlanner {
     if (phases === undefined) return undefined;
     const aggregates = phases.aggregates.map((descriptor) => ({ uid: -1, descriptor }));
     const partial = { ...plan, columns: phases.columns, groupBy: phases.groupBy, aggregates };
-    return this.#gather(this.#over(partial, [this.partition(plan.child, by)], original), phases.final);
+    return this.#gather(this.#fragmentOverInputs(partial, [this.partition(plan.child, by)], original), phases.final);
   }
 
   /**
@@ -121,9 +121,9 @@ export abstract class ExchangePlanner {
    * output column are in the same worker.
    */
   protected partition(plan: PhysicalPlan, by?: number): Fragment | undefined {
-    const known = this.#known.get(plan) ?? new Map<number | undefined, Fragment | undefined>();
-    this.#known.set(plan, known);
-    if (!known.has(by)) known.set(by, this.#mayRun(plan) ? this.#partition(plan, by) : undefined);
+    const known = this.#fragmentCache.get(plan) ?? new Map<number | undefined, Fragment | undefined>();
+    this.#fragmentCache.set(plan, known);
+    if (!known.has(by)) known.set(by, this.#canRunOnWorkers(plan) ? this.#partition(plan, by) : undefined);
     return known.get(by);
   }
 
@@ -132,31 +132,31 @@ export abstract class ExchangePlanner {
       case 'scan':
         return this.partitionScan(plan, by);
       case 'filter':
-        return this.#over(plan, [this.partition(plan.child, by)]);
+        return this.#fragmentOverInputs(plan, [this.partition(plan.child, by)]);
       case 'project':
-        if (by === undefined) return this.#over(plan, [this.partition(plan.child)]);
-        return this.#byKey(plan, [plan.expressions[by]]);
+        if (by === undefined) return this.#fragmentOverInputs(plan, [this.partition(plan.child)]);
+        return this.#partitionByKey(plan, [plan.expressions[by]]);
       case 'expand':
-        return by === undefined ? this.#over(plan, [this.partition(plan.child)]) : undefined;
+        return by === undefined ? this.#fragmentOverInputs(plan, [this.partition(plan.child)]) : undefined;
       case 'set-operation':
         if (plan.operator !== 'union' || !plan.all) return undefined;
         // The hash of another type depends on its scale or collation.
         if (by !== undefined && plan.children.some(({ columns }) => columns[by]!.type.class !== 'int'))
           return undefined;
-        return this.#over(
+        return this.#fragmentOverInputs(
           plan,
           plan.children.map((child) => this.partition(child, by)),
         );
       case 'hash-join':
       case 'loop-join':
-        return this.#join(plan, by);
+        return this.#partitionJoin(plan, by);
       case 'aggregate':
-        return this.#byKey(plan, by === undefined ? plan.groupBy : [plan.groupBy[by]]);
+        return this.#partitionByKey(plan, by === undefined ? plan.groupBy : [plan.groupBy[by]]);
       case 'window':
-        return this.#window(plan, by);
+        return this.#partitionWindow(plan, by);
       case 'distinct': {
         const keys = by === undefined ? [...plan.columns.keys()] : [by];
-        return this.#over(plan, [cheapest(keys.map((key) => this.partition(plan.child, key)))]);
+        return this.#fragmentOverInputs(plan, [cheapest(keys.map((key) => this.partition(plan.child, key)))]);
       }
       default:
         return undefined;
@@ -164,36 +164,40 @@ export abstract class ExchangePlanner {
   }
 
   /** Returns `plan`, which stands for `original`, over its inputs. */
-  #over(plan: PhysicalPlan, children: readonly (Fragment | undefined)[], original = plan): Fragment | undefined {
+  #fragmentOverInputs(
+    plan: PhysicalPlan,
+    children: readonly (Fragment | undefined)[],
+    original = plan,
+  ): Fragment | undefined {
     if (!children.every((child) => child !== undefined)) return undefined;
     const cost = children.reduce((sum, child) => sum + child.cost, this.costOf(plan, children));
     return { plan, original, role: 'partitioned', children, cost };
   }
 
   /** Partitions the operator's input by one of `keys`. */
-  #byKey(
+  #partitionByKey(
     plan: PlanOf<'project' | 'aggregate' | 'window' | 'sort'>,
     keys: readonly (Expression | undefined)[],
   ): Fragment | undefined {
     const { child } = plan;
     const options = keys.map((key) =>
-      key?.kind === 'column' && compareAlike(key.type, child.columns[key.index]!.type)
+      key?.kind === 'column' && haveSameComparisonRules(key.type, child.columns[key.index]!.type)
         ? this.partition(child, key.index)
         : undefined,
     );
-    return this.#over(plan, [cheapest(options)]);
+    return this.#fragmentOverInputs(plan, [cheapest(options)]);
   }
 
   /** A sort is partitioned only below a window, because any other operator may rely on the order of all its rows. */
-  #window(plan: PlanOf<'window'>, by: number | undefined): Fragment | undefined {
+  #partitionWindow(plan: PlanOf<'window'>, by: number | undefined): Fragment | undefined {
     const { child, partitionBy } = plan;
     const keys = partitionBy.filter((key) => by === undefined || columnOf(key) === by);
-    if (child.kind !== 'sort') return this.#byKey(plan, keys);
-    return isDeterministic(child) ? this.#over(plan, [this.#byKey(child, keys)]) : undefined;
+    if (child.kind !== 'sort') return this.#partitionByKey(plan, keys);
+    return isDeterministic(child) ? this.#fragmentOverInputs(plan, [this.#partitionByKey(child, keys)]) : undefined;
   }
 
   /** Either one side is broadcast, or both are partitioned by the same integer key. */
-  #join(plan: PlanOf<'hash-join' | 'loop-join'>, by: number | undefined): Fragment | undefined {
+  #partitionJoin(plan: PlanOf<'hash-join' | 'loop-join'>, by: number | undefined): Fragment | undefined {
     const { left, right, type } = plan;
     const width = left.columns.length;
     // An outer join adds rows whose right columns are NULL in every worker.
@@ -204,20 +208,28 @@ export abstract class ExchangePlanner {
       by === undefined ? [by] : equal.filter((column) => column >= width).map((column) => column - width);
     const options: (Fragment | undefined)[] = [];
     const leftShare = cheapest(leftColumns.map((column) => this.partition(left, column)));
-    if (leftShare !== undefined) options.push(this.#over(plan, [leftShare, this.broadcast(right, 'right')]));
+    if (leftShare !== undefined)
+      options.push(this.#fragmentOverInputs(plan, [leftShare, this.broadcast(right, 'right')]));
     const wholeLeft = type === 'inner' ? this.broadcast(left, 'left') : undefined;
     if (wholeLeft !== undefined)
-      options.push(...rightColumns.map((column) => this.#over(plan, [wholeLeft, this.partition(right, column)])));
+      options.push(
+        ...rightColumns.map((column) => this.#fragmentOverInputs(plan, [wholeLeft, this.partition(right, column)])),
+      );
     // NOT IN depends on whether any right row is NULL.
     for (const [leftKey, rightKey] of type === 'null-aware-anti' ? [] : integerKeys(plan)) {
-      if (by === undefined || isAmong(leftKey, leftColumns) || isAmong(rightKey, rightColumns)) {
-        options.push(this.#over(plan, [this.#byJoinKey(left, leftKey), this.#byJoinKey(right, rightKey)]));
+      if (by === undefined || isOneOfColumns(leftKey, leftColumns) || isOneOfColumns(rightKey, rightColumns)) {
+        options.push(
+          this.#fragmentOverInputs(plan, [
+            this.#partitionByJoinKey(left, leftKey),
+            this.#partitionByJoinKey(right, rightKey),
+          ]),
+        );
       }
     }
     return cheapest(options);
   }
 
-  #byJoinKey(plan: PhysicalPlan, key: Expression): Fragment | undefined {
+  #partitionByJoinKey(plan: PhysicalPlan, key: Expression): Fragment | undefined {
     return cheapest([key.kind === 'column' ? this.partition(plan, key.index) : undefined, this.shuffle?.(plan, key)]);
   }
 }
@@ -227,7 +239,7 @@ function integerKeys(plan: PlanOf<'hash-join' | 'loop-join'>): readonly (readonl
   return pairs.filter((pair) => pair.every(({ type }) => type.class === 'int'));
 }
 
-function isAmong(expression: Expression, columns: readonly (number | undefined)[]): boolean {
+function isOneOfColumns(expression: Expression, columns: readonly (number | undefined)[]): boolean {
   return expression.kind === 'column' && columns.includes(expression.index);
 }
 
@@ -237,25 +249,27 @@ function equalColumns(plan: PhysicalPlan, column: number | undefined): readonly 
   if (plan.kind === 'filter') return equalColumns(plan.child, column);
   if (plan.kind === 'project') {
     const below = equalColumns(plan.child, columnOf(plan.expressions[column]));
-    return plan.expressions.flatMap((expression, at) => (at === column || isAmong(expression, below) ? [at] : []));
+    return plan.expressions.flatMap((expression, at) =>
+      at === column || isOneOfColumns(expression, below) ? [at] : [],
+    );
   }
   if (plan.kind !== 'hash-join' && plan.kind !== 'loop-join') return [column];
   const width = plan.left.columns.length;
   const keys = plan.type === 'inner' ? integerKeys(plan) : [];
   let left = column < width ? equalColumns(plan.left, column) : [];
   let right = column < width ? [] : equalColumns(plan.right, column - width);
-  const pair = keys.find(([leftKey, rightKey]) => isAmong(leftKey, left) || isAmong(rightKey, right));
+  const pair = keys.find(([leftKey, rightKey]) => isOneOfColumns(leftKey, left) || isOneOfColumns(rightKey, right));
   if (column < width) right = equalColumns(plan.right, columnOf(pair?.[1]));
   else left = equalColumns(plan.left, columnOf(pair?.[0]));
   return [...left, ...right.map((at) => at + width)];
 }
 
-function compareAlike(one: FieldType, other: FieldType): boolean {
+function haveSameComparisonRules(one: FieldType, other: FieldType): boolean {
   return one.class === other.class && (one.class !== 'string' || one.collation === other.collation);
 }
 
 /** The partial aggregates are sums and counts, whose types do not depend on session settings. */
-const RESOLVE: ResolveOptions = {
+const AGGREGATE_RESOLVE_OPTIONS: ResolveOptions = {
   collationConnection: findCollation('binary')!,
   sqlMode: { noUnsignedSubtraction: false },
   divPrecisionIncrement: 4,

@@ -16,7 +16,7 @@ export const MAX_VECTOR_LAG_WAIT_MS = 3000;
 export const MIN_VECTOR_SEARCH_ROWS = 200;
 
 /** How often a waiting query checks whether it was killed. */
-export const POLL_MS = 50;
+export const KILL_CHECK_INTERVAL_MS = 50;
 
 /** The initial and maximum backoff before a failed replica is rebuilt. */
 export const FIRST_RETRY_MS = 200;
@@ -28,7 +28,7 @@ export const BACKOFF_RESET_MS = 60_000;
  * The replica process is killed if a cancelled query keeps running this long. The limit is high because replicas are
  * expensive to rebuild.
  */
-export const STOPPING_MS = 60_000;
+export const QUERY_CANCEL_TIMEOUT_MS = 60_000;
 
 /**
  * The process stays this long after its last replica is dropped, because dropped tables are often recreated and
@@ -40,12 +40,12 @@ export const WORKER_IDLE_EXIT_MS = 5000;
  * How often the partitions without changes are sent the resolved timestamp if no query needs it, so that they are
  * compacted and saved.
  */
-export const IDLE_RESOLVE_MS = 10_000;
+export const IDLE_RESOLVED_TS_INTERVAL_MS = 10_000;
 /** The same for partitions whose vector index is being built. */
-export const BUILD_POLL_MS = 200;
+export const INDEX_BUILD_POLL_MS = 200;
 
 /** The number of key-value pairs per page of the initial load. */
-export const LOAD_PAIRS = 1024;
+export const INITIAL_LOAD_PAGE_ROWS = 1024;
 
 /** How often gateways and columnar nodes poll PD for the node list, and gateways poll the nodes for their status. */
 export const NODE_POLL_MS = 1000;
@@ -54,11 +54,11 @@ export const NODE_POLL_MS = 1000;
  * The size of a fragment's result that a columnar node keeps for the other nodes that will request it, and of all such
  * results together. A larger one is computed for each request.
  */
-export const MAX_SHARED_PART_BYTES = 32 * 1024 * 1024;
-export const MAX_SHARED_BYTES = 128 * 1024 * 1024;
+export const MAX_CACHED_FRAGMENT_BYTES = 32 * 1024 * 1024;
+export const MAX_FRAGMENT_CACHE_BYTES = 128 * 1024 * 1024;
 
 /** How long such a result is kept. */
-export const SHARED_PART_MS = 10_000;
+export const FRAGMENT_CACHE_TTL_MS = 10_000;
 
 // ---- automatic replicas ----------------------------------------------------------------------------------------
 
@@ -68,14 +68,14 @@ export const SHARED_PART_MS = 10_000;
  */
 export const AUTO_REPLICA_MIN_SCANS = 5;
 /** The half-life of a table's count of rows read. */
-export const HALF_LIFE_MS = 600_000;
+export const READ_COUNT_HALF_LIFE_MS = 600_000;
 /** A replica that no large query has read for this long is dropped. */
-export const IDLE_MS = 86_400_000;
+export const AUTO_REPLICA_IDLE_MS = 86_400_000;
 /** After a table's replica is dropped, the table gets no new one for this long. */
 export const AUTO_REPLICA_RETRY_MS = 3_600_000;
 /** The maximum number of tables whose reads are tracked. The least read one is evicted. */
 export const MAX_TRACKED_TABLES = 1000;
 /** A low estimate of one value's compressed size, used to estimate a replica's size. */
-export const MIN_COLUMN_BYTES = 1;
+export const MIN_BYTES_PER_VALUE = 1;
 /** How often automatic replicas are checked for idleness and against the budget. */
-export const TRIM_MS = 10_000;
+export const EVICTION_CHECK_INTERVAL_MS = 10_000;

@@ -18,16 +18,16 @@ export interface ReplicaChannel {
 }
 
 /** What the replicas of one table share: the limit on unacknowledged bytes, and their total size. */
-export class ReplicaGroup {
+export class TableReplicaGroup {
   readonly #connect: (onAck: (ack: ReplicaAck) => void) => ReplicaChannel;
-  readonly #failed: (reason: string) => void;
+  readonly #onFailure: (reason: string) => void;
   #inFlightBytes = 0;
   #waiters: (() => void)[] = [];
   size: ReplicaSize = { memoryBytes: 0, diskBytes: 0 };
 
   constructor(connect: (onAck: (ack: ReplicaAck) => void) => ReplicaChannel, failed: (reason: string) => void) {
     this.#connect = connect;
-    this.#failed = failed;
+    this.#onFailure = failed;
   }
 
   /** Opens a channel whose bytes and size count towards the group's until it is closed. */
@@ -47,7 +47,7 @@ export class ReplicaGroup {
     const channel = this.#connect((ack) => {
       settle(ack.bytes, ack.size);
       onAck?.(ack);
-      if (ack.failure !== undefined) this.#failed(ack.failure);
+      if (ack.failure !== undefined) this.#onFailure(ack.failure);
     });
     return {
       number: channel.number,
@@ -74,18 +74,18 @@ export class ReplicaGroup {
 export class PhysicalReplica {
   readonly id: TableId;
   readonly #channel: ReplicaChannel;
-  #resumed: ((ts: Ts | undefined) => void) | undefined;
+  #onResumed: ((ts: Ts | undefined) => void) | undefined;
   isEnded = false;
   /** The replica has been told that it has every commit up to this timestamp. */
   resolvedTs: Ts = NO_TS;
   vectorIndexes: ReplicaAck['vectorIndexes'];
 
-  constructor(id: TableId, group: ReplicaGroup) {
+  constructor(id: TableId, group: TableReplicaGroup) {
     this.id = id;
     this.#channel = group.open(({ resumedTs, vectorIndexes }) => {
       this.vectorIndexes = vectorIndexes;
-      this.#resumed?.(resumedTs);
-      this.#resumed = undefined;
+      this.#onResumed?.(resumedTs);
+      this.#onResumed = undefined;
     });
   }
 
@@ -97,7 +97,7 @@ export class PhysicalReplica {
     if (!this.isEnded) this.#channel.send(encodeCommand(command), ...parts);
   }
 
-  #definition(table: TableInfo): TableInfo {
+  #physicalTableInfo(table: TableInfo): TableInfo {
     return table.partitioning === undefined ? table : { ...table, id: this.id, partitioning: undefined };
   }
 
@@ -105,9 +105,9 @@ export class PhysicalReplica {
   async resume(table: TableInfo): Promise<boolean> {
     if (this.isEnded) return false;
     const answer = new Promise<Ts | undefined>((resolve) => {
-      this.#resumed = resolve;
+      this.#onResumed = resolve;
     });
-    this.send('resume', pack(this.#definition(table)));
+    this.send('resume', pack(this.#physicalTableInfo(table)));
     const resumedTs = await answer;
     this.resolvedTs = resumedTs ?? NO_TS;
     return resumedTs !== undefined;
@@ -116,11 +116,11 @@ export class PhysicalReplica {
   /** Creates an empty replica for the snapshot at `baseTs`. */
   begin(table: TableInfo, baseTs: Ts): void {
     this.resolvedTs = baseTs;
-    this.send('begin', pack({ table: this.#definition(table), baseTs }));
+    this.send('begin', pack({ table: this.#physicalTableInfo(table), baseTs }));
   }
 
   define(table: TableInfo): void {
-    this.send('define', pack(this.#definition(table)));
+    this.send('define', pack(this.#physicalTableInfo(table)));
   }
 
   resolve(ts: Ts): void {
@@ -133,7 +133,7 @@ export class PhysicalReplica {
     if (this.isEnded) return;
     this.send(keepsFiles ? 'end' : 'forget');
     this.isEnded = true;
-    this.#resumed?.(undefined);
+    this.#onResumed?.(undefined);
     this.#channel.close();
   }
 }

@@ -10,11 +10,11 @@
 import { type Env, type TableId, type TemporaryFiles, type Ts, yieldNow } from '../../base/index.ts';
 import { recordRange, storedIds, type TableInfo } from '../../engine/index.ts';
 import { type ChangeFeed, PACKED_PAIRS, type Scanner, type Storage } from '../../tikv-lite/index.ts';
-import { countOf, encodePairs, encodeRows } from '../offload/pairs.ts';
-import { LOAD_PAIRS, MIN_COLUMNAR_ROWS } from './limits.ts';
-import { PhysicalReplica, type ReplicaChannel, ReplicaGroup } from './physical-replica.ts';
-import { encodeResolveAll, type ReplicaAck, type ReplicaSize } from './replica-frames.ts';
-import { oldestOf, ReplicaSubscription } from './replica-subscription.ts';
+import { encodedPairCount, encodePairs, encodeRows } from '../offload/pairs.ts';
+import { INITIAL_LOAD_PAGE_ROWS, MIN_COLUMNAR_ROWS } from './limits.ts';
+import { PhysicalReplica, type ReplicaChannel, TableReplicaGroup } from './physical-replica.ts';
+import { encodeResolvedTsBroadcast, type ReplicaAck, type ReplicaSize } from './replica-frames.ts';
+import { minResolvedTs, ReplicaSubscription } from './replica-subscription.ts';
 
 export interface ReplicaFeederOptions {
   readonly env: Pick<Env, 'clock' | 'timers'>;
@@ -32,10 +32,10 @@ export interface ReplicaFeederOptions {
 }
 
 /** Returns whether the files of a physical table that leaves the replica are still needed. */
-export type KeepsFiles = (id: TableId) => boolean;
+export type KeepFilesPredicate = (id: TableId) => boolean;
 
 /** Physical replicas that are loading or catching up. */
-interface Load {
+interface InitialLoad {
   rows: number;
   done: Promise<void>;
 }
@@ -43,12 +43,12 @@ interface Load {
 export class ReplicaFeeder {
   #table: TableInfo;
   readonly #options: ReplicaFeederOptions;
-  readonly #group: ReplicaGroup;
+  readonly #group: TableReplicaGroup;
   readonly #replicas = new Map<TableId, PhysicalReplica>();
   readonly #subscriptions = new Set<ReplicaSubscription>();
-  readonly #loads = new Set<Load>();
+  readonly #loads = new Set<InitialLoad>();
   /** For commands that address several replicas. */
-  #control: ReplicaChannel | undefined;
+  #controlChannel: ReplicaChannel | undefined;
   #isEnded = false;
   #readySinceMs: number | undefined;
   /** The replica, or a partition of it, was restored from the files of an earlier process. */
@@ -59,7 +59,7 @@ export class ReplicaFeeder {
   constructor(table: TableInfo, options: ReplicaFeederOptions) {
     this.#table = table;
     this.#options = options;
-    this.#group = new ReplicaGroup(options.connect, (reason) => this.fail(reason));
+    this.#group = new TableReplicaGroup(options.connect, (reason) => this.fail(reason));
   }
 
   get table(): TableInfo {
@@ -84,16 +84,16 @@ export class ReplicaFeeder {
 
   /** Never rejects. */
   async start(): Promise<void> {
-    await this.#add(storedIds(this.#table), this.#options.mayResume);
+    await this.#addReplicas(storedIds(this.#table), this.#options.mayResume);
     if (this.#isEnded) return;
     this.#readySinceMs = this.#options.env.clock.monotonicMs();
     this.#options.changed?.();
   }
 
-  #add(ids: readonly TableId[], mayResume: boolean): Promise<void> {
+  #addReplicas(ids: readonly TableId[], mayResume: boolean): Promise<void> {
     const replicas = ids.map((id) => new PhysicalReplica(id, this.#group));
     for (const replica of replicas) this.#replicas.set(replica.id, replica);
-    const load: Load = { rows: 0, done: Promise.resolve() };
+    const load: InitialLoad = { rows: 0, done: Promise.resolve() };
     this.#loads.add(load);
     load.done = this.#load(replicas, load, mayResume)
       .catch((error: unknown) => this.fail(error))
@@ -104,13 +104,13 @@ export class ReplicaFeeder {
     return load.done;
   }
 
-  async #load(replicas: readonly PhysicalReplica[], load: Load, mayResume: boolean): Promise<void> {
+  async #load(replicas: readonly PhysicalReplica[], load: InitialLoad, mayResume: boolean): Promise<void> {
     const { storage } = this.#options;
     const resumed = new Set<PhysicalReplica>();
     for (const replica of mayResume ? replicas : []) if (await replica.resume(this.#table)) resumed.add(replica);
     this.hasResumed ||= resumed.size > 0;
     const baseTs = await storage.currentTs();
-    const release = storage.snapshot(oldestOf([...resumed, { resolvedTs: baseTs }])).hold();
+    const release = storage.snapshot(minResolvedTs([...resumed, { resolvedTs: baseTs }])).hold();
     try {
       const snapshot = storage.snapshot(baseTs);
       for (const replica of replicas) {
@@ -126,19 +126,19 @@ export class ReplicaFeeder {
       const remaining = replicas.filter(({ isEnded }) => !isEnded);
       if (remaining.length === 0) return;
       const subscription = this.#subscribe(remaining);
-      await this.#reachWith(subscription, await storage.currentTs());
+      await this.#waitForResolvedTs(subscription, await storage.currentTs());
       subscription.hasCaughtUp = true;
     } finally {
       release();
     }
   }
 
-  async #loadPages(replica: PhysicalReplica, scanner: Scanner, load: Load): Promise<void> {
+  async #loadPages(replica: PhysicalReplica, scanner: Scanner, load: InitialLoad): Promise<void> {
     while (!replica.isEnded) {
       const packed = await scanner.nextPacked?.(PACKED_PAIRS);
-      const page = packed === undefined ? encodePairs(await scanner.next(LOAD_PAIRS)) : encodeRows(packed);
+      const page = packed === undefined ? encodePairs(await scanner.next(INITIAL_LOAD_PAGE_ROWS)) : encodeRows(packed);
       packed?.release?.();
-      const count = countOf(page);
+      const count = encodedPairCount(page);
       if (count === 0) return;
       const wasReady = this.isReady;
       this.loadedRows += count;
@@ -157,7 +157,7 @@ export class ReplicaFeeder {
       feed,
       temporaryFiles,
       group: this.#group,
-      resolved: () => this.#merge(),
+      resolved: () => this.#mergeSubscriptions(),
       failed: (error) => this.fail(error),
     });
     this.#subscriptions.add(subscription);
@@ -170,19 +170,19 @@ export class ReplicaFeeder {
   }
 
   /** Replaces the subscriptions that have no unresolved changes by one, so that no change is delivered twice. */
-  #merge(): void {
+  #mergeSubscriptions(): void {
     if (this.#subscriptions.size < 2) return;
     const settled = [...this.#subscriptions].filter(({ isSettled }) => isSettled);
     if (settled.length < 2) return;
     for (const subscription of settled) {
-      this.#resolveAll(subscription.replicas.values(), subscription.resolvedTs);
+      this.#broadcastResolvedTs(subscription.replicas.values(), subscription.resolvedTs);
       this.#unsubscribe(subscription);
     }
     this.#subscribe(settled.flatMap(({ replicas }) => [...replicas.values()])).hasCaughtUp = true;
   }
 
   /** Tells those of the replicas that do not know it yet that they have every commit up to `ts`. */
-  #resolveAll(replicas: Iterable<PhysicalReplica>, ts: Ts): void {
+  #broadcastResolvedTs(replicas: Iterable<PhysicalReplica>, ts: Ts): void {
     const numbers: number[] = [];
     for (const replica of replicas) {
       if (replica.resolvedTs >= ts) continue;
@@ -190,12 +190,12 @@ export class ReplicaFeeder {
       numbers.push(replica.number);
     }
     if (numbers.length === 0) return;
-    this.#control ??= this.#group.open();
-    this.#control.send(encodeResolveAll(ts, numbers));
+    this.#controlChannel ??= this.#group.open();
+    this.#controlChannel.send(encodeResolvedTsBroadcast(ts, numbers));
   }
 
   /** Applies a new table definition. Rows written under that definition arrive after this call. */
-  define(table: TableInfo, keepsFiles: KeepsFiles = () => false): void {
+  define(table: TableInfo, keepsFiles: KeepFilesPredicate = () => false): void {
     if (table === this.#table || this.#isEnded) return;
     this.#table = table;
     const ids = new Set(storedIds(table));
@@ -203,7 +203,7 @@ export class ReplicaFeeder {
       if (ids.delete(id)) replica.define(table);
       else this.#remove(replica, keepsFiles(id));
     }
-    if (ids.size > 0) void this.#add([...ids], false);
+    if (ids.size > 0) void this.#addReplicas([...ids], false);
   }
 
   #remove(replica: PhysicalReplica, keepsFiles: boolean): void {
@@ -216,7 +216,7 @@ export class ReplicaFeeder {
   }
 
   get reachedTs(): Ts | undefined {
-    return this.#subscriptions.size === 0 ? undefined : oldestOf([...this.#subscriptions]);
+    return this.#subscriptions.size === 0 ? undefined : minResolvedTs([...this.#subscriptions]);
   }
 
   /** Resolves when every commit up to `ts` has been sent to the replica. Rejects if the replica has ended. */
@@ -225,16 +225,18 @@ export class ReplicaFeeder {
       if (this.#isEnded) throw new Error('the columnar replica has ended');
       const waits = [
         ...[...this.#loads].map(({ done }) => done),
-        ...[...this.#subscriptions].flatMap((each) => (each.resolvedTs < ts ? [this.#reachWith(each, ts)] : [])),
+        ...[...this.#subscriptions].flatMap((each) =>
+          each.resolvedTs < ts ? [this.#waitForResolvedTs(each, ts)] : [],
+        ),
       ];
       if (waits.length === 0) break;
       await Promise.all(waits);
     }
-    this.#resolveAll(this.#replicas.values(), ts);
+    this.#broadcastResolvedTs(this.#replicas.values(), ts);
   }
 
   /** Also resolves if the subscription is closed first, because it was merged or its partitions were dropped. */
-  async #reachWith(subscription: ReplicaSubscription, ts: Ts): Promise<void> {
+  async #waitForResolvedTs(subscription: ReplicaSubscription, ts: Ts): Promise<void> {
     try {
       await subscription.reach(ts);
     } catch (error) {
@@ -251,11 +253,11 @@ export class ReplicaFeeder {
   }
 
   /** Stops replication. */
-  end(keepsFiles: KeepsFiles = () => true): void {
+  end(keepsFiles: KeepFilesPredicate = () => true): void {
     if (this.#isEnded) return;
     this.#isEnded = true;
     for (const subscription of this.#subscriptions) this.#unsubscribe(subscription);
     for (const replica of this.#replicas.values()) replica.end(keepsFiles(replica.id));
-    this.#control?.close();
+    this.#controlChannel?.close();
   }
 }

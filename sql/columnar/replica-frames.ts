@@ -40,7 +40,7 @@ export function tsBytes(ts: Ts): Buffer {
   return bytes;
 }
 
-export function encodeResolveAll(ts: Ts, numbers: readonly number[]): Buffer {
+export function encodeResolvedTsBroadcast(ts: Ts, numbers: readonly number[]): Buffer {
   const bytes = Buffer.allocUnsafe(4 * numbers.length);
   for (const [at, number] of numbers.entries()) bytes.writeUInt32LE(number, 4 * at);
   return Buffer.concat([encodeCommand('resolve-all'), tsBytes(ts), bytes]);
@@ -123,14 +123,14 @@ export function decodeReplicaAck(body: Buffer): ReplicaAck {
   };
 }
 
-const FILES = 'table-';
+const TABLE_DIRECTORY_PREFIX = 'table-';
 
 /** Returns the name of the subdirectory that holds a table's replica. */
-export const filesOf = (tableId: number): string => `${FILES}${tableId}`;
+export const directoryOfTable = (tableId: number): string => `${TABLE_DIRECTORY_PREFIX}${tableId}`;
 
 /** Returns the table id for a subdirectory name, or undefined for any other name. */
-export const tableOfFiles = (name: string): number | undefined =>
-  name.startsWith(FILES) ? Number(name.slice(FILES.length)) : undefined;
+export const tableIdOfDirectory = (name: string): number | undefined =>
+  name.startsWith(TABLE_DIRECTORY_PREFIX) ? Number(name.slice(TABLE_DIRECTORY_PREFIX.length)) : undefined;
 
 /** Passed to the replica process instead of a directory, if it must keep its segments in memory. */
 export const IN_MEMORY = ':memory:';

@@ -6,15 +6,15 @@
 import { type Clock, type KeyRange, MAX_TS, type TableId, type TemporaryFiles, type Ts } from '../../base/index.ts';
 import { isRecordKey, recordRange, tableIdOfKey } from '../../engine/index.ts';
 import { type ChangeFeed, type CommittedChange, type FeedSubscription, isOrderRecord } from '../../tikv-lite/index.ts';
-import { BUILD_POLL_MS, IDLE_RESOLVE_MS } from './limits.ts';
-import type { PhysicalReplica, ReplicaGroup } from './physical-replica.ts';
+import { IDLE_RESOLVED_TS_INTERVAL_MS, INDEX_BUILD_POLL_MS } from './limits.ts';
+import type { PhysicalReplica, TableReplicaGroup } from './physical-replica.ts';
 import { encodeChanges } from './storage/change-batch.ts';
 
 export interface SubscriptionOptions {
   readonly clock: Clock;
   readonly feed: ChangeFeed;
   readonly temporaryFiles: TemporaryFiles | undefined;
-  readonly group: ReplicaGroup;
+  readonly group: TableReplicaGroup;
   /** Called when the resolved timestamp has advanced. */
   resolved(): void;
   failed(error: Error): void;
@@ -25,9 +25,9 @@ export class ReplicaSubscription {
   readonly #options: SubscriptionOptions;
   readonly #feed: FeedSubscription;
   /** The replicas that have changes above the resolved timestamp, each with its greatest commit timestamp. */
-  readonly #changed = new Map<PhysicalReplica, Ts>();
-  #polledBuildsMs = 0;
-  #resolvedAllMs = Number.NEGATIVE_INFINITY;
+  readonly #unresolvedCommitTsByReplica = new Map<PhysicalReplica, Ts>();
+  #lastIndexBuildPollMs = 0;
+  #lastResolvedBroadcastMs = Number.NEGATIVE_INFINITY;
   /** It has reached a current timestamp once. */
   hasCaughtUp = false;
 
@@ -38,10 +38,10 @@ export class ReplicaSubscription {
     this.#options = options;
     this.#feed = feed.subscribe({
       ranges: rangesOf([...this.replicas.keys()]),
-      after: oldestOf(replicas),
+      after: minResolvedTs(replicas),
       withoutIndexes: true,
       ...(temporaryFiles && { temporaryFiles }),
-      listener: { changes: (changes) => this.#route(changes), resolved: (ts) => this.#resolve(ts) },
+      listener: { changes: (changes) => this.#route(changes), resolved: (ts) => this.#advanceResolvedTs(ts) },
       failed,
     });
   }
@@ -57,28 +57,28 @@ export class ReplicaSubscription {
       else own.push(change);
     }
     for (const [replica, own] of routed) {
-      let newest = this.#changed.get(replica) ?? replica.resolvedTs;
+      let newest = this.#unresolvedCommitTsByReplica.get(replica) ?? replica.resolvedTs;
       for (const { commitTs } of own) if (commitTs > newest) newest = commitTs;
-      this.#changed.set(replica, newest);
+      this.#unresolvedCommitTsByReplica.set(replica, newest);
       replica.send('change', encodeChanges(own));
     }
     return this.#options.group.backpressure();
   }
 
-  #resolve(ts: Ts): void {
+  #advanceResolvedTs(ts: Ts): void {
     const nowMs = this.#options.clock.monotonicMs();
-    if (this.replicas.size === 1 || nowMs - this.#resolvedAllMs >= IDLE_RESOLVE_MS) {
-      this.#resolvedAllMs = nowMs;
+    if (this.replicas.size === 1 || nowMs - this.#lastResolvedBroadcastMs >= IDLE_RESOLVED_TS_INTERVAL_MS) {
+      this.#lastResolvedBroadcastMs = nowMs;
       for (const replica of this.replicas.values()) replica.resolve(ts);
-    } else if (nowMs - this.#polledBuildsMs >= BUILD_POLL_MS) {
+    } else if (nowMs - this.#lastIndexBuildPollMs >= INDEX_BUILD_POLL_MS) {
       // Only an acknowledgement reports the progress of an index.
-      this.#polledBuildsMs = nowMs;
+      this.#lastIndexBuildPollMs = nowMs;
       for (const replica of this.replicas.values())
         if (replica.vectorIndexes?.some(({ waiting }) => waiting > 0)) replica.resolve(ts);
     }
-    for (const [replica, newest] of this.#changed) {
+    for (const [replica, newest] of this.#unresolvedCommitTsByReplica) {
       replica.resolve(ts);
-      if (newest <= ts) this.#changed.delete(replica);
+      if (newest <= ts) this.#unresolvedCommitTsByReplica.delete(replica);
     }
     this.#options.resolved();
   }
@@ -89,7 +89,7 @@ export class ReplicaSubscription {
 
   /** Whether no change above the resolved timestamp has been sent, so that another subscription can take over. */
   get isSettled(): boolean {
-    return this.hasCaughtUp && this.#changed.size === 0;
+    return this.hasCaughtUp && this.#unresolvedCommitTsByReplica.size === 0;
   }
 
   /** Rejects if the subscription is closed first. */
@@ -102,7 +102,7 @@ export class ReplicaSubscription {
   }
 }
 
-export function oldestOf(parts: readonly { readonly resolvedTs: Ts }[]): Ts {
+export function minResolvedTs(parts: readonly { readonly resolvedTs: Ts }[]): Ts {
   return parts.reduce((oldest, { resolvedTs }) => (resolvedTs < oldest ? resolvedTs : oldest), MAX_TS);
 }
 

@@ -27,39 +27,39 @@ export function parseShard(text: string): Shard | undefined {
 /** This bit is set in the key encoding of a non-negative integer. */
 const SIGN_BIT = 0x8000_0000;
 /** The type flags of a signed and an unsigned integer as the first column of a composite key. */
-const INT_FLAG = 3;
-const UINT_FLAG = 4;
-const FACTOR = 0x27d4_eb2f;
-const WORD = 2 ** 32;
+const INT_KEY_TYPE_FLAG = 3;
+const UINT_KEY_TYPE_FLAG = 4;
+const HASH_MULTIPLIER = 0x27d4_eb2f;
+const UINT32_RANGE = 2 ** 32;
 
 /**
  * Returns the shard of a 64-bit integer, given as two halves. The hash differs from the one in a replica's key index,
  * so that the keys of one shard still spread evenly there.
  */
-function shardOfHalves(high: number, low: number, of: number): number {
-  let hash = Math.imul(high ^ 0x165667b1, FACTOR) ^ low;
-  hash = Math.imul(hash ^ (hash >>> 15), FACTOR);
+function shardOfInt64(high: number, low: number, of: number): number {
+  let hash = Math.imul(high ^ 0x165667b1, HASH_MULTIPLIER) ^ low;
+  hash = Math.imul(hash ^ (hash >>> 15), HASH_MULTIPLIER);
   hash = Math.imul(hash ^ (hash >>> 13), 0x9e37_79b1);
   return ((hash ^ (hash >>> 16)) >>> 0) % of;
 }
 
 function shardOfKey(bytes: Buffer, start: number, end: number, isInteger: boolean, of: number): number {
-  if (isInteger) return shardOfHalves(bytes.readInt32BE(start) ^ SIGN_BIT, bytes.readInt32BE(start + 4), of);
+  if (isInteger) return shardOfInt64(bytes.readInt32BE(start) ^ SIGN_BIT, bytes.readInt32BE(start + 4), of);
   const flag = bytes[start];
-  if (flag === INT_FLAG) return shardOfKey(bytes, start + 1, end, true, of);
-  if (flag === UINT_FLAG) return shardOfHalves(bytes.readInt32BE(start + 1), bytes.readInt32BE(start + 5), of);
+  if (flag === INT_KEY_TYPE_FLAG) return shardOfKey(bytes, start + 1, end, true, of);
+  if (flag === UINT_KEY_TYPE_FLAG) return shardOfInt64(bytes.readInt32BE(start + 1), bytes.readInt32BE(start + 5), of);
   let hash = 0;
-  for (let at = start; at < end; at++) hash = Math.imul(hash ^ bytes[at]!, FACTOR) + (hash >>> 13);
-  return shardOfHalves(0, hash, of);
+  for (let at = start; at < end; at++) hash = Math.imul(hash ^ bytes[at]!, HASH_MULTIPLIER) + (hash >>> 13);
+  return shardOfInt64(0, hash, of);
 }
 
 /** Returns the shard of a value of an integer column. NULL is treated as 0. */
 export function shardOfValue(value: Datum, of: number): number {
   if (typeof value === 'bigint') {
-    return shardOfHalves(Number(BigInt.asIntN(32, value >> 32n)), Number(BigInt.asIntN(32, value)), of);
+    return shardOfInt64(Number(BigInt.asIntN(32, value >> 32n)), Number(BigInt.asIntN(32, value)), of);
   }
   const number = Number(value ?? 0);
-  return shardOfHalves(Math.floor(number / WORD) | 0, number | 0, of);
+  return shardOfInt64(Math.floor(number / UINT32_RANGE) | 0, number | 0, of);
 }
 
 /** Returns the offset of the sharding column, or undefined if the whole key is hashed. */
@@ -81,7 +81,7 @@ function rowsOfShard({ bytes, places, count }: PackedRows, isInteger: boolean, {
 }
 
 /** Returns the rows that belong to the shard. `isInteger` says whether their handles are integers. */
-export function rowsIn(shard: Shard, rows: PackedRows, isInteger: boolean): PackedRows {
+export function filterRowsByShard(shard: Shard, rows: PackedRows, isInteger: boolean): PackedRows {
   return rowsAt(rows, rowsOfShard(rows, isInteger, shard));
 }
 
@@ -91,7 +91,7 @@ function rowsAt({ bytes, places }: PackedRows, found: Int32Array): PackedRows {
   return { bytes, places: kept, count: found.length };
 }
 
-export function changesIn(shard: Shard, batch: ChangeBatch, isInteger: boolean): ChangeBatch {
+export function filterChangesByShard(shard: Shard, batch: ChangeBatch, isInteger: boolean): ChangeBatch {
   const found = rowsOfShard(batch.rows, isInteger, shard);
   return { rows: rowsAt(batch.rows, found), commitTs: (at) => batch.commitTs(found[at]!) };
 }

@@ -9,7 +9,7 @@ import { reportIgnoredClauses } from '../execution/ddl/compatibility/ignored-cla
 import type { RowCopier } from '../execution/ddl/create-table-select.ts';
 import { type DdlContext, databaseFor, qualify } from '../execution/ddl/ddl-context.ts';
 import { withDdlLocks } from '../execution/ddl/ddl-locks.ts';
-import { countingOutcome, executeDdl } from '../execution/ddl/execute-ddl.ts';
+import { executeDdl, outcomeWithRowCount } from '../execution/ddl/execute-ddl.ts';
 import { definerOf, routineInfo } from '../execution/ddl/program-statements.ts';
 import { loggedDefinition } from '../execution/ddl/program-text.ts';
 import { showTableLike } from '../execution/ddl/show-create.ts';
@@ -18,7 +18,7 @@ import {
   type CopyTarget,
   copyIntoTable,
   copyWithStatement,
-  type SessionView,
+  type SessionStorageAndSchema,
 } from '../execution/dml/copy-into-table.ts';
 import { okOutcome } from '../execution/dml/write-outcome.ts';
 import { statementLogger } from '../schema/catalog/binlog-records.ts';
@@ -43,18 +43,18 @@ export async function dispatchDdl(statement: SchemaChange, run: DdlDispatchOptio
   const { temporary } = run;
   reportIgnoredClauses(run.definition.statement, statement);
   const isOwn = createsTemporaryTable(statement) || changesTemporaryTable(statement, run);
-  if (isOwn) return defineTemporary(statement, temporary ?? (await run.openTemporary()), run);
+  if (isOwn) return executeTemporaryTableDdl(statement, temporary ?? (await run.openTemporary()), run);
   const rest = statement.kind === 'drop-table' ? await dropTemporary(statement, run) : statement;
   if (rest === undefined) return okOutcome({});
   const { statement: context } = run.definition;
-  const [told, source] = recorded(rest, statement, run);
+  const [told, source] = statementToRecord(rest, statement, run);
   const job = jobRecorderOf(told, source, run.catalog.gatewayId, usesTemporaryTables(statement, run));
   const outcome = await withDdlLocks(rest, run.catalog, context, (withoutWriters) => {
     const current = { ...clusterContext(run), job, withoutWriters };
     return executeDdl(rest, current, (table, columns, select) =>
       copyIntoTable(
         run.catalog,
-        { environment: current.environment, context, view: viewFor(table, run) },
+        { environment: current.environment, context, view: sessionViewForCopy(table, run) },
         table,
         columns,
         select,
@@ -73,12 +73,12 @@ export async function dispatchDdl(statement: SchemaChange, run: DdlDispatchOptio
  * Returns the statement as it is recorded in the DDL job and the binlog. Temporary tables are unknown to other
  * sessions, so they are removed from DROP TABLE and expanded in CREATE TABLE … LIKE.
  */
-function recorded(
+function statementToRecord(
   rest: SchemaChange,
   statement: SchemaChange,
   { definition: { source, statement: context, environment }, temporary, catalog }: DdlDispatchOptions,
 ): [SchemaChange, Pick<DdlContext, 'source' | 'statement'>] {
-  const withText = (sql: string): ReturnType<typeof recorded> => {
+  const withText = (sql: string): ReturnType<typeof statementToRecord> => {
     const text = Buffer.from(sql);
     return [
       { ...rest, start: 0, end: text.length },
@@ -128,10 +128,10 @@ function usesTemporaryTables(node: SchemaChange, { temporary, definition }: DdlD
  * The query of a new table reads the temporary tables that its privileges were checked for. If one of them hides the new table
  * itself, the rows are inserted under a name that no table can have.
  */
-function viewFor(
+function sessionViewForCopy(
   { database, info: { name } }: CopyTarget,
   { catalog, temporary }: DdlDispatchOptions,
-): SessionView | undefined {
+): SessionStorageAndSchema | undefined {
   if (temporary === undefined) return undefined;
   const storage = new RoutedStorage(catalog.storage, temporary.storage);
   if (!temporary.has(database, name)) return { storage, over: (schema) => temporary.over(schema) };
@@ -170,7 +170,7 @@ function changesTemporaryTable(statement: SchemaChange, { temporary, definition 
   return database !== null && temporary.has(database, name.name.name);
 }
 
-async function defineTemporary(
+async function executeTemporaryTableDdl(
   statement: SchemaChange,
   tables: TemporaryTables,
   { catalog, definition }: DdlDispatchOptions,
@@ -185,7 +185,7 @@ async function defineTemporary(
     const { database } = qualify(context(), statement.table);
     await tables.enter(databaseFor({ snapshot: stored }, context(), database).info);
   }
-  const copied = countCopied(statement, tables, context());
+  const copied = copiedTemporaryRowCount(statement, tables, context());
   const copy: RowCopier = (table, columns, select) => {
     const { environment, statement: own } = context();
     // The query reads the permanent table that the new one hides, so the rows are inserted under a name that no table can have.
@@ -204,14 +204,14 @@ async function defineTemporary(
   try {
     const outcome = await executeDdl(statement, context(), copy);
     if (createsTemporaryTable(statement)) definition.statement.transaction.noteTemporaryTable?.('created');
-    return copied === 0 ? outcome : countingOutcome(definition.statement, copied);
+    return copied === 0 ? outcome : outcomeWithRowCount(definition.statement, copied);
   } finally {
     await tables.sweep();
   }
 }
 
 /** MySQL copies a temporary table for any ALTER TABLE, and reports its rows as affected. */
-function countCopied(statement: SchemaChange, tables: TemporaryTables, context: DdlContext): number {
+function copiedTemporaryRowCount(statement: SchemaChange, tables: TemporaryTables, context: DdlContext): number {
   const altered = statement.kind === 'truncate-table' ? undefined : changedTable(statement);
   if (altered === undefined) return 0;
   const { database, name } = qualify(context, altered);

@@ -3,11 +3,11 @@
 import type { Hint, Statement } from '../../parser/index.ts';
 import { leadingSelect } from '../planning/binder/prepare-query.ts';
 import { mayChooseGroup } from '../session/resource-groups/resource-group.ts';
-import { isHarmlessVariable } from '../session/variables/ignored-variables.ts';
-import { type Ignored, reportIgnored } from '../statement/compatibility.ts';
+import { isSafelyIgnoredVariable } from '../session/variables/ignored-variables.ts';
+import { type IgnoredFeature, reportIgnored } from '../statement/compatibility.ts';
 import type { ExecutablePlan } from '../statement/statement-context.ts';
 
-const UNPRIVILEGED_GROUP: Ignored = {
+const RESOURCE_GROUP_HINT_DENIED: IgnoredFeature = {
   what: 'RESOURCE_GROUP hint',
   instead: 'it needs the RESOURCE_GROUP_ADMIN or RESOURCE_GROUP_USER privilege',
 };
@@ -19,7 +19,7 @@ export function reportIgnoredHints(statement: Statement, plan: ExecutablePlan): 
   if (ignored.length === 0 && !namesGroup) return;
   plan.reportIgnoredHints = (context) => {
     for (const each of ignored) reportIgnored(context, each);
-    if (namesGroup && !mayChooseGroup(context.access)) reportIgnored(context, UNPRIVILEGED_GROUP);
+    if (namesGroup && !mayChooseGroup(context.access)) reportIgnored(context, RESOURCE_GROUP_HINT_DENIED);
   };
 }
 
@@ -29,9 +29,9 @@ function hintsOf(statement: Statement): readonly Hint[] {
   return 'hints' in statement ? statement.hints : [];
 }
 
-function ignoredHint({ name, argument }: Hint): Ignored | undefined {
+function ignoredHint({ name, argument }: Hint): IgnoredFeature | undefined {
   if (name !== 'SET_VAR') return undefined;
   const variable = /^\w*/.exec(argument)?.[0].toLowerCase() ?? '';
-  if (isHarmlessVariable(variable)) return undefined;
+  if (isSafelyIgnoredVariable(variable)) return undefined;
   return { what: `SET_VAR(${variable}) hint`, instead: "the session's value applies" };
 }

@@ -10,9 +10,9 @@ import {
   callsFunction,
   hasEntryPerRow,
   type IndexInfo,
-  identityOf,
   recordRange,
   sqlErrors,
+  stableTableId,
   type TableInfo,
   tableRange,
 } from '../../engine/index.ts';
@@ -23,12 +23,12 @@ import { decidingVectorFormats } from '../execution/ddl/vector-formats.ts';
 import { type LoadBatch, LoadPlan } from '../execution/dml/load-rows.ts';
 import type { PlanEnvironment } from '../planning/binder/bind-context.ts';
 import { type BoundInsert, bindLoad, type LoadOptions } from '../planning/binder/bind-insert.ts';
-import { writeBinlogNote } from '../schema/catalog/binlog-records.ts';
+import { putBinlogMetadata } from '../schema/catalog/binlog-records.ts';
 import type { Catalog } from '../schema/catalog/catalog.ts';
 import type { CatalogSnapshot } from '../schema/catalog/catalog-snapshot.ts';
 import { autoIncrementKey, rowIdKey } from '../schema/catalog/meta-keys.ts';
 import { isTemporaryTable } from '../schema/catalog/temporary-ids.ts';
-import { AscendingKeys } from '../schema/table/ascending-keys.ts';
+import { MaxKeyTracker } from '../schema/table/ascending-keys.ts';
 import { preSplit } from '../schema/table/pre-split.ts';
 import { tableCodec } from '../schema/table/table-codec.ts';
 import { isEmptyRange } from '../schema/table/table-scan.ts';
@@ -36,8 +36,8 @@ import { checksForeignKeys } from '../schema/table/write-session.ts';
 import { inTransaction } from '../statement/in-transaction.ts';
 import type { StatementContext } from '../statement/statement-context.ts';
 
-const TRANSACTION_BYTES = 1 << 28;
-const MAX_COMMITTING = 8;
+const MAX_TRANSACTION_BYTES = 1 << 28;
+const MAX_PENDING_COMMITS = 8;
 
 export interface ShadowTableLoad {
   readonly catalog: Catalog;
@@ -72,7 +72,7 @@ export async function loadThroughShadowTable(
     const full: TableInfo = {
       ...table,
       id: id as TableId,
-      identity: identityOf(table),
+      identity: stableTableId(table),
       filledFrom: table.id,
     };
     try {
@@ -82,13 +82,13 @@ export async function loadThroughShadowTable(
         () => catalog,
         () =>
           catalog.hiddenTables.fill(full, async (publish) => {
-            await takeOverCounter(catalog, table, full);
+            await inheritIdCounter(catalog, table, full);
             await fillHiddenTable(load, database, full, fill);
-            await replace(load, database, table, full, publish);
+            await swapInShadowTable(load, database, table, full, publish);
           }),
       );
     } finally {
-      forgetIds(catalog, table);
+      discardCachedIds(catalog, table);
     }
     return true;
   });
@@ -107,7 +107,7 @@ export async function fillHiddenTable(
   await isEmpty(catalog, table);
   const later = table.indexes.filter(canDeferIndex);
   const indexes = table.indexes.filter((index) => !later.includes(index));
-  await fillAndSettle(new NewTable(load, database, { ...table, indexes }), fill);
+  await fillAndSettle(new ShadowTableWriter(load, database, { ...table, indexes }), fill);
   await loadIndexes({ storage: catalog.storage, evaluation: context.evaluation }, table, later);
 }
 
@@ -119,7 +119,7 @@ function canDeferIndex(index: IndexInfo): boolean {
   return !index.unique && hasEntryPerRow(index);
 }
 
-async function fillAndSettle(table: NewTable, fill: (insert: InsertBatch) => Promise<void>): Promise<void> {
+async function fillAndSettle(table: ShadowTableWriter, fill: (insert: InsertBatch) => Promise<void>): Promise<void> {
   try {
     await fill((batch) => table.insert(batch));
   } finally {
@@ -142,17 +142,17 @@ async function isEmpty({ storage }: Catalog, table: TableInfo): Promise<boolean>
   return isEmptyRange(storage.snapshot(await storage.currentTs()), recordRange(table.id));
 }
 
-async function takeOverCounter({ ids }: Catalog, from: TableInfo, to: TableInfo): Promise<void> {
+async function inheritIdCounter({ ids }: Catalog, from: TableInfo, to: TableInfo): Promise<void> {
   const next = await ids.peek(autoIncrementKey(from.databaseId, from.id));
   if (next > 1n) await ids.rebase(autoIncrementKey(to.databaseId, to.id), next - 1n);
 }
 
-function forgetIds({ ids }: Catalog, table: TableInfo): void {
+function discardCachedIds({ ids }: Catalog, table: TableInfo): void {
   ids.forget(autoIncrementKey(table.databaseId, table.id));
   ids.forget(rowIdKey(table.databaseId, table.id));
 }
 
-async function replace(
+async function swapInShadowTable(
   { catalog, context }: ShadowTableLoad,
   database: string,
   empty: TableInfo,
@@ -173,11 +173,11 @@ async function replace(
     // This transaction makes the rows visible to others, including the binlog.
     const notes = context.changeNotes;
     const { transaction } = schema;
-    if (notes?.transaction !== undefined) writeBinlogNote(transaction, 0, notes.transaction);
+    if (notes?.transaction !== undefined) putBinlogMetadata(transaction, 0, notes.transaction);
     const order = transaction.beginStatement();
-    if (notes?.statement !== undefined) writeBinlogNote(transaction, order, notes.statement);
+    if (notes?.statement !== undefined) putBinlogMetadata(transaction, order, notes.statement);
     const settings = notes?.session?.noted(false)?.settings;
-    if (settings !== undefined) writeBinlogNote(transaction, order, { kind: 'begin', settings });
+    if (settings !== undefined) putBinlogMetadata(transaction, order, { kind: 'begin', settings });
   });
 }
 
@@ -185,11 +185,11 @@ async function replace(
  * Inserts batches into the shadow table, each in its own transaction. Commits are pipelined: the next batch is built
  * while earlier ones commit, and sees their rows as its own. With REPLACE, batches run one at a time.
  */
-class NewTable {
+class ShadowTableWriter {
   readonly #load: ShadowTableLoad;
   readonly #bound: BoundInsert;
   readonly #plan: LoadPlan;
-  readonly #committing = new Map<Transaction, Promise<void>>();
+  readonly #pendingCommits = new Map<Transaction, Promise<void>>();
   #failure: { readonly error: unknown } | undefined;
 
   constructor(load: ShadowTableLoad, database: string, table: TableInfo) {
@@ -197,7 +197,7 @@ class NewTable {
     const schema = environment.catalog.withTable(database, table);
     this.#load = load;
     this.#bound = bindLoad(statement, { ...environment, catalog: schema }, options);
-    const rising = tableCodec(table).hasUniqueIndex ? undefined : new AscendingKeys();
+    const rising = tableCodec(table).hasUniqueIndex ? undefined : new MaxKeyTracker();
     this.#plan = new LoadPlan(this.#bound, catalog, rising);
   }
 
@@ -205,13 +205,13 @@ class NewTable {
     const { catalog, context } = this.#load;
     context.evaluation.checkInterrupted();
     const { replace } = this.#bound;
-    await this.#limitPendingCommits(replace ? 0 : MAX_COMMITTING);
+    await this.#limitPendingCommits(replace ? 0 : MAX_PENDING_COMMITS);
     // Collect the committing transactions before taking the timestamp, so that none is missed by both.
-    const behind = [...this.#committing.keys()];
+    const behind = [...this.#pendingCommits.keys()];
     const ts = await catalog.storage.currentTs();
     const transaction = catalog.storage.begin(ts, {
       mode: 'optimistic',
-      maxMemoryBytes: TRANSACTION_BYTES,
+      maxMemoryBytes: MAX_TRANSACTION_BYTES,
       writesNewKeys: !replace,
       behind,
     });
@@ -231,15 +231,15 @@ class NewTable {
         this.#failure ??= { error };
       },
     );
-    this.#committing.set(
+    this.#pendingCommits.set(
       transaction,
-      committed.then(() => void this.#committing.delete(transaction)),
+      committed.then(() => void this.#pendingCommits.delete(transaction)),
     );
   }
 
   /** Waits until at most `count` commits are in flight, oldest first. Throws if one has failed. */
   async #limitPendingCommits(count: number): Promise<void> {
-    while (this.#committing.size > count) await this.#committing.values().next().value;
+    while (this.#pendingCommits.size > count) await this.#pendingCommits.values().next().value;
     if (this.#failure !== undefined) throw this.#failure.error;
   }
 

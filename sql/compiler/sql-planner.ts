@@ -13,26 +13,26 @@ import {
   type TimeZone,
 } from '../../engine/index.ts';
 import {
-  bindingText,
   type CreateTable,
   type FlashbackToTimestamp,
   type LoadData,
+  planBindingText,
   type QueryExpression,
   type Statement,
 } from '../../parser/index.ts';
 import type { ColumnarRouter } from '../columnar/columnar-router.ts';
-import { chooseEngine, declaresColumnar, mayGainFromReplicas, requireColumns } from '../columnar/engine-choice.ts';
+import { chooseEngine, declaresColumnar, mayGainFromReplicas, requireColumnarPlan } from '../columnar/engine-choice.ts';
 import { showCreateView, showDatabaseWithPolicy, showTableWithPolicy } from '../execution/ddl/show-create.ts';
 import { decidingVectorFormats, hasUndecidedFormat } from '../execution/ddl/vector-formats.ts';
 import { isViewValid } from '../execution/ddl/view-references.ts';
-import { explainedText } from '../execution/ddl/view-text.ts';
+import { queryTextForExplain } from '../execution/ddl/view-text.ts';
 import { DeletePlan } from '../execution/dml/delete.ts';
-import { GuardedWrite } from '../execution/dml/guarded-write.ts';
+import { MetadataLockedWrite } from '../execution/dml/guarded-write.ts';
 import { InsertPlan } from '../execution/dml/insert.ts';
 import { type LoadBatch, LoadPlan } from '../execution/dml/load-rows.ts';
 import { ReplayPlan, type ReplaySettings } from '../execution/dml/replay-plan.ts';
-import { RewindPlan } from '../execution/dml/rewind-plan.ts';
-import { rewindTargets } from '../execution/dml/rewind-target.ts';
+import { FlashbackToTimestampPlan } from '../execution/dml/rewind-plan.ts';
+import { flashbackTargets } from '../execution/dml/rewind-target.ts';
 import { UpdatePlan } from '../execution/dml/update.ts';
 import { pointSelect } from '../execution/executor/point-select.ts';
 import { SelectPlan } from '../execution/executor/select-plan.ts';
@@ -44,37 +44,37 @@ import { lockedTables } from '../planning/binder/prelocked-tables.ts';
 import {
   type PreparedPlan,
   type PreparedQuery,
-  prepareInSteps,
   prepareQuery,
+  prepareQueryYielding,
 } from '../planning/binder/prepare-query.ts';
 import { originOf } from '../planning/binder/result-columns.ts';
 import { rowBinder } from '../planning/binder/table-expression.ts';
 import { readEngines } from '../planning/plan/read-engines.ts';
 import type { Catalog } from '../schema/catalog/catalog.ts';
 import type { CatalogSnapshot } from '../schema/catalog/catalog-snapshot.ts';
-import { refuseMerged } from '../schema/catalog/merged-tables.ts';
+import { rejectMergeTable } from '../schema/catalog/merged-tables.ts';
 import { autoIncrementKey } from '../schema/catalog/meta-keys.ts';
 import { isTemporaryTable } from '../schema/catalog/temporary-ids.ts';
 import { TransactionSchema } from '../schema/catalog/transaction-schema.ts';
 import { missingTable, virtualSchemaInfo } from '../schema/catalog/virtual-schema.ts';
 import { requiredPrivileges } from '../schema/privilege/required-privileges.ts';
 import { DefaultEstimates } from '../schema/statistics/default-estimates.ts';
-import type { StatementValues } from '../schema/statistics/plan-values.ts';
+import type { StatementPlanValues } from '../schema/statistics/plan-values.ts';
 import type { StatisticsManager } from '../schema/statistics/statistics-manager.ts';
 import type { TableEstimates } from '../schema/statistics/table-estimates.ts';
 import { RowChangers, type WrittenTable } from '../schema/table/row-changer.ts';
 import { tableInZone } from '../schema/table/zoned-default.ts';
 import type { TemporaryTables } from '../schema/temporary/temporary-tables.ts';
-import { boundStatement, isBindable } from '../session/plan-bindings/bound-statement.ts';
+import { applyBindingHints, isBindable } from '../session/plan-bindings/bound-statement.ts';
 import type { PlanRequest } from '../session/plan-cache/plan-settings.ts';
 import type {
-  CreateText,
   HiddenTable,
-  OlderTransaction,
+  OlderSnapshotTransaction,
+  ShowCreateResult,
   StatementPlanner,
 } from '../session/state/statement-planner.ts';
 import type { ReplayedRows } from '../statement/event-decoder.ts';
-import type { Need } from '../statement/required-privileges.ts';
+import type { PrivilegeRequirement } from '../statement/required-privileges.ts';
 import type { ResultColumn } from '../statement/result.ts';
 import type { ExecutablePlan, StatementContext, StatementOutcome } from '../statement/statement-context.ts';
 import { isSchemaChange, traitsOf } from '../statement/traits.ts';
@@ -83,14 +83,14 @@ import { reportIgnoredHints } from './ignored-hints.ts';
 import { fillHiddenTable, type InsertBatch, loadThroughShadowTable } from './shadow-table-load.ts';
 
 /** Makes the plan report when parameter values or new statistics call for replanning. */
-function renewed(plan: ExecutablePlan, values: StatementValues): ExecutablePlan {
+function withReplanCheck(plan: ExecutablePlan, values: StatementPlanValues): ExecutablePlan {
   plan.fits = (parameters) => values.fits(parameters);
   plan.isOutdated = () => values.isOutdated();
   return plan;
 }
 
 /** Returns the query by which UPDATE or DELETE finds its rows, for EXPLAIN. */
-function sourceOfWrite(statement: Statement, environment: PlanEnvironment): PreparedPlan | undefined {
+function rowSourcePlanOfDml(statement: Statement, environment: PlanEnvironment): PreparedPlan | undefined {
   if (statement.kind === 'update') return runToCompletion(bindUpdate(statement, environment)).plan;
   if (statement.kind === 'insert') return runToCompletion(bindInsert(statement, environment)).source;
   return statement.kind === 'delete' ? runToCompletion(bindDelete(statement, environment)).plan : undefined;
@@ -123,12 +123,12 @@ export class SqlPlanner implements StatementPlanner {
     return planner;
   }
 
-  #stored(): CatalogSnapshot {
+  #persistentSchema(): CatalogSnapshot {
     return this.#pinnedSchema ?? this.catalog.snapshot();
   }
 
   schema(): CatalogSnapshot {
-    const stored = this.#stored();
+    const stored = this.#persistentSchema();
     return this.#temporary?.over(stored) ?? stored;
   }
 
@@ -143,7 +143,7 @@ export class SqlPlanner implements StatementPlanner {
     return this.#temporary !== undefined && isTemporaryTable(table) ? this.#temporary.catalog : this.catalog;
   }
 
-  #tableEstimates(table: TableInfo, values: StatementValues): TableEstimates {
+  #tableEstimates(table: TableInfo, values: StatementPlanValues): TableEstimates {
     const home = this.#catalogOf(table);
     if (home !== this.catalog) return new DefaultEstimates(home.statistics.rows(table.id) ?? 0);
     const figures = this.statistics.figures(table, values);
@@ -152,7 +152,7 @@ export class SqlPlanner implements StatementPlanner {
   }
 
   hasDatabase(name: string): boolean {
-    return this.#stored().hasDatabase(name);
+    return this.#persistentSchema().hasDatabase(name);
   }
 
   storedTable(database: string, name: string): TableInfo {
@@ -164,7 +164,7 @@ export class SqlPlanner implements StatementPlanner {
     return table;
   }
 
-  #environment(
+  #planEnvironment(
     request: PlanRequest,
     catalog: CatalogSnapshot,
     values = this.statistics.valuesOf(request),
@@ -181,11 +181,11 @@ export class SqlPlanner implements StatementPlanner {
   }
 
   environmentOf(request: PlanRequest): PlanEnvironment {
-    return this.#environment(request, this.schema());
+    return this.#planEnvironment(request, this.schema());
   }
 
   /** `readsSnapshot` is for the statements that InnoDB lets read without locks under READ COMMITTED. */
-  #guard(
+  #guardedWritePlan(
     context: BindContext,
     plan: Pick<ExecutablePlan, 'execute' | 'readsWholeTable'>,
     targets: readonly WrittenTable[],
@@ -198,7 +198,7 @@ export class SqlPlanner implements StatementPlanner {
         (table) => this.#catalogOf(table),
         () => plan.execute(statement),
       );
-    return new GuardedWrite({
+    return new MetadataLockedWrite({
       locksReads: readsSnapshot ? 'above-read-committed' : 'always',
       catalog: this.catalog,
       newest: () => this.schema(),
@@ -213,7 +213,7 @@ export class SqlPlanner implements StatementPlanner {
     });
   }
 
-  needsOf(statement: Statement, database: string | null, catalog = this.schema()): readonly Need[] {
+  needsOf(statement: Statement, database: string | null, catalog = this.schema()): readonly PrivilegeRequirement[] {
     return requiredPrivileges(statement, database, catalog);
   }
 
@@ -225,7 +225,7 @@ export class SqlPlanner implements StatementPlanner {
     catalog = this.schema(),
   ): Steps<ExecutablePlan> {
     const plan =
-      (yield* this.#tryBinding(statement, source, request, catalog)) ??
+      (yield* this.#tryPlanWithBinding(statement, source, request, catalog)) ??
       (yield* this.#tryPlan(statement, source, request, catalog));
     if (plan === undefined) throw sqlErrors.notSupportedYet(statement.kind.toUpperCase());
     return plan;
@@ -235,7 +235,7 @@ export class SqlPlanner implements StatementPlanner {
    * Plans the statement with the hints of its binding. Returns undefined if it has none, or if planning fails, for
    * example because a hinted index was dropped. The caller then plans the statement as it was written.
    */
-  *#tryBinding(
+  *#tryPlanWithBinding(
     statement: Statement,
     source: Uint8Array,
     request: PlanRequest,
@@ -245,11 +245,11 @@ export class SqlPlanner implements StatementPlanner {
     const isExplain = statement.kind === 'explain' && statement.target.kind === 'statement';
     const target = isExplain ? statement.target.statement : statement;
     if (!isBindable(target)) return undefined;
-    const binding = request.findBinding(bindingText(source.subarray(target.start, target.end), request.sqlMode));
+    const binding = request.findBinding(planBindingText(source.subarray(target.start, target.end), request.sqlMode));
     if (binding === undefined) return undefined;
     const needsBefore = request.needs.length;
     try {
-      const bound = boundStatement(target, binding);
+      const bound = applyBindingHints(target, binding);
       if (bound === undefined) return undefined;
       const hinted: Statement = isExplain ? { ...statement, target: { kind: 'statement', statement: bound } } : bound;
       const plan = yield* this.#tryPlan(hinted, source, request, catalog);
@@ -270,7 +270,7 @@ export class SqlPlanner implements StatementPlanner {
   ): Steps<ExecutablePlan | undefined> {
     const values = this.statistics.valuesOf(request);
     try {
-      const plan = yield* this.#planWith(values, statement, source, request, catalog);
+      const plan = yield* this.#planWithValues(values, statement, source, request, catalog);
       if (plan !== undefined) reportIgnoredHints(statement, plan);
       if (plan !== undefined && statement.kind !== 'explain' && !isSchemaChange(statement) && catalog.hasPrograms)
         plan.lockedTables = lockedTables(statement, request.currentDatabase, catalog);
@@ -280,15 +280,15 @@ export class SqlPlanner implements StatementPlanner {
     }
   }
 
-  *#planWith(
-    values: StatementValues,
+  *#planWithValues(
+    values: StatementPlanValues,
     statement: Statement,
     source: Uint8Array,
     request: PlanRequest,
     catalog: CatalogSnapshot,
   ): Steps<ExecutablePlan | undefined> {
     const mayReadPast = statement.kind === 'query' || statement.kind === 'explain';
-    const environment: PlanEnvironment = { ...this.#environment(request, catalog, values), mayReadPast };
+    const environment: PlanEnvironment = { ...this.#planEnvironment(request, catalog, values), mayReadPast };
     if (statement.kind !== 'explain') {
       request.needs.push(...this.needsOf(statement, request.currentDatabase, catalog));
     }
@@ -299,12 +299,12 @@ export class SqlPlanner implements StatementPlanner {
         const isPoint = prepared.context.warnings.length === 0;
         const plan =
           (isPoint ? pointSelect(prepared) : undefined) ??
-          renewed(new SelectPlan(prepared).guardedBy(this.catalog.metadataLocks), values);
-        return this.#mayReadColumns(prepared) ? this.#renewedWithReplicas(plan, epoch) : plan;
+          withReplanCheck(new SelectPlan(prepared).guardedBy(this.catalog.metadataLocks), values);
+        return this.#mayUseColumnarReplica(prepared) ? this.#withReplicaReplanCheck(plan, epoch) : plan;
       }
       case 'insert': {
         const bound = yield* bindInsert(statement, environment);
-        return this.#guard(
+        return this.#guardedWritePlan(
           bound.context,
           yield* InsertPlan.of(bound, this.#catalogOf(bound.table)),
           [bound],
@@ -315,12 +315,12 @@ export class SqlPlanner implements StatementPlanner {
         const bound = yield* bindUpdate(statement, environment);
         const plan = new UpdatePlan(bound, (table) => this.#catalogOf(table));
         const isSingle = statement.tables.length === 1 && statement.tables[0]?.kind === 'table';
-        return renewed(this.#guard(bound.context, plan, bound.targets, isSingle), values);
+        return withReplanCheck(this.#guardedWritePlan(bound.context, plan, bound.targets, isSingle), values);
       }
       case 'delete': {
         const bound = yield* bindDelete(statement, environment);
         const plan = new DeletePlan(bound, (table) => this.#catalogOf(table));
-        return renewed(this.#guard(bound.context, plan, bound.targets), values);
+        return withReplanCheck(this.#guardedWritePlan(bound.context, plan, bound.targets), values);
       }
       case 'flashback-to-timestamp':
         return this.#planFlashback(statement, environment);
@@ -328,9 +328,9 @@ export class SqlPlanner implements StatementPlanner {
         if (statement.target.kind !== 'statement') return undefined;
         const explained = statement.target.statement;
         return explainPlan(statement, yield* this.#tryPlan(explained, source, request, catalog), {
-          source: sourceOfWrite(explained, { ...environment, needs: [] }),
+          source: rowSourcePlanOfDml(explained, { ...environment, needs: [] }),
           sessionFormat: String(environment.variable('session', 'explain_format').value),
-          queryText: () => (explained.kind === 'query' ? explainedText(explained, environment) : undefined),
+          queryText: () => (explained.kind === 'query' ? queryTextForExplain(explained, environment) : undefined),
         });
       }
       default:
@@ -366,12 +366,12 @@ export class SqlPlanner implements StatementPlanner {
     const available = { isReady: (tableId: number) => copies?.isReady(tableId) === true };
     const overColumns = { ...environment, pushDown: undefined, hasColumns, isColumnar: hasColumns };
     if (engines.columns && !engines.rows) {
-      const plan = yield* prepareInSteps(query, { ...overColumns, readsOnlyColumns: true });
-      requireColumns(plan, available);
+      const plan = yield* prepareQueryYielding(query, { ...overColumns, readsOnlyColumns: true });
+      requireColumnarPlan(plan, available);
       return plan;
     }
     const needs = [...environment.needs];
-    const plan = yield* prepareInSteps(query, { ...environment, hasColumns });
+    const plan = yield* prepareQueryYielding(query, { ...environment, hasColumns });
     if (!engines.columns) return plan;
     return chooseEngine({
       plan,
@@ -382,14 +382,14 @@ export class SqlPlanner implements StatementPlanner {
   }
 
   /** Returns whether the choice of engine could change when replicas are added or dropped. */
-  #mayReadColumns(prepared: PreparedQuery): boolean {
+  #mayUseColumnarReplica(prepared: PreparedQuery): boolean {
     if (declaresColumnar(prepared)) return true;
     const rows = (tableId: number): number => this.catalog.statistics.rows(tableId) ?? 0;
     return this.#columnar?.isWatching === true && mayGainFromReplicas(prepared, rows);
   }
 
   /** Makes the plan outdated when the set of replicas changes. `epoch` is its version at the start of planning. */
-  #renewedWithReplicas(plan: ExecutablePlan, epoch: number | undefined): ExecutablePlan {
+  #withReplicaReplanCheck(plan: ExecutablePlan, epoch: number | undefined): ExecutablePlan {
     const copies = this.#columnar;
     const { fits, isOutdated } = plan;
     plan.fits = (parameters) => copies?.epoch === epoch && fits?.(parameters) !== false;
@@ -398,11 +398,11 @@ export class SqlPlanner implements StatementPlanner {
   }
 
   planLoad(statement: LoadData, request: PlanRequest, ignore: boolean, batch: LoadBatch): ExecutablePlan {
-    const environment = this.#environment(request, this.schema());
+    const environment = this.#planEnvironment(request, this.schema());
     request.needs.push(...this.needsOf(statement, request.currentDatabase));
     const bound = bindLoad(statement, environment, { fieldType: batch.fieldType, ignore });
     const plan = new LoadPlan(bound, this.#catalogOf(bound.table));
-    return this.#guard(bound.context, { execute: (context) => plan.execute(context, batch) }, [bound]);
+    return this.#guardedWritePlan(bound.context, { execute: (context) => plan.execute(context, batch) }, [bound]);
   }
 
   loadThroughShadowTable(
@@ -413,7 +413,7 @@ export class SqlPlanner implements StatementPlanner {
     fill: (insert: InsertBatch) => Promise<void>,
   ): Promise<boolean> {
     const { catalog } = this;
-    const environment = this.#environment(request, this.schema());
+    const environment = this.#planEnvironment(request, this.schema());
     return loadThroughShadowTable({ catalog, environment, context, statement, options }, fill);
   }
 
@@ -425,7 +425,7 @@ export class SqlPlanner implements StatementPlanner {
     load: (table: HiddenTable) => Promise<void>,
   ): Promise<void> {
     const { catalog, statistics } = this;
-    const environment = this.#environment(request, catalog.snapshot());
+    const environment = this.#planEnvironment(request, catalog.snapshot());
     const loadRows = (database: string, info: TableInfo): Promise<void> =>
       load({
         info,
@@ -442,7 +442,7 @@ export class SqlPlanner implements StatementPlanner {
 
   /** Throws 1146 and 1347. */
   planReplay(request: PlanRequest, events: readonly ReplayedRows[], settings: ReplaySettings): ExecutablePlan {
-    const environment = this.#environment(request, this.schema());
+    const environment = this.#planEnvironment(request, this.schema());
     const { catalog } = this;
     const changers = new RowChangers(environment.catalog, () => catalog, rowBinder(environment), false);
     const targets = events.map((event): readonly [ReplayedRows, WrittenTable] => {
@@ -453,24 +453,28 @@ export class SqlPlanner implements StatementPlanner {
       return [event, { database, table }];
     });
     const written = targets.map(([, target]) => target);
-    return this.#guardRows(environment, new ReplayPlan(targets, changers, catalog, settings), written);
+    return this.#guardedRowWritePlan(environment, new ReplayPlan(targets, changers, catalog, settings), written);
   }
 
   #planFlashback({ tables }: FlashbackToTimestamp, environment: PlanEnvironment): ExecutablePlan {
     const past = defined(environment.past, 'the session supplies the schema at the time that a write names');
     const { catalog } = this;
-    const targets = rewindTargets(tables, environment, past);
+    const targets = flashbackTargets(tables, environment, past);
     const changers = new RowChangers(environment.catalog, () => catalog, rowBinder(environment), false);
-    return this.#guardRows(environment, new RewindPlan(targets, past.reader, changers, catalog), targets);
+    return this.#guardedRowWritePlan(
+      environment,
+      new FlashbackToTimestampPlan(targets, past.reader, changers, catalog),
+      targets,
+    );
   }
 
-  /** Like `#guard`, for a plan that writes given rows and has no bound statement. */
-  #guardRows(
+  /** Like `#guardedWritePlan`, for a plan that writes given rows and has no bound statement. */
+  #guardedRowWritePlan(
     environment: PlanEnvironment,
     plan: Pick<ExecutablePlan, 'execute'>,
     targets: readonly WrittenTable[],
   ): ExecutablePlan {
-    return new GuardedWrite({
+    return new MetadataLockedWrite({
       catalog: this.catalog,
       newest: () => this.schema(),
       snapshot: environment.catalog,
@@ -503,7 +507,7 @@ export class SqlPlanner implements StatementPlanner {
     statement: Statement,
     source: Uint8Array,
     request: PlanRequest,
-    { pinned, hasRead, owner }: OlderTransaction,
+    { pinned, hasRead, owner }: OlderSnapshotTransaction,
   ): ExecutablePlan {
     const newest = this.catalog.snapshot();
     const over = (schema: CatalogSnapshot): CatalogSnapshot => this.#temporary?.over(schema) ?? schema;
@@ -518,7 +522,7 @@ export class SqlPlanner implements StatementPlanner {
     name: string,
     currentDatabase: string | null,
     zone: TimeZone,
-  ): Promise<CreateText> {
+  ): Promise<ShowCreateResult> {
     const table = this.schema().table(database, name);
     if (table === undefined) {
       // Tables of the `mysql` schema are not shown, because loading a dump with them would destroy the target server's
@@ -530,7 +534,7 @@ export class SqlPlanner implements StatementPlanner {
       if (!this.hasDatabase(database)) throw sqlErrors.badDb(database);
       throw sqlErrors.noSuchTable(database, name);
     }
-    refuseMerged(table);
+    rejectMergeTable(table);
     const { view } = table;
     if (view !== undefined) {
       const { characterSetClient = 'utf8mb4', collationConnection = 'utf8mb4_0900_ai_ci' } = view;
@@ -546,7 +550,7 @@ export class SqlPlanner implements StatementPlanner {
 
   /** Throws 1049. */
   showCreateDatabase(name: string, ifNotExists: boolean): string {
-    const snapshot = this.#stored();
+    const snapshot = this.#persistentSchema();
     const computed = snapshot.virtualSchema(name);
     const info = snapshot.database(name)?.info ?? (computed && virtualSchemaInfo(computed));
     if (info === undefined) throw sqlErrors.badDb(name);

@@ -8,16 +8,16 @@ import type { Process } from '../session/monitoring/process-list.ts';
 import { totalsColumns } from './statement-rows.ts';
 import type { RowProviders, VirtualContext, VirtualRow } from './virtual-rows.ts';
 
-type Column = 'USER' | 'HOST';
+type AccountColumn = 'USER' | 'HOST';
 
-interface Owner {
+interface AccountGroup {
   readonly names: VirtualRow;
   readonly activities: AccountActivity[];
 }
 
 /** Groups the activities by user, host, or both. */
-function owners({ server }: VirtualContext, columns: readonly Column[]): Iterable<Owner> {
-  const found = new Map<string, Owner>();
+function groupByAccount({ server }: VirtualContext, columns: readonly AccountColumn[]): Iterable<AccountGroup> {
+  const found = new Map<string, AccountGroup>();
   for (const activity of server.activities.all()) {
     const names = Object.fromEntries(
       columns.map((column) => [column, column === 'USER' ? activity.user : activity.host]),
@@ -30,9 +30,9 @@ function owners({ server }: VirtualContext, columns: readonly Column[]): Iterabl
   return found.values();
 }
 
-function* connections(context: VirtualContext, ...columns: readonly Column[]): Generator<VirtualRow> {
+function* connectionCountRows(context: VirtualContext, ...columns: readonly AccountColumn[]): Generator<VirtualRow> {
   const processes = context.server.processes.all();
-  for (const { names, activities } of owners(context, columns)) {
+  for (const { names, activities } of groupByAccount(context, columns)) {
     const isTheirs = ({ user, host }: Process): boolean =>
       activities.some((each) => each.user === user && each.host === host);
     yield {
@@ -44,8 +44,8 @@ function* connections(context: VirtualContext, ...columns: readonly Column[]): G
 }
 
 /** With no `columns`, the totals cover all accounts. */
-function* statements(context: VirtualContext, ...columns: readonly Column[]): Generator<VirtualRow> {
-  for (const { names, activities } of owners(context, columns)) {
+function* statementSummaryRows(context: VirtualContext, ...columns: readonly AccountColumn[]): Generator<VirtualRow> {
+  for (const { names, activities } of groupByAccount(context, columns)) {
     const totals = new Map<string, StatementTotals>();
     for (const [event, own] of activities.flatMap((activity) => [...activity.statements])) {
       const sum = totals.get(event) ?? new StatementTotals();
@@ -59,11 +59,11 @@ function* statements(context: VirtualContext, ...columns: readonly Column[]): Ge
 }
 
 export const accountRows: RowProviders = {
-  accounts: (context) => connections(context, 'USER', 'HOST'),
-  users: (context) => connections(context, 'USER'),
-  hosts: (context) => connections(context, 'HOST'),
-  events_statements_summary_by_account_by_event_name: (context) => statements(context, 'USER', 'HOST'),
-  events_statements_summary_by_user_by_event_name: (context) => statements(context, 'USER'),
-  events_statements_summary_by_host_by_event_name: (context) => statements(context, 'HOST'),
-  events_statements_summary_global_by_event_name: (context) => statements(context),
+  accounts: (context) => connectionCountRows(context, 'USER', 'HOST'),
+  users: (context) => connectionCountRows(context, 'USER'),
+  hosts: (context) => connectionCountRows(context, 'HOST'),
+  events_statements_summary_by_account_by_event_name: (context) => statementSummaryRows(context, 'USER', 'HOST'),
+  events_statements_summary_by_user_by_event_name: (context) => statementSummaryRows(context, 'USER'),
+  events_statements_summary_by_host_by_event_name: (context) => statementSummaryRows(context, 'HOST'),
+  events_statements_summary_global_by_event_name: (context) => statementSummaryRows(context),
 };

@@ -10,15 +10,15 @@ import {
   columnKey,
   defaultText,
   extraText,
-  hasFraction,
   isText,
   numericPrecision,
+  supportsFractionalSeconds,
 } from './column-text.ts';
 import { applyFilters } from './name-index.ts';
-import { type ColumnFunctions, rowBuilder, type VirtualContext, type VirtualRow } from './virtual-rows.ts';
+import { type ColumnGetters, rowBuilder, type VirtualContext, type VirtualRow } from './virtual-rows.ts';
 import { findTable, matchingTables } from './wanted-tables.ts';
 
-interface DescribedColumn {
+interface ColumnWithTable {
   readonly schema: string;
   readonly table: TableInfo;
   readonly column: ColumnInfo;
@@ -29,7 +29,7 @@ interface DescribedColumn {
   readonly privileges: readonly string[];
 }
 
-const COLUMNS: ColumnFunctions<DescribedColumn> = {
+const COLUMNS: ColumnGetters<ColumnWithTable> = {
   TABLE_CATALOG: () => 'def',
   TABLE_SCHEMA: ({ schema }) => schema,
   TABLE_NAME: ({ table }) => table.name,
@@ -42,7 +42,7 @@ const COLUMNS: ColumnFunctions<DescribedColumn> = {
   CHARACTER_OCTET_LENGTH: ({ type }) => characterLengths(type)[1],
   NUMERIC_PRECISION: ({ type }) => numericPrecision(type)[0],
   NUMERIC_SCALE: ({ type }) => numericPrecision(type)[1],
-  DATETIME_PRECISION: ({ type }) => (hasFraction(type) ? Math.max(type.scale, 0) : null),
+  DATETIME_PRECISION: ({ type }) => (supportsFractionalSeconds(type) ? Math.max(type.scale, 0) : null),
   CHARACTER_SET_NAME: ({ type }) => (isText(type) ? type.charset.name : null),
   COLLATION_NAME: ({ type }) => (isText(type) ? type.collation.name : null),
   COLUMN_TYPE: ({ type }) => typeText(type),
@@ -60,7 +60,7 @@ export function* columns(context: VirtualContext): Generator<VirtualRow> {
   for (const { schema, table, isVirtual } of matchingTables(context)) {
     const mayBeBroken = table.view !== undefined && !isVirtual;
     if (mayBeBroken && !isViewValid(table, schema, (...place) => findTable(context, ...place))) continue;
-    const visible: DescribedColumn[] = [];
+    const visible: ColumnWithTable[] = [];
     let position = 0;
     for (const column of table.columns) {
       if (column.state !== 'public' || column.isIndexExpression === true || (isVirtual && column.invisible)) continue;

@@ -2,12 +2,12 @@
 
 import {
   type ColumnInfo,
+  codeUnitBytes,
   type Datum,
   type FieldType,
   type INTEGER_BYTES,
   type TableInfo,
   timeText,
-  unitBytes,
 } from '../../engine/index.ts';
 import { escapeQuotes } from '../../parser/index.ts';
 import {
@@ -18,13 +18,13 @@ import {
   realText,
   setText,
 } from '../protocol/mysql/messages/value-text.ts';
-import { promotedKey } from '../schema/table/promoted-key.ts';
+import { implicitPrimaryKey } from '../schema/table/promoted-key.ts';
 
-function fraction(type: FieldType): string {
+function fractionalSecondsSuffix(type: FieldType): string {
   return type.scale > 0 ? `(${type.scale})` : '';
 }
 
-const TEXT_BYTES: Partial<Record<FieldType['name'], number>> = {
+const TEXT_TYPE_MAX_BYTES: Partial<Record<FieldType['name'], number>> = {
   tinytext: 255,
   tinyblob: 255,
   text: 65_535,
@@ -38,9 +38,9 @@ const TEXT_BYTES: Partial<Record<FieldType['name'], number>> = {
 /** CHARACTER_MAXIMUM_LENGTH and CHARACTER_OCTET_LENGTH. */
 export function characterLengths(type: FieldType): readonly [number | null, number | null] {
   if (type.geometry !== undefined || type.vector !== undefined) return [null, null];
-  const bytes = TEXT_BYTES[type.name];
+  const bytes = TEXT_TYPE_MAX_BYTES[type.name];
   if (bytes !== undefined)
-    return [type.class === 'string' ? Math.floor(bytes / unitBytes(type.charset)) : bytes, bytes];
+    return [type.class === 'string' ? Math.floor(bytes / codeUnitBytes(type.charset)) : bytes, bytes];
   const lengths = type.elements.map((element) => [...element].length);
   if (type.class === 'enum') {
     const longest = Math.max(0, ...lengths);
@@ -135,7 +135,7 @@ export function extraText(column: ColumnInfo): string {
   const parts: string[] = [];
   if (column.autoIncrement) parts.push('auto_increment');
   if (column.default.kind === 'expression') parts.push('DEFAULT_GENERATED');
-  if (column.onUpdateNow) parts.push(`on update CURRENT_TIMESTAMP${fraction(column.type)}`);
+  if (column.onUpdateNow) parts.push(`on update CURRENT_TIMESTAMP${fractionalSecondsSuffix(column.type)}`);
   if (column.generated !== undefined) parts.push(column.generated.stored ? 'STORED GENERATED' : 'VIRTUAL GENERATED');
   if (column.invisible) parts.push('INVISIBLE');
   return parts.join(' ');
@@ -148,12 +148,12 @@ export function columnKey(table: TableInfo, column: ColumnInfo): string {
     columns.findIndex(({ columnOffset }) => columnOffset === column.offset);
   if (indexes.some(({ primary, columns }) => primary && at(columns) >= 0)) return 'PRI';
   const leading = indexes.filter(({ columns }) => at(columns) === 0);
-  if (!column.type.nullable && at(promotedKey(table)?.columns ?? []) >= 0) return 'PRI';
+  if (!column.type.nullable && at(implicitPrimaryKey(table)?.columns ?? []) >= 0) return 'PRI';
   if (leading.some(({ unique, columns }) => unique && columns.length === 1)) return 'UNI';
   return leading.length > 0 ? 'MUL' : '';
 }
 
-export function hasFraction({ name }: FieldType): boolean {
+export function supportsFractionalSeconds({ name }: FieldType): boolean {
   return name === 'datetime' || name === 'timestamp' || name === 'time';
 }
 

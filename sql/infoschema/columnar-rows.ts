@@ -38,7 +38,7 @@ function visibleTables({ catalog, server, statement: { access } }: VirtualContex
   );
 }
 
-const replicas: RowProvider = (context) =>
+const tiflashReplicaRows: RowProvider = (context) =>
   visibleTables(context)
     .filter(({ table, status }) => needsColumnarReplica(table) || status.isAutomatic)
     .map(({ database, table, wanted, status }) => ({
@@ -51,7 +51,7 @@ const replicas: RowProvider = (context) =>
       PROGRESS: status.progress,
     }));
 
-const copies: RowProvider = (context) =>
+const columnarReplicaRows: RowProvider = (context) =>
   visibleTables(context)
     .filter(({ table, status }) => needsColumnarReplica(table) || status.reason !== undefined)
     .map(({ database, table, wanted, status }) => ({
@@ -95,6 +95,6 @@ const vectorIndexes: RowProvider = (context) =>
 
 export const columnarRows: RowProviders = {
   tiflash_indexes: vectorIndexes,
-  tiflash_replica: replicas,
-  columnar_copies: copies,
+  tiflash_replica: tiflashReplicaRows,
+  columnar_copies: columnarReplicaRows,
 };

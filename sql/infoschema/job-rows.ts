@@ -5,7 +5,7 @@ import { listJobs } from '../schema/catalog/job-list.ts';
 import { localTime, type RowProviders, type VirtualContext, type VirtualRow } from './virtual-rows.ts';
 
 /** The text of these jobs is the body of a stored program. */
-const PROGRAM_JOB = / (procedure|function|trigger|event)$/;
+const STORED_PROGRAM_JOB_PATTERN = / (procedure|function|trigger|event)$/;
 
 async function ddlJobs(context: VirtualContext): Promise<VirtualRow[]> {
   const { access, evaluation } = context.statement;
@@ -13,7 +13,7 @@ async function ddlJobs(context: VirtualContext): Promise<VirtualRow[]> {
   const seesAll = access.holdsGlobally('PROCESS', 'SUPER');
   const mayKnow = ({ database, table, type }: DdlJob): boolean => {
     if (seesAll) return true;
-    if (PROGRAM_JOB.test(type)) return false;
+    if (STORED_PROGRAM_JOB_PATTERN.test(type)) return false;
     return table === '' ? access.seesDatabase(database) : access.seesTable(database, table);
   };
   /** The text defines the table or view, so it takes the privileges of SHOW CREATE TABLE or SHOW CREATE VIEW. */
@@ -28,7 +28,7 @@ async function ddlJobs(context: VirtualContext): Promise<VirtualRow[]> {
     DB_NAME: job.database,
     TABLE_NAME: job.table,
     JOB_TYPE: job.type,
-    SCHEMA_STATE: STATES[job.schemaState] ?? job.schemaState,
+    SCHEMA_STATE: SCHEMA_STATE_LABELS[job.schemaState] ?? job.schemaState,
     SCHEMA_ID: job.databaseId,
     TABLE_ID: job.tableId,
     ROW_COUNT: job.rowCount,
@@ -40,7 +40,7 @@ async function ddlJobs(context: VirtualContext): Promise<VirtualRow[]> {
   }));
 }
 
-const STATES: Readonly<Partial<Record<DdlJob['schemaState'], string>>> = {
+const SCHEMA_STATE_LABELS: Readonly<Partial<Record<DdlJob['schemaState'], string>>> = {
   'delete-only': 'delete only',
   'write-only': 'write only',
   'write-reorganization': 'write reorganization',

@@ -22,13 +22,13 @@ import {
   visibleProcessFilter,
 } from './virtual-rows.ts';
 
-const MAX_KEY_BYTES_IN_ID = 40;
+const MAX_LOCK_ID_KEY_BYTES = 40;
 
-type Reports = readonly TransactionReport[];
+type TransactionReports = readonly TransactionReport[];
 
-function provider(
+function transactionReportProvider(
   withLocks: boolean,
-  rows: (reports: Reports, context: VirtualContext) => Iterable<VirtualRow>,
+  rows: (reports: TransactionReports, context: VirtualContext) => Iterable<VirtualRow>,
 ): RowProvider {
   return (context) =>
     chain(clusterTransactions(context.server, withLocks), (reports) =>
@@ -37,10 +37,10 @@ function provider(
 }
 
 function lockId(transaction: string, { mode, start }: ReportedLock): string {
-  return `${transaction}:${hex(start.slice(-MAX_KEY_BYTES_IN_ID) as Key)}${mode === 'key' ? '' : `:${mode}`}`;
+  return `${transaction}:${hex(start.slice(-MAX_LOCK_ID_KEY_BYTES) as Key)}${mode === 'key' ? '' : `:${mode}`}`;
 }
 
-function* transactions(reports: Reports, context: VirtualContext): Generator<VirtualRow> {
+function* transactions(reports: TransactionReports, context: VirtualContext): Generator<VirtualRow> {
   const nowMs = context.server.env.clock.nowMicros() / 1000;
   for (const report of reports) {
     const { id, lockCount, writeCount, waitsFor } = report;
@@ -70,12 +70,12 @@ function blockingLock({ start }: ReportedWait, holder: TransactionReport | undef
 }
 
 /** Only a new key can have to wait for a gap lock. */
-function isInsert(wait: ReportedWait, reports: Reports): boolean {
+function isInsertWait(wait: ReportedWait, reports: TransactionReports): boolean {
   const holder = reports.find(({ id }) => id === wait.holder);
   return blockingLock(wait, holder).mode === 'gap';
 }
 
-function* locks(reports: Reports, context: VirtualContext): Generator<VirtualRow> {
+function* locks(reports: TransactionReports, context: VirtualContext): Generator<VirtualRow> {
   const tables = tablesById(context.catalog);
   const waits = reports.flatMap(({ waitsFor }) => waitsFor ?? []);
   for (const report of reports) {
@@ -84,7 +84,7 @@ function* locks(reports: Reports, context: VirtualContext): Generator<VirtualRow
     const granted = new Map([...report.locks, ...blocking].map((lock) => [`${lock.mode} ${lock.start}`, lock]));
     const listed = [...granted.values(), ...(waitsFor === undefined ? [] : [waitsFor])].flatMap((lock) => {
       const text = lockText(
-        lock === waitsFor && isInsert(waitsFor, reports) ? { ...lock, mode: 'insert' } : lock,
+        lock === waitsFor && isInsertWait(waitsFor, reports) ? { ...lock, mode: 'insert' } : lock,
         tables,
       );
       return text === undefined ? [] : [{ lock, ...text }];
@@ -118,7 +118,7 @@ function* locks(reports: Reports, context: VirtualContext): Generator<VirtualRow
   }
 }
 
-function* lockWaits(reports: Reports): Generator<VirtualRow> {
+function* lockWaits(reports: TransactionReports): Generator<VirtualRow> {
   const byId = new Map(reports.map((report) => [report.id, report]));
   for (const { id, connectionId, waitsFor } of reports) {
     if (waitsFor === undefined) continue;
@@ -138,5 +138,8 @@ function* lockWaits(reports: Reports): Generator<VirtualRow> {
   }
 }
 
-export const transactionRows: RowProviders = { innodb_trx: provider(false, transactions) };
-export const lockRows: RowProviders = { data_locks: provider(true, locks), data_lock_waits: provider(true, lockWaits) };
+export const transactionRows: RowProviders = { innodb_trx: transactionReportProvider(false, transactions) };
+export const lockRows: RowProviders = {
+  data_locks: transactionReportProvider(true, locks),
+  data_lock_waits: transactionReportProvider(true, lockWaits),
+};

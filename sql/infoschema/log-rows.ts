@@ -105,7 +105,7 @@ function auditRow(event: AuditEvent): VirtualRow {
   };
 }
 
-export const logTables: RowProviders = { slow_log: slowLog, general_log: generalLog };
+export const mysqlLogRowProviders: RowProviders = { slow_log: slowLog, general_log: generalLog };
 
 export const logRows: RowProviders = {
   slow_query: slowQueries,

@@ -3,27 +3,28 @@
 import { sqlErrors } from '../../engine/index.ts';
 import { PdError } from '../../pd/index.ts';
 import type { MemberReport } from '../session/cluster/cluster-members.ts';
-import { shownSetting } from '../session/cluster/scheduling-names.ts';
+import { settingDisplayName } from '../session/cluster/scheduling-names.ts';
 import { uptime } from './region-rows.ts';
 import { localTime, type RowProviders, type VirtualContext, type VirtualRow } from './virtual-rows.ts';
 
-const ORDER: readonly MemberReport['type'][] = ['tidb', 'pd', 'tikv', 'binlog'];
+const MEMBER_TYPE_ORDER: readonly MemberReport['type'][] = ['tidb', 'pd', 'tikv', 'binlog'];
 
 /** Throws 1227. */
-async function reports({ server, statement }: VirtualContext): Promise<readonly MemberReport[]> {
+async function fetchMemberReports({ server, statement }: VirtualContext): Promise<readonly MemberReport[]> {
   if (!statement.access.holdsGlobally('PROCESS')) throw sqlErrors.specificAccessDenied('PROCESS');
   const { members, gateways } = server;
   if (members === undefined) return [];
   const [here, others] = await Promise.all([gateways?.reports() ?? Promise.all([members.own()]), members.others()]);
   return [...here, ...others].sort(
-    (a, b) => ORDER.indexOf(a.type) - ORDER.indexOf(b.type) || (a.instance < b.instance ? -1 : 1),
+    (a, b) =>
+      MEMBER_TYPE_ORDER.indexOf(a.type) - MEMBER_TYPE_ORDER.indexOf(b.type) || (a.instance < b.instance ? -1 : 1),
   );
 }
 
 async function clusterInfo(context: VirtualContext): Promise<VirtualRow[]> {
   const nowMs = context.server.env.clock.nowMs();
   const { timeZone } = context.statement.evaluation;
-  return (await reports(context)).map(({ type, instance, statusAddress, version, startedAtMs }) => ({
+  return (await fetchMemberReports(context)).map(({ type, instance, statusAddress, version, startedAtMs }) => ({
     TYPE: type,
     INSTANCE: instance,
     STATUS_ADDRESS: statusAddress,
@@ -36,8 +37,8 @@ async function clusterInfo(context: VirtualContext): Promise<VirtualRow[]> {
 }
 
 async function clusterConfig(context: VirtualContext): Promise<VirtualRow[]> {
-  const found = await reports(context);
-  const scheduling = found.some(({ type }) => type === 'pd') ? await schedulingOf(context) : {};
+  const found = await fetchMemberReports(context);
+  const scheduling = found.some(({ type }) => type === 'pd') ? await fetchSchedulingConfig(context) : {};
   return found.flatMap(({ type, instance, config }) =>
     Object.entries(type === 'pd' ? { ...config, ...scheduling } : config).map(([key, value]) => ({
       TYPE: type,
@@ -49,10 +50,10 @@ async function clusterConfig(context: VirtualContext): Promise<VirtualRow[]> {
 }
 
 /** Returns the current scheduling settings, which all PD instances share, or none if PD is unreachable. */
-async function schedulingOf({ server }: VirtualContext): Promise<Readonly<Record<string, string>>> {
+async function fetchSchedulingConfig({ server }: VirtualContext): Promise<Readonly<Record<string, string>>> {
   try {
     const settings = (await server.cluster?.ask({ kind: 'settings' })) ?? {};
-    return Object.fromEntries(Object.entries(settings).map(([name, value]) => [shownSetting(name), value]));
+    return Object.fromEntries(Object.entries(settings).map(([name, value]) => [settingDisplayName(name), value]));
   } catch (error) {
     if (error instanceof PdError) return {};
     throw error;
@@ -60,7 +61,7 @@ async function schedulingOf({ server }: VirtualContext): Promise<Readonly<Record
 }
 
 async function clusterLoad(context: VirtualContext): Promise<VirtualRow[]> {
-  return (await reports(context)).flatMap(({ type, instance, load }) =>
+  return (await fetchMemberReports(context)).flatMap(({ type, instance, load }) =>
     load.map(({ device, deviceName, name, value }) => ({
       TYPE: type,
       INSTANCE: instance,

@@ -29,9 +29,11 @@ export function applyFilters<T extends Named>(items: readonly T[], filters: read
 /** The order and the hash table are computed on first use, because each schema change makes a new index. */
 export class NameIndex<T extends Named> {
   readonly #items: readonly T[];
-  #sorted: readonly T[] | undefined;
+  #sortedItems: readonly T[] | undefined;
   /** The hash table for the collation of the latest lookup. Different names can be equal in a collation. */
-  #hashed: { readonly collation: Collation; readonly items: ReadonlyMap<GroupKey, readonly T[]> } | undefined;
+  #itemsByCollationKey:
+    | { readonly collation: Collation; readonly items: ReadonlyMap<GroupKey, readonly T[]> }
+    | undefined;
 
   constructor(items: readonly T[]) {
     this.#items = items;
@@ -40,7 +42,8 @@ export class NameIndex<T extends Named> {
   /** Returns the visible items that pass all filters, ordered by name. */
   matching(filters: readonly ColumnFilter[], isVisible: (name: string) => boolean): readonly T[] {
     const equalTo = filters.find((filter) => filter.equalTo !== undefined)?.equalTo;
-    const candidates = equalTo === undefined ? (this.#sorted ??= this.#items.toSorted(byName)) : this.#lookUp(equalTo);
+    const candidates =
+      equalTo === undefined ? (this.#sortedItems ??= this.#items.toSorted(byName)) : this.#lookUp(equalTo);
     return applyFilters(
       candidates.filter(({ name }) => isVisible(name)),
       filters,
@@ -48,11 +51,11 @@ export class NameIndex<T extends Named> {
   }
 
   #lookUp({ collation, keys }: NonNullable<ColumnFilter['equalTo']>): readonly T[] {
-    if (this.#hashed?.collation !== collation) {
+    if (this.#itemsByCollationKey?.collation !== collation) {
       const keyOf = groupKeyOf(fieldTypes.text(collation));
-      this.#hashed = { collation, items: groupBy(this.#items, ({ name }) => keyOf(name)) };
+      this.#itemsByCollationKey = { collation, items: groupBy(this.#items, ({ name }) => keyOf(name)) };
     }
-    const { items } = this.#hashed;
+    const { items } = this.#itemsByCollationKey;
     return [...keys].flatMap((key) => items.get(key) ?? []).sort(byName);
   }
 }

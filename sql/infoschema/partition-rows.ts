@@ -19,13 +19,13 @@ import type { VirtualContext, VirtualRow } from './virtual-rows.ts';
 import { storedTables } from './wanted-tables.ts';
 
 /** Up to this table size, each partition's rows are counted. Larger tables are assumed to be spread evenly. */
-const COUNTED_ROWS = 20_000;
+const MAX_EXACT_COUNT_ROWS = 20_000;
 
 /** The columns whose values depend on the number of rows in a partition. */
-const COUNTED_COLUMNS = ['TABLE_ROWS', 'DATA_LENGTH', 'INDEX_LENGTH'];
+const COLUMNS_NEEDING_ROW_COUNT = ['TABLE_ROWS', 'DATA_LENGTH', 'INDEX_LENGTH'];
 
 export async function partitions(context: VirtualContext): Promise<readonly VirtualRow[]> {
-  const isCounted = COUNTED_COLUMNS.some((name) => context.selected.has(name));
+  const isCounted = COLUMNS_NEEDING_ROW_COUNT.some((name) => context.selected.has(name));
   const rowOf = tableRowBuilder(
     isCounted ? { ...context, selected: new Set(context.selected).add('TABLE_ROWS') } : context,
   );
@@ -48,7 +48,7 @@ async function partitionRows(
   const { partitions, subpartitions: rule } = partitioning;
   const leaves = partitionLeaves(partitioning);
   const total = Number(whole['TABLE_ROWS'] ?? 0);
-  const isEstimated = whole['TABLE_ROWS'] === undefined || total > COUNTED_ROWS;
+  const isEstimated = whole['TABLE_ROWS'] === undefined || total > MAX_EXACT_COUNT_ROWS;
   const rows: VirtualRow[] = [];
   for (const { id, partition: at, subpartition } of leaves) {
     const partition = partitions[at] as (typeof partitions)[number];

@@ -43,7 +43,7 @@ async function logStatus({ server, statement }: VirtualContext): Promise<Virtual
 }
 
 /** The enabled consumers. Waits and stages are not instrumented. */
-const CONSUMERS: Readonly<Record<string, boolean>> = {
+const SETUP_CONSUMERS: Readonly<Record<string, boolean>> = {
   events_stages_current: false,
   events_stages_history: false,
   events_stages_history_long: false,
@@ -101,7 +101,7 @@ export const performanceRows: RowProviders = {
   },
   setup_actors: () => [{ HOST: '%', USER: '%', ROLE: '%', ENABLED: 'YES', HISTORY: 'YES' }],
   setup_consumers: () =>
-    Object.entries(CONSUMERS).map(([name, isEnabled]) => ({ NAME: name, ENABLED: isEnabled ? 'YES' : 'NO' })),
+    Object.entries(SETUP_CONSUMERS).map(([name, isEnabled]) => ({ NAME: name, ENABLED: isEnabled ? 'YES' : 'NO' })),
   *memory_summary_global_by_event_name({ server }) {
     const uses = server.memoryBudget?.usage() ?? [{ part: 'heap', usedBytes: server.env.host.heapUsedBytes() }];
     for (const { part, usedBytes } of uses)

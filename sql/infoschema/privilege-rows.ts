@@ -11,7 +11,7 @@ import { type RowProviders, timeOf, type VirtualContext, type VirtualRow } from 
 
 const CATALOG = 'def';
 
-function expanded(grant: Grant, listed?: readonly string[]): readonly string[] {
+function expandAllPrivileges(grant: Grant, listed?: readonly string[]): readonly string[] {
   return grant.privileges.includes('ALL PRIVILEGES') ? allPrivilegesAt(grant, listed) : grant.privileges;
 }
 
@@ -25,30 +25,30 @@ function levelOf({ schema, object }: Grant): Level {
 }
 
 /** Returns all accounts if the user may read mysql.user, and otherwise only the user's own. */
-function knownAccounts({ server, statement: { access } }: VirtualContext): readonly Account[] {
+function visibleAccounts({ server, statement: { access } }: VirtualContext): readonly Account[] {
   const accounts = server.accounts.all();
   if (access.tablePrivileges('mysql', 'user').has('SELECT')) return accounts;
   return accounts.filter(({ user, host }) => accountName(user, host) === access.account);
 }
 
-function ownAccount({ accounts }: VirtualContext['server'], { account }: StatementAccess): Account | undefined {
+function currentAccount({ accounts }: VirtualContext['server'], { account }: StatementAccess): Account | undefined {
   return account === undefined ? undefined : accounts.named(account);
 }
 
-function* grantsAt(
+function* grantsAtLevel(
   context: VirtualContext,
   level: Level,
 ): Generator<{ readonly account: Account; readonly grant: Grant }> {
-  for (const account of knownAccounts(context)) {
+  for (const account of visibleAccounts(context)) {
     for (const grant of account.grants) if (levelOf(grant) === level) yield { account, grant };
   }
 }
 
 function* userPrivileges(context: VirtualContext): Generator<VirtualRow> {
   const listed = listedDynamicPrivileges(String(context.statement.variable('version').value));
-  for (const account of knownAccounts(context)) {
+  for (const account of visibleAccounts(context)) {
     const grant = account.grants.find((each) => levelOf(each) === 'global');
-    const names = grant === undefined ? [] : expanded(grant, listed);
+    const names = grant === undefined ? [] : expandAllPrivileges(grant, listed);
     for (const name of names.length === 0 ? ['USAGE'] : names) {
       yield privilegeRow(account, grant, name);
     }
@@ -56,7 +56,7 @@ function* userPrivileges(context: VirtualContext): Generator<VirtualRow> {
 }
 
 function* columnPrivileges(context: VirtualContext): Generator<VirtualRow> {
-  for (const { account, grant } of grantsAt(context, 'table')) {
+  for (const { account, grant } of grantsAtLevel(context, 'table')) {
     for (const [name, columns] of Object.entries(grant.columns)) {
       for (const column of columns) {
         yield { ...privilegeRow(account, grant, name), COLUMN_NAME: column };
@@ -65,9 +65,9 @@ function* columnPrivileges(context: VirtualContext): Generator<VirtualRow> {
   }
 }
 
-function* privilegesAt(context: VirtualContext, level: Level): Generator<VirtualRow> {
-  for (const { account, grant } of grantsAt(context, level)) {
-    for (const name of expanded(grant)) yield privilegeRow(account, grant, name);
+function* privilegeRowsAtLevel(context: VirtualContext, level: Level): Generator<VirtualRow> {
+  for (const { account, grant } of grantsAtLevel(context, level)) {
+    for (const name of expandAllPrivileges(grant)) yield privilegeRow(account, grant, name);
   }
 }
 
@@ -85,18 +85,18 @@ function privilegeRow({ user, host }: Account, grant: Grant | undefined, name: s
 
 export const privilegeRows: RowProviders = {
   user_privileges: userPrivileges,
-  schema_privileges: (context) => privilegesAt(context, 'schema'),
-  table_privileges: (context) => privilegesAt(context, 'table'),
+  schema_privileges: (context) => privilegeRowsAtLevel(context, 'schema'),
+  table_privileges: (context) => privilegeRowsAtLevel(context, 'table'),
   column_privileges: columnPrivileges,
   *enabled_roles({ server, statement: { access } }) {
-    const defaults = ownAccount(server, access)?.defaultRoles ?? [];
+    const defaults = currentAccount(server, access)?.defaultRoles ?? [];
     for (const role of access.activeRoles()) {
       const [ROLE_NAME, ROLE_HOST] = splitAccountName(role);
       yield { ROLE_NAME, ROLE_HOST, IS_DEFAULT: defaults.includes(role) ? 'YES' : 'NO', IS_MANDATORY: 'NO' };
     }
   },
   *applicable_roles({ server, statement: { access } }) {
-    const account = ownAccount(server, access);
+    const account = currentAccount(server, access);
     if (account === undefined) return;
     const { user, host, roles, defaultRoles } = account;
     for (const role of access.grantedRoles()) {
@@ -116,7 +116,7 @@ export const privilegeRows: RowProviders = {
     }
   },
   *user_attributes(context) {
-    for (const account of knownAccounts(context)) {
+    for (const account of visibleAccounts(context)) {
       const metadata = metadataOf(account);
       yield {
         USER: account.user,
@@ -142,7 +142,7 @@ function privilegeColumn(name: string): string {
 }
 
 function privilegeFlags(grant: Grant | undefined): Record<string, string> {
-  const held = new Set(grant === undefined ? [] : expanded(grant));
+  const held = new Set(grant === undefined ? [] : expandAllPrivileges(grant));
   const flags: Record<string, string> = { Grant_priv: grant?.grantOption === true ? 'Y' : 'N' };
   for (const name of GLOBAL_PRIVILEGES) flags[privilegeColumn(name)] = held.has(name) ? 'Y' : 'N';
   return flags;
@@ -184,7 +184,7 @@ function userRow(account: Account, context: VirtualContext): VirtualRow {
   };
 }
 
-export const mysqlRows: RowProviders = {
+export const grantTableRows: RowProviders = {
   *user(context) {
     for (const account of context.server.accounts.all()) yield userRow(account, context);
   },
@@ -195,12 +195,12 @@ export const mysqlRows: RowProviders = {
     }
   },
   *db(context) {
-    for (const { account, grant } of grantsAt(context, 'schema')) {
+    for (const { account, grant } of grantsAtLevel(context, 'schema')) {
       yield { Host: account.host, Db: grant.schema, User: account.user, ...privilegeFlags(grant) };
     }
   },
   *tables_priv(context) {
-    for (const { account, grant } of grantsAt(context, 'table')) {
+    for (const { account, grant } of grantsAtLevel(context, 'table')) {
       const titles = (names: readonly string[]): string => names.map(titleCase).join(',');
       yield {
         Host: account.host,
@@ -208,14 +208,14 @@ export const mysqlRows: RowProviders = {
         User: account.user,
         Table_name: grant.object,
         Grantor: '',
-        Table_priv: titles(expanded(grant)),
+        Table_priv: titles(expandAllPrivileges(grant)),
         Column_priv: titles(Object.keys(grant.columns)),
       };
     }
   },
   *procs_priv(context) {
-    for (const { account, grant } of grantsAt(context, 'routine')) {
-      const names = grant.grantOption ? [...expanded(grant), 'GRANT'] : expanded(grant);
+    for (const { account, grant } of grantsAtLevel(context, 'routine')) {
+      const names = grant.grantOption ? [...expandAllPrivileges(grant), 'GRANT'] : expandAllPrivileges(grant);
       yield {
         Host: account.host,
         Db: grant.schema,
@@ -228,7 +228,7 @@ export const mysqlRows: RowProviders = {
     }
   },
   *columns_priv(context) {
-    for (const { account, grant } of grantsAt(context, 'table')) {
+    for (const { account, grant } of grantsAtLevel(context, 'table')) {
       const byColumn = new Map<string, string[]>();
       for (const [name, columns] of Object.entries(grant.columns)) {
         for (const column of columns) appendTo(byColumn, column, titleCase(name));

@@ -5,25 +5,25 @@ import {
   declaredName,
   type FieldType,
   findTimeZone,
-  identityOf,
+  stableTableId,
   type TimeZone,
 } from '../../engine/index.ts';
-import { returnsText } from '../execution/ddl/program-text.ts';
+import { returnTypeText } from '../execution/ddl/program-text.ts';
 import { declaredType } from '../planning/binder/bind-stored-call.ts';
 import { parsedProgram } from '../planning/binder/parsed-program.ts';
-import { readsRoutine, seesRoutine } from '../schema/privilege/program-privileges.ts';
+import { mayReadRoutineBody, seesRoutine } from '../schema/privilege/program-privileges.ts';
 import type { ProgramInfo, ProgramKind, TriggerInfo } from '../statement/program-info.ts';
 import type { StatementAccess } from '../statement/statement-access.ts';
-import { characterLengths, hasFraction, isText, numericPrecision } from './column-text.ts';
+import { characterLengths, isText, numericPrecision, supportsFractionalSeconds } from './column-text.ts';
 import { applyFilters } from './name-index.ts';
 import { type RowProviders, type VirtualContext, type VirtualRow, zonedTime } from './virtual-rows.ts';
-import { type ListedSchema, matchingSchemas } from './wanted-tables.ts';
+import { matchingSchemas, type SchemaWithTables } from './wanted-tables.ts';
 
 const CATALOG = 'def';
-const MICROS = 1_000_000;
+const MICROS_PER_SECOND = 1_000_000;
 
 function localTime(seconds: number | undefined, zone: TimeZone): DateTime | null {
-  return seconds === undefined ? null : zonedTime(Math.round(seconds * MICROS), zone);
+  return seconds === undefined ? null : zonedTime(Math.round(seconds * MICROS_PER_SECOND), zone);
 }
 
 /** The columns of the tables below that hold a program's database, and those that hold its name. */
@@ -42,7 +42,7 @@ function visiblePrograms(
 }
 
 /** Returns the schemas that pass the filters and have programs that the current account may see. */
-function schemasWith(context: VirtualContext, kinds: readonly ProgramKind[]): readonly ListedSchema[] {
+function schemasWithPrograms(context: VirtualContext, kinds: readonly ProgramKind[]): readonly SchemaWithTables[] {
   return matchingSchemas(context, SCHEMA_COLUMNS, (name) => visiblePrograms(context, name, kinds).length > 0);
 }
 
@@ -53,7 +53,7 @@ function byName(left: ProgramInfo, right: ProgramInfo): number {
 /** Returns the routines or events that pass the filters and that the account may see, ordered by database and name. */
 function* programs(context: VirtualContext, ...kinds: readonly ProgramKind[]): Generator<ProgramInfo> {
   const filters = NAME_COLUMNS.flatMap(context.filters);
-  for (const { name } of schemasWith(context, kinds)) {
+  for (const { name } of schemasWithPrograms(context, kinds)) {
     yield* applyFilters(visiblePrograms(context, name, kinds), filters).toSorted(byName);
   }
 }
@@ -79,14 +79,19 @@ function typeColumns(type: FieldType | undefined): VirtualRow {
     CHARACTER_OCTET_LENGTH: octets,
     NUMERIC_PRECISION: precision,
     NUMERIC_SCALE: scale,
-    DATETIME_PRECISION: hasFraction(type) ? Math.max(type.scale, 0) : null,
+    DATETIME_PRECISION: supportsFractionalSeconds(type) ? Math.max(type.scale, 0) : null,
     CHARACTER_SET_NAME: isText(type) ? type.charset.name : null,
     COLLATION_NAME: isText(type) ? type.collation.name : null,
-    DTD_IDENTIFIER: returnsText(type).replace(/ CHARSET .*/, ''),
+    DTD_IDENTIFIER: returnTypeText(type).replace(/ CHARSET .*/, ''),
   };
 }
 
-function settingsOf({ sqlMode, characterSetClient, collationConnection, databaseCollation }: ProgramInfo): VirtualRow {
+function creationContextColumns({
+  sqlMode,
+  characterSetClient,
+  collationConnection,
+  databaseCollation,
+}: ProgramInfo): VirtualRow {
   return {
     SQL_MODE: sqlMode,
     CHARACTER_SET_CLIENT: characterSetClient,
@@ -113,7 +118,7 @@ function* routines(context: VirtualContext): Generator<VirtualRow> {
       ROUTINE_TYPE: kind.toUpperCase(),
       ...typeColumns(returnedType(program)),
       ROUTINE_BODY: 'SQL',
-      ROUTINE_DEFINITION: readsRoutine(access, program) ? body : null,
+      ROUTINE_DEFINITION: mayReadRoutineBody(access, program) ? body : null,
       EXTERNAL_LANGUAGE: 'SQL',
       PARAMETER_STYLE: 'SQL',
       IS_DETERMINISTIC: routine?.isDeterministic === true ? 'YES' : 'NO',
@@ -123,7 +128,7 @@ function* routines(context: VirtualContext): Generator<VirtualRow> {
       LAST_ALTERED: localTime(alteredAt, evaluation.timeZone),
       ROUTINE_COMMENT: comment,
       DEFINER: definer,
-      ...settingsOf(program),
+      ...creationContextColumns(program),
     };
   }
 }
@@ -175,9 +180,9 @@ interface TableTrigger {
 function triggersInOrder(context: VirtualContext): readonly TableTrigger[] {
   const found: TableTrigger[] = [];
   const filters = context.filters('EVENT_OBJECT_TABLE');
-  for (const { name: schema, tables } of schemasWith(context, ['trigger'])) {
+  for (const { name: schema, tables } of schemasWithPrograms(context, ['trigger'])) {
     const wanted = tables().matching(filters, (name) => context.statement.access.seesTable(schema, name));
-    const names = new Map<number, string>(wanted.map((table) => [identityOf(table), table.name]));
+    const names = new Map<number, string>(wanted.map((table) => [stableTableId(table), table.name]));
     for (const program of visiblePrograms(context, schema, ['trigger']).sort(byName)) {
       const { trigger } = program;
       const table = trigger && names.get(trigger.table);
@@ -215,7 +220,7 @@ function* triggers(context: VirtualContext): Generator<VirtualRow> {
       ACTION_REFERENCE_NEW_ROW: 'NEW',
       CREATED: localTime(createdAt, evaluation.timeZone),
       DEFINER: definer,
-      ...settingsOf(program),
+      ...creationContextColumns(program),
     };
   }
 }
@@ -248,7 +253,7 @@ function* events(context: VirtualContext): Generator<VirtualRow> {
       LAST_EXECUTED: localTime(event.lastExecuted, ownZone),
       EVENT_COMMENT: comment,
       ORIGINATOR: event.originator,
-      ...settingsOf(program),
+      ...creationContextColumns(program),
     };
   }
 }

@@ -5,7 +5,7 @@
 
 import { type Key, type KeyRange, MIN_KEY } from '../../base/index.ts';
 import { indexRanges, Json, type JsonNode, recordRanges, type TableInfo, type TimeZone } from '../../engine/index.ts';
-import { FLOW_KINDS, type HotRegionResponse, PdError, type StoreBalance } from '../../pd/index.ts';
+import { FLOW_KINDS, type HotRegionResponse, PdError, type StoreBalanceScores } from '../../pd/index.ts';
 import type { ClusterView, RegionStatus, StoreStatus } from '../../tikv-lite/index.ts';
 import { capabilitiesOf } from '../schema/catalog/storage-capabilities.ts';
 import { sqlErrorOfPd } from '../session/cluster/pd-errors.ts';
@@ -21,8 +21,8 @@ import {
 
 const GIB = 2 ** 30;
 /** A store's administrative state is shown as a number, and its health as a name. */
-const STATES = { up: 0, offline: 1, tombstone: 2 } as const;
-const CONDITIONS = {
+const STORE_STATE_CODES = { up: 0, offline: 1, tombstone: 2 } as const;
+const STORE_HEALTH_LABELS = {
   up: 'Up',
   disconnected: 'Disconnected',
   down: 'Down',
@@ -31,7 +31,7 @@ const CONDITIONS = {
 } as const;
 
 /** A table or one of its indexes, with its key range. */
-interface Part {
+interface TableOrIndexRange {
   readonly range: KeyRange;
   readonly row: VirtualRow;
 }
@@ -68,18 +68,18 @@ async function regionPeers(cluster: ClusterView): Promise<VirtualRow[]> {
 }
 
 /** Returns the parts of the tables that the account may see. With PROCESS it sees all of them. */
-function allParts({ catalog, statement: { access } }: VirtualContext): readonly Part[] {
+function allTableAndIndexRanges({ catalog, statement: { access } }: VirtualContext): readonly TableOrIndexRange[] {
   const seesAll = access.holdsGlobally('PROCESS');
   return [...catalog.databases].flatMap(([database, { tables }]) =>
     [...tables.values()]
       .filter(({ view, name }) => view === undefined && (seesAll || access.seesTable(database, name)))
-      .flatMap((table) => partsOf(database, table)),
+      .flatMap((table) => tableAndIndexRanges(database, table)),
   );
 }
 
 async function regionStatus(cluster: ClusterView, context: VirtualContext): Promise<VirtualRow[]> {
   const regions = await cluster.regions({ start: MIN_KEY });
-  const parts = allParts(context);
+  const parts = allTableAndIndexRanges(context);
   return regions.flatMap((region) => {
     const common = regionRow(region);
     const inside = parts.filter(({ range }) => overlaps(range, region.keys));
@@ -91,7 +91,7 @@ async function regionStatus(cluster: ClusterView, context: VirtualContext): Prom
 async function hotRegions(cluster: ClusterView, context: VirtualContext): Promise<VirtualRow[]> {
   const found = await Promise.all(FLOW_KINDS.map((flow) => hotRegionsByFlow(cluster, flow)));
   if (found.every((regions) => regions.length === 0)) return [];
-  const parts = allParts(context);
+  const parts = allTableAndIndexRanges(context);
   const keys = new Map(
     (await cluster.regions({ start: MIN_KEY })).map((one) => [one.region.regionId as number, one.keys]),
   );
@@ -124,7 +124,7 @@ async function hotRegionsByFlow(
   }
 }
 
-function partsOf(database: string, table: TableInfo): Part[] {
+function tableAndIndexRanges(database: string, table: TableInfo): TableOrIndexRange[] {
   const common = { DB_NAME: database, TABLE_ID: table.id, TABLE_NAME: table.name };
   const indexes = table.indexes
     .filter((index) => !(index.primary && (table.pkIsHandle || table.isCommonHandle)))
@@ -161,7 +161,7 @@ async function storeStatus(cluster: ClusterView, { server, statement }: VirtualC
 }
 
 /** Shoal's PD balances leaders by their number, and replicas by their size. */
-function balanceOf(regions: readonly RegionStatus[], scoreBy: 'count' | 'sizeMb'): StoreBalance {
+function storeBalanceOf(regions: readonly RegionStatus[], scoreBy: 'count' | 'sizeMb'): StoreBalanceScores {
   const sums = {
     count: regions.length,
     sizeMb: regions.reduce((sum, one) => sum + (regionMetrics(one).sizeMb ?? 0), 0),
@@ -178,15 +178,15 @@ function storeRow(
   const { storeId } = store;
   const led = regions.filter(({ leader }) => leader?.storeId === storeId);
   const held = regions.filter(({ region }) => region.peers.some((peer) => peer.storeId === storeId));
-  const leaders = figures?.leaders ?? balanceOf(led, 'count');
-  const replicas = figures?.regions ?? balanceOf(held, 'sizeMb');
+  const leaders = figures?.leaders ?? storeBalanceOf(led, 'count');
+  const replicas = figures?.regions ?? storeBalanceOf(held, 'sizeMb');
   const gibibytes = (bytes: number | undefined): string | null =>
     bytes === undefined ? null : `${(bytes / GIB).toPrecision(4)}GiB`;
   return {
     STORE_ID: storeId,
     ADDRESS: store.address,
-    STORE_STATE: STATES[store.state],
-    STORE_STATE_NAME: CONDITIONS[condition],
+    STORE_STATE: STORE_STATE_CODES[store.state],
+    STORE_STATE_NAME: STORE_HEALTH_LABELS[condition],
     LABEL: new Json(
       store.labels.map(
         ({ key, value }): JsonNode =>

@@ -28,7 +28,7 @@ function* resourceGroups({ server }: VirtualContext): Generator<VirtualRow> {
 }
 
 /** The watch list requires privileges, because it contains other accounts' statements. */
-function* watches(context: VirtualContext): Generator<VirtualRow> {
+function* runawayWatchRows(context: VirtualContext): Generator<VirtualRow> {
   if (!context.statement.access.holdsGlobally('PROCESS', 'RESOURCE_GROUP_ADMIN')) return;
   const { groups } = context.server.resources;
   const nowMs = context.server.env.clock.nowMs();
@@ -47,7 +47,7 @@ function* watches(context: VirtualContext): Generator<VirtualRow> {
   }
 }
 
-function runaways(context: VirtualContext): VirtualRow[] {
+function runawayQueryRows(context: VirtualContext): VirtualRow[] {
   const { server } = context;
   return server.resources.runaways.map(({ group, atMs, match, action, text, digest }) => ({
     resource_group_name: group,
@@ -63,7 +63,7 @@ function runaways(context: VirtualContext): VirtualRow[] {
 }
 
 /** Returns each group's resource usage on this server since it started. */
-function* use({ server }: VirtualContext): Generator<VirtualRow> {
+function* resourceUsageRows({ server }: VirtualContext): Generator<VirtualRow> {
   for (const { name, units, cpuMs, waiting } of server.resources.shares()) {
     yield { RESOURCE_GROUP_NAME: name, REQUEST_UNITS: units, CPU_SECONDS: cpuMs / 1000, WAITING: waiting.length };
   }
@@ -71,7 +71,7 @@ function* use({ server }: VirtualContext): Generator<VirtualRow> {
 
 export const resourceRows: RowProviders = {
   resource_groups: resourceGroups,
-  runaway_watches: watches,
-  resource_use: use,
+  runaway_watches: runawayWatchRows,
+  resource_use: resourceUsageRows,
 };
-export const runawayTables: RowProviders = { tidb_runaway_queries: runaways };
+export const runawayQueryProviders: RowProviders = { tidb_runaway_queries: runawayQueryRows };

@@ -9,7 +9,7 @@ import { columns } from './column-rows.ts';
 import { partitions } from './partition-rows.ts';
 import { tables } from './table-rows.ts';
 import {
-  type ColumnFunctions,
+  type ColumnGetters,
   type RowProviders,
   rowBuilder,
   type VirtualContext,
@@ -119,7 +119,7 @@ interface KeyColumn {
   readonly foreign: ForeignKeyInfo | undefined;
 }
 
-const KEY_COLUMN_USAGE: ColumnFunctions<KeyColumn> = {
+const KEY_COLUMN_USAGE: ColumnGetters<KeyColumn> = {
   CONSTRAINT_CATALOG: () => CATALOG,
   CONSTRAINT_SCHEMA: ({ schema }) => schema,
   CONSTRAINT_NAME: ({ constraint }) => constraint,
@@ -231,7 +231,7 @@ function* checkConstraints(context: VirtualContext): Generator<VirtualRow> {
  * Removes the character set introducers that SHOW CREATE VIEW has, because VIEW_DEFINITION is in a single character
  * set.
  */
-function plainText(select: string): string {
+function viewDefinitionText(select: string): string {
   const parts = /'(?:[^'\\]|\\[\s\S]|'')*'|`(?:[^`]|``)*`|_[a-z0-9]+(?=')/g;
   return select.replace(parts, (part) => (part.startsWith('_') ? '' : part));
 }
@@ -246,7 +246,7 @@ function* views(context: VirtualContext): Generator<VirtualRow> {
       TABLE_SCHEMA: schema,
       TABLE_NAME: table.name,
       get VIEW_DEFINITION() {
-        return access.tablePrivileges(schema, table.name).has('SHOW VIEW') ? plainText(view.select) : '';
+        return access.tablePrivileges(schema, table.name).has('SHOW VIEW') ? viewDefinitionText(view.select) : '';
       },
       CHECK_OPTION: view.checkOption,
       get IS_UPDATABLE() {

@@ -2,7 +2,7 @@
 
 import { allCharsets, allCollations } from '../../engine/index.ts';
 import { NONRESERVED_WORDS, RESERVED_WORDS } from '../../parser/index.ts';
-import { bytesAfter, fileNumber, readSlots } from '../schema/catalog/binlog-slots.ts';
+import { binlogBytesAfter, fileNumber, readSlots } from '../schema/catalog/binlog-slots.ts';
 import { runningJobsOf } from '../schema/catalog/job-list.ts';
 import { capabilitiesOf } from '../schema/catalog/storage-capabilities.ts';
 import { locksOf } from '../schema/catalog/xa-records.ts';
@@ -86,12 +86,12 @@ const PLUGINS: readonly VirtualRow[] = [
 async function processlist(context: VirtualContext): Promise<VirtualRow[]> {
   const { processes } = context.server;
   const entries = processes.all().map((process) => processEntry(processes, process));
-  const states = await alteringStates(context, entries);
+  const states = await ddlProcessStates(context, entries);
   return entries.filter(visibleProcessFilter(context)).map((entry) => processRow(entry, states));
 }
 
 /** Returns the progress of running DDL statements by connection. Jobs are read only if such a statement is running. */
-async function alteringStates(
+async function ddlProcessStates(
   { server }: VirtualContext,
   entries: readonly ProcessEntry[],
 ): Promise<ReadonlyMap<number, string>> {
@@ -106,7 +106,7 @@ async function alteringStates(
 }
 
 /** A DDL statement that is waiting for a lock shows that wait instead of its progress. */
-function alteringState(altering: string | undefined, state = 'executing'): string {
+function ddlProcessState(altering: string | undefined, state = 'executing'): string {
   return altering === undefined || state.startsWith('Waiting') ? state : altering;
 }
 
@@ -114,7 +114,7 @@ function processRow(
   { id, user, host, database, command, seconds, state, info }: ProcessEntry,
   states: ReadonlyMap<number, string>,
 ): VirtualRow {
-  const STATE = command === 'Sleep' ? '' : alteringState(states.get(id), state);
+  const STATE = command === 'Sleep' ? '' : ddlProcessState(states.get(id), state);
   return { ID: id, USER: user, HOST: host, DB: database, COMMAND: command, TIME: seconds, STATE, INFO: info };
 }
 
@@ -123,7 +123,7 @@ async function clusterProcesslist(context: VirtualContext): Promise<VirtualRow[]
   const { gateways, address } = context.server;
   if (gateways !== undefined) {
     const entries = await gateways.processes();
-    const states = await alteringStates(context, entries);
+    const states = await ddlProcessStates(context, entries);
     return entries
       .filter(visibleProcessFilter(context))
       .map((entry) => ({ INSTANCE: entry.instance, ...processRow(entry, states) }));
@@ -189,7 +189,7 @@ async function binlogSlots(context: VirtualContext): Promise<VirtualRow[]> {
   return [...slots]
     .filter(([user]) => mayRead({ user }))
     .map(([name, slot]) => {
-      const behindBytes = bytesAfter(slot, files);
+      const behindBytes = binlogBytesAfter(slot, files);
       return {
         SLOT: name,
         STATE: fileNumber(slot.keptFrom) < oldest ? 'lost' : 'kept',

@@ -4,7 +4,7 @@ import { LENGTH_UNITS, REFERENCE_SYSTEMS } from '../../engine/index.ts';
 import type { RowProviders, VirtualContext, VirtualRow } from './virtual-rows.ts';
 import { storedTables } from './wanted-tables.ts';
 
-function* columns(context: VirtualContext): Generator<VirtualRow> {
+function* geometryColumnRows(context: VirtualContext): Generator<VirtualRow> {
   for (const { schema, table } of storedTables(context)) {
     for (const { name, type } of table.columns) {
       if (type.geometry === undefined) continue;
@@ -22,7 +22,7 @@ function* columns(context: VirtualContext): Generator<VirtualRow> {
   }
 }
 
-const systems: readonly VirtualRow[] = REFERENCE_SYSTEMS.map(({ srid, name, definition }) => ({
+const referenceSystemRows: readonly VirtualRow[] = REFERENCE_SYSTEMS.map(({ srid, name, definition }) => ({
   SRS_NAME: name,
   SRS_ID: srid,
   ORGANIZATION: srid === 0 ? null : 'EPSG',
@@ -32,8 +32,8 @@ const systems: readonly VirtualRow[] = REFERENCE_SYSTEMS.map(({ srid, name, defi
 }));
 
 export const spatialRows: RowProviders = {
-  st_geometry_columns: columns,
-  st_spatial_reference_systems: () => systems,
+  st_geometry_columns: geometryColumnRows,
+  st_spatial_reference_systems: () => referenceSystemRows,
   st_units_of_measure: () =>
     [...LENGTH_UNITS].map(([name, metres]) => ({
       UNIT_NAME: name,

@@ -24,7 +24,7 @@ function timeConverter({ server, statement }: VirtualContext): (monotonicMs: num
   return (monotonicMs) => zonedTime(Math.round((originMs + monotonicMs) * 1000), statement.evaluation.timeZone);
 }
 
-function* summaries(context: VirtualContext): Generator<VirtualRow> {
+function* digestSummaryRows(context: VirtualContext): Generator<VirtualRow> {
   const timeOf = timeConverter(context);
   for (const summary of context.server.summaries.all()) {
     const lastSeen = timeOf(summary.lastMs);
@@ -47,7 +47,7 @@ function* summaries(context: VirtualContext): Generator<VirtualRow> {
   }
 }
 
-function* failures(context: VirtualContext): Generator<VirtualRow> {
+function* statementErrorRows(context: VirtualContext): Generator<VirtualRow> {
   const timeOf = timeConverter(context);
   for (const summary of context.server.summaries.all()) {
     if (summary.lastFailure === undefined) continue;
@@ -68,12 +68,14 @@ function* failures(context: VirtualContext): Generator<VirtualRow> {
 }
 
 /** Requires the PROCESS privilege, because the rows include other accounts' statements. */
-function forProcess(rows: (context: VirtualContext) => Iterable<VirtualRow>): RowProviders[string] {
+function requiringProcessPrivilege(rows: (context: VirtualContext) => Iterable<VirtualRow>): RowProviders[string] {
   return (context) => (context.statement.access.holdsGlobally('PROCESS') ? rows(context) : []);
 }
 
-export const digestRows: RowProviders = { events_statements_summary_by_digest: summaries };
-export const failureRows: RowProviders = { statement_errors: forProcess(failures) };
+export const digestRows: RowProviders = { events_statements_summary_by_digest: digestSummaryRows };
+export const statementErrorProviders: RowProviders = {
+  statement_errors: requiringProcessPrivilege(statementErrorRows),
+};
 
 /** Returns the columns that all statement summary tables have. */
 export function totalsColumns(sum: StatementTotals): VirtualRow {

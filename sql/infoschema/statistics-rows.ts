@@ -8,10 +8,10 @@ import { fullAccess } from '../schema/privilege/account-access.ts';
 import { histogramJson } from '../schema/statistics/histogram.ts';
 import { PAGE_BYTES, type TableSummary } from '../schema/statistics/table-summary.ts';
 import { type RowProviders, type VirtualContext, type VirtualRow, zonedTime } from './virtual-rows.ts';
-import { type NameColumns, storedTables, type TableInSchema, type Visibility } from './wanted-tables.ts';
+import { type NameFilterColumns, storedTables, type TableInSchema, type Visibility } from './wanted-tables.ts';
 
 /** The statistics tables name their schema column differently. */
-const NAME_COLUMNS: NameColumns = { schema: ['SCHEMA_NAME', 'DATABASE_NAME'], table: 'TABLE_NAME' };
+const NAME_COLUMNS: NameFilterColumns = { schema: ['SCHEMA_NAME', 'DATABASE_NAME'], table: 'TABLE_NAME' };
 
 function* baseTables(context: VirtualContext, access: Visibility): Generator<TableInSchema> {
   for (const located of storedTables(context, NAME_COLUMNS, access))
@@ -39,7 +39,7 @@ async function columnStatistics(context: VirtualContext): Promise<VirtualRow[]> 
 }
 
 /** Skips tables that have never been analyzed. An account that may read the tables in `mysql` sees all their rows. */
-function* collectedTables(context: VirtualContext): Generator<TableInSchema & { readonly summary: TableSummary }> {
+function* analyzedTables(context: VirtualContext): Generator<TableInSchema & { readonly summary: TableSummary }> {
   for (const located of baseTables(context, fullAccess)) {
     const summary = context.statistics.summary(located.table);
     if (summary.atSeconds > 0) yield { ...located, summary };
@@ -47,7 +47,7 @@ function* collectedTables(context: VirtualContext): Generator<TableInSchema & { 
 }
 
 function* tableStatistics(context: VirtualContext): Generator<VirtualRow> {
-  for (const { schema, table, summary } of collectedTables(context)) {
+  for (const { schema, table, summary } of analyzedTables(context)) {
     const bytes = table.indexes.reduce((sum, index) => sum + summary.indexBytes(index), 0);
     yield {
       database_name: schema,
@@ -61,14 +61,14 @@ function* tableStatistics(context: VirtualContext): Generator<VirtualRow> {
 }
 
 function* indexStatistics(context: VirtualContext): Generator<VirtualRow> {
-  for (const { schema, table, summary } of collectedTables(context)) {
+  for (const { schema, table, summary } of analyzedTables(context)) {
     const base = {
       database_name: schema,
       table_name: table.name,
       last_update: zonedTime(summary.atSeconds * 1_000_000, context.statement.evaluation.timeZone),
     };
     const primary = table.indexes.find((index) => index.primary);
-    const keys = namesOf(table, primary);
+    const keys = indexColumnNames(table, primary);
     const rows = (name: string, names: readonly string[], index: IndexInfo | undefined): VirtualRow[] => {
       const pages = Math.max(1, (index && summary.indexBytes(index)) || summary.dataBytes) / PAGE_BYTES;
       const own = index?.columns.length ?? 0;
@@ -93,14 +93,14 @@ function* indexStatistics(context: VirtualContext): Generator<VirtualRow> {
     if (primary === undefined) yield* rows('GEN_CLUST_INDEX', ['DB_ROW_ID'], undefined);
     for (const index of table.indexes) {
       if (index.state !== 'public' || !isOrderedIndex(index)) continue;
-      const names = namesOf(table, index);
+      const names = indexColumnNames(table, index);
       const behind = index.unique || index.primary ? [] : keys.filter((name) => !names.includes(name));
       yield* rows(index.name, [...names, ...behind], index);
     }
   }
 }
 
-function namesOf(table: TableInfo, index: IndexInfo | undefined): readonly string[] {
+function indexColumnNames(table: TableInfo, index: IndexInfo | undefined): readonly string[] {
   return index?.columns.map(({ columnOffset }) => table.columns[columnOffset]?.name ?? '') ?? ['DB_ROW_ID'];
 }
 

@@ -6,7 +6,7 @@
 import { applyFilters } from './name-index.ts';
 import type { VirtualContext, VirtualRow } from './virtual-rows.ts';
 
-const NAMES: readonly string[] = (
+const STATUS_NAMES: readonly string[] = (
   'Aborted_clients Aborted_connects Acl_cache_items_count Audit_log_events_lost Binlog_cache_disk_use Binlog_cache_use ' +
   'Binlog_stmt_cache_disk_use Binlog_stmt_cache_use Bytes_received Bytes_sent ' +
   'Caching_sha2_password_rsa_public_key Com_admin_commands Com_begin Com_commit Com_delete Com_insert ' +
@@ -51,14 +51,14 @@ const NAMES: readonly string[] = (
   'Tls_library_version Uptime Uptime_since_flush_status View'
 ).split(' ');
 
-const NAMES_WITH_LOG = NAMES.flatMap((name) =>
+const STATUS_NAMES_WITH_BINLOG = STATUS_NAMES.flatMap((name) =>
   name === 'Binlog_stmt_cache_disk_use'
     ? ['Binlog_snapshot_file', 'Binlog_snapshot_gtid_executed', 'Binlog_snapshot_position', name]
     : [name],
 );
 
 /** Variables whose value is text; every other one is a number. */
-const TEXTS: ReadonlySet<string> = new Set([
+const STRING_VALUED_VARIABLES: ReadonlySet<string> = new Set([
   'Caching_sha2_password_rsa_public_key',
   'Current_tls_ca',
   'Current_tls_capath',
@@ -102,7 +102,7 @@ async function binlogSnapshotVariables({
 export async function statusVariables(context: VirtualContext, session: boolean): Promise<VirtualRow[]> {
   const { server, statement } = context;
   const { status, processes } = server;
-  const all = (server.binlog === undefined ? NAMES : NAMES_WITH_LOG).map((name) => ({ name }));
+  const all = (server.binlog === undefined ? STATUS_NAMES : STATUS_NAMES_WITH_BINLOG).map((name) => ({ name }));
   const names = applyFilters(all, context.filters('VARIABLE_NAME')).map(({ name }) => name);
   const process = session ? processes.find(statement.evaluation.session.connectionId()) : undefined;
   const tls = process?.tlsDetails();
@@ -127,6 +127,6 @@ export async function statusVariables(context: VirtualContext, session: boolean)
   };
   return names.map((name) => ({
     VARIABLE_NAME: name,
-    VARIABLE_VALUE: String(known[name] ?? (TEXTS.has(name) ? '' : 0)),
+    VARIABLE_VALUE: String(known[name] ?? (STRING_VALUED_VARIABLES.has(name) ? '' : 0)),
   }));
 }

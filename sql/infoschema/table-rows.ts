@@ -6,18 +6,18 @@ import { createOptions, engineOf, rowFormatOf, shardingInfo } from '../execution
 import { isViewValid } from '../execution/ddl/view-references.ts';
 import { policyOf } from '../schema/placement/placed-table.ts';
 import type { TableSummary } from '../schema/statistics/table-summary.ts';
-import { type ColumnFunctions, localTime, rowBuilder, type VirtualContext, type VirtualRow } from './virtual-rows.ts';
+import { type ColumnGetters, localTime, rowBuilder, type VirtualContext, type VirtualRow } from './virtual-rows.ts';
 import { findTable, indexesOf, matchingTables, type TableInSchema } from './wanted-tables.ts';
 
 /** The AUTO_INCREMENT counters of this many tables are read concurrently, so that they share a round trip to a store. */
-const COUNTER_BATCH_SIZE = 256;
+const AUTO_INCREMENT_READ_BATCH = 256;
 
 type Sizes = Pick<TableSummary, 'rows' | 'dataBytes' | 'indexBytes'>;
 
-const NO_DATA: Sizes = { rows: 0, dataBytes: 0, indexBytes: () => 0 };
+const EMPTY_TABLE_SIZES: Sizes = { rows: 0, dataBytes: 0, indexBytes: () => 0 };
 const SIZE_COLUMNS = ['TABLE_ROWS', 'AVG_ROW_LENGTH', 'DATA_LENGTH', 'INDEX_LENGTH'];
 
-interface DescribedTable extends TableInSchema {
+interface TableWithSizes extends TableInSchema {
   readonly type: 'BASE TABLE' | 'VIEW' | 'SYSTEM VIEW';
   readonly sizes: Sizes;
   readonly nextId: bigint | null;
@@ -35,11 +35,11 @@ function viewComment(schema: string, view: TableInfo, context: VirtualContext): 
 }
 
 /** Views, including those of information_schema, have no value in such a column. */
-function ofBaseTable(compute: (table: DescribedTable) => Datum): (table: DescribedTable) => Datum | undefined {
+function ofBaseTable(compute: (table: TableWithSizes) => Datum): (table: TableWithSizes) => Datum | undefined {
   return (table) => (table.type === 'BASE TABLE' ? compute(table) : undefined);
 }
 
-const TABLES: ColumnFunctions<DescribedTable> = {
+const TABLES_COLUMN_GETTERS: ColumnGetters<TableWithSizes> = {
   TABLE_CATALOG: () => 'def',
   TABLE_SCHEMA: ({ schema }) => schema,
   TABLE_NAME: ({ table }) => table.name,
@@ -74,11 +74,12 @@ const TABLES: ColumnFunctions<DescribedTable> = {
 export function tableRowBuilder(
   context: VirtualContext,
 ): (located: TableInSchema, nextId: bigint | null) => VirtualRow {
-  const rowOf = rowBuilder(context, TABLES);
+  const rowOf = rowBuilder(context, TABLES_COLUMN_GETTERS);
   const needsSizes = SIZE_COLUMNS.some((name) => context.selected.has(name));
   return ({ schema, table, isVirtual }, nextId) => {
     const type = table.view !== undefined ? 'VIEW' : schema === 'information_schema' ? 'SYSTEM VIEW' : 'BASE TABLE';
-    const sizes = needsSizes && !isVirtual && type === 'BASE TABLE' ? context.statistics.summary(table) : NO_DATA;
+    const sizes =
+      needsSizes && !isVirtual && type === 'BASE TABLE' ? context.statistics.summary(table) : EMPTY_TABLE_SIZES;
     return rowOf({ schema, table, isVirtual, type, sizes, nextId });
   };
 }
@@ -90,8 +91,8 @@ async function nextIdOf({ table, isVirtual }: TableInSchema, context: VirtualCon
 
 async function readCounters(wanted: readonly TableInSchema[], context: VirtualContext): Promise<(bigint | null)[]> {
   const nextIds: (bigint | null)[] = [];
-  for (let from = 0; from < wanted.length; from += COUNTER_BATCH_SIZE) {
-    const some = wanted.slice(from, from + COUNTER_BATCH_SIZE);
+  for (let from = 0; from < wanted.length; from += AUTO_INCREMENT_READ_BATCH) {
+    const some = wanted.slice(from, from + AUTO_INCREMENT_READ_BATCH);
     nextIds.push(...(await Promise.all(some.map((located) => nextIdOf(located, context)))));
   }
   return nextIds;

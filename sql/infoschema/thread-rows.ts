@@ -73,7 +73,7 @@ function* currentTransactions({ server }: VirtualContext): Generator<VirtualRow>
   }
 }
 
-function* attributes(processes: readonly Process[]): Generator<VirtualRow> {
+function* connectionAttributeRows(processes: readonly Process[]): Generator<VirtualRow> {
   for (const { connectionId, identity } of processes) {
     let position = 0;
     for (const [name, value] of identity.attributes) {
@@ -101,8 +101,8 @@ export const threadRows: RowProviders = {
   threads,
   events_statements_current: currentStatements,
   events_transactions_current: currentTransactions,
-  session_connect_attrs: ({ server }) => attributes(server.processes.all()),
+  session_connect_attrs: ({ server }) => connectionAttributeRows(server.processes.all()),
   session_account_connect_attrs: (context) =>
-    attributes(context.server.processes.all().filter(visibleProcessFilter(context))),
+    connectionAttributeRows(context.server.processes.all().filter(visibleProcessFilter(context))),
   status_by_thread: statusByThread,
 };

@@ -1,12 +1,12 @@
 /** The rows of mysql.tidb_ttl_table_status and mysql.tidb_ttl_job_history, with TiDB's columns. */
 
-import { type Datum, identityOf, parseDateTime } from '../../engine/index.ts';
+import { type Datum, parseDateTime, stableTableId } from '../../engine/index.ts';
 import { readTtlHistory, readTtlStatuses, type TtlJob } from '../background/ttl-records.ts';
 import { whyTtlIsPaused } from '../background/ttl-scheduler.ts';
 import { ttlOf, whyInactive } from '../schema/catalog/table-ttl.ts';
 import { type RowProviders, timeOf, type VirtualContext, type VirtualRow } from './virtual-rows.ts';
 
-function cutoffOf({ cutoff }: TtlJob): Datum {
+function expiryCutoffOf({ cutoff }: TtlJob): Datum {
   return parseDateTime(cutoff, { zeroDate: true, zeroInDate: true, invalidDates: true })?.value ?? null;
 }
 
@@ -20,24 +20,24 @@ function summaryOf({ scannedRows, expiredRows, deletedRows, errorRows, errno }: 
   });
 }
 
-function lastColumns(job: TtlJob, context: VirtualContext): VirtualRow {
+function lastJobColumns(job: TtlJob, context: VirtualContext): VirtualRow {
   return {
     last_job_id: job.id,
     last_job_start_time: timeOf(job.startMs, context),
     last_job_finish_time: timeOf(job.updateMs, context),
-    last_job_ttl_expire: cutoffOf(job),
+    last_job_ttl_expire: expiryCutoffOf(job),
     last_job_summary: summaryOf(job),
   };
 }
 
-function currentColumns(job: TtlJob, context: VirtualContext): VirtualRow {
+function currentJobColumns(job: TtlJob, context: VirtualContext): VirtualRow {
   return {
     current_job_id: job.id,
     current_job_owner_id: job.owner,
     current_job_owner_addr: job.ownerAddress,
     current_job_owner_hb_time: timeOf(job.updateMs, context),
     current_job_start_time: timeOf(job.startMs, context),
-    current_job_ttl_expire: cutoffOf(job),
+    current_job_ttl_expire: expiryCutoffOf(job),
     current_job_state: summaryOf(job),
     current_job_status: job.status,
     current_job_status_update_time: timeOf(job.updateMs, context),
@@ -54,12 +54,12 @@ async function tableStatus(context: VirtualContext): Promise<VirtualRow[]> {
     [...tables.values()].flatMap((table) => {
       const ttl = ttlOf(table);
       if (ttl === undefined || !statement.access.seesTable(database.name, table.name)) return [];
-      const { last, current } = byIdentity.get(identityOf(table)) ?? {};
+      const { last, current } = byIdentity.get(stableTableId(table)) ?? {};
       return {
         table_id: table.id,
         parent_table_id: table.id,
-        ...(last && lastColumns(last, context)),
-        ...(current && currentColumns(current, context)),
+        ...(last && lastJobColumns(last, context)),
+        ...(current && currentJobColumns(current, context)),
         table_schema: database.name,
         table_name: table.name,
         paused_reason: whyInactive(ttl) ?? paused ?? null,
@@ -82,7 +82,7 @@ async function jobHistory(context: VirtualContext): Promise<VirtualRow[]> {
       table_name: job.table,
       create_time: timeOf(job.startMs, context),
       finish_time: job.status === 'running' ? null : timeOf(job.updateMs, context),
-      ttl_expire: cutoffOf(job),
+      ttl_expire: expiryCutoffOf(job),
       summary_text: summaryOf(job),
       expired_rows: job.expiredRows,
       deleted_rows: job.deletedRows,

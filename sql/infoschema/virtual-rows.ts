@@ -40,10 +40,10 @@ export type RowProvider = (context: VirtualContext) => ValueOrPromise<Iterable<V
 export type RowProviders = Readonly<Record<string, RowProvider>>;
 
 /** The function that computes each column from the object that a row describes. It returns undefined to omit the value. */
-export type ColumnFunctions<T> = Readonly<Record<string, (item: T, context: VirtualContext) => Datum | undefined>>;
+export type ColumnGetters<T> = Readonly<Record<string, (item: T, context: VirtualContext) => Datum | undefined>>;
 
 /** Returns a function that builds the record of an object, and computes only the columns that the statement reads. */
-export function rowBuilder<T>(context: VirtualContext, columns: ColumnFunctions<T>): (item: T) => VirtualRow {
+export function rowBuilder<T>(context: VirtualContext, columns: ColumnGetters<T>): (item: T) => VirtualRow {
   const selected = [...context.selected].flatMap((name) => {
     const compute = columns[name];
     return compute === undefined ? [] : [{ name, compute }];
@@ -80,14 +80,14 @@ function emptyValue(typeClass: TableInfo['columns'][number]['type']['class']): D
  * Converts records to rows with the values of `columns`. ENUM and SET values are given as text. Other properties are not
  * read, so an expensive one can be a getter.
  */
-export function* orderedRows(
+export function* rowsInColumnOrder(
   columns: readonly ColumnInfo[],
   records: Iterable<VirtualRow>,
 ): Generator<readonly Datum[]> {
   const fields = columns.map(({ name, type }) => ({
     name,
     fallback: type.nullable ? null : emptyValue(type.class),
-    convert: converter(type),
+    convert: columnValueConverter(type),
   }));
   for (const record of records) {
     yield fields.map(({ name, fallback, convert }) => {
@@ -97,12 +97,12 @@ export function* orderedRows(
   }
 }
 
-function converter(type: TableInfo['columns'][number]['type']): (value: Datum) => Datum {
+function columnValueConverter(type: TableInfo['columns'][number]['type']): (value: Datum) => Datum {
   if (type.class === 'enum') {
     return (value) => (typeof value === 'string' ? type.elements.indexOf(value) + 1 : value);
   }
   if (type.class === 'set') {
-    return (value) => (typeof value === 'string' ? setMask(value, type.elements) : value);
+    return (value) => (typeof value === 'string' ? setValueToBitmask(value, type.elements) : value);
   }
   if (type.class === 'bytes') {
     return (value) => (typeof value === 'string' ? Buffer.from(value, 'utf8') : value);
@@ -110,7 +110,7 @@ function converter(type: TableInfo['columns'][number]['type']): (value: Datum) =
   return (value) => value;
 }
 
-function setMask(text: string, elements: readonly string[]): number {
+function setValueToBitmask(text: string, elements: readonly string[]): number {
   let mask = 0;
   for (const word of text.split(',')) {
     const at = elements.indexOf(word);

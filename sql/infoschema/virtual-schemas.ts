@@ -14,32 +14,32 @@ import { columnarRows } from './columnar-rows.ts';
 import { EVENT_TABLES } from './definitions/event-tables.ts';
 import { INFORMATION_SCHEMA_TABLES } from './definitions/information-schema.ts';
 import { MYSQL_SCHEMA_TABLES } from './definitions/mysql-schema.ts';
-import { type DefinedTable, parseTables } from './definitions/parse-tables.ts';
+import { parseTables, type SystemTableDefinition } from './definitions/parse-tables.ts';
 import { PERFORMANCE_SCHEMA_TABLES } from './definitions/performance-schema.ts';
 import { RECYCLE_BIN_TABLE } from './definitions/recycle-bin-table.ts';
 import { TIDB_INDEXES_TABLE } from './definitions/tidb-indexes-table.ts';
 import { VECTOR_INDEX_TABLE } from './definitions/vector-index-table.ts';
 import { jobRows } from './job-rows.ts';
 import { lockRows, transactionRows } from './lock-rows.ts';
-import { logRows, logTables } from './log-rows.ts';
+import { logRows, mysqlLogRowProviders } from './log-rows.ts';
 import { memberRows } from './member-rows.ts';
 import { performanceRows } from './performance-rows.ts';
 import { placementRows } from './placement-rows.ts';
-import { mysqlRows, privilegeRows } from './privilege-rows.ts';
+import { grantTableRows, privilegeRows } from './privilege-rows.ts';
 import { programRows } from './program-rows.ts';
 import { recycleBinRows } from './recycle-bin-rows.ts';
 import { regionRows } from './region-rows.ts';
 import { replicationRows } from './replication-rows.ts';
-import { resourceRows, runawayTables } from './resource-rows.ts';
+import { resourceRows, runawayQueryProviders } from './resource-rows.ts';
 import { schemaRows } from './schema-rows.ts';
 import { serverRows } from './server-rows.ts';
 import { spatialRows } from './spatial-rows.ts';
-import { digestRows, failureRows } from './statement-rows.ts';
+import { digestRows, statementErrorProviders } from './statement-rows.ts';
 import { innodbStatisticsRows, statisticsRows } from './statistics-rows.ts';
 import { SYS_TABLES, SysDefinitions, sysRows } from './sys/sys-schema.ts';
 import { threadRows } from './thread-rows.ts';
 import { ttlTables } from './ttl-rows.ts';
-import { orderedRows, type RowProvider, type RowProviders, type VirtualContext } from './virtual-rows.ts';
+import { type RowProvider, type RowProviders, rowsInColumnOrder, type VirtualContext } from './virtual-rows.ts';
 
 /** A statement may describe a different catalog than the cluster's, as SHOW COLUMNS does for a temporary table. */
 type ContextWithCatalog = StatementContext & { readonly described?: CatalogSnapshot | undefined };
@@ -64,7 +64,7 @@ export const SCHEMAS: readonly (readonly [name: string, lines: string, providers
       ...transactionRows,
       ...spatialRows,
       innodb_ft_default_stopword: () => STOPWORDS.map((value) => ({ value })),
-      ...failureRows,
+      ...statementErrorProviders,
       ...logRows,
       ...resourceRows,
       ...programRows,
@@ -78,7 +78,7 @@ export const SCHEMAS: readonly (readonly [name: string, lines: string, providers
   [
     'mysql',
     MYSQL_SCHEMA_TABLES,
-    { ...mysqlRows, ...innodbStatisticsRows, ...logTables, ...runawayTables, ...ttlTables },
+    { ...grantTableRows, ...innodbStatisticsRows, ...mysqlLogRowProviders, ...runawayQueryProviders, ...ttlTables },
   ],
   ['sys', SYS_TABLES, sysRows],
 ];
@@ -86,8 +86,8 @@ export const SCHEMAS: readonly (readonly [name: string, lines: string, providers
 const sysDefinitions = new SysDefinitions(SCHEMAS.length - 1);
 
 /** The definitions are parsed on first use, and shared by all servers in a process. */
-const tablesOf = SCHEMAS.map(([, lines], i) => {
-  let tables: readonly DefinedTable[] | undefined;
+const tablesBySchema = SCHEMAS.map(([, lines], i) => {
+  let tables: readonly SystemTableDefinition[] | undefined;
   return () => {
     tables ??= parseTables(lines, i);
     return tables;
@@ -103,7 +103,7 @@ export function createVirtualSchemas(
   const schemas = SCHEMAS.map(([name, , providers], i) => ({
     name,
     tables: new Map(
-      defined(tablesOf[i], 'each schema has its tables')().map((table): [string, VirtualTable] => {
+      defined(tablesBySchema[i], 'each schema has its tables')().map((table): [string, VirtualTable] => {
         const key = table.name.toLowerCase();
         const provider = providers[key] ?? NO_ROWS;
         return [
@@ -117,17 +117,17 @@ export function createVirtualSchemas(
               const selected = new Set(columns.map((column) => column.name));
               const described = statement.described ?? catalog();
               const records = provider({ server, catalog: described, statement, filters, selected, ...tables });
-              return chain(records, (ready) => orderedRows(columns, ready));
+              return chain(records, (ready) => rowsInColumnOrder(columns, ready));
             },
           },
         ];
       }),
     ),
   }));
-  return schemas.map((schema) => (schema.name === 'sys' ? withDefinitions(schema) : schema));
+  return schemas.map((schema) => (schema.name === 'sys' ? withSysDefinitions(schema) : schema));
 }
 
-function withDefinitions({ name, tables }: VirtualSchema): VirtualSchema {
+function withSysDefinitions({ name, tables }: VirtualSchema): VirtualSchema {
   return {
     name,
     isCaseSensitive: true,

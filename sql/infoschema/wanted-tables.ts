@@ -12,7 +12,7 @@ export interface TableInSchema {
   readonly isVirtual: boolean;
 }
 
-export interface ListedSchema {
+export interface SchemaWithTables {
   readonly name: string;
   readonly isVirtual: boolean;
   /** Returns the index of its public tables and views. */
@@ -20,20 +20,20 @@ export interface ListedSchema {
 }
 
 /** The columns of a system table, in upper case, that hold the schema and the name of the table that a row belongs to. */
-export interface NameColumns {
+export interface NameFilterColumns {
   readonly schema: readonly string[];
   readonly table: string;
 }
 
 export type Visibility = Pick<StatementAccess, 'seesDatabase' | 'seesTable'>;
 
-const DEFAULT_NAME_COLUMNS: NameColumns = { schema: ['TABLE_SCHEMA', 'CONSTRAINT_SCHEMA'], table: 'TABLE_NAME' };
+const DEFAULT_NAME_COLUMNS: NameFilterColumns = { schema: ['TABLE_SCHEMA', 'CONSTRAINT_SCHEMA'], table: 'TABLE_NAME' };
 
 /** A catalog never changes, and its versions share the table maps of the databases that are the same in both. */
-const schemaIndexes = new WeakMap<CatalogSnapshot, NameIndex<ListedSchema>>();
-const tableIndexes = new WeakMap<object, NameIndex<TableInfo>>();
+const schemaNameIndexCache = new WeakMap<CatalogSnapshot, NameIndex<SchemaWithTables>>();
+const tableNameIndexCache = new WeakMap<object, NameIndex<TableInfo>>();
 
-function indexOf<K extends object, T extends { readonly name: string }>(
+function cachedNameIndex<K extends object, T extends { readonly name: string }>(
   indexes: WeakMap<K, NameIndex<T>>,
   key: K,
   items: () => readonly T[],
@@ -43,17 +43,17 @@ function indexOf<K extends object, T extends { readonly name: string }>(
   return index;
 }
 
-function listSchemas({ databases, virtualSchemas }: CatalogSnapshot): ListedSchema[] {
-  const stored = [...databases].map(([name, { tables }]): ListedSchema => {
+function listSchemas({ databases, virtualSchemas }: CatalogSnapshot): SchemaWithTables[] {
+  const stored = [...databases].map(([name, { tables }]): SchemaWithTables => {
     const list = (): TableInfo[] => [...tables.values()].filter(({ state }) => state === 'public');
-    return { name, isVirtual: false, tables: () => indexOf(tableIndexes, tables, list) };
+    return { name, isVirtual: false, tables: () => cachedNameIndex(tableNameIndexCache, tables, list) };
   });
-  const virtual = [...virtualSchemas.values()].map((schema): ListedSchema => {
+  const virtual = [...virtualSchemas.values()].map((schema): SchemaWithTables => {
     const list = (): TableInfo[] => [
       ...[...schema.tables.values()].map(({ info }) => info),
       ...(schema.views?.values() ?? []),
     ];
-    return { name: schema.name, isVirtual: true, tables: () => indexOf(tableIndexes, schema, list) };
+    return { name: schema.name, isVirtual: true, tables: () => cachedNameIndex(tableNameIndexCache, schema, list) };
   });
   return [...stored, ...virtual];
 }
@@ -63,14 +63,17 @@ export function matchingSchemas(
   { catalog, filters }: VirtualContext,
   columns: readonly string[],
   isVisible: (schema: string) => boolean,
-): readonly ListedSchema[] {
-  return indexOf(schemaIndexes, catalog, () => listSchemas(catalog)).matching(columns.flatMap(filters), isVisible);
+): readonly SchemaWithTables[] {
+  return cachedNameIndex(schemaNameIndexCache, catalog, () => listSchemas(catalog)).matching(
+    columns.flatMap(filters),
+    isVisible,
+  );
 }
 
 function* listTables(
   context: VirtualContext,
-  schemas: readonly ListedSchema[],
-  columns: NameColumns,
+  schemas: readonly SchemaWithTables[],
+  columns: NameFilterColumns,
   access: Visibility,
 ): Generator<TableInSchema> {
   const filters = context.filters(columns.table);

@@ -15,7 +15,7 @@ export class ColumnsUnavailable extends ExpectedError {
   override readonly name: string = 'ColumnsUnavailable';
 }
 
-type PackedFailure =
+type SerializedError =
   | { readonly kind: 'sql'; readonly errno: number; readonly sqlState: string; readonly message: string }
   | {
       readonly kind: 'transaction';
@@ -26,7 +26,7 @@ type PackedFailure =
   | { readonly kind: 'columns'; readonly message: string }
   | { readonly kind: 'other'; readonly message: string; readonly stack: string | undefined };
 
-function describe(error: unknown): PackedFailure {
+function toSerializedError(error: unknown): SerializedError {
   if (error instanceof SqlError) {
     return { kind: 'sql', errno: error.errno, sqlState: error.sqlState, message: error.message };
   }
@@ -41,12 +41,12 @@ function describe(error: unknown): PackedFailure {
     : { kind: 'other', message: String(error), stack: undefined };
 }
 
-export function packFailure(error: unknown): Buffer {
-  return pack(describe(error));
+export function serializeError(error: unknown): Buffer {
+  return pack(toSerializedError(error));
 }
 
-export function unpackFailure(bytes: Uint8Array): Error {
-  const failure = unpack<PackedFailure>(bytes);
+export function deserializeError(bytes: Uint8Array): Error {
+  const failure = unpack<SerializedError>(bytes);
   switch (failure.kind) {
     case 'sql':
       return new SqlError(failure.errno, failure.sqlState, failure.message);

@@ -14,18 +14,18 @@ import {
   type ValueOrPromise,
 } from '../../base/index.ts';
 import { type SqlError, sqlErrors } from '../../engine/index.ts';
-import { packFailure } from './failure.ts';
-import type { HostedQuery, QueryHost } from './hosted-query.ts';
+import { serializeError } from './failure.ts';
+import type { QueryHost, QueryInWorker } from './hosted-query.ts';
 import { CANCEL_TIMEOUT_MS, MAX_UNANSWERED_PROBES, POLL_MS, PROBE_MS } from './limits.ts';
-import { type Frame, Link, u32 } from './link.ts';
+import { encodeUint32, type Frame, IpcChannel } from './link.ts';
 import type { ReadProxy } from './read-proxy.ts';
 
 const MAX_QUERY_ID = 2 ** 32 - 1;
 
 /** Called when the process has exited, with the queries that were running in it and the error for them. */
-export type HostExitHandler = (host: HelperHost, queries: readonly HostedQuery[], error: SqlError) => void;
+export type WorkerExitHandler = (host: HelperHost, queries: readonly QueryInWorker[], error: SqlError) => void;
 
-export interface HelperStart {
+export interface WorkerSpawnOptions {
   readonly processes: Processes;
   readonly script: string;
   readonly heapMegabytes: number;
@@ -38,17 +38,17 @@ export class HelperHost implements QueryHost {
   readonly #env: Env;
   readonly #process: ChildProcess;
   readonly #readProxy: ReadProxy;
-  readonly #link: Link;
-  readonly #queries = new Map<number, HostedQuery>();
-  readonly #queryIds = new Map<HostedQuery, number>();
+  readonly #ipcChannel: IpcChannel;
+  readonly #queries = new Map<number, QueryInWorker>();
+  readonly #queryIds = new Map<QueryInWorker, number>();
   /** The queries that were cancelled but have not stopped yet, with the time of cancellation. */
-  readonly #stopping = new Map<number, number>();
-  readonly #onEnd: HostExitHandler;
+  readonly #cancelTimesByQuery = new Map<number, number>();
+  readonly #onExit: WorkerExitHandler;
   #lastQueryId = 0;
   #pollTimer: TimerHandle | undefined;
   /** The process has loaded its code. Before that, it can neither cancel a query nor respond to a liveness probe. */
   isReady = false;
-  #probedMs = 0;
+  #lastProbeMs = 0;
   /** The reason why the server killed the process. */
   #killReason: string | undefined;
   isGone = false;
@@ -65,7 +65,7 @@ export class HelperHost implements QueryHost {
   onReplicaAck: ((copy: number, body: Buffer) => void) | undefined;
 
   /** Starts the helper. */
-  constructor(env: Env, start: HelperStart, readProxy: ReadProxy, onEnd: HostExitHandler) {
+  constructor(env: Env, start: WorkerSpawnOptions, readProxy: ReadProxy, onEnd: WorkerExitHandler) {
     const { processes, script, heapMegabytes, directory, moreArguments = [] } = start;
     const process = processes.start(script, heapMegabytes, directory, ...moreArguments);
     // A dead helper cannot remove its spill files. If this removal fails too, the server removes them at its next start.
@@ -73,10 +73,10 @@ export class HelperHost implements QueryHost {
     this.#env = env;
     this.#process = process;
     this.#readProxy = readProxy;
-    this.#onEnd = onEnd;
+    this.#onExit = onEnd;
     this.idleSinceMs = env.clock.monotonicMs();
-    this.#link = new Link(process.connection, env.timers, (frame) => this.#receive(frame));
-    void process.ending.then((ending) => this.#ended(ending));
+    this.#ipcChannel = new IpcChannel(process.connection, env.timers, (frame) => this.#receive(frame));
+    void process.ending.then((ending) => this.#handleProcessExit(ending));
   }
 
   get processId(): number | undefined {
@@ -85,7 +85,7 @@ export class HelperHost implements QueryHost {
 
   /** The number of running queries, including cancelled ones that have not stopped yet. */
   get load(): number {
-    return this.#queries.size + this.#stopping.size;
+    return this.#queries.size + this.#cancelTimesByQuery.size;
   }
 
   /** Kills the process. `reason` appears in the error for the queries that were running in it. */
@@ -96,12 +96,12 @@ export class HelperHost implements QueryHost {
 
   /** Sends a command to the columnar replica with this number. */
   sendToReplica(copy: number, ...parts: readonly Uint8Array[]): void {
-    if (!this.isGone) this.#link.send('copy', copy, ...parts);
+    if (!this.isGone) this.#ipcChannel.send('copy', copy, ...parts);
   }
 
   // ---- QueryHost ------------------------------------------------------------------------------------------------------
 
-  start(query: HostedQuery): void {
+  start(query: QueryInWorker): void {
     if (this.isGone) {
       query.end(sqlErrors.helperEnded('could not be reached'));
       return;
@@ -110,24 +110,24 @@ export class HelperHost implements QueryHost {
     const number = this.#lastQueryId;
     this.#queries.set(number, query);
     this.#queryIds.set(query, number);
-    this.#link.send(query.kind ?? 'run', number, ...query.body);
-    this.#pollTimer ??= this.#env.timers.after(POLL_MS, () => this.#poll());
+    this.#ipcChannel.send(query.kind ?? 'run', number, ...query.body);
+    this.#pollTimer ??= this.#env.timers.after(POLL_MS, () => this.#pollQueries());
   }
 
-  passed(query: HostedQuery, bytes: number): void {
+  passed(query: QueryInWorker, bytes: number): void {
     const number = this.#queryIds.get(query);
-    if (number !== undefined) this.#link.send('more', number, u32(bytes));
+    if (number !== undefined) this.#ipcChannel.send('more', number, encodeUint32(bytes));
   }
 
-  read(query: HostedQuery, call: number, work: () => ValueOrPromise<Buffer>): void {
+  read(query: QueryInWorker, call: number, work: () => ValueOrPromise<Buffer>): void {
     query.openCalls.add(call);
     const send = (kind: 'answer' | 'refusal', bytes: Buffer): void => {
       const number = this.#queryIds.get(query);
       if (number === undefined || this.isGone) return;
       query.openCalls.delete(call);
-      this.#link.send(kind, number, u32(call), bytes);
+      this.#ipcChannel.send(kind, number, encodeUint32(call), bytes);
     };
-    const refuse = (error: unknown): void => send('refusal', packFailure(error));
+    const refuse = (error: unknown): void => send('refusal', serializeError(error));
     this.#readProxy.take(() => {
       if (query.isOver) return;
       try {
@@ -140,23 +140,23 @@ export class HelperHost implements QueryHost {
     });
   }
 
-  stop(query: HostedQuery): void {
+  stop(query: QueryInWorker): void {
     const number = this.#queryIds.get(query);
     if (number === undefined) return;
-    this.#forget(number, query);
+    this.#unregisterQuery(number, query);
     if (this.isGone) return;
-    this.#stopping.set(number, this.#env.clock.monotonicMs());
+    this.#cancelTimesByQuery.set(number, this.#env.clock.monotonicMs());
     this.#process.interrupt(number);
     // Unblock the query, which may be waiting for flow control or for a read that will get no response.
-    this.#link.send('more', number, u32(MAX_QUERY_ID));
-    for (const call of query.openCalls) this.#refuse(number, call);
+    this.#ipcChannel.send('more', number, encodeUint32(MAX_QUERY_ID));
+    for (const call of query.openCalls) this.#rejectCallAsInterrupted(number, call);
   }
 
-  #refuse(number: number, call: number): void {
-    this.#link.send('refusal', number, u32(call), packFailure(sqlErrors.queryInterrupted()));
+  #rejectCallAsInterrupted(number: number, call: number): void {
+    this.#ipcChannel.send('refusal', number, encodeUint32(call), serializeError(sqlErrors.queryInterrupted()));
   }
 
-  #forget(number: number, query: HostedQuery): void {
+  #unregisterQuery(number: number, query: QueryInWorker): void {
     this.#queries.delete(number);
     this.#queryIds.delete(query);
   }
@@ -168,7 +168,7 @@ export class HelperHost implements QueryHost {
     if (kind === 'ready') {
       this.isReady = true;
       const nowMs = this.#env.clock.monotonicMs();
-      for (const stopped of this.#stopping.keys()) this.#stopping.set(stopped, nowMs);
+      for (const stopped of this.#cancelTimesByQuery.keys()) this.#cancelTimesByQuery.set(stopped, nowMs);
       return;
     }
     if (kind === 'copied') {
@@ -177,18 +177,18 @@ export class HelperHost implements QueryHost {
     }
     const isEnd = kind === 'done' || kind === 'failed';
     const query = this.#queries.get(number);
-    if (isEnd) this.#stopping.delete(number);
+    if (isEnd) this.#cancelTimesByQuery.delete(number);
     if (query === undefined) {
-      if (kind === 'call') this.#refuse(number, frame.body.readUInt32LE(0));
+      if (kind === 'call') this.#rejectCallAsInterrupted(number, frame.body.readUInt32LE(0));
       return;
     }
-    if (isEnd) this.#forget(number, query);
+    if (isEnd) this.#unregisterQuery(number, query);
     if (this.load === 0) this.isTaken = false;
     query.receive(frame);
   }
 
   /** Cancels queries that were killed or timed out, and kills the helper if one does not stop. */
-  #poll(): void {
+  #pollQueries(): void {
     this.#pollTimer = undefined;
     if (this.isGone) return;
     const nowMs = this.#env.clock.monotonicMs();
@@ -201,16 +201,16 @@ export class HelperHost implements QueryHost {
       }
     }
     if (this.isReady) this.#checkProcess(nowMs);
-    if (this.load > 0) this.#pollTimer = this.#env.timers.after(POLL_MS, () => this.#poll());
+    if (this.load > 0) this.#pollTimer = this.#env.timers.after(POLL_MS, () => this.#pollQueries());
     else this.#markIdle(nowMs);
   }
 
   /** Kills the process if it does not stop a cancelled query or does not respond to probes. */
   #checkProcess(nowMs: number): void {
-    for (const sinceMs of this.#stopping.values())
+    for (const sinceMs of this.#cancelTimesByQuery.values())
       if (nowMs - sinceMs > this.stoppingMs) this.kill('did not stop another query');
-    if (nowMs - this.#probedMs <= PROBE_MS) return;
-    this.#probedMs = nowMs;
+    if (nowMs - this.#lastProbeMs <= PROBE_MS) return;
+    this.#lastProbeMs = nowMs;
     if (this.#process.unansweredProbes > MAX_UNANSWERED_PROBES) this.kill('stopped responding');
     this.#process.probe();
   }
@@ -220,14 +220,14 @@ export class HelperHost implements QueryHost {
     this.idleSinceMs = nowMs;
   }
 
-  #ended(ending: ProcessExit): void {
+  #handleProcessExit(ending: ProcessExit): void {
     this.isGone = true;
     this.#pollTimer?.cancel();
     const queries = [...this.#queries.values()];
     this.#queries.clear();
     this.#queryIds.clear();
-    this.#stopping.clear();
-    this.#onEnd(
+    this.#cancelTimesByQuery.clear();
+    this.#onExit(
       this,
       queries,
       this.#killReason === undefined ? exitError(ending) : sqlErrors.helperEnded(this.#killReason),

@@ -6,11 +6,11 @@
 import { type Env, PeriodicTask, type Processes } from '../../base/index.ts';
 import type { SqlError } from '../../engine/index.ts';
 import { HelperHost } from './helper-host.ts';
-import type { HostedQuery } from './hosted-query.ts';
-import { IDLE_MS, MAX_FAILED_STARTS } from './limits.ts';
+import type { QueryInWorker } from './hosted-query.ts';
+import { MAX_FAILED_WORKER_STARTS, WORKER_IDLE_TIMEOUT_MS } from './limits.ts';
 import type { ReadProxy } from './read-proxy.ts';
 
-export interface HelperSettings {
+export interface QueryWorkerSettings {
   readonly processes: Processes;
   /** The script that a helper runs. It creates a `Helper`. */
   readonly script: string;
@@ -28,22 +28,22 @@ export interface HelperSettings {
   readonly onDeath?: ((reason: string) => void) | undefined;
 }
 
-export class HelperPool {
+export class QueryWorkerPool {
   readonly #env: Env;
-  readonly #settings: HelperSettings;
+  readonly #settings: QueryWorkerSettings;
   readonly #readProxy: ReadProxy;
-  readonly #hosts = new Set<HelperHost>();
+  readonly #workers = new Set<HelperHost>();
   /** The helper with the large heap. It may have exited. */
-  #shared: HelperHost | undefined;
+  #sharedWorker: HelperHost | undefined;
   /** Stops idle helpers. It runs only while there are helpers. */
-  #idle: PeriodicTask | undefined;
-  #started = 0;
+  #idleCheckTask: PeriodicTask | undefined;
+  #startedWorkerCount = 0;
   /** The number of consecutive helpers that died before loading their code. */
   #failedStarts = 0;
   /** The number of helpers that exited unexpectedly. */
   deaths = 0;
 
-  constructor(env: Env, settings: HelperSettings, readProxy: ReadProxy) {
+  constructor(env: Env, settings: QueryWorkerSettings, readProxy: ReadProxy) {
     this.#env = env;
     this.#settings = settings;
     this.#readProxy = readProxy;
@@ -51,29 +51,29 @@ export class HelperPool {
 
   /** Returns a helper for a new query. `isAlone` asks for exclusive use, because the query would block others. */
   host(isAlone: boolean): HelperHost {
-    const host = this.#choose(isAlone);
+    const host = this.#chooseWorker(isAlone);
     if (isAlone) host.isTaken = true;
     return host;
   }
 
   /** Prefers the shared helper, in which a query has the most memory. */
-  #choose(isAlone: boolean): HelperHost {
+  #chooseWorker(isAlone: boolean): HelperHost {
     const { count, heapMegabytes } = this.#settings.extra;
-    const free = [this.#sharedHost(), ...this.#hosts].find((host) => !host.isTaken && (!isAlone || host.load === 0));
+    const free = [this.#sharedHost(), ...this.#workers].find((host) => !host.isTaken && (!isAlone || host.load === 0));
     if (free !== undefined) return free;
-    if (this.#hosts.size <= count) return this.#start(heapMegabytes);
-    return [...this.#hosts].reduce((one, other) => (other.load < one.load ? other : one));
+    if (this.#workers.size <= count) return this.#startWorker(heapMegabytes);
+    return [...this.#workers].reduce((one, other) => (other.load < one.load ? other : one));
   }
 
   #sharedHost(): HelperHost {
-    if (this.#shared === undefined || !this.#hosts.has(this.#shared))
-      this.#shared = this.#start(this.#settings.heapMegabytes);
-    return this.#shared;
+    if (this.#sharedWorker === undefined || !this.#workers.has(this.#sharedWorker))
+      this.#sharedWorker = this.#startWorker(this.#settings.heapMegabytes);
+    return this.#sharedWorker;
   }
 
   /** False if processes cannot be started. All queries then run in the server. */
   get isUsable(): boolean {
-    return this.#failedStarts < MAX_FAILED_STARTS;
+    return this.#failedStarts < MAX_FAILED_WORKER_STARTS;
   }
 
   /** Starts the shared helper if it is not running, and returns whether it is ready. */
@@ -81,16 +81,20 @@ export class HelperPool {
     return this.#sharedHost().isReady;
   }
 
-  #start(heapMegabytes: number): HelperHost {
+  #startWorker(heapMegabytes: number): HelperHost {
     const { processes, script, temporaryDirectory } = this.#settings;
-    const directory = `${temporaryDirectory}/helper-${++this.#started}`;
+    const directory = `${temporaryDirectory}/helper-${++this.#startedWorkerCount}`;
     const start = { processes, script, heapMegabytes, directory };
-    const host = new HelperHost(this.#env, start, this.#readProxy, (...ending) => this.#ended(...ending));
-    this.#hosts.add(host);
-    if (this.#idle === undefined) {
+    const host = new HelperHost(this.#env, start, this.#readProxy, (...ending) => this.#handleWorkerExit(...ending));
+    this.#workers.add(host);
+    if (this.#idleCheckTask === undefined) {
       const { timers } = this.#env;
-      this.#idle = new PeriodicTask({ timers, intervalMs: IDLE_MS / 5, round: () => this.#endIdle() });
-      this.#idle.start();
+      this.#idleCheckTask = new PeriodicTask({
+        timers,
+        intervalMs: WORKER_IDLE_TIMEOUT_MS / 5,
+        round: () => this.#stopIdleWorkers(),
+      });
+      this.#idleCheckTask.start();
     }
     return host;
   }
@@ -99,8 +103,8 @@ export class HelperPool {
    * Handles a helper's death. A query that ran alone gets the error. With several queries the cause is unknown, so each
    * one that has returned no rows is retried with exclusive use of a helper.
    */
-  #ended(host: HelperHost, queries: readonly HostedQuery[], error: SqlError): void {
-    if (!this.#hosts.delete(host)) return;
+  #handleWorkerExit(host: HelperHost, queries: readonly QueryInWorker[], error: SqlError): void {
+    if (!this.#workers.delete(host)) return;
     this.deaths++;
     this.#failedStarts = host.isReady ? 0 : this.#failedStarts + 1;
     this.#settings.onDeath?.(error.message);
@@ -110,33 +114,33 @@ export class HelperPool {
     }
   }
 
-  #endIdle(): void {
+  #stopIdleWorkers(): void {
     const nowMs = this.#env.clock.monotonicMs();
-    for (const host of this.#hosts) {
-      if (host.load > 0 || nowMs - host.idleSinceMs < IDLE_MS) continue;
-      this.#hosts.delete(host);
+    for (const host of this.#workers) {
+      if (host.load > 0 || nowMs - host.idleSinceMs < WORKER_IDLE_TIMEOUT_MS) continue;
+      this.#workers.delete(host);
       host.kill();
     }
-    if (this.#hosts.size === 0) this.#stopIdleChecks();
+    if (this.#workers.size === 0) this.#stopIdleChecks();
   }
 
   #stopIdleChecks(): void {
-    this.#idle?.close();
-    this.#idle = undefined;
+    this.#idleCheckTask?.close();
+    this.#idleCheckTask = undefined;
   }
 
   /** The number of running queries, including cancelled ones that have not stopped yet. */
   get load(): number {
-    return [...this.#hosts].reduce((sum, host) => sum + host.load, 0);
+    return [...this.#workers].reduce((sum, host) => sum + host.load, 0);
   }
 
   get processIds(): readonly number[] {
-    return [...this.#hosts].flatMap(({ processId }) => processId ?? []);
+    return [...this.#workers].flatMap(({ processId }) => processId ?? []);
   }
 
   close(): void {
     this.#stopIdleChecks();
-    for (const host of this.#hosts) host.kill();
-    this.#hosts.clear();
+    for (const host of this.#workers) host.kill();
+    this.#workers.clear();
   }
 }

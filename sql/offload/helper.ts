@@ -16,51 +16,57 @@ import {
 import type { Batch, Operator } from '../../engine/index.ts';
 import { compileWith, type PlanCompiler } from '../execution/executor/compile-plan.ts';
 import { CompiledQuery } from '../execution/executor/compiled-query.ts';
-import { analyzeQuery, treeBatch } from '../execution/explain/analyzed-query.ts';
+import { analyzeQuery, planTextToBatch } from '../execution/explain/analyzed-query.ts';
 import type { PreparedPlan } from '../planning/binder/prepare-query.ts';
 import type { StatementRun } from '../session/state/statement-run.ts';
 import { MemoryAccount } from '../statement/memory-account.ts';
-import { packFailure, unpackFailure } from './failure.ts';
-import { type Frame, Link, u32 } from './link.ts';
+import { deserializeError, serializeError } from './failure.ts';
+import { encodeUint32, type Frame, IpcChannel } from './link.ts';
 import { pack, unpack } from './packing.ts';
-import type { PartCall } from './parts.ts';
+import type { QueryFragmentCall } from './parts.ts';
 import { QueryCache } from './query-cache.ts';
-import { RowsOut } from './rows-out.ts';
-import { type RowsSink, RowsWindow } from './rows-window.ts';
-import { keepWarnings } from './session-image.ts';
-import type { PortableQuery, QueryPart, ReadCall, Task, TaskResult } from './task.ts';
-import { TaskRun, type TaskRunOptions } from './task-run.ts';
+import { ResultRowSender } from './rows-out.ts';
+import { FlowControlWindow, type RowsSink } from './rows-window.ts';
+import { copyWarningsToSession } from './session-image.ts';
+import type { ProxiedReadRequest, QueryFragmentSpec, SerializableQuery, TaskResult, WorkerQueryTask } from './task.ts';
+import { type TaskRunOptions, WorkerTaskExecution } from './task-run.ts';
 
 /** The columnar replicas in this process. */
-export interface HostedReplicas {
+export interface WorkerColumnarReplicas {
   /** Applies a command to one replica, and returns the response for the server. */
   receive(copy: number, body: Buffer): ValueOrPromise<Buffer>;
   /**
    * Returns a compiler for reads at `ts`. It and its operators may throw ColumnsUnavailable. `nodes` is given if the
    * replicas are sharded.
    */
-  compilerAt(ts: Ts, statement: HostedStatement, nodes?: NodeCalls): PlanCompiler;
+  compilerAt(ts: Ts, statement: WorkerStatementContext, nodes?: NodeCalls): PlanCompiler;
   /** Returns the response to a `search` frame. Rejects with ColumnsUnavailable. */
-  search(plan: PreparedPlan, request: Buffer, statement: Omit<HostedStatement, 'task'>): Promise<Buffer>;
+  search(plan: PreparedPlan, request: Buffer, statement: Omit<WorkerStatementContext, 'task'>): Promise<Buffer>;
   /** Keeps the files that a query may read until the returned function is called. */
   hold(): () => void;
   /** Returns the distributed form of a plan. */
   distribute(plan: PreparedPlan, nodes: number): PreparedPlan;
   /** Returns the sink for a plan fragment's rows. */
-  partRows(plan: PreparedPlan, part: QueryPart, nodes: number, window: RowsWindow, run: StatementRun): RowsSink<Batch>;
+  partRows(
+    plan: PreparedPlan,
+    part: QueryFragmentSpec,
+    nodes: number,
+    window: FlowControlWindow,
+    run: StatementRun,
+  ): RowsSink<Batch>;
 }
 
 /** What it takes to run parts of a statement on other threads. */
-export interface HostedStatement extends Pick<TaskRunOptions, 'env' | 'memory' | 'isInterrupted'> {
-  readonly task: Task;
+export interface WorkerStatementContext extends Pick<TaskRunOptions, 'env' | 'memory' | 'isInterrupted'> {
+  readonly task: WorkerQueryTask;
 }
 
 /** A query's access to the columnar nodes. */
 export interface NodeCalls {
   readonly nodes: number;
   /** The task of the calling query. */
-  readonly task: Task;
-  call(call: PartCall): Promise<Buffer>;
+  readonly task: WorkerQueryTask;
+  call(call: QueryFragmentCall): Promise<Buffer>;
   /** Adds a fragment's warnings to the query's. */
   keep(result: TaskResult): void;
 }
@@ -73,7 +79,7 @@ export interface HelperOptions {
   readonly memoryBytes: number;
   /** This helper's own spill directory. The server removes it when the helper exits. */
   readonly temporaryDirectory: string;
-  readonly replicas?: HostedReplicas | undefined;
+  readonly replicas?: WorkerColumnarReplicas | undefined;
 }
 
 interface PendingCall {
@@ -81,59 +87,64 @@ interface PendingCall {
   readonly reject: (error: Error) => void;
 }
 
-class HelperStatement {
-  readonly #number: number;
-  readonly #link: Link;
-  readonly #calls = new Map<number, PendingCall>();
-  #lastCall = 0;
-  #window: RowsWindow | undefined;
+class WorkerStatement {
+  readonly #queryId: number;
+  readonly #ipcChannel: IpcChannel;
+  readonly #pendingCalls = new Map<number, PendingCall>();
+  #lastCallId = 0;
+  #flowControlWindow: FlowControlWindow | undefined;
 
-  constructor(number: number, link: Link) {
-    this.#number = number;
-    this.#link = link;
+  constructor(number: number, link: IpcChannel) {
+    this.#queryId = number;
+    this.#ipcChannel = link;
   }
 
   /** Runs the statement and sends its result or error to the server. */
   async run(body: Buffer, options: HelperOptions, memory: MemoryAccount, queries: QueryCache): Promise<void> {
     try {
       const { query, rest } = splitBody(body, queries);
-      const result = await this.#run(query, unpack<Task>(rest), options, memory);
-      this.#link.send('done', this.#number, pack(result));
+      const result = await this.#run(query, unpack<WorkerQueryTask>(rest), options, memory);
+      this.#ipcChannel.send('done', this.#queryId, pack(result));
     } catch (error) {
-      this.#link.send('failed', this.#number, packFailure(error));
+      this.#ipcChannel.send('failed', this.#queryId, serializeError(error));
     }
   }
 
-  async #run(query: PortableQuery, task: Task, options: HelperOptions, memory: MemoryAccount): Promise<TaskResult> {
-    const isInterrupted = (): boolean => options.isInterrupted(this.#number);
-    const statement: HostedStatement = { env: options.env, memory, task, isInterrupted };
-    const taskRun = new TaskRun(task, {
+  async #run(
+    query: SerializableQuery,
+    task: WorkerQueryTask,
+    options: HelperOptions,
+    memory: MemoryAccount,
+  ): Promise<TaskResult> {
+    const isInterrupted = (): boolean => options.isInterrupted(this.#queryId);
+    const statement: WorkerStatementContext = { env: options.env, memory, task, isInterrupted };
+    const taskRun = new WorkerTaskExecution(task, {
       ...statement,
       memoryBytes: options.memoryBytes,
-      call: (call) => this.#call(call),
+      call: (call) => this.#sendReadRequest(call),
     });
     const { run, state } = taskRun;
     const results = state.resultCharset;
-    const window = new RowsWindow((kind, count, bytes) => this.#sendRows(kind, count, bytes));
-    this.#window = window;
+    const window = new FlowControlWindow((kind, count, bytes) => this.#sendRows(kind, count, bytes));
+    this.#flowControlWindow = window;
     const { replicas } = options;
     const { nodes = 0, part } = task.spread ?? {};
     const plan = nodes > 0 && part === undefined && replicas ? replicas.distribute(query.plan, nodes) : query.plan;
     const calls: NodeCalls = {
       nodes,
       task,
-      call: (call) => this.#call(call),
-      keep: (result) => keepWarnings(state, result),
+      call: (call) => this.#sendReadRequest(call),
+      keep: (result) => copyWarningsToSession(state, result),
     };
     const compile = (prepared: PreparedPlan): CompiledQuery =>
-      compiled({ ...query, plan: prepared }, statement, replicas, nodes > 0 ? calls : undefined);
+      compileOffloadedQuery({ ...query, plan: prepared }, statement, replicas, nodes > 0 ? calls : undefined);
     try {
       const rows =
         part !== undefined && replicas !== undefined
           ? replicas.partRows(plan, part, nodes, window, run)
-          : new RowsOut(window, task.rowFormat, query.columns, results);
+          : new ResultRowSender(window, task.rowFormat, query.columns, results);
       if (query.isAnalyzed) {
-        await rows.take(treeBatch(await analyzeQuery(plan, run, compile)));
+        await rows.take(planTextToBatch(await analyzeQuery(plan, run, compile)));
         rows.flush();
       } else await drain(await compile(plan).open(run), rows, run);
       return taskRun.result();
@@ -143,40 +154,40 @@ class HelperStatement {
   }
 
   #sendRows(kind: 'packets' | 'values', count: number, bytes: Uint8Array): void {
-    this.#link.send(kind, this.#number, u32(count), bytes);
+    this.#ipcChannel.send(kind, this.#queryId, encodeUint32(count), bytes);
   }
 
-  #call(call: ReadCall): Promise<Buffer> {
-    const number = ++this.#lastCall;
+  #sendReadRequest(call: ProxiedReadRequest): Promise<Buffer> {
+    const number = ++this.#lastCallId;
     return new Promise((resolve, reject) => {
-      this.#calls.set(number, { resolve, reject });
-      this.#link.send('call', this.#number, u32(number), pack(call));
+      this.#pendingCalls.set(number, { resolve, reject });
+      this.#ipcChannel.send('call', this.#queryId, encodeUint32(number), pack(call));
     });
   }
 
   receive({ kind, body }: Frame): void {
     if (kind === 'more') {
-      this.#window?.passed(body.readUInt32LE(0));
+      this.#flowControlWindow?.passed(body.readUInt32LE(0));
       return;
     }
     const number = body.readUInt32LE(0);
-    const waiting = defined(this.#calls.get(number), 'a response matches a pending call');
-    this.#calls.delete(number);
+    const waiting = defined(this.#pendingCalls.get(number), 'a response matches a pending call');
+    this.#pendingCalls.delete(number);
     if (kind === 'answer') waiting.resolve(body.subarray(4));
-    else waiting.reject(unpackFailure(body.subarray(4)));
+    else waiting.reject(deserializeError(body.subarray(4)));
   }
 }
 
 /** Returns the plan with which a frame starts, and the bytes after it. */
-function splitBody(body: Buffer, queries: QueryCache): { readonly query: PortableQuery; readonly rest: Buffer } {
+function splitBody(body: Buffer, queries: QueryCache): { readonly query: SerializableQuery; readonly rest: Buffer } {
   const end = 4 + body.readUInt32LE(0);
   return { query: queries.get(body.subarray(4, end)), rest: body.subarray(end) };
 }
 
-function compiled(
-  { plan, readsTables }: PortableQuery,
-  statement: HostedStatement,
-  replicas: HostedReplicas | undefined,
+function compileOffloadedQuery(
+  { plan, readsTables }: SerializableQuery,
+  statement: WorkerStatementContext,
+  replicas: WorkerColumnarReplicas | undefined,
   nodes: NodeCalls | undefined,
 ): CompiledQuery {
   const { columnsAt } = statement.task;
@@ -186,11 +197,11 @@ function compiled(
     : compileWith(replicas.compilerAt(columnsAt, statement, nodes), compile);
 }
 
-export class Helper {
+export class QueryWorker {
   readonly #options: HelperOptions;
-  readonly #link: Link;
+  readonly #ipcChannel: IpcChannel;
   readonly #memory: MemoryAccount;
-  readonly #statements = new Map<number, HelperStatement>();
+  readonly #statements = new Map<number, WorkerStatement>();
   readonly #queries = new QueryCache();
 
   constructor(options: HelperOptions) {
@@ -198,16 +209,16 @@ export class Helper {
     const { env, memoryBytes, temporaryDirectory: directory } = options;
     const files = new TemporaryFiles(env.disk, { directory, quotaBytes: Number.MAX_SAFE_INTEGER });
     this.#memory = new MemoryAccount(memoryBytes, { host: env.host, files });
-    this.#link = new Link(options.connection, env.timers, (frame) => this.#receive(frame));
-    this.#link.send('ready', 0);
+    this.#ipcChannel = new IpcChannel(options.connection, env.timers, (frame) => this.#receive(frame));
+    this.#ipcChannel.send('ready', 0);
   }
 
   #receive(frame: Frame): void {
     const number = frame.statement;
     if (frame.kind === 'copy') {
       const answer = defined(this.#options.replicas, 'the helper holds columnar replicas').receive(number, frame.body);
-      if (isPromise(answer)) void answer.then((late) => this.#link.send('copied', number, late));
-      else this.#link.send('copied', number, answer);
+      if (isPromise(answer)) void answer.then((late) => this.#ipcChannel.send('copied', number, late));
+      else this.#ipcChannel.send('copied', number, answer);
       return;
     }
     if (frame.kind === 'search') {
@@ -219,7 +230,7 @@ export class Helper {
       this.#statements.get(number)?.receive(frame);
       return;
     }
-    const statement = new HelperStatement(number, this.#link);
+    const statement = new WorkerStatement(number, this.#ipcChannel);
     this.#statements.set(number, statement);
     const release = this.#options.replicas?.hold();
     void statement.run(frame.body, this.#options, this.#memory, this.#queries).finally(() => {
@@ -235,9 +246,9 @@ export class Helper {
     try {
       const { query, rest } = splitBody(body, this.#queries);
       const statement = { env: this.#options.env, memory: this.#memory, isInterrupted };
-      this.#link.send('done', number, await replicas.search(query.plan, rest, statement));
+      this.#ipcChannel.send('done', number, await replicas.search(query.plan, rest, statement));
     } catch (error) {
-      this.#link.send('failed', number, packFailure(error));
+      this.#ipcChannel.send('failed', number, serializeError(error));
     } finally {
       release();
     }

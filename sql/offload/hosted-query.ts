@@ -3,7 +3,7 @@
 import type { ValueOrPromise } from '../../base/index.ts';
 import type { Frame } from './link.ts';
 
-export interface HostedQuery {
+export interface QueryInWorker {
   /** The frame that starts it, if that is not `run`. */
   readonly kind?: 'search';
   /** The packed plan and task. */
@@ -24,11 +24,11 @@ export interface HostedQuery {
 /** The operations that a query needs from its helper. */
 export interface QueryHost {
   /** Sends the query to the helper. */
-  start(query: HostedQuery): void;
+  start(query: QueryInWorker): void;
   /** Acknowledges that this many bytes of rows were consumed (flow control). */
-  passed(query: HostedQuery, bytes: number): void;
+  passed(query: QueryInWorker, bytes: number): void;
   /** Queues a read for the helper, and sends the response. Reads start in request order. */
-  read(query: HostedQuery, call: number, work: () => ValueOrPromise<Buffer>): void;
+  read(query: QueryInWorker, call: number, work: () => ValueOrPromise<Buffer>): void;
   /** Cancels the query. */
-  stop(query: HostedQuery): void;
+  stop(query: QueryInWorker): void;
 }

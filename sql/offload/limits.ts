@@ -1,17 +1,17 @@
 /** Limits for the child processes (helpers) that run expensive queries, and for their connection to the server. */
 
 /** The number of pairs in a scan page, which the server reads without yielding. Pages start small and grow. */
-export const FIRST_PAGE_PAIRS = 128;
-export const MAX_PAGE_PAIRS = 1024;
+export const FIRST_SCAN_PAGE_ENTRIES = 128;
+export const MAX_SCAN_PAGE_ENTRIES = 1024;
 
 /** Pages of long values have fewer pairs, to stay near this size. */
 export const PAGE_BYTES = 512 * 1024;
 
 /** The maximum number of keys in one batch get. */
-export const MAX_KEYS_PER_CALL = 512;
+export const MAX_KEYS_PER_BATCH_GET = 512;
 
 /** The flow control window for result rows. The helper waits while this many bytes are unacknowledged. */
-export const ROWS_WINDOW_BYTES = 1024 * 1024;
+export const MAX_UNACKNOWLEDGED_ROW_BYTES = 1024 * 1024;
 
 /** The helper sends buffered rows once they reach this size, or when the query ends. */
 export const ROWS_FRAME_BYTES = 60 * 1024;
@@ -26,23 +26,23 @@ export const POLL_MS = 50;
 export const CANCEL_TIMEOUT_MS = 3000;
 
 /** An idle helper is stopped after this time. */
-export const IDLE_MS = 5 * 60_000;
+export const WORKER_IDLE_TIMEOUT_MS = 5 * 60_000;
 
 /** The estimated CPU time above which a query is offloaded. See `plan-weight.ts`. */
 export const HEAVY_QUERY_MICROS = 100_000;
 
 /** Cheaper queries do not wait for the first helper to start. They run in the server, in time slices. */
-export const MIN_MICROS_TO_AWAIT_HELPER = 1_000_000;
+export const MIN_QUERY_MICROS_TO_AWAIT_WORKER = 1_000_000;
 
 /** The interval of liveness probes to a busy helper, and the number of missed probes after which it is killed. */
 export const PROBE_MS = 1000;
 export const MAX_UNANSWERED_PROBES = 10;
 
 /** After this many consecutive failed starts, no more helpers are started. */
-export const MAX_FAILED_STARTS = 3;
+export const MAX_FAILED_WORKER_STARTS = 3;
 
 /**
  * The highest regexp_time_limit at which regular expressions still run in the server. It is four times the default,
  * about a tenth of a second.
  */
-export const MAX_PATTERN_TICKS_IN_SERVER = 128;
+export const MAX_REGEXP_TICKS_WITHOUT_OFFLOAD = 128;

@@ -23,7 +23,7 @@ import { assert, type Connection, type Timers } from '../../base/index.ts';
  * Columnar replicas live in a dedicated helper. `copy` sends it rows and changes, and `copied` acknowledges them. Both
  * carry a replica number instead of a statement number.
  */
-const KINDS = [
+const FRAME_KINDS = [
   'run',
   'more',
   'answer',
@@ -39,7 +39,7 @@ const KINDS = [
   'search',
 ] as const;
 
-export type FrameKind = (typeof KINDS)[number];
+export type FrameKind = (typeof FRAME_KINDS)[number];
 
 export interface Frame {
   readonly kind: FrameKind;
@@ -57,21 +57,21 @@ const HEADER_BYTES = 12;
 const BATCHED_KINDS: ReadonlySet<FrameKind> = new Set(['packets', 'values', 'copy', 'copied']);
 const MAX_BATCHED_BYTES = 16_384;
 
-export class Link {
+export class IpcChannel {
   readonly #connection: Connection;
   readonly #receive: (frame: Frame) => void;
   /** The start of a frame that has not fully arrived. */
-  #partial: Buffer = Buffer.alloc(0);
-  #filled = 0;
+  #partialFrame: Buffer = Buffer.alloc(0);
+  #partialFrameBytes = 0;
   readonly #timers: Timers;
-  readonly #unsent: Buffer[] = [];
+  readonly #unsentFrames: Buffer[] = [];
   #unsentBytes = 0;
 
   constructor(connection: Connection, timers: Timers, receive: (frame: Frame) => void) {
     this.#connection = connection;
     this.#timers = timers;
     this.#receive = receive;
-    connection.onData((bytes) => this.#take(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)));
+    connection.onData((bytes) => this.#receiveChunk(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)));
   }
 
   /** Sends a frame whose body is the concatenation of `parts`. */
@@ -79,7 +79,7 @@ export class Link {
     const length = parts.reduce((sum, part) => sum + part.length, HEADER_BYTES);
     const frame = Buffer.allocUnsafe(length);
     frame.writeUInt32LE(length, 0);
-    frame.writeUInt32LE(KINDS.indexOf(kind), 4);
+    frame.writeUInt32LE(FRAME_KINDS.indexOf(kind), 4);
     frame.writeUInt32LE(statement, 8);
     let at = HEADER_BYTES;
     for (const part of parts) {
@@ -88,22 +88,22 @@ export class Link {
     }
     // A large frame is written on its own, to avoid copying it.
     if (length >= MAX_BATCHED_BYTES) this.#flush();
-    this.#unsent.push(frame);
+    this.#unsentFrames.push(frame);
     this.#unsentBytes += length;
     if (this.#unsentBytes >= MAX_BATCHED_BYTES || !BATCHED_KINDS.has(kind)) this.#flush();
-    else if (this.#unsent.length === 1) this.#timers.nextTurn(() => this.#flush());
+    else if (this.#unsentFrames.length === 1) this.#timers.nextTurn(() => this.#flush());
   }
 
   #flush(): void {
-    const frames = this.#unsent.splice(0);
+    const frames = this.#unsentFrames.splice(0);
     this.#unsentBytes = 0;
     if (frames.length > 0) this.#connection.write(frames.length === 1 ? frames[0]! : Buffer.concat(frames));
   }
 
-  #take(chunk: Buffer): void {
+  #receiveChunk(chunk: Buffer): void {
     let from = 0;
     while (from < chunk.length) {
-      if (this.#filled === 0) {
+      if (this.#partialFrameBytes === 0) {
         const left = chunk.length - from;
         const length = left >= 4 ? chunk.readUInt32LE(from) : HEADER_BYTES;
         if (left >= length) {
@@ -111,39 +111,39 @@ export class Link {
           from += length;
           continue;
         }
-        this.#partial = Buffer.allocUnsafe(length);
+        this.#partialFrame = Buffer.allocUnsafe(length);
       }
-      from += this.#fill(chunk, from);
+      from += this.#fillPartialFrame(chunk, from);
     }
   }
 
   /** Continues a partially received frame. Returns how many bytes of the chunk were consumed. */
-  #fill(chunk: Buffer, from: number): number {
-    const used = chunk.copy(this.#partial, this.#filled, from);
-    this.#filled += used;
-    if (this.#filled < this.#partial.length) return used;
-    const frame = this.#partial;
+  #fillPartialFrame(chunk: Buffer, from: number): number {
+    const used = chunk.copy(this.#partialFrame, this.#partialFrameBytes, from);
+    this.#partialFrameBytes += used;
+    if (this.#partialFrameBytes < this.#partialFrame.length) return used;
+    const frame = this.#partialFrame;
     const length = frame.readUInt32LE(0);
     if (length > frame.length) {
       // Only the header has been buffered so far, and it gives the full length.
-      this.#partial = Buffer.allocUnsafe(length);
-      frame.copy(this.#partial);
+      this.#partialFrame = Buffer.allocUnsafe(length);
+      frame.copy(this.#partialFrame);
       return used;
     }
-    this.#filled = 0;
-    this.#partial = frame.subarray(0, 0);
+    this.#partialFrameBytes = 0;
+    this.#partialFrame = frame.subarray(0, 0);
     this.#deliver(frame);
     return used;
   }
 
   #deliver(frame: Buffer): void {
-    const kind = KINDS[frame.readUInt32LE(4)];
+    const kind = FRAME_KINDS[frame.readUInt32LE(4)];
     assert(kind !== undefined, 'the frame kind is known');
     this.#receive({ kind, statement: frame.readUInt32LE(8), body: frame.subarray(HEADER_BYTES) });
   }
 }
 
-export function u32(value: number): Buffer {
+export function encodeUint32(value: number): Buffer {
   const bytes = Buffer.allocUnsafe(4);
   bytes.writeUInt32LE(value);
   return bytes;

@@ -10,26 +10,26 @@ import type { ResultWriter } from '../protocol/mysql/session-port.ts';
 import type { PlanOffload } from '../session/state/plan-offload.ts';
 import type { RunningSession, StatementRun } from '../session/state/statement-run.ts';
 import type { ExecutablePlan, StatementOutcome } from '../statement/statement-context.ts';
-import { HelperPool, type HelperSettings } from './helper-pool.ts';
-import { HEAVY_QUERY_MICROS, MAX_PATTERN_TICKS_IN_SERVER, MIN_MICROS_TO_AWAIT_HELPER } from './limits.ts';
-import { type TableRows, weightOf } from './plan-weight.ts';
+import { QueryWorkerPool, type QueryWorkerSettings } from './helper-pool.ts';
+import { HEAVY_QUERY_MICROS, MAX_REGEXP_TICKS_WITHOUT_OFFLOAD, MIN_QUERY_MICROS_TO_AWAIT_WORKER } from './limits.ts';
+import { offloadableCpuMicros, type TableRowCountLookup } from './plan-weight.ts';
 import { ReadProxy } from './read-proxy.ts';
-import { relayOf } from './relay.ts';
-import { unslicedCalls } from './unsliced-calls.ts';
+import { offloadedQueryFactory } from './relay.ts';
+import { findNonYieldingCalls } from './unsliced-calls.ts';
 
-export class Offload implements PlanOffload {
-  readonly #isForced: boolean;
-  readonly #takesHeavyQueries: boolean;
-  readonly #tableRows: TableRows;
-  readonly helpers: HelperPool;
+export class QueryOffloader implements PlanOffload {
+  readonly #offloadsAllQueries: boolean;
+  readonly #offloadsHeavyQueries: boolean;
+  readonly #tableRowCount: TableRowCountLookup;
+  readonly helpers: QueryWorkerPool;
   /** The number of offloaded queries. */
   queries = 0;
 
-  constructor(env: Env, settings: HelperSettings, tableRows: TableRows) {
-    this.#isForced = settings.isForced;
-    this.#takesHeavyQueries = settings.takesHeavyQueries;
-    this.#tableRows = tableRows;
-    this.helpers = new HelperPool(env, settings, new ReadProxy(env));
+  constructor(env: Env, settings: QueryWorkerSettings, tableRows: TableRowCountLookup) {
+    this.#offloadsAllQueries = settings.isForced;
+    this.#offloadsHeavyQueries = settings.takesHeavyQueries;
+    this.#tableRowCount = tableRows;
+    this.helpers = new QueryWorkerPool(env, settings, new ReadProxy(env));
   }
 
   execute(
@@ -41,14 +41,14 @@ export class Offload implements PlanOffload {
     const hasMetLongCall = run.longCalls === 'met';
     run.longCalls = 'stay';
     if (!(plan instanceof SelectPlan) || plan.isWrite || !this.helpers.isUsable) return undefined;
-    const { isEndless, hasPatterns } = unslicedCalls(plan.physical);
+    const { isEndless, hasPatterns } = findNonYieldingCalls(plan.physical);
     const isAlone = isEndless || hasMetLongCall || (hasPatterns && mayRunSlowRegex(run));
-    const mustGo = isAlone || this.#isForced;
+    const mustGo = isAlone || this.#offloadsAllQueries;
     if (!mustGo && !this.#isHeavy(plan, run.parameters)) {
       run.longCalls = 'move';
       return undefined;
     }
-    const relay = relayOf({ plan, run, session, writer });
+    const relay = offloadedQueryFactory({ plan, run, session, writer });
     if (relay === undefined) return undefined;
     for (const warning of plan.physical.context.warnings) run.warn(warning);
     const reader = plan.readTables === undefined ? undefined : run.transaction.consistentReader();
@@ -60,9 +60,9 @@ export class Offload implements PlanOffload {
   }
 
   #isHeavy({ physical }: SelectPlan, parameters: readonly Datum[]): boolean {
-    if (!this.#takesHeavyQueries) return false;
-    const micros = weightOf(physical, parameters, this.#tableRows);
-    return micros >= HEAVY_QUERY_MICROS && (this.helpers.warmUp() || micros >= MIN_MICROS_TO_AWAIT_HELPER);
+    if (!this.#offloadsHeavyQueries) return false;
+    const micros = offloadableCpuMicros(physical, parameters, this.#tableRowCount);
+    return micros >= HEAVY_QUERY_MICROS && (this.helpers.warmUp() || micros >= MIN_QUERY_MICROS_TO_AWAIT_WORKER);
   }
 
   close(): void {
@@ -72,5 +72,5 @@ export class Offload implements PlanOffload {
 
 function mayRunSlowRegex(run: StatementRun): boolean {
   const ticks = Number(run.variable('regexp_time_limit').value);
-  return ticks === 0 || ticks > MAX_PATTERN_TICKS_IN_SERVER;
+  return ticks === 0 || ticks > MAX_REGEXP_TICKS_WITHOUT_OFFLOAD;
 }

@@ -16,7 +16,7 @@ import {
   findCollation,
   Json,
 } from '../../engine/index.ts';
-import { textForBytes } from '../statement/literal-collation.ts';
+import { setNamesBinaryCollation } from '../statement/literal-collation.ts';
 
 /** The value contains something that cannot be sent to another process. */
 export class NotPortable extends Error {
@@ -35,7 +35,7 @@ type TaggedValue =
 let known: Map<object, TaggedValue> | undefined;
 
 /** Collations and character sets are singletons, which are recognized by identity. */
-function knownObjects(): Map<object, TaggedValue> {
+function taggedSingletons(): Map<object, TaggedValue> {
   if (known !== undefined) return known;
   known = new Map();
   for (const charset of allCharsets()) known.set(charset, { [TYPE_TAG]: 'charset', name: charset.name });
@@ -45,7 +45,7 @@ function knownObjects(): Map<object, TaggedValue> {
     }
   }
   for (const collation of allCollations()) known.set(collation, { [TYPE_TAG]: 'collation', name: collation.name });
-  known.set(textForBytes, { [TYPE_TAG]: 'collation', name: 'utf8mb4_bin' });
+  known.set(setNamesBinaryCollation, { [TYPE_TAG]: 'collation', name: 'utf8mb4_bin' });
   return known;
 }
 
@@ -58,58 +58,58 @@ export interface PackOptions {
 
 /** Throws NotPortable. */
 export function pack(value: unknown, options?: PackOptions): Buffer {
-  return serialize(new Packer(options).pack(value));
+  return serialize(new Serializer(options).pack(value));
 }
 
 export function unpack<T>(bytes: Uint8Array): T {
-  return new Unpacker().unpack(deserialize(bytes)) as T;
+  return new Deserializer().unpack(deserialize(bytes)) as T;
 }
 
-class Packer {
-  readonly #packed: Map<object, object>;
-  readonly #refuses: PackOptions['refuses'] | undefined;
+class Serializer {
+  readonly #serializedObjects: Map<object, object>;
+  readonly #rejectsObject: PackOptions['refuses'] | undefined;
 
   constructor(options: PackOptions | undefined) {
-    this.#packed = new Map(options?.instead);
-    this.#refuses = options?.refuses;
+    this.#serializedObjects = new Map(options?.instead);
+    this.#rejectsObject = options?.refuses;
   }
 
   pack(value: unknown): unknown {
     if (typeof value === 'function' || typeof value === 'symbol') throw new NotPortable('a function');
     if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return value;
-    return this.#packed.get(value) ?? this.#packObject(value);
+    return this.#serializedObjects.get(value) ?? this.#packObject(value);
   }
 
   #packObject(object: object): object {
-    const marked = knownObjects().get(object) ?? this.#packValue(object);
+    const marked = taggedSingletons().get(object) ?? this.#packValue(object);
     if (marked !== undefined) {
-      this.#packed.set(object, marked);
+      this.#serializedObjects.set(object, marked);
       return marked;
     }
     if (Array.isArray(object)) {
       const array: unknown[] = [];
-      this.#packed.set(object, array);
+      this.#serializedObjects.set(object, array);
       for (const item of object) array.push(this.pack(item));
       return array;
     }
     if (object instanceof Map) {
       const map = new Map<unknown, unknown>();
-      this.#packed.set(object, map);
+      this.#serializedObjects.set(object, map);
       for (const [key, value] of object) map.set(this.pack(key), this.pack(value));
       return map;
     }
     if (object instanceof Set) {
       const set = new Set<unknown>();
-      this.#packed.set(object, set);
+      this.#serializedObjects.set(object, set);
       for (const item of object) set.add(this.pack(item));
       return set;
     }
     const prototype: unknown = Object.getPrototypeOf(object);
     if (prototype !== Object.prototype && prototype !== null) throw new NotPortable(object.constructor.name);
     const { kind, name: called } = object as { readonly kind?: unknown; readonly name?: unknown };
-    if (kind === 'call' && this.#refuses?.(String(called)) === true) throw new NotPortable(String(called));
+    if (kind === 'call' && this.#rejectsObject?.(String(called)) === true) throw new NotPortable(String(called));
     const plain: Record<string, unknown> = {};
-    this.#packed.set(object, plain);
+    this.#serializedObjects.set(object, plain);
     for (const [name, value] of Object.entries(object)) if (value !== undefined) plain[name] = this.pack(value);
     return plain;
   }
@@ -125,21 +125,21 @@ class Packer {
 }
 
 /** Restores deserialized values in place, which is safe because nothing else refers to them. */
-class Unpacker {
-  readonly #unpacked = new Map<object, object>();
+class Deserializer {
+  readonly #deserializedObjects = new Map<object, object>();
 
   unpack(value: unknown): unknown {
     if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return value;
-    return this.#unpacked.get(value) ?? this.#unpackObject(value);
+    return this.#deserializedObjects.get(value) ?? this.#unpackObject(value);
   }
 
   #unpackObject(object: object): object {
     if (TYPE_TAG in object) {
-      const made = this.#make(object as TaggedValue);
-      this.#unpacked.set(object, made);
+      const made = this.#reviveTaggedValue(object as TaggedValue);
+      this.#deserializedObjects.set(object, made);
       return made;
     }
-    this.#unpacked.set(object, object);
+    this.#deserializedObjects.set(object, object);
     if (Array.isArray(object)) {
       for (let i = 0; i < object.length; i++) object[i] = this.unpack(object[i]);
     } else if (object instanceof Map) {
@@ -157,7 +157,7 @@ class Unpacker {
     return object;
   }
 
-  #make(marked: TaggedValue): object {
+  #reviveTaggedValue(marked: TaggedValue): object {
     switch (marked[TYPE_TAG]) {
       case 'collation':
         return findCollation(marked.name) as Collation;

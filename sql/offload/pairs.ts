@@ -8,7 +8,7 @@ import type { PackedRows } from '../../engine/index.ts';
 import { BatchTooLargeError } from '../../tikv-lite/index.ts';
 
 /** No pairs take 4 bytes, and one pair at least 12. */
-const TOO_LARGE_BYTES = 8;
+const TOO_LARGE_REPLY_BYTES = 8;
 
 export function encodePairs(pairs: readonly KvPair[]): Buffer {
   const count = pairs.length;
@@ -58,25 +58,25 @@ export function encodeRows({ bytes: source, places, count }: PackedRows): Buffer
 }
 
 /** Encodes the response to a batch get that has exceeded its size limit. It is too short to be taken for pairs. */
-export function encodeTooLarge({ bytesPerKey }: BatchTooLargeError): Buffer {
-  const bytes = Buffer.alloc(TOO_LARGE_BYTES);
+export function encodeBatchTooLarge({ bytesPerKey }: BatchTooLargeError): Buffer {
+  const bytes = Buffer.alloc(TOO_LARGE_REPLY_BYTES);
   bytes.writeDoubleLE(bytesPerKey);
   return bytes;
 }
 
 /** Decodes the response to a batch get. Throws BatchTooLargeError. */
 export function decodeBatch(bytes: Buffer): readonly KvPair[] {
-  if (bytes.length === TOO_LARGE_BYTES) throw new BatchTooLargeError(bytes.readDoubleLE());
+  if (bytes.length === TOO_LARGE_REPLY_BYTES) throw new BatchTooLargeError(bytes.readDoubleLE());
   return decodePairs(bytes);
 }
 
-export function countOf(bytes: Buffer): number {
+export function encodedPairCount(bytes: Buffer): number {
   return bytes.readUInt32LE(0);
 }
 
 /** Returns a view of encoded pairs, without allocating an object per row. */
 export function rowsOf(bytes: Buffer): PackedRows {
-  const count = countOf(bytes);
+  const count = encodedPairCount(bytes);
   const lengths = new Uint32Array(2 * count);
   new Uint8Array(lengths.buffer).set(bytes.subarray(4, 4 + lengths.byteLength));
   const places = new Int32Array(4 * count);

@@ -6,7 +6,7 @@
 import type { Ts, ValueOrPromise } from '../../base/index.ts';
 
 /** The request that starts one fragment on one node. */
-export interface PartStart {
+export interface StartFragmentRequest {
   readonly node: number;
   /** The tables whose replicas the fragment reads, at `ts`. */
   readonly tables: readonly number[];
@@ -16,9 +16,9 @@ export interface PartStart {
 }
 
 /** The first byte of a fragment's message gives its type. This type carries rows. */
-export const PART_ROWS = 0;
+export const FRAGMENT_ROWS_TAG = 0;
 /** The last message, which carries the packed `TaskResult`. */
-export const PART_END = 1;
+export const FRAGMENT_END_TAG = 1;
 
 export interface PartStream {
   /**
@@ -31,33 +31,33 @@ export interface PartStream {
 
 /** Starts one query's fragments on the columnar nodes. */
 export interface PartSource {
-  start(part: PartStart): PartStream;
+  start(part: StartFragmentRequest): PartStream;
 }
 
-export type PartCall =
+export type QueryFragmentCall =
   /** Requests a fragment's next message. The first call also starts the fragment. */
-  | { readonly kind: 'part'; readonly part: number; readonly first?: PartStart | undefined }
+  | { readonly kind: 'part'; readonly part: number; readonly first?: StartFragmentRequest | undefined }
   | { readonly kind: 'end-part'; readonly part: number };
 
-const NOTHING = Buffer.alloc(0);
+const EMPTY_BUFFER = Buffer.alloc(0);
 
-export class OpenParts {
-  readonly #source: PartSource;
+export class OpenFragmentStreams {
+  readonly #fragmentLauncher: PartSource;
   readonly #streams = new Map<number, PartStream>();
 
   constructor(source: PartSource) {
-    this.#source = source;
+    this.#fragmentLauncher = source;
   }
 
-  answer(call: PartCall): ValueOrPromise<Buffer> {
+  answer(call: QueryFragmentCall): ValueOrPromise<Buffer> {
     if (call.kind === 'end-part') {
       this.#streams.get(call.part)?.close();
       this.#streams.delete(call.part);
-      return NOTHING;
+      return EMPTY_BUFFER;
     }
-    if (call.first !== undefined) this.#streams.set(call.part, this.#source.start(call.first));
+    if (call.first !== undefined) this.#streams.set(call.part, this.#fragmentLauncher.start(call.first));
     const stream = this.#streams.get(call.part);
-    return stream === undefined ? NOTHING : stream.next();
+    return stream === undefined ? EMPTY_BUFFER : stream.next();
   }
 
   close(): void {

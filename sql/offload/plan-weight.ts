@@ -6,20 +6,24 @@ import { MICROS_PER_UNIT, PROXIED_READ_COST, ROW_TRANSFER_COST } from '../planni
 import { PhysicalCosts, sumCosts } from '../planning/optimizer/physical-cost.ts';
 import { isRestricted } from '../planning/plan/key-ranges.ts';
 import { findsRecords } from '../planning/plan/physical-plan.ts';
-import { MAX_PAGE_PAIRS } from './limits.ts';
+import { MAX_SCAN_PAGE_ENTRIES } from './limits.ts';
 
 /** Returns the current row count of a table. Cached plans outlive the counts that they were made with. */
-export type TableRows = (tableId: number) => number;
+export type TableRowCountLookup = (tableId: number) => number;
 
 /** A query moves only if relaying its reads costs the server less than this share of running it. */
-const MAX_RELAY_COST_RATIO = 0.75;
+const MAX_READ_PROXY_COST_RATIO = 0.75;
 
 /** The weights of plans whose cost depends on neither parameters nor table sizes, like most frequent queries. */
-const fixedWeights = new WeakMap<PreparedPlan, number>();
+const constantPlanCostCache = new WeakMap<PreparedPlan, number>();
 
 /** Returns the plan's CPU time in microseconds, or 0 if relaying its reads would take nearly as long. */
-export function weightOf(prepared: PreparedPlan, parameters: readonly Datum[], tableRows: TableRows): number {
-  const known = fixedWeights.get(prepared);
+export function offloadableCpuMicros(
+  prepared: PreparedPlan,
+  parameters: readonly Datum[],
+  tableRows: TableRowCountLookup,
+): number {
+  const known = constantPlanCostCache.get(prepared);
   if (known !== undefined) return known;
   let isFixed = true;
   const numberOf = (expression: Expression): number => {
@@ -37,8 +41,8 @@ export function weightOf(prepared: PreparedPlan, parameters: readonly Datum[], t
     limitedRows: ({ count, offset }) => numberOf(count) + (offset === undefined ? 0 : numberOf(offset)),
   });
   const { total, rowsRead, reads } = sumCosts([prepared, ...prepared.initial].map(({ plan }) => costs.of(plan)));
-  const relayed = rowsRead * ROW_TRANSFER_COST + (reads + rowsRead / MAX_PAGE_PAIRS) * PROXIED_READ_COST;
-  const weight = relayed > total * MAX_RELAY_COST_RATIO ? 0 : total * MICROS_PER_UNIT;
-  if (isFixed) fixedWeights.set(prepared, weight);
+  const relayed = rowsRead * ROW_TRANSFER_COST + (reads + rowsRead / MAX_SCAN_PAGE_ENTRIES) * PROXIED_READ_COST;
+  const weight = relayed > total * MAX_READ_PROXY_COST_RATIO ? 0 : total * MICROS_PER_UNIT;
+  if (isFixed) constantPlanCostCache.set(prepared, weight);
   return weight;
 }

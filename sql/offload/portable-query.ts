@@ -4,37 +4,37 @@
  */
 
 import { functionTraits } from '../../engine/index.ts';
-import { callsPrograms, type SelectPlan } from '../execution/executor/select-plan.ts';
+import { callsStoredPrograms, type SelectPlan } from '../execution/executor/select-plan.ts';
 import type { CteDefinition } from '../planning/plan/logical-plan.ts';
 import { type PhysicalPlan, physicalChildren, usesVectorIndex } from '../planning/plan/physical-plan.ts';
 import { NotPortable, pack } from './packing.ts';
-import type { PortableQuery } from './task.ts';
+import type { SerializableQuery } from './task.ts';
 
-const packed = new WeakMap<SelectPlan, Buffer | 'stays'>();
+const serializedQueryCache = new WeakMap<SelectPlan, Buffer | 'stays'>();
 
 /** Returns the serialized plan, or undefined if it can run only in the server. */
-export function packedQuery(plan: SelectPlan): Buffer | undefined {
-  let query = packed.get(plan);
+export function cachedSerializedQuery(plan: SelectPlan): Buffer | undefined {
+  let query = serializedQueryCache.get(plan);
   if (query === undefined) {
-    query = packQuery(plan) ?? 'stays';
-    packed.set(plan, query);
+    query = serializeQuery(plan) ?? 'stays';
+    serializedQueryCache.set(plan, query);
   }
   return query === 'stays' ? undefined : query;
 }
 
-function packQuery({ physical, columns, readTables, isAnalyzed }: SelectPlan): Buffer | undefined {
+function serializeQuery({ physical, columns, readTables, isAnalyzed }: SelectPlan): Buffer | undefined {
   const { plan, initial, slotCount } = physical;
-  if (callsPrograms(plan) || initial.some((subquery) => callsPrograms(subquery.plan))) return undefined;
+  if (callsStoredPrograms(plan) || initial.some((subquery) => callsStoredPrograms(subquery.plan))) return undefined;
   if ([physical, ...initial].some((each) => usesVectorIndex(each.plan))) return undefined;
-  const query: PortableQuery = {
+  const query: SerializableQuery = {
     plan: { plan, initial, slotCount },
     columns,
     readsTables: readTables !== undefined,
     isAnalyzed,
   };
   const definitions = new Map<CteDefinition, CteDefinition>();
-  collectDefinitions(plan, definitions);
-  for (const subquery of initial) collectDefinitions(subquery.plan, definitions);
+  collectCteDefinitions(plan, definitions);
+  for (const subquery of initial) collectCteDefinitions(subquery.plan, definitions);
   try {
     return pack(query, { instead: definitions, refuses: (call) => functionTraits(call).runsOn === 'gateway' });
   } catch (error) {
@@ -44,12 +44,12 @@ function packQuery({ physical, columns, readTables, isAnalyzed }: SelectPlan): B
 }
 
 /** Replaces CTE definitions with stubs. Operators use only their identity, so their logical plans need not be sent. */
-function collectDefinitions(plan: PhysicalPlan, into: Map<CteDefinition, CteDefinition>): void {
+function collectCteDefinitions(plan: PhysicalPlan, into: Map<CteDefinition, CteDefinition>): void {
   const add = (definition: CteDefinition): void => {
     if (!into.has(definition)) into.set(definition, { name: definition.name, plan: undefined, references: 0 });
   };
   if (plan.kind === 'cte-scan') add(plan.definition);
   if (plan.kind === 'recursive-cte') add(plan.working);
   if (plan.kind === 'apply') plan.correlatedCtes.forEach(add);
-  for (const child of physicalChildren(plan)) collectDefinitions(child, into);
+  for (const child of physicalChildren(plan)) collectCteDefinitions(child, into);
 }

@@ -5,21 +5,21 @@
 
 import { LruCache } from '../../base/index.ts';
 import { unpack } from './packing.ts';
-import type { PortableQuery } from './task.ts';
+import type { SerializableQuery } from './task.ts';
 
 /** The limit of the plans' serialized size. They take several times as much heap. */
 const MAX_CACHED_BYTES = 2 << 20;
 const MAX_PLAN_BYTES = MAX_CACHED_BYTES / 8;
 
 interface CachedQuery {
-  readonly query: PortableQuery;
+  readonly query: SerializableQuery;
   readonly bytes: number;
 }
 
 export class QueryCache {
   readonly #queries = new LruCache<string, CachedQuery>(MAX_CACHED_BYTES, { weigh: ({ bytes }) => bytes });
 
-  get(packed: Buffer): PortableQuery {
+  get(packed: Buffer): SerializableQuery {
     if (packed.length > MAX_PLAN_BYTES) return unpack(packed);
     const key = packed.toString('latin1');
     let cached = this.#queries.get(key);

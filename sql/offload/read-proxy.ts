@@ -17,13 +17,13 @@ import {
 import type { PackedRows } from '../../engine/index.ts';
 import { BatchTooLargeError, type DagStream, PACKED_PAIRS, type Reader, type Scanner } from '../../tikv-lite/index.ts';
 import { openDagRows } from '../execution/executor/dag-rows.ts';
-import { countPacked, countPairs } from '../execution/executor/examined-rows.ts';
+import { countExaminedPackedRows, countExaminedPairs } from '../execution/executor/examined-rows.ts';
 import type { StatementContext } from '../statement/statement-context.ts';
 import { READ_PROXY_SLICE_MS } from './limits.ts';
 import { pack } from './packing.ts';
-import { encodePairs, encodeRows, encodeTooLarge } from './pairs.ts';
-import { OpenParts, type PartSource } from './parts.ts';
-import type { ReadCall } from './task.ts';
+import { encodeBatchTooLarge, encodePairs, encodeRows } from './pairs.ts';
+import { OpenFragmentStreams, type PartSource } from './parts.ts';
+import type { ProxiedReadRequest } from './task.ts';
 
 export class ReadProxy {
   readonly #clock: Clock;
@@ -41,62 +41,62 @@ export class ReadProxy {
     this.#queue.push(work);
     if (this.#isServing) return;
     this.#isServing = true;
-    this.#answer();
+    this.#serveQueuedReads();
   }
 
-  #answer(): void {
+  #serveQueuedReads(): void {
     const untilMs = this.#clock.monotonicMs() + READ_PROXY_SLICE_MS;
     for (let work = this.#queue.shift(); work !== undefined; work = this.#queue.shift()) {
       work();
       if (this.#clock.monotonicMs() < untilMs) continue;
-      this.#timers.nextTurn(() => this.#answer());
+      this.#timers.nextTurn(() => this.#serveQueuedReads());
       return;
     }
     this.#isServing = false;
   }
 }
 
-type ExaminingStatement = Pick<StatementContext, 'evaluation' | 'rowsExamined' | 'bytesExamined'>;
+type StatementReadCounters = Pick<StatementContext, 'evaluation' | 'rowsExamined' | 'bytesExamined'>;
 
 /** Serves the reads of one query. */
-export class QueryReads {
+export class QueryReadHandler {
   readonly #reader: Reader | undefined;
-  readonly #statement: ExaminingStatement;
+  readonly #statement: StatementReadCounters;
   readonly #scans = new Map<number, Scanner>();
   readonly #streams = new Map<number, DagStream>();
-  readonly #parts: OpenParts | undefined;
+  readonly #fragmentStreams: OpenFragmentStreams | undefined;
 
   /** `reader` is undefined for a query without tables. `nodes` is given for a query that uses columnar nodes. */
-  constructor(reader: Reader | undefined, statement: ExaminingStatement, nodes?: PartSource) {
+  constructor(reader: Reader | undefined, statement: StatementReadCounters, nodes?: PartSource) {
     this.#reader = reader;
     this.#statement = statement;
-    this.#parts = nodes && new OpenParts(nodes);
+    this.#fragmentStreams = nodes && new OpenFragmentStreams(nodes);
   }
 
-  #tables(): Reader {
+  #requireReader(): Reader {
     return defined(this.#reader, 'a query that reads tables has a reader');
   }
 
-  answer(call: ReadCall): ValueOrPromise<Buffer> {
+  answer(call: ProxiedReadRequest): ValueOrPromise<Buffer> {
     switch (call.kind) {
       case 'page':
-        return this.#page(call);
+        return this.#serveScanPage(call);
       case 'rows':
-        return this.#rows(call);
+        return this.#serveStreamRows(call);
       case 'end':
-        return chain(this.#end(call.scan), () => encodePairs([]));
+        return chain(this.#closeScanOrStream(call.scan), () => encodePairs([]));
       case 'get':
-        return this.#get(call);
+        return this.#serveGet(call);
       default:
-        return defined(this.#parts, 'a query with plan fragments has columnar nodes').answer(call);
+        return defined(this.#fragmentStreams, 'a query with plan fragments has columnar nodes').answer(call);
     }
   }
 
-  #get({ keys, maxBytes }: Extract<ReadCall, { kind: 'get' }>): ValueOrPromise<Buffer> {
-    const bytes = chain(this.#tables().batchGet(keys, maxBytes), (found) => encodePairs(pairsOf(keys, found)));
+  #serveGet({ keys, maxBytes }: Extract<ProxiedReadRequest, { kind: 'get' }>): ValueOrPromise<Buffer> {
+    const bytes = chain(this.#requireReader().batchGet(keys, maxBytes), (found) => encodePairs(pairsOf(keys, found)));
     if (!isPromise(bytes)) return bytes;
     return bytes.catch((error: unknown) => {
-      if (error instanceof BatchTooLargeError) return encodeTooLarge(error);
+      if (error instanceof BatchTooLargeError) return encodeBatchTooLarge(error);
       throw error;
     });
   }
@@ -105,41 +105,41 @@ export class QueryReads {
    * Returns the next batch of a pushed-down plan. If the stores cannot run it, for example over uncommitted writes, it
    * runs here.
    */
-  #rows({ stream, first }: Extract<ReadCall, { kind: 'rows' }>): ValueOrPromise<Buffer> {
+  #serveStreamRows({ stream, first }: Extract<ProxiedReadRequest, { kind: 'rows' }>): ValueOrPromise<Buffer> {
     if (first !== undefined) {
       const statement = this.#statement;
-      const context = { reader: this.#tables(), evaluation: statement.evaluation, statement };
+      const context = { reader: this.#requireReader(), evaluation: statement.evaluation, statement };
       this.#streams.set(stream, openDagRows(context, first.dag, first.ranges, first.parameters));
     }
     return chain(this.#streams.get(stream)?.next() ?? null, (batch) => {
       if (batch !== null) return pack(batch);
-      return chain(this.#end(stream), () => pack(null));
+      return chain(this.#closeScanOrStream(stream), () => pack(null));
     });
   }
 
-  #page({ scan, first, maxPairs }: Extract<ReadCall, { kind: 'page' }>): ValueOrPromise<Buffer> {
+  #serveScanPage({ scan, first, maxPairs }: Extract<ProxiedReadRequest, { kind: 'page' }>): ValueOrPromise<Buffer> {
     if (first !== undefined) {
       const { start, end, reverse, limit } = first;
       const options = limit === undefined ? { reverse } : { reverse, limit };
-      this.#scans.set(scan, this.#tables().scan({ start, end }, options));
+      this.#scans.set(scan, this.#requireReader().scan({ start, end }, options));
     }
     const scanner = this.#scans.get(scan);
     if (scanner === undefined) return encodePairs([]);
     const packed = maxPairs < PACKED_PAIRS ? undefined : scanner.nextPacked?.(maxPairs);
     return chain(packed, (rows) => {
       if (rows === undefined) return chain(scanner.next(maxPairs), (pairs) => this.#encode(scan, pairs));
-      countPacked(this.#statement, rows);
-      return sent(rows);
+      countExaminedPackedRows(this.#statement, rows);
+      return encodeAndRelease(rows);
     });
   }
 
   #encode(scan: number, pairs: readonly KvPair[]): Buffer {
     if (pairs.length === 0) this.#scans.delete(scan);
-    countPairs(this.#statement, pairs);
+    countExaminedPairs(this.#statement, pairs);
     return encodePairs(pairs);
   }
 
-  #end(number: number): ValueOrPromise<void> {
+  #closeScanOrStream(number: number): ValueOrPromise<void> {
     this.#scans.get(number)?.close();
     this.#scans.delete(number);
     const stream = this.#streams.get(number);
@@ -149,7 +149,7 @@ export class QueryReads {
 
   /** Closes the scans and streams that are open now. New ones may be opened meanwhile. */
   async close(): Promise<void> {
-    this.#parts?.close();
+    this.#fragmentStreams?.close();
     for (const scanner of this.#scans.values()) scanner.close();
     this.#scans.clear();
     const streams = [...this.#streams.values()];
@@ -158,7 +158,7 @@ export class QueryReads {
   }
 }
 
-function sent(rows: PackedRows): Buffer {
+function encodeAndRelease(rows: PackedRows): Buffer {
   const bytes = encodeRows(rows);
   rows.release?.();
   return bytes;

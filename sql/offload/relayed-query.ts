@@ -7,15 +7,15 @@ import { reportIfBug, type ValueOrPromise } from '../../base/index.ts';
 import { type Batch, type FieldType, type Operator, sqlErrors } from '../../engine/index.ts';
 import type { EncodedRows } from '../protocol/mysql/session-port.ts';
 import type { RunningSession, StatementRun } from '../session/state/statement-run.ts';
-import { unpackFailure } from './failure.ts';
-import type { HostedQuery, QueryHost } from './hosted-query.ts';
+import { deserializeError } from './failure.ts';
+import type { QueryHost, QueryInWorker } from './hosted-query.ts';
 import type { Frame } from './link.ts';
 import { unpack } from './packing.ts';
-import type { QueryReads } from './read-proxy.ts';
-import { keepWarnings } from './session-image.ts';
-import type { ReadCall, TaskResult } from './task.ts';
+import type { QueryReadHandler } from './read-proxy.ts';
+import { copyWarningsToSession } from './session-image.ts';
+import type { ProxiedReadRequest, TaskResult } from './task.ts';
 
-export interface RelayedStatement {
+export interface OffloadedStatement {
   readonly run: StatementRun;
   readonly session: RunningSession;
   /** A deadline in monotonic milliseconds, in addition to that of `run`. */
@@ -27,35 +27,35 @@ interface ReceivedBatch {
   readonly bytes: number;
 }
 
-export class RelayedQuery implements Operator, HostedQuery {
+export class OffloadedQuery implements Operator, QueryInWorker {
   readonly output: readonly FieldType[];
   /** The packed plan and task. */
   readonly body: readonly Uint8Array[];
   /** The reads that are waiting for a response. */
   readonly openCalls = new Set<number>();
   #host: QueryHost;
-  readonly #reads: QueryReads;
-  readonly #run: StatementRun;
+  readonly #readHandler: QueryReadHandler;
+  readonly #statementRun: StatementRun;
   readonly #session: RunningSession;
   readonly #deadlineMs: number;
-  readonly #received: ReceivedBatch[] = [];
+  readonly #receivedBatches: ReceivedBatch[] = [];
   /** The size of the batch that the session is currently consuming. */
   #currentBatchBytes = 0;
   #hasReturnedRows = false;
   #hasRestarted = false;
-  #end: { readonly error: unknown } | undefined;
-  #wake: (() => void) | undefined;
+  #completion: { readonly error: unknown } | undefined;
+  #wakeConsumer: (() => void) | undefined;
 
   constructor(
     host: QueryHost,
-    reads: QueryReads,
-    statement: RelayedStatement,
+    reads: QueryReadHandler,
+    statement: OffloadedStatement,
     output: readonly FieldType[],
     body: readonly Uint8Array[],
   ) {
     this.#host = host;
-    this.#reads = reads;
-    this.#run = statement.run;
+    this.#readHandler = reads;
+    this.#statementRun = statement.run;
     this.#session = statement.session;
     this.#deadlineMs = statement.deadlineMs;
     this.output = output;
@@ -69,28 +69,28 @@ export class RelayedQuery implements Operator, HostedQuery {
   async next(): Promise<Batch | null> {
     if (this.#currentBatchBytes > 0) this.#host.passed(this, this.#currentBatchBytes);
     this.#currentBatchBytes = 0;
-    while (this.#received.length === 0 && this.#end === undefined) {
+    while (this.#receivedBatches.length === 0 && this.#completion === undefined) {
       await new Promise<void>((resolve) => {
-        this.#wake = resolve;
+        this.#wakeConsumer = resolve;
       });
     }
-    const arrived = this.#received.shift();
+    const arrived = this.#receivedBatches.shift();
     if (arrived !== undefined) {
       this.#currentBatchBytes = arrived.bytes;
       return arrived.batch;
     }
-    if (this.#end?.error !== undefined) throw this.#end.error;
+    if (this.#completion?.error !== undefined) throw this.#completion.error;
     return null;
   }
 
   close(): ValueOrPromise<void> {
-    if (this.#end === undefined) this.#host.stop(this);
-    return this.#reads.close();
+    if (this.#completion === undefined) this.#host.stop(this);
+    return this.#readHandler.close();
   }
 
   /** Throws if the statement was killed or has timed out. */
   checkInterrupted(): void {
-    this.#run.checkInterrupted();
+    this.#statementRun.checkInterrupted();
     if (this.#session.env.clock.monotonicMs() >= this.#deadlineMs) throw sqlErrors.queryTimeout();
   }
 
@@ -101,12 +101,12 @@ export class RelayedQuery implements Operator, HostedQuery {
       case 'packets':
       case 'values':
         this.#hasReturnedRows = true;
-        this.#received.push({ batch: batchOf(kind, body), bytes: body.length - 4 });
-        this.#wake?.();
+        this.#receivedBatches.push({ batch: batchOf(kind, body), bytes: body.length - 4 });
+        this.#wakeConsumer?.();
         return;
       case 'call': {
-        const call = unpack<ReadCall>(body.subarray(4));
-        this.#host.read(this, body.readUInt32LE(0), () => this.#reads.answer(call));
+        const call = unpack<ProxiedReadRequest>(body.subarray(4));
+        this.#host.read(this, body.readUInt32LE(0), () => this.#readHandler.answer(call));
         return;
       }
       case 'done':
@@ -114,7 +114,7 @@ export class RelayedQuery implements Operator, HostedQuery {
         this.end(undefined);
         return;
       default:
-        this.end(unpackFailure(body));
+        this.end(deserializeError(body));
     }
   }
 
@@ -127,7 +127,7 @@ export class RelayedQuery implements Operator, HostedQuery {
   startAgain(host: QueryHost): void {
     this.#hasRestarted = true;
     // The results of these reads are no longer needed.
-    this.#reads.close().catch(reportIfBug);
+    this.#readHandler.close().catch(reportIfBug);
     this.openCalls.clear();
     this.#host = host;
     host.start(this);
@@ -135,22 +135,22 @@ export class RelayedQuery implements Operator, HostedQuery {
 
   /** Ends the query. No more frames will arrive. */
   end(error: unknown): void {
-    if (this.#end !== undefined) return;
-    this.#end = { error };
-    this.#wake?.();
+    if (this.#completion !== undefined) return;
+    this.#completion = { error };
+    this.#wakeConsumer?.();
   }
 
   get isOver(): boolean {
-    return this.#end !== undefined;
+    return this.#completion !== undefined;
   }
 
   /** Applies the query's side effects to its session. */
   #applyResult(result: TaskResult): void {
     const { state, functions } = this.#session;
-    keepWarnings(state, result);
+    copyWarningsToSession(state, result);
     for (const [name, value] of result.userVariables) functions.setUserVariable(name, value);
     if (result.lastInsertId !== undefined) functions.setLastInsertId(result.lastInsertId);
-    if (result.foundRows !== undefined) this.#run.noteFoundRows(result.foundRows);
+    if (result.foundRows !== undefined) this.#statementRun.noteFoundRows(result.foundRows);
   }
 }
 

@@ -10,22 +10,22 @@ import { PacketBuffer } from '../protocol/mysql/wire/packet-buffer.ts';
 import type { ResultColumn } from '../statement/result.ts';
 import { ROWS_FRAME_BYTES } from './limits.ts';
 import { pack } from './packing.ts';
-import type { RowsSink, RowsWindow } from './rows-window.ts';
+import type { FlowControlWindow, RowsSink } from './rows-window.ts';
 
-export class RowsOut implements RowsSink<Batch> {
-  readonly #window: RowsWindow;
+export class ResultRowSender implements RowsSink<Batch> {
+  readonly #flowControlWindow: FlowControlWindow;
   readonly #format: RowFormat | undefined;
   readonly #writers: readonly ValueWriter[];
-  readonly #out = new PacketBuffer();
-  #rows = 0;
+  readonly #packetBuffer = new PacketBuffer();
+  #bufferedRowCount = 0;
 
   constructor(
-    window: RowsWindow,
+    window: FlowControlWindow,
     format: RowFormat | undefined,
     columns: readonly ResultColumn[],
     charset: ResultCharset | undefined,
   ) {
-    this.#window = window;
+    this.#flowControlWindow = window;
     this.#format = format;
     const encoded = encodedColumns(columns, charset);
     this.#writers = format === 'binary' ? encoded.binaryWriters : encoded.textWriters;
@@ -33,24 +33,24 @@ export class RowsOut implements RowsSink<Batch> {
 
   async take(batch: Batch): Promise<void> {
     if (this.#format === undefined) {
-      this.#window.send('values', batch.length, pack(batch));
-      return this.#window.untilRoom();
+      this.#flowControlWindow.send('values', batch.length, pack(batch));
+      return this.#flowControlWindow.untilRoom();
     }
     const write = this.#format === 'text' ? writeTextRow : writeBinaryRow;
     const vectors = batch.columns.map((column) => column.values);
     for (let row = 0; row < batch.length; row++) {
-      write(this.#out, this.#writers, vectors, row);
-      this.#rows++;
-      if (this.#out.position < ROWS_FRAME_BYTES) continue;
+      write(this.#packetBuffer, this.#writers, vectors, row);
+      this.#bufferedRowCount++;
+      if (this.#packetBuffer.position < ROWS_FRAME_BYTES) continue;
       this.flush();
-      await this.#window.untilRoom();
+      await this.#flowControlWindow.untilRoom();
     }
   }
 
   flush(): void {
-    if (this.#rows === 0) return;
-    this.#window.send('packets', this.#rows, this.#out.built());
-    this.#out.release();
-    this.#rows = 0;
+    if (this.#bufferedRowCount === 0) return;
+    this.#flowControlWindow.send('packets', this.#bufferedRowCount, this.#packetBuffer.built());
+    this.#packetBuffer.release();
+    this.#bufferedRowCount = 0;
   }
 }

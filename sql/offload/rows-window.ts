@@ -3,7 +3,7 @@
  * falls behind.
  */
 
-import { ROWS_WINDOW_BYTES } from './limits.ts';
+import { MAX_UNACKNOWLEDGED_ROW_BYTES } from './limits.ts';
 
 export type SendRows = (kind: 'packets' | 'values', rows: number, bytes: Uint8Array) => void;
 
@@ -15,7 +15,7 @@ export interface RowsSink<Batch> {
   flush(): void;
 }
 
-export class RowsWindow {
+export class FlowControlWindow {
   readonly #send: SendRows;
   #inFlightBytes = 0;
   #onAcknowledged: (() => void) | undefined;
@@ -36,7 +36,7 @@ export class RowsWindow {
   }
 
   async untilRoom(): Promise<void> {
-    while (this.#inFlightBytes > ROWS_WINDOW_BYTES) {
+    while (this.#inFlightBytes > MAX_UNACKNOWLEDGED_ROW_BYTES) {
       await new Promise<void>((resolve) => {
         this.#onAcknowledged = resolve;
       });

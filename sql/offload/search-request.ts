@@ -1,6 +1,6 @@
 /** The server's side of a `search` frame. It is cancelled like a query, but has one response and makes no reads. */
 
-import { unpackFailure } from './failure.ts';
+import { deserializeError } from './failure.ts';
 import type { QueryHost } from './hosted-query.ts';
 import type { Frame } from './link.ts';
 
@@ -20,7 +20,7 @@ export function requestSearch(
       receive: (response: Frame): void => {
         request.isOver = true;
         if (response.kind === 'done') resolve(response.body);
-        else reject(unpackFailure(response.body));
+        else reject(deserializeError(response.body));
       },
       end: (error: unknown): void => {
         request.isOver = true;

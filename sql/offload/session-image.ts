@@ -16,9 +16,9 @@ import {
   variableDefinitions,
 } from '../session/variables/variable-definition.ts';
 import { GlobalVariables, SessionVariables } from '../session/variables/variable-store.ts';
-import type { SessionImage, TaskResult } from './task.ts';
+import type { SessionStateSnapshot, TaskResult } from './task.ts';
 
-export function imageOf({ state, functions }: RunningSession): SessionImage {
+export function captureSessionSnapshot({ state, functions }: RunningSession): SessionStateSnapshot {
   return {
     connectionId: functions.connectionId(),
     database: functions.database(),
@@ -35,13 +35,13 @@ export function imageOf({ state, functions }: RunningSession): SessionImage {
   };
 }
 
-function definitionAt(index: number): VariableDefinition {
+function variableDefinitionAt(index: number): VariableDefinition {
   return variableDefinitions[index] as VariableDefinition;
 }
 
-export function stateFrom(image: SessionImage, globals: GlobalVariables): SessionState {
+export function restoreSessionState(image: SessionStateSnapshot, globals: GlobalVariables): SessionState {
   const variables = new SessionVariables(globals, new Map());
-  for (const [index, value] of image.variables) variables.set(definitionAt(index), value);
+  for (const [index, value] of image.variables) variables.set(variableDefinitionAt(index), value);
   const systemZone = timeZoneOf(String(globals.get(requireVariable('system_time_zone'))), UTC);
   const sharing = { settings: new PlanSettingsPool(), countFoundRows: false };
   const state = new SessionState(variables, image.database, systemZone, sharing);
@@ -54,14 +54,14 @@ export function stateFrom(image: SessionImage, globals: GlobalVariables): Sessio
   return state;
 }
 
-export function globalsFrom(image: SessionImage): GlobalVariables {
+export function restoreGlobalVariables(image: SessionStateSnapshot): GlobalVariables {
   const globals = new GlobalVariables(new Map());
-  for (const [index, value] of image.globals) globals.set(definitionAt(index), value);
+  for (const [index, value] of image.globals) globals.set(variableDefinitionAt(index), value);
   return globals;
 }
 
 /** Adds the warnings of a query that ran in another process. The counts may exceed the number of listed warnings. */
-export function keepWarnings(state: SessionState, { warnings, warningCount, errorCount }: TaskResult): void {
+export function copyWarningsToSession(state: SessionState, { warnings, warningCount, errorCount }: TaskResult): void {
   for (const warning of warnings) state.warn(warning);
   const { diagnostics } = state;
   diagnostics.warningCount += warningCount - warnings.length;
@@ -69,38 +69,38 @@ export function keepWarnings(state: SessionState, { warnings, warningCount, erro
 }
 
 /** Implements session functions from the snapshot. Plans with user-level locks or SLEEP are never offloaded. */
-export class ImageFunctions implements SessionFunctions {
+export class SnapshotSessionFunctions implements SessionFunctions {
   lastInsertIdChanges = 0;
   /** User variables that were set here. */
   readonly changedVariables = new Map<string, TypedValue>();
-  readonly #image: SessionImage;
+  readonly #sessionSnapshot: SessionStateSnapshot;
   readonly #state: SessionState;
   readonly #globals: GlobalVariables;
 
-  constructor(image: SessionImage, state: SessionState, globals: GlobalVariables) {
-    this.#image = image;
+  constructor(image: SessionStateSnapshot, state: SessionState, globals: GlobalVariables) {
+    this.#sessionSnapshot = image;
     this.#state = state;
     this.#globals = globals;
   }
 
   database(): string | null {
-    return this.#image.database;
+    return this.#sessionSnapshot.database;
   }
 
   currentUser(): string {
-    return this.#image.currentUser;
+    return this.#sessionSnapshot.currentUser;
   }
 
   user(): string {
-    return this.#image.user;
+    return this.#sessionSnapshot.user;
   }
 
   currentRole(): string {
-    return this.#image.currentRole;
+    return this.#sessionSnapshot.currentRole;
   }
 
   connectionId(): number {
-    return this.#image.connectionId;
+    return this.#sessionSnapshot.connectionId;
   }
 
   lastInsertId(): number | bigint {
@@ -121,7 +121,7 @@ export class ImageFunctions implements SessionFunctions {
   }
 
   version(): string {
-    return this.#image.version;
+    return this.#sessionSnapshot.version;
   }
 
   userVariable(name: string): TypedValue {

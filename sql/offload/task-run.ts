@@ -7,8 +7,8 @@ import { type RunningSession, StatementRun } from '../session/state/statement-ru
 import type { MemoryAccount } from '../statement/memory-account.ts';
 import type { StatementTransaction } from '../statement/statement-context.ts';
 import { RelayedReader } from './relayed-reader.ts';
-import { globalsFrom, ImageFunctions, stateFrom } from './session-image.ts';
-import type { ReadCall, Task, TaskResult } from './task.ts';
+import { restoreGlobalVariables, restoreSessionState, SnapshotSessionFunctions } from './session-image.ts';
+import type { ProxiedReadRequest, TaskResult, WorkerQueryTask } from './task.ts';
 
 export interface TaskRunOptions {
   readonly env: Env;
@@ -16,48 +16,48 @@ export interface TaskRunOptions {
   /** The memory limit of this statement's operators. */
   readonly memoryBytes: number;
   /** Sends a read request to the server. */
-  call(call: ReadCall): Promise<Buffer>;
+  call(call: ProxiedReadRequest): Promise<Buffer>;
   isInterrupted(): boolean;
 }
 
 /** A statement run whose NOW() is the time at which the statement started in the server. */
-class TimedRun extends StatementRun {
-  readonly #micros: number;
+class FixedTimeStatementRun extends StatementRun {
+  readonly #startTimeMicros: number;
 
-  constructor(session: RunningSession, { parameters, statementMicros, isStrict }: Task) {
+  constructor(session: RunningSession, { parameters, statementMicros, isStrict }: WorkerQueryTask) {
     super(session, parameters, isStrict === true ? 'update' : 'select', false, 0);
-    this.#micros = statementMicros;
+    this.#startTimeMicros = statementMicros;
   }
 
   override get statementMicros(): number {
-    return this.#micros;
+    return this.#startTimeMicros;
   }
 }
 
-export class TaskRun {
+export class WorkerTaskExecution {
   readonly run: StatementRun;
   readonly state: RunningSession['state'];
-  readonly #functions: ImageFunctions;
+  readonly #functions: SnapshotSessionFunctions;
 
-  constructor(task: Task, { env, memory, memoryBytes, call, isInterrupted }: TaskRunOptions) {
+  constructor(task: WorkerQueryTask, { env, memory, memoryBytes, call, isInterrupted }: TaskRunOptions) {
     const { session: image } = task;
-    const globals = globalsFrom(image);
-    this.state = stateFrom(image, globals);
-    this.#functions = new ImageFunctions(image, this.state, globals);
+    const globals = restoreGlobalVariables(image);
+    this.state = restoreSessionState(image, globals);
+    this.#functions = new SnapshotSessionFunctions(image, this.state, globals);
     const session: RunningSession = {
       env,
       state: this.state,
       functions: this.#functions,
       access: fullAccess,
       described: undefined,
-      transaction: readingTransaction(new RelayedReader(call)),
+      transaction: readOnlyTransaction(new RelayedReader(call)),
       checkKilled: () => {
         if (isInterrupted()) throw sqlErrors.queryInterrupted();
       },
       outliveKill: () => undefined,
       server: { memory, statementMemoryBytes: memoryBytes, globals },
     };
-    this.run = new TimedRun(session, task);
+    this.run = new FixedTimeStatementRun(session, task);
   }
 
   /** Returns the query's side effects on its session. */
@@ -76,7 +76,7 @@ export class TaskRun {
 }
 
 /** Returns a read-only transaction. Writes and locks are never offloaded. */
-function readingTransaction(reader: RelayedReader): StatementTransaction {
+function readOnlyTransaction(reader: RelayedReader): StatementTransaction {
   const refuse = (): never => {
     throw new Error('a helper process cannot write or lock');
   };

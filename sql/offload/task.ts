@@ -10,10 +10,10 @@ import type { PreparedPlan } from '../planning/binder/prepare-query.ts';
 import type { RowFormat } from '../protocol/mysql/session-port.ts';
 import type { VariableValues } from '../session/variables/variable-store.ts';
 import type { ResultColumn } from '../statement/result.ts';
-import type { PartCall } from './parts.ts';
+import type { QueryFragmentCall } from './parts.ts';
 
 /** The part of a query that is serialized once for all its executions. */
-export interface PortableQuery {
+export interface SerializableQuery {
   readonly plan: PreparedPlan;
   readonly columns: readonly ResultColumn[];
   readonly readsTables: boolean;
@@ -21,7 +21,7 @@ export interface PortableQuery {
   readonly isAnalyzed: boolean;
 }
 
-export interface Task {
+export interface WorkerQueryTask {
   readonly parameters: readonly Datum[];
   /** The protocol in which to encode rows, or undefined to send values. */
   readonly rowFormat: RowFormat | undefined;
@@ -29,7 +29,7 @@ export interface Task {
   readonly statementMicros: number;
   /** Invalid data raises errors instead of warnings, as it does when a stored program assigns a variable. */
   readonly isStrict?: boolean | undefined;
-  readonly session: SessionImage;
+  readonly session: SessionStateSnapshot;
   /** The timestamp at which columnar scans read their replicas. If absent, they read the row store. */
   readonly columnsAt?: Ts | undefined;
   readonly spread?: ShardedReplicas | undefined;
@@ -39,10 +39,10 @@ export interface Task {
 export interface ShardedReplicas {
   readonly nodes: number;
   /** Set if the task is a fragment that each node runs on its own shard. If absent, the task is the whole query. */
-  readonly part?: QueryPart | undefined;
+  readonly part?: QueryFragmentSpec | undefined;
 }
 
-export interface QueryPart {
+export interface QueryFragmentSpec {
   /** The shuffle key. Only rows whose key hashes to node `asker` are sent. */
   readonly key?: Expression | undefined;
   readonly asker?: number | undefined;
@@ -51,7 +51,7 @@ export interface QueryPart {
 }
 
 /** All session state that a query can read. */
-export interface SessionImage {
+export interface SessionStateSnapshot {
   readonly connectionId: number;
   readonly database: string | null;
   readonly user: string;
@@ -79,19 +79,24 @@ export interface TaskResult {
 }
 
 /** A read request to the server. The response carries the request's number. */
-export type ReadCall =
+export type ProxiedReadRequest =
   /** Requests the next pairs of a scan. The first call also describes the scan. */
-  | { readonly kind: 'page'; readonly scan: number; readonly maxPairs: number; readonly first?: ScanStart | undefined }
+  | {
+      readonly kind: 'page';
+      readonly scan: number;
+      readonly maxPairs: number;
+      readonly first?: StartScanRequest | undefined;
+    }
   /** Requests the next batch of a pushed-down plan. The response is packed, and is null at the end. */
-  | { readonly kind: 'rows'; readonly stream: number; readonly first?: DagStart | undefined }
+  | { readonly kind: 'rows'; readonly stream: number; readonly first?: StartPushdownRequest | undefined }
   /** Closes a scan or a stream. */
   | { readonly kind: 'end'; readonly scan: number }
   | { readonly kind: 'get'; readonly keys: readonly Key[]; readonly maxBytes?: number | undefined }
-  | PartCall;
+  | QueryFragmentCall;
 
-export type DagStart = Pick<DagSelect, 'dag' | 'ranges' | 'parameters'>;
+export type StartPushdownRequest = Pick<DagSelect, 'dag' | 'ranges' | 'parameters'>;
 
-export interface ScanStart {
+export interface StartScanRequest {
   readonly start: Key;
   readonly end: Key | undefined;
   readonly reverse: boolean;

@@ -52,7 +52,7 @@ export interface RestoreOptions
 }
 
 /** A table in a backup, and the same definition with the ids under which it is restored. */
-export interface TableCopy {
+export interface RestoredTableMapping {
   readonly from: TableInfo;
   readonly to: TableInfo;
 }
@@ -64,7 +64,7 @@ export interface BackupContents {
   /** The keys from which `BackedUpSchema` reads the definitions. */
   readonly definitions: readonly KvPair[];
   /** Writes the rows and index entries of the tables to the cluster. Returns the row counts by new table id. */
-  copy(tables: readonly TableCopy[]): Promise<ReadonlyMap<number, number>>;
+  copy(tables: readonly RestoredTableMapping[]): Promise<ReadonlyMap<number, number>>;
 }
 
 export interface ObjectRestoreOptions extends RestoreOptions {

@@ -24,7 +24,7 @@ export interface LogFile {
 }
 
 /** A line of SHOW BINLOG EVENTS. */
-export interface LogEventLine {
+export interface ShowBinlogEventsRow {
   readonly file: string;
   readonly position: number;
   readonly type: string;
@@ -87,7 +87,7 @@ export interface BinaryLog {
   status(at?: Ts, log?: string): Promise<LogStatus>;
   files(log?: string): Promise<readonly LogFile[]>;
   /** Throws error 1220 for an invalid file or position. */
-  events(from: { readonly file?: string; readonly position?: number }): AsyncIterable<LogEventLine>;
+  events(from: { readonly file?: string; readonly position?: number }): AsyncIterable<ShowBinlogEventsRow>;
   /** Purges the files before a given file (error 1373 if it does not exist), or those last written before a time. */
   purge(until: { readonly file: string } | { readonly beforeMs: number }): Promise<void>;
   /** Resolves when a non-blocking dump has sent everything, or the client has disconnected. Throws error 1236. */

@@ -14,7 +14,7 @@ export interface CompatibilityHost {
 }
 
 /** A clause or setting that has no effect. */
-export interface Ignored {
+export interface IgnoredFeature {
   /** As the user wrote it, for example `ENCRYPTION='Y'`. */
   readonly what: string;
   /** What Shoal does instead. */
@@ -27,13 +27,13 @@ export function isStrictlyCompatible(host: CompatibilityHost): boolean {
   return host.variable(STRICT_COMPATIBILITY).value === 1;
 }
 
-export function reportIgnored(host: CompatibilityHost, ignored: Ignored): void {
+export function reportIgnored(host: CompatibilityHost, ignored: IgnoredFeature): void {
   if (isStrictlyCompatible(host)) throw ignored.refusal ?? sqlErrors.notSupportedYet(ignored.what);
   warnOfIgnored(host, ignored);
 }
 
 /** For the few clauses that are never refused, because MySQL itself may ignore them. */
-export function warnOfIgnored(host: CompatibilityHost, { what, instead }: Ignored): void {
+export function warnOfIgnored(host: CompatibilityHost, { what, instead }: IgnoredFeature): void {
   const { errno, message } = sqlErrors.hasNoEffect(what, instead);
   host.warn({ level: 'Warning', errno, message });
 }

@@ -6,13 +6,13 @@
 import { detachString } from '../../base/index.ts';
 import type { SqlWarning } from '../../engine/index.ts';
 
-export interface DiagnosticsMark {
+export interface DiagnosticCountsSnapshot {
   readonly kept: number;
   readonly warnings: number;
   readonly errors: number;
 }
 
-const EMPTY_MARK: DiagnosticsMark = { kept: 0, warnings: 0, errors: 0 };
+const ZERO_DIAGNOSTIC_COUNTS: DiagnosticCountsSnapshot = { kept: 0, warnings: 0, errors: 0 };
 
 export class Diagnostics {
   warnings: SqlWarning[] = [];
@@ -35,13 +35,13 @@ export class Diagnostics {
   }
 
   /** Returns the current state, for `returnTo`. */
-  mark(): DiagnosticsMark {
-    if (this.warningCount === 0) return EMPTY_MARK;
+  mark(): DiagnosticCountsSnapshot {
+    if (this.warningCount === 0) return ZERO_DIAGNOSTIC_COUNTS;
     return { kept: this.warnings.length, warnings: this.warningCount, errors: this.errorCount };
   }
 
   /** Discards the warnings added since the mark, before a part of the statement is retried. */
-  returnTo({ kept, warnings, errors }: DiagnosticsMark): void {
+  returnTo({ kept, warnings, errors }: DiagnosticCountsSnapshot): void {
     this.warnings.length = kept;
     this.warningCount = warnings;
     this.errorCount = errors;

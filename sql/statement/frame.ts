@@ -12,10 +12,10 @@ import { requireHeap } from './heap-headroom.ts';
  * The free heap is checked after this many bytes or time slices, because not all of a statement's memory is tracked.
  */
 const HEAP_CHECK_BYTES = 1024 * 1024;
-const HEAP_CHECK_SLICES = 2;
+const TIME_SLICES_PER_HEAP_CHECK = 2;
 
 /** The maximum nesting depth of statements. Exceeding it gives error 1436. */
-const MAX_DEPTH = 128;
+const MAX_NESTING_DEPTH = 128;
 const DEPTH_BYTES = 8192;
 
 /** The session, as far as a frame needs it. */
@@ -45,7 +45,7 @@ export class Frame implements MemoryTracker {
   /** Has this frame's deadline. Only the outermost frame's task yields. */
   readonly #task: Task;
   #memoryBytes = 0;
-  #slicesAtHeapCheck = 0;
+  #timeSlicesAtLastHeapCheck = 0;
 
   /** Throws 1436. */
   constructor(host: FrameHost, parameters: readonly Datum[], deadlineMs: number, parent?: Frame) {
@@ -54,8 +54,8 @@ export class Frame implements MemoryTracker {
     this.#task = new Task(host.env, host, statementDeadline(deadlineMs));
     this.parent = parent;
     this.depth = parent === undefined ? 0 : parent.depth + 1;
-    if (this.depth > MAX_DEPTH)
-      throw sqlErrors.stackOverrunNeedMore(this.depth * DEPTH_BYTES, MAX_DEPTH * DEPTH_BYTES, DEPTH_BYTES);
+    if (this.depth > MAX_NESTING_DEPTH)
+      throw sqlErrors.stackOverrunNeedMore(this.depth * DEPTH_BYTES, MAX_NESTING_DEPTH * DEPTH_BYTES, DEPTH_BYTES);
   }
 
   // ---- time -----------------------------------------------------------------------------------------------------------
@@ -68,12 +68,12 @@ export class Frame implements MemoryTracker {
     this.#host.checkKilled();
     for (let frame: Frame | undefined = this; frame !== undefined; frame = frame.parent) {
       frame.#task.checkDeadline();
-      if (frame.#task.slices - frame.#slicesAtHeapCheck >= HEAP_CHECK_SLICES) frame.#checkHeap();
+      if (frame.#task.slices - frame.#timeSlicesAtLastHeapCheck >= TIME_SLICES_PER_HEAP_CHECK) frame.#checkHeap();
     }
   }
 
   #checkHeap(): void {
-    this.#slicesAtHeapCheck = this.#task.slices;
+    this.#timeSlicesAtLastHeapCheck = this.#task.slices;
     requireHeap(this.#host.env.host, HEAP_CHECK_BYTES);
   }
 

@@ -4,13 +4,13 @@
  */
 
 import { type Host, isHeapTight, type TemporaryFiles } from '../../base/index.ts';
-import { type BufferContext, type MemoryTracker, type SpillUse, sqlErrors } from '../../engine/index.ts';
+import { type BufferContext, type MemoryTracker, type SpillPurpose, sqlErrors } from '../../engine/index.ts';
 
 /** Above this share of the limit, operators that can spill to disk do so. */
 const HEAP_PRESSURE_RATIO = 0.6;
 
 /** The heap usage is checked again after this many bytes were charged. */
-const HEAP_CHECK_BYTES = 1024 * 1024;
+const HEAP_CHECK_INTERVAL_BYTES = 1024 * 1024;
 
 /** The bytes of a cursor's rows that are kept in memory. */
 const CURSOR_MEMORY_BYTES = 256 * 1024;
@@ -38,7 +38,7 @@ export class MemoryAccount implements MemoryTracker {
   /** The context for rows that outlive their statement. All but a small amount is spilled to disk. */
   get lasting(): BufferContext {
     const { files } = this;
-    const isDue = (_use: SpillUse, heldBytes: number, moreBytes: number): boolean =>
+    const isDue = (_use: SpillPurpose, heldBytes: number, moreBytes: number): boolean =>
       heldBytes + moreBytes > CURSOR_MEMORY_BYTES;
     return { memory: this, spill: files && { isDue, create: () => files.create() } };
   }
@@ -61,7 +61,7 @@ export class MemoryAccount implements MemoryTracker {
   /** Returns whether an operator that can spill should do so instead of allocating `bytes` more. */
   isTight(bytes: number): boolean {
     if (this.#usedBytes + bytes > this.limitBytes * HEAP_PRESSURE_RATIO) return true;
-    if (this.#host !== undefined && this.#bytesSinceHeapCheck + bytes > HEAP_CHECK_BYTES) {
+    if (this.#host !== undefined && this.#bytesSinceHeapCheck + bytes > HEAP_CHECK_INTERVAL_BYTES) {
       this.#bytesSinceHeapCheck = 0;
       this.#isHeapFull = isHeapTight(this.#host);
     }

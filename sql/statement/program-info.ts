@@ -43,7 +43,7 @@ export interface RoutineInfo {
 }
 
 export interface TriggerInfo {
-  /** The table's identity (see `identityOf`), which survives renames and copying ALTERs. */
+  /** The table's identity (see `stableTableId`), which survives renames and copying ALTERs. */
   readonly table: number;
   readonly time: 'BEFORE' | 'AFTER';
   readonly event: 'INSERT' | 'UPDATE' | 'DELETE';

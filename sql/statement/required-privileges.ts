@@ -5,7 +5,7 @@
  */
 
 /** Requires one of these privileges on *.* (error 1227). */
-export interface GlobalNeed {
+export interface GlobalRequirement {
   readonly kind: 'global';
   readonly anyOf: readonly string[];
   /** This privilege on the `mysql` database also suffices. */
@@ -27,7 +27,7 @@ export interface AllGlobalNeed {
 }
 
 /** Requires all these privileges on the database (error 1044). */
-export interface DatabaseNeed {
+export interface DatabaseRequirement {
   readonly kind: 'database';
   readonly database: string;
   readonly privileges: readonly string[];
@@ -38,7 +38,7 @@ export interface DatabaseNeed {
 }
 
 /** Requires any privilege on the database or on an object in it, as USE does (error 1044). */
-export interface AnyPrivilegeNeed {
+export interface AnyPrivilegeRequirement {
   readonly kind: 'presence';
   readonly database: string;
   /** The error for a missing database takes precedence over the privilege check. */
@@ -75,7 +75,7 @@ export interface TableNeed {
 }
 
 /** Requires the privilege on each column (error 1143). For `*`, the error is 1142 once some column has been granted. */
-export interface ColumnNeed {
+export interface ColumnRequirement {
   readonly kind: 'columns';
   readonly database: string;
   readonly table: string;
@@ -91,7 +91,7 @@ export interface RoutineName {
 }
 
 /** Requires the privilege on a procedure or function, or on its database (error 1370). */
-export interface RoutineNeed extends RoutineName {
+export interface RoutineRequirement extends RoutineName {
   readonly kind: 'routine';
   readonly privilege: string;
   /** This account (user@host) needs no grant. See `routinePrivilege`. */
@@ -99,11 +99,11 @@ export interface RoutineNeed extends RoutineName {
 }
 
 /** Requires the user to be this account, or else to meet another need. */
-export interface SelfNeed {
+export interface OwnAccountRequirement {
   readonly kind: 'self';
   /** user@host. */
   readonly account: string;
-  readonly otherwise: Need;
+  readonly otherwise: PrivilegeRequirement;
 }
 
 /** Changing an account requires one of these privileges on *.*, and SYSTEM_USER if the account has it (error 1227). */
@@ -126,7 +126,7 @@ export interface SystemUserRequirement {
 }
 
 /** Naming an account as a definer requires being that account or having SET_ANY_DEFINER or SET_USER_ID (error 1227). */
-export interface DefinerNeed {
+export interface DefinerRequirement {
   readonly kind: 'definer';
   readonly account: string;
 }
@@ -135,46 +135,46 @@ export interface DefinerNeed {
  * Granting and revoking roles requires ROLE_ADMIN or each role WITH ADMIN OPTION, and SYSTEM_USER if a role has it
  * (error 1227).
  */
-export interface RoleAdminNeed {
+export interface RoleAdminRequirement {
   readonly kind: 'role-admin';
   readonly roles: readonly (string | undefined)[];
 }
 
 /** The requirement for granting PROXY (error 1698). */
-export interface ProxyNeed {
+export interface ProxyRequirement {
   readonly kind: 'proxy';
 }
 
 /** The needs of a view's query, checked against its definer or invoker (error 1356). */
-export interface ViewNeed {
+export interface ViewRequirement {
   readonly kind: 'view';
   readonly database: string;
   readonly view: string;
   /** user@host; undefined for SQL SECURITY INVOKER. */
   readonly definer: string | undefined;
-  readonly needs: readonly Need[];
+  readonly needs: readonly PrivilegeRequirement[];
   /** For EXPLAIN, the invoker needs SHOW VIEW and the privileges on all underlying objects (error 1345). */
   readonly isExplained?: true;
 }
 
-export type Need =
-  | GlobalNeed
+export type PrivilegeRequirement =
+  | GlobalRequirement
   | AllGlobalNeed
-  | DatabaseNeed
-  | AnyPrivilegeNeed
+  | DatabaseRequirement
+  | AnyPrivilegeRequirement
   | TableNeed
-  | ColumnNeed
-  | RoutineNeed
-  | SelfNeed
+  | ColumnRequirement
+  | RoutineRequirement
+  | OwnAccountRequirement
   | AccountNeed
   | SystemUserRequirement
-  | DefinerNeed
-  | RoleAdminNeed
-  | ProxyNeed
-  | ViewNeed;
+  | DefinerRequirement
+  | RoleAdminRequirement
+  | ProxyRequirement
+  | ViewRequirement;
 
 /** The needs of a statement that any account may run. */
-export const NO_NEEDS: readonly Need[] = [];
+export const NO_NEEDS: readonly PrivilegeRequirement[] = [];
 
 /** A table or view that column privileges refer to. */
 export interface GuardedTable {
@@ -183,8 +183,8 @@ export interface GuardedTable {
 }
 
 /** Adds a column to the required privileges. The columns of one table are combined into one need. */
-export function needColumn(
-  needs: Need[],
+export function requireColumnPrivilege(
+  needs: PrivilegeRequirement[],
   privilege: string,
   { database, table }: GuardedTable,
   column: string,

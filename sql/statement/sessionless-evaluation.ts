@@ -5,7 +5,7 @@ export interface SessionlessSettings {
   readonly nowMicros: number;
 }
 
-const noMemory: MemoryTracker = { consume: () => undefined, release: () => undefined };
+const noopMemoryTracker: MemoryTracker = { consume: () => undefined, release: () => undefined };
 
 export class SessionlessEvaluation implements EvaluationContext {
   parameters: readonly Datum[];
@@ -16,7 +16,7 @@ export class SessionlessEvaluation implements EvaluationContext {
   readonly statementKind = 'select';
   readonly ignoreErrors = true;
   readonly maxAllowedPacket = 1 << 20;
-  readonly memory = noMemory;
+  readonly memory = noopMemoryTracker;
 
   constructor(parameters: readonly Datum[], { sqlMode, nowMicros }: SessionlessSettings) {
     this.parameters = parameters;
@@ -31,7 +31,7 @@ export class SessionlessEvaluation implements EvaluationContext {
   checkInterrupted(): void {}
 
   beforeLongCall(): void {
-    unknown();
+    throwNeedsSession();
   }
 
   currentMicros(): number {
@@ -39,27 +39,27 @@ export class SessionlessEvaluation implements EvaluationContext {
   }
 
   random(): number {
-    return unknown();
+    return throwNeedsSession();
   }
 
   randomBytes(): Uint8Array {
-    return unknown();
+    return throwNeedsSession();
   }
 
   digest(): Uint8Array {
-    return unknown();
+    return throwNeedsSession();
   }
 
   get codecs(): EvaluationContext['codecs'] {
-    return unknown();
+    return throwNeedsSession();
   }
 
   get session(): EvaluationContext['session'] {
-    return unknown();
+    return throwNeedsSession();
   }
 }
 
-const PLAIN_MODE: SqlMode = {
+const NON_STRICT_SQL_MODE: SqlMode = {
   strict: false,
   strictAllTables: false,
   noZeroDate: false,
@@ -80,8 +80,11 @@ const PLAIN_MODE: SqlMode = {
 };
 
 /** A context that gives the same results for every session and at any time. */
-export const PLAIN_EVALUATION: EvaluationContext = new SessionlessEvaluation([], { sqlMode: PLAIN_MODE, nowMicros: 0 });
+export const PLAIN_EVALUATION: EvaluationContext = new SessionlessEvaluation([], {
+  sqlMode: NON_STRICT_SQL_MODE,
+  nowMicros: 0,
+});
 
-function unknown(): never {
+function throwNeedsSession(): never {
   throw new Error('the expression cannot be evaluated without a session');
 }

@@ -1,10 +1,10 @@
 /** The interface through which a running statement checks its session's privileges. `sql/schema/privilege` implements it. */
 
-import type { Need, RoutineName } from './required-privileges.ts';
+import type { PrivilegeRequirement, RoutineName } from './required-privileges.ts';
 
 export interface StatementAccess {
   /** Throws MySQL's error for the first unmet need. `needs` must not change, because successful checks are cached. */
-  check(needs: readonly Need[]): void;
+  check(needs: readonly PrivilegeRequirement[]): void;
   /** Returns whether one of these privileges is held on *.*. */
   holdsGlobally(...anyOf: readonly string[]): boolean;
   /** The privilege is held on the database or on *.*. */

@@ -19,7 +19,7 @@ import type { ChangeMetadata } from './binlog-metadata.ts';
 import type { InnerStatements } from './inner-statements.ts';
 import type { ProgramInfo } from './program-info.ts';
 import type { ReplicatedStep } from './replica-progress.ts';
-import type { Need } from './required-privileges.ts';
+import type { PrivilegeRequirement } from './required-privileges.ts';
 import type { OkResult, ResultColumn } from './result.ts';
 import type { StatementAccess } from './statement-access.ts';
 
@@ -47,7 +47,7 @@ export interface StatementTransaction {
    * Divides what that reader sees into the committed data at a timestamp and the keys in `ranges` that the transaction has
    * written. Returns undefined if the reader locks, or if there are more than `maxKeys`.
    */
-  splitView?(ranges: readonly KeyRange[], maxKeys: number): SplitView | undefined;
+  splitView?(ranges: readonly KeyRange[], maxKeys: number): SnapshotWithWrittenKeys | undefined;
   /** Returns the transaction, and begins it if necessary. The session handles statement rollback and autocommit. */
   lockable(): ValueOrPromise<Transaction>;
   /** Like `lockable`, for writes and FOR UPDATE. Throws error 1792 in a read-only transaction. */
@@ -92,7 +92,7 @@ export interface StatementTransaction {
   freshTs?(): ValueOrPromise<Ts>;
 }
 
-export interface SplitView {
+export interface SnapshotWithWrittenKeys {
   readonly ts: Ts;
   readonly writtenKeys: readonly Key[];
 }
@@ -104,7 +104,7 @@ export interface VectorSearchRequest<Plan = object> {
   readonly ts: Ts;
 }
 
-export interface IdSettings {
+export interface AutoIncrementSettings {
   /** The value of insert_id, or 0 if it is not set. */
   readonly next: number | bigint;
   /** auto_increment_increment and auto_increment_offset. */
@@ -113,7 +113,7 @@ export interface IdSettings {
 }
 
 /** The explicit locks that a session holds. */
-export interface OwnLocks {
+export interface ExplicitSessionLocks {
   /** The names of the session's table lock and backup lock, which let its own statements bypass them. */
   readonly name: string | undefined;
   readonly backupName: string | undefined;
@@ -136,7 +136,7 @@ export interface StatementContext {
   readonly transaction: StatementTransaction;
   readonly collationConnection: Collation;
   /** The session's explicit locks, such as those of LOCK TABLES. */
-  readonly ownLocks?: OwnLocks | undefined;
+  readonly ownLocks?: ExplicitSessionLocks | undefined;
   /** The privileges with which the statement runs. */
   readonly access: StatementAccess;
   currentDatabase(): string | null;
@@ -155,7 +155,7 @@ export interface StatementContext {
   /** The number of warnings so far. */
   readonly warningCount: number;
   /** Returns the session's settings for AUTO_INCREMENT values. The call consumes the value of SET insert_id. */
-  takeIdSettings(): IdSettings;
+  takeIdSettings(): AutoIncrementSettings;
   /** Sets the value of FOUND_ROWS(), if it differs from the number of rows returned. */
   noteFoundRows(rows: number): void;
   /**
@@ -205,7 +205,7 @@ export interface ExecutablePlan {
   /** It writes temporary tables only, which a READ ONLY transaction allows. */
   readonly writesOwnOnly?: boolean | undefined;
   /** The required privileges. They are checked at each execution, because plans are shared. */
-  readonly needs: readonly Need[];
+  readonly needs: readonly PrivilegeRequirement[];
   /** Called before each execution, in whichever process the plan then runs. */
   reportIgnoredHints?(context: StatementContext): void;
   /** The value of the MAX_EXECUTION_TIME hint, or undefined to use the session's limit. */

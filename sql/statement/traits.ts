@@ -5,7 +5,7 @@
  */
 
 import { sqlErrors } from '../../engine/index.ts';
-import type { CreateProgram, DefinitionStatement, SequenceStatement, Statement } from '../../parser/index.ts';
+import type { CreateProgram, DdlStatement, SequenceStatement, Statement } from '../../parser/index.ts';
 
 export interface StatementTraits {
   /** 'plan' and 'ddl' statements go through the planner. A 'command' has a handler in `sql/session/commands`. */
@@ -35,12 +35,12 @@ export interface StatementTraits {
 }
 
 /** The DDL statements that Shoal implements. It has no sequences. */
-export type SchemaChange = Exclude<DefinitionStatement, SequenceStatement>;
+export type SchemaChange = Exclude<DdlStatement, SequenceStatement>;
 
 export type StatementOf<K extends Statement['kind']> = Statement & { readonly kind: K };
 
 /** A command that only reads, or changes nothing but its own session. */
-const COMMAND: StatementTraits = {
+const DEFAULT_COMMAND_TRAITS: StatementTraits = {
   runsAs: 'command',
   commitsImplicitly: false,
   endsTransaction: false,
@@ -54,27 +54,27 @@ const COMMAND: StatementTraits = {
   runsUnderLockTables: true,
   logged: 'never',
 };
-const UNPREPARABLE: StatementTraits = { ...COMMAND, isPreparable: false };
-const REPORT: StatementTraits = { ...COMMAND, returnsRows: true };
-const COMMITTING: StatementTraits = { ...COMMAND, commitsImplicitly: true };
-const ENDS_TRANSACTION: StatementTraits = { ...COMMAND, endsTransaction: true };
+const UNPREPARABLE: StatementTraits = { ...DEFAULT_COMMAND_TRAITS, isPreparable: false };
+const ROW_RETURNING_COMMAND: StatementTraits = { ...DEFAULT_COMMAND_TRAITS, returnsRows: true };
+const COMMITTING: StatementTraits = { ...DEFAULT_COMMAND_TRAITS, commitsImplicitly: true };
+const ENDS_TRANSACTION: StatementTraits = { ...DEFAULT_COMMAND_TRAITS, endsTransaction: true };
 const BEGIN: StatementTraits = { ...ENDS_TRANSACTION, isPreparable: false };
 const DYNAMIC_SQL: StatementTraits = { ...UNPREPARABLE, refusedInFunctions: 'Dynamic SQL' };
 const WRITES = { refusedInReadOnlyTransaction: true, refusedOnReadOnlyServer: true } as const;
 
-const QUERY: StatementTraits = { ...REPORT, runsAs: 'plan' };
+const QUERY: StatementTraits = { ...ROW_RETURNING_COMMAND, runsAs: 'plan' };
 const QUERY_INTO: StatementTraits = { ...QUERY, returnsRows: false };
-const DML: StatementTraits = { ...COMMAND, runsAs: 'plan', logged: 'rows' };
-const BATCH: StatementTraits = { ...REPORT, ...WRITES, refusedInFunctions: 'BATCH', logged: 'rows' };
+const DML: StatementTraits = { ...DEFAULT_COMMAND_TRAITS, runsAs: 'plan', logged: 'rows' };
+const BATCH: StatementTraits = { ...ROW_RETURNING_COMMAND, ...WRITES, refusedInFunctions: 'BATCH', logged: 'rows' };
 /** A command that changes accounts or other global objects. */
-const GLOBAL_CHANGE: StatementTraits = { ...COMMITTING, ...WRITES, logged: 'text' };
-const DDL: StatementTraits = { ...GLOBAL_CHANGE, runsAs: 'ddl' };
+const STATEMENT_LOGGED_CHANGE: StatementTraits = { ...COMMITTING, ...WRITES, logged: 'text' };
+const DDL: StatementTraits = { ...STATEMENT_LOGGED_CHANGE, runsAs: 'ddl' };
 /** DDL on objects that LOCK TABLES cannot lock. */
 const SCHEMA_DDL: StatementTraits = { ...DDL, runsUnderLockTables: false };
 const RESTORE_OBJECTS: StatementTraits = { ...SCHEMA_DDL, runsAs: 'command', returnsRows: true, logged: 'rows' };
 const LOAD: StatementTraits = { ...UNPREPARABLE, refusedInPrograms: 'LOAD DATA', logged: 'rows' };
 const LOAD_NEW_TABLE: StatementTraits = { ...LOAD, ...WRITES, commitsImplicitly: true, runsUnderLockTables: false };
-const TEMPORARY_DDL: StatementTraits = { ...COMMAND, runsAs: 'ddl', refusedInReadOnlyTransaction: true };
+const TEMPORARY_DDL: StatementTraits = { ...DEFAULT_COMMAND_TRAITS, runsAs: 'ddl', refusedInReadOnlyTransaction: true };
 
 const DIAGNOSTICS: ReadonlySet<string> = new Set(['warnings', 'errors', 'warning count', 'error count']);
 /** The unimplemented commands that MySQL cannot prepare. */
@@ -89,14 +89,14 @@ function programDdl({ type }: Pick<CreateProgram, 'type'>): StatementTraits {
 }
 
 function explain({ target }: StatementOf<'explain'>): StatementTraits {
-  if (target.kind !== 'statement') return { ...REPORT, isPreparable: false };
+  if (target.kind !== 'statement') return { ...ROW_RETURNING_COMMAND, isPreparable: false };
   return traitsOf(target.statement) === DML ? { ...QUERY, ...WRITES } : QUERY;
 }
 
 function tableMaintenance({ operation, isLocal }: StatementOf<'table-maintenance'>): StatementTraits {
   const changesTable = operation === 'optimize' || operation === 'repair';
   return {
-    ...REPORT,
+    ...ROW_RETURNING_COMMAND,
     commitsImplicitly: operation !== 'checksum',
     isPreparable: operation !== 'check',
     refusedInReadOnlyTransaction: changesTable,
@@ -131,8 +131,8 @@ const TRAITS: {
   'flashback-to-timestamp': { ...DML, refusedInFunctions: 'FLASHBACK', runsUnderLockTables: false },
   'load-data': ({ importClauses }) =>
     importClauses?.options.some(({ name }) => name === 'create_table') === true ? LOAD_NEW_TABLE : LOAD,
-  binlog: { ...COMMAND, logged: 'rows' },
-  batch: ({ dryRun }) => (dryRun === undefined ? BATCH : REPORT),
+  binlog: { ...DEFAULT_COMMAND_TRAITS, logged: 'rows' },
+  batch: ({ dryRun }) => (dryRun === undefined ? BATCH : ROW_RETURNING_COMMAND),
   handler: { ...UNPREPARABLE, runsUnderLockTables: false },
   explain,
 
@@ -156,25 +156,25 @@ const TRAITS: {
   'create-program': programDdl,
   'alter-program': programDdl,
   'drop-program': programDdl,
-  sequence: GLOBAL_CHANGE,
-  'placement-policy': GLOBAL_CHANGE,
+  sequence: STATEMENT_LOGGED_CHANGE,
+  'placement-policy': STATEMENT_LOGGED_CHANGE,
 
   // Accounts
-  'create-user': GLOBAL_CHANGE,
-  'alter-user': GLOBAL_CHANGE,
-  'drop-user': GLOBAL_CHANGE,
-  'rename-user': GLOBAL_CHANGE,
-  'create-role': { ...GLOBAL_CHANGE, isPreparable: false },
-  'drop-role': GLOBAL_CHANGE,
-  'set-password': GLOBAL_CHANGE,
-  grant: GLOBAL_CHANGE,
-  revoke: GLOBAL_CHANGE,
-  'grant-roles': GLOBAL_CHANGE,
-  'revoke-roles': GLOBAL_CHANGE,
-  'grant-proxy': GLOBAL_CHANGE,
-  'revoke-proxy': GLOBAL_CHANGE,
-  'set-default-role': { ...GLOBAL_CHANGE, refusedInReadOnlyTransaction: false },
-  'set-role': COMMAND,
+  'create-user': STATEMENT_LOGGED_CHANGE,
+  'alter-user': STATEMENT_LOGGED_CHANGE,
+  'drop-user': STATEMENT_LOGGED_CHANGE,
+  'rename-user': STATEMENT_LOGGED_CHANGE,
+  'create-role': { ...STATEMENT_LOGGED_CHANGE, isPreparable: false },
+  'drop-role': STATEMENT_LOGGED_CHANGE,
+  'set-password': STATEMENT_LOGGED_CHANGE,
+  grant: STATEMENT_LOGGED_CHANGE,
+  revoke: STATEMENT_LOGGED_CHANGE,
+  'grant-roles': STATEMENT_LOGGED_CHANGE,
+  'revoke-roles': STATEMENT_LOGGED_CHANGE,
+  'grant-proxy': STATEMENT_LOGGED_CHANGE,
+  'revoke-proxy': STATEMENT_LOGGED_CHANGE,
+  'set-default-role': { ...STATEMENT_LOGGED_CHANGE, refusedInReadOnlyTransaction: false },
+  'set-role': DEFAULT_COMMAND_TRAITS,
 
   // Administration
   'analyze-table': ({ isLocal }) => ({
@@ -186,26 +186,27 @@ const TRAITS: {
   'table-maintenance': tableMaintenance,
   flush,
   reset: ({ target }) => ({
-    ...COMMAND,
+    ...DEFAULT_COMMAND_TRAITS,
     commitsImplicitly: !target.startsWith('persist'),
     refusedInFunctions: 'RESET',
   }),
   'purge-binary-logs': UNPREPARABLE,
   replication: ({ command }) =>
     command.action === 'reset' ? { ...COMMITTING, refusedInFunctions: 'RESET' } : COMMITTING,
-  'resource-group': { ...GLOBAL_CHANGE, logged: 'never' },
-  'set-resource-group': COMMAND,
-  'query-watch': COMMAND,
-  binding: ({ scope }) => (scope === 'global' ? { ...GLOBAL_CHANGE, logged: 'never' } : COMMAND),
+  'resource-group': { ...STATEMENT_LOGGED_CHANGE, logged: 'never' },
+  'set-resource-group': DEFAULT_COMMAND_TRAITS,
+  'query-watch': DEFAULT_COMMAND_TRAITS,
+  binding: ({ scope }) =>
+    scope === 'global' ? { ...STATEMENT_LOGGED_CHANGE, logged: 'never' } : DEFAULT_COMMAND_TRAITS,
   backup: ({ action, databases, tables }) =>
-    action === 'restore' && databases.length + tables.length > 0 ? RESTORE_OBJECTS : COMMAND,
-  split: COMMAND,
-  admin: COMMAND,
-  'set-config': COMMAND,
-  kill: COMMAND,
+    action === 'restore' && databases.length + tables.length > 0 ? RESTORE_OBJECTS : DEFAULT_COMMAND_TRAITS,
+  split: DEFAULT_COMMAND_TRAITS,
+  admin: DEFAULT_COMMAND_TRAITS,
+  'set-config': DEFAULT_COMMAND_TRAITS,
+  kill: DEFAULT_COMMAND_TRAITS,
   other: ({ command }) => {
     if (command === 'ALTER INSTANCE') return COMMITTING;
-    return UNPREPARABLE_COMMAND.test(command) ? UNPREPARABLE : COMMAND;
+    return UNPREPARABLE_COMMAND.test(command) ? UNPREPARABLE : DEFAULT_COMMAND_TRAITS;
   },
 
   // Transactions and locks
@@ -216,7 +217,7 @@ const TRAITS: {
   savepoint: UNPREPARABLE,
   'rollback-to-savepoint': UNPREPARABLE,
   'release-savepoint': UNPREPARABLE,
-  'set-transaction': COMMAND,
+  'set-transaction': DEFAULT_COMMAND_TRAITS,
   'lock-tables': lockTables,
   'unlock-tables': { ...UNPREPARABLE, refusedInPrograms: 'UNLOCK' },
   'lock-instance': UNPREPARABLE,
@@ -224,13 +225,15 @@ const TRAITS: {
 
   // The session
   show: ({ what }) =>
-    DIAGNOSTICS.has(what.kind) ? { ...REPORT, isPreparable: false, keepsDiagnostics: true } : REPORT,
-  'describe-table': REPORT,
-  help: { ...REPORT, isPreparable: false },
-  set: COMMAND,
+    DIAGNOSTICS.has(what.kind)
+      ? { ...ROW_RETURNING_COMMAND, isPreparable: false, keepsDiagnostics: true }
+      : ROW_RETURNING_COMMAND,
+  'describe-table': ROW_RETURNING_COMMAND,
+  help: { ...ROW_RETURNING_COMMAND, isPreparable: false },
+  set: DEFAULT_COMMAND_TRAITS,
   use: { ...UNPREPARABLE, refusedInPrograms: 'USE' },
-  do: COMMAND,
-  call: COMMAND,
+  do: DEFAULT_COMMAND_TRAITS,
+  call: DEFAULT_COMMAND_TRAITS,
   prepare: DYNAMIC_SQL,
   execute: DYNAMIC_SQL,
   deallocate: DYNAMIC_SQL,

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { openTarget } from '../../backup/open-target.ts';
-import { logsIn, readShipped } from '../../backup/shipped-log.ts';
+import { logsIn, readUploadProgress } from '../../backup/shipped-log.ts';
 import { MemoryDisk, realEnv } from '../../base/index.ts';
 import { openBackedServer, run, untilShipped } from './backed-server.ts';
 
@@ -13,6 +13,6 @@ test('while nothing is committed, the binlog backup status reports only a time t
   await untilShipped(source);
   const shown = await source.backups.logStatus();
   const target = await openTarget({ ...realEnv, disk }, 'local:///backups');
-  const saved = await readShipped(target, (await logsIn(target))[0]!);
+  const saved = await readUploadProgress(target, (await logsIn(target))[0]!);
   assert.ok(saved!.reachedMs >= shown!.reachedMs);
 });

@@ -5,9 +5,9 @@
 
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { readAccess } from '../../backup/log-record.ts';
+import { readCredentialUrl } from '../../backup/log-record.ts';
 import { containerEndpoint } from '../../backup/s3/credential-sources.ts';
-import { s3LocationOf, type Variables } from '../../backup/s3/s3-location.ts';
+import { type EnvironmentVariables, s3LocationOf } from '../../backup/s3/s3-location.ts';
 import { S3Target } from '../../backup/s3/s3-target.ts';
 import { type Env, MemoryDisk, realEnv } from '../../base/index.ts';
 import { openMemoryStore } from '../sql/support/memory-store.ts';
@@ -28,7 +28,7 @@ async function bucketFor(t: TestContext) {
   const clock = { ...realEnv.clock, nowMs: () => world.nowMs };
   const env: Env = { ...realEnv, disk, clock, random: { ...realEnv.random, float: () => 0 } };
   /** Returns a function that makes a request and returns the access key and session token that it used. */
-  const open = (variables: Variables, query = ''): (() => Promise<string>) => {
+  const open = (variables: EnvironmentVariables, query = ''): (() => Promise<string>) => {
     const target = new S3Target(env, s3LocationOf(`s3://bucket?endpoint=${endpoint}${query}`, variables));
     return () => target.list('').then(() => world.used);
   };
@@ -126,6 +126,6 @@ test('temporary credentials for the binlog backup are not stored in the cluster'
   const store = await openMemoryStore();
   await using server = await openBackedServer(new MemoryDisk(), '11111111-1111-1111-1111-111111111111', store);
   await server.backups.shipLog(`s3://bucket?endpoint=${endpoint}&access-key=A&secret-access-key=s&session_token=t`);
-  assert.equal(await readAccess(store.storage), `s3://bucket?${new URLSearchParams({ endpoint })}`);
+  assert.equal(await readCredentialUrl(store.storage), `s3://bucket?${new URLSearchParams({ endpoint })}`);
   await server.backups.stopLog();
 });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { s3LocationOf, withVariables } from '../../backup/s3/s3-location.ts';
+import { s3LocationOf, withParametersFromEnv } from '../../backup/s3/s3-location.ts';
 import { BackupError } from '../../backup/target.ts';
 
 const KEYS = { AWS_ACCESS_KEY_ID: 'AK', AWS_SECRET_ACCESS_KEY: 'hush' };
@@ -37,11 +37,11 @@ test('an invalid S3 URL is refused, and the error omits its secrets', () => {
 
 test('AWS environment variables are added to an S3 URL, but do not replace its own credentials', () => {
   const variables = { ...KEYS, AWS_ENDPOINT_URL: 'http://h:1', AWS_SESSION_TOKEN: 't' };
-  const url = withVariables('s3://shop/x?region=r', variables);
+  const url = withParametersFromEnv('s3://shop/x?region=r', variables);
   const { credentials, endpoint, region } = s3LocationOf(url, {});
   assert.deepEqual(credentials, { accessKeyId: 'AK', secretAccessKey: 'hush', sessionToken: 't' });
   assert.deepEqual([endpoint, region], ['http://h:1', 'r']);
-  const own = withVariables('s3://shop/x?access-key=A&secret-access-key=B', variables);
+  const own = withParametersFromEnv('s3://shop/x?access-key=A&secret-access-key=B', variables);
   assert.deepEqual(s3LocationOf(own, {}).credentials, { accessKeyId: 'A', secretAccessKey: 'B' });
-  assert.equal(withVariables('s3://shop/x', {}), 's3://shop/x');
+  assert.equal(withParametersFromEnv('s3://shop/x', {}), 's3://shop/x');
 });

@@ -6,7 +6,7 @@ import { type TestContext, test } from 'node:test';
 import { S3Client } from '../../backup/s3/s3-client.ts';
 import { s3LocationOf } from '../../backup/s3/s3-location.ts';
 import { S3Target } from '../../backup/s3/s3-target.ts';
-import { growingPartBytes, MAX_PARTS, S3Writer } from '../../backup/s3/s3-writer.ts';
+import { MAX_PARTS, partBytesForIndex, S3Writer } from '../../backup/s3/s3-writer.ts';
 import { type Env, realEnv } from '../../base/index.ts';
 import { MockBucket, type MockRequest, type MockResponse, refusal, serve } from './mock-bucket.ts';
 
@@ -36,7 +36,7 @@ test('multipart upload parts grow, so that one file can exceed 3 TiB', async (t)
     bucket.parts.map(({ length }) => length),
     [10, 20, 30, 35],
   );
-  const sizes = Array.from({ length: MAX_PARTS }, (_, index) => growingPartBytes(index));
+  const sizes = Array.from({ length: MAX_PARTS }, (_, index) => partBytesForIndex(index));
   assert.ok(sizes.reduce((sum, size) => sum + size) > 3 * 2 ** 40);
   assert.ok(sizes.every((size) => size >= 5 * 2 ** 20 && size <= 5 * 2 ** 30));
 });

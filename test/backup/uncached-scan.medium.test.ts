@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { MemoryDisk, realEnv } from '../../base/index.ts';
 import { CachedEngine } from '../../tikv-lite/cache/cached-engine.ts';
-import { clusterViewOf, openLoneStore, openStorage } from '../../tikv-lite/index.ts';
+import { clusterViewOf, openStandaloneStore, openStorage } from '../../tikv-lite/index.ts';
 import { temporaryDirectory } from '../tikv-lite/kv/temporary-directory.ts';
 import { openBackedServer } from './backed-server.ts';
 
@@ -11,7 +11,7 @@ async function openStoreWithSmallCache() {
   const { clock, timers } = realEnv;
   const { path: directory, remove } = await temporaryDirectory();
   const options = { directory, pdDirectory: join(directory, 'pd'), address: '127.0.0.1:20160', cacheBytes: 1 << 20 };
-  const lone = await openLoneStore(realEnv, options);
+  const lone = await openStandaloneStore(realEnv, options);
   const storage = await openStorage({ host: lone.node.host, oracle: lone.pd, clock, timers });
   const close = async (): Promise<void> => {
     await storage.close();

@@ -7,9 +7,9 @@ import { useNewestFormat } from '../../binlog/index.ts';
 import {
   binlogSettingsKey,
   decodeBinlogSettings,
-  EVENT_FORMAT,
   encodeBinlogRecord,
   inTransaction,
+  NEWEST_EVENT_FORMAT,
 } from '../../sql/index.ts';
 import { openMemoryStore } from '../sql/support/memory-store.ts';
 
@@ -28,5 +28,5 @@ test('a cluster that must stay compatible with Shoal 0.8.0 keeps writing version
     encodeBinlogRecord({ serverId: 1, serverVersion: '8.0.44', maxFileBytes: 1 << 30, rowMetadata: 'full' }),
   );
   assert.deepEqual(await formatWith(17), [false, 7]);
-  assert.deepEqual(await formatWith(NEWEST_FEATURE_VERSION), [true, EVENT_FORMAT]);
+  assert.deepEqual(await formatWith(NEWEST_FEATURE_VERSION), [true, NEWEST_EVENT_FORMAT]);
 });

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { EVENT, type ReadEvent, readEvents, readGtid, readQuery, readTableMap } from '../../binlog/index.ts';
+import { EVENT, type ParsedEvent, readEvents, readGtid, readQuery, readTableMap } from '../../binlog/index.ts';
 import { CollectingClient, REQUEST } from './serve/collecting-client.ts';
 import { eventLines } from './statements/event-lines.ts';
 import { openLoggedServer } from './statements/logged-server.ts';
@@ -19,7 +19,7 @@ async function run(...statements: readonly string[]): Promise<void> {
   for (const statement of statements) await server.sql.query(statement);
 }
 
-async function eventsOf(log: string): Promise<readonly ReadEvent[]> {
+async function eventsOf(log: string): Promise<readonly ParsedEvent[]> {
   const { file } = await server.binlog.status(undefined, log);
   assert.equal(file, `${log}.000001`);
   const client = new CollectingClient();
@@ -58,11 +58,11 @@ test('when the binlog is split into parallel streams, the rows of a table go to 
   await run('BEGIN', ...tables.map((table) => `INSERT INTO ${table} VALUES (1)`), 'COMMIT');
   await run('SET timestamp = DEFAULT');
   const streams = await Promise.all(['stream1', 'stream2', 'stream3'].map(eventsOf));
-  const tablesIn = (events: readonly ReadEvent[]): readonly string[] =>
+  const tablesIn = (events: readonly ParsedEvent[]): readonly string[] =>
     events.filter(({ type }) => type === EVENT.tableMap).map(({ body }) => readTableMap(body).name);
   assert.deepEqual(streams.flatMap(tablesIn).sort(), tables);
   assert.ok(streams.every((events) => tablesIn(events).length > 0));
-  const gtidsIn = (events: readonly ReadEvent[]): readonly string[] =>
+  const gtidsIn = (events: readonly ParsedEvent[]): readonly string[] =>
     events
       .filter(({ type }) => type === EVENT.gtid)
       .map(({ type, body }) => readGtid(type, body))

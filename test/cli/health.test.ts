@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createLogger, pause, type RegionId } from '../../base/index.ts';
 import { LeaderChanges } from '../../cli/status/leader-changes.ts';
-import { LastKnown } from '../../dashboard/reports/last-known.ts';
+import { LastKnownValue } from '../../dashboard/reports/last-known.ts';
 import { memberProblems } from '../../dashboard/reports/member-problems.ts';
 import { type PdHealth, PdObserver, type StoreSummary } from '../../dashboard/reports/pd-health.ts';
 import { PdError, type PdErrorKind, problem } from '../../pd/index.ts';
@@ -72,7 +72,7 @@ test('a PD without the health RPC still provides store states, and an unreachabl
 test('while a status refresh is overdue, the cached value is returned and no second refresh starts', async () => {
   const world = new SimulatedWorld(1);
   const { timers } = world.machine('gateway');
-  const known = new LastKnown(timers, 2000, 'initial');
+  const known = new LastKnownValue(timers, 2000, 'initial');
   assert.deepEqual(await known.refresh(async () => 'first'), { value: 'first', error: undefined });
   const late = await world.settle(known.refresh(() => pause(timers, 10_000).then(() => 'late')));
   assert.deepEqual([late.value, late.error?.message], ['first', 'no response within 2 seconds']);

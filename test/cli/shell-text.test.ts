@@ -3,7 +3,7 @@
 import { deepEqual, equal } from 'node:assert/strict';
 import { test } from 'node:test';
 import { serverGreeting } from '../../cli/greeting.ts';
-import { commandAt } from '../../cli/shell/client-commands.ts';
+import { leadingCommandLength } from '../../cli/shell/client-commands.ts';
 import type { Format } from '../../cli/shell/format-names.ts';
 import { type Column, FORMATTERS } from '../../cli/shell/result-formats.ts';
 import type { TextRow } from '../../cli/shell/table-text.ts';
@@ -71,7 +71,7 @@ test('table output escapes control characters, and widens its columns for later 
 });
 
 test('shell commands are distinguished from SQL', () => {
-  const commandIn = (line: string): string => line.slice(0, commandAt(line, ';'));
+  const commandIn = (line: string): string => line.slice(0, leadingCommandLength(line, ';'));
   for (const line of ['use shop', "source it's #1.sql", '\\s', 'EXIT', 'status -- now']) equal(commandIn(line), line);
   equal(commandIn('source a.sql; DO 1'), 'source a.sql');
   for (const line of ['use', 'use `a;b`;', "help 'select';", 'user', 'status_of: LOOP']) equal(commandIn(line), '');

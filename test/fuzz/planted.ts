@@ -18,14 +18,14 @@ export const PLANTED: readonly Planted[] = [
   {
     name: 'IN is wrong',
     module: 'engine/expression/functions/comparison.js',
-    from: "call('in', listComparable(args, ' IN ', options))",
-    to: "call('in', listComparable(args, ' IN ', options).slice(0, -1))",
+    from: "makeCallExpression('in', listComparable(args, ' IN ', options))",
+    to: "makeCallExpression('in', listComparable(args, ' IN ', options).slice(0, -1))",
   },
   {
     name: 'string = is wrong',
     module: 'engine/expression/functions/comparison.js',
-    from: 'const compare = comparatorOf(call.args[0].type);\n    return lift2(',
-    to: "const compare = name === '=' && call.args[0].type.class === 'string' ? () => 1 : comparatorOf(call.args[0].type);\n    return lift2(",
+    from: 'const compare = comparatorOf(call.args[0].type);\n    return vectorizeBinary(',
+    to: "const compare = name === '=' && call.args[0].type.class === 'string' ? () => 1 : comparatorOf(call.args[0].type);\n    return vectorizeBinary(",
   },
   {
     name: 'a quotient is rounded at once',
@@ -36,8 +36,8 @@ export const PLANTED: readonly Planted[] = [
   {
     name: 'LIMIT lets one row more through',
     module: 'engine/operator/limit.js',
-    from: 'Math.min(batch.length, start + this.#left)',
-    to: 'Math.min(batch.length, start + this.#left + 1)',
+    from: 'Math.min(batch.length, start + this.#remainingRows)',
+    to: 'Math.min(batch.length, start + this.#remainingRows + 1)',
   },
   {
     name: 'a year has eleven months',
@@ -90,7 +90,7 @@ export const PLANTED: readonly Planted[] = [
   {
     name: 'GREATEST answers the least',
     module: 'engine/expression/functions/control.js',
-    from: "extreme('greatest', 1)",
-    to: "extreme('greatest', -1)",
+    from: "defineGreatestOrLeast('greatest', 1)",
+    to: "defineGreatestOrLeast('greatest', -1)",
   },
 ];

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SeededRandom } from '../../base/index.ts';
 import { type ParseOptions, parse } from '../../parser/parse.ts';
-import type { PlainRows } from '../../parser/plain-rows.ts';
+import type { LiteralInsertRows } from '../../parser/plain-rows.ts';
 import { mode } from './support.ts';
 
 const PLAIN = [
@@ -72,7 +72,7 @@ const BEGINNINGS = [
 ];
 
 /** Checks that each value returned without an AST node equals the value in its node. */
-function checkValues(plain: PlainRows): void {
+function checkValues(plain: LiteralInsertRows): void {
   for (let at = 0; at < plain.count; at++) {
     const values = plain.values(at);
     const expected = plain.row(at).map((node, i) => {

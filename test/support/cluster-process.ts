@@ -7,7 +7,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { untilTikvReplicates } from '../../cli/playground/tikv/launch.ts';
-import { type NodePlace, planTikv, type TikvNode } from '../../cli/playground/tikv/nodes.ts';
+import { type NodePlacement, planTikv, type TikvNode } from '../../cli/playground/tikv/nodes.ts';
 import { findTikvPrograms } from '../../cli/playground/tikv/programs.ts';
 import { freePorts } from './free-ports.ts';
 import { type RoleOptions, type RoleProcess, startRole } from './role-process.ts';
@@ -170,7 +170,7 @@ function driverName(index: number): string {
 }
 
 async function planTikvNodes(options: ClusterOptions, directory: string): Promise<readonly TikvNode[]> {
-  const placesOf = async (count: number, nameOf: (index: number) => string): Promise<readonly NodePlace[]> => {
+  const placesOf = async (count: number, nameOf: (index: number) => string): Promise<readonly NodePlacement[]> => {
     const ports = await freePorts(2 * count);
     return Array.from({ length: count }, (_, i) => ({
       name: nameOf(i),

@@ -16,7 +16,7 @@ import { LocalPdClient, PlacementDriver, type StoreDescriptor, withFeatureVersio
 import { ReplicatedPd } from '../../pd/replica/replicated-pd.ts';
 import type { Message } from '../../raft/index.ts';
 import { ClusterFeatures } from '../../tikv-lite/client/cluster-features.ts';
-import { openLoneStore } from '../../tikv-lite/index.ts';
+import { openStandaloneStore } from '../../tikv-lite/index.ts';
 import { singleReplicaRegion } from '../../tikv-lite/raftstore/open-store.ts';
 import { aStore } from '../pd/support/fixtures.ts';
 import { SimulatedWorld } from '../simulation/env/index.ts';
@@ -106,7 +106,7 @@ test('a single server upgrades a 0.8.0 data directory unless told to wait, and r
   const identity = async (): Promise<object> => JSON.parse(await readFile(identityPath, 'utf8')) as object;
   const versionAndFormat = async (holdsUpgrade: boolean): Promise<unknown> => {
     const place = { directory, pdDirectory: join(directory, 'pd'), address: 'host:4000', cacheBytes: 0 };
-    const lone = await openLoneStore(realEnv, { ...place, holdsUpgrade });
+    const lone = await openStandaloneStore(realEnv, { ...place, holdsUpgrade });
     await lone.close();
     return [lone.featureVersion, Reflect.get(await identity(), 'format')];
   };

@@ -8,7 +8,7 @@ import {
   FORMAT as BACKUP,
   ENCRYPTED_FORMAT as ENCRYPTED_BACKUP,
   EXTENDED_SCHEMA_FORMAT as EXTENDED_SCHEMA_BACKUP,
-  PARTIAL_FORMAT as PARTIAL_BACKUP,
+  PARTIAL_BACKUP_FORMAT as PARTIAL_BACKUP,
 } from '../../backup/layout.ts';
 import { NEWEST_FEATURE_VERSION, version } from '../../base/index.ts';
 import { FORMAT as BINLOG_CHECKPOINT } from '../../binlog/files/checkpoint.ts';
@@ -16,10 +16,10 @@ import { FORMAT as NODE_RECORD } from '../../cli/node/node-directory.ts';
 import { FORMAT as EMBEDDED_SNAPSHOT } from '../../embedded/snapshot.ts';
 import { SPATIAL_INDEX_FORMAT } from '../../engine/index.ts';
 import { FORMAT as PD_MEMBERS } from '../../pd/replica/open-member.ts';
-import { MEMBER_FORMAT as PD_DIRECTORY, FORMAT as PD_STATE } from '../../pd/state/durable-state.ts';
+import { MOVED_MARKER_FORMAT as PD_DIRECTORY, FORMAT as PD_STATE } from '../../pd/state/durable-state.ts';
 import { VECTOR_INDEX_FORMAT } from '../../sql/columnar/storage/vector-index/index-format.ts';
 import { FORMAT as COLUMNAR_REPLICA_FILES } from '../../sql/columnar/worker/manifest.ts';
-import { EVENT_FORMAT as BINLOG_EVENTS } from '../../sql/schema/catalog/binlog-records.ts';
+import { NEWEST_EVENT_FORMAT as BINLOG_EVENTS } from '../../sql/schema/catalog/binlog-records.ts';
 import { FORMAT as XA_RECORDS } from '../../sql/schema/catalog/xa-records.ts';
 import { FORMAT as TABLE_STATISTICS } from '../../sql/schema/statistics/collected-table.ts';
 import { FORMAT as PLAN_BINDINGS } from '../../sql/session/plan-bindings/binding-store.ts';

@@ -19,7 +19,7 @@ import type { PackedPage, PackedPairs } from '../kv/packed-pairs.ts';
 import type { SortedBatch } from '../kv/sorted-batch.ts';
 import { TombstoneRanges } from '../kv/tombstone-ranges.ts';
 import type { CollectedPairs } from './entries.ts';
-import { RangeCache, UNKNOWN } from './range-cache.ts';
+import { CACHE_MISS, RangeCache } from './range-cache.ts';
 
 export interface CachedEngineOptions {
   /** Only keys in this range are cached. A sorted batch is entirely inside or entirely outside it. */
@@ -35,7 +35,7 @@ export interface CachedEngineOptions {
 }
 
 /** A scan of the engine below that will fill the cache, and the keys written in its range meanwhile. */
-interface Fill {
+interface PendingCacheFill {
   readonly range: KeyRange;
   readonly dirtyKeys: Set<Key>;
   isCancelled: boolean;
@@ -46,19 +46,19 @@ const MAX_FILL_PAIRS = 512;
 /** A larger value is not cached, because it would be copied and would evict thousands of rows. */
 const MAX_FILL_BYTES = 4 << 20;
 /** Fewer pairs are faster to create one by one. */
-const MIN_PACKED_PAIRS = 8;
+const MIN_PAIRS_FOR_BATCHING = 8;
 /**
  * Once the cache is full, only one of this many missed reads fills it. A fill and the evictions for it cost as much as the
  * read, and are wasted unless the keys are read again soon. A prime number is unlikely to follow a workload's period.
  */
 const MISSES_PER_FILL = 13;
-const FULL_SHARE = 0.95;
+const CACHE_FULL_FRACTION = 0.95;
 const MAX_DIRTY_KEYS = 256;
 /**
  * A write of this many operations enters the cache only while the cache is less than BULK_SHARE full. Reads fill it
  * with the data that is really needed.
  */
-const BULK_WRITES = 128;
+const BULK_WRITE_THRESHOLD = 128;
 const BULK_SHARE = 1 / 4;
 
 export class CachedEngine implements KvEngine, KvCache {
@@ -70,7 +70,7 @@ export class CachedEngine implements KvEngine, KvCache {
   readonly #range: KeyRange;
   readonly #bulkWrites: number;
   readonly #rewrittenBy: CachedEngineOptions['rewrittenBy'];
-  readonly #fills = new Set<Fill>();
+  readonly #pendingFills = new Set<PendingCacheFill>();
   #hits = 0;
   #misses = 0;
   #missesSinceFill = 0;
@@ -78,7 +78,7 @@ export class CachedEngine implements KvEngine, KvCache {
   constructor(inner: KvEngine, options: CachedEngineOptions) {
     this.#inner = inner;
     this.#range = options.cachedRange;
-    this.#bulkWrites = options.bulkWrites ?? BULK_WRITES;
+    this.#bulkWrites = options.bulkWrites ?? BULK_WRITE_THRESHOLD;
     this.#rewrittenBy = options.rewrittenBy;
     this.#cache = new RangeCache(options.quotaBytes);
   }
@@ -105,19 +105,19 @@ export class CachedEngine implements KvEngine, KvCache {
   }
 
   getPrefixed(prefix: string, key: Key): Uint8Array | undefined {
-    return this.#isCachedFamily(prefix) ? this.#readThrough(prefix, key) : this.#inner.get((prefix + key) as Key);
+    return this.#isCachedColumnFamily(prefix) ? this.#readThrough(prefix, key) : this.#inner.get((prefix + key) as Key);
   }
 
   #readThrough(prefix: string, suffix: Key): Uint8Array | undefined {
     const cached = this.#cache.lookup(suffix, prefix);
-    if (cached !== UNKNOWN) {
+    if (cached !== CACHE_MISS) {
       this.#hits++;
       return cached;
     }
     const key = (prefix + suffix) as Key;
     this.#misses++;
     const value = this.#inner.get(key);
-    if (this.#skipsFill()) return value;
+    if (this.#shouldSkipCacheFill()) return value;
     this.#missesSinceFill = 0;
     this.#cache.fillPoint(key, value);
     return value;
@@ -126,7 +126,7 @@ export class CachedEngine implements KvEngine, KvCache {
   peek(key: Key, isOneOfMany: boolean): Uint8Array | undefined {
     if (!rangeContains(this.#range, key)) return this.#inner.get(key);
     const cached = this.#cache.lookup(key);
-    if (cached !== UNKNOWN) {
+    if (cached !== CACHE_MISS) {
       this.#hits++;
       return cached;
     }
@@ -143,7 +143,7 @@ export class CachedEngine implements KvEngine, KvCache {
   /** Fetching a single key fills the cache; fetching several does not. */
   fetch(keys: readonly Key[]): ValueOrPromise<readonly (Uint8Array | undefined)[]> {
     const values = keys.map((key) => this.#cachedValue(key));
-    const unknown = keys.filter((_, i) => values[i] === UNKNOWN);
+    const unknown = keys.filter((_, i) => values[i] === CACHE_MISS);
     this.#hits += keys.length - unknown.length;
     if (unknown.length === 0) return values as readonly (Uint8Array | undefined)[];
     const fetched = this.#inner.fetch?.(unknown) ?? unknown.map((key) => this.#inner.get(key));
@@ -152,12 +152,12 @@ export class CachedEngine implements KvEngine, KvCache {
       if (keys.length === 1 && this.state === 'open') return [this.get(keys[0]!)];
       this.#misses += found.length;
       let at = 0;
-      return values.map((value) => (value === UNKNOWN ? found[at++] : value));
+      return values.map((value) => (value === CACHE_MISS ? found[at++] : value));
     });
   }
 
-  #cachedValue(key: Key): Uint8Array | undefined | typeof UNKNOWN {
-    return rangeContains(this.#range, key) ? this.#cache.lookup(key) : UNKNOWN;
+  #cachedValue(key: Key): Uint8Array | undefined | typeof CACHE_MISS {
+    return rangeContains(this.#range, key) ? this.#cache.lookup(key) : CACHE_MISS;
   }
 
   scan(range: KeyRange, limit: number, reverse: boolean): ValueOrPromise<readonly KvPair[]> {
@@ -170,42 +170,42 @@ export class CachedEngine implements KvEngine, KvCache {
     }
     this.#misses++;
     const answer = this.#inner.scan(range, limit, reverse);
-    if (this.#skipsFill()) return answer;
+    if (this.#shouldSkipCacheFill()) return answer;
     this.#missesSinceFill = 0;
     if (!(answer instanceof Promise)) {
-      this.#fill(range, answer, limit, reverse, []);
+      this.#fillCache(range, answer, limit, reverse, []);
       return answer;
     }
-    const fill: Fill = { range, dirtyKeys: new Set(), isCancelled: false };
-    this.#fills.add(fill);
+    const fill: PendingCacheFill = { range, dirtyKeys: new Set(), isCancelled: false };
+    this.#pendingFills.add(fill);
     return answer.then(
       (pairs) => {
-        this.#fills.delete(fill);
-        if (!fill.isCancelled) this.#fill(range, pairs, limit, reverse, this.#dirtyPairs(fill));
+        this.#pendingFills.delete(fill);
+        if (!fill.isCancelled) this.#fillCache(range, pairs, limit, reverse, this.#pairsWrittenDuringScan(fill));
         return pairs;
       },
       (error: unknown) => {
-        this.#fills.delete(fill);
+        this.#pendingFills.delete(fill);
         throw error;
       },
     );
   }
 
   scanCached(prefix: string, ranges: readonly KeyRange[], limit: number): readonly KvPair[] | undefined {
-    const known = this.#gatherAll(prefix, ranges, limit);
+    const known = this.#collectCachedRanges(prefix, ranges, limit);
     if (known !== undefined) this.#hits += ranges.length;
     return known?.toPairs();
   }
 
   packCached(prefix: string, ranges: readonly KeyRange[], limit: number): PackedPairs | undefined {
-    const known = this.#gatherAll(prefix, ranges, limit);
-    if (known === undefined || known.count < MIN_PACKED_PAIRS || known.hasLong) return undefined;
+    const known = this.#collectCachedRanges(prefix, ranges, limit);
+    if (known === undefined || known.count < MIN_PAIRS_FOR_BATCHING || known.hasLong) return undefined;
     this.#hits += ranges.length;
     return known.toPacked();
   }
 
-  #gatherAll(prefix: string, ranges: readonly KeyRange[], limit: number): CollectedPairs | undefined {
-    if (!this.#isCachedFamily(prefix)) return undefined;
+  #collectCachedRanges(prefix: string, ranges: readonly KeyRange[], limit: number): CollectedPairs | undefined {
+    if (!this.#isCachedColumnFamily(prefix)) return undefined;
     const known = this.#cache.nothingGathered();
     for (const range of ranges) {
       if (!this.#cache.gather(prefix, range, known, limit + 1) || known.count > limit) return undefined;
@@ -214,11 +214,11 @@ export class CachedEngine implements KvEngine, KvCache {
   }
 
   getCached(prefix: string, keys: readonly Key[]): readonly KvPair[] | undefined {
-    if (!this.#isCachedFamily(prefix)) return undefined;
+    if (!this.#isCachedColumnFamily(prefix)) return undefined;
     const pairs: KvPair[] = [];
     for (const key of keys) {
       const value = this.#cache.lookup(key, prefix);
-      if (value === UNKNOWN) return undefined;
+      if (value === CACHE_MISS) return undefined;
       if (value !== undefined) pairs.push({ key: (prefix + key) as Key, value });
     }
     this.#hits += keys.length;
@@ -235,11 +235,11 @@ export class CachedEngine implements KvEngine, KvCache {
     const cached = this.#cache.nothingGathered();
     if (!this.#isCacheable(range) || !this.#cache.gather('', range, cached, limit, isLarge)) {
       if (isLarge) return this.#inner.scanPacked?.(range, limit);
-      if (this.#inner.scanPacked === undefined || !this.#skipsFill()) return undefined;
+      if (this.#inner.scanPacked === undefined || !this.#shouldSkipCacheFill()) return undefined;
       this.#misses++;
       return this.#inner.scanPacked(range, limit);
     }
-    if (cached.count < MIN_PACKED_PAIRS || cached.hasLong) return undefined;
+    if (cached.count < MIN_PAIRS_FOR_BATCHING || cached.hasLong) return undefined;
     this.#hits++;
     return { pairs: cached.toPacked(), next: cached.count < limit ? undefined : nextKey(cached.lastKey) };
   }
@@ -258,7 +258,7 @@ export class CachedEngine implements KvEngine, KvCache {
       const cached = operations.filter(({ key }) => rangeContains(this.#range, key));
       this.#applyWrites(cached);
       if (cached.length < operations.length) this.#invalidateOldVersions(operations);
-      if (this.#fills.size > 0) this.#markDirty(operations);
+      if (this.#pendingFills.size > 0) this.#markDirty(operations);
       this.tombstones.written(cached);
     }
     return this.#inner.write(operations, options);
@@ -293,13 +293,13 @@ export class CachedEngine implements KvEngine, KvCache {
     return this.#inner.close();
   }
 
-  #skipsFill(): boolean {
+  #shouldSkipCacheFill(): boolean {
     const cache = this.#cache;
-    return cache.sizeBytes >= cache.quotaBytes * FULL_SHARE && ++this.#missesSinceFill < MISSES_PER_FILL;
+    return cache.sizeBytes >= cache.quotaBytes * CACHE_FULL_FRACTION && ++this.#missesSinceFill < MISSES_PER_FILL;
   }
 
   /** Either all keys with a prefix are cached or none are. */
-  #isCachedFamily(prefix: string): boolean {
+  #isCachedColumnFamily(prefix: string): boolean {
     return rangeContains(this.#range, prefix as Key);
   }
 
@@ -309,7 +309,7 @@ export class CachedEngine implements KvEngine, KvCache {
   }
 
   #invalidate(range: KeyRange): void {
-    for (const fill of this.#fills) fill.isCancelled = true;
+    for (const fill of this.#pendingFills) fill.isCancelled = true;
     this.#cache.forget(range);
   }
 
@@ -338,7 +338,7 @@ export class CachedEngine implements KvEngine, KvCache {
   }
 
   #markDirty(operations: readonly WriteOperation[]): void {
-    for (const fill of this.#fills) {
+    for (const fill of this.#pendingFills) {
       if (fill.isCancelled) continue;
       for (const operation of operations) {
         if (operation.kind === 'run') fill.isCancelled ||= operation.meets(fill.range);
@@ -349,13 +349,13 @@ export class CachedEngine implements KvEngine, KvCache {
   }
 
   /** Returns the current values of the keys that were written during the scan. */
-  #dirtyPairs(fill: Fill): PendingPair[] {
+  #pairsWrittenDuringScan(fill: PendingCacheFill): PendingPair[] {
     const pairs: PendingPair[] = [];
     for (const key of fill.dirtyKeys) pairs.push({ key, value: this.#inner.get(key) ?? TOMBSTONE });
     return pairs.sort((a, b) => (a.key < b.key ? -1 : 1));
   }
 
-  #fill(
+  #fillCache(
     range: KeyRange,
     page: readonly KvPair[],
     limit: number,

@@ -8,27 +8,27 @@ import type { Page } from './page.ts';
  * The states of an entry: BOUNDARY only ends a gap, ABSENT means that the key does not exist, PRESENT has the value in
  * the page, and LONG has it outside the page.
  */
-export const BOUNDARY = 0;
-export const ABSENT = 1;
-export const PRESENT = 2;
-export const LONG = 3;
-export const STATE = 3;
+export const STATE_RANGE_BOUNDARY = 0;
+export const STATE_KEY_ABSENT = 1;
+export const STATE_INLINE_VALUE = 2;
+export const STATE_OVERFLOW_VALUE = 3;
+export const ENTRY_STATE_MASK = 3;
 /** No key exists between this entry and the next. */
-export const CONTINUOUS = 4;
+export const NO_KEYS_UNTIL_NEXT_FLAG = 4;
 /** A saturating read counter from 0 to 3. */
-export const HIT = 8;
-export const HITS = 3 * HIT;
+export const HIT_COUNT_UNIT = 8;
+export const HIT_COUNT_MASK = 3 * HIT_COUNT_UNIT;
 
 /** Values that do not fit into pages, by their keys. */
-export type LongValues = ReadonlyMap<Key, Uint8Array>;
+export type OverflowValues = ReadonlyMap<Key, Uint8Array>;
 
 /** Returns a value that the caller may keep. */
-export function readValue(page: Page, slot: number, long: LongValues): Uint8Array {
-  return (page.flags(slot) & STATE) === LONG ? long.get(page.key(slot))! : page.value(slot);
+export function readValue(page: Page, slot: number, long: OverflowValues): Uint8Array {
+  return (page.flags(slot) & ENTRY_STATE_MASK) === STATE_OVERFLOW_VALUE ? long.get(page.key(slot))! : page.value(slot);
 }
 
 /** Adjacent entries of one page. */
-interface Run {
+interface AdjacentEntries {
   readonly page: Page;
   readonly from: number;
   to: number;
@@ -39,39 +39,39 @@ export class CollectedPairs {
   count = 0;
   /** Whether one of them has its value outside of its page. */
   hasLong = false;
-  readonly #longValues: LongValues;
-  readonly #runs: Run[] = [];
-  #last: Run | undefined;
+  readonly #overflowValues: OverflowValues;
+  readonly #entrySpans: AdjacentEntries[] = [];
+  #lastEntrySpan: AdjacentEntries | undefined;
 
-  constructor(long: LongValues) {
-    this.#longValues = long;
+  constructor(long: OverflowValues) {
+    this.#overflowValues = long;
   }
 
   get lastKey(): Key {
-    return this.#last!.page.key(this.#last!.to - 1);
+    return this.#lastEntrySpan!.page.key(this.#lastEntrySpan!.to - 1);
   }
 
   add(page: Page, slot: number, flags: number): void {
-    if (this.#last?.page === page && this.#last.to === slot) this.#last.to++;
+    if (this.#lastEntrySpan?.page === page && this.#lastEntrySpan.to === slot) this.#lastEntrySpan.to++;
     else {
-      this.#last = { page, from: slot, to: slot + 1 };
-      this.#runs.push(this.#last);
+      this.#lastEntrySpan = { page, from: slot, to: slot + 1 };
+      this.#entrySpans.push(this.#lastEntrySpan);
     }
     this.count++;
-    if ((flags & STATE) === LONG) this.hasLong = true;
+    if ((flags & ENTRY_STATE_MASK) === STATE_OVERFLOW_VALUE) this.hasLong = true;
   }
 
   /** Adds the `count` entries that follow the last one added. None of them may be LONG. */
   extend(count: number): void {
-    this.#last!.to += count;
+    this.#lastEntrySpan!.to += count;
     this.count += count;
   }
 
   toPairs(): KvPair[] {
     const pairs: KvPair[] = [];
-    for (const { page, from, to } of this.#runs) {
+    for (const { page, from, to } of this.#entrySpans) {
       for (let slot = from; slot < to; slot++)
-        pairs.push({ key: page.key(slot), value: readValue(page, slot, this.#longValues) });
+        pairs.push({ key: page.key(slot), value: readValue(page, slot, this.#overflowValues) });
     }
     return pairs;
   }
@@ -79,7 +79,7 @@ export class CollectedPairs {
   /** Requires that no entry is LONG. */
   toPacked(): PackedPairs {
     const packed = new PackedPairs(this.count);
-    for (const { page, from, to } of this.#runs) page.pack(from, to, packed);
+    for (const { page, from, to } of this.#entrySpans) page.pack(from, to, packed);
     return packed;
   }
 }

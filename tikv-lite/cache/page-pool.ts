@@ -3,12 +3,12 @@
  * freed.
  */
 
-import { newMemory } from '../kv/word-copy.ts';
+import { allocateWords } from '../kv/word-copy.ts';
 import { PAGE_BYTES, PAGE_WORDS, Page } from './page.ts';
 
 /** Bounds on the pages per buffer. Each new buffer is as large as all earlier ones together. */
-const MIN_PAGES = 4;
-const MAX_PAGES = 512;
+const MIN_PAGES_PER_BUFFER = 4;
+const MAX_PAGES_PER_BUFFER = 512;
 
 export class PagePool {
   readonly #pages: Page[] = [];
@@ -37,8 +37,8 @@ export class PagePool {
   }
 
   #grow(): void {
-    const count = Math.min(MAX_PAGES, Math.max(MIN_PAGES, this.#pages.length));
-    const memory = newMemory(count * PAGE_WORDS);
+    const count = Math.min(MAX_PAGES_PER_BUFFER, Math.max(MIN_PAGES_PER_BUFFER, this.#pages.length));
+    const memory = allocateWords(count * PAGE_WORDS);
     const [bytes, words, view] = [Buffer.from(memory), new Int32Array(memory), new DataView(memory)];
     for (let i = 0; i < count; i++) this.#pages.push(new Page(this.#pages.length, bytes, words, view, i * PAGE_WORDS));
     this.#free.push(...this.#pages.slice(-count).reverse());

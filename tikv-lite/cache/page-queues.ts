@@ -7,7 +7,7 @@
 import type { Page } from './page.ts';
 import type { PageWatcher } from './page-tree.ts';
 
-const PROBATION_SHARE = 0.1;
+const PROBATION_QUEUE_FRACTION = 0.1;
 
 interface QueueNode {
   readonly page: Page;
@@ -68,7 +68,7 @@ export class PageQueues implements PageWatcher {
    * survive.
    */
   next(): { readonly page: Page; readonly wasProtected: boolean } {
-    const wasProtected = this.#probation.count <= this.count * PROBATION_SHARE;
+    const wasProtected = this.#probation.count <= this.count * PROBATION_QUEUE_FRACTION;
     const queue = wasProtected ? this.#protected : this.#probation;
     const place = queue.oldest!;
     queue.remove(place);

@@ -7,7 +7,7 @@
 import { defined, type Key } from '../../base/index.ts';
 import { entryWords, type Page } from './page.ts';
 import type { PagePool } from './page-pool.ts';
-import { Probe } from './probe.ts';
+import { SearchKey } from './probe.ts';
 
 /** Is notified when leaf pages are added or removed. */
 export interface PageWatcher {
@@ -16,23 +16,25 @@ export interface PageWatcher {
 }
 
 /** Two adjacent pages are merged if the result is at most this full. */
-const MAX_MERGED_FILL = 0.8;
+const MAX_MERGED_FILL_FACTOR = 0.8;
 export const NO_VALUE = new Uint8Array(0);
 
-const HINTS = 256;
+const PAGE_LOOKUP_CACHE_SLOTS = 256;
 
 /** Maps the hashes of recently found keys to their pages. */
-class PageHints {
-  readonly #hashes = new Int32Array(HINTS);
-  readonly #pages = new Array<Page | undefined>(HINTS).fill(undefined);
+class PageLookupCache {
+  readonly #hashes = new Int32Array(PAGE_LOOKUP_CACHE_SLOTS);
+  readonly #pages = new Array<Page | undefined>(PAGE_LOOKUP_CACHE_SLOTS).fill(undefined);
 
   get(hash: number): Page | undefined {
-    return this.#hashes[hash & (HINTS - 1)] === hash ? this.#pages[hash & (HINTS - 1)] : undefined;
+    return this.#hashes[hash & (PAGE_LOOKUP_CACHE_SLOTS - 1)] === hash
+      ? this.#pages[hash & (PAGE_LOOKUP_CACHE_SLOTS - 1)]
+      : undefined;
   }
 
   set(hash: number, page: Page): void {
-    this.#hashes[hash & (HINTS - 1)] = hash;
-    this.#pages[hash & (HINTS - 1)] = page;
+    this.#hashes[hash & (PAGE_LOOKUP_CACHE_SLOTS - 1)] = hash;
+    this.#pages[hash & (PAGE_LOOKUP_CACHE_SLOTS - 1)] = page;
   }
 
   /** Called when a page is removed from the level. */
@@ -53,14 +55,14 @@ export class PageTree {
   readonly #first: Page;
   /** The parent level, which exists once there are two pages. Its tags are page numbers. */
   #parentLevel: PageTree | undefined;
-  readonly #low = new Probe();
+  readonly #lowKeyProbe = new SearchKey();
   /** Only the leaf level has hints. */
-  readonly #hints: PageHints | undefined;
+  readonly #pageLookupCache: PageLookupCache | undefined;
 
   constructor(pool: PagePool, watcher?: PageWatcher) {
     this.#pool = pool;
     this.#watcher = watcher;
-    this.#hints = watcher && new PageHints();
+    this.#pageLookupCache = watcher && new PageLookupCache();
     this.#first = pool.take();
     this.#first.low = '' as Key;
     this.page = this.#first;
@@ -68,10 +70,10 @@ export class PageTree {
   }
 
   /** Returns whether the key exists. */
-  seek(probe: Probe): boolean {
+  seek(probe: SearchKey): boolean {
     // The key is often close to the previous one.
     let found = this.page.search(probe);
-    if (this.#parentLevel !== undefined && !belongsTo(this.page, found, probe))
+    if (this.#parentLevel !== undefined && !keyBelongsToPage(this.page, found, probe))
       found = this.#seekViaParent(this.#parentLevel, probe);
     this.slot = found < 0 ? ~found : found;
     return found >= 0;
@@ -81,21 +83,21 @@ export class PageTree {
    * Uses hints because a written key is looked up three times: for its lock, for its commit, and when the commit is
    * applied.
    */
-  #seekViaParent(above: PageTree, probe: Probe): number {
-    const hash = this.#hints === undefined ? 0 : probe.hash();
-    const hinted = this.#hints?.get(hash);
+  #seekViaParent(above: PageTree, probe: SearchKey): number {
+    const hash = this.#pageLookupCache === undefined ? 0 : probe.hash();
+    const hinted = this.#pageLookupCache?.get(hash);
     if (hinted !== undefined) {
       this.page = hinted;
       const found = hinted.search(probe);
-      if (belongsTo(hinted, found, probe)) return found;
+      if (keyBelongsToPage(hinted, found, probe)) return found;
     }
-    this.page = above.#pageUpTo(probe);
-    this.#hints?.set(hash, this.page);
+    this.page = above.#pageAtOrBefore(probe);
+    this.#pageLookupCache?.set(hash, this.page);
     return this.page.search(probe);
   }
 
   /** Requires that the last search was for this key and failed. Afterwards `page` and `slot` point to the new entry. */
-  insert(probe: Probe, value: Uint8Array): void {
+  insert(probe: SearchKey, value: Uint8Array): void {
     const words = entryWords(probe.length, value.length);
     while (!this.page.makeRoom(words)) {
       const { page, slot } = this;
@@ -118,10 +120,10 @@ export class PageTree {
   /** Merges the page with a neighbour if both fit into one. */
   join(page: Page): void {
     const { previous, next } = page;
-    if (previous !== undefined && previous.fill + page.fill <= MAX_MERGED_FILL) {
+    if (previous !== undefined && previous.fill + page.fill <= MAX_MERGED_FILL_FACTOR) {
       page.moveTo(previous, 0);
       this.#drop(page);
-    } else if (next !== undefined && next.fill + page.fill <= MAX_MERGED_FILL) {
+    } else if (next !== undefined && next.fill + page.fill <= MAX_MERGED_FILL_FACTOR) {
       next.moveTo(page, 0);
       this.#drop(next);
     }
@@ -130,7 +132,7 @@ export class PageTree {
   /**
    * Returns the child page of the greatest key that is at most the probe. The empty key guarantees that there is one.
    */
-  #pageUpTo(probe: Probe): Page {
+  #pageAtOrBefore(probe: SearchKey): Page {
     const slot = this.seek(probe) ? this.slot : this.slot - 1;
     if (slot >= 0) return this.#pool.at(this.page.tag(slot));
     const previous = this.page.previous!;
@@ -138,8 +140,8 @@ export class PageTree {
   }
 
   #addToParent(page: Page): void {
-    this.seek(this.#low.set(page.low));
-    this.insert(this.#low, NO_VALUE);
+    this.seek(this.#lowKeyProbe.set(page.low));
+    this.insert(this.#lowKeyProbe, NO_VALUE);
     this.page.setTag(this.slot, page.number);
   }
 
@@ -166,16 +168,16 @@ export class PageTree {
     previous.next = next;
     if (next !== undefined) next.previous = previous;
     const above = defined(this.#parentLevel, 'a second page has a level above it');
-    above.seek(above.#low.set(page.low));
+    above.seek(above.#lowKeyProbe.set(page.low));
     above.remove(above.page, above.slot, above.slot + 1);
     this.#watcher?.removed(page);
-    this.#hints?.forget();
+    this.#pageLookupCache?.forget();
     this.#pool.giveBack(page);
   }
 }
 
 /** Returns whether the search result `found` proves that the key belongs to this page. */
-function belongsTo({ count, next }: Page, found: number, probe: Probe): boolean {
+function keyBelongsToPage({ count, next }: Page, found: number, probe: SearchKey): boolean {
   if (found >= 0) return true;
   return ~found > 0 && (~found < count || next === undefined || probe.isBelow(next.low));
 }

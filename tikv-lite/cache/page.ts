@@ -14,24 +14,24 @@ import { type Key, readBinary } from '../../base/index.ts';
 import { compareBytes, ENTRY_OFFSETS } from '../kv/entries.ts';
 import type { PackedPairs } from '../kv/packed-pairs.ts';
 import type { SortedBatch } from '../kv/sorted-batch.ts';
-import { copyAsWords, copyOut, copyWords, wordsFor } from '../kv/word-copy.ts';
-import { LONGEST_KEY_BYTES, type Probe } from './probe.ts';
+import { copyAsWords, copyWords, copyWordsToBuffer, wordsFor } from '../kv/word-copy.ts';
+import { LONGEST_KEY_BYTES, type SearchKey } from './probe.ts';
 
 export const PAGE_WORDS = 2048;
 export const PAGE_BYTES = 4 * PAGE_WORDS;
 /** With the longest key, two such entries fit into a page. */
-export const LONGEST_VALUE_BYTES = 3000;
+export const MAX_INLINE_VALUE_BYTES = 3000;
 
-const PREFIX_WORDS = 12;
+const KEY_PREFIX_WORDS = 12;
 const SLOT_WORDS = 2;
 const HEADER_WORDS = 3;
 /** The space for records and slots. The prefix is stored after it. */
-const CAPACITY_WORDS = PAGE_WORDS - PREFIX_WORDS;
+const CAPACITY_WORDS = PAGE_WORDS - KEY_PREFIX_WORDS;
 /** The least gain for which compacting the page is worthwhile. */
-const MIN_RECLAIMED_WORDS = PAGE_WORDS / 16;
-const LOW_HALF = 0xffff;
-const SIGN = 1 << 31;
-const TAG_UNIT = 2 ** 30;
+const MIN_COMPACTION_GAIN_WORDS = PAGE_WORDS / 16;
+const LOW_16_BITS_MASK = 0xffff;
+const SIGN_BIT = 1 << 31;
+const TAG_HIGH_WORD_MULTIPLIER = 2 ** 30;
 
 const scratch = new Int32Array(CAPACITY_WORDS);
 
@@ -53,10 +53,10 @@ export class Page {
   readonly #bytes: Buffer;
   readonly #words: Int32Array;
   readonly #view: DataView;
-  readonly #base: number;
+  readonly #pageStartOffset: number;
   #prefixLength = 0;
   /** Where the records end. */
-  #top = 0;
+  #recordsEndOffset = 0;
   #usedWords = 0;
 
   constructor(number: number, bytes: Buffer, words: Int32Array, view: DataView, base: number) {
@@ -64,7 +64,7 @@ export class Page {
     this.#bytes = bytes;
     this.#words = words;
     this.#view = view;
-    this.#base = base;
+    this.#pageStartOffset = base;
   }
 
   /** The fraction of the page that entries occupy. */
@@ -73,12 +73,12 @@ export class Page {
   }
 
   /** Returns the slot of the key, or the complement (`~`) of its insertion point. */
-  search(probe: Probe): number {
+  search(probe: SearchKey): number {
     const words = this.#words;
     const prefixLength = this.#prefixLength;
-    const shared = this.#sharedWith(probe);
+    const shared = this.#sharedPrefixLength(probe);
     if (shared < prefixLength) {
-      const isBelow = shared === probe.length || probe.bytes[shared]! < this.#bytes[4 * this.#prefixAt() + shared]!;
+      const isBelow = shared === probe.length || probe.bytes[shared]! < this.#bytes[4 * this.#prefixOffset() + shared]!;
       return isBelow ? ~0 : ~this.count;
     }
     const head = abbreviatedKeyOf(probe.bytes, prefixLength);
@@ -87,7 +87,7 @@ export class Page {
     let high = this.count;
     while (low < high) {
       const middle = (low + high) >> 1;
-      const other = words[this.#slotAt(middle)]!;
+      const other = words[this.#slotOffset(middle)]!;
       const order = other < head ? -1 : other > head ? 1 : this.#compare(middle, probe);
       if (order === 0) return middle;
       if (order < 0) low = middle + 1;
@@ -97,54 +97,54 @@ export class Page {
   }
 
   /** Returns the number of keys below the probe. */
-  countBelow(probe: Probe): number {
+  countBelow(probe: SearchKey): number {
     const found = this.search(probe);
     return found < 0 ? ~found : found;
   }
 
   flags(slot: number): number {
-    return this.#words[this.#slotAt(slot) + 1]! >> 16;
+    return this.#words[this.#slotOffset(slot) + 1]! >> 16;
   }
 
   /** Flags have fifteen bits. */
   setFlags(slot: number, flags: number): void {
-    const at = this.#slotAt(slot) + 1;
-    this.#words[at] = (flags << 16) | (this.#words[at]! & LOW_HALF);
+    const at = this.#slotOffset(slot) + 1;
+    this.#words[at] = (flags << 16) | (this.#words[at]! & LOW_16_BITS_MASK);
   }
 
   tag(slot: number): number {
-    const record = this.#recordAt(slot);
-    return this.#words[record + 1]! * TAG_UNIT + this.#words[record + 2]!;
+    const record = this.#recordOffset(slot);
+    return this.#words[record + 1]! * TAG_HIGH_WORD_MULTIPLIER + this.#words[record + 2]!;
   }
 
   /** A tag is a non-negative integer. */
   setTag(slot: number, tag: number): void {
-    const record = this.#recordAt(slot);
-    const high = Math.floor(tag / TAG_UNIT);
+    const record = this.#recordOffset(slot);
+    const high = Math.floor(tag / TAG_HIGH_WORD_MULTIPLIER);
     this.#words[record + 1] = high;
-    this.#words[record + 2] = tag - high * TAG_UNIT;
+    this.#words[record + 2] = tag - high * TAG_HIGH_WORD_MULTIPLIER;
   }
 
   keyLength(slot: number): number {
-    return this.#words[this.#recordAt(slot)]! & LOW_HALF;
+    return this.#words[this.#recordOffset(slot)]! & LOW_16_BITS_MASK;
   }
 
   valueLength(slot: number): number {
-    return this.#words[this.#recordAt(slot)]! >> 16;
+    return this.#words[this.#recordOffset(slot)]! >> 16;
   }
 
   key(slot: number): Key {
-    const start = 4 * (this.#recordAt(slot) + HEADER_WORDS);
+    const start = 4 * (this.#recordOffset(slot) + HEADER_WORDS);
     return readBinary(this.#bytes, start, start + this.keyLength(slot)) as Key;
   }
 
   /** Returns a copy of the value. */
   value(slot: number): Buffer {
-    return copyOut(this.#words, this.#valueAt(slot), this.valueLength(slot));
+    return copyWordsToBuffer(this.#words, this.#valueOffset(slot), this.valueLength(slot));
   }
 
   copyValue(slot: number, target: Int32Array, to: number): void {
-    copyWords(this.#words, this.#valueAt(slot), target, to, wordsFor(this.valueLength(slot)));
+    copyWords(this.#words, this.#valueOffset(slot), target, to, wordsFor(this.valueLength(slot)));
   }
 
   /**
@@ -153,30 +153,33 @@ export class Page {
    */
   pack(from: number, to: number, packed: PackedPairs): void {
     const words = this.#words;
-    const base = this.#base;
-    const [first, behind] = [this.#slotAt(from), this.#slotAt(to)];
-    const span = to - from === this.count ? { start: base, end: base + this.#top } : this.#spanOf(from, to);
+    const base = this.#pageStartOffset;
+    const [first, behind] = [this.#slotOffset(from), this.#slotOffset(to)];
+    const span =
+      to - from === this.count
+        ? { start: base, end: base + this.#recordsEndOffset }
+        : this.#wordRangeOfEntries(from, to);
     const shift = packed.append(this.#view, 4 * span.start, 4 * span.end) - 4 * span.start;
     let at = packed.extend(to - from);
     const { places } = packed;
     for (let slot = first; slot > behind; slot -= SLOT_WORDS) {
-      const record = base + (words[slot + 1]! & LOW_HALF);
+      const record = base + (words[slot + 1]! & LOW_16_BITS_MASK);
       const lengths = words[record]!;
       const keyStart = shift + 4 * (record + HEADER_WORDS);
-      const valueStart = keyStart + 4 * wordsFor(lengths & LOW_HALF);
+      const valueStart = keyStart + 4 * wordsFor(lengths & LOW_16_BITS_MASK);
       places[at++] = keyStart;
-      places[at++] = keyStart + (lengths & LOW_HALF);
+      places[at++] = keyStart + (lengths & LOW_16_BITS_MASK);
       places[at++] = valueStart;
       places[at++] = valueStart + (lengths >> 16);
     }
   }
 
   /** Returns the range of words that contains the records of these entries. */
-  #spanOf(from: number, to: number): { readonly start: number; readonly end: number } {
-    let start = this.#recordAt(from);
+  #wordRangeOfEntries(from: number, to: number): { readonly start: number; readonly end: number } {
+    let start = this.#recordOffset(from);
     let last = start;
     for (let slot = from + 1; slot < to; slot++) {
-      const record = this.#recordAt(slot);
+      const record = this.#recordOffset(slot);
       if (record < start) start = record;
       if (record > last) last = record;
     }
@@ -191,7 +194,7 @@ export class Page {
     const words = this.#words;
     const most = (3 * hit) << 16;
     let slot = from;
-    for (let at = this.#slotAt(from) + 1; slot < to; slot++, at -= SLOT_WORDS) {
+    for (let at = this.#slotOffset(from) + 1; slot < to; slot++, at -= SLOT_WORDS) {
       const word = words[at]!;
       if (((word >> 16) & mask) !== wanted) break;
       if ((word & most) !== most) words[at] = word + (hit << 16);
@@ -201,31 +204,31 @@ export class Page {
 
   /** Compacts the page if necessary, and returns whether an entry of this size fits. */
   makeRoom(words: number): boolean {
-    if (CAPACITY_WORDS - this.#top - SLOT_WORDS * this.count >= words) return true;
-    if (CAPACITY_WORDS - this.#usedWords < words + MIN_RECLAIMED_WORDS && this.count > 1) return false;
+    if (CAPACITY_WORDS - this.#recordsEndOffset - SLOT_WORDS * this.count >= words) return true;
+    if (CAPACITY_WORDS - this.#usedWords < words + MIN_COMPACTION_GAIN_WORDS && this.count > 1) return false;
     this.#compact();
     return true;
   }
 
   /** Requires that the entry fits. Its flags and tag start as 0. */
-  insert(slot: number, probe: Probe, value: Uint8Array): void {
-    this.#fitPrefix(probe);
+  insert(slot: number, probe: SearchKey, value: Uint8Array): void {
+    this.#fitPrefixToKey(probe);
     const words = this.#words;
     const size = entryWords(probe.length, value.length);
     this.#usedWords += size;
-    const record = this.#base + this.#top;
+    const record = this.#pageStartOffset + this.#recordsEndOffset;
     const keyWords = wordsFor(probe.length);
     words[record] = (value.length << 16) | probe.length;
     words[record + 1] = 0;
     words[record + 2] = 0;
     copyWords(probe.words, 0, words, record + HEADER_WORDS, keyWords);
     this.#bytes.set(value, 4 * (record + HEADER_WORDS + keyWords));
-    const at = this.#slotAt(slot);
-    const end = this.#slotAt(this.count);
+    const at = this.#slotOffset(slot);
+    const end = this.#slotOffset(this.count);
     copyWords(words, end + SLOT_WORDS, words, end, at - end);
     words[at] = abbreviatedKeyOf(probe.bytes, this.#prefixLength);
-    words[at + 1] = this.#top;
-    this.#top += size - SLOT_WORDS;
+    words[at + 1] = this.#recordsEndOffset;
+    this.#recordsEndOffset += size - SLOT_WORDS;
     this.count++;
     this.newest = slot;
   }
@@ -234,28 +237,32 @@ export class Page {
    * Appends pairs of a sorted batch, starting at `from`, for as long as they fit. They must sort after the last entry,
    * whose flags and tag they inherit. Returns their number and overwrites `probe`.
    */
-  append(run: SortedBatch, from: number, probe: Probe): number {
-    const count = fittingEntries(run.places, from, CAPACITY_WORDS - this.#top - SLOT_WORDS * this.count);
+  append(run: SortedBatch, from: number, probe: SearchKey): number {
+    const count = countEntriesThatFit(
+      run.places,
+      from,
+      CAPACITY_WORDS - this.#recordsEndOffset - SLOT_WORDS * this.count,
+    );
     if (count === 0) return 0;
-    this.#fitPrefix(probe.setFrom(run, from + count - 1));
-    const top = this.#copyIn(run, from, from + count);
-    this.#usedWords += top - this.#top + SLOT_WORDS * count;
-    this.#top = top;
+    this.#fitPrefixToKey(probe.setFrom(run, from + count - 1));
+    const top = this.#copyFromBatch(run, from, from + count);
+    this.#usedWords += top - this.#recordsEndOffset + SLOT_WORDS * count;
+    this.#recordsEndOffset = top;
     this.count += count;
     this.newest = this.count - 1;
     return count;
   }
 
   /** Returns the new end of the records. */
-  #copyIn({ view, places }: SortedBatch, from: number, to: number): number {
+  #copyFromBatch({ view, places }: SortedBatch, from: number, to: number): number {
     const words = this.#words;
-    const base = this.#base;
+    const base = this.#pageStartOffset;
     const prefixLength = this.#prefixLength;
-    const model = this.#recordAt(this.count - 1);
+    const model = this.#recordOffset(this.count - 1);
     const flags = this.flags(this.count - 1) << 16;
-    let record = base + this.#top;
+    let record = base + this.#recordsEndOffset;
     for (
-      let at = ENTRY_OFFSETS * from, slot = this.#slotAt(this.count);
+      let at = ENTRY_OFFSETS * from, slot = this.#slotOffset(this.count);
       at < ENTRY_OFFSETS * to;
       at += ENTRY_OFFSETS, slot -= SLOT_WORDS
     ) {
@@ -263,7 +270,7 @@ export class Page {
       const keyEnd = places[at + 1]!;
       // Each key is longer than the prefix, or it would not sort after the previous entry.
       const missingBits = 8 * Math.max(0, keyStart + prefixLength + 4 - keyEnd);
-      words[slot] = (view.getInt32(keyStart + prefixLength) & (-1 << missingBits)) ^ SIGN;
+      words[slot] = (view.getInt32(keyStart + prefixLength) & (-1 << missingBits)) ^ SIGN_BIT;
       words[slot + 1] = flags | (record - base);
       words[record] = ((places[at + 3]! - places[at + 2]!) << 16) | (keyEnd - keyStart);
       words[record + 1] = words[model + 1]!;
@@ -278,8 +285,8 @@ export class Page {
   overwrite(slot: number, value: Uint8Array): boolean {
     const freed = wordsFor(this.valueLength(slot)) - wordsFor(value.length);
     if (freed < 0) return false;
-    this.#bytes.set(value, 4 * this.#valueAt(slot));
-    this.#words[this.#recordAt(slot)] = (value.length << 16) | this.keyLength(slot);
+    this.#bytes.set(value, 4 * this.#valueOffset(slot));
+    this.#words[this.#recordOffset(slot)] = (value.length << 16) | this.keyLength(slot);
     this.#usedWords -= freed;
     return true;
   }
@@ -288,18 +295,18 @@ export class Page {
   remove(from: number, to: number): void {
     if (to - from === this.count) {
       this.#usedWords = 0;
-      this.#top = 0;
+      this.#recordsEndOffset = 0;
     } else {
       for (let slot = to - 1; slot >= from; slot--) {
-        const record = this.#recordAt(slot);
+        const record = this.#recordOffset(slot);
         const size = this.#recordWords(record);
         this.#usedWords -= SLOT_WORDS + size;
-        if (record + size === this.#base + this.#top) this.#top -= size;
+        if (record + size === this.#pageStartOffset + this.#recordsEndOffset) this.#recordsEndOffset -= size;
       }
       this.#words.copyWithin(
-        this.#slotAt(this.count - 1 - (to - from)),
-        this.#slotAt(this.count - 1),
-        this.#slotAt(to - 1),
+        this.#slotOffset(this.count - 1 - (to - from)),
+        this.#slotOffset(this.count - 1),
+        this.#slotOffset(to - 1),
       );
     }
     this.count -= to - from;
@@ -312,44 +319,44 @@ export class Page {
   moveTo(other: Page, from: number): void {
     other.#compact();
     for (let slot = from; slot < this.count; slot++) {
-      const record = this.#recordAt(slot);
+      const record = this.#recordOffset(slot);
       const size = this.#recordWords(record);
       other.#usedWords += SLOT_WORDS + size;
-      copyWords(this.#words, record, other.#words, other.#base + other.#top, size);
-      other.#words[other.#slotAt(other.count++) + 1] = (this.flags(slot) << 16) | other.#top;
-      other.#top += size;
+      copyWords(this.#words, record, other.#words, other.#pageStartOffset + other.#recordsEndOffset, size);
+      other.#words[other.#slotOffset(other.count++) + 1] = (this.flags(slot) << 16) | other.#recordsEndOffset;
+      other.#recordsEndOffset += size;
     }
     this.remove(from, this.count);
-    this.#findPrefix();
-    other.#findPrefix();
+    this.#computeCommonPrefix();
+    other.#computeCommonPrefix();
   }
 
-  #prefixAt(): number {
-    return this.#base + CAPACITY_WORDS;
+  #prefixOffset(): number {
+    return this.#pageStartOffset + CAPACITY_WORDS;
   }
 
-  #slotAt(slot: number): number {
-    return this.#base + CAPACITY_WORDS - SLOT_WORDS * (slot + 1);
+  #slotOffset(slot: number): number {
+    return this.#pageStartOffset + CAPACITY_WORDS - SLOT_WORDS * (slot + 1);
   }
 
-  #recordAt(slot: number): number {
-    return this.#base + (this.#words[this.#slotAt(slot) + 1]! & LOW_HALF);
+  #recordOffset(slot: number): number {
+    return this.#pageStartOffset + (this.#words[this.#slotOffset(slot) + 1]! & LOW_16_BITS_MASK);
   }
 
-  #valueAt(slot: number): number {
-    const record = this.#recordAt(slot);
-    return record + HEADER_WORDS + wordsFor(this.#words[record]! & LOW_HALF);
+  #valueOffset(slot: number): number {
+    const record = this.#recordOffset(slot);
+    return record + HEADER_WORDS + wordsFor(this.#words[record]! & LOW_16_BITS_MASK);
   }
 
   #recordWords(record: number): number {
     const lengths = this.#words[record]!;
-    return HEADER_WORDS + wordsFor(lengths & LOW_HALF) + wordsFor(lengths >> 16);
+    return HEADER_WORDS + wordsFor(lengths & LOW_16_BITS_MASK) + wordsFor(lengths >> 16);
   }
 
   /** Returns how many bytes of the page prefix the key shares. */
-  #sharedWith(probe: Probe): number {
+  #sharedPrefixLength(probe: SearchKey): number {
     const length = Math.min(this.#prefixLength, probe.length);
-    const prefix = this.#prefixAt();
+    const prefix = this.#prefixOffset();
     let word = 0;
     while (word < length >> 2 && this.#words[prefix + word] === probe.words[word]) word++;
     let shared = 4 * word;
@@ -358,44 +365,44 @@ export class Page {
   }
 
   /** Compares the entry's key with a probe that also has the page prefix. */
-  #compare(slot: number, probe: Probe): number {
-    const start = 4 * (this.#recordAt(slot) + HEADER_WORDS);
+  #compare(slot: number, probe: SearchKey): number {
+    const start = 4 * (this.#recordOffset(slot) + HEADER_WORDS);
     const from = this.#prefixLength;
     return compareBytes(this.#bytes, start + from, start + this.keyLength(slot), probe.bytes, from, probe.length);
   }
 
-  #fitPrefix(probe: Probe): void {
+  #fitPrefixToKey(probe: SearchKey): void {
     if (this.count === 0) {
-      this.#prefixLength = Math.min(probe.length, 4 * PREFIX_WORDS);
-      copyWords(probe.words, 0, this.#words, this.#prefixAt(), PREFIX_WORDS);
+      this.#prefixLength = Math.min(probe.length, 4 * KEY_PREFIX_WORDS);
+      copyWords(probe.words, 0, this.#words, this.#prefixOffset(), KEY_PREFIX_WORDS);
       return;
     }
-    const shared = this.#sharedWith(probe);
+    const shared = this.#sharedPrefixLength(probe);
     if (shared < this.#prefixLength) this.#setAbbreviatedKeys(shared);
   }
 
   /** Sets the prefix to the common prefix of the first and last key. */
-  #findPrefix(): void {
+  #computeCommonPrefix(): void {
     if (this.count === 0) return;
     const bytes = this.#bytes;
-    const first = this.#recordAt(0) + HEADER_WORDS;
-    const last = this.#recordAt(this.count - 1) + HEADER_WORDS;
-    const length = Math.min(this.keyLength(0), this.keyLength(this.count - 1), 4 * PREFIX_WORDS);
+    const first = this.#recordOffset(0) + HEADER_WORDS;
+    const last = this.#recordOffset(this.count - 1) + HEADER_WORDS;
+    const length = Math.min(this.keyLength(0), this.keyLength(this.count - 1), 4 * KEY_PREFIX_WORDS);
     let shared = 0;
     while (shared < length && bytes[4 * first + shared] === bytes[4 * last + shared]) shared++;
-    copyWords(this.#words, first, this.#words, this.#prefixAt(), wordsFor(shared));
+    copyWords(this.#words, first, this.#words, this.#prefixOffset(), wordsFor(shared));
     this.#setAbbreviatedKeys(shared);
   }
 
   #setAbbreviatedKeys(prefixLength: number): void {
     this.#prefixLength = prefixLength;
     for (let slot = 0; slot < this.count; slot++) {
-      const start = 4 * (this.#recordAt(slot) + HEADER_WORDS);
+      const start = 4 * (this.#recordOffset(slot) + HEADER_WORDS);
       const length = this.keyLength(slot);
       let head = 0;
       for (let i = prefixLength; i < prefixLength + 4; i++)
         head = (head << 8) | (i < length ? this.#bytes[start + i]! : 0);
-      this.#words[this.#slotAt(slot)] = head ^ SIGN;
+      this.#words[this.#slotOffset(slot)] = head ^ SIGN_BIT;
     }
   }
 
@@ -403,30 +410,30 @@ export class Page {
   #compact(): void {
     let top = 0;
     for (let slot = 0; slot < this.count; slot++) {
-      const record = this.#recordAt(slot);
+      const record = this.#recordOffset(slot);
       const size = this.#recordWords(record);
       copyWords(this.#words, record, scratch, top, size);
-      this.#words[this.#slotAt(slot) + 1] = (this.flags(slot) << 16) | top;
+      this.#words[this.#slotOffset(slot) + 1] = (this.flags(slot) << 16) | top;
       top += size;
     }
-    copyWords(scratch, 0, this.#words, this.#base, top);
-    this.#top = top;
+    copyWords(scratch, 0, this.#words, this.#pageStartOffset, top);
+    this.#recordsEndOffset = top;
   }
 }
 
 /** Returns how many pairs of a batch, starting at `from`, fit into `roomWords`. */
-function fittingEntries(places: Int32Array, from: number, roomWords: number): number {
+function countEntriesThatFit(places: Int32Array, from: number, roomWords: number): number {
   let count = 0;
   for (let at = ENTRY_OFFSETS * from, left = roomWords; at < places.length; at += ENTRY_OFFSETS, count++) {
     const keyLength = places[at + 1]! - places[at]!;
     const valueLength = places[at + 3]! - places[at + 2]!;
     left -= entryWords(keyLength, valueLength);
-    if (left < 0 || keyLength > LONGEST_KEY_BYTES || valueLength > LONGEST_VALUE_BYTES) break;
+    if (left < 0 || keyLength > LONGEST_KEY_BYTES || valueLength > MAX_INLINE_VALUE_BYTES) break;
   }
   return count;
 }
 
 /** Returns four key bytes as a signed integer that sorts in the same order. */
 function abbreviatedKeyOf(bytes: Uint8Array, at: number): number {
-  return ((bytes[at]! << 24) | (bytes[at + 1]! << 16) | (bytes[at + 2]! << 8) | bytes[at + 3]!) ^ SIGN;
+  return ((bytes[at]! << 24) | (bytes[at + 1]! << 16) | (bytes[at + 2]! << 8) | bytes[at + 3]!) ^ SIGN_BIT;
 }

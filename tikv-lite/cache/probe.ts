@@ -9,13 +9,13 @@ import { copyAsWords, wordsFor } from '../kv/word-copy.ts';
 /** Longer keys are not cached. */
 export const LONGEST_KEY_BYTES = 1024;
 /** This many bytes of an overlong key determine its order relative to all cached keys. */
-const COMPARED_BYTES = LONGEST_KEY_BYTES + 1;
+const MAX_COMPARED_KEY_BYTES = LONGEST_KEY_BYTES + 1;
 
 /** Longer keys are copied with a native call. */
-const SHORT_KEY = 24;
+const MAX_LOOP_COPY_BYTES = 24;
 
 /** A probe is reused for one key after another. */
-export class Probe {
+export class SearchKey {
   /** The key, followed by four zero bytes. */
   readonly bytes = new Uint8Array(LONGEST_KEY_BYTES + 8);
   readonly words = new Int32Array(this.bytes.buffer);
@@ -52,20 +52,20 @@ export class Probe {
     for (; at < prefix.length; at++) bytes[at] = prefix.charCodeAt(at);
     if (key === ABOVE_ALL_KEYS) {
       bytes.fill(0xff, at);
-      at = COMPARED_BYTES;
-    } else if (key.length <= SHORT_KEY) for (let i = 0; i < key.length; i++) bytes[at++] = key.charCodeAt(i);
-    else at = Math.min(at + writeBinary(bytes, at, key), COMPARED_BYTES);
-    return this.#endAt(at);
+      at = MAX_COMPARED_KEY_BYTES;
+    } else if (key.length <= MAX_LOOP_COPY_BYTES) for (let i = 0; i < key.length; i++) bytes[at++] = key.charCodeAt(i);
+    else at = Math.min(at + writeBinary(bytes, at, key), MAX_COMPARED_KEY_BYTES);
+    return this.#setKeyLength(at);
   }
 
   setFrom({ view, places }: SortedBatch, pair: number): this {
     const start = places[ENTRY_OFFSETS * pair]!;
-    const length = Math.min(places[ENTRY_OFFSETS * pair + 1]! - start, COMPARED_BYTES);
+    const length = Math.min(places[ENTRY_OFFSETS * pair + 1]! - start, MAX_COMPARED_KEY_BYTES);
     copyAsWords(view, start, start + length, this.words, 0);
-    return this.#endAt(length);
+    return this.#setKeyLength(length);
   }
 
-  #endAt(length: number): this {
+  #setKeyLength(length: number): this {
     const { bytes } = this;
     this.length = length;
     bytes[length] = 0;

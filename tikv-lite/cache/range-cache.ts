@@ -12,31 +12,42 @@ import { type Key, type KeyRange, type KvPair, nextKey } from '../../base/index.
 import { ABOVE_ALL_KEYS, endOf } from '../kv/key-tree.ts';
 import type { WriteOperation } from '../kv/kv-engine.ts';
 import type { SortedBatch } from '../kv/sorted-batch.ts';
-import { ABSENT, BOUNDARY, CONTINUOUS, CollectedPairs, HIT, HITS, LONG, PRESENT, readValue, STATE } from './entries.ts';
-import { LONGEST_VALUE_BYTES, PAGE_BYTES, type Page } from './page.ts';
+import {
+  CollectedPairs,
+  ENTRY_STATE_MASK,
+  HIT_COUNT_MASK,
+  HIT_COUNT_UNIT,
+  NO_KEYS_UNTIL_NEXT_FLAG,
+  readValue,
+  STATE_INLINE_VALUE,
+  STATE_KEY_ABSENT,
+  STATE_OVERFLOW_VALUE,
+  STATE_RANGE_BOUNDARY,
+} from './entries.ts';
+import { MAX_INLINE_VALUE_BYTES, PAGE_BYTES, type Page } from './page.ts';
 import { PagePool } from './page-pool.ts';
 import { PageQueues } from './page-queues.ts';
 import { NO_VALUE, PageTree } from './page-tree.ts';
-import { Probe } from './probe.ts';
-import { FORGOTTEN, VersionCache } from './version-cache.ts';
+import { SearchKey } from './probe.ts';
+import { UNCACHED_POSITION, VersionCache } from './version-cache.ts';
 
 type Put = Extract<WriteOperation, { kind: 'put' }>;
 
 /** The result of `lookup` on a cache miss. */
-export const UNKNOWN = Symbol('unknown');
+export const CACHE_MISS = Symbol('unknown');
 
 /** Most entries are ORDINARY: they have a value and are continuous. */
-const COVERAGE_FLAGS = STATE | CONTINUOUS;
-const ORDINARY = PRESENT | CONTINUOUS;
+const STATE_AND_GAP_MASK = ENTRY_STATE_MASK | NO_KEYS_UNTIL_NEXT_FLAG;
+const DEFAULT_ENTRY_FLAGS = STATE_INLINE_VALUE | NO_KEYS_UNTIL_NEXT_FLAG;
 
 /** The number of pages that get a second chance in one eviction step. Further pages are evicted unconditionally. */
 const MAX_SECOND_CHANCES = 64;
 /** This many new keys in one gap are taken for an append to a table. */
-const LONG_RUN = 16;
+const APPEND_DETECTION_KEYS = 16;
 /** The largest share of the quota that one value may use. */
-const MAX_VALUE_SHARE = 1 / 32;
+const MAX_VALUE_QUOTA_FRACTION = 1 / 32;
 /** The memory that a long value needs in addition to its key and bytes. */
-const LONG_OVERHEAD_BYTES = 300;
+const OVERFLOW_VALUE_OVERHEAD_BYTES = 300;
 /** The size of the version cache, as a share of the quota and in addition to it. */
 const VERSION_CACHE_SHARE = 1 / 32;
 const MAX_VERSION_CACHE_BYTES = 2 << 20;
@@ -46,9 +57,9 @@ export class RangeCache {
   readonly #pool = new PagePool();
   readonly #queues = new PageQueues();
   readonly #tree = new PageTree(this.#pool, this.#queues);
-  readonly #probe = new Probe();
-  readonly #longValues = new Map<Key, Uint8Array>();
-  #longBytes = 0;
+  readonly #probe = new SearchKey();
+  readonly #overflowValues = new Map<Key, Uint8Array>();
+  #overflowValueBytes = 0;
   /** The tag of an entry is the position of its previous version in this cache. */
   readonly #oldVersions: VersionCache;
 
@@ -60,16 +71,16 @@ export class RangeCache {
   }
 
   get sizeBytes(): number {
-    return this.#pool.sizeBytes + this.#longBytes;
+    return this.#pool.sizeBytes + this.#overflowValueBytes;
   }
 
   /** Returns the value of `prefix + key`, undefined if the key is absent, or UNKNOWN on a miss. */
-  lookup(key: Key, prefix = ''): Uint8Array | undefined | typeof UNKNOWN {
-    if (!this.#seek(key, prefix)) return this.#isInKnownGap() ? undefined : UNKNOWN;
+  lookup(key: Key, prefix = ''): Uint8Array | undefined | typeof CACHE_MISS {
+    if (!this.#seek(key, prefix)) return this.#isInKnownGap() ? undefined : CACHE_MISS;
     const { page, slot } = this.#tree;
-    const state = touch(page, slot) & STATE;
-    if (state === BOUNDARY) return UNKNOWN;
-    return state === ABSENT ? undefined : readValue(page, slot, this.#longValues);
+    const state = recordHit(page, slot) & ENTRY_STATE_MASK;
+    if (state === STATE_RANGE_BOUNDARY) return CACHE_MISS;
+    return state === STATE_KEY_ABSENT ? undefined : readValue(page, slot, this.#overflowValues);
   }
 
   /**
@@ -79,15 +90,15 @@ export class RangeCache {
   *past(key: Key): Generator<Uint8Array | null> {
     if (!this.#seek(key)) return;
     const { page, slot } = this.#tree;
-    if ((page.flags(slot) & STATE) < PRESENT) return;
+    if ((page.flags(slot) & ENTRY_STATE_MASK) < STATE_INLINE_VALUE) return;
     const before = page.tag(slot);
-    yield readValue(page, slot, this.#longValues);
+    yield readValue(page, slot, this.#overflowValues);
     yield* this.#oldVersions.from(before);
   }
 
   /** Returns an empty collector for `gather`. */
   nothingGathered(): CollectedPairs {
-    return new CollectedPairs(this.#longValues);
+    return new CollectedPairs(this.#overflowValues);
   }
 
   /**
@@ -99,19 +110,22 @@ export class RangeCache {
     const beginsInGap = !this.#seek(range.start, prefix);
     if (beginsInGap && !this.#isInKnownGap()) return false;
     let { page, slot } = tree;
-    if (beginsInGap && slot > 0 && !isPassing) touch(page, slot - 1);
+    if (beginsInGap && slot > 0 && !isPassing) recordHit(page, slot - 1);
     const end = this.#probe.set(endOf(range), prefix);
     for (let isKnown = true; ; slot = 0) {
       const behind = page.countBelow(end);
       for (; slot < behind; slot++) {
-        const flags = isPassing ? page.flags(slot) : touch(page, slot);
-        if (!isKnown || (flags & STATE) === BOUNDARY) return false;
-        if ((flags & STATE) >= PRESENT) into.add(page, slot, flags);
+        const flags = isPassing ? page.flags(slot) : recordHit(page, slot);
+        if (!isKnown || (flags & ENTRY_STATE_MASK) === STATE_RANGE_BOUNDARY) return false;
+        if ((flags & ENTRY_STATE_MASK) >= STATE_INLINE_VALUE) into.add(page, slot, flags);
         if (into.count >= limit) return true;
-        isKnown = (flags & CONTINUOUS) !== 0;
-        if ((flags & COVERAGE_FLAGS) !== ORDINARY) continue;
+        isKnown = (flags & NO_KEYS_UNTIL_NEXT_FLAG) !== 0;
+        if ((flags & STATE_AND_GAP_MASK) !== DEFAULT_ENTRY_FLAGS) continue;
         const most = Math.min(behind, slot + limit - into.count);
-        const more = page.passAlike(slot + 1, most, COVERAGE_FLAGS, ORDINARY, isPassing ? 0 : HIT) - slot - 1;
+        const more =
+          page.passAlike(slot + 1, most, STATE_AND_GAP_MASK, DEFAULT_ENTRY_FLAGS, isPassing ? 0 : HIT_COUNT_UNIT) -
+          slot -
+          1;
         into.extend(more);
         slot += more;
       }
@@ -132,11 +146,11 @@ export class RangeCache {
     ) {
       const found = page.search(start);
       for (const first = found < 0 ? ~found : found; slot-- > 0; ) {
-        const flags = touch(page, slot);
-        if ((flags & CONTINUOUS) === 0) return false;
+        const flags = recordHit(page, slot);
+        if ((flags & NO_KEYS_UNTIL_NEXT_FLAG) === 0) return false;
         if (slot < first) return true;
-        if ((flags & STATE) === BOUNDARY) return false;
-        if ((flags & STATE) >= PRESENT) into.add(page, slot, flags);
+        if ((flags & ENTRY_STATE_MASK) === STATE_RANGE_BOUNDARY) return false;
+        if ((flags & ENTRY_STATE_MASK) >= STATE_INLINE_VALUE) into.add(page, slot, flags);
         if (into.count >= limit || slot === found) return true;
       }
     }
@@ -148,7 +162,7 @@ export class RangeCache {
    * too.
    */
   fillPoint(key: Key, value: Uint8Array | undefined): void {
-    if (this.#seek(key)) this.#replace(key, value, FORGOTTEN);
+    if (this.#seek(key)) this.#replace(key, value, UNCACHED_POSITION);
     else this.#insert(key, value, 0);
     this.#evict();
   }
@@ -165,14 +179,15 @@ export class RangeCache {
     }
     this.#removeRange(range.start, end);
     this.#seek(range.start);
-    if (!this.#isInKnownGap() && pairs[0]?.key !== range.start) this.#insert(range.start, undefined, CONTINUOUS);
+    if (!this.#isInKnownGap() && pairs[0]?.key !== range.start)
+      this.#insert(range.start, undefined, NO_KEYS_UNTIL_NEXT_FLAG);
     for (const { key, value } of pairs) {
       this.#seek(key);
-      this.#insert(key, value, CONTINUOUS);
+      this.#insert(key, value, NO_KEYS_UNTIL_NEXT_FLAG);
     }
     if (!isEndKnown) {
       this.#seek(end);
-      this.#forgetGap();
+      this.#markGapUncached();
     }
     this.#evict();
   }
@@ -191,15 +206,15 @@ export class RangeCache {
     const { key, value } = operations[from] as Put;
     let count = 1;
     if (!this.#update(key, value)) {
-      const below = flagsBefore(this.#tree.page, this.#tree.slot);
-      const isKnown = (below & CONTINUOUS) !== 0;
-      count = this.#putsInGap(operations, from);
-      if (isKnown && count === 1 && (below & HITS) !== 0) this.#add(key, value);
-      else if (isKnown) this.#forgetGap();
-      if (isKnown && count >= LONG_RUN) {
+      const below = previousEntryFlags(this.#tree.page, this.#tree.slot);
+      const isKnown = (below & NO_KEYS_UNTIL_NEXT_FLAG) !== 0;
+      count = this.#countPutsInGap(operations, from);
+      if (isKnown && count === 1 && (below & HIT_COUNT_MASK) !== 0) this.#add(key, value);
+      else if (isKnown) this.#markGapUncached();
+      if (isKnown && count >= APPEND_DETECTION_KEYS) {
         const last = operations[from + count - 1] as Put;
         this.#seek(last.key);
-        this.#insert(last.key, last.value, CONTINUOUS);
+        this.#insert(last.key, last.value, NO_KEYS_UNTIL_NEXT_FLAG);
       }
     }
     this.#evict();
@@ -218,12 +233,12 @@ export class RangeCache {
       this.#update(run.key, run.valueAt(0));
       this.#seek(run.keyAt(from));
     }
-    const flags = this.#isInKnownGap() ? CONTINUOUS : 0;
+    const flags = this.#isInKnownGap() ? NO_KEYS_UNTIL_NEXT_FLAG : 0;
     const entered = isWanted ? this.#append(run, from, flags) : from;
-    if (entered < run.count && flags === CONTINUOUS) {
-      this.#forgetGap();
+    if (entered < run.count && flags === NO_KEYS_UNTIL_NEXT_FLAG) {
+      this.#markGapUncached();
       this.#seek(run.lastKey);
-      this.#insert(run.lastKey, run.valueAt(run.count - 1), CONTINUOUS);
+      this.#insert(run.lastKey, run.valueAt(run.count - 1), NO_KEYS_UNTIL_NEXT_FLAG);
     }
     this.#evict();
     return true;
@@ -235,15 +250,15 @@ export class RangeCache {
    */
   #append(run: SortedBatch, from: number, flags: number): number {
     const tree = this.#tree;
-    const past = flags === CONTINUOUS ? this.#oldVersions.addNothing() : FORGOTTEN;
+    const past = flags === NO_KEYS_UNTIL_NEXT_FLAG ? this.#oldVersions.addNothing() : UNCACHED_POSITION;
     for (let pair = from; pair < run.count; pair++) {
       const probe = this.#probe.setFrom(run, pair);
       const value = run.valueAt(pair);
-      if (probe.isTooLong || value.length > LONGEST_VALUE_BYTES) return pair;
+      if (probe.isTooLong || value.length > MAX_INLINE_VALUE_BYTES) return pair;
       tree.insert(probe, value);
       const { page } = tree;
       page.setTag(tree.slot, past);
-      page.setFlags(tree.slot++, flags | PRESENT);
+      page.setFlags(tree.slot++, flags | STATE_INLINE_VALUE);
       if (tree.slot < page.count) continue;
       pair += page.append(run, pair + 1, probe);
       tree.slot = page.count;
@@ -254,19 +269,19 @@ export class RangeCache {
   delete(key: Key): void {
     if (!this.#seek(key)) return;
     const { page, slot } = this.#tree;
-    if ((page.flags(slot) & CONTINUOUS) !== 0 && this.#isInKnownGap()) this.#remove(page, slot, slot + 1);
-    else this.#replace(key, undefined, FORGOTTEN);
+    if ((page.flags(slot) & NO_KEYS_UNTIL_NEXT_FLAG) !== 0 && this.#isInKnownGap()) this.#remove(page, slot, slot + 1);
+    else this.#replace(key, undefined, UNCACHED_POSITION);
   }
 
   /** Drops the cached earlier versions of a key, because another write has changed them. */
   forgetPast(key: Key): void {
-    if (this.#seek(key)) this.#tree.page.setTag(this.#tree.slot, FORGOTTEN);
+    if (this.#seek(key)) this.#tree.page.setTag(this.#tree.slot, UNCACHED_POSITION);
   }
 
   /** Invalidates the range. */
   forget(range: KeyRange): void {
     this.#seek(range.start);
-    this.#forgetGap();
+    this.#markGapUncached();
     this.#removeRange(range.start, endOf(range));
   }
 
@@ -275,10 +290,10 @@ export class RangeCache {
   }
 
   #isInKnownGap(): boolean {
-    return (flagsBefore(this.#tree.page, this.#tree.slot) & CONTINUOUS) !== 0;
+    return (previousEntryFlags(this.#tree.page, this.#tree.slot) & NO_KEYS_UNTIL_NEXT_FLAG) !== 0;
   }
 
-  #forgetGap(): void {
+  #markGapUncached(): void {
     forgetGapBefore(this.#tree.page, this.#tree.slot);
   }
 
@@ -292,7 +307,7 @@ export class RangeCache {
   /** Adds a written key. The last search must have been for this key and failed. */
   #add(key: Key, value: Uint8Array): void {
     if (!this.#isInKnownGap()) this.#insert(key, value, 0);
-    else if (this.#insert(key, value, CONTINUOUS))
+    else if (this.#insert(key, value, NO_KEYS_UNTIL_NEXT_FLAG))
       this.#tree.page.setTag(this.#tree.slot, this.#oldVersions.addNothing());
   }
 
@@ -303,7 +318,7 @@ export class RangeCache {
   }
 
   /** Counts the consecutive ascending puts that fall into the gap of the first one, which was sought last. */
-  #putsInGap(operations: readonly WriteOperation[], from: number): number {
+  #countPutsInGap(operations: readonly WriteOperation[], from: number): number {
     const end = this.#gapEnd();
     let to = from + 1;
     for (; operations[to]?.kind === 'put'; to++) {
@@ -315,20 +330,20 @@ export class RangeCache {
 
   /** Saves the entry's value in the version cache and returns its position there. */
   #saveOldVersion(page: Page, slot: number): number {
-    const state = page.flags(slot) & STATE;
-    if (state === PRESENT) return this.#oldVersions.add(page, slot);
-    return state === ABSENT ? this.#oldVersions.addNothing() : FORGOTTEN;
+    const state = page.flags(slot) & ENTRY_STATE_MASK;
+    if (state === STATE_INLINE_VALUE) return this.#oldVersions.add(page, slot);
+    return state === STATE_KEY_ABSENT ? this.#oldVersions.addNothing() : UNCACHED_POSITION;
   }
 
   /** Requires that the last search was for this key and failed. Returns false if the key is too long to cache. */
   #insert(key: Key, value: Uint8Array | undefined, flags: number): boolean {
     if (this.#probe.isTooLong) {
-      if (value !== undefined) this.#forgetGap();
+      if (value !== undefined) this.#markGapUncached();
       return false;
     }
     const tree = this.#tree;
     const state = this.#storeValue(key, value);
-    tree.insert(this.#probe, state === PRESENT ? value! : NO_VALUE);
+    tree.insert(this.#probe, state === STATE_INLINE_VALUE ? value! : NO_VALUE);
     tree.page.setFlags(tree.slot, flags | state);
     return true;
   }
@@ -338,14 +353,14 @@ export class RangeCache {
     const tree = this.#tree;
     const { page, slot } = tree;
     const flags = page.flags(slot);
-    if ((flags & STATE) === LONG) this.#release(key);
+    if ((flags & ENTRY_STATE_MASK) === STATE_OVERFLOW_VALUE) this.#release(key);
     const state = this.#storeValue(key, value);
-    const inPage = state === PRESENT ? value! : NO_VALUE;
+    const inPage = state === STATE_INLINE_VALUE ? value! : NO_VALUE;
     if (!page.overwrite(slot, inPage)) {
       page.remove(slot, slot + 1);
       tree.insert(this.#probe, inPage);
     }
-    tree.page.setFlags(tree.slot, (flags & ~STATE) | state);
+    tree.page.setFlags(tree.slot, (flags & ~ENTRY_STATE_MASK) | state);
     tree.page.setTag(tree.slot, past);
   }
 
@@ -354,22 +369,22 @@ export class RangeCache {
    * evict everything else.
    */
   #storeValue(key: Key, value: Uint8Array | undefined): number {
-    if (value === undefined) return ABSENT;
-    if (value.length <= LONGEST_VALUE_BYTES) return PRESENT;
-    if (value.length > this.quotaBytes * MAX_VALUE_SHARE) return BOUNDARY;
-    this.#longValues.set(key, inOwnBuffer(value));
-    this.#longBytes += LONG_OVERHEAD_BYTES + key.length + value.length;
-    return LONG;
+    if (value === undefined) return STATE_KEY_ABSENT;
+    if (value.length <= MAX_INLINE_VALUE_BYTES) return STATE_INLINE_VALUE;
+    if (value.length > this.quotaBytes * MAX_VALUE_QUOTA_FRACTION) return STATE_RANGE_BOUNDARY;
+    this.#overflowValues.set(key, inOwnBuffer(value));
+    this.#overflowValueBytes += OVERFLOW_VALUE_OVERHEAD_BYTES + key.length + value.length;
+    return STATE_OVERFLOW_VALUE;
   }
 
   #release(key: Key): void {
-    this.#longBytes -= LONG_OVERHEAD_BYTES + key.length + this.#longValues.get(key)!.length;
-    this.#longValues.delete(key);
+    this.#overflowValueBytes -= OVERFLOW_VALUE_OVERHEAD_BYTES + key.length + this.#overflowValues.get(key)!.length;
+    this.#overflowValues.delete(key);
   }
 
   #remove(page: Page, from: number, to: number): void {
-    for (let slot = from; slot < to && this.#longValues.size > 0; slot++) {
-      if ((page.flags(slot) & STATE) === LONG) this.#release(page.key(slot));
+    for (let slot = from; slot < to && this.#overflowValues.size > 0; slot++) {
+      if ((page.flags(slot) & ENTRY_STATE_MASK) === STATE_OVERFLOW_VALUE) this.#release(page.key(slot));
     }
     this.#tree.remove(page, from, to);
   }
@@ -390,7 +405,13 @@ export class RangeCache {
     for (let spared = 0; this.sizeBytes > this.quotaBytes; spared++) {
       const { page, wasProtected } = this.#queues.next();
       if (page.count === 0 && this.#queues.count === 1) return;
-      if (this.#dropUnread(page, spared >= MAX_SECOND_CHANCES ? 0 : wasProtected ? HITS : HIT)) this.#tree.join(page);
+      if (
+        this.#evictUnreadEntries(
+          page,
+          spared >= MAX_SECOND_CHANCES ? 0 : wasProtected ? HIT_COUNT_MASK : HIT_COUNT_UNIT,
+        )
+      )
+        this.#tree.join(page);
     }
   }
 
@@ -398,11 +419,11 @@ export class RangeCache {
    * Evicts the unread entries of a page. Read entries stay, with their counter capped at `mostHits` and decremented. A
    * boundary stays while the gap that it ends is known. Returns whether any entry stayed.
    */
-  #dropUnread(page: Page, mostHits: number): boolean {
+  #evictUnreadEntries(page: Page, mostHits: number): boolean {
     for (let slot = 0; slot < page.count; ) {
       const hits = hitsOf(page, slot, mostHits);
-      if (hits > 0) page.setFlags(slot, (page.flags(slot) & ~HITS) | (hits - HIT));
-      if (hits > 0 || (mostHits > 0 && isLiveBoundary(page, slot))) {
+      if (hits > 0) page.setFlags(slot, (page.flags(slot) & ~HIT_COUNT_MASK) | (hits - HIT_COUNT_UNIT));
+      if (hits > 0 || (mostHits > 0 && isCachedRangeEnd(page, slot))) {
         slot++;
         continue;
       }
@@ -418,29 +439,32 @@ export class RangeCache {
 }
 
 /** Counts a read of the entry and returns its flags. */
-function touch(page: Page, slot: number): number {
+function recordHit(page: Page, slot: number): number {
   const flags = page.flags(slot);
-  if ((flags & HITS) !== HITS) page.setFlags(slot, flags + HIT);
+  if ((flags & HIT_COUNT_MASK) !== HIT_COUNT_MASK) page.setFlags(slot, flags + HIT_COUNT_UNIT);
   return flags;
 }
 
 function hitsOf(page: Page, slot: number, mostHits: number): number {
-  return Math.min(page.flags(slot) & HITS, mostHits);
+  return Math.min(page.flags(slot) & HIT_COUNT_MASK, mostHits);
 }
 
-function isLiveBoundary(page: Page, slot: number): boolean {
-  return (page.flags(slot) & STATE) === BOUNDARY && (flagsBefore(page, slot) & CONTINUOUS) !== 0;
+function isCachedRangeEnd(page: Page, slot: number): boolean {
+  return (
+    (page.flags(slot) & ENTRY_STATE_MASK) === STATE_RANGE_BOUNDARY &&
+    (previousEntryFlags(page, slot) & NO_KEYS_UNTIL_NEXT_FLAG) !== 0
+  );
 }
 
 /** Returns the flags of the entry before a slot, or 0 if there is none. */
-function flagsBefore(page: Page, slot: number): number {
+function previousEntryFlags(page: Page, slot: number): number {
   if (slot > 0) return page.flags(slot - 1);
   const { previous } = page;
   return previous === undefined || previous.count === 0 ? 0 : previous.flags(previous.count - 1);
 }
 
 function forgetGapBefore(page: Page, slot: number): void {
-  if (slot > 0) page.setFlags(slot - 1, page.flags(slot - 1) & ~CONTINUOUS);
+  if (slot > 0) page.setFlags(slot - 1, page.flags(slot - 1) & ~NO_KEYS_UNTIL_NEXT_FLAG);
   else if (page.previous !== undefined && page.previous.count > 0) forgetGapBefore(page.previous, page.previous.count);
 }
 

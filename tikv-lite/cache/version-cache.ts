@@ -5,31 +5,31 @@
  *   record:  value length, −1 for absent(1) distance to the previous version, 0 for unknown(1) value
  */
 
-import { copyOut, newMemory, wordsFor } from '../kv/word-copy.ts';
+import { allocateWords, copyWordsToBuffer, wordsFor } from '../kv/word-copy.ts';
 import type { Page } from './page.ts';
 
 /** The position that stands for a version that is not cached. */
-export const FORGOTTEN = 0;
+export const UNCACHED_POSITION = 0;
 
 const HEADER_WORDS = 2;
-const NOTHING = -1;
+const NO_VALUE_LENGTH = -1;
 
 export class VersionCache {
   readonly #words: Int32Array;
   /** The position of the next record, and its index in the ring. */
-  #end: number;
-  #at = 0;
+  #nextRecordPosition: number;
+  #writeOffset = 0;
 
   /** `sizeBytes` must be enough for the longest value of a page. */
   constructor(sizeBytes: number) {
-    this.#words = new Int32Array(newMemory(wordsFor(sizeBytes)));
-    // Start far enough from `FORGOTTEN` that it is never a valid position.
-    this.#end = 2 * this.#words.length;
+    this.#words = new Int32Array(allocateWords(wordsFor(sizeBytes)));
+    // Start far enough from `UNCACHED_POSITION` that it is never a valid position.
+    this.#nextRecordPosition = 2 * this.#words.length;
   }
 
   /** Records that a key was absent, and returns the position of the record. */
   addNothing(): number {
-    return this.#add(NOTHING, 0, FORGOTTEN);
+    return this.#add(NO_VALUE_LENGTH, 0, UNCACHED_POSITION);
   }
 
   /** Records the entry's value and returns its position. The entry's tag is the position of the previous version. */
@@ -37,7 +37,7 @@ export class VersionCache {
     const length = page.valueLength(slot);
     const count = wordsFor(length);
     const place = this.#add(length, count, page.tag(slot));
-    page.copyValue(slot, this.#words, this.#at - count);
+    page.copyValue(slot, this.#words, this.#writeOffset - count);
     return place;
   }
 
@@ -47,30 +47,30 @@ export class VersionCache {
    */
   *from(newest: number): Generator<Uint8Array | null> {
     const words = this.#words;
-    for (let place = newest; this.#holds(place); ) {
+    for (let place = newest; this.#containsPosition(place); ) {
       const at = place % words.length;
       const length = words[at]!;
-      yield length === NOTHING ? null : copyOut(words, at + HEADER_WORDS, length);
-      place = words[at + 1] === 0 ? FORGOTTEN : place - words[at + 1]!;
+      yield length === NO_VALUE_LENGTH ? null : copyWordsToBuffer(words, at + HEADER_WORDS, length);
+      place = words[at + 1] === 0 ? UNCACHED_POSITION : place - words[at + 1]!;
     }
   }
 
-  #holds(place: number): boolean {
-    return this.#end - place <= this.#words.length;
+  #containsPosition(place: number): boolean {
+    return this.#nextRecordPosition - place <= this.#words.length;
   }
 
   #add(length: number, valueWords: number, before: number): number {
     const words = this.#words;
     const size = HEADER_WORDS + valueWords;
-    if (this.#at + size > words.length) {
-      this.#end += words.length - this.#at;
-      this.#at = 0;
+    if (this.#writeOffset + size > words.length) {
+      this.#nextRecordPosition += words.length - this.#writeOffset;
+      this.#writeOffset = 0;
     }
-    const place = this.#end;
-    words[this.#at] = length;
-    words[this.#at + 1] = this.#holds(before) ? place - before : 0;
-    this.#at += size;
-    this.#end += size;
+    const place = this.#nextRecordPosition;
+    words[this.#writeOffset] = length;
+    words[this.#writeOffset + 1] = this.#containsPosition(before) ? place - before : 0;
+    this.#writeOffset += size;
+    this.#nextRecordPosition += size;
     return place;
   }
 }

@@ -10,24 +10,24 @@ interface ActiveRead {
 }
 
 export class ActiveReads {
-  readonly #members = new GcFriendlySet<ActiveRead>();
-  readonly #positions = new Set<() => Ts | undefined>();
+  readonly #reads = new GcFriendlySet<ActiveRead>();
+  readonly #readTsProviders = new Set<() => Ts | undefined>();
 
   get size(): number {
-    return this.#members.size;
+    return this.#reads.size;
   }
 
   /** Registers a reader at `ts` until the returned function is called. Calling it again does nothing. */
   hold(ts: Ts): () => void {
     const reading: ActiveRead = { ts };
-    this.#members.add(reading);
-    return () => void this.#members.delete(reading);
+    this.#reads.add(reading);
+    return () => void this.#reads.delete(reading);
   }
 
   /** Like `hold`, for a reader whose timestamp moves. */
   holdAt(position: () => Ts | undefined): () => void {
-    this.#positions.add(position);
-    return () => void this.#positions.delete(position);
+    this.#readTsProviders.add(position);
+    return () => void this.#readTsProviders.delete(position);
   }
 
   /** Returns the smallest timestamp that is not below `least`. */
@@ -36,8 +36,8 @@ export class ActiveReads {
     const consider = (ts: Ts | undefined): void => {
       if (ts !== undefined && ts >= least && (oldest === undefined || ts < oldest)) oldest = ts;
     };
-    for (const { ts } of this.#members) consider(ts);
-    for (const position of this.#positions) consider(position());
+    for (const { ts } of this.#reads) consider(ts);
+    for (const position of this.#readTsProviders) consider(position());
     return oldest;
   }
 }

@@ -22,7 +22,7 @@ export const MAX_CLEAN_UP_BACK_OFF_MS = 5_000;
 const MAX_BUSY_BACK_OFF_MS = 600_000;
 
 /** After resolving the locks of dead transactions this many times in a row, an operation starts to back off. */
-const MAX_EAGER_ATTEMPTS = 16;
+const MAX_IMMEDIATE_RETRIES = 16;
 
 export type BackOffClass =
   /** The region moved or has no leader. */
@@ -44,7 +44,7 @@ export type BackOffClass =
   | 'write-conflict'
   | 'placement-driver';
 
-const WAITS: Readonly<Record<BackOffClass, { readonly firstMs: number; readonly longestMs: number }>> = {
+const DELAYS_BY_CLASS: Readonly<Record<BackOffClass, { readonly firstMs: number; readonly longestMs: number }>> = {
   'region-miss': { firstMs: 2, longestMs: 100 },
   'region-split': { firstMs: 1, longestMs: 8 },
   'store-unreachable': { firstMs: 20, longestMs: 500 },
@@ -60,7 +60,7 @@ const WAITS: Readonly<Record<BackOffClass, { readonly firstMs: number; readonly 
 const OVER_BUDGET_WAIT_MS = 250;
 
 /** The classes whose retries add load to stores that are already in trouble. */
-const BUDGETED_CLASSES: ReadonlySet<BackOffClass> = new Set(['region-miss', 'store-unreachable', 'server-busy']);
+const RETRY_BUDGET_CLASSES: ReadonlySet<BackOffClass> = new Set(['region-miss', 'store-unreachable', 'server-busy']);
 
 export interface BackOffOptions {
   readonly timers: Timers;
@@ -76,10 +76,10 @@ export class BackOff {
   readonly #random: Random | undefined;
   readonly #limitMs: number;
   readonly #budget: RetryBudget | undefined;
-  readonly #nextMs = new Map<BackOffClass, number>();
+  readonly #nextDelayMs = new Map<BackOffClass, number>();
   #totalMs = 0;
   /** The total wait that busy stores have requested. */
-  #serverRequestedMs = 0;
+  #serverRequestedWaitMs = 0;
   #resolvedLocks = 0;
 
   constructor(options: BackOffOptions) {
@@ -91,7 +91,7 @@ export class BackOff {
 
   /** Called after the blocking locks were resolved. The retry is immediate unless new locks keep appearing. */
   afterSettledLocks(): Promise<void> | undefined {
-    return ++this.#resolvedLocks > MAX_EAGER_ATTEMPTS ? this.wait('lock', 'locks that keep reappearing') : undefined;
+    return ++this.#resolvedLocks > MAX_IMMEDIATE_RETRIES ? this.wait('lock', 'locks that keep reappearing') : undefined;
   }
 
   /**
@@ -101,23 +101,23 @@ export class BackOff {
   async wait(kind: BackOffClass, reason: string, askedMs = 0): Promise<void> {
     const isAsked = askedMs > 0;
     const [waitedMs, limitMs] = isAsked
-      ? [this.#serverRequestedMs, MAX_BUSY_BACK_OFF_MS]
+      ? [this.#serverRequestedWaitMs, MAX_BUSY_BACK_OFF_MS]
       : [this.#totalMs, this.#limitMs];
     if (waitedMs >= limitMs)
       throw new TransactionError('unavailable', `gave up after waiting ${Math.round(waitedMs)} ms for ${reason}`);
-    const { firstMs, longestMs } = WAITS[kind];
-    if (kind === 'region-split' && !this.#nextMs.has(kind)) {
+    const { firstMs, longestMs } = DELAYS_BY_CLASS[kind];
+    if (kind === 'region-split' && !this.#nextDelayMs.has(kind)) {
       // The error names the new regions, so the first retry is immediate.
-      this.#nextMs.set(kind, firstMs);
+      this.#nextDelayMs.set(kind, firstMs);
       return;
     }
-    const isSlowed = BUDGETED_CLASSES.has(kind) && this.#budget?.take() === false;
-    const baseMs = isSlowed ? Math.max(longestMs, OVER_BUDGET_WAIT_MS) : (this.#nextMs.get(kind) ?? firstMs);
-    this.#nextMs.set(kind, Math.min(longestMs, baseMs * 2));
+    const isSlowed = RETRY_BUDGET_CLASSES.has(kind) && this.#budget?.take() === false;
+    const baseMs = isSlowed ? Math.max(longestMs, OVER_BUDGET_WAIT_MS) : (this.#nextDelayMs.get(kind) ?? firstMs);
+    this.#nextDelayMs.set(kind, Math.min(longestMs, baseMs * 2));
     const chance = this.#random?.float() ?? 1;
     const jitteredMs = baseMs / 2 + chance * (baseMs / 2);
     const delayMs = Math.max(isAsked ? askedMs + (chance * askedMs) / 2 : 0, jitteredMs);
-    if (isAsked) this.#serverRequestedMs += delayMs;
+    if (isAsked) this.#serverRequestedWaitMs += delayMs;
     else this.#totalMs += delayMs;
     await pause(this.#timers, delayMs);
   }

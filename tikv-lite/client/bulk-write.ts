@@ -10,20 +10,20 @@ import type { IngestRequest } from '../mvcc/commands/ingest.ts';
 import type { RegionService } from '../txn/region-service.ts';
 import { MAX_COMMIT_BACK_OFF_MS } from './back-off.ts';
 import { type ClientContext, newBackOff } from './client-context.ts';
-import { isRetryable, regionFailure, waitAfter } from './failures.ts';
-import type { BulkWrite, BulkWriteOptions, CommitBound, Storage, Transaction } from './storage.ts';
+import { backOffAfterError, isRetryable, regionFailure } from './failures.ts';
+import type { BulkWrite, BulkWriteOptions, CommitTsUpperBound, Storage, Transaction } from './storage.ts';
 
 /** A transaction of this size commits in one phase, and is cheap to repeat after a conflict. */
-const TRANSACTION_PAIRS = 1024;
+const PAIRS_PER_TRANSACTION = 1024;
 const MAX_TRANSACTION_BYTES = 1 << 30;
 /** In a cluster, this bounds the work that another gateway repeats if this one dies, and the delay of garbage collection. */
-const REMOTE_INGESTED_PAIRS = 1 << 20;
+const PAIRS_PER_REMOTE_INGEST = 1 << 20;
 /** The size of one request, unless it has a single pair. */
 const MAX_INGEST_BYTES = 2 << 20;
 
 /** The transaction starts at the timestamp of the bulk write, so any later change of one of its keys is a write conflict. */
 export class TransactionalBulkWrite implements BulkWrite {
-  readonly preferredPairs = TRANSACTION_PAIRS;
+  readonly preferredPairs = PAIRS_PER_TRANSACTION;
   readonly #transaction: Transaction;
 
   constructor(storage: Pick<Storage, 'begin'>, ts: Ts, options: BulkWriteOptions = {}) {
@@ -59,22 +59,22 @@ export class IngestedBulkWrite implements BulkWrite {
   readonly abort: () => void;
   readonly #context: ClientContext;
   readonly #asOf: Ts;
-  readonly #bound: CommitBound | undefined;
+  readonly #commitTsBound: CommitTsUpperBound | undefined;
 
-  constructor(context: ClientContext, asOf: Ts, bound: CommitBound | undefined) {
-    this.preferredPairs = context.router.isRemote ? REMOTE_INGESTED_PAIRS : Number.POSITIVE_INFINITY;
+  constructor(context: ClientContext, asOf: Ts, bound: CommitTsUpperBound | undefined) {
+    this.preferredPairs = context.router.isRemote ? PAIRS_PER_REMOTE_INGEST : Number.POSITIVE_INFINITY;
     this.#context = context;
     this.#asOf = asOf;
-    this.#bound = bound;
+    this.#commitTsBound = bound;
     // Garbage collection must keep later deletions, because they are the only sign that a pair is out of date.
     this.abort = context.active.hold(asOf);
   }
 
   async write(given: readonly KvPair[] | FixedWidthPairs, areDistinct: boolean): Promise<readonly Key[]> {
     const [context, asOf] = [this.#context, this.#asOf];
-    if (this.#bound !== undefined) await requireBound(context, this.#bound);
+    if (this.#commitTsBound !== undefined) await checkCommitTsBound(context, this.#commitTsBound);
     if (!(given instanceof FixedWidthPairs)) return ingestPairs(context, { pairs: given, asOf, areDistinct });
-    if (!areDistinct && !context.router.isRemote && (await ingestAsOne(context, given, asOf))) return [];
+    if (!areDistinct && !context.router.isRemote && (await tryIngestInOneRequest(context, given, asOf))) return [];
     return ingestPairs(context, { pairs: given.toPairs(), asOf, areDistinct });
   }
 
@@ -84,7 +84,7 @@ export class IngestedBulkWrite implements BulkWrite {
 }
 
 /** Stops a client that has lost its schema lease. A request that it has already sent is as harmless as a repeated one. */
-async function requireBound({ oracle }: ClientContext, bound: CommitBound): Promise<void> {
+async function checkCommitTsBound({ oracle }: ClientContext, bound: CommitTsUpperBound): Promise<void> {
   const nowTs = await Promise.resolve(oracle.getTs()).catch((error: unknown) => {
     throw regionFailure(error);
   });
@@ -99,14 +99,14 @@ export async function ingestPairs(context: ClientContext, request: IngestRequest
   for (let at = 0; at < pairs.length; ) {
     context.garbage.require(asOf);
     const region: RegionService = await context.router.locate(pairs[at]!.key);
-    const end = endOfRequest(region, pairs, at);
+    const end = ingestBatchEndIndex(region, pairs, at);
     try {
       left.push(...(await region.ingest({ ...request, pairs: pairs.slice(at, end) })));
       at = end;
     } catch (error) {
       if (!isRetryable(error)) throw regionFailure(error);
       context.router.failed(region, error);
-      await waitAfter(error, backOff);
+      await backOffAfterError(error, backOff);
     }
   }
   context.garbage.require(asOf);
@@ -114,7 +114,7 @@ export async function ingestPairs(context: ClientContext, request: IngestRequest
 }
 
 /** Ingests the pairs as one batch. Returns false if other keys exist between them, or if they are not in one local region. */
-async function ingestAsOne(context: ClientContext, pairs: FixedWidthPairs, asOf: Ts): Promise<boolean> {
+async function tryIngestInOneRequest(context: ClientContext, pairs: FixedWidthPairs, asOf: Ts): Promise<boolean> {
   context.garbage.require(asOf);
   const { range, shortcuts }: RegionService = await context.router.locate(pairs.first);
   if (shortcuts === undefined || !rangeContains(range, pairs.last)) return false;
@@ -132,7 +132,7 @@ async function ingestAsOne(context: ClientContext, pairs: FixedWidthPairs, asOf:
  * Returns the end of the pairs that lie within the region and fit into a request. It includes at least one, so that a
  * wrong region returns a region error.
  */
-function endOfRequest({ range }: RegionService, pairs: readonly KvPair[], from: number): number {
+function ingestBatchEndIndex({ range }: RegionService, pairs: readonly KvPair[], from: number): number {
   let end = from;
   for (let bytes = 0; end < pairs.length; end++) {
     const { key, value } = pairs[end]!;

@@ -7,7 +7,7 @@ import { defined, partOf, SpillFile, type TemporaryFiles } from '../../base/inde
 
 const BLOCK_BYTES = 1 << 20;
 /** The read-ahead size for sequential reads from the file. */
-const WINDOW_BYTES = 256 << 10;
+const READ_WINDOW_BYTES = 256 << 10;
 
 interface Block {
   /** Undefined once the block has spilled to the file. */
@@ -16,24 +16,24 @@ interface Block {
   fileOffset: number;
 }
 
-interface Window {
+interface FileReadWindow {
   readonly offset: number;
   readonly bytes: Uint8Array;
 }
 
-const NOTHING: Window = { offset: 0, bytes: new Uint8Array(0) };
+const EMPTY_READ_WINDOW: FileReadWindow = { offset: 0, bytes: new Uint8Array(0) };
 
 export class ByteArena {
   readonly #file: SpillFile | undefined;
   readonly #quotaBytes: number;
   readonly #blocks: Block[] = [];
   /** Blocks before this one are in the file. */
-  #spilled = 0;
+  #spilledBlockCount = 0;
   #memoryBytes = 0;
   /** The free space in the last block. */
   #freeBytes = 0;
-  #window = NOTHING;
-  #lastEnd = -1;
+  #readWindow = EMPTY_READ_WINDOW;
+  #lastReadEndOffset = -1;
 
   constructor(files?: TemporaryFiles, quotaBytes = Number.POSITIVE_INFINITY) {
     this.#file = files && new SpillFile(files);
@@ -48,7 +48,8 @@ export class ByteArena {
   append(bytes: Uint8Array): number {
     const blocks = this.#blocks;
     // A view of a much larger buffer would keep memory that the quota does not count.
-    if (bytes.length >= BLOCK_BYTES && bytes.buffer.byteLength - bytes.length < BLOCK_BYTES) return this.#adopt(bytes);
+    if (bytes.length >= BLOCK_BYTES && bytes.buffer.byteLength - bytes.length < BLOCK_BYTES)
+      return this.#addAsDedicatedBlock(bytes);
     if (bytes.length >= this.#freeBytes) this.#addBlock(bytes.length);
     const block = blocks[blocks.length - 1]!;
     const at = block.usedBytes;
@@ -58,7 +59,7 @@ export class ByteArena {
     return (blocks.length - 1) * BLOCK_BYTES + at;
   }
 
-  #adopt(bytes: Uint8Array): number {
+  #addAsDedicatedBlock(bytes: Uint8Array): number {
     this.#freeBytes = 0;
     this.#spillOldest();
     this.#memoryBytes += bytes.length;
@@ -90,15 +91,15 @@ export class ByteArena {
 
   async close(): Promise<void> {
     this.#blocks.length = 0;
-    this.#window = NOTHING;
+    this.#readWindow = EMPTY_READ_WINDOW;
     this.#memoryBytes = 0;
     await this.#file?.close();
   }
 
   #spillOldest(): void {
     if (this.#file === undefined) return;
-    while (this.#memoryBytes > this.#quotaBytes && this.#spilled < this.#blocks.length) {
-      const block = this.#blocks[this.#spilled++]!;
+    while (this.#memoryBytes > this.#quotaBytes && this.#spilledBlockCount < this.#blocks.length) {
+      const block = this.#blocks[this.#spilledBlockCount++]!;
       const bytes = defined(block.bytes, 'a block goes to the file once');
       block.fileOffset = this.#file.append(bytes.subarray(0, block.usedBytes)).offset;
       this.#memoryBytes -= bytes.length;
@@ -109,15 +110,15 @@ export class ByteArena {
   #readFile(block: Block, at: number, length: number): Buffer {
     const file = defined(this.#file, 'the block is in the file');
     const offset = block.fileOffset + at;
-    const isSequential = offset === this.#lastEnd;
-    this.#lastEnd = offset + length;
-    const start = offset - this.#window.offset;
-    if (start >= 0 && start + length <= this.#window.bytes.length)
-      return Buffer.from(this.#window.bytes.subarray(start, start + length));
-    if (!isSequential || length > WINDOW_BYTES) return asBuffer(file.readNow(offset, length));
-    const ahead = Math.min(WINDOW_BYTES, block.usedBytes - at);
-    this.#window = { offset, bytes: file.readNow(offset, ahead) };
-    return Buffer.from(this.#window.bytes.subarray(0, length));
+    const isSequential = offset === this.#lastReadEndOffset;
+    this.#lastReadEndOffset = offset + length;
+    const start = offset - this.#readWindow.offset;
+    if (start >= 0 && start + length <= this.#readWindow.bytes.length)
+      return Buffer.from(this.#readWindow.bytes.subarray(start, start + length));
+    if (!isSequential || length > READ_WINDOW_BYTES) return asBuffer(file.readNow(offset, length));
+    const ahead = Math.min(READ_WINDOW_BYTES, block.usedBytes - at);
+    this.#readWindow = { offset, bytes: file.readNow(offset, ahead) };
+    return Buffer.from(this.#readWindow.bytes.subarray(0, length));
   }
 }
 

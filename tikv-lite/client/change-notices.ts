@@ -8,7 +8,7 @@
  */
 
 import { PeriodicTask, type Timers, type ValueOrPromise } from '../../base/index.ts';
-import { type COLUMNAR_NODES_TOPIC, type NoticeCursor, type PdAdmin, PdError } from '../../pd/index.ts';
+import { type COLUMNAR_NODES_TOPIC, type NotificationCursor, type PdAdmin, PdError } from '../../pd/index.ts';
 
 export type NoticeTopic =
   /** The schema version, table claims, explicit locks, and requests between gateways. */
@@ -35,11 +35,11 @@ export class ChangeNotices {
   readonly #pd: PdAdmin;
   readonly #subscribers: Subscriber[] = [];
   readonly #longPolls: PeriodicTask;
-  readonly #publishing: PeriodicTask;
+  readonly #publishTask: PeriodicTask;
   readonly #unpublished = new Set<NoticeTopic>();
   /** Undefined unless the last long poll succeeded. */
-  #cursor: NoticeCursor | undefined;
-  #allWritersPublish = false;
+  #cursor: NotificationCursor | undefined;
+  #allWritersSendNotices = false;
 
   constructor(pd: PdAdmin, timers: Timers) {
     this.#pd = pd;
@@ -55,30 +55,30 @@ export class ChangeNotices {
         if (wasLive) this.#notify(null);
       },
     });
-    this.#publishing = new PeriodicTask({
+    this.#publishTask = new PeriodicTask({
       timers,
       intervalMs: () => (this.#unpublished.size > 0 ? RETRY_MS : Number.POSITIVE_INFINITY),
       round: () => this.#publishAll(),
     });
-    this.#publishing.start();
+    this.#publishTask.start();
   }
 
   /** True if changes are announced, so that tasks need not poll. */
   get isLive(): boolean {
-    return this.#cursor !== undefined && this.#allWritersPublish;
+    return this.#cursor !== undefined && this.#allWritersSendNotices;
   }
 
   /** Records whether every gateway is of a version that publishes notices. Until then, that is not assumed. */
   setAllWritersPublish(isSo: boolean): void {
     const wasLive = this.isLive;
-    this.#allWritersPublish = isSo;
+    this.#allWritersSendNotices = isSo;
     if (this.isLive !== wasLive) this.#notify(null);
   }
 
   /** Announces a committed change in the background. Topics that are published close together share a request. */
   publish(topic: NoticeTopic): void {
     this.#unpublished.add(topic);
-    this.#publishing.wake();
+    this.#publishTask.wake();
   }
 
   /** Calls `notified` when one of the topics is published, when a notice may have been missed, and when `isLive` changes. */
@@ -89,9 +89,9 @@ export class ChangeNotices {
   /** Makes one last attempt to publish what is pending, unless PD is known to be unreachable. */
   async close(): Promise<void> {
     this.#longPolls.close();
-    this.#publishing.close();
+    this.#publishTask.close();
     if (this.#subscribers.length > 0 && this.#cursor === undefined) return;
-    await this.#publishing.untilIdle();
+    await this.#publishTask.untilIdle();
     await this.#publishAll();
   }
 
@@ -141,7 +141,7 @@ export interface NotifiedTaskOptions {
 export const LOST_NOTICE_MS = 15_000;
 
 /** Returns a task that runs after a notice, and polls only if it cannot rely on notices. The caller starts it. */
-export function notifiedTask(options: NotifiedTaskOptions): PeriodicTask {
+export function noticeTriggeredTask(options: NotifiedTaskOptions): PeriodicTask {
   const { timers, notices, pollMs, notifiedMs, round } = options;
   const task: PeriodicTask = new PeriodicTask({
     timers,

@@ -87,7 +87,7 @@ export class BackgroundWork {
    */
   run(work: () => Promise<unknown>): ValueOrPromise<unknown> {
     const running = work().catch(reportIfBug);
-    if (this.#running.size >= MAX_BACKGROUND) return running;
+    if (this.#running.size >= MAX_BACKGROUND_TASKS) return running;
     this.#running.add(running);
     void running.finally(() => this.#running.delete(running));
     return undefined;
@@ -98,4 +98,4 @@ export class BackgroundWork {
   }
 }
 
-const MAX_BACKGROUND = 256;
+const MAX_BACKGROUND_TASKS = 256;

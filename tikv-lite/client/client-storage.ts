@@ -28,7 +28,7 @@ import type { RegionRouter } from './region-router.ts';
 import { readRetention } from './retention.ts';
 import { RetryBudget } from './retry-budget.ts';
 import { SafePointLease } from './safe-point-lease.ts';
-import { type ShouldContinue, settleLocksIn } from './settle-locks.ts';
+import { type ShouldContinue, scanAndResolveLocksIn } from './settle-locks.ts';
 import { getLatestWithRetries, SnapshotReader } from './snapshot.ts';
 import {
   type BulkWrite,
@@ -43,7 +43,7 @@ import {
 } from './storage.ts';
 import { ClientTransaction } from './transaction.ts';
 
-export interface ClientParts {
+export interface ClientDependencies {
   readonly router: RegionRouter;
   readonly isTikv?: boolean | undefined;
   readonly tikvDialect?: TikvDialect | undefined;
@@ -81,7 +81,7 @@ export class ClientStorage implements Storage {
   readonly prepared: PreparedTransactions;
   #isClosed = false;
 
-  constructor(parts: ClientParts) {
+  constructor(parts: ClientDependencies) {
     const { router, oracle, clock, timers, random, gc, authority, garbage = new SafePointLease() } = parts;
     const { isTikv = false } = parts;
     this.#safePointLease = garbage;
@@ -146,7 +146,7 @@ export class ClientStorage implements Storage {
 
   currentTs(): ValueOrPromise<Ts> {
     const ts = this.#context.oracle.getTs();
-    return isPromise(ts) ? ts.catch(noTimestamp) : ts;
+    return isPromise(ts) ? ts.catch(throwTimestampFailure) : ts;
   }
 
   snapshot(ts: Ts, reads?: ReadOptions): Snapshot {
@@ -185,7 +185,7 @@ export class ClientStorage implements Storage {
    * reachable now. Returns the live transactions, each with the timestamp above which it will commit.
    */
   settleLocks(range: KeyRange, upTo: Ts, isWanted?: ShouldContinue): Promise<readonly PushedTransaction[]> {
-    return settleLocksIn(this.#context, range, upTo, isWanted);
+    return scanAndResolveLocksIn(this.#context, range, upTo, isWanted);
   }
 
   /**
@@ -216,7 +216,7 @@ export class ClientStorage implements Storage {
 }
 
 /** Reports a failure of the timestamp oracle as 'unavailable', so that the caller may retry later. */
-function noTimestamp(error: unknown): never {
+function throwTimestampFailure(error: unknown): never {
   if (error instanceof TransactionError) throw error;
   throw new TransactionError(
     'unavailable',

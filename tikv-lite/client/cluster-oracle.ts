@@ -9,27 +9,27 @@ export class ClusterOracle implements TimestampOracle {
   readonly #pd: TimestampOracle;
   readonly #timers: Timers;
   readonly #random: Random;
-  readonly #causes: OutageCauses;
+  readonly #outageCauses: OutageCauses;
 
   constructor(pd: TimestampOracle, timers: Timers, random: Random, causes: OutageCauses) {
     this.#pd = pd;
     this.#timers = timers;
     this.#random = random;
-    this.#causes = causes;
+    this.#outageCauses = causes;
   }
 
   /** Rejects with TransactionError 'unavailable' if PD stays unreachable. */
   getTs(): ValueOrPromise<Ts> {
     const ts = this.#pd.getTs();
-    return isPromise(ts) ? ts.catch((error: unknown) => this.#retry(error)) : ts;
+    return isPromise(ts) ? ts.catch((error: unknown) => this.#retryGetTimestamp(error)) : ts;
   }
 
-  async #retry(first: unknown): Promise<Ts> {
+  async #retryGetTimestamp(first: unknown): Promise<Ts> {
     const backOff = new BackOff({ timers: this.#timers, random: this.#random });
     let error = first;
     for (;;) {
       if (!(error instanceof PdError)) throw error;
-      this.#causes.pdFailed();
+      this.#outageCauses.pdFailed();
       await backOff.wait('placement-driver', `a timestamp from PD: ${error.message}`);
       try {
         return await this.#pd.getTs();

@@ -9,11 +9,11 @@ import { ClientStorage } from './client-storage.ts';
 import { ClusterFeatures } from './cluster-features.ts';
 import { ClusterOracle } from './cluster-oracle.ts';
 import type { GcOptions } from './garbage-collector.ts';
-import { NODE_TTL_MS } from './heart-beats.ts';
-import { NearStores } from './near-stores.ts';
+import { COLOCATED_LOCK_TTL_MS } from './heart-beats.ts';
+import { SameZoneStores } from './near-stores.ts';
 import { NodeStores } from './node-stores.ts';
 import { OutageCauses } from './outage-causes.ts';
-import { ReaderBarrier } from './reader-barrier.ts';
+import { ReaderGcBarrier } from './reader-barrier.ts';
 import { RegionCache } from './region-cache.ts';
 import { SafePointLease } from './safe-point-lease.ts';
 import { TransactionError } from './storage.ts';
@@ -68,22 +68,22 @@ export class ClusterStorage extends ClientStorage {
   readonly regions: RegionCache;
   readonly notices: ChangeNotices;
   readonly #node: NodeStores | undefined;
-  readonly #causes: OutageCauses;
+  readonly #outageCauses: OutageCauses;
   readonly #pd: PdClient;
   readonly #clock: Clock;
   readonly #timers: Timers;
   readonly #random: Random;
   readonly #safePointLease: SafePointLease;
-  readonly #times: SafePointTimes;
-  readonly #near: NearStores | undefined;
+  readonly #safePointTimes: SafePointTimes;
+  readonly #sameZoneStores: SameZoneStores | undefined;
   readonly features: ClusterFeatures;
-  readonly #polls: PeriodicTask;
-  readonly #barrier: ReaderBarrier | undefined;
+  readonly #safePointPollTask: PeriodicTask;
+  readonly #gcBarrier: ReaderGcBarrier | undefined;
   #safePointRequest: Promise<void> | undefined;
 
   constructor(options: ClusterStorageOptions) {
     const { pd, clock, timers, random, gc, safePointTimes = SAFE_POINT_TIMES } = options;
-    const near = options.zone === undefined ? undefined : new NearStores(pd, timers, options.zone);
+    const near = options.zone === undefined ? undefined : new SameZoneStores(pd, timers, options.zone);
     const causes = new OutageCauses(clock, options.stores);
     const node = options.ownStore && new NodeStores({ ...options, own: options.ownStore });
     const stores = options.isTikv === true ? new TikvStores(options.stores) : (node ?? options.stores);
@@ -109,7 +109,7 @@ export class ClusterStorage extends ClientStorage {
       gc,
       authority,
       garbage,
-      lockTtlMs: node && NODE_TTL_MS,
+      lockTtlMs: node && COLOCATED_LOCK_TTL_MS,
       tellAlive: () => options.stores.tellAlive?.() === true,
       hasRangeLocks: () => features.has('range-locks'),
       scansRanges: () => features.has('multi-range-scans'),
@@ -120,24 +120,24 @@ export class ClusterStorage extends ClientStorage {
     this.regions = regions;
     this.notices = new ChangeNotices(pd, timers);
     this.#node = node;
-    this.#causes = causes;
-    this.#near = near;
+    this.#outageCauses = causes;
+    this.#sameZoneStores = near;
     this.features = features;
     this.#pd = pd;
     this.#clock = clock;
     this.#timers = timers;
     this.#random = random;
     this.#safePointLease = garbage;
-    this.#times = safePointTimes;
+    this.#safePointTimes = safePointTimes;
     const round = (): void => {
       this.#safePointRequest ??= this.#fetchSafePoint();
     };
-    this.#polls = new PeriodicTask({ timers, intervalMs: safePointTimes.pollMs, round });
-    this.#polls.start();
+    this.#safePointPollTask = new PeriodicTask({ timers, intervalMs: safePointTimes.pollMs, round });
+    this.#safePointPollTask.start();
     if (gc === undefined) return;
     const name = `shoal-readers ${Buffer.from(random.bytes(8)).toString('hex')}`;
     const needed = (): Promise<Ts> => this.garbage.neededTs();
-    this.#barrier = new ReaderBarrier({ pd, timers, name, intervalMs: gc.intervalMs, needed });
+    this.#gcBarrier = new ReaderGcBarrier({ pd, timers, name, intervalMs: gc.intervalMs, needed });
   }
 
   /** Also waits until the safe point is known, because every transaction begins here and must not read before that. */
@@ -167,13 +167,13 @@ export class ClusterStorage extends ClientStorage {
   }
 
   outageCause(): string | undefined {
-    return this.#causes.current;
+    return this.#outageCauses.current;
   }
 
   override async close(): Promise<void> {
-    this.#polls.close();
-    this.#near?.close();
-    await Promise.all([this.#barrier?.close(), this.notices.close(), super.close()]);
+    this.#safePointPollTask.close();
+    this.#sameZoneStores?.close();
+    await Promise.all([this.#gcBarrier?.close(), this.notices.close(), super.close()]);
     await this.#node?.close();
   }
 
@@ -187,7 +187,7 @@ export class ClusterStorage extends ClientStorage {
       if (!this.isTikv) await this.features.refresh();
       const { txnSafePoint } = await this.#pd.getGcState();
       this.#safePointLease.advance(txnSafePoint);
-      this.#safePointLease.renew(askedAtMs + this.#times.leaseMs);
+      this.#safePointLease.renew(askedAtMs + this.#safePointTimes.leaseMs);
     } catch (error) {
       if (!(error instanceof PdError || error instanceof TransactionError)) throw error;
     } finally {

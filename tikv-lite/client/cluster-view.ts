@@ -65,7 +65,7 @@ export interface ClusterView extends PdAdmin {
 }
 
 /** The number of regions requested from PD at a time. */
-export const PAGE_REGIONS = 1024;
+export const REGIONS_PER_PAGE = 1024;
 
 /** The number of times PD is asked whether the splits are done. Each call takes at most 20 s. */
 const MAX_SPLIT_WAITS = 6;
@@ -85,7 +85,7 @@ export const NO_STATISTICS: RegionStatistics = {
  * Returns the store conditions by store id. The map is empty for TiKV's PD or an older Shoal PD, which do not support
  * the request.
  */
-async function conditionsOf(pd: PdClient): Promise<ReadonlyMap<number, StoreCondition>> {
+async function fetchStoreConditions(pd: PdClient): Promise<ReadonlyMap<number, StoreCondition>> {
   try {
     const stores = await pd.ask({ kind: 'stores' });
     return new Map(stores.map(({ storeId, state }) => [storeId, state]));
@@ -96,11 +96,11 @@ async function conditionsOf(pd: PdClient): Promise<ReadonlyMap<number, StoreCond
 }
 
 /** Returns the ids of regions by their start key, including all that begin at one of the keys. Nearby keys share one request. */
-async function regionsByStart(pd: PdClient, regionKeys: readonly Key[]): Promise<ReadonlyMap<Key, RegionId>> {
+async function fetchRegionsByStartKey(pd: PdClient, regionKeys: readonly Key[]): Promise<ReadonlyMap<Key, RegionId>> {
   const sorted = [...regionKeys].sort();
   const starts = new Map<Key, RegionId>();
   for (let at = 0; at < sorted.length; ) {
-    const page = await pd.scanRegions({ start: sorted[at] as Key }, Math.min(sorted.length - at, PAGE_REGIONS));
+    const page = await pd.scanRegions({ start: sorted[at] as Key }, Math.min(sorted.length - at, REGIONS_PER_PAGE));
     for (const { region } of page) starts.set(region.range.start, region.regionId);
     const end = page.at(-1)?.region.range.end;
     if (end === undefined) break;
@@ -114,7 +114,7 @@ async function splitAt(pd: PdClient, keys: readonly Key[]): Promise<SplitResult>
   const regionIds: RegionId[] = [];
   let missing = [...new Set(keys.map(regionKeyOf))];
   const lookUp = async (): Promise<void> => {
-    const starts = await regionsByStart(pd, missing);
+    const starts = await fetchRegionsByStartKey(pd, missing);
     regionIds.push(...missing.flatMap((key) => starts.get(key) ?? []));
     missing = missing.filter((key) => !starts.has(key));
   };
@@ -138,18 +138,18 @@ export function clusterViewOf(pd: PdClient): ClusterView {
     const found: RegionStatus[] = [];
     const { start, end } = regionRangeOf(range);
     for (let from: Key | undefined = start; from !== undefined; ) {
-      const page: readonly RegionWithLeader[] = await pd.scanRegions({ start: from, end }, PAGE_REGIONS);
+      const page: readonly RegionWithLeader[] = await pd.scanRegions({ start: from, end }, REGIONS_PER_PAGE);
       for (const one of page) {
         found.push({ ...one, keys: userRangeOf(one.region.range), statistics: one.statistics ?? NO_STATISTICS });
       }
-      from = page.length < PAGE_REGIONS ? undefined : page.at(-1)?.region.range.end;
+      from = page.length < REGIONS_PER_PAGE ? undefined : page.at(-1)?.region.range.end;
     }
     return found;
   };
   return {
     regions,
     stores: async () => {
-      const [stores, conditions] = await Promise.all([pd.getAllStores(), conditionsOf(pd)]);
+      const [stores, conditions] = await Promise.all([pd.getAllStores(), fetchStoreConditions(pd)]);
       return await Promise.all(
         stores.map(async (store) => {
           const condition = conditions.get(store.storeId) ?? store.state;

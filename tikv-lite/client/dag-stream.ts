@@ -20,12 +20,12 @@ import {
   TIKV_FIRST_PAGE_ROWS,
 } from '../coprocessor/limits.ts';
 import type { CoprocessorReply, TikvDag } from '../coprocessor/request.ts';
-import { clip, endOf } from '../kv/key-tree.ts';
+import { clipRange, endOf } from '../kv/key-tree.ts';
 import type { RegionService } from '../txn/region-service.ts';
 import type { DagStream } from './storage.ts';
 
 /** The stream's access to regions. The snapshot that owns the stream resolves locks and handles region errors. */
-export interface DagRegions {
+export interface RegionDagExecutor {
   /** The region with the first key of the range, or the last one of a reversed scan. */
   locate(range: KeyRange, reverse: boolean): ValueOrPromise<RegionService>;
   /** Requests a page from the first region in scan order, for the part of `ranges` that it holds. */
@@ -43,7 +43,7 @@ export interface DagPage {
 }
 
 /** The work for one region. */
-interface Task {
+interface RegionTask {
   ranges: readonly KeyRange[];
   pageRows: number;
   /** The prefetched page. */
@@ -51,26 +51,26 @@ interface Task {
 }
 
 export class RegionDagStream implements DagStream {
-  readonly #regions: DagRegions;
+  readonly #regions: RegionDagExecutor;
   readonly #reverse: boolean;
   readonly #maxPageRows: number;
   readonly #firstPageRows: number;
   /** Ranges without a task yet, in key order. */
-  #rest: readonly KeyRange[];
-  readonly #tasks: Task[] = [];
+  #remainingRanges: readonly KeyRange[];
+  readonly #tasks: RegionTask[] = [];
   #batches: readonly Batch[] = [];
-  #batchAt = 0;
+  #nextBatchIndex = 0;
   /** The evaluation of the ranges that a store has refused. It precedes all tasks. */
-  #local: DagStream | undefined;
+  #localFallbackStream: DagStream | undefined;
   readonly #isPerPartition: boolean;
   readonly #maxConcurrency: number;
   #concurrency: number;
   #isClosed = false;
 
-  constructor(dag: DagRequest, ranges: readonly KeyRange[], regions: DagRegions, translated?: TikvDag) {
+  constructor(dag: DagRequest, ranges: readonly KeyRange[], regions: RegionDagExecutor, translated?: TikvDag) {
     this.#regions = regions;
     this.#reverse = dag.scan.reverse;
-    this.#rest = ranges;
+    this.#remainingRanges = ranges;
     const reduces = reducesRows(dag);
     const isCut = dag.executors.some(({ kind }) => kind === 'limit');
     this.#maxPageRows = translated?.maxPageRows ?? (reduces ? MAX_REDUCING_PAGE_ROWS : MAX_PAGE_ROWS);
@@ -83,9 +83,9 @@ export class RegionDagStream implements DagStream {
 
   next(): ValueOrPromise<Batch | null> {
     for (;;) {
-      const batch = this.#batches[this.#batchAt];
+      const batch = this.#batches[this.#nextBatchIndex];
       if (batch !== undefined) {
-        this.#batchAt++;
+        this.#nextBatchIndex++;
         return batch;
       }
       const page = this.#nextPage();
@@ -98,24 +98,25 @@ export class RegionDagStream implements DagStream {
   #nextPage(): ValueOrPromise<'page' | 'end'> {
     const [task] = this.#tasks;
     if (this.#isClosed) return 'end';
-    if (this.#local !== undefined) return chain(this.#local.next(), (batch) => this.#takeLocal(batch));
+    if (this.#localFallbackStream !== undefined)
+      return chain(this.#localFallbackStream.next(), (batch) => this.#acceptLocalBatch(batch));
     if (task === undefined) {
-      if (this.#rest.length === 0) return 'end';
+      if (this.#remainingRanges.length === 0) return 'end';
       return chain(this.#createNextTask(), () => this.#nextPage());
     }
     const page = task.ahead ?? this.#requestPage(task);
     task.ahead = undefined;
-    if (!isPromise(page)) return this.#take(task, page);
+    if (!isPromise(page)) return this.#acceptPage(task, page);
     const ahead = this.#prefetch();
     // The prefetch may fail before the page arrives, or after the page has failed too.
     ahead.catch(reportIfBug);
     return page.then(async (late) => {
       await ahead;
-      return this.#take(task, late);
+      return this.#acceptPage(task, late);
     });
   }
 
-  #requestPage(task: Task): ValueOrPromise<DagPage> {
+  #requestPage(task: RegionTask): ValueOrPromise<DagPage> {
     const { pageRows } = task;
     task.pageRows = Math.min(this.#maxPageRows, pageRows * 4);
     return this.#regions.page(task.ranges, pageRows);
@@ -123,7 +124,7 @@ export class RegionDagStream implements DagStream {
 
   /** Prefetches from the following regions. Their errors surface when their pages are consumed. */
   async #prefetch(): Promise<void> {
-    while (this.#tasks.length < this.#concurrency && this.#rest.length > 0) await this.#createNextTask();
+    while (this.#tasks.length < this.#concurrency && this.#remainingRanges.length > 0) await this.#createNextTask();
     for (const task of this.#tasks.slice(1, this.#concurrency)) {
       if (task.ahead !== undefined) continue;
       const page = Promise.resolve(this.#requestPage(task));
@@ -134,23 +135,23 @@ export class RegionDagStream implements DagStream {
 
   /** Creates a task from the leading ranges that belong to one region. */
   #createNextTask(): ValueOrPromise<void> {
-    const edge = this.#reverse ? this.#rest.at(-1) : this.#rest[0];
+    const edge = this.#reverse ? this.#remainingRanges.at(-1) : this.#remainingRanges[0];
     if (edge === undefined) return undefined;
     return chain(this.#regions.locate(edge, this.#reverse), ({ range }) => {
       const partition = this.#isPerPartition ? tableIdOfKey(edge.start) : undefined;
-      const within = partition === undefined ? range : clip(tableRange(partition), range);
-      const { inside, outside } = divide(this.#rest, within, this.#reverse);
+      const within = partition === undefined ? range : clipRange(tableRange(partition), range);
+      const { inside, outside } = splitRangesAtRegion(this.#remainingRanges, within, this.#reverse);
       // If the cached region no longer holds the range, the page request locates the right one.
       const isStale = inside.length === 0;
-      this.#rest = isStale ? this.#rest.filter((other) => other !== edge) : outside;
+      this.#remainingRanges = isStale ? this.#remainingRanges.filter((other) => other !== edge) : outside;
       this.#tasks.push({ ranges: isStale ? [edge] : inside, pageRows: this.#firstPageRows, ahead: undefined });
     });
   }
 
-  #take(task: Task, { reply, rest }: DagPage): 'page' {
+  #acceptPage(task: RegionTask, { reply, rest }: DagPage): 'page' {
     if (this.#isClosed) return 'page';
     if (reply.kind === 'refused') {
-      this.#local = this.#regions.evaluate(task.ranges);
+      this.#localFallbackStream = this.#regions.evaluate(task.ranges);
       this.#tasks.shift();
       return 'page';
     }
@@ -158,7 +159,7 @@ export class RegionDagStream implements DagStream {
     if (reply.kind === 'failed') throw reply.error;
     if (reply.examined !== undefined) this.#regions.examined(reply.examined.rows, reply.examined.bytes);
     this.#batches = reply.batches;
-    this.#batchAt = 0;
+    this.#nextBatchIndex = 0;
     task.ranges = rest;
     if (rest.length === 0) {
       this.#tasks.shift();
@@ -167,24 +168,24 @@ export class RegionDagStream implements DagStream {
     return 'page';
   }
 
-  #takeLocal(batch: Batch | null): ValueOrPromise<'page'> {
+  #acceptLocalBatch(batch: Batch | null): ValueOrPromise<'page'> {
     this.#batches = batch === null ? [] : [batch];
-    this.#batchAt = 0;
-    return batch === null ? chain(this.#closeLocal(), () => 'page' as const) : 'page';
+    this.#nextBatchIndex = 0;
+    return batch === null ? chain(this.#closeLocalFallback(), () => 'page' as const) : 'page';
   }
 
-  #closeLocal(): ValueOrPromise<void> {
-    const local = this.#local;
-    this.#local = undefined;
+  #closeLocalFallback(): ValueOrPromise<void> {
+    const local = this.#localFallbackStream;
+    this.#localFallbackStream = undefined;
     return local?.close();
   }
 
   close(): ValueOrPromise<void> {
     this.#isClosed = true;
     this.#tasks.length = 0;
-    this.#rest = [];
+    this.#remainingRanges = [];
     this.#batches = [];
-    return this.#closeLocal();
+    return this.#closeLocalFallback();
   }
 }
 
@@ -193,7 +194,7 @@ export class RegionDagStream implements DagStream {
  * original order. The first range begins in the region. The ranges of a partitioned table may be unordered, but a store
  * accepts only ordered ranges.
  */
-export function divide(
+export function splitRangesAtRegion(
   ranges: readonly KeyRange[],
   region: KeyRange,
   reverse: boolean,
@@ -201,7 +202,7 @@ export function divide(
   const inside: KeyRange[] = [];
   const outside: KeyRange[] = [];
   for (const range of reverse ? ranges.toReversed() : ranges) {
-    const part = clip(range, region);
+    const part = clipRange(range, region);
     const last = inside.at(-1);
     const isInOrder = last === undefined || (reverse ? endOf(range) <= last.start : range.start >= endOf(last));
     if (outside.length > 0 || !isInOrder || (part.end !== undefined && part.end <= part.start)) {

@@ -7,29 +7,29 @@
  */
 
 import type { KeyRange, Ts } from '../../base/index.ts';
-import { clip } from '../kv/key-tree.ts';
+import { clipRange } from '../kv/key-tree.ts';
 import type { RegionService } from '../txn/region-service.ts';
 import { type ClientContext, newBackOff } from './client-context.ts';
-import { isRetryable, regionFailure, waitAfter } from './failures.ts';
-import { MANAGED_TTL_MS } from './heart-beats.ts';
-import { settleLocks } from './settle-locks.ts';
+import { backOffAfterError, isRetryable, regionFailure } from './failures.ts';
+import { MANAGED_LOCK_TTL_MS } from './heart-beats.ts';
+import { scanAndResolveLocks } from './settle-locks.ts';
 
 /** The locks of a dead transaction have expired long before this. */
-const LOCK_TIMEOUT_MS = 3 * MANAGED_TTL_MS;
+const LOCK_TIMEOUT_MS = 3 * MANAGED_LOCK_TTL_MS;
 
 export async function destroyRange(context: ClientContext, range: KeyRange): Promise<void> {
   let { start } = range;
   const backOff = newBackOff(context);
   for (;;) {
     const region = await context.router.locate(start);
-    const part = clip({ start, end: range.end }, region.range);
+    const part = clipRange({ start, end: range.end }, region.range);
     try {
-      if (context.isTikv) await untilUnlocked(context, region, part);
+      if (context.isTikv) await waitUntilUnlocked(context, region, part);
       await region.destroyRange(part);
     } catch (error) {
       if (!isRetryable(error)) throw regionFailure(error);
       context.router.failed(region, error);
-      await waitAfter(error, backOff);
+      await backOffAfterError(error, backOff);
       continue;
     }
     const { end } = part;
@@ -39,9 +39,9 @@ export async function destroyRange(context: ClientContext, range: KeyRange): Pro
 }
 
 /** Throws TransactionError 'unavailable' if a live transaction keeps its locks for too long. */
-async function untilUnlocked(context: ClientContext, region: RegionService, within: KeyRange): Promise<void> {
+async function waitUntilUnlocked(context: ClientContext, region: RegionService, within: KeyRange): Promise<void> {
   const backOff = newBackOff(context, LOCK_TIMEOUT_MS);
   const now: Ts = await context.oracle.getTs();
-  while (!(await settleLocks(region, context.resolver, now, { within })))
+  while (!(await scanAndResolveLocks(region, context.resolver, now, { within })))
     await backOff.wait('lock', 'the locks in a range that is to be deleted');
 }

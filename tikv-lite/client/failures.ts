@@ -31,7 +31,7 @@ export function isRetryable(error: unknown): error is RetryableError {
 }
 
 /** Returns whether the failed call may have been executed, or may still be. */
-export function mayHaveRun(error: unknown): boolean {
+export function requestMayHaveExecuted(error: unknown): boolean {
   if (error instanceof StoreUnreachableError) return error.mayHaveRun;
   return error instanceof RegionError && (error.kind === 'stale-command' || error.kind === 'store-failed');
 }
@@ -42,7 +42,7 @@ export function mayHaveWritten(error: KeyError): boolean {
 }
 
 /** Backs off according to the kind of error. */
-export function waitAfter(error: RetryableError, backOff: BackOff): Promise<void> {
+export function backOffAfterError(error: RetryableError, backOff: BackOff): Promise<void> {
   if (error instanceof StoreUnreachableError) return backOff.wait('store-unreachable', describeFailure(error));
   const { kind, details, message } = error;
   switch (kind) {
@@ -61,7 +61,7 @@ export function waitAfter(error: RetryableError, backOff: BackOff): Promise<void
 
 /** Backs off and returns true, or returns false immediately if the backoff limit is reached. */
 export function mayTryAgain(error: RetryableError, backOff: BackOff): Promise<boolean> {
-  return waitAfter(error, backOff).then(
+  return backOffAfterError(error, backOff).then(
     () => true,
     recoverWith(() => false),
   );

@@ -36,7 +36,7 @@ import type { LockResolver } from './lock-resolver.ts';
 import type { RegionRouter } from './region-router.ts';
 import type { Retention } from './retention.ts';
 import type { SafePointLease } from './safe-point-lease.ts';
-import { settleLocks } from './settle-locks.ts';
+import { scanAndResolveLocks } from './settle-locks.ts';
 import type { GarbageCollection } from './storage.ts';
 
 /** The retention applies until a setting is stored. */
@@ -71,7 +71,7 @@ export class GarbageCollector implements GarbageCollection {
   readonly #oracle: TimestampOracle;
   readonly #timers: Timers;
   readonly #safePointLease: SafePointLease;
-  readonly #active: ActiveReads;
+  readonly #activeReads: ActiveReads;
   readonly #options: GcOptions | undefined;
   readonly #retention: () => Promise<Retention>;
   readonly #skipsPreparedXa: boolean;
@@ -79,7 +79,7 @@ export class GarbageCollector implements GarbageCollection {
   /** In a single process, all locks below this timestamp are resolved. */
   #collectedTs: Ts = NO_TS;
   readonly #periodicTask: PeriodicTask | undefined;
-  #round: Promise<unknown> | undefined;
+  #runningGcRound: Promise<unknown> | undefined;
   /** Ends a pause. */
   #wake: (() => void) | undefined;
   #isClosed = false;
@@ -105,7 +105,7 @@ export class GarbageCollector implements GarbageCollection {
     this.#oracle = parts.oracle;
     this.#timers = parts.timers;
     this.#safePointLease = parts.bound;
-    this.#active = parts.active;
+    this.#activeReads = parts.active;
     this.#options = parts.options;
     this.#retention = parts.retention;
     const { timers, options } = parts;
@@ -116,7 +116,7 @@ export class GarbageCollector implements GarbageCollection {
   }
 
   holdAt(position: () => Ts | undefined): () => void {
-    return this.#active.holdAt(position);
+    return this.#activeReads.holdAt(position);
   }
 
   afterRound(listener: (safePoint: Ts) => Promise<void>): () => void {
@@ -135,7 +135,7 @@ export class GarbageCollector implements GarbageCollection {
     const oldestAllowed = earlierTs(now, maxWaitMs);
     const { safePoint } = this.#safePointLease;
     // Readers that are too old or already rejected do not hold back the safe point.
-    const reader = this.#active.oldestFrom(oldestAllowed > safePoint ? oldestAllowed : safePoint);
+    const reader = this.#activeReads.oldestFrom(oldestAllowed > safePoint ? oldestAllowed : safePoint);
     let needed = earlierTs(now, lifeMs);
     for (const ts of [reader, this.#options?.neededAfter?.()]) if (ts !== undefined && ts < needed) needed = ts;
     return needed;
@@ -143,14 +143,14 @@ export class GarbageCollector implements GarbageCollection {
 
   /** Runs one round. Rounds do not overlap. If a region is unavailable, all garbage is left to the next round. */
   async collect(safePoint: Ts): Promise<number> {
-    while (this.#round !== undefined) await this.#round;
+    while (this.#runningGcRound !== undefined) await this.#runningGcRound;
     const round = this.#collect(safePoint);
-    this.#round = round.catch(reportIfBug);
+    this.#runningGcRound = round.catch(reportIfBug);
     let removed: number;
     try {
       removed = await round;
     } finally {
-      this.#round = undefined;
+      this.#runningGcRound = undefined;
     }
     await this.#callListeners();
     return removed;
@@ -160,7 +160,7 @@ export class GarbageCollector implements GarbageCollection {
     this.#isClosed = true;
     this.#periodicTask?.close();
     this.#wake?.();
-    await this.#round;
+    await this.#runningGcRound;
   }
 
   async #collect(wanted: Ts): Promise<number> {
@@ -193,7 +193,7 @@ export class GarbageCollector implements GarbageCollection {
    */
   #resolveAllLocks(safePoint: Ts): Promise<boolean> {
     const choice = { passesPrepared: this.#skipsPreparedXa };
-    return this.#forEachRegion((region) => settleLocks(region, this.#resolver, safePoint, choice));
+    return this.#forEachRegion((region) => scanAndResolveLocks(region, this.#resolver, safePoint, choice));
   }
 
   /** Visits all regions and skips any that stays unavailable. Returns false if one was skipped or `work` failed. */

@@ -16,16 +16,16 @@ import { type ClientContext, newBackOff } from './client-context.ts';
 import { forEachRegion } from './region-groups.ts';
 
 /** The TTL of such locks without a heartbeat (TiDB's managed lock TTL). */
-export const MANAGED_TTL_MS = 20_000;
+export const MANAGED_LOCK_TTL_MS = 20_000;
 /**
  * The TTL on a node. Its client dies together with the store that would notice that, so only the TTL ends its locks. A
  * store waits just as long for a silent client.
  */
-export const NODE_TTL_MS = 6000;
+export const COLOCATED_LOCK_TTL_MS = 6000;
 /** The keep-alive interval. Stores release the locks of a client that has been silent for several seconds. */
 const KEEPALIVE_INTERVAL_MS = 1000;
 /** Heartbeats are sent every half TTL, or earlier so that this much of the TTL remains for a late one. */
-const MIN_SLACK_MS = 4000;
+const MIN_TTL_MARGIN_MS = 4000;
 
 export interface TransactionStart {
   readonly startTs: Ts;
@@ -42,41 +42,41 @@ export class HeartBeats {
   readonly lockTtlMs: number;
   readonly #ticksPerBeat: number;
   readonly #timers: Timers;
-  readonly #members = new GcFriendlySet<HeartBeatSender>();
+  readonly #senders = new GcFriendlySet<HeartBeatSender>();
   readonly #sendKeepalive: () => boolean;
   #timer: TimerHandle | undefined;
   #ticks = 0;
 
   /** See `StoreClient.tellAlive`. */
-  constructor(timers: Timers, tellAlive: () => boolean = () => false, lockTtlMs = MANAGED_TTL_MS) {
+  constructor(timers: Timers, tellAlive: () => boolean = () => false, lockTtlMs = MANAGED_LOCK_TTL_MS) {
     this.lockTtlMs = lockTtlMs;
-    this.#ticksPerBeat = Math.min(lockTtlMs / 2, lockTtlMs - MIN_SLACK_MS) / KEEPALIVE_INTERVAL_MS;
+    this.#ticksPerBeat = Math.min(lockTtlMs / 2, lockTtlMs - MIN_TTL_MARGIN_MS) / KEEPALIVE_INTERVAL_MS;
     this.#timers = timers;
     this.#sendKeepalive = tellAlive;
   }
 
   add(member: HeartBeatSender): void {
-    this.#members.add(member);
+    this.#senders.add(member);
     this.#timer ??= this.#timers.after(KEEPALIVE_INTERVAL_MS, () => this.#tick());
   }
 
   delete(member: HeartBeatSender): void {
-    this.#members.delete(member);
+    this.#senders.delete(member);
   }
 
   close(): void {
     this.#timer?.cancel();
     this.#timer = undefined;
-    this.#members.clear();
+    this.#senders.clear();
   }
 
   #tick(): void {
     this.#timer = undefined;
     const broke = this.#sendKeepalive();
     if (++this.#ticks % this.#ticksPerBeat === 0 || broke) {
-      for (const member of this.#members) member.heartBeat().catch(reportIfBug);
+      for (const member of this.#senders) member.heartBeat().catch(reportIfBug);
     }
-    if (this.#members.size > 0) this.#timer = this.#timers.after(KEEPALIVE_INTERVAL_MS, () => this.#tick());
+    if (this.#senders.size > 0) this.#timer = this.#timers.after(KEEPALIVE_INTERVAL_MS, () => this.#tick());
   }
 }
 

@@ -4,31 +4,31 @@
  */
 
 import { bufferOver, type Key, partitionPoint, readBinary, writeBinary } from '../../base/index.ts';
-import { newMemory, wordsFor } from '../kv/word-copy.ts';
-import { compareKeys, type KeyWords, sortKeys } from './key-order.ts';
+import { allocateWords, wordsFor } from '../kv/word-copy.ts';
+import { compareKeys, sortKeys, type WordEncodedKeys } from './key-order.ts';
 
 /** Sorting a block of this size takes a millisecond or two. */
 export const BLOCK_BITS = 12;
-export const BLOCK_KEYS = 1 << BLOCK_BITS;
-const FIRST_WORDS = 12 * BLOCK_KEYS;
+export const KEYS_PER_BLOCK = 1 << BLOCK_BITS;
+const INITIAL_CAPACITY_WORDS = 12 * KEYS_PER_BLOCK;
 /** The overhead per key in the parallel arrays and the sort order. */
 const BYTES_PER_KEY = 18;
 
-export class KeyBlock implements KeyWords {
+export class KeyBlock implements WordEncodedKeys {
   count = 0;
-  words = new Int32Array(newMemory(FIRST_WORDS));
+  words = new Int32Array(allocateWords(INITIAL_CAPACITY_WORDS));
   /** The first word of each key. */
-  readonly starts = new Int32Array(BLOCK_KEYS + 1);
-  readonly lengths = new Int32Array(BLOCK_KEYS);
-  readonly hashes = new Int32Array(BLOCK_KEYS);
+  readonly starts = new Int32Array(KEYS_PER_BLOCK + 1);
+  readonly lengths = new Int32Array(KEYS_PER_BLOCK);
+  readonly hashes = new Int32Array(KEYS_PER_BLOCK);
   /** A number for each key, whose meaning the owner defines. */
-  readonly tags = new Int32Array(BLOCK_KEYS);
+  readonly tags = new Int32Array(KEYS_PER_BLOCK);
   #bytes = bufferOver(this.words.buffer, 0, this.words.byteLength);
   /** The sort order of the first keys. It is replaced, never modified, so readers can keep their copy. */
-  #order: Uint16Array = new Uint16Array(0);
+  #sortedKeyIndexes: Uint16Array = new Uint16Array(0);
 
   get memoryBytes(): number {
-    return this.words.byteLength + BLOCK_KEYS * BYTES_PER_KEY;
+    return this.words.byteLength + KEYS_PER_BLOCK * BYTES_PER_KEY;
   }
 
   /**
@@ -67,30 +67,31 @@ export class KeyBlock implements KeyWords {
   /** Truncates the block to `count` keys. */
   cut(count: number): void {
     this.count = count;
-    if (this.#order.length > count) this.#order = this.#order.filter((at) => at < count);
+    if (this.#sortedKeyIndexes.length > count)
+      this.#sortedKeyIndexes = this.#sortedKeyIndexes.filter((at) => at < count);
   }
 
   /** Returns the key numbers in key order. */
   inOrder(): Uint16Array {
-    const known = this.#order;
+    const known = this.#sortedKeyIndexes;
     if (known.length === this.count) return known;
-    const added = NUMBERS.slice(known.length, this.count);
+    const added = IDENTITY_PERMUTATION.slice(known.length, this.count);
     sortKeys(this, added);
-    this.#order = known.length === 0 ? added : this.#merged(known, added);
-    return this.#order;
+    this.#sortedKeyIndexes = known.length === 0 ? added : this.#mergeSortedIndexes(known, added);
+    return this.#sortedKeyIndexes;
   }
 
   /** Returns the number of keys in `order` that are less than `key`. */
   countBelow(order: Uint16Array, key: Key): number {
-    return firstOf(order, 0, (at) => this.keyAt(at) >= key);
+    return firstIndexWhere(order, 0, (at) => this.keyAt(at) >= key);
   }
 
   /** Merges by binary search, because a transaction adds few keys between two scans. */
-  #merged(known: Uint16Array, added: Uint16Array): Uint16Array {
+  #mergeSortedIndexes(known: Uint16Array, added: Uint16Array): Uint16Array {
     const all = new Uint16Array(known.length + added.length);
     let from = 0;
     for (const [i, next] of added.entries()) {
-      const to = firstOf(known, from, (at) => compareKeys(this, at, this, next) > 0);
+      const to = firstIndexWhere(known, from, (at) => compareKeys(this, at, this, next) > 0);
       all.set(known.subarray(from, to), from + i);
       all[to + i] = next;
       from = to;
@@ -100,16 +101,16 @@ export class KeyBlock implements KeyWords {
   }
 
   #resize(length: number): void {
-    const words = new Int32Array(newMemory(length));
+    const words = new Int32Array(allocateWords(length));
     words.set(this.words.subarray(0, this.starts[this.count]));
     this.words = words;
     this.#bytes = bufferOver(words.buffer, 0, words.byteLength);
   }
 }
 
-const NUMBERS = new Uint16Array(BLOCK_KEYS).map((_, i) => i);
+const IDENTITY_PERMUTATION = new Uint16Array(KEYS_PER_BLOCK).map((_, i) => i);
 
 /** Returns the first index from `from` on for which the monotonic predicate `holds` is true. */
-function firstOf(order: Uint16Array, from: number, holds: (at: number) => boolean): number {
+function firstIndexWhere(order: Uint16Array, from: number, holds: (at: number) => boolean): number {
   return partitionPoint(from, order.length, (at) => !holds(order[at]!));
 }

@@ -12,41 +12,41 @@ type BatchReader = Pick<Reader, 'batchGet'>;
 /** The keys that an operator has yet to read. They are read at once, unless their rows turn out to be wide. */
 export class KeyQueue {
   #keys: readonly Key[] = [];
-  #at = 0;
+  #nextIndex = 0;
   #maxBatchKeys = Number.POSITIVE_INFINITY;
 
   get isEmpty(): boolean {
-    return this.#at >= this.#keys.length;
+    return this.#nextIndex >= this.#keys.length;
   }
 
   /** The number of keys that were read since `fill`. */
   get readKeys(): number {
-    return this.#at;
+    return this.#nextIndex;
   }
 
   /** Replaces the keys. */
   fill(keys: readonly Key[]): void {
     this.#keys = keys;
-    this.#at = 0;
+    this.#nextIndex = 0;
   }
 
   /** Removes at least one key, and returns the pairs of the removed keys that exist, in order. */
   read(reader: BatchReader): ValueOrPromise<readonly KvPair[]> {
-    const isAll = this.#at === 0 && this.#keys.length <= this.#maxBatchKeys;
-    const keys = isAll ? this.#keys : this.#keys.slice(this.#at, this.#at + this.#maxBatchKeys);
+    const isAll = this.#nextIndex === 0 && this.#keys.length <= this.#maxBatchKeys;
+    const keys = isAll ? this.#keys : this.#keys.slice(this.#nextIndex, this.#nextIndex + this.#maxBatchKeys);
     const found = reader.batchGet(keys, MAX_BATCH_BYTES);
-    if (!isPromise(found)) return this.#take(keys, found);
+    if (!isPromise(found)) return this.#collectFoundPairs(keys, found);
     return found.then(
-      (late) => this.#take(keys, late),
+      (late) => this.#collectFoundPairs(keys, late),
       (error: unknown) => {
         if (!(error instanceof BatchTooLargeError)) throw error;
-        this.#maxBatchKeys = fittingKeys(error.bytesPerKey, keys.length >> 1);
+        this.#maxBatchKeys = keysPerBatch(error.bytesPerKey, keys.length >> 1);
         return this.read(reader);
       },
     );
   }
 
-  #take(keys: readonly Key[], found: ReadonlyMap<Key, Uint8Array>): readonly KvPair[] {
+  #collectFoundPairs(keys: readonly Key[], found: ReadonlyMap<Key, Uint8Array>): readonly KvPair[] {
     const pairs: KvPair[] = [];
     let bytes = 0;
     for (const key of keys) {
@@ -55,13 +55,13 @@ export class KeyQueue {
       pairs.push({ key, value });
       bytes += value.length;
     }
-    this.#at += keys.length;
-    if (keys.length === this.#maxBatchKeys) this.#maxBatchKeys = fittingKeys(bytes / keys.length, 2 * keys.length);
+    this.#nextIndex += keys.length;
+    if (keys.length === this.#maxBatchKeys) this.#maxBatchKeys = keysPerBatch(bytes / keys.length, 2 * keys.length);
     return pairs;
   }
 }
 
-function fittingKeys(bytesPerKey: number, atMost: number): number {
+function keysPerBatch(bytesPerKey: number, atMost: number): number {
   return Math.max(1, Math.min(atMost, Math.floor(BATCH_BYTES / bytesPerKey)));
 }
 
@@ -70,7 +70,7 @@ export class KeyListScanner implements Scanner {
   readonly #reader: BatchReader;
   readonly #ranges: readonly KeyRange[];
   readonly #queue = new KeyQueue();
-  #at = 0;
+  #nextIndex = 0;
 
   /** Each range starts at a whole key and holds no other. */
   constructor(reader: BatchReader, ranges: readonly KeyRange[]) {
@@ -79,10 +79,10 @@ export class KeyListScanner implements Scanner {
   }
 
   next(maxPairs: number): ValueOrPromise<readonly KvPair[]> {
-    while (this.#at < this.#ranges.length) {
-      this.#queue.fill(this.#ranges.slice(this.#at, this.#at + maxPairs).map(({ start }) => start));
+    while (this.#nextIndex < this.#ranges.length) {
+      this.#queue.fill(this.#ranges.slice(this.#nextIndex, this.#nextIndex + maxPairs).map(({ start }) => start));
       const pairs = chain(this.#queue.read(this.#reader), (read) => {
-        this.#at += this.#queue.readKeys;
+        this.#nextIndex += this.#queue.readKeys;
         return read;
       });
       if (isPromise(pairs)) return pairs.then((late) => (late.length > 0 ? late : this.next(maxPairs)));

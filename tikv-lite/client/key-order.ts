@@ -5,7 +5,7 @@
  */
 
 /** Keys indexed by number. Each is word-aligned and zero-padded. */
-export interface KeyWords {
+export interface WordEncodedKeys {
   readonly words: Int32Array;
   /** The first word of each key, followed by the end of the last key. */
   readonly starts: Int32Array;
@@ -14,20 +14,20 @@ export interface KeyWords {
 }
 
 /** The exclusive upper bound of key numbers. */
-const NUMBERS = 1 << 16;
+const KEY_INDEX_LIMIT = 1 << 16;
 const NO_DIFFERENCE = 1 << 29;
 /** Groups up to this size use insertion sort. */
-const FEW_KEYS = 8;
+const INSERTION_SORT_MAX_KEYS = 8;
 
 /** A range of key numbers whose keys are equal before `word`. */
-interface Group {
+interface EqualPrefixGroup {
   readonly from: number;
   readonly to: number;
   readonly word: number;
 }
 
 /** Returns a negative number, zero or a positive number. */
-export function compareKeys(block: KeyWords, at: number, otherBlock: KeyWords, otherAt: number): number {
+export function compareKeys(block: WordEncodedKeys, at: number, otherBlock: WordEncodedKeys, otherAt: number): number {
   const { words } = block;
   const others = otherBlock.words;
   const length = block.lengths[at]!;
@@ -47,13 +47,13 @@ export function compareKeys(block: KeyWords, at: number, otherBlock: KeyWords, o
 }
 
 /** Sorts `numbers` by their keys, which must be distinct. */
-export function sortKeys(block: KeyWords, numbers: Uint16Array): void {
-  const groups: Group[] = [{ from: 0, to: numbers.length, word: 0 }];
+export function sortKeys(block: WordEncodedKeys, numbers: Uint16Array): void {
+  const groups: EqualPrefixGroup[] = [{ from: 0, to: numbers.length, word: 0 }];
   const packed = new Float64Array(numbers.length);
   for (let group = groups.pop(); group !== undefined; group = groups.pop()) {
     const { from, to } = group;
-    if (to - from <= FEW_KEYS) {
-      sortFew(block, numbers, group);
+    if (to - from <= INSERTION_SORT_MAX_KEYS) {
+      insertionSort(block, numbers, group);
       continue;
     }
     const word = firstDifference(block, numbers, group);
@@ -61,9 +61,9 @@ export function sortKeys(block: KeyWords, numbers: Uint16Array): void {
       numbers.subarray(from, to).sort((one, other) => block.lengths[one]! - block.lengths[other]!);
       continue;
     }
-    pack(block, numbers, { from, to, word }, packed);
+    packSortKeys(block, numbers, { from, to, word }, packed);
     packed.subarray(from, to).sort();
-    unpack(packed, { from, to, word }, numbers, groups);
+    unpackSortKeys(packed, { from, to, word }, numbers, groups);
   }
 }
 
@@ -72,9 +72,9 @@ export function sortKeys(block: KeyWords, numbers: Uint16Array): void {
  * zero-padded.
  */
 function firstDifference(
-  { words, starts }: KeyWords,
+  { words, starts }: WordEncodedKeys,
   numbers: Uint16Array,
-  { from, to, word }: Group,
+  { from, to, word }: EqualPrefixGroup,
 ): number | undefined {
   const model = starts[numbers[from]!]!;
   const modelWords = starts[numbers[from]! + 1]! - model;
@@ -91,10 +91,10 @@ function firstDifference(
 }
 
 /** Packs each key's word, in big-endian order, and its number into one sortable value. */
-function pack(
-  { words, starts }: KeyWords,
+function packSortKeys(
+  { words, starts }: WordEncodedKeys,
   numbers: Uint16Array,
-  { from, to, word }: Group,
+  { from, to, word }: EqualPrefixGroup,
   packed: Float64Array,
 ): void {
   for (let i = from; i < to; i++) {
@@ -102,23 +102,28 @@ function pack(
     const at = starts[number]! + word;
     const bytes = at < starts[number + 1]! ? words[at]! : 0;
     const head = (bytes << 24) | ((bytes & 0xff00) << 8) | ((bytes >> 8) & 0xff00) | (bytes >>> 24);
-    packed[i] = (head >>> 0) * NUMBERS + number;
+    packed[i] = (head >>> 0) * KEY_INDEX_LIMIT + number;
   }
 }
 
 /** Unpacks the key numbers, and adds a group for each sequence of keys with an equal word. */
-function unpack(packed: Float64Array, { from, to, word }: Group, numbers: Uint16Array, groups: Group[]): void {
+function unpackSortKeys(
+  packed: Float64Array,
+  { from, to, word }: EqualPrefixGroup,
+  numbers: Uint16Array,
+  groups: EqualPrefixGroup[],
+): void {
   let first = from;
   for (let i = from; i < to; i++) {
-    const number = packed[i]! & (NUMBERS - 1);
+    const number = packed[i]! & (KEY_INDEX_LIMIT - 1);
     numbers[i] = number;
-    if (i + 1 < to && packed[i + 1]! - packed[i]! + number < NUMBERS) continue;
+    if (i + 1 < to && packed[i + 1]! - packed[i]! + number < KEY_INDEX_LIMIT) continue;
     if (i > first) groups.push({ from: first, to: i + 1, word: word + 1 });
     first = i + 1;
   }
 }
 
-function sortFew(block: KeyWords, numbers: Uint16Array, { from, to }: Group): void {
+function insertionSort(block: WordEncodedKeys, numbers: Uint16Array, { from, to }: EqualPrefixGroup): void {
   for (let i = from + 1; i < to; i++) {
     const number = numbers[i]!;
     let at = i;

@@ -57,7 +57,7 @@ class RangesSource implements PairSource {
   readonly #reader: Pick<Reader, 'scan'>;
   readonly #ranges: readonly KeyRange[];
   readonly #reverse: boolean;
-  #at = 0;
+  #rangeIndex = 0;
   #scanner: Scanner | undefined;
 
   constructor(reader: Pick<Reader, 'scan'>, ranges: readonly KeyRange[], reverse: boolean) {
@@ -68,7 +68,7 @@ class RangesSource implements PairSource {
 
   next(maxPairs: number): ValueOrPromise<readonly KvPair[]> {
     for (;;) {
-      const range = this.#ranges[this.#at];
+      const range = this.#ranges[this.#rangeIndex];
       if (range === undefined) return [];
       this.#scanner ??= this.#reader.scan(range, { reverse: this.#reverse });
       const pairs = this.#scanner.next(maxPairs);
@@ -87,6 +87,6 @@ class RangesSource implements PairSource {
   close(): void {
     this.#scanner?.close();
     this.#scanner = undefined;
-    this.#at++;
+    this.#rangeIndex++;
   }
 }

@@ -8,7 +8,7 @@ import { RegionHost } from '../txn/region-host.ts';
 import { ClientStorage } from './client-storage.ts';
 import type { GcOptions } from './garbage-collector.ts';
 import { LocalRouter } from './region-router.ts';
-import { DEFAULT_RETENTION, mayBeCollected, readRetention } from './retention.ts';
+import { DEFAULT_RETENTION, maxPossibleSafePoint, readRetention } from './retention.ts';
 import { SafePointLease } from './safe-point-lease.ts';
 
 export interface StorageOptions {
@@ -43,7 +43,7 @@ export async function openStorage(options: StorageOptions): Promise<LocalStorage
     const defaults = { ...DEFAULT_RETENTION, ...gc, floorTs: NO_TS };
     // The default is the shortest life time, so it is safe to assume when the setting cannot be read.
     const retention = await readRetention(storage, gc).catch(recoverWith(() => defaults));
-    garbage.advance(mayBeCollected(retention, await oracle.getTs()));
+    garbage.advance(maxPossibleSafePoint(retention, await oracle.getTs()));
   }
   return storage;
 }

@@ -37,15 +37,15 @@ export type Resolution =
 
 /** The number of transaction outcomes that are cached. */
 const MAX_CACHED_TRANSACTIONS = 2048;
-const MAX_PREPARED = 4096;
+const MAX_CACHED_PREPARED_LOCKS = 4096;
 /**
  * Each push is a Raft write. A read that has met this many prepared transactions is probably a scan that will meet the
  * others too, so they are all pushed concurrently.
  */
-const MAX_SINGLE_PUSHES = 3;
-const PUSH_BATCH_SIZE = 128;
+const MAX_UNBATCHED_MIN_COMMIT_TS_PUSHES = 3;
+const MIN_COMMIT_TS_PUSH_BATCH_SIZE = 128;
 /** For transactions of at least this size the following locks are cleared too, because a scan would meet them next. */
-export const LITE_TXN_KEYS = 16;
+export const RESOLVE_LOCK_LITE_THRESHOLD = 16;
 export const RESOLVE_BATCH_KEYS = 256;
 /** The total backoff for the primary's region, after which the caller checks its lock again. */
 const MAX_BACK_OFF_MS = 2000;
@@ -57,11 +57,11 @@ export class LockResolver {
   readonly #oracle: TimestampOracle;
   readonly #timers: Timers;
   readonly #random: Random | undefined;
-  readonly #decided = new LruCache<Ts, Decision>(MAX_CACHED_TRANSACTIONS);
+  readonly #decisionCache = new LruCache<Ts, Decision>(MAX_CACHED_TRANSACTIONS);
   /** The primary locks of the prepared transactions that were met, as they were last seen. */
-  readonly #prepared = new LruCache<Ts, LockInfo>(MAX_PREPARED);
+  readonly #preparedTransactionLocks = new LruCache<Ts, LockInfo>(MAX_CACHED_PREPARED_LOCKS);
   /** For recent read timestamps, the number of prepared transactions that had to be pushed above them. */
-  readonly #pushes = new LruCache<Ts, number>(MAX_CACHED_TRANSACTIONS);
+  readonly #minCommitTsPushCounts = new LruCache<Ts, number>(MAX_CACHED_TRANSACTIONS);
 
   constructor(parts: {
     readonly router: RegionRouter;
@@ -87,13 +87,13 @@ export class LockResolver {
 
   /** Returns whether a recent call of `resolve` found that the transaction is prepared, so that it may last for days. */
   isPrepared(startTs: Ts): boolean {
-    return this.#prepared.get(startTs) !== undefined;
+    return this.#preparedTransactionLocks.get(startTs) !== undefined;
   }
 
   async #resolve(lock: LockInfo, callerTs: Ts): Promise<Resolution> {
-    const known = this.#decided.get(lock.startTs);
+    const known = this.#decisionCache.get(lock.startTs);
     if (known !== undefined && lock.kind !== 'pessimistic') {
-      await this.#clear(lock, known.commitTs);
+      await this.#commitOrRollBackLock(lock, known.commitTs);
       return 'resolved';
     }
     const isRead = callerTs !== NO_TS && callerTs !== MAX_TS;
@@ -103,16 +103,18 @@ export class LockResolver {
 
   /** Returns whether a prepared transaction is known to commit above `readTs`, if it commits at all. */
   async #commitsAfter(startTs: Ts, readTs: Ts): Promise<boolean> {
-    const isKnown = (): boolean => (this.#prepared.get(startTs)?.minCommitTs ?? NO_TS) > readTs;
+    const isKnown = (): boolean => (this.#preparedTransactionLocks.get(startTs)?.minCommitTs ?? NO_TS) > readTs;
     if (isKnown()) return true;
-    const pushes = (this.#pushes.get(readTs) ?? 0) + 1;
-    this.#pushes.set(readTs, pushes);
-    if (pushes !== MAX_SINGLE_PUSHES + 1) return false;
-    const behind = [...this.#prepared.entries.values()].filter(({ minCommitTs }) => minCommitTs <= readTs);
+    const pushes = (this.#minCommitTsPushCounts.get(readTs) ?? 0) + 1;
+    this.#minCommitTsPushCounts.set(readTs, pushes);
+    if (pushes !== MAX_UNBATCHED_MIN_COMMIT_TS_PUSHES + 1) return false;
+    const behind = [...this.#preparedTransactionLocks.entries.values()].filter(
+      ({ minCommitTs }) => minCommitTs <= readTs,
+    );
     // A failure is left to the read that meets that transaction.
-    await inParallel(behind, PUSH_BATCH_SIZE, async (primary) => {
+    await inParallel(behind, MIN_COMMIT_TS_PUSH_BATCH_SIZE, async (primary) => {
       const resolution = await this.#checkTxnStatus(primary, readTs, false).catch(reportIfBug);
-      if (resolution !== 'bypass') this.#prepared.delete(primary.startTs);
+      if (resolution !== 'bypass') this.#preparedTransactionLocks.delete(primary.startTs);
     });
     return isKnown();
   }
@@ -133,7 +135,7 @@ export class LockResolver {
     );
     if (reply.kind === 'failed') {
       if (reply.error.kind === 'txn-not-found') return 'wait';
-      if (reply.error.kind === 'primary-mismatch') return this.#strayLock(lock, currentTs);
+      if (reply.error.kind === 'primary-mismatch') return this.#resolveOrphanLock(lock, currentTs);
       throw keyFailure(reply.error);
     }
     return this.#applyTxnStatus(lock, reply.status, currentTs, callerTs);
@@ -143,17 +145,17 @@ export class LockResolver {
     switch (status.kind) {
       case 'committed':
         this.#cacheDecision(lock.startTs, status.commitTs);
-        await this.#clear(lock, status.commitTs);
+        await this.#commitOrRollBackLock(lock, status.commitTs);
         return 'resolved';
       case 'rolled-back':
         this.#cacheDecision(lock.startTs, NO_TS);
-        await this.#clear(lock, NO_TS);
+        await this.#commitOrRollBackLock(lock, NO_TS);
         return 'resolved';
       case 'nothing':
-        await this.#dropPessimistic(lock);
+        await this.#rollBackPessimisticLock(lock);
         return 'resolved';
       case 'alive': {
-        if (status.lock.ttlMs >= NEVER_EXPIRES) this.#prepared.set(lock.startTs, status.lock);
+        if (status.lock.ttlMs >= NEVER_EXPIRES) this.#preparedTransactionLocks.set(lock.startTs, status.lock);
         if (status.lock.secondaries !== undefined) {
           if (!isExpired(status.lock, currentTs)) return 'wait';
           return this.#decideAsyncCommit(lock, status.lock, callerTs);
@@ -192,19 +194,19 @@ export class LockResolver {
   }
 
   /** Handles a lock whose primary is not a primary lock: its transaction died before it wrote anything. */
-  async #strayLock(lock: LockInfo, currentTs: Ts): Promise<Resolution> {
+  async #resolveOrphanLock(lock: LockInfo, currentTs: Ts): Promise<Resolution> {
     if (!isExpired(lock, currentTs)) return 'wait';
-    if (lock.kind === 'pessimistic') await this.#dropPessimistic(lock);
-    else await this.#clear(lock, NO_TS);
+    if (lock.kind === 'pessimistic') await this.#rollBackPessimisticLock(lock);
+    else await this.#commitOrRollBackLock(lock, NO_TS);
     return 'resolved';
   }
 
-  async #clear(lock: LockInfo, commitTs: Ts): Promise<void> {
-    if (lock.kind === 'pessimistic') return this.#dropPessimistic(lock);
+  async #commitOrRollBackLock(lock: LockInfo, commitTs: Ts): Promise<void> {
+    if (lock.kind === 'pessimistic') return this.#rollBackPessimisticLock(lock);
     const { startTs } = lock;
     const region = await this.#router.locate(lock.key);
     const keys = new Set([lock.key]);
-    if (lock.txnSize >= LITE_TXN_KEYS) {
+    if (lock.txnSize >= RESOLVE_LOCK_LITE_THRESHOLD) {
       const range = { start: lock.key, end: region.range.end };
       const next = await this.#call(region, () => region.scanLocks(range, RESOLVE_BATCH_KEYS, startTs, startTs, true));
       for (const other of next) if (other.startTs === startTs && other.kind !== 'pessimistic') keys.add(other.key);
@@ -213,7 +215,7 @@ export class LockResolver {
     if (done.kind === 'failed') throw keyFailure(done.error);
   }
 
-  async #dropPessimistic(lock: LockInfo): Promise<void> {
+  async #rollBackPessimisticLock(lock: LockInfo): Promise<void> {
     const { startTs } = lock;
     await this.#withRegionOf(lock.key, (region) =>
       region.pessimisticRollback({ keys: [lock.key], startTs, forUpdateTs: MAX_TS }),
@@ -246,7 +248,7 @@ export class LockResolver {
   }
 
   #cacheDecision(startTs: Ts, commitTs: Ts): void {
-    this.#prepared.delete(startTs);
-    this.#decided.set(startTs, { commitTs });
+    this.#preparedTransactionLocks.delete(startTs);
+    this.#decisionCache.set(startTs, { commitTs });
   }
 }

@@ -14,65 +14,65 @@ import { DiskError, type Key, type KeyRange, reportIfBug } from '../../base/inde
 import { endOf, type KeyTree, newKeyTree } from '../kv/key-tree.ts';
 import type { StatementOrder } from '../mvcc/statement-order.ts';
 import { PackedWrites } from './packed-writes.ts';
-import { type Checkpoint, type EarlierWrite, type Spill, TransactionError } from './storage.ts';
+import { type Checkpoint, type PriorBufferedWrite, TransactionError, type WriteSpillOptions } from './storage.ts';
 
-export interface BufferedWrite extends EarlierWrite {
+export interface BufferedWrite extends PriorBufferedWrite {
   /** The first write of the key was an insert: nothing committed may exist there. */
   readonly mustNotExist: boolean;
   /** The absolute position in the undo log at which the key was last recorded. */
   readonly recordedAt: number;
 }
 
-interface Undo {
+interface UndoRecord {
   readonly key: Key;
   readonly before: BufferedWrite | undefined;
 }
 
 /** The approximate overhead of a buffered write in addition to its key and value. */
-const ENTRY_BYTES = 64;
-const FEW_WRITES = 16;
+const ENTRY_OVERHEAD_BYTES = 64;
+const SMALL_SORT_MAX_KEYS = 16;
 /** The buffer is packed from this many writes on, or from LARGE_BYTES. */
-const LARGE_WRITES = 4096;
+const PACKING_THRESHOLD_WRITES = 4096;
 /** The number of keys expected to be new that one-phase commit accepts. They need few lookups. */
-export const MAX_NEW_KEYS = 49_152;
-const LARGE_BYTES = 16 << 20;
+export const MAX_ONE_PHASE_INSERTS = 49_152;
+const PACKING_THRESHOLD_BYTES = 16 << 20;
 /** The memory limit for packed values if spill files are available. */
-const MAX_VALUES_BYTES = 32 << 20;
+const MAX_UNSPILLED_VALUE_BYTES = 32 << 20;
 /** The bytes written between two checks of the memory that packed writes use. */
-const ADMITTED_BYTES = 32 << 10;
+const MEMORY_CHECK_INTERVAL_BYTES = 32 << 10;
 /** Marks of packed writes are greater than all others. */
-const FIRST_PACKED_MARK = 2 ** 40;
+const PACKED_SAVEPOINT_BASE = 2 ** 40;
 
 export class Membuffer {
   readonly #writes = new Map<Key, BufferedWrite>();
   /** The same writes in key order, built at the first scan. Most transactions never scan. */
   #tree: KeyTree<BufferedWrite> | undefined;
-  #undo: Undo[] = [];
+  #undo: UndoRecord[] = [];
   /** The number of records discarded from the start of the undo log. */
-  #undoForgotten = 0;
+  #discardedUndoRecords = 0;
   /** The size of the replaced writes in the undo log. */
   #undoBytes = 0;
   /** Position in the undo log at the newest mark; -1 without marks. */
-  #mark = -1;
+  #lastSavepointPosition = -1;
   #sizeBytes = 0;
   /** The length of the longest value ever written. */
-  #longestValue = 0;
+  #longestValueBytes = 0;
   readonly #maxBytes: number;
-  #largeWrites: number;
-  readonly #spill: Spill | undefined;
+  #packingThresholdWrites: number;
+  readonly #spill: WriteSpillOptions | undefined;
   #packed: PackedWrites | undefined;
   /** Packed writes are known to fit up to this size. */
-  #admittedBytes = 0;
+  #nextMemoryCheckBytes = 0;
 
-  constructor(maxBytes: number, spill?: Spill, largeWrites = LARGE_WRITES) {
+  constructor(maxBytes: number, spill?: WriteSpillOptions, largeWrites = PACKING_THRESHOLD_WRITES) {
     this.#maxBytes = maxBytes;
-    this.#largeWrites = largeWrites;
+    this.#packingThresholdWrites = largeWrites;
     this.#spill = spill;
   }
 
   /** Raises the packing threshold: new keys are committed together, and packing them costs more than it saves. */
   expectNewKeys(): void {
-    if (this.#largeWrites === LARGE_WRITES) this.#largeWrites = MAX_NEW_KEYS;
+    if (this.#packingThresholdWrites === PACKING_THRESHOLD_WRITES) this.#packingThresholdWrites = MAX_ONE_PHASE_INSERTS;
   }
 
   get size(): number {
@@ -86,7 +86,7 @@ export class Membuffer {
 
   /** The size of the keys and values without overhead. */
   get contentBytes(): number {
-    return this.sizeBytes - ENTRY_BYTES * this.size;
+    return this.sizeBytes - ENTRY_OVERHEAD_BYTES * this.size;
   }
 
   get sizeBytes(): number {
@@ -108,7 +108,7 @@ export class Membuffer {
 
   /** An upper bound on the size of the values, because it includes those that were overwritten. */
   get longestValue(): number {
-    return Math.max(this.#longestValue, this.#packed?.longestValue ?? 0);
+    return Math.max(this.#longestValueBytes, this.#packed?.longestValue ?? 0);
   }
 
   get(key: Key): BufferedWrite | undefined {
@@ -122,36 +122,36 @@ export class Membuffer {
     value: Uint8Array | null,
     order: StatementOrder | undefined,
     isInsert: boolean,
-  ): EarlierWrite | undefined {
-    if (this.#packed === undefined && this.#isLarge(value)) this.#pack();
+  ): PriorBufferedWrite | undefined {
+    if (this.#packed === undefined && this.#exceedsPackingThreshold(value)) this.#convertToPackedWrites();
     if (this.#packed !== undefined) return this.#writePacked(this.#packed, key, value, order, isInsert);
     const before = this.get(key);
     const mustNotExist = before === undefined ? isInsert : before.mustNotExist;
     const replacedBytes = before === undefined ? 0 : entryBytes(key, before.value);
     let recordedAt = before?.recordedAt ?? -1;
-    const isRecorded = this.#mark >= 0 && recordedAt < this.#mark;
+    const isRecorded = this.#lastSavepointPosition >= 0 && recordedAt < this.#lastSavepointPosition;
     const sizeBytes = this.#sizeBytes + entryBytes(key, value) - replacedBytes;
     const undoBytes = this.#undoBytes + (isRecorded ? replacedBytes : 0);
     if (sizeBytes + undoBytes > this.#maxBytes)
       throw new TransactionError('too-large', `a transaction may buffer at most ${this.#maxBytes} bytes`);
     if (isRecorded) {
-      recordedAt = this.#undoForgotten + this.#undo.length;
+      recordedAt = this.#discardedUndoRecords + this.#undo.length;
       this.#undo.push({ key, before });
     }
     this.#sizeBytes = sizeBytes;
     this.#undoBytes = undoBytes;
-    if (value !== null && value.length > this.#longestValue) this.#longestValue = value.length;
+    if (value !== null && value.length > this.#longestValueBytes) this.#longestValueBytes = value.length;
     this.#set(key, { value, mustNotExist, order, recordedAt });
     return before;
   }
 
-  #isLarge(next: Uint8Array | null): boolean {
+  #exceedsPackingThreshold(next: Uint8Array | null): boolean {
     const bytes = this.#sizeBytes + this.#undoBytes + (next?.length ?? 0);
-    return this.#writes.size >= this.#largeWrites || bytes >= LARGE_BYTES;
+    return this.#writes.size >= this.#packingThresholdWrites || bytes >= PACKING_THRESHOLD_BYTES;
   }
 
-  #pack(): void {
-    const packed = new PackedWrites(this.#spill?.files, this.#spill?.valueBytes ?? MAX_VALUES_BYTES);
+  #convertToPackedWrites(): void {
+    const packed = new PackedWrites(this.#spill?.files, this.#spill?.valueBytes ?? MAX_UNSPILLED_VALUE_BYTES);
     this.#writes.forEach(({ value, order, mustNotExist }, key) => {
       packed.write(key, value, order, mustNotExist);
     });
@@ -164,9 +164,9 @@ export class Membuffer {
     value: Uint8Array | null,
     order: StatementOrder | undefined,
     isInsert: boolean,
-  ): EarlierWrite | undefined {
+  ): PriorBufferedWrite | undefined {
     const sizeBytes = packed.sizeBytes + entryBytes(key, value);
-    if (sizeBytes > this.#admittedBytes) this.#admit(packed, sizeBytes);
+    if (sizeBytes > this.#nextMemoryCheckBytes) this.#checkMemoryLimit(packed, sizeBytes);
     try {
       return packed.write(key, value, order, isInsert);
     } catch (error) {
@@ -175,40 +175,40 @@ export class Membuffer {
     }
   }
 
-  #admit(packed: PackedWrites, sizeBytes: number): void {
+  #checkMemoryLimit(packed: PackedWrites, sizeBytes: number): void {
     const maxBytes = this.#spill?.memoryBytes ?? this.#maxBytes;
     const roomBytes = maxBytes - (this.#spill === undefined ? sizeBytes : packed.memoryBytes);
     if (roomBytes < 0)
       throw new TransactionError('too-large', `a transaction may keep at most ${maxBytes} bytes in memory`);
-    this.#admittedBytes = sizeBytes + Math.min(roomBytes, ADMITTED_BYTES);
+    this.#nextMemoryCheckBytes = sizeBytes + Math.min(roomBytes, MEMORY_CHECK_INTERVAL_BYTES);
   }
 
   /** The value that a mark created now would have. */
   get position(): number {
-    if (this.#packed !== undefined) return FIRST_PACKED_MARK + this.#packed.position;
-    return this.#undoForgotten + this.#undo.length;
+    if (this.#packed !== undefined) return PACKED_SAVEPOINT_BASE + this.#packed.position;
+    return this.#discardedUndoRecords + this.#undo.length;
   }
 
   /** `isOnly` promises that the caller will not roll back to an older mark. */
   checkpoint(isOnly: boolean): Checkpoint {
     if (this.#packed !== undefined) return this.position as Checkpoint;
-    this.#mark = this.position;
+    this.#lastSavepointPosition = this.position;
     if (isOnly && this.#undo.length > 0) {
-      this.#undoForgotten = this.#mark;
+      this.#discardedUndoRecords = this.#lastSavepointPosition;
       this.#undo = [];
       this.#undoBytes = 0;
     }
-    return this.#mark as Checkpoint;
+    return this.#lastSavepointPosition as Checkpoint;
   }
 
   rollbackTo(checkpoint: Checkpoint): void {
-    this.#admittedBytes = 0;
-    if (checkpoint >= FIRST_PACKED_MARK) {
-      this.#packed?.goBack(checkpoint - FIRST_PACKED_MARK);
+    this.#nextMemoryCheckBytes = 0;
+    if (checkpoint >= PACKED_SAVEPOINT_BASE) {
+      this.#packed?.goBack(checkpoint - PACKED_SAVEPOINT_BASE);
       return;
     }
     this.#dropPacked();
-    while (this.#undoForgotten + this.#undo.length > checkpoint) {
+    while (this.#discardedUndoRecords + this.#undo.length > checkpoint) {
       const { key, before } = this.#undo.pop()!;
       const after = this.#writes.get(key);
       if (after !== undefined) this.#sizeBytes -= entryBytes(key, after.value);
@@ -222,7 +222,7 @@ export class Membuffer {
       this.#undoBytes -= beforeBytes;
       this.#set(key, before);
     }
-    this.#mark = checkpoint;
+    this.#lastSavepointPosition = checkpoint;
   }
 
   keys(): IterableIterator<Key> {
@@ -237,7 +237,7 @@ export class Membuffer {
   /** Visits all writes in key order. The buffer must not be packed. */
   forEach(visit: (key: Key, write: BufferedWrite) => void): void {
     if (this.#tree !== undefined) this.#tree.forEachPair(visit);
-    else for (const key of inOrder(this.#writes)) visit(key, this.#writes.get(key) as BufferedWrite);
+    else for (const key of sortedKeysOf(this.#writes)) visit(key, this.#writes.get(key) as BufferedWrite);
   }
 
   /** Returns a snapshot iterator over the writes of a range; it does not see later writes. */
@@ -257,9 +257,9 @@ export class Membuffer {
     this.#writes.clear();
     this.#tree = undefined;
     this.#undo = [];
-    this.#undoForgotten = 0;
+    this.#discardedUndoRecords = 0;
     this.#undoBytes = 0;
-    this.#mark = -1;
+    this.#lastSavepointPosition = -1;
     this.#sizeBytes = 0;
   }
 
@@ -276,9 +276,9 @@ export class Membuffer {
 }
 
 /** Sorts the keys. Row keys usually ascend with index keys between them, so only the index keys need real sorting. */
-function inOrder(writes: ReadonlyMap<Key, unknown>): readonly Key[] {
+function sortedKeysOf(writes: ReadonlyMap<Key, unknown>): readonly Key[] {
   const keys = writes.keys();
-  if (writes.size <= FEW_WRITES) return fewInOrder(keys);
+  if (writes.size <= SMALL_SORT_MAX_KEYS) return sortFewKeys(keys);
   const rising: Key[] = [];
   const others: Key[] = [];
   let last = '' as Key;
@@ -290,7 +290,7 @@ function inOrder(writes: ReadonlyMap<Key, unknown>): readonly Key[] {
 }
 
 /** Uses insertion sort, because `sort` has a higher fixed cost. */
-function fewInOrder(keys: Iterable<Key>): readonly Key[] {
+function sortFewKeys(keys: Iterable<Key>): readonly Key[] {
   const sorted: Key[] = [];
   for (const key of keys) {
     let at = sorted.length;
@@ -316,5 +316,5 @@ function* descending(tree: KeyTree<BufferedWrite>, range: KeyRange): Generator<r
 }
 
 function entryBytes(key: Key, value: Uint8Array | null): number {
-  return ENTRY_BYTES + key.length + (value?.length ?? 0);
+  return ENTRY_OVERHEAD_BYTES + key.length + (value?.length ?? 0);
 }

@@ -23,11 +23,11 @@ interface BlockKeys {
 /** Keys that are added later are not seen. The blocks are in memory, so the merge never returns a promise. */
 export class MergedKeys {
   readonly #merge: KWayMerge<BlockKeys>;
-  readonly #step: number;
+  readonly #scanDirection: number;
 
   constructor(blocks: readonly KeyBlock[], range: KeyRange, reverse: boolean) {
     const step = reverse ? -1 : 1;
-    this.#step = step;
+    this.#scanDirection = step;
     this.#merge = new KWayMerge({
       compare: (left, i, right, k) =>
         step *
@@ -48,7 +48,7 @@ export class MergedKeys {
     const cursor = this.#merge.first;
     if (cursor === undefined) return NO_KEY;
     const { first, order, start } = cursor.batch;
-    const number = first + order[start + cursor.row * this.#step]!;
+    const number = first + order[start + cursor.row * this.#scanDirection]!;
     void this.#merge.advance();
     return number;
   }

@@ -4,24 +4,24 @@ import { PeriodicTask, type StoreId, type Timers } from '../../base/index.ts';
 import type { PdClient } from '../../pd/index.ts';
 
 const ZONE_LABEL = 'zone';
-const LOOKUP_MS = 10_000;
+const REFRESH_INTERVAL_MS = 10_000;
 
-export class NearStores {
+export class SameZoneStores {
   readonly #pd: PdClient;
   readonly #zone: string;
   readonly #refreshTask: PeriodicTask;
-  #near: ReadonlySet<StoreId> = new Set();
+  #sameZoneStoreIds: ReadonlySet<StoreId> = new Set();
 
   constructor(pd: PdClient, timers: Timers, zone: string) {
     this.#pd = pd;
     this.#zone = zone;
     // If PD does not respond, the previous set is kept.
-    this.#refreshTask = new PeriodicTask({ timers, intervalMs: LOOKUP_MS, round: () => this.#refresh() });
+    this.#refreshTask = new PeriodicTask({ timers, intervalMs: REFRESH_INTERVAL_MS, round: () => this.#refresh() });
     this.#refreshTask.startNow();
   }
 
   has(storeId: StoreId): boolean {
-    return this.#near.has(storeId);
+    return this.#sameZoneStoreIds.has(storeId);
   }
 
   close(): void {
@@ -33,6 +33,6 @@ export class NearStores {
     const isHere = stores.filter(({ labels }) =>
       labels.some(({ key, value }) => key === ZONE_LABEL && value === this.#zone),
     );
-    this.#near = new Set(isHere.map(({ storeId }) => storeId));
+    this.#sameZoneStoreIds = new Set(isHere.map(({ storeId }) => storeId));
   }
 }

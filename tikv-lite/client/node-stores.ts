@@ -28,17 +28,17 @@ import {
   type StoreClient,
   StoreUnreachableError,
 } from '../txn/kv-service.ts';
-import type { RegionShortcuts } from '../txn/region-service.ts';
+import type { RegionFastPaths } from '../txn/region-service.ts';
 
 /** The interval of the timer that runs while there are local calls. */
-const TICK_MS = 25;
+const DEADLINE_CHECK_INTERVAL_MS = 25;
 /** If the timer is this late, the event loop is blocked, and local calls yield first. */
-const MAX_LATE_MS = 25;
+const MAX_EVENT_LOOP_LAG_MS = 25;
 /** The calls are counted in windows of this length. */
-const WINDOW_MS = 1000;
+const CALL_COUNT_WINDOW_MS = 1000;
 /** Background tasks make fewer remote calls than this in a window. */
 const FEW_REMOTE_CALLS = 16;
-const LOCAL_CALLS_PER_REMOTE = 8;
+const MIN_LOCAL_CALL_RATIO = 8;
 
 interface PendingCall {
   readonly deadlineMs: number;
@@ -54,7 +54,7 @@ export interface NodeStoresOptions {
 }
 
 /** As over the network, a failure of the store, such as a read error, is retried, because another store may take over. */
-function asReply(error: unknown, { regionId }: RequestContext): unknown {
+function toRetryableRegionError(error: unknown, { regionId }: RequestContext): unknown {
   if (error instanceof RegionError || isBug(error)) return error;
   return new RegionError('server-is-busy', regionId, error instanceof Error ? error.message : String(error));
 }
@@ -70,8 +70,8 @@ export class NodeStores implements StoreClient {
   #timer: TimerHandle | undefined;
   #yieldsAfterMs = 0;
   /** The numbers of calls at the start of the current window and of the one before it. */
-  #current = { local: 0, remote: 0, atMs: Number.NEGATIVE_INFINITY };
-  #previous = this.#current;
+  #currentCallCounts = { local: 0, remote: 0, atMs: Number.NEGATIVE_INFINITY };
+  #previousCallCounts = this.#currentCallCounts;
 
   constructor({ own, stores, clock, timers }: NodeStoresOptions) {
     this.#localStore = own;
@@ -103,13 +103,13 @@ export class NodeStores implements StoreClient {
           ? yieldNow(this.#timers).then(() => this.#localStore.call(context, method, args))
           : this.#localStore.call(context, method, args);
     } catch (error) {
-      return Promise.reject(asReply(error, context));
+      return Promise.reject(toRetryableRegionError(error, context));
     }
     if (!isPromise(reply)) return reply;
     return this.#withDeadline(reply, context, nowMs + (limits?.timeoutMs ?? Number.POSITIVE_INFINITY));
   }
 
-  shortcutsOf(context: RequestContext): RegionShortcuts | undefined {
+  shortcutsOf(context: RequestContext): RegionFastPaths | undefined {
     const shortcuts = this.#localStore.serving(context)?.shortcuts;
     if (shortcuts === undefined) return undefined;
     this.calls.local++;
@@ -120,12 +120,14 @@ export class NodeStores implements StoreClient {
   /** A statement that goes row by row through remote regions turns this off after a few rows. */
   get areCallsLocal(): boolean {
     const atMs = this.#clock.monotonicMs();
-    if (atMs - this.#current.atMs >= WINDOW_MS) {
-      this.#previous = this.#current;
-      this.#current = { ...this.calls, atMs };
+    if (atMs - this.#currentCallCounts.atMs >= CALL_COUNT_WINDOW_MS) {
+      this.#previousCallCounts = this.#currentCallCounts;
+      this.#currentCallCounts = { ...this.calls, atMs };
     }
-    const remote = this.calls.remote - this.#previous.remote;
-    return remote < FEW_REMOTE_CALLS && this.calls.local - this.#previous.local > LOCAL_CALLS_PER_REMOTE * remote;
+    const remote = this.calls.remote - this.#previousCallCounts.remote;
+    return (
+      remote < FEW_REMOTE_CALLS && this.calls.local - this.#previousCallCounts.local > MIN_LOCAL_CALL_RATIO * remote
+    );
   }
 
   isReachable(storeId: StoreId): boolean {
@@ -136,7 +138,7 @@ export class NodeStores implements StoreClient {
   close(): Promise<void> {
     this.#timer?.cancel();
     this.#timer = undefined;
-    this.#expire(Number.POSITIVE_INFINITY);
+    this.#expireOverdueCalls(Number.POSITIVE_INFINITY);
     return Promise.resolve();
   }
 
@@ -152,23 +154,23 @@ export class NodeStores implements StoreClient {
         },
         (error: unknown) => {
           this.#pending.delete(call);
-          reject(asReply(error, context));
+          reject(toRetryableRegionError(error, context));
         },
       );
     });
   }
 
   #startTimer(nowMs: number): void {
-    this.#yieldsAfterMs = nowMs + TICK_MS + MAX_LATE_MS;
-    this.#timer = this.#timers.after(TICK_MS, () => {
+    this.#yieldsAfterMs = nowMs + DEADLINE_CHECK_INTERVAL_MS + MAX_EVENT_LOOP_LAG_MS;
+    this.#timer = this.#timers.after(DEADLINE_CHECK_INTERVAL_MS, () => {
       const firedMs = this.#clock.monotonicMs();
       this.#timer = undefined;
-      this.#expire(firedMs);
+      this.#expireOverdueCalls(firedMs);
       if (this.#pending.size > 0) this.#startTimer(firedMs);
     });
   }
 
-  #expire(nowMs: number): void {
+  #expireOverdueCalls(nowMs: number): void {
     const { storeId } = this.#localStore;
     for (const call of [...this.#pending].filter(({ deadlineMs }) => deadlineMs <= nowMs)) {
       this.#pending.delete(call);

@@ -24,29 +24,29 @@ import type { StatementOrder } from '../mvcc/statement-order.ts';
 import type { Membuffer } from './membuffer.ts';
 
 export const ORDER_RECORD_FORMAT = 2;
-const PAIR_FORMAT = 1;
+const VALUE_ENCODED_FORMAT = 1;
 const PREFIX = keyOf('mshoal:binlog:order:');
 /** The key range of the order records of format 1. */
-export const orderRecords: KeyRange = prefixRange(PREFIX);
+export const orderRecordRange: KeyRange = prefixRange(PREFIX);
 /**
  * No row has a key that ends like this. The encoding of a handle has a type flag or a group marker in every nine bytes,
  * except within a decimal, and these bytes are not the digits of a decimal.
  */
-const MARKER = '\x80'.repeat(9);
+const ORDER_RECORD_KEY_SUFFIX = '\x80'.repeat(9);
 /** The number of buffered writes that are processed between two yields. */
-const WRITES_PER_SLICE = 1024;
+const WRITES_PER_YIELD = 1024;
 /** A record of format 2 takes no further entry once its key has this size. */
-const FULL_KEY_BYTES = 512;
+const TARGET_RECORD_KEY_BYTES = 512;
 /** Format 2 covers only keys up to this size, so that its own key stays well below TiKV's limit of 8 KiB. */
 const MAX_ROW_KEY_BYTES = 2048;
-const PAIR_LENGTH_BYTES = 4;
-const LENGTH_BYTES = 2;
-const ORDER_BYTES = 6;
+const VALUE_FORMAT_LENGTH_BYTES = 4;
+const LENGTH_FIELD_BYTES = 2;
+const STATEMENT_ORDER_BYTES = 6;
 
 type Entry = readonly [Key, StatementOrder];
 
 export function isOrderRecord(key: Key): boolean {
-  return key.startsWith(PREFIX) || (key.endsWith(MARKER) && isRecordKey(key));
+  return key.startsWith(PREFIX) || (key.endsWith(ORDER_RECORD_KEY_SUFFIX) && isRecordKey(key));
 }
 
 /**
@@ -62,31 +62,34 @@ export async function writeOrderRecords(
   for (let number = 0n, next = writes.next(); next.done !== true; number++) {
     if (number > 0n) await yieldPoint();
     const entries: Entry[] = [];
-    for (let count = 0; count < WRITES_PER_SLICE && next.done !== true; count++, next = writes.next()) {
+    for (let count = 0; count < WRITES_PER_YIELD && next.done !== true; count++, next = writes.next()) {
       const [key, { order }] = next.value;
       if (order !== undefined) entries.push([key, order]);
     }
     if (besideRows && entries.every(([key]) => isRecordKey(key) && key.length <= MAX_ROW_KEY_BYTES)) {
-      for (const key of keysBesideRows(entries)) buffer.write(key, null, undefined, false);
+      for (const key of encodeEntriesAsKeys(entries)) buffer.write(key, null, undefined, false);
     } else if (entries.length > 0) {
       const key = `${PREFIX}${encodeUint64(startTs)}${encodeUint64(number)}` as Key;
-      buffer.write(key, pairValue(entries), undefined, false);
+      buffer.write(key, encodeEntriesAsValue(entries), undefined, false);
     }
   }
 }
 
-function pairValue(entries: readonly Entry[]): Uint8Array {
-  const parts = entries.map((entry, i) => encodeEntry(entry, entries[i - 1]?.[0] ?? '', PAIR_LENGTH_BYTES));
-  return Buffer.from(encodeNumber(PAIR_FORMAT, 1) + parts.join(''), 'latin1');
+function encodeEntriesAsValue(entries: readonly Entry[]): Uint8Array {
+  const parts = entries.map((entry, i) => encodeEntry(entry, entries[i - 1]?.[0] ?? '', VALUE_FORMAT_LENGTH_BYTES));
+  return Buffer.from(encodeNumber(VALUE_ENCODED_FORMAT, 1) + parts.join(''), 'latin1');
 }
 
-function* keysBesideRows(entries: readonly Entry[]): Generator<Key> {
+function* encodeEntriesAsKeys(entries: readonly Entry[]): Generator<Key> {
   for (let at = 0; at < entries.length; ) {
     const [first, order] = entries[at++]!;
-    let key = first + encodeNumber(order, ORDER_BYTES);
-    for (; at < entries.length && key.length < FULL_KEY_BYTES; at++)
-      key += encodeEntry(entries[at]!, entries[at - 1]![0], LENGTH_BYTES);
-    yield (key + encodeNumber(first.length, LENGTH_BYTES) + encodeNumber(ORDER_RECORD_FORMAT, 1) + MARKER) as Key;
+    let key = first + encodeNumber(order, STATEMENT_ORDER_BYTES);
+    for (; at < entries.length && key.length < TARGET_RECORD_KEY_BYTES; at++)
+      key += encodeEntry(entries[at]!, entries[at - 1]![0], LENGTH_FIELD_BYTES);
+    yield (key +
+      encodeNumber(first.length, LENGTH_FIELD_BYTES) +
+      encodeNumber(ORDER_RECORD_FORMAT, 1) +
+      ORDER_RECORD_KEY_SUFFIX) as Key;
   }
 }
 
@@ -94,7 +97,7 @@ function encodeEntry([key, order]: Entry, previous: string, lengthBytes: number)
   let shared = 0;
   while (shared < key.length && key[shared] === previous[shared]) shared++;
   const lengths = encodeNumber(shared, lengthBytes) + encodeNumber(key.length - shared, lengthBytes);
-  return lengths + key.slice(shared) + encodeNumber(order, ORDER_BYTES);
+  return lengths + key.slice(shared) + encodeNumber(order, STATEMENT_ORDER_BYTES);
 }
 
 function encodeNumber(value: number, bytes: number): string {
@@ -110,9 +113,9 @@ function encodeNumber(value: number, bytes: number): string {
  */
 export function orderRecordContents(key: Key, value: Uint8Array | undefined): Uint8Array | undefined {
   if (key.startsWith(PREFIX)) return value;
-  const formatAt = key.length - MARKER.length - 1;
-  const lengthAt = formatAt - LENGTH_BYTES;
-  const firstLengths = encodeNumber(0, LENGTH_BYTES) + key.slice(lengthAt, formatAt);
+  const formatAt = key.length - ORDER_RECORD_KEY_SUFFIX.length - 1;
+  const lengthAt = formatAt - LENGTH_FIELD_BYTES;
+  const firstLengths = encodeNumber(0, LENGTH_FIELD_BYTES) + key.slice(lengthAt, formatAt);
   return Buffer.from(key[formatAt] + firstLengths + key.slice(0, lengthAt), 'latin1');
 }
 
@@ -120,15 +123,15 @@ export function orderRecordContents(key: Key, value: Uint8Array | undefined): Ui
 export function* decodeOrderRecord(contents: Uint8Array): Generator<Entry> {
   const bytes = Buffer.from(contents.buffer, contents.byteOffset, contents.byteLength);
   const [format] = bytes;
-  if (format !== PAIR_FORMAT && format !== ORDER_RECORD_FORMAT)
+  if (format !== VALUE_ENCODED_FORMAT && format !== ORDER_RECORD_FORMAT)
     throw new Error(`a newer version of Shoal wrote an order record of format ${format}; upgrade the binlog nodes`);
-  const lengthBytes = format === PAIR_FORMAT ? PAIR_LENGTH_BYTES : LENGTH_BYTES;
+  const lengthBytes = format === VALUE_ENCODED_FORMAT ? VALUE_FORMAT_LENGTH_BYTES : LENGTH_FIELD_BYTES;
   let key = '';
   for (let at = 1; at < bytes.length; ) {
     const start = at + 2 * lengthBytes;
     const end = start + bytes.readUIntBE(at + lengthBytes, lengthBytes);
     key = key.slice(0, bytes.readUIntBE(at, lengthBytes)) + bytes.toString('latin1', start, end);
-    yield [key as Key, bytes.readUIntBE(end, ORDER_BYTES)];
-    at = end + ORDER_BYTES;
+    yield [key as Key, bytes.readUIntBE(end, STATEMENT_ORDER_BYTES)];
+    at = end + STATEMENT_ORDER_BYTES;
   }
 }

@@ -9,14 +9,14 @@ import { RegionError } from '../raftstore/region-kv.ts';
 import { type StoreClient, StoreUnreachableError } from '../txn/kv-service.ts';
 
 /** A failure counts as current for this long, which is longer than the interval between retries. */
-const CURRENT_MS = 8000;
+const RECENT_FAILURE_WINDOW_MS = 8000;
 
-const descriptions = new WeakMap<Error, string>();
+const descriptionsByError = new WeakMap<Error, string>();
 
 /** Returns what a request is waiting for after this error. */
 export function describeFailure(error: RegionError | StoreUnreachableError): string {
   const own = error instanceof RegionError ? `${error.kind}: ${error.message}` : error.message;
-  const description = descriptions.get(error);
+  const description = descriptionsByError.get(error);
   return description === undefined ? own : `${own} (${description})`;
 }
 
@@ -26,7 +26,7 @@ export class OutageCauses {
   /** The time at which each store last failed to respond. */
   readonly #unreachableAtMs = new Map<StoreId, number>();
   #pdFailedAtMs = Number.NEGATIVE_INFINITY;
-  #region: { readonly description: string; readonly atMs: number } | undefined;
+  #lastRegionFailure: { readonly description: string; readonly atMs: number } | undefined;
 
   constructor(clock: Clock, stores: StoreClient) {
     this.#clock = clock;
@@ -34,8 +34,9 @@ export class OutageCauses {
   }
 
   get current(): string | undefined {
-    const causes = this.#isCurrent(this.#pdFailedAtMs) ? ['PD is unavailable'] : [];
-    if (this.#isCurrent(this.#region?.atMs)) causes.push(`waiting for ${this.#region?.description}`);
+    const causes = this.#isRecentFailure(this.#pdFailedAtMs) ? ['PD is unavailable'] : [];
+    if (this.#isRecentFailure(this.#lastRegionFailure?.atMs))
+      causes.push(`waiting for ${this.#lastRegionFailure?.description}`);
     return causes.length === 0 ? undefined : causes.join('; ');
   }
 
@@ -53,15 +54,15 @@ export class OutageCauses {
     if (lost.length === 0 && error instanceof RegionError && error.details.leader !== undefined) return;
     const cause = lost.length === 0 ? 'it has no leader' : `${idsText('store', lost)} cannot be reached`;
     const description = `region ${regionId} on ${idsText('store', storeIds)}: ${cause}`;
-    descriptions.set(error, description);
-    this.#region = { description, atMs };
+    descriptionsByError.set(error, description);
+    this.#lastRegionFailure = { description, atMs };
   }
 
   #isUnreachable(storeId: StoreId): boolean {
-    return this.#isCurrent(this.#unreachableAtMs.get(storeId)) && this.#stores.isReachable?.(storeId) !== true;
+    return this.#isRecentFailure(this.#unreachableAtMs.get(storeId)) && this.#stores.isReachable?.(storeId) !== true;
   }
 
-  #isCurrent(atMs: number | undefined): boolean {
-    return atMs !== undefined && this.#clock.monotonicMs() - atMs < CURRENT_MS;
+  #isRecentFailure(atMs: number | undefined): boolean {
+    return atMs !== undefined && this.#clock.monotonicMs() - atMs < RECENT_FAILURE_WINDOW_MS;
   }
 }

@@ -18,7 +18,7 @@ import type { Prefetcher } from './storage.ts';
 /** The limit for the pages, and also for the values. One call of `ranges` fills at most half of it. */
 const MAX_BYTES = 2 << 20;
 const ENTRY_OVERHEAD_BYTES = 96;
-const BY_BYTES = { weigh: ({ bytes }: { readonly bytes: number }): number => bytes };
+const BYTE_WEIGHTED_CACHE_OPTIONS = { weigh: ({ bytes }: { readonly bytes: number }): number => bytes };
 
 export interface PrefetchSource {
   readonly context: ClientContext;
@@ -31,7 +31,7 @@ export interface PrefetchSource {
 
 /** An entry is usually read once, so reads go through `entries` and do not count as a use. */
 function newCache<T extends { readonly bytes: number }>(): LruCache<Key, T> {
-  return new LruCache<Key, T>(MAX_BYTES, BY_BYTES);
+  return new LruCache<Key, T>(MAX_BYTES, BYTE_WEIGHTED_CACHE_OPTIONS);
 }
 
 interface CachedPage {
@@ -67,11 +67,11 @@ export class PrefetchedReads implements Prefetcher {
 
   async keys(keys: readonly Key[], maxBytes?: number): Promise<ReadonlyMap<Key, Uint8Array>> {
     const found = await this.#source.batchGet(keys, maxBytes);
-    for (const key of keys) this.#remember(key, found.get(key));
+    for (const key of keys) this.#cacheValue(key, found.get(key));
     return found;
   }
 
-  #remember(key: Key, value: Uint8Array | undefined): void {
+  #cacheValue(key: Key, value: Uint8Array | undefined): void {
     const bytes = ENTRY_OVERHEAD_BYTES + key.length + (value?.length ?? 0);
     if (bytes <= MAX_BYTES) this.#values.set(key, { value, bytes });
   }
@@ -88,7 +88,7 @@ export class PrefetchedReads implements Prefetcher {
     if (known !== undefined || !this.hasRanges) return undefined;
     return this.ranges([range], limit, reverse, lookup, scan).then(([page]) => {
       const isRead = page !== undefined && (page.pairs.length > 0 || page.rest === undefined);
-      if (isKey && isRead) this.#remember(range.start, page.pairs[0]?.value);
+      if (isKey && isRead) this.#cacheValue(range.start, page.pairs[0]?.value);
     });
   }
 
@@ -140,7 +140,7 @@ export class PrefetchedReads implements Prefetcher {
       try {
         const read = await source.until(scan(region, { ...options, ranges, at, bypass: source.bypass() }));
         for (const [i, page] of read.pages.entries()) pages.set(ranges[i] as KeyRange, page);
-        for (const { key, value } of read.records) this.#remember(key, value);
+        for (const { key, value } of read.records) this.#cacheValue(key, value);
       } catch (error) {
         if (!isRetryable(error)) throw regionFailure(error);
         context.router.failed(region, error);

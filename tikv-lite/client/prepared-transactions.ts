@@ -22,18 +22,18 @@ import type { RegionService } from '../txn/region-service.ts';
 import { MAX_COMMIT_BACK_OFF_MS } from './back-off.ts';
 import { type ClientContext, newBackOff } from './client-context.ts';
 import { lockingKeys, type ManyMutations } from './commit/mutations.ts';
-import { isRetryable, keyFailure, regionFailure, waitAfter } from './failures.ts';
-import { MANAGED_TTL_MS } from './heart-beats.ts';
+import { backOffAfterError, isRetryable, keyFailure, regionFailure } from './failures.ts';
+import { MANAGED_LOCK_TTL_MS } from './heart-beats.ts';
 import { RESOLVE_BATCH_KEYS } from './lock-resolver.ts';
 import type { PreparedLocks, PreparedTransactions } from './storage.ts';
 
 /** Keys that share this many bytes get one range. It is the prefix of a table's rows, or of its indexes. */
-const GROUP_BYTES = 11;
+const GROUPING_KEY_PREFIX_BYTES = 11;
 /** The bounds of a range are cut to this length. */
-const BOUND_BYTES = 40;
+const MAX_RANGE_BOUND_BYTES = 40;
 /** The last range is extended instead of adding more. */
-const MAX_RANGES = 256;
-const KEYS_PER_SLICE = 4096;
+const MAX_LOCKED_RANGES = 256;
+const KEYS_PER_YIELD = 4096;
 
 /** Returns a few short ranges that cover all keys of the sorted mutations. */
 export async function lockedRanges(
@@ -41,19 +41,19 @@ export async function lockedRanges(
   mutations: readonly Mutation[] | ManyMutations,
 ): Promise<readonly KeyRange[]> {
   const spans: { readonly first: Key; last: Key }[] = [];
-  for (let at = 0; at < mutations.length; at += KEYS_PER_SLICE) {
+  for (let at = 0; at < mutations.length; at += KEYS_PER_YIELD) {
     if (at > 0) await yieldNow(timers);
-    const end = at + KEYS_PER_SLICE;
+    const end = at + KEYS_PER_YIELD;
     for (const key of 'endOfPiece' in mutations ? mutations.keys(at, end) : lockingKeys(mutations.slice(at, end))) {
       const span = spans.at(-1);
-      const isSameGroup = span !== undefined && key.startsWith(span.last.slice(0, GROUP_BYTES));
-      if (span !== undefined && (isSameGroup || spans.length === MAX_RANGES)) span.last = key;
+      const isSameGroup = span !== undefined && key.startsWith(span.last.slice(0, GROUPING_KEY_PREFIX_BYTES));
+      if (span !== undefined && (isSameGroup || spans.length === MAX_LOCKED_RANGES)) span.last = key;
       else spans.push({ first: key, last: key });
     }
   }
   return spans.map(({ first, last }) => ({
-    start: first.slice(0, BOUND_BYTES) as Key,
-    end: prefixRange(last.slice(0, BOUND_BYTES) as Key).end,
+    start: first.slice(0, MAX_RANGE_BOUND_BYTES) as Key,
+    end: prefixRange(last.slice(0, MAX_RANGE_BOUND_BYTES) as Key).end,
   }));
 }
 
@@ -145,7 +145,7 @@ export class ClientPreparedTransactions implements PreparedTransactions {
         mutations: [{ op: 'put', key, value }],
         primary,
         startTs,
-        lockTtlMs: MANAGED_TTL_MS,
+        lockTtlMs: MANAGED_LOCK_TTL_MS,
         forUpdateTs: NO_TS,
         // Change feeds must treat the key like the other keys of a large transaction.
         txnSize: keyCount,
@@ -170,7 +170,7 @@ export class ClientPreparedTransactions implements PreparedTransactions {
       } catch (error) {
         if (!isRetryable(error)) throw regionFailure(error);
         if (region !== undefined) router.failed(region, error);
-        await waitAfter(error, backOff);
+        await backOffAfterError(error, backOff);
       }
     }
   }

@@ -5,7 +5,7 @@ import { endOf } from '../kv/key-tree.ts';
 import type { RegionService } from '../txn/region-service.ts';
 import type { BackOff } from './back-off.ts';
 import type { ClientContext } from './client-context.ts';
-import { isRetryable, regionFailure, waitAfter } from './failures.ts';
+import { backOffAfterError, isRetryable, regionFailure } from './failures.ts';
 
 /** The maximum number of ranges in one request. */
 const MAX_BATCH_RANGES = 1024;
@@ -50,7 +50,7 @@ export async function forEachRangeBatch<T extends HasRange>(
     } catch (error) {
       if (!isRetryable(error)) throw regionFailure(error);
       router.failed(region, error);
-      await waitAfter(error, backOff);
+      await backOffAfterError(error, backOff);
     }
   }
 }

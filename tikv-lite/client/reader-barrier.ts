@@ -13,7 +13,7 @@ import type { PdClient } from '../../pd/index.ts';
 const RENEWALS_PER_TTL = 10;
 const RELEASE_TIMEOUT_MS = 1000;
 
-export interface ReaderBarrierOptions {
+export interface ReaderGcBarrierOptions {
   readonly pd: PdClient;
   readonly timers: Timers;
   /** Unique in the cluster. */
@@ -23,12 +23,12 @@ export interface ReaderBarrierOptions {
   readonly needed: () => Promise<Ts>;
 }
 
-export class ReaderBarrier {
-  readonly #options: ReaderBarrierOptions;
+export class ReaderGcBarrier {
+  readonly #options: ReaderGcBarrierOptions;
   readonly #renewals: PeriodicTask;
-  #ts: Ts | undefined;
+  #barrierTs: Ts | undefined;
 
-  constructor(options: ReaderBarrierOptions) {
+  constructor(options: ReaderGcBarrierOptions) {
     const { timers, intervalMs } = options;
     this.#options = options;
     // After a failed renewal the previous barrier still holds.
@@ -42,16 +42,16 @@ export class ReaderBarrier {
     // PD refuses a barrier below the safe point, as after the life time was raised.
     const { txnSafePoint } = await pd.getGcState();
     if (this.#renewals.isClosed) return;
-    this.#ts = wanted > txnSafePoint ? wanted : txnSafePoint;
-    await pd.setGcBarrier(name, this.#ts, Math.ceil((RENEWALS_PER_TTL * intervalMs) / 1000));
+    this.#barrierTs = wanted > txnSafePoint ? wanted : txnSafePoint;
+    await pd.setGcBarrier(name, this.#barrierTs, Math.ceil((RENEWALS_PER_TTL * intervalMs) / 1000));
   }
 
   /** Releases the barrier. If PD does not respond, the barrier expires by itself. */
   async close(): Promise<void> {
     const { pd, timers, name } = this.#options;
     this.#renewals.close();
-    if (this.#ts === undefined) return;
-    const released = pd.setGcBarrier(name, this.#ts, 1).catch(reportIfBug);
+    if (this.#barrierTs === undefined) return;
+    const released = pd.setGcBarrier(name, this.#barrierTs, 1).catch(reportIfBug);
     await within(timers, RELEASE_TIMEOUT_MS, released);
   }
 }

@@ -66,10 +66,10 @@ export class RegionCache implements KnownRegions {
   readonly #options: RegionCacheOptions;
   readonly #byStart: KeyTree<CachedRegion> = newKeyTree<CachedRegion>();
   /** The keys of `#byStart` in the order of their use. */
-  readonly #recent = new LruCache<Key, true>(MAX_REGIONS, { onEvict: (_, start) => this.#byStart.delete(start) });
-  #lookup: Promise<void> | undefined;
+  readonly #lruStartKeys = new LruCache<Key, true>(MAX_REGIONS, { onEvict: (_, start) => this.#byStart.delete(start) });
+  #pendingPdLookup: Promise<void> | undefined;
   /** Unresponsive stores, with the time until which each is avoided. */
-  readonly #suspects = new Map<StoreId, number>();
+  readonly #suspectStores = new Map<StoreId, number>();
 
   constructor(options: RegionCacheOptions) {
     this.#options = options;
@@ -89,8 +89,8 @@ export class RegionCache implements KnownRegions {
   }
 
   isSuspect(storeId: StoreId): boolean {
-    this.#forgetSuspects();
-    return this.#suspects.has(storeId);
+    this.#forgetSuspectStores();
+    return this.#suspectStores.has(storeId);
   }
 
   isNear(storeId: StoreId): boolean {
@@ -110,7 +110,7 @@ export class RegionCache implements KnownRegions {
     if (!(region instanceof RemoteRegion)) return;
     this.#options.causes?.regionFailed(region.region, error);
     if (error instanceof StoreUnreachableError) {
-      this.#suspects.set(error.storeId, this.#options.clock.monotonicMs() + SUSPECT_STORE_MS);
+      this.#suspectStores.set(error.storeId, this.#options.clock.monotonicMs() + SUSPECT_STORE_MS);
       if (region.leader.storeId !== error.storeId) return;
       if (!region.tryNextPeer()) this.#invalidate(region);
       return;
@@ -129,7 +129,7 @@ export class RegionCache implements KnownRegions {
       case 'epoch-not-match':
         this.#invalidate(region);
         for (const current of currentRegions) {
-          if (!this.#knows(current)) this.#add({ region: current, leader: sameStore(current, region) });
+          if (!this.#isRegionCached(current)) this.#add({ region: current, leader: peerOnSameStore(current, region) });
         }
         return;
       case 'region-not-found':
@@ -147,7 +147,7 @@ export class RegionCache implements KnownRegions {
    * Concurrent calls all report the same split. This check keeps what has been learned about the new regions since the
    * first report.
    */
-  #knows({ regionId, range, epoch }: Region): boolean {
+  #isRegionCached({ regionId, range, epoch }: Region): boolean {
     const known = this.#byStart.get(userRangeOf(range).start)?.service.region;
     return known?.regionId === regionId && compareEpochs(known.epoch, epoch) === 0;
   }
@@ -159,24 +159,25 @@ export class RegionCache implements KnownRegions {
     if (!rangeContains(service.range, key)) return undefined;
     if (this.#options.clock.monotonicMs() < expiresAtMs) {
       // Far below the limit, the order of use is not worth its cost per request.
-      if (this.#recent.entries.size > MAX_REGIONS / 2) this.#recent.get(pair[0]);
-      if (this.#suspects.size > 0) this.#avoidSuspects(service);
+      if (this.#lruStartKeys.entries.size > MAX_REGIONS / 2) this.#lruStartKeys.get(pair[0]);
+      if (this.#suspectStores.size > 0) this.#avoidSuspectStores(service);
       return service;
     }
     this.#delete(pair[0]);
     return undefined;
   }
 
-  #avoidSuspects(service: RemoteRegion): void {
-    this.#forgetSuspects();
-    if (this.#suspects.has(service.leader.storeId)) service.prefer(({ storeId }) => !this.#suspects.has(storeId));
+  #avoidSuspectStores(service: RemoteRegion): void {
+    this.#forgetSuspectStores();
+    if (this.#suspectStores.has(service.leader.storeId))
+      service.prefer(({ storeId }) => !this.#suspectStores.has(storeId));
   }
 
-  #forgetSuspects(): void {
-    if (this.#suspects.size === 0) return;
+  #forgetSuspectStores(): void {
+    if (this.#suspectStores.size === 0) return;
     const nowMs = this.#options.clock.monotonicMs();
-    for (const [storeId, untilMs] of this.#suspects) {
-      if (untilMs <= nowMs || this.#options.stores.isReachable?.(storeId) === true) this.#suspects.delete(storeId);
+    for (const [storeId, untilMs] of this.#suspectStores) {
+      if (untilMs <= nowMs || this.#options.stores.isReachable?.(storeId) === true) this.#suspectStores.delete(storeId);
     }
   }
 
@@ -188,15 +189,15 @@ export class RegionCache implements KnownRegions {
     const { timers, random } = this.#options;
     const backOff = new BackOff({ timers, random });
     for (;;) {
-      let isInVain = this.#lookup === undefined;
-      if (this.#lookup === undefined) {
-        this.#lookup = this.#fetchFromPd(key).finally(() => {
-          this.#lookup = undefined;
+      let isInVain = this.#pendingPdLookup === undefined;
+      if (this.#pendingPdLookup === undefined) {
+        this.#pendingPdLookup = this.#fetchFromPd(key).finally(() => {
+          this.#pendingPdLookup = undefined;
         });
       }
       let reason = 'PD to find the region of a key';
       try {
-        await this.#lookup;
+        await this.#pendingPdLookup;
       } catch (error) {
         if (!(error instanceof PdError)) throw error;
         this.#options.causes?.pdFailed();
@@ -227,12 +228,12 @@ export class RegionCache implements KnownRegions {
     const service = new RemoteRegion({ stores, region, range, leader });
     const expiresAtMs = clock.monotonicMs() + TIME_TO_LIVE_MS * (1 + random.float());
     this.#byStart.set(range.start, { service, expiresAtMs });
-    this.#recent.set(range.start, true);
+    this.#lruStartKeys.set(range.start, true);
   }
 
   #delete(start: Key): void {
     this.#byStart.delete(start);
-    this.#recent.delete(start);
+    this.#lruStartKeys.delete(start);
   }
 
   /** Drops the entries that `region` supersedes. Returns false if a newer region overlaps its range. */
@@ -256,6 +257,6 @@ export class RegionCache implements KnownRegions {
 }
 
 /** After a split, the new regions most likely have their leaders on the same store. */
-function sameStore(region: Region, known: RemoteRegion): PeerDescriptor | undefined {
+function peerOnSameStore(region: Region, known: RemoteRegion): PeerDescriptor | undefined {
   return region.peers.find(({ storeId }) => storeId === known.leader.storeId);
 }

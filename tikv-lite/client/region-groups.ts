@@ -4,7 +4,7 @@ import { isPromise, type Key, type Timers, type ValueOrPromise, yieldNow } from 
 import type { RegionService } from '../txn/region-service.ts';
 import type { BackOff } from './back-off.ts';
 import type { ClientContext } from './client-context.ts';
-import { isRetryable, type RetryableError, waitAfter } from './failures.ts';
+import { backOffAfterError, isRetryable, type RetryableError } from './failures.ts';
 import type { RegionRouter } from './region-router.ts';
 
 /** The maximum number of keys in one remote request. */
@@ -75,7 +75,7 @@ export async function forEachRegion(
       }
     });
     left = failed;
-    if (worst !== undefined) await waitAfter(worst, backOff);
+    if (worst !== undefined) await backOffAfterError(worst, backOff);
   }
 }
 

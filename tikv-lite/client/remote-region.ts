@@ -12,13 +12,13 @@ import {
 import type { PeerDescriptor, Region } from '../../pd/index.ts';
 import type { ReadTs } from '../mvcc/read.ts';
 import type { RegionArguments, RegionMethod, RegionReply, StoreClient } from '../txn/kv-service.ts';
-import type { GcCursor, RegionService, RegionShortcuts } from '../txn/region-service.ts';
+import type { GcCursor, RegionFastPaths, RegionService } from '../txn/region-service.ts';
 
 const TIMEOUT_MS = 5000;
 /** The timeout for calls that process much data. */
 const LONG_TIMEOUT_MS = 60_000;
 
-export interface RemoteRegionParts {
+export interface RemoteRegionOptions {
   readonly stores: StoreClient;
   readonly region: Region;
   /** In user keys. */
@@ -34,9 +34,9 @@ export class RemoteRegion implements RegionService {
   readonly #candidates: readonly PeerDescriptor[];
   #leader: PeerDescriptor;
   /** The number of replicas tried since the last successful call. */
-  #tried = 0;
+  #triedReplicaCount = 0;
 
-  constructor(parts: RemoteRegionParts) {
+  constructor(parts: RemoteRegionOptions) {
     const { region, leader } = parts;
     this.#stores = parts.stores;
     this.range = parts.range;
@@ -60,15 +60,15 @@ export class RemoteRegion implements RegionService {
     const known = this.#candidates.find(({ peerId }) => peerId === leader.peerId);
     if (known === undefined) return false;
     if (known === this.#leader) return this.tryNextPeer();
-    this.#tried++;
+    this.#triedReplicaCount++;
     this.#leader = known;
-    return this.#tried <= 2 * this.#candidates.length;
+    return this.#triedReplicaCount <= 2 * this.#candidates.length;
   }
 
   /** Moves on after a replica did not respond or knew no leader. Returns false if all replicas were tried. */
   tryNextPeer(): boolean {
-    this.#tried++;
-    if (this.#tried >= this.#candidates.length) return false;
+    this.#triedReplicaCount++;
+    if (this.#triedReplicaCount >= this.#candidates.length) return false;
     const at = this.#candidates.indexOf(this.#leader);
     this.#leader = this.#candidates[(at + 1) % this.#candidates.length]!;
     return true;
@@ -80,7 +80,7 @@ export class RemoteRegion implements RegionService {
     this.#leader = later.find(suits) ?? this.#candidates.find(suits) ?? this.#leader;
   }
 
-  get shortcuts(): RegionShortcuts | undefined {
+  get shortcuts(): RegionFastPaths | undefined {
     const { regionId, epoch } = this.region;
     return this.#stores.shortcutsOf?.({ regionId, epoch, peer: this.#leader });
   }
@@ -97,7 +97,7 @@ export class RemoteRegion implements RegionService {
   }
 
   #onReply<T>(reply: T): T {
-    this.#tried = 0;
+    this.#triedReplicaCount = 0;
     return reply;
   }
 

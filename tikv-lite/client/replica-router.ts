@@ -44,22 +44,22 @@ export class ReplicaRouter implements RegionRouter {
   readonly prefersBatches = true;
   readonly #options: ReplicaRouterOptions;
   /** For each region, a stub that is bound to the chosen replica. */
-  readonly #views = new WeakMap<RegionService, RegionService>();
+  readonly #replicaServiceByRegion = new WeakMap<RegionService, RegionService>();
   /** Regions whose replica failed once. */
   readonly #leaderFallbacks = new Set<RegionId>();
-  readonly #origins = new WeakMap<RegionService, RemoteRegion>();
+  readonly #regionByReplicaService = new WeakMap<RegionService, RemoteRegion>();
 
   constructor(options: ReplicaRouterOptions) {
     this.#options = options;
   }
 
   locate(key: Key): ValueOrPromise<RegionService> {
-    return optional(chain(this.#options.known.locate(key), (region) => this.#viewOf(region)));
+    return optional(chain(this.#options.known.locate(key), (region) => this.#replicaServiceFor(region)));
   }
 
   failed(view: RegionService, error: unknown): void {
     const { known } = this.#options;
-    const region = this.#origins.get(view);
+    const region = this.#regionByReplicaService.get(view);
     if (region === undefined) {
       known.failed(view, error);
       return;
@@ -68,18 +68,18 @@ export class ReplicaRouter implements RegionRouter {
     if (error instanceof StoreUnreachableError || hasNewerRegionInfo(error, region)) known.failed(region, error);
   }
 
-  #viewOf(region: RegionService): RegionService {
+  #replicaServiceFor(region: RegionService): RegionService {
     if (!(region instanceof RemoteRegion) || this.#leaderFallbacks.has(region.region.regionId)) return region;
     if (this.#leaderFallbacks.size >= MAX_LEADER_FALLBACKS) return region;
-    const known = this.#views.get(region);
+    const known = this.#replicaServiceByRegion.get(region);
     if (known !== undefined) return known;
-    const peer = this.#choose(region);
-    const view = peer === undefined ? region : this.#bind(region, peer);
-    this.#views.set(region, view);
+    const peer = this.#chooseReplica(region);
+    const view = peer === undefined ? region : this.#bindToPeer(region, peer);
+    this.#replicaServiceByRegion.set(region, view);
     return view;
   }
 
-  #bind(origin: RemoteRegion, peer: PeerDescriptor): RegionService {
+  #bindToPeer(origin: RemoteRegion, peer: PeerDescriptor): RegionService {
     const { region, range } = origin;
     const { stores, reads } = this.#options;
     const flags = reads.isStale === true ? { staleRead: true } : { replicaRead: true };
@@ -89,12 +89,12 @@ export class ReplicaRouter implements RegionRouter {
       close: () => Promise.resolve(),
     };
     const view = new RemoteRegion({ stores: flagged, region: { ...region, peers: [peer] }, range, leader: peer });
-    this.#origins.set(view, origin);
+    this.#regionByReplicaService.set(view, origin);
     return view;
   }
 
   /** Chooses a replica, or returns undefined for an ordinary leader read. */
-  #choose({ region, leader }: RemoteRegion): PeerDescriptor | undefined {
+  #chooseReplica({ region, leader }: RemoteRegion): PeerDescriptor | undefined {
     const { known, reads, random } = this.#options;
     const { replicaRead = 'leader', isStale = false } = reads;
     const isLeader = ({ peerId }: PeerDescriptor): boolean => peerId === leader.peerId;

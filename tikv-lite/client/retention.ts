@@ -47,7 +47,7 @@ export async function readRetention(
 }
 
 /** Returns the newest timestamp up to which a collector may have run by `now`. */
-export function mayBeCollected({ lifeMs, floorTs }: StoredRetention, now: Ts): Ts {
+export function maxPossibleSafePoint({ lifeMs, floorTs }: StoredRetention, now: Ts): Ts {
   const byAge = earlierTs(now, lifeMs);
   return byAge > floorTs ? byAge : floorTs;
 }
@@ -55,7 +55,7 @@ export function mayBeCollected({ lifeMs, floorTs }: StoredRetention, now: Ts): T
 /** Adds the change of the setting to `transaction`. */
 export async function changeRetention(transaction: Transaction, change: Partial<Retention>): Promise<void> {
   const before = decode(await transaction.get(RETENTION_KEY));
-  const floorTs = String(mayBeCollected(withDefaults(before, {}), transaction.startTs));
+  const floorTs = String(maxPossibleSafePoint(withDefaults(before, {}), transaction.startTs));
   const record: RetentionRecord = { ...before, ...change, floorTs };
   transaction.put(RETENTION_KEY, Buffer.from(JSON.stringify(record)));
 }

@@ -13,7 +13,7 @@ const MAX_BURST = 1000;
 export class RetryBudget {
   readonly #clock: Clock;
   #tokens = MAX_BURST;
-  #filledMs = 0;
+  #lastRefillMs = 0;
   /** The number of retries that the budget has delayed. */
   slowed = 0;
 
@@ -24,8 +24,8 @@ export class RetryBudget {
   /** Takes a token. Returns false if the budget is exhausted. */
   take(): boolean {
     const nowMs = this.#clock.monotonicMs();
-    this.#tokens = Math.min(MAX_BURST, this.#tokens + ((nowMs - this.#filledMs) / 1000) * RETRIES_PER_SECOND);
-    this.#filledMs = nowMs;
+    this.#tokens = Math.min(MAX_BURST, this.#tokens + ((nowMs - this.#lastRefillMs) / 1000) * RETRIES_PER_SECOND);
+    this.#lastRefillMs = nowMs;
     if (this.#tokens < 1) {
       this.slowed++;
       return false;

@@ -5,19 +5,19 @@
 
 import { earlierTs, type Key, type KeyRange, NO_TS, nextKey, type Ts } from '../../base/index.ts';
 import type { TimestampOracle } from '../../pd/index.ts';
-import { clip } from '../kv/key-tree.ts';
-import { MANY_LOCKS } from '../mvcc/lock.ts';
+import { clipRange } from '../kv/key-tree.ts';
+import { LARGE_TRANSACTION_LOCKS } from '../mvcc/lock.ts';
 import type { PushedTransaction } from '../txn/pushed-transactions.ts';
 import type { RegionService } from '../txn/region-service.ts';
 import { isRetryable } from './failures.ts';
-import { LITE_TXN_KEYS, type LockResolver, RESOLVE_BATCH_KEYS } from './lock-resolver.ts';
+import { type LockResolver, RESOLVE_BATCH_KEYS, RESOLVE_LOCK_LITE_THRESHOLD } from './lock-resolver.ts';
 import type { RegionRouter } from './region-router.ts';
 
 const LOCKS_PER_PAGE = RESOLVE_BATCH_KEYS;
 /** Transactions of at least this age are pushed together with a prepared one. */
 const LONG_LIVED_LOCK_MS = 500;
 
-interface Push {
+interface MinCommitTsPush {
   readonly above: Ts;
   readonly transactions: PushedTransaction[];
 }
@@ -29,7 +29,7 @@ export type ShouldContinue = () => boolean;
 
 interface LockSelection {
   readonly within?: KeyRange;
-  readonly push?: Push | undefined;
+  readonly push?: MinCommitTsPush | undefined;
   readonly only?: Ts;
   /** Prepared transactions do not block the scan. They are made to commit above `upTo`. */
   readonly passesPrepared?: boolean;
@@ -48,7 +48,7 @@ interface ResolveContext {
  * the scan. With `push`, the min_commit_ts of live transactions is pushed above its timestamp where possible, and they
  * are recorded in it. `only` restricts the scan to one transaction.
  */
-export async function settleLocks(
+export async function scanAndResolveLocks(
   region: RegionService,
   resolver: LockResolver,
   upTo: Ts,
@@ -72,8 +72,8 @@ export async function settleLocks(
       if (resolution === 'bypass' && push !== undefined) {
         push.transactions.push({ startTs: lock.startTs, minCommitTs: (push.above + 1n) as Ts });
         cleared.add(lock.startTs);
-        if (lock.txnSize >= (isPrepared ? MANY_LOCKS : LITE_TXN_KEYS)) return false;
-      } else if (lock.txnSize >= LITE_TXN_KEYS) cleared.add(lock.startTs);
+        if (lock.txnSize >= (isPrepared ? LARGE_TRANSACTION_LOCKS : RESOLVE_LOCK_LITE_THRESHOLD)) return false;
+      } else if (lock.txnSize >= RESOLVE_LOCK_LITE_THRESHOLD) cleared.add(lock.startTs);
     }
     const last = locks[LOCKS_PER_PAGE - 1];
     if (last === undefined || isWanted?.() === false) return true;
@@ -82,30 +82,30 @@ export async function settleLocks(
 }
 
 /**
- * Runs `settleLocks` on all regions of a range that are reachable now, and returns the transactions that were pushed.
+ * Runs `scanAndResolveLocks` on all regions of a range that are reachable now, and returns the transactions that were pushed.
  *
  * Nothing is pushed on TiKV, whose change feed ignores that. Each push also makes a commit under way start again, so a slow
  * one would never finish.
  */
-export async function settleLocksIn(
+export async function scanAndResolveLocksIn(
   { router, resolver, oracle, isTikv }: ResolveContext,
   range: KeyRange,
   upTo: Ts,
   isWanted?: ShouldContinue,
 ): Promise<readonly PushedTransaction[]> {
   const now = await oracle.getTs();
-  const push: Push | undefined = isTikv ? undefined : { above: now, transactions: [] };
+  const push: MinCommitTsPush | undefined = isTikv ? undefined : { above: now, transactions: [] };
   const lasting = earlierTs(now, LONG_LIVED_LOCK_MS);
   for (let start: Key | undefined = range.start; start !== undefined; ) {
     const region = await router.locate(start);
-    const part = clip({ start, end: range.end }, region.range);
+    const part = clipRange({ start, end: range.end }, region.range);
     try {
       // The locks of the transaction at `upTo` may come after those of a large transaction.
-      const isDone = await settleLocks(region, resolver, upTo, { within: part, push, isWanted });
-      if (!isDone) await settleLocks(region, resolver, upTo, { within: part, push, only: upTo, isWanted });
+      const isDone = await scanAndResolveLocks(region, resolver, upTo, { within: part, push, isWanted });
+      if (!isDone) await scanAndResolveLocks(region, resolver, upTo, { within: part, push, only: upTo, isWanted });
       // Prepared transactions can pile up, and pushing one in each call would delay a change feed for each of them.
       if (resolver.isPrepared(upTo) && lasting > upTo)
-        await settleLocks(region, resolver, lasting, { within: part, push });
+        await scanAndResolveLocks(region, resolver, lasting, { within: part, push });
     } catch (error) {
       if (!isRetryable(error)) throw error;
       router.failed(region, error);

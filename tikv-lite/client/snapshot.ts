@@ -21,15 +21,15 @@ import {
 import { type PackedRows, recordRange } from '../../engine/index.ts';
 import type { SourcePage } from '../coprocessor/compile-dag.ts';
 import type { CoprocessorReply, TikvDag } from '../coprocessor/request.ts';
-import { clip, rangeContains } from '../kv/key-tree.ts';
+import { clipRange, rangeContains } from '../kv/key-tree.ts';
 import type { LockInfo } from '../mvcc/lock.ts';
 import type { PackedScanPage } from '../mvcc/packed-page.ts';
 import { LockedRead, type ReadTs, readTsOf, type ScanPage } from '../mvcc/read.ts';
 import type { RecordCount, RegionService } from '../txn/region-service.ts';
 import type { BackOff } from './back-off.ts';
 import { type ClientContext, newBackOff } from './client-context.ts';
-import { type DagPage, type DagRegions, divide, RegionDagStream } from './dag-stream.ts';
-import { isRetryable, type RetryableError, regionFailure, waitAfter } from './failures.ts';
+import { type DagPage, type RegionDagExecutor, RegionDagStream, splitRangesAtRegion } from './dag-stream.ts';
+import { backOffAfterError, isRetryable, type RetryableError, regionFailure } from './failures.ts';
 import { LocalDagStream } from './local-dag-stream.ts';
 import { PrefetchedReads } from './prefetched-reads.ts';
 import { groupByRegion, inParallel } from './region-groups.ts';
@@ -51,7 +51,7 @@ const MAX_CACHED_DAG_PAIRS = 256;
  * The number of transactions whose locks one snapshot may bypass. It waits for any further ones, so this must exceed the
  * number of prepared transactions.
  */
-const MAX_BYPASSED = 8192;
+const MAX_BYPASSED_TRANSACTIONS = 8192;
 /** The number of concurrent batch gets per reader. */
 const PARALLEL_BATCHES = 8;
 
@@ -59,7 +59,7 @@ export class SnapshotReader implements Snapshot {
   readonly #context: ClientContext;
   readonly #at: ReadTs;
   readonly #checkInterrupted: (() => void) | undefined;
-  #bypass: Set<Ts> | undefined;
+  #bypassedTransactions: Set<Ts> | undefined;
   #prefetched: PrefetchedReads | undefined;
 
   constructor(context: ClientContext, ts: Ts, checkInterrupted?: () => void) {
@@ -78,8 +78,8 @@ export class SnapshotReader implements Snapshot {
 
   /** Makes this reader ignore the locks of a transaction, which is the caller's own. */
   bypassing(startTs: Ts): this {
-    this.#bypass ??= new Set();
-    this.#bypass.add(startTs);
+    this.#bypassedTransactions ??= new Set();
+    this.#bypassedTransactions.add(startTs);
     return this;
   }
 
@@ -92,7 +92,7 @@ export class SnapshotReader implements Snapshot {
     this.#prefetched ??= new PrefetchedReads({
       context: this.#context,
       at: this.#at,
-      bypass: () => this.#bypass,
+      bypass: () => this.#bypassedTransactions,
       batchGet: (keys, maxBytes) => this.batchGet(keys, maxBytes),
       until: (work) => this.#interruptible(work),
     });
@@ -107,7 +107,7 @@ export class SnapshotReader implements Snapshot {
     if (isPromise(region)) return this.#getWithRetries(key, undefined);
     let value: ValueOrPromise<Uint8Array | undefined | LockedRead>;
     try {
-      value = region.get(key, this.#at, this.#bypass);
+      value = region.get(key, this.#at, this.#bypassedTransactions);
     } catch (error) {
       return this.#getWithRetries(key, { region, error });
     }
@@ -170,7 +170,7 @@ export class SnapshotReader implements Snapshot {
         let unread: readonly Key[] = group;
         try {
           while (unread.length > 0) {
-            const reply = await this.#interruptible(region.batchGet(unread, this.#at, this.#bypass));
+            const reply = await this.#interruptible(region.batchGet(unread, this.#at, this.#bypassedTransactions));
             for (const { key, value } of reply.pairs) {
               found.set(key, value);
               readBytes += value.length;
@@ -194,7 +194,7 @@ export class SnapshotReader implements Snapshot {
         }
       });
       for (const lock of locks) await this.#interruptible(this.#resolveLock(new LockedRead(lock), backOff));
-      if (failure !== undefined) await this.#interruptible(waitAfter(failure, backOff));
+      if (failure !== undefined) await this.#interruptible(backOffAfterError(failure, backOff));
       else if (locks.length > 0) await this.#interruptible(backOff.afterSettledLocks());
       left = again;
     }
@@ -211,7 +211,7 @@ export class SnapshotReader implements Snapshot {
     const [first] = ranges;
     if (first === undefined) return [];
     return this.#tryFastPath(first.start, (region) =>
-      ranges.every((range) => holds(region.range, range))
+      ranges.every((range) => containsRange(region.range, range))
         ? region.shortcuts?.scanCached(ranges, this.#at, limit)
         : undefined,
     );
@@ -226,7 +226,7 @@ export class SnapshotReader implements Snapshot {
   countRecords(table: TableId): RecordCount | undefined {
     const range = recordRange(table);
     return this.#tryFastPath(range.start, (region) =>
-      holds(region.range, range) ? region.shortcuts?.countRecords(table, this.#at) : undefined,
+      containsRange(region.range, range) ? region.shortcuts?.countRecords(table, this.#at) : undefined,
     );
   }
 
@@ -243,13 +243,13 @@ export class SnapshotReader implements Snapshot {
     }
   }
 
-  async #getWithRetries(key: Key, first: FirstTry<Uint8Array | undefined | LockedRead> | undefined) {
+  async #getWithRetries(key: Key, first: FirstReadAttempt<Uint8Array | undefined | LockedRead> | undefined) {
     const locate = (): ValueOrPromise<RegionService> => this.#context.router.locate(key);
     const attempt = (region: RegionService) => {
       this.#context.garbage.require(this.#at.ts);
-      return region.get(key, this.#at, this.#bypass);
+      return region.get(key, this.#at, this.#bypassedTransactions);
     };
-    return this.#settle(locate, attempt, first);
+    return this.#readWithRetries(locate, attempt, first);
   }
 
   /** Returns the first page of `range` if it was prefetched, whatever its size. */
@@ -261,12 +261,12 @@ export class SnapshotReader implements Snapshot {
   /** Reads one page of `range` from a single region, with the remaining range. */
   page(range: KeyRange, limit: number, reverse: boolean): ValueOrPromise<ScanPage> {
     this.#context.garbage.require(this.#at.ts);
-    const located = this.#locateEdge(range, reverse);
+    const located = this.#locateFirstScanRegion(range, reverse);
     if (isPromise(located)) return this.#pageWithRetries(range, limit, reverse, undefined);
     let page: ValueOrPromise<ScanPage | LockedRead>;
-    const part = clip(range, located.range);
+    const part = clipRange(range, located.range);
     try {
-      page = located.scan(part, this.#at, limit, reverse, this.#bypass);
+      page = located.scan(part, this.#at, limit, reverse, this.#bypassedTransactions);
     } catch (error) {
       return this.#pageWithRetries(range, limit, reverse, { region: located, error });
     }
@@ -276,7 +276,7 @@ export class SnapshotReader implements Snapshot {
   }
 
   /** The region that holds the first key of the scan direction. */
-  #locateEdge(range: KeyRange, reverse: boolean): ValueOrPromise<RegionService> {
+  #locateFirstScanRegion(range: KeyRange, reverse: boolean): ValueOrPromise<RegionService> {
     const { router } = this.#context;
     if (!reverse) return router.locate(range.start);
     return optional(chain(router.locate(keyNearEnd(range)), (region) => upTo(region)));
@@ -291,11 +291,11 @@ export class SnapshotReader implements Snapshot {
   /** Returns undefined if a lock or a region error requires the slow path of `page`. */
   packedPage(range: KeyRange, limit: number): ValueOrPromise<PackedScanPage | undefined> {
     this.#context.garbage.require(this.#at.ts);
-    const region = this.#locateEdge(range, false);
+    const region = this.#locateFirstScanRegion(range, false);
     if (isPromise(region)) return undefined;
-    const part = clip(range, region.range);
+    const part = clipRange(range, region.range);
     try {
-      const page = chain(region.shortcuts?.scanPacked(part, this.#at, limit, this.#bypass), (found) => {
+      const page = chain(region.shortcuts?.scanPacked(part, this.#at, limit, this.#bypassedTransactions), (found) => {
         if (found === undefined) return undefined;
         return { rows: found.rows, rest: withRemainingRange({ pairs: [], rest: found.rest }, range, part, false).rest };
       });
@@ -309,24 +309,24 @@ export class SnapshotReader implements Snapshot {
     range: KeyRange,
     limit: number,
     reverse: boolean,
-    first: FirstTry<ScanPage | LockedRead> | undefined,
+    first: FirstReadAttempt<ScanPage | LockedRead> | undefined,
   ): Promise<ScanPage> {
-    const locate = (): ValueOrPromise<RegionService> => this.#locateEdge(range, reverse);
+    const locate = (): ValueOrPromise<RegionService> => this.#locateFirstScanRegion(range, reverse);
     let part = range;
     const attempt = (region: RegionService) => {
       this.#context.garbage.require(this.#at.ts);
-      part = clip(range, region.range);
-      return region.scan(part, this.#at, limit, reverse, this.#bypass);
+      part = clipRange(range, region.range);
+      return region.scan(part, this.#at, limit, reverse, this.#bypassedTransactions);
     };
-    if (first !== undefined) part = clip(range, first.region.range);
-    const page = await this.#settle(locate, attempt, first);
+    if (first !== undefined) part = clipRange(range, first.region.range);
+    const page = await this.#readWithRetries(locate, attempt, first);
     return withRemainingRange(page, range, part, reverse);
   }
 
   select(request: DagSelect): DagStream | undefined {
     const { garbage, isTikv, tikvDialect, pushdown } = this.#context;
     garbage.require(this.#at.ts);
-    const cached = this.#cachedInput(request);
+    const cached = this.#cachedDagInput(request);
     if (cached !== undefined) return new LocalDagStream(this, request, cached);
     const evaluate = (ranges: readonly KeyRange[]): DagStream => {
       pushdown.fallback++;
@@ -334,9 +334,9 @@ export class SnapshotReader implements Snapshot {
     };
     const translated = isTikv ? tikvDialect?.translate(request.dag, request) : undefined;
     if (isTikv && translated === undefined) return evaluate(request.ranges);
-    const regions: DagRegions = {
-      locate: (range, reverse) => this.#interruptible(this.#locateEdge(range, reverse)),
-      page: (ranges, pageRows) => this.#dagPage(request, translated, ranges, pageRows),
+    const regions: RegionDagExecutor = {
+      locate: (range, reverse) => this.#interruptible(this.#locateFirstScanRegion(range, reverse)),
+      page: (ranges, pageRows) => this.#fetchDagPage(request, translated, ranges, pageRows),
       evaluate,
       warn: (warning) => request.warn(warning),
       examined: (rows, bytes) => request.examined?.(rows, bytes),
@@ -345,11 +345,11 @@ export class SnapshotReader implements Snapshot {
   }
 
   /** A packed page is decoded whole and in ascending order, which does not suit a LIMIT or a reverse scan. */
-  #cachedInput({ dag, ranges }: DagSelect): SourcePage | undefined {
+  #cachedDagInput({ dag, ranges }: DagSelect): SourcePage | undefined {
     const [first] = ranges;
     if (first === undefined) return [];
     return this.#tryFastPath(first.start, ({ range: bounds, shortcuts }) => {
-      if (shortcuts === undefined || !ranges.every((range) => holds(bounds, range))) return undefined;
+      if (shortcuts === undefined || !ranges.every((range) => containsRange(bounds, range))) return undefined;
       const mayPack = !dag.scan.reverse && dag.executors.every(({ kind }) => kind !== 'limit');
       const packed = mayPack ? shortcuts.packCached(ranges, this.#at, MAX_CACHED_DAG_PAIRS) : undefined;
       return packed ?? shortcuts.scanCached(ranges, this.#at, MAX_CACHED_DAG_PAIRS);
@@ -357,7 +357,7 @@ export class SnapshotReader implements Snapshot {
   }
 
   /** Requests one page from the first region in scan order, and returns it with the remaining ranges. */
-  #dagPage(
+  #fetchDagPage(
     request: DagSelect,
     translated: TikvDag | undefined,
     ranges: readonly KeyRange[],
@@ -369,7 +369,7 @@ export class SnapshotReader implements Snapshot {
     let outside: readonly KeyRange[] = [];
     const attempt = (region: RegionService): ValueOrPromise<CoprocessorReply | LockedRead> => {
       this.#context.garbage.require(this.#at.ts);
-      const divided = divide(ranges, region.range, reverse);
+      const divided = splitRangesAtRegion(ranges, region.range, reverse);
       outside = divided.outside;
       // A region that holds none of the ranges returns a region error, which updates the cache.
       const inside = divided.inside.length > 0 ? divided.inside : [edge];
@@ -377,7 +377,7 @@ export class SnapshotReader implements Snapshot {
         dag,
         ranges: inside,
         at: this.#at,
-        bypass: this.#bypass,
+        bypass: this.#bypassedTransactions,
         parameters,
         settings,
         pageRows,
@@ -389,9 +389,9 @@ export class SnapshotReader implements Snapshot {
       const rest = reply.kind === 'rows' ? reply.rest : [];
       return { reply, rest: reverse ? [...outside, ...rest] : [...rest, ...outside] };
     };
-    const locate = (): ValueOrPromise<RegionService> => this.#locateEdge(edge, reverse);
-    const slowly = (first: FirstTry<CoprocessorReply | LockedRead> | undefined): Promise<DagPage> =>
-      this.#settle(locate, attempt, first).then(pageOf);
+    const locate = (): ValueOrPromise<RegionService> => this.#locateFirstScanRegion(edge, reverse);
+    const slowly = (first: FirstReadAttempt<CoprocessorReply | LockedRead> | undefined): Promise<DagPage> =>
+      this.#readWithRetries(locate, attempt, first).then(pageOf);
     const region = locate();
     if (isPromise(region)) return slowly(undefined);
     let reply: ValueOrPromise<CoprocessorReply | LockedRead>;
@@ -403,13 +403,17 @@ export class SnapshotReader implements Snapshot {
     return isPromise(reply) || reply instanceof LockedRead ? slowly({ region, value: reply }) : pageOf(reply);
   }
 
-  #settle<T>(
+  #readWithRetries<T>(
     locate: () => ValueOrPromise<RegionService>,
     attempt: (region: RegionService) => ValueOrPromise<T | LockedRead>,
-    first: FirstTry<T | LockedRead> | undefined,
+    first: FirstReadAttempt<T | LockedRead> | undefined,
   ): Promise<T> {
     const settleLock = (lock: LockedRead, backOff: BackOff): Promise<boolean> => this.#resolveLock(lock, backOff);
-    return settle(this.#context, { locate, attempt, settleLock, checkInterrupted: this.#checkInterrupted }, first);
+    return readWithRetries(
+      this.#context,
+      { locate, attempt, settleLock, checkInterrupted: this.#checkInterrupted },
+      first,
+    );
   }
 
   newYieldPoint(): YieldPoint {
@@ -425,9 +429,9 @@ export class SnapshotReader implements Snapshot {
   async #resolveLock(locked: LockedRead, backOff: BackOff): Promise<boolean> {
     const { lock } = locked;
     const resolution = await this.#context.resolver.resolve(lock, this.#at.ts);
-    if (resolution === 'bypass' && (this.#bypass?.size ?? 0) < MAX_BYPASSED) {
-      this.#bypass ??= new Set();
-      return this.#bypass.size < this.#bypass.add(lock.startTs).size;
+    if (resolution === 'bypass' && (this.#bypassedTransactions?.size ?? 0) < MAX_BYPASSED_TRANSACTIONS) {
+      this.#bypassedTransactions ??= new Set();
+      return this.#bypassedTransactions.size < this.#bypassedTransactions.add(lock.startTs).size;
     }
     if (resolution !== 'resolved') await backOff.wait('lock', 'a lock');
     return false;
@@ -438,7 +442,7 @@ function noneIfRetryable(error: unknown): undefined {
   if (!isRetryable(error)) throw regionFailure(error);
 }
 
-interface FirstTry<T> {
+interface FirstReadAttempt<T> {
   readonly region: RegionService;
   readonly value?: ValueOrPromise<T>;
   readonly error?: unknown;
@@ -457,10 +461,10 @@ interface RetriedRead<T> {
  * Repeats a read until it meets neither a lock nor a region error. `first` is an attempt that was already made. If
  * `checkInterrupted` throws, the current wait ends with that error and no further request is sent.
  */
-async function settle<T>(
+async function readWithRetries<T>(
   context: ClientContext,
   { locate, attempt, settleLock, checkInterrupted }: RetriedRead<T>,
-  first: FirstTry<T | LockedRead> | undefined,
+  first: FirstReadAttempt<T | LockedRead> | undefined,
 ): Promise<T> {
   const backOff = newBackOff(context);
   const until = <V>(work: ValueOrPromise<V>): ValueOrPromise<V> => context.waits.until(work, checkInterrupted);
@@ -475,7 +479,7 @@ async function settle<T>(
     } catch (error) {
       if (!isRetryable(error)) throw regionFailure(error);
       context.router.failed(region, error);
-      await until(waitAfter(error, backOff));
+      await until(backOffAfterError(error, backOff));
     }
     made = undefined;
   }
@@ -485,7 +489,7 @@ async function settle<T>(
 export function getLatestWithRetries(
   context: ClientContext,
   key: Key,
-  first: FirstTry<Uint8Array | undefined | LockedRead> | undefined,
+  first: FirstReadAttempt<Uint8Array | undefined | LockedRead> | undefined,
   checkInterrupted: (() => void) | undefined,
 ): Promise<Uint8Array | undefined> {
   let snapshot: SnapshotReader | undefined;
@@ -502,7 +506,7 @@ export function getLatestWithRetries(
     },
     checkInterrupted,
   };
-  return settle(context, read, first);
+  return readWithRetries(context, read, first);
 }
 
 /** A prefetched page. */
@@ -517,7 +521,7 @@ interface PrefetchedPage {
 class SnapshotScanner implements Scanner {
   readonly #snapshot: SnapshotReader;
   readonly #reverse: boolean;
-  #rest: KeyRange | undefined;
+  #remainingRange: KeyRange | undefined;
   /** The number of pairs left of the caller's limit hint. Pages do not read beyond it. */
   #expectedPairs: number;
   #prefetchedPage: PrefetchedPage | undefined;
@@ -525,19 +529,20 @@ class SnapshotScanner implements Scanner {
   constructor(snapshot: SnapshotReader, range: KeyRange, options: ScanOptions) {
     this.#snapshot = snapshot;
     this.#reverse = options.reverse === true;
-    this.#rest = range.end !== undefined && range.end <= range.start ? undefined : range;
+    this.#remainingRange = range.end !== undefined && range.end <= range.start ? undefined : range;
     this.#expectedPairs = options.limit ?? Number.POSITIVE_INFINITY;
   }
 
   next(maxPairs: number): ValueOrPromise<readonly KvPair[]> {
     const ahead = this.#prefetchedPage;
     this.#prefetchedPage = undefined;
-    if (ahead !== undefined && ahead.limit <= maxPairs) return chain(ahead.page, (page) => this.#take(page, maxPairs));
-    for (let yieldPoint: YieldPoint | undefined; this.#rest !== undefined; ) {
+    if (ahead !== undefined && ahead.limit <= maxPairs)
+      return chain(ahead.page, (page) => this.#consumePage(page, maxPairs));
+    for (let yieldPoint: YieldPoint | undefined; this.#remainingRange !== undefined; ) {
       const limit = this.#expectedPairs > 0 ? Math.min(maxPairs, this.#expectedPairs) : maxPairs;
-      const page = this.#snapshot.page(this.#rest, limit, this.#reverse);
-      if (isPromise(page)) return chain(page, (late) => this.#take(late, maxPairs));
-      this.#rest = page.rest;
+      const page = this.#snapshot.page(this.#remainingRange, limit, this.#reverse);
+      if (isPromise(page)) return chain(page, (late) => this.#consumePage(late, maxPairs));
+      this.#remainingRange = page.rest;
       this.#expectedPairs -= page.pairs.length;
       if (page.pairs.length > 0 || page.rest === undefined) return page.pairs;
       // Callers yield between the pages that they get. Among deleted keys they get none, so the scanner yields itself.
@@ -549,11 +554,11 @@ class SnapshotScanner implements Scanner {
   }
 
   nextPacked(maxPairs: number): ValueOrPromise<PackedRows | undefined> {
-    if (this.#rest === undefined || this.#reverse || this.#prefetchedPage !== undefined) return undefined;
-    const asked = this.#snapshot.packedPage(this.#rest, maxPairs);
+    if (this.#remainingRange === undefined || this.#reverse || this.#prefetchedPage !== undefined) return undefined;
+    const asked = this.#snapshot.packedPage(this.#remainingRange, maxPairs);
     return chain(asked, (page) => {
       if (page === undefined) return undefined;
-      this.#rest = page.rest;
+      this.#remainingRange = page.rest;
       this.#expectedPairs -= page.rows.count;
       if (page.rows.count > 0) return page.rows;
       page.rows.release?.();
@@ -562,8 +567,8 @@ class SnapshotScanner implements Scanner {
     });
   }
 
-  #take(page: ScanPage, maxPairs: number): ValueOrPromise<readonly KvPair[]> {
-    this.#rest = page.rest;
+  #consumePage(page: ScanPage, maxPairs: number): ValueOrPromise<readonly KvPair[]> {
+    this.#remainingRange = page.rest;
     this.#expectedPairs -= page.pairs.length;
     if (page.pairs.length === 0) return this.next(maxPairs);
     // Large pages are not prefetched, because the caller will use `nextPacked`.
@@ -572,9 +577,9 @@ class SnapshotScanner implements Scanner {
   }
 
   #readAhead(limit: number): void {
-    if (this.#rest === undefined) return;
+    if (this.#remainingRange === undefined) return;
     try {
-      const page = this.#snapshot.page(this.#rest, limit, this.#reverse);
+      const page = this.#snapshot.page(this.#remainingRange, limit, this.#reverse);
       if (isPromise(page)) page.catch(reportIfBug);
       this.#prefetchedPage = { page, limit };
     } catch (error) {
@@ -584,14 +589,14 @@ class SnapshotScanner implements Scanner {
   }
 
   close(): void {
-    this.#rest = undefined;
+    this.#remainingRange = undefined;
     this.#prefetchedPage = undefined;
   }
 }
 
 /** client-go's default page; a caller that takes large batches gets larger ones, up to the limit. */
-const FIRST_REMOTE_PAGE = 256;
-const MAX_REMOTE_PAGE = 1024;
+const FIRST_REMOTE_PAGE_PAIRS = 256;
+const MAX_REMOTE_PAGE_PAIRS = 1024;
 
 /**
  * Scans over the network, with pages larger than the caller's and the next page prefetched. Nothing is prefetched
@@ -600,7 +605,7 @@ const MAX_REMOTE_PAGE = 1024;
 class RemoteScanner implements Scanner {
   readonly #snapshot: SnapshotReader;
   readonly #reverse: boolean;
-  #rest: KeyRange | undefined;
+  #remainingRange: KeyRange | undefined;
   /** The number of pairs left of the caller's limit hint. */
   #expectedPairs: number;
   #pageSize: number;
@@ -613,14 +618,14 @@ class RemoteScanner implements Scanner {
   constructor(snapshot: SnapshotReader, range: KeyRange, options: ScanOptions) {
     this.#snapshot = snapshot;
     this.#reverse = options.reverse === true;
-    this.#rest = range.end !== undefined && range.end <= range.start ? undefined : range;
+    this.#remainingRange = range.end !== undefined && range.end <= range.start ? undefined : range;
     this.#expectedPairs = options.limit ?? Number.POSITIVE_INFINITY;
-    this.#pageSize = FIRST_REMOTE_PAGE;
+    this.#pageSize = FIRST_REMOTE_PAGE_PAIRS;
   }
 
   next(maxPairs: number): ValueOrPromise<readonly KvPair[]> {
-    if (this.#at < this.#page.length) return this.#take(maxPairs);
-    if (this.#rest === undefined && this.#prefetchedPage === undefined) return [];
+    if (this.#at < this.#page.length) return this.#consumePage(maxPairs);
+    if (this.#remainingRange === undefined && this.#prefetchedPage === undefined) return [];
     return this.#nextPage(maxPairs);
   }
 
@@ -633,35 +638,35 @@ class RemoteScanner implements Scanner {
       this.#page = page.pairs;
       this.#at = 0;
       this.#expectedPairs -= page.pairs.length;
-      this.#rest = page.rest;
-      this.#minPageSize = page.pairs.length > 0 ? 1 : Math.min(MAX_REMOTE_PAGE, this.#minPageSize * 8);
+      this.#remainingRange = page.rest;
+      this.#minPageSize = page.pairs.length > 0 ? 1 : Math.min(MAX_REMOTE_PAGE_PAIRS, this.#minPageSize * 8);
       if (this.#expectedPairs > 0 && page.pairs.length > 0) {
-        this.#pageSize = Math.min(MAX_REMOTE_PAGE, this.#pageSize * 2);
+        this.#pageSize = Math.min(MAX_REMOTE_PAGE_PAIRS, this.#pageSize * 2);
         this.#prefetchedPage = this.#requestPage(maxPairs);
         // The error surfaces when the page is consumed.
         this.#prefetchedPage?.catch(reportIfBug);
       }
     }
-    return this.#take(maxPairs);
+    return this.#consumePage(maxPairs);
   }
 
   #requestPage(maxPairs: number): Promise<ScanPage> | undefined {
-    if (this.#rest === undefined) return undefined;
+    if (this.#remainingRange === undefined) return undefined;
     const wanted = this.#expectedPairs > 0 ? this.#expectedPairs : maxPairs;
     const size = Math.max(Math.min(wanted, Math.max(this.#pageSize, maxPairs)), this.#minPageSize);
-    const limit = Math.min(MAX_REMOTE_PAGE, size);
-    const prefetched = this.#snapshot.prefetchedPage(this.#rest, this.#reverse);
-    return Promise.resolve(prefetched ?? this.#snapshot.page(this.#rest, limit, this.#reverse));
+    const limit = Math.min(MAX_REMOTE_PAGE_PAIRS, size);
+    const prefetched = this.#snapshot.prefetchedPage(this.#remainingRange, this.#reverse);
+    return Promise.resolve(prefetched ?? this.#snapshot.page(this.#remainingRange, limit, this.#reverse));
   }
 
-  #take(maxPairs: number): readonly KvPair[] {
+  #consumePage(maxPairs: number): readonly KvPair[] {
     const pairs = this.#page.slice(this.#at, this.#at + maxPairs);
     this.#at += pairs.length;
     return pairs;
   }
 
   close(): void {
-    this.#rest = undefined;
+    this.#remainingRange = undefined;
     this.#prefetchedPage = undefined;
     this.#page = [];
   }
@@ -677,7 +682,7 @@ function keyNearEnd(range: KeyRange): Key {
   return `${shorter}${String.fromCharCode(last - 1)}\xff\xff\xff\xff\xff\xff\xff\xff` as Key;
 }
 
-function holds(region: KeyRange, { start, end }: KeyRange): boolean {
+function containsRange(region: KeyRange, { start, end }: KeyRange): boolean {
   return start >= region.start && (region.end === undefined || (end !== undefined && end <= region.end));
 }
 

@@ -186,7 +186,7 @@ export interface TransactionOptions {
   /** The limit for buffered writes. Exceeding it fails with 'too-large', unless `spill` is set. */
   readonly maxMemoryBytes: number;
   /** Lets a large transaction spill to disk. */
-  readonly spill?: Spill | undefined;
+  readonly spill?: WriteSpillOptions | undefined;
   /**
    * Promises that its keys were never written and that no other transaction uses them, so the commit skips conflict
    * checks and in-memory locks. Its commit is not atomic, and may be ingested like a `BulkWrite`. Optimistic transactions only.
@@ -205,7 +205,7 @@ export interface TransactionOptions {
   /** How long `announceWrites` and the commit of a large transaction wait for range locks. The default is 50 seconds. */
   readonly lockWaitTimeoutMs?: (() => number) | undefined;
   /** Without a bound, the transaction may commit at any time. */
-  readonly commitBound?: CommitBound | undefined;
+  readonly commitBound?: CommitTsUpperBound | undefined;
   /** Which replicas serve snapshot reads. Locks and current reads always go to leaders. */
   readonly reads?: ReadOptions | undefined;
   /**
@@ -214,7 +214,7 @@ export interface TransactionOptions {
   readonly checkInterrupted?: (() => void) | undefined;
 }
 
-export interface Spill {
+export interface WriteSpillOptions {
   /** The temporary files for values. */
   readonly files: TemporaryFiles;
   /** The limit for off-heap memory, which mostly holds keys. */
@@ -227,7 +227,7 @@ export interface Spill {
  * An upper bound on the commit timestamp. The schema under which a transaction wrote is valid only until its lease
  * ends. The bound compares timestamps, not clocks, so a process that was paused cannot commit too late.
  */
-export interface CommitBound {
+export interface CommitTsUpperBound {
   /** Commit timestamps up to this one need no check. It may grow and is never NO_TS. */
   readonly allowedUntil: Ts;
   /**
@@ -267,7 +267,7 @@ export interface Prefetcher {
 }
 
 /** Takes locks in batches for a statement that is about to request them one by one (see `locks/tentative-locks.ts`). */
-export interface LockAhead {
+export interface LockPrefetcher {
   /** False until the transaction has a primary key, which its first ordinary lock sets. */
   readonly isReady: boolean;
   /**
@@ -353,7 +353,7 @@ export interface Snapshot extends Reader {
 }
 
 /** A buffered write that a later one has replaced. Its bytes are shared and must not be modified. */
-export interface EarlierWrite {
+export interface PriorBufferedWrite {
   /** null deletes. */
   readonly value: Uint8Array | null;
   readonly order: StatementOrder | undefined;
@@ -383,7 +383,7 @@ export interface LockWaitState {
  * The range locks of a pessimistic transaction (see `../mvcc/range-lock.ts`). The transaction commits only if no other
  * has changed a locked range.
  */
-export interface TransactionRanges {
+export interface TransactionRangeLocks {
   /**
    * False on stores without range locks, such as TiKV. Writers do not wait there: a change of a range fails the commit
    * with 'write-conflict' instead.
@@ -416,7 +416,7 @@ export interface TransactionRanges {
  * The foreign key conditions that the commit checks on TiKV, in place of shared locks and gap locks. If one does not hold,
  * the commit fails with 'write-conflict'. `Transaction.rollbackTo` drops the conditions that were added after its mark.
  */
-export interface TransactionReferences {
+export interface TransactionForeignKeyChecks {
   /** If false, the caller must lock a parent exclusively instead of calling `requireParent`. */
   readonly acceptsParents: boolean;
   /** Returns whether the key is already required, and the transaction has not written it. */
@@ -466,7 +466,7 @@ export interface Transaction extends Reader {
   /** Returns the next order number within the statement. Changes that are rolled back leave gaps. */
   nextOrder(): StatementOrder;
   /** Returns the transaction's previous write of the key, as `delete` does. */
-  put(key: Key, value: Uint8Array, order?: StatementOrder): EarlierWrite | undefined;
+  put(key: Key, value: Uint8Array, order?: StatementOrder): PriorBufferedWrite | undefined;
   /** Like put, and the commit fails with 'key-exists' if a committed value exists (unchecked until commit). */
   insert(key: Key, value: Uint8Array, order?: StatementOrder): void;
   /**
@@ -475,9 +475,9 @@ export interface Transaction extends Reader {
    * must be locked.
    */
   readonly insertUnlocked?:
-    | ((key: Key, value: Uint8Array, order?: StatementOrder) => EarlierWrite | undefined)
+    | ((key: Key, value: Uint8Array, order?: StatementOrder) => PriorBufferedWrite | undefined)
     | undefined;
-  delete(key: Key, order?: StatementOrder): EarlierWrite | undefined;
+  delete(key: Key, order?: StatementOrder): PriorBufferedWrite | undefined;
   /**
    * Declares that other transactions may write the keys that this one writes without a lock, without taking any of its
    * locks. Its commit_ts is then above those of all earlier writers, at the cost of a second commit phase. Absent if
@@ -487,7 +487,7 @@ export interface Transaction extends Reader {
   /** The buffered write of `key`: its value, null for a buffered delete, undefined when there is none. */
   buffered(key: Key): Uint8Array | null | undefined;
   /** Returns a snapshot of the buffered writes of a range, in key order. Optional. */
-  writes?(range: KeyRange): Iterable<readonly [Key, EarlierWrite]>;
+  writes?(range: KeyRange): Iterable<readonly [Key, PriorBufferedWrite]>;
 
   /**
    * Takes pessimistic locks in the given order, skipping keys that this transaction already locked at a ts ≥
@@ -501,13 +501,13 @@ export interface Transaction extends Reader {
    */
   unlockLast?(keys: readonly Key[]): ValueOrPromise<void>;
   /** Absent or undefined in optimistic transactions, and if the data is in this process. */
-  readonly lockAhead?: LockAhead | undefined;
+  readonly lockAhead?: LockPrefetcher | undefined;
   /** Returns whether the transaction has a pessimistic lock on the key. Absent if there are no other transactions. */
   holdsLock?(key: Key): boolean;
   /** Absent in optimistic transactions, and if there are no other transactions. */
-  readonly ranges?: TransactionRanges | undefined;
+  readonly ranges?: TransactionRangeLocks | undefined;
   /** Only on TiKV. */
-  readonly references?: TransactionReferences | undefined;
+  readonly references?: TransactionForeignKeyChecks | undefined;
 
   /**
    * Returns a mark for SAVEPOINT and statement rollback; marks nest. `isOnly` promises that no older mark will be
@@ -564,7 +564,7 @@ export interface LockOptions {
   readonly onlyIfExists?: boolean;
   /**
    * The caller only reads the keys. On TiKV, a key that another reader has locked then counts as locked without a wait,
-   * and is validated at the commit. Other stores ignore this option, because `TransactionRanges` has their shared locks.
+   * and is validated at the commit. Other stores ignore this option, because `TransactionRangeLocks` has their shared locks.
    */
   readonly isShared?: boolean;
 }

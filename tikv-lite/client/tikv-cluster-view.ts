@@ -13,9 +13,9 @@ import {
   type TikvRegionStats,
   type TikvStoreStats,
 } from '../../pd/index.ts';
-import { type ClusterView, clusterViewOf, PAGE_REGIONS, type RegionStatus } from './cluster-view.ts';
+import { type ClusterView, clusterViewOf, REGIONS_PER_PAGE, type RegionStatus } from './cluster-view.ts';
 
-function unlessPdFails(error: unknown): undefined {
+function ignorePdFailure(error: unknown): undefined {
   if (error instanceof PdError) return undefined;
   throw error;
 }
@@ -27,7 +27,7 @@ function withStatistics(status: RegionStatus, figures: TikvRegionStats | undefin
 }
 
 /** Counts the regions of a store, which is all that the gRPC API tells about its load. */
-function countedStatistics(storeId: number, regions: readonly RegionStatus[]): TikvStoreStats {
+function storeStatsFromRegions(storeId: number, regions: readonly RegionStatus[]): TikvStoreStats {
   const balance = ({ length }: readonly RegionStatus[]) => ({ count: length, weight: null, score: null, sizeMb: null });
   return {
     trouble: undefined,
@@ -42,12 +42,12 @@ export function tikvClusterViewOf(pd: PdClient, api: TikvPdStats): ClusterView {
     const listed = await plain.regions(range);
     const found: RegionStatus[] = [];
     let isResponding = true;
-    for (let at = 0; at < listed.length; at += PAGE_REGIONS) {
-      const page = listed.slice(at, at + PAGE_REGIONS);
+    for (let at = 0; at < listed.length; at += REGIONS_PER_PAGE) {
+      const page = listed.slice(at, at + REGIONS_PER_PAGE);
       const keys = { start: page[0]?.region.range.start ?? MIN_KEY, end: page.at(-1)?.region.range.end };
       // The limit leaves room for regions that have split since they were listed.
       const figures: ReadonlyMap<number, TikvRegionStats> | undefined = isResponding
-        ? await api.regions(keys, 2 * PAGE_REGIONS).catch(unlessPdFails)
+        ? await api.regions(keys, 2 * REGIONS_PER_PAGE).catch(ignorePdFailure)
         : undefined;
       isResponding = figures !== undefined;
       found.push(...page.map((status) => withStatistics(status, figures?.get(status.region.regionId))));
@@ -59,11 +59,11 @@ export function tikvClusterViewOf(pd: PdClient, api: TikvPdStats): ClusterView {
     isTikv: true,
     regions,
     stores: async () => {
-      const [stores, known] = await Promise.all([plain.stores(), api.stores().catch(unlessPdFails)]);
+      const [stores, known] = await Promise.all([plain.stores(), api.stores().catch(ignorePdFailure)]);
       const isComplete = stores.every(({ store }) => known?.has(store.storeId) === true);
       const all = isComplete ? [] : await plain.regions({ start: MIN_KEY });
       return stores.map((status) => {
-        const figures = known?.get(status.store.storeId) ?? countedStatistics(status.store.storeId, all);
+        const figures = known?.get(status.store.storeId) ?? storeStatsFromRegions(status.store.storeId, all);
         return { ...status, condition: figures.trouble ?? status.condition, figures };
       });
     },

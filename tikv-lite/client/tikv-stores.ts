@@ -27,14 +27,14 @@ const MAX_REPLY_BYTES = 4 << 20;
 const FIRST_PAGE_PAIRS = 8;
 const MAX_PAGE_PAIRS = 1024;
 /** The divisor of the page size after a response was too large or did not come in time. */
-const SHRINK = 8;
+const PAGE_SHRINK_FACTOR = 8;
 /** A request for so few pairs needs no hard limit, so it can share the stream of the other calls. */
-const FEW_PAIRS = 2;
+const MAX_SHARED_STREAM_PAIRS = 2;
 /** The length of the prefix that the rows of one table share. */
-const PREFIX_BYTES = 11;
-const MAX_TABLES = 4096;
+const TABLE_KEY_PREFIX_BYTES = 11;
+const MAX_CACHED_PAGE_SIZES = 4096;
 /** TiKV does not say how long it will be busy. Any requested wait makes the client as patient as client-go. */
-const BUSY_MS = 20;
+const SERVER_BUSY_BACK_OFF_MS = 20;
 /** TiKV takes an empty start of a reverse scan for the lowest key, and not for the end of the key space. */
 const HIGHEST_KEY = '\xff'.repeat(16) as Key;
 
@@ -50,9 +50,9 @@ interface Page<Reply> {
 export class TikvStores implements StoreClient {
   readonly #stores: StoreClient;
   /** The number of pairs in the next page, by key prefix. */
-  readonly #pagePairs = new LruCache<string, number>(MAX_TABLES);
+  readonly #pageSizeByTable = new LruCache<string, number>(MAX_CACHED_PAGE_SIZES);
   /** Resolves when the last queued request for a wide row has ended. */
-  #lastWideRead: Promise<void> = Promise.resolve();
+  #lastLargeValueRead: Promise<void> = Promise.resolve();
 
   constructor(stores: StoreClient) {
     this.#stores = stores;
@@ -69,7 +69,7 @@ export class TikvStores implements StoreClient {
       <N extends RegionMethod>(name: N): Send<N> =>
       (values, maxReplyBytes) =>
         Promise.resolve(this.#stores.call(storeId, context, name, values, { ...limits, maxReplyBytes })).catch(
-          throwWithBusyWait,
+          rethrowWithBusyBackOff,
         );
     let reply: Promise<unknown>;
     if (method === 'scan') reply = this.#scan(send('scan'), args as RegionArguments<'scan'>);
@@ -93,7 +93,7 @@ export class TikvStores implements StoreClient {
     const range = reverse && given.end === undefined ? { start: given.start, end: HIGHEST_KEY } : given;
     // The size of an index entry is limited by the size of a key.
     if (range.end !== undefined && areIndexKeys(range.start, range.end)) return send(args);
-    return this.#page(range.start, limit, async (count, maxReplyBytes) => {
+    return this.#fetchPage(range.start, limit, async (count, maxReplyBytes) => {
       const reply = await send([range, at, count, reverse, bypass], maxReplyBytes);
       return { reply, pairs: reply instanceof LockedRead || reply.pairs.length === 0 ? undefined : reply.pairs };
     });
@@ -103,7 +103,7 @@ export class TikvStores implements StoreClient {
     const [keys, at, bypass] = args;
     const first = keys.find((key) => !isIndexKey(key));
     if (first === undefined) return send(args);
-    return this.#page(first, keys.length, async (count, maxReplyBytes) => {
+    return this.#fetchPage(first, keys.length, async (count, maxReplyBytes) => {
       const read = await send([keys.slice(0, count), at, bypass], maxReplyBytes);
       const reply = count < keys.length ? { ...read, unread: [...(read.unread ?? []), ...keys.slice(count)] } : read;
       return { reply, pairs: read.pairs };
@@ -111,40 +111,44 @@ export class TikvStores implements StoreClient {
   }
 
   /** Requests as many of the `wanted` pairs near `key` as fit into a page. */
-  async #page<Reply>(
+  async #fetchPage<Reply>(
     key: Key,
     wanted: number,
     request: (count: number, maxReplyBytes: number | undefined) => Promise<Page<Reply>>,
   ): Promise<Reply> {
-    const prefix = key.slice(0, PREFIX_BYTES);
-    let known = this.#pagePairs.get(prefix);
+    const prefix = key.slice(0, TABLE_KEY_PREFIX_BYTES);
+    let known = this.#pageSizeByTable.get(prefix);
     for (;;) {
       const count = Math.min(wanted, known ?? FIRST_PAGE_PAIRS);
       try {
-        const read = (): Promise<Page<Reply>> => request(count, count > FEW_PAIRS ? MAX_REPLY_BYTES : undefined);
-        const { reply, pairs } = await (known === 1 ? this.#queueWideRead(read) : read());
+        const read = (): Promise<Page<Reply>> =>
+          request(count, count > MAX_SHARED_STREAM_PAIRS ? MAX_REPLY_BYTES : undefined);
+        const { reply, pairs } = await (known === 1 ? this.#queueLargeValueRead(read) : read());
         if (pairs === undefined) return reply;
         // A page at most doubles, so that a scan that nears wider rows does not run into them with full pages again.
-        this.#pagePairs.set(prefix, Math.min(fittingPairs(pairs), 2 * (known ?? MAX_PAGE_PAIRS), MAX_PAGE_PAIRS));
+        this.#pageSizeByTable.set(
+          prefix,
+          Math.min(pairsFittingInPage(pairs), 2 * (known ?? MAX_PAGE_PAIRS), MAX_PAGE_PAIRS),
+        );
         return reply;
       } catch (error) {
         const isTooLarge = error instanceof ReplyTooLargeError;
         if (!isTooLarge && !(error instanceof StoreUnreachableError && error.mayHaveRun)) throw error;
         // A timeout may have any cause, so it does not make the rows count as wide.
         known = Math.max(
-          Math.ceil(count / SHRINK),
+          Math.ceil(count / PAGE_SHRINK_FACTOR),
           isTooLarge ? 1 : Math.min(known ?? FIRST_PAGE_PAIRS, FIRST_PAGE_PAIRS),
         );
-        this.#pagePairs.set(prefix, known);
+        this.#pageSizeByTable.set(prefix, known);
         if (!isTooLarge) throw error;
       }
     }
   }
 
   /** Rows that fill a page alone are read one at a time, because concurrent responses of 6 MiB would add up. */
-  #queueWideRead<T>(read: () => Promise<T>): Promise<T> {
-    const result = this.#lastWideRead.then(read);
-    this.#lastWideRead = result.then(() => undefined, reportIfBug);
+  #queueLargeValueRead<T>(read: () => Promise<T>): Promise<T> {
+    const result = this.#lastLargeValueRead.then(read);
+    this.#lastLargeValueRead = result.then(() => undefined, reportIfBug);
     return result;
   }
 }
@@ -167,13 +171,16 @@ async function lockKey(
 }
 
 /** Returns how many pairs of the same average size fill a page. */
-function fittingPairs(pairs: readonly KvPair[]): number {
+function pairsFittingInPage(pairs: readonly KvPair[]): number {
   let bytes = 0;
   for (const { key, value } of pairs) bytes += key.length + value.length;
   return bytes === 0 ? MAX_PAGE_PAIRS : Math.ceil((PAGE_BYTES * pairs.length) / bytes);
 }
 
-function throwWithBusyWait(error: unknown): never {
+function rethrowWithBusyBackOff(error: unknown): never {
   if (!(error instanceof RegionError) || error.details.backOffMs !== 0) throw error;
-  throw new RegionError(error.kind, error.regionId, error.message, { ...error.details, backOffMs: BUSY_MS });
+  throw new RegionError(error.kind, error.regionId, error.message, {
+    ...error.details,
+    backOffMs: SERVER_BUSY_BACK_OFF_MS,
+  });
 }

@@ -19,7 +19,7 @@ import {
 import { MAX_STATEMENT_ORDER, nextStatement, type StatementOrder, sessionKindOf } from '../mvcc/statement-order.ts';
 import type { RecordCount } from '../txn/region-service.ts';
 import { type ClientContext, contextForReads } from './client-context.ts';
-import type { Committing } from './commit/commit-state.ts';
+import type { CommittingTransaction } from './commit/commit-state.ts';
 import { commitTransaction, prepareTransaction } from './commit/committer.ts';
 import { type HeartBeats, keepAlive } from './heart-beats.ts';
 import { TransactionLocks } from './locks/transaction-locks.ts';
@@ -28,14 +28,14 @@ import { writeOrderRecords } from './order-records.ts';
 import { SnapshotReader } from './snapshot.ts';
 import {
   type Checkpoint,
-  type CommitBound,
+  type CommitTsUpperBound,
   type DagSelect,
   type DagStream,
-  type EarlierWrite,
-  type LockAhead,
   type LockOptions,
+  type LockPrefetcher,
   type LockResult,
   type PreparedLocks,
+  type PriorBufferedWrite,
   type Reader,
   type Scanner,
   type ScanOptions,
@@ -43,9 +43,9 @@ import {
   type TransactionActivity,
   TransactionError,
   type TransactionOptions,
-  type TransactionRanges,
+  type TransactionRangeLocks,
 } from './storage.ts';
-import { References } from './tikv-locks/references.ts';
+import { ForeignKeyChecks } from './tikv-locks/references.ts';
 import { UnionReader } from './union-reader.ts';
 
 const NO_TRANSACTIONS: readonly Transaction[] = [];
@@ -62,20 +62,20 @@ export class ClientTransaction implements Transaction {
   readonly #locks: TransactionLocks;
   readonly #snapshot: SnapshotReader;
   readonly #reader: UnionReader;
-  readonly #bound: CommitBound | undefined;
+  readonly #commitTsBound: CommitTsUpperBound | undefined;
   readonly #writesNewKeys: boolean;
   #predecessors: readonly Transaction[];
   /** Once set, it stays so, because a statement that has locked ahead relies on it. */
-  #locksAhead = false;
+  #prefetchesLocks = false;
   #isFinished = false;
   #hasUnlockedInserts = false;
   #needsOrderRecords: boolean;
   readonly #checkInterrupted: (() => void) | undefined;
-  #lastOrder: StatementOrder = 0;
+  #lastWriteSequence: StatementOrder = 0;
   /** The first order number of the newest statement, and the buffer position at its start. */
   #firstOrder: StatementOrder = 0;
-  #writtenBefore = 0;
-  #references: References | undefined;
+  #statementStartBufferPosition = 0;
+  #foreignKeyChecks: ForeignKeyChecks | undefined;
 
   constructor(context: ClientContext, startTs: Ts, options: TransactionOptions) {
     this.#context = context;
@@ -83,7 +83,7 @@ export class ClientTransaction implements Transaction {
     this.startTs = startTs;
     this.startedMs = context.clock.monotonicMs();
     this.mode = options.mode;
-    this.#bound = options.commitBound;
+    this.#commitTsBound = options.commitBound;
     this.#writesNewKeys = options.writesNewKeys === true;
     // New keys belong to a table that is not visible yet, so the binlog does not log their writes.
     this.#needsOrderRecords = context.recordsOrder && !this.#writesNewKeys;
@@ -151,20 +151,24 @@ export class ClientTransaction implements Transaction {
   }
 
   beginStatement(sessionKind = 0): StatementOrder {
-    if (this.#firstOrder > 0 && this.#lastOrder === this.#firstOrder && sessionKindOf(this.#firstOrder) === sessionKind)
+    if (
+      this.#firstOrder > 0 &&
+      this.#lastWriteSequence === this.#firstOrder &&
+      sessionKindOf(this.#firstOrder) === sessionKind
+    )
       return this.#firstOrder;
-    this.#lastOrder = nextStatement(this.#lastOrder, sessionKind);
-    this.#firstOrder = this.#lastOrder;
-    this.#writtenBefore = this.#buffer.position;
+    this.#lastWriteSequence = nextStatement(this.#lastWriteSequence, sessionKind);
+    this.#firstOrder = this.#lastWriteSequence;
+    this.#statementStartBufferPosition = this.#buffer.position;
     return this.#firstOrder;
   }
 
   nextOrder(): StatementOrder {
-    if (this.#lastOrder < MAX_STATEMENT_ORDER) this.#lastOrder++;
-    return this.#lastOrder;
+    if (this.#lastWriteSequence < MAX_STATEMENT_ORDER) this.#lastWriteSequence++;
+    return this.#lastWriteSequence;
   }
 
-  put(key: Key, value: Uint8Array, order?: StatementOrder): EarlierWrite | undefined {
+  put(key: Key, value: Uint8Array, order?: StatementOrder): PriorBufferedWrite | undefined {
     this.checkActive();
     return this.#write(key, value, order, false);
   }
@@ -179,7 +183,7 @@ export class ClientTransaction implements Transaction {
     return this.#context.isTikv ? undefined : this.#insertUnlocked;
   }
 
-  #insertUnlocked(key: Key, value: Uint8Array, order?: StatementOrder): EarlierWrite | undefined {
+  #insertUnlocked(key: Key, value: Uint8Array, order?: StatementOrder): PriorBufferedWrite | undefined {
     this.checkActive();
     if (!this.#hasUnlockedInserts) this.#buffer.expectNewKeys();
     this.#hasUnlockedInserts = true;
@@ -190,7 +194,7 @@ export class ClientTransaction implements Transaction {
     this.#locks.sharesKeys = true;
   }
 
-  delete(key: Key, order?: StatementOrder): EarlierWrite | undefined {
+  delete(key: Key, order?: StatementOrder): PriorBufferedWrite | undefined {
     this.checkActive();
     return this.#write(key, null, order, false);
   }
@@ -200,7 +204,7 @@ export class ClientTransaction implements Transaction {
     value: Uint8Array | null,
     order: StatementOrder | undefined,
     isInsert: boolean,
-  ): EarlierWrite | undefined {
+  ): PriorBufferedWrite | undefined {
     const earlier = this.#buffer.write(key, value, order, isInsert);
     if (earlier === undefined) this.#locks.noteFirstWrite(key);
     return earlier;
@@ -213,25 +217,25 @@ export class ClientTransaction implements Transaction {
     return value;
   }
 
-  *writes(range: KeyRange): Iterable<readonly [Key, EarlierWrite]> {
+  *writes(range: KeyRange): Iterable<readonly [Key, PriorBufferedWrite]> {
     const writes = this.#buffer.view(range, false);
     for (let next = writes.next(); next.done !== true; next = writes.next()) yield next.value;
   }
 
   checkpoint(isOnly = false): Checkpoint {
     const checkpoint = this.#buffer.checkpoint(isOnly);
-    this.#references?.checkpointTaken(checkpoint);
+    this.#foreignKeyChecks?.checkpointTaken(checkpoint);
     return checkpoint;
   }
 
   rollbackTo(checkpoint: Checkpoint): void {
     const { size } = this.#buffer;
     this.#buffer.rollbackTo(checkpoint);
-    this.#references?.rolledBackTo(checkpoint);
+    this.#foreignKeyChecks?.rolledBackTo(checkpoint);
     if (this.#buffer.size < size) this.#locks.rangeLocks?.writesUndone();
-    if (checkpoint > this.#writtenBefore) return;
-    this.#writtenBefore = checkpoint;
-    this.#lastOrder = this.#firstOrder;
+    if (checkpoint > this.#statementStartBufferPosition) return;
+    this.#statementStartBufferPosition = checkpoint;
+    this.#lastWriteSequence = this.#firstOrder;
   }
 
   lockKeys(keys: readonly Key[], options: LockOptions): ValueOrPromise<LockResult> {
@@ -239,9 +243,9 @@ export class ClientTransaction implements Transaction {
     return this.#locks.openKeyLocks().lockKeys(keys, options);
   }
 
-  get lockAhead(): LockAhead | undefined {
-    this.#locksAhead ||= this.#context.router.prefersBatches;
-    return this.#locksAhead ? this.#locks.openKeyLocks().lockAhead : undefined;
+  get lockAhead(): LockPrefetcher | undefined {
+    this.#prefetchesLocks ||= this.#context.router.prefersBatches;
+    return this.#prefetchesLocks ? this.#locks.openKeyLocks().lockAhead : undefined;
   }
 
   holdsLock(key: Key): boolean {
@@ -259,20 +263,20 @@ export class ClientTransaction implements Transaction {
     this.checkActive();
   }
 
-  get ranges(): TransactionRanges | undefined {
+  get ranges(): TransactionRangeLocks | undefined {
     return this.mode === 'pessimistic' ? this.#locks : undefined;
   }
 
-  get references(): References | undefined {
+  get references(): ForeignKeyChecks | undefined {
     if (!this.#context.isTikv) return undefined;
-    this.#references ??= new References({
+    this.#foreignKeyChecks ??= new ForeignKeyChecks({
       context: this.#context,
       startTs: this.startTs,
       buffer: this.#buffer,
       sharesParents: this.#locks.features.has('validated-references'),
       lockedAt: (key) => this.#locks.locked?.get(key),
     });
-    return this.#references;
+    return this.#foreignKeyChecks;
   }
 
   /** Extends the TTL of the primary lock and of the range locks, also during the commit. A lost lock is detected at commit. */
@@ -286,30 +290,30 @@ export class ClientTransaction implements Transaction {
     if (this.#locks.keyLocks?.hasTentative === true)
       return chain(this.#locks.keyLocks.releaseTentative(), () => this.commit());
     if (this.#buffer.size === 0) return chain(this.#endWithoutWrites(), () => ({ commitTs: this.startTs }));
-    if (this.#needsOrderRecords) return this.#recordOrder().then(() => this.commit());
+    if (this.#needsOrderRecords) return this.#writeStatementOrderRecords().then(() => this.commit());
     this.#isFinished = true;
     this.#predecessors = NO_TRANSACTIONS;
     this.#release();
     let done: ValueOrPromise<{ readonly commitTs: Ts }>;
     try {
-      done = commitTransaction(this.#context, this.#committing());
+      done = commitTransaction(this.#context, this.#buildCommitInput());
     } catch (error) {
-      this.#ended(NO_TS);
+      this.#onTransactionEnded(NO_TS);
       throw error;
     }
     const ended = (committed: { readonly commitTs: Ts }): { readonly commitTs: Ts } => {
-      this.#ended(committed.commitTs === this.startTs ? NO_TS : committed.commitTs);
+      this.#onTransactionEnded(committed.commitTs === this.startTs ? NO_TS : committed.commitTs);
       return committed;
     };
     if (!isPromise(done)) return ended(done);
     return done.then(ended, (error: unknown) => {
-      this.#ended(NO_TS);
+      this.#onTransactionEnded(NO_TS);
       throw error;
     });
   }
 
   /** Rolls the transaction back if it fails, as a failed commit does. */
-  async #recordOrder(): Promise<void> {
+  async #writeStatementOrderRecords(): Promise<void> {
     this.#needsOrderRecords = false;
     try {
       const besideRows = this.#locks.features.has('order-records-beside-rows');
@@ -335,36 +339,36 @@ export class ClientTransaction implements Transaction {
   }
 
   /** Releases the range locks in the background, and stops the heartbeats. */
-  #ended(commitTs: Ts): void {
+  #onTransactionEnded(commitTs: Ts): void {
     this.#heartBeats.delete(this);
     const released = this.#locks.rangeLocks?.release(commitTs);
     if (isPromise(released)) void this.#context.background.run(() => released);
   }
 
   async prepare(record: (locks: PreparedLocks) => Promise<void>): Promise<void> {
-    if (this.#needsOrderRecords) await this.#recordOrder();
+    if (this.#needsOrderRecords) await this.#writeStatementOrderRecords();
     this.checkActive();
     this.#isFinished = true;
     this.#release();
     try {
-      const committing = this.#committing();
+      const committing = this.#buildCommitInput();
       await prepareTransaction(this.#context, { ...committing, isPrepared: true }, record);
       // A prepared transaction cannot fail any more, so its references and ranges are checked now.
       await committing.references?.validate();
       await this.#locks.validate(false);
     } catch (error) {
-      this.#ended(NO_TS);
+      this.#onTransactionEnded(NO_TS);
       throw error;
     }
   }
 
   endPrepared(): void {
-    this.#ended(NO_TS);
+    this.#onTransactionEnded(NO_TS);
     this.#buffer.clear();
     this.#locks.keyLocks?.forget();
   }
 
-  #committing(): Committing {
+  #buildCommitInput(): CommittingTransaction {
     return {
       startTs: this.startTs,
       startedMs: this.startedMs,
@@ -374,13 +378,13 @@ export class ClientTransaction implements Transaction {
       buffer: this.#buffer,
       locked: this.#locks.locked,
       primary: this.primary,
-      bound: this.#bound,
+      bound: this.#commitTsBound,
       writesNewKeys: this.#writesNewKeys,
       hasUnlockedInserts: this.#hasUnlockedInserts,
       sharesKeys: this.#locks.sharesKeys,
       checkInterrupted: this.#checkInterrupted,
       ranges: this.#locks.rangeLocks,
-      references: this.#references?.needsValidation === true ? this.#references : undefined,
+      references: this.#foreignKeyChecks?.needsValidation === true ? this.#foreignKeyChecks : undefined,
       untilWritable: (key) => this.#locks.announce([key]),
     };
   }

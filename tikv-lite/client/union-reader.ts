@@ -89,7 +89,7 @@ class MergeScanner implements Scanner {
   readonly #reverse: boolean;
   #nextBuffered: BufferedEntry | undefined;
   #page: readonly KvPair[] = [];
-  #at = 0;
+  #indexInPage = 0;
   #isExhausted = false;
   /**
    * The number of buffered deletions seen so far. Pages grow with it, so that a scan with a small limit skips deleted
@@ -105,57 +105,57 @@ class MergeScanner implements Scanner {
   }
 
   next(maxPairs: number): ValueOrPromise<readonly KvPair[]> {
-    return this.#fill([], maxPairs);
+    return this.#fillMergedPairs([], maxPairs);
   }
 
   close(): void {
     this.#snapshot.close();
     this.#isExhausted = true;
     this.#page = [];
-    this.#at = 0;
+    this.#indexInPage = 0;
     this.#nextBuffered = undefined;
   }
 
-  #fill(pairs: KvPair[], maxPairs: number): ValueOrPromise<readonly KvPair[]> {
+  #fillMergedPairs(pairs: KvPair[], maxPairs: number): ValueOrPromise<readonly KvPair[]> {
     while (pairs.length < maxPairs) {
-      if (this.#at >= this.#page.length && !this.#isExhausted) {
+      if (this.#indexInPage >= this.#page.length && !this.#isExhausted) {
         const page = this.#snapshot.next(Math.max(maxPairs, Math.min(this.#shadowedPairs, MAX_HIDDEN_PAGE)));
         if (isPromise(page)) {
           return page.then((late) => {
             this.#setPage(late);
-            return this.#fill(pairs, maxPairs);
+            return this.#fillMergedPairs(pairs, maxPairs);
           });
         }
         this.#setPage(page);
       }
-      if (!this.#takeOne(pairs)) break;
+      if (!this.#mergeNextPair(pairs)) break;
     }
     return pairs;
   }
 
   #setPage(page: readonly KvPair[]): void {
     this.#page = page;
-    this.#at = 0;
+    this.#indexInPage = 0;
     this.#isExhausted = page.length === 0;
   }
 
   /** Consumes the next pair of either input in scan order. Returns false if both are exhausted. */
-  #takeOne(pairs: KvPair[]): boolean {
-    const theirs = this.#page[this.#at];
+  #mergeNextPair(pairs: KvPair[]): boolean {
+    const theirs = this.#page[this.#indexInPage];
     const own = this.#nextBuffered;
     if (own === undefined) {
       if (theirs === undefined) return false;
-      this.#at++;
+      this.#indexInPage++;
       pairs.push(theirs);
       return true;
     }
     const isTheirsNearer = theirs !== undefined && theirs.key !== own[0] && theirs.key < own[0] !== this.#reverse;
     if (isTheirsNearer) {
-      this.#at++;
+      this.#indexInPage++;
       pairs.push(theirs);
       return true;
     }
-    if (theirs?.key === own[0]) this.#at++;
+    if (theirs?.key === own[0]) this.#indexInPage++;
     const { value } = own[1];
     if (value === null) this.#shadowedPairs++;
     else pairs.push({ key: own[0], value });

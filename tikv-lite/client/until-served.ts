@@ -8,9 +8,9 @@ import { type Storage, TransactionError } from './storage.ts';
 
 const RETRY_MS = 200;
 /** TiKV does not accept an empty key. */
-const ANY_KEY = 'm' as Key;
+const PROBE_KEY = 'm' as Key;
 
-interface Wait {
+interface StorageWaitOptions {
   readonly storage: Storage;
   readonly timers: Timers;
   readonly logger?: Logger | undefined;
@@ -19,10 +19,10 @@ interface Wait {
 /**
  * Resolves when PD and the store of the first region respond. Retries 'unavailable' and rejects with any other error.
  */
-export async function untilServed({ storage, timers, logger }: Wait): Promise<void> {
+export async function waitUntilStorageReady({ storage, timers, logger }: StorageWaitOptions): Promise<void> {
   for (let isTold = false; ; isTold = true) {
     try {
-      await storage.snapshot(await storage.currentTs()).get(ANY_KEY);
+      await storage.snapshot(await storage.currentTs()).get(PROBE_KEY);
       return;
     } catch (error) {
       if (!(error instanceof TransactionError) || error.kind !== 'unavailable') throw error;

@@ -20,7 +20,7 @@ import {
   indexAppender,
   Limit,
   type Operator,
-  type PackedAppender,
+  type PackedRowsToColumns,
   Projection,
   packedAppender,
   plainVector,
@@ -55,13 +55,13 @@ const compiled = new WeakMap<DagRequest, CompiledDag>();
 export function compileDag(dag: DagRequest): CompiledDag {
   let known = compiled.get(dag);
   if (known === undefined) {
-    known = compileFresh(dag);
+    known = compileUncached(dag);
     compiled.set(dag, known);
   }
   return known;
 }
 
-function compileFresh(dag: DagRequest): CompiledDag {
+function compileUncached(dag: DagRequest): CompiledDag {
   const { table, index, offsets, types } = dag.scan;
   const append = index === undefined ? recordAppender(table, offsets) : indexAppender(table, index, offsets);
   const appendPacked = packedAppender(table, index, offsets);
@@ -144,7 +144,7 @@ function compileCount(count: Expression, offset: Expression | undefined): (evalu
 interface PairScanOptions {
   readonly types: readonly FieldType[];
   readonly append: RowAppender;
-  readonly appendPacked: PackedAppender;
+  readonly appendPacked: PackedRowsToColumns;
   readonly source: PairSource;
   readonly firstRows: number;
   readonly evaluation: EvaluationContext;

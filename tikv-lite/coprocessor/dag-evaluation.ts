@@ -13,7 +13,7 @@ import {
   type SqlWarning,
   sqlErrors,
 } from '../../engine/index.ts';
-import { MAX_MEMORY_BYTES, REPLY_MEMORY_BYTES, REPLY_WARNINGS } from './limits.ts';
+import { MAX_MEMORY_BYTES, MAX_REPLY_WARNINGS, REPLY_MEMORY_BYTES } from './limits.ts';
 import type { DagSettings } from './request.ts';
 
 export class DagEvaluation implements EvaluationContext, MemoryTracker {
@@ -45,7 +45,7 @@ export class DagEvaluation implements EvaluationContext, MemoryTracker {
 
   /** Whether the warnings or retained rows have reached the limit for one response. */
   get isFull(): boolean {
-    return this.#usedBytes > REPLY_MEMORY_BYTES || this.warnings.length >= REPLY_WARNINGS;
+    return this.#usedBytes > REPLY_MEMORY_BYTES || this.warnings.length >= MAX_REPLY_WARNINGS;
   }
 
   consume(bytes: number): void {
@@ -68,30 +68,30 @@ export class DagEvaluation implements EvaluationContext, MemoryTracker {
   checkInterrupted(): void {}
 
   currentMicros(): number {
-    return unavailable();
+    return throwUnavailableInCoprocessor();
   }
 
   random(): number {
-    return unavailable();
+    return throwUnavailableInCoprocessor();
   }
 
   randomBytes(): Uint8Array {
-    return unavailable();
+    return throwUnavailableInCoprocessor();
   }
 
   digest(): Uint8Array {
-    return unavailable();
+    return throwUnavailableInCoprocessor();
   }
 
   get codecs(): EvaluationContext['codecs'] {
-    return unavailable();
+    return throwUnavailableInCoprocessor();
   }
 
   get session(): SessionFunctions {
-    return unavailable();
+    return throwUnavailableInCoprocessor();
   }
 }
 
-function unavailable(): never {
+function throwUnavailableInCoprocessor(): never {
   throw new AssertionError('session-dependent functions are never pushed down');
 }

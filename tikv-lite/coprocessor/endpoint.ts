@@ -17,16 +17,16 @@ import {
   nextKey,
   type ValueOrPromise,
 } from '../../base/index.ts';
-import { type Batch, batchBytes, bytesOfPacked, drain, type Operator, SqlError } from '../../engine/index.ts';
+import { type Batch, batchBytes, bytesOfPacked, drainBatches, type Operator, SqlError } from '../../engine/index.ts';
 import type { PackedScanPage } from '../mvcc/packed-page.ts';
 import type { ScanPage } from '../mvcc/read.ts';
 import { type BatchRead, LockedRead, type ReadTs } from '../mvcc/read.ts';
 import { compileDag, type PairSource, type SourcePage } from './compile-dag.ts';
 import { DagEvaluation } from './dag-evaluation.ts';
-import { MANY_ROWS, REPLY_BYTES, SLICE_ROWS } from './limits.ts';
+import { LARGE_SCAN_BATCH_ROWS, ROWS_PER_YIELD, TARGET_REPLY_BYTES } from './limits.ts';
 import type { CoprocessorReply, CoprocessorRequest } from './request.ts';
 
-type Bypass = CoprocessorRequest['bypass'];
+type BypassedLocks = CoprocessorRequest['bypass'];
 
 export interface CoprocessorRegion {
   scan(
@@ -34,10 +34,15 @@ export interface CoprocessorRegion {
     at: ReadTs,
     limit: number,
     reverse: boolean,
-    bypass: Bypass,
+    bypass: BypassedLocks,
   ): ValueOrPromise<ScanPage | LockedRead>;
-  scanPacked?(range: KeyRange, at: ReadTs, limit: number, bypass: Bypass): ValueOrPromise<PackedScanPage | undefined>;
-  batchGet(keys: readonly Key[], at: ReadTs, bypass: Bypass): ValueOrPromise<BatchRead>;
+  scanPacked?(
+    range: KeyRange,
+    at: ReadTs,
+    limit: number,
+    bypass: BypassedLocks,
+  ): ValueOrPromise<PackedScanPage | undefined>;
+  batchGet(keys: readonly Key[], at: ReadTs, bypass: BypassedLocks): ValueOrPromise<BatchRead>;
   /** Yields to other work of the store. */
   pause(): Promise<void>;
 }
@@ -54,7 +59,7 @@ export function runCoprocessor(
     batches.push(batch);
     bytes += batchBytes(batch);
   };
-  if (Number.isFinite(request.pageRows)) source.isFull = () => bytes >= REPLY_BYTES || evaluation.isFull;
+  if (Number.isFinite(request.pageRows)) source.isFull = () => bytes >= TARGET_REPLY_BYTES || evaluation.isFull;
   const reply = (): CoprocessorReply | LockedRead => {
     if (source.locked !== undefined) return source.locked;
     return { kind: 'rows', batches, warnings: evaluation.warnings, rest: source.rest, examined: source.examined };
@@ -65,7 +70,7 @@ export function runCoprocessor(
   };
   try {
     const operator = compileDag(request.dag).make(source, evaluation);
-    const done = collect(operator, evaluation, keep);
+    const done = drainOperator(operator, evaluation, keep);
     return isPromise(done) ? done.then(reply, failed) : reply();
   } catch (error) {
     return failed(error);
@@ -73,8 +78,12 @@ export function runCoprocessor(
 }
 
 /** Every call creates its own operators, so those left open after an error are simply dropped. */
-function collect(operator: Operator, evaluation: DagEvaluation, keep: (batch: Batch) => void): ValueOrPromise<void> {
-  return chain(operator.open(), () => chain(drain(operator, evaluation, keep), () => operator.close()));
+function drainOperator(
+  operator: Operator,
+  evaluation: DagEvaluation,
+  keep: (batch: Batch) => void,
+): ValueOrPromise<void> {
+  return chain(operator.open(), () => chain(drainBatches(operator, evaluation, keep), () => operator.close()));
 }
 
 /** The pairs of a request's ranges, until the page is full or a lock is met. */
@@ -83,9 +92,9 @@ class RegionSource implements PairSource {
   readonly #request: CoprocessorRequest;
   readonly #reverse: boolean;
   /** In scan order, the next one last. */
-  readonly #rest: KeyRange[];
+  readonly #remainingRanges: KeyRange[];
   #rowsLeft: number;
-  #rowsInSlice = 0;
+  #rowsSinceYield = 0;
   readonly examined = { rows: 0, bytes: 0 };
   #hasRead = false;
   isFull: () => boolean = () => false;
@@ -96,29 +105,29 @@ class RegionSource implements PairSource {
     this.#region = region;
     this.#request = request;
     this.#reverse = request.dag.scan.reverse;
-    this.#rest = this.#reverse ? [...request.ranges] : request.ranges.toReversed();
+    this.#remainingRanges = this.#reverse ? [...request.ranges] : request.ranges.toReversed();
     this.#rowsLeft = request.pageRows;
   }
 
   /** Ascending, as in the request. */
   get rest(): readonly KeyRange[] {
-    return this.#reverse ? this.#rest : this.#rest.toReversed();
+    return this.#reverse ? this.#remainingRanges : this.#remainingRanges.toReversed();
   }
 
   pauseIfDue(): Promise<void> | undefined {
-    if (this.#rowsInSlice < SLICE_ROWS) return undefined;
-    this.#rowsInSlice = 0;
+    if (this.#rowsSinceYield < ROWS_PER_YIELD) return undefined;
+    this.#rowsSinceYield = 0;
     return this.#region.pause();
   }
 
   next(maxPairs: number): ValueOrPromise<SourcePage> {
-    const packed = maxPairs < MANY_ROWS || this.#reverse ? undefined : this.#nextPacked(maxPairs);
+    const packed = maxPairs < LARGE_SCAN_BATCH_ROWS || this.#reverse ? undefined : this.#nextPacked(maxPairs);
     return packed ?? this.#nextPairs(maxPairs);
   }
 
   #nextPacked(maxPairs: number): Promise<SourcePage> | undefined {
-    const range = this.#rest.at(-1);
-    if (range === undefined || this.#isDone() || this.#leadingKeys(2).length > 0) return undefined;
+    const range = this.#remainingRanges.at(-1);
+    if (range === undefined || this.#isDone() || this.#leadingPointKeys(2).length > 0) return undefined;
     const { at, bypass } = this.#request;
     const page = this.#region.scanPacked?.(range, at, Math.min(maxPairs, this.#rowsLeft), bypass);
     if (page === undefined) return undefined;
@@ -126,37 +135,38 @@ class RegionSource implements PairSource {
       if (late === undefined) return this.#nextPairs(maxPairs);
       const { rows, rest } = late;
       this.#advanceRange(rest, Math.max(1, rows.count));
-      this.#count(rows.count, bytesOfPacked(rows));
+      this.#recordScannedRows(rows.count, bytesOfPacked(rows));
       return rows.count > 0 ? rows : chain(this.pauseIfDue(), () => this.next(maxPairs));
     });
   }
 
   #nextPairs(maxPairs: number): ValueOrPromise<SourcePage> {
     for (;;) {
-      const range = this.#rest.at(-1);
+      const range = this.#remainingRanges.at(-1);
       if (range === undefined || this.#isDone()) return [];
       const { at, bypass } = this.#request;
       const limit = Math.min(maxPairs, this.#rowsLeft);
-      const keys = this.#leadingKeys(limit);
+      const keys = this.#leadingPointKeys(limit);
       if (keys.length > 1) {
         return chain(this.#region.batchGet(keys, at, bypass), (found) =>
-          this.#taken(this.#takeKeys(keys, found), maxPairs),
+          this.#returnPairsOrContinue(this.#consumeBatchGet(keys, found), maxPairs),
         );
       }
       const page = this.#region.scan(range, at, limit, this.#reverse, bypass);
-      if (isPromise(page)) return page.then((late) => this.#taken(this.#take(late, limit), maxPairs));
-      const pairs = this.#take(page, limit);
-      if (pairs === undefined || pairs.length > 0) return this.#counted(pairs ?? []);
+      if (isPromise(page))
+        return page.then((late) => this.#returnPairsOrContinue(this.#consumeScanPage(late, limit), maxPairs));
+      const pairs = this.#consumeScanPage(page, limit);
+      if (pairs === undefined || pairs.length > 0) return this.#recordScannedPairs(pairs ?? []);
       const pause = this.pauseIfDue();
       if (pause !== undefined) return pause.then(() => this.next(maxPairs));
     }
   }
 
   /** Returns the point ranges at the front of the remaining ranges, such as those of an index lookup. */
-  #leadingKeys(limit: number): readonly Key[] {
+  #leadingPointKeys(limit: number): readonly Key[] {
     const keys: Key[] = [];
-    for (let at = this.#rest.length - 1; at >= 0 && keys.length < limit; at--) {
-      const { start, end } = this.#rest[at] as KeyRange;
+    for (let at = this.#remainingRanges.length - 1; at >= 0 && keys.length < limit; at--) {
+      const { start, end } = this.#remainingRanges[at] as KeyRange;
       if (end === undefined || end.length !== start.length + 1 || end !== nextKey(start)) break;
       keys.push(start);
     }
@@ -164,7 +174,7 @@ class RegionSource implements PairSource {
   }
 
   /** Takes the results up to the first lock. */
-  #takeKeys(asked: readonly Key[], { pairs, locks, unread }: BatchRead): readonly KvPair[] {
+  #consumeBatchGet(asked: readonly Key[], { pairs, locks, unread }: BatchRead): readonly KvPair[] {
     const keys = unread === undefined ? asked : asked.slice(0, -unread.length);
     const found = new Map(pairs.map((pair) => [pair.key, pair]));
     const locked = new Map(locks.map((lock) => [lock.key, lock]));
@@ -176,27 +186,27 @@ class RegionSource implements PairSource {
         else this.locked = new LockedRead(lock);
         break;
       }
-      this.#rest.pop();
+      this.#remainingRanges.pop();
       this.#hasRead = true;
       this.#rowsLeft--;
-      this.#rowsInSlice++;
+      this.#rowsSinceYield++;
       const pair = found.get(key);
       if (pair !== undefined) taken.push(pair);
     }
     return taken;
   }
 
-  #taken(pairs: readonly KvPair[] | undefined, maxPairs: number): ValueOrPromise<SourcePage> {
-    if (pairs === undefined || pairs.length > 0) return this.#counted(pairs ?? []);
+  #returnPairsOrContinue(pairs: readonly KvPair[] | undefined, maxPairs: number): ValueOrPromise<SourcePage> {
+    if (pairs === undefined || pairs.length > 0) return this.#recordScannedPairs(pairs ?? []);
     return chain(this.pauseIfDue(), () => this.next(maxPairs));
   }
 
-  #counted(pairs: readonly KvPair[]): readonly KvPair[] {
-    this.#count(pairs.length, bytesOfPairs(pairs));
+  #recordScannedPairs(pairs: readonly KvPair[]): readonly KvPair[] {
+    this.#recordScannedRows(pairs.length, bytesOfPairs(pairs));
     return pairs;
   }
 
-  #count(rows: number, bytes: number): void {
+  #recordScannedRows(rows: number, bytes: number): void {
     this.examined.rows += rows;
     this.examined.bytes += bytes;
   }
@@ -206,7 +216,7 @@ class RegionSource implements PairSource {
   }
 
   /** Returns undefined at a lock. A page examines `limit` keys, including deleted ones, unless the range ends first. */
-  #take(page: ScanPage | LockedRead, limit: number): readonly KvPair[] | undefined {
+  #consumeScanPage(page: ScanPage | LockedRead, limit: number): readonly KvPair[] | undefined {
     if (page instanceof LockedRead) {
       if (this.#hasRead) this.#rowsLeft = 0;
       else this.locked = page;
@@ -217,11 +227,11 @@ class RegionSource implements PairSource {
   }
 
   #advanceRange(rest: KeyRange | undefined, rows: number): void {
-    this.#rest.pop();
-    if (rest !== undefined) this.#rest.push(rest);
+    this.#remainingRanges.pop();
+    if (rest !== undefined) this.#remainingRanges.push(rest);
     this.#hasRead = true;
     this.#rowsLeft -= rows;
-    this.#rowsInSlice += rows;
+    this.#rowsSinceYield += rows;
   }
 
   close(): void {}

@@ -4,11 +4,11 @@
 export const MAX_BATCH_ROWS = 1024;
 export const FIRST_BATCH_ROWS = 64;
 /** Batches of at least this many rows belong to a large scan and are read as packed bytes. */
-export const MANY_ROWS = 1024;
+export const LARGE_SCAN_BATCH_ROWS = 1024;
 /** The number of scanned rows after which a request yields. */
-export const SLICE_ROWS = 4096;
+export const ROWS_PER_YIELD = 4096;
 /** The result size at which a response ends. */
-export const REPLY_BYTES = 4 * 1024 * 1024;
+export const TARGET_REPLY_BYTES = 4 * 1024 * 1024;
 /**
  * The memory for the groups and retained rows of one response. It ends above the first limit and fails above the
  * second.
@@ -16,7 +16,7 @@ export const REPLY_BYTES = 4 * 1024 * 1024;
 export const REPLY_MEMORY_BYTES = 16 * 1024 * 1024;
 export const MAX_MEMORY_BYTES = 256 * 1024 * 1024;
 /** Warnings after which a reply ends. */
-export const REPLY_WARNINGS = 1024;
+export const MAX_REPLY_WARNINGS = 1024;
 
 /** The scanned rows per page of a stream. Pages grow fourfold from the first size up to the maximum. */
 export const FIRST_PAGE_ROWS = 256;

@@ -58,13 +58,13 @@ export function isPushable(expression: Expression): boolean {
       return expression.type.class !== 'json' && expression.isHexLiteral !== true;
     case 'call': {
       if (expression.type.class === 'json' || signatureOf(expression) === undefined) return false;
-      return expression.args.every(isPushable) && (expression.name !== 'like' || hasPlainEscape(expression));
+      return expression.args.every(isPushable) && (expression.name !== 'like' || hasPushableLikeEscape(expression));
     }
   }
 }
 
 /** LIKE's escape is one character; without one it is the backslash. */
-function hasPlainEscape({ args }: CallExpression): boolean {
+function hasPushableLikeEscape({ args }: CallExpression): boolean {
   const mark = args[2];
   if (mark === undefined) return true;
   return mark.kind === 'constant' && typeof mark.value === 'string' && mark.value.length === 1;

@@ -4,18 +4,18 @@ import type { KeyRange, Timers } from '../../base/index.ts';
 import type { PdClient } from '../../pd/index.ts';
 import { regionRangeOf, userRangeOf } from '../raftstore/region-keys.ts';
 import type { ChangeFeed } from './change-feed.ts';
-import { type FeedStores, type RegionAtLeader, Subscription } from './subscription.ts';
+import { type FeedStores, type RegionWithLeaderStore, Subscription } from './subscription.ts';
 
-export interface ClusterFeedParts extends Omit<FeedStores, 'regionsIn' | 'gcSafePoint'> {
+export interface ClusterFeedDependencies extends Omit<FeedStores, 'regionsIn' | 'gcSafePoint'> {
   readonly pd: Pick<PdClient, 'scanRegions' | 'getGcState'>;
   readonly timers: Timers;
 }
 
 const REGIONS_PER_LOOKUP = 1024;
 
-export function feedOfCluster({ pd, timers, connect, settleLocks, tikv, logger }: ClusterFeedParts): ChangeFeed {
-  const regionsIn = async (wanted: KeyRange): Promise<readonly RegionAtLeader[]> => {
-    const found: RegionAtLeader[] = [];
+export function feedOfCluster({ pd, timers, connect, settleLocks, tikv, logger }: ClusterFeedDependencies): ChangeFeed {
+  const regionsIn = async (wanted: KeyRange): Promise<readonly RegionWithLeaderStore[]> => {
+    const found: RegionWithLeaderStore[] = [];
     for (let rest = regionRangeOf(wanted); ; ) {
       const regions = await pd.scanRegions(rest, REGIONS_PER_LOOKUP);
       for (const { region, leader } of regions)

@@ -16,89 +16,91 @@ import { isIndexKey } from '../mvcc/index-keys.ts';
 import {
   DATA_FAMILY,
   HISTORY_FAMILY,
-  isMovedCopy,
+  isMovedToHistoryMarker,
   plainUserKey,
   STATUS_FAMILY,
-  versionedUserKey,
+  userKeyOfVersionedKey,
 } from '../mvcc/keys.ts';
 import {
-  commitHighOf,
-  commitLowOf,
+  commitTsHighBits,
+  commitTsLowBits,
   commitTsOf,
   decodeStatus,
   hasSameTimestamps,
   isPut,
   isVersion,
-  orderOf,
   startTsOf,
+  statementOrderOf,
   valueBytesOf,
   valueOffset,
 } from '../mvcc/version.ts';
 import type { CommittedChange } from './change-feed.ts';
 import type { PrewrittenKeys } from './prewritten-versions.ts';
 
-const DATA = DATA_FAMILY.charCodeAt(0);
-const HISTORY = HISTORY_FAMILY.charCodeAt(0);
-const STATUS = STATUS_FAMILY.charCodeAt(0);
+const DATA_FAMILY_BYTE = DATA_FAMILY.charCodeAt(0);
+const HISTORY_FAMILY_BYTE = HISTORY_FAMILY.charCodeAt(0);
+const STATUS_FAMILY_BYTE = STATUS_FAMILY.charCodeAt(0);
 
 /** A change whose old value has to be looked up where `needsOldValue` says so. */
-export interface FoundChange extends CommittedChange {
+export interface CapturedChange extends CommittedChange {
   oldValue: Uint8Array | undefined;
   needsOldValue: boolean;
 }
 
 /** Returns the record of an operation (the first one of a sorted batch) if it may be a new version. */
-export function newRecordOf(operation: WriteOperation): Uint8Array | undefined {
-  if (operation.kind === 'delete' || operation.key.charCodeAt(0) !== DATA) return undefined;
+export function newVersionRecordOf(operation: WriteOperation): Uint8Array | undefined {
+  if (operation.kind === 'delete' || operation.key.charCodeAt(0) !== DATA_FAMILY_BYTE) return undefined;
   const record = operation.kind === 'run' ? operation.valueAt(0) : operation.value;
   return isDeliverable(record) ? record : undefined;
 }
 
 /** Ingested versions (`mvcc/commands/ingest.ts`) have commit_ts 0 and are not delivered. */
 function isDeliverable(record: Uint8Array): boolean {
-  return isVersion(record) && (commitHighOf(record) !== 0 || commitLowOf(record) !== 0);
+  return isVersion(record) && (commitTsHighBits(record) !== 0 || commitTsLowBits(record) !== 0);
 }
 
 export function committedVersions(
   operations: readonly WriteOperation[],
   withoutIndexes = false,
-): readonly FoundChange[] {
-  const found: FoundChange[] = [];
+): readonly CapturedChange[] {
+  const found: CapturedChange[] = [];
   let last: Uint8Array | undefined;
   let startTs: Ts | undefined;
   let commitTs: Ts | undefined;
   for (let i = 0; i < operations.length; i++) {
     const operation = operations[i] as WriteOperation;
-    if (operation.kind === 'run') addFirstVersions(found, operation, withoutIndexes);
+    if (operation.kind === 'run') addChangesFromBatch(found, operation, withoutIndexes);
     if (operation.kind !== 'put') continue;
     const family = operation.key.charCodeAt(0);
-    if (withoutIndexes && family === DATA && isIndexKey(operation.key, DATA_FAMILY.length)) continue;
+    if (withoutIndexes && family === DATA_FAMILY_BYTE && isIndexKey(operation.key, DATA_FAMILY.length)) continue;
     const record = operation.value;
-    if (family === DATA ? !isDeliverable(record) : !isOutOfOrderVersion(operation, operations[i + 1])) continue;
-    const before = family === DATA ? operations[i - 1] : undefined;
-    if (isStatusOf(before, operation.key)) continue;
+    if (family === DATA_FAMILY_BYTE ? !isDeliverable(record) : !isOutOfOrderVersion(operation, operations[i + 1]))
+      continue;
+    const before = family === DATA_FAMILY_BYTE ? operations[i - 1] : undefined;
+    if (isTxnStatusWriteFor(before, operation.key)) continue;
     if (last === undefined || !hasSameTimestamps(record, last)) {
       startTs = startTsOf(record);
       commitTs = commitTsOf(record);
       last = record;
     }
-    const old = before?.kind === 'put' && before.key.charCodeAt(0) === HISTORY ? before.value : undefined;
+    const old = before?.kind === 'put' && before.key.charCodeAt(0) === HISTORY_FAMILY_BYTE ? before.value : undefined;
     found.push({
-      key: family === DATA ? plainUserKey(operation.key) : versionedUserKey(operation.key),
+      key: family === DATA_FAMILY_BYTE ? plainUserKey(operation.key) : userKeyOfVersionedKey(operation.key),
       startTs: startTs as Ts,
       commitTs: commitTs as Ts,
       value: isPut(record) ? valueBytesOf(record) : undefined,
       oldValue: old !== undefined && isPut(old) ? valueBytesOf(old) : undefined,
-      order: orderOf(record),
-      needsOldValue: family === HISTORY || (before?.kind === 'delete' && isMovedCopy(before.key)),
+      order: statementOrderOf(record),
+      needsOldValue:
+        family === HISTORY_FAMILY_BYTE || (before?.kind === 'delete' && isMovedToHistoryMarker(before.key)),
     });
   }
   return found;
 }
 
 /** Adds the versions of a batch written by `Changes.putFirstVersions`. */
-function addFirstVersions(found: FoundChange[], run: SortedBatch, withoutIndexes: boolean): void {
-  const first = newRecordOf(run);
+function addChangesFromBatch(found: CapturedChange[], run: SortedBatch, withoutIndexes: boolean): void {
+  const first = newVersionRecordOf(run);
   if (first === undefined) return;
   const [startTs, commitTs] = [startTsOf(first), commitTsOf(first)];
   const { bytes, places } = run;
@@ -113,16 +115,16 @@ function addFirstVersions(found: FoundChange[], run: SortedBatch, withoutIndexes
       commitTs,
       value,
       oldValue: undefined,
-      order: orderOf(bytes, record),
+      order: statementOrderOf(bytes, record),
       needsOldValue: false,
     });
   }
 }
 
 /** Whether the `d` record of `dataKey` was written for this status alone. */
-function isStatusOf(before: WriteOperation | undefined, dataKey: Key): boolean {
-  if (before?.kind !== 'put' || before.key.charCodeAt(0) !== STATUS) return false;
-  return decodeStatus(before.value).kind !== 'delete' && versionedUserKey(before.key) === plainUserKey(dataKey);
+function isTxnStatusWriteFor(before: WriteOperation | undefined, dataKey: Key): boolean {
+  if (before?.kind !== 'put' || before.key.charCodeAt(0) !== STATUS_FAMILY_BYTE) return false;
+  return decodeStatus(before.value).kind !== 'delete' && userKeyOfVersionedKey(before.key) === plainUserKey(dataKey);
 }
 
 /** The approximate memory overhead of an operation. */
@@ -132,8 +134,8 @@ const OPERATION_OVERHEAD = 200;
 export class AppliedWrite {
   readonly sizeBytes: number;
   #operations: readonly WriteOperation[] | undefined;
-  #changes: readonly FoundChange[] | undefined;
-  #changesOfRows: readonly FoundChange[] | undefined;
+  #changes: readonly CapturedChange[] | undefined;
+  #changesWithoutIndexes: readonly CapturedChange[] | undefined;
   /** Set for a prewrite of a large transaction. */
   readonly prewritten: PrewrittenKeys | undefined;
 
@@ -144,7 +146,7 @@ export class AppliedWrite {
   }
 
   /** Extracted on first use and shared by all subscribers. */
-  get changes(): readonly FoundChange[] {
+  get changes(): readonly CapturedChange[] {
     if (this.#changes === undefined) {
       this.#changes = committedVersions(this.#operations ?? []);
       this.#operations = undefined;
@@ -153,8 +155,8 @@ export class AppliedWrite {
   }
 
   /** The changes, possibly without index entries. */
-  get changesOfRows(): readonly FoundChange[] {
-    this.#changesOfRows ??= this.#changes ?? committedVersions(this.#operations ?? [], true);
-    return this.#changesOfRows;
+  get changesOfRows(): readonly CapturedChange[] {
+    this.#changesWithoutIndexes ??= this.#changes ?? committedVersions(this.#operations ?? [], true);
+    return this.#changesWithoutIndexes;
   }
 }

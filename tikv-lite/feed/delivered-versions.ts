@@ -40,12 +40,12 @@ export class DeliveredVersions {
       if (isWanted(key)) other.add({ key, commitTs: this.#timestamps[i] as Ts });
   }
 
-  /** Returns the set of their `versionName`s. */
+  /** Returns the set of their `deduplicationKey`s. */
   names(): Set<string> {
-    return new Set(this.#keys.map((key, i) => versionName({ key, commitTs: this.#timestamps[i] as Ts })));
+    return new Set(this.#keys.map((key, i) => deduplicationKey({ key, commitTs: this.#timestamps[i] as Ts })));
   }
 }
 
-export function versionName({ key, commitTs }: Pick<CommittedChange, 'key' | 'commitTs'>): string {
+export function deduplicationKey({ key, commitTs }: Pick<CommittedChange, 'key' | 'commitTs'>): string {
   return `${commitTs} ${key}`;
 }

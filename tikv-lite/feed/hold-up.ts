@@ -2,22 +2,22 @@
 
 import type { Ts } from '../../base/index.ts';
 import type { FeedStall } from './change-feed.ts';
-import type { Registered, SubscribedRange } from './subscribed-range.ts';
+import type { RegionSubscription, SubscribedRange } from './subscribed-range.ts';
 
 const MAX_NAMED_REGIONS = 5;
 
-export function findStall(
+export function findResolvedTsStall(
   resolvedTs: Ts,
   unregistered: Iterable<SubscribedRange>,
-  registrations: Iterable<Registered>,
+  registrations: Iterable<RegionSubscription>,
 ): FeedStall | undefined {
   const isLast = (part: SubscribedRange): boolean => part.resolvedTs <= resolvedTs;
-  for (const part of unregistered) if (isLast(part)) return beforeScan(part);
+  for (const part of unregistered) if (isLast(part)) return initialScanStall(part);
   const stalled = new Set<SubscribedRange['regionId']>();
   for (const { parts, isInitialized, holder, isStalled } of registrations) {
     const last = parts.find(isLast);
     if (last === undefined) continue;
-    if (!isInitialized) return beforeScan(last);
+    if (!isInitialized) return initialScanStall(last);
     const { regionId } = last;
     if (holder !== undefined) {
       const cause = `the transaction with start_ts ${holder.startTs} in region ${regionId}`;
@@ -35,7 +35,7 @@ export function findStall(
   return { regionId, transaction: undefined, cause };
 }
 
-function beforeScan({ regionId, lastFailure }: SubscribedRange): FeedStall {
+function initialScanStall({ regionId, lastFailure }: SubscribedRange): FeedStall {
   const region = regionId === 0 ? 'a region' : `region ${regionId}`;
   const cause =
     lastFailure === undefined

@@ -13,7 +13,7 @@ import type { DecidedTransactions } from './decided-transactions.ts';
 import type { PrewrittenKeys } from './prewritten-versions.ts';
 import type { DecidedTransaction, FeedEvent } from './region-feed.ts';
 
-interface Streamed {
+interface StreamedTransaction {
   readonly primary: Key;
   /** One of its commits has been delivered, and with it the commit_ts. */
   isDecided: boolean;
@@ -25,32 +25,32 @@ interface Streamed {
 
 export class LargeTransactions {
   /** The transactions that already had locks at registration time. */
-  readonly #earlier: ReadonlySet<Ts>;
-  readonly #streamed = new Map<Ts, Streamed>();
+  readonly #preexistingTransactions: ReadonlySet<Ts>;
+  readonly #streamedTransactions = new Map<Ts, StreamedTransaction>();
 
   constructor(earlier: readonly Ts[]) {
-    this.#earlier = new Set(earlier);
+    this.#preexistingTransactions = new Set(earlier);
   }
 
   get isEmpty(): boolean {
-    return this.#streamed.size === 0;
+    return this.#streamedTransactions.size === 0;
   }
 
   has(startTs: Ts): boolean {
-    return this.#streamed.has(startTs);
+    return this.#streamedTransactions.has(startTs);
   }
 
   /** Records a prewrite, and returns whether its changes are to be delivered now. */
   begin({ startTs, primary }: Pick<PrewrittenKeys, 'startTs' | 'primary'>): boolean {
-    if (this.#earlier.has(startTs)) return false;
-    if (!this.#streamed.has(startTs))
-      this.#streamed.set(startTs, { primary, isDecided: false, isAnnounced: false, isUnlocked: false });
+    if (this.#preexistingTransactions.has(startTs)) return false;
+    if (!this.#streamedTransactions.has(startTs))
+      this.#streamedTransactions.set(startTs, { primary, isDecided: false, isAnnounced: false, isUnlocked: false });
     return true;
   }
 
   /** Returns whether a committed change was already delivered as a prewrite. */
   wasDelivered({ startTs, key }: CommittedChange): boolean {
-    const streamed = this.#streamed.get(startTs);
+    const streamed = this.#streamedTransactions.get(startTs);
     return streamed !== undefined && key !== streamed.primary;
   }
 
@@ -58,7 +58,7 @@ export class LargeTransactions {
   decidedBy(changes: readonly CommittedChange[]): readonly DecidedTransaction[] {
     const decided: DecidedTransaction[] = [];
     for (const { startTs, commitTs } of changes) {
-      const streamed = this.#streamed.get(startTs);
+      const streamed = this.#streamedTransactions.get(startTs);
       if (streamed === undefined || streamed.isDecided) continue;
       streamed.isDecided = true;
       decided.push({ startTs, commitTs });
@@ -72,7 +72,7 @@ export class LargeTransactions {
    */
   dueEvents(requestId: number, locked: readonly Ts[], decided: DecidedTransactions): readonly FeedEvent[] {
     const events: FeedEvent[] = [];
-    for (const [startTs, streamed] of this.#streamed) {
+    for (const [startTs, streamed] of this.#streamedTransactions) {
       const commitTs = decided.commitTsOf(startTs);
       if (!streamed.isDecided && !streamed.isAnnounced && commitTs !== undefined) {
         streamed.isAnnounced = true;
@@ -87,6 +87,6 @@ export class LargeTransactions {
 
   /** Called once 'unlocked' has been delivered. */
   forget(startTs: Ts): void {
-    this.#streamed.delete(startTs);
+    this.#streamedTransactions.delete(startTs);
   }
 }

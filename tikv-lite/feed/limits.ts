@@ -1,31 +1,31 @@
 /** The limits of change feeds, and what happens when they are reached. */
 
 /** The recently applied entries that a store keeps for reconnecting subscribers. Older changes require a scan. */
-export const MAX_RECENT_BYTES = 32 << 20;
+export const MAX_RECENT_WRITES_BYTES = 32 << 20;
 /** The part of them that is persisted at a clean shutdown. */
-export const MAX_PERSISTED_BYTES = 4 << 20;
+export const MAX_SHUTDOWN_BACKLOG_BYTES = 4 << 20;
 /**
  * The part that each checkpoint persists for a crash, because subscribers do not save their position after every small
  * write.
  */
-export const MAX_CHECKPOINTED_BYTES = 160 << 10;
+export const MAX_CHECKPOINT_BACKLOG_BYTES = 160 << 10;
 /**
  * The limit on one subscriber's queue. Beyond it a region is dropped as congested, and later catches up from the data.
  */
-export const MAX_WAITING_BYTES = 32 << 20;
+export const MAX_SUBSCRIBER_QUEUE_BYTES = 32 << 20;
 /** The limits on the changes delivered in one batch. */
 export const MAX_BATCH_CHANGES = 1024;
 export const MAX_BATCH_BYTES = 4 << 20;
 /** A prewritten change counts this many times, because its old value has to be read. */
-export const PREWRITE_WEIGHT = 8;
+export const PREWRITE_COST_FACTOR = 8;
 /** The limit on concurrent incremental scans. Further registrations wait. */
-export const MAX_SCANS = 2;
+export const MAX_CONCURRENT_SCANS = 2;
 /** Records looked at in one step of a scan. */
-export const SCAN_PAGE = 512;
+export const SCAN_PAGE_SIZE = 512;
 /** How long committed changes are batched before they are delivered. */
 export const BATCH_DELAY_MS = 20;
 /** How often an idle store sends its resolved ts. */
-export const IDLE_MS = 5000;
+export const IDLE_RESOLVED_TS_INTERVAL_MS = 5000;
 /** The longest backoff between attempts to register a range. */
 export const MAX_RETRY_MS = 1000;
 /** After this many failed attempts in a row, which take about five seconds, a warning is logged. */
@@ -36,7 +36,7 @@ export const WARNING_INTERVAL_MS = 60_000;
 export const RESOLVE_LOCKS_MS = 500;
 
 /** The memory for the prewrites that a subscription receives from TiKV. Beyond it, the largest transactions spill. */
-export const MAX_PENDING_BYTES = 32 << 20;
+export const MAX_PREWRITE_MEMORY_BYTES = 32 << 20;
 /**
  * The interval at which a subscription on TiKV looks for regions whose resolved ts has stopped. TiKV sends one every
  * second.

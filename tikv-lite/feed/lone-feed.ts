@@ -4,15 +4,15 @@ import type { KeyRange, StoreId, Timers } from '../../base/index.ts';
 import type { PdClient } from '../../pd/index.ts';
 import { LockResolver } from '../client/lock-resolver.ts';
 import { LocalRouter } from '../client/region-router.ts';
-import { settleLocksIn } from '../client/settle-locks.ts';
+import { scanAndResolveLocksIn } from '../client/settle-locks.ts';
 import { endOf } from '../kv/key-tree.ts';
 import type { RegionKv } from '../raftstore/region-kv.ts';
 import type { RegionHost } from '../txn/region-host.ts';
 import type { ChangeFeed } from './change-feed.ts';
 import type { RegionFeeds } from './region-feeds.ts';
-import { type FeedStores, type RegionAtLeader, Subscription } from './subscription.ts';
+import { type FeedStores, type RegionWithLeaderStore, Subscription } from './subscription.ts';
 
-export interface LoneFeedParts {
+export interface StandaloneFeedDependencies {
   readonly store: { readonly storeId: StoreId; readonly regions: readonly RegionKv[] };
   readonly host: RegionHost;
   readonly feeds: Pick<RegionFeeds, 'connect'>;
@@ -20,9 +20,9 @@ export interface LoneFeedParts {
   readonly timers: Timers;
 }
 
-export function feedOfLoneStore({ store, host, feeds, pd, timers }: LoneFeedParts): ChangeFeed {
+export function feedOfLoneStore({ store, host, feeds, pd, timers }: StandaloneFeedDependencies): ChangeFeed {
   const { storeId } = store;
-  const regionsIn = (wanted: KeyRange): readonly RegionAtLeader[] =>
+  const regionsIn = (wanted: KeyRange): readonly RegionWithLeaderStore[] =>
     store.regions
       .map(({ region, regionRange }) => ({ region, range: regionRange, storeId }))
       .filter(({ range }) => range.start < endOf(wanted) && wanted.start < endOf(range));
@@ -33,7 +33,7 @@ export function feedOfLoneStore({ store, host, feeds, pd, timers }: LoneFeedPart
     connect: (_, subscriber) => feeds.connect(subscriber),
     // A lone store is cleaned by its storage, which records only the transaction safe point.
     gcSafePoint: async () => (await pd.getGcState()).txnSafePoint,
-    settleLocks: (range, upTo, isWanted) => settleLocksIn(clients, range, upTo, isWanted),
+    settleLocks: (range, upTo, isWanted) => scanAndResolveLocksIn(clients, range, upTo, isWanted),
   };
   return { subscribe: (request) => new Subscription(request, stores, timers) };
 }

@@ -135,9 +135,9 @@ export class PendingRows {
       return undefined;
     }
     const prewrite = transaction.remove(row.key);
-    if (prewrite === undefined) throw missingPrewrite(row.startTs);
+    if (prewrite === undefined) throw missingPrewriteError(row.startTs);
     this.#dropIfFinished(transaction);
-    return changeOf(prewrite, row);
+    return toCommittedChange(prewrite, row);
   }
 
   /**
@@ -171,7 +171,7 @@ export class PendingTransaction {
   readonly #memory: PrewriteMemory;
   readonly #prewrites = new Map<Key, Prewrite>();
   #spilled: SortedRuns<Prewrite> | undefined;
-  #writing: Promise<void> = Promise.resolve();
+  #spillWrite: Promise<void> = Promise.resolve();
 
   constructor(startTs: Ts, memory: PrewriteMemory) {
     this.startTs = startTs;
@@ -190,32 +190,32 @@ export class PendingTransaction {
       oldValue: oldValue && Buffer.from(oldValue),
       generation,
     };
-    const kept = validOf(this.remove(key), prewrite);
+    const kept = choosePrewrite(this.remove(key), prewrite);
     this.#prewrites.set(key, kept);
-    this.#grow(sizeOf(kept));
+    this.#addMemoryUsage(sizeOf(kept));
   }
 
   remove(key: Key): Prewrite | undefined {
     const prewrite = this.#prewrites.get(key);
     if (prewrite === undefined) return undefined;
     this.#prewrites.delete(key);
-    this.#grow(-sizeOf(prewrite));
+    this.#addMemoryUsage(-sizeOf(prewrite));
     return prewrite;
   }
 
   spill(files: TemporaryFiles): Promise<void> {
-    this.#spilled ??= new SortedRuns(files, BY_KEY, { isContinuous: false });
+    this.#spilled ??= new SortedRuns(files, PREWRITE_KEY_ORDER, { isContinuous: false });
     const spilled = this.#spilled;
-    const run = this.#sorted();
+    const run = this.#sortedPrewrites();
     this.#prewrites.clear();
     this.seal();
-    this.#writing = this.#writing.then(() => spilled.write(run));
-    return this.#writing;
+    this.#spillWrite = this.#spillWrite.then(() => spilled.write(run));
+    return this.#spillWrite;
   }
 
   /** Stops counting the prewrites in memory, so that they are not spilled. */
   seal(): void {
-    this.#grow(-this.memoryBytes);
+    this.#addMemoryUsage(-this.memoryBytes);
   }
 
   /** Delivers each key once. `commitTs` must be known. Rejects if a commit had no prewrite. */
@@ -224,16 +224,18 @@ export class PendingTransaction {
     let page: CommittedChange[] = [];
     let pageBytes = 0;
     let count = 0;
-    for await (const prewrite of this.#spilled === undefined ? this.#sorted() : this.#merged(this.#spilled)) {
+    for await (const prewrite of this.#spilled === undefined
+      ? this.#sortedPrewrites()
+      : this.#mergeWithSpilled(this.#spilled)) {
       count++;
-      page.push(changeOf(prewrite, times));
+      page.push(toCommittedChange(prewrite, times));
       pageBytes += sizeOf(prewrite);
       if (page.length < MAX_BATCH_CHANGES && pageBytes < MAX_BATCH_BYTES) continue;
       await take(page);
       await yieldNow(timers);
       [page, pageBytes] = [[], 0];
     }
-    if (count < this.spilledCommits) throw missingPrewrite(this.startTs);
+    if (count < this.spilledCommits) throw missingPrewriteError(this.startTs);
     if (page.length > 0) await take(page);
   }
 
@@ -243,29 +245,29 @@ export class PendingTransaction {
     const spilled = this.#spilled;
     if (spilled === undefined) return;
     // A failed write has been reported by `spill`, and a file that cannot be removed is deleted at the next start.
-    this.#writing
+    this.#spillWrite
       .catch(reportIfBug)
       .then(() => spilled.close())
       .catch(reportIfBug);
   }
 
-  async *#merged(spilled: SortedRuns<Prewrite>): AsyncGenerator<Prewrite> {
-    await this.#writing;
-    await spilled.add(this.#sorted());
+  async *#mergeWithSpilled(spilled: SortedRuns<Prewrite>): AsyncGenerator<Prewrite> {
+    await this.#spillWrite;
+    await spilled.add(this.#sortedPrewrites());
     let last: Prewrite | undefined;
     for (let { head } = spilled; head !== undefined; { head } = spilled) {
       if (last !== undefined && last.key !== head.key) yield last;
-      last = validOf(last?.key === head.key ? last : undefined, head);
+      last = choosePrewrite(last?.key === head.key ? last : undefined, head);
       await spilled.shift();
     }
     if (last !== undefined) yield last;
   }
 
-  #sorted(): Prewrite[] {
-    return [...this.#prewrites.values()].sort(BY_KEY.compare);
+  #sortedPrewrites(): Prewrite[] {
+    return [...this.#prewrites.values()].sort(PREWRITE_KEY_ORDER.compare);
   }
 
-  #grow(bytes: number): void {
+  #addMemoryUsage(bytes: number): void {
     this.memoryBytes += bytes;
     this.#memory.changed(this, bytes);
   }
@@ -275,20 +277,20 @@ export class PendingTransaction {
  * Chooses between two prewrites of one key. A pipelined transaction may write a key again with a higher generation. A
  * heartbeat rewrites the primary lock, which TiKV may send as a prewrite without the value.
  */
-function validOf(earlier: Prewrite | undefined, later: Prewrite): Prewrite {
+function choosePrewrite(earlier: Prewrite | undefined, later: Prewrite): Prewrite {
   if (earlier === undefined) return later;
   if (earlier.generation !== later.generation) return earlier.generation > later.generation ? earlier : later;
   return earlier.value?.length === 0 ? later : earlier;
 }
 
-function changeOf(
+function toCommittedChange(
   { key, value, oldValue }: Prewrite,
   { startTs, commitTs }: Pick<CommittedChange, 'startTs' | 'commitTs'>,
 ): CommittedChange {
   return { key, startTs, commitTs, value, oldValue, order: undefined };
 }
 
-function missingPrewrite(startTs: Ts): Error {
+function missingPrewriteError(startTs: Ts): Error {
   return new Error(`the change feed sent a commit of transaction ${startTs} without its prewrite`);
 }
 
@@ -297,26 +299,26 @@ function sizeOf({ key, value, oldValue }: Prewrite): number {
 }
 
 /** generation(8), key length(4), value length plus one or 0 for a deletion(4), key, value, old value */
-const HEADER = 16;
+const SPILL_HEADER_BYTES = 16;
 
-const BY_KEY: RecordOrder<Prewrite> = {
+const PREWRITE_KEY_ORDER: RecordOrder<Prewrite> = {
   compare: ({ key: left }, { key: right }) => (left < right ? -1 : Number(left > right)),
   encode({ key, value, oldValue, generation }) {
-    const head = Buffer.allocUnsafe(HEADER + key.length);
+    const head = Buffer.allocUnsafe(SPILL_HEADER_BYTES + key.length);
     head.writeDoubleBE(generation, 0);
     head.writeUInt32BE(key.length, 8);
     head.writeUInt32BE(value === undefined ? 0 : value.length + 1, 12);
-    head.write(key, HEADER, 'latin1');
+    head.write(key, SPILL_HEADER_BYTES, 'latin1');
     return Buffer.concat([head, value, oldValue].filter((part) => part !== undefined));
   },
   decode(record) {
     const bytes = Buffer.from(record.buffer, record.byteOffset, record.byteLength);
-    const keyEnd = HEADER + bytes.readUInt32BE(8);
+    const keyEnd = SPILL_HEADER_BYTES + bytes.readUInt32BE(8);
     const valueLength = bytes.readUInt32BE(12);
     const valueEnd = keyEnd + Math.max(0, valueLength - 1);
     return {
       generation: bytes.readDoubleBE(0),
-      key: bytes.toString('latin1', HEADER, keyEnd) as Key,
+      key: bytes.toString('latin1', SPILL_HEADER_BYTES, keyEnd) as Key,
       value: valueLength === 0 ? undefined : bytes.subarray(keyEnd, valueEnd),
       // TiKV does not distinguish an empty old value from a missing one.
       oldValue: valueEnd === bytes.length ? undefined : bytes.subarray(valueEnd),

@@ -19,12 +19,12 @@ import type { CommittedChange } from './change-feed.ts';
 import type { PrewrittenChange } from './prewritten-versions.ts';
 
 /** key length(4) length of value(4) and of old value(4), each plus one or 0 for none · order(6) plus one · key value old value */
-const HEADER = 18;
+const CHANGE_HEADER_BYTES = 18;
 
 /** The amount read back and delivered between two yields. */
 const PAGE_BYTES = 256 * 1024;
 
-interface Page {
+interface SpilledPage {
   readonly offset: number;
   length: number;
 }
@@ -34,7 +34,7 @@ export class PrewrittenChanges {
   /** Undefined while the transaction may still roll back. */
   commitTs: Ts | undefined;
   readonly #file: SpillFile;
-  readonly #pages: Page[] = [];
+  readonly #pages: SpilledPage[] = [];
 
   constructor(startTs: Ts, files: TemporaryFiles) {
     this.startTs = startTs;
@@ -43,7 +43,7 @@ export class PrewrittenChanges {
 
   /** Returns a promise while the spill file applies backpressure. */
   add(changes: readonly PrewrittenChange[]): Promise<void> | undefined {
-    const bytes = encode(changes);
+    const bytes = encodeChanges(changes);
     const { offset } = this.#file.append(bytes);
     const last = this.#pages.at(-1);
     if (last === undefined || last.length >= PAGE_BYTES) this.#pages.push({ offset, length: bytes.length });
@@ -57,7 +57,7 @@ export class PrewrittenChanges {
     assert(commitTs !== undefined, 'only committed changes are delivered');
     for (const { offset, length } of this.#pages) {
       const read = this.#file.read(offset, length);
-      await take(decode(isPromise(read) ? await read : read, { startTs, commitTs }));
+      await take(decodeChanges(isPromise(read) ? await read : read, { startTs, commitTs }));
       if (!isPromise(read)) await yieldNow(timers);
     }
   }
@@ -68,10 +68,10 @@ export class PrewrittenChanges {
   }
 }
 
-function encode(changes: readonly PrewrittenChange[]): Buffer {
+function encodeChanges(changes: readonly PrewrittenChange[]): Buffer {
   let size = 0;
   for (const { key, value, oldValue } of changes)
-    size += HEADER + key.length + (value?.length ?? 0) + (oldValue?.length ?? 0);
+    size += CHANGE_HEADER_BYTES + key.length + (value?.length ?? 0) + (oldValue?.length ?? 0);
   const bytes = Buffer.allocUnsafeSlow(size);
   let at = 0;
   for (const { key, value, oldValue, order } of changes) {
@@ -79,7 +79,7 @@ function encode(changes: readonly PrewrittenChange[]): Buffer {
     bytes.writeUInt32BE(value === undefined ? 0 : value.length + 1, at + 4);
     bytes.writeUInt32BE(oldValue === undefined ? 0 : oldValue.length + 1, at + 8);
     bytes.writeUIntBE(order === undefined ? 0 : order + 1, at + 12, 6);
-    at += HEADER;
+    at += CHANGE_HEADER_BYTES;
     at += bytes.write(key, at, 'latin1');
     for (const part of [value, oldValue]) {
       if (part === undefined) continue;
@@ -91,7 +91,7 @@ function encode(changes: readonly PrewrittenChange[]): Buffer {
 }
 
 /** The returned values are views of the page. */
-function decode(
+function decodeChanges(
   page: Uint8Array,
   { startTs, commitTs }: { readonly startTs: Ts; readonly commitTs: Ts },
 ): readonly CommittedChange[] {
@@ -101,13 +101,13 @@ function decode(
     const valueLength = bytes.readUInt32BE(at + 4);
     const oldLength = bytes.readUInt32BE(at + 8);
     const order = bytes.readUIntBE(at + 12, 6);
-    const keyEnd = at + HEADER + bytes.readUInt32BE(at);
+    const keyEnd = at + CHANGE_HEADER_BYTES + bytes.readUInt32BE(at);
     const valueEnd = keyEnd + Math.max(0, valueLength - 1);
     const end = valueEnd + Math.max(0, oldLength - 1);
     changes.push({
       startTs,
       commitTs,
-      key: bytes.toString('latin1', at + HEADER, keyEnd) as Key,
+      key: bytes.toString('latin1', at + CHANGE_HEADER_BYTES, keyEnd) as Key,
       value: valueLength === 0 ? undefined : bytes.subarray(keyEnd, valueEnd),
       oldValue: oldLength === 0 ? undefined : bytes.subarray(valueEnd, end),
       order: order === 0 ? undefined : order - 1,

@@ -9,7 +9,7 @@ import type { KvReader, WriteOperation } from '../kv/kv-engine.ts';
 import { keyCountOf, type SortedBatch } from '../kv/sorted-batch.ts';
 import { areIndexKeys } from '../mvcc/index-keys.ts';
 import { LOCK_FAMILY, plainUserKey } from '../mvcc/keys.ts';
-import { decodeLock, decodeLockedChange, forUpdateTsOf, hasManyKeys } from '../mvcc/lock.ts';
+import { decodeLock, decodeLockedChange, forUpdateTsOf, isLargeTransactionRecord } from '../mvcc/lock.ts';
 import { fillOldValues, type OldValueRequest } from '../mvcc/older-versions.ts';
 import { fetchNewest } from '../mvcc/read.ts';
 import { commitTsOf, isPut, valueBytesOf } from '../mvcc/version.ts';
@@ -18,14 +18,14 @@ import type { CommittedChange } from './change-feed.ts';
 /** A change whose transaction may still roll back. */
 export type PrewrittenChange = Omit<CommittedChange, 'commitTs'>;
 
-const LOCK = LOCK_FAMILY.charCodeAt(0);
+const LOCK_FAMILY_BYTE = LOCK_FAMILY.charCodeAt(0);
 
 /** Returns the first lock of the entry if it belongs to a large transaction, as all its other locks then do. */
-export function largeLockIn(operations: readonly WriteOperation[]): Uint8Array | undefined {
+export function findLargeTransactionLock(operations: readonly WriteOperation[]): Uint8Array | undefined {
   for (const operation of operations) {
-    if (operation.kind === 'delete' || operation.key.charCodeAt(0) !== LOCK) continue;
+    if (operation.kind === 'delete' || operation.key.charCodeAt(0) !== LOCK_FAMILY_BYTE) continue;
     const record = operation.kind === 'run' ? operation.valueAt(0) : operation.value;
-    return hasManyKeys(record) ? record : undefined;
+    return isLargeTransactionRecord(record) ? record : undefined;
   }
   return undefined;
 }
@@ -58,7 +58,7 @@ export class PrewrittenKeys {
   async changes(reader: KvReader, wants: (key: Key) => boolean): Promise<readonly PrewrittenChange[]> {
     const found = new MatchingLocks(this.startTs, wants);
     for (const operation of this.#operations) {
-      if (operation.kind === 'delete' || operation.key.charCodeAt(0) !== LOCK) continue;
+      if (operation.kind === 'delete' || operation.key.charCodeAt(0) !== LOCK_FAMILY_BYTE) continue;
       if (operation.kind === 'run') found.addRun(operation);
       else found.add(plainUserKey(operation.key), operation.value);
     }
@@ -68,13 +68,13 @@ export class PrewrittenKeys {
   }
 }
 
-interface FoundLock extends PrewrittenChange {
+interface DecodedPrewriteLock extends PrewrittenChange {
   oldValue: Uint8Array | undefined;
 }
 
 class MatchingLocks {
   readonly keys: Key[] = [];
-  readonly changes: FoundLock[] = [];
+  readonly changes: DecodedPrewriteLock[] = [];
   readonly #records: Uint8Array[] = [];
   readonly #startTs: Ts;
   readonly #matchesKey: (key: Key) => boolean;
@@ -107,7 +107,7 @@ class MatchingLocks {
     for (let i = 0; i < newest.length; i++) {
       const record = newest[i];
       const change = this.changes[i]!;
-      change.oldValue = valueIn(record);
+      change.oldValue = valueOfRecord(record);
       if (record === undefined || commitTsOf(record) <= startTs) continue;
       const forUpdateTs = forUpdateTsOf(this.#records[i]!);
       if (commitTsOf(record) > forUpdateTs)
@@ -117,6 +117,6 @@ class MatchingLocks {
   }
 }
 
-function valueIn(record: Uint8Array | undefined): Uint8Array | undefined {
+function valueOfRecord(record: Uint8Array | undefined): Uint8Array | undefined {
   return record !== undefined && isPut(record) ? valueBytesOf(record) : undefined;
 }

@@ -12,10 +12,10 @@ import { type KeyRange, MAX_TS, maxOfTs, NO_TS, type RegionId, type Ts } from '.
 import type { WriteOperation } from '../kv/kv-engine.ts';
 import { lastKeyOf } from '../kv/sorted-batch.ts';
 import { tsFromHalves, tsHigh, tsLow } from '../mvcc/timestamp.ts';
-import { commitHighOf, commitLowOf, isCommittedAfter } from '../mvcc/version.ts';
+import { commitTsHighBits, commitTsLowBits, isCommittedAfter } from '../mvcc/version.ts';
 import { decodeCommand } from '../raftstore/command-codec.ts';
-import { newRecordOf } from './committed-versions.ts';
-import { MAX_RECENT_BYTES } from './limits.ts';
+import { newVersionRecordOf } from './committed-versions.ts';
+import { MAX_RECENT_WRITES_BYTES } from './limits.ts';
 import type { PersistedWrites } from './persisted-writes.ts';
 import type { FeedRegistration } from './region-feed.ts';
 import { WrittenSpans } from './written-spans.ts';
@@ -24,7 +24,7 @@ import { WrittenSpans } from './written-spans.ts';
 const BLOCK_BYTES = 128 << 10;
 const ENTRY_OVERHEAD = 100;
 
-interface Block {
+interface LogEntryBlock {
   readonly entries: readonly Uint8Array[];
   readonly sizeBytes: number;
   /** The halves of the greatest commit_ts up to this block. */
@@ -34,8 +34,8 @@ interface Block {
 
 export class RecentWrites {
   readonly #maxBytes: number;
-  readonly #blocks: Block[] = [];
-  readonly #spans = new WrittenSpans();
+  readonly #blocks: LogEntryBlock[] = [];
+  readonly #writtenKeyRanges = new WrittenSpans();
   #sizeBytes = 0;
   /** The block that is being filled. */
   #entries: Uint8Array[] = [];
@@ -43,14 +43,14 @@ export class RecentWrites {
   #newestTsHigh = 0;
   #newestTsLow = 0;
   /** An upper bound on the commits applied before the first entry, or MAX_TS while it is unknown. */
-  #beganAt = MAX_TS;
+  #maxTsBeforeFirstEntry = MAX_TS;
   /** The greatest commit_ts among the dropped entries. */
-  #droppedTs = NO_TS;
-  /** The same as `#beganAt` for regions whose data a snapshot replaced. */
+  #maxEvictedCommitTs = NO_TS;
+  /** The same as `#maxTsBeforeFirstEntry` for regions whose data a snapshot replaced. */
   readonly #replacedAt = new Map<RegionId, Ts>();
-  #isReplacedSinceTsRequest = false;
+  #hasSnapshotSinceTsRequest = false;
 
-  constructor(maxBytes = MAX_RECENT_BYTES) {
+  constructor(maxBytes = MAX_RECENT_WRITES_BYTES) {
     this.#maxBytes = maxBytes;
   }
 
@@ -62,16 +62,16 @@ export class RecentWrites {
   add(entry: Uint8Array, operations: readonly WriteOperation[]): boolean {
     let hasCommits = false;
     for (const operation of operations) {
-      const value = newRecordOf(operation);
+      const value = newVersionRecordOf(operation);
       if (value === undefined) continue;
       hasCommits = true;
-      this.#spans.note(operation.key, lastKeyOf(operation), value);
+      this.#writtenKeyRanges.note(operation.key, lastKeyOf(operation), value);
       if (!isCommittedAfter(value, this.#newestTsHigh, this.#newestTsLow)) continue;
-      this.#newestTsHigh = commitHighOf(value);
-      this.#newestTsLow = commitLowOf(value);
+      this.#newestTsHigh = commitTsHighBits(value);
+      this.#newestTsLow = commitTsLowBits(value);
     }
     if (!hasCommits) return false;
-    this.#spans.noteBytes(entry.length);
+    this.#writtenKeyRanges.noteBytes(entry.length);
     this.#entries.push(entry);
     this.#entriesBytes += entry.length + ENTRY_OVERHEAD;
     if (this.#entriesBytes >= Math.min(BLOCK_BYTES, this.#maxBytes / 4)) this.#closeBlock();
@@ -85,29 +85,29 @@ export class RecentWrites {
     this.#entriesBytes = 0;
     this.#sizeBytes += sizeBytes;
     while (this.#sizeBytes > this.#maxBytes) {
-      const oldest = this.#blocks.shift() as Block;
+      const oldest = this.#blocks.shift() as LogEntryBlock;
       this.#sizeBytes -= oldest.sizeBytes;
-      this.#droppedTs = tsFromHalves(oldest.high, oldest.low);
+      this.#maxEvictedCommitTs = tsFromHalves(oldest.high, oldest.low);
     }
   }
 
   /** Must be called before PD is asked for the timestamp that is passed to `note`. */
   asking(): void {
-    this.#isReplacedSinceTsRequest = false;
+    this.#hasSnapshotSinceTsRequest = false;
   }
 
   /** `freshTs` is above all commits that were missing from the buffer when it was requested. */
   note(freshTs: Ts): void {
-    if (this.#beganAt === MAX_TS) {
-      this.#beganAt = freshTs;
-      this.#spans.begin({ wholeAbove: freshTs, spans: [] });
+    if (this.#maxTsBeforeFirstEntry === MAX_TS) {
+      this.#maxTsBeforeFirstEntry = freshTs;
+      this.#writtenKeyRanges.begin({ wholeAbove: freshTs, spans: [] });
     }
-    if (this.#isReplacedSinceTsRequest) return;
+    if (this.#hasSnapshotSinceTsRequest) return;
     for (const [regionId, ts] of this.#replacedAt) {
       if (ts === MAX_TS) this.#replacedAt.set(regionId, freshTs);
-      else if (ts <= this.#droppedTs) {
+      else if (ts <= this.#maxEvictedCommitTs) {
         this.#replacedAt.delete(regionId);
-        this.#spans.missed(ts);
+        this.#writtenKeyRanges.missed(ts);
       }
     }
   }
@@ -115,7 +115,7 @@ export class RecentWrites {
   /** Records that a snapshot replaced a region's data, whose commits are therefore not in the buffer. */
   replaced(regionId: RegionId): void {
     this.#replacedAt.set(regionId, MAX_TS);
-    this.#isReplacedSinceTsRequest = true;
+    this.#hasSnapshotSinceTsRequest = true;
   }
 
   /** Records that `regionId` has taken over keys of `origin`. */
@@ -126,8 +126,8 @@ export class RecentWrites {
 
   /** Must be called before anything is added. */
   restore({ wholeAbove, entries, summary }: Omit<PersistedWrites, 'checkpoint'>): void {
-    this.#spans.begin(summary ?? { wholeAbove, spans: [] });
-    this.#beganAt = wholeAbove;
+    this.#writtenKeyRanges.begin(summary ?? { wholeAbove, spans: [] });
+    this.#maxTsBeforeFirstEntry = wholeAbove;
     this.#newestTsHigh = tsHigh(wholeAbove);
     this.#newestTsLow = tsLow(wholeAbove);
     for (const entry of entries) {
@@ -142,16 +142,16 @@ export class RecentWrites {
   keep(maxBytes: number): Omit<PersistedWrites, 'checkpoint'> | undefined {
     if (this.#entries.length > 0) this.#closeBlock();
     const replacedTs = [...this.#replacedAt.values()].reduce(maxOfTs, NO_TS);
-    let wholeAbove = maxOfTs(maxOfTs(this.#beganAt, this.#droppedTs), replacedTs);
+    let wholeAbove = maxOfTs(maxOfTs(this.#maxTsBeforeFirstEntry, this.#maxEvictedCommitTs), replacedTs);
     if (wholeAbove === MAX_TS) return undefined;
     let first = this.#blocks.length;
     for (let bytes = 0; first > 0; first--) {
-      bytes += (this.#blocks[first - 1] as Block).sizeBytes;
+      bytes += (this.#blocks[first - 1] as LogEntryBlock).sizeBytes;
       if (bytes > maxBytes) break;
     }
     const before = this.#blocks[first - 1];
     if (before !== undefined) wholeAbove = maxOfTs(wholeAbove, tsFromHalves(before.high, before.low));
-    const { summary } = this.#spans;
+    const { summary } = this.#writtenKeyRanges;
     return {
       wholeAbove,
       entries: this.#blocks.slice(first).flatMap(({ entries }) => entries),
@@ -167,12 +167,12 @@ export class RecentWrites {
     withoutIndexes,
   }: Pick<FeedRegistration, 'regionId' | 'range' | 'after' | 'withoutIndexes'>): readonly KeyRange[] {
     if (!withoutIndexes || after < (this.#replacedAt.get(regionId) ?? NO_TS)) return [range];
-    return this.#spans.partsOf(range, after);
+    return this.#writtenKeyRanges.partsOf(range, after);
   }
 
   /** All entries that may hold something of the region committed above `after`; undefined when some are missing. */
   since(regionId: RegionId, after: Ts): readonly Uint8Array[] | undefined {
-    if (after < this.#beganAt || after < this.#droppedTs) return undefined;
+    if (after < this.#maxTsBeforeFirstEntry || after < this.#maxEvictedCommitTs) return undefined;
     if (after < (this.#replacedAt.get(regionId) ?? NO_TS)) return undefined;
     const high = tsHigh(after);
     const low = tsLow(after);

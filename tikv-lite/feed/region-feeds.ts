@@ -34,11 +34,11 @@ import { AppliedWrite, committedVersions } from './committed-versions.ts';
 import { DecidedTransactions } from './decided-transactions.ts';
 import {
   BATCH_DELAY_MS,
-  IDLE_MS,
-  MAX_CHECKPOINTED_BYTES,
-  MAX_PERSISTED_BYTES,
-  MAX_SCANS,
-  MAX_WAITING_BYTES,
+  IDLE_RESOLVED_TS_INTERVAL_MS,
+  MAX_CHECKPOINT_BACKLOG_BYTES,
+  MAX_CONCURRENT_SCANS,
+  MAX_SHUTDOWN_BACKLOG_BYTES,
+  MAX_SUBSCRIBER_QUEUE_BYTES,
 } from './limits.ts';
 import {
   decodePersistedWrites,
@@ -46,14 +46,14 @@ import {
   type PersistedWrites,
   persistedWritesKey,
 } from './persisted-writes.ts';
-import { largeLockIn, PrewrittenKeys } from './prewritten-versions.ts';
+import { findLargeTransactionLock, PrewrittenKeys } from './prewritten-versions.ts';
 import { RecentWrites } from './recent-writes.ts';
 import type { FeedRegistration, FeedStream, FeedSubscriber } from './region-feed.ts';
 import { type Backlog, Registration, type ResolvedState, StoreStream } from './store-stream.ts';
-import { versionsAbove } from './version-scan.ts';
+import { versionsCommittedAfter } from './version-scan.ts';
 
 /** A transaction is reported once it has held a region back for this long. */
-const STALL_MS = 500;
+const REPORT_STALL_AFTER_MS = 500;
 const RETRY_MS = 100;
 /** The pause per hibernated region between two leadership checks. */
 const LEADER_CHECK_PAUSE_MS = 0.04;
@@ -86,12 +86,12 @@ interface PendingRegistration {
 
 export class RegionFeeds implements RegionObserver {
   readonly #options: RegionFeedsOptions;
-  readonly #recent: RecentWrites;
+  readonly #recentWrites: RecentWrites;
   readonly #streams = new Set<StoreStream>();
-  readonly #subscribed = new Map<RegionId, Registration[]>();
+  readonly #registrationsByRegion = new Map<RegionId, Registration[]>();
   #pending: PendingRegistration[] = [];
-  readonly #scanning = new Set<Registration>();
-  readonly #decided = new DecidedTransactions();
+  readonly #scanningRegistrations = new Set<Registration>();
+  readonly #transactionOutcomes = new DecidedTransactions();
   /** The total number of incremental scans. */
   scans = 0;
   /** The total number of registrations dropped because their subscriber lagged. */
@@ -101,7 +101,7 @@ export class RegionFeeds implements RegionObserver {
   #store: FeedSourceStore | undefined;
   #hibernated: HibernatedRegions | undefined;
   /** The subscribed regions that had no lease at the last check. */
-  #asleep: RegionId[] = [];
+  #regionsWithoutLease: RegionId[] = [];
   #isConfirmingLeaders = false;
   #timer: TimerHandle | undefined;
   /** Whether the timer is set to the short batching delay instead of the idle interval. */
@@ -109,19 +109,19 @@ export class RegionFeeds implements RegionObserver {
   #isFetchingTs = false;
   #needsAnotherTs = false;
   /** A subscriber is waiting for a timestamp that was committed elsewhere. */
-  #isUrgent = false;
+  #isAdvanceUrgent = false;
   #isClosed = false;
 
   constructor(options: RegionFeedsOptions) {
     this.#options = options;
-    this.#recent = new RecentWrites(options.recentBytes);
+    this.#recentWrites = new RecentWrites(options.recentBytes);
   }
 
   /** Starts to serve subscribers. Before this call, changes are only recorded. */
   start(store: FeedSourceStore, sleepers?: HibernatedRegions): void {
     this.#store = store;
     this.#hibernated = sleepers;
-    this.#advance();
+    this.#advanceResolvedTs();
   }
 
   close(): void {
@@ -132,15 +132,15 @@ export class RegionFeeds implements RegionObserver {
 
   connect(subscriber: FeedSubscriber): FeedStream {
     const decided: FeedStream['decided'] = (transaction) => {
-      if (this.#decided.note(transaction)) this.#advanceSoon();
+      if (this.#transactionOutcomes.note(transaction)) this.#advanceResolvedTsSoon();
     };
     const stream = new StoreStream(
       {
         timers: this.#options.timers,
-        waitingBytes: this.#options.waitingBytes ?? MAX_WAITING_BYTES,
-        reader: () => this.#openStore().engine,
-        caughtUp: (registration) => this.#caughtUp(registration),
-        ended: (registration) => this.#ended(registration),
+        waitingBytes: this.#options.waitingBytes ?? MAX_SUBSCRIBER_QUEUE_BYTES,
+        reader: () => this.#requireStore().engine,
+        caughtUp: (registration) => this.#onScanFinished(registration),
+        ended: (registration) => this.#onRegistrationEnded(registration),
         decided,
         refused: () => {
           this.refusals++;
@@ -154,22 +154,22 @@ export class RegionFeeds implements RegionObserver {
     );
     this.#streams.add(stream);
     return {
-      register: (request) => this.#join({ stream, request }),
+      register: (request) => this.#queueRegistration({ stream, request }),
       deregister: (requestId) => stream.deregister(requestId),
       hurry: () => {
-        this.#isUrgent = true;
-        this.#advance(stream);
+        this.#isAdvanceUrgent = true;
+        this.#advanceResolvedTs(stream);
       },
       pushed: (transactions) => {
         for (const transaction of transactions) this.#options.host.concurrency.pushed.note(transaction);
-        this.#advance();
+        this.#advanceResolvedTs();
       },
       decided,
       close: () => stream.close(),
     };
   }
 
-  #openStore(): FeedSourceStore {
+  #requireStore(): FeedSourceStore {
     if (this.#store === undefined) throw new Error('the store is not open yet');
     return this.#store;
   }
@@ -178,85 +178,91 @@ export class RegionFeeds implements RegionObserver {
 
   opening(reader: KvReader, checkpoint: string | undefined): void {
     if (checkpoint === undefined) {
-      this.#recent.restore({ wholeAbove: NO_TS, entries: [] });
+      this.#recentWrites.restore({ wholeAbove: NO_TS, entries: [] });
       return;
     }
     const record = reader.get(persistedWritesKey);
     const kept = record && decodePersistedWrites(record).find((one) => one.checkpoint === checkpoint);
     if (kept === undefined) return;
-    this.#recent.restore(kept);
-    this.#persisted = this.#keep(checkpoint, 0);
+    this.#recentWrites.restore(kept);
+    this.#persisted = this.#recentWritesToPersist(checkpoint, 0);
   }
 
-  #keep(checkpoint: string, maxBytes: number): PersistedWrites | undefined {
-    const recent = this.#recent.keep(maxBytes);
+  #recentWritesToPersist(checkpoint: string, maxBytes: number): PersistedWrites | undefined {
+    const recent = this.#recentWrites.keep(maxBytes);
     return recent && { checkpoint, ...recent };
   }
 
   /** Also keeps the previous record, because a crash may come before the new checkpoint is durable. */
   checkpoint(name: string, isLast: boolean): WriteOperation | undefined {
-    const kept = this.#keep(name, isLast ? MAX_PERSISTED_BYTES : MAX_CHECKPOINTED_BYTES);
+    const kept = this.#recentWritesToPersist(name, isLast ? MAX_SHUTDOWN_BACKLOG_BYTES : MAX_CHECKPOINT_BACKLOG_BYTES);
     if (kept === undefined) return undefined;
     const value = encodePersistedWrites(this.#persisted === undefined ? [kept] : [kept, this.#persisted]);
-    this.#persisted = this.#keep(name, 0);
+    this.#persisted = this.#recentWritesToPersist(name, 0);
     return { kind: 'put', key: persistedWritesKey, value };
   }
 
   applied(regionId: RegionId, operations: readonly WriteOperation[], entry: Uint8Array): void {
-    const hasCommits = this.#recent.add(entry, operations);
-    if (this.#subscribed.size === 0) return;
-    const lock = hasCommits ? undefined : largeLockIn(operations);
-    const registrations = hasCommits || lock !== undefined ? this.#subscribed.get(regionId) : undefined;
+    const hasCommits = this.#recentWrites.add(entry, operations);
+    if (this.#registrationsByRegion.size === 0) return;
+    const lock = hasCommits ? undefined : findLargeTransactionLock(operations);
+    const registrations = hasCommits || lock !== undefined ? this.#registrationsByRegion.get(regionId) : undefined;
     if (registrations === undefined) return;
     const write = new AppliedWrite(entry, operations, lock && new PrewrittenKeys(operations, lock));
     for (const registration of [...registrations])
       if (hasCommits || registration.large !== undefined) registration.stream.add(registration, write);
-    this.#advanceSoon();
+    this.#advanceResolvedTsSoon();
   }
 
   lostLeadership(regionId: RegionId): void {
     const leader = this.#store?.region(regionId)?.leader;
-    this.#fail(regionId, new RegionError('not-leader', regionId, 'the region has another leader', { leader }));
+    this.#failRegistrations(
+      regionId,
+      new RegionError('not-leader', regionId, 'the region has another leader', { leader }),
+    );
   }
 
   split(parent: RegionKv, parts: readonly RegionKv[]): void {
-    for (const { regionId } of parts) this.#recent.inherit(regionId, parent.regionId);
+    for (const { regionId } of parts) this.#recentWrites.inherit(regionId, parent.regionId);
     const currentRegions = parts.map(({ region }) => region);
     const error = new RegionError('epoch-not-match', parent.regionId, 'the region was split', { currentRegions });
-    this.#fail(parent.regionId, error);
+    this.#failRegistrations(parent.regionId, error);
   }
 
   merged(source: RegionId, target: RegionKv): void {
-    this.#recent.inherit(target.regionId, source);
+    this.#recentWrites.inherit(target.regionId, source);
     const details = { currentRegions: [target.region] };
     for (const regionId of [source, target.regionId])
-      this.#fail(regionId, new RegionError('epoch-not-match', regionId, 'the region was merged', details));
+      this.#failRegistrations(regionId, new RegionError('epoch-not-match', regionId, 'the region was merged', details));
   }
 
   restored({ regionId }: RegionKv): void {
-    this.#recent.replaced(regionId);
+    this.#recentWrites.replaced(regionId);
   }
 
   removed(regionId: RegionId): void {
-    this.#fail(regionId, new RegionError('region-not-found', regionId, 'the region is no longer on this store'));
+    this.#failRegistrations(
+      regionId,
+      new RegionError('region-not-found', regionId, 'the region is no longer on this store'),
+    );
   }
 
-  #fail(regionId: RegionId, error: RegionError): void {
-    for (const registration of [...(this.#subscribed.get(regionId) ?? [])])
+  #failRegistrations(regionId: RegionId, error: RegionError): void {
+    for (const registration of [...(this.#registrationsByRegion.get(regionId) ?? [])])
       registration.stream.fail(registration, error);
   }
 
   // Timestamps.
 
-  #advanceSoon(): void {
+  #advanceResolvedTsSoon(): void {
     if (this.#isAdvanceScheduled || this.#isClosed) return;
     this.#timer?.cancel();
     this.#isAdvanceScheduled = true;
-    this.#timer = this.#options.timers.after(BATCH_DELAY_MS, () => this.#advance());
+    this.#timer = this.#options.timers.after(BATCH_DELAY_MS, () => this.#advanceResolvedTs());
   }
 
   /** Admits pending registrations, advances the resolved ts, and flushes the queued changes. */
-  #advance(asking?: StoreStream): void {
+  #advanceResolvedTs(asking?: StoreStream): void {
     if (this.#isClosed) return;
     if (this.#isFetchingTs) {
       this.#needsAnotherTs = true;
@@ -264,28 +270,28 @@ export class RegionFeeds implements RegionObserver {
     }
     this.#isFetchingTs = true;
     this.#needsAnotherTs = false;
-    this.#recent.asking();
+    this.#recentWrites.asking();
     const fresh = this.#options.oracle.getTs();
     // A local timestamp costs nothing, so the other streams need not share it, and keep their schedule.
-    if (!isPromise(fresh)) this.#advanceTo(fresh, this.#pending.length === 0 ? asking : undefined);
+    if (!isPromise(fresh)) this.#advanceResolvedTsTo(fresh, this.#pending.length === 0 ? asking : undefined);
     else
       fresh.then(
-        (ts) => this.#advanceTo(ts),
+        (ts) => this.#advanceResolvedTsTo(ts),
         recoverWith(() => this.#scheduleAdvance(RETRY_MS)),
       );
   }
 
-  #advanceTo(freshTs: Ts, only?: StoreStream): void {
+  #advanceResolvedTsTo(freshTs: Ts, only?: StoreStream): void {
     if (this.#isClosed) return;
-    this.#recent.note(freshTs);
+    this.#recentWrites.note(freshTs);
     const joining = this.#pending;
     this.#pending = [];
-    for (const one of joining) this.#admit(one, freshTs);
-    this.#asleep = [];
+    for (const one of joining) this.#startRegistration(one, freshTs);
+    this.#regionsWithoutLease = [];
     const states = new Map<RegionId, ResolvedState | undefined>();
     const stateOf = (registration: Registration): ResolvedState | undefined => {
       const { regionId } = registration;
-      const whole = this.#fullyDelivered(registration);
+      const whole = this.#fullyDeliveredTransactions(registration);
       if (whole !== undefined) return this.#resolvedState(regionId, freshTs, whole);
       if (!states.has(regionId)) states.set(regionId, this.#resolvedState(regionId, freshTs));
       return states.get(regionId);
@@ -294,18 +300,21 @@ export class RegionFeeds implements RegionObserver {
       stream.resolve(stateOf);
       stream.flush();
     }
-    if (this.#isUrgent && this.#asleep.length > 0) this.#confirmLeaders();
-    this.#isUrgent = false;
+    if (this.#isAdvanceUrgent && this.#regionsWithoutLease.length > 0) this.#confirmLeaders();
+    this.#isAdvanceUrgent = false;
     if (only !== undefined && !this.#needsAnotherTs) this.#isFetchingTs = false;
-    else this.#scheduleAdvance(this.#options.timers.coalesce?.(IDLE_MS) ?? IDLE_MS);
+    else
+      this.#scheduleAdvance(
+        this.#options.timers.coalesce?.(IDLE_RESOLVED_TS_INTERVAL_MS) ?? IDLE_RESOLVED_TS_INTERVAL_MS,
+      );
   }
 
   #scheduleAdvance(delayMs: number): void {
     this.#isFetchingTs = false;
     this.#isAdvanceScheduled = false;
     this.#timer?.cancel();
-    if (this.#needsAnotherTs) this.#advanceSoon();
-    else if (this.#streams.size > 0) this.#timer = this.#options.timers.after(delayMs, () => this.#advance());
+    if (this.#needsAnotherTs) this.#advanceResolvedTsSoon();
+    else if (this.#streams.size > 0) this.#timer = this.#options.timers.after(delayMs, () => this.#advanceResolvedTs());
   }
 
   /** Confirms the leadership of hibernated regions, using at most 5 % of a core. */
@@ -315,27 +324,27 @@ export class RegionFeeds implements RegionObserver {
     const over = (): void => {
       this.#isConfirmingLeaders = false;
     };
-    const pauseMs = this.#asleep.length * LEADER_CHECK_PAUSE_MS;
-    this.#hibernated.prove(this.#asleep).then(() => this.#options.timers.after(pauseMs, over), over);
+    const pauseMs = this.#regionsWithoutLease.length * LEADER_CHECK_PAUSE_MS;
+    this.#hibernated.prove(this.#regionsWithoutLease).then(() => this.#options.timers.after(pauseMs, over), over);
   }
 
   /** Called when the leadership of hibernated regions was confirmed up to a later timestamp. */
   proved(): void {
-    if (this.#streams.size > 0) this.#advanceSoon();
+    if (this.#streams.size > 0) this.#advanceResolvedTsSoon();
   }
 
   /**
    * Returns the committed transactions that still have locks in the region, but whose changes the subscriber has in
    * full.
    */
-  #fullyDelivered(registration: Registration): ReadonlySet<Ts> | undefined {
+  #fullyDeliveredTransactions(registration: Registration): ReadonlySet<Ts> | undefined {
     const { large, regionId } = registration;
     if (large === undefined) return undefined;
     const locked = this.#options.host.region(regionId)?.pending.largeTransactions ?? [];
-    for (const event of large.dueEvents(registration.request.requestId, locked, this.#decided))
+    for (const event of large.dueEvents(registration.request.requestId, locked, this.#transactionOutcomes))
       registration.stream.enqueue(event);
     const whole = locked.filter((startTs) => {
-      const commitTs = this.#decided.commitTsOf(startTs);
+      const commitTs = this.#transactionOutcomes.commitTsOf(startTs);
       return commitTs !== undefined && (large.has(startTs) || commitTs <= registration.request.after);
     });
     return whole.length > 0 ? new Set(whole) : undefined;
@@ -343,91 +352,97 @@ export class RegionFeeds implements RegionObserver {
 
   /** Returns undefined if this store does not lead or serve the region. Large transactions in `except` are ignored. */
   #resolvedState(regionId: RegionId, freshTs: Ts, except?: ReadonlySet<Ts>): ResolvedState | undefined {
-    const replica = this.#openStore().region(regionId);
+    const replica = this.#requireStore().region(regionId);
     if (replica === undefined || !replica.isLeader || replica.isMerging) return undefined;
     const { host } = this.#options;
-    if (!replica.hasLease) this.#asleep.push(regionId);
+    if (!replica.hasLease) this.#regionsWithoutLease.push(regionId);
     const ts = replica.hasLease
       ? host.resolvedTs(regionId, freshTs, except)
       : (this.#hibernated?.safe.of(replica) ?? NO_TS);
     if (ts === NO_TS) return undefined;
-    const isHeldUp = physicalMsOf(freshTs) - physicalMsOf(ts) >= STALL_MS;
+    const isHeldUp = physicalMsOf(freshTs) - physicalMsOf(ts) >= REPORT_STALL_AFTER_MS;
     return { ts, holder: isHeldUp ? host.region(regionId)?.pending.oldestTransaction(except) : undefined };
   }
 
   // Registrations.
 
-  #join(joining: PendingRegistration): void {
+  #queueRegistration(joining: PendingRegistration): void {
     if (!this.#streams.has(joining.stream)) return;
     this.#pending.push(joining);
-    this.#advance();
+    this.#advanceResolvedTs();
   }
 
-  #refuse(stream: StoreStream, { requestId }: FeedRegistration, error: RegionError): void {
+  #rejectRegistration(stream: StoreStream, { requestId }: FeedRegistration, error: RegionError): void {
     stream.enqueue({ kind: 'failed', requestId, error });
     stream.flush();
   }
 
-  #admit(joining: PendingRegistration, freshTs: Ts): void {
+  #startRegistration(joining: PendingRegistration, freshTs: Ts): void {
     const { stream, request } = joining;
     const { regionId, range, after } = request;
-    const replica = this.#openStore().region(regionId);
+    const replica = this.#requireStore().region(regionId);
     // A leader without a lease may have been superseded and be missing entries.
     const confirmed = replica?.hasLease === false ? replica.confirmLeadership() : undefined;
     if (confirmed !== undefined) {
       confirmed.then(
-        () => this.#join(joining),
-        recoverWith(() => this.#refuse(stream, request, refusal(replica, request))),
+        () => this.#queueRegistration(joining),
+        recoverWith(() => this.#rejectRegistration(stream, request, registrationError(replica, request))),
       );
       return;
     }
     const state = replica?.hasLease === true ? this.#resolvedState(regionId, freshTs) : undefined;
     if (replica === undefined || state === undefined || !matchesEpoch(replica, request)) {
-      this.#refuse(stream, request, refusal(replica, request));
+      this.#rejectRegistration(stream, request, registrationError(replica, request));
       return;
     }
-    const recent = this.#recent.since(regionId, after);
-    if (recent === undefined && this.#scanning.size >= MAX_SCANS) {
+    const recent = this.#recentWrites.since(regionId, after);
+    if (recent === undefined && this.#scanningRegistrations.size >= MAX_CONCURRENT_SCANS) {
       this.#pending.push(joining);
       return;
     }
-    const { engine } = this.#openStore();
+    const { engine } = this.#requireStore();
     if (recent === undefined && engine.state !== 'open' && engine.state !== 'refusing') {
-      this.#refuse(stream, request, new RegionError('server-is-busy', regionId, `the engine is ${engine.state}`));
+      this.#rejectRegistration(
+        stream,
+        request,
+        new RegionError('server-is-busy', regionId, `the engine is ${engine.state}`),
+      );
       return;
     }
     const { start, end } = replica.regionRange;
     const isWhole = range.start === start && range.end === end;
     const { largeTransactions = [] } = this.#options.host.region(regionId)?.pending ?? {};
     const registration = new Registration(stream, request, { isWhole, ts: state.ts, largeTransactions });
-    appendTo(this.#subscribed, regionId, registration);
+    appendTo(this.#registrationsByRegion, regionId, registration);
     if (recent === undefined) {
-      this.#scanning.add(registration);
+      this.#scanningRegistrations.add(registration);
       this.scans++;
     }
     stream.begin(
       registration,
-      recent === undefined ? changesIn(engine.snapshot(), this.#recent.rangesFor(request), after) : changesOf(recent),
+      recent === undefined
+        ? scanChangesAfter(engine.snapshot(), this.#recentWrites.rangesFor(request), after)
+        : changesOf(recent),
     );
   }
 
-  #caughtUp(registration: Registration): void {
-    this.#scanning.delete(registration);
-    this.#advance();
+  #onScanFinished(registration: Registration): void {
+    this.#scanningRegistrations.delete(registration);
+    this.#advanceResolvedTs();
   }
 
-  #ended(registration: Registration): void {
+  #onRegistrationEnded(registration: Registration): void {
     const { regionId } = registration;
-    const others = this.#subscribed.get(regionId)?.filter((one) => one !== registration) ?? [];
-    if (others.length > 0) this.#subscribed.set(regionId, others);
-    else this.#subscribed.delete(regionId);
-    if (this.#scanning.delete(registration) && this.#pending.length > 0) this.#advanceSoon();
+    const others = this.#registrationsByRegion.get(regionId)?.filter((one) => one !== registration) ?? [];
+    if (others.length > 0) this.#registrationsByRegion.set(regionId, others);
+    else this.#registrationsByRegion.delete(regionId);
+    if (this.#scanningRegistrations.delete(registration) && this.#pending.length > 0) this.#advanceResolvedTsSoon();
   }
 }
 
 /** Releases the snapshot at the end, even if nothing was read. */
-function changesIn(view: KvSnapshot, ranges: readonly KeyRange[], after: Ts): Backlog {
-  const versions = versionsAbove(view, ranges, after);
+function scanChangesAfter(view: KvSnapshot, ranges: readonly KeyRange[], after: Ts): Backlog {
+  const versions = versionsCommittedAfter(view, ranges, after);
   const end = async (): Promise<IteratorReturnResult<void>> => {
     view.release();
     await versions.return();
@@ -455,7 +470,7 @@ function matchesEpoch(replica: RegionReplica, { epochVersion, range }: FeedRegis
 }
 
 /** Returns the error that tells the subscriber how to retry. */
-function refusal(replica: RegionReplica | undefined, request: FeedRegistration): RegionError {
+function registrationError(replica: RegionReplica | undefined, request: FeedRegistration): RegionError {
   const { regionId } = request;
   if (replica === undefined) return new RegionError('region-not-found', regionId, 'the region is not on this store');
   const { leader, region } = replica;

@@ -13,9 +13,9 @@ import { isIndexKey } from '../mvcc/index-keys.ts';
 import { fillOldValues } from '../mvcc/older-versions.ts';
 import { RegionError } from '../raftstore/region-kv.ts';
 import type { CommittedChange } from './change-feed.ts';
-import type { AppliedWrite, FoundChange } from './committed-versions.ts';
+import type { AppliedWrite, CapturedChange } from './committed-versions.ts';
 import { LargeTransactions } from './large-transactions.ts';
-import { MAX_BATCH_BYTES, MAX_BATCH_CHANGES, PREWRITE_WEIGHT } from './limits.ts';
+import { MAX_BATCH_BYTES, MAX_BATCH_CHANGES, PREWRITE_COST_FACTOR } from './limits.ts';
 import type {
   DecidedTransaction,
   FeedEvent,
@@ -81,7 +81,7 @@ export interface ResolvedState {
   readonly holder: OpenTransaction | undefined;
 }
 
-interface WaitingWrite {
+interface QueuedWrite {
   readonly registration: Registration;
   readonly write: AppliedWrite;
 }
@@ -102,12 +102,12 @@ export class StoreStream {
   readonly #host: StoreStreamHost;
   readonly #subscriber: FeedSubscriber;
   readonly registrations = new Map<number, Registration>();
-  #waiting: (WaitingWrite | FeedEvent)[] = [];
-  #waitingBytes = 0;
+  #sendQueue: (QueuedWrite | FeedEvent)[] = [];
+  #sendQueueBytes = 0;
   /** The registrations with a backlog, served round-robin. */
-  readonly #backlogged: Registration[] = [];
+  readonly #registrationsWithBacklog: Registration[] = [];
   /** The number of queued 'resolved' events. */
-  #untakenTimestamps = 0;
+  #queuedResolvedEvents = 0;
   #isFlushing = false;
   #isClosed = false;
 
@@ -125,7 +125,7 @@ export class StoreStream {
     if (this.#isClosed) return;
     this.#isClosed = true;
     for (const registration of [...this.registrations.values()]) this.end(registration);
-    this.#waiting = [];
+    this.#sendQueue = [];
     this.#host.closed(this);
   }
 
@@ -133,27 +133,27 @@ export class StoreStream {
   begin(registration: Registration, backlog: Backlog): void {
     registration.backlog = backlog;
     this.registrations.set(registration.request.requestId, registration);
-    this.#backlogged.push(registration);
+    this.#registrationsWithBacklog.push(registration);
     this.flush();
   }
 
   /** Queues an applied entry of a registered region. */
   add(registration: Registration, write: AppliedWrite): void {
     if (registration.isCongested) return;
-    this.#waiting.push({ registration, write });
-    this.#waitingBytes += write.sizeBytes;
+    this.#sendQueue.push({ registration, write });
+    this.#sendQueueBytes += write.sizeBytes;
     registration.waitingBytes += write.sizeBytes;
-    if (this.#waitingBytes > this.#host.waitingBytes) this.#refuseLargest();
+    if (this.#sendQueueBytes > this.#host.waitingBytes) this.#dropMostCongestedRegion();
   }
 
   /** Queues an event after all earlier ones. */
   enqueue(event: FeedEvent): void {
-    if (!this.#isClosed) this.#waiting.push(event);
+    if (!this.#isClosed) this.#sendQueue.push(event);
   }
 
   /** Queues the resolved ts of its regions from `stateOf`, unless earlier ones are still queued. */
   resolve(stateOf: (registration: Registration) => ResolvedState | undefined): void {
-    if (this.#isClosed || this.#untakenTimestamps > 0) return;
+    if (this.#isClosed || this.#queuedResolvedEvents > 0) return;
     const byTs = new Map<Ts, number[]>();
     for (const [requestId, registration] of this.registrations) {
       if (registration.backlog !== undefined || registration.isCongested) continue;
@@ -168,12 +168,12 @@ export class StoreStream {
       appendTo(byTs, state.ts, requestId);
     }
     for (const [ts, requestIds] of byTs) this.enqueue({ kind: 'resolved', requestIds, ts });
-    this.#untakenTimestamps = byTs.size;
+    this.#queuedResolvedEvents = byTs.size;
   }
 
   /** Sends the queued events and then the error. */
   fail(registration: Registration, error: RegionError): void {
-    this.#forget(registration);
+    this.#removeRegistration(registration);
     this.enqueue({ kind: 'failed', requestId: registration.request.requestId, error });
     this.flush();
   }
@@ -181,10 +181,10 @@ export class StoreStream {
   /** Ends a registration and discards its queued changes. */
   end(registration: Registration): void {
     registration.isOver = true;
-    this.#forget(registration);
+    this.#removeRegistration(registration);
   }
 
-  #forget(registration: Registration): void {
+  #removeRegistration(registration: Registration): void {
     const { backlog, request } = registration;
     registration.backlog = undefined;
     if (backlog !== undefined) void backlog.return?.();
@@ -192,17 +192,17 @@ export class StoreStream {
     this.#host.ended(registration);
   }
 
-  #refuseLargest(): void {
+  #dropMostCongestedRegion(): void {
     let largest: Registration | undefined;
     for (const registration of this.registrations.values())
       if (registration.waitingBytes > (largest?.waitingBytes ?? 0)) largest = registration;
     if (largest === undefined) return;
-    this.#waitingBytes -= largest.waitingBytes;
+    this.#sendQueueBytes -= largest.waitingBytes;
     largest.waitingBytes = 0;
-    this.#waiting = this.#waiting.flatMap((item) => without(item, largest) ?? []);
+    this.#sendQueue = this.#sendQueue.flatMap((item) => withoutRegistration(item, largest) ?? []);
     largest.isCongested = true;
     this.#host.refused();
-    if (largest.backlog === undefined) this.fail(largest, congested(largest.regionId));
+    if (largest.backlog === undefined) this.fail(largest, congestedError(largest.regionId));
   }
 
   /** Sends the queued events in steps, as fast as the subscriber takes them. */
@@ -222,11 +222,11 @@ export class StoreStream {
 
   async #flush(): Promise<void> {
     while (!this.#isClosed) {
-      const events = this.#waiting.length > 0 ? await this.#nextEvents() : [];
-      if (this.#backlogged.length > 0) events.push(...(await this.#nextOfBacklog()));
+      const events = this.#sendQueue.length > 0 ? await this.#nextEvents() : [];
+      if (this.#registrationsWithBacklog.length > 0) events.push(...(await this.#nextBacklogEvents()));
       if (this.#isClosed) return;
       if (events.length > 0) await this.#subscriber.take(events);
-      if (this.#waiting.length === 0 && this.#backlogged.length === 0) return;
+      if (this.#sendQueue.length === 0 && this.#registrationsWithBacklog.length === 0) return;
       await yieldNow(this.#host.timers);
     }
   }
@@ -236,21 +236,21 @@ export class StoreStream {
     const events: FeedEvent[] = [];
     let changes: CommittedChange[] = [];
     let current: Registration | undefined;
-    const unread: FoundChange[] = [];
+    const unread: CapturedChange[] = [];
     let count = 0;
     let at = 0;
     let bytes = 0;
-    for (; at < this.#waiting.length && count < MAX_BATCH_CHANGES && bytes < MAX_BATCH_BYTES; at++) {
-      const item = this.#waiting[at] as WaitingWrite | FeedEvent;
+    for (; at < this.#sendQueue.length && count < MAX_BATCH_CHANGES && bytes < MAX_BATCH_BYTES; at++) {
+      const item = this.#sendQueue[at] as QueuedWrite | FeedEvent;
       if (!('write' in item)) {
-        if (item.kind === 'resolved') this.#untakenTimestamps--;
+        if (item.kind === 'resolved') this.#queuedResolvedEvents--;
         if (item.kind === 'unlocked') this.registrations.get(item.requestId)?.large?.forget(item.startTs);
         events.push(item);
         current = undefined;
         continue;
       }
       const { registration, write } = item;
-      this.#waitingBytes -= write.sizeBytes;
+      this.#sendQueueBytes -= write.sizeBytes;
       registration.waitingBytes -= write.sizeBytes;
       if (registration.isOver) continue;
       const { requestId } = registration.request;
@@ -260,7 +260,7 @@ export class StoreStream {
         bytes += write.sizeBytes;
         if (registration.large?.begin(prewritten) !== true) continue;
         if (registration.request.withoutIndexes && prewritten.areOfIndexes) continue;
-        count += PREWRITE_WEIGHT * prewritten.count;
+        count += PREWRITE_COST_FACTOR * prewritten.count;
         const wants = (key: Key): boolean => key !== prewritten.primary && registration.follows(key);
         const wanted = await prewritten.changes(this.#host.reader(), wants);
         if (wanted.length > 0) events.push({ kind: 'prewritten', requestId, changes: wanted });
@@ -287,27 +287,27 @@ export class StoreStream {
       count += Math.max(1, found.length);
       bytes += write.sizeBytes;
     }
-    this.#waiting = this.#waiting.slice(at);
+    this.#sendQueue = this.#sendQueue.slice(at);
     if (unread.length > 0) await this.#findOldValues(unread);
     return events.filter((event) => event.kind !== 'changes' || event.changes.length > 0);
   }
 
-  async #findOldValues(changes: readonly FoundChange[]): Promise<void> {
+  async #findOldValues(changes: readonly CapturedChange[]): Promise<void> {
     const requests = changes.map((change) => ({ change, ts: (change.commitTs - 1n) as Ts }));
     await fillOldValues(this.#host.reader(), requests);
     for (const change of changes) change.needsOldValue = false;
   }
 
-  async #nextOfBacklog(): Promise<readonly FeedEvent[]> {
-    const registration = this.#backlogged.shift();
+  async #nextBacklogEvents(): Promise<readonly FeedEvent[]> {
+    const registration = this.#registrationsWithBacklog.shift();
     const backlog = registration?.backlog;
     if (registration === undefined || backlog === undefined) return [];
     const { requestId } = registration.request;
     const { done, value } = await backlog.next();
     if (registration.backlog !== backlog) return [];
     if (done !== true) {
-      this.#backlogged.push(registration);
-      const changes = (value as readonly FoundChange[]).filter((change) => registration.wants(change, true));
+      this.#registrationsWithBacklog.push(registration);
+      const changes = (value as readonly CapturedChange[]).filter((change) => registration.wants(change, true));
       const unread = changes.filter(({ needsOldValue }) => needsOldValue);
       if (unread.length > 0) await this.#findOldValues(unread);
       return changes.length > 0 ? [{ kind: 'changes', requestId, changes }] : [];
@@ -316,18 +316,21 @@ export class StoreStream {
     this.#host.caughtUp(registration);
     if (!registration.isCongested) return [{ kind: 'initialized', requestId }];
     // Report the resolved ts of the backlog, so that a subscriber that never keeps up still makes progress.
-    this.fail(registration, congested(registration.regionId));
+    this.fail(registration, congestedError(registration.regionId));
     return [{ kind: 'resolved', requestIds: [requestId], ts: registration.coveredTs }];
   }
 }
 
 /** Removes a registration's changes from a queued item, and also its resolved ts, which would skip those changes. */
-function without(item: WaitingWrite | FeedEvent, dropped: Registration): WaitingWrite | FeedEvent | undefined {
+function withoutRegistration(
+  item: QueuedWrite | FeedEvent,
+  dropped: Registration,
+): QueuedWrite | FeedEvent | undefined {
   if ('write' in item) return item.registration === dropped ? undefined : item;
   if (item.kind !== 'resolved') return item;
   return { ...item, requestIds: item.requestIds.filter((requestId) => requestId !== dropped.request.requestId) };
 }
 
-export function congested(regionId: RegionId): RegionError {
+export function congestedError(regionId: RegionId): RegionError {
   return new RegionError('server-is-busy', regionId, 'the change feed subscriber is too slow');
 }

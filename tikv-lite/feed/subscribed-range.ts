@@ -14,7 +14,7 @@ import {
 } from '../../base/index.ts';
 import { endOf, rangeContains } from '../kv/key-tree.ts';
 import type { CommittedChange } from './change-feed.ts';
-import { DeliveredVersions, versionName } from './delivered-versions.ts';
+import { DeliveredVersions, deduplicationKey } from './delivered-versions.ts';
 import type { PendingRows } from './pending-rows.ts';
 import { PrewrittenChanges } from './prewritten-changes.ts';
 import type { PrewrittenChange } from './prewritten-versions.ts';
@@ -34,9 +34,9 @@ export class SubscribedRange {
   /** Why the last of them failed. */
   lastFailure: string | undefined;
   /** During an initial scan, the versions that earlier registrations have already delivered. */
-  #known: Set<string> | undefined;
-  /** The store may send a version twice in one registration, so `#known` always holds all delivered versions. */
-  #mayRepeat = false;
+  #alreadyDeliveredVersions: Set<string> | undefined;
+  /** The store may send a version twice in one registration, so `#alreadyDeliveredVersions` always holds all delivered versions. */
+  #mayReceiveDuplicates = false;
 
   constructor(range: KeyRange, regionId: RegionId, resolvedTs: Ts) {
     this.range = range;
@@ -60,43 +60,45 @@ export class SubscribedRange {
 
   registered(regionId: RegionId, mayRepeat: boolean): void {
     this.regionId = regionId;
-    this.#mayRepeat = mayRepeat;
-    this.#known = mayRepeat || this.delivered.size > 0 ? this.delivered.names() : undefined;
+    this.#mayReceiveDuplicates = mayRepeat;
+    this.#alreadyDeliveredVersions = mayRepeat || this.delivered.size > 0 ? this.delivered.names() : undefined;
   }
 
   /** Ends deduplication, because Shoal's stores send no duplicates after the initial scan. */
   initialized(): void {
-    if (!this.#mayRepeat) this.#known = undefined;
+    if (!this.#mayReceiveDuplicates) this.#alreadyDeliveredVersions = undefined;
     this.failures = 0;
     this.lastFailure = undefined;
   }
 
   /** Returns false for a change that was already delivered. */
   takes(change: CommittedChange): boolean {
-    if (change.commitTs <= this.resolvedTs || this.#known?.has(versionName(change)) === true) return false;
+    if (change.commitTs <= this.resolvedTs || this.#alreadyDeliveredVersions?.has(deduplicationKey(change)) === true)
+      return false;
     this.delivered.add(change);
-    if (this.#mayRepeat) this.#known?.add(versionName(change));
+    if (this.#mayReceiveDuplicates) this.#alreadyDeliveredVersions?.add(deduplicationKey(change));
     return true;
   }
 
   /** Returns a test for the changes of this range that have not been delivered so far. It outlasts the next `resolve`. */
   undelivered(): (change: CommittedChange) => boolean {
     const { range, resolvedTs } = this;
-    const known = this.#known;
+    const known = this.#alreadyDeliveredVersions;
     return (change) =>
-      change.commitTs > resolvedTs && rangeContains(range, change.key) && known?.has(versionName(change)) !== true;
+      change.commitTs > resolvedTs && rangeContains(range, change.key) && known?.has(deduplicationKey(change)) !== true;
   }
 
   resolve(ts: Ts): void {
     if (ts <= this.resolvedTs) return;
     this.resolvedTs = ts;
     this.delivered.forget(ts);
-    if (this.#mayRepeat && this.delivered.size !== this.#known?.size) this.#known = this.delivered.names();
+    if (this.#mayReceiveDuplicates && this.delivered.size !== this.#alreadyDeliveredVersions?.size)
+      this.#alreadyDeliveredVersions = this.delivered.names();
   }
 }
 
 /** Neighbouring parts that are registered with one region. */
-export class Registered {
+export class RegionSubscription {
   readonly requestId: number;
   readonly storeId: StoreId;
   readonly stream: FeedStream;
@@ -118,7 +120,7 @@ export class Registered {
   /** The rows that wait for their commit, if the store is TiKV. */
   readonly pending: PendingRows | undefined;
   /** The resolved ts and the newest pending transaction at the last call of `stalledUpTo`. */
-  #lastCheck: { readonly resolvedTs: Ts; readonly newestStartTs: Ts } | undefined;
+  #lastStallCheck: { readonly resolvedTs: Ts; readonly newestStartTs: Ts } | undefined;
 
   constructor(
     requestId: number,
@@ -150,9 +152,9 @@ export class Registered {
    */
   stalledUpTo(): Ts | undefined {
     if (!this.isInitialized) return undefined;
-    const last = this.#lastCheck;
+    const last = this.#lastStallCheck;
     const resolvedTs = this.parts.map((part) => part.resolvedTs).reduce((least, ts) => (ts < least ? ts : least));
-    this.#lastCheck = { resolvedTs, newestStartTs: this.pending?.newestStartTs ?? NO_TS };
+    this.#lastStallCheck = { resolvedTs, newestStartTs: this.pending?.newestStartTs ?? NO_TS };
     if (last?.resolvedTs !== resolvedTs) return undefined;
     // A lock on a key that the subscriber does not follow started at the resolved ts, or right after it.
     return last.newestStartTs > resolvedTs ? last.newestStartTs : ((resolvedTs + 1n) as Ts);

@@ -31,7 +31,7 @@ import {
   type FeedSubscription,
 } from './change-feed.ts';
 import { DecidedTransactions } from './decided-transactions.ts';
-import { findStall } from './hold-up.ts';
+import { findResolvedTsStall } from './hold-up.ts';
 import {
   BATCH_DELAY_MS,
   FAILURES_BEFORE_WARNING,
@@ -49,10 +49,10 @@ import type {
   FeedSubscriber,
   OpenTransaction,
 } from './region-feed.ts';
-import { type BufferedChanges, Registered, SubscribedRange } from './subscribed-range.ts';
+import { type BufferedChanges, RegionSubscription, SubscribedRange } from './subscribed-range.ts';
 
 /** A region with the store that is believed to lead it. */
-export interface RegionAtLeader {
+export interface RegionWithLeaderStore {
   readonly region: Region;
   /** Its user keys. */
   readonly range: KeyRange;
@@ -62,7 +62,7 @@ export interface RegionAtLeader {
 /** Where regions are, and how their stores are reached. */
 export interface FeedStores {
   /** Returns the regions that overlap the range and have a leader, in key order. */
-  regionsIn(range: KeyRange): ValueOrPromise<readonly RegionAtLeader[]>;
+  regionsIn(range: KeyRange): ValueOrPromise<readonly RegionWithLeaderStore[]>;
   connect(storeId: StoreId, subscriber: FeedSubscriber): FeedStream;
   /** Versions at or below it may be gone. */
   gcSafePoint(): ValueOrPromise<Ts>;
@@ -76,14 +76,14 @@ export interface FeedStores {
   readonly logger?: Logger | undefined;
 }
 
-interface Waiter {
+interface ResolvedTsWaiter {
   readonly ts: Ts;
   readonly resolve: () => void;
   readonly reject: (error: Error) => void;
 }
 
 /** The new data in a batch of store events. */
-interface Received {
+interface ReceivedChanges {
   readonly changes: readonly CommittedChange[];
   /** Committed large transactions whose buffered changes are due. */
   readonly committed: readonly BufferedChanges[];
@@ -98,25 +98,25 @@ export class Subscription implements FeedSubscription {
   readonly #stores: FeedStores;
   readonly #timers: Timers;
   readonly #streams = new Map<StoreId, FeedStream>();
-  readonly #registered = new Map<number, Registered>();
+  readonly #subscriptionsByRequestId = new Map<number, RegionSubscription>();
   /** The committed transactions that were already forwarded to the stores. */
-  readonly #decided = new DecidedTransactions();
+  readonly #transactionOutcomes = new DecidedTransactions();
   /** The parts that are waiting to be registered. */
-  readonly #unregistered = new Set<SubscribedRange>();
-  #ready: SubscribedRange[] = [];
-  #isLocating = false;
-  #requests = 0;
+  readonly #unregisteredRanges = new Set<SubscribedRange>();
+  #rangesToLocate: SubscribedRange[] = [];
+  #isLocatingRegions = false;
+  #lastRequestId = 0;
   #resolvedTs: Ts;
   /** The greatest commit_ts that was handed over. */
   #deliveredTs: Ts;
-  #waiters: Waiter[] = [];
+  #waiters: ResolvedTsWaiter[] = [];
   #tsRequestTimer: TimerHandle | undefined;
   #tsRequestDelayMs = BATCH_DELAY_MS;
   /** Set while the listener is processing changes. */
-  #processing: Promise<void> | undefined;
-  #end: Error | undefined;
+  #eventProcessing: Promise<void> | undefined;
+  #closeReason: Error | undefined;
   /** Set for a while after a warning about failed registrations. */
-  #warningPause: TimerHandle | undefined;
+  #warningThrottleTimer: TimerHandle | undefined;
   /** The next two are used only on TiKV. */
   readonly #prewriteMemory: PrewriteMemory | undefined;
   #stallTimer: TimerHandle | undefined;
@@ -129,10 +129,10 @@ export class Subscription implements FeedSubscription {
     this.#deliveredTs = request.after;
     for (const range of request.ranges) {
       const part = new SubscribedRange(range, NO_REGION, request.after);
-      this.#unregistered.add(part);
-      this.#ready.push(part);
+      this.#unregisteredRanges.add(part);
+      this.#rangesToLocate.push(part);
     }
-    timers.nextTurn(() => this.#startLocating());
+    timers.nextTurn(() => this.#startLocatingRegions());
     if (stores.tikv === undefined) return;
     this.#prewriteMemory = new PrewriteMemory(stores.tikv.pendingBytes, request.temporaryFiles);
     this.#resolveStalledLocks();
@@ -143,11 +143,11 @@ export class Subscription implements FeedSubscription {
   }
 
   get holdUp(): FeedStall | undefined {
-    return findStall(this.#resolvedTs, this.#unregistered, this.#registered.values());
+    return findResolvedTsStall(this.#resolvedTs, this.#unregisteredRanges, this.#subscriptionsByRequestId.values());
   }
 
   reach(ts: Ts): Promise<void> {
-    if (this.#end !== undefined) return Promise.reject(this.#end);
+    if (this.#closeReason !== undefined) return Promise.reject(this.#closeReason);
     if (this.#resolvedTs >= ts) return Promise.resolve();
     return new Promise((resolve, reject) => {
       this.#waiters.push({ ts, resolve, reject });
@@ -161,47 +161,47 @@ export class Subscription implements FeedSubscription {
   }
 
   #fail(error: unknown): void {
-    if (this.#end !== undefined) return;
+    if (this.#closeReason !== undefined) return;
     const reason = error instanceof Error ? error : new Error(String(error));
     this.#finish(reason);
     this.#request.failed(reason);
   }
 
   #finish(reason: Error): void {
-    if (this.#end !== undefined) return;
-    this.#end = reason;
+    if (this.#closeReason !== undefined) return;
+    this.#closeReason = reason;
     this.#tsRequestTimer?.cancel();
     this.#stallTimer?.cancel();
-    this.#warningPause?.cancel();
+    this.#warningThrottleTimer?.cancel();
     for (const stream of this.#streams.values()) stream.close();
-    for (const registered of this.#registered.values()) registered.close();
-    this.#registered.clear();
-    this.#unregistered.clear();
+    for (const registered of this.#subscriptionsByRequestId.values()) registered.close();
+    this.#subscriptionsByRequestId.clear();
+    this.#unregisteredRanges.clear();
     for (const { reject } of this.#waiters.splice(0)) reject(reason);
   }
 
   // Registrations.
 
-  #startLocating(): void {
-    if (this.#isLocating || this.#end !== undefined) return;
-    this.#isLocating = true;
-    this.#locateAll().then(
+  #startLocatingRegions(): void {
+    if (this.#isLocatingRegions || this.#closeReason !== undefined) return;
+    this.#isLocatingRegions = true;
+    this.#locateAllRegions().then(
       () => {
-        this.#isLocating = false;
+        this.#isLocatingRegions = false;
       },
       (error: unknown) => this.#fail(error),
     );
   }
 
-  async #locateAll(): Promise<void> {
-    while (this.#ready.length > 0 && this.#end === undefined) {
-      const parts = this.#ready.splice(0).sort((a, b) => (a.range.start < b.range.start ? -1 : 1));
+  async #locateAllRegions(): Promise<void> {
+    while (this.#rangesToLocate.length > 0 && this.#closeReason === undefined) {
+      const parts = this.#rangesToLocate.splice(0).sort((a, b) => (a.range.start < b.range.start ? -1 : 1));
       const safePoint = await this.#safePoint();
       if (safePoint === undefined) {
         for (const part of parts) this.#retry(part, 'PD does not respond');
         continue;
       }
-      requireHistory(parts, safePoint);
+      requireNotGarbageCollected(parts, safePoint);
       for (let at = 0; at < parts.length; ) {
         const first = at++;
         while (at < parts.length && parts[at - 1]?.range.end === parts[at]?.range.start) at++;
@@ -225,20 +225,20 @@ export class Subscription implements FeedSubscription {
     const whole = { start: (parts[0] as SubscribedRange).range.start, end: parts.at(-1)?.range.end };
     const found = this.#stores.regionsIn(whole);
     const regions = isPromise(found) ? await found.catch(recoverWith(() => [])) : found;
-    if (this.#end !== undefined) return;
-    for (const part of parts) this.#unregistered.delete(part);
+    if (this.#closeReason !== undefined) return;
+    for (const part of parts) this.#unregisteredRanges.delete(part);
     let { start } = whole;
     for (const region of regions) {
-      this.#postpone(parts, { start, end: region.range.start });
+      this.#retryLeaderlessRange(parts, { start, end: region.range.start });
       const own = parts.flatMap((part) => part.within(region.range) ?? []);
       if (own.length > 0) this.#register(region, own);
       start = region.range.end as typeof start;
       if (start === undefined) return;
     }
-    this.#postpone(parts, { start, end: whole.end });
+    this.#retryLeaderlessRange(parts, { start, end: whole.end });
   }
 
-  #postpone(parts: readonly SubscribedRange[], range: KeyRange): void {
+  #retryLeaderlessRange(parts: readonly SubscribedRange[], range: KeyRange): void {
     if (range.end !== undefined && range.start >= range.end) return;
     for (const part of parts) {
       const rest = part.within(range);
@@ -247,22 +247,22 @@ export class Subscription implements FeedSubscription {
   }
 
   #retry(part: SubscribedRange, reason: string): void {
-    this.#unregistered.add(part);
+    this.#unregisteredRanges.add(part);
     const delayMs = part.failures === 0 ? 0 : Math.min(MAX_RETRY_MS, BATCH_DELAY_MS * 2 ** (part.failures - 1));
     part.failures++;
     part.lastFailure = reason;
     if (part.failures >= FAILURES_BEFORE_WARNING) this.#warn(part);
     this.#timers.after(delayMs, () => {
-      if (this.#end !== undefined) return;
-      this.#ready.push(part);
-      this.#startLocating();
+      if (this.#closeReason !== undefined) return;
+      this.#rangesToLocate.push(part);
+      this.#startLocatingRegions();
     });
   }
 
   #warn({ regionId, failures, lastFailure: reason }: SubscribedRange): void {
-    if (this.#warningPause !== undefined) return;
-    this.#warningPause = this.#timers.after(WARNING_INTERVAL_MS, () => {
-      this.#warningPause = undefined;
+    if (this.#warningThrottleTimer !== undefined) return;
+    this.#warningThrottleTimer = this.#timers.after(WARNING_INTERVAL_MS, () => {
+      this.#warningThrottleTimer = undefined;
     });
     this.#stores.logger?.warn(
       { regionId, failures, reason },
@@ -270,13 +270,16 @@ export class Subscription implements FeedSubscription {
     );
   }
 
-  #register({ region, range: regionRange, storeId }: RegionAtLeader, parts: readonly SubscribedRange[]): void {
+  #register({ region, range: regionRange, storeId }: RegionWithLeaderStore, parts: readonly SubscribedRange[]): void {
     const stream = this.#streams.get(storeId) ?? this.#connect(storeId);
-    const requestId = ++this.#requests;
+    const requestId = ++this.#lastRequestId;
     const { regionId, epoch } = region;
     const pending = this.#prewriteMemory && new PendingRows(this.#prewriteMemory);
     for (const part of parts) part.registered(regionId, pending !== undefined);
-    this.#registered.set(requestId, new Registered(requestId, { storeId, stream, regionRange }, parts, pending));
+    this.#subscriptionsByRequestId.set(
+      requestId,
+      new RegionSubscription(requestId, { storeId, stream, regionRange }, parts, pending),
+    );
     stream.register({
       requestId,
       regionId,
@@ -295,7 +298,7 @@ export class Subscription implements FeedSubscription {
         if (this.#streams.get(storeId) !== stream) return;
         this.#streams.delete(storeId);
         const reason = `store ${storeId}: ${messageOf(error)}`;
-        for (const registered of [...this.#registered.values()])
+        for (const registered of [...this.#subscriptionsByRequestId.values()])
           if (registered.stream === stream) this.#unregister(registered, reason);
       },
     });
@@ -303,8 +306,8 @@ export class Subscription implements FeedSubscription {
     return stream;
   }
 
-  #unregister(registered: Registered, reason: string): void {
-    this.#registered.delete(registered.requestId);
+  #unregister(registered: RegionSubscription, reason: string): void {
+    this.#subscriptionsByRequestId.delete(registered.requestId);
     registered.close();
     for (const part of registered.parts) this.#retry(part, reason);
   }
@@ -313,26 +316,26 @@ export class Subscription implements FeedSubscription {
 
   /** Processes batches one at a time, whichever store they come from. */
   #handleEvents(events: readonly FeedEvent[]): ValueOrPromise<void> {
-    if (this.#end !== undefined) return undefined;
-    if (this.#processing !== undefined) return this.#processing.then(() => this.#handleEvents(events));
+    if (this.#closeReason !== undefined) return undefined;
+    if (this.#eventProcessing !== undefined) return this.#eventProcessing.then(() => this.#handleEvents(events));
     try {
       const received = this.#applyEvents(events);
       const taken = this.#deliverChanges(received);
       if (!isPromise(taken)) return this.#deliverResolvedTs();
-      this.#processing = taken.then(
+      this.#eventProcessing = taken.then(
         () => {
-          this.#processing = undefined;
+          this.#eventProcessing = undefined;
           this.#deliverResolvedTs();
         },
         (error: unknown) => this.#fail(error),
       );
-      return this.#processing;
+      return this.#eventProcessing;
     } catch (error) {
       this.#fail(error);
     }
   }
 
-  #deliverChanges({ changes, committed, written }: Received): ValueOrPromise<void> {
+  #deliverChanges({ changes, committed, written }: ReceivedChanges): ValueOrPromise<void> {
     const taken = changes.length > 0 ? this.#request.listener.changes(changes) : undefined;
     if (committed.length === 0 && written.length === 0) return taken;
     return this.#deliverBuffered(committed, isPromise(taken) ? [...written, taken] : written);
@@ -344,7 +347,7 @@ export class Subscription implements FeedSubscription {
       const { listener } = this.#request;
       for (const prewritten of committed)
         await prewritten.handOver((changes) => {
-          if (this.#end === undefined && changes.length > 0) return listener.changes(changes);
+          if (this.#closeReason === undefined && changes.length > 0) return listener.changes(changes);
         }, this.#timers);
     } finally {
       for (const prewritten of committed) prewritten.close();
@@ -352,15 +355,15 @@ export class Subscription implements FeedSubscription {
   }
 
   /** Updates the registrations from the events, and returns the new data. */
-  #applyEvents(events: readonly FeedEvent[]): Received {
+  #applyEvents(events: readonly FeedEvent[]): ReceivedChanges {
     const changes: CommittedChange[] = [];
     const committed: BufferedChanges[] = [];
     const written: Promise<void>[] = [];
-    const scanned: Registered[] = [];
+    const scanned: RegionSubscription[] = [];
     for (const event of events) {
       if (event.kind === 'resolved') {
         for (const requestId of event.requestIds) {
-          const registered = this.#registered.get(requestId);
+          const registered = this.#subscriptionsByRequestId.get(requestId);
           if (registered === undefined) continue;
           if (!registered.isVerified) {
             if (registered.isInitialized) registered.withheldTs = event.ts;
@@ -371,7 +374,7 @@ export class Subscription implements FeedSubscription {
         }
         continue;
       }
-      const registered = this.#registered.get(event.requestId);
+      const registered = this.#subscriptionsByRequestId.get(event.requestId);
       if (registered === undefined) continue;
       if (event.kind === 'changes') {
         for (const change of event.changes) {
@@ -379,14 +382,14 @@ export class Subscription implements FeedSubscription {
           changes.push(change);
           if (change.commitTs > this.#deliveredTs) this.#deliveredTs = change.commitTs;
         }
-      } else if (event.kind === 'rows') this.#takeRows(registered, event.rows, changes);
+      } else if (event.kind === 'rows') this.#handleFeedRows(registered, event.rows, changes);
       else if (event.kind === 'prewritten') {
         const waits =
           this.#request.temporaryFiles && registered.prewritten(event.changes, this.#request.temporaryFiles);
         if (waits !== undefined) written.push(waits);
       } else if (event.kind === 'decided') {
         registered.decided(event.transaction);
-        this.#broadcastDecision(event.transaction);
+        this.#broadcastTxnOutcome(event.transaction);
       } else if (event.kind === 'unlocked') registered.unlocked(event.startTs);
       else if (event.kind === 'initialized') {
         registered.initialized();
@@ -394,13 +397,13 @@ export class Subscription implements FeedSubscription {
       } else if (event.kind === 'held-up') this.#onStalled(registered, event.transaction);
       else this.#unregister(registered, `store ${registered.storeId}: ${event.error.message}`);
     }
-    if (scanned.length > 0) this.#verify(scanned);
+    if (scanned.length > 0) this.#checkScansAgainstGc(scanned);
     if (this.#prewriteMemory !== undefined) written.push(...this.#prewriteMemory.spillIfFull());
     return { changes, committed, written };
   }
 
   /** Appends the changes that TiKV's rows complete. TiKV also sends index entries, and may send keys outside the range. */
-  #takeRows(registered: Registered, rows: readonly FeedRow[], changes: CommittedChange[]): void {
+  #handleFeedRows(registered: RegionSubscription, rows: readonly FeedRow[], changes: CommittedChange[]): void {
     for (const row of rows) {
       if (!registered.follows(row.key) || (this.#request.withoutIndexes === true && isIndexKey(row.key))) continue;
       const change = registered.pending?.take(row);
@@ -409,21 +412,21 @@ export class Subscription implements FeedSubscription {
   }
 
   /** An initial scan that garbage collection has overtaken may have missed changes, and no store would say so. */
-  #verify(scanned: readonly Registered[]): void {
+  #checkScansAgainstGc(scanned: readonly RegionSubscription[]): void {
     this.#safePoint()
-      .then((safePoint) => this.#verifyAgainst(scanned, safePoint))
+      .then((safePoint) => this.#checkScansAtSafePoint(scanned, safePoint))
       .catch((error: unknown) => this.#fail(error));
   }
 
-  #verifyAgainst(scanned: readonly Registered[], safePoint: Ts | undefined): void {
+  #checkScansAtSafePoint(scanned: readonly RegionSubscription[], safePoint: Ts | undefined): void {
     for (const registered of scanned) {
       const { requestId, parts, withheldTs } = registered;
-      if (!this.#registered.has(requestId)) continue;
+      if (!this.#subscriptionsByRequestId.has(requestId)) continue;
       if (safePoint === undefined) {
-        this.#timers.after(MAX_RETRY_MS, () => this.#verify([registered]));
+        this.#timers.after(MAX_RETRY_MS, () => this.#checkScansAgainstGc([registered]));
         continue;
       }
-      requireHistory(parts, safePoint);
+      requireNotGarbageCollected(parts, safePoint);
       registered.isVerified = true;
       if (withheldTs !== undefined)
         void this.#handleEvents([{ kind: 'resolved', ts: withheldTs, requestIds: [requestId] }]);
@@ -431,30 +434,32 @@ export class Subscription implements FeedSubscription {
   }
 
   /** Forwards a commit to all stores, because those without the primary do not know it yet. */
-  #broadcastDecision(transaction: DecidedTransaction): void {
+  #broadcastTxnOutcome(transaction: DecidedTransaction): void {
     if (transaction.commitTs > this.#deliveredTs) this.#deliveredTs = transaction.commitTs;
-    if (this.#decided.note(transaction)) for (const stream of this.#streams.values()) stream.decided(transaction);
+    if (this.#transactionOutcomes.note(transaction))
+      for (const stream of this.#streams.values()) stream.decided(transaction);
   }
 
   /**
    * Starts lock resolution for a transaction that holds a region back. A live one is waited for, and a dead one is
    * cleared.
    */
-  #onStalled(registered: Registered, holder: OpenTransaction | undefined): void {
+  #onStalled(registered: RegionSubscription, holder: OpenTransaction | undefined): void {
     registered.holder = holder;
     if (!registered.isSettling) this.#resolveLocks(registered);
   }
 
-  #resolveLocks(registered: Registered): void {
+  #resolveLocks(registered: RegionSubscription): void {
     const { holder, regionRange, requestId } = registered;
     registered.isSettling = holder !== undefined;
-    if (holder === undefined || this.#registered.get(requestId) !== registered) return;
+    if (holder === undefined || this.#subscriptionsByRequestId.get(requestId) !== registered) return;
     const again = (): void => {
       this.#timers.after(RESOLVE_LOCKS_MS, () => this.#resolveLocks(registered));
     };
     // A transaction streamed at prewrite time stops blocking once it is decided, and its owner clears the locks at half
     // the cost.
-    const isWanted = (): boolean => registered.holder?.startTs === holder.startTs && this.#registered.has(requestId);
+    const isWanted = (): boolean =>
+      registered.holder?.startTs === holder.startTs && this.#subscriptionsByRequestId.has(requestId);
     this.#stores.settleLocks(regionRange, holder.startTs, isWanted).then((pushed) => {
       if (pushed.length > 0) for (const stream of this.#streams.values()) stream.pushed(pushed);
       again();
@@ -468,8 +473,8 @@ export class Subscription implements FeedSubscription {
   #resolveStalledLocks(): void {
     this.#stallTimer = this.#timers.after(STALL_CHECK_MS, () => this.#resolveStalledLocks());
     // While the listener applies backpressure, resolved timestamps wait in the streams.
-    if (this.#processing !== undefined) return;
-    for (const registered of this.#registered.values()) {
+    if (this.#eventProcessing !== undefined) return;
+    for (const registered of this.#subscriptionsByRequestId.values()) {
       const upTo = registered.stalledUpTo();
       registered.isStalled = upTo !== undefined;
       if (upTo === undefined || registered.isSettling) continue;
@@ -477,16 +482,16 @@ export class Subscription implements FeedSubscription {
       const done = (): void => {
         registered.isSettling = false;
       };
-      const isWanted = (): boolean => registered.isStalled && this.#registered.has(registered.requestId);
+      const isWanted = (): boolean => registered.isStalled && this.#subscriptionsByRequestId.has(registered.requestId);
       this.#stores.settleLocks(registered.regionRange, upTo, isWanted).then(done, done);
     }
   }
 
   #deliverResolvedTs(): void {
-    if (this.#end !== undefined) return;
+    if (this.#closeReason !== undefined) return;
     let least = MAX_TS;
-    for (const { resolvedTs } of this.#unregistered) if (resolvedTs < least) least = resolvedTs;
-    for (const { parts } of this.#registered.values())
+    for (const { resolvedTs } of this.#unregisteredRanges) if (resolvedTs < least) least = resolvedTs;
+    for (const { parts } of this.#subscriptionsByRequestId.values())
       for (const { resolvedTs } of parts) if (resolvedTs < least) least = resolvedTs;
     if (least > this.#resolvedTs && least !== MAX_TS) {
       this.#resolvedTs = least;
@@ -519,7 +524,7 @@ export class Subscription implements FeedSubscription {
 }
 
 /** Throws ChangesCollectedError if the safe point has passed changes that one of the parts has not delivered. */
-function requireHistory(parts: readonly SubscribedRange[], safePoint: Ts): void {
+function requireNotGarbageCollected(parts: readonly SubscribedRange[], safePoint: Ts): void {
   const oldest = parts.reduce((least, { resolvedTs }) => (resolvedTs < least ? resolvedTs : least), MAX_TS);
   if (oldest < safePoint)
     throw new ChangesCollectedError(`changes after ${oldest} are gone: garbage was collected up to ${safePoint}`);

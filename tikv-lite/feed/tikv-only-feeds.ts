@@ -22,16 +22,16 @@ import {
 } from '../../base/index.ts';
 import type { KvSnapshot, WriteOperation } from '../kv/kv-engine.ts';
 import type { RegionObserver } from '../raftstore/region-kv.ts';
-import { MAX_WAITING_BYTES } from './limits.ts';
+import { MAX_SUBSCRIBER_QUEUE_BYTES } from './limits.ts';
 import type { FeedEvent, FeedRegistration, FeedRow, FeedStream, FeedSubscriber } from './region-feed.ts';
 import type { FeedSourceStore, RegionFeeds } from './region-feeds.ts';
-import { congested } from './store-stream.ts';
+import { congestedError } from './store-stream.ts';
 import { type LockedKeys, lockedKeysIn, rowsOfWrite, scannedRows } from './tikv-rows.ts';
 
 /** TiKV's `cdc.min-ts-interval`. */
 const RESOLVED_TS_INTERVAL_MS = 1000;
 /** The part of that interval in which `RegionFeeds` computes the next resolved ts. */
-const ADVANCE_MS = 100;
+const RESOLVED_TS_ADVANCE_MS = 100;
 
 export interface TikvOnlyFeedsOptions {
   readonly feeds: Pick<RegionFeeds, 'connect'>;
@@ -77,16 +77,16 @@ interface Downstream {
 }
 
 /** Produces the next events of a stream. Steps run one at a time, in the order in which they were queued. */
-type Step = () => readonly FeedEvent[] | Promise<readonly FeedEvent[]>;
+type EventProducer = () => readonly FeedEvent[] | Promise<readonly FeedEvent[]>;
 
 class TikvOnlyStream implements FeedStream {
   readonly #options: TikvOnlyFeedsOptions;
   readonly #subscriber: FeedSubscriber;
   readonly #onClose: () => void;
-  readonly #inner: FeedStream;
+  readonly #innerStream: FeedStream;
   readonly #requests = new Map<number, FeedRegistration>();
   readonly #downstreams = new Map<number, Downstream>();
-  readonly #steps: Step[] = [];
+  readonly #eventProducers: EventProducer[] = [];
   #waitingBytes = 0;
   #timer: TimerHandle;
   #isRunning = false;
@@ -96,9 +96,9 @@ class TikvOnlyStream implements FeedStream {
     this.#options = options;
     this.#subscriber = subscriber;
     this.#onClose = onClose;
-    this.#inner = options.feeds.connect({
+    this.#innerStream = options.feeds.connect({
       take: (events) => {
-        for (const event of events) this.#takeInner(event);
+        for (const event of events) this.#onInnerStreamEvent(event);
       },
       lost: (error) => this.#failStream(error),
     });
@@ -108,17 +108,22 @@ class TikvOnlyStream implements FeedStream {
   register(request: FeedRegistration): void {
     const { start } = request.range;
     this.#requests.set(request.requestId, request);
-    this.#inner.register({ ...request, range: { start, end: start }, withoutIndexes: true, aheadOfCommit: false });
+    this.#innerStream.register({
+      ...request,
+      range: { start, end: start },
+      withoutIndexes: true,
+      aheadOfCommit: false,
+    });
   }
 
   deregister(requestId: number): void {
     this.#requests.delete(requestId);
-    this.#inner.deregister(requestId);
+    this.#innerStream.deregister(requestId);
     const downstream = this.#downstreams.get(requestId);
     if (downstream === undefined) return;
     this.#downstreams.delete(requestId);
     downstream.isOver = true;
-    if (!downstream.isInitialized) this.#queue(() => this.#releaseSnapshot(downstream));
+    if (!downstream.isInitialized) this.#enqueueProducer(() => this.#releaseSnapshot(downstream));
   }
 
   /** TiKV panics when it receives a NotifyTxnStatus request. This store only ends the stream. */
@@ -139,7 +144,7 @@ class TikvOnlyStream implements FeedStream {
     for (const requestId of [...this.#requests.keys()]) this.deregister(requestId);
     this.#isClosed = true;
     this.#timer.cancel();
-    this.#inner.close();
+    this.#innerStream.close();
     this.#onClose();
   }
 
@@ -147,12 +152,12 @@ class TikvOnlyStream implements FeedStream {
     for (const downstream of this.#downstreams.values()) {
       const { requestId } = downstream.request;
       if (downstream.request.regionId !== regionId) continue;
-      if (this.#waitingBytes > MAX_WAITING_BYTES) {
-        this.#fail({ kind: 'failed', requestId, error: congested(regionId) });
+      if (this.#waitingBytes > MAX_SUBSCRIBER_QUEUE_BYTES) {
+        this.#fail({ kind: 'failed', requestId, error: congestedError(regionId) });
         continue;
       }
       this.#waitingBytes += bytes;
-      this.#queue(async () => {
+      this.#enqueueProducer(async () => {
         this.#waitingBytes -= bytes;
         if (downstream.isOver) return [];
         return eventsOf(downstream, await rowsOfWrite(this.#options.store().engine, downstream, operations));
@@ -166,12 +171,12 @@ class TikvOnlyStream implements FeedStream {
     this.#subscriber.lost(error);
   }
 
-  #takeInner(event: FeedEvent): void {
-    if (event.kind === 'initialized') this.#admit(event.requestId);
+  #onInnerStreamEvent(event: FeedEvent): void {
+    if (event.kind === 'initialized') this.#startRegistration(event.requestId);
     else if (event.kind === 'failed') this.#fail(event);
     else if (event.kind === 'resolved') {
       const downstreams = event.requestIds.flatMap((requestId) => this.#downstreams.get(requestId) ?? []);
-      this.#queue(() => {
+      this.#enqueueProducer(() => {
         for (const downstream of downstreams) downstream.safeTs = event.ts;
         return [];
       });
@@ -181,11 +186,11 @@ class TikvOnlyStream implements FeedStream {
   #fail(event: Extract<FeedEvent, { kind: 'failed' }>): void {
     if (!this.#requests.has(event.requestId)) return;
     this.deregister(event.requestId);
-    this.#queue(() => [event]);
+    this.#enqueueProducer(() => [event]);
   }
 
   /** The snapshot holds every write before this call, and `applied` sees every later one. */
-  #admit(requestId: number): void {
+  #startRegistration(requestId: number): void {
     const request = this.#requests.get(requestId);
     const store = this.#options.store();
     const region = request && store.region(request.regionId);
@@ -202,10 +207,10 @@ class TikvOnlyStream implements FeedStream {
       isOver: false,
     };
     this.#downstreams.set(requestId, downstream);
-    this.#queue(async () => {
+    this.#enqueueProducer(async () => {
       const { snapshot, range } = downstream;
       if (!downstream.isOver) downstream.locks = await lockedKeysIn(snapshot, range);
-      this.#queue(() => this.#scanStep(downstream, scannedRows(snapshot, range, request.after)));
+      this.#enqueueProducer(() => this.#scanStep(downstream, scannedRows(snapshot, range, request.after)));
       return [];
     });
   }
@@ -218,7 +223,7 @@ class TikvOnlyStream implements FeedStream {
     const { done, value } = await scan.next();
     if (downstream.isOver) return [];
     if (done !== true) {
-      this.#queue(() => this.#scanStep(downstream, scan));
+      this.#enqueueProducer(() => this.#scanStep(downstream, scan));
       return eventsOf(downstream, value);
     }
     downstream.isInitialized = true;
@@ -233,10 +238,10 @@ class TikvOnlyStream implements FeedStream {
 
   #scheduleResolvedTs(): TimerHandle {
     const { timers } = this.#options;
-    return timers.after(RESOLVED_TS_INTERVAL_MS - ADVANCE_MS, () => {
-      this.#inner.hurry();
-      this.#timer = timers.after(ADVANCE_MS, () => {
-        this.#queue(() => this.#resolvedEvents());
+    return timers.after(RESOLVED_TS_INTERVAL_MS - RESOLVED_TS_ADVANCE_MS, () => {
+      this.#innerStream.hurry();
+      this.#timer = timers.after(RESOLVED_TS_ADVANCE_MS, () => {
+        this.#enqueueProducer(() => this.#resolvedEvents());
         this.#timer = this.#scheduleResolvedTs();
       });
     });
@@ -254,25 +259,26 @@ class TikvOnlyStream implements FeedStream {
     return Array.from(byTs, ([ts, requestIds]) => ({ kind: 'resolved', requestIds, ts }));
   }
 
-  #queue(step: Step): void {
-    this.#steps.push(step);
+  #enqueueProducer(step: EventProducer): void {
+    this.#eventProducers.push(step);
     if (this.#isRunning) return;
     this.#isRunning = true;
-    void this.#run();
+    void this.#drainProducers();
   }
 
-  async #run(): Promise<void> {
-    while (this.#steps.length > 0) {
+  async #drainProducers(): Promise<void> {
+    while (this.#eventProducers.length > 0) {
       await yieldNow(this.#options.timers);
       const events: FeedEvent[] = [];
-      for (const step of this.#steps.splice(0)) await this.#attempt(async () => void events.push(...(await step())));
-      if (events.length > 0 && !this.#isClosed) await this.#attempt(async () => this.#subscriber.take(events));
+      for (const step of this.#eventProducers.splice(0))
+        await this.#runOrFailStream(async () => void events.push(...(await step())));
+      if (events.length > 0 && !this.#isClosed) await this.#runOrFailStream(async () => this.#subscriber.take(events));
     }
     this.#isRunning = false;
   }
 
   /** A failure ends the stream. The remaining steps still run, because they release snapshots. */
-  #attempt(work: () => Promise<void>): Promise<void> {
+  #runOrFailStream(work: () => Promise<void>): Promise<void> {
     return work().catch((error: unknown) => this.#failStream(error));
   }
 }

@@ -8,9 +8,9 @@ import { decodeLock, type Lock } from '../mvcc/lock.ts';
 import { readTsOf, readValue } from '../mvcc/read.ts';
 import type { CommittedChange } from './change-feed.ts';
 import { committedVersions } from './committed-versions.ts';
-import { SCAN_PAGE } from './limits.ts';
+import { SCAN_PAGE_SIZE } from './limits.ts';
 import type { FeedRow } from './region-feed.ts';
-import { versionsAbove } from './version-scan.ts';
+import { versionsCommittedAfter } from './version-scan.ts';
 
 /** The locks that put or delete a value. TiKV's feed ignores all others. */
 export type LockedKeys = Map<Key, Pick<Lock, 'startTs' | 'generation'>>;
@@ -32,7 +32,7 @@ export async function* scannedRows(
   range: KeyRange,
   after: Ts,
 ): AsyncGenerator<readonly FeedRow[], void> {
-  for await (const changes of versionsAbove(view, [range], after)) yield changes.map(committedRow);
+  for await (const changes of versionsCommittedAfter(view, [range], after)) yield changes.map(committedRow);
   for await (const page of lockPages(view, range))
     yield await Promise.all(page.map(([key, lock]) => prewriteRow(view, key, lock)));
 }
@@ -49,7 +49,7 @@ export async function rowsOfWrite(
     if (!rangeContains(range, key)) continue;
     if (locks.get(key)?.startTs === startTs) {
       locks.delete(key);
-      rows.push({ ...committedRow(change), type: 'commit', value: shortValue(value), oldValue: undefined });
+      rows.push({ ...committedRow(change), type: 'commit', value: valueIfShort(value), oldValue: undefined });
     } else
       rows.push(committedRow({ ...change, oldValue: await readValue(reader, key, readTsOf((commitTs - 1n) as Ts)) }));
   }
@@ -57,13 +57,13 @@ export async function rowsOfWrite(
     if (!rangeContains(range, key)) continue;
     const known = locks.get(key);
     if (lock === undefined) {
-      if (known !== undefined) rows.push(rowOf('rollback', key, known.startTs));
+      if (known !== undefined) rows.push(newFeedRow('rollback', key, known.startTs));
       locks.delete(key);
     } else if (changesValue(lock)) {
       const { startTs, generation } = lock;
       const isRewritten = known?.startTs === startTs && known.generation === generation;
       locks.set(key, { startTs, generation });
-      rows.push(await prewriteRow(reader, key, isRewritten ? { ...lock, value: shortValue(lock.value) } : lock));
+      rows.push(await prewriteRow(reader, key, isRewritten ? { ...lock, value: valueIfShort(lock.value) } : lock));
     }
   }
   return rows;
@@ -83,10 +83,10 @@ function* lockChangesOf(operations: readonly WriteOperation[]): Generator<readon
 
 async function* lockPages(view: KvReader, range: KeyRange): AsyncGenerator<readonly (readonly [Key, Lock])[]> {
   for (let rest = familyRange(LOCK_FAMILY, range); ; ) {
-    const page = await view.scan(rest, SCAN_PAGE, false);
+    const page = await view.scan(rest, SCAN_PAGE_SIZE, false);
     const locks = page.map(({ key, value }) => [plainUserKey(key), decodeLock(value)] as const);
     yield locks.filter(([, lock]) => changesValue(lock));
-    const last = page[SCAN_PAGE - 1];
+    const last = page[SCAN_PAGE_SIZE - 1];
     if (last === undefined) return;
     rest = { start: nextKey(last.key), end: rest.end };
   }
@@ -99,14 +99,14 @@ function changesValue({ kind }: Lock): boolean {
 async function prewriteRow(reader: KvReader, key: Key, lock: Lock): Promise<FeedRow> {
   const { startTs, forUpdateTs, generation, value } = lock;
   const oldValue = await readValue(reader, key, readTsOf(forUpdateTs > startTs ? forUpdateTs : startTs));
-  return { ...rowOf('prewrite', key, startTs), value, oldValue: unlessEmpty(oldValue), generation };
+  return { ...newFeedRow('prewrite', key, startTs), value, oldValue: undefinedIfEmpty(oldValue), generation };
 }
 
 function committedRow({ key, startTs, commitTs, value, oldValue }: CommittedChange): FeedRow {
-  return { ...rowOf('committed', key, startTs), commitTs, value, oldValue: unlessEmpty(oldValue) };
+  return { ...newFeedRow('committed', key, startTs), commitTs, value, oldValue: undefinedIfEmpty(oldValue) };
 }
 
-function rowOf(type: FeedRow['type'], key: Key, startTs: Ts): FeedRow {
+function newFeedRow(type: FeedRow['type'], key: Key, startTs: Ts): FeedRow {
   return {
     type,
     key,
@@ -119,10 +119,10 @@ function rowOf(type: FeedRow['type'], key: Key, startTs: Ts): FeedRow {
   };
 }
 
-function shortValue(value: Uint8Array | undefined): Uint8Array | undefined {
+function valueIfShort(value: Uint8Array | undefined): Uint8Array | undefined {
   return value !== undefined && value.length > SHORT_VALUE_BYTES ? NO_BYTES : value;
 }
 
-function unlessEmpty(value: Uint8Array | undefined): Uint8Array | undefined {
+function undefinedIfEmpty(value: Uint8Array | undefined): Uint8Array | undefined {
   return value?.length === 0 ? undefined : value;
 }

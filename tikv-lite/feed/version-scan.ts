@@ -16,30 +16,38 @@ import {
 import type { KvReader } from '../kv/kv-engine.ts';
 import { DATA_FAMILY, familyRange, HISTORY_FAMILY, historyRange, plainUserKey } from '../mvcc/keys.ts';
 import { tsHigh, tsLow } from '../mvcc/timestamp.ts';
-import { commitTsOf, isCommittedAfter, isPut, isVersion, orderOf, startTsOf, valueBytesOf } from '../mvcc/version.ts';
+import {
+  commitTsOf,
+  isCommittedAfter,
+  isPut,
+  isVersion,
+  startTsOf,
+  statementOrderOf,
+  valueBytesOf,
+} from '../mvcc/version.ts';
 import type { CommittedChange } from './change-feed.ts';
-import { MAX_BATCH_CHANGES, SCAN_PAGE } from './limits.ts';
+import { MAX_BATCH_CHANGES, SCAN_PAGE_SIZE } from './limits.ts';
 
 /** Yields the changes in batches, newest first within a key. An empty batch only shows progress. */
-export async function* versionsAbove(
+export async function* versionsCommittedAfter(
   view: KvReader,
   ranges: readonly KeyRange[],
   after: Ts,
 ): AsyncGenerator<readonly CommittedChange[], void> {
-  for (const range of ranges) yield* versionsIn(view, range, after);
+  for (const range of ranges) yield* versionsInRange(view, range, after);
 }
 
-async function* versionsIn(
+async function* versionsInRange(
   view: KvReader,
   range: KeyRange,
   after: Ts,
 ): AsyncGenerator<readonly CommittedChange[], void> {
   const high = tsHigh(after);
   const low = tsLow(after);
-  const history = new HistoryWalk(view, familyRange(HISTORY_FAMILY, range));
+  const history = new VersionHistoryCursor(view, familyRange(HISTORY_FAMILY, range));
   let found: CommittedChange[] = [];
   for (let rest = familyRange(DATA_FAMILY, range); ; ) {
-    const page = await view.scan(rest, SCAN_PAGE, false);
+    const page = await view.scan(rest, SCAN_PAGE_SIZE, false);
     for (const { key: dataKey, value: newest } of page) {
       if (!isVersion(newest) || !isCommittedAfter(newest, high, low)) continue;
       const key = plainUserKey(dataKey);
@@ -54,7 +62,7 @@ async function* versionsIn(
         found = [];
       }
     }
-    const last = page[SCAN_PAGE - 1];
+    const last = page[SCAN_PAGE_SIZE - 1];
     yield found;
     if (last === undefined) return;
     found = [];
@@ -69,17 +77,17 @@ function changeOf(key: Key, version: Uint8Array, older: Uint8Array | undefined):
     commitTs: commitTsOf(version),
     value: isPut(version) ? valueBytesOf(version) : undefined,
     oldValue: older !== undefined && isPut(older) ? valueBytesOf(older) : undefined,
-    order: orderOf(version),
+    order: statementOrderOf(version),
   };
 }
 
 /** The `h` records of keys that are asked for in ascending order. */
-class HistoryWalk {
+class VersionHistoryCursor {
   readonly #view: KvReader;
   #page: readonly KvPair[] = [];
-  #at = 0;
+  #pageOffset = 0;
   /** Whether the page is the last one. */
-  #isLast = false;
+  #isLastPage = false;
   /** The history range of the current key. */
   #range: KeyRange;
   readonly #end: Key | undefined;
@@ -92,30 +100,31 @@ class HistoryWalk {
 
   turnTo(key: Key): void {
     this.#range = historyRange(key, MAX_TS);
-    while (this.#at < this.#page.length && (this.#page[this.#at] as KvPair).key < this.#range.start) this.#at++;
+    while (this.#pageOffset < this.#page.length && (this.#page[this.#pageOffset] as KvPair).key < this.#range.start)
+      this.#pageOffset++;
   }
 
   /** The versions of the key, the newest first; then undefined. */
   next(): ValueOrPromise<Uint8Array | undefined> {
-    const pair = this.#page[this.#at];
-    if (pair !== undefined) return this.#own(pair);
-    return this.#isLast ? undefined : this.#read();
+    const pair = this.#page[this.#pageOffset];
+    if (pair !== undefined) return this.#consumeIfInRange(pair);
+    return this.#isLastPage ? undefined : this.#readNextPage();
   }
 
-  async #read(): Promise<Uint8Array | undefined> {
+  async #readNextPage(): Promise<Uint8Array | undefined> {
     const last = this.#page.at(-1)?.key;
     const { start } = this.#range;
     const from = last !== undefined && last >= start ? (`${last}\0` as Key) : start;
-    this.#page = await this.#view.scan({ start: from, end: this.#end }, SCAN_PAGE, false);
-    this.#at = 0;
-    this.#isLast = this.#page.length < SCAN_PAGE;
+    this.#page = await this.#view.scan({ start: from, end: this.#end }, SCAN_PAGE_SIZE, false);
+    this.#pageOffset = 0;
+    this.#isLastPage = this.#page.length < SCAN_PAGE_SIZE;
     const pair = this.#page[0];
-    return pair && this.#own(pair);
+    return pair && this.#consumeIfInRange(pair);
   }
 
-  #own({ key, value }: KvPair): Uint8Array | undefined {
+  #consumeIfInRange({ key, value }: KvPair): Uint8Array | undefined {
     if (this.#range.end !== undefined && key >= this.#range.end) return undefined;
-    this.#at++;
+    this.#pageOffset++;
     return value;
   }
 }

@@ -6,17 +6,17 @@
 
 import { type Key, type KeyRange, MAX_TS, NO_TS, prefixNextKey, type Ts } from '../../base/index.ts';
 import { HANDLE_START } from '../../engine/index.ts';
-import { clip, endOf } from '../kv/key-tree.ts';
+import { clipRange, endOf } from '../kv/key-tree.ts';
 import { areIndexKeys, isIndexKey } from '../mvcc/index-keys.ts';
 import { DATA_FAMILY } from '../mvcc/keys.ts';
 import { commitTsOf } from '../mvcc/version.ts';
 
 /** New spans begin after this many bytes of entries. */
-const PERIOD_BYTES = 4 << 20;
+const SPAN_ROTATION_BYTES = 4 << 20;
 /** Beyond this limit the oldest spans are dropped. */
 const MAX_SPANS = 512;
 /** The length to which the bounds of a span are truncated. */
-const BOUND_LENGTH = 32;
+const MAX_BOUND_KEY_LENGTH = 32;
 /** Keys with the same prefix of this length share a span. Any length would be correct. */
 const GROUP_PREFIX_LENGTH = DATA_FAMILY.length + HANDLE_START;
 
@@ -43,21 +43,21 @@ interface OpenSpan {
 export class WrittenSpans {
   #completeAboveTs = MAX_TS;
   /** The newest timestamp of dropped spans and of commits that arrived by snapshot. */
-  #missedTs = NO_TS;
-  readonly #closed: WrittenSpan[] = [];
-  #open = new Map<string, OpenSpan>();
-  #periodBytes = 0;
+  #maxUntrackedTs = NO_TS;
+  readonly #closedSpans: WrittenSpan[] = [];
+  #openSpans = new Map<string, OpenSpan>();
+  #bytesSinceRotation = 0;
 
   /** Sets the summary of the commits before the first entry. */
   begin({ wholeAbove, spans }: SpanSummary): void {
     this.#completeAboveTs = wholeAbove;
-    this.#closed.unshift(...spans);
-    this.#close();
+    this.#closedSpans.unshift(...spans);
+    this.#closeOpenSpans();
   }
 
   /** Records that commits up to `ts` may be anywhere. */
   missed(ts: Ts): void {
-    if (ts > this.#missedTs) this.#missedTs = ts;
+    if (ts > this.#maxUntrackedTs) this.#maxUntrackedTs = ts;
   }
 
   /** The `d` keys from `first` to `last` have versions of the same commit as `record`. */
@@ -65,10 +65,10 @@ export class WrittenSpans {
     if (first === last ? isIndexKey(first, DATA_FAMILY.length) : areIndexKeys(first, last, DATA_FAMILY.length)) return;
     const kind = first.slice(0, GROUP_PREFIX_LENGTH);
     const newestTs = commitTsOf(record);
-    const span = this.#open.get(kind);
+    const span = this.#openSpans.get(kind);
     if (span === undefined) {
-      if (this.#open.size === MAX_SPANS) this.#close();
-      this.#open.set(kind, { first, last, newestTs });
+      if (this.#openSpans.size === MAX_SPANS) this.#closeOpenSpans();
+      this.#openSpans.set(kind, { first, last, newestTs });
       return;
     }
     if (first < span.first) span.first = first;
@@ -78,13 +78,13 @@ export class WrittenSpans {
 
   /** Called after the keys of an entry were recorded. */
   noteBytes(bytes: number): void {
-    this.#periodBytes += bytes;
-    if (this.#periodBytes >= PERIOD_BYTES) this.#close();
+    this.#bytesSinceRotation += bytes;
+    if (this.#bytesSinceRotation >= SPAN_ROTATION_BYTES) this.#closeOpenSpans();
   }
 
   get summary(): SpanSummary {
-    const wholeAbove = this.#missedTs > this.#completeAboveTs ? this.#missedTs : this.#completeAboveTs;
-    return { wholeAbove, spans: [...this.#closed, ...Array.from(this.#open.values(), closed)] };
+    const wholeAbove = this.#maxUntrackedTs > this.#completeAboveTs ? this.#maxUntrackedTs : this.#completeAboveTs;
+    return { wholeAbove, spans: [...this.#closedSpans, ...Array.from(this.#openSpans.values(), toClosedSpan)] };
   }
 
   /** Returns the sorted, disjoint parts of a range that may have row commits above `after`. */
@@ -94,7 +94,7 @@ export class WrittenSpans {
     const newer = spans.filter(({ newestTs }) => newestTs > after).sort((a, b) => (a.first < b.first ? -1 : 1));
     const parts: KeyRange[] = [];
     for (const { first, last } of newer) {
-      const part = clip({ start: first, end: prefixNextKey(last) }, range);
+      const part = clipRange({ start: first, end: prefixNextKey(last) }, range);
       if (part.start >= endOf(part)) continue;
       const before = parts.at(-1);
       if (before === undefined || endOf(before) < part.start) parts.push(part);
@@ -103,15 +103,15 @@ export class WrittenSpans {
     return parts;
   }
 
-  #close(): void {
-    for (const span of this.#open.values()) this.#closed.push(closed(span));
-    this.#open = new Map();
-    this.#periodBytes = 0;
-    for (const { newestTs } of this.#closed.splice(0, this.#closed.length - MAX_SPANS)) this.missed(newestTs);
+  #closeOpenSpans(): void {
+    for (const span of this.#openSpans.values()) this.#closedSpans.push(toClosedSpan(span));
+    this.#openSpans = new Map();
+    this.#bytesSinceRotation = 0;
+    for (const { newestTs } of this.#closedSpans.splice(0, this.#closedSpans.length - MAX_SPANS)) this.missed(newestTs);
   }
 }
 
-function closed({ first, last, newestTs }: OpenSpan): WrittenSpan {
-  const bound = (key: Key): Key => key.slice(DATA_FAMILY.length, DATA_FAMILY.length + BOUND_LENGTH) as Key;
+function toClosedSpan({ first, last, newestTs }: OpenSpan): WrittenSpan {
+  const bound = (key: Key): Key => key.slice(DATA_FAMILY.length, DATA_FAMILY.length + MAX_BOUND_KEY_LENGTH) as Key;
   return { first: bound(first), last: bound(last), newestTs };
 }

@@ -3,26 +3,28 @@
  * fresh buffers would trigger that several times a second and take CPU from other sessions.
  */
 
-const STEP_BYTES = 32 << 10;
-const MAX_SPARE = 24;
-const MAX_SPARE_BYTES = 1 << 20;
+const SIZE_GRANULARITY_BYTES = 32 << 10;
+const MAX_POOLED_BUFFERS = 24;
+const MAX_POOLED_BUFFER_BYTES = 1 << 20;
 
-const spare: ArrayBuffer[] = [];
+const pooledBuffers: ArrayBuffer[] = [];
 
 /** Returns an uninitialized buffer of at least this size. */
-export function takeMemory(bytes: number): ArrayBuffer {
-  const at = spare.findLastIndex(({ byteLength }) => byteLength >= bytes && byteLength <= 1.25 * bytes + STEP_BYTES);
-  if (at >= 0) return spare.splice(at, 1)[0]!;
-  return Buffer.allocUnsafeSlow(Math.ceil(bytes / STEP_BYTES) * STEP_BYTES).buffer;
+export function acquireBuffer(bytes: number): ArrayBuffer {
+  const at = pooledBuffers.findLastIndex(
+    ({ byteLength }) => byteLength >= bytes && byteLength <= 1.25 * bytes + SIZE_GRANULARITY_BYTES,
+  );
+  if (at >= 0) return pooledBuffers.splice(at, 1)[0]!;
+  return Buffer.allocUnsafeSlow(Math.ceil(bytes / SIZE_GRANULARITY_BYTES) * SIZE_GRANULARITY_BYTES).buffer;
 }
 
-/** Returns a buffer from `takeMemory` to the pool. It must not be used afterwards. */
-export function giveBackMemory(memory: ArrayBuffer): void {
-  if (memory.byteLength > MAX_SPARE_BYTES) return;
-  spare.push(memory);
-  if (spare.length > MAX_SPARE) spare.shift();
+/** Returns a buffer from `acquireBuffer` to the pool. It must not be used afterwards. */
+export function releaseBuffer(memory: ArrayBuffer): void {
+  if (memory.byteLength > MAX_POOLED_BUFFER_BYTES) return;
+  pooledBuffers.push(memory);
+  if (pooledBuffers.length > MAX_POOLED_BUFFERS) pooledBuffers.shift();
 }
 
-export function forgetSpareMemory(): void {
-  spare.length = 0;
+export function clearBufferPool(): void {
+  pooledBuffers.length = 0;
 }

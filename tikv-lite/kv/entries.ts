@@ -12,7 +12,7 @@ export const NO_VIEW: DataView = new DataView(new ArrayBuffer(0));
 /** The buffer that holds a value of at least this size is never reused, so a reader may keep a view of the value. */
 export const LARGE_VALUE_BYTES = 64 << 10;
 
-export interface Entries {
+export interface PackedEntries {
   readonly bytes: Buffer;
   /** A view of `bytes`. */
   readonly view: DataView;
@@ -68,43 +68,43 @@ export function compareBytes(
 }
 
 /** Returns the first of the sorted entries from `from` up to `end` whose key is at least `key`, or `end`. */
-export function findEntry(entries: Entries, key: KeySlice, from: number, end: number): number {
-  return search(entries, key, from, end, 0);
+export function findEntry(entries: PackedEntries, key: KeySlice, from: number, end: number): number {
+  return binarySearch(entries, key, from, end, 0);
 }
 
 /**
  * Returns the first entry after `from` and before `end` whose key is at least `key`, or `end`. All keys share their
  * first `shared` bytes. It uses galloping search, with fast paths for the next entry and for none.
  */
-export function findNext(entries: Entries, key: KeySlice, from: number, end: number, shared: number): number {
+export function gallopToKey(entries: PackedEntries, key: KeySlice, from: number, end: number, shared: number): number {
   let low = from + 1;
-  if (low >= end || !isBelow(entries, low, key, shared)) return low;
-  if (isBelow(entries, end - 1, key, shared)) return end;
+  if (low >= end || !isEntryBelowKey(entries, low, key, shared)) return low;
+  if (isEntryBelowKey(entries, end - 1, key, shared)) return end;
   for (let step = 1; ; step *= 2) {
     const next = low + step;
-    if (next >= end) return search(entries, key, low + 1, end, shared);
-    if (!isBelow(entries, next, key, shared)) return search(entries, key, low + 1, next, shared);
+    if (next >= end) return binarySearch(entries, key, low + 1, end, shared);
+    if (!isEntryBelowKey(entries, next, key, shared)) return binarySearch(entries, key, low + 1, next, shared);
     low = next;
   }
 }
 
-function search(entries: Entries, key: KeySlice, from: number, end: number, shared: number): number {
+function binarySearch(entries: PackedEntries, key: KeySlice, from: number, end: number, shared: number): number {
   // Not `partitionPoint`, because its callback would slow down the inner loop of a scan.
   let low = from;
   let high = end;
   while (low < high) {
     const middle = (low + high) >>> 1;
-    if (isBelow(entries, middle, key, shared)) low = middle + 1;
+    if (isEntryBelowKey(entries, middle, key, shared)) low = middle + 1;
     else high = middle;
   }
   return low;
 }
 
-function isBelow(entries: Entries, entry: number, key: KeySlice, shared: number): boolean {
+function isEntryBelowKey(entries: PackedEntries, entry: number, key: KeySlice, shared: number): boolean {
   return compareEntry(entries, entry, key, shared) < 0;
 }
 
-export function compareEntry({ view, places }: Entries, entry: number, key: KeySlice, shared: number): number {
+export function compareEntry({ view, places }: PackedEntries, entry: number, key: KeySlice, shared: number): number {
   const at = ENTRY_OFFSETS * entry;
   return compareWith(view, places[at]!, places[at + 1]!, key, shared);
 }

@@ -31,7 +31,7 @@ export function rangeContains(range: KeyRange, key: Key): boolean {
 }
 
 /** The part of `range` that lies in a region. */
-export function clip(range: KeyRange, region: KeyRange): KeyRange {
+export function clipRange(range: KeyRange, region: KeyRange): KeyRange {
   const start = range.start > region.start ? range.start : region.start;
   let { end } = range;
   if (region.end !== undefined && (end === undefined || region.end < end)) end = region.end;

@@ -5,12 +5,12 @@
  */
 
 import { copyBytes, type Key, type KvPair, viewOf } from '../../base/index.ts';
-import { giveBackMemory, takeMemory } from './buffer-pool.ts';
-import { ENTRY_OFFSETS, type Entries, NO_VIEW } from './entries.ts';
+import { acquireBuffer, releaseBuffer } from './buffer-pool.ts';
+import { ENTRY_OFFSETS, NO_VIEW, type PackedEntries } from './entries.ts';
 
-const NOTHING: Buffer = Buffer.alloc(0);
-const FIRST_PAIRS = 1024;
-const FIRST_BYTES = 256 << 10;
+const EMPTY_BUFFER: Buffer = Buffer.alloc(0);
+const INITIAL_PAIR_CAPACITY = 1024;
+const INITIAL_BUFFER_BYTES = 256 << 10;
 
 /**
  * Returns whether the entries are nearly contiguous between the first and the last. In a memtable they may be in any order.
@@ -27,43 +27,43 @@ function areContiguous(places: Int32Array, from: number, to: number): boolean {
 }
 
 export class PackedPairs {
-  bytes: Buffer = NOTHING;
+  bytes: Buffer = EMPTY_BUFFER;
   #view = NO_VIEW;
   /** The owner of the bytes, unless the page has its own. */
-  #borrowedFrom: Entries | undefined;
+  #borrowedFrom: PackedEntries | undefined;
   /** The bytes in use, including gaps between pairs. */
-  #filled = 0;
+  #usedBytes = 0;
   count = 0;
   /** For pair i, starting at `PLACES * i`: the start and end of its key and of its value. */
   places: Int32Array;
 
-  constructor(expectedPairs = FIRST_PAIRS) {
+  constructor(expectedPairs = INITIAL_PAIR_CAPACITY) {
     this.places = new Int32Array(ENTRY_OFFSETS * expectedPairs);
   }
 
   /** The bytes in use, roughly the size of the pairs. */
   get size(): number {
-    return this.#filled;
+    return this.#usedBytes;
   }
 
   /** Returns the page's memory to the pool, after which its bytes must not be read. Calling it is optional. */
   release(): void {
     this.count = 0;
     if (this.#borrowedFrom !== undefined) this.#borrowedFrom.release?.();
-    else if (this.bytes !== NOTHING) giveBackMemory(this.bytes.buffer as ArrayBuffer);
+    else if (this.bytes !== EMPTY_BUFFER) releaseBuffer(this.bytes.buffer as ArrayBuffer);
     this.#borrowedFrom = undefined;
-    this.bytes = NOTHING;
+    this.bytes = EMPTY_BUFFER;
   }
 
   /** Reserves space and returns its offset. This may replace `bytes`. */
   reserve(length: number): number {
     if (this.#borrowedFrom !== undefined) this.#copyBorrowed(this.#borrowedFrom);
-    const at = this.#filled;
-    this.#filled += length;
-    if (this.#filled > this.bytes.length) {
-      const larger = Buffer.from(takeMemory(Math.max(FIRST_BYTES, 2 * this.bytes.length, this.#filled)));
+    const at = this.#usedBytes;
+    this.#usedBytes += length;
+    if (this.#usedBytes > this.bytes.length) {
+      const larger = Buffer.from(acquireBuffer(Math.max(INITIAL_BUFFER_BYTES, 2 * this.bytes.length, this.#usedBytes)));
       larger.set(this.bytes.subarray(0, at));
-      if (this.bytes !== NOTHING) giveBackMemory(this.bytes.buffer as ArrayBuffer);
+      if (this.bytes !== EMPTY_BUFFER) releaseBuffer(this.bytes.buffer as ArrayBuffer);
       this.bytes = larger;
       this.#view = viewOf(larger);
     }
@@ -85,10 +85,10 @@ export class PackedPairs {
   }
 
   /** Adds the entries `from` … `to` − 1 without deletions. They are not copied while all come from one buffer. */
-  addEntries(entries: Entries, from: number, to: number): void {
+  addEntries(entries: PackedEntries, from: number, to: number): void {
     const { bytes, view, places } = entries;
     if (to === from + 1 && places[ENTRY_OFFSETS * from + 2]! < 0) return;
-    if (this.bytes === NOTHING) {
+    if (this.bytes === EMPTY_BUFFER) {
       this.bytes = bytes;
       this.#view = view;
       this.#borrowedFrom = entries;
@@ -96,15 +96,15 @@ export class PackedPairs {
     }
     this.#ensureCapacity(to - from);
     if (this.#borrowedFrom === entries) this.#addOffsets(places, from, to, 0);
-    else this.#copy(view, places, from, to);
+    else this.#copyPairs(view, places, from, to);
   }
 
-  #copy(view: DataView, places: Int32Array, from: number, to: number): void {
+  #copyPairs(view: DataView, places: Int32Array, from: number, to: number): void {
     const start = places[ENTRY_OFFSETS * from]!;
     const end = places[ENTRY_OFFSETS * to - 1]!;
     // Copy scattered entries individually, to leave out the bytes between them.
     if (to - from > 1 && !areContiguous(places, from, to)) {
-      for (let entry = from; entry < to; entry++) this.#copy(view, places, entry, entry + 1);
+      for (let entry = from; entry < to; entry++) this.#copyPairs(view, places, entry, entry + 1);
       return;
     }
     this.#addOffsets(places, from, to, this.append(view, start, end) - start);
@@ -133,10 +133,10 @@ export class PackedPairs {
   }
 
   /** Copies borrowed bytes into the page's own buffer. Negative value offsets are placeholders and stay unchanged. */
-  #copyBorrowed(lender: Entries): void {
+  #copyBorrowed(lender: PackedEntries): void {
     const { places, count } = this;
     const view = this.#view;
-    this.bytes = NOTHING;
+    this.bytes = EMPTY_BUFFER;
     this.#borrowedFrom = undefined;
     const step = count > 0 && areContiguous(places, 0, count) ? count : 1;
     for (let pair = 0; pair < count; pair += step) {

@@ -11,15 +11,15 @@ export interface Segment<V> {
 }
 
 /** The tree ends an iteration only if `break` is defined. */
-const STOP = { break: true };
+const STOP_ITERATION = { break: true };
 
 export class RangeMap<V> {
   /** The segments by their end, so that the first one at or after a key is found with one lookup. */
   readonly #segments: KeyTree<Segment<V>> = newKeyTree();
-  readonly #isSame: (a: V, b: V) => boolean;
+  readonly #areValuesEqual: (a: V, b: V) => boolean;
 
   constructor(isSame: (a: V, b: V) => boolean) {
-    this.#isSame = isSame;
+    this.#areValuesEqual = isSame;
   }
 
   get size(): number {
@@ -37,10 +37,10 @@ export class RangeMap<V> {
     const end = endOf(range);
     let found: Segment<V> | undefined;
     this.#segments.forRange(range.start, ABOVE_ALL_KEYS, true, (_, segment) => {
-      if (segment.start >= end) return STOP;
+      if (segment.start >= end) return STOP_ITERATION;
       if (segment.end === range.start || !matches(segment)) return undefined;
       found = segment;
-      return STOP;
+      return STOP_ITERATION;
     });
     return found;
   }
@@ -55,7 +55,7 @@ export class RangeMap<V> {
     const { start } = range;
     const end = endOf(range);
     if (start >= end) return;
-    const old = this.#touching(start, end);
+    const old = this.#segmentsTouching(start, end);
     const pieces: Segment<V>[] = [];
     let at = start;
     for (const segment of old) {
@@ -73,10 +73,10 @@ export class RangeMap<V> {
   }
 
   /** Returns the segments that overlap the range or are adjacent to it. */
-  #touching(start: Key, end: Key): Segment<V>[] {
+  #segmentsTouching(start: Key, end: Key): Segment<V>[] {
     const found: Segment<V>[] = [];
     this.#segments.forRange(start, ABOVE_ALL_KEYS, true, (_, segment) => {
-      if (segment.start > end) return STOP;
+      if (segment.start > end) return STOP_ITERATION;
       found.push(segment);
       return undefined;
     });
@@ -86,7 +86,7 @@ export class RangeMap<V> {
   #append(pieces: Segment<V>[], start: Key, end: Key, value: V | undefined): void {
     if (value === undefined || start >= end) return;
     const last = pieces.at(-1);
-    if (last?.end === start && this.#isSame(last.value, value)) pieces[pieces.length - 1] = { ...last, end };
+    if (last?.end === start && this.#areValuesEqual(last.value, value)) pieces[pieces.length - 1] = { ...last, end };
     else pieces.push({ start, end, value });
   }
 }

@@ -9,23 +9,23 @@ import { bufferOver } from '../../base/index.ts';
 const SHARED_BUFFER_BYTES = 4096;
 
 export class RecordAllocator {
-  readonly #sharedBytes: number;
+  readonly #sharedBufferBytes: number;
   #memory: ArrayBufferLike | undefined;
-  #used = 0;
+  #usedBytes = 0;
 
   constructor(sharedBytes = SHARED_BUFFER_BYTES) {
-    this.#sharedBytes = sharedBytes;
+    this.#sharedBufferBytes = sharedBytes;
   }
 
   /** Returns uninitialized bytes. */
   take(length: number): Buffer {
-    if (length > this.#sharedBytes / 4) return Buffer.allocUnsafeSlow(length);
-    if (this.#memory === undefined || this.#used + length > this.#sharedBytes) {
-      this.#memory = Buffer.allocUnsafeSlow(this.#sharedBytes).buffer;
-      this.#used = 0;
+    if (length > this.#sharedBufferBytes / 4) return Buffer.allocUnsafeSlow(length);
+    if (this.#memory === undefined || this.#usedBytes + length > this.#sharedBufferBytes) {
+      this.#memory = Buffer.allocUnsafeSlow(this.#sharedBufferBytes).buffer;
+      this.#usedBytes = 0;
     }
-    this.#used += length;
-    return bufferOver(this.#memory, this.#used - length, length);
+    this.#usedBytes += length;
+    return bufferOver(this.#memory, this.#usedBytes - length, length);
   }
 }
 

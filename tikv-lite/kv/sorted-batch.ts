@@ -25,18 +25,18 @@ import { RecordAllocator } from './record-allocator.ts';
 
 export const OPERATION_PUT = 1;
 /** The size of a sorted batch, which is passed to LevelDB without yielding. */
-export const BATCH_PAIRS = 1024;
+export const PAIRS_PER_BATCH = 1024;
 /** The overhead of a pair: its kind, its column family and two lengths. */
 const MAX_FRAMING_BYTES = 10;
 /** Padding after the last pair, for code that reads whole words. */
-const SPARE_BYTES = 4;
+const PADDING_BYTES = 4;
 
 export class SortedBatchWriter {
-  readonly #family: number;
+  readonly #columnFamilyByte: number;
   readonly #bytes: Buffer;
   readonly #offsets: Int32Array;
   #count = 0;
-  #end = 0;
+  #writeOffset = 0;
   #sizeBytes = 0;
   #lastKey = '' as Key;
 
@@ -45,8 +45,8 @@ export class SortedBatchWriter {
    * and values.
    */
   constructor(family: string, room: { readonly pairs: number; readonly bytes: number }) {
-    this.#family = family.charCodeAt(0);
-    this.#bytes = Buffer.allocUnsafeSlow(room.bytes + room.pairs * MAX_FRAMING_BYTES + SPARE_BYTES);
+    this.#columnFamilyByte = family.charCodeAt(0);
+    this.#bytes = Buffer.allocUnsafeSlow(room.bytes + room.pairs * MAX_FRAMING_BYTES + PADDING_BYTES);
     this.#offsets = new Int32Array(ENTRY_OFFSETS * room.pairs);
   }
 
@@ -56,9 +56,9 @@ export class SortedBatchWriter {
     const bytes = this.#bytes;
     const places = this.#offsets;
     const valueLength = head.length + tail.length;
-    bytes[this.#end] = OPERATION_PUT;
-    const keyStart = writeUvarint(bytes, this.#end + 1, 1 + key.length);
-    bytes[keyStart] = this.#family;
+    bytes[this.#writeOffset] = OPERATION_PUT;
+    const keyStart = writeUvarint(bytes, this.#writeOffset + 1, 1 + key.length);
+    bytes[keyStart] = this.#columnFamilyByte;
     const keyEnd = keyStart + 1 + writeBinary(bytes, keyStart + 1, key);
     const valueStart = writeUvarint(bytes, keyEnd, valueLength);
     bytes.set(head, valueStart);
@@ -68,7 +68,7 @@ export class SortedBatchWriter {
     places[at + 1] = keyEnd;
     places[at + 2] = valueStart;
     places[at + 3] = valueStart + valueLength;
-    this.#end = valueStart + valueLength;
+    this.#writeOffset = valueStart + valueLength;
     this.#sizeBytes += keyEnd - keyStart + valueLength;
     this.#lastKey = key;
   }
@@ -78,7 +78,7 @@ export class SortedBatchWriter {
       this.#count > 0 && ENTRY_OFFSETS * this.#count === this.#offsets.length,
       'a batch has the declared number of pairs',
     );
-    assert(this.#end + SPARE_BYTES <= this.#bytes.length, 'a batch fits into its declared size');
+    assert(this.#writeOffset + PADDING_BYTES <= this.#bytes.length, 'a batch fits into its declared size');
     return new SortedBatch(this.#bytes.buffer, this.#offsets, this.#sizeBytes);
   }
 }
@@ -95,11 +95,11 @@ export function fixedWidthBatch(
   writer.add(first, value, new Uint8Array(0));
   const model = writer.finish();
   const pairBytes = model.bytes.length;
-  const bytes = Buffer.allocUnsafeSlow(count * pairBytes + SPARE_BYTES).fill(model.bytes);
-  copyTails(viewOf(tails), tailBytes, viewOf(bytes), model.places[1]! - tailBytes, pairBytes);
+  const bytes = Buffer.allocUnsafeSlow(count * pairBytes + PADDING_BYTES).fill(model.bytes);
+  copyKeySuffixes(viewOf(tails), tailBytes, viewOf(bytes), model.places[1]! - tailBytes, pairBytes);
   const places = new Int32Array(ENTRY_OFFSETS * count);
   places.set(model.places);
-  repeatOffsets(places, pairBytes);
+  fillFixedWidthOffsets(places, pairBytes);
   return new SortedBatch(bytes.buffer, places, count * model.sizeBytes);
 }
 
@@ -111,9 +111,9 @@ export function readSortedBatches(encoded: Buffer, count: number, family: string
   const reader = new ByteReader(encoded);
   const batches: SortedBatch[] = [];
   let [lastStart, lastEnd] = [0, 0];
-  for (let left = count; left > 0; left -= BATCH_PAIRS) {
+  for (let left = count; left > 0; left -= PAIRS_PER_BATCH) {
     const start = reader.position;
-    const places = new Int32Array(ENTRY_OFFSETS * Math.min(left, BATCH_PAIRS));
+    const places = new Int32Array(ENTRY_OFFSETS * Math.min(left, PAIRS_PER_BATCH));
     let sizeBytes = 0;
     for (let at = 0; at < places.length; at += ENTRY_OFFSETS) {
       if (reader.u8() !== OPERATION_PUT) return undefined;
@@ -131,7 +131,7 @@ export function readSortedBatches(encoded: Buffer, count: number, family: string
       lastStart = keyStart;
       lastEnd = keyEnd;
     }
-    const bytes = Buffer.allocUnsafeSlow(reader.position - start + SPARE_BYTES);
+    const bytes = Buffer.allocUnsafeSlow(reader.position - start + PADDING_BYTES);
     encoded.copy(bytes, 0, start, reader.position);
     batches.push(new SortedBatch(bytes.buffer, places, sizeBytes));
   }
@@ -139,7 +139,7 @@ export function readSortedBatches(encoded: Buffer, count: number, family: string
 }
 
 /** Four bytes at a time; the last four may overlap those before. */
-function copyTails(tails: DataView, tailBytes: number, target: DataView, first: number, step: number): void {
+function copyKeySuffixes(tails: DataView, tailBytes: number, target: DataView, first: number, step: number): void {
   const last = tailBytes - 4;
   for (let from = 0, end = tails.byteLength, to = first; from < end; from += tailBytes, to += step) {
     for (let at = 0; at < last; at += 4) target.setInt32(to + at, tails.getInt32(from + at, true), true);
@@ -147,7 +147,7 @@ function copyTails(tails: DataView, tailBytes: number, target: DataView, first: 
   }
 }
 
-function repeatOffsets(places: Int32Array, step: number): void {
+function fillFixedWidthOffsets(places: Int32Array, step: number): void {
   for (let at = ENTRY_OFFSETS; at < places.length; at++) places[at] = places[at - ENTRY_OFFSETS]! + step;
 }
 

@@ -7,12 +7,12 @@
 import { defined, type Key, type KeyRange, nextKey, partitionPoint, type Ts } from '../../base/index.ts';
 import type { WriteOperation } from './kv-engine.ts';
 
-interface Span {
+interface KeySpan {
   start: Key;
   end: Key;
 }
 
-interface TombstoneRange extends Span {
+interface TombstoneRange extends KeySpan {
   since: Ts;
   /** The approximate number of pairs that skipping the range saves. */
   pairs: number;
@@ -37,29 +37,29 @@ export interface TombstoneScan {
 
 const MAX_RANGES = 64;
 /** The minimum size of a new range. */
-const MIN_PAIRS = 32;
+const MIN_TOMBSTONES_PER_RANGE = 32;
 /**
  * A range grows to this many pairs before the next begins, so a reader too old for the newest can still skip the
  * others.
  */
-const GROWN_PAIRS = 256;
+const TARGET_TOMBSTONES_PER_RANGE = 256;
 
 export class TombstoneRanges {
   /** Sorted and disjoint. */
-  readonly #all: TombstoneRange[] = [];
-  readonly #activeScans = new Set<Span & { readonly reverse: boolean }>();
-  #uses = 0;
+  readonly #ranges: TombstoneRange[] = [];
+  readonly #activeScans = new Set<KeySpan & { readonly reverse: boolean }>();
+  #lruClock = 0;
 
   /** Removes from the near end of `range` the cached ranges that are valid at `ts`. The result may be empty. */
   beyond(range: KeyRange, ts: Ts, reverse: boolean): KeyRange {
-    const all = this.#all;
+    const all = this.#ranges;
     if (all.length === 0 || range.end === undefined) return range;
     let { start, end } = range;
     const step = reverse ? -1 : 1;
-    for (let at = reverse ? this.#startingBelow(end) - 1 : this.#endingUpTo(start); start < end; at += step) {
+    for (let at = reverse ? this.#startingBelow(end) - 1 : this.#countRangesEndingBy(start); start < end; at += step) {
       const stretch = all[at];
       if (stretch === undefined || stretch.since > ts || (reverse ? stretch.end < end : stretch.start > start)) break;
-      stretch.usedAt = ++this.#uses;
+      stretch.usedAt = ++this.#lruClock;
       if (reverse) end = stretch.start > start ? stretch.start : start;
       else start = stretch.end < end ? stretch.end : end;
     }
@@ -77,42 +77,45 @@ export class TombstoneRanges {
         const { edge, since, pairs } = passed;
         if (reverse && edge > span.start) span.start = edge;
         if (!reverse && edge < span.end) span.end = edge;
-        this.#add({ start: span.start, end: span.end, since, pairs, usedAt: ++this.#uses });
+        this.#add({ start: span.start, end: span.end, since, pairs, usedAt: ++this.#lruClock });
       },
     };
   }
 
   written(operations: readonly WriteOperation[]): void {
-    if (this.#all.length === 0 && this.#activeScans.size === 0) return;
+    if (this.#ranges.length === 0 && this.#activeScans.size === 0) return;
     for (const operation of operations) {
-      if (operation.kind === 'put') this.#put(operation.key);
-      else if (operation.kind === 'run' && [...this.#all, ...this.#activeScans].some((span) => operation.meets(span)))
+      if (operation.kind === 'put') this.#invalidateKey(operation.key);
+      else if (
+        operation.kind === 'run' &&
+        [...this.#ranges, ...this.#activeScans].some((span) => operation.meets(span))
+      )
         this.written(operation.puts());
     }
   }
 
-  #put(key: Key): void {
+  #invalidateKey(key: Key): void {
     for (const span of this.#activeScans) {
       if (key < span.start || key >= span.end) continue;
       if (span.reverse) span.start = nextKey(key);
       else span.end = key;
     }
-    const at = this.#endingUpTo(key);
-    const stretch = this.#all[at];
+    const at = this.#countRangesEndingBy(key);
+    const stretch = this.#ranges[at];
     if (stretch === undefined || key < stretch.start) return;
     const pairs = stretch.pairs >> 1;
     const parts = [
       { ...stretch, end: key, pairs },
       { ...stretch, start: nextKey(key), pairs },
     ];
-    this.#all.splice(at, 1, ...parts.filter(({ start, end }) => start < end));
+    this.#ranges.splice(at, 1, ...parts.filter(({ start, end }) => start < end));
     this.#evictExcess();
   }
 
   /** Adds a range, clipped to the part that existing ones do not cover. */
   #add(stretch: TombstoneRange): void {
-    const all = this.#all;
-    let at = this.#endingUpTo(stretch.start);
+    const all = this.#ranges;
+    let at = this.#countRangesEndingBy(stretch.start);
     for (let known = all[at]; known !== undefined && known.start <= stretch.start; known = all[++at])
       stretch.start = known.end;
     const [below, above] = [all[at - 1], all[at]];
@@ -120,15 +123,15 @@ export class TombstoneRanges {
     if (stretch.start >= stretch.end) return;
     const isAboveOne = below?.end === stretch.start;
     const isBelowOne = above?.start === stretch.end;
-    if (isAboveOne && below.pairs < GROWN_PAIRS) all[at - 1] = joined(below, stretch);
-    else if (isBelowOne && above.pairs < GROWN_PAIRS) all[at] = joined(stretch, above);
-    else if (isAboveOne || isBelowOne || stretch.pairs >= MIN_PAIRS) all.splice(at, 0, stretch);
+    if (isAboveOne && below.pairs < TARGET_TOMBSTONES_PER_RANGE) all[at - 1] = mergeRanges(below, stretch);
+    else if (isBelowOne && above.pairs < TARGET_TOMBSTONES_PER_RANGE) all[at] = mergeRanges(stretch, above);
+    else if (isAboveOne || isBelowOne || stretch.pairs >= MIN_TOMBSTONES_PER_RANGE) all.splice(at, 0, stretch);
     this.#evictExcess();
   }
 
   /** Enforces the size limit by merging the oldest adjacent ranges, or else evicting the least recently used. */
   #evictExcess(): void {
-    const all = this.#all;
+    const all = this.#ranges;
     if (all.length <= MAX_RANGES) return;
     let oldest: { readonly at: number; readonly both: TombstoneRange } | undefined;
     let unused = 0;
@@ -136,7 +139,7 @@ export class TombstoneRanges {
       if (stretch.usedAt < (all[unused] as TombstoneRange).usedAt) unused = at;
       const next = all[at + 1];
       if (next?.start !== stretch.end) return;
-      const both = joined(stretch, next);
+      const both = mergeRanges(stretch, next);
       if (oldest === undefined || both.since < oldest.both.since) oldest = { at, both };
     });
     if (oldest === undefined) all.splice(unused, 1);
@@ -144,19 +147,19 @@ export class TombstoneRanges {
   }
 
   /** How many end at or below the key. */
-  #endingUpTo(key: Key): number {
-    return partitionPoint(0, this.#all.length, (at) => this.#all[at]!.end <= key);
+  #countRangesEndingBy(key: Key): number {
+    return partitionPoint(0, this.#ranges.length, (at) => this.#ranges[at]!.end <= key);
   }
 
   /** How many start below the key. */
   #startingBelow(key: Key): number {
-    const at = this.#endingUpTo(key);
-    const next = this.#all[at];
+    const at = this.#countRangesEndingBy(key);
+    const next = this.#ranges[at];
     return next !== undefined && next.start < key ? at + 1 : at;
   }
 }
 
-function joined(lower: TombstoneRange, upper: TombstoneRange): TombstoneRange {
+function mergeRanges(lower: TombstoneRange, upper: TombstoneRange): TombstoneRange {
   return {
     start: lower.start,
     end: upper.end,

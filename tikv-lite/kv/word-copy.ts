@@ -3,14 +3,14 @@
 import { bufferOver } from '../../base/index.ts';
 
 /** The size of the buffer that copies share. */
-const SHARED_WORDS = 2048;
+const SHARED_BUFFER_WORDS = 2048;
 
 export function wordsFor(bytes: number): number {
   return (bytes + 3) >> 2;
 }
 
 /** Returns uninitialized memory. */
-export function newMemory(words: number): ArrayBuffer {
+export function allocateWords(words: number): ArrayBuffer {
   return Buffer.allocUnsafeSlow(4 * words).buffer;
 }
 
@@ -30,10 +30,10 @@ let sharedWords = new Int32Array(shared);
 let used = 0;
 
 /** Returns a copy of `length` bytes (at most 8 KB) starting at word `from`. The caller may keep it. */
-export function copyOut(source: Int32Array, from: number, length: number): Buffer {
+export function copyWordsToBuffer(source: Int32Array, from: number, length: number): Buffer {
   const count = wordsFor(length);
   if (used + count > sharedWords.length) {
-    shared = newMemory(SHARED_WORDS);
+    shared = allocateWords(SHARED_BUFFER_WORDS);
     sharedWords = new Int32Array(shared);
     used = 0;
   }

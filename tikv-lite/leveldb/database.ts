@@ -31,7 +31,7 @@ export function isCorruption(error: unknown): boolean {
 }
 
 /** Loads the native module lazily, because in-memory stores do not need it. */
-async function loadLevel(): Promise<typeof import('classic-level')> {
+async function importClassicLevel(): Promise<typeof import('classic-level')> {
   try {
     return await import('classic-level');
   } catch (cause) {
@@ -48,7 +48,7 @@ async function loadLevel(): Promise<typeof import('classic-level')> {
 
 /** Rejects with DiskError. Opening moves the contents of the write-ahead log into SSTables, and starts a new MANIFEST. */
 export async function openDatabase({ directory, isNew, writeBufferBytes }: DatabaseOptions): Promise<Database> {
-  const { ClassicLevel } = await loadLevel();
+  const { ClassicLevel } = await importClassicLevel();
   const database: Database = new ClassicLevel(directory, { keyEncoding: 'buffer', valueEncoding: 'buffer' });
   try {
     await database.open({

@@ -22,22 +22,22 @@ interface HeldFile {
   syncedBytes: number;
 }
 
-const ROUND_MS = 150;
+const POLL_INTERVAL_MS = 150;
 /** The amount of writes after which a new table may be due. */
-const WAKING_BYTES = 4 << 20;
+const START_POLLING_AFTER_BYTES = 4 << 20;
 /** All files are closed after this many rounds without writes or file changes. */
-const MAX_IDLE_ROUNDS = 20;
+const MAX_IDLE_POLLS = 20;
 /** Only the newest files are held. */
 const MAX_HELD_FILES = 128;
 /** The newest tables to sync, which include a compaction's output and a concurrent memtable flush. */
 const GROWING_TABLES = 3;
-const SYNCED_BYTES = 1 << 20;
+const MIN_BYTES_PER_SYNC = 1 << 20;
 
 export class DeferredUnlink {
   readonly #options: DeferredUnlinkOptions;
   readonly #openFiles = new Map<string, HeldFile>();
   #periodicTask: PeriodicTask | undefined;
-  #idleRounds = 0;
+  #idlePolls = 0;
   /** The bytes written while it was asleep. */
   #writtenBytes = 0;
 
@@ -47,18 +47,18 @@ export class DeferredUnlink {
 
   written(bytes: number): void {
     this.#writtenBytes += bytes;
-    if (this.#periodicTask !== undefined || this.#writtenBytes >= WAKING_BYTES) this.wake();
+    if (this.#periodicTask !== undefined || this.#writtenBytes >= START_POLLING_AFTER_BYTES) this.wake();
   }
 
   /** LevelDB may be about to write tables. */
   wake(): void {
-    this.#idleRounds = 0;
+    this.#idlePolls = 0;
     this.#writtenBytes = 0;
     if (this.#periodicTask !== undefined) return;
     this.#periodicTask = new PeriodicTask({
       timers: this.#options.timers,
-      intervalMs: ROUND_MS,
-      round: () => this.#round(),
+      intervalMs: POLL_INTERVAL_MS,
+      round: () => this.#pollFiles(),
     });
     this.#periodicTask.start();
   }
@@ -72,19 +72,19 @@ export class DeferredUnlink {
     this.#periodicTask = undefined;
   }
 
-  async #round(): Promise<void> {
-    const isQuiet = ++this.#idleRounds > MAX_IDLE_ROUNDS;
-    const names = isQuiet ? [] : await this.#newestNames();
+  async #pollFiles(): Promise<void> {
+    const isQuiet = ++this.#idlePolls > MAX_IDLE_POLLS;
+    const names = isQuiet ? [] : await this.#newestFileNames();
     await this.#closeExcept(names);
     for (const name of names) if (!this.#openFiles.has(name)) await this.#keepOpen(name);
     for (const name of names.filter((each) => each.endsWith('.ldb')).slice(0, GROWING_TABLES)) await this.#sync(name);
-    if (this.#idleRounds <= MAX_IDLE_ROUNDS) return;
+    if (this.#idlePolls <= MAX_IDLE_POLLS) return;
     this.#periodicTask?.close();
     this.#periodicTask = undefined;
   }
 
   /** Lists the tables and WAL files, which share one number sequence, newest first. */
-  async #newestNames(): Promise<readonly string[]> {
+  async #newestFileNames(): Promise<readonly string[]> {
     const names = await this.#options.disk.list(this.#options.directory);
     return names
       .filter((name) => /^\d+\.(ldb|log)$/.test(name))
@@ -104,7 +104,7 @@ export class DeferredUnlink {
     const { disk, directory } = this.#options;
     try {
       this.#openFiles.set(name, { file: await disk.open(`${directory}/${name}`, { create: false }), syncedBytes: 0 });
-      this.#idleRounds = 0;
+      this.#idlePolls = 0;
     } catch (error) {
       // It is gone already, or there is no file descriptor left: LevelDB does without.
       if (!(error instanceof DiskError)) throw error;
@@ -115,9 +115,9 @@ export class DeferredUnlink {
     const held = this.#openFiles.get(name);
     if (held === undefined) return;
     const size = await held.file.size();
-    if (size - held.syncedBytes < SYNCED_BYTES) return;
+    if (size - held.syncedBytes < MIN_BYTES_PER_SYNC) return;
     held.syncedBytes = size;
-    this.#idleRounds = 0;
+    this.#idlePolls = 0;
     await held.file.sync().catch(this.#options.failed);
   }
 }

@@ -8,13 +8,13 @@ import { type Key, nextKey } from '../../base/index.ts';
 import { type CompactedRange, DeletionSample, type RangeProbe } from './deletion-sample.ts';
 
 /** This many tombstones slow down scans, however little space they take. */
-const MANY_DELETIONS = 10_000;
+const COMPACTION_TRIGGER_DELETIONS = 10_000;
 /** The threshold for the total size of destroyed ranges, because SQL tables may be small and many. */
-const MANY_DESTROYED_BYTES = 8 << 20;
+const COMPACTION_TRIGGER_BYTES = 8 << 20;
 /** The limit on destroyed ranges that wait for compaction. Beyond it the oldest is left to LevelDB. */
-const MAX_DESTROYED = 1000;
+const MAX_DESTROYED_RANGES = 1000;
 /** The bytes that a compaction may rewrite per deletion, so sparse deletions in a large table wait for more. */
-const REWRITTEN_PER_DELETION = 1024;
+const COMPACTION_BYTES_PER_DELETION = 1024;
 
 interface DeletedSpan {
   first: Key;
@@ -22,12 +22,12 @@ interface DeletedSpan {
   count: number;
 }
 
-export class Deletions {
+export class DeletionTracker {
   /** Keyed by the first byte of the keys, because column families are far apart. */
   readonly #spans = new Map<string, DeletedSpan>();
   /** The deletions since the last `take`, by column family. */
   #samples = new Map<string, DeletionSample>();
-  #destroyed: CompactedRange[] = [];
+  #destroyedRanges: CompactedRange[] = [];
   #destroyedBytes = 0;
 
   note(key: Key): void {
@@ -59,18 +59,18 @@ export class Deletions {
     this.#samples = new Map();
     const ranges: CompactedRange[] = [];
     for (const [family, sample] of samples) {
-      const crowded = this.#takeDenseRange(family, probe);
+      const crowded = this.#takeDeletionHeavyRange(family, probe);
       ranges.push(...(crowded === undefined ? await sample.garbageRanges(probe) : [crowded]));
     }
     return ranges;
   }
 
   /** Returns the range of all deletions in the family, if they are many and dense. */
-  #takeDenseRange(family: string, probe: RangeProbe): CompactedRange | undefined {
+  #takeDeletionHeavyRange(family: string, probe: RangeProbe): CompactedRange | undefined {
     const stretch = this.#spans.get(family);
-    if (stretch === undefined || stretch.count < MANY_DELETIONS) return undefined;
+    if (stretch === undefined || stretch.count < COMPACTION_TRIGGER_DELETIONS) return undefined;
     const range = { start: stretch.first, end: nextKey(stretch.last) };
-    if (probe.sizeOf(range) > stretch.count * REWRITTEN_PER_DELETION) return undefined;
+    if (probe.sizeOf(range) > stretch.count * COMPACTION_BYTES_PER_DELETION) return undefined;
     this.#spans.delete(family);
     return range;
   }
@@ -78,16 +78,16 @@ export class Deletions {
   /** Records a destroyed range that occupied `sizeBytes` in SSTables. */
   noteDestroyed(range: CompactedRange, sizeBytes: number): void {
     if (sizeBytes === 0) return;
-    if (this.#destroyed.length >= MAX_DESTROYED) this.#destroyed.shift();
-    this.#destroyed.push(range);
+    if (this.#destroyedRanges.length >= MAX_DESTROYED_RANGES) this.#destroyedRanges.shift();
+    this.#destroyedRanges.push(range);
     this.#destroyedBytes += sizeBytes;
   }
 
   /** Destroyed ranges that are worth a compaction by now. */
   takeDestroyed(): readonly CompactedRange[] {
-    if (this.#destroyedBytes < MANY_DESTROYED_BYTES) return [];
-    const ranges = this.#destroyed;
-    this.#destroyed = [];
+    if (this.#destroyedBytes < COMPACTION_TRIGGER_BYTES) return [];
+    const ranges = this.#destroyedRanges;
+    this.#destroyedRanges = [];
     this.#destroyedBytes = 0;
     return ranges;
   }

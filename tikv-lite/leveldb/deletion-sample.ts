@@ -6,7 +6,7 @@
 import { type Key, type KeyRange, nextKey } from '../../base/index.ts';
 
 /** The sample has between half as many keys and this many. */
-const MAX_SAMPLED = 32;
+const MAX_SAMPLED_KEYS = 32;
 /** A range is worth compacting if it has this much garbage, and garbage is at least this share of it. */
 const MIN_GARBAGE_BYTES = 2 << 20;
 const MIN_GARBAGE_SHARE = 1 / 4;
@@ -24,7 +24,7 @@ export interface RangeProbe {
   firstKeyOf(range: KeyRange): Promise<Key | undefined>;
 }
 
-interface Sampled {
+interface SampledKey {
   readonly key: Key;
   /** The key that was deleted next, if it is greater. It keeps a run of deletions from being measured as one. */
   next: Key | undefined;
@@ -32,30 +32,31 @@ interface Sampled {
 
 /** The deletions in one column family. */
 export class DeletionSample {
-  #sampled: Sampled[] = [];
+  #sampledKeys: SampledKey[] = [];
   /** One of this many deletions is in the sample. */
   #stride = 1;
   #count = 0;
-  #greatest = '' as Key;
+  #greatestKey = '' as Key;
   /** The sampled key whose `next` is not known yet. */
-  #open: Sampled | undefined;
+  #sampleAwaitingNextKey: SampledKey | undefined;
 
   note(key: Key): void {
-    if (key > this.#greatest) this.#greatest = key;
-    if (this.#open !== undefined && key > this.#open.key) this.#open.next = key;
-    this.#open = undefined;
+    if (key > this.#greatestKey) this.#greatestKey = key;
+    if (this.#sampleAwaitingNextKey !== undefined && key > this.#sampleAwaitingNextKey.key)
+      this.#sampleAwaitingNextKey.next = key;
+    this.#sampleAwaitingNextKey = undefined;
     if (this.#count++ % this.#stride !== 0) return;
-    if (this.#sampled.length === MAX_SAMPLED) {
-      this.#sampled = this.#sampled.filter((_, at) => at % 2 === 0);
+    if (this.#sampledKeys.length === MAX_SAMPLED_KEYS) {
+      this.#sampledKeys = this.#sampledKeys.filter((_, at) => at % 2 === 0);
       this.#stride *= 2;
     }
-    this.#open = { key, next: undefined };
-    this.#sampled.push(this.#open);
+    this.#sampleAwaitingNextKey = { key, next: undefined };
+    this.#sampledKeys.push(this.#sampleAwaitingNextKey);
   }
 
   /** Returns the ranges that are worth compacting, in key order. */
   async garbageRanges(probe: RangeProbe): Promise<readonly CompactedRange[]> {
-    const sampled = this.#sampled.toSorted((a, b) => (a.key < b.key ? -1 : 1));
+    const sampled = this.#sampledKeys.toSorted((a, b) => (a.key < b.key ? -1 : 1));
     const [first] = sampled;
     if (first === undefined) return [];
     const familyEnd = String.fromCharCode(first.key.charCodeAt(0) + 1) as Key;
@@ -68,7 +69,7 @@ export class DeletionSample {
       const deadEnd = (await probe.firstKeyOf({ start, end: limit })) ?? limit;
       const deadBytes = probe.sizeOf({ start, end: deadEnd });
       if (deadBytes === 0) continue;
-      const end = following ?? nextKey(this.#greatest);
+      const end = following ?? nextKey(this.#greatestKey);
       const sizeBytes = Math.max(deadBytes, probe.sizeOf({ start, end }));
       const garbageBytes = Math.min(sizeBytes, deadBytes * this.#stride);
       const isDense = garbageBytes >= sizeBytes * MIN_GARBAGE_SHARE;

@@ -5,9 +5,9 @@
 
 import type { ClassicLevel } from 'classic-level';
 import { bufferOver, partOf, type Timers, yieldNow } from '../../base/index.ts';
-import { ENTRY_OFFSETS, type Entries } from '../kv/entries.ts';
+import { ENTRY_OFFSETS, type PackedEntries } from '../kv/entries.ts';
 import { copyAsWords } from '../kv/word-copy.ts';
-import type { Deletions } from './deleted-ranges.ts';
+import type { DeletionTracker } from './deleted-ranges.ts';
 import type { QueuedBatch } from './write-queue.ts';
 
 /**
@@ -20,7 +20,7 @@ type ChainedBatch = ReturnType<ClassicLevel<Buffer, Uint8Array>['batch']> & {
 };
 
 /** The amount added between two yields, about two milliseconds of work. Each operation also counts a fixed overhead. */
-const BYTES_PER_SLICE = 256 << 10;
+const BYTES_PER_YIELD = 256 << 10;
 const BYTES_PER_OPERATION = 150;
 
 /**
@@ -29,19 +29,19 @@ const BYTES_PER_OPERATION = 150;
  */
 const SCRATCH_BYTES = 64;
 const scratchWords = new Int32Array((2 * SCRATCH_BYTES) / 4);
-const scratchKeys = viewsAt(0);
-const scratchValues = viewsAt(SCRATCH_BYTES);
+const scratchKeys = scratchViewsAt(0);
+const scratchValues = scratchViewsAt(SCRATCH_BYTES);
 
-function viewsAt(start: number): readonly Buffer[] {
+function scratchViewsAt(start: number): readonly Buffer[] {
   return Array.from({ length: SCRATCH_BYTES + 1 }, (_, length) => bufferOver(scratchWords.buffer, start, length));
 }
 
 export class LevelBatch {
   readonly #batch: ChainedBatch;
-  readonly #deletions: Deletions;
+  readonly #deletions: DeletionTracker;
   #isEmpty = true;
 
-  constructor(database: ClassicLevel<Buffer, Buffer>, deletions: Deletions) {
+  constructor(database: ClassicLevel<Buffer, Buffer>, deletions: DeletionTracker) {
     this.#batch = database.batch() as unknown as ChainedBatch;
     this.#deletions = deletions;
   }
@@ -55,7 +55,7 @@ export class LevelBatch {
   /** Adds the last write of each key, and returns the entry at which the next slice begins. */
   #addSlice({ memtable, to }: QueuedBatch, from: number): number {
     let entry = from;
-    for (let bytes = 0; entry < to && bytes < BYTES_PER_SLICE; entry++) {
+    for (let bytes = 0; entry < to && bytes < BYTES_PER_YIELD; entry++) {
       if (memtable.isSuperseded(entry, to)) continue;
       const chunk = memtable.chunkOf(entry);
       const { places } = chunk;
@@ -85,7 +85,7 @@ export class LevelBatch {
 }
 
 function bufferViewOf(
-  { bytes, view }: Entries,
+  { bytes, view }: PackedEntries,
   start: number,
   end: number,
   views: readonly Buffer[],

@@ -34,7 +34,7 @@ import type {
 import type { PackedPage } from '../kv/packed-pairs.ts';
 import { type Database, isCorruption, openDatabase, toDiskError } from './database.ts';
 import { DeferredUnlink } from './deferred-unlink.ts';
-import { Deletions } from './deleted-ranges.ts';
+import { DeletionTracker } from './deleted-ranges.ts';
 import type { CompactedRange, RangeProbe } from './deletion-sample.ts';
 import { LevelBatch } from './level-batch.ts';
 import { LevelReader, type LevelReaderOptions } from './level-reader.ts';
@@ -59,13 +59,13 @@ const WRITE_BUFFER_BYTES = 32 << 20;
 const LINGER_MS = 20;
 const LINGER_MAX_BYTES = 256 << 10;
 /** A larger memtable is flushed before a range is destroyed. */
-const MAX_MEMTABLE_AT_DESTROY_BYTES = 8 << 20;
+const RANGE_DELETE_FLUSH_BYTES = 8 << 20;
 /** The keys that `destroyRange` deletes in one event-loop iteration. */
-const DESTROYED_PAGE_KEYS = 4096;
+const DESTROY_RANGE_PAGE_KEYS = 4096;
 /** How long after deletions their ranges are examined, and compacted if that is worthwhile. */
 const COMPACT_DELETIONS_AFTER_MS = 5000;
 /** A key below all column families. Compacting it touches no SSTable and only flushes the memtable. */
-const BELOW_ALL = Buffer.from([0]);
+const BELOW_ALL_KEYS = Buffer.from([0]);
 
 /**
  * Opens or creates the database. Rejects with DiskError: ELOCKED when another process has it open, EIO when a file is
@@ -85,12 +85,12 @@ export class LevelEngine implements KvEngine {
   #failure: DiskError | undefined;
   readonly #reader: LevelReader;
   readonly #queue = new WriteQueue();
-  #linger: TimerHandle | undefined;
+  #lingerTimer: TimerHandle | undefined;
   readonly #flushes = new Set<Promise<void>>();
   readonly #unlinks: DeferredUnlink;
-  readonly #deletions = new Deletions();
+  readonly #deletions = new DeletionTracker();
   /** Set while a compaction is scheduled or running. */
-  #compaction: TimerHandle | undefined;
+  #compactionTimer: TimerHandle | undefined;
   /** The end of the latest `compactRange`. They run one at a time, because each occupies a thread of libuv. */
   #manualCompaction: Promise<void> = Promise.resolve();
 
@@ -99,8 +99,8 @@ export class LevelEngine implements KvEngine {
     this.#options = options;
     this.#writeBufferBytes = options.writeBufferBytes ?? WRITE_BUFFER_BYTES;
     this.#reader = new LevelReader(options, {
-      damaged: (error) => this.#damaged(error),
-      memtablesDropped: () => this.#pumpSoon(),
+      damaged: (error) => this.#onCorruption(error),
+      memtablesDropped: () => this.#scheduleNextBatch(),
     });
     this.#unlinks = new DeferredUnlink({ directory, disk, timers, failed: (error) => this.#fail(error) });
   }
@@ -142,7 +142,7 @@ export class LevelEngine implements KvEngine {
     this.#state = 'open';
   }
 
-  #damaged(error: DiskError): void {
+  #onCorruption(error: DiskError): void {
     this.#failure = error;
     this.#options.onDamage?.(error.message);
     if (this.#state === 'closed') return;
@@ -195,19 +195,19 @@ export class LevelEngine implements KvEngine {
     if (this.#state !== 'open') {
       if (options.keep === true && this.#state !== 'closed' && operations.length > 0)
         this.#queue.add(memtable, operations, false);
-      return Promise.reject(this.#refusal());
+      return Promise.reject(this.#unavailableError());
     }
     if (operations.length === 0) return Promise.resolve();
     const batch = this.#queue.add(memtable, operations, options.sync);
-    this.#pumpSoon();
+    this.#scheduleNextBatch();
     return batch.done;
   }
 
   flush(): Promise<void> {
-    if (this.#state !== 'open') return Promise.reject(this.#refusal());
+    if (this.#state !== 'open') return Promise.reject(this.#unavailableError());
     const flushed = this.#flush().finally(() => {
       this.#flushes.delete(flushed);
-      this.#pumpSoon();
+      this.#scheduleNextBatch();
     });
     this.#flushes.add(flushed);
     return flushed;
@@ -215,12 +215,12 @@ export class LevelEngine implements KvEngine {
 
   async #flush(): Promise<void> {
     const frozen = this.#reader.freeze();
-    await this.#writtenSoFar();
+    await this.#awaitQueuedWrites();
     try {
       const before = await this.#writeAheadLogs();
       if (before.length === 0) throw new DiskError('EIO', `${this.#options.directory} has lost LevelDB's WAL`);
       this.#reader.dropAfter(frozen, Math.max(...before.map((name) => Number.parseInt(name, 10))));
-      await this.#database.compactRange(BELOW_ALL, BELOW_ALL);
+      await this.#database.compactRange(BELOW_ALL_KEYS, BELOW_ALL_KEYS);
       const kept = (await this.#writeAheadLogs()).filter((name) => before.includes(name));
       if (kept.length > 0)
         throw new DiskError(
@@ -252,20 +252,20 @@ export class LevelEngine implements KvEngine {
   }
 
   async destroyRange(range: KeyRange): Promise<void> {
-    if (this.#state !== 'open') throw this.#refusal();
+    if (this.#state !== 'open') throw this.#unavailableError();
     // If writes and their deletions shared a memtable, both would end up in one SSTable and stay there.
-    if (this.#reader.memtableBytes > MAX_MEMTABLE_AT_DESTROY_BYTES) await this.flush();
+    if (this.#reader.memtableBytes > RANGE_DELETE_FLUSH_BYTES) await this.flush();
     const { start, end } = range;
     const sizeBytes = this.approximateSizeBytes(range);
     for (let from: Key | undefined = start; from !== undefined; ) {
-      const { pairs, next }: PackedPage = await this.scanPacked({ start: from, end }, DESTROYED_PAGE_KEYS);
+      const { pairs, next }: PackedPage = await this.scanPacked({ start: from, end }, DESTROY_RANGE_PAGE_KEYS);
       const deletions = Array.from(
         { length: pairs.count },
         (_, at) => ({ kind: 'delete', key: pairs.key(at) }) as const,
       );
       pairs.release();
       const written = this.write(deletions, { sync: false });
-      this.#pump();
+      this.#writeNextBatch();
       await written;
       if (next !== undefined) await yieldNow(this.#options.timers);
       from = next;
@@ -275,7 +275,7 @@ export class LevelEngine implements KvEngine {
   }
 
   compactRange(start: Key, end: Key): Promise<void> {
-    const compacted = this.#manualCompaction.then(() => this.#rewrite({ start, end }));
+    const compacted = this.#manualCompaction.then(() => this.#forceBottommostCompaction({ start, end }));
     this.#manualCompaction = compacted.catch(reportIfBug);
     return compacted;
   }
@@ -284,15 +284,15 @@ export class LevelEngine implements KvEngine {
    * LevelDB rewrites a table of the last level only if a newer table overlaps it. Deleting an absent key at each end of
    * the range makes such a table.
    */
-  async #rewrite(range: CompactedRange): Promise<void> {
-    if (this.#state !== 'open') throw this.#refusal();
+  async #forceBottommostCompaction(range: CompactedRange): Promise<void> {
+    if (this.#state !== 'open') throw this.#unavailableError();
     const deletions = [range.start, range.end].map((bound): WriteOperation => {
       let key = bound;
       while (this.get(key) !== undefined) key = nextKey(key);
       return { kind: 'delete', key };
     });
     await Promise.all([this.write(deletions, { sync: false }), this.#compact([range])]);
-    if (this.state !== 'open') throw this.#refusal();
+    if (this.state !== 'open') throw this.#unavailableError();
   }
 
   /** Compacts the ranges without blocking reads and writes. */
@@ -315,12 +315,12 @@ export class LevelEngine implements KvEngine {
     if (this.#state === 'closed') return;
     if (this.#state === 'open') {
       this.#reader.freeze();
-      await this.#writtenSoFar().catch(reportIfBug);
+      await this.#awaitQueuedWrites().catch(reportIfBug);
     }
-    this.#linger?.cancel();
-    this.#compaction?.cancel();
+    this.#lingerTimer?.cancel();
+    this.#compactionTimer?.cancel();
     this.#state = 'closed';
-    if (!this.#queue.isInFlight) this.#queue.fail(this.#refusal());
+    if (!this.#queue.isInFlight) this.#queue.fail(this.#unavailableError());
     await Promise.allSettled(this.#flushes);
     await this.#unlinks.sleep();
     await this.#database.close();
@@ -329,15 +329,15 @@ export class LevelEngine implements KvEngine {
     await this.#reader.close();
   }
 
-  async #writtenSoFar(): Promise<void> {
+  async #awaitQueuedWrites(): Promise<void> {
     const newest = this.#queue.newest;
     if (newest === undefined) return;
-    this.#pump();
+    this.#writeNextBatch();
     await newest.done;
   }
 
   /** Flushes a full memtable. Delays small unsynced writes briefly, as long as further writes can join their batch. */
-  #pumpSoon(): void {
+  #scheduleNextBatch(): void {
     const { memtables } = this.#reader;
     const isFull = memtables[0]!.sizeBytes >= this.#writeBufferBytes;
     if (isFull && memtables.length === 1 && this.#flushes.size === 0) this.flush().catch(reportIfBug);
@@ -345,25 +345,25 @@ export class LevelEngine implements KvEngine {
     if (waiting === undefined) return;
     const isClosed = waiting !== this.#queue.newest || waiting.memtable !== this.#reader.memtables[0];
     if (waiting.sync || isClosed || waiting.sizeBytes >= LINGER_MAX_BYTES) {
-      this.#pump();
+      this.#writeNextBatch();
       return;
     }
-    this.#linger ??= this.#options.timers.after(LINGER_MS, () => {
-      this.#linger = undefined;
-      this.#pump();
+    this.#lingerTimer ??= this.#options.timers.after(LINGER_MS, () => {
+      this.#lingerTimer = undefined;
+      this.#writeNextBatch();
     });
   }
 
-  #pump(): void {
+  #writeNextBatch(): void {
     const { waiting } = this.#queue;
     if (waiting === undefined || this.#state !== 'open' || this.#isStalled(waiting)) return;
     this.#unlinks.written(waiting.sizeBytes);
-    this.#send(this.#queue.send()).then(
+    this.#writeBatch(this.#queue.send()).then(
       () => {
         this.#queue.written();
-        if (this.#state !== 'open') this.#queue.fail(this.#refusal());
+        if (this.#state !== 'open') this.#queue.fail(this.#unavailableError());
         this.#compactSoon();
-        this.#pumpSoon();
+        this.#scheduleNextBatch();
       },
       (error: unknown) => {
         this.#queue.fail(this.#fail(error));
@@ -377,15 +377,15 @@ export class LevelEngine implements KvEngine {
     return batch.memtable === reader.memtables[0] && reader.memtableBytes >= 2 * this.#writeBufferBytes;
   }
 
-  async #send(batch: QueuedBatch): Promise<void> {
+  async #writeBatch(batch: QueuedBatch): Promise<void> {
     await new LevelBatch(this.#database, this.#deletions).write(batch, this.#options.timers);
   }
 
   #compactSoon(): void {
-    if (this.#compaction !== undefined || !this.#deletions.areNew || this.#state !== 'open') return;
-    this.#compaction = this.#options.timers.after(COMPACT_DELETIONS_AFTER_MS, () => {
+    if (this.#compactionTimer !== undefined || !this.#deletions.areNew || this.#state !== 'open') return;
+    this.#compactionTimer = this.#options.timers.after(COMPACT_DELETIONS_AFTER_MS, () => {
       const done = (): void => {
-        this.#compaction = undefined;
+        this.#compactionTimer = undefined;
         this.#compactSoon();
       };
       // If the compaction fails, the next write reports the error.
@@ -409,7 +409,7 @@ export class LevelEngine implements KvEngine {
     return this.#failure;
   }
 
-  #refusal(): DiskError {
+  #unavailableError(): DiskError {
     return this.#failure ?? new DiskError('EIO', `${this.#options.directory}: the engine is ${this.#state}`);
   }
 

@@ -12,15 +12,15 @@ import {
   type Timers,
   type ValueOrPromise,
 } from '../../base/index.ts';
-import { forgetSpareMemory } from '../kv/buffer-pool.ts';
+import { clearBufferPool } from '../kv/buffer-pool.ts';
 import type { EngineMemory, KvSnapshot } from '../kv/kv-engine.ts';
 import type { PackedPage } from '../kv/packed-pairs.ts';
-import { DamageMarker, damagedFile, type MarkerDisk } from './checksums/damage-marker.ts';
+import { DamageMarker, damagedFileError, type MarkerDisk } from './checksums/damage-marker.ts';
 import { Scrub } from './checksums/scrub.ts';
 import { Memtable } from './memtable.ts';
 import { LiveTables } from './read/live-tables.ts';
 import type { Version } from './read/version.ts';
-import { View, type ViewContext } from './read/view.ts';
+import { LsmReadView, type ViewContext } from './read/view.ts';
 import { ReadLatency } from './read-latency.ts';
 import { DamagedTableError } from './sstable/sstable.ts';
 
@@ -51,26 +51,26 @@ export class LevelReader {
   readonly #tables: LiveTables;
   readonly #marker: DamageMarker;
   readonly #scrub: Scrub;
-  #view: View;
+  #view: LsmReadView;
   /** For a frozen memtable whose writes have all reached LevelDB, the newest WAL file that may have some. */
   readonly #lastWalNumbers = new WeakMap<Memtable, number>();
-  readonly #running = new Set<Promise<unknown>>();
-  #damage: DiskError | undefined;
+  readonly #runningReads = new Set<Promise<unknown>>();
+  #corruptionError: DiskError | undefined;
   #lastWarning: string | undefined;
   #isClosed = false;
 
   constructor(options: LevelReaderOptions, events: ReaderEvents) {
     const { directory, disk, timers, blockCacheBytes: cacheBytes = BLOCK_CACHE_BYTES } = options;
     const latency = new ReadLatency(options.clock);
-    const onFailure = (error: unknown): void => this.#failedInBackground(error);
-    const onVersion = (version: Version, walNumber: number): void => this.#install(version, walNumber);
+    const onFailure = (error: unknown): void => this.#onBackgroundError(error);
+    const onVersion = (version: Version, walNumber: number): void => this.#installVersion(version, walNumber);
     this.#options = options;
     this.#events = events;
     this.#context = { latency, timers };
     this.#tables = new LiveTables({ directory, disk, timers, latency, cacheBytes, onVersion, onFailure });
     this.#marker = new DamageMarker(disk, directory);
     this.#scrub = new Scrub(this.#tables, timers, onFailure);
-    this.#view = new View(this.#context, [new Memtable()], this.#tables.current);
+    this.#view = new LsmReadView(this.#context, [new Memtable()], this.#tables.current);
   }
 
   /** Removes the record of earlier damage. Rejects with DiskError EIO unless that damage has been repaired. */
@@ -83,7 +83,7 @@ export class LevelReader {
     try {
       await this.#tables.refresh();
     } catch (error) {
-      throw this.#explain(error);
+      throw this.#handleReadError(error);
     }
   }
 
@@ -96,8 +96,8 @@ export class LevelReader {
   /** Moves to the tables of a flush or a compaction. Rejects only if it finds damage, and otherwise retries by itself. */
   async refresh(): Promise<void> {
     this.#tables.watch();
-    await this.#tables.refresh().catch((error: unknown) => this.#failedInBackground(error));
-    if (this.#damage !== undefined) throw this.#damage;
+    await this.#tables.refresh().catch((error: unknown) => this.#onBackgroundError(error));
+    if (this.#corruptionError !== undefined) throw this.#corruptionError;
   }
 
   /** The memtable that receives writes, and then the frozen ones. */
@@ -117,7 +117,7 @@ export class LevelReader {
   /** Starts a new memtable, and returns all others. */
   freeze(): readonly Memtable[] {
     const { memtables, version } = this.#view;
-    if (memtables[0]!.count > 0) this.#view = new View(this.#context, [new Memtable(), ...memtables], version);
+    if (memtables[0]!.count > 0) this.#view = new LsmReadView(this.#context, [new Memtable(), ...memtables], version);
     return this.memtables.slice(1);
   }
 
@@ -136,7 +136,7 @@ export class LevelReader {
     try {
       return view.get(key);
     } catch (error) {
-      throw this.#explain(error);
+      throw this.#handleReadError(error);
     }
   }
 
@@ -158,7 +158,7 @@ export class LevelReader {
     const view = this.#view.frozen();
     let isHeld = true;
     view.version.hold();
-    const held = (): View => {
+    const held = (): LsmReadView => {
       assertOpen(isHeld, 'a read from a snapshot that was released');
       return view;
     };
@@ -180,59 +180,59 @@ export class LevelReader {
   async close(): Promise<void> {
     this.#isClosed = true;
     await this.#scrub.close();
-    await Promise.allSettled(this.#running);
+    await Promise.allSettled(this.#runningReads);
     await this.#tables.close();
     await this.#marker.untilWritten();
-    forgetSpareMemory();
+    clearBufferPool();
   }
 
-  #read<Result>(view: View, read: (view: View) => ValueOrPromise<Result>): ValueOrPromise<Result> {
+  #read<Result>(view: LsmReadView, read: (view: LsmReadView) => ValueOrPromise<Result>): ValueOrPromise<Result> {
     this.#requireUsable();
     let result: ValueOrPromise<Result>;
     try {
       result = read(view);
     } catch (error) {
-      throw this.#explain(error);
+      throw this.#handleReadError(error);
     }
     if (!isPromise(result)) return result;
     view.version.hold();
     const running = result
-      .catch((error: unknown) => Promise.reject(this.#explain(error)))
+      .catch((error: unknown) => Promise.reject(this.#handleReadError(error)))
       .finally(() => {
         view.version.release();
-        this.#running.delete(running);
+        this.#runningReads.delete(running);
       });
-    this.#running.add(running);
+    this.#runningReads.add(running);
     return running;
   }
 
-  #install(version: Version, walNumber: number): void {
+  #installVersion(version: Version, walNumber: number): void {
     const before = this.memtables;
     const kept = before.filter((memtable) => (this.#lastWalNumbers.get(memtable) ?? walNumber) >= walNumber);
-    this.#view = new View(this.#context, kept, version);
+    this.#view = new LsmReadView(this.#context, kept, version);
     this.#lastWarning = undefined;
     if (kept.length < before.length) this.#events.memtablesDropped();
   }
 
   /** All reads fail once any damage was found, because a compaction may have spread it to sound tables. */
   #requireUsable(): void {
-    if (this.#damage !== undefined) throw this.#damage;
+    if (this.#corruptionError !== undefined) throw this.#corruptionError;
     assertOpen(!this.#isClosed, 'a read from a storage engine that is closed');
   }
 
   /** Returns what a read that has failed with `error` should throw. Damage is recorded and reported. */
-  #explain(error: unknown): unknown {
+  #handleReadError(error: unknown): unknown {
     if (!(error instanceof DamagedTableError)) return error;
     this.#marker.record(error, this.#options.onWarning);
-    if (this.#damage === undefined) {
-      this.#damage = damagedFile(this.#options.directory, error.table, error.message);
-      this.#events.damaged(this.#damage);
+    if (this.#corruptionError === undefined) {
+      this.#corruptionError = damagedFileError(this.#options.directory, error.table, error.message);
+      this.#events.damaged(this.#corruptionError);
     }
-    return this.#damage;
+    return this.#corruptionError;
   }
 
-  #failedInBackground(error: unknown): void {
-    if (this.#explain(error) === this.#damage) return;
+  #onBackgroundError(error: unknown): void {
+    if (this.#handleReadError(error) === this.#corruptionError) return;
     if (!(error instanceof DiskError)) throw error;
     const warning =
       `failed to read the SSTables in ${this.#options.directory} (${error.message}); the store retries, and writes ` +

@@ -10,7 +10,14 @@
  */
 
 import { type Key, readBinary, viewOf, writeBinary } from '../../base/index.ts';
-import { compareEntry, ENTRY_OFFSETS, type Entries, type KeySlice, LARGE_VALUE_BYTES, NO_VIEW } from '../kv/entries.ts';
+import {
+  compareEntry,
+  ENTRY_OFFSETS,
+  type KeySlice,
+  LARGE_VALUE_BYTES,
+  NO_VIEW,
+  type PackedEntries,
+} from '../kv/entries.ts';
 import type { KeyOperation, WriteOperation } from '../kv/kv-engine.ts';
 import type { SortedBatch } from '../kv/sorted-batch.ts';
 
@@ -18,21 +25,21 @@ export const NO_ENTRY = -1;
 
 const CHUNK_BYTES = 256 << 10;
 /** Padding after a chunk, for code that reads whole words. */
-const SPARE_BYTES = 4;
-const FIRST_ENTRIES = 1024;
+const PADDING_BYTES = 4;
+const INITIAL_ENTRY_CAPACITY = 1024;
 const LEAF_ENTRIES = 128;
 /** The length of an abbreviated key. It reaches the row id of an index entry, and the timestamp of an old version. */
-const ABBREVIATION_WORDS = 4;
+const ABBREVIATED_KEY_WORDS = 4;
 /** Indexing this many entries takes about a millisecond. */
 const MAX_UNINDEXED_ENTRIES = 512;
 /** Each entry has three links: to its chunk, and to the older and the newer entry of its key. */
-const LINKS = 3;
+const LINKS_PER_ENTRY = 3;
 const [CHUNK, OLDER, NEWER] = [0, 1, 2];
 /** The places, the links, and a slot in a leaf that is half full. */
-const ENTRY_BYTES = 4 * (ENTRY_OFFSETS + LINKS + 2 * (1 + ABBREVIATION_WORDS));
+const ENTRY_BYTES = 4 * (ENTRY_OFFSETS + LINKS_PER_ENTRY + 2 * (1 + ABBREVIATED_KEY_WORDS));
 
 /** All chunks share one array of places. */
-interface Chunk extends Entries {
+interface Chunk extends PackedEntries {
   places: Int32Array;
 }
 
@@ -54,20 +61,20 @@ export interface Position {
 export class Memtable {
   readonly #leaves: Leaf[] = [newLeaf()];
   /** For each leaf, a lower bound of its keys, which is also the exclusive upper bound of the previous leaf's. */
-  readonly #bounds: string[] = [''];
+  readonly #leafLowerBounds: string[] = [''];
   readonly #chunks: Chunk[] = [];
-  #offsets = new Int32Array(ENTRY_OFFSETS * FIRST_ENTRIES);
-  #links = new Int32Array(LINKS * FIRST_ENTRIES);
+  #offsets = new Int32Array(ENTRY_OFFSETS * INITIAL_ENTRY_CAPACITY);
+  #links = new Int32Array(LINKS_PER_ENTRY * INITIAL_ENTRY_CAPACITY);
   #count = 0;
   #indexedCount = 0;
   #sizeBytes = 0;
   /** The chunk to which small entries are added, and the bytes that are used in it. */
-  #openChunk = -1;
-  #filled = CHUNK_BYTES;
+  #currentChunkIndex = -1;
+  #chunkUsedBytes = CHUNK_BYTES;
   /** For each column family, the position after its last write. Keys often arrive in ascending order. */
-  readonly #hints: Position[] = [];
-  readonly #added = { view: NO_VIEW, keyStart: 0, keyEnd: 0 };
-  readonly #found: Position = { leaf: 0, slot: 0 };
+  readonly #insertHints: Position[] = [];
+  readonly #scratchKeySlice = { view: NO_VIEW, keyStart: 0, keyEnd: 0 };
+  readonly #searchPosition: Position = { leaf: 0, slot: 0 };
 
   /** The number of entries, including superseded ones. */
   get count(): number {
@@ -85,15 +92,15 @@ export class Memtable {
 
   add(operations: readonly WriteOperation[]): void {
     for (const operation of operations) {
-      if (operation.kind === 'run') this.#addSorted(operation);
-      else this.#addCopy(operation);
+      if (operation.kind === 'run') this.#addSortedBatch(operation);
+      else this.#copyOperation(operation);
     }
     if (this.#count - this.#indexedCount >= MAX_UNINDEXED_ENTRIES) this.#updateIndex();
   }
 
   /** Returns the key's newest entry among the first `visible` ones, or NO_ENTRY. `place` holds the bytes of `key`. */
   find(key: Key, place: KeySlice, visible: number): number {
-    const found = this.#found;
+    const found = this.#searchPosition;
     return this.seek(key, place, found)
       ? this.visibleEntry(this.#leaves[found.leaf]!.entries[found.slot]!, visible)
       : NO_ENTRY;
@@ -110,15 +117,15 @@ export class Memtable {
     let [low, high] = [1, leaves.length];
     while (low < high) {
       const middle = (low + high) >>> 1;
-      if (this.#bounds[middle]! <= key) low = middle + 1;
+      if (this.#leafLowerBounds[middle]! <= key) low = middle + 1;
       else high = middle;
     }
     position.leaf = low - 1;
     const { entries, abbreviations, prefixLength, count } = leaves[low - 1]!;
-    abbreviate(place.view, place.keyStart + prefixLength, place.keyEnd, sought, 0);
+    writeAbbreviatedKey(place.view, place.keyStart + prefixLength, place.keyEnd, abbreviatedSearchKey, 0);
     for (low = 0, high = count; low < high; ) {
       const middle = (low + high) >>> 1;
-      const order = compareToSought(abbreviations, middle) || this.compare(entries[middle]!, place);
+      const order = compareToSearchKey(abbreviations, middle) || this.compare(entries[middle]!, place);
       if (order === 0) {
         position.slot = middle;
         return true;
@@ -133,19 +140,19 @@ export class Memtable {
   /** Goes back from `newest` to the first entry of the same key that is among the first `visible` ones. */
   visibleEntry(newest: number, visible: number): number {
     let entry = newest;
-    while (entry >= visible) entry = this.#links[LINKS * entry + OLDER]!;
+    while (entry >= visible) entry = this.#links[LINKS_PER_ENTRY * entry + OLDER]!;
     return entry;
   }
 
   /** Returns whether one of the first `count` entries replaces this one. */
   isSuperseded(entry: number, count: number): boolean {
     if (count > this.#indexedCount) this.#updateIndex();
-    const newer = this.#links[LINKS * entry + NEWER]!;
+    const newer = this.#links[LINKS_PER_ENTRY * entry + NEWER]!;
     return newer !== NO_ENTRY && newer < count;
   }
 
-  chunkOf(entry: number): Entries {
-    return this.#chunks[this.#links[LINKS * entry + CHUNK]!]!;
+  chunkOf(entry: number): PackedEntries {
+    return this.#chunks[this.#links[LINKS_PER_ENTRY * entry + CHUNK]!]!;
   }
 
   keyOf(entry: number): Key {
@@ -157,18 +164,18 @@ export class Memtable {
     return compareEntry(this.chunkOf(entry), entry, key, 0);
   }
 
-  #addCopy(operation: KeyOperation): void {
+  #copyOperation(operation: KeyOperation): void {
     const { key } = operation;
     const value = operation.kind === 'put' ? operation.value : undefined;
     const length = key.length + (value?.length ?? 0);
     const isLarge = length >= LARGE_VALUE_BYTES;
-    if (!isLarge && this.#filled + length > CHUNK_BYTES) {
-      this.#openChunk = this.#newChunk(CHUNK_BYTES);
-      this.#filled = 0;
+    if (!isLarge && this.#chunkUsedBytes + length > CHUNK_BYTES) {
+      this.#currentChunkIndex = this.#newChunk(CHUNK_BYTES);
+      this.#chunkUsedBytes = 0;
     }
-    const chunk = isLarge ? this.#newChunk(length) : this.#openChunk;
-    const keyStart = isLarge ? 0 : this.#filled;
-    if (!isLarge) this.#filled += length;
+    const chunk = isLarge ? this.#newChunk(length) : this.#currentChunkIndex;
+    const keyStart = isLarge ? 0 : this.#chunkUsedBytes;
+    if (!isLarge) this.#chunkUsedBytes += length;
     const { bytes } = this.#chunks[chunk]!;
     const keyEnd = keyStart + writeBinary(bytes, keyStart, key);
     if (value !== undefined) bytes.set(value, keyEnd);
@@ -177,7 +184,7 @@ export class Memtable {
   }
 
   /** The buffer of the batch becomes a chunk. */
-  #addSorted({ bytes, view, places, count }: SortedBatch): void {
+  #addSortedBatch({ bytes, view, places, count }: SortedBatch): void {
     const chunk = this.#chunks.push({ bytes, view, places: this.#offsets }) - 1;
     for (let at = 0; at < places.length; at += ENTRY_OFFSETS)
       this.#append(chunk, places[at]!, places[at + 1]!, places[at + 2]!, places[at + 3]!);
@@ -185,15 +192,15 @@ export class Memtable {
   }
 
   #newChunk(length: number): number {
-    const bytes = Buffer.allocUnsafeSlow(length + SPARE_BYTES);
+    const bytes = Buffer.allocUnsafeSlow(length + PADDING_BYTES);
     return this.#chunks.push({ bytes, view: viewOf(bytes), places: this.#offsets }) - 1;
   }
 
   #append(chunk: number, keyStart: number, keyEnd: number, valueStart: number, valueEnd: number): void {
     const entry = this.#count++;
-    if (LINKS * entry === this.#links.length) {
-      this.#offsets = doubled(this.#offsets);
-      this.#links = doubled(this.#links);
+    if (LINKS_PER_ENTRY * entry === this.#links.length) {
+      this.#offsets = withDoubledCapacity(this.#offsets);
+      this.#links = withDoubledCapacity(this.#links);
       for (const each of this.#chunks) each.places = this.#offsets;
     }
     const [places, links] = [this.#offsets, this.#links];
@@ -201,29 +208,29 @@ export class Memtable {
     places[ENTRY_OFFSETS * entry + 1] = keyEnd;
     places[ENTRY_OFFSETS * entry + 2] = valueStart;
     places[ENTRY_OFFSETS * entry + 3] = valueEnd;
-    links[LINKS * entry + CHUNK] = chunk;
-    links[LINKS * entry + OLDER] = NO_ENTRY;
-    links[LINKS * entry + NEWER] = NO_ENTRY;
+    links[LINKS_PER_ENTRY * entry + CHUNK] = chunk;
+    links[LINKS_PER_ENTRY * entry + OLDER] = NO_ENTRY;
+    links[LINKS_PER_ENTRY * entry + NEWER] = NO_ENTRY;
   }
 
   #updateIndex(): void {
-    while (this.#indexedCount < this.#count) this.#index(this.#indexedCount++);
+    while (this.#indexedCount < this.#count) this.#indexEntry(this.#indexedCount++);
   }
 
-  #index(entry: number): void {
-    const place = this.#added;
+  #indexEntry(entry: number): void {
+    const place = this.#scratchKeySlice;
     place.view = this.chunkOf(entry).view;
     place.keyStart = this.#offsets[ENTRY_OFFSETS * entry]!;
     place.keyEnd = this.#offsets[ENTRY_OFFSETS * entry + 1]!;
-    const position = (this.#hints[place.view.getUint8(place.keyStart)] ??= { leaf: 0, slot: 0 });
+    const position = (this.#insertHints[place.view.getUint8(place.keyStart)] ??= { leaf: 0, slot: 0 });
     if (this.#belongsAt(position, place) || !this.#search(this.keyOf(entry), place, position)) {
       this.#insert(position, entry);
       return;
     }
     const { entries } = this.#leaves[position.leaf]!;
     const older = entries[position.slot]!;
-    this.#links[LINKS * entry + OLDER] = older;
-    this.#links[LINKS * older + NEWER] = entry;
+    this.#links[LINKS_PER_ENTRY * entry + OLDER] = older;
+    this.#links[LINKS_PER_ENTRY * older + NEWER] = entry;
     entries[position.slot++] = entry;
   }
 
@@ -243,54 +250,54 @@ export class Memtable {
     if (slot < leaf.count) {
       entries.copyWithin(slot + 1, slot, leaf.count);
       abbreviations.copyWithin(
-        ABBREVIATION_WORDS * (slot + 1),
-        ABBREVIATION_WORDS * slot,
-        ABBREVIATION_WORDS * leaf.count,
+        ABBREVIATED_KEY_WORDS * (slot + 1),
+        ABBREVIATED_KEY_WORDS * slot,
+        ABBREVIATED_KEY_WORDS * leaf.count,
       );
     }
     entries[slot] = entry;
-    this.#abbreviate(leaf, slot);
+    this.#abbreviateKeyAt(leaf, slot);
     if (++leaf.count < LEAF_ENTRIES) return;
-    this.#split(position.leaf);
+    this.#splitLeaf(position.leaf);
     if (position.slot <= leaf.count) return;
     position.leaf++;
     position.slot -= leaf.count;
   }
 
-  #split(at: number): void {
+  #splitLeaf(at: number): void {
     const lower = this.#leaves[at]!;
     const half = LEAF_ENTRIES / 2;
     const upper = newLeaf();
     upper.entries.set(lower.entries.subarray(half));
-    upper.abbreviations.set(lower.abbreviations.subarray(ABBREVIATION_WORDS * half));
+    upper.abbreviations.set(lower.abbreviations.subarray(ABBREVIATED_KEY_WORDS * half));
     upper.prefixLength = lower.prefixLength;
     upper.count = half;
     lower.count = half;
     this.#leaves.splice(at + 1, 0, upper);
-    this.#bounds.splice(at + 1, 0, this.keyOf(upper.entries[0]!));
-    this.#extendPrefix(at);
-    this.#extendPrefix(at + 1);
+    this.#leafLowerBounds.splice(at + 1, 0, this.keyOf(upper.entries[0]!));
+    this.#extendLeafPrefix(at);
+    this.#extendLeafPrefix(at + 1);
   }
 
-  #extendPrefix(at: number): void {
+  #extendLeafPrefix(at: number): void {
     const leaf = this.#leaves[at]!;
-    const [lowerBound, upperBound] = [this.#bounds[at]!, this.#bounds[at + 1] ?? ''];
+    const [lowerBound, upperBound] = [this.#leafLowerBounds[at]!, this.#leafLowerBounds[at + 1] ?? ''];
     let length = leaf.prefixLength;
     while (length < upperBound.length && lowerBound[length] === upperBound[length]) length++;
     if (length === leaf.prefixLength) return;
     leaf.prefixLength = length;
-    for (let slot = 0; slot < leaf.count; slot++) this.#abbreviate(leaf, slot);
+    for (let slot = 0; slot < leaf.count; slot++) this.#abbreviateKeyAt(leaf, slot);
   }
 
-  #abbreviate({ entries, abbreviations, prefixLength }: Leaf, slot: number): void {
+  #abbreviateKeyAt({ entries, abbreviations, prefixLength }: Leaf, slot: number): void {
     const at = ENTRY_OFFSETS * entries[slot]!;
     const { view } = this.chunkOf(entries[slot]!);
-    abbreviate(view, this.#offsets[at]! + prefixLength, this.#offsets[at + 1]!, abbreviations, slot);
+    writeAbbreviatedKey(view, this.#offsets[at]! + prefixLength, this.#offsets[at + 1]!, abbreviations, slot);
   }
 }
 
 function newLeaf(): Leaf {
-  const words = new Int32Array((1 + ABBREVIATION_WORDS) * LEAF_ENTRIES);
+  const words = new Int32Array((1 + ABBREVIATED_KEY_WORDS) * LEAF_ENTRIES);
   return {
     entries: words.subarray(0, LEAF_ENTRIES),
     abbreviations: words.subarray(LEAF_ENTRIES),
@@ -300,27 +307,27 @@ function newLeaf(): Leaf {
 }
 
 /** Stores the first bytes, padded with zeros, as big-endian words. */
-function abbreviate(view: DataView, start: number, end: number, target: Int32Array, slot: number): void {
-  for (let word = 0, at = start; word < ABBREVIATION_WORDS; word++, at += 4) {
+function writeAbbreviatedKey(view: DataView, start: number, end: number, target: Int32Array, slot: number): void {
+  for (let word = 0, at = start; word < ABBREVIATED_KEY_WORDS; word++, at += 4) {
     let bits = 0;
     if (at + 4 <= end) bits = view.getInt32(at);
     else for (let byte = 0; at + byte < end; byte++) bits |= view.getUint8(at + byte) << (24 - 8 * byte);
-    target[ABBREVIATION_WORDS * slot + word] = bits;
+    target[ABBREVIATED_KEY_WORDS * slot + word] = bits;
   }
 }
 
 /** The abbreviation of the key that a search looks for. */
-const sought = new Int32Array(ABBREVIATION_WORDS);
+const abbreviatedSearchKey = new Int32Array(ABBREVIATED_KEY_WORDS);
 
-function compareToSought(abbreviations: Int32Array, slot: number): number {
-  for (let word = 0; word < ABBREVIATION_WORDS; word++) {
-    const bits = abbreviations[ABBREVIATION_WORDS * slot + word]!;
-    if (bits !== sought[word]) return bits >>> 0 < sought[word]! >>> 0 ? -1 : 1;
+function compareToSearchKey(abbreviations: Int32Array, slot: number): number {
+  for (let word = 0; word < ABBREVIATED_KEY_WORDS; word++) {
+    const bits = abbreviations[ABBREVIATED_KEY_WORDS * slot + word]!;
+    if (bits !== abbreviatedSearchKey[word]) return bits >>> 0 < abbreviatedSearchKey[word]! >>> 0 ? -1 : 1;
   }
   return 0;
 }
 
-function doubled(numbers: Int32Array): Int32Array<ArrayBuffer> {
+function withDoubledCapacity(numbers: Int32Array): Int32Array<ArrayBuffer> {
   const larger = new Int32Array(2 * numbers.length);
   larger.set(numbers);
   return larger;

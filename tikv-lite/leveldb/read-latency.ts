@@ -10,18 +10,18 @@ import type { Clock } from '../../base/index.ts';
 /** A local SSD is faster. Waiting for it takes no longer than handing the read to a thread. */
 const SLOW_READ_MS = 0.3;
 /** An allowance for long values, which take time even from memory. */
-const BYTES_PER_MS = 100_000;
+const EXPECTED_READ_BYTES_PER_MS = 100_000;
 /** SLOW_READS slow reads out of OF_READS indicate the disk, not a GC pause or another process. */
-const SLOW_READS = 4;
-const WINDOW_READS = 32;
+const SLOW_READ_COUNT_THRESHOLD = 4;
+const READS_PER_WINDOW = 32;
 /** About what OF_READS reads in the thread pool cost the event loop. A disk that blocks it for less is not worth avoiding. */
-const MIN_LOST_MS = 2;
+const MIN_EVENT_LOOP_BLOCKED_MS = 2;
 /** Synchronous reads resume after a multiple of the lost time, which grows from the first value to the second. */
 const MIN_BACK_OFF_FACTOR = 16;
 const MAX_BACK_OFF_FACTOR = 256;
 const MAX_SLOW_PERIOD_MS = 60_000;
 /** The number of libuv threads to use. The Raft log needs some too. */
-const THREADS = 3;
+const READ_THREADS = 3;
 
 export class ReadLatency {
   readonly #clock: Pick<Clock, 'monotonicMs'>;
@@ -32,7 +32,7 @@ export class ReadLatency {
   #backOffFactor = MIN_BACK_OFF_FACTOR;
   #slowUntilMs: number | undefined;
   /** For each thread, the completion of its last queued read. */
-  readonly #threads: Promise<unknown>[] = Array.from({ length: THREADS }, () => Promise.resolve());
+  readonly #threads: Promise<unknown>[] = Array.from({ length: READ_THREADS }, () => Promise.resolve());
 
   constructor(clock: Pick<Clock, 'monotonicMs'> = { monotonicMs: () => 0 }) {
     this.#clock = clock;
@@ -53,10 +53,10 @@ export class ReadLatency {
     const nowMs = this.#clock.monotonicMs();
     const tookMs = nowMs - this.#beganMs;
     this.#blockedMs += tookMs;
-    if (tookMs >= SLOW_READ_MS + bytes / BYTES_PER_MS) this.#slowReads++;
-    const isSlow = this.#slowReads >= SLOW_READS && this.#blockedMs >= MIN_LOST_MS;
+    if (tookMs >= SLOW_READ_MS + bytes / EXPECTED_READ_BYTES_PER_MS) this.#slowReads++;
+    const isSlow = this.#slowReads >= SLOW_READ_COUNT_THRESHOLD && this.#blockedMs >= MIN_EVENT_LOOP_BLOCKED_MS;
     if (isSlow) this.#slowUntilMs = nowMs + Math.min(MAX_SLOW_PERIOD_MS, this.#backOffFactor * this.#blockedMs);
-    if (isSlow || ++this.#reads === WINDOW_READS) {
+    if (isSlow || ++this.#reads === READS_PER_WINDOW) {
       const patience = isSlow ? 4 * this.#backOffFactor : this.#backOffFactor / 2;
       this.#backOffFactor = Math.min(MAX_BACK_OFF_FACTOR, Math.max(MIN_BACK_OFF_FACTOR, patience));
       this.#reads = 0;

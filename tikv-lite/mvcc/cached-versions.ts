@@ -5,14 +5,14 @@
 
 import type { Key } from '../../base/index.ts';
 import type { KvReader, WriteOperation } from '../kv/kv-engine.ts';
-import { dataKey, HISTORY_FAMILY, LOCK_FAMILY, versionedUserKey } from './keys.ts';
-import { commitHighOf, commitLowOf, isCommittedAfter } from './version.ts';
+import { dataKey, HISTORY_FAMILY, LOCK_FAMILY, userKeyOfVersionedKey } from './keys.ts';
+import { commitTsHighBits, commitTsLowBits, isCommittedAfter } from './version.ts';
 
-const HISTORY = HISTORY_FAMILY.charCodeAt(0);
-const LOCK = LOCK_FAMILY.charCodeAt(0);
+const HISTORY_FAMILY_BYTE = HISTORY_FAMILY.charCodeAt(0);
+const LOCK_FAMILY_BYTE = LOCK_FAMILY.charCodeAt(0);
 
 /** The maximum number of cached versions to walk. For a very hot key, the engine finds the version faster. */
-const MAX_STEPS = 64;
+const MAX_VERSIONS_WALKED = 64;
 
 /**
  * Returns the record of a user key that was current at the timestamp: null if there was none, undefined on a cache
@@ -24,9 +24,10 @@ export function cachedRecord(kv: KvReader, key: Key, high: number, low: number):
   for (const record of kv.cache?.versions(dataKey(key)) ?? []) {
     if (record === null) return null;
     // Log replay writes older records over newer ones.
-    if (newer !== undefined && !isCommittedAfter(newer, commitHighOf(record), commitLowOf(record))) return undefined;
+    if (newer !== undefined && !isCommittedAfter(newer, commitTsHighBits(record), commitTsLowBits(record)))
+      return undefined;
     if (!isCommittedAfter(record, high, low)) return record;
-    if (++steps > MAX_STEPS) return undefined;
+    if (++steps > MAX_VERSIONS_WALKED) return undefined;
     newer = record;
   }
   return undefined;
@@ -38,11 +39,11 @@ export function cachedRecord(kv: KvReader, key: Key, high: number, low: number):
  * alone.
  */
 export function isOutOfOrderVersion(operation: WriteOperation, next: WriteOperation | undefined): boolean {
-  if (operation.kind !== 'put' || operation.key.charCodeAt(0) !== HISTORY) return false;
-  return next?.kind === 'delete' && next.key.charCodeAt(0) === LOCK;
+  if (operation.kind !== 'put' || operation.key.charCodeAt(0) !== HISTORY_FAMILY_BYTE) return false;
+  return next?.kind === 'delete' && next.key.charCodeAt(0) === LOCK_FAMILY_BYTE;
 }
 
 /** Returns the `d` key whose cached version chain the operation makes incomplete. */
-export function rewrittenBy(operation: WriteOperation, next: WriteOperation | undefined): Key | undefined {
-  return isOutOfOrderVersion(operation, next) ? dataKey(versionedUserKey(operation.key)) : undefined;
+export function cacheKeyInvalidatedBy(operation: WriteOperation, next: WriteOperation | undefined): Key | undefined {
+  return isOutOfOrderVersion(operation, next) ? dataKey(userKeyOfVersionedKey(operation.key)) : undefined;
 }

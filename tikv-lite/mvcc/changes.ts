@@ -13,10 +13,10 @@ import { assert, type Key, NO_TS, type Ts } from '../../base/index.ts';
 import { type FixedWidthPairs, HANDLE_START, isRecordKey } from '../../engine/index.ts';
 import type { WriteOperation } from '../kv/kv-engine.ts';
 import { RecordAllocator } from '../kv/record-allocator.ts';
-import { BATCH_PAIRS, type SortedBatch } from '../kv/sorted-batch.ts';
-import { dataKey, escapeKey, lockKey, movedCopyKey, STATUS_FAMILY } from './keys.ts';
-import { encodeLock, hasRecord, type Lock } from './lock.ts';
-import { entryBatch, type KeyedValue, type LockGroup, lockBatch, versionBatch } from './sorted-batches.ts';
+import { PAIRS_PER_BATCH, type SortedBatch } from '../kv/sorted-batch.ts';
+import { dataKey, escapeKey, lockKey, movedToHistoryMarkerKey, STATUS_FAMILY } from './keys.ts';
+import { encodeLock, isPersistedLock, type Lock } from './lock.ts';
+import { ingestedVersionBatch, type KeyedValue, type LockGroup, lockBatch, versionBatch } from './sorted-batches.ts';
 import { descendingTs } from './timestamp.ts';
 import {
   commitTsOf,
@@ -25,12 +25,12 @@ import {
   historyKeyOf,
   isPut,
   isVersion,
-  type NewestStatus,
+  type NewestTxnStatus,
   newestStatusOf,
   type StatusKind,
-  statusOnly,
-  withoutStatus,
-  withStatus,
+  statusOnlyRecord,
+  withoutTxnStatus,
+  withTxnStatus,
 } from './version.ts';
 
 export interface LockChange {
@@ -60,7 +60,7 @@ export interface RecordCountDelta {
 /** The approximate overhead of an operation in addition to its key and value. */
 const OPERATION_OVERHEAD = 8;
 /** With this many keys, records are allocated from shared buffers. */
-const MANY_KEYS = 32;
+const SHARED_BUFFER_MIN_KEYS = 32;
 
 export class Changes {
   readonly operations: WriteOperation[] = [];
@@ -76,18 +76,18 @@ export class Changes {
   isNewest = true;
   readonly #allocator: RecordAllocator | undefined;
   /** Operations that only copy what `d` holds into the history. */
-  #copies: WriteOperation[] | undefined;
+  #historyCopyWrites: WriteOperation[] | undefined;
   /** The last version without an order. */
-  #last: { readonly version: CommittedVersion; readonly record: Uint8Array } | undefined;
+  #lastEncodedVersion: { readonly version: CommittedVersion; readonly record: Uint8Array } | undefined;
 
   /** `keys` is the expected number of keys. */
   constructor(keys = 1) {
-    this.#allocator = keys >= MANY_KEYS ? new RecordAllocator() : undefined;
+    this.#allocator = keys >= SHARED_BUFFER_MIN_KEYS ? new RecordAllocator() : undefined;
   }
 
   putLock(key: Key, lock: Lock, replaced?: Lock): void {
     this.locks.push({ key, lock, replaced });
-    if (hasRecord(lock)) this.#put(lockKey(key), encodeLock(lock, this.#allocator));
+    if (isPersistedLock(lock)) this.#put(lockKey(key), encodeLock(lock, this.#allocator));
   }
 
   /** May be called only once, with ascending keys. */
@@ -98,7 +98,7 @@ export class Changes {
 
   removeLock(key: Key, lock: Lock): void {
     this.locks.push({ key, lock: undefined });
-    if (hasRecord(lock)) this.#delete(lockKey(key));
+    if (isPersistedLock(lock)) this.#delete(lockKey(key));
   }
 
   /** Removes a prewrite lock that is known to exist. */
@@ -114,7 +114,7 @@ export class Changes {
     if (version.kind === 'delete' && !wasThere) this.#markDeletion(key, version);
     if (wasThere !== (version.kind === 'put')) this.#addCountDelta(key, version.commitTs, wasThere ? -1 : 1);
     if (newest === undefined) {
-      this.#put(dataKey(key), this.#recordOf(version));
+      this.#put(dataKey(key), this.#encodeVersionCached(version));
       return;
     }
     if (!isVersion(newest)) {
@@ -129,11 +129,13 @@ export class Changes {
       this.isNewest = false;
       return;
     }
-    this.#copies ??= [];
-    this.#copies.push(this.#put(historyKeyOf(escaped, newest), withoutStatus(newest)));
+    this.#historyCopyWrites ??= [];
+    this.#historyCopyWrites.push(this.#put(historyKeyOf(escaped, newest), withoutTxnStatus(newest)));
     const status = newestStatusOf(newest);
     const record =
-      status === undefined ? this.#recordOf(version) : encodeVersion({ ...version, status }, this.#allocator);
+      status === undefined
+        ? this.#encodeVersionCached(version)
+        : encodeVersion({ ...version, status }, this.#allocator);
     this.#put(dataKey(key), record);
   }
 
@@ -143,8 +145,8 @@ export class Changes {
    */
   putFirstVersions(puts: readonly KeyedValue[], startTs: Ts, commitTs: Ts): void {
     if (commitTs > this.newestTs) this.newestTs = commitTs;
-    for (let from = 0; from < puts.length; from += BATCH_PAIRS)
-      this.#putSortedBatch(versionBatch(puts.slice(from, from + BATCH_PAIRS), startTs, commitTs));
+    for (let from = 0; from < puts.length; from += PAIRS_PER_BATCH)
+      this.#putSortedBatch(versionBatch(puts.slice(from, from + PAIRS_PER_BATCH), startTs, commitTs));
     // The keys ascend, so if the first and last share a prefix, all do.
     const first = puts[0]?.key;
     if (first !== undefined && puts.at(-1)!.key.startsWith(first.slice(0, HANDLE_START)) && first.length > HANDLE_START)
@@ -155,10 +157,10 @@ export class Changes {
   /** Writes index entries that are older than all transactions and have no `d` record. */
   putOldEntries(entries: FixedWidthPairs): void {
     assert(
-      entries.count <= BATCH_PAIRS && !isRecordKey(entries.first),
+      entries.count <= PAIRS_PER_BATCH && !isRecordKey(entries.first),
       'the entries are index entries that fit into one batch',
     );
-    this.#putSortedBatch(entryBatch(entries));
+    this.#putSortedBatch(ingestedVersionBatch(entries));
   }
 
   #addCountDelta(key: Key, commitTs: Ts, records: number | undefined): void {
@@ -171,18 +173,18 @@ export class Changes {
   }
 
   /** Consecutive index entries usually have the same value, so they share one encoded record. */
-  #recordOf(version: CommittedVersion): Uint8Array {
+  #encodeVersionCached(version: CommittedVersion): Uint8Array {
     if (version.order !== undefined) return encodeVersion(version, this.#allocator);
-    if (this.#last === undefined || !isSameVersion(this.#last.version, version))
-      this.#last = { version, record: encodeVersion(version, this.#allocator) };
-    return this.#last.record;
+    if (this.#lastEncodedVersion === undefined || !isSameVersion(this.#lastEncodedVersion.version, version))
+      this.#lastEncodedVersion = { version, record: encodeVersion(version, this.#allocator) };
+    return this.#lastEncodedVersion.record;
   }
 
   /** Records that a transaction committed a lock on the key without changing it. */
   putLockCommit(key: Key, newest: Uint8Array | undefined, startTs: Ts, commitTs: Ts): void {
     const escaped = escapeKey(key);
-    this.#putStatus(escaped, startTs, 'lock', commitTs);
-    this.#raiseStatus(key, newest, { kind: 'lock', ts: commitTs });
+    this.#putTxnStatus(escaped, startTs, 'lock', commitTs);
+    this.#updateNewestTxnStatus(key, newest, { kind: 'lock', ts: commitTs });
   }
 
   /** Records a rollback; with `collapse` it takes the place of an older unprotected one. */
@@ -197,8 +199,8 @@ export class Changes {
     const previous = newest === undefined ? undefined : newestStatusOf(newest);
     if (options.collapse && previous?.kind === 'rollback' && previous.ts < startTs)
       this.#delete((STATUS_FAMILY + escaped + descendingTs(previous.ts)) as Key);
-    this.#putStatus(escaped, startTs, kind, NO_TS);
-    this.#raiseStatus(key, newest, { kind, ts: startTs });
+    this.#putTxnStatus(escaped, startTs, kind, NO_TS);
+    this.#updateNewestTxnStatus(key, newest, { kind, ts: startTs });
   }
 
   /** An operation that none of the above covers (garbage collection). */
@@ -212,33 +214,33 @@ export class Changes {
    * remaining operations still show that an older version exists.
    */
   takeCopies(): readonly WriteOperation[] {
-    const taken = new Set(this.#copies);
+    const taken = new Set(this.#historyCopyWrites);
     const others = this.operations.map(
       (operation): WriteOperation =>
-        taken.has(operation) ? { kind: 'delete', key: movedCopyKey(operation.key) } : operation,
+        taken.has(operation) ? { kind: 'delete', key: movedToHistoryMarkerKey(operation.key) } : operation,
     );
     this.operations.splice(0, this.operations.length, ...others);
-    this.#copies = undefined;
+    this.#historyCopyWrites = undefined;
     return [...taken];
   }
 
-  #raiseStatus(key: Key, newest: Uint8Array | undefined, status: NewestStatus): void {
+  #updateNewestTxnStatus(key: Key, newest: Uint8Array | undefined, status: NewestTxnStatus): void {
     if (status.ts > this.newestTs) this.newestTs = status.ts;
     if (newest === undefined) {
-      this.#put(dataKey(key), statusOnly(status));
+      this.#put(dataKey(key), statusOnlyRecord(status));
       return;
     }
     const known = newestStatusOf(newest);
-    if (known === undefined || known.ts < status.ts) this.#put(dataKey(key), withStatus(newest, status));
+    if (known === undefined || known.ts < status.ts) this.#put(dataKey(key), withTxnStatus(newest, status));
     else this.isNewest = false;
   }
 
   /** Garbage collection scans only `h` and `s`, so it would miss a deletion that has no older version. */
   #markDeletion(key: Key, version: CommittedVersion): void {
-    this.#putStatus(escapeKey(key), version.startTs, 'delete', version.commitTs);
+    this.#putTxnStatus(escapeKey(key), version.startTs, 'delete', version.commitTs);
   }
 
-  #putStatus(escapedKey: string, startTs: Ts, kind: StatusKind, commitTs: Ts): void {
+  #putTxnStatus(escapedKey: string, startTs: Ts, kind: StatusKind, commitTs: Ts): void {
     this.#put((STATUS_FAMILY + escapedKey + descendingTs(startTs)) as Key, encodeStatus({ kind, commitTs }));
   }
 

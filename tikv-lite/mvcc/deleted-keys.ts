@@ -22,13 +22,13 @@ import type { PackedPage } from '../kv/packed-pairs.ts';
 import type { SkippedTombstones } from '../kv/tombstone-ranges.ts';
 import type { ReadTs } from './read.ts';
 import { isTsAbove, readTs, readUint32 } from './timestamp.ts';
-import { COMMIT_AT, commitTsOf, isCommittedAfter, isPut, isPutFlags } from './version.ts';
+import { COMMIT_TS_OFFSET, commitTsOf, isCommittedAfter, isPut, isPutFlags } from './version.ts';
 
 /** The page size of the first step, which is usually the last, and of further steps. */
-const FIRST_STEP = 8;
-const STEP = 256;
+const FIRST_SCAN_PAGE_SIZE = 8;
+const SCAN_PAGE_SIZE = 256;
 /** The maximum number of steps before control returns to the caller. */
-const MAX_STEPS = 16;
+const MAX_SCAN_PAGES = 16;
 
 /** Returns whether a `d` record shows its key as deleted to a read at this timestamp. */
 export function isDeleted({ value }: KvPair, at: ReadTs): boolean {
@@ -51,8 +51,8 @@ export function skipDeleted(
   const { start } = range;
   const end = defined(range.end, 'a family has an end');
   if (start >= end) return undefined;
-  if (steps === MAX_STEPS) return range;
-  const limit = steps === 0 ? FIRST_STEP : STEP;
+  if (steps === MAX_SCAN_PAGES) return range;
+  const limit = steps === 0 ? FIRST_SCAN_PAGE_SIZE : SCAN_PAGE_SIZE;
   const scanned = kv.scan(range, limit, reverse);
   const survey = kv.tombstones?.survey(range, reverse);
   if (isPromise(scanned)) scanned.catch(recoverWith(() => survey?.end()));
@@ -76,15 +76,15 @@ export function skipDeleted(
 }
 
 /** Returns the tombstones at the start of a packed page, if there are any. */
-export function leadingDeleted({ pairs: page, next }: PackedPage, at: ReadTs): SkippedTombstones | undefined {
+export function leadingTombstones({ pairs: page, next }: PackedPage, at: ReadTs): SkippedTombstones | undefined {
   const { bytes, places, count } = page;
   let newest: number | undefined;
   let pairs = 0;
   for (let high = 0, low = 0; pairs < count; pairs++) {
     const record = places[ENTRY_OFFSETS * pairs + 2]!;
-    if (isPutFlags(bytes[record]!) || isTsAbove(bytes, record + COMMIT_AT, at.high, at.low)) break;
-    if (newest !== undefined && !isTsAbove(bytes, record + COMMIT_AT, high, low)) continue;
-    newest = record + COMMIT_AT;
+    if (isPutFlags(bytes[record]!) || isTsAbove(bytes, record + COMMIT_TS_OFFSET, at.high, at.low)) break;
+    if (newest !== undefined && !isTsAbove(bytes, record + COMMIT_TS_OFFSET, high, low)) continue;
+    newest = record + COMMIT_TS_OFFSET;
     high = readUint32(bytes, newest);
     low = readUint32(bytes, newest + 4);
   }

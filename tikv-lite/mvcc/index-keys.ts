@@ -2,18 +2,23 @@
 
 import type { Key } from '../../base/index.ts';
 
-const TABLE = 't'.charCodeAt(0);
-const INDEX = 'i'.charCodeAt(0);
+const TABLE_PREFIX_BYTE = 't'.charCodeAt(0);
+const INDEX_MARKER_BYTE = 'i'.charCodeAt(0);
 /** The offset after the letter and the 8-byte table id. */
-const SEPARATOR_AT = 9;
+const SEPARATOR_OFFSET = 9;
 
 /** `start` is the offset of the user key. */
 export function isIndexKey(key: Key, start = 0): boolean {
-  const at = start + SEPARATOR_AT;
-  return key.length > at + 1 && key.charCodeAt(start) === TABLE && key.charCodeAt(at + 1) === INDEX && key[at] === '_';
+  const at = start + SEPARATOR_OFFSET;
+  return (
+    key.length > at + 1 &&
+    key.charCodeAt(start) === TABLE_PREFIX_BYTE &&
+    key.charCodeAt(at + 1) === INDEX_MARKER_BYTE &&
+    key[at] === '_'
+  );
 }
 
 /** Returns whether both keys, and so all between them, are index keys of one table. */
 export function areIndexKeys(first: Key, last: Key, start = 0): boolean {
-  return isIndexKey(first, start) && last.startsWith(first.slice(0, start + SEPARATOR_AT + 2));
+  return isIndexKey(first, start) && last.startsWith(first.slice(0, start + SEPARATOR_OFFSET + 2));
 }

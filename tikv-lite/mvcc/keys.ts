@@ -22,7 +22,7 @@ export const RANGE_LOCK_FAMILY = 'g';
 export const FAMILIES = [LOCK_FAMILY, DATA_FAMILY, HISTORY_FAMILY, STATUS_FAMILY, RANGE_LOCK_FAMILY] as const;
 export type Family = (typeof FAMILIES)[number];
 
-const SUFFIX = 8;
+const TS_SUFFIX_BYTES = 8;
 
 /** The memcomparable form of a key: order is kept and no result is a prefix of another. */
 export function escapeKey(key: Key): string {
@@ -41,14 +41,14 @@ export function lockKey(key: Key): Key {
 /**
  * Caches the last key, because a write follows a read of the same key and V8 would copy and hash a new concatenation.
  */
-const last = { key: '' as Key, dataKey: DATA_FAMILY as Key };
+const lastDataKeyCache = { key: '' as Key, dataKey: DATA_FAMILY as Key };
 
 export function dataKey(key: Key): Key {
-  if (key !== last.key) {
-    last.key = key;
-    last.dataKey = (DATA_FAMILY + key) as Key;
+  if (key !== lastDataKeyCache.key) {
+    lastDataKeyCache.key = key;
+    lastDataKeyCache.dataKey = (DATA_FAMILY + key) as Key;
   }
-  return last.dataKey;
+  return lastDataKeyCache.dataKey;
 }
 
 export function statusKey(key: Key, startTs: Ts): Key {
@@ -65,26 +65,26 @@ export function plainUserKey(engineKey: Key): Key {
 }
 
 /** The user key of a `h` or `s` key. */
-export function versionedUserKey(engineKey: Key): Key {
-  return unescapeKey(engineKey.slice(1, -SUFFIX));
+export function userKeyOfVersionedKey(engineKey: Key): Key {
+  return unescapeKey(engineKey.slice(1, -TS_SUFFIX_BYTES));
 }
 
 /** The timestamp of a `h` (commit) or `s` (start) key. */
-export function versionedTs(engineKey: Key): Ts {
+export function tsOfVersionedKey(engineKey: Key): Ts {
   return tsOfSuffix(engineKey);
 }
 
-const ZERO_SUFFIX = '\0'.repeat(SUFFIX);
+const ZERO_TS_SUFFIX = '\0'.repeat(TS_SUFFIX_BYTES);
 
 /**
  * An `h` key that is never stored. Its deletion before a `d` record marks that the previous version is already in `h`.
  */
-export function movedCopyKey(historyKey: Key): Key {
-  return (historyKey.slice(0, -SUFFIX) + ZERO_SUFFIX) as Key;
+export function movedToHistoryMarkerKey(historyKey: Key): Key {
+  return (historyKey.slice(0, -TS_SUFFIX_BYTES) + ZERO_TS_SUFFIX) as Key;
 }
 
-export function isMovedCopy(engineKey: Key): boolean {
-  return engineKey.startsWith(HISTORY_FAMILY) && engineKey.endsWith(ZERO_SUFFIX);
+export function isMovedToHistoryMarker(engineKey: Key): boolean {
+  return engineKey.startsWith(HISTORY_FAMILY) && engineKey.endsWith(ZERO_TS_SUFFIX);
 }
 
 /** All engine keys of one family that belong to a range of user keys. */

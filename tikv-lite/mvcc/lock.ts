@@ -11,7 +11,7 @@
 import { assert, defined, type Key, NO_TS, partOf, physicalMsOf, type Ts, writeBinary } from '../../base/index.ts';
 import { sharedAllocator } from '../kv/record-allocator.ts';
 import { readTs, readUint32, writeTs, writeUint32 } from './timestamp.ts';
-import { readOrder } from './version.ts';
+import { readStatementOrder } from './version.ts';
 
 /** 'lock' excludes other writers and leaves a record, but changes no data. */
 export type LockKind = 'put' | 'delete' | 'lock' | 'pessimistic';
@@ -57,26 +57,26 @@ export interface Lock {
 
 const KINDS: readonly LockKind[] = ['put', 'delete', 'lock', 'pessimistic'];
 const ASYNC_COMMIT = 1;
-const HAS_ORDER = 2;
+const HAS_STATEMENT_ORDER = 2;
 const LOCKED_WITH_CONFLICT = 4;
-const HEADER = 38;
+const LOCK_HEADER_BYTES = 38;
 
 /**
  * The locks of a transaction with more keys than this are not kept in memory, and change feeds emit them immediately.
  */
-export const MANY_LOCKS = 4096;
+export const LARGE_TRANSACTION_LOCKS = 4096;
 
 /** Returns whether this is a prewrite lock of a transaction with more than `manyLocks` keys. */
-export function isOfLargeTransaction(lock: Lock, manyLocks = MANY_LOCKS): boolean {
+export function isOfLargeTransaction(lock: Lock, manyLocks = LARGE_TRANSACTION_LOCKS): boolean {
   return lock.txnSize > manyLocks && lock.kind !== 'pessimistic' && lock.isGuard !== true && !usesAsyncCommit(lock);
 }
 
 /**
  * Like `isOfLargeTransaction` for an encoded lock, but excludes pipelined transactions, which may write a key again.
  */
-export function hasManyKeys(record: Uint8Array): boolean {
+export function isLargeTransactionRecord(record: Uint8Array): boolean {
   const isPrewrite = KINDS[record[0]!] !== 'pessimistic' && (record[1]! & ASYNC_COMMIT) === 0;
-  return isPrewrite && readUint32(record, 30) > MANY_LOCKS && readUint32(record, 34) === 0;
+  return isPrewrite && readUint32(record, 30) > LARGE_TRANSACTION_LOCKS && readUint32(record, 34) === 0;
 }
 
 /** The TTL of the primary lock of a prepared transaction, which only an explicit commit or rollback removes. */
@@ -92,17 +92,17 @@ export function usesAsyncCommit(lock: Lock): boolean {
 }
 
 /** Returns whether the lock is stored in the `l` family and not only in memory. */
-export function hasRecord(lock: Lock): boolean {
+export function isPersistedLock(lock: Lock): boolean {
   return lock.kind !== 'pessimistic' || lock.isPersisted === true;
 }
 
 /** `space` is the allocator for records that are written together. */
 export function encodeLock(lock: Lock, space = sharedAllocator): Uint8Array {
-  assert(hasRecord(lock), 'a pessimistic lock in memory has no record');
+  assert(isPersistedLock(lock), 'a pessimistic lock in memory has no record');
   const { value, secondaries, order } = lock;
   const bytes = space.take(encodedSize(lock));
   bytes[0] = KINDS.indexOf(lock.kind);
-  bytes[1] = (secondaries === undefined ? 0 : ASYNC_COMMIT) | (order === undefined ? 0 : HAS_ORDER);
+  bytes[1] = (secondaries === undefined ? 0 : ASYNC_COMMIT) | (order === undefined ? 0 : HAS_STATEMENT_ORDER);
   if (lock.lockedWithConflict === true) bytes[1] |= LOCKED_WITH_CONFLICT;
   writeTs(bytes, 2, lock.startTs);
   writeTs(bytes, 10, lock.forUpdateTs);
@@ -110,7 +110,7 @@ export function encodeLock(lock: Lock, space = sharedAllocator): Uint8Array {
   writeUint32(bytes, 26, lock.ttlMs);
   writeUint32(bytes, 30, lock.txnSize);
   writeUint32(bytes, 34, lock.generation);
-  let at = writeKey(bytes, HEADER, lock.primary);
+  let at = writeKey(bytes, LOCK_HEADER_BYTES, lock.primary);
   if (secondaries !== undefined) {
     writeUint32(bytes, at, secondaries.length);
     at += 4;
@@ -135,7 +135,7 @@ export function decodeLock(record: Uint8Array): Lock {
   const flags = bytes[1]!;
   const kind = KINDS[bytes[0]!];
   assert(kind !== undefined, 'kind of a lock record');
-  const primary = readKey(bytes, HEADER);
+  const primary = readKey(bytes, LOCK_HEADER_BYTES);
   let at = primary.end;
   let secondaries: Key[] | undefined;
   if (flags & ASYNC_COMMIT) {
@@ -149,8 +149,8 @@ export function decodeLock(record: Uint8Array): Lock {
     }
   }
   let order: number | undefined;
-  if (flags & HAS_ORDER) {
-    order = readOrder(bytes, at);
+  if (flags & HAS_STATEMENT_ORDER) {
+    order = readStatementOrder(bytes, at);
     at += 6;
   }
   return {
@@ -176,8 +176,8 @@ export function decodeLockedChange(record: Uint8Array): Pick<Lock, 'kind' | 'val
   // Async-commit locks are decoded in full.
   assert((flags & ASYNC_COMMIT) === 0, 'the lock has no secondaries');
   const kind = defined(KINDS[record[0]!], 'the kind of a lock record');
-  const at = HEADER + 4 + readUint32(record, HEADER);
-  const order = flags & HAS_ORDER ? readOrder(record, at) : undefined;
+  const at = LOCK_HEADER_BYTES + 4 + readUint32(record, LOCK_HEADER_BYTES);
+  const order = flags & HAS_STATEMENT_ORDER ? readStatementOrder(record, at) : undefined;
   const value = kind === 'put' ? partOf(record, order === undefined ? at : at + 6, record.length) : undefined;
   return { kind, value, order };
 }
@@ -239,7 +239,8 @@ export function lockInfo(key: Key, lock: Lock): LockInfo {
 }
 
 function encodedSize(lock: Lock): number {
-  let size = HEADER + 4 + lock.primary.length + (lock.value?.length ?? 0) + (lock.order === undefined ? 0 : 6);
+  let size =
+    LOCK_HEADER_BYTES + 4 + lock.primary.length + (lock.value?.length ?? 0) + (lock.order === undefined ? 0 : 6);
   if (lock.secondaries === undefined) return size;
   size += 4;
   for (const key of lock.secondaries) size += 4 + key.length;

@@ -11,7 +11,7 @@ import type { ReadTs } from './read.ts';
 import { isPut, valueBytesOf } from './version.ts';
 
 /** The number of records that one scan reads in addition to two per key. */
-const SPARE_RECORDS = 16;
+const EXTRA_RECORDS_PER_SCAN = 16;
 
 /** Calls `found` with the value of each of the ascending `keys`, or undefined if the key had none at that timestamp. */
 export function readOlderVersions(
@@ -21,7 +21,7 @@ export function readOlderVersions(
   found: (index: number, value: Uint8Array | undefined) => void,
 ): ValueOrPromise<void> {
   const ranges = keys.map((key) => historyRange(key, at.ts));
-  return readFrom(kv, ranges, 0, found);
+  return readHistoryRanges(kv, ranges, 0, found);
 }
 
 /** A change of a key, whose old value is the newest one in the history column family at or below `ts`. */
@@ -36,12 +36,12 @@ export function fillOldValues(kv: KvReader, requests: readonly OldValueRequest[]
     .map(({ change, ts }) => ({ change, range: historyRange(change.key, ts) }))
     .sort((a, b) => (a.range.start < b.range.start ? -1 : Number(a.range.start > b.range.start)));
   const ranges = sorted.map(({ range }) => range);
-  return readFrom(kv, ranges, 0, (index, value) => {
+  return readHistoryRanges(kv, ranges, 0, (index, value) => {
     sorted[index]!.change.oldValue = value;
   });
 }
 
-function readFrom(
+function readHistoryRanges(
   kv: KvReader,
   ranges: readonly KeyRange[],
   first: number,
@@ -50,11 +50,11 @@ function readFrom(
   const start = ranges[first]?.start;
   if (start === undefined) return undefined;
   const isLast = first === ranges.length - 1;
-  const limit = isLast ? 1 : 2 * (ranges.length - first) + SPARE_RECORDS;
+  const limit = isLast ? 1 : 2 * (ranges.length - first) + EXTRA_RECORDS_PER_SCAN;
   return chain(kv.scan({ start, end: ranges.at(-1)?.end }, limit, false), (records): ValueOrPromise<void> => {
-    const known = answer(records, records.length < limit, ranges, first, found);
+    const known = reportCoveredKeys(records, records.length < limit, ranges, first, found);
     // A key with many versions can fill the page, so continue at the next key.
-    return known < ranges.length ? readFrom(kv, ranges, known, found) : undefined;
+    return known < ranges.length ? readHistoryRanges(kv, ranges, known, found) : undefined;
   });
 }
 
@@ -62,7 +62,7 @@ function readFrom(
  * Reports the keys that the records cover, and returns the index of the first other key. The first record is never
  * before the first range.
  */
-function answer(
+function reportCoveredKeys(
   records: readonly KvPair[],
   areAll: boolean,
   ranges: readonly KeyRange[],

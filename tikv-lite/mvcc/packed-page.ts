@@ -5,12 +5,12 @@ import { ENTRY_OFFSETS } from '../kv/entries.ts';
 import type { KvReader } from '../kv/kv-engine.ts';
 import type { PackedPage, PackedPairs } from '../kv/packed-pairs.ts';
 import { cachedRecord } from './cached-versions.ts';
-import { leadingDeleted, skipCachedTombstones } from './deleted-keys.ts';
+import { leadingTombstones, skipCachedTombstones } from './deleted-keys.ts';
 import { DATA_FAMILY, familyRange, plainUserKey } from './keys.ts';
 import { readOlderVersions } from './older-versions.ts';
 import type { ReadTs } from './read.ts';
 import { readUint32 } from './timestamp.ts';
-import { COMMIT_AT, isPut, isPutFlags, valueBytesOf, valueOffset } from './version.ts';
+import { COMMIT_TS_OFFSET, isPut, isPutFlags, valueBytesOf, valueOffset } from './version.ts';
 
 export interface PackedScanPage {
   /** User keys and values. */
@@ -31,7 +31,7 @@ export function readPackedPage(
   const survey = kv.tombstones?.survey(unknown, false);
   if (isPromise(scanned)) scanned.catch(recoverWith(() => survey?.end()));
   return chain(scanned, (page) => {
-    survey?.end(page && leadingDeleted(page, at));
+    survey?.end(page && leadingTombstones(page, at));
     return page && committedRows(kv, page, range, at);
   });
 }
@@ -44,37 +44,37 @@ function committedRows(
   at: ReadTs,
 ): ValueOrPromise<PackedScanPage> {
   const rest = next === undefined ? undefined : { start: plainUserKey(next), end: range.end };
-  const newer = keepVisible(pairs, at);
+  const newer = keepVisibleVersions(pairs, at);
   if (newer === undefined) return { rows: pairs, rest };
   return chain(valuesAt(kv, newer, at), (older) => {
-    replaceNewer(pairs, older);
+    substituteOlderVersions(pairs, older);
     return { rows: pairs, rest };
   });
 }
 
 /** Returns the rows of several ranges if all of them are cached, and none was written after the timestamp. */
-export function packCached(
+export function packCachedRecords(
   kv: KvReader,
   ranges: readonly KeyRange[],
   at: ReadTs,
   limit: number,
 ): PackedPairs | undefined {
   const pairs = kv.cache?.packCached(DATA_FAMILY, ranges, limit);
-  if (pairs === undefined || keepVisible(pairs, at) === undefined) return pairs;
+  if (pairs === undefined || keepVisibleVersions(pairs, at) === undefined) return pairs;
   pairs.release();
   return undefined;
 }
 
-/** Turns records into rows and drops deletions. Returns the keys whose record is too new, for `replaceNewer`. */
-function keepVisible(pairs: PackedPairs, at: ReadTs): Key[] | undefined {
+/** Turns records into rows and drops deletions. Returns the keys whose record is too new, for `substituteOlderVersions`. */
+function keepVisibleVersions(pairs: PackedPairs, at: ReadTs): Key[] | undefined {
   const { bytes, places, count } = pairs;
   let newer: Key[] | undefined;
   let kept = 0;
   for (let from = 0; from < ENTRY_OFFSETS * count; from += ENTRY_OFFSETS) {
     const record = places[from + 2]!;
     const flags = bytes[record]!;
-    const high = readUint32(bytes, record + COMMIT_AT);
-    if (high > at.high || (high === at.high && readUint32(bytes, record + COMMIT_AT + 4) > at.low)) {
+    const high = readUint32(bytes, record + COMMIT_TS_OFFSET);
+    if (high > at.high || (high === at.high && readUint32(bytes, record + COMMIT_TS_OFFSET + 4) > at.low)) {
       newer ??= [];
       newer.push(pairs.text(places[from]! + 1, places[from + 1]!));
       places[kept + 2] = -newer.length;
@@ -108,7 +108,7 @@ function valuesAt(kv: KvReader, keys: readonly Key[], at: ReadTs): ValueOrPromis
 }
 
 /** Replaces each value offset −n by the n-th of `older`, and drops the row if that is undefined. */
-function replaceNewer(pairs: PackedPairs, older: readonly (Uint8Array | undefined)[]): void {
+function substituteOlderVersions(pairs: PackedPairs, older: readonly (Uint8Array | undefined)[]): void {
   const { places } = pairs;
   let kept = 0;
   for (let from = 0; from < ENTRY_OFFSETS * pairs.count; from += ENTRY_OFFSETS) {

@@ -10,7 +10,7 @@ import { fetchNewest, type ReadTs, readTsOf } from './read.ts';
 import { isCommittedAfter, isVersion, startTsOf } from './version.ts';
 
 /** The number of records that one step examines. It exceeds the largest page that a locking scan reads. */
-const STEP_RECORDS = 2048;
+const RECORDS_PER_SCAN_STEP = 2048;
 
 /** The result of one step: a change was found, none exists, or this part of the range is still to be examined. */
 export type ChangeSearch = 'changed' | 'unchanged' | KeyRange;
@@ -28,9 +28,9 @@ export function searchChanges(kv: KvReader, { range, sinceTs }: RangeRead, ownTs
     since,
     true,
   );
-  return chain(kv.scan(unknown, STEP_RECORDS, false), (records: readonly KvPair[]): ChangeSearch => {
+  return chain(kv.scan(unknown, RECORDS_PER_SCAN_STEP, false), (records: readonly KvPair[]): ChangeSearch => {
     if (records.some(({ value }) => isChange(value, since, ownTs))) return 'changed';
-    const last = records[STEP_RECORDS - 1];
+    const last = records[RECORDS_PER_SCAN_STEP - 1];
     return last === undefined ? 'unchanged' : { start: nextKey(plainUserKey(last.key)), end: range.end };
   });
 }

@@ -62,38 +62,38 @@ export function fetchNewest(kv: KvReader, keys: readonly Key[]): ValueOrPromise<
 
 /** The value of `key` as of the read timestamp. Locks are the caller's business. */
 export function readValue(kv: KvReader, key: Key, at: ReadTs): ValueOrPromise<Uint8Array | undefined> {
-  if (kv.isSlow !== true) return valueAt(kv, key, newestRecord(kv, key), at);
-  return chain(fetchNewest(kv, [key]), ([newest]) => valueAt(kv, key, newest, at));
+  if (kv.isSlow !== true) return valueVisibleAt(kv, key, newestRecord(kv, key), at);
+  return chain(fetchNewest(kv, [key]), ([newest]) => valueVisibleAt(kv, key, newest, at));
 }
 
-function valueAt(
+function valueVisibleAt(
   kv: KvReader,
   key: Key,
   newest: Uint8Array | undefined,
   at: ReadTs,
 ): ValueOrPromise<Uint8Array | undefined> {
   const isNewer = newest !== undefined && isCommittedAfter(newest, at.high, at.low);
-  return isNewer ? readHistory(kv, key, at) : valueIn(newest);
+  return isNewer ? readHistory(kv, key, at) : valueOfRecord(newest);
 }
 
 /** The newest committed value. */
 export function readNewest(kv: KvReader, key: Key): ValueOrPromise<Uint8Array | undefined> {
-  if (kv.isSlow !== true) return valueIn(newestRecord(kv, key));
-  return chain(fetchNewest(kv, [key]), ([newest]) => valueIn(newest));
+  if (kv.isSlow !== true) return valueOfRecord(newestRecord(kv, key));
+  return chain(fetchNewest(kv, [key]), ([newest]) => valueOfRecord(newest));
 }
 
 function newestRecord(kv: KvReader, key: Key): Uint8Array | undefined {
   return kv.cache === undefined ? kv.get(dataKey(key)) : kv.cache.getPrefixed(DATA_FAMILY, key);
 }
 
-function valueIn(record: Uint8Array | undefined): Uint8Array | undefined {
+function valueOfRecord(record: Uint8Array | undefined): Uint8Array | undefined {
   return record !== undefined && isPut(record) ? valueBytesOf(record) : undefined;
 }
 
 function readHistory(kv: KvReader, key: Key, at: ReadTs): ValueOrPromise<Uint8Array | undefined> {
   const earlier = cachedRecord(kv, key, at.high, at.low);
-  if (earlier !== undefined) return valueIn(earlier ?? undefined);
-  return chain(kv.scan(historyRange(key, at.ts), 1, false), (page) => valueIn(page[0]?.value));
+  if (earlier !== undefined) return valueOfRecord(earlier ?? undefined);
+  return chain(kv.scan(historyRange(key, at.ts), 1, false), (page) => valueOfRecord(page[0]?.value));
 }
 
 /** Pairs of one page of a scan, and where the next page begins; `next` undefined at the end of the range. */
@@ -117,16 +117,16 @@ export function readPage(
   const unknown = skipCachedTombstones(kv, familyRange(DATA_FAMILY, range), at, reverse);
   return chain(kv.scan(unknown, limit, reverse), (records): ValueOrPromise<ScanPage> => {
     if (records.length === 0 || records.length < limit || !records.every((record) => isDeleted(record, at)))
-      return pageOf(kv, records, range, at, limit, reverse);
+      return toScanPage(kv, records, range, at, limit, reverse);
     return chain(skipDeleted(kv, unknown, at, reverse), (left) => ({
       pairs: [],
-      rest: left && userRest(left, range, reverse),
+      rest: left && remainingUserRange(left, range, reverse),
     }));
   });
 }
 
 /** Converts the remaining range of engine keys to user keys. */
-function userRest({ start, end }: KeyRange, range: KeyRange, reverse: boolean): KeyRange {
+function remainingUserRange({ start, end }: KeyRange, range: KeyRange, reverse: boolean): KeyRange {
   if (!reverse) return { start: plainUserKey(start), end: range.end };
   return end?.startsWith(DATA_FAMILY) === true ? { start: range.start, end: plainUserKey(end) } : range;
 }
@@ -152,14 +152,14 @@ export function getCached(kv: KvReader, keys: readonly Key[], at: ReadTs): reado
 function newestPairs(kv: KvReader, records: readonly KvPair[], at: ReadTs): readonly KvPair[] | undefined {
   const pairs: KvPair[] = [];
   for (const record of records) {
-    const pair = pairAt(kv, record, at);
+    const pair = pairVisibleAt(kv, record, at);
     if (pair === undefined) return undefined;
     if (pair !== null) pairs.push(pair);
   }
   return pairs;
 }
 
-function pageOf(
+function toScanPage(
   kv: KvReader,
   records: readonly KvPair[],
   range: KeyRange,
@@ -171,36 +171,41 @@ function pageOf(
   /** The indexes in `pairs` that need an older version. */
   let waiting: number[] | undefined;
   for (const record of records) {
-    const pair = pairAt(kv, record, at);
+    const pair = pairVisibleAt(kv, record, at);
     if (pair !== undefined) {
       if (pair !== null) pairs.push(pair);
       continue;
     }
     waiting ??= [];
     waiting.push(pairs.length);
-    pairs.push({ key: record.key.slice(1) as Key, value: ABSENT });
+    pairs.push({ key: record.key.slice(1) as Key, value: ABSENT_VALUE });
   }
-  const rest = restOf(records, range, limit, reverse);
+  const rest = remainingRange(records, range, limit, reverse);
   if (waiting === undefined) return { pairs, rest };
   const places = reverse ? waiting.reverse() : waiting;
   const keys = places.map((place) => (pairs[place] as KvPair).key);
   const read = readOlderVersions(kv, keys, at, (i, value) => {
     if (value !== undefined) pairs[places[i] as number] = { key: keys[i] as Key, value };
   });
-  return chain(read, () => ({ pairs: pairs.filter((pair) => pair.value !== ABSENT), rest }));
+  return chain(read, () => ({ pairs: pairs.filter((pair) => pair.value !== ABSENT_VALUE), rest }));
 }
 
 /** The pair as of `at`, given the newest record: null when there was none, undefined when only the engine knows. */
-function pairAt(kv: KvReader, newest: KvPair, { high, low }: ReadTs): KvPair | null | undefined {
+function pairVisibleAt(kv: KvReader, newest: KvPair, { high, low }: ReadTs): KvPair | null | undefined {
   const key = newest.key.slice(1) as Key;
   const record = isCommittedAfter(newest.value, high, low) ? cachedRecord(kv, key, high, low) : newest.value;
   return record && (isPut(record) ? { key, value: valueBytesOf(record) } : null);
 }
 
 /** A placeholder that is recognized by identity. */
-const ABSENT = new Uint8Array(0);
+const ABSENT_VALUE = new Uint8Array(0);
 
-function restOf(records: readonly KvPair[], range: KeyRange, limit: number, reverse: boolean): KeyRange | undefined {
+function remainingRange(
+  records: readonly KvPair[],
+  range: KeyRange,
+  limit: number,
+  reverse: boolean,
+): KeyRange | undefined {
   const last = records[limit - 1];
   if (last === undefined) return undefined;
   const key = last.key.slice(1);

@@ -20,7 +20,7 @@ import {
   type ValueOrPromise,
 } from '../../base/index.ts';
 import type { KvReader } from '../kv/kv-engine.ts';
-import { dataKey, historyRange, lockKey, statusKey, statusRange, versionedTs } from './keys.ts';
+import { dataKey, historyRange, lockKey, statusKey, statusRange, tsOfVersionedKey } from './keys.ts';
 import { decodeLock, type Lock } from './lock.ts';
 import { fetchNewest } from './read.ts';
 import {
@@ -54,16 +54,16 @@ class PendingPage {
 }
 
 /** A command on more keys counts as a bulk load and does not fill the cache. */
-export const MANY_KEYS = 64;
-const HISTORY_PAGE = 64;
-const NONE: TransactionRecord = { kind: 'none' };
+export const BULK_COMMAND_KEYS = 64;
+const HISTORY_PAGE_SIZE = 64;
+const NO_TRANSACTION_RECORD: TransactionRecord = { kind: 'none' };
 const ROLLED_BACK: TransactionRecord = { kind: 'rolled-back' };
 
 /** `d` records by their keys; undefined where there is none. */
 export type NewestRecords = ReadonlyMap<Key, Uint8Array | undefined>;
 
 /** The data that is kept across reruns of a command: the pages that it waited for, and records that were read ahead. */
-interface Memo {
+interface CommandReadCache {
   pages: Map<string, readonly KvPair[]> | undefined;
   readonly newest?: NewestRecords | undefined;
   /** Its keys have been prefetched from a slow disk. */
@@ -73,16 +73,16 @@ interface Memo {
 export class MvccReader {
   readonly #kv: KvReader;
   readonly #locks: LockView;
-  readonly #memo: Memo;
+  readonly #readCache: CommandReadCache;
   readonly #keys: readonly Key[];
-  #fetching: ValueOrPromise<unknown>;
+  #pendingFetch: ValueOrPromise<unknown>;
 
   /** `keys`: those of the command. */
-  constructor(kv: KvReader, locks: LockView, memo: Memo = { pages: undefined }, keys: readonly Key[] = []) {
+  constructor(kv: KvReader, locks: LockView, memo: CommandReadCache = { pages: undefined }, keys: readonly Key[] = []) {
     this.#keys = keys;
     this.#kv = kv;
     this.#locks = locks;
-    this.#memo = memo;
+    this.#readCache = memo;
   }
 
   lock(key: Key): Lock | undefined {
@@ -102,19 +102,19 @@ export class MvccReader {
    * are.
    */
   newest(key: Key, isUnread = false): Uint8Array | undefined {
-    const { newest } = this.#memo;
+    const { newest } = this.#readCache;
     if (newest?.has(key)) return newest.get(key);
     const kv = this.#kv;
     if (kv.isSlow === true) this.#fetchKeys();
     if (kv.cache === undefined) return kv.get(dataKey(key));
-    return kv.cache.peek(dataKey(key), isUnread || this.#keys.length > MANY_KEYS);
+    return kv.cache.peek(dataKey(key), isUnread || this.#keys.length > BULK_COMMAND_KEYS);
   }
 
   /** Prefetches the keys for the next run. The result is not used, because it may be stale without a latch. */
   #fetchKeys(): void {
-    if (this.#memo.isFetched !== true) this.#fetching = fetchNewest(this.#kv, this.#keys);
-    this.#memo.isFetched = true;
-    if (isPromise(this.#fetching)) throw new PendingPage(this.#fetching);
+    if (this.#readCache.isFetched !== true) this.#pendingFetch = fetchNewest(this.#kv, this.#keys);
+    this.#readCache.isFetched = true;
+    if (isPromise(this.#pendingFetch)) throw new PendingPage(this.#pendingFetch);
   }
 
   status(key: Key, startTs: Ts): TransactionStatus | undefined {
@@ -132,7 +132,7 @@ export class MvccReader {
   /** Returns the outcome on `key` of the transaction that started at `startTs`. */
   transactionRecord(key: Key, startTs: Ts): TransactionRecord {
     const newest = this.newest(key);
-    if (newest === undefined) return NONE;
+    if (newest === undefined) return NO_TRANSACTION_RECORD;
     if (isVersion(newest) && startTsOf(newest) === startTs) return { kind: 'committed', commitTs: commitTsOf(newest) };
     const status = newestStatusOf(newest);
     if (status !== undefined && status.ts >= startTs) {
@@ -140,8 +140,8 @@ export class MvccReader {
       if (own?.kind === 'lock') return { kind: 'committed', commitTs: own.commitTs };
       if (own?.kind === 'rollback' || own?.kind === 'protected-rollback') return ROLLED_BACK;
     }
-    if (commitTsOf(newest) <= startTs) return NONE;
-    return this.#inHistory(key, startTs, commitTsOf(newest));
+    if (commitTsOf(newest) <= startTs) return NO_TRANSACTION_RECORD;
+    return this.#findCommitInHistory(key, startTs, commitTsOf(newest));
   }
 
   /** Returns whether the key has a rollback record of that transaction, given its `d` record. */
@@ -156,27 +156,27 @@ export class MvccReader {
   lockCommitAbove(key: Key, ts: Ts, newestStartTs: Ts): { readonly startTs: Ts; readonly commitTs: Ts } | undefined {
     let newest = newestStartTs;
     for (;;) {
-      const page = this.page(statusRange(key, newest), HISTORY_PAGE);
+      const page = this.page(statusRange(key, newest), HISTORY_PAGE_SIZE);
       for (const pair of page) {
         const status = decodeStatus(pair.value);
         if (status.kind === 'lock' && status.commitTs > ts)
-          return { startTs: versionedTs(pair.key), commitTs: status.commitTs };
+          return { startTs: tsOfVersionedKey(pair.key), commitTs: status.commitTs };
       }
-      const last = page[HISTORY_PAGE - 1];
+      const last = page[HISTORY_PAGE_SIZE - 1];
       if (last === undefined) return undefined;
-      newest = (versionedTs(last.key) - 1n) as Ts;
+      newest = (tsOfVersionedKey(last.key) - 1n) as Ts;
     }
   }
 
   /** One page of engine keys; suspends the command when it has to come from disk. */
   page(range: KeyRange, limit: number): readonly KvPair[] {
     const name = `${limit} ${range.start}`;
-    const known = this.#memo.pages?.get(name);
+    const known = this.#readCache.pages?.get(name);
     if (known !== undefined) return known;
     const page = this.#kv.scan(range, limit, false);
     if (!isPromise(page)) return page;
-    this.#memo.pages ??= new Map();
-    const { pages } = this.#memo;
+    this.#readCache.pages ??= new Map();
+    const { pages } = this.#readCache;
     throw new PendingPage(
       page.then((pairs) => {
         pages.set(name, pairs);
@@ -202,15 +202,15 @@ export class MvccReader {
     if (pages.length > 0) throw new PendingPage(Promise.all(pages));
   }
 
-  #inHistory(key: Key, startTs: Ts, below: Ts): TransactionRecord {
+  #findCommitInHistory(key: Key, startTs: Ts, below: Ts): TransactionRecord {
     let newest = below;
     for (;;) {
-      const page = this.page(historyRange(key, newest, startTs), HISTORY_PAGE);
+      const page = this.page(historyRange(key, newest, startTs), HISTORY_PAGE_SIZE);
       for (const { value } of page) {
         if (versionKind(value) !== 'none' && startTsOf(value) === startTs)
           return { kind: 'committed', commitTs: commitTsOf(value) };
       }
-      if (page.length < HISTORY_PAGE) return NONE;
+      if (page.length < HISTORY_PAGE_SIZE) return NO_TRANSACTION_RECORD;
       newest = (commitTsOf(page[page.length - 1]!.value) - 1n) as Ts;
     }
   }
@@ -224,20 +224,20 @@ export function runCommand<Result>(
   keys: readonly Key[] = [],
   newest?: NewestRecords,
 ): ValueOrPromise<Result> {
-  return attempt(kv, locks, command, { pages: undefined, newest, isFetched: false }, keys);
+  return attemptCommand(kv, locks, command, { pages: undefined, newest, isFetched: false }, keys);
 }
 
-function attempt<Result>(
+function attemptCommand<Result>(
   kv: () => KvReader,
   locks: LockView,
   command: (reader: MvccReader) => Result,
-  memo: Memo,
+  memo: CommandReadCache,
   keys: readonly Key[],
 ): ValueOrPromise<Result> {
   try {
     return command(new MvccReader(kv(), locks, memo, keys));
   } catch (pending) {
     if (!(pending instanceof PendingPage)) throw pending;
-    return pending.page.then(() => attempt(kv, locks, command, memo, keys));
+    return pending.page.then(() => attemptCommand(kv, locks, command, memo, keys));
   }
 }

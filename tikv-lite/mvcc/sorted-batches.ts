@@ -8,7 +8,7 @@ import type { FixedWidthPairs } from '../../engine/index.ts';
 import { fixedWidthBatch, type SortedBatch, SortedBatchWriter } from '../kv/sorted-batch.ts';
 import { DATA_FAMILY, LOCK_FAMILY } from './keys.ts';
 import { encodeLock, type Lock, lockKindOf, type MutationOp, withKind } from './lock.ts';
-import { encodeVersion, withOrder } from './version.ts';
+import { encodeVersion, withStatementOrder } from './version.ts';
 
 export interface KeyedValue {
   readonly key: Key;
@@ -41,12 +41,12 @@ function addVersions(
 ): void {
   for (let i = 0; i < puts.length; i++) {
     const { key, value, order } = puts[i]!;
-    writer.add(key, order === undefined ? plain : withOrder(ordered, order), value ?? NO_VALUE);
+    writer.add(key, order === undefined ? plain : withStatementOrder(ordered, order), value ?? NO_VALUE);
   }
 }
 
 /** Encodes versions that are older than all transactions. */
-export function entryBatch(entries: FixedWidthPairs): SortedBatch {
+export function ingestedVersionBatch(entries: FixedWidthPairs): SortedBatch {
   const record = encodeVersion({
     kind: 'put',
     startTs: NO_TS,
@@ -86,7 +86,7 @@ function addLocks(
   for (let i = 0; i < writes.length; i++) {
     const { op, key, value, order } = writes[i]!;
     const kind = lockKindOf(op);
-    const head = withKind(order === undefined ? plain : withOrder(ordered, order), kind);
+    const head = withKind(order === undefined ? plain : withStatementOrder(ordered, order), kind);
     writer.add(key, head, kind === 'put' ? (value ?? NO_VALUE) : NO_VALUE);
   }
 }

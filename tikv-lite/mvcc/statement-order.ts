@@ -7,8 +7,8 @@
  */
 
 const ROWS_PER_STATEMENT = 2 ** 28;
-const MAX_STATEMENT = 2 ** 20 - 1;
-const ROWS_PER_KIND = 2 ** 20;
+const MAX_STATEMENT_NUMBER = 2 ** 20 - 1;
+const SESSION_SETTINGS_ID_STRIDE = 2 ** 20;
 /** The largest session kind. Half of a statement's numbers remain for its rows. */
 export const MAX_SESSION_KIND = 127;
 /** The largest order that the storage and wire formats can hold. */
@@ -18,19 +18,19 @@ export const MAX_STATEMENT_ORDER = 2 ** 48 - 1;
  * Returns the statement number, counted from 1; 0 is the transaction itself. All statements beyond the maximum share
  * the last number.
  */
-export function statementOf(order: StatementOrder): number {
+export function statementNumberOf(order: StatementOrder): number {
   return Math.floor(order / ROWS_PER_STATEMENT);
 }
 
 /** Returns the session kind encoded in a statement's first change, or 0 if none was given. */
 export function sessionKindOf(order: StatementOrder): number {
-  return Math.min(Math.floor((order % ROWS_PER_STATEMENT) / ROWS_PER_KIND), MAX_SESSION_KIND);
+  return Math.min(Math.floor((order % ROWS_PER_STATEMENT) / SESSION_SETTINGS_ID_STRIDE), MAX_SESSION_KIND);
 }
 
 /** Returns the first order number of the next statement. */
 export function nextStatement(order: StatementOrder, sessionKind = 0): StatementOrder {
-  const next = statementOf(order) + 1;
-  return next > MAX_STATEMENT ? order : next * ROWS_PER_STATEMENT + sessionKind * ROWS_PER_KIND;
+  const next = statementNumberOf(order) + 1;
+  return next > MAX_STATEMENT_NUMBER ? order : next * ROWS_PER_STATEMENT + sessionKind * SESSION_SETTINGS_ID_STRIDE;
 }
 
 /** The position of a change in its transaction, by which the binlog restores the order of statements. */

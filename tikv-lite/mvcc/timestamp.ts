@@ -6,41 +6,41 @@
 
 import { assert, type Ts } from '../../base/index.ts';
 
-const wide = new BigUint64Array(1);
-const halves = new Uint32Array(wide.buffer);
-wide[0] = 1n;
-assert(halves[0] === 1, 'records are written on little-endian machines');
+const scratchUint64 = new BigUint64Array(1);
+const scratchUint32Halves = new Uint32Array(scratchUint64.buffer);
+scratchUint64[0] = 1n;
+assert(scratchUint32Halves[0] === 1, 'records are written on little-endian machines');
 
 /** Upper 32 bits. */
 export function tsHigh(ts: Ts): number {
-  wide[0] = ts;
-  return halves[1]!;
+  scratchUint64[0] = ts;
+  return scratchUint32Halves[1]!;
 }
 
 /** Lower 32 bits. */
 export function tsLow(ts: Ts): number {
-  wide[0] = ts;
-  return halves[0]!;
+  scratchUint64[0] = ts;
+  return scratchUint32Halves[0]!;
 }
 
 export function tsFromHalves(high: number, low: number): Ts {
-  halves[1] = high;
-  halves[0] = low;
-  return wide[0]! as Ts;
+  scratchUint32Halves[1] = high;
+  scratchUint32Halves[0] = low;
+  return scratchUint64[0]! as Ts;
 }
 
 /** Writes `ts` big-endian into `bytes[at … at + 8)`. */
 export function writeTs(bytes: Uint8Array, at: number, ts: Ts): void {
-  wide[0] = ts;
-  writeUint32(bytes, at, halves[1]!);
-  writeUint32(bytes, at + 4, halves[0]!);
+  scratchUint64[0] = ts;
+  writeUint32(bytes, at, scratchUint32Halves[1]!);
+  writeUint32(bytes, at + 4, scratchUint32Halves[0]!);
 }
 
 /** Reads the 8 big-endian bytes at `at`. */
 export function readTs(bytes: Uint8Array, at: number): Ts {
-  halves[1] = readUint32(bytes, at);
-  halves[0] = readUint32(bytes, at + 4);
-  return wide[0]! as Ts;
+  scratchUint32Halves[1] = readUint32(bytes, at);
+  scratchUint32Halves[0] = readUint32(bytes, at + 4);
+  return scratchUint64[0]! as Ts;
 }
 
 /** Whether the timestamp at `at` is greater than (`high`, `low`). */
@@ -62,24 +62,24 @@ export function readUint32(bytes: Uint8Array, at: number): number {
 
 /** The 8 bytes of ~ts as a binary string: ascending strings are descending timestamps. */
 export function descendingTs(ts: Ts): string {
-  wide[0] = ts;
-  return complement(halves[1]!) + complement(halves[0]!);
+  scratchUint64[0] = ts;
+  return encodeInvertedUint32(scratchUint32Halves[1]!) + encodeInvertedUint32(scratchUint32Halves[0]!);
 }
 
 /** Like `descendingTs`, for a timestamp stored in a record. */
 export function descendingTsAt(bytes: Uint8Array, at: number): string {
-  return complement(readUint32(bytes, at)) + complement(readUint32(bytes, at + 4));
+  return encodeInvertedUint32(readUint32(bytes, at)) + encodeInvertedUint32(readUint32(bytes, at + 4));
 }
 
 /** Decodes the timestamp in the last 8 characters of a versioned key. */
 export function tsOfSuffix(text: string): Ts {
   const at = text.length - 8;
-  halves[1] = ~charsToUint32(text, at);
-  halves[0] = ~charsToUint32(text, at + 4);
-  return wide[0]! as Ts;
+  scratchUint32Halves[1] = ~charsToUint32(text, at);
+  scratchUint32Halves[0] = ~charsToUint32(text, at + 4);
+  return scratchUint64[0]! as Ts;
 }
 
-function complement(half: number): string {
+function encodeInvertedUint32(half: number): string {
   const bits = ~half;
   return String.fromCharCode(bits >>> 24, (bits >>> 16) & 0xff, (bits >>> 8) & 0xff, bits & 0xff);
 }

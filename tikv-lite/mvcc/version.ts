@@ -18,31 +18,31 @@ export type VersionKind = 'none' | 'put' | 'delete';
 export type StatusKind = 'rollback' | 'protected-rollback' | 'lock' | 'delete';
 
 const KIND_MASK = 0x03;
-const HAS_STATUS = 0x04;
-const HAS_ORDER = 0x08;
+const HAS_TXN_STATUS = 0x04;
+const HAS_STATEMENT_ORDER = 0x08;
 const STATUS_SHIFT = 4;
 const STATUS_MASK = 0x30;
 const KIND_PUT = 1;
 /** The offset of the commit_ts. */
-export const COMMIT_AT = 1;
-const START_AT = 9;
-const HEADER = 17;
+export const COMMIT_TS_OFFSET = 1;
+const START_TS_OFFSET = 9;
+const VERSION_HEADER_BYTES = 17;
 /** The offset of the newest status in a data record that has one. */
-export const NEWEST_STATUS_AT = HEADER;
+export const NEWEST_STATUS_OFFSET = VERSION_HEADER_BYTES;
 /** The offset of the commit_ts in a status record. */
-export const STATUS_COMMIT_AT = 1;
+export const STATUS_COMMIT_TS_OFFSET = 1;
 const STATUS_BYTES = 8;
-const ORDER_BYTES = 6;
+const STATEMENT_ORDER_BYTES = 6;
 const VERSION_KINDS: readonly VersionKind[] = ['none', 'put', 'delete'];
 const STATUS_KINDS: readonly StatusKind[] = ['rollback', 'protected-rollback', 'lock', 'delete'];
-const MAX_ORDER = 2 ** 48 - 1;
+const MAX_STATEMENT_ORDER = 2 ** 48 - 1;
 const NO_VALUE = new Uint8Array(0);
 
 /**
  * The newest status of a key, as stored in its `d` record. `ts` is the start_ts of a rollback or the commit_ts of a
  * lock.
  */
-export interface NewestStatus {
+export interface NewestTxnStatus {
   readonly kind: StatusKind;
   readonly ts: Ts;
 }
@@ -51,7 +51,7 @@ export interface Version {
   readonly kind: VersionKind;
   readonly commitTs: Ts;
   readonly startTs: Ts;
-  readonly status?: NewestStatus | undefined;
+  readonly status?: NewestTxnStatus | undefined;
   /** Statement order inside the transaction, a whole number below 2^48. */
   readonly order?: number | undefined;
   readonly value?: Uint8Array | undefined;
@@ -61,21 +61,21 @@ export interface Version {
 export function encodeVersion(version: Version, space = sharedAllocator): Uint8Array {
   const { status, order, value = NO_VALUE } = version;
   let flags = version.kind === 'put' ? KIND_PUT : VERSION_KINDS.indexOf(version.kind);
-  let at = HEADER;
-  if (status !== undefined) flags |= HAS_STATUS | (STATUS_KINDS.indexOf(status.kind) << STATUS_SHIFT);
-  if (order !== undefined) flags |= HAS_ORDER;
+  let at = VERSION_HEADER_BYTES;
+  if (status !== undefined) flags |= HAS_TXN_STATUS | (STATUS_KINDS.indexOf(status.kind) << STATUS_SHIFT);
+  if (order !== undefined) flags |= HAS_STATEMENT_ORDER;
   const length = valueOffset(flags) + value.length;
   const bytes = space.take(length);
   bytes[0] = flags;
-  writeTs(bytes, COMMIT_AT, version.commitTs);
-  writeTs(bytes, START_AT, version.startTs);
+  writeTs(bytes, COMMIT_TS_OFFSET, version.commitTs);
+  writeTs(bytes, START_TS_OFFSET, version.startTs);
   if (status !== undefined) {
     writeTs(bytes, at, status.ts);
     at += STATUS_BYTES;
   }
   if (order !== undefined) {
-    writeOrder(bytes, at, order);
-    at += ORDER_BYTES;
+    writeStatementOrder(bytes, at, order);
+    at += STATEMENT_ORDER_BYTES;
   }
   bytes.set(value, at);
   return bytes;
@@ -101,26 +101,26 @@ export function isVersion(record: Uint8Array): boolean {
 
 /** 0 in a record of kind 'none'. */
 export function commitTsOf(record: Uint8Array): Ts {
-  return readTs(record, COMMIT_AT);
+  return readTs(record, COMMIT_TS_OFFSET);
 }
 
 /** The upper 32 bits of the commit_ts. */
-export function commitHighOf(record: Uint8Array): number {
-  return readUint32(record, COMMIT_AT);
+export function commitTsHighBits(record: Uint8Array): number {
+  return readUint32(record, COMMIT_TS_OFFSET);
 }
 
 /** The lower 32 bits of the commit_ts. */
-export function commitLowOf(record: Uint8Array): number {
-  return readUint32(record, COMMIT_AT + 4);
+export function commitTsLowBits(record: Uint8Array): number {
+  return readUint32(record, COMMIT_TS_OFFSET + 4);
 }
 
 export function startTsOf(record: Uint8Array): Ts {
-  return readTs(record, START_AT);
+  return readTs(record, START_TS_OFFSET);
 }
 
 /** Whether the version was committed after the timestamp whose halves are given. */
 export function isCommittedAfter(record: Uint8Array, high: number, low: number): boolean {
-  return isTsAbove(record, COMMIT_AT, high, low);
+  return isTsAbove(record, COMMIT_TS_OFFSET, high, low);
 }
 
 /** Returns the value as a view of the record, which the caller must not modify. */
@@ -130,56 +130,59 @@ export function valueBytesOf(record: Uint8Array): Buffer {
 
 /** Whether two versions are of the same transaction. */
 export function hasSameTimestamps(record: Uint8Array, other: Uint8Array): boolean {
-  for (let at = HEADER - 1; at >= COMMIT_AT; at--) if (record[at] !== other[at]) return false;
+  for (let at = VERSION_HEADER_BYTES - 1; at >= COMMIT_TS_OFFSET; at--) if (record[at] !== other[at]) return false;
   return true;
 }
 
 /** `at`: where the record begins. */
-export function orderOf(bytes: Uint8Array, at = 0): number | undefined {
+export function statementOrderOf(bytes: Uint8Array, at = 0): number | undefined {
   const flags = bytes[at]!;
-  if ((flags & HAS_ORDER) === 0) return undefined;
-  return readOrder(bytes, at + (flags & HAS_STATUS ? HEADER + STATUS_BYTES : HEADER));
+  if ((flags & HAS_STATEMENT_ORDER) === 0) return undefined;
+  return readStatementOrder(
+    bytes,
+    at + (flags & HAS_TXN_STATUS ? VERSION_HEADER_BYTES + STATUS_BYTES : VERSION_HEADER_BYTES),
+  );
 }
 
-export function newestStatusOf(record: Uint8Array): NewestStatus | undefined {
+export function newestStatusOf(record: Uint8Array): NewestTxnStatus | undefined {
   const flags = record[0]!;
-  if ((flags & HAS_STATUS) === 0) return undefined;
-  return { kind: STATUS_KINDS[(flags & STATUS_MASK) >> STATUS_SHIFT]!, ts: readTs(record, HEADER) };
+  if ((flags & HAS_TXN_STATUS) === 0) return undefined;
+  return { kind: STATUS_KINDS[(flags & STATUS_MASK) >> STATUS_SHIFT]!, ts: readTs(record, VERSION_HEADER_BYTES) };
 }
 
 /** The greatest timestamp of anything known about the key: version, rollback or lock-only commit. */
 export function newestTsOf(record: Uint8Array): Ts {
   const commitTs = commitTsOf(record);
-  if ((record[0]! & HAS_STATUS) === 0) return commitTs;
-  const statusTs = readTs(record, HEADER);
+  if ((record[0]! & HAS_TXN_STATUS) === 0) return commitTs;
+  const statusTs = readTs(record, VERSION_HEADER_BYTES);
   return statusTs > commitTs ? statusTs : commitTs;
 }
 
 /** Returns the `h` key of a version, given the escaped user key. */
 export function historyKeyOf(escapedKey: string, record: Uint8Array): Key {
-  return (HISTORY_FAMILY + escapedKey + descendingTsAt(record, COMMIT_AT)) as Key;
+  return (HISTORY_FAMILY + escapedKey + descendingTsAt(record, COMMIT_TS_OFFSET)) as Key;
 }
 
 /** The record as `h` keeps it: without the newest status of its key. */
-export function withoutStatus(record: Uint8Array): Uint8Array {
-  if ((record[0]! & HAS_STATUS) === 0) return record;
-  return withStatus(record, undefined);
+export function withoutTxnStatus(record: Uint8Array): Uint8Array {
+  if ((record[0]! & HAS_TXN_STATUS) === 0) return record;
+  return withTxnStatus(record, undefined);
 }
 
 /** The record with another newest status. */
-export function withStatus(record: Uint8Array, status: NewestStatus | undefined): Uint8Array {
+export function withTxnStatus(record: Uint8Array, status: NewestTxnStatus | undefined): Uint8Array {
   return encodeVersion({
     kind: versionKind(record),
     commitTs: commitTsOf(record),
     startTs: startTsOf(record),
     status,
-    order: orderOf(record),
+    order: statementOrderOf(record),
     value: valueBytesOf(record),
   });
 }
 
 /** A `d` record for a key that has nothing but a status. */
-export function statusOnly(status: NewestStatus): Uint8Array {
+export function statusOnlyRecord(status: NewestTxnStatus): Uint8Array {
   return encodeVersion({ kind: 'none', commitTs: NO_TS, startTs: NO_TS, status });
 }
 
@@ -194,13 +197,13 @@ export interface TransactionStatus {
 export function encodeStatus(status: TransactionStatus): Uint8Array {
   const bytes = sharedAllocator.take(9);
   bytes[0] = STATUS_KINDS.indexOf(status.kind);
-  writeTs(bytes, STATUS_COMMIT_AT, status.commitTs);
+  writeTs(bytes, STATUS_COMMIT_TS_OFFSET, status.commitTs);
   return bytes;
 }
 
 export function decodeStatus(bytes: Uint8Array): TransactionStatus {
   assert(bytes.length === 9, 'length of a status record');
-  return { kind: STATUS_KINDS[bytes[0]!]!, commitTs: readTs(bytes, STATUS_COMMIT_AT) };
+  return { kind: STATUS_KINDS[bytes[0]!]!, commitTs: readTs(bytes, STATUS_COMMIT_TS_OFFSET) };
 }
 
 /** Returns whether the status record that begins at `at` is that of a lock-only commit. */
@@ -210,23 +213,27 @@ export function isLockStatusAt(bytes: Uint8Array, at: number): boolean {
 
 /** Returns the offset of the value in a record that begins with `flags`. */
 export function valueOffset(flags: number): number {
-  return HEADER + (flags & HAS_STATUS ? STATUS_BYTES : 0) + (flags & HAS_ORDER ? ORDER_BYTES : 0);
+  return (
+    VERSION_HEADER_BYTES +
+    (flags & HAS_TXN_STATUS ? STATUS_BYTES : 0) +
+    (flags & HAS_STATEMENT_ORDER ? STATEMENT_ORDER_BYTES : 0)
+  );
 }
 
 /** Sets the statement order of a version or lock header without a value. It is the last field of both. */
-export function withOrder(head: Uint8Array, order: number): Uint8Array {
-  writeOrder(head, head.length - ORDER_BYTES, order);
+export function withStatementOrder(head: Uint8Array, order: number): Uint8Array {
+  writeStatementOrder(head, head.length - STATEMENT_ORDER_BYTES, order);
   return head;
 }
 
-function writeOrder(bytes: Uint8Array, at: number, order: number): void {
-  assert(Number.isInteger(order) && order >= 0 && order <= MAX_ORDER, 'statement order');
+function writeStatementOrder(bytes: Uint8Array, at: number, order: number): void {
+  assert(Number.isInteger(order) && order >= 0 && order <= MAX_STATEMENT_ORDER, 'statement order');
   const high = Math.floor(order / 0x1_0000_0000);
   bytes[at] = high >>> 8;
   bytes[at + 1] = high;
   writeUint32(bytes, at + 2, order >>> 0);
 }
 
-export function readOrder(bytes: Uint8Array, at: number): number {
+export function readStatementOrder(bytes: Uint8Array, at: number): number {
   return ((bytes[at]! << 8) | bytes[at + 1]!) * 0x1_0000_0000 + readUint32(bytes, at + 2);
 }

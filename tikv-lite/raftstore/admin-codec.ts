@@ -83,7 +83,7 @@ export type AdminCommand =
   | MarkDivergedCommand;
 
 /** Kinds of entries; 1 and 2 are writes. */
-const codes: Readonly<Record<AdminCommand['kind'], number>> = {
+const ADMIN_COMMAND_CODES: Readonly<Record<AdminCommand['kind'], number>> = {
   split: 3,
   'change-peers': 4,
   'prepare-merge': 5,
@@ -92,15 +92,15 @@ const codes: Readonly<Record<AdminCommand['kind'], number>> = {
   'compute-hash': 8,
   'mark-diverged': 9,
 };
-export const PREPARE_MERGE_CODE = codes['prepare-merge'];
-export const COMMIT_MERGE_CODE = codes['commit-merge'];
+export const PREPARE_MERGE_CODE = ADMIN_COMMAND_CODES['prepare-merge'];
+export const COMMIT_MERGE_CODE = ADMIN_COMMAND_CODES['commit-merge'];
 const changeKinds: readonly PeerChangeKind[] = ['add-voter', 'add-learner', 'remove'];
 const entryTypes: readonly EntryType[] = ['EntryNormal', 'EntryConfChange', 'EntryConfChangeV2'];
 
 export function encodeAdminCommand(formatVersion: number, command: AdminCommand): Uint8Array {
   const writer = new ByteWriter(128);
   writer.u8(formatVersion);
-  writer.u8(codes[command.kind]);
+  writer.u8(ADMIN_COMMAND_CODES[command.kind]);
   writer.uvarint(command.epochVersion);
   writer.uvarint(command.confVer);
   writeBody(writer, command);
@@ -169,34 +169,36 @@ function writeEntries(writer: ByteWriter, entries: readonly Entry[]): void {
  * Decodes what follows the epoch version in an entry of kind `code`. Returns undefined if it is not an admin command.
  */
 export function readAdminCommand(code: number, epochVersion: number, reader: ByteReader): AdminCommand | undefined {
-  const kind = (Object.keys(codes) as AdminCommand['kind'][]).find((one) => codes[one] === code);
+  const kind = (Object.keys(ADMIN_COMMAND_CODES) as AdminCommand['kind'][]).find(
+    (one) => ADMIN_COMMAND_CODES[one] === code,
+  );
   if (kind === undefined) return undefined;
   const confVer = reader.uvarintNumber();
   switch (kind) {
     case 'split':
-      return { kind, epochVersion, confVer, splits: listOf(reader, readSplit) };
+      return { kind, epochVersion, confVer, splits: readList(reader, readSplit) };
     case 'change-peers':
-      return { kind, epochVersion, confVer, changes: listOf(reader, readChange) };
+      return { kind, epochVersion, confVer, changes: readList(reader, readChange) };
     case 'prepare-merge':
       return { kind, epochVersion, confVer, minIndex: reader.uvarintNumber(), target: readRegion(reader) };
     case 'commit-merge': {
       const source = readRegion(reader);
       const commit = reader.uvarintNumber();
       const commitTerm = reader.uvarintNumber();
-      return { kind, epochVersion, confVer, source, commit, commitTerm, entries: listOf(reader, readEntry) };
+      return { kind, epochVersion, confVer, source, commit, commitTerm, entries: readList(reader, readEntry) };
     }
     case 'rollback-merge':
       return { kind, epochVersion, confVer, commit: reader.uvarintNumber() };
     case 'compute-hash':
       return { kind, epochVersion, confVer, checkId: reader.uvarintNumber(), proposer: readPeer(reader) };
     case 'mark-diverged':
-      return { kind, epochVersion, confVer, peerIds: listOf(reader, (one) => one.uvarintNumber() as PeerId) };
+      return { kind, epochVersion, confVer, peerIds: readList(reader, (one) => one.uvarintNumber() as PeerId) };
     default:
       return assertNever(kind);
   }
 }
 
-function listOf<T>(reader: ByteReader, readOne: (reader: ByteReader) => T): T[] {
+function readList<T>(reader: ByteReader, readOne: (reader: ByteReader) => T): T[] {
   const list: T[] = [];
   for (let count = reader.uvarintNumber(); count > 0; count--) list.push(readOne(reader));
   return list;
@@ -205,7 +207,7 @@ function listOf<T>(reader: ByteReader, readOne: (reader: ByteReader) => T): T[] 
 function readSplit(reader: ByteReader): RegionSplit {
   const splitKey: Key = reader.key();
   const newRegionId = reader.uvarintNumber() as RegionId;
-  return { splitKey, newRegionId, newPeerIds: listOf(reader, (one) => one.uvarintNumber() as PeerId) };
+  return { splitKey, newRegionId, newPeerIds: readList(reader, (one) => one.uvarintNumber() as PeerId) };
 }
 
 function readChange(reader: ByteReader): PeerChange {

@@ -47,7 +47,7 @@ export function nameOfCheckpoint(replicas: readonly RegionCheckpoint[]): string 
 }
 
 /** Returns whether nothing has been applied yet: the store has only its initial region, or none. */
-export function isFresh(replicas: readonly RegionCheckpoint[]): boolean {
+export function hasNothingApplied(replicas: readonly RegionCheckpoint[]): boolean {
   return replicas.length <= 1 && replicas.every(({ state, index }) => state === 'normal' && index <= INITIAL_INDEX);
 }
 
@@ -79,10 +79,10 @@ export function completeCheckpoint(
       if (log.isFounded(regionId)) items.push({ kind: 'purge', regionId });
     } else if (state !== 'tombstone' && peer !== undefined && !peer.isInstalling) {
       if (tooOld.has(regionId)) peer.log.release('applied');
-      items.push(...truncation(peer, peer.log.truncatableTo(index), log));
+      items.push(...logTruncationItems(peer, peer.log.truncatableTo(index), log));
     }
   }
-  replicas.push(...begunSince(captured, peers, log));
+  replicas.push(...replicasInitializedSince(captured, peers, log));
   return { replicas, items };
 }
 
@@ -90,7 +90,7 @@ export function completeCheckpoint(
  * Returns the replicas that were uninitialized at the capture and have received a snapshot since. The log records that
  * already, or will in this group.
  */
-function begunSince(
+function replicasInitializedSince(
   captured: readonly RegionCheckpoint[],
   peers: PeerDirectory<CheckpointedPeer>,
   log: RaftLog,
@@ -121,7 +121,7 @@ function afterSnapshot(
   return noted?.state === 'applying' && noted.index > index ? noted : undefined;
 }
 
-function truncation(peer: CheckpointedPeer, index: number, log: RaftLog): LogItem[] {
+function logTruncationItems(peer: CheckpointedPeer, index: number, log: RaftLog): LogItem[] {
   const { regionId } = peer;
   const regionLog = log.region(regionId);
   const term = regionLog.termAt(index);

@@ -41,7 +41,7 @@ const HAS_MERGED_INTO = 1 << 4;
 const HAS_INSTALLED_VERSION = 1 << 5;
 const STATE_MASK = HAS_MERGED_INTO - 1;
 /** The maximum size of one log item, unless a single replica is larger. */
-const PART_BYTES = 16 << 10;
+const CHECKPOINT_PART_BYTES = 16 << 10;
 
 export function writeCheckpoint(writer: ByteWriter, replica: RegionCheckpoint): void {
   const { state, region, peerId, index, term, merge, mergedInto, installedVersion = 0 } = replica;
@@ -51,19 +51,19 @@ export function writeCheckpoint(writer: ByteWriter, replica: RegionCheckpoint): 
   writer.uvarint(peerId);
   writer.uvarint(index);
   writer.uvarint(term);
-  if (state === 'merging') writeMerge(writer, defined(merge, 'a region that is merging knows its target'));
+  if (state === 'merging') writeMergeState(writer, defined(merge, 'a region that is merging knows its target'));
   if (mergedInto !== undefined) writeRegion(writer, mergedInto);
   if (installedVersion > 0) writer.uvarint(installedVersion);
 }
 
-function writeMerge(writer: ByteWriter, { target, minIndex, commit, commitTerm }: MergeState): void {
+function writeMergeState(writer: ByteWriter, { target, minIndex, commit, commitTerm }: MergeState): void {
   writeRegion(writer, target);
   writer.uvarint(minIndex);
   writer.uvarint(commit);
   writer.uvarint(commitTerm);
 }
 
-function readMerge(reader: ByteReader): MergeState {
+function readMergeState(reader: ByteReader): MergeState {
   const target = readRegion(reader);
   return {
     target,
@@ -81,7 +81,7 @@ export function readCheckpoint(reader: ByteReader): RegionCheckpoint {
   const replica = { state, region, peerId, index: reader.uvarintNumber(), term: reader.uvarintNumber() };
   return {
     ...replica,
-    ...(state === 'merging' && { merge: readMerge(reader) }),
+    ...(state === 'merging' && { merge: readMergeState(reader) }),
     ...((header & HAS_MERGED_INTO) !== 0 && { mergedInto: readRegion(reader) }),
     ...((header & HAS_INSTALLED_VERSION) !== 0 && { installedVersion: reader.uvarintNumber() }),
   };
@@ -103,7 +103,7 @@ export function checkpointItems(replicas: readonly RegionCheckpoint[]): LogItem[
   let length = 0;
   for (const replica of replicas) {
     length += checkpointLength(replica);
-    if (length > PART_BYTES) {
+    if (length > CHECKPOINT_PART_BYTES) {
       parts.push([]);
       length = checkpointLength(replica);
     }
@@ -121,7 +121,7 @@ export function checkpointItems(replicas: readonly RegionCheckpoint[]): LogItem[
 export class CheckpointTracker {
   #replicas: Map<RegionId, RegionCheckpoint> | undefined;
   #parts: RegionCheckpoint[] | undefined;
-  #partsSegment = 0;
+  #partsSegmentId = 0;
   #segmentId: number | undefined;
 
   /** Absent in the log of a new store, and in one written before there were checkpoints. */
@@ -145,13 +145,13 @@ export class CheckpointTracker {
     if (item.kind !== 'checkpoint') return;
     if (item.isFirst) {
       this.#parts = [];
-      this.#partsSegment = segmentId;
+      this.#partsSegmentId = segmentId;
     }
     if (this.#parts === undefined) return;
     for (const replica of item.replicas) this.#parts.push(replica);
     if (!item.isLast) return;
     this.#replicas = new Map(this.#parts.map((replica) => [replica.region.regionId, replica]));
     this.#parts = undefined;
-    this.#segmentId = this.#partsSegment;
+    this.#segmentId = this.#partsSegmentId;
   }
 }

@@ -18,7 +18,7 @@ import type { PeerDirectory } from './peer-directory.ts';
 import type { RegionObserver } from './region-kv.ts';
 import type { StoreLoop } from './store-loop.ts';
 
-export interface CheckpointerParts {
+export interface CheckpointerDependencies {
   readonly timers: Timers;
   readonly logger: Logger | undefined;
   readonly engine: KvEngine;
@@ -31,14 +31,14 @@ export interface CheckpointerParts {
 }
 
 export class Checkpointer {
-  readonly #parts: CheckpointerParts;
+  readonly #dependencies: CheckpointerDependencies;
   readonly idle: IdleCheckpoint;
-  #running: Promise<void> | undefined;
-  #queued: Promise<void> | undefined;
-  #checkpointTriedIn = 0;
+  #runningCheckpoint: Promise<void> | undefined;
+  #queuedCheckpoint: Promise<void> | undefined;
+  #lastAttemptSegmentId = 0;
 
-  constructor(parts: CheckpointerParts) {
-    this.#parts = parts;
+  constructor(parts: CheckpointerDependencies) {
+    this.#dependencies = parts;
     this.idle = new IdleCheckpoint({
       timers: parts.timers,
       writtenBytes: () => parts.log.writtenBytes,
@@ -47,37 +47,37 @@ export class Checkpointer {
   }
 
   get isRunning(): boolean {
-    return this.#running !== undefined || this.#queued !== undefined;
+    return this.#runningCheckpoint !== undefined || this.#queuedCheckpoint !== undefined;
   }
 
   /** Resolves when a durable checkpoint covers everything applied before the call. Rejects if it fails. */
   run(): Promise<void> {
-    if (this.#queued !== undefined) return this.#queued;
-    const queued = this.#after(this.#running);
-    this.#queued = queued;
+    if (this.#queuedCheckpoint !== undefined) return this.#queuedCheckpoint;
+    const queued = this.#checkpointAfter(this.#runningCheckpoint);
+    this.#queuedCheckpoint = queued;
     return queued;
   }
 
   /** Resolves when no checkpoint is running or queued. */
   async settled(): Promise<void> {
-    while (this.isRunning) await (this.#queued ?? this.#running)?.catch(reportIfBug);
+    while (this.isRunning) await (this.#queuedCheckpoint ?? this.#runningCheckpoint)?.catch(reportIfBug);
   }
 
   /** Starts a checkpoint if the log has grown enough. Call it after every log write. */
   logWritten(): void {
-    if (this.#parts.isClosed()) return;
+    if (this.#dependencies.isClosed()) return;
     this.idle.noteWritten();
     if (this.isRunning) return;
-    if (this.#parts.log.segmentsSinceCheckpoint < MAX_LOG_SEGMENTS) return;
-    if (this.#checkpointTriedIn === this.#parts.log.currentSegmentId) return;
-    this.#checkpointTriedIn = this.#parts.log.currentSegmentId;
+    if (this.#dependencies.log.segmentsSinceCheckpoint < MAX_LOG_SEGMENTS) return;
+    if (this.#lastAttemptSegmentId === this.#dependencies.log.currentSegmentId) return;
+    this.#lastAttemptSegmentId = this.#dependencies.log.currentSegmentId;
     this.#runInBackground();
   }
 
   #runInBackground(): void {
-    if (this.isRunning || this.#parts.isClosed()) return;
+    if (this.isRunning || this.#dependencies.isClosed()) return;
     this.run().catch((error: unknown) => {
-      this.#parts.logger?.warn(
+      this.#dependencies.logger?.warn(
         { error: String(error) },
         'failed to make a checkpoint; the raft log is kept until the next one',
       );
@@ -88,55 +88,62 @@ export class Checkpointer {
     try {
       await this.run();
     } catch (error) {
-      this.#parts.logger?.warn(
+      this.#dependencies.logger?.warn(
         { error: String(error) },
         'failed to make a checkpoint at shutdown; the next start replays the raft log',
       );
     }
-    while (this.#parts.loop.isWriting) await this.#parts.loop.nextIdle();
+    while (this.#dependencies.loop.isWriting) await this.#dependencies.loop.nextIdle();
   }
 
-  async #after(previous: Promise<void> | undefined): Promise<void> {
+  async #checkpointAfter(previous: Promise<void> | undefined): Promise<void> {
     await previous?.catch(reportIfBug);
-    this.#queued = undefined;
-    this.#running = this.#make();
+    this.#queuedCheckpoint = undefined;
+    this.#runningCheckpoint = this.#writeCheckpoint();
     try {
-      await this.#running;
+      await this.#runningCheckpoint;
     } finally {
-      this.#running = undefined;
+      this.#runningCheckpoint = undefined;
     }
   }
 
-  async #make(): Promise<void> {
-    const captured = await this.#parts.loop.gradualWrites.whenApplied(() => this.captureReplicas());
+  async #writeCheckpoint(): Promise<void> {
+    const captured = await this.#dependencies.loop.gradualWrites.whenApplied(() => this.captureReplicas());
     await this.#flushEngine();
     await new Promise<void>((written, failed) => {
       const items = (): readonly LogItem[] => {
         const complete = this.completeCheckpoint(captured);
         return [...checkpointItems(complete.replicas), ...complete.items];
       };
-      this.#parts.loop.writePart({ items, written, failed });
+      this.#dependencies.loop.writePart({ items, written, failed });
     });
-    await this.#parts.log.dropDeadSegments();
+    await this.#dependencies.log.dropDeadSegments();
   }
 
   /** Returns the current state of every replica, and the tombstones of removed ones. */
   captureReplicas(): readonly RegionCheckpoint[] {
     this.idle.checkpointBegins();
-    const replicas = captureReplicas(this.#parts.peers, this.#parts.destruction.tombstones.entries);
+    const replicas = captureReplicas(this.#dependencies.peers, this.#dependencies.destruction.tombstones.entries);
     const name = nameOfCheckpoint(replicas);
-    const kept = this.#parts.observers.flatMap((observer) => observer.checkpoint?.(name, this.#parts.isClosed()) ?? []);
-    if (kept.length > 0) this.#parts.loop.writeToEngine(kept);
+    const kept = this.#dependencies.observers.flatMap(
+      (observer) => observer.checkpoint?.(name, this.#dependencies.isClosed()) ?? [],
+    );
+    if (kept.length > 0) this.#dependencies.loop.writeToEngine(kept);
     return replicas;
   }
 
   completeCheckpoint(captured: readonly RegionCheckpoint[]): CompletedCheckpoint {
-    return completeCheckpoint(captured, this.#parts.peers, this.#parts.destruction.tombstones.entries, this.#parts.log);
+    return completeCheckpoint(
+      captured,
+      this.#dependencies.peers,
+      this.#dependencies.destruction.tombstones.entries,
+      this.#dependencies.log,
+    );
   }
 
   /** Resolves when everything applied before the call survives a power cut. */
   async #flushEngine(): Promise<void> {
-    await this.#parts.loop.rangesDestroyed();
-    await this.#parts.engine.flush();
+    await this.#dependencies.loop.rangesDestroyed();
+    await this.#dependencies.engine.flush();
   }
 }

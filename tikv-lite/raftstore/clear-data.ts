@@ -20,7 +20,7 @@ export function engineRangesOf(range: KeyRange): readonly KeyRange[] {
 }
 
 /** Returns the parts of `range` that are outside `regions`, which must be in key order. */
-export function uncovered(range: KeyRange, regions: readonly Region[]): readonly KeyRange[] {
+export function rangesOutsideRegions(range: KeyRange, regions: readonly Region[]): readonly KeyRange[] {
   const gaps: KeyRange[] = [];
   let at: Key | undefined = range.start;
   for (const region of regions) {
@@ -40,7 +40,7 @@ export async function clearRegionData(
   range: KeyRange,
   regionsIn: (range: KeyRange) => readonly Region[],
 ): Promise<void> {
-  for (const gap of uncovered(range, regionsIn(range))) {
+  for (const gap of rangesOutsideRegions(range, regionsIn(range))) {
     for (const slice of engineRangesOf(gap)) {
       if (regionsIn(gap).length > 0) break;
       await engine.destroyRange(slice);

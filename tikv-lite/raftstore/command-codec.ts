@@ -58,7 +58,7 @@ function putBytes(buffer: Buffer, at: number, bytes: Uint8Array): number {
   return start + bytes.length;
 }
 
-function sizedLength(length: number): number {
+function lengthPrefixedSize(length: number): number {
   return uvarintLength(length) + length;
 }
 
@@ -67,8 +67,8 @@ export function encodeWrite(epochVersion: number, operations: readonly WriteOper
   const count = keyCountOf(operations);
   let size = 2 + uvarintLength(epochVersion) + uvarintLength(count);
   for (const operation of operations) {
-    size += operation.kind === 'run' ? operation.bytes.length : 1 + sizedLength(operation.key.length);
-    if (operation.kind === 'put') size += sizedLength(operation.value.length);
+    size += operation.kind === 'run' ? operation.bytes.length : 1 + lengthPrefixedSize(operation.key.length);
+    if (operation.kind === 'put') size += lengthPrefixedSize(operation.value.length);
   }
   const buffer = Buffer.allocUnsafe(size);
   buffer[0] = FORMAT_VERSION;
@@ -88,7 +88,7 @@ export function encodeWrite(epochVersion: number, operations: readonly WriteOper
 }
 
 /** Returns a reader at the operation count of an encoded write. */
-function bodyOf(write: Buffer): ByteReader {
+function writeBodyReader(write: Buffer): ByteReader {
   const reader = new ByteReader(write).skip(2);
   reader.uvarintNumber();
   return reader;
@@ -99,7 +99,7 @@ export function joinWrites(epochVersion: number, writes: readonly Buffer[]): Buf
   if (writes.length === 1) return writes[0]!;
   let count = 0;
   const bodies = writes.map((write) => {
-    const reader = bodyOf(write);
+    const reader = writeBodyReader(write);
     count += reader.uvarintNumber();
     return write.subarray(reader.position);
   });
@@ -111,7 +111,7 @@ export function joinWrites(epochVersion: number, writes: readonly Buffer[]): Buf
 
 /** Calls `visit` with the offsets of the key and the value of each put in a result of `encodeWrite`. */
 export function forEachPut(write: Buffer, visit: (keyAt: number, valueAt: number) => void): void {
-  const reader = bodyOf(write);
+  const reader = writeBodyReader(write);
   for (let left = reader.uvarintNumber(); left > 0; left--) {
     const kind = reader.u8();
     const keyBytes = reader.uvarintNumber();
@@ -130,7 +130,7 @@ export function forEachPut(write: Buffer, visit: (keyAt: number, valueAt: number
  */
 export function operationsOf(write: Buffer): WriteOperation[] {
   const { buffer, byteOffset } = write;
-  return decodeOperations(bodyOf(write), write, (at, length) => {
+  return decodeOperations(writeBodyReader(write), write, (at, length) => {
     const view = bufferOver(buffer, byteOffset + at, length);
     return length <= MAX_SHARED_VALUE_BYTES || 2 * length > write.length ? view : Buffer.from(view);
   });
@@ -139,7 +139,7 @@ export function operationsOf(write: Buffer): WriteOperation[] {
 export function encodeDestroyRange(epochVersion: number, range: KeyRange): Buffer {
   const end = range.end ?? ('' as Key);
   const buffer = Buffer.allocUnsafe(
-    2 + uvarintLength(epochVersion) + sizedLength(range.start.length) + sizedLength(end.length),
+    2 + uvarintLength(epochVersion) + lengthPrefixedSize(range.start.length) + lengthPrefixedSize(end.length),
   );
   buffer[0] = FORMAT_VERSION;
   buffer[1] = KIND_DESTROY_RANGE;

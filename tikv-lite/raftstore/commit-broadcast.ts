@@ -10,12 +10,12 @@ import type { Timers } from '../../base/index.ts';
 const BROADCAST_DELAY_MS = 20;
 
 /** The part of a replica that the broadcast uses. */
-export interface Committer {
+export interface BroadcastingPeer {
   /** `hasUnsentCommit` is true on a leader with a follower that does not know the latest commit index. */
   readonly raft: { readonly hasUnsentCommit: boolean; announceCommit(): void };
 }
 
-export class CommitBroadcast<Peer extends Committer> {
+export class CommitBroadcast<Peer extends BroadcastingPeer> {
   readonly #timers: Timers;
   readonly #wake: (peer: Peer) => void;
   #peers = new Set<Peer>();

@@ -8,11 +8,11 @@ import type { KvEngine } from '../kv/kv-engine.ts';
 import { FAMILIES, familyRange } from '../mvcc/keys.ts';
 
 /** A step rewrites about this much. */
-const STEP_BYTES = 256 << 20;
+const COMPACTION_STEP_BYTES = 256 << 20;
 /** A smaller range is not worth rewriting the SSTables that it shares with its neighbors. */
-const MIN_BYTES = 64 << 10;
+const MIN_COMPACTION_BYTES = 64 << 10;
 /** The search for the end of a step considers this many bytes of the keys. */
-const SEARCHED_KEY_BYTES = 64;
+const BISECTION_KEY_BYTES = 64;
 
 interface BoundedRange {
   readonly start: Key;
@@ -34,28 +34,28 @@ function engineRanges(ranges: readonly KeyRange[]): readonly BoundedRange[] {
   return joined;
 }
 
-function numberOf(key: Key): bigint {
-  const bytes = Buffer.alloc(SEARCHED_KEY_BYTES);
+function keyToBigInt(key: Key): bigint {
+  const bytes = Buffer.alloc(BISECTION_KEY_BYTES);
   bytes.write(key, 'latin1');
   return BigInt(`0x${bytes.toString('hex')}`);
 }
 
-function keyOfNumber(number: bigint): Key {
-  return Buffer.from(number.toString(16).padStart(2 * SEARCHED_KEY_BYTES, '0'), 'hex').toString('latin1') as Key;
+function bigIntToKey(number: bigint): Key {
+  return Buffer.from(number.toString(16).padStart(2 * BISECTION_KEY_BYTES, '0'), 'hex').toString('latin1') as Key;
 }
 
 /** Bisects the key space for a key that has between one and two times `stepBytes` before it in the range. */
-async function endOfStep(engine: KvEngine, { start, end }: BoundedRange, stepBytes: number): Promise<Key> {
+async function compactionStepEndKey(engine: KvEngine, { start, end }: BoundedRange, stepBytes: number): Promise<Key> {
   let found = end;
-  for (let [low, high] = [numberOf(start), numberOf(end)]; high - low > 1n; ) {
+  for (let [low, high] = [keyToBigInt(start), keyToBigInt(end)]; high - low > 1n; ) {
     const middle = (low + high) / 2n;
-    const sizeBytes = await engine.approximateSizeBytes({ start, end: keyOfNumber(middle) });
+    const sizeBytes = await engine.approximateSizeBytes({ start, end: bigIntToKey(middle) });
     if (sizeBytes < stepBytes) {
       low = middle;
       continue;
     }
     high = middle;
-    found = keyOfNumber(middle);
+    found = bigIntToKey(middle);
     if (sizeBytes <= 2 * stepBytes) break;
   }
   return found;
@@ -66,7 +66,7 @@ export async function compactKeys(
   engine: KvEngine,
   ranges: readonly KeyRange[],
   cursor: Key,
-  stepBytes = STEP_BYTES,
+  stepBytes = COMPACTION_STEP_BYTES,
 ): Promise<Key | undefined> {
   if (engine.compactRange === undefined) return undefined;
   // The sizes cover only SSTables.
@@ -75,8 +75,8 @@ export async function compactKeys(
     if (end <= cursor) continue;
     const rest = { start: start < cursor ? cursor : start, end };
     const sizeBytes = await engine.approximateSizeBytes(rest);
-    if (sizeBytes < MIN_BYTES) continue;
-    const stepEnd = sizeBytes > 2 * stepBytes ? await endOfStep(engine, rest, stepBytes) : end;
+    if (sizeBytes < MIN_COMPACTION_BYTES) continue;
+    const stepEnd = sizeBytes > 2 * stepBytes ? await compactionStepEndKey(engine, rest, stepBytes) : end;
     await engine.compactRange(rest.start, stepEnd);
     return stepEnd;
   }

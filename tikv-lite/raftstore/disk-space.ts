@@ -10,7 +10,7 @@ import { MAX_ENTRY_BYTES, MIN_FREE_DISK_BYTES, SPACE_CHECK_MS } from './limits.t
 import type { RaftLog } from './log/raft-log.ts';
 
 /** Matches the engine keys of the catalog, which are all that DROP changes. */
-const CATALOG = /^[a-z]m/;
+const CATALOG_KEY_PATTERN = /^[a-z]m/;
 
 /**
  * Returns whether a command may free space, and so is accepted on a full disk if it fits into the log. An engine that
@@ -18,10 +18,10 @@ const CATALOG = /^[a-z]m/;
  */
 export function freesSpace(command: ProposedCommand, engine: KvEngineState): boolean {
   if (command.kind === 'destroy-range') return engine === 'open';
-  return command.kind === 'write' && command.operations.every(({ key }) => CATALOG.test(key));
+  return command.kind === 'write' && command.operations.every(({ key }) => CATALOG_KEY_PATTERN.test(key));
 }
 
-export interface SpaceHost {
+export interface DiskSpaceHost {
   readonly env: Env;
   readonly directory: string;
   readonly engine: KvEngine;
@@ -35,12 +35,12 @@ export interface SpaceHost {
 }
 
 export class DiskSpace {
-  readonly #host: SpaceHost;
+  readonly #host: DiskSpaceHost;
   #lowSpaceMessage: string | undefined;
   #isWatching = false;
   #isChecking = false;
 
-  constructor(host: SpaceHost) {
+  constructor(host: DiskSpaceHost) {
     this.#host = host;
   }
 
@@ -70,7 +70,7 @@ export class DiskSpace {
   checkNow(): void {
     if (this.#isChecking) return;
     this.#isChecking = true;
-    this.#check().then(
+    this.#checkFreeSpace().then(
       () => {
         this.#isChecking = false;
         if (this.problem !== undefined) this.watch();
@@ -79,7 +79,7 @@ export class DiskSpace {
     );
   }
 
-  async #check(): Promise<void> {
+  async #checkFreeSpace(): Promise<void> {
     if (this.#host.isOver()) return;
     const { env, directory, engine, log } = this.#host;
     const free = await env.disk.freeBytes(directory).catch(recoverWith(() => Number.POSITIVE_INFINITY));

@@ -12,16 +12,16 @@
 
 import type { Message } from '../../raft/index.ts';
 import {
-  MAX_BUSY_HINT_MS,
+  MAX_BUSY_BACKOFF_MS,
   MAX_ENTRY_BYTES,
   MAX_PROPOSAL_BYTES,
   MAX_PROPOSALS,
   MAX_RAFT_LOG_SEGMENTS,
-  MAX_RECEIVED_BYTES,
+  MAX_RECEIVED_ENTRY_BYTES,
   MAX_STALL_MS,
-  MIN_BUSY_HINT_MS,
+  MIN_BUSY_BACKOFF_MS,
   RAFT_LOG_SEGMENTS_TO_TRIM,
-  STALL_MS,
+  WRITE_STALL_THRESHOLD_MS,
 } from './limits.ts';
 import type { RegionErrorDetails, RegionErrorKind } from './region-kv.ts';
 import { SlowScore } from './slow-score.ts';
@@ -33,19 +33,19 @@ export interface ProposalLoad {
 }
 
 /** Why a proposal is not taken, and what the caller may do about it. */
-export interface Refusal {
+export interface ProposalRejection {
   readonly kind: RegionErrorKind;
   readonly message: string;
   readonly details?: RegionErrorDetails;
 }
 
 /** A running total of the proposals of a region, which also updates the total of its store. */
-export class ProposalSum implements ProposalLoad {
-  readonly #parent: ProposalSum | undefined;
+export class ProposalLoadCounter implements ProposalLoad {
+  readonly #parent: ProposalLoadCounter | undefined;
   count = 0;
   bytes = 0;
 
-  constructor(whole?: ProposalSum) {
+  constructor(whole?: ProposalLoadCounter) {
     this.#parent = whole;
   }
 
@@ -72,22 +72,22 @@ export interface StoreBacklog {
 }
 
 /** A level from 0 (none) to 1 (reject everything), and its cause. */
-export interface Pressure {
+export interface WritePressure {
   readonly level: number;
   readonly reason: string;
 }
 
-const NO_PRESSURE: Pressure = { level: 0, reason: '' };
+const NO_PRESSURE: WritePressure = { level: 0, reason: '' };
 
 /** Maps `value` linearly from `from` … `to` onto 0 … 1. */
-function share(value: number, from: number, to: number): number {
+function linearRamp(value: number, from: number, to: number): number {
   return Math.min(1, Math.max(0, (value - from) / (to - from)));
 }
 
-export function pressureOf({ logWriteMs, engineWaitMs, raftLogSegments }: StoreBacklog): Pressure {
-  const log = share(logWriteMs, STALL_MS, MAX_STALL_MS);
-  const engine = share(engineWaitMs, STALL_MS, MAX_STALL_MS);
-  const size = share(raftLogSegments, RAFT_LOG_SEGMENTS_TO_TRIM, MAX_RAFT_LOG_SEGMENTS);
+export function pressureOf({ logWriteMs, engineWaitMs, raftLogSegments }: StoreBacklog): WritePressure {
+  const log = linearRamp(logWriteMs, WRITE_STALL_THRESHOLD_MS, MAX_STALL_MS);
+  const engine = linearRamp(engineWaitMs, WRITE_STALL_THRESHOLD_MS, MAX_STALL_MS);
+  const size = linearRamp(raftLogSegments, RAFT_LOG_SEGMENTS_TO_TRIM, MAX_RAFT_LOG_SEGMENTS);
   const level = Math.max(log, engine, size);
   if (level === 0) return NO_PRESSURE;
   if (level === log)
@@ -99,13 +99,13 @@ export function pressureOf({ logWriteMs, engineWaitMs, raftLogSegments }: StoreB
 /** The weight of a new sample in the moving averages of write time. */
 const SMOOTHING_FACTOR = 0.2;
 /** The assumed throughput of one long write. Short writes do not reveal it, because the sync dominates their time. */
-const STREAMED_BYTES_PER_MS = 256 << 10;
+const SEQUENTIAL_WRITE_BYTES_PER_MS = 256 << 10;
 /** This many small proposals are admitted alongside a large value that fills their region's share. */
-const FEW_PROPOSALS = 64;
+const SMALL_PROPOSAL_ALLOWANCE = 64;
 const SMALL_PROPOSAL_BYTES = 16 << 10;
 
 /** What flow control needs from its store. */
-export interface FlowHost {
+export interface FlowControlHost {
   monotonicMs(): number;
   /** The raft log: the segments it has, and the bytes it wrote so far. */
   readonly log: { readonly segmentCount: number; readonly writtenBytes: number };
@@ -115,10 +115,10 @@ export interface FlowHost {
 
 export class FlowControl {
   /** The proposals in flight in all regions. */
-  readonly underWay = new ProposalSum();
+  readonly underWay = new ProposalLoadCounter();
   /** Proposals refused so far. */
   refusals = 0;
-  readonly #host: FlowHost;
+  readonly #host: FlowControlHost;
   readonly #slowScore: SlowScore;
   /** The average time per byte of log writes. */
   #msPerByte = 0;
@@ -127,18 +127,18 @@ export class FlowControl {
   #bytesBeforeWrite = 0;
   #engineWaitBeganMs: number | undefined;
   /** The bytes of entries received from other stores before and since the start of the current log write. */
-  #arrivedInWrite = 0;
-  #arrivedSince = 0;
+  #receivedBytesInLogWrite = 0;
+  #receivedBytesSinceLogWrite = 0;
 
-  constructor(host: FlowHost) {
+  constructor(host: FlowControlHost) {
     this.#host = host;
     this.#slowScore = new SlowScore(host.monotonicMs());
   }
 
-  get pressure(): Pressure {
+  get pressure(): WritePressure {
     return pressureOf({
       logWriteMs: this.#logWriteMs(),
-      engineWaitMs: this.#since(this.#engineWaitBeganMs),
+      engineWaitMs: this.#elapsedMs(this.#engineWaitBeganMs),
       raftLogSegments: this.#host.log.segmentCount,
     });
   }
@@ -156,15 +156,15 @@ export class FlowControl {
   logWriteBegins(): void {
     this.#writeBeganMs = this.#host.monotonicMs();
     this.#bytesBeforeWrite = this.#host.log.writtenBytes;
-    this.#arrivedInWrite = this.#arrivedSince;
-    this.#arrivedSince = 0;
+    this.#receivedBytesInLogWrite = this.#receivedBytesSinceLogWrite;
+    this.#receivedBytesSinceLogWrite = 0;
   }
 
   logWriteEnded(): void {
     const ms = this.#logWriteMs();
     const bytes = this.#host.log.writtenBytes - this.#bytesBeforeWrite;
     this.#writeBeganMs = undefined;
-    this.#arrivedInWrite = 0;
+    this.#receivedBytesInLogWrite = 0;
     this.#slowScore.note(ms);
     if (bytes === 0) return;
     this.#msPerByte += SMOOTHING_FACTOR * (ms / bytes - this.#msPerByte);
@@ -182,12 +182,12 @@ export class FlowControl {
 
   /** Bytes of entries from other stores that are not in the log yet. */
   get arrivedBytes(): number {
-    return this.#arrivedInWrite + this.#arrivedSince;
+    return this.#receivedBytesInLogWrite + this.#receivedBytesSinceLogWrite;
   }
 
   /** Called when the received entries were all in the log already. */
   nothingToWrite(): void {
-    this.#arrivedSince = 0;
+    this.#receivedBytesSinceLogWrite = 0;
   }
 
   /** Returns whether the entries of a message from another store fit. If not, Raft sends them again. */
@@ -196,50 +196,50 @@ export class FlowControl {
     let bytes = 0;
     for (const { data } of entries) bytes += data.length;
     const sum = this.arrivedBytes;
-    if (sum > 0 && sum + bytes > MAX_RECEIVED_BYTES) return false;
-    this.#arrivedSince += bytes;
+    if (sum > 0 && sum + bytes > MAX_RECEIVED_ENTRY_BYTES) return false;
+    this.#receivedBytesSinceLogWrite += bytes;
     return true;
   }
 
   /** Returns a refusal if `bytes` more would exceed the limit of the store, or of a region with the load `region`. */
-  refusal(bytes: number, region: ProposalLoad): Refusal | undefined {
+  refusal(bytes: number, region: ProposalLoad): ProposalRejection | undefined {
     const { underWay } = this;
     if (underWay.count === 0) return undefined;
     const { level, reason } = this.pressure;
     const limit = (this.#host.maxProposalBytes ?? MAX_PROPOSAL_BYTES) * (1 - level);
     if (level === 1 || underWay.bytes + bytes > limit || underWay.count >= MAX_PROPOSALS) {
       const under = `${underWay.count} proposals of ${underWay.bytes} bytes are under way`;
-      return this.#busy(reason === '' ? under : `${reason}; ${under}`);
+      return this.#serverBusyRejection(reason === '' ? under : `${reason}; ${under}`);
     }
     if (region.count === 0) return undefined;
-    const isBesideLarge = region.count < FEW_PROPOSALS && region.bytes > MAX_ENTRY_BYTES;
+    const isBesideLarge = region.count < SMALL_PROPOSAL_ALLOWANCE && region.bytes > MAX_ENTRY_BYTES;
     if (isBesideLarge && bytes <= SMALL_PROPOSAL_BYTES) return undefined;
     const isHot = region.bytes + bytes > limit - underWay.bytes || region.count >= MAX_PROPOSALS - underWay.count;
     return isHot
-      ? this.#busy(`${region.count} proposals of ${region.bytes} bytes are under way in this region`)
+      ? this.#serverBusyRejection(`${region.count} proposals of ${region.bytes} bytes are under way in this region`)
       : undefined;
   }
 
   /** The estimated time to finish the proposals in flight. */
   get estimatedWaitMs(): number {
     const { count, bytes } = this.underWay;
-    const oneByOneMs = count * this.#msPerWrite + bytes / STREAMED_BYTES_PER_MS;
+    const oneByOneMs = count * this.#msPerWrite + bytes / SEQUENTIAL_WRITE_BYTES_PER_MS;
     return Math.min(bytes * this.#msPerByte, oneByOneMs) + this.#logWriteMs();
   }
 
   /** Returns the duration of the log write in progress. */
   #logWriteMs(): number {
-    return this.#since(this.#writeBeganMs);
+    return this.#elapsedMs(this.#writeBeganMs);
   }
 
-  #since(beganMs: number | undefined): number {
+  #elapsedMs(beganMs: number | undefined): number {
     return beganMs === undefined ? 0 : this.#host.monotonicMs() - beganMs;
   }
 
-  #busy(reason: string): Refusal {
+  #serverBusyRejection(reason: string): ProposalRejection {
     this.refusals++;
     const estimatedWaitMs = Math.ceil(this.estimatedWaitMs);
-    const backOffMs = Math.min(MAX_BUSY_HINT_MS, Math.max(MIN_BUSY_HINT_MS, estimatedWaitMs));
+    const backOffMs = Math.min(MAX_BUSY_BACKOFF_MS, Math.max(MIN_BUSY_BACKOFF_MS, estimatedWaitMs));
     return { kind: 'server-is-busy', message: reason, details: { backOffMs, estimatedWaitMs } };
   }
 }

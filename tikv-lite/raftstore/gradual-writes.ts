@@ -9,7 +9,7 @@
  */
 
 import type { Timers } from '../../base/index.ts';
-import { GRADUAL_BYTES_PER_ITERATION } from './limits.ts';
+import { APPLY_BYTES_PER_ITERATION } from './limits.ts';
 import { ApplyBatch } from './peer/apply-batch.ts';
 
 export interface GradualWrite {
@@ -45,7 +45,7 @@ export class GradualWrites {
 
   /** Adds all remaining parts to the batch. */
   finish(batch: ApplyBatch): void {
-    this.#take(batch, Number.POSITIVE_INFINITY);
+    this.#applyNextParts(batch, Number.POSITIVE_INFINITY);
   }
 
   /** Calls `read` at a moment at which no entry is partly applied. */
@@ -60,13 +60,13 @@ export class GradualWrites {
     this.#timers.nextTurn(() => {
       this.#isScheduled = false;
       const batch = new ApplyBatch();
-      this.#take(batch, GRADUAL_BYTES_PER_ITERATION);
+      this.#applyNextParts(batch, APPLY_BYTES_PER_ITERATION);
       this.#schedule();
       this.#commit(batch);
     });
   }
 
-  #take(batch: ApplyBatch, maxBytes: number): void {
+  #applyNextParts(batch: ApplyBatch, maxBytes: number): void {
     for (let bytes = 0; this.arePending && bytes < maxBytes; ) {
       const write = this.#writes[0]!;
       const part = write.parts.shift()!;

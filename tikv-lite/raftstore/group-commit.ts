@@ -11,10 +11,10 @@ const BUSY_ITERATION_MS = 0.03;
 const MAX_DELAY_MS = 1.5;
 const MAX_REPLICATED_DELAY_MS = 8;
 /** A larger group would save little, and leave the event loop without work while it is replicated. */
-const ENOUGH_PROPOSALS = 4;
+const TARGET_GROUP_SIZE = 4;
 /** After this many delays in a row that gathered nothing, only one of GROUPS_PER_PROBE groups waits. */
 const MAX_USELESS_DELAYS = 4;
-const GROUPS_PER_PROBE = 32;
+const COMMITS_PER_DELAY_TRIAL = 32;
 
 /** Calls `begin` in the first event-loop iteration that follows an idle one, or once `mayWait` returns false. */
 export function afterGroupCommitDelay(
@@ -52,7 +52,7 @@ export class ProposalGate {
   readonly #host: ProposalGateHost;
   #state: 'closed' | 'delaying' | 'open' = 'closed';
   #uselessDelays = 0;
-  #groups = 0;
+  #groupCommitCount = 0;
 
   constructor(host: ProposalGateHost) {
     this.#host = host;
@@ -63,13 +63,14 @@ export class ProposalGate {
     if (this.#state === 'delaying') return false;
     const waiting = this.#state === 'open' ? 0 : this.#host.waiting();
     this.#state = 'closed';
-    if (waiting === 0 || waiting >= ENOUGH_PROPOSALS) return true;
-    if (this.#uselessDelays >= MAX_USELESS_DELAYS && ++this.#groups % GROUPS_PER_PROBE !== 0) return true;
-    this.#delay(waiting);
+    if (waiting === 0 || waiting >= TARGET_GROUP_SIZE) return true;
+    if (this.#uselessDelays >= MAX_USELESS_DELAYS && ++this.#groupCommitCount % COMMITS_PER_DELAY_TRIAL !== 0)
+      return true;
+    this.#delayGroupCommit(waiting);
     return false;
   }
 
-  #delay(waitingAtFirst: number): void {
+  #delayGroupCommit(waitingAtFirst: number): void {
     const host = this.#host;
     this.#state = 'delaying';
     const open = (): void => {
@@ -77,7 +78,7 @@ export class ProposalGate {
       this.#state = 'open';
       host.opened();
     };
-    const mayWait = (ms: number): boolean => ms < MAX_REPLICATED_DELAY_MS && host.waiting() < ENOUGH_PROPOSALS;
+    const mayWait = (ms: number): boolean => ms < MAX_REPLICATED_DELAY_MS && host.waiting() < TARGET_GROUP_SIZE;
     afterGroupCommitDelay(host.clock, host.timers, open, mayWait);
   }
 }

@@ -13,8 +13,8 @@ import type { StoreId } from '../../base/index.ts';
 export class Hibernation<P> {
   /** Each hibernated replica, with the stores of its followers (for a leader) or of its leader (for a follower). */
   readonly #hibernated = new Map<P, readonly StoreId[]>();
-  readonly #leadersFor = new Map<StoreId, Set<P>>();
-  readonly #followersOf = new Map<StoreId, Set<P>>();
+  readonly #leadersByFollowerStore = new Map<StoreId, Set<P>>();
+  readonly #followersByLeaderStore = new Map<StoreId, Set<P>>();
   readonly #heardAtMs = new Map<StoreId, number>();
 
   readonly #sentAtMs = new Map<StoreId, number>();
@@ -39,11 +39,11 @@ export class Hibernation<P> {
 
   /** Hibernates a leader that has followers on these stores. */
   lullLeader(peer: P, followers: readonly StoreId[]): void {
-    this.#hibernate(peer, followers, this.#leadersFor);
+    this.#hibernate(peer, followers, this.#leadersByFollowerStore);
   }
 
   lullFollower(peer: P, leader: StoreId): void {
-    this.#hibernate(peer, [leader], this.#followersOf);
+    this.#hibernate(peer, [leader], this.#followersByLeaderStore);
   }
 
   /** Wakes a replica. Returns false if it was not hibernated. */
@@ -52,7 +52,7 @@ export class Hibernation<P> {
     if (stores === undefined) return false;
     this.#hibernated.delete(peer);
     for (const storeId of stores) {
-      for (const index of [this.#leadersFor, this.#followersOf]) {
+      for (const index of [this.#leadersByFollowerStore, this.#followersByLeaderStore]) {
         const group = index.get(storeId);
         if (group?.delete(peer) === true && group.size === 0) index.delete(storeId);
       }
@@ -63,7 +63,7 @@ export class Hibernation<P> {
   /** Returns one hibernated leader for each store that has been sent nothing after `sinceMs`. */
   speakers(sinceMs: number): ReadonlySet<P> {
     const speakers = new Set<P>();
-    for (const [storeId, [speaker]] of this.#leadersFor) {
+    for (const [storeId, [speaker]] of this.#leadersByFollowerStore) {
       if (speaker !== undefined && (this.#sentAtMs.get(storeId) ?? sinceMs) <= sinceMs) speakers.add(speaker);
     }
     return speakers;
@@ -78,7 +78,7 @@ export class Hibernation<P> {
   /** The sleeping followers whose leader's store was silent for `silenceMs`. */
   orphans(nowMs: number, silenceMs: number): readonly P[] {
     const found: P[] = [];
-    for (const [storeId, group] of this.#followersOf) {
+    for (const [storeId, group] of this.#followersByLeaderStore) {
       const heardAtMs = this.#heardAtMs.get(storeId);
       if (heardAtMs === undefined) this.#heardAtMs.set(storeId, nowMs);
       else if (nowMs - heardAtMs >= silenceMs) found.push(...group);
@@ -92,7 +92,7 @@ export class Hibernation<P> {
    */
   unansweredLeaders(nowMs: number, silenceMs: number): ReadonlySet<P> {
     const isSilent = (storeId: StoreId): boolean => (this.silenceOf(storeId, nowMs) ?? 0) >= silenceMs;
-    const silent = [...this.#leadersFor].filter(([storeId]) => isSilent(storeId));
+    const silent = [...this.#leadersByFollowerStore].filter(([storeId]) => isSilent(storeId));
     if (silent.length < 2) return new Set();
     const leaders = silent.flatMap(([, group]) => [...group]);
     return new Set(leaders.filter((leader) => (this.#hibernated.get(leader) ?? []).filter(isSilent).length >= 2));

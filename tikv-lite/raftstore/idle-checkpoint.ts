@@ -6,11 +6,11 @@
 import type { TimerHandle, Timers } from '../../base/index.ts';
 
 /** The amount of log that justifies a checkpoint. */
-const MIN_BYTES = 8 << 20;
+const MIN_LOG_GROWTH_BYTES = 8 << 20;
 /** The interval between idle checks. A large statement may read for some seconds between its writes. */
 const CHECK_INTERVAL_MS = 5000;
 /** The store counts as idle if it wrote at most this much between two checks. */
-const MAX_IDLE_BYTES = 64 << 10;
+const IDLE_WRITE_THRESHOLD_BYTES = 64 << 10;
 
 export interface IdleCheckpointHost {
   readonly timers: Timers;
@@ -23,7 +23,7 @@ export interface IdleCheckpointHost {
 export class IdleCheckpoint {
   readonly #host: IdleCheckpointHost;
   #checkpointedBytes: number;
-  #seenBytes = 0;
+  #bytesAtLastCheck = 0;
   #timer: TimerHandle | undefined;
 
   constructor(host: IdleCheckpointHost) {
@@ -34,8 +34,8 @@ export class IdleCheckpoint {
   /** Called after every log write. */
   noteWritten(): void {
     const writtenBytes = this.#host.writtenBytes();
-    if (this.#timer !== undefined || writtenBytes - this.#checkpointedBytes < MIN_BYTES) return;
-    this.#seenBytes = writtenBytes;
+    if (this.#timer !== undefined || writtenBytes - this.#checkpointedBytes < MIN_LOG_GROWTH_BYTES) return;
+    this.#bytesAtLastCheck = writtenBytes;
     this.#timer = this.#host.timers.after(CHECK_INTERVAL_MS, () => this.#checkIdle());
   }
 
@@ -46,8 +46,8 @@ export class IdleCheckpoint {
 
   #checkIdle(): void {
     this.#timer = undefined;
-    if (this.#host.writtenBytes() - this.#seenBytes > MAX_IDLE_BYTES) this.noteWritten();
-    else if (this.#host.writtenBytes() - this.#checkpointedBytes >= MIN_BYTES) this.#host.makeCheckpoint();
+    if (this.#host.writtenBytes() - this.#bytesAtLastCheck > IDLE_WRITE_THRESHOLD_BYTES) this.noteWritten();
+    else if (this.#host.writtenBytes() - this.#checkpointedBytes >= MIN_LOG_GROWTH_BYTES) this.#host.makeCheckpoint();
   }
 
   close(): void {

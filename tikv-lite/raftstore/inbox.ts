@@ -17,7 +17,7 @@ import type { StoreHealth } from './store-health.ts';
 import type { StoreLoop } from './store-loop.ts';
 import type { RegionMessage } from './transport.ts';
 
-export interface InboxParts {
+export interface InboxDependencies {
   readonly storeId: StoreId;
   readonly log: RaftLog;
   readonly peers: PeerDirectory<Peer>;
@@ -32,41 +32,41 @@ export interface InboxParts {
 }
 
 export class Inbox {
-  readonly #parts: InboxParts;
+  readonly #dependencies: InboxDependencies;
   /** Messages held for replicas that a split is about to create. The oldest are dropped first. */
   #deferredMessages: RegionMessage[] = [];
 
-  constructor(parts: InboxParts) {
-    this.#parts = parts;
+  constructor(parts: InboxDependencies) {
+    this.#dependencies = parts;
   }
 
   /** Handles one message, and adds to `responses` what the store replies in place of a replica. */
   receive(message: RegionMessage, responses: RegionMessage[]): void {
     const { regionId, to } = message;
-    if (to.storeId !== this.#parts.storeId) return;
-    this.#parts.clock.heard(message.from.storeId);
-    if (message.health !== undefined) this.#parts.health.heard(message.from.storeId, message.health);
-    const resident = this.#parts.peers.get(regionId);
-    const tombstone = this.#parts.destruction.tombstones.entries.get(regionId);
+    if (to.storeId !== this.#dependencies.storeId) return;
+    this.#dependencies.clock.heard(message.from.storeId);
+    if (message.health !== undefined) this.#dependencies.health.heard(message.from.storeId, message.health);
+    const resident = this.#dependencies.peers.get(regionId);
+    const tombstone = this.#dependencies.destruction.tombstones.entries.get(regionId);
     const verdict = routeMessage(message, {
       resident,
       tombstone,
-      isLeaving: this.#parts.destruction.isLeaving(regionId),
-      hasLog: this.#parts.log.isFounded(regionId),
+      isLeaving: this.#dependencies.destruction.isLeaving(regionId),
+      hasLog: this.#dependencies.log.isFounded(regionId),
       isCovered: () =>
-        this.#parts.peers
+        this.#dependencies.peers
           .overlapping(message.range)
-          .some((peer) => !this.#parts.stale.isPartOf(peer, regionId, message.epoch)),
+          .some((peer) => !this.#dependencies.stale.isPartOf(peer, regionId, message.epoch)),
     });
     if (verdict === 'deliver' && resident !== undefined) this.#deliver(resident, message);
-    else if (verdict === 'create') this.#deliver(this.#parts.registry.createBlank(message), message);
+    else if (verdict === 'create') this.#deliver(this.#dependencies.registry.createBlank(message), message);
     else if (verdict === 'hold') this.#defer(message);
-    else if (verdict === 'remove-own' && resident !== undefined) this.#removeOutdated(resident, message);
+    else if (verdict === 'remove-own' && resident !== undefined) this.#removeOutdatedPeer(resident, message);
     else if (verdict === 'note-members' && resident !== undefined) {
       if (message.committed !== undefined) resident.raft.learnCommitted(message.committed);
-      this.#parts.stale.noteMembers(resident, message);
+      this.#dependencies.stale.noteMembers(resident, message);
     } else if (verdict === 'note-merged' && resident !== undefined && message.mergeTarget !== undefined) {
-      this.#parts.stale.noteMerged(resident, message.mergeTarget);
+      this.#dependencies.stale.noteMerged(resident, message.mergeTarget);
     } else {
       const answer = replyTo(
         verdict,
@@ -77,38 +77,38 @@ export class Inbox {
       if (answer !== undefined) responses.push(answer);
     }
     if (resident === undefined && verdict !== 'create') {
-      this.#parts.stale.noteAbsent(message);
-      this.#parts.stale.checkOverlapping(message.range, regionId, message.epoch);
+      this.#dependencies.stale.noteAbsent(message);
+      this.#dependencies.stale.checkOverlapping(message.range, regionId, message.epoch);
     }
   }
 
   /** Removes a stale replica. An uninitialized one leaves no tombstone, so a later leader can create it again. */
-  #removeOutdated(resident: Peer, { to, committed }: RegionMessage): void {
+  #removeOutdatedPeer(resident: Peer, { to, committed }: RegionMessage): void {
     if (!resident.isReplayed) return;
     if (resident.isInitialised || to.peerId > resident.peerId)
-      this.#parts.registry.remove(resident, resident.region, committed);
+      this.#dependencies.registry.remove(resident, resident.region, committed);
     else {
       resident.remove();
-      this.#parts.registry.forget(resident);
+      this.#dependencies.registry.forget(resident);
     }
   }
 
   #deliver(peer: Peer, arrived: RegionMessage): void {
     const { from, message } = arrived;
     peer.published.cache.meet(from, peer.region.peers);
-    this.#parts.clock.heed(peer, arrived);
-    if (arrived.signal === 'replica-hash') this.#parts.consistency.receive(arrived);
-    if (message === undefined || this.#lacksSpaceFor(message) || !this.#parts.flow.takesEntries(message)) return;
+    this.#dependencies.clock.heed(peer, arrived);
+    if (arrived.signal === 'replica-hash') this.#dependencies.consistency.receive(arrived);
+    if (message === undefined || this.#lacksSpaceFor(message) || !this.#dependencies.flow.takesEntries(message)) return;
     peer.raft.step(message);
-    this.#parts.loop.attend(peer);
+    this.#dependencies.loop.attend(peer);
   }
 
   /** A follower with a full disk drops the entries that do not fit into its log, because a failed write would stop it. */
   #lacksSpaceFor({ type, entries }: Message): boolean {
-    if (type !== 'MsgApp' || this.#parts.log.spareFailure === undefined) return false;
+    if (type !== 'MsgApp' || this.#dependencies.log.spareFailure === undefined) return false;
     return (
       entries.some(({ data }) => data.length > 0) &&
-      entriesSize(entries) + this.#parts.flow.arrivedBytes > this.#parts.log.roomBytes
+      entriesSize(entries) + this.#dependencies.flow.arrivedBytes > this.#dependencies.log.roomBytes
     );
   }
 

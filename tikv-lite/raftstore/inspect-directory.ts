@@ -35,7 +35,7 @@ export interface InspectedFiles {
   readonly levelFiles: StoredFiles | undefined;
 }
 
-const APPLY_STATES = { start: '\x01a' as Key, end: '\x01b' as Key };
+const APPLY_STATE_RANGE = { start: '\x01a' as Key, end: '\x01b' as Key };
 const NO_RECORDS: StoredRange = { flushed: new Map(), written: new Map() };
 
 /** Rejects with StoreError ('corrupt', 'mismatch', 'format-too-new') or DiskError, whose message names the file. */
@@ -52,14 +52,14 @@ export async function inspectDirectory(options: InspectOptions): Promise<Inspect
 async function inspect(options: InspectOptions): Promise<InspectedFiles> {
   const { disk, directory, segmentBytes, storeId, engine } = options;
   const levelFiles = engine === undefined ? await verifyStoredFiles(disk, `${directory}/kv`) : undefined;
-  const read = async (range: typeof APPLY_STATES): Promise<StoredRange> => {
+  const read = async (range: typeof APPLY_STATE_RANGE): Promise<StoredRange> => {
     if (levelFiles !== undefined) return readStoredRange(options, `${directory}/kv`, levelFiles, range);
     if (engine === undefined) return NO_RECORDS;
     const pairs = await engine.scan(range, Number.MAX_SAFE_INTEGER, false);
     const written = new Map(pairs.map(({ key, value }) => [key, value]));
     return { flushed: written, written };
   };
-  const applied = await read(APPLY_STATES);
+  const applied = await read(APPLY_STATE_RANGE);
   const log = await readRaftLog({ disk, directory: `${directory}/raft`, segmentBytes });
   if (storeId === undefined) {
     if (holdsData(log, applied, levelFiles)) throw damagedStore(`${directory}/STORE is missing`, 'mismatch');
@@ -75,7 +75,7 @@ async function inspect(options: InspectOptions): Promise<InspectedFiles> {
   }
   for (const replica of replicas?.values() ?? []) {
     if (replica.state === 'tombstone') continue;
-    requireOwner(replica, options);
+    requireReplicaOfStore(replica, options);
     const { region, index, term } = replica;
     if (replica.state === 'applying') await new StagingArea(disk, directory).verify({ ...region, index, term });
     else requireReplayable(replica, log, applied, levelFiles?.manifestPath ?? `${directory}/kv`);
@@ -93,7 +93,7 @@ function holdsData(log: StoredLog, applied: StoredRange, levelFiles: StoredFiles
   );
 }
 
-function requireOwner({ region, peerId }: RegionCheckpoint, { directory, storeId }: InspectOptions): void {
+function requireReplicaOfStore({ region, peerId }: RegionCheckpoint, { directory, storeId }: InspectOptions): void {
   const owner = region.peers.find((peer) => peer.peerId === peerId)?.storeId;
   if (owner !== undefined && owner !== storeId)
     throw damagedStore(`${directory}/STORE names store ${storeId}, but the raft log is that of store ${owner}`);

@@ -4,8 +4,8 @@
  */
 
 import type { Entry } from '../../raft/index.ts';
-import type { Refusal } from './flow-control.ts';
-import { MAX_ENTRY_BYTES, MAX_LARGE_ENTRY_BYTES, MIN_BUSY_HINT_MS } from './limits.ts';
+import type { ProposalRejection } from './flow-control.ts';
+import { MAX_ENTRY_BYTES, MAX_LARGE_ENTRY_BYTES, MIN_BUSY_BACKOFF_MS } from './limits.ts';
 
 /** Returns whether all stores accept large entries, or undefined while that is being looked up. */
 export type LargeEntrySupport = () => boolean | undefined;
@@ -21,16 +21,16 @@ export function expectedEntryLimit(ordinaryBytes: number, support: LargeEntrySup
 }
 
 /** Returns why an entry of this size cannot be proposed. Up to `ordinaryBytes`, every store accepts it. */
-export function refusalBySize(
+export function entrySizeRejection(
   entryBytes: number,
   ordinaryBytes: number,
   support: LargeEntrySupport | undefined,
-): Refusal | undefined {
+): ProposalRejection | undefined {
   if (entryBytes <= ordinaryBytes) return undefined;
   const isSupported = support === undefined ? false : support();
   if (isSupported === undefined) {
     const message = 'checking whether all stores accept large raft entries';
-    return { kind: 'server-is-busy', message, details: { backOffMs: MIN_BUSY_HINT_MS } };
+    return { kind: 'server-is-busy', message, details: { backOffMs: MIN_BUSY_BACKOFF_MS } };
   }
   const limit = isSupported ? MAX_LARGE_ENTRY_BYTES : ordinaryBytes;
   if (entryBytes <= limit) return undefined;

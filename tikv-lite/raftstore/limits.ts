@@ -17,15 +17,15 @@ export const MAX_CACHED_LARGE_BYTES = 3 * MAX_LARGE_ENTRY_BYTES;
 export const MAX_PROPOSAL_BYTES = 100 << 20;
 export const MAX_PROPOSALS = 65_536;
 /** A log write or engine wait longer than STALL_MS lowers the proposal limit, which reaches zero at MAX_STALL_MS. */
-export const STALL_MS = 500;
+export const WRITE_STALL_THRESHOLD_MS = 500;
 export const MAX_STALL_MS = 5000;
 /** The bounds of the backoff hint for a rejected proposal. */
-export const MIN_BUSY_HINT_MS = 20;
-export const MAX_BUSY_HINT_MS = 5000;
+export const MIN_BUSY_BACKOFF_MS = 20;
+export const MAX_BUSY_BACKOFF_MS = 5000;
 /** Committed entries applied in one go. */
 export const MAX_APPLY_BYTES = 1 << 20;
 /** The parts of a gradual write that are applied in one event-loop iteration, which takes a few milliseconds. */
-export const GRADUAL_BYTES_PER_ITERATION = 192 << 10;
+export const APPLY_BYTES_PER_ITERATION = 192 << 10;
 /** Entries in one append message to a follower. */
 export const MAX_MESSAGE_BYTES = 1 << 20;
 /** Entries of one region's leader that no quorum has yet; one more proposal is refused with 'server-is-busy'. */
@@ -47,7 +47,7 @@ export const RAFT_LIMITS = {
  * The limit on received entries that are not in the log yet. Further append messages are dropped, and Raft resends
  * them.
  */
-export const MAX_RECEIVED_BYTES = 256 << 20;
+export const MAX_RECEIVED_ENTRY_BYTES = 256 << 20;
 /**
  * The limit on applied writes that LevelDB has not taken yet. Beyond it the store loop stalls, and with it all writers.
  */
@@ -75,7 +75,7 @@ export const MAX_RETAINED_SEGMENTS = 8;
 /** The memory for entries that lagging members still need, over all regions. Above it the largest logs are released. */
 export const MAX_CACHED_LOG_BYTES = 64 << 20;
 /** Entries that a follower keeps in memory to be able to lead. */
-export const FOLLOWER_TAIL_ENTRIES = 512;
+export const FOLLOWER_RETAINED_LOG_ENTRIES = 512;
 /** How often logs in memory are trimmed while anything happens. */
 export const LOG_TRIM_TICKS = 10;
 export const DEFAULT_CACHE_BYTES = 256 << 20;
@@ -83,10 +83,10 @@ export const DEFAULT_CACHE_BYTES = 256 << 20;
  * The number of pairs read into the cache at startup. A store with fewer is then cached completely, including which
  * keys are absent, so its reads never wait for the disk.
  */
-export const WARM_PAIRS = 4096;
+export const CACHE_WARMUP_PAIRS = 4096;
 
 /** How often the connections to the stores that share regions with this one are checked. */
-export const NEIGHBOUR_TICKS = 10;
+export const CONNECTION_CHECK_TICKS = 10;
 
 /** How often free space is looked at while writes come in, and recovery is tried while they are refused. */
 export const SPACE_CHECK_MS = 1000;
@@ -106,7 +106,7 @@ export const KEEPALIVE_MS = 4 * TICK_MS;
 /** The most time between two ticks that counts towards the silence of other stores. */
 export const MAX_COUNTED_TICK_GAP_MS = 2 * TICK_MS;
 /** How long a leader may be silent while its store is alive. */
-export const LATE_LEADER_MS = 3000;
+export const MAX_LEADER_SILENCE_MS = 3000;
 /** The minimum delay before a candidate that would lose asks for votes again. */
 export const VOTE_RETRY_TICKS = 3;
 export const HEARTBEAT_TICKS = 2;
@@ -116,7 +116,7 @@ export const HEARTBEAT_TICKS = 2;
  */
 export const IDLE_HEARTBEAT_MS = 3.5 * TICK_MS;
 /** A leader with nothing to replicate skips its ticks for this long after the heartbeats that renewed its lease. */
-export const FRESH_LEASE_MS = 2.5 * TICK_MS;
+export const SKIP_TICKS_AFTER_RENEWAL_MS = 2.5 * TICK_MS;
 /** A leader's lease is shorter than the time in which no other leader can be elected. */
 export const LEASE_MS = 0.9 * ELECTION_TICKS * TICK_MS;
 
@@ -127,32 +127,32 @@ export const READ_RETRY_MS = 2 * TICK_MS;
 /** Reads of one replica that wait for the leader's commit index; further ones are refused with 'server-is-busy'. */
 export const MAX_WAITING_READS = 8192;
 /** The limit on a replica's concurrent read index requests. Reads that arrive meanwhile share the next one. */
-export const MAX_READ_ROUNDS = 4;
+export const MAX_READ_INDEX_ROUNDS = 4;
 /** The limit on pending read index requests at a leader. Further ones are dropped and retried. */
 export const MAX_PENDING_READ_INDEXES = 1024;
 
 /** A peer that a leader has not heard of for so long is reported as down. */
-export const DOWN_AFTER_MS = 10_000;
+export const PEER_DOWN_AFTER_MS = 10_000;
 /** The longest that a leader waits for its observers before it transfers leadership. */
 export const HANDOVER_MS = 1000;
 
 /** How long a store lacks PD, while a neighbour has it, before it gives up its leaders. It outlasts outdated reports. */
-export const NO_PD_ONSET_MS = 3500;
+export const PD_UNREACHABLE_AFTER_MS = 3500;
 /** The leaders that an unfit store hands over per second. The others follow in the next second. */
 export const MAX_EVACUATED_LEADERS = 2048;
 /** The minimum interval between two attempts of an unfit store to hand over the same region. */
-export const EVACUATE_AGAIN_MS = 2500;
+export const LEADER_EVACUATION_RETRY_MS = 2500;
 /** An unfit store hands over only to stores that it has heard within this time. */
 export const MAX_TRANSFEREE_SILENCE_MS = 2000;
 /** The additional ticks that a replica on an unfit store waits before it campaigns, so that another one wins. */
 export const UNHEALTHY_ELECTION_TICKS = ELECTION_TICKS;
 /** The reason of a trouble is cut off at this length. */
-export const MAX_REASON_LENGTH = 500;
+export const MAX_HEALTH_MESSAGE_LENGTH = 500;
 
 /** The number of idle ticks after which a leader proposes hibernation. */
 export const HIBERNATE_TICKS = 3 * ELECTION_TICKS;
 /** How often a sleeping follower asks the others whether it is still a member. */
-export const STALE_CHECK_MS = 10 * 60_000;
+export const STALE_PEER_CHECK_MS = 10 * 60_000;
 /** How often an awake follower without a leader makes the same check. */
 export const LEADERLESS_TICKS = 10 * ELECTION_TICKS;
 /** The number of tombstones kept. Once one is evicted, this store no longer notifies the stale peers of that region. */
@@ -179,7 +179,7 @@ export const SNAPSHOT_STALL_MS = 30_000;
  * How often the leader of a merge source that cannot determine its target's state transfers leadership to another
  * member.
  */
-export const MERGE_TRANSFER_TICKS = 5 * ELECTION_TICKS;
+export const MERGE_LEADER_TRANSFER_TICKS = 5 * ELECTION_TICKS;
 
 /** The rate at which a store hashes its replicas for consistency checks. */
 export const HASH_BYTES_PER_SECOND = 16 << 20;
@@ -188,8 +188,8 @@ export const MAX_RUNNING_HASHES = 4;
 /** The checks that one store leads at a time. Further requests get 'server-is-busy'. */
 export const MAX_RUNNING_CHECKS = 4;
 /** The longest wait for the first half of a region's hashes, and again for the rest. */
-export const CHECK_LIMIT_MS = 30 * 60_000;
+export const CONSISTENCY_CHECK_TIMEOUT_MS = 30 * 60_000;
 /** The shortest wait for the rest. */
-export const CHECK_STRAGGLER_MS = 5000;
+export const MIN_STRAGGLER_HASH_WAIT_MS = 5000;
 /** The shortest pause between two periodic checks of a store. */
-export const MIN_CHECK_PAUSE_MS = 1000;
+export const MIN_CONSISTENCY_CHECK_PAUSE_MS = 1000;

@@ -7,20 +7,20 @@
  */
 
 import type { Key } from '../../base/index.ts';
-import { LOAD_KEYS, loadOfRead, loadOfWrite } from '../../pd/index.ts';
+import { LOAD_SAMPLE_KEY_COUNT, loadOfRead, loadOfWrite } from '../../pd/index.ts';
 import type { WriteOperation } from '../kv/kv-engine.ts';
 import { RAW_FAMILY } from '../kv/raw-keys.ts';
 import { DATA_FAMILY, LOCK_FAMILY } from '../mvcc/keys.ts';
 import { regionKeyOf } from './region-keys.ts';
 
 /** The initial load per sample. It doubles whenever the samples reach their limit. */
-const FIRST_STRIDE = 4;
+const INITIAL_SAMPLING_STRIDE = 4;
 const MAX_SAMPLES = 512;
-const MIN_SAMPLES = 2 * LOAD_KEYS;
+const MIN_SAMPLES = 2 * LOAD_SAMPLE_KEY_COUNT;
 /** Longer keys are truncated, which bounds the size of a heartbeat. A prefix is a valid split key too. */
 const MAX_KEY_BYTES = 256;
 /** A split is useful if neither side keeps more than this fraction of the load. */
-const MAX_SHARE = 0.8;
+const MAX_LOAD_SHARE_AFTER_SPLIT = 0.8;
 /** Multiples of the golden ratio vary the stride, so that the samples do not follow the period of a workload. */
 const GOLDEN_RATIO = 0.618_033_988_75;
 
@@ -42,24 +42,24 @@ export interface LoadSample {
 export class LoadSampler {
   /** In the order of their arrival. */
   #samples: LoadSample[] = [];
-  #stride = FIRST_STRIDE;
-  #untilSample = FIRST_STRIDE;
-  #taken = 0;
+  #stride = INITIAL_SAMPLING_STRIDE;
+  #requestsUntilSample = INITIAL_SAMPLING_STRIDE;
+  #totalSampleCount = 0;
 
   /** Records a read or a lock request at a user key, or at a raw key. */
   noteRead(key: Key, keys: number, bytes: number, isRaw: boolean): void {
-    this.#untilSample -= loadOfRead(1, keys, bytes);
-    if (this.#untilSample > 0) return;
+    this.#requestsUntilSample -= loadOfRead(1, keys, bytes);
+    if (this.#requestsUntilSample > 0) return;
     this.#add({ isRaw, isWrite: false, key, first: key, last: key, fixedShare: 0, isOnePhase: false });
   }
 
   /** Records an applied write. It counts twice, because the leader both prepares and applies it. */
   noteWrite(operations: readonly WriteOperation[], keys: number, bytes: number): void {
     const load = loadOfWrite(1, keys, bytes);
-    this.#untilSample -= 2 * load;
-    if (this.#untilSample > 0) return;
-    const sample = sampleOfWrite(operations, loadOfWrite(1, 0, 0) / load, this.#nextFraction());
-    if (sample === undefined) this.#untilSample = this.#stride;
+    this.#requestsUntilSample -= 2 * load;
+    if (this.#requestsUntilSample > 0) return;
+    const sample = sampleOfWrite(operations, loadOfWrite(1, 0, 0) / load, this.#nextQuasiRandom());
+    if (sample === undefined) this.#requestsUntilSample = this.#stride;
     else this.#add(sample);
   }
 
@@ -67,25 +67,25 @@ export class LoadSampler {
   take(): readonly LoadSample[] {
     const samples = this.#samples;
     this.#samples = [];
-    this.#stride = FIRST_STRIDE;
-    this.#untilSample = FIRST_STRIDE;
+    this.#stride = INITIAL_SAMPLING_STRIDE;
+    this.#requestsUntilSample = INITIAL_SAMPLING_STRIDE;
     return samples;
   }
 
   /** Adds the sample once for each stride that its request has covered. */
   #add(sample: LoadSample): void {
-    while (this.#untilSample <= 0) {
+    while (this.#requestsUntilSample <= 0) {
       this.#samples.push(sample);
       if (this.#samples.length >= MAX_SAMPLES) {
         this.#samples = this.#samples.filter((_, at) => at % 2 === 0);
         this.#stride *= 2;
       }
-      this.#untilSample += this.#stride * (0.5 + this.#nextFraction());
+      this.#requestsUntilSample += this.#stride * (0.5 + this.#nextQuasiRandom());
     }
   }
 
-  #nextFraction(): number {
-    return (++this.#taken * GOLDEN_RATIO) % 1;
+  #nextQuasiRandom(): number {
+    return (++this.#totalSampleCount * GOLDEN_RATIO) % 1;
   }
 }
 
@@ -115,21 +115,23 @@ function sampleOfWrite(
  * Returns LOAD_KEYS ascending region keys, each of which stands for an equal part of the sampled load, or no keys if a
  * split would not divide the load.
  */
-export function loadKeysOf(samples: readonly LoadSample[]): readonly Key[] {
+export function loadQuantileKeys(samples: readonly LoadSample[]): readonly Key[] {
   if (samples.length < MIN_SAMPLES) return [];
   const located = samples.map(withRegionKeys);
   const sorted = located.map(({ key }) => key).sort();
   const quantiles = Array.from(
-    { length: LOAD_KEYS },
-    (_, at) => sorted[Math.floor((at * sorted.length) / LOAD_KEYS)] as Key,
+    { length: LOAD_SAMPLE_KEY_COUNT },
+    (_, at) => sorted[Math.floor((at * sorted.length) / LOAD_SAMPLE_KEY_COUNT)] as Key,
   );
   // A key must divide both the earlier and the later requests. Otherwise, the load has already moved past it.
   const halves = [located.slice(0, located.length >> 1), located.slice(located.length >> 1)];
-  return quantiles.some((key) => halves.every((half) => largerShare(half, key) <= MAX_SHARE)) ? quantiles : [];
+  return quantiles.some((key) => halves.every((half) => largerSideLoadShare(half, key) <= MAX_LOAD_SHARE_AFTER_SPLIT))
+    ? quantiles
+    : [];
 }
 
 /** Returns the fraction of the sampled writes that a split at the region key would cut in two. */
-export function spanningWritesOf(samples: readonly LoadSample[], splitKey: Key): number {
+export function writesSpanningSplit(samples: readonly LoadSample[], splitKey: Key): number {
   const writes = samples.filter(({ isWrite }) => isWrite).map(withRegionKeys);
   return writes.filter(({ first, last }) => first < splitKey && splitKey <= last).length / Math.max(1, writes.length);
 }
@@ -143,7 +145,7 @@ function withRegionKeys(sample: LoadSample): LoadSample {
 }
 
 /** Returns the load of the busier side after a split at the key, as a fraction of the present load. */
-function largerShare(samples: readonly LoadSample[], splitKey: Key): number {
+function largerSideLoadShare(samples: readonly LoadSample[], splitKey: Key): number {
   let [left, right] = [0, 0];
   for (const { key, first, last, fixedShare, isOnePhase } of samples) {
     const isCut = first < splitKey && splitKey <= last;

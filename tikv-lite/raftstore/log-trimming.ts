@@ -8,12 +8,12 @@
  */
 
 import type { RawNode } from '../../raft/index.ts';
-import { FOLLOWER_TAIL_ENTRIES, MAX_CACHED_LOG_BYTES } from './limits.ts';
+import { FOLLOWER_RETAINED_LOG_ENTRIES, MAX_CACHED_LOG_BYTES } from './limits.ts';
 import type { RegionLog } from './log/region-log.ts';
 
 /** The last index that no member will ask for, as far as raft knows. */
-export function unneededIndex(node: RawNode, log: RegionLog): number {
-  if (!node.isLeader) return node.lastIndex - FOLLOWER_TAIL_ENTRIES;
+export function trimmableLogIndex(node: RawNode, log: RegionLog): number {
+  if (!node.isLeader) return node.lastIndex - FOLLOWER_RETAINED_LOG_ENTRIES;
   let index = node.lastIndex;
   for (const [id, { match, state, pendingSnapshot }] of node.status().progress) {
     if (id === node.id) continue;

@@ -26,7 +26,7 @@ export function confStateOf(region: Region): ConfState {
   };
 }
 
-const TYPE_OF: Readonly<Record<PeerChange['kind'], ConfChangeType>> = {
+const CONF_CHANGE_TYPES: Readonly<Record<PeerChange['kind'], ConfChangeType>> = {
   'add-voter': 'AddNode',
   'add-learner': 'AddLearnerNode',
   remove: 'RemoveNode',
@@ -34,7 +34,9 @@ const TYPE_OF: Readonly<Record<PeerChange['kind'], ConfChangeType>> = {
 
 /** The conf change that carries `changes`; `context` goes with it through the log. */
 export function confChangeOf(changes: readonly PeerChange[], context: Uint8Array): ConfChangeV2 {
-  const singles = changes.map(({ kind, peer }): ConfChangeSingle => ({ type: TYPE_OF[kind], nodeId: peer.peerId }));
+  const singles = changes.map(
+    ({ kind, peer }): ConfChangeSingle => ({ type: CONF_CHANGE_TYPES[kind], nodeId: peer.peerId }),
+  );
   return {
     kind: 'ConfChangeV2',
     transition: changes.length > 1 ? 'JointExplicit' : 'Auto',
@@ -44,7 +46,7 @@ export function confChangeOf(changes: readonly PeerChange[], context: Uint8Array
 }
 
 /** Returns the reason why `changes` are invalid for `region` under `leader`, or undefined if they are valid. */
-export function refuseChange(
+export function validateConfChange(
   region: Region,
   leader: PeerDescriptor,
   changes: readonly PeerChange[],
@@ -55,17 +57,17 @@ export function refuseChange(
   for (const change of changes) {
     if (touched.has(change.peer.storeId)) return `store ${change.peer.storeId} is changed twice`;
     touched.add(change.peer.storeId);
-    const problem = refuseOne(region, leader, change, changes.length > 1);
+    const problem = validatePeerChange(region, leader, change, changes.length > 1);
     if (problem !== undefined) return problem;
   }
-  const after = regionAfter(region, changes);
+  const after = regionAfterConfChange(region, changes);
   if (changes.length > 1 && !isJoint(after)) return 'changes that involve only learners must be made one at a time';
   return after.peers.some(({ role }) => role === 'voter' || role === 'incoming-voter')
     ? undefined
     : 'a region needs a voter';
 }
 
-function refuseOne(
+function validatePeerChange(
   region: Region,
   leader: PeerDescriptor,
   { kind, peer }: PeerChange,
@@ -94,25 +96,25 @@ function refuseOne(
 }
 
 /** The region once `changes`, which were not refused, are in force. */
-export function regionAfter(region: Region, changes: readonly PeerChange[]): Region {
+export function regionAfterConfChange(region: Region, changes: readonly PeerChange[]): Region {
   const { confVer, version } = region.epoch;
   if (changes.length === 0) {
     const transient = region.peers.filter(({ role }) => role === 'incoming-voter' || role === 'demoting-voter').length;
     assert(transient > 0, 'only a joint state is left');
-    const peers = region.peers.map((peer) => ({ ...peer, role: settledRole(peer.role) }));
+    const peers = region.peers.map((peer) => ({ ...peer, role: roleAfterJointConsensus(peer.role) }));
     return { ...region, peers, epoch: { confVer: confVer + transient, version } };
   }
   let peers = region.peers;
-  for (const change of changes) peers = peersAfter(peers, change, changes.length > 1);
+  for (const change of changes) peers = peersAfterConfChange(peers, change, changes.length > 1);
   return { ...region, peers, epoch: { confVer: confVer + changes.length, version } };
 }
 
-function settledRole(role: PeerRole): PeerRole {
+function roleAfterJointConsensus(role: PeerRole): PeerRole {
   if (role === 'incoming-voter') return 'voter';
   return role === 'demoting-voter' ? 'learner' : role;
 }
 
-function peersAfter(
+function peersAfterConfChange(
   peers: readonly PeerDescriptor[],
   { kind, peer }: PeerChange,
   joint: boolean,

@@ -28,13 +28,13 @@ export interface MergeState {
 }
 
 /** A target's replica on the store of the source's leader. */
-export interface Neighbour {
+export interface AdjacentReplica {
   readonly region: Region;
   readonly isMerging: boolean;
 }
 
 /** Why `source` cannot be merged into `target`, of which `replica` is the one here. */
-export function refuseMerge(source: Region, target: Region, replica: Neighbour | undefined): string | undefined {
+export function refuseMerge(source: Region, target: Region, replica: AdjacentReplica | undefined): string | undefined {
   const local = replica?.region;
   if (local === undefined) return `region ${target.regionId} has no replica on this store`;
   if (replica?.isMerging === true) return `region ${target.regionId} is being merged into another region`;
@@ -110,9 +110,9 @@ export function entriesBetween(log: RegionLog, low: number, high: number): reado
  * Returns the index up to which all members have the leader's log, provided that CommitMerge can carry the entries
  * after it: they must be few, small, and not change the region.
  */
-export function mergeFrom(status: Status, log: RegionLog): number | undefined {
+export function mergeMinIndexOf(status: Status, log: RegionLog): number | undefined {
   const { lastIndex } = status;
-  const minIndex = matchedByAll(status);
+  const minIndex = minMatchIndex(status);
   if (minIndex === lastIndex) return minIndex;
   const gap = lastIndex - minIndex > MERGE_MAX_LOG_GAP ? undefined : entriesBetween(log, minIndex, lastIndex);
   const fits = gap !== undefined && entriesSize(gap) <= MERGE_MAX_LOG_BYTES && !gap.some(changesRegion);
@@ -120,7 +120,7 @@ export function mergeFrom(status: Status, log: RegionLog): number | undefined {
 }
 
 /** The index up to which every member has the log of a leader, as far as that knows. */
-export function matchedByAll({ id, lastIndex, progress }: Status): number {
+export function minMatchIndex({ id, lastIndex, progress }: Status): number {
   let index = lastIndex;
   for (const [peerId, { match }] of progress) if (peerId !== id) index = Math.min(index, match);
   return index;

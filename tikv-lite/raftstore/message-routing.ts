@@ -7,7 +7,7 @@
 import type { PeerId } from '../../base/index.ts';
 import type { Region } from '../../pd/index.ts';
 import type { EntryId } from '../../raft/index.ts';
-import { type RegionMessage, signalOf } from './transport.ts';
+import { newSignalMessage, type RegionMessage } from './transport.ts';
 
 /** The record of a removed replica. */
 export interface Tombstone {
@@ -85,7 +85,7 @@ function hasEmptyEpoch({ epoch }: RegionMessage): boolean {
 }
 
 /** A message with which an elected or would-be leader may begin to talk to a replica that has nothing yet. */
-function isFirstContact({ message }: RegionMessage): boolean {
+function isInitialMessage({ message }: RegionMessage): boolean {
   if (message === undefined) return false;
   return isVoteRequest(message.type) || (message.type === 'MsgHeartbeat' && message.commit === 0);
 }
@@ -120,7 +120,7 @@ export function routeMessage(message: RegionMessage, around: RoutingContext): Ro
     return 'answer-tombstone';
   }
   if (peerId === resident.peerId) return routeToExistingPeer(message, resident);
-  if (peerId < resident.peerId || !isNewer(message, resident.region)) return 'drop';
+  if (peerId < resident.peerId || !hasNewerEpoch(message, resident.region)) return 'drop';
   return 'remove-own';
 }
 
@@ -128,10 +128,10 @@ function routeToExistingPeer(message: RegionMessage, { region, isInitialised }: 
   if (message.signal === 'merged') return isInitialised && message.mergeTarget !== undefined ? 'note-merged' : 'drop';
   if (message.signal === 'check-stale-peer-response') return 'note-members';
   if (message.signal !== 'tombstone') return 'deliver';
-  return isNewer(message, region) ? 'remove-own' : 'drop';
+  return hasNewerEpoch(message, region) ? 'remove-own' : 'drop';
 }
 
-function isNewer({ epoch }: RegionMessage, { epoch: own }: Region): boolean {
+function hasNewerEpoch({ epoch }: RegionMessage, { epoch: own }: Region): boolean {
   return epoch.confVer > own.confVer;
 }
 
@@ -146,7 +146,7 @@ function routeToMissingPeer(message: RegionMessage, around: RoutingContext): Rou
     }
     if (message.to.peerId <= tombstone.peerId) return isSeekingLeader(message) ? 'answer-members' : 'drop';
   }
-  if (around.isLeaving || !isFirstContact(message)) return 'drop';
+  if (around.isLeaving || !isInitialMessage(message)) return 'drop';
   const waitsForSplit = around.hasLog || around.isCovered();
   if (!waitsForSplit) return 'create';
   return message.message !== undefined && isVoteRequest(message.message.type) ? 'hold' : 'drop';
@@ -164,13 +164,13 @@ export function replyTo(
   const known = resident?.region ?? tombstone?.region;
   if (known === undefined) return undefined;
   if (verdict === 'answer-tombstone') {
-    return { ...signalOf(known, to, from, 'tombstone'), committed: (resident ?? tombstone)?.applied };
+    return { ...newSignalMessage(known, to, from, 'tombstone'), committed: (resident ?? tombstone)?.applied };
   }
   if (verdict === 'answer-merged')
-    return { ...signalOf(known, to, from, 'merged'), mergeTarget: tombstone?.mergedInto };
+    return { ...newSignalMessage(known, to, from, 'merged'), mergeTarget: tombstone?.mergedInto };
   if (verdict !== 'answer-members') return undefined;
   return {
-    ...signalOf(known, to, from, 'check-stale-peer-response'),
+    ...newSignalMessage(known, to, from, 'check-stale-peer-response'),
     members: known.peers,
     committed: tombstone?.applied,
   };

@@ -29,13 +29,13 @@ import { CachedEngine } from '../cache/cached-engine.ts';
 import type { KvEngine } from '../kv/kv-engine.ts';
 import { openLevelEngine } from '../leveldb/level-engine.ts';
 import { type StoredFiles, truncateFile } from '../leveldb/recovery/stored-files.ts';
-import { rewrittenBy } from '../mvcc/cached-versions.ts';
+import { cacheKeyInvalidatedBy } from '../mvcc/cached-versions.ts';
 import { checkpointItems, type RegionCheckpoint } from './checkpoint.ts';
 import { engineRangesOf } from './clear-data.ts';
 import { readDivergedPeers } from './consistency/diverged-replicas.ts';
 import { type InspectedFiles, inspectDirectory } from './inspect-directory.ts';
 import type { LargeEntrySupport } from './large-entries.ts';
-import { DEFAULT_CACHE_BYTES, DEFAULT_SEGMENT_BYTES, MIN_SEGMENT_BYTES, WARM_PAIRS } from './limits.ts';
+import { CACHE_WARMUP_PAIRS, DEFAULT_CACHE_BYTES, DEFAULT_SEGMENT_BYTES, MIN_SEGMENT_BYTES } from './limits.ts';
 import type { LogItem } from './log/log-items.ts';
 import type { RaftLog, RaftLogOptions } from './log/raft-log.ts';
 import { openRaftLog } from './log/replay.ts';
@@ -51,7 +51,7 @@ import {
 import type { RegionObserver } from './region-kv.ts';
 import { writeContents } from './snapshot/contents.ts';
 import { type SnapshotPoint, StagingArea } from './snapshot/staging.ts';
-import { isReserve, keepReserve } from './start-reserve.ts';
+import { isReserveFile, keepReserve } from './start-reserve.ts';
 import { Store } from './store.ts';
 import { damagedStore, StoreError } from './store-error.ts';
 import { noTransport, type StoreTransport } from './transport.ts';
@@ -136,7 +136,7 @@ const FIRST_PEER = 3 as PeerId;
 export async function openStore(env: Env, options: StoreOptions): Promise<Store> {
   const claimed = options.claimed ?? (await lockStoreDirectory(env, options));
   try {
-    return await openLocked(env, options, claimed);
+    return await openLockedDirectory(env, options, claimed);
   } catch (error) {
     await claimed.release();
     throw error;
@@ -157,7 +157,7 @@ export async function lockStoreDirectory(
 ): Promise<LockedDirectory> {
   const { directory, segmentBytes = DEFAULT_SEGMENT_BYTES } = options;
   await disk.makeDirectory(directory);
-  const lock = await takeLock(disk, directory);
+  const lock = await acquireDirectoryLock(disk, directory);
   let engine: KvEngine | undefined;
   let isReleased = false;
   const release = async (): Promise<void> => {
@@ -192,7 +192,7 @@ export async function lockStoreDirectory(
 }
 
 /** Rejects with StoreError 'locked'. */
-export async function takeLock(disk: Disk, directory: string): Promise<{ release(): Promise<void> }> {
+export async function acquireDirectoryLock(disk: Disk, directory: string): Promise<{ release(): Promise<void> }> {
   try {
     return await disk.lock(`${directory}/LOCK`);
   } catch (error) {
@@ -201,7 +201,7 @@ export async function takeLock(disk: Disk, directory: string): Promise<{ release
   }
 }
 
-async function openLocked(env: Env, options: StoreOptions, claimed: LockedDirectory): Promise<Store> {
+async function openLockedDirectory(env: Env, options: StoreOptions, claimed: LockedDirectory): Promise<Store> {
   const { directory } = options;
   const { identity, release: releaseLock } = claimed;
   const segmentBytes = options.segmentBytes ?? DEFAULT_SEGMENT_BYTES;
@@ -221,7 +221,7 @@ async function openLocked(env: Env, options: StoreOptions, claimed: LockedDirect
     if (identity !== undefined && identity.format < BASELINE_FORMAT)
       await writeIdentity(env.disk, directory, { ...identity, format: BASELINE_FORMAT });
     const staging = new StagingArea(env.disk, directory);
-    const replicas = await finishInstalling(await loadReplicas(log, engine), staging, log, engine);
+    const replicas = await finishSnapshotInstall(await loadReplicas(log, engine), staging, log, engine);
     const store = new Store({
       env,
       directory,
@@ -252,8 +252,12 @@ async function openLocked(env: Env, options: StoreOptions, claimed: LockedDirect
 async function withCache(engine: KvEngine, options: StoreOptions): Promise<KvEngine> {
   const { cacheBytes = DEFAULT_CACHE_BYTES } = options;
   if (cacheBytes === 0 || options.shortcuts === false) return engine;
-  const cached = new CachedEngine(engine, { cachedRange: DATA_FAMILY, quotaBytes: cacheBytes, rewrittenBy });
-  await cached.scan(DATA_FAMILY, WARM_PAIRS, false);
+  const cached = new CachedEngine(engine, {
+    cachedRange: DATA_FAMILY,
+    quotaBytes: cacheBytes,
+    rewrittenBy: cacheKeyInvalidatedBy,
+  });
+  await cached.scan(DATA_FAMILY, CACHE_WARMUP_PAIRS, false);
   return cached;
 }
 
@@ -287,7 +291,7 @@ async function openLevelDb(env: Env, options: StoreOptions, files: StoredFiles |
     for (const name of await disk.list(directory)) {
       // The empty file stays, because a missing WAL is the sign of a MANIFEST that has lost its end.
       if (name.endsWith('.log')) await truncateFile(disk, `${directory}/${name}`, 0);
-      else if (isReserve(name)) await disk.remove(`${directory}/${name}`);
+      else if (isReserveFile(name)) await disk.remove(`${directory}/${name}`);
     }
     return open();
   });
@@ -391,7 +395,7 @@ async function loadReplicas(log: RaftLog, engine: KvEngine): Promise<readonly Re
 }
 
 /** Applies the snapshots that the log says were being applied, and clears the staging area. */
-async function finishInstalling(
+async function finishSnapshotInstall(
   replicas: readonly RegionCheckpoint[],
   staging: StagingArea,
   log: RaftLog,
@@ -399,25 +403,25 @@ async function finishInstalling(
 ): Promise<readonly RegionCheckpoint[]> {
   const applying = replicas.filter(({ state }) => state === 'applying');
   if (applying.length > 0) {
-    await staging.clear(applying.map(pointOf));
+    await staging.clear(applying.map(snapshotPointOf));
     for (const replica of applying) {
       const { region, index, term } = replica;
       for (const range of engineRangesOf(region.range)) await engine.destroyRange(range);
-      await writeContents(engine, staging, pointOf(replica), () => true);
+      await writeContents(engine, staging, snapshotPointOf(replica), () => true);
       await engine.write([applyStateWrite(region.regionId, { index, term })], { sync: false });
     }
     await engine.flush();
-    await log.write(checkpointItems(replicas.map((replica) => asInstalled(replica))));
+    await log.write(checkpointItems(replicas.map((replica) => withSnapshotInstalled(replica))));
   }
   await staging.clear([]);
-  return replicas.map((replica) => asInstalled(replica));
+  return replicas.map((replica) => withSnapshotInstalled(replica));
 }
 
-function pointOf({ region, index, term }: RegionCheckpoint): SnapshotPoint {
+function snapshotPointOf({ region, index, term }: RegionCheckpoint): SnapshotPoint {
   return { regionId: region.regionId, index, term };
 }
 
-function asInstalled(replica: RegionCheckpoint): RegionCheckpoint {
+function withSnapshotInstalled(replica: RegionCheckpoint): RegionCheckpoint {
   if (replica.state !== 'applying') return replica;
   return { ...replica, state: 'normal', installedVersion: replica.region.epoch.version };
 }

@@ -11,7 +11,7 @@ import { type KeyRange, type Logger, LruCache, MIN_KEY, type RegionId } from '..
 import type { Region } from '../../pd/index.ts';
 import type { EntryId } from '../../raft/index.ts';
 import type { KvEngine } from '../kv/kv-engine.ts';
-import { clearRegionData, uncovered } from './clear-data.ts';
+import { clearRegionData, rangesOutsideRegions } from './clear-data.ts';
 import { MAX_TOMBSTONES, SPACE_CHECK_MS } from './limits.ts';
 import type { Tombstone } from './message-routing.ts';
 import type { Peer } from './peer/peer.ts';
@@ -20,7 +20,7 @@ import { rangesOverlap } from './peer-directory.ts';
 export type DestroyedPeer = Pick<Peer, 'regionId' | 'peerId' | 'region' | 'applier' | 'installation' | 'remove'>;
 
 /** How a replica ends. */
-export interface ReplicaEnd extends Pick<Tombstone, 'region' | 'mergedInto' | 'isReplaced'> {
+export interface ReplicaRemoval extends Pick<Tombstone, 'region' | 'mergedInto' | 'isReplaced'> {
   readonly clearsData: boolean;
   /** An entry that it learned to be committed. */
   readonly committed?: EntryId | undefined;
@@ -46,7 +46,7 @@ export class PeerDestruction<P extends DestroyedPeer> {
   /** Only the newest are kept, because every checkpoint stores all of them. */
   readonly tombstones = new LruCache<RegionId, Tombstone>(MAX_TOMBSTONES);
   /** The removed replicas whose log and data still exist. */
-  readonly #destroying = new Map<RegionId, KeyRange>();
+  readonly #rangesBeingDestroyed = new Map<RegionId, KeyRange>();
   /** The ranges without a replica at startup that have not been cleaned yet. */
   readonly #orphanedRanges = new Set<KeyRange>();
 
@@ -56,19 +56,21 @@ export class PeerDestruction<P extends DestroyedPeer> {
 
   /** Whether log and data of a replica that was removed are not gone yet. */
   isLeaving(regionId: RegionId): boolean {
-    return this.#destroying.has(regionId);
+    return this.#rangesBeingDestroyed.has(regionId);
   }
 
   /** Whether data in `range` may still be of a replica that was removed. */
   isBeingCleared(range: KeyRange): boolean {
-    return [...this.#destroying.values(), ...this.#orphanedRanges].some((leaving) => rangesOverlap(leaving, range));
+    return [...this.#rangesBeingDestroyed.values(), ...this.#orphanedRanges].some((leaving) =>
+      rangesOverlap(leaving, range),
+    );
   }
 
   /** For a store that was just opened: removes what replicas that went before it stopped have left. */
   clearUnclaimed(): void {
     const everything: KeyRange = { start: MIN_KEY };
-    for (const gap of uncovered(everything, this.#host.regionsIn(everything))) this.#orphanedRanges.add(gap);
-    this.#clearEach([...this.#orphanedRanges]).catch((error: unknown) => {
+    for (const gap of rangesOutsideRegions(everything, this.#host.regionsIn(everything))) this.#orphanedRanges.add(gap);
+    this.#clearRanges([...this.#orphanedRanges]).catch((error: unknown) => {
       this.#host.logger?.warn(
         { error: String(error) },
         'failed to delete the data of removed replicas; will retry at the next start',
@@ -76,7 +78,7 @@ export class PeerDestruction<P extends DestroyedPeer> {
     });
   }
 
-  async #clearEach(gaps: readonly KeyRange[]): Promise<void> {
+  async #clearRanges(gaps: readonly KeyRange[]): Promise<void> {
     try {
       for (const gap of gaps) {
         if (this.#host.isOver()) return;
@@ -89,7 +91,7 @@ export class PeerDestruction<P extends DestroyedPeer> {
   }
 
   /** Stops the replica and schedules the cleanup of its log and data. */
-  end(peer: P, { clearsData, committed, ...rest }: ReplicaEnd): void {
+  end(peer: P, { clearsData, committed, ...rest }: ReplicaRemoval): void {
     const { regionId, peerId } = peer;
     const installedVersion = peer.installation.version;
     const own = peer.applier.last;
@@ -98,9 +100,9 @@ export class PeerDestruction<P extends DestroyedPeer> {
     peer.remove();
     this.#host.forget(peer);
     this.tombstones.set(regionId, { ...rest, peerId, applied, installedVersion });
-    this.#destroying.set(regionId, peer.region.range);
+    this.#rangesBeingDestroyed.set(regionId, peer.region.range);
     logger?.info({ regionId, peerId }, 'a replica was removed');
-    this.#retire(regionId, clearsData).catch((error: unknown) => {
+    this.#purgeLogAndData(regionId, clearsData).catch((error: unknown) => {
       logger?.warn(
         { regionId, error: String(error) },
         'failed to clean up a removed replica; will retry at the next start',
@@ -109,10 +111,10 @@ export class PeerDestruction<P extends DestroyedPeer> {
   }
 
   /** Purges the replica's log through a checkpoint, then deletes its data. */
-  async #retire(regionId: RegionId, hasData: boolean): Promise<void> {
+  async #purgeLogAndData(regionId: RegionId, hasData: boolean): Promise<void> {
     while (!(await this.#isCheckpointed())) await this.#host.pause(SPACE_CHECK_MS);
-    if (hasData) await this.#clearData(this.#destroying.get(regionId));
-    this.#destroying.delete(regionId);
+    if (hasData) await this.#clearData(this.#rangesBeingDestroyed.get(regionId));
+    this.#rangesBeingDestroyed.delete(regionId);
   }
 
   /** Makes a checkpoint; false when that failed and may be tried again. */

@@ -17,7 +17,7 @@ import type { SnapshotSender } from './snapshot/sending.ts';
 import type { StoreLoop } from './store-loop.ts';
 import type { RegionMessage } from './transport.ts';
 
-export interface PeerRegistryParts {
+export interface PeerRegistryDependencies {
   readonly host: PeerHost<Peer>;
   readonly log: RaftLog;
   readonly peers: PeerDirectory<Peer>;
@@ -30,17 +30,17 @@ export interface PeerRegistryParts {
 }
 
 export class PeerRegistry {
-  readonly #parts: PeerRegistryParts;
+  readonly #dependencies: PeerRegistryDependencies;
 
-  constructor(parts: PeerRegistryParts) {
-    this.#parts = parts;
+  constructor(parts: PeerRegistryDependencies) {
+    this.#dependencies = parts;
   }
 
   /** Restores a replica or a tombstone from the checkpoint. */
   restore({ state, region, peerId, index, term, merge, mergedInto, installedVersion = 0 }: RegionCheckpoint): void {
     const { regionId } = region;
     if (state === 'tombstone') {
-      this.#parts.destruction.tombstones.set(regionId, {
+      this.#dependencies.destruction.tombstones.set(regionId, {
         region,
         peerId,
         applied: { index, term },
@@ -51,17 +51,25 @@ export class PeerRegistry {
     }
     const own = region.peers.find((peer) => peer.peerId === peerId);
     assert(own !== undefined, `replica ${peerId} is a member of region ${regionId}`);
-    const log = this.#parts.log.region(regionId);
+    const log = this.#dependencies.log.region(regionId);
     const applied = { index, term };
-    this.#add(new Peer(this.#parts.host, { own, region, log, applied, merge, installedVersion, isNewborn: false }));
+    this.#add(
+      new Peer(this.#dependencies.host, { own, region, log, applied, merge, installedVersion, isNewborn: false }),
+    );
   }
 
   /** Creates an uninitialized replica, to which its leader will send a snapshot. */
   createBlank({ regionId, to }: Pick<RegionMessage, 'regionId' | 'to'>): Peer {
-    const log = this.#parts.log.region(regionId);
+    const log = this.#dependencies.log.region(regionId);
     const region: Region = { regionId, range: { start: MIN_KEY }, epoch: { confVer: 0, version: 0 }, peers: [] };
     const applied = { index: 0, term: 0 };
-    const peer = new Peer(this.#parts.host, { own: to, region, log, applied, isNewborn: log.hardState.term === 0 });
+    const peer = new Peer(this.#dependencies.host, {
+      own: to,
+      region,
+      log,
+      applied,
+      isNewborn: log.hardState.term === 0,
+    });
     this.#add(peer);
     return peer;
   }
@@ -73,18 +81,18 @@ export class PeerRegistry {
   createChild(region: Region): Peer | undefined {
     const { regionId } = region;
     const own = defined(
-      region.peers.find(({ storeId }) => storeId === this.#parts.host.storeId),
+      region.peers.find(({ storeId }) => storeId === this.#dependencies.host.storeId),
       'a part has a replica where its parent has one',
     );
-    const tombstone = this.#parts.destruction.tombstones.entries.get(regionId);
+    const tombstone = this.#dependencies.destruction.tombstones.entries.get(regionId);
     if (tombstone !== undefined && tombstone.peerId >= own.peerId) return undefined;
-    const blank = this.#parts.peers.get(regionId);
+    const blank = this.#dependencies.peers.get(regionId);
     if (blank !== undefined) {
       assert(!blank.isInitialised, `region ${regionId} is split off twice`);
       this.forget(blank);
       blank.remove();
     }
-    const log = this.#parts.log.region(regionId);
+    const log = this.#dependencies.log.region(regionId);
     const isNewborn = log.lastIndex === 0;
     if (isNewborn) {
       const { term, vote } = log.hardState;
@@ -95,41 +103,47 @@ export class PeerRegistry {
         commit: INITIAL_INDEX,
       };
       const { hardState } = log;
-      this.#parts.loop.writeFirst([
+      this.#dependencies.loop.writeFirst([
         { kind: 'truncated', regionId, index: INITIAL_INDEX, term: INITIAL_TERM },
         { kind: 'hard-state', regionId, hardState },
       ]);
     }
     const applied = { index: INITIAL_INDEX, term: INITIAL_TERM };
-    const peer = new Peer(this.#parts.host, { own, region, log, applied, isNewborn: isNewborn && blank === undefined });
+    const peer = new Peer(this.#dependencies.host, {
+      own,
+      region,
+      log,
+      applied,
+      isNewborn: isNewborn && blank === undefined,
+    });
     this.#add(peer);
     return peer;
   }
 
   #add(peer: Peer): void {
-    this.#parts.diverged.restore(peer);
-    this.#parts.peers.add(peer);
-    this.#parts.loop.add(peer);
-    this.#parts.clock.note(peer);
+    this.#dependencies.diverged.restore(peer);
+    this.#dependencies.peers.add(peer);
+    this.#dependencies.loop.add(peer);
+    this.#dependencies.clock.note(peer);
   }
 
   remove(peer: Peer, region: Region, committed?: EntryId): void {
     if (peer.isRemoved) return;
     const { regionId, isInitialised } = peer;
-    this.#parts.destruction.end(peer, { region, committed, clearsData: isInitialised });
-    if (isInitialised) for (const observer of this.#parts.host.observers) observer.removed?.(regionId);
+    this.#dependencies.destruction.end(peer, { region, committed, clearsData: isInitialised });
+    if (isInitialised) for (const observer of this.#dependencies.host.observers) observer.removed?.(regionId);
   }
 
   removeMerged(peer: Peer, mergedInto: Region): void {
-    this.#parts.destruction.end(peer, { region: peer.region, mergedInto, clearsData: true });
-    for (const observer of this.#parts.host.observers) observer.removed?.(peer.regionId);
+    this.#dependencies.destruction.end(peer, { region: peer.region, mergedInto, clearsData: true });
+    for (const observer of this.#dependencies.host.observers) observer.removed?.(peer.regionId);
   }
 
   forget(peer: Peer): void {
-    this.#parts.peers.remove(peer);
-    this.#parts.loop.forget(peer);
-    this.#parts.clock.forget(peer);
-    this.#parts.sender.forget(peer);
-    this.#parts.receiver.forget(peer);
+    this.#dependencies.peers.remove(peer);
+    this.#dependencies.loop.forget(peer);
+    this.#dependencies.clock.forget(peer);
+    this.#dependencies.sender.forget(peer);
+    this.#dependencies.receiver.forget(peer);
   }
 }

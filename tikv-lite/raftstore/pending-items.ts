@@ -5,7 +5,7 @@
  * depend on, then the entries, and then the hard states, whose commit index must not point beyond the log.
  *
  * A checkpoint in the same group writes hard states again. It takes them from the in-memory log, which is updated only
- * after the write, so they may be stale. Recovery uses the last hard state of a replica in a group, so `withNewest`
+ * after the write, so they may be stale. Recovery uses the last hard state of a replica in a group, so `withNewestHardStates`
  * replaces the stale ones.
  */
 
@@ -19,12 +19,12 @@ export interface HardStateOwner {
   readonly raft: { takeHardState(): HardState | undefined };
 }
 
-export class PendingItems {
+export class PendingLogItems {
   #initialItems: LogItem[] = [];
-  readonly #owners = new Set<HardStateOwner>();
+  readonly #hardStateOwners = new Set<HardStateOwner>();
 
   get isEmpty(): boolean {
-    return this.#initialItems.length === 0 && this.#owners.size === 0;
+    return this.#initialItems.length === 0 && this.#hardStateOwners.size === 0;
   }
 
   add(items: readonly LogItem[]): void {
@@ -33,7 +33,7 @@ export class PendingItems {
 
   /** The replica's hard state goes into the next group, whatever else does. */
   remember(owner: HardStateOwner): void {
-    this.#owners.add(owner);
+    this.#hardStateOwners.add(owner);
   }
 
   takeFoundations(): readonly LogItem[] {
@@ -44,17 +44,17 @@ export class PendingItems {
 
   takeHardStates(): readonly LogItem[] {
     const items: LogItem[] = [];
-    for (const owner of this.#owners) {
+    for (const owner of this.#hardStateOwners) {
       const hardState = owner.raft.takeHardState();
       if (hardState !== undefined) items.push({ kind: 'hard-state', regionId: owner.regionId, hardState });
     }
-    this.#owners.clear();
+    this.#hardStateOwners.clear();
     return items;
   }
 }
 
 /** Replaces the hard states in `items` by the newer ones in `hardStates`, which precede them in the group. */
-export function withNewest(items: readonly LogItem[], hardStates: readonly LogItem[]): readonly LogItem[] {
+export function withNewestHardStates(items: readonly LogItem[], hardStates: readonly LogItem[]): readonly LogItem[] {
   if (hardStates.length === 0) return items;
   const newest = new Map<RegionId, LogItem>();
   for (const item of hardStates) if (item.kind === 'hard-state') newest.set(item.regionId, item);

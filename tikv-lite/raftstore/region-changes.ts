@@ -9,7 +9,7 @@ import type { Message, Snapshot } from '../../raft/index.ts';
 import type { RegionCheckpoint } from './checkpoint.ts';
 import type { DivergedReplicas } from './consistency/diverged-replicas.ts';
 import type { Inbox } from './inbox.ts';
-import { MERGE_TRANSFER_TICKS } from './limits.ts';
+import { MERGE_LEADER_TRANSFER_TICKS } from './limits.ts';
 import type { LogItem } from './log/log-items.ts';
 import { isPastMergeEpoch, sameEpoch } from './merging.ts';
 import type { Peer } from './peer/peer.ts';
@@ -23,7 +23,7 @@ import type { SnapshotReceiver } from './snapshot/receiving.ts';
 import type { StaleReplicas } from './stale-replicas.ts';
 import type { StoreLoop } from './store-loop.ts';
 
-export interface RegionChangesParts {
+export interface RegionChangesDependencies {
   readonly storeId: StoreId;
   readonly observers: readonly RegionObserver[];
   readonly logger: Logger | undefined;
@@ -39,38 +39,38 @@ export interface RegionChangesParts {
 }
 
 export class RegionChanges {
-  readonly #parts: RegionChangesParts;
+  readonly #dependencies: RegionChangesDependencies;
 
-  constructor(parts: RegionChangesParts) {
-    this.#parts = parts;
+  constructor(parts: RegionChangesDependencies) {
+    this.#dependencies = parts;
   }
 
   membersChanged(peer: Peer, region: Region): void {
-    this.#parts.peers.move([], () => peer.publish(region));
-    this.#rememberCommit(peer);
-    this.#parts.clock.note(peer);
-    for (const observer of this.#parts.observers) observer.changed?.(peer);
+    this.#dependencies.peers.move([], () => peer.publish(region));
+    this.#persistCommitIndex(peer);
+    this.#dependencies.clock.note(peer);
+    for (const observer of this.#dependencies.observers) observer.changed?.(peer);
   }
 
   /**
    * Persists the commit index. A replica that forgot a membership change in a crash would need the votes of removed
    * members.
    */
-  #rememberCommit(peer: Peer): void {
-    this.#parts.loop.remember(peer);
+  #persistCommitIndex(peer: Peer): void {
+    this.#dependencies.loop.remember(peer);
   }
 
   regionSplit(parent: Peer, parts: readonly Region[]): void {
     const own = defined(parts.at(-1), 'a split has parts');
-    this.#parts.peers.move([parent], () => parent.publish(own));
+    this.#dependencies.peers.move([parent], () => parent.publish(own));
     const peers: Peer[] = [];
     for (const part of parts) {
-      const peer = part === own ? parent : this.#parts.registry.createChild(part);
+      const peer = part === own ? parent : this.#dependencies.registry.createChild(part);
       if (peer !== undefined) peers.push(peer);
     }
-    for (const peer of peers) this.#parts.diverged.inherit(parent, peer);
-    this.#rememberCommit(parent);
-    for (const observer of this.#parts.observers) {
+    for (const peer of peers) this.#dependencies.diverged.inherit(parent, peer);
+    this.#persistCommitIndex(parent);
+    for (const observer of this.#dependencies.observers) {
       observer.split?.(parent, peers);
       observer.changed?.(parent);
     }
@@ -78,7 +78,7 @@ export class RegionChanges {
     for (const peer of peers) {
       if (peer === parent) continue;
       if (parent.isLeader) peer.raft.campaignAfterSplit();
-      this.#parts.inbox.deliverHeld(peer);
+      this.#dependencies.inbox.deliverHeld(peer);
     }
   }
 
@@ -89,11 +89,11 @@ export class RegionChanges {
   #broadcastCommit(parent: Peer): void {
     if (!parent.raft.hasUnsentCommit) return;
     parent.raft.announceCommit();
-    this.#parts.loop.wake(parent);
+    this.#dependencies.loop.wake(parent);
   }
 
   mergePrepared(source: Peer): void {
-    this.#parts.clock.note(source);
+    this.#dependencies.clock.note(source);
     this.driveMerge(source);
   }
 
@@ -106,20 +106,20 @@ export class RegionChanges {
     const mergeState = source.merging.state;
     if (mergeState === undefined) return;
     const expected = mergeState.target;
-    const target = this.#parts.peers.get(expected.regionId);
+    const target = this.#dependencies.peers.get(expected.regionId);
     if (target !== undefined && sameEpoch(target.epoch, expected.epoch)) {
       target.merging.commit(source);
       this.#colocateLeaders(source, target);
       return;
     }
-    const end = this.#parts.destruction.tombstones.entries.get(expected.regionId);
+    const end = this.#dependencies.destruction.tombstones.entries.get(expected.regionId);
     const witness =
       target === undefined
         ? end && { epoch: end.region.epoch, installedVersion: end.installedVersion }
         : { epoch: target.epoch, installedVersion: target.installation.version };
     if (witness !== undefined && isPastMergeEpoch(expected.epoch, source.epoch, witness)) source.merging.rollBack();
-    else if (this.#parts.clock.ticks % MERGE_TRANSFER_TICKS === 0) {
-      this.#parts.stale.ask(source);
+    else if (this.#dependencies.clock.ticks % MERGE_LEADER_TRANSFER_TICKS === 0) {
+      this.#dependencies.stale.ask(source);
       source.leadership.transferToAny();
     }
   }
@@ -130,18 +130,18 @@ export class RegionChanges {
    * by now. If the local leader cannot supply them, another member may.
    */
   #colocateLeaders(source: Peer, target: Peer): void {
-    if (!source.isLeader || this.#parts.clock.ticks % MERGE_TRANSFER_TICKS !== 0) return;
+    if (!source.isLeader || this.#dependencies.clock.ticks % MERGE_LEADER_TRANSFER_TICKS !== 0) return;
     const leaderStore = target.leader?.storeId;
-    if (leaderStore !== this.#parts.storeId || source.merging.missingEntries() === undefined)
+    if (leaderStore !== this.#dependencies.storeId || source.merging.missingEntries() === undefined)
       source.leadership.transferToAny(leaderStore);
   }
 
   regionMerged(source: Peer, target: Peer, region: Region): void {
     const { regionId } = source;
-    this.#parts.destruction.end(source, { region: source.region, mergedInto: region, clearsData: false });
-    this.#parts.peers.move([target], () => target.publish(region));
-    this.#parts.diverged.inherit(source, target);
-    for (const observer of this.#parts.observers) {
+    this.#dependencies.destruction.end(source, { region: source.region, mergedInto: region, clearsData: false });
+    this.#dependencies.peers.move([target], () => target.publish(region));
+    this.#dependencies.diverged.inherit(source, target);
+    for (const observer of this.#dependencies.observers) {
       observer.merged?.(regionId, target);
       observer.changed?.(target);
       observer.removed?.(regionId);
@@ -149,13 +149,13 @@ export class RegionChanges {
   }
 
   beginInstalling(peer: Peer, snapshot: Snapshot, items: LogItem[]): void {
-    const { replica, replacing } = this.#parts.receiver.begin(peer, snapshot);
+    const { replica, replacing } = this.#dependencies.receiver.begin(peer, snapshot);
     const replaced: RegionCheckpoint[] = [];
     for (const [other, mergedInto] of replacing) {
       const { region, regionId } = other;
       replaced.push({ ...other.checkpoint, state: 'tombstone', merge: undefined, region, mergedInto });
-      this.#parts.destruction.end(other, { region, mergedInto, isReplaced: true, clearsData: true });
-      for (const observer of this.#parts.observers) observer.removed?.(regionId);
+      this.#dependencies.destruction.end(other, { region, mergedInto, isReplaced: true, clearsData: true });
+      for (const observer of this.#dependencies.observers) observer.removed?.(regionId);
     }
     peer.installation.begin(replica);
     items.push({ kind: 'applying', replica, replaced });
@@ -164,20 +164,20 @@ export class RegionChanges {
   install(peer: Peer, held: readonly Message[]): void {
     const { region } = peer.checkpoint;
     const formerRange = peer.isInitialised ? peer.region.range : undefined;
-    this.#parts.peers.move([peer], () => peer.publish(region));
+    this.#dependencies.peers.move([peer], () => peer.publish(region));
     peer.installation.hold(held);
-    this.#parts.receiver.install(peer, formerRange);
+    this.#dependencies.receiver.install(peer, formerRange);
   }
 
   installed(peer: Peer): void {
     const applied = peer.applier.last;
-    this.#parts.loop.writeToEngine([applyStateWrite(peer.regionId, applied)]);
-    this.#parts.loop.send(peer, peer.installation.end());
-    this.#parts.logger?.info({ regionId: peer.regionId, index: applied.index }, 'a snapshot was applied');
-    for (const observer of this.#parts.observers) {
+    this.#dependencies.loop.writeToEngine([applyStateWrite(peer.regionId, applied)]);
+    this.#dependencies.loop.send(peer, peer.installation.end());
+    this.#dependencies.logger?.info({ regionId: peer.regionId, index: applied.index }, 'a snapshot was applied');
+    for (const observer of this.#dependencies.observers) {
       observer.restored?.(peer);
       observer.changed?.(peer);
     }
-    this.#parts.loop.wake(peer);
+    this.#dependencies.loop.wake(peer);
   }
 }

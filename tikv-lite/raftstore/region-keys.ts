@@ -7,10 +7,10 @@
 import type { Key, KeyRange } from '../../base/index.ts';
 import { escapeKey } from '../mvcc/keys.ts';
 
-const GROUP = 8;
-const FULL_MARKER = 0xff;
+const MEMCOMPARABLE_GROUP_BYTES = 8;
+const FULL_GROUP_MARKER = 0xff;
 /** Marker of a last group without bytes; each byte adds one. */
-const EMPTY_MARKER = FULL_MARKER - GROUP;
+const EMPTY_GROUP_MARKER = FULL_GROUP_MARKER - MEMCOMPARABLE_GROUP_BYTES;
 
 export function regionKeyOf(userKey: Key): Key {
   return escapeKey(userKey) as Key;
@@ -32,12 +32,12 @@ export function regionRangeOf(userRange: KeyRange): KeyRange {
 export function userKeyAtOrAfter(regionKey: Key): Key {
   let prefix = '';
   let at = 0;
-  for (; at + GROUP < regionKey.length; at += GROUP + 1) {
-    const group = regionKey.slice(at, at + GROUP);
-    const marker = regionKey.charCodeAt(at + GROUP);
-    if (marker < FULL_MARKER) {
-      const isLast = at + GROUP + 1 === regionKey.length;
-      const fromMarker = marker - EMPTY_MARKER + (isLast ? 0 : 1);
+  for (; at + MEMCOMPARABLE_GROUP_BYTES < regionKey.length; at += MEMCOMPARABLE_GROUP_BYTES + 1) {
+    const group = regionKey.slice(at, at + MEMCOMPARABLE_GROUP_BYTES);
+    const marker = regionKey.charCodeAt(at + MEMCOMPARABLE_GROUP_BYTES);
+    if (marker < FULL_GROUP_MARKER) {
+      const isLast = at + MEMCOMPARABLE_GROUP_BYTES + 1 === regionKey.length;
+      const fromMarker = marker - EMPTY_GROUP_MARKER + (isLast ? 0 : 1);
       return (prefix + group.slice(0, Math.max(withoutPadding(group).length, fromMarker))) as Key;
     }
     prefix += group;

@@ -10,9 +10,9 @@
 
 import { ExpectedError, type Key, type KeyRange, type PeerId, type RegionId, type Ts } from '../../base/index.ts';
 import type {
-  Flow,
   PeerChange,
   PeerDescriptor,
+  ReadWriteTraffic,
   Region,
   RegionEpoch,
   RegionHeartbeat,
@@ -151,7 +151,7 @@ export interface RegionAdmin extends RegionReplica {
 
 /** A region's traffic during an interval, with a sample of its requests. */
 export interface SampledFlow {
-  readonly flow: Flow;
+  readonly flow: ReadWriteTraffic;
   readonly samples: readonly LoadSample[];
 }
 

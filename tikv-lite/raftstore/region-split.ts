@@ -5,7 +5,7 @@ import type { Region } from '../../pd/index.ts';
 import type { RegionSplit } from './region-kv.ts';
 
 /** Returns the reason why the split is invalid, or undefined. */
-export function refuseSplit(region: Region, splits: readonly RegionSplit[]): string | undefined {
+export function splitRejectionReason(region: Region, splits: readonly RegionSplit[]): string | undefined {
   if (splits.length === 0) return 'a split needs a key';
   const { start, end } = region.range;
   let previous = start;
@@ -22,7 +22,7 @@ export function refuseSplit(region: Region, splits: readonly RegionSplit[]): str
 
 /**
  * Returns the resulting regions in key order, all with members on the same stores. The last one keeps the id. The split
- * must pass `refuseSplit` again first, because members may have changed since it was proposed.
+ * must pass `splitRejectionReason` again first, because members may have changed since it was proposed.
  */
 export function regionsAfterSplit(region: Region, splits: readonly RegionSplit[]): readonly Region[] {
   const epoch = { confVer: region.epoch.confVer, version: region.epoch.version + splits.length };

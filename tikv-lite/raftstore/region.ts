@@ -27,7 +27,7 @@ export interface ApplyState {
 const LOCAL_PREFIX = '\x01';
 export const LOCAL_RANGE: KeyRange = { start: LOCAL_PREFIX as Key, end: '\x02' as Key };
 export const REGION_STATE_RANGE: KeyRange = { start: `${LOCAL_PREFIX}r` as Key, end: `${LOCAL_PREFIX}s` as Key };
-export const DIVERGED_RANGE: KeyRange = { start: `${LOCAL_PREFIX}d` as Key, end: `${LOCAL_PREFIX}e` as Key };
+export const DIVERGED_MARKER_RANGE: KeyRange = { start: `${LOCAL_PREFIX}d` as Key, end: `${LOCAL_PREFIX}e` as Key };
 
 function idBytes(id: number): string {
   const bytes = Buffer.alloc(8);
@@ -39,8 +39,8 @@ export function applyStateKey(regionId: RegionId): Key {
   return `${LOCAL_PREFIX}a${idBytes(regionId)}` as Key;
 }
 
-export function divergedKey(regionId: RegionId): Key {
-  return `${DIVERGED_RANGE.start}${idBytes(regionId)}` as Key;
+export function divergedMarkerKey(regionId: RegionId): Key {
+  return `${DIVERGED_MARKER_RANGE.start}${idBytes(regionId)}` as Key;
 }
 
 /** Returns the region of a local record. */

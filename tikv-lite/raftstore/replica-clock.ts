@@ -3,18 +3,18 @@
 import type { StoreId } from '../../base/index.ts';
 import { Hibernation } from './hibernation.ts';
 import {
+  CONNECTION_CHECK_TICKS,
   ELECTION_TICKS,
   IDLE_HEARTBEAT_MS,
   LOG_TRIM_TICKS,
-  NEIGHBOUR_TICKS,
-  STALE_CHECK_MS,
+  STALE_PEER_CHECK_MS,
   TICK_MS,
 } from './limits.ts';
 import { trimLogs } from './log-trimming.ts';
 import type { Peer } from './peer/peer.ts';
 import type { HostedPeer, PeerDirectory } from './peer-directory.ts';
 import { StallTolerantClock } from './stall-tolerant-clock.ts';
-import { type PeerSignal, type RegionMessage, signalOf } from './transport.ts';
+import { newSignalMessage, type PeerSignal, type RegionMessage } from './transport.ts';
 
 export type TickedPeer = HostedPeer &
   Pick<
@@ -44,12 +44,12 @@ export interface ReplicaClockHost<P extends TickedPeer> {
 
 export class ReplicaClock<P extends TickedPeer> {
   readonly #host: ReplicaClockHost<P>;
-  readonly #ticking = new Set<P>();
+  readonly #tickingPeers = new Set<P>();
   readonly #hibernation = new Hibernation<P>();
   #isRunning = false;
   #ticks = 0;
   #tickedAtMs = 0;
-  #staleCheck: Iterator<P> | undefined;
+  #stalePeerCheckCursor: Iterator<P> | undefined;
   readonly #stallTolerantClock: StallTolerantClock;
 
   constructor(host: ReplicaClockHost<P>) {
@@ -72,14 +72,14 @@ export class ReplicaClock<P extends TickedPeer> {
   /** Begins to tick a replica that needs it. */
   note(peer: P): void {
     if (!peer.raft.needsTicks) return;
-    this.#ticking.add(peer);
+    this.#tickingPeers.add(peer);
     if (this.#isRunning) return;
     this.#isRunning = true;
     this.#host.startClock();
   }
 
   forget(peer: P): void {
-    this.#ticking.delete(peer);
+    this.#tickingPeers.delete(peer);
     this.#hibernation.rouse(peer);
   }
 
@@ -109,27 +109,28 @@ export class ReplicaClock<P extends TickedPeer> {
     this.#tickedAtMs = this.#host.monotonicMs();
     this.#stallTolerantClock.tick();
     const signals: RegionMessage[] = [];
-    for (const peer of this.#ticking) {
-      if (peer.raft.needsTicks) this.#tickOne(peer, signals);
-      else this.#ticking.delete(peer);
+    for (const peer of this.#tickingPeers) {
+      if (peer.raft.needsTicks) this.#tickPeer(peer, signals);
+      else this.#tickingPeers.delete(peer);
     }
     if (this.#ticks % LOG_TRIM_TICKS === 0) trimLogs(this.#host.peers.all(), this.#host.logQuotaBytes());
-    if (this.#ticks % NEIGHBOUR_TICKS === 0) this.#host.prepare(neighboursOf(this.#host.peers.all()));
+    if (this.#ticks % CONNECTION_CHECK_TICKS === 0) this.#host.prepare(storesSharingRegions(this.#host.peers.all()));
     this.#checkHibernated();
     this.#checkStalePeers();
     if (signals.length > 0) this.#host.send(signals);
-    this.#isRunning = this.#ticking.size > 0 || this.#hibernation.size > 0;
+    this.#isRunning = this.#tickingPeers.size > 0 || this.#hibernation.size > 0;
     return this.#isRunning;
   }
 
-  #tickOne(peer: P, signals: RegionMessage[]): void {
+  #tickPeer(peer: P, signals: RegionMessage[]): void {
     peer.raft.tick();
     this.#host.awaken(peer);
     if (peer.merging.state !== undefined) this.#host.driveMerge(peer);
     if (peer.sleep.isUnled) this.#host.doubt(peer);
-    if (peer.sleep.asks) signalOthers(peer, 'hibernate-request', signals);
+    if (peer.sleep.asks) signalOtherPeers(peer, 'hibernate-request', signals);
     const { leader, region } = peer;
-    if (peer.sleep.isForgotten && leader !== undefined) signals.push(signalOf(region, peer.peer, leader, 'wake-up'));
+    if (peer.sleep.isForgotten && leader !== undefined)
+      signals.push(newSignalMessage(region, peer.peer, leader, 'wake-up'));
   }
 
   #checkHibernated(): void {
@@ -145,16 +146,16 @@ export class ReplicaClock<P extends TickedPeer> {
     }
   }
 
-  /** Checks a few hibernated replicas per tick, so that each is checked once per `STALE_CHECK_MS`. */
+  /** Checks a few hibernated replicas per tick, so that each is checked once per `STALE_PEER_CHECK_MS`. */
   #checkStalePeers(): void {
     const { peers } = this.#host;
-    const checkTicks = STALE_CHECK_MS / TICK_MS;
+    const checkTicks = STALE_PEER_CHECK_MS / TICK_MS;
     if (this.#ticks % Math.ceil(checkTicks / Math.max(1, peers.size)) !== 0) return;
     for (let count = Math.ceil(peers.size / checkTicks); count > 0; count--) {
-      this.#staleCheck ??= peers.all();
-      const { value: peer, done } = this.#staleCheck.next();
+      this.#stalePeerCheckCursor ??= peers.all();
+      const { value: peer, done } = this.#stalePeerCheckCursor.next();
       if (done === true) {
-        this.#staleCheck = undefined;
+        this.#stalePeerCheckCursor = undefined;
         return;
       }
       if (this.#hibernation.isAsleep(peer)) this.#host.doubt(peer);
@@ -165,21 +166,21 @@ export class ReplicaClock<P extends TickedPeer> {
   heed(peer: P, { from, signal }: RegionMessage): void {
     if (signal === 'wake-up') peer.stir();
     else if (signal === 'hibernate-request' && peer.sleep.isPossibleUnder(from.peerId)) {
-      this.#host.send([signalOf(peer.region, peer.peer, from, 'hibernate-response')]);
-      this.#ticking.delete(peer);
+      this.#host.send([newSignalMessage(peer.region, peer.peer, from, 'hibernate-response')]);
+      this.#tickingPeers.delete(peer);
       peer.sleep.begin();
       this.#hibernation.lullFollower(peer, from.storeId);
     } else if (signal === 'hibernate-response' && peer.sleep.consent(from.peerId)) {
       const followers = peer.region.peers.filter(({ peerId }) => peerId !== peer.peerId);
       const stores = followers.map(({ storeId }) => storeId);
-      this.#ticking.delete(peer);
+      this.#tickingPeers.delete(peer);
       peer.sleep.begin();
       this.#hibernation.lullLeader(peer, stores);
     }
   }
 }
 
-function neighboursOf(peers: Iterable<TickedPeer>): ReadonlySet<StoreId> {
+function storesSharingRegions(peers: Iterable<TickedPeer>): ReadonlySet<StoreId> {
   const stores = new Set<StoreId>();
   for (const { region, peer } of peers) {
     for (const { storeId } of region.peers) if (storeId !== peer.storeId) stores.add(storeId);
@@ -187,8 +188,8 @@ function neighboursOf(peers: Iterable<TickedPeer>): ReadonlySet<StoreId> {
   return stores;
 }
 
-function signalOthers(peer: TickedPeer, signal: PeerSignal, into: RegionMessage[]): void {
+function signalOtherPeers(peer: TickedPeer, signal: PeerSignal, into: RegionMessage[]): void {
   for (const other of peer.region.peers) {
-    if (other.peerId !== peer.peerId) into.push(signalOf(peer.region, peer.peer, other, signal));
+    if (other.peerId !== peer.peerId) into.push(newSignalMessage(peer.region, peer.peer, other, signal));
   }
 }

@@ -7,7 +7,7 @@
 /** A log write that takes longer is slow. TiKV's inspect-interval, as its time limit. */
 export const SLOW_WRITE_MS = 500;
 /** The share of slow writes at which the score doubles. */
-const FULL_SHARE = 0.1;
+const SCORE_DOUBLING_SLOW_RATIO = 0.1;
 const RECOVERY_MS = 5 * 60_000;
 const MIN_SLOW_SCORE = 1;
 export const MAX_SLOW_SCORE = 100;
@@ -39,7 +39,7 @@ export class SlowScore {
     const writes = this.#writes + (isStuck ? 1 : 0);
     const passedMs = nowMs - this.#roundBeganMs;
     if (slow === 0) this.#value -= (passedMs * MAX_SLOW_SCORE) / RECOVERY_MS;
-    else this.#value *= 1 + Math.min(1, slow / writes / FULL_SHARE);
+    else this.#value *= 1 + Math.min(1, slow / writes / SCORE_DOUBLING_SLOW_RATIO);
     this.#value = Math.min(MAX_SLOW_SCORE, Math.max(MIN_SLOW_SCORE, this.#value));
     this.#writes = 0;
     this.#slowWrites = 0;

@@ -38,13 +38,13 @@ export const DEFAULT_SPLIT_LIMITS: SplitLimits = {
 };
 
 /** A replica as the checker sees it. */
-export interface CheckedRegion extends RegionKv {
+export interface SplitCheckRegion extends RegionKv {
   readonly statistics: { readonly flow: FlowMeter };
 }
 
-export interface CheckedStore {
+export interface SplitCheckStore {
   readonly engine: KvEngine;
-  readonly regions: Iterable<CheckedRegion>;
+  readonly regions: Iterable<SplitCheckRegion>;
 }
 
 export interface SplitCheckerOptions {
@@ -60,36 +60,36 @@ const MAX_NEW_REGIONS = 10;
 export class SplitChecker {
   readonly #options: SplitCheckerOptions;
   readonly #limits: SplitLimits;
-  #store: CheckedStore | undefined;
+  #store: SplitCheckStore | undefined;
   #requests: SplitRequests | undefined;
-  readonly #rounds: PeriodicTask;
+  readonly #periodicCheck: PeriodicTask;
   #isChecking = false;
   /** The latest reads of the engine. */
-  #measuring: Promise<unknown> | undefined;
+  #runningMeasurement: Promise<unknown> | undefined;
 
   constructor(options: SplitCheckerOptions) {
     this.#options = options;
     this.#limits = { ...DEFAULT_SPLIT_LIMITS, ...options.limits };
-    this.#rounds = new PeriodicTask({
+    this.#periodicCheck = new PeriodicTask({
       timers: options.timers,
       intervalMs: this.#limits.secondsPerSizeCheck * SECOND_MS,
       round: () => void this.#checkSizes(),
     });
   }
 
-  start(store: CheckedStore, requests: SplitRequests): void {
+  start(store: SplitCheckStore, requests: SplitRequests): void {
     this.#store = store;
     this.#requests = requests;
-    this.#rounds.start();
+    this.#periodicCheck.start();
   }
 
   close(): void {
-    this.#rounds.close();
+    this.#periodicCheck.close();
   }
 
   /** After `close`, resolves when the checker no longer reads the engine. It does not wait for a split. */
   async untilIdle(): Promise<void> {
-    await Promise.allSettled([this.#measuring]);
+    await Promise.allSettled([this.#runningMeasurement]);
   }
 
   /** Returns the middle key of a region for a split without given keys, or no key if the region is too small. */
@@ -102,12 +102,12 @@ export class SplitChecker {
     if (store === undefined || this.#isChecking) return;
     this.#isChecking = true;
     try {
-      const due: CheckedRegion[] = [];
-      for (const region of store.regions) if (region.isLeader && this.#isDue(region)) due.push(region);
+      const due: SplitCheckRegion[] = [];
+      for (const region of store.regions) if (region.isLeader && this.#needsSizeCheck(region)) due.push(region);
       for (const region of due) {
-        if (this.#rounds.isClosed) return;
-        const keys = await (this.#measuring = this.#measure(store.engine, region));
-        if (keys.length > 0 && !this.#rounds.isClosed) await this.#requestSplit(region, keys);
+        if (this.#periodicCheck.isClosed) return;
+        const keys = await (this.#runningMeasurement = this.#measureAndFindSplitKeys(store.engine, region));
+        if (keys.length > 0 && !this.#periodicCheck.isClosed) await this.#requestSplit(region, keys);
       }
     } catch (error) {
       this.#options.logger?.warn({ err: error }, 'failed to check region sizes; will retry');
@@ -116,12 +116,12 @@ export class SplitChecker {
     }
   }
 
-  #isDue({ statistics: { flow } }: CheckedRegion): boolean {
+  #needsSizeCheck({ statistics: { flow } }: SplitCheckRegion): boolean {
     return !flow.isMeasured || flow.uncheckedBytes >= this.#limits.splitBytes / 16;
   }
 
   /** Records the region's size, and returns the keys at which it should be split. */
-  async #measure(engine: KvEngine, checked: CheckedRegion): Promise<readonly Key[]> {
+  async #measureAndFindSplitKeys(engine: KvEngine, checked: SplitCheckRegion): Promise<readonly Key[]> {
     const { region } = checked;
     const { flow } = checked.statistics;
     const { splitBytes, splitKeys, splitsBySize } = this.#limits;

@@ -13,7 +13,7 @@ import { engineRangesOf } from './clear-data.ts';
 import { regionKeyOf, userRangeOf } from './region-keys.ts';
 
 /** The acceptable error, as a share of one part. */
-const TOLERANCE = 1 / 32;
+const SPLIT_SIZE_TOLERANCE = 1 / 32;
 /** Each bisection step determines one bit of the key. */
 const BITS_PER_CHARACTER = 8;
 const SAMPLED_PAIRS = 128;
@@ -26,12 +26,12 @@ export async function estimateBytes(engine: KvEngine, range: KeyRange): Promise<
 }
 
 /** The engine key range of the rows in a range of region keys, and the mapping back to region keys. */
-interface Rows {
+interface EngineRowRange {
   readonly range: KeyRange;
   regionKey(engineKey: Key): Key;
 }
 
-function rowsOf(range: KeyRange): readonly Rows[] {
+function engineRowRanges(range: KeyRange): readonly EngineRowRange[] {
   return [
     { range: familyRange(DATA_FAMILY, userRangeOf(range)), regionKey: (key) => regionKeyOf(plainUserKey(key)) },
     { range: rawRange(range), regionKey: userKeyOfRaw },
@@ -42,7 +42,7 @@ function rowsOf(range: KeyRange): readonly Rows[] {
 export async function estimateKeys(engine: KvEngine, range: KeyRange, bytes: number): Promise<number> {
   const sample: KvPair[] = [];
   let isWhole = true;
-  for (const rows of rowsOf(range)) {
+  for (const rows of engineRowRanges(range)) {
     const first = await engine.scan(rows.range, SAMPLED_PAIRS, false);
     sample.push(...first);
     if (first.length < SAMPLED_PAIRS) continue;
@@ -68,7 +68,7 @@ export async function findSplitKeys(engine: KvEngine, range: KeyRange, parts: nu
       low,
       high: last,
       target: (total * part) / parts,
-      slack: (total * TOLERANCE) / parts,
+      slack: (total * SPLIT_SIZE_TOLERANCE) / parts,
     });
     const next = await firstRow(engine, { start: place, end: range.end });
     if (next === undefined) break;
@@ -82,7 +82,7 @@ export async function findSplitKeys(engine: KvEngine, range: KeyRange, parts: nu
 /** The region key of the first row of a range. */
 async function firstRow(engine: KvEngine, range: KeyRange): Promise<Key | undefined> {
   let first: Key | undefined;
-  for (const rows of rowsOf(range)) {
+  for (const rows of engineRowRanges(range)) {
     const [pair] = await engine.scan(rows.range, 1, false);
     const key = pair === undefined ? undefined : rows.regionKey(pair.key);
     if (key !== undefined && (first === undefined || key < first)) first = key;
@@ -92,7 +92,7 @@ async function firstRow(engine: KvEngine, range: KeyRange): Promise<Key | undefi
 
 async function lastRow(engine: KvEngine, range: KeyRange): Promise<Key | undefined> {
   let last: Key | undefined;
-  for (const rows of rowsOf(range)) {
+  for (const rows of engineRowRanges(range)) {
     const [pair] = await engine.scan(rows.range, 1, true);
     const key = pair === undefined ? undefined : rows.regionKey(pair.key);
     if (key !== undefined && (last === undefined || key > last)) last = key;
@@ -100,7 +100,7 @@ async function lastRow(engine: KvEngine, range: KeyRange): Promise<Key | undefin
   return last;
 }
 
-interface Search {
+interface BisectionBounds {
   /** Region keys. */
   readonly low: Key;
   readonly high: Key;
@@ -109,11 +109,11 @@ interface Search {
   readonly slack: number;
 }
 
-async function bisect(engine: KvEngine, range: KeyRange, { low, high, target, slack }: Search): Promise<Key> {
+async function bisect(engine: KvEngine, range: KeyRange, { low, high, target, slack }: BisectionBounds): Promise<Key> {
   let [from, to] = [low, high];
   const maxSteps = BITS_PER_CHARACTER * Math.max(low.length, high.length);
   for (let step = 0; step < maxSteps; step++) {
-    const middle = between(from, to);
+    const middle = midpointKey(from, to);
     if (middle === undefined) break;
     const below = await estimateBytes(engine, { start: range.start, end: middle });
     if (Math.abs(below - target) <= slack) return middle;
@@ -124,15 +124,15 @@ async function bisect(engine: KvEngine, range: KeyRange, { low, high, target, sl
 }
 
 /** The key halfway between two others, as if their bytes were the digits of a fraction; undefined when there is none left. */
-export function between(low: Key, high: Key): Key | undefined {
+export function midpointKey(low: Key, high: Key): Key | undefined {
   // With one digit more than either has, there is a middle even for neighbours.
   const digits = Math.max(low.length, high.length) + 1;
-  const sum = fractionOf(low, digits) + fractionOf(high, digits);
+  const sum = keyAsFixedPoint(low, digits) + keyAsFixedPoint(high, digits);
   const middle = (sum >> 1n).toString(16).padStart(2 * digits, '0');
   const key = Buffer.from(middle, 'hex').toString('latin1').replace(/\0+$/, '') as Key;
   return key > low && key < high ? key : undefined;
 }
 
-function fractionOf(key: Key, digits: number): bigint {
+function keyAsFixedPoint(key: Key, digits: number): bigint {
   return BigInt(`0x${Buffer.from(key.padEnd(digits, '\0'), 'latin1').toString('hex')}`);
 }

@@ -18,13 +18,13 @@ import type { KeyRange, PeerId, RegionId, StoreId } from '../../base/index.ts';
 import type { PeerDescriptor, Region, RegionEpoch } from '../../pd/index.ts';
 import { STALE_CHECK_RETRY_MS } from './limits.ts';
 import type { Tombstone } from './message-routing.ts';
-import { type RegionMessage, signalOf } from './transport.ts';
+import { newSignalMessage, type RegionMessage } from './transport.ts';
 
 /** The longest chain of merges that is followed. */
-const MAX_CHAIN = 64;
+const MAX_MERGE_CHAIN_LENGTH = 64;
 
 /** What has to be known of a replica here. */
-export interface StaleSuspect {
+export interface PossiblyStalePeer {
   readonly regionId: RegionId;
   readonly peerId: PeerId;
   readonly peer: PeerDescriptor;
@@ -41,7 +41,7 @@ export interface StaleSuspect {
   readonly published: { readonly cache: { readonly all: readonly PeerDescriptor[] } };
 }
 
-export interface StaleReplicasHost<P extends StaleSuspect> {
+export interface StaleReplicasHost<P extends PossiblyStalePeer> {
   readonly storeId: StoreId;
   resident(regionId: RegionId): P | undefined;
   residentsIn(range: KeyRange): readonly P[];
@@ -57,7 +57,7 @@ interface ReportedMembers {
   readonly members: readonly PeerDescriptor[];
 }
 
-export class StaleReplicas<P extends StaleSuspect> {
+export class StaleReplicas<P extends PossiblyStalePeer> {
   readonly #host: StaleReplicasHost<P>;
   /** For each merged local replica, its target region right after the merge. */
   readonly #mergedInto = new Map<RegionId, Region>();
@@ -76,7 +76,7 @@ export class StaleReplicas<P extends StaleSuspect> {
     const nowMs = this.#host.monotonicMs();
     if (nowMs - (this.#probedAtMs.get(peer) ?? Number.NEGATIVE_INFINITY) < STALE_CHECK_RETRY_MS) return;
     this.#probedAtMs.set(peer, nowMs);
-    this.#probeAll(peer);
+    this.#probeAllMembers(peer);
   }
 
   /** Starts stale peer checks for older local replicas that overlap the range of a region with this epoch. */
@@ -86,12 +86,14 @@ export class StaleReplicas<P extends StaleSuspect> {
     }
   }
 
-  #probeAll(peer: P): void {
+  #probeAllMembers(peer: P): void {
     const others = new Map<PeerId, PeerDescriptor>();
     const members = this.#reportedMembers.get(peer)?.members ?? [];
     for (const one of [...peer.region.peers, ...peer.published.cache.all, ...members]) others.set(one.peerId, one);
     others.delete(peer.peerId);
-    const questions = [...others.values()].map((to) => signalOf(peer.region, peer.peer, to, 'check-stale-peer'));
+    const questions = [...others.values()].map((to) =>
+      newSignalMessage(peer.region, peer.peer, to, 'check-stale-peer'),
+    );
     const target = this.#mergedInto.get(peer.regionId);
     if (target !== undefined) questions.push(...this.#probesFor(target));
     if (questions.length > 0) this.#host.send(questions);
@@ -101,7 +103,7 @@ export class StaleReplicas<P extends StaleSuspect> {
   #probesFor(target: Region): readonly RegionMessage[] {
     const own = target.peers.find(({ storeId }) => storeId === this.#host.storeId);
     if (own === undefined || this.#host.resident(target.regionId) !== undefined) return [];
-    return target.peers.filter((one) => one !== own).map((to) => signalOf(target, own, to, 'check-stale-peer'));
+    return target.peers.filter((one) => one !== own).map((to) => newSignalMessage(target, own, to, 'check-stale-peer'));
   }
 
   /** Handles a message for an absent replica, which shows that it was removed or that it supersedes earlier ones. */
@@ -118,7 +120,7 @@ export class StaleReplicas<P extends StaleSuspect> {
   noteMembers(peer: P, { epoch, members = [] }: RegionMessage): void {
     if (epoch.confVer <= (this.#reportedMembers.get(peer)?.confVer ?? peer.epoch.confVer)) return;
     this.#reportedMembers.set(peer, { confVer: epoch.confVer, members });
-    this.#probeAll(peer);
+    this.#probeAllMembers(peer);
   }
 
   /**
@@ -127,7 +129,7 @@ export class StaleReplicas<P extends StaleSuspect> {
    */
   isPartOf({ regionId: merged }: P, regionId: RegionId, { version }: RegionEpoch): boolean {
     let target = this.#mergedInto.get(merged);
-    for (let depth = 0; target !== undefined && depth < MAX_CHAIN; depth++) {
+    for (let depth = 0; target !== undefined && depth < MAX_MERGE_CHAIN_LENGTH; depth++) {
       if (target.regionId === regionId) return version >= target.epoch.version;
       target = this.#mergedInto.get(target.regionId);
     }
@@ -143,7 +145,7 @@ export class StaleReplicas<P extends StaleSuspect> {
   settle(): void {
     for (const [regionId, mergedInto] of this.#mergedInto) {
       const peer = this.#host.resident(regionId);
-      if (peer !== undefined && !(peer.isReplayed && this.#isPast(mergedInto))) continue;
+      if (peer !== undefined && !(peer.isReplayed && this.#willNeverCommitMerge(mergedInto))) continue;
       this.#mergedInto.delete(regionId);
       if (this.#mergedInto.size === 0) this.#maxRemovedPeerId.clear();
       if (peer !== undefined) this.#host.remove(peer, mergedInto);
@@ -155,22 +157,22 @@ export class StaleReplicas<P extends StaleSuspect> {
     const replaced = new Map<P, Region>();
     for (const [regionId, mergedInto] of this.#mergedInto) {
       const peer = this.#host.resident(regionId);
-      if (peer !== undefined && this.#endsWith(peer, region, 0)) replaced.set(peer, mergedInto);
+      if (peer !== undefined && this.#isSupersededBySnapshot(peer, region, 0)) replaced.set(peer, mergedInto);
     }
     return replaced;
   }
 
-  #endsWith(peer: P, snapshot: Region, depth: number): boolean {
+  #isSupersededBySnapshot(peer: P, snapshot: Region, depth: number): boolean {
     const target = this.#mergedInto.get(peer.regionId);
-    if (target === undefined || peer.isInstalling || !peer.isReplayed || depth > MAX_CHAIN) return false;
+    if (target === undefined || peer.isInstalling || !peer.isReplayed || depth > MAX_MERGE_CHAIN_LENGTH) return false;
     if (target.regionId === snapshot.regionId) return snapshot.epoch.version >= target.epoch.version;
-    if (this.#isPast(target)) return true;
+    if (this.#willNeverCommitMerge(target)) return true;
     const between = this.#host.resident(target.regionId);
-    return between !== undefined && this.#endsWith(between, snapshot, depth + 1);
+    return between !== undefined && this.#isSupersededBySnapshot(between, snapshot, depth + 1);
   }
 
   /** Returns whether the merge target's local replica will never apply the CommitMerge entry. */
-  #isPast(target: Region): boolean {
+  #willNeverCommitMerge(target: Region): boolean {
     const own = target.peers.find(({ storeId }) => storeId === this.#host.storeId);
     if (own === undefined) return false;
     const resident = this.#host.resident(target.regionId);

@@ -5,16 +5,16 @@
 
 import { DiskError, type Env } from '../../base/index.ts';
 
-const NAME = 'RESERVE';
+const RESERVE_FILE_NAME = 'RESERVE';
 /** After a start has used the reserve, it reserves as much as still fits. */
-const MAX_BYTES = 512 << 10;
-const MIN_BYTES = 16 << 10;
+const MAX_RESERVE_FILE_BYTES = 512 << 10;
+const MIN_RESERVE_FILE_BYTES = 16 << 10;
 
 /** Creates the largest reserve that fits. Its bytes are random, because some file systems compress. */
 export async function keepReserve({ disk, random }: Pick<Env, 'disk' | 'random'>, directory: string): Promise<void> {
-  const path = `${directory}/${NAME}`;
+  const path = `${directory}/${RESERVE_FILE_NAME}`;
   const keptBytes = (await disk.readFile(path))?.length ?? 0;
-  for (let bytes = MAX_BYTES; bytes > keptBytes && bytes >= MIN_BYTES; bytes /= 2) {
+  for (let bytes = MAX_RESERVE_FILE_BYTES; bytes > keptBytes && bytes >= MIN_RESERVE_FILE_BYTES; bytes /= 2) {
     try {
       return await disk.replaceFile(path, random.bytes(bytes));
     } catch (error) {
@@ -24,6 +24,6 @@ export async function keepReserve({ disk, random }: Pick<Env, 'disk' | 'random'>
 }
 
 /** Also matches the leftovers of a failed attempt. */
-export function isReserve(name: string): boolean {
-  return name.startsWith(NAME);
+export function isReserveFile(name: string): boolean {
+  return name.startsWith(RESERVE_FILE_NAME);
 }

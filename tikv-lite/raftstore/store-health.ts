@@ -9,19 +9,19 @@
 
 import {
   type Clock,
-  FULL_DISK_ONSET_MS,
+  FULL_DISK_DEBOUNCE_MS,
   HealthReports,
   Hysteresis,
   isMuchSlower,
   type Logger,
-  SLOW_DISK_ONSET_MS,
+  medianLatency,
+  SLOW_DISK_DEBOUNCE_MS,
   type StoreId,
   SyncLatency,
-  typicalOf,
 } from '../../base/index.ts';
-import type { Region, ReplicaId, StoreTrouble } from '../../pd/index.ts';
-import { MAX_REASON_LENGTH, NO_PD_ONSET_MS } from './limits.ts';
-import { type HealthReport, LEADER_TROUBLES, type LeaderTrouble } from './transport.ts';
+import type { Region, ReplicaId, StoreFault } from '../../pd/index.ts';
+import { MAX_HEALTH_MESSAGE_LENGTH, PD_UNREACHABLE_AFTER_MS } from './limits.ts';
+import { type HealthReport, LEADER_TROUBLES, type LeaderHealthProblem } from './transport.ts';
 
 export interface HealthHost {
   readonly storeId: StoreId;
@@ -43,45 +43,45 @@ export interface HealthObservation {
 export class StoreHealth {
   readonly latency: SyncLatency;
   readonly #host: HealthHost;
-  readonly #neighbours: HealthReports<StoreId, LeaderTrouble, HealthReport>;
-  readonly #isFull = new Hysteresis(FULL_DISK_ONSET_MS);
-  readonly #lacksPd = new Hysteresis(NO_PD_ONSET_MS);
-  readonly #isSlow = new Hysteresis(SLOW_DISK_ONSET_MS);
-  #fullReason = '';
-  #slowReason = '';
+  readonly #peerStoreReports: HealthReports<StoreId, LeaderHealthProblem, HealthReport>;
+  readonly #isDiskFull = new Hysteresis(FULL_DISK_DEBOUNCE_MS);
+  readonly #isPdUnreachable = new Hysteresis(PD_UNREACHABLE_AFTER_MS);
+  readonly #isDiskSlow = new Hysteresis(SLOW_DISK_DEBOUNCE_MS);
+  #diskFullReason = '';
+  #diskSlowReason = '';
   #diverged: { readonly reason: string; readonly replicas: readonly ReplicaId[] } = {
     reason: '',
     replicas: [],
   };
   #report: HealthReport | undefined;
   /** The neighbours that have been sent the current report. */
-  readonly #informed = new Set<StoreId>();
-  #logged: readonly StoreTrouble[] = [];
-  #hasFullNeighbour = false;
+  readonly #notifiedStores = new Set<StoreId>();
+  #loggedProblems: readonly StoreFault[] = [];
+  #isAnyPeerStoreFull = false;
 
   constructor(host: HealthHost) {
     this.#host = host;
-    this.#neighbours = new HealthReports(host.clock, LEADER_TROUBLES);
+    this.#peerStoreReports = new HealthReports(host.clock, LEADER_TROUBLES);
     this.latency = new SyncLatency(host.clock);
   }
 
   /** The current troubles of this store, the worst first. */
-  get troubles(): readonly StoreTrouble[] {
-    const troubles: StoreTrouble[] = [];
+  get troubles(): readonly StoreFault[] {
+    const troubles: StoreFault[] = [];
     const failure = this.#host.failure();
     if (failure !== undefined) troubles.push({ kind: 'failed', reason: firstLineOf(failure.message) });
     const replicas = this.#diverged.replicas.filter((replica) => this.#host.hasReplica(replica));
     if (replicas.length > 0) troubles.push({ kind: 'diverged', reason: this.#diverged.reason, replicas });
     if (failure !== undefined) return troubles;
-    const full = this.#host.spaceProblem() ?? (this.#isFull.isOn ? this.#fullReason : undefined);
+    const full = this.#host.spaceProblem() ?? (this.#isDiskFull.isOn ? this.#diskFullReason : undefined);
     if (full !== undefined) troubles.push({ kind: 'disk-full', reason: full });
-    if (this.#lacksPd.isOn) troubles.push({ kind: 'no-pd', reason: 'it reaches other stores, but not PD' });
-    if (this.#isSlow.isOn) troubles.push({ kind: 'disk-slow', reason: this.#slowReason });
+    if (this.#isPdUnreachable.isOn) troubles.push({ kind: 'no-pd', reason: 'it reaches other stores, but not PD' });
+    if (this.#isDiskSlow.isOn) troubles.push({ kind: 'disk-slow', reason: this.#diskSlowReason });
     return troubles;
   }
 
   /** The worst trouble that makes this store unfit to lead, as of the last `update`. */
-  get leaderTrouble(): LeaderTrouble | undefined {
+  get leaderTrouble(): LeaderHealthProblem | undefined {
     return this.#report?.trouble;
   }
 
@@ -92,11 +92,13 @@ export class StoreHealth {
 
   /** Whether the disk should be synced only to measure it. */
   get needsProbe(): boolean {
-    return this.latency.needsProbe(this.#neighbourSyncsMs());
+    return this.latency.needsProbe(this.#peerStoreSyncLatenciesMs());
   }
 
   get neighboursWithoutPd(): readonly StoreId[] {
-    return this.#neighbours.current().flatMap(({ id, trouble, hasPd }) => (trouble === 'no-pd' && !hasPd ? [id] : []));
+    return this.#peerStoreReports
+      .current()
+      .flatMap(({ id, trouble, hasPd }) => (trouble === 'no-pd' && !hasPd ? [id] : []));
   }
 
   /** Replaces the list of replicas that differ from the majority of their region. PD has them rebuilt. */
@@ -107,43 +109,43 @@ export class StoreHealth {
   /** Reevaluates the health of this store. Call it once a second. */
   update({ hasPd, judgesDisk }: HealthObservation): void {
     const nowMs = this.#host.clock.monotonicMs();
-    const neighbours = this.#neighbours.current();
-    this.#hasFullNeighbour = neighbours.some(({ isFull }) => isFull);
+    const neighbours = this.#peerStoreReports.current();
+    this.#isAnyPeerStoreFull = neighbours.some(({ isFull }) => isFull);
     const full = this.#host.spaceProblem();
-    this.#fullReason = full ?? this.#fullReason;
-    this.#isFull.observe(full !== undefined, nowMs);
-    this.#lacksPd.observe(!hasPd && neighbours.some((neighbour) => neighbour.hasPd), nowMs);
+    this.#diskFullReason = full ?? this.#diskFullReason;
+    this.#isDiskFull.observe(full !== undefined, nowMs);
+    this.#isPdUnreachable.observe(!hasPd && neighbours.some((neighbour) => neighbour.hasPd), nowMs);
     const { syncMs } = this;
-    const othersMs = this.#neighbourSyncsMs();
+    const othersMs = this.#peerStoreSyncLatenciesMs();
     const isSlow = judgesDisk && this.latency.isSlow(othersMs);
     if (isSlow) {
-      const [own, typical] = [syncMs, typicalOf(othersMs)].map((ms = 0) => Math.ceil(ms));
-      this.#slowReason = `a sync of the Raft log takes ${own} ms, and ${typical} ms on the other stores`;
+      const [own, typical] = [syncMs, medianLatency(othersMs)].map((ms = 0) => Math.ceil(ms));
+      this.#diskSlowReason = `a sync of the Raft log takes ${own} ms, and ${typical} ms on the other stores`;
     }
-    this.#isSlow.observe(isSlow, nowMs);
+    this.#isDiskSlow.observe(isSlow, nowMs);
     const { troubles } = this;
-    const lasting = troubles.filter(({ kind }) => kind !== 'disk-full' || this.#isFull.isOn);
+    const lasting = troubles.filter(({ kind }) => kind !== 'disk-full' || this.#isDiskFull.isOn);
     const trouble = LEADER_TROUBLES.findLast((kind) => lasting.some((one) => one.kind === kind));
     this.#report = { trouble, hasPd, isFull: full !== undefined, syncMs };
-    this.#informed.clear();
-    this.#log(troubles);
+    this.#notifiedStores.clear();
+    this.#logProblemChanges(troubles);
   }
 
   /** Returns the report to attach to a message, unless the receiving store has been sent it already. */
   takeReportFor(storeId: StoreId): HealthReport | undefined {
-    if (this.#report === undefined || this.#informed.has(storeId)) return undefined;
-    this.#informed.add(storeId);
+    if (this.#report === undefined || this.#notifiedStores.has(storeId)) return undefined;
+    this.#notifiedStores.add(storeId);
     return this.#report;
   }
 
   heard(storeId: StoreId, report: HealthReport): void {
-    this.#neighbours.set(storeId, report);
-    this.#hasFullNeighbour ||= report.isFull;
+    this.#peerStoreReports.set(storeId, report);
+    this.#isAnyPeerStoreFull ||= report.isFull;
   }
 
   /** Returns the trouble of a neighbour if it is worse than this store's, so that it must not be given a leader. */
-  worseTroubleOf(storeId: StoreId): LeaderTrouble | undefined {
-    return this.#neighbours.troubleWorseThan(this.leaderTrouble, storeId);
+  worseTroubleOf(storeId: StoreId): LeaderHealthProblem | undefined {
+    return this.#peerStoreReports.troubleWorseThan(this.leaderTrouble, storeId);
   }
 
   /**
@@ -152,10 +154,14 @@ export class StoreHealth {
    */
   fitterStores(stores: readonly StoreId[]): readonly StoreId[] {
     const own = this.leaderTrouble;
-    const severity = (storeId: StoreId): number => this.#neighbours.severityOf(this.#neighbours.get(storeId)?.trouble);
+    const severity = (storeId: StoreId): number =>
+      this.#peerStoreReports.severityOf(this.#peerStoreReports.get(storeId)?.trouble);
     const fitter = stores.filter((storeId) => {
-      const neighbour = this.#neighbours.get(storeId);
-      if (severity(storeId) >= this.#neighbours.severityOf(own) || (neighbour?.isFull === true && own !== 'failed'))
+      const neighbour = this.#peerStoreReports.get(storeId);
+      if (
+        severity(storeId) >= this.#peerStoreReports.severityOf(own) ||
+        (neighbour?.isFull === true && own !== 'failed')
+      )
         return false;
       if (own === 'disk-slow') return neighbour?.hasPd === true && isMuchSlower(this.syncMs, neighbour.syncMs);
       return own !== 'no-pd' || (neighbour?.hasPd === true && this.#report?.hasPd === false);
@@ -169,13 +175,14 @@ export class StoreHealth {
    * take over. In the first seconds of a full disk, a store that has not reported yet is assumed to have space.
    */
   hasMajorityWithSpace(region: Region): boolean {
-    const isEarly = this.#report !== undefined && !this.#isFull.isOn;
+    const isEarly = this.#report !== undefined && !this.#isDiskFull.isOn;
     const voters = votersOf(region);
     const roomy = voters.filter((storeId) => {
-      const neighbour = this.#neighbours.get(storeId);
+      const neighbour = this.#peerStoreReports.get(storeId);
       if (neighbour === undefined) return isEarly && storeId !== this.#host.storeId;
       return (
-        !neighbour.isFull && this.#neighbours.severityOf(neighbour.trouble) < this.#neighbours.severityOf('disk-full')
+        !neighbour.isFull &&
+        this.#peerStoreReports.severityOf(neighbour.trouble) < this.#peerStoreReports.severityOf('disk-full')
       );
     });
     return 2 * roomy.length > voters.length;
@@ -183,30 +190,30 @@ export class StoreHealth {
 
   /** Returns why the region must refuse writes if the other voters with a full disk leave it no majority. */
   fullFollowersProblem(region: Region): string | undefined {
-    if (!this.#hasFullNeighbour) return undefined;
+    if (!this.#isAnyPeerStoreFull) return undefined;
     const voters = votersOf(region);
-    const full = voters.filter((storeId) => this.#neighbours.get(storeId)?.isFull === true);
+    const full = voters.filter((storeId) => this.#peerStoreReports.get(storeId)?.isFull === true);
     if (2 * full.length < voters.length) return undefined;
     return `region ${region.regionId} has no majority with disk space: the disk is full on store ${full.join(' and store ')}`;
   }
 
-  #neighbourSyncsMs(): readonly number[] {
-    return this.#neighbours.current().flatMap(({ syncMs }) => syncMs ?? []);
+  #peerStoreSyncLatenciesMs(): readonly number[] {
+    return this.#peerStoreReports.current().flatMap(({ syncMs }) => syncMs ?? []);
   }
 
   /** Failures and diverged replicas are logged where they are found. */
-  #log(current: readonly StoreTrouble[]): void {
+  #logProblemChanges(current: readonly StoreFault[]): void {
     const { logger, failure } = this.#host;
     if (failure() !== undefined) return;
     const troubles = current.filter(({ kind }) => kind !== 'diverged');
     for (const { kind, reason } of troubles) {
-      if (!this.#logged.some((one) => one.kind === kind))
+      if (!this.#loggedProblems.some((one) => one.kind === kind))
         logger?.warn({ trouble: kind, reason }, 'the store is unfit to lead; healthier stores take over its regions');
     }
-    for (const { kind } of this.#logged) {
+    for (const { kind } of this.#loggedProblems) {
       if (!troubles.some((one) => one.kind === kind)) logger?.info({ trouble: kind }, 'the store has recovered');
     }
-    this.#logged = troubles;
+    this.#loggedProblems = troubles;
   }
 }
 
@@ -215,5 +222,5 @@ function votersOf({ peers }: Region): readonly StoreId[] {
 }
 
 function firstLineOf(text: string): string {
-  return text.slice(0, MAX_REASON_LENGTH).split('\n', 1)[0] ?? '';
+  return text.slice(0, MAX_HEALTH_MESSAGE_LENGTH).split('\n', 1)[0] ?? '';
 }

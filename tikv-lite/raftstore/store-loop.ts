@@ -20,11 +20,11 @@ import { GradualWrites } from './gradual-writes.ts';
 import { afterGroupCommitDelay, ProposalGate } from './group-commit.ts';
 import { hasLargeEntry } from './large-entries.ts';
 import { LARGE_ENTRY_MS, MAX_ENGINE_PENDING_BYTES, MAX_ROUNDS_PER_ITERATION } from './limits.ts';
-import { type LogItem, writeLength } from './log/log-items.ts';
+import { type LogItem, maxLogBytesForEntry } from './log/log-items.ts';
 import type { RaftLog } from './log/raft-log.ts';
 import { ApplyBatch } from './peer/apply-batch.ts';
 import type { Peer } from './peer/peer.ts';
-import { PendingItems, withNewest } from './pending-items.ts';
+import { PendingLogItems, withNewestHardStates } from './pending-items.ts';
 import type { ReceivingPeer, SnapshotReceiver } from './snapshot/receiving.ts';
 import type { SendingPeer, SnapshotSender } from './snapshot/sending.ts';
 import { StoreError } from './store-error.ts';
@@ -37,7 +37,7 @@ export type LoopPeer = SendingPeer &
   Pick<Peer, 'peer' | 'region' | 'published' | 'proposals' | 'applier' | 'abandon' | 'resign'>;
 
 /** Log items that must be written in one group, with their completion callbacks. */
-export interface GroupPart {
+export interface AtomicLogWrite {
   /** Called when the group is put together. */
   items(): readonly LogItem[];
   written(): void;
@@ -70,7 +70,7 @@ export interface LoopHost<P extends LoopPeer> {
 }
 
 /** One region's part of a group that is being written. */
-interface Round<P> {
+interface PeerReady<P> {
   readonly peer: P;
   readonly ready: Ready;
   /** Committed entries that had to wait for the log write. */
@@ -85,28 +85,28 @@ export class StoreLoop<P extends LoopPeer> {
   readonly #host: LoopHost<P>;
   readonly #space: DiskSpace;
   readonly #commitBroadcast: CommitBroadcast<P>;
-  readonly #gate: ProposalGate;
-  readonly #awake = new Set<P>();
+  readonly #groupCommitGate: ProposalGate;
+  readonly #peersToProcess = new Set<P>();
   /** The peers that wait for another replica to be created during log replay. */
-  readonly #blocked = new Set<P>();
-  readonly #pending = new PendingItems();
+  readonly #peersBlockedInReplay = new Set<P>();
+  readonly #pending = new PendingLogItems();
   /** The items that go at the end of the next log group. */
-  #groupParts: GroupPart[] = [];
+  #atomicLogWrites: AtomicLogWrite[] = [];
   #isScheduled = false;
   #isWriting = false;
   #lastEngineWrite: Promise<void> | undefined;
   #waitsForEngine = false;
-  #engineRefuses = false;
+  #engineRejectsWrites = false;
   /** Bytes accepted into raft whose log write has not ended. */
   #unwrittenBytes = 0;
   /** Rounds whose log write is done but which cannot be applied while the engine takes no writes. */
-  #resumeWith: readonly Round<P>[] | undefined;
-  readonly #destroying = new Set<Promise<void>>();
+  #suspendedReadies: readonly PeerReady<P>[] | undefined;
+  readonly #runningRangeDeletions = new Set<Promise<void>>();
   #failure: string | undefined;
-  #cause: Error | undefined;
+  #failureCause: Error | undefined;
   #idleWaiters: (() => void)[] = [];
   /** When the time for the last large entry ends, or undefined if it has ended. */
-  #largeEntryUntilMs: number | undefined;
+  #largeEntryDeadlineMs: number | undefined;
   logWrites = 0;
   appliedEntries = 0;
 
@@ -115,10 +115,10 @@ export class StoreLoop<P extends LoopPeer> {
     this.room = new WriteBackpressure(host.engine, host.env.timers, memoryShares(host.env.host).bufferBytes);
     this.gradualWrites = new GradualWrites(host.env.timers, (batch) => this.guard(() => this.#commit(batch)));
     this.#commitBroadcast = new CommitBroadcast(host.env.timers, (peer) => this.wake(peer));
-    this.#gate = new ProposalGate({
+    this.#groupCommitGate = new ProposalGate({
       clock: host.env.clock,
       timers: host.env.timers,
-      waiting: () => [...this.#awake].reduce((sum, { proposals }) => sum + proposals.waitingCount, 0),
+      waiting: () => [...this.#peersToProcess].reduce((sum, { proposals }) => sum + proposals.waitingCount, 0),
       opened: () => this.guard(() => this.#runIteration()),
     });
     this.#space = new DiskSpace({
@@ -128,7 +128,7 @@ export class StoreLoop<P extends LoopPeer> {
       log: host.log,
       unwrittenBytes: () => this.#unwrittenBytes,
       recovered: () => {
-        this.#engineRefuses = false;
+        this.#engineRejectsWrites = false;
         host.logger?.info({}, 'the storage engine has recovered and accepts writes again');
         this.#resume();
       },
@@ -144,7 +144,7 @@ export class StoreLoop<P extends LoopPeer> {
 
   /** The disk error or assertion failure that stopped it. */
   get cause(): Error | undefined {
-    return this.#cause;
+    return this.#failureCause;
   }
 
   /** Why the disk takes no writes; undefined when it does. */
@@ -163,34 +163,36 @@ export class StoreLoop<P extends LoopPeer> {
 
   /** Whether a log write is in progress or pending. */
   get hasWork(): boolean {
-    return this.#isWriting || this.#groupParts.length > 0 || !this.#pending.isEmpty;
+    return this.#isWriting || this.#atomicLogWrites.length > 0 || !this.#pending.isEmpty;
   }
 
   /** Whether a large entry was written so recently that this store or another may still be busy with it. */
   get hasLargeEntry(): boolean {
-    if (this.#largeEntryUntilMs === undefined) return false;
-    if (this.#host.env.clock.monotonicMs() > this.#largeEntryUntilMs) this.#largeEntryUntilMs = undefined;
-    return this.#largeEntryUntilMs !== undefined;
+    if (this.#largeEntryDeadlineMs === undefined) return false;
+    if (this.#host.env.clock.monotonicMs() > this.#largeEntryDeadlineMs) this.#largeEntryDeadlineMs = undefined;
+    return this.#largeEntryDeadlineMs !== undefined;
   }
 
   /** The engine holds what is applied. */
   get isSettled(): boolean {
-    return this.#resumeWith === undefined && this.#destroying.size === 0 && !this.gradualWrites.arePending;
+    return (
+      this.#suspendedReadies === undefined && this.#runningRangeDeletions.size === 0 && !this.gradualWrites.arePending
+    );
   }
 
   /** Adds a replica to the loop. */
   add(peer: P): void {
-    this.#awake.add(peer);
+    this.#peersToProcess.add(peer);
   }
 
   forget(peer: P): void {
-    this.#awake.delete(peer);
-    this.#blocked.delete(peer);
+    this.#peersToProcess.delete(peer);
+    this.#peersBlockedInReplay.delete(peer);
   }
 
   /** Retries applying the peer's entries in every round. */
   block(peer: P): void {
-    this.#blocked.add(peer);
+    this.#peersBlockedInReplay.add(peer);
   }
 
   /**
@@ -198,7 +200,7 @@ export class StoreLoop<P extends LoopPeer> {
    */
   wake(peer: P): void {
     if (peer.isRemoved) return;
-    this.#awake.add(peer);
+    this.#peersToProcess.add(peer);
     this.schedule();
     this.#space.watch();
   }
@@ -215,24 +217,24 @@ export class StoreLoop<P extends LoopPeer> {
     this.schedule();
   }
 
-  writePart(part: GroupPart): void {
+  writePart(part: AtomicLogWrite): void {
     if (this.#failure !== undefined) {
       part.failed(new Error(this.#failure));
       return;
     }
-    this.#groupParts.push(part);
+    this.#atomicLogWrites.push(part);
     this.schedule();
   }
 
   /** Includes the peer in the next round if it has work. */
   attend(peer: P): void {
-    if (!peer.isRemoved && (peer.raft.hasReady || peer.proposals.areWaiting)) this.#awake.add(peer);
+    if (!peer.isRemoved && (peer.raft.hasReady || peer.proposals.areWaiting)) this.#peersToProcess.add(peer);
   }
 
   /** Schedules a round only if there is work, which most messages and ticks do not cause. */
   scheduleIfNeeded(): void {
-    const hasItems = !this.#pending.isEmpty || this.#groupParts.length > 0;
-    if (this.#awake.size > 0 || hasItems || this.#host.sender().wantsTurn) this.schedule();
+    const hasItems = !this.#pending.isEmpty || this.#atomicLogWrites.length > 0;
+    if (this.#peersToProcess.size > 0 || hasItems || this.#host.sender().wantsTurn) this.schedule();
   }
 
   /**
@@ -241,7 +243,7 @@ export class StoreLoop<P extends LoopPeer> {
    */
   #sendHeartbeats(): void {
     const messages: RegionMessage[] = [];
-    for (const peer of this.#awake) this.#address(peer, peer.raft.takeHeartbeats(), messages);
+    for (const peer of this.#peersToProcess) this.#addressMessages(peer, peer.raft.takeHeartbeats(), messages);
     if (messages.length > 0) this.#host.transport.send(messages);
   }
 
@@ -251,11 +253,11 @@ export class StoreLoop<P extends LoopPeer> {
     this.#isScheduled = true;
     const { clock, timers } = this.#host.env;
     // In a cluster, a delay of the whole round would hold back Raft messages, so the gate delays only proposals.
-    if (this.#host.transport === noTransport) afterGroupCommitDelay(clock, timers, this.#scheduled);
-    else timers.nextTurn(this.#scheduled);
+    if (this.#host.transport === noTransport) afterGroupCommitDelay(clock, timers, this.#onScheduledIteration);
+    else timers.nextTurn(this.#onScheduledIteration);
   }
 
-  readonly #scheduled = (): void => {
+  readonly #onScheduledIteration = (): void => {
     this.#isScheduled = false;
     this.guard(() => this.#runIteration());
   };
@@ -273,44 +275,45 @@ export class StoreLoop<P extends LoopPeer> {
   #runIteration(): void {
     let rounds = 0;
     this.#host.sender().prepare();
-    const admitsProposals = this.#host.transport === noTransport || (this.#canProceed() && this.#gate.admits());
-    while (this.#canProceed() && this.#round({ admitsProposals })) {
+    const admitsProposals =
+      this.#host.transport === noTransport || (this.#canProceed() && this.#groupCommitGate.admits());
+    while (this.#canProceed() && this.#processReadyPeers({ admitsProposals })) {
       if (++rounds < MAX_ROUNDS_PER_ITERATION) continue;
       this.schedule();
       break;
     }
-    this.#announceIdle();
+    this.#notifyIdleWaiters();
   }
 
   #canProceed(): boolean {
-    if (this.#isWriting || this.#failure !== undefined || this.#resumeWith !== undefined) return false;
+    if (this.#isWriting || this.#failure !== undefined || this.#suspendedReadies !== undefined) return false;
     return this.#engineTakesWrites();
   }
 
   /** One Ready of every awake region; false when there was nothing to do. */
-  #round(options: { readonly admitsProposals: boolean }): boolean {
-    const rounds: Round<P>[] = [];
+  #processReadyPeers(options: { readonly admitsProposals: boolean }): boolean {
+    const rounds: PeerReady<P>[] = [];
     const items: LogItem[] = [];
     const batch = new ApplyBatch();
     const messages: RegionMessage[] = [];
     let mustSync = false;
-    if (this.#blocked.size > 0) this.#applyBlocked(batch);
-    for (const peer of this.#awake) {
-      if (options.admitsProposals) this.#admit(peer);
+    if (this.#peersBlockedInReplay.size > 0) this.#applyBlockedPeers(batch);
+    for (const peer of this.#peersToProcess) {
+      if (options.admitsProposals) this.#admitProposals(peer);
       if (this.#host.receiver().hasArrivals && !this.#host.receiver().mayApply(peer)) continue;
       if (!peer.raft.hasReady) {
-        if (!peer.proposals.areWaiting) this.#awake.delete(peer);
+        if (!peer.proposals.areWaiting) this.#peersToProcess.delete(peer);
         continue;
       }
       const ready = peer.raft.ready();
       if (ready.snapshot !== undefined) this.#host.beginInstalling(peer, ready.snapshot, items);
       else if (this.#host.receiver().hasArrivals) this.#host.receiver().forget(peer);
       mustSync ||= ready.mustSync || ready.snapshot !== undefined;
-      this.#address(peer, ready.messages, messages);
-      rounds.push({ peer, ready, unapplied: this.#applyDurable(peer, ready, batch) });
+      this.#addressMessages(peer, ready.messages, messages);
+      rounds.push({ peer, ready, unapplied: this.#applyDurableEntries(peer, ready, batch) });
     }
     if (messages.length > 0) this.#host.transport.send(messages);
-    const parts = this.#groupParts;
+    const parts = this.#atomicLogWrites;
     if (rounds.length === 0 && parts.length === 0 && this.#pending.isEmpty && batch.isEmpty) {
       this.#unwrittenBytes = 0;
       this.#host.flow.nothingToWrite();
@@ -320,29 +323,30 @@ export class StoreLoop<P extends LoopPeer> {
     items.push(...this.#pending.takeFoundations());
     for (const { peer, ready } of rounds) {
       if (ready.entries.length > 0) items.push({ kind: 'entries', regionId: peer.regionId, entries: ready.entries });
-      if (hasLargeEntry(ready.entries)) this.#largeEntryUntilMs = this.#host.env.clock.monotonicMs() + LARGE_ENTRY_MS;
+      if (hasLargeEntry(ready.entries))
+        this.#largeEntryDeadlineMs = this.#host.env.clock.monotonicMs() + LARGE_ENTRY_MS;
       if (mustSync) this.#pending.remember(peer);
     }
     const hardStates = this.#pending.takeHardStates();
     items.push(...hardStates);
-    for (const part of parts) items.push(...withNewest(part.items(), hardStates));
-    this.#groupParts = [];
-    if (items.length > 0) this.#write(items, rounds, parts);
-    else this.#finishRounds(rounds);
+    for (const part of parts) items.push(...withNewestHardStates(part.items(), hardStates));
+    this.#atomicLogWrites = [];
+    if (items.length > 0) this.#writeRaftLog(items, rounds, parts);
+    else this.#finishReadies(rounds);
     return true;
   }
 
-  #admit(peer: P): void {
+  #admitProposals(peer: P): void {
     if (!peer.proposals.areWaiting) return;
     peer.proposals.admit((entryBytes) => {
-      if (this.#unwrittenBytes + writeLength(entryBytes) > this.#host.log.roomBytes) return false;
-      this.#unwrittenBytes += writeLength(entryBytes);
+      if (this.#unwrittenBytes + maxLogBytesForEntry(entryBytes) > this.#host.log.roomBytes) return false;
+      this.#unwrittenBytes += maxLogBytesForEntry(entryBytes);
       return true;
     });
     const full = peer.proposals.areWaiting ? (this.#space.problem ?? this.#host.log.spareFailure?.message) : undefined;
     if (full !== undefined) peer.proposals.refuseWaiting('disk-full', full);
     else if (peer.proposals.areWaiting && this.#unwrittenBytes === 0 && this.#host.log.hasSpare) {
-      if (this.#host.log.enlargeSpare(writeLength(peer.proposals.nextBytes))) {
+      if (this.#host.log.enlargeSpare(maxLogBytesForEntry(peer.proposals.nextBytes))) {
         this.#waitForLogSpace();
         return;
       }
@@ -351,9 +355,9 @@ export class StoreLoop<P extends LoopPeer> {
     } else if (peer.proposals.areWaiting) this.#waitForLogSpace();
   }
 
-  #applyBlocked(batch: ApplyBatch): void {
-    const peers = [...this.#blocked];
-    this.#blocked.clear();
+  #applyBlockedPeers(batch: ApplyBatch): void {
+    const peers = [...this.#peersBlockedInReplay];
+    this.#peersBlockedInReplay.clear();
     for (const peer of peers) peer.applier.apply([], batch);
   }
 
@@ -361,7 +365,7 @@ export class StoreLoop<P extends LoopPeer> {
    * Applies committed entries that an earlier round has made durable, and returns those that must wait for this round's
    * write.
    */
-  #applyDurable(peer: P, ready: Ready, batch: ApplyBatch): readonly Entry[] {
+  #applyDurableEntries(peer: P, ready: Ready, batch: ApplyBatch): readonly Entry[] {
     const last = ready.committedEntries.at(-1);
     const first = ready.entries[0];
     if (last === undefined || (first !== undefined && last.index >= first.index)) return ready.committedEntries;
@@ -379,10 +383,10 @@ export class StoreLoop<P extends LoopPeer> {
       if (operationCount > written) this.writeToEngine(operations.slice(written, operationCount));
       written = operationCount;
       // Ranges are destroyed in the background.
-      read(this.#destroying.size === 0 && batch.destroyedRanges.length === 0);
+      read(this.#runningRangeDeletions.size === 0 && batch.destroyedRanges.length === 0);
     }
     if (operations.length > written) this.writeToEngine(written === 0 ? operations : operations.slice(written));
-    for (const { range, done } of batch.destroyedRanges) this.#destroy(range, done);
+    for (const { range, done } of batch.destroyedRanges) this.#destroyRange(range, done);
     for (const effect of batch.effects) effect();
   }
 
@@ -392,12 +396,12 @@ export class StoreLoop<P extends LoopPeer> {
     if (written === this.#lastEngineWrite) return;
     this.#lastEngineWrite = written;
     written.then(
-      () => this.#engineProgressed(),
+      () => this.#onEngineProgress(),
       (error: unknown) => this.#engineFailed(error),
     );
   }
 
-  #destroy(range: ApplyBatch['destroyedRanges'][number]['range'], done: (error: unknown) => void): void {
+  #destroyRange(range: ApplyBatch['destroyedRanges'][number]['range'], done: (error: unknown) => void): void {
     const destroyed = this.#host.engine.destroyRange(range).then(
       () => done(undefined),
       (error: unknown) => {
@@ -405,11 +409,11 @@ export class StoreLoop<P extends LoopPeer> {
         this.#engineFailed(error);
       },
     );
-    const tracked = destroyed.finally(() => this.#destroying.delete(tracked));
-    this.#destroying.add(tracked);
+    const tracked = destroyed.finally(() => this.#runningRangeDeletions.delete(tracked));
+    this.#runningRangeDeletions.add(tracked);
   }
 
-  #write(items: readonly LogItem[], rounds: readonly Round<P>[], parts: readonly GroupPart[]): void {
+  #writeRaftLog(items: readonly LogItem[], rounds: readonly PeerReady<P>[], parts: readonly AtomicLogWrite[]): void {
     this.#isWriting = true;
     this.#host.flow.logWriteBegins();
     this.#host.health.latency.begin();
@@ -421,7 +425,7 @@ export class StoreLoop<P extends LoopPeer> {
         this.#host.health.latency.end();
         this.guard(() => {
           for (const part of parts) part.written();
-          this.#written(rounds);
+          this.#onRaftLogWritten(rounds);
         });
       },
       (error: unknown) => {
@@ -435,28 +439,28 @@ export class StoreLoop<P extends LoopPeer> {
   }
 
   /** Resolves proposals first, so that follow-up proposals in this event-loop iteration still join the next group. */
-  #written(rounds: readonly Round<P>[]): void {
+  #onRaftLogWritten(rounds: readonly PeerReady<P>[]): void {
     for (const { ready } of rounds) {
-      for (const { data } of ready.entries) this.#unwrittenBytes -= writeLength(data.length);
+      for (const { data } of ready.entries) this.#unwrittenBytes -= maxLogBytesForEntry(data.length);
     }
     this.#unwrittenBytes = Math.max(0, this.#unwrittenBytes);
     if (!this.#engineTakesWrites()) {
-      this.#resumeWith = rounds;
+      this.#suspendedReadies = rounds;
       return;
     }
-    this.#finishRounds(rounds);
+    this.#finishReadies(rounds);
     this.#host.groupWritten();
-    if (this.#canProceed()) this.#round({ admitsProposals: false });
+    if (this.#canProceed()) this.#processReadyPeers({ admitsProposals: false });
     this.scheduleIfNeeded();
-    this.#announceIdle();
+    this.#notifyIdleWaiters();
   }
 
-  #finishRounds(rounds: readonly Round<P>[]): void {
+  #finishReadies(rounds: readonly PeerReady<P>[]): void {
     const batch = new ApplyBatch();
     const messages: RegionMessage[] = [];
     for (const { peer, ready, unapplied } of rounds) {
       if (peer.isRemoved) continue;
-      if (ready.snapshot === undefined) this.#address(peer, ready.messagesAfterAppend, messages);
+      if (ready.snapshot === undefined) this.#addressMessages(peer, ready.messagesAfterAppend, messages);
       else this.#host.install(peer, ready.messagesAfterAppend);
       peer.applier.apply(unapplied, batch);
       this.appliedEntries += unapplied.length;
@@ -468,7 +472,7 @@ export class StoreLoop<P extends LoopPeer> {
     this.#commit(batch);
   }
 
-  #address(peer: P, messages: Ready['messages'], into: RegionMessage[]): void {
+  #addressMessages(peer: P, messages: Ready['messages'], into: RegionMessage[]): void {
     const { regionId, epoch, region } = peer;
     for (const message of messages) {
       const to = peer.published.describe(message.to);
@@ -490,7 +494,7 @@ export class StoreLoop<P extends LoopPeer> {
     return false;
   }
 
-  #engineProgressed(): void {
+  #onEngineProgress(): void {
     this.room.progressed();
     if (!this.#waitsForEngine || this.#host.engine.pendingBytes > MAX_ENGINE_PENDING_BYTES / 2) return;
     this.#waitsForEngine = false;
@@ -499,16 +503,16 @@ export class StoreLoop<P extends LoopPeer> {
   }
 
   #resume(): void {
-    const rounds = this.#resumeWith;
-    this.#resumeWith = undefined;
-    if (rounds !== undefined) this.guard(() => this.#finishRounds(rounds));
-    for (const peer of this.#host.peers()) this.#awake.add(peer);
+    const rounds = this.#suspendedReadies;
+    this.#suspendedReadies = undefined;
+    if (rounds !== undefined) this.guard(() => this.#finishReadies(rounds));
+    for (const peer of this.#host.peers()) this.#peersToProcess.add(peer);
     this.schedule();
   }
 
   #engineFailed(error: unknown): void {
-    if (this.#host.isClosed() || this.#engineRefuses) return;
-    this.#engineRefuses = true;
+    if (this.#host.isClosed() || this.#engineRejectsWrites) return;
+    this.#engineRejectsWrites = true;
     this.#host.logger?.error(
       { error: String(error) },
       'the storage engine refuses writes; the disk may be full or failing',
@@ -525,19 +529,19 @@ export class StoreLoop<P extends LoopPeer> {
   /** Sends a replica's messages to the stores of their recipients. */
   send(peer: P, messages: readonly Message[]): void {
     const addressed: RegionMessage[] = [];
-    this.#address(peer, messages, addressed);
+    this.#addressMessages(peer, messages, addressed);
     if (addressed.length > 0) this.#host.transport.send(addressed);
   }
 
   /** Resolves once the ranges are gone whose destruction was applied before the call. */
   async rangesDestroyed(): Promise<void> {
-    await Promise.all(this.#destroying);
+    await Promise.all(this.#runningRangeDeletions);
   }
 
   /** Stops the loop and fails all pending proposals. */
   close(): void {
     this.#failure ??= 'the store is closed';
-    this.#abandon(this.#failure);
+    this.#failPendingWork(this.#failure);
   }
 
   /** Resolves at the end of a loop iteration. */
@@ -548,7 +552,7 @@ export class StoreLoop<P extends LoopPeer> {
   }
 
   /** Called at the end of each loop iteration. */
-  #announceIdle(): void {
+  #notifyIdleWaiters(): void {
     if (this.#idleWaiters.length === 0) return;
     const waiters = this.#idleWaiters;
     this.#idleWaiters = [];
@@ -558,17 +562,17 @@ export class StoreLoop<P extends LoopPeer> {
   #fail(message: string, error: unknown): void {
     if (this.#failure !== undefined) return;
     this.#failure = message;
-    this.#cause = error instanceof Error ? error : new Error(message);
+    this.#failureCause = error instanceof Error ? error : new Error(message);
     this.#host.logger?.fatal({ error: message }, 'the store failed');
-    this.#abandon(message);
+    this.#failPendingWork(message);
     this.#host.env.timers.nextTurn(() => {
       for (const peer of this.#host.peers()) peer.resign();
     });
-    this.#announceIdle();
+    this.#notifyIdleWaiters();
   }
 
-  #abandon(message: string): void {
-    for (const part of this.#groupParts.splice(0)) part.failed(new Error(message));
+  #failPendingWork(message: string): void {
+    for (const part of this.#atomicLogWrites.splice(0)) part.failed(new Error(message));
     for (const peer of this.#host.peers()) peer.abandon(message);
   }
 }

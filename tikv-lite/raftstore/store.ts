@@ -22,9 +22,9 @@ import {
 import type { Region } from '../../pd/index.ts';
 import type { Message, Snapshot } from '../../raft/index.ts';
 import type { KvEngine } from '../kv/kv-engine.ts';
-import { Admission, DAMAGED } from './admission.ts';
+import { DAMAGED_ENGINE_MESSAGE, ProposalAdmission } from './admission.ts';
 import type { RegionCheckpoint } from './checkpoint.ts';
-import { isFresh, nameOfCheckpoint } from './checkpoint-scope.ts';
+import { hasNothingApplied, nameOfCheckpoint } from './checkpoint-scope.ts';
 import { Checkpointer } from './checkpointer.ts';
 import { clearRegionData } from './clear-data.ts';
 import { ConsistencyChecker } from './consistency/consistency-checker.ts';
@@ -57,12 +57,12 @@ import type { StagingArea } from './snapshot/staging.ts';
 import { StaleReplicas } from './stale-replicas.ts';
 import { StoreError } from './store-error.ts';
 import { type HealthObservation, StoreHealth } from './store-health.ts';
-import { type GroupPart, StoreLoop } from './store-loop.ts';
+import { type AtomicLogWrite, StoreLoop } from './store-loop.ts';
 import type { RegionMessage, StoreTransport } from './transport.ts';
 import { StoreRecovery } from './unsafe-recovery.ts';
 
 /** What `openStore` puts together. */
-export interface StoreParts {
+export interface StoreDependencies {
   readonly env: Env;
   readonly directory: string;
   readonly storeId: StoreId;
@@ -106,11 +106,11 @@ export class Store implements PeerHost<Peer> {
   readonly features: ActiveFeatures;
   readonly reader: KvEngine;
   readonly observers: readonly RegionObserver[];
-  readonly #parts: StoreParts;
+  readonly #dependencies: StoreDependencies;
   readonly #log: RaftLog;
   readonly #peers = new PeerDirectory<Peer>();
   readonly #clock: ReplicaClock<Peer>;
-  readonly #stale: StaleReplicas<Peer>;
+  readonly #staleReplicas: StaleReplicas<Peer>;
   readonly #destruction: PeerDestruction<Peer>;
   readonly flow: FlowControl;
   readonly health: StoreHealth;
@@ -122,14 +122,14 @@ export class Store implements PeerHost<Peer> {
   readonly consistency: ConsistencyChecker;
   readonly diverged: DivergedReplicas;
   readonly checkpointer: Checkpointer;
-  readonly admission: Admission;
+  readonly admission: ProposalAdmission;
   readonly registry: PeerRegistry;
   readonly changes: RegionChanges;
   readonly #inbox: Inbox;
   #isClosed = false;
 
-  constructor(parts: StoreParts) {
-    this.#parts = parts;
+  constructor(parts: StoreDependencies) {
+    this.#dependencies = parts;
     this.storeId = parts.storeId;
     this.features = parts.features;
     this.clusterId = parts.clusterId;
@@ -138,9 +138,9 @@ export class Store implements PeerHost<Peer> {
     this.#log = parts.log;
     const { maxProposalBytes } = parts;
     this.flow = new FlowControl({ monotonicMs: () => this.monotonicMs(), log: parts.log, maxProposalBytes });
-    this.health = this.#newHealth();
+    this.health = this.#newHealthTracker();
     this.#clock = this.#newClock();
-    this.#stale = this.#newStaleReplicas();
+    this.#staleReplicas = this.#newStaleReplicas();
     this.#destruction = this.#newDestruction();
     this.#loop = this.#newLoop();
     this.#sender = this.#newSender();
@@ -157,7 +157,7 @@ export class Store implements PeerHost<Peer> {
       loop: this.#loop,
       clock: this.#clock,
       destruction: this.#destruction,
-      stale: this.#stale,
+      stale: this.#staleReplicas,
       diverged: this.diverged,
       receiver: this.#receiver,
       flow: this.flow,
@@ -165,22 +165,22 @@ export class Store implements PeerHost<Peer> {
       isClosed: () => this.#isClosed,
     };
     this.checkpointer = new Checkpointer({ ...shared, timers: parts.env.timers });
-    this.admission = new Admission({ ...shared, largeEntries: parts.largeEntries });
+    this.admission = new ProposalAdmission({ ...shared, largeEntries: parts.largeEntries });
     this.registry = new PeerRegistry({ ...shared, host: this, sender: this.#sender });
     this.#inbox = new Inbox({ ...shared, registry: this.registry, consistency: this.consistency });
     this.changes = new RegionChanges({ ...shared, registry: this.registry, inbox: this.#inbox });
-    const checkpoint = isFresh(parts.replicas) ? undefined : nameOfCheckpoint(parts.replicas);
+    const checkpoint = hasNothingApplied(parts.replicas) ? undefined : nameOfCheckpoint(parts.replicas);
     for (const observer of parts.observers) observer.opening?.(parts.engine, checkpoint);
     for (const replica of parts.replicas) this.registry.restore(replica);
     this.#destruction.clearUnclaimed();
     this.#loop.schedule();
   }
 
-  #newHealth(): StoreHealth {
+  #newHealthTracker(): StoreHealth {
     return new StoreHealth({
       storeId: this.storeId,
-      clock: this.#parts.env.clock,
-      logger: this.#parts.logger,
+      clock: this.#dependencies.env.clock,
+      logger: this.#dependencies.logger,
       failure: () => this.failure,
       spaceProblem: () => this.#loop.spaceProblem,
       hasReplica: ({ regionId, peerId }) => this.#peers.get(regionId)?.peerId === peerId,
@@ -192,11 +192,11 @@ export class Store implements PeerHost<Peer> {
       peers: this.#peers,
       monotonicMs: () => this.monotonicMs(),
       startClock: () => this.#tickLater(),
-      send: (messages) => this.#parts.transport.send(messages),
-      prepare: (stores) => this.#parts.transport.prepare?.(stores),
+      send: (messages) => this.#dependencies.transport.send(messages),
+      prepare: (stores) => this.#dependencies.transport.prepare?.(stores),
       awaken: (peer) => this.#loop.attend(peer),
       driveMerge: (source) => this.changes.driveMerge(source),
-      doubt: (peer) => this.#stale.ask(peer),
+      doubt: (peer) => this.#staleReplicas.ask(peer),
       logQuotaBytes: () => MAX_CACHED_LOG_BYTES + (this.#loop.hasLargeEntry ? MAX_CACHED_LARGE_BYTES : 0),
     });
   }
@@ -207,14 +207,14 @@ export class Store implements PeerHost<Peer> {
       resident: (regionId) => this.#peers.get(regionId),
       residentsIn: (range) => this.#peers.overlapping(range),
       tombstone: (regionId) => this.#destruction.tombstones.entries.get(regionId),
-      send: (messages) => this.#parts.transport.send(messages),
+      send: (messages) => this.#dependencies.transport.send(messages),
       monotonicMs: () => this.monotonicMs(),
       remove: (peer, mergedInto) => this.registry.removeMerged(peer, mergedInto),
     });
   }
 
   #newDestruction(): PeerDestruction<Peer> {
-    const { engine, logger } = this.#parts;
+    const { engine, logger } = this.#dependencies;
     return new PeerDestruction<Peer>({
       engine,
       logger,
@@ -228,7 +228,7 @@ export class Store implements PeerHost<Peer> {
 
   #newLoop(): StoreLoop<Peer> {
     return new StoreLoop<Peer>({
-      ...this.#parts,
+      ...this.#dependencies,
       flow: this.flow,
       health: this.health,
       sendingTo: (storeId) => this.#clock.sent(storeId),
@@ -243,7 +243,7 @@ export class Store implements PeerHost<Peer> {
   }
 
   #newSender(): SnapshotSender<Peer> {
-    const { engine, env, transport, logger } = this.#parts;
+    const { engine, env, transport, logger } = this.#dependencies;
     return new SnapshotSender<Peer>({
       engine,
       timers: env.timers,
@@ -256,7 +256,7 @@ export class Store implements PeerHost<Peer> {
   }
 
   #newReceiver(): SnapshotReceiver<Peer> {
-    const { engine, env, staging, logger } = this.#parts;
+    const { engine, env, staging, logger } = this.#dependencies;
     return new SnapshotReceiver<Peer>({
       engine,
       timers: env.timers,
@@ -266,8 +266,8 @@ export class Store implements PeerHost<Peer> {
       peer: (regionId) => this.#peers.get(regionId),
       replicasIn: (range) => this.#peers.overlapping(range),
       isBeingCleared: (range) => this.#destruction.isBeingCleared(range),
-      replacedBy: (region) => this.#stale.replacedBy(region),
-      refused: ({ regionId, range, epoch }) => this.#stale.checkOverlapping(range, regionId, epoch),
+      replacedBy: (region) => this.#staleReplicas.replacedBy(region),
+      refused: ({ regionId, range, epoch }) => this.#staleReplicas.checkOverlapping(range, regionId, epoch),
       deliver: (message) => this.receive([message]),
       makeCheckpoint: () => this.checkpointer.run(),
       clearData: (range, except) =>
@@ -282,7 +282,7 @@ export class Store implements PeerHost<Peer> {
   #newRecovery(): StoreRecovery<Peer> {
     return new StoreRecovery<Peer>({
       storeId: this.storeId,
-      logger: this.#parts.logger,
+      logger: this.#dependencies.logger,
       replicas: () => this.#peers.all(),
       replica: (regionId) => this.#peers.get(regionId),
       createBlank: (regionId, to) => this.registry.createBlank({ regionId, to }),
@@ -296,7 +296,7 @@ export class Store implements PeerHost<Peer> {
   }
 
   #newConsistencyChecker(): ConsistencyChecker {
-    const { env, engine, logger, transport } = this.#parts;
+    const { env, engine, logger, transport } = this.#dependencies;
     return new ConsistencyChecker({
       env,
       engine,
@@ -323,12 +323,12 @@ export class Store implements PeerHost<Peer> {
   }
 
   get engine(): KvEngine {
-    return this.#parts.engine;
+    return this.#dependencies.engine;
   }
 
   /** Why the store failed, if it did: a DiskError, or what is wrong with the store itself. Only a restart helps. */
   get failure(): Error | undefined {
-    return this.engine.state === 'damaged' ? new StoreError('corrupt', DAMAGED) : this.#loop.cause;
+    return this.engine.state === 'damaged' ? new StoreError('corrupt', DAMAGED_ENGINE_MESSAGE) : this.#loop.cause;
   }
 
   /** Returns whether the store is closed or has failed. */
@@ -378,7 +378,7 @@ export class Store implements PeerHost<Peer> {
     if (this.#isStopped()) return;
     const responses: RegionMessage[] = [];
     for (const message of messages) this.#loop.guard(() => this.#inbox.receive(message, responses));
-    if (responses.length > 0) this.#parts.transport.send(responses);
+    if (responses.length > 0) this.#dependencies.transport.send(responses);
     this.#loop.scheduleIfNeeded();
   }
 
@@ -405,7 +405,7 @@ export class Store implements PeerHost<Peer> {
   }
 
   pause(ms: number): Promise<void> {
-    return pause(this.#parts.env.timers, ms);
+    return pause(this.#dependencies.env.timers, ms);
   }
 
   regionsIn(range: KeyRange): readonly Region[] {
@@ -440,7 +440,7 @@ export class Store implements PeerHost<Peer> {
     this.#loop.close();
     await this.#log.close();
     await this.engine.close();
-    await this.#parts.releaseLock();
+    await this.#dependencies.releaseLock();
   }
 
   #isBusy(): boolean {
@@ -466,11 +466,11 @@ export class Store implements PeerHost<Peer> {
   }
 
   get tracer(): Tracer | undefined {
-    return this.#parts.env.tracer;
+    return this.#dependencies.env.tracer;
   }
 
   monotonicMs(): number {
-    return this.#parts.env.clock.monotonicMs();
+    return this.#dependencies.env.clock.monotonicMs();
   }
 
   attentiveMs(): number {
@@ -482,20 +482,20 @@ export class Store implements PeerHost<Peer> {
   }
 
   randomBelow(bound: number): number {
-    return this.#parts.env.random.below(bound);
+    return this.#dependencies.env.random.below(bound);
   }
 
-  writePart(part: GroupPart): void {
+  writePart(part: AtomicLogWrite): void {
     this.#loop.writePart(part);
   }
 
   #tickLater(): void {
-    this.#parts.env.timers.after(TICK_MS, () => {
+    this.#dependencies.env.timers.after(TICK_MS, () => {
       if (this.#loop.failure !== undefined) return;
       let goesOn = true;
       this.#loop.guard(() => {
         goesOn = this.#clock.tick();
-        this.#stale.settle();
+        this.#staleReplicas.settle();
       });
       if (this.#isClosed) this.#loop.schedule();
       else this.#loop.scheduleIfNeeded();

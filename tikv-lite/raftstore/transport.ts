@@ -23,12 +23,12 @@ export type PeerSignal =
 
 /** The troubles that make a store unfit to lead, the mildest first. */
 export const LEADER_TROUBLES = ['disk-slow', 'no-pd', 'disk-full', 'failed'] as const;
-export type LeaderTrouble = (typeof LEADER_TROUBLES)[number];
+export type LeaderHealthProblem = (typeof LEADER_TROUBLES)[number];
 
 /** What a store tells its neighbours about itself (`store-health.ts`). */
 export interface HealthReport {
   /** Its worst trouble. It outlasts its cause by some seconds, unlike the other fields. */
-  readonly trouble: LeaderTrouble | undefined;
+  readonly trouble: LeaderHealthProblem | undefined;
   readonly hasPd: boolean;
   readonly isFull: boolean;
   readonly syncMs: number | undefined;
@@ -58,7 +58,12 @@ export interface RegionMessage {
 }
 
 /** A message without a raft message. */
-export function signalOf(region: Region, from: PeerDescriptor, to: PeerDescriptor, signal: PeerSignal): RegionMessage {
+export function newSignalMessage(
+  region: Region,
+  from: PeerDescriptor,
+  to: PeerDescriptor,
+  signal: PeerSignal,
+): RegionMessage {
   return { regionId: region.regionId, epoch: region.epoch, range: region.range, from, to, signal };
 }
 

@@ -7,12 +7,12 @@
  */
 
 import type { Logger, PeerId, RegionId, StoreId } from '../../base/index.ts';
-import type { Inventory, RecoveryOrders, Region, ReplicaReport } from '../../pd/index.ts';
+import type { RecoveryOrders, Region, ReplicaReport, StoreReplicaInventory } from '../../pd/index.ts';
 import { newMessage } from '../../raft/index.ts';
 import { confStateOf } from './membership.ts';
 import type { Peer } from './peer/peer.ts';
 import { INITIAL_INDEX, INITIAL_TERM } from './region.ts';
-import { BlockWriter, encodeDescription } from './snapshot/format.ts';
+import { BlockWriter, encodeSnapshotMetadata } from './snapshot/format.ts';
 import type { RegionMessage } from './transport.ts';
 
 export type RecoveredPeer = Pick<
@@ -59,18 +59,18 @@ export class StoreRecovery<P extends RecoveredPeer> {
     this.#store = store;
   }
 
-  async carryOut(orders: RecoveryOrders): Promise<Inventory> {
+  async carryOut(orders: RecoveryOrders): Promise<StoreReplicaInventory> {
     const untilMs = this.#store.monotonicMs() + TIMEOUT_MS;
     const lost = new Set(orders.lost);
-    const leading = this.#each(orders.lead, (peer) => this.#forceLeader(peer, lost, untilMs));
-    const shrinking = this.#each(orders.shrink, (peer) => peer.forceLeader.removeLost());
+    const leading = this.#forEachPeer(orders.lead, (peer) => this.#forceLeader(peer, lost, untilMs));
+    const shrinking = this.#forEachPeer(orders.shrink, (peer) => peer.forceLeader.removeLost());
     await Promise.all([...leading, ...shrinking]);
-    await Promise.all(this.#each(orders.remove, async (peer) => this.#store.remove(peer)));
-    for (const region of orders.create) await this.#create(region, untilMs);
+    await Promise.all(this.#forEachPeer(orders.remove, async (peer) => this.#store.remove(peer)));
+    for (const region of orders.create) await this.#createEmptyRegion(region, untilMs);
     return { round: orders.round, replicas: [...this.#store.replicas()].map(reportOf) };
   }
 
-  #each(regionIds: readonly RegionId[], act: (peer: P) => Promise<void>): readonly Promise<void>[] {
+  #forEachPeer(regionIds: readonly RegionId[], act: (peer: P) => Promise<void>): readonly Promise<void>[] {
     return regionIds.map(async (regionId) => {
       const peer = this.#store.replica(regionId);
       try {
@@ -89,23 +89,23 @@ export class StoreRecovery<P extends RecoveredPeer> {
     peer.stir();
     peer.forceLeader.leadWithout(lost);
     this.#store.wake(peer);
-    await this.#until(() => peer.isServing || peer.isRemoved, untilMs);
+    await this.#pollUntil(() => peer.isServing || peer.isRemoved, untilMs);
   }
 
-  async #until(isDone: () => boolean, untilMs: number): Promise<boolean> {
+  async #pollUntil(isDone: () => boolean, untilMs: number): Promise<boolean> {
     while (!isDone() && !this.#store.isOver() && this.#store.monotonicMs() < untilMs) await this.#store.pause(POLL_MS);
     return isDone();
   }
 
   /** Creates an empty region by installing an empty snapshot, which is crash-safe. */
-  async #create(region: Region, untilMs: number): Promise<void> {
+  async #createEmptyRegion(region: Region, untilMs: number): Promise<void> {
     const { regionId } = region;
     const own = region.peers.find(({ storeId }) => storeId === this.#store.storeId);
     if (own === undefined || this.#store.replica(regionId) !== undefined) return;
     const peer = this.#store.createBlank(regionId, own);
     for (;;) {
       try {
-        await this.#store.install(snapshotOf(region, own.peerId), emptyContents());
+        await this.#store.install(emptySnapshotMessage(region, own.peerId), emptySnapshotContents());
         break;
       } catch (error) {
         this.#store.logger?.warn(
@@ -119,10 +119,10 @@ export class StoreRecovery<P extends RecoveredPeer> {
         await this.#store.pause(RETRY_MS);
       }
     }
-    await this.#until(() => peer.isInitialised && !peer.isInstalling, untilMs);
+    await this.#pollUntil(() => peer.isInitialised && !peer.isInstalling, untilMs);
     peer.raft.campaign();
     this.#store.wake(peer);
-    await this.#until(() => peer.isServing, untilMs);
+    await this.#pollUntil(() => peer.isServing, untilMs);
   }
 }
 
@@ -139,19 +139,19 @@ function reportOf(peer: RecoveredPeer): ReplicaReport {
   };
 }
 
-function snapshotOf(region: Region, own: PeerId): RegionMessage {
+function emptySnapshotMessage(region: Region, own: PeerId): RegionMessage {
   const peer = region.peers.find(({ peerId }) => peerId === own) as Region['peers'][number];
   const { regionId, epoch, range } = region;
   const snapshot = {
     index: INITIAL_INDEX,
     term: INITIAL_TERM,
     confState: confStateOf(region),
-    data: encodeDescription(region),
+    data: encodeSnapshotMetadata(region),
   };
   const message = newMessage('MsgSnap', own, { from: own, term: INITIAL_TERM, snapshot });
   return { regionId, epoch, range, from: peer, to: peer, message };
 }
 
-async function* emptyContents(): AsyncGenerator<Uint8Array> {
+async function* emptySnapshotContents(): AsyncGenerator<Uint8Array> {
   yield new BlockWriter().end();
 }

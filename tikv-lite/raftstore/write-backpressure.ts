@@ -6,7 +6,7 @@
 
 import { type Timers, within, yieldNow } from '../../base/index.ts';
 import type { KvEngine } from '../kv/kv-engine.ts';
-import { MAX_BULK_PENDING_BYTES, STALL_MS } from './limits.ts';
+import { MAX_BULK_PENDING_BYTES, WRITE_STALL_THRESHOLD_MS } from './limits.ts';
 
 export class WriteBackpressure {
   readonly #engine: Pick<KvEngine, 'pendingBytes'>;
@@ -15,8 +15,8 @@ export class WriteBackpressure {
   /**
    * The promise of the last waiter. Waiters resume one per event-loop iteration, because together they would take long.
    */
-  #waiting: Promise<void> | undefined;
-  #freed: (() => void) | undefined;
+  #capacityWait: Promise<void> | undefined;
+  #onCapacityFreed: (() => void) | undefined;
 
   constructor(engine: Pick<KvEngine, 'pendingBytes'>, timers: Timers, bufferBytes: number) {
     this.#maxBytes = Math.min(MAX_BULK_PENDING_BYTES, bufferBytes);
@@ -28,26 +28,26 @@ export class WriteBackpressure {
    * Returns undefined while the queue has space. The wait is bounded, because flow control handles a stalled engine.
    */
   untilFree(): Promise<void> | undefined {
-    if (this.#isFree()) return undefined;
-    this.#waiting = this.#waiting?.then(() => yieldNow(this.#timers)) ?? this.#wait();
-    return this.#waiting;
+    if (this.#hasCapacity()) return undefined;
+    this.#capacityWait = this.#capacityWait?.then(() => yieldNow(this.#timers)) ?? this.#waitForCapacity();
+    return this.#capacityWait;
   }
 
-  async #wait(): Promise<void> {
+  async #waitForCapacity(): Promise<void> {
     const freed = new Promise<void>((resolve) => {
-      this.#freed = resolve;
+      this.#onCapacityFreed = resolve;
     });
-    await within(this.#timers, STALL_MS, freed);
-    this.#waiting = undefined;
-    this.#freed = undefined;
+    await within(this.#timers, WRITE_STALL_THRESHOLD_MS, freed);
+    this.#capacityWait = undefined;
+    this.#onCapacityFreed = undefined;
   }
 
   /** The engine has written something. */
   progressed(): void {
-    if (this.#freed !== undefined && this.#isFree()) this.#freed();
+    if (this.#onCapacityFreed !== undefined && this.#hasCapacity()) this.#onCapacityFreed();
   }
 
-  #isFree(): boolean {
+  #hasCapacity(): boolean {
     return this.#engine.pendingBytes <= this.#maxBytes;
   }
 }

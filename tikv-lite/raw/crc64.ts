@@ -3,8 +3,8 @@
 const POLY_HIGH = 0xc96c5795;
 const POLY_LOW = 0xd7870f42;
 
-const HIGH = new Uint32Array(256);
-const LOW = new Uint32Array(256);
+const CRC_TABLE_HIGH = new Uint32Array(256);
+const CRC_TABLE_LOW = new Uint32Array(256);
 for (let byte = 0; byte < 256; byte++) {
   let high = 0;
   let low = byte;
@@ -17,8 +17,8 @@ for (let byte = 0; byte < 256; byte++) {
       low = (low ^ POLY_LOW) >>> 0;
     }
   }
-  HIGH[byte] = high;
-  LOW[byte] = low;
+  CRC_TABLE_HIGH[byte] = high;
+  CRC_TABLE_LOW[byte] = low;
 }
 
 /** Returns the checksum of the concatenated `parts`. */
@@ -28,8 +28,8 @@ export function crc64(...parts: readonly Uint8Array[]): bigint {
   for (const part of parts) {
     for (const byte of part) {
       const at = (low ^ byte) & 0xff;
-      low = (((low >>> 8) | (high << 24)) ^ LOW[at]!) >>> 0;
-      high = ((high >>> 8) ^ HIGH[at]!) >>> 0;
+      low = (((low >>> 8) | (high << 24)) ^ CRC_TABLE_LOW[at]!) >>> 0;
+      high = ((high >>> 8) ^ CRC_TABLE_HIGH[at]!) >>> 0;
     }
   }
   return (BigInt(~high >>> 0) << 32n) | BigInt(~low >>> 0);

@@ -4,7 +4,7 @@
  */
 
 import { type Clock, type Key, type KeyRange, type KvPair, keyToBytes } from '../../base/index.ts';
-import { clip } from '../kv/key-tree.ts';
+import { clipRange } from '../kv/key-tree.ts';
 import type { WriteOperation } from '../kv/kv-engine.ts';
 import { rawKey, rawRange, userKeyOfRaw } from '../kv/raw-keys.ts';
 import { RegionError, type RegionKv } from '../raftstore/region-kv.ts';
@@ -26,20 +26,20 @@ export interface RawWrite {
   readonly ttlS: number;
 }
 
-export interface RawSwap extends Omit<RawWrite, 'value'> {
+export interface RawCompareAndSwap extends Omit<RawWrite, 'value'> {
   /** The expected value, or undefined if the key must be absent. */
   readonly expected: Uint8Array | undefined;
   /** undefined deletes. */
   readonly value: Uint8Array | undefined;
 }
 
-export interface RawSum {
+export interface RawChecksum {
   readonly checksum: bigint;
   readonly keys: number;
   readonly bytes: number;
 }
 
-const PAGE = 1024;
+const SCAN_PAGE_SIZE = 1024;
 
 export class RawRegion {
   readonly #region: RegionKv;
@@ -81,7 +81,7 @@ export class RawRegion {
   async scan(range: KeyRange, limit: number, reverse: boolean): Promise<readonly KvPair[]> {
     const found: KvPair[] = [];
     let bytes = 0;
-    for await (const pair of this.#pairs(range, reverse)) {
+    for await (const pair of this.#scanPairs(range, reverse)) {
       if (found.length >= limit) break;
       found.push(pair);
       bytes += pair.key.length + pair.value.length;
@@ -92,16 +92,16 @@ export class RawRegion {
 
   deleteRange(range: KeyRange): Promise<void> {
     this.#checkKey(range.start);
-    return this.#region.destroyRange(rawRange(clip(range, this.#region.region.range)));
+    return this.#region.destroyRange(rawRange(clipRange(range, this.#region.region.range)));
   }
 
   /** Compare-and-swap. Returns the previous value, and writes only if it was the expected one. */
-  swap({ key, expected, value, ttlS }: RawSwap): Promise<{
+  swap({ key, expected, value, ttlS }: RawCompareAndSwap): Promise<{
     readonly succeeded: boolean;
     readonly previous: Uint8Array | undefined;
   }> {
     this.#checkKey(key);
-    return this.#latched([key], async () => {
+    return this.#withLatches([key], async () => {
       const previous = this.#read(key)?.value;
       const matches =
         expected === undefined || previous === undefined
@@ -118,12 +118,12 @@ export class RawRegion {
   }
 
   /** Exclusive or of the checksums of all pairs. */
-  async sum(ranges: readonly KeyRange[]): Promise<RawSum> {
+  async sum(ranges: readonly KeyRange[]): Promise<RawChecksum> {
     let checksum = 0n;
     let keys = 0;
     let bytes = 0;
     for (const range of ranges)
-      for await (const { key, value } of this.#pairs(range, false)) {
+      for await (const { key, value } of this.#scanPairs(range, false)) {
         checksum ^= crc64(keyToBytes(key), value);
         keys++;
         bytes += key.length + value.length;
@@ -131,40 +131,42 @@ export class RawRegion {
     return { checksum, keys, bytes };
   }
 
-  #nowS(): number {
+  #nowSeconds(): number {
     return Math.floor(this.#options.clock.nowMs() / 1000);
   }
 
   #read(key: Key): RawValue | undefined {
-    return decodeRawValue(this.#options.api, this.#region.read().get(rawKey(key)), this.#nowS());
+    return decodeRawValue(this.#options.api, this.#region.read().get(rawKey(key)), this.#nowSeconds());
   }
 
   #encode(value: Uint8Array, ttlS: number): Uint8Array {
-    return encodeRawValue(this.#options.api, value, ttlS === 0 ? 0 : this.#nowS() + ttlS);
+    return encodeRawValue(this.#options.api, value, ttlS === 0 ? 0 : this.#nowSeconds() + ttlS);
   }
 
-  async *#pairs(range: KeyRange, reverse: boolean): AsyncGenerator<KvPair> {
-    let rest: KeyRange = rawRange(clip(range, this.#region.region.range));
+  async *#scanPairs(range: KeyRange, reverse: boolean): AsyncGenerator<KvPair> {
+    let rest: KeyRange = rawRange(clipRange(range, this.#region.region.range));
     const { version } = this.#region.epoch;
     while (rest.end === undefined || rest.start < rest.end) {
-      const page = await this.#region.read().scan(rest, PAGE, reverse);
+      const page = await this.#region.read().scan(rest, SCAN_PAGE_SIZE, reverse);
       if (this.#region.epoch.version !== version)
         throw this.#error('epoch-not-match', 'the region changed during the scan');
       for (const { key, value } of page) {
-        const decoded = decodeRawValue(this.#options.api, value, this.#nowS());
+        const decoded = decodeRawValue(this.#options.api, value, this.#nowSeconds());
         if (decoded !== undefined) yield { key: userKeyOfRaw(key), value: decoded.value };
       }
-      const last = page[PAGE - 1]?.key;
+      const last = page[SCAN_PAGE_SIZE - 1]?.key;
       if (last === undefined) return;
       rest = reverse ? { start: rest.start, end: last } : { start: `${last}\0` as Key, end: rest.end };
     }
   }
 
   #write(keys: readonly Key[], operations: readonly WriteOperation[], isLatched: boolean): Promise<void> {
-    return isLatched ? this.#latched(keys, () => this.#region.propose(operations)) : this.#region.propose(operations);
+    return isLatched
+      ? this.#withLatches(keys, () => this.#region.propose(operations))
+      : this.#region.propose(operations);
   }
 
-  async #latched<R>(keys: readonly Key[], work: () => Promise<R>): Promise<R> {
+  async #withLatches<R>(keys: readonly Key[], work: () => Promise<R>): Promise<R> {
     const ticket = this.#options.latches.acquire([...new Set(keys)]);
     try {
       if (!ticket.isHeld) {

@@ -5,13 +5,13 @@
 
 export type RawApiVersion = 'v1' | 'v1ttl';
 
-const SUFFIX = 8;
+const TTL_SUFFIX_BYTES = 8;
 const NO_BYTES = new Uint8Array(0);
 
 /** An `expiresAtS` of 0 means no expiry. */
 export function encodeRawValue(api: RawApiVersion, value: Uint8Array, expiresAtS: number): Uint8Array {
   if (api === 'v1') return new Uint8Array(value);
-  const bytes = Buffer.alloc(value.length + SUFFIX);
+  const bytes = Buffer.alloc(value.length + TTL_SUFFIX_BYTES);
   bytes.set(value);
   bytes.writeBigUInt64BE(BigInt(expiresAtS), value.length);
   return bytes;
@@ -27,8 +27,8 @@ export interface RawValue {
 export function decodeRawValue(api: RawApiVersion, stored: Uint8Array | undefined, nowS: number): RawValue | undefined {
   if (stored === undefined) return undefined;
   if (api === 'v1') return { value: stored, expiresAtS: 0 };
-  const end = stored.length - SUFFIX;
+  const end = stored.length - TTL_SUFFIX_BYTES;
   if (end < 0) return { value: NO_BYTES, expiresAtS: 0 };
-  const expiresAtS = Number(Buffer.from(stored.buffer, stored.byteOffset + end, SUFFIX).readBigUInt64BE());
+  const expiresAtS = Number(Buffer.from(stored.buffer, stored.byteOffset + end, TTL_SUFFIX_BYTES).readBigUInt64BE());
   return expiresAtS !== 0 && expiresAtS <= nowS ? undefined : { value: stored.subarray(0, end), expiresAtS };
 }

@@ -7,7 +7,7 @@
 import type { Timers, Ts } from '../../base/index.ts';
 import { type IdentityGuard, type MessageStream, tikvpb } from '../../base/rpc/index.ts';
 import { clusterIdOf } from './command-support.ts';
-import { fittingInFrame, transferMsOf } from './frame-size.ts';
+import { messagesFittingInFrame, transferMsOf } from './frame-size.ts';
 import { MAX_COMMANDS_IN_FLIGHT } from './limits.ts';
 import type { TxnOwner, TxnOwners } from './txn-owners.ts';
 
@@ -46,11 +46,11 @@ class BatchConnection {
   readonly #commands: CommandTable;
   readonly #timers: Timers;
   #responses: Response[] = [];
-  #ids: bigint[] = [];
+  #responseRequestIds: bigint[] = [];
   #inFlight = 0;
   #isFlushing = false;
-  #isPaused = false;
-  #isBlocked = false;
+  #isReceivePaused = false;
+  #isSendBlocked = false;
   #isEnding = false;
   readonly #owners: TxnOwners | undefined;
   readonly #owner: TxnOwner | undefined;
@@ -64,19 +64,19 @@ class BatchConnection {
     this.#stream = stream;
     this.#commands = commands;
     this.#timers = timers;
-    stream.onMessage((batch) => this.#take(batch));
+    stream.onMessage((batch) => this.#handleRequests(batch));
     stream.onEnd(() => {
       this.#owner?.ended();
       this.#isEnding = true;
       this.#endWhenDone();
     });
     stream.onDrain(() => {
-      this.#isBlocked = false;
+      this.#isSendBlocked = false;
       this.#applyBackpressure();
     });
   }
 
-  #take({ requests, requestIds }: tikvpb.BatchCommandsRequest): void {
+  #handleRequests({ requests, requestIds }: tikvpb.BatchCommandsRequest): void {
     this.#owner?.heard();
     for (const [at, request] of requests.entries()) {
       const id = requestIds[at];
@@ -88,15 +88,15 @@ class BatchConnection {
         return;
       }
       this.#inFlight++;
-      if (cmd !== undefined) this.#noteOwner(cmd);
+      if (cmd !== undefined) this.#recordTxnOwner(cmd);
       const command = cmd === undefined ? undefined : this.#commands[cmd.$case];
-      if (cmd === undefined || command === undefined) this.#answer(id, EMPTY_RESPONSE);
-      else void this.#run(id, cmd, command as (value: unknown) => Promise<unknown>);
+      if (cmd === undefined || command === undefined) this.#queueResponse(id, EMPTY_RESPONSE);
+      else void this.#runCommand(id, cmd, command as (value: unknown) => Promise<unknown>);
     }
     this.#applyBackpressure();
   }
 
-  #noteOwner({ $case, value }: Command): void {
+  #recordTxnOwner({ $case, value }: Command): void {
     if (this.#owners === undefined || this.#owner === undefined) return;
     if ($case === 'pessimisticLock' || $case === 'lockRanges' || $case === 'txnHeartBeat') {
       this.#owners.belongs(value.startVersion as Ts, this.#owner);
@@ -105,14 +105,18 @@ class BatchConnection {
     } else if ($case === 'empty' && value.keepsTransactions) this.#owner.promises(value.endsStreams, value.saysGoodbye);
   }
 
-  async #run(id: bigint, { $case, value }: Command, command: (value: unknown) => Promise<unknown>): Promise<void> {
+  async #runCommand(
+    id: bigint,
+    { $case, value }: Command,
+    command: (value: unknown) => Promise<unknown>,
+  ): Promise<void> {
     const reply = await command(value);
-    this.#answer(id, { cmd: { $case, value: reply } as NonNullable<Response['cmd']> });
+    this.#queueResponse(id, { cmd: { $case, value: reply } as NonNullable<Response['cmd']> });
   }
 
-  #answer(id: bigint, response: Response): void {
+  #queueResponse(id: bigint, response: Response): void {
     this.#responses.push(response);
-    this.#ids.push(id);
+    this.#responseRequestIds.push(id);
     if (this.#isFlushing) return;
     this.#isFlushing = true;
     this.#timers.nextTurn(() => this.#flush());
@@ -121,16 +125,16 @@ class BatchConnection {
   #flush(): void {
     this.#isFlushing = false;
     const responses = this.#responses;
-    const requestIds = this.#ids;
+    const requestIds = this.#responseRequestIds;
     this.#responses = [];
-    this.#ids = [];
+    this.#responseRequestIds = [];
     this.#inFlight -= responses.length;
     for (let at = 0; at < responses.length; ) {
-      const end = at + fittingInFrame(responses, at);
+      const end = at + messagesFittingInFrame(responses, at);
       const nextTransferMs = transferMsOf(responses[at]!.cmd);
       if (nextTransferMs > 0) this.#stream.send(tikvpb.BatchCommandsResponse.create({ nextTransferMs }));
       const isAll = at === 0 && end === responses.length;
-      this.#isBlocked = !this.#stream.send({
+      this.#isSendBlocked = !this.#stream.send({
         responses: isAll ? responses : responses.slice(at, end),
         requestIds: isAll ? requestIds : requestIds.slice(at, end),
         transportLayerLoad: 0n,
@@ -143,9 +147,9 @@ class BatchConnection {
   }
 
   #applyBackpressure(): void {
-    const isFull = this.#isBlocked || this.#inFlight >= MAX_COMMANDS_IN_FLIGHT;
-    if (isFull === this.#isPaused) return;
-    this.#isPaused = isFull;
+    const isFull = this.#isSendBlocked || this.#inFlight >= MAX_COMMANDS_IN_FLIGHT;
+    if (isFull === this.#isReceivePaused) return;
+    this.#isReceivePaused = isFull;
     if (isFull) this.#stream.pause();
     else this.#stream.resume();
   }

@@ -16,7 +16,7 @@ interface Connection {
   readonly service: ServiceClient<typeof tikvpb.TikvDefinition>;
 }
 
-export class BoundedReads {
+export class SizeLimitedReads {
   readonly #storeId: StoreId;
   readonly #options: StoreConnections;
   readonly #maxReplyBytes: number;

@@ -19,23 +19,23 @@ import { type GrpcChannel, type MessageStream, tikvpb } from '../../base/rpc/ind
 import { StoreUnreachableError } from '../txn/kv-service.ts';
 import type { WireRequest, WireResponse } from './convert/calls.ts';
 import { FORWARDED_HOST_HEADER } from './forwarding.ts';
-import { fittingInFrame, transferMsOf } from './frame-size.ts';
+import { messagesFittingInFrame, transferMsOf } from './frame-size.ts';
 import {
   CALL_RECONNECT_MS,
-  CHECK_MS,
+  CIRCUIT_BREAKER_INITIAL_MS,
+  CIRCUIT_BREAKER_MAX_MS,
   CONNECT_TIMEOUT_MS,
-  FIRST_PAUSE_MS,
-  FORWARD_AFTER_MS,
+  CONNECTION_CHECK_INTERVAL_MS,
   GRACEFUL_CLOSE_MS,
   MAX_CALLS_IN_FLIGHT,
   MAX_COMMANDS_IN_FLIGHT,
   MAX_FRAME_CALLS,
-  MAX_OVERDUE_CALLS,
-  MAX_PAUSE_MS,
+  MAX_TIMED_OUT_CALLS,
   PROBE_TIMEOUT_MS,
   QUIET_CHECKS_BEFORE_GIVING_UP,
   QUIET_CHECKS_BEFORE_GIVING_UP_ON_TIKV,
   QUIET_CHECKS_BEFORE_PING,
+  USE_PROXY_AFTER_MS,
 } from './limits.ts';
 import { channelToStore, StoreAddress, type StoreConnections } from './store-addresses.ts';
 
@@ -63,7 +63,7 @@ export interface ProxyStore {
 }
 
 /** States in which no call is taken. */
-const REFUSING: ReadonlySet<LinkState> = new Set(['waiting', 'doubtful', 'probing', 'closed']);
+const CALL_REJECTING_STATES: ReadonlySet<LinkState> = new Set(['waiting', 'doubtful', 'probing', 'closed']);
 
 /**
  * 'waiting': the connection just broke. 'doubtful': it broke and has not been retried. 'probing': it is being retried.
@@ -71,7 +71,7 @@ const REFUSING: ReadonlySet<LinkState> = new Set(['waiting', 'doubtful', 'probin
  */
 export type LinkState = 'idle' | 'connecting' | 'connected' | 'waiting' | 'doubtful' | 'probing' | 'trial' | 'closed';
 
-export class CallLink {
+export class StoreRpcConnection {
   readonly #storeId: StoreId;
   readonly #options: StoreConnections;
   readonly #address: StoreAddress;
@@ -82,21 +82,21 @@ export class CallLink {
   readonly #sent = new GcFriendlyMap<bigint, SentCall>();
   #nextId = 1n;
   #isFlushing = false;
-  #isBlocked = false;
-  #nextCheck: TimerHandle | undefined;
+  #isSendBlocked = false;
+  #timeoutCheckTimer: TimerHandle | undefined;
   /** The timeout of the current state. */
   #stateTimer: TimerHandle | undefined;
   /** The number of consecutive checks with calls outstanding and nothing received. */
-  #silentChecks = 0;
+  #checksWithoutResponse = 0;
   #transferUntilMs = 0;
   #lastFailure = '';
   /** The number of calls that timed out since the last response. */
-  #overdue = 0;
+  #timedOutCallCount = 0;
   /** How many times in a row the circuit breaker has opened. */
-  #pauses = 0;
+  #circuitBreakerTrips = 0;
   /** Calls that were refused since the start. */
   refused = 0;
-  #hasBroken = false;
+  #hasConnectionBroken = false;
   /** When the store became unreachable, if it still is. */
   #cutOffAtMs: number | undefined;
   readonly #chooseProxy: (() => ProxyStore | undefined) | undefined;
@@ -112,18 +112,18 @@ export class CallLink {
 
   send(request: WireRequest, timeoutMs: number, call: PendingCall): void {
     const isTried = this.#state === 'trial' && this.#queue.length + this.#sent.size > 0;
-    if (isTried || REFUSING.has(this.#state)) {
+    if (isTried || CALL_REJECTING_STATES.has(this.#state)) {
       this.refused++;
-      call.failed(this.#unreachable(this.#lastFailure, false));
+      call.failed(this.#unreachableError(this.#lastFailure, false));
       this.#probe();
       return;
     }
     if (this.#queue.length + this.#sent.size >= MAX_CALLS_IN_FLIGHT) {
-      call.failed(this.#unreachable('too many calls are under way', false));
+      call.failed(this.#unreachableError('too many calls are under way', false));
       return;
     }
     this.#queue.push({ cmd: request, call, deadlineMs: this.#options.clock.monotonicMs() + timeoutMs });
-    this.#checkLater();
+    this.#scheduleTimeoutCheck();
     if (this.#state === 'idle') void this.#connect('connecting');
     else this.#flushSoon();
   }
@@ -131,8 +131,8 @@ export class CallLink {
   /** Sends a keep-alive. Returns whether the connection broke since the last call. */
   tellAlive(): boolean {
     if (this.#state === 'connected') this.#stream?.send(this.#ping());
-    const broke = this.#hasBroken;
-    this.#hasBroken = false;
+    const broke = this.#hasConnectionBroken;
+    this.#hasConnectionBroken = false;
     return broke;
   }
 
@@ -152,7 +152,7 @@ export class CallLink {
 
   /** How long the store has not responded, counted from when the connection broke. It is 0 while the circuit breaker pauses. */
   get cutOffMs(): number {
-    const isPaused = this.#pauses > 0 && this.#state === 'waiting';
+    const isPaused = this.#circuitBreakerTrips > 0 && this.#state === 'waiting';
     return this.#cutOffAtMs === undefined || isPaused ? 0 : this.#options.clock.monotonicMs() - this.#cutOffAtMs;
   }
 
@@ -164,18 +164,18 @@ export class CallLink {
   }
 
   get isRefusing(): boolean {
-    return this.#state === 'trial' || REFUSING.has(this.#state);
+    return this.#state === 'trial' || CALL_REJECTING_STATES.has(this.#state);
   }
 
   close(): void {
     this.#fail('the client is closed');
     this.#state = 'closed';
-    this.#nextCheck?.cancel();
-    this.#nextCheck = undefined;
+    this.#timeoutCheckTimer?.cancel();
+    this.#timeoutCheckTimer = undefined;
     this.#stateTimer?.cancel();
   }
 
-  #unreachable(message: string, mayHaveRun: boolean): StoreUnreachableError {
+  #unreachableError(message: string, mayHaveRun: boolean): StoreUnreachableError {
     return new StoreUnreachableError(this.#storeId, `store ${this.#storeId}: ${message}`, mayHaveRun);
   }
 
@@ -211,11 +211,11 @@ export class CallLink {
     });
     stream.onClose((error) => this.#onStreamError(stream, error?.message ?? 'the store ended the connection'));
     stream.onDrain(() => {
-      this.#isBlocked = false;
+      this.#isSendBlocked = false;
       this.#flush();
     });
     this.#stream = stream;
-    this.#silentChecks = 0;
+    this.#checksWithoutResponse = 0;
     if (this.#state === 'probing') this.#sendProbe(stream);
     else {
       this.#state = 'connected';
@@ -242,22 +242,22 @@ export class CallLink {
   }
 
   #handleResponses({ responses, requestIds, nextTransferMs }: tikvpb.BatchCommandsResponse): void {
-    this.#silentChecks = 0;
-    if (nextTransferMs !== undefined) this.#allowTransfer(nextTransferMs);
+    this.#checksWithoutResponse = 0;
+    if (nextTransferMs !== undefined) this.#suspendTimeouts(nextTransferMs);
     if (this.#state === 'probing' && this.#isExpectedStore(responses)) {
       this.#cutOffAtMs = undefined;
       this.#stateTimer?.cancel();
-      this.#state = this.#pauses > 0 ? 'trial' : 'connected';
+      this.#state = this.#circuitBreakerTrips > 0 ? 'trial' : 'connected';
     }
     for (const [at, { cmd }] of responses.entries()) {
       const id = requestIds[at];
       const sent = id === undefined ? undefined : this.#sent.get(id);
       if (id === undefined || sent === undefined) continue;
       this.#sent.delete(id);
-      this.#overdue = 0;
+      this.#timedOutCallCount = 0;
       if (this.#state === 'trial') this.#state = 'connected';
-      this.#pauses = 0;
-      if (cmd === undefined) sent.call.failed(this.#unreachable('it does not know the command', false));
+      this.#circuitBreakerTrips = 0;
+      if (cmd === undefined) sent.call.failed(this.#unreachableError('it does not know the command', false));
       else sent.call.answered(cmd);
     }
   }
@@ -284,8 +284,8 @@ export class CallLink {
 
   #flush(): void {
     const stream = this.#stream;
-    while (stream !== undefined && this.#queue.length > 0 && !this.#isBlocked) {
-      const count = Math.min(fittingInFrame(this.#queue, 0), MAX_FRAME_CALLS);
+    while (stream !== undefined && this.#queue.length > 0 && !this.#isSendBlocked) {
+      const count = Math.min(messagesFittingInFrame(this.#queue, 0), MAX_FRAME_CALLS);
       const frame = this.#queue.length === count ? this.#queue : this.#queue.slice(0, count);
       this.#queue = frame === this.#queue ? [] : this.#queue.slice(count);
       const requests: tikvpb.BatchCommandsRequest_Request[] = [];
@@ -296,28 +296,28 @@ export class CallLink {
         requests.push({ cmd });
         requestIds.push(id);
       }
-      this.#allowTransfer(transferMsOf(requests[0]!.cmd));
-      this.#isBlocked = !stream.send({ requests, requestIds, clientSendTimeNs: 0n });
+      this.#suspendTimeouts(transferMsOf(requests[0]!.cmd));
+      this.#isSendBlocked = !stream.send({ requests, requestIds, clientSendTimeNs: 0n });
       if (this.#stream !== stream) return;
     }
   }
 
   /** Suspends all timeouts while a large frame blocks the stream. gRPC's keepalive still detects a dead store. */
-  #allowTransfer(ms: number): void {
+  #suspendTimeouts(ms: number): void {
     if (ms > 0) this.#transferUntilMs = Math.max(this.#transferUntilMs, this.#options.clock.monotonicMs() + ms);
   }
 
-  #check(): void {
-    this.#nextCheck = undefined;
+  #checkTimeouts(): void {
+    this.#timeoutCheckTimer = undefined;
     if (this.#options.clock.monotonicMs() >= this.#transferUntilMs) {
       this.#watchForSilence();
-      this.#dropOverdue();
+      this.#failTimedOutCalls();
     }
-    if (this.#sent.size + this.#queue.length > 0 && !this.#isClosed()) this.#checkLater();
+    if (this.#sent.size + this.#queue.length > 0 && !this.#isClosed()) this.#scheduleTimeoutCheck();
   }
 
-  #checkLater(): void {
-    this.#nextCheck ??= this.#options.timers.after(CHECK_MS, () => this.#check());
+  #scheduleTimeoutCheck(): void {
+    this.#timeoutCheckTimer ??= this.#options.timers.after(CONNECTION_CHECK_INTERVAL_MS, () => this.#checkTimeouts());
   }
 
   /**
@@ -328,13 +328,13 @@ export class CallLink {
     const stream = this.#stream;
     // A store with this many commands in flight may have paused the stream.
     if (stream === undefined || this.#sent.size === 0 || this.#sent.size >= MAX_COMMANDS_IN_FLIGHT) {
-      this.#silentChecks = 0;
+      this.#checksWithoutResponse = 0;
       return;
     }
-    this.#silentChecks++;
-    if (this.#silentChecks === QUIET_CHECKS_BEFORE_PING) stream.send(this.#ping());
+    this.#checksWithoutResponse++;
+    if (this.#checksWithoutResponse === QUIET_CHECKS_BEFORE_PING) stream.send(this.#ping());
     const limit = this.#address.isTikv ? QUIET_CHECKS_BEFORE_GIVING_UP_ON_TIKV : QUIET_CHECKS_BEFORE_GIVING_UP;
-    if (this.#silentChecks >= limit) this.#onStreamError(stream, 'it does not respond to pings');
+    if (this.#checksWithoutResponse >= limit) this.#onStreamError(stream, 'it does not respond to pings');
   }
 
   #ping(isLast = false): tikvpb.BatchCommandsRequest {
@@ -346,33 +346,36 @@ export class CallLink {
   }
 
   /** Fails the calls that timed out. They may still be executed. */
-  #dropOverdue(): void {
+  #failTimedOutCalls(): void {
     const nowMs = this.#options.clock.monotonicMs();
     for (const [id, { call, deadlineMs }] of this.#sent) {
       if (deadlineMs > nowMs) continue;
       this.#sent.delete(id);
-      this.#overdue++;
-      call.failed(this.#unreachable('no answer in time', true));
+      this.#timedOutCallCount++;
+      call.failed(this.#unreachableError('no answer in time', true));
     }
-    if (this.#overdue >= MAX_OVERDUE_CALLS || (this.#state === 'trial' && this.#overdue > 0)) {
-      this.#pauses++;
-      this.#onStreamError(this.#stream, `${this.#overdue} calls in a row got no answer in time`);
+    if (this.#timedOutCallCount >= MAX_TIMED_OUT_CALLS || (this.#state === 'trial' && this.#timedOutCallCount > 0)) {
+      this.#circuitBreakerTrips++;
+      this.#onStreamError(this.#stream, `${this.#timedOutCallCount} calls in a row got no answer in time`);
     }
     const late = this.#queue.filter(({ deadlineMs }) => deadlineMs <= nowMs);
     if (late.length > 0) this.#queue = this.#queue.filter(({ deadlineMs }) => deadlineMs > nowMs);
-    for (const { call } of late) call.failed(this.#unreachable('not sent in time', false));
+    for (const { call } of late) call.failed(this.#unreachableError('not sent in time', false));
   }
 
   #onStreamError(stream: Stream | undefined, reason: string): void {
     if (this.#isClosed() || stream !== this.#stream) return;
     this.#options.logger?.debug({ store: this.#storeId, reason }, 'connection to a store broke');
-    this.#hasBroken = true;
+    this.#hasConnectionBroken = true;
     this.#fail(reason);
     this.#state = 'waiting';
-    this.#overdue = 0;
+    this.#timedOutCallCount = 0;
     this.#cutOffAtMs ??= this.#options.clock.monotonicMs();
-    const reconnectMs = this.#chooseProxy === undefined ? CALL_RECONNECT_MS : FORWARD_AFTER_MS;
-    const pauseMs = this.#pauses === 0 ? reconnectMs : Math.min(MAX_PAUSE_MS, FIRST_PAUSE_MS * 2 ** this.#pauses);
+    const reconnectMs = this.#chooseProxy === undefined ? CALL_RECONNECT_MS : USE_PROXY_AFTER_MS;
+    const pauseMs =
+      this.#circuitBreakerTrips === 0
+        ? reconnectMs
+        : Math.min(CIRCUIT_BREAKER_MAX_MS, CIRCUIT_BREAKER_INITIAL_MS * 2 ** this.#circuitBreakerTrips);
     this.#stateTimer?.cancel();
     this.#stateTimer = this.#options.timers.after(pauseMs, () => {
       if (this.#state === 'waiting') this.#state = 'doubtful';
@@ -380,7 +383,7 @@ export class CallLink {
   }
 
   /** Closes the stream gracefully, so that a reachable store knows that this client is still alive. */
-  #giveUp(stream: Stream | undefined, channel: GrpcChannel | undefined): void {
+  #closeGracefully(stream: Stream | undefined, channel: GrpcChannel | undefined): void {
     stream?.send(this.#ping(true));
     stream?.end();
     this.#options.timers.after(GRACEFUL_CLOSE_MS, () => {
@@ -398,11 +401,11 @@ export class CallLink {
     this.#stream = undefined;
     this.#sent.clear();
     this.#queue = [];
-    this.#isBlocked = false;
+    this.#isSendBlocked = false;
     this.#state = 'waiting';
-    this.#giveUp(stream, this.#channel);
+    this.#closeGracefully(stream, this.#channel);
     this.#channel = undefined;
-    for (const { call } of sent) call.failed(this.#unreachable(reason, true));
-    for (const { call } of queued) call.failed(this.#unreachable(reason, false));
+    for (const { call } of sent) call.failed(this.#unreachableError(reason, true));
+    for (const { call } of queued) call.failed(this.#unreachableError(reason, false));
   }
 }

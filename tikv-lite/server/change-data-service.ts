@@ -12,7 +12,7 @@ import type { FeedEvent, FeedStream, FeedSubscriber } from '../feed/region-feed.
 import type { RegionFeeds } from '../feed/region-feeds.ts';
 import { userRangeOf } from '../raftstore/region-keys.ts';
 import type { PushedTransaction } from '../txn/pushed-transactions.ts';
-import { messagesOf, type WireRegistration } from './convert/feed-events.ts';
+import { feedEventsToProto, type WireRegistration } from './convert/feed-events.ts';
 
 export interface ChangeDataServiceOptions {
   readonly feeds: Pick<RegionFeeds, 'connect'>;
@@ -34,32 +34,32 @@ class FeedConnection implements FeedSubscriber {
   readonly #stream: Stream;
   readonly #clusterId: bigint;
   readonly #feed: FeedStream;
-  readonly #names = new Map<number, WireRegistration>();
-  readonly #requests = new Map<string, number>();
+  readonly #wireRegistrations = new Map<number, WireRegistration>();
+  readonly #requestIdsByName = new Map<string, number>();
   #lastRequestId = 0;
-  #drained: (() => void) | undefined;
+  #onStreamDrained: (() => void) | undefined;
 
   constructor(stream: Stream, { feeds, clusterId }: ChangeDataServiceOptions) {
     this.#stream = stream;
     this.#clusterId = clusterId;
     this.#feed = feeds.connect(this);
     stream.onMessage((request) => this.#handleRequest(request));
-    stream.onDrain(() => this.#drained?.());
+    stream.onDrain(() => this.#onStreamDrained?.());
     stream.onEnd(() => stream.end());
     stream.onClose(() => {
       this.#feed.close();
-      this.#drained?.();
+      this.#onStreamDrained?.();
     });
   }
 
   take(events: readonly FeedEvent[]): void | Promise<void> {
     let isTaken = true;
-    for (const message of messagesOf(events, (requestId) => this.#names.get(requestId)))
+    for (const message of feedEventsToProto(events, (requestId) => this.#wireRegistrations.get(requestId)))
       isTaken = this.#stream.send(message);
-    for (const event of events) if (event.kind === 'failed') this.#forget(event.requestId);
+    for (const event of events) if (event.kind === 'failed') this.#removeRegistration(event.requestId);
     if (isTaken) return undefined;
     return new Promise((resolve) => {
-      this.#drained = resolve;
+      this.#onStreamDrained = resolve;
     });
   }
 
@@ -72,24 +72,27 @@ class FeedConnection implements FeedSubscriber {
     const name = `${requestId} ${regionId}`;
     switch (request.request?.$case) {
       case 'notifyTxnStatus':
-        this.#notified(request.request.value);
+        this.#onTxnStatusNotification(request.request.value);
         return;
       case 'deregister': {
-        const known = this.#requests.get(name);
+        const known = this.#requestIdsByName.get(name);
         if (known === undefined) return;
         this.#feed.deregister(known);
-        this.#forget(known);
+        this.#removeRegistration(known);
         return;
       }
       default:
         if (header !== undefined && header.clusterId !== 0n && header.clusterId !== this.#clusterId)
-          this.#refuse(request, { clusterIdMismatch: { current: this.#clusterId, request: header.clusterId } });
-        else if (this.#requests.has(name)) this.#refuse(request, { duplicateRequest: { regionId } });
+          this.#rejectRegistration(request, {
+            clusterIdMismatch: { current: this.#clusterId, request: header.clusterId },
+          });
+        else if (this.#requestIdsByName.has(name))
+          this.#rejectRegistration(request, { duplicateRequest: { regionId } });
         else this.#register(request, name);
     }
   }
 
-  #notified({ txnStatus, hurry }: cdcpb.ChangeDataRequest_NotifyTxnStatus): void {
+  #onTxnStatusNotification({ txnStatus, hurry }: cdcpb.ChangeDataRequest_NotifyTxnStatus): void {
     const pushed = txnStatus.flatMap(({ startTs, minCommitTs }): PushedTransaction[] =>
       minCommitTs > NO_TS ? [{ startTs: startTs as Ts, minCommitTs: minCommitTs as Ts }] : [],
     );
@@ -104,8 +107,8 @@ class FeedConnection implements FeedSubscriber {
     const requestId = ++this.#lastRequestId;
     const region = Number(regionId) as RegionId;
     const withOldValues = extraOp === kvrpcpb.ExtraOp.ReadOldValue;
-    this.#names.set(requestId, { wireId: request.requestId, regionId: region, withOldValues });
-    this.#requests.set(name, requestId);
+    this.#wireRegistrations.set(requestId, { wireId: request.requestId, regionId: region, withOldValues });
+    this.#requestIdsByName.set(name, requestId);
     this.#feed.register({
       requestId,
       regionId: region,
@@ -117,14 +120,14 @@ class FeedConnection implements FeedSubscriber {
     });
   }
 
-  #forget(requestId: number): void {
-    const name = this.#names.get(requestId);
+  #removeRegistration(requestId: number): void {
+    const name = this.#wireRegistrations.get(requestId);
     if (name === undefined) return;
-    this.#names.delete(requestId);
-    this.#requests.delete(`${name.wireId} ${name.regionId}`);
+    this.#wireRegistrations.delete(requestId);
+    this.#requestIdsByName.delete(`${name.wireId} ${name.regionId}`);
   }
 
-  #refuse({ regionId, requestId }: cdcpb.ChangeDataRequest, error: cdcpb.Error): void {
+  #rejectRegistration({ regionId, requestId }: cdcpb.ChangeDataRequest, error: cdcpb.Error): void {
     this.#stream.send({
       events: [{ regionId, index: 0n, requestId, event: { $case: 'error', value: error } }],
       resolvedTs: undefined,

@@ -4,7 +4,7 @@ import type { RegionId, StoreId } from '../../base/index.ts';
 import { debugpb, RpcError, rpcErrorOf } from '../../base/rpc/index.ts';
 import type { PdClient, PeerDescriptor } from '../../pd/index.ts';
 import type { CheckResult } from '../raftstore/consistency/verdict.ts';
-import { CHECK_LIMIT_MS } from '../raftstore/limits.ts';
+import { CONSISTENCY_CHECK_TIMEOUT_MS } from '../raftstore/limits.ts';
 import { RegionError } from '../raftstore/region-kv.ts';
 import type { Store } from '../raftstore/store.ts';
 import { channelToStore, type StoreConnections } from './store-addresses.ts';
@@ -43,7 +43,7 @@ export async function checkRegionOnStore(
   try {
     const { result, differingStores, missingStores } = await channel
       .client(debugpb.DebugDefinition)
-      .checkRegionConsistency({ regionId: BigInt(regionId) }, { timeoutMs: 3 * CHECK_LIMIT_MS });
+      .checkRegionConsistency({ regionId: BigInt(regionId) }, { timeoutMs: 3 * CONSISTENCY_CHECK_TIMEOUT_MS });
     return {
       result: result as CheckResult,
       differingStores: differingStores.map(Number),

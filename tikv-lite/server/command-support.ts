@@ -36,12 +36,12 @@ export function commandWrapper(logger: Logger | undefined): CommandWrapper {
   };
 }
 
-export function locked(lock: LockInfo): kvrpcpb.KeyError {
+export function keyLockedError(lock: LockInfo): kvrpcpb.KeyError {
   return { retryable: '', abort: '', locked: lockInfoToProto(lock) };
 }
 
 export function lockedPair(lock: LockInfo): kvrpcpb.KvPair {
-  return { key: keyToBytes(lock.key), value: NO_BYTES, commitTs: 0n, error: locked(lock) };
+  return { key: keyToBytes(lock.key), value: NO_BYTES, commitTs: 0n, error: keyLockedError(lock) };
 }
 
 export function pairToProto(pair: { readonly key: Key; readonly value: Uint8Array }): kvrpcpb.KvPair {

@@ -2,7 +2,7 @@
 
 import type { Disk } from '../../base/index.ts';
 import { StoreError } from '../raftstore/store-error.ts';
-import { namesIn } from './replacement.ts';
+import { listFileNames } from './replacement.ts';
 
 /** A file that each of them has. */
 const MARKER_FILES: ReadonlyMap<string, string> = new Map([
@@ -13,7 +13,7 @@ const MARKER_FILES: ReadonlyMap<string, string> = new Map([
 
 /** Rejects with StoreError 'mismatch' before anything is written there. */
 export async function refuseForeignDirectory(disk: Disk, directory: string): Promise<void> {
-  const names = await namesIn(disk, directory);
+  const names = await listFileNames(disk, directory);
   if (names.includes('STORE')) return;
   const owner = names.map((name) => MARKER_FILES.get(name)).find((name) => name !== undefined);
   if (owner === undefined) return;

@@ -9,7 +9,7 @@ import { LARGE_FRAME_BYTES_PER_MS, MAX_FRAME_BYTES } from './limits.ts';
 type Message = tikvpb.BatchCommandsRequest_Request['cmd'] | tikvpb.BatchCommandsResponse_Response['cmd'];
 
 /** Returns how many messages from `start` on fit into a frame, at least one. */
-export function fittingInFrame(messages: readonly { readonly cmd?: Message }[], start: number): number {
+export function messagesFittingInFrame(messages: readonly { readonly cmd?: Message }[], start: number): number {
   let end = start + 1;
   for (let bytes = valueBytes(messages[start]?.cmd); end < messages.length; end++) {
     bytes += valueBytes(messages[end]?.cmd);
@@ -32,18 +32,18 @@ function valueBytes(message: Message): number {
   if (message === undefined) return 0;
   const { value } = message;
   if (message.$case === 'pessimisticLock' && 'results' in message.value)
-    return sum(message.value.results) + message.value.values.reduce((bytes, { length }) => bytes + length, 0);
+    return sumValueBytes(message.value.results) + message.value.values.reduce((bytes, { length }) => bytes + length, 0);
   if ('asOf' in value) return value.pairs.length;
   if ('value' in value) return value.value.length;
   if ('data' in value) return value.data.length;
-  if ('pairs' in value) return sum(value.pairs);
-  if ('kvs' in value) return sum(value.kvs);
-  if ('mutations' in value) return sum(value.mutations);
-  if ('pages' in value) return value.pages.reduce((bytes, { pairs }) => bytes + sum(pairs), 0);
+  if ('pairs' in value) return sumValueBytes(value.pairs);
+  if ('kvs' in value) return sumValueBytes(value.kvs);
+  if ('mutations' in value) return sumValueBytes(value.mutations);
+  if ('pages' in value) return value.pages.reduce((bytes, { pairs }) => bytes + sumValueBytes(pairs), 0);
   return 0;
 }
 
-function sum(pairs: readonly Pick<kvrpcpb.KvPair, 'value'>[]): number {
+function sumValueBytes(pairs: readonly Pick<kvrpcpb.KvPair, 'value'>[]): number {
   let bytes = 0;
   for (const { value } of pairs) bytes += value.length;
   return bytes;

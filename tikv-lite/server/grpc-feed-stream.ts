@@ -11,7 +11,7 @@ import type { PdClient } from '../../pd/index.ts';
 import type { ClusterStorage } from '../client/cluster-storage.ts';
 import type { ChangeFeed } from '../feed/change-feed.ts';
 import { feedOfCluster } from '../feed/cluster-feed.ts';
-import { MAX_PENDING_BYTES } from '../feed/limits.ts';
+import { MAX_PREWRITE_MEMORY_BYTES } from '../feed/limits.ts';
 import type {
   DecidedTransaction,
   FeedEvent,
@@ -47,7 +47,7 @@ export function openGrpcFeed(options: GrpcFeedOptions): ChangeFeed {
     connect,
     logger,
     settleLocks: (range, upTo, isWanted) => storage.settleLocks(range, upTo, isWanted),
-    tikv: storage.isTikv ? { pendingBytes: MAX_PENDING_BYTES } : undefined,
+    tikv: storage.isTikv ? { pendingBytes: MAX_PREWRITE_MEMORY_BYTES } : undefined,
   });
 }
 
@@ -60,8 +60,8 @@ interface SentRegistration {
 
 const PING_MS = 1000;
 
-const DEFAULTS = { extraOp: kvrpcpb.ExtraOp.ReadOldValue, kvApi: cdcpb.ChangeDataRequest_KvAPI.TiDB };
-const NO_REQUEST = cdcpb.ChangeDataRequest.create(DEFAULTS);
+const REQUEST_DEFAULTS = { extraOp: kvrpcpb.ExtraOp.ReadOldValue, kvApi: cdcpb.ChangeDataRequest_KvAPI.TiDB };
+const EMPTY_REQUEST = cdcpb.ChangeDataRequest.create(REQUEST_DEFAULTS);
 
 class GrpcFeedStream implements FeedStream {
   readonly #header: cdcpb.Header;
@@ -86,7 +86,7 @@ class GrpcFeedStream implements FeedStream {
     this.#options = options;
     this.#storeId = storeId;
     this.#subscriber = subscriber;
-    const round = (): void => this.#notify([], { hurry: false });
+    const round = (): void => this.#notifyTxnStatus([], { hurry: false });
     this.#pings = new PeriodicTask({ timers: options.timers, intervalMs: PING_MS, round });
     this.#open(options, storeId).catch((error: unknown) => this.#onStreamError(error));
   }
@@ -94,8 +94,8 @@ class GrpcFeedStream implements FeedStream {
   register(request: FeedRegistration): void {
     const { regionId, epochVersion, range, after, withoutIndexes, aheadOfCommit } = request;
     let wireId = (this.#lastWireIds.get(regionId) ?? 0n) + 1n;
-    while (this.#registrations.has(nameOf(wireId, regionId))) wireId++;
-    this.#registrations.set(nameOf(wireId, regionId), { request, wireId });
+    while (this.#registrations.has(registrationKey(wireId, regionId))) wireId++;
+    this.#registrations.set(registrationKey(wireId, regionId), { request, wireId });
     if (this.#options.storage.isTikv) this.#lastWireIds.set(regionId, wireId);
     this.#send({
       regionId: BigInt(regionId),
@@ -120,18 +120,18 @@ class GrpcFeedStream implements FeedStream {
   }
 
   hurry(): void {
-    this.#notify([]);
+    this.#notifyTxnStatus([]);
   }
 
   pushed(transactions: readonly PushedTransaction[]): void {
-    this.#notify(transactions.map((transaction) => cdcpb.TxnStatus.create(transaction)));
+    this.#notifyTxnStatus(transactions.map((transaction) => cdcpb.TxnStatus.create(transaction)));
   }
 
   decided(transaction: DecidedTransaction): void {
-    this.#notify([cdcpb.TxnStatus.create(transaction)]);
+    this.#notifyTxnStatus([cdcpb.TxnStatus.create(transaction)]);
   }
 
-  #notify(txnStatus: cdcpb.TxnStatus[], { hurry = true } = {}): void {
+  #notifyTxnStatus(txnStatus: cdcpb.TxnStatus[], { hurry = true } = {}): void {
     // TiKV panics when it receives this request.
     if (this.#stream === undefined || this.#options.storage.isTikv) return;
     this.#send({ request: { $case: 'notifyTxnStatus', value: { txnStatus, hurry } } });
@@ -145,7 +145,7 @@ class GrpcFeedStream implements FeedStream {
   }
 
   #send(fields: Partial<cdcpb.ChangeDataRequest>): void {
-    const request = { ...NO_REQUEST, header: this.#header, ...fields };
+    const request = { ...EMPTY_REQUEST, header: this.#header, ...fields };
     if (this.#stream === undefined) this.#unsent.push(request);
     else this.#stream.send(request);
   }
@@ -194,7 +194,7 @@ class GrpcFeedStream implements FeedStream {
   #eventsOf({ events, resolvedTs }: cdcpb.ChangeDataEvent): readonly FeedEvent[] {
     const converted: FeedEvent[] = [];
     for (const { regionId, requestId, event } of events) {
-      const name = nameOf(requestId, regionId);
+      const name = registrationKey(requestId, regionId);
       const asked = this.#registrations.get(name);
       if (asked === undefined || event === undefined) continue;
       const { request } = asked;
@@ -214,20 +214,20 @@ class GrpcFeedStream implements FeedStream {
         converted.push({ kind: 'resolved', requestIds: [request.requestId], ts: event.value as Ts });
       } else converted.push(...eventsFromEntries(request.requestId, event.value.entries, this.#options.storage.isTikv));
     }
-    if (resolvedTs !== undefined) converted.push(this.#resolved(resolvedTs));
+    if (resolvedTs !== undefined) converted.push(this.#toResolvedTsEvent(resolvedTs));
     return converted;
   }
 
-  #resolved({ regions, ts, requestId }: cdcpb.ResolvedTs): FeedEvent {
+  #toResolvedTsEvent({ regions, ts, requestId }: cdcpb.ResolvedTs): FeedEvent {
     const requestIds: number[] = [];
     for (const regionId of regions) {
-      const asked = this.#registrations.get(nameOf(requestId, regionId));
+      const asked = this.#registrations.get(registrationKey(requestId, regionId));
       if (asked !== undefined) requestIds.push(asked.request.requestId);
     }
     return { kind: 'resolved', requestIds, ts: ts as Ts };
   }
 }
 
-function nameOf(wireId: bigint, regionId: RegionId | bigint): string {
+function registrationKey(wireId: bigint, regionId: RegionId | bigint): string {
   return `${wireId} ${regionId}`;
 }

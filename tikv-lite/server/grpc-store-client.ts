@@ -12,7 +12,7 @@ import {
   StoreUnreachableError,
 } from '../txn/kv-service.ts';
 import type { LinkState } from './call-link.ts';
-import { replyOf, requestOf, type WireResponse } from './convert/calls.ts';
+import { fromWireResponse, toWireRequest, type WireResponse } from './convert/calls.ts';
 import { DEFAULT_CALL_TIMEOUT_MS } from './limits.ts';
 import type { StoreConnections } from './store-addresses.ts';
 import { StoreRoute } from './store-route.ts';
@@ -52,11 +52,11 @@ export class GrpcStoreClient implements StoreClient {
   ): Promise<RegionReply<M>> {
     return new Promise((resolve, reject) => {
       const { timeoutMs = DEFAULT_CALL_TIMEOUT_MS, maxReplyBytes } = options ?? {};
-      const request = requestOf(method, context, args, { timeoutMs, clusterId: this.#options.pd.clusterId });
+      const request = toWireRequest(method, context, args, { timeoutMs, clusterId: this.#options.pd.clusterId });
       const route = this.#route(storeId);
       const answered = (response: WireResponse): void => {
         try {
-          resolve(replyOf(method, response, args, context.regionId));
+          resolve(fromWireResponse(method, response, args, context.regionId));
         } catch (error) {
           reject(error);
         }

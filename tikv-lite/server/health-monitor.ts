@@ -18,7 +18,7 @@ export class HealthMonitor {
   readonly #periodicTask: PeriodicTask;
   #isAskingForTs = false;
   /** Whether PD has returned a timestamp since the last round. */
-  #hasPd = true;
+  #isPdReachable = true;
   #isAskingForSettings = false;
   #detectsSlowDisk = true;
 
@@ -27,7 +27,7 @@ export class HealthMonitor {
     this.#periodicTask = new PeriodicTask({
       timers: options.timers,
       intervalMs: INTERVAL_MS,
-      round: () => this.#round(),
+      round: () => this.#checkHealth(),
     });
     this.#periodicTask.start();
   }
@@ -36,22 +36,22 @@ export class HealthMonitor {
     this.#periodicTask.close();
   }
 
-  #round(): void {
+  #checkHealth(): void {
     const { store } = this.#options;
-    if (store.health.needsProbe || !this.#detectsSlowDisk) void this.#askForSettings();
-    store.checkHealth({ hasPd: this.#hasPd, judgesDisk: this.#detectsSlowDisk });
-    this.#hasPd = false;
-    void this.#askForTs();
+    if (store.health.needsProbe || !this.#detectsSlowDisk) void this.#fetchSettings();
+    store.checkHealth({ hasPd: this.#isPdReachable, judgesDisk: this.#detectsSlowDisk });
+    this.#isPdReachable = false;
+    void this.#probePdTimestamp();
   }
 
   /** A timestamp is what a new leader needs from PD before it can serve. */
-  async #askForTs(): Promise<void> {
+  async #probePdTimestamp(): Promise<void> {
     if (this.#isAskingForTs) return;
     this.#isAskingForTs = true;
     try {
       const ts = this.#options.pd.getTs();
       if (isPromise(ts)) await ts;
-      this.#hasPd = true;
+      this.#isPdReachable = true;
     } catch (error) {
       reportIfBug(error);
     } finally {
@@ -60,7 +60,7 @@ export class HealthMonitor {
   }
 
   /** A `slow-store-score` that no store can reach turns off the eviction of slow stores. */
-  async #askForSettings(): Promise<void> {
+  async #fetchSettings(): Promise<void> {
     if (this.#isAskingForSettings) return;
     this.#isAskingForSettings = true;
     const settings = await this.#options.pd.ask({ kind: 'settings' }).catch(reportIfBug);

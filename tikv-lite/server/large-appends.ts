@@ -24,9 +24,9 @@ export class LargeAppends {
   readonly #storeId: StoreId;
   readonly #options: StoreConnections;
   readonly #address: StoreAddress;
-  readonly #sendOrdinary: (message: RegionMessage) => void;
+  readonly #sendOnRaftStream: (message: RegionMessage) => void;
   /** The appends of each region that are not sent yet. The first one is large. Regions take turns in map order. */
-  readonly #waiting = new Map<RegionId, RegionMessage[]>();
+  readonly #queuesByRegion = new Map<RegionId, RegionMessage[]>();
   #waitingBytes = 0;
   #channel: GrpcChannel | undefined;
   #isClosed = false;
@@ -36,7 +36,7 @@ export class LargeAppends {
     this.#storeId = storeId;
     this.#options = options;
     this.#address = new StoreAddress(options, storeId, () => this.#channel?.close());
-    this.#sendOrdinary = sendOrdinary;
+    this.#sendOnRaftStream = sendOrdinary;
   }
 
   /** Returns false if the message belongs on the shared stream. Otherwise it is queued, or dropped beyond the limits. */
@@ -44,14 +44,14 @@ export class LargeAppends {
     const { regionId, message } = outgoing;
     if (message?.type !== 'MsgApp') return false;
     const isLarge = hasLargeEntry(message.entries);
-    if (!isLarge && !this.#waiting.has(regionId)) return false;
-    const queue = this.#waiting.get(regionId) ?? [];
+    if (!isLarge && !this.#queuesByRegion.has(regionId)) return false;
+    const queue = this.#queuesByRegion.get(regionId) ?? [];
     // A leader that probes a follower repeats its append after every heartbeat.
     if (isLarge && queue.some((queued) => isSameAppend(queued, outgoing))) return true;
     if (queue.length >= MAX_WAITING_APPENDS || this.#waitingBytes >= MAX_WAITING_APPEND_BYTES) return true;
-    const isIdle = this.#waiting.size === 0;
+    const isIdle = this.#queuesByRegion.size === 0;
     queue.push(outgoing);
-    this.#waiting.set(regionId, queue);
+    this.#queuesByRegion.set(regionId, queue);
     this.#waitingBytes += sizeOf(outgoing);
     if (isIdle) void this.#sendAll();
     return true;
@@ -63,21 +63,21 @@ export class LargeAppends {
   }
 
   async #sendAll(): Promise<void> {
-    for (const [regionId, queue] of this.#waiting) {
-      await this.#transfer(queue[0]!);
+    for (const [regionId, queue] of this.#queuesByRegion) {
+      await this.#sendLargeAppend(queue[0]!);
       if (this.#isClosed) return;
       this.#waitingBytes -= sizeOf(queue.shift()!);
       for (let next = queue[0]; next !== undefined && !hasLargeEntry(next.message!.entries); next = queue[0]) {
         this.#waitingBytes -= sizeOf(queue.shift()!);
-        this.#sendOrdinary(next);
+        this.#sendOnRaftStream(next);
       }
-      this.#waiting.delete(regionId);
-      if (queue.length > 0) this.#waiting.set(regionId, queue);
+      this.#queuesByRegion.delete(regionId);
+      if (queue.length > 0) this.#queuesByRegion.set(regionId, queue);
     }
   }
 
   /** Resolves when the other store has the message, or when it is lost. */
-  async #transfer(outgoing: RegionMessage): Promise<void> {
+  async #sendLargeAppend(outgoing: RegionMessage): Promise<void> {
     const { timers, logger } = this.#options;
     try {
       const address = await this.#address.find();

@@ -6,7 +6,7 @@ import { ClusterFeatures } from '../client/cluster-features.ts';
 import type { LargeEntrySupport } from '../raftstore/large-entries.ts';
 
 /** How long a negative result stays valid. A positive one is final, because a feature stays active. */
-const REFUSAL_MS = 5000;
+const NEGATIVE_CACHE_TTL_MS = 5000;
 
 /** PD is asked only when a large entry is proposed. If it does not respond, the next proposal asks again. */
 export function largeEntrySupport(clock: Clock, pd: Pick<PdClient, 'getAllStores' | 'ask'>): LargeEntrySupport {
@@ -16,7 +16,7 @@ export function largeEntrySupport(clock: Clock, pd: Pick<PdClient, 'getAllStores
   const ask = async (): Promise<void> => {
     isAsking = true;
     const isSupported = await features.isActive('large-values').catch(reportIfBug);
-    if (isSupported === false) refusedUntilMs = clock.monotonicMs() + REFUSAL_MS;
+    if (isSupported === false) refusedUntilMs = clock.monotonicMs() + NEGATIVE_CACHE_TTL_MS;
     isAsking = false;
   };
   return () => {

@@ -15,7 +15,7 @@ export const RAFT_RECONNECT_MS = 200;
 /** The same if another store or cluster answered at the address. */
 export const REFUSED_RECONNECT_MS = 1000;
 /** The cap on the backoff for connecting in advance to an idle store, in skipped attempts. */
-export const MAX_SKIPPED_ATTEMPTS = 15;
+export const MAX_SKIPPED_CONNECT_ATTEMPTS = 15;
 /** How long to wait for PD to resolve a store's address before the cached one is used. */
 export const ADDRESS_LOOKUP_TIMEOUT_MS = 100;
 /** The timeout for sending a snapshot. */
@@ -25,7 +25,7 @@ export const SNAPSHOT_TIMEOUT_MS = 15 * 60 * 1000;
 export const SPLITS_PER_STEP = 8;
 /** The pause between two split steps, as a multiple of the step's duration, for an idle region and for one in use. */
 export const SPLIT_PAUSE_FACTOR = 2;
-export const SPLIT_PAUSE_FACTOR_IN_USE = 32;
+export const SPLIT_PAUSE_FACTOR_UNDER_LOAD = 32;
 export const MAX_SPLIT_PAUSE_MS = 1000;
 
 /** The limit on commands in flight on one BatchCommands stream. Beyond it the stream is paused. */
@@ -45,7 +45,7 @@ export const CONNECT_TIMEOUT_MS = 2_000;
 /** After a connection to a store failed, calls to it are refused for so long. */
 export const CALL_RECONNECT_MS = 100;
 /** How long a store must be unreachable before its calls are forwarded, and the pause between two attempts at that. */
-export const FORWARD_AFTER_MS = 1000;
+export const USE_PROXY_AFTER_MS = 1000;
 /** The limit on the streams that a store forwards to others. Further ones are refused. */
 export const MAX_FORWARDED_STREAMS = 1024;
 /** The delay between ending a stream to a store and closing its connection. */
@@ -53,7 +53,7 @@ export const GRACEFUL_CLOSE_MS = 100;
 /** The timeout of a CheckLeader request. */
 export const LEADER_CHECK_TIMEOUT_MS = 2_000;
 /** How often a connection with calls in flight is checked for silence and timeouts. */
-export const CHECK_MS = 250;
+export const CONNECTION_CHECK_INTERVAL_MS = 250;
 /**
  * The number of silent checks after which a store with outstanding calls is pinged, and after which its connection is
  * dropped.
@@ -71,6 +71,6 @@ export const PROBE_TIMEOUT_MS = 10_000;
  * The number of consecutive timeouts that opens the circuit breaker, and the bounds of its pause, which doubles each
  * time.
  */
-export const MAX_OVERDUE_CALLS = 3;
-export const FIRST_PAUSE_MS = 250;
-export const MAX_PAUSE_MS = 5_000;
+export const MAX_TIMED_OUT_CALLS = 3;
+export const CIRCUIT_BREAKER_INITIAL_MS = 250;
+export const CIRCUIT_BREAKER_MAX_MS = 5_000;

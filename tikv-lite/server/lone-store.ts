@@ -23,8 +23,8 @@ import { damagedStore } from '../raftstore/store-error.ts';
 import { noTransport } from '../raftstore/transport.ts';
 import { refuseForeignDirectory, refuseNodeDirectory } from './foreign-directory.ts';
 import { isJoining } from './join-cluster.ts';
-import { takeReplacement } from './replacement.ts';
-import { descriptorOf, openStoreNode, type StoreNode, type StoreNodeOptions } from './store-node.ts';
+import { installReplacementStore } from './replacement.ts';
+import { openStoreNode, type StoreNode, type StoreNodeOptions, storeDescriptorOf } from './store-node.ts';
 
 export interface LoneStoreOptions extends Omit<StoreNodeOptions, 'pd' | 'transport' | 'deadlocks' | 'claimed'> {
   /** PD's directory, which is created if it does not exist. */
@@ -34,7 +34,7 @@ export interface LoneStoreOptions extends Omit<StoreNodeOptions, 'pd' | 'transpo
   readonly holdsUpgrade?: boolean | undefined;
 }
 
-export interface LoneStore {
+export interface StandaloneStore {
   readonly node: StoreNode;
   /** Returns timestamps synchronously while its reserved window lasts. */
   readonly pd: PdClient;
@@ -46,7 +46,7 @@ export interface LoneStore {
 }
 
 /** Disables size-based splits unless a non-default size is configured. */
-function standaloneLimits(wished: Partial<SplitLimits> = {}): SplitLimits {
+function standaloneSplitLimits(wished: Partial<SplitLimits> = {}): SplitLimits {
   const limits = { ...DEFAULT_SPLIT_LIMITS, ...wished };
   const { splitBytes, splitKeys } = DEFAULT_SPLIT_LIMITS;
   return {
@@ -68,15 +68,15 @@ async function finishUpgrade({ features }: StoreNode, pd: PdClient, logger: Logg
 }
 
 /** Rejects as `openStoreNode`; then nothing stays open. */
-export async function openLoneStore(env: Env, options: LoneStoreOptions): Promise<LoneStore> {
+export async function openStandaloneStore(env: Env, options: LoneStoreOptions): Promise<StandaloneStore> {
   const { directory, pdDirectory } = options;
   await refuseForeignDirectory(env.disk, directory);
   await refuseNodeDirectory(env.disk, directory);
-  await takeReplacement(env.disk, directory, pdDirectory);
+  await installReplacementStore(env.disk, directory, pdDirectory);
   const claimed = await lockStoreDirectory(env, options);
   try {
     await requireSameCluster(env, options, claimed);
-    return await openLocked(env, options, claimed);
+    return await openLockedDirectory(env, options, claimed);
   } catch (error) {
     await claimed.release();
     throw error;
@@ -101,7 +101,11 @@ async function requireSameCluster(
   }
 }
 
-async function openLocked(env: Env, options: LoneStoreOptions, claimed: LockedDirectory): Promise<LoneStore> {
+async function openLockedDirectory(
+  env: Env,
+  options: LoneStoreOptions,
+  claimed: LockedDirectory,
+): Promise<StandaloneStore> {
   const { directory, pdDirectory, schedule, logger, splitLimits, holdsUpgrade, ...rest } = options;
   const { identity } = claimed;
   const driver = await PlacementDriver.open({
@@ -123,7 +127,10 @@ async function openLocked(env: Env, options: LoneStoreOptions, claimed: LockedDi
       // The store predates its PD or PD's files are lost, so bootstrap PD. The store then reports its regions and ids.
       const { storeId, featureVersion = BASELINE_FEATURE_VERSION } = identity;
       logger?.warn(`${pdDirectory}/cluster is missing; rebuilding it from the store, with the default settings`);
-      await driver.bootstrap({ ...descriptorOf(env, options, featureVersion), storeId }, singleReplicaRegion(storeId));
+      await driver.bootstrap(
+        { ...storeDescriptorOf(env, options, featureVersion), storeId },
+        singleReplicaRegion(storeId),
+      );
     }
     node = await openStoreNode(env, {
       ...rest,
@@ -131,7 +138,7 @@ async function openLocked(env: Env, options: LoneStoreOptions, claimed: LockedDi
       claimed,
       pd,
       transport: noTransport,
-      splitLimits: standaloneLimits(splitLimits),
+      splitLimits: standaloneSplitLimits(splitLimits),
       logger,
     });
     await node.registered;

@@ -4,28 +4,28 @@ import { type Env, type Key, type KvPair, nextKey, physicalMsOf, type Ts } from 
 import type { KvEngine, KvReader, WriteOperation } from '../kv/kv-engine.ts';
 import { MemoryEngine } from '../kv/memory-engine.ts';
 import { LOCAL_RANGE } from '../raftstore/region.ts';
-import { type LoneStore, openLoneStore } from './lone-store.ts';
-import { makeReplacement } from './replacement.ts';
+import { openStandaloneStore, type StandaloneStore } from './lone-store.ts';
+import { stageReplacementStore } from './replacement.ts';
 
 /** In a memory engine, this key holds an upper bound, in milliseconds, on all timestamps of the data. */
-const TIMESTAMPS_KEY = '\x01timestamps' as Key;
-const PAGE_PAIRS = 1024;
+const TIMESTAMP_FLOOR_KEY = '\x01timestamps' as Key;
+const COPY_PAGE_SIZE = 1024;
 /** A placeholder address for a store that is only being filled. */
 const NO_ADDRESS = '127.0.0.1:0';
 
 /** Returns the time in milliseconds at which new timestamps must start, or 0 if there is no data. */
-export function timestampsOf(engine: MemoryEngine): number {
-  const known = engine.get(TIMESTAMPS_KEY);
+export function readTimestampFloorMs(engine: MemoryEngine): number {
+  const known = engine.get(TIMESTAMP_FLOOR_KEY);
   return known === undefined ? 0 : Number(Buffer.from(known).toString());
 }
 
 /** Records that `ts` is above all timestamps in the engine. */
-export function noteTimestamps(engine: MemoryEngine, ts: Ts): void {
-  engine.apply([{ kind: 'put', key: TIMESTAMPS_KEY, value: Buffer.from(String(physicalMsOf(ts) + 1)) }]);
+export function saveTimestampFloor(engine: MemoryEngine, ts: Ts): void {
+  engine.apply([{ kind: 'put', key: TIMESTAMP_FLOOR_KEY, value: Buffer.from(String(physicalMsOf(ts) + 1)) }]);
 }
 
 /** Copies the store's applied data into memory. Unapplied proposals are omitted, since they were never acknowledged. */
-export async function copyInMemory({ node, pd }: Pick<LoneStore, 'node' | 'pd'>): Promise<MemoryEngine> {
+export async function copyInMemory({ node, pd }: Pick<StandaloneStore, 'node' | 'pd'>): Promise<MemoryEngine> {
   const { store } = node;
   const data = await store.gradualWrites.whenApplied(() => store.engine.snapshot());
   const copy = new MemoryEngine();
@@ -34,17 +34,17 @@ export async function copyInMemory({ node, pd }: Pick<LoneStore, 'node' | 'pd'>)
   } finally {
     data.release();
   }
-  noteTimestamps(copy, await pd.getTs());
+  saveTimestampFloor(copy, await pd.getTs());
   return copy;
 }
 
 /** Writes a store with this data into the directory. It replaces the existing one at the next open. */
 export async function copyToDirectory(env: Env, data: MemoryEngine, directory: string): Promise<void> {
-  const leastMs = timestampsOf(data);
+  const leastMs = readTimestampFloorMs(data);
   const clock = { ...env.clock, nowMs: () => Math.max(leastMs, env.clock.nowMs()) };
-  await makeReplacement(env.disk, directory, async (place) => {
+  await stageReplacementStore(env.disk, directory, async (place) => {
     const options = { directory: place, pdDirectory: `${place}/pd`, address: NO_ADDRESS, cacheBytes: 0 };
-    const made = await openLoneStore({ ...env, clock }, options);
+    const made = await openStandaloneStore({ ...env, clock }, options);
     try {
       const { engine } = made.node.store;
       await copyData(data, engine);
@@ -60,11 +60,11 @@ async function copyData(from: KvReader, to: KvEngine): Promise<void> {
   let page: readonly KvPair[];
   let start = LOCAL_RANGE.end as Key;
   do {
-    page = await from.scan({ start }, PAGE_PAIRS, false);
+    page = await from.scan({ start }, COPY_PAGE_SIZE, false);
     // Copy the values, because a LevelDB page may be one large buffer.
     const operations = page.map(({ key, value }): WriteOperation => ({ kind: 'put', key, value: Buffer.from(value) }));
     await to.write(operations, { sync: false });
     const last = page.at(-1);
     if (last !== undefined) start = nextKey(last.key);
-  } while (page.length === PAGE_PAIRS);
+  } while (page.length === COPY_PAGE_SIZE);
 }

@@ -16,8 +16,8 @@ import { singleReplicaRegion } from '../raftstore/open-store.ts';
 import { INITIAL_INDEX, INITIAL_TERM } from '../raftstore/region.ts';
 import type { RegionReplica } from '../raftstore/region-kv.ts';
 import { RegionHost } from '../txn/region-host.ts';
-import { noteTimestamps, timestampsOf } from './memory-copies.ts';
-import { descriptorOf } from './store-node.ts';
+import { readTimestampFloorMs, saveTimestampFloor } from './memory-copies.ts';
+import { storeDescriptorOf } from './store-node.ts';
 
 export interface MemoryStoreOptions {
   /** The engine that holds the data. The store modifies it. */
@@ -30,18 +30,18 @@ export interface MemoryStoreOptions {
   readonly delay?: (() => Promise<void> | undefined) | undefined;
 }
 
-const STORE = 1 as StoreId;
-const REGION = singleReplicaRegion(STORE);
-const OWN = defined(REGION.peers[0], 'a region has a member');
-const DONE = Promise.resolve();
+const STORE_ID = 1 as StoreId;
+const REGION = singleReplicaRegion(STORE_ID);
+const LOCAL_PEER = defined(REGION.peers[0], 'a region has a member');
+const RESOLVED_PROMISE = Promise.resolve();
 
 class MemoryRegion implements RegionReplica {
   readonly regionId = REGION.regionId;
   readonly region = REGION;
   readonly epoch = REGION.epoch;
   readonly regionRange = REGION.range;
-  readonly peer = OWN;
-  readonly leader = OWN;
+  readonly peer = LOCAL_PEER;
+  readonly leader = LOCAL_PEER;
   readonly isLeader = true;
   readonly hasLease = true;
   readonly term = INITIAL_TERM;
@@ -77,7 +77,7 @@ class MemoryRegion implements RegionReplica {
     const delay = this.#delay?.();
     if (delay !== undefined) return delay.then(() => this.#apply(operations, onApplied));
     this.#apply(operations, onApplied);
-    return DONE;
+    return RESOLVED_PROMISE;
   }
 
   #apply(operations: readonly WriteOperation[], onApplied: (() => void) | undefined): void {
@@ -103,16 +103,16 @@ export class MemoryStore {
     const { clock, timers, engine, shortcuts } = options;
     if (shortcuts === false) engine.disableShortcuts();
     this.#options = options;
-    const state = new TimestampState(timestampsOf(engine), clock.nowMs());
+    const state = new TimestampState(readTimestampFloorMs(engine), clock.nowMs());
     state.boundSaved(Number.MAX_SAFE_INTEGER);
     const getTs = (): Ts => defined(state.take(state.nowMs(clock)), 'in-memory timestamps are always available');
     this.oracle = { getTs };
     this.host = new RegionHost({ timers, clock, oracle: this.oracle, shortcuts });
     this.#region = new MemoryRegion(options);
     this.host.adopt([this.#region]);
-    this.cluster = viewOf(clock);
+    this.cluster = singleStoreClusterView(clock);
     this.feed = feedOfLoneStore({
-      store: { storeId: STORE, regions: [this.#region] },
+      store: { storeId: STORE_ID, regions: [this.#region] },
       host: this.host,
       feeds: { connect: (subscriber) => this.#feeds().connect(subscriber) },
       pd: { getTs, getGcState: async () => ({ gcSafePoint: NO_TS, txnSafePoint: NO_TS }) },
@@ -123,7 +123,7 @@ export class MemoryStore {
   /** Returns a copy-on-write clone of the current data, for another store. */
   copy(): MemoryEngine {
     const copy = this.#options.engine.copy();
-    noteTimestamps(copy, this.oracle.getTs() as Ts);
+    saveTimestampFloor(copy, this.oracle.getTs() as Ts);
     return copy;
   }
 
@@ -146,14 +146,14 @@ export class MemoryStore {
 }
 
 /** A cluster of one region, which is never split. */
-function viewOf(clock: Clock): ClusterView {
+function singleStoreClusterView(clock: Clock): ClusterView {
   const region: RegionStatus = {
     region: REGION,
-    leader: OWN,
+    leader: LOCAL_PEER,
     keys: REGION.range,
     statistics: NO_STATISTICS,
   };
-  const store = { ...descriptorOf({ clock }, { address: '' }), storeId: STORE };
+  const store = { ...storeDescriptorOf({ clock }, { address: '' }), storeId: STORE_ID };
   return {
     regions: async () => [region],
     stores: async () => [{ store, report: undefined, condition: 'up' }],

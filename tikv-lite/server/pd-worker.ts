@@ -20,7 +20,6 @@ import {
 } from '../../base/index.ts';
 import {
   compareEpochs,
-  type Inventory,
   type PdClient,
   PdError,
   type RecoveryOrders,
@@ -28,6 +27,7 @@ import {
   type RegionInstruction,
   type StoreDescriptor,
   type StoreHeartbeat,
+  type StoreReplicaInventory,
 } from '../../pd/index.ts';
 import { type RegionAdmin, RegionError, type RegionKv, type RegionObserver } from '../raftstore/region-kv.ts';
 import type { StoreHealth } from '../raftstore/store-health.ts';
@@ -44,7 +44,7 @@ export interface ReportedStore {
   region(regionId: RegionId): RegionAdmin | undefined;
   readonly health?: Pick<StoreHealth, 'troubles' | 'syncMs' | 'neighboursWithoutPd'>;
   /** Executes unsafe recovery orders. */
-  readonly recovery: { carryOut(orders: RecoveryOrders): Promise<Inventory> };
+  readonly recovery: { carryOut(orders: RecoveryOrders): Promise<StoreReplicaInventory> };
 }
 
 export type StoreUsage = Omit<StoreHeartbeat, 'storeId' | 'regionCount' | 'leaderCount' | 'flow'>;
@@ -79,12 +79,12 @@ export class PdWorker implements RegionObserver {
   readonly #periodicTask: PeriodicTask;
   #ticks = 0;
   #isReporting = false;
-  /** The troubles in the last store heartbeat, as `#troubleSummary` gives them. */
-  #reportedTroubles = '';
+  /** The troubles in the last store heartbeat, as `#healthProblemSummary` gives them. */
+  #reportedHealthProblems = '';
   /** Led regions whose next heartbeat goes out at once. */
-  readonly #changed = new Set<RegionId>();
+  readonly #changedRegions = new Set<RegionId>();
   /** The regions with an operator in progress. */
-  readonly #busy = new Set<RegionId>();
+  readonly #regionsRunningOperator = new Set<RegionId>();
   readonly #flow: StoreFlowMeter;
   #isFlushing = false;
   readonly #recovery: RecoveryWorker;
@@ -102,7 +102,7 @@ export class PdWorker implements RegionObserver {
       void this.#handleInstruction(instruction);
     });
     this.#pd.onReconnect(() => {
-      this.#reportedTroubles = '';
+      this.#reportedHealthProblems = '';
       this.#reportAllRegions();
     });
   }
@@ -183,13 +183,13 @@ export class PdWorker implements RegionObserver {
     this.#ticks++;
     this.#options.activity?.tick();
     const isAlert = this.#recovery.tick();
-    const hasChanged = this.#troubleSummary() !== this.#reportedTroubles;
+    const hasChanged = this.#healthProblemSummary() !== this.#reportedHealthProblems;
     if (isAlert || hasChanged || this.#ticks % TICKS_PER_STORE_HEARTBEAT === 0) void this.#reportStore();
     this.#reportDueRegions();
   }
 
   /** Returns a string that changes whenever PD must be informed at once. It is empty if there is no trouble. */
-  #troubleSummary(): string {
+  #healthProblemSummary(): string {
     const { troubles = [], neighboursWithoutPd = [] } = this.#store?.health ?? {};
     const own = troubles.flatMap(({ kind, replicas = [] }) => [kind, ...replicas.map(({ peerId }) => peerId)]);
     return [...own, ...neighboursWithoutPd].join();
@@ -211,13 +211,13 @@ export class PdWorker implements RegionObserver {
 
   #reportSoon(regionId: RegionId): void {
     if (this.#periodicTask.isClosed) return;
-    this.#changed.add(regionId);
+    this.#changedRegions.add(regionId);
     if (this.#isFlushing) return;
     this.#isFlushing = true;
     this.#options.timers.nextTurn(() => {
       this.#isFlushing = false;
-      for (const changed of this.#changed) this.#reportRegion(changed);
-      this.#changed.clear();
+      for (const changed of this.#changedRegions) this.#reportRegion(changed);
+      this.#changedRegions.clear();
     });
   }
 
@@ -241,7 +241,7 @@ export class PdWorker implements RegionObserver {
       const leaderCount = store.regions.reduce((count, { isLeader }) => count + (isLeader ? 1 : 0), 0);
       const admins = store.regions.flatMap(({ regionId }) => store.region(regionId) ?? []);
       const { troubles = [], neighboursWithoutPd = [], syncMs } = store.health ?? {};
-      this.#reportedTroubles = this.#troubleSummary();
+      this.#reportedHealthProblems = this.#healthProblemSummary();
       const heartbeat = {
         storeId: store.storeId,
         regionCount: store.regions.length,
@@ -254,7 +254,7 @@ export class PdWorker implements RegionObserver {
         ...(neighboursWithoutPd.length > 0 && { storesWithoutPd: neighboursWithoutPd }),
       };
       const { inventory } = this.#recovery;
-      await this.#registered(async () => {
+      await this.#reregisterIfUnknown(async () => {
         this.#recovery.answered(inventory, await this.#pd.storeHeartbeat(heartbeat, inventory));
       });
     } catch (error) {
@@ -266,7 +266,7 @@ export class PdWorker implements RegionObserver {
   }
 
   /** Registers the store again if a rebuilt or restored PD does not know it. */
-  async #registered(report: () => Promise<void>): Promise<void> {
+  async #reregisterIfUnknown(report: () => Promise<void>): Promise<void> {
     try {
       await report();
     } catch (error) {
@@ -290,8 +290,8 @@ export class PdWorker implements RegionObserver {
       this.#reportSoon(regionId);
       return;
     }
-    if (this.#busy.has(regionId)) return;
-    this.#busy.add(regionId);
+    if (this.#regionsRunningOperator.has(regionId)) return;
+    this.#regionsRunningOperator.add(regionId);
     try {
       await this.#execute(replica, instruction);
     } catch (error) {
@@ -301,7 +301,7 @@ export class PdWorker implements RegionObserver {
         'failed to execute a PD operator; PD will retry',
       );
     } finally {
-      this.#busy.delete(regionId);
+      this.#regionsRunningOperator.delete(regionId);
       this.#reportSoon(regionId);
     }
   }

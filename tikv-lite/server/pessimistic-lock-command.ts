@@ -8,13 +8,13 @@ import { kvrpcpb } from '../../base/rpc/index.ts';
 import type { PessimisticLockAllRequest } from '../mvcc/commands/pessimistic-lock-all.ts';
 import type { KvService } from '../txn/kv-service.ts';
 import type { PessimisticLockReply } from '../txn/region-service.ts';
-import { atMostUint32, contextFromProto, NO_BYTES } from './convert/basics.ts';
+import { clampToUint32, contextFromProto, NO_BYTES } from './convert/basics.ts';
 import { keyErrorToProto } from './convert/key-error.ts';
 
 /** The wait timeout of a request that specifies none. */
 const DEFAULT_WAIT_MS = 1000;
 
-type Locked = Extract<PessimisticLockReply, { kind: 'locked' }>;
+type LockedReply = Extract<PessimisticLockReply, { kind: 'locked' }>;
 
 export async function lockPessimistically(
   kv: KvService,
@@ -23,9 +23,9 @@ export async function lockPessimistically(
   const context = contextFromProto(request.context);
   const allowLockWithConflict = request.wakeUpMode === kvrpcpb.PessimisticLockWakeUpMode.WakeUpModeForceLock;
   const waitMs = request.waitTimeout === 0n ? DEFAULT_WAIT_MS : Math.max(Number(request.waitTimeout), 0);
-  const taken: Locked[] = [];
-  if (takesAllOrNone(request)) {
-    const reply = await kv.handle(context, 'pessimisticLockAll', [lockAllOf(request)]);
+  const taken: LockedReply[] = [];
+  if (locksAllKeysOrNone(request)) {
+    const reply = await kv.handle(context, 'pessimisticLockAll', [toLockAllRequest(request)]);
     if (reply.kind === 'ok') return response({});
     if (reply.error.kind !== 'key-is-locked' || waitMs === 0)
       return response({ errors: [keyErrorToProto(reply.error)] });
@@ -40,20 +40,22 @@ export async function lockPessimistically(
       lockOnlyIfExists: request.lockOnlyIfExists,
       allowLockWithConflict,
       keepsPlace: request.keepsPlace,
-      ...commonOf(request),
+      ...commonLockFields(request),
     };
     const reply = await kv.handle(context, 'pessimisticLock', [command, waitMs]);
     if (reply.kind === 'failed') {
-      const results = allowLockWithConflict ? [FAILED] : [];
+      const results = allowLockWithConflict ? [FAILED_KEY_RESULT] : [];
       return response({ errors: [keyErrorToProto(reply.error)], results });
     }
     taken.push(reply);
   }
-  return allowLockWithConflict ? response({ results: taken.map(resultOf) }) : response(valuesOf(request, taken));
+  return allowLockWithConflict
+    ? response({ results: taken.map(keyResultToProto) })
+    : response(lockedValuesToProto(request, taken));
 }
 
 /** Returns whether the request has several keys with the same options and needs no per-key results. */
-function takesAllOrNone(request: kvrpcpb.PessimisticLockRequest): boolean {
+function locksAllKeysOrNone(request: kvrpcpb.PessimisticLockRequest): boolean {
   const { mutations, returnValues, checkExistence, lockOnlyIfExists, wakeUpMode } = request;
   const [first] = mutations;
   if (first === undefined || mutations.length === 1 || returnValues || checkExistence || lockOnlyIfExists) return false;
@@ -61,22 +63,22 @@ function takesAllOrNone(request: kvrpcpb.PessimisticLockRequest): boolean {
   return mutations.every(({ assertion }) => assertion === first.assertion);
 }
 
-function lockAllOf(request: kvrpcpb.PessimisticLockRequest): PessimisticLockAllRequest {
+function toLockAllRequest(request: kvrpcpb.PessimisticLockRequest): PessimisticLockAllRequest {
   const shouldNotExist = request.mutations[0]?.assertion === kvrpcpb.Assertion.NotExist;
-  return { keys: request.mutations.map(({ key }) => keyFromBytes(key)), shouldNotExist, ...commonOf(request) };
+  return { keys: request.mutations.map(({ key }) => keyFromBytes(key)), shouldNotExist, ...commonLockFields(request) };
 }
 
-function commonOf(request: kvrpcpb.PessimisticLockRequest) {
+function commonLockFields(request: kvrpcpb.PessimisticLockRequest) {
   return {
     primary: keyFromBytes(request.primaryLock),
     startTs: request.startVersion as Ts,
     forUpdateTs: request.forUpdateTs as Ts,
-    lockTtlMs: atMostUint32(request.lockTtl),
+    lockTtlMs: clampToUint32(request.lockTtl),
     minCommitTs: request.minCommitTs as Ts,
   };
 }
 
-const FAILED: kvrpcpb.PessimisticLockKeyResult = {
+const FAILED_KEY_RESULT: kvrpcpb.PessimisticLockKeyResult = {
   type: kvrpcpb.PessimisticLockKeyResultType.LockResultFailed,
   value: NO_BYTES,
   existence: false,
@@ -84,17 +86,17 @@ const FAILED: kvrpcpb.PessimisticLockKeyResult = {
   skipResolvingLock: false,
 };
 
-function resultOf({ value, exists, lockedWithConflictTs }: Locked): kvrpcpb.PessimisticLockKeyResult {
+function keyResultToProto({ value, exists, lockedWithConflictTs }: LockedReply): kvrpcpb.PessimisticLockKeyResult {
   const type =
     lockedWithConflictTs === NO_TS
       ? kvrpcpb.PessimisticLockKeyResultType.LockResultNormal
       : kvrpcpb.PessimisticLockKeyResultType.LockResultLockedWithConflict;
-  return { ...FAILED, type, value: value ?? NO_BYTES, existence: exists, lockedWithConflictTs };
+  return { ...FAILED_KEY_RESULT, type, value: value ?? NO_BYTES, existence: exists, lockedWithConflictTs };
 }
 
-function valuesOf(
+function lockedValuesToProto(
   { returnValues, checkExistence }: kvrpcpb.PessimisticLockRequest,
-  taken: readonly Locked[],
+  taken: readonly LockedReply[],
 ): Partial<kvrpcpb.PessimisticLockResponse> {
   if (!returnValues && !checkExistence) return {};
   const notFounds = taken.map(({ exists }) => !exists);

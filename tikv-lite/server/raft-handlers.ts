@@ -35,7 +35,7 @@ export function raftHandlers(store: RaftReceiver, logger?: Logger): RaftHandlers
     },
     snapshot(stream, reply) {
       const arriving = messagesOf(stream);
-      takeSnapshot(store, arriving).then(
+      handleSnapshotStream(store, arriving).then(
         () => reply({}),
         (error: unknown) => {
           const message = messageOf(error);
@@ -47,7 +47,7 @@ export function raftHandlers(store: RaftReceiver, logger?: Logger): RaftHandlers
   };
 }
 
-async function takeSnapshot(
+async function handleSnapshotStream(
   store: RaftReceiver,
   arriving: AsyncIterableIterator<raft_serverpb.SnapshotChunk>,
 ): Promise<void> {
@@ -61,9 +61,9 @@ async function takeSnapshot(
       'not-found',
       `the snapshot is for store ${header.to.storeId}, but this is store ${store.storeId}`,
     );
-  await store.receiveSnapshot(header, dataOf(arriving));
+  await store.receiveSnapshot(header, snapshotChunkData(arriving));
 }
 
-async function* dataOf(arriving: AsyncIterable<raft_serverpb.SnapshotChunk>): AsyncGenerator<Uint8Array> {
+async function* snapshotChunkData(arriving: AsyncIterable<raft_serverpb.SnapshotChunk>): AsyncGenerator<Uint8Array> {
   for await (const chunk of arriving) yield chunk.data;
 }

@@ -107,7 +107,7 @@ export function rawCommands({ kv, clock, api, logger }: RawCommandOptions) {
     }),
 
     rawScan: answering(kvrpcpb.RawScanResponse, async (request: kvrpcpb.RawScanRequest) => {
-      const range = scanned(request.startKey, request.endKey, request.reverse);
+      const range = rawScanRange(request.startKey, request.endKey, request.reverse);
       const pairs = await (await regionOf(request)).scan(range, request.limit, request.reverse);
       return { kvs: toProto(pairs, request.keyOnly) };
     }),
@@ -116,7 +116,7 @@ export function rawCommands({ kv, clock, api, logger }: RawCommandOptions) {
       const region = await regionOf(request);
       const kvs: kvrpcpb.KvPair[] = [];
       for (const { startKey, endKey } of request.ranges) {
-        const range = scanned(startKey, endKey, request.reverse);
+        const range = rawScanRange(startKey, endKey, request.reverse);
         const pairs = await region.scan(range, request.eachLimit, request.reverse);
         for (const pair of toProto(pairs, request.keyOnly)) kvs.push(pair);
       }
@@ -161,7 +161,7 @@ export function rawCommands({ kv, clock, api, logger }: RawCommandOptions) {
 }
 
 /** A reversed scan begins below its start key and ends with its end key. */
-function scanned(startKey: Uint8Array, endKey: Uint8Array, reverse: boolean): KeyRange {
+function rawScanRange(startKey: Uint8Array, endKey: Uint8Array, reverse: boolean): KeyRange {
   return reverse ? rangeFromProto(endKey, startKey) : rangeFromProto(startKey, endKey);
 }
 

@@ -4,49 +4,49 @@
  */
 
 import { reportIfBug } from '../../base/index.ts';
-import type { Inventory, RecoveryOrders } from '../../pd/index.ts';
+import type { RecoveryOrders, StoreReplicaInventory } from '../../pd/index.ts';
 
 export interface RecoveryWorkerOptions {
-  readonly carryOut: (orders: RecoveryOrders) => Promise<Inventory>;
+  readonly carryOut: (orders: RecoveryOrders) => Promise<StoreReplicaInventory>;
   /** Called when a result is ready and should be sent immediately. */
   readonly done: () => void;
 }
 
 /** The number of ticks after an order at which a heartbeat is always sent, because further orders are expected. */
-const FAST_REPORT_TICKS = 60;
+const FREQUENT_HEARTBEAT_TICKS = 60;
 
 export class RecoveryWorker {
   readonly #options: RecoveryWorkerOptions;
   #isBusy = false;
-  #inventory: Inventory | undefined;
-  #fastReportTicks = 0;
+  #replicaInventory: StoreReplicaInventory | undefined;
+  #frequentHeartbeatTicksLeft = 0;
 
   constructor(options: RecoveryWorkerOptions) {
     this.#options = options;
   }
 
   /** The report that is attached to heartbeats until one is acknowledged. */
-  get inventory(): Inventory | undefined {
-    return this.#inventory;
+  get inventory(): StoreReplicaInventory | undefined {
+    return this.#replicaInventory;
   }
 
   /** Returns whether an extra heartbeat is due at this tick. */
   tick(): boolean {
-    if (this.#fastReportTicks === 0) return false;
-    this.#fastReportTicks--;
+    if (this.#frequentHeartbeatTicksLeft === 0) return false;
+    this.#frequentHeartbeatTicksLeft--;
     return true;
   }
 
   /** Handles the response to a heartbeat that carried `sent`. */
-  answered(sent: Inventory | undefined, orders: RecoveryOrders | undefined): void {
-    if (sent === this.#inventory) this.#inventory = undefined;
+  answered(sent: StoreReplicaInventory | undefined, orders: RecoveryOrders | undefined): void {
+    if (sent === this.#replicaInventory) this.#replicaInventory = undefined;
     if (orders === undefined || this.#isBusy) return;
-    this.#fastReportTicks = FAST_REPORT_TICKS;
+    this.#frequentHeartbeatTicksLeft = FREQUENT_HEARTBEAT_TICKS;
     this.#isBusy = true;
     this.#options
       .carryOut(orders)
       .then((inventory) => {
-        this.#inventory = inventory;
+        this.#replicaInventory = inventory;
       })
       .finally(() => {
         this.#isBusy = false;

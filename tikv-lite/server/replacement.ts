@@ -6,36 +6,36 @@
  */
 
 import { type Disk, DiskError } from '../../base/index.ts';
-import { takeLock } from '../raftstore/open-store.ts';
+import { acquireDirectoryLock } from '../raftstore/open-store.ts';
 
-const READY = 'next';
-const UNFINISHED = 'next.new';
-const IDENTITY = 'STORE';
-const PARTS = ['raft', 'kv'];
+const READY_DIRECTORY = 'next';
+const STAGING_DIRECTORY = 'next.new';
+const STORE_IDENTITY_FILE = 'STORE';
+const STORE_SUBDIRECTORIES = ['raft', 'kv'];
 
 /** `make` creates a store in the given directory. The caller must hold the directory lock. */
-export async function makeReplacement(
+export async function stageReplacementStore(
   disk: Disk,
   directory: string,
   make: (place: string) => Promise<void>,
 ): Promise<void> {
-  const place = `${directory}/${UNFINISHED}`;
+  const place = `${directory}/${STAGING_DIRECTORY}`;
   await disk.remove(place);
   await make(place);
-  await disk.remove(`${directory}/${READY}`);
-  await disk.rename(place, `${directory}/${READY}`);
+  await disk.remove(`${directory}/${READY_DIRECTORY}`);
+  await disk.rename(place, `${directory}/${READY_DIRECTORY}`);
   await disk.syncDirectory(directory);
 }
 
 /** Moves a pending replacement into place. Rejects with StoreError 'locked' while the old store is in use. */
-export async function takeReplacement(disk: Disk, directory: string, pdDirectory: string): Promise<void> {
+export async function installReplacementStore(disk: Disk, directory: string, pdDirectory: string): Promise<void> {
   if (!(await isPresent(disk, directory))) return;
-  const lock = await takeLock(disk, directory);
+  const lock = await acquireDirectoryLock(disk, directory);
   try {
-    await disk.remove(`${directory}/${UNFINISHED}`);
-    const place = `${directory}/${READY}`;
-    const names = await namesIn(disk, place);
-    if (names.includes(IDENTITY)) await move(disk, place, names, { directory, pdDirectory });
+    await disk.remove(`${directory}/${STAGING_DIRECTORY}`);
+    const place = `${directory}/${READY_DIRECTORY}`;
+    const names = await listFileNames(disk, place);
+    if (names.includes(STORE_IDENTITY_FILE)) await move(disk, place, names, { directory, pdDirectory });
     await disk.remove(place);
   } finally {
     await lock.release();
@@ -44,7 +44,7 @@ export async function takeReplacement(disk: Disk, directory: string, pdDirectory
 
 /** Returns whether the directory has a finished or unfinished replacement. */
 async function isPresent(disk: Disk, directory: string): Promise<boolean> {
-  return (await namesIn(disk, directory)).some((name) => name === READY || name === UNFINISHED);
+  return (await listFileNames(disk, directory)).some((name) => name === READY_DIRECTORY || name === STAGING_DIRECTORY);
 }
 
 async function move(
@@ -53,25 +53,25 @@ async function move(
   names: readonly string[],
   { directory, pdDirectory }: { readonly directory: string; readonly pdDirectory: string },
 ): Promise<void> {
-  await disk.remove(`${directory}/${IDENTITY}`);
+  await disk.remove(`${directory}/${STORE_IDENTITY_FILE}`);
   await disk.syncDirectory(directory);
-  for (const part of PARTS.filter((name) => names.includes(name))) {
+  for (const part of STORE_SUBDIRECTORIES.filter((name) => names.includes(name))) {
     await disk.remove(`${directory}/${part}`);
     await disk.rename(`${place}/${part}`, `${directory}/${part}`);
   }
   // Move the files one by one, because the directory may contain a lock file that is in use.
   await disk.makeDirectory(pdDirectory);
-  for (const name of await namesIn(disk, `${place}/pd`)) {
+  for (const name of await listFileNames(disk, `${place}/pd`)) {
     await disk.rename(`${place}/pd/${name}`, `${pdDirectory}/${name}`);
   }
   await disk.syncDirectory(pdDirectory);
   await disk.syncDirectory(directory);
-  await disk.rename(`${place}/${IDENTITY}`, `${directory}/${IDENTITY}`);
+  await disk.rename(`${place}/${STORE_IDENTITY_FILE}`, `${directory}/${STORE_IDENTITY_FILE}`);
   await disk.syncDirectory(directory);
 }
 
 /** Returns an empty list if the directory does not exist. */
-export async function namesIn(disk: Disk, directory: string): Promise<readonly string[]> {
+export async function listFileNames(disk: Disk, directory: string): Promise<readonly string[]> {
   try {
     return await disk.list(directory);
   } catch (error) {

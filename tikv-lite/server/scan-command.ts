@@ -9,7 +9,7 @@ import type { kvrpcpb } from '../../base/rpc/index.ts';
 import { LockedRead, readTsOf } from '../mvcc/read.ts';
 import type { KvService } from '../txn/kv-service.ts';
 import { lockedPair, type RegionsOfStore, regionRange } from './command-support.ts';
-import { bypassOf, contextFromProto, NO_BYTES, rangeToProto } from './convert/basics.ts';
+import { bypassedLocksOf, contextFromProto, NO_BYTES, rangeToProto } from './convert/basics.ts';
 
 /** The number of keys examined in one step, so that a scan over many deleted keys does not block the store. */
 const MAX_PAGE_KEYS = 1024;
@@ -21,7 +21,7 @@ export async function scanForClient(
 ): Promise<kvrpcpb.ScanResponse> {
   const context = contextFromProto(request.context);
   const at = readTsOf(request.version as Ts);
-  const bypass = bypassOf(request.context);
+  const bypass = bypassedLocksOf(request.context);
   const { reverse, limit, singlePage } = request;
   let range: KeyRange | undefined = requestedRange(request, regionRange(store, context));
   const pairs: kvrpcpb.KvPair[] = [];

@@ -8,12 +8,12 @@
 
 import { type Clock, type Key, pause, type Timers } from '../../base/index.ts';
 import type { Region } from '../../pd/index.ts';
-import { MAX_SPLIT_PAUSE_MS, SPLIT_PAUSE_FACTOR, SPLIT_PAUSE_FACTOR_IN_USE, SPLITS_PER_STEP } from './limits.ts';
+import { MAX_SPLIT_PAUSE_MS, SPLIT_PAUSE_FACTOR, SPLIT_PAUSE_FACTOR_UNDER_LOAD, SPLITS_PER_STEP } from './limits.ts';
 
 /** Splits a region at ascending keys and returns the parts in key order. The last part keeps the region id. */
 type Split = (region: Region, keys: readonly Key[]) => Promise<readonly Region[]>;
 
-export interface SplitPace {
+export interface SplitThrottle {
   readonly clock: Clock;
   readonly timers: Timers;
   /** Returns the number of requests that the region has received so far. */
@@ -25,7 +25,7 @@ export async function splitInSteps(
   region: Region,
   keys: readonly Key[],
   split: Split,
-  { clock, timers, requests }: SplitPace,
+  { clock, timers, requests }: SplitThrottle,
 ): Promise<readonly Region[]> {
   const done: Region[] = [];
   let rest = region;
@@ -36,7 +36,7 @@ export async function splitInSteps(
     done.push(...parts.slice(0, -1));
     rest = parts.at(-1) ?? rest;
     if (at + SPLITS_PER_STEP >= keys.length) break;
-    const rests = requests() > requestsBefore ? SPLIT_PAUSE_FACTOR_IN_USE : SPLIT_PAUSE_FACTOR;
+    const rests = requests() > requestsBefore ? SPLIT_PAUSE_FACTOR_UNDER_LOAD : SPLIT_PAUSE_FACTOR;
     requestsBefore = requests();
     await pause(timers, Math.min(rests * (clock.monotonicMs() - beganMs), MAX_SPLIT_PAUSE_MS));
   }

@@ -19,8 +19,8 @@ export interface StoreConnections extends RpcContext {
 export class StoreAddress {
   readonly #options: StoreConnections;
   readonly #storeId: StoreId;
-  readonly #moved: () => void;
-  #known: string | undefined;
+  readonly #onAddressChanged: () => void;
+  #cachedAddress: string | undefined;
   /** The store is TiKV, as of the last lookup. */
   isTikv = false;
 
@@ -28,15 +28,15 @@ export class StoreAddress {
   constructor(options: StoreConnections, storeId: StoreId, moved: () => void) {
     this.#options = options;
     this.#storeId = storeId;
-    this.#moved = moved;
+    this.#onAddressChanged = moved;
   }
 
   /** Returns host:port. Rejects if the store is a tombstone or was never resolved. */
   async find(): Promise<string> {
-    const former = this.#known;
+    const former = this.#cachedAddress;
     const asked = liveStore(this.#options, this.#storeId).then(({ address, tikvBuild }) => {
       this.isTikv = tikvBuild !== undefined;
-      this.#known = address;
+      this.#cachedAddress = address;
       return address;
     });
     if (former === undefined) return asked;
@@ -48,9 +48,9 @@ export class StoreAddress {
     if (address !== undefined) return address;
     answered.then(
       (found) => {
-        if (found !== undefined && found !== former) this.#moved();
+        if (found !== undefined && found !== former) this.#onAddressChanged();
       },
-      recoverWith(() => this.#moved()),
+      recoverWith(() => this.#onAddressChanged()),
     );
     return former;
   }

@@ -29,19 +29,19 @@ interface StoreFeaturesOptions {
 export class StoreFeatures implements ActiveFeatures {
   readonly #env: Env;
   readonly #options: StoreFeaturesOptions;
-  readonly #polls: PeriodicTask;
+  readonly #versionPollTask: PeriodicTask;
   #version: number;
   /** Whether PD had the newest version at the last request. */
-  #isSettled = false;
+  #isPdAtNewestVersion = false;
 
   /** `storedVersion` is the version in the store's directory, if it has one. */
   constructor(env: Env, options: StoreFeaturesOptions, storedVersion = BASELINE_FEATURE_VERSION) {
     this.#env = env;
     this.#options = options;
     this.#version = storedVersion;
-    this.#polls = new PeriodicTask({
+    this.#versionPollTask = new PeriodicTask({
       timers: env.timers,
-      intervalMs: () => (this.#isSettled ? Number.POSITIVE_INFINITY : POLL_MS),
+      intervalMs: () => (this.#isPdAtNewestVersion ? Number.POSITIVE_INFINITY : POLL_MS),
       round: () => this.refresh(),
     });
   }
@@ -58,32 +58,32 @@ export class StoreFeatures implements ActiveFeatures {
   /** Call this once the store has registered. */
   async start(): Promise<void> {
     await this.refresh();
-    this.#polls.start();
+    this.#versionPollTask.start();
     this.#options.pd.onReconnect(() => {
-      this.#isSettled = false;
-      this.#polls.wake(POLL_MS);
+      this.#isPdAtNewestVersion = false;
+      this.#versionPollTask.wake(POLL_MS);
     });
   }
 
   async close(): Promise<void> {
-    this.#polls.close();
-    await this.#polls.untilIdle();
+    this.#versionPollTask.close();
+    await this.#versionPollTask.untilIdle();
   }
 
   /** Adopts PD's version. If PD or the disk fails, the next poll tries again. */
   async refresh(): Promise<void> {
     const { pd, directory, logger } = this.#options;
-    if (this.#polls.isClosed) return;
+    if (this.#versionPollTask.isClosed) return;
     try {
       const { activeVersion } = await fetchFeatures(pd);
-      if (activeVersion > this.#version && !this.#polls.isClosed) {
+      if (activeVersion > this.#version && !this.#versionPollTask.isClosed) {
         await recordFeatureVersion(this.#env.disk, directory, activeVersion);
         this.#version = activeVersion;
       } else if (activeVersion < this.#version && this.#version > BASELINE_FEATURE_VERSION) {
         // PD was rebuilt, or restored from a backup.
         await pd.ask({ kind: 'activate-features', version: this.#version });
       }
-      this.#isSettled = activeVersion >= NEWEST_FEATURE_VERSION;
+      this.#isPdAtNewestVersion = activeVersion >= NEWEST_FEATURE_VERSION;
     } catch (error) {
       if (error instanceof DiskError)
         logger?.warn({ err: error }, 'failed to record the feature version in the store directory; will retry');

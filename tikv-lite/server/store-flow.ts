@@ -1,18 +1,24 @@
 /** Read and write flow statistics for store heartbeats: the totals since the last heartbeat, and the hot regions. */
 
 import type { Clock } from '../../base/index.ts';
-import { type Flow, loadOfRead, loadOfWrite, type RegionFlow, type StoreFlow } from '../../pd/index.ts';
-import { loadKeysOf, spanningWritesOf } from '../raftstore/load-sampler.ts';
+import {
+  loadOfRead,
+  loadOfWrite,
+  type ReadWriteTraffic,
+  type RegionTraffic,
+  type StoreTraffic,
+} from '../../pd/index.ts';
+import { loadQuantileKeys, writesSpanningSplit } from '../raftstore/load-sampler.ts';
 import type { RegionAdmin, SampledFlow } from '../raftstore/region-kv.ts';
 
 const MS_PER_SECOND = 1000;
 /** As in TiKV, a region below these rates per second is not reported. */
-const MIN_BYTES_READ = 8192;
-const MIN_KEYS_READ = 128;
-const MIN_BYTES_WRITTEN = 1024;
-const MIN_KEYS_WRITTEN = 32;
+const HOT_MIN_BYTES_READ = 8192;
+const HOT_MIN_KEYS_READ = 128;
+const HOT_MIN_BYTES_WRITTEN = 1024;
+const HOT_MIN_KEYS_WRITTEN = 32;
 /** The maximum number of regions in one heartbeat. */
-const MAX_REGIONS = 1000;
+const MAX_REPORTED_REGIONS = 1000;
 /** The number of regions, from the busiest, for which a heartbeat has the keys of a load-based split. */
 const MAX_SPLITTABLE_REGIONS = 8;
 
@@ -22,21 +28,21 @@ export type FlowListener = (regions: readonly SampledFlow[], intervalMs: number)
 export class StoreFlowMeter {
   readonly #clock: Clock;
   readonly #listener: FlowListener | undefined;
-  #takenAtMs: number;
+  #lastSampleAtMs: number;
 
   constructor(clock: Clock, listener?: FlowListener) {
     this.#clock = clock;
     this.#listener = listener;
-    this.#takenAtMs = clock.monotonicMs();
+    this.#lastSampleAtMs = clock.monotonicMs();
   }
 
   /** Returns and resets the flow of the regions led here. Other regions are reported by their leaders. */
-  take(regions: Iterable<RegionAdmin>): StoreFlow {
+  take(regions: Iterable<RegionAdmin>): StoreTraffic {
     const nowMs = this.#clock.monotonicMs();
-    const intervalMs = Math.max(1, nowMs - this.#takenAtMs);
-    this.#takenAtMs = nowMs;
+    const intervalMs = Math.max(1, nowMs - this.#lastSampleAtMs);
+    this.#lastSampleAtMs = nowMs;
     const total = { bytesRead: 0, keysRead: 0, readRequests: 0, bytesWritten: 0, keysWritten: 0, writeRequests: 0 };
-    const busy: (SampledFlow & Pick<RegionFlow, 'regionId'>)[] = [];
+    const busy: (SampledFlow & Pick<RegionTraffic, 'regionId'>)[] = [];
     const active: SampledFlow[] = [];
     for (const region of regions) {
       const sampled = region.statistics.takeFlow();
@@ -53,26 +59,27 @@ export class StoreFlowMeter {
     }
     this.#listener?.(active, intervalMs);
     busy.sort((a, b) => loadOf(b.flow) - loadOf(a.flow));
-    const reported = busy.slice(0, MAX_REGIONS).map(({ regionId, flow, samples }, rank): RegionFlow => {
-      const loadKeys = rank < MAX_SPLITTABLE_REGIONS ? loadKeysOf(samples) : [];
+    const reported = busy.slice(0, MAX_REPORTED_REGIONS).map(({ regionId, flow, samples }, rank): RegionTraffic => {
+      const loadKeys = rank < MAX_SPLITTABLE_REGIONS ? loadQuantileKeys(samples) : [];
       const middle = loadKeys[loadKeys.length >> 1];
       if (middle === undefined) return { regionId, ...flow };
-      return { regionId, ...flow, loadKeys, spanningWrites: spanningWritesOf(samples, middle) };
+      return { regionId, ...flow, loadKeys, spanningWrites: writesSpanningSplit(samples, middle) };
     });
     return { intervalMs, total, regions: reported };
   }
 }
 
-function loadOf(flow: Flow): number {
+function loadOf(flow: ReadWriteTraffic): number {
   const { readRequests, keysRead, bytesRead, writeRequests, keysWritten, bytesWritten } = flow;
   return loadOfRead(readRequests, keysRead, bytesRead) + loadOfWrite(writeRequests, keysWritten, bytesWritten);
 }
 
-function isHot(flow: Flow, seconds: number): boolean {
+function isHot(flow: ReadWriteTraffic, seconds: number): boolean {
   const isRead =
-    flow.bytesRead >= MIN_BYTES_READ * seconds || Math.max(flow.keysRead, flow.readRequests) >= MIN_KEYS_READ * seconds;
+    flow.bytesRead >= HOT_MIN_BYTES_READ * seconds ||
+    Math.max(flow.keysRead, flow.readRequests) >= HOT_MIN_KEYS_READ * seconds;
   const isWritten =
-    flow.bytesWritten >= MIN_BYTES_WRITTEN * seconds ||
-    Math.max(flow.keysWritten, flow.writeRequests) >= MIN_KEYS_WRITTEN * seconds;
+    flow.bytesWritten >= HOT_MIN_BYTES_WRITTEN * seconds ||
+    Math.max(flow.keysWritten, flow.writeRequests) >= HOT_MIN_KEYS_WRITTEN * seconds;
   return isRead || isWritten;
 }

@@ -14,7 +14,7 @@ import {
   MAX_QUEUED_RAFT_BYTES,
   MAX_RAFT_FRAME_BYTES,
   MAX_RAFT_FRAME_MESSAGES,
-  MAX_SKIPPED_ATTEMPTS,
+  MAX_SKIPPED_CONNECT_ATTEMPTS,
   RAFT_RECONNECT_MS,
   REFUSED_RECONNECT_MS,
   SNAPSHOT_TIMEOUT_MS,
@@ -36,11 +36,11 @@ export class StoreLink {
   #stream: RaftStream | undefined;
   /** 'waiting' is the delay before reconnecting after a failure. */
   #state: 'idle' | 'connecting' | 'connected' | 'waiting' | 'closed' = 'idle';
-  #isBlocked = false;
+  #isSendBlocked = false;
   /** The number of consecutive failed connection attempts, and the calls of `prepare` since the last attempt. */
   #failures = 0;
-  #skipped = 0;
-  #loggedRefusal = '';
+  #skippedConnectAttempts = 0;
+  #lastLoggedRejection = '';
 
   constructor(storeId: StoreId, options: StoreConnections) {
     this.#storeId = storeId;
@@ -52,7 +52,8 @@ export class StoreLink {
   /** Connects in advance of the first message, backing off after failures. */
   prepare(): void {
     if (this.#state !== 'idle') return;
-    if (this.#skipped < Math.min(this.#failures, MAX_SKIPPED_ATTEMPTS)) this.#skipped++;
+    if (this.#skippedConnectAttempts < Math.min(this.#failures, MAX_SKIPPED_CONNECT_ATTEMPTS))
+      this.#skippedConnectAttempts++;
     else void this.#connect();
   }
 
@@ -104,7 +105,7 @@ export class StoreLink {
 
   async #connect(): Promise<void> {
     this.#state = 'connecting';
-    this.#skipped = 0;
+    this.#skippedConnectAttempts = 0;
     try {
       const channel = await this.#openChannel();
       this.#channel = channel;
@@ -114,11 +115,11 @@ export class StoreLink {
       // The call ends only once its response has been read.
       stream.onMessage(() => undefined);
       stream.onClose((error) => {
-        if (error?.code === 'failed-precondition') this.#refused(stream, error.message);
+        if (error?.code === 'failed-precondition') this.#onStreamRejected(stream, error.message);
         else this.#onStreamError(stream, error?.message ?? 'closed by the other store');
       });
       stream.onDrain(() => {
-        this.#isBlocked = false;
+        this.#isSendBlocked = false;
         this.#flush();
       });
       this.#stream = stream;
@@ -136,12 +137,12 @@ export class StoreLink {
   }
 
   /** Another store or cluster has the address. */
-  #refused(stream: RaftStream, reason: string): void {
-    if (reason !== this.#loggedRefusal) {
+  #onStreamRejected(stream: RaftStream, reason: string): void {
+    if (reason !== this.#lastLoggedRejection) {
       const details = { store: this.#storeId, address: this.#channel?.address, reason };
       this.#options.logger?.warn(details, 'another process has the address of a store; will retry');
     }
-    this.#loggedRefusal = reason;
+    this.#lastLoggedRejection = reason;
     this.#onStreamError(stream, reason, REFUSED_RECONNECT_MS);
   }
 
@@ -158,7 +159,7 @@ export class StoreLink {
   #disconnect(): void {
     this.#queue = [];
     this.#queuedBytes = 0;
-    this.#isBlocked = false;
+    this.#isSendBlocked = false;
     const stream = this.#stream;
     this.#stream = undefined;
     stream?.cancel();
@@ -169,13 +170,13 @@ export class StoreLink {
   #flush(): void {
     const stream = this.#stream;
     if (stream === undefined) return;
-    while (this.#queue.length > 0 && !this.#isBlocked) {
-      this.#isBlocked = !stream.send({ msgs: this.#takeFrame() });
+    while (this.#queue.length > 0 && !this.#isSendBlocked) {
+      this.#isSendBlocked = !stream.send({ msgs: this.#dequeueMessageBatch() });
       if (this.#stream !== stream) return;
     }
   }
 
-  #takeFrame(): raft_serverpb.RaftMessage[] {
+  #dequeueMessageBatch(): raft_serverpb.RaftMessage[] {
     let bytes = 0;
     let count = 0;
     while (count < this.#queue.length && count < MAX_RAFT_FRAME_MESSAGES) {

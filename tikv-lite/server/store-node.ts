@@ -89,10 +89,10 @@ export interface StoreNodeOptions extends Omit<StoreOptions, 'bootstrap' | 'feat
 /** The TiKV version that the store reports to clients and PD. */
 const TIKV_VERSION = '8.5.0';
 /** TiKV reports the Git commit of its build, by which clients tell it from Shoal's stores. */
-const TIKV_ONLY = { version: TIKV_VERSION, tikvBuild: 'shoal-tikv-only' } as const;
+const TIKV_EMULATION_BUILD = { version: TIKV_VERSION, tikvBuild: 'shoal-tikv-only' } as const;
 /** How long a closing store waits for others to take its regions over. */
-const HANDOVER_LIMIT_MS = 3000;
-const HANDOVER_CHECK_MS = 50;
+const LEADER_TRANSFER_TIMEOUT_MS = 3000;
+const LEADER_TRANSFER_POLL_MS = 50;
 
 export interface StoreNode {
   readonly storeId: StoreId;
@@ -129,20 +129,24 @@ export interface StoreNode {
 export async function openStoreNode(env: Env, options: StoreNodeOptions): Promise<StoreNode> {
   const claimed = options.claimed ?? (await lockStoreDirectory(env, options));
   try {
-    return await assemble(env, { ...options, claimed }, await identify(env, options, claimed.identity));
+    return await assembleStoreNode(
+      env,
+      { ...options, claimed },
+      await resolveStoreIdentity(env, options, claimed.identity),
+    );
   } catch (error) {
     await claimed.release();
     throw error;
   }
 }
 
-async function assemble(env: Env, options: StoreNodeOptions, bootstrap: Bootstrap): Promise<StoreNode> {
+async function assembleStoreNode(env: Env, options: StoreNodeOptions, bootstrap: Bootstrap): Promise<StoreNode> {
   const { pd, logger } = options;
   const { storeId } = bootstrap;
   const features = new StoreFeatures(env, options, options.claimed?.identity?.featureVersion);
   let store: Store | undefined;
   const { splitLimits = {}, lockTable, shortcuts } = options;
-  const deadlocks = clusterDeadlocks(storeId, options);
+  const deadlocks = clusterDeadlockOptions(storeId, options);
   const host = new RegionHost({ timers: env.timers, clock: env.clock, oracle: pd, deadlocks, lockTable, shortcuts });
   const checker = new SplitChecker({ timers: env.timers, limits: splitLimits, logger });
   const activity = options.transport === noTransport ? undefined : new ActivityMeter(env.clock, env.host);
@@ -151,7 +155,7 @@ async function assemble(env: Env, options: StoreNodeOptions, bootstrap: Bootstra
     clock: env.clock,
     timers: env.timers,
     pd,
-    descriptor: { ...descriptorOf(env, options), storeId },
+    descriptor: { ...storeDescriptorOf(env, options), storeId },
     figures: () => usageOf(env, options.directory, store),
     onFlow: options.onFlow,
     findSplitKeys: (region) => checker.findMiddle(region),
@@ -221,16 +225,20 @@ async function assemble(env: Env, options: StoreNodeOptions, bootstrap: Bootstra
   };
 }
 
-function clusterDeadlocks(storeId: StoreId, { deadlocks, pd }: StoreNodeOptions): ClusterDeadlocks | undefined {
+function clusterDeadlockOptions(storeId: StoreId, { deadlocks, pd }: StoreNodeOptions): ClusterDeadlocks | undefined {
   if (deadlocks === undefined) return undefined;
   return { storeId, client: deadlocks, findDetector: async () => (await pd.getRegion(MIN_KEY))?.leader?.storeId };
 }
 
 /** Returns the identity that the directory holds, or joins the cluster as a new store. */
-async function identify(env: Env, options: StoreNodeOptions, known: StoredIdentity | undefined): Promise<Bootstrap> {
+async function resolveStoreIdentity(
+  env: Env,
+  options: StoreNodeOptions,
+  known: StoredIdentity | undefined,
+): Promise<Bootstrap> {
   const { directory, pd, logger } = options;
   if (known === undefined) {
-    const store = descriptorOf(env, options);
+    const store = storeDescriptorOf(env, options);
     return joinCluster({ disk: env.disk, timers: env.timers, directory, pd, store, logger });
   }
   if (BigInt(known.clusterId) !== pd.clusterId) {
@@ -243,7 +251,7 @@ async function identify(env: Env, options: StoreNodeOptions, known: StoredIdenti
 }
 
 /** Returns the store metadata that is sent to PD. */
-export function descriptorOf(
+export function storeDescriptorOf(
   { clock }: Pick<Env, 'clock'>,
   options: Pick<StoreNodeOptions, 'address' | 'statusAddress' | 'labels' | 'isTikvOnly'>,
   featureVersion = NEWEST_FEATURE_VERSION,
@@ -252,7 +260,9 @@ export function descriptorOf(
     address: options.address,
     statusAddress: options.statusAddress ?? '',
     state: 'up',
-    ...(options.isTikvOnly === true ? TIKV_ONLY : { version: withFeatureVersion(TIKV_VERSION, featureVersion) }),
+    ...(options.isTikvOnly === true
+      ? TIKV_EMULATION_BUILD
+      : { version: withFeatureVersion(TIKV_VERSION, featureVersion) }),
     labels: options.labels ?? [],
     startedAtMs: clock.nowMs(),
     lastHeartbeatMs: 0,
@@ -277,11 +287,11 @@ async function usageOf(env: Env, directory: string, store: Store | undefined): P
 
 /** A region whose transfer fails holds an election later. */
 async function transferLeaders({ clock, timers }: Env, store: Store): Promise<void> {
-  const endMs = clock.monotonicMs() + HANDOVER_LIMIT_MS;
+  const endMs = clock.monotonicMs() + LEADER_TRANSFER_TIMEOUT_MS;
   for (let attempt = 0; ; attempt++) {
     const led = store.regions.filter(({ isLeader }) => isLeader);
     const movable = led.flatMap((region) => {
-      const successor = successorOf(region, attempt);
+      const successor = leaderTransferTarget(region, attempt);
       const admin = successor === undefined ? undefined : store.region(region.regionId);
       return admin === undefined || successor === undefined ? [] : [{ admin, successor }];
     });
@@ -289,12 +299,12 @@ async function transferLeaders({ clock, timers }: Env, store: Store): Promise<vo
     await Promise.all(
       movable.map(async ({ admin, successor }) => admin.leadership.transfer(successor).catch(reportIfBug)),
     );
-    await pause(timers, HANDOVER_CHECK_MS);
+    await pause(timers, LEADER_TRANSFER_POLL_MS);
   }
 }
 
 /** Picks another voter, a different one at each attempt. Raft brings it up to date before the transfer. */
-function successorOf({ region, peer }: RegionKv, attempt: number): PeerId | undefined {
+function leaderTransferTarget({ region, peer }: RegionKv, attempt: number): PeerId | undefined {
   const others = region.peers.filter(({ peerId, role }) => role === 'voter' && peerId !== peer.peerId);
   return others[attempt % others.length]?.peerId;
 }

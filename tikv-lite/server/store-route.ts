@@ -6,48 +6,48 @@
 import type { StoreId } from '../../base/index.ts';
 import { tikvpb } from '../../base/rpc/index.ts';
 import { StoreUnreachableError } from '../txn/kv-service.ts';
-import { BoundedReads, type BoundedRequest } from './bounded-reads.ts';
-import { CallLink, type PendingCall, type ProxyStore } from './call-link.ts';
+import { type BoundedRequest, SizeLimitedReads } from './bounded-reads.ts';
+import { type PendingCall, type ProxyStore, StoreRpcConnection } from './call-link.ts';
 import type { WireResponse } from './convert/calls.ts';
-import { FORWARD_AFTER_MS } from './limits.ts';
+import { USE_PROXY_AFTER_MS } from './limits.ts';
 import type { StoreConnections } from './store-addresses.ts';
 
 const PING = { $case: 'empty', value: tikvpb.BatchCommandsEmptyRequest.create() } as const;
-const IGNORED: PendingCall = { answered: () => undefined, failed: () => undefined };
+const NO_OP_CALLBACKS: PendingCall = { answered: () => undefined, failed: () => undefined };
 
 export class StoreRoute {
-  readonly direct: CallLink;
+  readonly direct: StoreRpcConnection;
   readonly #storeId: StoreId;
   readonly #options: StoreConnections;
   readonly #proxies: () => readonly ProxyStore[];
-  #forwarded: CallLink | undefined;
-  #bounded: BoundedReads | undefined;
-  #attempts = 0;
+  #proxiedConnection: StoreRpcConnection | undefined;
+  #sizeLimitedReads: SizeLimitedReads | undefined;
+  #proxyAttempts = 0;
   #isForwarding = false;
   /** Whether a forwarded connection was closed since the last `tellAlive`. */
   #hasSwitched = false;
 
   /** `proxies` returns the stores to which the client has a direct connection. */
   constructor(storeId: StoreId, options: StoreConnections, proxies: () => readonly ProxyStore[]) {
-    this.direct = new CallLink(storeId, options);
+    this.direct = new StoreRpcConnection(storeId, options);
     this.#storeId = storeId;
     this.#options = options;
     this.#proxies = proxies;
   }
 
   /** Returns the link for the next call, and probes those that are down. */
-  choose(): CallLink {
+  choose(): StoreRpcConnection {
     const { direct } = this;
     if (direct.isReachable()) {
-      if (this.#forwarded !== undefined) this.#stopForwarding(this.#forwarded);
+      if (this.#proxiedConnection !== undefined) this.#stopForwarding(this.#proxiedConnection);
       return direct;
     }
-    if (direct.cutOffMs < FORWARD_AFTER_MS) return direct;
-    this.#forwarded ??= new CallLink(this.#storeId, this.#options, () => {
+    if (direct.cutOffMs < USE_PROXY_AFTER_MS) return direct;
+    this.#proxiedConnection ??= new StoreRpcConnection(this.#storeId, this.#options, () => {
       const proxies = this.#proxies();
-      return proxies[this.#attempts++ % proxies.length];
+      return proxies[this.#proxyAttempts++ % proxies.length];
     });
-    if (!this.#forwarded.isReachable()) return direct;
+    if (!this.#proxiedConnection.isReachable()) return direct;
     if (!this.#isForwarding) {
       this.#isForwarding = true;
       this.#options.logger?.warn(
@@ -55,7 +55,7 @@ export class StoreRoute {
         'cannot reach a store directly; forwarding its requests through another store',
       );
     }
-    return this.#forwarded;
+    return this.#proxiedConnection;
   }
 
   /**
@@ -64,32 +64,32 @@ export class StoreRoute {
    */
   sendBounded(request: BoundedRequest, timeoutMs: number, maxReplyBytes: number): Promise<WireResponse> | undefined {
     if (this.direct.isRefusing) return undefined;
-    this.#bounded ??= new BoundedReads(this.#storeId, this.#options, maxReplyBytes);
-    return this.#bounded.send(request, timeoutMs).catch((error: unknown) => {
+    this.#sizeLimitedReads ??= new SizeLimitedReads(this.#storeId, this.#options, maxReplyBytes);
+    return this.#sizeLimitedReads.send(request, timeoutMs).catch((error: unknown) => {
       // The link decides about forwarding and reachability, and notices a failure only while it has calls.
-      if (error instanceof StoreUnreachableError) this.direct.send(PING, timeoutMs, IGNORED);
+      if (error instanceof StoreUnreachableError) this.direct.send(PING, timeoutMs, NO_OP_CALLBACKS);
       throw error;
     });
   }
 
   /** See CallLink. */
   tellAlive(): boolean {
-    const broke = [this.direct.tellAlive(), this.#forwarded?.tellAlive(), this.#hasSwitched].includes(true);
+    const broke = [this.direct.tellAlive(), this.#proxiedConnection?.tellAlive(), this.#hasSwitched].includes(true);
     this.#hasSwitched = false;
     return broke;
   }
 
   close(): void {
     this.direct.close();
-    this.#forwarded?.close();
-    this.#bounded?.disconnect();
+    this.#proxiedConnection?.close();
+    this.#sizeLimitedReads?.disconnect();
   }
 
   /** Calls that are under way on the forwarded connection may finish first. */
-  #stopForwarding(forwarded: CallLink): void {
+  #stopForwarding(forwarded: StoreRpcConnection): void {
     if (forwarded.hasCalls) return;
     forwarded.close();
-    this.#forwarded = undefined;
+    this.#proxiedConnection = undefined;
     if (!this.#isForwarding) return;
     this.#isForwarding = false;
     this.#hasSwitched = true;

@@ -22,7 +22,7 @@ import { replyToProto, requestFromProto } from '../coprocessor/wire/messages.ts'
 import { LockedRead } from '../mvcc/read.ts';
 import type { KvService } from '../txn/kv-service.ts';
 import { commandWrapper } from './command-support.ts';
-import { bypassOf, contextFromProto } from './convert/basics.ts';
+import { bypassedLocksOf, contextFromProto } from './convert/basics.ts';
 import { lockInfoToProto } from './convert/key-error.ts';
 import { inShoalDialect } from './tikv-only-dag.ts';
 import type { TxnCommands } from './txn-commands.ts';
@@ -30,19 +30,21 @@ import type { TxnCommands } from './txn-commands.ts';
 const FIRST_BATCH_ROWS = 32;
 const DIVISION_BY_ZERO = 1365;
 
-type Rows = Extract<CoprocessorReply, { kind: 'rows' }>;
-type Run = (request: CoprocessorRequest) => Promise<CoprocessorReply | LockedRead>;
+type RowsReply = Extract<CoprocessorReply, { kind: 'rows' }>;
+type CoprocessorRunner = (request: CoprocessorRequest) => Promise<CoprocessorReply | LockedRead>;
 
 export function tikvOnlyCoprocessor(kv: KvService, logger: Logger | undefined): TxnCommands['coprocessor'] {
-  return commandWrapper(logger)(coprocessor.Response, (message: coprocessor.Request) => answer(kv, message));
+  return commandWrapper(logger)(coprocessor.Response, (message: coprocessor.Request) =>
+    handleCoprocessorRequest(kv, message),
+  );
 }
 
-async function answer(kv: KvService, message: coprocessor.Request): Promise<coprocessor.Response> {
+async function handleCoprocessorRequest(kv: KvService, message: coprocessor.Request): Promise<coprocessor.Response> {
   const sent = tipb.DAGRequest.decode(message.data);
-  const request = requestOf(message, sent);
+  const request = decodeRequest(message, sent);
   if (typeof request === 'string') return coprocessor.Response.create({ otherError: request });
-  const run: Run = async (part) => kv.handle(contextFromProto(message.context), 'coprocessor', [part]);
-  const page = await pageOf(request, run);
+  const run: CoprocessorRunner = async (part) => kv.handle(contextFromProto(message.context), 'coprocessor', [part]);
+  const page = await readResultPage(request, run);
   if (page instanceof LockedRead) return coprocessor.Response.create({ locked: lockInfoToProto(page.lock) });
   if (page.kind !== 'rows') return replyToProto(request, page);
 
@@ -57,7 +59,7 @@ async function answer(kv: KvService, message: coprocessor.Request): Promise<copr
   return { ...response, data: tipb.SelectResponse.encode(select).finish(), range };
 }
 
-function requestOf(message: coprocessor.Request, sent: tipb.DAGRequest): CoprocessorRequest | string {
+function decodeRequest(message: coprocessor.Request, sent: tipb.DAGRequest): CoprocessorRequest | string {
   let data: Uint8Array;
   try {
     data = tipb.DAGRequest.encode(inShoalDialect(sent)).finish();
@@ -65,7 +67,7 @@ function requestOf(message: coprocessor.Request, sent: tipb.DAGRequest): Coproce
     if (error instanceof WireError) return error.message;
     throw error;
   }
-  const request = requestFromProto({ ...message, data }, bypassOf(message.context));
+  const request = requestFromProto({ ...message, data }, bypassedLocksOf(message.context));
   if (typeof request === 'string') return request;
   if (request.ranges.some(({ start, end }) => end === undefined || start >= end)) return 'invalid range';
   const { tblScan, idxScan } = sent.executors[0] ?? {};
@@ -85,7 +87,10 @@ function limitOf({ dag }: CoprocessorRequest): number {
   return limit?.count.kind === 'constant' ? Number(limit.count.value) : Number.POSITIVE_INFINITY;
 }
 
-async function pageOf(request: CoprocessorRequest, run: Run): Promise<CoprocessorReply | LockedRead> {
+async function readResultPage(
+  request: CoprocessorRequest,
+  run: CoprocessorRunner,
+): Promise<CoprocessorReply | LockedRead> {
   const { dag, pageRows } = request;
   const limit = limitOf(request);
   const isBlocking = dag.executors.some(
@@ -93,7 +98,7 @@ async function pageOf(request: CoprocessorRequest, run: Run): Promise<Coprocesso
   );
   const hasGroups = !isBlocking && dag.executors.some(({ kind }) => kind === 'aggregation');
   const examined = { rows: 0, bytes: 0 };
-  let page: Rows = { kind: 'rows', batches: [], warnings: [], rest: request.ranges, examined };
+  let page: RowsReply = { kind: 'rows', batches: [], warnings: [], rest: request.ranges, examined };
   let rows = 0;
   let batchRows = isBlocking ? Number.POSITIVE_INFINITY : hasGroups ? pageRows + TIKV_BATCH_ROWS - 1 : FIRST_BATCH_ROWS;
   while (page.rest.length > 0 && (isBlocking || rows < pageRows)) {
@@ -109,7 +114,7 @@ async function pageOf(request: CoprocessorRequest, run: Run): Promise<Coprocesso
   return page;
 }
 
-function encodeRows(request: CoprocessorRequest, { batches }: Rows): Uint8Array {
+function encodeRows(request: CoprocessorRequest, { batches }: RowsReply): Uint8Array {
   const { scan, executors } = request.dag;
   const types = outputTypes(request.dag);
   const isAggregated = executors.some(({ kind }) => kind === 'aggregation');

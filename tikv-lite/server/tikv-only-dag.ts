@@ -22,14 +22,14 @@ const KNOWN_COLLATIONS: ReadonlySet<number> = new Set([
 ]);
 const UTF8MB4_BIN = collationNamed('utf8mb4_bin');
 const NO_PAD_BIN = collationNamed('utf8mb4_0900_bin');
-const SET = typeCode(fieldTypes.set([]));
+const SET_TYPE_CODE = typeCode(fieldTypes.set([]));
 /** Above the id of every stored column. */
-const FIRST_HANDLE_ID = 2 ** 30;
+const FIRST_HANDLE_COLUMN_ID = 2 ** 30;
 
 /** The signatures of Shoal's stores. */
-const INT_CAST = 0;
-const STRING_CAST = 33;
-const RTRIM = 7042;
+const INT_CAST_SIGNATURE = 0;
+const STRING_CAST_SIGNATURE = 33;
+const RTRIM_SIGNATURE = 7042;
 const SHOAL_SIGNATURES: ReadonlyMap<number, number> = new Map([
   [TIKV_SIGNATURES['int as real'], 1],
   [TIKV_SIGNATURES['int as decimal'], 2],
@@ -39,7 +39,7 @@ const OPERATORS: ReadonlySet<string> = new Set(['<', '<=', '>', '>=', '=', '<>',
 
 export function inShoalDialect(message: tipb.DAGRequest): tipb.DAGRequest {
   const hasTopN = message.executors.some(({ topN }) => topN !== undefined);
-  const executors = message.executors.map((executor) => executorOf(executor, hasTopN));
+  const executors = message.executors.map((executor) => translateExecutor(executor, hasTopN));
   const { groupBy = [], aggFunc = [] } = executors.at(-1)?.aggregation ?? {};
   const outputOffsets = message.outputOffsets.map((offset) =>
     offset < aggFunc.length ? groupBy.length + offset : offset - aggFunc.length,
@@ -47,40 +47,43 @@ export function inShoalDialect(message: tipb.DAGRequest): tipb.DAGRequest {
   return { ...message, executors, outputOffsets };
 }
 
-function executorOf(executor: tipb.Executor, hasTopN: boolean): tipb.Executor {
+function translateExecutor(executor: tipb.Executor, hasTopN: boolean): tipb.Executor {
   const { tblScan, idxScan, selection, aggregation, topN, limit, Projection: projection } = executor;
   if (limit?.limit === 0n) throw new WireError('TiKV panics on a limit of 0');
   // Scanning backward makes the top-N keep the last of equal rows.
   const desc = ((tblScan ?? idxScan)?.desc === true) !== hasTopN;
   return {
     ...executor,
-    tblScan: tblScan && { ...tblScan, desc, columns: columnsOf(tblScan.columns, 0) },
-    idxScan: idxScan && indexScanOf({ ...idxScan, desc }),
-    selection: selection && { ...selection, conditions: selection.conditions.map(expressionOf) },
-    Projection: projection && { ...projection, exprs: projection.exprs.map(expressionOf) },
+    tblScan: tblScan && { ...tblScan, desc, columns: translateColumns(tblScan.columns, 0) },
+    idxScan: idxScan && translateIndexScan({ ...idxScan, desc }),
+    selection: selection && { ...selection, conditions: selection.conditions.map(translateExpression) },
+    Projection: projection && { ...projection, exprs: projection.exprs.map(translateExpression) },
     aggregation: aggregation && {
       ...aggregation,
-      groupBy: aggregation.groupBy.map(expressionOf),
-      aggFunc: aggregation.aggFunc.map(expressionOf),
+      groupBy: aggregation.groupBy.map(translateExpression),
+      aggFunc: aggregation.aggFunc.map(translateExpression),
     },
-    topN: topN && { ...topN, orderBy: topN.orderBy.map((by) => ({ ...by, expr: by.expr && sortKeyOf(by.expr) })) },
+    topN: topN && {
+      ...topN,
+      orderBy: topN.orderBy.map((by) => ({ ...by, expr: by.expr && translateSortKey(by.expr) })),
+    },
   };
 }
 
 /** Gives the integer handle, or the last `handleColumns` columns, ids that no other column has. */
-function columnsOf(columns: readonly tipb.ColumnInfo[], handleColumns: number): tipb.ColumnInfo[] {
+function translateColumns(columns: readonly tipb.ColumnInfo[], handleColumns: number): tipb.ColumnInfo[] {
   return columns.map((column, at) => {
-    if (column.tp === SET) throw new WireError('Unsupported type: Set');
+    if (column.tp === SET_TYPE_CODE) throw new WireError('Unsupported type: Set');
     const isHandle = column.pkHandle === true || at >= columns.length - handleColumns;
-    return isHandle ? { ...column, columnId: BigInt(FIRST_HANDLE_ID + at) } : column;
+    return isHandle ? { ...column, columnId: BigInt(FIRST_HANDLE_COLUMN_ID + at) } : column;
   });
 }
 
-function indexScanOf(scan: tipb.IndexScan): tipb.IndexScan {
+function translateIndexScan(scan: tipb.IndexScan): tipb.IndexScan {
   const handleColumns = scan.primaryColumnIds.length;
   if (handleColumns > 0 && scan.columns.some(({ collation }) => collation === -UTF8MB4_BIN.id))
     throw new WireError('TiKV would read the restored data of a _bin column as a number of spaces');
-  const columns = columnsOf(scan.columns, handleColumns);
+  const columns = translateColumns(scan.columns, handleColumns);
   const primaryColumnIds = columns.slice(columns.length - handleColumns).map(({ columnId = 0n }) => columnId);
   // TiKV finds a handle in the value of an entry whether or not the request calls the index unique.
   return { ...scan, columns, primaryColumnIds, unique: true };
@@ -88,7 +91,7 @@ function indexScanOf(scan: tipb.IndexScan): tipb.IndexScan {
 
 function typeOf({ fieldType }: tipb.Expr): FieldType {
   const collation = -(fieldType?.collate ?? 0);
-  if (fieldType === undefined || fieldType.tp === SET) throw new WireError('Unsupported type');
+  if (fieldType === undefined || fieldType.tp === SET_TYPE_CODE) throw new WireError('Unsupported type');
   if (collation > 0 && !KNOWN_COLLATIONS.has(collation)) throw new WireError(`Unsupported collation ${-collation}`);
   return fieldTypeFromProto(fieldType);
 }
@@ -97,11 +100,11 @@ function isString({ class: typeClass }: FieldType): boolean {
   return typeClass === 'string' || typeClass === 'bytes';
 }
 
-function callOf(sig: number, child: tipb.Expr, type: FieldType): tipb.Expr {
+function unaryCallExpr(sig: number, child: tipb.Expr, type: FieldType): tipb.Expr {
   return { tp: ExprType.ScalarFunc, sig, children: [child], fieldType: fieldTypeToProto(type), orderBy: [] };
 }
 
-function expressionOf(expr: tipb.Expr): tipb.Expr {
+function translateExpression(expr: tipb.Expr): tipb.Expr {
   const type = typeOf(expr);
   if (expr.children.length === 0) return expr;
   const isFunction = expr.tp === ExprType.ScalarFunc;
@@ -114,20 +117,21 @@ function expressionOf(expr: tipb.Expr): tipb.Expr {
   const children = expr.children.map((child) => {
     const own = typeOf(child);
     // An integer has the signedness of the type that it is read as.
-    if (name === 'coalesce' && own.class === 'int') return callOf(INT_CAST, expressionOf(child), type);
-    if (!isString(own)) return expressionOf(child);
-    const collated = callOf(STRING_CAST, expressionOf(child), text);
-    return name !== undefined && OPERATORS.has(name) ? unpadded(collated) : collated;
+    if (name === 'coalesce' && own.class === 'int')
+      return unaryCallExpr(INT_CAST_SIGNATURE, translateExpression(child), type);
+    if (!isString(own)) return translateExpression(child);
+    const collated = unaryCallExpr(STRING_CAST_SIGNATURE, translateExpression(child), text);
+    return name !== undefined && OPERATORS.has(name) ? withoutTrailingSpaces(collated) : collated;
   });
   return { ...expr, children, ...(isFunction && { sig: SHOAL_SIGNATURES.get(sig) ?? sig }) };
 }
 
-function sortKeyOf(expr: tipb.Expr): tipb.Expr {
-  return unpadded(expressionOf(expr));
+function translateSortKey(expr: tipb.Expr): tipb.Expr {
+  return withoutTrailingSpaces(translateExpression(expr));
 }
 
 /** Only utf8mb4_bin has a variant without padding that can stand in for it. */
-function unpadded(expr: tipb.Expr): tipb.Expr {
+function withoutTrailingSpaces(expr: tipb.Expr): tipb.Expr {
   if (typeOf(expr).collation !== UTF8MB4_BIN) return expr;
-  return callOf(RTRIM, expr, fieldTypes.longtext(NO_PAD_BIN));
+  return unaryCallExpr(RTRIM_SIGNATURE, expr, fieldTypes.longtext(NO_PAD_BIN));
 }

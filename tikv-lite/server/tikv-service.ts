@@ -27,7 +27,7 @@ import {
 } from '../../base/rpc/index.ts';
 import type { PdClient, Region } from '../../pd/index.ts';
 import { rangeFromProto, regionToProto } from '../../pd/rpc/index.ts';
-import { clip } from '../kv/key-tree.ts';
+import { clipRange } from '../kv/key-tree.ts';
 import { rawRange } from '../kv/raw-keys.ts';
 import { regionKeyOf } from '../raftstore/region-keys.ts';
 import type { RegionAdmin } from '../raftstore/region-kv.ts';
@@ -47,7 +47,7 @@ import { rawCommands } from './raw-commands.ts';
 import { splitInSteps } from './split-in-steps.ts';
 import { tikvOnlyCommands } from './tikv-only-commands.ts';
 import { tikvOnlyCoprocessor } from './tikv-only-coprocessor.ts';
-import { traced } from './traced-commands.ts';
+import { withTracing } from './traced-commands.ts';
 import { type TxnCommands, txnCommands } from './txn-commands.ts';
 import { TxnOwners } from './txn-owners.ts';
 
@@ -91,7 +91,7 @@ export function addTikvService(server: GrpcServer, options: TikvServiceOptions):
   server.onClose(() => owners.close());
   options.watchClients?.((startTs) => owners.isAbandoned(startTs));
   const own = txnCommands({ kv, store, logger });
-  const txn = traced(
+  const txn = withTracing(
     options.tracer,
     server.isTikvOnly ? tikvOnlyCommands({ ...own, coprocessor: tikvOnlyCoprocessor(kv, logger) }) : own,
   );
@@ -189,7 +189,7 @@ function storeMethods(
     async unsafeDestroyRange(request) {
       const range = rangeFromProto(request.startKey, request.endKey);
       try {
-        for (const region of store.regions) if (region.isLeader) await destroyWithin(kv, region, range);
+        for (const region of store.regions) if (region.isLeader) await destroyRangeInRegion(kv, region, range);
         return { error: '' };
       } catch (error) {
         return { error: messageOf(error) };
@@ -234,10 +234,10 @@ function splitKeysOf({ splitKeys, splitKey, isRawKv }: kvrpcpb.SplitRegionReques
 }
 
 /** Destroys the part of the range that the region holds. */
-async function destroyWithin(kv: KvService, region: RegionAdmin, range: KeyRange): Promise<void> {
-  const raw = clip(range, region.region.range);
+async function destroyRangeInRegion(kv: KvService, region: RegionAdmin, range: KeyRange): Promise<void> {
+  const raw = clipRange(range, region.region.range);
   if (!isEmpty(raw)) await region.destroyRange(rawRange(raw));
-  const part = clip(range, region.regionRange);
+  const part = clipRange(range, region.regionRange);
   const context = { regionId: region.regionId, epoch: region.epoch, peer: region.peer };
   if (!isEmpty(part)) await kv.handle(context, 'destroyRange', [part]);
 }

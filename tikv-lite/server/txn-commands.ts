@@ -16,20 +16,20 @@ import {
 import { coprocessor, kvrpcpb } from '../../base/rpc/index.ts';
 import { rangeFromProto } from '../../pd/rpc/index.ts';
 import { replyToProto, requestFromProto } from '../coprocessor/wire/messages.ts';
-import { clip } from '../kv/key-tree.ts';
+import { clipRange } from '../kv/key-tree.ts';
 import type { LockInfo } from '../mvcc/lock.ts';
 import { LockedRead, readTsOf } from '../mvcc/read.ts';
 import type { KvService, RequestContext } from '../txn/kv-service.ts';
-import type { Done } from '../txn/region-service.ts';
+import type { OkOrFailed } from '../txn/region-service.ts';
 import {
   commandWrapper,
-  locked,
+  keyLockedError,
   lockedPair,
   pairToProto,
   type RegionsOfStore,
   regionRange,
 } from './command-support.ts';
-import { atMostUint32, bypassOf, contextFromProto, keysFromBytes, NO_BYTES } from './convert/basics.ts';
+import { bypassedLocksOf, clampToUint32, contextFromProto, keysFromBytes, NO_BYTES } from './convert/basics.ts';
 import { ingestFromProto } from './convert/ingest.ts';
 import { keyErrorToProto, lockInfoToProto } from './convert/key-error.ts';
 import { flushFromProto, prewriteFromProto } from './convert/prewrite.ts';
@@ -48,34 +48,34 @@ const LOCKS_PER_PAGE = 256;
 
 export type TxnCommands = ReturnType<typeof txnCommands>;
 
-interface TxnCommandParts {
+interface TxnCommandDependencies {
   readonly kv: KvService;
   readonly store: RegionsOfStore;
   readonly logger: Logger | undefined;
 }
 
 /** Returns the handlers, keyed by the case names of BatchCommands. */
-export function txnCommands({ kv, store, logger }: TxnCommandParts) {
+export function txnCommands({ kv, store, logger }: TxnCommandDependencies) {
   const answering = commandWrapper(logger);
   return {
     get: answering(kvrpcpb.GetResponse, async (request: kvrpcpb.GetRequest) => {
       const context = contextFromProto(request.context);
       const key = keyFromBytes(request.key);
-      const bypass = bypassOf(request.context);
+      const bypass = bypassedLocksOf(request.context);
       const isLatest = request.version === MAX_TS && bypass === undefined && context.replicaRead !== true;
       const found = isLatest
         ? await kv.handle(context, 'getLatest', [key])
         : await kv.handle(context, 'get', [key, readTsOf(request.version as Ts), bypass]);
       if (found === undefined) return { value: NO_BYTES, notFound: true, commitTs: 0n };
       if (found instanceof LockedRead)
-        return { error: locked(found.lock), value: NO_BYTES, notFound: false, commitTs: 0n };
+        return { error: keyLockedError(found.lock), value: NO_BYTES, notFound: false, commitTs: 0n };
       return { value: found, notFound: false, commitTs: 0n };
     }),
 
     batchGet: answering(kvrpcpb.BatchGetResponse, async (request: kvrpcpb.BatchGetRequest) => {
       const at = readTsOf(request.version as Ts);
       const context = contextFromProto(request.context);
-      const bypass = bypassOf(request.context);
+      const bypass = bypassedLocksOf(request.context);
       const pairs: kvrpcpb.KvPair[] = [];
       // TiKV clients treat a key missing from the response as absent, so they get all keys, whatever the size.
       for (let keys: readonly Key[] = keysFromBytes(request.keys); ; ) {
@@ -90,7 +90,7 @@ export function txnCommands({ kv, store, logger }: TxnCommandParts) {
     scan: answering(kvrpcpb.ScanResponse, (request: kvrpcpb.ScanRequest) => scanForClient(kv, store, request)),
 
     coprocessor: answering(coprocessor.Response, async (request: coprocessor.Request) => {
-      const decoded = requestFromProto(request, bypassOf(request.context));
+      const decoded = requestFromProto(request, bypassedLocksOf(request.context));
       if (typeof decoded === 'string') return coprocessor.Response.create({ otherError: decoded });
       const reply = await kv.handle(contextFromProto(request.context), 'coprocessor', [decoded]);
       return reply instanceof LockedRead
@@ -100,7 +100,7 @@ export function txnCommands({ kv, store, logger }: TxnCommandParts) {
 
     prewrite: answering(kvrpcpb.PrewriteResponse, async (request: kvrpcpb.PrewriteRequest) => {
       const decoded = prewriteFromProto(request);
-      if (typeof decoded === 'string') return prewriteReply({ errors: [invalid(decoded)] });
+      if (typeof decoded === 'string') return prewriteReply({ errors: [invalidRequestError(decoded)] });
       const reply = await kv.handle(contextFromProto(request.context), 'prewrite', [decoded]);
       switch (reply.kind) {
         case 'prewritten':
@@ -116,7 +116,7 @@ export function txnCommands({ kv, store, logger }: TxnCommandParts) {
 
     flush: answering(kvrpcpb.FlushResponse, async (request: kvrpcpb.FlushRequest) => {
       const decoded = flushFromProto(request);
-      if (typeof decoded === 'string') return { errors: [invalid(decoded)] };
+      if (typeof decoded === 'string') return { errors: [invalidRequestError(decoded)] };
       const reply = await kv.handle(contextFromProto(request.context), 'flush', [decoded]);
       return { errors: reply.kind === 'failed' ? reply.errors.map(keyErrorToProto) : [] };
     }),
@@ -192,7 +192,7 @@ export function txnCommands({ kv, store, logger }: TxnCommandParts) {
       }
       const fates = txnInfos.length > 0 ? txnInfos : [{ txn: startVersion, status: commitVersion }];
       for (const { txn, status } of fates) {
-        const done = await resolveEverywhere(kv, store, context, txn as Ts, status as Ts);
+        const done = await resolveAllLocksInRegion(kv, store, context, txn as Ts, status as Ts);
         if (done.kind === 'failed') return errorOf(done);
       }
       return {};
@@ -214,7 +214,7 @@ export function txnCommands({ kv, store, logger }: TxnCommandParts) {
           ]);
           return { errors: [] };
         }
-        await inPages(kv, regionRange(store, context), context, startTs, async (locks) => {
+        await forEachLockPage(kv, regionRange(store, context), context, startTs, async (locks) => {
           const keys = locks.filter(({ kind }) => kind === 'pessimistic').map(({ key }) => key);
           await kv.handle(context, 'pessimisticRollback', [{ keys, startTs, forUpdateTs }]);
           return true;
@@ -248,7 +248,7 @@ export function txnCommands({ kv, store, logger }: TxnCommandParts) {
       const command = {
         primary: keyFromBytes(request.primaryLock),
         startTs: request.startVersion as Ts,
-        adviseTtlMs: atMostUint32(request.adviseLockTtl),
+        adviseTtlMs: clampToUint32(request.adviseLockTtl),
         minCommitTs: request.minCommitTs as Ts,
       };
       const reply = await kv.handle(contextFromProto(request.context), 'txnHeartBeat', [command]);
@@ -258,7 +258,7 @@ export function txnCommands({ kv, store, logger }: TxnCommandParts) {
 
     scanLock: answering(kvrpcpb.ScanLockResponse, async (request: kvrpcpb.ScanLockRequest) => {
       const context = contextFromProto(request.context);
-      const range = clip(rangeFromProto(request.startKey, request.endKey), regionRange(store, context));
+      const range = clipRange(rangeFromProto(request.startKey, request.endKey), regionRange(store, context));
       const limit = request.limit === 0 ? Number.POSITIVE_INFINITY : request.limit;
       const of = request.startVersion === 0n ? undefined : (request.startVersion as Ts);
       const locks = await kv.handle(context, 'scanLocks', [range, limit, request.maxVersion as Ts, of]);
@@ -283,11 +283,11 @@ export function txnCommands({ kv, store, logger }: TxnCommandParts) {
   };
 }
 
-function invalid(message: string): kvrpcpb.KeyError {
+function invalidRequestError(message: string): kvrpcpb.KeyError {
   return keyErrorToProto({ kind: 'invalid-request', message });
 }
 
-function errorOf(done: Done): { error?: kvrpcpb.KeyError } {
+function errorOf(done: OkOrFailed): { error?: kvrpcpb.KeyError } {
   return done.kind === 'ok' ? {} : { error: keyErrorToProto(done.error) };
 }
 
@@ -296,15 +296,15 @@ function prewriteReply(fields: Partial<kvrpcpb.PrewriteResponse>): kvrpcpb.Prewr
 }
 
 /** Resolves all locks of one transaction in a region. */
-async function resolveEverywhere(
+async function resolveAllLocksInRegion(
   kv: KvService,
   store: RegionsOfStore,
   context: RequestContext,
   startTs: Ts,
   commitTs: Ts,
-): Promise<Done> {
-  let done: Done = { kind: 'ok' };
-  await inPages(kv, regionRange(store, context), context, startTs, async (locks) => {
+): Promise<OkOrFailed> {
+  let done: OkOrFailed = { kind: 'ok' };
+  await forEachLockPage(kv, regionRange(store, context), context, startTs, async (locks) => {
     done = await kv.handle(context, 'resolveLock', [{ keys: locks.map(({ key }) => key), startTs, commitTs }]);
     return done.kind === 'ok';
   });
@@ -312,7 +312,7 @@ async function resolveEverywhere(
 }
 
 /** Pages through the locks of one transaction until `visit` returns false. */
-async function inPages(
+async function forEachLockPage(
   kv: KvService,
   region: KeyRange,
   context: RequestContext,

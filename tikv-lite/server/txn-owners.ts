@@ -10,21 +10,21 @@
 import type { TimerHandle, Timers, Ts } from '../../base/index.ts';
 import { LruCache } from '../../base/index.ts';
 
-const CHECK_MS = 250;
+const LIVENESS_CHECK_INTERVAL_MS = 250;
 /**
  * Timeouts count checks, not time, so that a store that was stalled reads pending messages before it declares a client
  * dead.
  */
-const SILENT_CHECKS = 24;
+const SILENT_CLIENT_TIMEOUT_TICKS = 24;
 /** The time that a client has to reconnect and send heartbeats. A busy client needs seconds. */
-const CLOSED_CHECKS = 24;
+const CLOSED_CONNECTION_TIMEOUT_TICKS = 24;
 /**
  * The shorter timeout for a connection that broke without the promised graceful close: the client was killed, or the
  * network failed briefly.
  */
-const BROKEN_CHECKS = 10;
+const BROKEN_CONNECTION_TIMEOUT_TICKS = 10;
 /** Longer than any lock lives without a heartbeat. */
-const REMEMBERED_CHECKS = 120;
+const OWNER_RETENTION_TICKS = 120;
 /** Beyond this limit the least recently seen transaction is forgotten, and its locks live for their full TTL. */
 const MAX_TRANSACTIONS = 65_536;
 
@@ -63,8 +63,11 @@ export class TxnOwner {
   }
 
   get isGone(): boolean {
-    if (!this.isClosed) return this.quietChecks >= SILENT_CHECKS;
-    return this.quietChecks >= (this.#awaitsGracefulClose ? BROKEN_CHECKS : CLOSED_CHECKS);
+    if (!this.isClosed) return this.quietChecks >= SILENT_CLIENT_TIMEOUT_TICKS;
+    return (
+      this.quietChecks >=
+      (this.#awaitsGracefulClose ? BROKEN_CONNECTION_TIMEOUT_TICKS : CLOSED_CONNECTION_TIMEOUT_TICKS)
+    );
   }
 }
 
@@ -79,8 +82,8 @@ export class TxnOwners {
   readonly #transactions = new LruCache<Ts, Ownership>(MAX_TRANSACTIONS, {
     onEvict: ({ owner }) => owner.transactions--,
   });
-  readonly #watched = new Set<TxnOwner>();
-  #checks = 0;
+  readonly #watchedOwners = new Set<TxnOwner>();
+  #livenessTicks = 0;
   #nextCheck: TimerHandle | undefined;
 
   constructor(timers: Timers) {
@@ -95,10 +98,10 @@ export class TxnOwners {
   belongs(startTs: Ts, owner: TxnOwner): void {
     if (!owner.isPromising) return;
     this.ended(startTs);
-    this.#transactions.set(startTs, { owner, atCheck: this.#checks });
+    this.#transactions.set(startTs, { owner, atCheck: this.#livenessTicks });
     owner.transactions++;
-    this.#watched.add(owner);
-    this.#nextCheck ??= this.#timers.after(CHECK_MS, () => this.#check());
+    this.#watchedOwners.add(owner);
+    this.#nextCheck ??= this.#timers.after(LIVENESS_CHECK_INTERVAL_MS, () => this.#checkOwnerLiveness());
   }
 
   ended(startTs: Ts): void {
@@ -116,19 +119,22 @@ export class TxnOwners {
   close(): void {
     this.#nextCheck?.cancel();
     this.#transactions.clear();
-    this.#watched.clear();
+    this.#watchedOwners.clear();
   }
 
-  #check(): void {
-    this.#checks++;
+  #checkOwnerLiveness(): void {
+    this.#livenessTicks++;
     for (const [startTs, { atCheck }] of this.#transactions.entries) {
-      if (this.#checks - atCheck <= REMEMBERED_CHECKS) break;
+      if (this.#livenessTicks - atCheck <= OWNER_RETENTION_TICKS) break;
       this.ended(startTs);
     }
-    for (const owner of this.#watched) {
+    for (const owner of this.#watchedOwners) {
       if (owner.transactions > 0) owner.quietChecks++;
-      else this.#watched.delete(owner);
+      else this.#watchedOwners.delete(owner);
     }
-    this.#nextCheck = this.#watched.size > 0 ? this.#timers.after(CHECK_MS, () => this.#check()) : undefined;
+    this.#nextCheck =
+      this.#watchedOwners.size > 0
+        ? this.#timers.after(LIVENESS_CHECK_INTERVAL_MS, () => this.#checkOwnerLiveness())
+        : undefined;
   }
 }

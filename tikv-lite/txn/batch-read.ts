@@ -7,13 +7,16 @@ import { type BatchRead, LockedRead } from '../mvcc/read.ts';
 /** Bytes of values after which the remaining keys are left unread. */
 export const MAX_BATCH_BYTES = 4 << 20;
 /** The assumed size of a value that is still being read from disk. */
-export const FETCHED_BYTES = MAX_BATCH_BYTES / 16;
+export const ASSUMED_PENDING_VALUE_BYTES = MAX_BATCH_BYTES / 16;
 
 /**
  * `values[i]` is the result for `keys[i]`. Keys without a result, and those beyond the size limit, are returned as
  * unread.
  */
-export function batchOf(keys: readonly Key[], values: readonly (Uint8Array | undefined | LockedRead)[]): BatchRead {
+export function toBatchReadResult(
+  keys: readonly Key[],
+  values: readonly (Uint8Array | undefined | LockedRead)[],
+): BatchRead {
   const pairs: KvPair[] = [];
   const locks: LockInfo[] = [];
   let count = 0;

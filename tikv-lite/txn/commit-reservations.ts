@@ -17,10 +17,10 @@ import type { RangeLockTable } from './range-lock-table.ts';
 import { MAX_RESERVED_KEYS, type ReserveCommitRequest } from './region-service.ts';
 
 /** The client needs two round trips. If it dies, readers of its keys wait this long. */
-const RESERVATION_MS = 1000;
+const RESERVATION_TTL_MS = 1000;
 const MAX_RESERVATIONS = 1024;
 
-interface CommitReservationsParts {
+interface CommitReservationsDependencies {
   readonly locks: LockTable;
   readonly ranges: RangeLockTable;
   readonly latches: Latches;
@@ -36,20 +36,25 @@ interface Reservation {
 }
 
 export class CommitReservations {
-  readonly #parts: CommitReservationsParts;
-  readonly #open = new Map<Ts, Reservation>();
+  readonly #dependencies: CommitReservationsDependencies;
+  readonly #reservationsByStartTs = new Map<Ts, Reservation>();
 
-  constructor(parts: CommitReservationsParts) {
-    this.#parts = parts;
+  constructor(parts: CommitReservationsDependencies) {
+    this.#dependencies = parts;
   }
 
   /** See `RegionService.reserveCommit`. It never waits, because the deadlock detector does not see latches. */
   reserve({ keys, primary, startTs, lockTtlMs }: ReserveCommitRequest, epochVersion: number): Ts {
-    const { locks, ranges, latches, concurrency, timers } = this.#parts;
+    const { locks, ranges, latches, concurrency, timers } = this.#dependencies;
     const isFree = (key: Key): boolean =>
       latches.isFree(key) && locks.written(key) === undefined && (locks.get(key)?.startTs ?? startTs) === startTs;
-    if (keys.length > MAX_RESERVED_KEYS || this.#open.size >= MAX_RESERVATIONS || locks.stored.size > 0) return NO_TS;
-    if (this.#open.has(startTs) || concurrency.committed.has(startTs)) return NO_TS;
+    if (
+      keys.length > MAX_RESERVED_KEYS ||
+      this.#reservationsByStartTs.size >= MAX_RESERVATIONS ||
+      locks.stored.size > 0
+    )
+      return NO_TS;
+    if (this.#reservationsByStartTs.has(startTs) || concurrency.committed.has(startTs)) return NO_TS;
     if (!keys.every(isFree) || ranges.firstBlockedWrite(keys, startTs) !== undefined) return NO_TS;
     concurrency.maxTs.advance(startTs);
     const minCommitTs = (concurrency.maxTs.current + 1n) as Ts;
@@ -58,22 +63,26 @@ export class CommitReservations {
     const ticket = latches.acquire(keys);
     ticket.epochVersion = epochVersion;
     for (const key of keys) locks.publish(key, guard);
-    this.#open.set(startTs, { ticket, guard, expiry: timers.after(RESERVATION_MS, () => this.cancel(startTs)) });
+    this.#reservationsByStartTs.set(startTs, {
+      ticket,
+      guard,
+      expiry: timers.after(RESERVATION_TTL_MS, () => this.cancel(startTs)),
+    });
     return minCommitTs;
   }
 
   cancel(startTs: Ts): void {
-    const reservation = this.#take(startTs);
+    const reservation = this.#removeReservation(startTs);
     if (reservation !== undefined) this.#release(reservation);
   }
 
   close(): void {
-    for (const startTs of this.#open.keys()) this.cancel(startTs);
+    for (const startTs of this.#reservationsByStartTs.keys()) this.cancel(startTs);
   }
 
   /** Returns the reservation that `request` must `run` with. Any other one of its transaction is cancelled. */
   claim({ startTs, tryOnePc, reads, mutations }: PrewriteRequest): Reservation | undefined {
-    const reservation = this.#take(startTs);
+    const reservation = this.#removeReservation(startTs);
     if (reservation === undefined) return undefined;
     const { keys } = reservation.ticket;
     const hasKeys = keys.length === mutations.length && mutations.every(({ key }, i) => key === keys[i]);
@@ -84,7 +93,7 @@ export class CommitReservations {
 
   /** Runs a prewrite with the max_ts of the reservation. The caller releases the ticket, unless this rejects. */
   async run<R>(reservation: Reservation, prewrite: (reader: MvccReader, maxTs: MaxTs) => R): Promise<R> {
-    const { locks, writes, concurrency } = this.#parts;
+    const { locks, writes, concurrency } = this.#dependencies;
     const { ticket, guard } = reservation;
     const reserved = new MaxTs();
     reserved.advance((guard.minCommitTs - 1n) as Ts);
@@ -106,17 +115,17 @@ export class CommitReservations {
     }
   }
 
-  #take(startTs: Ts): Reservation | undefined {
-    if (this.#open.size === 0) return undefined;
-    const reservation = this.#open.get(startTs);
-    this.#open.delete(startTs);
+  #removeReservation(startTs: Ts): Reservation | undefined {
+    if (this.#reservationsByStartTs.size === 0) return undefined;
+    const reservation = this.#reservationsByStartTs.get(startTs);
+    this.#reservationsByStartTs.delete(startTs);
     reservation?.expiry.cancel();
     return reservation;
   }
 
   /** Returns the keys that still had the guard, which a split or a reload of the lock table removes. */
   #removeMemoryLocks({ ticket, guard }: Reservation): readonly Key[] {
-    const { locks } = this.#parts;
+    const { locks } = this.#dependencies;
     const guarded = ticket.keys.filter((key) => locks.written(key) === guard);
     for (const key of guarded) locks.withdraw(key);
     return guarded;
@@ -124,6 +133,6 @@ export class CommitReservations {
 
   #release(reservation: Reservation): void {
     this.#removeMemoryLocks(reservation);
-    this.#parts.writes.release(reservation.ticket);
+    this.#dependencies.writes.release(reservation.ticket);
   }
 }

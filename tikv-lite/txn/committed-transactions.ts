@@ -4,25 +4,25 @@
  * is therefore treated as a retry, which checks the key and finds that the transaction has committed.
  *
  * The transactions are kept in two sets. When the newer set is full, the older one is dropped, so at least the last
- * `GENERATION` transactions are remembered.
+ * `TRANSACTIONS_PER_GENERATION` transactions are remembered.
  */
 
 import type { Ts } from '../../base/index.ts';
 
-const GENERATION = 16_384;
+const TRANSACTIONS_PER_GENERATION = 16_384;
 
 export class CommittedTransactions {
-  #young = new Set<Ts>();
-  #old = new Set<Ts>();
+  #youngGeneration = new Set<Ts>();
+  #oldGeneration = new Set<Ts>();
 
   add(startTs: Ts): void {
-    this.#young.add(startTs);
-    if (this.#young.size < GENERATION) return;
-    this.#old = this.#young;
-    this.#young = new Set();
+    this.#youngGeneration.add(startTs);
+    if (this.#youngGeneration.size < TRANSACTIONS_PER_GENERATION) return;
+    this.#oldGeneration = this.#youngGeneration;
+    this.#youngGeneration = new Set();
   }
 
   has(startTs: Ts): boolean {
-    return this.#young.has(startTs) || this.#old.has(startTs);
+    return this.#youngGeneration.has(startTs) || this.#oldGeneration.has(startTs);
   }
 }

@@ -27,7 +27,7 @@ export class ConcurrencyManager {
   /** Measures how long requests have waited. Optional. */
   readonly clock: Clock | undefined;
   /** Settles when the last large one-phase commit has ended. */
-  #largeCommits: Promise<unknown> = Promise.resolve();
+  #largeCommitQueue: Promise<unknown> = Promise.resolve();
 
   constructor(clock?: Clock) {
     this.clock = clock;
@@ -35,8 +35,8 @@ export class ConcurrencyManager {
 
   /** Runs large one-phase commits in order of arrival, because each holds its whole Raft entry in memory. */
   oneLargeCommitAtATime<T>(commit: () => ValueOrPromise<T>): Promise<T> {
-    const result = this.#largeCommits.then(commit);
-    this.#largeCommits = Promise.allSettled([result]);
+    const result = this.#largeCommitQueue.then(commit);
+    this.#largeCommitQueue = Promise.allSettled([result]);
     return result;
   }
 }

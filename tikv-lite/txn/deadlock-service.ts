@@ -42,7 +42,7 @@ export interface DeadlockServiceOptions {
 
 /** Longer than a store lets a request wait. */
 const REMOTE_EDGE_LIFE_MS = 3000;
-const SWEEP_MS = 1000;
+const EDGE_EXPIRY_INTERVAL_MS = 1000;
 const MAX_REMOTE_EDGES = 65_536;
 /** The limit on concurrent requests to the detector. Further waits are reported when the client retries. */
 const MAX_PENDING_REQUESTS = 4096;
@@ -55,10 +55,10 @@ interface RemoteEdge {
 export class DeadlockService {
   readonly #options: DeadlockServiceOptions;
   /** Waits on other stores, by waiter and key. */
-  readonly #remote = new Map<string, RemoteEdge>();
+  readonly #remoteEdges = new Map<string, RemoteEdge>();
   #detectorId: StoreId | undefined;
-  #searching: Promise<StoreId | undefined> | undefined;
-  #sweep: TimerHandle | undefined;
+  #detectorLookup: Promise<StoreId | undefined> | undefined;
+  #edgeExpiryTimer: TimerHandle | undefined;
   #pendingRequests = 0;
   #isClosed = false;
 
@@ -73,14 +73,14 @@ export class DeadlockService {
     const name = `${waiter} ${key}`;
     if (!isDetector()) throw new Error('this store is not the deadlock detector');
     if (request.kind === 'done') {
-      if (this.#remote.delete(name)) detector.done(waiter, key);
+      if (this.#remoteEdges.delete(name)) detector.done(waiter, key);
       return undefined;
     }
-    if (this.#remote.size >= MAX_REMOTE_EDGES) return undefined;
+    if (this.#remoteEdges.size >= MAX_REMOTE_EDGES) return undefined;
     const waitChain = detector.wait(waiter, holder, key);
     if (waitChain !== undefined) return waitChain;
-    this.#remote.set(name, { edge: request.edge, sweepsLeft: REMOTE_EDGE_LIFE_MS / SWEEP_MS });
-    this.#sweepLater();
+    this.#remoteEdges.set(name, { edge: request.edge, sweepsLeft: REMOTE_EDGE_LIFE_MS / EDGE_EXPIRY_INTERVAL_MS });
+    this.#scheduleEdgeExpiry();
     return undefined;
   }
 
@@ -97,7 +97,7 @@ export class DeadlockService {
 
   close(): void {
     this.#isClosed = true;
-    this.#sweep?.cancel();
+    this.#edgeExpiryTimer?.cancel();
   }
 
   async #sendToDetector(request: DeadlockRequest): Promise<readonly Ts[] | undefined> {
@@ -120,23 +120,23 @@ export class DeadlockService {
   }
 
   async #findDetector(): Promise<StoreId | undefined> {
-    this.#searching ??= this.#options.findDetector().finally(() => {
-      this.#searching = undefined;
+    this.#detectorLookup ??= this.#options.findDetector().finally(() => {
+      this.#detectorLookup = undefined;
     });
-    this.#detectorId = await this.#searching;
+    this.#detectorId = await this.#detectorLookup;
     return this.#detectorId;
   }
 
-  #sweepLater(): void {
-    if (this.#sweep !== undefined || this.#isClosed) return;
-    this.#sweep = this.#options.timers.after(SWEEP_MS, () => {
-      this.#sweep = undefined;
-      for (const [name, remote] of this.#remote) {
+  #scheduleEdgeExpiry(): void {
+    if (this.#edgeExpiryTimer !== undefined || this.#isClosed) return;
+    this.#edgeExpiryTimer = this.#options.timers.after(EDGE_EXPIRY_INTERVAL_MS, () => {
+      this.#edgeExpiryTimer = undefined;
+      for (const [name, remote] of this.#remoteEdges) {
         if (--remote.sweepsLeft > 0) continue;
-        this.#remote.delete(name);
+        this.#remoteEdges.delete(name);
         this.#options.detector.done(remote.edge.waiter, remote.edge.key);
       }
-      if (this.#remote.size > 0) this.#sweepLater();
+      if (this.#remoteEdges.size > 0) this.#scheduleEdgeExpiry();
     });
   }
 }

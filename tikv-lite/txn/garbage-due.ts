@@ -11,55 +11,55 @@ import { MAX_TS, NO_TS, type Ts } from '../../base/index.ts';
 import type { GcCursor } from './region-service.ts';
 
 /** The result of one slice of a GC scan. */
-export interface WalkedSlice {
+export interface GcScanSlice {
   /** Undefined after the last slice. */
   readonly next: GcCursor | undefined;
   /** The slice has no garbage at safe points below this timestamp. */
   readonly dueTs: Ts;
 }
 
-interface Walk {
+interface GcScan {
   readonly safePoint: Ts;
   cursor: GcCursor;
   dueTs: Ts;
 }
 
-export class GarbageDue {
-  #dueTs = NO_TS;
+export class GcSchedule {
+  #nextGcDueTs = NO_TS;
   /** The most recently started scan. */
-  #walk: Walk | undefined;
+  #latestGcScan: GcScan | undefined;
 
   isReached(safePoint: Ts): boolean {
-    return safePoint >= this.#dueTs;
+    return safePoint >= this.#nextGcDueTs;
   }
 
   /** Records that versions or statuses with this timestamp have been applied. */
   written(ts: Ts): void {
     if (ts === NO_TS) return;
-    if (ts < this.#dueTs) this.#dueTs = ts;
-    if (this.#walk !== undefined && ts < this.#walk.dueTs) this.#walk.dueTs = ts;
+    if (ts < this.#nextGcDueTs) this.#nextGcDueTs = ts;
+    if (this.#latestGcScan !== undefined && ts < this.#latestGcScan.dueTs) this.#latestGcScan.dueTs = ts;
   }
 
   /** Resets the state, because there may be records that were not reported here. */
   forget(): void {
-    this.#dueTs = NO_TS;
-    this.#walk = undefined;
+    this.#nextGcDueTs = NO_TS;
+    this.#latestGcScan = undefined;
   }
 
   /**
    * Called before a slice is read; the returned function takes its result. Only consecutive slices from the start of
    * the region count.
    */
-  begin(safePoint: Ts, cursor: GcCursor): (slice: WalkedSlice) => void {
-    if (cursor === '') this.#walk = { safePoint, cursor, dueTs: MAX_TS };
-    const walk = this.#walk;
+  begin(safePoint: Ts, cursor: GcCursor): (slice: GcScanSlice) => void {
+    if (cursor === '') this.#latestGcScan = { safePoint, cursor, dueTs: MAX_TS };
+    const walk = this.#latestGcScan;
     return ({ next, dueTs }) => {
-      if (walk !== this.#walk || walk?.safePoint !== safePoint || walk.cursor !== cursor) return;
+      if (walk !== this.#latestGcScan || walk?.safePoint !== safePoint || walk.cursor !== cursor) return;
       if (dueTs < walk.dueTs) walk.dueTs = dueTs;
       if (next !== undefined) walk.cursor = next;
       else {
-        this.#dueTs = walk.dueTs;
-        this.#walk = undefined;
+        this.#nextGcDueTs = walk.dueTs;
+        this.#latestGcScan = undefined;
       }
     };
   }

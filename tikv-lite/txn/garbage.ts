@@ -12,43 +12,43 @@ import {
   familyRange,
   HISTORY_FAMILY,
   STATUS_FAMILY,
-  versionedTs,
-  versionedUserKey,
+  tsOfVersionedKey,
+  userKeyOfVersionedKey,
 } from '../mvcc/keys.ts';
 import type { MvccReader } from '../mvcc/reader.ts';
 import { commitTsOf, decodeStatus } from '../mvcc/version.ts';
 import type { RegionKv } from '../raftstore/region-kv.ts';
-import type { WalkedSlice } from './garbage-due.ts';
+import type { GcScanSlice } from './garbage-due.ts';
 import type { GcCursor, GcSlice } from './region-service.ts';
 
 /** The number of records examined per slice, which bounds the time between yields. */
-const SLICE_RECORDS = 256;
+const RECORDS_PER_GC_SLICE = 256;
 
 type RunLatched = (
   keys: readonly Key[],
   command: (reader: MvccReader) => { readonly changes: Changes },
 ) => ValueOrPromise<unknown>;
 
-export async function collectSlice(
+export async function collectGarbageSlice(
   kv: RegionKv,
   region: KeyRange,
   safePoint: Ts,
   cursor: GcCursor,
   run: RunLatched,
-): Promise<GcSlice & WalkedSlice> {
+): Promise<GcSlice & GcScanSlice> {
   const family: Family = cursor.startsWith(STATUS_FAMILY) ? STATUS_FAMILY : HISTORY_FAMILY;
   const whole = familyRange(family, region);
   const start = cursor === '' ? whole.start : cursor;
-  const page = await kv.read().scan({ start, end: whole.end }, SLICE_RECORDS, false);
+  const page = await kv.read().scan({ start, end: whole.end }, RECORDS_PER_GC_SLICE, false);
   const keys = new Set<Key>();
   let dueTs = MAX_TS;
   const awaits = (ts: Ts): void => {
     if (ts > safePoint && ts < dueTs) dueTs = ts;
   };
   for (const { key, value } of page) {
-    const commitTs = family === HISTORY_FAMILY ? versionedTs(key) : decodeStatus(value).commitTs;
-    const ts = commitTs === NO_TS ? versionedTs(key) : commitTs;
-    if (ts <= safePoint) keys.add(versionedUserKey(key));
+    const commitTs = family === HISTORY_FAMILY ? tsOfVersionedKey(key) : decodeStatus(value).commitTs;
+    const ts = commitTs === NO_TS ? tsOfVersionedKey(key) : commitTs;
+    if (ts <= safePoint) keys.add(userKeyOfVersionedKey(key));
     else awaits(ts);
   }
   let removedRecords = 0;
@@ -68,7 +68,7 @@ export async function collectSlice(
   }
   // A key with very many versions may have some left.
   if (removedRecords > 0) dueTs = NO_TS;
-  const last = page[SLICE_RECORDS - 1];
+  const last = page[RECORDS_PER_GC_SLICE - 1];
   if (last !== undefined) return { next: `${last.key}\0` as Key, removedRecords, dueTs };
   const next = family === HISTORY_FAMILY ? familyRange(STATUS_FAMILY, region).start : undefined;
   return { next, removedRecords, dueTs };

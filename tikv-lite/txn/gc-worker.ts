@@ -30,13 +30,13 @@ export interface GcWorkerOptions {
 /** How often the safe point is polled (TiKV: 10 s). */
 const DEFAULT_INTERVAL_MS = 10_000;
 /** The first attempt wakes a hibernated region, and a busy one needs a moment. */
-const ATTEMPTS = 5;
-const PAUSE_MS = 200;
+const MAX_ATTEMPTS = 5;
+const RETRY_PAUSE_MS = 200;
 
 export class GcWorker {
   readonly #options: GcWorkerOptions;
   /** Safe points up to which regions led here are clean. */
-  #cleaned = new Map<RegionId, Ts>();
+  #lastSafePointByRegion = new Map<RegionId, Ts>();
   readonly #periodicTask: PeriodicTask;
   #removedRecords = 0;
   #safePoint = NO_TS;
@@ -46,7 +46,7 @@ export class GcWorker {
     this.#periodicTask = new PeriodicTask({
       timers: options.timers,
       intervalMs: options.intervalMs ?? DEFAULT_INTERVAL_MS,
-      round: () => this.#round(),
+      round: () => this.#runGcPass(),
       failed: (error) => options.logger?.warn({ error: String(error) }, 'garbage collection round failed; will retry'),
     });
     this.#periodicTask.start();
@@ -67,32 +67,32 @@ export class GcWorker {
     this.#periodicTask.close();
   }
 
-  async #round(): Promise<void> {
+  async #runGcPass(): Promise<void> {
     const { host, pd } = this.#options;
     const { gcSafePoint } = await pd.getGcState();
     this.#safePoint = gcSafePoint;
     if (gcSafePoint === NO_TS) return;
-    const before = this.#cleaned;
-    this.#cleaned = new Map();
+    const before = this.#lastSafePointByRegion;
+    this.#lastSafePointByRegion = new Map();
     for (const region of host.regions) {
       const done = before.get(region.regionId) ?? NO_TS;
       if (done >= gcSafePoint || (await this.#cleanWithRetries(region, gcSafePoint))) {
-        this.#cleaned.set(region.regionId, done > gcSafePoint ? done : gcSafePoint);
+        this.#lastSafePointByRegion.set(region.regionId, done > gcSafePoint ? done : gcSafePoint);
       }
       if (this.#periodicTask.isClosed) return;
     }
   }
 
   async #cleanWithRetries(region: RegionService, safePoint: Ts): Promise<boolean> {
-    for (let attempt = 0; attempt < ATTEMPTS && !this.#periodicTask.isClosed; attempt++) {
-      if (await this.#clean(region, safePoint)) return true;
-      await pause(this.#options.timers, PAUSE_MS);
+    for (let attempt = 0; attempt < MAX_ATTEMPTS && !this.#periodicTask.isClosed; attempt++) {
+      if (await this.#collectRegionGarbage(region, safePoint)) return true;
+      await pause(this.#options.timers, RETRY_PAUSE_MS);
     }
     return false;
   }
 
   /** Returns false if the region has moved or currently rejects requests. */
-  async #clean(region: RegionService, safePoint: Ts): Promise<boolean> {
+  async #collectRegionGarbage(region: RegionService, safePoint: Ts): Promise<boolean> {
     let cursor: GcCursor | undefined = '' as GcCursor;
     try {
       while (cursor !== undefined && !this.#periodicTask.isClosed) {

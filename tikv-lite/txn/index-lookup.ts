@@ -12,7 +12,7 @@ import type { ScanRangesReply, ScanRangesRequest } from './scan-ranges.ts';
 const MAX_RECORDS = 256;
 const MAX_BYTES = 512 << 10;
 
-export async function withRecords(
+export async function withLookedUpRows(
   service: Pick<KvService, 'handle'>,
   store: { regionOf(key: Key): RegionKv | undefined },
   { at, bypass, lookup }: ScanRangesRequest,
@@ -31,7 +31,7 @@ export async function withRecords(
   for (const [{ regionId, epoch, peer }, keys] of groups) {
     const read = await service
       .handle({ regionId, epoch, peer }, 'batchGet', [keys, at, bypass])
-      .catch(nothingIfRefused);
+      .catch(ignoreRegionError);
     for (const record of read?.pairs ?? []) {
       bytes += record.key.length + record.value.length;
       if (bytes > MAX_BYTES) return { ...reply, records };
@@ -52,6 +52,6 @@ function recordKeyOf(layout: EntryLayout, { key, value }: KvPair): Key | undefin
   }
 }
 
-function nothingIfRefused(error: unknown): undefined {
+function ignoreRegionError(error: unknown): undefined {
   if (!(error instanceof RegionError)) throw error;
 }

@@ -8,7 +8,7 @@ import type { PeerDescriptor, RegionEpoch } from '../../pd/index.ts';
 import type { TikvDialect } from '../coprocessor/pushable.ts';
 import type { RegionKv } from '../raftstore/region-kv.ts';
 import type { ActivityMeter } from './activity-meter.ts';
-import type { RegionService, RegionShortcuts } from './region-service.ts';
+import type { RegionFastPaths, RegionService } from './region-service.ts';
 
 /** Which replica of which region the caller believes it talks to (kvrpcpb's Context). */
 export interface RequestContext {
@@ -77,7 +77,7 @@ export interface StoreClient {
     options?: CallLimits,
   ): ValueOrPromise<RegionReply<M>>;
   /** Returns the shortcuts of a region that this process serves. Absent if the process has no store. */
-  shortcutsOf?(context: RequestContext): RegionShortcuts | undefined;
+  shortcutsOf?(context: RequestContext): RegionFastPaths | undefined;
   /** Whether nearly all recent calls went to the store of this process. */
   readonly areCallsLocal?: boolean;
   /**

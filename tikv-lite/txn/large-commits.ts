@@ -20,7 +20,7 @@ import { type PrewriteRequest, prewrite } from '../mvcc/commands/prewrite.ts';
 import { DATA_FAMILY, STATUS_FAMILY } from '../mvcc/keys.ts';
 import type { Lock } from '../mvcc/lock.ts';
 import { tsHigh, tsLow, writeUint32 } from '../mvcc/timestamp.ts';
-import { COMMIT_AT, isLockStatusAt, NEWEST_STATUS_AT, STATUS_COMMIT_AT } from '../mvcc/version.ts';
+import { COMMIT_TS_OFFSET, isLockStatusAt, NEWEST_STATUS_OFFSET, STATUS_COMMIT_TS_OFFSET } from '../mvcc/version.ts';
 import { encodeWrite, forEachPut } from '../raftstore/command-codec.ts';
 import type { RegionKv } from '../raftstore/region-kv.ts';
 import type { ConcurrencyManager } from './concurrency-manager.ts';
@@ -36,10 +36,10 @@ import type { LargeCommitBatch, LargeCommitRequest } from './region-service.ts';
  */
 const MAX_LARGE_COMMIT_BYTES = 24 << 20;
 
-const DATA = DATA_FAMILY.charCodeAt(0);
-const STATUS = STATUS_FAMILY.charCodeAt(0);
+const DATA_FAMILY_BYTE = DATA_FAMILY.charCodeAt(0);
+const STATUS_FAMILY_BYTE = STATUS_FAMILY.charCodeAt(0);
 
-export interface LargeCommitsParts {
+export interface LargeCommitsDependencies {
   readonly kv: RegionKv;
   readonly locks: LockTable;
   readonly ranges: RangeLockTable;
@@ -71,15 +71,15 @@ interface EncodedCommit {
 }
 
 export class LargeCommits {
-  readonly #parts: LargeCommitsParts;
+  readonly #dependencies: LargeCommitsDependencies;
 
-  constructor(parts: LargeCommitsParts) {
-    this.#parts = parts;
+  constructor(parts: LargeCommitsDependencies) {
+    this.#dependencies = parts;
   }
 
-  /** See `RegionShortcuts.commitLarge`. */
+  /** See `RegionFastPaths.commitLarge`. */
   async commit(request: LargeCommitRequest): Promise<Ts | undefined> {
-    const { kv, concurrency, writes, isSynced } = this.#parts;
+    const { kv, concurrency, writes, isSynced } = this.#dependencies;
     const maxBytes = Math.min(kv.maxGradualBytes?.() ?? 0, MAX_LARGE_COMMIT_BYTES + request.longestValue);
     if (request.contentBytes >= maxBytes || !isSynced()) return undefined;
     const keys = ([] as Key[]).concat(...request.batches.map((batch) => batch.keys));
@@ -90,13 +90,13 @@ export class LargeCommits {
   }
 
   async #commitLatched(request: LargeCommitRequest, maxBytes: number, ticket: LatchTicket): Promise<Ts | undefined> {
-    const { oracle, writes } = this.#parts;
+    const { oracle, writes } = this.#dependencies;
     let encoded: EncodedCommit | undefined;
     let guard: Lock | undefined;
     try {
       encoded = await this.#encode(request, maxBytes, ticket);
       const freshTs = await oracle.getTs();
-      guard = encoded && this.#chooseMemoryLock(encoded, freshTs, ticket.keys);
+      guard = encoded && this.#lockWithFinalCommitTs(encoded, freshTs, ticket.keys);
     } finally {
       if (guard === undefined) writes.release(ticket);
     }
@@ -106,7 +106,7 @@ export class LargeCommits {
   }
 
   async #encode(whole: LargeCommitRequest, maxBytes: number, ticket: LatchTicket): Promise<EncodedCommit | undefined> {
-    const { concurrency, oracle, writes, timers } = this.#parts;
+    const { concurrency, oracle, writes, timers } = this.#dependencies;
     const provisionalTs = await oracle.getTs();
     const batches: EncodedBatch[] = [];
     const growths: RecordCountDelta[] = [];
@@ -133,8 +133,8 @@ export class LargeCommits {
   }
 
   /** Returns the guard with the final commit_ts, or undefined if the transaction cannot commit now. */
-  #chooseMemoryLock({ request, guard }: EncodedCommit, freshTs: Ts, keys: readonly Key[]): Lock | undefined {
-    const { concurrency, ranges, isSynced } = this.#parts;
+  #lockWithFinalCommitTs({ request, guard }: EncodedCommit, freshTs: Ts, keys: readonly Key[]): Lock | undefined {
+    const { concurrency, ranges, isSynced } = this.#dependencies;
     if (!isSynced() || ranges.firstBlockedWrite(keys, request.startTs) !== undefined) return undefined;
     let commitTs = (concurrency.maxTs.current + 1n) as Ts;
     for (const least of [freshTs, guard.minCommitTs]) if (least > commitTs) commitTs = least;
@@ -144,7 +144,7 @@ export class LargeCommits {
 
   /** Must be called in the step in which the commit_ts was chosen. */
   #write({ batches, growths, request }: EncodedCommit, guard: Lock, ticket: LatchTicket): Promise<void> {
-    const { locks, writes, committed } = this.#parts;
+    const { locks, writes, committed } = this.#dependencies;
     const { keys } = ticket;
     const commitTs = guard.minCommitTs;
     for (const batch of batches) setCommitTs(batch, commitTs);
@@ -181,9 +181,10 @@ function encodeBatch({ keys }: LargeCommitBatch, bytes: Buffer): EncodedBatch {
   let followsLockStatus = false;
   forEachPut(bytes, (keyAt, valueAt) => {
     const family = bytes[keyAt];
-    if (family === DATA) offsets.push(valueAt + (followsLockStatus ? NEWEST_STATUS_AT : COMMIT_AT));
-    else if (family === STATUS) offsets.push(valueAt + STATUS_COMMIT_AT);
-    followsLockStatus = family === STATUS && isLockStatusAt(bytes, valueAt);
+    if (family === DATA_FAMILY_BYTE)
+      offsets.push(valueAt + (followsLockStatus ? NEWEST_STATUS_OFFSET : COMMIT_TS_OFFSET));
+    else if (family === STATUS_FAMILY_BYTE) offsets.push(valueAt + STATUS_COMMIT_TS_OFFSET);
+    followsLockStatus = family === STATUS_FAMILY_BYTE && isLockStatusAt(bytes, valueAt);
   });
   return { keys, bytes, offsets: Int32Array.from(offsets) };
 }

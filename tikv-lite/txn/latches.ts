@@ -14,7 +14,7 @@ import { assert, GcFriendlyMap, type Key } from '../../base/index.ts';
 import { hasKey, isAscending } from './sorted-keys.ts';
 
 /** A ticket with at least this many sorted keys is stored as one unit. */
-const MANY_KEYS = 64;
+const BULK_LATCH_MIN_KEYS = 64;
 
 export class LatchTicket {
   /** The keys, without duplicates. */
@@ -41,7 +41,7 @@ export class LatchTicket {
   }
 }
 
-interface Span {
+interface LatchedRange {
   readonly first: Key;
   readonly last: Key;
   /** The keys of its ticket. */
@@ -56,7 +56,7 @@ export class Latches {
   /** Held tickets that are stored as units instead of in `#owners`. Their key ranges do not overlap. */
   readonly #bulkTickets = new Set<LatchTicket>();
   /** Held range tickets, which do not overlap. */
-  readonly #spans = new Map<LatchTicket, Span>();
+  readonly #latchedRanges = new Map<LatchTicket, LatchedRange>();
   readonly #onWait: (() => void) | undefined;
 
   /** `onWait` is called whenever a command or a reader has to wait for a latch. */
@@ -65,13 +65,13 @@ export class Latches {
   }
 
   isFree(key: Key): boolean {
-    if (this.#spans.size > 0) this.#enterInSpan(key);
+    if (this.#latchedRanges.size > 0) this.#assignKeyToRangeLatch(key);
     if (this.#owners.size > 0 && this.#owners.has(key)) return false;
     return this.#bulkTicketWith(key) === undefined;
   }
 
-  #enterInSpan(key: Key): void {
-    for (const [ticket, { first, last, wanted }] of this.#spans) {
+  #assignKeyToRangeLatch(key: Key): void {
+    for (const [ticket, { first, last, wanted }] of this.#latchedRanges) {
       if (key < first || key > last || this.#owners.has(key)) continue;
       wanted.push(key);
       this.#owners.set(key, ticket);
@@ -105,8 +105,8 @@ export class Latches {
   /** Requests the latches of the keys, ignoring duplicates. The ticket is held immediately if all are free. */
   acquire(keys: readonly Key[]): LatchTicket {
     const ticket = new LatchTicket(keys);
-    if (this.#spans.size > 0) for (const key of keys) this.#enterInSpan(key);
-    if (keys.length < MANY_KEYS) for (const key of keys) this.#splitIntoKeys(this.#bulkTicketWith(key));
+    if (this.#latchedRanges.size > 0) for (const key of keys) this.#assignKeyToRangeLatch(key);
+    if (keys.length < BULK_LATCH_MIN_KEYS) for (const key of keys) this.#splitIntoKeys(this.#bulkTicketWith(key));
     else if (this.#mayLatchInBulk(keys)) {
       this.#bulkTickets.add(ticket);
       return ticket;
@@ -137,27 +137,27 @@ export class Latches {
     const meets = (from: Key, to: Key): boolean => from <= last && first <= to;
     for (const key of this.#owners.keys()) if (meets(key, key)) return undefined;
     for (const { keys } of this.#bulkTickets) if (meets(keys[0]!, keys.at(-1)!)) return undefined;
-    for (const span of this.#spans.values()) if (meets(span.first, span.last)) return undefined;
+    for (const span of this.#latchedRanges.values()) if (meets(span.first, span.last)) return undefined;
     const wanted: Key[] = [];
     const ticket = new LatchTicket(wanted);
-    this.#spans.set(ticket, { first, last, wanted });
+    this.#latchedRanges.set(ticket, { first, last, wanted });
     return ticket;
   }
 
   release(ticket: LatchTicket): void {
     assert(ticket.isHeld, 'only a held ticket is released');
-    if (this.#spans.size > 0) this.#spans.delete(ticket);
+    if (this.#latchedRanges.size > 0) this.#latchedRanges.delete(ticket);
     if (this.#bulkTickets.size > 0 && this.#bulkTickets.delete(ticket)) return;
     for (const key of ticket.keys) {
-      if (this.#watchers.size > 0) this.#notify(key);
-      if (this.#queues.size > 0) this.#handOver(key);
+      if (this.#watchers.size > 0) this.#notifyWatchers(key);
+      if (this.#queues.size > 0) this.#grantToNextWaiter(key);
       else this.#owners.delete(key);
     }
   }
 
   /** Resolves when the current holder releases the key. The next ticket may hold it by then. */
   whenReleased(key: Key): Promise<void> {
-    this.#enterInSpan(key);
+    this.#assignKeyToRangeLatch(key);
     this.#splitIntoKeys(this.#bulkTicketWith(key));
     assert(this.#owners.has(key), 'the key is latched');
     this.#onWait?.();
@@ -168,14 +168,14 @@ export class Latches {
     });
   }
 
-  #notify(key: Key): void {
+  #notifyWatchers(key: Key): void {
     const watchers = this.#watchers.get(key);
     if (watchers === undefined) return;
     this.#watchers.delete(key);
     for (const watcher of watchers) watcher();
   }
 
-  #handOver(key: Key): void {
+  #grantToNextWaiter(key: Key): void {
     const queue = this.#queues.get(key);
     const next = queue?.shift();
     if (queue?.length === 0) this.#queues.delete(key);

@@ -14,22 +14,22 @@ import {
   pessimisticRollback,
 } from '../mvcc/commands/pessimistic-lock.ts';
 import { type PessimisticLockAllRequest, pessimisticLockAll } from '../mvcc/commands/pessimistic-lock-all.ts';
-import { hasRecord, type Lock, lockInfo } from '../mvcc/lock.ts';
+import { isPersistedLock, type Lock, lockInfo } from '../mvcc/lock.ts';
 import type { MaxTs } from '../mvcc/max-ts.ts';
 import { type MvccReader, runCommand } from '../mvcc/reader.ts';
 import type { RegionKv } from '../raftstore/region-kv.ts';
 import type { Latches } from './latches.ts';
-import { CHUNK_KEYS, type LeaderWrites, toDone } from './leader-writes.ts';
+import { CHUNK_KEYS, type LeaderWrites, toOkOrFailed } from './leader-writes.ts';
 import type { LockTable } from './lock-table.ts';
 import { type LockWaits, MAX_WAIT_MS } from './lock-waits.ts';
 import type { RangeLockTable } from './range-lock-table.ts';
 import { checkKey, checkKeys, tooManyWaitersError } from './region-checks.ts';
-import type { Done, Failed, PessimisticLockReply } from './region-service.ts';
+import type { Failed, OkOrFailed, PessimisticLockReply } from './region-service.ts';
 
 /** How long after the announcement of a leader transfer new pessimistic locks go through the log. */
-const HANDOVER_MS = 3000;
+const LEADER_TRANSFER_WINDOW_MS = 3000;
 
-export interface LeaderLocksParts {
+export interface LeaderLocksDependencies {
   readonly kv: RegionKv;
   readonly maxTs: MaxTs;
   readonly locks: LockTable;
@@ -49,10 +49,10 @@ export interface PessimisticRollbackRequest {
 }
 
 /** 'busy' means that a command holds the key's latch; the attempt is repeated when it is done. */
-type LockAttempt = PessimisticLockResult | RangeBlocked | typeof BUSY | typeof PERSIST;
+type LockAttempt = PessimisticLockResult | BlockedByRangeLock | typeof BUSY | typeof MUST_PERSIST_LOCK;
 
 /** The key is free, but lies in a range lock of the transaction `holderTs`. */
-interface RangeBlocked {
+interface BlockedByRangeLock {
   readonly kind: 'range-blocked';
   readonly holderTs: Ts;
   readonly exists: boolean;
@@ -60,7 +60,7 @@ interface RangeBlocked {
 
 const BUSY = { kind: 'busy' } as const;
 /** The lock has to be persisted, which needs a latch and a log entry. */
-const PERSIST = { kind: 'persist' } as const;
+const MUST_PERSIST_LOCK = { kind: 'persist' } as const;
 
 export class LeaderLocks {
   readonly #kv: RegionKv;
@@ -71,11 +71,11 @@ export class LeaderLocks {
   readonly #waits: LockWaits;
   readonly #writes: LeaderWrites;
   readonly #timers: Timers;
-  readonly #read: () => KvReader;
+  readonly #getReader: () => KvReader;
   /** While this is above 0, new pessimistic locks are persisted for the next leader. */
-  #handovers = 0;
+  #pendingLeaderTransfers = 0;
 
-  constructor(parts: LeaderLocksParts) {
+  constructor(parts: LeaderLocksDependencies) {
     this.#kv = parts.kv;
     this.#maxTs = parts.maxTs;
     this.#locks = parts.locks;
@@ -84,17 +84,17 @@ export class LeaderLocks {
     this.#waits = parts.waits;
     this.#writes = parts.writes;
     this.#timers = parts.timers;
-    this.#read = parts.read;
+    this.#getReader = parts.read;
   }
 
   /** Whether a leader transfer or a merge was announced. */
   get isHandingOver(): boolean {
-    return this.#handovers > 0;
+    return this.#pendingLeaderTransfers > 0;
   }
 
   lock(request: PessimisticLockRequest, waitMs: number): ValueOrPromise<PessimisticLockReply> {
     checkKey(this.#kv, request.key);
-    if (this.#waits.keepsPlaceOf(request.startTs)) return this.#resume(request, waitMs);
+    if (this.#waits.keepsPlaceOf(request.startTs)) return this.#resumeLockWait(request, waitMs);
     const result = this.#runUnlatched(request.key, (reader) => this.#tryLock(reader, request));
     if (isPromise(result) || result.kind === 'busy' || result.kind === 'persist' || result.kind === 'range-blocked')
       return this.#lockWithWait(request, waitMs, result);
@@ -103,24 +103,24 @@ export class LeaderLocks {
     return waitMs <= 0 ? keyIsLocked(request.key, result.lock) : this.#lockWithWait(request, waitMs, result);
   }
 
-  #resume(request: PessimisticLockRequest, waitMs: number): Promise<PessimisticLockReply> {
+  #resumeLockWait(request: PessimisticLockRequest, waitMs: number): Promise<PessimisticLockReply> {
     return this.#waits.resume(request.startTs, () => {
       const first = this.#runUnlatched(request.key, (reader) => this.#tryLock(reader, request));
       return this.#lockWithWait(request, waitMs, first);
     });
   }
 
-  lockAll(request: PessimisticLockAllRequest): ValueOrPromise<Done> {
+  lockAll(request: PessimisticLockAllRequest): ValueOrPromise<OkOrFailed> {
     const { keys, startTs } = request;
     const locked = this.#writes.command(
       keys,
       (reader) =>
-        this.#firstRangeLocked(keys, startTs) ??
+        this.#firstRangeLockConflict(keys, startTs) ??
         pessimisticLockAll(reader, this.#maxTs, request, {
-          isPersisted: this.#handovers > 0,
+          isPersisted: this.#pendingLeaderTransfers > 0,
           areUntouched: this.#writes.newest.areOlder(keys, startTs),
         }),
-      toDone,
+      toOkOrFailed,
     );
     return chain(locked, (done) => {
       if (done.kind === 'ok') for (const key of keys) this.#waits.holderChanged(key, startTs);
@@ -128,7 +128,7 @@ export class LeaderLocks {
     });
   }
 
-  #firstRangeLocked(keys: readonly Key[], startTs: Ts): Failed | undefined {
+  #firstRangeLockConflict(keys: readonly Key[], startTs: Ts): Failed | undefined {
     const conflict = this.#ranges.firstBlockedWrite(keys, startTs);
     return conflict && { kind: 'failed', error: { kind: 'range-locked', ...conflict } };
   }
@@ -145,16 +145,16 @@ export class LeaderLocks {
     let awaitedTs: Ts | undefined;
     while (result.kind !== 'locked' && result.kind !== 'failed') {
       if (result.kind === 'persist') {
-        result = await this.#lockThroughLog(request);
+        result = await this.#lockThroughRaft(request);
         continue;
       }
-      if (this.#hasChanged(request, result)) {
+      if (this.#wasBlockerReleased(request, result)) {
         checkKey(this.#kv, key);
         result = await this.#runUnlatched(key, (reader) => this.#tryLock(reader, request));
         continue;
       }
       if (result.kind !== 'busy' && waitMs <= 0)
-        return this.#wakeNextWaiter(key, awaitedTs, this.#refusal(key, result));
+        return this.#wakeNextWaiter(key, awaitedTs, this.#lockFailureReply(key, result));
       const holderTs =
         result.kind === 'busy' ? NO_TS : result.kind === 'blocked' ? result.lock.startTs : result.holderTs;
       // A later request in the queue may be the holder of the range lock itself.
@@ -176,7 +176,7 @@ export class LeaderLocks {
         return { kind: 'failed', error: { kind: 'deadlock', key, lockTs: holderTs, waitChain } };
       }
       awaitedTs = outcome.kind === 'woken' ? outcome.holderTs : undefined;
-      if (awaitedTs === undefined && result.kind !== 'busy') return this.#refusal(key, result);
+      if (awaitedTs === undefined && result.kind !== 'busy') return this.#lockFailureReply(key, result);
       checkKey(this.#kv, key);
       result = await this.#runUnlatched(key, (reader) => this.#tryLock(reader, request));
     }
@@ -187,13 +187,16 @@ export class LeaderLocks {
     return this.#wakeNextWaiter(key, awaitedTs, toLockReply(result));
   }
 
-  #refusal(key: Key, result: Extract<LockAttempt, { kind: 'blocked' | 'range-blocked' }>): PessimisticLockReply {
+  #lockFailureReply(
+    key: Key,
+    result: Extract<LockAttempt, { kind: 'blocked' | 'range-blocked' }>,
+  ): PessimisticLockReply {
     if (result.kind === 'blocked') return keyIsLocked(key, this.#lockOn(key) ?? result.lock);
     return { kind: 'failed', error: { kind: 'range-locked', key, holderTs: result.holderTs } };
   }
 
   /** Returns whether the lock or latch was released while the result of an attempt was pending. */
-  #hasChanged(
+  #wasBlockerReleased(
     { key, startTs }: PessimisticLockRequest,
     result: Extract<LockAttempt, { kind: 'blocked' | 'range-blocked' | 'busy' }>,
   ): boolean {
@@ -203,7 +206,7 @@ export class LeaderLocks {
   }
 
   #lockOn(key: Key): Lock | undefined {
-    return this.#locks.get(key) ?? this.#locks.stored.get(this.#read(), key);
+    return this.#locks.get(key) ?? this.#locks.stored.get(this.#getReader(), key);
   }
 
   /** A woken request that does not take the lock wakes the next one. */
@@ -215,7 +218,7 @@ export class LeaderLocks {
   #runUnlatched<R>(key: Key, command: (reader: MvccReader) => R): ValueOrPromise<R> {
     const readNow = (): KvReader => {
       checkKey(this.#kv, key);
-      return this.#read();
+      return this.#getReader();
     };
     return runCommand(readNow, this.#locks, command, [key]);
   }
@@ -226,15 +229,15 @@ export class LeaderLocks {
     if (result.kind === 'locked') {
       const holderTs = result.lock && this.#ranges.blockerOfWrite(request.key, request.startTs);
       if (holderTs !== undefined) return { kind: 'range-blocked', holderTs, exists: result.exists };
-      if (result.changes.locks.length > 0 && (this.#handovers > 0 || result.changes.operations.length > 0))
-        return PERSIST;
+      if (result.changes.locks.length > 0 && (this.#pendingLeaderTransfers > 0 || result.changes.operations.length > 0))
+        return MUST_PERSIST_LOCK;
       for (const change of result.changes.locks) this.#locks.apply(change);
     }
     return result;
   }
 
   /** Takes a lock that outlives this leader, with the latch of its key. */
-  async #lockThroughLog(request: PessimisticLockRequest): Promise<LockAttempt> {
+  async #lockThroughRaft(request: PessimisticLockRequest): Promise<LockAttempt> {
     return this.#writes.command(
       [request.key],
       (reader) => {
@@ -251,14 +254,14 @@ export class LeaderLocks {
 
   rollback(request: PessimisticRollbackRequest): ValueOrPromise<void> {
     checkKeys(this.#kv, request.keys);
-    this.#read();
+    this.#getReader();
     const changes = pessimisticRollback(this.#locks, request);
-    if (changes.operations.length > 0) return this.#rollbackThroughLog(request);
+    if (changes.operations.length > 0) return this.#rollbackThroughRaft(request);
     this.#writes.applyLocks(changes);
     for (const { key } of changes.locks) this.#waits.released(key);
   }
 
-  #rollbackThroughLog(request: PessimisticRollbackRequest): ValueOrPromise<void> {
+  #rollbackThroughRaft(request: PessimisticRollbackRequest): ValueOrPromise<void> {
     return this.#writes.command(
       request.keys,
       () => ({ changes: pessimisticRollback(this.#locks, request) }),
@@ -271,11 +274,11 @@ export class LeaderLocks {
    * transfer.
    */
   async persist(): Promise<void> {
-    this.#handovers++;
-    this.#timers.after(HANDOVER_MS, () => {
-      this.#handovers--;
+    this.#pendingLeaderTransfers++;
+    this.#timers.after(LEADER_TRANSFER_WINDOW_MS, () => {
+      this.#pendingLeaderTransfers--;
     });
-    const keys = [...this.#locks.pessimisticEntries()].filter(([, lock]) => !hasRecord(lock)).map(([key]) => key);
+    const keys = [...this.#locks.pessimisticEntries()].filter(([, lock]) => !isPersistedLock(lock)).map(([key]) => key);
     for (let at = 0; at < keys.length; at += CHUNK_KEYS) {
       const chunk = keys.slice(at, at + CHUNK_KEYS);
       await this.#writes.command(
@@ -284,7 +287,7 @@ export class LeaderLocks {
           const changes = new Changes();
           for (const key of chunk) {
             const lock = reader.lock(key);
-            if (lock !== undefined && !hasRecord(lock)) changes.putLock(key, { ...lock, isPersisted: true });
+            if (lock !== undefined && !isPersistedLock(lock)) changes.putLock(key, { ...lock, isPersisted: true });
           }
           return { changes };
         },

@@ -23,7 +23,7 @@ import type { PrewriteReply } from './region-service.ts';
 /** A one-phase commit of more keys reads them ahead, yielding between slices. */
 const MANY_MUTATIONS = 256;
 
-export interface LeaderPrewritesParts {
+export interface LeaderPrewritesDependencies {
   readonly kv: RegionKv;
   readonly concurrency: ConcurrencyManager;
   readonly lifecycle: RegionLifecycle;
@@ -37,55 +37,59 @@ export interface LeaderPrewritesParts {
 }
 
 export class LeaderPrewrites {
-  readonly #parts: LeaderPrewritesParts;
+  readonly #dependencies: LeaderPrewritesDependencies;
   /**
    * The commit_ts, by start_ts, of one-phase commits in flight that have no in-memory lock because their keys are new.
    */
   readonly unguarded = new Map<Ts, Ts>();
   /** For each prewrite of a large transaction in flight, the function that ends its entry in the lock table. */
-  readonly #arrivals = new WeakMap<Changes, () => void>();
+  readonly #largePrewriteCleanups = new WeakMap<Changes, () => void>();
 
-  constructor(parts: LeaderPrewritesParts) {
-    this.#parts = parts;
+  constructor(parts: LeaderPrewritesDependencies) {
+    this.#dependencies = parts;
   }
 
   run(request: PrewriteRequest): ValueOrPromise<PrewriteReply> {
-    const reserved = this.#parts.reservations.claim(request);
+    const reserved = this.#dependencies.reservations.claim(request);
     if (reserved !== undefined)
-      return this.#parts.reservations
+      return this.#dependencies.reservations
         .run(reserved, (reader, maxTs) =>
-          this.#prewriteAndPublish(reader, this.#withChecks(request), keysOf(request), maxTs),
+          this.#prewriteAndPublish(reader, this.#withRetryChecks(request), keysOf(request), maxTs),
         )
         .then((result) => this.#finishPrewrite(request, result, reserved.ticket));
     const { reads, startTs } = request;
     if (reads === undefined) return this.#prewrite(request, undefined);
-    return this.#parts.watches.during(startTs, reads, (areUnchanged) => this.#prewrite(request, areUnchanged));
+    return this.#dependencies.watches.during(startTs, reads, (areUnchanged) => this.#prewrite(request, areUnchanged));
   }
 
   #prewrite(request: PrewriteRequest, areUnchanged: (() => boolean) | undefined): ValueOrPromise<PrewriteReply> {
     const promisesCommitTs = request.tryOnePc || request.secondaries !== undefined;
-    if (promisesCommitTs && !this.#parts.lifecycle.isSynced) return { kind: 'max-timestamp-not-synced' };
+    if (promisesCommitTs && !this.#dependencies.lifecycle.isSynced) return { kind: 'max-timestamp-not-synced' };
     const isLong = request.tryOnePc && request.areKeysNew !== true && request.mutations.length > MANY_MUTATIONS;
     const keys = keysOf(request);
     const step = (reader: MvccReader): PrewriteResult => {
-      const allowed = areUnchanged ? afterValidation(request, areUnchanged(), this.#parts.concurrency.maxTs) : request;
-      return this.#prewriteAndPublish(reader, this.#withChecks(allowed), keys);
+      const allowed = areUnchanged
+        ? afterValidation(request, areUnchanged(), this.#dependencies.concurrency.maxTs)
+        : request;
+      return this.#prewriteAndPublish(reader, this.#withRetryChecks(allowed), keys);
     };
     const keysToRead = (reader: MvccReader): readonly Key[] =>
-      keysLookedAt(reader, this.#parts.concurrency.maxTs, this.#withChecks(request));
-    return this.#parts.writes.latched(keys, (ticket) =>
+      keysLookedAt(reader, this.#dependencies.concurrency.maxTs, this.#withRetryChecks(request));
+    return this.#dependencies.writes.latched(keys, (ticket) =>
       chain(
-        isLong ? this.#parts.writes.runReadingAhead(ticket, keysToRead, step) : this.#parts.writes.run(ticket, step),
+        isLong
+          ? this.#dependencies.writes.runReadingAhead(ticket, keysToRead, step)
+          : this.#dependencies.writes.run(ticket, step),
         (result) => this.#finishPrewrite(request, result, ticket),
       ),
     );
   }
 
   /** A prewrite of a pessimistic transaction that has already committed here is a duplicate, so it gets the checks of a retry. */
-  #withChecks(request: PrewriteRequest): PrewriteRequest {
-    const isDuplicate = request.forUpdateTs !== NO_TS && this.#parts.concurrency.committed.has(request.startTs);
+  #withRetryChecks(request: PrewriteRequest): PrewriteRequest {
+    const isDuplicate = request.forUpdateTs !== NO_TS && this.#dependencies.concurrency.committed.has(request.startTs);
     const checked = isDuplicate ? { ...request, isRetryRequest: true } : request;
-    return this.#parts.hasShortcuts ? checked : { ...checked, readsEveryKey: true };
+    return this.#dependencies.hasShortcuts ? checked : { ...checked, readsEveryKey: true };
   }
 
   /** Runs synchronously, so that no read can come between choosing a commit_ts and publishing the lock. */
@@ -93,24 +97,25 @@ export class LeaderPrewrites {
     reader: MvccReader,
     request: PrewriteRequest,
     keys: readonly Key[],
-    maxTs = this.#parts.concurrency.maxTs,
+    maxTs = this.#dependencies.concurrency.maxTs,
   ): PrewriteResult {
     let result = prewrite(reader, maxTs, request);
     if (result.kind === 'one-pc' && result.changes.sizeBytes > MAX_PROPOSAL_BYTES) {
       const asTwoPhase = { ...request, tryOnePc: false, secondaries: undefined };
-      result = prewrite(reader, this.#parts.concurrency.maxTs, asTwoPhase);
+      result = prewrite(reader, this.#dependencies.concurrency.maxTs, asTwoPhase);
     }
     // A repeated request that finds its own locks or its own commit writes nothing, so no range lock is in its way.
     const writes = result.kind !== 'failed' && result.changes.operations.length > 0;
-    const conflict = writes ? this.#parts.rangeTable.firstBlockedWrite(keys, request.startTs) : undefined;
+    const conflict = writes ? this.#dependencies.rangeTable.firstBlockedWrite(keys, request.startTs) : undefined;
     if (conflict !== undefined) return { kind: 'failed', errors: [{ kind: 'range-locked', ...conflict }] };
     if (result.kind === 'prewritten') {
-      for (const { key, lock } of result.changes.locks) if (lock !== undefined) this.#parts.locks.publish(key, lock);
+      for (const { key, lock } of result.changes.locks)
+        if (lock !== undefined) this.#dependencies.locks.publish(key, lock);
       const lock = result.changes.storedLocks?.[0]?.model ?? result.changes.locks[0]?.lock;
-      if (lock !== undefined && this.#parts.locks.stored.takes(lock))
-        this.#arrivals.set(result.changes, this.#parts.locks.arrive({ keys, lock }));
+      if (lock !== undefined && this.#dependencies.locks.stored.takes(lock))
+        this.#largePrewriteCleanups.set(result.changes, this.#dependencies.locks.arrive({ keys, lock }));
     } else if (result.kind === 'one-pc' && result.guard !== undefined) {
-      this.#parts.locks.guard(keys, result.guard);
+      this.#dependencies.locks.guard(keys, result.guard);
     } else if (result.kind === 'one-pc') this.unguarded.set(request.startTs, result.commitTs);
     return result;
   }
@@ -121,7 +126,7 @@ export class LeaderPrewrites {
     ticket: LatchTicket,
   ): ValueOrPromise<PrewriteReply> {
     if (result.kind === 'failed') {
-      this.#parts.writes.release(ticket);
+      this.#dependencies.writes.release(ticket);
       return result;
     }
     const reply: PrewriteReply =
@@ -131,37 +136,37 @@ export class LeaderPrewrites {
     const isGuarded = result.kind === 'one-pc' && result.guard !== undefined;
     const undo = (isUndetermined: boolean): void => {
       this.unguarded.delete(request.startTs);
-      this.#arrivals.get(result.changes)?.();
-      this.#withdraw(request, result.changes, { isGuarded, isUndetermined });
+      this.#largePrewriteCleanups.get(result.changes)?.();
+      this.#undoFailedPrewrite(request, result.changes, { isGuarded, isUndetermined });
     };
     const onApplied = (): void => {
       this.unguarded.delete(request.startTs);
-      if (isGuarded) this.#parts.locks.unguard(keysOf(request), request.startTs);
+      if (isGuarded) this.#dependencies.locks.unguard(keysOf(request), request.startTs);
       if (result.kind === 'one-pc') this.committedInOnePhase(request, result.commitTs);
-      else this.#arrivals.get(result.changes)?.();
+      else this.#largePrewriteCleanups.get(result.changes)?.();
     };
-    return chain(this.#parts.writes.write(result.changes, ticket, { onApplied, undo }), () => reply);
+    return chain(this.#dependencies.writes.write(result.changes, ticket, { onApplied, undo }), () => reply);
   }
 
   committedInOnePhase({ startTs, forUpdateTs }: PrewriteRequest, commitTs: Ts): void {
-    if (forUpdateTs !== NO_TS) this.#parts.concurrency.committed.add(startTs);
-    this.#parts.ranges.decided(startTs, commitTs);
+    if (forUpdateTs !== NO_TS) this.#dependencies.concurrency.committed.add(startTs);
+    this.#dependencies.ranges.decided(startTs, commitTs);
   }
 
   /**
    * Undoes the in-memory effects of a failed prewrite. Locks stay if the outcome is unknown, but guards never do. A
    * lock of an earlier flush is restored unless its key has moved to another region.
    */
-  #withdraw(
+  #undoFailedPrewrite(
     request: PrewriteRequest,
     changes: Changes,
     options: { readonly isGuarded: boolean; readonly isUndetermined: boolean },
   ): void {
-    if (options.isGuarded) this.#parts.locks.unguard(keysOf(request), request.startTs);
+    if (options.isGuarded) this.#dependencies.locks.unguard(keysOf(request), request.startTs);
     else if (!options.isUndetermined) {
-      const range = this.#parts.kv.regionRange;
+      const range = this.#dependencies.kv.regionRange;
       for (const { key, replaced } of changes.locks)
-        this.#parts.locks.withdraw(key, rangeContains(range, key) ? replaced : undefined);
+        this.#dependencies.locks.withdraw(key, rangeContains(range, key) ? replaced : undefined);
     }
   }
 }

@@ -15,16 +15,16 @@ import type { RangeLock, RangeLockMode, RangeRead } from '../mvcc/range-lock.ts'
 import { RegionError, type RegionKv } from '../raftstore/region-kv.ts';
 import type { ConcurrencyManager } from './concurrency-manager.ts';
 import type { LockTable } from './lock-table.ts';
-import { type Awaited, type LockWaits, MAX_WAIT_MS } from './lock-waits.ts';
+import { type AwaitedLock, type LockWaits, MAX_WAIT_MS } from './lock-waits.ts';
 import { RangeChecks } from './range-checks.ts';
 import { RangeLockLifetime } from './range-lock-lifetime.ts';
-import { type Conflict, RangeHolder, type RangeLockTable } from './range-lock-table.ts';
+import { type Conflict, RangeLockHolder, type RangeLockTable } from './range-lock-table.ts';
 import type { RangeWatch } from './range-watches.ts';
 import { checkKeys, checkRange, tooManyWaitersError } from './region-checks.ts';
 import type {
   CheckRangesRequest,
-  Done,
   Failed,
+  OkOrFailed,
   RangeLockReply,
   RangeLockRequest,
   ReleaseRangesRequest,
@@ -33,10 +33,10 @@ import type { TableWriteTimes } from './table-write-times.ts';
 
 /** The most locks and intents of one transaction in a region. Shoal's client stays far below it. */
 const MAX_HELD_LOCKS = 1 << 19;
-const UNCHANGED: RangeLockReply = { kind: 'locked', mayHaveChanged: false };
-const CHANGED: RangeLockReply = { kind: 'locked', mayHaveChanged: true };
+const LOCKED_UNCHANGED_REPLY: RangeLockReply = { kind: 'locked', mayHaveChanged: false };
+const LOCKED_CHANGED_REPLY: RangeLockReply = { kind: 'locked', mayHaveChanged: true };
 
-export interface LeaderRangeLocksParts {
+export interface LeaderRangeLocksDependencies {
   readonly kv: RegionKv;
   readonly locks: LockTable;
   readonly table: RangeLockTable;
@@ -59,22 +59,22 @@ interface Blocker extends Conflict {
 
 export class LeaderRangeLocks {
   readonly lifetime: RangeLockLifetime;
-  readonly #parts: LeaderRangeLocksParts;
+  readonly #dependencies: LeaderRangeLocksDependencies;
   readonly #checks: RangeChecks;
 
-  constructor(parts: LeaderRangeLocksParts) {
-    this.#parts = parts;
+  constructor(parts: LeaderRangeLocksDependencies) {
+    this.#dependencies = parts;
     this.#checks = new RangeChecks(parts);
     this.lifetime = new RangeLockLifetime(parts);
   }
 
   lock(request: RangeLockRequest, waitMs: number): ValueOrPromise<RangeLockReply> {
-    const { table, waits } = this.#parts;
+    const { table, waits } = this.#dependencies;
     const holder = table.holder(request.startTs);
     if (holder !== undefined && request.expires) this.lifetime.renew(holder);
-    this.#checkServed(request);
+    this.#checkRegionServesRequest(request);
     if (holder !== undefined && holder.locks.length + holder.intents.length > MAX_HELD_LOCKS)
-      return failed({ kind: 'invalid-request', message: 'the transaction holds too many range locks' });
+      return failedReply({ kind: 'invalid-request', message: 'the transaction holds too many range locks' });
     if (waits.keepsPlaceOf(request.startTs))
       return waits.resume(request.startTs, (awaited) => this.#lockWithWait(request, waitMs, awaited));
     if (this.#mayHitStoredLock(request) || this.#blockerOf(request, true) !== undefined)
@@ -82,29 +82,29 @@ export class LeaderRangeLocks {
     return this.#grant(request, false);
   }
 
-  #checkServed({ locks, intents }: RangeLockRequest): void {
-    const { kv, read } = this.#parts;
+  #checkRegionServesRequest({ locks, intents }: RangeLockRequest): void {
+    const { kv, read } = this.#dependencies;
     for (const { range } of locks) checkRange(kv, range);
     checkKeys(kv, intents);
     read();
   }
 
-  async #lockWithWait(whole: RangeLockRequest, waitMs: number, firstAwaited?: Awaited): Promise<RangeLockReply> {
-    const { kv, table, waits } = this.#parts;
+  async #lockWithWait(whole: RangeLockRequest, waitMs: number, firstAwaited?: AwaitedLock): Promise<RangeLockReply> {
+    const { kv, table, waits } = this.#dependencies;
     const { startTs } = whole;
     let request = whole;
     let awaited = firstAwaited;
     for (;;) {
-      this.#checkServed(request);
-      const stored = this.#mayHitStoredLock(request) ? await this.#storedBlocker(request) : undefined;
-      const obstacle = earlier(this.#blockerOf(request, awaited === undefined), stored?.obstacle);
+      this.#checkRegionServesRequest(request);
+      const stored = this.#mayHitStoredLock(request) ? await this.#findBlockingStoredLock(request) : undefined;
+      const obstacle = earlierBlocker(this.#blockerOf(request, awaited === undefined), stored?.obstacle);
       if (stored !== undefined) this.lifetime.drop(stored.guard);
       if (obstacle === undefined) {
         if (awaited !== undefined) this.#leaveQueue(request, awaited);
         return this.#grant(request, awaited !== undefined);
       }
       const { key, holderTs, lock } = obstacle;
-      const blocked = failed(
+      const blocked = failedReply(
         lock === undefined
           ? { kind: 'range-locked', key, holderTs }
           : { kind: 'key-is-locked', lock: lockInfo(key, lock) },
@@ -112,9 +112,9 @@ export class LeaderRangeLocks {
       if (waitMs <= 0) return blocked;
       if (awaited !== undefined && (awaited.key !== key || awaited.holderTs !== holderTs)) {
         waits.wakeNextOf(awaited.key, awaited.holderTs);
-        request = this.#takeBefore(request, key);
+        request = this.#grantLocksBelow(request, key);
       }
-      const mode = modeAt(request, key);
+      const mode = lockModeAt(request, key);
       const range = {
         holders: table.blockers(key, mode, startTs),
         isExclusive: mode === 'exclusive' && !obstacle.isWaiter,
@@ -127,27 +127,28 @@ export class LeaderRangeLocks {
       if (outcome.kind === 'full') throw tooManyWaitersError(kv);
       if (outcome.kind === 'timeout') return blocked;
       if (outcome.kind === 'deadlock')
-        return failed({ kind: 'deadlock', key, lockTs: holderTs, waitChain: outcome.waitChain });
+        return failedReply({ kind: 'deadlock', key, lockTs: holderTs, waitChain: outcome.waitChain });
       awaited = { key, holderTs: outcome.holderTs };
     }
   }
 
   /** Lets the next waiter try, unless all of them would have to wait for this request now. */
   #leaveQueue(request: RangeLockRequest, { key, holderTs }: Blocker): void {
-    const { waits } = this.#parts;
-    if (!request.isInstant && modeAt(request, key) === 'exclusive' && waits.areAllExclusive(key))
+    const { waits } = this.#dependencies;
+    if (!request.isInstant && lockModeAt(request, key) === 'exclusive' && waits.areAllExclusive(key))
       waits.holderChanged(key, request.startTs);
     else waits.wakeNextOf(key, holderTs);
   }
 
   /** Grants the locks below `key`, and returns a request for the rest. */
-  #takeBefore(request: RangeLockRequest, key: Key): RangeLockRequest {
-    if (request.locks.length === 0 || this.#hasEnded(request) || this.#parts.isHandingOver()) return request;
+  #grantLocksBelow(request: RangeLockRequest, key: Key): RangeLockRequest {
+    if (request.locks.length === 0 || this.#hasTransactionEnded(request) || this.#dependencies.isHandingOver())
+      return request;
     const rest: RangeLock[] = [];
     for (const { range, mode } of request.locks) {
       const end = endOf(range) < key ? range.end : key;
       if (range.start < key && !request.isInstant)
-        this.#parts.table.grant(this.#holderOf(request), { range: { start: range.start, end }, mode });
+        this.#dependencies.table.grant(this.#holderOf(request), { range: { start: range.start, end }, mode });
       if (endOf(range) > key)
         rest.push({ range: { start: range.start < key ? key : range.start, end: range.end }, mode });
     }
@@ -156,33 +157,36 @@ export class LeaderRangeLocks {
 
   /** Returns the first obstacle in key order, apart from the locks of large transactions. */
   #blockerOf({ locks, intents, startTs }: RangeLockRequest, queues: boolean): Blocker | undefined {
-    const { table, waits } = this.#parts;
+    const { table, waits } = this.#dependencies;
     for (const wanted of locks) {
-      const held = this.#parts.locks.firstOfOthers(wanted.range, startTs);
-      const granted = earlier(held && { ...held, holderTs: held.lock.startTs }, table.firstConflict(wanted, startTs));
+      const held = this.#dependencies.locks.firstOfOthers(wanted.range, startTs);
+      const granted = earlierBlocker(
+        held && { ...held, holderTs: held.lock.startTs },
+        table.firstConflict(wanted, startTs),
+      );
       if (granted !== undefined) return granted;
       if (!queues || wanted.mode === 'gap' || waits.waiting === 0) continue;
-      const waiter = waits.firstExclusive(wanted.range, startTs, (key) => !this.#holds(key, startTs));
+      const waiter = waits.firstExclusive(wanted.range, startTs, (key) => !this.#holdsLock(key, startTs));
       if (waiter !== undefined) return { key: waiter.key, holderTs: waiter.startTs, isWaiter: true };
     }
     return table.firstBlockedWrite(intents, startTs);
   }
 
-  #holds(key: Key, startTs: Ts): boolean {
-    return this.#parts.table.covers(key, startTs) || this.#parts.locks.get(key)?.startTs === startTs;
+  #holdsLock(key: Key, startTs: Ts): boolean {
+    return this.#dependencies.table.covers(key, startTs) || this.#dependencies.locks.get(key)?.startTs === startTs;
   }
 
   #mayHitStoredLock({ locks, startTs }: RangeLockRequest): boolean {
-    const { stored } = this.#parts.locks;
+    const { stored } = this.#dependencies.locks;
     return stored.size > 0 && locks.some(({ range }) => stored.mayHoldIn(range, startTs));
   }
 
   /** Searches the locks of large transactions. The caller drops the guard, which keeps new ones out meanwhile. */
-  async #storedBlocker(
+  async #findBlockingStoredLock(
     request: RangeLockRequest,
-  ): Promise<{ readonly guard: RangeHolder; readonly obstacle: Blocker | undefined }> {
-    const { locks, read } = this.#parts;
-    const guard = this.#guard(request.startTs, request.locks);
+  ): Promise<{ readonly guard: RangeLockHolder; readonly obstacle: Blocker | undefined }> {
+    const { locks, read } = this.#dependencies;
+    const guard = this.#takeTemporaryGapLocks(request.startTs, request.locks);
     try {
       let obstacle: Blocker | undefined;
       for (const { range } of request.locks) {
@@ -190,7 +194,7 @@ export class LeaderRangeLocks {
         obstacle = found && { ...found, holderTs: found.lock.startTs };
         if (obstacle !== undefined) break;
       }
-      this.#checkServed(request);
+      this.#checkRegionServesRequest(request);
       return { guard, obstacle };
     } catch (error) {
       this.lifetime.drop(guard);
@@ -199,9 +203,9 @@ export class LeaderRangeLocks {
   }
 
   /** Returns a separate holder that keeps other writers out of the ranges for the duration of one command. */
-  #guard(startTs: Ts, ranges: readonly { readonly range: KeyRange }[]): RangeHolder {
-    const guard = new RangeHolder(startTs);
-    for (const { range } of ranges) this.#parts.table.grant(guard, { range, mode: 'gap' });
+  #takeTemporaryGapLocks(startTs: Ts, ranges: readonly { readonly range: KeyRange }[]): RangeLockHolder {
+    const guard = new RangeLockHolder(startTs);
+    for (const { range } of ranges) this.#dependencies.table.grant(guard, { range, mode: 'gap' });
     return guard;
   }
 
@@ -209,44 +213,44 @@ export class LeaderRangeLocks {
     const { locks, intents, startTs, readTs } = request;
     const reply = (): ValueOrPromise<RangeLockReply> =>
       chain(hasWaited || (readTs !== NO_TS && this.#checks.mayHaveChanged(locks, readTs, startTs)), (isChanged) =>
-        isChanged ? CHANGED : UNCHANGED,
+        isChanged ? LOCKED_CHANGED_REPLY : LOCKED_UNCHANGED_REPLY,
       );
     if (request.isInstant || locks.length + intents.length === 0) return reply();
-    if (this.#hasEnded(request))
-      return failed({ kind: 'pessimistic-lock-rolled-back', key: locks[0]?.range.start ?? intents[0]! });
+    if (this.#hasTransactionEnded(request))
+      return failedReply({ kind: 'pessimistic-lock-rolled-back', key: locks[0]?.range.start ?? intents[0]! });
     const holder = this.#holderOf(request);
-    for (const lock of locks) this.#parts.table.grant(holder, lock);
+    for (const lock of locks) this.#dependencies.table.grant(holder, lock);
     for (const key of intents) holder.intents.add(key);
-    const persisted = this.#parts.isHandingOver() ? this.lifetime.persist(holder, request) : undefined;
+    const persisted = this.#dependencies.isHandingOver() ? this.lifetime.persist(holder, request) : undefined;
     return chain(persisted, reply);
   }
 
   /** A request may arrive or be granted after its transaction has released its locks. */
-  #hasEnded({ startTs, expires }: RangeLockRequest): boolean {
-    return expires && this.#parts.concurrency.endedRangeHolders.has(startTs);
+  #hasTransactionEnded({ startTs, expires }: RangeLockRequest): boolean {
+    return expires && this.#dependencies.concurrency.endedRangeHolders.has(startTs);
   }
 
-  #holderOf({ startTs, expires }: RangeLockRequest): RangeHolder {
-    const holder = this.#parts.table.enter(startTs);
+  #holderOf({ startTs, expires }: RangeLockRequest): RangeLockHolder {
+    const holder = this.#dependencies.table.enter(startTs);
     if (expires) this.lifetime.renew(holder);
     return holder;
   }
 
-  async check({ startTs, commitTs, reads, lockedKeys }: CheckRangesRequest): Promise<Done> {
-    const { kv, locks, concurrency, read } = this.#parts;
+  async check({ startTs, commitTs, reads, lockedKeys }: CheckRangesRequest): Promise<OkOrFailed> {
+    const { kv, locks, concurrency, read } = this.#dependencies;
     concurrency.maxTs.advance(commitTs);
     checkKeys(kv, lockedKeys);
     read();
     const lost = lockedKeys.find((key) => locks.get(key)?.startTs !== startTs);
     const key = lost ?? (await this.#checks.firstChanged(reads, startTs));
-    return key === undefined ? { kind: 'ok' } : failed(lostLock(key));
+    return key === undefined ? { kind: 'ok' } : failedReply(lostLockError(key));
   }
 
   /** The watch does not depend on the transaction's locks, which may have been lost or may expire meanwhile. */
   watch(startTs: Ts, reads: readonly RangeRead[]): RangeWatch {
-    const { kv, read } = this.#parts;
+    const { kv, read } = this.#dependencies;
     const { version } = kv.epoch;
-    const guard = this.#guard(startTs, reads);
+    const guard = this.#takeTemporaryGapLocks(startTs, reads);
     let wasUnchanged = false;
     return {
       searched: this.#checks.firstChanged(reads, startTs, { isBrief: true }).then((key) => {
@@ -267,7 +271,7 @@ export class LeaderRangeLocks {
   }
 
   release({ startTs, commitTs, range, expires }: ReleaseRangesRequest): ValueOrPromise<void> {
-    const { kv, table, concurrency, read } = this.#parts;
+    const { kv, table, concurrency, read } = this.#dependencies;
     checkRange(kv, range);
     // A new leader has to load the locks before it can release them.
     if (expires) read();
@@ -279,7 +283,7 @@ export class LeaderRangeLocks {
 
   /** Releases the locks of a transaction whose outcome is decided. Later writers commit after it. */
   decided(startTs: Ts, commitTs: Ts): void {
-    const { table, concurrency } = this.#parts;
+    const { table, concurrency } = this.#dependencies;
     const holder = table.holder(startTs);
     if (holder === undefined) return;
     if (holder.locks.length > 0) concurrency.maxTs.advance(commitTs);
@@ -292,19 +296,19 @@ function ignoreRegionError(error: unknown): void {
   if (!(error instanceof RegionError)) throw error;
 }
 
-function modeAt({ locks }: RangeLockRequest, key: Key): RangeLockMode | 'write' {
+function lockModeAt({ locks }: RangeLockRequest, key: Key): RangeLockMode | 'write' {
   return locks.find(({ range }) => rangeContains(range, key))?.mode ?? 'write';
 }
 
 /** Prefers `a` if both are on the same key. */
-function earlier(a: Blocker | undefined, b: Blocker | undefined): Blocker | undefined {
+function earlierBlocker(a: Blocker | undefined, b: Blocker | undefined): Blocker | undefined {
   return a === undefined || (b !== undefined && b.key < a.key) ? b : a;
 }
 
-function lostLock(key: Key): KeyError {
+function lostLockError(key: Key): KeyError {
   return { kind: 'pessimistic-lock-not-found', key, reason: 'lock-missing' };
 }
 
-function failed(error: KeyError): Failed {
+function failedReply(error: KeyError): Failed {
   return { kind: 'failed', error };
 }

@@ -27,7 +27,7 @@ import type { PackedPairs } from '../kv/packed-pairs.ts';
 import { readFlushed } from '../mvcc/commands/flush.ts';
 import { type Lock, lockInfo } from '../mvcc/lock.ts';
 import type { MaxTs } from '../mvcc/max-ts.ts';
-import { type PackedScanPage, packCached, readPackedPage } from '../mvcc/packed-page.ts';
+import { type PackedScanPage, packCachedRecords, readPackedPage } from '../mvcc/packed-page.ts';
 import {
   type BatchRead,
   blocksRead,
@@ -41,14 +41,14 @@ import {
   scanCached,
 } from '../mvcc/read.ts';
 import type { RegionKv } from '../raftstore/region-kv.ts';
-import { batchOf, FETCHED_BYTES, MAX_BATCH_BYTES } from './batch-read.ts';
+import { ASSUMED_PENDING_VALUE_BYTES, MAX_BATCH_BYTES, toBatchReadResult } from './batch-read.ts';
 import type { Latches } from './latches.ts';
 import type { LockedKey, LockTable } from './lock-table.ts';
 import { checkKey, checkKeys, checkRange, epochNotMatch } from './region-checks.ts';
 import type { RegionService } from './region-service.ts';
 import { readBeforeLock } from './scan-before-lock.ts';
 
-export interface LeaderReadsParts {
+export interface LeaderReadsDependencies {
   readonly kv: RegionKv;
   readonly maxTs: MaxTs;
   readonly locks: LockTable;
@@ -68,23 +68,23 @@ export class LeaderReads
   readonly #locks: LockTable;
   readonly #latches: Latches;
   readonly #timers: Timers;
-  readonly #read: () => KvReader;
+  readonly #getReader: () => KvReader;
 
-  constructor(parts: LeaderReadsParts) {
+  constructor(parts: LeaderReadsDependencies) {
     this.#kv = parts.kv;
     this.#maxTs = parts.maxTs;
     this.#locks = parts.locks;
     this.#latches = parts.latches;
     this.#timers = parts.timers;
-    this.#read = parts.read;
+    this.#getReader = parts.read;
   }
 
   get(key: Key, at: ReadTs, bypass: ReadonlySet<Ts> | undefined): ValueOrPromise<Uint8Array | undefined | LockedRead> {
     this.#maxTs.advance(at.ts);
     checkKey(this.#kv, key);
-    const reader = this.#read();
+    const reader = this.#getReader();
     const lock = this.#locks.written(key) ?? this.#locks.stored.get(reader, key);
-    if (lock !== undefined && blocksRead(lock, key, at.ts, bypass)) return this.#lockedGet(key, lock, at, bypass);
+    if (lock !== undefined && blocksRead(lock, key, at.ts, bypass)) return this.#getLockedKey(key, lock, at, bypass);
     return this.#recordRead(key, this.#recheckRegion(readValue(reader, key, at)));
   }
 
@@ -95,18 +95,18 @@ export class LeaderReads
       // If the lease expires and a later key throws, nobody awaits this one.
       const value = optional(this.get(keys[i]!, at, bypass));
       if (value instanceof Uint8Array) bytes += value.length;
-      else if (isPromise(value) && this.#read().isSlow === true) bytes += FETCHED_BYTES;
+      else if (isPromise(value) && this.#getReader().isSlow === true) bytes += ASSUMED_PENDING_VALUE_BYTES;
       values.push(value);
     }
-    if (values.every(isResolved)) return batchOf(keys, values);
-    return Promise.all(values.map((value) => Promise.resolve(value))).then((found) => batchOf(keys, found));
+    if (values.every(isResolved)) return toBatchReadResult(keys, values);
+    return Promise.all(values.map((value) => Promise.resolve(value))).then((found) => toBatchReadResult(keys, found));
   }
 
   getLatest(key: Key): ValueOrPromise<Uint8Array | undefined | LockedRead> {
     checkKey(this.#kv, key);
-    const reader = this.#read();
+    const reader = this.#getReader();
     const lock = this.#locks.written(key) ?? this.#locks.stored.get(reader, key);
-    if (lock !== undefined && blocksLatest(key, lock)) return this.#lockedLatest(key, lock);
+    if (lock !== undefined && blocksLatestRead(key, lock)) return this.#getLatestOfLockedKey(key, lock);
     return this.#recordRead(key, this.#recheckRegion(readNewest(reader, key)));
   }
 
@@ -119,7 +119,7 @@ export class LeaderReads
   ): ValueOrPromise<ScanPage | LockedRead> {
     this.#maxTs.advance(at.ts);
     checkRange(this.#kv, range);
-    const reader = this.#read();
+    const reader = this.#getReader();
     if (!this.#locks.hasWritten)
       return this.#recordPageRead(range, this.#recheckRegion(readPage(reader, range, at, limit, reverse)));
     return this.#recordPageRead(range, this.#scanAmongLocks(range, at, limit, reverse, bypass));
@@ -132,7 +132,7 @@ export class LeaderReads
 
   packCached(ranges: readonly KeyRange[], at: ReadTs, limit: number): PackedPairs | undefined {
     const reader = this.#readUnlessLocked(ranges, at);
-    const rows = reader && packCached(reader, ranges, at, limit);
+    const rows = reader && packCachedRecords(reader, ranges, at, limit);
     if (rows !== undefined) this.#kv.noteRead?.(ranges[0]!.start, rows.count, rows.size);
     return rows;
   }
@@ -140,14 +140,14 @@ export class LeaderReads
   #readUnlessLocked(ranges: readonly KeyRange[], at: ReadTs): KvReader | undefined {
     this.#maxTs.advance(at.ts);
     for (const range of ranges) checkRange(this.#kv, range);
-    const reader = this.#read();
+    const reader = this.#getReader();
     return this.#locks.hasWritten && ranges.some((range) => this.#locks.mayBlock(range, at.ts)) ? undefined : reader;
   }
 
   getCached(keys: readonly Key[], at: ReadTs): readonly KvPair[] | undefined {
     this.#maxTs.advance(at.ts);
     checkKeys(this.#kv, keys);
-    const reader = this.#read();
+    const reader = this.#getReader();
     if (this.#locks.hasWritten && keys.some((key) => this.#locks.mayBlockKey(key, at.ts))) return undefined;
     return this.#recordPairsRead(getCached(reader, keys, at));
   }
@@ -156,7 +156,7 @@ export class LeaderReads
   isSettled(range: KeyRange, ts: Ts): boolean {
     this.#maxTs.advance(ts);
     checkRange(this.#kv, range);
-    this.#read();
+    this.#getReader();
     return !this.#locks.mayBlock(range, ts);
   }
 
@@ -169,10 +169,10 @@ export class LeaderReads
   ): ValueOrPromise<PackedScanPage | undefined> {
     this.#maxTs.advance(at.ts);
     checkRange(this.#kv, range);
-    const reader = this.#read();
+    const reader = this.#getReader();
     if (reader.scanPacked === undefined) return undefined;
     const page = this.#locks.hasWritten
-      ? this.#packedUpToLock(range, at, limit, bypass)
+      ? this.#scanPackedUntilLock(range, at, limit, bypass)
       : readPackedPage(reader, range, at, limit);
     return chain(this.#recheckRegion(page), (found) => {
       if (found !== undefined) this.#kv.noteRead?.(range.start, found.rows.count, found.rows.size);
@@ -180,19 +180,19 @@ export class LeaderReads
     });
   }
 
-  #packedUpToLock(
+  #scanPackedUntilLock(
     range: KeyRange,
     at: ReadTs,
     limit: number,
     bypass: ReadonlySet<Ts> | undefined,
   ): ValueOrPromise<PackedScanPage | undefined> {
-    const far = this.#locks.stored.firstBlocking(() => this.#read(), range, at.ts, bypass, false);
+    const far = this.#locks.stored.firstBlocking(() => this.#getReader(), range, at.ts, bypass, false);
     return chain(far, (stored) => {
       const other = this.#locks.firstBlocking(range, at.ts, bypass, false);
       const nearest = other === undefined || (stored && stored.key < other.key) ? stored : other;
-      if (nearest === undefined) return readPackedPage(this.#read(), range, at, limit);
+      if (nearest === undefined) return readPackedPage(this.#getReader(), range, at, limit);
       const { key } = nearest;
-      return chain(readPackedPage(this.#read(), { start: range.start, end: key }, at, limit), (page) => {
+      return chain(readPackedPage(this.#getReader(), { start: range.start, end: key }, at, limit), (page) => {
         if (page === undefined || (page.rest === undefined && page.rows.count === 0)) return undefined;
         return { rows: page.rows, rest: { start: page.rest?.start ?? key, end: range.end } };
       });
@@ -210,7 +210,7 @@ export class LeaderReads
     reverse: boolean,
     bypass: ReadonlySet<Ts> | undefined,
   ): ValueOrPromise<ScanPage | LockedRead> {
-    const stored = this.#locks.stored.firstBlocking(() => this.#read(), range, at.ts, bypass, reverse);
+    const stored = this.#locks.stored.firstBlocking(() => this.#getReader(), range, at.ts, bypass, reverse);
     return chain(this.#recheckRegion(stored), (far) => this.#scanUpTo(far, range, at, limit, reverse, bypass));
   }
 
@@ -225,9 +225,9 @@ export class LeaderReads
   ): ValueOrPromise<ScanPage | LockedRead> {
     const other = this.#locks.firstBlocking(range, at.ts, bypass, reverse);
     const found = other === undefined || (stored && stored.key < other.key !== reverse) ? stored : other;
-    if (found === undefined) return this.#recheckRegion(readPage(this.#read(), range, at, limit, reverse));
+    if (found === undefined) return this.#recheckRegion(readPage(this.#getReader(), range, at, limit, reverse));
     const { key, lock } = found;
-    const clearPage = this.#recheckRegion(readBeforeLock(key, this.#read(), range, at, limit, reverse));
+    const clearPage = this.#recheckRegion(readBeforeLock(key, this.#getReader(), range, at, limit, reverse));
     return chain(clearPage, (page): ValueOrPromise<ScanPage | LockedRead> => {
       if (page !== undefined) return page;
       if (this.#latches.isFree(key)) return new LockedRead(lockInfo(key, lock));
@@ -236,7 +236,7 @@ export class LeaderReads
   }
 
   /** If a command on the key is in flight, waits for it first, because it may remove the lock. */
-  #lockedGet(
+  #getLockedKey(
     key: Key,
     lock: Lock,
     at: ReadTs,
@@ -246,7 +246,7 @@ export class LeaderReads
     return this.#latches.whenReleased(key).then(() => this.get(key, at, bypass));
   }
 
-  #lockedLatest(key: Key, lock: Lock): ValueOrPromise<Uint8Array | undefined | LockedRead> {
+  #getLatestOfLockedKey(key: Key, lock: Lock): ValueOrPromise<Uint8Array | undefined | LockedRead> {
     if (this.#latches.isFree(key)) return new LockedRead(lockInfo(key, lock));
     return this.#latches.whenReleased(key).then(() => this.getLatest(key));
   }
@@ -254,7 +254,7 @@ export class LeaderReads
   /** Reads applied locks only, so the writes of a flush are not visible before its response. */
   bufferBatchGet(keys: readonly Key[], startTs: Ts): readonly KvPair[] {
     checkKeys(this.#kv, keys);
-    return readFlushed(this.#read(), keys, startTs);
+    return readFlushed(this.#getReader(), keys, startTs);
   }
 
   coprocessor(request: CoprocessorRequest): ValueOrPromise<CoprocessorReply | LockedRead> {
@@ -295,7 +295,7 @@ export class LeaderReads
     if (!isPromise(result)) return result;
     const { version } = this.#kv.epoch;
     return result.then((value) => {
-      this.#read();
+      this.#getReader();
       if (this.#kv.epoch.version !== version) throw epochNotMatch(this.#kv);
       return value;
     });
@@ -307,6 +307,6 @@ function isResolved<T>(value: ValueOrPromise<T>): value is T {
 }
 
 /** Until a one-phase commit becomes visible, it is not acknowledged, and the latest version is the one before it. */
-function blocksLatest(key: Key, lock: Lock): boolean {
+function blocksLatestRead(key: Key, lock: Lock): boolean {
   return (lock.isGuard !== true || lock.isPartlyApplied === true) && blocksRead(lock, key, MAX_TS, undefined);
 }

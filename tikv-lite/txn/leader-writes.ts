@@ -15,16 +15,16 @@ import type { Changes } from '../mvcc/changes.ts';
 import type { CommandResult } from '../mvcc/commands/commit.ts';
 import type { PessimisticLockResult } from '../mvcc/commands/pessimistic-lock.ts';
 import { fetchNewest } from '../mvcc/read.ts';
-import { MANY_KEYS, type MvccReader, type NewestRecords, runCommand } from '../mvcc/reader.ts';
+import { BULK_COMMAND_KEYS, type MvccReader, type NewestRecords, runCommand } from '../mvcc/reader.ts';
 import { type EntryParts, RegionError, type RegionKv } from '../raftstore/region-kv.ts';
 import { type CommitTarget, type DeferredCommits, mayDefer } from './deferred-commits.ts';
-import { GarbageDue } from './garbage-due.ts';
+import { GcSchedule } from './garbage-due.ts';
 import type { Latches, LatchTicket } from './latches.ts';
 import type { LockTable } from './lock-table.ts';
 import type { LockWaits } from './lock-waits.ts';
 import { RecordCounts } from './record-counts.ts';
 import { checkKeys, epochNotMatch } from './region-checks.ts';
-import type { Done, Failed } from './region-service.ts';
+import type { Failed, OkOrFailed } from './region-service.ts';
 import { TableWriteTimes } from './table-write-times.ts';
 
 /** One log entry holds less than 8 MiB. A larger command is split or falls back to two phases. */
@@ -33,18 +33,18 @@ export const MAX_PROPOSAL_BYTES = 6 * 1024 * 1024;
 export const CHUNK_KEYS = 256;
 
 /** The number of records read ahead between two yields, which takes a millisecond or two. */
-const RECORDS_PER_SLICE = 256;
+const RECORDS_PER_YIELD = 256;
 
 /** A write of few keys and at most this many bytes counts as urgent work for the scheduler. */
-const SHORT_BYTES = 16 << 10;
+const MAX_URGENT_WRITE_BYTES = 16 << 10;
 
-const OK: Done = { kind: 'ok' };
+const OK: OkOrFailed = { kind: 'ok' };
 const OVERSIZE = { kind: 'oversize' } as const;
 
 /** If the outcome has changes, they are written before the command responds. */
 type CommandOutcome = { readonly changes: Changes } | Failed | PessimisticLockResult | typeof OVERSIZE;
 
-export interface LeaderWritesParts {
+export interface LeaderWritesDependencies {
   readonly kv: RegionKv;
   readonly locks: LockTable;
   readonly latches: Latches;
@@ -79,14 +79,14 @@ interface WriteOptions {
 
 export class LeaderWrites implements CommitTarget {
   readonly newest = new TableWriteTimes();
-  readonly garbage = new GarbageDue();
+  readonly garbage = new GcSchedule();
   readonly counts = new RecordCounts();
-  readonly #parts: LeaderWritesParts;
+  readonly #dependencies: LeaderWritesDependencies;
   /** The number of proposals in flight. */
   #inFlight = 0;
 
-  constructor(parts: LeaderWritesParts) {
-    this.#parts = parts;
+  constructor(parts: LeaderWritesDependencies) {
+    this.#dependencies = parts;
   }
 
   /** Whether any proposal is in flight. */
@@ -96,18 +96,18 @@ export class LeaderWrites implements CommitTarget {
 
   /** Runs `work` with the latches of `keys`. `work` must release the ticket, unless it throws. */
   latched<R>(keys: readonly Key[], work: (ticket: LatchTicket) => ValueOrPromise<R>): ValueOrPromise<R> {
-    const room = keys.length > MANY_KEYS ? this.#parts.kv.untilRoomForMany?.() : undefined;
-    return room === undefined ? this.#latched(keys, work) : room.then(() => this.#latched(keys, work));
+    const room = keys.length > BULK_COMMAND_KEYS ? this.#dependencies.kv.untilRoomForMany?.() : undefined;
+    return room === undefined ? this.#withLatches(keys, work) : room.then(() => this.#withLatches(keys, work));
   }
 
-  #latched<R>(keys: readonly Key[], work: (ticket: LatchTicket) => ValueOrPromise<R>): ValueOrPromise<R> {
-    const { kv, latches } = this.#parts;
+  #withLatches<R>(keys: readonly Key[], work: (ticket: LatchTicket) => ValueOrPromise<R>): ValueOrPromise<R> {
+    const { kv, latches } = this.#dependencies;
     checkKeys(kv, keys);
-    return this.#holding(latches.acquire(keys), work);
+    return this.#runHoldingLatches(latches.acquire(keys), work);
   }
 
-  #holding<R>(ticket: LatchTicket, work: (ticket: LatchTicket) => ValueOrPromise<R>): ValueOrPromise<R> {
-    ticket.epochVersion = this.#parts.kv.epoch.version;
+  #runHoldingLatches<R>(ticket: LatchTicket, work: (ticket: LatchTicket) => ValueOrPromise<R>): ValueOrPromise<R> {
+    ticket.epochVersion = this.#dependencies.kv.epoch.version;
     const guarded = (): ValueOrPromise<R> => {
       try {
         return work(ticket);
@@ -124,7 +124,7 @@ export class LeaderWrites implements CommitTarget {
    * ticket if it rejects.
    */
   run<R>(ticket: LatchTicket, command: (reader: MvccReader) => R): ValueOrPromise<R> {
-    const result = this.#run(ticket, command);
+    const result = this.#runCommand(ticket, command);
     if (!isPromise(result)) return result;
     return result.catch((error: unknown) => {
       this.release(ticket);
@@ -142,8 +142,8 @@ export class LeaderWrites implements CommitTarget {
     command: (reader: MvccReader) => R,
   ): Promise<R> {
     try {
-      const newest = await this.#readInSlices(ticket, await this.#run(ticket, keysToRead));
-      return await this.#run(ticket, command, newest);
+      const newest = await this.#readInSlices(ticket, await this.#runCommand(ticket, keysToRead));
+      return await this.#runCommand(ticket, command, newest);
     } catch (error) {
       this.release(ticket);
       throw error;
@@ -151,12 +151,12 @@ export class LeaderWrites implements CommitTarget {
   }
 
   async #readInSlices(ticket: LatchTicket, keys: readonly Key[]): Promise<NewestRecords> {
-    const { read, timers } = this.#parts;
+    const { read, timers } = this.#dependencies;
     const found = new Map<Key, Uint8Array | undefined>();
-    for (let at = 0; at < keys.length; at += RECORDS_PER_SLICE) {
+    for (let at = 0; at < keys.length; at += RECORDS_PER_YIELD) {
       if (at > 0) await yieldNow(timers);
       this.#checkEpoch(ticket);
-      const records = await fetchNewest(read(), keys.slice(at, at + RECORDS_PER_SLICE));
+      const records = await fetchNewest(read(), keys.slice(at, at + RECORDS_PER_YIELD));
       for (let i = 0; i < records.length; i++) found.set(keys[at + i]!, records[i]);
     }
     return found;
@@ -164,16 +164,16 @@ export class LeaderWrites implements CommitTarget {
 
   /** Like `run`, for a command on some of the ticket's keys. It never releases the ticket. */
   runBatch<R>(ticket: LatchTicket, keys: readonly Key[], command: (reader: MvccReader) => R): ValueOrPromise<R> {
-    return this.#run(ticket, command, undefined, keys);
+    return this.#runCommand(ticket, command, undefined, keys);
   }
 
-  #run<R>(
+  #runCommand<R>(
     ticket: LatchTicket,
     command: (reader: MvccReader) => R,
     newest?: NewestRecords,
     keys = ticket.keys,
   ): ValueOrPromise<R> {
-    const { locks, read } = this.#parts;
+    const { locks, read } = this.#dependencies;
     const readNow = (): KvReader => {
       this.#checkEpoch(ticket);
       return read();
@@ -205,12 +205,12 @@ export class LeaderWrites implements CommitTarget {
    * busy.
    */
   async commandBetween(first: Key, last: Key, command: (reader: MvccReader) => Changes | undefined): Promise<boolean> {
-    const { kv, latches } = this.#parts;
+    const { kv, latches } = this.#dependencies;
     await kv.untilRoomForMany?.();
     checkKeys(kv, [first, last]);
     const ticket = latches.acquireBetween(first, last);
     if (ticket === undefined) return false;
-    return this.#holding(ticket, () =>
+    return this.#runHoldingLatches(ticket, () =>
       chain(this.run(ticket, command), (changes) => {
         if (changes !== undefined) return chain(this.write(changes, ticket), () => true);
         this.release(ticket);
@@ -224,19 +224,19 @@ export class LeaderWrites implements CommitTarget {
     keys: readonly Key[],
     command: (reader: MvccReader, keys: readonly Key[]) => CommandResult,
     options?: WriteOptions,
-  ): ValueOrPromise<Done> {
-    if (keys.length > CHUNK_KEYS) return this.#chunkByChunk(keys, CHUNK_KEYS, command);
+  ): ValueOrPromise<OkOrFailed> {
+    if (keys.length > CHUNK_KEYS) return this.#writeInChunks(keys, CHUNK_KEYS, command);
     const done = this.command(keys, (reader) => refuseOversize(keys, command(reader, keys)), toDoneOrOversize, options);
     return chain(done, (reply) =>
-      reply.kind === 'oversize' ? this.#chunkByChunk(keys, Math.ceil(keys.length / 4), command) : reply,
+      reply.kind === 'oversize' ? this.#writeInChunks(keys, Math.ceil(keys.length / 4), command) : reply,
     );
   }
 
-  async #chunkByChunk(
+  async #writeInChunks(
     keys: readonly Key[],
     size: number,
     command: (reader: MvccReader, keys: readonly Key[]) => CommandResult,
-  ): Promise<Done> {
+  ): Promise<OkOrFailed> {
     for (let at = 0; at < keys.length; at += size) {
       const done = await this.inChunks(keys.slice(at, at + size), command);
       if (done.kind === 'failed') return done;
@@ -246,31 +246,31 @@ export class LeaderWrites implements CommitTarget {
 
   /** Proposes changes. Once they are applied, it updates the lock table, releases the latches and wakes waiters. */
   write(changes: Changes, ticket: LatchTicket, hooks?: WriteHooks, options?: WriteOptions): ValueOrPromise<void> {
-    if (ticket.epochVersion !== this.#parts.kv.epoch.version) return this.#refuse(ticket, hooks);
+    if (ticket.epochVersion !== this.#dependencies.kv.epoch.version) return this.#rejectStaleEpoch(ticket, hooks);
     const onApplied = (): void => {
       hooks?.onApplied();
       this.applyLocks(changes);
-      this.#noteApplied(changes);
+      this.#onWriteApplied(changes);
     };
     if (changes.operations.length === 0) {
       onApplied();
       this.release(ticket);
       return undefined;
     }
-    this.#noteProposed(changes, ticket);
-    const { deferred, waits } = this.#parts;
+    this.#onWriteProposed(changes, ticket);
+    const { deferred, waits } = this.#dependencies;
     if (options?.isDeferrable === true && deferred !== undefined && waits.waiting === 0 && mayDefer(changes))
-      return this.#settle(deferred.add(this, ticket.epochVersion, changes, onApplied), ticket, hooks);
+      return this.#awaitProposal(deferred.add(this, ticket.epochVersion, changes, onApplied), ticket, hooks);
     deferred?.flush();
     const ended =
-      ticket.keys.length <= MANY_KEYS && changes.sizeBytes <= SHORT_BYTES
-        ? this.#parts.timers.scheduler.beginUrgentWork()
+      ticket.keys.length <= BULK_COMMAND_KEYS && changes.sizeBytes <= MAX_URGENT_WRITE_BYTES
+        ? this.#dependencies.timers.scheduler.beginUrgentWork()
         : undefined;
-    return this.#settle(this.#proposeAll(changes, ticket, onApplied), ticket, hooks, ended);
+    return this.#awaitProposal(this.#proposeAll(changes, ticket, onApplied), ticket, hooks, ended);
   }
 
   async proposeDeferred(version: number, operations: readonly WriteOperation[], onApplied: () => void): Promise<void> {
-    const { kv, read } = this.#parts;
+    const { kv, read } = this.#dependencies;
     read();
     if (version !== kv.epoch.version) throw epochNotMatch(kv);
     await kv.propose(operations, onApplied);
@@ -278,48 +278,48 @@ export class LeaderWrites implements CommitTarget {
 
   /** Like `write`, for an entry that is applied in parts. The caller updates the lock table. */
   writeGradually(entry: EntryParts, summary: WriteSummary, ticket: LatchTicket, hooks: WriteHooks): Promise<void> {
-    const { kv } = this.#parts;
-    if (ticket.epochVersion !== kv.epoch.version) return this.#refuse(ticket, hooks);
-    this.#noteProposed(summary, ticket);
+    const { kv } = this.#dependencies;
+    if (ticket.epochVersion !== kv.epoch.version) return this.#rejectStaleEpoch(ticket, hooks);
+    this.#onWriteProposed(summary, ticket);
     const propose = async (): Promise<void> => {
       assert(kv.proposeGradually !== undefined, 'the region accepts gradual writes');
       await kv.proposeGradually(entry, () => {
         hooks.onApplied();
-        this.#noteApplied(summary);
+        this.#onWriteApplied(summary);
       });
     };
-    return this.#settle(propose(), ticket, hooks);
+    return this.#awaitProposal(propose(), ticket, hooks);
   }
 
   /** Fails a write whose keys may have moved to another region. */
-  #refuse(ticket: LatchTicket, hooks: WriteHooks | undefined): Promise<never> {
+  #rejectStaleEpoch(ticket: LatchTicket, hooks: WriteHooks | undefined): Promise<never> {
     hooks?.undo(false);
     this.release(ticket);
-    return Promise.reject(epochNotMatch(this.#parts.kv));
+    return Promise.reject(epochNotMatch(this.#dependencies.kv));
   }
 
-  #noteProposed({ newestTs }: WriteSummary, ticket: LatchTicket): void {
+  #onWriteProposed({ newestTs }: WriteSummary, ticket: LatchTicket): void {
     this.#inFlight++;
     this.newest.note(ticket.keys, newestTs);
   }
 
-  #noteApplied({ newestTs, growths }: WriteSummary): void {
+  #onWriteApplied({ newestTs, growths }: WriteSummary): void {
     this.garbage.written(newestTs);
     this.counts.applied(growths);
   }
 
-  #settle(proposed: Promise<void>, ticket: LatchTicket, hooks?: WriteHooks, ended?: () => void): Promise<void> {
+  #awaitProposal(proposed: Promise<void>, ticket: LatchTicket, hooks?: WriteHooks, ended?: () => void): Promise<void> {
     return proposed.then(
       () => {
         ended?.();
-        this.#settled();
+        this.#onWriteFinished();
         this.release(ticket);
       },
       (error: unknown) => {
         ended?.();
         hooks?.undo(isUndetermined(error));
         this.#onUndetermined(error);
-        this.#settled();
+        this.#onWriteFinished();
         this.release(ticket);
         throw error;
       },
@@ -328,7 +328,7 @@ export class LeaderWrites implements CommitTarget {
 
   /** Applies only the lock table changes. */
   applyLocks(changes: Changes): void {
-    const { locks } = this.#parts;
+    const { locks } = this.#dependencies;
     if (changes.storedLocks !== undefined) for (const group of changes.storedLocks) locks.applyStored(group);
     let haveStoredGone = false;
     for (const change of changes.locks) {
@@ -340,13 +340,13 @@ export class LeaderWrites implements CommitTarget {
 
   /** Shrinks the lock ranges of large transactions after their locks were removed or the region shrank. */
   lookForStored(): void {
-    const { kv, locks, read } = this.#parts;
+    const { kv, locks, read } = this.#dependencies;
     if (locks.stored.size > 0) void locks.stored.shorten(read, () => kv.regionRange);
   }
 
   /** Releases the latches and wakes the requests that wait for the keys. */
   release(ticket: LatchTicket): void {
-    const { latches, waits } = this.#parts;
+    const { latches, waits } = this.#dependencies;
     latches.release(ticket);
     if (waits.waiting > 0) for (const key of ticket.keys) waits.wake(key);
   }
@@ -363,30 +363,30 @@ export class LeaderWrites implements CommitTarget {
 
   #propose(operations: readonly WriteOperation[], onApplied?: () => void): Promise<void> {
     try {
-      return this.#parts.kv.propose(operations, onApplied);
+      return this.#dependencies.kv.propose(operations, onApplied);
     } catch (error) {
       return Promise.reject(error);
     }
   }
 
   #checkEpoch(ticket: LatchTicket): void {
-    const { kv } = this.#parts;
+    const { kv } = this.#dependencies;
     if (ticket.epochVersion !== kv.epoch.version) throw epochNotMatch(kv);
   }
 
   #onUndetermined(error: unknown): void {
-    if (error instanceof RegionError && error.kind === 'store-failed') this.#parts.storeFailed(error);
-    else if (isUndetermined(error)) this.#parts.outcomeLost();
+    if (error instanceof RegionError && error.kind === 'store-failed') this.#dependencies.storeFailed(error);
+    else if (isUndetermined(error)) this.#dependencies.outcomeLost();
   }
 
-  #settled(): void {
+  #onWriteFinished(): void {
     this.#inFlight--;
-    if (this.#inFlight === 0) this.#parts.allSettled();
+    if (this.#inFlight === 0) this.#dependencies.allSettled();
   }
 }
 
 /** Converts a command result to a plain success or failure response. */
-export function toDone(result: CommandResult): Done {
+export function toOkOrFailed(result: CommandResult): OkOrFailed {
   return result.kind === 'ok' ? OK : result;
 }
 
@@ -399,6 +399,6 @@ function refuseOversize(keys: readonly Key[], result: CommandResult): CommandRes
   return isOversize ? OVERSIZE : result;
 }
 
-function toDoneOrOversize(result: CommandResult | typeof OVERSIZE): Done | typeof OVERSIZE {
-  return result.kind === 'oversize' ? result : toDone(result);
+function toDoneOrOversize(result: CommandResult | typeof OVERSIZE): OkOrFailed | typeof OVERSIZE {
+  return result.kind === 'oversize' ? result : toOkOrFailed(result);
 }

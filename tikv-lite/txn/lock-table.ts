@@ -19,12 +19,12 @@ import { PessimisticLocks } from './pessimistic-locks.ts';
 import { StoredLocks } from './stored-locks.ts';
 
 /** Longer values stay in the `l` record. */
-const MAX_VALUE_IN_TABLE = 255;
+const MAX_INLINE_VALUE_BYTES = 255;
 /** A one-phase commit of at least this many keys stores one shared guard. */
-const MANY_KEYS = 32;
+const SHARED_ENTRY_MIN_KEYS = 32;
 
 export class LockTable implements LockView {
-  readonly #written: KeyTree<Lock> = newKeyTree<Lock>();
+  readonly #writtenLocksByKey: KeyTree<Lock> = newKeyTree<Lock>();
   readonly #onePhase = new OnePhaseLocks();
   readonly #pessimistic = new PessimisticLocks();
   /** The prewrites of large transactions that are not applied yet, and so are not in `stored`. */
@@ -37,7 +37,7 @@ export class LockTable implements LockView {
 
   /** A large transaction counts once. */
   get size(): number {
-    return this.#written.size + this.#onePhase.size + this.#pessimistic.size + this.stored.size;
+    return this.#writtenLocksByKey.size + this.#onePhase.size + this.#pessimistic.size + this.stored.size;
   }
 
   /** Ignores the locks in `stored`. */
@@ -47,18 +47,18 @@ export class LockTable implements LockView {
 
   /** The prewrite lock or guard on the key. */
   written(key: Key): Lock | undefined {
-    const lock = this.#written.size === 0 ? undefined : this.#written.get(key);
+    const lock = this.#writtenLocksByKey.size === 0 ? undefined : this.#writtenLocksByKey.get(key);
     return lock === undefined && !this.#onePhase.areNone ? this.#onePhase.get(key) : lock;
   }
 
   /** Puts the guard of a one-phase commit on its keys. */
   guard(keys: readonly Key[], guard: Lock): void {
-    if (keys.length >= MANY_KEYS) this.#onePhase.add(keys, guard);
+    if (keys.length >= SHARED_ENTRY_MIN_KEYS) this.#onePhase.add(keys, guard);
     else for (const key of keys) this.publish(key, guard);
   }
 
   unguard(keys: readonly Key[], startTs: Ts): void {
-    if (keys.length >= MANY_KEYS) this.#onePhase.remove(startTs);
+    if (keys.length >= SHARED_ENTRY_MIN_KEYS) this.#onePhase.remove(startTs);
     else for (const key of keys) this.withdraw(key);
   }
 
@@ -66,13 +66,13 @@ export class LockTable implements LockView {
   publish(key: Key, lock: Lock): void {
     if (this.stored.takes(lock)) return;
     const { value } = lock;
-    const isLong = value !== undefined && value.length > MAX_VALUE_IN_TABLE;
-    this.#written.set(key, isLong ? { ...lock, value: undefined, valueBytes: value.length } : lock);
+    const isLong = value !== undefined && value.length > MAX_INLINE_VALUE_BYTES;
+    this.#writtenLocksByKey.set(key, isLong ? { ...lock, value: undefined, valueBytes: value.length } : lock);
   }
 
   /** Undoes `publish` and restores `replaced`. */
   withdraw(key: Key, replaced?: Lock): void {
-    if (replaced === undefined || replaced.kind === 'pessimistic') this.#written.delete(key);
+    if (replaced === undefined || replaced.kind === 'pessimistic') this.#writtenLocksByKey.delete(key);
     else this.publish(key, replaced);
   }
 
@@ -85,7 +85,7 @@ export class LockTable implements LockView {
     if (this.#pessimistic.size > 0) this.#pessimistic.delete(key);
     if (lock !== undefined && this.stored.takes(lock)) this.stored.note(key, lock, change.replaced);
     if (lock === undefined) {
-      if (this.#written.size > 0) this.#written.delete(key);
+      if (this.#writtenLocksByKey.size > 0) this.#writtenLocksByKey.delete(key);
     } else this.publish(key, lock);
   }
 
@@ -102,7 +102,7 @@ export class LockTable implements LockView {
   }
 
   get hasWritten(): boolean {
-    return this.#written.size > 0 || !this.#onePhase.areNone || this.stored.size > 0;
+    return this.#writtenLocksByKey.size > 0 || !this.#onePhase.areNone || this.stored.size > 0;
   }
 
   /** Returns whether a lock could block a read of the range at `ts`. */
@@ -126,8 +126,8 @@ export class LockTable implements LockView {
 
   #firstWritten(range: KeyRange, ts: Ts, bypass: ReadonlySet<Ts> | undefined, reverse: boolean): LockedKey | undefined {
     const entries = reverse
-      ? this.#written.entriesReversed(endOf(range), undefined, true)
-      : this.#written.entries(range.start);
+      ? this.#writtenLocksByKey.entriesReversed(endOf(range), undefined, true)
+      : this.#writtenLocksByKey.entries(range.start);
     const end = endOf(range);
     for (const [key, lock] of entries) {
       if (reverse ? key < range.start : key >= end) return undefined;
@@ -156,8 +156,8 @@ export class LockTable implements LockView {
   /** Like `firstOfOthers`, without pessimistic locks. */
   firstWrittenByOthers(range: KeyRange, ownTs: Ts): LockedKey | undefined {
     let first: LockedKey | undefined;
-    if (this.#written.size > 0) {
-      this.#written.forRange(range.start, endOf(range), false, (key, lock) => {
+    if (this.#writtenLocksByKey.size > 0) {
+      this.#writtenLocksByKey.forRange(range.start, endOf(range), false, (key, lock) => {
         if (lock.startTs === ownTs) return undefined;
         first = { key, lock };
         return { break: true };
@@ -184,7 +184,7 @@ export class LockTable implements LockView {
   ): LockInfo[] {
     const found: LockInfo[] = [];
     const wants = (lock: Lock): boolean => lock.startTs <= maxTs && (startTs === undefined || lock.startTs === startTs);
-    this.#written.forRange(range.start, endOf(range), false, (key, lock) => {
+    this.#writtenLocksByKey.forRange(range.start, endOf(range), false, (key, lock) => {
       if (wants(lock)) found.push(lockInfo(key, lock));
       return found.length >= limit ? { break: true } : undefined;
     });
@@ -199,7 +199,7 @@ export class LockTable implements LockView {
 
   /** Yields the prewrite locks and guards. A shared guard is yielded once. */
   *writtenEntries(): IterableIterator<readonly [Key, Lock]> {
-    if (this.#written.size > 0) yield* this.#written.entries();
+    if (this.#writtenLocksByKey.size > 0) yield* this.#writtenLocksByKey.entries();
     yield* this.#onePhase.commits();
   }
 
@@ -212,7 +212,7 @@ export class LockTable implements LockView {
     const isOutside = (key: Key): boolean => key < range.start || key >= endOf(range);
     const outside = [...this.#pessimistic.entries()].filter(([key]) => isOutside(key));
     for (const [key] of outside) this.#pessimistic.delete(key);
-    for (const key of [...this.#written.keys()].filter(isOutside)) this.#written.delete(key);
+    for (const key of [...this.#writtenLocksByKey.keys()].filter(isOutside)) this.#writtenLocksByKey.delete(key);
     this.#onePhase.retain(range);
     this.stored.retain(range);
     return outside;
@@ -224,14 +224,14 @@ export class LockTable implements LockView {
 
   /** Drops everything except the pessimistic locks that exist only in memory. */
   clearRecorded(): void {
-    this.#written.clear();
+    this.#writtenLocksByKey.clear();
     this.#onePhase.clear();
     this.stored.clear();
     for (const [key, lock] of this.#pessimistic.entries()) if (lock.isPersisted === true) this.#pessimistic.delete(key);
   }
 
   clear(): void {
-    this.#written.clear();
+    this.#writtenLocksByKey.clear();
     this.#onePhase.clear();
     this.stored.clear();
     this.#pessimistic.clear();

@@ -14,13 +14,13 @@ import type { ConcurrencyManager } from './concurrency-manager.ts';
 import type { WaitForEdge } from './deadlock-service.ts';
 
 /** The maximum number of waiting requests per region. Further requests are rejected. */
-const MAX_WAITING = 65_536;
+const MAX_WAITERS = 65_536;
 /** A waiting request returns after at most this time, so that the client can check the holder's status (TiKV: 1 s). */
 export const MAX_WAIT_MS = 1000;
 /** How long a waiter keeps its place without a request. */
-const RESERVED_POSITION_MS = 1000;
+const QUEUE_POSITION_TTL_MS = 1000;
 /** A deadlock through yet another holder of a shared lock is detected once enough of these have finished. */
-const MAX_OTHER_HOLDERS = 64;
+const MAX_EXTRA_WAIT_EDGES = 64;
 
 export type WaitOutcome =
   /** `holderTs` is the transaction for which the request waited last. */
@@ -52,7 +52,7 @@ export interface WaitOptions {
 }
 
 /** A waiter between two requests. */
-interface ReservedPosition {
+interface ReservedQueuePosition {
   readonly key: Key;
   readonly waiter: Waiter;
   /** Its turn has come in the meantime. */
@@ -60,7 +60,7 @@ interface ReservedPosition {
 }
 
 /** The key and the holder for which a woken request had waited. */
-export interface Awaited {
+export interface AwaitedLock {
   readonly key: Key;
   readonly holderTs: Ts;
 }
@@ -79,7 +79,7 @@ interface Waiter {
 }
 
 const TIMEOUT: WaitOutcome = { kind: 'timeout' };
-const FULL: WaitOutcome = { kind: 'full' };
+const QUEUE_FULL: WaitOutcome = { kind: 'full' };
 
 export class LockWaits {
   readonly #timers: Timers;
@@ -87,17 +87,17 @@ export class LockWaits {
   readonly #maxWaiting: number;
   readonly #queues = new Map<Key, Waiter[]>();
   /** By start_ts. A transaction waits for one key at a time. */
-  readonly #reservedPositions = new Map<Ts, ReservedPosition>();
-  #waiting = 0;
+  readonly #reservedPositions = new Map<Ts, ReservedQueuePosition>();
+  #waiterCount = 0;
 
-  constructor(timers: Timers, concurrency: ConcurrencyManager, maxWaiting = MAX_WAITING) {
+  constructor(timers: Timers, concurrency: ConcurrencyManager, maxWaiting = MAX_WAITERS) {
     this.#maxWaiting = maxWaiting;
     this.#timers = timers;
     this.#concurrency = concurrency;
   }
 
   get waiting(): number {
-    return this.#waiting;
+    return this.#waiterCount;
   }
 
   /** Returns the current lock waits, without waits for latches. */
@@ -120,17 +120,17 @@ export class LockWaits {
   wait(key: Key, startTs: Ts, holderTs: Ts, timeoutMs: number, options: WaitOptions = {}): Promise<WaitOutcome> {
     const { range, keepsPlace = false } = options;
     this.#concurrency.deferredCommits?.flush();
-    const before = this.#takePosition(key, startTs, holderTs);
-    if (this.#waiting >= this.#maxWaiting) return Promise.resolve(FULL);
+    const before = this.#reclaimQueuePosition(key, startTs, holderTs);
+    if (this.#waiterCount >= this.#maxWaiting) return Promise.resolve(QUEUE_FULL);
     const { deadlocks } = this.#concurrency;
     // The detector keeps one edge for each waiter and key, so each further holder needs a key of its own.
-    const others = range?.holders.filter((holder) => holder !== holderTs).slice(0, MAX_OTHER_HOLDERS) ?? [];
+    const others = range?.holders.filter((holder) => holder !== holderTs).slice(0, MAX_EXTRA_WAIT_EDGES) ?? [];
     const otherEdges = others.map((holder) => ({ waiter: startTs, holder, key: `${key}\0${holder}` as Key }));
     let waitChain = holderTs === NO_TS ? undefined : deadlocks.wait(startTs, holderTs, key);
     for (const edge of otherEdges) waitChain ??= deadlocks.wait(startTs, edge.holder, edge.key);
     if (waitChain !== undefined) {
       for (const edge of [{ key }, ...otherEdges]) deadlocks.done(startTs, edge.key);
-      if (before !== undefined) this.#leave(key, before.waiter, TIMEOUT);
+      if (before !== undefined) this.#removeWaiter(key, before.waiter, TIMEOUT);
       return Promise.resolve({ kind: 'deadlock', waitChain });
     }
     return new Promise((resolve) => {
@@ -139,15 +139,15 @@ export class LockWaits {
       const waiter: Waiter = { startTs, holderTs, isExclusive, otherEdges, sinceMs, finish: resolve, timer: undefined };
       for (const edge of otherEdges)
         this.#concurrency.deadlockService?.waits(edge, (cycle) =>
-          this.#leave(key, waiter, { kind: 'deadlock', waitChain: cycle }),
+          this.#removeWaiter(key, waiter, { kind: 'deadlock', waitChain: cycle }),
         );
       this.#enqueue(key, waiter);
-      this.#report(key, waiter);
-      if (before !== undefined) this.#leave(key, before.waiter, TIMEOUT, waiter);
+      this.#reportToDeadlockDetector(key, waiter);
+      if (before !== undefined) this.#removeWaiter(key, before.waiter, TIMEOUT, waiter);
       waiter.timer = this.#timers.after(timeoutMs, () =>
         keepsPlace && waiter.holderTs !== NO_TS
           ? this.#reservePosition(key, waiter)
-          : this.#leave(key, waiter, TIMEOUT),
+          : this.#removeWaiter(key, waiter, TIMEOUT),
       );
     });
   }
@@ -160,36 +160,36 @@ export class LockWaits {
    * Runs the next request of a transaction that has kept its place, and gives up the place unless the request waits there
    * again. If the waiter was woken in the meantime, `request` gets what it had waited for.
    */
-  async resume<T>(startTs: Ts, request: (awaited: Awaited | undefined) => ValueOrPromise<T>): Promise<T> {
+  async resume<T>(startTs: Ts, request: (awaited: AwaitedLock | undefined) => ValueOrPromise<T>): Promise<T> {
     const place = this.#reservedPositions.get(startTs);
     try {
       return await request(place?.isWoken === true ? { key: place.key, holderTs: place.waiter.holderTs } : undefined);
     } finally {
-      if (place !== undefined) this.#giveUp(place);
+      if (place !== undefined) this.#releaseQueuePosition(place);
     }
   }
 
   #reservePosition(key: Key, waiter: Waiter): void {
     const other = this.#reservedPositions.get(waiter.startTs);
-    if (other !== undefined) this.#giveUp(other);
-    const place: ReservedPosition = { key, waiter, isWoken: false };
+    if (other !== undefined) this.#releaseQueuePosition(other);
+    const place: ReservedQueuePosition = { key, waiter, isWoken: false };
     this.#reservedPositions.set(waiter.startTs, place);
-    waiter.timer = this.#timers.after(RESERVED_POSITION_MS, () => this.#giveUp(place));
+    waiter.timer = this.#timers.after(QUEUE_POSITION_TTL_MS, () => this.#releaseQueuePosition(place));
     waiter.finish(TIMEOUT);
   }
 
   /** Returns the transaction's kept place if it is for the same key and holder. Any other is given up. */
-  #takePosition(key: Key, startTs: Ts, holderTs: Ts): ReservedPosition | undefined {
+  #reclaimQueuePosition(key: Key, startTs: Ts, holderTs: Ts): ReservedQueuePosition | undefined {
     const place = this.#reservedPositions.get(startTs);
     if (place === undefined || (place.key === key && place.waiter.holderTs === holderTs)) return place;
-    this.#giveUp(place);
+    this.#releaseQueuePosition(place);
     return undefined;
   }
 
-  #giveUp(place: ReservedPosition): void {
+  #releaseQueuePosition(place: ReservedQueuePosition): void {
     const { key, waiter, isWoken } = place;
     if (this.#reservedPositions.get(waiter.startTs) !== place) return;
-    this.#leave(key, waiter, TIMEOUT);
+    this.#removeWaiter(key, waiter, TIMEOUT);
     if (isWoken) this.wakeNextOf(key, waiter.holderTs);
   }
 
@@ -223,7 +223,7 @@ export class LockWaits {
 
   #wakeUp(key: Key, waiter: Waiter): void {
     const place = this.#reservedPositions.get(waiter.startTs);
-    if (place?.waiter !== waiter) this.#leave(key, waiter, { kind: 'woken', holderTs: waiter.holderTs });
+    if (place?.waiter !== waiter) this.#removeWaiter(key, waiter, { kind: 'woken', holderTs: waiter.holderTs });
     else place.isWoken = true;
   }
 
@@ -250,7 +250,7 @@ export class LockWaits {
   holderChanged(key: Key, holderTs: Ts): void {
     if (this.#queues.size === 0) return;
     const own = this.#reservedPositions.get(holderTs);
-    if (own?.key === key) this.#leave(key, own.waiter, TIMEOUT);
+    if (own?.key === key) this.#removeWaiter(key, own.waiter, TIMEOUT);
     for (const waiter of this.#queues.get(key) ?? []) {
       // The turn of a waiter between two requests is over, and it waits for the new holder like the others.
       const place = this.#reservedPositions.get(waiter.startTs);
@@ -258,38 +258,38 @@ export class LockWaits {
       this.#concurrency.deadlocks.wait(waiter.startTs, holderTs, key);
       if (waiter.holderTs === holderTs) continue;
       waiter.holderTs = holderTs;
-      this.#report(key, waiter);
+      this.#reportToDeadlockDetector(key, waiter);
     }
   }
 
   /** Reports the wait to the cluster's detector, which may find a cycle across stores. */
-  #report(key: Key, waiter: Waiter): void {
+  #reportToDeadlockDetector(key: Key, waiter: Waiter): void {
     const { startTs, holderTs } = waiter;
     if (holderTs === NO_TS) return;
     this.#concurrency.deadlockService?.waits({ waiter: startTs, holder: holderTs, key }, (waitChain) => {
-      if (waiter.holderTs === holderTs) this.#leave(key, waiter, { kind: 'deadlock', waitChain });
+      if (waiter.holderTs === holderTs) this.#removeWaiter(key, waiter, { kind: 'deadlock', waitChain });
     });
   }
 
   /** Ends all waits with an error, or as timeouts. */
   close(error?: RegionError): void {
     const outcome: WaitOutcome = error === undefined ? TIMEOUT : { kind: 'gone', error };
-    for (const key of [...this.#queues.keys()]) this.#endAll(key, outcome);
+    for (const key of [...this.#queues.keys()]) this.#endAllWaits(key, outcome);
   }
 
   /** Ends the waits for keys outside of `range`. */
   closeOutside(range: KeyRange, error: RegionError): void {
     for (const key of [...this.#queues.keys()])
-      if (!rangeContains(range, key)) this.#endAll(key, { kind: 'gone', error });
+      if (!rangeContains(range, key)) this.#endAllWaits(key, { kind: 'gone', error });
   }
 
-  #endAll(key: Key, outcome: WaitOutcome): void {
-    for (const waiter of [...(this.#queues.get(key) ?? [])]) this.#leave(key, waiter, outcome);
+  #endAllWaits(key: Key, outcome: WaitOutcome): void {
+    for (const waiter of [...(this.#queues.get(key) ?? [])]) this.#removeWaiter(key, waiter, outcome);
   }
 
   #enqueue(key: Key, waiter: Waiter): void {
     const queue = this.#queues.get(key);
-    this.#waiting++;
+    this.#waiterCount++;
     if (queue === undefined) {
       this.#queues.set(key, [waiter]);
       return;
@@ -300,13 +300,13 @@ export class LockWaits {
   }
 
   /** `successor` is the same transaction's next request, which takes over the edges that it has too. */
-  #leave(key: Key, waiter: Waiter, outcome: WaitOutcome, successor?: Waiter): void {
+  #removeWaiter(key: Key, waiter: Waiter, outcome: WaitOutcome, successor?: Waiter): void {
     const queue = this.#queues.get(key);
     const at = queue?.indexOf(waiter) ?? -1;
     if (queue === undefined || at < 0) return;
     queue.splice(at, 1);
     if (queue.length === 0) this.#queues.delete(key);
-    this.#waiting--;
+    this.#waiterCount--;
     waiter.timer?.cancel();
     if (this.#reservedPositions.get(waiter.startTs)?.waiter === waiter) this.#reservedPositions.delete(waiter.startTs);
     this.#removeEdges(key, waiter, successor);

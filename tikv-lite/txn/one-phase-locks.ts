@@ -11,7 +11,7 @@ import type { Lock } from '../mvcc/lock.ts';
 import { blocksRead } from '../mvcc/read.ts';
 import { hasKey, isAscending } from './sorted-keys.ts';
 
-interface LockedCommit {
+interface InFlightCommitLocks {
   readonly lock: Lock;
   /** In order, never empty. */
   readonly keys: readonly Key[];
@@ -19,7 +19,7 @@ interface LockedCommit {
 
 export class OnePhaseLocks {
   /** Keyed by start_ts. There are few at a time. */
-  readonly #commits = new Map<Ts, LockedCommit>();
+  readonly #commits = new Map<Ts, InFlightCommitLocks>();
 
   /** The number of locked keys. */
   get size(): number {

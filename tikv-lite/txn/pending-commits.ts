@@ -10,7 +10,7 @@ import type { Latches } from './latches.ts';
 import type { LockTable } from './lock-table.ts';
 import type { RegionLifecycle } from './region-lifecycle.ts';
 
-export interface PendingCommitsParts {
+export interface PendingCommitsDependencies {
   readonly concurrency: ConcurrencyManager;
   readonly lifecycle: RegionLifecycle;
   readonly locks: LockTable;
@@ -19,10 +19,10 @@ export interface PendingCommitsParts {
 }
 
 export class PendingCommits {
-  readonly #parts: PendingCommitsParts;
+  readonly #dependencies: PendingCommitsDependencies;
 
-  constructor(parts: PendingCommitsParts) {
-    this.#parts = parts;
+  constructor(parts: PendingCommitsDependencies) {
+    this.#dependencies = parts;
   }
 
   /**
@@ -30,20 +30,20 @@ export class PendingCommits {
    * writes in flight that may commit there are applied.
    */
   beforeReplicaRead(readTs: Ts): Promise<void> | undefined {
-    this.#parts.concurrency.maxTs.advance(readTs);
-    const { lifecycle } = this.#parts;
+    this.#dependencies.concurrency.maxTs.advance(readTs);
+    const { lifecycle } = this.#dependencies;
     const error = lifecycle.finalError();
     if (error !== undefined) return Promise.reject(error);
     if (!lifecycle.hasValidLocks) return lifecycle.untilServing().then(() => this.beforeReplicaRead(readTs));
-    const key = this.#inFlightAtOrBelow(readTs);
+    const key = this.#findKeyCommittingBy(readTs);
     return key === undefined
       ? undefined
-      : this.#parts.latches.whenReleased(key).then(() => this.beforeReplicaRead(readTs));
+      : this.#dependencies.latches.whenReleased(key).then(() => this.beforeReplicaRead(readTs));
   }
 
-  #inFlightAtOrBelow(ts: Ts): Key | undefined {
-    for (const [key, lock] of this.#parts.locks.writtenEntries()) {
-      if (lock.startTs <= ts && lock.minCommitTs <= ts && !this.#parts.latches.isFree(key)) return key;
+  #findKeyCommittingBy(ts: Ts): Key | undefined {
+    for (const [key, lock] of this.#dependencies.locks.writtenEntries()) {
+      if (lock.startTs <= ts && lock.minCommitTs <= ts && !this.#dependencies.latches.isFree(key)) return key;
     }
     return undefined;
   }
@@ -53,38 +53,39 @@ export class PendingCommits {
    * transactions in `except`. Returns 0 if it is unknown.
    */
   resolvedTs(freshTs: Ts, except?: ReadonlySet<Ts>): Ts {
-    if (!this.#parts.lifecycle.hasValidLocks) return NO_TS;
-    this.#parts.concurrency.maxTs.advance(freshTs);
-    const oldest = this.#oldest(except);
+    if (!this.#dependencies.lifecycle.hasValidLocks) return NO_TS;
+    this.#dependencies.concurrency.maxTs.advance(freshTs);
+    const oldest = this.#earliestPendingCommit(except);
     let resolved = oldest !== undefined && oldest.earliestTs <= freshTs ? ((oldest.earliestTs - 1n) as Ts) : freshTs;
-    for (const commitTs of this.#parts.unguarded.values()) if (commitTs <= resolved) resolved = (commitTs - 1n) as Ts;
+    for (const commitTs of this.#dependencies.unguarded.values())
+      if (commitTs <= resolved) resolved = (commitTs - 1n) as Ts;
     return resolved;
   }
 
   /** The transaction that keeps `resolvedTs` down, if one does. */
   oldestTransaction(except?: ReadonlySet<Ts>): { readonly startTs: Ts; readonly primary: Key } | undefined {
-    return this.#oldest(except)?.lock;
+    return this.#earliestPendingCommit(except)?.lock;
   }
 
   /** The start_ts of the transactions whose locks are stored only in the `l` family. */
   get largeTransactions(): readonly Ts[] {
-    return Array.from(this.#parts.locks.stored.transactions(), ({ startTs }) => startTs);
+    return Array.from(this.#dependencies.locks.stored.transactions(), ({ startTs }) => startTs);
   }
 
   /** Returns the lock that could commit first, and its earliest commit timestamp. */
-  #oldest(
+  #earliestPendingCommit(
     except?: ReadonlySet<Ts>,
   ): { readonly lock: Pick<Lock, 'startTs' | 'primary'>; readonly earliestTs: Ts } | undefined {
-    const { pushed } = this.#parts.concurrency;
+    const { pushed } = this.#dependencies.concurrency;
     let oldest: { readonly lock: Pick<Lock, 'startTs' | 'primary'>; readonly earliestTs: Ts } | undefined;
     const consider = (lock: Pick<Lock, 'startTs' | 'primary'>, minCommitTs: Ts): void => {
       const atLeast = pushed.earliest(lock.startTs);
       const earliestTs = minCommitTs > atLeast ? minCommitTs : atLeast;
       if (oldest === undefined || earliestTs < oldest.earliestTs) oldest = { lock, earliestTs };
     };
-    for (const transaction of this.#parts.locks.stored.transactions())
+    for (const transaction of this.#dependencies.locks.stored.transactions())
       if (except?.has(transaction.startTs) !== true) consider(transaction, NO_TS);
-    for (const [, lock] of this.#parts.locks.writtenEntries()) consider(lock, lock.minCommitTs);
+    for (const [, lock] of this.#dependencies.locks.writtenEntries()) consider(lock, lock.minCommitTs);
     return oldest;
   }
 }

@@ -7,7 +7,7 @@ import { KeyList } from './key-list.ts';
 /** A list is rebuilt when it has this many more released keys than held ones. */
 const MAX_STALE_KEYS = 1024;
 
-interface Holder {
+interface LockHolder {
   /** Released keys stay in the list. */
   keys: KeyList;
   count: number;
@@ -15,7 +15,7 @@ interface Holder {
 
 export class PessimisticLocks {
   readonly #byKey = new GcFriendlyMap<Key, Lock>();
-  readonly #holders = new GcFriendlyMap<Ts, Holder>();
+  readonly #holders = new GcFriendlyMap<Ts, LockHolder>();
 
   get size(): number {
     return this.#byKey.size;

@@ -21,7 +21,7 @@ import type { LockTable } from './lock-table.ts';
 import { checkRange, epochNotMatch } from './region-checks.ts';
 import type { TableWriteTimes } from './table-write-times.ts';
 
-export interface RangeChecksParts {
+export interface RangeChecksDependencies {
   readonly kv: RegionKv;
   readonly locks: LockTable;
   readonly newest: TableWriteTimes;
@@ -31,10 +31,10 @@ export interface RangeChecksParts {
 }
 
 export class RangeChecks {
-  readonly #parts: RangeChecksParts;
+  readonly #dependencies: RangeChecksDependencies;
 
-  constructor(parts: RangeChecksParts) {
-    this.#parts = parts;
+  constructor(parts: RangeChecksDependencies) {
+    this.#dependencies = parts;
   }
 
   /**
@@ -42,7 +42,7 @@ export class RangeChecks {
    * being searched, because reading it again is no more work.
    */
   mayHaveChanged(locks: readonly RangeLock[], readTs: Ts, ownTs: Ts, from = 0): ValueOrPromise<boolean> {
-    const { newest, read } = this.#parts;
+    const { newest, read } = this.#dependencies;
     for (let i = from; i < locks.length; i++) {
       const { range } = locks[i]!;
       if (newest.isUnchangedSince(range, readTs)) continue;
@@ -59,7 +59,7 @@ export class RangeChecks {
    * `isBrief`, a range that takes more than one step to search counts as changed.
    */
   async firstChanged(reads: readonly RangeRead[], ownTs: Ts, { isBrief = false } = {}): Promise<Key | undefined> {
-    const { kv, locks, read } = this.#parts;
+    const { kv, locks, read } = this.#dependencies;
     const { version } = kv.epoch;
     for (const { range } of reads) checkRange(kv, range);
     read();
@@ -77,7 +77,7 @@ export class RangeChecks {
   }
 
   async #hasChanged(whole: KeyRange, sinceTs: Ts, ownTs: Ts, isBrief: boolean): Promise<boolean> {
-    const { newest, read, timers } = this.#parts;
+    const { newest, read, timers } = this.#dependencies;
     if (newest.isUnchangedSince(whole, sinceTs)) return false;
     for (let range = whole; ; await yieldNow(timers)) {
       const found = await searchChanges(read(), { range, sinceTs }, ownTs);

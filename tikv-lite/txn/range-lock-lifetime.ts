@@ -22,22 +22,22 @@ import type { RegionKv } from '../raftstore/region-kv.ts';
 import type { ConcurrencyManager } from './concurrency-manager.ts';
 import type { LockWaits } from './lock-waits.ts';
 import {
-  decodeIdleChecks,
+  decodeLockIdleCounter,
   decodeRangeLocks,
-  encodeIdleChecks,
+  encodeLockIdleCounter,
   encodeRangeLocks,
   type RangeLockRecord,
 } from './range-lock-records.ts';
-import { RangeHolder, type RangeLockTable } from './range-lock-table.ts';
+import { RangeLockHolder, type RangeLockTable } from './range-lock-table.ts';
 
-const CHECK_MS = 500;
+const EXPIRY_CHECK_INTERVAL_MS = 500;
 /** Locks expire after 20 seconds without a heartbeat. Checks are counted, so that a stalled store expires nothing. */
 const MAX_IDLE_CHECKS = 40;
 /** The number of locks or intents in one record, and of records in one page of the load. */
-const RECORD_ENTRIES = 256;
-const LOAD_PAGE = 64;
+const ENTRIES_PER_RECORD = 256;
+const LOAD_PAGE_SIZE = 64;
 
-export interface RangeLockLifetimeParts {
+export interface RangeLockLifetimeDependencies {
   readonly kv: RegionKv;
   readonly table: RangeLockTable;
   readonly waits: LockWaits;
@@ -46,39 +46,39 @@ export interface RangeLockLifetimeParts {
 }
 
 export class RangeLockLifetime {
-  readonly #parts: RangeLockLifetimeParts;
+  readonly #dependencies: RangeLockLifetimeDependencies;
   #nextCheck: TimerHandle | undefined;
   #isClosed = false;
 
-  constructor(parts: RangeLockLifetimeParts) {
-    this.#parts = parts;
+  constructor(parts: RangeLockLifetimeDependencies) {
+    this.#dependencies = parts;
   }
 
   /** Records that the holder's client is alive, and makes its locks expire once it is silent. */
-  renew(holder: RangeHolder): void {
+  renew(holder: RangeLockHolder): void {
     holder.quietChecks = 0;
-    this.#checkLater();
+    this.#scheduleExpiryCheck();
   }
 
   /** Releases the locks of a holder. Returns a promise if their records have to be deleted. */
-  release(holder: RangeHolder): Promise<void> | undefined {
-    const { table, waits } = this.#parts;
+  release(holder: RangeLockHolder): Promise<void> | undefined {
+    const { table, waits } = this.#dependencies;
     table.release(holder);
     waits.wakeWaitersOf(holder.startTs);
     return this.#deleteRecords(holder);
   }
 
   /** Like `release`, without waiting. If the records stay, the leader that loads them lets them expire. */
-  drop(holder: RangeHolder): void {
+  drop(holder: RangeLockHolder): void {
     this.release(holder)?.catch(reportIfBug);
   }
 
   /** Writes all locks of remote clients to the Raft log, in place of the records of earlier handovers. */
   async persistAll(): Promise<void> {
-    await Promise.all(this.#parts.table.holders().map((holder) => this.#rewriteRecords(holder)));
+    await Promise.all(this.#dependencies.table.holders().map((holder) => this.#rewriteRecords(holder)));
   }
 
-  async #rewriteRecords(holder: RangeHolder): Promise<void> {
+  async #rewriteRecords(holder: RangeLockHolder): Promise<void> {
     const { startTs, locks, quietChecks, records } = holder;
     const intents = holder.intents.keys();
     const first = locks[0]?.range.start ?? intents[0];
@@ -88,15 +88,15 @@ export class RangeLockLifetime {
     await Promise.all([
       deleted,
       this.persist(holder, { locks, intents }),
-      this.#putRecord(holder, encodeIdleChecks(startTs, first, quietChecks, records.length)),
+      this.#putRecord(holder, encodeLockIdleCounter(startTs, first, quietChecks, records.length)),
     ]);
   }
 
-  async persist(holder: RangeHolder, { locks, intents }: Omit<RangeLockRecord, 'startTs'>): Promise<void> {
+  async persist(holder: RangeLockHolder, { locks, intents }: Omit<RangeLockRecord, 'startTs'>): Promise<void> {
     if (holder.quietChecks === undefined) return;
     const proposals: Promise<void>[] = [];
-    for (let at = 0; at < Math.max(locks.length, intents.length); at += RECORD_ENTRIES) {
-      const end = at + RECORD_ENTRIES;
+    for (let at = 0; at < Math.max(locks.length, intents.length); at += ENTRIES_PER_RECORD) {
+      const end = at + ENTRIES_PER_RECORD;
       const record = { startTs: holder.startTs, locks: locks.slice(at, end), intents: intents.slice(at, end) };
       proposals.push(this.#putRecord(holder, encodeRangeLocks(record, holder.records.length)));
     }
@@ -105,31 +105,31 @@ export class RangeLockLifetime {
 
   /** Takes over the locks that earlier leaders have written. */
   async load(): Promise<void> {
-    const { kv, table } = this.#parts;
+    const { kv, table } = this.#dependencies;
     // A merged region has a silence record from each part, and the shortest silence is the true one.
     const silences = new Map(table.holders().map((holder) => [holder, holder.quietChecks]));
     for (let range = familyRange(RANGE_LOCK_FAMILY, kv.regionRange); ; ) {
-      const page = await kv.read().scan(range, LOAD_PAGE, false);
+      const page = await kv.read().scan(range, LOAD_PAGE_SIZE, false);
       for (const pair of page) {
         const holder = this.#loadRecord(pair);
-        const silence = Math.min(silences.get(holder) ?? Infinity, decodeIdleChecks(pair) ?? Infinity);
+        const silence = Math.min(silences.get(holder) ?? Infinity, decodeLockIdleCounter(pair) ?? Infinity);
         if (silence !== Infinity) silences.set(holder, silence);
         holder.quietChecks = silences.get(holder) ?? 0;
-        this.#checkLater();
+        this.#scheduleExpiryCheck();
       }
-      const last = page[LOAD_PAGE - 1];
+      const last = page[LOAD_PAGE_SIZE - 1];
       if (last === undefined) return;
       range = { start: nextKey(last.key), end: range.end };
     }
   }
 
-  #loadRecord(pair: KvPair): RangeHolder {
-    const { kv, table, concurrency } = this.#parts;
+  #loadRecord(pair: KvPair): RangeLockHolder {
+    const { kv, table, concurrency } = this.#dependencies;
     const { startTs, locks, intents } = decodeRangeLocks(pair);
     const holder = table.enter(startTs);
     if (holder.records.includes(pair.key)) return holder;
     holder.records.push(pair.key);
-    const stored = new RangeHolder(startTs);
+    const stored = new RangeLockHolder(startTs);
     stored.locks = [...locks];
     for (const key of intents) stored.intents.add(key);
     if (!concurrency.endedRangeHolders.has(startTs)) table.adopt(stored, kv.regionRange);
@@ -137,20 +137,20 @@ export class RangeLockLifetime {
   }
 
   /** Takes over the locks in this region's range from a region of the same store, after a split or a merge. */
-  inherit(holders: readonly RangeHolder[], range: KeyRange): void {
+  inherit(holders: readonly RangeLockHolder[], range: KeyRange): void {
     for (const from of holders) {
-      const holder = this.#parts.table.adopt(from, range);
+      const holder = this.#dependencies.table.adopt(from, range);
       if (holder === undefined) continue;
       holder.records.push(...from.records);
-      if (holder.quietChecks !== undefined) this.#checkLater();
+      if (holder.quietChecks !== undefined) this.#scheduleExpiryCheck();
     }
   }
 
   /** Keeps only the locks in the region's new, smaller range. Returns copies of the holders as they were. */
-  shrink(): readonly RangeHolder[] {
-    const { table, kv } = this.#parts;
+  shrink(): readonly RangeLockHolder[] {
+    const { table, kv } = this.#dependencies;
     const copies = table.holders().map((holder) => {
-      const copy = Object.assign(new RangeHolder(holder.startTs), holder, { locks: [...holder.locks] });
+      const copy = Object.assign(new RangeLockHolder(holder.startTs), holder, { locks: [...holder.locks] });
       table.release(holder);
       return copy;
     });
@@ -163,43 +163,44 @@ export class RangeLockLifetime {
     this.#nextCheck?.cancel();
   }
 
-  #putRecord(holder: RangeHolder, { key, value }: KvPair): Promise<void> {
+  #putRecord(holder: RangeLockHolder, { key, value }: KvPair): Promise<void> {
     holder.records.push(key);
     return this.#propose([{ kind: 'put', key, value }]);
   }
 
-  #deleteRecords(holder: RangeHolder): Promise<void> | undefined {
-    const operations = this.#ownRecords(holder).map((key): WriteOperation => ({ kind: 'delete', key }));
+  #deleteRecords(holder: RangeLockHolder): Promise<void> | undefined {
+    const operations = this.#recordKeysInRegion(holder).map((key): WriteOperation => ({ kind: 'delete', key }));
     return operations.length === 0 ? undefined : this.#propose(operations);
   }
 
   /** After a split, some records of a holder lie in another region. */
-  #ownRecords({ records }: RangeHolder): readonly Key[] {
+  #recordKeysInRegion({ records }: RangeLockHolder): readonly Key[] {
     if (records.length === 0) return records;
-    const { start, end } = familyRange(RANGE_LOCK_FAMILY, this.#parts.kv.regionRange);
+    const { start, end } = familyRange(RANGE_LOCK_FAMILY, this.#dependencies.kv.regionRange);
     return records.filter((key) => key >= start && (end === undefined || key < end));
   }
 
   async #propose(operations: readonly WriteOperation[]): Promise<void> {
-    await this.#parts.kv.propose(operations);
+    await this.#dependencies.kv.propose(operations);
   }
 
-  #checkLater(): void {
-    if (!this.#isClosed) this.#nextCheck ??= this.#parts.timers.after(CHECK_MS, () => this.#check());
+  #scheduleExpiryCheck(): void {
+    if (!this.#isClosed)
+      this.#nextCheck ??= this.#dependencies.timers.after(EXPIRY_CHECK_INTERVAL_MS, () => this.#checkLockExpiry());
   }
 
-  #check(): void {
+  #checkLockExpiry(): void {
     this.#nextCheck = undefined;
-    for (const holder of this.#parts.table.holders()) {
+    for (const holder of this.#dependencies.table.holders()) {
       if (holder.quietChecks === undefined) continue;
       if (++holder.quietChecks > MAX_IDLE_CHECKS || this.#hasTransactionEnded(holder.startTs)) this.drop(holder);
-      else this.#checkLater();
+      else this.#scheduleExpiryCheck();
     }
   }
 
   /** A holder without locks is left when the records of a finished transaction were loaded. */
   #hasTransactionEnded(startTs: Ts): boolean {
-    const { table, concurrency } = this.#parts;
+    const { table, concurrency } = this.#dependencies;
     const holder = table.holder(startTs);
     return (holder?.locks.length === 0 && holder.intents.length === 0) || concurrency.isAbandoned(startTs);
   }

@@ -6,16 +6,16 @@
  */
 
 import { GcFriendlyMap, type Key, type KeyRange, type Timers, type Ts } from '../../base/index.ts';
-import { clip, endOf, rangeContains } from '../kv/key-tree.ts';
+import { clipRange, endOf, rangeContains } from '../kv/key-tree.ts';
 import { RangeMap } from '../kv/range-map.ts';
 import { areInConflict, type RangeLock, type RangeLockMode } from '../mvcc/range-lock.ts';
 import { KeyList } from './key-list.ts';
 
 /** The number of locks of a finished transaction that are removed between two yields. */
-const REMOVED_PER_SLICE = 512;
+const LOCKS_REMOVED_PER_YIELD = 512;
 
 /** The locks of one transaction in one region. */
-export class RangeHolder {
+export class RangeLockHolder {
   readonly startTs: Ts;
   /** In the order in which they were granted. They may overlap. */
   locks: RangeLock[] = [];
@@ -39,14 +39,14 @@ export interface Conflict {
 }
 
 interface Grant {
-  readonly holder: RangeHolder;
+  readonly holder: RangeLockHolder;
   readonly mode: RangeLockMode;
 }
 
 export class RangeLockTable {
   readonly #timers: Timers;
   readonly #grants = new RangeMap<readonly Grant[]>(areSameGrants);
-  readonly #holders = new GcFriendlyMap<Ts, RangeHolder>();
+  readonly #holders = new GcFriendlyMap<Ts, RangeLockHolder>();
 
   constructor(timers: Timers) {
     this.#timers = timers;
@@ -57,26 +57,26 @@ export class RangeLockTable {
     return this.#holders.size;
   }
 
-  holders(): RangeHolder[] {
+  holders(): RangeLockHolder[] {
     return [...this.#holders.values()];
   }
 
-  holder(startTs: Ts): RangeHolder | undefined {
+  holder(startTs: Ts): RangeLockHolder | undefined {
     return this.#holders.size === 0 ? undefined : this.#holders.get(startTs);
   }
 
   /** Returns the holder of a transaction, and creates it if necessary. */
-  enter(startTs: Ts): RangeHolder {
+  enter(startTs: Ts): RangeLockHolder {
     let holder = this.#holders.get(startTs);
     if (holder === undefined) {
-      holder = new RangeHolder(startTs);
+      holder = new RangeLockHolder(startTs);
       this.#holders.set(startTs, holder);
     }
     return holder;
   }
 
   /** Adds a lock without checking for conflicts. The holder need not have been entered. */
-  grant(holder: RangeHolder, lock: RangeLock): void {
+  grant(holder: RangeLockHolder, lock: RangeLock): void {
     const grant: Grant = { holder, mode: lock.mode };
     holder.locks.push(lock);
     this.#grants.update(lock.range, (grants = []) =>
@@ -84,10 +84,10 @@ export class RangeLockTable {
     );
   }
 
-  release(holder: RangeHolder): void {
+  release(holder: RangeLockHolder): void {
     holder.isReleased = true;
     if (this.#holders.get(holder.startTs) === holder) this.#holders.delete(holder.startTs);
-    for (const { range } of holder.locks.splice(-REMOVED_PER_SLICE)) {
+    for (const { range } of holder.locks.splice(-LOCKS_REMOVED_PER_YIELD)) {
       this.#grants.update(range, (grants) => {
         const others = grants?.filter((grant) => grant.holder !== holder);
         return others?.length === 0 ? undefined : others;
@@ -99,13 +99,13 @@ export class RangeLockTable {
   /** Returns a transaction other than `ownTs` whose range lock forbids writing the key. */
   blockerOfWrite(key: Key, ownTs: Ts): Ts | undefined {
     if (this.#grants.size === 0) return undefined;
-    return this.#grants.at(key)?.find(({ holder }) => isOther(holder, ownTs))?.holder.startTs;
+    return this.#grants.at(key)?.find(({ holder }) => isOtherTransaction(holder, ownTs))?.holder.startTs;
   }
 
   /** Returns all transactions other than `ownTs` whose range locks on the key conflict with a lock or with a write. */
   blockers(key: Key, wanted: RangeLockMode | 'write', ownTs: Ts): Ts[] {
     const blocks = ({ holder, mode }: Grant): boolean =>
-      isOther(holder, ownTs) && (wanted === 'write' || areInConflict(mode, wanted));
+      isOtherTransaction(holder, ownTs) && (wanted === 'write' || areInConflict(mode, wanted));
     return [
       ...new Set(
         this.#grants
@@ -133,7 +133,7 @@ export class RangeLockTable {
 
   /** Returns the first conflict of a lock with the range locks and write intents of other transactions. */
   firstConflict({ range, mode }: RangeLock, ownTs: Ts): Conflict | undefined {
-    let first = mode === 'gap' ? undefined : this.#firstGranted(range, mode, ownTs);
+    let first = mode === 'gap' ? undefined : this.#firstConflictingGrant(range, mode, ownTs);
     for (const { startTs, intents } of this.#holders.values()) {
       const key = startTs === ownTs ? undefined : intents.first(range.start, first?.key ?? endOf(range));
       if (key !== undefined) first = { key, holderTs: startTs };
@@ -141,8 +141,9 @@ export class RangeLockTable {
     return first;
   }
 
-  #firstGranted(range: KeyRange, mode: RangeLockMode, ownTs: Ts): Conflict | undefined {
-    const conflicts = (grant: Grant): boolean => isOther(grant.holder, ownTs) && areInConflict(grant.mode, mode);
+  #firstConflictingGrant(range: KeyRange, mode: RangeLockMode, ownTs: Ts): Conflict | undefined {
+    const conflicts = (grant: Grant): boolean =>
+      isOtherTransaction(grant.holder, ownTs) && areInConflict(grant.mode, mode);
     const segment = this.#grants.find(range, ({ value }) => value.some(conflicts));
     const grant = segment?.value.find(conflicts);
     if (segment === undefined || grant === undefined) return undefined;
@@ -150,8 +151,8 @@ export class RangeLockTable {
   }
 
   /** Adds the part of another table's holder that lies in `range`, after a split or a merge. */
-  adopt(from: RangeHolder, range: KeyRange): RangeHolder | undefined {
-    const locks = from.locks.map(({ range: own, mode }) => ({ range: clip(own, range), mode }));
+  adopt(from: RangeLockHolder, range: KeyRange): RangeLockHolder | undefined {
+    const locks = from.locks.map(({ range: own, mode }) => ({ range: clipRange(own, range), mode }));
     const inside = locks.filter((lock) => lock.range.start < endOf(lock.range));
     const intents = from.intents.keys().filter((key) => rangeContains(range, key));
     if (inside.length + intents.length === 0) return undefined;
@@ -163,7 +164,7 @@ export class RangeLockTable {
   }
 }
 
-function isOther(holder: RangeHolder, ownTs: Ts): boolean {
+function isOtherTransaction(holder: RangeLockHolder, ownTs: Ts): boolean {
   return holder.startTs !== ownTs && !holder.isReleased;
 }
 

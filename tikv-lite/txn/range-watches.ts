@@ -4,7 +4,7 @@
  */
 
 import type { Key, KeyRange, Ts, ValueOrPromise } from '../../base/index.ts';
-import { clip, endOf, rangeContains } from '../kv/key-tree.ts';
+import { clipRange, endOf, rangeContains } from '../kv/key-tree.ts';
 import type { PrewriteRequest } from '../mvcc/commands/prewrite.ts';
 import type { MaxTs } from '../mvcc/max-ts.ts';
 import type { RangeRead } from '../mvcc/range-lock.ts';
@@ -32,7 +32,7 @@ interface SharedWatches {
 export class RangeWatches {
   readonly #regionAt: (key: Key) => WatchedRegion | undefined;
   /** The watches of the prewrites in progress. Those of one transaction arrive together, and share one search. */
-  readonly #open = new Map<Ts, SharedWatches>();
+  readonly #watchesByStartTs = new Map<Ts, SharedWatches>();
 
   constructor(regionAt: (key: Key) => WatchedRegion | undefined) {
     this.#regionAt = regionAt;
@@ -44,17 +44,17 @@ export class RangeWatches {
     reads: readonly RangeRead[],
     prewrite: (areUnchanged: () => boolean) => ValueOrPromise<R>,
   ): Promise<R> {
-    const open = this.#open.get(startTs);
-    const shared = open !== undefined && areSame(open.reads, reads) ? open : this.#watch(startTs, reads);
+    const open = this.#watchesByStartTs.get(startTs);
+    const shared = open !== undefined && areSameRangeReads(open.reads, reads) ? open : this.#watch(startTs, reads);
     if (shared === undefined) return prewrite(() => false);
-    this.#open.set(startTs, shared);
+    this.#watchesByStartTs.set(startTs, shared);
     shared.users++;
     try {
       await Promise.all(shared.watches.map(({ searched }) => searched));
       return await prewrite(() => shared.watches.every((watch) => watch.isUnchanged()));
     } finally {
       if (--shared.users === 0) {
-        this.#open.delete(startTs);
+        this.#watchesByStartTs.delete(startTs);
         for (const watch of shared.watches) watch.close();
       }
     }
@@ -67,7 +67,7 @@ export class RangeWatches {
       for (let { start } = range; start < endOf(range); ) {
         const region = this.#regionAt(start);
         if (region === undefined || !rangeContains(region.range, start)) return undefined;
-        const part = { range: clip(range, region.range), sinceTs };
+        const part = { range: clipRange(range, region.range), sinceTs };
         if (groups.get(region)?.push(part) === undefined) groups.set(region, [part]);
         start = endOf(region.range);
       }
@@ -92,7 +92,7 @@ export function afterValidation(request: PrewriteRequest, areUnchanged: boolean,
   return request;
 }
 
-function areSame(a: readonly RangeRead[], b: readonly RangeRead[]): boolean {
+function areSameRangeReads(a: readonly RangeRead[], b: readonly RangeRead[]): boolean {
   const isInB = ({ range, sinceTs }: RangeRead, i: number): boolean =>
     sinceTs === b[i]?.sinceTs && range.start === b[i].range.start && range.end === b[i].range.end;
   return a.length === b.length && a.every(isInB);

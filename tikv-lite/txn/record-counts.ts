@@ -14,9 +14,9 @@ import type { RecordCount } from './region-service.ts';
 /** Beyond this limit the least recently used table is evicted and must be counted again. */
 const MAX_TABLES = 4096;
 /** The number of recent commits kept per table, for readers at older timestamps. */
-const MAX_RECENT = 64;
+const MAX_RECENT_DELTAS = 64;
 
-interface Tally {
+interface TableRowCount {
   /** The row count when tracking began. Undefined until a reader reports it. */
   base: number | undefined;
   /** The net change since then. */
@@ -30,16 +30,16 @@ interface Tally {
 
 export class RecordCounts {
   /** Keyed by the record prefix of the table. */
-  readonly #tallies = new LruCache<Key, Tally>(MAX_TABLES);
+  readonly #countsByTable = new LruCache<Key, TableRowCount>(MAX_TABLES);
 
   /**
    * Requires that no lock of the table can commit at or below `ts`, and that nothing newer than `newestTs` has been
    * written. Returns undefined if `ts` is too old.
    */
   at(prefix: Key, ts: Ts, newestTs: Ts): RecordCount | undefined {
-    const tally = this.#tallies.entries.get(prefix) ?? emptyTally(newestTs);
+    const tally = this.#countsByTable.entries.get(prefix) ?? emptyRowCount(newestTs);
     if (ts < tally.horizon) return undefined;
-    this.#tallies.set(prefix, tally);
+    this.#countsByTable.set(prefix, tally);
     let { growth } = tally;
     for (const { commitTs, records } of tally.recent) if (commitTs > ts) growth -= records;
     if (tally.base !== undefined) return { kind: 'known', records: tally.base + growth };
@@ -52,35 +52,35 @@ export class RecordCounts {
 
   applied(growths: readonly RecordCountDelta[]): void {
     for (const { prefix, commitTs, records } of growths) {
-      const tally = this.#tallies.entries.get(prefix);
+      const tally = this.#countsByTable.entries.get(prefix);
       if (tally === undefined) continue;
       // It is unknown whether the readers that are counting have seen this commit.
       const isBelowCount = tally.base === undefined && commitTs <= tally.countedAt;
-      if (records === undefined || isBelowCount) this.#tallies.delete(prefix);
-      else grow(tally, commitTs, records);
+      if (records === undefined || isBelowCount) this.#countsByTable.delete(prefix);
+      else addCountDelta(tally, commitTs, records);
     }
   }
 
   /** Discards the counts of the tables that overlap the range, by default all. */
   forget(range: KeyRange = { start: MIN_KEY, end: undefined }): void {
-    for (const prefix of this.#tallies.entries.keys()) {
+    for (const prefix of this.#countsByTable.entries.keys()) {
       const beginsInside = rangeContains(range, prefix);
-      if (beginsInside || range.start.startsWith(prefix)) this.#tallies.delete(prefix);
+      if (beginsInside || range.start.startsWith(prefix)) this.#countsByTable.delete(prefix);
     }
   }
 }
 
-function emptyTally(horizon: Ts): Tally {
+function emptyRowCount(horizon: Ts): TableRowCount {
   return { base: undefined, growth: 0, horizon, recent: [], countedAt: NO_TS };
 }
 
-function grow(tally: Tally, commitTs: Ts, records: number): void {
+function addCountDelta(tally: TableRowCount, commitTs: Ts, records: number): void {
   const { recent } = tally;
   tally.growth += records;
   const last = recent.at(-1);
   if (last?.commitTs === commitTs) last.records += records;
   else recent.push({ commitTs, records });
-  if (recent.length <= MAX_RECENT) return;
+  if (recent.length <= MAX_RECENT_DELTAS) return;
   const oldest = recent.shift()!;
   if (oldest.commitTs > tally.horizon) tally.horizon = oldest.commitTs;
 }

@@ -7,7 +7,7 @@ import type { Key, KeyRange } from '../../base/index.ts';
 import { rangeContains } from '../kv/key-tree.ts';
 import { RegionError, type RegionErrorDetails, type RegionErrorKind, type RegionKv } from '../raftstore/region-kv.ts';
 
-const BUSY_MS = 100;
+const BUSY_BACKOFF_MS = 100;
 
 /** Throws RegionError 'key-not-in-region'. */
 export function checkKey(kv: RegionKv, key: Key): void {
@@ -28,7 +28,7 @@ export function checkRange(kv: RegionKv, range: KeyRange): void {
   if (end !== undefined && (range.start >= end || range.end === undefined || range.end > end)) throw notInRegion(kv);
 }
 
-export function refused(
+export function newRegionError(
   kind: RegionErrorKind,
   { regionId }: RegionKv,
   message: string,
@@ -39,20 +39,20 @@ export function refused(
 
 export function epochNotMatch(kv: RegionKv): RegionError {
   const message = 'the range of the region changed while the command was under way';
-  return refused('epoch-not-match', kv, message, { currentRegions: [kv.region] });
+  return newRegionError('epoch-not-match', kv, message, { currentRegions: [kv.region] });
 }
 
 /** The error for a replica that leads, or is about to, but cannot serve yet. */
 export function notServing(kv: RegionKv): RegionError {
   const leader = kv.isLeader ? kv.peer : kv.leader;
-  return refused('not-leader', kv, 'the lock table of the region is not loaded', { leader });
+  return newRegionError('not-leader', kv, 'the lock table of the region is not loaded', { leader });
 }
 
 /** The error for full lock wait queues. */
 export function tooManyWaitersError(kv: RegionKv): RegionError {
-  return refused('server-is-busy', kv, 'too many requests wait for locks', { backOffMs: BUSY_MS });
+  return newRegionError('server-is-busy', kv, 'too many requests wait for locks', { backOffMs: BUSY_BACKOFF_MS });
 }
 
 function notInRegion(kv: RegionKv): RegionError {
-  return refused('key-not-in-region', kv, 'the region does not hold the key', { currentRegions: [kv.region] });
+  return newRegionError('key-not-in-region', kv, 'the region does not hold the key', { currentRegions: [kv.region] });
 }

@@ -47,11 +47,11 @@ export interface RegionHostOptions {
 export type ClusterDeadlocks = Pick<DeadlockServiceOptions, 'storeId' | 'client' | 'findDetector'>;
 
 /** The first term in which a region created by a split can have a leader. Its log begins in the previous term. */
-const FIRST_TERM_OF_A_CHILD = 6;
+const FIRST_TERM_AFTER_SPLIT = 6;
 /** How long calls wait for a region that has a new leader here and does not serve yet. */
 const START_LIMIT_MS = 1000;
 
-interface Start {
+interface PendingRegionStart {
   readonly over: Promise<void>;
   readonly end: () => void;
   readonly limit: TimerHandle;
@@ -65,7 +65,7 @@ export class RegionHost implements RegionObserver {
   /** The regions sorted by start key, rebuilt lazily after a change. */
   #sorted: readonly TransactionRegion[] | undefined;
   /** The starting regions that requests are waiting for. */
-  readonly #starts = new Map<RegionId, Start>();
+  readonly #pendingStarts = new Map<RegionId, PendingRegionStart>();
 
   constructor(options: RegionHostOptions) {
     this.#options = options;
@@ -74,7 +74,7 @@ export class RegionHost implements RegionObserver {
     this.concurrency.deferredCommits = new DeferredCommits(timers);
     if (deadlocks === undefined) return;
     const detector = this.concurrency.deadlocks;
-    const isDetector = (): boolean => this.#leadsFirst();
+    const isDetector = (): boolean => this.#leadsFirstRegion();
     this.concurrency.deadlockService = new DeadlockService({ ...deadlocks, timers, detector, isDetector });
   }
 
@@ -97,7 +97,7 @@ export class RegionHost implements RegionObserver {
     return this.regions.flatMap((region) => region.waits.present());
   }
 
-  #leadsFirst(): boolean {
+  #leadsFirstRegion(): boolean {
     return this.floor(MIN_KEY)?.range.start === MIN_KEY;
   }
 
@@ -112,33 +112,33 @@ export class RegionHost implements RegionObserver {
    */
   untilStarted(regionId: RegionId): Promise<void> | undefined {
     if (this.#regions.get(regionId)?.lifecycle.isStarting === false) return undefined;
-    let start = this.#starts.get(regionId);
+    let start = this.#pendingStarts.get(regionId);
     if (start === undefined) {
       let end = (): void => undefined;
       const over = new Promise<void>((resolve) => {
         end = resolve;
       });
-      start = { over, end, limit: this.#options.timers.after(START_LIMIT_MS, () => this.#started(regionId)) };
-      this.#starts.set(regionId, start);
+      start = { over, end, limit: this.#options.timers.after(START_LIMIT_MS, () => this.#onRegionStarted(regionId)) };
+      this.#pendingStarts.set(regionId, start);
     }
     return start.over;
   }
 
-  #started(regionId: RegionId): void {
-    const start = this.#starts.get(regionId);
-    this.#starts.delete(regionId);
+  #onRegionStarted(regionId: RegionId): void {
+    const start = this.#pendingStarts.get(regionId);
+    this.#pendingStarts.delete(regionId);
     start?.limit.cancel();
     start?.end();
   }
 
   /** By start key. */
   get regions(): readonly TransactionRegion[] {
-    return this.#sorted ?? this.#sort();
+    return this.#sorted ?? this.#sortRegions();
   }
 
   /** The last region that begins at or before `key`; the caller checks whether it holds the key. */
   floor(key: Key): TransactionRegion | undefined {
-    const regions = this.#sorted ?? this.#sort();
+    const regions = this.#sorted ?? this.#sortRegions();
     if (regions.length <= 1) return regions[0];
     return regions[partitionPoint(1, regions.length, (at) => regions[at]!.range.start <= key) - 1];
   }
@@ -168,18 +168,18 @@ export class RegionHost implements RegionObserver {
   becameLeader(kv: RegionKv): void {
     let region = this.#regions.get(kv.regionId);
     if (region === undefined) region = this.#open(kv);
-    else if (kv.term !== FIRST_TERM_OF_A_CHILD) region.lifecycle.disinherit();
+    else if (kv.term !== FIRST_TERM_AFTER_SPLIT) region.lifecycle.disinherit();
     // The replica reads only after this callback.
     const led = region;
     void Promise.resolve().then(() => led.lifecycle.lead());
   }
 
   lostLeadership(regionId: RegionId): void {
-    this.#drop(regionId, 'not-leader', 'the region has another leader');
+    this.#closeRegion(regionId, 'not-leader', 'the region has another leader');
   }
 
   removed(regionId: RegionId): void {
-    this.#drop(regionId, 'region-not-found', 'the region is no longer on this store');
+    this.#closeRegion(regionId, 'region-not-found', 'the region is no longer on this store');
   }
 
   split(parent: RegionKv, parts: readonly RegionKv[]): void {
@@ -196,7 +196,7 @@ export class RegionHost implements RegionObserver {
   merged(source: RegionId, target: RegionKv): void {
     const locks = this.#regions.get(source)?.lifecycle.mergedLocks;
     if (locks !== undefined) this.#regions.get(target.regionId)?.lifecycle.inherit(locks);
-    this.#drop(source, 'epoch-not-match', 'the region was merged into its neighbour');
+    this.#closeRegion(source, 'epoch-not-match', 'the region was merged into its neighbour');
     this.#sorted = undefined;
     this.#regions.get(target.regionId)?.lifecycle.grow();
   }
@@ -226,7 +226,7 @@ export class RegionHost implements RegionObserver {
 
   #open(kv: RegionKv): TransactionRegion {
     const { timers, oracle, lockTable, shortcuts } = this.#options;
-    const settled = (): void => this.#started(kv.regionId);
+    const settled = (): void => this.#onRegionStarted(kv.regionId);
     const { concurrency } = this;
     const region = new TransactionRegion({
       watches: this.#watches,
@@ -243,12 +243,12 @@ export class RegionHost implements RegionObserver {
     return region;
   }
 
-  #sort(): readonly TransactionRegion[] {
+  #sortRegions(): readonly TransactionRegion[] {
     this.#sorted = [...this.#regions.values()].sort((a, b) => (a.range.start < b.range.start ? -1 : 1));
     return this.#sorted;
   }
 
-  #drop(regionId: RegionId, kind: 'not-leader' | 'region-not-found' | 'epoch-not-match', message: string): void {
+  #closeRegion(regionId: RegionId, kind: 'not-leader' | 'region-not-found' | 'epoch-not-match', message: string): void {
     const region = this.#regions.get(regionId);
     if (region === undefined) return;
     this.#regions.delete(regionId);

@@ -18,18 +18,18 @@ import type { LeaderRangeLocks } from './leader-range-locks.ts';
 import type { LeaderWrites } from './leader-writes.ts';
 import type { LockTable } from './lock-table.ts';
 import type { LockWaits } from './lock-waits.ts';
-import type { RangeHolder, RangeLockTable } from './range-lock-table.ts';
+import type { RangeLockHolder, RangeLockTable } from './range-lock-table.ts';
 import { epochNotMatch, notServing } from './region-checks.ts';
 
-const LOAD_PAGE = 1024;
+const LOCK_LOAD_PAGE_SIZE = 1024;
 const RELOAD_PAUSE_MS = 50;
 
 export interface InheritedLocks {
   readonly keys: readonly (readonly [Key, Lock])[];
-  readonly ranges: readonly RangeHolder[];
+  readonly ranges: readonly RangeLockHolder[];
 }
 
-export interface RegionLifecycleParts {
+export interface RegionLifecycleDependencies {
   readonly kv: RegionKv;
   readonly concurrency: ConcurrencyManager;
   readonly timers: Timers;
@@ -46,17 +46,17 @@ export interface RegionLifecycleParts {
 }
 
 export class RegionLifecycle {
-  readonly #parts: RegionLifecycleParts;
+  readonly #dependencies: RegionLifecycleDependencies;
   /** False while the lock table may differ from the `l` family: nothing is served. */
-  #isLoaded = false;
+  #areLocksLoaded = false;
   /** False until max_ts covers the reads of earlier leaders. One-phase and async commits are rejected until then. */
-  #isSynced = false;
-  #syncs = 0;
+  #isMaxTsSynced = false;
+  #maxTsSyncSequence = 0;
   #isClosed = false;
   /** The reason why the region no longer serves. A later term of leadership gets a new object. */
-  #ended: RegionError | undefined;
+  #stopReason: RegionError | undefined;
   /** The sequence number of the latest lock table load. Earlier loads are ignored when they finish. */
-  #loads = 0;
+  #lockLoadSequence = 0;
   /** Callbacks that wait for the region to start serving. */
   #servingWaiters: (() => void)[] = [];
   /**
@@ -65,48 +65,48 @@ export class RegionLifecycle {
    */
   #failure: RegionError | undefined;
 
-  constructor(parts: RegionLifecycleParts) {
-    this.#parts = parts;
+  constructor(parts: RegionLifecycleDependencies) {
+    this.#dependencies = parts;
   }
 
   /** Whether the lock table matches the applied state. */
   get hasValidLocks(): boolean {
-    return this.#isLoaded && this.#failure === undefined;
+    return this.#areLocksLoaded && this.#failure === undefined;
   }
 
   get isSynced(): boolean {
-    return this.#isSynced;
+    return this.#isMaxTsSynced;
   }
 
   /** Whether the locks are loaded and the region has not been closed since. */
   get isOpen(): boolean {
-    return this.#isLoaded && !this.#isClosed;
+    return this.#areLocksLoaded && !this.#isClosed;
   }
 
   /** Returns the reason why the region will never serve again, if there is one. */
   finalError(): RegionError | undefined {
-    return this.#ended ?? this.#failure ?? (this.#isClosed ? notServing(this.#parts.kv) : undefined);
+    return this.#stopReason ?? this.#failure ?? (this.#isClosed ? notServing(this.#dependencies.kv) : undefined);
   }
 
   /** The applied state, once the lock table matches it. */
   read(): KvReader {
     if (this.#failure !== undefined) throw this.#failure;
-    if (this.#ended !== undefined) throw this.#ended;
-    if (!this.#isLoaded) throw notServing(this.#parts.kv);
-    return this.#parts.kv.read();
+    if (this.#stopReason !== undefined) throw this.#stopReason;
+    if (!this.#areLocksLoaded) throw notServing(this.#dependencies.kv);
+    return this.#dependencies.kv.read();
   }
 
   /** A term of leadership begins: loads the locks of the `l` family and fetches a timestamp; serves when both are done. */
   lead(): void {
-    this.#isLoaded = false;
-    this.#isSynced = false;
-    this.#sync();
+    this.#areLocksLoaded = false;
+    this.#isMaxTsSynced = false;
+    this.#syncMaxTs();
     this.loadIfNeeded();
   }
 
   /** Whether the region is still waiting for its locks or its timestamp. */
   get isStarting(): boolean {
-    return !this.#isClosed && this.#failure === undefined && !(this.#isLoaded && this.#isSynced);
+    return !this.#isClosed && this.#failure === undefined && !(this.#areLocksLoaded && this.#isMaxTsSynced);
   }
 
   /** Resolves when the region serves, or never will. */
@@ -121,19 +121,19 @@ export class RegionLifecycle {
   /** Ends all lock waits as timeouts. Commands in progress finish. */
   close(): void {
     this.#isClosed = true;
-    this.#parts.waits.close();
-    this.#parts.ranges.lifetime.close();
-    this.#parts.reservations.close();
+    this.#dependencies.waits.close();
+    this.#dependencies.ranges.lifetime.close();
+    this.#dependencies.reservations.close();
     this.#announceServing();
   }
 
   /** Called when this store no longer leads the region. All requests fail with `reason`. */
   end(reason: RegionError): void {
     this.#isClosed = true;
-    this.#ended = reason;
-    this.#parts.waits.close(reason);
-    this.#parts.ranges.lifetime.close();
-    this.#parts.reservations.close();
+    this.#stopReason = reason;
+    this.#dependencies.waits.close(reason);
+    this.#dependencies.ranges.lifetime.close();
+    this.#dependencies.reservations.close();
     this.#announceServing();
   }
 
@@ -146,70 +146,70 @@ export class RegionLifecycle {
    * lost, as in a crash, and their transactions detect that at commit.
    */
   reload(): void {
-    if (!this.#isLoaded) return;
-    this.#isLoaded = false;
-    this.#parts.waits.close();
-    this.#parts.locks.clearPessimistic();
-    if (!this.#parts.writes.areInFlight) this.loadIfNeeded();
+    if (!this.#areLocksLoaded) return;
+    this.#areLocksLoaded = false;
+    this.#dependencies.waits.close();
+    this.#dependencies.locks.clearPessimistic();
+    if (!this.#dependencies.writes.areInFlight) this.loadIfNeeded();
   }
 
   /** Drops the state outside the new, smaller range, and returns the locks that the other parts of the split inherit. */
   shrink(): InheritedLocks {
-    const keys = this.#parts.locks.retain(this.#parts.kv.regionRange);
-    const ranges = this.#parts.ranges.lifetime.shrink();
-    this.#parts.writes.lookForStored();
-    this.#parts.waits.closeOutside(this.#parts.kv.regionRange, epochNotMatch(this.#parts.kv));
+    const keys = this.#dependencies.locks.retain(this.#dependencies.kv.regionRange);
+    const ranges = this.#dependencies.ranges.lifetime.shrink();
+    this.#dependencies.writes.lookForStored();
+    this.#dependencies.waits.closeOutside(this.#dependencies.kv.regionRange, epochNotMatch(this.#dependencies.kv));
     return { keys, ranges };
   }
 
   /** The locks that the target of a merge inherits. Pessimistic locks reach it through the Raft log instead. */
   get mergedLocks(): InheritedLocks {
-    return { keys: [], ranges: this.#parts.rangeTable.holders() };
+    return { keys: [], ranges: this.#dependencies.rangeTable.holders() };
   }
 
   /** Takes over the in-memory locks in this region's range from its split parent, or from the source of a merge. */
   inherit({ keys, ranges }: InheritedLocks): void {
     for (const [key, lock] of keys)
-      if (rangeContains(this.#parts.kv.regionRange, key)) this.#parts.locks.apply({ key, lock });
-    this.#parts.ranges.lifetime.inherit(ranges, this.#parts.kv.regionRange);
+      if (rangeContains(this.#dependencies.kv.regionRange, key)) this.#dependencies.locks.apply({ key, lock });
+    this.#dependencies.ranges.lifetime.inherit(ranges, this.#dependencies.kv.regionRange);
   }
 
   /** Drops inherited locks, because another store has led the region in between. */
   disinherit(): void {
-    this.#parts.locks.clear();
+    this.#dependencies.locks.clear();
   }
 
   /** After a merge, reloads the locks from the `l` family and syncs max_ts to cover the reads of the other region. */
   grow(): void {
-    this.#isLoaded = false;
-    this.#isSynced = false;
-    this.#sync();
-    if (!this.#parts.writes.areInFlight) this.loadIfNeeded();
+    this.#areLocksLoaded = false;
+    this.#isMaxTsSynced = false;
+    this.#syncMaxTs();
+    if (!this.#dependencies.writes.areInFlight) this.loadIfNeeded();
   }
 
   /** Writes the in-memory locks to the Raft log, for the next leader. */
   async persistLocks(): Promise<void> {
-    await Promise.all([this.#parts.pessimistic.persist(), this.#parts.ranges.lifetime.persistAll()]);
+    await Promise.all([this.#dependencies.pessimistic.persist(), this.#dependencies.ranges.lifetime.persistAll()]);
   }
 
   /** Starts to load the lock table, unless it is loaded. */
   loadIfNeeded(): void {
-    if (this.#isClosed || this.#isLoaded) return;
-    const load = ++this.#loads;
-    this.#parts.locks.clearRecorded();
+    if (this.#isClosed || this.#areLocksLoaded) return;
+    const load = ++this.#lockLoadSequence;
+    this.#dependencies.locks.clearRecorded();
     this.#loadLocks().then(
       () => {
-        if (load !== this.#loads) return;
-        this.#parts.locks.retain(this.#parts.kv.regionRange);
-        this.#parts.writes.garbage.forget();
-        this.#parts.writes.counts.forget();
-        this.#isLoaded = true;
+        if (load !== this.#lockLoadSequence) return;
+        this.#dependencies.locks.retain(this.#dependencies.kv.regionRange);
+        this.#dependencies.writes.garbage.forget();
+        this.#dependencies.writes.counts.forget();
+        this.#areLocksLoaded = true;
         this.#announceServing();
       },
       (error: unknown) => {
-        if (load !== this.#loads) return;
+        if (load !== this.#lockLoadSequence) return;
         const mayLeadAgain = error instanceof RegionError && error.kind !== 'store-failed';
-        if (mayLeadAgain) this.#parts.timers.after(RELOAD_PAUSE_MS, () => this.loadIfNeeded());
+        if (mayLeadAgain) this.#dependencies.timers.after(RELOAD_PAUSE_MS, () => this.loadIfNeeded());
         else this.close();
       },
     );
@@ -217,34 +217,35 @@ export class RegionLifecycle {
 
   async #loadLocks(): Promise<void> {
     // A new leader may not read until it has a lease, which would otherwise be requested only at the next tick.
-    await this.#parts.kv.confirmLeadership?.();
-    await this.#parts.ranges.lifetime.load();
-    let range = familyRange(LOCK_FAMILY, this.#parts.kv.regionRange);
+    await this.#dependencies.kv.confirmLeadership?.();
+    await this.#dependencies.ranges.lifetime.load();
+    let range = familyRange(LOCK_FAMILY, this.#dependencies.kv.regionRange);
     for (;;) {
-      const page = await this.#parts.kv.read().scan(range, LOAD_PAGE, false);
-      for (const { key, value } of page) this.#parts.locks.apply({ key: plainUserKey(key), lock: decodeLock(value) });
-      const last = page[LOAD_PAGE - 1];
+      const page = await this.#dependencies.kv.read().scan(range, LOCK_LOAD_PAGE_SIZE, false);
+      for (const { key, value } of page)
+        this.#dependencies.locks.apply({ key: plainUserKey(key), lock: decodeLock(value) });
+      const last = page[LOCK_LOAD_PAGE_SIZE - 1];
       if (last === undefined) return;
       range = { start: `${last.key}\0` as Key, end: range.end };
     }
   }
 
-  #sync(): void {
-    this.#parts.writes.newest.inherit(MAX_TS);
+  #syncMaxTs(): void {
+    this.#dependencies.writes.newest.inherit(MAX_TS);
     if (this.#isClosed) return;
-    const sync = ++this.#syncs;
+    const sync = ++this.#maxTsSyncSequence;
     const synced = (ts: Ts): void => {
-      if (sync !== this.#syncs) return;
-      this.#parts.concurrency.maxTs.advance(ts);
+      if (sync !== this.#maxTsSyncSequence) return;
+      this.#dependencies.concurrency.maxTs.advance(ts);
       // Without this bound every table counts as recently written, so lock requests read each key.
-      if (this.#parts.hasShortcuts) this.#parts.writes.newest.inherit(ts);
-      this.#isSynced = true;
+      if (this.#dependencies.hasShortcuts) this.#dependencies.writes.newest.inherit(ts);
+      this.#isMaxTsSynced = true;
       this.#announceServing();
     };
     const again = (): void => {
-      if (sync === this.#syncs) this.#parts.timers.after(RELOAD_PAUSE_MS, () => this.#sync());
+      if (sync === this.#maxTsSyncSequence) this.#dependencies.timers.after(RELOAD_PAUSE_MS, () => this.#syncMaxTs());
     };
-    const ts = this.#parts.oracle.getTs();
+    const ts = this.#dependencies.oracle.getTs();
     if (isPromise(ts)) ts.then(synced, again);
     else synced(ts);
   }
@@ -253,6 +254,6 @@ export class RegionLifecycle {
     const waiters = this.#servingWaiters;
     this.#servingWaiters = [];
     for (const waiter of waiters) waiter();
-    if (!this.isStarting) this.#parts.settled?.();
+    if (!this.isStarting) this.#dependencies.settled?.();
   }
 }

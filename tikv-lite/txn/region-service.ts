@@ -26,7 +26,7 @@ import type { BatchRead, LockedRead, ReadTs, ScanPage } from '../mvcc/read.ts';
 import type { ScanRangesReply, ScanRangesRequest } from './scan-ranges.ts';
 
 export type Failed<E = KeyError> = { readonly kind: 'failed'; readonly error: E };
-export type Done = { readonly kind: 'ok' } | Failed;
+export type OkOrFailed = { readonly kind: 'ok' } | Failed;
 
 export type PrewriteReply =
   /** minCommitTs 0: an ordinary two-phase lock. */
@@ -121,7 +121,7 @@ export interface LargeCommitRequest {
  * Cheaper ways to do what the commands of `RegionService` also do. They have no network messages. A read returns undefined when the
  * caller has to use the ordinary command.
  */
-export interface RegionShortcuts {
+export interface RegionFastPaths {
   /** Returns the pairs of several ranges if all of them are cached and there are at most `limit`. */
   scanCached(ranges: readonly KeyRange[], at: ReadTs, limit: number): readonly KvPair[] | undefined;
   /** Returns the pairs of the keys that exist if all keys are cached. */
@@ -153,7 +153,7 @@ export interface RegionService {
   /** In a cluster, the store that the client takes for the leader. */
   readonly leaderStoreId?: StoreId;
   /** Absent for a region in another process, and when the store has its shortcuts turned off. */
-  readonly shortcuts?: RegionShortcuts | undefined;
+  readonly shortcuts?: RegionFastPaths | undefined;
 
   get(key: Key, at: ReadTs, bypass: ReadonlySet<Ts> | undefined): ValueOrPromise<Uint8Array | undefined | LockedRead>;
   batchGet(keys: readonly Key[], at: ReadTs, bypass: ReadonlySet<Ts> | undefined): ValueOrPromise<BatchRead>;
@@ -193,18 +193,18 @@ export interface RegionService {
    * feature `INGESTS` know it.
    */
   ingest(request: IngestRequest): ValueOrPromise<readonly Key[]>;
-  commit(request: CommitRequest): ValueOrPromise<Done>;
-  batchRollback(request: { readonly keys: readonly Key[]; readonly startTs: Ts }): ValueOrPromise<Done>;
-  cleanup(request: { readonly key: Key; readonly startTs: Ts; readonly currentTs: Ts }): ValueOrPromise<Done>;
+  commit(request: CommitRequest): ValueOrPromise<OkOrFailed>;
+  batchRollback(request: { readonly keys: readonly Key[]; readonly startTs: Ts }): ValueOrPromise<OkOrFailed>;
+  cleanup(request: { readonly key: Key; readonly startTs: Ts; readonly currentTs: Ts }): ValueOrPromise<OkOrFailed>;
   checkTxnStatus(
     request: CheckTxnStatusRequest,
   ): ValueOrPromise<{ readonly kind: 'ok'; readonly status: TxnStatus } | Failed>;
   checkSecondaryLocks(request: { readonly keys: readonly Key[]; readonly startTs: Ts }): ValueOrPromise<SecondaryLocks>;
-  resolveLock(request: ResolveLockRequest): ValueOrPromise<Done>;
+  resolveLock(request: ResolveLockRequest): ValueOrPromise<OkOrFailed>;
   /** Waits up to `waitMs` (capped by the server's own limit) for another holder; then 'key-is-locked'. */
   pessimisticLock(request: PessimisticLockRequest, waitMs: number): ValueOrPromise<PessimisticLockReply>;
   /** All keys or none, without waiting; the error is that of the first key that cannot be locked. */
-  pessimisticLockAll(request: PessimisticLockAllRequest): ValueOrPromise<Done>;
+  pessimisticLockAll(request: PessimisticLockAllRequest): ValueOrPromise<OkOrFailed>;
   pessimisticRollback(request: {
     readonly keys: readonly Key[];
     readonly startTs: Ts;
@@ -212,7 +212,7 @@ export interface RegionService {
   }): ValueOrPromise<void>;
   /** Waits like `pessimisticLock`, and then fails with 'key-is-locked' or 'range-locked'. */
   lockRanges(request: RangeLockRequest, waitMs: number): ValueOrPromise<RangeLockReply>;
-  checkRanges(request: CheckRangesRequest): Promise<Done>;
+  checkRanges(request: CheckRangesRequest): Promise<OkOrFailed>;
   /** A commit of keys in the region releases the transaction's range locks and write intents there, too. */
   releaseRanges(request: ReleaseRangesRequest): ValueOrPromise<void>;
   txnHeartBeat(request: TxnHeartBeatRequest): ValueOrPromise<{ readonly kind: 'ok'; readonly ttlMs: number } | Failed>;

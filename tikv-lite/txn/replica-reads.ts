@@ -13,7 +13,7 @@ import { decodeLock, type LockInfo, lockInfo } from '../mvcc/lock.ts';
 import { blocksRead, LockedRead, type ReadTs, readPage, readValue, type ScanPage } from '../mvcc/read.ts';
 import { readBeforeLock } from './scan-before-lock.ts';
 
-const LOCK_PAGE = 256;
+const LOCK_SCAN_PAGE_SIZE = 256;
 
 export function replicaGet(
   reader: KvReader,
@@ -38,13 +38,13 @@ export async function replicaScan(
   reverse: boolean,
   bypass: ReadonlySet<Ts> | undefined,
 ): Promise<ScanPage | LockedRead> {
-  const blocking = await firstBlocking(reader, range, at.ts, reverse, bypass);
+  const blocking = await firstBlockingLock(reader, range, at.ts, reverse, bypass);
   if (blocking === undefined) return readPage(reader, range, at, limit, reverse);
   const page = await readBeforeLock(blocking.key, reader, range, at, limit, reverse);
   return page ?? new LockedRead(blocking);
 }
 
-async function firstBlocking(
+async function firstBlockingLock(
   reader: KvReader,
   range: KeyRange,
   ts: Ts,
@@ -53,13 +53,13 @@ async function firstBlocking(
 ): Promise<LockInfo | undefined> {
   let { start, end } = familyRange(LOCK_FAMILY, range);
   for (;;) {
-    const page = await reader.scan({ start, end }, LOCK_PAGE, reverse);
+    const page = await reader.scan({ start, end }, LOCK_SCAN_PAGE_SIZE, reverse);
     for (const { key: engineKey, value } of page) {
       const key = plainUserKey(engineKey);
       const lock = decodeLock(value);
       if (blocksRead(lock, key, ts, bypass)) return lockInfo(key, lock);
     }
-    const last = page[LOCK_PAGE - 1];
+    const last = page[LOCK_SCAN_PAGE_SIZE - 1];
     if (last === undefined) return undefined;
     if (reverse) end = last.key;
     else start = `${last.key}\0` as Key;

@@ -15,9 +15,9 @@ import type { KvReader } from '../kv/kv-engine.ts';
 import type { BatchRead, LockedRead } from '../mvcc/read.ts';
 import { type ReadTs, readPage, readTsOf, readValue, type ScanPage } from '../mvcc/read.ts';
 import type { RegionReplica } from '../raftstore/region-kv.ts';
-import { batchOf, MAX_BATCH_BYTES } from './batch-read.ts';
+import { MAX_BATCH_BYTES, toBatchReadResult } from './batch-read.ts';
 import type { RegionArguments, RegionMethod } from './kv-service.ts';
-import { checkKey, checkKeys, checkRange, epochNotMatch, refused } from './region-checks.ts';
+import { checkKey, checkKeys, checkRange, epochNotMatch, newRegionError } from './region-checks.ts';
 import { replicaGet, replicaScan } from './replica-reads.ts';
 import { scanRanges } from './scan-ranges.ts';
 
@@ -32,7 +32,7 @@ export interface ReplicaSource {
   readonly heedsLocks: boolean;
 }
 
-const LATEST = readTsOf(MAX_TS);
+const LATEST_READ_TS = readTsOf(MAX_TS);
 
 /** Returns the read timestamp of a call, or undefined if only the leader can serve it. */
 export function readTsOfCall<M extends RegionMethod>(method: M, args: RegionArguments<M>): Ts | undefined {
@@ -54,15 +54,15 @@ export function readTsOfCall<M extends RegionMethod>(method: M, args: RegionArgu
 export class ReplicaRegion implements CoprocessorRegion {
   readonly #source: ReplicaSource;
   readonly #reader: KvReader;
-  readonly #version: number;
-  readonly #replacements: number;
+  readonly #epochVersion: number;
+  readonly #snapshotInstallCount: number;
 
   /** Throws RegionError when the replica cannot be read. */
   constructor(source: ReplicaSource) {
     this.#source = source;
     this.#reader = source.kv.readApplied();
-    this.#version = source.kv.epoch.version;
-    this.#replacements = source.kv.installation.count;
+    this.#epochVersion = source.kv.epoch.version;
+    this.#snapshotInstallCount = source.kv.installation.count;
   }
 
   /** Carries out a call that has a read timestamp. */
@@ -71,7 +71,7 @@ export class ReplicaRegion implements CoprocessorRegion {
       case 'get':
         return this.get(...(args as RegionArguments<'get'>));
       case 'getLatest':
-        return this.get((args as RegionArguments<'getLatest'>)[0], LATEST, undefined);
+        return this.get((args as RegionArguments<'getLatest'>)[0], LATEST_READ_TS, undefined);
       case 'batchGet':
         return this.batchGet(...(args as RegionArguments<'batchGet'>));
       case 'scan':
@@ -81,13 +81,15 @@ export class ReplicaRegion implements CoprocessorRegion {
       case 'coprocessor':
         return runCoprocessor(this, (args as RegionArguments<'coprocessor'>)[0]);
       default:
-        throw refused('not-leader', this.#source.kv, `${method} needs the leader`, { leader: this.#source.kv.leader });
+        throw newRegionError('not-leader', this.#source.kv, `${method} needs the leader`, {
+          leader: this.#source.kv.leader,
+        });
     }
   }
 
   get(key: Key, at: ReadTs, bypass: ReadonlySet<Ts> | undefined): ValueOrPromise<Uint8Array | undefined | LockedRead> {
     checkKey(this.#source.kv, key);
-    return this.#checked(this.#read(key, at, bypass));
+    return this.#recheckReplicaAfter(this.#read(key, at, bypass));
   }
 
   async batchGet(keys: readonly Key[], at: ReadTs, bypass: ReadonlySet<Ts> | undefined): Promise<BatchRead> {
@@ -98,7 +100,7 @@ export class ReplicaRegion implements CoprocessorRegion {
       if (value instanceof Uint8Array) bytes += value.length;
       values.push(value);
     }
-    return this.#check(batchOf(keys, values));
+    return this.#requireReplicaUnchanged(toBatchReadResult(keys, values));
   }
 
   scan(
@@ -109,11 +111,11 @@ export class ReplicaRegion implements CoprocessorRegion {
     bypass: ReadonlySet<Ts> | undefined,
   ): ValueOrPromise<ScanPage | LockedRead> {
     checkRange(this.#source.kv, range);
-    this.#check(undefined);
+    this.#requireReplicaUnchanged(undefined);
     const page = this.#source.heedsLocks
       ? replicaScan(this.#reader, range, at, limit, reverse, bypass)
       : readPage(this.#reader, range, at, limit, reverse);
-    return this.#checked(page);
+    return this.#recheckReplicaAfter(page);
   }
 
   pause(): Promise<void> {
@@ -128,16 +130,18 @@ export class ReplicaRegion implements CoprocessorRegion {
     return this.#source.heedsLocks ? replicaGet(this.#reader, key, at, bypass) : readValue(this.#reader, key, at);
   }
 
-  #checked<T>(value: ValueOrPromise<T>): ValueOrPromise<T> {
-    return isPromise(value) ? value.then((late) => this.#check(late)) : this.#check(value);
+  #recheckReplicaAfter<T>(value: ValueOrPromise<T>): ValueOrPromise<T> {
+    return isPromise(value)
+      ? value.then((late) => this.#requireReplicaUnchanged(late))
+      : this.#requireReplicaUnchanged(value);
   }
 
-  #check<T>(value: T): T {
+  #requireReplicaUnchanged<T>(value: T): T {
     const { kv } = this.#source;
-    if (!this.#source.isHere()) throw refused('region-not-found', kv, 'the replica was removed');
-    if (kv.epoch.version !== this.#version) throw epochNotMatch(kv);
-    if (kv.installation.count !== this.#replacements)
-      throw refused('read-index-not-ready', kv, 'a snapshot arrived while the region was read');
+    if (!this.#source.isHere()) throw newRegionError('region-not-found', kv, 'the replica was removed');
+    if (kv.epoch.version !== this.#epochVersion) throw epochNotMatch(kv);
+    if (kv.installation.count !== this.#snapshotInstallCount)
+      throw newRegionError('read-index-not-ready', kv, 'a snapshot arrived while the region was read');
     return value;
   }
 }

@@ -46,14 +46,14 @@ export interface ResolvedTsOptions {
 
 const DEFAULT_INTERVAL_MS = 1000;
 /** Without stale reads, the interval is this many times as long. */
-const IDLE_INTERVALS = 10;
+const IDLE_INTERVAL_MULTIPLIER = 10;
 /** The maximum number of regions in one message. */
 const MAX_CHECKED_REGIONS = 4096;
 /** The number of rounds for which a store with an outstanding request is skipped. */
-const MAX_SILENT_ROUNDS = 3;
+const MAX_UNANSWERED_LEADER_CHECKS = 3;
 
 /** A region's read state in one round, which is valid if its leadership is confirmed. */
-interface Candidate {
+interface ResolvedTsCandidate {
   readonly replica: RegionReplica;
   readonly claim: LeaderClaim;
   readonly state: ReadState;
@@ -79,8 +79,8 @@ export class ResolvedTsWorker {
     this.#options = options;
     this.#periodicTask = new PeriodicTask({
       timers: options.timers,
-      intervalMs: () => (options.safe.hasStaleReads ? this.#intervalMs : this.#intervalMs * IDLE_INTERVALS),
-      round: () => this.#begin(),
+      intervalMs: () => (options.safe.hasStaleReads ? this.#intervalMs : this.#intervalMs * IDLE_INTERVAL_MULTIPLIER),
+      round: () => this.#startAdvance(),
       failed: (error) =>
         options.logger?.debug({ error: String(error) }, 'failed to advance the resolved ts; will retry'),
     });
@@ -96,27 +96,29 @@ export class ResolvedTsWorker {
   }
 
   /** Resolves once the requests are sent. */
-  async #begin(): Promise<void> {
+  async #startAdvance(): Promise<void> {
     this.#options.safe.noteRound();
     if (this.#options.host.regions.length === 0) return;
     const freshTs = await this.#options.oracle.getTs();
     if (this.#periodicTask.isClosed) return;
-    this.#askStores(this.#candidates(freshTs));
+    this.#sendLeaderChecks(this.#collectCandidates(freshTs));
   }
 
   /** Confirms the leadership of hibernated regions between two rounds, for a caller that is waiting. */
   async prove(regionIds: readonly RegionId[]): Promise<void> {
     const freshTs = await this.#options.oracle.getTs();
-    const candidates: Candidate[] = [];
+    const candidates: ResolvedTsCandidate[] = [];
     for (const regionId of regionIds) {
-      const candidate = this.#periodicTask.isClosed ? undefined : this.#candidate(regionId, freshTs, undefined);
+      const candidate = this.#periodicTask.isClosed
+        ? undefined
+        : this.#candidateForRegion(regionId, freshTs, undefined);
       if (candidate !== undefined) candidates.push(candidate);
     }
-    this.#askStores(candidates);
+    this.#sendLeaderChecks(candidates);
   }
 
-  #askStores(candidates: readonly Candidate[]): void {
-    const byStore = new Map<StoreId, Candidate[]>();
+  #sendLeaderChecks(candidates: readonly ResolvedTsCandidate[]): void {
+    const byStore = new Map<StoreId, ResolvedTsCandidate[]>();
     for (const candidate of candidates) {
       for (const { storeId } of candidate.replica.region.peers) {
         if (storeId === this.#options.storeId) continue;
@@ -128,12 +130,12 @@ export class ResolvedTsWorker {
     for (const [storeId, group] of byStore) this.#checkLeader(storeId, group);
   }
 
-  #candidates(freshTs: Ts): readonly Candidate[] {
+  #collectCandidates(freshTs: Ts): readonly ResolvedTsCandidate[] {
     const proved = this.#confirmed;
     this.#confirmed = new Map();
-    const candidates: Candidate[] = [];
+    const candidates: ResolvedTsCandidate[] = [];
     for (const { regionId } of this.#options.host.regions) {
-      const candidate = this.#candidate(regionId, freshTs, proved.get(regionId));
+      const candidate = this.#candidateForRegion(regionId, freshTs, proved.get(regionId));
       if (candidate !== undefined) candidates.push(candidate);
     }
     return candidates;
@@ -142,7 +144,11 @@ export class ResolvedTsWorker {
   /**
    * Returns undefined if the region is not led here or does not serve yet. `before` is its confirmed but unsent state.
    */
-  #candidate(regionId: RegionId, freshTs: Ts, before: ConfirmedState | undefined): Candidate | undefined {
+  #candidateForRegion(
+    regionId: RegionId,
+    freshTs: Ts,
+    before: ConfirmedState | undefined,
+  ): ResolvedTsCandidate | undefined {
     const { host, store, safe } = this.#options;
     const replica = store.region(regionId);
     if (replica === undefined || !replica.isLeader || replica.isMerging) return undefined;
@@ -156,9 +162,9 @@ export class ResolvedTsWorker {
     return { replica, claim, state, agreeing: new Set(), isProved: hasLease };
   }
 
-  #checkLeader(storeId: StoreId, candidates: readonly Candidate[]): void {
+  #checkLeader(storeId: StoreId, candidates: readonly ResolvedTsCandidate[]): void {
     const silentRounds = this.#unansweredRounds.get(storeId);
-    if (silentRounds !== undefined && silentRounds < MAX_SILENT_ROUNDS) {
+    if (silentRounds !== undefined && silentRounds < MAX_UNANSWERED_LEADER_CHECKS) {
       this.#unansweredRounds.set(storeId, silentRounds + 1);
       return;
     }
@@ -169,7 +175,7 @@ export class ResolvedTsWorker {
       this.#options.client.checkLeaders(storeId, claims).then(
         ({ agreed, hasStaleReads }) => {
           if (hasStaleReads) this.#periodicTask.wake(this.#intervalMs);
-          this.#answered(storeId, part, new Set(agreed));
+          this.#onLeaderCheckReply(storeId, part, new Set(agreed));
         },
         (error: unknown) => {
           this.#unansweredRounds.delete(storeId);
@@ -182,16 +188,20 @@ export class ResolvedTsWorker {
     }
   }
 
-  #answered(storeId: StoreId, candidates: readonly Candidate[], agreed: ReadonlySet<RegionId>): void {
+  #onLeaderCheckReply(
+    storeId: StoreId,
+    candidates: readonly ResolvedTsCandidate[],
+    agreed: ReadonlySet<RegionId>,
+  ): void {
     this.#unansweredRounds.delete(storeId);
     for (const candidate of candidates) {
       if (candidate.isProved || !agreed.has(candidate.claim.regionId)) continue;
       candidate.agreeing.add(storeId);
-      if (this.#isStillLeader(candidate)) this.#confirm(candidate);
+      if (this.#isStillLeader(candidate)) this.#confirmResolvedTs(candidate);
     }
   }
 
-  #isStillLeader({ replica, claim, agreeing }: Candidate): boolean {
+  #isStillLeader({ replica, claim, agreeing }: ResolvedTsCandidate): boolean {
     const { epoch, term, regionId } = claim;
     if (this.#options.store.region(regionId) !== replica || !replica.isLeader || replica.term !== term) return false;
     if (replica.epoch.version !== epoch.version || replica.epoch.confVer !== epoch.confVer) return false;
@@ -199,7 +209,7 @@ export class ResolvedTsWorker {
     return isQuorum(replica.region, agrees);
   }
 
-  #confirm(candidate: Candidate): void {
+  #confirmResolvedTs(candidate: ResolvedTsCandidate): void {
     const { replica, claim, state } = candidate;
     candidate.isProved = true;
     this.#options.safe.note(replica, state);

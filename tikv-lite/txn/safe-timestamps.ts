@@ -11,11 +11,11 @@ import type { RegionReplica } from '../raftstore/region-kv.ts';
 import type { ReadState } from './leader-check.ts';
 
 /** The limit on read states that wait for the applied index. Beyond it, the newest replaces the previous one. */
-const MAX_WAITING = 8;
+const MAX_PENDING_READ_STATES = 8;
 /** More stale reads are expected for this many rounds after the last one, and after the start of the store. */
-const DEMAND_ROUNDS = 30;
+const ACTIVE_ROUNDS_AFTER_STALE_READ = 30;
 
-interface Progress {
+interface SafeTsProgress {
   readonly version: number;
   safeTs: Ts;
   /** Ascending in both fields. */
@@ -23,12 +23,12 @@ interface Progress {
 }
 
 export class SafeTimestamps {
-  readonly #progress = new WeakMap<RegionReplica, Progress>();
+  readonly #progress = new WeakMap<RegionReplica, SafeTsProgress>();
   #roundsSinceRead = 0;
 
   /** True if this store has recently been asked for a stale read, so that safe timestamps should advance often. */
   get hasStaleReads(): boolean {
-    return this.#roundsSinceRead < DEMAND_ROUNDS;
+    return this.#roundsSinceRead < ACTIVE_ROUNDS_AFTER_STALE_READ;
   }
 
   noteStaleRead(): void {
@@ -51,7 +51,7 @@ export class SafeTimestamps {
     const { waiting } = progress;
     const last = waiting.at(-1);
     if (state.safeTs <= (last?.safeTs ?? progress.safeTs) || state.appliedIndex < (last?.appliedIndex ?? 0)) return;
-    if (waiting.length >= MAX_WAITING) waiting.pop();
+    if (waiting.length >= MAX_PENDING_READ_STATES) waiting.pop();
     waiting.push(state);
     this.of(replica);
   }

@@ -51,7 +51,7 @@ export async function scanAndLock(region: RegionService, request: ScanRangesRequ
   return { ...reply, isLocked: granted.kind === 'locked' && !granted.mayHaveChanged };
 }
 
-function pageOfKey(key: Key, value: Uint8Array | undefined | LockedRead): ScanPage | LockedRead {
+function singleKeyScanPage(key: Key, value: Uint8Array | undefined | LockedRead): ScanPage | LockedRead {
   return value instanceof LockedRead ? value : { pairs: value === undefined ? [] : [{ key, value }], rest: undefined };
 }
 
@@ -66,7 +66,7 @@ export async function scanRanges(
   let bytes = 0;
   for (const range of ranges.slice(0, MAX_RANGES)) {
     const read = isSingleKey(range)
-      ? pageOfKey(range.start, await region.get(range.start, at, bypass))
+      ? singleKeyScanPage(range.start, await region.get(range.start, at, bypass))
       : await region.scan(range, at, pageKeys, reverse, bypass);
     const page = read instanceof LockedRead ? { pairs: [], rest: range } : read;
     keys += page.rest === undefined ? page.pairs.length : pageKeys;

@@ -15,9 +15,9 @@ import type { ScanPage } from '../mvcc/read.ts';
 import { LockedRead } from '../mvcc/read.ts';
 import { RegionError, type RegionKv, type RegionReplica } from '../raftstore/region-kv.ts';
 import type { ActivityMeter } from './activity-meter.ts';
-import { withRecords } from './index-lookup.ts';
+import { withLookedUpRows } from './index-lookup.ts';
 import type { KvService, OwnStore, RegionArguments, RegionMethod, RegionReply, RequestContext } from './kv-service.ts';
-import { refused } from './region-checks.ts';
+import { newRegionError } from './region-checks.ts';
 import type { RegionHost } from './region-host.ts';
 import type { RegionService } from './region-service.ts';
 import { ReplicaRegion, readTsOfCall } from './replica-region.ts';
@@ -34,7 +34,7 @@ export interface ServedStore {
 }
 
 /** The maximum number of regions in an epoch-not-match error. */
-const MAX_REPORTED_REGIONS = 128;
+const MAX_REGIONS_IN_ERROR = 128;
 /** Bytes of one page of a scan; the caller asks for the rest. */
 const MAX_PAGE_BYTES = 4 << 20;
 
@@ -42,11 +42,11 @@ export class StoreKvService implements KvService, OwnStore {
   readonly activity: ActivityMeter | undefined;
   readonly #store: ServedStore;
   readonly #host: RegionHost;
-  readonly #writes: WriteQuota;
-  readonly #safe: SafeTimestamps;
+  readonly #writeQuota: WriteQuota;
+  readonly #safeTimestamps: SafeTimestamps;
   readonly #gcSafePoint: () => Ts;
   /** Serves the calls that the store makes to itself. */
-  readonly #uncounted: Pick<KvService, 'handle'> = {
+  readonly #unmeteredService: Pick<KvService, 'handle'> = {
     handle: async <M extends RegionMethod>(
       context: RequestContext,
       method: M,
@@ -66,8 +66,8 @@ export class StoreKvService implements KvService, OwnStore {
     this.#gcSafePoint = gcSafePoint;
     this.#store = store;
     this.#host = host;
-    this.#safe = safe;
-    this.#writes = writes;
+    this.#safeTimestamps = safe;
+    this.#writeQuota = writes;
   }
 
   get storeId(): StoreId {
@@ -89,7 +89,7 @@ export class StoreKvService implements KvService, OwnStore {
     args: RegionArguments<M>,
   ): ValueOrPromise<RegionReply<M>> {
     const region = this.serving(context);
-    if (region === undefined) return this.#callSlowly(context, method, args);
+    if (region === undefined) return this.#callOnSlowPath(context, method, args);
     return this.#run(this.#replica(context), region, method, args);
   }
 
@@ -101,7 +101,7 @@ export class StoreKvService implements KvService, OwnStore {
   }
 
   /** Waits until the region serves, reads from a follower, or rejects with the reason why neither is possible. */
-  async #callSlowly<M extends RegionMethod>(
+  async #callOnSlowPath<M extends RegionMethod>(
     context: RequestContext,
     method: M,
     args: RegionArguments<M>,
@@ -109,7 +109,7 @@ export class StoreKvService implements KvService, OwnStore {
     if (this.#isBeingElected(context.regionId)) await this.#host.untilStarted(context.regionId);
     const kv = this.#replica(context);
     if (context.staleRead === true || (context.replicaRead === true && !kv.isLeader))
-      return pageOf(method, args, (await this.#readReplica(kv, context, method, args)) as RegionReply<M>);
+      return limitScanReply(method, args, (await this.#readReplica(kv, context, method, args)) as RegionReply<M>);
     await this.#regainLease(kv, context);
     const started = this.#host.untilStarted(kv.regionId);
     if (started !== undefined) {
@@ -117,7 +117,8 @@ export class StoreKvService implements KvService, OwnStore {
       this.check(context);
     }
     const region = this.#host.region(kv.regionId);
-    if (region === undefined) throw refused('not-leader', kv, 'the region is not served yet', { leader: kv.peer });
+    if (region === undefined)
+      throw newRegionError('not-leader', kv, 'the region is not served yet', { leader: kv.peer });
     return await this.#run(kv, region, method, args);
   }
 
@@ -141,10 +142,12 @@ export class StoreKvService implements KvService, OwnStore {
       case 'ingest':
         return this.#ingest(kv, region, args[0] as IngestRequest);
       case 'scan':
-        return chain(region.scan(...(args as RegionArguments<'scan'>)), (page) => withinPage(page, args));
+        return chain(region.scan(...(args as RegionArguments<'scan'>)), (page) => truncateScanPage(page, args));
       case 'scanRanges': {
         const [request] = args as RegionArguments<'scanRanges'>;
-        return chain(region.scanRanges(request), (reply) => withRecords(this.#uncounted, this.#store, request, reply));
+        return chain(region.scanRanges(request), (reply) =>
+          withLookedUpRows(this.#unmeteredService, this.#store, request, reply),
+        );
       }
       case 'checkTxnStatus': {
         const [request] = args as RegionArguments<'checkTxnStatus'>;
@@ -155,7 +158,7 @@ export class StoreKvService implements KvService, OwnStore {
         const [request] = args as RegionArguments<'prewrite' | 'flush'>;
         if (!rangeContains(region.range, request.primary))
           this.activity?.noteSharedCommit(kv.regionId, request.primary);
-        return this.#writes.run(kv.regionId, sizeOfMutations(request), () => command.apply(region, args));
+        return this.#writeQuota.run(kv.regionId, sizeOfMutations(request), () => command.apply(region, args));
       }
       default:
         return command.apply(region, args);
@@ -169,7 +172,7 @@ export class StoreKvService implements KvService, OwnStore {
   async #ingest(kv: RegionKv, region: RegionService, request: IngestRequest): Promise<readonly Key[]> {
     const { pairs, asOf } = request;
     if (asOf < this.#gcSafePoint()) return pairs.map(({ key }) => key);
-    return this.#writes.run(kv.regionId, sizeOfMutations({ mutations: pairs }), () => region.ingest(request));
+    return this.#writeQuota.run(kv.regionId, sizeOfMutations({ mutations: pairs }), () => region.ingest(request));
   }
 
   /** Returns the replica that the context names. Throws RegionError if it is not here or the context is stale. */
@@ -208,13 +211,13 @@ export class StoreKvService implements KvService, OwnStore {
     const kv = this.#store.region(regionId);
     if (kv === undefined) throw new RegionError('region-not-found', regionId, 'the region is not on this store');
     if (kv.peer.peerId !== peer.peerId)
-      throw refused('mismatch-peer-id', kv, `the replica is ${kv.peer.peerId}, not ${peer.peerId}`);
+      throw newRegionError('mismatch-peer-id', kv, `the replica is ${kv.peer.peerId}, not ${peer.peerId}`);
     const mayFollow = context.replicaRead === true || context.staleRead === true;
     if (!mayFollow && !kv.isLeader)
-      throw refused('not-leader', kv, 'this replica does not lead', { leader: kv.leader });
-    if (kv.region.peers.length === 0) throw refused('region-not-initialized', kv, 'the replica has no data yet');
+      throw newRegionError('not-leader', kv, 'this replica does not lead', { leader: kv.leader });
+    if (kv.region.peers.length === 0) throw newRegionError('region-not-initialized', kv, 'the replica has no data yet');
     if (term !== undefined && term !== 0 && term + 1 < kv.term)
-      throw refused('stale-command', kv, `the request is of term ${term}, the replica of ${kv.term}`);
+      throw newRegionError('stale-command', kv, `the request is of term ${term}, the replica of ${kv.term}`);
     this.#checkEpoch(kv, context);
     return kv;
   }
@@ -222,19 +225,19 @@ export class StoreKvService implements KvService, OwnStore {
   #checkEpoch(kv: RegionReplica, { epoch }: RequestContext): void {
     if (epoch.version === kv.epoch.version) return;
     const message = `version ${epoch.version} of the region was asked, it is at ${kv.epoch.version}`;
-    throw refused('epoch-not-match', kv, message, { currentRegions: this.#withNeighbours(kv) });
+    throw newRegionError('epoch-not-match', kv, message, { currentRegions: this.#regionWithNeighbours(kv) });
   }
 
   /**
    * Returns the region, the other parts of the same split and their neighbours on this store, so that the client can
    * update its cache.
    */
-  #withNeighbours(kv: RegionKv): readonly Region[] {
+  #regionWithNeighbours(kv: RegionKv): readonly Region[] {
     const { regions } = this.#store;
     const own = regions.findIndex(({ regionId }) => regionId === kv.regionId);
     const found = [kv.region];
     for (const step of [-1, 1]) {
-      for (let at = own + step; found.length < MAX_REPORTED_REGIONS; at += step) {
+      for (let at = own + step; found.length < MAX_REGIONS_IN_ERROR; at += step) {
         const region = regions[at]?.region;
         if (region === undefined || region.peers.length === 0) break;
         found.push(region);
@@ -251,15 +254,16 @@ export class StoreKvService implements KvService, OwnStore {
     args: RegionArguments<M>,
   ): Promise<unknown> {
     const readTs = readTsOfCall(method, args);
-    if (readTs === undefined) throw refused('not-leader', kv, `${method} needs the leader`, { leader: kv.leader });
+    if (readTs === undefined)
+      throw newRegionError('not-leader', kv, `${method} needs the leader`, { leader: kv.leader });
     const isStale = context.staleRead === true;
-    if (isStale) this.#safe.noteStaleRead();
+    if (isStale) this.#safeTimestamps.noteStaleRead();
     if (!isStale) {
       await kv.readIndex(readTs);
       this.#checkEpoch(kv, context);
-    } else if (readTs > this.#safe.of(kv)) {
-      const safeTs = this.#safe.of(kv);
-      throw refused('data-is-not-ready', kv, `the replica can be read up to ${safeTs}`, { safeTs });
+    } else if (readTs > this.#safeTimestamps.of(kv)) {
+      const safeTs = this.#safeTimestamps.of(kv);
+      throw newRegionError('data-is-not-ready', kv, `the replica can be read up to ${safeTs}`, { safeTs });
     }
     const isHere = (): boolean => this.#store.region(kv.regionId) === kv;
     const pause = (): Promise<void> => this.#host.pause();
@@ -270,15 +274,19 @@ export class StoreKvService implements KvService, OwnStore {
 /** After a failure of the store the outcome is unknown, as after a leader change, so the client may try the next leader. */
 function errorForClient(kv: RegionKv, error: unknown): unknown {
   const hasFailed = error instanceof RegionError && error.kind === 'store-failed';
-  return hasFailed && kv.region.peers.length > 1 ? refused('stale-command', kv, error.message) : error;
+  return hasFailed && kv.region.peers.length > 1 ? newRegionError('stale-command', kv, error.message) : error;
 }
 
-function pageOf<M extends RegionMethod>(method: M, args: RegionArguments<M>, reply: RegionReply<M>): RegionReply<M> {
-  return method === 'scan' ? (withinPage(reply as ScanPage | LockedRead, args) as RegionReply<M>) : reply;
+function limitScanReply<M extends RegionMethod>(
+  method: M,
+  args: RegionArguments<M>,
+  reply: RegionReply<M>,
+): RegionReply<M> {
+  return method === 'scan' ? (truncateScanPage(reply as ScanPage | LockedRead, args) as RegionReply<M>) : reply;
 }
 
 /** Truncates a page that is too large for one message, keeping at least one pair. */
-function withinPage(page: ScanPage | LockedRead, args: readonly unknown[]): ScanPage | LockedRead {
+function truncateScanPage(page: ScanPage | LockedRead, args: readonly unknown[]): ScanPage | LockedRead {
   if (page instanceof LockedRead) return page;
   let bytes = 0;
   const cut = page.pairs.findIndex((pair: KvPair) => {

@@ -22,12 +22,12 @@ import {
 import { endOf, rangeContains } from '../kv/key-tree.ts';
 import type { KvReader } from '../kv/kv-engine.ts';
 import { familyRange, LOCK_FAMILY, lockKey, plainUserKey } from '../mvcc/keys.ts';
-import { decodeLock, isOfLargeTransaction, type Lock, MANY_LOCKS } from '../mvcc/lock.ts';
+import { decodeLock, isOfLargeTransaction, LARGE_TRANSACTION_LOCKS, type Lock } from '../mvcc/lock.ts';
 import { blocksRead } from '../mvcc/read.ts';
 import type { LockedKey } from './lock-table.ts';
 
 /** The page size for scans of the `l` column family. */
-const PAGE = 64;
+const SCAN_PAGE_SIZE = 64;
 
 interface LockSpan {
   readonly startTs: Ts;
@@ -42,12 +42,12 @@ interface LockSpan {
 
 export class StoredLocks {
   readonly #spans = new Map<Ts, LockSpan>();
-  readonly #manyLocks: number;
-  #isShortening = false;
-  #shortensAgain = false;
+  readonly #largeTransactionThreshold: number;
+  #isShrinkingSpans = false;
+  #needsAnotherShrink = false;
 
-  constructor(manyLocks = MANY_LOCKS) {
-    this.#manyLocks = manyLocks;
+  constructor(manyLocks = LARGE_TRANSACTION_LOCKS) {
+    this.#largeTransactionThreshold = manyLocks;
   }
 
   /** How many transactions have such locks. */
@@ -56,7 +56,7 @@ export class StoredLocks {
   }
 
   takes(lock: Lock): boolean {
-    return isOfLargeTransaction(lock, this.#manyLocks);
+    return isOfLargeTransaction(lock, this.#largeTransactionThreshold);
   }
 
   /** Records an applied lock. `replaced` is the previous lock on the key. */
@@ -107,13 +107,13 @@ export class StoredLocks {
 
   /** Returns whether a large transaction other than `ownTs` may have a lock in the range. */
   mayHoldIn(range: KeyRange, ownTs: Ts): boolean {
-    return this.#spans.size > 0 && this.#span(range, (startTs) => startTs !== ownTs) !== undefined;
+    return this.#spans.size > 0 && this.#possiblyLockedRange(range, (startTs) => startTs !== ownTs) !== undefined;
   }
 
   /** Returns the first lock in the range that a large transaction other than `ownTs` holds. */
   firstOfOthers(read: () => KvReader, range: KeyRange, ownTs: Ts): ValueOrPromise<LockedKey | undefined> {
-    const span = this.#span(range, (startTs) => startTs !== ownTs);
-    return span && findRecord(read, span, false, (_, lock) => this.takes(lock) && lock.startTs !== ownTs);
+    const span = this.#possiblyLockedRange(range, (startTs) => startTs !== ownTs);
+    return span && findLockRecord(read, span, false, (_, lock) => this.takes(lock) && lock.startTs !== ownTs);
   }
 
   /** Returns the lock on the key if it belongs to a large transaction. */
@@ -132,9 +132,9 @@ export class StoredLocks {
     bypass: ReadonlySet<Ts> | undefined,
     reverse: boolean,
   ): ValueOrPromise<LockedKey | undefined> {
-    const span = this.#span(range, (startTs) => startTs <= ts && bypass?.has(startTs) !== true);
+    const span = this.#possiblyLockedRange(range, (startTs) => startTs <= ts && bypass?.has(startTs) !== true);
     const blocks = (key: Key, lock: Lock): boolean => this.takes(lock) && blocksRead(lock, key, ts, bypass);
-    return span && findRecord(read, span, reverse, blocks);
+    return span && findLockRecord(read, span, reverse, blocks);
   }
 
   /** Returns the locks of the wanted transactions in the range, in key order. */
@@ -145,9 +145,9 @@ export class StoredLocks {
     wants: (startTs: Ts) => boolean,
   ): Promise<readonly LockedKey[]> {
     const found: LockedKey[] = [];
-    const span = this.#span(range, wants);
+    const span = this.#possiblyLockedRange(range, wants);
     if (span === undefined) return found;
-    await findRecord(read, span, false, (key, lock) => {
+    await findLockRecord(read, span, false, (key, lock) => {
       if (this.takes(lock) && wants(lock.startTs)) found.push({ key, lock });
       return found.length >= limit;
     });
@@ -155,7 +155,7 @@ export class StoredLocks {
   }
 
   /** The part of the range in which wanted transactions may have locks. */
-  #span(range: KeyRange, wants: (startTs: Ts) => boolean): KeyRange | undefined {
+  #possiblyLockedRange(range: KeyRange, wants: (startTs: Ts) => boolean): KeyRange | undefined {
     let start: Key | undefined;
     let end = range.start;
     for (const { startTs, first, last } of this.#spans.values()) {
@@ -174,29 +174,34 @@ export class StoredLocks {
 
   /** Shrinks the ranges after locks were removed. If the region cannot be read, they stay as they are. */
   async shorten(read: () => KvReader, range: () => KeyRange): Promise<void> {
-    this.#shortensAgain = true;
-    if (this.#isShortening) return;
-    this.#isShortening = true;
+    this.#needsAnotherShrink = true;
+    if (this.#isShrinkingSpans) return;
+    this.#isShrinkingSpans = true;
     try {
-      while (this.#shortensAgain) {
-        this.#shortensAgain = false;
-        for (const stretch of [...this.#spans.values()]) await this.#shortenOne(stretch, read, range());
+      while (this.#needsAnotherShrink) {
+        this.#needsAnotherShrink = false;
+        for (const stretch of [...this.#spans.values()]) await this.#shrinkLockSpan(stretch, read, range());
       }
     } catch (error) {
       // This store no longer leads the region.
       reportIfBug(error);
     } finally {
-      this.#isShortening = false;
+      this.#isShrinkingSpans = false;
     }
   }
 
-  async #shortenOne(stretch: LockSpan, read: () => KvReader, within: KeyRange): Promise<void> {
+  async #shrinkLockSpan(stretch: LockSpan, read: () => KvReader, within: KeyRange): Promise<void> {
     const { startTs, additions } = stretch;
     const behind = `${stretch.last}\0` as Key;
     const end = behind < endOf(within) ? behind : within.end;
-    const next = await findRecord(read, { start: stretch.first, end }, false, (_, lock) => lock.startTs === startTs);
+    const next = await findLockRecord(
+      read,
+      { start: stretch.first, end },
+      false,
+      (_, lock) => lock.startTs === startTs,
+    );
     if (this.#spans.get(startTs) !== stretch) return;
-    if (stretch.additions !== additions) this.#shortensAgain = true;
+    if (stretch.additions !== additions) this.#needsAnotherShrink = true;
     else if (next === undefined) this.#spans.delete(startTs);
     else stretch.first = next.key;
   }
@@ -216,32 +221,32 @@ export class StoredLocks {
 }
 
 /** Returns the first lock record in scan order for which `matches` is true. */
-function findRecord(
+function findLockRecord(
   read: () => KvReader,
   range: KeyRange,
   reverse: boolean,
   matches: (key: Key, lock: Lock) => boolean,
 ): ValueOrPromise<LockedKey | undefined> {
   for (let rest = familyRange(LOCK_FAMILY, range); ; ) {
-    const page = read().scan(rest, PAGE, reverse);
+    const page = read().scan(rest, SCAN_PAGE_SIZE, reverse);
     if (isPromise(page)) {
       const from = rest;
-      return page.then((late) => findIn(late, matches) ?? continued(from, late));
+      return page.then((late) => findLockInPage(late, matches) ?? continued(from, late));
     }
-    const found = findIn(page, matches);
-    if (found !== undefined || page.length < PAGE) return found;
-    rest = restOf(rest, page, reverse);
+    const found = findLockInPage(page, matches);
+    if (found !== undefined || page.length < SCAN_PAGE_SIZE) return found;
+    rest = remainingRange(rest, page, reverse);
   }
 
   function continued(from: KeyRange, page: readonly KvPair[]): ValueOrPromise<LockedKey | undefined> {
-    if (page.length < PAGE) return undefined;
-    const { start, end } = restOf(from, page, reverse);
+    if (page.length < SCAN_PAGE_SIZE) return undefined;
+    const { start, end } = remainingRange(from, page, reverse);
     const next = { start: plainUserKey(start), end: end && plainUserKey(end) };
-    return findRecord(read, next, reverse, matches);
+    return findLockRecord(read, next, reverse, matches);
   }
 }
 
-function findIn(page: readonly KvPair[], matches: (key: Key, lock: Lock) => boolean): LockedKey | undefined {
+function findLockInPage(page: readonly KvPair[], matches: (key: Key, lock: Lock) => boolean): LockedKey | undefined {
   for (const { key, value } of page) {
     const userKey = plainUserKey(key);
     const lock = decodeLock(value);
@@ -250,7 +255,7 @@ function findIn(page: readonly KvPair[], matches: (key: Key, lock: Lock) => bool
   return undefined;
 }
 
-function restOf({ start, end }: KeyRange, page: readonly KvPair[], reverse: boolean): KeyRange {
+function remainingRange({ start, end }: KeyRange, page: readonly KvPair[], reverse: boolean): KeyRange {
   const { key } = page[page.length - 1]!;
   return reverse ? { start, end: key } : { start: `${key}\0` as Key, end };
 }

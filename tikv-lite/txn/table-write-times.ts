@@ -15,17 +15,17 @@ import { type Key, type KeyRange, MAX_TS, NO_TS, type Ts } from '../../base/inde
  */
 const BUCKET_BYTE = 8;
 
-function groupOf(key: Key): number {
+function tableBucketOf(key: Key): number {
   return key.length <= BUCKET_BYTE ? 0 : ((key.charCodeAt(0) & 3) << 8) | key.charCodeAt(BUCKET_BYTE);
 }
 
 export class TableWriteTimes {
-  readonly #byGroup = new Map<number, Ts>();
-  #inherited = MAX_TS;
+  readonly #lastWriteTsByBucket = new Map<number, Ts>();
+  #inheritedMaxWriteTs = MAX_TS;
 
   /** Sets the bound for the writes of earlier leaders, or MAX_TS while it is unknown. */
   inherit(ts: Ts): void {
-    this.#inherited = ts;
+    this.#inheritedMaxWriteTs = ts;
   }
 
   /** Records that the keys are about to be written with timestamps up to `ts`. */
@@ -33,16 +33,17 @@ export class TableWriteTimes {
     if (ts === NO_TS) return;
     let last = -1;
     for (const key of keys) {
-      const group = groupOf(key);
-      if (group !== last && ts > (this.#byGroup.get(group) ?? NO_TS)) this.#byGroup.set(group, ts);
+      const group = tableBucketOf(key);
+      if (group !== last && ts > (this.#lastWriteTsByBucket.get(group) ?? NO_TS))
+        this.#lastWriteTsByBucket.set(group, ts);
       last = group;
     }
   }
 
   /** Returns an upper bound on the timestamps written for the key. */
   boundOf(key: Key): Ts {
-    const own = this.#byGroup.get(groupOf(key)) ?? NO_TS;
-    return own > this.#inherited ? own : this.#inherited;
+    const own = this.#lastWriteTsByBucket.get(tableBucketOf(key)) ?? NO_TS;
+    return own > this.#inheritedMaxWriteTs ? own : this.#inheritedMaxWriteTs;
   }
 
   /** Returns whether the range lies in one table that certainly has no write after `ts`. */

@@ -14,7 +14,7 @@ import type { KeyError } from '../mvcc/key-error.ts';
 import { regionKeyOf } from '../raftstore/region-keys.ts';
 import { RegionError, type RegionKv } from '../raftstore/region-kv.ts';
 import type { KvService, RegionArguments, RegionMethod, RegionReply, RequestContext } from './kv-service.ts';
-import type { Done, Failed } from './region-service.ts';
+import type { Failed, OkOrFailed } from './region-service.ts';
 
 /** `storage.max-key-size`, which applies to the encoded key. */
 const MAX_KEY_BYTES = 8192;
@@ -23,7 +23,7 @@ const MAX_ENTRY_BYTES = 8 << 20;
 /** Once this many locks were removed by DeleteRange, further ones are not remembered. */
 const MAX_DELETED_LOCKS = 65_536;
 
-type Overrides = {
+type MethodOverrides = {
   readonly [M in RegionMethod]?: (context: RequestContext, ...args: RegionArguments<M>) => Promise<RegionReply<M>>;
 };
 
@@ -49,7 +49,7 @@ export class TikvOnlyService implements KvService {
     method: M,
     args: RegionArguments<M>,
   ): Promise<RegionReply<M>> {
-    const override: Overrides[M] = this.#overrides[method];
+    const override: MethodOverrides[M] = this.#overrides[method];
     try {
       return await (override === undefined ? this.#kv.handle(context, method, args) : override(context, ...args));
     } catch (error) {
@@ -58,7 +58,7 @@ export class TikvOnlyService implements KvService {
     }
   }
 
-  readonly #overrides: Overrides = {
+  readonly #overrides: MethodOverrides = {
     prewrite: async (context, request) => {
       const { mutations, primary, tryOnePc, forUpdateTs } = request;
       const error = keySizeError(mutations.map(({ key }) => key));
@@ -74,36 +74,37 @@ export class TikvOnlyService implements KvService {
     },
     pessimisticLock: async (context, request, waitMs) => {
       const reply =
-        failure(keySizeError([request.key])) ?? (await this.#kv.handle(context, 'pessimisticLock', [request, waitMs]));
+        toFailedReply(keySizeError([request.key])) ??
+        (await this.#kv.handle(context, 'pessimisticLock', [request, waitMs]));
       if (reply.kind === 'failed' || reply.isLocked) return reply;
       return this.#kv.handle(context, 'pessimisticLock', [{ ...request, allowLockWithConflict: false }, 0]);
     },
     pessimisticLockAll: async (context, request) =>
-      failure(keySizeError(request.keys)) ?? this.#kv.handle(context, 'pessimisticLockAll', [request]),
-    commit: (context, request) => this.#end(context, request),
-    batchRollback: (context, request) => this.#end(context, { ...request, commitTs: NO_TS }),
-    resolveLock: (context, request) => this.#end(context, request),
+      toFailedReply(keySizeError(request.keys)) ?? this.#kv.handle(context, 'pessimisticLockAll', [request]),
+    commit: (context, request) => this.#commitOrRollBack(context, request),
+    batchRollback: (context, request) => this.#commitOrRollBack(context, { ...request, commitTs: NO_TS }),
+    resolveLock: (context, request) => this.#commitOrRollBack(context, request),
     scanLocks: async (context, range, limit, maxTs) => {
       const locks = await this.#kv.handle(context, 'scanLocks', [range, limit + this.#deletedLocks.size, maxTs]);
-      return locks.filter(({ key, startTs }) => !this.#isDeleted(key, startTs)).slice(0, limit);
+      return locks.filter(({ key, startTs }) => !this.#isLockDeleted(key, startTs)).slice(0, limit);
     },
     destroyRange: (context, range) => this.#deleteRange(context, range),
   };
 
   /** Commits the keys, or rolls them back with NO_TS. Either writes a record for each key and deletes its lock. */
-  async #end(
+  async #commitOrRollBack(
     context: RequestContext,
     { keys, startTs, commitTs }: { readonly keys: readonly Key[]; readonly startTs: Ts; readonly commitTs: Ts },
-  ): Promise<Done> {
+  ): Promise<OkOrFailed> {
     requireEntrySize(
       context,
       keys.reduce((bytes, key) => bytes + 2 * encodedBytes(key), 0),
     );
     if (commitTs === NO_TS) {
-      const left = keys.filter((key) => !this.#isDeleted(key, startTs));
+      const left = keys.filter((key) => !this.#isLockDeleted(key, startTs));
       return left.length === 0 ? { kind: 'ok' } : this.#kv.handle(context, 'batchRollback', [{ keys: left, startTs }]);
     }
-    const key = keys.find((key) => this.#isDeleted(key, startTs));
+    const key = keys.find((key) => this.#isLockDeleted(key, startTs));
     if (key !== undefined) return { kind: 'failed', error: { kind: 'txn-lock-not-found', key } };
     return this.#kv.handle(context, 'commit', [{ keys, startTs, commitTs }]);
   }
@@ -115,7 +116,7 @@ export class TikvOnlyService implements KvService {
     await this.#kv.handle(context, 'destroyRange', [range]);
   }
 
-  #isDeleted(key: Key, startTs: Ts): boolean {
+  #isLockDeleted(key: Key, startTs: Ts): boolean {
     return this.#deletedLocks.get(key) === startTs;
   }
 }
@@ -129,7 +130,7 @@ function keySizeError(keys: readonly Key[]): KeyError | undefined {
   return sizeBytes === undefined ? undefined : { kind: 'key-too-large', sizeBytes, maxBytes: MAX_KEY_BYTES };
 }
 
-function failure(error: KeyError | undefined): Failed | undefined {
+function toFailedReply(error: KeyError | undefined): Failed | undefined {
   return error && { kind: 'failed', error };
 }
 

@@ -27,7 +27,7 @@ import type { KvReader } from '../kv/kv-engine.ts';
 import { checkSecondaryLocks } from '../mvcc/commands/check-secondary-locks.ts';
 import { type CheckTxnStatusRequest, checkTxnStatus } from '../mvcc/commands/check-txn-status.ts';
 import { type CommandResult, type CommitRequest, commit } from '../mvcc/commands/commit.ts';
-import { type FlushRequest, prewriteOfFlush } from '../mvcc/commands/flush.ts';
+import { type FlushRequest, flushToPrewriteRequest } from '../mvcc/commands/flush.ts';
 import { type IngestRequest, ingest } from '../mvcc/commands/ingest.ts';
 import {
   type PessimisticLockRequest,
@@ -45,15 +45,15 @@ import type { MvccReader } from '../mvcc/reader.ts';
 import type { RegionKv } from '../raftstore/region-kv.ts';
 import { CommitReservations } from './commit-reservations.ts';
 import type { ConcurrencyManager } from './concurrency-manager.ts';
-import { collectSlice } from './garbage.ts';
+import { collectGarbageSlice } from './garbage.ts';
 import { LargeCommits } from './large-commits.ts';
 import { Latches } from './latches.ts';
 import { LeaderLocks, type PessimisticRollbackRequest } from './leader-locks.ts';
 import { LeaderPrewrites } from './leader-prewrites.ts';
 import { LeaderRangeLocks } from './leader-range-locks.ts';
 import { LeaderReads } from './leader-reads.ts';
-import { LeaderShortcuts } from './leader-shortcuts.ts';
-import { LeaderWrites, toDone } from './leader-writes.ts';
+import { LeaderFastPaths } from './leader-shortcuts.ts';
+import { LeaderWrites, toOkOrFailed } from './leader-writes.ts';
 import { LockTable } from './lock-table.ts';
 import { LockWaits } from './lock-waits.ts';
 import { PendingCommits } from './pending-commits.ts';
@@ -63,22 +63,22 @@ import { checkKeys, checkRange } from './region-checks.ts';
 import { RegionLifecycle } from './region-lifecycle.ts';
 import type {
   CheckRangesRequest,
-  Done,
   Failed,
   GcCursor,
   GcSlice,
+  OkOrFailed,
   PessimisticLockReply,
   PrewriteReply,
   RangeLockReply,
   RangeLockRequest,
+  RegionFastPaths,
   RegionService,
-  RegionShortcuts,
   ReleaseRangesRequest,
   ReserveCommitRequest,
 } from './region-service.ts';
 import { type ScanRangesRequest, scanAndLock } from './scan-ranges.ts';
 
-export interface TransactionRegionParts {
+export interface TransactionRegionDependencies {
   readonly kv: RegionKv;
   readonly concurrency: ConcurrencyManager;
   readonly timers: Timers;
@@ -99,7 +99,7 @@ export class TransactionRegion implements RegionService {
   readonly pending: PendingCommits;
   readonly rangeLocks: LeaderRangeLocks;
   readonly waits: LockWaits;
-  readonly shortcuts: RegionShortcuts | undefined;
+  readonly shortcuts: RegionFastPaths | undefined;
   readonly #kv: RegionKv;
   readonly #concurrency: ConcurrencyManager;
   readonly #locks: LockTable;
@@ -107,10 +107,10 @@ export class TransactionRegion implements RegionService {
   readonly #reads: LeaderReads;
   readonly #writes: LeaderWrites;
   readonly #prewrites: LeaderPrewrites;
-  readonly #pessimistic: LeaderLocks;
+  readonly #pessimisticLocks: LeaderLocks;
   readonly #reservations: CommitReservations;
 
-  constructor(parts: TransactionRegionParts) {
+  constructor(parts: TransactionRegionDependencies) {
     const { kv, concurrency, timers, oracle, settled, locks = new LockTable() } = parts;
     const { maxTs } = concurrency;
     const hasShortcuts = parts.shortcuts !== false;
@@ -154,7 +154,7 @@ export class TransactionRegion implements RegionService {
     this.pending = new PendingCommits({ concurrency, lifecycle, locks, latches, unguarded: prewrites.unguarded });
     this.rangeLocks = ranges;
     this.waits = waits;
-    this.shortcuts = hasShortcuts ? new LeaderShortcuts({ lifecycle, locks, reads, writes, large }) : undefined;
+    this.shortcuts = hasShortcuts ? new LeaderFastPaths({ lifecycle, locks, reads, writes, large }) : undefined;
     this.#kv = kv;
     this.#concurrency = concurrency;
     this.#locks = locks;
@@ -162,7 +162,7 @@ export class TransactionRegion implements RegionService {
     this.#reads = reads;
     this.#writes = writes;
     this.#prewrites = prewrites;
-    this.#pessimistic = pessimistic;
+    this.#pessimisticLocks = pessimistic;
     this.#reservations = reservations;
   }
 
@@ -232,12 +232,12 @@ export class TransactionRegion implements RegionService {
   }
 
   flush(request: FlushRequest): ReturnType<RegionService['flush']> {
-    return chain(this.prewrite(prewriteOfFlush(request)), (reply) =>
+    return chain(this.prewrite(flushToPrewriteRequest(request)), (reply) =>
       reply.kind === 'failed' ? reply : { kind: 'ok' },
     );
   }
 
-  commit(request: CommitRequest): ValueOrPromise<Done> {
+  commit(request: CommitRequest): ValueOrPromise<OkOrFailed> {
     if (request.from !== undefined) this.#locks.stored.begin(request.startTs, request.from);
     if (request.isSecondary === true) this.rangeLocks.decided(request.startTs, request.commitTs);
     const run = (reader: MvccReader, keys: readonly Key[]): CommandResult => commit(reader, { ...request, keys });
@@ -250,18 +250,18 @@ export class TransactionRegion implements RegionService {
     });
   }
 
-  batchRollback(request: { readonly keys: readonly Key[]; readonly startTs: Ts }): ValueOrPromise<Done> {
+  batchRollback(request: { readonly keys: readonly Key[]; readonly startTs: Ts }): ValueOrPromise<OkOrFailed> {
     return this.#writes.inChunks(request.keys, (reader, keys) => batchRollback(reader, { ...request, keys }));
   }
 
-  resolveLock(request: ResolveLockRequest): ValueOrPromise<Done> {
+  resolveLock(request: ResolveLockRequest): ValueOrPromise<OkOrFailed> {
     if (request.from !== undefined) this.#locks.stored.begin(request.startTs, request.from);
     this.rangeLocks.decided(request.startTs, request.commitTs);
     return this.#writes.inChunks(request.keys, (reader, keys) => resolveLock(reader, { ...request, keys }));
   }
 
-  cleanup(request: { readonly key: Key; readonly startTs: Ts; readonly currentTs: Ts }): ValueOrPromise<Done> {
-    return this.#writes.command([request.key], (reader) => cleanup(reader, request), toDone);
+  cleanup(request: { readonly key: Key; readonly startTs: Ts; readonly currentTs: Ts }): ValueOrPromise<OkOrFailed> {
+    return this.#writes.command([request.key], (reader) => cleanup(reader, request), toOkOrFailed);
   }
 
   checkTxnStatus(request: CheckTxnStatusRequest): ReturnType<RegionService['checkTxnStatus']> {
@@ -303,10 +303,10 @@ export class TransactionRegion implements RegionService {
     checkRange(this.#kv, range);
     this.lifecycle.read();
     const found = this.#locks.scan(range, limit, maxTs, { startTs, areWritten });
-    return this.#locks.stored.size === 0 ? found : this.#addStored(found, range, limit, maxTs, startTs);
+    return this.#locks.stored.size === 0 ? found : this.#addStoredLocks(found, range, limit, maxTs, startTs);
   }
 
-  async #addStored(
+  async #addStoredLocks(
     found: readonly LockInfo[],
     range: KeyRange,
     limit: number,
@@ -323,17 +323,17 @@ export class TransactionRegion implements RegionService {
 
   pessimisticLock(request: PessimisticLockRequest, waitMs: number): ValueOrPromise<PessimisticLockReply> {
     this.#kv.noteRead?.(request.key, 1, 0);
-    return this.#pessimistic.lock(request, waitMs);
+    return this.#pessimisticLocks.lock(request, waitMs);
   }
 
-  pessimisticLockAll(request: PessimisticLockAllRequest): ValueOrPromise<Done> {
+  pessimisticLockAll(request: PessimisticLockAllRequest): ValueOrPromise<OkOrFailed> {
     for (const key of request.keys) this.#kv.noteRead?.(key, 1, 0);
-    return this.#pessimistic.lockAll(request);
+    return this.#pessimisticLocks.lockAll(request);
   }
 
   pessimisticRollback(request: PessimisticRollbackRequest): ValueOrPromise<void> {
     this.#reservations.cancel(request.startTs);
-    return this.#pessimistic.rollback(request);
+    return this.#pessimisticLocks.rollback(request);
   }
 
   // Range locks.
@@ -344,7 +344,7 @@ export class TransactionRegion implements RegionService {
     return this.rangeLocks.lock(request, waitMs);
   }
 
-  checkRanges(request: CheckRangesRequest): Promise<Done> {
+  checkRanges(request: CheckRangesRequest): Promise<OkOrFailed> {
     return this.rangeLocks.check(request);
   }
 
@@ -358,7 +358,7 @@ export class TransactionRegion implements RegionService {
     const { garbage } = this.#writes;
     if (this.lifecycle.isOpen && !garbage.isReached(safePoint)) return { next: undefined, removedRecords: 0 };
     const walked = garbage.begin(safePoint, cursor);
-    return collectSlice(this.#kv, this.range, safePoint, cursor, (keys, command) =>
+    return collectGarbageSlice(this.#kv, this.range, safePoint, cursor, (keys, command) =>
       this.#writes.command(keys, command, (result) => result),
     ).then((slice) => {
       walked(slice);

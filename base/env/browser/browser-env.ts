@@ -40,7 +40,7 @@ const host: Host = {
   variables: {},
 };
 
-const refuse = (): Promise<never> => Promise.reject(unavailableInBrowser('A network connection'));
+const rejectNetworkAccess = (): Promise<never> => Promise.reject(unavailableInBrowser('A network connection'));
 
 export const realEnv: Env = {
   clock,
@@ -53,6 +53,6 @@ export const realEnv: Env = {
   }),
   random,
   disk: new MemoryDisk(),
-  network: { listen: refuse, connect: refuse, fetch: refuse },
+  network: { listen: rejectNetworkAccess, connect: rejectNetworkAccess, fetch: rejectNetworkAccess },
   host,
 };

@@ -20,14 +20,14 @@ const strictDecoder = new TextDecoder('utf-8', { ignoreBOM: true, fatal: true })
 const CHARACTERS_PER_CALL = 4096;
 
 /** Creates views directly, which is much faster than the polyfill's way of changing the prototype of a new array. */
-class View extends Uint8Array {}
-Object.setPrototypeOf(View.prototype, Buffer.prototype);
-Object.defineProperty(View.prototype, 'constructor', { value: Buffer });
-Object.defineProperty(Buffer, Symbol.species, { value: View });
+class BufferView extends Uint8Array {}
+Object.setPrototypeOf(BufferView.prototype, Buffer.prototype);
+Object.defineProperty(BufferView.prototype, 'constructor', { value: Buffer });
+Object.defineProperty(Buffer, Symbol.species, { value: BufferView });
 
 function asBuffer(value: unknown): unknown {
   if (!(value instanceof Uint8Array) || Buffer.isBuffer(value)) return value;
-  return new View(value.buffer as ArrayBuffer, value.byteOffset, value.length);
+  return new BufferView(value.buffer as ArrayBuffer, value.byteOffset, value.length);
 }
 
 function isUtf8Name(encoding: unknown): boolean {

@@ -9,20 +9,20 @@ import type { Socket } from 'node:net';
 import { reportIfBug } from '../../bugs.ts';
 import { partOf } from '../../codec/bytes.ts';
 
-interface Handle {
+interface NativeSocketHandle {
   /** −1 on Windows. */
   readonly fd?: number;
   useUserBuffer?(buffer: Uint8Array): void;
 }
 
 /** One read buffer for all sockets. Its contents are copied out immediately. */
-const received = Buffer.allocUnsafeSlow(64 << 10);
+const receiveBuffer = Buffer.allocUnsafeSlow(64 << 10);
 
 /** Up to this length, a loop is faster than creating a view and copying it. */
 const MAX_LOOP_COPY_BYTES = 96;
 
-function handleOf(socket: Socket): Handle | undefined {
-  return (socket as { readonly _handle?: Handle | null })._handle ?? undefined;
+function handleOf(socket: Socket): NativeSocketHandle | undefined {
+  return (socket as { readonly _handle?: NativeSocketHandle | null })._handle ?? undefined;
 }
 
 /**
@@ -37,12 +37,12 @@ export function readDirectly(socket: Socket, onData: (chunk: Buffer) => void): v
   if (handle?.useUserBuffer === undefined || buffer === undefined || callback === undefined) return;
   const onRead = (length: number): void => {
     const chunk = Buffer.allocUnsafe(length);
-    if (length > MAX_LOOP_COPY_BYTES) chunk.set(partOf(received, 0, length));
-    else for (let at = 0; at < length; at++) chunk[at] = received[at]!;
+    if (length > MAX_LOOP_COPY_BYTES) chunk.set(partOf(receiveBuffer, 0, length));
+    else for (let at = 0; at < length; at++) chunk[at] = receiveBuffer[at]!;
     onData(chunk);
   };
-  Object.assign(socket, { [buffer]: received, [callback]: onRead });
-  handle.useUserBuffer(received);
+  Object.assign(socket, { [buffer]: receiveBuffer, [callback]: onRead });
+  handle.useUserBuffer(receiveBuffer);
 }
 
 /**

@@ -8,37 +8,37 @@ import { reportIfBug } from '../../bugs.ts';
 
 /** The alignment that O_DIRECT requires of offsets, lengths and memory addresses. */
 const PAGE_BYTES = 4096;
-const STAGE_BYTES = 1 << 20;
+const STAGING_BUFFER_BYTES = 1 << 20;
 const WASM_PAGE_BYTES = 1 << 16;
-const MAX_IDLE_STAGES = 4;
+const MAX_IDLE_STAGING_BUFFERS = 4;
 
 declare const WebAssembly: { readonly Memory: new (size: { initial: number }) => { readonly buffer: ArrayBuffer } };
 
-const idleStages: Buffer[] = [];
+const idleStagingBuffers: Buffer[] = [];
 
 /** WebAssembly memory is the only memory in Node that is known to be page-aligned. */
-function newStage(): Buffer {
-  return Buffer.from(new WebAssembly.Memory({ initial: STAGE_BYTES / WASM_PAGE_BYTES }).buffer);
+function newStagingBuffer(): Buffer {
+  return Buffer.from(new WebAssembly.Memory({ initial: STAGING_BUFFER_BYTES / WASM_PAGE_BYTES }).buffer);
 }
 
-export class DirectWriter {
+export class DirectIoWriter {
   readonly #handle: fs.FileHandle;
-  readonly #stage: Buffer;
+  readonly #stagingBuffer: Buffer;
   /** The file offset of the staging buffer, and the number of bytes in it. */
-  #at = 0;
-  #staged = 0;
+  #fileOffset = 0;
+  #stagedBytes = 0;
 
   private constructor(handle: fs.FileHandle, stage: Buffer) {
     this.#handle = handle;
-    this.#stage = stage;
+    this.#stagingBuffer = stage;
   }
 
   /** Returns undefined if the operating system or the file system of `path` does not support O_DIRECT. */
-  static async open(path: string): Promise<DirectWriter | undefined> {
+  static async open(path: string): Promise<DirectIoWriter | undefined> {
     if (constants.O_DIRECT === undefined) return undefined;
     try {
-      const stage = idleStages.pop() ?? newStage();
-      return new DirectWriter(await fs.open(path, constants.O_WRONLY | constants.O_DIRECT), stage);
+      const stage = idleStagingBuffers.pop() ?? newStagingBuffer();
+      return new DirectIoWriter(await fs.open(path, constants.O_WRONLY | constants.O_DIRECT), stage);
     } catch (error) {
       reportIfBug(error);
       return undefined;
@@ -47,11 +47,11 @@ export class DirectWriter {
 
   /** The bytes that have been accepted but not yet written. They extend to `end`. */
   get rest(): { readonly at: number; readonly bytes: Buffer } {
-    return { at: this.#at, bytes: this.#stage.subarray(0, this.#staged) };
+    return { at: this.#fileOffset, bytes: this.#stagingBuffer.subarray(0, this.#stagedBytes) };
   }
 
   get end(): number {
-    return this.#at + this.#staged;
+    return this.#fileOffset + this.#stagedBytes;
   }
 
   /**
@@ -61,10 +61,10 @@ export class DirectWriter {
   async append(bytes: Uint8Array): Promise<number> {
     let taken = 0;
     while (taken < bytes.length) {
-      if (this.#staged === STAGE_BYTES && !(await this.writePages())) break;
-      const part = bytes.subarray(taken, taken + STAGE_BYTES - this.#staged);
-      this.#stage.set(part, this.#staged);
-      this.#staged += part.length;
+      if (this.#stagedBytes === STAGING_BUFFER_BYTES && !(await this.writePages())) break;
+      const part = bytes.subarray(taken, taken + STAGING_BUFFER_BYTES - this.#stagedBytes);
+      this.#stagingBuffer.set(part, this.#stagedBytes);
+      this.#stagedBytes += part.length;
       taken += part.length;
     }
     return taken;
@@ -72,17 +72,17 @@ export class DirectWriter {
 
   /** Writes all complete pages. Returns false on failure, and the pages then remain in `rest`. */
   async writePages(): Promise<boolean> {
-    const length = this.#staged - (this.#staged % PAGE_BYTES);
-    const written = await this.#handle.write(this.#stage, 0, length, this.#at).catch(reportIfBug);
+    const length = this.#stagedBytes - (this.#stagedBytes % PAGE_BYTES);
+    const written = await this.#handle.write(this.#stagingBuffer, 0, length, this.#fileOffset).catch(reportIfBug);
     if (written?.bytesWritten !== length) return false;
-    this.#stage.copyWithin(0, length, this.#staged);
-    this.#at += length;
-    this.#staged -= length;
+    this.#stagingBuffer.copyWithin(0, length, this.#stagedBytes);
+    this.#fileOffset += length;
+    this.#stagedBytes -= length;
     return true;
   }
 
   async close(): Promise<void> {
-    if (idleStages.length < MAX_IDLE_STAGES) idleStages.push(this.#stage);
+    if (idleStagingBuffers.length < MAX_IDLE_STAGING_BUFFERS) idleStagingBuffers.push(this.#stagingBuffer);
     await this.#handle.close();
   }
 }

@@ -8,7 +8,7 @@ import { createHistogram, performance, type RecordableHistogram } from 'node:per
 const BUSY_SAMPLE_MS = 10;
 /** The sampling interval of an idle process, and the period over which its CPU usage is measured. */
 const IDLE_SAMPLE_MS = 1000;
-const BUSY_CORES = 0.1;
+const BUSY_CPU_THRESHOLD = 0.1;
 const NANOSECONDS_PER_MS = 1e6;
 
 /**
@@ -28,7 +28,7 @@ export function monitorEventLoopDelay(): RecordableHistogram {
       if (intervalMs === IDLE_SAMPLE_MS || nowMs - periodStartMs >= IDLE_SAMPLE_MS) {
         const nowCpuMs = cpuMs();
         const cores = (nowCpuMs - periodStartCpuMs) / (nowMs - periodStartMs);
-        intervalMs = cores >= BUSY_CORES ? BUSY_SAMPLE_MS : IDLE_SAMPLE_MS;
+        intervalMs = cores >= BUSY_CPU_THRESHOLD ? BUSY_SAMPLE_MS : IDLE_SAMPLE_MS;
         [periodStartMs, periodStartCpuMs] = [nowMs, nowCpuMs];
       }
       sampleLater();

@@ -12,7 +12,7 @@ import { reportIfBug } from '../../bugs.ts';
 import { build } from '../../version.ts';
 
 /** Returns undefined if `find` throws, which means that nothing is at the place where it looks. */
-function attempt<T>(find: () => T): T | undefined {
+function undefinedOnError<T>(find: () => T): T | undefined {
   try {
     return find();
   } catch (error) {
@@ -22,16 +22,16 @@ function attempt<T>(find: () => T): T | undefined {
 }
 
 function isThisBuild(directory: string): boolean {
-  return attempt(() => JSON.parse(readFileSync(join(directory, 'package.json'), 'utf8')).shoalBuild) === build;
+  return undefinedOnError(() => JSON.parse(readFileSync(join(directory, 'package.json'), 'utf8')).shoalBuild) === build;
 }
 
 /** Returns the package's `dist/program`, or undefined if the same build is not installed near the application. */
 export function programDirectory(): string | undefined {
   // The package is CommonJS, so its own file name is undefined inside a bundle that is an ES module.
-  const own = attempt(() => fileURLToPath(import.meta.url));
+  const own = undefinedOnError(() => fileURLToPath(import.meta.url));
   if (own !== undefined && isThisBuild(dirname(own))) return dirname(own);
   return [own, process.argv[1], 'index.js']
-    .map((file) => attempt(() => dirname(createRequire(resolve(file ?? '')).resolve('shoal'))))
+    .map((file) => undefinedOnError(() => dirname(createRequire(resolve(file ?? '')).resolve('shoal'))))
     .find((directory) => directory !== undefined && isThisBuild(directory));
 }
 
@@ -42,7 +42,7 @@ export function programDirectory(): string | undefined {
 export function loadInstalled<T>(name: string): T | undefined {
   const directory = programDirectory();
   if (directory === undefined) return undefined;
-  return attempt(() => {
+  return undefinedOnError(() => {
     const modules = (runInThisContext('process') as NodeJS.Process).getBuiltinModule('node:module');
     return modules.createRequire(join(directory, 'index.js'))(name) as T;
   });

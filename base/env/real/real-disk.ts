@@ -4,7 +4,7 @@ import { closeSync, constants, promises as fs, openSync, readSync, writev } from
 import { dirname } from 'node:path';
 import { partOf } from '../../codec/bytes.ts';
 import { type Disk, DiskError, type DiskErrorCode, type DiskFile } from '../env.ts';
-import { DirectWriter } from './direct-writer.ts';
+import { DirectIoWriter } from './direct-writer.ts';
 import { lockFile } from './lock-file.ts';
 import { systemCodeOf } from './system-code.ts';
 
@@ -23,7 +23,7 @@ function toDiskError(error: unknown, path: string): DiskError {
   return new DiskError(codeOf(error), `${path}: ${error instanceof Error ? error.message : String(error)}`);
 }
 
-async function translate<T>(path: string, action: () => Promise<T>): Promise<T> {
+async function withDiskErrors<T>(path: string, action: () => Promise<T>): Promise<T> {
   try {
     return await action();
   } catch (error) {
@@ -65,10 +65,10 @@ async function makePrivate(path: string): Promise<void> {
  * On Linux, O_DSYNC writes and syncs in one thread pool call instead of two. On other systems the flag guarantees less
  * than fdatasync.
  */
-const SYNCED_WRITES = process.platform === 'linux' ? constants.O_RDWR | constants.O_DSYNC : undefined;
+const SYNC_WRITE_FLAGS = process.platform === 'linux' ? constants.O_RDWR | constants.O_DSYNC : undefined;
 
 /** Preallocation syncs after this many bytes, which limits how long it can delay the syncs of other files. */
-const ALLOCATED_PER_SYNC = 4 << 20;
+const PREALLOCATED_BYTES_PER_SYNC = 4 << 20;
 
 function readFullySync(fd: number, offset: number, into: Uint8Array): number {
   let filled = 0;
@@ -80,7 +80,7 @@ function readFullySync(fd: number, offset: number, into: Uint8Array): number {
   return filled;
 }
 
-function readRangeNow(path: string, offset: number, into: Uint8Array): number {
+function readRangeSync(path: string, offset: number, into: Uint8Array): number {
   let fd: number | undefined;
   try {
     fd = openSync(path, 'r');
@@ -96,7 +96,7 @@ class RealFile implements DiskFile {
   readonly path: string;
   readonly #handle: fs.FileHandle;
   /** A second handle to the file, with O_DSYNC. The first `writeDurably` opens it. */
-  #synced: fs.FileHandle | undefined;
+  #syncWriteHandle: fs.FileHandle | undefined;
 
   constructor(path: string, handle: fs.FileHandle) {
     this.path = path;
@@ -104,11 +104,11 @@ class RealFile implements DiskFile {
   }
 
   size(): Promise<number> {
-    return translate(this.path, async () => (await this.#handle.stat()).size);
+    return withDiskErrors(this.path, async () => (await this.#handle.stat()).size);
   }
 
   read(offset: number, length: number, into?: Buffer): Promise<Uint8Array> {
-    return translate(this.path, async () => {
+    return withDiskErrors(this.path, async () => {
       const buffer = into ?? Buffer.allocUnsafe(length);
       let filled = 0;
       while (filled < length) {
@@ -130,7 +130,7 @@ class RealFile implements DiskFile {
   }
 
   write(offset: number, buffers: readonly Uint8Array[]): Promise<void> {
-    return translate(this.path, async () => {
+    return withDiskErrors(this.path, async () => {
       const total = buffers.reduce((sum, buffer) => sum + buffer.byteLength, 0);
       const { bytesWritten } = await this.#handle.writev(buffers as Uint8Array[], offset);
       if (bytesWritten < total) {
@@ -149,12 +149,12 @@ class RealFile implements DiskFile {
   }
 
   async writeDurably(offset: number, buffers: readonly Uint8Array[]): Promise<void> {
-    if (SYNCED_WRITES === undefined) {
+    if (SYNC_WRITE_FLAGS === undefined) {
       await this.write(offset, buffers);
       return this.sync();
     }
-    this.#synced ??= await translate(this.path, () => fs.open(this.path, SYNCED_WRITES));
-    const { fd } = this.#synced;
+    this.#syncWriteHandle ??= await withDiskErrors(this.path, () => fs.open(this.path, SYNC_WRITE_FLAGS));
+    const { fd } = this.#syncWriteHandle;
     const bytesWritten = await this.#writeAt(fd, offset, buffers);
     const total = buffers.reduce((sum, buffer) => sum + buffer.byteLength, 0);
     if (bytesWritten === total) return;
@@ -173,41 +173,41 @@ class RealFile implements DiskFile {
   }
 
   sync(): Promise<void> {
-    return translate(this.path, () => this.#handle.datasync());
+    return withDiskErrors(this.path, () => this.#handle.datasync());
   }
 
   truncate(size: number): Promise<void> {
-    return translate(this.path, () => this.#handle.truncate(size));
+    return withDiskErrors(this.path, () => this.#handle.truncate(size));
   }
 
   /** Node has no fallocate, so this writes zeros. The blocks then exist, and later writes change no metadata. */
   allocate(size: number): Promise<void> {
-    return translate(this.path, async () => {
+    return withDiskErrors(this.path, async () => {
       const chunk = Buffer.alloc(1 << 20);
       for (let at = (await this.#handle.stat()).size; at < size; ) {
         const length = Math.min(chunk.byteLength, size - at);
         const { bytesWritten } = await this.#handle.write(chunk, 0, length, at);
         if (bytesWritten === 0) throw new DiskError('ENOSPC', `${this.path}: no space left on device`);
         at += bytesWritten;
-        if (at < size && at % ALLOCATED_PER_SYNC === 0) await this.#handle.datasync();
+        if (at < size && at % PREALLOCATED_BYTES_PER_SYNC === 0) await this.#handle.datasync();
       }
       await this.#handle.sync();
     });
   }
 
   close(): Promise<void> {
-    return translate(this.path, async () => {
-      await this.#synced?.close();
+    return withDiskErrors(this.path, async () => {
+      await this.#syncWriteHandle?.close();
       await this.#handle.close();
     });
   }
 }
 
 /** Writes with O_DIRECT, and falls back to ordinary writes once a direct write fails or a write is not sequential. */
-class StreamedFile extends RealFile {
-  #direct: DirectWriter | undefined;
+class DirectIoFile extends RealFile {
+  #direct: DirectIoWriter | undefined;
 
-  constructor(path: string, handle: fs.FileHandle, direct: DirectWriter) {
+  constructor(path: string, handle: fs.FileHandle, direct: DirectIoWriter) {
     super(path, handle);
     this.#direct = direct;
   }
@@ -217,7 +217,7 @@ class StreamedFile extends RealFile {
     for (const bytes of buffers) {
       const taken = this.#direct?.end === at ? await this.#direct.append(bytes) : 0;
       if (taken < bytes.length) {
-        await this.#endDirect();
+        await this.#endDirectIo();
         await super.write(at + taken, [bytes.subarray(taken)]);
       }
       at += bytes.length;
@@ -231,26 +231,26 @@ class StreamedFile extends RealFile {
 
   override async close(): Promise<void> {
     try {
-      await this.#endDirect();
+      await this.#endDirectIo();
     } finally {
       await super.close();
     }
   }
 
-  async #writeStaged(direct: DirectWriter | undefined): Promise<void> {
+  async #writeStaged(direct: DirectIoWriter | undefined): Promise<void> {
     if (direct === undefined) return;
     await direct.writePages();
     const { at, bytes } = direct.rest;
     if (bytes.length > 0) await super.write(at, [bytes]);
   }
 
-  async #endDirect(): Promise<void> {
+  async #endDirectIo(): Promise<void> {
     const direct = this.#direct;
     this.#direct = undefined;
     try {
       await this.#writeStaged(direct);
     } finally {
-      await translate(this.path, async () => direct?.close());
+      await withDiskErrors(this.path, async () => direct?.close());
     }
   }
 }
@@ -272,15 +272,15 @@ async function syncDirectory(path: string): Promise<void> {
 
 export const realDisk: Disk = {
   open: (path, options) =>
-    translate(path, async () => {
+    withDiskErrors(path, async () => {
       if (options.create) await (await fs.open(path, 'a', 0o640)).close();
       const handle = await fs.open(path, options.isReadOnly === true ? 'r' : 'r+');
-      const direct = options.isStreamed === true ? await DirectWriter.open(path) : undefined;
-      return direct === undefined ? new RealFile(path, handle) : new StreamedFile(path, handle, direct);
+      const direct = options.isStreamed === true ? await DirectIoWriter.open(path) : undefined;
+      return direct === undefined ? new RealFile(path, handle) : new DirectIoFile(path, handle, direct);
     }),
 
   readFile: (path) =>
-    translate(path, async () => {
+    withDiskErrors(path, async () => {
       try {
         return await fs.readFile(path);
       } catch (error) {
@@ -289,10 +289,10 @@ export const realDisk: Disk = {
       }
     }),
 
-  readRangeNow,
+  readRangeNow: readRangeSync,
 
   replaceFile: (path, contents) =>
-    translate(path, async () => {
+    withDiskErrors(path, async () => {
       const aside = `${path}.new`;
       const handle = await fs.open(aside, 'w', 0o600);
       try {
@@ -305,23 +305,23 @@ export const realDisk: Disk = {
       await syncDirectory(dirname(path));
     }),
 
-  list: (directory) => translate(directory, async () => (await fs.readdir(directory)).sort()),
+  list: (directory) => withDiskErrors(directory, async () => (await fs.readdir(directory)).sort()),
   makeDirectory: (path, options) =>
-    translate(path, async () => {
+    withDiskErrors(path, async () => {
       await makeDirectory(path);
       if (options?.isPrivate === true) await makePrivate(path);
     }),
-  rename: (from, to) => translate(from, () => fs.rename(from, to)),
-  remove: (path) => translate(path, () => fs.rm(path, { recursive: true, force: true })),
-  syncDirectory: (path) => translate(path, () => syncDirectory(path)),
+  rename: (from, to) => withDiskErrors(from, () => fs.rename(from, to)),
+  remove: (path) => withDiskErrors(path, () => fs.rm(path, { recursive: true, force: true })),
+  syncDirectory: (path) => withDiskErrors(path, () => syncDirectory(path)),
   lock: (path) => lockFile(path),
   freeBytes: (path) =>
-    translate(path, async () => {
+    withDiskErrors(path, async () => {
       const stats = await fs.statfs(path);
       return stats.bavail * stats.bsize;
     }),
   totalBytes: (path) =>
-    translate(path, async () => {
+    withDiskErrors(path, async () => {
       const stats = await fs.statfs(path);
       return stats.blocks * stats.bsize;
     }),

@@ -33,15 +33,16 @@ const nodeTimers: LoopTimers = {
 
 /** Multiples of this interval, up to the maximum, are coalesced. */
 const COALESCED_STEP_MS = 500;
-const MAX_COALESCED_MS = 15_000;
+const MAX_COALESCED_TIMER_MS = 15_000;
 /** A timer may fire slightly early, and must not then be set to the same moment again. */
-const MIN_COALESCED_MS = 50;
+const MIN_COALESCED_TIMER_MS = 50;
 
 /** Aligns rounds to multiples of their interval on the wall clock, so that they also coincide among processes. */
-function coalesce(intervalMs: number): number {
-  if (intervalMs === 0 || intervalMs > MAX_COALESCED_MS || intervalMs % COALESCED_STEP_MS !== 0) return intervalMs;
+function coalesceTimerInterval(intervalMs: number): number {
+  if (intervalMs === 0 || intervalMs > MAX_COALESCED_TIMER_MS || intervalMs % COALESCED_STEP_MS !== 0)
+    return intervalMs;
   const delayMs = intervalMs - (Date.now() % intervalMs);
-  return delayMs < MIN_COALESCED_MS ? delayMs + intervalMs : delayMs;
+  return delayMs < MIN_COALESCED_TIMER_MS ? delayMs + intervalMs : delayMs;
 }
 
 const realRandom: Random = {
@@ -53,7 +54,7 @@ const realRandom: Random = {
 /** The environment of a running server. */
 export const realEnv: Env = {
   clock: realClock,
-  timers: { ...withScheduler(realClock, nodeTimers, idleMs), coalesce },
+  timers: { ...withScheduler(realClock, nodeTimers, idleMs), coalesce: coalesceTimerInterval },
   random: realRandom,
   disk: realDisk,
   network: realNetwork,

@@ -44,7 +44,7 @@ function collectGarbage(): void {
 }
 
 /** On Linux, the boot id and the PID namespace distinguish machines and containers that share a host name. */
-function processSpaceId(): string {
+function pidNamespaceId(): string {
   const hash = createHash('sha256').update(hostname());
   try {
     hash.update(readFileSync('/proc/sys/kernel/random/boot_id')).update(readlinkSync('/proc/self/ns/pid'));
@@ -56,7 +56,7 @@ function processSpaceId(): string {
 }
 
 /** Returns '' if the file cannot be read. Deno would ask the user for the permission. */
-function linuxFile(path: string): string {
+function readLinuxSystemFile(path: string): string {
   if (process.platform !== 'linux' || runtime === 'deno') return '';
   try {
     return readFileSync(path, 'latin1');
@@ -67,7 +67,7 @@ function linuxFile(path: string): string {
 }
 
 function privateBytes(processId?: number): number | undefined {
-  const kilobytes = /^RssAnon:\s*(\d+)/m.exec(linuxFile(`/proc/${processId ?? 'self'}/status`))?.[1];
+  const kilobytes = /^RssAnon:\s*(\d+)/m.exec(readLinuxSystemFile(`/proc/${processId ?? 'self'}/status`))?.[1];
   if (kilobytes !== undefined) return Number(kilobytes) * 1024;
   return processId === undefined ? process.memoryUsage.rss() : undefined;
 }
@@ -77,8 +77,8 @@ const CLOCK_TICK_MS = 10;
 
 /** Only Linux reports the CPU time of one thread. Elsewhere, that of the whole process stands in for it. */
 function cpuTimes(): CpuTimes {
-  const loopNs = Number.parseInt(linuxFile('/proc/thread-self/schedstat'), 10);
-  const [, idle, ioWait] = /^cpu +\d+ \d+ \d+ (\d+) (\d+)/.exec(linuxFile('/proc/stat')) ?? [];
+  const loopNs = Number.parseInt(readLinuxSystemFile('/proc/thread-self/schedstat'), 10);
+  const [, idle, ioWait] = /^cpu +\d+ \d+ \d+ (\d+) (\d+)/.exec(readLinuxSystemFile('/proc/stat')) ?? [];
   const { user, system } = process.cpuUsage();
   return {
     loopMs: loopNs > 0 ? loopNs / 1e6 : (user + system) / 1000,
@@ -125,8 +125,8 @@ export const realHost: Host = {
   privateBytes,
   cpuTimes,
   temporaryDirectory: tmpdir(),
-  processors: Math.min(availableParallelism(), cpuQuota(linuxFile)),
+  processors: Math.min(availableParallelism(), cpuQuota(readLinuxSystemFile)),
   machineProcessors: cpus().length,
   variables: process.env,
-  processSpaceId,
+  processSpaceId: pidNamespaceId,
 };

@@ -4,12 +4,12 @@ import { constants, promises as fs, open as openDescriptor } from 'node:fs';
 import { Socket } from 'node:net';
 import { getSystemErrorMap, promisify } from 'node:util';
 import {
-  type NewFile,
-  type OutsideFile,
+  type ExternalFileInfo,
   OutsideFileError,
   type OutsideFiles,
   type RandomAccessFile,
   type SourceFile,
+  type WritableOutputFile,
 } from '../outside-files.ts';
 
 const CHUNK_BYTES = 256 * 1024;
@@ -17,7 +17,7 @@ const CHUNK_BYTES = 256 * 1024;
 const NEW_FILE_MODE = 0o640;
 
 /** The strerror() texts that differ from Node's. All others differ only in the case of the first letter. */
-const REASONS: Readonly<Record<string, string>> = {
+const ERRNO_MESSAGES: Readonly<Record<string, string>> = {
   EEXIST: 'File exists',
   EIO: 'Input/output error',
   EISDIR: 'Is a directory',
@@ -27,10 +27,10 @@ const REASONS: Readonly<Record<string, string>> = {
 
 function reasonOf(errno: number): string {
   const [code = '', words = `unknown error ${-errno}`] = getSystemErrorMap().get(errno) ?? [];
-  return REASONS[code] ?? `${words.charAt(0).toUpperCase()}${words.slice(1)}`;
+  return ERRNO_MESSAGES[code] ?? `${words.charAt(0).toUpperCase()}${words.slice(1)}`;
 }
 
-async function translate<T>(action: () => Promise<T>): Promise<T> {
+async function withFileErrors<T>(action: () => Promise<T>): Promise<T> {
   try {
     return await action();
   } catch (error) {
@@ -40,29 +40,31 @@ async function translate<T>(action: () => Promise<T>): Promise<T> {
   }
 }
 
-const READ = constants.O_RDONLY | (constants.O_NOFOLLOW ?? 0);
+const READ_OPEN_FLAGS = constants.O_RDONLY | (constants.O_NOFOLLOW ?? 0);
 
 async function openRegular(path: string): Promise<SourceFile> {
-  const file = await fs.open(path, READ);
+  const file = await fs.open(path, READ_OPEN_FLAGS);
   return {
     next: async () => {
-      const { bytesRead, buffer } = await translate(() => file.read(Buffer.allocUnsafe(CHUNK_BYTES), 0, CHUNK_BYTES));
+      const { bytesRead, buffer } = await withFileErrors(() =>
+        file.read(Buffer.allocUnsafe(CHUNK_BYTES), 0, CHUNK_BYTES),
+      );
       return bytesRead === 0 ? undefined : buffer.subarray(0, bytesRead);
     },
-    close: () => translate(() => file.close()),
+    close: () => withFileErrors(() => file.close()),
   };
 }
 
 async function openRandomAccess(path: string): Promise<RandomAccessFile> {
-  const file = await fs.open(path, READ);
+  const file = await fs.open(path, READ_OPEN_FLAGS);
   return {
     sizeBytes: (await file.stat()).size,
     read: (offset, length) =>
-      translate(async () => {
+      withFileErrors(async () => {
         const { bytesRead, buffer } = await file.read(Buffer.allocUnsafeSlow(length), 0, length, offset);
         return buffer.subarray(0, bytesRead);
       }),
-    close: () => translate(() => file.close()),
+    close: () => withFileErrors(() => file.close()),
   };
 }
 
@@ -71,34 +73,37 @@ async function openRandomAccess(path: string): Promise<RandomAccessFile> {
  * pool for that long.
  */
 async function openPipe(path: string): Promise<SourceFile> {
-  const fd = await promisify(openDescriptor)(path, READ | constants.O_NONBLOCK);
+  const fd = await promisify(openDescriptor)(path, READ_OPEN_FLAGS | constants.O_NONBLOCK);
   const socket = new Socket({ fd, readable: true, writable: false });
   const chunks: AsyncIterator<Uint8Array, undefined> = socket[Symbol.asyncIterator]();
   return {
-    next: async () => (await translate(() => chunks.next())).value,
+    next: async () => (await withFileErrors(() => chunks.next())).value,
     close: async () => void socket.destroy(),
   };
 }
 
-async function create(path: string): Promise<NewFile> {
+async function create(path: string): Promise<WritableOutputFile> {
   const file = await fs.open(path, 'wx', NEW_FILE_MODE);
-  return { append: (bytes) => translate(() => file.appendFile(bytes)), close: () => translate(() => file.close()) };
+  return {
+    append: (bytes) => withFileErrors(() => file.appendFile(bytes)),
+    close: () => withFileErrors(() => file.close()),
+  };
 }
 
-async function describe(path: string): Promise<OutsideFile> {
+async function describe(path: string): Promise<ExternalFileInfo> {
   const stats = await fs.stat(path);
   const kind = stats.isFile() ? 'regular' : stats.isFIFO() ? 'pipe' : 'other';
   return { kind, sizeBytes: stats.size };
 }
 
 export const realOutsideFiles: OutsideFiles = {
-  realPath: (path) => translate(() => fs.realpath(path)),
-  describe: (path) => translate(() => describe(path)),
+  realPath: (path) => withFileErrors(() => fs.realpath(path)),
+  describe: (path) => withFileErrors(() => describe(path)),
   open: (path) =>
-    translate(async () => {
+    withFileErrors(async () => {
       const { kind } = await describe(path);
       return kind === 'pipe' ? openPipe(path) : openRegular(path);
     }),
-  openRandomAccess: (path) => translate(() => openRandomAccess(path)),
-  create: (path) => translate(() => create(path)),
+  openRandomAccess: (path) => withFileErrors(() => openRandomAccess(path)),
+  create: (path) => withFileErrors(() => create(path)),
 };

@@ -13,26 +13,26 @@ import { Worker } from 'node:worker_threads';
 import type { Connection } from '../env.ts';
 import {
   type ChildProcess,
-  INTERRUPTED_SLOTS,
+  MAX_REMEMBERED_INTERRUPTS,
   type ParentLink,
   type ProcessExit,
   type Processes,
 } from '../processes.ts';
 import { readDirectly, writeDirectly } from './direct-socket.ts';
 import { wrapSocket } from './real-network.ts';
-import { connectionOver, threadStart } from './real-threads.ts';
+import { connectionOver, parentThreadLink } from './real-threads.ts';
 import { runtime } from './runtime.ts';
 
 /** File descriptor numbers in the child. */
-const LINK_FD = 3;
-const LIFELINE_FD = 4;
+const PARENT_CHANNEL_FD = 3;
+const WATCHDOG_PIPE_FD = 4;
 
 /** A liveness probe. All other numbers on the lifeline identify jobs to interrupt. */
-const PROBE = 0;
+const LIVENESS_PROBE = 0;
 
 const MAX_STDERR_TAIL = 4096;
 /** Sizes V8's pool of compiler and GC threads to the number of cores minus one, instead of four. */
-const THREADS_BY_CORES = '--v8-pool-size=0';
+const AUTO_THREAD_POOL_FLAG = '--v8-pool-size=0';
 /** V8 sizes the young generation by the machine's memory, so for a smaller heap it must be reduced too. */
 const SMALL_HEAP_MEGABYTES = 512;
 
@@ -58,7 +58,7 @@ function start(
   keepsParentAlive: boolean,
   ...[script, heapMegabytes, ...scriptArguments]: Parameters<Processes['start']>
 ): ChildProcess {
-  const flags = [`--max-old-space-size=${heapMegabytes}`, THREADS_BY_CORES];
+  const flags = [`--max-old-space-size=${heapMegabytes}`, AUTO_THREAD_POOL_FLAG];
   if (heapMegabytes < SMALL_HEAP_MEGABYTES) flags.push(`--max-semi-space-size=${Math.ceil(heapMegabytes / 64)}`);
   const child = spawn(process.execPath, [...flags, script, ...scriptArguments], {
     // Node's sockets need 'overlapped' on Windows. On other systems it means 'pipe'.
@@ -73,7 +73,7 @@ function start(
     lastWords = (lastWords + text).slice(-MAX_STDERR_TAIL);
   });
   let unansweredProbes = 0;
-  const lifeline = child.stdio[LIFELINE_FD] as Socket;
+  const lifeline = child.stdio[WATCHDOG_PIPE_FD] as Socket;
   lifeline.on('error', () => undefined);
   lifeline.on('data', () => {
     unansweredProbes = 0;
@@ -85,11 +85,11 @@ function start(
   };
   return {
     processId: child.pid,
-    connection: linkOver(child.stdio[LINK_FD] as Socket),
+    connection: linkOver(child.stdio[PARENT_CHANNEL_FD] as Socket),
     interrupt: send,
     probe: () => {
       unansweredProbes++;
-      send(PROBE);
+      send(LIVENESS_PROBE);
     },
     get unansweredProbes() {
       return unansweredProbes;
@@ -119,7 +119,7 @@ const { connect, Socket } = require('node:net');
 const { workerData: slots } = require('node:worker_threads');
 const end = () => process.kill(process.pid, 'SIGKILL');
 let rest = Buffer.alloc(0);
-const lifeline = ${runtime === 'bun' ? 'connect' : 'new Socket'}({ fd: ${LIFELINE_FD} });
+const lifeline = ${runtime === 'bun' ? 'connect' : 'new Socket'}({ fd: ${WATCHDOG_PIPE_FD} });
 lifeline
   .on('error', end)
   .on('close', end)
@@ -127,15 +127,15 @@ lifeline
     rest = Buffer.concat([rest, bytes]);
     for (; rest.length >= 4; rest = rest.subarray(4)) {
       const work = rest.readUInt32LE(0);
-      if (work === ${PROBE}) lifeline.write('.');
+      if (work === ${LIVENESS_PROBE}) lifeline.write('.');
       else Atomics.store(slots, work % slots.length, work);
     }
   });
 `;
 
 /** Returns the slots in which the watching thread stores the interrupts. */
-function watchLifeline(): Uint32Array {
-  const slots = new Uint32Array(new SharedArrayBuffer(INTERRUPTED_SLOTS * 4));
+function startParentWatchdog(): Uint32Array {
+  const slots = new Uint32Array(new SharedArrayBuffer(MAX_REMEMBERED_INTERRUPTS * 4));
   const limits = { maxOldGenerationSizeMb: 8, maxYoungGenerationSizeMb: 1 };
   new Worker(WATCHDOG_SCRIPT, { eval: true, workerData: slots, resourceLimits: limits }).unref();
   return slots;
@@ -143,10 +143,10 @@ function watchLifeline(): Uint32Array {
 
 /** Called in a child process, or in a worker thread that replaces one. The child exits as soon as its parent does. */
 export function connectToParent(): ParentLink {
-  const thread = threadStart();
-  const slots = thread === undefined ? watchLifeline() : (thread.data as Uint32Array);
+  const thread = parentThreadLink();
+  const slots = thread === undefined ? startParentWatchdog() : (thread.data as Uint32Array);
   return {
-    connection: thread === undefined ? linkOver(inheritedSocket(LINK_FD)) : connectionOver(thread.port),
-    isInterrupted: (work) => slots[work % INTERRUPTED_SLOTS] === work,
+    connection: thread === undefined ? linkOver(inheritedSocket(PARENT_CHANNEL_FD)) : connectionOver(thread.port),
+    isInterrupted: (work) => slots[work % MAX_REMEMBERED_INTERRUPTS] === work,
   };
 }

@@ -2,10 +2,10 @@
 
 import { type MessagePort, parentPort, Worker, workerData } from 'node:worker_threads';
 import type { Connection } from '../env.ts';
-import { INTERRUPTED_SLOTS, type Processes } from '../processes.ts';
-import type { Thread, ThreadPort, ThreadStart } from '../threads.ts';
+import { MAX_REMEMBERED_INTERRUPTS, type Processes } from '../processes.ts';
+import type { ParentThreadLink, Thread, ThreadPort } from '../threads.ts';
 
-function portOver(port: Worker | MessagePort): ThreadPort {
+function wrapMessagePort(port: Worker | MessagePort): ThreadPort {
   return {
     send: (message, moved) => port.postMessage(message, moved),
     onMessage: (listener) => {
@@ -18,7 +18,7 @@ function portOver(port: Worker | MessagePort): ThreadPort {
   };
 }
 
-/** Starts a thread that does not keep the process alive. It receives `data` from `threadStart`. */
+/** Starts a thread that does not keep the process alive. It receives `data` from `parentThreadLink`. */
 export function startThread(script: string, heapMegabytes: number, data: unknown, argv: string[] = []): Thread {
   const resourceLimits = { maxOldGenerationSizeMb: heapMegabytes };
   const worker = new Worker(script, { argv, workerData: data, execArgv: [], resourceLimits });
@@ -28,14 +28,14 @@ export function startThread(script: string, heapMegabytes: number, data: unknown
     lastWords = String(error);
   });
   return {
-    ...portOver(worker),
+    ...wrapMessagePort(worker),
     ending: new Promise((resolve) => worker.once('exit', (code) => resolve({ code, signal: undefined, lastWords }))),
   };
 }
 
 /** Returns the link to the thread that started this one, or undefined in the main thread. */
-export function threadStart(): ThreadStart | undefined {
-  return parentPort === null ? undefined : { port: portOver(parentPort), data: workerData };
+export function parentThreadLink(): ParentThreadLink | undefined {
+  return parentPort === null ? undefined : { port: wrapMessagePort(parentPort), data: workerData };
 }
 
 /** There is no backpressure: every write is posted to the other side at once. */
@@ -56,12 +56,12 @@ export function connectionOver(port: ThreadPort): Connection {
 /** Runs threads instead of child processes, for applications that embed the database. */
 export const realThreads: Processes = {
   start(script, heapMegabytes, ...scriptArguments) {
-    const interrupted = new Uint32Array(new SharedArrayBuffer(INTERRUPTED_SLOTS * 4));
+    const interrupted = new Uint32Array(new SharedArrayBuffer(MAX_REMEMBERED_INTERRUPTS * 4));
     const thread = startThread(script, heapMegabytes, interrupted, [...scriptArguments]);
     return {
       processId: undefined,
       connection: connectionOver(thread),
-      interrupt: (work) => void Atomics.store(interrupted, work % INTERRUPTED_SLOTS, work),
+      interrupt: (work) => void Atomics.store(interrupted, work % MAX_REMEMBERED_INTERRUPTS, work),
       // A thread needs no liveness probe, because it is part of this process.
       probe: () => undefined,
       unansweredProbes: 0,

@@ -10,7 +10,7 @@ import { systemCodeOf } from './system-code.ts';
 const MAX_PATH_BYTES = process.platform === 'linux' ? 107 : process.platform === 'win32' ? 256 : 103;
 
 /** Node reports a missing directory as EACCES. */
-const REASONS: Readonly<Record<string, string>> = {
+const LISTEN_ERROR_MESSAGES: Readonly<Record<string, string>> = {
   EADDRINUSE: 'another server listens on it, or it is not a socket',
   EACCES: 'its directory does not exist or is not writable',
 };
@@ -42,6 +42,6 @@ export async function listenOnSocket(server: Server, options: ListenOptions & { 
       });
     });
   } catch (error) {
-    throw refusal(REASONS[systemCodeOf(error)] ?? String(error));
+    throw refusal(LISTEN_ERROR_MESSAGES[systemCodeOf(error)] ?? String(error));
   }
 }

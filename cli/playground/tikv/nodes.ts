@@ -12,7 +12,7 @@ import type { TikvPrograms } from './programs.ts';
 /** Settings by their dotted names, such as `raftstore.apply-pool-size`. */
 export type TikvSettings = Readonly<Record<string, string | number | boolean | readonly string[]>>;
 
-export interface NodePlace {
+export interface NodePlacement {
   readonly name: string;
   readonly port: number;
   /** The peer port of a PD member, or the status port of a store. */
@@ -25,15 +25,15 @@ export interface TikvLayout {
   readonly programs: TikvPrograms;
   /** Each node gets a subdirectory with its name. */
   readonly directory: string;
-  readonly pd: readonly NodePlace[];
-  readonly stores: readonly NodePlace[];
+  readonly pd: readonly NodePlacement[];
+  readonly stores: readonly NodePlacement[];
   /** For mutual TLS, a certificate directory with a certificate called `node`. */
   readonly certificates?: string | undefined;
   readonly storeSettings?: TikvSettings | undefined;
   readonly pdSettings?: TikvSettings | undefined;
 }
 
-export interface TikvNode extends NodePlace {
+export interface TikvNode extends NodePlacement {
   readonly role: 'pd' | 'store';
   readonly program: string;
   readonly directory: string;
@@ -111,8 +111,8 @@ function labelSettings(labels: string | undefined): TikvSettings {
 export function planTikv(layout: TikvLayout): readonly TikvNode[] {
   const { programs, pd, stores, certificates } = layout;
   const urlOf = (port: number): string => `${certificates === undefined ? 'http' : 'https'}://${LOOPBACK}:${port}`;
-  const directoryOf = ({ name }: NodePlace): string => resolve(layout.directory, name);
-  const nodeOf = (role: TikvNode['role'], place: NodePlace, settings: TikvSettings): TikvNode => {
+  const directoryOf = ({ name }: NodePlacement): string => resolve(layout.directory, name);
+  const nodeOf = (role: TikvNode['role'], place: NodePlacement, settings: TikvSettings): TikvNode => {
     const directory = directoryOf(place);
     const stem = join(directory, role === 'pd' ? 'pd' : 'tikv');
     return {

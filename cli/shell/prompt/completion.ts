@@ -6,7 +6,7 @@ import { functionNames } from '../../../engine/index.ts';
 import { quoteIdentifier } from '../../../parser/index.ts';
 import { COMMAND_NAMES, unquoted } from '../client-commands.ts';
 import { FORMATS } from '../format-names.ts';
-import { withHome } from '../local-files.ts';
+import { expandHomeDirectory } from '../local-files.ts';
 import type { Names } from './schema-names.ts';
 import { isTerminator, KEYWORDS, RESERVED, type Token, tokensOf } from './sql-tokens.ts';
 
@@ -27,17 +27,17 @@ const words = (text: string): readonly string[] => text.split(/\s+/);
 const FIRST_WORDS = words(`ADMIN ALTER ANALYZE BACKUP BEGIN CALL COMMIT CREATE DELETE DELIMITER DESCRIBE DO DROP EXECUTE
   EXPLAIN FLASHBACK FLUSH GRANT IMPORT INSERT KILL LOAD LOCK PREPARE RENAME REPLACE RESTORE REVOKE ROLLBACK SAVEPOINT SELECT
   SET SHOW START TABLE TRUNCATE UNLOCK UPDATE USE WITH`);
-const AFTER_SHOW =
+const KEYWORDS_AFTER_SHOW =
   words(`BACKUPS COLUMNS CREATE DATABASES ENGINES ERRORS EVENTS FULL GLOBAL GRANTS INDEX PROCESSLIST STATUS
   TABLES TRIGGERS VARIABLES WARNINGS`);
 /** These hide the rarer keywords with the same prefix. */
 const COMMON_WORDS =
   words(`ADD AND AS ASC BETWEEN BY COLUMN DATABASE DEFAULT DESC DISTINCT EXISTS FROM GROUP HAVING IN INDEX
   INNER INTO IS JOIN KEY LEFT LIKE LIMIT NOT NULL ON OR ORDER PRIMARY SELECT SET TABLE UNION UNIQUE VALUES VARCHAR WHERE`);
-const BEFORE_TABLE = new Set(
+const KEYWORDS_BEFORE_TABLE = new Set(
   words('FROM JOIN STRAIGHT_JOIN UPDATE INTO TABLE TABLES DESCRIBE TRUNCATE REFERENCES VIEW'),
 );
-const BEFORE_DATABASE = new Set(words('USE DATABASE SCHEMA'));
+const KEYWORDS_BEFORE_DATABASE = new Set(words('USE DATABASE SCHEMA'));
 /** These end a list of tables. */
 const CLAUSES = new Set(words('SELECT WHERE SET ON USING GROUP ORDER HAVING LIMIT VALUES WINDOW UNION ('));
 /** A statement names few tables, and each costs a request. */
@@ -57,9 +57,9 @@ function expectsTable(before: readonly Token[]): boolean {
   if (last === 'DESC' || last === 'EXPLAIN') return before.length === 1;
   if (last === 'UPDATE') return upper(before.at(-2)) !== 'KEY';
   if (last === 'EXISTS' || last === 'ON') return first === 'DROP' || (first === 'CREATE' && last === 'ON');
-  if (last !== ',') return BEFORE_TABLE.has(last);
-  return BEFORE_TABLE.has(
-    upper(before.findLast((token) => BEFORE_TABLE.has(upper(token)) || CLAUSES.has(upper(token)))),
+  if (last !== ',') return KEYWORDS_BEFORE_TABLE.has(last);
+  return KEYWORDS_BEFORE_TABLE.has(
+    upper(before.findLast((token) => KEYWORDS_BEFORE_TABLE.has(upper(token)) || CLAUSES.has(upper(token)))),
   );
 }
 
@@ -87,7 +87,7 @@ async function columnsOf({ database, table }: Partial<TableReference>, names: Na
 }
 
 /** Returns the names that may follow `qualifier.`. */
-async function membersOf(
+async function namesUnderQualifier(
   before: readonly Token[],
   statement: readonly Token[],
   names: Names,
@@ -102,24 +102,24 @@ async function membersOf(
 }
 
 /** Each group hides the later ones if it has a match. */
-type Group = { readonly kind: 'names' | 'keywords'; readonly words: readonly string[] };
+type CandidateGroup = { readonly kind: 'names' | 'keywords'; readonly words: readonly string[] };
 
-async function groupsFor(
+async function candidateGroupsFor(
   before: readonly Token[],
   statement: readonly Token[],
   names: Names,
-): Promise<readonly Group[]> {
-  const named = (list: readonly string[]): Group => ({ kind: 'names', words: list });
-  const keywords = (list: readonly string[]): Group => ({ kind: 'keywords', words: list });
+): Promise<readonly CandidateGroup[]> {
+  const named = (list: readonly string[]): CandidateGroup => ({ kind: 'names', words: list });
+  const keywords = (list: readonly string[]): CandidateGroup => ({ kind: 'keywords', words: list });
   const general = [keywords(COMMON_WORDS), keywords([...KEYWORDS, ...functionNames()])];
   const [previous, { database }] = [before.at(-1), names];
   const last = upper(previous);
   if (previous === undefined) return [keywords([...FIRST_WORDS, ...COMMAND_NAMES]), ...general];
-  if (last === '.') return [named(await membersOf(before, statement, names))];
-  if (last === 'SHOW') return [keywords(AFTER_SHOW), ...general];
+  if (last === '.') return [named(await namesUnderQualifier(before, statement, names))];
+  if (last === 'SHOW') return [keywords(KEYWORDS_AFTER_SHOW), ...general];
   if (last === 'FORMAT' && before.length === 1) return [keywords(FORMATS)];
   if (last === 'CALL') return [named(database === undefined ? [] : await names.procedures(database))];
-  if (BEFORE_DATABASE.has(last) || (last === 'FROM' && upper(before.at(-2)) === 'TABLES'))
+  if (KEYWORDS_BEFORE_DATABASE.has(last) || (last === 'FROM' && upper(before.at(-2)) === 'TABLES'))
     return [named(await names.databases()), ...general];
   if (expectsTable(before))
     return [
@@ -138,7 +138,7 @@ async function groupsFor(
 }
 
 /** Keywords follow the case of what was typed. Names are quoted where they must be. */
-function matchesIn({ kind, words }: Group, typed: string): string[] {
+function matchesIn({ kind, words }: CandidateGroup, typed: string): string[] {
   const isQuoted = typed.startsWith('`');
   const prefix = (isQuoted ? typed.slice(1) : typed).toLowerCase();
   const found = words.filter((word) => word.toLowerCase().startsWith(prefix));
@@ -151,7 +151,7 @@ function matchesIn({ kind, words }: Group, typed: string): string[] {
 
 async function completePath(path: string, cursor: number): Promise<Completion> {
   const name = /[^/\\]*$/.exec(path)![0];
-  const entries = await readdir(withHome(path.slice(0, path.length - name.length)) || '.', {
+  const entries = await readdir(expandHomeDirectory(path.slice(0, path.length - name.length)) || '.', {
     withFileTypes: true,
   }).catch(recoverWith(() => []));
   const found = entries.filter((entry) => entry.name.startsWith(name) && (name !== '' || !entry.name.startsWith('.')));
@@ -180,7 +180,7 @@ export async function complete(text: string, cursor: number, names: Names): Prom
   const after = tokensOf(text.slice(cursor)).filter(isCode);
   const end = after.findIndex(isTerminator);
   const statement = [...before, ...(end < 0 ? after : after.slice(0, end))];
-  for (const group of await groupsFor(before, statement, names)) {
+  for (const group of await candidateGroupsFor(before, statement, names)) {
     const candidates = [...new Set(matchesIn(group, typed?.text ?? ''))].sort();
     if (candidates.length > 0) return { start, candidates };
   }

@@ -5,7 +5,7 @@ import { EditBuffer } from './edit-buffer.ts';
 import type { Span } from './highlight.ts';
 import type { History } from './history.ts';
 import type { Keyboard, Keypress } from './keyboard.ts';
-import { type Drawing, Screen } from './screen.ts';
+import { Screen, type ScreenContents } from './screen.ts';
 
 export interface EditorOptions {
   readonly keyboard: Keyboard;
@@ -64,7 +64,7 @@ export class Editor {
   async read(prompt: string): Promise<string | undefined> {
     this.#prompt = prompt;
     this.#reset();
-    const redraw = (): void => this.#screen.draw(this.#drawing());
+    const redraw = (): void => this.#screen.draw(this.#screenContents());
     process.stdout.on('resize', redraw).write(PASTE_MODE_ON);
     try {
       return await this.#edit();
@@ -78,14 +78,14 @@ export class Editor {
     this.#historyIndex = -1;
   }
 
-  #drawing(): Drawing {
+  #screenContents(): ScreenContents {
     return { prompt: this.#prompt, spans: this.#options.highlight(this.#buffer.text), cursor: this.#buffer.cursor };
   }
 
   /** Draws only when no key is waiting, so that a long paste is drawn once. CR LF counts as one key. */
   async #nextKey(): Promise<Keypress | undefined> {
     const { keyboard } = this.#options;
-    if (!keyboard.hasKey) this.#screen.draw(this.#drawing());
+    if (!keyboard.hasKey) this.#screen.draw(this.#screenContents());
     const press = await keyboard.next();
     const isRepeat = press?.text === '\n' && this.#wasCarriageReturn;
     this.#wasCarriageReturn = press?.text === '\r';
@@ -95,12 +95,12 @@ export class Editor {
   async #edit(): Promise<string | undefined> {
     for (;;) {
       let press = await this.#nextKey();
-      if (press !== undefined && nameOf(press) === 'ctrl-r') press = await this.#search();
+      if (press !== undefined && nameOf(press) === 'ctrl-r') press = await this.#searchHistory();
       if (press === undefined) return undefined;
       const [name, { text }] = [nameOf(press), this.#buffer];
       const isLeaving = name === 'ctrl-d' && text === '';
       if (isLeaving || (name === 'return' && this.#options.isComplete(text))) {
-        this.#screen.finish(this.#drawing());
+        this.#screen.finish(this.#screenContents());
         this.#options.history.add(text);
         return isLeaving ? undefined : text;
       }
@@ -108,27 +108,27 @@ export class Editor {
       if (printable !== undefined) this.#buffer.insert(printable);
       else if (press.key.sequence === PASTE_START) await this.#paste();
       else if (name === 'tab') await this.#complete();
-      else this.#apply(name, press);
+      else this.#applyKeypress(name, press);
     }
   }
 
-  #apply(name: string, { text, key }: Keypress): void {
+  #applyKeypress(name: string, { text, key }: Keypress): void {
     const buffer = this.#buffer;
     if (name === 'return' || name === 'alt-return') buffer.insert('\n');
     else if (name === 'home' || name === 'end')
       buffer.set(buffer.text, name === 'home' ? buffer.lineStart : buffer.lineEnd);
-    else if (name === 'up' || name === 'down') this.#move(name === 'up' ? -1 : 1);
+    else if (name === 'up' || name === 'down') this.#moveUpOrDown(name === 'up' ? -1 : 1);
     else if (name === 'ctrl-l') this.#screen.clear();
     else if (name === 'ctrl-z') this.#suspend();
     else if (name === 'ctrl-c') {
-      const { prompt, spans } = this.#drawing();
+      const { prompt, spans } = this.#screenContents();
       this.#screen.finish({ prompt, spans: [...spans, { text: '^C', style: '' }] });
       this.#reset();
     } else buffer.press(text, key);
   }
 
   /** Moves between the lines of the input, and beyond them through the history. An unchanged entry is passed in one step. */
-  #move(step: -1 | 1): void {
+  #moveUpOrDown(step: -1 | 1): void {
     const { entries } = this.#options.history;
     const buffer = this.#buffer;
     const isBrowsing = buffer.text === entries[this.#historyIndex] && buffer.cursor === buffer.text.length;
@@ -142,7 +142,7 @@ export class Editor {
   }
 
   /** Searches the history as the user types. Returns the key that ends the search, which then applies to the match. */
-  async #search(): Promise<Keypress | undefined> {
+  async #searchHistory(): Promise<Keypress | undefined> {
     const { entries } = this.#options.history;
     const [prompt, original] = [this.#prompt, this.#buffer.text];
     let [query, index, isFound] = ['', -1, true];
@@ -184,14 +184,14 @@ export class Editor {
     const prefix = commonPrefix(candidates);
     if (candidates.length === 1 || prefix.length > cursor - start) return buffer.insert(prefix, start);
     if (candidates.length === 0) return;
-    this.#screen.finish(this.#drawing());
+    this.#screen.finish(this.#screenContents());
     this.#screen.list(candidates);
   }
 
   /** Stops the process group, as Ctrl-Z does outside raw mode. The call returns when the job is continued. */
   #suspend(): void {
     if (process.platform === 'win32') return;
-    this.#screen.finish(this.#drawing());
+    this.#screen.finish(this.#screenContents());
     process.stdout.write(PASTE_MODE_OFF);
     this.#options.keyboard.release();
     process.kill(0, 'SIGTSTP');

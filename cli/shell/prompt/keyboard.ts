@@ -14,8 +14,8 @@ const MAX_WAITING_KEYS = 100_000;
 export class Keyboard {
   /** If set, Ctrl-C calls it and discards the waiting keys, instead of being read as a key. */
   onInterrupt: (() => void) | undefined;
-  #waiting: Keypress[] = [];
-  #taken = 0;
+  #queuedKeys: Keypress[] = [];
+  #consumedKeyCount = 0;
   #isEnded = false;
   #wake = (): void => {};
 
@@ -31,7 +31,7 @@ export class Keyboard {
   }
 
   get hasKey(): boolean {
-    return this.#taken < this.#waiting.length;
+    return this.#consumedKeyCount < this.#queuedKeys.length;
   }
 
   acquire(): void {
@@ -44,8 +44,8 @@ export class Keyboard {
   }
 
   discard(): void {
-    this.#waiting = [];
-    this.#taken = 0;
+    this.#queuedKeys = [];
+    this.#consumedKeyCount = 0;
   }
 
   /** Returns undefined when the terminal is gone. */
@@ -55,14 +55,14 @@ export class Keyboard {
       process.stdin.resume();
       await new Promise<void>((resolve) => (this.#wake = resolve));
     }
-    return this.#waiting[this.#taken++];
+    return this.#queuedKeys[this.#consumedKeyCount++];
   }
 
   #add(press: Keypress): void {
     if (press.text === '\x03' && this.onInterrupt !== undefined) {
       this.discard();
       this.onInterrupt();
-    } else if (this.#waiting.push(press) >= MAX_WAITING_KEYS) process.stdin.pause();
+    } else if (this.#queuedKeys.push(press) >= MAX_WAITING_KEYS) process.stdin.pause();
     this.#wake();
   }
 }

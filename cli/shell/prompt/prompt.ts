@@ -6,7 +6,7 @@ import { createInterface } from 'node:readline';
 import type { Interpreter } from '../interpreter.ts';
 import type { Output } from '../output.ts';
 import type { ServerSession } from '../server-session.ts';
-import { visible } from '../text-width.ts';
+import { escapeControlCharacters } from '../text-width.ts';
 import { complete } from './completion.ts';
 import { Editor } from './editor.ts';
 import { highlight } from './highlight.ts';
@@ -17,7 +17,7 @@ import { SchemaNames } from './schema-names.ts';
 /** For example, `shoal shop*> ` in the database shop with an open transaction. */
 function promptOf({ database, isConnected, isInTransaction }: ServerSession): string {
   const state = isConnected ? (isInTransaction ? '*' : '') : ' (disconnected)';
-  return `shoal${database === undefined ? '' : ` ${visible(database)}`}${state}> `;
+  return `shoal${database === undefined ? '' : ` ${escapeControlCharacters(database)}`}${state}> `;
 }
 
 export async function runPrompt(session: ServerSession, interpreter: Interpreter, output: Output): Promise<void> {

@@ -16,12 +16,12 @@ export interface Names {
   variables(): Promise<readonly string[]>;
 }
 
-const MAX_LISTS = 200;
+const MAX_CACHED_LISTS = 200;
 const MAX_NAMES = 20_000;
 /** Other sessions change the schema too. */
 const MAX_AGE_MS = 30_000;
 /** An unresponsive server must not block the keyboard. */
-const WAIT_MS = 3000;
+const LOOKUP_TIMEOUT_MS = 3000;
 
 interface CachedList {
   readonly names: Promise<readonly string[]>;
@@ -30,7 +30,7 @@ interface CachedList {
 
 export class SchemaNames implements Names {
   readonly #session: ServerSession;
-  readonly #lists = new LruCache<string, CachedList>(MAX_LISTS);
+  readonly #lists = new LruCache<string, CachedList>(MAX_CACHED_LISTS);
 
   constructor(session: ServerSession) {
     this.#session = session;
@@ -80,6 +80,6 @@ export class SchemaNames implements Names {
         .catch(recoverWith(() => []));
       this.#lists.set(sql, (list = { names, readMs: performance.now() }));
     }
-    return Promise.race([list.names, new Promise<[]>((resolve) => setTimeout(resolve, WAIT_MS, []).unref())]);
+    return Promise.race([list.names, new Promise<[]>((resolve) => setTimeout(resolve, LOOKUP_TIMEOUT_MS, []).unref())]);
   }
 }

@@ -1,9 +1,9 @@
 /** Draws the input with its prompts and colors, and places the cursor. Each drawing replaces the previous one. */
 
-import { clustersOf, paddingOf, visible, widthOf } from '../text-width.ts';
+import { escapeControlCharacters, graphemeClustersOf, paddingOf, widthOf } from '../text-width.ts';
 import type { Span } from './highlight.ts';
 
-export interface Drawing {
+export interface ScreenContents {
   readonly prompt: string;
   readonly spans: readonly Span[];
   /** The offset of the cursor in the text of the spans. */
@@ -36,12 +36,12 @@ function styleCode(style: string): string {
   return style === '' ? '\x1b[0m' : `\x1b[0;${style}m`;
 }
 
-function layOut({ prompt, spans, cursor }: Drawing, columns: number): Layout {
+function layOut({ prompt, spans, cursor }: ScreenContents, columns: number): Layout {
   let row: Row = { text: '', width: 0, style: '', isWrapped: false };
   const rows = [row];
   const startRow = (isWrapped: boolean): void => void rows.push((row = { text: '', width: 0, style: '', isWrapped }));
   const put = (text: string, style: string): void => {
-    for (const cluster of clustersOf(text)) {
+    for (const cluster of graphemeClustersOf(text)) {
       const width = widthOf(cluster);
       if (row.width + width > columns) startRow(true);
       row.text += (style === row.style ? '' : styleCode(style)) + cluster;
@@ -57,10 +57,10 @@ function layOut({ prompt, spans, cursor }: Drawing, columns: number): Layout {
   let position: Layout['cursor'] | undefined;
   let offset = 0;
   for (const { text, style } of spans)
-    for (const cluster of text.split(/(\n)/).flatMap(clustersOf)) {
+    for (const cluster of text.split(/(\n)/).flatMap(graphemeClustersOf)) {
       if (offset >= cursor) position ??= here();
       offset += cluster.length;
-      if (cluster !== '\n') put(cluster === '\t' ? TAB : visible(cluster), style);
+      if (cluster !== '\n') put(cluster === '\t' ? TAB : escapeControlCharacters(cluster), style);
       else {
         startRow(false);
         put(paddingOf(CONTINUATION, widthOf(prompt)) + CONTINUATION, '');
@@ -84,10 +84,10 @@ function moveUp(rows: number): string {
 
 export class Screen {
   /** The number of drawn rows above the cursor. */
-  #rowsAbove = 0;
+  #rowsAboveCursor = 0;
 
   /** Input that is higher than the terminal is shown only around the cursor. */
-  draw(drawing: Drawing): void {
+  draw(drawing: ScreenContents): void {
     const { rows, cursor } = layOut(drawing, columnCount());
     const height = process.stdout.rows || 24;
     const first = Math.max(0, cursor.row - height + 1);
@@ -95,19 +95,19 @@ export class Screen {
     const right = cursor.column > 0 ? `\x1b[${cursor.column}C` : '';
     const isAtEnd = cursor.row === rows.length - 1 && cursor.column === rows.at(-1)?.width;
     this.#replace(textOf(shown) + (isAtEnd ? '' : `${moveUp(first + shown.length - 1 - cursor.row)}\r${right}`));
-    this.#rowsAbove = cursor.row - first;
+    this.#rowsAboveCursor = cursor.row - first;
   }
 
   /** Draws the whole input for the last time, and moves the cursor below it. */
-  finish(drawing: Omit<Drawing, 'cursor'>): void {
+  finish(drawing: Omit<ScreenContents, 'cursor'>): void {
     const { rows } = layOut({ ...drawing, cursor: 0 }, columnCount());
     this.#replace(`${textOf(rows)}\r\n`);
-    this.#rowsAbove = 0;
+    this.#rowsAboveCursor = 0;
   }
 
   /** Prints words in columns. It follows `finish`. */
   list(words: readonly string[]): void {
-    const cells = words.map((word) => visible(word));
+    const cells = words.map((word) => escapeControlCharacters(word));
     const width = cells.reduce((most, cell) => Math.max(most, widthOf(cell)), 0) + 2;
     const perRow = Math.max(1, Math.floor((columnCount() - 1) / width));
     const shown = cells.slice(0, perRow * MAX_LISTED_ROWS);
@@ -120,10 +120,10 @@ export class Screen {
 
   clear(): void {
     process.stdout.write('\x1b[H\x1b[2J');
-    this.#rowsAbove = 0;
+    this.#rowsAboveCursor = 0;
   }
 
   #replace(text: string): void {
-    process.stdout.write(`${moveUp(this.#rowsAbove)}\r\x1b[J${text}`);
+    process.stdout.write(`${moveUp(this.#rowsAboveCursor)}\r\x1b[J${text}`);
   }
 }

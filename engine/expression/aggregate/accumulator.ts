@@ -51,7 +51,7 @@ export function growTo<T>(array: T[], length: number, initial: T): void {
 }
 
 /** One double per group. */
-export class GroupNumbers {
+export class PerGroupTotals {
   #values = new Float64Array(16);
 
   /** The values, indexed by group. The array is valid until the next `reserve`. */

@@ -24,20 +24,20 @@ import { Concatenation, maxConcatLength } from './concatenation.ts';
 export class Distinct implements Accumulator, DistinctValues {
   readonly #args: readonly CompiledExpression[];
   readonly #inner: Accumulator;
-  readonly #keys: readonly ((value: Datum) => GroupKey)[];
+  readonly #keyFunctions: readonly ((value: Datum) => GroupKey)[];
   #seen: Set<GroupKey>[] = [];
-  #bytes = 0;
-  #isClosed = false;
+  #memoryBytes = 0;
+  #rejectsNewValues = false;
   refused = new Int32Array(0);
 
   constructor(args: readonly CompiledExpression[], inner: Accumulator) {
     this.#args = args;
     this.#inner = inner;
-    this.#keys = args.map((arg) => groupKeyOf(arg.type));
+    this.#keyFunctions = args.map((arg) => groupKeyOf(arg.type));
   }
 
   get heldBytes(): number {
-    return this.#bytes + (this.#inner.heldBytes ?? 0);
+    return this.#memoryBytes + (this.#inner.heldBytes ?? 0);
   }
 
   get distinct(): DistinctValues {
@@ -45,13 +45,13 @@ export class Distinct implements Accumulator, DistinctValues {
   }
 
   close(): void {
-    this.#isClosed = true;
+    this.#rejectsNewValues = true;
   }
 
   reopen(context: EvaluationContext): void {
-    context.memory.release(this.#bytes);
-    this.#bytes = 0;
-    this.#isClosed = false;
+    context.memory.release(this.#memoryBytes);
+    this.#memoryBytes = 0;
+    this.#rejectsNewValues = false;
     this.#seen = this.#seen.map(() => new Set());
   }
 
@@ -63,13 +63,13 @@ export class Distinct implements Accumulator, DistinctValues {
   add(batch: Batch, groups: Int32Array, context: EvaluationContext): void {
     const columns = this.#args.map((arg) => arg.evaluate(batch, context).values);
     let bytes = 0;
-    if (this.#isClosed) this.refused = new Int32Array(groups.length).fill(NO_GROUP);
+    if (this.#rejectsNewValues) this.refused = new Int32Array(groups.length).fill(NO_GROUP);
     const fresh = groups.map((group, i) => {
       if (group < 0) return NO_GROUP;
       const key = this.#keyAt(columns, i);
       const seen = this.#seen[group]!;
       if (key === undefined || seen.has(key)) return NO_GROUP;
-      if (this.#isClosed) {
+      if (this.#rejectsNewValues) {
         this.refused[i] = group;
         return NO_GROUP;
       }
@@ -78,20 +78,20 @@ export class Distinct implements Accumulator, DistinctValues {
       return group;
     });
     context.memory.consume(bytes);
-    this.#bytes += bytes;
+    this.#memoryBytes += bytes;
     this.#inner.add(batch, fresh, context);
   }
 
   #keyAt(columns: readonly (readonly Datum[])[], row: number): GroupKey | undefined {
     if (columns.length === 1) {
       const value = columns[0]![row]!;
-      return value === null ? undefined : this.#keys[0]!(value);
+      return value === null ? undefined : this.#keyFunctions[0]!(value);
     }
     const parts: GroupKey[] = [];
     for (let c = 0; c < columns.length; c++) {
       const value = columns[c]![row]!;
       if (value === null) return undefined;
-      parts.push(this.#keys[c]!(value));
+      parts.push(this.#keyFunctions[c]!(value));
     }
     return compositeKey(parts);
   }
@@ -106,7 +106,7 @@ export class Distinct implements Accumulator, DistinctValues {
 }
 
 /** Groups with at least this many items are sorted cooperatively. */
-export const MANY_ITEMS = 2048;
+export const MIN_COOPERATIVE_SORT_ITEMS = 2048;
 
 export function yieldPointOf(context: EvaluationContext): YieldPoint {
   return () => {
@@ -147,7 +147,7 @@ export class GroupConcat implements Accumulator {
   readonly #concatenation: Concatenation;
   readonly #comparators: readonly Comparator[];
   readonly #groups: ConcatGroup[] = [];
-  #bytes = 0;
+  #memoryBytes = 0;
 
   constructor(
     args: readonly CompiledExpression[],
@@ -161,7 +161,7 @@ export class GroupConcat implements Accumulator {
   }
 
   get heldBytes(): number {
-    return this.#bytes;
+    return this.#memoryBytes;
   }
 
   reserve(count: number): void {
@@ -188,7 +188,7 @@ export class GroupConcat implements Accumulator {
     }
     if (bytes >= 0) context.memory.consume(bytes);
     else context.memory.release(-bytes);
-    this.#bytes += bytes;
+    this.#memoryBytes += bytes;
   }
 
   /**
@@ -196,7 +196,7 @@ export class GroupConcat implements Accumulator {
    * is kept.
    */
   #trimToMaxLength(collected: ConcatGroup, maxLength: number): number {
-    const ordered = this.#ordered(collected.pieces);
+    const ordered = this.#sortItems(collected.pieces);
     const wanted = maxLength + this.#separator.length;
     let length = 0;
     let count = 0;
@@ -209,13 +209,13 @@ export class GroupConcat implements Accumulator {
   }
 
   /** Sorts the pieces. Among equal keys the last one comes first, as in MySQL. */
-  #ordered(pieces: readonly ConcatItem[]): readonly ConcatItem[] {
+  #sortItems(pieces: readonly ConcatItem[]): readonly ConcatItem[] {
     return this.#order.length === 0 ? pieces : pieces.toReversed().sort((left, right) => this.#compare(left, right));
   }
 
   finish(group: number, context: EvaluationContext): Promise<void> | undefined {
     const collected = this.#groups[group]!;
-    if (this.#order.length === 0 || collected.pieces.length < MANY_ITEMS) return undefined;
+    if (this.#order.length === 0 || collected.pieces.length < MIN_COOPERATIVE_SORT_ITEMS) return undefined;
     const compare = (left: ConcatItem, right: ConcatItem): number => this.#compare(left, right);
     return cooperativeSort(collected.pieces.toReversed(), yieldPointOf(context), compare).then((ordered) => {
       collected.ordered = ordered;
@@ -224,7 +224,7 @@ export class GroupConcat implements Accumulator {
 
   result(group: number, context: EvaluationContext): Datum {
     const { pieces, ordered } = this.#groups[group]!;
-    const items = ordered ?? this.#ordered(pieces);
+    const items = ordered ?? this.#sortItems(pieces);
     return this.#concatenation.join(items.length, (at) => items[at]!.text, context);
   }
 
@@ -238,7 +238,7 @@ export class GroupConcat implements Accumulator {
 }
 
 /** The estimated heap overhead of a member, excluding its value: the pair, the key and the JSON node. */
-const ITEM_BYTES = 120;
+const JSON_ITEM_BYTES = 120;
 
 /** JSON_ARRAYAGG, or JSON_OBJECTAGG if there is a key argument. */
 export class JsonAggregate implements Accumulator {
@@ -247,8 +247,8 @@ export class JsonAggregate implements Accumulator {
   readonly #keyText: (value: Exclude<Datum, null>) => string;
   readonly #items: [string, JsonNode][][] = [];
   /** The objects of large groups, built in advance by `finish`. */
-  readonly #objects = new Map<number, JsonNode>();
-  #bytes = 0;
+  readonly #jsonObjectByGroup = new Map<number, JsonNode>();
+  #memoryBytes = 0;
 
   constructor(args: readonly CompiledExpression[], expressions: readonly Expression[]) {
     this.#args = args;
@@ -257,7 +257,7 @@ export class JsonAggregate implements Accumulator {
   }
 
   get heldBytes(): number {
-    return this.#bytes;
+    return this.#memoryBytes;
   }
 
   reserve(count: number): void {
@@ -268,9 +268,9 @@ export class JsonAggregate implements Accumulator {
     const columns = this.#args.map((arg) => arg.evaluate(batch, context).values);
     const values = columns.at(-1)!;
     let bytes = 0;
-    for (let i = 0; i < groups.length; i++) if (groups[i]! >= 0) bytes += ITEM_BYTES + datumBytes(values[i]!);
+    for (let i = 0; i < groups.length; i++) if (groups[i]! >= 0) bytes += JSON_ITEM_BYTES + datumBytes(values[i]!);
     context.memory.consume(bytes);
-    this.#bytes += bytes;
+    this.#memoryBytes += bytes;
     for (let i = 0; i < groups.length; i++) {
       const group = groups[i]!;
       if (group < 0) continue;
@@ -288,14 +288,16 @@ export class JsonAggregate implements Accumulator {
 
   finish(group: number, context: EvaluationContext): Promise<void> | undefined {
     const items = this.#items[group]!;
-    if (this.#args.length === 1 || items.length < MANY_ITEMS) return undefined;
-    return largeJsonObject(items, yieldPointOf(context)).then((object) => void this.#objects.set(group, object));
+    if (this.#args.length === 1 || items.length < MIN_COOPERATIVE_SORT_ITEMS) return undefined;
+    return largeJsonObject(items, yieldPointOf(context)).then(
+      (object) => void this.#jsonObjectByGroup.set(group, object),
+    );
   }
 
   result(group: number): Datum {
     const items = this.#items[group]!;
     if (items.length === 0) return null;
     if (this.#args.length === 1) return new Json(items.map(([, node]) => node));
-    return new Json(this.#objects.get(group) ?? jsonObject(items));
+    return new Json(this.#jsonObjectByGroup.get(group) ?? jsonObject(items));
   }
 }

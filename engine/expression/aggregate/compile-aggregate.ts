@@ -12,8 +12,8 @@ import { concatOrderOf } from './concatenation.ts';
 import type { AggregateDescriptor } from './descriptor.ts';
 import { GeometryAggregate } from './geometries.ts';
 import { Percentile } from './percentile.ts';
-import { AnyValue, BitAggregate, ByteAggregate, MinMax, Variance } from './simple.ts';
-import { AverageMerge, Count, CountMerge, CountRows, ExactSum, RealSum } from './sum.ts';
+import { AnyValue, BinaryStringBitAggregate, BitAggregate, MinMax, Variance } from './simple.ts';
+import { Count, CountRows, ExactSum, PartialAverageMerger, PartialCountMerger, RealSum } from './sum.ts';
 
 export interface CompiledAggregate {
   readonly type: FieldType;
@@ -37,14 +37,14 @@ function accumulatorFactory(descriptor: AggregateDescriptor): () => Accumulator 
     case 'count':
       return () => (args.length === 0 ? new CountRows() : new Count(args));
     case 'count merge':
-      return () => new CountMerge(arg);
+      return () => new PartialCountMerger(arg);
     case 'sum':
     case 'avg':
       return type.class === 'real'
         ? () => new RealSum(arg, name === 'avg')
         : () => new ExactSum(arg, type, name === 'avg');
     case 'avg merge':
-      return () => new AverageMerge(arg, args[1]!, type);
+      return () => new PartialAverageMerger(arg, args[1]!, type);
     case 'min':
       return () => new MinMax(arg, -1);
     case 'max':
@@ -54,7 +54,7 @@ function accumulatorFactory(descriptor: AggregateDescriptor): () => Accumulator 
     case 'bit_and':
     case 'bit_or':
     case 'bit_xor':
-      return type.class === 'bytes' ? () => new ByteAggregate(arg, name) : () => new BitAggregate(arg, name);
+      return type.class === 'bytes' ? () => new BinaryStringBitAggregate(arg, name) : () => new BitAggregate(arg, name);
     case 'stddev_pop':
     case 'stddev_samp':
     case 'var_pop':

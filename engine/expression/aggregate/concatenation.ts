@@ -25,10 +25,10 @@ export function maxConcatLength(context: EvaluationContext): number {
 export class Concatenation {
   readonly #type: FieldType;
   readonly #separator: string;
-  readonly #texts: readonly ((value: Exclude<Datum, null>) => string)[];
+  readonly #argumentFormatters: readonly ((value: Exclude<Datum, null>) => string)[];
   #maxLength: number | undefined;
   /** Warning 1260 reports a row number that counts the values of all groups so far. */
-  #joinedRows = 0;
+  #concatenatedRowCount = 0;
 
   constructor(
     args: readonly { readonly type: FieldType }[],
@@ -36,14 +36,14 @@ export class Concatenation {
   ) {
     this.#type = type;
     this.#separator = separator;
-    this.#texts = args.map((arg) => textFunction(arg.type));
+    this.#argumentFormatters = args.map((arg) => textFunction(arg.type));
   }
 
   /** Formats a value of the argument at this position. */
   textOf(argument: number, value: Exclude<Datum, null>): string {
     return value instanceof Uint8Array && this.#type.class === 'bytes'
       ? binaryStringOf(value)
-      : this.#texts[argument]!(value);
+      : this.#argumentFormatters[argument]!(value);
   }
 
   /** Joins `count` items. A result above group_concat_max_len is truncated at a character boundary, with warning 1260. */
@@ -56,11 +56,11 @@ export class Concatenation {
     for (let i = 0; i < count; i++) {
       const added = i === 0 ? itemAt(i) : this.#separator + itemAt(i);
       text += added;
-      this.#joinedRows++;
+      this.#concatenatedRowCount++;
       if (text.length * 4 <= maxLength) continue;
       bytes = bytes === undefined ? this.#byteLength(text) : bytes + this.#byteLength(added);
       if (bytes <= maxLength) continue;
-      reportDataError(context, sqlErrors.cutValueGroupConcat(this.#joinedRows));
+      reportDataError(context, sqlErrors.cutValueGroupConcat(this.#concatenatedRowCount));
       while (this.#byteLength(text) > maxLength)
         text = text.slice(0, -Math.max(1, Math.floor((this.#byteLength(text) - maxLength) / 4)));
       break;

@@ -93,7 +93,7 @@ export function isAggregateName(name: string): boolean {
 }
 
 /** GROUP_CONCAT with ORDER BY or DISTINCT prints a BIT value as a number, because MySQL stores it as one for sorting. */
-function bitsAsDigits(arg: Expression): Expression {
+function castBitToNumber(arg: Expression): Expression {
   if (arg.type.name !== 'bit') return arg;
   const number: Expression = {
     kind: 'call',
@@ -121,7 +121,11 @@ export function resolveAggregate(
   const distinct = (options.distinct === true || name === 'approx_count_distinct') && !minMax;
   const rounded = distinct ? args.map(roundedToDeclaredScale) : args;
   const isSorted = canonical === 'group_concat' && (distinct || (options.orderBy?.length ?? 0) > 0);
-  const { args: converted, type } = shapeOf(canonical, isSorted ? rounded.map(bitsAsDigits) : rounded, resolve);
+  const { args: converted, type } = resolveSignature(
+    canonical,
+    isSorted ? rounded.map(castBitToNumber) : rounded,
+    resolve,
+  );
   return {
     name: canonical,
     args: converted,
@@ -132,7 +136,7 @@ export function resolveAggregate(
   };
 }
 
-interface Shape {
+interface AggregateSignature {
   readonly args: readonly Expression[];
   readonly type: FieldType;
 }
@@ -144,7 +148,7 @@ function concatType(length: number, collation: Collation): FieldType {
   return bytes <= TEXT_BYTES.medium ? fieldTypes.mediumtext(collation) : fieldTypes.longtext(collation);
 }
 
-function shapeOf(name: string, args: readonly Expression[], resolve: ResolveOptions): Shape {
+function resolveSignature(name: string, args: readonly Expression[], resolve: ResolveOptions): AggregateSignature {
   const arg = args[0];
   switch (name) {
     case 'count':
@@ -152,7 +156,7 @@ function shapeOf(name: string, args: readonly Expression[], resolve: ResolveOpti
       return { args, type: withNullable(bigintType(false, 21), false) };
     case 'sum':
     case 'avg':
-      return sumShape(name, arg!, resolve);
+      return sumSignature(name, arg!, resolve);
     case 'avg merge':
       return { args, type: averageType(arg!.type, resolve) };
     case 'bit_and':
@@ -176,7 +180,7 @@ function shapeOf(name: string, args: readonly Expression[], resolve: ResolveOpti
       };
     }
     case 'approx_percentile':
-      return percentileShape(arg!, args[1]!);
+      return percentileSignature(arg!, args[1]!);
     case 'st_collect':
       return { args, type: geometryType };
     case 'json_arrayagg':
@@ -184,14 +188,14 @@ function shapeOf(name: string, args: readonly Expression[], resolve: ResolveOpti
       return { args, type: jsonType() };
     case 'min':
     case 'max':
-      return extremeShape(arg!);
+      return minMaxSignature(arg!);
     default:
       return { args, type: withNullable(arg!.type, true) };
   }
 }
 
 /** For MIN and MAX, ENUM and SET compare as strings, BIT is a number, and YEAR is not zero-filled. */
-function extremeShape(arg: Expression): Shape {
+function minMaxSignature(arg: Expression): AggregateSignature {
   const { type } = arg;
   if (type.class === 'enum' || type.class === 'set') {
     const text = castToText(arg, type.collation);
@@ -201,17 +205,17 @@ function extremeShape(arg: Expression): Shape {
   return { args: [arg], type: withNullable(type.name === 'year' ? { ...type, zerofill: false } : type, true) };
 }
 
-const ORDERED_CLASSES: ReadonlySet<string> = new Set(['int', 'decimal', 'real', 'datetime', 'time', 'null']);
+const PERCENTILE_TYPE_CLASSES: ReadonlySet<string> = new Set(['int', 'decimal', 'real', 'datetime', 'time', 'null']);
 
 /** A fraction such as 0.5 is refused, because other systems read it as the median. */
-function percentileShape(arg: Expression, percentage: Expression): Shape {
+function percentileSignature(arg: Expression, percentage: Expression): AggregateSignature {
   const isFixed = percentage.kind === 'constant' || percentage.kind === 'parameter';
-  if (!isFixed || percentage.type.class !== 'int' || !ORDERED_CLASSES.has(arg.type.class))
+  if (!isFixed || percentage.type.class !== 'int' || !PERCENTILE_TYPE_CLASSES.has(arg.type.class))
     throw sqlErrors.wrongArguments('APPROX_PERCENTILE');
-  return { args: [arg, percentage], type: extremeShape(arg).type };
+  return { args: [arg, percentage], type: minMaxSignature(arg).type };
 }
 
-function sumShape(name: 'sum' | 'avg', arg: Expression, resolve: ResolveOptions): Shape {
+function sumSignature(name: 'sum' | 'avg', arg: Expression, resolve: ResolveOptions): AggregateSignature {
   const numeric = arg.type.class === 'enum' || arg.type.class === 'set' ? 'real' : numericClassOf(arg);
   if (numeric === 'real') {
     const type = doubleType(arg.type.class === 'real' ? arg.type.scale : NOT_FIXED);
@@ -237,7 +241,7 @@ function averageType(type: FieldType, resolve: ResolveOptions): FieldType {
 /**
  * An aggregate split into partial and final aggregation. Aggregates that need all rows in one place cannot be split.
  */
-export interface SplitAggregate {
+export interface TwoPhaseAggregate {
   /**
    * The partial aggregates, which run close to the data. Their results are the input columns of the final aggregate.
    */
@@ -246,7 +250,7 @@ export interface SplitAggregate {
   final(columns: readonly Expression[]): AggregateDescriptor;
 }
 
-export function splitAggregate(whole: AggregateDescriptor, resolve: ResolveOptions): SplitAggregate | undefined {
+export function splitAggregate(whole: AggregateDescriptor, resolve: ResolveOptions): TwoPhaseAggregate | undefined {
   if (whole.distinct || (whole.name.startsWith('bit_') && whole.type.class === 'bytes')) return undefined;
   const merge = (name: string, columns: readonly Expression[]): AggregateDescriptor => ({
     ...whole,

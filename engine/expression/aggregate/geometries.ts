@@ -1,7 +1,7 @@
 /** The ST_Collect aggregate, which combines the geometries of a group into one collection. */
 
 import { spatialErrors } from '../../errors/spatial-errors.ts';
-import { collected } from '../../geometry/convert.ts';
+import { narrowestCollectionOf } from '../../geometry/convert.ts';
 import type { Geometry } from '../../geometry/shape.ts';
 import type { Datum } from '../../types/datum.ts';
 import type { Batch } from '../../vector/batch.ts';
@@ -11,7 +11,7 @@ import { bytesOf, geometryOf } from '../spatial/arguments.ts';
 import type { Accumulator } from './accumulator.ts';
 
 /** The estimated ratio of a parsed geometry's heap size to its encoded size. */
-const GROWTH = 4;
+const HEAP_TO_ENCODED_RATIO = 4;
 
 export class GeometryAggregate implements Accumulator {
   readonly #arg: CompiledExpression;
@@ -35,7 +35,7 @@ export class GeometryAggregate implements Accumulator {
       const geometry = geometryOf('st_collect', value);
       const { srid } = others[0] ?? geometry;
       if (srid !== geometry.srid) throw spatialErrors.mixedSrids('st_collect', srid, geometry.srid);
-      const bytes = GROWTH * (value as Uint8Array).length;
+      const bytes = HEAP_TO_ENCODED_RATIO * (value as Uint8Array).length;
       context.memory.consume(bytes);
       this.heldBytes += bytes;
       others.push(geometry);
@@ -45,6 +45,8 @@ export class GeometryAggregate implements Accumulator {
   result(group: number): Datum {
     const geometries = this.#geometries[group] ?? [];
     const [first] = geometries;
-    return first === undefined ? null : bytesOf(first.srid, collected(geometries.map(({ shape }) => shape)));
+    return first === undefined
+      ? null
+      : bytesOf(first.srid, narrowestCollectionOf(geometries.map(({ shape }) => shape)));
   }
 }

@@ -9,7 +9,7 @@ import { type Comparator, comparatorOf, nullsFirst } from '../compare.ts';
 import type { CompiledExpression } from '../compile.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
 import type { Accumulator } from './accumulator.ts';
-import { MANY_ITEMS, yieldPointOf } from './collecting.ts';
+import { MIN_COOPERATIVE_SORT_ITEMS, yieldPointOf } from './collecting.ts';
 
 /** Returns the least value that is greater than or equal to the given percentage of the values. */
 export class Percentile implements Accumulator {
@@ -18,7 +18,7 @@ export class Percentile implements Accumulator {
   readonly #compare: Comparator;
   readonly #groups: Datum[][] = [];
   /** The large groups that `finish` has sorted. */
-  readonly #sorted = new Map<number, readonly Datum[]>();
+  readonly #sortedValuesByGroup = new Map<number, readonly Datum[]>();
   #percent = 0;
   heldBytes = 0;
 
@@ -51,15 +51,15 @@ export class Percentile implements Accumulator {
 
   finish(group: number, context: EvaluationContext): Promise<void> | undefined {
     const values = this.#groups[group]!;
-    if (values.length < MANY_ITEMS) return undefined;
+    if (values.length < MIN_COOPERATIVE_SORT_ITEMS) return undefined;
     return cooperativeSort(values, yieldPointOf(context), this.#compare).then((sorted) => {
-      this.#sorted.set(group, sorted);
+      this.#sortedValuesByGroup.set(group, sorted);
     });
   }
 
   result(group: number): Datum {
     const values = this.#groups[group]!;
-    const known = this.#sorted.get(group);
+    const known = this.#sortedValuesByGroup.get(group);
     const sorted = known?.length === values.length ? known : values.sort(this.#compare);
     return sorted[Math.ceil((values.length * this.#percent) / 100) - 1] ?? null;
   }

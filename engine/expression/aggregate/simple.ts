@@ -13,7 +13,7 @@ import { combineBytes } from '../functions/bit.ts';
 import { type Accumulator, growTo } from './accumulator.ts';
 
 /** MIN and MAX compare ENUM and SET values as strings, unlike ORDER BY. */
-function extremeComparator(type: FieldType): Comparator {
+function minMaxComparator(type: FieldType): Comparator {
   if (type.class !== 'enum' && type.class !== 'set') return comparatorOf(type);
   const text = textFunction(type);
   return (left, right) => type.collation.compare(text(left as number), text(right as number));
@@ -21,35 +21,35 @@ function extremeComparator(type: FieldType): Comparator {
 
 export class MinMax implements Accumulator {
   readonly #arg: CompiledExpression;
-  readonly #sign: 1 | -1;
+  readonly #comparisonSign: 1 | -1;
   readonly #compare: Comparator;
-  readonly #best: Datum[] = [];
+  readonly #extremeByGroup: Datum[] = [];
 
   /** `sign` 1 for MAX, −1 for MIN. */
   constructor(arg: CompiledExpression, sign: 1 | -1) {
     this.#arg = arg;
-    this.#sign = sign;
-    this.#compare = extremeComparator(arg.type);
+    this.#comparisonSign = sign;
+    this.#compare = minMaxComparator(arg.type);
   }
 
   reserve(count: number): void {
-    growTo(this.#best, count, null);
+    growTo(this.#extremeByGroup, count, null);
   }
 
   add(batch: Batch, groups: Int32Array, context: EvaluationContext): void {
     const { values } = this.#arg.evaluate(batch, context);
-    const best = this.#best;
+    const best = this.#extremeByGroup;
     for (let i = 0; i < groups.length; i++) {
       const value = values[i]!;
       const group = groups[i]!;
       if (value === null || group < 0) continue;
       const current = best[group]!;
-      if (current === null || this.#compare(value, current) * this.#sign > 0) best[group] = value;
+      if (current === null || this.#compare(value, current) * this.#comparisonSign > 0) best[group] = value;
     }
   }
 
   result(group: number): Datum {
-    const best = this.#best[group]!;
+    const best = this.#extremeByGroup[group]!;
     const { scale } = this.#arg.type;
     return best instanceof Decimal && best.scale < scale ? best.round(scale) : best;
   }
@@ -125,7 +125,7 @@ const BYTE_OPERATORS = {
  * The bitwise aggregates for binary strings, which must all have the same length. An empty group returns a value as
  * long as the argument's type.
  */
-export class ByteAggregate implements Accumulator {
+export class BinaryStringBitAggregate implements Accumulator {
   readonly #arg: CompiledExpression;
   readonly #operator: keyof typeof BYTE_OPERATORS;
   readonly #bytes: (Uint8Array | undefined)[] = [];
@@ -159,22 +159,22 @@ export class ByteAggregate implements Accumulator {
 /** Computes variance with Welford's online algorithm, from a running mean and a sum of squared deviations. */
 export class Variance implements Accumulator {
   readonly #arg: CompiledExpression;
-  readonly #sample: boolean;
-  readonly #root: boolean;
+  readonly #isSampleVariance: boolean;
+  readonly #isStandardDeviation: boolean;
   readonly #counts: number[] = [];
   readonly #means: number[] = [];
-  readonly #squares: number[] = [];
+  readonly #squaredDeviationSums: number[] = [];
 
   constructor(arg: CompiledExpression, options: { readonly sample: boolean; readonly root: boolean }) {
     this.#arg = arg;
-    this.#sample = options.sample;
-    this.#root = options.root;
+    this.#isSampleVariance = options.sample;
+    this.#isStandardDeviation = options.root;
   }
 
   reserve(count: number): void {
     growTo(this.#counts, count, 0);
     growTo(this.#means, count, 0);
-    growTo(this.#squares, count, 0);
+    growTo(this.#squaredDeviationSums, count, 0);
   }
 
   add(batch: Batch, groups: Int32Array, context: EvaluationContext): void {
@@ -186,16 +186,17 @@ export class Variance implements Accumulator {
       const count = ++this.#counts[group]!;
       const distance = value - this.#means[group]!;
       this.#means[group]! += distance / count;
-      this.#squares[group]! += distance * (value - this.#means[group]!);
+      this.#squaredDeviationSums[group]! += distance * (value - this.#means[group]!);
     }
   }
 
   result(group: number): Datum {
     const count = this.#counts[group]!;
-    const degrees = this.#sample ? count - 1 : count;
+    const degrees = this.#isSampleVariance ? count - 1 : count;
     if (degrees <= 0) return null;
-    const variance = this.#squares[group]! / degrees;
-    if (!Number.isFinite(variance)) throw sqlErrors.dataOutOfRange('DOUBLE', this.#root ? 'std()' : 'variance()');
-    return this.#root ? Math.sqrt(variance) : variance;
+    const variance = this.#squaredDeviationSums[group]! / degrees;
+    if (!Number.isFinite(variance))
+      throw sqlErrors.dataOutOfRange('DOUBLE', this.#isStandardDeviation ? 'std()' : 'variance()');
+    return this.#isStandardDeviation ? Math.sqrt(variance) : variance;
   }
 }

@@ -11,11 +11,11 @@ import type { FieldType } from '../../types/field-type.ts';
 import type { Batch } from '../../vector/batch.ts';
 import type { CompiledExpression } from '../compile.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
-import { type Accumulator, GroupNumbers } from './accumulator.ts';
+import { type Accumulator, PerGroupTotals } from './accumulator.ts';
 
 /** COUNT(*). */
 export class CountRows implements Accumulator {
-  readonly #counts = new GroupNumbers();
+  readonly #counts = new PerGroupTotals();
 
   reserve(count: number): void {
     this.#counts.reserve(count);
@@ -37,7 +37,7 @@ export class CountRows implements Accumulator {
 
 export class Count implements Accumulator {
   readonly #args: readonly CompiledExpression[];
-  readonly #counts = new GroupNumbers();
+  readonly #counts = new PerGroupTotals();
 
   /** Counts the rows in which no argument is NULL. */
   constructor(args: readonly CompiledExpression[]) {
@@ -67,9 +67,9 @@ export class Count implements Accumulator {
 }
 
 /** Adds up partial counts. */
-export class CountMerge implements Accumulator {
+export class PartialCountMerger implements Accumulator {
   readonly #arg: CompiledExpression;
-  readonly #counts = new GroupNumbers();
+  readonly #counts = new PerGroupTotals();
 
   constructor(arg: CompiledExpression) {
     this.#arg = arg;
@@ -98,9 +98,9 @@ export class CountMerge implements Accumulator {
 class ExactTotals {
   /** The scale grows when a value has more fraction digits, as a quotient may. */
   #scale: number;
-  /** An entry is NaN if the total is not a safe integer and is stored in `#large`. */
-  readonly #totals = new GroupNumbers();
-  readonly #large = new Map<number, bigint>();
+  /** An entry is NaN if the total is not a safe integer and is stored in `#bigintTotals`. */
+  readonly #totals = new PerGroupTotals();
+  readonly #bigintTotals = new Map<number, bigint>();
 
   constructor(scale: number) {
     this.#scale = scale;
@@ -119,25 +119,25 @@ class ExactTotals {
         return;
       }
     }
-    this.#addLarge(group, BigInt(coefficient));
+    this.#addBigint(group, BigInt(coefficient));
   }
 
-  #addLarge(group: number, coefficient: bigint): void {
+  #addBigint(group: number, coefficient: bigint): void {
     const sum = canonicalInt(BigInt(this.#total(group)) + coefficient);
-    if (typeof sum === 'number') this.#large.delete(group);
-    else this.#large.set(group, sum);
+    if (typeof sum === 'number') this.#bigintTotals.delete(group);
+    else this.#bigintTotals.set(group, sum);
     this.#totals.values[group] = typeof sum === 'number' ? sum : Number.NaN;
   }
 
   #total(group: number): number | bigint {
-    return this.#large.get(group) ?? this.#totals.values[group]!;
+    return this.#bigintTotals.get(group) ?? this.#totals.values[group]!;
   }
 
   #rescale(scale: number): void {
     const factor = 10n ** BigInt(scale - this.#scale);
     for (let group = 0; group < this.#totals.values.length; group++) {
       const total = this.#total(group);
-      if (total !== 0) this.#addLarge(group, BigInt(total) * (factor - 1n));
+      if (total !== 0) this.#addBigint(group, BigInt(total) * (factor - 1n));
     }
     this.#scale = scale;
   }
@@ -156,14 +156,14 @@ class ExactTotals {
 export class ExactSum implements Accumulator {
   readonly #arg: CompiledExpression;
   readonly #type: FieldType;
-  readonly #average: boolean;
+  readonly #isAverage: boolean;
   readonly #totals: ExactTotals;
-  readonly #counts = new GroupNumbers();
+  readonly #counts = new PerGroupTotals();
 
   constructor(arg: CompiledExpression, type: FieldType, average: boolean) {
     this.#arg = arg;
     this.#type = type;
-    this.#average = average;
+    this.#isAverage = average;
     this.#totals = new ExactTotals(arg.type.class === 'decimal' ? arg.type.scale : 0);
   }
 
@@ -210,8 +210,8 @@ export class ExactSum implements Accumulator {
     const count = this.#counts.values[group]!;
     if (count === 0) return null;
     const total = this.#totals.total(group);
-    if (total.isOutOfRange) throw sqlErrors.dataOutOfRange('DECIMAL', this.#average ? 'avg()' : 'sum()');
-    return this.#average ? averageOf(total, count, this.#arg.type, this.#type) : total;
+    if (total.isOutOfRange) throw sqlErrors.dataOutOfRange('DECIMAL', this.#isAverage ? 'avg()' : 'sum()');
+    return this.#isAverage ? averageOf(total, count, this.#arg.type, this.#type) : total;
   }
 }
 
@@ -224,13 +224,13 @@ export function averageOf(total: Decimal, count: number, summed: FieldType, type
 /** SUM and AVG over doubles. */
 export class RealSum implements Accumulator {
   readonly #arg: CompiledExpression;
-  readonly #average: boolean;
-  readonly #totals = new GroupNumbers();
-  readonly #counts = new GroupNumbers();
+  readonly #isAverage: boolean;
+  readonly #totals = new PerGroupTotals();
+  readonly #counts = new PerGroupTotals();
 
   constructor(arg: CompiledExpression, average: boolean) {
     this.#arg = arg;
-    this.#average = average;
+    this.#isAverage = average;
   }
 
   reserve(count: number): void {
@@ -255,21 +255,21 @@ export class RealSum implements Accumulator {
     const count = this.#counts.values[group]!;
     if (count === 0) return null;
     const total = this.#totals.values[group]!;
-    if (!Number.isFinite(total)) throw sqlErrors.dataOutOfRange('DOUBLE', this.#average ? 'avg()' : 'sum()');
-    return this.#average ? total / count : total;
+    if (!Number.isFinite(total)) throw sqlErrors.dataOutOfRange('DOUBLE', this.#isAverage ? 'avg()' : 'sum()');
+    return this.#isAverage ? total / count : total;
   }
 }
 
 /** The final aggregation of AVG, which combines partial sums and counts. */
-export class AverageMerge implements Accumulator {
+export class PartialAverageMerger implements Accumulator {
   readonly #sum: Accumulator;
-  readonly #count: CountMerge;
+  readonly #count: PartialCountMerger;
   readonly #sumType: FieldType;
   readonly #type: FieldType;
 
   constructor(sum: CompiledExpression, count: CompiledExpression, type: FieldType) {
     this.#sum = sum.type.class === 'real' ? new RealSum(sum, false) : new ExactSum(sum, sum.type, false);
-    this.#count = new CountMerge(count);
+    this.#count = new PartialCountMerger(count);
     this.#sumType = sum.type;
     this.#type = type;
   }

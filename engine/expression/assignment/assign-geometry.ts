@@ -11,7 +11,7 @@ import type { FieldType } from '../../types/field-type.ts';
 import type { Assignment, AssignmentTarget } from './site.ts';
 
 export function assignGeometry(from: FieldType): Assignment {
-  return (value, { column }) => storable(bytesOf(value, from), column);
+  return (value, { column }) => validateForColumn(bytesOf(value, from), column);
 }
 
 /** Accepts character strings too, because dumps write the bytes as ordinary string literals. */
@@ -20,7 +20,7 @@ function bytesOf(value: Exclude<Datum, null>, from: FieldType): Uint8Array | und
   return from.class === 'string' ? from.charset.encode(value as string) : undefined;
 }
 
-function storable(value: Uint8Array | undefined, column: AssignmentTarget): Uint8Array {
+function validateForColumn(value: Uint8Array | undefined, column: AssignmentTarget): Uint8Array {
   const geometry = value && readGeometry(value);
   const { kind = 'geometry', srid } = column.type.geometry ?? {};
   if (value === undefined || geometry === undefined) throw spatialErrors.cannotCreateGeometry();

@@ -5,7 +5,7 @@ import { sqlErrors } from '../../errors/sql-errors.ts';
 import type { FieldType } from '../../types/field-type.ts';
 import { Json, type JsonNode } from '../../types/json.ts';
 import { parseJsonText } from '../json/parse-json.ts';
-import type { Assignment, Site } from './site.ts';
+import type { Assignment, AssignmentSite } from './site.ts';
 
 const INVALID_TEXT_IN_PARAMETER = 3141;
 
@@ -26,12 +26,12 @@ export function assignJson(from: FieldType): Assignment {
   }
 }
 
-function columnPath({ column }: Site): string {
+function columnPath({ column }: AssignmentSite): string {
   return column.table === undefined ? column.name : `${column.table}.${column.name}`;
 }
 
 /** Parses JSON text, and converts a syntax error into error 3140, which names the column. */
-function parse(text: string, site: Site): JsonNode {
+function parse(text: string, site: AssignmentSite): JsonNode {
   try {
     return parseJsonText(text, 1, '', site.context.memory);
   } catch (error) {

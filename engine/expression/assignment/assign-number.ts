@@ -9,10 +9,10 @@ import { INTEGER_BYTES, type IntegerName, UNSPECIFIED_SCALE } from '../../types/
 import type { Json } from '../../types/json.ts';
 import { restIsSpace } from '../../types/number-parse.ts';
 import { timeToNumber } from '../../types/time-value.ts';
-import { temporalDecimal } from '../cast/cast.ts';
+import { temporalToDecimal } from '../cast/cast.ts';
 import { REAL_PREFIX, roundHalfEven } from '../cast/number-text.ts';
 import { textFunction } from '../cast/text-of.ts';
-import { type Assignment, isStrict, noteTruncation, report, type Site, shown } from './site.ts';
+import { type Assignment, type AssignmentSite, formatValueForError, isStrict, noteTruncation, report } from './site.ts';
 
 type Value = Exclude<Datum, null>;
 const MAX_FLOAT = 3.4028234663852886e38;
@@ -26,12 +26,12 @@ export function integerRange(type: FieldType): { readonly min: number | bigint; 
 
 export function assignInt(from: FieldType, to: FieldType, isHexLiteral: boolean): Assignment {
   const { min, max } = integerRange(to);
-  const clamp = (value: number | bigint, site: Site): Datum => {
+  const clamp = (value: number | bigint, site: AssignmentSite): Datum => {
     if (value >= min && value <= max) return value;
     report(site, sqlErrors.warnDataOutOfRange(site.column.name, site.row));
     return value < min ? min : max;
   };
-  if (isHexLiteral) return (value, site) => clamp(hexNumber(value as Uint8Array), site);
+  if (isHexLiteral) return (value, site) => clamp(hexLiteralToInteger(value as Uint8Array), site);
   switch (from.class) {
     case 'int':
     case 'enum':
@@ -45,7 +45,7 @@ export function assignInt(from: FieldType, to: FieldType, isHexLiteral: boolean)
       return (value, site) => {
         const given = text(value);
         const { value: number, length } = parseDecimalPrefix(given);
-        if (number === undefined) return reportInvalidNumber('integer', shown(value, given), site, 0);
+        if (number === undefined) return reportInvalidNumber('integer', formatValueForError(value, given), site, 0);
         const whole = clamp(number.round(0).coefficient, site);
         if (whole === number.round(0).coefficient && !restIsSpace(given, length)) {
           report(site, sqlErrors.warnDataTruncated(site.column.name, site.row));
@@ -55,7 +55,7 @@ export function assignInt(from: FieldType, to: FieldType, isHexLiteral: boolean)
     }
     // Rounding carries into the minutes: 10:10:59.5 becomes 101100.
     case 'time':
-      return (value, site) => clamp(timeToNumber(inSeconds(value as number, site)), site);
+      return (value, site) => clamp(timeToNumber(roundToWholeSeconds(value as number, site)), site);
     case 'datetime':
       if (from.name === 'date') return (value, site) => clamp((value as DateTime).toDateNumber(), site);
       return (value, site) => {
@@ -64,7 +64,7 @@ export function assignInt(from: FieldType, to: FieldType, isHexLiteral: boolean)
         return clamp((rounded ?? time).toNumber(), site);
       };
     default: {
-      const exact = exactNumber(from);
+      const exact = decimalConverter(from);
       return (value, site) => {
         const number = exact(value, site);
         const whole = number.round(0).coefficient;
@@ -74,7 +74,7 @@ export function assignInt(from: FieldType, to: FieldType, isHexLiteral: boolean)
   }
 }
 
-function inSeconds(micros: number, { context }: Site): number {
+function roundToWholeSeconds(micros: number, { context }: AssignmentSite): number {
   return context.sqlMode.timeTruncateFractional ? truncateMicros(micros, 0) : roundMicros(micros, 0);
 }
 
@@ -84,20 +84,20 @@ function integerOfReal(value: number): number | bigint {
   return Number.isSafeInteger(whole) ? whole + 0 : BigInt(whole);
 }
 
-export function hexNumber(bytes: Uint8Array): number | bigint {
+export function hexLiteralToInteger(bytes: Uint8Array): number | bigint {
   let value = 0n;
   for (const byte of bytes) value = (value << 8n) | BigInt(byte);
   return canonicalInt(value);
 }
 
 /** Reports error 1366 and returns `zero`, which is stored instead. */
-function reportInvalidNumber(kind: string, text: string, site: Site, zero: Datum): Datum {
+function reportInvalidNumber(kind: string, text: string, site: AssignmentSite, zero: Datum): Datum {
   report(site, sqlErrors.truncatedWrongValueForField(kind, text, site.column.name, site.row));
   return zero;
 }
 
 /** Returns a function that converts numeric, temporal and JSON values to exact decimals. */
-function exactNumber(from: FieldType): (value: Value, site: Site) => Decimal {
+function decimalConverter(from: FieldType): (value: Value, site: AssignmentSite) => Decimal {
   switch (from.class) {
     case 'decimal':
       return (value) => value as Decimal;
@@ -105,7 +105,7 @@ function exactNumber(from: FieldType): (value: Value, site: Site) => Decimal {
       return (value) => Decimal.fromDouble(value as number);
     case 'datetime':
     case 'time':
-      return temporalDecimal(from);
+      return temporalToDecimal(from);
     case 'json':
       return jsonNumber;
     default:
@@ -113,7 +113,7 @@ function exactNumber(from: FieldType): (value: Value, site: Site) => Decimal {
   }
 }
 
-function jsonNumber(value: Value, site: Site): Decimal {
+function jsonNumber(value: Value, site: AssignmentSite): Decimal {
   const { root } = value as Json;
   if (root instanceof Decimal) return root;
   switch (typeof root) {
@@ -141,7 +141,7 @@ function jsonNumber(value: Value, site: Site): Decimal {
 export function assignDecimal(from: FieldType, to: FieldType, isHexLiteral: boolean): Assignment {
   const precision = to.length;
   const { scale } = to;
-  const fit = (value: Decimal, site: Site): Datum => {
+  const fit = (value: Decimal, site: AssignmentSite): Datum => {
     const rounded = value.round(scale);
     if (to.unsigned && value.sign < 0) {
       report(site, sqlErrors.warnDataOutOfRange(site.column.name, site.row));
@@ -156,22 +156,22 @@ export function assignDecimal(from: FieldType, to: FieldType, isHexLiteral: bool
     }
     return rounded;
   };
-  if (isHexLiteral) return (value, site) => fit(Decimal.fromInt(hexNumber(value as Uint8Array)), site);
+  if (isHexLiteral) return (value, site) => fit(Decimal.fromInt(hexLiteralToInteger(value as Uint8Array)), site);
   if (from.class === 'string' || from.class === 'bytes') {
     const text = textFunction(from);
     return (value, site) => {
       const given = text(value);
       const { value: number, length } = parseDecimalPrefix(given);
       if (number === undefined)
-        return reportInvalidNumber('decimal', shown(value, given), site, Decimal.zero.round(scale));
+        return reportInvalidNumber('decimal', formatValueForError(value, given), site, Decimal.zero.round(scale));
       if (!restIsSpace(given, length)) {
-        if (isStrict(site.context)) reportInvalidNumber('decimal', shown(value, given), site, null);
+        if (isStrict(site.context)) reportInvalidNumber('decimal', formatValueForError(value, given), site, null);
         noteTruncation(site);
       }
       return fit(number, site);
     };
   }
-  const exact = exactNumber(from);
+  const exact = decimalConverter(from);
   return (value, site) => {
     const number = exact(value, site);
     // A tiny double has become zero before it is rounded to the column's scale.
@@ -181,9 +181,9 @@ export function assignDecimal(from: FieldType, to: FieldType, isHexLiteral: bool
 }
 
 export function assignReal(from: FieldType, to: FieldType, isHexLiteral: boolean): Assignment {
-  const limit = realLimit(to);
+  const limit = maxRealValue(to);
   const scaled = to.scale < UNSPECIFIED_SCALE;
-  const fit = (value: number, site: Site): Datum => {
+  const fit = (value: number, site: AssignmentSite): Datum => {
     const rounded = scaled ? roundReal(value, to.scale) : value;
     if ((to.unsigned && rounded < 0) || Math.abs(rounded) > limit) {
       report(site, sqlErrors.warnDataOutOfRange(site.column.name, site.row));
@@ -192,7 +192,7 @@ export function assignReal(from: FieldType, to: FieldType, isHexLiteral: boolean
     }
     return to.name === 'float' ? Math.fround(rounded) : rounded;
   };
-  if (isHexLiteral) return (value, site) => fit(Number(hexNumber(value as Uint8Array)), site);
+  if (isHexLiteral) return (value, site) => fit(Number(hexLiteralToInteger(value as Uint8Array)), site);
   switch (from.class) {
     case 'int':
     case 'enum':
@@ -206,13 +206,13 @@ export function assignReal(from: FieldType, to: FieldType, isHexLiteral: boolean
       return (value, site) => fit(realOfText(text(value), site), site);
     }
     default: {
-      const exact = exactNumber(from);
+      const exact = decimalConverter(from);
       return (value, site) => fit(exact(value, site).toNumber(), site);
     }
   }
 }
 
-function realLimit(type: FieldType): number {
+function maxRealValue(type: FieldType): number {
   const widest = type.name === 'float' ? MAX_FLOAT : Number.MAX_VALUE;
   if (type.scale >= UNSPECIFIED_SCALE) return widest;
   return Math.min(widest, Decimal.limit(type.length, type.scale, false).toNumber());
@@ -227,7 +227,7 @@ function roundReal(value: number, scale: number): number {
   return (rest > 0.5 || (rest === 0.5 && floor % 2 !== 0) ? floor + 1 : floor) / factor;
 }
 
-function realOfText(text: string, site: Site): number {
+function realOfText(text: string, site: AssignmentSite): number {
   const match = REAL_PREFIX.exec(text);
   const value = match === null ? 0 : Number(match[0]);
   if (!Number.isFinite(value)) {

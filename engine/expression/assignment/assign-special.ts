@@ -9,14 +9,14 @@ import type { FieldType } from '../../types/field-type.ts';
 import { restIsSpace } from '../../types/number-parse.ts';
 import { textFunction } from '../cast/text-of.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
-import { hexNumber } from './assign-number.ts';
-import { type Assignment, report, type Site, shown } from './site.ts';
+import { hexLiteralToInteger } from './assign-number.ts';
+import { type Assignment, type AssignmentSite, formatValueForError, report } from './site.ts';
 
 type Value = Exclude<Datum, null>;
 
 /** Strings are read as big-endian bit strings, and numbers as their two's complement. */
 export function assignBit(from: FieldType): Assignment {
-  const bitsOf = bitsFunction(from);
+  const bitsOf = bitValueConverter(from);
   return (value, site) => {
     const { length } = site.column.type;
     const bits = bitsOf(value);
@@ -29,7 +29,7 @@ export function assignBit(from: FieldType): Assignment {
   };
 }
 
-function bitsFunction(from: FieldType): (value: Value) => bigint {
+function bitValueConverter(from: FieldType): (value: Value) => bigint {
   if (from.class === 'string' || from.class === 'bytes' || from.class === 'json') {
     const text = textFunction(from);
     return (value) => {
@@ -57,10 +57,10 @@ function truncateToInteger(value: Value): bigint {
   if (value instanceof Decimal) return value.truncate(0).toBigInt();
   if (value instanceof DateTime) return BigInt(value.toNumber());
   if (typeof value === 'bigint') return value;
-  return typeof value === 'number' ? saturated(Math.trunc(value)) : 0n;
+  return typeof value === 'number' ? saturateToBigint(Math.trunc(value)) : 0n;
 }
 
-function saturated(whole: number): bigint {
+function saturateToBigint(whole: number): bigint {
   if (whole >= 2 ** 63) return 0x7fff_ffff_ffff_ffffn;
   return whole < -(2 ** 63) ? -(2n ** 63n) : BigInt(whole);
 }
@@ -75,7 +75,8 @@ export function assignYear(from: FieldType, isHexLiteral: boolean): Assignment {
     case 'time':
       return (_value, site) => statementYear(site.context);
     case 'bytes':
-      if (isHexLiteral) return (value, site) => yearInRange(Number(hexNumber(value as Uint8Array)), false, site) ?? 0;
+      if (isHexLiteral)
+        return (value, site) => yearInRange(Number(hexLiteralToInteger(value as Uint8Array)), false, site) ?? 0;
       break;
     case 'int':
     case 'enum':
@@ -93,7 +94,7 @@ export function assignYear(from: FieldType, isHexLiteral: boolean): Assignment {
       break;
   }
   const text = textFunction(from);
-  return (value, site) => yearOfText(text(value), (given) => shown(value, given), site);
+  return (value, site) => yearOfText(text(value), (given) => formatValueForError(value, given), site);
 }
 
 function statementYear(context: EvaluationContext): number {
@@ -105,7 +106,7 @@ function statementYear(context: EvaluationContext): number {
  * Expands two-digit years, with 70 as the pivot. A zero means 2000 in a string other than '0000', and 0000 as a number.
  * Returns undefined for a year out of range.
  */
-function yearInRange(year: number, zeroIs2000: boolean, site: Site): number | undefined {
+function yearInRange(year: number, zeroIs2000: boolean, site: AssignmentSite): number | undefined {
   if (year < 0 || (year >= 100 && year < FIRST_YEAR) || year > LAST_YEAR) {
     report(site, sqlErrors.warnDataOutOfRange(site.column.name, site.row));
     return undefined;
@@ -114,7 +115,7 @@ function yearInRange(year: number, zeroIs2000: boolean, site: Site): number | un
   return year < 70 ? year + 2000 : year + 1900;
 }
 
-function yearOfText(text: string, show: (text: string) => string, site: Site): Datum {
+function yearOfText(text: string, show: (text: string) => string, site: AssignmentSite): Datum {
   const { value, length } = parseDecimalPrefix(text);
   const { name } = site.column;
   if (value === undefined) {
@@ -122,12 +123,12 @@ function yearOfText(text: string, show: (text: string) => string, site: Site): D
     return 0;
   }
   const year = yearInRange(value.round(0).toNumber(), text.trim().length !== 4, site);
-  if (year !== undefined && !restIsSpace(text, length)) truncated(site);
+  if (year !== undefined && !restIsSpace(text, length)) reportDataTruncated(site);
   return year ?? 0;
 }
 
 /** A string that may stand for the index of an ENUM member or the bits of a SET. */
-const DIGITS = /^ *\+?\d+$/;
+const UNSIGNED_INTEGER_PATTERN = /^ *\+?\d+$/;
 /** MySQL reads a string that names no member of a SET as a number, unless it is longer than this. */
 const MAX_SET_NUMBER_LENGTH = 21;
 
@@ -138,46 +139,47 @@ const MAX_SET_NUMBER_LENGTH = 21;
 export function assignEnum(from: FieldType, to: FieldType): Assignment {
   const byText = from.class === 'string' || from.class === 'bytes' || from.class === 'enum' || from.class === 'set';
   if (!byText && from.class !== 'json' && from.class !== 'datetime' && from.class !== 'time') {
-    return (value, site) => memberIndex(truncateToInteger(value), to, site);
+    return (value, site) => checkedEnumIndex(truncateToInteger(value), to, site);
   }
-  const text = memberText(from, to);
+  const text = enumOrSetTextConverter(from, to);
   return (value, site) => {
     if (value === 0 && from.class === 'enum') return 0;
     const given = trimEndSpaces(text(value));
-    const index = findMember(given, to);
+    const index = findEnumOrSetMember(given, to);
     if (index > 0) return index;
-    if (DIGITS.test(given)) return BigInt(given) === 0n ? 0 : memberIndex(BigInt(given), to, site);
-    truncated(site);
+    if (UNSIGNED_INTEGER_PATTERN.test(given))
+      return BigInt(given) === 0n ? 0 : checkedEnumIndex(BigInt(given), to, site);
+    reportDataTruncated(site);
     return 0;
   };
 }
 
 /** Stands in for undecodable bytes, and matches no member. */
-const UNDECODABLE = '\ufffd';
+const REPLACEMENT_CHARACTER = '\ufffd';
 
 /** Converts the value to the column's character set, in which a character that the set lacks becomes a question mark. */
-function memberText(from: FieldType, to: FieldType): (value: Value) => string {
+function enumOrSetTextConverter(from: FieldType, to: FieldType): (value: Value) => string {
   const { charset } = to;
-  if (from.class === 'bytes') return (value) => charset.decode(value as Uint8Array) ?? UNDECODABLE;
+  if (from.class === 'bytes') return (value) => charset.decode(value as Uint8Array) ?? REPLACEMENT_CHARACTER;
   const textOf = textFunction(from);
   return (value) => {
     const text = textOf(value);
-    return charset.canEncode(text) ? text : (charset.decode(charset.encode(text)) ?? UNDECODABLE);
+    return charset.canEncode(text) ? text : (charset.decode(charset.encode(text)) ?? REPLACEMENT_CHARACTER);
   };
 }
 
-function memberIndex(index: bigint, to: FieldType, site: Site): Datum {
+function checkedEnumIndex(index: bigint, to: FieldType, site: AssignmentSite): Datum {
   if (index > 0n && index <= BigInt(to.elements.length)) return Number(index);
-  truncated(site);
+  reportDataTruncated(site);
   return 0;
 }
 
-function truncated(site: Site): void {
+function reportDataTruncated(site: AssignmentSite): void {
   report(site, sqlErrors.warnDataTruncated(site.column.name, site.row));
 }
 
 /** Returns the 1-based index of a member, or 0 if there is none. */
-function findMember(text: string, type: FieldType): number {
+function findEnumOrSetMember(text: string, type: FieldType): number {
   const exact = type.elements.indexOf(text);
   if (exact >= 0) return exact + 1;
   return type.elements.findIndex((element) => type.collation.compare(element, text) === 0) + 1;
@@ -185,35 +187,35 @@ function findMember(text: string, type: FieldType): number {
 
 export function assignSet(from: FieldType, to: FieldType): Assignment {
   const all = (1n << BigInt(to.elements.length)) - 1n;
-  const fit = (mask: bigint, site: Site): Datum => {
+  const fit = (mask: bigint, site: AssignmentSite): Datum => {
     if (mask <= all) return canonicalInt(mask);
-    truncated(site);
+    reportDataTruncated(site);
     return canonicalInt(mask & all);
   };
   if (from.class === 'int' || from.class === 'decimal' || from.class === 'real') {
     return (value, site) => fit(BigInt.asUintN(64, truncateToInteger(value)), site);
   }
-  const text = memberText(from, to);
+  const text = enumOrSetTextConverter(from, to);
   return (value, site) => {
     const given = text(value);
     if (given === '') return 0;
     const members = trimEndSpaces(given);
-    const { mask, unknown } = members === '' ? { mask: 0n, unknown: false } : maskOf(members, to);
+    const { mask, unknown } = members === '' ? { mask: 0n, unknown: false } : parseSetMask(members, to);
     if (mask === 0n && given.length <= MAX_SET_NUMBER_LENGTH) {
-      if (DIGITS.test(given) && BigInt(given) <= all) return canonicalInt(BigInt(given));
-      truncated(site);
+      if (UNSIGNED_INTEGER_PATTERN.test(given) && BigInt(given) <= all) return canonicalInt(BigInt(given));
+      reportDataTruncated(site);
       return 0;
     }
-    if (unknown) truncated(site);
+    if (unknown) reportDataTruncated(site);
     return canonicalInt(mask);
   };
 }
 
-function maskOf(text: string, type: FieldType): { readonly mask: bigint; readonly unknown: boolean } {
+function parseSetMask(text: string, type: FieldType): { readonly mask: bigint; readonly unknown: boolean } {
   let mask = 0n;
   let unknown = false;
   for (const part of text.split(',')) {
-    const index = findMember(part, type);
+    const index = findEnumOrSetMember(part, type);
     if (index > 0) mask |= 1n << BigInt(index - 1);
     else unknown = true;
   }

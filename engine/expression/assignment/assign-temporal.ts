@@ -1,6 +1,6 @@
 /** Assignment to DATE, DATETIME, TIMESTAMP and TIME columns, with MySQL's validation, rounding and warnings. */
 
-import { fromOffset, instantOf, isSkipped, localTimeAt } from '../../encoding/time-zone-shift.ts';
+import { fromUtcOffsetToZone, instantOf, isInDstGap, localTimeAt } from '../../encoding/time-zone-shift.ts';
 import type { SqlError } from '../../errors/sql-error.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import { DateTime, MICROS_PER_SECOND, roundMicros, truncateMicros } from '../../types/date-time.ts';
@@ -19,7 +19,15 @@ import { clampTime, type ParsedTime, parseTime, timeFromNumber } from '../../typ
 import { splitDecimal, temporalOf } from '../cast/temporal-cast.ts';
 import { textFunction } from '../cast/text-of.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
-import { type Assignment, isStrict, note, report, type Site, shown, storableDates } from './site.ts';
+import {
+  type Assignment,
+  type AssignmentSite,
+  formatValueForError,
+  isStrict,
+  note,
+  report,
+  storableDateRules,
+} from './site.ts';
 
 type Value = Exclude<Datum, null>;
 
@@ -33,7 +41,7 @@ const MAX_TIMESTAMP = (2 ** 31 - 1) * MICROS_PER_SECOND + 999_999;
 type Fault = 'truncated' | 'out of range';
 
 /** In strict mode every problem is reported as `Incorrect … value`. Otherwise the warning names the kind of problem. */
-function faultError(fault: Fault, text: string, site: Site): SqlError {
+function faultError(fault: Fault, text: string, site: AssignmentSite): SqlError {
   const { name, type } = site.column;
   const kind = type.name === 'timestamp' ? 'datetime' : type.name;
   if (isStrict(site.context)) return sqlErrors.incorrectTemporalForColumn(kind, text, name, site.row);
@@ -42,18 +50,19 @@ function faultError(fault: Fault, text: string, site: Site): SqlError {
     : sqlErrors.warnDataOutOfRange(name, site.row);
 }
 
-function reportFault(fault: Fault, text: string, site: Site): void {
+function reportFault(fault: Fault, text: string, site: AssignmentSite): void {
   report(site, faultError(fault, text, site));
 }
 
 export function assignDateTime(from: FieldType, to: FieldType): Assignment {
-  const finish = (value: DateTime, text: () => string, site: Site): Datum => fitDateTime(value, to, text, site);
+  const finish = (value: DateTime, text: () => string, site: AssignmentSite): Datum =>
+    fitDateTime(value, to, text, site);
   switch (from.class) {
     case 'datetime':
       return (value, site) => finish(value as DateTime, () => textFunction(from)(value), site);
     case 'time':
       return (value, site) => {
-        const today = localDay(site.context);
+        const today = currentLocalDate(site.context);
         return finish(today.plus(0, value as number) ?? today, () => textFunction(from)(value), site);
       };
     case 'int':
@@ -75,40 +84,40 @@ export function assignDateTime(from: FieldType, to: FieldType): Assignment {
       };
     default: {
       const text = textFunction(from);
-      return (value, site) => fromText(shown(value, text(value)), finish, site);
+      return (value, site) => fromText(formatValueForError(value, text(value)), finish, site);
     }
   }
 }
 
-type Finish = (value: DateTime, text: () => string, site: Site) => Datum;
+type DateTimeFitter = (value: DateTime, text: () => string, site: AssignmentSite) => Datum;
 
 /** The fields are listed explicitly, because an object spread costs more than parsing the date. */
-function storedDates({ context: { sqlMode } }: Site): DateRules {
+function dateParsingRules({ context: { sqlMode } }: AssignmentSite): DateRules {
   const { allowInvalidDates: invalidDates, timeTruncateFractional: cutsFraction } = sqlMode;
   return { zeroDate: true, zeroInDate: true, invalidDates, cutsFraction };
 }
 
-function fromText(text: string, finish: Finish, site: Site): Datum {
-  const parsed = parseDateTime(text, storedDates(site));
+function fromText(text: string, finish: DateTimeFitter, site: AssignmentSite): Datum {
+  const parsed = parseDateTime(text, dateParsingRules(site));
   if (parsed === undefined) {
-    reportFault(isNearlyDate(text) ? 'out of range' : 'truncated', text, site);
+    reportFault(isWellFormedInvalidDate(text) ? 'out of range' : 'truncated', text, site);
     return DateTime.zero;
   }
   let { value } = parsed;
   if (parsed.offsetSeconds !== undefined)
-    value = fromOffset(value, parsed.offsetSeconds, site.context.timeZone) ?? value;
+    value = fromUtcOffsetToZone(value, parsed.offsetSeconds, site.context.timeZone) ?? value;
   if (parsed.truncated) reportFault('truncated', text, site);
   return finish(value, () => text, site);
 }
 
 /** Returns whether a rejected string is well formed but not a valid calendar date. */
-function isNearlyDate(text: string): boolean {
+function isWellFormedInvalidDate(text: string): boolean {
   return /^0+$/.test(text) || parseDateTime(text, { ...LENIENT_DATES, invalidDates: true }) !== undefined;
 }
 
-function fromNumber(number: Decimal, text: string, finish: Finish, site: Site): Datum {
+function fromNumber(number: Decimal, text: string, finish: DateTimeFitter, site: AssignmentSite): Datum {
   const { whole, micros } = splitDecimal(site.context, number);
-  const parsed = number.sign < 0 ? undefined : dateTimeFromNumber(whole, storedDates(site));
+  const parsed = number.sign < 0 ? undefined : dateTimeFromNumber(whole, dateParsingRules(site));
   if (parsed === undefined) {
     reportFault(number.sign < 0 || whole > MAX_DATETIME_NUMBER ? 'out of range' : 'truncated', text, site);
     return DateTime.zero;
@@ -123,22 +132,24 @@ function decimalOf(value: Value, from: FieldType): Decimal {
   return from.class === 'real' ? Decimal.fromDouble(value as number) : Decimal.fromInt(value as number | bigint);
 }
 
-function localDay(context: EvaluationContext): DateTime {
+function currentLocalDate(context: EvaluationContext): DateTime {
   return (localTimeAt(context.statementMicros, context.timeZone) ?? DateTime.zero).dateOnly();
 }
 
 /** Rounds to the column's fraction, checks sql_mode's rules and the range of TIMESTAMP. */
-function fitDateTime(value: DateTime, to: FieldType, text: () => string, site: Site): Datum {
+function fitDateTime(value: DateTime, to: FieldType, text: () => string, site: AssignmentSite): Datum {
   const { context } = site;
   const { sqlMode } = context;
   if (to.name !== 'date') context.usesTimeZone = true;
-  const rounded = sqlMode.timeTruncateFractional ? value.truncateTo(to.scale) : roundFor(value, to, context);
+  const rounded = sqlMode.timeTruncateFractional
+    ? value.truncateTo(to.scale)
+    : roundToColumnPrecision(value, to, context);
   if (rounded === undefined) {
     report(site, sqlErrors.datetimeFunctionOverflow('datetime'));
     return DateTime.zero;
   }
   const fitted = to.name === 'date' ? rounded.dateOnly() : rounded;
-  if (!dateFollowsRules(fitted, storableDates(context))) {
+  if (!dateFollowsRules(fitted, storableDateRules(context))) {
     reportFault('out of range', text(), site);
     return DateTime.zero;
   }
@@ -152,14 +163,14 @@ function fitDateTime(value: DateTime, to: FieldType, text: () => string, site: S
 }
 
 /** A TIMESTAMP is rounded as an instant, because the clocks may change at the second to which it rounds up. */
-function roundFor(value: DateTime, to: FieldType, { timeZone }: EvaluationContext): DateTime | undefined {
+function roundToColumnPrecision(value: DateTime, to: FieldType, { timeZone }: EvaluationContext): DateTime | undefined {
   const rounded = value.roundTo(to.scale);
   if (rounded === value || to.name !== 'timestamp' || timeZone.isFixed) return rounded;
-  if (value.epochDay === undefined || isSkipped(value, timeZone)) return rounded;
+  if (value.epochDay === undefined || isInDstGap(value, timeZone)) return rounded;
   return localTimeAt(roundMicros(instantOf(value, timeZone), to.scale), timeZone);
 }
 
-function fitTimestamp(value: DateTime, text: () => string, site: Site): Datum {
+function fitTimestamp(value: DateTime, text: () => string, site: AssignmentSite): Datum {
   if (value.isZero) return value;
   const isMoment = !value.hasZeroPart && dateFollowsRules(value, LENIENT_DATES);
   const { context, column, row } = site;
@@ -168,14 +179,14 @@ function fitTimestamp(value: DateTime, text: () => string, site: Site): Datum {
     reportFault('out of range', text(), site);
     return DateTime.zero;
   }
-  if (!isSkipped(value, context.timeZone)) return value;
+  if (!isInDstGap(value, context.timeZone)) return value;
   if (isStrict(context)) reportFault('out of range', text(), site);
   else report(site, sqlErrors.warnInvalidTimestamp(column.name, row));
   return localTimeAt(utc + value.microsecond, context.timeZone) ?? value;
 }
 
 export function assignTime(from: FieldType, to: FieldType): Assignment {
-  const finish = (micros: number, site: Site): Datum =>
+  const finish = (micros: number, site: AssignmentSite): Datum =>
     clampTime(
       site.context.sqlMode.timeTruncateFractional ? truncateMicros(micros, to.scale) : roundMicros(micros, to.scale),
     );
@@ -216,7 +227,7 @@ export function assignTime(from: FieldType, to: FieldType): Assignment {
         if (/^\s*\d+-\d+-\d+\s+\d+:/.test(given)) note(site, faultError('truncated', given, site));
         return storeTime(
           parseTime(given, site.context.sqlMode.timeTruncateFractional),
-          shown(value, given),
+          formatValueForError(value, given),
           finish,
           site,
         );
@@ -232,8 +243,8 @@ function withMicros(parsed: ParsedTime, micros: number): ParsedTime {
 function storeTime(
   parsed: ParsedTime | undefined,
   text: string,
-  finish: (micros: number, site: Site) => Datum,
-  site: Site,
+  finish: (micros: number, site: AssignmentSite) => Datum,
+  site: AssignmentSite,
 ): Datum {
   if (parsed === undefined) {
     reportFault(/^\s*-?\d/.test(text) ? 'out of range' : 'truncated', text, site);

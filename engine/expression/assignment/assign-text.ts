@@ -1,9 +1,9 @@
 /** Assignment to character and binary string columns, with character set checks, truncation and padding. */
 
 import { TextBuilder } from '../../../base/index.ts';
-import { inWholeUnits } from '../../charset/charset.ts';
+import { padToCodeUnits } from '../../charset/charset.ts';
 import { replaceUnmappedCodes } from '../../charset/unmapped-codes.ts';
-import { shownBytes, validPrefixBytes } from '../../charset/valid-prefix.ts';
+import { formatBytesForError, validPrefixBytes } from '../../charset/valid-prefix.ts';
 import { trimEndSpaces } from '../../charset/weighted-order.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import { type FieldType, isBitString } from '../../types/field-type.ts';
@@ -11,7 +11,7 @@ import { characterCount, TEXT_BYTES } from '../../types/field-types.ts';
 import { doubleCastText, doubleTextInWidth } from '../../types/number-text.ts';
 import { textFunction } from '../cast/text-of.ts';
 import { takeCodePoints } from '../text/code-points.ts';
-import { type Assignment, isStrict, noteTruncation, report, type Site } from './site.ts';
+import { type Assignment, type AssignmentSite, isStrict, noteTruncation, report } from './site.ts';
 
 /** Returns the capacity of a TEXT or BLOB type in bytes, or undefined for the types with a declared length. */
 function byteLimit(type: FieldType): number | undefined {
@@ -21,7 +21,7 @@ function byteLimit(type: FieldType): number | undefined {
       return TEXT_BYTES.tiny;
     case 'text':
     case 'blob':
-      return type.length > 0 ? Math.min(textBytes(type), TEXT_BYTES.plain) : TEXT_BYTES.plain;
+      return type.length > 0 ? Math.min(declaredLengthInBytes(type), TEXT_BYTES.plain) : TEXT_BYTES.plain;
     case 'mediumtext':
     case 'mediumblob':
       return TEXT_BYTES.medium;
@@ -33,7 +33,7 @@ function byteLimit(type: FieldType): number | undefined {
   }
 }
 
-function textBytes(type: FieldType): number {
+function declaredLengthInBytes(type: FieldType): number {
   return type.class === 'string' ? (type.length + 1) * type.charset.maxBytes : type.length;
 }
 
@@ -42,12 +42,12 @@ export function assignText(from: FieldType, to: FieldType): Assignment {
   if (from.class === 'real' && bytesAllowed === undefined) return realToText(to);
   const text = from.class === 'bytes' || isBitString(from) ? undefined : textFunction(from);
   const binary = textFunction(from);
-  const fit = (value: string, site: Site): string =>
+  const fit = (value: string, site: AssignmentSite): string =>
     bytesAllowed === undefined ? fitCharacters(value, to, site) : fitBytes(value, to, bytesAllowed, site);
   const leavesCharset = from.charset.hasOwnCodes && from.charset !== to.charset;
   return (value, site) => {
-    const given = text === undefined ? decoded(binary(value), to, site) : text(value);
-    return fit(representable(leavesCharset ? replaceUnmappedCodes(given, from.charset) : given, to, site), site);
+    const given = text === undefined ? decodeInColumnCharset(binary(value), to, site) : text(value);
+    return fit(fitToCharset(leavesCharset ? replaceUnmappedCodes(given, from.charset) : given, to, site), site);
   };
 }
 
@@ -58,8 +58,8 @@ function realToText(to: FieldType): Assignment {
 }
 
 /** Decodes a binary string in the character set of the column. */
-function decoded(binary: string, to: FieldType, site: Site): string {
-  const bytes = inWholeUnits(Buffer.from(binary, 'latin1'), to.charset);
+function decodeInColumnCharset(binary: string, to: FieldType, site: AssignmentSite): string {
+  const bytes = padToCodeUnits(Buffer.from(binary, 'latin1'), to.charset);
   const text = to.charset.decodeExactly(bytes);
   if (text !== undefined) return text;
   const valid = validPrefixBytes(to.charset, bytes);
@@ -71,7 +71,7 @@ function decoded(binary: string, to: FieldType, site: Site): string {
  * Handles string values that arrive as bytes, because a client or a file sent invalid text. Binary columns store them
  * whole, and other columns only up to the first invalid byte.
  */
-export function acceptingBytes(from: FieldType, to: FieldType, ofText: Assignment): Assignment {
+export function withBinaryInput(from: FieldType, to: FieldType, ofText: Assignment): Assignment {
   if (to.class === 'bytes') return ofText;
   return (value, site) => {
     if (!(value instanceof Uint8Array)) return ofText(value, site);
@@ -82,7 +82,7 @@ export function acceptingBytes(from: FieldType, to: FieldType, ofText: Assignmen
 }
 
 /** Characters that the column's character set lacks raise an error in strict mode, and otherwise become '?'. */
-function representable(text: string, to: FieldType, site: Site): string {
+function fitToCharset(text: string, to: FieldType, site: AssignmentSite): string {
   if (to.charset.name === 'utf8mb4' || to.charset.canEncode(text)) return text;
   const result = new TextBuilder();
   let isReported = false;
@@ -97,32 +97,32 @@ function representable(text: string, to: FieldType, site: Site): string {
   return result.toString();
 }
 
-function reportBadString(bytes: Uint8Array, site: Site): void {
-  report(site, sqlErrors.truncatedWrongValueForField('string', shownBytes(bytes), site.column.name, site.row));
+function reportBadString(bytes: Uint8Array, site: AssignmentSite): void {
+  report(site, sqlErrors.truncatedWrongValueForField('string', formatBytesForError(bytes), site.column.name, site.row));
 }
 
-function fitCharacters(value: string, to: FieldType, site: Site): string {
+function fitCharacters(value: string, to: FieldType, site: AssignmentSite): string {
   const fitted =
     value.length <= to.length || characterCount(value) <= to.length
       ? value
-      : cutText(value, takeCodePoints(value, to.length), to, site);
+      : truncateAndReport(value, takeCodePoints(value, to.length), to, site);
   return to.name === 'char' ? trimEndSpaces(fitted) : fitted;
 }
 
-function fitBytes(value: string, to: FieldType, limit: number, site: Site): string {
+function fitBytes(value: string, to: FieldType, limit: number, site: AssignmentSite): string {
   if (value.length * to.charset.maxBytes <= limit || to.charset.encode(value).length <= limit) return value;
   let kept = to.charset.decode(to.charset.encode(value).subarray(0, limit));
   for (let end = limit - 1; kept === undefined && end > limit - 4; end--) {
     kept = to.charset.decode(to.charset.encode(value).subarray(0, end));
   }
-  return cutText(value, kept ?? '', to, site);
+  return truncateAndReport(value, kept ?? '', to, site);
 }
 
 /**
  * Reports a truncation. Losing only spaces gives a note, or nothing for CHAR. Anything else is an error in strict mode
  * and warning 1265 otherwise.
  */
-function cutText(value: string, kept: string, to: FieldType, site: Site): string {
+function truncateAndReport(value: string, kept: string, to: FieldType, site: AssignmentSite): string {
   if (/^ *$/.test(value.slice(kept.length))) {
     if (to.name !== 'char') noteTruncation(site);
     return kept;
@@ -131,7 +131,7 @@ function cutText(value: string, kept: string, to: FieldType, site: Site): string
   return kept;
 }
 
-function reportTooLong(site: Site): void {
+function reportTooLong(site: AssignmentSite): void {
   const { context, column, row } = site;
   report(
     site,

@@ -2,8 +2,8 @@
 
 import { SqlError, type SqlWarning } from '../../errors/sql-error.ts';
 import type { FieldType, VectorFormat, VectorInfo } from '../../types/field-type.ts';
-import { vectorConverter, wasPacked } from '../cast/vector-cast.ts';
-import type { Assignment, Site } from './site.ts';
+import { vectorConverter, wasPackedFloatInput } from '../cast/vector-cast.ts';
+import type { Assignment, AssignmentSite } from './site.ts';
 
 const PACKED_FLOATS_NOTE: SqlWarning = {
   level: 'Note',
@@ -11,7 +11,7 @@ const PACKED_FLOATS_NOTE: SqlWarning = {
   message: 'A VECTOR column was given packed floats; to read them back as bytes, SET shoal_vector_format = BINARY',
 };
 
-function notePackedFloats(context: Site['context'], columnFormat: VectorInfo['format']): void {
+function notePackedFloats(context: AssignmentSite['context'], columnFormat: VectorInfo['format']): void {
   const { session } = context;
   if (session.isNewWarning?.(PACKED_FLOATS_NOTE) !== true) return;
   const setting = session.systemVariable('session', 'shoal_vector_format').value;
@@ -19,7 +19,11 @@ function notePackedFloats(context: Site['context'], columnFormat: VectorInfo['fo
 }
 
 /** Returns the format that a column has after it was given a value in the form `given`. */
-function formatAfter({ session }: Site['context'], column: VectorInfo, given: VectorFormat): VectorInfo['format'] {
+function formatAfter(
+  { session }: AssignmentSite['context'],
+  column: VectorInfo,
+  given: VectorFormat,
+): VectorInfo['format'] {
   const first = session.firstVectorFormats;
   if (column.format !== 'undecided' || first === undefined) return column.format;
   if (!first.has(column)) first.set(column, given);
@@ -32,7 +36,7 @@ export function assignVector(from: FieldType, to: FieldType, notesPackedFloats: 
     try {
       const vector = convert(value);
       if (!notesPackedFloats) return vector;
-      const isPacked = from.vector === undefined && wasPacked(value, vector);
+      const isPacked = from.vector === undefined && wasPackedFloatInput(value, vector);
       const format = formatAfter(context, to.vector!, isPacked || from.vector?.format === 'binary' ? 'binary' : 'text');
       if (isPacked) notePackedFloats(context, format);
       return vector;

@@ -10,7 +10,7 @@ import { sqlErrors } from '../../errors/sql-errors.ts';
 import { DateTime } from '../../types/date-time.ts';
 import type { Datum } from '../../types/datum.ts';
 import { Decimal } from '../../types/decimal.ts';
-import { declaredType, type FieldType } from '../../types/field-type.ts';
+import { type FieldType, withoutComputedScale } from '../../types/field-type.ts';
 import { fieldTypes } from '../../types/field-types.ts';
 import { Json } from '../../types/json.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
@@ -19,9 +19,9 @@ import { assignJson } from './assign-json.ts';
 import { assignDecimal, assignInt, assignReal } from './assign-number.ts';
 import { assignBit, assignEnum, assignSet, assignYear } from './assign-special.ts';
 import { assignDateTime, assignTime } from './assign-temporal.ts';
-import { acceptingBytes, assignBytes, assignText } from './assign-text.ts';
+import { assignBytes, assignText, withBinaryInput } from './assign-text.ts';
 import { assignVector } from './assign-vector.ts';
-import { type Assignment, type AssignmentTarget, report, type Site } from './site.ts';
+import { type Assignment, type AssignmentSite, type AssignmentTarget, report } from './site.ts';
 
 export interface AssignmentOptions {
   /** The source is a literal like x'41' or 0x41, which counts as a number in numeric columns. */
@@ -42,13 +42,13 @@ export function columnAssigner(
   options: AssignmentOptions = {},
 ): ColumnAssigner {
   // A quotient is stored with all its computed digits, also in a string column.
-  const ofText = assignment(declaredType(from), column.type, options);
+  const ofText = assignment(withoutComputedScale(from), column.type, options);
   // A BIT column accepts any bytes, whether or not they are valid text.
   const takesBytes = column.type.name === 'bit' || column.type.vector !== undefined || from.class !== 'string';
-  const plain = takesBytes ? ofText : acceptingBytes(from, column.type, ofText);
+  const plain = takesBytes ? ofText : withBinaryInput(from, column.type, ofText);
   const assign = column.type.geometry === undefined ? plain : assignGeometry(from);
   return (context, value, row) => {
-    const site: Site = { context, column, row };
+    const site: AssignmentSite = { context, column, row };
     return value === null ? assignNull(site, options.refusesNull === true) : assign(value, site);
   };
 }
@@ -99,23 +99,23 @@ function assignment(from: FieldType, to: FieldType, options: AssignmentOptions):
 }
 
 /** A NULL in a NOT NULL column raises an error or becomes the type's zero value. */
-function assignNull(site: Site, refusesNull: boolean): Datum {
+function assignNull(site: AssignmentSite, refusesNull: boolean): Datum {
   const { type, name } = site.column;
   if (type.nullable) return null;
   if (type.geometry !== undefined) throw spatialErrors.badNull(name);
   const error = sqlErrors.badNull(name);
   if (refusesNull && !site.context.ignoreErrors) throw error;
-  if (isFirstNull(site)) report(site, error);
+  if (isFirstNullForColumn(site)) report(site, error);
   return zeroValue(type);
 }
 
-const columnsWithNulls = new WeakMap<EvaluationContext, Set<string>>();
+const columnsWarnedForNull = new WeakMap<EvaluationContext, Set<string>>();
 
 /** An INSERT warns once for each column, however many rows it has; an UPDATE for each row. */
-function isFirstNull({ context, column }: Site): boolean {
+function isFirstNullForColumn({ context, column }: AssignmentSite): boolean {
   if (context.statementKind !== 'insert') return true;
-  const columns = columnsWithNulls.get(context) ?? new Set();
-  columnsWithNulls.set(context, columns);
+  const columns = columnsWarnedForNull.get(context) ?? new Set();
+  columnsWarnedForNull.set(context, columns);
   return columns.size < columns.add(column.name).size;
 }
 

@@ -12,13 +12,13 @@ import type { EvaluationContext } from '../evaluation-context.ts';
 import { type ColumnAssigner, columnAssigner } from './assign.ts';
 
 /** The action of an ON EMPTY or ON ERROR clause. A default is converted in the same way as a value that was found. */
-export type JsonResponse =
+export type OnEmptyOrErrorAction =
   | { readonly kind: 'null' }
   | { readonly kind: 'error' }
   | { readonly kind: 'default'; readonly value: JsonNode };
 
 /** The errors that ERROR ON EMPTY and ERROR ON ERROR raise. */
-export interface JsonFaults {
+export interface JsonMemberErrors {
   missing(): SqlError;
   /** The error for an array or object in a scalar column. If it is undefined, the JSON text is used instead. */
   composite?: (() => SqlError) | undefined;
@@ -28,17 +28,17 @@ export interface JsonFaults {
 export interface JsonMember {
   readonly name: string;
   readonly type: FieldType;
-  readonly onEmpty: JsonResponse;
-  readonly onError: JsonResponse;
+  readonly onEmpty: OnEmptyOrErrorAction;
+  readonly onError: OnEmptyOrErrorAction;
 }
 
 /** `strict` is a context that throws data errors. `node` is undefined if the path matches nothing. */
 export type JsonMemberReader = (strict: EvaluationContext, node: JsonNode | undefined) => Datum;
 
-export function jsonMemberReader(member: JsonMember, faults: JsonFaults): JsonMemberReader {
-  const convert = conversion(member.type, member.name);
+export function jsonMemberReader(member: JsonMember, faults: JsonMemberErrors): JsonMemberReader {
+  const convert = jsonToTypeConverter(member.type, member.name);
   const { onEmpty, onError } = member;
-  const respond = (strict: EvaluationContext, response: JsonResponse, error: () => SqlError): Datum => {
+  const respond = (strict: EvaluationContext, response: OnEmptyOrErrorAction, error: () => SqlError): Datum => {
     if (response.kind === 'error') throw error();
     if (response.kind === 'null' || response.value === null) return null;
     return convert(strict, response.value);
@@ -61,7 +61,7 @@ export function jsonMemberReader(member: JsonMember, faults: JsonFaults): JsonMe
 }
 
 /** JSON strings are unquoted for non-numeric targets. Numeric targets use the JSON conversion rules. */
-function conversion(type: FieldType, name: string): (context: EvaluationContext, node: JsonNode) => Datum {
+function jsonToTypeConverter(type: FieldType, name: string): (context: EvaluationContext, node: JsonNode) => Datum {
   if (type.class === 'json') return (_context, node) => new Json(node);
   const target = { name, type };
   const ofJson: ColumnAssigner = columnAssigner(fieldTypes.json(), target);

@@ -1,5 +1,5 @@
 /**
- * `Site` identifies the column and row that a value is being assigned to. The functions here use it to report
+ * `AssignmentSite` identifies the column and row that a value is being assigned to. The functions here use it to report
  * conversion problems as errors, warnings or notes.
  */
 
@@ -18,32 +18,32 @@ export interface AssignmentTarget {
   readonly type: FieldType;
 }
 
-export interface Site {
+export interface AssignmentSite {
   readonly context: EvaluationContext;
   readonly column: AssignmentTarget;
   /** The 1-based row number, as in `at row 1`. */
   readonly row: number;
 }
 
-export type Assignment = (value: Exclude<Datum, null>, site: Site) => Datum;
+export type Assignment = (value: Exclude<Datum, null>, site: AssignmentSite) => Datum;
 
 /** Throws the error in strict mode, and otherwise adds it as a warning. */
-export function report(site: Site, error: SqlError): void {
+export function report(site: AssignmentSite, error: SqlError): void {
   reportDataError(site.context, error);
 }
 
 /** Adds a note, which never becomes an error. */
-export function note(site: Site, error: SqlError): void {
+export function note(site: AssignmentSite, error: SqlError): void {
   site.context.warn({ level: 'Note', errno: error.errno, message: error.message });
 }
 
 /** Adds the note that a value lost digits or trailing spaces. */
-export function noteTruncation({ context, column, row }: Site): void {
+export function noteTruncation({ context, column, row }: AssignmentSite): void {
   context.warn(dataTruncatedNote(column.name, row));
 }
 
 /** Returns the rules for which dates may be stored under the session's sql_mode. */
-export function storableDates(context: EvaluationContext): DateRules {
+export function storableDateRules(context: EvaluationContext): DateRules {
   const { sqlMode } = context;
   const enforced = sqlMode.strict && !context.ignoreErrors;
   return {
@@ -61,7 +61,7 @@ export function isStrict(context: EvaluationContext): boolean {
  * Formats a value for a message. Unprintable bytes are shown as \xC3, and characters outside the Basic Multilingual
  * Plane as '?'. A string ends at its first NUL.
  */
-export function shown(value: Exclude<Datum, null>, text: string): string {
+export function formatValueForError(value: Exclude<Datum, null>, text: string): string {
   if (value instanceof Uint8Array) {
     return text.replace(
       /[^\x20-\x7e]/g,

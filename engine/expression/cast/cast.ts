@@ -3,7 +3,7 @@
  * binding inserts.
  */
 
-import { inWholeUnits } from '../../charset/charset.ts';
+import { padToCodeUnits } from '../../charset/charset.ts';
 import { replaceUnmappedCodes } from '../../charset/unmapped-codes.ts';
 import { vectorText } from '../../embedding/vector-value.ts';
 import { bytesOfBinaryString } from '../../encoding/text-bytes.ts';
@@ -15,7 +15,7 @@ import { type FieldType, isBitString } from '../../types/field-type.ts';
 import { fieldTypes } from '../../types/field-types.ts';
 import { Json } from '../../types/json.ts';
 import { timeToNumber } from '../../types/time-value.ts';
-import { lift1 } from '../compiled-node.ts';
+import { vectorizeUnary } from '../compiled-node.ts';
 import type { FunctionDefinition } from '../definition.ts';
 import { reportDataError, reportTruncated } from '../diagnostics.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
@@ -31,7 +31,7 @@ import {
   intOfDecimal,
   intOfReal,
   intOfText,
-  quietRealOfText,
+  parseRealWithoutWarning,
   realOfText,
 } from './number-text.ts';
 import { datetimeConverter, timeConverter, yearConverter } from './temporal-cast.ts';
@@ -96,7 +96,7 @@ const CONDITIONAL_FUNCTIONS: ReadonlySet<string> = new Set([
  * These functions leave the conversion to the chosen branch, where a column converts without a warning and a literal
  * does not.
  */
-const BRANCHING: ReadonlySet<string> = new Set(['if', 'case', 'nullif']);
+const BRANCHING_FUNCTIONS: ReadonlySet<string> = new Set(['if', 'case', 'nullif']);
 
 const OTHER_QUIET_FUNCTIONS: ReadonlySet<string> = new Set(['any_value', 'regexp_replace', 'regexp_substr']);
 
@@ -105,7 +105,7 @@ const OTHER_QUIET_FUNCTIONS: ReadonlySet<string> = new Set(['any_value', 'regexp
  * holds for TEXT and BLOB columns, MIN, MAX and some functions. The output column of an aggregate has the aggregate's name.
  */
 export function convertsWithoutWarning(source: Expression): boolean {
-  if (source.kind === 'call' && BRANCHING.has(source.name)) {
+  if (source.kind === 'call' && BRANCHING_FUNCTIONS.has(source.name)) {
     return source.args.some((arg) => arg.kind === 'column' && arg.type.class === 'string');
   }
   if (source.kind === 'call') return CONDITIONAL_FUNCTIONS.has(source.name) || OTHER_QUIET_FUNCTIONS.has(source.name);
@@ -215,7 +215,7 @@ function toDouble(source: Expression): Converter {
       return (_context, value) => (value as Decimal).toNumber();
     case 'datetime':
     case 'time': {
-      const exact = temporalDecimal(from);
+      const exact = temporalToDecimal(from);
       return (_context, value) => exact(value).toNumber();
     }
     case 'enum':
@@ -226,26 +226,26 @@ function toDouble(source: Expression): Converter {
     default: {
       if (isHexLiteral(source)) return (_context, value) => Number(intOfBytes(value as Uint8Array));
       const text = textFunction(from);
-      if (convertsWithoutWarning(source)) return (_context, value) => quietRealOfText(text(value));
+      if (convertsWithoutWarning(source)) return (_context, value) => parseRealWithoutWarning(text(value));
       return (context, value) => realOfText(context, text(value));
     }
   }
 }
 
 /** Returns the conversion of a date or time to the number that its digits form. */
-export function temporalDecimal(from: FieldType): (value: Exclude<Datum, null>) => Decimal {
+export function temporalToDecimal(from: FieldType): (value: Exclude<Datum, null>) => Decimal {
   const { scale } = from;
   if (from.class === 'time') {
     return (value) => {
       const micros = value as number;
-      return withFraction(timeToNumber(micros), micros % MICROS_PER_SECOND, scale);
+      return decimalWithMicros(timeToNumber(micros), micros % MICROS_PER_SECOND, scale);
     };
   }
   if (from.name === 'date') return (value) => Decimal.fromInt((value as DateTime).toDateNumber());
-  return (value) => withFraction((value as DateTime).toNumber(), (value as DateTime).microsecond, scale);
+  return (value) => decimalWithMicros((value as DateTime).toNumber(), (value as DateTime).microsecond, scale);
 }
 
-function withFraction(whole: number, micros: number, fsp: number): Decimal {
+function decimalWithMicros(whole: number, micros: number, fsp: number): Decimal {
   return Decimal.fromInt(whole).add(new Decimal(micros, 6)).truncate(fsp);
 }
 
@@ -262,7 +262,7 @@ function toDecimal(source: Expression): Converter {
       return identity;
     case 'datetime':
     case 'time': {
-      const exact = temporalDecimal(from);
+      const exact = temporalToDecimal(from);
       return (_context, value) => exact(value);
     }
     case 'json':
@@ -284,7 +284,7 @@ function toText(from: FieldType, to: FieldType): Converter {
     return (context, value) => {
       const bytes =
         value instanceof Uint8Array ? value : bytesOfBinaryString(textFunction(from)(value as Exclude<Datum, null>));
-      const text = to.charset.decodeExactly(inWholeUnits(bytes, to.charset));
+      const text = to.charset.decodeExactly(padToCodeUnits(bytes, to.charset));
       if (text !== undefined) return text;
       context.warnError(
         sqlErrors.invalidCharacterString(to.charset.name, Buffer.from(bytes).toString('hex').toUpperCase()),
@@ -315,38 +315,42 @@ export function castDefinition(name: string, convert: (call: CallExpression) => 
     resolve: (args) => args[0]!,
     compile: (call, args) => {
       const converted = convert(call);
-      return lift1({ type: call.type, pure: true, quiet: converted === identity }, args[0]!, converted);
+      return vectorizeUnary({ type: call.type, pure: true, quiet: converted === identity }, args[0]!, converted);
     },
   };
 }
 
-function define(name: string): FunctionDefinition {
+function defineCast(name: string): FunctionDefinition {
   return castDefinition(name, (call) => converter(call.args[0]!, call.type));
 }
 
 /** The implicit conversions, which SQL cannot call by name. */
-export const castFunction = define('cast');
-export const toDecimalFunction = define('to decimal');
+export const castFunction = defineCast('cast');
+export const toDecimalFunction = defineCast('to decimal');
 
 /**
  * Converts an operand of a comparison with JSON. Unlike CAST(… AS JSON), it turns a string into a JSON string instead
  * of parsing it.
  */
 export const toJsonFunction: FunctionDefinition = {
-  ...define('to json'),
+  ...defineCast('to json'),
   compile: (call, args) => {
     const node = jsonNodeOf(call.args[0]!);
-    return lift1({ type: call.type, pure: true, quiet: true }, args[0]!, (_context, value: Exclude<Datum, null>) => {
-      return new Json(node(value));
-    });
+    return vectorizeUnary(
+      { type: call.type, pure: true, quiet: true },
+      args[0]!,
+      (_context, value: Exclude<Datum, null>) => {
+        return new Json(node(value));
+      },
+    );
   },
 };
 
 /** JSON as a condition: anything but the number 0 is true. */
 export const jsonTruthFunction: FunctionDefinition = {
-  ...define('json truth'),
+  ...defineCast('json truth'),
   compile: (call, args) =>
-    lift1({ type: call.type, pure: true, quiet: true }, args[0]!, (_context, value: Json) =>
+    vectorizeUnary({ type: call.type, pure: true, quiet: true }, args[0]!, (_context, value: Json) =>
       compareJson(value.root, 0n) === 0 ? 0 : 1,
     ),
 };

@@ -14,21 +14,21 @@ import type { FunctionDefinition } from '../definition.ts';
 import { reportDataError, reportTruncated, tooLongForPacket } from '../diagnostics.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
 import type { CallExpression, Coercibility, Expression } from '../expression.ts';
-import { isDateSum, isTemporalSum } from '../functions/arithmetic-types.ts';
+import { isDateAddOrSub, isTemporalAddOrSub } from '../functions/arithmetic-types.ts';
 import { printExpression } from '../print.ts';
 import { byteLength, datetimeType, stringType, textLength, withNullable, yearType } from '../result-types.ts';
 import { codePointLength, takeCodePoints } from '../text/code-points.ts';
 import { castDefinition, converter } from './cast.ts';
 import {
+  castDateToNumber,
   castNode,
   isDateConditional,
   isEnumOrSetConditional,
   mapBranches,
-  numberOfDate,
   withDateOfToday,
 } from './implicit-cast.ts';
 
-type Finish = (context: EvaluationContext, value: Exclude<Datum, null>) => Datum;
+type CastResultFitter = (context: EvaluationContext, value: Exclude<Datum, null>) => Datum;
 
 /** Binds CAST(expression AS type). `type.length` is the length given in parentheses, or −1 if there is none. */
 export function resolveCast(expression: Expression, type: FieldType): Expression {
@@ -39,7 +39,7 @@ export function resolveCast(expression: Expression, type: FieldType): Expression
     return mapBranches(expression, type, (answer) => resolveCast(answer, type));
   const target =
     type.length < 0 && (type.class === 'string' || type.class === 'bytes')
-      ? stringType(lengthIn(expression.type, type.collation), type.collation)
+      ? stringType(lengthInCollation(expression.type, type.collation), type.collation)
       : type.name === 'year'
         ? yearType()
         : type;
@@ -63,11 +63,11 @@ export function resolveCast(expression: Expression, type: FieldType): Expression
 function asTemporal(expression: Expression, { class: target, name }: FieldType): Expression {
   if (name === 'year') return expression;
   if (target === 'datetime') return withDateOfToday(expression);
-  if (target === 'time' && isDateSum(expression)) return castNode(expression, datetimeType(6));
+  if (target === 'time' && isDateAddOrSub(expression)) return castNode(expression, datetimeType(6));
   const isNumber = target === 'real' || target === 'decimal';
   const isDateOrText = expression.kind === 'call' && expression.name === 'date or text';
   if (isDateOrText && (isNumber || target === 'int')) return expression.args[0] as Expression;
-  return isNumber && isTemporalSum(expression) ? numberOfDate(expression) : expression;
+  return isNumber && isTemporalAddOrSub(expression) ? castDateToNumber(expression) : expression;
 }
 
 /**
@@ -83,7 +83,7 @@ export function resolveCollate(expression: Expression, collation: Collation): Ex
   } else if ((type.class === 'bytes' || type.class === 'null') && collation.charset !== 'binary') {
     throw sqlErrors.collationCharsetMismatch(collation.name, 'binary');
   }
-  return collated(expression, collation, 0);
+  return withCollation(expression, collation, 0);
 }
 
 /** CONVERT(expression USING charset), with the charset's default collation. */
@@ -92,22 +92,22 @@ export function resolveConvertUsing(
   collation: Collation,
   coercibility: Coercibility = 2,
 ): Expression {
-  return collated(expression, collation, coercibility);
+  return withCollation(expression, collation, coercibility);
 }
 
-function lengthIn(type: FieldType, collation: Collation): number {
+function lengthInCollation(type: FieldType, collation: Collation): number {
   return collation.charset === 'binary' ? byteLength(type) : textLength(type);
 }
 
-function collated(expression: Expression, collation: Collation, coercibility: Coercibility): Expression {
-  const type = withNullable(stringType(lengthIn(expression.type, collation), collation), true);
+function withCollation(expression: Expression, collation: Collation, coercibility: Coercibility): Expression {
+  const type = withNullable(stringType(lengthInCollation(expression.type, collation), collation), true);
   return { kind: 'call', name: 'cast', args: [expression], type, coercibility };
 }
 
-function define(name: string): FunctionDefinition {
+function defineExplicitCast(name: string): FunctionDefinition {
   return castDefinition(name, (call) => {
     const convert = converter(call.args[0]!, call.type);
-    const finish = finisher(call);
+    const finish = resultFitter(call);
     return (context, value) => {
       const converted = convert(context, value);
       return converted === null ? null : finish(context, converted);
@@ -115,19 +115,19 @@ function define(name: string): FunctionDefinition {
   });
 }
 
-function finisher(call: CallExpression): Finish {
+function resultFitter(call: CallExpression): CastResultFitter {
   const { type } = call;
   switch (type.class) {
     case 'decimal':
-      return decimalFinisher(call);
+      return decimalFitter(call);
     case 'string':
-      return call.name === 'cast to length' ? cutText(type) : (_context, value) => value;
+      return call.name === 'cast to length' ? stringTruncator(type) : (_context, value) => value;
     case 'bytes':
       return call.name === 'cast to length' ? fitBytes(type) : (_context, value) => value;
     case 'datetime':
       return (context, value) => {
-        const date = strictDate(context, value as DateTime);
-        if (date === null || isRefusedZero(context, date, call.args[0]!.type)) return null;
+        const date = enforceNoZeroInDate(context, value as DateTime);
+        if (date === null || isRejectedZeroDate(context, date, call.args[0]!.type)) return null;
         return (cutsFraction(context) ? date.truncateTo(type.scale) : date.roundTo(type.scale)) ?? null;
       };
     case 'time':
@@ -143,18 +143,18 @@ function cutsFraction({ sqlMode }: EvaluationContext): boolean {
 }
 
 /** Zero parts (2020-00-01) do not survive a cast under NO_ZERO_IN_DATE. */
-export function strictDate(context: EvaluationContext, value: DateTime): DateTime | null {
+export function enforceNoZeroInDate(context: EvaluationContext, value: DateTime): DateTime | null {
   if (!context.sqlMode.noZeroInDate || !value.hasZeroPart || value.isZero) return value;
   reportDataError(context, sqlErrors.incorrectTemporal('datetime', value.toString()));
   return null;
 }
 
 /** Under NO_ZERO_DATE, a zero TIMESTAMP is not a valid date. The zero value of other temporal types is kept. */
-export function isRefusedZero({ sqlMode }: EvaluationContext, value: DateTime, from: FieldType): boolean {
+export function isRejectedZeroDate({ sqlMode }: EvaluationContext, value: DateTime, from: FieldType): boolean {
   return from.name === 'timestamp' && sqlMode.noZeroDate && value.isZero;
 }
 
-function decimalFinisher(call: CallExpression): Finish {
+function decimalFitter(call: CallExpression): CastResultFitter {
   const { length: precision, scale } = call.type;
   return (context, value) => {
     const rounded = (value as Decimal).round(scale);
@@ -168,7 +168,7 @@ function printCast(call: CallExpression): string {
   return `cast(${printExpression(call.args[0]!, true)} as decimal(${call.type.length},${call.type.scale}))`;
 }
 
-function cutText(type: FieldType): Finish {
+function stringTruncator(type: FieldType): CastResultFitter {
   const { length } = type;
   return (context, value) => {
     if (length > context.maxAllowedPacket) return tooLongForPacket(context, 'cast_as_char');
@@ -179,7 +179,7 @@ function cutText(type: FieldType): Finish {
   };
 }
 
-function fitBytes(type: FieldType): Finish {
+function fitBytes(type: FieldType): CastResultFitter {
   const { length } = type;
   return (context, value) => {
     if (length > context.maxAllowedPacket) return tooLongForPacket(context, 'cast_as_binary');
@@ -195,4 +195,7 @@ function fitBytes(type: FieldType): Finish {
   };
 }
 
-export const explicitCastFunctions: readonly FunctionDefinition[] = [define('cast as'), define('cast to length')];
+export const explicitCastFunctions: readonly FunctionDefinition[] = [
+  defineExplicitCast('cast as'),
+  defineExplicitCast('cast to length'),
+];

@@ -9,7 +9,7 @@ import type { FieldType, TypeClass } from '../../types/field-type.ts';
 import { jsonCollation } from '../collation-aggregation.ts';
 import type { ArgumentKind } from '../definition.ts';
 import type { CallExpression, Expression } from '../expression.ts';
-import { isDateSum, isTemporalSum, isTimeSum, precisionOf } from '../functions/arithmetic-types.ts';
+import { isDateAddOrSub, isTemporalAddOrSub, isTimeAddOrSub, precisionOf } from '../functions/arithmetic-types.ts';
 import { isTemporal } from '../functions/type-groups.ts';
 import {
   bigintType,
@@ -41,7 +41,7 @@ function toDecimalNode(expression: Expression, type: FieldType): Expression {
 }
 
 /** Converts a string that holds a date or time to the number formed by its digits. */
-export function numberOfDate(expression: Expression): Expression {
+export function castDateToNumber(expression: Expression): Expression {
   return { kind: 'call', name: 'number of date', args: [expression], type: withNullable(decimalType(20, 6), true) };
 }
 
@@ -50,7 +50,7 @@ export function numberOfDate(expression: Expression): Expression {
  * date, like a TIME.
  */
 export function withDateOfToday(expression: Expression): Expression {
-  if (!isTimeSum(expression)) return expression;
+  if (!isTimeAddOrSub(expression)) return expression;
   return { kind: 'call', name: 'with date of today', args: [expression], type: expression.type };
 }
 
@@ -65,7 +65,7 @@ export function castTo(expression: Expression, kind: ArgumentKind, collation: Co
   if (isNumber && expression.kind === 'call' && expression.name === 'date or text') {
     return castTo(expression.args[0] as Expression, kind, collation);
   }
-  if (isNumber && isTemporalSum(expression)) return castTo(numberOfDate(expression), kind, collation);
+  if (isNumber && isTemporalAddOrSub(expression)) return castTo(castDateToNumber(expression), kind, collation);
   const chosen = CONDITIONAL_TYPES[kind];
   if (chosen !== undefined && (isDateConditional(expression) || (isNumber && isEnumOrSetConditional(expression)))) {
     const type = chosen(expression);
@@ -81,19 +81,19 @@ export function castTo(expression: Expression, kind: ArgumentKind, collation: Co
       if (type.class === 'real') return expression;
       return castNode(expression, type.class === 'null' ? doubleType(0) : doubleType());
     case 'decimal':
-      return type.class === 'decimal' ? expression : toDecimalNode(expression, implicitDecimal(type));
+      return type.class === 'decimal' ? expression : toDecimalNode(expression, decimalTypeFor(type));
     case 'text':
       return castToText(expression, collation);
     case 'bytes':
       return type.class === 'bytes' ? expression : castNode(expression, bytesType(byteLength(type)));
     case 'datetime':
       if (type.class === 'datetime') return expression;
-      return castNode(withDateOfToday(expression), datetimeType(fractionOf(expression)));
+      return castNode(withDateOfToday(expression), datetimeType(fractionalSecondsPrecision(expression)));
     case 'time':
       if (type.class === 'time') return expression;
-      if (isDateSum(expression))
-        return castTo(castNode(expression, datetimeType(fractionOf(expression))), kind, collation);
-      return castNode(expression, timeType(fractionOf(expression)));
+      if (isDateAddOrSub(expression))
+        return castTo(castNode(expression, datetimeType(fractionalSecondsPrecision(expression))), kind, collation);
+      return castNode(expression, timeType(fractionalSecondsPrecision(expression)));
     case 'json':
       return type.class === 'json' ? expression : toJsonNode(expression);
   }
@@ -141,8 +141,8 @@ export function isDateConditional(call: Expression): call is Conditional {
 const CONDITIONAL_TYPES: Partial<Record<ArgumentKind, (choice: Expression) => FieldType>> = {
   int: () => bigintType(),
   real: () => doubleType(),
-  datetime: (choice) => datetimeType(fractionOf(choice)),
-  time: (choice) => timeType(fractionOf(choice)),
+  datetime: (choice) => datetimeType(fractionalSecondsPrecision(choice)),
+  time: (choice) => timeType(fractionalSecondsPrecision(choice)),
 };
 
 /** Rebuilds an IF or CASE with each result branch converted to `type` by `convert`. */
@@ -174,7 +174,7 @@ export function castToText(expression: Expression, collation: Collation): Expres
 }
 
 /** Gives a string another collation, because a comparison's collation may differ from that of its operand. */
-export function inCollation(expression: Expression, collation: Collation): Expression {
+export function convertToCollation(expression: Expression, collation: Collation): Expression {
   const { type } = expression;
   if (type.class !== 'string' || type.collation === collation) return expression;
   return castNode(expression, { ...type, collation });
@@ -190,7 +190,7 @@ function isConstant(expression: Expression): boolean {
 }
 
 /** Returns the fractional seconds precision that a value has when it is converted to a temporal type. */
-export function fractionOf(expression: Expression): number {
+export function fractionalSecondsPrecision(expression: Expression): number {
   const { type } = expression;
   const value = expression.kind === 'constant' ? expression.value : undefined;
   const text = value instanceof Uint8Array ? binaryStringOf(value) : value;
@@ -199,7 +199,9 @@ export function fractionOf(expression: Expression): number {
     return Math.min(/\.(\d+)/.exec(text)?.[1]?.length ?? 0, 6);
   }
   if (expression.kind === 'call' && type.class === 'string' && expression.args.every(isConstant)) {
-    return isDateSum(expression) ? fractionOfDateSum(expression) : Math.max(...expression.args.map(fractionOf));
+    return isDateAddOrSub(expression)
+      ? dateAddPrecision(expression)
+      : Math.max(...expression.args.map(fractionalSecondsPrecision));
   }
   switch (type.class) {
     case 'datetime':
@@ -216,11 +218,13 @@ export function fractionOf(expression: Expression): number {
 }
 
 /** DATE_ADD of a string shows six fraction digits or none. */
-function fractionOfDateSum({ args }: CallExpression): number {
+function dateAddPrecision({ args }: CallExpression): number {
   const [date, amount, unit] = args as [Expression, Expression, Expression];
   const name = unit.kind === 'constant' ? String(unit.value) : '';
   const hasFraction =
-    name.endsWith('microsecond') || (name === 'second' && amount.type.scale > 0) || fractionOf(date) > 0;
+    name.endsWith('microsecond') ||
+    (name === 'second' && amount.type.scale > 0) ||
+    fractionalSecondsPrecision(date) > 0;
   return hasFraction ? 6 : 0;
 }
 
@@ -230,11 +234,11 @@ function fractionOfDateSum({ args }: CallExpression): number {
  */
 export function numericFractionOf(expression: Expression): number {
   const { class: typeClass } = expression.type;
-  return typeClass === 'string' || typeClass === 'bytes' ? 6 : fractionOf(expression);
+  return typeClass === 'string' || typeClass === 'bytes' ? 6 : fractionalSecondsPrecision(expression);
 }
 
 /** Returns a DECIMAL type wide enough for the values of `type`. */
-function implicitDecimal(type: FieldType): FieldType {
+function decimalTypeFor(type: FieldType): FieldType {
   if (type.class === 'real' || type.class === 'string' || type.class === 'bytes' || type.class === 'json') {
     return decimalType(65, 30);
   }

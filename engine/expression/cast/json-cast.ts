@@ -134,7 +134,7 @@ function opaqueType(type: FieldType): number {
 }
 
 /** Reports error 3156, usually as a warning. `to` names the target type. */
-export function cannotConvert(context: EvaluationContext, to: string): void {
+export function reportInvalidJsonCast(context: EvaluationContext, to: string): void {
   reportDataError(context, sqlErrors.invalidJsonValueForCast(to, '', 1));
 }
 
@@ -151,11 +151,11 @@ export function jsonToDecimal(context: EvaluationContext, value: Json, to: strin
       return Decimal.fromInt(root ? 1 : 0);
     case 'string': {
       const { value: number, length } = parseDecimalPrefix(root);
-      if (number === undefined || length < root.length) cannotConvert(context, to);
+      if (number === undefined || length < root.length) reportInvalidJsonCast(context, to);
       return number ?? Decimal.zero;
     }
     default:
-      cannotConvert(context, to);
+      reportInvalidJsonCast(context, to);
       return Decimal.zero;
   }
 }
@@ -170,12 +170,12 @@ export function jsonToReal(context: EvaluationContext, value: Json): number {
       return root;
     case 'string': {
       const { value: number, truncated } = parseDoublePrefix(root);
-      if (truncated) cannotConvert(context, 'DOUBLE');
+      if (truncated) reportInvalidJsonCast(context, 'DOUBLE');
       return number;
     }
     default:
       if (root instanceof Decimal) return root.toNumber();
-      cannotConvert(context, 'DOUBLE');
+      reportInvalidJsonCast(context, 'DOUBLE');
       return 0;
   }
 }

@@ -4,14 +4,14 @@
  */
 
 import type { Collation } from '../../charset/collation.ts';
-import { shownBytes } from '../../charset/valid-prefix.ts';
+import { formatBytesForError } from '../../charset/valid-prefix.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import type { Expression } from '../expression.ts';
 import { isTextual } from '../functions/type-groups.ts';
 import { castDefinition, converter } from './cast.ts';
 import { castToText } from './implicit-cast.ts';
 
-const NAME = 'to charset';
+const FUNCTION_NAME = 'to charset';
 
 export function castToTextLossless(expression: Expression, collation: Collation): Expression {
   const cast = castToText(expression, collation);
@@ -21,18 +21,18 @@ export function castToTextLossless(expression: Expression, collation: Collation)
     collation.charset === 'binary' ||
     !(isTextual(typeClass) || typeClass === 'json') ||
     (collation.charset === 'utf8mb4' && typeClass !== 'bytes');
-  return cannotFail ? cast : { kind: 'call', name: NAME, args: [expression], type: cast.type };
+  return cannotFail ? cast : { kind: 'call', name: FUNCTION_NAME, args: [expression], type: cast.type };
 }
 
-export const losslessCastFunction = castDefinition(NAME, (call) => {
+export const losslessCastFunction = castDefinition(FUNCTION_NAME, (call) => {
   const source = call.args[0]!;
   const convert = converter(source, call.type);
   const [from, to] = [source.type.charset, call.type.charset];
   return (context, value) => {
     if (value instanceof Uint8Array && to.decode(value) === undefined)
-      throw sqlErrors.cannotConvertString(shownBytes(value), from.name, to.name);
+      throw sqlErrors.cannotConvertString(formatBytesForError(value), from.name, to.name);
     const text = convert(context, value) as string | null;
     if (text === null || to.canEncode(text)) return text;
-    throw sqlErrors.cannotConvertString(shownBytes(from.encode(text)), from.name, to.name);
+    throw sqlErrors.cannotConvertString(formatBytesForError(from.encode(text)), from.name, to.name);
   };
 });

@@ -65,7 +65,7 @@ export function intOfText(context: EvaluationContext, text: string, unsigned: bo
 }
 
 /** Parses the numeric prefix of a string without any warning. */
-export function quietRealOfText(text: string): number {
+export function parseRealWithoutWarning(text: string): number {
   const value = Number(REAL_PREFIX.exec(text)?.[0] ?? 0);
   return Number.isFinite(value) ? value : Math.sign(value) * Number.MAX_VALUE;
 }

@@ -66,7 +66,7 @@ export function exactNumber(expression: Expression): Expression {
 }
 
 /** Converts a number or string that is compared with a YEAR column, so that 98 means 1998. */
-export function fixedYear(expression: Expression): Expression {
+export function castForYearComparison(expression: Expression): Expression {
   return conversionNode('fixed year', expression, bigintType());
 }
 
@@ -76,7 +76,7 @@ export function yearAsDate(expression: Expression): Expression {
 }
 
 /** Converts a literal that is compared with a DATE or DATETIME. An invalid date raises error 1525. */
-export function dateLiteral(expression: Expression, beside: FieldType): Expression {
+export function castLiteralToDate(expression: Expression, beside: FieldType): Expression {
   return conversionNode(`${beside.name} literal`, expression, datetimeType(6));
 }
 
@@ -91,17 +91,17 @@ const BEFORE_ALL_DATES = new DateTime(-1, 0);
  * Converts a fixed number that is compared with a DATE or DATETIME. A number that is not a valid date keeps its numeric
  * order among the dates.
  */
-export function dateNumber(expression: Expression, beside: FieldType): Expression {
+export function castNumberToDate(expression: Expression, beside: FieldType): Expression {
   return conversionNode(beside.name === 'date' ? 'date number' : 'datetime number', expression, datetimeType(6));
 }
 
-/** Like `dateNumber`, for a comparison with a TIME. */
-export function timeNumber(expression: Expression): Expression {
+/** Like `castNumberToDate`, for a comparison with a TIME. */
+export function castNumberToTime(expression: Expression): Expression {
   return conversionNode('time number', expression, timeType(6));
 }
 
 /** Converts a fixed string that is compared with a TIME. */
-export function fixedTime(expression: Expression): Expression {
+export function castForTimeComparison(expression: Expression): Expression {
   return conversionNode('fixed time', expression, timeType(6));
 }
 
@@ -119,7 +119,7 @@ export function inFixedDigits(expression: Expression, digits: number): Expressio
  * Returns `date` as a string, or `text` if the date is NULL. In a numeric context the date is used as a number (see
  * `castTo`).
  */
-export function dateOrText(date: Expression, text: Expression): Expression {
+export function dateStringWithFallback(date: Expression, text: Expression): Expression {
   return { ...text, kind: 'call', name: 'date or text', args: [date, text] };
 }
 
@@ -137,7 +137,7 @@ const exactNumberFunction = ofText('exact number', () => (context, text) => {
   return PLAIN_NUMBER.test(text) ? decimalOfText(context, text) : Decimal.fromDouble(realOfText(context, text));
 });
 
-const fixedYearFunction = castDefinition('fixed year', (call): Converter => {
+const yearComparisonCast = castDefinition('fixed year', (call): Converter => {
   const { type } = call.args[0]!;
   const toInt = converter(call.args[0]!, bigintType());
   const text = isTextual(type.class) ? textFunction(type) : undefined;
@@ -150,7 +150,7 @@ const fixedYearFunction = castDefinition('fixed year', (call): Converter => {
   };
 });
 
-function dateFunction(name: string, otherwise: (context: EvaluationContext, text: string) => Datum) {
+function defineStringToDateCast(name: string, otherwise: (context: EvaluationContext, text: string) => Datum) {
   const isLiteral = name.endsWith('literal');
   return ofText(name, () => (context, text) => {
     const lenient = { ...lenientDatesIn(context.sqlMode), cutsFraction: context.sqlMode.timeTruncateFractional };
@@ -174,7 +174,7 @@ const AFTER_ZERO_DATE = new DateTime(0, 1);
  * Maps a number that is not a valid date to a value with the same position in the order. The last date is 99991231, or
  * 99991231235959 with a time.
  */
-function positionAmongDates(number: number, isDate: boolean): DateTime {
+function comparableDateOfNumber(number: number, isDate: boolean): DateTime {
   if (number < 0) return BEFORE_ALL_DATES;
   const days = Math.min(isDate ? number : number / 1_000_000, 99_991_231);
   if (days < 10_101) return AFTER_ZERO_DATE;
@@ -193,7 +193,7 @@ function exactDateTime(context: EvaluationContext, value: Decimal): DateTime | u
   return date === undefined || micros === 0 ? date : date.plus(0, micros);
 }
 
-function dateNumberFunction(name: string, isDate: boolean): FunctionDefinition {
+function defineNumberToDateCast(name: string, isDate: boolean): FunctionDefinition {
   return castDefinition(name, (call): Converter => {
     const toReal = converter(call.args[0]!, doubleType());
     const isExact = call.args[0]!.type.class === 'decimal';
@@ -204,23 +204,23 @@ function dateNumberFunction(name: string, isDate: boolean): FunctionDefinition {
       if (number === 0) return DateTime.zero;
       const whole = Math.trunc(number);
       const date =
-        dateTimeFromNumber(whole, lenientDatesIn(context.sqlMode))?.value ?? positionAmongDates(number, isDate);
+        dateTimeFromNumber(whole, lenientDatesIn(context.sqlMode))?.value ?? comparableDateOfNumber(number, isDate);
       return number === whole ? date : date.withMicros(date.micros + fractionMicros(context, number, whole));
     };
   });
 }
 
 /** Maps an invalid hhmmss number to its position in the order: 99 has too many seconds, and sorts just after 59. */
-function positionAmongTimes(number: number): number {
+function comparableTimeOfNumber(number: number): number {
   const digits = Math.abs(number);
   const [hours, minutes] = [Math.floor(digits / 10_000), Math.floor(digits / 100) % 100];
   const seconds = minutes > 59 ? 59 : Math.min(digits % 100, 59);
   const micros = (hours * 3600 + Math.min(minutes, 59) * 60 + Math.floor(seconds)) * MICROS_PER_SECOND;
-  return Math.sign(number) * Math.min(micros + MICROS_PER_SECOND - 0.5, BEYOND_TIME);
+  return Math.sign(number) * Math.min(micros + MICROS_PER_SECOND - 0.5, ABOVE_MAX_TIME_MICROS);
 }
 
 /** Greater than every TIME value. Its negation is less than all of them. */
-const BEYOND_TIME = 839 * MICROS_PER_HOUR;
+const ABOVE_MAX_TIME_MICROS = 839 * MICROS_PER_HOUR;
 
 export const operandCastFunctions: readonly FunctionDefinition[] = [
   {
@@ -228,7 +228,7 @@ export const operandCastFunctions: readonly FunctionDefinition[] = [
     minArgs: 2,
     maxArgs: 2,
     traits: IMMUTABLE,
-    resolve: ([date, text]) => dateOrText(date!, text!),
+    resolve: ([date, text]) => dateStringWithFallback(date!, text!),
     compile: (call, [date, text]) => {
       const print = textFunction(call.args[0]!.type);
       return liftRows({ type: call.type, pure: true }, [date!, text!], (row, context) => {
@@ -258,41 +258,41 @@ export const operandCastFunctions: readonly FunctionDefinition[] = [
     return statementDateTime(context).dateOnly().plus(0, time.value)?.toString(6) ?? null;
   }),
   exactNumberFunction,
-  fixedYearFunction,
+  yearComparisonCast,
   castDefinition('year as date', (): Converter => (_context, year) => DateTime.of(year as number, 0, 0)),
-  dateNumberFunction('date number', true),
-  dateNumberFunction('datetime number', false),
+  defineNumberToDateCast('date number', true),
+  defineNumberToDateCast('datetime number', false),
   castDefinition('time number', (call): Converter => {
     const toReal = converter(call.args[0]!, doubleType());
     return (context, value) => {
       const number = toReal(context, value) as number;
       const whole = Math.trunc(number);
       const time = timeFromNumber(whole);
-      if (time === undefined || time.outOfRange) return positionAmongTimes(number);
+      if (time === undefined || time.outOfRange) return comparableTimeOfNumber(number);
       return time.value + fractionMicros(context, number, whole);
     };
   }),
-  dateFunction('compared date', (context, text) => {
+  defineStringToDateCast('compared date', (context, text) => {
     reportDataError(context, sqlErrors.truncatedWrongValue('date', text));
     return DateTime.zero;
   }),
-  dateFunction('compared datetime', (context, text) => {
+  defineStringToDateCast('compared datetime', (context, text) => {
     reportDataError(context, sqlErrors.incorrectTemporal('datetime', text));
     return DateTime.zero;
   }),
-  dateFunction('date literal', (_context, text) => {
+  defineStringToDateCast('date literal', (_context, text) => {
     throw sqlErrors.wrongValue('DATE', text);
   }),
-  dateFunction('datetime literal', (_context, text) => {
+  defineStringToDateCast('datetime literal', (_context, text) => {
     throw sqlErrors.wrongValue('DATETIME', text);
   }),
-  dateFunction('timestamp literal', (_context, text) => {
+  defineStringToDateCast('timestamp literal', (_context, text) => {
     throw sqlErrors.wrongValue('TIMESTAMP', text);
   }),
   // An invalid time compares as a string would, so letters sort after digits.
   ofText('fixed time', () => (context, text) => {
     const parsed = parseTime(text, context.sqlMode.timeTruncateFractional);
     if (parsed !== undefined) return parsed.value;
-    return text < '-' ? -BEYOND_TIME : BEYOND_TIME;
+    return text < '-' ? -ABOVE_MAX_TIME_MICROS : ABOVE_MAX_TIME_MICROS;
   }),
 ];

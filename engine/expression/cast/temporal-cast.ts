@@ -1,6 +1,6 @@
 /** Casts from every type class to DATE, DATETIME, TIME and YEAR. An invalid value becomes NULL with warning 1292. */
 
-import { fromOffset, localTimeAt } from '../../encoding/time-zone-shift.ts';
+import { fromUtcOffsetToZone, localTimeAt } from '../../encoding/time-zone-shift.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import { DateTime } from '../../types/date-time.ts';
 import { type DateRules, dateTimeFromNumber, LENIENT_DATES, parseDateTime } from '../../types/date-time-parse.ts';
@@ -11,7 +11,7 @@ import type { Json, JsonTemporal } from '../../types/json.ts';
 import { parseTime, timeFromNumber } from '../../types/time-value.ts';
 import { reportDataError } from '../diagnostics.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
-import { cannotConvert } from './json-cast.ts';
+import { reportInvalidJsonCast } from './json-cast.ts';
 import { intOfDecimal, intOfReal } from './number-text.ts';
 import { textFunction } from './text-of.ts';
 
@@ -31,11 +31,11 @@ function dateRules(context: EvaluationContext): DateRules {
 /**
  * The rules for strings that are only inspected: zero parts are allowed, but the zero date is not under NO_ZERO_DATE.
  */
-function partRules(context: EvaluationContext): DateRules {
+function rulesAllowingZeroInDate(context: EvaluationContext): DateRules {
   return { ...dateRules(context), zeroInDate: true };
 }
 
-function incorrect(context: EvaluationContext, kind: 'datetime' | 'time', text: string): null {
+function reportIncorrectValue(context: EvaluationContext, kind: 'datetime' | 'time', text: string): null {
   reportDataError(context, sqlErrors.incorrectTemporal(kind, text));
   return null;
 }
@@ -97,7 +97,7 @@ function toDateTime(from: FieldType, to: FieldType): Converter {
         if (typeof root === 'string' && parseDateTime(root, LENIENT_DATES) !== undefined) {
           return textToDateTime(context, root);
         }
-        cannotConvert(context, to.name.toUpperCase());
+        reportInvalidJsonCast(context, to.name.toUpperCase());
         return null;
       };
     default: {
@@ -116,7 +116,7 @@ export function temporalOf(value: Json): JsonTemporal | undefined {
 
 function numberToDateTime(context: EvaluationContext, number: number, micros: number, text: string): DateTime | null {
   const parsed = dateTimeFromNumber(number, dateRules(context));
-  if (parsed === undefined) return incorrect(context, 'datetime', text);
+  if (parsed === undefined) return reportIncorrectValue(context, 'datetime', text);
   // A number without a time of day has no fraction of a second either.
   const { value, hasTime } = parsed;
   return micros > 0 && (hasTime || value.isZero) ? value.withMicros(value.micros + micros) : value;
@@ -140,20 +140,20 @@ function decimalToDateTime(context: EvaluationContext, value: Decimal): DateTime
 export function textToDateTime(
   context: EvaluationContext,
   text: string,
-  rules: DateRules = partRules(context),
+  rules: DateRules = rulesAllowingZeroInDate(context),
 ): DateTime | null {
   const parsed = parseDateTime(text, rules);
-  if (parsed === undefined) return incorrect(context, 'datetime', text);
+  if (parsed === undefined) return reportIncorrectValue(context, 'datetime', text);
   if (parsed.truncated) reportDataError(context, sqlErrors.truncatedWrongValue('datetime', text));
   return parsed.offsetSeconds === undefined ? parsed.value : inSessionZone(context, parsed.value, parsed.offsetSeconds);
 }
 
 /** Matches a trailing time zone offset, as in `2024-01-01 10:00:00+02:00`. */
-const OFFSET = /\d[+-]\d\d:\d\d\s*$/;
+const ZONE_OFFSET_SUFFIX = /\d[+-]\d\d:\d\d\s*$/;
 
 function inSessionZone(context: EvaluationContext, value: DateTime, offsetSeconds: number): DateTime {
   context.usesTimeZone = true;
-  return fromOffset(value, offsetSeconds, context.timeZone) ?? DateTime.zero;
+  return fromUtcOffsetToZone(value, offsetSeconds, context.timeZone) ?? DateTime.zero;
 }
 
 export function timeConverter(from: FieldType, _to: FieldType): Converter {
@@ -177,7 +177,7 @@ export function timeConverter(from: FieldType, _to: FieldType): Converter {
           return typeof temporal.value === 'number' ? temporal.value : temporal.value.micros;
         }
         if (typeof root === 'string' && parseTime(root) !== undefined) return textToTime(context, root);
-        cannotConvert(context, 'TIME');
+        reportInvalidJsonCast(context, 'TIME');
         return null;
       };
     default: {
@@ -192,24 +192,24 @@ function decimalToTime(context: EvaluationContext, value: Decimal): number | nul
   return numberToTime(context, whole, micros, value.toString());
 }
 
-function truncated(context: EvaluationContext, text: string): null {
+function reportTruncatedValue(context: EvaluationContext, text: string): null {
   reportDataError(context, sqlErrors.truncatedWrongValue('time', text));
   return null;
 }
 
 function numberToTime(context: EvaluationContext, number: number, micros: number, text: string): number | null {
   const parsed = timeFromNumber(number);
-  if (parsed === undefined || parsed.outOfRange) return truncated(context, text);
+  if (parsed === undefined || parsed.outOfRange) return reportTruncatedValue(context, text);
   return number < 0 ? parsed.value - micros : parsed.value + micros;
 }
 
 export function textToTime(context: EvaluationContext, text: string): number | null {
-  if (OFFSET.test(text)) {
+  if (ZONE_OFFSET_SUFFIX.test(text)) {
     const full = parseDateTime(text, LENIENT_DATES);
     if (full?.offsetSeconds !== undefined) return inSessionZone(context, full.value, full.offsetSeconds).micros;
   }
   const parsed = parseTime(text, context.sqlMode.timeTruncateFractional);
-  if (parsed === undefined) return truncated(context, text);
+  if (parsed === undefined) return reportTruncatedValue(context, text);
   if (parsed.truncated || parsed.outOfRange) reportDataError(context, sqlErrors.truncatedWrongValue('time', text));
   return parsed.value;
 }

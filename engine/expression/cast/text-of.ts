@@ -6,26 +6,26 @@ import type { DateTime } from '../../types/date-time.ts';
 import type { Datum } from '../../types/datum.ts';
 import type { Decimal } from '../../types/decimal.ts';
 import { type FieldType, isBitString } from '../../types/field-type.ts';
-import { doubleCastText, fixedText, floatCastText } from '../../types/number-text.ts';
+import { doubleCastText, fixedPointText, floatCastText } from '../../types/number-text.ts';
 import { timeText } from '../../types/time-value.ts';
 import { NOT_FIXED } from '../result-types.ts';
 
-export type TextOf = (value: Exclude<Datum, null>) => string;
+export type ValueFormatter = (value: Exclude<Datum, null>) => string;
 
 /** Returns the function that formats non-null values of `type`. */
-export function textFunction(type: FieldType): TextOf {
-  const text = plainText(type);
+export function textFunction(type: FieldType): ValueFormatter {
+  const text = plainFormatter(type);
   if (!type.zerofill || (type.class !== 'real' && type.class !== 'decimal')) return text;
   const width = type.class === 'real' ? type.length : type.length + (type.scale > 0 ? 1 : 0);
   return (value) => text(value).padStart(width, '0');
 }
 
-function plainText(type: FieldType): TextOf {
+function plainFormatter(type: FieldType): ValueFormatter {
   switch (type.class) {
     case 'int':
-      return intText(type);
+      return integerFormatter(type);
     case 'real':
-      if (type.scale < NOT_FIXED) return (value) => fixedText(value as number, type.scale);
+      if (type.scale < NOT_FIXED) return (value) => fixedPointText(value as number, type.scale);
       return type.name === 'float'
         ? (value) => floatCastText(value as number)
         : (value) => doubleCastText(value as number);
@@ -40,7 +40,7 @@ function plainText(type: FieldType): TextOf {
     case 'enum':
       return (value) => (value === 0 ? '' : (type.elements[(value as number) - 1] ?? ''));
     case 'set':
-      return (value) => setText(value as number | bigint, type.elements);
+      return (value) => formatSetValue(value as number | bigint, type.elements);
     case 'bytes': {
       if (type.vector !== undefined) return (value) => vectorText(value as Uint8Array);
       const { charset } = type;
@@ -52,7 +52,7 @@ function plainText(type: FieldType): TextOf {
   }
 }
 
-function intText(type: FieldType): TextOf {
+function integerFormatter(type: FieldType): ValueFormatter {
   if (type.name === 'year' && type.zerofill) return (value) => String(value).padStart(4, '0');
   if (isBitString(type)) {
     const bytes = Math.max(1, Math.ceil(type.length / 8));
@@ -69,7 +69,7 @@ function intText(type: FieldType): TextOf {
 }
 
 /** Returns the members of a SET value in declaration order, joined by commas. */
-export function setText(mask: number | bigint, elements: readonly string[]): string {
+export function formatSetValue(mask: number | bigint, elements: readonly string[]): string {
   const bits = BigInt(mask);
   return elements.filter((_, i) => (bits >> BigInt(i)) & 1n).join(',');
 }

@@ -9,7 +9,7 @@
  * MySQL compares instants if it uses an index, and local times if it does not. These rules do not depend on the plan.
  */
 
-import { instantOf, isSkipped, localTimeAt, secondOccurrence } from '../../encoding/time-zone-shift.ts';
+import { instantOf, isInDstGap, laterAmbiguousTime, localTimeAt } from '../../encoding/time-zone-shift.ts';
 import type { DateTime } from '../../types/date-time.ts';
 import { fieldTypes } from '../../types/field-types.ts';
 import type { TimeZone } from '../../types/time-zone.ts';
@@ -25,7 +25,7 @@ function isTimestamp({ type }: Expression): boolean {
 }
 
 /** Casts the date operands of a comparison so that either all or none of them are of type TIMESTAMP. */
-export function inOneTimeScale(args: Expression[], isEquality: boolean): Expression[] {
+export function unifyTimestampOperands(args: Expression[], isEquality: boolean): Expression[] {
   if (args.every(isTimestamp) || !args.some(isTimestamp)) return args;
   if (isEquality && args.some((arg) => arg.kind === 'column' && arg.isUniqueTimestamp === true))
     return args.map((arg) => (isTimestamp(arg) ? arg : castNode(arg, fieldTypes.timestamp(6))));
@@ -43,22 +43,27 @@ export function localTimeOperand(node: Expression): Expression | undefined {
   return operand !== undefined && isTimestamp(operand) ? operand : undefined;
 }
 
-const BOUNDS = {
+const TIMESTAMP_BOUND_KINDS = {
   /** No earlier instant has this or a later local time. */
   earliest: (local: DateTime, zone: TimeZone): DateTime | undefined =>
-    isSkipped(local, zone) ? localTimeAt(instantOf(local, zone) - 1, zone) : local.firstOccurrence(),
+    isInDstGap(local, zone) ? localTimeAt(instantOf(local, zone) - 1, zone) : local.firstOccurrence(),
   /** No later instant has this or an earlier local time. */
-  latest: (local: DateTime, zone: TimeZone): DateTime => secondOccurrence(local, zone) ?? local,
+  latest: (local: DateTime, zone: TimeZone): DateTime => laterAmbiguousTime(local, zone) ?? local,
   /** NULL unless the local time occurs twice. */
-  repeated: secondOccurrence,
+  repeated: laterAmbiguousTime,
 };
 
 /** Converts a local time to a TIMESTAMP that limits an index range. */
-export function timestampBound(kind: keyof typeof BOUNDS, local: Expression): Expression {
+export function localTimeToTimestampBound(kind: keyof typeof TIMESTAMP_BOUND_KINDS, local: Expression): Expression {
   return { kind: 'call', name: `${kind} timestamp`, args: [local], type: fieldTypes.timestamp(6) };
 }
 
-export const timestampBoundFunctions: readonly FunctionDefinition[] = Object.entries(BOUNDS).map(([kind, bound]) => ({
-  ...castDefinition(`${kind} timestamp`, () => (context, local) => bound(local as DateTime, context.timeZone) ?? null),
-  traits: DEPENDS_ON_SETTINGS,
-}));
+export const timestampBoundFunctions: readonly FunctionDefinition[] = Object.entries(TIMESTAMP_BOUND_KINDS).map(
+  ([kind, bound]) => ({
+    ...castDefinition(
+      `${kind} timestamp`,
+      () => (context, local) => bound(local as DateTime, context.timeZone) ?? null,
+    ),
+    traits: DEPENDS_ON_SETTINGS,
+  }),
+);

@@ -10,13 +10,13 @@ import { castNode } from './implicit-cast.ts';
 type ToVector = (value: NonNullable<Datum>) => Uint8Array;
 
 /** Matches a control character other than white space. */
-const BINARY_DATA = /[^\t\n\r -\uffff]/;
+const CONTROL_CHARACTER_PATTERN = /[^\t\n\r -\uffff]/;
 
 /** A search converts the same parameter in several expressions, and for each batch of rows. */
 let lastParsed: { readonly text: string; readonly vector: Uint8Array } | undefined;
-const MAX_REMEMBERED_LENGTH = 1 << 19;
+const MAX_CACHED_INPUT_LENGTH = 1 << 19;
 
-function readerOf(from: FieldType): ToVector {
+function vectorReaderFor(from: FieldType): ToVector {
   if (from.vector !== undefined) return (value) => value as Uint8Array;
   return (value) => {
     if (value instanceof Uint8Array && from.geometry === undefined) return vectorOfBytes(value);
@@ -24,16 +24,16 @@ function readerOf(from: FieldType): ToVector {
     if (typeof value !== 'string') throw sqlErrors.notAVector(from.geometry?.kind ?? from.name);
     if (value === lastParsed?.text) return lastParsed.vector;
     // Some drivers send bytes as a character string.
-    if (BINARY_DATA.test(value)) return vectorOfBytes(from.charset.encode(value));
+    if (CONTROL_CHARACTER_PATTERN.test(value)) return vectorOfBytes(from.charset.encode(value));
     const vector = parseVector(value);
-    if (value.length <= MAX_REMEMBERED_LENGTH) lastParsed = { text: value, vector };
+    if (value.length <= MAX_CACHED_INPUT_LENGTH) lastParsed = { text: value, vector };
     return vector;
   };
 }
 
 /** Returns the conversion to the vector type `to`, which throws error 1105. */
 export function vectorConverter(from: FieldType, to: FieldType): ToVector {
-  const read = readerOf(from);
+  const read = vectorReaderFor(from);
   const dimension = to.vector?.dimension;
   return (value) => {
     const vector = read(value);
@@ -44,8 +44,8 @@ export function vectorConverter(from: FieldType, to: FieldType): ToVector {
 }
 
 /** Returns whether `value`, which was converted to `vector`, was a string of packed floats. */
-export function wasPacked(value: NonNullable<Datum>, vector: Uint8Array): boolean {
-  return typeof value === 'string' ? BINARY_DATA.test(value) : value === vector;
+export function wasPackedFloatInput(value: NonNullable<Datum>, vector: Uint8Array): boolean {
+  return typeof value === 'string' ? CONTROL_CHARACTER_PATTERN.test(value) : value === vector;
 }
 
 export function isVector({ type }: { readonly type: FieldType }): boolean {

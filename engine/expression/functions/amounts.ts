@@ -8,7 +8,7 @@ import { scalar } from '../scalar.ts';
 /** The name of a unit and its size in the smallest unit. */
 type Unit = readonly [string, number];
 
-const BYTES: readonly Unit[] = [
+const BYTE_UNITS: readonly Unit[] = [
   ['EiB', 1024 ** 6],
   ['PiB', 1024 ** 5],
   ['TiB', 1024 ** 4],
@@ -17,7 +17,7 @@ const BYTES: readonly Unit[] = [
   ['KiB', 1024],
 ];
 
-const PICOSECONDS: readonly Unit[] = [
+const PICOSECOND_UNITS: readonly Unit[] = [
   ['d', 8.64e16],
   ['h', 3.6e15],
   ['min', 6e13],
@@ -27,7 +27,12 @@ const PICOSECONDS: readonly Unit[] = [
   ['ns', 1e3],
 ];
 
-function amount(name: string, units: readonly Unit[], smallest: string, width: number): FunctionDefinition {
+function defineUnitFormatter(
+  name: string,
+  units: readonly Unit[],
+  smallest: string,
+  width: number,
+): FunctionDefinition {
   return scalar({
     name,
     traits: IMMUTABLE,
@@ -43,7 +48,7 @@ function amount(name: string, units: readonly Unit[], smallest: string, width: n
   });
 }
 
-export const amountFunctions: readonly FunctionDefinition[] = [
-  amount('format_bytes', BYTES, 'bytes', 4),
-  amount('format_pico_time', PICOSECONDS, 'ps', 3),
+export const unitFormatFunctions: readonly FunctionDefinition[] = [
+  defineUnitFormatter('format_bytes', BYTE_UNITS, 'bytes', 4),
+  defineUnitFormatter('format_pico_time', PICOSECOND_UNITS, 'ps', 3),
 ];

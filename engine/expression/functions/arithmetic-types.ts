@@ -6,25 +6,25 @@ import { bigintType, decimalType, doubleType, NOT_FIXED } from '../result-types.
 
 export type NumericClass = 'int' | 'real' | 'decimal';
 
-const DATE_SUMS = new Set(['date_add', 'date_sub', 'adddate', 'subdate']);
-const TIME_SUMS = new Set(['addtime', 'subtime']);
+const DATE_ADD_FUNCTIONS = new Set(['date_add', 'date_sub', 'adddate', 'subdate']);
+const TIME_ADD_FUNCTIONS = new Set(['addtime', 'subtime']);
 
 /**
  * Returns true for a sum like '2020-02-29' + INTERVAL 1 DAY. It has a string type, but acts as a date in a temporal
  * context.
  */
-export function isDateSum(expression: Expression): boolean {
-  return expression.kind === 'call' && DATE_SUMS.has(expression.name) && expression.type.class === 'string';
+export function isDateAddOrSub(expression: Expression): boolean {
+  return expression.kind === 'call' && DATE_ADD_FUNCTIONS.has(expression.name) && expression.type.class === 'string';
 }
 
 /** Returns true for ADDTIME and SUBTIME of a string. The result is a string that holds a time or a date. */
-export function isTimeSum(expression: Expression): boolean {
-  return expression.kind === 'call' && TIME_SUMS.has(expression.name) && expression.type.class === 'string';
+export function isTimeAddOrSub(expression: Expression): boolean {
+  return expression.kind === 'call' && TIME_ADD_FUNCTIONS.has(expression.name) && expression.type.class === 'string';
 }
 
 /** Returns true for a string-typed sum that acts as a date or time in a numeric context. */
-export function isTemporalSum(expression: Expression): boolean {
-  return isTimeSum(expression) || isDateSum(expression);
+export function isTemporalAddOrSub(expression: Expression): boolean {
+  return isTimeAddOrSub(expression) || isDateAddOrSub(expression);
 }
 
 /** Returns the class that a value has in arithmetic. Strings, JSON, ENUM and SET act as DOUBLE. */
@@ -89,7 +89,7 @@ function integerDigits(type: FieldType): number {
   }
 }
 
-function capped(integer: number, scale: number, unsigned: boolean): FieldType {
+function cappedDecimalType(integer: number, scale: number, unsigned: boolean): FieldType {
   const digits = Math.min(scale, 30);
   return decimalType(Math.min(integer + digits, 65), digits, unsigned);
 }
@@ -98,14 +98,14 @@ function capped(integer: number, scale: number, unsigned: boolean): FieldType {
  * Returns the scale of a DOUBLE result, which is NOT_FIXED unless both operands have a fixed scale. NULL has scale 0.
  */
 function realScale(operator: ArithmeticOperator, left: FieldType, right: FieldType, increment: number): number {
-  const a = fixedDigits(left);
-  const b = fixedDigits(right);
+  const a = declaredDecimals(left);
+  const b = declaredDecimals(right);
   if (a === NOT_FIXED || b === NOT_FIXED) return NOT_FIXED;
   const digits = operator === '*' ? a + b : operator === '/' ? a + increment : Math.max(a, b);
   return Math.min(digits, NOT_FIXED);
 }
 
-function fixedDigits(type: FieldType): number {
+function declaredDecimals(type: FieldType): number {
   switch (type.class) {
     case 'null':
       return 0;
@@ -143,12 +143,16 @@ export function arithmeticType(
   switch (operator) {
     case '+':
     case '-':
-      return capped(Math.max(a.integer, b.integer) + 1, Math.max(a.scale, b.scale), bothUnsigned && operator === '+');
+      return cappedDecimalType(
+        Math.max(a.integer, b.integer) + 1,
+        Math.max(a.scale, b.scale),
+        bothUnsigned && operator === '+',
+      );
     case '*':
-      return capped(a.integer + b.integer, a.scale + b.scale, bothUnsigned);
+      return cappedDecimalType(a.integer + b.integer, a.scale + b.scale, bothUnsigned);
     case '/':
-      return capped(a.integer + b.scale, a.scale + divPrecisionIncrement, bothUnsigned);
+      return cappedDecimalType(a.integer + b.scale, a.scale + divPrecisionIncrement, bothUnsigned);
     case '%':
-      return capped(Math.max(a.integer, b.integer), Math.max(a.scale, b.scale), left.unsigned);
+      return cappedDecimalType(Math.max(a.integer, b.integer), Math.max(a.scale, b.scale), left.unsigned);
   }
 }

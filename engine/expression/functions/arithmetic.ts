@@ -11,7 +11,7 @@ import type { FieldType } from '../../types/field-type.ts';
 import { castTo } from '../cast/implicit-cast.ts';
 import { INT64_MAX, INT64_MIN, UINT64_MAX } from '../cast/number-text.ts';
 import { isRuntimeConstant } from '../cast/operand-cast.ts';
-import { type CompiledNode, lift1, lift2 } from '../compiled-node.ts';
+import { type CompiledNode, vectorizeBinary, vectorizeUnary } from '../compiled-node.ts';
 import { hasComputedScale } from '../computed-scale.ts';
 import type { FunctionDefinition, ResolveOptions } from '../definition.ts';
 import { divisionByZero } from '../diagnostics.ts';
@@ -51,15 +51,15 @@ export function checkedReal(call: CallExpression, value: number): number {
 }
 
 /** The maximum number of integer digits in an intermediate result in MySQL. Columns hold fewer. */
-const MAX_COMPUTED_DIGITS = 81;
+const MAX_INTERMEDIATE_DECIMAL_DIGITS = 81;
 
 function checkedDecimal(call: CallExpression, value: Decimal): Decimal {
-  if (typeof value.coefficient === 'bigint' && value.integerDigits > MAX_COMPUTED_DIGITS)
+  if (typeof value.coefficient === 'bigint' && value.integerDigits > MAX_INTERMEDIATE_DECIMAL_DIGITS)
     throw sqlErrors.dataOutOfRange('DECIMAL', printExpression(call, true));
   return value;
 }
 
-function define(
+function defineArithmetic(
   name: ArithmeticOperator,
   compile: (call: CallExpression, a: CompiledNode, b: CompiledNode) => CompiledNode,
 ): FunctionDefinition {
@@ -98,7 +98,7 @@ function hexAware(expression: Expression) {
 }
 
 /** Uses `inDoubles` while its result is a safe integer in the range of the type, and `exact` otherwise. */
-function intNode(
+function compileIntOperation(
   call: CallExpression,
   a: CompiledNode,
   b: CompiledNode,
@@ -106,7 +106,7 @@ function intNode(
   exact: (x: bigint, y: bigint) => bigint,
 ): CompiledNode {
   const lowest = call.type.unsigned ? 0 : Number.MIN_SAFE_INTEGER;
-  return lift2({ type: call.type, pure: true }, a, b, (_context, x: Int, y: Int) => {
+  return vectorizeBinary({ type: call.type, pure: true }, a, b, (_context, x: Int, y: Int) => {
     if (typeof x === 'number' && typeof y === 'number') {
       // Adding 0 turns −0 into 0.
       const z = inDoubles(x, y) + 0;
@@ -116,19 +116,19 @@ function intNode(
   });
 }
 
-function realNode(
+function compileRealOperation(
   call: CallExpression,
   a: CompiledNode,
   b: CompiledNode,
   operate: (x: number, y: number) => number,
 ): CompiledNode {
-  return lift2({ type: call.type, pure: true }, a, b, (_context, x: number, y: number) => {
+  return vectorizeBinary({ type: call.type, pure: true }, a, b, (_context, x: number, y: number) => {
     const z = operate(x, y);
     return Number.isFinite(z) ? z : checkedReal(call, z);
   });
 }
 
-function decimalNode(
+function compileDecimalOperation(
   call: CallExpression,
   a: CompiledNode,
   b: CompiledNode,
@@ -136,7 +136,7 @@ function decimalNode(
 ): CompiledNode {
   const { scale } = call.type;
   const isRounded = !hasComputedScale(call) && call.args.some(hasComputedScale);
-  return lift2({ type: call.type, pure: true }, a, b, (_context, x: Decimal, y: Decimal) => {
+  return vectorizeBinary({ type: call.type, pure: true }, a, b, (_context, x: Decimal, y: Decimal) => {
     const z = checkedDecimal(call, operate(x, y));
     return z.scale < scale || isRounded ? z.round(scale) : z;
   });
@@ -150,9 +150,11 @@ interface Operation {
 }
 
 function defineOperation(name: ArithmeticOperator, { double, bigint, decimal }: Operation): FunctionDefinition {
-  return define(name, (call, a, b) => {
-    if (call.type.class === 'int') return intNode(call, a, b, double, bigint);
-    return call.type.class === 'real' ? realNode(call, a, b, double) : decimalNode(call, a, b, decimal);
+  return defineArithmetic(name, (call, a, b) => {
+    if (call.type.class === 'int') return compileIntOperation(call, a, b, double, bigint);
+    return call.type.class === 'real'
+      ? compileRealOperation(call, a, b, double)
+      : compileDecimalOperation(call, a, b, decimal);
   });
 }
 
@@ -160,33 +162,35 @@ const plus = defineOperation('+', { double: (x, y) => x + y, bigint: (x, y) => x
 const minus = defineOperation('-', { double: (x, y) => x - y, bigint: (x, y) => x - y, decimal: (x, y) => x.sub(y) });
 const times = defineOperation('*', { double: (x, y) => x * y, bigint: (x, y) => x * y, decimal: (x, y) => x.mul(y) });
 
-const divide = define('/', (call, a, b) => {
+const divide = defineArithmetic('/', (call, a, b) => {
   const traits = { type: call.type, pure: true };
   if (call.type.class === 'real') {
-    return lift2(traits, a, b, (context, x: number, y: number) =>
+    return vectorizeBinary(traits, a, b, (context, x: number, y: number) =>
       y === 0 ? divisionByZero(context) : checkedReal(call, x / y),
     );
   }
   const increment = call.type.scale - precisionOf(call.args[0]!.type).scale;
-  return lift2(traits, a, b, (context, x: Decimal, y: Decimal) => {
+  return vectorizeBinary(traits, a, b, (context, x: Decimal, y: Decimal) => {
     if (y.coefficient === 0) return divisionByZero(context);
     return checkedDecimal(call, divideDecimals(x, y, call.type, Math.max(increment, 0)));
   });
 });
 
-const modulo = define('%', (call, a, b) => {
+const modulo = defineArithmetic('%', (call, a, b) => {
   const traits = { type: call.type, pure: true };
   switch (call.type.class) {
     case 'int':
-      return lift2(traits, a, b, (context, x: Int, y: Int) => {
+      return vectorizeBinary(traits, a, b, (context, x: Int, y: Int) => {
         if (y === 0) return divisionByZero(context);
         if (typeof x === 'number' && typeof y === 'number') return (x % y) + 0;
         return canonicalInt(BigInt(x) % BigInt(y));
       });
     case 'real':
-      return lift2(traits, a, b, (context, x: number, y: number) => (y === 0 ? divisionByZero(context) : x % y));
+      return vectorizeBinary(traits, a, b, (context, x: number, y: number) =>
+        y === 0 ? divisionByZero(context) : x % y,
+      );
     default:
-      return lift2(traits, a, b, (context, x: Decimal, y: Decimal) => {
+      return vectorizeBinary(traits, a, b, (context, x: Decimal, y: Decimal) => {
         const rest = x.mod(y);
         if (rest === undefined) return divisionByZero(context);
         return rest.scale < call.type.scale ? rest.round(call.type.scale) : rest;
@@ -218,7 +222,7 @@ const integerDivide: FunctionDefinition = {
   compile: (call, args) => {
     const traits = { type: call.type, pure: true };
     if (call.args[0]!.type.class === 'int') {
-      return lift2(traits, args[0]!, args[1]!, (context, x: Int, y: Int) => {
+      return vectorizeBinary(traits, args[0]!, args[1]!, (context, x: Int, y: Int) => {
         if (y === 0) return divisionByZero(context);
         if (typeof x === 'number' && typeof y === 'number') {
           const quotient = Math.trunc(x / y) + 0;
@@ -228,7 +232,7 @@ const integerDivide: FunctionDefinition = {
         return checkedInt(call, BigInt(x) / BigInt(y));
       });
     }
-    return lift2(traits, args[0]!, args[1]!, (context, x: Decimal, y: Decimal) => {
+    return vectorizeBinary(traits, args[0]!, args[1]!, (context, x: Decimal, y: Decimal) => {
       const quotient = x.intDiv(y);
       return quotient === undefined ? divisionByZero(context) : checkedInt(call, quotient);
     });
@@ -268,11 +272,13 @@ const negate: FunctionDefinition = {
     const traits = { type: call.type, pure: true };
     switch (call.type.class) {
       case 'int':
-        return lift1(traits, args[0]!, (_context, x: Int) => (typeof x === 'number' ? 0 - x : checkedInt(call, -x)));
+        return vectorizeUnary(traits, args[0]!, (_context, x: Int) =>
+          typeof x === 'number' ? 0 - x : checkedInt(call, -x),
+        );
       case 'real':
-        return lift1(traits, args[0]!, (_context, x: number) => -x);
+        return vectorizeUnary(traits, args[0]!, (_context, x: number) => -x);
       default:
-        return lift1(traits, args[0]!, (_context, x: Decimal) => x.negate());
+        return vectorizeUnary(traits, args[0]!, (_context, x: Decimal) => x.negate());
     }
   },
 };

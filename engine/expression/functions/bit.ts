@@ -3,7 +3,7 @@
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import { canonicalInt } from '../../types/datum.ts';
 import { castTo } from '../cast/implicit-cast.ts';
-import { lift1, lift2 } from '../compiled-node.ts';
+import { vectorizeBinary, vectorizeUnary } from '../compiled-node.ts';
 import type { FunctionDefinition } from '../definition.ts';
 import type { Expression } from '../expression.ts';
 import { IMMUTABLE } from '../function-traits.ts';
@@ -31,7 +31,7 @@ interface BitOperator {
   readonly large: (x: bigint, y: bigint) => bigint;
 }
 
-function numbers({ small, large }: BitOperator) {
+function integerEvaluator({ small, large }: BitOperator) {
   return (_context: unknown, x: Int, y: Int): Int => {
     if (typeof x === 'number' && typeof y === 'number' && x >= 0 && y >= 0 && x <= 0x7fff_ffff && y <= 0x7fff_ffff) {
       const result = small(x, y);
@@ -45,13 +45,13 @@ function toInts(args: readonly Expression[]): Expression[] {
   return args.map((arg) => castTo(arg, 'int', binaryCollation));
 }
 
-function define(
+function defineBitFunction(
   operator: BitOperator,
   onBytes: (args: readonly Expression[]) => readonly Expression[] | undefined,
   bytes: (context: unknown, left: Uint8Array, right: never) => Uint8Array,
 ): FunctionDefinition {
   const { name } = operator;
-  const ints = numbers(operator);
+  const ints = integerEvaluator(operator);
   return {
     name,
     minArgs: 2,
@@ -67,13 +67,13 @@ function define(
       return { kind: 'call', name, args: operands, type: withNullable(type, nullable) };
     },
     compile: (call, args) =>
-      lift2({ type: call.type, pure: true }, args[0]!, args[1]!, call.type.class === 'bytes' ? bytes : ints),
+      vectorizeBinary({ type: call.type, pure: true }, args[0]!, args[1]!, call.type.class === 'bytes' ? bytes : ints),
   };
 }
 
 /** Defines one of the operators |, & and ^. */
-function binary(operator: BitOperator, operate: (x: number, y: number) => number): FunctionDefinition {
-  return define(
+function defineBinaryOperator(operator: BitOperator, operate: (x: number, y: number) => number): FunctionDefinition {
+  return defineBitFunction(
     operator,
     (args) => (areByteOperands(args) ? args : undefined),
     (_context, left, right: Uint8Array) => combineBytes(left, right, operate),
@@ -92,7 +92,7 @@ export function combineBytes(
 
 /** Defines << or >>, which preserve the length of a binary string. */
 function shift(operator: BitOperator, sign: 1 | -1): FunctionDefinition {
-  return define(
+  return defineBitFunction(
     operator,
     ([value, count]) => (isByteOperand(value!) ? [value!, castTo(count!, 'int', binaryCollation)] : undefined),
     (_context, bytes, count: Int) => shiftBytes(bytes, unsigned64(count), sign),
@@ -126,9 +126,9 @@ const invert: FunctionDefinition = {
   compile: (call, args) => {
     const traits = { type: call.type, pure: true, quiet: true };
     if (call.type.class === 'bytes') {
-      return lift1(traits, args[0]!, (_context, bytes: Uint8Array) => bytes.map((byte) => ~byte & 255));
+      return vectorizeUnary(traits, args[0]!, (_context, bytes: Uint8Array) => bytes.map((byte) => ~byte & 255));
     }
-    return lift1(traits, args[0]!, (_context, x: Int) => canonicalInt(BigInt.asUintN(64, ~BigInt(x))));
+    return vectorizeUnary(traits, args[0]!, (_context, x: Int) => canonicalInt(BigInt.asUintN(64, ~BigInt(x))));
   },
 };
 
@@ -146,15 +146,15 @@ const bitCount: FunctionDefinition = {
   compile: (call, args) => {
     const traits = { type: call.type, pure: true, quiet: true };
     if (call.args[0]!.type.class === 'bytes') {
-      return lift1(traits, args[0]!, (_context, bytes: Uint8Array) => {
-        return bytes.reduce((count, byte) => count + onesIn(BigInt(byte)), 0);
+      return vectorizeUnary(traits, args[0]!, (_context, bytes: Uint8Array) => {
+        return bytes.reduce((count, byte) => count + countSetBits(BigInt(byte)), 0);
       });
     }
-    return lift1(traits, args[0]!, (_context, value: Int) => onesIn(unsigned64(value)));
+    return vectorizeUnary(traits, args[0]!, (_context, value: Int) => countSetBits(unsigned64(value)));
   },
 };
 
-function onesIn(value: bigint): number {
+function countSetBits(value: bigint): number {
   let bits = value;
   let count = 0;
   while (bits !== 0n) {
@@ -169,9 +169,9 @@ function shiftCount(count: bigint): bigint {
 }
 
 export const bitFunctions: readonly FunctionDefinition[] = [
-  binary({ name: '|', small: (x, y) => x | y, large: (x, y) => x | y }, (x, y) => x | y),
-  binary({ name: '&', small: (x, y) => x & y, large: (x, y) => x & y }, (x, y) => x & y),
-  binary({ name: '^', small: (x, y) => x ^ y, large: (x, y) => x ^ y }, (x, y) => x ^ y),
+  defineBinaryOperator({ name: '|', small: (x, y) => x | y, large: (x, y) => x | y }, (x, y) => x | y),
+  defineBinaryOperator({ name: '&', small: (x, y) => x & y, large: (x, y) => x & y }, (x, y) => x & y),
+  defineBinaryOperator({ name: '^', small: (x, y) => x ^ y, large: (x, y) => x ^ y }, (x, y) => x ^ y),
   shift({ name: '<<', small: () => -1, large: (x, y) => x << shiftCount(y) }, 1),
   shift({ name: '>>', small: (x, y) => (y > 30 ? 0 : x >> y), large: (x, y) => x >> shiftCount(y) }, -1),
   invert,

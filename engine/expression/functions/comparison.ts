@@ -17,26 +17,26 @@ import type { Datum } from '../../types/datum.ts';
 import { Decimal } from '../../types/decimal.ts';
 import type { FieldType } from '../../types/field-type.ts';
 import { parseTime, timeFromNumber } from '../../types/time-value.ts';
-import { castNode, castTo, castToText, inCollation } from '../cast/implicit-cast.ts';
+import { castNode, castTo, castToText, convertToCollation } from '../cast/implicit-cast.ts';
 import {
+  castForTimeComparison,
+  castForYearComparison,
+  castLiteralToDate,
+  castNumberToDate,
+  castNumberToTime,
   comparedDate,
-  dateLiteral,
-  dateNumber,
   exactNumber,
-  fixedTime,
-  fixedYear,
   inFixedDigits,
   isBeyondDouble,
   isPlaceholder,
   isRuntimeConstant,
-  timeNumber,
   yearAsDate,
 } from '../cast/operand-cast.ts';
-import { inOneTimeScale } from '../cast/timestamp-comparison.ts';
+import { unifyTimestampOperands } from '../cast/timestamp-comparison.ts';
 import { castToVector, isVector } from '../cast/vector-cast.ts';
 import { aggregateCollations } from '../collation-aggregation.ts';
 import { comparatorOf } from '../compare.ts';
-import { type CompiledNode, lift2, liftRows } from '../compiled-node.ts';
+import { type CompiledNode, liftRows, vectorizeBinary } from '../compiled-node.ts';
 import type { FunctionDefinition, ResolveOptions } from '../definition.ts';
 import type { CallExpression, ConstantExpression, Expression } from '../expression.ts';
 import { IMMUTABLE } from '../function-traits.ts';
@@ -49,7 +49,7 @@ import {
   timeType,
   withNullable,
 } from '../result-types.ts';
-import { commonNumericClass, isTemporalSum, numericClassOf } from './arithmetic-types.ts';
+import { commonNumericClass, isTemporalAddOrSub, numericClassOf } from './arithmetic-types.ts';
 import { compileIn } from './in-list.ts';
 import { isNumeric, isTemporal, isTextual } from './type-groups.ts';
 
@@ -57,7 +57,7 @@ export const COMPARISONS = ['=', '<=>', '<>', '<', '<=', '>', '>='] as const;
 export type ComparisonOperator = (typeof COMPARISONS)[number];
 
 const USER_VARIABLE_COERCIBILITY = 2;
-const EQUALITIES: ReadonlySet<string> = new Set(['=', '<=>', '<>', ' IN ']);
+const EQUALITY_OPERATORS: ReadonlySet<string> = new Set(['=', '<=>', '<>', ' IN ']);
 
 /** The common representation in which operands are compared. */
 type ComparisonType = 'int' | 'real' | 'decimal' | 'text' | 'datetime' | 'time' | 'year' | 'json';
@@ -99,7 +99,7 @@ function isNumberString(expression: Expression): boolean {
   return (
     (typeClass === 'string' || typeClass === 'bytes') &&
     numericClassOf(expression) === 'real' &&
-    !isTemporalSum(expression)
+    !isTemporalAddOrSub(expression)
   );
 }
 
@@ -178,18 +178,20 @@ function castOperand(
     case 'text':
       return castToText(expression, collation);
     case 'year':
-      return isYearColumn(expression) ? expression : fixedYear(expression);
+      return isYearColumn(expression) ? expression : castForYearComparison(expression);
     case 'decimal':
       return isNumberString(expression) ? exactNumber(expression) : castTo(expression, 'decimal', binaryCollation);
     case 'datetime':
       if (type.class === 'datetime') return expression;
-      if (isNumeric(type.class)) return dateNumber(expression, date);
+      if (isNumeric(type.class)) return castNumberToDate(expression, date);
       if (!textual || isPlaceholder(expression)) return castNode(expression, datetimeType(6));
-      return strict && isRuntimeConstant(expression) ? dateLiteral(expression, date) : comparedDate(expression, date);
+      return strict && isRuntimeConstant(expression)
+        ? castLiteralToDate(expression, date)
+        : comparedDate(expression, date);
     case 'time':
       if (type.class === 'time') return expression;
-      if (isNumeric(type.class)) return timeNumber(expression);
-      return textual ? fixedTime(expression) : castNode(expression, timeType(6));
+      if (isNumeric(type.class)) return castNumberToTime(expression);
+      return textual ? castForTimeComparison(expression) : castNode(expression, timeType(6));
     default: {
       // A bit literal with all bits set is negative only in arithmetic.
       const isBits = meeting === 'int' && expression.kind === 'constant' && expression.isBitLiteral;
@@ -199,7 +201,7 @@ function castOperand(
 }
 
 /** Casts the two operands of a comparison to a common type class. */
-function comparable(
+function castToComparableTypes(
   args: readonly [Expression, Expression],
   operation: string,
   options: ResolveOptions,
@@ -237,7 +239,7 @@ function listComparable(args: readonly Expression[], operation: string, options:
  * Returns the scale at which FLOAT(M,D) is compared with other fixed-scale numbers, so that 1.01 equals 1.01 although
  * the doubles differ.
  */
-function commonDigits(args: readonly Expression[]): number | undefined {
+function commonFloatDecimals(args: readonly Expression[]): number | undefined {
   if (!args.some(({ type }) => type.name === 'float' && type.scale < NOT_FIXED)) return undefined;
   const digits = args.map((arg) => (isPlaceholder(arg) ? 0 : isNumeric(arg.type.class) ? arg.type.scale : NOT_FIXED));
   const most = Math.max(...digits);
@@ -256,12 +258,12 @@ function castOperandsTo(
     meeting === 'text' ? aggregateCollations(args, operation, options, true).collation : binaryCollation;
   const date = args.find((arg) => arg.type.class === 'datetime')?.type;
   const encounter: ComparisonContext = { meeting, collation, strict, date };
-  const digits = meeting === 'real' && operation !== ' IN ' ? commonDigits(args) : undefined;
+  const digits = meeting === 'real' && operation !== ' IN ' ? commonFloatDecimals(args) : undefined;
   if (digits !== undefined) return args.map((arg) => inFixedDigits(castTo(arg, 'real', binaryCollation), digits));
   const met = args.map((arg) => castOperand(arg, encounter));
-  if (meeting === 'text') return met.map((arg) => inCollation(arg, collation));
+  if (meeting === 'text') return met.map((arg) => convertToCollation(arg, collation));
   const dependsOnZone = meeting === 'datetime' && options.hasFixedTimeZone !== true;
-  return dependsOnZone ? inOneTimeScale(met, EQUALITIES.has(operation)) : met;
+  return dependsOnZone ? unifyTimestampOperands(met, EQUALITY_OPERATORS.has(operation)) : met;
 }
 
 function commonComparisonType(args: readonly Expression[], operation: string): ComparisonType {
@@ -282,12 +284,12 @@ function commonComparisonType(args: readonly Expression[], operation: string): C
   let result: ComparisonType | undefined;
   for (const other of rest) {
     const meeting = comparisonTypeOf(first, other);
-    result = result === undefined || result === meeting ? meeting : widen(result, meeting);
+    result = result === undefined || result === meeting ? meeting : widerComparisonType(result, meeting);
   }
   return result ?? comparisonTypeOf(first, first);
 }
 
-function widen(left: ComparisonType, right: ComparisonType): ComparisonType {
+function widerComparisonType(left: ComparisonType, right: ComparisonType): ComparisonType {
   if (left === 'json' || right === 'json') return 'json';
   if (left === 'text' || right === 'text') return left === right ? 'text' : 'real';
   if (left === 'real' || right === 'real') return 'real';
@@ -296,7 +298,7 @@ function widen(left: ComparisonType, right: ComparisonType): ComparisonType {
 }
 
 /** The result of each operator for less, equal and greater. */
-const OUTCOMES: Readonly<Record<Exclude<ComparisonOperator, '<=>'>, readonly [0 | 1, 0 | 1, 0 | 1]>> = {
+const RESULTS_BY_ORDERING: Readonly<Record<Exclude<ComparisonOperator, '<=>'>, readonly [0 | 1, 0 | 1, 0 | 1]>> = {
   '=': [0, 1, 0],
   '<>': [1, 0, 1],
   '<': [1, 0, 0],
@@ -305,7 +307,7 @@ const OUTCOMES: Readonly<Record<Exclude<ComparisonOperator, '<=>'>, readonly [0 
   '>=': [0, 1, 1],
 };
 
-function define(name: ComparisonOperator): FunctionDefinition {
+function defineComparison(name: ComparisonOperator): FunctionDefinition {
   return {
     name,
     minArgs: 2,
@@ -327,7 +329,7 @@ export function compareExpressions(
   options: ResolveOptions,
   strict = true,
 ): Expression {
-  const args = comparable([left, right], name, options, strict);
+  const args = castToComparableTypes([left, right], name, options, strict);
   const nullable = name !== '<=>' && (left.type.nullable || right.type.nullable);
   return { kind: 'call', name, args, type: withNullable(booleanType(), nullable) };
 }
@@ -343,12 +345,12 @@ function compileComparison(
   a: CompiledNode,
   b: CompiledNode,
 ): CompiledNode {
-  const [less, equal, greater] = OUTCOMES[name];
+  const [less, equal, greater] = RESULTS_BY_ORDERING[name];
   const traits = { type: call.type, pure: true, quiet: true };
   if (isNumberLike(call))
-    return lift2(traits, a, b, (_context, x: number, y: number) => (x < y ? less : x > y ? greater : equal));
+    return vectorizeBinary(traits, a, b, (_context, x: number, y: number) => (x < y ? less : x > y ? greater : equal));
   const compare = comparatorOf(call.args[0]!.type);
-  return lift2(traits, a, b, (_context, x: Datum, y: Datum) => {
+  return vectorizeBinary(traits, a, b, (_context, x: Datum, y: Datum) => {
     const order = compare(x, y);
     return order < 0 ? less : order > 0 ? greater : equal;
   });
@@ -364,7 +366,7 @@ function compileNullSafe(call: CallExpression, a: CompiledNode, b: CompiledNode)
   });
 }
 
-function call(name: string, args: readonly Expression[]): Expression {
+function makeCallExpression(name: string, args: readonly Expression[]): Expression {
   return {
     kind: 'call',
     name,
@@ -384,7 +386,7 @@ const between: FunctionDefinition = {
   traits: IMMUTABLE,
   resolve: (args, options) => {
     const [value, low, high] = listComparable(args, 'between', options) as [Expression, Expression, Expression];
-    return call('and', [call('>=', [value, low]), call('<=', [value, high])]);
+    return makeCallExpression('and', [makeCallExpression('>=', [value, low]), makeCallExpression('<=', [value, high])]);
   },
   compile: () => {
     throw new Error('BETWEEN must be rewritten into comparisons before it is evaluated');
@@ -414,15 +416,16 @@ const inList: FunctionDefinition = {
     const [value, ...items] = args as [Expression, ...Expression[]];
     if (items.length === 1) return compareExpressions('=', value, items[0]!, options);
     const areAlike = args.every(({ type }) => isTextual(type.class)) || args.some(({ type }) => type.class === 'json');
-    if (areAlike || hasOneComparisonType(value, items)) return call('in', listComparable(args, ' IN ', options));
+    if (areAlike || hasOneComparisonType(value, items))
+      return makeCallExpression('in', listComparable(args, ' IN ', options));
     const pairs = items.map((item) => listComparable([value, item], ' IN ', options));
     const classes = new Set(pairs.filter((_, i) => items[i]!.type.class !== 'null').map(([left]) => left!.type.class));
     if (classes.size > 1)
-      return call(
+      return makeCallExpression(
         'or',
-        pairs.map((pair) => call('=', pair)),
+        pairs.map((pair) => makeCallExpression('=', pair)),
       );
-    return call('in', listComparable(args, ' IN ', options));
+    return makeCallExpression('in', listComparable(args, ' IN ', options));
   },
   compile: compileIn,
 };
@@ -443,21 +446,25 @@ export function compareRows(
   switch (name) {
     case '=':
     case '<=>':
-      return call(
+      return makeCallExpression(
         'and',
         left.map((_, i) => compareAt(name, i)),
       );
     case '<>':
-      return call(
+      return makeCallExpression(
         'or',
         left.map((_, i) => compareAt('<>', i)),
       );
     default: {
       const strict = name[0] as '<' | '>';
       const rest = compareRows(name, left.slice(1), right.slice(1), options);
-      return call('or', [compareAt(strict, 0), call('and', [compareAt('=', 0), rest])]);
+      return makeCallExpression('or', [compareAt(strict, 0), makeCallExpression('and', [compareAt('=', 0), rest])]);
     }
   }
 }
 
-export const comparisonFunctions: readonly FunctionDefinition[] = [...COMPARISONS.map(define), between, inList];
+export const comparisonFunctions: readonly FunctionDefinition[] = [
+  ...COMPARISONS.map(defineComparison),
+  between,
+  inList,
+];

@@ -6,8 +6,8 @@
 import type { Datum } from '../../types/datum.ts';
 import { Decimal } from '../../types/decimal.ts';
 import type { FieldType } from '../../types/field-type.ts';
-import { castNode, castTo, castToText, fractionOf, jsonText } from '../cast/implicit-cast.ts';
-import { dateOrText } from '../cast/operand-cast.ts';
+import { castNode, castTo, castToText, fractionalSecondsPrecision, jsonText } from '../cast/implicit-cast.ts';
+import { dateStringWithFallback } from '../cast/operand-cast.ts';
 import { coercibilityOf } from '../collation-aggregation.ts';
 import { comparatorOf } from '../compare.ts';
 import { type CompiledNode, liftMany, liftRows, type RowFunction } from '../compiled-node.ts';
@@ -29,7 +29,7 @@ interface ControlSpec {
   readonly row: (call: CallExpression, args: readonly CompiledNode[]) => RowFunction;
 }
 
-function control(spec: ControlSpec): FunctionDefinition {
+function defineControlFlow(spec: ControlSpec): FunctionDefinition {
   const { name, minArgs, maxArgs, resolve } = spec;
   return {
     name,
@@ -42,7 +42,7 @@ function control(spec: ControlSpec): FunctionDefinition {
 }
 
 /** IF and CASE return BIT values as bytes. The other functions return them as numbers. */
-function inDigits(type: FieldType): FieldType {
+function withBitAsNumber(type: FieldType): FieldType {
   return type.name === 'bit' ? { ...type, inDigits: true } : withoutYearZerofill(type);
 }
 
@@ -60,7 +60,7 @@ function aggregatedCall(
   nullable?: boolean,
 ): Expression {
   const { type: common, coercibility } = aggregateTypes(values, name, options);
-  const type = name === 'if' ? withoutYearZerofill(common) : inDigits(common);
+  const type = name === 'if' ? withoutYearZerofill(common) : withBitAsNumber(common);
   return {
     kind: 'call',
     name,
@@ -75,7 +75,7 @@ function branchCondition(condition: Expression): Expression {
   return condition.type.class === 'json' ? castTo(condition, 'real', binaryCollation) : asTruthValue(condition);
 }
 
-const ifFunction = control({
+const ifFunction = defineControlFlow({
   name: 'if',
   minArgs: 3,
   maxArgs: 3,
@@ -88,7 +88,7 @@ const ifFunction = control({
 });
 
 function firstNonNull(name: string, minArgs: number, maxArgs: number): FunctionDefinition {
-  return control({
+  return defineControlFlow({
     name,
     minArgs,
     maxArgs,
@@ -114,7 +114,7 @@ function firstNonNull(name: string, minArgs: number, maxArgs: number): FunctionD
 }
 
 /** NULLIF(a, b) returns a unless the two are equal. The bound call has two arguments: the value and the comparison. */
-const nullIf = control({
+const nullIf = defineControlFlow({
   name: 'nullif',
   minArgs: 2,
   maxArgs: 2,
@@ -137,7 +137,7 @@ const nullIf = control({
 });
 
 /** The searched CASE. Its arguments are (condition, value) pairs and an optional ELSE value. */
-const caseFunction = control({
+const caseFunction = defineControlFlow({
   name: 'case',
   minArgs: 2,
   maxArgs: Number.POSITIVE_INFINITY,
@@ -197,11 +197,11 @@ function caseComparison(operand: Expression, value: Expression, options: Resolve
 }
 
 /** Returns the type in which GREATEST and LEAST compare a mix of dates with strings or numbers. */
-function commonDate(args: readonly Expression[]): FieldType | undefined {
+function commonDateType(args: readonly Expression[]): FieldType | undefined {
   const dates = args.filter((arg) => arg.type.class === 'datetime');
   if (dates.length === 0 || args.some((arg) => arg.type.class === 'json')) return undefined;
   if (dates.every((arg) => arg.type.name === 'date')) return dateType();
-  return datetimeType(Math.max(...args.map(fractionOf)));
+  return datetimeType(Math.max(...args.map(fractionalSecondsPrecision)));
 }
 
 /** GREATEST and LEAST compare JSON values by their text, so 9 is greater than 10. */
@@ -210,7 +210,7 @@ function compareTexts(left: Datum, right: Datum): number {
   return a < b ? -1 : a > b ? 1 : 0;
 }
 
-function extreme(name: 'greatest' | 'least', sign: 1 | -1): FunctionDefinition {
+function defineGreatestOrLeast(name: 'greatest' | 'least', sign: 1 | -1): FunctionDefinition {
   return {
     name,
     minArgs: 2,
@@ -218,13 +218,13 @@ function extreme(name: 'greatest' | 'least', sign: 1 | -1): FunctionDefinition {
     traits: IMMUTABLE,
     resolve: (args, options) => {
       const { type: common, coercibility } = aggregateTypes(args, name, options);
-      const type = inDigits(common);
-      const date = type.class === 'string' || type.class === 'bytes' ? commonDate(args) : undefined;
+      const type = withBitAsNumber(common);
+      const date = type.class === 'string' || type.class === 'bytes' ? commonDateType(args) : undefined;
       const converted = args.map((arg) => castToAggregated(arg, type));
       const call: Expression = { kind: 'call', name, args: converted, type, coercibility };
       if (date === undefined) return call;
       const dates = args.map((arg) => castNode(arg, date));
-      return dateOrText({ kind: 'call', name, args: dates, type: withNullable(date, true) }, call);
+      return dateStringWithFallback({ kind: 'call', name, args: dates, type: withNullable(date, true) }, call);
     },
     compile: (call, args) => {
       const compare = call.type.class === 'json' ? compareTexts : comparatorOf(call.type);
@@ -279,7 +279,7 @@ export const controlFunctions: readonly FunctionDefinition[] = [
   nullIf,
   caseFunction,
   simpleCase,
-  extreme('greatest', 1),
-  extreme('least', -1),
+  defineGreatestOrLeast('greatest', 1),
+  defineGreatestOrLeast('least', -1),
   intervalFunction,
 ];

@@ -8,10 +8,16 @@ import { Decimal } from '../../types/decimal.ts';
 import type { FieldType } from '../../types/field-type.ts';
 import { clampTime, timeText } from '../../types/time-value.ts';
 import { converter } from '../cast/cast.ts';
-import { castNode, castTo, fractionOf, numericFractionOf, withDateOfToday } from '../cast/implicit-cast.ts';
+import {
+  castNode,
+  castTo,
+  fractionalSecondsPrecision,
+  numericFractionOf,
+  withDateOfToday,
+} from '../cast/implicit-cast.ts';
 import { dateTextOfJson } from '../cast/operand-cast.ts';
 import { isYearColumn, textToDateTime, textToTime } from '../cast/temporal-cast.ts';
-import { lift2 } from '../compiled-node.ts';
+import { vectorizeBinary } from '../compiled-node.ts';
 import type { FunctionDefinition, ResolveOptions } from '../definition.ts';
 import { reportDataError } from '../diagnostics.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
@@ -24,7 +30,7 @@ import {
   decimalType,
   stringType,
   timeType,
-  wholeType,
+  widestIntegerType,
   withNullable,
 } from '../result-types.ts';
 import { scalar } from '../scalar.ts';
@@ -43,26 +49,26 @@ import { isTemporal } from './type-groups.ts';
 type Int = number | bigint;
 
 /** The functions that add an interval to a date, or subtract one. */
-export const DATE_SUM_SIGNS: Readonly<Record<string, 1 | -1>> = { date_add: 1, adddate: 1, date_sub: -1, subdate: -1 };
+export const DATE_ADD_SIGNS: Readonly<Record<string, 1 | -1>> = { date_add: 1, adddate: 1, date_sub: -1, subdate: -1 };
 
 function unitOf(expression: Expression | undefined): string {
   return expression?.kind === 'constant' ? String(expression.value).toLowerCase() : 'day';
 }
 
-function castAmount(amount: Expression, unit: string, options: ResolveOptions): Expression {
+function castIntervalAmount(amount: Expression, unit: string, options: ResolveOptions): Expression {
   if (isCompositeUnit(unit)) return castTo(amount, 'text', options.collationConnection);
   return castTo(amount, unit === 'second' ? 'decimal' : 'int', options.collationConnection);
 }
 
 /** Returns the fractional seconds precision of a temporal value plus an interval. */
-function sumScale(value: Expression, amount: Expression, unit: string): number {
+function dateAddScale(value: Expression, amount: Expression, unit: string): number {
   const own = value.type.class === 'datetime' || value.type.class === 'time' ? value.type.scale : 0;
   if (hasMicroseconds(unit)) return 6;
   return unit === 'second' ? Math.max(own, numericFractionOf(amount)) : own;
 }
 
-function sumType(value: Expression, amount: Expression, unit: string, options: ResolveOptions): FieldType {
-  const scale = sumScale(value, amount, unit);
+function dateAddResultType(value: Expression, amount: Expression, unit: string, options: ResolveOptions): FieldType {
+  const scale = dateAddScale(value, amount, unit);
   if (value.type.class === 'datetime') {
     return value.type.name === 'date' && isDateUnit(unit) ? dateType() : datetimeType(scale);
   }
@@ -73,14 +79,14 @@ function sumType(value: Expression, amount: Expression, unit: string, options: R
 }
 
 /** Converts an operand of DATE_ADD that has no temporal type to a string of `type`. */
-function dateText(value: Expression, type: FieldType): Expression {
+function castDateOperandToString(value: Expression, type: FieldType): Expression {
   if (value.type.class === 'json') return dateTextOfJson(value, type);
   const date = isYearColumn(value.type) ? castNode(value, datetimeType(0)) : withDateOfToday(value);
   return castTo(date, 'text', type.collation);
 }
 
 /** Defines DATE_ADD(value, INTERVAL amount unit) or DATE_SUB. The unit is passed as a constant last argument. */
-function dateSum(name: string, sign: 1 | -1): FunctionDefinition {
+function defineDateAdd(name: string, sign: 1 | -1): FunctionDefinition {
   return {
     name,
     minArgs: 2,
@@ -89,26 +95,26 @@ function dateSum(name: string, sign: 1 | -1): FunctionDefinition {
     resolve: (args, options) => {
       const [value, amount, unitArgument] = args as [Expression, Expression, Expression | undefined];
       const unit = unitOf(unitArgument);
-      const type = withNullable(sumType(value, amount, unit, options), true);
+      const type = withNullable(dateAddResultType(value, amount, unit, options), true);
       const operand =
         type.class === 'string'
-          ? dateText(value, type)
+          ? castDateOperandToString(value, type)
           : castTo(value, type.class as 'datetime' | 'time', options.collationConnection);
       const unitConstant: Expression = {
         kind: 'constant',
         value: unit,
         type: stringType(unit.length, options.collationConnection),
       };
-      return { kind: 'call', name, args: [operand, castAmount(amount, unit, options), unitConstant], type };
+      return { kind: 'call', name, args: [operand, castIntervalAmount(amount, unit, options), unitConstant], type };
     },
     compile: (call, args) => {
-      const body = sumBody(call, sign);
-      return lift2({ type: call.type, pure: true }, args[0]!, args[1]!, body);
+      const body = dateAddEvaluator(call, sign);
+      return vectorizeBinary({ type: call.type, pure: true }, args[0]!, args[1]!, body);
     },
   };
 }
 
-function sumBody(
+function dateAddEvaluator(
   call: CallExpression,
   sign: 1 | -1,
 ): (context: EvaluationContext, value: Datum, amount: Datum) => Datum {
@@ -198,19 +204,25 @@ const timestampDiff = scalar({
       }
       const micros = BigInt(days) * BigInt(MICROS_PER_DAY) + BigInt(to.micros - from.micros);
       const seconds = Number(micros / BigInt(MICROS_PER_SECOND));
-      return Math.trunc(seconds / SECONDS_OF[unit]!) + 0;
+      return Math.trunc(seconds / SECONDS_PER_UNIT[unit]!) + 0;
     };
   },
 });
 
-const SECONDS_OF: Readonly<Record<string, number>> = { second: 1, minute: 60, hour: 3600, day: 86_400, week: 604_800 };
+const SECONDS_PER_UNIT: Readonly<Record<string, number>> = {
+  second: 1,
+  minute: 60,
+  hour: 3600,
+  day: 86_400,
+  week: 604_800,
+};
 
 /** TIMESTAMPADD(unit, amount, value) is DATE_ADD with its arguments reordered. */
 const timestampAdd: FunctionDefinition = {
-  ...dateSum('date_add', 1),
+  ...defineDateAdd('date_add', 1),
   name: 'timestampadd',
   minArgs: 3,
-  resolve: ([unit, amount, value], options) => dateSum('date_add', 1).resolve([value!, amount!, unit!], options),
+  resolve: ([unit, amount, value], options) => defineDateAdd('date_add', 1).resolve([value!, amount!, unit!], options),
 };
 
 /** Reads an argument of TIMEDIFF or ADDTIME as a datetime or a time. For a string, its format decides. */
@@ -226,18 +238,18 @@ function temporalArgument(arg: Expression, options: ResolveOptions): Expression 
   if (typeClass === 'datetime' || typeClass === 'time') return arg;
   if (typeClass === 'string' || typeClass === 'bytes') return castTo(arg, 'text', options.collationConnection);
   const isNumber = typeClass === 'int' || typeClass === 'decimal' || typeClass === 'real';
-  const mayHaveDate = isNumber && (typeClass === 'real' || arg.type.length >= DATE_TIME_DIGITS);
+  const mayHaveDate = isNumber && (typeClass === 'real' || arg.type.length >= MIN_DATETIME_NUMBER_DIGITS);
   return castTo(arg, mayHaveDate ? 'decimal' : 'time', options.collationConnection);
 }
 
 /** A number with this many digits has a date and a time, such as 10101000000 for the first second of 2001. */
-const DATE_TIME_DIGITS = 11;
-const NUMBER: Expression = { kind: 'column', index: 0, type: decimalType(65, 6), name: '' };
-const numberToTime = converter(NUMBER, timeType(6));
-const numberToDateTime = converter(NUMBER, datetimeType(6));
+const MIN_DATETIME_NUMBER_DIGITS = 11;
+const DUMMY_DECIMAL_COLUMN: Expression = { kind: 'column', index: 0, type: decimalType(65, 6), name: '' };
+const numberToTime = converter(DUMMY_DECIMAL_COLUMN, timeType(6));
+const numberToDateTime = converter(DUMMY_DECIMAL_COLUMN, datetimeType(6));
 
 function temporalOfNumber(context: EvaluationContext, value: Decimal): DateTime | number | null {
-  const hasDate = value.toNumber() >= 10 ** (DATE_TIME_DIGITS - 1);
+  const hasDate = value.toNumber() >= 10 ** (MIN_DATETIME_NUMBER_DIGITS - 1);
   return (hasDate ? numberToDateTime : numberToTime)(context, value) as DateTime | number | null;
 }
 
@@ -250,20 +262,23 @@ const timeDiff: FunctionDefinition = {
     kind: 'call',
     name: 'timediff',
     args: args.map((arg) => temporalArgument(arg, options)),
-    type: withNullable(timeType(Math.max(...args.map(fractionOf))), true),
+    type: withNullable(timeType(Math.max(...args.map(fractionalSecondsPrecision))), true),
   }),
   compile: (call, args) =>
-    lift2({ type: call.type, pure: true }, args[0]!, args[1]!, (context, x: Datum, y: Datum) => {
+    vectorizeBinary({ type: call.type, pure: true }, args[0]!, args[1]!, (context, x: Datum, y: Datum) => {
       const left = temporalOf(context, x);
       const right = temporalOf(context, y);
       if (left === null || right === null) return null;
-      if (typeof left === 'number' && typeof right === 'number') return clamped(context, left - right);
+      if (typeof left === 'number' && typeof right === 'number') return clampToTimeRange(context, left - right);
       if (typeof left === 'number' || typeof right === 'number') return null;
-      return clamped(context, (left.dayNumber - right.dayNumber) * MICROS_PER_DAY + left.micros - right.micros);
+      return clampToTimeRange(
+        context,
+        (left.dayNumber - right.dayNumber) * MICROS_PER_DAY + left.micros - right.micros,
+      );
     }),
 };
 
-function clamped(context: EvaluationContext, micros: number): number {
+function clampToTimeRange(context: EvaluationContext, micros: number): number {
   const value = clampTime(micros);
   if (value !== micros)
     reportDataError(
@@ -274,7 +289,7 @@ function clamped(context: EvaluationContext, micros: number): number {
 }
 
 /** ADDTIME and SUBTIME. */
-function timeSum(name: string, sign: 1 | -1): FunctionDefinition {
+function defineAddTime(name: string, sign: 1 | -1): FunctionDefinition {
   return {
     name,
     minArgs: 2,
@@ -282,7 +297,7 @@ function timeSum(name: string, sign: 1 | -1): FunctionDefinition {
     traits: IMMUTABLE,
     resolve: ([value, amount], options) => {
       const operand = temporalArgument(value!, options);
-      const scale = Math.max(fractionOf(value!), fractionOf(amount!));
+      const scale = Math.max(fractionalSecondsPrecision(value!), fractionalSecondsPrecision(amount!));
       const type =
         operand.type.class === 'string' || !isTemporal(value!.type.class)
           ? stringType(29, options.collationConnection)
@@ -297,11 +312,13 @@ function timeSum(name: string, sign: 1 | -1): FunctionDefinition {
       };
     },
     compile: (call, args) =>
-      lift2({ type: call.type, pure: true }, args[0]!, args[1]!, (context, x: Datum, micros: number) => {
+      vectorizeBinary({ type: call.type, pure: true }, args[0]!, args[1]!, (context, x: Datum, micros: number) => {
         const value = temporalOf(context, x);
         if (value === null) return null;
         const sum =
-          typeof value === 'number' ? clamped(context, value + sign * micros) : plusTime(context, value, sign * micros);
+          typeof value === 'number'
+            ? clampToTimeRange(context, value + sign * micros)
+            : plusTime(context, value, sign * micros);
         if (sum === null || call.type.class !== 'string') return sum;
         if (typeof sum !== 'number') return dateTimeText(sum);
         return timeText(sum, sum % MICROS_PER_SECOND === 0 ? 0 : 6);
@@ -322,7 +339,7 @@ function checkedPeriod(name: string, period: Int): number {
 }
 
 export const dateArithmeticFunctions: readonly FunctionDefinition[] = [
-  ...Object.entries(DATE_SUM_SIGNS).map(([name, sign]) => dateSum(name, sign)),
+  ...Object.entries(DATE_ADD_SIGNS).map(([name, sign]) => defineDateAdd(name, sign)),
   timestampAdd,
   timestampDiff,
   scalar({
@@ -333,13 +350,13 @@ export const dateArithmeticFunctions: readonly FunctionDefinition[] = [
     evaluate: (_context, left, right) => dayDifference(left, right),
   }),
   timeDiff,
-  timeSum('addtime', 1),
-  timeSum('subtime', -1),
+  defineAddTime('addtime', 1),
+  defineAddTime('subtime', -1),
   scalar({
     name: 'period_add',
     traits: IMMUTABLE,
     args: ['int', 'int'],
-    result: wholeType(),
+    result: widestIntegerType(),
     evaluate: (_context, period, months) => {
       if (period === 0) return 0;
       // A period before the year 0 wraps around as an unsigned 64-bit number.
@@ -354,7 +371,7 @@ export const dateArithmeticFunctions: readonly FunctionDefinition[] = [
     name: 'period_diff',
     traits: IMMUTABLE,
     args: ['int', 'int'],
-    result: wholeType(),
+    result: widestIntegerType(),
     evaluate: (_context, left, right) => checkedPeriod('period_diff', left) - checkedPeriod('period_diff', right),
   }),
 ];

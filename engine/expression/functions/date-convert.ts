@@ -10,11 +10,11 @@ import { Decimal } from '../../types/decimal.ts';
 import type { FieldType } from '../../types/field-type.ts';
 import { clampTime, MAX_TIME_MICROS, timeText } from '../../types/time-value.ts';
 import { fixedTimeZone, type TimeZone } from '../../types/time-zone.ts';
-import { isRefusedZero } from '../cast/explicit-cast.ts';
-import { castTo, fractionOf, numericFractionOf } from '../cast/implicit-cast.ts';
+import { isRejectedZeroDate } from '../cast/explicit-cast.ts';
+import { castTo, fractionalSecondsPrecision, numericFractionOf } from '../cast/implicit-cast.ts';
 import { localDateTime } from '../cast/temporal-cast.ts';
-import { lift1, lift2, liftNullary, liftRows } from '../compiled-node.ts';
-import type { FunctionDefinition, ResultRequest } from '../definition.ts';
+import { liftNullary, liftRows, vectorizeBinary, vectorizeUnary } from '../compiled-node.ts';
+import type { FunctionDefinition, ResultTypeInputs } from '../definition.ts';
 import { reportDataError } from '../diagnostics.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
 import type { Expression } from '../expression.ts';
@@ -27,7 +27,7 @@ import {
   stringType,
   textLength,
   timeType,
-  wholeType,
+  widestIntegerType,
   withNullable,
 } from '../result-types.ts';
 import { scalar } from '../scalar.ts';
@@ -52,16 +52,16 @@ const SPECIFIER_LENGTHS: Readonly<Record<string, number>> = {
   T: 8,
   f: 6,
 };
-const TWO_DIGITS = 'uUvVymdhiIlpSsce';
+const TWO_CHARACTER_SPECIFIERS = 'uUvVymdhiIlpSsce';
 
 function formattedLength(format: string): number {
   let length = 0;
   for (const [, mark] of format.matchAll(/%([\s\S])|[\s\S]/gu))
-    length += mark === undefined ? 1 : (SPECIFIER_LENGTHS[mark] ?? (TWO_DIGITS.includes(mark) ? 2 : 1));
+    length += mark === undefined ? 1 : (SPECIFIER_LENGTHS[mark] ?? (TWO_CHARACTER_SPECIFIERS.includes(mark) ? 2 : 1));
   return length;
 }
 
-function formattedText({ originals, options }: ResultRequest): FieldType {
+function formatResultType({ originals, options }: ResultTypeInputs): FieldType {
   const format = originals.at(-1)!;
   if (format.kind === 'constant' && typeof format.value === 'string')
     return withNullable(stringType(formattedLength(format.value), options.collationConnection), true);
@@ -72,7 +72,7 @@ const dateFormat = scalar({
   name: 'date_format',
   traits: IMMUTABLE,
   args: ['datetime', 'text'],
-  result: formattedText,
+  result: formatResultType,
   evaluate: (context, value, format) => (format === '' ? null : formatDateTime(value, format, context)),
 });
 
@@ -80,7 +80,7 @@ const timeFormat = scalar({
   name: 'time_format',
   traits: IMMUTABLE,
   args: ['time', 'text'],
-  result: formattedText,
+  result: formatResultType,
   evaluate: (_context, value, format) => formatTime(value, format),
 });
 
@@ -140,16 +140,18 @@ const fromUnixTime: FunctionDefinition = {
   compile: (call, args) => {
     const traits = { type: call.type, pure: true };
     if (args.length === 1) {
-      return lift1(traits, args[0]!, (context, seconds: Decimal) => fromSeconds(context, seconds, call.type.scale));
+      return vectorizeUnary(traits, args[0]!, (context, seconds: Decimal) =>
+        fromUnixSeconds(context, seconds, call.type.scale),
+      );
     }
-    return lift2(traits, args[0]!, args[1]!, (context, seconds: Decimal, format: string) => {
-      const value = fromSeconds(context, seconds, 6);
+    return vectorizeBinary(traits, args[0]!, args[1]!, (context, seconds: Decimal, format: string) => {
+      const value = fromUnixSeconds(context, seconds, 6);
       return value === null ? null : formatDateTime(value, format, context);
     });
   },
 };
 
-function fromSeconds(context: EvaluationContext, seconds: Decimal, fsp: number): DateTime | null {
+function fromUnixSeconds(context: EvaluationContext, seconds: Decimal, fsp: number): DateTime | null {
   const rounded = seconds.round(6);
   const whole = rounded.truncate(0);
   if (rounded.sign < 0 || whole.toNumber() > MAX_UNIX_SECONDS) return null;
@@ -168,10 +170,10 @@ const unixTimestamp: FunctionDefinition = {
   traits: STABLE,
   resolve: ([value], options) => {
     if (value === undefined) {
-      return { kind: 'call', name: 'unix_timestamp', args: [], type: withNullable(wholeType(), false) };
+      return { kind: 'call', name: 'unix_timestamp', args: [], type: withNullable(widestIntegerType(), false) };
     }
-    const fsp = fractionOf(value);
-    const type = fsp === 0 ? wholeType() : decimalType(11 + fsp, fsp);
+    const fsp = fractionalSecondsPrecision(value);
+    const type = fsp === 0 ? widestIntegerType() : decimalType(11 + fsp, fsp);
     return {
       kind: 'call',
       name: 'unix_timestamp',
@@ -271,18 +273,18 @@ const timestamp = scalar({
   traits: IMMUTABLE,
   args: ['datetime', 'time'],
   optional: 1,
-  result: ({ originals }) => withNullable(datetimeType(Math.max(...originals.map(fractionOf))), true),
+  result: ({ originals }) => withNullable(datetimeType(Math.max(...originals.map(fractionalSecondsPrecision))), true),
   bind: (call) => (context: EvaluationContext, value: DateTime, micros?: number) => {
-    if (isRefusedZero(context, value, call.args[0]!.type)) return null;
+    if (isRejectedZeroDate(context, value, call.args[0]!.type)) return null;
     return micros === undefined ? value : plusTime(context, value, micros);
   },
 });
 
-const OFFSET = /^([+-])(\d{1,2}):(\d{2})$/;
+const ZONE_OFFSET_PATTERN = /^([+-])(\d{1,2}):(\d{2})$/;
 
 /** Resolves a time zone given as a fixed offset, as SYSTEM, or by a name that the host knows. */
 export function zoneNamed(context: EvaluationContext, name: string): TimeZone | undefined {
-  const offset = OFFSET.exec(name);
+  const offset = ZONE_OFFSET_PATTERN.exec(name);
   if (offset !== null) {
     const seconds = (Number(offset[2]) * 3600 + Number(offset[3]) * 60) * (offset[1] === '-' ? -1 : 1);
     if (Math.abs(seconds) > 14 * 3600) return undefined;
@@ -296,7 +298,7 @@ const convertTz = scalar({
   name: 'convert_tz',
   args: ['datetime', 'text', 'text'],
   traits: DEPENDS_ON_SETTINGS,
-  result: ({ originals }) => withNullable(datetimeType(fractionOf(originals[0]!)), true),
+  result: ({ originals }) => withNullable(datetimeType(fractionalSecondsPrecision(originals[0]!)), true),
   evaluate: (context, value, fromName, toName) => {
     const from = zoneNamed(context, fromName);
     const to = zoneNamed(context, toName);
@@ -309,7 +311,7 @@ const convertTz = scalar({
   },
 });
 
-const FORMATS: Readonly<Record<string, readonly [string, string, string]>> = {
+const GET_FORMAT_STRINGS: Readonly<Record<string, readonly [string, string, string]>> = {
   usa: ['%m.%d.%Y', '%h:%i:%s %p', '%Y-%m-%d %H.%i.%s'],
   jis: ['%Y-%m-%d', '%H:%i:%s', '%Y-%m-%d %H:%i:%s'],
   iso: ['%Y-%m-%d', '%H:%i:%s', '%Y-%m-%d %H:%i:%s'],
@@ -324,7 +326,7 @@ const getFormat = scalar({
   args: ['text', 'text'],
   result: ({ options }) => withNullable(stringType(17, options.collationConnection), true),
   evaluate: (_context, kind, region) => {
-    const formats = FORMATS[region.toLowerCase()];
+    const formats = GET_FORMAT_STRINGS[region.toLowerCase()];
     if (formats === undefined) return null;
     return formats[kind.toLowerCase() === 'date' ? 0 : kind.toLowerCase() === 'time' ? 1 : 2];
   },

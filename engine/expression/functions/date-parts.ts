@@ -11,11 +11,11 @@ import {
 } from '../../types/date-time.ts';
 import type { Datum } from '../../types/datum.ts';
 import type { FieldType } from '../../types/field-type.ts';
-import { strictDate } from '../cast/explicit-cast.ts';
-import { castTo, fractionOf } from '../cast/implicit-cast.ts';
+import { enforceNoZeroInDate } from '../cast/explicit-cast.ts';
+import { castTo, fractionalSecondsPrecision } from '../cast/implicit-cast.ts';
 import { localDateTime, statementDateTime } from '../cast/temporal-cast.ts';
 import { liftNullary } from '../compiled-node.ts';
-import type { FunctionDefinition, ResultRule } from '../definition.ts';
+import type { FunctionDefinition, ResultTypeRule } from '../definition.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
 import type { Expression } from '../expression.ts';
 import { IMMUTABLE, STABLE, VOLATILE } from '../function-traits.ts';
@@ -28,7 +28,7 @@ import { weekFlags, weekOf, yearWeekFlags } from '../temporal/week.ts';
 type Int = number | bigint;
 
 /** Defines a current-time function. Its only argument is the fractional seconds precision. */
-function clock(
+function defineCurrentTimeFunction(
   name: string,
   typeOf: (fsp: number) => FieldType,
   evaluate: (context: EvaluationContext, fsp: number) => Datum,
@@ -57,12 +57,12 @@ function utcDateTime(context: EvaluationContext): DateTime {
 }
 
 const now = (context: EvaluationContext, fsp: number) => statementDateTime(context).truncateTo(fsp);
-const date = () => dateType();
+const dateResultType = () => dateType();
 
 /** Defines a function that extracts a value from a date or datetime. */
 function datePart(
   name: string,
-  result: ResultRule,
+  result: ResultTypeRule,
   evaluate: (value: DateTime, context: EvaluationContext) => Datum,
 ): FunctionDefinition {
   return scalar({
@@ -112,11 +112,11 @@ function timePart(name: string, length: number, evaluate: (magnitude: number) =>
 }
 
 /** Wraps `evaluate` to return NULL for dates with zero parts. */
-function realDate(evaluate: (value: DateTime, context: EvaluationContext) => Datum): typeof evaluate {
+function nullIfZeroInDate(evaluate: (value: DateTime, context: EvaluationContext) => Datum): typeof evaluate {
   return (value, context) => (value.hasZeroPart ? null : evaluate(value, context));
 }
 
-const int = (length: number) => bigintType(false, length);
+const integerResultType = (length: number) => bigintType(false, length);
 
 /** A mode of NULL counts as 0. */
 function withWeekMode(definition: FunctionDefinition): FunctionDefinition {
@@ -138,14 +138,14 @@ const week = scalar({
   traits: IMMUTABLE,
   args: ['datetime', 'int'],
   optional: 1,
-  result: withNullable(int(3), true),
+  result: withNullable(integerResultType(3), true),
   evaluate: (context: EvaluationContext, value: DateTime, mode?: Int) =>
     value.hasZeroPart
       ? null
-      : weekOf(value, weekFlags(mode === undefined ? defaultWeek(context) : Number(mode) & 7)).week,
+      : weekOf(value, weekFlags(mode === undefined ? defaultWeekMode(context) : Number(mode) & 7)).week,
 });
 
-function defaultWeek(context: EvaluationContext): number {
+function defaultWeekMode(context: EvaluationContext): number {
   return Number(context.session.systemVariable(undefined, 'default_week_format').value ?? 0);
 }
 
@@ -154,7 +154,7 @@ const yearWeek = scalar({
   traits: IMMUTABLE,
   args: ['datetime', 'int'],
   optional: 1,
-  result: withNullable(int(7), true),
+  result: withNullable(integerResultType(7), true),
   evaluate: (_context: EvaluationContext, value: DateTime, mode: Int = 0) => {
     if (value.hasZeroPart) return null;
     const { year, week: number } = weekOf(value, yearWeekFlags(Number(mode) & 7));
@@ -163,7 +163,7 @@ const yearWeek = scalar({
 });
 
 /** The display length of EXTRACT's result for each unit, including a sign. */
-const LENGTHS: Readonly<Record<string, number>> = {
+const EXTRACT_RESULT_LENGTHS: Readonly<Record<string, number>> = {
   year: 5,
   quarter: 2,
   month: 3,
@@ -192,13 +192,13 @@ const extract: FunctionDefinition = {
     name: 'extract',
     traits: IMMUTABLE,
     args: ['any', 'any'],
-    result: withNullable(int(21), true),
+    result: withNullable(integerResultType(21), true),
     bind: (call) => {
       const [unit, value] = call.args as [Expression, Expression];
       const name = unit.kind === 'constant' ? String(unit.value) : '';
       if (value.type.class === 'time') {
         return (_context, _unit, micros) => {
-          const magnitude = extractClock(name, Math.abs(micros as number));
+          const magnitude = extractTimePart(name, Math.abs(micros as number));
           return (micros as number) < 0 ? 0 - magnitude : magnitude;
         };
       }
@@ -220,7 +220,7 @@ const extract: FunctionDefinition = {
       kind: 'call',
       name: 'extract',
       args: [unit!, converted],
-      type: withNullable(int(LENGTHS[name] ?? 21), true),
+      type: withNullable(integerResultType(EXTRACT_RESULT_LENGTHS[name] ?? 21), true),
     };
   },
 };
@@ -240,14 +240,14 @@ function extractDate(unit: string, value: DateTime): number | null {
     case 'day':
       return value.day;
     default: {
-      const clockValue = extractClock(unit, value.micros);
-      return unit.startsWith('day_') ? value.day * clockUnit(unit) + clockValue : clockValue;
+      const clockValue = extractTimePart(unit, value.micros);
+      return unit.startsWith('day_') ? value.day * dayMultiplier(unit) + clockValue : clockValue;
     }
   }
 }
 
 /** Returns the multiplier of the day in the result of a DAY_… unit. */
-function clockUnit(unit: string): number {
+function dayMultiplier(unit: string): number {
   switch (unit) {
     case 'day_hour':
       return 100;
@@ -260,7 +260,7 @@ function clockUnit(unit: string): number {
   }
 }
 
-function extractClock(unit: string, micros: number): number {
+function extractTimePart(unit: string, micros: number): number {
   const hour = Math.floor(micros / MICROS_PER_HOUR);
   const minute = Math.floor(micros / MICROS_PER_MINUTE) % 60;
   const second = Math.floor(micros / MICROS_PER_SECOND) % 60;
@@ -294,68 +294,72 @@ function extractClock(unit: string, micros: number): number {
 }
 
 export const datePartFunctions: readonly FunctionDefinition[] = [
-  clock('now', datetimeType, now),
-  clock('current_timestamp', datetimeType, now),
-  clock('localtime', datetimeType, now),
-  clock('localtimestamp', datetimeType, now),
-  clock(
+  defineCurrentTimeFunction('now', datetimeType, now),
+  defineCurrentTimeFunction('current_timestamp', datetimeType, now),
+  defineCurrentTimeFunction('localtime', datetimeType, now),
+  defineCurrentTimeFunction('localtimestamp', datetimeType, now),
+  defineCurrentTimeFunction(
     'sysdate',
     datetimeType,
     (context, fsp) => localDateTime(context, context.currentMicros()).truncateTo(fsp),
     false,
   ),
-  clock('curdate', date, (context) => statementDateTime(context).dateOnly()),
-  clock('current_date', date, (context) => statementDateTime(context).dateOnly()),
-  clock('curtime', timeType, (context, fsp) => truncateMicros(statementDateTime(context).micros, fsp)),
-  clock('current_time', timeType, (context, fsp) => truncateMicros(statementDateTime(context).micros, fsp)),
-  clock('utc_timestamp', datetimeType, (context, fsp) => utcDateTime(context).truncateTo(fsp)),
-  clock('utc_date', date, (context) => utcDateTime(context).dateOnly()),
-  clock('utc_time', timeType, (context, fsp) => truncateMicros(utcDateTime(context).micros, fsp)),
+  defineCurrentTimeFunction('curdate', dateResultType, (context) => statementDateTime(context).dateOnly()),
+  defineCurrentTimeFunction('current_date', dateResultType, (context) => statementDateTime(context).dateOnly()),
+  defineCurrentTimeFunction('curtime', timeType, (context, fsp) =>
+    truncateMicros(statementDateTime(context).micros, fsp),
+  ),
+  defineCurrentTimeFunction('current_time', timeType, (context, fsp) =>
+    truncateMicros(statementDateTime(context).micros, fsp),
+  ),
+  defineCurrentTimeFunction('utc_timestamp', datetimeType, (context, fsp) => utcDateTime(context).truncateTo(fsp)),
+  defineCurrentTimeFunction('utc_date', dateResultType, (context) => utcDateTime(context).dateOnly()),
+  defineCurrentTimeFunction('utc_time', timeType, (context, fsp) => truncateMicros(utcDateTime(context).micros, fsp)),
   scalar({
     name: 'date',
     traits: IMMUTABLE,
     args: ['datetime'],
     result: withNullable(dateType(), true),
-    evaluate: (context, value) => strictDate(context, value)?.dateOnly() ?? null,
+    evaluate: (context, value) => enforceNoZeroInDate(context, value)?.dateOnly() ?? null,
   }),
   scalar({
     name: 'time',
     traits: IMMUTABLE,
     args: ['time'],
-    result: ({ originals }) => withNullable(timeType(fractionOf(originals[0]!)), true),
+    result: ({ originals }) => withNullable(timeType(fractionalSecondsPrecision(originals[0]!)), true),
     evaluate: (_context, value) => value,
   }),
-  datePart('year', int(5), (value) => value.year),
-  datePart('quarter', int(2), (value) => Math.ceil(value.month / 3)),
-  datePart('month', int(3), (value) => value.month),
-  datePart('day', int(3), (value) => value.day),
-  datePart('dayofmonth', int(3), (value) => value.day),
+  datePart('year', integerResultType(5), (value) => value.year),
+  datePart('quarter', integerResultType(2), (value) => Math.ceil(value.month / 3)),
+  datePart('month', integerResultType(3), (value) => value.month),
+  datePart('day', integerResultType(3), (value) => value.day),
+  datePart('dayofmonth', integerResultType(3), (value) => value.day),
   datePart(
     'dayofweek',
-    int(2),
-    realDate((value) => ((value.weekday + 1) % 7) + 1),
+    integerResultType(2),
+    nullIfZeroInDate((value) => ((value.weekday + 1) % 7) + 1),
   ),
   datePart(
     'weekday',
-    int(2),
-    realDate((value) => value.weekday),
+    integerResultType(2),
+    nullIfZeroInDate((value) => value.weekday),
   ),
   datePart(
     'dayofyear',
-    int(4),
-    realDate((value) => value.dayOfYear),
+    integerResultType(4),
+    nullIfZeroInDate((value) => value.dayOfYear),
   ),
   dateName('dayname', (value, locale) => (value.hasZeroPart ? undefined : timeNamesIn(locale).days[value.weekday])),
   dateName('monthname', (value, locale) => timeNamesIn(locale).months[value.month - 1]),
   datePart(
     'to_days',
-    int(8),
-    realDate((value) => value.dayNumber),
+    integerResultType(8),
+    nullIfZeroInDate((value) => value.dayNumber),
   ),
   datePart(
     'to_seconds',
-    int(21),
-    realDate((value) => value.dayNumber * 86_400 + Math.floor(value.micros / MICROS_PER_SECOND)),
+    integerResultType(21),
+    nullIfZeroInDate((value) => value.dayNumber * 86_400 + Math.floor(value.micros / MICROS_PER_SECOND)),
   ),
   datePart('last_day', dateType(), (value) => {
     if (value.month === 0) return null;
@@ -366,7 +370,7 @@ export const datePartFunctions: readonly FunctionDefinition[] = [
     name: 'weekofyear',
     traits: IMMUTABLE,
     args: ['datetime'],
-    result: withNullable(int(3), true),
+    result: withNullable(integerResultType(3), true),
     evaluate: (_context, value) => (value.hasZeroPart ? null : weekOf(value, weekFlags(3)).week),
   }),
   withWeekMode(yearWeek),

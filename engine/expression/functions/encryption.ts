@@ -14,10 +14,10 @@ import { bigintType, binaryCollation, byteLength, bytesType, withNullable } from
 import { scalar } from '../scalar.ts';
 import { validatePasswordStrength } from './password-strength.ts';
 
-const BLOCK = 16;
-const MIN_ITERATIONS = 1000;
-const MAX_ITERATIONS = 65_535;
-const NOTHING = new Uint8Array(0);
+const AES_BLOCK_BYTES = 16;
+const MIN_PBKDF2_ITERATIONS = 1000;
+const MAX_PBKDF2_ITERATIONS = 65_535;
+const EMPTY_BYTES = new Uint8Array(0);
 
 /** Folds a key of any length to the cipher's key length with XOR, as MySQL does. */
 function foldKey(key: Uint8Array, length: number): Uint8Array {
@@ -28,10 +28,11 @@ function foldKey(key: Uint8Array, length: number): Uint8Array {
 
 function keyDerivation(method: Uint8Array, salt: Uint8Array, last: Uint8Array | undefined): KeyDerivation {
   const kind = binaryStringOf(method).toLowerCase();
-  if (kind === 'hkdf') return { kind, salt, info: last ?? NOTHING };
+  if (kind === 'hkdf') return { kind, salt, info: last ?? EMPTY_BYTES };
   if (kind !== 'pbkdf2_hmac') throw sqlErrors.aesInvalidKdfName();
-  const iterations = last === undefined ? MIN_ITERATIONS : Number(binaryStringOf(last));
-  if (!(iterations >= MIN_ITERATIONS && iterations <= MAX_ITERATIONS)) throw sqlErrors.aesInvalidKdfIterations();
+  const iterations = last === undefined ? MIN_PBKDF2_ITERATIONS : Number(binaryStringOf(last));
+  if (!(iterations >= MIN_PBKDF2_ITERATIONS && iterations <= MAX_PBKDF2_ITERATIONS))
+    throw sqlErrors.aesInvalidKdfIterations();
   return { kind, salt, iterations };
 }
 
@@ -51,14 +52,14 @@ function cipherRequest(
   const derived =
     method === undefined || method === null
       ? foldKey(key, keyLength)
-      : context.codecs.deriveKey(key, keyLength, keyDerivation(method, salt ?? NOTHING, last ?? undefined));
+      : context.codecs.deriveKey(key, keyLength, keyDerivation(method, salt ?? EMPTY_BYTES, last ?? undefined));
   if (mode.endsWith('-ecb')) {
     if (vector !== undefined && method === undefined) context.warnError(sqlErrors.warnOptionIgnored('IV'));
     return { mode, key: derived, vector: undefined };
   }
   if (vector === undefined) throw sqlErrors.wrongParamcountToNativeFct(name);
-  if (vector === null || vector.length < BLOCK) throw sqlErrors.aesInvalidVector(name, BLOCK);
-  return { mode, key: derived, vector: vector.subarray(0, BLOCK) };
+  if (vector === null || vector.length < AES_BLOCK_BYTES) throw sqlErrors.aesInvalidVector(name, AES_BLOCK_BYTES);
+  return { mode, key: derived, vector: vector.subarray(0, AES_BLOCK_BYTES) };
 }
 
 function aes(
@@ -72,7 +73,7 @@ function aes(
     traits: DEPENDS_ON_SETTINGS,
     resolve: (args) => {
       const converted = args.map((arg) => castTo(arg, 'bytes', binaryCollation));
-      const length = (Math.floor(byteLength(args[0]!.type) / BLOCK) + 1) * BLOCK;
+      const length = (Math.floor(byteLength(args[0]!.type) / AES_BLOCK_BYTES) + 1) * AES_BLOCK_BYTES;
       return { kind: 'call', name, args: converted, type: withNullable(bytesType(length), true) };
     },
     compile: (call, args) =>
@@ -91,22 +92,22 @@ function aes(
 function compress(context: EvaluationContext, bytes: Uint8Array): Uint8Array {
   if (bytes.length === 0) return bytes;
   const length = Buffer.alloc(4);
-  length.writeUInt32LE(bytes.length & LENGTH_MASK);
+  length.writeUInt32LE(bytes.length & UNCOMPRESSED_LENGTH_MASK);
   const deflated = context.codecs.deflate(bytes);
-  return Buffer.concat([length, deflated, deflated.at(-1) === 0x20 ? Buffer.from('.') : NOTHING]);
+  return Buffer.concat([length, deflated, deflated.at(-1) === 0x20 ? Buffer.from('.') : EMPTY_BYTES]);
 }
 
-const LENGTH_MASK = 0x3fff_ffff;
+const UNCOMPRESSED_LENGTH_MASK = 0x3fff_ffff;
 
-function statedLength(context: EvaluationContext, bytes: Uint8Array): number | undefined {
-  if (bytes.length > 4) return Buffer.from(bytes.subarray(0, 4)).readUInt32LE() & LENGTH_MASK;
+function declaredUncompressedLength(context: EvaluationContext, bytes: Uint8Array): number | undefined {
+  if (bytes.length > 4) return Buffer.from(bytes.subarray(0, 4)).readUInt32LE() & UNCOMPRESSED_LENGTH_MASK;
   reportDataError(context, sqlErrors.zlibDataError());
   return undefined;
 }
 
 function uncompress(context: EvaluationContext, bytes: Uint8Array): Uint8Array | null {
   if (bytes.length === 0) return bytes;
-  const length = statedLength(context, bytes);
+  const length = declaredUncompressedLength(context, bytes);
   if (length === undefined) return null;
   if (length > context.maxAllowedPacket) {
     reportDataError(context, sqlErrors.tooBigForUncompress(context.maxAllowedPacket));
@@ -140,7 +141,7 @@ export const encryptionFunctions: readonly FunctionDefinition[] = [
     traits: IMMUTABLE,
     args: ['bytes'],
     result: bigintType(false, 10),
-    evaluate: (context, bytes) => (bytes.length === 0 ? 0 : (statedLength(context, bytes) ?? 0)),
+    evaluate: (context, bytes) => (bytes.length === 0 ? 0 : (declaredUncompressedLength(context, bytes) ?? 0)),
   }),
   scalar({
     name: 'uuid_short',

@@ -3,7 +3,7 @@
  * from the full-text index statistics, which it receives as a serialized argument.
  */
 
-import { relevanceOf, SearchedRow } from '../../fulltext/relevance.ts';
+import { relevanceOf, TokenizedRow } from '../../fulltext/relevance.ts';
 import { castTo } from '../cast/implicit-cast.ts';
 import { liftMany } from '../compiled-node.ts';
 import type { FunctionDefinition } from '../definition.ts';
@@ -32,7 +32,7 @@ export const matchFunction: FunctionDefinition = {
         search = relevanceOf(figures);
         last = figures;
       }
-      return search.relevance.of(new SearchedRow(texts as (string | null)[], search.words));
+      return search.relevance.of(new TokenizedRow(texts as (string | null)[], search.words));
     });
   },
 };

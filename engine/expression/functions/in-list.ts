@@ -5,14 +5,14 @@
 
 import type { Datum } from '../../types/datum.ts';
 import { comparatorOf } from '../compare.ts';
-import { type CompiledNode, lift1, liftRows, NO_ROW } from '../compiled-node.ts';
+import { type CompiledNode, liftRows, NO_ROW, vectorizeUnary } from '../compiled-node.ts';
 import type { CallExpression } from '../expression.ts';
 import { type GroupKey, groupKeyOf } from '../group-key.ts';
-import { onceInExecution } from '../once-in-execution.ts';
+import { memoizePerExecution } from '../once-in-execution.ts';
 
 /** A hash set is not worth building for so few items or rows. */
-const FEW_ITEMS = 4;
-const FEW_ROWS = 8;
+const LINEAR_SEARCH_ITEM_LIMIT = 4;
+const LINEAR_SEARCH_ROW_LIMIT = 8;
 
 /** Returns the result of IN for a value. */
 export type Membership = (value: Datum) => Datum;
@@ -20,15 +20,16 @@ export type Membership = (value: Datum) => Datum;
 export function compileIn(node: CallExpression, args: readonly CompiledNode[]): CompiledNode {
   const [value, ...items] = args as [CompiledNode, ...CompiledNode[]];
   const written = node.args.slice(1);
-  if (items.length > FEW_ITEMS && written.every((item) => item.kind === 'constant')) {
+  if (items.length > LINEAR_SEARCH_ITEM_LIMIT && written.every((item) => item.kind === 'constant')) {
     const constants = written.map((item) => item.value);
-    const test = membership(node, constants);
-    return lift1({ type: node.type, pure: true, quiet: true }, value, (_context, x: Datum) => test(x));
+    const test = buildMembershipTest(node, constants);
+    return vectorizeUnary({ type: node.type, pure: true, quiet: true }, value, (_context, x: Datum) => test(x));
   }
-  const compared = oneByOne(node, args);
-  if (items.length <= FEW_ITEMS || compared.constant || !items.every((item) => item.constant)) return compared;
-  const membershipIn = onceInExecution(written, (context) =>
-    membership(
+  const compared = compileLinearSearch(node, args);
+  if (items.length <= LINEAR_SEARCH_ITEM_LIMIT || compared.constant || !items.every((item) => item.constant))
+    return compared;
+  const membershipIn = memoizePerExecution(written, (context) =>
+    buildMembershipTest(
       node,
       items.map((item) => item.row(NO_ROW, context)),
     ),
@@ -36,13 +37,13 @@ export function compileIn(node: CallExpression, args: readonly CompiledNode[]): 
   return {
     ...compared,
     values: (batch, context) =>
-      batch.length >= FEW_ROWS
+      batch.length >= LINEAR_SEARCH_ROW_LIMIT
         ? value.values(batch, context).map(membershipIn(context))
         : compared.values(batch, context),
   };
 }
 
-function oneByOne(node: CallExpression, args: readonly CompiledNode[]): CompiledNode {
+function compileLinearSearch(node: CallExpression, args: readonly CompiledNode[]): CompiledNode {
   const [value, ...items] = args as [CompiledNode, ...CompiledNode[]];
   const compare = comparatorOf(node.args[0]!.type);
   return liftRows({ type: node.type, pure: true, quiet: true }, args, (row, context) => {
@@ -58,7 +59,7 @@ function oneByOne(node: CallExpression, args: readonly CompiledNode[]): Compiled
   });
 }
 
-export function membership(node: CallExpression, list: readonly Datum[]): Membership {
+export function buildMembershipTest(node: CallExpression, list: readonly Datum[]): Membership {
   const key = groupKeyOf(node.args[0]!.type);
   const members = new Set<GroupKey>();
   for (const item of list) if (item !== null) members.add(key(item));

@@ -16,24 +16,24 @@ import type { FunctionDefinition, ResolveOptions } from '../definition.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
 import type { CallExpression, Expression } from '../expression.ts';
 import {
+  BLOCKING_TRAITS,
   DEPENDS_ON_SETTINGS,
   type FunctionTraits,
   IMMUTABLE,
   READS_SESSION,
   STABLE,
-  WAITS,
   WRITES_SESSION,
 } from '../function-traits.ts';
 import { bigintType, binaryCollation, stringType, withNullable } from '../result-types.ts';
 import { scalar } from '../scalar.ts';
 
 /** A value that an earlier statement has set is constant in this one, so it can be the bound of an index range. */
-const OF_EARLIER_STATEMENT: typeof STABLE = { ...STABLE, inTableDefinitions: 'refused' };
+const READS_PREVIOUS_STATEMENT: typeof STABLE = { ...STABLE, inTableDefinitions: 'refused' };
 
 /** The collation of the names that CHARSET() and COLLATION() return. */
 const NAME_COLLATION = defined(findCollation('utf8mb3_general_ci'), 'utf8mb3_general_ci exists');
 
-interface SessionSpec {
+interface SessionFunctionSpec {
   readonly name: string;
   readonly traits?: FunctionTraits;
   readonly type: (options: ResolveOptions) => FieldType;
@@ -41,7 +41,7 @@ interface SessionSpec {
 }
 
 /** Defines a function without arguments whose value is fixed within one execution. */
-function sessionFunction(spec: SessionSpec): FunctionDefinition {
+function sessionFunction(spec: SessionFunctionSpec): FunctionDefinition {
   return {
     name: spec.name,
     minArgs: 0,
@@ -62,21 +62,21 @@ function sessionFunction(spec: SessionSpec): FunctionDefinition {
 }
 
 /** max_digest_length. */
-const DIGEST_CHARACTERS = 1024;
+const MAX_DIGEST_TEXT_LENGTH = 1024;
 
-function text(length: number, nullable = false) {
+function stringResultType(length: number, nullable = false) {
   return (options: ResolveOptions) => withNullable(stringType(length, options.collationConnection), nullable);
 }
 
-const integer = () => withNullable(bigintType(false, 21), false);
-const unsigned = () => withNullable(bigintType(true, 21), false);
+const signedResultType = () => withNullable(bigintType(false, 21), false);
+const unsignedResultType = () => withNullable(bigintType(true, 21), false);
 
-function user(name: string): FunctionDefinition {
-  return sessionFunction({ name, type: text(288), evaluate: (context) => context.session.user() });
+function defineUserFunction(name: string): FunctionDefinition {
+  return sessionFunction({ name, type: stringResultType(288), evaluate: (context) => context.session.user() });
 }
 
-function database(name: string): FunctionDefinition {
-  return sessionFunction({ name, type: text(34, true), evaluate: (context) => context.session.database() });
+function defineDatabaseFunction(name: string): FunctionDefinition {
+  return sessionFunction({ name, type: stringResultType(34, true), evaluate: (context) => context.session.database() });
 }
 
 /** LAST_INSERT_ID() returns the session's value, and LAST_INSERT_ID(n) sets it. */
@@ -113,7 +113,7 @@ function typeProperty(name: string, length: number, property: (arg: Expression) 
       const value = property(arg!);
       const type =
         typeof value === 'number'
-          ? { ...integer(), length: 10 }
+          ? { ...signedResultType(), length: 10 }
           : withNullable(stringType(length, NAME_COLLATION), false);
       return { kind: 'constant', value, type, coercibility: 4 };
     },
@@ -133,12 +133,12 @@ const benchmark: FunctionDefinition = {
   name: 'benchmark',
   minArgs: 2,
   maxArgs: 2,
-  traits: { ...WAITS, runsOn: 'anywhere', duration: 'unbounded' },
+  traits: { ...BLOCKING_TRAITS, runsOn: 'anywhere', duration: 'unbounded' },
   resolve: ([count, expression]) => ({
     kind: 'call',
     name: 'benchmark',
     args: [castTo(count!, 'int', binaryCollation), expression!],
-    type: { ...integer(), length: 1, nullable: true },
+    type: { ...signedResultType(), length: 1, nullable: true },
   }),
   compile: (call, [count, expression]) =>
     liftRows({ type: call.type, pure: false, sequential: true }, [count!, expression!], (row, context) => {
@@ -162,12 +162,12 @@ const sleep: FunctionDefinition = {
   name: 'sleep',
   minArgs: 1,
   maxArgs: 1,
-  traits: WAITS,
+  traits: BLOCKING_TRAITS,
   resolve: ([seconds]) => ({
     kind: 'call',
     name: 'sleep',
     args: [castTo(seconds!, 'real', binaryCollation)],
-    type: integer(),
+    type: signedResultType(),
   }),
   compile: (call, args) =>
     liftRows({ type: call.type, pure: false, sequential: true }, args, (row, context) => {
@@ -178,7 +178,7 @@ const sleep: FunctionDefinition = {
 };
 
 /** Returns the variable name, which is the constant first argument of the call. */
-function nameOf(call: CallExpression): string {
+function variableNameOf(call: CallExpression): string {
   const [name] = call.args;
   return name?.kind === 'constant' ? String(name.value) : '';
 }
@@ -193,13 +193,13 @@ export function resolveUserVariable(name: string, type: FieldType, options: Reso
     kind: 'call',
     name: '@',
     args: [nameConstant(name, options)],
-    type: withNullable(widest(type), true),
+    type: withNullable(widestTypeOfClass(type), true),
     coercibility: 2,
   };
 }
 
 /** Returns the widest type of the same class, as MySQL does, because the variable's next value may be longer. */
-function widest(type: FieldType): FieldType {
+function widestTypeOfClass(type: FieldType): FieldType {
   if (type.vector !== undefined) return { ...type, vector: {} };
   switch (type.class) {
     case 'int':
@@ -222,12 +222,12 @@ export function resolveAssignment(name: string, value: Expression, options: Reso
 }
 
 function setVariable(name: Expression, value: Expression, options: ResolveOptions): Expression {
-  const stored = storable(value, options);
+  const stored = castForUserVariable(value, options);
   return { kind: 'call', name: ':=', args: [name, stored], type: stored.type, coercibility: 2 };
 }
 
 /** Variables hold integers, decimals, doubles and strings; other values become strings. */
-function storable(value: Expression, options: ResolveOptions): Expression {
+function castForUserVariable(value: Expression, options: ResolveOptions): Expression {
   switch (value.type.class) {
     case 'int':
       return value.type.name === 'bigint' ? value : castNode(value, bigintType(value.type.unsigned));
@@ -249,7 +249,7 @@ const getUserVariable: FunctionDefinition = {
   traits: READS_SESSION,
   resolve: (args) => args[0]!,
   compile: (call) => {
-    const name = nameOf(call);
+    const name = variableNameOf(call);
     return liftRows({ type: call.type, pure: false, sequential: true }, [], (_row, context) => {
       const { value, type } = context.session.userVariable(name);
       if (value === null || type.class === call.type.class) return value;
@@ -265,7 +265,7 @@ const setUserVariable: FunctionDefinition = {
   traits: WRITES_SESSION,
   resolve: ([name, value], options) => setVariable(name!, value!, options),
   compile: (call, [, source]) => {
-    const name = nameOf(call);
+    const name = variableNameOf(call);
     const { type } = source!;
     return liftRows({ type: call.type, pure: false, sequential: true }, [source!], (row, context) => {
       const value = source!.row(row, context);
@@ -299,63 +299,71 @@ const nameConst: FunctionDefinition = {
 };
 
 export const informationFunctions: readonly FunctionDefinition[] = [
-  database('database'),
-  database('schema'),
-  user('user'),
-  user('session_user'),
-  user('system_user'),
-  sessionFunction({ name: 'current_user', type: text(288), evaluate: (context) => context.session.currentUser() }),
-  sessionFunction({ name: 'current_role', type: text(288), evaluate: (context) => context.session.currentRole() }),
+  defineDatabaseFunction('database'),
+  defineDatabaseFunction('schema'),
+  defineUserFunction('user'),
+  defineUserFunction('session_user'),
+  defineUserFunction('system_user'),
+  sessionFunction({
+    name: 'current_user',
+    type: stringResultType(288),
+    evaluate: (context) => context.session.currentUser(),
+  }),
+  sessionFunction({
+    name: 'current_role',
+    type: stringResultType(288),
+    evaluate: (context) => context.session.currentRole(),
+  }),
   scalar({
     name: 'statement_digest_text',
     args: ['text'],
     traits: DEPENDS_ON_SETTINGS,
-    result: ({ options }) => text(DIGEST_CHARACTERS, true)(options),
+    result: ({ options }) => stringResultType(MAX_DIGEST_TEXT_LENGTH, true)(options),
     evaluate: (context, statement) => context.session.statementDigestText?.(statement) ?? null,
   }),
   scalar({
     name: 'statement_digest',
     args: ['text'],
     traits: DEPENDS_ON_SETTINGS,
-    result: ({ options }) => text(64, true)(options),
+    result: ({ options }) => stringResultType(64, true)(options),
     evaluate: (context, statement) => {
       const shown = context.session.statementDigestText?.(statement);
       return shown === undefined ? null : Buffer.from(context.digest('sha256', Buffer.from(shown))).toString('hex');
     },
   }),
-  sessionFunction({ name: 'version', type: text(60), evaluate: (context) => context.session.version() }),
+  sessionFunction({ name: 'version', type: stringResultType(60), evaluate: (context) => context.session.version() }),
   sessionFunction({
     name: 'connection_id',
-    type: unsigned,
+    type: unsignedResultType,
     evaluate: (context) => context.session.connectionId(),
   }),
   sessionFunction({
     name: 'ps_current_thread_id',
     traits: DEPENDS_ON_SETTINGS,
-    type: unsigned,
+    type: unsignedResultType,
     evaluate: (context) => context.session.connectionId(),
   }),
   sessionFunction({
     name: 'row_count',
-    traits: OF_EARLIER_STATEMENT,
-    type: integer,
+    traits: READS_PREVIOUS_STATEMENT,
+    type: signedResultType,
     evaluate: (context) => context.session.rowCount(),
   }),
   sessionFunction({
     name: 'found_rows',
-    traits: OF_EARLIER_STATEMENT,
-    type: integer,
+    traits: READS_PREVIOUS_STATEMENT,
+    type: signedResultType,
     evaluate: (context) => context.session.foundRows(),
   }),
-  sessionFunction({ name: 'icu_version', type: text(60), evaluate: () => '77.1' }),
+  sessionFunction({ name: 'icu_version', type: stringResultType(60), evaluate: () => '77.1' }),
   anyValue,
   nameConst,
   lastInsertId,
   // The binder uses this form of LAST_INSERT_ID() in the conditions of a statement that does not set the value.
   sessionFunction({
     name: 'last insert id',
-    traits: OF_EARLIER_STATEMENT,
-    type: unsigned,
+    traits: READS_PREVIOUS_STATEMENT,
+    type: unsignedResultType,
     evaluate: (context) => context.session.lastInsertId(),
   }),
   typeProperty('charset', 64, (arg) => collationOf(arg).charset),

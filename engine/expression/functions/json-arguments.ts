@@ -14,7 +14,7 @@ import { jsonNodeOf } from '../cast/json-cast.ts';
 import { textFunction } from '../cast/text-of.ts';
 import { coercibilityOf } from '../collation-aggregation.ts';
 import { liftMany } from '../compiled-node.ts';
-import type { FunctionDefinition, ResultShape } from '../definition.ts';
+import type { FunctionDefinition, ResolvedResultType } from '../definition.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
 import type { CallExpression, Expression } from '../expression.ts';
 import { IMMUTABLE } from '../function-traits.ts';
@@ -28,7 +28,7 @@ export const jsonTextCollation = defined(findCollation('utf8mb4_bin'), 'utf8mb4_
  * A 'document' is JSON or a string to be parsed. A 'value' is any SQL value, converted to a JSON scalar. A 'key' is
  * like a 'text', but must not be a binary string.
  */
-export type JsonRole = 'document' | 'path' | 'value' | 'text' | 'key';
+export type JsonArgumentRole = 'document' | 'path' | 'value' | 'text' | 'key';
 
 export type JsonArgument = JsonNode | JsonPath | undefined;
 
@@ -64,8 +64,8 @@ export interface JsonFunctionSpec {
   readonly name: string;
   readonly minArgs: number;
   readonly maxArgs?: number;
-  readonly role: (index: number, count: number) => JsonRole;
-  readonly result: (args: readonly Expression[]) => ResultShape;
+  readonly role: (index: number, count: number) => JsonArgumentRole;
+  readonly result: (args: readonly Expression[]) => ResolvedResultType;
   /** Whether any NULL argument makes the result NULL. Otherwise the body receives the NULLs. */
   readonly nullPropagates: boolean;
   readonly evaluate: (args: JsonArguments, context: EvaluationContext, call: CallExpression) => Datum;
@@ -122,7 +122,7 @@ function isNoDocument({ type }: Expression): boolean {
   return !['json', 'string', 'null', 'bytes', 'enum', 'set'].includes(type.class);
 }
 
-function readerOf(argument: Expression, role: JsonRole, position: number, call: CallExpression): Reader {
+function readerOf(argument: Expression, role: JsonArgumentRole, position: number, call: CallExpression): Reader {
   switch (role) {
     case 'document':
       return documentReader(argument, position, call.name);
@@ -145,7 +145,7 @@ function documentReader(argument: Expression, position: number, functionName: st
     case 'json':
       return (value) => (value as Json).root;
     case 'string':
-      return lastParsed((text, { memory }) => parseJsonText(text, position, functionName, memory));
+      return memoizeLastParse((text, { memory }) => parseJsonText(text, position, functionName, memory));
     case 'enum':
     case 'set': {
       const text = textFunction(argument.type);
@@ -165,11 +165,11 @@ function documentReader(argument: Expression, position: number, functionName: st
 }
 
 function pathReader(): Reader {
-  return lastParsed(parseJsonPath);
+  return memoizeLastParse(parseJsonPath);
 }
 
 /** Caches the last parsed string, because consecutive rows often have the same one. */
-function lastParsed<T extends JsonArgument>(parse: (text: string, context: EvaluationContext) => T): Reader {
+function memoizeLastParse<T extends JsonArgument>(parse: (text: string, context: EvaluationContext) => T): Reader {
   let text: string | undefined;
   let parsed: T;
   return (value, context) => {

@@ -18,18 +18,18 @@ import {
 } from '../../types/json.ts';
 import { jsonText, opaqueText, temporalText } from '../../types/json-text.ts';
 import { coercibilityOf } from '../collation-aggregation.ts';
-import { type CompiledNode, lift1 } from '../compiled-node.ts';
-import type { FunctionDefinition, ResultShape } from '../definition.ts';
+import { type CompiledNode, vectorizeUnary } from '../compiled-node.ts';
+import type { FunctionDefinition, ResolvedResultType } from '../definition.ts';
 import type { Expression } from '../expression.ts';
 import { type JsonPath, locateJson, selectJson, selectOne } from '../json/json-path.ts';
 import { parseJsonText, tryParseJson } from '../json/parse-json.ts';
 import { prettyJson } from '../json/pretty-json.ts';
 import { containsJson, isMemberOf, jsonDepth, jsonLength, overlapsJson, searchStrings } from '../json/search-json.ts';
-import { jsonType, stringType, textLength, UNKNOWN_LENGTH, wholeType } from '../result-types.ts';
+import { jsonType, stringType, textLength, UNKNOWN_LENGTH, widestIntegerType } from '../result-types.ts';
 import {
   answer,
+  type JsonArgumentRole,
   type JsonArguments,
-  type JsonRole,
   jsonFunction,
   jsonTextCollation,
   refuseNonText,
@@ -37,18 +37,18 @@ import {
 import { jsonValue } from './json-value.ts';
 import { likeMatcher } from './like.ts';
 
-const JSON_RESULT = (): ResultShape => ({ type: jsonType() });
-const BIGINT_RESULT = (): ResultShape => ({ type: wholeType() });
-const BOOLEAN_RESULT = (): ResultShape => ({ type: wholeType() });
+const JSON_RESULT = (): ResolvedResultType => ({ type: jsonType() });
+const BIGINT_RESULT = (): ResolvedResultType => ({ type: widestIntegerType() });
+const BOOLEAN_RESULT = (): ResolvedResultType => ({ type: widestIntegerType() });
 const TYPE_NAME_LENGTH = 17;
 const MAX_INT64 = 0x7fff_ffff_ffff_ffffn;
 
-function textResult(length: number): ResultShape {
+function textResult(length: number): ResolvedResultType {
   return { type: stringType(length, jsonTextCollation), coercibility: 4 };
 }
 
-const documentThenPaths = (index: number): JsonRole => (index === 0 ? 'document' : 'path');
-const twoDocumentsThenPath = (index: number): JsonRole => (index < 2 ? 'document' : 'path');
+const documentAndPathRoles = (index: number): JsonArgumentRole => (index === 0 ? 'document' : 'path');
+const jsonContainsArgumentRole = (index: number): JsonArgumentRole => (index < 2 ? 'document' : 'path');
 
 /** Returns the text of a JSON value, with a string unquoted. */
 function unquotedText(node: JsonNode): string {
@@ -74,7 +74,7 @@ function extract(args: JsonArguments): Datum {
 const jsonExtract = jsonFunction({
   name: 'json_extract',
   minArgs: 2,
-  role: documentThenPaths,
+  role: documentAndPathRoles,
   result: JSON_RESULT,
   nullPropagates: true,
   evaluate: extract,
@@ -120,7 +120,7 @@ function parseQuoted(text: string): JsonNode {
 }
 
 /** `column->>path`: JSON_UNQUOTE(JSON_EXTRACT(column, path)). */
-const arrowText: FunctionDefinition = {
+const unquotingArrowOperator: FunctionDefinition = {
   ...jsonExtract,
   name: '->>',
   maxArgs: 2,
@@ -171,7 +171,7 @@ const jsonLengthFunction = jsonFunction({
   name: 'json_length',
   minArgs: 1,
   maxArgs: 2,
-  role: documentThenPaths,
+  role: documentAndPathRoles,
   result: BIGINT_RESULT,
   nullPropagates: true,
   evaluate: (args) => {
@@ -196,19 +196,19 @@ const jsonKeys = jsonFunction({
   name: 'json_keys',
   minArgs: 1,
   maxArgs: 2,
-  role: documentThenPaths,
+  role: documentAndPathRoles,
   result: JSON_RESULT,
   nullPropagates: true,
   evaluate: (args) => {
     const path = args.path(1);
     const node = atPath(args.node(0), path);
     // In JSON_KEYS, [0] does not auto-wrap a value that is not an array.
-    if (path !== undefined && endsInWrappedCell(args.node(0) as JsonNode, path)) return null;
+    if (path !== undefined && endsInAutowrappedElement(args.node(0) as JsonNode, path)) return null;
     return node !== undefined && isJsonObject(node) ? new Json([...node.keys()]) : null;
   },
 });
 
-function endsInWrappedCell(root: JsonNode, path: JsonPath): boolean {
+function endsInAutowrappedElement(root: JsonNode, path: JsonPath): boolean {
   return path.legs.some((leg, i) => {
     const parent = leg.kind === 'cell' ? selectOne(root, path.legs, i) : undefined;
     return parent !== undefined && !isJsonArray(parent);
@@ -219,7 +219,7 @@ const jsonContains = jsonFunction({
   name: 'json_contains',
   minArgs: 2,
   maxArgs: 3,
-  role: twoDocumentsThenPath,
+  role: jsonContainsArgumentRole,
   result: BOOLEAN_RESULT,
   nullPropagates: true,
   evaluate: (args) => {
@@ -251,7 +251,7 @@ const memberOf = jsonFunction({
 });
 
 /** Parses 'one' or 'all', and throws error 3154 for anything else. */
-function wantsAll(text: string, functionName: string): boolean {
+function parseOneOrAll(text: string, functionName: string): boolean {
   const word = text.toLowerCase();
   if (word !== 'one' && word !== 'all') throw sqlErrors.jsonBadOneOrAllArg(functionName);
   return word === 'all';
@@ -264,7 +264,7 @@ const jsonContainsPath = jsonFunction({
   result: BOOLEAN_RESULT,
   nullPropagates: true,
   evaluate: (args) => {
-    const all = wantsAll(args.text(1) as string, 'json_contains_path');
+    const all = parseOneOrAll(args.text(1) as string, 'json_contains_path');
     for (let i = 2; i < args.count; i++) {
       const present = selectJson(args.node(0) as JsonNode, args.path(i) as JsonPath).length > 0;
       if (present !== all) return all ? 0 : 1;
@@ -282,7 +282,7 @@ const jsonSearch = jsonFunction({
   nullPropagates: false,
   evaluate: (args, _context, call) => {
     if (args.hasNull(0, 3) || args.hasNull(4)) return null;
-    const all = wantsAll(args.text(1) as string, 'json_search');
+    const all = parseOneOrAll(args.text(1) as string, 'json_search');
     const escapeCharacter = args.text(3) || '\\';
     if ([...escapeCharacter].length > 1) throw sqlErrors.wrongArguments('ESCAPE');
     const found = new Set<string>();
@@ -291,7 +291,7 @@ const jsonSearch = jsonFunction({
       return all;
     };
     const matches = likeMatcher(args.text(2) as string, escapeCharacter, searchCollation(call.args[2] as Expression));
-    searchFrom(args, matches, add);
+    searchUnderPaths(args, matches, add);
     const [first] = found;
     if (first === undefined) return null;
     return new Json(found.size === 1 ? first : [...found]);
@@ -309,7 +309,7 @@ function searchCollation(converted: Expression): Collation {
   return coercibilityOf(pattern) < 4 ? pattern.type.collation : binaryCollation;
 }
 
-function searchFrom(args: JsonArguments, matches: (text: string) => boolean, add: (at: string) => boolean): void {
+function searchUnderPaths(args: JsonArguments, matches: (text: string) => boolean, add: (at: string) => boolean): void {
   const root = args.node(0) as JsonNode;
   if (args.count <= 4) {
     searchStrings(root, '$', matches, add);
@@ -338,10 +338,14 @@ const jsonValidByType: FunctionDefinition = {
   compile: (call, args) => {
     const [argument] = call.args;
     const { class: typeClass } = argument?.type ?? { class: 'null' };
-    return lift1({ type: call.type, pure: true, quiet: true }, args[0] as CompiledNode, (context, value: Datum) => {
-      if (typeClass === 'json') return 1;
-      return typeClass === 'string' && tryParseJson(value as string, context.memory) !== undefined ? 1 : 0;
-    });
+    return vectorizeUnary(
+      { type: call.type, pure: true, quiet: true },
+      args[0] as CompiledNode,
+      (context, value: Datum) => {
+        if (typeClass === 'json') return 1;
+        return typeClass === 'string' && tryParseJson(value as string, context.memory) !== undefined ? 1 : 0;
+      },
+    );
   },
 };
 
@@ -378,7 +382,7 @@ const jsonStorageFree = jsonFunction({
 export const jsonReadFunctions: readonly FunctionDefinition[] = [
   jsonExtract,
   { ...jsonExtract, name: '->', maxArgs: 2 },
-  arrowText,
+  unquotingArrowOperator,
   jsonUnquoteText,
   unquoteOfText,
   jsonValue,

@@ -7,14 +7,14 @@ import type { EvaluationContext } from '../evaluation-context.ts';
 import { JsonSchema, type SchemaFailure } from '../json/json-schema.ts';
 import { bigintType, jsonType, withNullable } from '../result-types.ts';
 import { type JsonArguments, jsonFunction } from './json-arguments.ts';
-import { limitsCache } from './regexp.ts';
+import { cachedRegexLimitsReader } from './regexp.ts';
 
 /**
  * Caches the compiled schema, which is usually the same for all rows. Equal argument strings yield the same parsed
  * document.
  */
 function failureFinder(name: string): (args: JsonArguments, context: EvaluationContext) => SchemaFailure | undefined {
-  const limits = limitsCache();
+  const limits = cachedRegexLimitsReader();
   let root: JsonNode | undefined;
   let schema: JsonSchema | undefined;
   return (args, context) => {
@@ -45,8 +45,8 @@ function reportOf(failure: SchemaFailure | undefined): Json {
   );
 }
 
-const findForValid = failureFinder('json_schema_valid');
-const findForReport = failureFinder('json_schema_validation_report');
+const schemaValidFailureFinder = failureFinder('json_schema_valid');
+const reportFailureFinder = failureFinder('json_schema_validation_report');
 
 export const jsonSchemaFunctions: readonly FunctionDefinition[] = [
   jsonFunction({
@@ -56,7 +56,7 @@ export const jsonSchemaFunctions: readonly FunctionDefinition[] = [
     role: () => 'document',
     result: () => ({ type: withNullable(bigintType(false, 1), true) }),
     nullPropagates: true,
-    evaluate: (args, context) => (findForValid(args, context) === undefined ? 1 : 0),
+    evaluate: (args, context) => (schemaValidFailureFinder(args, context) === undefined ? 1 : 0),
   }),
   jsonFunction({
     name: 'json_schema_validation_report',
@@ -65,6 +65,6 @@ export const jsonSchemaFunctions: readonly FunctionDefinition[] = [
     role: () => 'document',
     result: () => ({ type: withNullable(jsonType(), true) }),
     nullPropagates: true,
-    evaluate: (args, context) => reportOf(findForReport(args, context)),
+    evaluate: (args, context) => reportOf(reportFailureFinder(args, context)),
   }),
 ];

@@ -9,7 +9,7 @@ import type { Datum } from '../../types/datum.ts';
 import type { FieldType } from '../../types/field-type.ts';
 import { fieldTypes } from '../../types/field-types.ts';
 import { Json, type JsonNode } from '../../types/json.ts';
-import { type JsonMember, type JsonResponse, jsonMemberReader } from '../assignment/json-member.ts';
+import { type JsonMember, jsonMemberReader, type OnEmptyOrErrorAction } from '../assignment/json-member.ts';
 import { castToText } from '../cast/implicit-cast.ts';
 import { liftMany } from '../compiled-node.ts';
 import type { FunctionDefinition } from '../definition.ts';
@@ -23,23 +23,23 @@ import { stringType } from '../result-types.ts';
 import { jsonTextCollation } from './json-arguments.ts';
 
 const NAME = 'json_value';
-const DEFAULT_LENGTH = 512;
+const DEFAULT_RESULT_LENGTH = 512;
 /** ON ERROR does not catch an invalid path or running out of memory. */
 const ALWAYS_ERRORS: ReadonlySet<number> = new Set([3143, 1037]);
-const RESPONSES = { null: 0, error: 1, default: 2 } as const;
+const FALLBACK_ACTION_CODES = { null: 0, error: 1, default: 2 } as const;
 
 export interface JsonValueOptions {
   /** The default is a string of up to 512 characters. */
   readonly returning: FieldType | undefined;
-  readonly onEmpty: JsonResponse;
-  readonly onError: JsonResponse;
+  readonly onEmpty: OnEmptyOrErrorAction;
+  readonly onError: OnEmptyOrErrorAction;
 }
 
 /** The ON EMPTY and ON ERROR actions are passed as constant arguments after the document and the path. */
 export function resolveJsonValue(document: Expression, path: Expression, options: JsonValueOptions): Expression {
-  const type = { ...(options.returning ?? stringType(DEFAULT_LENGTH, jsonTextCollation)), nullable: true };
+  const type = { ...(options.returning ?? stringType(DEFAULT_RESULT_LENGTH, jsonTextCollation)), nullable: true };
   const args = [document, castToText(path, jsonTextCollation), options.onEmpty, options.onError].flatMap((part) =>
-    'type' in part ? [part] : [constant(RESPONSES[part.kind]), defaultOf(part)],
+    'type' in part ? [part] : [constant(FALLBACK_ACTION_CODES[part.kind]), defaultOf(part)],
   );
   return { kind: 'call', name: NAME, args, type };
 }
@@ -48,22 +48,22 @@ function constant(value: number): Expression {
   return { kind: 'constant', value, type: fieldTypes.int() };
 }
 
-function defaultOf(response: JsonResponse): Expression {
+function defaultOf(response: OnEmptyOrErrorAction): Expression {
   const value = response.kind === 'default' ? new Json(response.value) : null;
   return { kind: 'constant', value, type: fieldTypes.json() };
 }
 
-function responseOf(kind: Expression | undefined, value: Expression | undefined): JsonResponse {
-  const code = kind?.kind === 'constant' ? kind.value : RESPONSES.null;
-  if (code === RESPONSES.error) return { kind: 'error' };
+function fallbackActionOf(kind: Expression | undefined, value: Expression | undefined): OnEmptyOrErrorAction {
+  const code = kind?.kind === 'constant' ? kind.value : FALLBACK_ACTION_CODES.null;
+  if (code === FALLBACK_ACTION_CODES.error) return { kind: 'error' };
   const given = value?.kind === 'constant' ? value.value : null;
-  return code === RESPONSES.default && given instanceof Json
+  return code === FALLBACK_ACTION_CODES.default && given instanceof Json
     ? { kind: 'default', value: given.root }
     : { kind: 'null' };
 }
 
 /** Returns the name of the type for the out-of-range message. */
-function shownName({ name, class: kind, unsigned }: FieldType): string {
+function typeNameForError({ name, class: kind, unsigned }: FieldType): string {
   if (kind === 'int' && name !== 'year') return unsigned ? 'UNSIGNED' : 'SIGNED';
   return kind === 'string' || kind === 'bytes' ? 'STRING' : name.toUpperCase();
 }
@@ -74,7 +74,7 @@ export const jsonValue: FunctionDefinition = {
   maxArgs: 6,
   traits: IMMUTABLE,
   resolve: ([document, path]) => {
-    const nothing: JsonResponse = { kind: 'null' };
+    const nothing: OnEmptyOrErrorAction = { kind: 'null' };
     return resolveJsonValue(document as Expression, path as Expression, {
       returning: undefined,
       onEmpty: nothing,
@@ -83,13 +83,18 @@ export const jsonValue: FunctionDefinition = {
   },
   compile: (call, args) => {
     const { type } = call;
-    const onError = responseOf(call.args[4], call.args[5]);
+    const onError = fallbackActionOf(call.args[4], call.args[5]);
     // CHAR without a length accepts strings of any length.
     const wanted = type.class === 'string' && type.length < 0 ? fieldTypes.longtext(type.collation) : type;
-    const member: JsonMember = { name: NAME, type: wanted, onEmpty: responseOf(call.args[2], call.args[3]), onError };
+    const member: JsonMember = {
+      name: NAME,
+      type: wanted,
+      onEmpty: fallbackActionOf(call.args[2], call.args[3]),
+      onError,
+    };
     const read = jsonMemberReader(member, {
       missing: () => sqlErrors.missingJsonValue(NAME),
-      unfit: () => sqlErrors.dataOutOfRange(shownName(type), NAME),
+      unfit: () => sqlErrors.dataOutOfRange(typeNameForError(type), NAME),
     });
     return liftMany({ type, pure: true }, args.slice(0, 2), 'propagate', (context, [document, path]) => {
       const strict = withStrictMode(context);

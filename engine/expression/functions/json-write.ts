@@ -4,12 +4,12 @@ import { sqlErrors } from '../../errors/sql-errors.ts';
 import type { Datum } from '../../types/datum.ts';
 import { Json, type JsonNode, jsonObject } from '../../types/json.ts';
 import { quoteJson } from '../../types/json-text.ts';
-import type { FunctionDefinition, ResultShape } from '../definition.ts';
+import type { FunctionDefinition, ResolvedResultType } from '../definition.ts';
 import type { Expression } from '../expression.ts';
 import {
   appendJson,
   type ChangeMode,
-  insertCell,
+  insertArrayElement,
   mergePatch,
   mergePreserving,
   putJson,
@@ -19,14 +19,14 @@ import type { JsonPath, PathLeg } from '../json/json-path.ts';
 import { jsonType, stringType, textLength } from '../result-types.ts';
 import {
   answer,
+  type JsonArgumentRole,
   type JsonArguments,
-  type JsonRole,
   jsonFunction,
   jsonTextCollation,
   refuseNonText,
 } from './json-arguments.ts';
 
-const JSON_RESULT = (): ResultShape => ({ type: jsonType() });
+const JSON_RESULT = (): ResolvedResultType => ({ type: jsonType() });
 
 const jsonArray = jsonFunction({
   name: 'json_array',
@@ -37,7 +37,7 @@ const jsonArray = jsonFunction({
   evaluate: (args) => new Json(args.values.map((_, i) => args.node(i) ?? null)),
 });
 
-const jsonObjectFunction: FunctionDefinition = withPairs(
+const jsonObjectFunction: FunctionDefinition = requirePairedArguments(
   jsonFunction({
     name: 'json_object',
     minArgs: 0,
@@ -58,7 +58,7 @@ const jsonObjectFunction: FunctionDefinition = withPairs(
 );
 
 /** Requires the arguments after the first `leading` to come in pairs, and throws error 1582 otherwise. */
-function withPairs(definition: FunctionDefinition, leading: number): FunctionDefinition {
+function requirePairedArguments(definition: FunctionDefinition, leading: number): FunctionDefinition {
   return {
     ...definition,
     resolve: (args, options) => {
@@ -73,7 +73,7 @@ const quoteOfText = jsonFunction({
   minArgs: 1,
   maxArgs: 1,
   role: () => 'text',
-  result: ([arg]) => quoteResult(arg),
+  result: ([arg]) => jsonQuoteResultType(arg),
   nullPropagates: true,
   evaluate: (args) => quoteJson(args.text(0) as string),
 });
@@ -86,7 +86,7 @@ const jsonQuote: FunctionDefinition = {
   },
 };
 
-function quoteResult(argument: Expression | undefined): ResultShape {
+function jsonQuoteResultType(argument: Expression | undefined): ResolvedResultType {
   const length = argument === undefined ? 0 : textLength(argument.type);
   return { type: stringType(length * 6 + 2, jsonTextCollation), coercibility: 4 };
 }
@@ -97,17 +97,18 @@ function legsWithoutWildcards(path: JsonPath): readonly PathLeg[] {
   return path.legs;
 }
 
-const documentThenPairs = (index: number): JsonRole => (index === 0 ? 'document' : index % 2 === 1 ? 'path' : 'value');
+const pathValueArgumentRole = (index: number): JsonArgumentRole =>
+  index === 0 ? 'document' : index % 2 === 1 ? 'path' : 'value';
 
 /** Defines a function of a document and (path, value) pairs. It returns NULL if the document or a path is NULL. */
-function pairwise(
+function definePathValueFunction(
   name: string,
   change: (root: JsonNode, legs: readonly PathLeg[], value: JsonNode) => JsonNode,
 ): FunctionDefinition {
   const definition = jsonFunction({
     name,
     minArgs: 3,
-    role: documentThenPairs,
+    role: pathValueArgumentRole,
     result: JSON_RESULT,
     nullPropagates: false,
     evaluate: (args) => {
@@ -120,10 +121,10 @@ function pairwise(
       return answer(root);
     },
   });
-  return withPairs(definition, 1);
+  return requirePairedArguments(definition, 1);
 }
 
-function putting(mode: ChangeMode): (root: JsonNode, legs: readonly PathLeg[], value: JsonNode) => JsonNode {
+function pathWriter(mode: ChangeMode): (root: JsonNode, legs: readonly PathLeg[], value: JsonNode) => JsonNode {
   return (root, legs, value) => putJson(root, legs, value, mode);
 }
 
@@ -146,10 +147,10 @@ const jsonRemove = jsonFunction({
 
 function insertAt(root: JsonNode, legs: readonly PathLeg[], value: JsonNode): JsonNode {
   if (legs.at(-1)?.kind !== 'cell') throw sqlErrors.invalidJsonPathArrayCell();
-  return insertCell(root, legs, value);
+  return insertArrayElement(root, legs, value);
 }
 
-function merging(name: string, evaluate: (args: JsonArguments) => Datum): FunctionDefinition {
+function defineMergeFunction(name: string, evaluate: (args: JsonArguments) => Datum): FunctionDefinition {
   return jsonFunction({
     name,
     minArgs: 2,
@@ -185,13 +186,13 @@ export const jsonWriteFunctions: readonly FunctionDefinition[] = [
   jsonArray,
   jsonObjectFunction,
   jsonQuote,
-  pairwise('json_set', putting('set')),
-  pairwise('json_insert', putting('insert')),
-  pairwise('json_replace', putting('replace')),
-  pairwise('json_array_append', appendJson),
-  pairwise('json_array_insert', insertAt),
+  definePathValueFunction('json_set', pathWriter('set')),
+  definePathValueFunction('json_insert', pathWriter('insert')),
+  definePathValueFunction('json_replace', pathWriter('replace')),
+  definePathValueFunction('json_array_append', appendJson),
+  definePathValueFunction('json_array_insert', insertAt),
   jsonRemove,
-  merging('json_merge_preserve', mergeAll),
-  merging('json_merge', mergeAll),
-  merging('json_merge_patch', patchAll),
+  defineMergeFunction('json_merge_preserve', mergeAll),
+  defineMergeFunction('json_merge', mergeAll),
+  defineMergeFunction('json_merge_patch', patchAll),
 ];

@@ -9,12 +9,12 @@ import { sqlErrors } from '../../errors/sql-errors.ts';
 import type { Datum } from '../../types/datum.ts';
 import { castToText } from '../cast/implicit-cast.ts';
 import { aggregateCollations } from '../collation-aggregation.ts';
-import { type CompiledNode, lift1, lift2, liftMany } from '../compiled-node.ts';
+import { type CompiledNode, liftMany, vectorizeBinary, vectorizeUnary } from '../compiled-node.ts';
 import type { FunctionDefinition } from '../definition.ts';
 import type { CallExpression, Expression } from '../expression.ts';
 import { IMMUTABLE } from '../function-traits.ts';
 import { booleanType, withNullable } from '../result-types.ts';
-import { classMatcher } from '../text/class-matcher.ts';
+import { collationClassLikeMatcher } from '../text/class-matcher.ts';
 import { indexOfText } from '../text/find-characters.ts';
 import { ANY_CHARACTER, ANY_SEQUENCE, type Element, matchesPattern } from '../text/wildcards.ts';
 import { needsMemoryCheck } from '../working-memory.ts';
@@ -43,7 +43,7 @@ export function likeMatcher(pattern: string, mark: string, collation: Collation)
     if (simple !== undefined) return simple;
   }
   const general = generalMatcher(elements, collation);
-  const byClasses = classMatcher(elements, collation);
+  const byClasses = collationClassLikeMatcher(elements, collation);
   return (text) => byClasses(text) ?? general(text);
 }
 
@@ -54,10 +54,10 @@ export function nameMatcher(pattern: string): Matcher {
 }
 
 /** The characters between two `%` wildcards, with null for `_`. */
-export type LikePiece = readonly (string | null)[];
+export type LikeSegment = readonly (string | null)[];
 
 /** Splits a pattern at its `%` wildcards. Only the first and the last piece can be empty. */
-export function likePieces(pattern: string, mark: string): readonly LikePiece[] {
+export function likeSegments(pattern: string, mark: string): readonly LikeSegment[] {
   const pieces: (string | null)[][] = [[]];
   for (const element of parsePattern(pattern, mark)) {
     if (element === ANY_SEQUENCE) pieces.push([]);
@@ -145,11 +145,11 @@ function compileLike(call: CallExpression, args: readonly CompiledNode[]): Compi
   const constantEscape = escapeIsConstant ? escapeOf(mark?.kind === 'constant' ? mark.value : undefined) : '';
   if (pattern.kind === 'constant' && pattern.value !== null && escapeIsConstant && !needsMemoryCheck(pattern.type)) {
     const matches = likeMatcher(plain(pattern.value), constantEscape, collation);
-    return lift1(traits, args[0]!, (_context, text: Datum) => (matches(plain(text)) ? 1 : 0));
+    return vectorizeUnary(traits, args[0]!, (_context, text: Datum) => (matches(plain(text)) ? 1 : 0));
   }
   const cached = oneEntryCache((source: string, sign: string) => likeMatcher(source, sign, collation));
   if (escapeIsConstant) {
-    return lift2(traits, args[0]!, args[1]!, (_context, text: Datum, like: Datum) =>
+    return vectorizeBinary(traits, args[0]!, args[1]!, (_context, text: Datum, like: Datum) =>
       cached(plain(like), constantEscape)(plain(text)) ? 1 : 0,
     );
   }

@@ -7,21 +7,21 @@ import { castTo } from '../cast/implicit-cast.ts';
 import { liftRows } from '../compiled-node.ts';
 import type { FunctionDefinition } from '../definition.ts';
 import { tooLongForPacket } from '../diagnostics.ts';
-import { WAITS } from '../function-traits.ts';
+import { BLOCKING_TRAITS } from '../function-traits.ts';
 import { bytesType, withNullable } from '../result-types.ts';
 
-const LONGEST_BYTES = 16_777_216;
+const MAX_RESULT_BYTES = 16_777_216;
 
 export const loadFile: FunctionDefinition = {
   name: 'load_file',
   minArgs: 1,
   maxArgs: 1,
-  traits: WAITS,
+  traits: BLOCKING_TRAITS,
   resolve: (args, options) => ({
     kind: 'call',
     name: 'load_file',
     args: args.map((arg) => castTo(arg, 'text', options.collationConnection)),
-    type: withNullable(bytesType(LONGEST_BYTES), true),
+    type: withNullable(bytesType(MAX_RESULT_BYTES), true),
   }),
   compile: (call, args) =>
     liftRows({ type: call.type, pure: false, sequential: true }, args, (row, context) => {

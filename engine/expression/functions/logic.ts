@@ -1,14 +1,14 @@
 /** AND, OR, XOR, NOT and the IS tests, in SQL's three-valued logic. AND and OR short-circuit. */
 
 import type { Datum } from '../../types/datum.ts';
-import { type CompiledNode, lift1, lift2, liftRows, type NodeTraits } from '../compiled-node.ts';
+import { type CompiledNode, liftRows, type NodeTraits, vectorizeBinary, vectorizeUnary } from '../compiled-node.ts';
 import type { FunctionDefinition } from '../definition.ts';
 import type { CallExpression, Expression } from '../expression.ts';
 import { IMMUTABLE } from '../function-traits.ts';
 import { booleanType, withNullable } from '../result-types.ts';
 import { asTruthValue, type Truth, truthOf } from '../truth.ts';
 
-function logical(
+function defineLogicalOperator(
   name: string,
   minArgs: number,
   maxArgs: number,
@@ -33,9 +33,9 @@ function logicalCall(name: string, args: readonly Expression[]): Expression {
 }
 
 /** `deciding` is the operand value that determines the result: 0 for AND and 1 for OR. */
-function connective(name: 'and' | 'or', deciding: 0 | 1): FunctionDefinition {
+function defineAndOr(name: 'and' | 'or', deciding: 0 | 1): FunctionDefinition {
   const other = deciding === 0 ? 1 : 0;
-  return logical(name, 2, Number.POSITIVE_INFINITY, (call, args) => {
+  return defineLogicalOperator(name, 2, Number.POSITIVE_INFINITY, (call, args) => {
     const traits: NodeTraits = { type: call.type, pure: true, quiet: true };
     const truths = args.map((arg) => truthOf(arg.type));
     const node = liftRows(traits, args, (row, context) => {
@@ -54,7 +54,7 @@ function connective(name: 'and' | 'or', deciding: 0 | 1): FunctionDefinition {
         const result = new Array<Datum>(batch.length).fill(other);
         for (let a = 0; a < args.length; a++) {
           const values = args[a]!.values(batch, context);
-          if (args[a]!.type.class === 'int') mergeInts(result, values, deciding);
+          if (args[a]!.type.class === 'int') mergeIntegerOperand(result, values, deciding);
           else mergeOperand(result, values, truths[a]!, deciding);
         }
         return result;
@@ -63,7 +63,7 @@ function connective(name: 'and' | 'or', deciding: 0 | 1): FunctionDefinition {
   });
 }
 
-function mergeInts(result: Datum[], values: readonly Datum[], deciding: 0 | 1): void {
+function mergeIntegerOperand(result: Datum[], values: readonly Datum[], deciding: 0 | 1): void {
   for (let i = 0; i < result.length; i++) {
     const value = values[i]!;
     if (value === null) {
@@ -86,17 +86,20 @@ function mergeOperand(
   }
 }
 
-const xor = logical('xor', 2, 2, (call, args) => {
+const xor = defineLogicalOperator('xor', 2, 2, (call, args) => {
   const left = truthOf(args[0]!.type);
   const right = truthOf(args[1]!.type);
-  return lift2({ type: call.type, pure: true, quiet: true }, args[0]!, args[1]!, (_context, x: Datum, y: Datum) =>
-    left(x) === right(y) ? 0 : 1,
+  return vectorizeBinary(
+    { type: call.type, pure: true, quiet: true },
+    args[0]!,
+    args[1]!,
+    (_context, x: Datum, y: Datum) => (left(x) === right(y) ? 0 : 1),
   );
 });
 
-const not = logical('not', 1, 1, (call, args) => {
+const not = defineLogicalOperator('not', 1, 1, (call, args) => {
   const truth = truthOf(args[0]!.type);
-  return lift1({ type: call.type, pure: true, quiet: true }, args[0]!, (_context, x: Datum) =>
+  return vectorizeUnary({ type: call.type, pure: true, quiet: true }, args[0]!, (_context, x: Datum) =>
     truth(x) === 1 ? 0 : 1,
   );
 });
@@ -104,7 +107,7 @@ const not = logical('not', 1, 1, (call, args) => {
 /** Defines IS [NOT] TRUE or IS [NOT] FALSE, which never return NULL. */
 function truthTest(name: string, wanted: Truth, negated: boolean): FunctionDefinition {
   return {
-    ...logical(name, 1, 1, (call, args) => {
+    ...defineLogicalOperator(name, 1, 1, (call, args) => {
       const arg = args[0]!;
       const truth = truthOf(arg.type);
       return liftRows({ type: call.type, pure: true, quiet: true }, args, (row, context) =>
@@ -144,8 +147,8 @@ function nullTest(name: string, answerForNull: 0 | 1): FunctionDefinition {
 }
 
 export const logicFunctions: readonly FunctionDefinition[] = [
-  connective('and', 0),
-  connective('or', 1),
+  defineAndOr('and', 0),
+  defineAndOr('or', 1),
   xor,
   not,
   truthTest('is true', 1, false),

@@ -9,7 +9,7 @@ import { Decimal } from '../../types/decimal.ts';
 import type { FieldType } from '../../types/field-type.ts';
 import { castNode, castTo } from '../cast/implicit-cast.ts';
 import { INT64_MIN, roundHalfEven } from '../cast/number-text.ts';
-import { type CompiledNode, lift1, lift2, liftMany, liftRows } from '../compiled-node.ts';
+import { type CompiledNode, liftMany, liftRows, vectorizeBinary, vectorizeUnary } from '../compiled-node.ts';
 import type { FunctionDefinition } from '../definition.ts';
 import { reportDataError, reportTruncated } from '../diagnostics.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
@@ -23,10 +23,10 @@ import {
   doubleType,
   stringType,
   textLength,
-  wholeType,
+  widestIntegerType,
   withNullable,
 } from '../result-types.ts';
-import { nullableWithArguments, scalar } from '../scalar.ts';
+import { nullableIfArgumentsNullable, scalar } from '../scalar.ts';
 import { castNumeric, checkedInt, checkedReal } from './arithmetic.ts';
 import { numericClassOf, precisionOf } from './arithmetic-types.ts';
 import { constantNumber } from './constant-number.ts';
@@ -42,11 +42,11 @@ interface NumericSpec {
   readonly compile: FunctionDefinition['compile'];
 }
 
-function numeric(spec: NumericSpec): FunctionDefinition {
+function defineNumericFunction(spec: NumericSpec): FunctionDefinition {
   return { ...spec, traits: IMMUTABLE };
 }
 
-const abs = numeric({
+const abs = defineNumericFunction({
   name: 'abs',
   minArgs: 1,
   maxArgs: 1,
@@ -60,20 +60,20 @@ const abs = numeric({
     const traits = { type: call.type, pure: true };
     switch (call.type.class) {
       case 'int':
-        return lift1(traits, arg!, (_context, x: Int) =>
+        return vectorizeUnary(traits, arg!, (_context, x: Int) =>
           typeof x === 'number' ? Math.abs(x) : x < 0n ? checkedInt(call, -x) : x,
         );
       case 'real':
-        return lift1(traits, arg!, (_context, x: number) => Math.abs(x));
+        return vectorizeUnary(traits, arg!, (_context, x: number) => Math.abs(x));
       default:
-        return lift1(traits, arg!, (_context, x: Decimal) => x.abs());
+        return vectorizeUnary(traits, arg!, (_context, x: Decimal) => x.abs());
     }
   },
 });
 
 /** CEIL and FLOOR of a decimal return BIGINT if the integer part is certain to fit. */
 function toWhole(name: string, real: (x: number) => number, decimal: (x: Decimal) => Decimal): FunctionDefinition {
-  return numeric({
+  return defineNumericFunction({
     name,
     minArgs: 1,
     maxArgs: 1,
@@ -83,7 +83,7 @@ function toWhole(name: string, real: (x: number) => number, decimal: (x: Decimal
       const { integer } = precisionOf(arg!.type);
       const fits = meeting === 'int' || (meeting === 'decimal' && integer < 18);
       const type =
-        meeting === 'real' ? doubleType() : fits ? wholeType(arg!.type.unsigned) : decimalType(integer + 1, 0);
+        meeting === 'real' ? doubleType() : fits ? widestIntegerType(arg!.type.unsigned) : decimalType(integer + 1, 0);
       return { kind: 'call', name, args: [converted], type: withNullable(type, arg!.type.nullable) };
     },
     compile: (call, [arg]) => {
@@ -92,11 +92,11 @@ function toWhole(name: string, real: (x: number) => number, decimal: (x: Decimal
         case 'int':
           return arg!;
         case 'real':
-          return lift1(traits, arg!, (_context, x: number) => real(x));
+          return vectorizeUnary(traits, arg!, (_context, x: number) => real(x));
         default:
           return call.type.class === 'int'
-            ? lift1(traits, arg!, (_context, x: Decimal) => canonicalInt(decimal(x).toBigInt()))
-            : lift1(traits, arg!, (_context, x: Decimal) => decimal(x));
+            ? vectorizeUnary(traits, arg!, (_context, x: Decimal) => canonicalInt(decimal(x).toBigInt()))
+            : vectorizeUnary(traits, arg!, (_context, x: Decimal) => decimal(x));
       }
     },
   });
@@ -125,7 +125,7 @@ function roundInt(call: CallExpression, value: Int, digits: number, truncate: bo
 /** ROUND and TRUNCATE. */
 function rounding(name: 'round' | 'truncate', minArgs: number): FunctionDefinition {
   const truncate = name === 'truncate';
-  return numeric({
+  return defineNumericFunction({
     name,
     minArgs,
     maxArgs: 2,
@@ -149,7 +149,7 @@ function roundedType(
   digits: Expression | undefined,
   truncate: boolean,
 ): FieldType {
-  if (meeting === 'int') return wholeType(arg.type.unsigned);
+  if (meeting === 'int') return widestIntegerType(arg.type.unsigned);
   if (meeting === 'real') return doubleType();
   const { integer, scale } = precisionOf(arg.type);
   const known = digits === undefined ? 0 : (constantNumber(digits) ?? scale);
@@ -160,8 +160,8 @@ function roundedType(
 function compileRounding(call: CallExpression, args: readonly CompiledNode[], truncate: boolean): CompiledNode {
   const traits = { type: call.type, pure: true };
   const operate = roundingOf(call, truncate);
-  if (args.length === 1) return lift1(traits, args[0]!, (_context, x: Datum) => operate(x, 0));
-  return lift2(traits, args[0]!, args[1]!, (_context, x: Datum, digits: Int) => {
+  if (args.length === 1) return vectorizeUnary(traits, args[0]!, (_context, x: Datum) => operate(x, 0));
+  return vectorizeBinary(traits, args[0]!, args[1]!, (_context, x: Datum, digits: Int) => {
     const limited = digits > 100 ? 100 : digits < -100 ? -100 : Number(digits);
     return operate(x, limited);
   });
@@ -185,7 +185,7 @@ function roundingOf(call: CallExpression, truncate: boolean): (value: Datum, dig
   }
 }
 
-const sign = numeric({
+const sign = defineNumericFunction({
   name: 'sign',
   minArgs: 1,
   maxArgs: 1,
@@ -193,10 +193,10 @@ const sign = numeric({
     kind: 'call',
     name: 'sign',
     args: [castNumeric(arg!, numericClassOf(arg!))],
-    type: withNullable(wholeType(), arg!.type.nullable),
+    type: withNullable(widestIntegerType(), arg!.type.nullable),
   }),
   compile: (call, [arg]) =>
-    lift1({ type: call.type, pure: true }, arg!, (_context, x: Datum) => {
+    vectorizeUnary({ type: call.type, pure: true }, arg!, (_context, x: Datum) => {
       if (x instanceof Decimal) return x.sign;
       return (x as Int) > 0 ? 1 : (x as Int) < 0 ? -1 : 0;
     }),
@@ -206,7 +206,11 @@ const sign = numeric({
  * Defines a function of one double. It returns NULL outside its domain, and raises error 1690 if the result is not
  * finite.
  */
-function real1(name: string, evaluate: (x: number) => number, isDomain: (x: number) => boolean = () => true) {
+function defineUnaryRealFunction(
+  name: string,
+  evaluate: (x: number) => number,
+  isDomain: (x: number) => boolean = () => true,
+) {
   return scalar({
     name,
     traits: IMMUTABLE,
@@ -226,7 +230,7 @@ export function invalidLogarithm(context: EvaluationContext): null {
   return null;
 }
 
-function log1(name: string, evaluate: (x: number) => number) {
+function defineUnaryLogarithm(name: string, evaluate: (x: number) => number) {
   return scalar({
     name,
     traits: IMMUTABLE,
@@ -249,7 +253,7 @@ const log = scalar({
 });
 
 /** Beyond 2^53, JavaScript's `**` on integers may not give the nearest double. */
-export function nearestPower(x: number, y: number): number {
+export function correctlyRoundedPower(x: number, y: number): number {
   const rough = x ** y;
   const isWhole = Math.abs(rough) > 2 ** 53 && Number.isFinite(rough) && Number.isInteger(x) && Number.isInteger(y);
   return isWhole ? Number(BigInt(x) ** BigInt(y)) : rough;
@@ -261,7 +265,7 @@ function power(name: string) {
     traits: IMMUTABLE,
     args: ['real', 'real'],
     result: doubleType(),
-    bind: (call) => (_context, x, y) => checkedReal({ ...call, name: 'pow' }, nearestPower(x, y)),
+    bind: (call) => (_context, x, y) => checkedReal({ ...call, name: 'pow' }, correctlyRoundedPower(x, y)),
   });
 }
 
@@ -279,18 +283,18 @@ function arcTangent(name: string, minArgs: number): FunctionDefinition {
 /** MySQL's generator: two coupled linear congruences modulo 2^30 − 1. */
 class SeededRandom {
   static readonly #MODULUS = 0x3fffffff;
-  #one: number;
-  #two: number;
+  #seed1: number;
+  #seed2: number;
 
   constructor(seed: number) {
-    this.#one = ((Math.imul(seed, 0x10001) + 55_555_555) >>> 0) % SeededRandom.#MODULUS;
-    this.#two = (Math.imul(seed, 0x10000001) >>> 0) % SeededRandom.#MODULUS;
+    this.#seed1 = ((Math.imul(seed, 0x10001) + 55_555_555) >>> 0) % SeededRandom.#MODULUS;
+    this.#seed2 = (Math.imul(seed, 0x10000001) >>> 0) % SeededRandom.#MODULUS;
   }
 
   next(): number {
-    this.#one = (this.#one * 3 + this.#two) % SeededRandom.#MODULUS;
-    this.#two = (this.#one + this.#two + 33) % SeededRandom.#MODULUS;
-    return this.#one / SeededRandom.#MODULUS;
+    this.#seed1 = (this.#seed1 * 3 + this.#seed2) % SeededRandom.#MODULUS;
+    this.#seed2 = (this.#seed1 + this.#seed2 + 33) % SeededRandom.#MODULUS;
+    return this.#seed1 / SeededRandom.#MODULUS;
   }
 }
 
@@ -333,7 +337,7 @@ const RADIX_DIGITS = '0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZ';
  * Implements CONV: reads the longest valid prefix in base `from` and writes it in base `to`. A negative base means
  * signed.
  */
-function convert(text: string, from: number, to: number): string | null {
+function convertRadix(text: string, from: number, to: number): string | null {
   if (text === '') return null;
   const [source, target] = [Math.abs(from), Math.abs(to)];
   if (source < 2 || source > 36 || target < 2 || target > 36) return null;
@@ -359,7 +363,7 @@ function convert(text: string, from: number, to: number): string | null {
  * BIT values and hex literals are used as numbers, regardless of the source base. All other arguments are parsed as
  * strings.
  */
-function ofDigits(definition: FunctionDefinition): FunctionDefinition {
+function withDigitStringArgument(definition: FunctionDefinition): FunctionDefinition {
   return {
     ...definition,
     resolve: (args, options) => {
@@ -373,13 +377,13 @@ function ofDigits(definition: FunctionDefinition): FunctionDefinition {
   };
 }
 
-function radix(name: string, base: number): FunctionDefinition {
+function defineRadixFunction(name: string, base: number): FunctionDefinition {
   return scalar({
     name,
     traits: IMMUTABLE,
     args: ['text'],
     result: ({ options }) => stringType(65, options.collationConnection),
-    evaluate: (_context, text) => convert(text, 10, base),
+    evaluate: (_context, text) => convertRadix(text, 10, base),
   });
 }
 
@@ -389,7 +393,7 @@ const conv = scalar({
   args: ['text', 'int', 'int'],
   result: ({ options }) => stringType(65, options.collationConnection),
   evaluate: (context, text, from, to) => {
-    const answer = convert(text, Number(from), Number(to));
+    const answer = convertRadix(text, Number(from), Number(to));
     if (answer === '0' && !/^\s*[+-]?0/.test(text)) reportTruncated(context, 'DECIMAL', text);
     return answer;
   },
@@ -405,7 +409,7 @@ const crc32 = scalar({
   name: 'crc32',
   traits: IMMUTABLE,
   args: ['bytes'],
-  result: nullableWithArguments(bigintType(true, 10)),
+  result: nullableIfArgumentsNullable(bigintType(true, 10)),
   evaluate: (_context, bytes) => {
     let value = 0xffffffff;
     for (const byte of bytes) value = CRC_TABLE[(value ^ byte) & 255]! ^ (value >>> 8);
@@ -425,28 +429,28 @@ export const numericFunctions: readonly FunctionDefinition[] = [
   rounding('round', 1),
   rounding('truncate', 2),
   sign,
-  real1('sqrt', Math.sqrt, (x) => x >= 0),
-  real1('exp', Math.exp),
-  log1('ln', Math.log),
-  log1('log2', Math.log2),
-  log1('log10', Math.log10),
+  defineUnaryRealFunction('sqrt', Math.sqrt, (x) => x >= 0),
+  defineUnaryRealFunction('exp', Math.exp),
+  defineUnaryLogarithm('ln', Math.log),
+  defineUnaryLogarithm('log2', Math.log2),
+  defineUnaryLogarithm('log10', Math.log10),
   log,
   power('pow'),
   power('power'),
-  real1('sin', Math.sin),
-  real1('cos', Math.cos),
-  real1('tan', Math.tan),
-  real1('cot', (x) => 1 / Math.tan(x)),
-  real1('asin', Math.asin, (x) => x >= -1 && x <= 1),
-  real1('acos', Math.acos, (x) => x >= -1 && x <= 1),
+  defineUnaryRealFunction('sin', Math.sin),
+  defineUnaryRealFunction('cos', Math.cos),
+  defineUnaryRealFunction('tan', Math.tan),
+  defineUnaryRealFunction('cot', (x) => 1 / Math.tan(x)),
+  defineUnaryRealFunction('asin', Math.asin, (x) => x >= -1 && x <= 1),
+  defineUnaryRealFunction('acos', Math.acos, (x) => x >= -1 && x <= 1),
   arcTangent('atan', 1),
   arcTangent('atan2', 1),
-  real1('degrees', (x) => x * (180 / Math.PI)),
-  real1('radians', (x) => x * (Math.PI / 180)),
+  defineUnaryRealFunction('degrees', (x) => x * (180 / Math.PI)),
+  defineUnaryRealFunction('radians', (x) => x * (Math.PI / 180)),
   scalar({ name: 'pi', traits: IMMUTABLE, args: [], result: { ...doubleType(6), length: 8 }, evaluate: () => Math.PI }),
   rand,
-  ofDigits(conv),
-  ofDigits(radix('bin', 2)),
-  ofDigits(radix('oct', 8)),
+  withDigitStringArgument(conv),
+  withDigitStringArgument(defineRadixFunction('bin', 2)),
+  withDigitStringArgument(defineRadixFunction('oct', 8)),
   crc32,
 ];

@@ -6,7 +6,7 @@ import { binaryStringOf, bytesOfBinaryString } from '../../encoding/text-bytes.t
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import type { Datum } from '../../types/datum.ts';
 import type { FieldType } from '../../types/field-type.ts';
-import { castTo, inCollation } from '../cast/implicit-cast.ts';
+import { castTo, convertToCollation } from '../cast/implicit-cast.ts';
 import { aggregateCollations } from '../collation-aggregation.ts';
 import { type CompiledNode, liftMany } from '../compiled-node.ts';
 import type { FunctionDefinition } from '../definition.ts';
@@ -18,7 +18,7 @@ import type { Flags } from '../regex/pattern-reader.ts';
 import { Regex, type RegexMatch, type Search } from '../regex/regex.ts';
 import { replacementOf } from '../regex/replacement.ts';
 import { bigintType, booleanType, stringType, textLength, UNKNOWN_LENGTH, withNullable } from '../result-types.ts';
-import { codePointLength, unitIndex } from '../text/code-points.ts';
+import { codePointLength, codeUnitOffset } from '../text/code-points.ts';
 import { checkMemoryFor } from '../working-memory.ts';
 
 /** Parses the match_type argument. If both `c` and `i` are given, the last one wins. */
@@ -35,7 +35,7 @@ function flagsOf(name: string, ignoreCase: boolean, matchType: string): Flags {
 }
 
 /** Returns a function that reads the time and stack limits once for each execution. */
-export function limitsCache(): (context: EvaluationContext) => Limits {
+export function cachedRegexLimitsReader(): (context: EvaluationContext) => Limits {
   let asked: EvaluationContext | undefined;
   let limits: Limits = { ticks: 0, stackBytes: 0 };
   return (context) => {
@@ -52,9 +52,9 @@ export function limitsCache(): (context: EvaluationContext) => Limits {
 }
 
 /** Compiles a pattern with its match type. The last one is cached, because it is usually the same for all rows. */
-type PatternSource = (pattern: Datum, matchType: Datum | undefined) => Regex;
+type PatternCompiler = (pattern: Datum, matchType: Datum | undefined) => Regex;
 
-function patternCache(name: string, collation: Collation): PatternSource {
+function patternCache(name: string, collation: Collation): PatternCompiler {
   const ignoreCase = collation.charset !== 'binary' && !/_(bin|cs)$/.test(collation.name);
   let lastPattern: Datum | undefined;
   let lastType: Datum | undefined;
@@ -69,7 +69,7 @@ function patternCache(name: string, collation: Collation): PatternSource {
   };
 }
 
-interface Subject {
+interface RegexpSearchInput {
   readonly text: string;
   readonly regex: Regex;
   readonly search: Search;
@@ -83,7 +83,7 @@ interface RegexpSpec {
   /** The positions of the numeric arguments. */
   readonly numbers: readonly number[];
   readonly type: (args: readonly Expression[]) => FieldType;
-  readonly evaluate: (subject: Subject, args: readonly Datum[]) => Datum;
+  readonly evaluate: (subject: RegexpSearchInput, args: readonly Datum[]) => Datum;
 }
 
 function regexp(spec: RegexpSpec): FunctionDefinition {
@@ -94,11 +94,11 @@ function regexp(spec: RegexpSpec): FunctionDefinition {
     traits: MATCHES_PATTERN,
     resolve: (args, options) => {
       const texts = args.filter((_, i) => i < 2 || (i === 2 && spec.name === 'regexp_replace'));
-      refuseMixedBytes(spec.name, texts);
+      rejectBinaryTextMix(spec.name, texts);
       const { collation, coercibility } = aggregateCollations(args.slice(0, 2), spec.name, options, true);
       const converted = args.map((arg, i) => castTo(arg, spec.numbers.includes(i) ? 'int' : 'text', collation));
       const nullable = args.some((arg) => arg.type.nullable) || spec.name === 'regexp_substr';
-      converted[0] = inCollation(converted[0]!, collation);
+      converted[0] = convertToCollation(converted[0]!, collation);
       const type = withNullable(spec.type(converted), nullable);
       return { kind: 'call', name: spec.name, args: converted, type, coercibility };
     },
@@ -110,7 +110,7 @@ function regexp(spec: RegexpSpec): FunctionDefinition {
 const MAX_VARBINARY = 65_535;
 
 /** Character strings cannot be mixed with VARBINARY, although they can with BINARY and BLOB. */
-function refuseMixedBytes(name: string, texts: readonly Expression[]): void {
+function rejectBinaryTextMix(name: string, texts: readonly Expression[]): void {
   const bytes = texts.find(({ type }) => type.name === 'varbinary' && type.length < MAX_VARBINARY);
   const characters = texts.find((text) => text.type.class === 'string');
   if (bytes === undefined || characters === undefined) return;
@@ -123,7 +123,7 @@ function compileRegexp(spec: RegexpSpec, call: CallExpression, args: readonly Co
   const { name, maxArgs, evaluate } = spec;
   const source = patternCache(name === 'regexp' ? 'regexp_like' : name, call.args[0]!.type.collation);
   const matchTypeAt = maxArgs - 1;
-  const limits = limitsCache();
+  const limits = cachedRegexLimitsReader();
   return liftMany({ type: call.type, pure: true }, args, 'propagate', (context, values) => {
     for (let i = 0; i < values.length; i++) {
       const value = values[i];
@@ -143,7 +143,7 @@ function startIndex(text: string, position: Datum | undefined, beyond: 0 | 1): n
   if (position === undefined || (text === '' && beyond === 0)) return 0;
   const at = Number(position);
   if (at < 1 || at > codePointLength(text) + beyond) throw sqlErrors.regexpIndexOutOfBounds();
-  return unitIndex(text, at - 1);
+  return codeUnitOffset(text, at - 1);
 }
 
 /** REGEXP_SUBSTR and REGEXP_REPLACE raise a different error for a position below 1. */
@@ -158,7 +158,11 @@ function nextSearchIndex(text: string, { start, end }: RegexMatch): number {
 }
 
 /** Returns match number `occurrence`, searching from index `from`. */
-function nthMatch({ text, search }: Subject, from: number, occurrence: Datum | undefined): RegexMatch | undefined {
+function nthMatch(
+  { text, search }: RegexpSearchInput,
+  from: number,
+  occurrence: Datum | undefined,
+): RegexMatch | undefined {
   let left = occurrence === undefined ? 1 : Math.max(1, Number(occurrence));
   for (let found = search.find(from); found !== undefined; found = search.find(nextSearchIndex(text, found))) {
     if (--left === 0) return found;
@@ -166,7 +170,7 @@ function nthMatch({ text, search }: Subject, from: number, occurrence: Datum | u
   return undefined;
 }
 
-function test(name: string, maxArgs: 2 | 3): FunctionDefinition {
+function defineRegexpLike(name: string, maxArgs: 2 | 3): FunctionDefinition {
   return regexp({
     name,
     minArgs: 2,
@@ -178,8 +182,8 @@ function test(name: string, maxArgs: 2 | 3): FunctionDefinition {
 }
 
 export const regexpFunctions: readonly FunctionDefinition[] = [
-  test('regexp', 2),
-  test('regexp_like', 3),
+  defineRegexpLike('regexp', 2),
+  defineRegexpLike('regexp_like', 3),
   regexp({
     name: 'regexp_instr',
     minArgs: 2,
@@ -222,15 +226,20 @@ export const regexpFunctions: readonly FunctionDefinition[] = [
 ];
 
 /** Above this length, the statement's memory quota is checked each time the result doubles. */
-const LONG_RESULT = 1 << 20;
+const MEMORY_CHECK_RESULT_LENGTH = 1 << 20;
 
-function replaceMatches(subject: Subject, replacement: string, from: number, occurrence: Datum | undefined): string {
+function replaceMatches(
+  subject: RegexpSearchInput,
+  replacement: string,
+  from: number,
+  occurrence: Datum | undefined,
+): string {
   const { text, regex, search, context } = subject;
   if (text === '') return '';
   const wanted = occurrence === undefined ? 0 : Number(occurrence) < 0 ? 1 : Number(occurrence);
   const result = new TextBuilder();
   let length = 0;
-  let askAt = Math.max(text.length, LONG_RESULT);
+  let askAt = Math.max(text.length, MEMORY_CHECK_RESULT_LENGTH);
   const add = (part: string): void => {
     length += part.length;
     if (length > context.maxAllowedPacket) throw sqlErrors.regexpBufferOverflow();

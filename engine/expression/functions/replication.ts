@@ -7,7 +7,7 @@ import { GtidSet } from '../../types/gtid-set.ts';
 import { castTo } from '../cast/implicit-cast.ts';
 import { liftRows } from '../compiled-node.ts';
 import type { FunctionDefinition } from '../definition.ts';
-import { IMMUTABLE, WAITS } from '../function-traits.ts';
+import { BLOCKING_TRAITS, IMMUTABLE } from '../function-traits.ts';
 import { bigintType, binaryCollation, stringType, textLength, withNullable } from '../result-types.ts';
 import { scalar } from '../scalar.ts';
 
@@ -18,12 +18,12 @@ function parseGtids(text: string): GtidSet {
 }
 
 /** Takes a file, a position, a timeout in seconds and a channel. Throws error 1210 for a negative timeout. */
-function positionWait(name: string): FunctionDefinition {
+function defineSourcePosWait(name: string): FunctionDefinition {
   return {
     name,
     minArgs: 2,
     maxArgs: 4,
-    traits: WAITS,
+    traits: BLOCKING_TRAITS,
     resolve: (args, options) => ({
       kind: 'call',
       name,
@@ -50,7 +50,7 @@ const waitForGtids: FunctionDefinition = {
   name: 'wait_for_executed_gtid_set',
   minArgs: 1,
   maxArgs: 2,
-  traits: { ...WAITS, inTableDefinitions: 'allowed' },
+  traits: { ...BLOCKING_TRAITS, inTableDefinitions: 'allowed' },
   resolve: ([gtids, timeout], options) => ({
     kind: 'call',
     name: 'wait_for_executed_gtid_set',
@@ -85,6 +85,6 @@ export const replicationFunctions: readonly FunctionDefinition[] = [
     result: ({ originals, collation }) => stringType(textLength(originals[0]!.type) * 2, collation),
     evaluate: (_context, set, removed) => parseGtids(set).minus(parseGtids(removed)).toString(),
   }),
-  positionWait('source_pos_wait'),
-  positionWait('master_pos_wait'),
+  defineSourcePosWait('source_pos_wait'),
+  defineSourcePosWait('master_pos_wait'),
 ];

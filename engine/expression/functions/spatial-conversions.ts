@@ -1,46 +1,51 @@
 /** ST_Transform, and CAST to the geometry types. */
 
 import { spatialErrors } from '../../errors/spatial-errors.ts';
-import { asKind, fromWebMercator, hasRightRings, toWebMercator } from '../../geometry/convert.ts';
+import { castShape, fromWebMercator, hasRightRings, toWebMercator } from '../../geometry/convert.ts';
 import { dimensionOf, isWellFormed, mapPositions, SHAPE_KINDS, type ShapeKind } from '../../geometry/shape.ts';
 import type { FunctionDefinition } from '../definition.ts';
 import {
   bytesOf,
   checkDegrees,
+  defineSpatialFunction,
   geometryOf,
   geometryType,
   kindName,
   knownGeometry,
-  spatial,
   sridOf,
   systemOf,
 } from '../spatial/arguments.ts';
 
 /** WGS 84 and Web Mercator. */
-const TRANSFORMABLE: ReadonlySet<number> = new Set([4326, 3857]);
+const TRANSFORMABLE_SRIDS: ReadonlySet<number> = new Set([4326, 3857]);
 
-const transform = spatial('st_transform', [2, 2], geometryType, (name, value, target) => {
+const transform = defineSpatialFunction('st_transform', [2, 2], geometryType, (name, value, target) => {
   const { shape, srid } = knownGeometry(name, value);
   const system = systemOf(sridOf(name, target));
   if (system.srid === srid) return bytesOf(srid, shape);
-  if (!TRANSFORMABLE.has(srid)) throw spatialErrors.notTransformed('from', srid);
-  if (!TRANSFORMABLE.has(system.srid)) throw spatialErrors.notTransformed('to', system.srid);
+  if (!TRANSFORMABLE_SRIDS.has(srid)) throw spatialErrors.notTransformed('from', srid);
+  if (!TRANSFORMABLE_SRIDS.has(system.srid)) throw spatialErrors.notTransformed('to', system.srid);
   const moved = mapPositions(shape, system.isGeographic ? fromWebMercator : toWebMercator);
   if (!isWellFormed(moved)) throw spatialErrors.invalidData(name);
   checkDegrees(name, moved, system);
   return bytesOf(system.srid, moved);
 });
 
-const longName = (kind: ShapeKind): string => (kind === 'geomcollection' ? 'geometrycollection' : kind);
+const fullGeometryTypeName = (kind: ShapeKind): string => (kind === 'geomcollection' ? 'geometrycollection' : kind);
 
 const castAs = (kind: ShapeKind): FunctionDefinition =>
-  spatial(`cast as ${longName(kind)}`, [1, 1], { ...geometryType, geometry: { kind } }, (name, value) => {
-    const { shape, srid } = geometryOf(name.replaceAll(' ', '_'), value);
-    const made = asKind(shape, kind);
-    const kinds = [kindName(shape), longName(kind).toUpperCase()] as const;
-    if (made === undefined) throw spatialErrors.invalidCast(...kinds);
-    if (dimensionOf(shape) < dimensionOf(made) && !hasRightRings(made)) throw spatialErrors.ringDirection(...kinds);
-    return bytesOf(srid, made);
-  });
+  defineSpatialFunction(
+    `cast as ${fullGeometryTypeName(kind)}`,
+    [1, 1],
+    { ...geometryType, geometry: { kind } },
+    (name, value) => {
+      const { shape, srid } = geometryOf(name.replaceAll(' ', '_'), value);
+      const made = castShape(shape, kind);
+      const kinds = [kindName(shape), fullGeometryTypeName(kind).toUpperCase()] as const;
+      if (made === undefined) throw spatialErrors.invalidCast(...kinds);
+      if (dimensionOf(shape) < dimensionOf(made) && !hasRightRings(made)) throw spatialErrors.ringDirection(...kinds);
+      return bytesOf(srid, made);
+    },
+  );
 
 export const spatialConversionFunctions: readonly FunctionDefinition[] = [transform, ...SHAPE_KINDS.map(castAs)];

@@ -17,15 +17,15 @@ import { bytesType, jsonType, stringType, UNKNOWN_LENGTH } from '../result-types
 import {
   bytesOf,
   checkDegrees,
+  defineSpatialFunction,
   geometryOf,
   geometryType,
-  isSwapped,
+  isAxisOrderSwapped,
   kindName,
   knownGeometry,
   numberType,
   ordered,
   pointType,
-  spatial,
   sridOf,
   systemOf,
   textOf,
@@ -34,7 +34,7 @@ import {
 type Value = Parameters<typeof textOf>[0];
 
 /** The names in ST_…FromText and ST_…FromWKB, with the geometry type that each accepts. Undefined accepts any type. */
-const KINDS: readonly (readonly [names: readonly string[], kind: ShapeKind | undefined])[] = [
+const GEOMETRY_KINDS_BY_NAME: readonly (readonly [names: readonly string[], kind: ShapeKind | undefined])[] = [
   [['geom', 'geometry'], undefined],
   [['point'], 'point'],
   [['line', 'linestring'], 'linestring'],
@@ -45,8 +45,8 @@ const KINDS: readonly (readonly [names: readonly string[], kind: ShapeKind | und
   [['geomcoll', 'geometrycollection'], 'geomcollection'],
 ];
 
-function reader(name: string, kind: ShapeKind | undefined, isText: boolean): FunctionDefinition {
-  return spatial(name, [1, 3], geometryType, (_name, value, srid, options) => {
+function defineWktOrWkbReader(name: string, kind: ShapeKind | undefined, isText: boolean): FunctionDefinition {
+  return defineSpatialFunction(name, [1, 3], geometryType, (_name, value, srid, options) => {
     const id = sridOf(name, srid);
     const system = systemOf(id);
     const read = isText ? readWkt(textOf(value as Value)) : wkbOf(value as Value);
@@ -54,7 +54,7 @@ function reader(name: string, kind: ShapeKind | undefined, isText: boolean): Fun
     const isCollection = kind === 'geomcollection' && 'parts' in read;
     if (kind !== undefined && read.kind !== kind && !isCollection)
       throw spatialErrors.unexpectedType(isText ? 'WKT' : 'WKB', kindName(read), name);
-    const shape = ordered(read, isSwapped(name, system, options));
+    const shape = ordered(read, isAxisOrderSwapped(name, system, options));
     checkDegrees(name, shape, system);
     return bytesOf(id, shape);
   });
@@ -64,30 +64,33 @@ function wkbOf(value: Value): Shape | undefined {
   return value instanceof Uint8Array ? readWkb(value) : undefined;
 }
 
-const readers = KINDS.flatMap(([names, kind]) =>
-  names.flatMap((name) => [reader(`st_${name}fromtext`, kind, true), reader(`st_${name}fromwkb`, kind, false)]),
+const wktAndWkbReaders = GEOMETRY_KINDS_BY_NAME.flatMap(([names, kind]) =>
+  names.flatMap((name) => [
+    defineWktOrWkbReader(`st_${name}fromtext`, kind, true),
+    defineWktOrWkbReader(`st_${name}fromwkb`, kind, false),
+  ]),
 );
 
 const asText = (name: string): FunctionDefinition =>
-  spatial(
+  defineSpatialFunction(
     name,
     [1, 2],
     { ...stringType(UNKNOWN_LENGTH, defaultCollation), nullable: true },
     (_name, value, options) => {
       const { shape, system } = knownGeometry(name, value);
-      return writeWkt(ordered(shape, isSwapped(name, system, options)));
+      return writeWkt(ordered(shape, isAxisOrderSwapped(name, system, options)));
     },
   );
 
 const asWkb = (name: string): FunctionDefinition =>
-  spatial(name, [1, 2], { ...bytesType(UNKNOWN_LENGTH), nullable: true }, (_name, value, options) => {
+  defineSpatialFunction(name, [1, 2], { ...bytesType(UNKNOWN_LENGTH), nullable: true }, (_name, value, options) => {
     const { shape, system } = knownGeometry(name, value);
-    return writeWkb(ordered(shape, isSwapped(name, system, options)));
+    return writeWkb(ordered(shape, isAxisOrderSwapped(name, system, options)));
   });
 
 /* ------------------------------------------------------------------ constructors */
 
-const point = spatial(
+const point = defineSpatialFunction(
   'point',
   [2, 2],
   pointType,
@@ -97,23 +100,28 @@ const point = spatial(
 
 /** Defines a constructor that builds a geometry of type `kind` from arguments of type `part`. */
 function constructorOf(name: string, kind: ShapeKind, part: ShapeKind | undefined): FunctionDefinition {
-  return spatial(name, [kind === 'geomcollection' ? 0 : 1, 1_000_000], geometryType, (_name, ...values) => {
-    let srid: number | undefined;
-    const parts = values.map((value) => {
-      const geometry = value instanceof Uint8Array ? readGeometry(value) : undefined;
-      if (geometry === undefined) throw sqlErrors.illegalValueForType('non geometric', textOf(value));
-      if (part !== undefined && geometry.shape.kind !== part) throw sqlErrors.wrongArguments(name);
-      if (srid !== undefined && srid !== geometry.srid) throw spatialErrors.differentSrids(name, srid, geometry.srid);
-      srid = geometry.srid;
-      return geometry.shape;
-    });
-    const shape = assembled(kind, parts);
-    if (!isWellFormed(shape)) throw spatialErrors.invalidData(name);
-    return bytesOf(srid ?? 0, shape);
-  });
+  return defineSpatialFunction(
+    name,
+    [kind === 'geomcollection' ? 0 : 1, 1_000_000],
+    geometryType,
+    (_name, ...values) => {
+      let srid: number | undefined;
+      const parts = values.map((value) => {
+        const geometry = value instanceof Uint8Array ? readGeometry(value) : undefined;
+        if (geometry === undefined) throw sqlErrors.illegalValueForType('non geometric', textOf(value));
+        if (part !== undefined && geometry.shape.kind !== part) throw sqlErrors.wrongArguments(name);
+        if (srid !== undefined && srid !== geometry.srid) throw spatialErrors.differentSrids(name, srid, geometry.srid);
+        srid = geometry.srid;
+        return geometry.shape;
+      });
+      const shape = shapeFromParts(kind, parts);
+      if (!isWellFormed(shape)) throw spatialErrors.invalidData(name);
+      return bytesOf(srid ?? 0, shape);
+    },
+  );
 }
 
-function assembled(kind: ShapeKind, parts: readonly Shape[]): Shape {
+function shapeFromParts(kind: ShapeKind, parts: readonly Shape[]): Shape {
   if (kind === 'linestring') return { kind, points: parts.map((part) => (part as { readonly at: Position }).at) };
   if (kind === 'polygon')
     return { kind, rings: parts.map((part) => (part as { readonly points: readonly Position[] }).points) };
@@ -122,32 +130,37 @@ function assembled(kind: ShapeKind, parts: readonly Shape[]): Shape {
 
 /* ------------------------------------------------------------------ GeoJSON */
 
-const MAX_DIGITS = 4_294_967_295;
+const MAX_GEOJSON_DIGITS = 4_294_967_295;
 
-const asGeoJson = spatial('st_asgeojson', [1, 3], { ...jsonType(), nullable: true }, (name, value, digits, options) => {
-  const { shape, srid } = knownGeometry(name, value);
-  const most = digits === undefined ? MAX_DIGITS : Number(digits);
-  const flags = options === undefined ? 0 : Number(options);
-  if (!(most >= 0 && most <= MAX_DIGITS)) throw sqlErrors.wrongArguments(name);
-  if (!(flags >= 0 && flags <= 7)) throw sqlErrors.wrongArguments(name);
-  const members: [string, JsonNode][] = [];
-  if ((flags & 6) !== 0 && srid !== 0) {
-    const id = (flags & 4) !== 0 ? `urn:ogc:def:crs:EPSG::${srid}` : `EPSG:${srid}`;
-    members.push([
-      'crs',
-      new Map<string, JsonNode>([
-        ['type', 'name'],
-        ['properties', new Map([['name', id]])],
-      ]),
-    ]);
-  }
-  const box = (flags & 1) !== 0 ? boxOf(shape) : undefined;
-  if (box !== undefined)
-    members.push(['bbox', [box.minX, box.minY, box.maxX, box.maxY].map((at) => rounded(at, most))]);
-  return new Json(new Map([...members, ...geoJson(shape, most)]));
-});
+const asGeoJson = defineSpatialFunction(
+  'st_asgeojson',
+  [1, 3],
+  { ...jsonType(), nullable: true },
+  (name, value, digits, options) => {
+    const { shape, srid } = knownGeometry(name, value);
+    const most = digits === undefined ? MAX_GEOJSON_DIGITS : Number(digits);
+    const flags = options === undefined ? 0 : Number(options);
+    if (!(most >= 0 && most <= MAX_GEOJSON_DIGITS)) throw sqlErrors.wrongArguments(name);
+    if (!(flags >= 0 && flags <= 7)) throw sqlErrors.wrongArguments(name);
+    const members: [string, JsonNode][] = [];
+    if ((flags & 6) !== 0 && srid !== 0) {
+      const id = (flags & 4) !== 0 ? `urn:ogc:def:crs:EPSG::${srid}` : `EPSG:${srid}`;
+      members.push([
+        'crs',
+        new Map<string, JsonNode>([
+          ['type', 'name'],
+          ['properties', new Map([['name', id]])],
+        ]),
+      ]);
+    }
+    const box = (flags & 1) !== 0 ? boxOf(shape) : undefined;
+    if (box !== undefined)
+      members.push(['bbox', [box.minX, box.minY, box.maxX, box.maxY].map((at) => rounded(at, most))]);
+    return new Json(new Map([...members, ...geoJson(shape, most)]));
+  },
+);
 
-const fromGeoJson = spatial('st_geomfromgeojson', [1, 3], geometryType, (name, value, _options, srid) => {
+const fromGeoJson = defineSpatialFunction('st_geomfromgeojson', [1, 3], geometryType, (name, value, _options, srid) => {
   const node = value instanceof Json ? value.root : parseJsonText(textOf(value as Value), 1, name);
   const type = node instanceof Map ? node.get('type') : undefined;
   if (node instanceof Map && type === undefined) throw spatialErrors.geoJsonMember(name, 'type');
@@ -163,10 +176,10 @@ const fromGeoJson = spatial('st_geomfromgeojson', [1, 3], geometryType, (name, v
 
 /* ------------------------------------------------------------------ geohashes */
 
-const DIGITS = '0123456789bcdefghjkmnpqrstuvwxyz';
-const MAX_HASH = 100;
+const GEOHASH_ALPHABET = '0123456789bcdefghjkmnpqrstuvwxyz';
+const MAX_GEOHASH_LENGTH = 100;
 
-function hashOf(longitude: number, latitude: number, length: number): string {
+function encodeGeohash(longitude: number, latitude: number, length: number): string {
   const ranges: [number, number][] = [
     [-180, 180],
     [-90, 90],
@@ -181,15 +194,15 @@ function hashOf(longitude: number, latitude: number, length: number): string {
       range[isUpper ? 0 : 1] = middle;
       digit = digit * 2 + (isUpper ? 1 : 0);
     }
-    hash += DIGITS[digit];
+    hash += GEOHASH_ALPHABET[digit];
   }
   return hash;
 }
 
-const geoHash = spatial(
+const geoHash = defineSpatialFunction(
   'st_geohash',
   [2, 3],
-  { ...stringType(MAX_HASH, defaultCollation), nullable: true },
+  { ...stringType(MAX_GEOHASH_LENGTH, defaultCollation), nullable: true },
   (name, ...values) => {
     const length = Number(values.at(-1));
     let [longitude, latitude] = [Number(values[0]), Number(values[1])];
@@ -198,10 +211,10 @@ const geoHash = spatial(
       if (shape.kind !== 'point') throw sqlErrors.wrongArguments(name);
       [longitude, latitude] = shape.at;
     }
-    if (!(length > 0 && length <= MAX_HASH)) throw spatialErrors.hashArgument('max geohash length', name);
+    if (!(length > 0 && length <= MAX_GEOHASH_LENGTH)) throw spatialErrors.hashArgument('max geohash length', name);
     if (!(Math.abs(longitude) <= 180)) throw spatialErrors.hashArgument('longitude', name);
     if (!(Math.abs(latitude) <= 90)) throw spatialErrors.hashArgument('latitude', name);
-    return hashOf(longitude, latitude, length);
+    return encodeGeohash(longitude, latitude, length);
   },
 );
 
@@ -213,7 +226,7 @@ function decodeGeohash(name: string, hash: string): Position {
   ];
   let axis = 0;
   for (const character of hash.toLowerCase()) {
-    const digit = DIGITS.indexOf(character);
+    const digit = GEOHASH_ALPHABET.indexOf(character);
     if (digit < 0) throw spatialErrors.invalidHash(hash, name);
     for (let bit = 4; bit >= 0; bit--, axis = 1 - axis) {
       const range = ranges[axis] as [number, number];
@@ -232,16 +245,26 @@ function decodeGeohash(name: string, hash: string): Position {
 }
 
 const geohashDecoders = [
-  spatial('st_longfromgeohash', [1, 1], numberType, (name, hash) => decodeGeohash(name, textOf(hash as Value))[0]),
-  spatial('st_latfromgeohash', [1, 1], numberType, (name, hash) => decodeGeohash(name, textOf(hash as Value))[1]),
-  spatial('st_pointfromgeohash', [2, 2], pointType, (name, hash, srid) =>
+  defineSpatialFunction(
+    'st_longfromgeohash',
+    [1, 1],
+    numberType,
+    (name, hash) => decodeGeohash(name, textOf(hash as Value))[0],
+  ),
+  defineSpatialFunction(
+    'st_latfromgeohash',
+    [1, 1],
+    numberType,
+    (name, hash) => decodeGeohash(name, textOf(hash as Value))[1],
+  ),
+  defineSpatialFunction('st_pointfromgeohash', [2, 2], pointType, (name, hash, srid) =>
     bytesOf(sridOf(name, srid), { kind: 'point', at: decodeGeohash(name, textOf(hash as Value)) }),
   ),
 ];
 
 export const spatialIoFunctions: readonly FunctionDefinition[] = [
-  ...readers,
-  reader('st_geomcollfromtxt', 'geomcollection', true),
+  ...wktAndWkbReaders,
+  defineWktOrWkbReader('st_geomcollfromtxt', 'geomcollection', true),
   asText('st_astext'),
   asText('st_aswkt'),
   asWkb('st_aswkb'),

@@ -12,30 +12,30 @@ import {
   positionsOf,
   type Shape,
   shapeOfBox,
-  swapped,
+  swapAxes,
 } from '../../geometry/shape.ts';
-import { projected } from '../../geometry/sphere.ts';
+import { projectOntoPlane } from '../../geometry/sphere.ts';
 import { convexHull, isSimple, isValid, simplify } from '../../geometry/topology.ts';
 import type { Datum } from '../../types/datum.ts';
 import type { FieldType } from '../../types/field-type.ts';
 import type { FunctionDefinition } from '../definition.ts';
 import { stringType } from '../result-types.ts';
 import {
-  beyondHemisphere,
   bytesOf,
   checkDegrees,
   countType,
+  defineSpatialFunction,
+  exceedsHemisphereError,
   geometryOf,
   geometryType,
   isGeographic,
   kindName,
   knownGeometry,
-  metresOf,
+  metersPerUnit,
   numberType,
-  ofKind,
-  onPlane,
   pointType,
-  spatial,
+  requireCartesianGeometry,
+  requireShapeKind,
   sridOf,
   systemOf,
   truthType,
@@ -45,11 +45,11 @@ import {
  * Defines ST_X or a similar function, which returns a coordinate or, with a second argument, a point with that
  * coordinate replaced. For ST_X and ST_Y, `axis` follows the axis order of the reference system.
  */
-function coordinate(name: string, axis: 0 | 1, isGeographic: boolean): FunctionDefinition {
+function defineCoordinateAccessor(name: string, axis: 0 | 1, isGeographic: boolean): FunctionDefinition {
   const define = (result: typeof geometryType): FunctionDefinition =>
-    spatial(name, [1, 2], result, (_name, value, next) => {
+    defineSpatialFunction(name, [1, 2], result, (_name, value, next) => {
       const geometry = knownGeometry(name, value);
-      const { at } = ofKind(name, geometry, 'point');
+      const { at } = requireShapeKind(name, geometry, 'point');
       const { system, srid } = geometry;
       if (isGeographic && !system.isGeographic) throw spatialErrors.onlyGeographic(name, srid);
       const index = isGeographic ? axis : system.isSwapped ? 1 - axis : axis;
@@ -65,19 +65,22 @@ function coordinate(name: string, axis: 0 | 1, isGeographic: boolean): FunctionD
 }
 
 const srid: FunctionDefinition = (() => {
-  const reads = spatial('st_srid', [1, 2], countType, (name, value, next) => {
+  const reads = defineSpatialFunction('st_srid', [1, 2], countType, (name, value, next) => {
     const geometry = geometryOf(name, value);
     if (next === undefined) return geometry.srid;
     const id = sridOf(name, next);
     checkDegrees(name, geometry.shape, systemOf(id), true);
     return bytesOf(id, geometry.shape);
   });
-  const writes = spatial('st_srid', [2, 2], geometryType, () => null);
+  const writes = defineSpatialFunction('st_srid', [2, 2], geometryType, () => null);
   return { ...reads, resolve: (args, options) => (args.length === 2 ? writes : reads).resolve(args, options) };
 })();
 
-const line = (name: string, body: (points: readonly Position[], index: number) => Position | undefined) =>
-  spatial(name, name === 'st_pointn' ? [2, 2] : [1, 1], geometryType, (_name, value, index): Datum => {
+const defineLinePointAccessor = (
+  name: string,
+  body: (points: readonly Position[], index: number) => Position | undefined,
+) =>
+  defineSpatialFunction(name, name === 'st_pointn' ? [2, 2] : [1, 1], geometryType, (_name, value, index): Datum => {
     const geometry = geometryOf(name, value);
     if (geometry.shape.kind !== 'linestring') return null;
     const at = body(geometry.shape.points, Number(index));
@@ -87,11 +90,12 @@ const line = (name: string, body: (points: readonly Position[], index: number) =
 const partsOf = (shape: Shape): readonly Shape[] | undefined => ('parts' in shape ? shape.parts : undefined);
 
 /** The function returns NULL for a geometry type that it does not apply to. */
-const count = (
+const defineCountFunction = (
   name: string,
   body: (shape: Shape) => number | undefined,
   type: FieldType = countType,
-): FunctionDefinition => spatial(name, [1, 1], type, (_name, value) => body(geometryOf(name, value).shape) ?? null);
+): FunctionDefinition =>
+  defineSpatialFunction(name, [1, 1], type, (_name, value) => body(geometryOf(name, value).shape) ?? null);
 
 const isClosedLine = (points: readonly Position[]): boolean => {
   const [first, last] = [points[0], points.at(-1)];
@@ -105,24 +109,24 @@ function isClosed(shape: Shape): number | undefined {
 }
 
 /** Returns a shape in the plane that has the topology of the geometry. */
-function flattened(name: string, value: Exclude<Datum, null>): Shape {
+function projectToPlane(name: string, value: Exclude<Datum, null>): Shape {
   const { shape } = geometryOf(name, value);
   if (!isGeographic(name, value) || dimensionOf(shape) <= 0) return shape;
-  const [flat] = projected([shape]) ?? [];
-  if (flat === undefined) throw beyondHemisphere(name, [shape]);
+  const [flat] = projectOntoPlane([shape]) ?? [];
+  if (flat === undefined) throw exceedsHemisphereError(name, [shape]);
   return flat;
 }
 
 /** A line is valid wherever its edges run, so only areas need to be projected. */
 function isValidGeometry(name: string, value: Exclude<Datum, null>): boolean {
   const { shape } = geometryOf(name, value);
-  return isValid(dimensionOf(shape) < 2 ? shape : flattened(name, value));
+  return isValid(dimensionOf(shape) < 2 ? shape : projectToPlane(name, value));
 }
 
-function wholeLength(shape: Shape, isGeographic: boolean): number | undefined {
+function totalLineLength(shape: Shape, isGeographic: boolean): number | undefined {
   if (shape.kind === 'linestring') return lengthOf(shape.points, isGeographic ? ellipsoidDistance : undefined);
   if (shape.kind !== 'multilinestring') return undefined;
-  return shape.parts.reduce((length, part) => length + (wholeLength(part, isGeographic) ?? 0), 0);
+  return shape.parts.reduce((length, part) => length + (totalLineLength(part, isGeographic) ?? 0), 0);
 }
 
 /** Returns the point at `distance` along a line. */
@@ -140,10 +144,10 @@ function pointAtDistance(points: readonly Position[], distance: number): Positio
   return points.at(-1) as Position;
 }
 
-const interpolated = (name: string, isShare: boolean): FunctionDefinition =>
-  spatial(name, [2, 2], geometryType, (_name, value, amount) => {
-    const geometry = onPlane(name, value);
-    const { points } = ofKind(name, geometry, 'linestring');
+const defineInterpolation = (name: string, isShare: boolean): FunctionDefinition =>
+  defineSpatialFunction(name, [2, 2], geometryType, (_name, value, amount) => {
+    const geometry = requireCartesianGeometry(name, value);
+    const { points } = requireShapeKind(name, geometry, 'linestring');
     const length = lengthOf(points);
     const distance = isShare ? Number(amount) * length : Number(amount);
     if (!(distance >= 0 && distance <= length)) throw sqlErrors.dataOutOfRange('Distance', name);
@@ -151,108 +155,118 @@ const interpolated = (name: string, isShare: boolean): FunctionDefinition =>
   });
 
 /** The limit on interpolated points times line vertices. More would block the event loop for too long. */
-const MAX_INTERPOLATED = 1_000_000;
+const MAX_INTERPOLATED_POINTS = 1_000_000;
 
-const lineInterpolatePoints = spatial('st_lineinterpolatepoints', [2, 2], geometryType, (name, value, amount) => {
-  const geometry = onPlane(name, value);
-  const { points } = ofKind(name, geometry, 'linestring');
-  const share = Number(amount);
-  const count = share === 0 ? 1 : Math.floor(1 / share);
-  if (!(share >= 0 && share <= 1) || count * points.length > MAX_INTERPOLATED)
-    throw sqlErrors.dataOutOfRange('Distance', name);
-  const step = share * lengthOf(points);
-  const parts = Array.from(
-    { length: count },
-    (_, at): Shape => ({ kind: 'point', at: pointAtDistance(points, (at + 1) * step) }),
-  );
-  return bytesOf(geometry.srid, { kind: 'multipoint', parts });
-});
+const lineInterpolatePoints = defineSpatialFunction(
+  'st_lineinterpolatepoints',
+  [2, 2],
+  geometryType,
+  (name, value, amount) => {
+    const geometry = requireCartesianGeometry(name, value);
+    const { points } = requireShapeKind(name, geometry, 'linestring');
+    const share = Number(amount);
+    const count = share === 0 ? 1 : Math.floor(1 / share);
+    if (!(share >= 0 && share <= 1) || count * points.length > MAX_INTERPOLATED_POINTS)
+      throw sqlErrors.dataOutOfRange('Distance', name);
+    const step = share * lengthOf(points);
+    const parts = Array.from(
+      { length: count },
+      (_, at): Shape => ({ kind: 'point', at: pointAtDistance(points, (at + 1) * step) }),
+    );
+    return bytesOf(geometry.srid, { kind: 'multipoint', parts });
+  },
+);
 
 export const spatialPartFunctions: readonly FunctionDefinition[] = [
-  coordinate('st_x', 0, false),
-  coordinate('st_y', 1, false),
-  coordinate('st_longitude', 0, true),
-  coordinate('st_latitude', 1, true),
+  defineCoordinateAccessor('st_x', 0, false),
+  defineCoordinateAccessor('st_y', 1, false),
+  defineCoordinateAccessor('st_longitude', 0, true),
+  defineCoordinateAccessor('st_latitude', 1, true),
   srid,
-  spatial('st_geometrytype', [1, 1], { ...stringType(20, defaultCollation), nullable: true }, (name, value) =>
-    kindName(geometryOf(name, value).shape),
+  defineSpatialFunction(
+    'st_geometrytype',
+    [1, 1],
+    { ...stringType(20, defaultCollation), nullable: true },
+    (name, value) => kindName(geometryOf(name, value).shape),
   ),
-  count('st_dimension', (shape) => {
+  defineCountFunction('st_dimension', (shape) => {
     const dimension = dimensionOf(shape);
     return dimension < 0 ? undefined : dimension;
   }),
-  count('st_isempty', (shape) => (positionsOf(shape).length === 0 ? 1 : 0), truthType),
-  count('st_isclosed', isClosed, truthType),
-  spatial('st_issimple', [1, 1], truthType, (name, value) => (isSimple(flattened(name, value)) ? 1 : 0)),
-  spatial('st_isvalid', [1, 1], truthType, (name, value) => (isValidGeometry(name, value) ? 1 : 0)),
-  spatial('st_validate', [1, 1], geometryType, (name, value) => {
+  defineCountFunction('st_isempty', (shape) => (positionsOf(shape).length === 0 ? 1 : 0), truthType),
+  defineCountFunction('st_isclosed', isClosed, truthType),
+  defineSpatialFunction('st_issimple', [1, 1], truthType, (name, value) =>
+    isSimple(projectToPlane(name, value)) ? 1 : 0,
+  ),
+  defineSpatialFunction('st_isvalid', [1, 1], truthType, (name, value) => (isValidGeometry(name, value) ? 1 : 0)),
+  defineSpatialFunction('st_validate', [1, 1], geometryType, (name, value) => {
     const { shape, srid: id } = geometryOf(name, value);
     return isValidGeometry(name, value) ? bytesOf(id, shape) : null;
   }),
-  count('st_numpoints', (shape) => (shape.kind === 'linestring' ? shape.points.length : undefined)),
-  line('st_pointn', (points, index) => points[index - 1]),
-  line('st_startpoint', (points) => points[0]),
-  line('st_endpoint', (points) => points.at(-1)),
-  count('st_numgeometries', (shape) => partsOf(shape)?.length),
-  spatial('st_geometryn', [2, 2], geometryType, (name, value, index) => {
+  defineCountFunction('st_numpoints', (shape) => (shape.kind === 'linestring' ? shape.points.length : undefined)),
+  defineLinePointAccessor('st_pointn', (points, index) => points[index - 1]),
+  defineLinePointAccessor('st_startpoint', (points) => points[0]),
+  defineLinePointAccessor('st_endpoint', (points) => points.at(-1)),
+  defineCountFunction('st_numgeometries', (shape) => partsOf(shape)?.length),
+  defineSpatialFunction('st_geometryn', [2, 2], geometryType, (name, value, index) => {
     const { shape, srid: id } = geometryOf(name, value);
     const part = partsOf(shape)?.[Number(index) - 1];
     return part === undefined ? null : bytesOf(id, part);
   }),
   ...['st_numinteriorrings', 'st_numinteriorring'].map((name) =>
-    count(name, (shape) => (shape.kind === 'polygon' ? shape.rings.length - 1 : undefined)),
+    defineCountFunction(name, (shape) => (shape.kind === 'polygon' ? shape.rings.length - 1 : undefined)),
   ),
-  spatial('st_exteriorring', [1, 1], geometryType, (name, value) => {
+  defineSpatialFunction('st_exteriorring', [1, 1], geometryType, (name, value) => {
     const { shape, srid: id } = geometryOf(name, value);
     return shape.kind === 'polygon' ? bytesOf(id, { kind: 'linestring', points: shape.rings[0] ?? [] }) : null;
   }),
-  spatial('st_interiorringn', [2, 2], geometryType, (name, value, index) => {
+  defineSpatialFunction('st_interiorringn', [2, 2], geometryType, (name, value, index) => {
     const { shape, srid: id } = geometryOf(name, value);
     const points = shape.kind === 'polygon' && Number(index) > 0 ? shape.rings[Number(index)] : undefined;
     return points === undefined ? null : bytesOf(id, { kind: 'linestring', points });
   }),
-  spatial('st_area', [1, 1], numberType, (name, value) => {
+  defineSpatialFunction('st_area', [1, 1], numberType, (name, value) => {
     const { shape, system } = knownGeometry(name, value);
     if (shape.kind === 'geomcollection' && shape.parts.length === 0) return 0;
     if (shape.kind !== 'polygon' && shape.kind !== 'multipolygon')
       throw spatialErrors.unexpectedType('POLYGON/MULTIPOLYGON', kindName(shape), name);
     return areaOf(shape, system.isGeographic ? ellipsoidArea : undefined);
   }),
-  spatial('st_length', [1, 2], numberType, (name, value, unit) => {
+  defineSpatialFunction('st_length', [1, 2], numberType, (name, value, unit) => {
     const geometry = knownGeometry(name, value);
-    const length = wholeLength(geometry.shape, geometry.system.isGeographic);
-    return length === undefined ? null : length / metresOf(name, geometry, unit);
+    const length = totalLineLength(geometry.shape, geometry.system.isGeographic);
+    return length === undefined ? null : length / metersPerUnit(name, geometry, unit);
   }),
-  spatial('st_centroid', [1, 1], pointType, (name, value) => {
-    const { shape, srid: id } = onPlane(name, value);
+  defineSpatialFunction('st_centroid', [1, 1], pointType, (name, value) => {
+    const { shape, srid: id } = requireCartesianGeometry(name, value);
     const at = centroidOf(shape);
     return at === undefined ? null : bytesOf(id, { kind: 'point', at });
   }),
-  spatial('st_envelope', [1, 1], geometryType, (name, value) => {
-    const { shape, srid: id } = onPlane(name, value);
+  defineSpatialFunction('st_envelope', [1, 1], geometryType, (name, value) => {
+    const { shape, srid: id } = requireCartesianGeometry(name, value);
     const box = boxOf(shape);
     return bytesOf(id, box === undefined ? shape : shapeOfBox(box));
   }),
-  spatial('st_makeenvelope', [2, 2], geometryType, (name, left, right) => {
-    const [a, b] = [onPlane(name, left), onPlane(name, right)];
+  defineSpatialFunction('st_makeenvelope', [2, 2], geometryType, (name, left, right) => {
+    const [a, b] = [requireCartesianGeometry(name, left), requireCartesianGeometry(name, right)];
     if (a.srid !== b.srid) throw spatialErrors.differentSrids(name, a.srid, b.srid);
-    const points = [a, b].map((geometry) => ofKind(name, geometry, 'point').at);
+    const points = [a, b].map((geometry) => requireShapeKind(name, geometry, 'point').at);
     return bytesOf(a.srid, shapeOfBox(boxOf({ kind: 'linestring', points }) as NonNullable<ReturnType<typeof boxOf>>));
   }),
-  spatial('st_convexhull', [1, 1], geometryType, (name, value) => {
-    const { shape, srid: id } = onPlane(name, value);
+  defineSpatialFunction('st_convexhull', [1, 1], geometryType, (name, value) => {
+    const { shape, srid: id } = requireCartesianGeometry(name, value);
     return positionsOf(shape).length === 0 ? null : bytesOf(id, convexHull(shape));
   }),
-  spatial('st_simplify', [2, 2], geometryType, (name, value, distance) => {
-    const { shape, srid: id } = onPlane(name, value);
+  defineSpatialFunction('st_simplify', [2, 2], geometryType, (name, value, distance) => {
+    const { shape, srid: id } = requireCartesianGeometry(name, value);
     if (!(Number(distance) > 0)) throw sqlErrors.wrongArguments(name);
     return bytesOf(id, simplify(shape, Number(distance)));
   }),
-  spatial('st_swapxy', [1, 1], geometryType, (name, value) => {
+  defineSpatialFunction('st_swapxy', [1, 1], geometryType, (name, value) => {
     const { shape, srid: id } = geometryOf(name, value);
-    return bytesOf(id, mapPositions(shape, swapped));
+    return bytesOf(id, mapPositions(shape, swapAxes));
   }),
-  interpolated('st_lineinterpolatepoint', true),
+  defineInterpolation('st_lineinterpolatepoint', true),
   lineInterpolatePoints,
-  interpolated('st_pointatdistance', false),
+  defineInterpolation('st_pointatdistance', false),
 ];

@@ -11,7 +11,7 @@ import {
   sphereDistance,
 } from '../../geometry/measure.ts';
 import { type Box, boxOf, dimensionOf, type Position, positionsOf, type Shape } from '../../geometry/shape.ts';
-import { alignedBoxes, boxOnSphere, distanceOnSphere, isRelatedOnSphere } from '../../geometry/sphere.ts';
+import { alignBoxLongitudes, boxOnSphere, distanceOnSphere, isRelatedOnSphere } from '../../geometry/sphere.ts';
 import {
   buffer,
   distanceBetween,
@@ -23,18 +23,18 @@ import {
 } from '../../geometry/topology.ts';
 import type { FunctionDefinition } from '../definition.ts';
 import {
-  beyondHemisphere,
   bytesOf,
   checkDegrees,
+  defineSpatialFunction,
+  exceedsHemisphereError,
   geometryType,
   isGeographic,
   kindName,
   knownGeometry,
-  metresOf,
+  metersPerUnit,
   numberType,
-  onPlane,
   pair,
-  spatial,
+  requireCartesianGeometry,
   truthType,
 } from '../spatial/arguments.ts';
 
@@ -43,20 +43,24 @@ function isEmpty(shape: Shape): boolean {
 }
 
 function relation(name: string, kind: Relation): FunctionDefinition {
-  return spatial(name, [2, 2], truthType, (_name, left, right) => {
+  return defineSpatialFunction(name, [2, 2], truthType, (_name, left, right) => {
     const [a, b] = pair(name, left, right);
     if (isEmpty(a) || isEmpty(b)) return null;
     if (kind === 'touches' && dimensionOf(a) === 0 && dimensionOf(b) === 0) return null;
     if (kind === 'crosses' && (dimensionOf(a) === 2 || dimensionOf(b) === 0)) return null;
-    return (isGeographic(name, left) ? supported(name, a, b, isRelatedOnSphere(kind, a, b)) : isRelated(kind, a, b))
+    return (
+      isGeographic(name, left)
+        ? requireSupportedResult(name, a, b, isRelatedOnSphere(kind, a, b))
+        : isRelated(kind, a, b)
+    )
       ? 1
       : 0;
   });
 }
 
 /** Throws error 3618 if there is no result, because the shapes are too large. */
-function supported<T>(name: string, a: Shape, b: Shape, result: T | undefined): T {
-  if (result === undefined) throw beyondHemisphere(name, [a, b]);
+function requireSupportedResult<T>(name: string, a: Shape, b: Shape, result: T | undefined): T {
+  if (result === undefined) throw exceedsHemisphereError(name, [a, b]);
   return result;
 }
 
@@ -76,18 +80,18 @@ const interiorsIntersect = (a: Box, b: Box): boolean =>
 const boxDimension = ({ minX, minY, maxX, maxY }: Box): number => (maxX > minX ? 1 : 0) + (maxY > minY ? 1 : 0);
 
 function mbrFunction(name: string, check: (left: Box, right: Box) => boolean): FunctionDefinition {
-  return spatial(name, [2, 2], truthType, (_name, left, right) => {
+  return defineSpatialFunction(name, [2, 2], truthType, (_name, left, right) => {
     const onSphere = isGeographic(name, left);
     const [a, b] = pair(name, left, right).map(onSphere ? boxOnSphere : boxOf);
     if (a === undefined || b === undefined) return null;
-    return (onSphere ? check(...alignedBoxes(a, b)) : check(a, b)) ? 1 : 0;
+    return (onSphere ? check(...alignBoxLongitudes(a, b)) : check(a, b)) ? 1 : 0;
   });
 }
 
-function combination(name: string, kind: Overlay): FunctionDefinition {
-  return spatial(name, [2, 2], geometryType, (_name, left, right) => {
+function defineOverlayFunction(name: string, kind: Overlay): FunctionDefinition {
+  return defineSpatialFunction(name, [2, 2], geometryType, (_name, left, right) => {
     const [a, b] = pair(name, left, right);
-    const { srid } = onPlane(name, left);
+    const { srid } = requireCartesianGeometry(name, left);
     return bytesOf(srid, overlay(kind, a, b));
   });
 }
@@ -95,7 +99,7 @@ function combination(name: string, kind: Overlay): FunctionDefinition {
 const points = (shape: Shape): readonly Position[] | undefined =>
   shape.kind === 'point' || shape.kind === 'multipoint' ? positionsOf(shape) : undefined;
 
-function nearest(
+function minimumDistance(
   left: readonly Position[],
   right: readonly Position[],
   distance: (a: Position, b: Position) => number,
@@ -105,29 +109,35 @@ function nearest(
   return least;
 }
 
-const distance = spatial('st_distance', [2, 3], numberType, (name, left, right, unit) => {
+const distance = defineSpatialFunction('st_distance', [2, 3], numberType, (name, left, right, unit) => {
   const [a, b] = pair(name, left, right);
   if (isEmpty(a) || isEmpty(b)) return null;
   const known = knownGeometry(name, left);
-  const metres = metresOf(name, known, unit);
+  const metres = metersPerUnit(name, known, unit);
   if (!known.system.isGeographic) return distanceBetween(a, b) / metres;
   const [from, to] = [points(a), points(b)];
-  if (from === undefined || to === undefined) return supported(name, a, b, distanceOnSphere(a, b)) / metres;
-  return nearest(from, to, ellipsoidDistance) / metres;
+  if (from === undefined || to === undefined)
+    return requireSupportedResult(name, a, b, distanceOnSphere(a, b)) / metres;
+  return minimumDistance(from, to, ellipsoidDistance) / metres;
 });
 
-const sphere = spatial('st_distance_sphere', [2, 3], numberType, (name, left, right, radius) => {
-  const [a, b] = pair(name, left, right);
-  const [from, to] = [points(a), points(b)];
-  if (from === undefined || to === undefined)
-    throw spatialErrors.notForCartesian(name, `${kindName(a)}, ${kindName(b)}`);
-  const { system } = knownGeometry(name, left);
-  const usual = system.isGeographic ? MEAN_RADIUS : EARTH_RADIUS;
-  const size = radius === undefined ? usual : Number(radius);
-  for (const shape of [a, b]) checkDegrees(name, shape, { ...system, isGeographic: true });
-  if (!(size > 0)) throw spatialErrors.radius(name);
-  return nearest(from, to, (x, y) => sphereDistance(x, y, size));
-});
+const distanceSphereFunction = defineSpatialFunction(
+  'st_distance_sphere',
+  [2, 3],
+  numberType,
+  (name, left, right, radius) => {
+    const [a, b] = pair(name, left, right);
+    const [from, to] = [points(a), points(b)];
+    if (from === undefined || to === undefined)
+      throw spatialErrors.notForCartesian(name, `${kindName(a)}, ${kindName(b)}`);
+    const { system } = knownGeometry(name, left);
+    const usual = system.isGeographic ? MEAN_RADIUS : EARTH_RADIUS;
+    const size = radius === undefined ? usual : Number(radius);
+    for (const shape of [a, b]) checkDegrees(name, shape, { ...system, isGeographic: true });
+    if (!(size > 0)) throw spatialErrors.radius(name);
+    return minimumDistance(from, to, (x, y) => sphereDistance(x, y, size));
+  },
+);
 
 /** Returns the discrete Fréchet distance between two lines. */
 function frechet(a: readonly Position[], b: readonly Position[], between: typeof planeDistance): number {
@@ -164,11 +174,11 @@ export const spatialRelationFunctions: readonly FunctionDefinition[] = [
     'mbroverlaps',
     (a, b) => interiorsIntersect(a, b) && boxDimension(a) === boxDimension(b) && !within(a, b) && !within(b, a),
   ),
-  combination('st_union', 'union'),
-  combination('st_intersection', 'intersection'),
-  combination('st_difference', 'difference'),
-  combination('st_symdifference', 'symdifference'),
-  spatial('st_buffer', [2, 5], geometryType, (name, value, amount) => {
+  defineOverlayFunction('st_union', 'union'),
+  defineOverlayFunction('st_intersection', 'intersection'),
+  defineOverlayFunction('st_difference', 'difference'),
+  defineOverlayFunction('st_symdifference', 'symdifference'),
+  defineSpatialFunction('st_buffer', [2, 5], geometryType, (name, value, amount) => {
     const { shape, srid, system } = knownGeometry(name, value);
     if (system.isGeographic && shape.kind !== 'point') throw spatialErrors.notForGeographic(name, kindName(shape));
     const size = Number(amount);
@@ -180,15 +190,15 @@ export const spatialRelationFunctions: readonly FunctionDefinition[] = [
     );
   }),
   distance,
-  sphere,
-  spatial('st_hausdorffdistance', [2, 2], numberType, (name, left, right) => {
+  distanceSphereFunction,
+  defineSpatialFunction('st_hausdorffdistance', [2, 2], numberType, (name, left, right) => {
     const [a, b] = pair(name, left, right);
     if (isEmpty(a) || isEmpty(b)) return null;
     if (!isGeographic(name, left)) return hausdorffDistance(a, b);
     const to = positionsOf(b);
-    return positionsOf(a).reduce((most, at) => Math.max(most, nearest([at], to, ellipsoidDistance)), 0);
+    return positionsOf(a).reduce((most, at) => Math.max(most, minimumDistance([at], to, ellipsoidDistance)), 0);
   }),
-  spatial('st_frechetdistance', [2, 2], numberType, (name, left, right) => {
+  defineSpatialFunction('st_frechetdistance', [2, 2], numberType, (name, left, right) => {
     const [a, b] = pair(name, left, right);
     if (a.kind !== 'linestring' || b.kind !== 'linestring')
       throw spatialErrors.notForCartesian(name, `${kindName(a)}, ${kindName(b)}`);

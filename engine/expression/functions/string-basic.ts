@@ -6,25 +6,25 @@
 import type { Collation } from '../../charset/collation.ts';
 import { binaryStringOf } from '../../encoding/text-bytes.ts';
 import type { Datum } from '../../types/datum.ts';
-import { castTo, castToText, inCollation } from '../cast/implicit-cast.ts';
+import { castTo, castToText, convertToCollation } from '../cast/implicit-cast.ts';
 import { isRuntimeConstant } from '../cast/operand-cast.ts';
 import { aggregateCollations } from '../collation-aggregation.ts';
 import { comparatorOf } from '../compare.ts';
 import { liftMany } from '../compiled-node.ts';
-import type { FunctionDefinition, ResultRequest } from '../definition.ts';
+import type { FunctionDefinition, ResultTypeInputs } from '../definition.ts';
 import { tooLongForPacket } from '../diagnostics.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
 import type { CallExpression, Expression } from '../expression.ts';
 import { IMMUTABLE } from '../function-traits.ts';
 import { bigintType, stringType, textLength, UNKNOWN_LENGTH, withNullable } from '../result-types.ts';
-import { nullableWithArguments, scalar, variadic, variadicWithNulls } from '../scalar.ts';
+import { nullableIfArgumentsNullable, scalar, variadic, variadicWithNulls } from '../scalar.ts';
 import {
   codePointLength,
+  codeUnitOffset,
   hasSurrogates,
   reverseCodePoints,
   sliceCodePoints,
   takeCodePoints,
-  unitIndex,
 } from '../text/code-points.ts';
 import { indexOfCharacters, indexOfText, LONGEST_NATIVE_NEEDLE, splitText } from '../text/find-characters.ts';
 import { commonNumericClass, numericClassOf } from './arithmetic-types.ts';
@@ -34,17 +34,17 @@ import { isNumeric, isTextual } from './type-groups.ts';
 type Int = number | bigint;
 
 /** A result rule for a string in the arguments' collation, with the length that `length` computes. */
-export function textResult(length: (request: ResultRequest) => number) {
-  return (request: ResultRequest) => stringType(length(request), request.collation);
+export function textResult(length: (request: ResultTypeInputs) => number) {
+  return (request: ResultTypeInputs) => stringType(length(request), request.collation);
 }
 
 function lengthOf(expression: Expression | undefined): number {
   return expression === undefined ? 0 : textLength(expression.type);
 }
 
-const sameLength = textResult(({ originals }) => lengthOf(originals[0]));
-const COUNT = bigintType(false, 11);
-const LENGTH = bigintType(false, 10);
+const sameLengthResultType = textResult(({ originals }) => lengthOf(originals[0]));
+const COUNT_RESULT_TYPE = bigintType(false, 11);
+const LENGTH_RESULT_TYPE = bigintType(false, 10);
 /** The type of a position in a list. */
 const LIST_POSITION_TYPE = bigintType(false, 3);
 
@@ -55,7 +55,7 @@ function constantOr(expression: Expression | undefined, otherwise: number): numb
 }
 
 /** Clamps a character count to the range that a string can have. */
-function bounded(count: Int): number {
+function clampCount(count: Int): number {
   return count > 0x7fff_ffff ? 0x7fff_ffff : count < -0x7fff_ffff ? -0x7fff_ffff : Number(count);
 }
 
@@ -73,7 +73,12 @@ const concat = variadic({
 });
 
 /** Returns NULL with a warning, and builds nothing, if the result would exceed max_allowed_packet. */
-function joined(context: EvaluationContext, name: string, parts: readonly string[], separator: string): Datum {
+function joinWithinPacketLimit(
+  context: EvaluationContext,
+  name: string,
+  parts: readonly string[],
+  separator: string,
+): Datum {
   let length = (parts.length - 1) * separator.length;
   for (const part of parts) length += part.length;
   return length > context.maxAllowedPacket ? tooLongForPacket(context, name) : parts.join(separator);
@@ -91,7 +96,7 @@ const concatWs = variadicWithNulls({
   evaluate: (context, [separator, ...values]) =>
     separator === null || separator === undefined
       ? null
-      : joined(
+      : joinWithinPacketLimit(
           context,
           'concat_ws',
           values.filter((value) => value !== null),
@@ -104,7 +109,7 @@ function byteLength(name: string, factor: number): FunctionDefinition {
     name,
     traits: IMMUTABLE,
     args: ['bytes'],
-    result: nullableWithArguments(LENGTH),
+    result: nullableIfArgumentsNullable(LENGTH_RESULT_TYPE),
     evaluate: (_context, bytes) => bytes.length * factor,
   });
 }
@@ -114,18 +119,18 @@ function characterLength(name: string): FunctionDefinition {
     name,
     traits: IMMUTABLE,
     args: ['text'],
-    result: nullableWithArguments(LENGTH),
+    result: nullableIfArgumentsNullable(LENGTH_RESULT_TYPE),
     evaluate: (_context, text) => codePointLength(text),
   });
 }
 
 /** Case mapping leaves binary strings alone. */
-function letterCase(name: string, map: (text: string) => string): FunctionDefinition {
+function defineCaseConversion(name: string, map: (text: string) => string): FunctionDefinition {
   return scalar({
     name,
     traits: IMMUTABLE,
     args: ['text'],
-    result: sameLength,
+    result: sameLengthResultType,
     bind: (call) => (_context, text) => (call.type.class === 'bytes' ? text : map(text)),
   });
 }
@@ -149,7 +154,7 @@ function right(text: string, count: number): string {
   if (count <= 0) return '';
   if (!hasSurrogates(text)) return text.slice(-count);
   const skip = codePointLength(text) - count;
-  return skip <= 0 ? text : text.slice(unitIndex(text, skip));
+  return skip <= 0 ? text : text.slice(codeUnitOffset(text, skip));
 }
 
 function substring(text: string, position: number, count: number): string {
@@ -167,7 +172,7 @@ function substringFunction(name: string): FunctionDefinition {
     optional: 1,
     result: textResult(({ originals }) => Math.min(lengthOf(originals[0]), constantOr(originals[2], UNKNOWN_LENGTH))),
     evaluate: (_context, text: string, position: Int, count?: Int) =>
-      substring(text, bounded(position), count === undefined ? Number.MAX_SAFE_INTEGER : bounded(count)),
+      substring(text, clampCount(position), count === undefined ? Number.MAX_SAFE_INTEGER : clampCount(count)),
   });
 }
 
@@ -201,7 +206,7 @@ function trimFunction(name: string, side: Side, maxArgs: 1 | 2): FunctionDefinit
     args: ['text', 'text'],
     optional: 1,
     followsFirst: true,
-    result: sameLength,
+    result: sameLengthResultType,
     evaluate: (_context: EvaluationContext, text: string, remove: string = ' ') => trim(text, remove, side),
   });
   return { ...definition, maxArgs };
@@ -216,7 +221,7 @@ function padFunction(name: 'lpad' | 'rpad'): FunctionDefinition {
     result: (request) =>
       withNullable(textResult(({ originals }) => constantOr(originals[1], UNKNOWN_LENGTH))(request), true),
     bind: (call) => (context, text, length, pad) => {
-      const wanted = bounded(length);
+      const wanted = clampCount(length);
       if (wanted < 0) return null;
       // MySQL assumes that every character has the maximum byte length.
       if (wanted * call.type.charset.maxBytes > context.maxAllowedPacket) return tooLongForPacket(context, name);
@@ -243,7 +248,7 @@ function locate(text: string, needle: string, start: number, collation: Collatio
   const total = codePointLength(text);
   if (needle === '') return start <= total + 1 ? start : 0;
   if (collation.isBinary) {
-    const found = indexOfText(text, needle, unitIndex(text, start - 1));
+    const found = indexOfText(text, needle, codeUnitOffset(text, start - 1));
     return found < 0 ? 0 : codePointLength(text.slice(0, found)) + 1;
   }
   const characters = hasSurrogates(text) ? [...text] : text;
@@ -261,7 +266,7 @@ function withCommonCollation(definition: FunctionDefinition): FunctionDefinition
     resolve: (args, options) => {
       const { collation } = aggregateCollations(args, definition.name, options, true);
       return definition.resolve(
-        args.map((arg) => inCollation(castToText(arg, collation), collation)),
+        args.map((arg) => convertToCollation(castToText(arg, collation), collation)),
         options,
       );
     },
@@ -273,7 +278,7 @@ function comparisonCollation(call: CallExpression): Collation {
 }
 
 /** A search uses the collation of the searched string, regardless of the needle's. */
-function search(name: string, textAt: 0 | 1): FunctionDefinition {
+function defineSubstringSearch(name: string, textAt: 0 | 1): FunctionDefinition {
   const maxArgs = textAt === 0 ? 2 : 3;
   return {
     name,
@@ -288,7 +293,7 @@ function search(name: string, textAt: 0 | 1): FunctionDefinition {
         i < 2 ? castToText(arg, collation) : castTo(arg, 'int', options.collationConnection),
       );
       const nullable = args.some((arg) => arg.type.nullable);
-      return { kind: 'call', name, args: converted, type: withNullable(COUNT, nullable) };
+      return { kind: 'call', name, args: converted, type: withNullable(COUNT_RESULT_TYPE, nullable) };
     },
     compile: (call, args) => {
       const { collation } = call.args[textAt]!.type;
@@ -296,7 +301,7 @@ function search(name: string, textAt: 0 | 1): FunctionDefinition {
         const [text, needle] = [values[textAt], values[1 - textAt]].map((value) =>
           value instanceof Uint8Array ? binaryStringOf(value) : (value as string),
         );
-        return locate(text!, needle!, bounded((values[2] as Int | undefined) ?? 1), collation);
+        return locate(text!, needle!, clampCount((values[2] as Int | undefined) ?? 1), collation);
       });
     },
   };
@@ -309,13 +314,18 @@ const insert = scalar({
   followsFirst: true,
   result: textResult(({ originals }) => lengthOf(originals[0]) + lengthOf(originals[3])),
   evaluate: (context, text, position, count, replacement) => {
-    const start = bounded(position);
+    const start = clampCount(position);
     const total = codePointLength(text);
     if (start < 1 || start > total) return text;
-    const removed = bounded(count) < 0 ? total : bounded(count);
-    const from = unitIndex(text, start - 1);
+    const removed = clampCount(count) < 0 ? total : clampCount(count);
+    const from = codeUnitOffset(text, start - 1);
     const rest = text.slice(from);
-    return joined(context, 'insert', [text.slice(0, from), replacement, rest.slice(unitIndex(rest, removed))], '');
+    return joinWithinPacketLimit(
+      context,
+      'insert',
+      [text.slice(0, from), replacement, rest.slice(codeUnitOffset(rest, removed))],
+      '',
+    );
   },
 });
 
@@ -323,16 +333,16 @@ const insert = scalar({
  * `replaceAll` keeps an object for each match until it finishes, so long strings are processed in chunks of this
  * length.
  */
-const PIECE_LENGTH = 65_536;
+const REPLACE_CHUNK_LENGTH = 65_536;
 
-function replaceInPieces(text: string, from: string, to: string): string {
+function replaceInChunks(text: string, from: string, to: string): string {
   const pieces: string[] = [];
   let piece = '';
   let at = 0;
   for (let next = indexOfText(text, from, 0); next >= 0; next = indexOfText(text, from, at)) {
     piece += text.slice(at, next) + to;
     at = next + from.length;
-    if (piece.length < PIECE_LENGTH) continue;
+    if (piece.length < REPLACE_CHUNK_LENGTH) continue;
     // Reading a character makes V8 flatten the concatenated string.
     piece.charCodeAt(0);
     pieces.push(piece);
@@ -349,8 +359,8 @@ const replace = scalar({
   result: textResult(({ originals }) => lengthOf(originals[0]) * Math.max(1, lengthOf(originals[2]))),
   evaluate: (context, text, from, to) => {
     if (from === '') return text;
-    const isLong = text.length > PIECE_LENGTH || from.length > LONGEST_NATIVE_NEEDLE;
-    const result = isLong ? replaceInPieces(text, from, to) : text.replaceAll(from, () => to);
+    const isLong = text.length > REPLACE_CHUNK_LENGTH || from.length > LONGEST_NATIVE_NEEDLE;
+    const result = isLong ? replaceInChunks(text, from, to) : text.replaceAll(from, () => to);
     return result.length > context.maxAllowedPacket ? tooLongForPacket(context, 'replace') : result;
   },
 });
@@ -408,7 +418,7 @@ const findInList = withCommonCollation(
     name: 'find_in_set',
     traits: IMMUTABLE,
     args: ['text', 'text'],
-    result: nullableWithArguments(LIST_POSITION_TYPE),
+    result: nullableIfArgumentsNullable(LIST_POSITION_TYPE),
     bind: (call) => {
       const collation = comparisonCollation(call);
       return (_context, needle, list) => {
@@ -446,7 +456,7 @@ const makeSet = variadicWithNulls({
     if (bits === null || bits === undefined) return null;
     const mask = BigInt(bits as Int);
     const members = texts.filter((text, i) => text !== null && (mask >> BigInt(i)) & 1n);
-    return joined(context, 'make_set', members as string[], ',');
+    return joinWithinPacketLimit(context, 'make_set', members as string[], ',');
   },
 });
 
@@ -469,7 +479,7 @@ const exportSet = scalar({
     const mask = BigInt(bits);
     const digits = count < 0 || count > 64 ? 64 : Number(count);
     const parts = Array.from({ length: digits }, (_, i) => ((mask >> BigInt(i)) & 1n ? on : off));
-    return joined(context, 'export_set', parts, separator);
+    return joinWithinPacketLimit(context, 'export_set', parts, separator);
   },
 });
 
@@ -477,7 +487,7 @@ const strcmp = scalar({
   name: 'strcmp',
   traits: IMMUTABLE,
   args: ['text', 'text'],
-  result: nullableWithArguments(bigintType(false, 2)),
+  result: nullableIfArgumentsNullable(bigintType(false, 2)),
   bind: (call) => {
     const collation = comparisonCollation(call);
     return (_context, left, right) => Math.sign(collation.compare(left, right));
@@ -505,7 +515,7 @@ const quote = variadicWithNulls({
 });
 
 function space(context: EvaluationContext, count: Int): Datum {
-  return repeatText(context, 'space', ' ', bounded(count));
+  return repeatText(context, 'space', ' ', clampCount(count));
 }
 
 export const stringBasicFunctions: readonly FunctionDefinition[] = [
@@ -516,23 +526,23 @@ export const stringBasicFunctions: readonly FunctionDefinition[] = [
   byteLength('bit_length', 8),
   characterLength('char_length'),
   characterLength('character_length'),
-  letterCase('upper', toUpper),
-  letterCase('ucase', toUpper),
-  letterCase('lower', toLower),
-  letterCase('lcase', toLower),
+  defineCaseConversion('upper', toUpper),
+  defineCaseConversion('ucase', toUpper),
+  defineCaseConversion('lower', toLower),
+  defineCaseConversion('lcase', toLower),
   scalar({
     name: 'left',
     traits: IMMUTABLE,
     args: ['text', 'int'],
     result: textResult(({ originals }) => Math.min(lengthOf(originals[0]), constantOr(originals[1], UNKNOWN_LENGTH))),
-    evaluate: (_context, text, count) => (count <= 0 ? '' : takeCodePoints(text, bounded(count))),
+    evaluate: (_context, text, count) => (count <= 0 ? '' : takeCodePoints(text, clampCount(count))),
   }),
   scalar({
     name: 'right',
     traits: IMMUTABLE,
     args: ['text', 'int'],
     result: textResult(({ originals }) => Math.min(lengthOf(originals[0]), constantOr(originals[1], UNKNOWN_LENGTH))),
-    evaluate: (_context, text, count) => right(text, bounded(count)),
+    evaluate: (_context, text, count) => right(text, clampCount(count)),
   }),
   substringFunction('substring'),
   substringFunction('substr'),
@@ -542,8 +552,8 @@ export const stringBasicFunctions: readonly FunctionDefinition[] = [
     traits: IMMUTABLE,
     args: ['text', 'text', 'int'],
     followsFirst: true,
-    result: sameLength,
-    evaluate: (_context, text, delimiter, count) => substringIndex(text, delimiter, bounded(count)),
+    result: sameLengthResultType,
+    evaluate: (_context, text, delimiter, count) => substringIndex(text, delimiter, clampCount(count)),
   }),
   trimFunction('trim', 'both', 2),
   trimFunction('trim both', 'both', 2),
@@ -558,7 +568,7 @@ export const stringBasicFunctions: readonly FunctionDefinition[] = [
     traits: IMMUTABLE,
     args: ['text', 'int'],
     result: textResult(({ originals }) => lengthOf(originals[0]) * constantOr(originals[1], 65_535)),
-    evaluate: (context, text, count) => repeatText(context, 'repeat', text, bounded(count)),
+    evaluate: (context, text, count) => repeatText(context, 'repeat', text, clampCount(count)),
   }),
   scalar({
     name: 'space',
@@ -572,12 +582,12 @@ export const stringBasicFunctions: readonly FunctionDefinition[] = [
     name: 'reverse',
     traits: IMMUTABLE,
     args: ['text'],
-    result: sameLength,
+    result: sameLengthResultType,
     evaluate: (_context, text) => reverseCodePoints(text),
   }),
-  search('instr', 0),
-  search('locate', 1),
-  search('position', 1),
+  defineSubstringSearch('instr', 0),
+  defineSubstringSearch('locate', 1),
+  defineSubstringSearch('position', 1),
   insert,
   field,
   elt,

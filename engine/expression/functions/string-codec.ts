@@ -14,8 +14,8 @@ import type { Datum } from '../../types/datum.ts';
 import type { Decimal } from '../../types/decimal.ts';
 import { type FieldType, isBitString } from '../../types/field-type.ts';
 import { castTo } from '../cast/implicit-cast.ts';
-import { lift1 } from '../compiled-node.ts';
-import type { FunctionDefinition, ResultRequest } from '../definition.ts';
+import { vectorizeUnary } from '../compiled-node.ts';
+import type { FunctionDefinition, ResultTypeInputs } from '../definition.ts';
 import { reportDataError, tooLongForPacket } from '../diagnostics.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
 import type { Expression } from '../expression.ts';
@@ -32,7 +32,7 @@ import {
   textLength,
   withNullable,
 } from '../result-types.ts';
-import { nullableWithArguments, scalar, variadicWithNulls } from '../scalar.ts';
+import { nullableIfArgumentsNullable, scalar, variadicWithNulls } from '../scalar.ts';
 import { codePointLength } from '../text/code-points.ts';
 import { ENGLISH_SEPARATORS, type NumberSeparators, numberSeparatorsIn, withSeparators } from '../text/number-marks.ts';
 import { numericClassOf } from './arithmetic-types.ts';
@@ -42,11 +42,11 @@ import { isNumeric } from './type-groups.ts';
 type Int = number | bigint;
 
 /** A result rule for ASCII text in the connection's character set. */
-function ascii(length: number) {
-  return ({ options }: ResultRequest) => stringType(length, options.collationConnection);
+function asciiResultType(length: number) {
+  return ({ options }: ResultTypeInputs) => stringType(length, options.collationConnection);
 }
 
-function nullableBytes(length: number) {
+function nullableBytesType(length: number) {
   return withNullable(bytesType(length), true);
 }
 
@@ -75,9 +75,9 @@ const hex: FunctionDefinition = {
   compile: (call, [arg]) => {
     const traits = { type: call.type, pure: true };
     if (call.args[0]!.type.class === 'bytes') {
-      return lift1(traits, arg!, (_context, bytes: Uint8Array) => hexOf(bytes).toUpperCase());
+      return vectorizeUnary(traits, arg!, (_context, bytes: Uint8Array) => hexOf(bytes).toUpperCase());
     }
-    return lift1(traits, arg!, (_context, x: Int) => BigInt.asUintN(64, BigInt(x)).toString(16).toUpperCase());
+    return vectorizeUnary(traits, arg!, (_context, x: Int) => BigInt.asUintN(64, BigInt(x)).toString(16).toUpperCase());
   },
 };
 
@@ -85,7 +85,7 @@ const unhex = scalar({
   name: 'unhex',
   traits: IMMUTABLE,
   args: ['text'],
-  result: ({ originals }) => nullableBytes(Math.ceil(textLength(originals[0]!.type) / 2)),
+  result: ({ originals }) => nullableBytesType(Math.ceil(textLength(originals[0]!.type) / 2)),
   evaluate: (context, text) => {
     if (!/^[0-9a-fA-F]*$/.test(text)) {
       context.warnError(sqlErrors.wrongValueForFunction('string', `'${text}'`, 'unhex'));
@@ -131,7 +131,7 @@ const fromBase64 = scalar({
   name: 'from_base64',
   traits: IMMUTABLE,
   args: ['text'],
-  result: ({ originals }) => nullableBytes(Math.ceil(textLength(originals[0]!.type) / 4) * 3),
+  result: ({ originals }) => nullableBytesType(Math.ceil(textLength(originals[0]!.type) / 4) * 3),
   evaluate: (_context, text) => {
     const compact = withoutSpaces(text);
     if (compact.length % 4 !== 0 || !/^[A-Za-z0-9+/]*={0,2}$/.test(compact)) return null;
@@ -143,7 +143,7 @@ const asciiFunction = scalar({
   name: 'ascii',
   traits: IMMUTABLE,
   args: ['bytes'],
-  result: nullableWithArguments(bigintType(false, 3)),
+  result: nullableIfArgumentsNullable(bigintType(false, 3)),
   evaluate: (_context, bytes) => bytes[0] ?? 0,
 });
 
@@ -165,7 +165,7 @@ const ord: FunctionDefinition = {
   }),
   compile: (call, [arg]) => {
     const { charset, class: typeClass } = call.args[0]!.type;
-    return lift1({ type: call.type, pure: true }, arg!, (_context, value: string | Uint8Array) => {
+    return vectorizeUnary({ type: call.type, pure: true }, arg!, (_context, value: string | Uint8Array) => {
       if (typeof value !== 'string' || typeClass === 'bytes') return (value as Uint8Array)[0] ?? 0;
       if (value === '') return 0;
       return charset.encode(String.fromCodePoint(value.codePointAt(0)!)).reduce((code, byte) => code * 256 + byte, 0);
@@ -199,7 +199,7 @@ function digest(name: string, algorithm: 'md5' | 'sha1', length: number): Functi
     name,
     traits: IMMUTABLE,
     args: ['bytes'],
-    result: ascii(length),
+    result: asciiResultType(length),
     evaluate: (context, bytes) => hexOf(context.digest(algorithm, bytes)),
   });
 }
@@ -218,7 +218,7 @@ const sha2 = scalar({
   args: ['bytes', 'int'],
   result: (request) => {
     const bits = constantNumber(request.originals[1]!) ?? 512;
-    return withNullable(ascii((bits === 0 ? 256 : bits) / 4)(request), true);
+    return withNullable(asciiResultType((bits === 0 ? 256 : bits) / 4)(request), true);
   },
   evaluate: (context, bytes, size) => {
     const algorithm = SHA2.get(Number(size) as 0);
@@ -249,7 +249,7 @@ const uuid = scalar({
   name: 'uuid',
   args: [],
   traits: GENERATES_VALUES,
-  result: (request) => withNullable(ascii(36)(request), false),
+  result: (request) => withNullable(asciiResultType(36)(request), false),
   evaluate: (context) => {
     const random = context.randomBytes(9);
     const ticks = BigInt(context.currentMicros()) * 10n + BigInt(random[8]! % 10) + UUID_EPOCH;
@@ -281,7 +281,7 @@ const binToUuid = scalar({
   traits: IMMUTABLE,
   args: ['bytes', 'int'],
   optional: 1,
-  result: ascii(36),
+  result: asciiResultType(36),
   evaluate: (_context: EvaluationContext, bytes: Uint8Array, swap: Int = 0) => {
     if (bytes.length !== 16)
       throw sqlErrors.wrongValueForFunction('string', `'${binaryStringOf(bytes)}'`, 'bin_to_uuid');
@@ -323,7 +323,7 @@ const inetNtoa = scalar({
   name: 'inet_ntoa',
   traits: IMMUTABLE,
   args: ['int'],
-  result: (request) => withNullable(ascii(31)(request), true),
+  result: (request) => withNullable(asciiResultType(31)(request), true),
   bind: (call) => (context, value) => {
     if (value < 0 || value > 0xffffffff)
       return reportInvalidAddress(context, 'integer', printExpression(call.args[0]!, true), 'inet_ntoa');
@@ -336,7 +336,7 @@ function parseInet6(text: string): Uint8Array | undefined {
   if (/^\d+\.\d+\.\d+\.\d+$/.test(text)) return parseInet4(text);
   const halves = text.split('::');
   if (halves.length > 2 || text === '') return undefined;
-  const groups = halves.map(parseGroups);
+  const groups = halves.map(parseIpv6Groups);
   if (groups.includes(undefined)) return undefined;
   const [head, tail = []] = groups as number[][];
   const missing = 8 - head!.length - tail.length;
@@ -350,7 +350,7 @@ function parseInet4(text: string): Uint8Array | undefined {
   return parts.every((part) => part < 256) ? Uint8Array.from(parts) : undefined;
 }
 
-function parseGroups(half: string): number[] | undefined {
+function parseIpv6Groups(half: string): number[] | undefined {
   if (half === '') return [];
   const groups: number[] = [];
   const parts = half.split(':');
@@ -389,7 +389,7 @@ const inet6Aton = scalar({
   name: 'inet6_aton',
   traits: IMMUTABLE,
   args: ['text'],
-  result: nullableBytes(16),
+  result: nullableBytesType(16),
   evaluate: (context, text) => {
     const bytes = parseInet6(text);
     if (bytes !== undefined) return bytes;
@@ -401,7 +401,7 @@ const inet6OfBytes = scalar({
   name: 'inet6_ntoa',
   traits: IMMUTABLE,
   args: ['bytes'],
-  result: (request) => withNullable(ascii(39)(request), true),
+  result: (request) => withNullable(asciiResultType(39)(request), true),
   evaluate: (_context, bytes) => {
     if (bytes.length === 4) return bytes.join('.');
     return bytes.length === 16 ? formatInet6(bytes) : null;
@@ -417,7 +417,7 @@ const inet6Ntoa: FunctionDefinition = {
   },
 };
 
-function addressTest(name: string, test: (text: string) => boolean): FunctionDefinition {
+function defineIpStringPredicate(name: string, test: (text: string) => boolean): FunctionDefinition {
   return variadicWithNulls({
     name,
     traits: IMMUTABLE,
@@ -438,10 +438,10 @@ const format: FunctionDefinition = {
     traits: IMMUTABLE,
     args: ['decimal', 'int', 'text'],
     optional: 1,
-    result: ascii(64),
+    result: asciiResultType(64),
     evaluate: (context: EvaluationContext, value: Decimal, digits: Int, locale?: string) => {
       const scale = Math.min(Math.max(Number(digits), 0), 30);
-      return withSeparators(value.round(scale).toString(), localeMarks(context, locale));
+      return withSeparators(value.round(scale).toString(), localeSeparators(context, locale));
     },
   }),
   resolve: (args, options) => {
@@ -473,7 +473,7 @@ function localeName(locale: Expression, collation: Collation): Expression {
   return { kind: 'call', name: 'ifnull', args: [name, { kind: 'constant', value: 'NULL', type }], type };
 }
 
-function localeMarks(context: EvaluationContext, locale: string | undefined): NumberSeparators {
+function localeSeparators(context: EvaluationContext, locale: string | undefined): NumberSeparators {
   if (locale === undefined) return ENGLISH_SEPARATORS;
   const marks = numberSeparatorsIn(locale);
   if (marks === undefined) context.warnError(sqlErrors.unknownLocale(locale));
@@ -550,7 +550,7 @@ function weightOfNumber(value: bigint, isUnsigned: boolean): Uint8Array {
 }
 
 /** Packs a time as MySQL does: bit fields for hours, minutes and seconds, followed by 24 bits of microseconds. */
-function packedClock(micros: number): bigint {
+function packedTime(micros: number): bigint {
   const seconds = Math.floor(micros / 1_000_000);
   const clock = (Math.floor(seconds / 3600) << 12) | ((Math.floor(seconds / 60) % 60) << 6) | (seconds % 60);
   return (BigInt(clock) << 24n) + BigInt(micros % 1_000_000);
@@ -558,18 +558,18 @@ function packedClock(micros: number): bigint {
 
 function packedNumber(value: Datum, { class: typeClass }: FieldType): bigint {
   if (value instanceof DateTime) {
-    return (BigInt((value.year * 13 + value.month) * 32 + value.day) << 41n) + packedClock(value.micros);
+    return (BigInt((value.year * 13 + value.month) * 32 + value.day) << 41n) + packedTime(value.micros);
   }
   const number = value as Int;
   if (typeClass !== 'time') return BigInt(number);
-  return number < 0 ? -packedClock(-Number(number)) : packedClock(Number(number));
+  return number < 0 ? -packedTime(-Number(number)) : packedTime(Number(number));
 }
 
 const weightOfValue = scalar({
   name: 'weight of value',
   traits: IMMUTABLE,
   args: ['any'],
-  result: nullableBytes(8),
+  result: nullableBytesType(8),
   bind: (call) => {
     const { type } = call.args[0]!;
     return (_context, value) => weightOfNumber(packedNumber(value, type), type.class === 'int' && type.unsigned);
@@ -582,7 +582,7 @@ const weightOfText = scalar({
   traits: IMMUTABLE,
   args: ['text', 'int'],
   optional: 1,
-  result: nullableBytes(1024),
+  result: nullableBytesType(1024),
   bind: (call) => {
     const { collation, class: typeClass } = call.args[0]!.type;
     return (context, text, length) => {
@@ -650,14 +650,14 @@ export const stringCodecFunctions: readonly FunctionDefinition[] = [
   inetNtoa,
   inet6Aton,
   inet6Ntoa,
-  addressTest(
+  defineIpStringPredicate(
     'is_ipv4',
     (text) =>
       IPV4.exec(text)
         ?.slice(1)
         .every((part) => Number(part) < 256) === true,
   ),
-  addressTest('is_ipv6', (text) => text.includes(':') && parseInet6(text) !== undefined),
+  defineIpStringPredicate('is_ipv6', (text) => text.includes(':') && parseInet6(text) !== undefined),
   addressByteTest('is_ipv4_compat', (bytes) => startsWithZeros(bytes, 12) && !startsWithZeros(bytes, 16)),
   addressByteTest('is_ipv4_mapped', (bytes) => startsWithZeros(bytes, 10) && bytes[10] === 255 && bytes[11] === 255),
   format,

@@ -8,7 +8,7 @@ import { IMMUTABLE } from '../function-traits.ts';
 import { bigintType } from '../result-types.ts';
 
 /** No table has more rows, and the sum of two such numbers is exact. */
-const MAX_ROWS = 2 ** 51;
+const MAX_LIMIT_VALUE = 2 ** 51;
 
 /** Validates the value of `LIMIT ?`. Throws error 1210 for a non-integer and 1690 for a negative number. */
 export function limitValue(value: Datum): number {
@@ -18,7 +18,7 @@ export function limitValue(value: Datum): number {
   return rows;
 }
 
-function check(name: string, evaluate: (value: Datum) => number): FunctionDefinition {
+function defineRuntimeCheck(name: string, evaluate: (value: Datum) => number): FunctionDefinition {
   return {
     name,
     minArgs: 1,
@@ -31,8 +31,8 @@ function check(name: string, evaluate: (value: Datum) => number): FunctionDefini
 }
 
 export const subqueryCheckFunctions: readonly FunctionDefinition[] = [
-  check('limit value', (value) => Math.min(limitValue(value), MAX_ROWS)),
-  check('has one row', (count) => {
+  defineRuntimeCheck('limit value', (value) => Math.min(limitValue(value), MAX_LIMIT_VALUE)),
+  defineRuntimeCheck('has one row', (count) => {
     if (Number(count) > 1) throw sqlErrors.subqueryNo1Row();
     return Number(count);
   }),

@@ -7,8 +7,8 @@ import { castTo } from '../cast/implicit-cast.ts';
 import { liftRows } from '../compiled-node.ts';
 import type { FunctionDefinition } from '../definition.ts';
 import type { SessionFunctions } from '../evaluation-context.ts';
-import { WAITS } from '../function-traits.ts';
-import { binaryCollation, booleanType, wholeType, withNullable } from '../result-types.ts';
+import { BLOCKING_TRAITS } from '../function-traits.ts';
+import { binaryCollation, booleanType, widestIntegerType, withNullable } from '../result-types.ts';
 
 const MAX_NAME_CHARACTERS = 64;
 
@@ -33,7 +33,7 @@ function lockFunction(spec: LockFunction): FunctionDefinition {
     name: spec.name,
     minArgs: spec.arguments,
     maxArgs: spec.arguments,
-    traits: WAITS,
+    traits: BLOCKING_TRAITS,
     resolve: ([name, timeout], options) => ({
       kind: 'call',
       name: spec.name,
@@ -68,7 +68,7 @@ export const userLockFunctions: readonly FunctionDefinition[] = [
   lockFunction({
     name: 'is_used_lock',
     arguments: 1,
-    type: wholeType(true),
+    type: widestIntegerType(true),
     evaluate: (session, name) => session.lockHolder(name),
   }),
 ];

@@ -12,39 +12,39 @@ import {
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import type { Datum } from '../../types/datum.ts';
 import { castToVector } from '../cast/vector-cast.ts';
-import type { FunctionDefinition, ResultRule } from '../definition.ts';
+import type { FunctionDefinition, ResultTypeRule } from '../definition.ts';
 import { tooLongForPacket } from '../diagnostics.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
 import { IMMUTABLE } from '../function-traits.ts';
 import { bigintType, doubleType, stringType, withNullable } from '../result-types.ts';
-import { nullableWithArguments, scalar } from '../scalar.ts';
+import { nullableIfArgumentsNullable, scalar } from '../scalar.ts';
 import { needsNumbers } from '../spatial/refuse-geometries.ts';
 
 /** An element takes at most 22 characters and a comma. */
 const MAX_TEXT_LENGTH = 23 * MAX_DIMENSION + 1;
-const DISTANCE = withNullable(doubleType(), true);
-const VECTOR = nullableWithArguments(vectorType());
+const DISTANCE_RESULT_TYPE = withNullable(doubleType(), true);
+const VECTOR_RESULT_TYPE = nullableIfArgumentsNullable(vectorType());
 
-function overVectors(definition: FunctionDefinition): FunctionDefinition {
+function withVectorArguments(definition: FunctionDefinition): FunctionDefinition {
   return { ...definition, resolve: (args, options) => definition.resolve(args.map(castToVector), options) };
 }
 
-function unary(
+function defineUnaryFunction(
   name: string,
-  result: ResultRule,
+  result: ResultTypeRule,
   body: (vector: Uint8Array, context: EvaluationContext) => Datum,
 ): FunctionDefinition {
-  return overVectors(
+  return withVectorArguments(
     scalar({ name, traits: IMMUTABLE, args: ['bytes'], result, evaluate: (context, vector) => body(vector, context) }),
   );
 }
 
-function binary(
+function defineBinaryFunction(
   name: string,
-  result: ResultRule,
+  result: ResultTypeRule,
   body: (left: Uint8Array, right: Uint8Array) => Datum,
 ): FunctionDefinition {
-  return overVectors(
+  return withVectorArguments(
     scalar({
       name,
       traits: IMMUTABLE,
@@ -55,17 +55,17 @@ function binary(
   );
 }
 
-function limitedText(vector: Uint8Array, context: EvaluationContext): Datum {
+function formatWithinPacketLimit(vector: Uint8Array, context: EvaluationContext): Datum {
   const text = vectorText(vector);
   return text.length > context.maxAllowedPacket ? tooLongForPacket(context, 'vec_as_text') : text;
 }
 
 function distanceBy(name: string, metric: Metric): FunctionDefinition {
-  return binary(name, DISTANCE, (left, right) => vectorDistance(metric, left, right));
+  return defineBinaryFunction(name, DISTANCE_RESULT_TYPE, (left, right) => vectorDistance(metric, left, right));
 }
 
 function elementWise(operator: string, apply: (left: number, right: number) => number): [string, FunctionDefinition] {
-  const definition = binary(`vector ${operator}`, VECTOR, (left, right) => {
+  const definition = defineBinaryFunction(`vector ${operator}`, VECTOR_RESULT_TYPE, (left, right) => {
     requireSameDimension(left, right);
     const others = unpackVector(right);
     // Adding 0 turns -0 into 0.
@@ -95,7 +95,7 @@ export function isMetricName(name: string): boolean {
   return METRICS.has(name.toLowerCase());
 }
 
-const namedDistance: FunctionDefinition = {
+const distanceByMetricName: FunctionDefinition = {
   ...cosine,
   name: 'vector_distance',
   minArgs: 3,
@@ -109,7 +109,7 @@ const namedDistance: FunctionDefinition = {
 };
 
 /** MariaDB's VEC_DISTANCE. The binder replaces it if an argument is a column with a vector index. */
-const indexedDistance: FunctionDefinition = {
+const vectorIndexDistanceFunction: FunctionDefinition = {
   ...cosine,
   name: 'vec_distance',
   resolve: () => {
@@ -121,31 +121,41 @@ export const vectorFunctions: readonly FunctionDefinition[] = [
   ...OPERATORS.values(),
   ...withAliases(cosine, 'vec_distance_cosine'),
   ...withAliases(euclidean, 'vec_distance_euclidean'),
-  ...withAliases(namedDistance, 'distance'),
-  indexedDistance,
+  ...withAliases(distanceByMetricName, 'distance'),
+  vectorIndexDistanceFunction,
   manhattan,
   dot,
-  binary('vec_negative_inner_product', DISTANCE, (left, right) => 0 - (vectorDistance('dot', left, right) ?? 0)),
-  unary('vec_l2_norm', DISTANCE, (vector) => Math.sqrt(vectorDistance('dot', vector, vector) ?? 0)),
-  ...withAliases(unary('vec_dims', nullableWithArguments(bigintType()), dimensionOf), 'vector_dim'),
+  defineBinaryFunction(
+    'vec_negative_inner_product',
+    DISTANCE_RESULT_TYPE,
+    (left, right) => 0 - (vectorDistance('dot', left, right) ?? 0),
+  ),
+  defineUnaryFunction('vec_l2_norm', DISTANCE_RESULT_TYPE, (vector) =>
+    Math.sqrt(vectorDistance('dot', vector, vector) ?? 0),
+  ),
+  ...withAliases(defineUnaryFunction('vec_dims', nullableIfArgumentsNullable(bigintType()), dimensionOf), 'vector_dim'),
   ...withAliases(
-    unary('vec_from_text', VECTOR, (vector) => vector),
+    defineUnaryFunction('vec_from_text', VECTOR_RESULT_TYPE, (vector) => vector),
     'string_to_vector',
     'to_vector',
     'vec_fromtext',
   ),
   ...withAliases(
-    unary('vec_as_text', ({ collation }) => withNullable(stringType(MAX_TEXT_LENGTH, collation), true), limitedText),
+    defineUnaryFunction(
+      'vec_as_text',
+      ({ collation }) => withNullable(stringType(MAX_TEXT_LENGTH, collation), true),
+      formatWithinPacketLimit,
+    ),
     'vector_to_string',
     'from_vector',
     'vec_totext',
   ),
 ];
 
-const NAMES: ReadonlySet<string> = new Set(vectorFunctions.map(({ name }) => name));
+const VECTOR_FUNCTION_NAMES: ReadonlySet<string> = new Set(vectorFunctions.map(({ name }) => name));
 
 export function isVectorFunction(name: string): boolean {
-  return NAMES.has(name);
+  return VECTOR_FUNCTION_NAMES.has(name);
 }
 
 /** Returns the function to call instead of `definition` if an argument is a vector. Throws error 1210. */

@@ -64,7 +64,7 @@ function changeJson(
 }
 
 export function removeJson(root: JsonNode, path: readonly PathLeg[]): JsonNode {
-  const legs = withoutWrappedCells(root, path);
+  const legs = withoutAutowrapLegs(root, path);
   const last = legs.at(-1);
   return changeJson(root, legs.slice(0, -1), (parent) => {
     if (last?.kind === 'member' && isJsonObject(parent)) {
@@ -77,7 +77,7 @@ export function removeJson(root: JsonNode, path: readonly PathLeg[]): JsonNode {
 }
 
 /** Drops trailing legs such as [0] that only auto-wrap a value that is not an array. */
-function withoutWrappedCells(root: JsonNode, path: readonly PathLeg[]): readonly PathLeg[] {
+function withoutAutowrapLegs(root: JsonNode, path: readonly PathLeg[]): readonly PathLeg[] {
   let { length } = path;
   for (; length > 0; length--) {
     const leg = path[length - 1] as PathLeg;
@@ -93,7 +93,7 @@ export function appendJson(root: JsonNode, legs: readonly PathLeg[], value: Json
 }
 
 /** Inserts the value at the index in the path's last leg, shifting later elements. */
-export function insertCell(root: JsonNode, legs: readonly PathLeg[], value: JsonNode): JsonNode {
+export function insertArrayElement(root: JsonNode, legs: readonly PathLeg[], value: JsonNode): JsonNode {
   const last = legs.at(-1);
   return changeJson(root, legs.slice(0, -1), (parent) => {
     if (last?.kind !== 'cell' || !isJsonArray(parent)) return parent;

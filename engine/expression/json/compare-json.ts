@@ -9,7 +9,7 @@ import { Decimal } from '../../types/decimal.ts';
 import { isJsonArray, isJsonObject, type JsonNode, type JsonObject, type JsonTemporal } from '../../types/json.ts';
 import { compareBytes } from '../compare-bytes.ts';
 
-const RANK = {
+const TYPE_PRECEDENCE = {
   null: 0,
   number: 1,
   string: 2,
@@ -22,53 +22,54 @@ const RANK = {
   opaque: 9,
 };
 
-function rankOf(node: JsonNode): number {
-  if (node === null) return RANK.null;
+function typePrecedenceOf(node: JsonNode): number {
+  if (node === null) return TYPE_PRECEDENCE.null;
   switch (typeof node) {
     case 'bigint':
     case 'number':
-      return RANK.number;
+      return TYPE_PRECEDENCE.number;
     case 'string':
-      return RANK.string;
+      return TYPE_PRECEDENCE.string;
     case 'boolean':
-      return RANK.boolean;
+      return TYPE_PRECEDENCE.boolean;
     default:
       break;
   }
-  if (node instanceof Decimal) return RANK.number;
-  if (isJsonArray(node)) return RANK.array;
-  if (isJsonObject(node)) return RANK.object;
+  if (node instanceof Decimal) return TYPE_PRECEDENCE.number;
+  if (isJsonArray(node)) return TYPE_PRECEDENCE.array;
+  if (isJsonObject(node)) return TYPE_PRECEDENCE.object;
   const { kind } = node as Exclude<typeof node, readonly JsonNode[]>;
-  return kind === 'timestamp' ? RANK.datetime : RANK[kind];
+  return kind === 'timestamp' ? TYPE_PRECEDENCE.datetime : TYPE_PRECEDENCE[kind];
 }
 
 /** ORDER BY compares arrays and objects by their number of elements only. */
 export function compareJsonForSorting(left: JsonNode, right: JsonNode): number {
-  const rank = rankOf(left);
-  if (rank !== rankOf(right)) return compareJson(left, right);
-  if (rank === RANK.array) return (left as readonly JsonNode[]).length - (right as readonly JsonNode[]).length;
-  if (rank === RANK.object) return (left as JsonObject).size - (right as JsonObject).size;
+  const rank = typePrecedenceOf(left);
+  if (rank !== typePrecedenceOf(right)) return compareJson(left, right);
+  if (rank === TYPE_PRECEDENCE.array)
+    return (left as readonly JsonNode[]).length - (right as readonly JsonNode[]).length;
+  if (rank === TYPE_PRECEDENCE.object) return (left as JsonObject).size - (right as JsonObject).size;
   return compareJson(left, right);
 }
 
 export function compareJson(left: JsonNode, right: JsonNode): number {
-  const rank = rankOf(left);
-  const other = rankOf(right);
+  const rank = typePrecedenceOf(left);
+  const other = typePrecedenceOf(right);
   if (rank !== other) return rank - other;
   switch (rank) {
-    case RANK.null:
+    case TYPE_PRECEDENCE.null:
       return 0;
-    case RANK.number:
+    case TYPE_PRECEDENCE.number:
       return compareJsonNumbers(left as bigint, right as bigint);
-    case RANK.string:
+    case TYPE_PRECEDENCE.string:
       return compareCodePoints(left as string, right as string);
-    case RANK.boolean:
+    case TYPE_PRECEDENCE.boolean:
       return Number(left) - Number(right);
-    case RANK.array:
+    case TYPE_PRECEDENCE.array:
       return compareArrays(left as readonly JsonNode[], right as readonly JsonNode[]);
-    case RANK.object:
+    case TYPE_PRECEDENCE.object:
       return compareObjects(left as JsonObject, right as JsonObject);
-    case RANK.opaque:
+    case TYPE_PRECEDENCE.opaque:
       return compareBytes((left as { bytes: Uint8Array }).bytes, (right as { bytes: Uint8Array }).bytes);
     default:
       return compareTemporals(left as JsonTemporal, right as JsonTemporal);

@@ -9,15 +9,15 @@ import { quoteJson } from '../../types/json-text.ts';
 import { tryParseJson } from './parse-json.ts';
 
 /** An array index, counted from the start or back from `last`. */
-export interface CellIndex {
+export interface ArrayIndex {
   readonly fromEnd: boolean;
   readonly offset: number;
 }
 
 export type PathLeg =
   | { readonly kind: 'member'; readonly key: string }
-  | { readonly kind: 'cell'; readonly index: CellIndex }
-  | { readonly kind: 'range'; readonly from: CellIndex; readonly to: CellIndex }
+  | { readonly kind: 'cell'; readonly index: ArrayIndex }
+  | { readonly kind: 'range'; readonly from: ArrayIndex; readonly to: ArrayIndex }
   | { readonly kind: 'any member' }
   | { readonly kind: 'any cell' }
   | { readonly kind: 'ellipsis' };
@@ -32,7 +32,7 @@ const MAX_PATH_LEGS = 100;
 const SPACES = /[ \t\n\r]*/y;
 const IDENTIFIER = /[\p{L}\p{Nl}$_][\p{L}\p{Nl}\p{Mn}\p{Mc}\p{Nd}\p{Pc}$\u200c\u200d]*/uy;
 const INDEX = /(?:(last)(?:[ \t\n\r]*-[ \t\n\r]*(\d+))?|(\d+))/y;
-const RANGE_WORD = /[ \t\n\r]+to[ \t\n\r]+/y;
+const TO_KEYWORD = /[ \t\n\r]+to[ \t\n\r]+/y;
 
 /** Throws error 3143 with the position of the syntax error. */
 export function parseJsonPath(text: string): JsonPath {
@@ -42,21 +42,21 @@ export function parseJsonPath(text: string): JsonPath {
 class PathParser {
   readonly #text: string;
   readonly #legs: PathLeg[] = [];
-  #at = 0;
+  #offset = 0;
 
   constructor(text: string) {
     this.#text = text;
   }
 
   parse(): JsonPath {
-    this.#skip();
-    if (this.#text[this.#at] !== '$') this.#fail(Math.min(1, this.#text.length));
-    this.#at++;
-    for (this.#skip(); this.#at < this.#text.length; this.#skip()) {
-      if (this.#legs.length >= MAX_PATH_LEGS) this.#fail(this.#at);
-      this.#legs.push(this.#leg());
+    this.#skipWhitespace();
+    if (this.#text[this.#offset] !== '$') this.#fail(Math.min(1, this.#text.length));
+    this.#offset++;
+    for (this.#skipWhitespace(); this.#offset < this.#text.length; this.#skipWhitespace()) {
+      if (this.#legs.length >= MAX_PATH_LEGS) this.#fail(this.#offset);
+      this.#legs.push(this.#parseLeg());
     }
-    if (this.#legs.at(-1)?.kind === 'ellipsis') this.#fail(this.#at);
+    if (this.#legs.at(-1)?.kind === 'ellipsis') this.#fail(this.#offset);
     return { legs: this.#legs, isMulti: this.#legs.some((leg) => leg.kind !== 'member' && leg.kind !== 'cell') };
   }
 
@@ -64,40 +64,40 @@ class PathParser {
     throw sqlErrors.invalidJsonPath(position);
   }
 
-  #skip(): void {
+  #skipWhitespace(): void {
     this.#match(SPACES);
   }
 
   #match(pattern: RegExp): RegExpExecArray | null {
-    pattern.lastIndex = this.#at;
+    pattern.lastIndex = this.#offset;
     const match = pattern.exec(this.#text);
-    if (match !== null) this.#at += match[0].length;
+    if (match !== null) this.#offset += match[0].length;
     return match;
   }
 
-  #leg(): PathLeg {
-    switch (this.#text[this.#at]) {
+  #parseLeg(): PathLeg {
+    switch (this.#text[this.#offset]) {
       case '.':
-        this.#at++;
-        return this.#member();
+        this.#offset++;
+        return this.#parseMemberLeg();
       case '[':
-        this.#at++;
-        return this.#cell();
+        this.#offset++;
+        return this.#parseArrayLeg();
       case '*':
-        if (this.#text[this.#at + 1] !== '*') this.#fail(this.#at);
-        this.#at += 2;
-        if (this.#text[this.#at] === '*') this.#fail(this.#at);
+        if (this.#text[this.#offset + 1] !== '*') this.#fail(this.#offset);
+        this.#offset += 2;
+        if (this.#text[this.#offset] === '*') this.#fail(this.#offset);
         return { kind: 'ellipsis' };
       default:
-        return this.#fail(this.#at);
+        return this.#fail(this.#offset);
     }
   }
 
-  #member(): PathLeg {
-    this.#skip();
-    const character = this.#text[this.#at];
+  #parseMemberLeg(): PathLeg {
+    this.#skipWhitespace();
+    const character = this.#text[this.#offset];
     if (character === '*') {
-      this.#at++;
+      this.#offset++;
       return { kind: 'any member' };
     }
     if (character === '"') return { kind: 'member', key: this.#quotedKey() };
@@ -108,63 +108,63 @@ class PathParser {
 
   /** MySQL reports the position after a word that is not a valid key. */
   #endOfWord(): number {
-    let at = this.#at;
+    let at = this.#offset;
     while (at < this.#text.length && !'.[* '.includes(this.#text[at] as string)) at++;
     return at;
   }
 
   #quotedKey(): string {
-    const start = this.#at;
+    const start = this.#offset;
     for (let at = start + 1; at < this.#text.length; at++) {
       if (this.#text[at] === '\\') at++;
       else if (this.#text[at] === '"') {
         const key = tryParseJson(this.#text.slice(start, at + 1));
         if (typeof key !== 'string') break;
-        this.#at = at + 1;
+        this.#offset = at + 1;
         return key;
       }
     }
     return this.#fail(this.#text.length);
   }
 
-  #cell(): PathLeg {
-    this.#skip();
-    if (this.#text[this.#at] === '*') {
-      this.#at++;
-      this.#close();
+  #parseArrayLeg(): PathLeg {
+    this.#skipWhitespace();
+    if (this.#text[this.#offset] === '*') {
+      this.#offset++;
+      this.#expectClosingBracket();
       return { kind: 'any cell' };
     }
-    const from = this.#index();
-    if (this.#match(RANGE_WORD) !== null) {
-      const to = this.#index();
+    const from = this.#parseArrayIndex();
+    if (this.#match(TO_KEYWORD) !== null) {
+      const to = this.#parseArrayIndex();
       if (from.fromEnd === to.fromEnd && (from.fromEnd ? from.offset < to.offset : from.offset > to.offset)) {
-        this.#fail(this.#at);
+        this.#fail(this.#offset);
       }
-      this.#close();
+      this.#expectClosingBracket();
       return { kind: 'range', from, to };
     }
-    this.#close();
+    this.#expectClosingBracket();
     return { kind: 'cell', index: from };
   }
 
-  #index(): CellIndex {
+  #parseArrayIndex(): ArrayIndex {
     const match = this.#match(INDEX);
-    if (match === null) return this.#fail(this.#at);
+    if (match === null) return this.#fail(this.#offset);
     const offset = Number(match[3] ?? match[2] ?? 0);
-    if (offset > 0xffff_ffff) this.#fail(this.#at);
+    if (offset > 0xffff_ffff) this.#fail(this.#offset);
     return { fromEnd: match[1] !== undefined, offset };
   }
 
-  #close(): void {
-    this.#skip();
-    if (this.#text[this.#at] !== ']')
-      this.#fail(Math.min(this.#at + (this.#text[this.#at] === '+' ? 1 : 0), this.#text.length));
-    this.#at++;
+  #expectClosingBracket(): void {
+    this.#skipWhitespace();
+    if (this.#text[this.#offset] !== ']')
+      this.#fail(Math.min(this.#offset + (this.#text[this.#offset] === '+' ? 1 : 0), this.#text.length));
+    this.#offset++;
   }
 }
 
 /** Returns the absolute index in an array of `length`. It may be out of bounds. */
-export function resolveIndex(index: CellIndex, length: number): number {
+export function resolveIndex(index: ArrayIndex, length: number): number {
   return index.fromEnd ? length - 1 - index.offset : index.offset;
 }
 
@@ -180,7 +180,7 @@ export function selectJson(root: JsonNode, path: JsonPath): JsonNode[] {
 /** Like `selectJson`, but maps the location of each match (a path without its `$`) to its value. */
 export function locateJson(root: JsonNode, path: JsonPath): ReadonlyMap<string, JsonNode> {
   const found = new Map<string, JsonNode>();
-  new Selection(path.legs, found).visit(root, 0, '');
+  new PathMatchCollector(path.legs, found).visit(root, 0, '');
   return found;
 }
 
@@ -206,25 +206,25 @@ export function selectOne(root: JsonNode, legs: readonly PathLeg[], count: numbe
 /**
  * Evaluates a path with wildcards. Matches are keyed by location, so a value that is reached twice is returned once.
  */
-class Selection {
+class PathMatchCollector {
   readonly #legs: readonly PathLeg[];
-  readonly #found: Map<string, JsonNode>;
+  readonly #matchesByPath: Map<string, JsonNode>;
   /**
    * The locations that each `**` has visited, if the path has several. Without this the number of visits would grow
    * exponentially.
    */
-  readonly #passed: Set<string> | undefined;
+  readonly #visitedStates: Set<string> | undefined;
 
   constructor(legs: readonly PathLeg[], found: Map<string, JsonNode>) {
     this.#legs = legs;
-    this.#found = found;
-    this.#passed = legs.filter(({ kind }) => kind === 'ellipsis').length > 1 ? new Set() : undefined;
+    this.#matchesByPath = found;
+    this.#visitedStates = legs.filter(({ kind }) => kind === 'ellipsis').length > 1 ? new Set() : undefined;
   }
 
   visit(node: JsonNode, position: number, location: string): void {
     const leg = this.#legs[position];
     if (leg === undefined) {
-      this.#found.set(location, node);
+      this.#matchesByPath.set(location, node);
       return;
     }
     switch (leg.kind) {
@@ -234,35 +234,35 @@ class Selection {
         return;
       }
       case 'any member':
-        if (isJsonObject(node)) this.#members(node, position + 1, location);
+        if (isJsonObject(node)) this.#visitMembers(node, position + 1, location);
         return;
       case 'cell':
-        this.#cells(node, leg.index, leg.index, position + 1, location);
+        this.#visitElementRange(node, leg.index, leg.index, position + 1, location);
         return;
       case 'range':
-        this.#cells(node, leg.from, leg.to, position + 1, location);
+        this.#visitElementRange(node, leg.from, leg.to, position + 1, location);
         return;
       case 'any cell':
-        if (isJsonArray(node)) this.#allCells(node, position + 1, location);
+        if (isJsonArray(node)) this.#visitAllElements(node, position + 1, location);
         return;
       case 'ellipsis':
-        if (this.#passed?.has(`${position}${location}`) === true) return;
-        this.#passed?.add(`${position}${location}`);
+        if (this.#visitedStates?.has(`${position}${location}`) === true) return;
+        this.#visitedStates?.add(`${position}${location}`);
         this.visit(node, position + 1, location);
-        if (isJsonObject(node)) this.#members(node, position, location);
-        if (isJsonArray(node)) this.#allCells(node, position, location);
+        if (isJsonObject(node)) this.#visitMembers(node, position, location);
+        if (isJsonArray(node)) this.#visitAllElements(node, position, location);
     }
   }
 
-  #allCells(node: readonly JsonNode[], position: number, location: string): void {
+  #visitAllElements(node: readonly JsonNode[], position: number, location: string): void {
     for (const [i, cell] of node.entries()) this.visit(cell, position, `${location}[${i}]`);
   }
 
-  #members(node: ReadonlyMap<string, JsonNode>, position: number, location: string): void {
+  #visitMembers(node: ReadonlyMap<string, JsonNode>, position: number, location: string): void {
     for (const [key, value] of node) this.visit(value, position, memberLocation(location, key));
   }
 
-  #cells(node: JsonNode, from: CellIndex, to: CellIndex, position: number, location: string): void {
+  #visitElementRange(node: JsonNode, from: ArrayIndex, to: ArrayIndex, position: number, location: string): void {
     if (!isJsonArray(node)) {
       if (resolveIndex(from, 1) <= 0 && resolveIndex(to, 1) >= 0) this.visit(node, position, location);
       return;

@@ -27,9 +27,9 @@ interface SchemaLocation {
 }
 
 const EMPTY_SCHEMA: SchemaLocation = { schema: new Map(), at: '#' };
-const FLAGS = { ignoreCase: false, multiline: false, dotAll: false, unixLines: false, comments: false };
+const REGEX_FLAGS = { ignoreCase: false, multiline: false, dotAll: false, unixLines: false, comments: false };
 /** How many of the subschemas must be satisfied for each keyword. */
-const COMBINATIONS: readonly (readonly [string, (valid: number, all: number) => boolean])[] = [
+const COMBINATOR_KEYWORDS: readonly (readonly [string, (valid: number, all: number) => boolean])[] = [
   ['allOf', (valid, all) => valid === all],
   ['anyOf', (valid) => valid > 0],
   ['oneOf', (valid) => valid === 1],
@@ -37,7 +37,7 @@ const COMBINATIONS: readonly (readonly [string, (valid: number, all: number) => 
 /** Bounds a chain of `$ref`, which may be cyclic. */
 const MAX_REFERENCES = 100;
 
-function escaped(key: string): string {
+function escapeJsonPointer(key: string): string {
   return key.replaceAll('~', '~0').replaceAll('/', '~1');
 }
 
@@ -84,8 +84,8 @@ export class JsonSchema {
    * Memoized results of `$ref` targets for each document location. References may be cyclic, and may fan out
    * exponentially.
    */
-  readonly #referred = new Map<string, SchemaFailure | undefined>();
-  #limits: () => Limits = () => ({ ticks: 0, stackBytes: 0 });
+  readonly #referenceResultCache = new Map<string, SchemaFailure | undefined>();
+  #regexLimits: () => Limits = () => ({ ticks: 0, stackBytes: 0 });
 
   /** Throws error 1235 for a reference to another document. */
   constructor(root: JsonObject) {
@@ -95,8 +95,8 @@ export class JsonSchema {
 
   /** Returns the first failure, or undefined if the document is valid. */
   failure(document: JsonNode, limits: () => Limits): SchemaFailure | undefined {
-    this.#limits = limits;
-    this.#referred.clear();
+    this.#regexLimits = limits;
+    this.#referenceResultCache.clear();
     return this.#check(document, '#', { schema: this.#root, at: '#' });
   }
 
@@ -107,36 +107,36 @@ export class JsonSchema {
   #matches(pattern: string, text: string): boolean | undefined {
     if (!this.#patterns.has(pattern)) this.#patterns.set(pattern, regexOf(pattern));
     const regex = this.#patterns.get(pattern);
-    return regex && regex.search(text, this.#limits).find(0) !== undefined;
+    return regex && regex.search(text, this.#regexLimits).find(0) !== undefined;
   }
 
   #check(node: JsonNode, document: string, given: SchemaLocation): SchemaFailure | undefined {
-    const place = this.#resolved(given);
-    if (place === given) return this.#find(node, document, place);
+    const place = this.#resolveReferences(given);
+    if (place === given) return this.#findFailure(node, document, place);
     const key = `${document} ${place.at}`;
-    if (!this.#referred.has(key)) {
-      this.#referred.set(key, undefined);
-      this.#referred.set(key, this.#find(node, document, place));
+    if (!this.#referenceResultCache.has(key)) {
+      this.#referenceResultCache.set(key, undefined);
+      this.#referenceResultCache.set(key, this.#findFailure(node, document, place));
     }
-    return this.#referred.get(key);
+    return this.#referenceResultCache.get(key);
   }
 
-  #find(node: JsonNode, document: string, place: SchemaLocation): SchemaFailure | undefined {
+  #findFailure(node: JsonNode, document: string, place: SchemaLocation): SchemaFailure | undefined {
     const { schema, at } = place;
     const failed = (keyword: string): SchemaFailure => ({ keyword, schema: at, document });
     const type = schema.get('type');
     if (typeof type === 'string' && !isType(node, type)) return failed('type');
     if (type !== undefined && isJsonArray(type) && !type.some((each) => isType(node, each))) return failed('type');
     const inside = isJsonObject(node)
-      ? this.#inObject(node, document, place)
+      ? this.#checkObject(node, document, place)
       : isJsonArray(node)
-        ? this.#inArray(node, document, place)
+        ? this.#checkArray(node, document, place)
         : undefined;
-    const keyword = inside ?? this.#ownFailure(node, schema) ?? this.#combined(node, place);
+    const keyword = inside ?? this.#failingScalarKeyword(node, schema) ?? this.#failingCombinator(node, place);
     return typeof keyword === 'string' ? failed(keyword) : keyword;
   }
 
-  #resolved(given: SchemaLocation): SchemaLocation {
+  #resolveReferences(given: SchemaLocation): SchemaLocation {
     let place = given;
     for (let i = 0; i < MAX_REFERENCES; i++) {
       const reference = place.schema.get('$ref');
@@ -154,7 +154,7 @@ export class JsonSchema {
   }
 
   /** Checks the keywords for numbers and strings, and returns the one that fails. */
-  #ownFailure(node: JsonNode, schema: JsonObject): string | undefined {
+  #failingScalarKeyword(node: JsonNode, schema: JsonObject): string | undefined {
     const number = numberOf(node);
     if (number !== undefined) {
       const [least, most, factor] = ['minimum', 'maximum', 'multipleOf'].map((name) => schema.get(name));
@@ -175,11 +175,11 @@ export class JsonSchema {
     return typeof pattern === 'string' && this.#matches(pattern, node) === false ? 'pattern' : undefined;
   }
 
-  #combined(node: JsonNode, { schema, at }: SchemaLocation): string | undefined {
+  #failingCombinator(node: JsonNode, { schema, at }: SchemaLocation): string | undefined {
     const values = schema.get('enum');
     if (values !== undefined && isJsonArray(values) && !values.some((value) => compareJson(value, node) === 0))
       return 'enum';
-    for (const [keyword, isEnough] of COMBINATIONS) {
+    for (const [keyword, isEnough] of COMBINATOR_KEYWORDS) {
       const list = schema.get(keyword);
       if (list === undefined || !isJsonArray(list)) continue;
       const valid = list.filter(
@@ -193,7 +193,7 @@ export class JsonSchema {
       : undefined;
   }
 
-  #inArray(node: JsonArray, document: string, { schema, at }: SchemaLocation): SchemaFailure | string | undefined {
+  #checkArray(node: JsonArray, document: string, { schema, at }: SchemaLocation): SchemaFailure | string | undefined {
     const [items, others] = [schema.get('items'), schema.get('additionalItems')];
     for (const [i, item] of node.entries()) {
       const own = `${document}/${i}`;
@@ -215,10 +215,10 @@ export class JsonSchema {
     return most !== undefined && node.length > most ? 'maxItems' : undefined;
   }
 
-  #inObject(node: JsonObject, document: string, place: SchemaLocation): SchemaFailure | string | undefined {
+  #checkObject(node: JsonObject, document: string, place: SchemaLocation): SchemaFailure | string | undefined {
     const { schema, at } = place;
     for (const [key, value] of node) {
-      const failure = this.#checkMember(key, value, `${document}/${escaped(key)}`, place);
+      const failure = this.#checkMember(key, value, `${document}/${escapeJsonPointer(key)}`, place);
       if (failure !== undefined) return failure;
     }
     const required = schema.get('required');
@@ -233,7 +233,8 @@ export class JsonSchema {
       if (!node.has(name)) continue;
       const isMet = isJsonArray(needed)
         ? needed.every((other) => node.has(String(other)))
-        : !isJsonObject(needed) || this.#isValid(node, { schema: needed, at: `${at}/dependencies/${escaped(name)}` });
+        : !isJsonObject(needed) ||
+          this.#isValid(node, { schema: needed, at: `${at}/dependencies/${escapeJsonPointer(name)}` });
       if (!isMet) return 'dependencies';
     }
     return undefined;
@@ -247,7 +248,7 @@ export class JsonSchema {
     { schema, at }: SchemaLocation,
   ): SchemaFailure | undefined {
     const byPattern = this.#patternSchemas(key, schema);
-    const own = ownSchema(key, { schema, at });
+    const own = declaredPropertySchema(key, { schema, at });
     const others = schema.get('additionalProperties');
     let place = own;
     if (own === undefined && others !== undefined && isJsonObject(others))
@@ -272,13 +273,13 @@ export class JsonSchema {
 }
 
 /** Returns the schema of a declared property. Names listed in `required` or `dependencies` count as declared too. */
-function ownSchema(key: string, { schema, at }: SchemaLocation): SchemaLocation | undefined {
+function declaredPropertySchema(key: string, { schema, at }: SchemaLocation): SchemaLocation | undefined {
   const [properties, required, dependencies] = ['properties', 'required', 'dependencies'].map((name) =>
     schema.get(name),
   );
   const own = properties !== undefined && isJsonObject(properties) ? properties.get(key) : undefined;
   if (own !== undefined)
-    return isJsonObject(own) ? { schema: own, at: `${at}/properties/${escaped(key)}` } : EMPTY_SCHEMA;
+    return isJsonObject(own) ? { schema: own, at: `${at}/properties/${escapeJsonPointer(key)}` } : EMPTY_SCHEMA;
   const isRequired = required !== undefined && isJsonArray(required) && required.includes(key);
   const isDepended = dependencies !== undefined && isJsonObject(dependencies) && dependencies.has(key);
   return isRequired || isDepended ? EMPTY_SCHEMA : undefined;
@@ -286,7 +287,7 @@ function ownSchema(key: string, { schema, at }: SchemaLocation): SchemaLocation 
 
 function regexOf(pattern: string): Regex | undefined {
   try {
-    return new Regex(pattern, FLAGS);
+    return new Regex(pattern, REGEX_FLAGS);
   } catch (error) {
     reportIfBug(error);
     return undefined;

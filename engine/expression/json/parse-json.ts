@@ -38,12 +38,12 @@ export function tryParseJson(text: string, memory?: MemoryTracker): JsonNode | u
 }
 
 /** The estimated heap sizes of nodes, and the interval in bytes between checks of the memory quota. */
-const VALUE_BYTES = 40;
-const CONTAINER_BYTES = 200;
-const STEP_BYTES = 1 << 20;
+const VALUE_HEAP_BYTES = 40;
+const CONTAINER_HEAP_BYTES = 200;
+const MEMORY_CHECK_INTERVAL_BYTES = 1 << 20;
 
 const NUMBER = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y;
-const NOT_WHOLE = /[.eE]/;
+const FRACTION_OR_EXPONENT = /[.eE]/;
 const PLAIN_STRING = /[^"\\\x00-\x1f]*/y;
 const ESCAPES: Readonly<Record<string, string>> = {
   '"': '"',
@@ -63,9 +63,9 @@ function isSpace(code: number): boolean {
 class Parser {
   readonly #text: string;
   readonly #memory: MemoryTracker | undefined;
-  #at = 0;
+  #offset = 0;
   #sizeBytes = 0;
-  #roomBytes = STEP_BYTES;
+  #nextMemoryCheckBytes = MEMORY_CHECK_INTERVAL_BYTES;
 
   constructor(text: string, memory: MemoryTracker | undefined) {
     this.#text = text;
@@ -73,157 +73,158 @@ class Parser {
   }
 
   document(): JsonNode {
-    this.#space();
-    if (this.#at >= this.#text.length) throw new JsonSyntaxError('The document is empty.', this.#at);
-    const node = this.#value(1);
-    this.#space();
-    if (this.#at < this.#text.length) {
-      throw new JsonSyntaxError('The document root must not be followed by other values.', this.#at);
+    this.#skipWhitespace();
+    if (this.#offset >= this.#text.length) throw new JsonSyntaxError('The document is empty.', this.#offset);
+    const node = this.#parseValue(1);
+    this.#skipWhitespace();
+    if (this.#offset < this.#text.length) {
+      throw new JsonSyntaxError('The document root must not be followed by other values.', this.#offset);
     }
     return node;
   }
 
-  #space(): void {
-    while (this.#at < this.#text.length && isSpace(this.#text.charCodeAt(this.#at))) this.#at++;
+  #skipWhitespace(): void {
+    while (this.#offset < this.#text.length && isSpace(this.#text.charCodeAt(this.#offset))) this.#offset++;
   }
 
-  #value(depth: number): JsonNode {
+  #parseValue(depth: number): JsonNode {
     if (depth > MAX_JSON_DEPTH) throw sqlErrors.jsonDocumentTooDeep();
-    const character = this.#text[this.#at];
-    this.#sizeBytes += character === '{' || character === '[' ? CONTAINER_BYTES : VALUE_BYTES;
-    if (this.#sizeBytes > this.#roomBytes) this.#checkMemory();
+    const character = this.#text[this.#offset];
+    this.#sizeBytes += character === '{' || character === '[' ? CONTAINER_HEAP_BYTES : VALUE_HEAP_BYTES;
+    if (this.#sizeBytes > this.#nextMemoryCheckBytes) this.#checkMemory();
     switch (character) {
       case '{':
-        return this.#object(depth);
+        return this.#parseObject(depth);
       case '[':
-        return this.#array(depth);
+        return this.#parseArray(depth);
       case '"':
-        return this.#string();
+        return this.#parseString();
       case 't':
-        return this.#word('true', true);
+        return this.#parseKeyword('true', true);
       case 'f':
-        return this.#word('false', false);
+        return this.#parseKeyword('false', false);
       case 'n':
-        return this.#word('null', null);
+        return this.#parseKeyword('null', null);
       default:
-        return this.#number();
+        return this.#parseNumber();
     }
   }
 
   #checkMemory(): void {
     if (this.#memory !== undefined) checkMemoryFor(this.#memory, this.#sizeBytes);
-    this.#roomBytes += STEP_BYTES;
+    this.#nextMemoryCheckBytes += MEMORY_CHECK_INTERVAL_BYTES;
   }
 
-  #word<T extends JsonNode>(word: string, value: T): T {
-    if (!this.#text.startsWith(word, this.#at)) {
-      const matching = [...word].findIndex((letter, i) => this.#text[this.#at + i] !== letter);
-      throw new JsonSyntaxError('Invalid value.', this.#at + matching);
+  #parseKeyword<T extends JsonNode>(word: string, value: T): T {
+    if (!this.#text.startsWith(word, this.#offset)) {
+      const matching = [...word].findIndex((letter, i) => this.#text[this.#offset + i] !== letter);
+      throw new JsonSyntaxError('Invalid value.', this.#offset + matching);
     }
-    this.#at += word.length;
+    this.#offset += word.length;
     return value;
   }
 
-  #number(): JsonNode {
-    NUMBER.lastIndex = this.#at;
-    if (!NUMBER.test(this.#text)) throw new JsonSyntaxError('Invalid value.', this.#at);
-    const text = this.#text.slice(this.#at, NUMBER.lastIndex);
-    this.#at = NUMBER.lastIndex;
+  #parseNumber(): JsonNode {
+    NUMBER.lastIndex = this.#offset;
+    if (!NUMBER.test(this.#text)) throw new JsonSyntaxError('Invalid value.', this.#offset);
+    const text = this.#text.slice(this.#offset, NUMBER.lastIndex);
+    this.#offset = NUMBER.lastIndex;
     const value = Number(text);
-    if (Number.isFinite(value) && !NOT_WHOLE.test(text)) {
+    if (Number.isFinite(value) && !FRACTION_OR_EXPONENT.test(text)) {
       if (Number.isSafeInteger(value)) return BigInt(value);
       const whole = BigInt(text);
       return whole >= -(2n ** 63n) && whole < 2n ** 64n ? whole : value;
     }
-    if (!Number.isFinite(value)) throw new JsonSyntaxError('Number too big to be stored in double.', this.#at);
+    if (!Number.isFinite(value)) throw new JsonSyntaxError('Number too big to be stored in double.', this.#offset);
     return value;
   }
 
-  #string(): string {
+  #parseString(): string {
     let result = '';
-    this.#at++;
+    this.#offset++;
     for (;;) {
-      PLAIN_STRING.lastIndex = this.#at;
+      PLAIN_STRING.lastIndex = this.#offset;
       PLAIN_STRING.test(this.#text);
-      result += this.#text.slice(this.#at, PLAIN_STRING.lastIndex);
-      this.#at = PLAIN_STRING.lastIndex;
-      const character = this.#text[this.#at];
+      result += this.#text.slice(this.#offset, PLAIN_STRING.lastIndex);
+      this.#offset = PLAIN_STRING.lastIndex;
+      const character = this.#text[this.#offset];
       if (character === '"') break;
       if (character !== '\\') {
         throw new JsonSyntaxError(
           character === undefined ? 'Missing a closing quotation mark in string.' : 'Invalid encoding in string.',
-          this.#at,
+          this.#offset,
         );
       }
-      result += this.#escape();
+      result += this.#parseEscape();
     }
-    this.#at++;
+    this.#offset++;
     return result;
   }
 
-  #escape(): string {
-    const letter = this.#text[this.#at + 1];
+  #parseEscape(): string {
+    const letter = this.#text[this.#offset + 1];
     if (letter === 'u') {
-      const digits = this.#text.slice(this.#at + 2, this.#at + 6);
+      const digits = this.#text.slice(this.#offset + 2, this.#offset + 6);
       if (!/^[0-9a-fA-F]{4}$/.test(digits)) {
-        throw new JsonSyntaxError('Incorrect hex digit after \\u escape in string.', this.#at);
+        throw new JsonSyntaxError('Incorrect hex digit after \\u escape in string.', this.#offset);
       }
-      this.#at += 6;
+      this.#offset += 6;
       return String.fromCharCode(Number.parseInt(digits, 16));
     }
     const plain = letter === undefined ? undefined : ESCAPES[letter];
-    if (plain === undefined) throw new JsonSyntaxError('Invalid escape character in string.', this.#at);
-    this.#at += 2;
+    if (plain === undefined) throw new JsonSyntaxError('Invalid escape character in string.', this.#offset);
+    this.#offset += 2;
     return plain;
   }
 
-  #array(depth: number): JsonNode {
+  #parseArray(depth: number): JsonNode {
     const items: JsonNode[] = [];
-    this.#at++;
-    this.#space();
-    if (this.#text[this.#at] === ']') {
-      this.#at++;
+    this.#offset++;
+    this.#skipWhitespace();
+    if (this.#text[this.#offset] === ']') {
+      this.#offset++;
       return items;
     }
     for (;;) {
-      this.#space();
-      items.push(this.#value(depth + 1));
-      this.#space();
-      const character = this.#text[this.#at];
+      this.#skipWhitespace();
+      items.push(this.#parseValue(depth + 1));
+      this.#skipWhitespace();
+      const character = this.#text[this.#offset];
       if (character === ']') break;
-      if (character !== ',') throw new JsonSyntaxError('Missing a comma or ] after an array element.', this.#at);
-      this.#at++;
+      if (character !== ',') throw new JsonSyntaxError('Missing a comma or ] after an array element.', this.#offset);
+      this.#offset++;
     }
-    this.#at++;
+    this.#offset++;
     return items;
   }
 
-  #object(depth: number): JsonNode {
+  #parseObject(depth: number): JsonNode {
     const members: [string, JsonNode][] = [];
-    this.#at++;
-    this.#space();
-    if (this.#text[this.#at] === '}') {
-      this.#at++;
+    this.#offset++;
+    this.#skipWhitespace();
+    if (this.#text[this.#offset] === '}') {
+      this.#offset++;
       return jsonObject(members);
     }
     for (;;) {
-      this.#space();
-      if (this.#text[this.#at] !== '"') throw new JsonSyntaxError('Missing a name for object member.', this.#at);
-      const key = this.#string();
-      this.#space();
-      if (this.#text[this.#at] !== ':') {
-        throw new JsonSyntaxError('Missing a colon after a name of object member.', this.#at);
+      this.#skipWhitespace();
+      if (this.#text[this.#offset] !== '"')
+        throw new JsonSyntaxError('Missing a name for object member.', this.#offset);
+      const key = this.#parseString();
+      this.#skipWhitespace();
+      if (this.#text[this.#offset] !== ':') {
+        throw new JsonSyntaxError('Missing a colon after a name of object member.', this.#offset);
       }
-      this.#at++;
-      this.#space();
-      members.push([key, this.#value(depth + 1)]);
-      this.#space();
-      const character = this.#text[this.#at];
+      this.#offset++;
+      this.#skipWhitespace();
+      members.push([key, this.#parseValue(depth + 1)]);
+      this.#skipWhitespace();
+      const character = this.#text[this.#offset];
       if (character === '}') break;
-      if (character !== ',') throw new JsonSyntaxError('Missing a comma or } after an object member.', this.#at);
-      this.#at++;
+      if (character !== ',') throw new JsonSyntaxError('Missing a comma or } after an object member.', this.#offset);
+      this.#offset++;
     }
-    this.#at++;
+    this.#offset++;
     return jsonObject(members);
   }
 }

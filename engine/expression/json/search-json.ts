@@ -6,10 +6,10 @@ import { compareJson } from './compare-json.ts';
 import { memberLocation } from './json-path.ts';
 
 /** To look up more elements than this, the array is sorted first. */
-const FEW_CELLS = 32;
+const MAX_LINEAR_LOOKUPS = 32;
 
 /** Returns a function that tests by binary search whether a value is one of the elements. */
-function finderIn(cells: readonly JsonNode[]): (value: JsonNode) => boolean {
+function sortedMembershipTest(cells: readonly JsonNode[]): (value: JsonNode) => boolean {
   const sorted = cells.toSorted(compareJson);
   return (value) => {
     const at = partitionPoint(0, sorted.length, (index) => compareJson(sorted[index] as JsonNode, value) < 0);
@@ -21,8 +21,9 @@ function finderIn(cells: readonly JsonNode[]): (value: JsonNode) => boolean {
 export function containsJson(target: JsonNode, candidate: JsonNode): boolean {
   if (isJsonArray(target)) {
     const wanted = isJsonArray(candidate) ? candidate : [candidate];
-    if (wanted.length <= FEW_CELLS) return wanted.every((part) => target.some((cell) => containsJson(cell, part)));
-    const isCell = finderIn(target);
+    if (wanted.length <= MAX_LINEAR_LOOKUPS)
+      return wanted.every((part) => target.some((cell) => containsJson(cell, part)));
+    const isCell = sortedMembershipTest(target);
     const nested = target.filter((cell) => isJsonArray(cell) || isJsonObject(cell));
     return wanted.every((part) => isCell(part) || nested.some((cell) => containsJson(cell, part)));
   }
@@ -43,7 +44,7 @@ export function overlapsJson(left: JsonNode, right: JsonNode): boolean {
   if (isJsonArray(left) || isJsonArray(right)) {
     const others = isJsonArray(right) ? right : [right];
     const cells = isJsonArray(left) ? left : [left];
-    if (cells.length > FEW_CELLS) return cells.some(finderIn(others));
+    if (cells.length > MAX_LINEAR_LOOKUPS) return cells.some(sortedMembershipTest(others));
     return cells.some((cell) => others.some((other) => compareJson(cell, other) === 0));
   }
   if (isJsonObject(left) && isJsonObject(right)) {

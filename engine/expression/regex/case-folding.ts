@@ -31,10 +31,10 @@ function simpleFold(codePoint: number): number {
 }
 
 /** The highest code point that has a case. */
-const LAST_CASED = 0x1e943;
+const LAST_CASED_CODE_POINT = 0x1e943;
 
 /** The non-ASCII letters that fold to ASCII: the Kelvin sign and the long s. */
-const BEYOND_ASCII: ReadonlyMap<number, number> = new Map([
+const NON_ASCII_CASE_VARIANTS: ReadonlyMap<number, number> = new Map([
   [0x6b, 0x212a],
   [0x73, 0x17f],
 ]);
@@ -45,20 +45,20 @@ let variants: ReadonlyMap<number, readonly number[]> | undefined;
 export function caseVariants(codePoint: number): readonly number[] | undefined {
   // Most patterns need only ASCII, and scanning all of Unicode takes tens of milliseconds.
   if (codePoint < 128) return asciiVariants(codePoint);
-  variants ??= findVariants();
+  variants ??= buildCaseVariantTable();
   return variants.get(codePoint);
 }
 
 function asciiVariants(code: number): readonly number[] | undefined {
   const lower = code >= 65 && code <= 90 ? code + 32 : code;
   if (lower < 97 || lower > 122) return undefined;
-  const beyond = BEYOND_ASCII.get(lower);
+  const beyond = NON_ASCII_CASE_VARIANTS.get(lower);
   return beyond === undefined ? [lower, lower - 32] : [lower, lower - 32, beyond];
 }
 
-function findVariants(): ReadonlyMap<number, readonly number[]> {
+function buildCaseVariantTable(): ReadonlyMap<number, readonly number[]> {
   const groups = new Map<number, number[]>();
-  for (let codePoint = 65; codePoint <= LAST_CASED; codePoint++) {
+  for (let codePoint = 65; codePoint <= LAST_CASED_CODE_POINT; codePoint++) {
     if (codePoint === 0xd800) codePoint = 0xe000;
     const folded = simpleFold(codePoint);
     if (folded === codePoint) continue;

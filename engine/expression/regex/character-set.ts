@@ -8,29 +8,30 @@ import { caseVariants } from './case-folding.ts';
 
 export type Membership = (codePoint: number) => boolean;
 
-const UNKNOWN = 0;
-const MISSING = 1;
+const MEMBERSHIP_UNKNOWN = 0;
+const NOT_MEMBER = 1;
 const MEMBER = 2;
-const BASIC_PLANE = 0x10000;
+const BASIC_PLANE_SIZE = 0x10000;
 
 export class CharacterSet {
-  readonly #holds: Membership;
-  readonly #known = new Uint8Array(256);
-  #others: Uint8Array | undefined;
+  readonly #membershipTest: Membership;
+  readonly #latin1Cache = new Uint8Array(256);
+  #basicPlaneCache: Uint8Array | undefined;
 
   constructor(holds: Membership) {
-    this.#holds = holds;
+    this.#membershipTest = holds;
   }
 
   has(codePoint: number): boolean {
-    if (codePoint < 256) return this.#lookUp(this.#known, codePoint);
-    if (codePoint >= BASIC_PLANE) return this.#holds(codePoint);
-    this.#others ??= new Uint8Array(BASIC_PLANE);
-    return this.#lookUp(this.#others, codePoint);
+    if (codePoint < 256) return this.#lookUp(this.#latin1Cache, codePoint);
+    if (codePoint >= BASIC_PLANE_SIZE) return this.#membershipTest(codePoint);
+    this.#basicPlaneCache ??= new Uint8Array(BASIC_PLANE_SIZE);
+    return this.#lookUp(this.#basicPlaneCache, codePoint);
   }
 
   #lookUp(known: Uint8Array, codePoint: number): boolean {
-    if (known[codePoint] === UNKNOWN) known[codePoint] = this.#holds(codePoint) ? MEMBER : MISSING;
+    if (known[codePoint] === MEMBERSHIP_UNKNOWN)
+      known[codePoint] = this.#membershipTest(codePoint) ? MEMBER : NOT_MEMBER;
     return known[codePoint] === MEMBER;
   }
 }
@@ -52,20 +53,20 @@ export function range(first: number, last: number): Membership {
   return (codePoint) => codePoint >= first && codePoint <= last;
 }
 
-function matching(pattern: RegExp): Membership {
+function membershipFromRegExp(pattern: RegExp): Membership {
   return (codePoint) => pattern.test(String.fromCodePoint(codePoint));
 }
 
 const WORD = /[\p{Alphabetic}\p{M}\p{Nd}\p{Pc}\u200c\u200d]/u;
 
-export const word = matching(WORD);
-export const digit = matching(/\p{Nd}/u);
-export const space = matching(/\p{White_Space}/u);
-export const horizontalSpace = matching(/[\t\p{Zs}]/u);
-export const verticalSpace = matching(/[\n\v\f\r\x85\u2028\u2029]/u);
+export const word = membershipFromRegExp(WORD);
+export const digit = membershipFromRegExp(/\p{Nd}/u);
+export const space = membershipFromRegExp(/\p{White_Space}/u);
+export const horizontalSpace = membershipFromRegExp(/[\t\p{Zs}]/u);
+export const verticalSpace = membershipFromRegExp(/[\n\v\f\r\x85\u2028\u2029]/u);
 
 /** The POSIX class names, as ICU defines them. */
-const POSIX: Readonly<Record<string, RegExp>> = {
+const POSIX_CLASSES: Readonly<Record<string, RegExp>> = {
   alpha: /\p{Alphabetic}/u,
   lower: /\p{Lowercase}/u,
   upper: /\p{Uppercase}/u,
@@ -89,15 +90,15 @@ const POSIX: Readonly<Record<string, RegExp>> = {
  * unknown one.
  */
 export function property(name: string): Membership | undefined {
-  const posix = POSIX[name.toLowerCase()];
-  if (posix !== undefined) return matching(posix);
+  const posix = POSIX_CLASSES[name.toLowerCase()];
+  if (posix !== undefined) return membershipFromRegExp(posix);
   const [left = '', right] = name.split(/[=:]/).map(canonicalName);
   const upperCased = left.replace(/^[A-Za-z]+/, (start) => start.toUpperCase());
   const forms =
     right === undefined ? [left, `Script=${left}`, upperCased] : [`${left}=${right}`, `${propertyName(left)}=${right}`];
   for (const form of forms) {
     try {
-      return matching(new RegExp(`\\p{${form}}`, 'u'));
+      return membershipFromRegExp(new RegExp(`\\p{${form}}`, 'u'));
     } catch (error) {
       // This spelling is not a Unicode property, so try the next.
       reportIfBug(error);

@@ -7,7 +7,7 @@ import { caseVariants } from './case-folding.ts';
 import { isLineEnd } from './matchers.ts';
 import type { Pattern } from './syntax.ts';
 
-export const ASCII = 128;
+export const ASCII_SIZE = 128;
 
 export interface FirstCharacters {
   /** Holds 1 for each ASCII character that can begin a match. */
@@ -18,14 +18,14 @@ export interface FirstCharacters {
   readonly nullable: boolean;
 }
 
-const NOTHING: FirstCharacters = { ascii: new Uint8Array(ASCII), others: false, nullable: true };
-const ANYTHING: FirstCharacters = { ascii: new Uint8Array(ASCII).fill(1), others: true, nullable: true };
+const EMPTY_FIRST_SET: FirstCharacters = { ascii: new Uint8Array(ASCII_SIZE), others: false, nullable: true };
+const FULL_FIRST_SET: FirstCharacters = { ascii: new Uint8Array(ASCII_SIZE).fill(1), others: true, nullable: true };
 
-function asciiWhere(test: (code: number) => boolean): Uint8Array {
-  return Uint8Array.from({ length: ASCII }, (_, code) => (test(code) ? 1 : 0));
+function asciiLookupTable(test: (code: number) => boolean): Uint8Array {
+  return Uint8Array.from({ length: ASCII_SIZE }, (_, code) => (test(code) ? 1 : 0));
 }
 
-function merged(left: FirstCharacters, right: FirstCharacters, nullable: boolean): FirstCharacters {
+function unionOfFirstSets(left: FirstCharacters, right: FirstCharacters, nullable: boolean): FirstCharacters {
   return {
     ascii: left.ascii.map((one, i) => one | (right.ascii[i] as number)),
     others: left.others || right.others,
@@ -38,25 +38,29 @@ export function firstCharacters(pattern: Pattern): FirstCharacters {
     case 'text': {
       const first = pattern.text.codePointAt(0) as number;
       if (!pattern.ignoreCase)
-        return { ascii: asciiWhere((code) => code === first), others: first >= ASCII, nullable: false };
+        return { ascii: asciiLookupTable((code) => code === first), others: first >= ASCII_SIZE, nullable: false };
       const variants = caseVariants(first) ?? [first];
-      return { ascii: asciiWhere((code) => variants.includes(code)), others: true, nullable: false };
+      return { ascii: asciiLookupTable((code) => variants.includes(code)), others: true, nullable: false };
     }
     case 'set':
-      return { ascii: asciiWhere((code) => pattern.set.has(code)), others: true, nullable: false };
+      return { ascii: asciiLookupTable((code) => pattern.set.has(code)), others: true, nullable: false };
     case 'any': {
       const { everything, lineEnds } = pattern;
-      return { ascii: asciiWhere((code) => everything || !isLineEnd(code, lineEnds)), others: true, nullable: false };
+      return {
+        ascii: asciiLookupTable((code) => everything || !isLineEnd(code, lineEnds)),
+        others: true,
+        nullable: false,
+      };
     }
     case 'newline':
-      return { ascii: asciiWhere((code) => isLineEnd(code, 'all')), others: true, nullable: false };
+      return { ascii: asciiLookupTable((code) => isLineEnd(code, 'all')), others: true, nullable: false };
     case 'cluster':
     case 'reference':
-      return ANYTHING;
+      return FULL_FIRST_SET;
     case 'empty':
     case 'position':
     case 'look':
-      return NOTHING;
+      return EMPTY_FIRST_SET;
     case 'capture':
     case 'atomic':
       return firstCharacters(pattern.body);
@@ -67,18 +71,18 @@ export function firstCharacters(pattern: Pattern): FirstCharacters {
     case 'choice':
       return pattern.branches
         .map(firstCharacters)
-        .reduce((left, right) => merged(left, right, left.nullable || right.nullable));
+        .reduce((left, right) => unionOfFirstSets(left, right, left.nullable || right.nullable));
     case 'sequence':
-      return firstOfAll(pattern.parts);
+      return firstSetOfSequence(pattern.parts);
   }
 }
 
 /** Returns the first characters of a sequence. */
-export function firstOfAll(parts: readonly Pattern[]): FirstCharacters {
-  let first = NOTHING;
+export function firstSetOfSequence(parts: readonly Pattern[]): FirstCharacters {
+  let first = EMPTY_FIRST_SET;
   for (const part of parts) {
     const next = firstCharacters(part);
-    first = merged(first, next, next.nullable);
+    first = unionOfFirstSets(first, next, next.nullable);
     if (!next.nullable) break;
   }
   return first;

@@ -7,31 +7,31 @@
  */
 
 import { sqlErrors } from '../../errors/sql-errors.ts';
-import type { LongCallStep } from '../evaluation-context.ts';
+import type { ResumableCallStep } from '../evaluation-context.ts';
 import { foldCharacter, foldText } from './case-folding.ts';
 import { isLineEnd, type Matcher } from './matchers.ts';
 import * as op from './program.ts';
 import { isWordBoundary } from './word-boundary.ts';
 
 /** The number of branches in one unit of regexp_time_limit. */
-const BRANCHES_PER_TICK = 10_000;
+const BRANCHES_PER_TIME_LIMIT_UNIT = 10_000;
 /**
  * After this many branches, a few milliseconds, a search counts as long and pauses. It then pauses at shorter
  * intervals.
  */
-const LONG_BRANCHES = 2 * BRANCHES_PER_TICK;
-const BRANCHES_PER_PAUSE = 2000;
+const SLOW_MATCH_BRANCHES = 2 * BRANCHES_PER_TIME_LIMIT_UNIT;
+const BRANCHES_BETWEEN_PAUSES = 2000;
 /** The number of characters scanned by loops that count as one branch. */
 const STEPS_PER_BRANCH = 256;
-const FRAME = 4;
+const STACK_FRAME_SLOTS = 4;
 const FRAME_BYTES = 8;
 
 /** The number of stack frames that stay allocated between searches. */
 const KEPT_FRAMES = 1024;
 
-const RESTORE = -1;
-const GIVE_BACK = -2;
-const TAKE_MORE = -3;
+const FRAME_RESTORE_REGISTER = -1;
+const FRAME_SHRINK_GREEDY_LOOP = -2;
+const FRAME_EXTEND_LAZY_LOOP = -3;
 
 export const NO_MATCH = -1;
 /** The match is not decided yet. Call `goOn` to resume it. */
@@ -45,10 +45,10 @@ export interface Limits {
   /**
    * Called once when a search turns out to be long. It may throw, and may run the search to completion through `step`.
    */
-  readonly beforeLong?: (step: LongCallStep) => void;
+  readonly beforeLong?: (step: ResumableCallStep) => void;
 }
 
-export class Machine {
+export class BacktrackingMachine {
   readonly #program: op.Program;
   readonly #registers: Int32Array;
   #maxBranches = 0;
@@ -58,9 +58,9 @@ export class Machine {
   /** The program counter at which a paused match resumes. */
   #resumePc = 0;
   #maxFrames = 0;
-  #stack = new Int32Array(64 * FRAME);
-  #height = 0;
-  #branches = 0;
+  #stack = new Int32Array(64 * STACK_FRAME_SLOTS);
+  #stackHeight = 0;
+  #branchCount = 0;
   #steps = 0;
 
   constructor(program: op.Program) {
@@ -70,25 +70,26 @@ export class Machine {
 
   /** Starts a new budget, which covers all matches in one string. */
   begin({ ticks, stackBytes }: Limits): void {
-    this.#maxBranches = ticks === 0 ? Number.POSITIVE_INFINITY : ticks * BRANCHES_PER_TICK;
-    this.#nextLimitCheck = Math.min(this.#maxBranches, LONG_BRANCHES);
+    this.#maxBranches = ticks === 0 ? Number.POSITIVE_INFINITY : ticks * BRANCHES_PER_TIME_LIMIT_UNIT;
+    this.#nextLimitCheck = Math.min(this.#maxBranches, SLOW_MATCH_BRANCHES);
     this.#mustPause = false;
     this.#maxFrames = stackBytes === 0 ? Number.POSITIVE_INFINITY : stackBytes / FRAME_BYTES;
-    this.#branches = 0;
+    this.#branchCount = 0;
     this.#steps = 0;
-    if (this.#stack.length > KEPT_FRAMES * FRAME) this.#stack = new Int32Array(KEPT_FRAMES * FRAME);
+    if (this.#stack.length > KEPT_FRAMES * STACK_FRAME_SLOTS)
+      this.#stack = new Int32Array(KEPT_FRAMES * STACK_FRAME_SLOTS);
   }
 
   /** Matches at exactly `start`. Returns the end of the match, NO_MATCH or PAUSED. */
   match(text: string, start: number, searchStart: number): number {
-    this.#height = 0;
+    this.#stackHeight = 0;
     this.#registers.fill(-1);
     return this.#run(text, searchStart, 0, start);
   }
 
   /** Resumes a paused match. Returns the same as `match`. */
   goOn(text: string, searchStart: number): number {
-    return this.#run(text, searchStart, this.#resumePc, this.#resumeAt);
+    return this.#run(text, searchStart, this.#resumePc, this.#resumeTextOffset);
   }
 
   /**
@@ -104,7 +105,7 @@ export class Machine {
   #pause(pc: number, at: number): number {
     this.#mustPause = false;
     this.#resumePc = pc;
-    this.#resumeAt = at;
+    this.#resumeTextOffset = at;
     return PAUSED;
   }
 
@@ -128,41 +129,41 @@ export class Machine {
           pc += 2;
           break;
         }
-        case op.FOLDED:
+        case op.CASE_FOLDED_TEXT:
           at = matchFolded(text, at, texts[a] as string);
           ok = at >= 0;
           pc += 2;
           break;
-        case op.ONE:
+        case op.ONE_CHARACTER:
           at = (matchers[a] as Matcher).step(text, at);
           ok = at >= 0;
           pc += 2;
           break;
         case op.SPLIT:
-          this.#branch(a, at, 0, 0);
+          this.#pushBacktrackPoint(a, at, 0, 0);
           pc += 2;
           break;
         case op.JUMP:
           pc = a;
           break;
-        case op.SAVE:
-          this.#set(a, at);
+        case op.SAVE_POSITION:
+          this.#setRegister(a, at);
           pc += 2;
           break;
         case op.GROUP:
-          this.#set(2 * b + 1, at);
-          this.#set(2 * b, this.#registers[a] as number);
+          this.#setRegister(2 * b + 1, at);
+          this.#setRegister(2 * b, this.#registers[a] as number);
           pc += 3;
           break;
         case op.SET:
-          this.#set(a, b);
+          this.#setRegister(a, b);
           pc += 3;
           break;
-        case op.POSITION:
-          ok = isAt(op.POSITIONS[a], text, at, b === 1, searchStart);
+        case op.ASSERT_ANCHOR:
+          ok = matchesAnchor(op.ANCHOR_KINDS[a], text, at, b === 1, searchStart);
           pc += 3;
           break;
-        case op.REFERENCE:
+        case op.MATCH_BACKREFERENCE:
           at = matchReference(text, at, registers, a, b === 1);
           ok = at >= 0;
           pc += 3;
@@ -170,62 +171,62 @@ export class Machine {
         case op.GREEDY:
         case op.LAZY:
         case op.POSSESSIVE:
-          at = this.#loop(text, at, pc);
+          at = this.#matchCharacterLoop(text, at, pc);
           ok = at >= 0;
           pc += 4;
           break;
         case op.LOOP:
-          pc = this.#enter(pc, at);
+          pc = this.#enterOrExitLoop(pc, at);
           break;
         case op.REPEAT:
           // After an empty iteration, all further ones would be empty too.
           pc = registers[a] === at ? pc + 3 : b;
           break;
-        case op.MARK:
-          this.#set(a, this.#height);
+        case op.MARK_STACK:
+          this.#setRegister(a, this.#stackHeight);
           // Place the mark above the frame that saves the register's previous value.
-          registers[a] = this.#height;
+          registers[a] = this.#stackHeight;
           pc += 2;
           break;
-        case op.CUT:
-          this.#dropBranches(registers[a] as number);
+        case op.DISCARD_BACKTRACK_POINTS:
+          this.#discardBacktrackPoints(registers[a] as number);
           pc += 2;
           break;
-        case op.CUT_BACK:
-          this.#dropBranches(registers[a] as number);
+        case op.DISCARD_BACKTRACKING_AND_REWIND:
+          this.#discardBacktrackPoints(registers[a] as number);
           at = registers[b] as number;
           pc += 3;
           break;
-        case op.CUT_FAIL:
+        case op.DISCARD_BACKTRACKING_AND_FAIL:
           this.#unwind(registers[a] as number);
           ok = false;
           break;
-        case op.BACK: {
+        case op.LOOKBEHIND_START: {
           const length = registers[b] as number;
           at = (registers[a] as number) - length;
           ok = length <= (code[pc + 3] as number) && at >= 0;
           pc += 4;
           break;
         }
-        case op.ARRIVED:
+        case op.LOOKBEHIND_END:
           ok = at === registers[a];
           pc += 2;
           break;
         default: // op.LONGER
-          this.#set(a, (registers[a] as number) + 1);
+          this.#setRegister(a, (registers[a] as number) + 1);
           pc = b;
       }
       if (ok) continue;
       pc = this.#backtrack(text);
       if (pc < 0) return NO_MATCH;
-      at = this.#resumeAt;
+      at = this.#resumeTextOffset;
     }
   }
 
   /* ---------------------------------------------------------------- loops */
 
   /** Matches a loop over single characters whose instruction is at `pc`. */
-  #loop(text: string, start: number, pc: number): number {
+  #matchCharacterLoop(text: string, start: number, pc: number): number {
     const { code, matchers } = this.#program;
     const matcher = matchers[code[pc + 1] as number] as Matcher;
     const min = code[pc + 2] as number;
@@ -241,18 +242,18 @@ export class Machine {
       at = next;
       if (++count === min) least = at;
     }
-    this.#spend(count);
+    this.#countSteps(count);
     if (count < min) return -1;
     if (isLazy) {
-      if (max > min) this.#branch(TAKE_MORE, pc, at, max - min);
+      if (max > min) this.#pushBacktrackPoint(FRAME_EXTEND_LAZY_LOOP, pc, at, max - min);
     } else if (at > least && code[pc] === op.GREEDY) {
-      this.#branch(GIVE_BACK, pc, least, at);
+      this.#pushBacktrackPoint(FRAME_SHRINK_GREEDY_LOOP, pc, least, at);
     }
     return at;
   }
 
   /** Executes LOOP, which either enters the body or exits the loop. */
-  #enter(pc: number, at: number): number {
+  #enterOrExitLoop(pc: number, at: number): number {
     const { code } = this.#program;
     const counter = code[pc + 1] as number;
     const startRegister = code[pc + 2] as number;
@@ -262,26 +263,26 @@ export class Machine {
     if (count >= (code[pc + 4] as number)) return exit;
     if (count >= (code[pc + 3] as number)) {
       if (code[pc + 5] === 1) {
-        this.#branch(pc, at, count, 1);
+        this.#pushBacktrackPoint(pc, at, count, 1);
         return exit;
       }
-      this.#branch(exit, at, 0, 0);
+      this.#pushBacktrackPoint(exit, at, 0, 0);
     }
     return this.#beginIteration(counter, startRegister, count, at, body);
   }
 
   #beginIteration(counter: number, startRegister: number, count: number, at: number, body: number): number {
-    this.#set(counter, count + 1);
-    this.#set(startRegister, at);
+    this.#setRegister(counter, count + 1);
+    this.#setRegister(startRegister, at);
     return body;
   }
 
   /* ---------------------------------------------------------------- the stack */
 
-  #push(tag: number, a: number, b: number, c: number): void {
-    if (this.#height > this.#maxFrames) throw sqlErrors.regexpStackOverflow();
-    const at = this.#height * FRAME;
-    if (at + FRAME > this.#stack.length) {
+  #pushFrame(tag: number, a: number, b: number, c: number): void {
+    if (this.#stackHeight > this.#maxFrames) throw sqlErrors.regexpStackOverflow();
+    const at = this.#stackHeight * STACK_FRAME_SLOTS;
+    if (at + STACK_FRAME_SLOTS > this.#stack.length) {
       const larger = new Int32Array(2 * this.#stack.length);
       larger.set(this.#stack);
       this.#stack = larger;
@@ -291,63 +292,65 @@ export class Machine {
     stack[at + 1] = a;
     stack[at + 2] = b;
     stack[at + 3] = c;
-    this.#height++;
+    this.#stackHeight++;
   }
 
   /**
    * `tag` is GIVE_BACK, TAKE_MORE, or the program counter to resume at, in which case `a` is the position in the
    * string.
    */
-  #branch(tag: number, a: number, b: number, c: number): void {
-    if (++this.#branches > this.#nextLimitCheck) this.#checkLimits();
-    this.#push(tag, a, b, c);
+  #pushBacktrackPoint(tag: number, a: number, b: number, c: number): void {
+    if (++this.#branchCount > this.#nextLimitCheck) this.#checkLimits();
+    this.#pushFrame(tag, a, b, c);
   }
 
   #checkLimits(): void {
-    if (this.#branches > this.#maxBranches) throw sqlErrors.regexpTimeOut();
-    this.#nextLimitCheck = Math.min(this.#maxBranches, this.#branches + BRANCHES_PER_PAUSE);
+    if (this.#branchCount > this.#maxBranches) throw sqlErrors.regexpTimeOut();
+    this.#nextLimitCheck = Math.min(this.#maxBranches, this.#branchCount + BRANCHES_BETWEEN_PAUSES);
     this.#mustPause = true;
   }
 
-  #spend(steps: number): void {
+  #countSteps(steps: number): void {
     this.#steps += steps;
     if (this.#steps < STEPS_PER_BRANCH) return;
-    this.#branches += Math.floor(this.#steps / STEPS_PER_BRANCH);
+    this.#branchCount += Math.floor(this.#steps / STEPS_PER_BRANCH);
     this.#steps %= STEPS_PER_BRANCH;
   }
 
-  #set(register: number, value: number): void {
-    if (this.#height > 0) this.#push(RESTORE, register, this.#registers[register] as number, 0);
+  #setRegister(register: number, value: number): void {
+    if (this.#stackHeight > 0)
+      this.#pushFrame(FRAME_RESTORE_REGISTER, register, this.#registers[register] as number, 0);
     this.#registers[register] = value;
   }
 
   /** Resumes the most recent branch and returns its program counter, or −1 if there is none. */
   #backtrack(text: string): number {
-    while (this.#height > 0) {
-      const at = --this.#height * FRAME;
+    while (this.#stackHeight > 0) {
+      const at = --this.#stackHeight * STACK_FRAME_SLOTS;
       const stack = this.#stack;
       const tag = stack[at] as number;
       const a = stack[at + 1] as number;
       const b = stack[at + 2] as number;
       const c = stack[at + 3] as number;
       switch (tag) {
-        case RESTORE:
+        case FRAME_RESTORE_REGISTER:
           this.#registers[a] = b;
           break;
-        case GIVE_BACK:
-          this.#resumeAt = this.#giveBack(text, a, b, c);
-          if (this.#resumeAt > b) this.#branch(GIVE_BACK, a, b, this.#resumeAt);
+        case FRAME_SHRINK_GREEDY_LOOP:
+          this.#resumeTextOffset = this.#shrinkGreedyLoop(text, a, b, c);
+          if (this.#resumeTextOffset > b)
+            this.#pushBacktrackPoint(FRAME_SHRINK_GREEDY_LOOP, a, b, this.#resumeTextOffset);
           return a + 4;
-        case TAKE_MORE: {
+        case FRAME_EXTEND_LAZY_LOOP: {
           const matcher = this.#program.matchers[this.#program.code[a + 1] as number] as Matcher;
           const next = matcher.step(text, b);
           if (next < 0) break;
-          this.#resumeAt = next;
-          if (c > 1) this.#branch(TAKE_MORE, a, next, c === op.UNBOUNDED ? c : c - 1);
+          this.#resumeTextOffset = next;
+          if (c > 1) this.#pushBacktrackPoint(FRAME_EXTEND_LAZY_LOOP, a, next, c === op.UNBOUNDED ? c : c - 1);
           return a + 4;
         }
         default:
-          this.#resumeAt = a;
+          this.#resumeTextOffset = a;
           if (c === 0) return tag;
           return this.#repeatLazyLoop(tag, a, b);
       }
@@ -355,7 +358,7 @@ export class Machine {
     return -1;
   }
 
-  #resumeAt = 0;
+  #resumeTextOffset = 0;
 
   /** Runs one more iteration of a lazy loop. */
   #repeatLazyLoop(loop: number, at: number, count: number): number {
@@ -364,25 +367,25 @@ export class Machine {
   }
 
   /** Backs a greedy loop up to a position where the following instruction could match, and returns that position. */
-  #giveBack(text: string, loop: number, least: number, from: number): number {
+  #shrinkGreedyLoop(text: string, loop: number, least: number, from: number): number {
     const { code, texts } = this.#program;
     const next = code[loop + 4];
     const wanted =
-      next === op.TEXT || next === op.FOLDED ? (texts[code[loop + 5] as number] as string).charCodeAt(0) : 0;
-    let at = this.#oneLess(text, loop, from);
+      next === op.TEXT || next === op.CASE_FOLDED_TEXT ? (texts[code[loop + 5] as number] as string).charCodeAt(0) : 0;
+    let at = this.#previousCharacterOffset(text, loop, from);
     if (wanted === 0 || wanted >= 128) return at;
     const start = at;
     while (at > least) {
       const there = text.charCodeAt(at);
-      if (there === wanted || there >= 128 || (next === op.FOLDED && lowerCase(there) === wanted)) break;
-      at = this.#oneLess(text, loop, at);
+      if (there === wanted || there >= 128 || (next === op.CASE_FOLDED_TEXT && lowerCase(there) === wanted)) break;
+      at = this.#previousCharacterOffset(text, loop, at);
     }
-    this.#branches += start - at;
+    this.#branchCount += start - at;
     return at;
   }
 
   /** Returns the position one character before `at` inside a loop. */
-  #oneLess(text: string, loop: number, at: number): number {
+  #previousCharacterOffset(text: string, loop: number, at: number): number {
     const matcher = this.#program.matchers[this.#program.code[loop + 1] as number] as Matcher;
     const last = text.charCodeAt(at - 1);
     if (last >= 0xdc00 && last <= 0xdfff && at > 1 && (text.charCodeAt(at - 2) & 0xfc00) === 0xd800) return at - 2;
@@ -390,23 +393,23 @@ export class Machine {
   }
 
   /** Drops the branches above a mark, but keeps the saved register values, which the branches below still need. */
-  #dropBranches(mark: number): void {
+  #discardBacktrackPoints(mark: number): void {
     const stack = this.#stack;
     let kept = mark;
-    for (let i = mark; i < this.#height; i++) {
-      if (stack[i * FRAME] !== RESTORE) continue;
-      if (kept !== i) stack.copyWithin(kept * FRAME, i * FRAME, (i + 1) * FRAME);
+    for (let i = mark; i < this.#stackHeight; i++) {
+      if (stack[i * STACK_FRAME_SLOTS] !== FRAME_RESTORE_REGISTER) continue;
+      if (kept !== i) stack.copyWithin(kept * STACK_FRAME_SLOTS, i * STACK_FRAME_SLOTS, (i + 1) * STACK_FRAME_SLOTS);
       kept++;
     }
-    this.#height = kept;
+    this.#stackHeight = kept;
   }
 
   /** Drops all frames above a mark and restores the registers. */
   #unwind(mark: number): void {
     const stack = this.#stack;
-    while (this.#height > mark) {
-      const at = --this.#height * FRAME;
-      if (stack[at] === RESTORE) this.#registers[stack[at + 1] as number] = stack[at + 2] as number;
+    while (this.#stackHeight > mark) {
+      const at = --this.#stackHeight * STACK_FRAME_SLOTS;
+      if (stack[at] === FRAME_RESTORE_REGISTER) this.#registers[stack[at + 1] as number] = stack[at + 2] as number;
     }
   }
 }
@@ -447,8 +450,8 @@ function matchReference(text: string, at: number, registers: Int32Array, group: 
   return text.startsWith(wanted, at) ? at + wanted.length : -1;
 }
 
-function isAt(
-  position: (typeof op.POSITIONS)[number] | undefined,
+function matchesAnchor(
+  position: (typeof op.ANCHOR_KINDS)[number] | undefined,
   text: string,
   at: number,
   isUnix: boolean,

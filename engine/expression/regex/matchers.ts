@@ -17,7 +17,7 @@ export function isLineEnd(code: number, lineEnds: LineEnds): boolean {
   return lineEnds === 'all' && ((code > LF && code <= CR) || code === 0x85 || code === 0x2028 || code === 0x2029);
 }
 
-function widthAt(codePoint: number): number {
+function codeUnitCount(codePoint: number): number {
   return codePoint > 0xffff ? 2 : 1;
 }
 
@@ -26,7 +26,7 @@ export function setMatcher(set: { has(codePoint: number): boolean }): Matcher {
     pairsLineEnds: false,
     step: (text, at) => {
       const codePoint = text.codePointAt(at);
-      return codePoint !== undefined && set.has(codePoint) ? at + widthAt(codePoint) : -1;
+      return codePoint !== undefined && set.has(codePoint) ? at + codeUnitCount(codePoint) : -1;
     },
   };
 }
@@ -39,9 +39,9 @@ export function dotMatcher(everything: boolean, lineEnds: LineEnds): Matcher {
     step: (text, at) => {
       const codePoint = text.codePointAt(at);
       if (codePoint === undefined) return -1;
-      if (!everything) return isLineEnd(codePoint, lineEnds) ? -1 : at + widthAt(codePoint);
+      if (!everything) return isLineEnd(codePoint, lineEnds) ? -1 : at + codeUnitCount(codePoint);
       if (pairsLineEnds && codePoint === CR && text.charCodeAt(at + 1) === LF) return at + 2;
-      return at + widthAt(codePoint);
+      return at + codeUnitCount(codePoint);
     },
   };
 }
@@ -57,12 +57,12 @@ export const newlineMatcher: Matcher = {
 
 const graphemes = new Intl.Segmenter('en', { granularity: 'grapheme' });
 /** Longer grapheme clusters are cut off, because segmentation restarts at every character. */
-const MAX_CLUSTER = 64;
+const MAX_GRAPHEME_LENGTH = 64;
 
-export const clusterMatcher: Matcher = {
+export const graphemeMatcher: Matcher = {
   pairsLineEnds: false,
   step: (text, at) => {
-    for (const { segment } of graphemes.segment(text.slice(at, at + MAX_CLUSTER))) return at + segment.length;
+    for (const { segment } of graphemes.segment(text.slice(at, at + MAX_GRAPHEME_LENGTH))) return at + segment.length;
     return -1;
   },
 };

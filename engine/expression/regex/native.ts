@@ -4,14 +4,14 @@
  * regexp_time_limit cannot be enforced there.
  */
 
-import { ASCII, firstCharacters, firstOfAll } from './first-characters.ts';
+import { ASCII_SIZE, firstCharacters, firstSetOfSequence } from './first-characters.ts';
 import { isLineEnd } from './matchers.ts';
-import { isAnchored, type LineEnds, type Pattern, type Position } from './syntax.ts';
+import { type Anchor, isAnchored, type LineEnds, type Pattern } from './syntax.ts';
 
 /** The maximum worst-case steps of a native search. Beyond it, the backtracking machine is used. */
-const MAX_STEPS = 20_000_000;
+const MAX_NATIVE_MATCH_STEPS = 20_000_000;
 /** The maximum length of a sequence, because translation takes quadratic time. */
-const MAX_PARTS = 2048;
+const MAX_PATTERN_NODES = 2048;
 
 export interface NativePattern {
   readonly expression: RegExp;
@@ -20,17 +20,17 @@ export interface NativePattern {
 }
 
 export function nativePattern(pattern: Pattern): NativePattern | undefined {
-  const translation = new Translation();
+  const translation = new NativeRegExpTranslator();
   const source = translation.translate(pattern, []);
   if (source === undefined) return undefined;
   // The worst case has one factor of the string length for the start positions, one for the scan, and one for each loop
   // that can backtrack.
   const runs = (isAnchored(pattern) ? 1 : 2) + translation.loops;
-  const maxLength = Math.floor((MAX_STEPS / translation.variants) ** (1 / runs));
+  const maxLength = Math.floor((MAX_NATIVE_MATCH_STEPS / translation.variants) ** (1 / runs));
   return { expression: new RegExp(source, 'g'), maxLength };
 }
 
-class Translation {
+class NativeRegExpTranslator {
   /** The number of unbounded loops that may backtrack. */
   loops = 0;
   /** The number of combinations of alternatives and bounded loops. */
@@ -51,10 +51,10 @@ class Translation {
         if (pattern.everything && pattern.lineEnds === 'all') return undefined;
         return classSource((code) => pattern.everything || !isLineEnd(code, pattern.lineEnds));
       case 'position':
-        return positionSource(pattern.at, pattern.lineEnds);
+        return anchorSource(pattern.at, pattern.lineEnds);
       case 'sequence':
-        if (pattern.parts.length + rest.length > MAX_PARTS) return undefined;
-        return this.#all(
+        if (pattern.parts.length + rest.length > MAX_PATTERN_NODES) return undefined;
+        return this.#concatSources(
           pattern.parts.map((part, i) => this.translate(part, [...pattern.parts.slice(i + 1), ...rest])),
         );
       case 'choice': {
@@ -69,17 +69,17 @@ class Translation {
         return body === undefined ? undefined : `(${body})`;
       }
       case 'repeat':
-        return this.#repeat(pattern, rest);
+        return this.#translateRepeat(pattern, rest);
       default:
         return undefined;
     }
   }
 
-  #all(sources: readonly (string | undefined)[]): string | undefined {
+  #concatSources(sources: readonly (string | undefined)[]): string | undefined {
     return sources.includes(undefined) ? undefined : sources.join('');
   }
 
-  #repeat(pattern: Extract<Pattern, { kind: 'repeat' }>, rest: readonly Pattern[]): string | undefined {
+  #translateRepeat(pattern: Extract<Pattern, { kind: 'repeat' }>, rest: readonly Pattern[]): string | undefined {
     const { body, min, max, mode } = pattern;
     if (
       this.#isInLoop ||
@@ -93,7 +93,7 @@ class Translation {
     const source = this.translate(body, []);
     this.#isInLoop = false;
     if (source === undefined) return undefined;
-    if (min !== max && (mode === 'lazy' || !excludes(body, rest))) {
+    if (min !== max && (mode === 'lazy' || !hasDisjointFirstCharacters(body, rest))) {
       if (Number.isFinite(max)) this.variants *= max - min + 1;
       else this.loops++;
     }
@@ -103,7 +103,7 @@ class Translation {
 }
 
 /** Without the `m` flag, JavaScript's ^ and $ match only at the ends of the string. */
-function positionSource(at: Position, lineEnds: LineEnds): string | undefined {
+function anchorSource(at: Anchor, lineEnds: LineEnds): string | undefined {
   const ends = lineEnds === 'unix' ? '\\n' : '\\n\\v\\f\\r';
   const outsidePair = lineEnds === 'unix' ? '' : '(?<!\\r(?=\\n))';
   switch (at) {
@@ -130,8 +130,8 @@ function positionSource(at: Position, lineEnds: LineEnds): string | undefined {
  * Returns true if the pattern after a loop cannot begin with a character of its body, so that the loop never
  * backtracks.
  */
-function excludes(body: Pattern, rest: readonly Pattern[]): boolean {
-  const next = firstOfAll(rest);
+function hasDisjointFirstCharacters(body: Pattern, rest: readonly Pattern[]): boolean {
+  const next = firstSetOfSequence(rest);
   const own = firstCharacters(body);
   return (
     body.kind === 'set' && !next.nullable && own.ascii.every((one, code) => (one & (next.ascii[code] as number)) === 0)
@@ -147,15 +147,15 @@ function characterSource(character: string, ignoreCase: boolean): string {
 /** Returns a character class for ASCII, written entirely with escapes. */
 function classSource(test: (code: number) => boolean): string {
   let source = '';
-  for (let code = 0; code < ASCII; code++) {
+  for (let code = 0; code < ASCII_SIZE; code++) {
     if (!test(code)) continue;
     const first = code;
-    while (code + 1 < ASCII && test(code + 1)) code++;
-    source += escaped(first) + (code > first ? `-${escaped(code)}` : '');
+    while (code + 1 < ASCII_SIZE && test(code + 1)) code++;
+    source += escapeCharacter(first) + (code > first ? `-${escapeCharacter(code)}` : '');
   }
   return source.length === 4 ? source : `[${source}]`;
 }
 
-function escaped(code: number): string {
+function escapeCharacter(code: number): string {
   return `\\x${code.toString(16).padStart(2, '0')}`;
 }

@@ -9,13 +9,13 @@ import { CharacterSet } from './character-set.ts';
 import { readEscape } from './escapes.ts';
 import { type Flags, PatternReader } from './pattern-reader.ts';
 import { parseSet } from './set-parser.ts';
-import { EMPTY, type ParsedPattern, type Pattern, type Position, type RepeatMode, widthOf } from './syntax.ts';
+import { type Anchor, EMPTY, matchLengthBounds, type ParsedPattern, type Pattern, type RepeatMode } from './syntax.ts';
 
 /** The largest count in {min,max}. */
-const MAX_COUNT = 0x7fff_ffff;
+const MAX_REPEAT_COUNT = 0x7fff_ffff;
 const MAX_LOOK_BEHIND = 10_000;
 
-const POSITIONS: Readonly<Record<string, Position>> = {
+const ANCHOR_ESCAPES: Readonly<Record<string, Anchor>> = {
   A: 'text start',
   b: 'word boundary',
   B: 'no word boundary',
@@ -36,8 +36,8 @@ interface Term {
 
 class PatternParser {
   readonly #reader: PatternReader;
-  readonly #names = new Map<string, number>();
-  #groups = 0;
+  readonly #groupNumberByName = new Map<string, number>();
+  #groupCount = 0;
   #largestReference = 0;
 
   constructor(reader: PatternReader) {
@@ -45,29 +45,29 @@ class PatternParser {
   }
 
   parse(): ParsedPattern {
-    const pattern = this.#choice();
+    const pattern = this.#parseAlternation();
     if (!this.#reader.isAtEnd) throw sqlErrors.regexpMismatchedParen();
-    if (this.#largestReference > this.#groups) throw sqlErrors.regexpInvalidBackReference();
-    return { pattern, groups: this.#groups, names: this.#names };
+    if (this.#largestReference > this.#groupCount) throw sqlErrors.regexpInvalidBackReference();
+    return { pattern, groups: this.#groupCount, names: this.#groupNumberByName };
   }
 
-  #choice(): Pattern {
-    const branches = [this.#sequence()];
-    while (this.#reader.take('|')) branches.push(this.#sequence());
+  #parseAlternation(): Pattern {
+    const branches = [this.#parseSequence()];
+    while (this.#reader.take('|')) branches.push(this.#parseSequence());
     return branches.length === 1 ? (branches[0] as Pattern) : { kind: 'choice', branches };
   }
 
-  #sequence(): Pattern {
+  #parseSequence(): Pattern {
     const reader = this.#reader;
     const parts: Pattern[] = [];
     for (;;) {
       reader.skipComments();
       const next = reader.peek();
       if (next === '' || next === '|' || next === ')') break;
-      const { pattern, repeatable } = this.#term();
-      parts.push(repeatable ? this.#repeated(pattern) : pattern);
+      const { pattern, repeatable } = this.#parseTerm();
+      parts.push(repeatable ? this.#parseQuantifier(pattern) : pattern);
     }
-    const merged = this.#mergeTexts(parts);
+    const merged = this.#mergeAdjacentLiterals(parts);
     return merged.length === 1
       ? (merged[0] as Pattern)
       : merged.length === 0
@@ -76,7 +76,7 @@ class PatternParser {
   }
 
   /** Merges adjacent literals into one. A single case-insensitive character becomes a set. */
-  #mergeTexts(parts: readonly Pattern[]): Pattern[] {
+  #mergeAdjacentLiterals(parts: readonly Pattern[]): Pattern[] {
     const merged: Pattern[] = [];
     for (const part of parts) {
       const last = merged.at(-1);
@@ -94,7 +94,7 @@ class PatternParser {
     return { pattern: { kind: 'text', text: ignoreCase ? foldText(text) : text, ignoreCase }, repeatable: true };
   }
 
-  #term(): Term {
+  #parseTerm(): Term {
     const reader = this.#reader;
     const character = reader.peek();
     if (character === '*' || character === '+' || character === '?' || character === '{' || character === '}') {
@@ -103,44 +103,44 @@ class PatternParser {
     reader.next();
     switch (character) {
       case '(':
-        return reader.nested(() => this.#group());
+        return reader.nested(() => this.#parseGroup());
       case '[':
         return { pattern: { kind: 'set', set: parseSet(reader) }, repeatable: true };
       case '\\':
-        return this.#escape();
+        return this.#parseEscape();
       case '.': {
         const { dotAll, unixLines } = reader.flags;
         return { pattern: { kind: 'any', everything: dotAll, lineEnds: unixLines ? 'unix' : 'all' }, repeatable: true };
       }
       case '^':
-        return this.#position(reader.flags.multiline ? 'line start' : 'text start', true);
+        return this.#anchorTerm(reader.flags.multiline ? 'line start' : 'text start', true);
       case '$':
-        return this.#position(reader.flags.multiline ? 'line end' : 'last line end', true);
+        return this.#anchorTerm(reader.flags.multiline ? 'line end' : 'last line end', true);
       default:
         return this.#literal(character);
     }
   }
 
-  #position(at: Position, repeatable = false): Term {
+  #anchorTerm(at: Anchor, repeatable = false): Term {
     return { pattern: { kind: 'position', at, lineEnds: this.#reader.flags.unixLines ? 'unix' : 'all' }, repeatable };
   }
 
   /* ---------------------------------------------------------------- quantifiers */
 
-  #repeated(pattern: Pattern): Pattern {
+  #parseQuantifier(pattern: Pattern): Pattern {
     const reader = this.#reader;
     reader.skipComments();
     while (reader.take('(?#')) {
       reader.skipToClose();
       reader.skipComments();
     }
-    const counts = this.#counts();
+    const counts = this.#parseRepeatBounds();
     if (counts === undefined) return pattern;
     const mode: RepeatMode = reader.take('?') ? 'lazy' : reader.take('+') ? 'possessive' : 'greedy';
     return { kind: 'repeat', body: singleCharacter(pattern), ...counts, mode };
   }
 
-  #counts(): { readonly min: number; readonly max: number } | undefined {
+  #parseRepeatBounds(): { readonly min: number; readonly max: number } | undefined {
     const reader = this.#reader;
     if (reader.take('*')) return { min: 0, max: Number.POSITIVE_INFINITY };
     if (reader.take('+')) return { min: 1, max: Number.POSITIVE_INFINITY };
@@ -153,24 +153,25 @@ class PatternParser {
     reader.at = interval.lastIndex;
     const min = Number(match[1]);
     const max = match[2] === undefined ? min : match[3] === '' ? Number.POSITIVE_INFINITY : Number(match[3]);
-    if (min > MAX_COUNT || (max > MAX_COUNT && max !== Number.POSITIVE_INFINITY)) throw sqlErrors.regexpNumberTooBig();
+    if (min > MAX_REPEAT_COUNT || (max > MAX_REPEAT_COUNT && max !== Number.POSITIVE_INFINITY))
+      throw sqlErrors.regexpNumberTooBig();
     if (max < min) throw sqlErrors.regexpMaxLessThanMin();
     return { min, max };
   }
 
   /* ---------------------------------------------------------------- groups */
 
-  #group(): Term {
+  #parseGroup(): Term {
     const reader = this.#reader;
     const { flags } = reader;
-    if (!reader.take('?')) return this.#closed(flags, this.#capture(), true);
-    if (reader.take(':')) return this.#closed(flags, this.#choice(), true);
-    if (reader.take('>')) return this.#closed(flags, { kind: 'atomic', body: this.#choice() }, true);
-    if (reader.take('=')) return this.#closed(flags, this.#look(false, false), false);
-    if (reader.take('!')) return this.#closed(flags, this.#look(false, true), false);
-    if (reader.take('<=')) return this.#closed(flags, this.#look(true, false), false);
-    if (reader.take('<!')) return this.#closed(flags, this.#look(true, true), false);
-    if (reader.take('<')) return this.#closed(flags, this.#namedCapture(), true);
+    if (!reader.take('?')) return this.#closeGroup(flags, this.#parseCapture(), true);
+    if (reader.take(':')) return this.#closeGroup(flags, this.#parseAlternation(), true);
+    if (reader.take('>')) return this.#closeGroup(flags, { kind: 'atomic', body: this.#parseAlternation() }, true);
+    if (reader.take('=')) return this.#closeGroup(flags, this.#parseLookaround(false, false), false);
+    if (reader.take('!')) return this.#closeGroup(flags, this.#parseLookaround(false, true), false);
+    if (reader.take('<=')) return this.#closeGroup(flags, this.#parseLookaround(true, false), false);
+    if (reader.take('<!')) return this.#closeGroup(flags, this.#parseLookaround(true, true), false);
+    if (reader.take('<')) return this.#closeGroup(flags, this.#namedCapture(), true);
     if (reader.take('#')) {
       reader.skipToClose();
       return { pattern: EMPTY, repeatable: false };
@@ -181,24 +182,24 @@ class PatternParser {
   }
 
   /** Reads the closing parenthesis and restores the flags from before the group. */
-  #closed(flags: Flags, pattern: Pattern, repeatable: boolean): Term {
+  #closeGroup(flags: Flags, pattern: Pattern, repeatable: boolean): Term {
     if (!this.#reader.take(')')) throw sqlErrors.regexpMismatchedParen();
     this.#reader.flags = flags;
     return { pattern, repeatable };
   }
 
-  #capture(): Pattern {
-    const index = ++this.#groups;
-    return { kind: 'capture', index, body: this.#choice() };
+  #parseCapture(): Pattern {
+    const index = ++this.#groupCount;
+    return { kind: 'capture', index, body: this.#parseAlternation() };
   }
 
   #namedCapture(): Pattern {
     const reader = this.#reader;
     if (!/[A-Za-z]/.test(reader.peek())) throw reader.syntaxError();
     const name = this.#groupName();
-    if (this.#names.has(name)) throw sqlErrors.regexpInvalidGroupName();
-    this.#names.set(name, this.#groups + 1);
-    return this.#capture();
+    if (this.#groupNumberByName.has(name)) throw sqlErrors.regexpInvalidGroupName();
+    this.#groupNumberByName.set(name, this.#groupCount + 1);
+    return this.#parseCapture();
   }
 
   /** Reads a group name and the `>` after it. */
@@ -211,9 +212,9 @@ class PatternParser {
     return match[1] as string;
   }
 
-  #look(behind: boolean, negated: boolean): Pattern {
-    const body = this.#choice();
-    if (behind && widthOf(body).max > MAX_LOOK_BEHIND) throw sqlErrors.regexpLookBehindLimit();
+  #parseLookaround(behind: boolean, negated: boolean): Pattern {
+    const body = this.#parseAlternation();
+    if (behind && matchLengthBounds(body).max > MAX_LOOK_BEHIND) throw sqlErrors.regexpLookBehindLimit();
     return { kind: 'look', behind, negated, body };
   }
 
@@ -230,58 +231,58 @@ class PatternParser {
       reader.at = letters.lastIndex;
       throw start === reader.at ? reader.syntaxError(reader.isAtEnd ? -1 : 0) : sqlErrors.regexpInvalidFlag();
     }
-    reader.flags = withLetters(withLetters(outer, match[1] ?? '', true), match[2] ?? '', false);
+    reader.flags = applyFlagLetters(applyFlagLetters(outer, match[1] ?? '', true), match[2] ?? '', false);
     if (close === ')') return { pattern: EMPTY, repeatable: false };
-    return this.#closed(outer, this.#choice(), true);
+    return this.#closeGroup(outer, this.#parseAlternation(), true);
   }
 
   /* ---------------------------------------------------------------- escapes */
 
-  #escape(): Term {
+  #parseEscape(): Term {
     const reader = this.#reader;
-    const position = POSITIONS[reader.peek()];
+    const position = ANCHOR_ESCAPES[reader.peek()];
     if (position !== undefined) {
       reader.at++;
-      return this.#position(position);
+      return this.#anchorTerm(position);
     }
     const found = reader.characterClass();
     if (found !== undefined) return { pattern: { kind: 'set', set: new CharacterSet(found) }, repeatable: true };
-    if (reader.take('Q')) return this.#quoted();
+    if (reader.take('Q')) return this.#parseQuotedLiteral();
     if (reader.take('R')) return { pattern: { kind: 'newline' }, repeatable: true };
     if (reader.take('X')) return { pattern: { kind: 'cluster' }, repeatable: true };
     if (reader.take('k')) return this.#namedReference();
-    if (/[1-9]/.test(reader.peek())) return this.#reference();
+    if (/[1-9]/.test(reader.peek())) return this.#parseBackreference();
     const escaped = readEscape(reader.source, reader.at);
     reader.at = escaped.end;
     return this.#literal(String.fromCodePoint(escaped.codePoint));
   }
 
   /** A quantifier after \Q…\E applies to the last character. */
-  #quoted(): Term {
+  #parseQuotedLiteral(): Term {
     const reader = this.#reader;
     const end = reader.source.indexOf('\\E', reader.at);
     const text = reader.source.slice(reader.at, end < 0 ? undefined : end);
     reader.at = end < 0 ? reader.source.length : end + 2;
     if (text === '') return { pattern: EMPTY, repeatable: false };
     const characters = [...text];
-    const last = this.#repeated(this.#literal(characters.pop() as string).pattern);
+    const last = this.#parseQuantifier(this.#literal(characters.pop() as string).pattern);
     const parts = [...characters.map((character) => this.#literal(character).pattern), last];
-    return { pattern: { kind: 'sequence', parts: this.#mergeTexts(parts) }, repeatable: false };
+    return { pattern: { kind: 'sequence', parts: this.#mergeAdjacentLiterals(parts) }, repeatable: false };
   }
 
   /** Reads a backreference, taking more digits while the number is below the count of groups opened so far. */
-  #reference(): Term {
+  #parseBackreference(): Term {
     const reader = this.#reader;
     let index = 0;
     do index = index * 10 + Number(reader.next());
-    while (index < this.#groups && /[0-9]/.test(reader.peek()));
+    while (index < this.#groupCount && /[0-9]/.test(reader.peek()));
     return this.#referenceTo(index);
   }
 
   #namedReference(): Term {
     const reader = this.#reader;
     if (!reader.take('<')) throw sqlErrors.regexpInvalidGroupName();
-    const index = this.#names.get(this.#groupName());
+    const index = this.#groupNumberByName.get(this.#groupName());
     if (index === undefined) throw sqlErrors.regexpInvalidGroupName();
     return this.#referenceTo(index);
   }
@@ -292,7 +293,7 @@ class PatternParser {
   }
 }
 
-function withLetters(flags: Flags, letters: string, value: boolean): Flags {
+function applyFlagLetters(flags: Flags, letters: string, value: boolean): Flags {
   const changed = { ...flags };
   if (letters.includes('i')) changed.ignoreCase = value;
   if (letters.includes('m')) changed.multiline = value;

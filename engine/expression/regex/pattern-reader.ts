@@ -28,7 +28,7 @@ export interface Flags {
 /** The maximum nesting depth of groups and sets. */
 const MAX_DEPTH = 250;
 
-const CLASSES: Readonly<Record<string, Membership>> = {
+const SHORTHAND_CLASSES: Readonly<Record<string, Membership>> = {
   d: digit,
   h: horizontalSpace,
   s: space,
@@ -104,8 +104,8 @@ export class PatternReader {
    */
   characterClass(): Membership | undefined {
     const letter = this.peek();
-    if (letter === 'p' || letter === 'P') return this.#property(letter === 'P');
-    const found = CLASSES[letter.toLowerCase()];
+    if (letter === 'p' || letter === 'P') return this.#readUnicodeProperty(letter === 'P');
+    const found = SHORTHAND_CLASSES[letter.toLowerCase()];
     if (found === undefined) return undefined;
     this.at++;
     return this.cased(found, letter !== letter.toLowerCase());
@@ -117,7 +117,7 @@ export class PatternReader {
     return negated ? complement(holds) : holds;
   }
 
-  #property(negated: boolean): Membership {
+  #readUnicodeProperty(negated: boolean): Membership {
     const end = this.source.indexOf('}', this.at);
     const name = this.source.slice(this.at + 2, end);
     if (this.source[this.at + 1] !== '{' || end < 0) throw sqlErrors.regexpIllegalArgument();

@@ -4,33 +4,33 @@
  */
 
 import { sqlErrors } from '../../errors/sql-errors.ts';
-import { clusterMatcher, dotMatcher, type Matcher, newlineMatcher, setMatcher } from './matchers.ts';
+import { dotMatcher, graphemeMatcher, type Matcher, newlineMatcher, setMatcher } from './matchers.ts';
 import {
-  groupsAroundReferences,
+  type Anchor,
+  groupsEnclosingBackreferences,
   type LineEnds,
+  matchLengthBounds,
   type ParsedPattern,
   type Pattern,
-  type Position,
-  widthOf,
 } from './syntax.ts';
 
 export const MATCH = 0;
 /** (text): matches a literal. */
 export const TEXT = 1;
 /** (text): matches a literal with case folding. */
-export const FOLDED = 2;
+export const CASE_FOLDED_TEXT = 2;
 /** (matcher): matches one character. */
-export const ONE = 3;
+export const ONE_CHARACTER = 3;
 /** (target): continues, and saves the target as a branch to backtrack to. */
 export const SPLIT = 4;
 /** (target): jumps. */
 export const JUMP = 5;
 /** (register): stores the current position. */
-export const SAVE = 6;
+export const SAVE_POSITION = 6;
 /** (anchor, 1 for Unix line ends): tests an anchor from POSITIONS. */
-export const POSITION = 7;
+export const ASSERT_ANCHOR = 7;
 /** (group, 1 to ignore case): matches a backreference. */
-export const REFERENCE = 8;
+export const MATCH_BACKREFERENCE = 8;
 /** (matcher, min, max): matches as many characters as possible, and fewer on backtracking. */
 export const GREEDY = 9;
 /** (matcher, min, max): matches as few characters as possible. */
@@ -44,23 +44,23 @@ export const LOOP = 13;
 /** (start register, loop): ends a loop body. */
 export const REPEAT = 14;
 /** (height register): records the stack height for a later cut. */
-export const MARK = 15;
+export const MARK_STACK = 15;
 /** (height register): drops the branches saved since the mark. */
-export const CUT = 16;
+export const DISCARD_BACKTRACK_POINTS = 16;
 /** (height register, position register): drops those branches and restores the position. */
-export const CUT_BACK = 17;
+export const DISCARD_BACKTRACKING_AND_REWIND = 17;
 /** (height register): drops those branches and fails. */
-export const CUT_FAIL = 18;
+export const DISCARD_BACKTRACKING_AND_FAIL = 18;
 /** (start register, length register, max): moves back by the length, for a lookbehind. */
-export const BACK = 19;
+export const LOOKBEHIND_START = 19;
 /** (start register): tests that a lookbehind has ended at its starting point. */
-export const ARRIVED = 20;
+export const LOOKBEHIND_END = 20;
 /** (length register, loop): retries a lookbehind with the next greater length. */
-export const LONGER = 21;
+export const LOOKBEHIND_RETRY = 21;
 /** (start register, group): records that the group matched from there to the current position. */
 export const GROUP = 22;
 
-export const POSITIONS: readonly Position[] = [
+export const ANCHOR_KINDS: readonly Anchor[] = [
   'text start',
   'text end',
   'last line end',
@@ -74,7 +74,7 @@ export const POSITIONS: readonly Position[] = [
 /** The `max` of an unbounded quantifier. */
 export const UNBOUNDED = 0x7fff_ffff;
 
-const MAX_CODE = 1_000_000;
+const MAX_BYTECODE_LENGTH = 1_000_000;
 
 export interface Program {
   readonly code: Int32Array;
@@ -86,33 +86,33 @@ export interface Program {
 }
 
 export function compileProgram({ pattern, groups }: ParsedPattern): Program {
-  const compiler = new Compiler(2 * (groups + 1), groupsAroundReferences(pattern));
+  const compiler = new Compiler(2 * (groups + 1), groupsEnclosingBackreferences(pattern));
   compiler.emit(pattern);
   return compiler.finish(groups);
 }
 
 class Compiler {
   readonly #code: number[] = [];
-  readonly #texts: string[] = [];
+  readonly #literals: string[] = [];
   readonly #matchers: Matcher[] = [];
-  #registers: number;
+  #registerCount: number;
 
-  readonly #aroundReferences: ReadonlySet<number>;
+  readonly #groupsEnclosingBackreferences: ReadonlySet<number>;
 
   constructor(registers: number, aroundReferences: ReadonlySet<number>) {
-    this.#registers = registers;
-    this.#aroundReferences = aroundReferences;
+    this.#registerCount = registers;
+    this.#groupsEnclosingBackreferences = aroundReferences;
   }
 
   finish(groups: number): Program {
-    this.#add(MATCH);
+    this.#emitInstruction(MATCH);
     const code = Int32Array.from(this.#code);
-    return { code, texts: this.#texts, matchers: this.#matchers, groups, registers: this.#registers };
+    return { code, texts: this.#literals, matchers: this.#matchers, groups, registers: this.#registerCount };
   }
 
-  #add(...values: number[]): number {
+  #emitInstruction(...values: number[]): number {
     const at = this.#code.length;
-    if (at > MAX_CODE) throw sqlErrors.regexpPatternTooBig();
+    if (at > MAX_BYTECODE_LENGTH) throw sqlErrors.regexpPatternTooBig();
     this.#code.push(...values);
     return at;
   }
@@ -121,11 +121,11 @@ class Compiler {
     return this.#code.length;
   }
 
-  #text(text: string): number {
-    return this.#texts.push(text) - 1;
+  #addLiteral(text: string): number {
+    return this.#literals.push(text) - 1;
   }
 
-  #matcher(matcher: Matcher): number {
+  #addMatcher(matcher: Matcher): number {
     return this.#matchers.push(matcher) - 1;
   }
 
@@ -134,148 +134,148 @@ class Compiler {
       case 'empty':
         return;
       case 'text':
-        this.#add(pattern.ignoreCase ? FOLDED : TEXT, this.#text(pattern.text));
+        this.#emitInstruction(pattern.ignoreCase ? CASE_FOLDED_TEXT : TEXT, this.#addLiteral(pattern.text));
         return;
       case 'set':
       case 'any':
       case 'newline':
-        this.#add(ONE, this.#matcher(matcherOf(pattern) as Matcher));
+        this.#emitInstruction(ONE_CHARACTER, this.#addMatcher(matcherOf(pattern) as Matcher));
         return;
       case 'cluster':
-        this.#add(ONE, this.#matcher(clusterMatcher));
+        this.#emitInstruction(ONE_CHARACTER, this.#addMatcher(graphemeMatcher));
         return;
       case 'position':
-        this.#add(POSITION, POSITIONS.indexOf(pattern.at), isUnix(pattern.lineEnds));
+        this.#emitInstruction(ASSERT_ANCHOR, ANCHOR_KINDS.indexOf(pattern.at), unixLineEndsFlag(pattern.lineEnds));
         return;
       case 'sequence':
         for (const part of pattern.parts) this.emit(part);
         return;
       case 'choice':
-        this.#choice(pattern.branches);
+        this.#emitAlternation(pattern.branches);
         return;
       case 'capture':
-        if (this.#aroundReferences.has(pattern.index)) {
-          const start = this.#registers++;
-          this.#add(SAVE, start);
+        if (this.#groupsEnclosingBackreferences.has(pattern.index)) {
+          const start = this.#registerCount++;
+          this.#emitInstruction(SAVE_POSITION, start);
           this.emit(pattern.body);
-          this.#add(GROUP, start, pattern.index);
+          this.#emitInstruction(GROUP, start, pattern.index);
           return;
         }
-        this.#add(SAVE, 2 * pattern.index);
+        this.#emitInstruction(SAVE_POSITION, 2 * pattern.index);
         this.emit(pattern.body);
-        this.#add(SAVE, 2 * pattern.index + 1);
+        this.#emitInstruction(SAVE_POSITION, 2 * pattern.index + 1);
         return;
       case 'repeat':
-        this.#repeat(pattern);
+        this.#emitRepeat(pattern);
         return;
       case 'atomic':
-        this.#atomic(pattern.body);
+        this.#emitAtomicGroup(pattern.body);
         return;
       case 'look':
         if (pattern.negated) this.#negativeLookaround(pattern.body, pattern.behind);
         else this.#lookaround(pattern.body, pattern.behind);
         return;
       case 'reference':
-        this.#add(REFERENCE, pattern.index, pattern.ignoreCase ? 1 : 0);
+        this.#emitInstruction(MATCH_BACKREFERENCE, pattern.index, pattern.ignoreCase ? 1 : 0);
     }
   }
 
-  #choice(branches: readonly Pattern[]): void {
+  #emitAlternation(branches: readonly Pattern[]): void {
     const exits: number[] = [];
     branches.forEach((branch, i) => {
       if (i === branches.length - 1) {
         this.emit(branch);
         return;
       }
-      const split = this.#add(SPLIT, 0);
+      const split = this.#emitInstruction(SPLIT, 0);
       this.emit(branch);
-      exits.push(this.#add(JUMP, 0));
+      exits.push(this.#emitInstruction(JUMP, 0));
       this.#code[split + 1] = this.#here;
     });
     for (const exit of exits) this.#code[exit + 1] = this.#here;
   }
 
-  #repeat({ body, min, max, mode }: Extract<Pattern, { kind: 'repeat' }>): void {
+  #emitRepeat({ body, min, max, mode }: Extract<Pattern, { kind: 'repeat' }>): void {
     if (max === 0) return;
     const most = max === Number.POSITIVE_INFINITY ? UNBOUNDED : max;
     const matcher = matcherOf(body);
     if (matcher !== undefined) {
       const loop = mode === 'greedy' ? GREEDY : mode === 'lazy' ? LAZY : POSSESSIVE;
-      this.#add(loop, this.#matcher(matcher), min, most);
+      this.#emitInstruction(loop, this.#addMatcher(matcher), min, most);
       return;
     }
     if (mode === 'possessive') {
-      this.#atomic({ kind: 'repeat', body, min, max, mode: 'greedy' });
+      this.#emitAtomicGroup({ kind: 'repeat', body, min, max, mode: 'greedy' });
       return;
     }
-    if (mode === 'greedy' && min <= 1 && most === UNBOUNDED && widthOf(body).min > 0) {
-      this.#uncounted(body, min === 1);
+    if (mode === 'greedy' && min <= 1 && most === UNBOUNDED && matchLengthBounds(body).min > 0) {
+      this.#emitStarOrPlus(body, min === 1);
       return;
     }
-    const counter = this.#registers++;
-    const start = this.#registers++;
-    this.#add(SET, counter, 0);
-    const loop = this.#add(LOOP, counter, start, min, most, mode === 'lazy' ? 1 : 0, 0);
+    const counter = this.#registerCount++;
+    const start = this.#registerCount++;
+    this.#emitInstruction(SET, counter, 0);
+    const loop = this.#emitInstruction(LOOP, counter, start, min, most, mode === 'lazy' ? 1 : 0, 0);
     this.emit(body);
-    this.#add(REPEAT, start, loop);
+    this.#emitInstruction(REPEAT, start, loop);
     this.#code[loop + 6] = this.#here;
   }
 
   /** Emits `*` or `+` for a body that always consumes input, which needs no counter or start register. */
-  #uncounted(body: Pattern, isNeededOnce: boolean): void {
+  #emitStarOrPlus(body: Pattern, isNeededOnce: boolean): void {
     const loop = this.#here;
     if (isNeededOnce) this.emit(body);
-    const split = this.#add(SPLIT, 0);
+    const split = this.#emitInstruction(SPLIT, 0);
     if (!isNeededOnce) this.emit(body);
-    this.#add(JUMP, loop);
+    this.#emitInstruction(JUMP, loop);
     this.#code[split + 1] = this.#here;
   }
 
-  #atomic(body: Pattern): void {
-    const height = this.#registers++;
-    this.#add(MARK, height);
+  #emitAtomicGroup(body: Pattern): void {
+    const height = this.#registerCount++;
+    this.#emitInstruction(MARK_STACK, height);
     this.emit(body);
-    this.#add(CUT, height);
+    this.#emitInstruction(DISCARD_BACKTRACK_POINTS, height);
   }
 
   #lookaround(body: Pattern, behind: boolean): void {
-    const height = this.#registers++;
-    const position = this.#registers++;
-    this.#add(SAVE, position);
-    this.#add(MARK, height);
+    const height = this.#registerCount++;
+    const position = this.#registerCount++;
+    this.#emitInstruction(SAVE_POSITION, position);
+    this.#emitInstruction(MARK_STACK, height);
     if (behind) this.#lookbehind(body, position);
     else this.emit(body);
-    this.#add(CUT_BACK, height, position);
+    this.#emitInstruction(DISCARD_BACKTRACKING_AND_REWIND, height, position);
   }
 
   #negativeLookaround(body: Pattern, behind: boolean): void {
-    const height = this.#registers++;
-    const position = this.#registers++;
-    this.#add(SAVE, position);
-    this.#add(MARK, height);
-    const split = this.#add(SPLIT, 0);
+    const height = this.#registerCount++;
+    const position = this.#registerCount++;
+    this.#emitInstruction(SAVE_POSITION, position);
+    this.#emitInstruction(MARK_STACK, height);
+    const split = this.#emitInstruction(SPLIT, 0);
     if (behind) this.#lookbehind(body, position);
     else this.emit(body);
-    this.#add(CUT_FAIL, height);
+    this.#emitInstruction(DISCARD_BACKTRACKING_AND_FAIL, height);
     this.#code[split + 1] = this.#here;
   }
 
   /** Emits a lookbehind, which tries the body from every start position that could end here. */
   #lookbehind(body: Pattern, position: number): void {
-    const { min, max } = widthOf(body);
-    const length = this.#registers++;
-    this.#add(SET, length, min);
-    const loop = this.#add(BACK, position, length, max);
-    const split = this.#add(SPLIT, 0);
-    const enter = this.#add(JUMP, 0);
-    this.#code[split + 1] = this.#add(LONGER, length, loop);
+    const { min, max } = matchLengthBounds(body);
+    const length = this.#registerCount++;
+    this.#emitInstruction(SET, length, min);
+    const loop = this.#emitInstruction(LOOKBEHIND_START, position, length, max);
+    const split = this.#emitInstruction(SPLIT, 0);
+    const enter = this.#emitInstruction(JUMP, 0);
+    this.#code[split + 1] = this.#emitInstruction(LOOKBEHIND_RETRY, length, loop);
     this.#code[enter + 1] = this.#here;
     this.emit(body);
-    this.#add(ARRIVED, position);
+    this.#emitInstruction(LOOKBEHIND_END, position);
   }
 }
 
-function isUnix(lineEnds: LineEnds): 0 | 1 {
+function unixLineEndsFlag(lineEnds: LineEnds): 0 | 1 {
   return lineEnds === 'unix' ? 1 : 0;
 }
 

@@ -4,7 +4,7 @@
  */
 
 import { type FirstCharacters, firstCharacters } from './first-characters.ts';
-import { type Limits, Machine, NO_MATCH, PAUSED } from './machine.ts';
+import { BacktrackingMachine, type Limits, NO_MATCH, PAUSED } from './machine.ts';
 import { type NativePattern, nativePattern } from './native.ts';
 import { parsePattern } from './parser.ts';
 import type { Flags } from './pattern-reader.ts';
@@ -27,7 +27,7 @@ export interface Search {
 }
 
 interface MachineSearch {
-  readonly machine: Machine;
+  readonly machine: BacktrackingMachine;
   readonly text: string;
   /** The index where the current search began, and the start of the candidate match. */
   from: number;
@@ -42,10 +42,10 @@ export class Regex {
   readonly groups: number;
   readonly names: ReadonlyMap<string, number>;
   readonly #program: Program;
-  readonly #first: FirstCharacters;
+  readonly #firstCharacters: FirstCharacters;
   readonly #isAnchored: boolean;
   readonly #native: NativePattern | undefined;
-  #machine: Machine | undefined;
+  #machine: BacktrackingMachine | undefined;
 
   /** Throws MySQL's error for an invalid pattern. */
   constructor(source: string, flags: Flags) {
@@ -53,7 +53,7 @@ export class Regex {
     this.groups = parsed.groups;
     this.names = parsed.names;
     this.#program = compileProgram(parsed);
-    this.#first = firstCharacters(parsed.pattern);
+    this.#firstCharacters = firstCharacters(parsed.pattern);
     this.#isAnchored = isAnchored(parsed.pattern);
     this.#native = nativePattern(parsed.pattern);
   }
@@ -64,7 +64,7 @@ export class Regex {
     if (native !== undefined && text.length <= native.maxLength && !NON_ASCII.test(text)) {
       return { find: (from) => findNative(native.expression, text, from) };
     }
-    this.#machine ??= new Machine(this.#program);
+    this.#machine ??= new BacktrackingMachine(this.#program);
     const given = limits();
     this.#machine.begin(given);
     const search: MachineSearch = { machine: this.#machine, text, from: 0, start: 0, beforeLong: given.beforeLong };
@@ -74,7 +74,7 @@ export class Regex {
   #find(search: MachineSearch, from: number): RegexMatch | undefined {
     search.from = from;
     let end = this.#matchFrom(search, from);
-    if (end === PAUSED) this.#reportLong(search);
+    if (end === PAUSED) this.#reportSlowMatch(search);
     while (end === PAUSED) end = this.#resume(search);
     if (end === NO_MATCH) return undefined;
     const { machine, text, start } = search;
@@ -82,7 +82,7 @@ export class Regex {
   }
 
   /** Reports a long search. Other searches may run between its steps, so it takes ownership of the machine. */
-  #reportLong(search: MachineSearch): void {
+  #reportSlowMatch(search: MachineSearch): void {
     const { beforeLong } = search;
     if (beforeLong === undefined) return;
     search.beforeLong = undefined;
@@ -95,7 +95,7 @@ export class Regex {
     const { machine, text, from } = search;
     const last = this.#isAnchored ? 0 : text.length;
     for (let start = first; start <= last; start++) {
-      if (!this.#mayStart(text, start)) continue;
+      if (!this.#canMatchStartAt(text, start)) continue;
       search.start = start;
       const end = machine.match(text, start, from);
       if (end !== NO_MATCH) return end;
@@ -108,8 +108,8 @@ export class Regex {
     return end === NO_MATCH ? this.#matchFrom(search, search.start + 1) : end;
   }
 
-  #mayStart(text: string, at: number): boolean {
-    const { ascii, others, nullable } = this.#first;
+  #canMatchStartAt(text: string, at: number): boolean {
+    const { ascii, others, nullable } = this.#firstCharacters;
     if (nullable) return (text.charCodeAt(at) & 0xfc00) !== 0xdc00 || (text.charCodeAt(at - 1) & 0xfc00) !== 0xd800;
     const code = text.charCodeAt(at);
     if (code < ascii.length) return ascii[code] === 1;

@@ -14,7 +14,7 @@ class SetParser {
   readonly #reader: PatternReader;
   readonly #items: Membership[] = [];
   /** The left operand of the last set operator. */
-  #left: Membership | undefined;
+  #leftOperand: Membership | undefined;
   #operator: '&&' | '--' | undefined;
 
   constructor(reader: PatternReader) {
@@ -31,10 +31,10 @@ class SetParser {
       reader.skipComments();
       if (reader.isAtEnd) throw sqlErrors.regexpMissingCloseBracket();
       if (!isFirst && reader.take(']')) break;
-      this.#item();
+      this.#parseItem();
       isFirst = false;
     }
-    const whole = this.#combined();
+    const whole = this.#applySetOperator();
     return negated ? complement(whole) : whole;
   }
 
@@ -52,12 +52,12 @@ class SetParser {
     return reader.cased(found, negated);
   }
 
-  #item(): void {
+  #parseItem(): void {
     const reader = this.#reader;
     for (const operator of ['&&', '--'] as const) {
       if (!reader.take(operator)) continue;
       if (this.#items.length === 0 || reader.peek() === ']') throw reader.syntaxError(reader.peek() === ']' ? 0 : -1);
-      this.#left = this.#combined();
+      this.#leftOperand = this.#applySetOperator();
       this.#items.length = 0;
       this.#operator = operator;
       return;
@@ -73,12 +73,12 @@ class SetParser {
       for (const character of quoted) this.#add(character.codePointAt(0) as number);
       return;
     }
-    const first = this.#character();
-    if (first !== undefined) this.#range(first);
+    const first = this.#parseCharacter();
+    if (first !== undefined) this.#parseRange(first);
   }
 
   /** Reads a literal or escaped character. If it finds a class instead, adds that and returns undefined. */
-  #character(): number | undefined {
+  #parseCharacter(): number | undefined {
     const reader = this.#reader;
     if (!reader.take('\\')) return reader.next().codePointAt(0);
     const found = reader.characterClass();
@@ -91,7 +91,7 @@ class SetParser {
     return escaped.codePoint;
   }
 
-  #range(first: number): void {
+  #parseRange(first: number): void {
     const reader = this.#reader;
     const follows = reader.source.slice(reader.at + 1, reader.at + 2);
     if (reader.peek() !== '-' || follows === ']' || follows === '[' || follows === '-' || follows === '') {
@@ -100,7 +100,7 @@ class SetParser {
     }
     reader.at++;
     const classes = this.#items.length;
-    const last = this.#character();
+    const last = this.#parseCharacter();
     if (last === undefined || this.#items.length > classes) throw reader.syntaxError(-1);
     if (last < first) throw sqlErrors.regexpInvalidRange();
     this.#items.push(reader.cased(range(first, last)));
@@ -110,9 +110,9 @@ class SetParser {
     this.#items.push(this.#reader.cased(range(codePoint, codePoint)));
   }
 
-  #combined(): Membership {
+  #applySetOperator(): Membership {
     const right = union([...this.#items]);
-    const left = this.#left;
+    const left = this.#leftOperand;
     if (left === undefined) return right;
     return this.#operator === '&&'
       ? (codePoint) => left(codePoint) && right(codePoint)

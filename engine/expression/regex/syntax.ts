@@ -7,7 +7,7 @@ export type RepeatMode = 'greedy' | 'lazy' | 'possessive';
 /** Which line terminators `.`, `^` and `$` recognize. With 'unix', only LF. */
 export type LineEnds = 'all' | 'unix';
 
-export type Position =
+export type Anchor =
   | 'text start'
   | 'text end'
   | 'last line end'
@@ -28,7 +28,7 @@ export type Pattern =
   | { readonly kind: 'newline' }
   /** \X */
   | { readonly kind: 'cluster' }
-  | { readonly kind: 'position'; readonly at: Position; readonly lineEnds: LineEnds }
+  | { readonly kind: 'position'; readonly at: Anchor; readonly lineEnds: LineEnds }
   | { readonly kind: 'sequence'; readonly parts: readonly Pattern[] }
   | { readonly kind: 'choice'; readonly branches: readonly Pattern[] }
   | { readonly kind: 'capture'; readonly index: number; readonly body: Pattern }
@@ -53,7 +53,7 @@ export interface ParsedPattern {
 export const EMPTY: Pattern = { kind: 'empty' };
 
 /** Returns the minimum and maximum number of UTF-16 units that a pattern matches. */
-export function widthOf(pattern: Pattern): { readonly min: number; readonly max: number } {
+export function matchLengthBounds(pattern: Pattern): { readonly min: number; readonly max: number } {
   switch (pattern.kind) {
     case 'empty':
     case 'position':
@@ -71,25 +71,25 @@ export function widthOf(pattern: Pattern): { readonly min: number; readonly max:
     case 'reference':
       return { min: 0, max: Number.POSITIVE_INFINITY };
     case 'sequence': {
-      const widths = pattern.parts.map(widthOf);
+      const widths = pattern.parts.map(matchLengthBounds);
       return { min: widths.reduce((sum, { min }) => sum + min, 0), max: widths.reduce((sum, { max }) => sum + max, 0) };
     }
     case 'choice': {
-      const widths = pattern.branches.map(widthOf);
+      const widths = pattern.branches.map(matchLengthBounds);
       return widths.reduce((all, { min, max }) => ({ min: Math.min(all.min, min), max: Math.max(all.max, max) }));
     }
     case 'capture':
     case 'atomic':
-      return widthOf(pattern.body);
+      return matchLengthBounds(pattern.body);
     case 'repeat': {
-      const { min, max } = widthOf(pattern.body);
+      const { min, max } = matchLengthBounds(pattern.body);
       return { min: min * pattern.min, max: max === 0 || pattern.max === 0 ? 0 : max * pattern.max };
     }
   }
 }
 
 /** Returns the groups that contain a backreference to themselves. Such a reference sees the group's previous match. */
-export function groupsAroundReferences(pattern: Pattern): ReadonlySet<number> {
+export function groupsEnclosingBackreferences(pattern: Pattern): ReadonlySet<number> {
   const found = new Set<number>();
   const walk = (part: Pattern, open: readonly number[]): void => {
     if (part.kind === 'reference' && open.includes(part.index)) found.add(part.index);

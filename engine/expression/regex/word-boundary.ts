@@ -5,13 +5,15 @@
 
 import { CharacterSet, word } from './character-set.ts';
 
-const words = new CharacterSet(word);
-const marks = new CharacterSet((codePoint) => /[\p{Mn}\p{Me}\p{Cf}]/u.test(String.fromCodePoint(codePoint)));
+const wordCharacters = new CharacterSet(word);
+const combiningAndFormatMarks = new CharacterSet((codePoint) =>
+  /[\p{Mn}\p{Me}\p{Cf}]/u.test(String.fromCodePoint(codePoint)),
+);
 
 export function isWordBoundary(text: string, at: number): boolean {
   const next = text.codePointAt(at);
-  if (next !== undefined && marks.has(next)) return false;
-  return isWordBefore(text, at) !== (next !== undefined && words.has(next));
+  if (next !== undefined && combiningAndFormatMarks.has(next)) return false;
+  return isWordBefore(text, at) !== (next !== undefined && wordCharacters.has(next));
 }
 
 function isWordBefore(text: string, end: number): boolean {
@@ -19,7 +21,7 @@ function isWordBefore(text: string, end: number): boolean {
     const isPair = (text.charCodeAt(at - 1) & 0xfc00) === 0xdc00 && (text.charCodeAt(at - 2) & 0xfc00) === 0xd800;
     at -= isPair ? 2 : 1;
     const codePoint = text.codePointAt(at) as number;
-    if (!marks.has(codePoint)) return words.has(codePoint);
+    if (!combiningAndFormatMarks.has(codePoint)) return wordCharacters.has(codePoint);
   }
   return false;
 }

@@ -7,7 +7,14 @@ import { spatialErrors } from '../../errors/spatial-errors.ts';
 import { SqlError } from '../../errors/sql-error.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import { findReferenceSystem, type ReferenceSystem } from '../../geometry/reference-systems.ts';
-import { type Geometry, mapPositions, positionsOf, type Shape, type ShapeKind, swapped } from '../../geometry/shape.ts';
+import {
+  type Geometry,
+  mapPositions,
+  positionsOf,
+  type Shape,
+  type ShapeKind,
+  swapAxes,
+} from '../../geometry/shape.ts';
 import { LENGTH_UNITS } from '../../geometry/units.ts';
 import { readGeometry, writeGeometry } from '../../geometry/wkb.ts';
 import type { Datum } from '../../types/datum.ts';
@@ -30,7 +37,7 @@ type Value = Exclude<Datum, null>;
  * The point counts from which a function counts as a long call. JSTS then takes about 100 ms, and its cost grows faster
  * than linearly.
  */
-const MANY_POINTS: readonly (readonly [RegExp, number])[] = [
+const SLOW_CALL_POINT_THRESHOLDS: readonly (readonly [RegExp, number])[] = [
   [/^st_(?:buffer|union|intersection|(?:sym)?difference)$/, 256],
   [/^st_(?:contains|within|intersects|disjoint|equals|touches|crosses|overlaps|\w*distance\w*)$/, 2048],
   [/^st_(?:issimple|isvalid|validate|convexhull|simplify)$/, 2048],
@@ -47,14 +54,14 @@ function bytesOfGeometries(values: readonly Value[]): number {
  * Defines a spatial function, which returns NULL if any argument is NULL. The body receives the function's name for
  * error messages.
  */
-export function spatial(
+export function defineSpatialFunction(
   name: string,
   [minArgs, maxArgs]: readonly [number, number],
   result: FieldType,
   body: (name: string, ...values: Value[]) => Datum,
   kind: 'any' | 'real' = 'any',
 ): FunctionDefinition {
-  const manyPoints = MANY_POINTS.find(([names]) => names.test(name))?.[1];
+  const manyPoints = SLOW_CALL_POINT_THRESHOLDS.find(([names]) => names.test(name))?.[1];
   const evaluate = (context: EvaluationContext, values: Value[]): Datum => {
     if (manyPoints !== undefined && bytesOfGeometries(values) > manyPoints * POINT_BYTES) context.beforeLongCall?.();
     try {
@@ -68,14 +75,14 @@ export function spatial(
 }
 
 /** The offset of the byte order flag, after the SRID. */
-const BYTE_ORDER_AT = 4;
+const BYTE_ORDER_OFFSET = 4;
 /** The size of an empty geometry collection. */
 const MIN_GEOMETRY_BYTES = 13;
 
 /** Decodes a geometry argument. Throws error 3037 for any value that is not one. */
 export function geometryOf(name: string, value: Value | undefined): Geometry {
   const geometry = value instanceof Uint8Array ? readGeometry(value) : undefined;
-  if (value instanceof Uint8Array && value.length >= MIN_GEOMETRY_BYTES && value[BYTE_ORDER_AT] === 0)
+  if (value instanceof Uint8Array && value.length >= MIN_GEOMETRY_BYTES && value[BYTE_ORDER_OFFSET] === 0)
     throw spatialErrors.notLittleEndian();
   if (geometry === undefined) throw spatialErrors.invalidData(name);
   return geometry;
@@ -101,7 +108,7 @@ export function pair(name: string, left: Value | undefined, right: Value | undef
 }
 
 /** Decodes a geometry for a function that supports only Cartesian systems. Throws error 3618 for a geographic one. */
-export function onPlane(name: string, value: Value | undefined): Geometry {
+export function requireCartesianGeometry(name: string, value: Value | undefined): Geometry {
   const geometry = knownGeometry(name, value);
   if (geometry.system.isGeographic) throw spatialErrors.notForGeographic(name, kindName(geometry.shape));
   return geometry;
@@ -114,11 +121,11 @@ export function isGeographic(name: string, value: Value | undefined): boolean {
 }
 
 /** Returns error 3618 for geographic shapes that are too large for `sphere.ts`. */
-export function beyondHemisphere(name: string, shapes: readonly Shape[]): SqlError {
+export function exceedsHemisphereError(name: string, shapes: readonly Shape[]): SqlError {
   return spatialErrors.notForGeographic(name, `${shapes.map(kindName).join(', ')} beyond one hemisphere`);
 }
 
-export function ofKind<K extends ShapeKind>(
+export function requireShapeKind<K extends ShapeKind>(
   name: string,
   geometry: Geometry,
   kind: K,
@@ -141,7 +148,7 @@ export function textOf(value: Value): string {
 }
 
 /** Returns the length of a unit in meters, or 1 if none is given. Throws error 3882 or 3902. */
-export function metresOf(name: string, { srid }: Geometry, unit: Value | undefined): number {
+export function metersPerUnit(name: string, { srid }: Geometry, unit: Value | undefined): number {
   if (unit === undefined) return 1;
   const text = textOf(unit);
   if (srid === 0) throw spatialErrors.noLengthUnit(name, text);
@@ -161,7 +168,7 @@ export function sridOf(name: string, value: Value | undefined): number {
  * Returns whether the latitude comes first, according to the reference system and the `axis-order` option. Throws
  * errors 3558 to 3560.
  */
-export function isSwapped(name: string, system: ReferenceSystem, options: Value | undefined): boolean {
+export function isAxisOrderSwapped(name: string, system: ReferenceSystem, options: Value | undefined): boolean {
   let order = 'srid-defined';
   const text = options === undefined ? '' : textOf(options);
   for (const option of text.trim() === '' ? [] : text.split(',')) {
@@ -177,7 +184,7 @@ export function isSwapped(name: string, system: ReferenceSystem, options: Value 
 }
 
 export function ordered(shape: Shape, isSwappedOrder: boolean): Shape {
-  return isSwappedOrder ? mapPositions(shape, swapped) : shape;
+  return isSwappedOrder ? mapPositions(shape, swapAxes) : shape;
 }
 
 /**

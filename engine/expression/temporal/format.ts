@@ -25,7 +25,7 @@ function meridiem(hour: number): string {
 }
 
 /** Returns the text for one format specifier, or undefined (NULL) if the value lacks that part. */
-function convert(code: string, value: DateTime, hours: number, context?: Locale): string | undefined {
+function formatSpecifier(code: string, value: DateTime, hours: number, context?: Locale): string | undefined {
   switch (code) {
     case 'a':
       return value.hasZeroPart ? undefined : timeNamesIn(context?.timeLocale).shortDays[value.weekday];
@@ -76,11 +76,11 @@ function convert(code: string, value: DateTime, hours: number, context?: Locale)
     case 'y':
       return twoDigits(value.year % 100);
     default:
-      return convertWeek(code, value);
+      return formatWeekSpecifier(code, value);
   }
 }
 
-function convertWeek(code: string, value: DateTime): string | undefined {
+function formatWeekSpecifier(code: string, value: DateTime): string | undefined {
   switch (code) {
     case 'U':
       return twoDigits(weekOf(value, weekFlags(0)).week);
@@ -116,10 +116,10 @@ function formatWith(format: string, part: (code: string) => string | undefined):
 
 /** Returns NULL if the format needs a day or month name that a zero date does not have. */
 export function formatDateTime(value: DateTime, format: string, locale: Locale): string | null {
-  return formatWith(format, (code) => convert(code, value, value.hour, locale));
+  return formatWith(format, (code) => formatSpecifier(code, value, value.hour, locale));
 }
 
-const TIME_CODES = 'fHhIiklprSsT';
+const TIME_SPECIFIERS = 'fHhIiklprSsT';
 
 /** Hours may exceed 23. Date specifiers give zeros or NULL. */
 export function formatTime(micros: number, format: string): string | null {
@@ -127,7 +127,7 @@ export function formatTime(micros: number, format: string): string | null {
   const hours = Math.floor(magnitude / MICROS_PER_HOUR);
   const value = new DateTime(0, magnitude % MICROS_PER_DAY);
   const text = formatWith(format, (code) => {
-    if (TIME_CODES.includes(code)) return convert(code, value, hours);
+    if (TIME_SPECIFIERS.includes(code)) return formatSpecifier(code, value, hours);
     if ('cde'.includes(code)) return code === 'd' ? '00' : '0';
     if (code === 'm' || code === 'y') return '00';
     if (code === 'Y') return '0000';

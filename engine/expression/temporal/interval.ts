@@ -15,9 +15,9 @@ export interface Interval {
   readonly micros: number;
 }
 
-const MONTHS_OF: Readonly<Record<string, number>> = { month: 1, quarter: 3, year: 12 };
-const DAYS_OF: Readonly<Record<string, number>> = { day: 1, week: 7 };
-const MICROS_OF: Readonly<Record<string, number>> = {
+const MONTHS_PER_UNIT: Readonly<Record<string, number>> = { month: 1, quarter: 3, year: 12 };
+const DAYS_PER_UNIT: Readonly<Record<string, number>> = { day: 1, week: 7 };
+const MICROS_PER_UNIT: Readonly<Record<string, number>> = {
   microsecond: 1,
   second: MICROS_PER_SECOND,
   minute: MICROS_PER_MINUTE,
@@ -25,7 +25,7 @@ const MICROS_OF: Readonly<Record<string, number>> = {
 };
 
 /** The size of each field of a composite unit, largest first, in microseconds (in months for year_month). */
-const COMPOSITE: Readonly<Record<string, readonly number[]>> = {
+const COMPOSITE_UNITS: Readonly<Record<string, readonly number[]>> = {
   year_month: [12, 1],
   day_hour: [MICROS_PER_DAY, MICROS_PER_HOUR],
   day_minute: [MICROS_PER_DAY, MICROS_PER_HOUR, MICROS_PER_MINUTE],
@@ -40,12 +40,12 @@ const COMPOSITE: Readonly<Record<string, readonly number[]>> = {
 };
 
 export function isCompositeUnit(unit: string): boolean {
-  return unit in COMPOSITE;
+  return unit in COMPOSITE_UNITS;
 }
 
 /** Returns true for units that do not change the time of day. */
 export function isDateUnit(unit: string): boolean {
-  return unit in MONTHS_OF || unit in DAYS_OF || unit === 'year_month';
+  return unit in MONTHS_PER_UNIT || unit in DAYS_PER_UNIT || unit === 'year_month';
 }
 
 export function hasMicroseconds(unit: string): boolean {
@@ -60,9 +60,9 @@ function exactInterval(micros: bigint): Interval {
 
 /** Returns an interval of `amount` whole units. */
 export function simpleInterval(unit: string, amount: number | bigint): Interval {
-  if (unit in MONTHS_OF) return { months: Number(amount) * MONTHS_OF[unit]!, days: 0, micros: 0 };
-  if (unit in DAYS_OF) return { months: 0, days: Number(amount) * DAYS_OF[unit]!, micros: 0 };
-  const factor = MICROS_OF[unit] ?? 0;
+  if (unit in MONTHS_PER_UNIT) return { months: Number(amount) * MONTHS_PER_UNIT[unit]!, days: 0, micros: 0 };
+  if (unit in DAYS_PER_UNIT) return { months: 0, days: Number(amount) * DAYS_PER_UNIT[unit]!, micros: 0 };
+  const factor = MICROS_PER_UNIT[unit] ?? 0;
   const micros = Number(amount) * factor;
   return Number.isSafeInteger(micros) ? { months: 0, days: 0, micros } : exactInterval(BigInt(amount) * BigInt(factor));
 }
@@ -74,7 +74,7 @@ export function secondsInterval(amount: Decimal): Interval {
 
 /** Parses a string like '1 2:03:04.5'. Missing fields are the leading ones. Returns undefined if there are too many. */
 export function compositeInterval(unit: string, text: string): Interval | undefined {
-  const factors = COMPOSITE[unit]!;
+  const factors = COMPOSITE_UNITS[unit]!;
   const numbers = text.match(/\d+/g) ?? [];
   if (numbers.length > factors.length) return undefined;
   const sign = /^\s*-/.test(text) ? -1n : 1n;

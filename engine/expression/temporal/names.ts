@@ -28,11 +28,11 @@ export interface TimeNames {
   readonly shortDays: readonly string[];
 }
 
-const known = new Map<string, TimeNames>();
+const namesByLocale = new Map<string, TimeNames>();
 
 /** `locale` is a value of lc_time_names. */
 export function timeNamesIn(locale = 'en_US'): TimeNames {
-  let names = known.get(locale);
+  let names = namesByLocale.get(locale);
   if (names === undefined) {
     const [, text = ''] = timeNames.find(([locales]) => locales.split(' ').includes(locale)) ?? timeNames[0] ?? [];
     const all = text.split('|');
@@ -42,7 +42,7 @@ export function timeNamesIn(locale = 'en_US'): TimeNames {
       days: all.slice(24, 31),
       shortDays: all.slice(31),
     };
-    known.set(locale, names);
+    namesByLocale.set(locale, names);
   }
   return names;
 }

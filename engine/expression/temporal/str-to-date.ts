@@ -12,7 +12,7 @@ export function formatKind(format: string): { readonly kind: 'date' | 'time' | '
   return { kind, fsp: codes.includes('f') ? 6 : 0 };
 }
 
-interface Fields {
+interface ParsedDateFields {
   year: number;
   month: number;
   day: number;
@@ -30,7 +30,7 @@ interface Fields {
 }
 
 /** Reads digits, at most `width` of them. */
-function digits(text: string, at: number, width: number): string {
+function readDigits(text: string, at: number, width: number): string {
   let end = at;
   while (end < text.length && end - at < width && text.charCodeAt(end) >= 48 && text.charCodeAt(end) <= 57) end++;
   return text.slice(at, end);
@@ -38,14 +38,14 @@ function digits(text: string, at: number, width: number): string {
 
 /** Reads a word, which may be any prefix of exactly one name. Returns the name's index, or −1, and the word's length. */
 function nameIndex(names: readonly string[], text: string, at: number, short: boolean): readonly [number, number] {
-  const word = text.slice(at, skipClass('@', text, at)).toLowerCase();
+  const word = text.slice(at, skipCharacterClass('@', text, at)).toLowerCase();
   const fits = (name: string): boolean =>
     word !== '' && (short ? name.slice(0, 3) : name).toLowerCase().startsWith(word);
   const index = names.findIndex(fits);
   return [index === names.findLastIndex(fits) ? index : -1, word.length];
 }
 
-const NUMBERS: Readonly<Record<string, readonly [keyof Fields, number, number]>> = {
+const NUMERIC_SPECIFIERS: Readonly<Record<string, readonly [keyof ParsedDateFields, number, number]>> = {
   c: ['month', 2, 12],
   m: ['month', 2, 12],
   d: ['day', 2, 31],
@@ -71,8 +71,8 @@ const NUMBERS: Readonly<Record<string, readonly [keyof Fields, number, number]>>
 export function parseWithFormat(
   text: string,
   format: string,
-): { readonly fields: Fields; readonly rest: string } | undefined {
-  const fields: Fields = {
+): { readonly fields: ParsedDateFields; readonly rest: string } | undefined {
+  const fields: ParsedDateFields = {
     year: 0,
     month: 0,
     day: 0,
@@ -106,11 +106,11 @@ export function parseWithFormat(
 }
 
 /** Reads one field and returns the position after it. */
-function readField(code: string, text: string, at: number, fields: Fields): number | undefined {
-  const number = NUMBERS[code];
+function readField(code: string, text: string, at: number, fields: ParsedDateFields): number | undefined {
+  const number = NUMERIC_SPECIFIERS[code];
   if (number !== undefined) {
     const [field, width, max] = number;
-    const read = digits(text, at, width);
+    const read = readDigits(text, at, width);
     const value = Number(read);
     if (read === '' || value > max || ('hIl'.includes(code) && value === 0)) return undefined;
     fields[field] = value as never;
@@ -136,19 +136,19 @@ function readField(code: string, text: string, at: number, fields: Fields): numb
       return index < 0 ? undefined : at + length;
     }
     case 'D': {
-      const read = digits(text, at, 2);
+      const read = readDigits(text, at, 2);
       if (read === '') return undefined;
       fields.day = Number(read);
       return Math.min(text.length, at + read.length + 2);
     }
     case 'w': {
-      const read = digits(text, at, 1);
+      const read = readDigits(text, at, 1);
       if (read === '' || Number(read) > 6) return undefined;
       fields.weekday = (Number(read) + 6) % 7;
       return at + 1;
     }
     case 'f': {
-      const read = digits(text, at, 6);
+      const read = readDigits(text, at, 6);
       if (read === '') return undefined;
       fields.microsecond = Number(read.padEnd(6, '0'));
       return at + read.length;
@@ -161,11 +161,11 @@ function readField(code: string, text: string, at: number, fields: Fields): numb
     }
     case 'r':
     case 'T':
-      return readClock(code, text, at, fields);
+      return readTimeOfDay(code, text, at, fields);
     case '.':
     case '@':
     case '#':
-      return skipClass(code, text, at);
+      return skipCharacterClass(code, text, at);
     case '%':
       return text[at] === '%' ? at + 1 : undefined;
     default:
@@ -173,8 +173,8 @@ function readField(code: string, text: string, at: number, fields: Fields): numb
   }
 }
 
-function readYear(code: string, text: string, at: number, fields: Fields): number | undefined {
-  const read = digits(text, at, code === 'Y' ? 4 : 2);
+function readYear(code: string, text: string, at: number, fields: ParsedDateFields): number | undefined {
+  const read = readDigits(text, at, code === 'Y' ? 4 : 2);
   if (read === '') return undefined;
   const value = Number(read);
   fields.year = read.length > 2 ? value : value + (value < 70 ? 2000 : 1900);
@@ -182,7 +182,7 @@ function readYear(code: string, text: string, at: number, fields: Fields): numbe
 }
 
 /** %T is %H:%i:%S, %r is %I:%i:%S %p. */
-function readClock(code: string, text: string, at: number, fields: Fields): number | undefined {
+function readTimeOfDay(code: string, text: string, at: number, fields: ParsedDateFields): number | undefined {
   const inner = parseWithFormat(text.slice(at), code === 'T' ? '%H:%i:%S' : '%I:%i:%S %p');
   if (inner === undefined) return undefined;
   const { hour, minute, second, meridiem } = inner.fields;
@@ -191,7 +191,7 @@ function readClock(code: string, text: string, at: number, fields: Fields): numb
 }
 
 /** %. skips punctuation, %@ letters, %# digits. */
-function skipClass(code: string, text: string, at: number): number {
+function skipCharacterClass(code: string, text: string, at: number): number {
   const pattern = code === '.' ? /[!-/:-@[-`{-~]/ : code === '@' ? /[a-z]/i : /\d/;
   let end = at;
   while (end < text.length && pattern.test(text[end]!)) end++;
@@ -202,7 +202,7 @@ function skipClass(code: string, text: string, at: number): number {
  * Combines the parsed fields into a datetime, or returns undefined for an invalid date. With `mayBeInvalid`, every
  * month has 31 days.
  */
-export function dateTimeOfFields(fields: Fields, mayBeInvalid: boolean): DateTime | undefined {
+export function dateTimeOfFields(fields: ParsedDateFields, mayBeInvalid: boolean): DateTime | undefined {
   const micros = microsOfFields(fields);
   if (micros === undefined || micros >= MICROS_PER_DAY) return undefined;
   const { year, month, day } = fields;
@@ -212,7 +212,7 @@ export function dateTimeOfFields(fields: Fields, mayBeInvalid: boolean): DateTim
   return DateTime.of(year, month, day).withMicros(micros);
 }
 
-export function microsOfFields(fields: Fields): number | undefined {
+export function microsOfFields(fields: ParsedDateFields): number | undefined {
   let { hour } = fields;
   if (fields.meridiem >= 0) {
     if (hour > 12) return undefined;
@@ -222,7 +222,7 @@ export function microsOfFields(fields: Fields): number | undefined {
 }
 
 /** Resolves a date given as a year, a week number and a weekday, as in %X %V %W. */
-function dateOfWeek(fields: Fields): DateTime | undefined {
+function dateOfWeek(fields: ParsedDateFields): DateTime | undefined {
   const sundayFirst = /[UVX]/.test(fields.weekCode);
   const year = fields.weekYear >= 0 ? fields.weekYear : fields.year;
   const start = DateTime.of(year, 1, 1);

@@ -5,17 +5,17 @@
 
 import { isSurrogate } from '../../charset/character-classes.ts';
 import type { Collation } from '../../charset/collation.ts';
-import { PairFilter } from './pair-filter.ts';
+import { BigramPrefilter } from './pair-filter.ts';
 import { ANY_CHARACTER, ANY_SEQUENCE, type Element, isBacktrackingTooMuch } from './wildcards.ts';
 
-const SEQUENCE = -1;
-const CHARACTER = -2;
-const END = -3;
-/** A shorter rest of the string is searched without a `PairFilter`. */
-const FILTERED_LENGTH = 64;
+const PERCENT_WILDCARD = -1;
+const UNDERSCORE_WILDCARD = -2;
+const END_OF_PATTERN = -3;
+/** A shorter rest of the string is searched without a `BigramPrefilter`. */
+const MIN_PREFILTER_LENGTH = 64;
 
 /** The matcher returns undefined for a string on which it backtracks too much. */
-export function classMatcher(
+export function collationClassLikeMatcher(
   elements: readonly Element[],
   collation: Collation,
 ): (text: string) => boolean | undefined {
@@ -23,26 +23,30 @@ export function classMatcher(
   const { known } = classes;
   // A character outside the Basic Multilingual Plane has class 0, and is compared by the collation.
   const wanted = elements.map((element) =>
-    element === ANY_SEQUENCE ? SEQUENCE : element === ANY_CHARACTER ? CHARACTER : classes.of(element.charCodeAt(0)),
+    element === ANY_SEQUENCE
+      ? PERCENT_WILDCARD
+      : element === ANY_CHARACTER
+        ? UNDERSCORE_WILDCARD
+        : classes.of(element.charCodeAt(0)),
   );
-  wanted.push(END);
+  wanted.push(END_OF_PATTERN);
 
   const fits = (element: number, text: string, at: number): boolean => {
     const own = wanted[element] as number;
-    if (own < 0) return own === CHARACTER;
+    if (own < 0) return own === UNDERSCORE_WILDCARD;
     const found = classes.of(text.charCodeAt(at));
     if (own !== 0 && found !== 0) return own === found;
-    return collation.equalCharacters(elements[element] as string, text.slice(at, at + widthAt(text, at)));
+    return collation.equalCharacters(elements[element] as string, text.slice(at, at + codeUnitCountAt(text, at)));
   };
 
-  const filters: PairFilter[] = [];
+  const filters: BigramPrefilter[] = [];
 
   /** Skips the positions at which the element after a `%` is known not to begin a match. */
   const skip = (element: number, text: string, from: number): number => {
     const own = wanted[element] as number;
     let at = from;
-    if (text.length - from >= FILTERED_LENGTH) {
-      filters[element] ??= new PairFilter(classes, wanted, element);
+    if (text.length - from >= MIN_PREFILTER_LENGTH) {
+      filters[element] ??= new BigramPrefilter(classes, wanted, element);
       at = filters[element].skip(text, from);
     }
     for (; own > 0 && at < text.length; at++) {
@@ -57,25 +61,25 @@ export function classMatcher(
     let returnElement = -1;
     let returnAt = 0;
     for (let at = 0, repeated = 0; at < text.length; ) {
-      if (wanted[element] === SEQUENCE) {
+      if (wanted[element] === PERCENT_WILDCARD) {
         returnElement = ++element;
-        if (wanted[element] === END) return true;
+        if (wanted[element] === END_OF_PATTERN) return true;
         at = returnAt = skip(element, text, at);
       } else if (fits(element, text, at)) {
         element++;
-        at += widthAt(text, at);
+        at += codeUnitCountAt(text, at);
       } else if (returnElement >= 0) {
         repeated += at - returnAt;
         if (isBacktrackingTooMuch(repeated, text.length)) return undefined;
         element = returnElement;
-        at = returnAt = skip(element, text, returnAt + widthAt(text, returnAt));
+        at = returnAt = skip(element, text, returnAt + codeUnitCountAt(text, returnAt));
       } else return false;
     }
-    return wanted[wanted[element] === SEQUENCE ? element + 1 : element] === END;
+    return wanted[wanted[element] === PERCENT_WILDCARD ? element + 1 : element] === END_OF_PATTERN;
   };
 }
 
 /** Returns the number of code units of the character at `at`. */
-function widthAt(text: string, at: number): number {
+function codeUnitCountAt(text: string, at: number): number {
   return isSurrogate(text.charCodeAt(at)) && (text.codePointAt(at) as number) > 0xffff ? 2 : 1;
 }

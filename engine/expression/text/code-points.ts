@@ -21,7 +21,7 @@ export function codePointLength(text: string): number {
 }
 
 /** Returns the UTF-16 index at which code point `count` starts, or the string's length if it has fewer. */
-export function unitIndex(text: string, count: number): number {
+export function codeUnitOffset(text: string, count: number): number {
   if (!SURROGATE.test(text)) return Math.min(count, text.length);
   let index = 0;
   for (let i = 0; i < count && index < text.length; i++) index += text.codePointAt(index)! > 0xffff ? 2 : 1;
@@ -30,21 +30,21 @@ export function unitIndex(text: string, count: number): number {
 
 /** Returns the first `count` characters. */
 export function takeCodePoints(text: string, count: number): string {
-  return text.slice(0, unitIndex(text, count));
+  return text.slice(0, codeUnitOffset(text, count));
 }
 
 /** Returns `count` characters from the 0-based character index `start`. */
 export function sliceCodePoints(text: string, start: number, count: number): string {
   if (!SURROGATE.test(text)) return text.slice(start, start + count);
-  const from = unitIndex(text, start);
-  return text.slice(from, from + unitIndex(text.slice(from), count));
+  const from = codeUnitOffset(text, start);
+  return text.slice(from, from + codeUnitOffset(text.slice(from), count));
 }
 
 /** Shorter strings are spread into an array. Longer ones are reversed as bytes, which needs only one copy. */
-const MAX_SPREAD_LENGTH = 1024;
+const MAX_ARRAY_REVERSAL_LENGTH = 1024;
 
 export function reverseCodePoints(text: string): string {
-  if (text.length <= MAX_SPREAD_LENGTH) return [...text].reverse().join('');
+  if (text.length <= MAX_ARRAY_REVERSAL_LENGTH) return [...text].reverse().join('');
   const bytes = Buffer.from(text, 'utf16le').swap16().reverse();
   if (!hasSurrogates(text)) return bytes.toString('utf16le');
   for (let at = 0; at + 3 < bytes.length; at += 2) {

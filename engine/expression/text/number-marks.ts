@@ -11,12 +11,16 @@ export interface NumberSeparators {
 }
 
 const THOUSANDS = /\B(?=(\d{3})+$)/g;
-const LAKHS = /\B(?=(\d{2})*\d{3}$)/g;
+const INDIAN_GROUPING_PATTERN = /\B(?=(\d{2})*\d{3}$)/g;
 
 function separatorsOf(sample: string): NumberSeparators {
   const integer = sample.slice(0, -2);
   const separator = /\D/.exec(integer)?.[0] ?? '';
-  return { point: sample.slice(-2, -1), separator, places: /^\d\d\D/.test(integer) ? LAKHS : THOUSANDS };
+  return {
+    point: sample.slice(-2, -1),
+    separator,
+    places: /^\d\d\D/.test(integer) ? INDIAN_GROUPING_PATTERN : THOUSANDS,
+  };
 }
 
 const byLocale = new Map(

@@ -13,13 +13,13 @@ export type Element = string | typeof ANY_SEQUENCE | typeof ANY_CHARACTER;
 type CharacterEquality = (left: string, right: string) => boolean;
 
 /** The step budget of both algorithms is a constant plus this much for each character of the string. */
-const STEPS_PER_CHARACTER = 8;
-const GREEDY_STEPS = 1 << 16;
+const STEP_BUDGET_PER_CHARACTER = 8;
+const GREEDY_STEP_BUDGET = 1 << 16;
 /** About 100 ms of bit-parallel steps, equivalent to a billion steps of the greedy algorithm. */
-const PARALLEL_STEPS = 1 << 25;
+const BIT_PARALLEL_STEP_BUDGET = 1 << 25;
 /** The costs in the bit-parallel algorithm of comparing two characters and of allocating one word. */
 const STEPS_PER_COMPARISON = 16;
-const STEPS_PER_WORD = 8;
+const COST_PER_BITMASK_WORD = 8;
 
 /**
  * Throws error 3699 if the budget runs out, which takes a pattern of thousands of characters that keeps almost
@@ -30,12 +30,12 @@ export function matchesPattern(
   elements: readonly Element[],
   areAlike: CharacterEquality,
 ): boolean {
-  return matchesGreedily(text, elements, areAlike) ?? new ParallelMatch(elements, areAlike).fits(text);
+  return matchesGreedily(text, elements, areAlike) ?? new BitParallelMatcher(elements, areAlike).fits(text);
 }
 
 /** `repeated` is the number of characters that a greedy match has had to read again. */
 export function isBacktrackingTooMuch(repeated: number, textLength: number): boolean {
-  return repeated > GREEDY_STEPS + STEPS_PER_CHARACTER * textLength;
+  return repeated > GREEDY_STEP_BUDGET + STEP_BUDGET_PER_CHARACTER * textLength;
 }
 
 /** Matches greedily, backtracking only to the last `%`. Returns undefined if it backtracks too much. */
@@ -70,26 +70,26 @@ function matchesGreedily(
  * Bit-parallel matching (Baeza-Yates and Gonnet). Bit n is set if the string so far matches the first n characters of
  * the pattern.
  */
-export class ParallelMatch {
+export class BitParallelMatcher {
   readonly #areEqual: CharacterEquality;
   /** The number of characters in the pattern, including `_`. */
   readonly #length: number;
   /** The bits of the positions that a `%` follows, and of those that hold `_`. */
-  readonly #staying: Int32Array;
-  readonly #any: Int32Array;
+  readonly #percentWildcardMask: Int32Array;
+  readonly #underscoreWildcardMask: Int32Array;
   readonly #bitsOfLiterals = new Map<string, number[]>();
   /** For each character of the string, the pattern positions that it matches. */
-  readonly #masks = new Map<string, Int32Array>();
+  readonly #maskByCharacter = new Map<string, Int32Array>();
   #steps = 0;
 
   constructor(elements: readonly Element[], areAlike: CharacterEquality) {
     this.#areEqual = areAlike;
-    this.#staying = new Int32Array((elements.length >> 5) + 2);
-    this.#any = new Int32Array(this.#staying.length);
+    this.#percentWildcardMask = new Int32Array((elements.length >> 5) + 2);
+    this.#underscoreWildcardMask = new Int32Array(this.#percentWildcardMask.length);
     let bit = 0;
     for (const element of elements) {
-      if (element === ANY_SEQUENCE) setBit(this.#staying, bit);
-      else if (element === ANY_CHARACTER) setBit(this.#any, ++bit);
+      if (element === ANY_SEQUENCE) setBit(this.#percentWildcardMask, bit);
+      else if (element === ANY_CHARACTER) setBit(this.#underscoreWildcardMask, ++bit);
       else if (this.#bitsOfLiterals.has(element)) this.#bitsOfLiterals.get(element)!.push(++bit);
       else this.#bitsOfLiterals.set(element, [++bit]);
     }
@@ -97,7 +97,7 @@ export class ParallelMatch {
   }
 
   fits(text: ArrayLike<string>): boolean {
-    const staying = this.#staying;
+    const staying = this.#percentWildcardMask;
     const reached = new Int32Array(staying.length);
     setBit(reached, 0);
     // Words before the last `%` reached no longer matter, and words after `last` are zero.
@@ -106,7 +106,7 @@ export class ParallelMatch {
     for (let at = 0; at < text.length; at++) {
       const mask = this.#maskOf(text[at]!);
       this.#steps += last - first;
-      if (this.#steps > PARALLEL_STEPS + STEPS_PER_CHARACTER * at) throw sqlErrors.regexpTimeOut();
+      if (this.#steps > BIT_PARALLEL_STEP_BUDGET + STEP_BUDGET_PER_CHARACTER * at) throw sqlErrors.regexpTimeOut();
       for (let word = first, carry = 0; word <= last + 1; word++) {
         const bits = reached[word]!;
         const stayed = bits & staying[word]!;
@@ -120,16 +120,16 @@ export class ParallelMatch {
   }
 
   #maskOf(character: string): Int32Array {
-    let mask = this.#masks.get(character);
+    let mask = this.#maskByCharacter.get(character);
     if (mask !== undefined) return mask;
-    mask = this.#any.slice();
+    mask = this.#underscoreWildcardMask.slice();
     for (const [literal, bits] of this.#bitsOfLiterals) {
       if (!this.#areEqual(literal, character)) continue;
       for (const bit of bits) setBit(mask, bit);
       this.#steps += bits.length;
     }
-    this.#steps += STEPS_PER_COMPARISON * this.#bitsOfLiterals.size + STEPS_PER_WORD * (mask.length + 32);
-    this.#masks.set(character, mask);
+    this.#steps += STEPS_PER_COMPARISON * this.#bitsOfLiterals.size + COST_PER_BITMASK_WORD * (mask.length + 32);
+    this.#maskByCharacter.set(character, mask);
     return mask;
   }
 }

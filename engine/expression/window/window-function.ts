@@ -4,7 +4,7 @@
  */
 
 import { sqlErrors } from '../../errors/sql-errors.ts';
-import { declaredType, type FieldType } from '../../types/field-type.ts';
+import { type FieldType, withoutComputedScale } from '../../types/field-type.ts';
 import {
   type AggregateDescriptor,
   type AggregateOptions,
@@ -49,16 +49,16 @@ export function resolveWindowFunction(
   if (isAggregateName(name)) {
     const resolved = resolveAggregate(name, args, aggregateOptions, options);
     // MySQL keeps the results of window functions in a temporary table, which rounds an average.
-    const aggregate = { ...resolved, type: declaredType(resolved.type) };
+    const aggregate = { ...resolved, type: withoutComputedScale(resolved.type) };
     return { name: aggregate.name, args: aggregate.args, type: aggregate.type, aggregate };
   }
   const counts = ARGUMENT_COUNTS[name];
   if (counts === undefined) throw sqlErrors.spDoesNotExist('FUNCTION', name);
   if (args.length < counts[0] || args.length > counts[1]) throw sqlErrors.wrongParamcountToNativeFct(name);
-  return { name, ...shapeOf(name, args, options), aggregate: undefined };
+  return { name, ...resolveSignature(name, args, options), aggregate: undefined };
 }
 
-function shapeOf(
+function resolveSignature(
   name: string,
   args: readonly Expression[],
   options: ResolveOptions,

@@ -29,8 +29,8 @@ export function parseXml(source: string): XmlNode {
 
 class XmlParser {
   readonly #source: string;
-  #at = 0;
-  #count = 0;
+  #offset = 0;
+  #nodeCount = 0;
 
   constructor(source: string) {
     this.#source = source;
@@ -38,107 +38,107 @@ class XmlParser {
 
   parse(): XmlNode {
     const source = this.#source;
-    const root = this.#node('root', '', '', undefined, 0);
+    const root = this.#createNode('root', '', '', undefined, 0);
     const open = [root];
-    while (this.#at < source.length) {
+    while (this.#offset < source.length) {
       const parent = open.at(-1) as XmlNode;
-      const start = this.#at;
+      const start = this.#offset;
       if (source.startsWith('<!--', start)) this.#skipTo('-->');
       else if (source.startsWith('<?', start)) this.#skipTo('?>');
       else if (source.startsWith('<![CDATA[', start)) {
         const end = this.#skipTo(']]>');
-        this.#text(parent, source.slice(start + 9, end), start);
+        this.#addTextNode(parent, source.slice(start + 9, end), start);
       } else if (source.startsWith('<!', start)) this.#skipTo('>');
       else if (source.startsWith('</', start)) {
         this.#skipTo('>');
         if (open.length === 1) this.#fail("'</' unexpected (END-OF-INPUT wanted)");
-        (open.pop() as XmlNode).end = this.#at;
+        (open.pop() as XmlNode).end = this.#offset;
       } else if (source[start] === '<') {
-        const element = this.#element(parent);
+        const element = this.#parseElement(parent);
         if (element.end < 0) open.push(element);
         if (open.length > MAX_DEPTH) this.#fail('elements are nested too deeply');
       } else {
         const next = source.indexOf('<', start);
-        this.#at = next < 0 ? source.length : next;
-        this.#text(parent, source.slice(start, this.#at), start);
+        this.#offset = next < 0 ? source.length : next;
+        this.#addTextNode(parent, source.slice(start, this.#offset), start);
       }
     }
     if (open.length > 1) this.#fail('unexpected END-OF-INPUT');
     return root;
   }
 
-  #node(kind: XmlNode['kind'], name: string, value: string, parent: XmlNode | undefined, start: number): XmlNode {
-    const node: XmlNode = { kind, name, value, parent, children: [], order: this.#count++, start, end: -1 };
+  #createNode(kind: XmlNode['kind'], name: string, value: string, parent: XmlNode | undefined, start: number): XmlNode {
+    const node: XmlNode = { kind, name, value, parent, children: [], order: this.#nodeCount++, start, end: -1 };
     parent?.children.push(node);
     return node;
   }
 
-  #text(parent: XmlNode, value: string, start: number): void {
-    if (value.trim() !== '') this.#node('text', '', value, parent, start).end = this.#at;
+  #addTextNode(parent: XmlNode, value: string, start: number): void {
+    if (value.trim() !== '') this.#createNode('text', '', value, parent, start).end = this.#offset;
   }
 
   /** Advances past the next `mark` and returns the offset where it begins. */
   #skipTo(mark: string): number {
-    const end = this.#source.indexOf(mark, this.#at);
+    const end = this.#source.indexOf(mark, this.#offset);
     if (end < 0) {
-      this.#at = this.#source.length;
+      this.#offset = this.#source.length;
       this.#fail('unexpected END-OF-INPUT');
     }
-    this.#at = end + mark.length;
+    this.#offset = end + mark.length;
     return end;
   }
 
-  #take(pattern: RegExp): string {
-    pattern.lastIndex = this.#at;
+  #consumeMatch(pattern: RegExp): string {
+    pattern.lastIndex = this.#offset;
     const found = pattern.exec(this.#source)?.[0] ?? '';
-    this.#at += found.length;
+    this.#offset += found.length;
     return found;
   }
 
   /** Parses a start tag with its attributes. For a self-closing tag, `end` is set. */
-  #element(parent: XmlNode): XmlNode {
-    const start = this.#at++;
-    const element = this.#node('element', this.#take(NAME), '', parent, start);
+  #parseElement(parent: XmlNode): XmlNode {
+    const start = this.#offset++;
+    const element = this.#createNode('element', this.#consumeMatch(NAME), '', parent, start);
     for (;;) {
-      this.#take(SPACE);
-      const next = this.#source[this.#at];
+      this.#consumeMatch(SPACE);
+      const next = this.#source[this.#offset];
       if (next === undefined) this.#fail('unexpected END-OF-INPUT');
       if (next === '>') {
-        this.#at++;
+        this.#offset++;
         return element;
       }
-      if (this.#source.startsWith('/>', this.#at)) {
-        this.#at += 2;
-        element.end = this.#at;
+      if (this.#source.startsWith('/>', this.#offset)) {
+        this.#offset += 2;
+        element.end = this.#offset;
         return element;
       }
-      this.#attribute(element);
+      this.#parseAttribute(element);
     }
   }
 
-  #attribute(element: XmlNode): void {
-    const start = this.#at;
-    const name = this.#take(NAME);
-    if (name === '') this.#fail(`'${this.#source[this.#at]}' unexpected (ident or '/' wanted)`);
-    this.#take(SPACE);
+  #parseAttribute(element: XmlNode): void {
+    const start = this.#offset;
+    const name = this.#consumeMatch(NAME);
+    if (name === '') this.#fail(`'${this.#source[this.#offset]}' unexpected (ident or '/' wanted)`);
+    this.#consumeMatch(SPACE);
     let value = '';
-    if (this.#source[this.#at] === '=') {
-      this.#at++;
-      this.#take(SPACE);
-      const quote = this.#source[this.#at];
+    if (this.#source[this.#offset] === '=') {
+      this.#offset++;
+      this.#consumeMatch(SPACE);
+      const quote = this.#source[this.#offset];
       if (quote === '"' || quote === "'") {
-        const from = ++this.#at;
+        const from = ++this.#offset;
         value = this.#source.slice(from, this.#skipTo(quote));
       } else {
-        value = this.#take(NAME);
+        value = this.#consumeMatch(NAME);
         if (value === '') this.#fail(`'${quote ?? 'END-OF-INPUT'}' unexpected (ident or string wanted)`);
       }
     }
-    this.#node('attribute', name, value, element, start).end = this.#at;
+    this.#createNode('attribute', name, value, element, start).end = this.#offset;
   }
 
   #fail(reason: string): never {
-    const before = this.#source.slice(0, this.#at).split('\n');
+    const before = this.#source.slice(0, this.#offset).split('\n');
     const column = (before.at(-1) as string).length + 1;
     throw new XmlError(`parse error at line ${before.length} pos ${column}: ${reason}`);
   }

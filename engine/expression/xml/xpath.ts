@@ -137,7 +137,7 @@ type Step = (nodes: Nodes) => Nodes;
 
 class XPathParser {
   readonly #source: string;
-  #at = 0;
+  #offset = 0;
   #depth = 0;
 
   constructor(source: string) {
@@ -145,61 +145,61 @@ class XPathParser {
   }
 
   parse(): XPath {
-    const path = this.#or();
+    const path = this.#parseOr();
     if (this.#peek() !== '') throw this.#error();
     return path;
   }
 
   #error(): Error {
     this.#peek();
-    return sqlErrors.xpathSyntax(this.#source.slice(this.#at));
+    return sqlErrors.xpathSyntax(this.#source.slice(this.#offset));
   }
 
   /** Skips white space and returns the next character, or '' at the end. */
   #peek(): string {
-    while (/\s/.test(this.#source[this.#at] ?? '')) this.#at++;
-    return this.#source[this.#at] ?? '';
+    while (/\s/.test(this.#source[this.#offset] ?? '')) this.#offset++;
+    return this.#source[this.#offset] ?? '';
   }
 
-  #take(text: string): boolean {
+  #tryConsume(text: string): boolean {
     this.#peek();
-    if (!this.#source.startsWith(text, this.#at)) return false;
-    if (/^[a-z]/.test(text) && /[\w-]/.test(this.#source[this.#at + text.length] ?? '')) return false;
-    this.#at += text.length;
+    if (!this.#source.startsWith(text, this.#offset)) return false;
+    if (/^[a-z]/.test(text) && /[\w-]/.test(this.#source[this.#offset + text.length] ?? '')) return false;
+    this.#offset += text.length;
     return true;
   }
 
   #expect(text: string): void {
-    if (!this.#take(text)) throw this.#error();
+    if (!this.#tryConsume(text)) throw this.#error();
   }
 
   #match(pattern: RegExp): string | undefined {
     this.#peek();
-    pattern.lastIndex = this.#at;
+    pattern.lastIndex = this.#offset;
     const found = pattern.exec(this.#source)?.[0];
-    this.#at += found?.length ?? 0;
+    this.#offset += found?.length ?? 0;
     return found;
   }
 
   /** Parses a left-associative chain: operand (operator operand)*. */
-  #chain(
+  #parseOperatorChain(
     operand: () => XPath,
     operators: readonly string[],
     apply: (operator: string, left: XPathValue, right: XPathValue) => XPathValue,
   ): XPath {
     let left = operand();
     for (;;) {
-      const operator = operators.find((one) => this.#take(one));
+      const operator = operators.find((one) => this.#tryConsume(one));
       if (operator === undefined) return left;
       const [first, second] = [left, operand()];
       left = (context) => apply(operator, first(context), second(context));
     }
   }
 
-  #or(): XPath {
+  #parseOr(): XPath {
     if (++this.#depth > MAX_DEPTH) throw this.#error();
-    const path = this.#chain(
-      () => this.#and(),
+    const path = this.#parseOperatorChain(
+      () => this.#parseAnd(),
       ['or'],
       (_operator, left, right) => truthOf(left) || truthOf(right),
     );
@@ -207,30 +207,30 @@ class XPathParser {
     return path;
   }
 
-  #and(): XPath {
-    return this.#chain(
-      () => this.#comparison(),
+  #parseAnd(): XPath {
+    return this.#parseOperatorChain(
+      () => this.#parseComparison(),
       ['and'],
       (_operator, left, right) => truthOf(left) && truthOf(right),
     );
   }
 
-  #comparison(): XPath {
-    return this.#chain(() => this.#sum(), ['!=', '<=', '>=', '=', '<', '>'], compare);
+  #parseComparison(): XPath {
+    return this.#parseOperatorChain(() => this.#parseAdditive(), ['!=', '<=', '>=', '=', '<', '>'], compare);
   }
 
-  #sum(): XPath {
-    return this.#chain(
-      () => this.#product(),
+  #parseAdditive(): XPath {
+    return this.#parseOperatorChain(
+      () => this.#parseMultiplicative(),
       ['+', '-'],
       (operator, left, right) =>
         operator === '+' ? numberOf(left) + numberOf(right) : numberOf(left) - numberOf(right),
     );
   }
 
-  #product(): XPath {
-    return this.#chain(
-      () => this.#unary(),
+  #parseMultiplicative(): XPath {
+    return this.#parseOperatorChain(
+      () => this.#parseUnary(),
       ['*', 'div', 'mod'],
       (operator, left, right) => {
         const [x, y] = [numberOf(left), numberOf(right)];
@@ -239,25 +239,25 @@ class XPathParser {
     );
   }
 
-  #unary(): XPath {
-    if (!this.#take('-')) return this.#union();
-    const operand = this.#unary();
+  #parseUnary(): XPath {
+    if (!this.#tryConsume('-')) return this.#parseUnion();
+    const operand = this.#parseUnary();
     return (context) => -numberOf(operand(context));
   }
 
-  #union(): XPath {
-    return this.#chain(
-      () => this.#primary(),
+  #parseUnion(): XPath {
+    return this.#parseOperatorChain(
+      () => this.#parsePrimary(),
       ['|'],
       (_operator, left, right) => (isNodes(left) && isNodes(right) ? inDocumentOrder([...left, ...right]) : left),
     );
   }
 
-  #primary(): XPath {
+  #parsePrimary(): XPath {
     const next = this.#peek();
     if (next === '(') {
-      this.#at++;
-      const inner = this.#or();
+      this.#offset++;
+      const inner = this.#parseOr();
       this.#expect(')');
       return inner;
     }
@@ -265,14 +265,14 @@ class XPathParser {
     if (quoted !== undefined) return () => quoted.slice(1, -1);
     const digits = this.#match(/\d+(?:\.\d*)?|\.\d+/y);
     if (digits !== undefined) return () => (digits.includes('.') ? digits : Number(digits));
-    return this.#call() ?? this.#path();
+    return this.#parseFunctionCall() ?? this.#parsePath();
   }
 
-  #call(): XPath | undefined {
-    const start = this.#at;
+  #parseFunctionCall(): XPath | undefined {
+    const start = this.#offset;
     const name = this.#match(/[a-z][a-z-]*(?=\s*\()/y);
     if (name === undefined || name === 'text' || name === 'node') {
-      this.#at = start;
+      this.#offset = start;
       return undefined;
     }
     const [min, max, call] = Object.hasOwn(FUNCTIONS, name) ? FUNCTIONS[name]! : [0, -1, undefined];
@@ -280,8 +280,8 @@ class XPathParser {
     this.#expect('(');
     const args: XPath[] = [];
     if (this.#peek() !== ')') {
-      do args.push(this.#or());
-      while (this.#take(','));
+      do args.push(this.#parseOr());
+      while (this.#tryConsume(','));
     }
     if (args.length < min || args.length > max) throw this.#error();
     this.#expect(')');
@@ -292,14 +292,14 @@ class XPathParser {
       );
   }
 
-  #path(): XPath {
+  #parsePath(): XPath {
     const steps: Step[] = [];
     const isAbsolute = this.#peek() === '/';
-    if (isAbsolute) this.#separator(steps);
-    if (!isAbsolute || /[\w*@.]/.test(this.#peek()) || steps.length > 0) this.#step(steps);
+    if (isAbsolute) this.#parseStepSeparator(steps);
+    if (!isAbsolute || /[\w*@.]/.test(this.#peek()) || steps.length > 0) this.#parseStep(steps);
     while (this.#peek() === '/') {
-      this.#separator(steps);
-      this.#step(steps);
+      this.#parseStepSeparator(steps);
+      this.#parseStep(steps);
     }
     return ({ node }) => {
       let nodes: Nodes = [isAbsolute ? rootOf(node) : node];
@@ -309,32 +309,32 @@ class XPathParser {
   }
 
   /** `//` adds a descendant-or-self step. */
-  #separator(steps: Step[]): void {
-    if (this.#take('//')) steps.push((nodes) => inDocumentOrder(nodes.flatMap(AXES['descendant-or-self']!)));
+  #parseStepSeparator(steps: Step[]): void {
+    if (this.#tryConsume('//')) steps.push((nodes) => inDocumentOrder(nodes.flatMap(AXES['descendant-or-self']!)));
     else this.#expect('/');
   }
 
-  #step(steps: Step[]): void {
-    if (this.#take('..')) {
+  #parseStep(steps: Step[]): void {
+    if (this.#tryConsume('..')) {
       steps.push((nodes) => inDocumentOrder(nodes.flatMap(AXES.parent!)));
       return;
     }
-    if (this.#take('.')) return;
+    if (this.#tryConsume('.')) return;
     // `text()` needs no step, because an element already evaluates to its text.
     if (this.#match(/text\s*\(\s*\)/y) !== undefined) return;
-    const axis = this.#axis();
+    const axis = this.#parseAxis();
     const name = this.#match(/\*|[\w:.-]+/y);
     if (name === undefined) throw this.#error();
     const predicates: XPath[] = [];
-    while (this.#take('[')) {
-      predicates.push(this.#or());
+    while (this.#tryConsume('[')) {
+      predicates.push(this.#parseOr());
       this.#expect(']');
     }
-    steps.push((nodes) => inDocumentOrder(nodes.flatMap((node) => chosen(axis(node), name, predicates))));
+    steps.push((nodes) => inDocumentOrder(nodes.flatMap((node) => filterNodes(axis(node), name, predicates))));
   }
 
-  #axis(): (node: XmlNode) => Nodes {
-    if (this.#take('@')) return AXES.attribute!;
+  #parseAxis(): (node: XmlNode) => Nodes {
+    if (this.#tryConsume('@')) return AXES.attribute!;
     const name = this.#match(/[a-z-]+(?=\s*::)/y);
     if (name === undefined) return AXES.child!;
     if (!Object.hasOwn(AXES, name)) throw this.#error();
@@ -349,7 +349,7 @@ function rootOf(node: XmlNode): XmlNode {
   return root;
 }
 
-function chosen(candidates: Nodes, name: string, predicates: readonly XPath[]): Nodes {
+function filterNodes(candidates: Nodes, name: string, predicates: readonly XPath[]): Nodes {
   let nodes = candidates.filter((node) => node.kind !== 'root' && (name === '*' || node.name === name));
   for (const predicate of predicates) {
     const size = nodes.length;

@@ -5,19 +5,19 @@
  */
 
 import type { RegionId, StoreId } from '../../../base/index.ts';
-import { leaderWork } from '../../cluster/hot-regions.ts';
+import { leaderOnlyLoad } from '../../cluster/hot-regions.ts';
 import type { RegionInfo } from '../../cluster/region-info.ts';
 import type { ClusterView } from '../cluster-view.ts';
 import { possibleLeaders } from '../possible-leaders.ts';
 import { cpuOf, headroomCpuLimit } from '../saturation.ts';
 
-type Group = readonly RegionInfo[];
+type RegionsCommittedTogether = readonly RegionInfo[];
 
 /** Returns the store for each region of the groups that are on one store already, or for which one has room. */
 export function placeCommitGroups(view: ClusterView): ReadonlyMap<RegionId, StoreId> {
   const places = new Map<RegionId, StoreId>();
   const projected = new Map<StoreId, number>();
-  for (const group of groupsOf(view)) {
+  for (const group of findCommitGroups(view)) {
     // A local call saves more than a shared message, so the clients of nodes take precedence.
     if (group.some(({ region }) => view.activities?.isUsedOnAnyNode(region.regionId))) continue;
     const [to, members] = bestStore(view, group) ?? [];
@@ -32,7 +32,7 @@ export function placeCommitGroups(view: ClusterView): ReadonlyMap<RegionId, Stor
   return places;
 }
 
-function* groupsOf({ activities, regions }: ClusterView): Generator<Group> {
+function* findCommitGroups({ activities, regions }: ClusterView): Generator<RegionsCommittedTogether> {
   const partners = new Map<RegionInfo, Set<RegionInfo>>();
   for (const { last } of activities?.recent.values() ?? []) {
     for (const { regionId, primary } of last.commitLinks) {
@@ -53,7 +53,10 @@ function* groupsOf({ activities, regions }: ClusterView): Generator<Group> {
 }
 
 /** Returns the store that can lead the most regions of the group, with those regions. Fewer transfers break a tie. */
-function bestStore(view: ClusterView, group: Group): readonly [StoreId, Group] | undefined {
+function bestStore(
+  view: ClusterView,
+  group: RegionsCommittedTogether,
+): readonly [StoreId, RegionsCommittedTogether] | undefined {
   const candidates = new Map<StoreId, { readonly members: RegionInfo[]; led: number }>();
   for (const info of group) {
     // A follower that lags for a moment must not send the whole group to another store.
@@ -71,7 +74,7 @@ function bestStore(view: ClusterView, group: Group): readonly [StoreId, Group] |
 }
 
 /** Estimates the fraction of a core that the leaders use, from their share of the load of their present stores. */
-function cpuOfLeaders(view: ClusterView, group: Group): number {
+function cpuOfLeaders(view: ClusterView, group: RegionsCommittedTogether): number {
   const { hot, regions } = view;
   let sum = 0;
   for (const { region, leader } of group) {
@@ -80,7 +83,7 @@ function cpuOfLeaders(view: ClusterView, group: Group): number {
     const share =
       hot === undefined || heat === undefined
         ? 1 / Math.max(1, regions.loadOf(leader.storeId).leaderCount)
-        : leaderWork(heat) / Math.max(1, hot.loadOf(leader.storeId));
+        : leaderOnlyLoad(heat) / Math.max(1, hot.loadOf(leader.storeId));
     sum += share * (cpuOf(view, leader.storeId)?.busy ?? 1);
   }
   return sum;

@@ -3,18 +3,18 @@
 import type { StoreId } from '../../../base/index.ts';
 import type { RegionInfo } from '../../cluster/region-info.ts';
 import type { ClusterView } from '../cluster-view.ts';
-import type { ExplainContext, Reason } from '../explain-region.ts';
+import type { ExplainContext, SchedulingReason } from '../explain-region.ts';
 import { type AffinityObstacle, affinityObstacle } from '../schedulers/leader-affinity.ts';
 import { durationText } from '../settings.ts';
 import { whyAffinityIsOff } from './leader-homes.ts';
 
-const CAUSES = {
+const LEADER_MOVE_CAUSE_MESSAGES = {
   clients: 'the clients of that node use it',
   commits: 'it commits together with regions that are led there',
   unreported: 'that store has sent no heartbeat to this PD leader yet',
 } as const;
 
-const OBSTACLES: Readonly<Record<Exclude<AffinityObstacle, 'cooldown'>, string>> = {
+const AFFINITY_OBSTACLE_MESSAGES: Readonly<Record<Exclude<AffinityObstacle, 'cooldown'>, string>> = {
   unfit: 'that store gets no leaders now',
   'no-room': 'that store is too busy with the requests of other processes',
   replica: 'its replica there lags behind, or the placement rules do not let it lead',
@@ -22,11 +22,11 @@ const OBSTACLES: Readonly<Record<Exclude<AffinityObstacle, 'cooldown'>, string>>
   'split-lately': 'it has just been split',
 };
 
-function singleReason(verdict: Reason['verdict'], text: string): readonly Reason[] {
+function singleReason(verdict: SchedulingReason['verdict'], text: string): readonly SchedulingReason[] {
   return [{ about: 'leader', verdict, text }];
 }
 
-export function explainAffinity({ view, operators }: ExplainContext, info: RegionInfo): readonly Reason[] {
+export function explainAffinity({ view, operators }: ExplainContext, info: RegionInfo): readonly SchedulingReason[] {
   const { homes, config, nowMs } = view;
   if (homes === undefined) return [];
   const home = homes.homeOf(info.region.regionId);
@@ -34,20 +34,20 @@ export function explainAffinity({ view, operators }: ExplainContext, info: Regio
     const hold = homes.holdOn(view, info);
     return hold === undefined
       ? []
-      : singleReason('fine', `stays on store ${info.leader?.storeId}, because ${CAUSES[hold]}`);
+      : singleReason('fine', `stays on store ${info.leader?.storeId}, because ${LEADER_MOVE_CAUSE_MESSAGES[hold]}`);
   }
-  const wish = `belongs on store ${home.storeId}, because ${CAUSES[home.affinity]}`;
+  const wish = `belongs on store ${home.storeId}, because ${LEADER_MOVE_CAUSE_MESSAGES[home.affinity]}`;
   const off = whyAffinityIsOff(config);
   if (off !== undefined) return singleReason('forbidden', `${wish}, but ${off}`);
   const obstacle = affinityObstacle(view, operators, info, home);
   if (obstacle === undefined) return singleReason('next', wish);
-  if (obstacle !== 'cooldown') return singleReason('waiting', `${wish}, but ${OBSTACLES[obstacle]}`);
+  if (obstacle !== 'cooldown') return singleReason('waiting', `${wish}, but ${AFFINITY_OBSTACLE_MESSAGES[obstacle]}`);
   const left = durationText(homes.cooldownMs(info.region.regionId, home.affinity, nowMs));
   return singleReason('waiting', `${wish}, but it was placed recently and stays for another ${left}`);
 }
 
 /** Returns no reasons for a store that is not part of a node. */
-export function demandOfStore({ activities, homes }: ClusterView, storeId: StoreId): readonly Reason[] {
+export function explainClientDemand({ activities, homes }: ClusterView, storeId: StoreId): readonly SchedulingReason[] {
   const last = activities?.recent.get(storeId)?.last;
   if (last === undefined || last.gatewayRequests === 0) return [];
   const rate = `its node makes ${Math.round((1000 * last.gatewayRequests) / last.intervalMs)} requests a second`;

@@ -31,9 +31,9 @@ export type MoveCause = keyof typeof COOLDOWN_MS;
 /** Claims last until the node's next report is overdue. */
 const DEMAND_TTL_MS = 12_000;
 /** The interval at which commit groups are placed, in which every store reports once. */
-const ROUND_MS = 10_000;
+const GROUP_PLACEMENT_INTERVAL_MS = 10_000;
 /** A group's leaders stay together for this long after their last commits. */
-const GROUP_HOLD_MS = 600_000;
+const LEADER_COLOCATION_TTL_MS = 600_000;
 /** A region that is forgotten may be moved earlier. */
 const MAX_REGIONS = 100_000;
 
@@ -47,11 +47,15 @@ export function whyAffinityIsOff({ pausedSchedulers, leaderScheduleLimit }: Sche
 export class LeaderPreferences {
   readonly #demandByStore = new Map<StoreId, LeaderDemand & { readonly atMs: number }>();
   /** The store of each region's commit group, and the round that last chose it. */
-  readonly #groups = new LruCache<RegionId, { readonly storeId: StoreId; readonly atMs: number }>(MAX_REGIONS);
+  readonly #commitGroupStores = new LruCache<RegionId, { readonly storeId: StoreId; readonly atMs: number }>(
+    MAX_REGIONS,
+  );
   /** The regions for which the last two rounds chose the same store. */
-  readonly #gathering = new Map<RegionId, StoreId>();
-  readonly #moves = new LruCache<RegionId, { readonly cause: MoveCause; readonly atMs: number }>(MAX_REGIONS);
-  #roundAtMs = Number.NEGATIVE_INFINITY;
+  readonly #colocationTargets = new Map<RegionId, StoreId>();
+  readonly #recentLeaderMoves = new LruCache<RegionId, { readonly cause: MoveCause; readonly atMs: number }>(
+    MAX_REGIONS,
+  );
+  #lastGroupPlacementMs = Number.NEGATIVE_INFINITY;
 
   claimed(storeId: StoreId, claims: LeaderDemand, atMs: number): void {
     if (claims.regions.size === 0) this.#demandByStore.delete(storeId);
@@ -59,21 +63,22 @@ export class LeaderPreferences {
   }
 
   moved(regionId: RegionId, cause: MoveCause, atMs: number): void {
-    this.#moves.set(regionId, { cause, atMs });
+    this.#recentLeaderMoves.set(regionId, { cause, atMs });
   }
 
   tick(view: ClusterView): void {
     const { nowMs } = view;
     for (const [storeId, { atMs }] of this.#demandByStore)
       if (nowMs - atMs > DEMAND_TTL_MS) this.#demandByStore.delete(storeId);
-    if (nowMs - this.#roundAtMs < ROUND_MS) return;
-    this.#gathering.clear();
+    if (nowMs - this.#lastGroupPlacementMs < GROUP_PLACEMENT_INTERVAL_MS) return;
+    this.#colocationTargets.clear();
     for (const [regionId, storeId] of placeCommitGroups(view)) {
-      const known = this.#groups.get(regionId);
-      if (known?.storeId === storeId && known.atMs === this.#roundAtMs) this.#gathering.set(regionId, storeId);
-      this.#groups.set(regionId, { storeId, atMs: nowMs });
+      const known = this.#commitGroupStores.get(regionId);
+      if (known?.storeId === storeId && known.atMs === this.#lastGroupPlacementMs)
+        this.#colocationTargets.set(regionId, storeId);
+      this.#commitGroupStores.set(regionId, { storeId, atMs: nowMs });
     }
-    this.#roundAtMs = nowMs;
+    this.#lastGroupPlacementMs = nowMs;
   }
 
   /** The node that makes most requests of the cluster. */
@@ -93,19 +98,19 @@ export class LeaderPreferences {
   /** Yields the regions that have a home under the present load. */
   *regions(): Generator<RegionId> {
     for (const { regions } of this.#demandByStore.values()) yield* regions.keys();
-    yield* this.#gathering.keys();
+    yield* this.#colocationTargets.keys();
   }
 
   homeOf(regionId: RegionId): PreferredStore | undefined {
     const claim = this.claimOn(regionId);
     if (claim !== undefined) return { storeId: claim.storeId, affinity: 'clients' };
-    const storeId = this.#gathering.get(regionId);
+    const storeId = this.#colocationTargets.get(regionId);
     return storeId === undefined ? undefined : { storeId, affinity: 'commits' };
   }
 
   /** Returns the time until the leader may move to its home, or 0. */
   cooldownMs(regionId: RegionId, affinity: Affinity, nowMs: number): number {
-    const move = this.#moves.entries.get(regionId);
+    const move = this.#recentLeaderMoves.entries.get(regionId);
     return move === undefined ? 0 : Math.max(0, move.atMs + COOLDOWN_MS[move.cause][affinity] - nowMs);
   }
 
@@ -116,7 +121,7 @@ export class LeaderPreferences {
     const { storeId } = store.store;
     if (store.heartbeat === undefined) return mayLead(view, store) ? 'unreported' : undefined;
     if (view.activities?.isUsedOn(storeId, regionId) === true) return 'clients';
-    const group = this.#groups.entries.get(regionId);
-    return group?.storeId === storeId && view.nowMs - group.atMs < GROUP_HOLD_MS ? 'commits' : undefined;
+    const group = this.#commitGroupStores.entries.get(regionId);
+    return group?.storeId === storeId && view.nowMs - group.atMs < LEADER_COLOCATION_TTL_MS ? 'commits' : undefined;
   }
 }

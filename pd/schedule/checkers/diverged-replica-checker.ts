@@ -3,7 +3,7 @@
  * replica is removed first, so that it can be rebuilt on the same store if there is no other.
  */
 
-import { isFutureVoter, isPeerHealthy, type RegionInfo } from '../../cluster/region-info.ts';
+import { isPeerHealthy, isVoterInNewConfig, type RegionInfo } from '../../cluster/region-info.ts';
 import type { ClusterView } from '../cluster-view.ts';
 import { planMembership } from '../membership-plan.ts';
 import type { OperatorPlan } from '../operator.ts';
@@ -16,11 +16,11 @@ export function checkDivergedReplicas(view: ClusterView, info: RegionInfo): Oper
   const diverged = peers.find((peer) => isDiverged(view, peer));
   if (diverged === undefined) return undefined;
   const staying = peers.filter((peer) => peer !== diverged);
-  const voters = staying.filter(isFutureVoter);
+  const voters = staying.filter(isVoterInNewConfig);
   const sound = voters.filter(
     (peer) => isPeerHealthy(info, peer) && !isMissing(view, peer.storeId) && !isDiverged(view, peer),
   );
-  if (2 * sound.length <= peers.filter(isFutureVoter).length) return undefined;
+  if (2 * sound.length <= peers.filter(isVoterInNewConfig).length) return undefined;
   const learners = staying.filter(({ role }) => role === 'learner');
   const leaderStore = info.leader?.peerId === diverged.peerId ? sound[0]?.storeId : undefined;
   const steps = planMembership(info, { voters, learners, leaderStore });

@@ -27,7 +27,7 @@ const NO_SPLITS: RecentSplits = new Map();
  * Plans a merge across a boundary that lies in dropped data. The split that made it no longer serves a purpose, so it does
  * not matter how recent it is.
  */
-export function checkDroppedMerge(
+export function checkDroppedRangeMerge(
   view: ClusterView,
   info: RegionInfo,
   operators: OperatorController,

@@ -5,18 +5,18 @@
  */
 
 import type { StoreId } from '../../../base/index.ts';
-import { isFutureVoter, isHealthy, isPeerHealthy, type RegionInfo } from '../../cluster/region-info.ts';
+import { isHealthy, isPeerHealthy, isVoterInNewConfig, type RegionInfo } from '../../cluster/region-info.ts';
 import type { PeerDescriptor } from '../../protocol/meta.ts';
 import { type ClusterView, mayLead } from '../cluster-view.ts';
 import { type MembershipGoal, planMembership } from '../membership-plan.ts';
 import type { OperatorPlan } from '../operator.ts';
 import type { OperatorController } from '../operator-controller.ts';
-import { bestTarget } from '../placement.ts';
+import { bestTargetStore } from '../placement.ts';
 import { whyReplaced } from '../replaced-peers.ts';
-import { fitPeers, fitRegion, misfitsWithLeader, type RegionFit, type RuleFit } from '../rules/fit.ts';
-import { isolationOf, locationLabelsOf, locationText, storesToIsolateFrom } from '../rules/isolation.ts';
+import { fitPeers, fitRegion, type RegionFit, type RuleFit, roleMismatchesWithLeader } from '../rules/fit.ts';
+import { isolationScore, locationLabelsOf, locationText, storesToIsolateFrom } from '../rules/isolation.ts';
 import { labelOf, type PlacementRule } from '../rules/placement-rule.ts';
-import { Scores } from '../scores.ts';
+import { StoreBalanceScores } from '../scores.ts';
 import { asVoter } from '../step.ts';
 
 /** Returns the next operator for the region, or undefined if it satisfies its rules or nothing can be done now. */
@@ -26,21 +26,21 @@ export function checkRules(
   operators: OperatorController,
 ): OperatorPlan | undefined {
   const fit = fitBestPeersFirst(view, info, operators);
-  const change = new Members(view, info, operators).settle(fit);
+  const change = new DesiredPeersBuilder(view, info, operators).settle(fit);
   // A learner that will become a voter is still catching up.
   if (change === undefined) return undefined;
   const { goal, description } = change;
   if (description !== undefined) {
-    return planned(info, description, { ...goal, leaderStore: bestLeader(view, info, goal) });
+    return planForMembershipGoal(info, description, { ...goal, leaderStore: bestLeader(view, info, goal) });
   }
   const leaderStore = bestLeader(view, info, goal);
   if (leaderStore !== undefined && leaderStore !== info.leader?.storeId) {
-    return planned(info, 'fix-leader-role', { ...goal, leaderStore });
+    return planForMembershipGoal(info, 'fix-leader-role', { ...goal, leaderStore });
   }
   return isHealthy(info) ? improveIsolation(view, info, operators, fit) : undefined;
 }
 
-function planned(info: RegionInfo, description: string, goal: MembershipGoal): OperatorPlan | undefined {
+function planForMembershipGoal(info: RegionInfo, description: string, goal: MembershipGoal): OperatorPlan | undefined {
   const steps = planMembership(info, goal);
   if (steps === undefined || steps.length === 0) return undefined;
   return { regionId: info.region.regionId, kind: 'replica', description, steps };
@@ -54,7 +54,7 @@ function fitBestPeersFirst(view: ClusterView, info: RegionInfo, operators: Opera
   const { peers, range } = info.region;
   const wanted = view.rules.rulesOf(range).reduce((sum, { count }) => sum + count, 0);
   if (peers.length <= wanted) return fitRegion(view, info);
-  const scores = new Scores(view, operators);
+  const scores = new StoreBalanceScores(view, operators);
   const badness = (peer: PeerDescriptor): readonly [number, number] => {
     const store = view.stores.get(peer.storeId);
     const isLeader = peer.peerId === info.leader?.peerId;
@@ -72,25 +72,25 @@ function fitBestPeersFirst(view: ClusterView, info: RegionInfo, operators: Opera
 
 /* ------------------------------------------------------------------ members */
 
-interface Change {
+interface MembershipChange {
   readonly goal: MembershipGoal;
   /** Undefined if no membership change is needed. */
   readonly description: string | undefined;
 }
 
 /** Computes the peers that the region should have. */
-class Members {
+class DesiredPeersBuilder {
   readonly #view: ClusterView;
   readonly #info: RegionInfo;
   readonly #operators: OperatorController;
   readonly #voters: PeerDescriptor[] = [];
   readonly #learners: PeerDescriptor[] = [];
   /** The peers that stay, including those whose rule has not been processed yet. */
-  #unsettled: readonly PeerDescriptor[] = [];
+  #retainedPeers: readonly PeerDescriptor[] = [];
   /** The number of voters that the rules require but no store can take now. */
   #missingVoters = 0;
   #newPeerCount = 0;
-  #replaced: 'down' | 'offline' | undefined;
+  #replacementReason: 'down' | 'offline' | undefined;
 
   constructor(view: ClusterView, info: RegionInfo, operators: OperatorController) {
     this.#view = view;
@@ -99,21 +99,21 @@ class Members {
   }
 
   /** Returns undefined while a learner that should be promoted has not caught up. */
-  settle({ fits, orphans }: RegionFit): Change | undefined {
-    this.#unsettled = fits
+  settle({ fits, orphans }: RegionFit): MembershipChange | undefined {
+    this.#retainedPeers = fits
       .flatMap(({ peers }) => peers)
       .filter((peer) => whyReplaced(this.#view, this.#info, peer) === undefined);
-    for (const fit of fits) this.#settleRule(fit);
-    const stays = this.#standIns(orphans);
+    for (const fit of fits) this.#choosePeersForRule(fit);
+    const stays = this.#orphanVotersToKeep(orphans);
     this.#voters.push(...stays);
     const rising = this.#voters.filter(({ role, storeId }) => role === 'learner' && !this.#isNew(storeId));
     if (rising.some((peer) => !isPeerHealthy(this.#info, peer))) return undefined;
     const goal = { voters: this.#voters.map(asVoter), learners: this.#learners };
     const leaving = orphans.filter((peer) => !stays.includes(peer));
-    return { goal, description: this.#describe(leaving, rising) };
+    return { goal, description: this.#describeChange(leaving, rising) };
   }
 
-  #settleRule({ rule, peers }: RuleFit): void {
+  #choosePeersForRule({ rule, peers }: RuleFit): void {
     const { role, count } = rule;
     const members = role === 'learner' ? this.#learners : this.#voters;
     const reasons = new Map(peers.map((peer) => [peer, whyReplaced(this.#view, this.#info, peer)]));
@@ -127,7 +127,7 @@ class Members {
         members.push(newcomer);
         siblings.push(newcomer.storeId);
         const replaced = leaving.pop();
-        if (replaced !== undefined) this.#replaced = reasons.get(replaced);
+        if (replaced !== undefined) this.#replacementReason = reasons.get(replaced);
         continue;
       }
       // Without a replacement, keep the peer even though its store is down or offline.
@@ -138,10 +138,10 @@ class Members {
   }
 
   #newPeer(rule: PlacementRule, siblings: readonly StoreId[]): PeerDescriptor | undefined {
-    const settled = new Set([...this.#voters, ...this.#learners, ...this.#unsettled]);
+    const settled = new Set([...this.#voters, ...this.#learners, ...this.#retainedPeers]);
     const taken = [...settled].map(({ storeId }) => storeId);
     const others = storesToIsolateFrom(rule.role !== 'learner', [...settled]);
-    const storeId = bestTarget(this.#view, this.#info, this.#operators, { rule, taken, others, siblings });
+    const storeId = bestTargetStore(this.#view, this.#info, this.#operators, { rule, taken, others, siblings });
     const peerId = storeId === undefined ? undefined : this.#view.takePeerId();
     if (storeId === undefined || peerId === undefined) return undefined;
     this.#newPeerCount++;
@@ -149,11 +149,11 @@ class Members {
   }
 
   /** Returns the orphan voters that are kept to make up for missing voters. */
-  #standIns(orphans: readonly PeerDescriptor[]): readonly PeerDescriptor[] {
+  #orphanVotersToKeep(orphans: readonly PeerDescriptor[]): readonly PeerDescriptor[] {
     const worth = (peer: PeerDescriptor): number =>
       Number(whyReplaced(this.#view, this.#info, peer) !== undefined) * 2 + Number(!isPeerHealthy(this.#info, peer));
     return orphans
-      .filter(isFutureVoter)
+      .filter(isVoterInNewConfig)
       .sort((a, b) => worth(a) - worth(b))
       .slice(0, this.#missingVoters);
   }
@@ -162,19 +162,19 @@ class Members {
     return !this.#info.region.peers.some((peer) => peer.storeId === storeId);
   }
 
-  #describe(leaving: readonly PeerDescriptor[], rising: readonly PeerDescriptor[]): string | undefined {
+  #describeChange(leaving: readonly PeerDescriptor[], rising: readonly PeerDescriptor[]): string | undefined {
     if (this.#newPeerCount > 0) {
-      if (this.#replaced !== undefined) return `replace-${this.#replaced}-replica`;
-      return leaving.some(isFutureVoter) ? 'move-misplaced-replica' : 'make-up-replica';
+      if (this.#replacementReason !== undefined) return `replace-${this.#replacementReason}-replica`;
+      return leaving.some(isVoterInNewConfig) ? 'move-misplaced-replica' : 'make-up-replica';
     }
     if (rising.length > 0) return 'promote-learner';
     const [first] = leaving;
     if (first !== undefined) {
       const reason = whyReplaced(this.#view, this.#info, first);
-      if (!isFutureVoter(first)) return 'remove-orphan-peer';
+      if (!isVoterInNewConfig(first)) return 'remove-orphan-peer';
       return reason === undefined ? 'remove-extra-replica' : `remove-extra-${reason}-replica`;
     }
-    return this.#learners.some(isFutureVoter) ? 'demote-voter' : undefined;
+    return this.#learners.some(isVoterInNewConfig) ? 'demote-voter' : undefined;
   }
 }
 
@@ -194,7 +194,7 @@ function bestLeader(view: ClusterView, info: RegionInfo, goal: MembershipGoal): 
     const store = view.stores.get(peer.storeId);
     const isAble = store !== undefined && mayLead(view, store) && isPeerHealthy(info, peer);
     if (!isAble && !isLeader(peer)) continue;
-    const misfits = misfitsWithLeader(view, after, peer);
+    const misfits = roleMismatchesWithLeader(view, after, peer);
     if (best === undefined || misfits < best.misfits) best = { storeId: peer.storeId, misfits };
     if (misfits === 0) break;
   }
@@ -204,9 +204,9 @@ function bestLeader(view: ClusterView, info: RegionInfo, goal: MembershipGoal): 
 /* ------------------------------------------------------------------ isolation */
 
 /** Caches the combinations of replica locations that cannot be improved. The cache is valid for one set of stores. */
-const settledPlaces = new WeakMap<ClusterView['stores'], Set<string>>();
+const optimalPlacementCache = new WeakMap<ClusterView['stores'], Set<string>>();
 
-interface Placed {
+interface PeerPlacement {
   readonly peer: PeerDescriptor;
   readonly fit: RuleFit;
 }
@@ -222,21 +222,21 @@ function improveIsolation(
   if (fits.every(({ rule }) => locationLabelsOf(view, rule).length === 0)) return undefined;
   const placed = fits.flatMap((fit) => fit.peers.map((peer) => ({ peer, fit })));
   if (placed.length < 2 || areWellIsolated(view, placed)) return undefined;
-  const known = settledPlaces.get(view.stores) ?? new Set<string>();
-  settledPlaces.set(view.stores, known);
+  const known = optimalPlacementCache.get(view.stores) ?? new Set<string>();
+  optimalPlacementCache.set(view.stores, known);
   const places = placed.map(({ peer, fit: { rule } }) => {
     const store = view.stores.get(peer.storeId);
     return `${rule.groupId}\n${rule.id}\n${store === undefined ? '' : locationText(store, locationLabelsOf(view, rule))}`;
   });
   const text = places.sort().join('\n\n');
   if (known.has(text)) return undefined;
-  const plan = moveNearest(view, info, operators, placed);
+  const plan = moveLeastIsolatedPeer(view, info, operators, placed);
   if (plan === undefined) known.add(text);
   return plan;
 }
 
 /** Returns whether all replicas differ in the top-level location label, which is the best possible isolation. */
-function areWellIsolated(view: ClusterView, placed: readonly Placed[]): boolean {
+function areWellIsolated(view: ClusterView, placed: readonly PeerPlacement[]): boolean {
   const values = new Set(
     placed.map(({ peer, fit }) => {
       const [widest = ''] = locationLabelsOf(view, fit.rule);
@@ -246,45 +246,49 @@ function areWellIsolated(view: ClusterView, placed: readonly Placed[]): boolean 
   return values.size === placed.length && !values.has('');
 }
 
-function moveNearest(
+function moveLeastIsolatedPeer(
   view: ClusterView,
   info: RegionInfo,
   operators: OperatorController,
-  placed: readonly Placed[],
+  placed: readonly PeerPlacement[],
 ): OperatorPlan | undefined {
   const peers = placed.map(({ peer }) => peer);
-  const isolation = ({ fit }: Placed, storeId: StoreId, others: readonly StoreId[]): number =>
-    isolationOf(view.stores, locationLabelsOf(view, fit.rule), storeId, others);
+  const isolation = ({ fit }: PeerPlacement, storeId: StoreId, others: readonly StoreId[]): number =>
+    isolationScore(view.stores, locationLabelsOf(view, fit.rule), storeId, others);
   // Start with the least isolated replica. Among equals, prefer one that is not the leader.
   const nearest = placed
     .map((one) => ({
       one,
-      isolation: isolation(one, one.peer.storeId, storesToIsolateFrom(isFutureVoter(one.peer), peers)),
+      isolation: isolation(one, one.peer.storeId, storesToIsolateFrom(isVoterInNewConfig(one.peer), peers)),
       leads: Number(one.peer.peerId === info.leader?.peerId),
     }))
     .sort((a, b) => a.isolation - b.isolation || a.leads - b.leads);
   for (const { one } of nearest) {
     const { peer, fit } = one;
     if (!operators.admitsStore('remove', peer.storeId, view)) continue;
-    const others = storesToIsolateFrom(isFutureVoter(peer), peers).filter((storeId) => storeId !== peer.storeId);
+    const others = storesToIsolateFrom(isVoterInNewConfig(peer), peers).filter((storeId) => storeId !== peer.storeId);
     const siblings = fit.peers.map(({ storeId }) => storeId).filter((storeId) => storeId !== peer.storeId);
-    const to = bestTarget(view, info, operators, { rule: fit.rule, others, siblings });
+    const to = bestTargetStore(view, info, operators, { rule: fit.rule, others, siblings });
     if (to === undefined || isolation(one, to, others) <= isolation(one, peer.storeId, others)) continue;
     const peerId = view.takePeerId();
     if (peerId === undefined) return undefined;
-    return planned(info, 'move-to-better-location', movedGoal(view, info, peer, { ...peer, peerId, storeId: to }));
+    return planForMembershipGoal(
+      info,
+      'move-to-better-location',
+      membershipAfterMove(view, info, peer, { ...peer, peerId, storeId: to }),
+    );
   }
   return undefined;
 }
 
 /** Returns the membership after replacing peer `from` with `to`, with the leader that the rules prefer. */
-export function movedGoal(
+export function membershipAfterMove(
   view: ClusterView,
   info: RegionInfo,
   from: PeerDescriptor,
   to: PeerDescriptor,
 ): MembershipGoal {
   const peers = info.region.peers.map((peer) => (peer.peerId === from.peerId ? to : peer));
-  const goal = { voters: peers.filter(isFutureVoter), learners: peers.filter(({ role }) => role === 'learner') };
+  const goal = { voters: peers.filter(isVoterInNewConfig), learners: peers.filter(({ role }) => role === 'learner') };
   return { ...goal, leaderStore: bestLeader(view, info, goal) };
 }

@@ -5,11 +5,11 @@
  */
 
 import type { StoreId } from '../../../base/index.ts';
-import { isFutureVoter, type RegionInfo } from '../../cluster/region-info.ts';
+import { isVoterInNewConfig, type RegionInfo } from '../../cluster/region-info.ts';
 import type { PeerDescriptor } from '../../protocol/meta.ts';
 import type { ClusterView } from '../cluster-view.ts';
 import { whyReplaced } from '../replaced-peers.ts';
-import { isolationOf, locationLabelsOf, storesToIsolateFrom } from './isolation.ts';
+import { isolationScore, locationLabelsOf, storesToIsolateFrom } from './isolation.ts';
 import { admitsStore, type PlacementRule } from './placement-rule.ts';
 
 export interface RuleFit {
@@ -29,13 +29,13 @@ export interface RegionFit {
 /** Costs are compared from left to right. Lower is better. */
 type Cost = readonly [missing: number, leaving: number, misfits: number, nearness: number];
 
-interface Found {
+interface PeerAssignment {
   readonly fits: readonly RuleFit[];
   readonly cost: Cost;
 }
 
 /** The maximum number of assignments tried, which covers all of them for regions with up to seven replicas. */
-const MAX_TRIES = 3000;
+const MAX_ASSIGNMENTS_TRIED = 3000;
 
 /** Caches fits, because checkers and schedulers request the same ones repeatedly. */
 const fitCache = new WeakMap<ClusterView['stores'], WeakMap<RegionInfo, RegionFit>>();
@@ -52,12 +52,17 @@ export function fitRegion(view: ClusterView, info: RegionInfo): RegionFit {
 export function fitPeers(view: ClusterView, info: RegionInfo, peers: readonly PeerDescriptor[]): RegionFit {
   const rules = view.rules.rulesOf(info.region.range);
   const [only] = rules;
-  if (only !== undefined && isPlain(rules) && peers.length <= only.count && peers.every(isFutureVoter)) {
+  if (
+    only !== undefined &&
+    isSingleUnconstrainedRule(rules) &&
+    peers.length <= only.count &&
+    peers.every(isVoterInNewConfig)
+  ) {
     return { fits: [{ rule: only, peers }], orphans: [], misfits: 0 };
   }
   // Assign learner rules last, so that a voter is not demoted while another rule needs it.
   const ordered = [...rules].sort((a, b) => Number(a.role === 'learner') - Number(b.role === 'learner'));
-  const { fits, cost } = new Search(view, info, ordered).best(peers);
+  const { fits, cost } = new PeerAssignmentSearch(view, info, ordered).best(peers);
   const taken = new Set(fits.flatMap((fit) => fit.peers));
   return {
     fits: rules.flatMap((rule) => fits.filter((fit) => fit.rule === rule)),
@@ -67,19 +72,19 @@ export function fitPeers(view: ClusterView, info: RegionInfo, peers: readonly Pe
 }
 
 /** Returns whether there is just one rule, for voters on any store, which is the case for most regions. */
-export function isPlain(rules: readonly PlacementRule[]): boolean {
+export function isSingleUnconstrainedRule(rules: readonly PlacementRule[]): boolean {
   const [only, ...others] = rules;
   return only !== undefined && others.length === 0 && only.role === 'voter' && only.constraints.length === 0;
 }
 
-class Search {
+class PeerAssignmentSearch {
   readonly #view: ClusterView;
   readonly #info: RegionInfo;
   readonly #rules: readonly PlacementRule[];
-  #best: Found | undefined;
+  #bestAssignment: PeerAssignment | undefined;
   /** True once an assignment satisfies all rules with all replicas, which ends the search. */
   #isDone = false;
-  #tries = 0;
+  #assignmentsTried = 0;
 
   constructor(view: ClusterView, info: RegionInfo, rules: readonly PlacementRule[]) {
     this.#view = view;
@@ -87,43 +92,44 @@ class Search {
     this.#rules = rules;
   }
 
-  best(peers: readonly PeerDescriptor[]): Found {
-    this.#extend(peers, { fits: [], cost: [0, 0, 0, 0] });
-    return this.#best ?? { fits: this.#rules.map((rule) => ({ rule, peers: [] })), cost: [0, 0, 0, 0] };
+  best(peers: readonly PeerDescriptor[]): PeerAssignment {
+    this.#extendAssignment(peers, { fits: [], cost: [0, 0, 0, 0] });
+    return this.#bestAssignment ?? { fits: this.#rules.map((rule) => ({ rule, peers: [] })), cost: [0, 0, 0, 0] };
   }
 
   /** Extends a partial assignment to the next rule, using the remaining peers. */
-  #extend(free: readonly PeerDescriptor[], sofar: Found): void {
+  #extendAssignment(free: readonly PeerDescriptor[], sofar: PeerAssignment): void {
     const rule = this.#rules[sofar.fits.length];
     if (rule === undefined) {
-      this.#tries++;
+      this.#assignmentsTried++;
       const [missing, leaving, misfits] = sofar.cost;
       // Isolation depends only on which replicas are dropped, so it is not compared if none is.
-      const nearness = free.length === 0 ? 0 : this.#nearness(sofar.fits);
-      const found: Found = { ...sofar, cost: [missing, leaving, misfits, nearness] };
-      if (this.#best === undefined || isLess(found.cost, this.#best.cost)) this.#best = found;
+      const nearness = free.length === 0 ? 0 : this.#colocationPenalty(sofar.fits);
+      const found: PeerAssignment = { ...sofar, cost: [missing, leaving, misfits, nearness] };
+      if (this.#bestAssignment === undefined || isLess(found.cost, this.#bestAssignment.cost))
+        this.#bestAssignment = found;
       this.#isDone = free.length === 0 && missing + leaving + misfits === 0;
       return;
     }
-    const fitting = free.filter((peer) => this.#admits(rule, peer));
+    const fitting = free.filter((peer) => this.#ruleAllowsPeer(rule, peer));
     // Try peers with the right role first, so that good assignments are found early.
-    fitting.sort((a, b) => Number(this.#isMisfit(rule, a)) - Number(this.#isMisfit(rule, b)));
+    fitting.sort((a, b) => Number(this.#hasWrongRole(rule, a)) - Number(this.#hasWrongRole(rule, b)));
     for (const peers of combinations(fitting, Math.min(rule.count, fitting.length))) {
-      if (this.#isDone || this.#tries >= MAX_TRIES) return;
+      if (this.#isDone || this.#assignmentsTried >= MAX_ASSIGNMENTS_TRIED) return;
       const cost = add(sofar.cost, this.#cost(rule, peers));
-      if (this.#best !== undefined && cost[0] > this.#best.cost[0]) continue;
+      if (this.#bestAssignment !== undefined && cost[0] > this.#bestAssignment.cost[0]) continue;
       const rest = free.filter((peer) => !peers.includes(peer));
-      this.#extend(rest, { fits: [...sofar.fits, { rule, peers }], cost });
+      this.#extendAssignment(rest, { fits: [...sofar.fits, { rule, peers }], cost });
     }
   }
 
-  #admits(rule: PlacementRule, { storeId }: PeerDescriptor): boolean {
+  #ruleAllowsPeer(rule: PlacementRule, { storeId }: PeerDescriptor): boolean {
     const store = this.#view.stores.get(storeId);
     return store === undefined ? rule.constraints.length === 0 : admitsStore(rule, store.store.labels);
   }
 
-  #isMisfit({ role }: PlacementRule, peer: PeerDescriptor): boolean {
-    const votes = isFutureVoter(peer);
+  #hasWrongRole({ role }: PlacementRule, peer: PeerDescriptor): boolean {
+    const votes = isVoterInNewConfig(peer);
     if (role === 'learner') return votes;
     const leads = peer.peerId === this.#info.leader?.peerId;
     return !votes || (role === 'leader' && !leads) || (role === 'follower' && leads);
@@ -131,17 +137,17 @@ class Search {
 
   #cost(rule: PlacementRule, peers: readonly PeerDescriptor[]): Cost {
     const leaving = peers.filter((peer) => whyReplaced(this.#view, this.#info, peer) !== undefined).length;
-    const misfits = peers.filter((peer) => this.#isMisfit(rule, peer)).length;
+    const misfits = peers.filter((peer) => this.#hasWrongRole(rule, peer)).length;
     return [rule.count - peers.length, leaving, misfits, 0];
   }
 
-  #nearness(fits: readonly RuleFit[]): number {
+  #colocationPenalty(fits: readonly RuleFit[]): number {
     const all = fits.flatMap(({ peers }) => peers);
     let apart = 0;
     for (const { rule, peers } of fits) {
       const places = locationLabelsOf(this.#view, rule);
       const others = storesToIsolateFrom(rule.role !== 'learner', all);
-      for (const { storeId } of peers) apart += isolationOf(this.#view.stores, places, storeId, others);
+      for (const { storeId } of peers) apart += isolationScore(this.#view.stores, places, storeId, others);
     }
     return -apart;
   }
@@ -174,10 +180,10 @@ function* combinations<Item>(items: readonly Item[], size: number): Generator<re
 export function rulesAllowLeader(view: ClusterView, info: RegionInfo, peer: PeerDescriptor): boolean {
   const rules = view.rules.rulesOf(info.region.range);
   if (rules.every(({ role }) => role === 'voter' || role === 'learner')) return true;
-  return misfitsWithLeader(view, info, peer) <= fitRegion(view, info).misfits;
+  return roleMismatchesWithLeader(view, info, peer) <= fitRegion(view, info).misfits;
 }
 
-export function misfitsWithLeader(view: ClusterView, info: RegionInfo, leader: PeerDescriptor): number {
+export function roleMismatchesWithLeader(view: ClusterView, info: RegionInfo, leader: PeerDescriptor): number {
   return fitPeers(view, { ...info, leader }, info.region.peers).misfits;
 }
 
@@ -193,7 +199,7 @@ export function rulesAllowMove(view: ClusterView, info: RegionInfo, from: StoreI
   const others = storesToIsolateFrom(fit.rule.role !== 'learner', info.region.peers).filter(
     (storeId) => storeId !== from,
   );
-  return isolationOf(view.stores, places, to, others) >= isolationOf(view.stores, places, from, others);
+  return isolationScore(view.stores, places, to, others) >= isolationScore(view.stores, places, from, others);
 }
 
 /**

@@ -4,7 +4,7 @@
  */
 
 import type { StoreId } from '../../../base/index.ts';
-import { isFutureVoter } from '../../cluster/region-info.ts';
+import { isVoterInNewConfig } from '../../cluster/region-info.ts';
 import type { PeerDescriptor } from '../../protocol/meta.ts';
 import type { ClusterView, StoreView } from '../cluster-view.ts';
 import { type Labels, labelOf, type PlacementRule } from './placement-rule.ts';
@@ -48,11 +48,11 @@ function distance(a: Labels, b: Labels, places: readonly string[]): number {
  * availability.
  */
 export function storesToIsolateFrom(isVoter: boolean, peers: readonly PeerDescriptor[]): readonly StoreId[] {
-  return (isVoter ? peers.filter(isFutureVoter) : peers).map(({ storeId }) => storeId);
+  return (isVoter ? peers.filter(isVoterInNewConfig) : peers).map(({ storeId }) => storeId);
 }
 
 /** Returns the sum of the distances from a store to the others. */
-export function isolationOf(
+export function isolationScore(
   stores: Stores,
   places: readonly string[],
   storeId: StoreId,

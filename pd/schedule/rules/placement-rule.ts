@@ -54,7 +54,7 @@ export const DEFAULT_GROUP = 'pd';
 export const DEFAULT_RULE = 'default';
 
 /** A store with a label that has this prefix matches only rules with a constraint on that label. */
-const EXCLUSIVE_PREFIX = '$';
+const EXCLUSIVE_LABEL_PREFIX = '$';
 
 export type Labels = StoreDescriptor['labels'];
 
@@ -64,12 +64,14 @@ export function labelOf(labels: Labels, key: string): string {
 
 export function admitsStore({ constraints }: Pick<PlacementRule, 'constraints'>, labels: Labels): boolean {
   const isReserved = labels.some(
-    ({ key }) => key.startsWith(EXCLUSIVE_PREFIX) && !constraints.some((constraint) => constraint.key === key),
+    ({ key }) => key.startsWith(EXCLUSIVE_LABEL_PREFIX) && !constraints.some((constraint) => constraint.key === key),
   );
-  return !isReserved && constraints.every((constraint) => holds(constraint, labelOf(labels, constraint.key)));
+  return (
+    !isReserved && constraints.every((constraint) => satisfiesConstraint(constraint, labelOf(labels, constraint.key)))
+  );
 }
 
-function holds({ op, values }: LabelConstraint, value: string): boolean {
+function satisfiesConstraint({ op, values }: LabelConstraint, value: string): boolean {
   switch (op) {
     case 'in':
       return value !== '' && values.includes(value);

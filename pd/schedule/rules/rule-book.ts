@@ -11,18 +11,18 @@ export interface RuleRange {
   readonly rules: readonly PlacementRule[];
 }
 
-interface Ranked {
+interface RankedRule {
   readonly rule: PlacementRule;
   readonly group: RuleGroup;
   readonly rank: number;
 }
 
-export class RuleBook {
+export class PlacementRuleIndex {
   /** The ranges in key order. The first starts at the lowest key, and each ends where the next one starts. */
   readonly ranges: readonly RuleRange[];
 
   constructor(groups: RuleGroups, fallback: PlacementRule) {
-    this.ranges = buildRuleRanges(ranked(withDefault(groups, fallback)));
+    this.ranges = buildRuleRanges(rulesInPriorityOrder(withDefault(groups, fallback)));
   }
 
   /** Returns the rules that apply at the start of the range, in order. */
@@ -63,7 +63,7 @@ function compareTexts(a: string, b: string): number {
   return a < b ? -1 : a === b ? 0 : 1;
 }
 
-function ranked(groups: readonly RuleGroup[]): readonly Ranked[] {
+function rulesInPriorityOrder(groups: readonly RuleGroup[]): readonly RankedRule[] {
   return [...groups]
     .sort((a, b) => a.index - b.index || compareTexts(a.id, b.id))
     .flatMap((group) =>
@@ -73,11 +73,11 @@ function ranked(groups: readonly RuleGroup[]): readonly Ranked[] {
 }
 
 /** Sweeps over the key space, tracking the rules that are active at each point. */
-function buildRuleRanges(rules: readonly Ranked[]): readonly RuleRange[] {
+function buildRuleRanges(rules: readonly RankedRule[]): readonly RuleRange[] {
   const begins = groupBy(rules, ({ rule }) => rule.start);
   const ends = groupBy(rules, ({ rule }) => rule.end);
   const points = [...new Set([MIN_KEY, ...begins.keys(), ...ends.keys()])].filter((key) => key !== undefined).sort();
-  const active = new Set<Ranked>();
+  const active = new Set<RankedRule>();
   const ranges: RuleRange[] = [];
   let last = '';
   for (const start of points) {
@@ -97,7 +97,7 @@ export function ruleSignature({ role, count, constraints, locationLabels, isolat
 }
 
 /** Removes the rules that a later rule of the same group, or a later group, overrides. */
-function effectiveRules(rules: readonly Ranked[]): readonly PlacementRule[] {
+function effectiveRules(rules: readonly RankedRule[]): readonly PlacementRule[] {
   let former: readonly PlacementRule[] = [];
   let own: PlacementRule[] = [];
   let group: RuleGroup | undefined;

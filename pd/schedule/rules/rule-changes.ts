@@ -5,7 +5,7 @@
  */
 
 import { keyToBytes } from '../../../base/index.ts';
-import { refuse } from '../../protocol/messages.ts';
+import { rejectPdRequest } from '../../protocol/messages.ts';
 import type { StoreDescriptor } from '../../protocol/meta.ts';
 import {
   admitsStore,
@@ -16,7 +16,7 @@ import {
   type RuleGroup,
   type RuleGroups,
 } from './placement-rule.ts';
-import { RuleBook, ruleSignature } from './rule-book.ts';
+import { PlacementRuleIndex, ruleSignature } from './rule-book.ts';
 
 export interface RuleChange {
   /** Each group replaces the group with the same id. */
@@ -36,33 +36,33 @@ export interface RuleContext {
 const MAX_GROUPS = 50_000;
 /** The maximum number of replicas of one region, summed over its rules. */
 const MAX_REPLICAS = 15;
-const SHOWN_VALUES = 20;
+const MAX_LISTED_LABEL_VALUES = 20;
 
 /** Throws PdError 'invalid-value'. */
 export function changedRules(groups: RuleGroups, change: RuleChange, surroundings: RuleContext): RuleGroups {
   const next = new Map(groups);
-  for (const { groupId, id } of change.dropped ?? []) drop(next, groupId, id);
+  for (const { groupId, id } of change.dropped ?? []) dropRuleOrGroup(next, groupId, id);
   for (const group of change.groups ?? []) next.set(group.id, group);
   for (const rule of change.rules ?? []) {
     const group = next.get(rule.groupId) ?? { id: rule.groupId, index: 0, override: false, rules: [] };
     next.set(group.id, { ...group, rules: [...group.rules.filter(({ id }) => id !== rule.id), rule] });
   }
-  if (next.size > MAX_GROUPS) refuse(`there can be at most ${MAX_GROUPS} rule groups`);
+  if (next.size > MAX_GROUPS) rejectPdRequest(`there can be at most ${MAX_GROUPS} rule groups`);
   const changed = [...(change.groups ?? []).flatMap(({ rules }) => rules), ...(change.rules ?? [])];
   const stores = [...surroundings.stores].filter(({ state }) => state !== 'tombstone');
   for (const rule of distinct(changed)) checkRule(rule, stores);
-  checkCombinedRules(new RuleBook(next, surroundings.fallback));
+  checkCombinedRules(new PlacementRuleIndex(next, surroundings.fallback));
   return next;
 }
 
-function drop(groups: Map<string, RuleGroup>, groupId: string, id: string | undefined): void {
+function dropRuleOrGroup(groups: Map<string, RuleGroup>, groupId: string, id: string | undefined): void {
   const group = groups.get(groupId);
   if (id === undefined) {
     groups.delete(groupId);
     return;
   }
   const rules = group?.rules.filter((rule) => rule.id !== id) ?? [];
-  if (group === undefined || rules.length === group.rules.length) refuse(`there is no rule ${groupId}/${id}`);
+  if (group === undefined || rules.length === group.rules.length) rejectPdRequest(`there is no rule ${groupId}/${id}`);
   if (rules.length === 0) groups.delete(groupId);
   else groups.set(groupId, { ...group, rules });
 }
@@ -75,16 +75,19 @@ function distinct(rules: readonly PlacementRule[]): Iterable<PlacementRule> {
 function checkRule(rule: PlacementRule, stores: readonly Pick<StoreDescriptor, 'labels'>[]): void {
   const about = `rule ${rule.groupId}/${rule.id}`;
   const { constraints, isolationLevel, locationLabels, role, count } = rule;
-  if (role === 'leader' && count !== 1) refuse(`${about}: a region has one leader, not ${count}`);
+  if (role === 'leader' && count !== 1) rejectPdRequest(`${about}: a region has one leader, not ${count}`);
   if (isolationLevel !== undefined && locationLabels !== undefined && !locationLabels.includes(isolationLevel)) {
-    refuse(`${about}: its isolation_level ${isolationLevel} is not one of its location_labels`);
+    rejectPdRequest(`${about}: its isolation_level ${isolationLevel} is not one of its location_labels`);
   }
   const conflict = conflictOf(constraints);
-  if (conflict !== undefined) refuse(`${about}: no store can have ${conflict.map(constraintText).join(' and ')}`);
+  if (conflict !== undefined)
+    rejectPdRequest(`${about}: no store can have ${conflict.map(constraintText).join(' and ')}`);
   if (stores.length === 0 || stores.some(({ labels }) => admitsStore(rule, labels))) return;
   const lonely = constraints.find((one) => !stores.some(({ labels }) => admitsStore({ constraints: [one] }, labels)));
   const asked = (lonely === undefined ? constraints : [lonely]).map(constraintText).join(' and ');
-  refuse(`${about}: no store has ${asked}; ${labelsText(lonely === undefined ? constraints : [lonely], stores)}`);
+  rejectPdRequest(
+    `${about}: no store has ${asked}; ${labelsText(lonely === undefined ? constraints : [lonely], stores)}`,
+  );
 }
 
 /** Lists the values that the stores have for the constrained labels, as a hint in an error message. */
@@ -99,7 +102,7 @@ function labelsText(
         .filter((value) => value !== '')
         .sort();
       if (values.length === 0) return `no store has a label ${key}; set it with \`shoal store --labels ${key}=…\``;
-      return `the existing stores have ${key} ${values.slice(0, SHOWN_VALUES).join(', ')}`;
+      return `the existing stores have ${key} ${values.slice(0, MAX_LISTED_LABEL_VALUES).join(', ')}`;
     })
     .join('; ');
 }
@@ -122,16 +125,16 @@ function conflictOf(constraints: readonly LabelConstraint[]): readonly LabelCons
  * Checks that the rules for every key describe a valid region: at least one replica that may lead, and at most one
  * leader.
  */
-function checkCombinedRules({ ranges }: RuleBook): void {
+function checkCombinedRules({ ranges }: PlacementRuleIndex): void {
   for (const { start, rules } of ranges) {
     const countOf = (role: PlacementRule['role']): number =>
       rules.reduce((sum, rule) => (rule.role === role ? sum + rule.count : sum), 0);
     const names = rules.map(({ groupId, id }) => `${groupId}/${id}`).join(', ');
     const where = `the rules that hold from key ${keyToBytes(start).toString('hex') || "''"} on (${names})`;
-    if (countOf('leader') > 1) refuse(`${where} ask for ${countOf('leader')} leaders`);
+    if (countOf('leader') > 1) rejectPdRequest(`${where} ask for ${countOf('leader')} leaders`);
     if (countOf('leader') + countOf('voter') === 0)
-      refuse(`${where} allow no replica to lead: add a voter or a leader`);
+      rejectPdRequest(`${where} allow no replica to lead: add a voter or a leader`);
     const total = rules.reduce((sum, { count }) => sum + count, 0);
-    if (total > MAX_REPLICAS) refuse(`${where} ask for ${total} replicas; the maximum is ${MAX_REPLICAS}`);
+    if (total > MAX_REPLICAS) rejectPdRequest(`${where} ask for ${total} replicas; the maximum is ${MAX_REPLICAS}`);
   }
 }

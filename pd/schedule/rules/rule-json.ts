@@ -1,7 +1,7 @@
 /** Parses and formats placement rules in the JSON format of TiKV's PD, which is used both for input and for storage. */
 
 import { type Key, keyFromBytes, keyToBytes, reportIfBug } from '../../../base/index.ts';
-import { refuse } from '../../protocol/messages.ts';
+import { rejectPdRequest } from '../../protocol/messages.ts';
 import {
   CONSTRAINT_OPERATORS,
   type LabelConstraint,
@@ -38,9 +38,9 @@ export interface RuleGroupJson {
   readonly rules: readonly RuleJson[];
 }
 
-const MAX_TEXT = 256;
-const MAX_ITEMS = 64;
-const MAX_INDEX = 1_000_000;
+const MAX_STRING_LENGTH = 256;
+const MAX_LIST_ITEMS = 64;
+const MAX_RULE_PRIORITY_INDEX = 1_000_000;
 const MAX_RULES_OF_GROUP = 32_768;
 const HEX = /^([0-9a-f]{2})*$/i;
 
@@ -77,68 +77,75 @@ function hexOf(key: Key): string {
 
 /** Parses a rule group. Throws PdError 'invalid-value' with a description of the problem. */
 export function groupOf(value: unknown): RuleGroup {
-  const fields = record(value, 'a group of rules');
-  const id = nameIn(fields, 'group_id');
-  const rules = listIn(fields, 'rules', MAX_RULES_OF_GROUP).map((rule) =>
-    ruleOf({ ...record(rule, `a rule of group ${id}`), group_id: id }),
+  const fields = expectObject(value, 'a group of rules');
+  const id = nameField(fields, 'group_id');
+  const rules = listField(fields, 'rules', MAX_RULES_OF_GROUP).map((rule) =>
+    ruleOf({ ...expectObject(rule, `a rule of group ${id}`), group_id: id }),
   );
   const names = new Set(rules.map((rule) => rule.id));
-  if (names.size < rules.length) refuse(`group ${id} has two rules of the same id`);
+  if (names.size < rules.length) rejectPdRequest(`group ${id} has two rules of the same id`);
   return {
     id,
-    index: integerField(fields, 'group_index', 0, MAX_INDEX, 0),
-    override: flagIn(fields, 'group_override'),
+    index: integerField(fields, 'group_index', 0, MAX_RULE_PRIORITY_INDEX, 0),
+    override: booleanField(fields, 'group_override'),
     rules,
   };
 }
 
 /** Parses a rule. Throws PdError 'invalid-value' with a description of the problem. */
 export function ruleOf(value: unknown): PlacementRule {
-  const fields = record(value, 'a rule');
-  const groupId = nameIn(fields, 'group_id');
-  const id = nameIn(fields, 'id');
+  const fields = expectObject(value, 'a rule');
+  const groupId = nameField(fields, 'group_id');
+  const id = nameField(fields, 'id');
   const about = `rule ${groupId}/${id}`;
-  const start = keyIn(fields, 'start_key', about);
-  const end = keyIn(fields, 'end_key', about);
-  if (end !== '' && start >= end) refuse(`${about}: its end_key must be greater than its start_key`);
+  const start = hexKeyField(fields, 'start_key', about);
+  const end = hexKeyField(fields, 'end_key', about);
+  if (end !== '' && start >= end) rejectPdRequest(`${about}: its end_key must be greater than its start_key`);
   const role = RULE_ROLES.find((known) => known === fields['role']);
   if (role === undefined)
-    refuse(`${about}: its role must be one of ${RULE_ROLES.join(', ')}, not ${shown(fields['role'])}`);
+    rejectPdRequest(
+      `${about}: its role must be one of ${RULE_ROLES.join(', ')}, not ${formatForError(fields['role'])}`,
+    );
   const locationLabels =
     fields['location_labels'] === undefined
       ? undefined
-      : listIn(fields, 'location_labels', MAX_ITEMS).map((label) => textOf(label, `${about}: a location label`));
+      : listField(fields, 'location_labels', MAX_LIST_ITEMS).map((label) =>
+          expectString(label, `${about}: a location label`),
+        );
   const isolationLevel = fields['isolation_level'];
   return {
     groupId,
     id,
-    index: integerField(fields, 'index', 0, MAX_INDEX, 0),
-    override: flagIn(fields, 'override'),
+    index: integerField(fields, 'index', 0, MAX_RULE_PRIORITY_INDEX, 0),
+    override: booleanField(fields, 'override'),
     start,
     end: end === '' ? undefined : end,
     role,
-    count: integerField(fields, 'count', 1, MAX_ITEMS, undefined),
-    constraints: listIn(fields, 'label_constraints', MAX_ITEMS).map((one) => constraintOf(one, about)),
+    count: integerField(fields, 'count', 1, MAX_LIST_ITEMS, undefined),
+    constraints: listField(fields, 'label_constraints', MAX_LIST_ITEMS).map((one) => constraintOf(one, about)),
     locationLabels,
     isolationLevel:
       isolationLevel === undefined || isolationLevel === ''
         ? undefined
-        : textOf(isolationLevel, `${about}: its isolation_level`),
+        : expectString(isolationLevel, `${about}: its isolation_level`),
   };
 }
 
 function constraintOf(value: unknown, about: string): LabelConstraint {
-  const fields = record(value, `${about}: a label constraint`);
-  const key = textOf(fields['key'], `${about}: the key of a label constraint`);
+  const fields = expectObject(value, `${about}: a label constraint`);
+  const key = expectString(fields['key'], `${about}: the key of a label constraint`);
   const op = CONSTRAINT_OPERATORS.find((known) => known === fields['op']);
   if (op === undefined) {
-    refuse(
-      `${about}: the op of a label constraint must be one of ${CONSTRAINT_OPERATORS.join(', ')}, not ${shown(fields['op'])}`,
+    rejectPdRequest(
+      `${about}: the op of a label constraint must be one of ${CONSTRAINT_OPERATORS.join(', ')}, not ${formatForError(fields['op'])}`,
     );
   }
-  const values = listIn(fields, 'values', MAX_ITEMS).map((one) => textOf(one, `${about}: a value of label ${key}`));
+  const values = listField(fields, 'values', MAX_LIST_ITEMS).map((one) =>
+    expectString(one, `${about}: a value of label ${key}`),
+  );
   const takesValues = op === 'in' || op === 'notIn';
-  if (takesValues !== values.length > 0) refuse(`${about}: ${key} ${op} takes ${takesValues ? 'values' : 'no values'}`);
+  if (takesValues !== values.length > 0)
+    rejectPdRequest(`${about}: ${key} ${op} takes ${takesValues ? 'values' : 'no values'}`);
   return { key, op, values };
 }
 
@@ -148,11 +155,11 @@ function constraintOf(value: unknown, about: string): LabelConstraint {
  * Caches the JSON of each group. There are many groups and they rarely change, but the state that contains them is
  * written often.
  */
-const texts = new WeakMap<RuleGroup, string>();
+const groupJsonCache = new WeakMap<RuleGroup, string>();
 
 export function groupText(group: RuleGroup): string {
-  let text = texts.get(group);
-  if (text === undefined) texts.set(group, (text = JSON.stringify(groupJson(group))));
+  let text = groupJsonCache.get(group);
+  if (text === undefined) groupJsonCache.set(group, (text = JSON.stringify(groupJson(group))));
   return text;
 }
 
@@ -175,44 +182,44 @@ export function groupsOfRecord(groups: readonly unknown[]): RuleGroups {
 
 type Fields = Readonly<Record<string, unknown>>;
 
-function shown(value: unknown): string {
-  return value === undefined ? 'nothing' : JSON.stringify(value).slice(0, MAX_TEXT);
+function formatForError(value: unknown): string {
+  return value === undefined ? 'nothing' : JSON.stringify(value).slice(0, MAX_STRING_LENGTH);
 }
 
-function record(value: unknown, what: string): Fields {
+function expectObject(value: unknown, what: string): Fields {
   if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value as Fields;
-  refuse(`${what} must be an object, not ${shown(value)}`);
+  rejectPdRequest(`${what} must be an object, not ${formatForError(value)}`);
 }
 
-function textOf(value: unknown, what: string): string {
-  if (typeof value === 'string' && value !== '' && value.length <= MAX_TEXT) return value;
-  refuse(`${what} must be a string of 1 to ${MAX_TEXT} characters, not ${shown(value)}`);
+function expectString(value: unknown, what: string): string {
+  if (typeof value === 'string' && value !== '' && value.length <= MAX_STRING_LENGTH) return value;
+  rejectPdRequest(`${what} must be a string of 1 to ${MAX_STRING_LENGTH} characters, not ${formatForError(value)}`);
 }
 
-function nameIn(fields: Fields, name: string): string {
-  return textOf(fields[name], name);
+function nameField(fields: Fields, name: string): string {
+  return expectString(fields[name], name);
 }
 
-function listIn(fields: Fields, name: string, most: number): readonly unknown[] {
+function listField(fields: Fields, name: string, most: number): readonly unknown[] {
   const value = fields[name] ?? [];
   if (Array.isArray(value) && value.length <= most) return value;
-  refuse(`${name} must be a list of at most ${most} items, not ${shown(value)}`);
+  rejectPdRequest(`${name} must be a list of at most ${most} items, not ${formatForError(value)}`);
 }
 
-function flagIn(fields: Fields, name: string): boolean {
+function booleanField(fields: Fields, name: string): boolean {
   const value = fields[name] ?? false;
   if (typeof value === 'boolean') return value;
-  refuse(`${name} must be true or false, not ${shown(value)}`);
+  rejectPdRequest(`${name} must be true or false, not ${formatForError(value)}`);
 }
 
 function integerField(fields: Fields, name: string, least: number, most: number, absent: number | undefined): number {
   const value = fields[name] ?? absent;
   if (Number.isSafeInteger(value) && (value as number) >= least && (value as number) <= most) return value as number;
-  refuse(`${name} must be an integer from ${least} to ${most}, not ${shown(value)}`);
+  rejectPdRequest(`${name} must be an integer from ${least} to ${most}, not ${formatForError(value)}`);
 }
 
-function keyIn(fields: Fields, name: string, about: string): Key {
+function hexKeyField(fields: Fields, name: string, about: string): Key {
   const value = fields[name] ?? '';
   if (typeof value === 'string' && HEX.test(value)) return keyFromBytes(Buffer.from(value, 'hex'));
-  refuse(`${about}: its ${name} must be a key in hexadecimal, not ${shown(value)}`);
+  rejectPdRequest(`${about}: its ${name} must be a key in hexadecimal, not ${formatForError(value)}`);
 }

@@ -5,14 +5,14 @@
  */
 
 import type { Key, StoreId } from '../../../base/index.ts';
-import { type HotRegion, type HotRegions, leaderWork, loadOnStore } from '../../cluster/hot-regions.ts';
+import { type HotRegion, type HotRegions, leaderOnlyLoad, loadOnStore } from '../../cluster/hot-regions.ts';
 import type { RegionInfo } from '../../cluster/region-info.ts';
 import { type ClusterView, isServing, mayLead } from '../cluster-view.ts';
 import { projectedLoads } from '../hot-region-guard.ts';
 import type { OperatorPlan } from '../operator.ts';
 import type { OperatorController } from '../operator-controller.ts';
 import { possibleLeaders } from '../possible-leaders.ts';
-import { cpuOf, hasCpuHeadroom, refusalToRelieve } from '../saturation.ts';
+import { cpuOf, hasCpuHeadroom, whyNotOffloadStore } from '../saturation.ts';
 import { canTakePeer } from '../scores.ts';
 import { isSplitWorthwhile } from '../split-trials.ts';
 import { isMovable, isValidMove, planMove } from './balance-region.ts';
@@ -22,18 +22,18 @@ import { leastLoaded } from './scatter.ts';
  * TOLERANCE is the accepted load above the average. LEAST_GAP is the margin by which a move must improve on the
  * source's load.
  */
-const TOLERANCE = 0.15;
+const IMBALANCE_TOLERANCE = 0.15;
 const MIN_LOAD_GAP = 0.05;
 /** The load above the average at which a store's regions are split if none of them can move. */
-const SPLIT_TOLERANCE = 0.25;
+const SPLIT_OVERLOAD_THRESHOLD = 0.25;
 /** A region with less than this fraction of a store's fair share of the leaders' load is not split. */
-const MIN_SPLIT_SHARE = 0.5;
-const MAX_PARTS = 12;
+const SPLIT_MIN_LOAD_FRACTION = 0.5;
+const MAX_SPLIT_PARTS = 12;
 /** A store with less load than this, in point reads per second, is never relieved. */
-const MIN_LOAD = 200;
-const CANDIDATES = 64;
+const MIN_HOT_STORE_LOAD = 200;
+const MAX_CANDIDATE_REGIONS = 64;
 
-interface Shift {
+interface LoadMovePlan {
   readonly plan: OperatorPlan;
   readonly to: StoreId;
   readonly work: number;
@@ -46,11 +46,11 @@ export function* balanceHotRegion(view: ClusterView, operators: OperatorControll
   for (const [storeId, store] of view.stores) if (!isServing(view, store)) loads.delete(storeId);
   const average = averageOf(loads);
   for (const [from] of [...loads].sort(([a, x], [b, y]) => y - x || a - b)) {
-    for (let shift = relieve(view, operators, { hot, loads, average, from }); shift !== undefined; ) {
+    for (let shift = planStoreOffload(view, operators, { hot, loads, average, from }); shift !== undefined; ) {
       yield shift.plan;
       loads.set(from, (loads.get(from) ?? 0) - shift.work);
       loads.set(shift.to, (loads.get(shift.to) ?? 0) + shift.work);
-      shift = relieve(view, operators, { hot, loads, average, from });
+      shift = planStoreOffload(view, operators, { hot, loads, average, from });
     }
   }
   // The moves in progress may be enough.
@@ -76,8 +76,8 @@ interface HotStore {
 /** Returns whether the store's load exceeds the average by more than `margin`, and it would gain from losing some. */
 function isOverloaded(view: ClusterView, { loads, average, from }: HotStore, margin: number): boolean {
   const load = loads.get(from) ?? 0;
-  if (load < Math.min(MIN_LOAD, view.config.hotRegionSplitLoad || MIN_LOAD)) return false;
-  return load > average + margin && refusalToRelieve(view, from) === undefined;
+  if (load < Math.min(MIN_HOT_STORE_LOAD, view.config.hotRegionSplitLoad || MIN_HOT_STORE_LOAD)) return false;
+  return load > average + margin && whyNotOffloadStore(view, from) === undefined;
 }
 
 /**
@@ -92,18 +92,18 @@ function candidatesOf(view: ClusterView, operators: OperatorController, busy: Ho
     .filter(({ regionId }) => view.homes?.claimOn(regionId)?.storeId !== from)
     .filter(({ read, write }) => Math.max(read.degree, write.degree) >= threshold)
     .sort((a, b) => loadOnStore(b, from) - loadOnStore(a, from) || a.regionId - b.regionId)
-    .slice(0, CANDIDATES)
+    .slice(0, MAX_CANDIDATE_REGIONS)
     .flatMap((region) => {
       const info = view.regions.get(region.regionId);
       return info !== undefined && isMovable(view, info, operators) ? [{ ...busy, region, info }] : [];
     });
 }
 
-function relieve(view: ClusterView, operators: OperatorController, busy: HotStore): Shift | undefined {
+function planStoreOffload(view: ClusterView, operators: OperatorController, busy: HotStore): LoadMovePlan | undefined {
   // A scheduler that followed the fluctuations of the load would move leaders back and forth.
-  if (!isOverloaded(view, busy, busy.average * TOLERANCE + busy.hot.noiseOf(busy.from))) return undefined;
+  if (!isOverloaded(view, busy, busy.average * IMBALANCE_TOLERANCE + busy.hot.noiseOf(busy.from))) return undefined;
   const candidates = candidatesOf(view, operators, busy);
-  for (const find of [bestTransfer, bestMove]) {
+  for (const find of [bestTransfer, bestPeerMove]) {
     for (const candidate of candidates) {
       const shift = find(view, operators, candidate);
       if (shift !== undefined) return shift;
@@ -123,20 +123,28 @@ function isWorthMoving({ loads, from }: HotStore, to: StoreId, work: number): bo
   return target !== undefined && target + work <= source * (1 - MIN_LOAD_GAP);
 }
 
-function bestTransfer(view: ClusterView, _operators: OperatorController, candidate: Candidate): Shift | undefined {
+function bestTransfer(
+  view: ClusterView,
+  _operators: OperatorController,
+  candidate: Candidate,
+): LoadMovePlan | undefined {
   const { region, info, from, loads } = candidate;
   if (region.leader !== from) return undefined;
   const to = leastLoaded(
     loads,
     possibleLeaders(view, info).filter((storeId) => storeId !== from && hasCpuHeadroom(view, storeId)),
   );
-  const work = leaderWork(region);
+  const work = leaderOnlyLoad(region);
   if (to === undefined || !isWorthMoving(candidate, to, work)) return undefined;
   const steps = [{ kind: 'transfer-leader', to } as const];
   return { to, work, plan: { regionId: region.regionId, kind: 'hot', description: 'transfer-hot-leader', steps } };
 }
 
-function bestMove(view: ClusterView, operators: OperatorController, candidate: Candidate): Shift | undefined {
+function bestPeerMove(
+  view: ClusterView,
+  operators: OperatorController,
+  candidate: Candidate,
+): LoadMovePlan | undefined {
   const { region, info, from, loads } = candidate;
   if (!operators.admitsStore('remove', from, view)) return undefined;
   const isLed = region.leader === from;
@@ -162,17 +170,17 @@ function splitAt(view: ClusterView, operators: OperatorController, busy: HotStor
   const { hot, loads, from } = busy;
   const { hotRegionSplitLoad } = view.config;
   if (hotRegionSplitLoad === 0 || hot.totalLoad < hotRegionSplitLoad) return undefined;
-  if (!isOverloaded(view, busy, busy.average * SPLIT_TOLERANCE + hot.noiseOf(from))) return undefined;
+  if (!isOverloaded(view, busy, busy.average * SPLIT_OVERLOAD_THRESHOLD + hot.noiseOf(from))) return undefined;
   const able = [...view.stores].filter(([, store]) => mayLead(view, store)).map(([storeId]) => storeId);
   const idlest = leastLoaded(
     loads,
     able.filter((storeId) => hasCpuHeadroom(view, storeId)),
   );
   if (idlest === undefined || idlest === from) return undefined;
-  const fairShare = [...hot.values()].reduce((sum, region) => sum + leaderWork(region), 0) / able.length;
+  const fairShare = [...hot.values()].reduce((sum, region) => sum + leaderOnlyLoad(region), 0) / able.length;
   for (const { region, info } of candidatesOf(view, operators, busy)) {
-    const work = leaderWork(region);
-    if (region.leader !== from || region.isEstimated || work < fairShare * MIN_SPLIT_SHARE) continue;
+    const work = leaderOnlyLoad(region);
+    if (region.leader !== from || region.isEstimated || work < fairShare * SPLIT_MIN_LOAD_FRACTION) continue;
     if (
       isWorthMoving(
         busy,
@@ -183,7 +191,7 @@ function splitAt(view: ClusterView, operators: OperatorController, busy: HotStor
       continue;
     const isMeasured = cpuOf(view, from) !== undefined;
     if (isMeasured && (!isSplitWorthwhile(region) || view.trials?.admits(info.region.range) === false)) continue;
-    const parts = isMeasured ? 2 : Math.min(MAX_PARTS, Math.max(2, Math.round(work / fairShare)));
+    const parts = isMeasured ? 2 : Math.min(MAX_SPLIT_PARTS, Math.max(2, Math.round(work / fairShare)));
     const keys = splitKeysOf(region, info, parts);
     if (keys.length === 0) continue;
     const steps = [{ kind: 'split', keys, version: info.region.epoch.version } as const];

@@ -7,17 +7,17 @@ import { worsensHotLoad } from '../hot-region-guard.ts';
 import type { OperatorPlan } from '../operator.ts';
 import type { OperatorController } from '../operator-controller.ts';
 import { rulesAllowLeader } from '../rules/fit.ts';
-import { Scores } from '../scores.ts';
+import { StoreBalanceScores } from '../scores.ts';
 
-const CANDIDATES = 64;
+const MAX_CANDIDATE_REGIONS = 64;
 /** The accepted difference in leader count, as a fraction of the higher count. */
-const TOLERANCE = 0.05;
+const IMBALANCE_TOLERANCE = 0.05;
 /** After this many stores yielded no transfer, only stores that differ from the median are examined. */
-const MAX_MISSES = 16;
+const MAX_STORES_WITHOUT_TRANSFER = 16;
 
 /** Yields leader transfers. Each one takes into account the earlier ones that the caller started. */
 export function* balanceLeader(view: ClusterView, operators: OperatorController): Generator<OperatorPlan> {
-  const search = new Search(view, operators);
+  const search = new LeaderTransferSearch(view, operators);
   for (let hasFound = true; hasFound; ) {
     hasFound = false;
     for (const plan of search.round()) {
@@ -27,17 +27,17 @@ export function* balanceLeader(view: ClusterView, operators: OperatorController)
   }
 }
 
-class Search {
+class LeaderTransferSearch {
   readonly #view: ClusterView;
   readonly #operators: OperatorController;
-  readonly #scores: Scores;
+  readonly #scores: StoreBalanceScores;
   /** The stores for which no transfer was found. */
-  readonly #missed = new Set<StoreId>();
+  readonly #storesWithoutTransfer = new Set<StoreId>();
 
   constructor(view: ClusterView, operators: OperatorController) {
     this.#view = view;
     this.#operators = operators;
-    this.#scores = new Scores(view, operators);
+    this.#scores = new StoreBalanceScores(view, operators);
   }
 
   /**
@@ -45,20 +45,21 @@ class Search {
    * few share a region with it, so the search then starts from the regions of the stores with too few.
    */
   *round(): Generator<OperatorPlan> {
-    const stores = byLeaders(this.#view, this.#scores);
+    const stores = storesByLeaderScore(this.#view, this.#scores);
     const able = stores.filter((store) => mayLead(this.#view, store)).map(({ store }) => store.storeId);
     const [middle, least] = [able[able.length >> 1], able.at(-1)];
     if (middle === undefined || least === undefined) return;
     const { regions } = this.#view;
     for (const { store } of stores) {
       const from = store.storeId;
-      if (this.#areBalanced(from, this.#missed.size < MAX_MISSES ? least : middle)) break;
-      yield* this.#firstAt(from, () => regions.leadersInTurn(from, CANDIDATES));
+      if (this.#areBalanced(from, this.#storesWithoutTransfer.size < MAX_STORES_WITHOUT_TRANSFER ? least : middle))
+        break;
+      yield* this.#firstTransferForStore(from, () => regions.leadersInTurn(from, MAX_CANDIDATE_REGIONS));
     }
-    if (this.#missed.size < MAX_MISSES) return;
+    if (this.#storesWithoutTransfer.size < MAX_STORES_WITHOUT_TRANSFER) return;
     for (const to of able.reverse()) {
       if (this.#areBalanced(middle, to)) break;
-      yield* this.#firstAt(to, () => regions.peersInTurn(to, CANDIDATES));
+      yield* this.#firstTransferForStore(to, () => regions.peersInTurn(to, MAX_CANDIDATE_REGIONS));
     }
   }
 
@@ -66,15 +67,15 @@ class Search {
     return isBalanced(this.#scores.leaders(more), this.#scores.leaders(fewer));
   }
 
-  *#firstAt(storeId: StoreId, candidates: () => Iterable<RegionInfo>): Generator<OperatorPlan> {
-    if (this.#missed.has(storeId)) return;
+  *#firstTransferForStore(storeId: StoreId, candidates: () => Iterable<RegionInfo>): Generator<OperatorPlan> {
+    if (this.#storesWithoutTransfer.has(storeId)) return;
     for (const info of candidates()) {
       const plan = this.#transferOf(info);
       if (plan === undefined) continue;
       yield plan;
       return;
     }
-    this.#missed.add(storeId);
+    this.#storesWithoutTransfer.add(storeId);
   }
 
   #transferOf(info: RegionInfo): OperatorPlan | undefined {
@@ -96,7 +97,7 @@ class Search {
 }
 
 /** Returns the stores in descending order of leader count. */
-function byLeaders({ stores }: ClusterView, scores: Scores): readonly StoreView[] {
+function storesByLeaderScore({ stores }: ClusterView, scores: StoreBalanceScores): readonly StoreView[] {
   const counted = [...stores.values()].map((store) => ({ store, leaders: scores.leaders(store.store.storeId) }));
   return counted
     .sort((a, b) => b.leaders - a.leaders || a.store.store.storeId - b.store.store.storeId)
@@ -104,11 +105,11 @@ function byLeaders({ stores }: ClusterView, scores: Scores): readonly StoreView[
 }
 
 function isBalanced(more: number, fewer: number): boolean {
-  return more - fewer < Math.max(2, more * TOLERANCE);
+  return more - fewer < Math.max(2, more * IMBALANCE_TOLERANCE);
 }
 
 /** Returns the store with the fewest leaders among the followers that could take over immediately. */
-export function bestFollower(view: ClusterView, info: RegionInfo, scores: Scores): StoreId | undefined {
+export function bestFollower(view: ClusterView, info: RegionInfo, scores: StoreBalanceScores): StoreId | undefined {
   let best: StoreId | undefined;
   for (const peer of info.region.peers) {
     const { storeId, role } = peer;

@@ -4,27 +4,27 @@
  */
 
 import type { StoreId } from '../../../base/index.ts';
-import { isHealthy, isJoint, peerOnStore, type RegionInfo, weightOf } from '../../cluster/region-info.ts';
-import { movedGoal } from '../checkers/rule-checker.ts';
+import { isHealthy, isJoint, peerOnStore, type RegionInfo, regionWeightBytes } from '../../cluster/region-info.ts';
+import { membershipAfterMove } from '../checkers/rule-checker.ts';
 import type { ClusterView, StoreView } from '../cluster-view.ts';
 import { worsensHotLoad } from '../hot-region-guard.ts';
 import { planMembership } from '../membership-plan.ts';
 import type { OperatorPlan } from '../operator.ts';
 import type { OperatorController } from '../operator-controller.ts';
 import { fitRegion, rulesAllowMove, satisfiesRules } from '../rules/fit.ts';
-import { canTakePeer, refusalToTakePeer, Scores } from '../scores.ts';
+import { canTakePeer, StoreBalanceScores, whyCannotTakePeer } from '../scores.ts';
 
-const CANDIDATES = 64;
+const MAX_CANDIDATE_REGIONS = 64;
 /** The accepted difference in region score, as a fraction of the higher score. */
-const TOLERANCE = 0.05;
+const IMBALANCE_TOLERANCE = 0.05;
 
 /** Yields replica moves. Each one takes into account the earlier ones that the caller started. */
 export function* balanceRegion(view: ClusterView, operators: OperatorController): Generator<OperatorPlan> {
-  const scores = new Scores(view, operators);
+  const scores = new StoreBalanceScores(view, operators);
   const mayLose = ({ store }: StoreView): boolean => operators.admitsStore('remove', store.storeId, view);
   for (let hasFound = true; hasFound; ) {
     hasFound = false;
-    const targets = new Targets(view, operators, scores);
+    const targets = new TargetStores(view, operators, scores);
     for (const source of byScore([...view.stores.values()].filter(mayLose), scores)) {
       const [emptiest] = targets.stores;
       if (emptiest === undefined || isBalanced(scores.region(source), scores.region(emptiest))) break;
@@ -38,7 +38,7 @@ export function* balanceRegion(view: ClusterView, operators: OperatorController)
 }
 
 /** Returns the stores in descending order of region score. */
-function byScore(stores: readonly StoreView[], scores: Scores): StoreView[] {
+function byScore(stores: readonly StoreView[], scores: StoreBalanceScores): StoreView[] {
   return stores
     .map((store) => ({ store, score: scores.region(store) }))
     .sort((a, b) => b.score - a.score || a.store.store.storeId - b.store.store.storeId)
@@ -47,17 +47,17 @@ function byScore(stores: readonly StoreView[], scores: Scores): StoreView[] {
 
 /** Returns whether two scores are within the tolerance. */
 function isBalanced(fuller: number, emptier: number): boolean {
-  return fuller - emptier <= fuller * TOLERANCE;
+  return fuller - emptier <= fuller * IMBALANCE_TOLERANCE;
 }
 
 /** The stores that can take a peer, the emptiest first. */
-class Targets {
+class TargetStores {
   readonly stores: StoreView[];
   readonly #view: ClusterView;
   readonly #operators: OperatorController;
-  readonly #scores: Scores;
+  readonly #scores: StoreBalanceScores;
 
-  constructor(view: ClusterView, operators: OperatorController, scores: Scores) {
+  constructor(view: ClusterView, operators: OperatorController, scores: StoreBalanceScores) {
     this.#view = view;
     this.#operators = operators;
     this.#scores = scores;
@@ -81,7 +81,7 @@ class Targets {
 interface MoveContext {
   /** The candidate stores, the emptiest first. */
   readonly targets: readonly StoreView[];
-  readonly scores: Scores;
+  readonly scores: StoreBalanceScores;
   readonly operators: OperatorController;
 }
 
@@ -92,11 +92,11 @@ interface Move {
 
 function moveFrom(view: ClusterView, source: StoreView, among: MoveContext): Move | undefined {
   const { storeId } = source.store;
-  const hasSpace = refusalToTakePeer(view, source, among.operators) !== 'low-space';
-  for (const info of view.regions.peersInTurn(storeId, CANDIDATES)) {
+  const hasSpace = whyCannotTakePeer(view, source, among.operators) !== 'low-space';
+  for (const info of view.regions.peersInTurn(storeId, MAX_CANDIDATE_REGIONS)) {
     if (hasSpace && info.leader?.storeId === storeId && view.homes?.holdOn(view, info) !== undefined) continue;
     if (!isMovable(view, info, among.operators)) continue;
-    const target = targetOf(view, info, source, among);
+    const target = chooseTargetStore(view, info, source, among);
     if (target === undefined) continue;
     const to = target.store.storeId;
     if (worsensHotLoad(view, among.operators, { regionId: info.region.regionId, from: storeId, to })) continue;
@@ -114,14 +114,14 @@ export function isMovable(view: ClusterView, info: RegionInfo, operators: Operat
 }
 
 /** Returns the emptiest store that the placement rules allow, or undefined if the move would overshoot. */
-function targetOf(
+function chooseTargetStore(
   view: ClusterView,
   info: RegionInfo,
   source: StoreView,
   { targets, scores }: MoveContext,
 ): StoreView | undefined {
-  const bytes = weightOf(info);
-  const least = Math.max(0, scores.region(source) * TOLERANCE - 2 * (bytes >> 20));
+  const bytes = regionWeightBytes(info);
+  const least = Math.max(0, scores.region(source) * IMBALANCE_TOLERANCE - 2 * (bytes >> 20));
   const left = scores.region(source, -bytes);
   for (const target of targets) {
     if (left - scores.region(target, bytes) <= least) return undefined;
@@ -134,18 +134,22 @@ export function isValidMove(view: ClusterView, info: RegionInfo, from: StoreId, 
   return peerOnStore(info.region, to) === undefined && rulesAllowMove(view, info, from, to);
 }
 
-interface Route {
+interface MoveSourceAndTarget {
   readonly from: StoreId;
   readonly to: StoreId;
   /** If true, the new replica becomes the leader, unless the rules choose one. */
   readonly leads: boolean;
 }
 
-export function planMove(view: ClusterView, info: RegionInfo, { from, to, leads }: Route): OperatorPlan | undefined {
+export function planMove(
+  view: ClusterView,
+  info: RegionInfo,
+  { from, to, leads }: MoveSourceAndTarget,
+): OperatorPlan | undefined {
   const peer = peerOnStore(info.region, from);
   const peerId = view.takePeerId();
   if (peer === undefined || peerId === undefined) return undefined;
-  const goal = movedGoal(view, info, peer, { ...peer, peerId, storeId: to });
+  const goal = membershipAfterMove(view, info, peer, { ...peer, peerId, storeId: to });
   const steps = planMembership(info, leads && goal.leaderStore === undefined ? { ...goal, leaderStore: to } : goal);
   if (steps === undefined) return undefined;
   return { regionId: info.region.regionId, kind: 'region', description: 'balance-region', steps };

@@ -10,19 +10,19 @@ import { type ClusterView, isRecentlySplit, mayLead } from '../cluster-view.ts';
 import type { OperatorPlan } from '../operator.ts';
 import type { OperatorController } from '../operator-controller.ts';
 import { possibleLeaders } from '../possible-leaders.ts';
-import { cpuOf, headroomCpuLimit, servesOwnClients } from '../saturation.ts';
+import { cpuOf, headroomCpuLimit, servesLocalClients } from '../saturation.ts';
 import { canTakePeer } from '../scores.ts';
 import { isMovable, isValidMove, planMove } from './balance-region.ts';
 
 /** Fewer requests per second do not justify copying a region. */
-const MIN_COPY_RATE = 1;
-const DESCRIPTIONS = { clients: 'follow-clients', commits: 'gather-leaders' } as const;
+const REPLICA_MOVE_MIN_QPS = 1;
+const OPERATOR_DESCRIPTIONS = { clients: 'follow-clients', commits: 'gather-leaders' } as const;
 
 export function* leaderAffinity(view: ClusterView, operators: OperatorController): Generator<OperatorPlan> {
   for (const { info, from, home } of misplacedLeaders(view)) {
     const { regionId } = info.region;
     if (operators.has(regionId) || affinityObstacle(view, operators, info, home) !== undefined) continue;
-    const [to, description] = [home.storeId, DESCRIPTIONS[home.affinity]];
+    const [to, description] = [home.storeId, OPERATOR_DESCRIPTIONS[home.affinity]];
     if (peerOnStore(info.region, to) !== undefined) {
       yield { regionId, kind: 'leader', description, steps: [{ kind: 'transfer-leader', to }] };
       continue;
@@ -39,7 +39,7 @@ export function* leaderAffinity(view: ClusterView, operators: OperatorController
 export function preferredPdStore(view: ClusterView, operators: OperatorController): StoreId | undefined {
   const storeId = view.homes?.mainNode;
   if (storeId === undefined || whyAffinityIsOff(view.config) !== undefined) return undefined;
-  if (obstacleAt(view, storeId) !== undefined || operators.running.length > 0) return undefined;
+  if (whyStoreRejectsLeader(view, storeId) !== undefined || operators.running.length > 0) return undefined;
   for (const { info, home } of misplacedLeaders(view)) {
     const obstacle = affinityObstacle(view, operators, info, home);
     if (home.storeId === storeId && obstacle !== 'replica' && obstacle !== 'no-replica') return undefined;
@@ -72,28 +72,28 @@ export function affinityObstacle(
   { storeId, affinity }: PreferredStore,
 ): AffinityObstacle | undefined {
   const { regionId } = info.region;
-  const obstacle = obstacleAt(view, storeId);
+  const obstacle = whyStoreRejectsLeader(view, storeId);
   if (obstacle !== undefined) return obstacle;
   if (peerOnStore(info.region, storeId) === undefined) {
-    if (!mayCopy(view, operators, info, storeId)) return 'no-replica';
+    if (!mayMoveReplicaTo(view, operators, info, storeId)) return 'no-replica';
   } else if (!possibleLeaders(view, info).includes(storeId)) return 'replica';
   if (isRecentlySplit(view, regionId)) return 'split-lately';
   return (view.homes?.cooldownMs(regionId, affinity, view.nowMs) ?? 0) > 0 ? 'cooldown' : undefined;
 }
 
 /** A node that is busy with its own clients needs no room, because leading their regions saves it work. */
-function obstacleAt(view: ClusterView, storeId: StoreId): 'unfit' | 'no-room' | undefined {
+function whyStoreRejectsLeader(view: ClusterView, storeId: StoreId): 'unfit' | 'no-room' | undefined {
   const store = view.stores.get(storeId);
   if (store === undefined || !mayLead(view, store)) return 'unfit';
   const isFull = (cpuOf(view, storeId)?.busy ?? 0) > headroomCpuLimit(view);
-  return isFull && !servesOwnClients(view, storeId) ? 'no-room' : undefined;
+  return isFull && !servesLocalClients(view, storeId) ? 'no-room' : undefined;
 }
 
-function mayCopy(view: ClusterView, operators: OperatorController, info: RegionInfo, to: StoreId): boolean {
+function mayMoveReplicaTo(view: ClusterView, operators: OperatorController, info: RegionInfo, to: StoreId): boolean {
   const { config, homes, stores } = view;
   const [from, store] = [info.leader?.storeId, stores.get(to)];
   if (from === undefined || store === undefined) return false;
-  if ((homes?.claimOn(info.region.regionId)?.rate ?? 0) < MIN_COPY_RATE) return false;
+  if ((homes?.claimOn(info.region.regionId)?.rate ?? 0) < REPLICA_MOVE_MIN_QPS) return false;
   if (config.pausedSchedulers.includes('balance-region')) return false;
   if (operators.count('region') >= config.regionScheduleLimit || !operators.admitsStore('remove', from, view))
     return false;

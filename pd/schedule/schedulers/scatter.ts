@@ -4,7 +4,7 @@
  */
 
 import type { RegionId, StoreId } from '../../../base/index.ts';
-import { isFutureVoter, isHealthy, isJoint, peerOnStore, type RegionInfo } from '../../cluster/region-info.ts';
+import { isHealthy, isJoint, isVoterInNewConfig, peerOnStore, type RegionInfo } from '../../cluster/region-info.ts';
 import type { PeerDescriptor } from '../../protocol/meta.ts';
 import { type ClusterView, earliestScatterMs, isServing } from '../cluster-view.ts';
 import { planMembership } from '../membership-plan.ts';
@@ -33,7 +33,7 @@ export function scatter(view: ClusterView, regionIds: readonly RegionId[]): Scat
       unfit.push(regionId);
       continue;
     }
-    const voters = peers.filter(isFutureVoter);
+    const voters = peers.filter(isVoterInNewConfig);
     const moved = { ...info, region: { ...info.region, peers } };
     const leaderStore = leastLoaded(
       leaderCounts,
@@ -41,9 +41,9 @@ export function scatter(view: ClusterView, regionIds: readonly RegionId[]): Scat
 
       info.leader.storeId,
     );
-    for (const { storeId } of peers) add(peerCounts, storeId);
-    if (leaderStore !== undefined) add(leaderCounts, leaderStore);
-    const learners = peers.filter((peer) => !isFutureVoter(peer));
+    for (const { storeId } of peers) incrementStoreCount(peerCounts, storeId);
+    if (leaderStore !== undefined) incrementStoreCount(leaderCounts, leaderStore);
+    const learners = peers.filter((peer) => !isVoterInNewConfig(peer));
     const steps = planMembership(info, { voters, learners, leaderStore });
     if (steps !== undefined && steps.length > 0) {
       const notBeforeMs = earliestScatterMs(view, regionId);
@@ -94,6 +94,6 @@ export function leastLoaded(
   }, undefined);
 }
 
-function add(counts: Map<StoreId, number>, storeId: StoreId): void {
+function incrementStoreCount(counts: Map<StoreId, number>, storeId: StoreId): void {
   counts.set(storeId, (counts.get(storeId) ?? 0) + 1);
 }

@@ -14,7 +14,7 @@ export interface LoggedStatement {
 
 export type SourceSession = Pick<StatementOrigin, 'invoker' | 'sqlMode'>;
 
-export interface SelectedStatement {
+export interface StatementToApply {
   /** In UTF-8. */
   readonly text: Buffer;
   /** An SQL error in this statement does not stop the applier. */
@@ -28,7 +28,7 @@ export interface ApplierFilter {
   /** Statements with another default database are left out without being parsed. */
   admitsDatabase(database: string): boolean;
   /** Returns the statements to run in place of a logged one. Only the last of them commits the position. */
-  select(logged: LoggedStatement, schema: CatalogSnapshot, session: SourceSession): readonly SelectedStatement[];
+  select(logged: LoggedStatement, schema: CatalogSnapshot, session: SourceSession): readonly StatementToApply[];
 }
 
 export const NO_FILTER: ApplierFilter = {

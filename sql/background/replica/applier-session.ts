@@ -6,7 +6,7 @@
 import { type Key, type KeyRange, type KvPair, prefixRange } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import type { Transaction } from '../../../tikv-lite/index.ts';
-import { writeBinlogNote } from '../../schema/catalog/binlog-records.ts';
+import { putBinlogMetadata } from '../../schema/catalog/binlog-records.ts';
 import { decodeRecord } from '../../schema/catalog/json-records.ts';
 import { firstPage } from '../../schema/catalog/range-scans.ts';
 import { movedTo, progressKey, putProgress } from '../../schema/catalog/replica-progress.ts';
@@ -14,7 +14,7 @@ import type { ClientSession } from '../../session/dispatch/client-session.ts';
 import { NO_CLIENT, resultOf } from '../../session/dispatch/internal-session.ts';
 import type { SqlSessionFactory } from '../../session/dispatch/session-factory.ts';
 import { OWN_CONNECTION } from '../../session/monitoring/process-list.ts';
-import { preparedPrefix, preparedRange } from '../../session/replication/channels/channel-records.ts';
+import { preparedXaKeyPrefix, preparedXaKeyRange } from '../../session/replication/channels/channel-records.ts';
 import type { Session } from '../../session/state/session.ts';
 import { requireVariable } from '../../session/variables/variable-definition.ts';
 import type { BatchedTransaction } from '../../statement/binlog-metadata.ts';
@@ -23,15 +23,15 @@ import type { ReplayedRows } from '../../statement/event-decoder.ts';
 import type { AppliedPosition, ReplicaProgress } from '../../statement/replica-progress.ts';
 
 /** Overrides the global defaults that could refuse or change what the source has committed. */
-const SETTINGS = `SET transaction_isolation = 'READ-COMMITTED', transaction_read_only = 0, autocommit = 1,
+const SESSION_SETTINGS_SQL = `SET transaction_isolation = 'READ-COMMITTED', transaction_read_only = 0, autocommit = 1,
   foreign_key_checks = 1, sql_require_primary_key = 0, sql_generate_invisible_primary_key = 0, ${STRICT_COMPATIBILITY} = OFF`;
 const EXEC_MODES = ['replica_exec_mode', 'slave_exec_mode'].map((name) => requireVariable(name));
 /** The number of stored events of an XA transaction that are applied in one statement. */
-const PREPARED_PAGE = 32;
+const XA_EVENTS_PER_PAGE = 32;
 /** The key of a stored event ends with its number, and then with its time zone if it has one. */
-const NUMBER_DIGITS = 16;
+const EVENT_NUMBER_DIGITS = 16;
 
-interface StoredEvent {
+interface StoredXaEvent {
   readonly bytes: Uint8Array;
   readonly timeZone: string | undefined;
 }
@@ -54,7 +54,7 @@ export class ApplierSession {
   readonly #isRestore: boolean;
   /** The event that is being applied, for error messages. */
   event: ReplayedRows | undefined;
-  #storedEvents = 0;
+  #storedXaEventCount = 0;
 
   private constructor(client: ClientSession, { channel, isRestore }: ApplierSessionOptions) {
     this.client = client;
@@ -67,7 +67,7 @@ export class ApplierSession {
   static async open(options: ApplierSessionOptions, invoker?: string): Promise<ApplierSession> {
     const client = options.sessions.openInternal(OWN_CONNECTION, NO_CLIENT, invoker);
     try {
-      await resultOf(client, SETTINGS);
+      await resultOf(client, SESSION_SETTINGS_SQL);
     } catch (error) {
       await client.close();
       throw error;
@@ -123,7 +123,7 @@ export class ApplierSession {
     const [first, ...following] = logged;
     if (first !== undefined && state.changeNotes !== undefined) {
       const { gtid, serverId } = first;
-      writeBinlogNote(transaction, 0, {
+      putBinlogMetadata(transaction, 0, {
         kind: 'transaction',
         gtid,
         serverId,
@@ -139,7 +139,7 @@ export class ApplierSession {
   }
 
   #xaPrefix(xid: string): Key {
-    return `${preparedPrefix(this.#channel)}${xid}\0` as Key;
+    return `${preparedXaKeyPrefix(this.#channel)}${xid}\0` as Key;
   }
 
   /** Records that an XA transaction exists. An earlier one of the same id, whose end was skipped, is forgotten. */
@@ -150,14 +150,15 @@ export class ApplierSession {
 
   /** Stores an event of an XA transaction until that ends. */
   async storePrepared(xid: string, event: Uint8Array, timeZone = ''): Promise<void> {
-    const key = `${this.#xaPrefix(xid)}${String(this.#storedEvents++).padStart(NUMBER_DIGITS, '0')}${timeZone}` as Key;
+    const key =
+      `${this.#xaPrefix(xid)}${String(this.#storedXaEventCount++).padStart(EVENT_NUMBER_DIGITS, '0')}${timeZone}` as Key;
     (await this.begin()).put(key, Buffer.concat([Buffer.of(1), event]));
   }
 
   /** Deletes the stored events of an XA transaction, and passes them to `apply` in order. Returns whether it existed. */
-  async takePrepared(xid: string, apply: (events: readonly StoredEvent[]) => Promise<void>): Promise<boolean> {
+  async takePrepared(xid: string, apply: (events: readonly StoredXaEvent[]) => Promise<void>): Promise<boolean> {
     const transaction = await this.begin();
-    const zoneAt = this.#xaPrefix(xid).length + NUMBER_DIGITS;
+    const zoneAt = this.#xaPrefix(xid).length + EVENT_NUMBER_DIGITS;
     let isKnown = false;
     for await (const page of preparedPages(transaction, prefixRange(this.#xaPrefix(xid)))) {
       isKnown = true;
@@ -177,10 +178,10 @@ export class ApplierSession {
 }
 
 /** Deletes the stored events of a channel's XA transactions, and returns the ids of these transactions. */
-export async function discardPrepared(transaction: Transaction, channel: string): Promise<readonly string[]> {
-  const xidAt = preparedPrefix(channel).length;
+export async function discardPreparedXa(transaction: Transaction, channel: string): Promise<readonly string[]> {
+  const xidAt = preparedXaKeyPrefix(channel).length;
   const xids = new Set<string>();
-  for await (const page of preparedPages(transaction, preparedRange(channel))) {
+  for await (const page of preparedPages(transaction, preparedXaKeyRange(channel))) {
     for (const { key } of page) {
       xids.add(key.slice(xidAt, key.indexOf('\0', xidAt)));
       transaction.delete(key);
@@ -192,8 +193,8 @@ export async function discardPrepared(transaction: Transaction, channel: string)
 /** Each page has a scan of its own, so the caller may write in between. */
 async function* preparedPages(transaction: Transaction, range: KeyRange): AsyncGenerator<readonly KvPair[], void> {
   for (let { start } = range; ; ) {
-    const scanner = transaction.scan({ ...range, start }, { limit: PREPARED_PAGE });
-    const page = await firstPage(scanner, PREPARED_PAGE);
+    const scanner = transaction.scan({ ...range, start }, { limit: XA_EVENTS_PER_PAGE });
+    const page = await firstPage(scanner, XA_EVENTS_PER_PAGE);
     const last = page.at(-1);
     if (last === undefined) return;
     yield page;

@@ -51,10 +51,10 @@ interface ApplierDelay {
   sleep(delayMs: number): Promise<void>;
 }
 
-type WholeChunk = SourceChunk & { readonly end: TransactionEnd };
+type WholeTransactionChunk = SourceChunk & { readonly end: TransactionEnd };
 
 /** Orders have 48 bits, so this one follows every change of a transaction. */
-const AFTER_ALL_CHANGES = 2 ** 48;
+const MAX_CHANGE_ORDER = 2 ** 48;
 
 export class Applier {
   /** The oldest transaction that is being applied. */
@@ -85,10 +85,10 @@ export class Applier {
         if (first === undefined || this.#isStopped) return 'drained';
         if (this.#position.isAtEnd(first.transaction)) break;
         this.applying = first.transaction;
-        const delayMs = this.#delayOf(first);
+        const delayMs = this.#remainingDelayMs(first);
         if (delayMs > 0) await delay?.sleep(delayMs);
         else if (isBatchable(first)) await this.#applyBatch(session, this.#takeBatch());
-        else await this.#applyAlone(session, first);
+        else await this.#applyUnbatched(session, first);
         this.applying = undefined;
       }
       return 'until';
@@ -107,7 +107,7 @@ export class Applier {
     this.#ddlSession?.client.kill('connection');
   }
 
-  #delayOf({ transaction }: SourceChunk): number {
+  #remainingDelayMs({ transaction }: SourceChunk): number {
     return (transaction && this.#options.delay?.remainingMs(transaction)) ?? 0;
   }
 
@@ -141,15 +141,15 @@ export class Applier {
 
   // ---- batches --------------------------------------------------------------------------------------------------------
 
-  #takeBatch(): readonly WholeChunk[] {
+  #takeBatch(): readonly WholeTransactionChunk[] {
     const { until, input, server } = this.#options;
     const logsBatches = (server.logSettings?.kinds.eventFormat ?? CHANNEL_FORMAT) >= CHANNEL_FORMAT;
     // The UNTIL condition is checked between batches.
     const limit = until === undefined && (logsBatches || !this.#options.isRestore) ? MAX_BATCH_TRANSACTIONS : 1;
-    const batch: WholeChunk[] = [];
+    const batch: WholeTransactionChunk[] = [];
     for (let bytes = 0; batch.length < limit && bytes < MAX_BATCH_BYTES; ) {
       const chunk = input.queue.first;
-      if (chunk === undefined || !isBatchable(chunk) || this.#delayOf(chunk) > 0) break;
+      if (chunk === undefined || !isBatchable(chunk) || this.#remainingDelayMs(chunk) > 0) break;
       input.queue.shift();
       batch.push(chunk);
       bytes += chunk.bytes;
@@ -159,7 +159,7 @@ export class Applier {
   }
 
   /** If a batch fails, its transactions are applied one by one, so that the channel stops right before the culprit. */
-  async #applyBatch(session: ApplierSession, batch: readonly WholeChunk[]): Promise<void> {
+  async #applyBatch(session: ApplierSession, batch: readonly WholeTransactionChunk[]): Promise<void> {
     try {
       await this.#tryBatch(session, batch);
     } catch (error) {
@@ -173,17 +173,17 @@ export class Applier {
     }
   }
 
-  async #tryBatch(session: ApplierSession, batch: readonly WholeChunk[]): Promise<void> {
+  async #tryBatch(session: ApplierSession, batch: readonly WholeTransactionChunk[]): Promise<void> {
     let position = this.#position;
     const events: ReplayedRows[] = [];
     const logged: { readonly transaction: SourceTransaction; readonly firstEvent: number }[] = [];
     for (const { transaction, steps, end } of batch) {
       const treatment = transaction === undefined ? 'ignore' : position.treatmentOf(transaction);
       if (transaction !== undefined && treatment !== 'ignore') logged.push({ transaction, firstEvent: events.length });
-      if (treatment === 'apply') for (const rows of this.#filterEvents(rowsOf(steps))) events.push(rows);
+      if (treatment === 'apply') for (const rows of this.#filterEvents(rowEventsOf(steps))) events.push(rows);
       position = position.after(transaction, end);
     }
-    const { file, position: offset } = (batch.at(-1) as WholeChunk).end;
+    const { file, position: offset } = (batch.at(-1) as WholeTransactionChunk).end;
     // A heartbeat of an idle source changes nothing.
     if (logged.length === 0 && file === this.#progress.file && offset === this.#progress.position) return;
     const orders: number[] = [];
@@ -194,13 +194,13 @@ export class Applier {
     await this.#commit(
       session,
       position,
-      logged.map(({ transaction, firstEvent }) => loggedAs(transaction, orders[firstEvent] ?? AFTER_ALL_CHANGES)),
+      logged.map(({ transaction, firstEvent }) => loggedAs(transaction, orders[firstEvent] ?? MAX_CHANGE_ORDER)),
     );
   }
 
   // ---- single transactions --------------------------------------------------------------------------------------------
 
-  async #applyAlone(rows: ApplierSession, first: SourceChunk): Promise<void> {
+  async #applyUnbatched(rows: ApplierSession, first: SourceChunk): Promise<void> {
     const transaction = defined(first.transaction, 'only transactions are applied alone');
     const statement = first.steps.find(
       (step): step is SourceStatement => step.kind === 'statement' && !isSavepoint(step),
@@ -251,7 +251,7 @@ export class Applier {
       const other = steps.findIndex(({ kind }, i) => i > at && kind !== 'rows');
       const next = step.kind !== 'rows' ? at + 1 : other < 0 ? steps.length : other;
       if (step.kind === 'unsupported') throw step.error;
-      if (step.kind === 'rows') await this.#applyRows(session, rowsOf(steps.slice(at, next)), transaction.xid);
+      if (step.kind === 'rows') await this.#applyRows(session, rowEventsOf(steps.slice(at, next)), transaction.xid);
       else if (step.kind === 'xa-end') await this.#endXa(session, step.xid, step.commits);
       else if (isSavepoint(step)) {
         run.hasSavepoint = true;
@@ -320,12 +320,12 @@ interface TransactionRun {
   hasSavepoint: boolean;
 }
 
-function isBatchable(chunk: SourceChunk): chunk is WholeChunk {
+function isBatchable(chunk: SourceChunk): chunk is WholeTransactionChunk {
   const { transaction, steps, end } = chunk;
   return end?.outcome === 'commit' && transaction?.xid === undefined && steps.every(({ kind }) => kind === 'rows');
 }
 
-function rowsOf(steps: readonly SourceStep[]): ReplayedRows[] {
+function rowEventsOf(steps: readonly SourceStep[]): ReplayedRows[] {
   const events: ReplayedRows[] = [];
   for (const step of steps) if (step.kind === 'rows') events.push(step.rows);
   return events;

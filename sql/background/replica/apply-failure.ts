@@ -9,19 +9,19 @@ import type { SourceStatement, SourceTransaction } from '../../statement/source-
 import { gtidText } from './channel-position.ts';
 
 /** Lock wait timeouts and deadlocks, which are retried replica_transaction_retries times. */
-const CONFLICTS: ReadonlySet<number> = new Set([1205, 1213]);
+const RETRYABLE_LOCK_ERRORS: ReadonlySet<number> = new Set([1205, 1213]);
 /** A full disk, unavailable stores, a commit of unknown outcome, a stopped binlog, and schema lease errors. */
-const OUTAGES: ReadonlySet<number> = new Set([1021, 1030, 1180, 1598, 8027, 8028]);
+const TRANSIENT_OUTAGE_ERRORS: ReadonlySet<number> = new Set([1021, 1030, 1180, 1598, 8027, 8028]);
 const EVENT_NAMES = { insert: 'Write_rows', update: 'Update_rows', delete: 'Delete_rows' };
 const MAX_QUERY_CHARACTERS = 256;
 
-export function isConflict({ errno }: SqlError): boolean {
-  return CONFLICTS.has(errno);
+export function isLockConflict({ errno }: SqlError): boolean {
+  return RETRYABLE_LOCK_ERRORS.has(errno);
 }
 
 /** Returns whether the same transaction may succeed later. */
 export function isTransient(error: SqlError): boolean {
-  return isConflict(error) || OUTAGES.has(error.errno);
+  return isLockConflict(error) || TRANSIENT_OUTAGE_ERRORS.has(error.errno);
 }
 
 export function sqlErrorOf(error: unknown): SqlError {
@@ -43,14 +43,17 @@ export class ApplyFailure extends Error {
     at: ReplayedRows | SourceStatement | undefined,
   ) {
     const reason = sqlErrorOf(cause);
-    super(transaction === undefined ? reason.message : `${whatFailed(reason, at)}; ${remedy(transaction)}`, { cause });
+    super(
+      transaction === undefined ? reason.message : `${describeFailure(reason, at)}; ${recoveryAdvice(transaction)}`,
+      { cause },
+    );
     this.reason = reason;
-    this.description = whatFailed(reason, at);
+    this.description = describeFailure(reason, at);
     this.gtid = transaction && (gtidText(transaction) ?? 'ANONYMOUS');
   }
 }
 
-function whatFailed({ errno, message }: SqlError, at: ReplayedRows | SourceStatement | undefined): string {
+function describeFailure({ errno, message }: SqlError, at: ReplayedRows | SourceStatement | undefined): string {
   if (at === undefined) return `${message}, Error_code: ${errno}`;
   if (at.kind !== 'statement') {
     return `Could not execute ${EVENT_NAMES[at.kind]} event on table ${at.database}.${at.table}; ${message}, Error_code: ${errno}`;
@@ -62,7 +65,7 @@ function whatFailed({ errno, message }: SqlError, at: ReplayedRows | SourceState
   return `Error '${safe}' on query. Default database: '${at.database}'. Query: '${shown.slice(0, MAX_QUERY_CHARACTERS)}'`;
 }
 
-function remedy(transaction: SourceTransaction): string {
+function recoveryAdvice(transaction: SourceTransaction): string {
   const { file, position } = transaction.start;
   return (
     `the transaction '${gtidText(transaction) ?? 'ANONYMOUS'}' starts at source log ${file}, position ${position}. ` +

@@ -9,10 +9,10 @@ import type { ServerContext } from '../../session/state/server-context.ts';
 import type { StreamDecoder } from '../../statement/source-stream.ts';
 import { Applier, type ApplierOptions } from './applier.ts';
 import { type ApplierFilter, NO_FILTER } from './applier-filter.ts';
-import { discardPrepared } from './applier-session.ts';
+import { discardPreparedXa } from './applier-session.ts';
 import { ChunkQueue } from './chunk-queue.ts';
 
-export interface AppliedLog extends Pick<ApplierOptions, 'dividesTransactions'> {
+export interface BinlogToApply extends Pick<ApplierOptions, 'dividesTransactions'> {
   /** Whole events, starting with a format description. */
   readonly events: AsyncIterable<{ readonly bytes: Buffer }>;
   readonly decoder: StreamDecoder;
@@ -23,20 +23,20 @@ export interface AppliedLog extends Pick<ApplierOptions, 'dividesTransactions'> 
 }
 
 /** The names of replication channels are in lower case, so none has this one. Only one restore runs at a time. */
-const CHANNEL = 'RESTORE';
+const RESTORE_CHANNEL_NAME = 'RESTORE';
 
 /**
  * Throws ApplyFailure, or the error of `log`. The transactions before a failure remain applied. An XA transaction whose
  * commit is not among the events is discarded with a warning.
  */
-export async function applyLog(server: ServerContext, sessions: SqlSessionFactory, log: AppliedLog): Promise<void> {
+export async function applyLog(server: ServerContext, sessions: SqlSessionFactory, log: BinlogToApply): Promise<void> {
   const { storage, binlog } = server;
   const { decoder, filter = NO_FILTER, checkInterrupted, warn } = log;
   const progress = { file: '', position: 0, gtids: '', epoch: String(await storage.currentTs()), version: '' };
   const queue = new ChunkQueue();
   const applier = new Applier({
     ...{ server, sessions, filter, progress, warn, checkInterrupted },
-    channel: CHANNEL,
+    channel: RESTORE_CHANNEL_NAME,
     isRestore: true,
     dividesTransactions: log.dividesTransactions,
     input: { queue, decoder },
@@ -44,14 +44,14 @@ export async function applyLog(server: ServerContext, sessions: SqlSessionFactor
     ignoredServerIds: [],
     executed: (await binlog?.status())?.executed ?? GtidSet.empty,
   });
-  await inTransaction(storage, async (transaction) => putProgress(transaction, CHANNEL, progress));
+  await inTransaction(storage, async (transaction) => putProgress(transaction, RESTORE_CHANNEL_NAME, progress));
   const task = new Task(server.env, { priority: 'low' });
   const outcomes = await Promise.allSettled(
-    [applier.run(), fill(queue, log, task)].map((work) => work.finally(() => queue.end())),
+    [applier.run(), enqueueDecodedEvents(queue, log, task)].map((work) => work.finally(() => queue.end())),
   );
   const discarded = await inTransaction(storage, async (transaction) => {
-    transaction.delete(progressKey(CHANNEL));
-    return discardPrepared(transaction, CHANNEL);
+    transaction.delete(progressKey(RESTORE_CHANNEL_NAME));
+    return discardPreparedXa(transaction, RESTORE_CHANNEL_NAME);
   });
   for (const outcome of outcomes) if (outcome.status === 'rejected') throw outcome.reason;
   for (const xid of discarded)
@@ -60,7 +60,11 @@ export async function applyLog(server: ServerContext, sessions: SqlSessionFactor
     );
 }
 
-async function fill(queue: ChunkQueue, { events, decoder, checkInterrupted }: AppliedLog, task: Task): Promise<void> {
+async function enqueueDecodedEvents(
+  queue: ChunkQueue,
+  { events, decoder, checkInterrupted }: BinlogToApply,
+  task: Task,
+): Promise<void> {
   for await (const { bytes } of events) {
     checkInterrupted();
     for (const chunk of decoder.decode(bytes)) await queue.push(chunk);

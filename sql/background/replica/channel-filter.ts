@@ -3,16 +3,16 @@
 import type { Statement } from '../../../parser/index.ts';
 import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
 import { changedTables, type ReplicationFilter } from '../../session/replication/channels/replication-filter.ts';
-import type { ApplierFilter, LoggedStatement, SelectedStatement, SourceSession } from './applier-filter.ts';
+import type { ApplierFilter, LoggedStatement, SourceSession, StatementToApply } from './applier-filter.ts';
 
 /** Its tables are read-only in Shoal, which keeps accounts, time zones and statistics elsewhere. */
 const SYSTEM_DATABASE = 'mysql';
-const MAX_REPORTED_TABLES = 256;
+const MAX_SKIPPED_TABLE_WARNINGS = 256;
 
 export class ChannelFilter implements ApplierFilter {
   readonly #rules: ReplicationFilter;
   readonly #warn: (message: string) => void;
-  readonly #reported = new Set<string>();
+  readonly #reportedSkippedTables = new Set<string>();
 
   constructor(rules: ReplicationFilter, warn: (message: string) => void) {
     this.#rules = rules;
@@ -33,7 +33,7 @@ export class ChannelFilter implements ApplierFilter {
     return database !== SYSTEM_DATABASE;
   }
 
-  select(logged: LoggedStatement, schema: CatalogSnapshot, session: SourceSession): readonly SelectedStatement[] {
+  select(logged: LoggedStatement, schema: CatalogSnapshot, session: SourceSession): readonly StatementToApply[] {
     const { statement, database } = logged;
     if (!this.#rules.admitsStatement(statement, database) || this.#isFilteredProgram(statement, database, schema))
       return [];
@@ -47,8 +47,9 @@ export class ChannelFilter implements ApplierFilter {
   }
 
   #reportSkipped(table: string): void {
-    if (this.#reported.has(table) || this.#reported.size >= MAX_REPORTED_TABLES) return;
-    this.#reported.add(table);
+    if (this.#reportedSkippedTables.has(table) || this.#reportedSkippedTables.size >= MAX_SKIPPED_TABLE_WARNINGS)
+      return;
+    this.#reportedSkippedTables.add(table);
     this.#warn(
       `skipped the source's direct changes to ${SYSTEM_DATABASE}.${table}, and replication continues; if they concern accounts, repeat them here with account statements`,
     );

@@ -7,7 +7,7 @@ import type { AppliedPosition } from '../../statement/replica-progress.ts';
 import type { SourceTransaction, TransactionEnd } from '../../statement/source-stream.ts';
 
 /** A skipped transaction is logged as an empty one. An ignored one was applied before, or comes from this cluster. */
-export type Treatment = 'apply' | 'skip' | 'ignore';
+export type TransactionAction = 'apply' | 'skip' | 'ignore';
 
 export interface PositionRules {
   readonly until: UntilCondition | undefined;
@@ -45,7 +45,7 @@ export class ChannelPosition {
     return { ...this.#position, gtids: this.#gtids.toString() };
   }
 
-  treatmentOf({ gtid, serverId }: SourceTransaction): Treatment {
+  treatmentOf({ gtid, serverId }: SourceTransaction): TransactionAction {
     const { ignoredServerIds, executed } = this.#rules;
     if (gtid !== undefined && (this.#gtids.has(gtid.source, gtid.number) || executed.has(gtid.source, gtid.number))) {
       return 'ignore';

@@ -13,20 +13,20 @@ import {
   type ChannelError,
   type ChannelReport,
   editChannel,
-  fenced,
   type StoredChannel,
+  withNewFencingEpoch,
 } from '../../session/replication/channels/channel-records.ts';
 import { gtidsOf } from '../../session/replication/channels/channel-status.ts';
 import { ReplicationFilter } from '../../session/replication/channels/replication-filter.ts';
 import type { ServerContext } from '../../session/state/server-context.ts';
 import type { StreamDecoder } from '../../statement/source-stream.ts';
 import { Applier } from './applier.ts';
-import { ApplyFailure, isConflict, isTransient, sqlErrorOf } from './apply-failure.ts';
+import { ApplyFailure, isLockConflict, isTransient, sqlErrorOf } from './apply-failure.ts';
 import { ChannelFilter } from './channel-filter.ts';
 import { gtidText } from './channel-position.ts';
 import { isFatal, Receiver } from './receiver.ts';
 
-export interface ChannelRunOptions {
+export interface RunningChannelOptions {
   readonly server: ServerContext;
   readonly sessions: SqlSessionFactory;
   readonly openDecoder: () => StreamDecoder;
@@ -41,30 +41,30 @@ const JOB_POLL_MS = 200;
 /** A timer cannot wait longer than 24 days, so long waits are taken in steps. */
 const MAX_SLEEP_MS = 3_600_000;
 
-export class ChannelRun {
+export class RunningChannel {
   readonly epoch: string;
   /** Resolves when the run has ended. It never rejects. */
   readonly done: Promise<void>;
-  readonly #options: ChannelRunOptions;
+  readonly #options: RunningChannelOptions;
   readonly #channel: Channel;
-  #receives: boolean;
+  #isReceiving: boolean;
   #isStopped = false;
   #receiver: Receiver | undefined;
   #applier: Applier | undefined;
-  #wake: (() => void) | undefined;
+  #wakeFromSleep: (() => void) | undefined;
   #source = { serverId: 0, uuid: '' };
   /** The consecutive failures to connect, and the consecutive lock conflicts. */
-  #attempts = 0;
-  #conflicts = 0;
+  #failedConnectCount = 0;
+  #lockConflictCount = 0;
   #connectionError: ChannelError | undefined;
   #retriedError: ChannelError | undefined;
   /** The transaction that is being retried, so that the lag grows meanwhile. */
-  #retried: ChannelReport['oldest'];
+  #retriedTransaction: ChannelReport['oldest'];
 
-  constructor(options: ChannelRunOptions, { channel, progress }: StoredChannel) {
+  constructor(options: RunningChannelOptions, { channel, progress }: StoredChannel) {
     this.#options = options;
     this.#channel = channel;
-    this.#receives = channel.receives;
+    this.#isReceiving = channel.receives;
     this.epoch = progress.epoch;
     this.done = this.#run();
   }
@@ -80,23 +80,23 @@ export class ChannelRun {
       received: receiver?.hasReceived === true ? receiver.decoder.position : undefined,
       receivedGtids: receiver?.gtids.toString() ?? '',
       queuedBytes: receiver?.queue.bytes ?? 0,
-      oldest: this.#oldest(),
+      oldest: this.#oldestUnappliedTransaction(),
       connectionError: this.#connectionError,
       retriedError: this.#retriedError,
     };
   }
 
-  #oldest(): ChannelReport['oldest'] {
+  #oldestUnappliedTransaction(): ChannelReport['oldest'] {
     const receiver = this.#receiver;
     const transaction = this.#applier?.applying ?? receiver?.queue.oldest;
-    if (transaction === undefined) return this.#retried;
+    if (transaction === undefined) return this.#retriedTransaction;
     const committedMs = Math.round(transaction.seconds * 1000 + (receiver?.clockOffsetMs ?? 0));
     return { gtid: gtidText(transaction) ?? 'ANONYMOUS', committedMs };
   }
 
   /** Disconnects. The applier goes on with what has been received. */
   stopReceiving(): void {
-    this.#receives = false;
+    this.#isReceiving = false;
     this.#receiver?.close();
   }
 
@@ -106,13 +106,13 @@ export class ChannelRun {
     this.#isStopped = true;
     this.stopReceiving();
     applier?.stop();
-    this.#wake?.();
+    this.#wakeFromSleep?.();
     if (isShutdown) applier?.interruptStatement();
-    else if (applier?.applying !== undefined) void this.#interruptUnlessAtWork(applier);
+    else if (applier?.applying !== undefined) void this.#interruptUnlessBusy(applier);
   }
 
   /** A statement without a job may be waiting for a lock. It is fenced, so it could not commit anyway. */
-  async #interruptUnlessAtWork(applier: Applier): Promise<void> {
+  async #interruptUnlessBusy(applier: Applier): Promise<void> {
     const isAtWork = await hasReplicatedJob(this.#options.server.storage, this.#channel.name).catch(
       recoverWith(() => true),
     );
@@ -122,15 +122,15 @@ export class ChannelRun {
   async #sleep(delayMs: number): Promise<void> {
     if (this.#isStopped) return;
     const woken = new Promise<void>((resolve) => {
-      this.#wake = resolve;
+      this.#wakeFromSleep = resolve;
     });
     await within(this.#options.server.env.timers, Math.min(delayMs, MAX_SLEEP_MS), woken);
   }
 
   async #run(): Promise<void> {
-    while (this.#receives) {
+    while (this.#isReceiving) {
       try {
-        await this.#attempt();
+        await this.#connectAndApply();
       } catch (error) {
         // If the failure cannot be recorded, the next attempt meets it again.
         if (!this.#isStopped) await this.#applierFailed(error).catch(recoverWith(() => this.#sleep(RETRY_MS)));
@@ -138,7 +138,7 @@ export class ChannelRun {
     }
   }
 
-  async #attempt(): Promise<void> {
+  async #connectAndApply(): Promise<void> {
     const { server, sessions, openDecoder } = this.#options;
     const { storage, binlog, globals } = server;
     const channel = this.#channel;
@@ -147,7 +147,7 @@ export class ChannelRun {
     const progress = await readProgress(storage.snapshot(await storage.currentTs()), channel.name);
     if (progress?.epoch !== this.epoch) return this.stop({ isShutdown: false });
     const executed = ((await binlog?.status())?.executed ?? GtidSet.empty).union(gtidsOf(progress.gtids));
-    if (!this.#receives) return;
+    if (!this.#isReceiving) return;
     const receiver = new Receiver(server, channel.source, openDecoder());
     const warn = (message: string): void => this.#options.logger?.warn(this.#names, message);
     const delayMs = channel.source.SOURCE_DELAY * 1000;
@@ -167,11 +167,11 @@ export class ChannelRun {
                 seconds * 1000 + delayMs + receiver.clockOffsetMs - server.env.clock.nowMs(),
               sleep: (ms) => this.#sleep(ms),
             },
-      onCommit: (transactions) => this.#committed(transactions),
+      onCommit: (transactions) => this.#onCommitted(transactions),
     });
     [this.#receiver, this.#applier] = [receiver, applier];
     const received = receiver.run(channel.source.SOURCE_AUTO_POSITION === 1 ? executed : progress, () =>
-      this.#connected(),
+      this.#onConnected(),
     );
     try {
       if (channel.applies && (await applier.run()) === 'until') return void (await this.#stopApplier(undefined));
@@ -180,16 +180,16 @@ export class ChannelRun {
     } finally {
       receiver.close();
       this.#source = receiver.source ?? this.#source;
-      this.#retried = applier.applying === undefined ? undefined : this.#oldest();
+      this.#retriedTransaction = applier.applying === undefined ? undefined : this.#oldestUnappliedTransaction();
       [this.#receiver, this.#applier] = [undefined, undefined];
     }
   }
 
-  #connected(): void {
-    this.#attempts = 0;
+  #onConnected(): void {
+    this.#failedConnectCount = 0;
     this.#connectionError = undefined;
     // An error from before the connection, such as an unreachable binlog, has passed.
-    if (this.#retried === undefined) this.#retriedError = undefined;
+    if (this.#retriedTransaction === undefined) this.#retriedError = undefined;
     this.#options.logger?.info(this.#names, 'connected to the replication source');
     if (this.#receiver?.decoder.defaults.systemTimeZone === undefined) {
       this.#options.logger?.warn(
@@ -200,9 +200,9 @@ export class ChannelRun {
     this.#options.onChange();
   }
 
-  #committed(transactions: number): void {
-    if (transactions > 0) this.#conflicts = 0;
-    [this.#retriedError, this.#retried] = [undefined, undefined];
+  #onCommitted(transactions: number): void {
+    if (transactions > 0) this.#lockConflictCount = 0;
+    [this.#retriedError, this.#retriedTransaction] = [undefined, undefined];
     this.#options.onApplied(this.#channel.name, transactions);
   }
 
@@ -225,11 +225,11 @@ export class ChannelRun {
     }
     const message = isFatal(failure)
       ? failure.message
-      : `Error connecting to source '${user}@${this.#names.source}'. This was attempt ${++this.#attempts}/${limit}, with a delay of ${seconds} seconds between attempts. Message: ${failure.message}`;
+      : `Error connecting to source '${user}@${this.#names.source}'. This was attempt ${++this.#failedConnectCount}/${limit}, with a delay of ${seconds} seconds between attempts. Message: ${failure.message}`;
     const error = this.#errorOf(failure.errno, message);
-    if (isFatal(failure) || (limit > 0 && this.#attempts >= limit)) {
+    if (isFatal(failure) || (limit > 0 && this.#failedConnectCount >= limit)) {
       logger?.error(fields, 'failed to read from the replication source; the receiver stops until START REPLICA');
-      await this.#edit((stored) => ({
+      await this.#editStoredChannel((stored) => ({
         ...stored,
         channel: { ...stored.channel, receives: false, receiverError: error },
       }));
@@ -251,7 +251,8 @@ export class ChannelRun {
     // The message may quote data, so it is not logged.
     const fields = { ...this.#names, errno: error.errno, gtid: error.gtid };
     const isInterrupted = reason.errno === sqlErrors.queryInterrupted().errno;
-    const isExhausted = isConflict(reason) && ++this.#conflicts > server.globals.number('replica_transaction_retries');
+    const isExhausted =
+      isLockConflict(reason) && ++this.#lockConflictCount > server.globals.number('replica_transaction_retries');
     if (isOfTransaction && !isInterrupted && (!isTransient(reason) || isExhausted)) {
       if (!(await this.#stopApplier(error))) return;
       logger?.error(fields, 'failed to apply a replicated transaction; the applier stops, see SHOW REPLICA STATUS');
@@ -267,14 +268,16 @@ export class ChannelRun {
 
   /** Returns false if the channel has been stopped or taken over already. */
   async #stopApplier(applierError: ChannelError | undefined): Promise<boolean> {
-    const isOwn = await this.#edit(({ channel, progress }, transaction) =>
-      fenced({ channel: { ...channel, applies: false, applierError }, progress }, transaction),
+    const isOwn = await this.#editStoredChannel(({ channel, progress }, transaction) =>
+      withNewFencingEpoch({ channel: { ...channel, applies: false, applierError }, progress }, transaction),
     );
     this.stop({ isShutdown: false });
     return isOwn;
   }
 
-  async #edit(edit: (...stored: Parameters<typeof fenced>) => StoredChannel): Promise<boolean> {
+  async #editStoredChannel(
+    edit: (...stored: Parameters<typeof withNewFencingEpoch>) => StoredChannel,
+  ): Promise<boolean> {
     const edited = await editChannel(this.#options.server.storage, this.#channel.name, (stored, transaction) =>
       stored?.progress.epoch === this.epoch ? edit(stored, transaction) : undefined,
     );

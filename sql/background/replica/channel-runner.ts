@@ -4,7 +4,7 @@
  */
 
 import { PeriodicTask, reportIfBug } from '../../../base/index.ts';
-import { LOST_NOTICE_MS, notifiedTask } from '../../../tikv-lite/index.ts';
+import { LOST_NOTICE_MS, noticeTriggeredTask } from '../../../tikv-lite/index.ts';
 import type { Catalog } from '../../schema/catalog/catalog.ts';
 import { encodeRecord } from '../../schema/catalog/json-records.ts';
 import { inTransaction } from '../../schema/catalog/metadata-transaction.ts';
@@ -17,25 +17,25 @@ import {
   type StoredChannel,
 } from '../../session/replication/channels/channel-records.ts';
 import { type ChannelStatus, type LocalChannels, statusOf } from '../../session/replication/channels/channel-status.ts';
-import { ChannelRun, type ChannelRunOptions } from './channel-run.ts';
+import { RunningChannel, type RunningChannelOptions } from './channel-run.ts';
 
 const POLL_MS = 1000;
 
 export class ChannelRunner implements LocalChannels {
   /** The number of transactions that each channel has applied on this server. */
   readonly applied = new Map<string, number>();
-  readonly #options: ChannelRunOptions;
+  readonly #options: RunningChannelOptions;
   readonly #catalog: Catalog;
   readonly #pollTask: PeriodicTask;
-  readonly #runs = new Map<string, ChannelRun>();
+  readonly #runningChannels = new Map<string, RunningChannel>();
   /** Runs that were stopped and may still be finishing a DDL statement. */
-  readonly #ending = new Set<ChannelRun>();
+  readonly #stoppingChannels = new Set<RunningChannel>();
   /** The last report that was written for each channel. */
-  readonly #published = new Map<string, string>();
+  readonly #lastPublishedReports = new Map<string, string>();
   #channels: readonly StoredChannel[] = [];
-  #lastRound: Promise<unknown> = Promise.resolve();
+  #lastReconciliation: Promise<unknown> = Promise.resolve();
 
-  constructor(catalog: Catalog, options: Omit<ChannelRunOptions, 'onApplied' | 'onChange'>) {
+  constructor(catalog: Catalog, options: Omit<RunningChannelOptions, 'onApplied' | 'onChange'>) {
     this.#catalog = catalog;
     this.#options = {
       ...options,
@@ -43,9 +43,9 @@ export class ChannelRunner implements LocalChannels {
       onChange: () => this.#pollTask.wake(),
     };
     const isActive = (): boolean => this.#channels.some(({ channel }) => channel.receives || channel.applies);
-    const [timers, round] = [options.server.env.timers, (): Promise<void> => this.#round()];
+    const [timers, round] = [options.server.env.timers, (): Promise<void> => this.#queueReconciliation()];
     this.#pollTask = catalog.isShared
-      ? notifiedTask({
+      ? noticeTriggeredTask({
           ...{ timers, round, notices: catalog.storage.notices, topics: ['settings', 'gateways'], pollMs: POLL_MS },
           notifiedMs: () => (isActive() ? POLL_MS : LOST_NOTICE_MS),
         })
@@ -61,43 +61,45 @@ export class ChannelRunner implements LocalChannels {
 
   async refresh(): Promise<void> {
     this.#pollTask.wake(POLL_MS);
-    await this.#round();
+    await this.#queueReconciliation();
   }
 
   reportOf(channel: string): ChannelReport | undefined {
-    return this.#runs.get(channel)?.report;
+    return this.#runningChannels.get(channel)?.report;
   }
 
   /** The channels as of the last round, except those that run on another gateway. */
   get statuses(): readonly ChannelStatus[] {
     const nowMs = this.#options.server.env.clock.nowMs();
     return this.#channels
-      .filter(({ channel }) => this.#runs.has(channel.name) || !(channel.receives || channel.applies))
+      .filter(({ channel }) => this.#runningChannels.has(channel.name) || !(channel.receives || channel.applies))
       .map((stored) => statusOf(stored, this.reportOf(stored.channel.name), nowMs));
   }
 
   /** The channels stay started, so another gateway or the next start resumes them. */
   async close(): Promise<void> {
     this.#pollTask.close();
-    await this.#lastRound;
-    const runs = [...this.#runs.values(), ...this.#ending];
+    await this.#lastReconciliation;
+    const runs = [...this.#runningChannels.values(), ...this.#stoppingChannels];
     for (const run of runs) run.stop({ isShutdown: true });
     await Promise.all(runs.map(({ done }) => done));
   }
 
   /** Rounds run one at a time, whether a timer or a statement asks for them. */
-  #round(): Promise<void> {
-    const round = this.#lastRound.then(() => (this.#pollTask.isClosed ? undefined : this.#reconcile()));
-    this.#lastRound = round.catch(reportIfBug);
+  #queueReconciliation(): Promise<void> {
+    const round = this.#lastReconciliation.then(() =>
+      this.#pollTask.isClosed ? undefined : this.#reconcileChannels(),
+    );
+    this.#lastReconciliation = round.catch(reportIfBug);
     return round;
   }
 
-  async #reconcile(): Promise<void> {
+  async #reconcileChannels(): Promise<void> {
     const { storage } = this.#catalog;
     const stored = await readChannels(storage.snapshot(await storage.currentTs()));
-    for (const [name, run] of this.#runs) {
+    for (const [name, run] of this.#runningChannels) {
       const found = stored.find(({ channel }) => channel.name === name);
-      if (found?.progress.epoch !== run.epoch) this.#end(name, run);
+      if (found?.progress.epoch !== run.epoch) this.#stopChannel(name, run);
       else if (!found.channel.receives) run.stopReceiving();
     }
     const current: StoredChannel[] = [];
@@ -105,22 +107,22 @@ export class ChannelRunner implements LocalChannels {
     this.#channels = current;
     for (const name of this.applied.keys())
       if (!stored.some(({ channel }) => channel.name === name)) this.applied.delete(name);
-    for (const [name, run] of this.#runs) await this.#publish(name, run.report);
+    for (const [name, run] of this.#runningChannels) await this.#publish(name, run.report);
   }
 
-  #end(name: string, run: ChannelRun): void {
-    this.#runs.delete(name);
-    this.#published.delete(name);
-    this.#ending.add(run);
+  #stopChannel(name: string, run: RunningChannel): void {
+    this.#runningChannels.delete(name);
+    this.#lastPublishedReports.delete(name);
+    this.#stoppingChannels.add(run);
     run.stop({ isShutdown: false });
-    void run.done.then(() => this.#ending.delete(run));
+    void run.done.then(() => this.#stoppingChannels.delete(run));
   }
 
   /** Starts a channel here if it should run and no live gateway runs it. Returns its new records. */
   async #acquireChannel(found: StoredChannel): Promise<StoredChannel | undefined> {
     const { storage, leases } = this.#catalog;
     const { name, receives, applies } = found.channel;
-    if (!(receives || applies) || this.#runs.has(name)) return undefined;
+    if (!(receives || applies) || this.#runningChannels.has(name)) return undefined;
     // Locking the records would delay the applier of a live holder, so first look without locks.
     if ((await inTransaction(storage, (transaction) => leases.acquire(transaction, leaseOf(found)))) === undefined)
       return undefined;
@@ -135,7 +137,7 @@ export class ChannelRunner implements LocalChannels {
       );
     });
     if (claimed === undefined || claimed === null) return undefined;
-    this.#runs.set(name, new ChannelRun(this.#options, claimed));
+    this.#runningChannels.set(name, new RunningChannel(this.#options, claimed));
     return claimed;
   }
 
@@ -147,8 +149,8 @@ export class ChannelRunner implements LocalChannels {
     const value = encodeRecord(
       isShared ? current : { epoch: '', isConnected: false, sourceId, sourceUuid, receivedGtids: '', queuedBytes: 0 },
     );
-    if (this.#published.get(name) === value.toString()) return;
+    if (this.#lastPublishedReports.get(name) === value.toString()) return;
     await inTransaction(storage, (transaction) => void transaction.put(reportKey(name), value));
-    this.#published.set(name, value.toString());
+    this.#lastPublishedReports.set(name, value.toString());
   }
 }

@@ -4,11 +4,11 @@ import { MAX_QUEUED_BYTES } from '../../session/replication/limits.ts';
 import type { SourceChunk, SourceTransaction } from '../../statement/source-stream.ts';
 
 /** An estimate of the memory that a chunk needs in addition to its events. */
-const OVERHEAD_BYTES = 256;
+const CHUNK_OVERHEAD_BYTES = 256;
 
 export class ChunkQueue {
   #chunks: SourceChunk[] = [];
-  #next = 0;
+  #nextChunkIndex = 0;
   #hasEnded = false;
   #wakeApplier: (() => void) | undefined;
   #wakeReceiver: (() => void) | undefined;
@@ -19,19 +19,20 @@ export class ChunkQueue {
   }
 
   get first(): SourceChunk | undefined {
-    return this.#chunks[this.#next];
+    return this.#chunks[this.#nextChunkIndex];
   }
 
   /** The first queued transaction. */
   get oldest(): SourceTransaction | undefined {
-    return this.#chunks.find(({ transaction }, i) => i >= this.#next && transaction !== undefined)?.transaction;
+    return this.#chunks.find(({ transaction }, i) => i >= this.#nextChunkIndex && transaction !== undefined)
+      ?.transaction;
   }
 
   /** Returns a promise to wait for if the queue is full. */
   push(chunk: SourceChunk): Promise<void> | undefined {
     if (this.#hasEnded) return undefined;
     this.#chunks.push(chunk);
-    this.bytes += chunk.bytes + OVERHEAD_BYTES;
+    this.bytes += chunk.bytes + CHUNK_OVERHEAD_BYTES;
     this.#wakeApplier?.();
     this.#wakeApplier = undefined;
     if (this.bytes < MAX_QUEUED_BYTES) return undefined;
@@ -54,8 +55,9 @@ export class ChunkQueue {
   shift(): void {
     const { first } = this;
     if (first === undefined) return;
-    this.bytes -= first.bytes + OVERHEAD_BYTES;
-    if (++this.#next * 2 >= this.#chunks.length) [this.#chunks, this.#next] = [this.#chunks.slice(this.#next), 0];
+    this.bytes -= first.bytes + CHUNK_OVERHEAD_BYTES;
+    if (++this.#nextChunkIndex * 2 >= this.#chunks.length)
+      [this.#chunks, this.#nextChunkIndex] = [this.#chunks.slice(this.#nextChunkIndex), 0];
     if (this.bytes >= MAX_QUEUED_BYTES) return;
     this.#wakeReceiver?.();
     this.#wakeReceiver = undefined;

@@ -14,13 +14,13 @@ import { ChunkQueue } from './chunk-queue.ts';
 
 const SERVER_UUID = requireVariable('server_uuid');
 const TIME_ZONE = requireVariable('time_zone');
-const FATAL_ON_SOURCE = 1236;
+const SOURCE_FATAL_BINLOG_ERRNO = 1236;
 /** The errors of the replica's own checks start here. The source's and the client library's are lower. */
-const FIRST_REPLICA_ERROR = 13_114;
+const FIRST_REPLICA_SIDE_ERRNO = 13_114;
 
 /** Returns whether connecting again cannot help. */
 export function isFatal({ errno }: SqlError): boolean {
-  return errno >= FIRST_REPLICA_ERROR;
+  return errno >= FIRST_REPLICA_SIDE_ERRNO;
 }
 
 export class Receiver {
@@ -37,7 +37,7 @@ export class Receiver {
   readonly #settings: SourceSettings;
   readonly #connection: SourceConnection;
   #isClosed = false;
-  #allowsTags = false;
+  #allowsTaggedGtids = false;
 
   constructor(server: ServerContext, settings: SourceSettings, decoder: StreamDecoder) {
     this.#server = server;
@@ -54,15 +54,15 @@ export class Receiver {
   /** Receives until the connection fails, and returns why. Returns undefined after `close`. */
   async run(from: LogPosition | GtidSet, onConnected: () => void): Promise<SqlError | undefined> {
     try {
-      await this.#request(from);
-      await this.#receive(onConnected);
+      await this.#requestBinlogDump(from);
+      await this.#receiveEvents(onConnected);
       return undefined;
     } catch (error) {
       if (this.#isClosed) return undefined;
       if (!(error instanceof SqlError)) {
         return sqlErrors.sourceConnection(CLIENT_ERROR.malformed, `Malformed packet: ${(error as Error).message}`);
       }
-      return error.errno === FATAL_ON_SOURCE ? sqlErrors.sourceRefusedDump(error.message) : error;
+      return error.errno === SOURCE_FATAL_BINLOG_ERRNO ? sqlErrors.sourceRefusedDump(error.message) : error;
     } finally {
       this.close();
     }
@@ -75,7 +75,7 @@ export class Receiver {
     this.queue.end();
   }
 
-  async #request(from: LogPosition | GtidSet): Promise<void> {
+  async #requestBinlogDump(from: LogPosition | GtidSet): Promise<void> {
     const { env, globals, systemTimeZone } = this.#server;
     await this.#connection.connect();
     const sourceVersion = await logIn(this.#connection, env.disk, this.#settings);
@@ -99,15 +99,15 @@ export class Receiver {
   async #requireTags(): Promise<void> {
     const { logSettings, sharedPlanner } = this.#server;
     await logSettings?.refresh();
-    this.#allowsTags =
+    this.#allowsTaggedGtids =
       logSettings?.allowsTags !== false && (await sharedPlanner.catalog.features.isActive('tagged-gtids'));
-    if (!this.#allowsTags)
+    if (!this.#allowsTaggedGtids)
       throw sqlErrors.replicaFatal(
         'The source sent a tagged GTID. Finish the upgrade of all processes, and run START REPLICA.',
       );
   }
 
-  async #receive(onConnected: () => void): Promise<void> {
+  async #receiveEvents(onConnected: () => void): Promise<void> {
     const connection = this.#connection;
     while (!this.#isClosed) {
       const packet = connection.poll() ?? (await connection.read());
@@ -117,7 +117,8 @@ export class Receiver {
         onConnected();
       }
       for (const chunk of this.decoder.decode(packet.subarray(1))) {
-        if (!this.#allowsTags && isTaggedSource(chunk.transaction?.gtid?.source ?? '')) await this.#requireTags();
+        if (!this.#allowsTaggedGtids && isTaggedSource(chunk.transaction?.gtid?.source ?? ''))
+          await this.#requireTags();
         const gtid = chunk.end && chunk.transaction?.gtid;
         if (gtid !== undefined) this.gtids = this.gtids.union(GtidSet.of(gtid.source, gtid.number, gtid.number));
         const room = this.queue.push(chunk);

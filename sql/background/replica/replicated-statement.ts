@@ -10,9 +10,9 @@ import { toUtf8 } from '../../session/state/client-text.ts';
 import type { ReplicatedStep } from '../../statement/replica-progress.ts';
 import type { SourceStatement } from '../../statement/source-stream.ts';
 import { traitsOf } from '../../statement/traits.ts';
-import type { ApplierFilter, SelectedStatement } from './applier-filter.ts';
+import type { ApplierFilter, StatementToApply } from './applier-filter.ts';
 import type { ApplierSession } from './applier-session.ts';
-import { type Dialect, inOwnDialect } from './source-dialect.ts';
+import { type DialectRewriteContext, translateSourceStatement } from './source-dialect.ts';
 
 const SAVEPOINT = /^(SAVEPOINT|ROLLBACK TO|RELEASE SAVEPOINT) /i;
 
@@ -20,11 +20,11 @@ export function isSavepoint({ text }: SourceStatement): boolean {
   return SAVEPOINT.test(text.toString('latin1', 0, 32));
 }
 
-interface Prepared {
+interface PreparedSourceStatement {
   readonly source: SourceStatement;
   /** The source's text in UTF-8. */
   readonly original: Buffer;
-  readonly selected: readonly SelectedStatement[];
+  readonly selected: readonly StatementToApply[];
   readonly database: string;
   /** The text of a CREATE TABLE … START TRANSACTION, which is logged together with its rows. */
   readonly loggedLater: string | undefined;
@@ -32,9 +32,9 @@ interface Prepared {
 
 export class ReplicatedStatement {
   readonly #applier: ApplierSession;
-  readonly #prepared: Prepared;
+  readonly #prepared: PreparedSourceStatement;
 
-  private constructor(applier: ApplierSession, prepared: Prepared) {
+  private constructor(applier: ApplierSession, prepared: PreparedSourceStatement) {
     this.#applier = applier;
     this.#prepared = prepared;
   }
@@ -46,7 +46,7 @@ export class ReplicatedStatement {
   static async prepare(
     applier: ApplierSession,
     source: SourceStatement,
-    { filter, ...dialect }: Pick<Dialect, 'foldsNames' | 'warn'> & { readonly filter: ApplierFilter },
+    { filter, ...dialect }: Pick<DialectRewriteContext, 'foldsNames' | 'warn'> & { readonly filter: ApplierFilter },
   ): Promise<ReplicatedStatement | undefined> {
     const { session, client } = applier;
     const database = source.usesDatabase ? filter.rewrite(source.database) : source.database;
@@ -57,7 +57,7 @@ export class ReplicatedStatement {
     const original =
       state.charsets.client === undefined ? source.text : toUtf8(source.text, state.charsets.client, state.sqlMode);
     const schema = planner.schema();
-    const own = inOwnDialect(original, { ...dialect, source, database, schema, parsing: plans.parsing });
+    const own = translateSourceStatement(original, { ...dialect, source, database, schema, parsing: plans.parsing });
     const { statement } = own;
     const selected = filter.select(own, schema, { invoker: source.invoker, sqlMode: state.sqlMode });
     if (selected.length === 0) return undefined;
@@ -79,17 +79,17 @@ export class ReplicatedStatement {
     const { session } = this.#applier;
     const { selected, loggedLater } = this.#prepared;
     for (const statement of selected.slice(0, -1)) await this.#execute(statement);
-    this.#set({ gtid_next: gtid ?? 'AUTOMATIC', sql_log_bin: Number(loggedLater === undefined) });
+    this.#setSessionVariables({ gtid_next: gtid ?? 'AUTOMATIC', sql_log_bin: Number(loggedLater === undefined) });
     session.replicatedStep = step;
     try {
-      await this.#execute(selected.at(-1) as SelectedStatement);
+      await this.#execute(selected.at(-1) as StatementToApply);
     } finally {
       session.replicatedStep = undefined;
-      this.#set({ gtid_next: 'AUTOMATIC', sql_log_bin: 1 });
+      this.#setSessionVariables({ gtid_next: 'AUTOMATIC', sql_log_bin: 1 });
     }
   }
 
-  async #execute({ text, mayFail }: SelectedStatement): Promise<void> {
+  async #execute({ text, mayFail }: StatementToApply): Promise<void> {
     const { client, session } = this.#applier;
     const { state, planner } = session;
     const { source, original, database, loggedLater } = this.#prepared;
@@ -100,26 +100,26 @@ export class ReplicatedStatement {
     const sent = text === original ? source.text : text;
     const plain =
       loggedLater === undefined ? sent : Buffer.from(withoutStartTransaction(sent.toString('latin1')), 'latin1');
-    if (needsUtf8) this.#set({ character_set_client: 'utf8mb4' });
+    if (needsUtf8) this.#setSessionVariables({ character_set_client: 'utf8mb4' });
     try {
       await client.query(plain, new CapturingWriter());
     } catch (error) {
       if (mayFail !== true || !(error instanceof SqlError)) throw error;
     } finally {
-      if (needsUtf8) this.#set({ character_set_client: charset });
+      if (needsUtf8) this.#setSessionVariables({ character_set_client: charset });
     }
   }
 
   /** Begins the transaction with the rows of CREATE TABLE … SELECT, in which the binlog has the CREATE TABLE too. */
   async beginRows(): Promise<void> {
-    this.#set({ foreign_key_checks: 1 });
+    this.#setSessionVariables({ foreign_key_checks: 1 });
     const transaction = await this.#applier.begin();
     const { loggedLater } = this.#prepared;
     if (loggedLater === undefined) return;
     await statementTextLogger(this.#applier.session, loggedLater, { opensTransaction: true })?.(transaction);
   }
 
-  #set(values: Readonly<Record<string, string | number>>): void {
+  #setSessionVariables(values: Readonly<Record<string, string | number>>): void {
     const { state } = this.#applier.session;
     for (const [name, value] of Object.entries(values)) state.variables.setByName(name, value);
     state.refresh();

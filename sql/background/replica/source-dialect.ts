@@ -14,13 +14,13 @@ import {
   withLowerCaseTableNames,
   withResolvedComments,
 } from '../../../parser/index.ts';
-import { withMysqlMeaning } from '../../execution/ddl/compatibility/mysql-meaning.ts';
+import { rewriteForMysqlSemantics } from '../../execution/ddl/compatibility/mysql-meaning.ts';
 import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
-import { textOptions } from '../../session/state/client-text.ts';
+import { unpreparedParseOptions } from '../../session/state/client-text.ts';
 import type { SourceDefaults, SourceStatement } from '../../statement/source-stream.ts';
 import type { LoggedStatement } from './applier-filter.ts';
 
-export interface Dialect extends Pick<SourceDefaults, 'foldsNames'> {
+export interface DialectRewriteContext extends Pick<SourceDefaults, 'foldsNames'> {
   readonly source: SourceStatement;
   readonly database: string;
   readonly schema: CatalogSnapshot;
@@ -32,14 +32,14 @@ export interface Dialect extends Pick<SourceDefaults, 'foldsNames'> {
 const ROUTINE_PREFIX = /^(GRANT .* ON (PROCEDURE|FUNCTION) .*`\.`)\0\2\0/s;
 
 /** `given` is in UTF-8. The result has the same buffer if nothing is rewritten. Throws the errors of `parse`. */
-export function inOwnDialect(given: Buffer, dialect: Dialect): LoggedStatement {
+export function translateSourceStatement(given: Buffer, dialect: DialectRewriteContext): LoggedStatement {
   const { source, database, schema, parsing, foldsNames } = dialect;
   const mode = parsing.sqlMode ?? DEFAULT_PARSER_MODE;
   // MySQL logs a versioned comment that it has skipped as an ordinary comment.
   const text = withResolvedComments(given, mode, source.server.product === 'mysql');
   const parsed = (own: Buffer): LoggedStatement => ({
     text: own,
-    statement: parse(own, textOptions(parsing)),
+    statement: parse(own, unpreparedParseOptions(parsing)),
     database,
   });
   if (source.server.product === 'shoal') {
@@ -51,7 +51,7 @@ export function inOwnDialect(given: Buffer, dialect: Dialect): LoggedStatement {
   const logged = parsed(foldsNames === true ? withLowerCaseTableNames(text, mode) : text);
   const { statement } = logged;
   if (statement.kind !== 'create-table' && statement.kind !== 'alter-table') return logged;
-  const rewritten = withMysqlMeaning(statementSource(logged.text, statement, mode), mode, {
+  const rewritten = rewriteForMysqlSemantics(statementSource(logged.text, statement, mode), mode, {
     server: source.server,
     hasExplicitDefaults: source.settings['explicit_defaults_for_timestamp'] !== '0',
     database: schema.database(statement.table.schema?.name ?? database),
@@ -60,7 +60,7 @@ export function inOwnDialect(given: Buffer, dialect: Dialect): LoggedStatement {
 }
 
 /** Versions before 0.9.0 logged U+FFFD for the bytes of a literal that are not UTF-8. The log has no other trace of them. */
-function warnOfLostBytes(statement: Statement, { database, warn }: Dialect): void {
+function warnOfLostBytes(statement: Statement, { database, warn }: DialectRewriteContext): void {
   const isDamaged = [...treeNodes(statement)].some((node) => {
     const { kind, charset = 'utf8', value } = node as StringLiteral;
     return kind === 'string' && !charset.startsWith('utf8') && value.includes('\ufffd');

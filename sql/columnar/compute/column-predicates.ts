@@ -11,23 +11,29 @@ import {
   type Expression,
 } from '../../../engine/index.ts';
 import { impliedRanges } from '../../execution/executor/implied-ranges/implied-ranges.ts';
-import { columnUids, conjuncts, isExecutionConstant, isVolatile, SWAPPED } from '../../planning/plan/expressions.ts';
+import {
+  columnUids,
+  conjuncts,
+  isExecutionConstant,
+  isVolatile,
+  SWAPPED_OPERATORS,
+} from '../../planning/plan/expressions.ts';
 import type { PhysicalScan } from '../../planning/plan/physical-plan.ts';
-import { PACK_ROWS } from '../storage/limits.ts';
+import { ZONE_MAP_ROWS } from '../storage/limits.ts';
 import { numberFormOf } from '../storage/number-form.ts';
 import type { TableView } from '../storage/table-view.ts';
 import { raisesNoWarnings } from './fixed.ts';
-import { comparableNumber, type OrderedForm, storedFormOf } from './form.ts';
+import { comparableNumber, type OrderedForm, storedEncodingOf } from './form.ts';
 
 /** One end of a range. NaN stands for NULL and matches nothing. */
-export interface Bound {
+export interface RangeEndpoint {
   readonly number: number;
   readonly isIncluded: boolean;
 }
 
 export interface NumberRange {
-  readonly low: Bound;
-  readonly high: Bound;
+  readonly low: RangeEndpoint;
+  readonly high: RangeEndpoint;
 }
 
 export type ColumnPredicate = { readonly column: ColumnInfo } & (
@@ -39,14 +45,14 @@ export type ColumnPredicate = { readonly column: ColumnInfo } & (
 );
 
 /** Zone maps can also test whether a column is in one of several ranges. */
-export type PackPredicate =
+export type ZoneMapPredicate =
   | ColumnPredicate
   | { readonly column: ColumnInfo; readonly kind: 'ranges'; readonly ranges: readonly NumberRange[] };
 
 type Call = Extract<Expression, { kind: 'call' }>;
 
-const NO_LOW: Bound = { number: Number.NEGATIVE_INFINITY, isIncluded: true };
-const NO_HIGH: Bound = { number: Number.POSITIVE_INFINITY, isIncluded: true };
+const NO_LOWER_BOUND: RangeEndpoint = { number: Number.NEGATIVE_INFINITY, isIncluded: true };
+const NO_UPPER_BOUND: RangeEndpoint = { number: Number.POSITIVE_INFINITY, isIncluded: true };
 const NO_ROW: readonly Datum[] = [];
 
 /**
@@ -60,10 +66,10 @@ export function scanPredicatesOf(
   conditions: readonly Expression[],
   { blocks }: TableView,
   evaluation: EvaluationContext,
-): { readonly forRows: readonly ColumnPredicate[]; readonly forPacks: readonly PackPredicate[] } {
-  const isSmall = blocks.length <= 1 && (blocks[0]?.length ?? 0) <= PACK_ROWS;
+): { readonly forRows: readonly ColumnPredicate[]; readonly forPacks: readonly ZoneMapPredicate[] } {
+  const isSmall = blocks.length <= 1 && (blocks[0]?.length ?? 0) <= ZONE_MAP_ROWS;
   const forRows: ColumnPredicate[] = [];
-  const forPacks: PackPredicate[] = [];
+  const forPacks: ZoneMapPredicate[] = [];
   let mayHaveWarned = false;
   for (const condition of conditions.flatMap(conjuncts)) {
     const isQuiet = raisesNoWarnings(condition, evaluation);
@@ -80,18 +86,18 @@ function impliedPredicates(
   condition: Expression,
   plan: PhysicalScan,
   evaluation: EvaluationContext,
-): readonly PackPredicate[] {
-  return [...columnUids(condition)].flatMap((index): PackPredicate[] => {
+): readonly ZoneMapPredicate[] {
+  return [...columnUids(condition)].flatMap((index): ZoneMapPredicate[] => {
     const column = columnAt(plan, index);
     const form = column && numberFormOf(column.type);
     if (column === undefined || form === undefined) return [];
-    const boundOf = (value: Datum | undefined): Bound | undefined => {
+    const boundOf = (value: Datum | undefined): RangeEndpoint | undefined => {
       const number = value === undefined ? undefined : comparableNumber(form, value);
       return number === undefined ? undefined : { number, isIncluded: true };
     };
     const ranges = impliedRanges([condition], { index, type: column.type }, evaluation)?.map(({ low, high }) => ({
-      low: boundOf(low) ?? NO_LOW,
-      high: boundOf(high) ?? NO_HIGH,
+      low: boundOf(low) ?? NO_LOWER_BOUND,
+      high: boundOf(high) ?? NO_UPPER_BOUND,
     }));
     return ranges === undefined ? [] : [{ column, kind: 'ranges', ranges }];
   });
@@ -107,7 +113,7 @@ function predicateOf(call: Call, plan: PhysicalScan, evaluation: EvaluationConte
   const [index] = columns;
   const column = index === undefined || columns.length > 1 ? undefined : columnAt(plan, index);
   if (index === undefined || column === undefined) return undefined;
-  const form = storedFormOf(column.type, evaluation.timeZone);
+  const form = storedEncodingOf(column.type, evaluation.timeZone);
   if (form !== undefined) return numericPredicateOf(call, column, form, evaluation);
   if (column.type.class !== 'string') return undefined;
   const row = new Array<Datum>(index + 1).fill(null);
@@ -137,14 +143,17 @@ function numericPredicateOf(
       : undefined;
   }
   const [value, operator, fixed] = isExecutionConstant(first)
-    ? [second, SWAPPED[name], first]
-    : [first, SWAPPED[name] && name, second];
+    ? [second, SWAPPED_OPERATORS[name], first]
+    : [first, SWAPPED_OPERATORS[name] && name, second];
   if (operator === undefined || operator === '<=>' || value.kind !== 'column' || !isExecutionConstant(fixed))
     return undefined;
   const number = numberOf(fixed);
   if (number === undefined) return undefined;
   if (operator === '<>') return { column, kind: 'other than', number };
   const bound = { number, isIncluded: operator.endsWith('=') };
-  const [low, high] = [operator.startsWith('<') ? NO_LOW : bound, operator.startsWith('>') ? NO_HIGH : bound];
+  const [low, high] = [
+    operator.startsWith('<') ? NO_LOWER_BOUND : bound,
+    operator.startsWith('>') ? NO_UPPER_BOUND : bound,
+  ];
   return { column, kind: 'range', low, high };
 }

@@ -1,7 +1,7 @@
 /** How a generated loop reads one column of a replica, and the reader for values that have no other encoding. */
 
 import { type ColumnInfo, type DateTime, type Datum, type TimeZone, timestampFromUtc } from '../../../engine/index.ts';
-import { type ColumnPart, valuesIn } from '../storage/column.ts';
+import { type ColumnChunk, valuesIn } from '../storage/column.ts';
 import type { BlockView } from '../storage/table-view.ts';
 import { NO_ID, type ValuePool } from './form.ts';
 import type { KernelWriter } from './kernel.ts';
@@ -9,7 +9,7 @@ import type { ColumnShape } from './number-rows.ts';
 
 /** Each block has a range of 2^16 ids, so an id shifted by this is the number of its block. */
 export const ID_BITS = 16;
-export const BLOCK_IDS = 1 << ID_BITS;
+export const IDS_PER_BLOCK = 1 << ID_BITS;
 
 /** The arrays of one column in one block. */
 export interface BlockColumn {
@@ -20,7 +20,7 @@ export interface BlockColumn {
 }
 
 /** Declares the arrays of a `BlockColumn` in the loop, and returns their names. */
-export interface ArrayNames {
+export interface ArrayVariableNames {
   values(): string;
   nulls(): string;
 }
@@ -29,28 +29,29 @@ export interface ColumnReader {
   readonly shape: ColumnShape;
   inBlock(block: BlockView): BlockColumn;
   /** Returns code for the value in row `i`. The variable `base` is the block's number times BLOCK_IDS. */
-  load(writer: KernelWriter, loading: string, arrays: ArrayNames): string;
+  load(writer: KernelWriter, loading: string, arrays: ArrayVariableNames): string;
 }
 
-export const RECENT_BLOCKS = 4;
+export const CACHED_BLOCK_COUNT = 4;
 
 /** Keeps what was read from the last few blocks. Keeping more would defeat the limit of the segment cache. */
-export class RecentBlocks<T> {
+export class RecentBlockCache<T> {
   readonly #read: (block: number) => T;
-  readonly #blocks = new Int32Array(RECENT_BLOCKS).fill(-1);
-  readonly #found: T[] = [];
-  #next = 0;
+  readonly #cachedBlockNumbers = new Int32Array(CACHED_BLOCK_COUNT).fill(-1);
+  readonly #cachedValues: T[] = [];
+  #nextCacheSlot = 0;
 
   constructor(read: (block: number) => T) {
     this.#read = read;
   }
 
   get(block: number): T {
-    for (let at = 0; at < RECENT_BLOCKS; at++) if (this.#blocks[at] === block) return this.#found[at]!;
+    for (let at = 0; at < CACHED_BLOCK_COUNT; at++)
+      if (this.#cachedBlockNumbers[at] === block) return this.#cachedValues[at]!;
     const found = this.#read(block);
-    this.#blocks[this.#next] = block;
-    this.#found[this.#next] = found;
-    this.#next = (this.#next + 1) % RECENT_BLOCKS;
+    this.#cachedBlockNumbers[this.#nextCacheSlot] = block;
+    this.#cachedValues[this.#nextCacheSlot] = found;
+    this.#nextCacheSlot = (this.#nextCacheSlot + 1) % CACHED_BLOCK_COUNT;
     return found;
   }
 }
@@ -59,28 +60,28 @@ export class RecentBlocks<T> {
 export function valuesReader(column: ColumnInfo, blocks: readonly BlockView[], zone: TimeZone): ColumnReader {
   const missing = column.originDefault ?? null;
   const isLocal = column.type.name === 'timestamp';
-  const parts = new RecentBlocks((block) => blocks[block]!.part(column.id));
+  const parts = new RecentBlockCache((block) => blocks[block]!.part(column.id));
   const values: ValuePool = {
     size: Number.POSITIVE_INFINITY,
-    hasManyBlocks: blocks.length > RECENT_BLOCKS,
+    hasManyBlocks: blocks.length > CACHED_BLOCK_COUNT,
     at: (id) => {
       const part = parts.get(id >>> ID_BITS);
-      const row = id % BLOCK_IDS;
+      const row = id % IDS_PER_BLOCK;
       const value = part === undefined ? missing : valuesIn(part, undefined, row, row + 1)[0]!;
       return isLocal && value !== null ? timestampFromUtc(value as DateTime, zone) : value;
     },
   };
   return {
-    shape: { form: { kind: 'id', values }, nullable: true, least: NO_ID, greatest: blocks.length * BLOCK_IDS },
+    shape: { form: { kind: 'id', values }, nullable: true, least: NO_ID, greatest: blocks.length * IDS_PER_BLOCK },
     inBlock: (block) => {
-      const nulls = nullsIn(block.part(column.id), block.length, missing);
+      const nulls = nullFlagsOf(block.part(column.id), block.length, missing);
       return { loading: nulls === undefined ? 'rows' : 'rows or null', nulls };
     },
     load: (_, loading, { nulls }) => (loading === 'rows' ? 'base + i' : `(${nulls()}[i] === 1 ? ${NO_ID} : base + i)`),
   };
 }
 
-function nullsIn(part: ColumnPart | undefined, length: number, missing: Datum): Uint8Array | undefined {
+function nullFlagsOf(part: ColumnChunk | undefined, length: number, missing: Datum): Uint8Array | undefined {
   if (part === undefined) return missing === null ? new Uint8Array(length).fill(1) : undefined;
   if (part.kind === 'wide' || part.kind === 'numbers') return part.nulls;
   const nulls = new Uint8Array(length);

@@ -34,14 +34,14 @@ export interface ValuePool {
 }
 
 /** A TIMESTAMP as it is stored, in UTC, for a session in another zone. It is converted only where its local time is read. */
-export interface InstantForm {
+export interface UtcTimestampForm {
   readonly kind: 'instant';
   readonly digits: number;
   readonly zone: TimeZone;
 }
 
 /** The forms whose numbers are ordered like their values. */
-export type OrderedForm = NumberForm | InstantForm;
+export type OrderedForm = NumberForm | UtcTimestampForm;
 
 export type Form = OrderedForm | { readonly kind: 'id'; readonly values: ValuePool };
 
@@ -56,7 +56,7 @@ export class Unsupported extends Error {
 const MAX_COMPUTED_SCALE = 12;
 
 /** Returns the form for computed values of a type. Values without a numeric encoding are positions in a new list. */
-export function formOf(type: FieldType, list: () => ValueList): Form {
+export function encodingOfType(type: FieldType, list: () => ValueList): Form {
   if (type.computedScale !== undefined) {
     return type.computedScale <= MAX_COMPUTED_SCALE
       ? { kind: 'decimal', scale: type.computedScale }
@@ -66,24 +66,24 @@ export function formOf(type: FieldType, list: () => ValueList): Form {
 }
 
 /** Returns what the stored numbers of a column mean in a session's time zone. */
-export function storedFormOf(type: FieldType, zone: TimeZone): OrderedForm | undefined {
+export function storedEncodingOf(type: FieldType, zone: TimeZone): OrderedForm | undefined {
   const isUtc = zone.isFixed && zone.offsetSecondsAt(0) === 0;
   return type.name === 'timestamp' && !isUtc ? { kind: 'instant', digits: type.scale, zone } : numberFormOf(type);
 }
 
-function utcFormOf({ digits }: InstantForm): NumberForm {
+function utcFormOf({ digits }: UtcTimestampForm): NumberForm {
   return { kind: 'datetime', digits };
 }
 
 /** Returns undefined if no instant has this local time. */
-function utcOf({ zone }: InstantForm, local: DateTime): DateTime | undefined {
+function utcOf({ zone }: UtcTimestampForm, local: DateTime): DateTime | undefined {
   if (local.hasZeroPart) return local.isZero ? local : undefined;
   const utc = timestampToUtc(local, zone);
   return timestampFromUtc(utc, zone).equals(local) ? utc : undefined;
 }
 
 /** Returns a function that decodes a number to its SQL value, including NULL. */
-export function boxOf(form: Form): (number: number) => Datum {
+export function valueDecoderFor(form: Form): (number: number) => Datum {
   if (form.kind === 'id') {
     const { values } = form;
     return (id) => (id < 0 ? null : values.at(id));
@@ -97,7 +97,7 @@ export function boxOf(form: Form): (number: number) => Datum {
 }
 
 /** Returns a function that encodes a SQL value as a number. That function throws Unsupported if there is no encoding. */
-export function unboxTo(form: Form): (value: Datum) => number {
+export function valueEncoderFor(form: Form): (value: Datum) => number {
   if (form.kind === 'id') {
     const { values } = form;
     if (!(values instanceof ValueList)) throw new Unsupported('cannot add a value to a read-only list');
@@ -105,19 +105,19 @@ export function unboxTo(form: Form): (value: Datum) => number {
   }
   return (value) => {
     if (value === null) return Number.NaN;
-    const number = encoded(form, value);
+    const number = encodeAsNumber(form, value);
     if (number === undefined) throw new Unsupported('the value has no exact numeric encoding');
     return number;
   };
 }
 
-/** Returns whether `unboxTo` accepts the value. */
+/** Returns whether `valueEncoderFor` accepts the value. */
 export function hasEncoding(form: Form, value: Datum): boolean {
   if (value === null || form.kind === 'id') return true;
-  return encoded(form, value) !== undefined;
+  return encodeAsNumber(form, value) !== undefined;
 }
 
-function encoded(form: OrderedForm, value: Datum): number | undefined {
+function encodeAsNumber(form: OrderedForm, value: Datum): number | undefined {
   if (form.kind !== 'instant')
     return toNumber(form, form.kind === 'decimal' ? atScale(value as Decimal, form.scale) : value);
   const utc = utcOf(form, value as DateTime);
@@ -129,7 +129,7 @@ function atScale(value: Decimal, scale: number): Decimal {
 }
 
 /** The maximum number of values in a `ValueList`. */
-const MAX_VALUES = 4_000_000;
+const MAX_VALUE_LIST_SIZE = 4_000_000;
 
 /** A growing list of values. Equal strings share a position, unless the list is transient (`isPassing`). */
 export class ValueList implements ValuePool {
@@ -137,7 +137,7 @@ export class ValueList implements ValuePool {
   /** The list is transient: its positions are reused once the current rows have been output. */
   readonly isPassing: boolean;
   #values: Datum[] = [];
-  readonly #texts = new Map<string, number>();
+  readonly #idsByString = new Map<string, number>();
   readonly #memory: MemoryTracker | undefined;
 
   constructor(isPassing = false, memory?: MemoryTracker) {
@@ -151,13 +151,13 @@ export class ValueList implements ValuePool {
 
   add(value: Datum): number {
     const isShared = typeof value === 'string' && !this.isPassing;
-    const known = isShared ? this.#texts.get(value) : undefined;
+    const known = isShared ? this.#idsByString.get(value) : undefined;
     if (known !== undefined) return known;
     const id = this.#values.length;
-    if (id >= MAX_VALUES) throw new Unsupported('too many values');
+    if (id >= MAX_VALUE_LIST_SIZE) throw new Unsupported('too many values');
     this.#memory?.consume(datumBytes(value));
     this.#values.push(value);
-    if (isShared) this.#texts.set(value, id);
+    if (isShared) this.#idsByString.set(value, id);
     return id;
   }
 

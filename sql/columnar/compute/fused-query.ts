@@ -17,25 +17,25 @@ import type { PhysicalPlan } from '../../planning/plan/physical-plan.ts';
 import { localScansOf, typesOf } from '../plan-properties.ts';
 import { Unsupported } from './form.ts';
 import { KernelState } from './kernel.ts';
-import { Attempt, type FusedStatement } from './pipeline/attempt.ts';
+import { FusedExecutionAttempt, type FusedStatementContext } from './pipeline/attempt.ts';
 import { builderFor } from './pipeline/builder.ts';
-import { fallbackOf, forgetStatistics, noteFallback } from './pipeline/fallback.ts';
+import { fallbackOf, noteFallback, resetOperatorStatistics } from './pipeline/fallback.ts';
 import { isOutOfMemory, ScopedMemoryTracker } from './pipeline/held-memory.ts';
 import { batchesOf, decodeRows } from './pipeline/operator-rows.ts';
 import { operatorStream } from './pipeline/operator-stream.ts';
-import { numberRows, RowsSink } from './row-writer.ts';
+import { newNumericRowBuffer, RowsSink } from './row-writer.ts';
 import { spilledGroups } from './spill/spilled-groups.ts';
-import { drive } from './stream.ts';
+import { runPipeline } from './stream.ts';
 
 export { isWorthFusing } from './pipeline/fusable.ts';
 
 /** Provides the rest of the plan to a fused part. Operators are compiled on demand. */
-export interface FusedParts extends Omit<FusedStatement, 'context' | 'watch'> {
+export interface FusedCompileOptions extends Omit<FusedStatementContext, 'context' | 'watch'> {
   /** Compiles the same plan with an ordinary operator at the top. */
   whole(): OperatorFactory;
 }
 
-export function compileFused(plan: PhysicalPlan, parts: FusedParts): OperatorFactory {
+export function compileFused(plan: PhysicalPlan, parts: FusedCompileOptions): OperatorFactory {
   // The views are taken before the query starts, all at one timestamp.
   for (const scan of localScansOf(plan)) parts.viewOf(scan);
   const others = new WeakMap<PhysicalPlan, OperatorFactory>();
@@ -56,14 +56,16 @@ const UNTRACKED: MemoryTracker = { consume: () => undefined, release: () => unde
 class FusedQuery implements Operator {
   readonly output: readonly FieldType[];
   readonly #plan: PhysicalPlan;
-  readonly #statement: FusedStatement;
+  readonly #statement: FusedStatementContext;
   readonly #fallbackFactory: () => OperatorFactory;
-  #running: { readonly attempt: Attempt; readonly batches: AsyncGenerator<Batch, void> } | undefined;
+  #runningAttempt:
+    | { readonly attempt: FusedExecutionAttempt; readonly batches: AsyncGenerator<Batch, void> }
+    | undefined;
   #hasReturnedRows = false;
   /** The ordinary operator that takes over after a fallback. */
   #fallback: Operator | undefined;
 
-  constructor(plan: PhysicalPlan, statement: FusedStatement, whole: () => OperatorFactory) {
+  constructor(plan: PhysicalPlan, statement: FusedStatementContext, whole: () => OperatorFactory) {
     this.output = typesOf(plan);
     this.#plan = plan;
     this.#statement = statement;
@@ -78,11 +80,11 @@ class FusedQuery implements Operator {
 
   async next(): Promise<Batch | null> {
     if (this.#fallback !== undefined) return this.#fallback.next();
-    if (this.#running === undefined) {
-      const attempt = new Attempt(this.#statement);
-      this.#running = { attempt, batches: this.#run(attempt) };
+    if (this.#runningAttempt === undefined) {
+      const attempt = new FusedExecutionAttempt(this.#statement);
+      this.#runningAttempt = { attempt, batches: this.#run(attempt) };
     }
-    const { attempt, batches } = this.#running;
+    const { attempt, batches } = this.#runningAttempt;
     try {
       const { value } = await batches.next();
       attempt.commit();
@@ -92,7 +94,7 @@ class FusedQuery implements Operator {
       await attempt.fail(error);
       if (!(error instanceof Unsupported || (isOutOfMemory(error) && !this.#hasReturnedRows))) throw error;
       noteFallback(this.#statement, this.#plan, error);
-      forgetStatistics(this.#statement, this.#plan);
+      resetOperatorStatistics(this.#statement, this.#plan);
       if (!this.#hasReturnedRows) {
         await this.open();
         return this.next();
@@ -116,8 +118,8 @@ class FusedQuery implements Operator {
   }
 
   async close(): Promise<void> {
-    const [running, instead] = [this.#running, this.#fallback];
-    this.#running = undefined;
+    const [running, instead] = [this.#runningAttempt, this.#fallback];
+    this.#runningAttempt = undefined;
     this.#fallback = undefined;
     await running?.batches.return();
     await running?.attempt.close();
@@ -125,7 +127,7 @@ class FusedQuery implements Operator {
   }
 
   /** Returns the output of each call of a loop before the next call, unless a later row could force a fallback. */
-  async *#run(attempt: Attempt): AsyncGenerator<Batch, void> {
+  async *#run(attempt: FusedExecutionAttempt): AsyncGenerator<Batch, void> {
     const { batchRows, context } = this.#statement;
     const builder = builderFor(attempt, { root: this.#plan, operatorStream });
     const plan = this.#plan;
@@ -136,10 +138,10 @@ class FusedQuery implements Operator {
     }
     const stream = await builder.stream(plan, { isOutput: true });
     const state = new KernelState(attempt.memory);
-    const output = new RowsSink(numberRows, new ScopedMemoryTracker(UNTRACKED, MAX_OUTPUT_BYTES));
+    const output = new RowsSink(newNumericRowBuffer, new ScopedMemoryTracker(UNTRACKED, MAX_OUTPUT_BYTES));
     let held: SpillableRowBuffer | undefined;
     try {
-      for await (const _ of drive(stream, output.sink, builder.pacing, state)) {
+      for await (const _ of runPipeline(stream, output.sink, builder.pacing, state)) {
         const { rows } = output;
         if (rows === undefined || rows.count === 0) continue;
         if (state.mayFallBack) held ??= new SpillableRowBuffer(this.output, context.evaluation);

@@ -12,26 +12,26 @@ import {
   type MemoryTracker,
 } from '../../../engine/index.ts';
 import type { PhysicalAggregate } from '../../planning/plan/physical-plan.ts';
-import { formOf, NO_ID, ValueList } from './form.ts';
+import { encodingOfType, NO_ID, ValueList } from './form.ts';
 import { Accumulators, ByExpressions, type GroupedRow, type GroupResult, unlessNull } from './groups/accumulators.ts';
-import { concatenationOf } from './groups/concatenation.ts';
-import { bitsOf, extremeOf, percentileOf } from './groups/extremes.ts';
+import { compileGroupConcat } from './groups/concatenation.ts';
+import { compileBitAggregate, compileMinMax, percentileOf } from './groups/extremes.ts';
 import { KeyIndex } from './groups/key-index.ts';
 import { KeyTable, NOT_FOUND } from './groups/key-table.ts';
 import { countOf, mergedCountOf, sumOf, varianceOf } from './groups/sums.ts';
 import { type ComputedColumn, rowsOfColumns } from './pipeline/buffers.ts';
 import { ScopedMemoryTracker } from './pipeline/held-memory.ts';
 import type { ComputedRows } from './source.ts';
-import { newScope, type Sink } from './stream.ts';
-import { NULL_TERM, type Term, TermWriter } from './term.ts';
+import { newSlotScope, type Sink } from './stream.ts';
+import { type CompiledTerm, NULL_TERM, TermWriter } from './term.ts';
 import { hasAllDigits, INT } from './terms/term-code.ts';
-import { sizeOf, type Wide } from './wide/limb-code.ts';
-import type { Extreme } from './zone-map-filter.ts';
+import { limbMagnitude, type WideNumberTerm } from './wide/limb-code.ts';
+import type { RunningMinMax } from './zone-map-filter.ts';
 
 type AggregateResult = GroupResult<ComputedColumn | Generator<void, ComputedColumn>>;
 type Aggregate = (states: Accumulators, descriptor: AggregateDescriptor) => AggregateResult;
 
-const extreme: Aggregate = (states, { name, args }) => extremeOf(states, name, args[0]!);
+const minMaxAggregate: Aggregate = (states, { name, args }) => compileMinMax(states, name, args[0]!);
 
 const AGGREGATES: Readonly<Record<string, Aggregate>> = {
   // The rows that reach a DISTINCT aggregate have no NULL.
@@ -40,18 +40,18 @@ const AGGREGATES: Readonly<Record<string, Aggregate>> = {
   sum: sumOf,
   avg: sumOf,
   'avg merge': sumOf,
-  min: extreme,
-  max: extreme,
-  any_value: extreme,
-  bit_and: bitsOf,
-  bit_or: bitsOf,
-  bit_xor: bitsOf,
+  min: minMaxAggregate,
+  max: minMaxAggregate,
+  any_value: minMaxAggregate,
+  bit_and: compileBitAggregate,
+  bit_or: compileBitAggregate,
+  bit_xor: compileBitAggregate,
   stddev_pop: varianceOf,
   stddev_samp: varianceOf,
   var_pop: varianceOf,
   var_samp: varianceOf,
   approx_percentile: percentileOf,
-  group_concat: concatenationOf,
+  group_concat: compileGroupConcat,
 };
 
 /** Returns whether generated loops support the aggregate. */
@@ -64,7 +64,7 @@ export function isKnownAggregate(descriptor: AggregateDescriptor): boolean {
   return name in AGGREGATES && (!distinct || ['count', 'sum', 'avg'].includes(name));
 }
 
-export class Groups {
+export class CompiledHashAggregation {
   readonly #plan: PhysicalAggregate;
   readonly #evaluation: EvaluationContext;
   readonly #memory: MemoryTracker;
@@ -74,12 +74,12 @@ export class Groups {
   readonly #keys: readonly Expression[];
   readonly #index: KeyIndex;
   /** The table of an aggregation without keys. */
-  #single: KeyTable | undefined;
+  #ungroupedTable: KeyTable | undefined;
   /** The accumulators and the set of each list of DISTINCT arguments. The empty list stands for all rows. */
-  readonly #states = new ByExpressions();
+  readonly #accumulatorsByArguments = new ByExpressions();
   /** The dependent keys, followed by the aggregates. Undefined until a loop has been generated. */
   #results: readonly AggregateResult[] | undefined;
-  readonly #scope = newScope();
+  readonly #slotScope = newSlotScope();
 
   constructor(plan: PhysicalAggregate, evaluation: EvaluationContext, memory: MemoryTracker) {
     const { groupBy, determined = [], child } = plan;
@@ -98,11 +98,11 @@ export class Groups {
   get sink(): Sink {
     return (writer, columns) => {
       const { groupBy, aggregates, determined = [] } = this.#plan;
-      const terms = new TermWriter(writer, columns, this.#evaluation, this.#scope);
+      const terms = new TermWriter(writer, columns, this.#evaluation, this.#slotScope);
       const values = this.#keys.map((key) => (hasAllDigits(key) ? terms.termOrWide(key) : terms.value(key)));
       const keys = values.length === 0 ? undefined : this.#index.encode(writer, values, true);
       const group = keys && writer.name();
-      const table = this.#index.table ?? this.#singleTable();
+      const table = this.#index.table ?? this.#ensureUngroupedTable();
       const row: GroupedRow = {
         writer,
         terms,
@@ -118,13 +118,13 @@ export class Groups {
         known.get('states', args, () => {
           const states = new Accumulators(
             row,
-            this.#states.get('states', args, () => new ByExpressions()),
+            this.#accumulatorsByArguments.get('states', args, () => new ByExpressions()),
           );
           sets.push({ args, states });
           return states;
         });
       const results = [
-        ...determined.map((k) => extremeOf(statesFor([]), 'any_value', groupBy[k]!)),
+        ...determined.map((k) => compileMinMax(statesFor([]), 'any_value', groupBy[k]!)),
         ...aggregates.map(({ descriptor }) =>
           AGGREGATES[descriptor.name]!(statesFor(descriptor.distinct ? descriptor.args : []), descriptor),
         ),
@@ -133,14 +133,14 @@ export class Groups {
       // The lookup comes after the accumulators have been declared, because a new group may replace their arrays.
       if (keys !== undefined) writer.line(this.#index.lookup(writer, keys, group!));
       for (const { args, states } of sets)
-        writer.line(args.length === 0 ? states.updates.join('\n') : this.#whenDistinct(states, args));
+        writer.line(args.length === 0 ? states.updates.join('\n') : this.#distinctUpdateCode(states, args));
     };
   }
 
   /** If the whole result is the MIN and MAX of some columns, describes the rows that can still change it. */
-  get extremes(): readonly Extreme[] | undefined {
+  get extremes(): readonly RunningMinMax[] | undefined {
     const { groupBy, aggregates } = this.#plan;
-    const extremes = aggregates.flatMap(({ descriptor: { name, args } }, at): Extreme[] => {
+    const extremes = aggregates.flatMap(({ descriptor: { name, args } }, at): RunningMinMax[] => {
       const [arg] = args;
       if ((name !== 'min' && name !== 'max') || arg?.kind !== 'column') return [];
       return [{ index: arg.index, isMax: name === 'max', bound: () => this.#results?.[at]?.bound?.() ?? Number.NaN }];
@@ -148,28 +148,28 @@ export class Groups {
     return groupBy.length === 0 && extremes.length > 0 && extremes.length === aggregates.length ? extremes : undefined;
   }
 
-  #singleTable(): KeyTable {
-    if (this.#single === undefined) {
-      this.#single = new KeyTable(0, this.#memory);
-      this.#single.add();
+  #ensureUngroupedTable(): KeyTable {
+    if (this.#ungroupedTable === undefined) {
+      this.#ungroupedTable = new KeyTable(0, this.#memory);
+      this.#ungroupedTable.add();
     }
-    return this.#single;
+    return this.#ungroupedTable;
   }
 
   /** Returns statements that update the accumulators if the group has not had these values of `args` yet. */
-  #whenDistinct(states: Accumulators, args: readonly Expression[]): string {
+  #distinctUpdateCode(states: Accumulators, args: readonly Expression[]): string {
     const { writer, group } = states.row;
     const operands = args.map((arg) => states.operand(arg));
-    const groups: Term[] =
+    const groups: CompiledTerm[] =
       group === undefined ? [] : [{ code: group, form: INT, nullable: false, least: 0, greatest: NOT_FOUND }];
     // A number needs no type.
     const types = [...args, ...groups.map(() => args[0]!)].map(({ type }) => type);
-    const index = this.#states.get(
+    const index = this.#accumulatorsByArguments.get(
       'set',
       args,
       () => new KeyIndex(types, this.#plan.child.estimatedRows, this.#distinctMemory),
     );
-    const keys = index.encode(writer, [...operands.map(presentValue), ...groups], false);
+    const keys = index.encode(writer, [...operands.map(asNonNullOperand), ...groups], false);
     return unlessNull(operands, `{ ${index.lookup(writer, keys, writer.name(), states.updates.join('\n'))} }`);
   }
 
@@ -193,16 +193,16 @@ export class Groups {
     const all = groupBy.map((_, k) => (determined.includes(k) ? results[determined.indexOf(k)]! : keys.shift()!));
     return rowsOfColumns(
       [...all, ...results.slice(determined.length)],
-      (this.#index.table ?? this.#singleTable()).count,
+      (this.#index.table ?? this.#ensureUngroupedTable()).count,
     );
   }
 }
 
 /** Describes an operand after its check for NULL. A single limb is an ordinary number. */
-function presentValue(operand: Term | Wide): Term | Wide {
+function asNonNullOperand(operand: CompiledTerm | WideNumberTerm): CompiledTerm | WideNumberTerm {
   if (!('limbs' in operand)) return { ...operand, nullable: false };
   const [limb, ...more] = operand.limbs;
-  const isNumber = more.length === 0 && sizeOf(limb!) <= Number.MAX_SAFE_INTEGER;
+  const isNumber = more.length === 0 && limbMagnitude(limb!) <= Number.MAX_SAFE_INTEGER;
   return isNumber ? { ...limb!, form: operand.form, nullable: false } : { ...operand, isNull: 'false' };
 }
 
@@ -215,7 +215,7 @@ function emptyResult(name: string, type: FieldType): ComputedColumn {
   if (name.startsWith('count') || name.startsWith('bit_')) {
     return { shape: { form: INT, nullable: false, least: 0, greatest: 0 }, values: Int32Array.of(0) };
   }
-  const form = formOf(type, () => new ValueList());
+  const form = encodingOfType(type, () => new ValueList());
   const { code: _, ...shape } = { ...NULL_TERM, form };
   return { shape, values: form.kind === 'id' ? Int32Array.of(NO_ID) : Float64Array.of(Number.NaN) };
 }

@@ -13,16 +13,16 @@ import {
 import { sameExpression } from '../../planning/plan/expressions.ts';
 import type { PhysicalHashJoin } from '../../planning/plan/physical-plan.ts';
 import { typesOf } from '../plan-properties.ts';
-import { formOf, NO_ID, Unsupported, ValueList } from './form.ts';
-import { JoinKey } from './groups/join-keys.ts';
+import { encodingOfType, NO_ID, Unsupported, ValueList } from './form.ts';
+import { JoinKeyEncoder } from './groups/join-keys.ts';
 import { type JoinIndex, JoinTable } from './join-table.ts';
 import type { KernelWriter } from './kernel.ts';
 import type { KeyHash } from './key-hash.ts';
 import { type ColumnShape, shapeOf } from './number-rows.ts';
 import { RowsSink } from './row-writer.ts';
 import type { SpillTarget } from './spill/spilled-rows.ts';
-import { newScope, type Sink, type Step } from './stream.ts';
-import { type Columns, isNull, NULL_TERM, type Term, TermWriter } from './term.ts';
+import { newSlotScope, type Sink, type Step } from './stream.ts';
+import { type Columns, type CompiledTerm, isNull, NULL_TERM, TermWriter } from './term.ts';
 import { lazyColumn } from './terms/term-code.ts';
 import { atOriginalPositions, keptColumns } from './wanted-columns.ts';
 
@@ -43,12 +43,12 @@ export function withoutDuplicateKeys(plan: PhysicalHashJoin): PhysicalHashJoin {
 }
 
 /** The state of a hash join whose hash table is built from one of its sides. */
-export class HashedSide {
+export class HashJoinBuildSide {
   protected readonly plan: PhysicalHashJoin;
   protected readonly evaluation: EvaluationContext;
   protected readonly build: RowsSink<JoinTable>;
-  protected readonly keys: readonly JoinKey[];
-  protected readonly scopes = { build: newScope(), keys: newScope(), pairs: newScope() };
+  protected readonly keys: readonly JoinKeyEncoder[];
+  protected readonly scopes = { build: newSlotScope(), keys: newSlotScope(), pairs: newSlotScope() };
   /** The columns of the hashed side that are kept. */
   protected readonly wanted: ReadonlySet<number>;
 
@@ -64,7 +64,7 @@ export class HashedSide {
     this.plan = plan;
     this.wanted = wanted;
     this.evaluation = evaluation;
-    this.keys = keys.map(({ type }) => new JoinKey(type, memory));
+    this.keys = keys.map(({ type }) => new JoinKeyEncoder(type, memory));
     this.build = new RowsSink((shapes, tracker) => new JoinTable(shapes, keys.length, tracker, spill), memory);
   }
 
@@ -86,14 +86,14 @@ export class HashedSide {
 }
 
 /** A hash join that builds its table from the right side and probes it with the left. */
-export class JoinBuild extends HashedSide {
+export class RightBuildHashJoin extends HashJoinBuildSide {
   /** The sink for the loop over the right (build) side. */
   get sink(): Sink {
     return (writer, columns) => {
       const terms = new TermWriter(writer, columns, this.evaluation, this.scopes.build);
       const keys = this.plan.rightKeys.map((key, k) => {
         const term = this.keys[k]!.stored(writer, terms.term(key));
-        return this.plan.nullSafe[k] === true ? nullAsValue(writer, term) : term;
+        return this.plan.nullSafe[k] === true ? nullSafeKeyTerm(writer, term) : term;
       });
       const kept = [...keys.map(asNonNull), ...keptColumns(columns, this.wanted).map((column) => column())];
       const table = writer.constant(this, 'table', () => this.build.rowsFor(kept.map(shapeOf)));
@@ -111,15 +111,15 @@ export class JoinBuild extends HashedSide {
     if (table === undefined || table.count === 0) {
       // NOT IN is never true if the right side contains only NULL.
       const mayPass = type === 'left' || type === 'anti' || (type === 'null-aware-anti' && table?.hasNull !== true);
-      return emptyStep(type, mayPass, typesOf(this.plan.right));
+      return emptyBuildSideStep(type, mayPass, typesOf(this.plan.right));
     }
-    return (writer, columns, next) => this.#search(writer, columns, next, table, type);
+    return (writer, columns, next) => this.#emitProbeCode(writer, columns, next, table, type);
   }
 
   /** Like `step`, but returns all matching pairs among the table's current rows, whatever the type of the join. */
   get innerStep(): Step {
     const table = defined(this.table, 'the build side has rows');
-    return (writer, columns, next) => this.#search(writer, columns, next, table, 'inner');
+    return (writer, columns, next) => this.#emitProbeCode(writer, columns, next, table, 'inner');
   }
 
   get rightWidth(): number {
@@ -127,7 +127,7 @@ export class JoinBuild extends HashedSide {
   }
 
   /** Returns the right side's columns, with the terms that `termOf` makes for their shapes. */
-  rightColumns(termOf: (shape: ColumnShape) => Term): Columns {
+  rightColumns(termOf: (shape: ColumnShape) => CompiledTerm): Columns {
     const shapes = this.table?.shapes.slice(this.plan.rightKeys.length) ?? [];
     return atOriginalPositions(
       shapes.map((shape) => () => termOf(shape)),
@@ -136,7 +136,7 @@ export class JoinBuild extends HashedSide {
     );
   }
 
-  #search(
+  #emitProbeCode(
     writer: KernelWriter,
     columns: Columns,
     next: (columns: Columns) => void,
@@ -148,7 +148,7 @@ export class JoinBuild extends HashedSide {
     const terms = new TermWriter(writer, columns, this.evaluation, this.scopes.keys);
     const keys = leftKeys.map((key, k) => {
       const term = this.keys[k]!.sought(writer, terms.term(key));
-      return this.plan.nullSafe[k] === true ? nullAsValue(writer, term) : term;
+      return this.plan.nullSafe[k] === true ? nullSafeKeyTerm(writer, term) : term;
     });
     const rows = writer.constant(this, 'rows', () => table);
     const column = (c: number): string => {
@@ -215,7 +215,7 @@ export class JoinBuild extends HashedSide {
 }
 
 /** Returns code for the first row that may match the keys, or −1 if there is none. */
-export function firstRow(writer: KernelWriter, hash: KeyHash, keys: readonly Term[], index: JoinIndex): string {
+export function firstRow(writer: KernelWriter, hash: KeyHash, keys: readonly CompiledTerm[], index: JoinIndex): string {
   const { heads, first, shift, isExact } = index;
   const table = writer.constant(index, 'heads', () => heads);
   if (first !== undefined) {
@@ -236,10 +236,10 @@ export function firstRow(writer: KernelWriter, hash: KeyHash, keys: readonly Ter
 }
 
 /** Returns the step of a join whose right side is empty. */
-function emptyStep(type: PhysicalHashJoin['type'], mayPass: boolean, right: readonly FieldType[]): Step {
+function emptyBuildSideStep(type: PhysicalHashJoin['type'], mayPass: boolean, right: readonly FieldType[]): Step {
   const missing = right.map((own) => {
-    const form = formOf(own, () => new ValueList());
-    const term: Term = { ...NULL_TERM, form, code: form.kind === 'id' ? `(${NO_ID})` : 'NaN' };
+    const form = encodingOfType(own, () => new ValueList());
+    const term: CompiledTerm = { ...NULL_TERM, form, code: form.kind === 'id' ? `(${NO_ID})` : 'NaN' };
     return () => term;
   });
   return (writer, columns, next) => {
@@ -249,7 +249,7 @@ function emptyStep(type: PhysicalHashJoin['type'], mayPass: boolean, right: read
 }
 
 /** For `<=>`, returns a key in which NULL is a number that equals itself. */
-function nullAsValue(writer: KernelWriter, term: Term): Term {
+function nullSafeKeyTerm(writer: KernelWriter, term: CompiledTerm): CompiledTerm {
   if (!term.nullable) return term;
   if (term.form.kind === 'id') return asNonNull(term);
   const code = writer.bind(`(${isNull(term)} ? Infinity : ${term.code})`);
@@ -257,6 +257,6 @@ function nullAsValue(writer: KernelWriter, term: Term): Term {
 }
 
 /** Marks a term as not nullable, for use after the NULL check. */
-function asNonNull(term: Term): Term {
+function asNonNull(term: CompiledTerm): CompiledTerm {
   return { ...term, nullable: false };
 }

@@ -4,13 +4,13 @@ import { defined } from '../../../base/index.ts';
 import type { MemoryTracker } from '../../../engine/index.ts';
 import { Unsupported } from './form.ts';
 import { KeyHash, widthOf } from './key-hash.ts';
-import { boundsIn, type ColumnShape, type NumberColumn, NumberRows } from './number-rows.ts';
+import { boundsIn, type ColumnShape, type NumberColumn, NumericRowBuffer } from './number-rows.ts';
 import type { ComputedRows } from './source.ts';
 import { SpilledRows, type SpillTarget } from './spill/spilled-rows.ts';
 
 /** Keys are indexed directly, without hashing, if their range is at most this many times the number of rows. */
-const MAX_SPREAD = 8;
-const SMALL_RANGE = 65_536;
+const MAX_KEY_RANGE_PER_ROW = 8;
+const SMALL_KEY_RANGE = 65_536;
 /** Differences between keys must fit in 32 bits. */
 const MAX_KEY_RANGE = 2 ** 31 - 1;
 /**
@@ -21,12 +21,12 @@ const MAX_COLLISION_SHARE = 0.5;
 const MIN_BUCKETS = 16_384;
 
 /** The typical size of the index for each row. */
-const INDEX_BYTES = 12;
+const INDEX_BYTES_PER_ROW = 12;
 /** The probe side is read once for each part. With more parts, the ordinary operator's partitioning is faster. */
-const MAX_PARTS = 64;
+const MAX_SPILL_PASSES = 64;
 
 /** A call of a loop cannot be interrupted, so it examines about this many pairs of rows at most. */
-const MAX_PAIRS = 1 << 20;
+const MAX_ROW_PAIRS_PER_CALL = 1 << 20;
 
 export interface JoinIndex {
   /** For each bucket, the index of its first row plus 1, or 0 if it is empty. */
@@ -40,12 +40,12 @@ export interface JoinIndex {
   readonly isExact: boolean;
 }
 
-const NO_ORDER = { first: undefined, shift: 0, isExact: false };
+const HASHED_INDEX_FIELDS = { first: undefined, shift: 0, isExact: false };
 
-export class JoinTable extends NumberRows {
+export class JoinTable extends NumericRowBuffer {
   /** The hash function for the keys. */
   readonly hash: KeyHash;
-  readonly #keys: number;
+  readonly #keyColumnCount: number;
   /** A row had a NULL key and was not stored. */
   hasNull = false;
   index: JoinIndex | undefined;
@@ -58,13 +58,13 @@ export class JoinTable extends NumberRows {
   constructor(shapes: readonly ColumnShape[], keys: number, memory: MemoryTracker, spill?: SpillTarget) {
     super(shapes, memory);
     this.#spill = spill;
-    memory.consume(this.capacity * INDEX_BYTES);
-    this.#keys = keys;
+    memory.consume(this.capacity * INDEX_BYTES_PER_ROW);
+    this.#keyColumnCount = keys;
     this.hash = new KeyHash(shapes.slice(0, keys).map(widthOf));
   }
 
   override makeRoom(): void {
-    const indexBytes = this.capacity * INDEX_BYTES;
+    const indexBytes = this.capacity * INDEX_BYTES_PER_ROW;
     if (this.parts.length > 0 || this.#spill?.isSpillDue(this.bytes + indexBytes) === true) {
       this.spillRows();
       return;
@@ -76,7 +76,8 @@ export class JoinTable extends NumberRows {
   /** Moves the rows to a new part. */
   spillRows(): void {
     if (this.count === 0) return;
-    if (this.parts.length === MAX_PARTS) throw new Unsupported('the memory quota was exceeded many times by a join');
+    if (this.parts.length === MAX_SPILL_PASSES)
+      throw new Unsupported('the memory quota was exceeded many times by a join');
     const part = new SpilledRows(this.shapes, defined(this.#spill, 'the table may spill').spillFile);
     part.append(this);
     this.parts.push(part);
@@ -95,12 +96,12 @@ export class JoinTable extends NumberRows {
 
   /** Builds the index. Call it after all rows have been added. */
   finish(): JoinIndex {
-    this.index ??= this.#byKey() ?? this.#byHash();
+    this.index ??= this.#buildDirectIndex() ?? this.#buildHashIndex();
     return this.index;
   }
 
   /** Returns the number of probes that examine about `pairs` rows together. */
-  probesPerCall(pairs = MAX_PAIRS): number {
+  probesPerCall(pairs = MAX_ROW_PAIRS_PER_CALL): number {
     const { next } = this.finish();
     if (next === undefined) return pairs;
     let buckets = 0;
@@ -108,31 +109,32 @@ export class JoinTable extends NumberRows {
     return Math.max(1, Math.floor((pairs * buckets) / this.count));
   }
 
-  #byKey(): JoinIndex | undefined {
+  #buildDirectIndex(): JoinIndex | undefined {
     const [keys] = this.columns;
     const [shape] = this.shapes;
-    if (this.#keys !== 1 || keys === undefined || shape === undefined || shape.form.kind === 'real') return undefined;
+    if (this.#keyColumnCount !== 1 || keys === undefined || shape === undefined || shape.form.kind === 'real')
+      return undefined;
     const { least, greatest } = boundsIn(keys, this.count);
     const range = this.count === 0 ? 1 : greatest - least + 1;
     // If all keys are NULL, there is no range.
     if (!(range >= 1)) return undefined;
     const first = this.count === 0 ? 0 : least;
-    if (range <= Math.max(SMALL_RANGE, this.count * MAX_SPREAD)) {
-      const chains = chain(new Int32Array(range), offsetsOf(keys, this.count, first, 0), -1);
+    if (range <= Math.max(SMALL_KEY_RANGE, this.count * MAX_KEY_RANGE_PER_ROW)) {
+      const chains = linkBucketChains(new Int32Array(range), bucketsOfKeys(keys, this.count, first, 0), -1);
       return { ...chains, first, shift: 0, isExact: true };
     }
-    return range <= MAX_KEY_RANGE ? this.#byHighBits(keys, first, range) : undefined;
+    return range <= MAX_KEY_RANGE ? this.#buildHighBitsIndex(keys, first, range) : undefined;
   }
 
   /**
    * Indexes sparse but evenly spread keys by their high bits, so that neighbouring keys share a bucket. Probes in key
    * order then read memory sequentially, whereas a hash would cause random access.
    */
-  #byHighBits(keys: NumberColumn, first: number, range: number): JoinIndex | undefined {
+  #buildHighBitsIndex(keys: NumberColumn, first: number, range: number): JoinIndex | undefined {
     let shift = 1;
-    while (range / 2 ** shift > Math.max(MIN_BUCKETS, this.count * MAX_SPREAD)) shift++;
+    while (range / 2 ** shift > Math.max(MIN_BUCKETS, this.count * MAX_KEY_RANGE_PER_ROW)) shift++;
     const heads = new Int32Array(Math.floor(range / 2 ** shift) + 1);
-    const chains = chain(heads, offsetsOf(keys, this.count, first, shift), -1);
+    const chains = linkBucketChains(heads, bucketsOfKeys(keys, this.count, first, shift), -1);
     const { next } = chains;
     let collisions = 0;
     if (next !== undefined) {
@@ -142,25 +144,25 @@ export class JoinTable extends NumberRows {
     return collisions > this.count * MAX_COLLISION_SHARE ? undefined : { ...chains, first, shift, isExact: false };
   }
 
-  #byHash(): JoinIndex {
+  #buildHashIndex(): JoinIndex {
     let size = MIN_BUCKETS;
     while (size < this.count * 2) size *= 2;
     return {
-      ...chain(new Int32Array(size), this.hash.ofRows(this.columns, this.count, this.memory), size - 1),
-      ...NO_ORDER,
+      ...linkBucketChains(new Int32Array(size), this.hash.ofRows(this.columns, this.count, this.memory), size - 1),
+      ...HASHED_INDEX_FIELDS,
     };
   }
 }
 
 /** A NULL key gets −1, which is no bucket. */
-function offsetsOf(keys: NumberColumn, count: number, first: number, shift: number): Int32Array {
+function bucketsOfKeys(keys: NumberColumn, count: number, first: number, shift: number): Int32Array {
   const offsets = new Int32Array(count);
   for (let row = 0; row < count; row++) offsets[row] = keys[row]! >= first ? (keys[row]! - first) >> shift : -1;
   return offsets;
 }
 
 /** Links the rows of each bucket in row order. A row's bucket is `buckets[row] & mask`. That array becomes `next`. */
-function chain(heads: Int32Array, buckets: Int32Array, mask: number): Pick<JoinIndex, 'heads' | 'next'> {
+function linkBucketChains(heads: Int32Array, buckets: Int32Array, mask: number): Pick<JoinIndex, 'heads' | 'next'> {
   let linked = 0;
   for (let row = buckets.length - 1; row >= 0; row--) {
     const bucket = buckets[row]! & mask;

@@ -14,7 +14,7 @@ export class KernelState {
   readonly passing: { clear(): void }[] = [];
   /** A loop may throw Unsupported for some rows, such as for a computed value that has no numeric encoding. */
   mayFallBack = false;
-  readonly #known = new Map<unknown, Map<string, number>>();
+  readonly #slotsByOwner = new Map<unknown, Map<string, number>>();
 
   /** Is charged for lists of computed values, which later pipelines may still read. */
   readonly memory: MemoryTracker;
@@ -25,16 +25,16 @@ export class KernelState {
 
   /** Empties the slots of an owner that no loop will use again, so that their values can be collected. */
   forget(owner: unknown): void {
-    for (const slot of this.#known.get(owner)?.values() ?? []) this.slots[slot] = undefined;
-    this.#known.delete(owner);
+    for (const slot of this.#slotsByOwner.get(owner)?.values() ?? []) this.slots[slot] = undefined;
+    this.#slotsByOwner.delete(owner);
   }
 
   /** Returns the slot for `owner` and `purpose`. Calls `make` to fill it on the first request. */
   slot(owner: unknown, purpose: string, make: () => unknown): number {
-    let owned = this.#known.get(owner);
+    let owned = this.#slotsByOwner.get(owner);
     if (owned === undefined) {
       owned = new Map();
-      this.#known.set(owner, owned);
+      this.#slotsByOwner.set(owner, owned);
     }
     let slot = owned.get(purpose);
     if (slot === undefined) {
@@ -58,8 +58,8 @@ export type Kernel = (
   base: number,
 ) => void;
 
-const MAX_KERNELS = 512;
-const kernels = new LruCache<string, Kernel>(MAX_KERNELS);
+const MAX_CACHED_KERNELS = 512;
+const kernels = new LruCache<string, Kernel>(MAX_CACHED_KERNELS);
 
 function compileKernel(text: string): Kernel {
   const known = kernels.get(text);
@@ -71,12 +71,12 @@ function compileKernel(text: string): Kernel {
 
 export class KernelWriter {
   readonly state: KernelState;
-  readonly #head: string[] = [];
-  readonly #body: string[] = [];
-  readonly #tail: string[] = [];
-  readonly #used = new Set<string>();
-  #names = 0;
-  #open = 0;
+  readonly #prologueLines: string[] = [];
+  readonly #bodyLines: string[] = [];
+  readonly #epilogueLines: string[] = [];
+  readonly #usedNames = new Set<string>();
+  #variableCount = 0;
+  #openBlockCount = 0;
 
   constructor(state: KernelState) {
     this.state = state;
@@ -84,7 +84,7 @@ export class KernelWriter {
 
   /** Returns a new variable name. */
   name(): string {
-    return `v${this.#names++}`;
+    return `v${this.#variableCount++}`;
   }
 
   /** Declares the slot as a constant before the loop, and returns its name. */
@@ -96,23 +96,23 @@ export class KernelWriter {
 
   /** Adds a line before the loop, at most once per name. */
   headOnce(name: string, line: string): void {
-    if (this.#used.has(name)) return;
-    this.#used.add(name);
-    this.#head.push(line);
+    if (this.#usedNames.has(name)) return;
+    this.#usedNames.add(name);
+    this.#prologueLines.push(line);
   }
 
   /** Adds a line before the loop. */
   head(line: string): void {
-    this.#head.push(line);
+    this.#prologueLines.push(line);
   }
 
   /** Adds a line after the loop. */
   tail(line: string): void {
-    this.#tail.push(line);
+    this.#epilogueLines.push(line);
   }
 
   line(text: string): void {
-    this.#body.push(text);
+    this.#bodyLines.push(text);
   }
 
   /** Assigns `code` to a variable so that it is evaluated only once, and returns the name. */
@@ -126,7 +126,7 @@ export class KernelWriter {
   /** Opens a block that lasts to the end of the loop. */
   block(line: string): void {
     this.line(`${line} {`);
-    this.#open++;
+    this.#openBlockCount++;
   }
 
   /** Compiles the loop. `isSelected` makes it iterate over a selection vector. */
@@ -135,11 +135,11 @@ export class KernelWriter {
     return compileKernel(
       [
         '(S, from, to, rows, C, base) => {',
-        ...this.#head,
+        ...this.#prologueLines,
         `for (let x = from; x < to; x++) { ${row}`,
-        ...this.#body,
-        '}'.repeat(this.#open + 1),
-        ...this.#tail,
+        ...this.#bodyLines,
+        '}'.repeat(this.#openBlockCount + 1),
+        ...this.#epilogueLines,
         '}',
       ].join('\n'),
     );

@@ -2,21 +2,21 @@
 
 import type { MemoryTracker } from '../../../engine/index.ts';
 import { KernelState, KernelWriter } from './kernel.ts';
-import { type ColumnShape, isNarrow, type NumberColumn } from './number-rows.ts';
+import { type ColumnShape, fitsInt32, type NumberColumn } from './number-rows.ts';
 
 /** How a key is hashed: as a 32-bit integer, a larger integer, or any double. */
 export type KeyWidth = 'narrow' | 'wide' | 'real';
 
-const double = new Float64Array(1);
-const halves = new Int32Array(double.buffer);
+const scratchDouble = new Float64Array(1);
+const scratchDoubleWords = new Int32Array(scratchDouble.buffer);
 
-export function bitsOf(key: number): number {
+export function hashDoubleBits(key: number): number {
   // Adding 0 turns −0 into +0, so both hash alike.
-  double[0] = key + 0;
-  return halves[0]! ^ Math.imul(halves[1]!, 0x9e3779b1);
+  scratchDouble[0] = key + 0;
+  return scratchDoubleWords[0]! ^ Math.imul(scratchDoubleWords[1]!, 0x9e3779b1);
 }
 
-const CALL_ROWS = 8192;
+const ROWS_PER_KERNEL_CALL = 8192;
 
 export class KeyHash {
   readonly #widths: readonly KeyWidth[];
@@ -31,7 +31,7 @@ export class KeyHash {
     for (const [k, key] of keys.entries()) {
       let mixed = `(${key} | 0)`;
       if (this.#widths[k] === 'wide') mixed = `(${key} | 0) ^ Math.imul(${key} / 4294967296, 0x9e3779b1)`;
-      if (this.#widths[k] === 'real') mixed = `${writer.constant('key', 'bits', () => bitsOf)}(${key})`;
+      if (this.#widths[k] === 'real') mixed = `${writer.constant('key', 'bits', () => hashDoubleBits)}(${key})`;
       hash = `Math.imul(${hash === '' ? '' : `${hash} ^ `}${mixed}, 0x85ebca6b)`;
     }
     const name = writer.bind(hash);
@@ -52,13 +52,13 @@ export class KeyHash {
     const hash = this.write(writer, keys);
     writer.line(`${writer.constant(hashes, 'hashes', () => hashes)}[i] = ${hash};`);
     const kernel = writer.finish(false);
-    for (let from = 0; from < count; from += CALL_ROWS)
-      kernel(state.slots, from, Math.min(count, from + CALL_ROWS), undefined, columns, 0);
+    for (let from = 0; from < count; from += ROWS_PER_KERNEL_CALL)
+      kernel(state.slots, from, Math.min(count, from + ROWS_PER_KERNEL_CALL), undefined, columns, 0);
     return hashes;
   }
 }
 
 export function widthOf(shape: ColumnShape): KeyWidth {
   if (shape.form.kind === 'real') return 'real';
-  return isNarrow({ ...shape, nullable: false }) ? 'narrow' : 'wide';
+  return fitsInt32({ ...shape, nullable: false }) ? 'narrow' : 'wide';
 }

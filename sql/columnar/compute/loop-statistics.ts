@@ -4,10 +4,10 @@
  */
 
 import type { OperatorProfiler, OperatorStatistics } from '../../execution/executor/instrumented-operator.ts';
-import { type Step, type Stream, type WatchedLoop, withStep } from './stream.ts';
+import { type ProfiledLoop, type Step, type Stream, withStep } from './stream.ts';
 
 /** Starts timing the step. */
-export function watchedLoop(statistics: OperatorStatistics, watch: OperatorProfiler): WatchedLoop {
+export function profiledLoop(statistics: OperatorStatistics, watch: OperatorProfiler): ProfiledLoop {
   const startMs = watch.nowMs();
   statistics.loops++;
   return {
@@ -20,7 +20,7 @@ export function watchedLoop(statistics: OperatorStatistics, watch: OperatorProfi
   };
 }
 
-export function watchedStream(stream: Stream, statistics: OperatorStatistics, loop: WatchedLoop): Stream {
+export function profiledStream(stream: Stream, statistics: OperatorStatistics, loop: ProfiledLoop): Stream {
   const count: Step = (writer, columns, next) => {
     writer.line(`${writer.constant(statistics, 'statistics', () => statistics)}.rows++;`);
     next(columns);

@@ -4,7 +4,7 @@
  */
 
 import type { PhysicalHashJoin, PhysicalPlan } from '../../planning/plan/physical-plan.ts';
-import { firstRow, HashedSide } from './join-step.ts';
+import { firstRow, HashJoinBuildSide } from './join-step.ts';
 import { RowsSource } from './source.ts';
 import type { Sink, Stream } from './stream.ts';
 import { type Columns, isNull, TermWriter } from './term.ts';
@@ -12,22 +12,24 @@ import { lazyColumn } from './terms/term-code.ts';
 import { atOriginalPositions, keptColumns } from './wanted-columns.ts';
 
 /** Swapping pays if the right side has this many times more rows. */
-const MIN_SIZE_RATIO = 4;
+const MIN_RIGHT_TO_LEFT_RATIO = 4;
 
-export function isMarkedJoin({ type, left, right, nullSafe }: PhysicalHashJoin): boolean {
+export function isSwappedSemiJoin({ type, left, right, nullSafe }: PhysicalHashJoin): boolean {
   return (
-    !nullSafe.includes(true) && (type === 'semi' || type === 'anti') && rowsOf(right) > rowsOf(left) * MIN_SIZE_RATIO
+    !nullSafe.includes(true) &&
+    (type === 'semi' || type === 'anti') &&
+    estimatedOutputRows(right) > estimatedOutputRows(left) * MIN_RIGHT_TO_LEFT_RATIO
   );
 }
 
 /** Returns the estimated number of rows after the plan's conditions. */
-function rowsOf(plan: PhysicalPlan): number {
+function estimatedOutputRows(plan: PhysicalPlan): number {
   return plan.kind === 'scan' ? (plan.passingRows ?? plan.estimatedRows) : plan.estimatedRows;
 }
 
-export class MarkedJoin extends HashedSide {
+export class SwappedSemiJoin extends HashJoinBuildSide {
   /** For each left row, 1 if a right row matches it. */
-  #marks = new Int32Array(0);
+  #leftRowMatched = new Int32Array(0);
 
   /** The sink for the loop over the left side. Rows with a NULL key are kept, but never match. */
   get sink(): Sink {
@@ -43,13 +45,13 @@ export class MarkedJoin extends HashedSide {
     const table = this.build.rows;
     if (table === undefined || table.count === 0) return undefined;
     const index = table.finish();
-    this.#marks = new Int32Array(table.count);
+    this.#leftRowMatched = new Int32Array(table.count);
     return (writer, columns) => {
       const { rightKeys, conditions } = this.plan;
       const terms = new TermWriter(writer, columns, this.evaluation, this.scopes.keys);
       const keys = rightKeys.map((key, k) => this.keys[k]!.sought(writer, terms.term(key)));
       for (const key of keys) if (key.nullable) writer.line(`if (${isNull(key)}) continue;`);
-      const marks = writer.constant(this, 'marks', () => this.#marks);
+      const marks = writer.constant(this, 'marks', () => this.#leftRowMatched);
       const next = writer.constant(this, 'next', () => index.next);
       const arrays = table.columns.map((values, c) => writer.constant(this, `column ${c}`, () => values));
       const row = writer.name();
@@ -85,7 +87,7 @@ export class MarkedJoin extends HashedSide {
       source,
       steps: [
         (writer, columns, next) => {
-          writer.line(`if (${writer.constant(this, 'marks', () => this.#marks)}[i] !== ${wanted}) continue;`);
+          writer.line(`if (${writer.constant(this, 'marks', () => this.#leftRowMatched)}[i] !== ${wanted}) continue;`);
           next(this.#atOriginalPositions(columns));
         },
       ],

@@ -4,22 +4,22 @@
  */
 
 import type { MemoryTracker } from '../../../engine/index.ts';
-import type { Term } from './terms/term-code.ts';
+import type { CompiledTerm } from './terms/term-code.ts';
 
 export type NumberColumn = Int32Array | Float64Array;
 
 /** The encoding, nullability and bounds of a column. The bounds may be wider than the actual values. */
-export type ColumnShape = Omit<Term, 'code'>;
+export type ColumnShape = Omit<CompiledTerm, 'code'>;
 
 const INITIAL_ROWS = 1024;
 const MAX_INT32 = 2 ** 31 - 1;
 
-export function shapeOf({ form, nullable, least, greatest }: Term): ColumnShape {
+export function shapeOf({ form, nullable, least, greatest }: CompiledTerm): ColumnShape {
   return { form, nullable, least, greatest };
 }
 
 /** Returns whether every value of the column fits in an Int32Array. */
-export function isNarrow({ form, nullable, least, greatest }: ColumnShape): boolean {
+export function fitsInt32({ form, nullable, least, greatest }: ColumnShape): boolean {
   if (form.kind === 'id') return true;
   return form.kind !== 'real' && !nullable && least >= -MAX_INT32 && greatest <= MAX_INT32;
 }
@@ -38,7 +38,7 @@ export function boundsIn(values: NumberColumn, count: number): { least: number; 
   return { least, greatest, hasNull };
 }
 
-export class NumberRows {
+export class NumericRowBuffer {
   readonly shapes: ColumnShape[];
   readonly columns: NumberColumn[];
   protected readonly memory: MemoryTracker;
@@ -51,9 +51,9 @@ export class NumberRows {
     this.shapes = [...shapes];
     this.memory = memory;
     this.columns = shapes.map((shape) =>
-      isNarrow(shape) ? new Int32Array(INITIAL_ROWS) : new Float64Array(INITIAL_ROWS),
+      fitsInt32(shape) ? new Int32Array(INITIAL_ROWS) : new Float64Array(INITIAL_ROWS),
     );
-    this.#chargeColumns();
+    this.#trackColumnMemory();
   }
 
   get bytes(): number {
@@ -61,7 +61,7 @@ export class NumberRows {
   }
 
   /** Charges the current size of the arrays to the memory tracker. */
-  #chargeColumns(): void {
+  #trackColumnMemory(): void {
     const bytes = this.columns.reduce((sum, column) => sum + column.byteLength, 0);
     this.memory.consume(bytes);
     this.#bytes += bytes;
@@ -80,7 +80,7 @@ export class NumberRows {
 
   /** Doubles the capacity, which reallocates the arrays. */
   grow(): void {
-    this.#chargeColumns();
+    this.#trackColumnMemory();
     this.capacity *= 2;
     for (const [i, column] of this.columns.entries()) {
       const grown = column instanceof Int32Array ? new Int32Array(this.capacity) : new Float64Array(this.capacity);

@@ -6,14 +6,14 @@
 import type { MemoryTracker } from '../../../engine/index.ts';
 import { bigintType } from '../../../engine/index.ts';
 import { NO_ID } from './form.ts';
-import type { ColumnShape, NumberColumn, NumberRows } from './number-rows.ts';
-import { orderOf } from './sort/row-order.ts';
+import type { ColumnShape, NumberColumn, NumericRowBuffer } from './number-rows.ts';
+import { sortedRowNumbers } from './sort/row-order.ts';
 import { copierOf } from './value-copier.ts';
-import { WideList, WidePool } from './wide/wide-pool.ts';
+import { WideNumberList, WidePool } from './wide/wide-pool.ts';
 
 /** Fewer rows than this read their values from the blocks. */
-const FEW_ROWS = 256;
-const SLICE_ROWS = 65_536;
+const MIN_ROWS_TO_COPY = 256;
+const ROWS_PER_YIELD = 65_536;
 
 export function readsManyBlocks({ form }: ColumnShape): boolean {
   return form.kind === 'id' && form.values.hasManyBlocks === true;
@@ -23,14 +23,14 @@ export function readsManyBlocks({ form }: ColumnShape): boolean {
  * Replaces the ids of the columns from `first` on, or only those of wide numbers. The generator yields whenever the
  * caller may pause.
  */
-export function* copyValues(
-  rows: NumberRows,
+export function* copyValuesFromBlocks(
+  rows: NumericRowBuffer,
   first: number,
   memory: MemoryTracker,
   isOnlyWide = false,
 ): Generator<void, void> {
   const { count, shapes } = rows;
-  if (count < FEW_ROWS) return;
+  if (count < MIN_ROWS_TO_COPY) return;
   for (const [c, shape] of shapes.entries()) {
     if (c < first || shape.form.kind !== 'id' || !readsManyBlocks(shape)) continue;
     if (isOnlyWide && !(shape.form.values instanceof WidePool)) continue;
@@ -45,7 +45,7 @@ export function* copyValues(
       continue;
     }
     const key = { form: { kind: 'int' }, values: ids, type: bigintType(), descending: false } as const;
-    const order = yield* orderOf([key], count, count, memory);
+    const order = yield* sortedRowNumbers([key], count, count, memory);
     const last = ids[order[count - 1]!]!;
     if (last < 0) continue;
     const { list, add } = copierOf(shape.form.values, last, memory);
@@ -56,7 +56,7 @@ export function* copyValues(
         copy = add(id);
       }
       ids[row] = copy;
-      if (i % SLICE_ROWS === 0) yield;
+      if (i % ROWS_PER_YIELD === 0) yield;
     }
     shapes[c] = { ...shape, form: { kind: 'id', values: list }, greatest: count };
   }
@@ -72,7 +72,7 @@ function isInBlockOrder(ids: NumberColumn, count: number): boolean {
 }
 
 /** Copies the wide numbers of all rows. Each row's number becomes its id. */
-function copyLimbs(values: WidePool, ids: NumberColumn, count: number, memory: MemoryTracker): WideList {
+function copyLimbs(values: WidePool, ids: NumberColumn, count: number, memory: MemoryTracker): WideNumberList {
   const { limbCount, topLeast, topGreatest } = values;
   memory.consume(4 * limbCount * count);
   const limbs = new Int32Array(limbCount * count);
@@ -82,5 +82,5 @@ function copyLimbs(values: WidePool, ids: NumberColumn, count: number, memory: M
     for (let k = 0; k < limbCount; k++) limbs[row * limbCount + k] = values.limb(id, k);
     ids[row] = row;
   }
-  return Object.assign(new WideList(values, memory), { topLeast, topGreatest, limbs, count });
+  return Object.assign(new WideNumberList(values, memory), { topLeast, topGreatest, limbs, count });
 }

@@ -6,21 +6,21 @@
 import { assert } from '../../../base/index.ts';
 import type { MemoryTracker } from '../../../engine/index.ts';
 import type { KernelWriter } from './kernel.ts';
-import { type ColumnShape, NumberRows, shapeOf } from './number-rows.ts';
+import { type ColumnShape, NumericRowBuffer, shapeOf } from './number-rows.ts';
 import type { Sink } from './stream.ts';
-import type { Term } from './term.ts';
+import type { CompiledTerm } from './term.ts';
 
 /**
  * All loops of one pipeline append to the same rows. Later loops may write values outside the bounds that the first
  * loop saw.
  */
-export class RowsSink<Rows extends NumberRows = NumberRows> {
-  readonly #make: (shapes: readonly ColumnShape[], memory: MemoryTracker) => Rows;
+export class RowsSink<Rows extends NumericRowBuffer = NumericRowBuffer> {
+  readonly #createRowBuffer: (shapes: readonly ColumnShape[], memory: MemoryTracker) => Rows;
   readonly #memory: MemoryTracker;
   #rows: Rows | undefined;
 
   constructor(make: (shapes: readonly ColumnShape[], memory: MemoryTracker) => Rows, memory: MemoryTracker) {
-    this.#make = make;
+    this.#createRowBuffer = make;
     this.#memory = memory;
   }
 
@@ -30,7 +30,7 @@ export class RowsSink<Rows extends NumberRows = NumberRows> {
   }
 
   rowsFor(shapes: readonly ColumnShape[]): Rows {
-    this.#rows ??= this.#make(shapes, this.#memory);
+    this.#rows ??= this.#createRowBuffer(shapes, this.#memory);
     assert(this.#rows.shapes.length === shapes.length, 'all loops of a pipeline write the same columns');
     return this.#rows;
   }
@@ -44,7 +44,7 @@ export class RowsSink<Rows extends NumberRows = NumberRows> {
       );
   }
 
-  write(writer: KernelWriter, terms: readonly Term[]): void {
+  write(writer: KernelWriter, terms: readonly CompiledTerm[]): void {
     const rows = writer.constant(this, 'rows', () => this.rowsFor(terms.map(shapeOf)));
     const [count, capacity] = [writer.name(), writer.name()];
     writer.head(`let ${count} = ${rows}.count, ${capacity} = ${rows}.capacity;`);
@@ -59,6 +59,6 @@ export class RowsSink<Rows extends NumberRows = NumberRows> {
   }
 }
 
-export function numberRows(shapes: readonly ColumnShape[], memory: MemoryTracker): NumberRows {
-  return new NumberRows(shapes, memory);
+export function newNumericRowBuffer(shapes: readonly ColumnShape[], memory: MemoryTracker): NumericRowBuffer {
+  return new NumericRowBuffer(shapes, memory);
 }

@@ -6,43 +6,43 @@
  */
 
 import type { ColumnInfo } from '../../../engine/index.ts';
-import { type ColumnPart, NO_TEXT } from '../storage/column.ts';
+import { type ColumnChunk, NO_TEXT } from '../storage/column.ts';
 import type { BlockView } from '../storage/table-view.ts';
 import type { ColumnPredicate } from './column-predicates.ts';
-import { chooseBetween, chooseFlagged, keepBetween, keepFlagged } from './selection.ts';
+import { refineSelectionByLookup, refineSelectionByRange, selectRowsByLookup, selectRowsInRange } from './selection.ts';
 
 /** A filter on one column. */
 type ColumnFilter = { readonly column: ColumnInfo } & (
   | { readonly kind: 'between'; least: number; greatest: number }
-  | { readonly kind: 'flags'; readonly first: number; readonly flags: Uint8Array; readonly of: ColumnPart['kind'] }
+  | { readonly kind: 'flags'; readonly first: number; readonly flags: Uint8Array; readonly of: ColumnChunk['kind'] }
 );
 
 const [MIN_INT32, MAX_INT32] = [-(2 ** 31), 2 ** 31 - 1];
 /** A filter that passes a larger share of rows costs more than it saves. */
-const MAX_PASSING_SHARE = 0.6;
+const MAX_PASS_RATIO = 0.6;
 const SAMPLED_ROWS = 128;
 /** The maximum size of a flag array, in total and per scanned row. */
-const MAX_FLAGS = 1 << 24;
-const FLAGS_PER_ROW = 8;
+const MAX_LOOKUP_TABLE_SIZE = 1 << 24;
+const LOOKUP_ENTRIES_PER_ROW = 8;
 /** Excluding one of more values than this seldom removes many rows. */
-const MAX_SET_FLAGS = 1 << 16;
+const MAX_EXCLUSION_LOOKUP_SIZE = 1 << 16;
 /** A string predicate is evaluated for each dictionary entry, which pays if there are this many rows per entry. */
-const ROWS_PER_TEXT = 16;
-const FEW_TEXTS = 16;
+const MIN_ROWS_PER_STRING = 16;
+const SMALL_DICTIONARY_SIZE = 16;
 
 export class RuntimeFilter {
   readonly #blocks: readonly BlockView[];
   readonly #rows: number;
   readonly #filters: ColumnFilter[] = [];
-  #chosen = new Int32Array(0);
+  #selectedRows = new Int32Array(0);
 
   constructor(blocks: readonly BlockView[], predicates: readonly ColumnPredicate[]) {
     this.#blocks = blocks;
     this.#rows = blocks.reduce((sum, { length }) => sum + length, 0);
     for (const predicate of predicates) {
       if (predicate.kind === 'range') this.#addRange(predicate);
-      else if (predicate.kind === 'text') this.#addTexts(predicate);
-      else if (predicate.kind === 'other than') this.#addFlags(predicate.column, [predicate.number], 1, 0);
+      else if (predicate.kind === 'text') this.#addStringFilter(predicate);
+      else if (predicate.kind === 'other than') this.#addLookupFilter(predicate.column, [predicate.number], 1, 0);
       else this.keepOnly(predicate.column, predicate.members, predicate.members.length);
     }
   }
@@ -52,11 +52,11 @@ export class RuntimeFilter {
    * dropped too.
    */
   keepOnly(column: ColumnInfo, numbers: ArrayLike<number>, count: number): void {
-    this.#addFlags(column, numbers, count, 1);
+    this.#addLookupFilter(column, numbers, count, 1);
   }
 
   /** The first `count` of `numbers` get the flag, and all other values its opposite. */
-  #addFlags(column: ColumnInfo, numbers: ArrayLike<number>, count: number, flag: 0 | 1): void {
+  #addLookupFilter(column: ColumnInfo, numbers: ArrayLike<number>, count: number, flag: 0 | 1): void {
     let [first, last] = [Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY];
     for (const block of this.#blocks) {
       const part = block.summary(column.id);
@@ -67,7 +67,14 @@ export class RuntimeFilter {
       last = Math.max(last, part.greatest, ...zero);
     }
     const size = last - first + 1;
-    if (!(size >= 1 && size <= Math.min(flag === 1 ? MAX_FLAGS : MAX_SET_FLAGS, this.#rows * FLAGS_PER_ROW))) return;
+    if (
+      !(
+        size >= 1 &&
+        size <=
+          Math.min(flag === 1 ? MAX_LOOKUP_TABLE_SIZE : MAX_EXCLUSION_LOOKUP_SIZE, this.#rows * LOOKUP_ENTRIES_PER_ROW)
+      )
+    )
+      return;
     const flags = new Uint8Array(size);
     if (flag === 0) flags.fill(1);
     for (let i = 0; i < count; i++) {
@@ -90,11 +97,12 @@ export class RuntimeFilter {
   }
 
   /** All dictionary-encoded blocks of a column share one dictionary. */
-  #addTexts({ column, passes }: Extract<ColumnPredicate, { kind: 'text' }>): void {
+  #addStringFilter({ column, passes }: Extract<ColumnPredicate, { kind: 'text' }>): void {
     const part = this.#blocks.map((block) => block.summary(column.id)).find((one) => one?.kind === 'codes');
     const coded = this.#blocks.filter((block) => block.summary(column.id)?.kind === 'codes');
     const rows = coded.reduce((sum, { length }) => sum + length, 0);
-    if (part === undefined || part.dictionary.count > Math.max(FEW_TEXTS, rows / ROWS_PER_TEXT)) return;
+    if (part === undefined || part.dictionary.count > Math.max(SMALL_DICTIONARY_SIZE, rows / MIN_ROWS_PER_STRING))
+      return;
     const flags = Uint8Array.from([null, ...part.dictionary.textsFrom(0)], (text) => (passes(text) ? 1 : 0));
     this.#filters.push({ column, kind: 'flags', first: NO_TEXT, flags, of: 'codes' });
   }
@@ -110,9 +118,12 @@ export class RuntimeFilter {
       if (left?.length === 0) break;
       const values = valuesOf(filter, block);
       if (values === undefined) continue;
-      if (this.#chosen.length < block.length) this.#chosen = new Int32Array(block.length);
-      const chosen = this.#chosen;
-      const count = left === undefined ? choose(filter, values, from, to, chosen) : keep(filter, values, left, chosen);
+      if (this.#selectedRows.length < block.length) this.#selectedRows = new Int32Array(block.length);
+      const chosen = this.#selectedRows;
+      const count =
+        left === undefined
+          ? selectPassingRows(filter, values, from, to, chosen)
+          : refineSelection(filter, values, left, chosen);
       left = chosen.subarray(0, count);
     }
     return left;
@@ -129,11 +140,11 @@ export class RuntimeFilter {
     const passing = new Int32Array(count);
     const shareOf = (filter: ColumnFilter): number => {
       const values = valuesOf(filter, block);
-      return values === undefined ? 1 : keep(filter, values, sample, passing) / count;
+      return values === undefined ? 1 : refineSelection(filter, values, sample, passing) / count;
     };
     return this.#filters
       .map((filter) => ({ filter, share: shareOf(filter) }))
-      .filter(({ share }) => share <= MAX_PASSING_SHARE)
+      .filter(({ share }) => share <= MAX_PASS_RATIO)
       .sort((one, other) => one.share - other.share)
       .map(({ filter }) => filter);
   }
@@ -147,14 +158,20 @@ function valuesOf(filter: ColumnFilter, block: BlockView): Int32Array | undefine
   return part.kind === 'numbers' && part.values instanceof Int32Array ? part.values : undefined;
 }
 
-function choose(filter: ColumnFilter, values: Int32Array, from: number, to: number, chosen: Int32Array): number {
+function selectPassingRows(
+  filter: ColumnFilter,
+  values: Int32Array,
+  from: number,
+  to: number,
+  chosen: Int32Array,
+): number {
   return filter.kind === 'between'
-    ? chooseBetween(values, from, to, filter.least, filter.greatest, chosen)
-    : chooseFlagged(values, from, to, filter.first, filter.flags, chosen);
+    ? selectRowsInRange(values, from, to, filter.least, filter.greatest, chosen)
+    : selectRowsByLookup(values, from, to, filter.first, filter.flags, chosen);
 }
 
-function keep(filter: ColumnFilter, values: Int32Array, selection: Int32Array, chosen: Int32Array): number {
+function refineSelection(filter: ColumnFilter, values: Int32Array, selection: Int32Array, chosen: Int32Array): number {
   return filter.kind === 'between'
-    ? keepBetween(values, selection, filter.least, filter.greatest, chosen)
-    : keepFlagged(values, selection, filter.first, filter.flags, chosen);
+    ? refineSelectionByRange(values, selection, filter.least, filter.greatest, chosen)
+    : refineSelectionByLookup(values, selection, filter.first, filter.flags, chosen);
 }

@@ -5,7 +5,7 @@
  */
 
 /** Selects from the positions `from` to `to` − 1. */
-export function chooseBetween(
+export function selectRowsInRange(
   values: Int32Array,
   from: number,
   to: number,
@@ -35,7 +35,7 @@ export function chooseBetween(
 }
 
 /** Selects from the positions in `selection`. */
-export function keepBetween(
+export function refineSelectionByRange(
   values: Int32Array,
   selection: Int32Array,
   least: number,
@@ -53,7 +53,7 @@ export function keepBetween(
 }
 
 /** `flags` holds 1 or 0 for every possible value, starting at `first`. */
-export function chooseFlagged(
+export function selectRowsByLookup(
   values: Int32Array,
   from: number,
   to: number,
@@ -77,7 +77,7 @@ export function chooseFlagged(
   return count;
 }
 
-export function keepFlagged(
+export function refineSelectionByLookup(
   values: Int32Array,
   selection: Int32Array,
   first: number,

@@ -9,8 +9,8 @@ import type { PhysicalScan } from '../../planning/plan/physical-plan.ts';
 import { numberFormOf, toNumber } from '../storage/number-form.ts';
 import type { NumbersSummary } from '../storage/part-summary.ts';
 import type { BlockView, TableView } from '../storage/table-view.ts';
-import { BLOCK_IDS, type ColumnReader, valuesReader } from './column-reader.ts';
-import { type Form, storedFormOf, Unsupported } from './form.ts';
+import { type ColumnReader, IDS_PER_BLOCK, valuesReader } from './column-reader.ts';
+import { type Form, storedEncodingOf, Unsupported } from './form.ts';
 import { documentReader } from './json/documents.ts';
 import type { KernelColumns, KernelWriter } from './kernel.ts';
 import type { ColumnShape, NumberColumn } from './number-rows.ts';
@@ -18,7 +18,7 @@ import type { RuntimeFilter } from './runtime-filter.ts';
 import type { Columns } from './term.ts';
 import { lazyColumn } from './terms/term-code.ts';
 import { textReader } from './text/text-column.ts';
-import { wideReader } from './wide/wide-pool.ts';
+import { wideNumberReader } from './wide/wide-pool.ts';
 import type { ZoneMapFilter } from './zone-map-filter.ts';
 
 /** The rows that one call of a loop processes. */
@@ -90,7 +90,7 @@ export class ColumnSource implements Source {
   readonly #filter: ZoneMapFilter;
   readonly #runtimeFilter: RuntimeFilter;
   /** The numbers of the blocks, in the order in which they are read. */
-  #order: readonly number[];
+  #blockReadOrder: readonly number[];
 
   constructor(
     plan: PhysicalScan,
@@ -100,27 +100,27 @@ export class ColumnSource implements Source {
     zone: TimeZone,
   ) {
     this.#blocks = view.blocks;
-    this.#order = [...view.blocks.keys()];
+    this.#blockReadOrder = [...view.blocks.keys()];
     this.#filter = filter;
     this.#runtimeFilter = runtimeFilter;
     this.#columns = plan.offsets.map((offset) => {
       const column = plan.table.columns[offset];
-      return column === undefined ? handleColumn(view) : scannedColumn(column, view, zone);
+      return column === undefined ? rowIdColumnReader(view) : scannedColumn(column, view, zone);
     });
   }
 
   /** Makes the scan read the last block first. */
   readBackwards(): void {
-    this.#order = this.#order.toReversed();
+    this.#blockReadOrder = this.#blockReadOrder.toReversed();
   }
 
   /** Makes the scan begin with these blocks. */
   readFirst(numbers: readonly number[]): void {
-    this.#order = [...new Set([...numbers, ...this.#order])];
+    this.#blockReadOrder = [...new Set([...numbers, ...this.#blockReadOrder])];
   }
 
   *chunks(): Generator<Chunk> {
-    for (const number of this.#order) {
+    for (const number of this.#blockReadOrder) {
       const block = this.#blocks[number]!;
       const ranges = this.#filter.rangesIn(block);
       if (ranges.length === 0) continue;
@@ -147,7 +147,7 @@ export class ColumnSource implements Source {
   #arraysOf(block: BlockView, number: number): BlockArrays {
     const found = this.#columns.map((column) => column.inBlock(block));
     const columns = found.flatMap(({ values, nulls }) => [values, nulls]);
-    return { columns, base: number * BLOCK_IDS, layout: found.map(({ loading }) => loading).join(',') };
+    return { columns, base: number * IDS_PER_BLOCK, layout: found.map(({ loading }) => loading).join(',') };
   }
 
   columns(writer: KernelWriter, layout: string): Columns {
@@ -169,12 +169,12 @@ function scannedColumn(column: ColumnInfo, view: TableView, zone: TimeZone): Col
   const isMissing = present.length < parts.length;
   const missing = isMissing ? (column.originDefault ?? null) : undefined;
   const numbers = present.filter((part) => part.kind === 'numbers');
-  const [stored, form] = [numberFormOf(column.type), storedFormOf(column.type, zone)];
+  const [stored, form] = [numberFormOf(column.type), storedEncodingOf(column.type, zone)];
   const missingNumber = missing === undefined || missing === null ? Number.NaN : stored && toNumber(stored, missing);
   if (form !== undefined && missingNumber !== undefined && numbers.length === present.length)
-    return numbersColumn(column, form, numbers, isMissing ? missingNumber : undefined);
+    return numericColumnReader(column, form, numbers, isMissing ? missingNumber : undefined);
   // Limbs cannot be converted to the session's time zone.
-  const wide = form?.kind === 'instant' ? undefined : wideReader(column, view.blocks);
+  const wide = form?.kind === 'instant' ? undefined : wideNumberReader(column, view.blocks);
   return (
     wide ??
     textReader(column, view.blocks) ??
@@ -184,7 +184,7 @@ function scannedColumn(column: ColumnInfo, view: TableView, zone: TimeZone): Col
 }
 
 /** `missing` is the value in the blocks that lack the column, if there are any. */
-function numbersColumn(
+function numericColumnReader(
   column: ColumnInfo,
   form: Form,
   parts: readonly NumbersSummary[],
@@ -212,17 +212,17 @@ function numbersColumn(
 }
 
 /** Returns the column of hidden row ids. */
-function handleColumn({ blocks }: TableView): ColumnReader {
+function rowIdColumnReader({ blocks }: TableView): ColumnReader {
   if (blocks.some((block) => block.hasWideHandles?.())) throw new Unsupported('the row id is not a safe integer');
   const bounds = { least: -Number.MAX_SAFE_INTEGER, greatest: Number.MAX_SAFE_INTEGER };
   return {
     shape: { form: { kind: 'int' }, nullable: false, ...bounds },
-    inBlock: (block) => ({ loading: 'handles', values: handlesIn(block) }),
+    inBlock: (block) => ({ loading: 'handles', values: rowIdsInBlock(block) }),
     load: (_writer, _loading, { values }) => `${values()}[i]`,
   };
 }
 
-function handlesIn(block: BlockView): Float64Array {
+function rowIdsInBlock(block: BlockView): Float64Array {
   const handles = new Float64Array(block.length);
   for (let row = 0; row < handles.length; row++) handles[row] = block.handles(row) as number;
   return handles;

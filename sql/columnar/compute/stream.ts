@@ -15,7 +15,7 @@ import { conjuncts } from '../../planning/plan/expressions.ts';
 import { type Kernel, KernelState, KernelWriter } from './kernel.ts';
 import type { SortKey } from './sort/sort-words.ts';
 import { type ComputedRows, RowsSource, type Source } from './source.ts';
-import { type Columns, type Term, TermWriter } from './term.ts';
+import { type Columns, type CompiledTerm, TermWriter } from './term.ts';
 
 /**
  * Generates the code of one step. It ends by calling `next` with its output columns.
@@ -26,14 +26,14 @@ export interface Stream {
   readonly source: Source;
   readonly steps: readonly Step[];
   /** Set if the rows have yet to be sorted. `terms` returns the keys in the loop that is being generated. */
-  readonly pendingOrder?: { readonly keys: readonly SortKey[]; terms(): readonly Term[] };
+  readonly pendingOrder?: { readonly keys: readonly SortKey[]; terms(): readonly CompiledTerm[] };
   /** Limits the source rows per call of a loop, because joins multiply them. */
   readonly maxBatchRows?: number | undefined;
   /** Observers of the loop's start and end. */
-  readonly watched?: readonly WatchedLoop[];
+  readonly watched?: readonly ProfiledLoop[];
 }
 
-export interface WatchedLoop {
+export interface ProfiledLoop {
   begins(): void;
   ends(): void;
 }
@@ -52,12 +52,12 @@ export function withStep(stream: Stream, step: Step): Stream {
 let scopes = 0;
 
 /** Returns a new scope, which separates the slots of one expression that is used in several parts of a loop. */
-export function newScope(): string {
+export function newSlotScope(): string {
   return `in ${++scopes}`;
 }
 
 export function filterStep(conditions: readonly Expression[], evaluation: EvaluationContext): Step {
-  const scope = newScope();
+  const scope = newSlotScope();
   return (writer, columns, next) => {
     const terms = new TermWriter(writer, columns, evaluation, scope);
     for (const condition of conditions.flatMap(conjuncts)) {
@@ -69,24 +69,24 @@ export function filterStep(conditions: readonly Expression[], evaluation: Evalua
 }
 
 /** Returns whether an expression is evaluated only where it is used. Others must raise their warnings for every row. */
-export function isLazy(expression: Expression): boolean {
+export function isLazilyEvaluated(expression: Expression): boolean {
   return compileExpression(expression).quiet;
 }
 
 /** `isOutput` means that the values are final output, which no later step computes with. */
 export function projectStep(expressions: readonly Expression[], evaluation: EvaluationContext, isOutput = false): Step {
-  const scope = newScope();
+  const scope = newSlotScope();
   return (writer, columns, next) => {
     const terms = new TermWriter(writer, columns, evaluation, scope);
     next(
       expressions.map((expression) => {
         if (expression.kind === 'column') return columns[expression.index]!;
-        let term: Term | undefined;
-        const load = (): Term => {
+        let term: CompiledTerm | undefined;
+        const load = (): CompiledTerm => {
           term ??= isOutput ? terms.output(expression) : terms.value(expression);
           return term;
         };
-        if (!isLazy(expression)) load();
+        if (!isLazilyEvaluated(expression)) load();
         return load;
       }),
     );
@@ -97,9 +97,9 @@ export function projectStep(expressions: readonly Expression[], evaluation: Eval
 export type Sink = (writer: KernelWriter, columns: Columns) => void;
 
 /** Rows per call of a generated loop, which cannot yield or be killed inside a call. No chunk has more than the maximum. */
-const ROW_BATCHES = { firstSize: 1024, maxSize: 65_536, slices: 2 };
+const ROW_BATCH_SIZING = { firstSize: 1024, maxSize: 65_536, slices: 2 };
 
-export interface Pacing {
+export interface LoopYieldContext {
   /** Is charged for the values that the loops compute and keep. */
   readonly memory: MemoryTracker;
   nowMicros(): number;
@@ -108,7 +108,7 @@ export interface Pacing {
 }
 
 /** Generates the stream's source and steps for one layout, and returns the columns after them. */
-export function columnsAfter(writer: KernelWriter, { source, steps }: Stream, layout: string): Columns {
+export function emitPipelineSteps(writer: KernelWriter, { source, steps }: Stream, layout: string): Columns {
   let columns = source.columns(writer, layout);
   for (const step of steps) {
     step(writer, columns, (next) => {
@@ -119,14 +119,14 @@ export function columnsAfter(writer: KernelWriter, { source, steps }: Stream, la
 }
 
 /** Runs the stream over all its rows. The generator yields after each call of a loop. */
-export async function* drive(
+export async function* runPipeline(
   stream: Stream,
   sink: Sink,
-  { nowMicros, pause, memory }: Pacing,
+  { nowMicros, pause, memory }: LoopYieldContext,
   state = new KernelState(memory),
 ): AsyncGenerator<void, void> {
   const { source, watched = [], maxBatchRows = Number.POSITIVE_INFINITY } = stream;
-  const batches = new BatchSizer(ROW_BATCHES);
+  const batches = new BatchSizer(ROW_BATCH_SIZING);
   const kernels = new Map<string, Kernel>();
   for (const loop of watched) loop.begins();
   try {
@@ -140,7 +140,7 @@ export async function* drive(
       let kernel = kernels.get(key);
       if (kernel === undefined) {
         const writer = new KernelWriter(state);
-        sink(writer, columnsAfter(writer, stream, layout));
+        sink(writer, emitPipelineSteps(writer, stream, layout));
         kernel = writer.finish(rows !== undefined);
         kernels.set(key, kernel);
       }

@@ -8,59 +8,59 @@ import {
   type Datum,
   type EvaluationContext,
   type Expression,
-  evaluateQuietly,
+  evaluateIfWarningFree,
 } from '../../../engine/index.ts';
 import { isExecutionConstant } from '../../planning/plan/expressions.ts';
 import { numberFormOf, toInteger, toNumber } from '../storage/number-form.ts';
-import { type Form, formOf, NO_ID, ValueList, type ValuePool } from './form.ts';
+import { encodingOfType, type Form, NO_ID, ValueList, type ValuePool } from './form.ts';
 import type { KernelWriter } from './kernel.ts';
 import { memoKeyOf } from './memo/memo-key.ts';
-import { boxedTerm, boxedWide, hasResultTable } from './terms/boxed.ts';
-import { CHOICES, choice } from './terms/choices.ts';
+import { boxedTerm, hasMemoTable, interpretedWideNumber } from './terms/boxed.ts';
+import { CONDITIONAL_FUNCTIONS, compileConditional } from './terms/choices.ts';
 import { comparisonValue, condition, isCondition } from './terms/conditions.ts';
 import { numericCall } from './terms/numbers.ts';
 import {
   type Columns,
+  type CompiledTerm,
   compiledOf,
   hasAllDigits,
   INT,
   NULL_TERM,
-  type Term,
   type TermContext,
 } from './terms/term-code.ts';
-import { textCall } from './terms/texts.ts';
-import { isBuildable } from './text/built-texts.ts';
+import { compileStringCall } from './terms/texts.ts';
+import { canUseTextBuilder } from './text/built-texts.ts';
 import { TextConstant } from './text/joined-texts.ts';
 import { dateArithmeticCall } from './time/date-arithmetic.ts';
 import { datePartCall } from './time/date-parts.ts';
 import { zoneConversionCall } from './time/zone-conversions.ts';
 import { TextClasses } from './value-classes.ts';
 import {
-  evaluated,
-  normalized,
+  appendToListTerm,
+  emitSetupStatements,
+  normalizeLimbs,
   shapeOfWide,
-  storedTerm,
-  type Wide,
+  type WideNumberTerm,
   wideOfInteger,
   wideOfTerm,
 } from './wide/limb-code.ts';
-import { wideCall } from './wide/wide-calls.ts';
-import { WideList } from './wide/wide-pool.ts';
+import { compileWideNumberCall } from './wide/wide-calls.ts';
+import { WideNumberList } from './wide/wide-pool.ts';
 
-export { type Columns, domainOf, isNull, NULL_TERM, type Term } from './terms/term-code.ts';
+export { type Columns, type CompiledTerm, domainOf, isNull, NULL_TERM } from './terms/term-code.ts';
 
 const NO_ROW: readonly Datum[] = [];
 /** An integer function whose type is at most this long has results that further arithmetic can rely on to be small. */
-const SHORT_DIGITS = 11;
+const MAX_SMALL_INTEGER_DIGITS = 11;
 /** Every number with at most this many digits is a safe integer. */
-const SAFE_DIGITS = 15;
+const SAFE_INTEGER_DIGITS = 15;
 
 export class TermWriter {
-  readonly #context: Compiler;
+  readonly #context: TermCompiler;
 
   /** `scope` must be the same in all loops of a pipeline, and must differ for a different set of columns. */
   constructor(writer: KernelWriter, columns: Columns, evaluation: EvaluationContext, scope: string) {
-    this.#context = new Compiler(writer, columns, evaluation, scope);
+    this.#context = new TermCompiler(writer, columns, evaluation, scope);
   }
 
   /** Returns code that is true if the expression is TRUE, and false if it is FALSE or NULL. */
@@ -69,22 +69,22 @@ export class TermWriter {
   }
 
   /** Returns the shape of an expression that compiles to arithmetic on one number, without evaluating it. */
-  tryTerm(expression: Expression): Omit<Term, 'code'> | undefined {
+  tryTerm(expression: Expression): Omit<CompiledTerm, 'code'> | undefined {
     return this.#context.tryTerm(expression);
   }
 
   /** Compiles an expression whose result is used in further computation. It is evaluated unconditionally. */
-  term(expression: Expression): Term {
+  term(expression: Expression): CompiledTerm {
     const context = this.#context;
     const found = this.termOrWide(expression);
     if (!('limbs' in found)) return found;
-    const wide = evaluated(context.writer, normalized(context.writer, found, 2));
+    const wide = emitSetupStatements(context.writer, normalizeLimbs(context.writer, found, 2));
     const values = context.shared(
       expression,
       'wide list',
-      () => new WideList(shapeOfWide(wide), context.writer.state.memory),
+      () => new WideNumberList(shapeOfWide(wide), context.writer.state.memory),
     );
-    const term = this.#bound(storedTerm(context.writer, wide, values));
+    const term = this.#bindToVariable(appendToListTerm(context.writer, wide, values));
     values.setLoaded(
       context.writer,
       term.code,
@@ -94,43 +94,47 @@ export class TermWriter {
   }
 
   /** Like `term`, but does not store a computed number that may exceed 2^53 in a list. */
-  termOrWide(expression: Expression): Term | Wide {
+  termOrWide(expression: Expression): CompiledTerm | WideNumberTerm {
     const context = this.#context;
     const term = context.tryTerm(expression);
-    if (term !== undefined) return this.#bound(term);
+    if (term !== undefined) return this.#bindToVariable(term);
     const form = context.formOf(expression);
     const wide =
       context.tryWide(expression) ??
-      (form.kind !== 'id' && this.#mayBeLarge(expression) ? boxedWide(context, expression) : undefined);
-    return wide === undefined ? this.#bound(boxedTerm(context, expression, form)) : evaluated(context.writer, wide);
+      (form.kind !== 'id' && this.#mayBeLarge(expression) ? interpretedWideNumber(context, expression) : undefined);
+    return wide === undefined
+      ? this.#bindToVariable(boxedTerm(context, expression, form))
+      : emitSetupStatements(context.writer, wide);
   }
 
   /** Compiles an integer or a decimal of any size, as limbs. */
-  wide(expression: Expression): Wide {
+  wide(expression: Expression): WideNumberTerm {
     const context = this.#context;
     const isSmall = (): boolean =>
       context.formOf(expression).kind !== 'id' && expression.kind === 'call' && !this.#mayBeLarge(expression);
     const wide =
       context.tryWide(expression) ?? (isSmall() ? wideOfTerm(context.writer, this.term(expression)) : undefined);
-    return evaluated(context.writer, wide ?? boxedWide(context, expression));
+    return emitSetupStatements(context.writer, wide ?? interpretedWideNumber(context, expression));
   }
 
   /** Like `term`, for a result that may also be displayed and must keep its exact digits. */
-  value(expression: Expression): Term {
+  value(expression: Expression): CompiledTerm {
     if (hasAllDigits(expression)) return this.term(expression);
-    return this.#bound(boxedTerm(this.#context, expression, { kind: 'id', values: this.#context.list(expression) }));
+    return this.#bindToVariable(
+      boxedTerm(this.#context, expression, { kind: 'id', values: this.#context.list(expression) }),
+    );
   }
 
   /** Like `term`, for final output, which may be any value of the type. */
-  output(expression: Expression): Term {
+  output(expression: Expression): CompiledTerm {
     const context = this.#context;
     const term = hasAllDigits(expression) ? context.tryTerm(expression) : undefined;
-    if (term !== undefined) return this.#bound(term);
-    const values = context.list(expression, !hasResultTable(context, expression));
-    return this.#bound(boxedTerm(context, expression, { kind: 'id', values }));
+    if (term !== undefined) return this.#bindToVariable(term);
+    const values = context.list(expression, !hasMemoTable(context, expression));
+    return this.#bindToVariable(boxedTerm(context, expression, { kind: 'id', values }));
   }
 
-  #bound(term: Term): Term {
+  #bindToVariable(term: CompiledTerm): CompiledTerm {
     return { ...term, code: this.#context.writer.bind(term.code) };
   }
 
@@ -141,8 +145,8 @@ export class TermWriter {
   #mayBeLarge(expression: Expression): boolean {
     const { class: typeClass, length, scale, unsigned } = expression.type;
     if (typeClass === 'datetime') return scale > 4;
-    if ((typeClass !== 'int' && typeClass !== 'decimal') || (length > 0 && length <= SAFE_DIGITS)) return false;
-    if (typeClass === 'int' ? unsigned : scale > SAFE_DIGITS / 2) return true;
+    if ((typeClass !== 'int' && typeClass !== 'decimal') || (length > 0 && length <= SAFE_INTEGER_DIGITS)) return false;
+    if (typeClass === 'int' ? unsigned : scale > SAFE_INTEGER_DIGITS / 2) return true;
     return compiledOf(expression).columns.some((index) => {
       const { form } = this.#context.columns[index]!();
       return form.kind === 'id' || form.kind === 'real';
@@ -150,31 +154,31 @@ export class TermWriter {
   }
 }
 
-class Compiler implements TermContext {
+class TermCompiler implements TermContext {
   readonly writer: KernelWriter;
   readonly columns: Columns;
   readonly evaluation: EvaluationContext;
   effects = 0;
-  readonly #scope: string;
+  readonly #slotScope: string;
   /** An expression may be tried in several ways, each of which tries its arguments. */
-  readonly #terms = new Map<Expression, Tried<Term>>();
-  readonly #memoized = new Map<Expression, Tried<Term>>();
-  readonly #wides = new Map<Expression, Tried<Wide>>();
+  readonly #terms = new Map<Expression, CompileAttempt<CompiledTerm>>();
+  readonly #memoized = new Map<Expression, CompileAttempt<CompiledTerm>>();
+  readonly #compiledWideNumbers = new Map<Expression, CompileAttempt<WideNumberTerm>>();
 
   constructor(writer: KernelWriter, columns: Columns, evaluation: EvaluationContext, scope: string) {
     this.writer = writer;
     this.columns = columns;
     this.evaluation = evaluation;
-    this.#scope = scope;
+    this.#slotScope = scope;
   }
 
   shared<T>(owner: unknown, purpose: string, make: () => T): T {
     const { state } = this.writer;
-    return state.slots[state.slot(owner, `${purpose} ${this.#scope}`, make)] as T;
+    return state.slots[state.slot(owner, `${purpose} ${this.#slotScope}`, make)] as T;
   }
 
   constant(owner: unknown, purpose: string, make: () => unknown): string {
-    return this.writer.constant(owner, `${purpose} ${this.#scope}`, make);
+    return this.writer.constant(owner, `${purpose} ${this.#slotScope}`, make);
   }
 
   fixedValue(expression: Expression): Datum {
@@ -188,7 +192,7 @@ class Compiler implements TermContext {
   quietValue(expression: Expression): Datum | undefined {
     if (expression.kind === 'constant') return expression.value;
     if (!isExecutionConstant(expression)) return undefined;
-    return this.shared(expression, 'quiet', () => evaluateQuietly(expression, this.evaluation));
+    return this.shared(expression, 'quiet', () => evaluateIfWarningFree(expression, this.evaluation));
   }
 
   condition(expression: Expression, wanted: boolean): string {
@@ -196,11 +200,11 @@ class Compiler implements TermContext {
   }
 
   formOf(expression: Expression): Form {
-    if (isBuildable(this, expression)) {
+    if (canUseTextBuilder(this, expression)) {
       const values = this.shared(expression, 'texts', () => new TextClasses(expression.type, this.writer.state.memory));
       return { kind: 'id', values };
     }
-    return formOf(expression.type, () => this.list(expression));
+    return encodingOfType(expression.type, () => this.list(expression));
   }
 
   list(owner: unknown, isPassing = false): ValueList {
@@ -212,7 +216,11 @@ class Compiler implements TermContext {
     });
   }
 
-  #once<T>(known: Map<Expression, Tried<T>>, expression: Expression, compile: () => T | undefined): T | undefined {
+  #compileOnce<T>(
+    known: Map<Expression, CompileAttempt<T>>,
+    expression: Expression,
+    compile: () => T | undefined,
+  ): T | undefined {
     const before = this.effects;
     const tried = known.get(expression) ?? { result: compile(), effects: this.effects - before };
     known.set(expression, tried);
@@ -220,21 +228,21 @@ class Compiler implements TermContext {
     return tried.result;
   }
 
-  tryTerm(expression: Expression): Term | undefined {
+  tryTerm(expression: Expression): CompiledTerm | undefined {
     if (expression.kind === 'column') return this.columns[expression.index]!();
-    return this.#once(this.#terms, expression, () => {
+    return this.#compileOnce(this.#terms, expression, () => {
       if (this.quietValue(expression) !== undefined) return this.#constantTerm(expression);
-      return expression.kind === 'call' ? this.#call(expression) : undefined;
+      return expression.kind === 'call' ? this.#compileCall(expression) : undefined;
     });
   }
 
-  operand(expression: Expression): Term | undefined {
+  operand(expression: Expression): CompiledTerm | undefined {
     const term = this.tryTerm(expression);
     if (term !== undefined || expression.kind !== 'call') return term;
-    return this.#once(this.#memoized, expression, () => {
+    return this.#compileOnce(this.#memoized, expression, () => {
       const { class: typeClass, length, scale } = expression.type;
-      const isShortInteger = typeClass === 'int' && length > 0 && length <= SHORT_DIGITS;
-      const isShortDecimal = typeClass === 'decimal' && expression.name === 'cast as' && length < SAFE_DIGITS;
+      const isShortInteger = typeClass === 'int' && length > 0 && length <= MAX_SMALL_INTEGER_DIGITS;
+      const isShortDecimal = typeClass === 'decimal' && expression.name === 'cast as' && length < SAFE_INTEGER_DIGITS;
       const most = isShortInteger || isShortDecimal ? 10 ** (length + 1) : undefined;
       const isNumber = most !== undefined || typeClass === 'real' || (typeClass === 'datetime' && scale <= 4);
       if (!isNumber || memoKeyOf(this, expression) === undefined) return undefined;
@@ -242,25 +250,25 @@ class Compiler implements TermContext {
     });
   }
 
-  tryWide(expression: Expression): Wide | undefined {
+  tryWide(expression: Expression): WideNumberTerm | undefined {
     if (!['int', 'decimal', 'datetime', 'set'].includes(expression.type.class)) return undefined;
-    return this.#once(this.#wides, expression, () => {
+    return this.#compileOnce(this.#compiledWideNumbers, expression, () => {
       const term = this.operand(expression);
       if (term !== undefined) return wideOfTerm(this.writer, term);
-      if (this.quietValue(expression) !== undefined) return this.#constantWide(expression);
+      if (this.quietValue(expression) !== undefined) return this.#compileWideConstant(expression);
       if (expression.kind !== 'call') return undefined;
       const isParsed = expression.name === 'cast as' && ['string', 'json'].includes(expression.args[0]!.type.class);
       return isParsed && expression.type.class !== 'datetime'
-        ? boxedWide(this, expression)
-        : wideCall(this, expression);
+        ? interpretedWideNumber(this, expression)
+        : compileWideNumberCall(this, expression);
     });
   }
 
-  #call(call: CallExpression): Term | undefined {
-    if (CHOICES.has(call.name)) return choice(this, call);
+  #compileCall(call: CallExpression): CompiledTerm | undefined {
+    if (CONDITIONAL_FUNCTIONS.has(call.name)) return compileConditional(this, call);
     if (!isCondition(call))
       return (
-        textCall(this, call) ??
+        compileStringCall(this, call) ??
         numericCall(this, call) ??
         datePartCall(this, call) ??
         dateArithmeticCall(this, call) ??
@@ -281,7 +289,7 @@ class Compiler implements TermContext {
     return isDecimal ? { kind: 'decimal', scale: (value as { scale: number }).scale } : numberFormOf(type);
   }
 
-  #constantTerm(expression: Expression): Term | undefined {
+  #constantTerm(expression: Expression): CompiledTerm | undefined {
     const value = this.fixedValue(expression);
     const form = this.#formOfValue(expression, value);
     if (form === undefined) {
@@ -304,7 +312,7 @@ class Compiler implements TermContext {
     };
   }
 
-  #constantWide(expression: Expression): Wide | undefined {
+  #compileWideConstant(expression: Expression): WideNumberTerm | undefined {
     const value = this.fixedValue(expression);
     const form = this.#formOfValue(expression, value);
     const integer = form && value !== null ? toInteger(form, value) : undefined;
@@ -314,7 +322,7 @@ class Compiler implements TermContext {
 }
 
 /** The result of an attempt to compile an expression, and the number of effects in its code. */
-interface Tried<T> {
+interface CompileAttempt<T> {
   readonly result: T | undefined;
   readonly effects: number;
 }

@@ -12,14 +12,14 @@ import {
   groupKeyOf,
   type MemoryTracker,
 } from '../../../engine/index.ts';
-import { BLOCK_IDS } from './column-reader.ts';
+import { IDS_PER_BLOCK } from './column-reader.ts';
 import { NO_ID, Unsupported, type ValuePool } from './form.ts';
 import { HashSlots, NOT_FOUND } from './groups/key-table.ts';
 import { TextHasher, type TextOrder, textOrderOf } from './text/text-order.ts';
 import { haveSameBytes, TextCursor, TextList, type TextRun } from './text/text-pool.ts';
 
 /** Returns whether the type needs classes. Values of the other types are compared as numbers if they fit in one. */
-export function hasClasses({ class: typeClass }: FieldType): boolean {
+export function needsEquivalenceClasses({ class: typeClass }: FieldType): boolean {
   return !['int', 'real', 'decimal', 'datetime', 'time', 'enum', 'set'].includes(typeClass);
 }
 
@@ -27,18 +27,18 @@ export function hasClasses({ class: typeClass }: FieldType): boolean {
  * What a lookup returns. `class` adds a class if necessary, and `known class` returns NOT_FOUND instead. `copy` returns
  * the id of the value's own copy among the classes, which only strings have.
  */
-export type Lookup = 'class' | 'known class' | 'copy';
+export type ClassLookupMode = 'class' | 'known class' | 'copy';
 
-export interface ValueClasses {
-  over(pool: ValuePool, lookup: Lookup): ClassCache;
+export interface EquivalenceClasses {
+  over(pool: ValuePool, lookup: ClassLookupMode): ClassCache;
   /** Returns the lookup for values that are encoded as numbers. */
-  ofNumbers(box: (number: number) => Datum, lookup: Lookup): (number: number) => number;
+  ofNumbers(box: (number: number) => Datum, lookup: ClassLookupMode): (number: number) => number;
 }
 
-export function classesOf(type: FieldType, memory: MemoryTracker): ValueClasses {
+export function newEquivalenceClasses(type: FieldType, memory: MemoryTracker): EquivalenceClasses {
   return type.class === 'string' || type.class === 'bytes'
     ? new TextClasses(type, memory)
-    : new OtherClasses(type, memory);
+    : new GenericEquivalenceClasses(type, memory);
 }
 
 /** A block's dictionary has at most this many entries. */
@@ -48,45 +48,45 @@ const MAX_CACHED_IDS = 1 << 18;
 /** A direct-mapped cache from ids to classes, so that each dictionary entry is looked up once. */
 export class ClassCache {
   /** Pairs of an id plus 2 and its class. */
-  readonly #pairs: Int32Array;
+  readonly #idClassPairs: Int32Array;
   readonly #mask: number;
-  readonly #find: (id: number) => number;
+  readonly #findClass: (id: number) => number;
 
   constructor({ size }: ValuePool, find: (id: number) => number) {
     const cached = size < MAX_CACHED_IDS ? 2 ** Math.ceil(Math.log2(size + 1)) : CACHED_IDS;
-    this.#pairs = new Int32Array(2 * cached);
+    this.#idClassPairs = new Int32Array(2 * cached);
     this.#mask = cached - 1;
-    this.#find = find;
+    this.#findClass = find;
   }
 
   /** NO_ID maps to NO_ID. */
   of(id: number): number {
     const at = (id & this.#mask) << 1;
-    if (this.#pairs[at] !== id + 2) {
-      this.#pairs[at + 1] = id < 0 ? NO_ID : this.#find(id);
-      this.#pairs[at] = id + 2;
+    if (this.#idClassPairs[at] !== id + 2) {
+      this.#idClassPairs[at + 1] = id < 0 ? NO_ID : this.#findClass(id);
+      this.#idClassPairs[at] = id + 2;
     }
-    return this.#pairs[at + 1]!;
+    return this.#idClassPairs[at + 1]!;
   }
 }
 
 const MAP_ENTRY_BYTES = 48;
 /** A Map cannot have more entries. */
-const MAX_CLASSES = 16_000_000;
+const MAX_EQUIVALENCE_CLASSES = 16_000_000;
 
 /** With more strings than this, the table no longer fits into the processor's cache, and lookups are prefetched. */
-const CACHED_STRINGS = 16_384;
-const PREFETCHED = 64;
+const PREFETCH_MIN_STRINGS = 16_384;
+const PREFETCH_BATCH_SIZE = 64;
 /** Prefetching does not pay if a filter leaves fewer than one of this many entries. */
-const FEW_SKIPPED = 4;
+const MAX_PREFETCH_STRIDE = 4;
 
 /** A hash table of copied strings. The class of a string is the id of the first equal one. */
-export class TextClasses extends TextList implements ValueClasses {
+export class TextClasses extends TextList implements EquivalenceClasses {
   readonly #order: TextOrder;
   readonly #index: HashSlots;
-  readonly #prefetched = new Int32Array(PREFETCHED);
+  readonly #prefetched = new Int32Array(PREFETCH_BATCH_SIZE);
   /** The classes of the strings that equal an earlier one, but have other bytes. */
-  readonly #variants = new Map<number, number>();
+  readonly #classesOfVariantSpellings = new Map<number, number>();
 
   constructor(type: FieldType, memory: MemoryTracker) {
     super(type.class === 'bytes', memory);
@@ -96,26 +96,26 @@ export class TextClasses extends TextList implements ValueClasses {
 
   /** Returns the id of the run's first string, and copies it if it is new. */
   copyOf(run: TextRun): number {
-    return this.#find(run, 0, this.#order.hash(run, 0), 'copy');
+    return this.#findClass(run, 0, this.#order.hash(run, 0), 'copy');
   }
 
   classOf(copy: number): number {
-    return this.#variants.size === 0 ? copy : (this.#variants.get(copy) ?? copy);
+    return this.#classesOfVariantSpellings.size === 0 ? copy : (this.#classesOfVariantSpellings.get(copy) ?? copy);
   }
 
-  over(pool: ValuePool, lookup: Lookup): ClassCache {
+  over(pool: ValuePool, lookup: ClassLookupMode): ClassCache {
     const [cursor, hasher] = [new TextCursor(pool), new TextHasher(this.#order)];
     let [last, fetched] = [0, 0];
     return new ClassCache(pool, (id) => {
       const run = cursor.seek(id);
       // A scan meets the entries of a dictionary in ascending order, apart from those that it has met before.
-      const isNext = id > last && id <= last + FEW_SKIPPED;
-      if (isNext && (id >= fetched || id < fetched - PREFETCHED) && run.stored !== undefined) {
-        if (this.count > CACHED_STRINGS) this.#prefetch(run, cursor.entry, hasher);
-        fetched = id + PREFETCHED;
+      const isNext = id > last && id <= last + MAX_PREFETCH_STRIDE;
+      if (isNext && (id >= fetched || id < fetched - PREFETCH_BATCH_SIZE) && run.stored !== undefined) {
+        if (this.count > PREFETCH_MIN_STRINGS) this.#prefetch(run, cursor.entry, hasher);
+        fetched = id + PREFETCH_BATCH_SIZE;
       }
       last = id;
-      return this.#find(run, cursor.entry, hasher.hash(run, cursor.entry), lookup);
+      return this.#findClass(run, cursor.entry, hasher.hash(run, cursor.entry), lookup);
     });
   }
 
@@ -125,7 +125,7 @@ export class TextClasses extends TextList implements ValueClasses {
    */
   #prefetch(run: TextRun, from: number, hasher: TextHasher): void {
     const { slots, shift, mask } = this.#index;
-    const count = Math.min(PREFETCHED, run.count - from);
+    const count = Math.min(PREFETCH_BATCH_SIZE, run.count - from);
     const found = this.#prefetched;
     let sum = 0;
     for (let i = 0; i < count; i++) found[i] = hasher.hash(run, from + i);
@@ -137,7 +137,7 @@ export class TextClasses extends TextList implements ValueClasses {
       while (slots[slot + 1] !== 0 && slots[slot] !== hash) slot = (slot + 2) & mask;
       if (slots[slot + 1] !== 0) found[hits++] = slots[slot + 1]! - 1;
     }
-    for (let i = 0; i < hits; i++) sum |= this.runOf(found[i]!).ends[found[i]! % BLOCK_IDS]!;
+    for (let i = 0; i < hits; i++) sum |= this.runOf(found[i]!).ends[found[i]! % IDS_PER_BLOCK]!;
     for (let i = 0; i < hits; i++) {
       const { bytes, ends, first } = this.runOf(found[i]!);
       const start = ends[found[i]! - first]!;
@@ -153,7 +153,7 @@ export class TextClasses extends TextList implements ValueClasses {
     return () => NO_ID;
   }
 
-  #find(run: TextRun, entry: number, hash: number, lookup: Lookup): number {
+  #findClass(run: TextRun, entry: number, hash: number, lookup: ClassLookupMode): number {
     const { slots, shift, mask } = this.#index;
     let equal = NO_ID;
     let slot = (hash >>> shift) << 1;
@@ -169,9 +169,10 @@ export class TextClasses extends TextList implements ValueClasses {
     const copy = this.append(run, entry);
     this.#index.insert(slot, hash, copy);
     if (equal !== NO_ID) {
-      if (this.#variants.size === MAX_CLASSES) throw new Unsupported('too many different keys');
+      if (this.#classesOfVariantSpellings.size === MAX_EQUIVALENCE_CLASSES)
+        throw new Unsupported('too many different keys');
       this.memory.consume(MAP_ENTRY_BYTES);
-      this.#variants.set(copy, equal);
+      this.#classesOfVariantSpellings.set(copy, equal);
     }
     return copy;
   }
@@ -183,7 +184,7 @@ export class TextClasses extends TextList implements ValueClasses {
 }
 
 /** The classes of JSON documents, and of numbers that have no common encoding. */
-class OtherClasses implements ValueClasses {
+class GenericEquivalenceClasses implements EquivalenceClasses {
   readonly #keyOf: ReturnType<typeof groupKeyOf>;
   readonly #classes = new Map<GroupKey, number>();
   readonly #memory: MemoryTracker;
@@ -193,20 +194,20 @@ class OtherClasses implements ValueClasses {
     this.#memory = memory;
   }
 
-  over(pool: ValuePool, lookup: Lookup): ClassCache {
+  over(pool: ValuePool, lookup: ClassLookupMode): ClassCache {
     return new ClassCache(
       pool,
       this.ofNumbers((id) => pool.at(id), lookup),
     );
   }
 
-  ofNumbers(box: (number: number) => Datum, lookup: Lookup): (number: number) => number {
+  ofNumbers(box: (number: number) => Datum, lookup: ClassLookupMode): (number: number) => number {
     return (number) => {
       const key = this.#keyOf(box(number));
       const known = this.#classes.get(key);
       if (known !== undefined || lookup === 'known class') return known ?? NOT_FOUND;
       const added = this.#classes.size;
-      if (added >= MAX_CLASSES) throw new Unsupported('too many different keys');
+      if (added >= MAX_EQUIVALENCE_CLASSES) throw new Unsupported('too many different keys');
       this.#memory.consume(MAP_ENTRY_BYTES + datumBytes(key));
       this.#classes.set(key, added);
       return added;

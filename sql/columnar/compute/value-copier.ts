@@ -2,12 +2,12 @@
 
 import type { MemoryTracker } from '../../../engine/index.ts';
 import { ValueList, type ValuePool } from './form.ts';
-import { Documents } from './json/documents.ts';
+import { JsonDocumentPool } from './json/documents.ts';
 import { TextList, TextPool } from './text/text-pool.ts';
-import { WideList, WidePool } from './wide/wide-pool.ts';
+import { WideNumberList, WidePool } from './wide/wide-pool.ts';
 
 /** The estimated size of a value that is neither a string nor a number. */
-const VALUE_BYTES = 128;
+const ESTIMATED_VALUE_BYTES = 128;
 
 /** `sample` is any id that has a value. */
 export function copierOf(
@@ -15,9 +15,9 @@ export function copierOf(
   sample: number,
   memory: MemoryTracker,
 ): { list: ValuePool; add: (id: number) => number } {
-  if (values instanceof Documents) {
+  if (values instanceof JsonDocumentPool) {
     const { list, add } = copierOf(values.encoded, sample, memory);
-    return { list: new Documents(list as TextPool), add };
+    return { list: new JsonDocumentPool(list as TextPool), add };
   }
   if (values instanceof TextPool) {
     const list = new TextList(values.runOf(sample).encoding === 'binary', memory);
@@ -28,7 +28,7 @@ export function copierOf(
     return { list, add };
   }
   if (values instanceof WidePool) {
-    const list = Object.assign(new WideList(values, memory), {
+    const list = Object.assign(new WideNumberList(values, memory), {
       topLeast: values.topLeast,
       topGreatest: values.topGreatest,
     });
@@ -41,7 +41,7 @@ export function copierOf(
   }
   const list = new ValueList();
   const add = (id: number): number => {
-    memory.consume(VALUE_BYTES);
+    memory.consume(ESTIMATED_VALUE_BYTES);
     return list.add(values.at(id));
   };
   return { list, add };

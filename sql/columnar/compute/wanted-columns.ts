@@ -48,6 +48,6 @@ export function atOriginalPositions(kept: Columns, wanted: ReadonlySet<number>, 
   );
 }
 
-export function allOf(columns: readonly unknown[]): ReadonlySet<number> {
+export function allColumnPositions(columns: readonly unknown[]): ReadonlySet<number> {
   return new Set(columns.keys());
 }

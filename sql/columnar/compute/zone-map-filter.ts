@@ -2,9 +2,9 @@
 
 import { lowerBound } from '../../../base/index.ts';
 import type { ColumnInfo } from '../../../engine/index.ts';
-import { PACK_ROWS } from '../storage/limits.ts';
+import { ZONE_MAP_ROWS } from '../storage/limits.ts';
 import type { BlockView } from '../storage/table-view.ts';
-import type { PackPredicate } from './column-predicates.ts';
+import type { ZoneMapPredicate } from './column-predicates.ts';
 import { boundsIn, type NumberColumn } from './number-rows.ts';
 
 /** A range of row positions. `to` is exclusive. */
@@ -27,7 +27,7 @@ interface JoinKeys {
 }
 
 /** A running MIN or MAX of a scan's column. */
-export interface Extreme {
+export interface RunningMinMax {
   readonly index: number;
   readonly isMax: boolean;
   /** Returns the number that a value must be beyond to change the result so far, or NaN if any value may. */
@@ -35,14 +35,14 @@ export interface Extreme {
 }
 
 export class ZoneMapFilter {
-  #extremes: readonly (Extreme & { readonly column: ColumnInfo | undefined })[] | undefined;
+  #runningMinMaxes: readonly (RunningMinMax & { readonly column: ColumnInfo | undefined })[] | undefined;
   readonly #keys: JoinKeys[] = [];
-  readonly #predicates: readonly PackPredicate[];
+  readonly #predicates: readonly ZoneMapPredicate[];
   /** The number of packs in all blocks examined so far. */
   packs = 0;
   skipped = 0;
 
-  constructor(predicates: readonly PackPredicate[]) {
+  constructor(predicates: readonly ZoneMapPredicate[]) {
     this.#predicates = predicates;
   }
 
@@ -53,26 +53,26 @@ export class ZoneMapFilter {
   }
 
   /** Also skips the packs that can change none of the extremes. */
-  keepBeyond(extremes: readonly Extreme[], columnOf: (index: number) => ColumnInfo | undefined): void {
-    this.#extremes = extremes.map((extreme) => ({ ...extreme, column: columnOf(extreme.index) }));
+  keepBeyond(extremes: readonly RunningMinMax[], columnOf: (index: number) => ColumnInfo | undefined): void {
+    this.#runningMinMaxes = extremes.map((extreme) => ({ ...extreme, column: columnOf(extreme.index) }));
   }
 
   /** Returns the ranges of the block that may contain matching rows, in ascending order. */
   rangesIn(block: BlockView): readonly RowRange[] {
-    const count = Math.ceil(block.length / PACK_ROWS);
+    const count = Math.ceil(block.length / ZONE_MAP_ROWS);
     this.packs += count;
     const found: { from: number; to: number }[] = [];
     for (let pack = 0; pack < count; pack++) {
       const mayPass =
-        this.#extremes?.some((extreme) => mayBeBeyond(block, pack, extreme.column, extreme)) !== false &&
-        this.#predicates.every((predicate) => mayPassIn(block, pack, predicate)) &&
+        this.#runningMinMaxes?.some((extreme) => mayImproveMinMax(block, pack, extreme.column, extreme)) !== false &&
+        this.#predicates.every((predicate) => zoneMayMatch(block, pack, predicate)) &&
         this.#keys.every((keys) => mayHaveKey(block, pack, keys));
       if (!mayPass) {
         this.skipped++;
         continue;
       }
-      const from = pack * PACK_ROWS;
-      const to = Math.min(from + PACK_ROWS, block.length);
+      const from = pack * ZONE_MAP_ROWS;
+      const to = Math.min(from + ZONE_MAP_ROWS, block.length);
       const last = found.at(-1);
       if (last?.to === from) last.to = to;
       else found.push({ from, to });
@@ -81,11 +81,11 @@ export class ZoneMapFilter {
   }
 }
 
-function mayBeBeyond(
+function mayImproveMinMax(
   block: BlockView,
   pack: number,
   column: ColumnInfo | undefined,
-  { isMax, bound }: Extreme,
+  { isMax, bound }: RunningMinMax,
 ): boolean {
   const summary = column && block.summary(column.id);
   if (summary?.kind !== 'numbers' && summary?.kind !== 'wide') return true;
@@ -105,7 +105,7 @@ function mayHaveKey(block: BlockView, pack: number, keys: JoinKeys): boolean {
   return keys.sorted[lowerBound(keys.sorted, least)]! <= greatest;
 }
 
-function mayPassIn(block: BlockView, pack: number, predicate: PackPredicate): boolean {
+function zoneMayMatch(block: BlockView, pack: number, predicate: ZoneMapPredicate): boolean {
   const summary = block.summary(predicate.column.id);
   if ((summary?.kind !== 'numbers' && summary?.kind !== 'wide') || predicate.kind === 'text') return true;
   const [least, greatest] = [summary.packs[2 * pack]!, summary.packs[2 * pack + 1]!];

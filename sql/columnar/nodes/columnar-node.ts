@@ -9,24 +9,24 @@ import { type Env, type PeriodicTask, reportIfBug, type TemporaryFiles } from '.
 import type { PdAdmin } from '../../../pd/index.ts';
 import { COLUMNAR_NODES_TOPIC } from '../../../pd/index.ts';
 import type { Storage } from '../../../tikv-lite/index.ts';
-import { LOST_NOTICE_MS, notifiedTask } from '../../../tikv-lite/index.ts';
+import { LOST_NOTICE_MS, noticeTriggeredTask } from '../../../tikv-lite/index.ts';
 import { ColumnsUnavailable } from '../../offload/failure.ts';
 import { unpack } from '../../offload/packing.ts';
-import type { Task } from '../../offload/task.ts';
+import type { WorkerQueryTask } from '../../offload/task.ts';
 import { Catalog } from '../../schema/catalog/catalog.ts';
 import { SchemaSync } from '../../schema/catalog/schema-sync.ts';
 import { ColumnarReplicas, type ColumnarSettings } from '../columnar-replicas.ts';
 import { NODE_POLL_MS } from '../limits.ts';
-import { type NodeLinks, type PartRequest, partSource } from './node-links.ts';
+import { fragmentStarter, type NodeTransport, type PartRequest } from './node-links.ts';
 import type { NodeStatus } from './node-status.ts';
-import { type PartConsumer, ServedPart } from './served-part.ts';
-import { SharedParts, type StartPart } from './shared-parts.ts';
+import { type FragmentConsumer, ServedPlanFragment } from './served-part.ts';
+import { FragmentResultCache, type StartFragment } from './shared-parts.ts';
 
 export interface ColumnarNodeOptions {
   readonly env: Env;
   readonly storage: Storage;
   readonly driver: PdAdmin;
-  readonly links: NodeLinks;
+  readonly links: NodeTransport;
   /** The node's advertised address, which also identifies it. */
   readonly address: string;
   /** The build id. Only queries from the same build can be decoded. */
@@ -42,23 +42,23 @@ export interface ColumnarNodeOptions {
 export class ColumnarNode {
   readonly #options: ColumnarNodeOptions;
   readonly #catalog: Catalog;
-  readonly #polls: PeriodicTask;
-  readonly #shared: SharedParts;
+  readonly #pollTask: PeriodicTask;
+  readonly #fragmentResults: FragmentResultCache;
   #nodes: readonly string[] = [];
   #replicas: ColumnarReplicas | undefined;
 
   private constructor(options: ColumnarNodeOptions, catalog: Catalog) {
     this.#options = options;
     this.#catalog = catalog;
-    this.#shared = new SharedParts(options.env.timers);
+    this.#fragmentResults = new FragmentResultCache(options.env.timers);
     // While PD is unreachable, the current sharding stays in effect.
-    this.#polls = notifiedTask({
+    this.#pollTask = noticeTriggeredTask({
       timers: options.env.timers,
       notices: options.storage.notices,
       topics: [COLUMNAR_NODES_TOPIC],
       pollMs: NODE_POLL_MS,
       notifiedMs: () => LOST_NOTICE_MS,
-      round: () => this.#poll(),
+      round: () => this.#pollNodeList(),
     });
   }
 
@@ -70,7 +70,7 @@ export class ColumnarNode {
     const catalog = await Catalog.open(storage, { clock: env.clock, timers: env.timers, sync });
     const node = new ColumnarNode(options, catalog);
     node.#assignShard(joined.map((one) => one.address));
-    node.#polls.startNow();
+    node.#pollTask.startNow();
     return node;
   }
 
@@ -87,13 +87,13 @@ export class ColumnarNode {
       return;
     }
     const shardName = `${shard.index + 1}-of-${shard.of}`;
-    void this.#keepOnly(shardName);
+    void this.#removeOtherShardFiles(shardName);
     const directory = join(this.#options.directory, shardName);
     this.#replicas = new ColumnarReplicas(env, storage, this.#catalog, { ...columnar, shard, directory });
   }
 
   /** Removes the files of other shards. */
-  async #keepOnly(shardName: string): Promise<void> {
+  async #removeOtherShardFiles(shardName: string): Promise<void> {
     const { env, directory } = this.#options;
     try {
       for (const name of await env.disk.list(directory)) {
@@ -105,9 +105,9 @@ export class ColumnarNode {
     }
   }
 
-  async #poll(): Promise<void> {
+  async #pollNodeList(): Promise<void> {
     const nodes = await this.#options.driver.ask({ kind: 'columnar-nodes' });
-    if (!this.#polls.isClosed) this.#assignShard(nodes.map(({ address }) => address));
+    if (!this.#pollTask.isClosed) this.#assignShard(nodes.map(({ address }) => address));
   }
 
   get replicas(): ColumnarReplicas | undefined {
@@ -120,16 +120,16 @@ export class ColumnarNode {
   }
 
   /** Starts a plan fragment, and returns a function that cancels it. */
-  run(request: PartRequest, consumer: PartConsumer): () => void {
-    const start: StartPart = (own) => this.#start(request, own);
-    if (request.build !== this.#options.build || !isRepeated(request)) return start(consumer);
+  run(request: PartRequest, consumer: FragmentConsumer): () => void {
+    const start: StartFragment = (own) => this.#startFragment(request, own);
+    if (request.build !== this.#options.build || !isSharedFragment(request)) return start(consumer);
     const key = createHash('sha256').update(request.nodes.join()).update(request.query).digest('base64');
-    return this.#shared.run(key, start, consumer);
+    return this.#fragmentResults.run(key, start, consumer);
   }
 
-  #start(request: PartRequest, consumer: PartConsumer): () => void {
+  #startFragment(request: PartRequest, consumer: FragmentConsumer): () => void {
     let isStopped = false;
-    let part: ServedPart | undefined;
+    let part: ServedPlanFragment | undefined;
     const start = async (): Promise<void> => {
       const { links, build } = this.#options;
       if (request.build !== build) throw new ColumnsUnavailable('a columnar node runs a different version');
@@ -143,7 +143,7 @@ export class ColumnarNode {
         },
       });
       if (isStopped) return;
-      part = new ServedPart(request.query, host, partSource(links, request), consumer);
+      part = new ServedPlanFragment(request.query, host, fragmentStarter(links, request), consumer);
       part.start();
     };
     start().catch((error: unknown) => consumer.fail(error));
@@ -154,19 +154,19 @@ export class ColumnarNode {
   }
 
   async close(): Promise<void> {
-    this.#polls.close();
-    await this.#polls.untilIdle();
+    this.#pollTask.close();
+    await this.#pollTask.untilIdle();
     this.#replicas?.close();
-    this.#shared.close();
+    this.#fragmentResults.close();
     await this.#catalog.close();
   }
 }
 
 /** Returns false for a request that cannot be decoded, which then fails when it runs. */
-function isRepeated({ query }: PartRequest): boolean {
+function isSharedFragment({ query }: PartRequest): boolean {
   try {
     const body = Buffer.from(query.buffer, query.byteOffset, query.length);
-    return unpack<Task>(body.subarray(4 + body.readUInt32LE(0))).spread?.part?.isRepeated === true;
+    return unpack<WorkerQueryTask>(body.subarray(4 + body.readUInt32LE(0))).spread?.part?.isRepeated === true;
   } catch (error) {
     reportIfBug(error);
     return false;

@@ -6,37 +6,37 @@
 import { type Env, type PeriodicTask, reportIfBug } from '../../../base/index.ts';
 import type { PdAdmin } from '../../../pd/index.ts';
 import { COLUMNAR_NODES_TOPIC } from '../../../pd/index.ts';
-import { LOST_NOTICE_MS, notifiedTask } from '../../../tikv-lite/index.ts';
+import { LOST_NOTICE_MS, noticeTriggeredTask } from '../../../tikv-lite/index.ts';
 import { ColumnsUnavailable } from '../../offload/failure.ts';
-import { HelperPool, type HelperSettings } from '../../offload/helper-pool.ts';
+import { QueryWorkerPool, type QueryWorkerSettings } from '../../offload/helper-pool.ts';
 import { ReadProxy } from '../../offload/read-proxy.ts';
 import type { Catalog } from '../../schema/catalog/catalog.ts';
 import { needsColumnarReplica } from '../../schema/catalog/columnar-replicas.ts';
 import type { ColumnarRoute } from '../columnar-router.ts';
 import { NODE_POLL_MS } from '../limits.ts';
-import { type NodeLinks, partSource } from './node-links.ts';
-import type { NodeStatus, NodeTable } from './node-status.ts';
+import { fragmentStarter, type NodeTransport } from './node-links.ts';
+import type { NodeStatus, NodeTableStatus } from './node-status.ts';
 
 export interface ColumnarNodesOptions {
   readonly env: Env;
   readonly catalog: Catalog;
   readonly driver: PdAdmin;
-  readonly links: NodeLinks;
+  readonly links: NodeTransport;
   /** The build id. Only nodes of the same build can decode this gateway's queries. */
   readonly build: string;
   /** The helper processes that run the final part of a plan over the rows from all nodes. */
-  readonly helpers: HelperSettings;
+  readonly helpers: QueryWorkerSettings;
 }
 
 export class ColumnarNodes {
   readonly #options: ColumnarNodesOptions;
-  readonly #helpers: HelperPool;
-  readonly #polls: PeriodicTask;
+  readonly #workerPool: QueryWorkerPool;
+  readonly #pollTask: PeriodicTask;
   #nodes: readonly string[] = [];
   /** The status of each node, or undefined if it is unreachable or has a different build or node list. */
   #statuses: readonly (NodeStatus | undefined)[] = [];
   /** The tables whose replica is available on all nodes. */
-  #ready: ReadonlySet<number> = new Set();
+  #readyTableIds: ReadonlySet<number> = new Set();
   /** Changes whenever the set of available tables does. */
   epoch = 0;
   /** Called when the first node has joined or the last one has been removed. */
@@ -45,8 +45,8 @@ export class ColumnarNodes {
   constructor(options: ColumnarNodesOptions) {
     this.#options = options;
     const { env, catalog, helpers } = options;
-    this.#helpers = new HelperPool(env, helpers, new ReadProxy(env));
-    this.#polls = notifiedTask({
+    this.#workerPool = new QueryWorkerPool(env, helpers, new ReadProxy(env));
+    this.#pollTask = noticeTriggeredTask({
       timers: env.timers,
       notices: catalog.storage.notices,
       topics: [COLUMNAR_NODES_TOPIC, 'schema'],
@@ -55,12 +55,12 @@ export class ColumnarNodes {
       notifiedMs: () => (this.#needsPolling() ? NODE_POLL_MS : LOST_NOTICE_MS),
       round: () => this.#poll(),
     });
-    this.#polls.startNow();
+    this.#pollTask.startNow();
   }
 
   /** The processes of this gateway that combine the results of the nodes. */
   get processIds(): readonly number[] {
-    return this.#helpers.processIds;
+    return this.#workerPool.processIds;
   }
 
   async #poll(): Promise<void> {
@@ -80,8 +80,8 @@ export class ColumnarNodes {
       status !== undefined && this.#isCompatible(status) ? status : undefined,
     );
     const ready = this.#readyTables();
-    const isSame = ready.size === this.#ready.size && [...ready].every((id) => this.#ready.has(id));
-    this.#ready = ready;
+    const isSame = ready.size === this.#readyTableIds.size && [...ready].every((id) => this.#readyTableIds.has(id));
+    this.#readyTableIds = ready;
     if (!isSame) this.epoch++;
     if (hadNodes !== this.hasNodes) this.onChange?.();
   }
@@ -111,13 +111,13 @@ export class ColumnarNodes {
   }
 
   isReady(tableId: number): boolean {
-    return this.#ready.has(tableId);
+    return this.#readyTableIds.has(tableId);
   }
 
   /**
    * Returns each node's status for a table. An entry is undefined if the node is unreachable or has no shard of it yet.
    */
-  shardsOf(tableId: number): readonly (NodeTable | undefined)[] {
+  shardsOf(tableId: number): readonly (NodeTableStatus | undefined)[] {
     return this.#statuses.map((status) => status?.tables.find(({ id }) => id === tableId));
   }
 
@@ -130,17 +130,17 @@ export class ColumnarNodes {
           throw new ColumnsUnavailable('a columnar node has no available replica');
         const { links, build } = this.#options;
         return {
-          host: this.#helpers.host(false),
-          nodes: partSource(links, { nodes, build, patienceMs: limitMs }),
+          host: this.#workerPool.host(false),
+          nodes: fragmentStarter(links, { nodes, build, patienceMs: limitMs }),
         };
       },
     };
   }
 
   async close(): Promise<void> {
-    this.#polls.close();
-    await this.#polls.untilIdle();
-    this.#helpers.close();
+    this.#pollTask.close();
+    await this.#pollTask.untilIdle();
+    this.#workerPool.close();
     this.#options.links.close();
   }
 }

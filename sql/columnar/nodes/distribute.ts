@@ -19,7 +19,7 @@ import { ExchangePlanner, type Fragment, isDeterministic, nodesOf } from '../exc
 import { shardColumnOf } from '../shard.ts';
 
 /** A subplan that gives all its rows to the process that runs it, through the exchanges in it. */
-interface Gathered {
+interface GatheredSubplan {
   readonly plan: PhysicalPlan;
   /** Any node can run the subplan and gets the same result. */
   readonly isRepeatable: boolean;
@@ -38,45 +38,45 @@ export function distribute({ plan, initial, slotCount }: PreparedPlan, nodes: nu
 
 class NodePlanner extends ExchangePlanner {
   protected readonly partitionsDistinctValues = false;
-  readonly #nodes: number;
+  readonly #nodeCount: number;
   /** Memoizes results, so that a subplan with several references stays shared. */
-  readonly #gathered = new Map<PhysicalPlan, Gathered>();
+  readonly #gathered = new Map<PhysicalPlan, GatheredSubplan>();
 
   constructor(nodes: number) {
     super();
-    this.#nodes = nodes;
+    this.#nodeCount = nodes;
   }
 
-  gather(plan: PhysicalPlan): Gathered {
-    const gathered = this.#gathered.get(plan) ?? this.#choose(plan);
+  gather(plan: PhysicalPlan): GatheredSubplan {
+    const gathered = this.#gathered.get(plan) ?? this.#choosePlacement(plan);
     this.#gathered.set(plan, gathered);
     return gathered;
   }
 
-  #choose(plan: PhysicalPlan): Gathered {
-    const onNodes = this.#onNodes(plan);
-    if (onNodes === undefined) return this.#inOneProcess(withVolatileFilter(plan));
+  #choosePlacement(plan: PhysicalPlan): GatheredSubplan {
+    const onNodes = this.#planOnNodes(plan);
+    if (onNodes === undefined) return this.#planInOneProcess(withVolatileFilter(plan));
     const [input] = physicalChildren(plan);
     if (input === undefined || this.gather(input).plan.kind === 'exchange') return onNodes;
     // The input is cheapest when one process merges it. Keeping it on the nodes may mean broadcasting a large table.
-    const merged = this.#inOneProcess(plan);
+    const merged = this.#planInOneProcess(plan);
     return merged.cost < onNodes.cost ? merged : onNodes;
   }
 
-  #onNodes(plan: PhysicalPlan): Gathered | undefined {
+  #planOnNodes(plan: PhysicalPlan): GatheredSubplan | undefined {
     const parallel = this.parallelize(plan);
     // Each node may break the ties of a limit differently.
     const isRepeatable = plan.kind !== 'top-n' && plan.kind !== 'limit';
     return parallel && { plan: parallel.combine(exchange(parallel.fragment)), isRepeatable, cost: parallel.cost };
   }
 
-  #inOneProcess(plan: PhysicalPlan): Gathered {
+  #planInOneProcess(plan: PhysicalPlan): GatheredSubplan {
     const children = physicalChildren(plan).map((child) => this.gather(child));
     // The rows of the nodes arrive in any order.
     const own = plan.kind === 'aggregate' && this.partition(plan.child) ? { ...plan, isOrdered: false } : plan;
     return {
       plan: mapPhysicalChildren(own, (child) => this.gather(child).plan),
-      isRepeatable: isRepeatable(plan) && children.every((child) => child.isRepeatable),
+      isRepeatable: isDeterministicAcrossNodes(plan) && children.every((child) => child.isRepeatable),
       cost: children.reduce((sum, { cost }) => sum + cost, 0),
     };
   }
@@ -94,7 +94,7 @@ class NodePlanner extends ExchangePlanner {
   protected broadcast(original: PhysicalPlan): Fragment | undefined {
     const { plan, isRepeatable, cost } = this.gather(original);
     if (!isRepeatable) return undefined;
-    return { plan, original, role: 'input', children: [], cost: cost + outputRows(original) * (this.#nodes - 1) };
+    return { plan, original, role: 'input', children: [], cost: cost + outputRows(original) * (this.#nodeCount - 1) };
   }
 
   protected override shuffle(original: PhysicalPlan, key: Expression): Fragment | undefined {
@@ -118,7 +118,7 @@ class NodePlanner extends ExchangePlanner {
   }
 
   protected gatherCost({ plan }: Fragment, isPartial: boolean): number {
-    return outputRows(plan) * (isPartial ? this.#nodes : 1);
+    return outputRows(plan) * (isPartial ? this.#nodeCount : 1);
   }
 }
 
@@ -136,7 +136,7 @@ function withVolatileFilter(plan: PhysicalPlan): PhysicalPlan {
 }
 
 /** Returns whether the top operator gives the same result on any node, whatever the order of its input. */
-function isRepeatable(plan: PhysicalPlan): boolean {
+function isDeterministicAcrossNodes(plan: PhysicalPlan): boolean {
   if (plan.kind === 'values') return !plan.rows.flat().some(isVolatile);
   const kinds = ['filter', 'project', 'hash-join', 'loop-join', 'aggregate', 'expand', 'sort', 'distinct'];
   return plan.kind === 'max-one-row' || (kinds.includes(plan.kind) && isDeterministic(plan));

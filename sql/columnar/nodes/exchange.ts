@@ -4,10 +4,10 @@ import { reportIfBug } from '../../../base/index.ts';
 import { type Batch, decodeBatch, type FieldType, type Operator } from '../../../engine/index.ts';
 import type { ExecutionContext, OperatorFactory } from '../../execution/executor/execution-context.ts';
 import type { NodeCalls } from '../../offload/helper.ts';
-import { u32 } from '../../offload/link.ts';
+import { encodeUint32 } from '../../offload/link.ts';
 import { pack, unpack } from '../../offload/packing.ts';
-import { PART_ROWS, type PartStart } from '../../offload/parts.ts';
-import type { PortableQuery, Task, TaskResult } from '../../offload/task.ts';
+import { FRAGMENT_ROWS_TAG, type StartFragmentRequest } from '../../offload/parts.ts';
+import type { SerializableQuery, TaskResult, WorkerQueryTask } from '../../offload/task.ts';
 import type { PhysicalExchange } from '../../planning/plan/physical-plan.ts';
 import { localScansOf } from '../plan-properties.ts';
 
@@ -17,17 +17,17 @@ export function compileExchange(plan: PhysicalExchange, nodes: NodeCalls, own: n
   return (context) => new Exchange(plan, tables, { nodes, own }, context);
 }
 
-interface Site {
+interface ExchangeLocation {
   readonly nodes: NodeCalls;
   readonly own: number | undefined;
 }
 
 /** The last fragment number that each query has used. */
-const lastParts = new WeakMap<NodeCalls, number>();
+const lastFragmentNumbers = new WeakMap<NodeCalls, number>();
 
-function newPart(nodes: NodeCalls): number {
-  const part = (lastParts.get(nodes) ?? 0) + 1;
-  lastParts.set(nodes, part);
+function nextFragmentNumber(nodes: NodeCalls): number {
+  const part = (lastFragmentNumbers.get(nodes) ?? 0) + 1;
+  lastFragmentNumbers.set(nodes, part);
   return part;
 }
 
@@ -35,69 +35,69 @@ class Exchange implements Operator {
   readonly output: readonly FieldType[];
   readonly #plan: PhysicalExchange;
   readonly #tables: readonly number[];
-  readonly #site: Site;
+  readonly #location: ExchangeLocation;
   readonly #context: ExecutionContext;
   /** The fragments that have not finished. */
-  readonly #open = new Set<number>();
+  readonly #unfinishedFragments = new Set<number>();
   /** Holds at most one message for each open fragment. */
-  readonly #arrived: { readonly part: number; readonly message: Buffer }[] = [];
+  readonly #receivedMessages: { readonly part: number; readonly message: Buffer }[] = [];
   #failure: { readonly error: unknown } | undefined;
-  #wake: (() => void) | undefined;
+  #wakeConsumer: (() => void) | undefined;
 
-  constructor(plan: PhysicalExchange, tables: readonly number[], site: Site, context: ExecutionContext) {
+  constructor(plan: PhysicalExchange, tables: readonly number[], site: ExchangeLocation, context: ExecutionContext) {
     this.output = plan.columns.map(({ type }) => type);
     this.#plan = plan;
     this.#tables = tables;
-    this.#site = site;
+    this.#location = site;
     this.#context = context;
   }
 
   open(): void {
     this.close();
-    const { nodes } = this.#site;
-    const query = this.#packed();
+    const { nodes } = this.#location;
+    const query = this.#serializeFragment();
     const ts = nodes.task.columnsAt!;
     for (let node = 0; node < nodes.nodes; node++) {
-      const part = newPart(nodes);
-      this.#open.add(part);
+      const part = nextFragmentNumber(nodes);
+      this.#unfinishedFragments.add(part);
       this.#requestRows(part, { node, tables: this.#tables, ts, query });
     }
   }
 
-  #packed(): Buffer {
+  #serializeFragment(): Buffer {
     const { child, key } = this.#plan;
-    const { nodes, own } = this.#site;
+    const { nodes, own } = this.#location;
     const { parameters } = this.#context;
-    const query: PortableQuery = {
+    const query: SerializableQuery = {
       plan: { plan: child, initial: [], slotCount: parameters.length },
       columns: [],
       readsTables: true,
       isAnalyzed: false,
     };
-    const task: Task = {
+    const task: WorkerQueryTask = {
       ...nodes.task,
       parameters,
       rowFormat: undefined,
       spread: { nodes: nodes.nodes, part: { isRepeated: own !== undefined, ...(key && { key, asker: own }) } },
     };
     const packed = pack(query);
-    return Buffer.concat([u32(packed.length), packed, pack(task)]);
+    return Buffer.concat([encodeUint32(packed.length), packed, pack(task)]);
   }
 
-  #requestRows(part: number, first?: PartStart): void {
+  #requestRows(part: number, first?: StartFragmentRequest): void {
     const wake = (): void => {
-      const waiting = this.#wake;
-      this.#wake = undefined;
+      const waiting = this.#wakeConsumer;
+      this.#wakeConsumer = undefined;
       waiting?.();
     };
-    this.#site.nodes.call({ kind: 'part', part, first }).then(
+    this.#location.nodes.call({ kind: 'part', part, first }).then(
       (message) => {
-        if (!this.#open.has(part)) return;
-        this.#arrived.push({ part, message });
+        if (!this.#unfinishedFragments.has(part)) return;
+        this.#receivedMessages.push({ part, message });
         wake();
       },
       (error: unknown) => {
-        if (this.#open.has(part)) this.#failure ??= { error };
+        if (this.#unfinishedFragments.has(part)) this.#failure ??= { error };
         wake();
       },
     );
@@ -107,20 +107,20 @@ class Exchange implements Operator {
     for (;;) {
       this.#context.evaluation.checkInterrupted();
       if (this.#failure !== undefined) throw this.#failure.error;
-      const next = this.#arrived.shift();
+      const next = this.#receivedMessages.shift();
       if (next !== undefined) {
         const { part, message } = next;
-        if (message[0] === PART_ROWS) {
+        if (message[0] === FRAGMENT_ROWS_TAG) {
           this.#requestRows(part);
           return decodeBatch(message.subarray(1), this.output);
         }
-        this.#open.delete(part);
-        this.#keep(unpack<TaskResult>(message.subarray(1)));
+        this.#unfinishedFragments.delete(part);
+        this.#recordFragmentWarnings(unpack<TaskResult>(message.subarray(1)));
         continue;
       }
-      if (this.#open.size === 0) return null;
+      if (this.#unfinishedFragments.size === 0) return null;
       await new Promise<void>((resolve) => {
-        this.#wake = resolve;
+        this.#wakeConsumer = resolve;
       });
     }
   }
@@ -129,15 +129,16 @@ class Exchange implements Operator {
    * Keeps a fragment's warnings. All nodes that request the same fragment get the same warnings, so only the first node
    * reports them.
    */
-  #keep(result: TaskResult): void {
-    const { nodes, own = 0 } = this.#site;
+  #recordFragmentWarnings(result: TaskResult): void {
+    const { nodes, own = 0 } = this.#location;
     if (own === 0) nodes.keep(result);
   }
 
   close(): void {
-    for (const part of this.#open) this.#site.nodes.call({ kind: 'end-part', part }).catch(reportIfBug);
-    this.#open.clear();
-    this.#arrived.length = 0;
+    for (const part of this.#unfinishedFragments)
+      this.#location.nodes.call({ kind: 'end-part', part }).catch(reportIfBug);
+    this.#unfinishedFragments.clear();
+    this.#receivedMessages.length = 0;
     this.#failure = undefined;
   }
 }

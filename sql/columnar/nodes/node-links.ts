@@ -1,7 +1,7 @@
 /** The transport from gateways and columnar nodes to columnar nodes. `cli/columnar` implements it with gRPC. */
 
 import type { Ts } from '../../../base/index.ts';
-import type { PartSource, PartStart, PartStream } from '../../offload/parts.ts';
+import type { PartSource, PartStream, StartFragmentRequest } from '../../offload/parts.ts';
 import type { NodeStatus } from './node-status.ts';
 
 export interface PartRequest {
@@ -15,7 +15,7 @@ export interface PartRequest {
   readonly query: Uint8Array;
 }
 
-export interface NodeLinks {
+export interface NodeTransport {
   /** Rejects if the node is unreachable. */
   status(address: string): Promise<NodeStatus>;
   start(address: string, request: PartRequest): PartStream;
@@ -23,9 +23,12 @@ export interface NodeLinks {
 }
 
 /** Returns the object that starts one query's fragments on the nodes. */
-export function partSource(links: NodeLinks, common: Pick<PartRequest, 'nodes' | 'build' | 'patienceMs'>): PartSource {
+export function fragmentStarter(
+  links: NodeTransport,
+  common: Pick<PartRequest, 'nodes' | 'build' | 'patienceMs'>,
+): PartSource {
   return {
-    start: ({ node, tables, ts, query }: PartStart) =>
+    start: ({ node, tables, ts, query }: StartFragmentRequest) =>
       links.start(common.nodes[node]!, { ...common, tables, ts, query }),
   };
 }

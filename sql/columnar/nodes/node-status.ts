@@ -2,7 +2,7 @@
 
 import type { VectorIndexRows } from '../../session/state/columnar-status.ts';
 
-export interface NodeTable {
+export interface NodeTableStatus {
   readonly id: number;
   /** The node has loaded its whole shard and has caught up with the stores. */
   readonly isAvailable: boolean;
@@ -17,5 +17,5 @@ export interface NodeStatus {
   readonly build: string;
   /** The addresses of all nodes in shard order, as this node knows them. */
   readonly nodes: readonly string[];
-  readonly tables: readonly NodeTable[];
+  readonly tables: readonly NodeTableStatus[];
 }

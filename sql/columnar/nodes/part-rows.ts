@@ -13,53 +13,53 @@ import {
   gatherBatch,
   RowStore,
 } from '../../../engine/index.ts';
-import { PART_ROWS } from '../../offload/parts.ts';
-import type { RowsSink, RowsWindow } from '../../offload/rows-window.ts';
-import type { QueryPart } from '../../offload/task.ts';
+import { FRAGMENT_ROWS_TAG } from '../../offload/parts.ts';
+import type { FlowControlWindow, RowsSink } from '../../offload/rows-window.ts';
+import type { QueryFragmentSpec } from '../../offload/task.ts';
 import { shardOfValue } from '../shard.ts';
 
 /** A message is sent once it has this many rows or this many values. */
-const MESSAGE_ROWS = 4096;
-const MESSAGE_VALUES = 65_536;
+const ROWS_PER_MESSAGE = 4096;
+const VALUES_PER_MESSAGE = 65_536;
 
-const MARK = Buffer.of(PART_ROWS);
+const ROWS_MESSAGE_TAG = Buffer.of(FRAGMENT_ROWS_TAG);
 
-export class PartRows implements RowsSink<Batch> {
-  readonly #window: RowsWindow;
+export class FragmentRowSender implements RowsSink<Batch> {
+  readonly #flowControlWindow: FlowControlWindow;
   readonly #evaluation: EvaluationContext;
-  readonly #nodes: number;
-  readonly #key: CompiledExpression | undefined;
+  readonly #nodeCount: number;
+  readonly #partitionKey: CompiledExpression | undefined;
   readonly #requestingNode: number | undefined;
   readonly #bufferedRows: RowStore;
 
   constructor(
     types: readonly FieldType[],
-    window: RowsWindow,
-    { key, asker }: QueryPart,
+    window: FlowControlWindow,
+    { key, asker }: QueryFragmentSpec,
     { evaluation, nodes }: { readonly evaluation: EvaluationContext; readonly nodes: number },
   ) {
     this.#bufferedRows = new RowStore(types);
-    this.#window = window;
+    this.#flowControlWindow = window;
     this.#evaluation = evaluation;
-    this.#nodes = nodes;
-    this.#key = key && compileExpression(key);
+    this.#nodeCount = nodes;
+    this.#partitionKey = key && compileExpression(key);
     this.#requestingNode = asker;
   }
 
   async take(batch: Batch): Promise<void> {
     this.#bufferedRows.append(this.#rowsForRequester(batch));
     const { length, columns } = this.#bufferedRows;
-    if (length < MESSAGE_ROWS && length * columns.length < MESSAGE_VALUES) return;
+    if (length < ROWS_PER_MESSAGE && length * columns.length < VALUES_PER_MESSAGE) return;
     this.flush();
-    await this.#window.untilRoom();
+    await this.#flowControlWindow.untilRoom();
   }
 
   #rowsForRequester(batch: Batch): Batch {
-    if (this.#key === undefined) return batch;
-    const keys = this.#key.evaluate(batch, this.#evaluation).values;
+    if (this.#partitionKey === undefined) return batch;
+    const keys = this.#partitionKey.evaluate(batch, this.#evaluation).values;
     const selection: number[] = [];
     for (let row = 0; row < batch.length; row++) {
-      if (shardOfValue(keys[row]!, this.#nodes) === this.#requestingNode) selection.push(row);
+      if (shardOfValue(keys[row]!, this.#nodeCount) === this.#requestingNode) selection.push(row);
     }
     return selection.length === batch.length ? batch : gatherBatch(batch, selection);
   }
@@ -67,7 +67,7 @@ export class PartRows implements RowsSink<Batch> {
   flush(): void {
     const held = this.#bufferedRows;
     if (held.length === 0) return;
-    this.#window.send('values', held.length, Buffer.concat([MARK, encodeBatch(held.view())]));
+    this.#flowControlWindow.send('values', held.length, Buffer.concat([ROWS_MESSAGE_TAG, encodeBatch(held.view())]));
     held.clear();
   }
 }

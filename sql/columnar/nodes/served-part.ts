@@ -4,36 +4,36 @@
  */
 
 import type { ValueOrPromise } from '../../../base/index.ts';
-import { unpackFailure } from '../../offload/failure.ts';
-import type { HostedQuery, QueryHost } from '../../offload/hosted-query.ts';
+import { deserializeError } from '../../offload/failure.ts';
+import type { QueryHost, QueryInWorker } from '../../offload/hosted-query.ts';
 import type { Frame } from '../../offload/link.ts';
 import { unpack } from '../../offload/packing.ts';
-import { OpenParts, PART_END, type PartCall, type PartSource } from '../../offload/parts.ts';
+import { FRAGMENT_END_TAG, OpenFragmentStreams, type PartSource, type QueryFragmentCall } from '../../offload/parts.ts';
 
 /** The requester of the fragment. */
-export interface PartConsumer {
+export interface FragmentConsumer {
   /** Resolves when the requester can accept more. */
   send(message: Uint8Array): ValueOrPromise<void>;
   end(): void;
   fail(error: unknown): void;
 }
 
-const END = Buffer.of(PART_END);
+const END_MESSAGE_TAG = Buffer.of(FRAGMENT_END_TAG);
 
-export class ServedPart implements HostedQuery {
+export class ServedPlanFragment implements QueryInWorker {
   readonly body: readonly Uint8Array[];
   readonly openCalls = new Set<number>();
   readonly mayStartAgain = false;
   readonly #host: QueryHost;
-  readonly #parts: OpenParts;
-  readonly #consumer: PartConsumer;
+  readonly #openFragments: OpenFragmentStreams;
+  readonly #consumer: FragmentConsumer;
   isOver = false;
 
   /** `nodes` starts the fragments that this fragment requests from other nodes. */
-  constructor(query: Uint8Array, host: QueryHost, nodes: PartSource, consumer: PartConsumer) {
+  constructor(query: Uint8Array, host: QueryHost, nodes: PartSource, consumer: FragmentConsumer) {
     this.body = [query];
     this.#host = host;
-    this.#parts = new OpenParts(nodes);
+    this.#openFragments = new OpenFragmentStreams(nodes);
     this.#consumer = consumer;
   }
 
@@ -46,7 +46,7 @@ export class ServedPart implements HostedQuery {
     if (this.isOver) return;
     this.isOver = true;
     this.#host.stop(this);
-    this.#parts.close();
+    this.#openFragments.close();
   }
 
   checkInterrupted(): void {}
@@ -54,23 +54,23 @@ export class ServedPart implements HostedQuery {
   receive({ kind, body }: Frame): void {
     switch (kind) {
       case 'values':
-        void this.#pass(body.subarray(4));
+        void this.#forwardToConsumer(body.subarray(4));
         return;
       case 'call': {
-        const call = unpack<PartCall>(body.subarray(4));
-        this.#host.read(this, body.readUInt32LE(0), () => this.#parts.answer(call));
+        const call = unpack<QueryFragmentCall>(body.subarray(4));
+        this.#host.read(this, body.readUInt32LE(0), () => this.#openFragments.answer(call));
         return;
       }
       case 'done':
-        void this.#consumer.send(Buffer.concat([END, body]));
+        void this.#consumer.send(Buffer.concat([END_MESSAGE_TAG, body]));
         this.end(undefined);
         return;
       default:
-        this.end(unpackFailure(body));
+        this.end(deserializeError(body));
     }
   }
 
-  async #pass(message: Uint8Array): Promise<void> {
+  async #forwardToConsumer(message: Uint8Array): Promise<void> {
     await this.#consumer.send(message);
     if (!this.isOver) this.#host.passed(this, message.length);
   }
@@ -78,7 +78,7 @@ export class ServedPart implements HostedQuery {
   end(error: unknown): void {
     if (this.isOver) return;
     this.isOver = true;
-    this.#parts.close();
+    this.#openFragments.close();
     if (error === undefined) this.#consumer.end();
     else this.#consumer.fail(error);
   }

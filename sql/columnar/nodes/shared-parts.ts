@@ -8,28 +8,28 @@
  */
 
 import type { TimerHandle, Timers } from '../../../base/index.ts';
-import { MAX_SHARED_BYTES, MAX_SHARED_PART_BYTES, SHARED_PART_MS } from '../limits.ts';
-import type { PartConsumer } from './served-part.ts';
+import { FRAGMENT_CACHE_TTL_MS, MAX_CACHED_FRAGMENT_BYTES, MAX_FRAGMENT_CACHE_BYTES } from '../limits.ts';
+import type { FragmentConsumer } from './served-part.ts';
 
 /** Starts the fragment, and returns a function that cancels it. */
-export type StartPart = (consumer: PartConsumer) => () => void;
+export type StartFragment = (consumer: FragmentConsumer) => () => void;
 
-type Outcome =
+type FragmentOutcome =
   | { readonly kind: 'complete' | 'cancelled' | 'too-large' }
   | { readonly kind: 'failed'; readonly error: unknown };
 
-interface Recording {
+interface RecordedFragmentResult {
   readonly messages: Uint8Array[];
   bytes: number;
-  readonly waiting: Set<(outcome: Outcome) => void>;
+  readonly waiting: Set<(outcome: FragmentOutcome) => void>;
   /** Set once the recording is complete. */
   expiry: TimerHandle | undefined;
 }
 
-export class SharedParts {
+export class FragmentResultCache {
   readonly #timers: Timers;
   /** In the order of their start. */
-  readonly #recordings = new Map<string, Recording>();
+  readonly #recordings = new Map<string, RecordedFragmentResult>();
   #bytes = 0;
 
   constructor(timers: Timers) {
@@ -37,12 +37,12 @@ export class SharedParts {
   }
 
   /** Returns a function that cancels the request. */
-  run(key: string, start: StartPart, consumer: PartConsumer): () => void {
+  run(key: string, start: StartFragment, consumer: FragmentConsumer): () => void {
     const known = this.#recordings.get(key);
-    if (known === undefined) return this.#record(key, start, consumer);
+    if (known === undefined) return this.#startAndRecord(key, start, consumer);
     if (known.expiry !== undefined) return replay(known.messages, consumer);
     let stop = (): void => void known.waiting.delete(settle);
-    const settle = (outcome: Outcome): void => {
+    const settle = (outcome: FragmentOutcome): void => {
       if (outcome.kind === 'failed') consumer.fail(outcome.error);
       else if (outcome.kind === 'complete') stop = replay(known.messages, consumer);
       else stop = outcome.kind === 'cancelled' ? this.run(key, start, consumer) : start(consumer);
@@ -51,21 +51,22 @@ export class SharedParts {
     return () => stop();
   }
 
-  #record(key: string, start: StartPart, consumer: PartConsumer): () => void {
-    const recording: Recording = { messages: [], bytes: 0, waiting: new Set(), expiry: undefined };
+  #startAndRecord(key: string, start: StartFragment, consumer: FragmentConsumer): () => void {
+    const recording: RecordedFragmentResult = { messages: [], bytes: 0, waiting: new Set(), expiry: undefined };
     this.#recordings.set(key, recording);
     let isRecording = true;
-    const finish = (outcome: Outcome): void => {
+    const finish = (outcome: FragmentOutcome): void => {
       if (!isRecording) return;
       isRecording = false;
-      if (outcome.kind === 'complete') recording.expiry = this.#timers.after(SHARED_PART_MS, () => this.#drop(key));
-      else this.#drop(key);
+      if (outcome.kind === 'complete')
+        recording.expiry = this.#timers.after(FRAGMENT_CACHE_TTL_MS, () => this.#dropRecording(key));
+      else this.#dropRecording(key);
       for (const settle of recording.waiting) settle(outcome);
       recording.waiting.clear();
     };
     const stop = start({
       send: (message) => {
-        if (isRecording && !this.#add(recording, message)) finish({ kind: 'too-large' });
+        if (isRecording && !this.#recordMessage(recording, message)) finish({ kind: 'too-large' });
         const taken = consumer.send(message);
         return isRecording ? undefined : taken;
       },
@@ -85,20 +86,20 @@ export class SharedParts {
   }
 
   /** Returns false if there is no room for the message, even without the complete recordings. */
-  #add(recording: Recording, message: Uint8Array): boolean {
-    if (recording.bytes + message.length > MAX_SHARED_PART_BYTES) return false;
+  #recordMessage(recording: RecordedFragmentResult, message: Uint8Array): boolean {
+    if (recording.bytes + message.length > MAX_CACHED_FRAGMENT_BYTES) return false;
     for (const [key, { expiry }] of this.#recordings) {
-      if (this.#bytes + message.length <= MAX_SHARED_BYTES) break;
-      if (expiry !== undefined) this.#drop(key);
+      if (this.#bytes + message.length <= MAX_FRAGMENT_CACHE_BYTES) break;
+      if (expiry !== undefined) this.#dropRecording(key);
     }
-    if (this.#bytes + message.length > MAX_SHARED_BYTES) return false;
+    if (this.#bytes + message.length > MAX_FRAGMENT_CACHE_BYTES) return false;
     recording.messages.push(Buffer.from(message));
     recording.bytes += message.length;
     this.#bytes += message.length;
     return true;
   }
 
-  #drop(key: string): void {
+  #dropRecording(key: string): void {
     const recording = this.#recordings.get(key);
     this.#recordings.delete(key);
     recording?.expiry?.cancel();
@@ -106,11 +107,11 @@ export class SharedParts {
   }
 
   close(): void {
-    for (const [key, { expiry }] of this.#recordings) if (expiry !== undefined) this.#drop(key);
+    for (const [key, { expiry }] of this.#recordings) if (expiry !== undefined) this.#dropRecording(key);
   }
 }
 
-function replay(messages: readonly Uint8Array[], consumer: PartConsumer): () => void {
+function replay(messages: readonly Uint8Array[], consumer: FragmentConsumer): () => void {
   let isStopped = false;
   const send = async (): Promise<void> => {
     for (const message of messages) if (!isStopped) await consumer.send(message);

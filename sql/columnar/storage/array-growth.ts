@@ -19,7 +19,7 @@ export function ensureCapacity<T extends Int32Array | Float64Array | Uint32Array
 }
 
 /** Returns a larger copy with the used bytes at the same offsets. */
-export function largerBytes(bytes: Buffer, used: number, wanted: number): Buffer {
+export function growBuffer(bytes: Buffer, used: number, wanted: number): Buffer {
   const larger = Buffer.allocUnsafeSlow(Math.max(bytes.length * 2, used + wanted));
   bytes.copy(larger, 0, 0, used);
   return larger;

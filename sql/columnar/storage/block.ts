@@ -10,7 +10,7 @@ import { ensureCapacity } from './array-growth.ts';
 import type { Column } from './column.ts';
 import { BLOCK_ROWS } from './limits.ts';
 import { summaryOf } from './part-summary.ts';
-import { Removals } from './removals.ts';
+import { DeletedRowTracker } from './removals.ts';
 import { KeyList, NO_ROW } from './row-keys.ts';
 import type { BlockContents } from './table-view.ts';
 
@@ -20,12 +20,12 @@ const INDEX_ENTRY_BYTES = 64;
 export class OpenBlock {
   readonly columns: ReadonlyMap<ColumnId, Column>;
   readonly keys = new KeyList();
-  readonly removals = new Removals();
+  readonly removals = new DeletedRowTracker();
   /** The insertion times. Undefined if all rows existed at the base timestamp. */
-  #added: Float64Array | undefined;
-  #lastAdded = 0;
+  #insertionTimes: Float64Array | undefined;
+  #lastInsertionTime = 0;
   /** The newest row of each key. It is built by the first lookup, so the initial load does not pay for it. */
-  readonly #index = new Map<string, number>();
+  readonly #newestRowByKey = new Map<string, number>();
   #indexedRows = 0;
   #contents: BlockContents | undefined;
 
@@ -39,8 +39,8 @@ export class OpenBlock {
 
   /** The approximate memory size. */
   get bytes(): number {
-    let bytes = this.keys.size + this.removals.bytes + (this.#added?.byteLength ?? 0);
-    if (this.#index.size > 0) bytes += this.#index.size * INDEX_ENTRY_BYTES + this.keys.bytes.length;
+    let bytes = this.keys.size + this.removals.bytes + (this.#insertionTimes?.byteLength ?? 0);
+    if (this.#newestRowByKey.size > 0) bytes += this.#newestRowByKey.size * INDEX_ENTRY_BYTES + this.keys.bytes.length;
     for (const column of this.columns.values()) bytes += column.bytes;
     return bytes;
   }
@@ -63,17 +63,17 @@ export class OpenBlock {
       assert(length === this.length, 'each column has one value for each key');
     this.#contents = undefined;
     if (times === undefined) return;
-    this.#added = ensureCapacity(this.#added ?? new Float64Array(0), this.length);
-    this.#added.set(times, first);
-    this.#lastAdded = times.reduce((last, time) => Math.max(last, time), this.#lastAdded);
+    this.#insertionTimes = ensureCapacity(this.#insertionTimes ?? new Float64Array(0), this.length);
+    this.#insertionTimes.set(times, first);
+    this.#lastInsertionTime = times.reduce((last, time) => Math.max(last, time), this.#lastInsertionTime);
   }
 
   /** Returns the live row with this key, or NO_ROW. */
   find(key: string): number {
     for (; this.#indexedRows < this.length; this.#indexedRows++) {
-      this.#index.set(this.keys.keyAt(this.#indexedRows), this.#indexedRows);
+      this.#newestRowByKey.set(this.keys.keyAt(this.#indexedRows), this.#indexedRows);
     }
-    const row = this.#index.get(key);
+    const row = this.#newestRowByKey.get(key);
     return row === undefined || this.removals.has(row) ? NO_ROW : row;
   }
 
@@ -81,14 +81,14 @@ export class OpenBlock {
   get contents(): BlockContents {
     if (this.#contents !== undefined) return this.#contents;
     const { length } = this;
-    const added = this.#added;
+    const added = this.#insertionTimes;
     const keys = new KeyList(length, this.keys.ends, this.keys.bytes);
     const parts = new Map([...this.columns].map(([id, { part }]) => [id, part]));
     const summaries = new Map([...this.columns].map(([id, { part, bytes }]) => [id, summaryOf(part, bytes)]));
     this.#contents = {
       length,
       columnIds: [...parts.keys()],
-      lastAdded: this.#lastAdded,
+      lastAdded: this.#lastInsertionTime,
       summary: (column) => summaries.get(column),
       part: (column) => parts.get(column),
       added: () => added,

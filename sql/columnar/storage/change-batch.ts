@@ -8,7 +8,7 @@ import type { PackedRows } from '../../../engine/index.ts';
 import type { CommittedChange } from '../../../tikv-lite/index.ts';
 
 /** Four offsets (start and end of key and value), then the commit timestamp. A deleted key has an empty value. */
-const CHANGE_BYTES = 24;
+const CHANGE_ENTRY_BYTES = 24;
 const HEADER_BYTES = 8;
 
 /** A value is never empty: its first byte is its format. */
@@ -18,11 +18,11 @@ export interface ChangeBatch {
 }
 
 export function encodeChanges(changes: readonly CommittedChange[]): Buffer {
-  let length = HEADER_BYTES + changes.length * CHANGE_BYTES;
+  let length = HEADER_BYTES + changes.length * CHANGE_ENTRY_BYTES;
   for (const { key, value } of changes) length += key.length + (value?.length ?? 0);
   const bytes = Buffer.allocUnsafe(length);
   bytes.writeUInt32LE(changes.length, 0);
-  let at = HEADER_BYTES + changes.length * CHANGE_BYTES;
+  let at = HEADER_BYTES + changes.length * CHANGE_ENTRY_BYTES;
   let header = HEADER_BYTES;
   for (const { key, value, commitTs } of changes) {
     bytes.writeUInt32LE(at, header);
@@ -35,7 +35,7 @@ export function encodeChanges(changes: readonly CommittedChange[]): Buffer {
     }
     bytes.writeUInt32LE(at, header + 12);
     bytes.writeBigUInt64LE(commitTs, header + 16);
-    header += CHANGE_BYTES;
+    header += CHANGE_ENTRY_BYTES;
   }
   return bytes;
 }
@@ -45,11 +45,11 @@ export function decodeChanges(bytes: Buffer): ChangeBatch {
   const count = bytes.readUInt32LE(0);
   const places = new Int32Array(4 * count);
   for (let i = 0; i < count; i++) {
-    const header = HEADER_BYTES + i * CHANGE_BYTES;
+    const header = HEADER_BYTES + i * CHANGE_ENTRY_BYTES;
     for (let part = 0; part < 4; part++) places[4 * i + part] = bytes.readInt32LE(header + 4 * part);
   }
   return {
     rows: { bytes, places, count },
-    commitTs: (at) => bytes.readBigUInt64LE(HEADER_BYTES + at * CHANGE_BYTES + 16) as Ts,
+    commitTs: (at) => bytes.readBigUInt64LE(HEADER_BYTES + at * CHANGE_ENTRY_BYTES + 16) as Ts,
   };
 }

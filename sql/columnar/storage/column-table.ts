@@ -13,8 +13,8 @@ import {
   type Datum,
   type FieldType,
   LARGE_ROW,
-  type PackedAppender,
   type PackedRows,
+  type PackedRowsToColumns,
   packedAppender,
   ROW_HEADER_BYTES,
   type TableInfo,
@@ -24,14 +24,14 @@ import type { VectorIndexRows } from '../../session/state/columnar-status.ts';
 import { OpenBlock } from './block.ts';
 import type { ChangeBatch } from './change-batch.ts';
 import { Column } from './column.ts';
-import { chooseMerge, chooseOutdated, mergeBlocks, type SealedBlock } from './compaction.ts';
+import { chooseMerge, chooseOldFormatBlock, mergeBlocks, type SealedBlock } from './compaction.ts';
 import { APPENDED_ROWS, COMPACTION_MS, FOLDED_BYTES, HISTORY_RETENTION_MS, SEALED_AFTER_LOAD_ROWS } from './limits.ts';
 import { type Change, isDeletion, PendingChanges, packedRows } from './pending-changes.ts';
-import { NEVER, Removals } from './removals.ts';
+import { DeletedRowTracker, INFINITE_TIME } from './removals.ts';
 import { hashOfKey, KeyList, keyOfRow, NO_ROW } from './row-keys.ts';
 import type { SavedBlock, SavedTable, TableStorage } from './saved-table.ts';
 import { CacheSlot } from './segments/part-cache.ts';
-import { type EncodedSegment, encodeContents, Segment } from './segments/segment.ts';
+import { type EncodedSegment, encodeOpenBlock, Segment } from './segments/segment.ts';
 import { TableDictionaries } from './table-dictionaries.ts';
 import { type BlockContents, type BlockState, ReplicaView, type VisibleRows } from './table-view.ts';
 import { TableIndexes } from './vector-index/table-indexes.ts';
@@ -52,12 +52,12 @@ export interface ResidentMemory {
   readonly footers: number;
 }
 
-interface Identity {
+interface BlockIdentity {
   readonly id: number;
   readonly visible: CacheSlot<VisibleRows>;
 }
 
-type Sealed = SealedBlock & Identity;
+type IdentifiedSealedBlock = SealedBlock & BlockIdentity;
 
 export class ColumnTable {
   /** The timestamp of the initial snapshot. */
@@ -66,21 +66,21 @@ export class ColumnTable {
   readonly #storage: TableStorage;
   #resolvedTs: Ts;
   /** Reads at earlier times may miss rows. */
-  #oldest = 0;
+  #oldestReadableTime = 0;
   #table: TableInfo;
   #columns: readonly ColumnInfo[] = [];
-  #decode: PackedAppender = () => undefined;
+  #decode: PackedRowsToColumns = () => undefined;
   readonly #dictionaries: TableDictionaries;
   readonly #pending: PendingChanges;
-  #sealed: Sealed[] = [];
-  #open: ({ readonly block: OpenBlock } & Identity) | undefined;
+  #sealedBlocks: IdentifiedSealedBlock[] = [];
+  #openBlock: ({ readonly block: OpenBlock } & BlockIdentity) | undefined;
   /** A copy of the open block's rows as a segment, for the manifest. */
-  #savedOpen: EncodedSegment | undefined;
+  #savedOpenBlock: EncodedSegment | undefined;
   #lastBlockId = 0;
   /** When `compact` last found nothing to do. */
-  #compacted: { readonly lastBlockId: number; readonly ts: Ts } | undefined;
+  #lastCompactionCheck: { readonly lastBlockId: number; readonly ts: Ts } | undefined;
   /** The last key of the initial snapshot so far. Undefined when no load is in progress. */
-  #lastLoaded: string | undefined;
+  #lastLoadedKey: string | undefined;
   /** The number of live rows. */
   rows = 0;
 
@@ -100,17 +100,17 @@ export class ColumnTable {
     const replica = new ColumnTable(saved.table, saved.baseTs, storage);
     for (const dictionary of saved.dictionaries) replica.#dictionaries.restore(dictionary);
     for (const block of saved.blocks) {
-      replica.#sealed.push(replica.#sealedBlock(block, Removals.of(block.removed)));
+      replica.#sealedBlocks.push(replica.#sealedBlock(block, DeletedRowTracker.of(block.removed)));
       replica.rows += block.footer.length - block.removed.count;
     }
     replica.#resolvedTs = saved.resolvedTs;
-    replica.#oldest = saved.oldest;
+    replica.#oldestReadableTime = saved.oldest;
     return replica;
   }
 
   /** Returns the state as of `resolvedTs`. The storage has been given all of its files. */
   save(): SavedTable {
-    const blocks = this.#sealed.map(
+    const blocks = this.#sealedBlocks.map(
       ({ segment, removals }): SavedBlock => ({
         footer: segment.footer,
         file: segment.file,
@@ -118,31 +118,31 @@ export class ColumnTable {
         vectorIndexes: this.vectorIndexes.of(segment).map(({ stored }) => stored),
       }),
     );
-    const open = this.#open?.block;
+    const open = this.#openBlock?.block;
     if (open !== undefined) {
-      this.#savedOpen = this.#encode(open);
-      blocks.push({ ...this.#savedOpen, removed: open.removals.snapshot });
+      this.#savedOpenBlock = this.#encode(open);
+      blocks.push({ ...this.#savedOpenBlock, removed: open.removals.snapshot });
     }
     const { baseTs, resolvedTs } = this;
     const dictionaries = this.#dictionaries.save();
-    return { table: this.#table, baseTs, resolvedTs, oldest: this.#oldest, blocks, dictionaries };
+    return { table: this.#table, baseTs, resolvedTs, oldest: this.#oldestReadableTime, blocks, dictionaries };
   }
 
   get memory(): ResidentMemory {
     let [footers, history] = [0, 0];
-    for (const { segment, removals } of this.#sealed) {
+    for (const { segment, removals } of this.#sealedBlocks) {
       footers += segment.residentBytes + removals.bytes - removals.listBytes;
       for (const index of this.vectorIndexes.of(segment)) footers += index.residentBytes;
       history += removals.listBytes;
     }
-    const buffers = (this.#open?.block.bytes ?? 0) + this.#pending.bytes;
+    const buffers = (this.#openBlock?.block.bytes ?? 0) + this.#pending.bytes;
     return { buffers, history, dictionaries: this.#dictionaries.bytes, footers };
   }
 
   get vectorIndexRows(): readonly VectorIndexRows[] {
     return this.vectorIndexes.coverage().map(({ id, covers }) => {
       const rows = { indexed: 0, waiting: 0 };
-      for (const { segment, removals } of this.#sealed)
+      for (const { segment, removals } of this.#sealedBlocks)
         rows[covers(segment) ? 'indexed' : 'waiting'] += segment.length - removals.count;
       const open = this.rows - rows.indexed - rows.waiting;
       if (this.vectorIndexes.isWorthSealing(open)) return { id, ...rows, waiting: rows.waiting + open, recent: 0 };
@@ -159,12 +159,12 @@ export class ColumnTable {
     const before = new Map(this.#columns.map((column) => [column.id, column]));
     for (const column of table.columns) {
       const known = before.get(column.id);
-      if (known !== undefined && !isSameForm(known.type, column.type))
+      if (known !== undefined && !isSameStorageType(known.type, column.type))
         throw new ReplicaOutdated(`the type of column ${column.name} has changed`);
     }
     const isSame =
       table.columns.length === before.size && table.columns.every(({ id }, i) => this.#columns[i]?.id === id);
-    if (!isSame) this.#seal();
+    if (!isSame) this.#sealOpenBlock();
     this.#table = table;
     this.#columns = table.columns;
     this.vectorIndexes.define(table);
@@ -175,8 +175,8 @@ export class ColumnTable {
   /** Frees the cached data of a replica that is dropped. Running queries can still read their views. */
   close(): void {
     this.vectorIndexes.close();
-    for (const block of this.#sealed) this.#evict(block);
-    if (this.#open !== undefined) this.#storage.cache.drop(this.#open.visible);
+    for (const block of this.#sealedBlocks) this.#evict(block);
+    if (this.#openBlock !== undefined) this.#storage.cache.drop(this.#openBlock.visible);
   }
 
   // ---- rows ----
@@ -187,12 +187,12 @@ export class ColumnTable {
     if (rows.count === 0) return;
     const keys = new KeyList();
     keys.addRows(rows);
-    if (!keys.isAscending() || keys.compare(0, this.#lastLoaded ?? '') <= 0) {
+    if (!keys.isAscending() || keys.compare(0, this.#lastLoadedKey ?? '') <= 0) {
       throw new ReplicaOutdated('the snapshot has a key twice or out of order');
     }
-    this.#lastLoaded = keys.keyAt(rows.count - 1);
+    this.#lastLoadedKey = keys.keyAt(rows.count - 1);
     for (let from = 0; from < rows.count; ) {
-      const count = Math.min(this.#nextAppendRows(), rows.count - from);
+      const count = Math.min(this.#nextAppendRowCount(), rows.count - from);
       this.#append({ bytes: rows.bytes, places: rows.places.subarray(4 * from, 4 * (from + count)), count });
       this.#sealIfFull();
       from += count;
@@ -202,34 +202,34 @@ export class ColumnTable {
   }
 
   #assertRowCount(): void {
-    const open = this.#open?.block;
+    const open = this.#openBlock?.block;
     let live = open === undefined ? 0 : open.length - open.removals.count;
-    for (const { segment, removals } of this.#sealed) live += segment.length - removals.count;
+    for (const { segment, removals } of this.#sealedBlocks) live += segment.length - removals.count;
     assert(live === this.rows, 'the live rows of the blocks add up to those of the table');
   }
 
   /** Returns the number of rows to append next. */
-  #nextAppendRows(): number {
-    return Math.min(APPENDED_ROWS, this.#storage.blockRows - (this.#open?.block.length ?? 0));
+  #nextAppendRowCount(): number {
+    return Math.min(APPENDED_ROWS, this.#storage.blockRows - (this.#openBlock?.block.length ?? 0));
   }
 
   #append(rows: PackedRows, times?: Float64Array): OpenBlock {
-    this.#checkKnown(rows);
+    this.#rejectUnknownColumns(rows);
     this.#dictionaries.updateLimits();
-    this.#open ??= {
-      ...this.#identity(),
+    this.#openBlock ??= {
+      ...this.#newBlockIdentity(),
       block: new OpenBlock(
         new Map(this.#columns.map(({ id, type }) => [id, new Column(type, this.#dictionaries.of(id))])),
       ),
     };
     const values = this.#columns.map((): Datum[] => []);
     this.#decode(values, rows, UTC);
-    this.#open.block.append(rows, values, times);
-    return this.#open.block;
+    this.#openBlock.block.append(rows, values, times);
+    return this.#openBlock.block;
   }
 
   /** Rejects rows with a column that the table definition lacks, because its values would be lost. */
-  #checkKnown({ bytes, places, count }: PackedRows): void {
+  #rejectUnknownColumns({ bytes, places, count }: PackedRows): void {
     const { nextColumnId } = this.#table;
     for (let i = 0; i < count; i++) {
       if (lastColumnId(bytes, places[4 * i + 2]!) >= nextColumnId)
@@ -239,47 +239,47 @@ export class ColumnTable {
 
   // ---- sealing ----
 
-  #identity(): Identity {
+  #newBlockIdentity(): BlockIdentity {
     return { id: ++this.#lastBlockId, visible: new CacheSlot() };
   }
 
-  #sealedBlock(encoded: Omit<SavedBlock, 'removed'>, removals: Removals): Sealed {
+  #sealedBlock(encoded: Omit<SavedBlock, 'removed'>, removals: DeletedRowTracker): IdentifiedSealedBlock {
     const segment = new Segment(encoded, this.#storage, this.#dictionaries.of);
     this.vectorIndexes.add(segment, encoded.vectorIndexes);
-    return { ...this.#identity(), segment, removals };
+    return { ...this.#newBlockIdentity(), segment, removals };
   }
 
   #sealIfFull(): void {
-    const { length, largestColumnBytes } = this.#open!.block;
-    if (length === this.#storage.blockRows || largestColumnBytes > this.#storage.partBytes) this.#seal();
+    const { length, largestColumnBytes } = this.#openBlock!.block;
+    if (length === this.#storage.blockRows || largestColumnBytes > this.#storage.partBytes) this.#sealOpenBlock();
   }
 
-  #seal(): void {
-    if (this.#open === undefined) return;
-    const { block, visible } = this.#open;
+  #sealOpenBlock(): void {
+    if (this.#openBlock === undefined) return;
+    const { block, visible } = this.#openBlock;
     const sealed = this.#sealedBlock(this.#encode(block), block.removals);
     for (const [id, { part, bytes }] of block.columns) sealed.segment.preload(id, part, bytes);
     assert(sealed.segment.length === block.length, 'a segment has all rows of the block that was sealed');
-    this.#sealed.push(sealed);
+    this.#sealedBlocks.push(sealed);
     this.#storage.cache.drop(visible);
-    this.#open = undefined;
-    this.#savedOpen = undefined;
+    this.#openBlock = undefined;
+    this.#savedOpenBlock = undefined;
   }
 
   /** Returns the open block as a segment whose file the storage has. It replaces an earlier one with fewer rows. */
   #encode({ contents, removals }: OpenBlock): EncodedSegment {
-    if (this.#savedOpen?.footer.length === contents.length) return this.#savedOpen;
+    if (this.#savedOpenBlock?.footer.length === contents.length) return this.#savedOpenBlock;
     const isLive = (row: number): boolean => !removals.has(row);
-    const encoded = encodeContents(contents, contents.columnIds, this.#storage.values, isLive);
+    const encoded = encodeOpenBlock(contents, contents.columnIds, this.#storage.values, isLive);
     this.#storage.keep(encoded.file);
-    if (this.#savedOpen !== undefined) this.#storage.retire(this.#savedOpen.file);
+    if (this.#savedOpenBlock !== undefined) this.#storage.retire(this.#savedOpenBlock.file);
     return encoded;
   }
 
   /** Frees memory by moving the open block or the pending changes to a file, whichever is larger. */
   flush(): void {
-    if (this.#pending.bytes > (this.#open?.block.bytes ?? 0)) this.#pending.spill();
-    else this.#seal();
+    if (this.#pending.bytes > (this.#openBlock?.block.bytes ?? 0)) this.#pending.spill();
+    else this.#sealOpenBlock();
   }
 
   // ---- changes ----
@@ -287,23 +287,24 @@ export class ColumnTable {
   /** Buffers changes. They become visible once `resolve` has passed them. */
   change(batch: ChangeBatch): void {
     const times = new Float64Array(batch.rows.count);
-    for (let at = 0; at < times.length; at++) times[at] = this.#timeOf(batch.commitTs(at));
+    for (let at = 0; at < times.length; at++) times[at] = this.#offsetFromBaseTs(batch.commitTs(at));
     this.#pending.add(batch.rows, times);
   }
 
-  #timeOf(ts: Ts): number {
+  #offsetFromBaseTs(ts: Ts): number {
     return Number(ts - this.baseTs);
   }
 
   /** Applies the buffered changes up to `ts`. All commits at or below it must have been delivered. */
   resolve(ts: Ts): void {
     if (ts <= this.#resolvedTs) return;
-    const time = this.#timeOf(ts);
+    const time = this.#offsetFromBaseTs(ts);
     if (!Number.isSafeInteger(time)) throw new ReplicaOutdated('the base timestamp of the replica is too old');
     // The last rows of the snapshot stay apart from changed ones, so their keys remain in order.
-    if (this.#lastLoaded !== undefined && (this.#open?.block.length ?? 0) >= SEALED_AFTER_LOAD_ROWS) this.#seal();
-    this.#lastLoaded = undefined;
-    let applied = this.#timeOf(this.#resolvedTs) + 1;
+    if (this.#lastLoadedKey !== undefined && (this.#openBlock?.block.length ?? 0) >= SEALED_AFTER_LOAD_ROWS)
+      this.#sealOpenBlock();
+    this.#lastLoadedKey = undefined;
+    let applied = this.#offsetFromBaseTs(this.#resolvedTs) + 1;
     for (const changes of this.#pending.take(time)) {
       if (changes.length === 0) continue;
       assert(changes[0]!.time >= applied, 'changes are applied in commit order, after the last resolved timestamp');
@@ -312,7 +313,7 @@ export class ColumnTable {
       this.#apply(changes);
       this.#assertRowCount();
     }
-    if (this.vectorIndexes.isWorthSealing(this.#open?.block.length ?? 0)) this.#seal();
+    if (this.vectorIndexes.isWorthSealing(this.#openBlock?.block.length ?? 0)) this.#sealOpenBlock();
     this.#resolvedTs = ts;
   }
 
@@ -324,16 +325,16 @@ export class ColumnTable {
       const change = changes[i]!;
       const { rows, at, time } = change;
       const key = keyOfRow(rows, at);
-      if (!isDeletion(change)) versions.push({ rows, at, time, removed: firstTimes.get(key) ?? NEVER });
+      if (!isDeletion(change)) versions.push({ rows, at, time, removed: firstTimes.get(key) ?? INFINITE_TIME });
       firstTimes.set(key, time);
     }
     versions.reverse();
-    this.#removeExisting(firstTimes);
+    this.#removeLiveRows(firstTimes);
     for (let from = 0; from < versions.length; ) {
-      const some = versions.slice(from, from + this.#nextAppendRows());
+      const some = versions.slice(from, from + this.#nextAppendRowCount());
       const block = this.#append(packedRows(some), new Float64Array(some.map(({ time }) => time)));
       for (const [i, { removed }] of some.entries()) {
-        if (removed === NEVER) this.rows++;
+        if (removed === INFINITE_TIME) this.rows++;
         else block.removals.add(block.length - some.length + i, removed);
       }
       this.#sealIfFull();
@@ -342,8 +343,8 @@ export class ColumnTable {
   }
 
   /** Removes the live row of each key at the given time. Each segment is searched once, for all keys in its range. */
-  #removeExisting(times: ReadonlyMap<string, number>): void {
-    const open = this.#open?.block;
+  #removeLiveRows(times: ReadonlyMap<string, number>): void {
+    const open = this.#openBlock?.block;
     const keys: string[] = [];
     for (const [key, time] of times) {
       const row = open?.find(key) ?? NO_ROW;
@@ -354,8 +355,8 @@ export class ColumnTable {
     const hashes = keys.map(hashOfKey);
     const isFound = new Uint8Array(keys.length);
     // Recently written rows are the most likely to change again.
-    for (let number = this.#sealed.length - 1; number >= 0; number--) {
-      const { segment, removals } = this.#sealed[number]!;
+    for (let number = this.#sealedBlocks.length - 1; number >= 0; number--) {
+      const { segment, removals } = this.#sealedBlocks[number]!;
       if (removals.count === segment.length) continue;
       const { least, greatest } = segment.footer.keys!;
       let find: ReturnType<Segment['index']['finder']> | undefined;
@@ -370,7 +371,7 @@ export class ColumnTable {
     }
   }
 
-  #remove(removals: Removals, row: number, time: number): void {
+  #remove(removals: DeletedRowTracker, row: number, time: number): void {
     removals.add(row, time);
     this.rows--;
   }
@@ -379,12 +380,12 @@ export class ColumnTable {
 
   /** Returns undefined if `ts` is older than the retained history or newer than `resolvedTs`. */
   view(ts: Ts): ReplicaView | undefined {
-    const time = this.#timeOf(ts);
-    if (time < this.#oldest || ts > this.#resolvedTs) return undefined;
-    const states = this.#sealed.map((block) =>
+    const time = this.#offsetFromBaseTs(ts);
+    if (time < this.#oldestReadableTime || ts > this.#resolvedTs) return undefined;
+    const states = this.#sealedBlocks.map((block) =>
       stateOf(block, block.segment, block.removals, this.vectorIndexes.of(block.segment)),
     );
-    const open = this.#open;
+    const open = this.#openBlock;
     if (open !== undefined) states.push(stateOf(open, open.block.contents, open.block.removals));
     const { columns, nextColumnId } = this.#table;
     const hasDropped = (column: ColumnId): boolean => column < nextColumnId && !columns.some(({ id }) => id === column);
@@ -394,35 +395,36 @@ export class ColumnTable {
   // ---- compaction ----
 
   #timeBefore(ms: number): number {
-    return Math.max(this.#oldest, this.#timeOf(earlierTs(this.#resolvedTs, ms)));
+    return Math.max(this.#oldestReadableTime, this.#offsetFromBaseTs(earlierTs(this.#resolvedTs, ms)));
   }
 
   /** Drops the removal times that are older than `keptMs`, from the blocks in which they take more than `leastBytes`. */
   forgetHistory(keptMs: number, leastBytes = 0): void {
     const oldest = this.#timeBefore(keptMs);
-    for (const { removals } of this.#sealed) {
-      if (removals.listBytes > leastBytes && removals.fold(oldest)) this.#oldest = oldest;
+    for (const { removals } of this.#sealedBlocks) {
+      if (removals.listBytes > leastBytes && removals.fold(oldest)) this.#oldestReadableTime = oldest;
     }
   }
 
   /** Does one step of compaction, which writes at most one segment. Returns whether there was anything to do. */
   compact(): boolean {
-    const compacted = this.#compacted;
+    const compacted = this.#lastCompactionCheck;
     if (compacted?.lastBlockId === this.#lastBlockId && earlierTs(this.#resolvedTs, COMPACTION_MS) < compacted.ts)
       return false;
     this.forgetHistory(HISTORY_RETENTION_MS, FOLDED_BYTES);
     const oldest = this.#timeBefore(HISTORY_RETENTION_MS);
-    const mergeable = chooseMerge(this.#sealed, oldest, this.#storage);
-    const blocks = mergeable.length > 0 ? mergeable : chooseOutdated(this.#sealed, this.#columns);
-    this.#compacted = blocks.length === 0 ? { lastBlockId: this.#lastBlockId, ts: this.#resolvedTs } : undefined;
+    const mergeable = chooseMerge(this.#sealedBlocks, oldest, this.#storage);
+    const blocks = mergeable.length > 0 ? mergeable : chooseOldFormatBlock(this.#sealedBlocks, this.#columns);
+    this.#lastCompactionCheck =
+      blocks.length === 0 ? { lastBlockId: this.#lastBlockId, ts: this.#resolvedTs } : undefined;
     if (blocks.length === 0) return false;
-    this.#oldest = oldest;
+    this.#oldestReadableTime = oldest;
     const options = { columns: this.#columns, oldest, storage: this.#storage, dictionaryOf: this.#dictionaries.of };
     const merged = mergeBlocks(blocks, options);
     const replacement = merged === undefined ? [] : [this.#sealedBlock(merged.encoded, merged.removals)];
     if (merged !== undefined) this.#storage.keep(merged.encoded.file);
     const replaced = new Set(blocks);
-    this.#sealed = this.#sealed.flatMap((block) =>
+    this.#sealedBlocks = this.#sealedBlocks.flatMap((block) =>
       block === blocks[0] ? replacement : replaced.has(block) ? [] : block,
     );
     this.#assertRowCount();
@@ -434,16 +436,16 @@ export class ColumnTable {
     return true;
   }
 
-  #evict({ segment, visible }: Sealed): void {
+  #evict({ segment, visible }: IdentifiedSealedBlock): void {
     segment.retire();
     this.#storage.cache.drop(visible);
   }
 }
 
 function stateOf(
-  { id, visible }: Identity,
+  { id, visible }: BlockIdentity,
   contents: BlockContents,
-  removals: Removals,
+  removals: DeletedRowTracker,
   vectorIndexes: BlockState['vectorIndexes'] = [],
 ): BlockState {
   return { id, contents, removed: removals.snapshot, visible, vectorIndexes };
@@ -463,7 +465,7 @@ function lastColumnId(bytes: Buffer, start: number): number {
 }
 
 /** Returns whether stored values of one type have the same meaning in the other. */
-export function isSameForm(one: FieldType, other: FieldType): boolean {
+export function isSameStorageType(one: FieldType, other: FieldType): boolean {
   if (one.class !== other.class) return false;
   if (one.class === 'decimal' || one.class === 'datetime') return one.scale === other.scale && one.name === other.name;
   if (one.class === 'enum' || one.class === 'set') return one.elements.every((text, i) => text === other.elements[i]);

@@ -7,7 +7,7 @@ import { type Datum, datumBytes, decodeJson, encodeJson, type FieldType, Json } 
 import { ensureCapacity } from './array-growth.ts';
 import { BlockDictionary, type Dictionary, entryAt, type TextEntries } from './dictionary.ts';
 import { limbCountOf, readLimbs, resizedLimbs, writeLimbs } from './limbs.ts';
-import { BLOCK_ROWS, PACK_ROWS } from './limits.ts';
+import { BLOCK_ROWS, ZONE_MAP_ROWS } from './limits.ts';
 import {
   fromInteger,
   fromNumber,
@@ -19,9 +19,14 @@ import {
 } from './number-form.ts';
 
 /** The values of a column, indexed by row within the block. */
-export type ColumnPart = NumbersPart | WidePart | CodesPart | TextsPart | ValuesPart;
+export type ColumnChunk =
+  | NumericChunk
+  | WideNumberChunk
+  | SharedDictionaryChunk
+  | LocalDictionaryChunk
+  | GenericValueChunk;
 
-export interface NumbersPart {
+export interface NumericChunk {
   readonly kind: 'numbers';
   readonly form: NumberForm;
   readonly values: Int32Array | Float64Array;
@@ -35,7 +40,7 @@ export interface NumbersPart {
 }
 
 /** Numbers of which at least one is not a safe integer. */
-export interface WidePart {
+export interface WideNumberChunk {
   readonly kind: 'wide';
   readonly form: NumberForm;
   /** The least significant limb of all rows, then the next one, and so on. Each has `limbs.length / limbCount` elements. */
@@ -50,7 +55,7 @@ export interface WidePart {
   readonly packs: Float64Array;
 }
 
-export interface CodesPart {
+export interface SharedDictionaryChunk {
   readonly kind: 'codes';
   /** Dictionary codes, with NO_TEXT for NULL. */
   readonly codes: Int32Array;
@@ -58,7 +63,7 @@ export interface CodesPart {
 }
 
 /** Strings with a dictionary of the block's own. Its entries are distinct, and numbered by their first row. */
-export interface TextsPart extends TextEntries {
+export interface LocalDictionaryChunk extends TextEntries {
   readonly kind: 'texts';
   /** The entry of each row, with NO_TEXT for NULL. */
   readonly codes: Int32Array;
@@ -67,19 +72,19 @@ export interface TextsPart extends TextEntries {
   readonly isJson?: boolean;
 }
 
-export interface ValuesPart {
+export interface GenericValueChunk {
   readonly kind: 'values';
   /** Values in the form that batches use, with TIMESTAMP in UTC. */
   readonly values: readonly Datum[];
 }
 
 export const NO_TEXT = -1;
-const FIRST_ROWS = 1024;
+const INITIAL_ROW_CAPACITY = 1024;
 
 export class Column {
   readonly type: FieldType;
   readonly #dictionary: Dictionary;
-  #part: ColumnPart;
+  #chunk: ColumnChunk;
   #length = 0;
   /** The size of the values of a `values` part. */
   #valueBytes = 0;
@@ -92,33 +97,34 @@ export class Column {
     this.#dictionary = dictionary;
     const form = numberFormOf(type);
     if (form !== undefined) {
-      const values = form.kind === 'real' ? new Float64Array(FIRST_ROWS) : new Int32Array(FIRST_ROWS);
-      this.#part = {
+      const values =
+        form.kind === 'real' ? new Float64Array(INITIAL_ROW_CAPACITY) : new Int32Array(INITIAL_ROW_CAPACITY);
+      this.#chunk = {
         ...{ kind: 'numbers', form, values, nulls: undefined, least: Infinity, greatest: -Infinity },
         packs: emptyZoneMap(),
       };
-    } else if (type.class === 'bytes' || type.class === 'json') this.#part = emptyTextsPart('binary');
-    else if (type.class !== 'string') this.#part = { kind: 'values', values: [] };
-    else if (dictionary.isFull) this.#part = emptyTextsPart('ascii');
-    else this.#part = { kind: 'codes', codes: new Int32Array(FIRST_ROWS), dictionary };
+    } else if (type.class === 'bytes' || type.class === 'json') this.#chunk = emptyLocalDictionaryChunk('binary');
+    else if (type.class !== 'string') this.#chunk = { kind: 'values', values: [] };
+    else if (dictionary.isFull) this.#chunk = emptyLocalDictionaryChunk('ascii');
+    else this.#chunk = { kind: 'codes', codes: new Int32Array(INITIAL_ROW_CAPACITY), dictionary };
   }
 
   get length(): number {
     return this.#length;
   }
 
-  get part(): ColumnPart {
-    return this.#part;
+  get part(): ColumnChunk {
+    return this.#chunk;
   }
 
   /** The approximate size, without the shared dictionary. */
   get bytes(): number {
-    return this.#part.kind === 'values' ? this.#valueBytes : bytesOf(this.#part);
+    return this.#chunk.kind === 'values' ? this.#valueBytes : bytesOf(this.#chunk);
   }
 
   append(added: readonly Datum[]): void {
     let rest = added;
-    while (rest.length > 0) rest = this.#take(rest);
+    while (rest.length > 0) rest = this.#appendOrWiden(rest);
     if (this.#length === BLOCK_ROWS) this.#blockDictionary = undefined;
   }
 
@@ -126,25 +132,25 @@ export class Column {
    * Appends values until one does not fit the representation, then widens the representation and returns the remaining
    * values.
    */
-  #take(added: readonly Datum[]): readonly Datum[] {
-    const part = this.#part;
-    const taken = this.#takeInto(part, added);
+  #appendOrWiden(added: readonly Datum[]): readonly Datum[] {
+    const part = this.#chunk;
+    const taken = this.#appendWhileFitting(part, added);
     this.#length += taken;
     if (taken === added.length) return [];
-    this.#change(this.#part, added[taken]!);
+    this.#widenRepresentation(this.#chunk, added[taken]!);
     return added.slice(taken);
   }
 
-  #takeInto(part: ColumnPart, added: readonly Datum[]): number {
+  #appendWhileFitting(part: ColumnChunk, added: readonly Datum[]): number {
     switch (part.kind) {
       case 'numbers':
-        return this.#takeNumbers(part, added);
+        return this.#appendNumbers(part, added);
       case 'wide':
-        return this.#takeWide(part, added);
+        return this.#appendWideNumbers(part, added);
       case 'codes':
-        return this.#takeCodes(part, added);
+        return this.#appendDictionaryCodes(part, added);
       case 'texts':
-        this.#takeTexts(part, added);
+        this.#appendStrings(part, added);
         return added.length;
       case 'values':
         for (const value of added) {
@@ -159,24 +165,24 @@ export class Column {
    * Converts to a representation that holds `value`: Int32 to Float64, numbers to limbs, the shared dictionary to the
    * block's own, and anything else to plain values.
    */
-  #change(part: ColumnPart, value: Datum): void {
+  #widenRepresentation(part: ColumnChunk, value: Datum): void {
     const length = this.#length;
     if (part.kind === 'numbers' && part.values instanceof Int32Array) {
       const values = new Float64Array(part.values.length);
       values.set(part.values.subarray(0, length));
-      this.#part = { ...part, values };
+      this.#chunk = { ...part, values };
       return;
     }
     const values = valuesIn(part, undefined, 0, length);
-    if (part.kind === 'codes') this.#part = emptyTextsPart('ascii');
+    if (part.kind === 'codes') this.#chunk = emptyLocalDictionaryChunk('ascii');
     else if (part.kind === 'numbers' && toInteger(part.form, value) !== undefined) {
-      this.#part = emptyWidePart(part.form, hasUnsignedLimbs(this.type));
-    } else this.#part = { kind: 'values', values: [] };
+      this.#chunk = emptyWideNumberChunk(part.form, hasUnsignedLimbs(this.type));
+    } else this.#chunk = { kind: 'values', values: [] };
     this.#length = 0;
     this.append(values);
   }
 
-  #takeNumbers(part: NumbersPart, added: readonly Datum[]): number {
+  #appendNumbers(part: NumericChunk, added: readonly Datum[]): number {
     const start = this.#length;
     const values = ensureCapacity(part.values, start + added.length);
     let nulls = part.nulls && ensureCapacity(part.nulls, start + added.length);
@@ -198,11 +204,11 @@ export class Column {
       if (number > greatest) greatest = number;
       widenZoneMap(packs, start + taken, number);
     }
-    this.#part = { kind: 'numbers', form, values, nulls, least, greatest, packs };
+    this.#chunk = { kind: 'numbers', form, values, nulls, least, greatest, packs };
     return taken;
   }
 
-  #takeWide(part: WidePart, added: readonly Datum[]): number {
+  #appendWideNumbers(part: WideNumberChunk, added: readonly Datum[]): number {
     const start = this.#length;
     const { form, isUnsigned, packs } = part;
     let { limbs, limbCount, nulls, least, greatest } = part;
@@ -233,14 +239,14 @@ export class Column {
       if (number > greatest) greatest = number;
       widenZoneMap(packs, row, number);
     }
-    this.#part = { kind: 'wide', form, limbs, limbCount, isUnsigned, nulls, least, greatest, packs };
+    this.#chunk = { kind: 'wide', form, limbs, limbCount, isUnsigned, nulls, least, greatest, packs };
     return row - start;
   }
 
-  #takeCodes(part: CodesPart, added: readonly Datum[]): number {
+  #appendDictionaryCodes(part: SharedDictionaryChunk, added: readonly Datum[]): number {
     const start = this.#length;
     const codes = ensureCapacity(part.codes, start + added.length);
-    this.#part = { ...part, codes };
+    this.#chunk = { ...part, codes };
     for (let i = 0; i < added.length; i++) {
       const text = added[i]!;
       const code = text === null ? NO_TEXT : this.#dictionary.codeOf(text as string);
@@ -250,7 +256,7 @@ export class Column {
     return added.length;
   }
 
-  #takeTexts(part: TextsPart, added: readonly Datum[]): void {
+  #appendStrings(part: LocalDictionaryChunk, added: readonly Datum[]): void {
     const start = this.#length;
     const codes = ensureCapacity(part.codes, start + added.length);
     this.#blockDictionary ??= new BlockDictionary(part);
@@ -261,7 +267,7 @@ export class Column {
       hasNulls ||= text === null;
       codes[start + i] = text === null ? NO_TEXT : this.#blockDictionary.codeOf(text);
     }
-    this.#part = {
+    this.#chunk = {
       kind: 'texts',
       codes,
       hasNulls,
@@ -272,18 +278,18 @@ export class Column {
 }
 
 function emptyZoneMap(): Float64Array {
-  const packs = new Float64Array((2 * BLOCK_ROWS) / PACK_ROWS);
+  const packs = new Float64Array((2 * BLOCK_ROWS) / ZONE_MAP_ROWS);
   for (let i = 0; i < packs.length; i++) packs[i] = i % 2 === 0 ? Infinity : -Infinity;
   return packs;
 }
 
 function widenZoneMap(packs: Float64Array, row: number, number: number): void {
-  const at = 2 * Math.floor(row / PACK_ROWS);
+  const at = 2 * Math.floor(row / ZONE_MAP_ROWS);
   if (number < packs[at]!) packs[at] = number;
   if (number > packs[at + 1]!) packs[at + 1] = number;
 }
 
-function bytesOf(part: Exclude<ColumnPart, ValuesPart>): number {
+function bytesOf(part: Exclude<ColumnChunk, GenericValueChunk>): number {
   switch (part.kind) {
     case 'numbers':
       return part.values.byteLength + (part.nulls?.byteLength ?? 0);
@@ -296,19 +302,19 @@ function bytesOf(part: Exclude<ColumnPart, ValuesPart>): number {
   }
 }
 
-function emptyTextsPart(encoding: TextEntries['encoding']): TextsPart {
+function emptyLocalDictionaryChunk(encoding: TextEntries['encoding']): LocalDictionaryChunk {
   const entries = { count: 0, bytes: Buffer.alloc(0), ends: new Uint32Array(1), encoding };
-  return { kind: 'texts', codes: new Int32Array(FIRST_ROWS), hasNulls: false, ...entries };
+  return { kind: 'texts', codes: new Int32Array(INITIAL_ROW_CAPACITY), hasNulls: false, ...entries };
 }
 
-function emptyWidePart(form: NumberForm, isUnsigned: boolean): WidePart {
+function emptyWideNumberChunk(form: NumberForm, isUnsigned: boolean): WideNumberChunk {
   const bounds = { least: Infinity, greatest: -Infinity, packs: emptyZoneMap() };
-  const limbs = new Int32Array(2 * FIRST_ROWS);
+  const limbs = new Int32Array(2 * INITIAL_ROW_CAPACITY);
   return { kind: 'wide', form, limbs, limbCount: 2, isUnsigned, nulls: undefined, ...bounds };
 }
 
 /** Decodes the values at `rows`, or those from `from` to `to`, into the form that batches use. */
-export function valuesIn(part: ColumnPart, rows: Int32Array | undefined, from: number, to: number): Datum[] {
+export function valuesIn(part: ColumnChunk, rows: Int32Array | undefined, from: number, to: number): Datum[] {
   const length = rows?.length ?? to - from;
   const found = new Array<Datum>(length);
   switch (part.kind) {

@@ -7,16 +7,16 @@ import { assert, type ColumnId } from '../../../base/index.ts';
 import type { ColumnInfo, Datum } from '../../../engine/index.ts';
 import { Column, valuesIn } from './column.ts';
 import type { Dictionary } from './dictionary.ts';
-import { BLOCK_ROWS, MAX_DEAD_SHARE, MERGED_BLOCKS, SMALL_BLOCK_RATIO } from './limits.ts';
+import { BLOCK_ROWS, MAX_DEAD_ROW_RATIO, MERGED_BLOCKS, SMALL_BLOCK_RATIO } from './limits.ts';
 import { summaryOf } from './part-summary.ts';
-import { forEachRemoval, Removals, visibleRows } from './removals.ts';
+import { DeletedRowTracker, forEachRemoval, visibleRows } from './removals.ts';
 import { KeyList, NO_ROW } from './row-keys.ts';
 import type { TableStorage } from './saved-table.ts';
 import { type EncodedSegment, type Segment, SegmentWriter } from './segments/segment.ts';
 
 export interface SealedBlock {
   readonly segment: Segment;
-  readonly removals: Removals;
+  readonly removals: DeletedRowTracker;
 }
 
 interface Candidate<Block> {
@@ -36,22 +36,22 @@ export function chooseMerge<Block extends SealedBlock>(
   for (const block of blocks) {
     const { length, largestColumnBytes } = block.segment;
     const { removals } = block;
-    const dead = removals.count > length * MAX_DEAD_SHARE ? removals.countBy(oldest) : 0;
-    const isWasteful = dead > length * MAX_DEAD_SHARE;
+    const dead = removals.count > length * MAX_DEAD_ROW_RATIO ? removals.countBy(oldest) : 0;
+    const isWasteful = dead > length * MAX_DEAD_ROW_RATIO;
     const fullness = Math.max(length / blockRows, largestColumnBytes / partBytes);
     if (isWasteful) wasteful.push({ block, fullness: fullness * (1 - dead / length) });
     else if (fullness < SMALL_BLOCK_RATIO) small.push({ block, fullness });
   }
-  if (wasteful.length > 0) return fitting(wasteful, 0).blocks;
+  if (wasteful.length > 0) return candidatesFittingOneBlock(wasteful, 0).blocks;
   for (const [start, first] of small.entries()) {
-    const { blocks: run, fullness } = fitting(small, start);
+    const { blocks: run, fullness } = candidatesFittingOneBlock(small, start);
     if (fullness >= SMALL_BLOCK_RATIO || (run.length >= MERGED_BLOCKS && 2 * first.fullness <= fullness)) return run;
   }
   return [];
 }
 
 /** Returns a block of format 2 that stores JSON documents as objects, or none. Rewriting it makes their paths fast. */
-export function chooseOutdated<Block extends SealedBlock>(
+export function chooseOldFormatBlock<Block extends SealedBlock>(
   blocks: readonly Block[],
   columns: readonly ColumnInfo[],
 ): readonly Block[] {
@@ -61,7 +61,10 @@ export function chooseOutdated<Block extends SealedBlock>(
 }
 
 /** Returns as many candidates from `start` on as fit into one block, and at least one. */
-function fitting<Block>(candidates: readonly Candidate<Block>[], start: number): { blocks: Block[]; fullness: number } {
+function candidatesFittingOneBlock<Block>(
+  candidates: readonly Candidate<Block>[],
+  start: number,
+): { blocks: Block[]; fullness: number } {
   const blocks: Block[] = [];
   let fullness = 0;
   for (let at = start; at < candidates.length; at++) {
@@ -85,7 +88,7 @@ export interface MergeOptions {
 export function mergeBlocks(
   blocks: readonly SealedBlock[],
   { columns, oldest, storage, dictionaryOf }: MergeOptions,
-): { readonly encoded: EncodedSegment; readonly removals: Removals } | undefined {
+): { readonly encoded: EncodedSegment; readonly removals: DeletedRowTracker } | undefined {
   // 1. Choose the rows to keep. A removed row is dropped only if no reader is older than its removal.
   const sources = blocks
     .map((block) => ({ ...block, kept: visibleRows(block.segment.length, undefined, block.removals.snapshot, oldest) }))
@@ -112,7 +115,7 @@ export function mergeBlocks(
 
   // 3. Copy the keys, and the times that readers can still tell apart.
   const keys = new KeyList();
-  const removals = new Removals();
+  const removals = new DeletedRowTracker();
   const added = new Float64Array(length);
   let lastAdded = 0;
   for (const { segment, removals: before, kept } of sources) {

@@ -3,19 +3,19 @@
  * for binary strings, each block has a dictionary of its own.
  */
 
-import { largerBytes } from './array-growth.ts';
-import { MAX_DICTIONARY } from './limits.ts';
-import { mixed } from './row-keys.ts';
+import { growBuffer } from './array-growth.ts';
+import { MAX_DICTIONARY_ENTRIES } from './limits.ts';
+import { mixHashBits } from './row-keys.ts';
 
 /** The first strings of a shared dictionary are also kept decoded. More would slow down every garbage collection. */
-const DECODED_ENTRIES = 4096;
+const MAX_DECODED_ENTRIES = 4096;
 /** The overhead of an entry in addition to its characters, if it is kept decoded and if not. */
 const DECODED_ENTRY_BYTES = 80;
 const ENTRY_BYTES = 32;
-const FIRST_ENTRIES = 8;
-const FIRST_BYTES = 64;
+const INITIAL_ENTRIES = 8;
+const INITIAL_BYTES = 64;
 /** Room for a shorter string is reserved without measuring it. */
-const SHORT_TEXT = 4096;
+const SHORT_STRING_LENGTH = 4096;
 
 /** The entries of a dictionary as concatenated bytes. Only the first `count` entries may be read. */
 export interface TextEntries {
@@ -36,15 +36,16 @@ export function entryAt({ bytes, ends, encoding }: TextEntries, entry: number): 
 /** An append-only list of entries. A full array is replaced by a larger one, so snapshots stay valid. */
 class EntryList {
   count = 0;
-  bytes: Buffer = Buffer.allocUnsafeSlow(FIRST_BYTES);
-  ends: Uint32Array = new Uint32Array(FIRST_ENTRIES);
+  bytes: Buffer = Buffer.allocUnsafeSlow(INITIAL_BYTES);
+  ends: Uint32Array = new Uint32Array(INITIAL_ENTRIES);
   encoding: TextEntries['encoding'] = 'ascii';
 
   /** Writes the value after the last entry without adding it, and returns where it ends. */
   write(value: string | Uint8Array): number {
     const start = this.ends[this.count]!;
-    const most = typeof value === 'string' && value.length < SHORT_TEXT ? value.length * 3 : Buffer.byteLength(value);
-    if (start + most > this.bytes.length) this.bytes = largerBytes(this.bytes, start, most);
+    const most =
+      typeof value === 'string' && value.length < SHORT_STRING_LENGTH ? value.length * 3 : Buffer.byteLength(value);
+    if (start + most > this.bytes.length) this.bytes = growBuffer(this.bytes, start, most);
     if (typeof value !== 'string') {
       this.bytes.set(value, start);
       return start + value.length;
@@ -73,7 +74,7 @@ class EntryList {
 /** The dictionary that the blocks of a column share: its distinct strings, numbered in insertion order. */
 export class Dictionary {
   readonly #table = new BlockDictionary();
-  readonly #decoded: string[] = [];
+  readonly #decodedStrings: string[] = [];
   readonly #decodedCodes = new Map<string, number>();
   #entries: TextEntries | undefined;
   count = 0;
@@ -81,22 +82,22 @@ export class Dictionary {
   bytes = 0;
 
   get isFull(): boolean {
-    return this.count >= MAX_DICTIONARY;
+    return this.count >= MAX_DICTIONARY_ENTRIES;
   }
 
   /** Returns the code of a string, adding it if necessary, or undefined if the dictionary is full. */
   codeOf(text: string): number | undefined {
     const code = this.#decodedCodes.get(text) ?? this.#table.codeOf(text, !this.isFull);
     if (code !== this.count) return code === NO_ENTRY ? undefined : code;
-    const isDecoded = this.count++ < DECODED_ENTRIES;
+    const isDecoded = this.count++ < MAX_DECODED_ENTRIES;
     this.bytes += (isDecoded ? DECODED_ENTRY_BYTES : ENTRY_BYTES) + Buffer.byteLength(text);
     this.#entries = undefined;
-    if (isDecoded) this.#decodedCodes.set(text, this.#decoded.push(text) - 1);
+    if (isDecoded) this.#decodedCodes.set(text, this.#decodedStrings.push(text) - 1);
     return code;
   }
 
   textAt(code: number): string {
-    return code < DECODED_ENTRIES ? this.#decoded[code]! : (entryAt(this.entries, code) as string);
+    return code < MAX_DECODED_ENTRIES ? this.#decodedStrings[code]! : (entryAt(this.entries, code) as string);
   }
 
   /** Returns the strings from the code `first` on. */
@@ -117,7 +118,7 @@ const NO_ENTRY = -1;
 export class BlockDictionary {
   readonly #list = new EntryList();
   /** An open-addressing hash table of pairs: an entry's hash, and its number plus 1. */
-  #slots = new Int32Array(2 * FIRST_ENTRIES);
+  #hashSlots = new Int32Array(2 * INITIAL_ENTRIES);
 
   /** Starts with a copy of `entries`, which keep their numbers. */
   constructor(entries?: TextEntries) {
@@ -138,8 +139,8 @@ export class BlockDictionary {
     const start = ends[list.count]!;
     let hash = 0;
     for (let at = start; at < end; at++) hash = Math.imul(hash ^ bytes[at]!, 0x01000193) + 1;
-    hash = mixed(hash) | 0;
-    const slots = this.#slots;
+    hash = mixHashBits(hash) | 0;
+    const slots = this.#hashSlots;
     const mask = slots.length - 2;
     let slot = (hash << 1) & mask;
     for (; slots[slot + 1] !== 0; slot = (slot + 2) & mask) {
@@ -154,7 +155,7 @@ export class BlockDictionary {
   }
 
   #rehash(): void {
-    const old = this.#slots;
+    const old = this.#hashSlots;
     const slots = new Int32Array(old.length * 2);
     const mask = slots.length - 2;
     for (let from = 0; from < old.length; from += 2) {
@@ -164,6 +165,6 @@ export class BlockDictionary {
       slots[slot] = old[from]!;
       slots[slot + 1] = old[from + 1]!;
     }
-    this.#slots = slots;
+    this.#hashSlots = slots;
   }
 }

@@ -6,10 +6,10 @@
 import { canonicalInt } from '../../../engine/index.ts';
 
 const LIMB_BITS = 32n;
-const whole = new BigInt64Array(1);
-const halves = new Int32Array(whole.buffer);
+const scratchInt64 = new BigInt64Array(1);
+const scratchInt64Words = new Int32Array(scratchInt64.buffer);
 /** The index of the less significant half, which depends on the machine's byte order. */
-const LOW = new Uint8Array(Uint16Array.of(1).buffer)[0] === 1 ? 0 : 1;
+const LOW_WORD_INDEX = new Uint8Array(Uint16Array.of(1).buffer)[0] === 1 ? 0 : 1;
 
 /** Returns the number of limbs that hold the integer with its sign, at least 2. */
 export function limbCountOf(integer: number | bigint): number {
@@ -33,9 +33,9 @@ export function writeLimbs(
     for (let k = 2; k < count; k++) limbs[at + k * stride] = integer < 0 ? -1 : 0;
     return;
   }
-  whole[0] = integer;
-  limbs[at] = halves[LOW]!;
-  limbs[at + stride] = halves[1 - LOW]!;
+  scratchInt64[0] = integer;
+  limbs[at] = scratchInt64Words[LOW_WORD_INDEX]!;
+  limbs[at + stride] = scratchInt64Words[1 - LOW_WORD_INDEX]!;
   for (let k = 2; k < count; k++) {
     limbs[at + k * stride] = Number(BigInt.asIntN(32, integer >> (LIMB_BITS * BigInt(k))));
   }
@@ -53,9 +53,9 @@ export function readLimbs(
   if (limbCount === 2) {
     const number = top * 2 ** 32 + (limbs[at]! >>> 0);
     if (Number.isSafeInteger(number)) return number;
-    halves[LOW] = limbs[at]!;
-    halves[1 - LOW] = last;
-    return isUnsigned ? BigInt.asUintN(64, whole[0]!) : whole[0]!;
+    scratchInt64Words[LOW_WORD_INDEX] = limbs[at]!;
+    scratchInt64Words[1 - LOW_WORD_INDEX] = last;
+    return isUnsigned ? BigInt.asUintN(64, scratchInt64[0]!) : scratchInt64[0]!;
   }
   let integer = BigInt(top);
   for (let k = limbCount - 2; k >= 0; k--) integer = (integer << LIMB_BITS) + BigInt(limbs[at + k * stride]! >>> 0);

@@ -13,10 +13,10 @@ export const SEALED_AFTER_LOAD_ROWS = 4096;
 export const KEY_PAGE_ROWS = 1024;
 
 /** The rows per zone map entry. A scan skips them if their minimum and maximum rule out a match. */
-export const PACK_ROWS = 8192;
+export const ZONE_MAP_ROWS = 8192;
 
 /** The maximum size of a column's dictionary. Beyond it, later blocks store the strings directly. */
-export const MAX_DICTIONARY = 100_000;
+export const MAX_DICTIONARY_ENTRIES = 100_000;
 
 /** How long old versions are kept. Older reads go to the row store. */
 export const HISTORY_RETENTION_MS = 60_000;
@@ -25,7 +25,7 @@ export const HISTORY_RETENTION_MS = 60_000;
 export const COMPACTION_MS = 1000;
 
 /** A block is compacted once more than this share of its rows is visible to no reader. */
-export const MAX_DEAD_SHARE = 0.3;
+export const MAX_DEAD_ROW_RATIO = 0.3;
 
 /** A block's removal times are dropped after KEPT_MS once they take more memory than this. */
 export const FOLDED_BYTES = 16_384;

@@ -16,9 +16,9 @@ export type NumberForm =
   | { readonly kind: 'datetime'; readonly digits: number };
 
 /** A day has 86400 × 10^digits units. With more digits than this, the numbers of some dates are not safe integers. */
-const MAX_DIGITS = 4;
+const MAX_SAFE_FRACTION_DIGITS = 4;
 /** The year 2000 as a `DateTime.date`. Times with microseconds are safe integers within 250 years of it. */
-const RECENT_DATE = 2000 * 13 * 32;
+const PACKED_YEAR_2000 = 2000 * 13 * 32;
 const SECONDS_PER_DAY = 86_400;
 const MICROS_PER_SECOND = 1_000_000;
 
@@ -52,7 +52,7 @@ export function unitsPerDay(digits: number): number {
 
 /** Returns the date whose midnight is encoded as 0. */
 export function dateOrigin(digits: number): number {
-  return digits > MAX_DIGITS ? RECENT_DATE : 0;
+  return digits > MAX_SAFE_FRACTION_DIGITS ? PACKED_YEAR_2000 : 0;
 }
 
 /** Returns undefined if the encoding cannot hold the value exactly. The value must not be NULL. */

@@ -1,6 +1,6 @@
 /** What is known about one column of one block without reading its values. */
 
-import type { ColumnPart } from './column.ts';
+import type { ColumnChunk } from './column.ts';
 import type { Dictionary } from './dictionary.ts';
 import { resizedLimbs } from './limbs.ts';
 import type { NumberForm } from './number-form.ts';
@@ -19,34 +19,34 @@ export interface NumbersSummary extends CommonSummary {
   readonly isNarrow: boolean;
   readonly least: number;
   readonly greatest: number;
-  /** The zone map, as in `NumbersPart`. */
+  /** The zone map, as in `NumericChunk`. */
   readonly packs: Float64Array;
 }
 
-export interface WideSummary extends CommonSummary {
+export interface WideNumberSummary extends CommonSummary {
   readonly kind: 'wide';
   readonly form: NumberForm;
   readonly limbCount: number;
-  /** The bounds and the zone map, which are rounded as in `WidePart`. */
+  /** The bounds and the zone map, which are rounded as in `WideNumberChunk`. */
   readonly least: number;
   readonly greatest: number;
   readonly packs: Float64Array;
 }
 
-export interface CodesSummary extends CommonSummary {
+export interface DictionaryCodesSummary extends CommonSummary {
   readonly kind: 'codes';
   readonly dictionary: Dictionary;
 }
 
 export interface OtherSummary extends CommonSummary {
-  readonly kind: Exclude<ColumnPart['kind'], 'numbers' | 'wide' | 'codes'>;
+  readonly kind: Exclude<ColumnChunk['kind'], 'numbers' | 'wide' | 'codes'>;
 }
 
 /** Apart from `dictionary`, a summary is plain data, which is stored in the replica's manifest. */
-export type PartSummary = NumbersSummary | WideSummary | CodesSummary | OtherSummary;
+export type ColumnChunkSummary = NumbersSummary | WideNumberSummary | DictionaryCodesSummary | OtherSummary;
 
 /** Summarizes a part in constant time. */
-export function summaryOf(part: ColumnPart, bytes: number): PartSummary {
+export function summaryOf(part: ColumnChunk, bytes: number): ColumnChunkSummary {
   switch (part.kind) {
     case 'numbers': {
       const { kind, form, values, nulls, least, greatest, packs } = part;
@@ -70,7 +70,7 @@ export function summaryOf(part: ColumnPart, bytes: number): PartSummary {
  * Returns the part with each array cut to what its first `length` rows use. A segment stores every typed array among
  * the fields of this result by its element type, and the other fields as they are, so a new field needs no codec.
  */
-export function trimmedPart(part: ColumnPart, length: number): ColumnPart {
+export function trimmedColumnChunk(part: ColumnChunk, length: number): ColumnChunk {
   switch (part.kind) {
     case 'numbers':
       return { ...part, values: part.values.subarray(0, length), nulls: part.nulls?.subarray(0, length) };

@@ -18,19 +18,19 @@ export interface Change {
   readonly time: number;
 }
 
-interface TimedRows {
+interface RowsWithCommitTimes {
   readonly rows: PackedRows;
   readonly times: Float64Array;
 }
 
 /** A file, and the number of batches in it that are still pending. */
-interface Spill {
+interface ChangeSpillFile {
   readonly file: SegmentFile;
   batches: number;
 }
 
 interface Batch {
-  contents: TimedRows | { readonly spill: Spill; readonly extent: Extent };
+  contents: RowsWithCommitTimes | { readonly spill: ChangeSpillFile; readonly extent: Extent };
   readonly count: number;
   readonly least: number;
   readonly greatest: number;
@@ -98,14 +98,14 @@ export class PendingChanges {
         group = [];
         bytes = 0;
       }
-      bytes += this.#takeFrom(batch, time, group);
+      bytes += this.#takeChangesUpTo(batch, time, group);
       latest = Math.max(latest, batch.greatest);
     }
     yield group.sort(byTime);
   }
 
   /** Returns the size of the rows that the changes keep in memory. */
-  #takeFrom(batch: Batch, time: number, changes: Change[]): number {
+  #takeChangesUpTo(batch: Batch, time: number, changes: Change[]): number {
     const { rows, times } = this.#read(batch);
     for (let at = 0; at < batch.count; at++) {
       if (times[at]! > batch.takenTo && times[at]! <= time) changes.push({ rows, at, time: times[at]! });
@@ -118,7 +118,7 @@ export class PendingChanges {
     return rows.bytes.length;
   }
 
-  #read({ contents, count }: Batch): TimedRows {
+  #read({ contents, count }: Batch): RowsWithCommitTimes {
     if ('rows' in contents) return contents;
     const reader = readChunk(contents.spill.file, contents.extent, this.#storage);
     const rows = { bytes: decodeArray(reader) as Buffer, places: decodeArray(reader) as Int32Array, count };

@@ -10,7 +10,7 @@ import { type ColumnId, defined } from '../../../base/index.ts';
 import type { RemovedRows } from './removals.ts';
 import { CacheSlot } from './segments/part-cache.ts';
 import type { ValueCodec } from './segments/part-codec.ts';
-import { type EncodedSegment, encodeContents, Segment } from './segments/segment.ts';
+import { type EncodedSegment, encodeOpenBlock, Segment } from './segments/segment.ts';
 import type { SegmentAccess } from './segments/segment-file.ts';
 import { BoundedDictionary } from './table-dictionaries.ts';
 import {
@@ -22,7 +22,7 @@ import {
 } from './table-view.ts';
 
 /** A block of a view. The items that the thread already has are undefined. */
-interface PortableBlock {
+interface CrossThreadBlock {
   readonly id: number;
   readonly segment: EncodedSegment | undefined;
   /** Set once a segment that was sent with its bytes has been written. */
@@ -30,11 +30,11 @@ interface PortableBlock {
   readonly removed: RemovedRows | undefined;
 }
 
-export interface PortableView {
+export interface CrossThreadView {
   /** The replica's id, for reporting damage. */
   readonly replica: number;
   readonly time: number;
-  readonly blocks: readonly PortableBlock[];
+  readonly blocks: readonly CrossThreadBlock[];
   /** The strings that each dictionary has gained. */
   readonly dictionaries: readonly { readonly column: ColumnId; readonly texts: readonly string[] }[];
   /** The replicas that have been dropped, whose items the thread can forget. */
@@ -44,7 +44,7 @@ export interface PortableView {
 /** The columns that a query reads. Undefined stands for the hidden row id. */
 export type ReadColumns = readonly (ColumnId | undefined)[];
 
-interface SentBlock {
+interface BlockSentToThread {
   readonly contents: BlockContents;
   /** Undefined for a sealed block, whose footer has all columns. */
   readonly columns: ReadonlySet<ColumnId | undefined> | undefined;
@@ -52,26 +52,26 @@ interface SentBlock {
   readonly removed: RemovedRows;
 }
 
-interface SentReplica {
-  blocks: ReadonlyMap<number, SentBlock>;
+interface ReplicaSentToThread {
+  blocks: ReadonlyMap<number, BlockSentToThread>;
   /** The number of strings of each dictionary. */
   readonly texts: Map<ColumnId, number>;
 }
 
 /** The owner's record of what one thread has received. */
-export class SentItems {
-  readonly replicas = new Map<ViewedReplica, SentReplica>();
+export class ItemsSentToThread {
+  readonly replicas = new Map<ViewedReplica, ReplicaSentToThread>();
 }
 
 /** Returns the data with which the thread of `sent` can read these columns of the view. */
-export function portableView(view: ReplicaView, columns: ReadColumns, sent = new SentItems()): PortableView {
+export function portableView(view: ReplicaView, columns: ReadColumns, sent = new ItemsSentToThread()): CrossThreadView {
   const closed = [...sent.replicas.keys()].filter((replica) => replica.isClosed && replica !== view.replica);
   for (const replica of closed) sent.replicas.delete(replica);
-  const known: SentReplica = sent.replicas.get(view.replica) ?? { blocks: new Map(), texts: new Map() };
+  const known: ReplicaSentToThread = sent.replicas.get(view.replica) ?? { blocks: new Map(), texts: new Map() };
   sent.replicas.set(view.replica, known);
-  const now = new Map<number, SentBlock>();
+  const now = new Map<number, BlockSentToThread>();
   const blocks = view.states.map((state) => {
-    const [block, record] = portableBlock(state, known.blocks.get(state.id), columns, view.replica.values);
+    const [block, record] = toCrossThreadBlock(state, known.blocks.get(state.id), columns, view.replica.values);
     now.set(state.id, record);
     return block;
   });
@@ -86,12 +86,12 @@ export function portableView(view: ReplicaView, columns: ReadColumns, sent = new
   return { replica: view.replica.id, time: view.time, blocks, dictionaries, closed: closed.map(({ id }) => id) };
 }
 
-function portableBlock(
+function toCrossThreadBlock(
   { id, contents, removed }: BlockState,
-  before: SentBlock | undefined,
+  before: BlockSentToThread | undefined,
   read: ReadColumns,
   codec: ValueCodec,
-): readonly [PortableBlock, SentBlock] {
+): readonly [CrossThreadBlock, BlockSentToThread] {
   const same = before?.contents === contents ? before : undefined;
   const common = { id, removed: before?.removed === removed ? undefined : removed };
   if (contents instanceof Segment) {
@@ -110,7 +110,7 @@ function portableBlock(
   // A thread never looks up keys, so the index need not know which rows are live.
   const segment = isKnown
     ? undefined
-    : encodeContents(contents, ids, codec, columns.has(undefined) ? () => false : undefined);
+    : encodeOpenBlock(contents, ids, codec, columns.has(undefined) ? () => false : undefined);
   return [
     { ...common, segment, path: undefined },
     { contents, columns, path: undefined, removed },
@@ -141,7 +141,7 @@ export class ViewReceiver {
     this.#options = options;
   }
 
-  open(portable: PortableView): ReplicaView {
+  open(portable: CrossThreadView): ReplicaView {
     for (const id of portable.closed) {
       for (const block of this.#replicas.get(id)?.blocks.values() ?? []) this.#evict(block);
       this.#replicas.delete(id);
@@ -191,7 +191,7 @@ function dictionaryIn({ dictionaries }: ReceivedReplica, column: ColumnId): Boun
   return dictionary;
 }
 
-function receivedBlock(replica: ReceivedReplica, { id, segment, path, removed }: PortableBlock): ReceivedBlock {
+function receivedBlock(replica: ReceivedReplica, { id, segment, path, removed }: CrossThreadBlock): ReceivedBlock {
   const before = replica.blocks.get(id);
   const fresh = segment && new Segment(segment, replica.access, (column) => dictionaryIn(replica, column));
   const contents = defined(fresh ?? before?.contents, 'the thread has received the segment');

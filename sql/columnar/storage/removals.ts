@@ -7,7 +7,7 @@ import { assert } from '../../../base/index.ts';
 import { ensureCapacity } from './array-growth.ts';
 
 /** Later than any time. */
-export const NEVER = Number.POSITIVE_INFINITY;
+export const INFINITE_TIME = Number.POSITIVE_INFINITY;
 
 /** An immutable snapshot, which is plain data. */
 export interface RemovedRows {
@@ -69,101 +69,107 @@ export function visibleRows(
   return rows.subarray(0, count);
 }
 
-export class Removals {
+export class DeletedRowTracker {
   count = 0;
-  #lastTime = 0;
+  #lastRemovalTime = 0;
   /** The earliest time in the list. */
-  #firstTime = NEVER;
+  #firstRemovalTime = INFINITE_TIME;
   /** One bit for each removed row, folded or not. */
-  #all: Uint8Array = NONE.folded;
-  #folded = NONE.folded;
-  #rows = NONE.places;
-  #times = NONE.times;
-  #ends = NONE.ends;
-  #listed = 0;
-  #runs = 0;
+  #removedBitmap: Uint8Array = NONE.folded;
+  #oldRemovalsBitmap = NONE.folded;
+  #recentlyRemovedRows = NONE.places;
+  #removalTimes = NONE.times;
+  #sameTimeGroupEnds = NONE.ends;
+  #recentRemovalCount = 0;
+  #sameTimeGroupCount = 0;
   #snapshot: RemovedRows | undefined = NONE;
 
-  static of(saved: RemovedRows): Removals {
-    const removals = new Removals();
-    removals.#all = new Uint8Array(saved.folded);
-    removals.#folded = saved.folded;
+  static of(saved: RemovedRows): DeletedRowTracker {
+    const removals = new DeletedRowTracker();
+    removals.#removedBitmap = new Uint8Array(saved.folded);
+    removals.#oldRemovalsBitmap = saved.folded;
     forEachRemoval(saved, (row, time) => removals.add(row, time));
     removals.count = saved.count;
-    removals.#lastTime = saved.lastTime;
+    removals.#lastRemovalTime = saved.lastTime;
     removals.#snapshot = saved;
     return removals;
   }
 
   get bytes(): number {
-    return this.#all.length + this.#folded.length + this.listBytes;
+    return this.#removedBitmap.length + this.#oldRemovalsBitmap.length + this.listBytes;
   }
 
   /** The memory that folding everything would free. */
   get listBytes(): number {
-    return this.#rows.byteLength + this.#times.byteLength + this.#ends.byteLength;
+    return this.#recentlyRemovedRows.byteLength + this.#removalTimes.byteLength + this.#sameTimeGroupEnds.byteLength;
   }
 
   /** It is the same object until something changes. */
   get snapshot(): RemovedRows {
     this.#snapshot ??= {
-      folded: this.#folded,
-      places: this.#rows.subarray(0, this.#listed),
-      times: this.#times.subarray(0, this.#runs),
-      ends: this.#ends.slice(0, this.#runs),
+      folded: this.#oldRemovalsBitmap,
+      places: this.#recentlyRemovedRows.subarray(0, this.#recentRemovalCount),
+      times: this.#removalTimes.subarray(0, this.#sameTimeGroupCount),
+      ends: this.#sameTimeGroupEnds.slice(0, this.#sameTimeGroupCount),
       count: this.count,
-      lastTime: this.#lastTime,
+      lastTime: this.#lastRemovalTime,
     };
     return this.#snapshot;
   }
 
   has(row: number): boolean {
-    return hasBit(this.#all, row);
+    return hasBit(this.#removedBitmap, row);
   }
 
   /** The row must be live. */
   add(row: number, time: number): void {
     assert(!this.has(row), 'a row is live when it is removed');
-    this.#all = withBit(this.#all, row);
-    this.#list(row, time);
+    this.#removedBitmap = withBit(this.#removedBitmap, row);
+    this.#recordRecentRemoval(row, time);
     this.count++;
-    this.#lastTime = Math.max(this.#lastTime, time);
+    this.#lastRemovalTime = Math.max(this.#lastRemovalTime, time);
     this.#snapshot = undefined;
   }
 
-  #list(row: number, time: number): void {
-    if (this.#runs === 0 || this.#times[this.#runs - 1] !== time) {
-      this.#times = ensureCapacity(this.#times, this.#runs + 1);
-      this.#ends = ensureCapacity(this.#ends, this.#runs + 1);
-      this.#times[this.#runs++] = time;
-      this.#firstTime = Math.min(this.#firstTime, time);
+  #recordRecentRemoval(row: number, time: number): void {
+    if (this.#sameTimeGroupCount === 0 || this.#removalTimes[this.#sameTimeGroupCount - 1] !== time) {
+      this.#removalTimes = ensureCapacity(this.#removalTimes, this.#sameTimeGroupCount + 1);
+      this.#sameTimeGroupEnds = ensureCapacity(this.#sameTimeGroupEnds, this.#sameTimeGroupCount + 1);
+      this.#removalTimes[this.#sameTimeGroupCount++] = time;
+      this.#firstRemovalTime = Math.min(this.#firstRemovalTime, time);
     }
-    this.#rows = ensureCapacity(this.#rows, this.#listed + 1);
-    this.#rows[this.#listed++] = row;
-    this.#ends[this.#runs - 1] = this.#listed;
+    this.#recentlyRemovedRows = ensureCapacity(this.#recentlyRemovedRows, this.#recentRemovalCount + 1);
+    this.#recentlyRemovedRows[this.#recentRemovalCount++] = row;
+    this.#sameTimeGroupEnds[this.#sameTimeGroupCount - 1] = this.#recentRemovalCount;
   }
 
   /** Returns the number of rows removed at or before `time`, which must not be before a folded removal. */
   countBy(time: number): number {
-    if (this.#lastTime <= time) return this.count;
-    if (this.#firstTime > time) return this.count - this.#listed;
+    if (this.#lastRemovalTime <= time) return this.count;
+    if (this.#firstRemovalTime > time) return this.count - this.#recentRemovalCount;
     let count = this.count;
-    for (let run = 0; run < this.#runs; run++) {
-      if (this.#times[run]! > time) count -= this.#ends[run]! - (run === 0 ? 0 : this.#ends[run - 1]!);
+    for (let run = 0; run < this.#sameTimeGroupCount; run++) {
+      if (this.#removalTimes[run]! > time)
+        count -= this.#sameTimeGroupEnds[run]! - (run === 0 ? 0 : this.#sameTimeGroupEnds[run - 1]!);
     }
     return count;
   }
 
   /** Forgets the times up to `time`, if they are at least half of those listed. Returns whether it did. */
   fold(time: number): boolean {
-    if (this.#listed === 0 || this.count - this.countBy(time) > this.#listed / 2) return false;
+    if (this.#recentRemovalCount === 0 || this.count - this.countBy(time) > this.#recentRemovalCount / 2) return false;
     const before = this.snapshot;
-    this.#folded = new Uint8Array(this.#folded);
-    [this.#rows, this.#times, this.#ends] = [NONE.places, NONE.times, NONE.ends];
-    [this.#listed, this.#runs, this.#firstTime, this.#snapshot] = [0, 0, NEVER, undefined];
+    this.#oldRemovalsBitmap = new Uint8Array(this.#oldRemovalsBitmap);
+    [this.#recentlyRemovedRows, this.#removalTimes, this.#sameTimeGroupEnds] = [NONE.places, NONE.times, NONE.ends];
+    [this.#recentRemovalCount, this.#sameTimeGroupCount, this.#firstRemovalTime, this.#snapshot] = [
+      0,
+      0,
+      INFINITE_TIME,
+      undefined,
+    ];
     forEachRemoval(before, (row, removedAt) => {
-      if (removedAt > time) this.#list(row, removedAt);
-      else this.#folded = withBit(this.#folded, row);
+      if (removedAt > time) this.#recordRecentRemoval(row, removedAt);
+      else this.#oldRemovalsBitmap = withBit(this.#oldRemovalsBitmap, row);
     });
     return true;
   }

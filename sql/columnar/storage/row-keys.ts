@@ -4,7 +4,7 @@
  */
 
 import { canonicalInt, HANDLE_START, type PackedRows } from '../../../engine/index.ts';
-import { ensureCapacity, largerBytes } from './array-growth.ts';
+import { ensureCapacity, growBuffer } from './array-growth.ts';
 
 export const NO_ROW = -1;
 /** The key encoding sets this bit for non-negative integers. */
@@ -39,7 +39,7 @@ export class KeyList {
   #add(source: Buffer, start: number, end: number): void {
     this.ends = ensureCapacity(this.ends, this.length + 2);
     let to = this.ends[this.length]!;
-    if (to + end - start > this.bytes.length) this.bytes = largerBytes(this.bytes, to, end - start);
+    if (to + end - start > this.bytes.length) this.bytes = growBuffer(this.bytes, to, end - start);
     const { bytes } = this;
     for (let at = start; at < end; at++) bytes[to++] = source[at]!;
     this.ends[++this.length] = to;
@@ -105,7 +105,7 @@ function integerHandle(bytes: Buffer, start: number): number | bigint {
 }
 
 /** Returns whether the key of a table with integer handles is not a safe integer. */
-export function isWideHandle(key: string): boolean {
+export function exceedsSafeInteger(key: string): boolean {
   return typeof integerHandle(Buffer.from(key, 'latin1'), 0) !== 'number';
 }
 
@@ -113,11 +113,11 @@ export function isWideHandle(key: string): boolean {
 export function hashOfKey(key: string): number {
   let hash = 0x811c9dc5;
   for (let at = 0; at < key.length; at++) hash = Math.imul(hash ^ key.charCodeAt(at), 0x01000193);
-  return mixed(hash);
+  return mixHashBits(hash);
 }
 
 /** Spreads all bits of a number over the low ones. */
-export function mixed(number: number): number {
+export function mixHashBits(number: number): number {
   let hash = Math.imul(number, 0x85ebca6b);
   hash ^= hash >>> 15;
   return Math.imul(hash, 0xc2b2ae35) ^ (hash >>> 13);

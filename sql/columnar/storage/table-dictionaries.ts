@@ -2,7 +2,7 @@
 
 import type { ColumnId } from '../../../base/index.ts';
 import { Dictionary } from './dictionary.ts';
-import { MAX_DICTIONARY } from './limits.ts';
+import { MAX_DICTIONARY_ENTRIES } from './limits.ts';
 import type { SavedDictionary, TableStorage } from './saved-table.ts';
 import { decodeArray, encodeArray } from './segments/array-codec.ts';
 import { ChunkWriter, readChunk } from './segments/segment-file.ts';
@@ -12,7 +12,7 @@ export class BoundedDictionary extends Dictionary {
   limitBytes = 0;
 
   override get isFull(): boolean {
-    return this.count >= MAX_DICTIONARY || this.bytes >= this.limitBytes;
+    return this.count >= MAX_DICTIONARY_ENTRIES || this.bytes >= this.limitBytes;
   }
 
   /** Appends strings that already have their codes, whatever the limit. */
@@ -33,9 +33,9 @@ export class TableDictionaries {
     this.#storage = storage;
   }
 
-  readonly of = (column: ColumnId): Dictionary => this.#of(column);
+  readonly of = (column: ColumnId): Dictionary => this.#getOrCreateDictionary(column);
 
-  #of(column: ColumnId): BoundedDictionary {
+  #getOrCreateDictionary(column: ColumnId): BoundedDictionary {
     let dictionary = this.#dictionaries.get(column);
     if (dictionary === undefined) {
       dictionary = new BoundedDictionary();
@@ -76,7 +76,7 @@ export class TableDictionaries {
   /** Throws SegmentDamaged. */
   restore(saved: SavedDictionary): void {
     const packed = decodeArray(readChunk(saved.file, saved.extent, this.#storage)) as Buffer;
-    this.#of(saved.column).restore(this.#storage.values.unpack(packed) as string[]);
+    this.#getOrCreateDictionary(saved.column).restore(this.#storage.values.unpack(packed) as string[]);
     this.#saved.set(saved.column, saved);
   }
 }

@@ -2,18 +2,18 @@
 
 import type { ColumnId } from '../../../base/index.ts';
 import type { Datum } from '../../../engine/index.ts';
-import type { ColumnPart } from './column.ts';
-import type { PartSummary } from './part-summary.ts';
+import type { ColumnChunk } from './column.ts';
+import type { ColumnChunkSummary } from './part-summary.ts';
 import { type RemovedRows, visibleRows } from './removals.ts';
 import type { KeyList } from './row-keys.ts';
-import type { CacheSlot, PartCache } from './segments/part-cache.ts';
+import type { CacheSlot, DecodedChunkCache } from './segments/part-cache.ts';
 import type { ValueCodec } from './segments/part-codec.ts';
 import type { SegmentIndex } from './vector-index/segment-index.ts';
 
 /** The table as of one timestamp. */
 export interface TableView {
   readonly blocks: readonly BlockView[];
-  readonly reads?: Readonly<ReadCounts>;
+  readonly reads?: Readonly<ColumnReadCounts>;
   /** Returns whether the column has been dropped since. The blocks may then lack values that it had at the timestamp. */
   hasDropped?(column: ColumnId): boolean;
 }
@@ -28,25 +28,25 @@ export interface BlockView {
    */
   readonly rows: Int32Array | undefined;
   /** Present if `rows` has to test each row. A reader with filters of its own can apply those first. */
-  readonly rowTest?: RowTest;
+  readonly rowTest?: BlockRowFilter;
   /**
    * Describes a column without any I/O. Returns undefined for a column added after these rows, which all have its
    * original default value.
    */
-  summary(column: ColumnId): PartSummary | undefined;
+  summary(column: ColumnId): ColumnChunkSummary | undefined;
   /**
    * Returns the values of a column, or undefined as `summary` does. It may have to read and decode them, and throws
    * SegmentDamaged if that fails. The table may be much larger than memory, so the caller must not keep the parts of all
    * blocks. Repeated calls are cheap until another block of the view is read.
    */
-  part(column: ColumnId): ColumnPart | undefined;
+  part(column: ColumnId): ColumnChunk | undefined;
   /** Returns the handle of a row. The table must have integer handles. */
   handles(row: number): Datum;
   /** Returns whether a handle is not a safe integer, without any I/O. */
   hasWideHandles?(): boolean;
 }
 
-export interface RowTest {
+export interface BlockRowFilter {
   /** Returns the rows that have to be tested, or undefined for all. */
   candidates(): Int32Array | undefined;
   /** Returns those of `selection`, or else of the rows `from` to `to` − 1, that pass. It is valid until the next call. */
@@ -54,7 +54,7 @@ export interface RowTest {
 }
 
 /** The reads of sealed columns through one view. */
-export interface ReadCounts {
+export interface ColumnReadCounts {
   hits: number;
   misses: number;
   /** The compressed bytes that were read for the misses. */
@@ -67,8 +67,8 @@ export interface BlockContents {
   readonly columnIds: readonly ColumnId[];
   /** The latest insertion time. */
   readonly lastAdded: number;
-  summary(column: ColumnId): PartSummary | undefined;
-  part(column: ColumnId, counts?: ReadCounts): ColumnPart | undefined;
+  summary(column: ColumnId): ColumnChunkSummary | undefined;
+  part(column: ColumnId, counts?: ColumnReadCounts): ColumnChunk | undefined;
   /** Returns the insertion times, or undefined if no reader can be older than any row. */
   added(): Float64Array | undefined;
   keys(): KeyList;
@@ -103,7 +103,7 @@ export interface ViewedReplica {
 /** What was read of the block that a view read last. It belongs to the query, however small the cache is. */
 interface CurrentBlock {
   readonly state: BlockState;
-  readonly parts: Map<ColumnId, ColumnPart | undefined>;
+  readonly parts: Map<ColumnId, ColumnChunk | undefined>;
   visible?: VisibleRows;
   keys?: KeyList;
 }
@@ -113,15 +113,15 @@ export class ReplicaView implements TableView {
   readonly time: number;
   readonly states: readonly BlockState[];
   readonly blocks: readonly BlockView[];
-  readonly reads: ReadCounts = { hits: 0, misses: 0, bytes: 0 };
-  readonly #cache: PartCache;
+  readonly reads: ColumnReadCounts = { hits: 0, misses: 0, bytes: 0 };
+  readonly #cache: DecodedChunkCache;
   #current: CurrentBlock | undefined;
 
-  constructor(replica: ViewedReplica, time: number, states: readonly BlockState[], cache: PartCache) {
+  constructor(replica: ViewedReplica, time: number, states: readonly BlockState[], cache: DecodedChunkCache) {
     this.replica = replica;
     this.time = time;
     this.states = states.filter(({ contents, removed }) => removed.count < contents.length || removed.lastTime > time);
-    this.blocks = this.states.map((state) => new StateView(this, state));
+    this.blocks = this.states.map((state) => new BlockStateView(this, state));
     this.#cache = cache;
   }
 
@@ -150,7 +150,7 @@ export class ReplicaView implements TableView {
   }
 }
 
-class StateView implements BlockView {
+class BlockStateView implements BlockView {
   readonly length: number;
   readonly #view: ReplicaView;
   readonly #state: BlockState;
@@ -165,11 +165,11 @@ class StateView implements BlockView {
     return this.#view.rowsOf(this.#state);
   }
 
-  summary(column: ColumnId): PartSummary | undefined {
+  summary(column: ColumnId): ColumnChunkSummary | undefined {
     return this.#state.contents.summary(column);
   }
 
-  part(column: ColumnId): ColumnPart | undefined {
+  part(column: ColumnId): ColumnChunk | undefined {
     const { parts } = this.#view.enter(this.#state);
     let part = parts.get(column);
     if (part === undefined) {

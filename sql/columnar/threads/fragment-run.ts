@@ -4,32 +4,39 @@ import type { TableId } from '../../../base/index.ts';
 import { compileInstrumented, compileWith } from '../../execution/executor/compile-plan.ts';
 import { CompiledQuery } from '../../execution/executor/compiled-query.ts';
 import { OperatorProfiler, type OperatorStatistics } from '../../execution/executor/instrumented-operator.ts';
-import type { Task, TaskResult } from '../../offload/task.ts';
-import { TaskRun, type TaskRunOptions } from '../../offload/task-run.ts';
+import type { TaskResult, WorkerQueryTask } from '../../offload/task.ts';
+import { type TaskRunOptions, WorkerTaskExecution } from '../../offload/task-run.ts';
 import type { PhysicalPlan, PhysicalScan } from '../../planning/plan/physical-plan.ts';
-import type { Split } from '../exchange-planner.ts';
+import type { ScanPartitioning } from '../exchange-planner.ts';
 import { typesOf } from '../plan-properties.ts';
 import type { TableView } from '../storage/table-view.ts';
-import { columnarCompiler, type LoopSizes } from '../worker/plan-compiler.ts';
-import { scannedTables, type ViewOf } from '../worker/scanned-tables.ts';
+import { columnarCompiler, type ExecutionBatchSizes } from '../worker/plan-compiler.ts';
+import { type ScanViewLookup, scanViewLookupAt } from '../worker/scanned-tables.ts';
 import { collectRows, receivedRows, type SentBatch } from './sent-rows.ts';
-import { columnIdAt, hashedView, morselView, type Stripes, stripedView, type ThreadShare } from './split-view.ts';
+import {
+  columnIdAt,
+  hashedView,
+  morselView,
+  type RangePartitions,
+  stripedView,
+  type ThreadShare,
+} from './split-view.ts';
 
 /** What all threads of a fragment run. It is packed for the other threads. */
 export interface FragmentWork {
   /** The nodes of the plan, which is the last one. Everything else refers to a node by its position here. */
   readonly nodes: readonly PhysicalPlan[];
-  readonly task: Task;
+  readonly task: WorkerQueryTask;
   readonly isWatched: boolean;
   /** The memory limit of one share. */
   readonly memoryBytes: number;
 }
 
 /** What the threads of a fragment have in common beside the plan. */
-export interface FragmentData {
-  readonly splits: ReadonlyMap<number, Split>;
+export interface SharedFragmentData {
+  readonly splits: ReadonlyMap<number, ScanPartitioning>;
   /** If present, the scans that are split by a column use these stripes instead of a hash. */
-  readonly stripes: Stripes | undefined;
+  readonly stripes: RangePartitions | undefined;
   /** For each scan that is split into morsels, the shared array of their owners. */
   readonly owners: ReadonlyMap<number, Int32Array>;
   readonly inputs: ReadonlyMap<number, readonly SentBatch[]>;
@@ -44,17 +51,17 @@ export interface ShareResult {
   readonly statistics: readonly (OperatorStatistics | undefined)[];
 }
 
-export interface ShareOptions extends Pick<TaskRunOptions, 'env' | 'memory' | 'isInterrupted'> {
-  readonly sizes: LoopSizes;
+export interface ThreadTaskOptions extends Pick<TaskRunOptions, 'env' | 'memory' | 'isInterrupted'> {
+  readonly sizes: ExecutionBatchSizes;
   viewAt(id: TableId): TableView | undefined;
 }
 
-function splitViews(
+function tableViewsForThread(
   { nodes }: FragmentWork,
-  { splits, stripes, owners }: FragmentData,
+  { splits, stripes, owners }: SharedFragmentData,
   share: ThreadShare,
-  whole: ViewOf,
-): ViewOf {
+  whole: ScanViewLookup,
+): ScanViewLookup {
   const views = new Map<PhysicalScan, TableView>();
   return (scan, evaluation) => {
     const at = nodes.indexOf(scan);
@@ -76,21 +83,21 @@ function splitViews(
   };
 }
 
-export async function runShare(
+export async function runThreadTask(
   work: FragmentWork,
-  data: FragmentData,
+  data: SharedFragmentData,
   share: ThreadShare,
-  { env, memory, sizes, viewAt, isInterrupted }: ShareOptions,
+  { env, memory, sizes, viewAt, isInterrupted }: ThreadTaskOptions,
 ): Promise<ShareResult> {
   const { nodes, task, isWatched, memoryBytes } = work;
-  const { run, state } = new TaskRun(task, {
+  const { run, state } = new WorkerTaskExecution(task, {
     ...{ env, memory, memoryBytes },
     call: () => Promise.reject(new Error('a fragment reads only columnar replicas')),
     isInterrupted: () => Atomics.load(data.stop, 0) === 1 || isInterrupted(),
   });
   const compiler = columnarCompiler({
     ...sizes,
-    viewOf: splitViews(work, data, share, scannedTables(viewAt, task.columnsAt!)),
+    viewOf: tableViewsForThread(work, data, share, scanViewLookupAt(viewAt, task.columnsAt!)),
     exchange: (plan) => () => receivedRows(typesOf(plan), data.inputs.get(nodes.indexOf(plan))!),
   });
   const watch = isWatched ? new OperatorProfiler(() => env.clock.monotonicMs()) : undefined;

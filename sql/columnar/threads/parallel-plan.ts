@@ -13,7 +13,7 @@ import type { PlanOf } from '../compute/pipeline/fusable.ts';
 import { columnsIn } from '../compute/wanted-columns.ts';
 import { ExchangePlanner, type Fragment, isDeterministic, type ParallelPlan } from '../exchange-planner.ts';
 import { columnOf, expressionsOf } from '../plan-properties.ts';
-import { operatorCost, SPLIT_ROW, START, scanCost, sendingCost } from './operator-costs.ts';
+import { HASH_PARTITION_ROW_NS, operatorCost, PARALLEL_STARTUP_NS, scanCost, sendingCost } from './operator-costs.ts';
 
 /** What the planning needs to know about the data and the running statement. */
 export interface PlannerOptions {
@@ -35,13 +35,13 @@ export interface PlannerOptions {
 /** Threads are used only if they are expected to take at most this share of the time. */
 const MAX_PARALLEL_TIME_RATIO = 0.75;
 /** A hash of fewer values than this would give the threads unequal shares. */
-const MIN_DISTINCT_VALUES = 256;
+const MIN_PARTITION_KEY_CARDINALITY = 256;
 /** Splitting by a column with few values is slower in proportion to this, because its largest values dominate. */
-const SKEW = 10;
+const SKEW_PENALTY_FACTOR = 10;
 /** The share of extra time for the blocks that belong to several threads. */
-const STRIPE_ENDS = 0.15;
+const SHARED_BLOCK_OVERHEAD_RATIO = 0.15;
 /** These operators return the same rows in every thread. A group's values, for example, may depend on the order. */
-const REPEATED: ReadonlySet<PhysicalPlan['kind']> = new Set(['scan', 'filter', 'project', 'hash-join']);
+const REPLICABLE_OPERATORS: ReadonlySet<PhysicalPlan['kind']> = new Set(['scan', 'filter', 'project', 'hash-join']);
 const NO_ROWS: PhysicalPlan = { kind: 'values', columns: [], estimatedRows: 0, rows: [] };
 
 /** Returns a node without an input, whose rows come from another thread. */
@@ -62,10 +62,10 @@ export class ParallelPlanner extends ExchangePlanner {
 
   /** Returns undefined if the top operator should run in one thread. Its inputs may still use several. */
   planFor(plan: PhysicalPlan): ParallelPlan | undefined {
-    return readsAllInput(plan) ? this.#choose(plan).plan : undefined;
+    return readsAllInput(plan) ? this.#chooseFastestPlan(plan).plan : undefined;
   }
 
-  #choose(plan: PhysicalPlan): { readonly plan: ParallelPlan | undefined; readonly time: number } {
+  #chooseFastestPlan(plan: PhysicalPlan): { readonly plan: ParallelPlan | undefined; readonly time: number } {
     let choice = this.#choices.get(plan);
     if (choice !== undefined) return choice;
     const serial = this.#serialTime(plan);
@@ -97,7 +97,7 @@ export class ParallelPlanner extends ExchangePlanner {
     if (plan.kind === 'scan' && plan.isColumnar === true) return this.#scanTime(plan);
     // The scans below an exchange belong to other nodes.
     if (plan.kind === 'exchange') return 0;
-    return physicalChildren(plan).reduce((sum, child) => sum + this.#choose(child).time, operatorCost(plan));
+    return physicalChildren(plan).reduce((sum, child) => sum + this.#chooseFastestPlan(child).time, operatorCost(plan));
   }
 
   protected supports(plan: PhysicalPlan): boolean {
@@ -116,7 +116,7 @@ export class ParallelPlanner extends ExchangePlanner {
     const sending = sendingCost(plan);
     // Most groups occur in every thread, and once more when they are merged.
     const merging = original.kind === 'aggregate' ? operatorCost({ ...original, child: plan }) : 0;
-    return START + (isPartial ? (sending + merging) * this.#options.threads : sending);
+    return PARALLEL_STARTUP_NS + (isPartial ? (sending + merging) * this.#options.threads : sending);
   }
 
   protected localLimit(plan: PlanOf<'top-n' | 'limit'>): PhysicalPlan | undefined {
@@ -143,9 +143,14 @@ export class ParallelPlanner extends ExchangePlanner {
   #replicate(plan: PhysicalPlan): Fragment {
     const { isQuiet } = this.#options;
     if (
-      !(REPEATED.has(plan.kind) && this.supports(plan) && isDeterministic(plan) && expressionsOf(plan)!.every(isQuiet))
+      !(
+        REPLICABLE_OPERATORS.has(plan.kind) &&
+        this.supports(plan) &&
+        isDeterministic(plan) &&
+        expressionsOf(plan)!.every(isQuiet)
+      )
     ) {
-      const cost = this.#choose(plan).time + sendingCost(plan);
+      const cost = this.#chooseFastestPlan(plan).time + sendingCost(plan);
       return { plan: placeholder(plan), original: plan, role: 'input', children: [], cost };
     }
     const children = physicalChildren(plan).map((child) => this.#replicate(child));
@@ -166,11 +171,12 @@ export class ParallelPlanner extends ExchangePlanner {
     const time = this.#scanTime(original) / threads;
     if (by === undefined) return { ...scan, split: { kind: 'morsels' }, cost: time };
     const values = valuesIn(original, by);
-    if (values < Math.min(MIN_DISTINCT_VALUES, rows) || values === 0) return undefined;
+    if (values < Math.min(MIN_PARTITION_KEY_CARDINALITY, rows) || values === 0) return undefined;
     // Unless zone maps decide, every thread repeats the scan's filters, and then tests the rows that are left.
     const splitting = isClustered(original, by)
-      ? time * STRIPE_ENDS
-      : time * (threads - 1) + outputRows(original) * SPLIT_ROW * (1 + SKEW / Math.log2(values + 1));
+      ? time * SHARED_BLOCK_OVERHEAD_RATIO
+      : time * (threads - 1) +
+        outputRows(original) * HASH_PARTITION_ROW_NS * (1 + SKEW_PENALTY_FACTOR / Math.log2(values + 1));
     return { ...scan, split: { kind: 'key', column: by }, cost: time + splitting };
   }
 }

@@ -5,45 +5,45 @@ import { type EvaluationContext, SqlError, type SqlWarning } from '../../../engi
 import { compileLimit } from '../../execution/executor/compile-plan.ts';
 import type { ExecutionContext, OperatorFactory } from '../../execution/executor/execution-context.ts';
 import type { OperatorProfiler } from '../../execution/executor/instrumented-operator.ts';
-import type { HostedStatement } from '../../offload/helper.ts';
+import type { WorkerStatementContext } from '../../offload/helper.ts';
 import { pack } from '../../offload/packing.ts';
 import type { PhysicalPlan, PhysicalScan } from '../../planning/plan/physical-plan.ts';
 import { columnAt } from '../compute/column-predicates.ts';
 import { raisesNoWarnings } from '../compute/fixed.ts';
 import { Unsupported } from '../compute/form.ts';
-import type { Parallelism, ParallelRun } from '../compute/pipeline/attempt.ts';
+import type { ParallelExecutionContext, ParallelExecutor } from '../compute/pipeline/attempt.ts';
 import { isOutOfMemory } from '../compute/pipeline/held-memory.ts';
 import { type FragmentNode, nodesOf, type ParallelPlan } from '../exchange-planner.ts';
-import { POLL_MS } from '../limits.ts';
+import { KILL_CHECK_INTERVAL_MS } from '../limits.ts';
 import { typesOf } from '../plan-properties.ts';
 import { sharedMemory } from '../storage/segments/part-cache.ts';
 import type { ReplicaView } from '../storage/table-view.ts';
-import type { LoopSizes } from '../worker/plan-compiler.ts';
-import { scannedTables, type ViewOf } from '../worker/scanned-tables.ts';
-import { type FragmentData, type FragmentWork, runShare, type ShareResult } from './fragment-run.ts';
+import type { ExecutionBatchSizes } from '../worker/plan-compiler.ts';
+import { type ScanViewLookup, scanViewLookupAt } from '../worker/scanned-tables.ts';
+import { type FragmentWork, runThreadTask, type SharedFragmentData, type ShareResult } from './fragment-run.ts';
 import { ParallelPlanner, placeholder } from './parallel-plan.ts';
 import { collectRows, receivedRows, type SentBatch } from './sent-rows.ts';
-import { columnIdAt, type Stripes, stripesOf, valuesIn } from './split-view.ts';
+import { columnIdAt, maxDistinctValues, type RangePartitions, rangePartitionsOf } from './split-view.ts';
 import { type TableRead, ThreadEnded, type ThreadPool } from './thread-pool.ts';
 
 const QUERY_INTERRUPTED = 1317;
 /** Stands for a warning that a thread has only counted, because max_error_count is 0. */
-const UNLISTED: SqlWarning = { level: 'Warning', errno: 1105, message: 'Unknown error' };
+const PLACEHOLDER_WARNING: SqlWarning = { level: 'Warning', errno: 1105, message: 'Unknown error' };
 
 export interface ParallelQueryOptions {
   readonly pool: ThreadPool;
-  readonly statement: HostedStatement;
-  readonly sizes: LoopSizes;
+  readonly statement: WorkerStatementContext;
+  readonly sizes: ExecutionBatchSizes;
   /** Uses threads wherever that is possible, and waits for them to start. */
   readonly isEager: boolean;
   /** Returns the same view throughout the statement. */
   viewAt(id: TableId): ReplicaView | undefined;
-  readonly viewOf: ViewOf;
+  readonly viewOf: ScanViewLookup;
 }
 
-export class ParallelQuery implements Parallelism {
+export class ParallelQuery implements ParallelExecutor {
   readonly #options: ParallelQueryOptions;
-  readonly #gathered = new WeakMap<PhysicalPlan, readonly SentBatch[]>();
+  readonly #gatheredBatches = new WeakMap<PhysicalPlan, readonly SentBatch[]>();
   #planner: ParallelPlanner | undefined;
   /** Set once threads have failed, for example because their shares of the memory were too small. */
   #hasFailed = false;
@@ -54,14 +54,14 @@ export class ParallelQuery implements Parallelism {
 
   /** Compiles the placeholder for gathered rows. Returns undefined for any other plan. */
   compileGathered(plan: PhysicalPlan): OperatorFactory | undefined {
-    const batches = this.#gathered.get(plan);
+    const batches = this.#gatheredBatches.get(plan);
     return batches && (() => receivedRows(typesOf(plan), batches));
   }
 
-  async run(plan: PhysicalPlan, run: ParallelRun): Promise<PhysicalPlan | undefined> {
+  async run(plan: PhysicalPlan, run: ParallelExecutionContext): Promise<PhysicalPlan | undefined> {
     const { pool, isEager } = this.#options;
     const { context } = run;
-    const threads = this.#threadsOf(context);
+    const threads = this.#threadCountFor(context);
     // An error in a subquery is raised only where its value is used, which a thread cannot do.
     if (threads < 2 || this.#hasFailed || (context.evaluation.parameterErrors?.size ?? 0) > 0) return undefined;
     this.#planner ??= this.#plannerFor(context, threads);
@@ -73,7 +73,7 @@ export class ParallelQuery implements Parallelism {
     return pool.idle(1).length === 0 ? undefined : this.#runFragment(parallel, threads, run);
   }
 
-  #threadsOf({ statement }: ExecutionContext): number {
+  #threadCountFor({ statement }: ExecutionContext): number {
     const wanted = Number(statement.variable('tidb_max_tiflash_threads').value);
     return wanted > 0 ? Math.min(wanted, this.#options.pool.limit) : this.#options.pool.limit;
   }
@@ -84,11 +84,11 @@ export class ParallelQuery implements Parallelism {
     return new ParallelPlanner({
       ...{ threads, isEager },
       tableRows: (scan) => viewOf(scan).blocks.reduce((sum, { length }) => sum + length, 0),
-      valuesIn: (scan, column) => valuesIn(scan, column, viewOf(scan)),
-      isClustered: (scan, column) => stripesOf(viewOf(scan), columnIdAt(scan, column), threads) !== undefined,
+      valuesIn: (scan, column) => maxDistinctValues(scan, column, viewOf(scan)),
+      isClustered: (scan, column) => rangePartitionsOf(viewOf(scan), columnIdAt(scan, column), threads) !== undefined,
       followsRowOrder: (scan, at) => {
         const column = columnAt(scan, at);
-        return column !== undefined && stripesOf(viewOf(scan), column.id, 1) !== undefined;
+        return column !== undefined && rangePartitionsOf(viewOf(scan), column.id, 1) !== undefined;
       },
       isQuiet: (expression) => raisesNoWarnings(expression, context.evaluation),
       limitOf: (top) => compileLimit(top.count, top.offset)(context),
@@ -98,7 +98,7 @@ export class ParallelQuery implements Parallelism {
   async #runFragment(
     { fragment, combine }: ParallelPlan,
     threads: number,
-    run: ParallelRun,
+    run: ParallelExecutionContext,
   ): Promise<PhysicalPlan | undefined> {
     const { context, watch, memory } = run;
     const nodes = nodesOf(fragment);
@@ -108,7 +108,7 @@ export class ParallelQuery implements Parallelism {
     }
     let results: readonly ShareResult[];
     try {
-      results = await this.#runShares(nodes, inputs, threads, run);
+      results = await this.#runThreadTasks(nodes, inputs, threads, run);
     } catch (error) {
       if (!(isOutOfMemory(error) || error instanceof ThreadEnded)) throw error;
       this.#hasFailed = true;
@@ -122,15 +122,15 @@ export class ParallelQuery implements Parallelism {
     memory.consume(batches.reduce((sum, batch) => sum + batch.bytes.length, 0));
     const count = batches.reduce((sum, { length }) => sum + length, 0);
     const rows = placeholder({ ...fragment.plan, estimatedRows: count });
-    this.#gathered.set(rows, batches);
+    this.#gatheredBatches.set(rows, batches);
     return combine(rows);
   }
 
-  async #runShares(
+  async #runThreadTasks(
     nodes: readonly FragmentNode[],
-    inputs: FragmentData['inputs'],
+    inputs: SharedFragmentData['inputs'],
     threads: number,
-    { context, watch }: ParallelRun,
+    { context, watch }: ParallelExecutionContext,
   ): Promise<readonly ShareResult[]> {
     const { pool, statement, sizes, viewAt } = this.#options;
     const { env, memory } = statement;
@@ -142,9 +142,9 @@ export class ParallelQuery implements Parallelism {
       isWatched: watch !== undefined,
       memoryBytes: Math.floor((memory.limitBytes - memory.usedBytes) / count),
     };
-    const { tables, ...splitting } = this.#readsOf(nodes, context.evaluation);
+    const { tables, ...splitting } = this.#tableReadsOf(nodes, context.evaluation);
     const stripes = this.#stripesFor(nodes, count, context.evaluation);
-    const data: FragmentData = { ...splitting, stripes, inputs, stop: new Int32Array(sharedMemory(4)) };
+    const data: SharedFragmentData = { ...splitting, stripes, inputs, stop: new Int32Array(sharedMemory(4)) };
     const stop = (): void => void Atomics.store(data.stop, 0, 1);
     const packed = pack(work);
     const shares = others.map((thread, at) =>
@@ -152,12 +152,12 @@ export class ParallelQuery implements Parallelism {
     );
     for (const share of shares) share.catch(stop);
     const watcher = new PeriodicTask({
-      ...{ timers: env.timers, intervalMs: POLL_MS },
+      ...{ timers: env.timers, intervalMs: KILL_CHECK_INTERVAL_MS },
       round: () => (statement.isInterrupted() ? stop() : undefined),
     });
     watcher.start();
     // The files that the threads read are kept only as long as the statement runs, so it waits for all of them.
-    const own = runShare(work, data, { index: 0, count }, { ...statement, sizes, viewAt });
+    const own = runThreadTask(work, data, { index: 0, count }, { ...statement, sizes, viewAt });
     const outcomes = await Promise.allSettled([own, ...shares]);
     watcher.close();
     const errors = outcomes.flatMap((outcome) => (outcome.status === 'rejected' ? [outcome.reason as unknown] : []));
@@ -167,7 +167,11 @@ export class ParallelQuery implements Parallelism {
   }
 
   /** Scans whose equal values must meet in one thread need the same stripes, so the largest one decides for all. */
-  #stripesFor(nodes: readonly FragmentNode[], threads: number, evaluation: EvaluationContext): Stripes | undefined {
+  #stripesFor(
+    nodes: readonly FragmentNode[],
+    threads: number,
+    evaluation: EvaluationContext,
+  ): RangePartitions | undefined {
     const scans = nodes.flatMap(({ plan, split }) =>
       plan.kind === 'scan' && split?.kind === 'key'
         ? [{ view: this.#options.viewOf(plan, evaluation), column: columnIdAt(plan, split.column) }]
@@ -177,14 +181,14 @@ export class ParallelQuery implements Parallelism {
       view.blocks.every((block) => block.summary(column)?.kind === 'numbers'),
     );
     const [largest] = scans.sort((one, other) => other.view.blocks.length - one.view.blocks.length);
-    return areNumbers && largest !== undefined ? stripesOf(largest.view, largest.column, threads) : undefined;
+    return areNumbers && largest !== undefined ? rangePartitionsOf(largest.view, largest.column, threads) : undefined;
   }
 
   /** Returns the tables and columns that the fragment's scans read, and how the scans are split. */
-  #readsOf(
+  #tableReadsOf(
     nodes: readonly FragmentNode[],
     evaluation: EvaluationContext,
-  ): Pick<FragmentData, 'splits' | 'owners'> & { readonly tables: ReadonlyMap<TableId, TableRead> } {
+  ): Pick<SharedFragmentData, 'splits' | 'owners'> & { readonly tables: ReadonlyMap<TableId, TableRead> } {
     const { viewAt, viewOf, statement } = this.#options;
     const tables = new Map<TableId, TableRead>();
     const noteReads = (scan: PhysicalScan): void => {
@@ -195,7 +199,7 @@ export class ParallelQuery implements Parallelism {
           tables.set(id, { view, columns: [...new Set([...read, ...(tables.get(id)?.columns ?? [])])] });
         return view;
       };
-      scannedTables(noting, statement.task.columnsAt!)(scan, evaluation);
+      scanViewLookupAt(noting, statement.task.columnsAt!)(scan, evaluation);
     };
     const splits = new Map(nodes.flatMap(({ split }, at) => (split === undefined ? [] : [[at, split] as const])));
     const owners = new Map<number, Int32Array>();
@@ -211,7 +215,7 @@ export class ParallelQuery implements Parallelism {
 
 /** A thread lists at most max_error_count warnings, and only counts the others. */
 function reportWarnings({ warnings, warningCount }: ShareResult['effects'], evaluation: EvaluationContext): void {
-  for (let n = 0; n < warningCount; n++) evaluation.warn(warnings[n] ?? warnings.at(-1) ?? UNLISTED);
+  for (let n = 0; n < warningCount; n++) evaluation.warn(warnings[n] ?? warnings.at(-1) ?? PLACEHOLDER_WARNING);
 }
 
 /** Adds the threads' statistics to those of the original plan. The caller counts the rows of the top operator. */

@@ -8,9 +8,9 @@ import type { FieldType } from '../../../engine/index.ts';
 import type { PhysicalScan } from '../../planning/plan/physical-plan.ts';
 import { TextHasher, textOrderOf } from '../compute/text/text-order.ts';
 import { TextRun } from '../compute/text/text-pool.ts';
-import { type ColumnPart, NO_TEXT, type NumbersPart } from '../storage/column.ts';
+import { type ColumnChunk, NO_TEXT, type NumericChunk } from '../storage/column.ts';
 import type { NumbersSummary } from '../storage/part-summary.ts';
-import type { BlockView, RowTest, TableView } from '../storage/table-view.ts';
+import type { BlockRowFilter, BlockView, TableView } from '../storage/table-view.ts';
 
 /** One of the `count` threads that run a fragment. */
 export interface ThreadShare {
@@ -20,7 +20,7 @@ export interface ThreadShare {
 
 const NO_ROWS = new Int32Array(0);
 
-function withRows(block: BlockView, rows: () => Int32Array | undefined, rowTest?: RowTest): BlockView {
+function withRows(block: BlockView, rows: () => Int32Array | undefined, rowTest?: BlockRowFilter): BlockView {
   return {
     ...{ length: block.length, ...(rowTest && { rowTest }) },
     get rows(): Int32Array | undefined {
@@ -56,7 +56,7 @@ export function columnIdAt({ table, offsets }: PhysicalScan, at: number): Column
 }
 
 /** Returns an upper bound of the distinct values in a scan's column, or 0 if `hashedView` cannot split by it. */
-export function valuesIn({ table, offsets }: PhysicalScan, at: number, { blocks }: TableView): number {
+export function maxDistinctValues({ table, offsets }: PhysicalScan, at: number, { blocks }: TableView): number {
   const column = table.columns[offsets[at]!];
   // A TIMESTAMP is stored in UTC, so its numbers differ from those of an equal DATETIME.
   if (column === undefined || column.type.name === 'timestamp') return 0;
@@ -77,32 +77,36 @@ export function valuesIn({ table, offsets }: PhysicalScan, at: number, { blocks 
   return Math.max(0, Math.min(rows, greatest - least + 1));
 }
 
-function testedBlock(block: BlockView, passing: RowTest['passing']): BlockView {
+function filteredBlock(block: BlockView, passing: BlockRowFilter['passing']): BlockView {
   return withRows(block, () => passing(0, block.length, block.rows).slice(), { candidates: () => block.rows, passing });
 }
 
 /** A row belongs to the thread that its value hashes to. Equal integers of different columns have the same thread. */
 export function hashedView(view: TableView, column: ColumnId, type: FieldType, share: ThreadShare): TableView {
-  const selector = new HashSelector(column, type, share);
+  const selector = new HashPartitionSelector(column, type, share);
   return {
     ...view,
-    blocks: view.blocks.map((block) => testedBlock(block, (...rows) => selector.select(block, ...rows))),
+    blocks: view.blocks.map((block) => filteredBlock(block, (...rows) => selector.select(block, ...rows))),
   };
 }
 
 /** Ranges of numbers with equal widths, which the threads own in turn. */
-export interface Stripes {
+export interface RangePartitions {
   readonly first: number;
   readonly width: number;
 }
 
 /** More stripes balance the threads better, but every thread reads the blocks in which a stripe ends. */
-const STRIPES_PER_THREAD = 4;
+const RANGES_PER_THREAD = 4;
 /** A column is clustered if the ranges of its blocks cover the range of the whole column at most this many times. */
 const MAX_OVERLAP = 2;
 
 /** Returns stripes for a column whose values follow the order of the rows, as those of a primary key do. */
-export function stripesOf({ blocks }: TableView, column: ColumnId, threads: number): Stripes | undefined {
+export function rangePartitionsOf(
+  { blocks }: TableView,
+  column: ColumnId,
+  threads: number,
+): RangePartitions | undefined {
   let [first, last, covered] = [Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY, 0];
   for (const block of blocks) {
     const summary = block.summary(column);
@@ -111,7 +115,7 @@ export function stripesOf({ blocks }: TableView, column: ColumnId, threads: numb
     last = Math.max(last, summary.greatest);
     covered += Math.max(0, summary.greatest - summary.least);
   }
-  const stripes = threads * STRIPES_PER_THREAD;
+  const stripes = threads * RANGES_PER_THREAD;
   const isClustered = blocks.length >= 2 * stripes && last > first && covered <= (last - first) * MAX_OVERLAP;
   return isClustered ? { first, width: Math.ceil((last - first + 1) / stripes) } : undefined;
 }
@@ -123,7 +127,7 @@ export function stripesOf({ blocks }: TableView, column: ColumnId, threads: numb
 export function stripedView(
   view: TableView,
   column: ColumnId,
-  { first, width }: Stripes,
+  { first, width }: RangePartitions,
   share: ThreadShare,
 ): TableView {
   const { index, count } = share;
@@ -135,8 +139,8 @@ export function stripedView(
     if (!hasNulls && stripeOf(least) === stripeOf(greatest)) {
       return isOwn(stripeOf(least)) ? block : withRows(block, () => NO_ROWS);
     }
-    return testedBlock(block, (from, to, selection) => {
-      const { values, nulls } = block.part(column) as NumbersPart;
+    return filteredBlock(block, (from, to, selection) => {
+      const { values, nulls } = block.part(column) as NumericChunk;
       if (chosen.length < block.length) chosen = new Int32Array(block.length);
       let found = 0;
       for (let at = 0, length = selection?.length ?? to - from, last = Number.NaN, owned = 0; at < length; at++) {
@@ -154,11 +158,11 @@ export function stripedView(
 }
 
 /** Returns 1 if the key belongs to the share, and otherwise 0. Only the low 32 bits of the key matter. */
-function owns(key: number, index: number, count: number): number {
+function threadOwnsKey(key: number, index: number, count: number): number {
   return +(Math.imul(Math.imul(key, 0x9e3779b1) >>> 16, count) >>> 16 === index);
 }
 
-function chooseOwn(
+function selectRowsForThread(
   keys: Int32Array,
   from: number,
   to: number,
@@ -168,7 +172,7 @@ function chooseOwn(
   let found = 0;
   for (let row = from; row < to; row++) {
     chosen[found] = row;
-    found = (found + owns(keys[row]!, index, count)) | 0;
+    found = (found + threadOwnsKey(keys[row]!, index, count)) | 0;
   }
   return found;
 }
@@ -177,39 +181,41 @@ function keepOwn(keys: Int32Array, selection: Int32Array, { index, count }: Thre
   let found = 0;
   for (let at = 0; at < selection.length; at++) {
     chosen[found] = selection[at]!;
-    found = (found + owns(keys[selection[at]!]!, index, count)) | 0;
+    found = (found + threadOwnsKey(keys[selection[at]!]!, index, count)) | 0;
   }
   return found;
 }
 
-class HashSelector {
+class HashPartitionSelector {
   readonly #column: ColumnId;
   readonly #hasher: TextHasher | undefined;
-  readonly #share: ThreadShare;
+  readonly #threadPartition: ThreadShare;
   #keys = NO_ROWS;
-  #chosen = NO_ROWS;
+  #selectedRows = NO_ROWS;
   /** The hashes of the last dictionary's entries, after that of NULL. */
   #hashes: { readonly entries: object; readonly values: Int32Array } | undefined;
-  #last: { readonly block: BlockView; readonly keys: Int32Array } | undefined;
+  #lastBlockKeys: { readonly block: BlockView; readonly keys: Int32Array } | undefined;
 
   constructor(column: ColumnId, type: FieldType, share: ThreadShare) {
     this.#column = column;
     this.#hasher = type.class === 'string' ? new TextHasher(textOrderOf(type)) : undefined;
-    this.#share = share;
+    this.#threadPartition = share;
   }
 
   select(block: BlockView, from: number, to: number, selection: Int32Array | undefined): Int32Array {
-    if (this.#last?.block !== block)
-      this.#last = { block, keys: this.#keysOf(block.part(this.#column)!, block.length) };
-    if (this.#chosen.length < block.length) this.#chosen = new Int32Array(block.length);
-    const [{ keys }, share, chosen] = [this.#last, this.#share, this.#chosen];
+    if (this.#lastBlockKeys?.block !== block)
+      this.#lastBlockKeys = { block, keys: this.#keysOf(block.part(this.#column)!, block.length) };
+    if (this.#selectedRows.length < block.length) this.#selectedRows = new Int32Array(block.length);
+    const [{ keys }, share, chosen] = [this.#lastBlockKeys, this.#threadPartition, this.#selectedRows];
     const found =
-      selection === undefined ? chooseOwn(keys, from, to, share, chosen) : keepOwn(keys, selection, share, chosen);
+      selection === undefined
+        ? selectRowsForThread(keys, from, to, share, chosen)
+        : keepOwn(keys, selection, share, chosen);
     return chosen.subarray(0, found);
   }
 
   /** Returns 32 bits for each row that are the same for equal values, and 0 for NULL. */
-  #keysOf(part: ColumnPart, length: number): Int32Array {
+  #keysOf(part: ColumnChunk, length: number): Int32Array {
     if (part.kind === 'values') throw new Error('a column of plain values cannot be split by a hash');
     if (this.#keys.length < length) this.#keys = new Int32Array(length);
     const keys = this.#keys;

@@ -5,18 +5,18 @@
 
 import { join } from 'node:path';
 import { assert, type Env, ExpectedError, type TableId, type Thread, type TimerHandle } from '../../../base/index.ts';
-import { unpackFailure } from '../../offload/failure.ts';
-import { portableView, type ReadColumns, SentItems } from '../storage/portable-view.ts';
+import { deserializeError } from '../../offload/failure.ts';
+import { ItemsSentToThread, portableView, type ReadColumns } from '../storage/portable-view.ts';
 import { type CacheBudget, releaseCache } from '../storage/segments/part-cache.ts';
 import type { ReplicaView } from '../storage/table-view.ts';
-import type { LoopSizes } from '../worker/plan-compiler.ts';
+import type { ExecutionBatchSizes } from '../worker/plan-compiler.ts';
 import type { ShareResult } from './fragment-run.ts';
-import type { ShareRequest, ThreadMessage, ThreadSettings } from './query-thread.ts';
+import type { ThreadMessage, ThreadSettings, ThreadTaskRequest } from './query-thread.ts';
 
 /** The threads stop after this time without a query, which frees their heaps and caches. */
-const IDLE_MS = 300_000;
+const IDLE_TIMEOUT_MS = 300_000;
 /** After a thread has died, its successor starts no sooner than this. */
-const RESTART_MS = 10_000;
+const RESTART_DELAY_MS = 10_000;
 const MAX_DEFAULT_THREADS = 8;
 
 /** The default leaves half of the cores to transactions. */
@@ -35,7 +35,7 @@ export interface ThreadPoolOptions {
   /** The number of threads that may run queries, including the one that holds the replicas. */
   readonly limit: number;
   readonly budget: CacheBudget;
-  readonly sizes: LoopSizes;
+  readonly sizes: ExecutionBatchSizes;
   readonly temporaryDirectory: string;
   damaged(replica: number, reason: string): void;
 }
@@ -48,7 +48,7 @@ export interface TableRead {
 
 export class QueryThread {
   readonly #thread: Thread;
-  readonly #sent = new SentItems();
+  readonly #sent = new ItemsSentToThread();
   #pending: { resolve(result: ShareResult): void; reject(error: Error): void } | undefined;
   /** Resolves when the thread has loaded its code, or has ended. */
   readonly started: Promise<void>;
@@ -60,23 +60,23 @@ export class QueryThread {
     this.#thread = startThread({ number, budget, sizes, temporaryDirectory: directory });
     this.ended = this.#thread.ending.then(({ lastWords }) => {
       releaseCache(budget, number);
-      this.#finish()?.reject(new ThreadEnded(`a query thread has ended: ${lastWords || 'it was stopped'}`));
+      this.#takePendingRequest()?.reject(new ThreadEnded(`a query thread has ended: ${lastWords || 'it was stopped'}`));
       this.isIdle = false;
     });
     const ready = new Promise<void>((resolve) => {
       this.#thread.onMessage((received) => {
         const message = received as ThreadMessage;
         if (message.kind === 'damaged') return damaged(message.replica, message.reason);
-        const pending = this.#finish();
+        const pending = this.#takePendingRequest();
         if (message.kind === 'ready') resolve();
         else if (message.kind === 'done') pending?.resolve(message.result);
-        else pending?.reject(unpackFailure(message.failure));
+        else pending?.reject(deserializeError(message.failure));
       });
     });
     this.started = Promise.race([ready, this.ended]);
   }
 
-  #finish(): { resolve(result: ShareResult): void; reject(error: Error): void } | undefined {
+  #takePendingRequest(): { resolve(result: ShareResult): void; reject(error: Error): void } | undefined {
     const pending = this.#pending;
     this.#pending = undefined;
     this.isIdle = true;
@@ -84,7 +84,7 @@ export class QueryThread {
   }
 
   /** Runs a share of a fragment. The thread must be idle. */
-  run(request: Omit<ShareRequest, 'views'>, tables: ReadonlyMap<TableId, TableRead>): Promise<ShareResult> {
+  run(request: Omit<ThreadTaskRequest, 'views'>, tables: ReadonlyMap<TableId, TableRead>): Promise<ShareResult> {
     assert(this.#pending === undefined, 'a thread runs one share at a time');
     this.isIdle = false;
     return new Promise((resolve, reject) => {
@@ -93,7 +93,7 @@ export class QueryThread {
         const views = [...tables].map(
           ([id, { view, columns }]) => [id, portableView(view, columns, this.#sent)] as const,
         );
-        this.#thread.send({ ...request, views: new Map(views) } satisfies ShareRequest);
+        this.#thread.send({ ...request, views: new Map(views) } satisfies ThreadTaskRequest);
       } catch (error) {
         // The record of what the thread has received is no longer right.
         this.stop();
@@ -113,7 +113,7 @@ export class ThreadPool {
   /** By their numbers. A thread keeps its number until it has ended. */
   readonly #threads = new Map<number, QueryThread>();
   #idleTimer: TimerHandle | undefined;
-  #startsFromMs = Number.NEGATIVE_INFINITY;
+  #earliestRestartMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: ThreadPoolOptions) {
     this.#options = options;
@@ -130,14 +130,14 @@ export class ThreadPool {
   async start(count: number): Promise<void> {
     const { clock, timers } = this.#options.env;
     this.#idleTimer?.cancel();
-    this.#idleTimer = timers.after(IDLE_MS, () => this.#stopIdle());
-    for (let number = 1; number < count && clock.monotonicMs() >= this.#startsFromMs; number++) {
+    this.#idleTimer = timers.after(IDLE_TIMEOUT_MS, () => this.#stopIdle());
+    for (let number = 1; number < count && clock.monotonicMs() >= this.#earliestRestartMs; number++) {
       if (this.#threads.has(number)) continue;
       const thread = new QueryThread(number, this.#options);
       this.#threads.set(number, thread);
       void thread.ended.then(() => {
         this.#threads.delete(number);
-        this.#startsFromMs = clock.monotonicMs() + RESTART_MS;
+        this.#earliestRestartMs = clock.monotonicMs() + RESTART_DELAY_MS;
       });
     }
     await Promise.all([...this.#threads.values()].map(({ started }) => started));
@@ -152,6 +152,6 @@ export class ThreadPool {
   #stopIdle(): void {
     const threads = [...this.#threads.values()];
     if (threads.every(({ isIdle }) => isIdle)) for (const thread of threads) thread.stop();
-    else this.#idleTimer = this.#options.env.timers.after(IDLE_MS, () => this.#stopIdle());
+    else this.#idleTimer = this.#options.env.timers.after(IDLE_TIMEOUT_MS, () => this.#stopIdle());
   }
 }

@@ -7,7 +7,7 @@ import type { BlockView, ReplicaView } from '../storage/table-view.ts';
 import { readerOf } from '../worker/column-scan.ts';
 
 /** The number of rows that are tested between two chances to yield. */
-export const STEP_ROWS = 1024;
+export const ROWS_PER_YIELD = 1024;
 
 /** Returns the positions in `rows` of those that pass. */
 export type RowFilter = (rows: readonly number[]) => readonly number[];
@@ -15,7 +15,7 @@ export type RowFilter = (rows: readonly number[]) => readonly number[];
 /** Charges memory that is held until the search ends. */
 export type Hold = (bytes: number) => void;
 
-export type OpenFilter = (
+export type BlockFilterFactory = (
   view: ReplicaView,
   block: BlockView,
   hold: Hold,
@@ -33,7 +33,7 @@ export function visibilityFilter({ rows: visible }: BlockView, hold: Hold): RowF
  * A search alternates between the blocks, and usually tests only the few rows that are near enough. If the columns of a
  * block are not cached, all its rows are tested at once, so that they are decoded only once.
  */
-export function compileBlockFilter({ table, offsets, columns, conditions }: PhysicalScan): OpenFilter {
+export function compileBlockFilter({ table, offsets, columns, conditions }: PhysicalScan): BlockFilterFactory {
   const tested = offsets.map((offset) => table.columns[offset]);
   const readers = tested.map(readerOf);
   const predicate = compileConjunction(conditions);
@@ -57,8 +57,8 @@ export function compileBlockFilter({ table, offsets, columns, conditions }: Phys
     if (view.reads.misses === misses && !tested.includes(undefined)) return filter;
     hold(block.length);
     const passes = new Uint8Array(block.length);
-    for (let from = 0; from < block.length; from += STEP_ROWS) {
-      const rows = allRows(Math.min(STEP_ROWS, block.length - from)).map((at) => from + at);
+    for (let from = 0; from < block.length; from += ROWS_PER_YIELD) {
+      const rows = allRows(Math.min(ROWS_PER_YIELD, block.length - from)).map((at) => from + at);
       for (const at of filter(rows)) passes[from + at] = 1;
       yield;
     }

@@ -7,18 +7,18 @@ import type { KeyList } from '../storage/row-keys.ts';
 import type { BlockState } from '../storage/table-view.ts';
 import { type VectorAt, vectorsOf } from '../storage/vector-index/build-index.ts';
 import { type CodeChunk, isSameIndex } from '../storage/vector-index/index-format.ts';
-import type { IndexSpace } from '../storage/vector-index/index-space.ts';
+import type { IndexVectorSpace } from '../storage/vector-index/index-space.ts';
 import { Centroids, ClusterScan, positionOfLeast } from '../storage/vector-index/kernels.ts';
 import type { SegmentIndex } from '../storage/vector-index/segment-index.ts';
-import { indexedColumn, originVector } from '../storage/vector-index/table-indexes.ts';
-import { type RowFilter, STEP_ROWS } from './block-filter.ts';
+import { indexedColumn, originalDefaultVector } from '../storage/vector-index/table-indexes.ts';
+import { ROWS_PER_YIELD, type RowFilter } from './block-filter.ts';
 import type { Candidates } from './candidates.ts';
 
 /** What the blocks of one search share. */
 export interface Search {
   readonly probe: VectorProbe;
   readonly column: ColumnInfo;
-  readonly space: IndexSpace;
+  readonly space: IndexVectorSpace;
   readonly vector: Uint8Array;
   readonly point: Float32Array;
   readonly pointLength: number;
@@ -41,7 +41,7 @@ export class BlockSearch {
   readonly #filter: RowFilter | undefined;
   readonly #index: SegmentIndex | undefined;
   /** The squared distance to each centroid, or Infinity once the cluster has been visited. */
-  #distances: Float32Array | undefined;
+  #centroidDistances: Float32Array | undefined;
   readonly clusterCount: number;
 
   constructor(search: Search, state: BlockState, keyPrefix: string, filter: RowFilter | undefined) {
@@ -65,7 +65,7 @@ export class BlockSearch {
     const { contents } = this.#state;
     let vectorAt: VectorAt | undefined;
     const exactly = (row: number): number | undefined => {
-      vectorAt ??= vectorsOf(contents.part(column.id), originVector(column));
+      vectorAt ??= vectorsOf(contents.part(column.id), originalDefaultVector(column));
       const own = vectorAt(row);
       if (own === null && probe.skipsNullVectors) return undefined;
       return (own?.length === vector.length ? vectorDistance(probe.metric, own, vector) : null) ?? probe.nullDistance;
@@ -82,8 +82,8 @@ export class BlockSearch {
   *#scan(all: readonly number[], distanceOf: (row: number) => number | undefined): Steps<void> {
     const { candidates } = this.#search;
     let keys: KeyList | undefined;
-    for (let from = 0; from < all.length; from += STEP_ROWS) {
-      const rows = all.slice(from, from + STEP_ROWS);
+    for (let from = 0; from < all.length; from += ROWS_PER_YIELD) {
+      const rows = all.slice(from, from + ROWS_PER_YIELD);
       for (const at of this.#filter?.(rows) ?? allRows(rows.length)) {
         const distance = distanceOf(rows[at]!);
         if (distance === undefined || distance > candidates.radius) continue;
@@ -98,12 +98,12 @@ export class BlockSearch {
   visitNextCluster(): void {
     const { space, point, deviations } = this.#search;
     const index = this.#index!;
-    const directory = (this.#distances && index.cachedDirectory) ?? index.directory();
-    this.#distances ??= new Centroids(directory.centroids, space.width).distancesTo(point);
-    const cluster = positionOfLeast(this.#distances);
-    const distance = Math.sqrt(this.#distances[cluster]!);
-    this.#distances[cluster] = Number.POSITIVE_INFINITY;
-    let reach = this.#reach(distance);
+    const directory = (this.#centroidDistances && index.cachedDirectory) ?? index.directory();
+    this.#centroidDistances ??= new Centroids(directory.centroids, space.width).distancesTo(point);
+    const cluster = positionOfLeast(this.#centroidDistances);
+    const distance = Math.sqrt(this.#centroidDistances[cluster]!);
+    this.#centroidDistances[cluster] = Number.POSITIVE_INFINITY;
+    let reach = this.#radiusWithErrorMargin(distance);
     if (distance - directory.radii[cluster]! > reach) return;
 
     const signs = index.signs(directory, cluster);
@@ -115,18 +115,19 @@ export class BlockSearch {
     if (passing.length === 0) return;
     const codes = index.codes(directory, cluster);
     for (const position of passing) {
-      if (scan.isNear(position, reach) && this.#refine(codes, position, scan)) reach = this.#reach(distance);
+      if (scan.isNear(position, reach) && this.#refineDistanceEstimate(codes, position, scan))
+        reach = this.#radiusWithErrorMargin(distance);
     }
   }
 
   /** Returns the radius between points, with room for the error in distances of this magnitude. */
-  #reach(distance: number): number {
+  #radiusWithErrorMargin(distance: number): number {
     const { space, candidates, pointLength } = this.#search;
     return space.fromMetric(candidates.radius) + FLOAT_ERROR * (pointLength + distance);
   }
 
   /** Returns whether the row is a candidate, which may have reduced the radius. */
-  #refine({ scales, codes, keyEnds, keys }: CodeChunk, position: number, scan: ClusterScan): boolean {
+  #refineDistanceEstimate({ scales, codes, keyEnds, keys }: CodeChunk, position: number, scan: ClusterScan): boolean {
     const { space, candidates, pointLength, deviations } = this.#search;
     const scale = scales[position]!;
     const distance = scan.distanceToCode(codes, position, scale);

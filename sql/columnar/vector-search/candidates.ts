@@ -12,9 +12,9 @@ export interface Candidate {
 }
 
 export class Candidates {
-  readonly #count: number;
+  readonly #neighborCount: number;
   /** The lowest upper bounds, with the highest of them first. */
-  readonly #bounds = new Heap<number>((one, other) => one > other);
+  readonly #lowestUpperBounds = new Heap<number>((one, other) => one > other);
   #list: Candidate[] = [];
   /** Enough rows are within this distance, so a row that is certainly beyond it is not needed. */
   radius = Number.POSITIVE_INFINITY;
@@ -22,17 +22,17 @@ export class Candidates {
   improvements = 0;
 
   constructor(count: number) {
-    this.#count = count;
+    this.#neighborCount = count;
   }
 
   add(candidate: Candidate): void {
-    const bounds = this.#bounds;
+    const bounds = this.#lowestUpperBounds;
     if (this.#list.push(candidate) > 2 * MAX_VECTOR_CANDIDATES) this.#list = this.remaining();
     if (candidate.greatest >= this.radius) return;
     this.improvements++;
-    if (bounds.items.length < this.#count) bounds.add(candidate.greatest);
+    if (bounds.items.length < this.#neighborCount) bounds.add(candidate.greatest);
     else bounds.replaceFirst(candidate.greatest);
-    if (bounds.items.length === this.#count) this.radius = bounds.first!;
+    if (bounds.items.length === this.#neighborCount) this.radius = bounds.first!;
   }
 
   /** Throws ColumnsUnavailable if there are too many. */

@@ -11,8 +11,8 @@ import { ColumnsUnavailable } from '../../offload/failure.ts';
 import { memoized } from '../../planning/plan/memoize.ts';
 import type { VectorProbe } from '../../planning/plan/physical-plan.ts';
 import type { ReplicaView, TableView } from '../storage/table-view.ts';
-import { IndexSpace, lengthOf } from '../storage/vector-index/index-space.ts';
-import { compileBlockFilter, type Hold, type OpenFilter, visibilityFilter } from './block-filter.ts';
+import { euclideanNorm, IndexVectorSpace } from '../storage/vector-index/index-space.ts';
+import { type BlockFilterFactory, compileBlockFilter, type Hold, visibilityFilter } from './block-filter.ts';
 import { BlockSearch, type Search } from './block-search.ts';
 import { type Candidate, Candidates } from './candidates.ts';
 import type { SearchArguments } from './search-messages.ts';
@@ -20,13 +20,13 @@ import type { SearchArguments } from './search-messages.ts';
 /** The default of shoal_vector_search_effort, for which the following numbers hold. */
 const DEFAULT_EFFORT = 100;
 /** After the last round with an improvement, a search goes on for this share of the rounds so far, and this many more. */
-const EXTRA_SHARE = 0.8;
+const EXTRA_ROUNDS_RATIO = 0.8;
 const EXTRA_ROUNDS = 7;
 /** The nearest rows that pass a filter are spread over more clusters, so such a search goes on for longer. */
-const FILTERED_FACTOR = 1.5;
-const DEVIATIONS = 2;
+const FILTERED_EFFORT_FACTOR = 1.5;
+const ERROR_BOUND_SIGMAS = 2;
 /** The number of clusters that are visited between two chances to yield. */
-const STEP_CLUSTERS = 256;
+const CLUSTERS_PER_YIELD = 256;
 
 /** Returns undefined if the physical table has no replica that can serve the search. */
 export type ViewAt = (id: TableId) => (ReplicaView & TableView) | undefined;
@@ -42,15 +42,15 @@ export interface SearchContext {
 
 /** What all executions of one search share. */
 interface CompiledProbe {
-  readonly space: IndexSpace;
-  readonly openFilter: OpenFilter | undefined;
+  readonly space: IndexVectorSpace;
+  readonly openFilter: BlockFilterFactory | undefined;
 }
 
 const compiledProbes = new WeakMap<VectorProbe, CompiledProbe>();
 
 function compile({ metric, filter, columnOffset }: VectorProbe): CompiledProbe {
   return {
-    space: new IndexSpace(metric, filter.table.columns[columnOffset]!.type.vector!.dimension!),
+    space: new IndexVectorSpace(metric, filter.table.columns[columnOffset]!.type.vector!.dimension!),
     openFilter: filter.conditions.length === 0 ? undefined : compileBlockFilter(filter),
   };
 }
@@ -98,8 +98,8 @@ function* searchSteps(
     space,
     vector: given.vector,
     point: point.slice(),
-    pointLength: lengthOf(point),
-    deviations: DEVIATIONS * effort ** (1 / 4),
+    pointLength: euclideanNorm(point),
+    deviations: ERROR_BOUND_SIGMAS * effort ** (1 / 4),
     candidates,
   };
   const evaluation = (): EvaluationContext => defined(context.evaluation, 'a search with conditions has a session');
@@ -118,7 +118,7 @@ function* searchSteps(
       blocks.push(new BlockSearch(search, view.states[at]!, keyPrefix, filter));
     }
   }
-  yield* visitClusters(blocks, candidates, openFilter === undefined ? effort : FILTERED_FACTOR * effort);
+  yield* visitClusters(blocks, candidates, openFilter === undefined ? effort : FILTERED_EFFORT_FACTOR * effort);
   for (const block of blocks) if (block.hasUnclusteredRows) yield* block.scanUnclustered();
   return candidates.remaining();
 }
@@ -131,9 +131,9 @@ function* visitClusters(blocks: readonly BlockSearch[], candidates: Candidates, 
     for (const block of blocks) {
       if (round > block.clusterCount) continue;
       block.visitNextCluster();
-      if (++visited % STEP_CLUSTERS === 0) yield;
+      if (++visited % CLUSTERS_PER_YIELD === 0) yield;
     }
     if (candidates.improvements > improvements || candidates.radius === Number.POSITIVE_INFINITY)
-      lastRound = round + Math.ceil(effort * (EXTRA_SHARE * round + EXTRA_ROUNDS));
+      lastRound = round + Math.ceil(effort * (EXTRA_ROUNDS_RATIO * round + EXTRA_ROUNDS));
   }
 }

@@ -5,11 +5,11 @@
 
 import type { Batch } from '../../../engine/index.ts';
 import { ColumnsUnavailable } from '../../offload/failure.ts';
-import { u32 } from '../../offload/link.ts';
+import { encodeUint32 } from '../../offload/link.ts';
 import { pack } from '../../offload/packing.ts';
 import { relayPacked } from '../../offload/relay.ts';
 import { requestSearch } from '../../offload/search-request.ts';
-import type { PortableQuery } from '../../offload/task.ts';
+import type { SerializableQuery } from '../../offload/task.ts';
 import { memoized } from '../../planning/plan/memoize.ts';
 import type { NearestSearch, PhysicalScan } from '../../planning/plan/physical-plan.ts';
 import { drain } from '../../session/state/result-delivery.ts';
@@ -23,7 +23,7 @@ import { argumentsOf, candidateBatch, decodeCandidates, encodeSearch, needsSessi
 const packedSearches = new WeakMap<PhysicalScan, Buffer>();
 
 function packSearch(plan: PhysicalScan): Buffer {
-  const query: PortableQuery = {
+  const query: SerializableQuery = {
     plan: { plan, initial: [], slotCount: 0 },
     columns: [],
     readsTables: true,
@@ -45,7 +45,7 @@ export async function searchReplicas(
     const waitLimit = { limitMs: MAX_VECTOR_LAG_WAIT_MS, checkInterrupted: () => run.checkInterrupted() };
     const { host, nodes } = await route.reach([search.table.id], ts, waitLimit);
     if (nodes === undefined && !needsSession(search.probe)) {
-      const body = [u32(query.length), query, encodeSearch(ts, argumentsOf(search.probe, parameters, run))];
+      const body = [encodeUint32(query.length), query, encodeSearch(ts, argumentsOf(search.probe, parameters, run))];
       return [candidateBatch(decodeCandidates(await requestSearch(host, body, waitLimit.checkInterrupted)), output)];
     }
     const statement = { run, session, deadlineMs: Number.POSITIVE_INFINITY };

@@ -22,7 +22,7 @@ import { valuesAt } from '../../execution/executor/table-access.ts';
 import type { PhysicalScan } from '../../planning/plan/physical-plan.ts';
 import { valuesIn } from '../storage/column.ts';
 import type { BlockView, TableView } from '../storage/table-view.ts';
-import type { ViewOf } from './scanned-tables.ts';
+import type { ScanViewLookup } from './scanned-tables.ts';
 
 type ReadValues = (block: BlockView, rows: Int32Array, zone: TimeZone) => Datum[];
 
@@ -33,7 +33,7 @@ interface CompiledScan {
   readonly steps: readonly CompiledPredicate[];
 }
 
-export function compileColumnScan(plan: PhysicalScan, viewOf: ViewOf, batchRows: number): OperatorFactory {
+export function compileColumnScan(plan: PhysicalScan, viewOf: ScanViewLookup, batchRows: number): OperatorFactory {
   // The views are taken before the query starts.
   viewOf(plan);
   const scan: CompiledScan = {
@@ -64,11 +64,11 @@ class ColumnScan implements Operator {
   readonly #prunedView: () => TableView;
   #view: TableView = { blocks: [] };
   readonly #context: ExecutionContext;
-  #block = 0;
+  #blockIndex = 0;
   /** The visible rows of the current block. */
-  #rows: Int32Array | undefined;
+  #visibleRows: Int32Array | undefined;
   /** The position within the current block's rows. */
-  #at = 0;
+  #positionInBlock = 0;
 
   constructor(scan: CompiledScan, prunedView: () => TableView, context: ExecutionContext) {
     this.output = scan.output;
@@ -79,14 +79,14 @@ class ColumnScan implements Operator {
 
   open(): void {
     this.#view = this.#prunedView();
-    this.#block = 0;
-    this.#at = 0;
+    this.#blockIndex = 0;
+    this.#positionInBlock = 0;
   }
 
   next(): ValueOrPromise<Batch | null> {
     const { evaluation } = this.#context;
     for (;;) {
-      const block = this.#view.blocks[this.#block];
+      const block = this.#view.blocks[this.#blockIndex];
       if (block === undefined) return null;
       evaluation.checkInterrupted();
       const batch = this.#read(block, this.#nextRows(block));
@@ -97,15 +97,15 @@ class ColumnScan implements Operator {
   }
 
   #nextRows(block: BlockView): Int32Array {
-    const from = this.#at;
-    if (from === 0) this.#rows = block.rows;
-    const rows = this.#rows;
+    const from = this.#positionInBlock;
+    if (from === 0) this.#visibleRows = block.rows;
+    const rows = this.#visibleRows;
     const count = rows?.length ?? block.length;
     const to = Math.min(from + this.#scan.batchRows, count);
-    this.#at = to;
+    this.#positionInBlock = to;
     if (to === count) {
-      this.#block++;
-      this.#at = 0;
+      this.#blockIndex++;
+      this.#positionInBlock = 0;
     }
     if (rows !== undefined) return rows.subarray(from, to);
     const selection = new Int32Array(to - from);
@@ -135,6 +135,6 @@ class ColumnScan implements Operator {
   }
 
   close(): void {
-    this.#block = this.#view.blocks.length;
+    this.#blockIndex = this.#view.blocks.length;
   }
 }

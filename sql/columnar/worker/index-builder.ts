@@ -5,7 +5,7 @@ import type { Replica } from './replica.ts';
 import type { ReplicaMemory } from './replica-memory.ts';
 
 /** Queries and changes are served after this much work. */
-const SLICE_MS = 10;
+const TIME_SLICE_MS = 10;
 
 export class IndexBuilder {
   readonly #env: TaskEnv;
@@ -59,7 +59,7 @@ export class IndexBuilder {
 
   /** Returns whether steps are left. */
   #runSlice(steps: Steps<void>): boolean {
-    const endMs = this.#env.clock.monotonicMs() + SLICE_MS;
+    const endMs = this.#env.clock.monotonicMs() + TIME_SLICE_MS;
     while (steps.next().done !== true) if (this.#env.clock.monotonicMs() >= endMs) return true;
     return false;
   }

@@ -4,13 +4,13 @@
  */
 
 import type { ColumnId } from '../../../base/index.ts';
-import { type ColumnPart, NO_TEXT } from '../storage/column.ts';
+import { type ColumnChunk, NO_TEXT } from '../storage/column.ts';
 import { Dictionary } from '../storage/dictionary.ts';
 import type { BlockView, TableView } from '../storage/table-view.ts';
 
 /** It is bounded by the dictionaries that it merges. */
 class MergedDictionary extends Dictionary {
-  readonly #translations = new WeakMap<Dictionary, number[]>();
+  readonly #codeMappings = new WeakMap<Dictionary, number[]>();
 
   override get isFull(): boolean {
     return false;
@@ -18,18 +18,18 @@ class MergedDictionary extends Dictionary {
 
   /** Returns the merged code for each code that `source` had when it was last merged. */
   translationOf(source: Dictionary): number[] {
-    return this.#translations.get(source) ?? [];
+    return this.#codeMappings.get(source) ?? [];
   }
 
   merge(source: Dictionary): void {
     const codes = this.translationOf(source);
-    this.#translations.set(source, codes);
+    this.#codeMappings.set(source, codes);
     while (codes.length < source.count) codes.push(this.codeOf(source.textAt(codes.length))!);
   }
 }
 
 /** Merged dictionaries by their first source. Later queries reuse one until the garbage collector takes it. */
-const recent = new WeakMap<Dictionary, WeakRef<MergedDictionary>>();
+const mergedDictionaryCache = new WeakMap<Dictionary, WeakRef<MergedDictionary>>();
 
 /** Returns undefined if the blocks have at most one dictionary. */
 function mergedDictionary(blocks: readonly BlockView[], column: ColumnId): MergedDictionary | undefined {
@@ -40,19 +40,19 @@ function mergedDictionary(blocks: readonly BlockView[], column: ColumnId): Merge
   }
   const [first] = sources;
   if (first === undefined || sources.size === 1) return undefined;
-  const merged = recent.get(first)?.deref() ?? new MergedDictionary();
-  recent.set(first, new WeakRef(merged));
+  const merged = mergedDictionaryCache.get(first)?.deref() ?? new MergedDictionary();
+  mergedDictionaryCache.set(first, new WeakRef(merged));
   for (const source of sources) merged.merge(source);
   return merged;
 }
 
-function translated(codes: Int32Array, length: number, translation: readonly number[]): Int32Array {
+function remapDictionaryCodes(codes: Int32Array, length: number, translation: readonly number[]): Int32Array {
   const merged = new Int32Array(length);
   for (let row = 0; row < length; row++) merged[row] = codes[row] === NO_TEXT ? NO_TEXT : translation[codes[row]!]!;
   return merged;
 }
 
-export function joinedView(views: readonly TableView[]): TableView {
+export function combinePartitionViews(views: readonly TableView[]): TableView {
   const blocks = views.flatMap((view) => view.blocks);
   if (views.length < 2) return views[0] ?? { blocks };
   const dictionaries = new Map<ColumnId, MergedDictionary | undefined>();
@@ -61,7 +61,7 @@ export function joinedView(views: readonly TableView[]): TableView {
     return dictionaries.get(column);
   };
   /** A translation is kept only as long as the part that it was made from. */
-  const translations = new WeakMap<ColumnPart, ColumnPart>();
+  const translations = new WeakMap<ColumnChunk, ColumnChunk>();
   const joined = (block: BlockView): BlockView => ({
     length: block.length,
     get rows() {
@@ -80,7 +80,7 @@ export function joinedView(views: readonly TableView[]): TableView {
       if (part?.kind !== 'codes' || dictionary === undefined) return part;
       const known = translations.get(part);
       if (known !== undefined) return known;
-      const codes = translated(part.codes, block.length, dictionary.translationOf(part.dictionary));
+      const codes = remapDictionaryCodes(part.codes, block.length, dictionary.translationOf(part.dictionary));
       const merged = { ...part, dictionary, codes };
       translations.set(part, merged);
       return merged;

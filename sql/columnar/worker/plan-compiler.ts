@@ -4,23 +4,23 @@ import { compilePlan, compileWith, currentProfiler, type PlanCompiler } from '..
 import type { OperatorFactory } from '../../execution/executor/execution-context.ts';
 import type { PhysicalExchange } from '../../planning/plan/physical-plan.ts';
 import { compileFused, isWorthFusing } from '../compute/fused-query.ts';
-import type { Parallelism } from '../compute/pipeline/attempt.ts';
+import type { ParallelExecutor } from '../compute/pipeline/attempt.ts';
 import { whyNotFused } from '../compute/pipeline/fusable.ts';
 import { localScansOf } from '../plan-properties.ts';
 import { compileColumnScan } from './column-scan.ts';
-import type { ViewOf } from './scanned-tables.ts';
+import type { ScanViewLookup } from './scanned-tables.ts';
 
 /** Smaller sizes give the same results, more slowly. */
-export interface LoopSizes {
+export interface ExecutionBatchSizes {
   /** The number of rows in an output batch. */
   readonly batchRows?: number | undefined;
   /** A memory limit for a query's generated loops, below its quota. */
   readonly loopBytes?: number | undefined;
 }
 
-export interface CompilerOptions extends LoopSizes {
-  readonly viewOf: ViewOf;
-  readonly parallelism?: Parallelism | undefined;
+export interface CompilerOptions extends ExecutionBatchSizes {
+  readonly viewOf: ScanViewLookup;
+  readonly parallelism?: ParallelExecutor | undefined;
   /** Compiles the operator whose rows come from other nodes or threads. */
   exchange(plan: PhysicalExchange): OperatorFactory | undefined;
 }

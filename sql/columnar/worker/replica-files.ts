@@ -28,14 +28,14 @@ export class ReplicaFiles {
   readonly isDurable: boolean;
   #queue: Promise<unknown> = Promise.resolve();
   /** False until the files of earlier processes have been removed. */
-  #isClean = false;
-  #lastNumber = 0;
+  #hasRemovedStaleFiles = false;
+  #lastFileNumber = 0;
   /** The files that wait to be written, in order. */
   readonly #unwritten = new Set<SegmentFile>();
   /** The paths that a manifest on the disk may list. */
-  #listed = new Set<string>();
+  #pathsInManifest = new Set<string>();
   /** The paths to delete once no manifest lists them. */
-  readonly #garbage = new Set<string>();
+  readonly #pathsToDelete = new Set<string>();
   #isFlushQueued = false;
   /** The total size of the files that are only in memory. */
   unwrittenBytes = 0;
@@ -69,10 +69,10 @@ export class ReplicaFiles {
   read(): Promise<SavedTable | undefined> {
     return this.#enqueue(async () => {
       const saved = await this.#readManifest().catch(reportIfDecoderBug);
-      this.#listed = new Set(saved && filesIn(saved).map(({ path }) => path!));
-      for (const path of this.#listed)
-        this.#lastNumber = Math.max(this.#lastNumber, Number.parseInt(basename(path), 10));
-      if (saved !== undefined) await this.#clean();
+      this.#pathsInManifest = new Set(saved && filesIn(saved).map(({ path }) => path!));
+      for (const path of this.#pathsInManifest)
+        this.#lastFileNumber = Math.max(this.#lastFileNumber, Number.parseInt(basename(path), 10));
+      if (saved !== undefined) await this.#removeStaleFiles();
       return saved;
     });
   }
@@ -86,15 +86,15 @@ export class ReplicaFiles {
   }
 
   /** Removes what earlier processes left: unfinished segments, and the files of other formats. */
-  async #clean(): Promise<void> {
-    if (this.#isClean) return;
+  async #removeStaleFiles(): Promise<void> {
+    if (this.#hasRemovedStaleFiles) return;
     await this.#disk.makeDirectory(this.#directory);
     for (const name of await this.#disk.list(this.#directory)) {
       const path = join(this.#directory, name);
-      const isNeeded = name === MANIFEST ? this.#listed.size > 0 : this.#listed.has(path);
+      const isNeeded = name === MANIFEST ? this.#pathsInManifest.size > 0 : this.#pathsInManifest.has(path);
       if (!isNeeded) await this.#disk.remove(path);
     }
-    this.#isClean = true;
+    this.#hasRemovedStaleFiles = true;
   }
 
   keep(file: SegmentFile): void {
@@ -108,7 +108,7 @@ export class ReplicaFiles {
     void this.#enqueue(async () => {
       if (this.#unwritten.delete(file)) this.unwrittenBytes -= file.size;
       if (file.path === undefined) return;
-      if (this.#listed.has(file.path)) this.#garbage.add(file.path);
+      if (this.#pathsInManifest.has(file.path)) this.#pathsToDelete.add(file.path);
       else await this.#disk.remove(file.path);
     });
   }
@@ -124,10 +124,10 @@ export class ReplicaFiles {
   }
 
   async #writeFiles(files: readonly SegmentFile[]): Promise<void> {
-    await this.#clean();
+    await this.#removeStaleFiles();
     for (const file of files) {
       if (!this.#unwritten.has(file)) continue;
-      const path = join(this.#directory, `${++this.#lastNumber}${SUFFIX}`);
+      const path = join(this.#directory, `${++this.#lastFileNumber}${SUFFIX}`);
       try {
         await this.#write(path, file.bytes!);
       } catch (error) {
@@ -158,20 +158,20 @@ export class ReplicaFiles {
       await this.#writeFiles(files);
       await this.#disk.syncDirectory(this.#directory);
       // If the replacement fails, either manifest may be on the disk.
-      for (const { path } of files) this.#listed.add(path!);
+      for (const { path } of files) this.#pathsInManifest.add(path!);
       await this.#disk.replaceFile(join(this.#directory, MANIFEST), encodeManifest(saved, basename));
-      await this.#list(files);
+      await this.#deleteUnlistedFiles(files);
       return true;
     });
     return isSaved === true;
   }
 
-  async #list(files: readonly SegmentFile[]): Promise<void> {
-    this.#listed = new Set(files.map(({ path }) => path!));
-    for (const path of this.#garbage) {
-      if (this.#listed.has(path)) continue;
+  async #deleteUnlistedFiles(files: readonly SegmentFile[]): Promise<void> {
+    this.#pathsInManifest = new Set(files.map(({ path }) => path!));
+    for (const path of this.#pathsToDelete) {
+      if (this.#pathsInManifest.has(path)) continue;
       await this.#disk.remove(path);
-      this.#garbage.delete(path);
+      this.#pathsToDelete.delete(path);
     }
   }
 
@@ -179,7 +179,7 @@ export class ReplicaFiles {
   invalidate(): void {
     void this.#enqueue(async () => {
       await this.#disk.remove(join(this.#directory, MANIFEST));
-      await this.#list([]);
+      await this.#deleteUnlistedFiles([]);
     });
   }
 
@@ -187,7 +187,7 @@ export class ReplicaFiles {
   async remove(isUnused: () => boolean): Promise<void> {
     await this.#enqueue(async () => {
       if (!isUnused()) return;
-      this.#isClean = false;
+      this.#hasRemovedStaleFiles = false;
       await this.#disk.remove(this.#directory);
     });
   }

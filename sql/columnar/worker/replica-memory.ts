@@ -4,29 +4,29 @@
  */
 
 import type { ResidentMemory } from '../storage/column-table.ts';
-import { cacheBudget, PartCache } from '../storage/segments/part-cache.ts';
+import { cacheBudget, DecodedChunkCache } from '../storage/segments/part-cache.ts';
 import type { Replica } from './replica.ts';
 
 const MEGABYTE = 2 ** 20;
 /** Above this share of the quota, the largest open blocks are sealed early and pending changes are spilled. */
 const BUFFERS_SHARE = 1 / 3;
 /** Dictionaries stop growing as they approach this share, and new blocks then have dictionaries of their own. */
-const DICTIONARIES_SHARE = 1 / 4;
+const DICTIONARY_QUOTA_FRACTION = 1 / 4;
 /** One dictionary may take this part of what is left of that share, and a small one is always allowed. */
-const ONE_DICTIONARY_SHARE = 1 / 8;
+const SINGLE_DICTIONARY_FRACTION = 1 / 8;
 const SMALL_DICTIONARY_BYTES = 2048;
 /** Saved replicas are rebuilt if their dictionaries exceed this share, as they may after the quota was lowered. */
 const RESTORED_DICTIONARIES_SHARE = 1 / 2;
 /** Above this share, removed rows stay readable only for SHORT_HISTORY_MS. */
-const HISTORY_SHARE = 1 / 8;
-const SHORT_HISTORY_MS = 5000;
+const MVCC_HISTORY_QUOTA_FRACTION = 1 / 8;
+const REDUCED_HISTORY_RETENTION_MS = 5000;
 /** Above this share of unwritten segments, acknowledgements wait for the disk. */
-const UNWRITTEN_SHARE = 1 / 8;
+const UNWRITTEN_SEGMENT_QUOTA_FRACTION = 1 / 8;
 const MAX_UNWRITTEN_BYTES = 64 * MEGABYTE;
 /** The share and the bounds for the decoded size of one column of a block. */
-const PART_SHARE = 1 / 8;
-const MIN_PART_BYTES = MEGABYTE;
-const MAX_PART_BYTES = 32 * MEGABYTE;
+const COLUMN_CHUNK_QUOTA_FRACTION = 1 / 8;
+const MIN_COLUMN_CHUNK_BYTES = MEGABYTE;
+const MAX_COLUMN_CHUNK_BYTES = 32 * MEGABYTE;
 
 interface Usage extends ResidentMemory {
   /** Segments that wait for the disk. */
@@ -38,10 +38,10 @@ interface Usage extends ResidentMemory {
 }
 
 const NO_USAGE: Usage = { buffers: 0, history: 0, dictionaries: 0, footers: 0, unwritten: 0, stranded: 0, building: 0 };
-const KINDS = Object.keys(NO_USAGE) as readonly (keyof Usage)[];
+const MEMORY_CATEGORIES = Object.keys(NO_USAGE) as readonly (keyof Usage)[];
 
 function sumOf(usage: Usage): number {
-  return KINDS.reduce((sum, kind) => sum + usage[kind], 0);
+  return MEMORY_CATEGORIES.reduce((sum, kind) => sum + usage[kind], 0);
 }
 
 function usageOf({ table, files, fileBytes, indexBuildBytes }: Replica): Usage {
@@ -61,7 +61,7 @@ function usageOf({ table, files, fileBytes, indexBuildBytes }: Replica): Usage {
 }
 
 export class ReplicaMemory {
-  readonly cache: PartCache;
+  readonly cache: DecodedChunkCache;
   readonly partBytes: number;
   readonly #limitBytes: number;
   readonly #usages = new Map<Replica, Usage>();
@@ -69,8 +69,11 @@ export class ReplicaMemory {
 
   constructor(limitBytes: number, cacheBytes = limitBytes) {
     this.#limitBytes = limitBytes;
-    this.cache = new PartCache(cacheBudget(limitBytes, cacheBytes));
-    this.partBytes = Math.min(MAX_PART_BYTES, Math.max(MIN_PART_BYTES, limitBytes * PART_SHARE));
+    this.cache = new DecodedChunkCache(cacheBudget(limitBytes, cacheBytes));
+    this.partBytes = Math.min(
+      MAX_COLUMN_CHUNK_BYTES,
+      Math.max(MIN_COLUMN_CHUNK_BYTES, limitBytes * COLUMN_CHUNK_QUOTA_FRACTION),
+    );
   }
 
   /** The memory that all replicas hold outside the caches. */
@@ -83,8 +86,8 @@ export class ReplicaMemory {
   }
 
   dictionaryLimit(): number {
-    const free = this.#limitBytes * DICTIONARIES_SHARE - this.#total.dictionaries;
-    return Math.max(SMALL_DICTIONARY_BYTES, free * ONE_DICTIONARY_SHARE);
+    const free = this.#limitBytes * DICTIONARY_QUOTA_FRACTION - this.#total.dictionaries;
+    return Math.max(SMALL_DICTIONARY_BYTES, free * SINGLE_DICTIONARY_FRACTION);
   }
 
   hasRoomForRestored({ table }: Replica): boolean {
@@ -93,7 +96,7 @@ export class ReplicaMemory {
 
   /** Whether the replica should take no more rows until its files are written. */
   isBehind(replica: Replica): boolean {
-    const limitBytes = Math.min(MAX_UNWRITTEN_BYTES, this.#limitBytes * UNWRITTEN_SHARE);
+    const limitBytes = Math.min(MAX_UNWRITTEN_BYTES, this.#limitBytes * UNWRITTEN_SEGMENT_QUOTA_FRACTION);
     return this.#total.unwritten > limitBytes && (this.#usages.get(replica)?.unwritten ?? 0) > 0;
   }
 
@@ -102,7 +105,7 @@ export class ReplicaMemory {
     const before = this.#usages.get(replica) ?? NO_USAGE;
     const isGone = replica.isClosed || replica.failure !== undefined;
     const now = isGone ? NO_USAGE : usageOf(replica);
-    for (const kind of KINDS) this.#total[kind] += now[kind] - before[kind];
+    for (const kind of MEMORY_CATEGORIES) this.#total[kind] += now[kind] - before[kind];
     if (isGone) this.#usages.delete(replica);
     else this.#usages.set(replica, now);
     this.cache.setResident(this.residentBytes);
@@ -111,13 +114,13 @@ export class ReplicaMemory {
   /** Brings the memory within its shares after a replica has changed. Replicas that cannot continue are marked as failed. */
   balance(changed: Replica): void {
     this.measure(changed);
-    if (this.#total.history > this.#limitBytes * HISTORY_SHARE) {
-      changed.table.forgetHistory(SHORT_HISTORY_MS);
+    if (this.#total.history > this.#limitBytes * MVCC_HISTORY_QUOTA_FRACTION) {
+      changed.table.forgetHistory(REDUCED_HISTORY_RETENTION_MS);
       this.measure(changed);
     }
     while (this.#total.buffers > this.#limitBytes * BUFFERS_SHARE) this.#flush(this.#largest(({ buffers }) => buffers));
-    while (fixedBytes(this.#total) > this.#limitBytes) {
-      const replica = this.#largest(fixedBytes);
+    while (unevictableBytes(this.#total) > this.#limitBytes) {
+      const replica = this.#largest(unevictableBytes);
       const cause = replica.files?.failure === undefined ? '' : `, and cannot be written (${replica.files.failure})`;
       replica.damaged(`the columnar replicas take more than ${this.#limitBytes / MEGABYTE} MB${cause}`);
       this.measure(replica);
@@ -139,6 +142,6 @@ export class ReplicaMemory {
   }
 }
 
-function fixedBytes({ dictionaries, footers, stranded }: Usage): number {
+function unevictableBytes({ dictionaries, footers, stranded }: Usage): number {
   return dictionaries + footers + stranded;
 }

@@ -5,23 +5,29 @@ import { type Env, reportIfDecoderBug, type TableId, type Ts, type ValueOrPromis
 import type { TableInfo } from '../../../engine/index.ts';
 import { unpack } from '../../offload/packing.ts';
 import { rowsOf } from '../../offload/pairs.ts';
-import { decodeCommand, encodeReplicaAck, filesOf, type ReplicaCommand, resolveAll } from '../replica-frames.ts';
-import { changesIn, rowsIn, type Shard } from '../shard.ts';
+import {
+  decodeCommand,
+  directoryOfTable,
+  encodeReplicaAck,
+  type ReplicaCommand,
+  resolveAll,
+} from '../replica-frames.ts';
+import { filterChangesByShard, filterRowsByShard, type Shard } from '../shard.ts';
 import { decodeChanges } from '../storage/change-batch.ts';
 import { BLOCK_ROWS } from '../storage/limits.ts';
 import type { SavedTable } from '../storage/saved-table.ts';
 import type { ReplicaView } from '../storage/table-view.ts';
 import { IndexBuilder } from './index-builder.ts';
 import { filesIn } from './manifest.ts';
-import { QueryHolds } from './query-holds.ts';
+import { DeferredFileDeletions } from './query-holds.ts';
 import { Replica, type ReplicaContext } from './replica.ts';
 import { ReplicaFiles } from './replica-files.ts';
 import { ReplicaMemory } from './replica-memory.ts';
 
 /** How often a changing replica is saved. After a restart, later changes are replayed from the feed. */
-const SAVE_MS = 30_000;
+const SAVE_INTERVAL_MS = 30_000;
 
-export interface ReplicaStart {
+export interface NewReplicaRequest {
   readonly table: TableInfo;
   /** The timestamp of the initial snapshot. */
   readonly baseTs: Ts;
@@ -49,7 +55,7 @@ export interface ReplicaSetOptions extends StorageSizes {
 }
 
 /** The files of a physical table, and the one replica that may use them. */
-interface TableSlot {
+interface TableFileOwnership {
   readonly files: ReplicaFiles | undefined;
   /** The number of the last replica that was started. */
   number: number;
@@ -59,22 +65,22 @@ interface TableSlot {
 
 export class ReplicaSet {
   readonly memory: ReplicaMemory;
-  readonly holds = new QueryHolds();
+  readonly holds = new DeferredFileDeletions();
   /** By the number that the server assigned. */
   readonly #replicas = new Map<number, { readonly tableId: TableId; readonly replica: Replica }>();
-  readonly #tableSlots = new Map<TableId, TableSlot>();
+  readonly #fileOwnershipByTable = new Map<TableId, TableFileOwnership>();
   /**
    * The replicas that are being restored from disk. Their other commands wait, because the server takes the first
    * response as the response to `resume`.
    */
-  readonly #resuming = new Map<number, Promise<Buffer>>();
+  readonly #pendingRestores = new Map<number, Promise<Buffer>>();
   readonly #options: ReplicaSetOptions;
   readonly #context: ReplicaContext;
   #nextCompactionMs = Number.NEGATIVE_INFINITY;
   readonly #indexBuilder: IndexBuilder;
 
   constructor(options: ReplicaSetOptions) {
-    const { env, limitBytes, cacheBytes, blockRows = BLOCK_ROWS, saveMs = SAVE_MS } = options;
+    const { env, limitBytes, cacheBytes, blockRows = BLOCK_ROWS, saveMs = SAVE_INTERVAL_MS } = options;
     this.#options = options;
     this.memory = new ReplicaMemory(limitBytes, cacheBytes);
     this.#indexBuilder = new IndexBuilder(env, this.memory);
@@ -83,7 +89,7 @@ export class ReplicaSet {
 
   /** Returns undefined if no replica of the table can serve this timestamp. */
   view(tableId: TableId, ts: Ts): ReplicaView | undefined {
-    const replica = this.#tableSlots.get(tableId)?.replica;
+    const replica = this.#fileOwnershipByTable.get(tableId)?.replica;
     return replica === undefined || replica.isClosed || replica.failure !== undefined
       ? undefined
       : replica.table.view(ts);
@@ -97,39 +103,39 @@ export class ReplicaSet {
   /** Resolves when the index builds, writes and deletions that have been started so far have ended. */
   async idle(): Promise<void> {
     await this.#indexBuilder.running;
-    await Promise.all([...this.#tableSlots.values()].map(async ({ files }) => files?.idle()));
+    await Promise.all([...this.#fileOwnershipByTable.values()].map(async ({ files }) => files?.idle()));
   }
 
   /** Applies a command, and returns its acknowledgement. That is late if the disk has to catch up (backpressure). */
   receive(number: number, body: Buffer): ValueOrPromise<Buffer> {
-    const resuming = this.#resuming.get(number);
+    const resuming = this.#pendingRestores.get(number);
     if (resuming !== undefined) return resuming.then(() => this.receive(number, body));
     const bytes = body.length;
     try {
       const { order, rest } = decodeCommand(body);
       if (order === 'resolve-all') return resolveAll(body, (each, resolve) => this.receive(each, resolve));
       if (order === 'resume') {
-        const answer = this.#resume(number, unpack<TableInfo>(rest), bytes);
-        this.#resuming.set(number, answer);
+        const answer = this.#resumeFromDisk(number, unpack<TableInfo>(rest), bytes);
+        this.#pendingRestores.set(number, answer);
         return answer;
       }
-      if (order === 'begin') this.#begin(number, unpack<ReplicaStart>(rest));
-      else if (order === 'end' || order === 'forget') this.#drop(number, order === 'end');
+      if (order === 'begin') this.#createReplica(number, unpack<NewReplicaRequest>(rest));
+      else if (order === 'end' || order === 'forget') this.#dropReplica(number, order === 'end');
       else this.#applyCommand(number, order, rest);
       const replica = this.#replicas.get(number)?.replica;
       if (replica?.failure !== undefined) throw replica.failure;
-      if (replica === undefined || !this.memory.isBehind(replica)) return this.#ack(replica, bytes);
+      if (replica === undefined || !this.memory.isBehind(replica)) return this.#encodeAck(replica, bytes);
       return replica.files!.idle().then(() => {
         this.memory.measure(replica);
-        return this.#ack(replica, bytes);
+        return this.#encodeAck(replica, bytes);
       });
     } catch (error) {
-      this.#drop(number, false);
+      this.#dropReplica(number, false);
       return encodeReplicaAck({ bytes, failure: String(error) });
     }
   }
 
-  #ack(replica: Replica | undefined, bytes: number, resumedTs?: Ts): Buffer {
+  #encodeAck(replica: Replica | undefined, bytes: number, resumedTs?: Ts): Buffer {
     const size = replica && {
       memoryBytes: this.memory.residentBytesOf(replica),
       diskBytes: replica.files === undefined ? 0 : replica.fileBytes,
@@ -144,20 +150,24 @@ export class ReplicaSet {
   }
 
   /** Returns the home of a table for a new replica. An earlier replica is closed, and its files are discarded. */
-  #acquireSlot(tableId: TableId, number: number): TableSlot {
+  #acquireTableFiles(tableId: TableId, number: number): TableFileOwnership {
     const { env, directory, isTemporary } = this.#options;
     const files = (): ReplicaFiles | undefined =>
       directory === undefined
         ? undefined
-        : new ReplicaFiles({ disk: env.disk, directory: join(directory, filesOf(tableId)), isDurable: !isTemporary });
-    const home = this.#tableSlots.get(tableId) ?? { files: files(), number, replica: undefined };
-    this.#tableSlots.set(tableId, home);
+        : new ReplicaFiles({
+            disk: env.disk,
+            directory: join(directory, directoryOfTable(tableId)),
+            isDurable: !isTemporary,
+          });
+    const home = this.#fileOwnershipByTable.get(tableId) ?? { files: files(), number, replica: undefined };
+    this.#fileOwnershipByTable.set(tableId, home);
     home.number = number;
-    this.#vacateSlot(home);
+    this.#releaseTableFiles(home);
     return home;
   }
 
-  #vacateSlot(home: TableSlot): void {
+  #releaseTableFiles(home: TableFileOwnership): void {
     const { replica } = home;
     if (replica === undefined) return;
     home.replica = undefined;
@@ -170,32 +180,32 @@ export class ReplicaSet {
     this.memory.measure(replica);
   }
 
-  #installReplica(tableId: TableId, home: TableSlot, replica: Replica): void {
+  #installReplica(tableId: TableId, home: TableFileOwnership, replica: Replica): void {
     home.replica = replica;
     this.#replicas.set(replica.id, { tableId, replica });
     this.memory.measure(replica);
   }
 
-  #begin(number: number, { table, baseTs }: ReplicaStart): void {
-    const home = this.#acquireSlot(table.id, number);
+  #createReplica(number: number, { table, baseTs }: NewReplicaRequest): void {
+    const home = this.#acquireTableFiles(table.id, number);
     this.#installReplica(table.id, home, new Replica(number, table, baseTs, home.files, this.#context));
   }
 
   /** Only the files of an earlier process are resumed. Those of this one may be in use, or about to be deleted. */
-  async #resume(number: number, table: TableInfo, bytes: number): Promise<Buffer> {
-    const home = this.#tableSlots.has(table.id) ? undefined : this.#acquireSlot(table.id, number);
+  async #resumeFromDisk(number: number, table: TableInfo, bytes: number): Promise<Buffer> {
+    const home = this.#fileOwnershipByTable.has(table.id) ? undefined : this.#acquireTableFiles(table.id, number);
     const saved = await home?.files?.read();
-    this.#resuming.delete(number);
-    if (home === undefined || saved === undefined) return this.#ack(undefined, bytes);
+    this.#pendingRestores.delete(number);
+    if (home === undefined || saved === undefined) return this.#encodeAck(undefined, bytes);
     const replica = home.number === number ? this.#restore(number, table, saved, home) : undefined;
     if (replica === undefined) {
       home.files?.invalidate();
       for (const file of filesIn(saved)) home.files?.discard(file);
     } else this.#installReplica(table.id, home, replica);
-    return this.#ack(replica, bytes, replica?.table.resolvedTs);
+    return this.#encodeAck(replica, bytes, replica?.table.resolvedTs);
   }
 
-  #restore(number: number, table: TableInfo, saved: SavedTable, { files }: TableSlot): Replica | undefined {
+  #restore(number: number, table: TableInfo, saved: SavedTable, { files }: TableFileOwnership): Replica | undefined {
     try {
       const replica = new Replica(number, table, saved, files, this.#context);
       return this.memory.hasRoomForRestored(replica) ? replica : undefined;
@@ -215,9 +225,11 @@ export class ReplicaSet {
     const { shard } = this.#options;
     if (order === 'define') table.define(unpack<TableInfo>(rest));
     else if (order === 'load') {
-      table.load(shard === undefined ? rowsOf(rest) : rowsIn(shard, rowsOf(rest), hasIntegerKeys));
+      table.load(shard === undefined ? rowsOf(rest) : filterRowsByShard(shard, rowsOf(rest), hasIntegerKeys));
     } else if (order === 'change') {
-      table.change(shard === undefined ? decodeChanges(rest) : changesIn(shard, decodeChanges(rest), hasIntegerKeys));
+      table.change(
+        shard === undefined ? decodeChanges(rest) : filterChangesByShard(shard, decodeChanges(rest), hasIntegerKeys),
+      );
     } else {
       table.resolve(rest.readBigUInt64LE(0) as Ts);
       this.#compact(replica);
@@ -236,22 +248,22 @@ export class ReplicaSet {
     this.#nextCompactionMs = endMs + (endMs - startMs);
   }
 
-  #drop(number: number, keepsFiles: boolean): void {
+  #dropReplica(number: number, keepsFiles: boolean): void {
     const entry = this.#replicas.get(number);
     if (entry === undefined) return;
     const { tableId, replica } = entry;
     this.#replicas.delete(number);
-    const home = this.#tableSlots.get(tableId);
+    const home = this.#fileOwnershipByTable.get(tableId);
     if (home?.replica !== replica) return;
     if (keepsFiles) {
       this.#close(replica);
       return;
     }
-    this.#vacateSlot(home);
+    this.#releaseTableFiles(home);
     const isUnused = (): boolean => home.number === number;
     const remove = async (): Promise<void> => {
       await home.files?.remove(isUnused);
-      if (isUnused()) this.#tableSlots.delete(tableId);
+      if (isUnused()) this.#fileOwnershipByTable.delete(tableId);
     };
     this.holds.afterRunning(() => void remove());
   }

@@ -6,14 +6,14 @@
 import { assert, type TableId, Task, type Ts, type ValueOrPromise } from '../../../base/index.ts';
 import { type Batch, sqlErrors } from '../../../engine/index.ts';
 import type { PlanCompiler } from '../../execution/executor/compile-plan.ts';
-import type { HostedReplicas, HostedStatement, NodeCalls } from '../../offload/helper.ts';
-import type { RowsSink, RowsWindow } from '../../offload/rows-window.ts';
-import type { QueryPart } from '../../offload/task.ts';
+import type { NodeCalls, WorkerColumnarReplicas, WorkerStatementContext } from '../../offload/helper.ts';
+import type { FlowControlWindow, RowsSink } from '../../offload/rows-window.ts';
+import type { QueryFragmentSpec } from '../../offload/task.ts';
 import type { PreparedPlan } from '../../planning/binder/prepare-query.ts';
 import type { StatementRun } from '../../session/state/statement-run.ts';
 import { distribute } from '../nodes/distribute.ts';
 import { compileExchange } from '../nodes/exchange.ts';
-import { PartRows } from '../nodes/part-rows.ts';
+import { FragmentRowSender } from '../nodes/part-rows.ts';
 import { typesOf } from '../plan-properties.ts';
 import type { ReplicaView } from '../storage/table-view.ts';
 import { ParallelQuery } from '../threads/parallel-query.ts';
@@ -21,26 +21,27 @@ import { ThreadPool, type ThreadPoolOptions } from '../threads/thread-pool.ts';
 import { searchIndex } from '../vector-search/index-search.ts';
 import { compileProbe } from '../vector-search/probe-operator.ts';
 import { decodeSearch, encodeCandidates } from '../vector-search/search-messages.ts';
-import { columnarCompiler, type LoopSizes } from './plan-compiler.ts';
+import { columnarCompiler, type ExecutionBatchSizes } from './plan-compiler.ts';
 import { ReplicaSet, type ReplicaSetOptions, type StorageSizes } from './replica-set.ts';
-import { scannedTables } from './scanned-tables.ts';
+import { scanViewLookupAt } from './scanned-tables.ts';
 
-export interface BatchSizes extends StorageSizes, LoopSizes {}
+export interface BatchSizes extends StorageSizes, ExecutionBatchSizes {}
 
-export interface Threading extends Pick<ThreadPoolOptions, 'env' | 'startThread' | 'limit' | 'temporaryDirectory'> {
+export interface ThreadingOptions
+  extends Pick<ThreadPoolOptions, 'env' | 'startThread' | 'limit' | 'temporaryDirectory'> {
   /** For tests: uses threads wherever that is possible, and waits for them to start. */
   readonly isEager?: boolean | undefined;
 }
 
 export interface ReplicaStoreOptions extends BatchSizes, ReplicaSetOptions {
   /** If absent, every query uses one thread. */
-  readonly threading?: Threading | undefined;
+  readonly threading?: ThreadingOptions | undefined;
 }
 
-export class ReplicaStore implements HostedReplicas {
+export class ReplicaStore implements WorkerColumnarReplicas {
   readonly replicas: ReplicaSet;
   readonly #options: ReplicaStoreOptions;
-  readonly #sizes: LoopSizes;
+  readonly #sizes: ExecutionBatchSizes;
   readonly #pool: ThreadPool | undefined;
 
   constructor(options: ReplicaStoreOptions) {
@@ -70,12 +71,12 @@ export class ReplicaStore implements HostedReplicas {
 
   partRows(
     { plan }: PreparedPlan,
-    part: QueryPart,
+    part: QueryFragmentSpec,
     nodes: number,
-    window: RowsWindow,
+    window: FlowControlWindow,
     run: StatementRun,
   ): RowsSink<Batch> {
-    return new PartRows(typesOf(plan), window, part, { evaluation: run.evaluation, nodes });
+    return new FragmentRowSender(typesOf(plan), window, part, { evaluation: run.evaluation, nodes });
   }
 
   /** Returns undefined if no replica of the table can serve this timestamp. */
@@ -86,7 +87,7 @@ export class ReplicaStore implements HostedReplicas {
   async search(
     { plan }: PreparedPlan,
     request: Buffer,
-    { env, memory, isInterrupted }: Omit<HostedStatement, 'task'>,
+    { env, memory, isInterrupted }: Omit<WorkerStatementContext, 'task'>,
   ): Promise<Buffer> {
     assert(plan.kind === 'scan' && plan.probe !== undefined, 'the plan of a search probes a vector index');
     const given = decodeSearch(request);
@@ -102,7 +103,7 @@ export class ReplicaStore implements HostedReplicas {
     return encodeCandidates(found);
   }
 
-  compilerAt(ts: Ts, statement: HostedStatement, nodes?: NodeCalls): PlanCompiler {
+  compilerAt(ts: Ts, statement: WorkerStatementContext, nodes?: NodeCalls): PlanCompiler {
     const { shard, threading } = this.#options;
     const [sizes, pool] = [this.#sizes, this.#pool];
     const views = new Map<TableId, ReplicaView | undefined>();
@@ -110,7 +111,7 @@ export class ReplicaStore implements HostedReplicas {
       if (!views.has(id)) views.set(id, this.view(id, ts));
       return views.get(id);
     };
-    const viewOf = scannedTables(viewAt, ts);
+    const viewOf = scanViewLookupAt(viewAt, ts);
     const isEager = threading?.isEager === true;
     const parallelism = pool && new ParallelQuery({ pool, statement, sizes, isEager, viewAt, viewOf });
     const compiler = columnarCompiler({

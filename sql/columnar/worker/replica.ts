@@ -5,16 +5,16 @@ import type { Datum, TableInfo } from '../../../engine/index.ts';
 import { pack, unpack } from '../../offload/packing.ts';
 import { ColumnTable } from '../storage/column-table.ts';
 import type { SavedTable, TableStorage } from '../storage/saved-table.ts';
-import { type PartCache, sharedMemory } from '../storage/segments/part-cache.ts';
+import { type DecodedChunkCache, sharedMemory } from '../storage/segments/part-cache.ts';
 import type { ValueCodec } from '../storage/segments/part-codec.ts';
 import type { SegmentFile } from '../storage/segments/segment-file.ts';
 import { filesIn } from './manifest.ts';
-import type { QueryHolds } from './query-holds.ts';
+import type { DeferredFileDeletions } from './query-holds.ts';
 import type { ReplicaFiles } from './replica-files.ts';
 import type { ReplicaMemory } from './replica-memory.ts';
 
 /** How soon a write that has failed is tried again. */
-const RETRY_MS = 1000;
+const WRITE_RETRY_MS = 1000;
 
 export const VALUE_CODEC: ValueCodec = { pack: (values) => pack(values), unpack: (bytes) => unpack<Datum[]>(bytes) };
 
@@ -23,7 +23,7 @@ export interface ReplicaContext {
   readonly clock: Clock;
   readonly disk: Disk;
   readonly memory: ReplicaMemory;
-  readonly holds: QueryHolds;
+  readonly holds: DeferredFileDeletions;
   readonly blockRows: number;
   /** How often a changing replica is saved. */
   readonly saveMs: number;
@@ -36,7 +36,7 @@ export class Replica implements TableStorage {
   /** Undefined if the segments are kept in memory. */
   readonly files: ReplicaFiles | undefined;
   readonly disk: Disk;
-  readonly cache: PartCache;
+  readonly cache: DecodedChunkCache;
   readonly values = VALUE_CODEC;
   readonly blockRows: number;
   readonly partBytes: number;
@@ -74,12 +74,12 @@ export class Replica implements TableStorage {
       this.table = new ColumnTable(info, start, this);
       return;
     }
-    for (const file of filesIn(start)) this.#count(file);
+    for (const file of filesIn(start)) this.#trackSegmentFile(file);
     this.table = ColumnTable.restore(start, this);
     this.table.define(info);
   }
 
-  #count(file: SegmentFile): void {
+  #trackSegmentFile(file: SegmentFile): void {
     this.#segmentFiles.add(file);
     this.fileBytes += file.size;
   }
@@ -89,7 +89,7 @@ export class Replica implements TableStorage {
   }
 
   keep(file: SegmentFile): void {
-    this.#count(file);
+    this.#trackSegmentFile(file);
     if (this.files !== undefined) {
       this.files.keep(file);
       return;
@@ -119,7 +119,7 @@ export class Replica implements TableStorage {
     const { clock } = this.#context;
     if (files === undefined || this.#isSaving || clock.monotonicMs() < this.#nextWriteMs) return;
     if (!files.isDurable) {
-      this.#nextWriteMs = clock.monotonicMs() + RETRY_MS;
+      this.#nextWriteMs = clock.monotonicMs() + WRITE_RETRY_MS;
       files.flush();
       return;
     }
@@ -128,7 +128,7 @@ export class Replica implements TableStorage {
     this.#isSaving = true;
     void files.save(saved).then((isSaved) => {
       this.#isSaving = false;
-      this.#nextWriteMs = clock.monotonicMs() + (isSaved ? this.#context.saveMs : RETRY_MS);
+      this.#nextWriteMs = clock.monotonicMs() + (isSaved ? this.#context.saveMs : WRITE_RETRY_MS);
       if (isSaved) this.#savedTs = saved.resolvedTs;
     });
   }

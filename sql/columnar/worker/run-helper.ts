@@ -5,27 +5,27 @@
 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { connectToParent, memoryShares, realEnv, startThread, threadStart } from '../../../base/index.ts';
-import { Helper } from '../../offload/helper.ts';
+import { connectToParent, memoryShares, parentThreadLink, realEnv, startThread } from '../../../base/index.ts';
+import { QueryWorker } from '../../offload/helper.ts';
 import { IN_MEMORY } from '../replica-frames.ts';
 import { parseShard } from '../shard.ts';
 import { runQueryThread } from '../threads/query-thread.ts';
 import { defaultThreads } from '../threads/thread-pool.ts';
-import { type BatchSizes, ReplicaStore, type Threading } from './replica-store.ts';
+import { type BatchSizes, ReplicaStore, type ThreadingOptions } from './replica-store.ts';
 
 const MEGABYTE = 1 << 20;
 /** The only argument of a query thread, which runs the same script as its helper. */
 const QUERY_THREAD = 'query-thread';
 
 /** The settings of tests. */
-export interface HelperTuning extends BatchSizes {
+export interface WorkerTestSettings extends BatchSizes {
   /** The number of threads that every query uses wherever it can, however small its tables are. */
   readonly eagerThreads?: number;
 }
 
 /** Called once, by a process or thread that a server started, and by the query threads that those start. */
-export function runHelper({ eagerThreads, ...sizes }: HelperTuning = {}): void {
-  const start = threadStart();
+export function runHelper({ eagerThreads, ...sizes }: WorkerTestSettings = {}): void {
+  const start = parentThreadLink();
   if (start !== undefined && process.argv[2] === QUERY_THREAD) {
     runQueryThread(realEnv, start);
     return;
@@ -38,11 +38,11 @@ export function runHelper({ eagerThreads, ...sizes }: HelperTuning = {}): void {
     process.argv;
   const { processors, heapLimitBytes } = realEnv.host;
   const limit = eagerThreads ?? (Number(wanted) || defaultThreads(processors));
-  const threading: Threading = {
+  const threading: ThreadingOptions = {
     ...{ env: realEnv, limit, temporaryDirectory, isEager: eagerThreads !== undefined },
     startThread: (settings) => startThread(script, Math.floor(heapLimitBytes / MEGABYTE), settings, [QUERY_THREAD]),
   };
-  new Helper({
+  new QueryWorker({
     env: realEnv,
     connection,
     isInterrupted,

@@ -2,22 +2,22 @@
 
 import type { TableId, Ts } from '../../../base/index.ts';
 import { type EvaluationContext, storedIds } from '../../../engine/index.ts';
-import { compilePartitions, type PartitionChoice } from '../../execution/executor/partition-pruning.ts';
+import { compilePartitions, type PartitionPruner } from '../../execution/executor/partition-pruning.ts';
 import { ColumnsUnavailable } from '../../offload/failure.ts';
 import type { PhysicalScan } from '../../planning/plan/physical-plan.ts';
 import type { TableView } from '../storage/table-view.ts';
-import { joinedView } from './joined-view.ts';
+import { combinePartitionViews } from './joined-view.ts';
 
 /**
  * Returns the rows of a scan. Without `evaluation`, which has the values of parameters and outer rows, partitions are
  * selected only by name. Throws ColumnsUnavailable.
  */
-export type ViewOf = (scan: PhysicalScan, evaluation?: EvaluationContext) => TableView;
+export type ScanViewLookup = (scan: PhysicalScan, evaluation?: EvaluationContext) => TableView;
 
 /** `viewAt` returns undefined if the physical table has no replica that can serve `ts`. */
-export function scannedTables(viewAt: (id: TableId) => TableView | undefined, ts: Ts): ViewOf {
+export function scanViewLookupAt(viewAt: (id: TableId) => TableView | undefined, ts: Ts): ScanViewLookup {
   const views = new Map<TableId, TableView>();
-  const choices = new Map<PhysicalScan, PartitionChoice>();
+  const choices = new Map<PhysicalScan, PartitionPruner>();
   return (scan, evaluation) => {
     const { table, partitions } = scan;
     const physical = (id: TableId): TableView => {
@@ -42,6 +42,6 @@ export function scannedTables(viewAt: (id: TableId) => TableView | undefined, ts
       choices.set(scan, choice);
       chosen = choice(evaluation);
     }
-    return joinedView((chosen?.map((at) => ids[at] as TableId) ?? ids).map(physical));
+    return combinePartitionViews((chosen?.map((at) => ids[at] as TableId) ?? ids).map(physical));
   };
 }

@@ -22,20 +22,20 @@ import { checkedCollation } from '../../planning/binder/column-type.ts';
 import { checkReplicaCount, withColumnarReplicas } from '../../schema/catalog/columnar-replicas.ts';
 import { type BuiltColumn, buildColumn, checkName, defaultValue, forbidsLiteralDefault } from './column-definition.ts';
 import { checkNoDependents, columnsOfText } from './column-dependents.ts';
-import { byName, ConstraintNames } from './constraint-names.ts';
+import { ConstraintNames, sortedByName } from './constraint-names.ts';
 import { charsetCollation, columnCollation, type DdlContext } from './ddl-context.ts';
 import {
   buildForeignKey,
   type ForeignKeyRequest,
   foreignKeyRequest,
   impliedIndex,
-  withoutRedundant,
+  withoutRedundantIndexes,
 } from './foreign-key.ts';
-import { expressionColumn, refreshedExpression } from './functional-index.ts';
+import { expressionColumn, refreshHiddenColumnType } from './functional-index.ts';
 import { buildIndex, checkKeyColumn, type IndexedTable, type IndexRequest } from './index-definition.ts';
 import { optionsWithPolicy, partitionWithPolicy } from './placement-options.ts';
 import { sameStoredFormat } from './stored-form.ts';
-import { asKeyColumn, buildCheck, type CheckRequest, columnChecks, columnIndexes } from './table-definition.ts';
+import { asKeyColumn, buildCheck, type CheckConstraintSpec, columnChecks, columnIndexes } from './table-definition.ts';
 import type { DraftIndex, TableDraft } from './table-draft.ts';
 import { readOptions } from './table-options.ts';
 
@@ -69,18 +69,18 @@ export function applyActions(
       draft.move(action.column.name.name, action.position);
     }
   }
-  checkDependents(draft);
+  checkColumnDependents(draft);
   draft.settleIndexParts();
   draft.columns = draft.columns.map((column) =>
-    column.isIndexExpression === true ? refreshedExpression(context, column, draft.columns) : column,
+    column.isIndexExpression === true ? refreshHiddenColumnType(context, column, draft.columns) : column,
   );
   changeIndexes(draft, actions);
-  for (const action of actions) setEnforcement(draft, action);
+  for (const action of actions) setCheckEnforcement(draft, action);
   addKeys(context, database, draft, actions, built);
 }
 
 /** Records an action that has no effect because of IF EXISTS or IF NOT EXISTS. */
-function skip(draft: TableDraft, action: ddl.AlterTableAction): undefined {
+function recordSkippedAction(draft: TableDraft, action: ddl.AlterTableAction): undefined {
   draft.skipped.add(action);
   return undefined;
 }
@@ -132,7 +132,7 @@ function applyOption(context: DdlContext, draft: TableDraft, action: ddl.AlterTa
 function addColumn(context: DdlContext, draft: TableDraft, action: ActionOf<'add-column'>): BuiltColumn | undefined {
   const name = action.column.name.name;
   if (draft.find(name) !== undefined) {
-    if (action.ifNotExists) return skip(draft, action);
+    if (action.ifNotExists) return recordSkippedAction(draft, action);
     throw sqlErrors.dupFieldName(name);
   }
   const place = { id: draft.nextColumnId++, offset: draft.columns.length };
@@ -145,10 +145,10 @@ function dropColumn(draft: TableDraft, action: ActionOf<'drop-column'>): void {
   const column = draft.findOriginal(action.name.name);
   if (column === undefined) {
     if (!action.ifExists) throw sqlErrors.cantDropFieldOrKey(action.name.name);
-    skip(draft, action);
+    recordSkippedAction(draft, action);
     return;
   }
-  for (const key of byName(draft.foreignKeys)) {
+  for (const key of sortedByName(draft.foreignKeys)) {
     if (key.columns.some((name) => name.toLowerCase() === column.name.toLowerCase())) {
       throw sqlErrors.fkColumnCannotDrop(column.name, key.name);
     }
@@ -208,7 +208,7 @@ function redefineColumn(
   from: string,
   action: ActionOf<'modify-column' | 'change-column'>,
 ): BuiltColumn | undefined {
-  if (action.ifExists && draft.findOriginal(from) === undefined) return skip(draft, action);
+  if (action.ifExists && draft.findOriginal(from) === undefined) return recordSkippedAction(draft, action);
   const old = draft.original(from);
   const place = { id: old.id, offset: old.offset };
   const built = buildColumn(context, action.column, { collation: tableCollation(draft) }, place);
@@ -231,7 +231,7 @@ function redefineColumn(
 /**
  * Verifies that nothing depends on a dropped or renamed column. A CHECK on only a dropped column is dropped with it.
  */
-function checkDependents(draft: TableDraft): void {
+function checkColumnDependents(draft: TableDraft): void {
   const { columns } = draft.before;
   const remaining = { ...draft.before, checks: draft.checks, columns: columns.filter(({ id }) => draft.has(id)) };
   for (const column of columns) {
@@ -256,14 +256,14 @@ function convertCharset(context: DdlContext, draft: TableDraft, action: ActionOf
     const charset = findCharset(collation.charset) ?? type.charset;
     const own = columnCollation(context, collation);
     const isWider = charset.maxBytes > type.charset.maxBytes;
-    const roomy = isWider ? LARGER_TEXTS[type.name]?.(own) : undefined;
+    const roomy = isWider ? NEXT_LARGER_TEXT_TYPE[type.name]?.(own) : undefined;
     const size = roomy === undefined ? {} : { name: roomy.name, length: roomy.length };
     return { ...column, type: { ...type, ...size, collation: own, charset } };
   });
 }
 
 /** The next larger TEXT type, used when the new character set needs more bytes per character. */
-const LARGER_TEXTS: Readonly<Record<string, (collation: Collation) => FieldType>> = {
+const NEXT_LARGER_TEXT_TYPE: Readonly<Record<string, (collation: Collation) => FieldType>> = {
   tinytext: fieldTypes.text,
   text: fieldTypes.mediumtext,
   mediumtext: fieldTypes.longtext,
@@ -274,14 +274,14 @@ const LARGER_TEXTS: Readonly<Record<string, (collation: Collation) => FieldType>
 function dropConstraints(draft: TableDraft, action: ddl.AlterTableAction): void {
   switch (action.kind) {
     case 'drop-index':
-      if (action.ifExists && draft.findIndex(action.name.name) === undefined) skip(draft, action);
+      if (action.ifExists && draft.findIndex(action.name.name) === undefined) recordSkippedAction(draft, action);
       else dropIndex(draft, action.name.name);
       return;
     case 'drop-primary-key':
       dropIndex(draft, 'PRIMARY');
       return;
     case 'drop-foreign-key':
-      if (action.ifExists && !draft.foreignKeys.some(isNamed(action.name.name))) skip(draft, action);
+      if (action.ifExists && !draft.foreignKeys.some(isNamed(action.name.name))) recordSkippedAction(draft, action);
       else dropForeignKey(draft, action.name.name);
       return;
     case 'drop-constraint':
@@ -353,7 +353,7 @@ function changeIndexes(draft: TableDraft, actions: readonly ddl.AlterTableAction
   }
 }
 
-function setEnforcement(draft: TableDraft, action: ddl.AlterTableAction): void {
+function setCheckEnforcement(draft: TableDraft, action: ddl.AlterTableAction): void {
   if (action.kind !== 'set-constraint-enforcement') return;
   const { name, enforced } = action;
   if (!draft.checks.some(isNamed(name.name))) throw sqlErrors.checkConstraintNotFound(name.name);
@@ -372,7 +372,7 @@ function addKeys(
 ): void {
   const indexes: IndexRequest[] = [];
   const foreignKeys: ForeignKeyRequest[] = [];
-  const checks: CheckRequest[] = [];
+  const checks: CheckConstraintSpec[] = [];
   for (const action of actions) {
     const column = built.get(action);
     if (column !== undefined) {
@@ -390,7 +390,7 @@ function addKeys(
     } else {
       const name = constraint.name?.name;
       const isThere = constraint.ifNotExists && name !== undefined && draft.findIndex(name) !== undefined;
-      if (isThere) skip(draft, action);
+      if (isThere) recordSkippedAction(draft, action);
       else indexes.push({ ...constraint, name });
     }
   }
@@ -399,7 +399,7 @@ function addKeys(
   const keyNames = ConstraintNames.forForeignKeys(name, draft.before.foreignKeys);
   for (const check of checks) draft.checks.push(buildCheck(context, check, draft.numbered(), name, checkNames));
   for (const key of foreignKeys) draft.foreignKeys.push(buildForeignKey(key, database, keyNames));
-  for (const request of withoutRedundant(indexes)) addIndex(context, draft, request);
+  for (const request of withoutRedundantIndexes(indexes)) addIndex(context, draft, request);
   draft.dropRedundantIndexes();
 }
 

@@ -21,47 +21,47 @@ import { rowBinder } from '../../planning/binder/table-expression.ts';
 import { NO_JOB, type SchemaEdit, TableIsChanging } from '../../schema/catalog/catalog.ts';
 import type { DdlJob } from '../../schema/catalog/ddl-job.ts';
 import { encodeCounter } from '../../schema/catalog/id-allocator.ts';
-import { explainLostJob } from '../../schema/catalog/job-recorder.ts';
-import { refuseMerged } from '../../schema/catalog/merged-tables.ts';
+import { rethrowMappingJobLost } from '../../schema/catalog/job-recorder.ts';
+import { rejectMergeTable } from '../../schema/catalog/merged-tables.ts';
 import { isSameTable } from '../../schema/catalog/meta-json.ts';
 import { autoIncrementKey, rowIdKey, tableKey } from '../../schema/catalog/meta-keys.ts';
-import { beginCopy, endCopy } from '../../schema/catalog/unfinished-changes.ts';
-import { promotedKey } from '../../schema/table/promoted-key.ts';
+import { beginTableCopy, endTableCopy } from '../../schema/catalog/unfinished-changes.ts';
+import { implicitPrimaryKey } from '../../schema/table/promoted-key.ts';
 import { type RowValue, tableRules } from '../../schema/table/table-rules.ts';
 import { hasExpressionDefault } from '../dml/assigned-value.ts';
 import { applyActions } from './alter-actions.ts';
 import { restartAutoIncrement } from './auto-increment.ts';
-import { addEntries, backfillIndexes, copyInOrder, copyTable } from './backfill.ts';
+import { backfillIndexes, backfillInOneTransaction, copyRowsInKeyOrder, copyTable } from './backfill.ts';
 import { checkRenamedForeignKeyColumns } from './compatibility/foreign-key-columns.ts';
 import { actionsAfterGeneratedKey } from './compatibility/generated-key.ts';
 import { withInstantChange } from './compatibility/instant-columns.ts';
 import { type AlteredTable, logAlteredTable, logPartitionChange } from './compatibility/logged-table.ts';
-import { followsMysqlCopy, isCopyInMysql, withMysqlDefaults } from './compatibility/mysql-copies.ts';
+import { isCopyInMysql, mustCopyLikeMysql, withMysqlDefaults } from './compatibility/mysql-copies.ts';
 import { checkGeneratedFromZeroDates, inspectRows, zeroDateError } from './compatibility/row-differences.ts';
 import { checkPartitionsMatchSource, isFromMysql } from './compatibility/source-values.ts';
-import { addedColumns, checkAlgorithm, checkedForReplicas } from './compatibility/table-checks.ts';
+import { addedColumns, checkAlgorithm, validateForMysqlReplicas } from './compatibility/table-checks.ts';
 import { changeSchema, type DdlContext, databaseFor, qualify } from './ddl-context.ts';
 import { checkExistingRows } from './existing-rows.ts';
 import { warnOfDuplicateIndexes, withSpatialEntries } from './index-definition.ts';
 import { onlineChange } from './online-change.ts';
 import { shadowTable } from './online-copy.ts';
 import { addedIndexes, dropIndexes, mayDropOnline, requireUnchanged, SMALL_ROWS } from './online-index.ts';
-import { errorOf, OnlineJob, tableBefore } from './online-job.ts';
+import { errorOf, OnlineJob, tableBeforeJob } from './online-job.ts';
 import { checkPartitionedChange, checkPartitionedReplica, withPartitioning } from './partitions/alter-partitioning.ts';
 import { exchangePartition } from './partitions/exchange-partition.ts';
 import { isPartitionAction, managePartitions } from './partitions/manage-partitions.ts';
-import { checkOwnIndexes, checkReferences, updateReferencing } from './reference-check.ts';
-import { rowMapping, strictInsert } from './row-mapping.ts';
+import { checkForeignKeyIndexesKept, checkReferences, updateReferencing } from './reference-check.ts';
+import { asInsertEvaluation, rowMapping } from './row-mapping.ts';
 import { clusteredOrder, type OrderColumn, requestedOrder, sortedKeys } from './row-order.ts';
-import { hasFewerRows } from './scan-rows.ts';
+import { hasFewerRowsThan } from './scan-rows.ts';
 import { withAlteredSharding } from './sharding.ts';
-import { needsCopy } from './stored-form.ts';
+import { needsTableCopy } from './stored-form.ts';
 import {
   checkAutoIncrement,
   checkColumnExpressions,
   checkColumns,
-  checkPromotedKey,
-  checkRequiredKey,
+  checkImplicitPrimaryKeyVisible,
+  checkRequiredPrimaryKey,
 } from './table-definition.ts';
 import { TableDraft } from './table-draft.ts';
 import { checkNewName, forgetAllocators, renameTables } from './table-statements.ts';
@@ -78,7 +78,7 @@ export async function alterTable(context: DdlContext, node: ddl.AlterTable): Pro
   if (resumed === undefined && (await unfinished.hasLeftovers(current.id))) {
     await withoutWriters(() => unfinished.settle(current.id));
   }
-  const before = resumed === undefined ? currentTable(context, database, name) : tableBefore(resumed);
+  const before = resumed === undefined ? currentTable(context, database, name) : tableBeforeJob(resumed);
   if (node.actions.some(affectsPartitions)) {
     await changePartitions(context, database, before, node.actions);
     return 0;
@@ -95,14 +95,14 @@ export async function alterTable(context: DdlContext, node: ddl.AlterTable): Pro
   const partitioned = await withPartitioning(context, expiring, node.actions);
   const sharded = await withAlteredSharding(context, before, partitioned, node.actions);
   const defaulted = isFromMysql(context) ? withMysqlDefaults(context, before, sharded) : sharded;
-  const drafted = withInstantChange(before, withOriginDefaults(context, before, defaulted));
-  await checkAltered(context, node, before, drafted);
+  const drafted = withInstantChange(before, withDefaultsForExistingRows(context, before, defaulted));
+  await validateAlteredTable(context, node, before, drafted);
   if (resumed === undefined && !isReplicated) {
     checkAlgorithm(node, before, drafted);
     checkRenamedForeignKeyColumns(context, database, before, drafted);
     await checkGeneratedFromZeroDates(context, before, drafted);
   }
-  const checked = checkedForReplicas(context, database, drafted, before);
+  const checked = validateForMysqlReplicas(context, database, drafted, before);
   const enablesKeys = node.actions.length === 1 && node.actions[0]?.kind === 'enable-keys';
   const after = enablesKeys && hasSpatialEntries ? withSpatialEntries(checked) : checked;
   const rename = node.actions.findLast((action) => action.kind === 'rename-table');
@@ -111,8 +111,8 @@ export async function alterTable(context: DdlContext, node: ddl.AlterTable): Pro
   if (target !== undefined) checkNewName(context, before, target);
   const place = { database, name };
   const skipped = new Set(node.actions.flatMap((action, i) => (draft.skipped.has(action) ? [i] : [])));
-  const applying = { ...context, copiesAsMysql: followsMysqlCopy(context, node, before, after) };
-  const log: LogChange = (rows) =>
+  const applying = { ...context, copiesAsMysql: mustCopyLikeMysql(context, node, before, after) };
+  const log: BinlogStatementUpdater = (rows) =>
     logAlteredTable(applying, {
       place,
       target: target ?? place,
@@ -125,7 +125,7 @@ export async function alterTable(context: DdlContext, node: ddl.AlterTable): Pro
   log();
   if (resumed?.logged !== undefined) context.job?.logAs(resumed.logged);
   const order = resumed === undefined ? requestedOrder(context, node, before, after) : undefined;
-  const rows = await apply(applying, database, before, after, log, order).catch(explainLostJob);
+  const rows = await applyTableChange(applying, database, before, after, log, order).catch(rethrowMappingJobLost);
   warnOfDuplicateIndexes(context, database, after, before.indexes);
   if (context.catalog.ids.isOrdered(before) !== context.catalog.ids.isOrdered(after)) forgetAllocators(context, before);
   const options = node.actions.flatMap((action) => (action.kind === 'options' ? action.options : []));
@@ -136,7 +136,7 @@ export async function alterTable(context: DdlContext, node: ddl.AlterTable): Pro
   return rows;
 }
 
-async function checkAltered(
+async function validateAlteredTable(
   context: DdlContext,
   node: ddl.AlterTable,
   before: TableInfo,
@@ -145,11 +145,11 @@ async function checkAltered(
   if (after.columns.length === 0) throw sqlErrors.cantRemoveAllFields();
   checkColumns(after.columns);
   checkAutoIncrement(after);
-  checkPromotedKey(after);
+  checkImplicitPrimaryKeyVisible(after);
   checkVectorIndexes(after);
-  if (node.actions.some(({ kind }) => kind !== 'rename-table')) checkRequiredKey(context, after);
+  if (node.actions.some(({ kind }) => kind !== 'rename-table')) checkRequiredPrimaryKey(context, after);
   checkColumnExpressions(context, after, before);
-  checkOwnIndexes(before, after);
+  checkForeignKeyIndexesKept(before, after);
   checkPartitionedChange(before, after);
   await checkPartitionedReplica(context, before, after);
   await checkZeroDates(context, before, after);
@@ -157,7 +157,7 @@ async function checkAltered(
 }
 
 /** Updates the form in which the statement is written to the binlog. */
-type LogChange = (rows?: AlteredTable['rows']) => void;
+type BinlogStatementUpdater = (rows?: AlteredTable['rows']) => void;
 
 function affectsPartitions(action: ddl.AlterTableAction): boolean {
   return isPartitionAction(action) || action.kind === 'exchange-partition';
@@ -207,12 +207,12 @@ function resumedJob(
 }
 
 /** Applies the change online where that is worthwhile, and otherwise while writers are blocked. */
-async function apply(
+async function applyTableChange(
   context: DdlContext,
   database: string,
   before: TableInfo,
   after: TableInfo,
-  log: LogChange,
+  log: BinlogStatementUpdater,
   order: readonly OrderColumn[] | undefined,
 ): Promise<number> {
   const replace = (schema: SchemaEdit, from: TableInfo, to: TableInfo): void =>
@@ -233,7 +233,7 @@ async function apply(
     const current = currentTable(context, database, before.name);
     if (!isSameTable(current, before)) throw new TableIsChanging(NO_JOB);
     if ((context.job?.logged?.statements.length ?? 0) > 0) log(await inspectRows(context, before));
-    if (mustCopy || needsCopy(before, after)) return copyAltered(context, database, before, after, log, order);
+    if (mustCopy || needsTableCopy(before, after)) return alterByCopy(context, database, before, after, log, order);
     return alterInPlace(context, database, before, after);
   });
 }
@@ -248,7 +248,7 @@ async function checkZeroDates(context: DdlContext, before: TableInfo, after: Tab
     ({ originDefault, name }) =>
       originDefault instanceof DateTime && originDefault.isZero && before.columns.every((old) => old.name !== name),
   );
-  if (column === undefined || (await hasFewerRows(context, before, 1))) return;
+  if (column === undefined || (await hasFewerRowsThan(context, before, 1))) return;
   throw zeroDateError(column, DateTime.zero, 1);
 }
 
@@ -258,7 +258,7 @@ async function checkNewGeometries(context: DdlContext, before: TableInfo, after:
     ({ type, generated, default: given }) =>
       type.geometry !== undefined && !type.nullable && generated === undefined && given.kind === 'none',
   );
-  if (lacksValue && context.statement.replicatedStep === undefined && !(await hasFewerRows(context, before, 1)))
+  if (lacksValue && context.statement.replicatedStep === undefined && !(await hasFewerRowsThan(context, before, 1)))
     throw sqlErrors.invalidUseOfNull();
 }
 
@@ -270,7 +270,7 @@ function currentTable(context: DdlContext, database: string, name: string): Tabl
     throw sqlErrors.noSuchTable(database, name);
   }
   if (table.view !== undefined) throw sqlErrors.wrongObject(database, name, 'BASE TABLE');
-  refuseMerged(table);
+  rejectMergeTable(table);
   return table;
 }
 
@@ -329,11 +329,11 @@ async function addIndexes(
   added: readonly IndexInfo[],
 ): Promise<void> {
   // A small table is indexed in the same transaction as the schema change.
-  if (await hasFewerRows(context, before, SMALL_ROWS)) {
+  if (await hasFewerRowsThan(context, before, SMALL_ROWS)) {
     return changeSchema(context, async (schema) => {
       requireUnchanged(schema, before);
       replaceTable(context, schema, database, before, after);
-      await addEntries(schema.transaction, after, added, context.statement.evaluation.timeZone);
+      await backfillInOneTransaction(schema.transaction, after, added, context.statement.evaluation.timeZone);
     });
   }
   const ids = new Set(added.map((index) => index.id));
@@ -365,20 +365,20 @@ async function addIndexes(
 
 /* ------------------------------------------------------------------ copy */
 
-async function copyAltered(
+async function alterByCopy(
   context: DdlContext,
   database: string,
   before: TableInfo,
   draft: TableInfo,
-  log: LogChange,
+  log: BinlogStatementUpdater,
   order: readonly OrderColumn[] | undefined,
 ): Promise<number> {
   const { storage } = context.catalog;
   const copyIds: number[] = [];
   const after = await changeSchema(context, (schema) =>
-    shadowTable(before, draft, () => beginCopy(schema, before.id, copyIds)),
+    shadowTable(before, draft, () => beginTableCopy(schema, before.id, copyIds)),
   );
-  const evaluation = strictInsert(context.statement.evaluation);
+  const evaluation = asInsertEvaluation(context.statement.evaluation);
   let mayBeSwapped = false;
   try {
     const mapping = rowMapping(context, before, after, evaluation);
@@ -387,9 +387,9 @@ async function copyAltered(
     const keys = sorted && sortedKeys(storage.snapshot(await storage.currentTs()), before, sorted, evaluation);
     const rows = await (keys === undefined
       ? copyTable(context.catalog, before, after, mapping.map, timeZone, {
-          rows: mapping.numbering.column && promotedKey(before),
+          rows: mapping.numbering.column && implicitPrimaryKey(before),
         })
-      : copyInOrder(storage, before, after, mapping.map, timeZone, keys));
+      : copyRowsInKeyOrder(storage, before, after, mapping.map, timeZone, keys));
     if (mapping.numbering.hasGenerated) log('numbered');
 
     // The mapping has evaluated the checks, so only new foreign keys remain.
@@ -397,7 +397,7 @@ async function copyAltered(
     await changeSchema(context, async (schema) => {
       requireUnchanged(schema, before);
       replaceTable(context, schema, database, before, after);
-      endCopy(schema, ...copyIds);
+      endTableCopy(schema, ...copyIds);
       mayBeSwapped = true;
       const handedOut = (await context.catalog.ids.peek(autoIncrementKey(before.databaseId, before.id))) - 1n;
       const used = mapping.numbering.last > handedOut ? mapping.numbering.last : handedOut;
@@ -428,18 +428,18 @@ async function bumpRowIds(context: DdlContext, before: TableInfo, after: TableIn
  * Sets the origin default of new columns: the value that existing rows show, evaluated now. A TIMESTAMP is kept in UTC,
  * like stored values.
  */
-function withOriginDefaults(context: DdlContext, before: TableInfo, after: TableInfo): TableInfo {
+function withDefaultsForExistingRows(context: DdlContext, before: TableInfo, after: TableInfo): TableInfo {
   const old = new Set(before.columns.map((column) => column.id));
   if (after.columns.every((column) => old.has(column.id))) return after;
-  const evaluation = strictInsert(context.statement.evaluation);
+  const evaluation = asInsertEvaluation(context.statement.evaluation);
   const columns = after.columns.map((column): ColumnInfo => {
     if (old.has(column.id) || column.generated !== undefined || hasExpressionDefault(column)) return column;
-    return { ...column, originDefault: originDefault(context, after, column, evaluation) ?? undefined };
+    return { ...column, originDefault: defaultForExistingRows(context, after, column, evaluation) ?? undefined };
   });
   return { ...after, columns };
 }
 
-function originDefault(
+function defaultForExistingRows(
   context: DdlContext,
   table: TableInfo,
   column: ColumnInfo,

@@ -1,7 +1,7 @@
 /** AUTO_INCREMENT handling in ALTER TABLE: numbering existing rows, and resetting the counter. */
 
 import type { ColumnInfo, Datum, TableInfo } from '../../../engine/index.ts';
-import { encodeCounter, wholeId } from '../../schema/catalog/id-allocator.ts';
+import { encodeCounter, idAsBigInt } from '../../schema/catalog/id-allocator.ts';
 import { autoIncrementKey } from '../../schema/catalog/meta-keys.ts';
 import { changeSchema, type DdlContext } from './ddl-context.ts';
 import { scanRows } from './scan-rows.ts';
@@ -10,43 +10,43 @@ import { scanRows } from './scan-rows.ts';
 export class RowNumbering {
   /** Undefined if the table has no new AUTO_INCREMENT column. */
   readonly column: ColumnInfo | undefined;
-  readonly #keepsZero: boolean;
+  readonly #noAutoValueOnZero: boolean;
   /** Whether any row has got a new number. */
   hasGenerated = false;
   readonly #increment: bigint;
   readonly #offset: bigint;
-  #last: bigint;
+  #lastValue: bigint;
 
   constructor({ statement }: DdlContext, before: TableInfo, after: TableInfo) {
     const column = after.columns.find(({ autoIncrement }) => autoIncrement);
     const isOld = before.columns.some(({ id, autoIncrement }) => autoIncrement && id === column?.id);
     this.column = isOld ? undefined : column;
-    this.#keepsZero = statement.evaluation.sqlMode.noAutoValueOnZero;
-    this.#increment = wholeId(statement.variable('auto_increment_increment').value);
-    const offset = wholeId(statement.variable('auto_increment_offset').value);
+    this.#noAutoValueOnZero = statement.evaluation.sqlMode.noAutoValueOnZero;
+    this.#increment = idAsBigInt(statement.variable('auto_increment_increment').value);
+    const offset = idAsBigInt(statement.variable('auto_increment_offset').value);
     this.#offset = offset > this.#increment ? 1n : offset;
     const isStartGiven = this.column !== undefined && after.autoIncrementStart !== before.autoIncrementStart;
-    this.#last = isStartGiven ? BigInt(after.autoIncrementStart - 1) : 0n;
+    this.#lastValue = isStartGiven ? BigInt(after.autoIncrementStart - 1) : 0n;
   }
 
   /** The largest number in use so far. */
   get last(): bigint {
-    return this.#last;
+    return this.#lastValue;
   }
 
   /** Returns the row's number, given its current `value` in the column. */
   valueOf(value: Datum | undefined): Datum {
-    const isMissing = value === null || value === undefined || (Number(value) === 0 && !this.#keepsZero);
-    const number = isMissing ? this.#next() : wholeId(value);
-    if (number > this.#last) this.#last = number;
+    const isMissing = value === null || value === undefined || (Number(value) === 0 && !this.#noAutoValueOnZero);
+    const number = isMissing ? this.#nextValue() : idAsBigInt(value);
+    if (number > this.#lastValue) this.#lastValue = number;
     if (!isMissing) return value;
     this.hasGenerated = true;
     return number <= Number.MAX_SAFE_INTEGER ? Number(number) : number;
   }
 
-  #next(): bigint {
-    if (this.#last < this.#offset) return this.#offset;
-    return this.#last + this.#increment - ((this.#last - this.#offset) % this.#increment);
+  #nextValue(): bigint {
+    if (this.#lastValue < this.#offset) return this.#offset;
+    return this.#lastValue + this.#increment - ((this.#lastValue - this.#offset) % this.#increment);
   }
 }
 
@@ -58,17 +58,18 @@ export async function restartAutoIncrement(context: DdlContext, table: TableInfo
   const { ids } = context.catalog;
   const key = autoIncrementKey(table.databaseId, table.id);
   const isLower = asked < (await ids.peek(key)) - 1n;
-  const largest = isLower ? await largestNumber(context, table, column) : 0n;
+  const largest = isLower ? await maxColumnValue(context, table, column) : 0n;
   await changeSchema(context, (schema) => {
     schema.transaction.put(key, encodeCounter(largest > asked ? largest : asked));
   });
   ids.forget(key);
 }
 
-async function largestNumber(context: DdlContext, table: TableInfo, column: ColumnInfo): Promise<bigint> {
+async function maxColumnValue(context: DdlContext, table: TableInfo, column: ColumnInfo): Promise<bigint> {
   let largest = 0n;
   await scanRows(context, table, [column], (rows) => {
-    for (const [number = null] of rows) if (number !== null && wholeId(number) > largest) largest = wholeId(number);
+    for (const [number = null] of rows)
+      if (number !== null && idAsBigInt(number) > largest) largest = idAsBigInt(number);
   });
   return largest;
 }

@@ -60,13 +60,13 @@ async function forEachBatch(storage: Storage, ranges: readonly KeyRange[], work:
 }
 
 /** Backfills indexes in one transaction. The table must be small and have no writers. */
-export async function addEntries(
+export async function backfillInOneTransaction(
   transaction: Transaction,
   table: TableInfo,
   indexes: readonly IndexInfo[],
   zone: TimeZone,
 ): Promise<void> {
-  const write = entryWriter(
+  const write = indexEntryWriter(
     table,
     indexes.filter((index) => hasEntryPerRow(index) || index.hasWords === true),
     zone,
@@ -81,7 +81,7 @@ export function backfillIndexes(
   indexes: readonly IndexInfo[],
   zone: TimeZone,
 ): Promise<number> {
-  const write = entryWriter(table, indexes, zone);
+  const write = indexEntryWriter(table, indexes, zone);
   return forEachBatch(storage, recordRanges(table), async (transaction, records) => {
     const keys = records.map((record) => record.key);
     await transaction.lockKeys(keys, { forUpdateTs: transaction.startTs, waitTimeoutMs: LOCK_WAIT_MS });
@@ -130,14 +130,14 @@ export function copyTable(
       const handle =
         kept === undefined
           ? target.codec.handle(values, rowId, zone)
-          : await keptRowHandle(kept, transaction, { handle: oldHandle, values });
+          : await preservedRowHandle(kept, transaction, { handle: oldHandle, values });
       await target.copy(transaction, { handle, values }, zone);
     }
   });
 }
 
 /** A copy between two tables with hidden row ids. */
-interface RowIdCopy {
+interface RowIdCopyOptions {
   readonly ids: Catalog['ids'];
   readonly from: TableInfo;
   readonly to: TableCodec;
@@ -148,8 +148,8 @@ interface RowIdCopy {
  * Returns the handle of a row's copy. After EXCHANGE PARTITION, rows of different partitions can have the same row id.
  * If two of them meet in one key range, the second gets a new id.
  */
-export async function keptRowHandle(
-  { ids, from, to, zone }: RowIdCopy,
+export async function preservedRowHandle(
+  { ids, from, to, zone }: RowIdCopyOptions,
   transaction: Transaction,
   { handle, values }: StoredRow,
 ): Promise<Handle> {
@@ -160,7 +160,7 @@ export async function keptRowHandle(
 }
 
 /** Like `copyTable`, in the order of `keys`. Hidden row ids are assigned in that order. */
-export async function copyInOrder(
+export async function copyRowsInKeyOrder(
   storage: Storage,
   from: TableInfo,
   to: TableInfo,
@@ -200,7 +200,7 @@ async function recordsAt(transaction: Transaction, keys: readonly Key[]): Promis
 }
 
 /** Returns the function that writes the entries of `indexes` for a batch of records. */
-function entryWriter(table: TableInfo, indexes: readonly IndexInfo[], zone: TimeZone): BatchWork {
+function indexEntryWriter(table: TableInfo, indexes: readonly IndexInfo[], zone: TimeZone): BatchWork {
   const writer = new TableWriter(table);
   const { codec } = writer;
   const decoder = codec.rowDecoder();

@@ -22,8 +22,8 @@ import type * as ddl from '../../../parser/index.ts';
 import { type CharsetDefaults, columnType, isStoredAsBytes } from '../../planning/binder/column-type.ts';
 import { expressionText } from '../../planning/binder/expression-text.ts';
 import { bindRowExpression } from '../../planning/binder/table-expression.ts';
-import { isUncheckedVector } from './compatibility/logged-vectors.ts';
-import { charsetCollation, type DdlContext, evaluateConstant, warnOf } from './ddl-context.ts';
+import { isLegacyVectorType } from './compatibility/logged-vectors.ts';
+import { charsetCollation, type DdlContext, evaluateConstant, reportAsWarning } from './ddl-context.ts';
 import type { ForeignKeyRequest } from './foreign-key.ts';
 
 export interface BuiltColumn {
@@ -45,21 +45,21 @@ function optionOf<K extends ddl.ColumnOption['kind']>(
     | undefined;
 }
 
-export interface ColumnPlace {
+export interface ColumnBuildContext {
   readonly id: number;
   readonly offset: number;
 }
 
-const DEFAULT_SHARD_BITS = 5;
+const DEFAULT_AUTO_RANDOM_SHARD_BITS = 5;
 export const DEFAULT_RANGE_BITS = 64;
-const MAX_NAME = 64;
-const MAX_COMMENT = 1024;
+const MAX_NAME_LENGTH = 64;
+const MAX_COMMENT_LENGTH = 1024;
 
 export function buildColumn(
   context: DdlContext,
   definition: ddl.ColumnDefinition,
   defaults: CharsetDefaults,
-  place: ColumnPlace,
+  place: ColumnBuildContext,
 ): BuiltColumn {
   const name = definition.name.name;
   checkName(name);
@@ -71,7 +71,7 @@ export function buildColumn(
   const { statement } = context;
   const note = ({ errno, message }: SqlError): void => statement.warn({ level: 'Note', errno, message });
   const tolerate = statement.evaluation.sqlMode.strict ? undefined : note;
-  const declared: ast.DataType = isUncheckedVector(context, definition.type)
+  const declared: ast.DataType = isLegacyVectorType(context, definition.type)
     ? { ...definition.type, name: 'longblob' }
     : definition.type;
   if (declared.name === 'vector' && context.knowsVectors === false)
@@ -105,7 +105,7 @@ export function buildColumn(
     // `sharding.ts` validates it once the whole table is known.
     ...(random && {
       autoRandom: {
-        shardBits: random.shardBits ?? DEFAULT_SHARD_BITS,
+        shardBits: random.shardBits ?? DEFAULT_AUTO_RANDOM_SHARD_BITS,
         rangeBits: random.rangeBits ?? DEFAULT_RANGE_BITS,
       },
     }),
@@ -142,12 +142,12 @@ function withCollation(context: DdlContext, type: ast.DataType): ast.DataType {
  */
 function commentOf({ statement }: DdlContext, definition: ddl.ColumnDefinition): string {
   const characters = [...(optionOf(definition, 'comment')?.text ?? '')];
-  if (characters.length > MAX_COMMENT) {
-    const error = sqlErrors.tooLongFieldComment(definition.name.name, MAX_COMMENT);
+  if (characters.length > MAX_COMMENT_LENGTH) {
+    const error = sqlErrors.tooLongFieldComment(definition.name.name, MAX_COMMENT_LENGTH);
     if (statement.evaluation.sqlMode.strict) throw error;
-    warnOf(statement, error);
+    reportAsWarning(statement, error);
   }
-  return characters.slice(0, MAX_COMMENT).join('');
+  return characters.slice(0, MAX_COMMENT_LENGTH).join('');
 }
 
 /** Applies the SRID option. Throws 1221 for a non-spatial column and 3548 for an unknown reference system. */
@@ -179,7 +179,7 @@ function isDatetimeOrTimestamp({ name }: FieldType): boolean {
 }
 
 export function checkName(name: string): void {
-  if (name.length > MAX_NAME) throw sqlErrors.tooLongIdent(name);
+  if (name.length > MAX_NAME_LENGTH) throw sqlErrors.tooLongIdent(name);
   if (name === '' || name.endsWith(' ')) throw sqlErrors.wrongColumnName(name);
 }
 
@@ -210,7 +210,8 @@ export function defaultValue(
   value: ast.Expression,
   parenthesised: boolean,
 ): ColumnDefault {
-  if (value.kind === 'call' && value.name === 'now' && !parenthesised) return nowDefault(name, type, value);
+  if (value.kind === 'call' && value.name === 'now' && !parenthesised)
+    return currentTimestampDefault(name, type, value);
   // MySQL accepts only constants without parentheses. A call such as CURRENT_DATE is stored as an expression, so that
   // it is not frozen at its current value.
   if (parenthesised || value.kind === 'call') return { kind: 'expression', text: `(${expressionText(value)})` };
@@ -222,7 +223,7 @@ export function defaultValue(
     const error = sqlErrors.blobCantHaveDefault(name);
     const isEmpty = value.kind === 'string' && value.value === '';
     if (!isEmpty || context.statement.evaluation.sqlMode.strict) throw error;
-    warnOf(context.statement, error);
+    reportAsWarning(context.statement, error);
     return { kind: 'none' };
   }
   const bound = bindRowExpression(value, '', [], context.environment);
@@ -231,7 +232,7 @@ export function defaultValue(
     if (type.name === 'bit' && value.kind === 'bytes' && value.bytes.length === 0) throw sqlErrors.invalidDefault(name);
     if (type.class === 'time' && typeof datum === 'string' && datum.trim() === '') throw sqlErrors.invalidDefault(name);
     const strict = strictForDefault(context.statement.evaluation, type);
-    if (type.class === 'enum' || type.class === 'set') refuseNumber(name, type, datum);
+    if (type.class === 'enum' || type.class === 'set') rejectNumericEnumDefault(name, type, datum);
     const stored = convertForStore(datum, bound.type, { name, type }, strict);
     // Only a date with a zero part may become the zero TIMESTAMP. Earlier versions have logged others too.
     if (
@@ -270,12 +271,12 @@ function strictForDefault(evaluation: EvaluationContext, type: FieldType): Evalu
 }
 
 /** Rejects a member number as the default of an ENUM or SET. The default must be given by name. */
-function refuseNumber(name: string, { elements = [] }: FieldType, value: Datum): void {
+function rejectNumericEnumDefault(name: string, { elements = [] }: FieldType, value: Datum): void {
   const text = String(value);
   if (/^\d+$/.test(text) && !elements.includes(text)) throw sqlErrors.invalidDefault(name);
 }
 
-function nowDefault(name: string, type: FieldType, value: ast.FunctionCall): ColumnDefault {
+function currentTimestampDefault(name: string, type: FieldType, value: ast.FunctionCall): ColumnDefault {
   if (!isDatetimeOrTimestamp(type)) throw sqlErrors.invalidDefault(name);
   const [digits] = value.args;
   const given = digits?.kind === 'integer' ? Number(digits.value) : 0;

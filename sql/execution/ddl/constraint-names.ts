@@ -2,29 +2,29 @@
 
 import type { CheckInfo, ForeignKeyInfo } from '../../../engine/index.ts';
 
-const FOREIGN_KEY = '_ibfk_';
-const CHECK = '_chk_';
+const FOREIGN_KEY_NAME_INFIX = '_ibfk_';
+const CHECK_NAME_INFIX = '_chk_';
 
 /** Continues after the largest number in use. Numbers of constraints dropped in the same statement are not reused. */
 export class ConstraintNames {
   readonly #prefix: string;
-  #last: number;
+  #lastSuffixNumber: number;
 
   private constructor(prefix: string, existing: readonly { readonly name: string }[]) {
     this.#prefix = prefix;
-    this.#last = existing.reduce((last, { name }) => Math.max(last, numberAfter(prefix, name) ?? 0), 0);
+    this.#lastSuffixNumber = existing.reduce((last, { name }) => Math.max(last, numberAfter(prefix, name) ?? 0), 0);
   }
 
   static forForeignKeys(table: string, existing: readonly ForeignKeyInfo[]): ConstraintNames {
-    return new ConstraintNames(table + FOREIGN_KEY, existing);
+    return new ConstraintNames(table + FOREIGN_KEY_NAME_INFIX, existing);
   }
 
   static forChecks(table: string, existing: readonly CheckInfo[]): ConstraintNames {
-    return new ConstraintNames(table + CHECK, existing);
+    return new ConstraintNames(table + CHECK_NAME_INFIX, existing);
   }
 
   next(): string {
-    return `${this.#prefix}${++this.#last}`;
+    return `${this.#prefix}${++this.#lastSuffixNumber}`;
   }
 }
 
@@ -45,13 +45,13 @@ export function renamedConstraints(
     return number === undefined ? name : `${to}${infix}${number}`;
   };
   return {
-    foreignKeys: constraints.foreignKeys.map((key) => ({ ...key, name: renamed(key.name, FOREIGN_KEY) })),
-    checks: constraints.checks.map((check) => ({ ...check, name: renamed(check.name, CHECK) })),
+    foreignKeys: constraints.foreignKeys.map((key) => ({ ...key, name: renamed(key.name, FOREIGN_KEY_NAME_INFIX) })),
+    checks: constraints.checks.map((check) => ({ ...check, name: renamed(check.name, CHECK_NAME_INFIX) })),
   };
 }
 
 /** Constraints in the order in which MySQL shows them. */
-export function byName<T extends { readonly name: string }>(constraints: readonly T[]): readonly T[] {
+export function sortedByName<T extends { readonly name: string }>(constraints: readonly T[]): readonly T[] {
   return constraints.toSorted((left, right) => {
     const [a, b] = [left.name.toLowerCase(), right.name.toLowerCase()];
     return a < b ? -1 : a > b ? 1 : 0;

@@ -9,12 +9,12 @@ import type * as ddl from '../../../parser/index.ts';
 import { quoteQualified } from '../../../parser/index.ts';
 import type { OutputColumn } from '../../planning/binder/block.ts';
 import { prepareQuery } from '../../planning/binder/prepare-query.ts';
-import { binlogSettingsKey, EXACT_FORMAT, hasEventFormat } from '../../schema/catalog/binlog-records.ts';
+import { binlogSettingsKey, hasEventFormat, MIN_MYSQL_IDENTICAL_FORMAT } from '../../schema/catalog/binlog-records.ts';
 import type { CopyTarget } from '../dml/copy-into-table.ts';
 import type { WrittenRow } from '../dml/written-rows.ts';
 import { type DdlContext, qualify } from './ddl-context.ts';
-import { storedType, withSource } from './query-column.ts';
-import { createFilledTable, createTable, dropTables, type FillResult } from './table-statements.ts';
+import { storedType, withSourceColumnAttributes } from './query-column.ts';
+import { createAndPopulateTable, createTable, dropTables, type PopulateTableResult } from './table-statements.ts';
 
 /** Fills the new table: `INSERT [IGNORE | REPLACE] INTO table (columns) query`, in its own transaction. */
 export type RowCopier = (
@@ -43,25 +43,25 @@ export async function createTableAsSelect(
     ...built,
     columns: built.columns.map((column) => {
       const item = copied.find(({ name }) => name.toLowerCase() === column.name.toLowerCase());
-      return item === undefined ? column : withSource(context.environment, column, item);
+      return item === undefined ? column : withSourceColumnAttributes(context.environment, column, item);
     }),
   });
   const { database } = qualify(context, node.table);
   const names = output.map((item) => item.name);
-  if (await comesWithRows(context, definition)) {
+  if (await canPublishWithRows(context, definition)) {
     const { changeNotes } = context.statement;
     const logsRows = changeNotes?.session?.tellsWrites === true && changeNotes.transaction?.isHidden !== true;
     let rows: readonly WrittenRow[] = [];
     const tell = (written: readonly WrittenRow[]): void => {
       rows = written;
     };
-    const fill = async (info: TableInfo): Promise<FillResult<number>> => {
+    const fill = async (info: TableInfo): Promise<PopulateTableResult<number>> => {
       // The rows of a partitioned table are read back from storage instead.
       const onWritten = logsRows && info.partitioning === undefined ? tell : undefined;
       const answer = await copy({ database, info, isHidden: true, tell: onWritten }, names, select);
       return { answer, rows };
     };
-    return (await createFilledTable(context, definition, complete, fill)) ?? 0;
+    return (await createAndPopulateTable(context, definition, complete, fill)) ?? 0;
   }
   const table = await createTable(context, definition, complete);
   if (table === undefined) return 0;
@@ -79,26 +79,26 @@ export async function createLoadedTable(
   node: ddl.CreateTable,
   loadRows: NonNullable<DdlContext['loadRows']>,
 ): Promise<void> {
-  if (!(await comesWithRows(context, node)))
+  if (!(await canPublishWithRows(context, node)))
     throw sqlErrors.notSupportedYet('create_table with foreign keys, partitions or a binlog in an old event format');
   const { database } = qualify(context, node.table);
-  const fill = async (table: TableInfo): Promise<FillResult<void>> => ({
+  const fill = async (table: TableInfo): Promise<PopulateTableResult<void>> => ({
     answer: await loadRows(database, table),
     rows: [],
   });
-  await createFilledTable(context, node, (table) => table, fill);
+  await createAndPopulateTable(context, node, (table) => table, fill);
 }
 
 /**
  * Returns whether the table can be published atomically with its rows. The binlog format must support that, and foreign
  * keys rule it out because they resolve tables by name.
  */
-async function comesWithRows({ catalog, job }: DdlContext, node: ddl.CreateTable): Promise<boolean> {
+async function canPublishWithRows({ catalog, job }: DdlContext, node: ddl.CreateTable): Promise<boolean> {
   const hasForeignKeys =
     node.constraints.some(({ kind }) => kind === 'foreign-key') ||
     node.columns.some(({ options }) => options.some(({ kind }) => kind === 'references'));
   if (job === undefined || hasForeignKeys || node.partitioning !== undefined) return false;
-  return hasEventFormat(await catalog.storage.getLatest(binlogSettingsKey), EXACT_FORMAT);
+  return hasEventFormat(await catalog.storage.getLatest(binlogSettingsKey), MIN_MYSQL_IDENTICAL_FORMAT);
 }
 
 /** Drops the table after a failure. Its creation was visible and logged, so the drop is a DDL job too. */

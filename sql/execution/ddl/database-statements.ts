@@ -11,9 +11,9 @@ import {
 import type * as ddl from '../../../parser/index.ts';
 import { checkedCollation } from '../../planning/binder/column-type.ts';
 import { checkReplicaCount, columnarReplicasOf, withColumnarReplicas } from '../../schema/catalog/columnar-replicas.ts';
-import { databaseAt } from '../../statement/default-database.ts';
+import { givenOrCurrentDatabase } from '../../statement/default-database.ts';
 import { logColumnarReplicas, logDatabaseChange } from './compatibility/logged-table.ts';
-import { changeSchema, charsetCollation, type DdlContext, databaseFor, failUnless } from './ddl-context.ts';
+import { changeSchema, charsetCollation, type DdlContext, databaseFor, throwOrAddNote } from './ddl-context.ts';
 import { checkPartitionedReplica } from './partitions/alter-partitioning.ts';
 import { chosenPolicy } from './placement-options.ts';
 import { recycleDatabase } from './recovery/recycle.ts';
@@ -26,7 +26,7 @@ export async function createDatabase(context: DdlContext, node: ddl.CreateDataba
   const chosen = node.options.placementPolicy && chosenPolicy(context, node.options.placementPolicy);
   await changeSchema(context, (schema) => {
     if (schema.snapshot.hasDatabase(name)) {
-      failUnless(node.ifNotExists, context, sqlErrors.dbCreateExists(name));
+      throwOrAddNote(node.ifNotExists, context, sqlErrors.dbCreateExists(name));
       return;
     }
     schema.putDatabase({
@@ -56,7 +56,7 @@ function databaseCollation(context: DdlContext, options: ddl.DatabaseOptions, in
 }
 
 export async function alterDatabase(context: DdlContext, node: ddl.AlterDatabase): Promise<number> {
-  const name = databaseAt(node.name, context.statement.currentDatabase());
+  const name = givenOrCurrentDatabase(node.name, context.statement.currentDatabase());
   checkDatabaseName(name);
   if (node.tiflashReplicas !== undefined) return setColumnarReplicas(context, name, node.tiflashReplicas);
   logDatabaseChange(context);
@@ -96,7 +96,7 @@ export async function dropDatabase(context: DdlContext, node: ddl.DropDatabase):
   const name = node.name.name;
   return changeSchema(context, async (schema): Promise<number> => {
     if (!schema.snapshot.hasDatabase(name)) {
-      failUnless(node.ifExists, context, sqlErrors.dbDropExists(name));
+      throwOrAddNote(node.ifExists, context, sqlErrors.dbDropExists(name));
       return 0;
     }
     const { info, tables } = databaseFor(schema, context, name);

@@ -7,9 +7,9 @@ import {
   type Datum,
   type Expression,
   findCollation,
+  legacyCollationVariant,
   type SqlError,
   sqlErrors,
-  storedCollation,
   type TableInfo,
 } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
@@ -21,7 +21,7 @@ import type { JobRecorder } from '../../schema/catalog/job-recorder.ts';
 import type { Policies } from '../../schema/catalog/policy-store.ts';
 import { splitAccountName } from '../../schema/privilege/account-store.ts';
 import type { StatisticsManager } from '../../schema/statistics/statistics-manager.ts';
-import { databaseAt } from '../../statement/default-database.ts';
+import { givenOrCurrentDatabase } from '../../statement/default-database.ts';
 import type { StatementContext } from '../../statement/statement-context.ts';
 
 export interface DdlContext {
@@ -63,7 +63,7 @@ export interface DdlContext {
 
 /** Returns the variant of a collation that a new column uses. */
 export function columnCollation({ byLanguage }: DdlContext, collation: Collation): Collation {
-  return byLanguage === true ? collation : storedCollation(collation);
+  return byLanguage === true ? collation : legacyCollationVariant(collation);
 }
 
 /** Returns the default collation of a character set. Throws 1115 if it is unknown. */
@@ -89,7 +89,7 @@ export interface QualifiedName {
 
 /** Qualifies a table name with the current database. Throws 1046 if there is none. */
 export function qualify(context: DdlContext, table: ast.TableName): QualifiedName {
-  const database = databaseAt(table.schema, context.statement.currentDatabase());
+  const database = givenOrCurrentDatabase(table.schema, context.statement.currentDatabase());
   return { database, name: table.name.name };
 }
 
@@ -111,7 +111,7 @@ export function nowSeconds(context: DdlContext): number {
 }
 
 /** Reports an error as a warning or a note, and lets the statement continue. */
-export function warnOf(
+export function reportAsWarning(
   statement: StatementContext,
   { errno, message }: SqlError,
   level: 'Warning' | 'Note' = 'Warning',
@@ -120,9 +120,9 @@ export function warnOf(
 }
 
 /** Throws `error`. With IF EXISTS or IF NOT EXISTS, it is only a note. */
-export function failUnless(isTolerated: boolean, { statement }: DdlContext, error: SqlError): void {
+export function throwOrAddNote(isTolerated: boolean, { statement }: DdlContext, error: SqlError): void {
   if (!isTolerated) throw error;
-  warnOf(statement, error, 'Note');
+  reportAsWarning(statement, error, 'Note');
 }
 
 /** Finds a column, an index, a constraint or a partition. Their names are case-insensitive. */

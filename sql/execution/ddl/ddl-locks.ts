@@ -1,6 +1,6 @@
 /** Determines which tables a DDL statement must lock, and runs it under those metadata locks. */
 
-import { identityOf, sqlErrors, type TableInfo } from '../../../engine/index.ts';
+import { sqlErrors, stableTableId, type TableInfo } from '../../../engine/index.ts';
 import { type AlterTableAction, flashbackTarget, type TableName } from '../../../parser/index.ts';
 import { type Catalog, TableIsChanging } from '../../schema/catalog/catalog.ts';
 import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
@@ -9,12 +9,12 @@ import type { LockWaitOptions } from '../../schema/catalog/server-locks.ts';
 import type { StatementContext } from '../../statement/statement-context.ts';
 import type { SchemaChange } from '../../statement/traits.ts';
 
-function namesOf(statement: SchemaChange): readonly TableName[] {
+function tableNamesToLock(statement: SchemaChange): readonly TableName[] {
   switch (statement.kind) {
     case 'alter-table':
       // The parent of a new foreign key must not change while the child's rows are validated. The other table of
       // EXCHANGE PARTITION is locked too.
-      return [statement.table, ...statement.actions.flatMap(parentOf)];
+      return [statement.table, ...statement.actions.flatMap(tablesReferencedBy)];
     case 'truncate-table':
     case 'create-index':
     case 'drop-index':
@@ -30,7 +30,7 @@ function namesOf(statement: SchemaChange): readonly TableName[] {
   }
 }
 
-function parentOf(action: AlterTableAction): readonly TableName[] {
+function tablesReferencedBy(action: AlterTableAction): readonly TableName[] {
   if (action.kind === 'exchange-partition') return [action.table];
   if (action.kind !== 'add-constraint' || action.constraint.kind !== 'foreign-key') return [];
   return [action.constraint.references.table];
@@ -51,7 +51,7 @@ function tableOfTrigger(
       ? snapshot.table(database, statement.definition.table.name.name)
       : undefined;
   const identity = snapshot.program('trigger', database, statement.name.name.name)?.trigger?.table;
-  return [...(snapshot.database(database)?.tables.values() ?? [])].find((table) => identityOf(table) === identity);
+  return [...(snapshot.database(database)?.tables.values() ?? [])].find((table) => stableTableId(table) === identity);
 }
 
 function tableIds(statement: SchemaChange, catalog: Catalog, context: StatementContext): number[] {
@@ -65,7 +65,7 @@ function tableIds(statement: SchemaChange, catalog: Catalog, context: StatementC
   }
   const trigger = tableOfTrigger(statement, snapshot, context);
   if (trigger !== undefined) return [trigger.id];
-  return namesOf(statement).flatMap(({ schema, name }) => {
+  return tableNamesToLock(statement).flatMap(({ schema, name }) => {
     const database = schema?.name ?? context.currentDatabase();
     const table = database === null ? undefined : snapshot.table(database, name.name);
     return table === undefined ? [] : [table.id];
@@ -73,7 +73,7 @@ function tableIds(statement: SchemaChange, catalog: Catalog, context: StatementC
 }
 
 /** Runs `change` while the statement's tables have no writers. */
-export type WithoutWriters = <T>(change: () => Promise<T>) => Promise<T>;
+export type RunWithWritersBlocked = <T>(change: () => Promise<T>) => Promise<T>;
 
 /** Returns true for statements that decide themselves when to block writers. */
 function blocksWritersItself({ kind }: SchemaChange): boolean {
@@ -89,7 +89,7 @@ export async function withDdlLocks<T>(
   statement: SchemaChange,
   catalog: Catalog,
   context: StatementContext,
-  change: (withoutWriters: WithoutWriters) => Promise<T>,
+  change: (withoutWriters: RunWithWritersBlocked) => Promise<T>,
 ): Promise<T> {
   const { clock } = catalog;
   const timeoutMs = Number(context.variable('lock_wait_timeout').value ?? 31_536_000) * 1000;
@@ -105,7 +105,7 @@ export async function withDdlLocks<T>(
   return catalog.serverLocks.define(wait, () => withTableLocks({ statement, catalog, context, deadlineMs }, change));
 }
 
-interface DefinitionLocks {
+interface DdlLockOptions {
   readonly statement: SchemaChange;
   readonly catalog: Catalog;
   readonly context: StatementContext;
@@ -113,8 +113,8 @@ interface DefinitionLocks {
 }
 
 async function withTableLocks<T>(
-  locks: DefinitionLocks,
-  change: (withoutWriters: WithoutWriters) => Promise<T>,
+  locks: DdlLockOptions,
+  change: (withoutWriters: RunWithWritersBlocked) => Promise<T>,
 ): Promise<T> {
   const { statement, catalog, context, deadlineMs } = locks;
   const { clock } = catalog;
@@ -136,9 +136,9 @@ async function withTableLocks<T>(
         context.stage = undefined;
       }
     };
-    const withoutWriters: WithoutWriters = (alone) => withNamedTables(locks, lockWriters, alone);
+    const withoutWriters: RunWithWritersBlocked = (alone) => withNamedTablesLocked(locks, lockWriters, alone);
     try {
-      return await withNamedTables(
+      return await withNamedTablesLocked(
         locks,
         (ids, locked) => catalog.withDefinitions(ids, wait, locked),
         () =>
@@ -160,8 +160,8 @@ type TablesLock = <T>(ids: readonly number[], locked: () => Promise<T>) => Promi
  * Locks are by table id, but a statement uses names. If a name refers to another id after the wait, the locking is
  * repeated.
  */
-async function withNamedTables<T>(
-  { statement, catalog, context, deadlineMs }: DefinitionLocks,
+async function withNamedTablesLocked<T>(
+  { statement, catalog, context, deadlineMs }: DdlLockOptions,
   lock: TablesLock,
   change: () => Promise<T>,
 ): Promise<T> {

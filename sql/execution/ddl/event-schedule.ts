@@ -12,23 +12,23 @@ import {
 import type * as ast from '../../../parser/index.ts';
 import { bindRowExpression } from '../../planning/binder/table-expression.ts';
 import type { EventInfo } from '../../statement/program-info.ts';
-import { type DdlContext, evaluateConstant, warnOf } from './ddl-context.ts';
+import { type DdlContext, evaluateConstant, reportAsWarning } from './ddl-context.ts';
 
-const MICROS = 1_000_000;
+const MICROS_PER_SECOND = 1_000_000;
 /** The exclusive upper bound for event times: 3001-01-19. */
-const END_OF_TIME = 32_536_771_200;
+const UNIX_SECONDS_LIMIT = 32_536_771_200;
 
-function bound(context: DdlContext, node: ast.Expression): Expression {
+function bindScheduleExpression(context: DdlContext, node: ast.Expression): Expression {
   return bindRowExpression(node, '', [], context.environment);
 }
 
 /** Evaluates a time to Unix seconds. Throws 1525 or 1543. */
-function instant(context: DdlContext, node: ast.Expression, part: string): number {
-  const expression = bound(context, node);
+function evaluateUnixSeconds(context: DdlContext, node: ast.Expression, part: string): number {
+  const expression = bindScheduleExpression(context, node);
   const value: Datum = evaluateConstant(context, resolveCast(expression, fieldTypes.datetime(0)));
   if (value instanceof DateTime) {
-    const seconds = context.statement.evaluation.timeZone.toUtcMicros(value.toEpochMicros()) / MICROS;
-    if (seconds > 0 && seconds < END_OF_TIME) return Math.floor(seconds);
+    const seconds = context.statement.evaluation.timeZone.toUtcMicros(value.toEpochMicros()) / MICROS_PER_SECOND;
+    if (seconds > 0 && seconds < UNIX_SECONDS_LIMIT) return Math.floor(seconds);
   }
   if (part === 'ENDS') throw sqlErrors.eventEndsBeforeStarts();
   const given = evaluateConstant(context, expression);
@@ -36,8 +36,8 @@ function instant(context: DdlContext, node: ast.Expression, part: string): numbe
 }
 
 /** Throws 1542. */
-function amountText(context: DdlContext, node: ast.Expression, unit: ast.IntervalUnit): string {
-  const expression = bound(context, node);
+function intervalValueText(context: DdlContext, node: ast.Expression, unit: ast.IntervalUnit): string {
+  const expression = bindScheduleExpression(context, node);
   const value = evaluateConstant(context, expression);
   const text = value === null ? '' : String(textFunction(expression.type)(value));
   const isCompound = unit.includes('_');
@@ -55,7 +55,7 @@ function amountText(context: DdlContext, node: ast.Expression, unit: ast.Interva
 export function eventInfo(context: DdlContext, node: ast.EventDefinition, before?: EventInfo): EventInfo | undefined {
   const { schedule, preserve, status } = node;
   const { evaluation, replicatedStep } = context.statement;
-  const nowSeconds = Math.floor(evaluation.statementMicros / MICROS);
+  const nowSeconds = Math.floor(evaluation.statementMicros / MICROS_PER_SECOND);
   const statuses = {
     enabled: 'ENABLED',
     disabled: 'DISABLED',
@@ -73,22 +73,22 @@ export function eventInfo(context: DdlContext, node: ast.EventDefinition, before
   };
   if (schedule === undefined) return { ...before, ...common, timeZone: before?.timeZone ?? common.timeZone };
   if (schedule.kind === 'at') {
-    const at = instant(context, schedule.at, 'AT');
-    return at >= nowSeconds ? { ...common, at } : pastEvent(context, { ...common, at }, before !== undefined);
+    const at = evaluateUnixSeconds(context, schedule.at, 'AT');
+    return at >= nowSeconds ? { ...common, at } : handleExpiredEvent(context, { ...common, at }, before !== undefined);
   }
   const { unit, amount } = schedule;
-  const every = { amount: amountText(context, amount, unit), unit: unit.toUpperCase() };
-  const starts = schedule.starts === undefined ? nowSeconds : instant(context, schedule.starts, 'STARTS');
-  const ends = schedule.ends === undefined ? undefined : instant(context, schedule.ends, 'ENDS');
+  const every = { amount: intervalValueText(context, amount, unit), unit: unit.toUpperCase() };
+  const starts = schedule.starts === undefined ? nowSeconds : evaluateUnixSeconds(context, schedule.starts, 'STARTS');
+  const ends = schedule.ends === undefined ? undefined : evaluateUnixSeconds(context, schedule.ends, 'ENDS');
   if (ends !== undefined && ends < starts) throw sqlErrors.eventEndsBeforeStarts();
   const event = { ...common, every, starts, ends };
-  return (ends ?? nowSeconds) >= nowSeconds ? event : pastEvent(context, event, before !== undefined);
+  return (ends ?? nowSeconds) >= nowSeconds ? event : handleExpiredEvent(context, event, before !== undefined);
 }
 
-function pastEvent({ statement }: DdlContext, event: EventInfo, exists: boolean): EventInfo | undefined {
+function handleExpiredEvent({ statement }: DdlContext, event: EventInfo, exists: boolean): EventInfo | undefined {
   if (!event.isPreserved && exists) throw sqlErrors.eventCannotAlterInThePast();
   if (event.isPreserved && event.status !== 'ENABLED') return event;
-  warnOf(
+  reportAsWarning(
     statement,
     event.isPreserved ? sqlErrors.eventExecTimeInThePast() : sqlErrors.eventCannotCreateInThePast(),
     'Note',

@@ -27,7 +27,7 @@ const KINDS_WITHOUT_ROW_COUNT: ReadonlySet<string> = new Set([
 ]);
 
 /** Returns whether the statement's result reports the number of copied rows. A plain rename does not. */
-function countsRows(statement: SchemaChange): boolean {
+function reportsCopiedRows(statement: SchemaChange): boolean {
   switch (statement.kind) {
     case 'alter-table':
       return statement.actions.some(({ kind }) => !KINDS_WITHOUT_ROW_COUNT.has(kind));
@@ -56,18 +56,18 @@ export async function executeDdl(
     knowsVectors: await features.isActive('vectors'),
     knowsVectorFormats: await features.isActive('vector-formats'),
   };
-  const before = targetOf(statement, context, 'before');
+  const before = targetTableOf(statement, context, 'before');
   const affectedRows = await run(statement, await withPolicies({ ...context, ...supported }), copier);
-  const after = targetOf(statement, context, 'after');
+  const after = targetTableOf(statement, context, 'after');
   if (after !== undefined) await preSplit(context.catalog, context.statement, after, before);
   const changed = changedTables(statement).map((table) => qualify(context, table));
   if (changed.length > 0) await refreshViews(context, changed);
-  if (countsRows(statement)) return countingOutcome(context.statement, affectedRows);
+  if (reportsCopiedRows(statement)) return outcomeWithRowCount(context.statement, affectedRows);
   return okOutcome({ affectedRows });
 }
 
 /** Returns the table that the statement may give new key ranges, under its name before or after the statement. */
-function targetOf(statement: SchemaChange, context: DdlContext, when: 'before' | 'after'): TableInfo | undefined {
+function targetTableOf(statement: SchemaChange, context: DdlContext, when: 'before' | 'after'): TableInfo | undefined {
   const { kind } = statement;
   if (kind !== 'create-table' && kind !== 'create-table-like' && kind !== 'alter-table' && kind !== 'truncate-table')
     return undefined;
@@ -83,7 +83,7 @@ async function wantsStopwords({ statement, catalog }: DdlContext): Promise<boole
   return false;
 }
 
-export function countingOutcome({ warningCount }: StatementContext, affectedRows: number): StatementOutcome {
+export function outcomeWithRowCount({ warningCount }: StatementContext, affectedRows: number): StatementOutcome {
   const info = `Records: ${affectedRows}  Duplicates: 0  Warnings: ${warningCount}`;
   return okOutcome({ affectedRows, info });
 }

@@ -35,7 +35,7 @@ export async function checkExistingRows(
   before: TableInfo,
   table: TableInfo,
 ): Promise<number> {
-  const tests = [...newChecks(context, before, table), ...newReferences(context, database, before, table)];
+  const tests = [...newCheckValidators(context, before, table), ...newReferences(context, database, before, table)];
   if (tests.length === 0) return 0;
   let count = 0;
   await scanRows(context, table, table.columns, async (rows, reader) => {
@@ -47,7 +47,7 @@ export async function checkExistingRows(
 
 type RowTest = (row: readonly Datum[], reader: Reader) => Promise<void> | undefined;
 
-function newChecks(context: DdlContext, before: TableInfo, table: TableInfo): RowTest[] {
+function newCheckValidators(context: DdlContext, before: TableInfo, table: TableInfo): RowTest[] {
   const { evaluation } = context.statement;
   const added = new Set(unverifiedChecks(before, table).map(({ name }) => name));
   const { checks } = tableRules(table, rowBinder(context.environment));
@@ -74,7 +74,7 @@ function referenceTest(context: DdlContext, database: string, table: TableInfo, 
   return async (row, reader) => {
     const wanted = own.map((offset) => row[offset] ?? null);
     if (wanted.includes(null)) return;
-    const range = parent && parentRange(context, parent, key, wanted);
+    const range = parent && parentKeyRange(context, parent, key, wanted);
     if (range !== undefined && known.entries.has(range.start)) return;
     if (range === undefined || (await isEmptyRange(reader, range))) {
       throw sqlErrors.noReferencedRow2(describeForeignKey(database, table, key));
@@ -84,7 +84,7 @@ function referenceTest(context: DdlContext, database: string, table: TableInfo, 
 }
 
 /** Returns the key range of the parent's rows or index entries with these values. */
-function parentRange(
+function parentKeyRange(
   context: DdlContext,
   parent: TableInfo,
   key: ForeignKeyInfo,

@@ -78,22 +78,22 @@ function errorsFor({ kind, name, isAdded }: ExpressionOwner): OwnerErrors {
   }
 }
 
-const QUERIES: ReadonlySet<string> = new Set(['subquery', 'exists', 'in-subquery', 'quantified', 'match']);
-const VARIABLES: ReadonlySet<string> = new Set(['user-variable', 'system-variable', 'variable-assignment']);
+const SUBQUERY_NODE_KINDS: ReadonlySet<string> = new Set(['subquery', 'exists', 'in-subquery', 'quantified', 'match']);
+const VARIABLE_NODE_KINDS: ReadonlySet<string> = new Set(['user-variable', 'system-variable', 'variable-assignment']);
 
 export function checkExpression(owner: ExpressionOwner, expression: Expression, columns: readonly ColumnInfo[]): void {
   const errors = errorsFor(owner);
   if (owner.kind === 'check' && !isCondition(expression)) throw sqlErrors.nonBooleanExprForCheckConstraint(owner.name);
   if (expression.kind === 'row') throw errors.row();
-  checkParts(owner, errors, expression);
+  checkSubexpressions(owner, errors, expression);
   for (const name of columnsOf(expression)) checkColumn(owner, errors, name, columns);
 }
 
-function checkParts(owner: ExpressionOwner, errors: OwnerErrors, tree: unknown): void {
+function checkSubexpressions(owner: ExpressionOwner, errors: OwnerErrors, tree: unknown): void {
   for (const value of treeNodes(tree)) {
     if (typeof value.kind !== 'string') continue;
-    if (QUERIES.has(value.kind)) throw errors.query();
-    if (VARIABLES.has(value.kind)) throw errors.variable();
+    if (SUBQUERY_NODE_KINDS.has(value.kind)) throw errors.query();
+    if (VARIABLE_NODE_KINDS.has(value.kind)) throw errors.variable();
     if (value.kind === 'aggregate') throw sqlErrors.invalidGroupFuncUse();
     if (value.kind === 'window-function') throw sqlErrors.windowInvalidWindowFuncUse((value as WindowFunction).name);
     if (value.kind === 'inserted-value') throw errors.namedFunction('values');

@@ -76,9 +76,10 @@ export function impliedIndex({ name, indexName, columns }: ForeignKeyRequest): I
 }
 
 /** Removes implicit indexes that are a prefix of another index, which can serve the foreign key instead. */
-export function withoutRedundant(requests: readonly IndexRequest[]): readonly IndexRequest[] {
+export function withoutRedundantIndexes(requests: readonly IndexRequest[]): readonly IndexRequest[] {
   return requests.filter(
-    (request, i) => request.implied !== true || !requests.some((other, j) => replaces(other, request, j > i)),
+    (request, i) =>
+      request.implied !== true || !requests.some((other, j) => supersedesImplicitIndex(other, request, j > i)),
   );
 }
 
@@ -87,7 +88,7 @@ export function matchesImplicitPart(isPrefix: boolean, { descending }: { readonl
   return !isPrefix && !descending;
 }
 
-function replaces(other: IndexRequest, implied: IndexRequest, isLater: boolean): boolean {
+function supersedesImplicitIndex(other: IndexRequest, implied: IndexRequest, isLater: boolean): boolean {
   if (other === implied || other.type === 'fulltext' || other.type === 'spatial' || other.type === 'vector')
     return false;
   if (

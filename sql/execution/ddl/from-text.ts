@@ -58,16 +58,16 @@ function relationText(
   return { text, relations: [{ alias, database, columns }], star: columns, merged: new Map() };
 }
 
-export function fromText(context: FromContext, references: readonly TableReference[]): FromText | undefined {
+export function printFromClause(context: FromContext, references: readonly TableReference[]): FromText | undefined {
   let all: FromText | undefined;
   for (const reference of references) {
     const next = referenceText(context, reference, all);
-    all = all === undefined ? next : joined(all, next, `(${all.text} join ${next.text})`);
+    all = all === undefined ? next : combineFromClauses(all, next, `(${all.text} join ${next.text})`);
   }
   return all;
 }
 
-function joined(left: FromText, right: FromText, text: string): FromText {
+function combineFromClauses(left: FromText, right: FromText, text: string): FromText {
   return {
     text,
     relations: [...left.relations, ...right.relations],
@@ -102,7 +102,7 @@ function referenceText(context: FromContext, reference: TableReference, left: Fr
     case 'json-table': {
       const alias = reference.alias.name;
       const columns = reference.columns.flatMap(jsonColumns);
-      return relationText(quoteIdentifier(alias), alias, undefined, columns, plainText(reference));
+      return relationText(quoteIdentifier(alias), alias, undefined, columns, printReferenceUnchanged(reference));
     }
     case 'join':
       return joinText(context, reference, left);
@@ -114,7 +114,7 @@ function jsonColumns(column: JsonTableColumn): readonly string[] {
 }
 
 /** Prints a table reference with the parser's printer, by wrapping it in a query. */
-function plainText(reference: TableReference): string {
+function printReferenceUnchanged(reference: TableReference): string {
   const span = { start: 0, end: 0 };
   const everything = { ...span, kind: 'wildcard', schema: undefined, table: undefined } as const;
   const text = printQuery(plainQuery(plainSelect([everything], [reference], span)));
@@ -138,8 +138,8 @@ function joinText(context: FromContext, join: Join, outerLeft: FromText | undefi
   const [left, right] = isRight ? [second, first] : [first, second];
   const word = JOIN_WORDS[join.type];
   const common = commonColumns(join, left, right);
-  const both = joined(first, second, '');
-  const on = join.on === undefined ? mergedCondition(common) : context.condition(join.on, both);
+  const both = combineFromClauses(first, second, '');
+  const on = join.on === undefined ? commonColumnJoinCondition(common) : context.condition(join.on, both);
   const text = `(${left.text} ${word} ${right.text}${on === '' ? '' : ` on(${on})`})`;
   if (common.length === 0) return { ...both, text };
   const isCommon = ({ name }: NamedColumn): boolean =>
@@ -168,7 +168,7 @@ function commonColumns(join: Join, left: FromText, right: FromText): readonly (r
   });
 }
 
-function mergedCondition(common: readonly (readonly [NamedColumn, NamedColumn])[]): string {
+function commonColumnJoinCondition(common: readonly (readonly [NamedColumn, NamedColumn])[]): string {
   const equal = common.map(([left, right]) => `(${left.text} = ${right.text})`);
   return equal.length > 1 ? `(${equal.join(' and ')})` : (equal[0] ?? '');
 }

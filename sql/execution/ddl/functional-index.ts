@@ -19,13 +19,13 @@ import { checkExpression } from './expression-rules.ts';
 export const FUNCTIONAL_INDEX = 'functional_index';
 
 /** MySQL treats longer string results as TEXT. */
-const MAX_CHARACTERS = 512;
+const MAX_VARCHAR_RESULT_LENGTH = 512;
 
-const ARRAY: FieldType = { ...fieldTypes.json(), nullable: true };
+const JSON_ARRAY_TYPE: FieldType = { ...fieldTypes.json(), nullable: true };
 const JSON_COLLATION = defined(findCollation('utf8mb4_0900_bin'), 'collation utf8mb4_0900_bin is missing');
 const ELEMENT_TYPES: ReadonlySet<string> = new Set('signed unsigned decimal date datetime time char binary'.split(' '));
 
-export interface ExpressionPlace {
+export interface ExpressionKeyPartContext {
   readonly index: string;
   /** The position among the index's key parts. */
   readonly position: number;
@@ -38,16 +38,16 @@ export function expressionColumn(
   context: DdlContext,
   expression: Expression,
   columns: readonly ColumnInfo[],
-  { index, position, id, offset }: ExpressionPlace,
+  { index, position, id, offset }: ExpressionKeyPartContext,
 ): ColumnInfo {
   if (expression.kind === 'column') throw sqlErrors.functionalIndexOnField();
   const named = columns.filter((column) => column.isIndexExpression !== true);
   checkExpression({ kind: 'functional index', name: index }, expression, named);
   const isArray = expression.kind === 'cast' && expression.type.array === true;
-  if (isArray) checkElements(context, expression.type);
+  if (isArray) checkArrayElementType(context, expression.type);
   const type = expressionType(context, expression, named);
   return {
-    ...plainColumn(offset, freeName(`_V$_${index}_${position}`, columns), isArray ? ARRAY : type),
+    ...plainColumn(offset, unusedColumnName(`_V$_${index}_${position}`, columns), isArray ? JSON_ARRAY_TYPE : type),
     ...(isArray && { elementType: type.class === 'string' ? { ...type, collation: JSON_COLLATION } : type }),
     id: id as ColumnId,
     generated: { text: expressionText(expression, named), stored: false },
@@ -57,9 +57,9 @@ export function expressionColumn(
 }
 
 /** Throws 1235. */
-function checkElements({ knowsArrays }: DdlContext, { name, length, charset }: CastType): void {
+function checkArrayElementType({ knowsArrays }: DdlContext, { name, length, charset }: CastType): void {
   if (!ELEMENT_TYPES.has(name)) throw sqlErrors.notSupportedYet(`CAST-ing data to array of ${name.toUpperCase()}`);
-  if ((name === 'char' || name === 'binary') && (length === undefined || length > MAX_CHARACTERS))
+  if ((name === 'char' || name === 'binary') && (length === undefined || length > MAX_VARCHAR_RESULT_LENGTH))
     throw sqlErrors.notSupportedYet('CAST-ing data to array of char/binary BLOBs');
   if (charset !== undefined && charset !== 'utf8mb4' && charset !== 'binary')
     throw sqlErrors.notSupportedYet('specifying charset for multi-valued index');
@@ -67,7 +67,7 @@ function checkElements({ knowsArrays }: DdlContext, { name, length, charset }: C
     throw sqlErrors.notSupportedYet('multi-valued indexes while an older gateway is in the cluster');
 }
 
-function freeName(name: string, columns: readonly ColumnInfo[]): string {
+function unusedColumnName(name: string, columns: readonly ColumnInfo[]): string {
   const isTaken = (wanted: string): boolean =>
     columns.some((column) => column.name.toLowerCase() === wanted.toLowerCase());
   if (!isTaken(name)) return name;
@@ -75,7 +75,7 @@ function freeName(name: string, columns: readonly ColumnInfo[]): string {
 }
 
 /** Recomputes the hidden column's type after other columns have changed. Returns the same object if it is unchanged. */
-export function refreshedExpression(
+export function refreshHiddenColumnType(
   context: DdlContext,
   column: ColumnInfo,
   columns: readonly ColumnInfo[],
@@ -105,7 +105,7 @@ function expressionType(context: DdlContext, expression: Expression, columns: re
   if (type.class === 'json') throw sqlErrors.functionalIndexOnJsonOrGeometry();
   if (type.class === 'string' || type.class === 'bytes') {
     const isLong = type.name.endsWith('text') || type.name.endsWith('blob');
-    if (isLong || type.length > MAX_CHARACTERS) throw sqlErrors.functionalIndexOnLob();
+    if (isLong || type.length > MAX_VARCHAR_RESULT_LENGTH) throw sqlErrors.functionalIndexOnLob();
   }
   return { ...type, collation: columnCollation(context, type.collation), nullable: true };
 }

@@ -13,13 +13,13 @@ import {
 } from '../../../engine/index.ts';
 import type * as ddl from '../../../parser/index.ts';
 import type { Expression } from '../../../parser/index.ts';
-import { type DdlContext, warnOf } from './ddl-context.ts';
+import { type DdlContext, reportAsWarning } from './ddl-context.ts';
 import { FUNCTIONAL_INDEX } from './functional-index.ts';
 import { buildVectorIndex, isVectorRequest } from './vector-index.ts';
 
 const MAX_KEY_BYTES = 3072;
 const MAX_KEY_PARTS = 16;
-const MAX_NAME = 64;
+const MAX_NAME_LENGTH = 64;
 
 export interface IndexRequest {
   readonly type: 'primary' | 'unique' | 'index' | 'fulltext' | 'spatial' | 'vector';
@@ -58,8 +58,8 @@ export function buildIndex(
   const parts = request.parts.map((part, position) => {
     const built =
       part.kind === 'expression'
-        ? expressionPart(part, request.type, table, name, position)
-        : buildPart(part, table.columns(), request.type);
+        ? buildExpressionKeyPart(part, request.type, table, name, position)
+        : buildKeyPart(part, table.columns(), request.type);
     if (seen.has(built.columnOffset)) throw sqlErrors.dupFieldName(partName(part));
     seen.add(built.columnOffset);
     return built;
@@ -72,7 +72,7 @@ export function buildIndex(
   if (arrays.length > 0 && parts.some(({ descending }) => descending))
     throw sqlErrors.wrongUsage('multi-valued index', 'explicit index order');
   if (!isText) checkLength(parts, columns);
-  if (request.type === 'primary') checkPrimary(parts, columns, existing, request);
+  if (request.type === 'primary') checkPrimaryKey(parts, columns, existing, request);
   return {
     id: id as IndexId,
     name,
@@ -89,7 +89,7 @@ export function buildIndex(
     ...(request.type === 'fulltext' ? { hasWords: true } : {}),
     ...(request.type === 'fulltext' && indexesStopwords ? { hasStopwords: true } : {}),
     ...(request.type === 'spatial' && hasSpatialEntries ? { spatialFormat: SPATIAL_INDEX_FORMAT } : {}),
-    ...(parserOf(request) === undefined ? {} : { parser: parserOf(request) }),
+    ...(fulltextParserOf(request) === undefined ? {} : { parser: fulltextParserOf(request) }),
   };
 }
 
@@ -105,7 +105,7 @@ export function withSpatialEntries(table: TableInfo): TableInfo {
 }
 
 /** Returns the full-text parser. Throws 1128 if it is unknown. */
-function parserOf({ type, options }: IndexRequest): IndexInfo['parser'] {
+function fulltextParserOf({ type, options }: IndexRequest): IndexInfo['parser'] {
   const name = type === 'fulltext' ? options?.parser : undefined;
   if (name === undefined) return undefined;
   if (name.toLowerCase() !== 'ngram') throw sqlErrors.functionNotDefined(name);
@@ -116,7 +116,7 @@ function partName(part: ddl.KeyPart): string {
   return part.kind === 'column' ? part.name.name : '';
 }
 
-function expressionPart(
+function buildExpressionKeyPart(
   part: Extract<ddl.KeyPart, { kind: 'expression' }>,
   type: IndexRequest['type'],
   table: IndexedTable,
@@ -130,7 +130,7 @@ function expressionPart(
   return { columnOffset: offset, prefixLength: -1, descending: part.descending };
 }
 
-function buildPart(
+function buildKeyPart(
   part: Extract<ddl.KeyPart, { kind: 'column' }>,
   columns: readonly ColumnInfo[],
   indexType: IndexRequest['type'],
@@ -188,7 +188,7 @@ function checkLength(parts: readonly IndexColumn[], columns: readonly ColumnInfo
   if (total > MAX_KEY_BYTES) throw sqlErrors.tooLongKey(MAX_KEY_BYTES);
 }
 
-function checkPrimary(
+function checkPrimaryKey(
   parts: readonly IndexColumn[],
   columns: readonly ColumnInfo[],
   existing: readonly IndexInfo[],
@@ -206,7 +206,7 @@ function checkPrimary(
 function indexName(request: IndexRequest, existing: readonly IndexInfo[]): string {
   const taken = (name: string): boolean => existing.some((index) => index.name.toLowerCase() === name.toLowerCase());
   if (request.name !== undefined) {
-    if (request.name.length > MAX_NAME) throw sqlErrors.tooLongIdent(request.name);
+    if (request.name.length > MAX_NAME_LENGTH) throw sqlErrors.tooLongIdent(request.name);
     if (/^$|^primary$| $/i.test(request.name)) throw sqlErrors.wrongNameForIndex(request.name);
     if (taken(request.name)) throw sqlErrors.dupKeyName(request.name);
     return request.name;
@@ -230,7 +230,7 @@ export function warnOfDuplicateIndexes(
     if (index.primary || index.columns.some((part) => columns[part.columnOffset]?.isIndexExpression === true)) continue;
     const form = JSON.stringify([index.kind, index.metric, index.unique, index.global, index.columns]);
     if (seen.has(form) && !old.some(({ id }) => id === index.id)) {
-      warnOf(statement, sqlErrors.dupIndex(index.name, database, name));
+      reportAsWarning(statement, sqlErrors.dupIndex(index.name, database, name));
     }
     seen.add(form);
   }

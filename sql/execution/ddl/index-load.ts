@@ -54,20 +54,20 @@ import {
   type Storage,
   TransactionError,
 } from '../../../tikv-lite/index.ts';
-import { idInHandle } from '../../schema/partition/partition-keys.ts';
+import { encodePartitionId } from '../../schema/partition/partition-keys.ts';
 import { type TableCodec, tableCodec } from '../../schema/table/table-codec.ts';
 import { isEmptyRange, recordRangesFrom } from '../../schema/table/table-scan.ts';
 import { TableWriter } from '../../schema/table/table-writer.ts';
 
 /** The number of rows per read. */
-const PAGE_ROWS = 1024;
+const ROWS_PER_READ = 1024;
 /** The size limits of one ingested batch, and the number of batches in flight. */
 const BATCH_ENTRIES = 1024;
 const BATCH_BYTES = 64 * 1024;
-const MAX_IN_FLIGHT = 8;
+const MAX_IN_FLIGHT_WRITES = 8;
 /** A window is halved after each conflict, down to this size. */
-const MIN_WINDOW_ROWS = 16;
-const ROW_TRANSACTION_BYTES = 1 << 20;
+const MIN_RETRY_BATCH_ROWS = 16;
+const MAX_ROW_TRANSACTION_BYTES = 1 << 20;
 
 export interface IndexLoad {
   readonly storage: Storage;
@@ -156,7 +156,7 @@ class RangeLoader {
   /** Loads a range window by window, and repeats each window that conflicts with fewer rows. */
   async loadAll({ start, end }: KeyRange, maxRows = Number.POSITIVE_INFINITY): Promise<void> {
     for (let from: Key | undefined = start, limit = maxRows; from !== undefined; ) {
-      const window: LoadedRange = await this.load({ start: from, end }, Math.max(MIN_WINDOW_ROWS, limit));
+      const window: LoadedRange = await this.load({ start: from, end }, Math.max(MIN_RETRY_BATCH_ROWS, limit));
       if (await window.isCommitted) from = window.next;
       else limit = window.rows >> 1;
     }
@@ -169,9 +169,9 @@ class RangeLoader {
     const bulk = storage.beginBulkWrite(ts);
     const limit = Math.min(maxRows, bulk.preferredPairs);
     try {
-      const rows = new IndexedRows(storage.snapshot(ts), range, limit, this.#source, this.#index, evaluation);
+      const rows = new IndexedColumnScan(storage.snapshot(ts), range, limit, this.#source, this.#index, evaluation);
       await this.#writeSorted(rows, bulk);
-      const isCommitted = committed(bulk.commit());
+      const isCommitted = commitsWithoutConflict(bulk.commit());
       // The caller may fail for another reason before it awaits this.
       isCommitted.catch(reportIfBug);
       const next = rows.rest;
@@ -183,13 +183,13 @@ class RangeLoader {
     }
   }
 
-  async #writeSorted(rows: IndexedRows, bulk: BulkWrite): Promise<void> {
+  async #writeSorted(rows: IndexedColumnScan, bulk: BulkWrite): Promise<void> {
     const { evaluation } = this.#load;
     const keys = columnExpressions(rows.output);
     const { columns } = this.#index.index;
     const items = columns.map(({ descending }, i) => ({ expression: keys[i]!, descending: descending === true }));
     const sorted = new Sort(rows, items, evaluation);
-    const suffix = isGlobalIndex(this.#index.index) ? idInHandle(this.#source.table.id) : '';
+    const suffix = isGlobalIndex(this.#index.index) ? encodePartitionId(this.#source.table.id) : '';
     const entries = new EntryWriter(this.#load, this.#writer, this.#index, bulk, suffix);
     try {
       await sorted.open();
@@ -207,7 +207,7 @@ class RangeLoader {
 }
 
 /** Returns false if the commit met a write conflict. */
-async function committed(commit: ValueOrPromise<unknown>): Promise<boolean> {
+async function commitsWithoutConflict(commit: ValueOrPromise<unknown>): Promise<boolean> {
   try {
     await commit;
     return true;
@@ -221,7 +221,7 @@ async function committed(commit: ValueOrPromise<unknown>): Promise<boolean> {
  * An operator that outputs the indexed columns of each row, followed by its handle. An integer handle is output as a
  * number, and the geometry of a spatial index as its spatial key.
  */
-class IndexedRows implements Operator {
+class IndexedColumnScan implements Operator {
   readonly output: readonly FieldType[];
   readonly #scanner: Scanner;
   readonly #codec: TableCodec;
@@ -261,7 +261,7 @@ class IndexedRows implements Operator {
   open(): void {}
 
   async next(): Promise<Batch | null> {
-    const wanted = Math.min(PAGE_ROWS, this.#limit - this.count);
+    const wanted = Math.min(ROWS_PER_READ, this.#limit - this.count);
     if (wanted <= 0) return null;
     const { timeZone } = this.#evaluation;
     const { isCommonHandle } = this.#codec.table;
@@ -296,7 +296,7 @@ class IndexedRows implements Operator {
   }
 }
 
-/** Converts a value of the last column of `IndexedRows`. */
+/** Converts a value of the last column of `IndexedColumnScan`. */
 function handleOf(value: Datum): Handle {
   return typeof value === 'string' ? (value as Handle) : encodeIntHandle(value as number | bigint);
 }
@@ -322,24 +322,24 @@ class EntryWriter {
   readonly #writer: TableWriter;
   readonly #bulk: BulkWrite;
   /** The partition id with which the handles of a global index end. */
-  readonly #handleSuffix: string;
+  readonly #partitionIdSuffix: string;
   /** A reusable row in which only the indexed columns are set. */
-  readonly #values: Datum[];
-  readonly #offsets: readonly number[];
+  readonly #scratchRow: Datum[];
+  readonly #columnOffsets: readonly number[];
   #pending: EntryBatch;
   #lastKey = '' as Key;
   #rows = 0;
   readonly #inFlight: Promise<void>[] = [];
 
   constructor(load: IndexLoad, writer: TableWriter, codec: IndexCodec, bulk: BulkWrite, handleSuffix: string) {
-    this.#handleSuffix = handleSuffix;
+    this.#partitionIdSuffix = handleSuffix;
     this.#load = load;
     this.#writer = writer;
     // The geometries of a spatial index have already been replaced by their keys.
     this.codec = codec.index.kind === 'spatial' ? new IndexCodec(writer.table, codec.index) : codec;
     this.#bulk = bulk;
-    this.#offsets = this.codec.columnOffsets;
-    this.#values = nullRow(writer.table.columns.length);
+    this.#columnOffsets = this.codec.columnOffsets;
+    this.#scratchRow = nullRow(writer.table.columns.length);
     this.#pending = this.#newBatch();
   }
 
@@ -347,29 +347,30 @@ class EntryWriter {
     return { pairs: [], handles: this.codec.index.unique ? new Map() : undefined, sizeBytes: 0, isInOrder: true };
   }
 
-  /** Adds rows of `IndexedRows`, which must arrive in index order. */
+  /** Adds rows of `IndexedColumnScan`, which must arrive in index order. */
   async add(batch: Batch): Promise<void> {
     const even = this.codec.encodeEvenly(batch);
     if (even !== undefined) {
-      await this.#write();
-      return this.#send(this.#ingestFixedWidth(even));
+      await this.#flushEntryBatch();
+      return this.#trackInFlightWrite(this.#ingestFixedWidth(even));
     }
-    for (let row = this.#fill(batch, 0); row < batch.length; row = this.#fill(batch, row)) await this.#write();
+    for (let row = this.#fillEntryBatch(batch, 0); row < batch.length; row = this.#fillEntryBatch(batch, row))
+      await this.#flushEntryBatch();
   }
 
   /** Encodes rows until the batch is full, and returns the first row not consumed. */
-  #fill({ length, columns }: Batch, from: number): number {
+  #fillEntryBatch({ length, columns }: Batch, from: number): number {
     const { timeZone } = this.#load.evaluation;
     const handles = columns[columns.length - 1]!.values;
     const { codec } = this;
     const pending = this.#pending;
-    const values = this.#values;
-    const offsets = this.#offsets;
+    const values = this.#scratchRow;
+    const offsets = this.#columnOffsets;
     const end = Math.min(length, from + BATCH_ENTRIES - pending.pairs.length);
     let row = from;
     for (; row < end && pending.sizeBytes < BATCH_BYTES; row++) {
       for (let i = 0; i < offsets.length; i++) values[offsets[i]!] = columns[i]!.values[row]!;
-      const handle = handleOf(handles[row]!) + this.#handleSuffix;
+      const handle = handleOf(handles[row]!) + this.#partitionIdSuffix;
       const entry = codec.encode(values, handle, timeZone);
       const { key } = entry;
       if (entry.distinct) this.#checkUnique(key, handle);
@@ -385,29 +386,29 @@ class EntryWriter {
   #checkUnique(key: Key, handle: Handle): void {
     const { handles } = this.#pending;
     if (key === this.#lastKey || handles?.has(key) === true)
-      throw this.#writer.dupEntry({ handle, values: this.#values.slice() }, this.codec);
+      throw this.#writer.dupEntry({ handle, values: this.#scratchRow.slice() }, this.codec);
     handles?.set(key, handle);
   }
 
-  async #write(): Promise<void> {
+  async #flushEntryBatch(): Promise<void> {
     const pending = this.#pending;
     if (pending.pairs.length === 0) return;
     this.#pending = this.#newBatch();
-    await this.#send(this.#ingest(pending));
+    await this.#trackInFlightWrite(this.#ingest(pending));
   }
 
-  async #send(written: Promise<void>): Promise<void> {
+  async #trackInFlightWrite(written: Promise<void>): Promise<void> {
     // A failure is reported when the promise is awaited later.
     written.catch(reportIfBug);
     this.#inFlight.push(written);
-    if (this.#inFlight.length >= MAX_IN_FLIGHT) await this.#inFlight.shift();
+    if (this.#inFlight.length >= MAX_IN_FLIGHT_WRITES) await this.#inFlight.shift();
     await this.#load.reached?.(this.#rows);
     await this.#load.evaluation.yieldIfDue?.();
   }
 
   async #ingestFixedWidth(pairs: FixedWidthPairs): Promise<void> {
     const rejected = await this.#bulk.write(pairs, false);
-    if (rejected.length > 0) await this.#writeRejected(pairs.toPairs(), rejected);
+    if (rejected.length > 0) await this.#retryRejectedEntries(pairs.toPairs(), rejected);
     this.#rows += pairs.count;
   }
 
@@ -415,23 +416,23 @@ class EntryWriter {
     if (!isInOrder) pairs.sort((left, right) => (left.key < right.key ? -1 : 1));
     const distinct = handles === undefined || handles.size === 0 ? [] : pairs.filter(({ key }) => handles.has(key));
     const others = distinct.length === 0 ? pairs : pairs.filter(({ key }) => handles?.has(key) !== true);
-    if (others.length > 0) await this.#writeRejected(others, await this.#bulk.write(others, false));
-    if (distinct.length > 0) await this.#writeRejected(distinct, await this.#bulk.write(distinct, true));
+    if (others.length > 0) await this.#retryRejectedEntries(others, await this.#bulk.write(others, false));
+    if (distinct.length > 0) await this.#retryRejectedEntries(distinct, await this.#bulk.write(distinct, true));
     this.#rows += pairs.length;
   }
 
-  async #writeRejected(pairs: readonly KvPair[], rejected: readonly Key[]): Promise<void> {
+  async #retryRejectedEntries(pairs: readonly KvPair[], rejected: readonly Key[]): Promise<void> {
     if (rejected.length === 0) return;
     const keys = new Set(rejected);
     for (const { key, value } of pairs) {
       if (!keys.has(key)) continue;
       const handle = this.codec.decodeHandle(key, value);
-      await writeEntryOf(this.#load, this.#writer, this.codec.index, handle);
+      await writeIndexEntryForRow(this.#load, this.#writer, this.codec.index, handle);
     }
   }
 
   async finish(): Promise<void> {
-    await this.#write();
+    await this.#flushEntryBatch();
     await Promise.all(this.#inFlight);
   }
 
@@ -442,7 +443,7 @@ class EntryWriter {
 }
 
 /** Writes the entry of a row as it is now, in a transaction that is repeated after a write conflict. Throws 1062. */
-export async function writeEntryOf(
+export async function writeIndexEntryForRow(
   { storage, evaluation }: IndexLoad,
   writer: TableWriter,
   index: IndexInfo,
@@ -451,13 +452,13 @@ export async function writeEntryOf(
   const { codec } = writer;
   for (;;) {
     const ts = await storage.currentTs();
-    const transaction = storage.begin(ts, { mode: 'optimistic', maxMemoryBytes: ROW_TRANSACTION_BYTES });
+    const transaction = storage.begin(ts, { mode: 'optimistic', maxMemoryBytes: MAX_ROW_TRANSACTION_BYTES });
     try {
       const record = await transaction.get(codec.recordKey(handle));
       if (record === undefined) return;
       const values = codec.rowDecoder().decode(handle, record, evaluation.timeZone);
       await writer.addEntry(transaction, codec.indexCodec(index), { handle, values }, evaluation.timeZone);
-      if (await committed(transaction.commit())) return;
+      if (await commitsWithoutConflict(transaction.commit())) return;
     } finally {
       await transaction.rollback();
     }

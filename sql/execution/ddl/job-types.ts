@@ -3,7 +3,7 @@
 import type { AlterTableAction } from '../../../parser/index.ts';
 import type { SchemaChange } from '../../statement/traits.ts';
 
-const STATEMENTS: Readonly<
+const JOB_TYPES_BY_STATEMENT: Readonly<
   Record<Exclude<SchemaChange['kind'], 'alter-table' | 'create-program' | 'alter-program' | 'drop-program'>, string>
 > = {
   'create-database': 'create schema',
@@ -29,17 +29,17 @@ export function jobTypeOf(statement: SchemaChange): string {
     case 'drop-program':
       return `${statement.kind.replace('-program', '')} ${statement.type}`;
     case 'alter-database':
-      return statement.tiflashReplicas === undefined ? STATEMENTS[statement.kind] : 'set tiflash replica';
+      return statement.tiflashReplicas === undefined ? JOB_TYPES_BY_STATEMENT[statement.kind] : 'set tiflash replica';
     case 'alter-table':
       break;
     default:
-      return STATEMENTS[statement.kind];
+      return JOB_TYPES_BY_STATEMENT[statement.kind];
   }
   const [first, second] = statement.actions;
   return first !== undefined && second === undefined ? actionType(first) : 'alter table multi-schema change';
 }
 
-const ACTIONS: Readonly<Partial<Record<AlterTableAction['kind'], string>>> = {
+const JOB_TYPES_BY_ACTION: Readonly<Partial<Record<AlterTableAction['kind'], string>>> = {
   'add-column': 'add column',
   'drop-column': 'drop column',
   'drop-index': 'drop index',
@@ -65,7 +65,7 @@ function actionType(action: AlterTableAction): string {
     if (option?.kind === 'auto-increment') return 'rebase auto_increment ID';
     return option?.kind === 'comment' ? 'modify table comment' : 'modify table charset and collate';
   }
-  if (action.kind !== 'add-constraint') return ACTIONS[action.kind] ?? 'alter table multi-schema change';
+  if (action.kind !== 'add-constraint') return JOB_TYPES_BY_ACTION[action.kind] ?? 'alter table multi-schema change';
   const { constraint } = action;
   if (constraint.kind === 'foreign-key') return 'add foreign key';
   if (constraint.kind === 'check') return 'add check constraint';

@@ -10,11 +10,11 @@ import { RowNumbering } from './auto-increment.ts';
 import type { DdlContext } from './ddl-context.ts';
 import { onlineCopy, tableCopyPlan } from './online-copy.ts';
 import { addedIndexes, addIndexChange, changesIndexesOnly, type IndexChange, SMALL_ROWS } from './online-index.ts';
-import { type OnlineChange, workOf } from './online-job.ts';
-import { hasFewerRows } from './scan-rows.ts';
-import { needsCopy } from './stored-form.ts';
+import { newJobWork, type OnlineChange } from './online-job.ts';
+import { hasFewerRowsThan } from './scan-rows.ts';
+import { needsTableCopy } from './stored-form.ts';
 
-export interface Online {
+export interface PreparedOnlineChange {
   readonly job: JobRecorder;
   readonly change: OnlineChange;
   readonly work: JobWork;
@@ -24,7 +24,10 @@ export interface Online {
  * Returns undefined if the change must block writers instead: it touches no rows, the table is small, or it needs all
  * rows at once.
  */
-export async function onlineChange(context: DdlContext, change: IndexChange): Promise<Online | undefined> {
+export async function onlineChange(
+  context: DdlContext,
+  change: IndexChange,
+): Promise<PreparedOnlineChange | undefined> {
   const { catalog, job } = context;
   const { before, after } = change;
   const isPartitioned = before.partitioning !== undefined || after.partitioning !== undefined;
@@ -34,10 +37,11 @@ export async function onlineChange(context: DdlContext, change: IndexChange): Pr
   if (kind === undefined) return undefined;
   const isWorthIt =
     underWay !== undefined ||
-    (!(await hasFewerRows(context, before, SMALL_ROWS)) &&
+    (!(await hasFewerRowsThan(context, before, SMALL_ROWS)) &&
       (await catalog.features.isActive(kind === 'index' ? 'online-indexes' : 'online-copies')));
   if (!isWorthIt) return undefined;
-  if (kind === 'index') return { job, change: addIndexChange({ ...context, job }, change), work: workOf(kind, before) };
+  if (kind === 'index')
+    return { job, change: addIndexChange({ ...context, job }, change), work: newJobWork(kind, before) };
   return { job, ...(await onlineCopy({ ...context, job }, tableCopyPlan(context, change))) };
 }
 
@@ -49,7 +53,7 @@ function kindOf(context: DdlContext, { before, after }: IndexChange): JobWork['k
     const dropsIndexes = !addedIndexes(after, before).every(lacksSpatialEntries);
     return addsIndexes && !(context.catalog.isShared && dropsIndexes) ? 'index' : undefined;
   }
-  if (!needsCopy(before, after) && !addsIndexes) return undefined;
+  if (!needsTableCopy(before, after) && !addsIndexes) return undefined;
   // Validating a new foreign key and assigning AUTO_INCREMENT values need all rows at once.
   const isReferring = after.foreignKeys.some(({ name }) => before.foreignKeys.every((old) => old.name !== name));
   const { column } = new RowNumbering(context, before, after);

@@ -5,9 +5,9 @@ import {
   decodeIntHandle,
   deriveEvaluation,
   type EvaluationContext,
-  identityOf,
   rangeIds,
   recordRanges,
+  stableTableId,
   type TableInfo,
   tableRange,
 } from '../../../engine/index.ts';
@@ -17,20 +17,20 @@ import type { JobWork } from '../../schema/catalog/ddl-job.ts';
 import { encodeCounter } from '../../schema/catalog/id-allocator.ts';
 import { autoIncrementKey, rowIdKey } from '../../schema/catalog/meta-keys.ts';
 import { firstPair } from '../../schema/catalog/range-scans.ts';
-import { withNewRanges } from '../../schema/partition/new-ranges.ts';
+import { withNewPhysicalIds } from '../../schema/partition/new-ranges.ts';
 import { tableCodec } from '../../schema/table/table-codec.ts';
 import type { RowMapping } from './backfill.ts';
 import type { DdlContext } from './ddl-context.ts';
 import type { IndexChange } from './online-index.ts';
-import { type OnlineChange, type OnlineContext, workOf } from './online-job.ts';
-import { rowMapping, strictInsert } from './row-mapping.ts';
-import { keepsHandles } from './stored-form.ts';
+import { newJobWork, type OnlineChange, type OnlineContext } from './online-job.ts';
+import { asInsertEvaluation, rowMapping } from './row-mapping.ts';
+import { preservesRowKeys } from './stored-form.ts';
 import { TableCopier } from './table-copier.ts';
 import { forgetAllocators } from './table-statements.ts';
 
 /** Catch-up ends, and writers are blocked for the swap, when a round finds at most this many change log entries. */
 const CATCH_UP_THRESHOLD = 64;
-const MAX_ROUNDS = 50;
+const MAX_CATCH_UP_ROUNDS = 50;
 
 /** Describes a copy of a whole table, or of some of its partitions. */
 export interface CopyPlan extends Pick<IndexChange, 'before' | 'replace'> {
@@ -58,8 +58,8 @@ export function tableCopyPlan(context: DdlContext, { before, after: draft, repla
 /** Returns the empty table with the definition `draft` into which all rows of `before` are copied. */
 export function shadowTable(before: TableInfo, draft: TableInfo, nextId: () => number): TableInfo {
   return {
-    ...withNewRanges(draft, nextId(), nextId),
-    identity: identityOf(before),
+    ...withNewPhysicalIds(draft, nextId(), nextId),
+    identity: stableTableId(before),
     columns: draft.columns.map((column) => ({ ...column, originDefault: undefined })),
   };
 }
@@ -70,12 +70,12 @@ export async function onlineCopy(
   plan: CopyPlan,
 ): Promise<{ readonly change: OnlineChange; readonly work: JobWork }> {
   const underWay = context.job.job?.work;
-  const work = underWay ?? (await copyWork(context.catalog, plan));
-  return { change: copyChange(context, plan, work, underWay !== undefined), work };
+  const work = underWay ?? (await allocateCopyRanges(context.catalog, plan));
+  return { change: onlineCopySteps(context, plan, work, underWay !== undefined), work };
 }
 
 /** Allocates the key ranges for a new copy. */
-function copyWork(catalog: Catalog, { before, shadow }: CopyPlan): Promise<JobWork> {
+function allocateCopyRanges(catalog: Catalog, { before, shadow }: CopyPlan): Promise<JobWork> {
   return catalog.change((schema) => {
     const ids: TableId[] = [];
     const after = shadow(() => {
@@ -85,9 +85,9 @@ function copyWork(catalog: Catalog, { before, shadow }: CopyPlan): Promise<JobWo
     });
     const [copyId, ...partitionIds] = ids;
     const notesId = schema.reserveId() as TableId;
-    const handlesId = keepsHandles(before, after) ? undefined : (schema.reserveId() as TableId);
+    const handlesId = preservesRowKeys(before, after) ? undefined : (schema.reserveId() as TableId);
     return {
-      ...workOf('copy', before),
+      ...newJobWork('copy', before),
       copyId,
       partitionIds,
       notesId,
@@ -97,7 +97,7 @@ function copyWork(catalog: Catalog, { before, shadow }: CopyPlan): Promise<JobWo
   });
 }
 
-function copyChange(context: OnlineContext, plan: CopyPlan, work: JobWork, isResumed: boolean): OnlineChange {
+function onlineCopySteps(context: OnlineContext, plan: CopyPlan, work: JobWork, isResumed: boolean): OnlineChange {
   const { catalog } = context;
   const { before, replace } = plan;
   const { copyId, partitionIds = [], notesId, handlesId } = work;
@@ -117,7 +117,7 @@ function copyChange(context: OnlineContext, plan: CopyPlan, work: JobWork, isRes
       });
       copier = filling;
       await filling.copy((reached, rowCount) => report({ rowCount, work: { ...work, position: reached } }));
-      for (let round = 0; round < MAX_ROUNDS && (await filling.catchUp()) > CATCH_UP_THRESHOLD; ) round++;
+      for (let round = 0; round < MAX_CATCH_UP_ROUNDS && (await filling.catchUp()) > CATCH_UP_THRESHOLD; ) round++;
       return filling.rows;
     },
     publish: async (change) => {
@@ -127,7 +127,7 @@ function copyChange(context: OnlineContext, plan: CopyPlan, work: JobWork, isRes
         await plan.beforeSwap?.(after);
         await change(async (schema) => {
           replace(schema, noted, after);
-          if (hasNewId) await carryCounters(catalog, schema, { before, after }, copier?.lastRowId ?? 0n);
+          if (hasNewId) await carryOverIdCounters(catalog, schema, { before, after }, copier?.lastRowId ?? 0n);
           const kept = new Set(rangeIds(after));
           for (const id of [...rangeIds(before), notesId, handlesId])
             if (id !== undefined && !kept.has(id)) schema.discard(tableRange(id));
@@ -140,7 +140,7 @@ function copyChange(context: OnlineContext, plan: CopyPlan, work: JobWork, isRes
 }
 
 /** Continues the AUTO_INCREMENT and row id counters under the table's new id. */
-async function carryCounters(
+async function carryOverIdCounters(
   { ids }: Catalog,
   { transaction }: SchemaEdit,
   { before, after }: Pick<IndexChange, 'before' | 'after'>,
@@ -162,7 +162,7 @@ async function openCopier(
   to: TableInfo,
   { handlesId, position }: { readonly handlesId: TableId | undefined; readonly position: string | null | undefined },
 ): Promise<TableCopier> {
-  const evaluation = strictInsert(context.statement.evaluation);
+  const evaluation = asInsertEvaluation(context.statement.evaluation);
   const map = mapping(to, evaluation);
   // A row that is copied again has already raised its warnings.
   const silent = mapping(to, deriveEvaluation(evaluation, { hear: () => undefined }));

@@ -17,14 +17,14 @@ import { encodeTable, isSameTable } from '../../schema/catalog/meta-json.ts';
 import { changeSchema, type DdlContext } from './ddl-context.ts';
 import { loadIndexes } from './index-load.ts';
 import type { OnlineChange, OnlineContext } from './online-job.ts';
-import { needsCopy } from './stored-form.ts';
-import { completeUniqueIndex, mayLackEntries } from './unique-index-check.ts';
+import { needsTableCopy } from './stored-form.ts';
+import { completeUniqueIndex, mayLackIndexEntries } from './unique-index-check.ts';
 
 /** Returns whether the two tables differ only in ordinary secondary indexes and spatial indexes. */
 export function changesIndexesOnly(before: TableInfo, after: TableInfo): boolean {
   const { indexes, nextIndexId } = before;
   if (!encodeTable({ ...after, indexes, nextIndexId }).equals(encodeTable(before))) return false;
-  if (needsCopy(before, after)) return false;
+  if (needsTableCopy(before, after)) return false;
   const [added, dropped] = [addedIndexes(before, after), addedIndexes(after, before)];
   const isPlain = (index: IndexInfo): boolean => !index.primary && hasEntryPerRow(index);
   if (!added.every(isPlain) || !dropped.every((index) => isPlain(index) || lacksSpatialEntries(index))) return false;
@@ -72,7 +72,7 @@ export function addIndexChange(context: OnlineContext, { before, after, replace 
       };
       const rows = await loadIndexes({ ...load, reached, onFullWindow }, table, added, from);
       for (const index of added)
-        if (mayLackEntries(index, { hasSeveralWindows })) await completeUniqueIndex(load, table, index);
+        if (mayLackIndexEntries(index, { hasSeveralWindows })) await completeUniqueIndex(load, table, index);
       return rows;
     },
     publish: (change) =>
@@ -106,7 +106,7 @@ export async function mayDropOnline(
 export async function dropIndexes(context: DdlContext, change: IndexChange): Promise<number> {
   const { catalog, statement } = context;
   if (!catalog.isShared) {
-    await forgetIndexes(context, change);
+    await removeIndexesFromSchema(context, change);
     return 0;
   }
   const { before, after, replace } = change;
@@ -120,7 +120,7 @@ export async function dropIndexes(context: DdlContext, change: IndexChange): Pro
     replace(schema, before, { ...before, indexes });
   });
   try {
-    await forgetIndexes(context, change);
+    await removeIndexesFromSchema(context, change);
   } catch (error) {
     const isLeft = error instanceof TransactionError || error instanceof TableIsChanging;
     if (!isLeft || changedIndexes(change).size > 0) throw error;
@@ -134,7 +134,7 @@ function changedIndexes({ before, after }: IndexChange): ReadonlyMap<number, Ind
   return new Map(after.indexes.filter(isNew).map((index) => [index.id, index]));
 }
 
-async function forgetIndexes(context: DdlContext, change: IndexChange): Promise<void> {
+async function removeIndexesFromSchema(context: DdlContext, change: IndexChange): Promise<void> {
   const { before, after, replace } = change;
   const dropped = addedIndexes(after, before);
   const ids = new Set(dropped.map(({ id }) => id));

@@ -21,7 +21,7 @@ import type { DdlContext } from './ddl-context.ts';
 import { type JobPosition, nextStep } from './job-steps.ts';
 
 /** How often a running job persists its progress and checks for cancellation. */
-const REPORT_MS = 500;
+const PROGRESS_REPORT_INTERVAL_MS = 500;
 
 /** The steps that differ between the kinds of online change. */
 export interface OnlineChange {
@@ -45,16 +45,16 @@ export class OnlineJob {
   readonly #context: OnlineContext;
   readonly #catalog: Catalog;
   readonly #database: string;
-  readonly #before: TableInfo;
+  readonly #originalTable: TableInfo;
   readonly #change: OnlineChange;
-  #reportedMs = 0;
+  #lastProgressReportMs = 0;
 
   /** `before` is the table definition from before the job. */
   constructor(context: OnlineContext, database: string, before: TableInfo, change: OnlineChange) {
     this.#context = context;
     this.#catalog = context.catalog;
     this.#database = database;
-    this.#before = before;
+    this.#originalTable = before;
     this.#change = change;
   }
 
@@ -75,7 +75,7 @@ export class OnlineJob {
       for (;;) {
         const step = nextStep(position);
         if (step.kind === 'enter') {
-          await this.#enter(step.state);
+          await this.#enterSchemaState(step.state);
           position = { ...position, state: step.state };
         } else if (step.kind === 'fill') {
           rows = await this.#backfill(job.job?.work ?? work, rows);
@@ -107,14 +107,14 @@ export class OnlineJob {
     }
   }
 
-  async #enter(state: SchemaState): Promise<void> {
+  async #enterSchemaState(state: SchemaState): Promise<void> {
     const { job } = this.#context;
     job.reach({ schemaState: state });
     await this.#catalog.change(async (schema) => {
-      const current = schema.table(this.#database, this.#before.name);
-      if (current === undefined) throw sqlErrors.noSuchTable(this.#database, this.#before.name);
+      const current = schema.table(this.#database, this.#originalTable.name);
+      if (current === undefined) throw sqlErrors.noSuchTable(this.#database, this.#originalTable.name);
       if (job.job === undefined) {
-        if (!isSameTable(current, this.#before))
+        if (!isSameTable(current, this.#originalTable))
           throw new TransactionError(
             'write-conflict',
             'the table definition changed before the online DDL job started',
@@ -130,13 +130,13 @@ export class OnlineJob {
   #waitForSchemaSync(): Promise<void> {
     const { statement, job } = this.#context;
     const startMs = this.#nowMs();
-    this.#reportedMs = startMs;
+    this.#lastProgressReportMs = startMs;
     const timeoutMs = Number(statement.variable('lock_wait_timeout').value ?? 31_536_000) * 1000;
-    return this.#catalog.untilWritersFollow(this.#before.id, () => {
+    return this.#catalog.untilWritersFollow(this.#originalTable.id, () => {
       statement.evaluation.checkInterrupted();
       if (this.#nowMs() - startMs > timeoutMs) throw sqlErrors.lockWaitTimeout();
-      if (this.#nowMs() - this.#reportedMs < REPORT_MS) return;
-      this.#reportedMs = this.#nowMs();
+      if (this.#nowMs() - this.#lastProgressReportMs < PROGRESS_REPORT_INTERVAL_MS) return;
+      this.#lastProgressReportMs = this.#nowMs();
       return job.report(this.#catalog.storage, {});
     });
   }
@@ -146,10 +146,10 @@ export class OnlineJob {
     // Without a saved position, the backfill restarts from the beginning.
     const before = work.position === undefined ? 0 : reported;
     await job.report(this.#catalog.storage, { schemaState: 'write-reorganization' });
-    this.#reportedMs = this.#nowMs();
+    this.#lastProgressReportMs = this.#nowMs();
     const rows = await this.#change.fill(work, async (progress) => {
-      if (this.#nowMs() - this.#reportedMs < REPORT_MS) return;
-      this.#reportedMs = this.#nowMs();
+      if (this.#nowMs() - this.#lastProgressReportMs < PROGRESS_REPORT_INTERVAL_MS) return;
+      this.#lastProgressReportMs = this.#nowMs();
       await job.report(this.#catalog.storage, { ...progress, rowCount: before + progress.rowCount });
     });
     return before + rows;
@@ -165,12 +165,12 @@ function enteredState({ schemaState }: DdlJob): SchemaState {
   return schemaState === 'write-reorganization' ? 'write-only' : schemaState;
 }
 
-export function tableBefore(job: DdlJob): TableInfo {
+export function tableBeforeJob(job: DdlJob): TableInfo {
   const { databaseId, work } = job;
   return decodeTable(databaseId as TableInfo['databaseId'], Buffer.from(JSON.stringify(work?.before)));
 }
 
-export function workOf(kind: JobWork['kind'], before: TableInfo): JobWork {
+export function newJobWork(kind: JobWork['kind'], before: TableInfo): JobWork {
   return { kind, before: JSON.parse(encodeTable(before).toString()) as unknown };
 }
 
@@ -191,16 +191,16 @@ export async function rollBackJob(catalog: Catalog, note: JobRecorder, cause: un
     );
     const current = [...(database?.tables.values() ?? [])].find((table) => table.job === job.id);
     if (database === undefined || current === undefined || job.work === undefined) return;
-    const before = tableBefore(job);
+    const before = tableBeforeJob(job);
     // Ids are not reused, because other gateways may briefly still write under them.
     schema.putTable(database.info, { ...before, nextIndexId: current.nextIndexId, nextColumnId: current.nextColumnId });
-    for (const range of leftovers(job, before, current)) schema.discard(range);
+    for (const range of orphanedKeyRanges(job, before, current)) schema.discard(range);
   }, note);
   // The table was dropped or never had the job, so only the job record is updated.
   if (note.job?.state !== 'rollback done') await note.report(catalog.storage, {});
 }
 
-function leftovers({ work }: DdlJob, before: TableInfo, current: TableInfo): readonly KeyRange[] {
+function orphanedKeyRanges({ work }: DdlJob, before: TableInfo, current: TableInfo): readonly KeyRange[] {
   const known = new Set(before.indexes.map(({ id }) => id));
   const indexes = current.indexes.filter(({ id }) => !known.has(id));
   const ranges = [work?.copyId, work?.notesId, work?.handlesId, ...(work?.partitionIds ?? [])].flatMap((id) =>

@@ -4,7 +4,7 @@ import { type DatabaseInfo, type PartitioningInfo, sqlErrors, type TableInfo } f
 import type * as ddl from '../../../parser/index.ts';
 import { newestPolicies, policyNamed } from '../../schema/catalog/policy-store.ts';
 import { withPolicy } from '../../schema/placement/placed-table.ts';
-import { type DdlContext, warnOf } from './ddl-context.ts';
+import { type DdlContext, reportAsWarning } from './ddl-context.ts';
 
 /** The policy that a statement sets. Undefined removes the current policy. */
 export interface ChosenPolicy {
@@ -18,16 +18,16 @@ export async function withPolicies(context: DdlContext): Promise<DdlContext> {
 }
 
 /** Returns undefined if the option is to be ignored. Throws 8239 for an unknown policy. */
-export function chosenPolicy(context: DdlContext, reference: ddl.PolicyReference): ChosenPolicy | undefined {
+export function chosenPolicy(context: DdlContext, reference: ddl.PlacementPolicyReference): ChosenPolicy | undefined {
   const { statement, policies = new Map(), catalog } = context;
   const { name, isInComment } = reference;
-  if (isIgnored(context)) {
+  if (isPlacementIgnored(context)) {
     notePlacementIgnored(statement);
     return undefined;
   }
   if (name === undefined) return { policy: undefined };
   if (isInComment && !policies.has(name.toLowerCase())) {
-    warnOf(statement, sqlErrors.placementPolicyNotExists(name));
+    reportAsWarning(statement, sqlErrors.placementPolicyNotExists(name));
     return undefined;
   }
   const policy = policyNamed(policies, name);
@@ -38,7 +38,7 @@ export function chosenPolicy(context: DdlContext, reference: ddl.PolicyReference
   return { policy };
 }
 
-function isIgnored({ statement }: DdlContext): boolean {
+function isPlacementIgnored({ statement }: DdlContext): boolean {
   return String(statement.variable('tidb_placement_mode').value) === 'IGNORE';
 }
 
@@ -47,7 +47,7 @@ export function notePlacementIgnored(statement: Pick<DdlContext['statement'], 'w
   statement.warn({ level: 'Note', errno: 1105, message });
 }
 
-function lastReference(options: readonly ddl.TableOption[]): ddl.PolicyReference | undefined {
+function lastPolicyReference(options: readonly ddl.TableOption[]): ddl.PlacementPolicyReference | undefined {
   return options.findLast((option) => option.kind === 'placement-policy')?.policy;
 }
 
@@ -57,7 +57,7 @@ export function optionsWithPolicy(
   options: TableInfo['options'],
   given: readonly ddl.TableOption[],
 ): TableInfo['options'] {
-  const reference = lastReference(given);
+  const reference = lastPolicyReference(given);
   const chosen = reference && chosenPolicy(context, reference);
   return chosen === undefined ? options : withPolicy(options, chosen.policy?.name);
 }
@@ -70,9 +70,9 @@ export function newOptionsWithPolicy(
   database: Pick<DatabaseInfo, 'placement'>,
   isTemporary: boolean,
 ): TableInfo['options'] {
-  const reference = lastReference(given);
+  const reference = lastPolicyReference(given);
   if (!isTemporary) {
-    const inherited = isIgnored(context) ? undefined : database.placement?.name;
+    const inherited = isPlacementIgnored(context) ? undefined : database.placement?.name;
     return optionsWithPolicy(context, withPolicy(options, inherited), given);
   }
   if (reference?.name !== undefined && !reference.isInComment) throw sqlErrors.optionOnTemporaryTable('PLACEMENT');

@@ -1,6 +1,6 @@
 /** CREATE, ALTER and DROP of procedures, functions, triggers and events. */
 
-import { identityOf, sqlErrors, type TableInfo } from '../../../engine/index.ts';
+import { sqlErrors, stableTableId, type TableInfo } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
 import { declaredType } from '../../planning/binder/bind-stored-call.ts';
 import type { SchemaEdit } from '../../schema/catalog/catalog.ts';
@@ -13,22 +13,22 @@ import {
   type TriggerInfo,
 } from '../../statement/program-info.ts';
 import { compileDefinition } from '../program/compiled-program.ts';
-import { checkBodyForReplicas, logEvent, logRoutineOrTrigger } from './compatibility/logged-program.ts';
-import { changeSchema, type DdlContext, databaseFor, failUnless, qualify, warnOf } from './ddl-context.ts';
+import { checkBodyForReplicas, logEventDefinition, logRoutineOrTrigger } from './compatibility/logged-program.ts';
+import { changeSchema, type DdlContext, databaseFor, qualify, reportAsWarning, throwOrAddNote } from './ddl-context.ts';
 import { eventInfo } from './event-schedule.ts';
-import { returnsText } from './program-text.ts';
+import { returnTypeText } from './program-text.ts';
 
-const MICROS = 1_000_000;
-const MAX_NAME = 64;
-const MAX_USER = 32;
-const MAX_HOST = 255;
+const MICROS_PER_SECOND = 1_000_000;
+const MAX_NAME_LENGTH = 64;
+const MAX_USER_LENGTH = 32;
+const MAX_HOST_LENGTH = 255;
 
 /** Returns the definer, which defaults to `currentUser`. Throws 1470 if a name is too long. */
 export function definerOf(definer: ast.AccountName | undefined, currentUser: string): string {
   if (definer?.kind !== 'account') return currentUser;
   const { user, host } = definer;
-  if (user.length > MAX_USER) throw sqlErrors.wrongStringLength(user, 'user name', MAX_USER);
-  if (host.length > MAX_HOST) throw sqlErrors.wrongStringLength(host, 'host name', MAX_HOST);
+  if (user.length > MAX_USER_LENGTH) throw sqlErrors.wrongStringLength(user, 'user name', MAX_USER_LENGTH);
+  if (host.length > MAX_HOST_LENGTH) throw sqlErrors.wrongStringLength(host, 'host name', MAX_HOST_LENGTH);
   return `${user}@${host}`;
 }
 
@@ -81,15 +81,15 @@ export async function createProgram(context: DdlContext, node: ast.CreateProgram
   compileDefinition(node, Buffer.from(context.source), { ...common, trigger }, table, (each) => {
     statement.variable(each);
   });
-  if (kind !== 'procedure' && kind !== 'event') checkLogging(context, definition);
-  const seconds = statement.evaluation.statementMicros / MICROS;
+  if (kind !== 'procedure' && kind !== 'event') checkBinlogSafety(context, definition);
+  const seconds = statement.evaluation.statementMicros / MICROS_PER_SECOND;
   const event = definition.kind === 'event' ? eventInfo(context, definition) : undefined;
   if (definition.kind === 'event' && event === undefined) {
     context.job?.logAs({ statements: [] });
     return;
   }
   checkBodyForReplicas(context);
-  if (event !== undefined) logEvent(context, event, definer);
+  if (event !== undefined) logEventDefinition(context, event, definer);
   else logRoutineOrTrigger(context);
   const made: Omit<ProgramInfo, 'id'> = {
     ...common,
@@ -113,7 +113,7 @@ export async function createProgram(context: DdlContext, node: ast.CreateProgram
       const error = alreadyExistsError(kind, name);
       if (!node.ifNotExists) throw error;
       if (twin.trigger?.table !== trigger?.table) throw sqlErrors.trgOnAnotherTable(database, name);
-      warnOf(statement, error, 'Note');
+      reportAsWarning(statement, error, 'Note');
       return;
     }
     const program: ProgramInfo = { ...made, id: schema.allocateId() };
@@ -123,7 +123,7 @@ export async function createProgram(context: DdlContext, node: ast.CreateProgram
 }
 
 function checkName(name: string): void {
-  if (name.length > MAX_NAME) throw sqlErrors.tooLongIdent(name);
+  if (name.length > MAX_NAME_LENGTH) throw sqlErrors.tooLongIdent(name);
   if (name === '' || name.endsWith(' ')) throw sqlErrors.spWrongName(name);
 }
 
@@ -138,7 +138,7 @@ export function routineInfo(definition: ast.RoutineDefinition, name: string, col
   const type = returns && declaredType(name, returns, { databaseCollation: collation });
   return {
     parameters: parameterText,
-    returns: type === undefined ? '' : returnsText(type),
+    returns: type === undefined ? '' : returnTypeText(type),
     isDeterministic: characteristics.deterministic === true,
     dataAccess: (characteristics.dataAccess?.toUpperCase() ?? 'CONTAINS SQL') as RoutineInfo['dataAccess'],
     security: characteristics.security === 'invoker' ? 'INVOKER' : 'DEFINER',
@@ -149,7 +149,7 @@ export function routineInfo(definition: ast.RoutineDefinition, name: string, col
  * Rejects routines that are unsafe for statement-based logging. MySQL checks this for every binlog format. Throws 1418
  * or 1419.
  */
-function checkLogging({ statement }: DdlContext, definition: ast.ProgramDefinition): void {
+function checkBinlogSafety({ statement }: DdlContext, definition: ast.ProgramDefinition): void {
   const isOn = (name: string): boolean => [1, 'ON'].includes(statement.variable(name).value as number | string);
   if (!isOn('log_bin') || isOn('log_bin_trust_function_creators')) return;
   if (definition.kind === 'routine') {
@@ -179,7 +179,7 @@ function tableOf(context: DdlContext, { table }: ast.TriggerDefinition, database
 
 function triggerInfo({ time, event }: ast.TriggerDefinition, table: TableInfo | undefined): TriggerInfo {
   return {
-    table: table === undefined ? 0 : identityOf(table),
+    table: table === undefined ? 0 : stableTableId(table),
     time: time.toUpperCase() as TriggerInfo['time'],
     event: event.toUpperCase() as TriggerInfo['event'],
     order: 0,
@@ -219,7 +219,7 @@ export function dropTriggersOf(schema: SchemaEdit, table: TableInfo): void {
   const database = schema.snapshot.databaseOf(table);
   if (database === undefined) return;
   for (const program of schema.programs(database.info.name)) {
-    if (program.trigger?.table === identityOf(table)) schema.dropProgram(database.info, program);
+    if (program.trigger?.table === stableTableId(table)) schema.dropProgram(database.info, program);
   }
 }
 
@@ -229,7 +229,7 @@ export async function alterProgram(context: DdlContext, node: ast.AlterProgram):
   const { database, name } = qualify(context, node.name);
   const { changes, type: kind } = node;
   checkBodyForReplicas(context);
-  const alteredAt = Math.floor(context.statement.evaluation.statementMicros / MICROS);
+  const alteredAt = Math.floor(context.statement.evaluation.statementMicros / MICROS_PER_SECOND);
   await changeSchema(context, (schema) => {
     const { info } = databaseFor(schema, context, database);
     const program = find(schema, database, kind, name);
@@ -271,9 +271,9 @@ function alterEvent(
     body: changes.bodyText ?? program.body,
     comment: changes.comment ?? program.comment,
     sqlMode: changes.bodyText === undefined ? program.sqlMode : String(statement.variable('sql_mode').value ?? ''),
-    alteredAt: Math.floor(statement.evaluation.statementMicros / MICROS),
+    alteredAt: Math.floor(statement.evaluation.statementMicros / MICROS_PER_SECOND),
   };
-  if (event !== undefined) logEvent(context, event, altered.definer);
+  if (event !== undefined) logEventDefinition(context, event, altered.definer);
   if (changes.renameTo === undefined) {
     schema.putProgram(database, altered);
     return;
@@ -298,7 +298,7 @@ export async function dropProgram(context: DdlContext, node: ast.DropProgram): P
     if (program === undefined) {
       // A built-in program cannot be dropped, so this throws an access error.
       if (schema.snapshot.program(kind, database, name) !== undefined) databaseFor(schema, context, database);
-      failUnless(node.ifExists, context, notFoundError(kind, database, name));
+      throwOrAddNote(node.ifExists, context, notFoundError(kind, database, name));
       return;
     }
     if (kind === 'trigger') checkTriggerRight(context, schema, program);
@@ -309,7 +309,7 @@ export async function dropProgram(context: DdlContext, node: ast.DropProgram): P
 /** Checks the TRIGGER privilege. The table is known only after the trigger has been looked up. */
 function checkTriggerRight({ statement }: DdlContext, schema: SchemaEdit, { database, trigger }: ProgramInfo): void {
   for (const table of schema.snapshot.database(database)?.tables.values() ?? []) {
-    if (identityOf(table) !== trigger?.table) continue;
+    if (stableTableId(table) !== trigger?.table) continue;
     statement.access.check([{ kind: 'table', database, table: table.name, privileges: ['TRIGGER'] }]);
   }
 }

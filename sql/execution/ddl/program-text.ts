@@ -11,7 +11,7 @@ import {
 import type { EventInfo, ProgramInfo, RoutineInfo } from '../../statement/program-info.ts';
 import { typeText } from './show-create.ts';
 
-const MICROS = 1_000_000;
+const MICROS_PER_SECOND = 1_000_000;
 
 /** Returns the identifier quoting for the program's sql_mode, under which the text will be parsed. */
 function quotingOf({ sqlMode }: ProgramInfo): typeof quoteIdentifier {
@@ -19,7 +19,7 @@ function quotingOf({ sqlMode }: ProgramInfo): typeof quoteIdentifier {
 }
 
 /** Formats a function's return type for display and for later parsing. */
-export function returnsText(type: FieldType): string {
+export function returnTypeText(type: FieldType): string {
   const isText = type.class === 'string' || type.class === 'enum' || type.class === 'set';
   if (!isText) return typeText(type);
   const { name, defaultCollation } = type.charset;
@@ -57,7 +57,7 @@ function routineText(routine: RoutineInfo, comment: string, body: string): strin
 }
 
 function scheduleText({ at, every, starts, ends, isPreserved, status }: EventInfo, zone: TimeZone): string {
-  const time = (seconds: number): string => `'${localText(seconds, zone)}'`;
+  const time = (seconds: number): string => `'${localTimeText(seconds, zone)}'`;
   const states = { ENABLED: 'ENABLE', DISABLED: 'DISABLE', REPLICA_SIDE_DISABLED: 'DISABLE ON SLAVE' } as const;
   const when =
     every === undefined
@@ -68,15 +68,15 @@ function scheduleText({ at, every, starts, ends, isPreserved, status }: EventInf
   return `${when} ON COMPLETION ${isPreserved ? '' : 'NOT '}PRESERVE ${states[status]}`;
 }
 
-export function localText(seconds: number, zone: TimeZone): string {
-  const micros = seconds * MICROS;
-  const local = DateTime.fromEpochMicros(micros + zone.offsetSecondsAt(micros) * MICROS);
+export function localTimeText(seconds: number, zone: TimeZone): string {
+  const micros = seconds * MICROS_PER_SECOND;
+  const local = DateTime.fromEpochMicros(micros + zone.offsetSecondsAt(micros) * MICROS_PER_SECOND);
   return local === undefined ? '' : String(local);
 }
 
-const NAME = '(?:\'[^\']*\'|"[^"]*"|`[^`]*`|[^\\s@\'"`]+)';
-const AS_WRITTEN = new RegExp(
-  `^\\s*create\\s+(?:definer\\s*=\\s*${NAME}(?:\\s*@\\s*${NAME})?\\s+)?((?:trigger|event)\\s[\\s\\S]*)$`,
+const ACCOUNT_PART_PATTERN = '(?:\'[^\']*\'|"[^"]*"|`[^`]*`|[^\\s@\'"`]+)';
+const CREATE_TRIGGER_OR_EVENT = new RegExp(
+  `^\\s*create\\s+(?:definer\\s*=\\s*${ACCOUNT_PART_PATTERN}(?:\\s*@\\s*${ACCOUNT_PART_PATTERN})?\\s+)?((?:trigger|event)\\s[\\s\\S]*)$`,
   'i',
 );
 
@@ -87,7 +87,7 @@ const AS_WRITTEN = new RegExp(
 export function loggedDefinition(node: CreateProgram, definer: string, text: string, routine?: RoutineInfo): string {
   const { type, ifNotExists, name, body, definition } = node;
   const head = `CREATE DEFINER=${quoteAccount(definer)} `;
-  const written = AS_WRITTEN.exec(text)?.[1];
+  const written = CREATE_TRIGGER_OR_EVENT.exec(text)?.[1];
   if (written !== undefined) return head + written;
   const fullName = [...(name.schema === undefined ? [] : [name.schema]), name.name]
     .map((part) => quoteIdentifier(part.name))

@@ -2,11 +2,11 @@
 
 import {
   type ColumnInfo,
-  declaredType,
   type FieldType,
   fieldTypes,
   generatesIds,
   implicitDefault,
+  withoutComputedScale,
   withVectorFormat,
 } from '../../../engine/index.ts';
 import type { PlanEnvironment } from '../../planning/binder/bind-context.ts';
@@ -18,7 +18,7 @@ import { forbidsLiteralDefault } from './column-definition.ts';
  * Copies the default, comment and ON UPDATE of the source column. A NOT NULL expression gets its type's implicit
  * default.
  */
-export function withSource(
+export function withSourceColumnAttributes(
   environment: Pick<PlanEnvironment, 'catalog' | 'past'>,
   defined: ColumnInfo,
   { origin, column: selected }: OutputColumn,
@@ -30,23 +30,23 @@ export function withSource(
   };
   const table = origin && tableOfOrigin(environment, origin);
   const source = table?.columns.find(({ name }) => name === origin?.column);
-  if (source === undefined || generatesIds(source)) return { ...column, default: zeroDefault(column.type) };
+  if (source === undefined || generatesIds(source)) return { ...column, default: implicitDefaultOf(column.type) };
   const { default: given, comment, onUpdateNow, namesCollation } = source;
   return { ...column, default: given, comment, onUpdateNow, namesCollation };
 }
 
 /** Computed strings longer than this become TEXT or BLOB columns. */
-const MAX_COMPUTED_LENGTH = 512;
+const MAX_VARCHAR_RESULT_LENGTH = 512;
 
 export function storedType({ origin, column, isExtreme = false }: OutputColumn): FieldType {
-  const type = declaredType(column.type);
-  const isLong = (type.name === 'varchar' || type.name === 'varbinary') && type.length > MAX_COMPUTED_LENGTH;
+  const type = withoutComputedScale(column.type);
+  const isLong = (type.name === 'varchar' || type.name === 'varbinary') && type.length > MAX_VARCHAR_RESULT_LENGTH;
   if (!isLong || isExtreme || origin !== undefined) return type;
   const stored = type.name === 'varchar' ? fieldTypes.text(type.collation) : fieldTypes.blob();
   return { ...stored, nullable: type.nullable };
 }
 
-function zeroDefault(type: FieldType): ColumnInfo['default'] {
+function implicitDefaultOf(type: FieldType): ColumnInfo['default'] {
   const hasNone = type.nullable || type.class === 'datetime' || forbidsLiteralDefault(type);
   return hasNone ? { kind: 'none' } : { kind: 'value', value: implicitDefault(type) };
 }

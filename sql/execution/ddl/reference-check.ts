@@ -11,11 +11,11 @@ import {
 import type { SchemaEdit } from '../../schema/catalog/catalog.ts';
 import { ttlOf } from '../../schema/catalog/table-ttl.ts';
 import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
-import { plainBytes } from '../../schema/partition/mysql-format.ts';
+import { inlineStorageBytes } from '../../schema/partition/mysql-format.ts';
 import { namedOffsets } from '../../schema/table/foreign-keys.ts';
 import { checksForeignKeys } from '../../schema/table/write-session.ts';
 import { columnsOfText } from './column-dependents.ts';
-import { byName } from './constraint-names.ts';
+import { sortedByName } from './constraint-names.ts';
 import { type DdlContext, findNamed } from './ddl-context.ts';
 import { withReferencedColumns } from './foreign-key.ts';
 
@@ -33,7 +33,7 @@ export function checkReferences(
 ): TableInfo {
   if (isTemporaryTable(table) && table.foreignKeys.length > 0) throw sqlErrors.cannotAddForeign();
   checkConstraintNames(schema, database, table, before);
-  const foreignKeys = byName(table.foreignKeys).map((key) => {
+  const foreignKeys = sortedByName(table.foreignKeys).map((key) => {
     const isSelf = key.referencedTable === table.name && key.referencedDatabase === database;
     const parent = isSelf ? table : schema.table(key.referencedDatabase, key.referencedTable);
     const isNew = before?.foreignKeys.every((old) => old.name !== key.name) !== false;
@@ -41,7 +41,7 @@ export function checkReferences(
       throw sqlErrors.fkCannotOpenParent(key.referencedTable);
     }
     const whole = withReferencedColumns(key, parent);
-    checkOwnColumns(table, whole);
+    checkChildColumns(table, whole);
     if (parent !== undefined) checkKeyAgainstParent(table, whole, parent);
     return whole;
   });
@@ -78,7 +78,7 @@ const CHILD_MODIFYING_ACTIONS: ReadonlySet<ForeignKeyInfo['onDelete']> = new Set
 ]);
 
 /** Verifies that the child columns can accept what the referential actions write. */
-function checkOwnColumns(table: TableInfo, key: ForeignKeyInfo): void {
+function checkChildColumns(table: TableInfo, key: ForeignKeyInfo): void {
   const { name: constraint, onDelete, onUpdate } = key;
   for (const name of key.columns) {
     const column = findNamed(table.columns, name);
@@ -95,13 +95,13 @@ function checkOwnColumns(table: TableInfo, key: ForeignKeyInfo): void {
       throw sqlErrors.fkColumnNotNull(column.name, constraint);
     }
     if (CHILD_MODIFYING_ACTIONS.has(onUpdate) || onDelete === 'SET NULL' || onDelete === 'SET DEFAULT') {
-      checkMayChange(table, column, constraint);
+      checkCascadeMayChangeColumn(table, column, constraint);
     }
   }
 }
 
 /** Referential actions do not re-evaluate checks or stored generated columns, so none may depend on the column. */
-function checkMayChange(table: TableInfo, { name }: ColumnInfo, constraint: string): void {
+function checkCascadeMayChangeColumn(table: TableInfo, { name }: ColumnInfo, constraint: string): void {
   const uses = (text: string): boolean => columnsOfText(text).has(name.toLowerCase());
   const check = table.checks.find(({ text }) => uses(text));
   if (check) throw sqlErrors.checkConstraintClauseUsingFkReferActionColumn(name, check.name, constraint);
@@ -143,24 +143,24 @@ export function findIndex(table: TableInfo, offsets: readonly number[]): IndexIn
  * BIGINT.
  */
 function isComparable({ type: child }: ColumnInfo, { type: parent }: ColumnInfo): boolean {
-  const [left, right] = [storedForm(child), storedForm(parent)];
+  const [left, right] = [storageFormatOf(child), storageFormatOf(parent)];
   return left === right && (left !== 'text' || child.collation.name === parent.collation.name);
 }
 
-function storedForm(type: ColumnInfo['type']): string {
+function storageFormatOf(type: ColumnInfo['type']): string {
   switch (type.name) {
     case 'tinyint':
     case 'smallint':
     case 'mediumint':
     case 'int':
     case 'bigint':
-      return `${type.unsigned ? 'unsigned' : 'signed'} ${plainBytes(type)}`;
+      return `${type.unsigned ? 'unsigned' : 'signed'} ${inlineStorageBytes(type)}`;
     case 'date':
       return 'signed 3';
     case 'year':
     case 'enum':
     case 'set':
-      return `unsigned ${plainBytes(type)}`;
+      return `unsigned ${inlineStorageBytes(type)}`;
     case 'float':
     case 'double':
     case 'json':
@@ -171,7 +171,7 @@ function storedForm(type: ColumnInfo['type']): string {
 }
 
 /** Throws 1553 if the change drops the index that one of the table's foreign keys needs. */
-export function checkOwnIndexes(before: TableInfo, after: TableInfo): void {
+export function checkForeignKeyIndexesKept(before: TableInfo, after: TableInfo): void {
   for (const key of after.foreignKeys) {
     if (findIndex(after, namedOffsets(after, key.columns)) !== undefined) continue;
     const old = before.foreignKeys.find(({ name }) => name === key.name);

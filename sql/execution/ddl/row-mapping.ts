@@ -25,16 +25,16 @@ import { RowNumbering } from './auto-increment.ts';
 import type { RowMapping } from './backfill.ts';
 import { isCopyInMysql, mysqlCopiesRows } from './compatibility/mysql-copies.ts';
 import {
-  convertingAsSource,
   isFromMysql,
-  refusalOfDefaults,
   refusalOfNumbering,
+  unreproducibleDefaultError,
+  withSourceConversionCheck,
 } from './compatibility/source-values.ts';
 import { keptColumns } from './compatibility/table-checks.ts';
 import type { DdlContext } from './ddl-context.ts';
 import { sameStoredFormat } from './stored-form.ts';
 
-export function strictInsert(evaluation: EvaluationContext): EvaluationContext {
+export function asInsertEvaluation(evaluation: EvaluationContext): EvaluationContext {
   return deriveEvaluation(evaluation, { statementKind: 'insert' });
 }
 
@@ -57,9 +57,9 @@ export function rowMapping(
   const sources = after.columns.map((column) => {
     const old = before.columns.find((candidate) => candidate.id === column.id);
     if (old === undefined) return undefined;
-    const own = assignerOf(old.type, column);
+    const own = convertingAssigner(old.type, column);
     const assign = isFromMysql(context)
-      ? convertingAsSource(old.type, column, own, () => assignerByText(old.type, column))
+      ? withSourceConversionCheck(old.type, column, own, () => assignerViaString(old.type, column))
       : own;
     // A source has accepted its own values, whether or not it has copied the table.
     const isValid = column.type.nullable || context.statement.replicatedStep !== undefined;
@@ -70,7 +70,7 @@ export function rowMapping(
   });
   const isCopy = isCopyInMysql(before, after);
   const map: RowMapping = (stored, number) => {
-    const row = context.copiesAsMysql === true ? stored.map(firstOccurrence) : stored;
+    const row = context.copiesAsMysql === true ? stored.map(earlierOfAmbiguousTime) : stored;
     const values: Datum[] = [];
     after.columns.forEach((column, i) => {
       const source = sources[i];
@@ -78,7 +78,7 @@ export function rowMapping(
       else if (column.generated !== undefined) values[i] = null;
       else if (column === numbering.column) values[i] = numbering.valueOf(source && (row[source.offset] ?? null));
       else if (source === undefined)
-        values[i] = newValue(column, rules.defaults[i] as RowValue, values, evaluation, number);
+        values[i] = newColumnValue(column, rules.defaults[i] as RowValue, values, evaluation, number);
       else {
         const value = row[source.offset] ?? null;
         const isMissing = value === null && !column.type.nullable;
@@ -92,7 +92,7 @@ export function rowMapping(
     return values;
   };
   if (!isFromMysql(context)) return { map, numbering };
-  const [ofDefaults, ofNumbering] = [refusalOfDefaults(before, after), refusalOfNumbering(before)];
+  const [ofDefaults, ofNumbering] = [unreproducibleDefaultError(before, after), refusalOfNumbering(before)];
   const checked: RowMapping = (row, number) => {
     const values = map(row, number);
     const refusal = ofDefaults ?? (numbering.hasGenerated && number > 1 ? ofNumbering : undefined);
@@ -102,7 +102,7 @@ export function rowMapping(
   return { map: checked, numbering };
 }
 
-function firstOccurrence(value: Datum): Datum {
+function earlierOfAmbiguousTime(value: Datum): Datum {
   return value instanceof DateTime ? value.withRepeatSeconds(0) : value;
 }
 
@@ -125,7 +125,7 @@ function convertsViaString(from: FieldType, to: FieldType): boolean {
   }
 }
 
-const INTEGER = fieldTypes.bigint();
+const BIGINT_TYPE = fieldTypes.bigint();
 const ZERO = Decimal.fromInt(0);
 const DATA_TOO_LONG = 1406;
 
@@ -135,7 +135,7 @@ function isShortenedString(from: FieldType, to: FieldType): boolean {
 }
 
 /** MySQL copies such a string without converting it, and then raises 1265 instead of 1406 if it does not fit. */
-function reportingTruncation(assign: ColumnAssigner, { name }: ColumnInfo): ColumnAssigner {
+function withTruncationError(assign: ColumnAssigner, { name }: ColumnInfo): ColumnAssigner {
   return (evaluation, value, number) => {
     try {
       return assign(evaluation, value, number);
@@ -147,18 +147,18 @@ function reportingTruncation(assign: ColumnAssigner, { name }: ColumnInfo): Colu
   };
 }
 
-function assignerOf(from: FieldType, column: ColumnInfo): ColumnAssigner {
+function convertingAssigner(from: FieldType, column: ColumnInfo): ColumnAssigner {
   const { type: to } = column;
   // Unlike INSERT, ALTER TABLE takes a BIT value for a number, and not for a string of bytes.
   if (from.name === 'bit' && /^(var)?(char|binary)$/.test(to.name))
-    return columnAssigner({ ...INTEGER, unsigned: true }, column);
+    return columnAssigner({ ...BIGINT_TYPE, unsigned: true }, column);
   if (
     (to.name === 'bit' && from.class !== 'int' && from.class !== 'decimal') ||
     (to.name === 'year' && from.class === 'real')
   ) {
     const [toInteger, assign] = [
-      converter({ kind: 'column', index: 0, type: from, name: column.name }, INTEGER),
-      columnAssigner(INTEGER, column),
+      converter({ kind: 'column', index: 0, type: from, name: column.name }, BIGINT_TYPE),
+      columnAssigner(BIGINT_TYPE, column),
     ];
     return (evaluation, value, number) =>
       assign(evaluation, value === null ? null : toInteger(evaluation, value), number);
@@ -169,11 +169,11 @@ function assignerOf(from: FieldType, column: ColumnInfo): ColumnAssigner {
     return (evaluation, value, number) =>
       assign(evaluation, value instanceof Decimal && value.round(0).sign === 0 ? ZERO : value, number);
   }
-  if (isShortenedString(from, column.type)) return reportingTruncation(columnAssigner(from, column), column);
-  return convertsViaString(from, to) ? assignerByText(from, column) : columnAssigner(from, column);
+  if (isShortenedString(from, column.type)) return withTruncationError(columnAssigner(from, column), column);
+  return convertsViaString(from, to) ? assignerViaString(from, column) : columnAssigner(from, column);
 }
 
-function assignerByText(from: FieldType, column: ColumnInfo): ColumnAssigner {
+function assignerViaString(from: FieldType, column: ColumnInfo): ColumnAssigner {
   const text = textFunction(from);
   const assign = columnAssigner(fieldTypes.longtext(defaultCollation), column);
   return (evaluation, value, number) => assign(evaluation, value === null ? null : text(value), number);
@@ -195,7 +195,7 @@ function nullReplacement(
   return type.class === 'enum' ? 0 : implicitDefault(type);
 }
 
-function newValue(
+function newColumnValue(
   column: ColumnInfo,
   value: RowValue,
   row: readonly Datum[],

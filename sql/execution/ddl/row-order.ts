@@ -17,7 +17,7 @@ import {
 } from '../../../engine/index.ts';
 import type * as ddl from '../../../parser/index.ts';
 import type { Reader, Scanner } from '../../../tikv-lite/index.ts';
-import { promotedKey } from '../../schema/table/promoted-key.ts';
+import { implicitPrimaryKey } from '../../schema/table/promoted-key.ts';
 import { tableCodec } from '../../schema/table/table-codec.ts';
 import { warnOfIgnored } from '../../statement/compatibility.ts';
 import type { DdlContext } from './ddl-context.ts';
@@ -39,7 +39,7 @@ export function requestedOrder(
 ): readonly OrderColumn[] | undefined {
   const action = node.actions.findLast((one) => one.kind === 'order-by');
   if (action === undefined) return undefined;
-  if (after.indexes.some(({ primary }) => primary) || promotedKey(after) !== undefined) {
+  if (after.indexes.some(({ primary }) => primary) || implicitPrimaryKey(after) !== undefined) {
     warnOfIgnored(statement, {
       what: 'ALTER TABLE ... ORDER BY',
       instead: 'the key of the table determines the order',
@@ -56,7 +56,7 @@ export function requestedOrder(
 
 /** Returns the order in which InnoDB stores the rows, if no scan of a key gives that order here. */
 export function clusteredOrder(table: TableInfo): readonly OrderColumn[] | undefined {
-  const key = table.indexes.find(({ primary }) => primary) ?? promotedKey(table);
+  const key = table.indexes.find(({ primary }) => primary) ?? implicitPrimaryKey(table);
   if (key === undefined) return undefined;
   const isScanned = isClusteredKey(key) || table.partitioning === undefined;
   if (isScanned && key.columns.every(({ descending }) => !descending)) return undefined;
@@ -79,7 +79,7 @@ export async function* sortedKeys(
   }));
   const columns = order.map(({ column }) => column);
   for (const range of recordRanges(table)) {
-    const sort = new Sort(new KeyedRows(reader.scan(range, {}), table, columns, evaluation), items, evaluation);
+    const sort = new Sort(new KeyAndColumnsScan(reader.scan(range, {}), table, columns, evaluation), items, evaluation);
     try {
       await sort.open();
       for (let batch = await sort.next(); batch !== null; batch = await sort.next()) {
@@ -92,7 +92,7 @@ export async function* sortedKeys(
 }
 
 /** Returns each record's key, followed by some of its columns. */
-class KeyedRows implements Operator {
+class KeyAndColumnsScan implements Operator {
   readonly output: readonly FieldType[];
   readonly #scanner: Scanner;
   readonly #table: TableInfo;

@@ -26,7 +26,7 @@ export async function scanRows(
 }
 
 /** Counts the rows of the table, or of its partitions `ids`. */
-export async function hasFewerRows(
+export async function hasFewerRowsThan(
   { catalog: { storage } }: DdlContext,
   table: TableInfo,
   limit: number,

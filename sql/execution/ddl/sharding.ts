@@ -11,28 +11,28 @@ import { autoIncrementKey } from '../../schema/catalog/meta-keys.ts';
 import { columnLayout, largestCounter, type ShardLayout } from '../../schema/catalog/sharded-ids.ts';
 import { reportIgnored, warnOfIgnored } from '../../statement/compatibility.ts';
 import { columnsOfText } from './column-dependents.ts';
-import { type DdlContext, warnOf } from './ddl-context.ts';
+import { type DdlContext, reportAsWarning } from './ddl-context.ts';
 
 const MAX_SHARD_BITS = 15;
-const MIN_RANGE_BITS = 32;
-const MAX_RANGE_BITS = 64;
-const MIN_COUNTER_BITS = 27;
+const MIN_AUTO_RANDOM_RANGE_BITS = 32;
+const MAX_AUTO_RANDOM_RANGE_BITS = 64;
+const MIN_AUTO_RANDOM_COUNTER_BITS = 27;
 const OLD_GATEWAYS_MESSAGE = 'not all gateways support it yet';
 
 /** Applies the clauses of CREATE TABLE. The columns of `table` have AUTO_RANDOM as they declare it. */
 export function withSharding(context: DdlContext, table: TableInfo, options: readonly ddl.TableOption[]): TableInfo {
-  const checked = withCheckedColumns(context, table, (column) => autoRandomProblem(context, table, column));
-  const layout = randomLayout(checked);
+  const checked = withCheckedAutoRandom(context, table, (column) => autoRandomProblem(context, table, column));
+  const layout = autoRandomLayout(checked);
   if (layout === undefined) {
-    requestedBase(context, layout, options);
+    requestedAutoRandomBase(context, layout, options);
     return withShardOptions(context, checked, options);
   }
-  warnOf(
+  reportAsWarning(
     context.statement,
     sqlErrors.unknownError(`Available implicit allocation times: ${largestCounter(layout)}`),
     'Note',
   );
-  const autoIncrementStart = Number(requestedBase(context, layout, options) ?? 0n);
+  const autoIncrementStart = Number(requestedAutoRandomBase(context, layout, options) ?? 0n);
   return withShardOptions(context, { ...checked, autoIncrementStart }, options);
 }
 
@@ -46,14 +46,14 @@ export async function withAlteredSharding(
   const options = actions.flatMap((action) => (action.kind === 'options' ? action.options : []));
   const { ids } = context.catalog;
   const key = autoIncrementKey(before.databaseId, before.id);
-  const next = randomLayout(after) === undefined ? 0n : await ids.peek(key);
-  const checked = withCheckedColumns(context, after, (column) => {
+  const next = autoRandomLayout(after) === undefined ? 0n : await ids.peek(key);
+  const checked = withCheckedAutoRandom(context, after, (column) => {
     const old = before.columns.find(({ id }) => id === column.id);
     const refusal = autoRandomProblem(context, after, column, old) ?? autoRandomChangeProblem(old, column, next);
     if (refusal !== undefined && old?.autoRandom !== undefined) throw sqlErrors.invalidAutoRandom(refusal);
     return refusal;
   });
-  const base = requestedBase(context, randomLayout(checked), options);
+  const base = requestedAutoRandomBase(context, autoRandomLayout(checked), options);
   if (base !== undefined) {
     if (base < next)
       warnOfIgnored(context.statement, { what: 'AUTO_RANDOM_BASE', instead: `the counter stays at ${next}` });
@@ -62,17 +62,17 @@ export async function withAlteredSharding(
   return withShardOptions(context, checked, options);
 }
 
-function randomLayout({ columns }: TableInfo): ShardLayout | undefined {
+function autoRandomLayout({ columns }: TableInfo): ShardLayout | undefined {
   return columns.map(columnLayout).find((layout) => layout !== undefined);
 }
 
 /** Removes AUTO_RANDOM from the columns for which `refusal` gives a reason. */
-function withCheckedColumns(
+function withCheckedAutoRandom(
   { statement }: DdlContext,
   table: TableInfo,
   refusal: (column: ColumnInfo) => string | undefined,
 ): TableInfo {
-  if (randomLayout(table) === undefined) return table;
+  if (autoRandomLayout(table) === undefined) return table;
   const columns = table.columns.map((column) => {
     const reason = column.autoRandom && refusal(column);
     if (reason === undefined) return column;
@@ -100,10 +100,10 @@ function autoRandomProblem(
     return `column '${name}' has a default value or is generated`;
   if (isUsedByExpression(table, column)) return `a generated column, default or check refers to column '${name}'`;
   if (shardBits < 1 || shardBits > MAX_SHARD_BITS) return `the shard bits must be between 1 and ${MAX_SHARD_BITS}`;
-  if (rangeBits < MIN_RANGE_BITS || rangeBits > MAX_RANGE_BITS)
-    return `the range bits must be between ${MIN_RANGE_BITS} and ${MAX_RANGE_BITS}`;
-  if ((columnLayout(column)?.counterBits ?? 0) < MIN_COUNTER_BITS)
-    return `the shard bits and range bits leave fewer than ${MIN_COUNTER_BITS} bits for the counter`;
+  if (rangeBits < MIN_AUTO_RANDOM_RANGE_BITS || rangeBits > MAX_AUTO_RANDOM_RANGE_BITS)
+    return `the range bits must be between ${MIN_AUTO_RANDOM_RANGE_BITS} and ${MAX_AUTO_RANDOM_RANGE_BITS}`;
+  if ((columnLayout(column)?.counterBits ?? 0) < MIN_AUTO_RANDOM_COUNTER_BITS)
+    return `the shard bits and range bits leave fewer than ${MIN_AUTO_RANDOM_COUNTER_BITS} bits for the counter`;
   return context.knowsShardedIds === true || old?.autoRandom !== undefined ? undefined : OLD_GATEWAYS_MESSAGE;
 }
 
@@ -137,7 +137,7 @@ function numberOption(options: readonly ddl.TableOption[], name: string): bigint
 }
 
 /** Returns the value of AUTO_RANDOM_BASE if it is given and valid. */
-function requestedBase(
+function requestedAutoRandomBase(
   { statement }: DdlContext,
   layout: ShardLayout | undefined,
   options: readonly ddl.TableOption[],
@@ -160,7 +160,7 @@ function withShardOptions(context: DdlContext, table: TableInfo, options: readon
   const rowIdBits = canShard ? Math.min(Number(givenBits ?? oldBits ?? 0), MAX_SHARD_BITS) : 0;
   if (!canShard && Number(givenBits) > 0)
     ignore('SHARD_ROW_ID_BITS', hasRowIds ? OLD_GATEWAYS_MESSAGE : 'a table with a primary key has no row ids');
-  const shardBits = randomLayout(table)?.shardBits ?? rowIdBits;
+  const shardBits = autoRandomLayout(table)?.shardBits ?? rowIdBits;
   const splitBits = Math.min(Number(givenSplit ?? oldSplit ?? 0), shardBits);
   if (shardBits === 0 && Number(givenSplit) > 0)
     ignore('PRE_SPLIT_REGIONS', 'it requires AUTO_RANDOM or SHARD_ROW_ID_BITS');

@@ -22,9 +22,9 @@ import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
 import { isUniqueAcrossPartitions } from '../../schema/partition/partition-function.ts';
 import { policyOf } from '../../schema/placement/placed-table.ts';
 import { DEFAULT_RANGE_BITS } from './column-definition.ts';
-import { byName } from './constraint-names.ts';
+import { sortedByName } from './constraint-names.ts';
 import { partitionText } from './partitions/show-partitions.ts';
-import { engineOf, shownOptions } from './table-options.ts';
+import { engineOf, showCreateOptions } from './table-options.ts';
 import { DISTANCE_NAMES } from './vector-index.ts';
 
 export function showCreateDatabase(
@@ -51,7 +51,7 @@ export function showDatabaseWithPolicy(
 }
 
 /** Formats AUTO_ID_CACHE as a comment that MySQL ignores, or '' if the table has the default. */
-export function idCacheText({ options }: TableInfo): string {
+export function autoIdCacheClause({ options }: TableInfo): string {
   const size = options[AUTO_ID_CACHE] ?? '0';
   return size === '0' ? '' : ` /*T![auto_id_cache] AUTO_ID_CACHE=${size} */`;
 }
@@ -71,7 +71,7 @@ export function ttlText(table: TableInfo): string {
 
 /** Like `showCreateTable`, but includes AUTO_ID_CACHE, the TTL and the placement policies of the table and its partitions. */
 export function showTableWithPolicy(database: string, table: TableInfo, nextId: bigint): string {
-  return createText(database, table, nextId, 'shoal');
+  return createTableSql(database, table, nextId, 'shoal');
 }
 
 /**
@@ -79,22 +79,22 @@ export function showTableWithPolicy(database: string, table: TableInfo, nextId: 
  * omitted if it is 1.
  */
 export function showCreateTable(database: string, table: TableInfo, nextId: bigint): string {
-  return createText(database, table, nextId, 'mysql');
+  return createTableSql(database, table, nextId, 'mysql');
 }
 
 /** 'mysql' is for the binlog, whose statements MySQL 8.0 must be able to run. */
 type Dialect = 'shoal' | 'mysql';
 
-function createText(database: string, table: TableInfo, nextId: bigint, dialect: Dialect): string {
+function createTableSql(database: string, table: TableInfo, nextId: bigint, dialect: Dialect): string {
   const placement = dialect === 'shoal' ? placementText : () => '';
-  const extensions = dialect === 'shoal' ? idCacheText(table) + ttlText(table) : '';
+  const extensions = dialect === 'shoal' ? autoIdCacheClause(table) + ttlText(table) : '';
   const lines = [
     ...table.columns.filter(isShown).map((column) => columnLine(table, column, dialect)),
     ...table.indexes
       .filter(({ state }) => state === 'public')
-      .map((index) => (dialect === 'mysql' ? loggedIndexLine(table, index) : indexLine(table, index, dialect))),
-    ...byName(table.foreignKeys).map((key) => foreignKeyLine(database, key)),
-    ...byName(table.checks).map(
+      .map((index) => (dialect === 'mysql' ? indexLineForBinlog(table, index) : indexLine(table, index, dialect))),
+    ...sortedByName(table.foreignKeys).map((key) => foreignKeyLine(database, key)),
+    ...sortedByName(table.checks).map(
       (check) =>
         `CONSTRAINT ${quoteIdentifier(check.name)} CHECK (${check.text})${check.enforced ? '' : ' /*!80016 NOT ENFORCED */'}`,
     ),
@@ -126,7 +126,7 @@ function tableOptions(table: TableInfo, nextId: bigint): string {
   parts.push(`DEFAULT CHARSET=${table.charset}`);
   const isDefault = findCharset(table.charset)?.defaultCollation === table.collation;
   if (!isDefault || table.charset === 'utf8mb4') parts.push(`COLLATE=${table.collation}`);
-  parts.push(...shownOptions(table));
+  parts.push(...showCreateOptions(table));
   if (table.comment !== '') parts.push(`COMMENT=${quoteShownString(table.comment)}`);
   if (table.options['connection']) parts.push(`CONNECTION=${quoteShownString(table.options['connection'])}`);
   if (nextId > 1n && isRandom) parts.push(`/*T![auto_rand_base] AUTO_RANDOM_BASE=${nextId} */`);
@@ -154,12 +154,12 @@ export function typeText(type: FieldType): string {
   switch (type.name) {
     case 'tinyint':
       if (type.length === 1 && !type.unsigned) return 'tinyint(1)';
-      return `tinyint${width(type)}${sign}`;
+      return `tinyint${displayWidthText(type)}${sign}`;
     case 'smallint':
     case 'mediumint':
     case 'int':
     case 'bigint':
-      return `${type.name}${width(type)}${sign}`;
+      return `${type.name}${displayWidthText(type)}${sign}`;
     case 'decimal':
       return `decimal(${type.length},${type.scale})${sign}`;
     case 'float':
@@ -183,7 +183,7 @@ export function typeText(type: FieldType): string {
   }
 }
 
-function width(type: FieldType): string {
+function displayWidthText(type: FieldType): string {
   return type.zerofill ? `(${type.length})` : '';
 }
 
@@ -192,7 +192,7 @@ export function columnLine(table: TableInfo, column: ColumnInfo, dialect: Dialec
   const isBlob = type.vector !== undefined && dialect === 'mysql';
   const parts = [quoteIdentifier(column.name), isBlob ? `longblob /*T![vector] ${typeText(type)} */` : typeText(type)];
   if (type.class === 'string' || type.class === 'enum' || type.class === 'set')
-    parts.push(...collationParts(table, column));
+    parts.push(...collationClauses(table, column));
   if (column.generated !== undefined) {
     const { text, stored } = column.generated;
     parts.push(`GENERATED ALWAYS AS (${text}) ${stored ? 'STORED' : 'VIRTUAL'}`);
@@ -200,7 +200,7 @@ export function columnLine(table: TableInfo, column: ColumnInfo, dialect: Dialec
   if (!type.nullable) parts.push('NOT NULL');
   else if (type.name === 'timestamp') parts.push('NULL');
   if (type.geometry?.srid !== undefined) parts.push(`/*!80003 SRID ${type.geometry.srid} */`);
-  parts.push(...defaultParts(column));
+  parts.push(...defaultClauses(column));
   if (column.onUpdateNow) {
     parts.push(`ON UPDATE CURRENT_TIMESTAMP${type.scale > 0 ? `(${type.scale})` : ''}`);
   }
@@ -212,7 +212,7 @@ export function columnLine(table: TableInfo, column: ColumnInfo, dialect: Dialec
 }
 
 /** The character set and collation are shown if they differ from the table's or were declared explicitly. */
-function collationParts(table: TableInfo, { type, namesCollation }: ColumnInfo): string[] {
+function collationClauses(table: TableInfo, { type, namesCollation }: ColumnInfo): string[] {
   const { name: charset, defaultCollation } = type.charset;
   const shown: string[] = [];
   if (type.collation.name !== table.collation || namesCollation === true) shown.push(`CHARACTER SET ${charset}`);
@@ -223,7 +223,7 @@ function collationParts(table: TableInfo, { type, namesCollation }: ColumnInfo):
   return shown;
 }
 
-const NO_DEFAULT: ReadonlySet<string> = new Set([
+const TYPES_WITHOUT_DEFAULT: ReadonlySet<string> = new Set([
   'tinytext',
   'text',
   'mediumtext',
@@ -234,13 +234,13 @@ const NO_DEFAULT: ReadonlySet<string> = new Set([
   'longblob',
 ]);
 
-export function defaultParts(column: ColumnInfo): string[] {
+export function defaultClauses(column: ColumnInfo): string[] {
   const { default: given, type } = column;
   if (column.generated !== undefined || column.autoIncrement) return [];
   if (given.kind === 'expression') return [`DEFAULT ${given.text}`];
   if (given.kind === 'none' && given.dropped === true) return [];
   const isNull = type.nullable && (given.kind === 'none' || given.value === null);
-  if (isNull) return NO_DEFAULT.has(declaredName(type)) ? [] : ['DEFAULT NULL'];
+  if (isNull) return TYPES_WITHOUT_DEFAULT.has(declaredName(type)) ? [] : ['DEFAULT NULL'];
   if (given.kind === 'none' || given.value === null) return [];
   if (type.name === 'bit') return [`DEFAULT b'${BigInt(given.value as number | bigint).toString(2)}'`];
   if (type.class === 'bytes') return [`DEFAULT ${bytesText(given.value as Uint8Array)}`];
@@ -261,13 +261,13 @@ function bytesText(value: Uint8Array): string {
 export const GLOBAL_INDEX_COMMENT = '/*T![global_index]';
 
 /** Stands for PRIMARY KEY, but names an ordinary index for MySQL. */
-export const DEMOTED_PRIMARY_KEY = `${GLOBAL_INDEX_COMMENT} PRIMARY */ KEY \`_global_primary\``;
+export const GLOBAL_PRIMARY_AS_PLAIN_KEY = `${GLOBAL_INDEX_COMMENT} PRIMARY */ KEY \`_global_primary\``;
 
 /**
  * Formats an index for the binlog. A key that MySQL cannot enforce is demoted: Shoal reads it as unique, and MySQL as an
  * ordinary index.
  */
-export function loggedIndexLine(
+export function indexLineForBinlog(
   table: TableInfo,
   index: IndexInfo,
   isDemoted = isUniqueAcrossPartitions(table, index),
@@ -275,11 +275,11 @@ export function loggedIndexLine(
   const line = indexLine(table, index);
   if (!isDemoted) return line;
   return index.primary
-    ? line.replace('PRIMARY KEY', DEMOTED_PRIMARY_KEY)
+    ? line.replace('PRIMARY KEY', GLOBAL_PRIMARY_AS_PLAIN_KEY)
     : line.replace('UNIQUE', `${GLOBAL_INDEX_COMMENT} UNIQUE */`);
 }
 
-function scopeText(index: IndexInfo): string {
+function indexScopeText(index: IndexInfo): string {
   if (!isGlobalIndex(index)) return '';
   return `${index.primary ? ' /*T![clustered_index] NONCLUSTERED */' : ''} ${GLOBAL_INDEX_COMMENT} GLOBAL */`;
 }
@@ -295,7 +295,7 @@ export function indexLine(table: TableInfo, index: IndexInfo, dialect: Dialect =
   const using = index.namesBtree === true ? ' USING BTREE' : '';
   const comment = index.comment === '' ? '' : ` COMMENT ${quoteShownString(index.comment)}`;
   const parser = index.parser === undefined ? '' : ` /*!50100 WITH PARSER ${quoteIdentifier(index.parser)} */ `;
-  const options = `${using}${comment}${index.invisible ? ' /*!80000 INVISIBLE */' : ''}${parser}${scopeText(index)}`;
+  const options = `${using}${comment}${index.invisible ? ' /*!80000 INVISIBLE */' : ''}${parser}${indexScopeText(index)}`;
   if (isVectorIndex(index)) {
     const name = quoteIdentifier(index.name);
     if (dialect === 'shoal')

@@ -9,7 +9,7 @@ import type { DdlContext } from './ddl-context.ts';
 import { jobTypeOf } from './job-types.ts';
 
 /** The system variables that affect the meaning of DDL. */
-const VARIABLES = [
+const DDL_SYSTEM_VARIABLES = [
   'sql_mode',
   'time_zone',
   'character_set_client',
@@ -30,18 +30,18 @@ const VARIABLES = [
 ] as const;
 
 /** A pseudo-variable that is set if the statement reads temporary tables. */
-export const OWN_TABLES = 'own_tables';
+export const READS_TEMPORARY_TABLES_FLAG = 'own_tables';
 
 const MICROS_PER_MS = 1000;
 
 /** Returns the session settings to store in the job record. */
-export function settingsOf(
+export function ddlSessionSettings(
   variable: (name: string) => Datum,
   database: string | null,
   micros: number,
 ): Readonly<Record<string, string | number | null>> {
   const settings: Record<string, string | number | null> = { database };
-  for (const name of VARIABLES) {
+  for (const name of DDL_SYSTEM_VARIABLES) {
     const value = variable(name);
     settings[name] = value === null || typeof value === 'number' ? value : String(value);
   }
@@ -58,9 +58,11 @@ export function jobRecorderOf(
   const micros = context.evaluation.statementMicros;
   const client = context.changeNotes?.session?.noted(false)?.settings[CLIENT_COLLATION];
   const session = {
-    ...settingsOf((name) => context.variable(name).value, context.currentDatabase(), micros),
+    ...ddlSessionSettings((name) => context.variable(name).value, context.currentDatabase(), micros),
     ...(client === undefined ? {} : { [CLIENT_COLLATION]: client }),
-    ...(usesOwnTables && context.changeNotes?.session?.tellsWrites === true ? { [OWN_TABLES]: 1 } : {}),
+    ...(usesOwnTables && context.changeNotes?.session?.tellsWrites === true
+      ? { [READS_TEMPORARY_TABLES_FLAG]: 1 }
+      : {}),
   };
   const createMs = Math.floor(micros / MICROS_PER_MS);
   const { sqlMode } = context.evaluation;

@@ -42,7 +42,7 @@ function integerWidth(type: FieldType): number {
   return ['tinyint', 'smallint', 'mediumint', 'int', 'bigint'].indexOf(type.name);
 }
 
-export function needsCopy(before: TableInfo, after: TableInfo): boolean {
+export function needsTableCopy(before: TableInfo, after: TableInfo): boolean {
   const oldPrimary = before.indexes.find((index) => index.primary)?.id;
   const newPrimary = after.indexes.find((index) => index.primary);
   if (oldPrimary !== newPrimary?.id || before.pkIsHandle !== after.pkIsHandle) return true;
@@ -77,7 +77,7 @@ export function isSameType(old: FieldType, next: FieldType | undefined): boolean
 }
 
 /** Returns whether rows have the same handles in both tables. */
-export function keepsHandles(before: TableInfo, after: TableInfo): boolean {
+export function preservesRowKeys(before: TableInfo, after: TableInfo): boolean {
   // A handle contains the id of its partition.
   if (before.partitioning !== undefined || after.partitioning !== undefined) return false;
   if (before.pkIsHandle !== after.pkIsHandle || before.isCommonHandle !== after.isCommonHandle) return false;

@@ -40,12 +40,12 @@ import {
 import type { Snapshot, Storage, Transaction } from '../../../tikv-lite/index.ts';
 import type { IdAllocator } from '../../schema/catalog/id-allocator.ts';
 import { firstPage, pagesOf } from '../../schema/catalog/range-scans.ts';
-import { GlobalEntries } from '../../schema/table/global-entries.ts';
+import { GlobalIndexEntries } from '../../schema/table/global-entries.ts';
 import type { StoredRow } from '../../schema/table/stored-row.ts';
-import { changeLogHandle, type TableCodec, tableCodec } from '../../schema/table/table-codec.ts';
+import { rowHandleFromLogKey, type TableCodec, tableCodec } from '../../schema/table/table-codec.ts';
 import { recordRangesFrom } from '../../schema/table/table-scan.ts';
 import { TableWriter } from '../../schema/table/table-writer.ts';
-import { keptRowHandle } from './backfill.ts';
+import { preservedRowHandle } from './backfill.ts';
 
 const PAGE_ROWS = 512;
 const PAGE_BYTES = 8 << 20;
@@ -53,7 +53,7 @@ const TRANSACTION_BYTES = 256 << 20;
 const MAX_OPEN_TRANSACTIONS = 3;
 /** After this many pages, the copier waits for all commits and reports its position. */
 const PAGES_PER_CHECKPOINT = 16;
-const DUPLICATE = sqlErrors.dupEntry('', '').errno;
+const DUPLICATE_ENTRY_ERRNO = sqlErrors.dupEntry('', '').errno;
 
 export interface CopyOptions {
   readonly storage: Storage;
@@ -80,17 +80,17 @@ export class TableCopier {
   readonly #options: CopyOptions;
   readonly #source: TableCodec;
   readonly #target: TableWriter;
-  readonly #globalEntries: GlobalEntries;
+  readonly #globalIndexEntries: GlobalIndexEntries;
   /** The key ranges of the source that are read, and those in which the copy has its rows. */
-  readonly #readIds: ReadonlySet<TableId>;
-  readonly #targetIds: ReadonlySet<TableId>;
+  readonly #sourcePhysicalTableIds: ReadonlySet<TableId>;
+  readonly #targetPhysicalTableIds: ReadonlySet<TableId>;
   readonly #changeLogId: TableId;
   /** The commits in flight. */
   readonly #pendingCommits = new Map<Transaction, Promise<void>>();
   #failure: { readonly error: unknown } | undefined;
   /** Rows below this key have been copied. Undefined means all rows. */
-  #position: Key | undefined;
-  #rows = 0;
+  #nextKeyToCopy: Key | undefined;
+  #copiedRowCount = 0;
   #lastRowId: bigint;
   /** If true, an earlier copier may have copied rows beyond its last reported position. */
   readonly #isResumed: boolean;
@@ -105,18 +105,21 @@ export class TableCopier {
     this.#options = options;
     this.#source = tableCodec(from);
     this.#target = new TableWriter(to);
-    this.#globalEntries = new GlobalEntries(to);
-    this.#targetIds = new Set(storedIds(to));
-    const skipped = new Set([...options.dropped, ...(to.indexes.some(isGlobalIndex) ? [] : this.#targetIds)]);
-    this.#readIds = new Set(storedIds(from).filter((id) => !skipped.has(id)));
+    this.#globalIndexEntries = new GlobalIndexEntries(to);
+    this.#targetPhysicalTableIds = new Set(storedIds(to));
+    const skipped = new Set([
+      ...options.dropped,
+      ...(to.indexes.some(isGlobalIndex) ? [] : this.#targetPhysicalTableIds),
+    ]);
+    this.#sourcePhysicalTableIds = new Set(storedIds(from).filter((id) => !skipped.has(id)));
     this.#changeLogId = from.notesId;
     this.#lastRowId = options.firstRowId;
     this.#isResumed = position !== undefined;
-    this.#position = keyFromBytes(Buffer.from(position ?? '', 'hex'));
+    this.#nextKeyToCopy = keyFromBytes(Buffer.from(position ?? '', 'hex'));
   }
 
   get rows(): number {
-    return this.#rows;
+    return this.#copiedRowCount;
   }
 
   get lastRowId(): bigint {
@@ -130,16 +133,16 @@ export class TableCopier {
   async copy(reached: (position: string, rows: number) => Promise<void>): Promise<void> {
     let pages = 0;
     try {
-      for (const { start, end } of recordRangesFrom([...this.#readIds], this.#position)) {
-        this.#position = start;
-        while (await this.#copyPage({ start: this.#position, end })) {
+      for (const { start, end } of recordRangesFrom([...this.#sourcePhysicalTableIds], this.#nextKeyToCopy)) {
+        this.#nextKeyToCopy = start;
+        while (await this.#copyPage({ start: this.#nextKeyToCopy, end })) {
           await this.#options.yieldPoint();
           if (++pages % PAGES_PER_CHECKPOINT !== 0) continue;
           await this.#awaitCommits();
-          await reached(keyToBytes(this.#position).toString('hex'), this.#rows);
+          await reached(keyToBytes(this.#nextKeyToCopy).toString('hex'), this.#copiedRowCount);
         }
       }
-      this.#position = undefined;
+      this.#nextKeyToCopy = undefined;
     } finally {
       await Promise.all(this.#pendingCommits.values());
     }
@@ -155,13 +158,13 @@ export class TableCopier {
     const page = limitPageBytes(await firstPage(scanner, PAGE_ROWS));
     const last = page.at(-1);
     if (last === undefined) return false;
-    const isCopied = !this.#isResumed && (await this.#append(ts, behind, page));
-    this.#position = nextKey(last.key);
+    const isCopied = !this.#isResumed && (await this.#appendPage(ts, behind, page));
+    this.#nextKeyToCopy = nextKey(last.key);
     if (!isCopied) {
       await this.#awaitCommits();
       await this.catchUp(page.map(({ key }) => this.#source.handleOf(key)));
     }
-    this.#rows += page.length;
+    this.#copiedRowCount += page.length;
     return true;
   }
 
@@ -169,17 +172,17 @@ export class TableCopier {
    * Writes rows that are not in the copy yet. Returns false on a duplicate key, which may belong to a row that has
    * changed since it was copied.
    */
-  async #append(ts: Ts, behind: readonly Transaction[], page: readonly KvPair[]): Promise<boolean> {
+  async #appendPage(ts: Ts, behind: readonly Transaction[], page: readonly KvPair[]): Promise<boolean> {
     const transaction = this.#options.storage.begin(ts, {
       mode: 'optimistic',
       maxMemoryBytes: TRANSACTION_BYTES,
       behind,
     });
     try {
-      await this.#putAll(transaction, page, this.#rows + 1);
+      await this.#writeRows(transaction, page, this.#copiedRowCount + 1);
     } catch (error) {
       await transaction.rollback();
-      if (error instanceof SqlError && error.errno === DUPLICATE) return false;
+      if (error instanceof SqlError && error.errno === DUPLICATE_ENTRY_ERRNO) return false;
       throw error;
     }
     const committed = Promise.resolve(transaction.commit()).then(
@@ -195,35 +198,40 @@ export class TableCopier {
   }
 
   /** `firstNumber` is the row number of the first record on the first copy, and undefined on later ones. */
-  async #putAll(transaction: Transaction, records: readonly KvPair[], firstNumber?: number): Promise<void> {
+  async #writeRows(transaction: Transaction, records: readonly KvPair[], firstNumber?: number): Promise<void> {
     const shared: StoredRow[] = [];
     for (const [at, { key, value }] of records.entries()) {
       const handle = this.#source.handleOf(key);
-      if (this.#isShared(handle)) shared.push(this.#globalEntries.decode(handle, value));
-      else await this.#put(transaction, handle, value, firstNumber === undefined ? undefined : firstNumber + at);
+      if (this.#isPartitionSharedWithTarget(handle)) shared.push(this.#globalIndexEntries.decode(handle, value));
+      else await this.#writeRow(transaction, handle, value, firstNumber === undefined ? undefined : firstNumber + at);
     }
     if (shared.length === 0) return;
-    await this.#globalEntries.add(transaction, shared);
+    await this.#globalIndexEntries.add(transaction, shared);
     const handlesId = defined(this.#options.handlesId, 'a copy of a partitioned table has a map of handles');
-    for (const row of shared) transaction.put(recordKey(handlesId, row.handle), this.#globalEntries.encode(row));
+    for (const row of shared) transaction.put(recordKey(handlesId, row.handle), this.#globalIndexEntries.encode(row));
   }
 
-  #isShared(handle: Handle): boolean {
-    return this.#targetIds.has(this.#rangeIdOf(handle));
+  #isPartitionSharedWithTarget(handle: Handle): boolean {
+    return this.#targetPhysicalTableIds.has(this.#physicalTableIdOf(handle));
   }
 
-  #rangeIdOf(handle: Handle): TableId {
+  #physicalTableIdOf(handle: Handle): TableId {
     const { id, partitioning } = this.#options.from;
     return partitioning === undefined ? id : (tableIdOfKey(this.#source.recordKey(handle)) as TableId);
   }
 
-  async #put(transaction: Transaction, handle: Handle, value: Uint8Array, number: number | undefined): Promise<void> {
+  async #writeRow(
+    transaction: Transaction,
+    handle: Handle,
+    value: Uint8Array,
+    number: number | undefined,
+  ): Promise<void> {
     const { ids, from, map, zone, handlesId } = this.#options;
     const values = map(this.#source.rowDecoder().decode(handle, value, zone), number);
     const keepsRowId = this.#source.hasRowId && this.#target.codec.hasRowId;
     if (!keepsRowId && this.#target.codec.hasRowId) this.#lastRowId++;
     const copied = keepsRowId
-      ? await keptRowHandle({ ids, from, to: this.#target.codec, zone }, transaction, { handle, values })
+      ? await preservedRowHandle({ ids, from, to: this.#target.codec, zone }, transaction, { handle, values })
       : this.#target.codec.handle(values, this.#lastRowId, zone);
     await this.#target.copy(transaction, { handle: copied, values }, zone);
     if (handlesId !== undefined) transaction.put(recordKey(handlesId, handle), Buffer.from(copied, 'latin1'));
@@ -240,16 +248,16 @@ export class TableCopier {
    */
   async catchUp(more: readonly Handle[] = []): Promise<number> {
     const snapshot = this.#options.storage.snapshot(await this.#options.storage.currentTs());
-    for (let i = 0; i < more.length; i += PAGE_ROWS) await this.#erase(more.slice(i, i + PAGE_ROWS));
-    for await (const { handles } of this.#loggedChanges(snapshot)) await this.#erase(handles);
+    for (let i = 0; i < more.length; i += PAGE_ROWS) await this.#deleteCopiedRows(more.slice(i, i + PAGE_ROWS));
+    for await (const { handles } of this.#readChangeLog(snapshot)) await this.#deleteCopiedRows(handles);
     let notes = 0;
-    for await (const { handles, keys } of this.#loggedChanges(snapshot)) {
+    for await (const { handles, keys } of this.#readChangeLog(snapshot)) {
       notes += keys.length;
       await this.#recopyRows(snapshot, handles, keys);
     }
     // Rows of `more` that were also in the change log have just been inserted, so they are erased first.
     for (let i = 0; i < more.length; i += PAGE_ROWS) {
-      await this.#erase(more.slice(i, i + PAGE_ROWS));
+      await this.#deleteCopiedRows(more.slice(i, i + PAGE_ROWS));
       await this.#recopyRows(snapshot, more.slice(i, i + PAGE_ROWS), []);
     }
     return notes;
@@ -259,7 +267,7 @@ export class TableCopier {
    * Yields pages of the change log: the handles of changed rows in the copied part, in order, and the keys of all
    * entries on the page.
    */
-  async *#loggedChanges(
+  async *#readChangeLog(
     snapshot: Snapshot,
   ): AsyncGenerator<{ readonly handles: readonly Handle[]; readonly keys: readonly Key[] }> {
     const scanner = snapshot.scan(recordRange(this.#changeLogId), {});
@@ -267,9 +275,10 @@ export class TableCopier {
     for await (const page of pagesOf(scanner, PAGE_ROWS)) {
       const handles: Handle[] = [];
       for (const { key } of page) {
-        const handle = changeLogHandle(this.#changeLogId, key);
-        const isBelow = this.#position === undefined || this.#source.recordKey(handle) < this.#position;
-        const isCopied = (isBelow || this.#isResumed) && this.#readIds.has(this.#rangeIdOf(handle));
+        const handle = rowHandleFromLogKey(this.#changeLogId, key);
+        const isBelow = this.#nextKeyToCopy === undefined || this.#source.recordKey(handle) < this.#nextKeyToCopy;
+        const isCopied =
+          (isBelow || this.#isResumed) && this.#sourcePhysicalTableIds.has(this.#physicalTableIdOf(handle));
         if (isCopied && handle !== last) handles.push(handle);
         last = handle;
       }
@@ -278,17 +287,17 @@ export class TableCopier {
     }
   }
 
-  async #erase(handles: readonly Handle[]): Promise<void> {
+  async #deleteCopiedRows(handles: readonly Handle[]): Promise<void> {
     const { handlesId, zone } = this.#options;
     const { codec } = this.#target;
-    await this.#transact(async (transaction) => {
+    await this.#runInTransaction(async (transaction) => {
       const copied = handlesId === undefined ? [...handles] : [];
       if (handlesId !== undefined) {
         const found = await transaction.batchGet(handles.map((handle) => recordKey(handlesId, handle)));
         for (const [key, value] of found) {
           const handle = handleOfRecordKey(key);
-          if (this.#isShared(handle))
-            this.#globalEntries.remove(transaction, this.#globalEntries.decode(handle, value));
+          if (this.#isPartitionSharedWithTarget(handle))
+            this.#globalIndexEntries.remove(transaction, this.#globalIndexEntries.decode(handle, value));
           else copied.push(Buffer.from(value).toString('latin1'));
           transaction.delete(key);
         }
@@ -304,18 +313,18 @@ export class TableCopier {
   /** Reinserts rows as of `snapshot`, and deletes the processed change log entries `keys`. */
   async #recopyRows(snapshot: Snapshot, handles: readonly Handle[], keys: readonly Key[]): Promise<void> {
     const rows = await snapshot.batchGet(handles.map((handle) => this.#source.recordKey(handle)));
-    await this.#transact(async (transaction) => {
+    await this.#runInTransaction(async (transaction) => {
       const records = handles.flatMap((handle) => {
         const key = this.#source.recordKey(handle);
         const value = rows.get(key);
         return value === undefined ? [] : [{ key, value }];
       });
-      await this.#putAll(transaction, records);
+      await this.#writeRows(transaction, records);
       for (const key of keys) transaction.delete(key);
     });
   }
 
-  async #transact(edit: (transaction: Transaction) => Promise<void>): Promise<void> {
+  async #runInTransaction(edit: (transaction: Transaction) => Promise<void>): Promise<void> {
     const { storage } = this.#options;
     const ts = await storage.currentTs();
     const transaction = storage.begin(ts, { mode: 'optimistic', maxMemoryBytes: TRANSACTION_BYTES });

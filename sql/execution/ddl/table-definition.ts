@@ -17,18 +17,18 @@ import {
 import type * as ddl from '../../../parser/index.ts';
 import { parseExpression } from '../../../parser/index.ts';
 import { expressionText } from '../../planning/binder/expression-text.ts';
-import { bindRowExpression, bindRowText } from '../../planning/binder/table-expression.ts';
-import { hasPrefix, type Keyed, promotedKey } from '../../schema/table/promoted-key.ts';
+import { bindRowExpression, bindRowExpressionSql } from '../../planning/binder/table-expression.ts';
+import { hasPrefix, implicitPrimaryKey, type TableWithIndexes } from '../../schema/table/promoted-key.ts';
 import { type BuiltColumn, buildColumn, checkName } from './column-definition.ts';
 import { ConstraintNames } from './constraint-names.ts';
 import { type DdlContext, nowSeconds } from './ddl-context.ts';
 import { checkExpression } from './expression-rules.ts';
-import { buildForeignKey, foreignKeyRequest, impliedIndex, withoutRedundant } from './foreign-key.ts';
+import { buildForeignKey, foreignKeyRequest, impliedIndex, withoutRedundantIndexes } from './foreign-key.ts';
 import { expressionColumn, isNullableInMysql } from './functional-index.ts';
 import { buildIndex, type IndexedTable, type IndexRequest } from './index-definition.ts';
 import { readOptions } from './table-options.ts';
 
-export interface TablePlace {
+export interface NewTableIdentity {
   readonly id: number;
   readonly databaseId: DatabaseId;
   readonly database: string;
@@ -43,7 +43,7 @@ const MAX_INDEXES = 64;
 export function buildTable(
   context: DdlContext,
   definition: Pick<ddl.CreateTable, 'columns' | 'constraints' | 'options'>,
-  place: TablePlace,
+  place: NewTableIdentity,
 ): TableInfo {
   checkTableName(place.name);
   const options = readOptions(context, definition.options, place.collation, place.name);
@@ -68,7 +68,7 @@ export function buildTable(
     indexes,
     foreignKeys: buildForeignKeys(definition, built, place),
     checks: buildChecks(context, definition, built, columns, place.name),
-    ...handleKind(columns, indexes),
+    ...rowKeyKind(columns, indexes),
     autoIncrementStart: options.autoIncrement,
     nextColumnId: columns.length + 1,
     nextIndexId: indexes.length + 1,
@@ -78,14 +78,14 @@ export function buildTable(
     options: options.others,
   };
   checkAutoIncrement(table);
-  checkPromotedKey(table);
+  checkImplicitPrimaryKeyVisible(table);
   checkColumnExpressions(context, table);
-  checkRequiredKey(context, table);
+  checkRequiredPrimaryKey(context, table);
   return table;
 }
 
 /** Throws 3750 for a table without a primary key under sql_require_primary_key. */
-export function checkRequiredKey({ statement }: DdlContext, table: TableInfo): void {
+export function checkRequiredPrimaryKey({ statement }: DdlContext, table: TableInfo): void {
   if (table.indexes.some(({ primary }) => primary)) return;
   if ([1, 'ON'].includes(statement.variable('sql_require_primary_key').value as number | string)) {
     throw sqlErrors.tableWithoutPrimaryKey();
@@ -152,7 +152,7 @@ function buildIndexes(
     if (constraint.kind === 'index') requests.push({ ...constraint, name: constraint.name?.name });
     else if (constraint.kind === 'foreign-key') requests.push(impliedIndex(foreignKeyRequest(constraint)));
   }
-  const needed = withoutRedundant(requests);
+  const needed = withoutRedundantIndexes(requests);
   if (needed.length > MAX_INDEXES) throw sqlErrors.tooManyKeys(MAX_INDEXES);
   const table: IndexedTable = {
     columns: () => columns,
@@ -209,11 +209,11 @@ export function sortIndexes(
     .map(({ index }) => index);
 }
 
-export function checkPromotedKey(table: Keyed): void {
-  if (promotedKey(table)?.invisible === true) throw sqlErrors.pkIndexCantBeInvisible();
+export function checkImplicitPrimaryKeyVisible(table: TableWithIndexes): void {
+  if (implicitPrimaryKey(table)?.invisible === true) throw sqlErrors.pkIndexCantBeInvisible();
 }
 
-export function handleKind(
+export function rowKeyKind(
   columns: readonly ColumnInfo[],
   indexes: readonly IndexInfo[],
 ): Pick<TableInfo, 'pkIsHandle' | 'isCommonHandle'> {
@@ -226,7 +226,7 @@ export function handleKind(
   return { pkIsHandle, isCommonHandle: !pkIsHandle };
 }
 
-export function checkAutoIncrement(table: Keyed): void {
+export function checkAutoIncrement(table: TableWithIndexes): void {
   const automatic = table.columns.filter((column) => column.autoIncrement);
   const [only] = automatic;
   if (only === undefined) return;
@@ -243,7 +243,7 @@ function buildChecks(
   columns: readonly ColumnInfo[],
   table: string,
 ): CheckInfo[] {
-  const requests: CheckRequest[] = [
+  const requests: CheckConstraintSpec[] = [
     ...built.flatMap(columnChecks),
     ...definition.constraints
       .filter((constraint) => constraint.kind === 'check')
@@ -255,7 +255,7 @@ function buildChecks(
     .map((request) => buildCheck(context, request, columns, table, names));
 }
 
-export interface CheckRequest {
+export interface CheckConstraintSpec {
   readonly definition: Extract<ddl.TableConstraint, { kind: 'check' }>;
   /** For a column constraint, its column. The check may reference no other. */
   readonly column: ColumnInfo | undefined;
@@ -263,13 +263,13 @@ export interface CheckRequest {
   readonly isAdded?: boolean;
 }
 
-export function columnChecks({ column, checks }: BuiltColumn): readonly CheckRequest[] {
+export function columnChecks({ column, checks }: BuiltColumn): readonly CheckConstraintSpec[] {
   return checks.map((definition) => ({ definition, column }));
 }
 
 export function buildCheck(
   context: DdlContext,
-  { definition, column, isAdded }: CheckRequest,
+  { definition, column, isAdded }: CheckConstraintSpec,
   columns: readonly ColumnInfo[],
   table: string,
   names: ConstraintNames,
@@ -284,7 +284,7 @@ export function buildCheck(
 function buildForeignKeys(
   definition: Pick<ddl.CreateTable, 'constraints'>,
   built: readonly BuiltColumn[],
-  place: TablePlace,
+  place: NewTableIdentity,
 ): ForeignKeyInfo[] {
   const requests = built.flatMap(({ references }) => references);
   for (const constraint of definition.constraints) {
@@ -308,11 +308,11 @@ export function checkColumnExpressions(context: DdlContext, table: TableInfo, be
       if (old?.generated?.text !== generated.text) {
         checkExpression(owner, parseExpression(generated.text), table.columns);
       }
-      bindRowText(generated.text, table.name, table.columns, context.environment);
+      bindRowExpressionSql(generated.text, table.name, table.columns, context.environment);
     }
     if (given.kind !== 'expression' || !given.text.startsWith('(')) continue;
     if (old?.default.kind === 'expression' && old.default.text === given.text) continue;
     checkExpression({ kind: 'default', name, column }, parseExpression(given.text), table.columns);
-    bindRowText(given.text, table.name, table.columns, context.environment);
+    bindRowExpressionSql(given.text, table.name, table.columns, context.environment);
   }
 }

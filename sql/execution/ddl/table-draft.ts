@@ -17,9 +17,9 @@ import type { ColumnPosition } from '../../../parser/index.ts';
 import type { DdlContext } from './ddl-context.ts';
 import { matchesImplicitPart } from './foreign-key.ts';
 import { type IndexRequest, isLongString } from './index-definition.ts';
-import { handleKind, sortIndexes } from './table-definition.ts';
+import { rowKeyKind, sortIndexes } from './table-definition.ts';
 
-interface DraftPart {
+interface DraftKeyPart {
   readonly columnId: number;
   readonly prefixLength: number;
   readonly descending: boolean;
@@ -27,7 +27,7 @@ interface DraftPart {
 
 export interface DraftIndex {
   readonly info: IndexInfo;
-  readonly parts: readonly DraftPart[];
+  readonly parts: readonly DraftKeyPart[];
 }
 
 export class TableDraft {
@@ -52,7 +52,7 @@ export class TableDraft {
     this.before = table;
     this.table = table;
     this.columns = [...table.columns];
-    this.indexes = table.indexes.map((info) => ({ info, parts: partsById(info, table.columns) }));
+    this.indexes = table.indexes.map((info) => ({ info, parts: keyPartsByColumnId(info, table.columns) }));
     this.foreignKeys = [...table.foreignKeys];
     this.checks = [...table.checks];
     this.nextColumnId = table.nextColumnId;
@@ -128,12 +128,12 @@ export class TableDraft {
    */
   settleIndexParts(): void {
     this.indexes = this.indexes.flatMap((index) => {
-      const parts = index.parts.flatMap((part): DraftPart[] => {
+      const parts = index.parts.flatMap((part): DraftKeyPart[] => {
         const column = this.columns.find(({ id }) => id === part.columnId);
-        if (column !== undefined) return [withFittingPrefix(part, column)];
+        if (column !== undefined) return [fitPrefixToColumn(part, column)];
         const old = this.before.columns.find(({ id }) => id === part.columnId);
         const heir = old && this.find(old.name);
-        return heir === undefined ? [] : [withFittingPrefix({ ...part, columnId: heir.id }, heir)];
+        return heir === undefined ? [] : [fitPrefixToColumn({ ...part, columnId: heir.id }, heir)];
       });
       if (parts.every((part, i) => part === index.parts[i]) && parts.length === index.parts.length) return [index];
       return parts.length === 0 ? [] : [{ info: { ...index.info, id: this.nextIndexId++ as IndexId }, parts }];
@@ -153,21 +153,21 @@ export class TableDraft {
   /** Returns an existing index that can serve a new foreign key. */
   servingIndex({ parts }: IndexRequest): DraftIndex | undefined {
     const ids = parts.map((part) => (part.kind === 'column' ? this.find(part.name.name)?.id : undefined));
-    return this.indexes.find((index) => beginsWith(index, ids));
+    return this.indexes.find((index) => indexStartsWithColumns(index, ids));
   }
 
   /** Drops implicit foreign key indexes that are a prefix of another index. */
   dropRedundantIndexes(): void {
     this.indexes = this.indexes.filter((index) => {
       const ids = index.parts.map((part) => part.columnId);
-      const isNeeded = !this.indexes.some((other) => other !== index && beginsWith(other, ids));
+      const isNeeded = !this.indexes.some((other) => other !== index && indexStartsWithColumns(other, ids));
       return index.info.implied !== true || isNeeded;
     });
   }
 
   addIndex(info: IndexInfo): void {
     if (info.implied !== true) this.namedIndexes.add(info.id);
-    this.indexes.push({ info, parts: partsById(info, this.numbered()) });
+    this.indexes.push({ info, parts: keyPartsByColumnId(info, this.numbered()) });
     this.nextIndexId = Math.max(this.nextIndexId, info.id + 1);
   }
 
@@ -191,7 +191,7 @@ export class TableDraft {
       indexes: sortIndexes(context, indexes, columns, this.madeNotNull),
       foreignKeys: this.foreignKeys,
       checks: this.checks,
-      ...handleKind(columns, indexes),
+      ...rowKeyKind(columns, indexes),
       nextColumnId: this.nextColumnId,
       nextIndexId: this.nextIndexId,
     };
@@ -204,7 +204,7 @@ function findColumn(columns: readonly ColumnInfo[], name: string): ColumnInfo | 
 }
 
 /** Returns whether the index starts like an implicit index on these columns. */
-function beginsWith({ info, parts }: DraftIndex, columnIds: readonly (number | undefined)[]): boolean {
+function indexStartsWithColumns({ info, parts }: DraftIndex, columnIds: readonly (number | undefined)[]): boolean {
   if (!isOrderedIndex(info)) return false;
   return columnIds.every((id, i) => {
     const part = parts[i];
@@ -212,7 +212,7 @@ function beginsWith({ info, parts }: DraftIndex, columnIds: readonly (number | u
   });
 }
 
-function partsById(info: IndexInfo, columns: readonly ColumnInfo[]): DraftPart[] {
+function keyPartsByColumnId(info: IndexInfo, columns: readonly ColumnInfo[]): DraftKeyPart[] {
   return info.columns.map(({ columnOffset, prefixLength, descending }) => ({
     columnId: columns.find((column) => column.offset === columnOffset)?.id ?? -1,
     prefixLength,
@@ -221,7 +221,7 @@ function partsById(info: IndexInfo, columns: readonly ColumnInfo[]): DraftPart[]
 }
 
 /** Removes the prefix length if the column is no longer a string, or if the prefix covers all of it. */
-function withFittingPrefix(part: DraftPart, column: ColumnInfo): DraftPart {
+function fitPrefixToColumn(part: DraftKeyPart, column: ColumnInfo): DraftKeyPart {
   const { type } = column;
   const isString = type.class === 'string' || type.class === 'bytes';
   const fits = part.prefixLength < 0 || isLongString(column) || (isString && part.prefixLength < type.length);

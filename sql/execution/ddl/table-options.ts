@@ -5,7 +5,7 @@ import type * as ddl from '../../../parser/index.ts';
 import { checkedCollation, collationForCharset } from '../../planning/binder/column-type.ts';
 import { UNION_OPTION } from '../../schema/catalog/merged-tables.ts';
 import { DEFAULT_RANGE_BITS } from './column-definition.ts';
-import { charsetCollation, type DdlContext, warnOf } from './ddl-context.ts';
+import { charsetCollation, type DdlContext, reportAsWarning } from './ddl-context.ts';
 import { isTtlOption } from './ttl-options.ts';
 
 export interface TableOptions {
@@ -15,7 +15,7 @@ export interface TableOptions {
   readonly others: Readonly<Record<string, string>>;
 }
 
-const MAX_COMMENT = 2048;
+const MAX_COMMENT_LENGTH = 2048;
 /** `sharding.ts` applies these options. */
 const SHARDING_OPTIONS: ReadonlySet<string> = new Set(['shard_row_id_bits', 'pre_split_regions', 'auto_random_base']);
 
@@ -33,7 +33,7 @@ export function readOptions(
   for (const option of options) {
     switch (option.kind) {
       case 'charset':
-        if (charset !== undefined) refuseAnotherCharset(charset, option.charset);
+        if (charset !== undefined) rejectConflictingCharsets(charset, option.charset);
         charset = option.charset;
         collation = charsetCollation(context, option.charset);
         break;
@@ -42,13 +42,13 @@ export function readOptions(
         break;
       case 'comment':
         comment = option.text;
-        if (comment.length > MAX_COMMENT) throw sqlErrors.tooLongTableComment(table, MAX_COMMENT);
+        if (comment.length > MAX_COMMENT_LENGTH) throw sqlErrors.tooLongTableComment(table, MAX_COMMENT_LENGTH);
         break;
       case 'auto-increment':
         autoIncrement = Number(option.value);
         break;
       case 'engine':
-        others[ENGINE_OPTION] = knownEngine(context, option.name, table);
+        others[ENGINE_OPTION] = resolveEngineName(context, option.name, table);
         break;
       case 'union':
         others[UNION_OPTION] = option.tables.map(({ name }) => name.name).join(',');
@@ -66,7 +66,7 @@ export function readOptions(
 }
 
 /** Throws 1302. */
-function refuseAnotherCharset(first: string, second: string): void {
+function rejectConflictingCharsets(first: string, second: string): void {
   const [one, other] = [first, second].map((name) => collationForCharset(name).charset);
   if (one !== other) throw sqlErrors.conflictingDeclarations(`CHARACTER SET ${one}`, `CHARACTER SET ${other}`);
 }
@@ -99,13 +99,13 @@ const ROW_FORMATS: Readonly<Record<string, string>> = { InnoDB: 'Dynamic', ARCHI
  * Resolves an engine name. An unknown one throws 1286 under NO_ENGINE_SUBSTITUTION, and otherwise gives the default
  * engine with a warning.
  */
-function knownEngine({ statement }: DdlContext, name: string, table: string): string {
+function resolveEngineName({ statement }: DdlContext, name: string, table: string): string {
   const known = ENGINES.get(name.toLowerCase());
   if (known !== undefined) return known;
   const unknown = sqlErrors.unknownStorageEngine(name);
   if (String(statement.variable('sql_mode').value).includes('NO_ENGINE_SUBSTITUTION')) throw unknown;
-  warnOf(statement, unknown);
-  warnOf(statement, sqlErrors.usingOtherEngine(DEFAULT_ENGINE, table));
+  reportAsWarning(statement, unknown);
+  reportAsWarning(statement, sqlErrors.usingOtherEngine(DEFAULT_ENGINE, table));
   return DEFAULT_ENGINE;
 }
 
@@ -170,7 +170,7 @@ export function isShownOption(name: string): boolean {
 }
 
 /** Formats the options as SHOW CREATE TABLE does. */
-export function shownOptions(table: TableInfo): readonly string[] {
+export function showCreateOptions(table: TableInfo): readonly string[] {
   return specifiedOptions(table, SHOW_CREATE_OPTIONS).map(([name, value]) => `${name.toUpperCase()}=${value}`);
 }
 

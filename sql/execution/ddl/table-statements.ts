@@ -5,33 +5,33 @@ import {
   defaultCollation,
   type ForeignKeyInfo,
   findCollation,
-  identityOf,
   sqlErrors,
+  stableTableId,
   type TableInfo,
 } from '../../../engine/index.ts';
 import type * as ddl from '../../../parser/index.ts';
-import { writeBinlogNote } from '../../schema/catalog/binlog-records.ts';
+import { putBinlogMetadata } from '../../schema/catalog/binlog-records.ts';
 import type { SchemaEdit } from '../../schema/catalog/catalog.ts';
 import { encodeCounter } from '../../schema/catalog/id-allocator.ts';
-import { refuseMerged } from '../../schema/catalog/merged-tables.ts';
+import { rejectMergeTable } from '../../schema/catalog/merged-tables.ts';
 import { autoIncrementKey, rowIdKey, tableKey } from '../../schema/catalog/meta-keys.ts';
 import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
-import { withNewRanges } from '../../schema/partition/new-ranges.ts';
-import { countFromEmpty } from '../../schema/table/table-scan.ts';
+import { withNewPhysicalIds } from '../../schema/partition/new-ranges.ts';
+import { initializeRowCount } from '../../schema/table/table-scan.ts';
 import { checksForeignKeys } from '../../schema/table/write-session.ts';
 import type { WrittenRow } from '../dml/written-rows.ts';
 import { logCreatedTable } from './compatibility/logged-table.ts';
-import { checkedForReplicas } from './compatibility/table-checks.ts';
+import { validateForMysqlReplicas } from './compatibility/table-checks.ts';
 import { ConstraintNames, renamedConstraints } from './constraint-names.ts';
 import {
   changeSchema,
   type DdlContext,
   databaseFor,
-  failUnless,
   nowSeconds,
   type QualifiedName,
   qualify,
-  warnOf,
+  reportAsWarning,
+  throwOrAddNote,
 } from './ddl-context.ts';
 import { warnOfDuplicateIndexes } from './index-definition.ts';
 import { withIndexScopes } from './partitions/index-scope.ts';
@@ -42,7 +42,7 @@ import { dropTriggersOf } from './program-statements.ts';
 import { recycleTable } from './recovery/recycle.ts';
 import { checkConstraintNames, checkDanglingReferences, checkReferences } from './reference-check.ts';
 import { withSharding } from './sharding.ts';
-import { buildTable, checkRequiredKey, checkTableName } from './table-definition.ts';
+import { buildTable, checkRequiredPrimaryKey, checkTableName } from './table-definition.ts';
 import { withInheritedTtl, withTtlOptions } from './ttl-options.ts';
 
 type TableFinalizer = (table: TableInfo) => TableInfo;
@@ -62,7 +62,7 @@ export async function createTable(
   });
   if (created === undefined) return undefined;
   warnOfDuplicateIndexes(context, database, created);
-  await countFromEmpty(context.catalog.storage, created);
+  await initializeRowCount(context.catalog.storage, created);
   return created;
 }
 
@@ -87,7 +87,7 @@ function newTable(
     checkMayHavePartitions(built);
     built = { ...built, partitioning: buildPartitioning(context, node.partitioning, built, () => schema.allocateId()) };
   }
-  const table = checkedForReplicas(context, database, checkReferences(context, schema, database, built));
+  const table = validateForMysqlReplicas(context, database, checkReferences(context, schema, database, built));
   if (isTemporaryTable(table) && table.indexes.some(({ kind }) => kind === 'fulltext'))
     throw sqlErrors.fulltextTempTable();
   checkDanglingReferences(schema, database, table);
@@ -99,7 +99,7 @@ function isNameTaken(context: DdlContext, schema: SchemaEdit, node: ddl.CreateTa
   const { database, name } = qualify(context, node.table);
   const found = schema.table(database, name);
   if (found === undefined) return false;
-  failUnless(node.ifNotExists, context, sqlErrors.tableExists(name));
+  throwOrAddNote(node.ifNotExists, context, sqlErrors.tableExists(name));
   logCreatedTable(context, database, found);
   return true;
 }
@@ -117,7 +117,7 @@ function initAutoIncrement({ transaction }: SchemaEdit, table: TableInfo): void 
   transaction.put(autoIncrementKey(table.databaseId, table.id), encodeCounter(BigInt(table.autoIncrementStart - 1)));
 }
 
-export interface FillResult<T> {
+export interface PopulateTableResult<T> {
   readonly answer: T;
   /** The rows for the binlog. If this is empty, the binlog reads them from the table. */
   readonly rows: readonly WrittenRow[];
@@ -127,11 +127,11 @@ export interface FillResult<T> {
  * Creates a table atomically with its rows, which `fill` writes before the table is published. Returns the result of
  * `fill`, or undefined if the table exists and IF NOT EXISTS was given.
  */
-export async function createFilledTable<T>(
+export async function createAndPopulateTable<T>(
   context: DdlContext,
   node: ddl.CreateTable,
   complete: TableFinalizer,
-  fill: (table: TableInfo) => Promise<FillResult<T>>,
+  fill: (table: TableInfo) => Promise<PopulateTableResult<T>>,
 ): Promise<T | undefined> {
   const { catalog, statement } = context;
   const { database } = qualify(context, node.table);
@@ -155,9 +155,9 @@ export async function createFilledTable<T>(
       schema.putTable(info, table);
       const notes = statement.changeNotes?.statement;
       const { transaction } = schema;
-      if (notes !== undefined) writeBinlogNote(transaction, transaction.beginStatement(), notes);
+      if (notes !== undefined) putBinlogMetadata(transaction, transaction.beginStatement(), notes);
       for (const { order, key, value } of filled.rows)
-        writeBinlogNote(transaction, order, { kind: 'image', key, value });
+        putBinlogMetadata(transaction, order, { kind: 'image', key, value });
       return true;
     });
     if (isPublic) warnOfDuplicateIndexes(context, database, table);
@@ -173,16 +173,16 @@ export async function createTableLike(context: DdlContext, node: ddl.CreateTable
   const source = qualify(context, node.like);
   await changeSchema(context, (schema) => {
     const { info, tables } = databaseFor(schema, context, database);
-    if (tables.has(name)) return failUnless(node.ifNotExists, context, sqlErrors.tableExists(name));
+    if (tables.has(name)) return throwOrAddNote(node.ifNotExists, context, sqlErrors.tableExists(name));
     checkTableName(name);
     const like = context.environment.catalog.table(source.database, source.name);
     if (like === undefined) throw sqlErrors.noSuchTable(source.database, source.name);
     if (like.view !== undefined) throw sqlErrors.wrongObject(source.database, source.name, 'BASE TABLE');
-    refuseMerged(like);
-    checkRequiredKey(context, like);
+    rejectMergeTable(like);
+    checkRequiredPrimaryKey(context, like);
     const names = ConstraintNames.forChecks(name, []);
     const table: TableInfo = {
-      ...withNewRanges(like, schema.allocateId(), () => schema.allocateId()),
+      ...withNewPhysicalIds(like, schema.allocateId(), () => schema.allocateId()),
       identity: undefined,
       filledFrom: undefined,
       databaseId: info.id,
@@ -233,9 +233,9 @@ export async function dropTables(
     }
     if (missing.length > 0 && !node.ifExists) throw sqlErrors.badTable(missing.join(','));
     for (const name of missing) {
-      warnOf(context.statement, sqlErrors.badTable(name), 'Note');
+      reportAsWarning(context.statement, sqlErrors.badTable(name), 'Note');
     }
-    for (const table of found) dropOne(context, schema, table, found);
+    for (const table of found) dropOneTable(context, schema, table, found);
     for (const table of new Set(isView ? [] : found)) {
       const database = schema.snapshot.databaseOf(table)?.info.name ?? '';
       if (isRecoverable) await recycleTable(context.catalog, schema, table, { database, statement: 'DROP TABLE' });
@@ -246,7 +246,7 @@ export async function dropTables(
   for (const table of dropped) if (table.view === undefined) forgetAllocators(context, table);
 }
 
-function dropOne(context: DdlContext, schema: SchemaEdit, table: TableInfo, together: readonly TableInfo[]): void {
+function dropOneTable(context: DdlContext, schema: SchemaEdit, table: TableInfo, together: readonly TableInfo[]): void {
   const database = schema.snapshot.databaseOf(table);
   if (database === undefined) return;
   if (checksForeignKeys(context.statement)) {
@@ -256,15 +256,15 @@ function dropOne(context: DdlContext, schema: SchemaEdit, table: TableInfo, toge
   }
   schema.dropTable(database.info, table);
   dropTriggersOf(schema, table);
-  for (const key of allocatorKeys(table)) schema.transaction.delete(key);
+  for (const key of idAllocatorKeys(table)) schema.transaction.delete(key);
 }
 
-export function allocatorKeys(table: TableInfo): Key[] {
+export function idAllocatorKeys(table: TableInfo): Key[] {
   return [rowIdKey(table.databaseId, table.id), autoIncrementKey(table.databaseId, table.id)];
 }
 
 export function forgetAllocators(context: DdlContext, table: TableInfo): void {
-  for (const key of allocatorKeys(table)) context.catalog.ids.forget(key);
+  for (const key of idAllocatorKeys(table)) context.catalog.ids.forget(key);
 }
 
 /* ------------------------------------------------------------------ RENAME and TRUNCATE */
@@ -303,7 +303,7 @@ export async function renameTables(
       checkDanglingReferences(schema, to.database, renamed);
       schema.putTable(target.info, renamed);
       renameReferences(schema, from, to);
-      if (source.info.id !== target.info.id) await moveAllocators(context, schema, table, target.info.id);
+      if (source.info.id !== target.info.id) await moveIdAllocators(context, schema, table, target.info.id);
     }
   });
 }
@@ -323,7 +323,7 @@ function renameReferences(schema: SchemaEdit, from: QualifiedName, to: Qualified
   }
 }
 
-async function moveAllocators(
+async function moveIdAllocators(
   context: DdlContext,
   schema: SchemaEdit,
   table: TableInfo,
@@ -346,7 +346,7 @@ export async function truncateTable(context: DdlContext, node: ddl.TruncateTable
     const { info } = databaseFor(schema, context, database);
     const table = schema.table(database, name);
     if (table === undefined || table.view !== undefined) throw sqlErrors.noSuchTable(database, name);
-    refuseMerged(table);
+    rejectMergeTable(table);
     const users = schema.snapshot.referencing(database, name).filter((user) => user.table.id !== table.id);
     const [user] = users;
     if (user !== undefined && checksForeignKeys(context.statement)) {
@@ -355,13 +355,13 @@ export async function truncateTable(context: DdlContext, node: ddl.TruncateTable
       );
     }
     const id = schema.allocateId() as TableId;
-    const empty = withNewRanges(table, id, () => schema.allocateId());
-    schema.putTable(info, { ...empty, identity: identityOf(table), autoIncrementStart: 0 });
+    const empty = withNewPhysicalIds(table, id, () => schema.allocateId());
+    schema.putTable(info, { ...empty, identity: stableTableId(table), autoIncrementStart: 0 });
     schema.transaction.delete(tableKey(table.databaseId, table.id));
-    for (const key of allocatorKeys(table)) schema.transaction.delete(key);
+    for (const key of idAllocatorKeys(table)) schema.transaction.delete(key);
     await recycleTable(context.catalog, schema, table, { database, statement: 'TRUNCATE TABLE' });
     return [table, empty] as const;
   });
   forgetAllocators(context, old);
-  await countFromEmpty(context.catalog.storage, emptied);
+  await initializeRowCount(context.catalog.storage, emptied);
 }

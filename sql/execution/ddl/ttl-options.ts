@@ -7,12 +7,12 @@ import { bindRowExpression } from '../../planning/binder/table-expression.ts';
 import { isActive, isFractional, type TableTtl, ttlColumn, ttlOf, withTtl } from '../../schema/catalog/table-ttl.ts';
 import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
 import { reportIgnored } from '../../statement/compatibility.ts';
-import { type DdlContext, evaluateConstant, warnOf } from './ddl-context.ts';
+import { type DdlContext, evaluateConstant, reportAsWarning } from './ddl-context.ts';
 
 const DEFAULTS = { isEnabled: true, jobInterval: '24h', jobIntervalMs: 86_400_000 };
 const MIN_JOB_INTERVAL_MS = 1000;
-const SIMPLE_AMOUNT = /^\d{1,15}(\.\d{1,6})?$/;
-const COMPOUND_AMOUNT = /^\d{1,9}([-:. ]\d{1,9}){0,4}$/;
+const SIMPLE_INTERVAL_PATTERN = /^\d{1,15}(\.\d{1,6})?$/;
+const COMPOUND_INTERVAL_PATTERN = /^\d{1,9}([-:. ]\d{1,9}){0,4}$/;
 
 export function isTtlOption(option: ddl.TableOption): boolean {
   if (option.kind !== 'other') return option.kind === 'ttl';
@@ -40,16 +40,16 @@ export function withTtlOptions(context: DdlContext, table: TableInfo, options: r
     if (option.kind !== 'other') continue;
     if (ttl === undefined) throw sqlErrors.optionWithoutTtl(option.name.toUpperCase());
     const text = String(option.value ?? 'DEFAULT');
-    ttl = { ...ttl, ...(option.name === 'ttl_enable' ? enabledOf(text) : jobIntervalOf(text)) };
+    ttl = { ...ttl, ...(option.name === 'ttl_enable' ? parseTtlEnable(text) : jobIntervalOf(text)) };
   }
-  if (ttl !== undefined && isFractional(ttl)) warnOf(context.statement, sqlErrors.fractionalTtl(ttl.interval));
+  if (ttl !== undefined && isFractional(ttl)) reportAsWarning(context.statement, sqlErrors.fractionalTtl(ttl.interval));
   return validateTtl(withTtl(table, ttl));
 }
 
 /** Returns the table of CREATE TABLE … LIKE. It is often meant as an archive, so an active TTL causes a warning. */
 export function withInheritedTtl(context: DdlContext, table: TableInfo): TableInfo {
   if (isTemporaryTable(table)) return withTtl(table, undefined);
-  if (isActive(ttlOf(table))) warnOf(context.statement, sqlErrors.inheritedTtl(table.name));
+  if (isActive(ttlOf(table))) reportAsWarning(context.statement, sqlErrors.inheritedTtl(table.name));
   return table;
 }
 
@@ -125,7 +125,8 @@ function expiryOf(
   const value = evaluateConstant(context, amount);
   const text = value === null ? 'NULL' : textFunction(amount.type)(value);
   const isCompound = node.unit.includes('_');
-  if (!(isCompound ? COMPOUND_AMOUNT : SIMPLE_AMOUNT).test(text)) throw sqlErrors.wrongValue('TTL INTERVAL', text);
+  if (!(isCompound ? COMPOUND_INTERVAL_PATTERN : SIMPLE_INTERVAL_PATTERN).test(text))
+    throw sqlErrors.wrongValue('TTL INTERVAL', text);
   const unit = node.unit.toUpperCase();
   const interval = `${isCompound ? `'${text}'` : text} ${unit}`;
   // In a compound unit, the point of a number would separate two parts: 0.5 DAY_HOUR is five hours.
@@ -135,7 +136,7 @@ function expiryOf(
   return { columnId: column.id, interval };
 }
 
-function enabledOf(text: string): Pick<TableTtl, 'isEnabled'> {
+function parseTtlEnable(text: string): Pick<TableTtl, 'isEnabled'> {
   if (!/^(on|off)$/i.test(text)) throw sqlErrors.wrongValue('TTL_ENABLE', text);
   return { isEnabled: text.toUpperCase() === 'ON' };
 }

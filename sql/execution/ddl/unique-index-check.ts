@@ -7,13 +7,13 @@ import { type IndexInfo, indexRanges, isGlobalIndex, type TableInfo } from '../.
 import type { Scanner, Snapshot } from '../../../tikv-lite/index.ts';
 import { eachPage, RangesScanner, scanRecords } from '../../schema/table/table-scan.ts';
 import { TableWriter } from '../../schema/table/table-writer.ts';
-import { type IndexLoad, writeEntryOf } from './index-load.ts';
+import { type IndexLoad, writeIndexEntryForRow } from './index-load.ts';
 
 /**
  * Returns false if the backfill has found any duplicates itself, because they were adjacent in one sorted window. Each
  * partition has its own windows, and they are sorted by whole values, not by prefixes.
  */
-export function mayLackEntries(
+export function mayLackIndexEntries(
   index: IndexInfo,
   { hasSeveralWindows }: { readonly hasSeveralWindows: boolean },
 ): boolean {
@@ -57,7 +57,7 @@ function addMissingEntries(load: IndexLoad, snapshot: Snapshot, writer: TableWri
     for (const { handle, key } of expected) {
       const value = found.get(key);
       if (value === undefined || entries.decodeHandle(key, value) !== handle)
-        await writeEntryOf(load, writer, index, handle);
+        await writeIndexEntryForRow(load, writer, index, handle);
     }
   });
 }

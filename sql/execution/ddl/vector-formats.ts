@@ -13,7 +13,7 @@ import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
 import type { WrittenTable } from '../../schema/table/row-changer.ts';
 import type { StatementContext } from '../../statement/statement-context.ts';
 import { extensionStatements, vectorFormatAction, vectorFormatText } from './compatibility/logged-extensions.ts';
-import { settingsOf } from './statement-job.ts';
+import { ddlSessionSettings } from './statement-job.ts';
 
 export function hasUndecidedFormat({ table }: WrittenTable): boolean {
   return table.columns.some(({ type }) => type.vector?.format === 'undecided');
@@ -77,7 +77,7 @@ function jobOf(
   { database, table, column, format }: Decision,
 ): JobRecorder {
   const { statementMicros, session } = statement.evaluation;
-  const settings = settingsOf((name) => statement.variable(name).value, database, statementMicros);
+  const settings = ddlSessionSettings((name) => statement.variable(name).value, database, statementMicros);
   return new JobRecorder({
     type: 'modify column',
     query: `ALTER TABLE ${quoteQualified(database, table.name)} ${vectorFormatAction(column, format)}`,

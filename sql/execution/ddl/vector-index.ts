@@ -11,9 +11,9 @@ import {
   type TableInfo,
 } from '../../../engine/index.ts';
 import type * as ddl from '../../../parser/index.ts';
-import { type DdlContext, findNamed, warnOf } from './ddl-context.ts';
+import { type DdlContext, findNamed, reportAsWarning } from './ddl-context.ts';
 
-interface Request {
+interface VectorIndexRequest {
   readonly type: string;
   readonly parts: readonly ddl.KeyPart[];
   readonly options: Partial<ddl.IndexOptions> | undefined;
@@ -21,16 +21,16 @@ interface Request {
 
 /** The values of MariaDB's option DISTANCE. */
 export const DISTANCE_NAMES = { cosine: 'cosine', l2: 'euclidean' } as const;
-const METRICS: readonly IndexMetric[] = ['cosine', 'l2'];
+const DISTANCE_METRICS: readonly IndexMetric[] = ['cosine', 'l2'];
 
-export function isVectorRequest({ type, options }: Request): boolean {
+export function isVectorRequest({ type, options }: VectorIndexRequest): boolean {
   return type === 'vector' || options?.using === 'hnsw' || (options?.distance ?? options?.neighbors) !== undefined;
 }
 
 /** Throws error 8200 or 1072. */
 export function buildVectorIndex(
   context: DdlContext,
-  request: Request,
+  request: VectorIndexRequest,
   columns: readonly ColumnInfo[],
   { id, name }: { readonly id: number; readonly name: string },
 ): IndexInfo {
@@ -43,7 +43,7 @@ export function buildVectorIndex(
   const column = findNamed(columns, columnName);
   if (column === undefined) throw sqlErrors.keyColumnDoesNotExist(columnName);
   checkColumn(column);
-  if (options?.neighbors !== undefined) warnOf(context.statement, sqlErrors.ignoredNeighbors());
+  if (options?.neighbors !== undefined) reportAsWarning(context.statement, sqlErrors.ignoredNeighbors());
   return {
     id: id as IndexId,
     name,
@@ -58,19 +58,19 @@ export function buildVectorIndex(
   };
 }
 
-function indexedDistance({ type, parts, options }: Request): { columnName: string; metric: IndexMetric } {
+function indexedDistance({ type, parts, options }: VectorIndexRequest): { columnName: string; metric: IndexMetric } {
   const [part] = parts;
   if (part === undefined || parts.length > 1 || part.descending)
     throw sqlErrors.invalidVectorIndex('it must have exactly one key part, without DESC');
   if (part.kind === 'column') {
     // The binlog's form of the index has a prefix length, because MySQL needs one.
     if (part.length !== undefined && type === 'vector') throw sqlErrors.wrongSubKey();
-    const metric = METRICS.find((each) => DISTANCE_NAMES[each] === (options?.distance ?? DISTANCE_NAMES.l2));
+    const metric = DISTANCE_METRICS.find((each) => DISTANCE_NAMES[each] === (options?.distance ?? DISTANCE_NAMES.l2));
     if (metric === undefined) throw sqlErrors.invalidVectorIndex('DISTANCE must be COSINE or EUCLIDEAN');
     return { columnName: part.name.name, metric };
   }
   const call = part.expression.kind === 'call' && part.expression.args.length === 1 ? part.expression : undefined;
-  const metric = METRICS.find((each) => INDEX_FUNCTIONS[each] === call?.name);
+  const metric = DISTANCE_METRICS.find((each) => INDEX_FUNCTIONS[each] === call?.name);
   const column = call?.args[0];
   if (metric === undefined || column?.kind !== 'column' || options?.distance !== undefined)
     throw sqlErrors.invalidVectorIndex('its expression must be VEC_COSINE_DISTANCE(column) or VEC_L2_DISTANCE(column)');

@@ -10,7 +10,7 @@ import type { OutputColumn } from '../../planning/binder/block.ts';
 import { prepareQuery } from '../../planning/binder/prepare-query.ts';
 import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
 import { changeSchema, type DdlContext, type QualifiedName } from './ddl-context.ts';
-import { storedType, withSource } from './query-column.ts';
+import { storedType, withSourceColumnAttributes } from './query-column.ts';
 import { readsTable } from './view-references.ts';
 
 export function viewColumns(
@@ -19,7 +19,7 @@ export function viewColumns(
   names: readonly string[],
 ): ColumnInfo[] {
   return output.map((item, offset) =>
-    withSource({ catalog }, plainColumn(offset, names[offset] ?? item.name, storedType(item)), item),
+    withSourceColumnAttributes({ catalog }, plainColumn(offset, names[offset] ?? item.name, storedType(item)), item),
   );
 }
 
@@ -31,7 +31,7 @@ export async function refreshViews(context: DdlContext, changed: readonly Qualif
     for (const view of tables.values()) {
       if (view.view === undefined || !readsTable(view, database, changed, (...place) => catalog.table(...place)))
         continue;
-      const columns = columnsNow(context, catalog, database, view);
+      const columns = currentViewColumns(context, catalog, database, view);
       if (columns !== undefined) refreshed.set(view.id, columns);
     }
   }
@@ -46,7 +46,7 @@ export async function refreshViews(context: DdlContext, changed: readonly Qualif
   });
 }
 
-function columnsNow(
+function currentViewColumns(
   context: DdlContext,
   catalog: CatalogSnapshot,
   database: string,

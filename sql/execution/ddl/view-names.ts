@@ -4,7 +4,7 @@ import { sqlErrors } from '../../../engine/index.ts';
 import type { QueryBody, QueryExpression, Select, SelectItem } from '../../../parser/index.ts';
 import { leadingSelect } from '../../planning/binder/prepare-query.ts';
 
-const MAX_NAME = 64;
+const MAX_NAME_LENGTH = 64;
 
 interface Column {
   name: string;
@@ -12,7 +12,7 @@ interface Column {
   isMade: boolean;
 }
 
-interface NamedQuery {
+interface QueryWithColumnNames {
   readonly query: QueryExpression;
   readonly names: readonly string[];
 }
@@ -21,7 +21,7 @@ interface NamedQuery {
  * Adds an alias wherever MySQL generates one. `names` are the current column names. Throws 1060 for a duplicate name,
  * unless the view has a column list.
  */
-export function nameColumns(query: QueryExpression, names: readonly string[], hasList: boolean): NamedQuery {
+export function nameColumns(query: QueryExpression, names: readonly string[], hasList: boolean): QueryWithColumnNames {
   const items = leadingSelect(query)?.items ?? [];
   const wildcards = items.filter(({ kind }) => kind === 'wildcard').length;
   // With several wildcards, columns cannot be matched to items, so the names are left unchanged.
@@ -31,11 +31,11 @@ export function nameColumns(query: QueryExpression, names: readonly string[], ha
   const columns = names.map((name, i): Column => {
     const item = itemAt[i];
     const isMade = item?.kind === 'expression' && item.alias === undefined && item.expression.kind !== 'column';
-    return { name: isMade && !isName(name) ? `Name_exp_${i + 1}` : name, isMade };
+    return { name: isMade && !isValidColumnName(name) ? `Name_exp_${i + 1}` : name, isMade };
   });
-  if (!hasList) makeDistinct(columns);
+  if (!hasList) deduplicateColumnNames(columns);
   if (columns.every(({ name }, i) => name === names[i])) return { query, names };
-  const named = inFirstSelect(query, (select) => ({
+  const named = mapFirstSelect(query, (select) => ({
     ...select,
     items: select.items.map((item) => {
       const at = itemAt.indexOf(item);
@@ -51,37 +51,37 @@ function isWildcard({ kind }: SelectItem): boolean {
   return kind === 'wildcard';
 }
 
-function makeDistinct(columns: readonly Column[]): void {
+function deduplicateColumnNames(columns: readonly Column[]): void {
   const texts = columns.map(({ name }) => name);
   for (const [i, column] of columns.entries()) {
     for (const [j, other] of columns.slice(0, i).entries()) {
-      if (!isSame(column, other.name)) continue;
+      if (!hasSameName(column, other.name)) continue;
       const at = column.isMade ? i : j;
       const made = columns[at];
       if (made?.isMade !== true) throw sqlErrors.dupFieldName(column.name);
-      made.name = freeName(made, texts[at] ?? '', columns.slice(0, i + 1));
+      made.name = unusedColumnName(made, texts[at] ?? '', columns.slice(0, i + 1));
     }
   }
 }
 
-function isName(text: string): boolean {
-  return text !== '' && text.length <= MAX_NAME && !text.endsWith(' ');
+function isValidColumnName(text: string): boolean {
+  return text !== '' && text.length <= MAX_NAME_LENGTH && !text.endsWith(' ');
 }
 
-function isSame(column: Column, name: string): boolean {
+function hasSameName(column: Column, name: string): boolean {
   return column.name.toLowerCase() === name.toLowerCase();
 }
 
-function freeName(column: Column, text: string, columns: readonly Column[]): string {
+function unusedColumnName(column: Column, text: string, columns: readonly Column[]): string {
   for (let attempt = 0; ; attempt++) {
-    const name = `Name_exp_${attempt === 0 ? '' : `${attempt}_`}${text}`.slice(0, MAX_NAME);
-    if (!columns.some((other) => other !== column && isSame(other, name))) return name;
+    const name = `Name_exp_${attempt === 0 ? '' : `${attempt}_`}${text}`.slice(0, MAX_NAME_LENGTH);
+    if (!columns.some((other) => other !== column && hasSameName(other, name))) return name;
   }
 }
 
-function inFirstSelect<T extends QueryBody>(body: T, change: (select: Select) => Select): T;
-function inFirstSelect(body: QueryBody, change: (select: Select) => Select): QueryBody {
-  if (body.kind === 'query') return { ...body, body: inFirstSelect(body.body, change) };
-  if (body.kind === 'set-operation') return { ...body, left: inFirstSelect(body.left, change) };
+function mapFirstSelect<T extends QueryBody>(body: T, change: (select: Select) => Select): T;
+function mapFirstSelect(body: QueryBody, change: (select: Select) => Select): QueryBody {
+  if (body.kind === 'query') return { ...body, body: mapFirstSelect(body.body, change) };
+  if (body.kind === 'set-operation') return { ...body, left: mapFirstSelect(body.left, change) };
   return body.kind === 'select' ? change(body) : body;
 }

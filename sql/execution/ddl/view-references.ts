@@ -6,9 +6,9 @@ import { viewDatabase } from '../../planning/binder/bind-view.ts';
 import type { QualifiedName } from './ddl-context.ts';
 
 /** The maximum nesting depth of views. A deeper view counts as invalid. */
-const MAX_DEPTH = 64;
+const MAX_VIEW_DEPTH = 64;
 
-interface References {
+interface ViewReferences {
   /** The tables in FROM clauses. Unqualified names may also be CTEs. */
   readonly tables: readonly { readonly schema: string | undefined; readonly name: string }[];
   /** The fully qualified column references. */
@@ -16,13 +16,13 @@ interface References {
   readonly ctes: ReadonlySet<string>;
 }
 
-const referencesOf = new WeakMap<TableInfo, References>();
+const viewReferencesCache = new WeakMap<TableInfo, ViewReferences>();
 
-function referencesIn(view: TableInfo): References {
-  let references = referencesOf.get(view);
+function referencesIn(view: TableInfo): ViewReferences {
+  let references = viewReferencesCache.get(view);
   if (references === undefined) {
     references = collectReferences(view.view?.select ?? '');
-    referencesOf.set(view, references);
+    viewReferencesCache.set(view, references);
   }
   return references;
 }
@@ -52,7 +52,9 @@ export function readsTable(
   return tablesOf(view, database).some((named) => {
     if (tables.some((other) => other.database === named.database && other.name === named.name)) return true;
     const found = find(named.database, named.name);
-    return found?.view !== undefined && depth < MAX_DEPTH && readsTable(found, named.database, tables, find, depth + 1);
+    return (
+      found?.view !== undefined && depth < MAX_VIEW_DEPTH && readsTable(found, named.database, tables, find, depth + 1)
+    );
   });
 }
 
@@ -61,7 +63,7 @@ export function isViewValid(view: TableInfo, database: string, table: FindTable,
   const hasTables = tablesOf(view, database).every((named) => {
     const found = table(named.database, named.name);
     if (found?.view === undefined) return found !== undefined;
-    return depth < MAX_DEPTH && isViewValid(found, named.database, table, depth + 1);
+    return depth < MAX_VIEW_DEPTH && isViewValid(found, named.database, table, depth + 1);
   });
   return (
     hasTables &&
@@ -72,7 +74,7 @@ export function isViewValid(view: TableInfo, database: string, table: FindTable,
   );
 }
 
-function collectReferences(select: string): References {
+function collectReferences(select: string): ViewReferences {
   const query = parse(select, {});
   const tables = nodesOfKind(query, 'table').map(({ table }) => ({
     schema: table.schema?.name,

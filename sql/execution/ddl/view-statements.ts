@@ -4,14 +4,14 @@
  */
 
 import type { TableId } from '../../../base/index.ts';
-import { plainTable, sqlErrors, type TableInfo, type ViewInfo } from '../../../engine/index.ts';
+import { sqlErrors, type TableInfo, tableWithDefaults, type ViewInfo } from '../../../engine/index.ts';
 import type * as ddl from '../../../parser/index.ts';
 import { VIEW_DATABASE_OPTION } from '../../planning/binder/bind-view.ts';
 import { prepareQuery } from '../../planning/binder/prepare-query.ts';
 import { isUpdatable } from '../../planning/binder/updatable-view.ts';
 import { checkViewCreator } from '../../schema/privilege/view-creator.ts';
 import { checkBodyForReplicas } from './compatibility/logged-program.ts';
-import { changeSchema, type DdlContext, databaseFor, failUnless, nowSeconds, qualify } from './ddl-context.ts';
+import { changeSchema, type DdlContext, databaseFor, nowSeconds, qualify, throwOrAddNote } from './ddl-context.ts';
 import { checkColumnNames } from './table-definition.ts';
 import { viewColumns } from './view-columns.ts';
 import { nameColumns } from './view-names.ts';
@@ -59,7 +59,7 @@ export async function createView(context: DdlContext, node: ddl.CreateView): Pro
     const { info, tables } = databaseFor(schema, context, database);
     const existing = tables.get(name);
     if (existing !== undefined && node.mode === 'create') {
-      failUnless(node.ifNotExists, context, sqlErrors.tableExists(name));
+      throwOrAddNote(node.ifNotExists, context, sqlErrors.tableExists(name));
       // MySQL has no CREATE VIEW IF NOT EXISTS.
       context.job?.logAs({ statements: [] });
       return;
@@ -69,7 +69,7 @@ export async function createView(context: DdlContext, node: ddl.CreateView): Pro
     const id = existing?.id ?? (schema.allocateId() as TableId);
     const { id: databaseId, charset, collation } = info;
     const table: TableInfo = {
-      ...plainTable({ id, databaseId, name, charset, collation, columns }),
+      ...tableWithDefaults({ id, databaseId, name, charset, collation, columns }),
       comment: 'VIEW',
       view,
       autoIncrementStart: 0,

@@ -20,7 +20,7 @@ import {
 import { containsNode } from '../../planning/binder/ast-walk.ts';
 import type { PlanEnvironment } from '../../planning/binder/bind-context.ts';
 import { ExpressionText } from '../../planning/binder/expression-text.ts';
-import { type FromText, fromText, type NamedColumn } from './from-text.ts';
+import { type FromText, type NamedColumn, printFromClause } from './from-text.ts';
 
 export interface ViewTables {
   readonly currentDatabase: string;
@@ -45,7 +45,7 @@ interface PrintedQuery {
   readonly columns: readonly string[];
 }
 
-const NO_ITEMS: ReadonlyMap<string, string> = new Map();
+const NO_SELECT_ITEMS: ReadonlyMap<string, string> = new Map();
 
 export function viewText(query: QueryExpression, tables: ViewTables): string {
   return new ViewPrinter(tables).query(query, undefined, true).text;
@@ -63,8 +63,9 @@ export function viewTables({ catalog, currentDatabase }: PlanEnvironment, databa
 }
 
 /** Returns a query as EXPLAIN shows it in its note, or undefined if it has parts that no view can have. */
-export function explainedText(query: QueryExpression, environment: PlanEnvironment): string | undefined {
-  if (query.into !== undefined || containsNode(query, ({ kind }) => VARIABLES.has(String(kind)))) return undefined;
+export function queryTextForExplain(query: QueryExpression, environment: PlanEnvironment): string | undefined {
+  if (query.into !== undefined || containsNode(query, ({ kind }) => VARIABLE_NODE_KINDS.has(String(kind))))
+    return undefined;
   return `/* select#1 */ ${viewText(query, viewTables(environment, environment.currentDatabase ?? ''))}`;
 }
 
@@ -78,12 +79,12 @@ class ViewPrinter {
   /** `named` says whether select items are printed with aliases. Subqueries in expressions have none. */
   query(query: QueryExpression, outer: Scope | undefined, named: boolean): PrintedQuery {
     const ctes = new Map(outer?.ctes ?? []);
-    const scope: Scope = { from: undefined, outer, ctes, items: NO_ITEMS };
+    const scope: Scope = { from: undefined, outer, ctes, items: NO_SELECT_ITEMS };
     const tables = (query.with?.tables ?? []).map((table) => {
       const names = table.columns.map(({ name }) => name);
       if (query.with?.recursive === true && names.length > 0) ctes.set(table.name.name.toLowerCase(), names);
       if (query.with?.recursive === true && names.length === 0) {
-        ctes.set(table.name.name.toLowerCase(), this.#seedNames(table.query, scope));
+        ctes.set(table.name.name.toLowerCase(), this.#recursiveCteColumnNames(table.query, scope));
       }
       const printed = this.query(table.query, scope, true);
       ctes.set(table.name.name.toLowerCase(), names.length > 0 ? names : printed.columns);
@@ -91,24 +92,24 @@ class ViewPrinter {
     });
     const recursive = query.with?.recursive === true ? 'recursive ' : '';
     const head = tables.length === 0 ? '' : `with ${recursive}${tables.join(', ')} `;
-    const body = this.#body(query.body, scope, named, query.orderBy);
+    const body = this.#printQueryBody(query.body, scope, named, query.orderBy);
     const limit = query.limit;
-    const offset = limit?.offset === undefined ? '' : `${this.#expressions(scope).print(limit.offset)},`;
-    const tail = limit === undefined ? '' : ` limit ${offset}${this.#expressions(scope).print(limit.count)}`;
+    const offset = limit?.offset === undefined ? '' : `${this.#expressionPrinter(scope).print(limit.offset)},`;
+    const tail = limit === undefined ? '' : ` limit ${offset}${this.#expressionPrinter(scope).print(limit.count)}`;
     return { text: `${head}${body.text}${tail}`, columns: body.columns };
   }
 
   /** Returns the columns of a recursive CTE that has no column list, which are those of its first branch. */
-  #seedNames(query: QueryExpression, scope: Scope): readonly string[] {
+  #recursiveCteColumnNames(query: QueryExpression, scope: Scope): readonly string[] {
     let body = query.body;
     while (body.kind === 'set-operation') body = body.left;
-    return this.#body(body, scope, true, []).columns;
+    return this.#printQueryBody(body, scope, true, []).columns;
   }
 
-  #body(body: QueryBody, scope: Scope, named: boolean, orderBy: readonly OrderItem[]): PrintedQuery {
+  #printQueryBody(body: QueryBody, scope: Scope, named: boolean, orderBy: readonly OrderItem[]): PrintedQuery {
     switch (body.kind) {
       case 'select':
-        return this.#select(body, scope, named, orderBy);
+        return this.#printSelect(body, scope, named, orderBy);
       case 'table-query': {
         const { table, start, end } = body;
         const reference = {
@@ -120,53 +121,60 @@ class ViewPrinter {
           start,
           end,
         } as const;
-        const from = this.#from([{ ...reference, asOf: undefined, sample: undefined }], scope);
+        const from = this.#printFrom([{ ...reference, asOf: undefined, sample: undefined }], scope);
         const star = from?.star ?? [];
-        const items = star.map((column) => itemText(column.text, column.name, named)).join(',');
+        const items = star.map((column) => selectItemText(column.text, column.name, named)).join(',');
         const columns = star.map(({ name }) => name);
-        return { text: `select ${items} from ${from?.text ?? ''}${this.#order(orderBy, scope, columns)}`, columns };
+        return {
+          text: `select ${items} from ${from?.text ?? ''}${this.#printOrderBy(orderBy, scope, columns)}`,
+          columns,
+        };
       }
       case 'values': {
-        const expressions = this.#expressions(scope);
+        const expressions = this.#expressionPrinter(scope);
         const rows = body.rows.map((row) => `row(${expressions.list(row)})`).join(',');
         const columns = (body.rows[0] ?? []).map((_, i) => `column_${i}`);
-        return { text: `values ${rows}${this.#order(orderBy, scope, columns)}`, columns };
+        return { text: `values ${rows}${this.#printOrderBy(orderBy, scope, columns)}`, columns };
       }
       case 'query': {
         const inner = this.query(body, scope, named);
-        return { text: `(${inner.text})${this.#order(orderBy, scope, inner.columns)}`, columns: inner.columns };
+        return { text: `(${inner.text})${this.#printOrderBy(orderBy, scope, inner.columns)}`, columns: inner.columns };
       }
       case 'set-operation': {
         const { operator, left: first } = body;
         // Set operations are left-associative, except that INTERSECT binds tighter.
         const isChain = first.kind === 'set-operation' && (operator !== 'intersect' || first.operator === 'intersect');
-        const left = isChain ? this.#body(first, scope, named, []) : this.#operand(first, scope, named);
+        const left = isChain
+          ? this.#printQueryBody(first, scope, named, [])
+          : this.#printSetOperand(first, scope, named);
         const isGroup = isSameUnion(body.right, body);
-        const right = isGroup ? this.#body(body.right, scope, named, []) : this.#operand(body.right, scope, named);
+        const right = isGroup
+          ? this.#printQueryBody(body.right, scope, named, [])
+          : this.#printSetOperand(body.right, scope, named);
         const text = `${left.text} ${body.operator}${body.all ? ' all' : ''} ${right.text}`;
-        return { text: `${text}${this.#order(orderBy, scope, left.columns)}`, columns: left.columns };
+        return { text: `${text}${this.#printOrderBy(orderBy, scope, left.columns)}`, columns: left.columns };
       }
     }
   }
 
-  #operand(body: QueryBody, scope: Scope, named: boolean): PrintedQuery {
-    const printed = this.#body(body, scope, named, []);
+  #printSetOperand(body: QueryBody, scope: Scope, named: boolean): PrintedQuery {
+    const printed = this.#printQueryBody(body, scope, named, []);
     return body.kind === 'set-operation' ? { ...printed, text: `(${printed.text})` } : printed;
   }
 
-  #select(select: Select, scope: Scope, named: boolean, orderBy: readonly OrderItem[]): PrintedQuery {
-    const from = this.#from(select.from, scope);
+  #printSelect(select: Select, scope: Scope, named: boolean, orderBy: readonly OrderItem[]): PrintedQuery {
+    const from = this.#printFrom(select.from, scope);
     const own: Scope = { ...scope, from };
-    const expressions = this.#expressions(own);
-    const items = select.items.flatMap((item) => this.#items(item, own));
+    const expressions = this.#expressionPrinter(own);
+    const items = select.items.flatMap((item) => this.#expandSelectItem(item, own));
     const parts = [`select ${select.distinct ? 'distinct ' : ''}${select.straightJoin ? 'straight_join ' : ''}`];
-    parts.push(items.map(({ text, name }) => itemText(text, name, named)).join(','));
+    parts.push(items.map(({ text, name }) => selectItemText(text, name, named)).join(','));
     if (from !== undefined) parts.push(` from ${from.text}`);
     if (select.where !== undefined) parts.push(` where ${expressions.condition(select.where)}`);
     const byName = new Map(
       items.map(({ name, text, isColumn }) => [name.toLowerCase(), isColumn ? text : quoteIdentifier(name)]),
     );
-    const late = this.#expressions({ ...own, items: byName });
+    const late = this.#expressionPrinter({ ...own, items: byName });
     const item = ({ expression }: OrderItem, first: 'alias' | 'column'): string => {
       const place = expression.kind === 'integer' ? items[Number(expression.value) - 1] : undefined;
       if (place !== undefined) return byName.get(place.name.toLowerCase()) ?? place.text;
@@ -193,27 +201,27 @@ class ViewPrinter {
   }
 
   /** Prints an ORDER BY that can reference only output columns, as that of a UNION does. */
-  #order(orderBy: readonly OrderItem[], scope: Scope, columns: readonly string[]): string {
+  #printOrderBy(orderBy: readonly OrderItem[], scope: Scope, columns: readonly string[]): string {
     if (orderBy.length === 0) return '';
     const items = new Map(columns.map((name) => [name.toLowerCase(), quoteIdentifier(name)]));
-    const expressions = this.#expressions({ ...scope, items });
+    const expressions = this.#expressionPrinter({ ...scope, items });
     const order = orderBy.map(
       ({ expression, descending }) => `${expressions.print(expression)}${descending ? ' desc' : ''}`,
     );
     return ` order by ${order.join(',')}`;
   }
 
-  #items(item: SelectItem, scope: Scope): readonly (NamedColumn & { readonly isColumn: boolean })[] {
+  #expandSelectItem(item: SelectItem, scope: Scope): readonly (NamedColumn & { readonly isColumn: boolean })[] {
     if (item.kind === 'expression') {
-      const text = this.#expressions(scope).print(item.expression);
+      const text = this.#expressionPrinter(scope).print(item.expression);
       return [{ name: item.name, text, isColumn: item.expression.kind === 'column' }];
     }
     const columns = item.table === undefined ? scope.from?.star : relationOf(scope, item.table.name)?.columns;
     return (columns ?? []).map((column) => ({ ...column, isColumn: true }));
   }
 
-  #from(references: readonly TableReference[], scope: Scope): FromText | undefined {
-    return fromText(
+  #printFrom(references: readonly TableReference[], scope: Scope): FromText | undefined {
+    return printFromClause(
       {
         table: (schema, name) => {
           const cte = schema === undefined ? scope.ctes.get(name.toLowerCase()) : undefined;
@@ -237,16 +245,16 @@ class ViewPrinter {
             columns: names.length > 0 ? names : columns,
           };
         },
-        condition: (expression, from) => this.#expressions({ ...scope, from }).condition(expression),
+        condition: (expression, from) => this.#expressionPrinter({ ...scope, from }).condition(expression),
       },
       references,
     );
   }
 
-  #expressions(scope: Scope): ExpressionText {
+  #expressionPrinter(scope: Scope): ExpressionText {
     const { currentDatabase, viewDatabase } = this.#tables;
     return new ExpressionText({
-      column: (node) => this.#column(node, scope),
+      column: (node) => this.#printColumn(node, scope),
       query: (node) => this.query(node, scope, false).text,
       introducers: false,
       // Stored functions of the view's own database stay unqualified, because a dump may be restored into another
@@ -255,17 +263,18 @@ class ViewPrinter {
     });
   }
 
-  #column(node: ColumnReference, scope: Scope): string {
+  #printColumn(node: ColumnReference, scope: Scope): string {
     const name = node.name.name.toLowerCase();
     for (let level: Scope | undefined = scope; level !== undefined; level = level.outer) {
-      const found = node.table === undefined ? freeColumn(level, name) : tableColumn(level, node, name);
+      const found =
+        node.table === undefined ? unqualifiedColumnText(level, name) : qualifiedColumnText(level, node, name);
       if (found !== undefined) return found;
     }
     return [node.schema, node.table, node.name].flatMap((part) => (part ? [quoteIdentifier(part.name)] : [])).join('.');
   }
 }
 
-function freeColumn({ from, items }: Scope, name: string): string | undefined {
+function unqualifiedColumnText({ from, items }: Scope, name: string): string | undefined {
   const merged = from?.merged.get(name);
   if (merged !== undefined) return merged.text;
   for (const { columns } of from?.relations ?? []) {
@@ -275,7 +284,7 @@ function freeColumn({ from, items }: Scope, name: string): string | undefined {
   return items.get(name);
 }
 
-function tableColumn({ from }: Scope, node: ColumnReference, name: string): string | undefined {
+function qualifiedColumnText({ from }: Scope, node: ColumnReference, name: string): string | undefined {
   const relation = from?.relations.find(
     ({ alias, database }) =>
       alias.toLowerCase() === node.table?.name.toLowerCase() &&
@@ -288,7 +297,7 @@ function relationOf(scope: Scope, alias: string): FromText['relations'][number] 
   return scope.from?.relations.find((relation) => relation.alias.toLowerCase() === alias.toLowerCase());
 }
 
-function itemText(text: string, name: string, named: boolean): string {
+function selectItemText(text: string, name: string, named: boolean): string {
   return named ? `${text} AS ${quoteIdentifier(name)}` : text;
 }
 
@@ -299,10 +308,10 @@ function columnList(names: readonly string[]): string {
 /** Throws 1350 or 1351 for clauses and variables that are not allowed in a view. */
 export function checkViewQuery(query: QueryExpression): void {
   if (query.into !== undefined) throw sqlErrors.viewSelectClause('INTO');
-  if (containsNode(query, ({ kind }) => VARIABLES.has(String(kind)))) throw sqlErrors.viewSelectVariable();
+  if (containsNode(query, ({ kind }) => VARIABLE_NODE_KINDS.has(String(kind)))) throw sqlErrors.viewSelectVariable();
 }
 
-const VARIABLES: ReadonlySet<string> = new Set<Expression['kind']>([
+const VARIABLE_NODE_KINDS: ReadonlySet<string> = new Set<Expression['kind']>([
   'user-variable',
   'system-variable',
   'variable-assignment',

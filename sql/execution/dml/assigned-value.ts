@@ -14,7 +14,7 @@ import {
   type TableInfo,
 } from '../../../engine/index.ts';
 import { isVolatile } from '../../planning/plan/expressions.ts';
-import type { EvaluateForRow } from '../executor/row-subqueries.ts';
+import type { RowSubqueryEvaluator } from '../executor/row-subqueries.ts';
 
 export interface AssignedValue {
   /** Undefined for the column's default. The function returns undefined if the field is missing from a loaded file. */
@@ -49,7 +49,7 @@ export function assignedValue(
     return { value: undefined, assign: (_context, value) => value, isVolatile: hasExpressionDefault(column) };
   const isHexLiteral = item.kind === 'constant' && item.isHexLiteral === true;
   const type = (item.kind === 'constant' ? item.meantAs : undefined) ?? item.type;
-  const key = `${column.offset}/${typeKey(type, isHexLiteral)}`;
+  const key = `${column.offset}/${assignerCacheKey(type, isHexLiteral)}`;
   let assign = assigners.get(key);
   if (assign === undefined) {
     assign = columnAssigner(type, column, { isHexLiteral, refusesNull, notesPackedFloats: true });
@@ -63,7 +63,7 @@ export function assignedValue(
 export async function assignInOrder<T extends AssignedValue>(
   values: readonly T[],
   row: readonly Datum[],
-  evaluateSubquery: EvaluateForRow | undefined,
+  evaluateSubquery: RowSubqueryEvaluator | undefined,
   assign: (value: T, index: number) => void,
 ): Promise<void> {
   for (const [index, value] of values.entries()) {
@@ -77,7 +77,7 @@ export function hasExpressionDefault(column: ColumnInfo): boolean {
   return column.default.kind === 'expression' && column.default.text.startsWith('(');
 }
 
-function typeKey(type: FieldType, isHex: boolean): string {
+function assignerCacheKey(type: FieldType, isHex: boolean): string {
   return `${type.name}/${type.vector === undefined}/${type.unsigned}/${type.length}/${type.scale}/${type.collation.name}/${type.collation.stored === undefined}/${isHex}`;
 }
 
@@ -103,15 +103,15 @@ class AssignedConstant implements AssignedValue {
 }
 
 /** The cache limit. With more distinct types than this, few values share an assigner. */
-const MAX_KNOWN_TYPES = 1024;
+const MAX_CACHED_TYPES = 1024;
 
 /** Compiles the values that many rows assign to one column. */
-export class ColumnValues {
+export class ColumnAssignerCache {
   readonly #column: AssignedColumn;
   readonly #refusesNull: boolean;
   readonly #assigners = new Map<string, ColumnAssigner>();
   /** Similar literals share one type object, so assigners can be cached by its identity. */
-  readonly #byIdentity = new Map<FieldType, ColumnAssigner>();
+  readonly #assignersByTypeObject = new Map<FieldType, ColumnAssigner>();
 
   constructor(table: TableInfo, offset: number, refusesNull: boolean) {
     this.#column = assignedColumn(table, offset);
@@ -120,10 +120,10 @@ export class ColumnValues {
 
   of(item: Expression | undefined): AssignedValue {
     if (item?.kind === 'constant' && item.isHexLiteral !== true && item.meantAs === undefined) {
-      const known = this.#byIdentity.get(item.type);
+      const known = this.#assignersByTypeObject.get(item.type);
       if (known !== undefined) return new AssignedConstant(item.value, known);
       const made = assignedValue(item, this.#column, this.#assigners, this.#refusesNull);
-      if (this.#byIdentity.size < MAX_KNOWN_TYPES) this.#byIdentity.set(item.type, made.assign);
+      if (this.#assignersByTypeObject.size < MAX_CACHED_TYPES) this.#assignersByTypeObject.set(item.type, made.assign);
       return made;
     }
     return assignedValue(item, this.#column, this.#assigners, this.#refusesNull);

@@ -17,7 +17,7 @@ import { type WrittenRow, writtenRows } from './written-rows.ts';
 const TRANSACTION_BYTES = 1 << 30;
 
 /** The session's view of storage and schema, which includes its temporary tables. */
-export interface SessionView {
+export interface SessionStorageAndSchema {
   readonly storage: Storage;
   /** The name of the new table in that schema, if it differs from its real name. */
   readonly targetName?: string;
@@ -38,7 +38,7 @@ export async function copyIntoTable(
   origin: {
     readonly environment: PlanEnvironment;
     readonly context: StatementContext;
-    readonly view?: SessionView | undefined;
+    readonly view?: SessionStorageAndSchema | undefined;
   },
   table: CopyTarget,
   columns: readonly string[],
@@ -47,7 +47,7 @@ export async function copyIntoTable(
   const { database, info, isHidden = false, tell } = table;
   const stored = isHidden ? catalog.snapshot().withTable(database, info) : catalog.snapshot();
   const environment: PlanEnvironment = { ...origin.environment, catalog: origin.view?.over(stored) ?? stored };
-  const insert = insertNode(table, columns, select, origin.view?.targetName);
+  const insert = buildInsertAst(table, columns, select, origin.view?.targetName);
   const plan = runToCompletion(InsertPlan.of(runToCompletion(bindInsert(insert, environment)), catalog));
   // The binlog logs a hidden table's rows when the table is published, so their intermediate versions must be recorded
   // until then.
@@ -78,14 +78,17 @@ export async function copyWithStatement(
   name: string,
 ): Promise<number> {
   const plan = runToCompletion(
-    InsertPlan.of(runToCompletion(bindInsert(insertNode(table, columns, select, name), origin.environment)), catalog),
+    InsertPlan.of(
+      runToCompletion(bindInsert(buildInsertAst(table, columns, select, name), origin.environment)),
+      catalog,
+    ),
   );
   origin.context.transaction.acceptSchema();
   const outcome = await plan.execute(origin.context);
   return outcome.kind === 'ok' ? outcome.result.affectedRows : 0;
 }
 
-function insertNode(
+function buildInsertAst(
   table: { readonly database: string; readonly info: TableInfo },
   columns: readonly string[],
   { query, duplicates }: CreateTableSelect,

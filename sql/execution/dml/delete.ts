@@ -7,23 +7,23 @@ import { chain, type ValueOrPromise } from '../../../base/index.ts';
 import { type Batch, type Handle, type SpillableRowBuffer, SqlError } from '../../../engine/index.ts';
 import type { BoundWrite } from '../../planning/binder/bind-write.ts';
 import { rowBinder } from '../../planning/binder/table-expression.ts';
-import { forEachLockingAhead, lockChildren, MIN_ROWS_AHEAD, mayLockAhead } from '../../schema/table/lock-ahead.ts';
+import { forEachLockingAhead, lockChildRows, MIN_ROWS_AHEAD, mayLockAhead } from '../../schema/table/lock-ahead.ts';
 import { RowChangers } from '../../schema/table/row-changer.ts';
 import type { StoredRow } from '../../schema/table/stored-row.ts';
 import { WriteSession } from '../../schema/table/write-session.ts';
 import type { StatementContext, StatementOutcome } from '../../statement/statement-context.ts';
 import { compilePlan } from '../executor/compile-plan.ts';
 import {
-  countReads,
+  countTableReads,
   type ExecutionContext,
   locksOf,
   locksOneRow,
   type OperatorFactory,
 } from '../executor/execution-context.ts';
-import { compileInitial, type WriteOpener, writeOpener } from '../executor/initial-subqueries.ts';
+import { compileInitial, type WriteContextFactory, writeOpener } from '../executor/initial-subqueries.ts';
 import { readsWholeTable } from '../executor/select-plan.ts';
-import type { CatalogOf } from './guarded-write.ts';
-import { afterReading, eachBatch, mayChangeWhileRead, type Row, rowsOf } from './source-rows.ts';
+import type { CatalogLookup } from './guarded-write.ts';
+import { eachBatch, mayChangeWhileRead, type Row, rowsOf, withBufferedRows } from './source-rows.ts';
 import { TargetRows } from './target-rows.ts';
 import { isIgnorable, okOutcome } from './write-outcome.ts';
 
@@ -31,38 +31,44 @@ const NO_COLUMNS: ReadonlySet<number> = new Set();
 
 export class DeletePlan {
   readonly readsWholeTable: boolean;
-  readonly #bound: BoundWrite;
-  readonly #catalogOf: CatalogOf;
-  readonly #source: OperatorFactory;
-  readonly #open: WriteOpener;
+  readonly #boundDelete: BoundWrite;
+  readonly #catalogOf: CatalogLookup;
+  readonly #createSourceOperator: OperatorFactory;
+  readonly #openExecution: WriteContextFactory;
   readonly #targets: readonly TargetRows[];
   readonly #removesWhileReading: boolean;
 
-  constructor(bound: BoundWrite, catalogOf: CatalogOf) {
+  constructor(bound: BoundWrite, catalogOf: CatalogLookup) {
     this.readsWholeTable = readsWholeTable(bound.plan.plan);
     const { environment } = bound.context;
     const changers = new RowChangers(environment.catalog, catalogOf, rowBinder(environment));
-    this.#bound = bound;
+    this.#boundDelete = bound;
     this.#catalogOf = catalogOf;
-    this.#source = compilePlan(bound.plan.plan);
+    this.#createSourceOperator = compilePlan(bound.plan.plan);
     const initial = compileInitial(bound.plan.initial);
     this.#targets = bound.targets.map((target) => new TargetRows(target, bound.targets, changers));
     // See `openExecution`.
     const readsByKeyLocks = locksOneRow(bound.plan) && this.#targets.every(({ changer }) => changer.needsOnlyRow());
-    this.#open = writeOpener(bound.plan.slotCount, initial, countReads(bound.plan), bound.plan.plan, readsByKeyLocks);
+    this.#openExecution = writeOpener(
+      bound.plan.slotCount,
+      initial,
+      countTableReads(bound.plan),
+      bound.plan.plan,
+      readsByKeyLocks,
+    );
     this.#removesWhileReading = bound.targets.length === 1 && mayChangeWhileRead(bound.plan.plan, NO_COLUMNS);
   }
 
   execute(statement: StatementContext): ValueOrPromise<StatementOutcome> {
-    return chain(this.#open(statement), (context) => this.#read(statement, context));
+    return chain(this.#openExecution(statement), (context) => this.#readAndDelete(statement, context));
   }
 
-  #read(statement: StatementContext, context: ExecutionContext): ValueOrPromise<StatementOutcome> {
+  #readAndDelete(statement: StatementContext, context: ExecutionContext): ValueOrPromise<StatementOutcome> {
     const session = new WriteSession(statement, context.evaluation, locksOf(context));
-    const source = this.#source(context);
+    const source = this.#createSourceOperator(context);
     const [target] = this.#targets;
     if (!this.#removesWhileReading || target?.changer.changesAlone(session) !== true) {
-      return afterReading(source, context.evaluation, (held) => this.#removeAll(held, session));
+      return withBufferedRows(source, context.evaluation, (held) => this.#removeAll(held, session));
     }
     let affectedRows = 0;
     const removeBatch = (batch: Batch): ValueOrPromise<void> => {
@@ -73,11 +79,11 @@ export class DeletePlan {
       return target.changer.remove(session, rows);
     };
     return chain(eachBatch(source, context.evaluation, removeBatch), () =>
-      this.#outcome(session, [[target, affectedRows]]),
+      this.#buildOutcome(session, [[target, affectedRows]]),
     );
   }
 
-  #outcome(session: WriteSession, removed: readonly (readonly [TargetRows, number])[]): StatementOutcome {
+  #buildOutcome(session: WriteSession, removed: readonly (readonly [TargetRows, number])[]): StatementOutcome {
     const count = (sign: number): void => {
       for (const [{ changer }, rows] of removed)
         session.countRows(this.#catalogOf(changer.table).statistics, changer.table, sign * rows);
@@ -93,11 +99,11 @@ export class DeletePlan {
     for (const target of this.#targets) {
       const seen = new Set<Handle>();
       await target.changer.rowsAreLocked(session);
-      const remove = target.changer.isWithoutChildren(session) ? this.#removeRows : this.#removeParents;
+      const remove = target.changer.isWithoutChildren(session) ? this.#removeRows : this.#deleteParentRows;
       await eachBatch(held.reader(), session.evaluation, (batch) => remove(target, session, rowsOf(batch), seen));
       removed.push([target, seen.size]);
     }
-    return this.#outcome(session, removed);
+    return this.#buildOutcome(session, removed);
   }
 
   /** `seen` holds the rows that have already been deleted. */
@@ -118,14 +124,14 @@ export class DeletePlan {
   };
 
   /** Deletes parent rows one by one, because an earlier cascade may have removed a row, which is then not counted. */
-  readonly #removeParents = async (
+  readonly #deleteParentRows = async (
     target: TargetRows,
     session: WriteSession,
     input: readonly Row[],
     seen: Set<Handle>,
   ): Promise<void> => {
     const { changer } = target;
-    const process = (at: number): Promise<void> => this.#removeParent(target, session, input[at] as Row, seen);
+    const process = (at: number): Promise<void> => this.#deleteParentRow(target, session, input[at] as Row, seen);
     if (input.length < MIN_ROWS_AHEAD || !mayLockAhead(session, changer)) {
       for (let at = 0; at < input.length; at++) await process(at);
       return;
@@ -133,15 +139,15 @@ export class DeletePlan {
     const rowsAt = (from: number, end: number): readonly (StoredRow | undefined)[] =>
       input.slice(from, end).map((values) => target.find(session, values));
     await forEachLockingAhead(session, input.length, {
-      lock: (from, end) => lockChildren(session, changer, rowsAt(from, end)),
+      lock: (from, end) => lockChildRows(session, changer, rowsAt(from, end)),
       process,
     });
   };
 
-  async #removeParent(target: TargetRows, session: WriteSession, values: Row, seen: Set<Handle>): Promise<void> {
+  async #deleteParentRow(target: TargetRows, session: WriteSession, values: Row, seen: Set<Handle>): Promise<void> {
     const row = target.find(session, values);
     if (row === undefined || seen.has(row.handle)) return;
-    let mark = this.#bound.ignore ? session.transaction.checkpoint() : undefined;
+    let mark = this.#boundDelete.ignore ? session.transaction.checkpoint() : undefined;
     const afterTriggers = (): void => {
       if (mark !== undefined) mark = session.transaction.checkpoint();
     };

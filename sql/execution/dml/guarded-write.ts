@@ -9,19 +9,19 @@ import type { Catalog } from '../../schema/catalog/catalog.ts';
 import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
 import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
 import type { WrittenTable } from '../../schema/table/row-changer.ts';
-import type { Need } from '../../statement/required-privileges.ts';
+import type { PrivilegeRequirement } from '../../statement/required-privileges.ts';
 import {
   type ExecutablePlan,
   SchemaChangedError,
   type StatementContext,
   type StatementOutcome,
 } from '../../statement/statement-context.ts';
-import { type GuardedTables, lockTables } from '../executor/table-guard.ts';
+import { lockTables, type TableLockModes } from '../executor/table-guard.ts';
 
 /** Returns the catalog that holds a table: the cluster's, or the session's for a temporary table. */
-export type CatalogOf = (table: TableInfo) => Catalog;
+export type CatalogLookup = (table: TableInfo) => Catalog;
 
-export interface GuardedWriteOptions {
+export interface MetadataLockedWriteOptions {
   readonly catalog: Catalog;
   /** Returns the latest schema of the session that made the plan. */
   readonly newest: () => CatalogSnapshot;
@@ -30,11 +30,11 @@ export interface GuardedWriteOptions {
   readonly targets: readonly WrittenTable[];
   readonly cacheable: boolean;
   readonly fixedSlots: readonly number[];
-  readonly needs: readonly Need[];
+  readonly needs: readonly PrivilegeRequirement[];
   /** The ids of all tables that the statement names, including its targets. */
   readonly namedTables: ReadonlySet<number>;
   /** Tables that its queries read FOR UPDATE or FOR SHARE. */
-  readonly lockingReads?: GuardedTables;
+  readonly lockingReads?: TableLockModes;
   readonly locksReads?: ExecutablePlan['locksReads'];
   readonly plan: Pick<ExecutablePlan, 'execute' | 'readsWholeTable'>;
 }
@@ -65,21 +65,21 @@ export function affectedTables(snapshot: CatalogSnapshot, targets: readonly Writ
   return [...reached.values()];
 }
 
-export class GuardedWrite implements ExecutablePlan {
+export class MetadataLockedWrite implements ExecutablePlan {
   readonly columns = [];
   readonly isWrite = true;
   readonly cacheable: boolean;
   readonly fixedSlots: readonly number[];
-  readonly needs: readonly Need[];
-  readonly #options: GuardedWriteOptions;
+  readonly needs: readonly PrivilegeRequirement[];
+  readonly #options: MetadataLockedWriteOptions;
   /** The tables to lock. Temporary tables are excluded, because they have no other writers. */
-  readonly #tables: GuardedTables;
+  readonly #tables: TableLockModes;
   readonly writesOwnOnly: boolean;
   readonly readsWholeTable: boolean | undefined;
   readonly locksReads: ExecutablePlan['locksReads'];
   readonly namedTables: ReadonlySet<number>;
 
-  constructor(options: GuardedWriteOptions) {
+  constructor(options: MetadataLockedWriteOptions) {
     this.#options = options;
     this.cacheable = options.cacheable;
     this.fixedSlots = options.fixedSlots;

@@ -6,8 +6,8 @@
 
 import { chain, isPromise, type Key, type ValueOrPromise } from '../../../base/index.ts';
 import { type ColumnInfo, type Datum, type FieldType, SqlError, sqlErrors } from '../../../engine/index.ts';
-import { type IdSeries, type StatementIds, wholeId } from '../../schema/catalog/id-allocator.ts';
-import type { IdSettings, StatementContext } from '../../statement/statement-context.ts';
+import { type AutoIncrementIdSource, type IdSeries, idAsBigInt } from '../../schema/catalog/id-allocator.ts';
+import type { AutoIncrementSettings, StatementContext } from '../../statement/statement-context.ts';
 
 const MAX_UNSIGNED = 2n ** 64n - 1n;
 const INTEGER_BITS: Readonly<Record<string, bigint>> = {
@@ -18,17 +18,17 @@ const INTEGER_BITS: Readonly<Record<string, bigint>> = {
   bigint: 64n,
 };
 /** The number of bits up to which floating-point types represent every integer. */
-const REAL_BITS: Readonly<Record<string, bigint>> = { float: 24n, double: 53n };
+const FLOAT_MANTISSA_BITS: Readonly<Record<string, bigint>> = { float: 24n, double: 53n };
 
-const EXPLICIT_IDS_REFUSED =
+const EXPLICIT_AUTO_RANDOM_MESSAGE =
   'Explicit insertion on auto_random column is disabled. Try to set @@allow_auto_random_explicit_insert = true.';
 
 const NOTHING_TO_UNDO = (): void => undefined;
 
-export interface IdSource {
+export interface AutoIncrementSource {
   readonly column: ColumnInfo;
   readonly key: Key;
-  readonly allocator: StatementIds;
+  readonly allocator: AutoIncrementIdSource;
   readonly everyId: IdSeries;
   /** For INSERT … SELECT, an id that no row used is discarded at the end of the statement. */
   readonly losesIds: boolean;
@@ -38,32 +38,32 @@ export interface IdSource {
 
 export class InsertIds {
   readonly #statement: StatementContext;
-  readonly #source: IdSource | undefined;
-  readonly #changesBefore: number;
-  readonly #lastBefore: number | bigint;
-  #series: IdSeries | undefined;
+  readonly #autoIncrementSource: AutoIncrementSource | undefined;
+  readonly #insertIdChangesAtStart: number;
+  readonly #lastInsertIdAtStart: number | bigint;
+  #autoIncrementSeries: IdSeries | undefined;
   /** The allocator's position before the first row, and before and after the current row. */
-  #start: bigint | undefined;
+  #allocatorPositionAtStart: bigint | undefined;
   #markBeforeRow = 0n;
   #markAfterRow = 0n;
-  #isGenerated = false;
+  #isIdGenerated = false;
   /** The id of the last rejected row. */
   #rejectedRowId: Datum = null;
   /** The number of ids generated for rows that became updates, and the first id after those of the inserted rows. */
-  #idsLostToUpdates = 0n;
+  #idsUnusedByUpserts = 0n;
   #firstUnusedId = 0n;
   #firstGenerated: number | bigint | undefined;
   /** The id of the last row processed, and whether any row was stored. */
-  #last: Datum = null;
+  #lastRowAutoId: Datum = null;
   #hasWrittenRow = false;
 
   /** `source` is undefined for a table without an AUTO_INCREMENT column. */
-  constructor(statement: StatementContext, source: IdSource | undefined) {
+  constructor(statement: StatementContext, source: AutoIncrementSource | undefined) {
     this.#statement = statement;
-    this.#source = source;
+    this.#autoIncrementSource = source;
     const { session } = statement.evaluation;
-    this.#changesBefore = session.lastInsertIdChanges;
-    this.#lastBefore = session.lastInsertId();
+    this.#insertIdChangesAtStart = session.lastInsertIdChanges;
+    this.#lastInsertIdAtStart = session.lastInsertId();
   }
 
   /**
@@ -71,49 +71,51 @@ export class InsertIds {
    * Throws errors 1467 and 8216.
    */
   settle(values: Datum[], given: Datum | undefined): ValueOrPromise<void> {
-    if (this.#source === undefined) return;
-    const { allocator, key } = this.#source;
+    if (this.#autoIncrementSource === undefined) return;
+    const { allocator, key } = this.#autoIncrementSource;
     this.#markBeforeRow = allocator.mark(key);
-    this.#start ??= this.#markBeforeRow;
-    this.#isGenerated =
+    this.#allocatorPositionAtStart ??= this.#markBeforeRow;
+    this.#isIdGenerated =
       given === undefined || given === null || (given === 0 && !this.#statement.evaluation.sqlMode.noAutoValueOnZero);
-    const settled = this.#isGenerated ? this.#generate(this.#source, values) : this.#advancePast(given as Datum);
-    if (isPromise(settled)) return settled.then(() => this.#settled(allocator, key));
-    this.#settled(allocator, key);
+    const settled = this.#isIdGenerated
+      ? this.#generateId(this.#autoIncrementSource, values)
+      : this.#advancePastExplicitId(given as Datum);
+    if (isPromise(settled)) return settled.then(() => this.#recordAllocatorPosition(allocator, key));
+    this.#recordAllocatorPosition(allocator, key);
   }
 
-  #settled(allocator: StatementIds, key: Key): void {
+  #recordAllocatorPosition(allocator: AutoIncrementIdSource, key: Key): void {
     this.#markAfterRow = allocator.mark(key);
   }
 
-  #generate(source: IdSource, values: Datum[]): ValueOrPromise<void> {
-    const id = this.#next(source);
-    if (isPromise(id)) return id.then((late) => this.#use(source, values, late));
-    this.#use(source, values, id);
+  #generateId(source: AutoIncrementSource, values: Datum[]): ValueOrPromise<void> {
+    const id = this.#allocateNextId(source);
+    if (isPromise(id)) return id.then((late) => this.#assignIdToRow(source, values, late));
+    this.#assignIdToRow(source, values, id);
   }
 
-  #use({ column }: IdSource, values: Datum[], id: bigint): void {
+  #assignIdToRow({ column }: AutoIncrementSource, values: Datum[], id: bigint): void {
     if (id >= MAX_UNSIGNED) throw sqlErrors.autoIncrementReadFailed();
-    this.#last = id <= 9007199254740991n ? Number(id) : id;
-    values[column.offset] = this.#last;
+    this.#lastRowAutoId = id <= 9007199254740991n ? Number(id) : id;
+    values[column.offset] = this.#lastRowAutoId;
   }
 
-  #next({ allocator, key, everyId }: IdSource): ValueOrPromise<bigint> {
+  #allocateNextId({ allocator, key, everyId }: AutoIncrementSource): ValueOrPromise<bigint> {
     if (this.#firstGenerated === undefined) {
       const settings = this.#statement.takeIdSettings();
-      this.#series = seriesOf(settings, everyId);
+      this.#autoIncrementSeries = idSeriesForSettings(settings, everyId);
       const next = BigInt(settings.next);
       if (next > 0n) return chain(allocator.rebase(key, next), () => next);
     }
-    return allocator.allocate(key, this.#series ?? everyId);
+    return allocator.allocate(key, this.#autoIncrementSeries ?? everyId);
   }
 
   /** Advances the allocator past an explicit id. */
-  #advancePast(given: Datum): ValueOrPromise<void> {
-    const { allocator, key, refusesExplicitIds } = this.#source as IdSource;
-    if (refusesExplicitIds === true) throw sqlErrors.invalidAutoRandom(EXPLICIT_IDS_REFUSED);
-    this.#last = given;
-    const used = wholeId(given);
+  #advancePastExplicitId(given: Datum): ValueOrPromise<void> {
+    const { allocator, key, refusesExplicitIds } = this.#autoIncrementSource as AutoIncrementSource;
+    if (refusesExplicitIds === true) throw sqlErrors.invalidAutoRandom(EXPLICIT_AUTO_RANDOM_MESSAGE);
+    this.#lastRowAutoId = given;
+    const used = idAsBigInt(given);
     return used > 0n ? allocator.rebase(key, used) : undefined;
   }
 
@@ -121,16 +123,19 @@ export class InsertIds {
   predict(given: Datum | undefined, ahead: number): Datum | undefined {
     const isZero = given === 0 && !this.#statement.evaluation.sqlMode.noAutoValueOnZero;
     if (given !== undefined && given !== null && !isZero) return given;
-    return typeof this.#last === 'number' ? this.#last + ahead * Number(this.#increment()) : undefined;
+    return typeof this.#lastRowAutoId === 'number'
+      ? this.#lastRowAutoId + ahead * Number(this.#autoIncrementStep())
+      : undefined;
   }
 
   /** Records that the row was inserted. */
   kept(): void {
     this.#markBeforeRow = this.#markAfterRow;
     this.#hasWrittenRow = true;
-    if (!this.#isGenerated) return;
-    this.#firstGenerated ??= this.#last as number | bigint;
-    if (this.#idsLostToUpdates > 0n) this.#firstUnusedId = BigInt(this.#last as number | bigint) + this.#increment();
+    if (!this.#isIdGenerated) return;
+    this.#firstGenerated ??= this.#lastRowAutoId as number | bigint;
+    if (this.#idsUnusedByUpserts > 0n)
+      this.#firstUnusedId = BigInt(this.#lastRowAutoId as number | bigint) + this.#autoIncrementStep();
   }
 
   /**
@@ -138,9 +143,9 @@ export class InsertIds {
    * not.
    */
   updatedInstead(): void {
-    if (this.#isGenerated) {
-      this.#idsLostToUpdates++;
-      this.#firstUnusedId = BigInt(this.#last as number | bigint);
+    if (this.#isIdGenerated) {
+      this.#idsUnusedByUpserts++;
+      this.#firstUnusedId = BigInt(this.#lastRowAutoId as number | bigint);
     }
     this.refused();
   }
@@ -148,7 +153,7 @@ export class InsertIds {
   /** Records that the existing row was changed and now has `id`. */
   changed(id: Datum): void {
     this.#hasWrittenRow = true;
-    this.#last = id;
+    this.#lastRowAutoId = id;
   }
 
   /**
@@ -156,35 +161,39 @@ export class InsertIds {
    * the allocator, unless another statement has allocated one meanwhile.
    */
   savepoint(): () => void {
-    const source = this.#source;
+    const source = this.#autoIncrementSource;
     if (source === undefined) return NOTHING_TO_UNDO;
-    const [mark, after, isGenerated] = [this.#markBeforeRow, this.#markAfterRow, this.#isGenerated];
-    const [first, last, isAnyKept] = [this.#firstGenerated, this.#last, this.#hasWrittenRow];
+    const [mark, after, isGenerated] = [this.#markBeforeRow, this.#markAfterRow, this.#isIdGenerated];
+    const [first, last, isAnyKept] = [this.#firstGenerated, this.#lastRowAutoId, this.#hasWrittenRow];
     return () => {
       source.allocator.giveBack(source.key, after, this.#markAfterRow);
-      [this.#markBeforeRow, this.#markAfterRow, this.#isGenerated] = [mark, after, isGenerated];
-      [this.#firstGenerated, this.#last, this.#hasWrittenRow] = [first, last, isAnyKept];
+      [this.#markBeforeRow, this.#markAfterRow, this.#isIdGenerated] = [mark, after, isGenerated];
+      [this.#firstGenerated, this.#lastRowAutoId, this.#hasWrittenRow] = [first, last, isAnyKept];
     };
   }
 
   /** Records that the row was not inserted, so the next row may reuse its id. */
   refused(): void {
-    if (this.#source === undefined || this.#markAfterRow === this.#markBeforeRow) return;
-    this.#source.allocator.giveBack(this.#source.key, this.#markBeforeRow, this.#markAfterRow);
+    if (this.#autoIncrementSource === undefined || this.#markAfterRow === this.#markBeforeRow) return;
+    this.#autoIncrementSource.allocator.giveBack(
+      this.#autoIncrementSource.key,
+      this.#markBeforeRow,
+      this.#markAfterRow,
+    );
     this.#markAfterRow = this.#markBeforeRow;
-    this.#rejectedRowId = this.#last;
+    this.#rejectedRowId = this.#lastRowAutoId;
   }
 
   #discardReservedIds(): ValueOrPromise<void> {
-    if (this.#source === undefined || this.#rejectedRowId === null) return;
-    const { allocator, key, losesIds } = this.#source;
-    if (losesIds) return allocator.rebase(key, wholeId(this.#rejectedRowId));
-    if (this.#idsLostToUpdates > 0n)
-      return allocator.rebase(key, this.#firstUnusedId + (this.#idsLostToUpdates - 1n) * this.#increment());
+    if (this.#autoIncrementSource === undefined || this.#rejectedRowId === null) return;
+    const { allocator, key, losesIds } = this.#autoIncrementSource;
+    if (losesIds) return allocator.rebase(key, idAsBigInt(this.#rejectedRowId));
+    if (this.#idsUnusedByUpserts > 0n)
+      return allocator.rebase(key, this.#firstUnusedId + (this.#idsUnusedByUpserts - 1n) * this.#autoIncrementStep());
   }
 
-  #increment(): bigint {
-    return this.#series?.increment ?? 1n;
+  #autoIncrementStep(): bigint {
+    return this.#autoIncrementSeries?.increment ?? 1n;
   }
 
   /**
@@ -203,22 +212,23 @@ export class InsertIds {
    * LAST_INSERT_ID().
    */
   takeBack(): void {
-    this.#markBeforeRow = this.#start ?? this.#markBeforeRow;
+    this.#markBeforeRow = this.#allocatorPositionAtStart ?? this.#markBeforeRow;
     this.refused();
     const { session } = this.#statement.evaluation;
-    if (session.lastInsertIdChanges !== this.#changesBefore) session.setLastInsertId(this.#lastBefore);
+    if (session.lastInsertIdChanges !== this.#insertIdChangesAtStart)
+      session.setLastInsertId(this.#lastInsertIdAtStart);
   }
 
   /** Sets LAST_INSERT_ID() at the end of the statement, and returns the insert id for the OK packet. */
   finish(): ValueOrPromise<number | bigint> {
     return chain(
-      chain(this.#discardReservedIds(), () => this.#flush()),
+      chain(this.#discardReservedIds(), () => this.#flushAllocator()),
       () => this.#reportedInsertId(),
     );
   }
 
-  #flush(): ValueOrPromise<void> {
-    return this.#source?.allocator.flush?.(this.#source.key);
+  #flushAllocator(): ValueOrPromise<void> {
+    return this.#autoIncrementSource?.allocator.flush?.(this.#autoIncrementSource.key);
   }
 
   #reportedInsertId(): number | bigint {
@@ -227,22 +237,23 @@ export class InsertIds {
       session.setLastInsertId(this.#firstGenerated);
       return this.#firstGenerated;
     }
-    if (session.lastInsertIdChanges !== this.#changesBefore) return session.lastInsertId();
-    if (!this.#hasWrittenRow || this.#last === null) return 0;
-    const id = wholeId(this.#last);
+    if (session.lastInsertIdChanges !== this.#insertIdChangesAtStart) return session.lastInsertId();
+    if (!this.#hasWrittenRow || this.#lastRowAutoId === null) return 0;
+    const id = idAsBigInt(this.#lastRowAutoId);
     // The protocol field is unsigned, so clients see -1 as 2^64 - 1.
-    return id < 0n ? BigInt.asUintN(64, id) : (this.#last as number | bigint);
+    return id < 0n ? BigInt.asUintN(64, id) : (this.#lastRowAutoId as number | bigint);
   }
 }
 
 /** Returns the series of all ids that a column of this type can hold. */
-export function everyId(type: FieldType): IdSeries {
+export function fullIdSeries(type: FieldType): IdSeries {
   const bits = INTEGER_BITS[type.name];
-  const max = bits === undefined ? 2n ** (REAL_BITS[type.name] ?? 53n) : 2n ** (type.unsigned ? bits : bits - 1n) - 1n;
+  const max =
+    bits === undefined ? 2n ** (FLOAT_MANTISSA_BITS[type.name] ?? 53n) : 2n ** (type.unsigned ? bits : bits - 1n) - 1n;
   return { increment: 1n, offset: 1n, max };
 }
 
-function seriesOf({ increment, offset }: IdSettings, every: IdSeries): IdSeries {
+function idSeriesForSettings({ increment, offset }: AutoIncrementSettings, every: IdSeries): IdSeries {
   if (increment === 1) return every;
   return { ...every, increment: BigInt(increment), offset: BigInt(offset) };
 }

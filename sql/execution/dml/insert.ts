@@ -9,23 +9,23 @@ import { WriteSession } from '../../schema/table/write-session.ts';
 import type { StatementContext, StatementOutcome } from '../../statement/statement-context.ts';
 import { compilePlan } from '../executor/compile-plan.ts';
 import { type ExecutionContext, locksOf, type OperatorFactory, withEvaluation } from '../executor/execution-context.ts';
-import { compileInitial, type WriteOpener, writeOpener } from '../executor/initial-subqueries.ts';
+import { compileInitial, type WriteContextFactory, writeOpener } from '../executor/initial-subqueries.ts';
 import { RowSubqueries } from '../executor/row-subqueries.ts';
-import { callsPrograms } from '../executor/select-plan.ts';
+import { callsStoredPrograms } from '../executor/select-plan.ts';
 import type { AssignedValue } from './assigned-value.ts';
-import { type InsertRun, type RowFeed, RowInserter } from './row-inserter.ts';
-import { afterReading, eachBatch, type Row, RowCoalescer, readsTable, rowsOf } from './source-rows.ts';
+import { type InsertRowSource, type InsertRun, RowInserter } from './row-inserter.ts';
+import { eachBatch, type Row, RowCoalescer, readsTable, rowsOf, withBufferedRows } from './source-rows.ts';
 import { okOutcome } from './write-outcome.ts';
 
 export class InsertPlan {
-  readonly #bound: BoundInsert;
+  readonly #boundInsert: BoundInsert;
   readonly #catalog: Catalog;
   readonly #inserter: RowInserter;
   /** The VALUES rows that follow `plainRows`. */
   #rows: readonly (readonly AssignedValue[])[] = [];
-  readonly #source: OperatorFactory | undefined;
-  readonly #sourceItems: readonly AssignedValue[];
-  readonly #open: WriteOpener;
+  readonly #createSourceOperator: OperatorFactory | undefined;
+  readonly #selectedValueAssignments: readonly AssignedValue[];
+  readonly #openExecution: WriteContextFactory;
   readonly #rowSubqueries: RowSubqueries;
   /** The source query can be streamed while rows are inserted. */
   readonly #insertsWhileReading: boolean;
@@ -35,20 +35,20 @@ export class InsertPlan {
 
   static *of(bound: BoundInsert, catalog: Catalog): Steps<InsertPlan> {
     const plan = new InsertPlan(bound, catalog);
-    plan.#rows = yield* mapInSteps(bound.rows, (row) => plan.#assigned(row));
+    plan.#rows = yield* mapInSteps(bound.rows, (row) => plan.#compileAssignedValues(row));
     return plan;
   }
 
   private constructor(bound: BoundInsert, catalog: Catalog) {
-    this.#bound = bound;
+    this.#boundInsert = bound;
     this.#catalog = catalog;
     this.#inserter = new RowInserter(bound, catalog);
-    this.#source = bound.source === undefined ? undefined : compilePlan(bound.source.plan);
-    this.#sourceItems = this.#assigned(bound.sourceItems);
+    this.#createSourceOperator = bound.source === undefined ? undefined : compilePlan(bound.source.plan);
+    this.#selectedValueAssignments = this.#compileAssignedValues(bound.sourceItems);
     const initial = compileInitial(bound.initial.initial);
     this.#rowSubqueries = new RowSubqueries(initial);
     this.#insertsWhileReading = bound.source !== undefined && !readsTable(bound.source.plan, bound.table.id);
-    this.#callsStoredPrograms = bound.source !== undefined && callsPrograms(bound.source.plan);
+    this.#callsStoredPrograms = bound.source !== undefined && callsStoredPrograms(bound.source.plan);
     // The number of table reads. An upsert reads the conflicting row, and its subqueries read in addition.
     const tableReads = 1 + (bound.onDuplicate.length > 0 || !this.#rowSubqueries.isEmpty ? initial.length : 0);
     this.#isBulk = bound.source !== undefined || bound.rowCount > 1;
@@ -56,51 +56,51 @@ export class InsertPlan {
     const hasTriggers = bound.context.environment.catalog.triggersOf(bound.table).length > 0;
     // See `openExecution`.
     const readsByKeyLocks = isPlain && !hasTriggers && initial.length + bound.table.foreignKeys.length === 0;
-    this.#open = writeOpener(bound.initial.slotCount, initial, tableReads, undefined, readsByKeyLocks);
+    this.#openExecution = writeOpener(bound.initial.slotCount, initial, tableReads, undefined, readsByKeyLocks);
   }
 
   execute(statement: StatementContext): ValueOrPromise<StatementOutcome> {
-    return chain(this.#open(statement), (context) => this.#run(statement, context));
+    return chain(this.#openExecution(statement), (context) => this.#run(statement, context));
   }
 
   #run(statement: StatementContext, context: ExecutionContext): ValueOrPromise<StatementOutcome> {
-    const base = this.#bound.ignore ? withIgnore(context.evaluation) : context.evaluation;
-    const { evaluation, count } = this.#isBulk ? countWarnings(base) : { evaluation: base, count: noWarnings };
+    const base = this.#boundInsert.ignore ? withIgnore(context.evaluation) : context.evaluation;
+    const { evaluation, count } = this.#isBulk ? countWarnings(base) : { evaluation: base, count: zeroWarningCount };
     const run = this.#inserter.begin(new WriteSession(statement, evaluation, locksOf(context)));
     if (!this.#rowSubqueries.isEmpty)
       run.evaluateSubquery = this.#rowSubqueries.evaluator(withEvaluation(context, evaluation));
-    if (this.#bound.rowCount > 0) this.#inserter.deferUniquenessCheck(run, this.#bound.rowCount);
-    for (const warning of this.#bound.context.warnings) evaluation.warn(warning);
-    if (this.#source === undefined)
+    if (this.#boundInsert.rowCount > 0) this.#inserter.deferUniquenessCheck(run, this.#boundInsert.rowCount);
+    for (const warning of this.#boundInsert.context.warnings) evaluation.warn(warning);
+    if (this.#createSourceOperator === undefined)
       return this.#insert(run, count, () => this.#inserter.insert(run, this.#valuesRows(run)));
-    const source = this.#source(this.#bound.ignore ? withEvaluation(context, base) : context);
+    const source = this.#createSourceOperator(this.#boundInsert.ignore ? withEvaluation(context, base) : context);
     // A stored function must see the earlier rows, and what their triggers did.
     if (this.#insertsWhileReading && (this.#callsStoredPrograms || this.#inserter.changesOnlyTarget(run.session))) {
       return this.#insert(run, count, () => this.#insertFrom(source, run));
     }
-    return afterReading(source, evaluation, (held) =>
+    return withBufferedRows(source, evaluation, (held) =>
       this.#insert(run, count, () => this.#insertFrom(held.reader(), run)),
     );
   }
 
-  #assigned(items: readonly InsertItem[]): readonly AssignedValue[] {
-    const { offsets } = this.#bound;
+  #compileAssignedValues(items: readonly InsertItem[]): readonly AssignedValue[] {
+    const { offsets } = this.#boundInsert;
     return items.map((item, i) => this.#inserter.item(item, offsets[i] as number));
   }
 
-  #valuesRows({ session }: InsertRun): RowFeed {
-    const { rowCount, plainRows } = this.#bound;
+  #valuesRows({ session }: InsertRun): InsertRowSource {
+    const { rowCount, plainRows } = this.#boundInsert;
     const warn = (warning: SqlWarning): void => session.evaluation.warn(warning);
     const items = (at: number, isQuiet = false): readonly AssignedValue[] =>
       plainRows !== undefined && at < plainRows.count
-        ? this.#assigned(plainRows.row(at, isQuiet ? () => undefined : warn))
+        ? this.#compileAssignedValues(plainRows.row(at, isQuiet ? () => undefined : warn))
         : (this.#rows[at - (plainRows?.count ?? 0)] as readonly AssignedValue[]);
     return { count: rowCount, items, input: () => undefined };
   }
 
   #insertFrom(source: Operator, run: InsertRun): ValueOrPromise<void> {
     const { evaluation } = run.session;
-    const insert = (rows: readonly Row[]): ValueOrPromise<void> => this.#inserter.insert(run, this.#feed(rows));
+    const insert = (rows: readonly Row[]): ValueOrPromise<void> => this.#inserter.insert(run, this.#toRowFeed(rows));
     // A stored function may read the rows that the statement has inserted so far.
     if (this.#callsStoredPrograms) return eachBatch(source, evaluation, (batch) => insert(rowsOf(batch)));
     return this.#insertCoalesced(source, run, new RowCoalescer(insert));
@@ -117,8 +117,8 @@ export class InsertPlan {
     await gathered.end();
   }
 
-  #feed(rows: readonly Row[]): RowFeed {
-    return { count: rows.length, items: () => this.#sourceItems, input: (at) => rows[at] };
+  #toRowFeed(rows: readonly Row[]): InsertRowSource {
+    return { count: rows.length, items: () => this.#selectedValueAssignments, input: (at) => rows[at] };
   }
 
   #insert(
@@ -142,25 +142,27 @@ export class InsertPlan {
       return fail(error);
     }
     const finish = (): ValueOrPromise<StatementOutcome> =>
-      chain(run.ids.finish(), (lastInsertId) => this.#outcome(run, lastInsertId, warnings));
+      chain(run.ids.finish(), (lastInsertId) => this.#buildOutcome(run, lastInsertId, warnings));
     return isPromise(inserted) ? inserted.then(finish, fail) : finish();
   }
 
   /** Undoes the row count and ids after the commit met a duplicate key or a lock, because the statement is retried. */
   #resetForRetry(run: InsertRun): void {
-    run.session.countRows(this.#catalog.statistics, this.#bound.table, -run.added);
+    run.session.countRows(this.#catalog.statistics, this.#boundInsert.table, -run.added);
     if (run.claimsAtCommit) run.ids.takeBack();
   }
 
-  #outcome(run: InsertRun, lastInsertId: number | bigint, warnings: () => number): StatementOutcome {
+  #buildOutcome(run: InsertRun, lastInsertId: number | bigint, warnings: () => number): StatementOutcome {
     const { copied, deleted } = run;
     const records = run.records - run.omitted;
-    const { ignore, context, table } = this.#bound;
+    const { ignore, context, table } = this.#boundInsert;
     run.session.countRows(this.#catalog.statistics, table, run.added);
     run.session.statement.whenRedone(() => this.#resetForRetry(run));
     const updated = context.environment.countFoundRows ? run.touched : run.updated;
     // For INSERT … SELECT, only rows that changed count as duplicates.
-    const duplicates = ignore ? records - copied : deleted + (this.#source === undefined ? updated : run.updated);
+    const duplicates = ignore
+      ? records - copied
+      : deleted + (this.#createSourceOperator === undefined ? updated : run.updated);
     return okOutcome({
       affectedRows: copied + deleted + updated,
       lastInsertId,
@@ -169,6 +171,6 @@ export class InsertPlan {
   }
 }
 
-function noWarnings(): number {
+function zeroWarningCount(): number {
   return 0;
 }

@@ -7,14 +7,14 @@ import { chain, type ValueOrPromise } from '../../../base/index.ts';
 import { type Datum, type EvaluationContext, type FieldType, withIgnore } from '../../../engine/index.ts';
 import type { BoundInsert } from '../../planning/binder/bind-insert.ts';
 import type { Catalog } from '../../schema/catalog/catalog.ts';
-import type { AscendingKeys } from '../../schema/table/ascending-keys.ts';
+import type { MaxKeyTracker } from '../../schema/table/ascending-keys.ts';
 import { WriteSession } from '../../schema/table/write-session.ts';
 import type { StatementContext, StatementOutcome } from '../../statement/statement-context.ts';
 import { locksOf, withEvaluation } from '../executor/execution-context.ts';
-import { compileInitial, type WriteOpener, writeOpener } from '../executor/initial-subqueries.ts';
+import { compileInitial, type WriteContextFactory, writeOpener } from '../executor/initial-subqueries.ts';
 import { RowSubqueries } from '../executor/row-subqueries.ts';
 import type { AssignedValue } from './assigned-value.ts';
-import { type InsertRun, type RowFeed, RowInserter } from './row-inserter.ts';
+import { type InsertRowSource, type InsertRun, RowInserter } from './row-inserter.ts';
 import { okOutcome } from './write-outcome.ts';
 
 /** The running totals of one LOAD DATA statement. Each batch adds to them when it finishes. */
@@ -45,48 +45,48 @@ export interface LoadBatch {
 
 /** The plan for LOAD DATA. It is reused for all batches until the schema changes. */
 export class LoadPlan {
-  readonly #bound: BoundInsert;
+  readonly #boundInsert: BoundInsert;
   readonly #catalog: Catalog;
   readonly #inserter: RowInserter;
-  readonly #items: readonly AssignedValue[];
-  readonly #open: WriteOpener;
+  readonly #fieldAssignments: readonly AssignedValue[];
+  readonly #openExecution: WriteContextFactory;
   readonly #rowSubqueries: RowSubqueries;
 
-  constructor(bound: BoundInsert, catalog: Catalog, risingKeys?: AscendingKeys) {
+  constructor(bound: BoundInsert, catalog: Catalog, risingKeys?: MaxKeyTracker) {
     const inserter = new RowInserter(bound, catalog, risingKeys);
-    this.#bound = bound;
+    this.#boundInsert = bound;
     this.#catalog = catalog;
     this.#inserter = inserter;
-    this.#items = bound.sourceItems.map((item, i) => inserter.fileItem(item, bound.offsets[i] as number));
+    this.#fieldAssignments = bound.sourceItems.map((item, i) => inserter.fileItem(item, bound.offsets[i] as number));
     const initial = compileInitial(bound.initial.initial);
     this.#rowSubqueries = new RowSubqueries(initial);
-    this.#open = writeOpener(bound.initial.slotCount, initial, 1);
+    this.#openExecution = writeOpener(bound.initial.slotCount, initial, 1);
   }
 
   execute(statement: StatementContext, batch: LoadBatch): ValueOrPromise<StatementOutcome> {
-    return chain(this.#open(statement), (context) => {
-      const evaluation = this.#bound.ignore ? withIgnore(context.evaluation) : context.evaluation;
+    return chain(this.#openExecution(statement), (context) => {
+      const evaluation = this.#boundInsert.ignore ? withIgnore(context.evaluation) : context.evaluation;
       const session = new WriteSession(statement, evaluation, locksOf(context), batch.totals.affectedRows > 0);
       const run = this.#inserter.begin(session, batch.totals.records);
       if (!this.#rowSubqueries.isEmpty)
         run.evaluateSubquery = this.#rowSubqueries.evaluator(withEvaluation(context, evaluation));
-      return chain(this.#inserter.insert(run, this.#feedOf(batch)), () =>
-        chain(run.ids.finish(), (lastInsertId) => this.#finish(run, batch, lastInsertId)),
+      return chain(this.#inserter.insert(run, this.#toRowFeed(batch)), () =>
+        chain(run.ids.finish(), (lastInsertId) => this.#finishBatch(run, batch, lastInsertId)),
       );
     });
   }
 
   /** A missing field reaches its AssignedValue as undefined. */
-  #feedOf(batch: LoadBatch): RowFeed {
+  #toRowFeed(batch: LoadBatch): InsertRowSource {
     return {
       count: batch.count,
-      items: () => this.#items,
+      items: () => this.#fieldAssignments,
       input: (at, evaluation) => batch.fields(at, evaluation) as readonly Datum[],
     };
   }
 
-  #finish(run: InsertRun, { totals, count }: LoadBatch, lastInsertId: number | bigint): StatementOutcome {
-    run.session.countRows(this.#catalog.statistics, this.#bound.table, run.added);
+  #finishBatch(run: InsertRun, { totals, count }: LoadBatch, lastInsertId: number | bigint): StatementOutcome {
+    run.session.countRows(this.#catalog.statistics, this.#boundInsert.table, run.added);
     totals.records += count;
     totals.deleted += run.deleted;
     totals.skipped += count - run.copied;

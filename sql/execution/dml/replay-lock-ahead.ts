@@ -13,34 +13,34 @@ import type { RowImage } from '../../schema/table/stored-row.ts';
 import type { WriteSession } from '../../schema/table/write-session.ts';
 
 /** Less than the number of tentative locks that a transaction may have. */
-const MAX_KEYS = 12_000;
+const MAX_PRELOCKED_KEYS = 12_000;
 
-export interface ImagePair {
+export interface BeforeAfterImages {
   readonly before: RowImage | undefined;
   readonly after: RowImage | undefined;
 }
 
-export class ReplayedKeys {
+export class ReplayLockKeys {
   readonly #session: WriteSession;
-  readonly #written = new Set<Key>();
-  readonly #parents = new Set<Key>();
+  readonly #writtenKeys = new Set<Key>();
+  readonly #parentRowKeys = new Set<Key>();
 
   constructor(session: WriteSession) {
     this.#session = session;
   }
 
   /** `session` has the time zone of the rows. */
-  add(session: WriteSession, changer: RowChanger, rows: readonly ImagePair[], checksParents: boolean): void {
+  add(session: WriteSession, changer: RowChanger, rows: readonly BeforeAfterImages[], checksParents: boolean): void {
     for (const { before, after } of rows) {
-      if (this.#written.size + this.#parents.size >= MAX_KEYS) return;
+      if (this.#writtenKeys.size + this.#parentRowKeys.size >= MAX_PRELOCKED_KEYS) return;
       const changed = before && after?.map((value, offset) => (value === undefined ? before[offset] : value));
       const [old, next] = [this.#keysOf(session, changer, before), this.#keysOf(session, changer, changed ?? after)];
       // An update leaves the unique index entries alone that it does not change. The record key comes first.
-      for (const [i, key] of old.entries()) if (i === 0 || !next.includes(key)) this.#written.add(key);
-      for (const key of next) if (!old.includes(key)) this.#written.add(key);
+      for (const [i, key] of old.entries()) if (i === 0 || !next.includes(key)) this.#writtenKeys.add(key);
+      for (const key of next) if (!old.includes(key)) this.#writtenKeys.add(key);
       if (!checksParents || before !== undefined || after === undefined) continue;
       for (const key of changer.foreignKeys.parentKeys(session, after as readonly Datum[]) ?? [])
-        this.#parents.add(key);
+        this.#parentRowKeys.add(key);
     }
   }
 
@@ -68,15 +68,15 @@ export class ReplayedKeys {
   /** The caller must call `releaseAhead` on the session's locks afterwards. */
   async lock(): Promise<void> {
     const { locks, transaction, forUpdateTs, waitTimeoutMs } = this.#session;
-    const [first] = this.#written;
-    if (first === undefined || this.#written.size + this.#parents.size < MIN_ROWS_AHEAD) return;
+    const [first] = this.#writtenKeys;
+    if (first === undefined || this.#writtenKeys.size + this.#parentRowKeys.size < MIN_ROWS_AHEAD) return;
     // Tentative locks need the primary key, which the first ordinary lock gives the transaction.
     if (transaction.lockAhead?.isReady !== true)
       await transaction.lockKeys([first], { forUpdateTs, waitTimeoutMs, returnValues: true });
-    const parents = [...this.#parents].filter((key) => !this.#written.has(key));
-    const values = await locks.readAhead([...this.#written, ...parents]);
+    const parents = [...this.#parentRowKeys].filter((key) => !this.#writtenKeys.has(key));
+    const values = await locks.readAhead([...this.#writtenKeys, ...parents]);
     if (values === undefined) return;
-    if (!(await locks.lockAhead([...this.#written], values)) || !locks.sharesParents) return;
+    if (!(await locks.lockAhead([...this.#writtenKeys], values)) || !locks.sharesParents) return;
     await locks.shareAhead(
       new Map(parents.flatMap((key) => (values.has(key) ? [[key, values.get(key) as Uint8Array]] : []))),
     );

@@ -21,20 +21,20 @@ import {
 } from '../../../engine/index.ts';
 import type { Transaction } from '../../../tikv-lite/index.ts';
 import type { Catalog } from '../../schema/catalog/catalog.ts';
-import { wholeId } from '../../schema/catalog/id-allocator.ts';
+import { idAsBigInt } from '../../schema/catalog/id-allocator.ts';
 import { rowIdKey } from '../../schema/catalog/meta-keys.ts';
-import { counterOf, shardedRowId } from '../../schema/catalog/sharded-ids.ts';
+import { counterValueOfId, shardedRowId } from '../../schema/catalog/sharded-ids.ts';
 import { mayLockAhead } from '../../schema/table/lock-ahead.ts';
-import { findRows, placeImage, type RowFinder, replicatedColumns } from '../../schema/table/replayed-rows.ts';
+import { findRows, imageInTableOrder, type RowFinder, replicatedColumns } from '../../schema/table/replayed-rows.ts';
 import type { RowChanger, RowChangers, WrittenTable } from '../../schema/table/row-changer.ts';
 import type { RowImage, StoredRow } from '../../schema/table/stored-row.ts';
-import { finishCopiedRow, type RowValue } from '../../schema/table/table-rules.ts';
+import { computeAndCheckCopiedRow, type RowValue } from '../../schema/table/table-rules.ts';
 import type { NewRow } from '../../schema/table/table-writer.ts';
 import { WriteSession } from '../../schema/table/write-session.ts';
 import type { ColumnMatch, JsonPatch, ReplayedRow, ReplayedRows } from '../../statement/event-decoder.ts';
 import type { StatementContext, StatementOutcome } from '../../statement/statement-context.ts';
 import { locksOf, openExecution } from '../executor/execution-context.ts';
-import { type ImagePair, ReplayedKeys } from './replay-lock-ahead.ts';
+import { type BeforeAfterImages, ReplayLockKeys } from './replay-lock-ahead.ts';
 import { okOutcome } from './write-outcome.ts';
 
 export interface ReplaySettings {
@@ -50,7 +50,7 @@ export interface ReplaySettings {
   readonly onEvent?: ((index: number, transaction: Transaction) => void) | undefined;
 }
 
-interface MappedRow extends ImagePair {
+interface MappedRowImages extends BeforeAfterImages {
   /** Their columns are offsets in the table. */
   readonly patches: readonly JsonPatch[] | undefined;
 }
@@ -60,7 +60,7 @@ const LOCK_BATCH_ROWS = 128;
 
 export class ReplayPlan {
   readonly #events: readonly (readonly [ReplayedRows, WrittenTable])[];
-  readonly #changers: RowChangers;
+  readonly #rowChangers: RowChangers;
   readonly #catalog: Catalog;
   readonly #settings: ReplaySettings;
 
@@ -71,7 +71,7 @@ export class ReplayPlan {
     settings: ReplaySettings,
   ) {
     this.#events = events;
-    this.#changers = changers;
+    this.#rowChangers = changers;
     this.#catalog = catalog;
     this.#settings = settings;
   }
@@ -82,10 +82,10 @@ export class ReplayPlan {
     const sqlMode: SqlMode = { ...context.evaluation.sqlMode, strict: false, noZeroDate: false, noZeroInDate: false };
     const evaluation = deriveEvaluation(context.evaluation, { sqlMode });
     const locks = locksOf(context);
-    const placed: (readonly MappedRow[] | undefined)[] = [];
+    const placed: (readonly MappedRowImages[] | undefined)[] = [];
     try {
       const ahead = new WriteSession(statement, evaluation, locks);
-      await this.#lockAhead(ahead, placed);
+      await this.#prelockRows(ahead, placed);
       let before: ReplayedRows | undefined;
       for (const [index, [event, target]] of this.#events.entries()) {
         this.#settings.onEvent?.(index, locks.transaction);
@@ -94,12 +94,12 @@ export class ReplayPlan {
         const goesOn =
           !event.startsStatement && before !== undefined && this.#checksForeignKeys(before) === checksForeignKeys;
         if (!goesOn && statement.outermost !== undefined) statement.outermost.firstWrites = undefined;
-        const session = new WriteSession(statement, this.#inZoneOf(event, evaluation), locks, goesOn);
+        const session = new WriteSession(statement, this.#withEventTimeZone(event, evaluation), locks, goesOn);
         session.zoneName = event.timeZone;
         if (!checksForeignKeys) session.skipForeignKeys();
         before = event;
         const rows = placed[index] ?? mapRowsToTable(event, target, this.#settings, session.evaluation);
-        await new EventApplier(session, this.#changers.of(target), this.#catalog, this.#settings).apply(event, rows);
+        await new EventApplier(session, this.#rowChangers.of(target), this.#catalog, this.#settings).apply(event, rows);
         const pause = ahead.pause();
         if (pause !== undefined) await pause;
       }
@@ -113,19 +113,23 @@ export class ReplayPlan {
     return event.checksForeignKeys && this.#settings.ignoresForeignKeys !== true;
   }
 
-  #inZoneOf({ timeZone }: ReplayedRows, evaluation: EvaluationContext): EvaluationContext {
+  #withEventTimeZone({ timeZone }: ReplayedRows, evaluation: EvaluationContext): EvaluationContext {
     if (timeZone === undefined) return evaluation;
     return deriveEvaluation(evaluation, { timeZone: this.#settings.timeZoneOf(timeZone) });
   }
 
   /** With remote stores, decodes the rows into `placed` and locks their keys. */
-  async #lockAhead(session: WriteSession, placed: (readonly MappedRow[] | undefined)[]): Promise<void> {
-    const keys = new ReplayedKeys(session);
+  async #prelockRows(session: WriteSession, placed: (readonly MappedRowImages[] | undefined)[]): Promise<void> {
+    const keys = new ReplayLockKeys(session);
     try {
       for (const [index, [event, target]] of this.#events.entries()) {
-        const changer = this.#changers.of(target);
+        const changer = this.#rowChangers.of(target);
         if (!mayLockAhead(session, changer)) continue;
-        const inZone = new WriteSession(session.statement, this.#inZoneOf(event, session.evaluation), session.locks);
+        const inZone = new WriteSession(
+          session.statement,
+          this.#withEventTimeZone(event, session.evaluation),
+          session.locks,
+        );
         const rows = mapRowsToTable(event, target, this.#settings, inZone.evaluation);
         placed[index] = rows;
         keys.add(inZone, changer, rows, this.#checksForeignKeys(event));
@@ -140,70 +144,70 @@ export class ReplayPlan {
 
 class EventApplier {
   readonly #session: WriteSession;
-  readonly #changer: RowChanger;
+  readonly #rowChanger: RowChanger;
   readonly #catalog: Catalog;
   readonly #settings: ReplaySettings;
-  #rows = 0;
+  #appliedRowCount = 0;
 
   constructor(session: WriteSession, changer: RowChanger, catalog: Catalog, settings: ReplaySettings) {
     this.#session = session;
-    this.#changer = changer;
+    this.#rowChanger = changer;
     this.#catalog = catalog;
     this.#settings = settings;
   }
 
-  async apply(event: ReplayedRows, rows: readonly MappedRow[]): Promise<void> {
+  async apply(event: ReplayedRows, rows: readonly MappedRowImages[]): Promise<void> {
     const { kind } = event;
     if (kind === 'insert') return this.#insert(rows.map(({ after }) => after as RowImage));
-    const finder = await this.#finder(rows);
-    const stored = storedOnSource(event, this.#changer);
-    await this.#changer.rowsAreLocked(this.#session);
+    const finder = await this.#createRowFinder(rows);
+    const stored = sourceStoredGeneratedOffsets(event, this.#rowChanger);
+    await this.#rowChanger.rowsAreLocked(this.#session);
     for (const row of rows) {
-      await this.#changeOne(finder, row, stored);
+      await this.#applyRowChange(finder, row, stored);
       const pause = this.#session.pause();
       if (pause !== undefined) await pause;
     }
-    if (kind === 'delete') this.#session.countRows(this.#catalog.statistics, this.#changer.table, -rows.length);
+    if (kind === 'delete') this.#session.countRows(this.#catalog.statistics, this.#rowChanger.table, -rows.length);
   }
 
-  #finder(rows: readonly MappedRow[]): Promise<RowFinder> {
+  #createRowFinder(rows: readonly MappedRowImages[]): Promise<RowFinder> {
     return findRows(
       this.#session,
-      this.#changer.writer,
+      this.#rowChanger.writer,
       rows.map(({ before }) => before as RowImage),
     );
   }
 
   /** The cascade of an earlier row may have changed this row after the event's rows were searched for. */
-  async #findCascaded(image: RowImage): Promise<StoredRow | undefined> {
-    const changer = this.#changer;
+  async #findCascadedRow(image: RowImage): Promise<StoredRow | undefined> {
+    const changer = this.#rowChanger;
     if (changer.table.foreignKeys.length === 0 || changer.isWithoutChildren(this.#session)) return undefined;
     return (await findRows(this.#session, changer.writer, [image])).find(image);
   }
 
-  async #changeOne(
+  async #applyRowChange(
     finder: RowFinder,
-    { before, after, patches = [] }: MappedRow,
+    { before, after, patches = [] }: MappedRowImages,
     stored: readonly number[],
   ): Promise<void> {
     const session = this.#session;
-    const row = (await finder.find(before as RowImage)) ?? (await this.#findCascaded(before as RowImage));
+    const row = (await finder.find(before as RowImage)) ?? (await this.#findCascadedRow(before as RowImage));
     if (row === undefined) {
       if (this.#settings.isIdempotent) return;
-      throw sqlErrors.keyNotFound(this.#changer.table.name);
+      throw sqlErrors.keyNotFound(this.#rowChanger.table.name);
     }
-    if (after === undefined) return this.#changer.remove(session, [row]);
+    if (after === undefined) return this.#rowChanger.remove(session, [row]);
     const values = row.values.map((value, offset) => (after[offset] === undefined ? value : (after[offset] as Datum)));
     for (const { column, apply } of patches) {
       const document = row.values[column];
-      if (!(document instanceof Json)) throw sqlErrors.keyNotFound(this.#changer.table.name);
+      if (!(document instanceof Json)) throw sqlErrors.keyNotFound(this.#rowChanger.table.name);
       values[column] = apply(document);
     }
     // A partial image omits a stored column only if the source has left it unchanged.
     const isSupplied = (offset: number): boolean => after[offset] !== undefined || stored.includes(offset);
-    finishCopiedRow(this.#changer.rules, values, isSupplied, session.evaluation, ++this.#rows);
-    const handle = await this.#changer.handleAfter(session, row, values);
-    await this.#changer.overwrite(session, row, { handle, values });
+    computeAndCheckCopiedRow(this.#rowChanger.rules, values, isSupplied, session.evaluation, ++this.#appliedRowCount);
+    const handle = await this.#rowChanger.handleAfter(session, row, values);
+    await this.#rowChanger.overwrite(session, row, { handle, values });
     finder.changed(handle, values);
   }
 
@@ -211,9 +215,9 @@ class EventApplier {
 
   async #insert(images: readonly RowImage[]): Promise<void> {
     const session = this.#session;
-    const { writer, table } = this.#changer;
+    const { writer, table } = this.#rowChanger;
     await this.#advanceAutoIncrement(images);
-    const claimsAhead = this.#changer.needsOnlyKeys(session);
+    const claimsAhead = this.#rowChanger.needsOnlyKeys(session);
     for (let first = 0; first < images.length; first += LOCK_BATCH_ROWS) {
       const made: NewRow[] = [];
       for (const image of images.slice(first, first + LOCK_BATCH_ROWS)) made.push(await this.#makeRow(image));
@@ -221,7 +225,7 @@ class EventApplier {
       for (const row of made.slice(0, claimed)) writer.put(session, row);
       for (const row of made.slice(claimed)) {
         if (this.#settings.isIdempotent) await this.#deleteConflicts(row);
-        const inserted = this.#changer.insert(session, row);
+        const inserted = this.#rowChanger.insert(session, row);
         if (inserted !== undefined) await inserted;
       }
       session.evaluation.checkInterrupted();
@@ -231,20 +235,20 @@ class EventApplier {
   }
 
   async #deleteConflicts(row: NewRow): Promise<void> {
-    const { writer } = this.#changer;
+    const { writer } = this.#rowChanger;
     for (const { handle } of await writer.conflicts(this.#session, row, { all: true, isKept: false })) {
       const existing = await writer.read(this.#session, handle);
-      if (existing !== undefined) await this.#changer.remove(this.#session, [existing]);
+      if (existing !== undefined) await this.#rowChanger.remove(this.#session, [existing]);
     }
   }
 
   /** Advances AUTO_INCREMENT past the ids in the event. */
   async #advanceAutoIncrement(images: readonly RowImage[]): Promise<void> {
-    const { rules, table } = this.#changer;
+    const { rules, table } = this.#rowChanger;
     const column = rules.autoIncrement;
     if (column === undefined) return;
     const largest = images.reduce((most, image) => {
-      const id = counterOf(column, wholeId((image[column.offset] ?? 0) as number | bigint));
+      const id = counterValueOfId(column, idAsBigInt((image[column.offset] ?? 0) as number | bigint));
       return id > most ? id : most;
     }, 0n);
     if (largest > 0n) await this.#catalog.ids.follow(table, largest);
@@ -252,8 +256,8 @@ class EventApplier {
 
   #makeRow(image: RowImage): ValueOrPromise<NewRow> {
     const session = this.#session;
-    const { rules, table, writer } = this.#changer;
-    const number = ++this.#rows;
+    const { rules, table, writer } = this.#rowChanger;
+    const number = ++this.#appliedRowCount;
     const values = rules.initial.map((value, offset) =>
       image[offset] === undefined ? value : (image[offset] as Datum),
     );
@@ -264,7 +268,7 @@ class EventApplier {
     // MySQL may log NULL for a virtual column that has a value when it is read.
     const isSupplied = (offset: number): boolean =>
       image[offset] !== undefined && (image[offset] !== null || table.columns[offset]?.generated?.stored === true);
-    finishCopiedRow(rules, values, isSupplied, session.evaluation, number);
+    computeAndCheckCopiedRow(rules, values, isSupplied, session.evaluation, number);
     const encode = (rowId: bigint): NewRow =>
       writer.encode(session, {
         handle: writer.codec.handle(values, shardedRowId(table, rowId, session.transaction.startTs), session.zone),
@@ -277,16 +281,16 @@ class EventApplier {
 }
 
 /** Returns the offsets of the STORED generated columns that the source's table has too. */
-function storedOnSource(event: ReplayedRows, { table, rules }: RowChanger): readonly number[] {
+function sourceStoredGeneratedOffsets(event: ReplayedRows, { table, rules }: RowChanger): readonly number[] {
   if (rules.generated.length === 0) return [];
   const columns = replicatedColumns(table);
   const shared = columns.slice(0, event.match(columns).length);
   return shared.filter(({ generated }) => generated?.stored === true).map(({ offset }) => offset);
 }
 
-type Convert = (evaluation: EvaluationContext, value: Datum, rowNumber: number) => Datum;
+type ValueConverter = (evaluation: EvaluationContext, value: Datum, rowNumber: number) => Datum;
 
-const toLocalTime: Convert = ({ timeZone }, value) => timestampFromUtc(value as DateTime, timeZone);
+const toLocalTime: ValueConverter = ({ timeZone }, value) => timestampFromUtc(value as DateTime, timeZone);
 
 /** Maps an event's rows to the table's columns, and converts types where needed. Throws error 1677. */
 function mapRowsToTable(
@@ -294,15 +298,15 @@ function mapRowsToTable(
   { database, table }: WrittenTable,
   settings: ReplaySettings,
   evaluation: EvaluationContext,
-): readonly MappedRow[] {
+): readonly MappedRowImages[] {
   const columns = replicatedColumns(table);
   const matches = event.match(columns);
   const shared = columns.slice(0, matches.length);
-  const converters = matches.map((match, i): Convert | undefined => {
+  const converters = matches.map((match, i): ValueConverter | undefined => {
     const column = shared[i] as ColumnInfo;
     const isTimestamp = column.type.name === 'timestamp';
     if (match.kind === 'same') return isTimestamp ? toLocalTime : undefined;
-    if (match.kind !== 'aliased' && !isAllowed(match, settings.conversions)) {
+    if (match.kind !== 'aliased' && !isConversionAllowed(match, settings.conversions)) {
       throw sqlErrors.replicaConversionFailed(i + 1, `${database}.${table.name}`, match.from, match.to);
     }
     const assign = columnAssigner((match as ColumnMatch & { readonly kind: 'converted' }).type, column);
@@ -313,8 +317,10 @@ function mapRowsToTable(
   const isConverted = converters.some((convert) => convert !== undefined);
   const place = (image: ReplayedRow['before'], number: number): RowImage | undefined => {
     if (image === null) return undefined;
-    const fitting = isConverted ? image.map((value, i) => converted(converters[i], evaluation, value, number)) : image;
-    return placeImage(fitting, shared, table);
+    const fitting = isConverted
+      ? image.map((value, i) => convertSourceValue(converters[i], evaluation, value, number))
+      : image;
+    return imageInTableOrder(fitting, shared, table);
   };
   return event.rows(columns).map(({ before, after, patches }, i) => ({
     before: place(before, i + 1),
@@ -326,8 +332,8 @@ function mapRowsToTable(
   }));
 }
 
-function converted(
-  convert: Convert | undefined,
+function convertSourceValue(
+  convert: ValueConverter | undefined,
   evaluation: EvaluationContext,
   value: Datum | undefined,
   number: number,
@@ -335,6 +341,6 @@ function converted(
   return convert === undefined || value === undefined || value === null ? value : convert(evaluation, value, number);
 }
 
-function isAllowed(match: ColumnMatch, conversions: ReadonlySet<string>): boolean {
+function isConversionAllowed(match: ColumnMatch, conversions: ReadonlySet<string>): boolean {
   return match.kind === 'converted' && conversions.has(match.isLossy ? 'ALL_LOSSY' : 'ALL_NON_LOSSY');
 }

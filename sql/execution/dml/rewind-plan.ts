@@ -18,32 +18,32 @@ import {
 } from '../../../engine/index.ts';
 import type { Reader } from '../../../tikv-lite/index.ts';
 import type { Catalog } from '../../schema/catalog/catalog.ts';
-import { wholeId } from '../../schema/catalog/id-allocator.ts';
+import { idAsBigInt } from '../../schema/catalog/id-allocator.ts';
 import { rowIdKey } from '../../schema/catalog/meta-keys.ts';
-import { counterOf, shardedRowId } from '../../schema/catalog/sharded-ids.ts';
+import { counterValueOfId, shardedRowId } from '../../schema/catalog/sharded-ids.ts';
 import { LockingReader } from '../../schema/table/locking-reader.ts';
 import { isCascading, type RowChanger, type RowChangers } from '../../schema/table/row-changer.ts';
 import { isSameRow, isSameValue, type StoredRow } from '../../schema/table/stored-row.ts';
 import { eachPage, scanRecords } from '../../schema/table/table-scan.ts';
 import { type NewRow, TableWriter } from '../../schema/table/table-writer.ts';
-import { KEYS_PER_LOCK, WriteSession } from '../../schema/table/write-session.ts';
+import { KEYS_PER_LOCK_REQUEST, WriteSession } from '../../schema/table/write-session.ts';
 import type { StatementContext, StatementOutcome } from '../../statement/statement-context.ts';
 import { locksOf, openExecution } from '../executor/execution-context.ts';
-import { declaredColumns, type RewindTarget } from './rewind-target.ts';
+import { declaredColumns, type FlashbackTarget } from './rewind-target.ts';
 import { eachBatch, rowsOf } from './source-rows.ts';
 import { okOutcome } from './write-outcome.ts';
 
-export class RewindPlan {
-  readonly #targets: readonly RewindTarget[];
-  readonly #pastReader: Reader;
-  readonly #changers: RowChangers;
+export class FlashbackToTimestampPlan {
+  readonly #targets: readonly FlashbackTarget[];
+  readonly #historicalReader: Reader;
+  readonly #rowChangers: RowChangers;
   readonly #catalog: Catalog;
 
   /** `changers` must not fire triggers. */
-  constructor(targets: readonly RewindTarget[], pastReader: Reader, changers: RowChangers, catalog: Catalog) {
+  constructor(targets: readonly FlashbackTarget[], pastReader: Reader, changers: RowChangers, catalog: Catalog) {
     this.#targets = targets;
-    this.#pastReader = pastReader;
-    this.#changers = changers;
+    this.#historicalReader = pastReader;
+    this.#rowChangers = changers;
     this.#catalog = catalog;
   }
 
@@ -55,8 +55,8 @@ export class RewindPlan {
       WriteSession,
     ];
     writing.skipForeignKeys();
-    const shared = { writing, checking, pastReader: this.#pastReader, catalog: this.#catalog };
-    const tables = this.#targets.map((target) => new TableRewind(target, this.#changers.of(target), shared));
+    const shared = { writing, checking, pastReader: this.#historicalReader, catalog: this.#catalog };
+    const tables = this.#targets.map((target) => new TableFlashback(target, this.#rowChangers.of(target), shared));
     try {
       for (const table of tables) await table.rewind();
       for (const table of tables) await table.checkForeignKeys();
@@ -80,7 +80,7 @@ export class RewindPlan {
   }
 
   /** The statement that is being undone may have changed child rows too, which no constraint would reveal. */
-  #warnOfCascades(statement: StatementContext, tables: readonly TableRewind[]): void {
+  #warnOfCascades(statement: StatementContext, tables: readonly TableFlashback[]): void {
     const listed = new Set(this.#targets.map(({ table }) => table.id));
     for (const { changer } of tables.filter(({ inserted }) => inserted > 0)) {
       for (const { database, table, foreignKey } of changer.foreignKeys.children) {
@@ -97,7 +97,7 @@ export class RewindPlan {
   }
 }
 
-interface RewindParts {
+interface RewindContext {
   /** It ignores foreign keys, and the binlog tells replicas to do so too. */
   readonly writing: WriteSession;
   /** It follows the session's foreign_key_checks. */
@@ -106,51 +106,51 @@ interface RewindParts {
   readonly catalog: Catalog;
 }
 
-function offsetsIn(other: TableInfo, table: TableInfo): readonly number[] {
+function columnOffsetsIn(other: TableInfo, table: TableInfo): readonly number[] {
   const offsets = new Map(declaredColumns(other).map(({ name, offset }) => [name, offset]));
   return table.columns.map(({ name }) => offsets.get(name) ?? -1);
 }
 
-function rearranged({ values }: StoredRow, offsets: readonly number[]): Datum[] {
+function reorderColumnValues({ values }: StoredRow, offsets: readonly number[]): Datum[] {
   return offsets.map((offset) => values[offset] ?? null);
 }
 
 /** The work on one table. */
-class TableRewind {
+class TableFlashback {
   inserted = 0;
   updated = 0;
   deleted = 0;
   readonly changer: RowChanger;
-  readonly #target: RewindTarget;
-  readonly #parts: RewindParts;
+  readonly #target: FlashbackTarget;
+  readonly #rewindContext: RewindContext;
   readonly #session: WriteSession;
   readonly #writer: TableWriter;
   /** It only decodes the old rows. */
-  readonly #old: TableWriter;
+  readonly #pastTableWriter: TableWriter;
   /** For each column of one version of the table, its offset in the other. It is -1 for the column of a functional index. */
-  readonly #pastOffsets: readonly number[];
-  readonly #currentOffsets: readonly number[];
+  readonly #pastColumnOffsets: readonly number[];
+  readonly #currentColumnOffsets: readonly number[];
   readonly #hasRowId: boolean;
   /** The values that were written and those that were removed, if foreign keys need to be checked for them. */
-  readonly #written: SpillableRowBuffer | undefined;
-  readonly #removed: SpillableRowBuffer | undefined;
+  readonly #writtenRows: SpillableRowBuffer | undefined;
+  readonly #removedRows: SpillableRowBuffer | undefined;
 
-  constructor(target: RewindTarget, changer: RowChanger, parts: RewindParts) {
+  constructor(target: FlashbackTarget, changer: RowChanger, parts: RewindContext) {
     const { table, past } = target;
     const { checking } = parts;
     this.changer = changer;
     this.#target = target;
-    this.#parts = parts;
+    this.#rewindContext = parts;
     this.#session = parts.writing;
     this.#writer = changer.writer;
-    this.#old = new TableWriter(past);
-    this.#pastOffsets = offsetsIn(past, table);
-    this.#currentOffsets = offsetsIn(table, past);
+    this.#pastTableWriter = new TableWriter(past);
+    this.#pastColumnOffsets = columnOffsetsIn(past, table);
+    this.#currentColumnOffsets = columnOffsetsIn(table, past);
     this.#hasRowId = !table.pkIsHandle && !table.isCommonHandle;
     const types = table.columns.map(({ type }) => type);
     const buffer = (): SpillableRowBuffer => new SpillableRowBuffer(types, checking.evaluation);
-    this.#written = changer.foreignKeys.isParentNeeded(checking) ? buffer() : undefined;
-    this.#removed = changer.foreignKeys.isReferenced(checking) ? buffer() : undefined;
+    this.#writtenRows = changer.foreignKeys.isParentNeeded(checking) ? buffer() : undefined;
+    this.#removedRows = changer.foreignKeys.isReferenced(checking) ? buffer() : undefined;
   }
 
   /** The whole table is locked as it is read, so that it equals the old one when the transaction commits. */
@@ -159,15 +159,20 @@ class TableRewind {
     const { table, past } = this.#target;
     const options = { mode: 'exclusive', locksGaps: true, isCheck: true } as const;
     const current = locks.hasSharedLocks ? new LockingReader(locks, options) : locks.first.reader;
-    await eachPage(scanRecords(current, table, {}), evaluation, (page) => this.#removeDifferences(page));
-    await eachPage(scanRecords(this.#parts.pastReader, past, {}), evaluation, (page) => this.#insertMissing(page));
+    await eachPage(scanRecords(current, table, {}), evaluation, (page) => this.#removeChangedRows(page));
+    await eachPage(scanRecords(this.#rewindContext.pastReader, past, {}), evaluation, (page) =>
+      this.#insertMissingRows(page),
+    );
   }
 
   /** Returns the key that a row has in the other version of the table, or undefined if the rows cannot be paired. */
-  #counterpart(from: TableWriter, to: TableWriter, pair: KvPair): Key | undefined {
+  #keyInOtherVersion(from: TableWriter, to: TableWriter, pair: KvPair): Key | undefined {
     if (this.#target.isStoredAlike) return pair.key;
     if (this.#hasRowId) return undefined;
-    const values = rearranged(this.#decode(from, pair), from === this.#old ? this.#pastOffsets : this.#currentOffsets);
+    const values = reorderColumnValues(
+      this.#decode(from, pair),
+      from === this.#pastTableWriter ? this.#pastColumnOffsets : this.#currentColumnOffsets,
+    );
     return to.codec.recordKey(to.codec.handle(values, 0n, this.#session.evaluation.timeZone));
   }
 
@@ -177,16 +182,16 @@ class TableRewind {
 
   /** Returns the values of an old row for the current table, whose functional indexes may be others. */
   #oldValues(pair: KvPair): Datum[] {
-    const values = rearranged(this.#decode(this.#old, pair), this.#pastOffsets);
+    const values = reorderColumnValues(this.#decode(this.#pastTableWriter, pair), this.#pastColumnOffsets);
     for (const { offset, value } of this.changer.rules.generated)
-      if (this.#pastOffsets[offset] === -1) values[offset] = value(values, this.#session.evaluation, 1);
+      if (this.#pastColumnOffsets[offset] === -1) values[offset] = value(values, this.#session.evaluation, 1);
     return values;
   }
 
-  async #removeDifferences(page: readonly KvPair[]): Promise<void> {
+  async #removeChangedRows(page: readonly KvPair[]): Promise<void> {
     const session = this.#session;
-    const keys = page.map((pair) => this.#counterpart(this.#writer, this.#old, pair));
-    const found = await this.#parts.pastReader.batchGet(keys.filter((key) => key !== undefined));
+    const keys = page.map((pair) => this.#keyInOtherVersion(this.#writer, this.#pastTableWriter, pair));
+    const found = await this.#rewindContext.pastReader.batchGet(keys.filter((key) => key !== undefined));
     const gone: StoredRow[] = [];
     const changed: { readonly before: StoredRow; readonly after: StoredRow }[] = [];
     for (const [i, pair] of page.entries()) {
@@ -197,7 +202,7 @@ class TableRewind {
       const old = key === undefined || value === undefined ? undefined : this.#oldValues({ key, value });
       if (old !== undefined && isSameRow(before.values, old)) continue;
       const after = old && { handle: before.handle, values: old };
-      if (after !== undefined && this.#keepsKeys(before, after)) changed.push({ before, after });
+      if (after !== undefined && this.#hasSameKeys(before, after)) changed.push({ before, after });
       else gone.push(before);
     }
     const replaced = [...gone, ...changed.map(({ before }) => before)];
@@ -209,15 +214,15 @@ class TableRewind {
     }
     this.deleted += gone.length;
     this.updated += changed.length;
-    await this.#bufferRows(this.#removed, replaced);
+    await this.#bufferRows(this.#removedRows, replaced);
     await this.#bufferRows(
-      this.#written,
+      this.#writtenRows,
       changed.map(({ after }) => after),
     );
   }
 
   /** Returns whether the rows have the same unique keys and the same generated id. */
-  #keepsKeys(before: StoredRow, after: StoredRow): boolean {
+  #hasSameKeys(before: StoredRow, after: StoredRow): boolean {
     const offset = this.changer.rules.autoIncrement?.offset;
     if (offset !== undefined && !isSameValue(before.values[offset] ?? null, after.values[offset] ?? null)) return false;
     if (!this.#writer.codec.hasUniqueIndex) return true;
@@ -229,15 +234,15 @@ class TableRewind {
 
   async #lock(rows: readonly StoredRow[]): Promise<void> {
     const { transaction, locks, waitTimeoutMs } = this.#session;
-    for (let at = 0; at < rows.length; at += KEYS_PER_LOCK) {
-      const keys = rows.slice(at, at + KEYS_PER_LOCK).map(({ handle }) => this.#writer.codec.recordKey(handle));
+    for (let at = 0; at < rows.length; at += KEYS_PER_LOCK_REQUEST) {
+      const keys = rows.slice(at, at + KEYS_PER_LOCK_REQUEST).map(({ handle }) => this.#writer.codec.recordKey(handle));
       await transaction.lockKeys(keys, { forUpdateTs: locks.latest.ts, waitTimeoutMs });
     }
   }
 
-  async #insertMissing(page: readonly KvPair[]): Promise<void> {
+  async #insertMissingRows(page: readonly KvPair[]): Promise<void> {
     const session = this.#session;
-    const keys = page.map((pair) => this.#counterpart(this.#old, this.#writer, pair));
+    const keys = page.map((pair) => this.#keyInOtherVersion(this.#pastTableWriter, this.#writer, pair));
     const present = await session.locks.latest.reader.batchGet(keys.filter((key) => key !== undefined));
     const rows: NewRow[] = [];
     for (const [i, pair] of page.entries()) {
@@ -248,8 +253,8 @@ class TableRewind {
       rows.push(this.#writer.encode(session, { handle, values }));
     }
     await this.#advanceAutoIncrement(rows);
-    for (let at = 0; at < rows.length; at += KEYS_PER_LOCK) {
-      const some = rows.slice(at, at + KEYS_PER_LOCK);
+    for (let at = 0; at < rows.length; at += KEYS_PER_LOCK_REQUEST) {
+      const some = rows.slice(at, at + KEYS_PER_LOCK_REQUEST);
       const claimed = await this.#writer.claimAhead(session, some);
       for (const [i, row] of some.entries()) {
         if (i >= claimed) await this.#writer.claim(session, row);
@@ -258,12 +263,12 @@ class TableRewind {
       }
     }
     this.inserted += rows.length;
-    await this.#bufferRows(this.#written, rows);
+    await this.#bufferRows(this.#writtenRows, rows);
   }
 
   async #newHandle(values: readonly Datum[]): Promise<Handle> {
     const { table } = this.#target;
-    const rowId = await this.#parts.catalog.ids.allocate(rowIdKey(table.databaseId, table.id));
+    const rowId = await this.#rewindContext.catalog.ids.allocate(rowIdKey(table.databaseId, table.id));
     return this.#writer.codec.handle(
       values,
       shardedRowId(table, rowId, this.#session.transaction.startTs),
@@ -275,9 +280,9 @@ class TableRewind {
   async #advanceAutoIncrement(rows: readonly StoredRow[]): Promise<void> {
     const column = this.changer.rules.autoIncrement;
     if (column === undefined) return;
-    const ids = rows.map(({ values }) => counterOf(column, wholeId(values[column.offset] ?? 0)));
+    const ids = rows.map(({ values }) => counterValueOfId(column, idAsBigInt(values[column.offset] ?? 0)));
     const largest = ids.reduce((most, id) => (id > most ? id : most), 0n);
-    if (largest > 0n) await this.#parts.catalog.ids.follow(this.#target.table, largest);
+    if (largest > 0n) await this.#rewindContext.catalog.ids.follow(this.#target.table, largest);
   }
 
   async #bufferRows(buffer: SpillableRowBuffer | undefined, rows: readonly StoredRow[]): Promise<void> {
@@ -291,11 +296,11 @@ class TableRewind {
 
   /** Throws error 1452 for a row without its parent, and 1451 for a removed key that rows still refer to. */
   async checkForeignKeys(): Promise<void> {
-    const { checking, catalog } = this.#parts;
+    const { checking, catalog } = this.#rewindContext;
     const { foreignKeys } = this.changer;
-    await this.#eachRow(this.#written, (values) => foreignKeys.checkParents(checking, values));
+    await this.#eachRow(this.#writtenRows, (values) => foreignKeys.checkParents(checking, values));
     const ts = await catalog.storage.currentTs();
-    await this.#eachRow(this.#removed, (values) => foreignKeys.checkNoOrphans(checking, values, ts));
+    await this.#eachRow(this.#removedRows, (values) => foreignKeys.checkNoOrphans(checking, values, ts));
   }
 
   async #eachRow(
@@ -312,7 +317,7 @@ class TableRewind {
   }
 
   async close(): Promise<void> {
-    await this.#written?.close();
-    await this.#removed?.close();
+    await this.#writtenRows?.close();
+    await this.#removedRows?.close();
   }
 }

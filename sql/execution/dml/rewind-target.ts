@@ -4,12 +4,12 @@ import { type ColumnInfo, type PartitionRule, sqlErrors, storedIds, type TableIn
 import type { TableName } from '../../../parser/index.ts';
 import type { PlanEnvironment } from '../../planning/binder/bind-context.ts';
 import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
-import { refuseMerged } from '../../schema/catalog/merged-tables.ts';
+import { rejectMergeTable } from '../../schema/catalog/merged-tables.ts';
 import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
 import type { WrittenTable } from '../../schema/table/row-changer.ts';
-import { databaseAt } from '../../statement/default-database.ts';
+import { givenOrCurrentDatabase } from '../../statement/default-database.ts';
 
-export interface RewindTarget extends WrittenTable {
+export interface FlashbackTarget extends WrittenTable {
   /** The table that had the name at the earlier time. */
   readonly past: TableInfo;
   /** The rows are stored under the same keys and in the same form at both times. */
@@ -17,25 +17,25 @@ export interface RewindTarget extends WrittenTable {
 }
 
 /** Throws errors 1046, 1066, 1146, 1347 and 1412. */
-export function rewindTargets(
+export function flashbackTargets(
   names: readonly TableName[],
   { catalog, currentDatabase, needs }: PlanEnvironment,
   earlier: CatalogSnapshot,
-): readonly RewindTarget[] {
+): readonly FlashbackTarget[] {
   const seen = new Set<number>();
   return names.map(({ schema, name: { name } }) => {
-    const database = databaseAt(schema, currentDatabase);
+    const database = givenOrCurrentDatabase(schema, currentDatabase);
     const [table, past] = [catalog.table(database, name), earlier.table(database, name)];
     if (table === undefined) throw sqlErrors.noSuchTable(database, name);
     if (table.view !== undefined || isTemporaryTable(table)) throw sqlErrors.wrongObject(database, name, 'BASE TABLE');
-    refuseMerged(table);
+    rejectMergeTable(table);
     if (seen.has(table.id)) throw sqlErrors.nonUniqTable(name);
     seen.add(table.id);
     // The triggers do not fire, which otherwise only an account that may drop them can arrange.
     if (catalog.triggersOf(table).length > 0)
       needs.push({ kind: 'table', database, table: name, privileges: ['TRIGGER'] });
     if (past === undefined || past.view !== undefined) throw sqlErrors.tableAbsentAtTime(`${database}.${name}`);
-    const changed = changedPart(past, table);
+    const changed = incompatibleSchemaChange(past, table);
     if (changed !== undefined) throw sqlErrors.definitionChangedSince(`${database}.${name}`, changed);
     const layout = (each: TableInfo): string => String([storedIds(each), declaredColumns(each).map(({ id }) => id)]);
     return { database, table, past, isStoredAlike: layout(past) === layout(table) };
@@ -43,7 +43,7 @@ export function rewindTargets(
 }
 
 /** Secondary indexes, foreign keys, defaults and options may differ, because the rows are checked against those. */
-function changedPart(past: TableInfo, table: TableInfo): string | undefined {
+function incompatibleSchemaChange(past: TableInfo, table: TableInfo): string | undefined {
   const differs = (describe: (each: TableInfo) => unknown): boolean =>
     JSON.stringify(describe(past)) !== JSON.stringify(describe(table));
   if (differs(columnsOf)) return 'columns';

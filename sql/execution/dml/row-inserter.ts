@@ -24,38 +24,38 @@ import {
   type BoundAssignment,
   type BoundInsert,
   type InsertItem,
-  writesCopiedRows,
+  writesRowsFromOtherServer,
 } from '../../planning/binder/bind-insert.ts';
 import { rowBinder } from '../../planning/binder/table-expression.ts';
 import type { Catalog } from '../../schema/catalog/catalog.ts';
 import { autoIncrementKey, rowIdKey } from '../../schema/catalog/meta-keys.ts';
 import { OrderedIds } from '../../schema/catalog/ordered-ids.ts';
-import { columnLayout, RandomIds, shardedRowId } from '../../schema/catalog/sharded-ids.ts';
-import type { AscendingKeys } from '../../schema/table/ascending-keys.ts';
+import { AutoRandomIds, columnLayout, shardedRowId } from '../../schema/catalog/sharded-ids.ts';
+import type { MaxKeyTracker } from '../../schema/table/ascending-keys.ts';
 import {
   forEachLockingAhead,
   lockNewRows,
   MIN_ROWS_AHEAD,
   mayLockAhead,
-  type PredictedRow,
+  type UpcomingInsertRow,
 } from '../../schema/table/lock-ahead.ts';
 import { type RowChanger, RowChangers } from '../../schema/table/row-changer.ts';
 import { checkNulls } from '../../schema/table/row-triggers.ts';
 import { isSameRow, type StoredRow } from '../../schema/table/stored-row.ts';
-import { finishCopiedRow, RowSkipped, type RowValue } from '../../schema/table/table-rules.ts';
-import type { Conflict, NewRow } from '../../schema/table/table-writer.ts';
+import { computeAndCheckCopiedRow, RowSkipped, type RowValue } from '../../schema/table/table-rules.ts';
+import type { NewRow, UniqueKeyConflict } from '../../schema/table/table-writer.ts';
 import type { WriteSession } from '../../schema/table/write-session.ts';
-import { predictLeading, withoutWarnings } from '../executor/prediction.ts';
-import type { EvaluateForRow } from '../executor/row-subqueries.ts';
+import { evaluateUntilFailure, withoutWarnings } from '../executor/prediction.ts';
+import type { RowSubqueryEvaluator } from '../executor/row-subqueries.ts';
 import {
   type AssignedValue,
   assignedColumn,
   assignedValue,
   assignInOrder,
-  ColumnValues,
+  ColumnAssignerCache,
   hasExpressionDefault,
 } from './assigned-value.ts';
-import { everyId, type IdSource, InsertIds } from './insert-ids.ts';
+import { type AutoIncrementSource, fullIdSeries, InsertIds } from './insert-ids.ts';
 import { isIgnorable } from './write-outcome.ts';
 
 /** The number of rows that are built before their keys are locked in one batch. */
@@ -67,7 +67,7 @@ const LOCK_BATCH_ROWS = 128;
 const MAX_DEFERRED_UNIQUE_KEYS = 49_152;
 
 /** The rows of one call. Each is requested when it is processed, and again if the statement is retried. */
-export interface RowFeed {
+export interface InsertRowSource {
   readonly count: number;
   /** Returns the values for the listed columns. With `isQuiet`, it raises no warnings. */
   items(at: number, isQuiet?: boolean): readonly AssignedValue[];
@@ -94,7 +94,7 @@ export class InsertRun {
   /** The uniqueness check is deferred to the commit. */
   claimsAtCommit = false;
   /** Set if some values are queries of their own. They may read the earlier rows, so each row is written at once. */
-  evaluateSubquery: EvaluateForRow | undefined;
+  evaluateSubquery: RowSubqueryEvaluator | undefined;
 
   /** `before` is the number of the statement's rows in earlier executions. */
   constructor(session: WriteSession, ids: InsertIds, before = 0) {
@@ -122,12 +122,12 @@ interface BatchedRow {
 }
 
 /** Rows that are built ahead. Their warnings are held back, so that they stay in order with those about duplicates. */
-interface RowBatch extends HasEvaluation {
+interface RowBatch extends HasEvaluationContext {
   readonly rows: BatchedRow[];
   readonly warnings: (() => void)[];
 }
 
-type HasEvaluation = Pick<WriteSession, 'evaluation'>;
+type HasEvaluationContext = Pick<WriteSession, 'evaluation'>;
 
 interface OmittedColumn {
   readonly offset: number;
@@ -139,35 +139,35 @@ interface Assignment extends AssignedValue {
 }
 
 export class RowInserter {
-  readonly #bound: BoundInsert;
+  readonly #boundInsert: BoundInsert;
   readonly #catalog: Catalog;
-  readonly #changer: RowChanger;
+  readonly #rowChanger: RowChanger;
   /** The value compilers, by column offset. */
-  readonly #columnValues: ColumnValues[] = [];
+  readonly #columnAssigners: ColumnAssignerCache[] = [];
   readonly #onDuplicate: readonly Assignment[];
   readonly #updatedOffsets: ReadonlySet<number>;
-  readonly #sets: readonly Assignment[];
+  readonly #setAssignments: readonly Assignment[];
   /** The omitted columns: those with a default expression, and those without any default. */
-  readonly #computed: readonly OmittedColumn[];
-  readonly #required: readonly OmittedColumn[];
+  readonly #omittedWithDefaultExpression: readonly OmittedColumn[];
+  readonly #omittedWithoutDefault: readonly OmittedColumn[];
   readonly #refusesNull: boolean;
-  readonly #idSource: IdSource | undefined;
+  readonly #autoIncrementIdSource: AutoIncrementSource | undefined;
   /** The offset of the AUTO_INCREMENT column, or -1 if there is none. */
   readonly #idOffset: number;
   /** For copied rows, returns whether the statement gives the value of a generated column. */
-  readonly #isSupplied: ((offset: number) => boolean) | undefined;
-  readonly #rowIdKey;
-  readonly #ascendingKeys: AscendingKeys | undefined;
+  readonly #isColumnSupplied: ((offset: number) => boolean) | undefined;
+  readonly #rowIdAllocatorKey;
+  readonly #ascendingKeys: MaxKeyTracker | undefined;
 
   /**
    * `ascendingKeys` may be given only for a table that has no other writers and no unique key except its record key.
    */
-  constructor(bound: BoundInsert, catalog: Catalog, ascendingKeys?: AscendingKeys) {
+  constructor(bound: BoundInsert, catalog: Catalog, ascendingKeys?: MaxKeyTracker) {
     const { table, database, offsets } = bound;
     const { environment } = bound.context;
-    this.#bound = bound;
+    this.#boundInsert = bound;
     this.#catalog = catalog;
-    this.#changer = new RowChangers(environment.catalog, () => catalog, rowBinder(environment)).of({
+    this.#rowChanger = new RowChangers(environment.catalog, () => catalog, rowBinder(environment)).of({
       database,
       table,
       viewChecks: bound.viewChecks,
@@ -175,52 +175,52 @@ export class RowInserter {
     });
     this.#refusesNull = bound.rowCount === 1;
     const refusesNull = this.#refusesNull || bound.source !== undefined;
-    this.#onDuplicate = bound.onDuplicate.map((assignment) => this.#assignment(assignment, refusesNull));
+    this.#onDuplicate = bound.onDuplicate.map((assignment) => this.#compileAssignment(assignment, refusesNull));
     this.#updatedOffsets = new Set(this.#onDuplicate.map(({ offset }) => offset));
-    this.#sets = bound.sets.map((assignment) => this.#assignment(assignment, false));
-    const { rules } = this.#changer;
-    const given = new Set([...offsets, ...this.#sets.map(({ offset }) => offset)]);
+    this.#setAssignments = bound.sets.map((assignment) => this.#compileAssignment(assignment, false));
+    const { rules } = this.#rowChanger;
+    const given = new Set([...offsets, ...this.#setAssignments.map(({ offset }) => offset)]);
     const left = (offsets: readonly number[]): readonly OmittedColumn[] =>
       offsets
         .filter((offset) => !given.has(offset))
         .map((offset) => ({ offset, value: rules.defaults[offset] as RowValue }));
-    this.#isSupplied = writesCopiedRows(bound.context)
+    this.#isColumnSupplied = writesRowsFromOtherServer(bound.context)
       ? (offset) => given.has(offset) && table.columns[offset]?.generated?.stored === true
       : undefined;
-    this.#computed = left(rules.computedDefaults);
-    this.#required = left(rules.required);
+    this.#omittedWithDefaultExpression = left(rules.computedDefaults);
+    this.#omittedWithoutDefault = left(rules.required);
     const { autoIncrement: column } = rules;
     const key = autoIncrementKey(table.databaseId, table.id);
     const losesIds = bound.source !== undefined;
-    this.#idSource =
+    this.#autoIncrementIdSource =
       column === undefined
         ? undefined
-        : { column, key, allocator: catalog.ids, everyId: everyId(column.type), losesIds };
+        : { column, key, allocator: catalog.ids, everyId: fullIdSeries(column.type), losesIds };
     this.#idOffset = column?.offset ?? -1;
-    this.#rowIdKey = rowIdKey(table.databaseId, table.id);
+    this.#rowIdAllocatorKey = rowIdKey(table.databaseId, table.id);
     this.#ascendingKeys = ascendingKeys;
   }
 
-  #assignment({ offset, value }: BoundAssignment, refusesNull: boolean): Assignment {
-    const column = assignedColumn(this.#bound.table, offset);
+  #compileAssignment({ offset, value }: BoundAssignment, refusesNull: boolean): Assignment {
+    const column = assignedColumn(this.#boundInsert.table, offset);
     return { offset, ...assignedValue(value, column, new Map(), refusesNull) };
   }
 
   /** Compiles the assignment of `item` to a column. */
   item(item: InsertItem, offset: number): AssignedValue {
-    this.#columnValues[offset] ??= new ColumnValues(this.#bound.table, offset, this.#refusesNull);
-    return this.#columnValues[offset].of(item);
+    this.#columnAssigners[offset] ??= new ColumnAssignerCache(this.#boundInsert.table, offset, this.#refusesNull);
+    return this.#columnAssigners[offset].of(item);
   }
 
   /**
    * Like `item`, for a field of a file. NULL for a NOT NULL column is reported and replaced by the implicit default.
    */
   fileItem(item: InsertItem, offset: number): AssignedValue {
-    const { type, name } = assignedColumn(this.#bound.table, offset);
+    const { type, name } = assignedColumn(this.#boundInsert.table, offset);
     const given = this.item(item, offset);
     if (type.nullable || item === undefined) return given;
     const { assign } = given;
-    const emptied = this.#changer.rules.missing[offset] as RowValue;
+    const emptied = this.#rowChanger.rules.missing[offset] as RowValue;
     return {
       value: (row, evaluation) => given.value?.(row, evaluation),
       assign: (evaluation, field, number) => {
@@ -233,24 +233,24 @@ export class RowInserter {
 
   /** Starts an execution. `before` is the number of the statement's rows in earlier executions. */
   begin(session: WriteSession, before = 0): InsertRun {
-    const { table, offsets, replace, namesColumns } = this.#bound;
-    const given = [...offsets, ...this.#sets.map(({ offset }) => offset), ...this.#updatedOffsets];
-    const isComplete = namesColumns && !this.#changer.triggers.hasBefore('INSERT');
+    const { table, offsets, replace, namesColumns } = this.#boundInsert;
+    const given = [...offsets, ...this.#setAssignments.map(({ offset }) => offset), ...this.#updatedOffsets];
+    const isComplete = namesColumns && !this.#rowChanger.triggers.hasBefore('INSERT');
     session.gives(table, isComplete ? new Set(given) : undefined, true);
-    if (replace && !this.#changer.isWithoutChildren(session)) session.replaces();
+    if (replace && !this.#rowChanger.isWithoutChildren(session)) session.replaces();
     return new InsertRun(session, new InsertIds(session.statement, this.#autoIncrementSource(session)), before);
   }
 
-  #autoIncrementSource({ statement, transaction }: WriteSession): IdSource | undefined {
+  #autoIncrementSource({ statement, transaction }: WriteSession): AutoIncrementSource | undefined {
     const { ids } = this.#catalog;
-    const source = this.#idSource;
+    const source = this.#autoIncrementIdSource;
     if (source === undefined) return undefined;
-    const counter = ids.isOrdered(this.#bound.table) ? new OrderedIds(ids, this.#bound.rowCount) : ids;
+    const counter = ids.isOrdered(this.#boundInsert.table) ? new OrderedIds(ids, this.#boundInsert.rowCount) : ids;
     const layout = columnLayout(source.column);
     if (layout === undefined) return counter === ids ? source : { ...source, allocator: counter };
     return {
       ...source,
-      allocator: new RandomIds(counter, source.column, layout, transaction.startTs),
+      allocator: new AutoRandomIds(counter, source.column, layout, transaction.startTs),
       refusesExplicitIds: statement.variable('allow_auto_random_explicit_insert').value === 0,
     };
   }
@@ -261,30 +261,31 @@ export class RowInserter {
    */
   deferUniquenessCheck(run: InsertRun, rows: number): void {
     const { session } = run;
-    const { writer } = this.#changer;
+    const { writer } = this.#rowChanger;
     if (run.evaluateSubquery !== undefined) return;
     const isOnePhase = rows * (1 + writer.codec.indexes.length) <= MAX_DEFERRED_UNIQUE_KEYS;
     const mayWait = session.statement.transaction.claimsAtCommit === true && !this.#handlesDuplicates();
-    run.claimsAtCommit = isOnePhase && mayWait && this.#changer.needsOnlyKeys(session) && writer.maySkipClaims(session);
+    run.claimsAtCommit =
+      isOnePhase && mayWait && this.#rowChanger.needsOnlyKeys(session) && writer.maySkipClaims(session);
   }
 
   /** Returns whether the insert changes no other table, through triggers or cascades. */
   changesOnlyTarget(session: WriteSession): boolean {
-    if (this.#changer.hasTriggers) return false;
-    return !this.#handlesDuplicates() || this.#changer.isWithoutChildren(session);
+    if (this.#rowChanger.hasTriggers) return false;
+    return !this.#handlesDuplicates() || this.#rowChanger.isWithoutChildren(session);
   }
 
   /** Inserts the rows. It stays synchronous until a row has to wait or the statement must yield. */
-  insert(run: InsertRun, feed: RowFeed): ValueOrPromise<void> {
+  insert(run: InsertRun, feed: InsertRowSource): ValueOrPromise<void> {
     if (feed.count > 1 && this.#locksInBatches(run)) return this.#insertInBatches(run, feed);
-    if (feed.count >= MIN_ROWS_AHEAD && this.#locksAhead(run)) return this.#insertLockingAhead(run, feed);
+    if (feed.count >= MIN_ROWS_AHEAD && this.#shouldPrelockKeys(run)) return this.#insertWithPrelocking(run, feed);
     for (let i = 0; i < feed.count; i++) {
       const pending = this.#insertOne(run, feed, i) ?? run.session.pause();
       if (pending !== undefined) return this.#insertRestAsync(run, feed, i + 1, pending);
     }
   }
 
-  async #insertRestAsync(run: InsertRun, feed: RowFeed, first: number, pending: Promise<void>): Promise<void> {
+  async #insertRestAsync(run: InsertRun, feed: InsertRowSource, first: number, pending: Promise<void>): Promise<void> {
     await pending;
     for (let i = first; i < feed.count; i++) {
       const written = this.#insertOne(run, feed, i);
@@ -294,7 +295,7 @@ export class RowInserter {
     }
   }
 
-  #insertOne(run: InsertRun, feed: RowFeed, at: number): ValueOrPromise<void> {
+  #insertOne(run: InsertRun, feed: InsertRowSource, at: number): ValueOrPromise<void> {
     const input = feed.input(at, run.session.evaluation);
     const draft = this.#makeRow(run, run.session, feed.items(at), input);
     if (isPromise(draft)) return draft.then((late) => late && this.#insertDraft(run, late, input));
@@ -308,20 +309,20 @@ export class RowInserter {
   }
 
   /** Reading a row of a file may assign user variables, so it cannot be done twice. */
-  #locksAhead({ session, claimsAtCommit, evaluateSubquery }: InsertRun): boolean {
-    const { source, rowCount, table } = this.#bound;
+  #shouldPrelockKeys({ session, claimsAtCommit, evaluateSubquery }: InsertRun): boolean {
+    const { source, rowCount, table } = this.#boundInsert;
     if (claimsAtCommit || evaluateSubquery !== undefined || (source === undefined && rowCount === 0)) return false;
     // A volatile function may wait, and must not do so with the keys of later rows locked.
     if (this.#onDuplicate.some(({ isVolatile }) => isVolatile === true)) return false;
-    if (!mayLockAhead(session, this.#changer) || this.#ascendingKeys !== undefined) return false;
+    if (!mayLockAhead(session, this.#rowChanger) || this.#ascendingKeys !== undefined) return false;
     return (
-      this.#sets.length === 0 &&
-      !this.#computed.some(({ offset }) => hasExpressionDefault(assignedColumn(table, offset)))
+      this.#setAssignments.length === 0 &&
+      !this.#omittedWithDefaultExpression.some(({ offset }) => hasExpressionDefault(assignedColumn(table, offset)))
     );
   }
 
-  #insertLockingAhead(run: InsertRun, feed: RowFeed): Promise<void> {
-    const { replace, ignore, table } = this.#bound;
+  #insertWithPrelocking(run: InsertRun, feed: InsertRowSource): Promise<void> {
+    const { replace, ignore, table } = this.#boundInsert;
     const changesKeys = table.indexes.some(
       ({ unique, columns }) => unique && columns.some(({ columnOffset }) => this.#updatedOffsets.has(columnOffset)),
     );
@@ -330,7 +331,9 @@ export class RowInserter {
     return forEachLockingAhead(run.session, feed.count, {
       // The first row sets the transaction's primary key and the first generated id.
       lock: async (from, end) =>
-        from === 0 ? 1 : lockNewRows(run.session, this.#changer, this.#predictRows(run, feed, from, end), onDuplicate),
+        from === 0
+          ? 1
+          : lockNewRows(run.session, this.#rowChanger, this.#predictRows(run, feed, from, end), onDuplicate),
       process: (at) => chain(this.#insertOne(run, feed, at), () => run.session.pause()),
     });
   }
@@ -338,20 +341,21 @@ export class RowInserter {
   /** Builds the leading rows without any effect. It stops at a row that has a volatile value or an error. */
   #predictRows(
     { session, ids, records }: InsertRun,
-    feed: RowFeed,
+    feed: InsertRowSource,
     from: number,
     end: number,
-  ): readonly PredictedRow[] {
+  ): readonly UpcomingInsertRow[] {
     const quiet = { evaluation: withoutWarnings(session.evaluation) };
     let generated = 0;
-    return predictLeading(from, end, (at) => {
+    return evaluateUntilFailure(from, end, (at) => {
       const items = feed.items(at, true);
       if (items.some(({ isVolatile }) => isVolatile === true)) return undefined;
       const number = records + 1 + at - from;
-      const values = this.#changer.rules.initial.slice();
-      const given = this.#fill(quiet, values, items, feed.input(at, quiet.evaluation) ?? values, number);
-      for (const { offset, value } of this.#computed) values[offset] = value(values, quiet.evaluation, number);
-      this.#complete(quiet, values, number);
+      const values = this.#rowChanger.rules.initial.slice();
+      const given = this.#assignGivenValues(quiet, values, items, feed.input(at, quiet.evaluation) ?? values, number);
+      for (const { offset, value } of this.#omittedWithDefaultExpression)
+        values[offset] = value(values, quiet.evaluation, number);
+      this.#applyRowRules(quiet, values, number);
       const id = this.#idOffset < 0 ? null : ids.predict(given, generated + 1);
       if (id === undefined) return undefined;
       const guessed = id === given ? -1 : this.#idOffset;
@@ -359,21 +363,21 @@ export class RowInserter {
         values[guessed] = id;
         generated++;
       }
-      const handle = this.#changer.handleOf(session, values, 0n);
-      return { ...this.#changer.writer.encode(session, { handle, values }), guessed };
+      const handle = this.#rowChanger.handleOf(session, values, 0n);
+      return { ...this.#rowChanger.writer.encode(session, { handle, values }), guessed };
     });
   }
 
   #locksInBatches({ session, claimsAtCommit, evaluateSubquery }: InsertRun): boolean {
     if (evaluateSubquery !== undefined) return false;
-    const { source, rowCount, replace } = this.#bound;
+    const { source, rowCount, replace } = this.#boundInsert;
     // LOAD DATA … IGNORE rarely meets a duplicate, so it uses batched locking, too.
     const isFile = source === undefined && rowCount === 0;
     const expectsFreeKeys = isFile ? !replace : !this.#handlesDuplicates();
-    return !claimsAtCommit && expectsFreeKeys && this.#changer.needsOnlyKeys(session);
+    return !claimsAtCommit && expectsFreeKeys && this.#rowChanger.needsOnlyKeys(session);
   }
 
-  async #insertInBatches(run: InsertRun, feed: RowFeed): Promise<void> {
+  async #insertInBatches(run: InsertRun, feed: InsertRowSource): Promise<void> {
     for (let first = 0; first < feed.count; first += LOCK_BATCH_ROWS) {
       run.session.evaluation.checkInterrupted();
       await run.session.evaluation.yieldIfDue?.();
@@ -391,12 +395,12 @@ export class RowInserter {
       }
       // A duplicate among the earlier rows is reported before the error of the row that could not be built.
       await this.#writeBatch(run, batch.rows);
-      reportAll(warnings);
+      reportWarnings(warnings);
       if (failure !== undefined) throw failure.error;
     }
   }
 
-  #addToBatch(run: InsertRun, batch: RowBatch, feed: RowFeed, at: number): ValueOrPromise<void> {
+  #addToBatch(run: InsertRun, batch: RowBatch, feed: InsertRowSource, at: number): ValueOrPromise<void> {
     return chain(this.#makeRow(run, batch, feed.items(at), feed.input(at, batch.evaluation)), (draft) => {
       if (draft === undefined) return;
       return chain(this.#assignIds(run, draft), (row) => {
@@ -408,13 +412,13 @@ export class RowInserter {
   }
 
   async #writeBatch(run: InsertRun, batch: readonly BatchedRow[]): Promise<void> {
-    const { writer } = this.#changer;
+    const { writer } = this.#rowChanger;
     const rows = batch.map(({ row }) => row);
     // `isAbove` has to see every key, so the filter must not stop early.
     const areAscending = rows.filter((row) => this.#hasHighestKey(row)).length === rows.length;
     const locked = areAscending ? rows.length : await writer.claimAhead(run.session, rows);
     for (const { row, warnings } of batch.slice(0, locked)) {
-      reportAll(warnings);
+      reportWarnings(warnings);
       writer.put(run.session, row);
     }
     run.copied += locked;
@@ -423,16 +427,16 @@ export class RowInserter {
     if (next === undefined) return;
     // The remaining rows go one by one and get their ids again, so that a rejected row leaves no gap.
     next.rewindIds();
-    reportAll(next.warnings);
+    reportWarnings(next.warnings);
     await this.#write(run, next.row, undefined);
     for (const { draft, warnings } of others) {
-      reportAll(warnings);
+      reportWarnings(warnings);
       await this.#insertDraft(run, draft, undefined);
     }
   }
 
   #hasHighestKey({ handle }: NewRow): boolean {
-    return this.#ascendingKeys?.isAbove(this.#changer.writer.codec.recordKey(handle)) === true;
+    return this.#ascendingKeys?.isAbove(this.#rowChanger.writer.codec.recordKey(handle)) === true;
   }
 
   /* ---------------------------------------------------------------- building rows */
@@ -440,32 +444,40 @@ export class RowInserter {
   /** Builds a row. Returns undefined if IGNORE skips it. */
   #makeRow(
     run: InsertRun,
-    session: HasEvaluation,
+    session: HasEvaluationContext,
     items: readonly AssignedValue[],
     input: readonly Datum[] | undefined,
   ): ValueOrPromise<DraftRow | undefined> {
     const number = ++run.records;
-    const values = this.#changer.rules.initial.slice();
+    const values = this.#rowChanger.rules.initial.slice();
     if (run.evaluateSubquery !== undefined) {
-      const filled = this.#fillWithSubqueries(run, values, items, input ?? values, number);
+      const filled = this.#assignValuesWithSubqueries(run, values, items, input ?? values, number);
       return filled.then((given) => this.#addDefaults(run, session, values, given, number));
     }
-    return this.#addDefaults(run, session, values, this.#fill(session, values, items, input ?? values, number), number);
+    return this.#addDefaults(
+      run,
+      session,
+      values,
+      this.#assignGivenValues(session, values, items, input ?? values, number),
+      number,
+    );
   }
 
   #addDefaults(
     run: InsertRun,
-    session: HasEvaluation,
+    session: HasEvaluationContext,
     values: Datum[],
     given: Datum | undefined,
     number: number,
   ): ValueOrPromise<DraftRow | undefined> {
     // A missing required column is reported only once per statement.
-    const isTriggered = this.#changer.triggers.hasBefore('INSERT');
-    if (isTriggered) for (const { offset } of this.#required) values[offset] = null;
+    const isTriggered = this.#rowChanger.triggers.hasBefore('INSERT');
+    if (isTriggered) for (const { offset } of this.#omittedWithoutDefault) values[offset] = null;
     else if (number === 1)
-      for (const { offset, value } of this.#required) values[offset] = value(values, session.evaluation, 1);
-    for (const { offset, value } of this.#computed) values[offset] = value(values, session.evaluation, number);
+      for (const { offset, value } of this.#omittedWithoutDefault)
+        values[offset] = value(values, session.evaluation, 1);
+    for (const { offset, value } of this.#omittedWithDefaultExpression)
+      values[offset] = value(values, session.evaluation, number);
     if (isTriggered) return this.#makeRowWithTriggers(run, values, given, number);
     return this.#finishRow(run, session, values, given, number);
   }
@@ -481,13 +493,13 @@ export class RowInserter {
     const at = this.#idOffset;
     const before = at < 0 ? null : (values[at] as Datum);
     if (at >= 0 && before === null) values[at] = 0;
-    this.#changer.showGenerated(session, values, number);
-    return chain(this.#changer.triggers.before(session, 'INSERT', undefined, values), () => {
+    this.#rowChanger.showGenerated(session, values, number);
+    return chain(this.#rowChanger.triggers.before(session, 'INSERT', undefined, values), () => {
       // A trigger may supply a value that the statement omitted.
-      for (const { offset, value } of this.#required) {
+      for (const { offset, value } of this.#omittedWithoutDefault) {
         if (values[offset] === null) values[offset] = value(values, session.evaluation, number);
       }
-      checkNulls(this.#bound.table, values);
+      checkNulls(this.#boundInsert.table, values);
       const id = at < 0 ? undefined : values[at];
       if (at < 0 || id === (before ?? 0)) {
         if (at >= 0) values[at] = before;
@@ -499,14 +511,14 @@ export class RowInserter {
 
   #finishRow(
     run: InsertRun,
-    session: HasEvaluation,
+    session: HasEvaluationContext,
     values: Datum[],
     given: Datum | undefined,
     number: number,
   ): ValueOrPromise<DraftRow | undefined> {
     // Checks come first: a row that fails them takes no AUTO_INCREMENT value.
     try {
-      this.#complete(session, values, number);
+      this.#applyRowRules(session, values, number);
     } catch (error) {
       if (!(error instanceof RowSkipped)) throw error;
       run.omitted++;
@@ -515,40 +527,40 @@ export class RowInserter {
     return { values, givenId: given };
   }
 
-  #complete(session: HasEvaluation, values: Datum[], number: number): void {
-    if (this.#isSupplied === undefined) this.#changer.complete(session, values, number);
-    else finishCopiedRow(this.#changer.rules, values, this.#isSupplied, session.evaluation, number);
+  #applyRowRules(session: HasEvaluationContext, values: Datum[], number: number): void {
+    if (this.#isColumnSupplied === undefined) this.#rowChanger.complete(session, values, number);
+    else computeAndCheckCopiedRow(this.#rowChanger.rules, values, this.#isColumnSupplied, session.evaluation, number);
   }
 
   #assignIds(run: InsertRun, { values, givenId }: DraftRow): ValueOrPromise<NewRow | undefined> {
-    const settled = this.#idSource === undefined ? undefined : run.ids.settle(values, givenId);
-    return isPromise(settled) ? settled.then(() => this.#encode(run, values)) : this.#encode(run, values);
+    const settled = this.#autoIncrementIdSource === undefined ? undefined : run.ids.settle(values, givenId);
+    return isPromise(settled) ? settled.then(() => this.#encodeRow(run, values)) : this.#encodeRow(run, values);
   }
 
   /** Assigns the given values. Returns the value given to the AUTO_INCREMENT column. */
-  #fill(
-    session: HasEvaluation,
+  #assignGivenValues(
+    session: HasEvaluationContext,
     values: Datum[],
     items: readonly AssignedValue[],
     input: readonly Datum[],
     number: number,
   ): Datum | undefined {
-    const { offsets } = this.#bound;
+    const { offsets } = this.#boundInsert;
     let given: Datum | undefined;
     for (let i = 0; i < items.length; i++) {
       const offset = offsets[i] as number;
-      const value = this.#assign(session, values, offset, items[i] as AssignedValue, input, number);
+      const value = this.#assignColumn(session, values, offset, items[i] as AssignedValue, input, number);
       if (offset === this.#idOffset) given = value;
     }
-    for (const set of this.#sets) {
-      const value = this.#assign(session, values, set.offset, set, values, number);
+    for (const set of this.#setAssignments) {
+      const value = this.#assignColumn(session, values, set.offset, set, values, number);
       if (set.offset === this.#idOffset) given = value;
     }
     return given;
   }
 
-  /** Like `#fill`, for a statement in which some values are queries of their own. */
-  async #fillWithSubqueries(
+  /** Like `#assignGivenValues`, for a statement in which some values are queries of their own. */
+  async #assignValuesWithSubqueries(
     { session, evaluateSubquery }: InsertRun,
     values: Datum[],
     items: readonly AssignedValue[],
@@ -557,30 +569,30 @@ export class RowInserter {
   ): Promise<Datum | undefined> {
     let given: Datum | undefined;
     const assign = (offset: number, item: AssignedValue, row: readonly Datum[]): void => {
-      const value = this.#assign(session, values, offset, item, row, number);
+      const value = this.#assignColumn(session, values, offset, item, row, number);
       if (offset === this.#idOffset) given = value;
     };
-    const { offsets } = this.#bound;
+    const { offsets } = this.#boundInsert;
     await assignInOrder(items, input, evaluateSubquery, (item, i) => assign(offsets[i] as number, item, input));
-    await assignInOrder(this.#sets, values, evaluateSubquery, (set) => assign(set.offset, set, values));
+    await assignInOrder(this.#setAssignments, values, evaluateSubquery, (set) => assign(set.offset, set, values));
     return given;
   }
 
-  #assign(
-    { evaluation }: HasEvaluation,
+  #assignColumn(
+    { evaluation }: HasEvaluationContext,
     values: Datum[],
     offset: number,
     item: AssignedValue,
     input: readonly Datum[],
     number: number,
   ): Datum {
-    const { rules } = this.#changer;
+    const { rules } = this.#rowChanger;
     if (item.value === undefined) {
       values[offset] = (rules.defaults[offset] as RowValue)(values, evaluation, number);
       return values[offset];
     }
     const value = item.value(input, evaluation);
-    if (value === null && (offset === this.#idOffset || this.#changer.triggers.hasBefore('INSERT'))) {
+    if (value === null && (offset === this.#idOffset || this.#rowChanger.triggers.hasBefore('INSERT'))) {
       values[offset] = null;
       return null;
     }
@@ -593,12 +605,12 @@ export class RowInserter {
     return values[offset];
   }
 
-  #encode(run: InsertRun, values: Datum[]): ValueOrPromise<NewRow | undefined> {
-    const { table } = this.#bound;
+  #encodeRow(run: InsertRun, values: Datum[]): ValueOrPromise<NewRow | undefined> {
+    const { table } = this.#boundInsert;
     const encode = (rowId: bigint): NewRow | undefined =>
       this.#encodeInPartition(run, values, shardedRowId(table, rowId, run.session.transaction.startTs));
     if (table.pkIsHandle || table.isCommonHandle) return encode(0n);
-    const rowId = this.#catalog.ids.allocate(this.#rowIdKey);
+    const rowId = this.#catalog.ids.allocate(this.#rowIdAllocatorKey);
     return isPromise(rowId) ? rowId.then(encode) : encode(rowId);
   }
 
@@ -606,9 +618,12 @@ export class RowInserter {
   #encodeInPartition(run: InsertRun, values: Datum[], rowId: bigint): NewRow | undefined {
     const { session } = run;
     try {
-      return this.#changer.writer.encode(session, { handle: this.#changer.handleOf(session, values, rowId), values });
+      return this.#rowChanger.writer.encode(session, {
+        handle: this.#rowChanger.handleOf(session, values, rowId),
+        values,
+      });
     } catch (error) {
-      if (!this.#bound.ignore || !(error instanceof SqlError) || !isIgnorable(error)) throw error;
+      if (!this.#boundInsert.ignore || !(error instanceof SqlError) || !isIgnorable(error)) throw error;
       session.evaluation.warnError(error);
       run.ids.refused();
       return undefined;
@@ -619,20 +634,20 @@ export class RowInserter {
 
   /** Returns whether duplicate keys are handled by REPLACE, IGNORE or ON DUPLICATE KEY UPDATE. */
   #handlesDuplicates(): boolean {
-    const { replace, ignore } = this.#bound;
+    const { replace, ignore } = this.#boundInsert;
     return replace || ignore || this.#onDuplicate.length > 0;
   }
 
   #write(run: InsertRun, row: NewRow, input: readonly Datum[] | undefined): ValueOrPromise<void> {
     if (run.claimsAtCommit) {
-      this.#changer.writer.putUnclaimed(run.session, row);
+      this.#rowChanger.writer.putUnclaimed(run.session, row);
       return this.#countInserted(run);
     }
     if (this.#hasHighestKey(row)) {
-      return chain(this.#changer.insertClaimed(run.session, row), () => this.#countInserted(run));
+      return chain(this.#rowChanger.insertClaimed(run.session, row), () => this.#countInserted(run));
     }
     if (this.#handlesDuplicates()) return this.#writeHandlingDuplicates(run, row, input);
-    const pending = this.#changer.insert(run.session, row);
+    const pending = this.#rowChanger.insert(run.session, row);
     return isPromise(pending) ? pending.then(() => this.#countInserted(run)) : this.#countInserted(run);
   }
 
@@ -645,19 +660,19 @@ export class RowInserter {
   /** Writes a row with duplicate-key handling: IGNORE, REPLACE or ON DUPLICATE KEY UPDATE. */
   async #writeHandlingDuplicates(run: InsertRun, row: NewRow, input: readonly Datum[] | undefined): Promise<void> {
     const { session } = run;
-    const { ignore, replace } = this.#bound;
+    const { ignore, replace } = this.#boundInsert;
     let mark = ignore ? session.transaction.checkpoint() : undefined;
     const afterTriggers = (): void => {
       if (mark !== undefined) mark = session.transaction.checkpoint();
     };
     try {
-      const conflicts = await this.#changer.writer.conflicts(session, row, {
+      const conflicts = await this.#rowChanger.writer.conflicts(session, row, {
         all: replace,
         isKept: !replace && this.#onDuplicate.length === 0,
       });
       const [first] = conflicts;
       if (first === undefined) {
-        await this.#changer.insertClaimed(session, row);
+        await this.#rowChanger.insertClaimed(session, row);
         this.#countInserted(run);
       } else if (this.#onDuplicate.length > 0) await this.#updateExisting(run, first, row, input, afterTriggers);
       else if (replace) await this.#replaceExisting(run, conflicts, row);
@@ -670,11 +685,11 @@ export class RowInserter {
     }
   }
 
-  async #replaceExisting(run: InsertRun, conflicts: readonly Conflict[], row: NewRow): Promise<void> {
+  async #replaceExisting(run: InsertRun, conflicts: readonly UniqueKeyConflict[], row: NewRow): Promise<void> {
     const { session } = run;
-    const { writer } = this.#changer;
+    const { writer } = this.#rowChanger;
     let deleted = 0;
-    const isWithoutChildren = this.#changer.isWithoutChildren(session);
+    const isWithoutChildren = this.#rowChanger.isWithoutChildren(session);
     const handles = new Set<Handle>();
     for (const conflict of conflicts) {
       const { handle, isLast } = conflict;
@@ -683,20 +698,20 @@ export class RowInserter {
       const existing = await writer.readConflict(session, conflict);
       if (existing === undefined) continue;
       // A global index can find the duplicate in any partition.
-      this.#changer.checkPartition(session, existing.values);
+      this.#rowChanger.checkPartition(session, existing.values);
       // If the conflict is on the last unique key, MySQL turns REPLACE into an update, which compares the rows and logs
       // one change.
-      const isUpdate = isLast && isWithoutChildren && !this.#changer.triggers.has('DELETE');
+      const isUpdate = isLast && isWithoutChildren && !this.#rowChanger.triggers.has('DELETE');
       if (isUpdate && isSameRow(existing.values, row.values)) {
         run.copied++;
         run.ids.kept();
         return;
       }
-      await this.#changer.remove(session, [existing]);
+      await this.#rowChanger.remove(session, [existing]);
       if (isUpdate) session.repeatOrder();
       deleted++;
     }
-    await this.#changer.insertClaimed(session, row);
+    await this.#rowChanger.insertClaimed(session, row);
     run.deleted += deleted;
     run.added -= deleted;
     this.#countInserted(run);
@@ -704,24 +719,24 @@ export class RowInserter {
 
   async #updateExisting(
     run: InsertRun,
-    conflict: Conflict,
+    conflict: UniqueKeyConflict,
     wanted: StoredRow,
     input: readonly Datum[] | undefined,
     afterTriggers: () => void,
   ): Promise<void> {
     const { session, records: number } = run;
-    const before = await this.#changer.writer.readConflict(session, conflict, session.locks.readsMore);
+    const before = await this.#rowChanger.writer.readConflict(session, conflict, session.locks.readsMore);
     if (before === undefined) return;
-    this.#changer.checkPartition(session, before.values);
+    this.#rowChanger.checkPartition(session, before.values);
     const values = before.values.slice();
-    const both = [...values, ...wanted.values, ...(input?.slice(this.#bound.offsets.length) ?? [])];
+    const both = [...values, ...wanted.values, ...(input?.slice(this.#boundInsert.offsets.length) ?? [])];
     if (run.touched === 0)
-      for (const slot of this.#bound.atFirstDuplicate ?? []) await run.evaluateSubquery?.(slot, both);
+      for (const slot of this.#boundInsert.atFirstDuplicate ?? []) await run.evaluateSubquery?.(slot, both);
     for (const { offset, value, assign, subquery } of this.#onDuplicate) {
       if (subquery !== undefined) await run.evaluateSubquery?.(subquery, both);
       const given = value?.(both, session.evaluation) ?? null;
       if (value === undefined) {
-        values[offset] = (this.#changer.rules.defaults[offset] as RowValue)(values, session.evaluation, number);
+        values[offset] = (this.#rowChanger.rules.defaults[offset] as RowValue)(values, session.evaluation, number);
       } else {
         // NULL for an AUTO_INCREMENT column is not an error here, but does not generate an id either.
         values[offset] = given === null && offset === this.#idOffset ? 0 : assign(session.evaluation, given, number);
@@ -729,7 +744,14 @@ export class RowInserter {
       both[offset] = values[offset] as Datum;
     }
     run.touched++;
-    const isChanged = await this.#changer.update(session, before, values, this.#updatedOffsets, number, afterTriggers);
+    const isChanged = await this.#rowChanger.update(
+      session,
+      before,
+      values,
+      this.#updatedOffsets,
+      number,
+      afterTriggers,
+    );
     run.ids.updatedInstead();
     if (!isChanged) return;
     run.copied++;
@@ -738,6 +760,6 @@ export class RowInserter {
   }
 }
 
-function reportAll(warnings: readonly (() => void)[]): void {
+function reportWarnings(warnings: readonly (() => void)[]): void {
   for (const report of warnings) report();
 }

@@ -41,7 +41,7 @@ export function eachBatch(
       const batch = operator.next();
       if (isPromise(batch)) return eachBatchAsync(operator, evaluation, take, batch);
       if (batch === null) break;
-      const pending = take(batch) ?? yieldAfter(batch, evaluation);
+      const pending = take(batch) ?? yieldAfterBatch(batch, evaluation);
       if (pending !== undefined) return eachBatchAsync(operator, evaluation, take, pending);
     }
   } catch (error) {
@@ -64,7 +64,7 @@ async function eachBatchAsync(
       batch = batch === undefined ? await operator.next() : batch;
       if (batch === null) return;
       await take(batch);
-      await yieldAfter(batch, evaluation);
+      await yieldAfterBatch(batch, evaluation);
       batch = undefined;
     }
   } finally {
@@ -72,12 +72,12 @@ async function eachBatchAsync(
   }
 }
 
-function yieldAfter(batch: Batch, evaluation: EvaluationContext): Promise<void> | undefined {
+function yieldAfterBatch(batch: Batch, evaluation: EvaluationContext): Promise<void> | undefined {
   return batch.length < MIN_ROWS_TO_YIELD ? undefined : evaluation.yieldIfDue?.();
 }
 
 /** Buffers all rows and then calls `use`, which may read them more than once. */
-export function afterReading<T>(
+export function withBufferedRows<T>(
   operator: Operator,
   evaluation: EvaluationContext,
   use: (rows: SpillableRowBuffer) => ValueOrPromise<T>,
@@ -94,10 +94,10 @@ export function afterReading<T>(
       throw error;
     });
   }
-  return isPromise(done) ? closeAfter(held, done) : chain(held.close(), () => done);
+  return isPromise(done) ? closeBufferAfter(held, done) : chain(held.close(), () => done);
 }
 
-async function closeAfter<T>(held: SpillableRowBuffer, done: Promise<T>): Promise<T> {
+async function closeBufferAfter<T>(held: SpillableRowBuffer, done: Promise<T>): Promise<T> {
   try {
     return await done;
   } finally {
@@ -119,12 +119,12 @@ export function allRows(operator: Operator, evaluation: EvaluationContext): Valu
  * Coalesces small batches for a consumer whose calls each cost a network round trip. Call `end` after the last batch.
  */
 export class RowCoalescer {
-  readonly #take: (rows: readonly Row[]) => ValueOrPromise<void>;
+  readonly #consumeRows: (rows: readonly Row[]) => ValueOrPromise<void>;
   #rows: Row[] = [];
   #bytes = 0;
 
   constructor(take: (rows: readonly Row[]) => ValueOrPromise<void>) {
-    this.#take = take;
+    this.#consumeRows = take;
   }
 
   add(batch: Batch): ValueOrPromise<void> {
@@ -137,7 +137,7 @@ export class RowCoalescer {
     const rows = this.#rows;
     this.#rows = [];
     this.#bytes = 0;
-    if (rows.length > 0) return this.#take(rows);
+    if (rows.length > 0) return this.#consumeRows(rows);
   }
 }
 

@@ -11,9 +11,9 @@ export class TargetRows {
   readonly #target: BoundTarget;
   /** The position of the hidden row id or of a primary key column, which is NULL if an outer join found no row. */
   readonly #keyPosition: number;
-  readonly #nulls: readonly Datum[];
+  readonly #allNullRow: readonly Datum[];
   /** The statement itself may have changed a row before that row is processed. */
-  readonly #mayHaveChanged: boolean;
+  readonly #mayChangeAfterRead: boolean;
 
   constructor(target: BoundTarget, targets: readonly BoundTarget[], changers: RowChangers) {
     const { table, positions, rowIdPosition } = target;
@@ -21,15 +21,15 @@ export class TargetRows {
     this.#target = target;
     const primary = table.indexes.find((index) => index.primary);
     this.#keyPosition = rowIdPosition >= 0 ? rowIdPosition : (positions[primary?.columns[0]?.columnOffset ?? -1] ?? -1);
-    this.#nulls = nullRow(positions.length);
+    this.#allNullRow = nullRow(positions.length);
     const isNamedTwice = targets.some((other) => other !== target && other.table.id === table.id);
-    this.#mayHaveChanged = isNamedTwice || this.changer.isReachedByCascades;
+    this.#mayChangeAfterRead = isNamedTwice || this.changer.isReachedByCascades;
   }
 
   /** Returns undefined if an outer join found no row, or if the statement has already deleted it. */
   find(session: WriteSession, row: readonly Datum[]): StoredRow | undefined {
-    const found = this.#read(session, row);
-    return found !== undefined && this.#mayHaveChanged ? this.changer.writer.current(session, found) : found;
+    const found = this.#readStoredRow(session, row);
+    return found !== undefined && this.#mayChangeAfterRead ? this.changer.writer.current(session, found) : found;
   }
 
   /** Copies a row's new values into a row of the plan. */
@@ -39,10 +39,10 @@ export class TargetRows {
     }
   }
 
-  #read(session: WriteSession, row: readonly Datum[]): StoredRow | undefined {
+  #readStoredRow(session: WriteSession, row: readonly Datum[]): StoredRow | undefined {
     const { positions, rowIdPosition } = this.#target;
     if ((row[this.#keyPosition] ?? null) === null) return undefined;
-    const values = this.#nulls.slice();
+    const values = this.#allNullRow.slice();
     for (let i = 0; i < values.length; i++) if (positions[i]! >= 0) values[i] = row[positions[i]!] ?? null;
     const rowId = rowIdPosition < 0 ? 0n : (row[rowIdPosition] as number | bigint);
     return { handle: this.changer.writer.codec.handle(values, rowId, session.zone), values };

@@ -9,7 +9,7 @@ import { type Batch, countWarnings, type Datum, mayTakeLong, SqlError, withIgnor
 import type { BoundTarget, BoundUpdate } from '../../planning/binder/bind-write.ts';
 import { rowBinder } from '../../planning/binder/table-expression.ts';
 import { positionsOf } from '../../planning/optimizer/resolve.ts';
-import { forEachLockingAhead, keysOfChange, MIN_ROWS_AHEAD, mayLockAhead } from '../../schema/table/lock-ahead.ts';
+import { changedUniqueKeys, forEachLockingAhead, MIN_ROWS_AHEAD, mayLockAhead } from '../../schema/table/lock-ahead.ts';
 import { RowChangers } from '../../schema/table/row-changer.ts';
 import type { StoredRow } from '../../schema/table/stored-row.ts';
 import type { RowValue } from '../../schema/table/table-rules.ts';
@@ -17,20 +17,20 @@ import { WriteSession } from '../../schema/table/write-session.ts';
 import type { StatementContext, StatementOutcome } from '../../statement/statement-context.ts';
 import { compilePlan } from '../executor/compile-plan.ts';
 import {
-  countReads,
+  countTableReads,
   type ExecutionContext,
   locksOf,
   locksOneRow,
   type OperatorFactory,
   withEvaluation,
 } from '../executor/execution-context.ts';
-import { compileInitial, type WriteOpener, writeOpener } from '../executor/initial-subqueries.ts';
-import { predictLeading, withoutWarnings } from '../executor/prediction.ts';
-import { type EvaluateForRow, RowSubqueries } from '../executor/row-subqueries.ts';
+import { compileInitial, type WriteContextFactory, writeOpener } from '../executor/initial-subqueries.ts';
+import { evaluateUntilFailure, withoutWarnings } from '../executor/prediction.ts';
+import { RowSubqueries, type RowSubqueryEvaluator } from '../executor/row-subqueries.ts';
 import { readsWholeTable } from '../executor/select-plan.ts';
 import { type AssignedValue, assignedColumn, assignedValue, assignInOrder } from './assigned-value.ts';
-import type { CatalogOf } from './guarded-write.ts';
-import { afterReading, allRows, eachBatch, mayChangeWhileRead, type Row, rowsOf } from './source-rows.ts';
+import type { CatalogLookup } from './guarded-write.ts';
+import { allRows, eachBatch, mayChangeWhileRead, type Row, rowsOf, withBufferedRows } from './source-rows.ts';
 import { TargetRows } from './target-rows.ts';
 import { isIgnorable, okOutcome } from './write-outcome.ts';
 
@@ -41,7 +41,7 @@ interface Assignment extends AssignedValue {
   readonly position: number;
 }
 
-interface Target {
+interface UpdateTarget {
   readonly rows: TargetRows;
   readonly assignments: readonly Assignment[];
   readonly assigned: ReadonlySet<number>;
@@ -49,26 +49,26 @@ interface Target {
 
 export class UpdatePlan {
   readonly readsWholeTable: boolean;
-  readonly #bound: BoundUpdate;
-  readonly #source: OperatorFactory;
-  readonly #open: WriteOpener;
+  readonly #boundUpdate: BoundUpdate;
+  readonly #createSourceOperator: OperatorFactory;
+  readonly #openExecution: WriteContextFactory;
   readonly #rowSubqueries: RowSubqueries;
-  readonly #targets: readonly Target[];
+  readonly #targets: readonly UpdateTarget[];
   /** There are several assignments, and later ones must see the first table's new values. */
-  readonly #exposesNewValues: boolean;
+  readonly #assignmentsSeeNewValues: boolean;
   readonly #hasRepeatedTable: boolean;
   /** The change of a row involves no other row. */
   readonly #hasIndependentRows: boolean;
   readonly #hasExpensiveCall: boolean;
   /** A batch may be changed before the next is read, provided that there are no triggers or cascades. */
-  readonly #changesWhileReading: boolean;
+  readonly #updatesWhileReading: boolean;
 
-  constructor(bound: BoundUpdate, catalogOf: CatalogOf) {
+  constructor(bound: BoundUpdate, catalogOf: CatalogLookup) {
     this.readsWholeTable = readsWholeTable(bound.plan.plan);
     const { environment } = bound.context;
     const changers = new RowChangers(environment.catalog, catalogOf, rowBinder(environment));
-    this.#bound = bound;
-    this.#source = compilePlan(bound.plan.plan);
+    this.#boundUpdate = bound;
+    this.#createSourceOperator = compilePlan(bound.plan.plan);
     const initial = compileInitial(bound.plan.initial);
     this.#rowSubqueries = new RowSubqueries(initial);
     this.#targets = bound.targets.map((target, i) => {
@@ -79,22 +79,28 @@ export class UpdatePlan {
     const [first, ...others] = bound.targets;
     this.#hasRepeatedTable = others.some(({ table }) => table.id === first?.table.id);
     this.#hasExpensiveCall = bound.assignments.some(({ value }) => value !== undefined && mayTakeLong(value));
-    this.#exposesNewValues = bound.assignments.length > 1 && !this.#hasRepeatedTable;
+    this.#assignmentsSeeNewValues = bound.assignments.length > 1 && !this.#hasRepeatedTable;
     this.#hasIndependentRows = this.#targets.every((each) => each.rows.changer.needsOnlyRow(changedColumns(each)));
     // See `openExecution`.
     const readsByKeyLocks = this.#hasIndependentRows && locksOneRow(bound.plan);
-    this.#open = writeOpener(bound.plan.slotCount, initial, countReads(bound.plan), bound.plan.plan, readsByKeyLocks);
+    this.#openExecution = writeOpener(
+      bound.plan.slotCount,
+      initial,
+      countTableReads(bound.plan),
+      bound.plan.plan,
+      readsByKeyLocks,
+    );
     const [target] = this.#targets;
-    this.#changesWhileReading =
+    this.#updatesWhileReading =
       this.#targets.length === 1 && target !== undefined && mayChangeWhileRead(bound.plan.plan, changedColumns(target));
   }
 
   execute(statement: StatementContext): ValueOrPromise<StatementOutcome> {
-    return chain(this.#open(statement), (context) => this.#read(statement, context));
+    return chain(this.#openExecution(statement), (context) => this.#readAndUpdate(statement, context));
   }
 
-  #read(statement: StatementContext, context: ExecutionContext): ValueOrPromise<StatementOutcome> {
-    const base = this.#bound.ignore ? withIgnore(context.evaluation) : context.evaluation;
+  #readAndUpdate(statement: StatementContext, context: ExecutionContext): ValueOrPromise<StatementOutcome> {
+    const base = this.#boundUpdate.ignore ? withIgnore(context.evaluation) : context.evaluation;
     const { evaluation, count } = countWarnings(base);
     const session = new WriteSession(statement, evaluation, locksOf(context));
     for (const { rows, assigned } of this.#targets) if (assigned.size > 0) session.gives(rows.changer.table, assigned);
@@ -102,8 +108,8 @@ export class UpdatePlan {
     const execution = withEvaluation(context, evaluation);
     const evaluateSubquery = this.#rowSubqueries.isEmpty
       ? undefined
-      : this.#rowSubqueries.evaluator(execution, positionsOf(this.#bound.plan.plan.columns));
-    const run: UpdateRun = {
+      : this.#rowSubqueries.evaluator(execution, positionsOf(this.#boundUpdate.plan.plan.columns));
+    const run: UpdateExecution = {
       session,
       evaluateSubquery,
       idChanges,
@@ -113,21 +119,21 @@ export class UpdatePlan {
       seen: new Map(),
       warnings: count,
     };
-    const source = this.#source(execution);
-    const isStreamed = this.#changesWhileReading && this.#targets[0]?.rows.changer.changesAlone(session) === true;
+    const source = this.#createSourceOperator(execution);
+    const isStreamed = this.#updatesWhileReading && this.#targets[0]?.rows.changer.changesAlone(session) === true;
     const updateBatch = (batch: Batch): ValueOrPromise<void> => this.#updateAll(run, rowsOf(batch));
     const done = isStreamed
       ? eachBatch(source, evaluation, updateBatch)
       : this.#targets.length === 1
-        ? afterReading(source, evaluation, (held) => eachBatch(held.reader(), evaluation, updateBatch))
+        ? withBufferedRows(source, evaluation, (held) => eachBatch(held.reader(), evaluation, updateBatch))
         : chain(allRows(source, evaluation), (rows) => this.#updateAll(run, rows));
-    return chain(done, () => this.#outcome(run));
+    return chain(done, () => this.#buildOutcome(run));
   }
 
-  #outcome({ session, matched, changed, idChanges, warnings }: UpdateRun): StatementOutcome {
+  #buildOutcome({ session, matched, changed, idChanges, warnings }: UpdateExecution): StatementOutcome {
     const { session: functions } = session.evaluation;
     return okOutcome({
-      affectedRows: this.#bound.context.environment.countFoundRows ? matched : changed,
+      affectedRows: this.#boundUpdate.context.environment.countFoundRows ? matched : changed,
       // The value of LAST_INSERT_ID(n) is also sent to the client.
       lastInsertId: functions.lastInsertIdChanges === idChanges ? 0 : functions.lastInsertId(),
       info: `Rows matched: ${matched}  Changed: ${changed}  Warnings: ${warnings()}`,
@@ -135,11 +141,11 @@ export class UpdatePlan {
   }
 
   /** Updates the rows. It stays synchronous until a row has to wait or the statement must yield. */
-  #updateAll(run: UpdateRun, rows: readonly Row[]): ValueOrPromise<void> {
-    if (rows.length >= MIN_ROWS_AHEAD && this.#locksAhead(run)) return this.#updateLockingAhead(run, rows);
+  #updateAll(run: UpdateExecution, rows: readonly Row[]): ValueOrPromise<void> {
+    if (rows.length >= MIN_ROWS_AHEAD && this.#shouldPrelockKeys(run)) return this.#updateWithPrelocking(run, rows);
     for (let t = 0; t < this.#targets.length; t++) {
       for (let i = -1; i < rows.length; i++) {
-        const pending = this.#step(run, rows, t, i);
+        const pending = this.#processTargetRow(run, rows, t, i);
         if (pending !== undefined) return this.#updateRestAsync(run, rows, t, i, pending);
       }
     }
@@ -147,7 +153,7 @@ export class UpdatePlan {
   }
 
   async #updateRestAsync(
-    run: UpdateRun,
+    run: UpdateExecution,
     rows: readonly Row[],
     target: number,
     row: number,
@@ -157,7 +163,7 @@ export class UpdatePlan {
     let i = row + 1;
     for (let t = target; t < this.#targets.length; t++) {
       for (; i < rows.length; i++) {
-        const waits = this.#step(run, rows, t, i);
+        const waits = this.#processTargetRow(run, rows, t, i);
         if (waits !== undefined) await waits;
       }
       i = -1;
@@ -166,7 +172,7 @@ export class UpdatePlan {
   }
 
   /** Returns whether the rows take and give up unique keys that can be predicted. */
-  #locksAhead({ session, evaluateSubquery }: UpdateRun): boolean {
+  #shouldPrelockKeys({ session, evaluateSubquery }: UpdateExecution): boolean {
     const [target] = this.#targets;
     if (target === undefined || this.#targets.length > 1 || evaluateSubquery !== undefined) return false;
     const { changer } = target.rows;
@@ -178,9 +184,9 @@ export class UpdatePlan {
     );
   }
 
-  async #updateLockingAhead(run: UpdateRun, rows: readonly Row[]): Promise<void> {
+  async #updateWithPrelocking(run: UpdateExecution, rows: readonly Row[]): Promise<void> {
     const { session } = run;
-    const target = this.#targets[0] as Target;
+    const target = this.#targets[0] as UpdateTarget;
     const { changer } = target.rows;
     const evaluation = withoutWarnings(session.evaluation);
     const changedKeys = (at: number): readonly Key[] => {
@@ -196,23 +202,23 @@ export class UpdatePlan {
         if (position >= 0) input[position] = values[offset];
       }
       changer.complete({ evaluation }, values, 1);
-      return keysOfChange(session, changer.writer, row, values);
+      return changedUniqueKeys(session, changer.writer, row, values);
     };
-    await this.#step(run, rows, 0, -1);
+    await this.#processTargetRow(run, rows, 0, -1);
     await forEachLockingAhead(session, rows.length, {
       lock: async (from, end) => {
-        const keys = predictLeading(from, end, changedKeys);
+        const keys = evaluateUntilFailure(from, end, changedKeys);
         await session.locks.lockAhead(keys.flat());
         return keys.length;
       },
-      process: (at) => this.#step(run, rows, 0, at),
+      process: (at) => this.#processTargetRow(run, rows, 0, at),
     });
     run.before += rows.length;
   }
 
   /** Processes row `i` of target `t`. An `i` of −1 starts the target. */
-  #step(run: UpdateRun, rows: readonly Row[], t: number, i: number): Promise<void> | undefined {
-    const target = this.#targets[t] as Target;
+  #processTargetRow(run: UpdateExecution, rows: readonly Row[], t: number, i: number): Promise<void> | undefined {
+    const target = this.#targets[t] as UpdateTarget;
     if (i < 0) {
       if (t > 0) run.seen.clear();
       if (this.#hasIndependentRows) return undefined;
@@ -230,20 +236,20 @@ export class UpdatePlan {
     return run.session.pause(this.#hasExpensiveCall);
   }
 
-  #updateOne(run: UpdateRun, target: Target, input: Row, number: number): ValueOrPromise<boolean> {
+  #updateOne(run: UpdateExecution, target: UpdateTarget, input: Row, number: number): ValueOrPromise<boolean> {
     const { session } = run;
     const row = target.rows.find(session, input);
     if (row === undefined) return false;
-    const known = this.#changesWhileReading ? undefined : run.seen.get(row.handle);
+    const known = this.#updatesWhileReading ? undefined : run.seen.get(row.handle);
     if (known !== undefined) {
       if (this.#isSeenByOthers(target)) target.rows.show(input, known);
       return false;
     }
     const values = row.values.slice();
     // A single streamed scan never returns a row twice, so it needs no tracking.
-    if (!this.#changesWhileReading) run.seen.set(row.handle, this.#isSeenByOthers(target) ? values : NO_VALUES);
+    if (!this.#updatesWhileReading) run.seen.set(row.handle, this.#isSeenByOthers(target) ? values : NO_VALUES);
     run.matched++;
-    const changed = this.#bound.ignore
+    const changed = this.#boundUpdate.ignore
       ? this.#tryUpdate(run, target, input, row, values, number)
       : this.#updateRow(run, target, input, row, values, number);
     if (!this.#isSeenByOthers(target)) return changed;
@@ -253,14 +259,14 @@ export class UpdatePlan {
     });
   }
 
-  #isSeenByOthers(target: Target): boolean {
+  #isSeenByOthers(target: UpdateTarget): boolean {
     return this.#targets.length > 1 && target === this.#targets[0] && !this.#hasRepeatedTable;
   }
 
   /** Updates a row under IGNORE. On an ignorable error, the row and its cascades are rolled back, but not its BEFORE triggers. */
   async #tryUpdate(
-    run: UpdateRun,
-    target: Target,
+    run: UpdateExecution,
+    target: UpdateTarget,
     input: readonly Datum[],
     row: StoredRow,
     values: Datum[],
@@ -283,8 +289,8 @@ export class UpdatePlan {
   }
 
   #updateRow(
-    { session, evaluateSubquery }: UpdateRun,
-    target: Target,
+    { session, evaluateSubquery }: UpdateExecution,
+    target: UpdateTarget,
     input: readonly Datum[],
     row: StoredRow,
     values: Datum[],
@@ -294,7 +300,7 @@ export class UpdatePlan {
     const { evaluation } = session;
     const { assignments, assigned } = target;
     const { changer } = target.rows;
-    const seen = this.#exposesNewValues && target === this.#targets[0] ? input.slice() : input;
+    const seen = this.#assignmentsSeeNewValues && target === this.#targets[0] ? input.slice() : input;
     const assignOne = ({ offset, position, value, assign }: Assignment): void => {
       const given = value?.(seen, evaluation) ?? null;
       const next =
@@ -327,14 +333,14 @@ function assignmentsOf({ assignments }: BoundUpdate, target: BoundTarget, index:
 }
 
 /** Returns the columns that may change: assigned, generated and ON UPDATE columns. */
-function changedColumns({ rows, assigned }: Target): ReadonlySet<number> {
+function changedColumns({ rows, assigned }: UpdateTarget): ReadonlySet<number> {
   const { generated, onUpdateNow } = rows.changer.rules;
   return new Set([...assigned, ...[...generated, ...onUpdateNow].map(({ offset }) => offset)]);
 }
 
-interface UpdateRun {
+interface UpdateExecution {
   readonly session: WriteSession;
-  readonly evaluateSubquery: EvaluateForRow | undefined;
+  readonly evaluateSubquery: RowSubqueryEvaluator | undefined;
   readonly idChanges: number;
   /** The number of rows in earlier batches. */
   before: number;

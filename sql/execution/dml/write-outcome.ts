@@ -13,11 +13,11 @@ export function okOutcome(result: Partial<OkResult>): StatementOutcome {
  * The errors that MySQL's IGNORE covers: duplicate keys, foreign keys, checks, NULL, multi-row subqueries, partitions
  * and views.
  */
-const IGNORABLE: ReadonlySet<number> = new Set([
+const IGNORABLE_ERRNOS: ReadonlySet<number> = new Set([
   1022, 1048, 1062, 1216, 1217, 1242, 1369, 1451, 1452, 1526, 1586, 1591, 1748, 3819,
 ]);
 
 /** Returns whether IGNORE skips the row and continues after this error. */
 export function isIgnorable(error: unknown): boolean {
-  return error instanceof RowSkipped || (error instanceof SqlError && IGNORABLE.has(error.errno));
+  return error instanceof RowSkipped || (error instanceof SqlError && IGNORABLE_ERRNOS.has(error.errno));
 }

@@ -6,7 +6,7 @@
 import type { Key } from '../../../base/index.ts';
 import { recordRange, type TableInfo } from '../../../engine/index.ts';
 import type { StatementOrder, Transaction } from '../../../tikv-lite/index.ts';
-import { binlogNotesOf, decodeBinlogNote, placeOfBinlogNote } from '../../schema/catalog/binlog-records.ts';
+import { binlogNotesOf, decodeBinlogMetadata, placeOfBinlogNote } from '../../schema/catalog/binlog-records.ts';
 
 export interface WrittenRow {
   readonly order: StatementOrder;
@@ -16,8 +16,8 @@ export interface WrittenRow {
 }
 
 /** The size limit, because the rows are stored a second time with the DDL. Larger tables are logged in key order. */
-const MAX_BYTES = 16 << 20;
-const ROW_BYTES = 128;
+const MAX_WRITTEN_ROWS_BYTES = 16 << 20;
+const ROW_OVERHEAD_BYTES = 128;
 
 /** Returns undefined if key order equals write order, or if the rows are too large. */
 export function writtenRows(transaction: Transaction, table: TableInfo): readonly WrittenRow[] | undefined {
@@ -28,16 +28,16 @@ export function writtenRows(transaction: Transaction, table: TableInfo): readonl
   for (const [key, { value, order = 0 }] of transaction.writes?.(recordRange(table.id)) ?? []) {
     isByKey &&= order > last && value !== null;
     last = order;
-    bytes += ROW_BYTES + key.length + (value?.length ?? 0);
-    if (bytes > MAX_BYTES) return undefined;
+    bytes += ROW_OVERHEAD_BYTES + key.length + (value?.length ?? 0);
+    if (bytes > MAX_WRITTEN_ROWS_BYTES) return undefined;
     rows.push({ order, key, value: value ?? undefined });
   }
   for (const [key, { value }] of transaction.writes?.(binlogNotesOf(transaction.startTs)) ?? []) {
-    const note = value === null ? undefined : decodeBinlogNote(key, value);
+    const note = value === null ? undefined : decodeBinlogMetadata(key, value);
     if (note?.kind !== 'image') continue;
     isByKey = false;
-    bytes += ROW_BYTES + note.key.length + (note.value?.length ?? 0);
-    if (bytes > MAX_BYTES) return undefined;
+    bytes += ROW_OVERHEAD_BYTES + note.key.length + (note.value?.length ?? 0);
+    if (bytes > MAX_WRITTEN_ROWS_BYTES) return undefined;
     rows.push({ order: placeOfBinlogNote(key)?.order ?? 0, key: note.key, value: note.value });
   }
   return isByKey ? undefined : rows;

@@ -17,36 +17,36 @@ import {
   physicalChildren,
 } from '../../planning/plan/physical-plan.ts';
 import { pastReaderOf } from '../../schema/catalog/past-schema.ts';
-import { MIN_ROWS_AHEAD, ROWS_AFTER_FAILURE, ROWS_AHEAD } from '../../schema/table/lock-ahead.ts';
+import { LOCK_BATCH_ROWS, MIN_ROWS_AHEAD, UNBATCHED_ROWS_AFTER_FAILURE } from '../../schema/table/lock-ahead.ts';
 import { tableCodec } from '../../schema/table/table-codec.ts';
 import type { ExecutionContext } from './execution-context.ts';
 import { compileKey } from './key-function.ts';
-import { compileRanges, type RangeFunction } from './key-ranges.ts';
-import { predictLeading, withoutWarnings } from './prediction.ts';
-import { lockOf, ScanLocker, takesKeyLocks } from './scan-locker.ts';
+import { compileRanges, type KeyRangeBuilder } from './key-ranges.ts';
+import { evaluateUntilFailure, withoutWarnings } from './prediction.ts';
+import { effectiveRowLock, ScanLocker, takesKeyLocks } from './scan-locker.ts';
 
 /** The number of pairs that are fetched from each range, unless the subquery needs fewer. */
-const PAIRS_PER_RANGE = 16;
+const PREFETCH_ENTRIES_PER_RANGE = 16;
 /** A run with more ranges than this batches them itself. */
 const MAX_RANGES_PER_ROW = 4;
 
 /** Returns the table access at the end of a plan that has no branches, if it reads its own keys in the ordinary way. */
-function onlyAccess(plan: PhysicalPlan): PhysicalScan | PhysicalPointGet | undefined {
+function singleTableAccess(plan: PhysicalPlan): PhysicalScan | PhysicalPointGet | undefined {
   if (plan.kind === 'point-get') return plan;
   if (plan.kind === 'scan') {
     const isSpecial = plan.skipping !== undefined || plan.givenBy !== undefined || findsRecords(plan);
     return isSpecial || plan.isColumnar === true ? undefined : plan;
   }
   const [child, other] = physicalChildren(plan);
-  return child === undefined || other !== undefined || plan.kind === 'reader' ? undefined : onlyAccess(child);
+  return child === undefined || other !== undefined || plan.kind === 'reader' ? undefined : singleTableAccess(child);
 }
 
 /** Returns the number of pairs to fetch from a range of `scan`, which is the end of `plan`. */
-function pairsToPrefetch(plan: PhysicalPlan, scan: PhysicalScan): number {
-  if (plan.kind === 'project') return pairsToPrefetch(plan.child, scan);
+function entriesToPrefetch(plan: PhysicalPlan, scan: PhysicalScan): number {
+  if (plan.kind === 'project') return entriesToPrefetch(plan.child, scan);
   const isExact = plan.kind === 'limit' && plan.offset === undefined && scan.conditions.length === 0;
-  if (!isExact || plan.count.kind !== 'constant') return PAIRS_PER_RANGE;
-  return Math.max(1, Math.min(PAIRS_PER_RANGE, Number(plan.count.value)));
+  if (!isExact || plan.count.kind !== 'constant') return PREFETCH_ENTRIES_PER_RANGE;
+  return Math.max(1, Math.min(PREFETCH_ENTRIES_PER_RANGE, Number(plan.count.value)));
 }
 
 /** Returns whether `plan` reads its scan to the end. */
@@ -60,23 +60,23 @@ export function compileApplyPrefetch(
   takesAll: boolean,
 ): ((context: ExecutionContext) => ApplyOptions['prefetch']) | undefined {
   const isPredictable = plan.isSteady && plan.isRepeated && plan.bindings.length > 0;
-  const scan = isPredictable && plan.placement?.guard === undefined ? onlyAccess(plan.right) : undefined;
+  const scan = isPredictable && plan.placement?.guard === undefined ? singleTableAccess(plan.right) : undefined;
   if (scan === undefined || pastReaderOf(scan.table) !== undefined) return undefined;
   if (scan.kind === 'point-get') return compilePointPrefetch(plan, scan, takesAll);
-  const limit = pairsToPrefetch(plan.right, scan);
+  const limit = entriesToPrefetch(plan.right, scan);
   const locksAll =
     takesAll &&
     plan.mode.kind === 'join' &&
     plan.placement === undefined &&
     readsAllInput(plan.right) &&
     !hasWholeKeys(scan);
-  let compiled: RangeFunction | undefined;
+  let compiled: KeyRangeBuilder | undefined;
 
   /** Returns the ranges of each of the leading outer rows. */
   const predict = (context: ExecutionContext, outer: Batch, from: number, end: number): (readonly KeyRange[])[] => {
     compiled ??= compileRanges(scan);
     const rangesOf = compiled;
-    return predictRows(plan, context, outer, [from, end], (quiet) => {
+    return evaluateForOuterRows(plan, context, outer, [from, end], (quiet) => {
       const ranges = rangesOf(quiet);
       return ranges.length > MAX_RANGES_PER_ROW ? undefined : ranges;
     });
@@ -92,9 +92,9 @@ export function compileApplyPrefetch(
         if (end - from < MIN_ROWS_AHEAD) return end - from;
         const byRow = predict(context, outer, from, end);
         const ranges = [...new Map(byRow.flat().map((range) => [range.start, range])).values()];
-        if (locker !== undefined) return (await lockRanges(locker, byRow, ranges)) || ROWS_AFTER_FAILURE;
+        if (locker !== undefined) return (await lockRanges(locker, byRow, ranges)) || UNBATCHED_ROWS_AFTER_FAILURE;
         await prefetchScan(prefetcher, scan, ranges, limit);
-        return Math.max(byRow.length, ROWS_AFTER_FAILURE);
+        return Math.max(byRow.length, UNBATCHED_ROWS_AFTER_FAILURE);
       },
       close: () => locker?.releaseAhead(),
     };
@@ -102,7 +102,7 @@ export function compileApplyPrefetch(
 }
 
 /** Calls `predict` with the parameters of each of the leading outer rows. */
-function predictRows<T>(
+function evaluateForOuterRows<T>(
   { bindings }: PhysicalApply,
   { evaluation, parameters }: ExecutionContext,
   outer: Batch,
@@ -110,7 +110,7 @@ function predictRows<T>(
   predict: (quiet: EvaluationContext) => T | undefined,
 ): T[] {
   const quiet = withoutWarnings(evaluation);
-  return predictLeading(from, Math.min(end, from + ROWS_AHEAD), (row) => {
+  return evaluateUntilFailure(from, Math.min(end, from + LOCK_BATCH_ROWS), (row) => {
     for (const { column, slot } of bindings) parameters[slot] = outer.columns[column]?.values[row] ?? null;
     return predict(quiet);
   });
@@ -129,7 +129,7 @@ function compilePointPrefetch(
     const { locks } = context;
     const { prefetcher } = locks?.first.reader ?? context.reader;
     if (prefetcher === undefined) return undefined;
-    const lock = lockOf(get.lock, locks);
+    const lock = effectiveRowLock(get.lock, locks);
     const isExclusive = lock !== undefined && locks !== undefined && takesKeyLocks(lock, locks);
     if (isExclusive && (!takesAll || lock.kind === 'share' || lock.wait !== 'wait' || !locks.locksGaps))
       return undefined;
@@ -139,7 +139,7 @@ function compilePointPrefetch(
         if (end - from < MIN_ROWS_AHEAD) return end - from;
         if (locker?.transaction.lockAhead?.isReady === false) return 1;
         await locker?.releaseAhead();
-        const byRow = predictRows(plan, context, outer, [from, end], (quiet) => keyOf(quiet) ?? []);
+        const byRow = evaluateForOuterRows(plan, context, outer, [from, end], (quiet) => keyOf(quiet) ?? []);
         try {
           const found = await prefetcher.keys(byRow.flat(), MAX_BATCH_BYTES);
           await locker?.lockAhead([...found.keys()], found);
@@ -151,7 +151,7 @@ function compilePointPrefetch(
           // Wide rows are read one by one.
           if (!(error instanceof BatchTooLargeError)) throw error;
         }
-        return Math.max(byRow.length, ROWS_AFTER_FAILURE);
+        return Math.max(byRow.length, UNBATCHED_ROWS_AFTER_FAILURE);
       },
       close: () => locker?.releaseAhead(),
     };

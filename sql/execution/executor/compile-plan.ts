@@ -24,17 +24,17 @@ import {
   type Operator,
   Projection,
   RecursiveUnion,
-  RowBound,
   RowByRow,
   SetOperation,
   Sort,
   Spool,
   StreamingAggregation,
   TopN,
+  TopNCutoff,
   UnionAll,
   Values,
 } from '../../../engine/index.ts';
-import type { CteDefinition, FoundRowsOf, SortItem } from '../../planning/plan/logical-plan.ts';
+import type { CteDefinition, FoundRowsMode, SortItem } from '../../planning/plan/logical-plan.ts';
 import type {
   PhysicalApply,
   PhysicalHashJoin,
@@ -45,13 +45,13 @@ import type {
 import { pastReaderOf } from '../../schema/catalog/past-schema.ts';
 import { compileApplyPrefetch } from './apply-prefetch.ts';
 import { compileConstantFilter } from './constant-filter.ts';
-import { compileCountedRows } from './counted-rows.ts';
+import { compileTableRowCount } from './counted-rows.ts';
 import { type ExecutionContext, type OperatorFactory, withEvaluation, withTableSnapshot } from './execution-context.ts';
-import { Expand } from './expand-operator.ts';
+import { GroupingSetsExpand } from './expand-operator.ts';
 import { hasExpensiveCall, yieldingIfExpensive } from './expensive-calls.ts';
 import { compileIndexJoin } from './index-join-operator.ts';
 import type { OperatorProfiler } from './instrumented-operator.ts';
-import { compileJoinOptions, compileMarkOptions } from './join-options.ts';
+import { compileJoinOptions, compileMarkJoinOptions } from './join-options.ts';
 import { MaxOneRow } from './max-one-row.ts';
 import { compileNearest } from './nearest-operator.ts';
 import { hashJoin } from './outer-first-join.ts';
@@ -115,7 +115,7 @@ function compileStep(plan: PhysicalPlan, goal: RowGoal | undefined): OperatorFac
     case 'point-get':
       return withTableSnapshot(plan.table, compilePointGet(plan));
     case 'scan':
-      if (plan.candidates !== undefined) return compileCandidates(plan, plan.candidates.exact);
+      if (plan.candidates !== undefined) return compileVectorCandidateScan(plan, plan.candidates.exact);
       return withTableSnapshot(plan.table, compileScan(plan, goal));
     case 'reader':
       return withTableSnapshot(plan.scan.table, compileReader(plan));
@@ -178,13 +178,14 @@ function compileStep(plan: PhysicalPlan, goal: RowGoal | undefined): OperatorFac
       }
       const hashed: OperatorFactory = (context) =>
         new HashAggregation(child(context), groupBy, aggregates, context.evaluation);
-      return maySkipRows(plan.child) ? compileCountedRows(plan, hashed) : hashed;
+      return maySkipRows(plan.child) ? compileTableRowCount(plan, hashed) : hashed;
     }
     case 'expand': {
       const child = yieldingIfExpensive(plan, compilePlan(plan.child));
       const groups = plan.groups.map(compileExpression);
       const output = typesOf(plan);
-      return (context) => new Expand(child(context), { groups, sets: plan.sets }, output, context.evaluation);
+      return (context) =>
+        new GroupingSetsExpand(child(context), { groups, sets: plan.sets }, output, context.evaluation);
     }
     case 'window':
       return compileWindow(plan, compilePlan(plan.child));
@@ -209,7 +210,7 @@ function compileStep(plan: PhysicalPlan, goal: RowGoal | undefined): OperatorFac
       if (column !== undefined && found !== 'all' && !hasExpensiveCall(plan) && maySkipRows(plan.child)) {
         const scan = compileScan(plan.child, undefined, column);
         return (context) => {
-          const bound = new RowBound();
+          const bound = new TopNCutoff();
           const rows = scan(context, bound);
           return new TopN(rows, items, range(context), context.evaluation, foundRowsReporter(context, found), bound);
         };
@@ -242,7 +243,7 @@ function compileStep(plan: PhysicalPlan, goal: RowGoal | undefined): OperatorFac
     case 'cte-scan':
       return compileCteScan(plan);
     case 'recursive-cte':
-      return compileRecursive(plan);
+      return compileRecursiveCte(plan);
     case 'exchange':
       throw new Error('an exchange operator can be compiled only by the columnar engine');
   }
@@ -256,7 +257,7 @@ function maySkipRows(plan: PhysicalPlan): plan is PhysicalScan {
   return plan.kind === 'scan' && plan.lock === undefined && watch === undefined && !pastReaderOf(plan.table);
 }
 
-function compileCandidates(plan: PhysicalScan, exact: PhysicalPlan): OperatorFactory {
+function compileVectorCandidateScan(plan: PhysicalScan, exact: PhysicalPlan): OperatorFactory {
   const [proposed, all] = [compileScan({ ...plan, candidates: undefined }, undefined), compileStep(exact, undefined)];
   return (context) => (context.givenRanges.has(plan.givenBy!) ? proposed(context) : all(context));
 }
@@ -280,7 +281,7 @@ export function compileLimit(count: Expression, offset: Expression | undefined):
   });
 }
 
-function foundRowsReporter({ statement }: ExecutionContext, found: FoundRowsOf | undefined): FoundRows | undefined {
+function foundRowsReporter({ statement }: ExecutionContext, found: FoundRowsMode | undefined): FoundRows | undefined {
   return found && { countsAll: found === 'all', note: (rows) => statement.noteFoundRows(rows) };
 }
 
@@ -301,7 +302,7 @@ function compileApply(plan: PhysicalApply, goal: RowGoal | undefined): OperatorF
   const left = yieldingIfExpensive(plan, compilePlan(plan.left, goal));
   const inner = yieldingIfExpensive(plan, compilePlan(plan.right, plan.mode.kind === 'join' ? goal : undefined));
   if (plan.keys !== undefined) {
-    const options = compileMarkOptions(plan.keys);
+    const options = compileMarkJoinOptions(plan.keys);
     return (context) => hashJoin(left(context), inner(context), options, context, true);
   }
   const innerOutput = typesOf(plan.right);
@@ -388,7 +389,7 @@ function compileCteScan(plan: Extract<PhysicalPlan, { kind: 'cte-scan' }>): Oper
   };
 }
 
-function compileRecursive(plan: Extract<PhysicalPlan, { kind: 'recursive-cte' }>): OperatorFactory {
+function compileRecursiveCte(plan: Extract<PhysicalPlan, { kind: 'recursive-cte' }>): OperatorFactory {
   const seed = compilePlan(plan.seed);
   const step = compilePlan(plan.step);
   const output = typesOf(plan);

@@ -9,41 +9,47 @@ import type { PreparedPlan } from '../../planning/binder/prepare-query.ts';
 import type { StatementContext } from '../../statement/statement-context.ts';
 import { compilePlan } from './compile-plan.ts';
 import {
-  countReads,
+  countTableReads,
   type ExecutionContext,
   locksOneRow,
   type OperatorFactory,
   openExecution,
   type RowAccess,
 } from './execution-context.ts';
-import { type CompiledInitialSubquery, compileInitial, evaluateInitial } from './initial-subqueries.ts';
+import { type CompiledInitialSubquery, compileInitial, evaluateInitialSubqueries } from './initial-subqueries.ts';
 
 export class CompiledQuery {
-  readonly #output: readonly FieldType[];
+  readonly #outputTypes: readonly FieldType[];
   readonly #createOperator: OperatorFactory;
   readonly #initialSubqueries: readonly CompiledInitialSubquery[];
-  readonly #slotCount: number;
-  readonly #access: RowAccess;
-  readonly #tableReads: number;
+  readonly #parameterSlotCount: number;
+  readonly #rowAccessMode: RowAccess;
+  readonly #tableReadCount: number;
   /** See `openExecution`. */
   readonly #readsByKeyLocks: boolean;
 
   constructor({ plan, initial, slotCount }: PreparedPlan, access: RowAccess, readsTables: boolean) {
-    this.#output = plan.columns.map((column) => column.type);
+    this.#outputTypes = plan.columns.map((column) => column.type);
     this.#createOperator = compilePlan(plan);
     this.#initialSubqueries = compileInitial(initial);
-    this.#slotCount = slotCount;
-    this.#access = access;
-    this.#tableReads = access === 'read' && !readsTables ? 0 : countReads({ plan, initial });
+    this.#parameterSlotCount = slotCount;
+    this.#rowAccessMode = access;
+    this.#tableReadCount = access === 'read' && !readsTables ? 0 : countTableReads({ plan, initial });
     this.#readsByKeyLocks = locksOneRow({ plan, initial });
   }
 
   /** Creates the operator for one execution. The caller opens it. */
   open(statement: StatementContext): ValueOrPromise<Operator> {
-    const opened = openExecution(statement, this.#slotCount, this.#access, this.#tableReads, this.#readsByKeyLocks);
+    const opened = openExecution(
+      statement,
+      this.#parameterSlotCount,
+      this.#rowAccessMode,
+      this.#tableReadCount,
+      this.#readsByKeyLocks,
+    );
     return chain(opened, (context) => {
       if (this.#initialSubqueries.length === 0) return this.#createOperator(context);
-      return new InitialSubqueriesOperator(this.#initialSubqueries, this.#createOperator, context, this.#output);
+      return new InitialSubqueriesOperator(this.#initialSubqueries, this.#createOperator, context, this.#outputTypes);
     });
   }
 }
@@ -69,7 +75,7 @@ class InitialSubqueriesOperator implements Operator {
   }
 
   async open(): Promise<void> {
-    await evaluateInitial(this.#initialSubqueries, this.#context);
+    await evaluateInitialSubqueries(this.#initialSubqueries, this.#context);
     this.#inner = this.#createOperator(this.#context);
     await this.#inner.open();
   }

@@ -15,11 +15,13 @@ import type { ExecutionContext } from './execution-context.ts';
 import { tryEvaluate } from './prediction.ts';
 
 /** Runs one of a reader's DAGs with the parameters of one execution. */
-export type OpenDag = (dag: DagRequest, ranges: readonly KeyRange[]) => DagStream;
+export type PushdownStreamOpener = (dag: DagRequest, ranges: readonly KeyRange[]) => DagStream;
 
 const NO_ROW: readonly Datum[] = [];
 
-export function compileDagParameters(computed: PhysicalReader['computed']): (context: ExecutionContext) => OpenDag {
+export function compileDagParameters(
+  computed: PhysicalReader['computed'],
+): (context: ExecutionContext) => PushdownStreamOpener {
   const compiled = computed.map(({ slot, expression }) => ({
     slot,
     evaluateRow: compileExpression(expression).evaluateRow,

@@ -26,16 +26,16 @@ export function openDagRows(
   ranges: readonly KeyRange[],
   parameters: readonly Datum[],
 ): DagStream {
-  const request = requestOf(context, dag, ranges, parameters);
+  const request = buildDagRequest(context, dag, ranges, parameters);
   return context.reader.select?.(request) ?? new LocalDagStream(context.reader, request);
 }
 
 /** Runs a DAG here, over the statement's own parameters. It may have expressions that no store could evaluate. */
 export function openLocalDagRows(context: DagContext, dag: DagRequest, ranges: readonly KeyRange[]): DagStream {
-  return new LocalDagStream(context.reader, requestOf(context, dag, ranges, context.evaluation.parameters));
+  return new LocalDagStream(context.reader, buildDagRequest(context, dag, ranges, context.evaluation.parameters));
 }
 
-function requestOf(
+function buildDagRequest(
   { evaluation, statement }: DagContext,
   dag: DagRequest,
   ranges: readonly KeyRange[],

@@ -6,12 +6,12 @@ import type { StatementContext } from '../../statement/statement-context.ts';
 
 type ExaminedCounters = Pick<StatementContext, 'rowsExamined' | 'bytesExamined'>;
 
-export function countPairs(statement: ExaminedCounters, pairs: readonly KvPair[]): void {
+export function countExaminedPairs(statement: ExaminedCounters, pairs: readonly KvPair[]): void {
   statement.rowsExamined += pairs.length;
   statement.bytesExamined += bytesOfPairs(pairs);
 }
 
-export function countPacked(statement: ExaminedCounters, rows: Pick<PackedRows, 'count' | 'places'>): void {
+export function countExaminedPackedRows(statement: ExaminedCounters, rows: Pick<PackedRows, 'count' | 'places'>): void {
   statement.rowsExamined += rows.count;
   statement.bytesExamined += bytesOfPacked(rows);
 }

@@ -51,13 +51,13 @@ export function locksOf(context: ExecutionContext): StatementLocks {
 }
 
 /** Returns an evaluation context whose parameter array has `slotCount` entries. */
-function withSlots(evaluation: EvaluationContext, slotCount: number): EvaluationContext {
+function withParameterSlots(evaluation: EvaluationContext, slotCount: number): EvaluationContext {
   const parameters = evaluation.parameters.slice();
   while (parameters.length < slotCount) parameters.push(null);
   return deriveEvaluation(evaluation, { parameters, parameterErrors: new Map() });
 }
 
-const READING_STEPS: ReadonlySet<PhysicalPlan['kind']> = new Set([
+const TABLE_READING_PLAN_KINDS: ReadonlySet<PhysicalPlan['kind']> = new Set([
   'point-get',
   'scan',
   'reader',
@@ -84,7 +84,7 @@ class Execution implements ExecutionContext {
   readonly #parent: ExecutionContext | undefined;
   #spools: Map<CteDefinition, Spool> | undefined;
   #cteWorkingTables: Map<CteDefinition, () => Operator> | undefined;
-  #givenRanges: Map<number, readonly KeyRange[]> | undefined;
+  #runtimeScanRanges: Map<number, readonly KeyRange[]> | undefined;
   #joinFilters: Map<object, readonly JoinFilter[]> | undefined;
 
   constructor(
@@ -108,8 +108,8 @@ class Execution implements ExecutionContext {
   }
 
   get givenRanges(): Map<number, readonly KeyRange[]> {
-    this.#givenRanges ??= this.#parent?.givenRanges ?? new Map();
-    return this.#givenRanges;
+    this.#runtimeScanRanges ??= this.#parent?.givenRanges ?? new Map();
+    return this.#runtimeScanRanges;
   }
 
   get joinFilters(): Map<object, readonly JoinFilter[]> {
@@ -143,7 +143,7 @@ export type RowAccess = 'read' | 'share' | 'write' | 'write-one';
 
 /**
  * Opens the reader that the statement needs: a snapshot reader, or a current reader that can lock. For `tableReads`,
- * see `countReads`. With `readsByKeyLocks`, the statement reads only the values that its key locks return. Those are the
+ * see `countTableReads`. With `readsByKeyLocks`, the statement reads only the values that its key locks return. Those are the
  * newest whatever the timestamp, so it need not fetch one.
  */
 export function openExecution(
@@ -155,7 +155,7 @@ export function openExecution(
 ): ValueOrPromise<ExecutionContext> {
   const evaluation =
     slotCount > statement.evaluation.parameters.length
-      ? withSlots(statement.evaluation, slotCount)
+      ? withParameterSlots(statement.evaluation, slotCount)
       : statement.evaluation;
   if (tableReads === 0 && access === 'read') return new Execution(statement, evaluation, noReader, undefined);
   const { transaction: control } = statement;
@@ -191,13 +191,13 @@ export function locksOneRow({ plan, initial }: Pick<PreparedPlan, 'plan' | 'init
   if (initial.length > 0) return false;
   if (plan.kind === 'point-get') return plan.lock?.kind === 'update' && plan.lock.wait !== 'skip-locked';
   const [child, other] = physicalChildren(plan);
-  if (child === undefined || other !== undefined || READING_STEPS.has(plan.kind)) return false;
+  if (child === undefined || other !== undefined || TABLE_READING_PLAN_KINDS.has(plan.kind)) return false;
   return locksOneRow({ plan: child, initial });
 }
 
 /** Counts the steps of a statement that read tables, calls of stored functions included. */
-export function countReads({ plan, initial }: Pick<PreparedPlan, 'plan' | 'initial'>): number {
+export function countTableReads({ plan, initial }: Pick<PreparedPlan, 'plan' | 'initial'>): number {
   const count = (step: PhysicalPlan): number =>
-    physicalChildren(step).reduce((sum, child) => sum + count(child), READING_STEPS.has(step.kind) ? 1 : 0);
+    physicalChildren(step).reduce((sum, child) => sum + count(child), TABLE_READING_PLAN_KINDS.has(step.kind) ? 1 : 0);
   return initial.reduce((sum, subquery) => sum + count(subquery.plan), count(plan));
 }

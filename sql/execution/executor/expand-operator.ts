@@ -20,13 +20,13 @@ export interface GroupingSets {
   readonly sets: readonly (readonly number[])[];
 }
 
-export class Expand implements Operator {
+export class GroupingSetsExpand implements Operator {
   readonly output: readonly FieldType[];
   readonly #input: Operator;
   readonly #grouping: GroupingSets;
   readonly #context: EvaluationContext;
   /** The remaining copies of the current batch. */
-  #pending: Iterator<Batch, undefined> | undefined;
+  #pendingBatches: Iterator<Batch, undefined> | undefined;
 
   constructor(input: Operator, grouping: GroupingSets, output: readonly FieldType[], context: EvaluationContext) {
     this.output = output;
@@ -36,21 +36,21 @@ export class Expand implements Operator {
   }
 
   open(): ValueOrPromise<void> {
-    this.#pending = undefined;
+    this.#pendingBatches = undefined;
     return this.#input.open();
   }
 
   next(): ValueOrPromise<Batch | null> {
-    const ready = this.#pending?.next().value;
+    const ready = this.#pendingBatches?.next().value;
     if (ready !== undefined) return ready;
     return chain(this.#input.next(), (batch) => {
       if (batch === null) return null;
-      this.#pending = this.#copies(batch);
-      return this.#pending.next().value ?? null;
+      this.#pendingBatches = this.#batchPerGroupingSet(batch);
+      return this.#pendingBatches.next().value ?? null;
     });
   }
 
-  *#copies(batch: Batch): Generator<Batch, undefined> {
+  *#batchPerGroupingSet(batch: Batch): Generator<Batch, undefined> {
     const { length } = batch;
     const keys = this.#grouping.groups.map((group) => group.evaluate(batch, this.#context).values.slice());
     for (const [level, set] of this.#grouping.sets.entries()) {
@@ -64,7 +64,7 @@ export class Expand implements Operator {
   }
 
   close(): ValueOrPromise<void> {
-    this.#pending = undefined;
+    this.#pendingBatches = undefined;
     return this.#input.close();
   }
 }

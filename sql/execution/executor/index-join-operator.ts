@@ -24,7 +24,7 @@ import type { ExecutionContext, OperatorFactory } from './execution-context.ts';
 import { hasExpensiveCall } from './expensive-calls.ts';
 import { compileJoinOptions } from './join-options.ts';
 import { endsLater, unionOfRanges } from './key-limits.ts';
-import { compileRanges, type RangeFunction } from './key-ranges.ts';
+import { compileRanges, type KeyRangeBuilder } from './key-ranges.ts';
 import { OneBatch } from './one-batch.ts';
 import { rowLocks } from './scan-locker.ts';
 import type { RowGoal } from './scan-operator.ts';
@@ -38,7 +38,7 @@ interface CompiledIndexJoin {
   readonly options: JoinOptions;
   readonly left: OperatorFactory;
   readonly right: OperatorFactory;
-  readonly ranges: RangeFunction;
+  readonly ranges: KeyRangeBuilder;
   /** The maximum number of left rows to combine into one batch. */
   readonly maxTogether: number;
   /** The types of the output columns. */
@@ -51,7 +51,7 @@ export function compileIndexJoin(
   right: OperatorFactory,
   goal: RowGoal | undefined,
 ): OperatorFactory {
-  const scan = scanOf(plan.right, plan.number) as PhysicalScan;
+  const scan = findInnerScan(plan.right, plan.number) as PhysicalScan;
   const output = plan.columns.map((column) => column.type);
   const options = compileJoinOptions(plan);
   // Reading ahead under a LIMIT would lock rows that the statement does not return.
@@ -61,11 +61,11 @@ export function compileIndexJoin(
   return (context) => new IndexJoin(compiled, context);
 }
 
-function scanOf(plan: PhysicalPlan, number: number): PhysicalScan | undefined {
+function findInnerScan(plan: PhysicalPlan, number: number): PhysicalScan | undefined {
   const scan = plan.kind === 'reader' ? plan.scan : plan;
   if (scan.kind === 'scan') return scan.givenBy === number ? scan : undefined;
   return physicalChildren(plan)
-    .map((child) => scanOf(child, number))
+    .map((child) => findInnerScan(child, number))
     .find((found) => found !== undefined);
 }
 
@@ -75,9 +75,9 @@ class IndexJoin implements Operator {
   readonly #context: ExecutionContext;
   readonly #left: Operator;
   /** The hash join for the current batch of left rows. */
-  #current: HashJoin | undefined;
+  #currentHashJoin: HashJoin | undefined;
   /** The left rows that must be joined again in smaller batches. The last one comes first. */
-  readonly #repeated: Batch[] = [];
+  readonly #outerBatchesToRetry: Batch[] = [];
   #isAtEnd = false;
   /** The target batch size. It starts small, in case the consumer needs only a few rows. */
   #outerBatchRows = 1;
@@ -95,38 +95,38 @@ class IndexJoin implements Operator {
 
   async next(): Promise<Batch | null> {
     for (;;) {
-      const answer = (await this.#current?.next()) ?? null;
+      const answer = (await this.#currentHashJoin?.next()) ?? null;
       if (answer !== null) return answer;
       await this.#endBatch();
-      const batch = this.#repeated.pop() ?? (await this.#nextLeft());
+      const batch = this.#outerBatchesToRetry.pop() ?? (await this.#nextOuterBatch());
       if (batch === null) return null;
       this.#context.evaluation.checkInterrupted();
       await this.#context.evaluation.yieldIfDue?.();
       const { right, options, plan } = this.#join;
       this.#context.givenRanges.set(plan.number, this.#rangesFor(batch));
-      this.#current = new HashJoin(
+      this.#currentHashJoin = new HashJoin(
         new OneBatch(this.#left.output, batch),
         right(this.#context),
         options,
         this.#context.evaluation,
       );
-      await this.#current.open();
-      const first = await this.#current.next();
-      if (plan.keepsOrder === true && this.#current.hasSpilled && batch.length > 1) {
+      await this.#currentHashJoin.open();
+      const first = await this.#currentHashJoin.next();
+      if (plan.keepsOrder === true && this.#currentHashJoin.hasSpilled && batch.length > 1) {
         const middle = batch.length >> 1;
-        this.#repeated.push(sliceBatch(batch, middle, batch.length), sliceBatch(batch, 0, middle));
+        this.#outerBatchesToRetry.push(sliceBatch(batch, middle, batch.length), sliceBatch(batch, 0, middle));
       } else if (first !== null) return first;
       await this.#endBatch();
     }
   }
 
   async #endBatch(): Promise<void> {
-    await this.#current?.close();
-    this.#current = undefined;
+    await this.#currentHashJoin?.close();
+    this.#currentHashJoin = undefined;
   }
 
   /** Returns the next left batch. Small batches, such as those after a selective filter, are combined. */
-  async #nextLeft(): Promise<Batch | null> {
+  async #nextOuterBatch(): Promise<Batch | null> {
     const first = this.#isAtEnd ? null : await this.#left.next();
     if (first === null) return null;
     const wanted = this.#outerBatchRows;
@@ -158,7 +158,7 @@ class IndexJoin implements Operator {
   }
 
   async close(): Promise<void> {
-    await this.#current?.close();
+    await this.#currentHashJoin?.close();
     await this.#left.close();
   }
 }

@@ -20,16 +20,16 @@ import {
   type IndexInfo,
   type Json,
   type Operator,
-  SpatialWindow,
+  SpatialQueryWindow,
   SqlError,
-  spatialGroupOf,
+  sizeClassKeyRange,
 } from '../../../engine/index.ts';
-import type { ArraySearch, KeyAccess, PhysicalScan, WindowSearch } from '../../planning/plan/physical-plan.ts';
+import type { ArraySearch, KeyAccess, PhysicalScan, SpatialWindowSearch } from '../../planning/plan/physical-plan.ts';
 import { firstPair } from '../../schema/catalog/range-scans.ts';
 import { elementsOf } from '../../schema/table/array-index.ts';
 import { SpatialIndexCodec } from '../../schema/table/spatial-index.ts';
 import { tableCodec } from '../../schema/table/table-codec.ts';
-import { countPairs } from './examined-rows.ts';
+import { countExaminedPairs } from './examined-rows.ts';
 import type { ExecutionContext, OperatorFactory } from './execution-context.ts';
 import { ForwardingOperator } from './forwarding-operator.ts';
 import { unionOfRanges } from './key-limits.ts';
@@ -40,7 +40,7 @@ import { ScanLocker } from './scan-locker.ts';
  * A number for `givenRanges` that no join or text search uses. It can be shared, because the ranges are consumed as
  * soon as they are set.
  */
-export const MERGE_RANGES_SLOT = -1;
+export const MERGED_RANGES_SCAN_ID = -1;
 /** If the indexes yield more records than this, the whole table is scanned. */
 const MAX_MATCHED_ROWS = 50_000;
 const PAGE_ENTRIES = 128;
@@ -54,7 +54,7 @@ interface IndexRanges {
 }
 
 /** Returns undefined if no index can narrow down the records. */
-type Seeker = (context: ExecutionContext) => ValueOrPromise<readonly IndexRanges[] | undefined>;
+type IndexRangeFinder = (context: ExecutionContext) => ValueOrPromise<readonly IndexRanges[] | undefined>;
 
 export function compileIndexMerge(
   plan: PhysicalScan,
@@ -69,25 +69,25 @@ export function compileIndexMerge(
     merged: undefined,
     ranges: everything,
   };
-  const scan = compile({ ...records, givenBy: MERGE_RANGES_SLOT });
+  const scan = compile({ ...records, givenBy: MERGED_RANGES_SCAN_ID });
   const allRecords = compileRanges(records);
-  const seek = plan.merged === undefined ? seekerOf(plan) : mergeSeeker(plan, plan.merged);
+  const seek = plan.merged === undefined ? rangeFinderOf(plan) : mergeRangeFinder(plan, plan.merged);
   return (context) =>
     new IndexMergeOperator(scan(context), context, async () => {
       const sought = await seek(context);
-      return (sought && (await recordsOf(plan, sought, context))) ?? allRecords(context.evaluation);
+      return (sought && (await matchingRecordRanges(plan, sought, context))) ?? allRecords(context.evaluation);
     });
 }
 
-function seekerOf(plan: PhysicalScan): Seeker {
-  if (plan.array !== undefined) return arraySeeker(plan, plan.array);
-  if (plan.window !== undefined) return spatialSeeker(plan, plan.window);
+function rangeFinderOf(plan: PhysicalScan): IndexRangeFinder {
+  if (plan.array !== undefined) return multiValuedRangeFinder(plan, plan.array);
+  if (plan.window !== undefined) return spatialRangeFinder(plan, plan.window);
   const rangesOf = compileRanges(plan);
   return ({ evaluation }) => [{ index: plan.index, ranges: rangesOf(evaluation) }];
 }
 
-function mergeSeeker(plan: PhysicalScan, merged: readonly KeyAccess[]): Seeker {
-  const seekers = merged.map((side) => seekerOf({ ...plan, ...side }));
+function mergeRangeFinder(plan: PhysicalScan, merged: readonly KeyAccess[]): IndexRangeFinder {
+  const seekers = merged.map((side) => rangeFinderOf({ ...plan, ...side }));
   return async (context) => {
     const all: IndexRanges[] = [];
     for (const seek of seekers) {
@@ -100,7 +100,7 @@ function mergeSeeker(plan: PhysicalScan, merged: readonly KeyAccess[]): Seeker {
 }
 
 /** Skips from one group of the index to the next, and returns the ranges of all groups that the window meets. */
-function spatialSeeker(plan: PhysicalScan, { geometry, readsAllIf }: WindowSearch): Seeker {
+function spatialRangeFinder(plan: PhysicalScan, { geometry, readsAllIf }: SpatialWindowSearch): IndexRangeFinder {
   const codec = tableCodec(plan.table).indexCodec(defined(plan.index, 'a spatial search has an index'));
   assert(codec instanceof SpatialIndexCodec, 'a spatial index that is read has entries');
   const { evaluateRow } = compileExpression(geometry);
@@ -120,7 +120,7 @@ function spatialSeeker(plan: PhysicalScan, { geometry, readsAllIf }: WindowSearc
       throw error;
     }
     if (wanted === null) return [];
-    const window = SpatialWindow.of(wanted);
+    const window = SpatialQueryWindow.of(wanted);
     if (window === undefined) return undefined;
     const reader = ScanLocker.of(skipping, context, 1, false) ?? context.reader;
     const keyIn = ({ key, value }: KvPair): Buffer => codec.spatialKeyIn(key, value, timeZone);
@@ -129,18 +129,18 @@ function spatialSeeker(plan: PhysicalScan, { geometry, readsAllIf }: WindowSearc
     for (let start: Key | undefined = codec.prefix; start !== undefined; ) {
       const first = await firstPair(reader, { start, end });
       if (first === undefined) break;
-      countPairs(context.statement, [first]);
+      countExaminedPairs(context.statement, [first]);
       const inGroup = window.rangesIn(keyIn(first));
       if (inGroup === undefined) return undefined;
       ranges.push(...inGroup);
-      start = codec.entriesIn(spatialGroupOf(keyIn(first)), timeZone).end;
+      start = codec.entriesIn(sizeClassKeyRange(keyIn(first)), timeZone).end;
     }
     const entries = unionOfRanges(ranges).map((range) => codec.entriesIn(range, timeZone));
     return [{ index: codec.index, ranges: entries, keeps: (entry) => window.meets(keyIn(entry)) }];
   };
 }
 
-function arraySeeker(plan: PhysicalScan, { wanted, needsAll }: ArraySearch): Seeker {
+function multiValuedRangeFinder(plan: PhysicalScan, { wanted, needsAll }: ArraySearch): IndexRangeFinder {
   const array = defined(
     tableCodec(plan.table).arrays.find(({ index }) => index.id === plan.index?.id),
     'a multi-valued index has a codec',
@@ -161,7 +161,7 @@ function arraySeeker(plan: PhysicalScan, { wanted, needsAll }: ArraySearch): See
 }
 
 /** Returns the records as disjoint ranges in key order, or undefined if there are too many. */
-async function recordsOf(
+async function matchingRecordRanges(
   plan: PhysicalScan,
   sought: readonly IndexRanges[],
   context: ExecutionContext,
@@ -177,7 +177,7 @@ async function recordsOf(
       const scanner = reader.scan(range, { limit: PAGE_ENTRIES });
       try {
         for (let page = await scanner.next(PAGE_ENTRIES); page.length > 0; page = await scanner.next(PAGE_ENTRIES)) {
-          countPairs(statement, page);
+          countExaminedPairs(statement, page);
           for (const { key, value } of keeps === undefined ? page : page.filter(keeps))
             keys.push(codec.recordKey(entries.decodeHandle(key, value)));
           if (keys.length > MAX_MATCHED_ROWS) return undefined;
@@ -195,17 +195,17 @@ async function recordsOf(
 
 class IndexMergeOperator extends ForwardingOperator {
   readonly #context: ExecutionContext;
-  readonly #find: () => Promise<readonly KeyRange[]>;
+  readonly #findRecordRanges: () => Promise<readonly KeyRange[]>;
 
   constructor(records: Operator, context: ExecutionContext, find: () => Promise<readonly KeyRange[]>) {
     super(records);
     this.#context = context;
-    this.#find = find;
+    this.#findRecordRanges = find;
   }
 
   override async open(): Promise<void> {
-    const ranges = await this.#find();
-    this.#context.givenRanges.set(MERGE_RANGES_SLOT, ranges);
+    const ranges = await this.#findRecordRanges();
+    this.#context.givenRanges.set(MERGED_RANGES_SCAN_ID, ranges);
     await this.input.open();
   }
 }

@@ -19,7 +19,7 @@ export function compileInitial(subqueries: readonly PhysicalInitialSubquery[]): 
 }
 
 /** Skips the subqueries that run for each row; see `row-subqueries.ts`. */
-export async function evaluateInitial(
+export async function evaluateInitialSubqueries(
   subqueries: readonly CompiledInitialSubquery[],
   context: ExecutionContext,
 ): Promise<void> {
@@ -46,7 +46,7 @@ function isCausedByData(error: unknown): error is SqlError {
   return DATA_ERROR_CLASSES.has(error.sqlState.slice(0, 2)) || CONVERSION_ERRORS.has(error.errno);
 }
 
-export type WriteOpener = (statement: StatementContext) => ValueOrPromise<ExecutionContext>;
+export type WriteContextFactory = (statement: StatementContext) => ValueOrPromise<ExecutionContext>;
 
 /**
  * Returns a function that opens the execution of a write statement and evaluates its initial subqueries. `source` is
@@ -58,11 +58,11 @@ export function writeOpener(
   tableReads: number,
   source?: PhysicalPlan,
   readsByKeyLocks = false,
-): WriteOpener {
+): WriteContextFactory {
   const access = source?.kind === 'point-get' && subqueries.length === 0 ? 'write-one' : 'write';
   return (statement) =>
     chain(openExecution(statement, slotCount, access, tableReads, readsByKeyLocks), (context) =>
-      subqueries.length === 0 ? context : evaluateInitial(subqueries, context).then(() => context),
+      subqueries.length === 0 ? context : evaluateInitialSubqueries(subqueries, context).then(() => context),
     );
 }
 

@@ -74,16 +74,18 @@ class InstrumentedOperator extends ForwardingOperator {
     this.#statistics.loops++;
     this.#spentMs = 0;
     this.#hasRows = false;
-    return this.#timed(this.input.open());
+    return this.#measureElapsed(this.input.open());
   }
 
   override next(): ValueOrPromise<Batch | null> {
     const startMs = this.#clock();
     const batch = this.input.next();
-    return isPromise(batch) ? batch.then((late) => this.#count(late, startMs)) : this.#count(batch, startMs);
+    return isPromise(batch)
+      ? batch.then((late) => this.#recordBatch(late, startMs))
+      : this.#recordBatch(batch, startMs);
   }
 
-  #count(batch: Batch | null, startMs: number): Batch | null {
+  #recordBatch(batch: Batch | null, startMs: number): Batch | null {
     this.#addElapsed(startMs);
     if (!this.#hasRows) {
       this.#hasRows = true;
@@ -93,7 +95,7 @@ class InstrumentedOperator extends ForwardingOperator {
     return batch;
   }
 
-  #timed(done: ValueOrPromise<void>): ValueOrPromise<void> {
+  #measureElapsed(done: ValueOrPromise<void>): ValueOrPromise<void> {
     const startMs = this.#clock();
     return isPromise(done) ? done.then(() => this.#addElapsed(startMs)) : this.#addElapsed(startMs);
   }

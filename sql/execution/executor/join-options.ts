@@ -26,7 +26,7 @@ export function compileJoinOptions(plan: PhysicalHashJoin | PhysicalLoopJoin | P
   };
 }
 
-export function compileMarkOptions({ left, right }: NonNullable<PhysicalApply['keys']>): JoinOptions {
+export function compileMarkJoinOptions({ left, right }: NonNullable<PhysicalApply['keys']>): JoinOptions {
   return {
     kind: 'mark',
     leftKeys: left.map(compileExpression),

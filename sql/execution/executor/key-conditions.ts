@@ -6,32 +6,32 @@ import {
   type Datum,
   type EvaluationContext,
   type FieldType,
-  isSkipped,
+  isInDstGap,
   type TimeZone,
 } from '../../../engine/index.ts';
 import type { KeyCondition, KeyPartCondition } from '../../planning/plan/physical-plan.ts';
 import { keyBound } from '../../schema/table/key-bounds.ts';
-import { END, type Interval, intersectAll, type KeyTree, unite } from './key-intervals.ts';
+import { type Interval, intersectAll, type KeyTree, MAX_KEY_SENTINEL, unionTrees } from './key-intervals.ts';
 import {
   after,
-  ascending,
-  boundLimits,
   type CompiledValue,
   compileBound,
   compileValue,
-  type LimitedPart,
+  encodeKeyBounds,
+  type KeyPartSpec,
   NO_ROW,
+  sortKeysAscending,
 } from './key-limits.ts';
 
-export interface KeySpace {
-  readonly parts: readonly LimitedPart[];
+export interface KeyPartLayout {
+  readonly parts: readonly KeyPartSpec[];
   encode(part: number, value: Datum, zone: TimeZone): string;
 }
 
 /** Undefined stands for all keys. */
-export type TreeFunction = (context: EvaluationContext) => KeyTree | undefined;
+export type KeyTreeBuilder = (context: EvaluationContext) => KeyTree | undefined;
 
-export function compileKeyCondition(condition: KeyCondition, space: KeySpace): TreeFunction {
+export function compileKeyCondition(condition: KeyCondition, space: KeyPartLayout): KeyTreeBuilder {
   if (condition.kind === 'switch') {
     const none: KeyTree = { part: condition.part, intervals: [] };
     const values = condition.values.map(compileValue);
@@ -43,15 +43,15 @@ export function compileKeyCondition(condition: KeyCondition, space: KeySpace): T
     return (context) => ({ part, intervals: intervals(context) });
   }
   const children = condition.conditions.map((child) => compileKeyCondition(child, space));
-  if (condition.kind === 'or') return (context) => unite(children.map((child) => child(context)));
+  if (condition.kind === 'or') return (context) => unionTrees(children.map((child) => child(context)));
   return (context) => intersectAll(children.map((child) => child(context)));
 }
 
-type IntervalFunction = (context: EvaluationContext) => readonly Interval[];
+type IntervalBuilder = (context: EvaluationContext) => readonly Interval[];
 
-function compilePart(condition: Exclude<KeyPartCondition, { kind: 'switch' }>, space: KeySpace): IntervalFunction {
+function compilePart(condition: Exclude<KeyPartCondition, { kind: 'switch' }>, space: KeyPartLayout): IntervalBuilder {
   const { part } = condition;
-  const limited = space.parts[part] as LimitedPart;
+  const limited = space.parts[part] as KeyPartSpec;
   const encodeIn =
     (zone: TimeZone) =>
     (value: Datum): string =>
@@ -63,15 +63,15 @@ function compilePart(condition: Exclude<KeyPartCondition, { kind: 'switch' }>, s
         const encode = encodeIn(context.timeZone);
         const { found, hasNull } = keys(context, encode);
         if (hasNull && condition.nullSafe && limited.minimum !== '') found.push(encode(null));
-        return ascending(found).map(pointAt);
+        return sortKeysAscending(found).map(pointInterval);
       };
     }
     case 'bounds': {
       const low = compileBound(condition.low);
       const high = compileBound(condition.high);
       return (context) => {
-        const limits = boundLimits(low, high, limited, context, encodeIn(context.timeZone));
-        return limits === undefined ? [] : range(limits.start, limits.end ?? END);
+        const limits = encodeKeyBounds(low, high, limited, context, encodeIn(context.timeZone));
+        return limits === undefined ? [] : range(limits.start, limits.end ?? MAX_KEY_SENTINEL);
       };
     }
     case 'others': {
@@ -79,9 +79,13 @@ function compilePart(condition: Exclude<KeyPartCondition, { kind: 'switch' }>, s
       return (context) => {
         const { found, hasNull } = keys(context, encodeIn(context.timeZone));
         if (hasNull) return [];
-        const all = boundLimits(undefined, undefined, limited, context, encodeIn(context.timeZone));
+        const all = encodeKeyBounds(undefined, undefined, limited, context, encodeIn(context.timeZone));
         // A prefix index stores only the start of a value, which other values may share, so no point can be excluded.
-        return between(all?.start ?? '', all?.end ?? END, limited.prefix ? [] : ascending(found));
+        return intervalsExcludingPoints(
+          all?.start ?? '',
+          all?.end ?? MAX_KEY_SENTINEL,
+          limited.prefix ? [] : sortKeysAscending(found),
+        );
       };
     }
     case 'like':
@@ -105,7 +109,7 @@ function compileKeys(
         continue;
       }
       // A skipped local time equals no row, although it has the key of the instant at which the clocks changed.
-      if (type.name === 'timestamp' && isSkipped(datum as DateTime, context.timeZone)) continue;
+      if (type.name === 'timestamp' && isInDstGap(datum as DateTime, context.timeZone)) continue;
       const bound = keyBound(datum, from, type);
       if (bound.kind === 'value' && bound.exact) found.push(encode(bound.floor));
     }
@@ -113,13 +117,13 @@ function compileKeys(
   };
 }
 
-function pointAt(key: string): Interval {
-  return { start: key, end: endOf(key), isPoint: true, next: undefined };
+function pointInterval(key: string): Interval {
+  return { start: key, end: endOfKeyPrefix(key), isPoint: true, next: undefined };
 }
 
 /** In a descending key, NULL has the largest encoding. */
-function endOf(key: string): string {
-  return key === '\xff' ? END : after(key);
+function endOfKeyPrefix(key: string): string {
+  return key === '\xff' ? MAX_KEY_SENTINEL : after(key);
 }
 
 function range(start: string, end: string): readonly Interval[] {
@@ -127,12 +131,12 @@ function range(start: string, end: string): readonly Interval[] {
 }
 
 /** Returns the intervals around the given points, excluding the points themselves. */
-function between(start: string, end: string, points: readonly string[]): readonly Interval[] {
+function intervalsExcludingPoints(start: string, end: string, points: readonly string[]): readonly Interval[] {
   const intervals: Interval[] = [];
   let from = start;
   for (const point of points) {
     intervals.push(...range(from, point));
-    from = endOf(point);
+    from = endOfKeyPrefix(point);
   }
   return [...intervals, ...range(from, end)];
 }
@@ -143,9 +147,9 @@ function between(start: string, end: string, points: readonly string[]): readonl
 function compileLike(
   pattern: CompiledValue,
   mark: string,
-  part: LimitedPart,
+  part: KeyPartSpec,
   encodeIn: (zone: TimeZone) => (value: Datum) => string,
-): IntervalFunction {
+): IntervalBuilder {
   const { descending, type } = part;
   const hasLevels = type.class === 'string' && MULTI_LEVEL_COLLATION.test(type.collation.name);
   return (context) => {
@@ -158,7 +162,7 @@ function compileLike(
     const key = decodeBytes(descending ? invertBytes(encoded) : encoded, 1).value;
     const start = hasLevels ? primaryWeights(key) : key;
     const next = prefixNextKey(start as Key);
-    if (next === undefined) return range(descending ? '' : part.minimum, END);
+    if (next === undefined) return range(descending ? '' : part.minimum, MAX_KEY_SENTINEL);
     const from = flag + encodeBytes(start);
     const to = flag + encodeBytes(next);
     return descending ? range(after(invertBytes(to)), after(invertBytes(from))) : range(from, to);

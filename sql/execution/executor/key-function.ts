@@ -24,11 +24,11 @@ import { keyBound } from '../../schema/table/key-bounds.ts';
 import { tableCodec } from '../../schema/table/table-codec.ts';
 
 /** Undefined when no row can have the key (NULL, or a value that the column cannot hold). */
-export type KeyFunction = (context: EvaluationContext) => Key | undefined;
+export type PointKeyBuilder = (context: EvaluationContext) => Key | undefined;
 
 const NO_ROW: readonly Datum[] = [];
 
-export function compileKey({ table, index, key, partitions }: PhysicalPointGet): KeyFunction {
+export function compileKey({ table, index, key, partitions }: PhysicalPointGet): PointKeyBuilder {
   if (partitions === undefined || isGlobalIndex(index)) return compileTableKey(table, index, key, () => undefined);
   // A local unique key contains all partitioning columns.
   const place = partitionFunction(table);
@@ -56,7 +56,7 @@ function compileTableKey(
   index: IndexInfo | undefined,
   expressions: readonly Expression[],
   tell: (position: number, value: Datum) => void,
-): KeyFunction {
+): PointKeyBuilder {
   const codec = tableCodec(table);
   const parts = keyParts(table, index);
   const values = expressions.map((expression, i) => ({

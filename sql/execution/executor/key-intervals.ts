@@ -21,13 +21,13 @@ export interface KeyTree {
 }
 
 /** Sorts after every encoding, because its only character is larger than any byte. */
-export const END = '\uffff';
+export const MAX_KEY_SENTINEL = '\uffff';
 
 export function isEmpty(tree: KeyTree): boolean {
   return tree.intervals.length === 0;
 }
 
-function smaller(left: string, right: string): string {
+function minKey(left: string, right: string): string {
   return left < right ? left : right;
 }
 
@@ -49,7 +49,7 @@ function intersect(left: KeyTree | undefined, right: KeyTree | undefined): KeyTr
   if (isEmpty(right)) return right;
   if (left.part !== right.part) {
     const [first, second] = left.part < right.part ? [left, right] : [right, left];
-    return { part: first.part, intervals: withNext(first.intervals, second) };
+    return { part: first.part, intervals: intersectNextKeyPart(first.intervals, second) };
   }
   const intervals: Interval[] = [];
   let i = 0;
@@ -58,7 +58,7 @@ function intersect(left: KeyTree | undefined, right: KeyTree | undefined): KeyTr
     const a = left.intervals[i] as Interval;
     const b = right.intervals[j] as Interval;
     const start = a.start > b.start ? a.start : b.start;
-    const end = smaller(a.end, b.end);
+    const end = minKey(a.end, b.end);
     if (start < end) {
       const next = intersect(a.next, b.next);
       if (next === undefined || !isEmpty(next)) {
@@ -71,20 +71,20 @@ function intersect(left: KeyTree | undefined, right: KeyTree | undefined): KeyTr
   return { part: left.part, intervals };
 }
 
-function withNext(intervals: readonly Interval[], tree: KeyTree): readonly Interval[] {
+function intersectNextKeyPart(intervals: readonly Interval[], tree: KeyTree): readonly Interval[] {
   return intervals.flatMap((interval) => {
     const next = intersect(interval.next, tree);
     return next !== undefined && isEmpty(next) ? [] : [{ ...interval, next }];
   });
 }
 
-export function unite(trees: readonly (KeyTree | undefined)[], from = 0, to = trees.length): KeyTree | undefined {
+export function unionTrees(trees: readonly (KeyTree | undefined)[], from = 0, to = trees.length): KeyTree | undefined {
   if (to - from <= 1) return trees[from];
   const middle = (from + to) >> 1;
-  return uniteTwo(unite(trees, from, middle), unite(trees, middle, to));
+  return unionTwoTrees(unionTrees(trees, from, middle), unionTrees(trees, middle, to));
 }
 
-function uniteTwo(left: KeyTree | undefined, right: KeyTree | undefined): KeyTree | undefined {
+function unionTwoTrees(left: KeyTree | undefined, right: KeyTree | undefined): KeyTree | undefined {
   if (left === undefined || right === undefined) return undefined;
   if (left === right || isEmpty(right)) return left;
   if (isEmpty(left)) return right;
@@ -106,16 +106,16 @@ function merge(left: readonly Interval[], right: readonly Interval[]): readonly 
       append(merged, b);
       b = right[++j];
     } else if (a.start < b.start) {
-      append(merged, within(a, a.start, b.start));
-      a = within(a, b.start, a.end);
+      append(merged, withBounds(a, a.start, b.start));
+      a = withBounds(a, b.start, a.end);
     } else if (b.start < a.start) {
-      append(merged, within(b, b.start, a.start));
-      b = within(b, a.start, b.end);
+      append(merged, withBounds(b, b.start, a.start));
+      b = withBounds(b, a.start, b.end);
     } else {
-      const end = smaller(a.end, b.end);
-      append(merged, { start: a.start, end, isPoint: a.isPoint || b.isPoint, next: uniteTwo(a.next, b.next) });
-      a = a.end === end ? left[++i] : within(a, end, a.end);
-      b = b.end === end ? right[++j] : within(b, end, b.end);
+      const end = minKey(a.end, b.end);
+      append(merged, { start: a.start, end, isPoint: a.isPoint || b.isPoint, next: unionTwoTrees(a.next, b.next) });
+      a = a.end === end ? left[++i] : withBounds(a, end, a.end);
+      b = b.end === end ? right[++j] : withBounds(b, end, b.end);
     }
   }
   for (; a !== undefined; a = left[++i]) append(merged, a);
@@ -123,20 +123,20 @@ function merge(left: readonly Interval[], right: readonly Interval[]): readonly 
   return merged;
 }
 
-function within({ isPoint, next }: Interval, start: string, end: string): Interval {
+function withBounds({ isPoint, next }: Interval, start: string, end: string): Interval {
   return { start, end, isPoint, next };
 }
 
 /** Coalesces adjacent intervals, except for points, which may still get a condition on the next part. */
 function append(intervals: Interval[], next: Interval): void {
   const last = intervals.at(-1);
-  if (last?.end === next.start && isPlain(last) && isPlain(next)) {
-    intervals[intervals.length - 1] = within(last, last.start, next.end);
+  if (last?.end === next.start && isLeafRange(last) && isLeafRange(next)) {
+    intervals[intervals.length - 1] = withBounds(last, last.start, next.end);
   } else {
     intervals.push(next);
   }
 }
 
-function isPlain({ isPoint, next }: Interval): boolean {
+function isLeafRange({ isPoint, next }: Interval): boolean {
   return !isPoint && next === undefined;
 }

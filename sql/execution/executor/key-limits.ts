@@ -39,13 +39,13 @@ export function compileBound(bound: RangeBound | undefined): CompiledBound | und
   return bound === undefined ? undefined : { ...compileValue(bound.value), open: bound.open };
 }
 
-export interface Limits {
+export interface EncodedKeyBounds {
   readonly start: string;
   /** Undefined if the range has no upper limit. */
   readonly end: string | undefined;
 }
 
-export interface LimitedPart {
+export interface KeyPartSpec {
   readonly type: FieldType;
   readonly descending: boolean;
   readonly prefix: boolean;
@@ -54,13 +54,13 @@ export interface LimitedPart {
 }
 
 /** Returns undefined if the range is empty. */
-export function boundLimits(
+export function encodeKeyBounds(
   low: CompiledBound | undefined,
   high: CompiledBound | undefined,
-  part: LimitedPart,
+  part: KeyPartSpec,
   context: EvaluationContext,
   encode: (value: Datum) => string,
-): Limits | undefined {
+): EncodedKeyBounds | undefined {
   const lower = low === undefined ? undefined : evaluateBound(low, part.type, context, 'below');
   const upper = high === undefined ? undefined : evaluateBound(high, part.type, context, 'above');
   if (lower === null || upper === null) return undefined;
@@ -73,7 +73,7 @@ export function boundLimits(
   const highKey = upper?.kind === 'value' ? encode(upper.floor) : undefined;
   const skipLow = lower?.kind === 'value' && !part.prefix && ((low?.open ?? false) || !lower.exact);
   if (highKey !== undefined && isPadded(part.type)) {
-    const end = beforeSpace(highKey, part);
+    const end = padSpaceUpperBound(highKey, part);
     return part.descending
       ? { start: end, end: lowKey === undefined ? DESCENDING_NULL : after(lowKey) }
       : { start: lowKey ?? part.minimum, end };
@@ -96,7 +96,7 @@ export function boundLimits(
  * than the bound, which is padded with spaces. Its key sorts after the bound's key, but before the key of the bound
  * followed by a space.
  */
-function beforeSpace(key: string, { type, descending }: LimitedPart): string {
+function padSpaceUpperBound(key: string, { type, descending }: KeyPartSpec): string {
   const encoded = descending ? invertBytes(key) : key;
   const { sortKey } = type.collation;
   const space = sortKey(' .').slice(0, -sortKey('.').length);
@@ -105,7 +105,7 @@ function beforeSpace(key: string, { type, descending }: LimitedPart): string {
 }
 
 /** Sorts `keys` in place, and returns them without duplicates. */
-export function ascending(keys: string[]): readonly string[] {
+export function sortKeysAscending(keys: string[]): readonly string[] {
   keys.sort((left, right) => (left < right ? -1 : 1));
   return keys.filter((key, i) => i === 0 || key !== keys[i - 1]);
 }
@@ -115,7 +115,7 @@ export function after(key: string): string {
   return prefixNextKey(key as Key) ?? `${key}\xff`;
 }
 
-const CONTROL = /[\0-\x1f]/;
+const CONTROL_CHARACTER = /[\0-\x1f]/;
 
 /**
  * Returns null if the bound is NULL, which matches nothing. `unbounded` is returned for a string that cannot be used as
@@ -129,7 +129,7 @@ export function evaluateBound(
 ): KeyBound | null {
   const value = bound.value(NO_ROW, context);
   if (value === null) return null;
-  if (typeof value === 'string' && isPadded(column) && CONTROL.test(value)) return { kind: unbounded };
+  if (typeof value === 'string' && isPadded(column) && CONTROL_CHARACTER.test(value)) return { kind: unbounded };
   // Beyond 2^53, several integers convert to the same double, so the range is widened to include them all.
   if (column.class === 'int' && bound.type.class === 'real' && Math.abs(value as number) > Number.MAX_SAFE_INTEGER) {
     const margin = Math.abs(value as number) * Number.EPSILON;

@@ -20,24 +20,24 @@ import {
   type TimeZone,
   tablePrefix,
 } from '../../../engine/index.ts';
-import { hasUnsignedSuffix, hasWholeKeys, type KeyPart, rangeParts } from '../../planning/optimizer/access-path.ts';
-import { skippingParts } from '../../planning/optimizer/skipping-paths.ts';
+import { hasUnsignedSuffix, hasWholeKeys, type KeyPart, rangeKeyParts } from '../../planning/optimizer/access-path.ts';
+import { skipScanKeyParts } from '../../planning/optimizer/skipping-paths.ts';
 import { isRestricted } from '../../planning/plan/key-ranges.ts';
-import type { KeyCondition, KeyRanges, KeySkipping, PhysicalScan } from '../../planning/plan/physical-plan.ts';
+import type { KeyCondition, KeyRanges, PhysicalScan, SkipScanSpec } from '../../planning/plan/physical-plan.ts';
 import { keyBound } from '../../schema/table/key-bounds.ts';
 import { tableCodec } from '../../schema/table/table-codec.ts';
 import type { ExecutionContext } from './execution-context.ts';
-import { compileKeyCondition, type KeySpace } from './key-conditions.ts';
-import { END, type KeyTree } from './key-intervals.ts';
+import { compileKeyCondition, type KeyPartLayout } from './key-conditions.ts';
+import { type KeyTree, MAX_KEY_SENTINEL } from './key-intervals.ts';
 import {
-  ascending,
-  boundLimits,
   type CompiledValue,
   compileBound,
   compileValue,
+  encodeKeyBounds,
   evaluateBound,
   MIN_NOT_NULL,
   NO_ROW,
+  sortKeysAscending,
 } from './key-limits.ts';
 import { compilePartitions } from './partition-pruning.ts';
 
@@ -53,13 +53,13 @@ export function compileScanRanges(plan: PhysicalScan): (context: ExecutionContex
 }
 
 /** Evaluates the ranges of one scan; compiled once per plan. */
-export type RangeFunction = (context: EvaluationContext) => readonly KeyRange[];
+export type KeyRangeBuilder = (context: EvaluationContext) => readonly KeyRange[];
 
 /** Encodes one value of a key part. */
-type PartEncoder = (position: number, value: Datum, zone: TimeZone) => string;
+type KeyPartEncoder = (position: number, value: Datum, zone: TimeZone) => string;
 
 /** Compiles a scan's ranges. Except in a global index, they are repeated for each partition that is read. */
-export function compileRanges({ table, index, ranges, partitions }: PhysicalScan): RangeFunction {
+export function compileRanges({ table, index, ranges, partitions }: PhysicalScan): KeyRangeBuilder {
   const own = compileTableRanges(table, index, ranges);
   if (partitions === undefined || isGlobalIndex(index)) return own;
   const chosen = compilePartitions(table, partitions);
@@ -67,18 +67,18 @@ export function compileRanges({ table, index, ranges, partitions }: PhysicalScan
   return (context) => {
     const found = own(context);
     if (found.length === 0) return found;
-    return chosen(context).flatMap((at) => found.map((range) => rangeUnder(prefixes[at] as Key, range)));
+    return chosen(context).flatMap((at) => found.map((range) => rangeWithPrefix(prefixes[at] as Key, range)));
   };
 }
 
-function rangeUnder(prefix: Key, { start, end }: KeyRange): KeyRange {
+function rangeWithPrefix(prefix: Key, { start, end }: KeyRange): KeyRange {
   return { start: keyUnder(prefix, start), end: end && keyUnder(prefix, end) };
 }
 
-function compileTableRanges(table: TableInfo, index: IndexInfo | undefined, ranges: KeyRanges): RangeFunction {
+function compileTableRanges(table: TableInfo, index: IndexInfo | undefined, ranges: KeyRanges): KeyRangeBuilder {
   if (index === undefined && !table.isCommonHandle) return compileIntRanges(table, ranges);
-  const parts = rangeParts(table, index);
-  const [prefix, encode] = [keyPrefix(table, index), partEncoder(table, index)];
+  const parts = rangeKeyParts(table, index);
+  const [prefix, encode] = [keyPrefix(table, index), keyPartEncoder(table, index)];
   if (hasUnsignedSuffix(table, index)) return compileUnsignedSuffixRanges(parts, ranges, prefix, encode);
   return compileKeyRanges(parts, ranges, prefix, encode, hasWholeKeys({ table, index, ranges }));
 }
@@ -88,8 +88,8 @@ function compileUnsignedSuffixRanges(
   parts: readonly KeyPart[],
   ranges: KeyRanges,
   prefix: string,
-  encode: PartEncoder,
-): RangeFunction {
+  encode: KeyPartEncoder,
+): KeyRangeBuilder {
   const part = parts.length - 1;
   const { points, low, high } = ranges;
   const point = points[part];
@@ -119,37 +119,37 @@ export function keyPrefix(table: TableInfo, index: IndexInfo | undefined): Key {
 const ANY_GROUP = 'g';
 
 /** Compiles the ranges of a skip scan. The function that an execution gets returns those of one group by its key prefix. */
-export function compileGroupRanges(
+export function compileSkipScanRanges(
   { table, index }: PhysicalScan,
-  { parts, ranges }: KeySkipping,
+  { parts, ranges }: SkipScanSpec,
 ): (context: EvaluationContext) => (group: Key) => readonly KeyRange[] {
-  const encode = partEncoder(table, index);
-  const encodeRest: PartEncoder = (position, value, zone) => encode(parts + position, value, zone);
-  const rangesOf = compileKeyRanges(skippingParts(table, index).slice(parts), ranges, ANY_GROUP, encodeRest, false);
+  const encode = keyPartEncoder(table, index);
+  const encodeRest: KeyPartEncoder = (position, value, zone) => encode(parts + position, value, zone);
+  const rangesOf = compileKeyRanges(skipScanKeyParts(table, index).slice(parts), ranges, ANY_GROUP, encodeRest, false);
   return (context) => {
     const found = rangesOf(context);
     return (group) =>
       found.map(({ start, end }) => ({
         start: (group + start.slice(ANY_GROUP.length)) as Key,
-        end: limitEnd(group, end?.startsWith(ANY_GROUP) === true ? end.slice(ANY_GROUP.length) : undefined),
+        end: rangeEndKey(group, end?.startsWith(ANY_GROUP) === true ? end.slice(ANY_GROUP.length) : undefined),
       }));
   };
 }
 
-function partEncoder(table: TableInfo, index: IndexInfo | undefined): PartEncoder {
-  if (index === undefined) return handlePartEncoder(table);
+function keyPartEncoder(table: TableInfo, index: IndexInfo | undefined): KeyPartEncoder {
+  if (index === undefined) return primaryKeyPartEncoder(table);
   const codec = tableCodec(table).indexCodec(index);
   const { length } = index.columns;
   // An integer handle follows the index columns as a signed number, whatever its type.
-  const ofHandle: PartEncoder = table.isCommonHandle
-    ? handlePartEncoder(table)
+  const ofHandle: KeyPartEncoder = table.isCommonHandle
+    ? primaryKeyPartEncoder(table)
     : (_position, value) => encodeKeyDatum(value, fieldTypes.bigint());
   return (position, value, zone) =>
     position < length ? codec.encodeColumn(position, value, zone) : ofHandle(position - length, value, zone);
 }
 
 /** Returns an encoder for the individual parts of a common handle. */
-function handlePartEncoder(table: TableInfo): PartEncoder {
+function primaryKeyPartEncoder(table: TableInfo): KeyPartEncoder {
   const primary = defined(
     table.indexes.find((index) => index.primary),
     'a clustered table has a primary key',
@@ -162,14 +162,14 @@ function compileKeyRanges(
   parts: readonly KeyPart[],
   ranges: KeyRanges,
   prefix: string,
-  encode: PartEncoder,
+  encode: KeyPartEncoder,
   keepsKeys: boolean,
   unsignedPart?: number,
-): RangeFunction {
+): KeyRangeBuilder {
   const points = ranges.points.map((point) => ({ ...point, values: point.values.map(compileValue) }));
   const low = compileBound(ranges.low);
   const high = compileBound(ranges.high);
-  const space: KeySpace = {
+  const space: KeyPartLayout = {
     parts: parts.map((part, position) => ({ ...part, minimum: position === unsignedPart ? '' : MIN_NOT_NULL })),
     encode,
   };
@@ -200,7 +200,7 @@ function compileKeyRanges(
         const part = encodePoint(position, value, context);
         if (part !== undefined) encoded.push(part);
       }
-      prefixes = combined(prefixes, ascending(encoded));
+      prefixes = prefixCrossProduct(prefixes, sortKeysAscending(encoded));
     }
     return prefixes;
   };
@@ -211,32 +211,32 @@ function compileKeyRanges(
       const tree = condition(context);
       const [only, second] = prefixes;
       if (only !== undefined && second === undefined)
-        return treeRanges(only, tree, points.length, keepsKeys, unsignedPart);
-      return prefixes.flatMap((start) => treeRanges(start, tree, points.length, keepsKeys, unsignedPart));
+        return keyTreeToRanges(only, tree, points.length, keepsKeys, unsignedPart);
+      return prefixes.flatMap((start) => keyTreeToRanges(start, tree, points.length, keepsKeys, unsignedPart));
     }
-    if (low === undefined && high === undefined) return prefixes.map(wholePrefix);
+    if (low === undefined && high === undefined) return prefixes.map(rangeOfPrefix);
     const position = points.length;
-    const part = space.parts[position] as KeySpace['parts'][number];
-    const limits = boundLimits(low, high, part, context, (value) => encode(position, value, context.timeZone));
+    const part = space.parts[position] as KeyPartLayout['parts'][number];
+    const limits = encodeKeyBounds(low, high, part, context, (value) => encode(position, value, context.timeZone));
     if (limits === undefined) return [];
     return prefixes
-      .map((start): KeyRange => ({ start: (start + limits.start) as Key, end: limitEnd(start, limits.end) }))
+      .map((start): KeyRange => ({ start: (start + limits.start) as Key, end: rangeEndKey(start, limits.end) }))
       .filter((range) => range.end === undefined || range.start < range.end);
   };
 }
 
 /** Returns every prefix concatenated with every part. */
-function combined(prefixes: readonly string[], parts: readonly string[]): string[] {
+function prefixCrossProduct(prefixes: readonly string[], parts: readonly string[]): string[] {
   const all: string[] = [];
   for (const prefix of prefixes) for (const part of parts) all.push(prefix + part);
   return all;
 }
 
-function wholePrefix(prefix: string): KeyRange {
+function rangeOfPrefix(prefix: string): KeyRange {
   return { start: prefix as Key, end: prefixNextKey(prefix as Key) };
 }
 
-function limitEnd(prefix: string, end: string | undefined): Key | undefined {
+function rangeEndKey(prefix: string, end: string | undefined): Key | undefined {
   return end === undefined ? prefixNextKey(prefix as Key) : ((prefix + end) as Key);
 }
 
@@ -245,7 +245,7 @@ function limitEnd(prefix: string, end: string | undefined): Key | undefined {
  * if all earlier parts are points. Adjacent ranges are merged, unless `keepsKeys` asks for one range per key.
  * `unsignedPart` is the position of an unsigned handle in an index entry.
  */
-function treeRanges(
+function keyTreeToRanges(
   prefix: string,
   tree: KeyTree | undefined,
   part: number,
@@ -253,15 +253,15 @@ function treeRanges(
   unsignedPart?: number,
 ): KeyRange[] {
   if (tree?.intervals.length === 0) return [];
-  if (tree?.part !== part) return [wholePrefix(prefix)];
+  if (tree?.part !== part) return [rangeOfPrefix(prefix)];
   if (part === unsignedPart) return unsignedRanges(prefix + handleInIndexKey('', false), tree);
   const ranges: KeyRange[] = [];
   let before: string | undefined;
   for (const { start, end, isPoint, next } of tree.intervals) {
     const found =
       isPoint && next !== undefined
-        ? treeRanges(prefix + start, next, part + 1, keepsKeys, unsignedPart)
-        : [{ start: (prefix + start) as Key, end: limitEnd(prefix, end === END ? undefined : end) }];
+        ? keyTreeToRanges(prefix + start, next, part + 1, keepsKeys, unsignedPart)
+        : [{ start: (prefix + start) as Key, end: rangeEndKey(prefix, end === MAX_KEY_SENTINEL ? undefined : end) }];
     for (const range of found) {
       const last = before === start && !keepsKeys ? ranges.at(-1) : undefined;
       if (last?.end === range.start) ranges[ranges.length - 1] = { start: last.start, end: range.end };
@@ -281,10 +281,10 @@ const INT64_MAX = 2n ** 63n - 1n;
  * Compiles record ranges for integer handles. Unsigned values from 2^63 up are stored before 0 and need a separate
  * range.
  */
-function compileIntRanges(table: TableInfo, ranges: KeyRanges): RangeFunction {
+function compileIntRanges(table: TableInfo, ranges: KeyRanges): KeyRangeBuilder {
   const codec = tableCodec(table);
   const prefix = codec.recordPrefix;
-  const whole = [wholePrefix(prefix)];
+  const whole = [rangeOfPrefix(prefix)];
   if (codec.handleOffset < 0 && !isRestricted(ranges)) return () => whole;
   const type = table.columns[codec.handleOffset]?.type ?? fieldTypes.bigint();
   const key = (value: bigint): Key => (prefix + encodeIntHandle(value)) as Key;
@@ -299,14 +299,14 @@ function compileIntRanges(table: TableInfo, ranges: KeyRanges): RangeFunction {
     return [...low, ...high];
   };
   if (ranges.condition !== undefined) {
-    const space: KeySpace = {
+    const space: KeyPartLayout = {
       parts: [{ type, descending: false, prefix: false, minimum: '' }],
       encode: (_part, value) => inValueOrder(encodeIntHandle(value as number | bigint), type.unsigned),
     };
     const condition = compileKeyCondition(ranges.condition, space);
     if (type.unsigned) return (context) => unsignedRanges(prefix, condition(context));
     const keepsKeys = hasWholeKeys({ table, index: undefined, ranges });
-    return (context) => treeRanges(prefix, condition(context), 0, keepsKeys);
+    return (context) => keyTreeToRanges(prefix, condition(context), 0, keepsKeys);
   }
   const minimum = type.unsigned ? 0n : INT64_MIN;
   const maximum = type.unsigned ? 2n ** 64n - 1n : INT64_MAX;
@@ -317,7 +317,7 @@ function compileIntRanges(table: TableInfo, ranges: KeyRanges): RangeFunction {
     return (context) => {
       if (only !== undefined && second === undefined && only.type.class === 'int') {
         const datum = only.value(NO_ROW, context);
-        if (typeof datum === 'number' && datum >= 0) return [wholePrefix(prefix + encodeIntHandle(datum))];
+        if (typeof datum === 'number' && datum >= 0) return [rangeOfPrefix(prefix + encodeIntHandle(datum))];
       }
       const found = new Set<bigint>();
       for (const { value, type: from } of values) {
@@ -357,22 +357,22 @@ function inValueOrder(handle: string, isUnsigned: boolean): string {
 }
 
 /** The first byte of 2^63 in value order, and of 0 in key order. */
-const MIDDLE = '\x80';
+const SIGN_BOUNDARY_BYTE = '\x80';
 
 /** Returns ranges in value order. Unsigned handles from 2^63 up come last, although their keys sort first. */
 function unsignedRanges(prefix: string, tree: KeyTree | undefined): KeyRange[] {
-  const intervals = tree?.intervals ?? [{ start: '', end: END }];
+  const intervals = tree?.intervals ?? [{ start: '', end: MAX_KEY_SENTINEL }];
   const key = (handle: string): Key => (prefix + inValueOrder(handle, true)) as Key;
-  const low = intervals.filter(({ start }) => start < MIDDLE);
-  const high = intervals.filter(({ end }) => end > MIDDLE);
+  const low = intervals.filter(({ start }) => start < SIGN_BOUNDARY_BYTE);
+  const high = intervals.filter(({ end }) => end > SIGN_BOUNDARY_BYTE);
   return [
     ...low.map(({ start, end }) => ({
-      start: start === '' ? ((prefix + MIDDLE) as Key) : key(start),
-      end: end < MIDDLE ? key(end) : prefixNextKey(prefix as Key),
+      start: start === '' ? ((prefix + SIGN_BOUNDARY_BYTE) as Key) : key(start),
+      end: end < SIGN_BOUNDARY_BYTE ? key(end) : prefixNextKey(prefix as Key),
     })),
     ...high.map(({ start, end }) => ({
-      start: start <= MIDDLE ? (prefix as Key) : key(start),
-      end: end === END ? ((prefix + MIDDLE) as Key) : key(end),
+      start: start <= SIGN_BOUNDARY_BYTE ? (prefix as Key) : key(start),
+      end: end === MAX_KEY_SENTINEL ? ((prefix + SIGN_BOUNDARY_BYTE) as Key) : key(end),
     })),
   ];
 }

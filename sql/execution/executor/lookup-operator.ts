@@ -25,7 +25,7 @@ import {
 import type { DagStream } from '../../../tikv-lite/index.ts';
 import type { PhysicalLookup } from '../../planning/plan/physical-plan.ts';
 import { tableCodec } from '../../schema/table/table-codec.ts';
-import type { OpenDag } from './dag-parameters.ts';
+import type { PushdownStreamOpener } from './dag-parameters.ts';
 import type { ExecutionContext } from './execution-context.ts';
 import type { CompiledReader } from './reader-operator.ts';
 import { batchOf } from './table-access.ts';
@@ -39,7 +39,7 @@ const MAX_PREFETCHED_BATCHES = 3;
 type Handle = number | bigint;
 
 /** The rows of a group in index order, or null after the last group. */
-type Group = Batch | null;
+type LookupBatch = Batch | null;
 
 export class LookupOperator implements Operator {
   readonly output: readonly FieldType[];
@@ -47,13 +47,13 @@ export class LookupOperator implements Operator {
   readonly #lookup: PhysicalLookup;
   readonly #context: ExecutionContext;
   readonly #recordPrefix: Key;
-  #openDag: OpenDag | undefined;
-  #entries: DagStream | undefined;
+  #openDag: PushdownStreamOpener | undefined;
+  #indexEntries: DagStream | undefined;
   /** The last group of entries requested. The next request is chained to it. */
   #pendingHandles: ValueOrPromise<readonly Handle[]> = [];
-  #groupSize = FIRST_BATCH_ROWS;
+  #lookupBatchSize = FIRST_BATCH_ROWS;
   #isAtEnd = false;
-  readonly #prefetched: ValueOrPromise<Group>[] = [];
+  readonly #prefetchedBatches: ValueOrPromise<LookupBatch>[] = [];
   #maxPrefetched = 0;
 
   constructor(reader: CompiledReader, lookup: PhysicalLookup, context: ExecutionContext) {
@@ -67,13 +67,13 @@ export class LookupOperator implements Operator {
   open(): void {
     const { ranges, start } = this.#reader;
     this.#openDag = start(this.#context);
-    this.#entries = this.#openDag(this.#lookup.dag, ranges(this.#context));
+    this.#indexEntries = this.#openDag(this.#lookup.dag, ranges(this.#context));
   }
 
   next(): ValueOrPromise<Batch | null> {
     for (;;) {
       this.#context.evaluation.checkInterrupted();
-      const group = this.#prefetched.shift() ?? this.#nextGroup();
+      const group = this.#prefetchedBatches.shift() ?? this.#nextLookupBatch();
       if (isPromise(group)) {
         this.#prefetch();
         return group.then((late) => (this.#isEmpty(late) ? this.next() : late));
@@ -83,61 +83,61 @@ export class LookupOperator implements Operator {
   }
 
   /** Returns whether the group has no rows but is not the end. It also widens the prefetch window. */
-  #isEmpty(group: Group): boolean {
+  #isEmpty(group: LookupBatch): boolean {
     this.#maxPrefetched = Math.min(MAX_PREFETCHED_BATCHES, this.#maxPrefetched * 2 + 1);
     return group !== null && group.length === 0;
   }
 
   #prefetch(): void {
-    while (this.#prefetched.length < this.#maxPrefetched && !this.#isAtEnd) {
-      const group = this.#nextGroup();
+    while (this.#prefetchedBatches.length < this.#maxPrefetched && !this.#isAtEnd) {
+      const group = this.#nextLookupBatch();
       // The error is reported when the group is awaited.
       if (isPromise(group)) group.catch(reportIfBug);
-      this.#prefetched.push(group);
+      this.#prefetchedBatches.push(group);
     }
   }
 
-  #nextGroup(): ValueOrPromise<Group> {
-    const size = this.#groupSize;
-    this.#groupSize = Math.min(MAX_BATCH_ROWS, size * 2);
-    this.#pendingHandles = chain(this.#pendingHandles, () => this.#gather([], size));
-    return chain(this.#pendingHandles, (handles) => (handles.length === 0 ? null : this.#records(handles)));
+  #nextLookupBatch(): ValueOrPromise<LookupBatch> {
+    const size = this.#lookupBatchSize;
+    this.#lookupBatchSize = Math.min(MAX_BATCH_ROWS, size * 2);
+    this.#pendingHandles = chain(this.#pendingHandles, () => this.#collectHandles([], size));
+    return chain(this.#pendingHandles, (handles) => (handles.length === 0 ? null : this.#fetchRecords(handles)));
   }
 
   /** Collects the handles of about `size` entries. */
-  #gather(handles: Handle[], size: number): ValueOrPromise<readonly Handle[]> {
+  #collectHandles(handles: Handle[], size: number): ValueOrPromise<readonly Handle[]> {
     while (handles.length < size && !this.#isAtEnd) {
-      const batch = this.#entries?.next() ?? null;
-      if (isPromise(batch)) return batch.then((late) => this.#gather(this.#take(handles, late), size));
-      this.#take(handles, batch);
+      const batch = this.#indexEntries?.next() ?? null;
+      if (isPromise(batch)) return batch.then((late) => this.#collectHandles(this.#appendHandles(handles, late), size));
+      this.#appendHandles(handles, batch);
     }
     return handles;
   }
 
-  #take(handles: Handle[], batch: Batch | null): Handle[] {
+  #appendHandles(handles: Handle[], batch: Batch | null): Handle[] {
     if (batch === null) this.#isAtEnd = true;
     else for (const handle of batch.columns.at(-1)?.values ?? []) handles.push(handle as Handle);
     return handles;
   }
 
-  #records(handles: readonly Handle[]): ValueOrPromise<Group> {
+  #fetchRecords(handles: readonly Handle[]): ValueOrPromise<LookupBatch> {
     const keys = handles.map((handle) => `${this.#recordPrefix}${encodeIntHandle(handle)}` as Key).sort();
     const ranges = keys.map((start): KeyRange => ({ start, end: nextKey(start) }));
     const rows = defined(this.#openDag, 'the lookup is open')(this.#reader.plan.dag, ranges);
-    const collected = this.#collect(rows, []);
-    const finish = (batches: readonly Batch[]): ValueOrPromise<Group> =>
-      chain(rows.close(), () => inOrder(handles, batches, this.output));
+    const collected = this.#collectBatches(rows, []);
+    const finish = (batches: readonly Batch[]): ValueOrPromise<LookupBatch> =>
+      chain(rows.close(), () => restoreIndexOrder(handles, batches, this.output));
     return chain(collected, finish);
   }
 
-  #collect(rows: DagStream, batches: Batch[]): ValueOrPromise<readonly Batch[]> {
+  #collectBatches(rows: DagStream, batches: Batch[]): ValueOrPromise<readonly Batch[]> {
     for (;;) {
       const batch = rows.next();
       if (isPromise(batch)) {
         return batch.then((late) => {
           if (late === null) return batches;
           batches.push(late);
-          return this.#collect(rows, batches);
+          return this.#collectBatches(rows, batches);
         });
       }
       if (batch === null) return batches;
@@ -147,13 +147,13 @@ export class LookupOperator implements Operator {
 
   close(): ValueOrPromise<void> {
     this.#isAtEnd = true;
-    this.#prefetched.length = 0;
-    return this.#entries?.close();
+    this.#prefetchedBatches.length = 0;
+    return this.#indexEntries?.close();
   }
 }
 
 /** Returns the rows of `batches` in the order of `handles`, without their last column, which is the handle. */
-function inOrder(handles: readonly Handle[], batches: readonly Batch[], types: readonly FieldType[]): Batch {
+function restoreIndexOrder(handles: readonly Handle[], batches: readonly Batch[], types: readonly FieldType[]): Batch {
   const places = new Map<Handle, { readonly batch: Batch; readonly row: number }>();
   for (const batch of batches) {
     const column = batch.columns.at(-1)?.values ?? [];

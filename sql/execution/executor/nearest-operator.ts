@@ -21,9 +21,9 @@ import { compileRanges } from './key-ranges.ts';
 
 /** A search ends when its best rows stop changing, which says little about fewer rows than this. */
 const MIN_CANDIDATES = 10;
-const GROWTH_FACTOR = 8;
+const CANDIDATE_GROWTH_FACTOR = 8;
 /** The radius of a search that has found all rows. */
-const UNBOUNDED = Number.MAX_VALUE;
+const UNBOUNDED_RADIUS = Number.MAX_VALUE;
 
 export interface NearestParts {
   readonly input: OperatorFactory;
@@ -33,21 +33,21 @@ export interface NearestParts {
 }
 
 /** Gives the scan about `count` candidates, or none for an exact search. Returns whether further rows could match. */
-type Propose = (context: ExecutionContext, count: number) => Promise<boolean>;
+type CandidateSearch = (context: ExecutionContext, count: number) => Promise<boolean>;
 
 export function compileNearest(plan: PhysicalTopN, nearest: NearestSearch, parts: NearestParts): OperatorFactory {
   const output = plan.columns.map(({ type }) => type);
-  const propose = compileProposal(nearest);
+  const propose = compileCandidateSearch(nearest);
   return (context) => new NearestOperator(output, parts, propose, context);
 }
 
-function compileProposal({ query, search, radiusSlot, bounds }: NearestSearch): Propose {
+function compileCandidateSearch({ query, search, radiusSlot, bounds }: NearestSearch): CandidateSearch {
   const queryOf = compileExpression(query).evaluateRow;
   const tests = bounds.map(compilePredicate);
   const tableRanges = compileRanges(search.probe.filter);
   return async ({ statement, evaluation, parameters, givenRanges, locks }, count) => {
     givenRanges.delete(radiusSlot);
-    parameters[radiusSlot] = UNBOUNDED;
+    parameters[radiusSlot] = UNBOUNDED_RADIUS;
     if (count > MAX_VECTOR_CANDIDATES || locks !== undefined) return false;
     const view = statement.transaction.splitView?.(tableRanges(evaluation), MAX_VECTOR_CANDIDATES);
     if (view === undefined) return false;
@@ -55,23 +55,23 @@ function compileProposal({ query, search, radiusSlot, bounds }: NearestSearch): 
     parameters[search.probe.countSlot] = count;
     const batches = await statement.searchVectors?.({ search, parameters, ts: view.ts });
     if (batches === undefined) return false;
-    const { keys, radius } = nearestOf(batches, count);
+    const { keys, radius } = nearestCandidates(batches, count);
     const sorted = [...new Set([...keys, ...view.writtenKeys])].sort();
     givenRanges.set(
       radiusSlot,
       sorted.map((start): KeyRange => ({ start, end: nextKey(start) })),
     );
     parameters[radiusSlot] = radius;
-    return radius < UNBOUNDED && tests.every((bound) => bound.test([], evaluation));
+    return radius < UNBOUNDED_RADIUS && tests.every((bound) => bound.test([], evaluation));
   };
 }
 
 /** Merges the candidates of all shards. At least `count` of them are within the radius, unless there are fewer. */
-function nearestOf(batches: readonly Batch[], count: number): { keys: readonly Key[]; radius: number } {
+function nearestCandidates(batches: readonly Batch[], count: number): { keys: readonly Key[]; radius: number } {
   const column = <T>(at: number): T[] =>
     ([] as T[]).concat(...batches.map(({ columns }) => columns[at]!.values as T[]));
   const least = column<number>(1);
-  const radius = new Float64Array(column<number>(2)).sort()[count - 1] ?? UNBOUNDED;
+  const radius = new Float64Array(column<number>(2)).sort()[count - 1] ?? UNBOUNDED_RADIUS;
   return {
     keys: column<Key>(0).filter((_, i) => least[i]! <= radius),
     radius,
@@ -90,15 +90,15 @@ class CountingOperator extends ForwardingOperator {
 
 class NearestOperator implements Operator {
   readonly output: readonly FieldType[];
-  readonly #parts: NearestParts;
-  readonly #propose: Propose;
+  readonly #searchInputs: NearestParts;
+  readonly #searchCandidates: CandidateSearch;
   readonly #context: ExecutionContext;
   #topN: Operator | undefined;
 
-  constructor(output: readonly FieldType[], parts: NearestParts, propose: Propose, context: ExecutionContext) {
+  constructor(output: readonly FieldType[], parts: NearestParts, propose: CandidateSearch, context: ExecutionContext) {
     this.output = output;
-    this.#parts = parts;
-    this.#propose = propose;
+    this.#searchInputs = parts;
+    this.#searchCandidates = propose;
     this.#context = context;
   }
 
@@ -110,11 +110,11 @@ class NearestOperator implements Operator {
 
   async #search(): Promise<Batch | null> {
     const context = this.#context;
-    const needed = this.#parts.neededRows(context);
-    for (let count = Math.max(needed, MIN_CANDIDATES); ; count *= GROWTH_FACTOR) {
-      const hasMore = await this.#propose(context, count);
-      const input = new CountingOperator(this.#parts.input(context));
-      this.#topN = this.#parts.topN(input, context);
+    const needed = this.#searchInputs.neededRows(context);
+    for (let count = Math.max(needed, MIN_CANDIDATES); ; count *= CANDIDATE_GROWTH_FACTOR) {
+      const hasMore = await this.#searchCandidates(context, count);
+      const input = new CountingOperator(this.#searchInputs.input(context));
+      this.#topN = this.#searchInputs.topN(input, context);
       await this.#topN.open();
       const first = await this.#topN.next();
       if (!hasMore || input.rows >= needed) return first;

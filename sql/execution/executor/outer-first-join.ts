@@ -17,44 +17,44 @@ export function hashJoin(
   isLeftOuter: boolean,
 ): Operator {
   if (locks === undefined || !isLeftOuter) return new HashJoin(left, right, options, evaluation);
-  const outer = new ReadAhead(left);
+  const outer = new PeekableInput(left);
   return new HashJoin(outer, new DeferredInnerInput(outer, right), options, evaluation);
 }
 
 /** Can read its first batch before it is asked for it. */
-class ReadAhead extends ForwardingOperator {
-  #first: Batch | null | undefined;
-  #hasBegun = false;
+class PeekableInput extends ForwardingOperator {
+  #firstBatch: Batch | null | undefined;
+  #hasReadFirstBatch = false;
 
   override open(): ValueOrPromise<void> {
-    this.#first = undefined;
-    this.#hasBegun = false;
+    this.#firstBatch = undefined;
+    this.#hasReadFirstBatch = false;
     return this.input.open();
   }
 
   /** Returns whether there is a row. */
   begin(): ValueOrPromise<boolean> {
-    if (this.#hasBegun) return this.#first !== null;
-    this.#hasBegun = true;
+    if (this.#hasReadFirstBatch) return this.#firstBatch !== null;
+    this.#hasReadFirstBatch = true;
     return chain(this.input.next(), (first) => {
-      this.#first = first;
+      this.#firstBatch = first;
       return first !== null;
     });
   }
 
   override next(): ValueOrPromise<Batch | null> {
-    const first = this.#first;
-    this.#hasBegun = true;
-    if (first !== null) this.#first = undefined;
+    const first = this.#firstBatch;
+    this.#hasReadFirstBatch = true;
+    if (first !== null) this.#firstBatch = undefined;
     return first === undefined ? this.input.next() : first;
   }
 }
 
 /** Reads `source` only after the outer side has returned a row. */
 class DeferredInnerInput extends ForwardingOperator {
-  readonly #outer: ReadAhead;
+  readonly #outer: PeekableInput;
 
-  constructor(outer: ReadAhead, source: Operator) {
+  constructor(outer: PeekableInput, source: Operator) {
     super(source);
     this.#outer = outer;
   }

@@ -11,10 +11,10 @@ import {
   type EvaluationContext,
   emptyVectors,
   type FieldType,
-  type PackedAppender,
   type PackedRows,
+  type PackedRowsToColumns,
   packedAppender,
-  type RowBound,
+  type TopNCutoff,
   type Vector,
 } from '../../../engine/index.ts';
 import type { PhysicalScan } from '../../planning/plan/physical-plan.ts';
@@ -27,12 +27,12 @@ export interface FilteredRows {
 }
 
 /** Rows beyond `bound`, the current top-N threshold, are dropped. */
-export type PackedReader = (rows: PackedRows, evaluation: EvaluationContext, bound?: RowBound) => FilteredRows;
+export type PackedReader = (rows: PackedRows, evaluation: EvaluationContext, bound?: TopNCutoff) => FilteredRows;
 
-interface Step {
+interface DecodeFilterStep {
   /** The columns that no earlier step has decoded. */
   readonly columns: readonly number[];
-  readonly append: PackedAppender;
+  readonly append: PackedRowsToColumns;
   readonly select: CompiledConjunction['select'] | undefined;
   /** This step decodes the column that is compared with the bound. */
   readonly isBounded?: boolean;
@@ -44,29 +44,29 @@ export function packedReader(
   boundedColumn?: number,
 ): PackedReader {
   const types = plan.columns.map((column) => column.type);
-  let steps: readonly Step[] | undefined;
+  let steps: readonly DecodeFilterStep[] | undefined;
   return (packed, evaluation, bound) => {
-    steps ??= stepsOf(plan, conditions, boundedColumn);
+    steps ??= decodeFilterSteps(plan, conditions, boundedColumn);
     let rows = packed;
     const columns: Vector[] = types.map((type) => ({ kind: 'plain', type, values: [] }));
     for (const step of steps) {
       const vectors = emptyVectors(step.columns.length);
       step.append(vectors, rows, evaluation.timeZone);
-      for (const [i, column] of step.columns.entries()) columns[column] = plain(types[column]!, vectors[i]!);
+      for (const [i, column] of step.columns.entries()) columns[column] = plainVector(types[column]!, vectors[i]!);
       const batch = { length: rows.count, columns };
       const passing = step.isBounded === true ? bound?.passing(batch) : step.select?.(batch, evaluation);
       if (passing === undefined || passing.length === rows.count) continue;
       rows = rowsAt(rows, passing);
       if (rows.count === 0) return { batch: batchOf(emptyVectors(types.length), types, 0), rows };
       for (const [at, { type, values }] of columns.entries()) {
-        if (values.length > 0) columns[at] = plain(type, valuesAt(values, passing));
+        if (values.length > 0) columns[at] = plainVector(type, valuesAt(values, passing));
       }
     }
     return { batch: { length: rows.count, columns }, rows };
   };
 }
 
-function plain(type: FieldType, values: Datum[]): Vector {
+function plainVector(type: FieldType, values: Datum[]): Vector {
   return { kind: 'plain', type, values };
 }
 
@@ -74,14 +74,14 @@ function plain(type: FieldType, values: Datum[]): Vector {
  * Returns the decoding steps. An index entry can only be decoded from its start, so all its columns are decoded at
  * once.
  */
-function stepsOf(
+function decodeFilterSteps(
   { table, index, offsets }: PhysicalScan,
   conditions: CompiledConjunction | undefined,
   boundedColumn: number | undefined,
-): readonly Step[] {
+): readonly DecodeFilterStep[] {
   const all = offsets.map((_, column) => column);
   const left = new Set(all);
-  const reading = (columns: readonly number[], select: Step['select']): Step => {
+  const reading = (columns: readonly number[], select: DecodeFilterStep['select']): DecodeFilterStep => {
     for (const column of columns) left.delete(column);
     const wanted = columns.map((column) => offsets[column]!);
     return { columns, append: packedAppender(table, index, wanted), select };

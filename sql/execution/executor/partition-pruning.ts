@@ -21,23 +21,23 @@ import {
 } from '../../../engine/index.ts';
 import type { KeyCondition, PartitionAccess } from '../../planning/plan/physical-plan.ts';
 import {
+  compileValueFunction,
   type PartitionSelector,
   partitionFunction,
   rangeOf,
-  valueFunction,
 } from '../../schema/partition/partition-function.ts';
 import { withImpliedRanges } from './implied-ranges/partition-condition.ts';
-import { compileKeyCondition, type KeySpace } from './key-conditions.ts';
-import { END, type Interval, type KeyTree } from './key-intervals.ts';
+import { compileKeyCondition, type KeyPartLayout } from './key-conditions.ts';
+import { type Interval, type KeyTree, MAX_KEY_SENTINEL } from './key-intervals.ts';
 import { after, MIN_NOT_NULL } from './key-limits.ts';
 
 /** Returns positions in the table's `partitionLeaves`, in ascending order. */
-export type PartitionChoice = (context: EvaluationContext) => readonly number[];
+export type PartitionPruner = (context: EvaluationContext) => readonly number[];
 
 /** Returns the positions of partitions, or of the subpartitions within each, or undefined for all. */
-type PartChoice = (context: EvaluationContext) => ReadonlySet<number> | undefined;
+type SingleLevelPruner = (context: EvaluationContext) => ReadonlySet<number> | undefined;
 
-export function compilePartitions(table: TableInfo, access: PartitionAccess): PartitionChoice {
+export function compilePartitions(table: TableInfo, access: PartitionAccess): PartitionPruner {
   const partitioning = defined(table.partitioning, 'partition pruning is applied to a partitioned table');
   const leaves = partitionLeaves(partitioning);
   const named = access.named ?? leaves.map((_, at) => at);
@@ -47,7 +47,7 @@ export function compilePartitions(table: TableInfo, access: PartitionAccess): Pa
     chooser: PartitionSelector,
     count: number,
     known: KeyCondition | undefined,
-  ): PartChoice | undefined => {
+  ): SingleLevelPruner | undefined => {
     if (filters.length === 0) return compileChoice(table, chooser, count, known);
     // The ranges for a partitioning function are moved to valid dates, so only their partitions can be intersected.
     const isByFunction = chooser.expression?.kind === 'call';
@@ -80,7 +80,7 @@ function compileChoice(
   chooser: PartitionSelector,
   count: number,
   condition: KeyCondition | undefined,
-): PartChoice | undefined {
+): SingleLevelPruner | undefined {
   if (condition === undefined) return undefined;
   const columns = chooser.offsets.map((offset) => table.columns[offset] as ColumnInfo);
   const parts = columns.map(({ type }) => ({ type, descending: false, prefix: false, minimum: MIN_NOT_NULL }) as const);
@@ -88,7 +88,7 @@ function compileChoice(
   const { method } = chooser.rule;
   const byKeys = isDirect && (method === 'range' || method === 'list');
   const types = byKeys ? chooser.types : parts.map(({ type }) => type);
-  const space = (seen: SeenValues | undefined): KeySpace => ({
+  const space = (seen: ValuesByEncodedKey | undefined): KeyPartLayout => ({
     parts,
     encode: (part, value, zone) => {
       const type = types[part] as FieldType;
@@ -103,10 +103,10 @@ function compileChoice(
     const tree = compileKeyCondition(condition, space(undefined));
     return (context) => {
       const found = tree(context);
-      return found === undefined ? undefined : partsIn(chooser, keysOf('', found, 0));
+      return found === undefined ? undefined : partsIn(chooser, encodedRangesOf('', found, 0));
     };
   }
-  const seen = new SeenValues();
+  const seen = new ValuesByEncodedKey();
   const tree = compileKeyCondition(condition, space(seen));
   const walk = new ValueEnumerator(chooser, columns, count);
   return (context) => {
@@ -118,22 +118,22 @@ function compileChoice(
 
 /* ------------------------------------------------------------------ ranges of keys */
 
-interface Keys {
+interface EncodedKeyRange {
   readonly start: string;
   readonly end: string;
 }
 
 /** Returns the key ranges of a tree from `part` on. `prefix` encodes the earlier parts. */
-function keysOf(prefix: string, tree: KeyTree | undefined, part: number): readonly Keys[] {
-  if (tree?.part !== part) return [{ start: prefix, end: prefix + END }];
+function encodedRangesOf(prefix: string, tree: KeyTree | undefined, part: number): readonly EncodedKeyRange[] {
+  if (tree?.part !== part) return [{ start: prefix, end: prefix + MAX_KEY_SENTINEL }];
   return tree.intervals.flatMap((interval) => {
     const { start, end, isPoint, next } = interval;
-    if (isPoint && next !== undefined) return keysOf(prefix + start, next, part + 1);
+    if (isPoint && next !== undefined) return encodedRangesOf(prefix + start, next, part + 1);
     return [{ start: prefix + start, end: prefix + end }];
   });
 }
 
-function partsIn({ rule, bounds, listed }: PartitionSelector, ranges: readonly Keys[]): ReadonlySet<number> {
+function partsIn({ rule, bounds, listed }: PartitionSelector, ranges: readonly EncodedKeyRange[]): ReadonlySet<number> {
   const found = new Set<number>();
   if (rule.method === 'list') {
     for (const [key, at] of listed) {
@@ -157,7 +157,7 @@ function partsIn({ rule, bounds, listed }: PartitionSelector, ranges: readonly K
 
 /** The longest range whose values are enumerated, as in MySQL. */
 const MAX_ENUMERATED_VALUES = 32;
-const MAX_ROWS = 4096;
+const MAX_VALUE_COMBINATIONS = 4096;
 
 /** Monotonic functions. Some return NULL for invalid dates. */
 const MONOTONIC_FUNCTIONS: ReadonlyMap<string, { readonly mayBeNull: boolean }> = new Map([
@@ -176,56 +176,56 @@ interface Bound {
  * The values that the conditions of one execution have encoded. The ends of an interval cannot be decoded, because the
  * successor of a key need not be the key of a value.
  */
-class SeenValues {
-  readonly #byKey = new Map<string, Datum>();
-  readonly #bySuccessor = new Map<string, Datum>();
+class ValuesByEncodedKey {
+  readonly #valuesByKey = new Map<string, Datum>();
+  readonly #valuesBySuccessorKey = new Map<string, Datum>();
 
   clear(): void {
-    this.#byKey.clear();
-    this.#bySuccessor.clear();
+    this.#valuesByKey.clear();
+    this.#valuesBySuccessorKey.clear();
   }
 
   add(part: number, key: string, value: Datum): void {
-    this.#byKey.set(`${part}:${key}`, value);
-    this.#bySuccessor.set(`${part}:${after(key)}`, value);
+    this.#valuesByKey.set(`${part}:${key}`, value);
+    this.#valuesBySuccessorKey.set(`${part}:${after(key)}`, value);
   }
 
   at(part: number, key: string): Datum | undefined {
-    return this.#byKey.get(`${part}:${key}`);
+    return this.#valuesByKey.get(`${part}:${key}`);
   }
 
   /** Returns undefined if that end of the interval is open or NULL. */
   bound(part: number, interval: Interval, side: 'start' | 'end'): Bound | undefined {
     const own = this.at(part, interval[side]);
-    const value = own ?? this.#bySuccessor.get(`${part}:${interval[side]}`) ?? null;
+    const value = own ?? this.#valuesBySuccessorKey.get(`${part}:${interval[side]}`) ?? null;
     return value === null ? undefined : { value, isIncluded: (own !== undefined) === (side === 'start') };
   }
 }
 
 class ValueEnumerator {
-  readonly #chooser: PartitionSelector;
+  readonly #partitionSelector: PartitionSelector;
   readonly #columns: readonly ColumnInfo[];
-  readonly #count: number;
+  readonly #partitionCount: number;
 
   constructor(chooser: PartitionSelector, columns: readonly ColumnInfo[], count: number) {
-    this.#chooser = chooser;
+    this.#partitionSelector = chooser;
     this.#columns = columns;
-    this.#count = count;
+    this.#partitionCount = count;
   }
 
   /** Returns the partitions, or undefined if the values are too many or unknown. */
-  partsOf(tree: KeyTree, seen: SeenValues): ReadonlySet<number> | undefined {
+  partsOf(tree: KeyTree, seen: ValuesByEncodedKey): ReadonlySet<number> | undefined {
     const found = new Set<number>();
     const row: Datum[] = [];
     let rows = 0;
     const visit = (at: KeyTree | undefined, part: number): boolean => {
       if (part === this.#columns.length) {
-        const chosen = this.#choose(row);
+        const chosen = this.#partitionOfRow(row);
         if (chosen >= 0) found.add(chosen);
-        return ++rows <= MAX_ROWS && found.size < this.#count;
+        return ++rows <= MAX_VALUE_COMBINATIONS && found.size < this.#partitionCount;
       }
       if (at?.part !== part) return false;
-      const offset = this.#chooser.offsets[part] as number;
+      const offset = this.#partitionSelector.offsets[part] as number;
       return at.intervals.every((interval) => {
         const values = this.#valuesOf(interval, part, seen);
         if (values === undefined) return this.#columns.length === 1 && this.#pruneMonotonic(interval, seen, found);
@@ -239,9 +239,9 @@ class ValueEnumerator {
   }
 
   /** No stored row has a value for which the partition function fails, for example by overflowing. */
-  #choose(row: readonly Datum[]): number {
+  #partitionOfRow(row: readonly Datum[]): number {
     try {
-      return this.#chooser.choose(row);
+      return this.#partitionSelector.choose(row);
     } catch (error) {
       if (error instanceof SqlError) return -1;
       throw error;
@@ -249,7 +249,7 @@ class ValueEnumerator {
   }
 
   /** Enumerates an interval's values. Returns undefined if there are too many. */
-  #valuesOf(interval: Interval, part: number, seen: SeenValues): readonly Datum[] | undefined {
+  #valuesOf(interval: Interval, part: number, seen: ValuesByEncodedKey): readonly Datum[] | undefined {
     const point = interval.isPoint ? seen.at(part, interval.start) : undefined;
     if (point !== undefined) return [point];
     const [low, high] = [seen.bound(part, interval, 'start'), seen.bound(part, interval, 'end')];
@@ -264,14 +264,14 @@ class ValueEnumerator {
    * Adds the partitions for a date range under a monotonic partition function. Returns false if the function is not
    * one.
    */
-  #pruneMonotonic(interval: Interval, seen: SeenValues, found: Set<number>): boolean {
-    const { expression, rule, offsets, types } = this.#chooser;
+  #pruneMonotonic(interval: Interval, seen: ValuesByEncodedKey, found: Set<number>): boolean {
+    const { expression, rule, offsets, types } = this.#partitionSelector;
     if (expression?.kind !== 'call' || (rule.method !== 'range' && rule.method !== 'list')) return false;
     const growth = MONOTONIC_FUNCTIONS.get(expression.name);
     const [argument] = expression.args;
     const offset = offsets[0] as number;
     if (growth === undefined || argument?.kind !== 'column' || argument.type.class !== 'datetime') return false;
-    const value = valueFunction(expression);
+    const value = compileValueFunction(expression);
     // The function is monotonic only within its domain. It gives NULL or 0 outside, where a bound counts as open.
     const keyOf = (side: 'start' | 'end'): string | undefined => {
       const bound = seen.bound(0, interval, side);
@@ -282,10 +282,10 @@ class ValueEnumerator {
       const result = value(row);
       return result === null || result === 0 ? undefined : encodeKeyDatum(result, types[0] as FieldType);
     };
-    const ranges = [{ start: keyOf('start') ?? MIN_NOT_NULL, end: (keyOf('end') ?? '') + END }];
+    const ranges = [{ start: keyOf('start') ?? MIN_NOT_NULL, end: (keyOf('end') ?? '') + MAX_KEY_SENTINEL }];
     const nothing = encodeKeyDatum(null, types[0] as FieldType);
     if (growth.mayBeNull || interval.start < MIN_NOT_NULL) ranges.push({ start: nothing, end: MIN_NOT_NULL });
-    for (const at of partsIn(this.#chooser, ranges)) found.add(at);
+    for (const at of partsIn(this.#partitionSelector, ranges)) found.add(at);
     return true;
   }
 }

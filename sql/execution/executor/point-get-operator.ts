@@ -19,16 +19,16 @@ import {
 import type { PhysicalPointGet } from '../../planning/plan/physical-plan.ts';
 import { type TableCodec, tableCodec } from '../../schema/table/table-codec.ts';
 import type { ExecutionContext, OperatorFactory } from './execution-context.ts';
-import { compileKey, type KeyFunction } from './key-function.ts';
+import { compileKey, type PointKeyBuilder } from './key-function.ts';
 import { PointLocker } from './point-locker.ts';
-import { lockOf } from './scan-locker.ts';
+import { effectiveRowLock } from './scan-locker.ts';
 import { batchOf } from './table-access.ts';
 
 interface CompiledPointGet {
   readonly plan: PhysicalPointGet;
   readonly codec: TableCodec;
   /** The record key, or the index key where the row is found through a unique index. */
-  readonly key: KeyFunction;
+  readonly key: PointKeyBuilder;
   readonly viaIndex: boolean;
   /** The index entry determines all the columns that are read. */
   readonly isCovered: boolean;
@@ -43,7 +43,7 @@ export function compilePointGet(plan: PhysicalPointGet): OperatorFactory {
     codec: tableCodec(plan.table),
     key: compileKey(plan),
     viaIndex: plan.index !== undefined && !isClusteredKey(plan.index),
-    isCovered: isCovered(plan),
+    isCovered: isCoveredByIndex(plan),
     append: recordAppender(plan.table, plan.offsets),
     predicate: plan.conditions.length === 0 ? undefined : compileConjunction(plan.conditions),
     output: plan.columns.map((column) => column.type),
@@ -51,7 +51,7 @@ export function compilePointGet(plan: PhysicalPointGet): OperatorFactory {
   return (context) => new PointGet(compiled, context);
 }
 
-function isCovered({ table, index, offsets }: PhysicalPointGet): boolean {
+function isCoveredByIndex({ table, index, offsets }: PhysicalPointGet): boolean {
   const clustered = table.pkIsHandle || table.isCommonHandle ? table.indexes.find(({ primary }) => primary) : undefined;
   const parts = [...(index?.columns ?? []), ...(clustered?.columns ?? [])].filter(
     ({ prefixLength }) => prefixLength < 0,
@@ -61,12 +61,12 @@ function isCovered({ table, index, offsets }: PhysicalPointGet): boolean {
 
 class PointGet implements Operator {
   readonly output: readonly FieldType[];
-  readonly #get: CompiledPointGet;
+  readonly #compiledPointGet: CompiledPointGet;
   readonly #context: ExecutionContext;
   #done = false;
 
   constructor(get: CompiledPointGet, context: ExecutionContext) {
-    this.#get = get;
+    this.#compiledPointGet = get;
     this.#context = context;
     this.output = get.output;
   }
@@ -78,12 +78,12 @@ class PointGet implements Operator {
   next(): ValueOrPromise<Batch | null> {
     if (this.#done) return null;
     this.#done = true;
-    const key = this.#get.key(this.#context.evaluation);
+    const key = this.#compiledPointGet.key(this.#context.evaluation);
     if (key === undefined) return null;
     const { locks, reader } = this.#context;
-    const lock = lockOf(this.#get.plan.lock, locks);
+    const lock = effectiveRowLock(this.#compiledPointGet.plan.lock, locks);
     if (lock !== undefined && locks !== undefined) return this.#readLocked(new PointLocker(locks, lock), key);
-    if (!this.#get.viaIndex) return chain(reader.get(key), (value) => this.#decode(key, value));
+    if (!this.#compiledPointGet.viaIndex) return chain(reader.get(key), (value) => this.#decode(key, value));
     const fetched = reader.prefetcher?.lookUp({ start: key, end: nextKey(key) }, 1, false, this.#index().layout);
     return chain(fetched?.then(() => reader.get(key)) ?? reader.get(key), (entry) => {
       if (entry === undefined) return null;
@@ -96,28 +96,28 @@ class PointGet implements Operator {
     const finish = (record: Key, value: Uint8Array | undefined): ValueOrPromise<Batch | null> =>
       this.#decode(record, value) ?? chain(locker.reject(), () => null);
     return chain(locker.read(key), (found) => {
-      if (!this.#get.viaIndex || found === undefined) return finish(key, found);
+      if (!this.#compiledPointGet.viaIndex || found === undefined) return finish(key, found);
       const record = this.#recordKey(key, found);
-      return chain(this.#get.isCovered ? locker.readCovered(record) : locker.read(record), (value) =>
+      return chain(this.#compiledPointGet.isCovered ? locker.readCovered(record) : locker.read(record), (value) =>
         finish(record, value),
       );
     });
   }
 
   #index(): IndexCodec {
-    const { plan, codec } = this.#get;
+    const { plan, codec } = this.#compiledPointGet;
     return codec.indexCodec(plan.index as NonNullable<typeof plan.index>);
   }
 
   #recordKey(entryKey: Key, entry: Uint8Array): Key {
-    return this.#get.codec.recordKey(this.#index().decodeHandle(entryKey, entry));
+    return this.#compiledPointGet.codec.recordKey(this.#index().decodeHandle(entryKey, entry));
   }
 
   #decode(key: Key, value: Uint8Array | undefined): Batch | null {
     if (value === undefined) return null;
     this.#context.statement.rowsExamined++;
     this.#context.statement.bytesExamined += value.length;
-    const { append, output, predicate } = this.#get;
+    const { append, output, predicate } = this.#compiledPointGet;
     const { evaluation } = this.#context;
     const vectors = emptyVectors(output.length);
     append(vectors, key, value, evaluation.timeZone);

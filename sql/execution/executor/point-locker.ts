@@ -7,7 +7,7 @@ import { chain, type Key, type ValueOrPromise } from '../../../base/index.ts';
 import type { RowLock } from '../../planning/plan/logical-plan.ts';
 import { LockingReader } from '../../schema/table/locking-reader.ts';
 import type { StatementLocks } from '../../schema/table/statement-locks.ts';
-import { shareUnlocked, takesKeyLocks, waitTimeoutOf } from './scan-locker.ts';
+import { shareLockAvailableKeys, takesKeyLocks, waitTimeoutOf } from './scan-locker.ts';
 
 export class PointLocker {
   readonly #locks: StatementLocks;
@@ -31,7 +31,7 @@ export class PointLocker {
     return chain(this.#locks.first.reader.get(key), (value) =>
       value === undefined
         ? undefined
-        : shareUnlocked(this.#locks, [key]).then(([own]) => (own === key ? value : undefined)),
+        : shareLockAvailableKeys(this.#locks, [key]).then(([own]) => (own === key ? value : undefined)),
     );
   }
 

@@ -17,20 +17,20 @@ import type { PreparedQuery } from '../../planning/binder/prepare-query.ts';
 import { resultColumns } from '../../planning/binder/result-columns.ts';
 import type { PhysicalPointGet } from '../../planning/plan/physical-plan.ts';
 import { tableCodec } from '../../schema/table/table-codec.ts';
-import type { Need } from '../../statement/required-privileges.ts';
+import type { PrivilegeRequirement } from '../../statement/required-privileges.ts';
 import type { ResultColumn } from '../../statement/result.ts';
 import type { ExecutablePlan, StatementContext, StatementOutcome } from '../../statement/statement-context.ts';
-import { compileKey, type KeyFunction } from './key-function.ts';
+import { compileKey, type PointKeyBuilder } from './key-function.ts';
 import { OneBatch } from './one-batch.ts';
 
-interface PointShape {
+interface PointSelectMatch {
   readonly get: PhysicalPointGet;
   /** Table column offsets of the result. */
   readonly offsets: readonly number[];
 }
 
 /** Returns the shape of a plan that consists only of one read by record key. */
-function pointShape({ plan, initial }: PreparedQuery): PointShape | undefined {
+function matchPointSelect({ plan, initial }: PreparedQuery): PointSelectMatch | undefined {
   const get = plan.kind === 'project' ? plan.child : plan;
   if (initial.length > 0 || get.kind !== 'point-get' || get.lock !== undefined || get.conditions.length > 0) {
     return undefined;
@@ -43,7 +43,7 @@ function pointShape({ plan, initial }: PreparedQuery): PointShape | undefined {
 
 /** Returns undefined if the query is more than a point read. */
 export function pointSelect(prepared: PreparedQuery): PointSelectPlan | undefined {
-  const shape = pointShape(prepared);
+  const shape = matchPointSelect(prepared);
   return shape === undefined ? undefined : new PointSelectPlan(prepared, shape);
 }
 
@@ -52,16 +52,16 @@ export class PointSelectPlan implements ExecutablePlan {
   readonly cacheable: boolean;
   readonly fixedSlots: readonly number[];
   readonly isWrite = false;
-  readonly needs: readonly Need[];
+  readonly needs: readonly PrivilegeRequirement[];
   readonly readTables: readonly number[];
   /** For EXPLAIN. */
   readonly physical: PreparedQuery;
-  readonly #key: KeyFunction;
+  readonly #computeKey: PointKeyBuilder;
   readonly #prefixLength: number;
   readonly #decoder: RowDecoder;
   readonly #types: readonly FieldType[];
 
-  constructor(prepared: PreparedQuery, { get, offsets }: PointShape) {
+  constructor(prepared: PreparedQuery, { get, offsets }: PointSelectMatch) {
     const codec = tableCodec(get.table);
     this.physical = prepared;
     this.needs = prepared.context.environment.needs;
@@ -69,15 +69,15 @@ export class PointSelectPlan implements ExecutablePlan {
     this.columns = resultColumns(prepared.output, prepared.context.environment);
     this.cacheable = prepared.context.cacheable;
     this.fixedSlots = [...prepared.context.fixedSlots];
-    this.#key = compileKey(get);
+    this.#computeKey = compileKey(get);
     this.#prefixLength = codec.recordPrefix.length;
     this.#decoder = codec.decoder(offsets);
     this.#types = prepared.output.map(({ column }) => column.type);
   }
 
   execute(statement: StatementContext): ValueOrPromise<StatementOutcome> {
-    const key = this.#key(statement.evaluation);
-    if (key === undefined) return this.#outcome(null);
+    const key = this.#computeKey(statement.evaluation);
+    if (key === undefined) return this.#buildOutcome(null);
     const value = this.#read(statement, key);
     if (value instanceof Promise) return value.then((bytes) => this.#decode(statement, key, bytes));
     return this.#decode(statement, key, value);
@@ -89,7 +89,7 @@ export class PointSelectPlan implements ExecutablePlan {
   }
 
   #decode(statement: StatementContext, key: Key, value: Uint8Array | undefined): StatementOutcome {
-    if (value === undefined) return this.#outcome(null);
+    if (value === undefined) return this.#buildOutcome(null);
     statement.rowsExamined++;
     statement.bytesExamined += value.length;
     const row = this.#decoder.decode(key.slice(this.#prefixLength), value, statement.evaluation.timeZone);
@@ -98,10 +98,10 @@ export class PointSelectPlan implements ExecutablePlan {
       type: this.#types[i] as FieldType,
       values: [datum],
     }));
-    return this.#outcome({ length: 1, columns });
+    return this.#buildOutcome({ length: 1, columns });
   }
 
-  #outcome(batch: Batch | null): StatementOutcome {
+  #buildOutcome(batch: Batch | null): StatementOutcome {
     return { kind: 'rows', columns: this.columns, source: new OneBatch(this.#types, batch) };
   }
 }

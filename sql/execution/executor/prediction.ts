@@ -11,7 +11,7 @@ export function withoutWarnings(evaluation: EvaluationContext): EvaluationContex
  * Returns the predictions for the rows from `from` to `end`, up to the first row that has none or fails. The statement
  * raises that row's error when it reaches the row.
  */
-export function predictLeading<T>(from: number, end: number, predict: (at: number) => T | undefined): T[] {
+export function evaluateUntilFailure<T>(from: number, end: number, predict: (at: number) => T | undefined): T[] {
   const predictions: T[] = [];
   try {
     for (let at = from; at < end; at++) {

@@ -9,15 +9,15 @@ import { type Batch, emptyVectors, type FieldType, type Operator } from '../../.
 import type { Scanner } from '../../../tikv-lite/index.ts';
 import { BATCH_BYTES, KeyListScanner, KeyQueue } from '../../../tikv-lite/index.ts';
 import type { PhysicalScan } from '../../planning/plan/physical-plan.ts';
-import { countPairs } from './examined-rows.ts';
+import { countExaminedPairs } from './examined-rows.ts';
 import type { ExecutionContext } from './execution-context.ts';
 import type { CompiledScan } from './scan-operator.ts';
-import { batchOf, gather } from './table-access.ts';
+import { batchOf, gatherRows } from './table-access.ts';
 
-const FIRST_BATCH = 128;
+const FIRST_BATCH_ROWS = 128;
 /** The rows to read initially per wanted row, if conditions filter out an unknown share. */
 export const OVERFETCH_FACTOR = 8;
-const MAX_BATCH = 1024;
+const MAX_BATCH_ROWS = 1024;
 /**
  * The first page size for a range, and its growth factor. Most ranges are tiny, and large pages make the store read
  * whole files.
@@ -36,31 +36,31 @@ export function hasManyRanges({ lock, ranges, givenBy }: PhysicalScan): boolean 
   );
 }
 
-interface StartedScan {
+interface InFlightRangeScan {
   readonly scanner: Scanner;
   readonly page: ValueOrPromise<readonly KvPair[]>;
 }
 
-export class RangesOperator implements Operator {
+export class MultiRangeScanOperator implements Operator {
   readonly output: readonly FieldType[];
   readonly #scan: CompiledScan;
   readonly #context: ExecutionContext;
   #ranges: readonly KeyRange[] = [];
-  #at = 0;
+  #rangeIndex = 0;
   #scanner: Scanner | undefined;
   /** The prefetched scans of the following ranges. */
-  #startedScans: StartedScan[] = [];
+  #startedScans: InFlightRangeScan[] = [];
   /** The next page size for the current range. */
   #pageSize = FIRST_PAGE_PAIRS;
   #batchSize: number;
   /** The index of the first range that was not prefetched from remote stores. */
-  #prefetchedEnd = 0;
+  #prefetchedRangesEnd = 0;
   /** The size of the values in the batch that is being filled. */
   #batchBytes = 0;
   /** The size of the values in the last page that had any. It is undefined before the first page. */
   #pageBytes: number | undefined;
   /** The records of the index entries that were read. */
-  readonly #records = new KeyQueue();
+  readonly #pendingRecordKeys = new KeyQueue();
 
   constructor(scan: CompiledScan, context: ExecutionContext, wanted: number) {
     this.#scan = scan;
@@ -68,7 +68,7 @@ export class RangesOperator implements Operator {
     this.output = scan.output;
     this.#batchSize = Math.max(
       1,
-      Math.min(FIRST_BATCH, scan.plan.conditions.length === 0 ? wanted : wanted * OVERFETCH_FACTOR),
+      Math.min(FIRST_BATCH_ROWS, scan.plan.conditions.length === 0 ? wanted : wanted * OVERFETCH_FACTOR),
     );
   }
 
@@ -80,9 +80,9 @@ export class RangesOperator implements Operator {
   next(): ValueOrPromise<Batch | null> {
     for (;;) {
       this.#context.evaluation.checkInterrupted();
-      if (!this.#records.isEmpty) return chain(this.#readRecords(), (rows) => rows ?? this.next());
+      if (!this.#pendingRecordKeys.isEmpty) return chain(this.#readRecords(), (rows) => rows ?? this.next());
       this.#batchBytes = 0;
-      const pairs = this.#scan.hasWholeKeys ? this.#getKeys() : (this.#scanCached() ?? this.#fill([]));
+      const pairs = this.#scan.hasWholeKeys ? this.#readNextKeyBatch() : (this.#scanCached() ?? this.#fillBatch([]));
       const batch = isPromise(pairs) ? pairs.then((late) => this.#toBatch(late)) : this.#toBatch(pairs);
       if (isPromise(batch)) return batch.then((late) => (late === undefined ? this.next() : late));
       if (batch !== undefined) return batch;
@@ -90,7 +90,7 @@ export class RangesOperator implements Operator {
   }
 
   /** Returns the pairs for the next batch of keys, or undefined after the last key. */
-  #getKeys(): ValueOrPromise<readonly KvPair[] | undefined> {
+  #readNextKeyBatch(): ValueOrPromise<readonly KvPair[] | undefined> {
     this.#scanner ??= new KeyListScanner(this.#context.reader, this.#ranges);
     return chain(this.#scanner.next(this.#batchSize), (pairs) => (pairs.length === 0 ? undefined : pairs));
   }
@@ -98,31 +98,33 @@ export class RangesOperator implements Operator {
   /** Reads all ranges in one call if they are few and cached, which is much cheaper than one by one. */
   #scanCached(): readonly KvPair[] | undefined {
     const { length } = this.#ranges;
-    if (this.#at > 0 || this.#scanner !== undefined || length === 0 || length > MAX_CACHED_RANGES) return undefined;
+    if (this.#rangeIndex > 0 || this.#scanner !== undefined || length === 0 || length > MAX_CACHED_RANGES)
+      return undefined;
     if (this.#scan.plan.reverse) return undefined;
     const pairs = this.#context.reader.scanCached?.(this.#ranges, this.#batchSize);
-    if (pairs !== undefined) this.#at = length;
+    if (pairs !== undefined) this.#rangeIndex = length;
     return pairs;
   }
 
   /**
    * Adds pairs from the current and following ranges until the batch is full. Returns undefined after the last range.
    */
-  #fill(pairs: KvPair[]): ValueOrPromise<readonly KvPair[] | undefined> {
+  #fillBatch(pairs: KvPair[]): ValueOrPromise<readonly KvPair[] | undefined> {
     while (pairs.length < this.#batchSize && this.#batchBytes < BATCH_BYTES) {
-      const range = this.#ranges[this.#at];
+      const range = this.#ranges[this.#rangeIndex];
       if (range === undefined) return pairs.length === 0 ? undefined : pairs;
-      const prefetched = this.#scanner === undefined && this.#at >= this.#prefetchedEnd ? this.#prefetch() : undefined;
-      if (prefetched !== undefined) return prefetched.then(() => this.#fill(pairs));
+      const prefetched =
+        this.#scanner === undefined && this.#rangeIndex >= this.#prefetchedRangesEnd ? this.#prefetch() : undefined;
+      if (prefetched !== undefined) return prefetched.then(() => this.#fillBatch(pairs));
       const wanted = Math.min(this.#pageSize, this.#batchSize - pairs.length);
-      const page = this.#scanner === undefined ? this.#begin(range, wanted) : this.#scanner.next(wanted);
+      const page = this.#scanner === undefined ? this.#readFirstPage(range, wanted) : this.#scanner.next(wanted);
       if (isPromise(page)) {
         return page.then((late) => {
-          this.#take(pairs, late);
-          return this.#fill(pairs);
+          this.#appendPage(pairs, late);
+          return this.#fillBatch(pairs);
         });
       }
-      this.#take(pairs, page);
+      this.#appendPage(pairs, page);
     }
     return pairs;
   }
@@ -130,30 +132,30 @@ export class RangesOperator implements Operator {
   /** Fetches the first pages of the following ranges from remote stores, with one request per region. */
   #prefetch(): Promise<void> | undefined {
     const { prefetcher } = this.#context.reader;
-    const count = Math.min(this.#batchSize, this.#ranges.length - this.#at);
+    const count = Math.min(this.#batchSize, this.#ranges.length - this.#rangeIndex);
     if (prefetcher?.hasRanges !== true || count < 2) {
-      this.#prefetchedEnd = Number.POSITIVE_INFINITY;
+      this.#prefetchedRangesEnd = Number.POSITIVE_INFINITY;
       return undefined;
     }
-    const ranges = this.#ranges.slice(this.#at, this.#at + count);
+    const ranges = this.#ranges.slice(this.#rangeIndex, this.#rangeIndex + count);
     const limit = Math.min(FIRST_PAGE_PAIRS, this.#batchSize);
     return prefetcher.ranges(ranges, limit, this.#scan.plan.reverse, this.#scan.lookup).then((pages) => {
-      this.#prefetchedEnd = this.#at + (pages.length > 0 ? pages.length : MAX_CONCURRENT_SCANS);
+      this.#prefetchedRangesEnd = this.#rangeIndex + (pages.length > 0 ? pages.length : MAX_CONCURRENT_SCANS);
     });
   }
 
   /** Returns the range's first page. If that needs a disk read, the following ranges are prefetched too. */
-  #begin(range: KeyRange, wanted: number): ValueOrPromise<readonly KvPair[]> {
-    const { scanner, page } = this.#startedScans.shift() ?? this.#start(range, wanted);
+  #readFirstPage(range: KeyRange, wanted: number): ValueOrPromise<readonly KvPair[]> {
+    const { scanner, page } = this.#startedScans.shift() ?? this.#startScan(range, wanted);
     this.#scanner = scanner;
     if (!isPromise(page) || this.#startedScans.length > 0) return page;
     const last = Math.min(
       this.#ranges.length,
-      this.#prefetchedEnd,
-      this.#at + Math.min(this.#scanConcurrency(), wanted),
+      this.#prefetchedRangesEnd,
+      this.#rangeIndex + Math.min(this.#scanConcurrency(), wanted),
     );
-    for (let at = this.#at + 1; at < last; at++)
-      this.#startedScans.push(this.#start(this.#ranges[at] as KeyRange, wanted));
+    for (let at = this.#rangeIndex + 1; at < last; at++)
+      this.#startedScans.push(this.#startScan(this.#ranges[at] as KeyRange, wanted));
     return page;
   }
 
@@ -163,7 +165,7 @@ export class RangesOperator implements Operator {
     return this.#pageBytes === undefined ? 1 : Math.min(MAX_CONCURRENT_SCANS, Math.ceil(BATCH_BYTES / this.#pageBytes));
   }
 
-  #start(range: KeyRange, wanted: number): StartedScan {
+  #startScan(range: KeyRange, wanted: number): InFlightRangeScan {
     const scanner = this.#context.reader.scan(range, { reverse: this.#scan.plan.reverse, limit: wanted });
     const page = scanner.next(wanted);
     // The error is reported when the page is awaited.
@@ -171,7 +173,7 @@ export class RangesOperator implements Operator {
     return { scanner, page };
   }
 
-  #take(pairs: KvPair[], page: readonly KvPair[]): void {
+  #appendPage(pairs: KvPair[], page: readonly KvPair[]): void {
     let bytes = 0;
     for (const pair of page) {
       pairs.push(pair);
@@ -186,23 +188,23 @@ export class RangesOperator implements Operator {
     this.#scanner?.close();
     this.#scanner = undefined;
     this.#pageSize = FIRST_PAGE_PAIRS;
-    this.#at++;
+    this.#rangeIndex++;
   }
 
   /** Returns null at the end, and undefined if no row passes. */
   #toBatch(pairs: readonly KvPair[] | undefined): ValueOrPromise<Batch | null | undefined> {
     if (pairs === undefined) return null;
-    countPairs(this.#context.statement, pairs);
-    if (pairs.length >= this.#batchSize) this.#batchSize = Math.min(MAX_BATCH, this.#batchSize * 2);
+    countExaminedPairs(this.#context.statement, pairs);
+    if (pairs.length >= this.#batchSize) this.#batchSize = Math.min(MAX_BATCH_ROWS, this.#batchSize * 2);
     if (!this.#scan.lookup) return this.#decode(pairs);
     const { plan, codec } = this.#scan;
     const index = codec.indexCodec(plan.index as NonNullable<typeof plan.index>);
-    this.#records.fill(pairs.map(({ key, value }) => codec.recordKey(index.decodeHandle(key, value))));
+    this.#pendingRecordKeys.fill(pairs.map(({ key, value }) => codec.recordKey(index.decodeHandle(key, value))));
     return this.#readRecords();
   }
 
   #readRecords(): ValueOrPromise<Batch | undefined> {
-    return chain(this.#records.read(this.#context.reader), (records) => this.#decode(records));
+    return chain(this.#pendingRecordKeys.read(this.#context.reader), (records) => this.#decode(records));
   }
 
   #decode(pairs: readonly KvPair[]): Batch | undefined {
@@ -212,7 +214,7 @@ export class RangesOperator implements Operator {
     for (const { key, value } of pairs) append(vectors, key, value, evaluation.timeZone);
     const batch = batchOf(vectors, output, pairs.length);
     const rows = predicate?.select(batch, evaluation);
-    const passed = rows === undefined ? batch : gather(batch, rows);
+    const passed = rows === undefined ? batch : gatherRows(batch, rows);
     return passed.length === 0 ? undefined : passed;
   }
 

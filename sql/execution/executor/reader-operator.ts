@@ -4,7 +4,7 @@ import type { KeyRange, ValueOrPromise } from '../../../base/index.ts';
 import type { Batch, FieldType, Operator } from '../../../engine/index.ts';
 import type { DagStream } from '../../../tikv-lite/index.ts';
 import type { PhysicalReader } from '../../planning/plan/physical-plan.ts';
-import { compileDagParameters, type OpenDag } from './dag-parameters.ts';
+import { compileDagParameters, type PushdownStreamOpener } from './dag-parameters.ts';
 import type { ExecutionContext, OperatorFactory } from './execution-context.ts';
 import { compileScanRanges } from './key-ranges.ts';
 import { LookupOperator } from './lookup-operator.ts';
@@ -15,7 +15,7 @@ export interface CompiledReader {
   readonly ranges: (context: ExecutionContext) => readonly KeyRange[];
   readonly output: readonly FieldType[];
   /** Begins an execution. */
-  readonly start: (context: ExecutionContext) => OpenDag;
+  readonly start: (context: ExecutionContext) => PushdownStreamOpener;
 }
 
 export function compileReader(plan: PhysicalReader): OperatorFactory {

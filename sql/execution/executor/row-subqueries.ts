@@ -10,23 +10,24 @@ import type { ExecutionContext } from './execution-context.ts';
 import { type CompiledInitialSubquery, evaluateSubquery } from './initial-subqueries.ts';
 
 /** Stores the result of the subquery with this slot in that slot. */
-export type EvaluateForRow = (slot: number, row: readonly Datum[]) => Promise<void>;
+export type RowSubqueryEvaluator = (slot: number, row: readonly Datum[]) => Promise<void>;
 
 export class RowSubqueries {
-  readonly #bySlot = new Map<number, CompiledInitialSubquery>();
+  readonly #subqueriesBySlot = new Map<number, CompiledInitialSubquery>();
 
   constructor(subqueries: readonly CompiledInitialSubquery[]) {
-    for (const subquery of subqueries) if (subquery.inputs !== undefined) this.#bySlot.set(subquery.slot, subquery);
+    for (const subquery of subqueries)
+      if (subquery.inputs !== undefined) this.#subqueriesBySlot.set(subquery.slot, subquery);
   }
 
   get isEmpty(): boolean {
-    return this.#bySlot.size === 0;
+    return this.#subqueriesBySlot.size === 0;
   }
 
   /** `positions` maps the columns that the subqueries read to their places in the row, unless the two are equal. */
-  evaluator(context: ExecutionContext, positions?: ReadonlyMap<number, number>): EvaluateForRow {
+  evaluator(context: ExecutionContext, positions?: ReadonlyMap<number, number>): RowSubqueryEvaluator {
     return async (slot, row) => {
-      const subquery = defined(this.#bySlot.get(slot), 'a subquery was planned');
+      const subquery = defined(this.#subqueriesBySlot.get(slot), 'a subquery was planned');
       const { parameters, spools } = context;
       for (const [uid, input] of subquery.inputs ?? []) parameters[input] = row[positions?.get(uid) ?? uid] ?? null;
       const kept = new Set(spools.keys());

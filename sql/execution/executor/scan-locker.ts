@@ -22,17 +22,17 @@ import { LockingReader } from '../../schema/table/locking-reader.ts';
 import type { StatementLocks } from '../../schema/table/statement-locks.ts';
 import { inKeyOrder, keyLocks } from '../../schema/table/statement-locks.ts';
 import { tableCodec } from '../../schema/table/table-codec.ts';
-import { KEYS_PER_LOCK } from '../../schema/table/write-session.ts';
+import { KEYS_PER_LOCK_REQUEST } from '../../schema/table/write-session.ts';
 import type { ExecutionContext } from './execution-context.ts';
-import { gather } from './table-access.ts';
+import { gatherRows } from './table-access.ts';
 
 /** A scan that has gone through more rows than were wanted takes this share of that surplus in its next step. */
-const EXTRA_LOCK_FRACTION = 0.25;
+const LOCK_AHEAD_FRACTION = 0.25;
 
 const IMPLICIT_LOCK: RowLock = { kind: 'share', wait: 'wait' };
 
 /** Returns the lock of a table access: its own, or the shared lock that the statement takes on all that it reads. */
-export function lockOf(own: RowLock | undefined, locks: StatementLocks | undefined): RowLock | undefined {
+export function effectiveRowLock(own: RowLock | undefined, locks: StatementLocks | undefined): RowLock | undefined {
   return locks === undefined ? undefined : (own ?? (locks.locksReads ? IMPLICIT_LOCK : undefined));
 }
 
@@ -46,7 +46,7 @@ export function takesKeyLocks(lock: RowLock, locks: StatementLocks): boolean {
 }
 
 /** Takes shared locks on the keys that no other transaction holds exclusively, and returns those keys. */
-export async function shareUnlocked(locks: StatementLocks, keys: readonly Key[]): Promise<readonly Key[]> {
+export async function shareLockAvailableKeys(locks: StatementLocks, keys: readonly Key[]): Promise<readonly Key[]> {
   for (let left = keys; ; ) {
     try {
       await locks.shareKeys(left, 0);
@@ -61,7 +61,7 @@ export async function shareUnlocked(locks: StatementLocks, keys: readonly Key[])
 }
 
 /** Rows that have passed the conditions and are not locked yet. */
-interface Pending {
+interface RowsAwaitingLock {
   readonly batch: Batch;
   /** The record key of each row. */
   readonly keys: readonly Key[];
@@ -80,10 +80,10 @@ export class ScanLocker {
   /** The lookups of records take the pessimistic locks, because the rows are expected to pass. */
   readonly #locksRecordKeys: boolean;
   readonly #rowGoal: number;
-  #returned = 0;
+  #returnedRowCount = 0;
   /** The number of rows that have been locked. */
-  #locked = 0;
-  #pending: Pending | undefined;
+  #lockedRowCount = 0;
+  #rowsAwaitingLock: RowsAwaitingLock | undefined;
 
   /** `wanted` is the number of rows that the plan above is expected to take. */
   static of(
@@ -93,7 +93,7 @@ export class ScanLocker {
     readsKeys: boolean,
     lookup?: EntryLayout,
   ): ScanLocker | undefined {
-    const lock = lockOf(plan.lock, context.locks);
+    const lock = effectiveRowLock(plan.lock, context.locks);
     return (
       lock && context.locks && new ScanLocker(plan, lock, context.locks, context.evaluation, wanted, readsKeys, lookup)
     );
@@ -192,46 +192,46 @@ export class ScanLocker {
 
   /** Counts the pairs of a page. */
   countRead(pairs: number): void {
-    if (this.#locksRanges) this.#locked += pairs;
+    if (this.#locksRanges) this.#lockedRowCount += pairs;
   }
 
   #maxRowsToLock(): number {
-    const surplus = this.#locked - Math.min(this.#returned, this.#rowGoal);
-    return Math.max(1, this.#rowGoal - this.#returned, Math.floor(surplus * EXTRA_LOCK_FRACTION));
+    const surplus = this.#lockedRowCount - Math.min(this.#returnedRowCount, this.#rowGoal);
+    return Math.max(1, this.#rowGoal - this.#returnedRowCount, Math.floor(surplus * LOCK_AHEAD_FRACTION));
   }
 
   get hasPending(): boolean {
-    return this.#pending !== undefined;
+    return this.#rowsAwaitingLock !== undefined;
   }
 
   /** Returns the first of the rows that have passed the conditions, locked. `nextPending` returns the others. */
   lockRows(batch: Batch, keys: readonly Key[] | undefined): ValueOrPromise<Batch | undefined> {
     if (keys === undefined) {
-      this.#returned += batch.length;
+      this.#returnedRowCount += batch.length;
       return batch;
     }
-    this.#pending = { batch, keys, from: 0 };
+    this.#rowsAwaitingLock = { batch, keys, from: 0 };
     return this.nextPending();
   }
 
   /** Returns undefined if all rows were skipped. */
   nextPending(): ValueOrPromise<Batch | undefined> {
-    const pending = this.#pending;
+    const pending = this.#rowsAwaitingLock;
     if (pending === undefined) return undefined;
     const wanted = this.#locksRanges ? pending.keys.length : this.#maxRowsToLock();
-    return chain(this.#lockPending(pending, wanted, []), (rows) => {
-      if (pending.from === pending.keys.length) this.#pending = undefined;
-      this.#returned += rows.length;
-      if (!this.#locksRanges) this.#locked += rows.length;
-      return rows.length === 0 ? undefined : gather(pending.batch, rows);
+    return chain(this.#lockPendingRows(pending, wanted, []), (rows) => {
+      if (pending.from === pending.keys.length) this.#rowsAwaitingLock = undefined;
+      this.#returnedRowCount += rows.length;
+      if (!this.#locksRanges) this.#lockedRowCount += rows.length;
+      return rows.length === 0 ? undefined : gatherRows(pending.batch, rows);
     });
   }
 
   /** Appends the indexes of locked rows to `rows` until it has `wanted`. Later rows replace those that are skipped. */
-  #lockPending(pending: Pending, wanted: number, rows: number[]): ValueOrPromise<readonly number[]> {
+  #lockPendingRows(pending: RowsAwaitingLock, wanted: number, rows: number[]): ValueOrPromise<readonly number[]> {
     for (;;) {
       const { keys, from } = pending;
-      const end = Math.min(keys.length, from + wanted - rows.length, from + KEYS_PER_LOCK);
+      const end = Math.min(keys.length, from + wanted - rows.length, from + KEYS_PER_LOCK_REQUEST);
       if (end <= from) return rows;
       const asked = from === 0 && end === keys.length ? keys : keys.slice(from, end);
       const taken = chain(this.#lockKeys(asked), (locked) => {
@@ -240,7 +240,7 @@ export class ScanLocker {
         pending.from = end;
         return end < keys.length ? this.#evaluation.yieldIfDue?.() : undefined;
       });
-      if (isPromise(taken)) return taken.then(() => this.#lockPending(pending, wanted, rows));
+      if (isPromise(taken)) return taken.then(() => this.#lockPendingRows(pending, wanted, rows));
     }
   }
 
@@ -250,7 +250,7 @@ export class ScanLocker {
     const skipLocked = this.#lock.wait === 'skip-locked';
     const waitTimeoutMs = waitTimeoutOf(this.#lock, locks);
     if (!takesKeyLocks(this.#lock, locks))
-      return skipLocked ? shareUnlocked(locks, keys) : chain(locks.shareKeys(keys, waitTimeoutMs), () => keys);
+      return skipLocked ? shareLockAvailableKeys(locks, keys) : chain(locks.shareKeys(keys, waitTimeoutMs), () => keys);
     const forUpdateTs = this.#reader?.view.ts ?? locks.forUpdateTs;
     const options = { forUpdateTs, waitTimeoutMs, skipLocked, isShared: this.#lock.kind === 'share' };
     return chain(locks.transaction.lockKeys(keys, options), ({ locked }) => locked);

@@ -26,32 +26,32 @@ import {
   type Operator,
   type PackedRows,
   type RowAppender,
-  type RowBound,
   recordAppender,
   TimeSlicedOperator,
   TimeSlicer,
+  type TopNCutoff,
 } from '../../../engine/index.ts';
 import type { Scanner } from '../../../tikv-lite/index.ts';
 import { KeyListScanner, KeyQueue } from '../../../tikv-lite/index.ts';
 import { hasWholeKeys } from '../../planning/optimizer/access-path.ts';
 import { findsRecords, type PhysicalScan } from '../../planning/plan/physical-plan.ts';
-import { MIN_ROWS_AHEAD, ROWS_AFTER_FAILURE, ROWS_AHEAD } from '../../schema/table/lock-ahead.ts';
+import { LOCK_BATCH_ROWS, MIN_ROWS_AHEAD, UNBATCHED_ROWS_AFTER_FAILURE } from '../../schema/table/lock-ahead.ts';
 import { type TableCodec, tableCodec } from '../../schema/table/table-codec.ts';
-import { countPacked, countPairs } from './examined-rows.ts';
+import { countExaminedPackedRows, countExaminedPairs } from './examined-rows.ts';
 import type { ExecutionContext } from './execution-context.ts';
 import { compileIndexMerge } from './index-merge-operator.ts';
 import { compileScanRanges } from './key-ranges.ts';
 import { type PackedReader, packedReader } from './packed-reader.ts';
 import { compilePartitionMerge } from './partition-merge.ts';
-import { hasManyRanges, OVERFETCH_FACTOR, RangesOperator } from './ranges-operator.ts';
+import { hasManyRanges, MultiRangeScanOperator, OVERFETCH_FACTOR } from './ranges-operator.ts';
 import { ScanLocker } from './scan-locker.ts';
-import { compileSkipping } from './skipping-operator.ts';
-import { batchOf, gather } from './table-access.ts';
+import { compileSkipScan } from './skipping-operator.ts';
+import { batchOf, gatherRows } from './table-access.ts';
 import { UnsignedHandleScanner } from './unsigned-handle-scanner.ts';
 
-const FIRST_BATCH = 128;
-const MAX_BATCH = 1024;
-const MIN_ESTIMATED_BATCH = 32;
+const FIRST_BATCH_ROWS = 128;
+const MAX_BATCH_ROWS = 1024;
+const MIN_ESTIMATED_BATCH_ROWS = 32;
 
 /** The state that all executions of one scan share. */
 export interface CompiledScan {
@@ -78,8 +78,8 @@ export function compileScan(
   plan: PhysicalScan,
   goal: RowGoal | undefined,
   boundedColumn?: number,
-): (context: ExecutionContext, bound?: RowBound) => Operator {
-  if (plan.skipping !== undefined) return compileSkipping(plan, plan.skipping, (scan) => compileScan(scan, undefined));
+): (context: ExecutionContext, bound?: TopNCutoff) => Operator {
+  if (plan.skipping !== undefined) return compileSkipScan(plan, plan.skipping, (scan) => compileScan(scan, undefined));
   if (findsRecords(plan)) return compileIndexMerge(plan, (records) => compileScan(records, goal));
   if (typeof plan.partitionOrder === 'object')
     return compilePartitionMerge(plan, plan.partitionOrder, (partition) => compileScan(partition, goal));
@@ -107,7 +107,7 @@ export function compileScan(
   return (context, bound) => {
     const wanted = goal?.(context) ?? plan.expectedRows ?? Number.POSITIVE_INFINITY;
     if (!isScattered) return new ScanOperator(compiled, context, wanted, bound);
-    const rows = new RangesOperator(compiled, context, wanted);
+    const rows = new MultiRangeScanOperator(compiled, context, wanted);
     const { evaluation } = context;
     return compiled.slowPredicate === undefined
       ? rows
@@ -125,35 +125,35 @@ class ScanOperator implements Operator {
   readonly output: readonly FieldType[];
   readonly #scan: CompiledScan;
   readonly #context: ExecutionContext;
-  readonly #bound: RowBound | undefined;
+  readonly #topNBound: TopNCutoff | undefined;
   #ranges: readonly KeyRange[] = [];
-  #rangeAt = 0;
-  #fetchedAt = -1;
+  #rangeIndex = 0;
+  #prefetchedRangeIndex = -1;
   /** The index of the first range that was not locked ahead, or undefined if the scan does not lock ahead. */
-  #aheadEnd: number | undefined;
-  #pace: TimeSlicer | undefined;
+  #prelockedRangesEnd: number | undefined;
+  #timeSlicer: TimeSlicer | undefined;
   #scanner: Scanner | undefined;
   /** The records of the index entries that were read. */
-  #records: KeyQueue | undefined;
+  #pendingRecordKeys: KeyQueue | undefined;
   #batchSize: number;
   /** The next batch is the first, and has all the rows that are expected to be needed. */
   #isEstimated: boolean;
   readonly #locker: ScanLocker | undefined;
 
-  constructor(scan: CompiledScan, context: ExecutionContext, wanted: number, bound: RowBound | undefined) {
+  constructor(scan: CompiledScan, context: ExecutionContext, wanted: number, bound: TopNCutoff | undefined) {
     this.#scan = scan;
     this.#context = context;
-    this.#bound = bound;
+    this.#topNBound = bound;
     this.output = scan.output;
     const isExact = scan.plan.conditions.length === 0 && wanted !== Number.POSITIVE_INFINITY;
     this.#batchSize = Math.max(
       1,
-      Math.min(MAX_BATCH, isExact ? wanted : Math.min(FIRST_BATCH, wanted * OVERFETCH_FACTOR)),
+      Math.min(MAX_BATCH_ROWS, isExact ? wanted : Math.min(FIRST_BATCH_ROWS, wanted * OVERFETCH_FACTOR)),
     );
     this.#locker = ScanLocker.of(scan.plan, context, wanted, scan.hasWholeKeys, scan.lookup);
     // Below a join or a grouping, the optimizer knows better than the LIMIT how many rows it takes.
     const expected = this.#locker === undefined ? (scan.plan.expectedRows ?? 0) : 0;
-    this.#isEstimated = expected >= Math.max(this.#batchSize, MIN_ESTIMATED_BATCH);
+    this.#isEstimated = expected >= Math.max(this.#batchSize, MIN_ESTIMATED_BATCH_ROWS);
     if (this.#isEstimated) this.#batchSize = expected;
   }
 
@@ -162,48 +162,50 @@ class ScanOperator implements Operator {
     this.#ranges = this.#scan.plan.reverse ? ranges.toReversed() : ranges;
     // The inner side of an index join is read to its end before the join returns a row.
     const isReadWhole = this.#scan.plan.givenBy !== undefined && !this.#scan.hasWholeKeys;
-    if (isReadWhole && ranges.length >= MIN_ROWS_AHEAD && this.#locker?.locksAhead === true) this.#aheadEnd = 0;
+    if (isReadWhole && ranges.length >= MIN_ROWS_AHEAD && this.#locker?.locksAhead === true)
+      this.#prelockedRangesEnd = 0;
   }
 
   next(): ValueOrPromise<Batch | null> {
     for (;;) {
       if (this.#locker?.hasPending === true) return chain(this.#locker.nextPending(), (rows) => rows ?? this.next());
-      if (this.#records?.isEmpty === false)
-        return chain(this.#readRecords(this.#records), (rows) => rows ?? this.next());
-      if (this.#rangeAt === this.#aheadEnd && this.#rangeAt < this.#ranges.length)
-        return this.#lockAhead().then(() => this.next());
-      const fetched = this.#scanner === undefined ? this.#fetchWithRecords() : undefined;
+      if (this.#pendingRecordKeys?.isEmpty === false)
+        return chain(this.#readRecords(this.#pendingRecordKeys), (rows) => rows ?? this.next());
+      if (this.#rangeIndex === this.#prelockedRangesEnd && this.#rangeIndex < this.#ranges.length)
+        return this.#prelockRanges().then(() => this.next());
+      const fetched = this.#scanner === undefined ? this.#prefetchIndexAndRows() : undefined;
       if (fetched !== undefined) return fetched.then(() => this.next());
       const scanner = this.#currentScanner();
       if (scanner === undefined) return null;
       this.#context.evaluation.checkInterrupted();
-      const packed = this.#readsBytes() ? scanner.nextPacked?.(this.#pageSize()) : undefined;
-      const batch = chain(packed, (rows) => this.#read(rows, scanner));
+      const packed = this.#shouldReadPackedRows() ? scanner.nextPacked?.(this.#pageSize()) : undefined;
+      const batch = chain(packed, (rows) => this.#readPage(rows, scanner));
       if (isPromise(batch)) return batch.then((ready) => ready ?? this.next());
       if (batch !== undefined) return batch;
     }
   }
 
   /** Asks remote stores for the first page of the current range together with its records, once. */
-  #fetchWithRecords(): Promise<unknown> | undefined {
+  #prefetchIndexAndRows(): Promise<unknown> | undefined {
     const { plan, lookup, hasWholeKeys } = this.#scan;
-    const range = this.#ranges[this.#rangeAt];
-    if (lookup === undefined || range === undefined || this.#fetchedAt === this.#rangeAt) return undefined;
+    const range = this.#ranges[this.#rangeIndex];
+    if (lookup === undefined || range === undefined || this.#prefetchedRangeIndex === this.#rangeIndex)
+      return undefined;
     if (this.#locker !== undefined || hasWholeKeys || plan.ordersUnsignedHandles === true) return undefined;
-    this.#fetchedAt = this.#rangeAt;
+    this.#prefetchedRangeIndex = this.#rangeIndex;
     return this.#context.reader.prefetcher?.lookUp(range, this.#pageSize(), plan.reverse, lookup);
   }
 
-  async #lockAhead(): Promise<void> {
-    const ranges = this.#ranges.slice(this.#rangeAt, this.#rangeAt + ROWS_AHEAD);
+  async #prelockRanges(): Promise<void> {
+    const ranges = this.#ranges.slice(this.#rangeIndex, this.#rangeIndex + LOCK_BATCH_ROWS);
     const count = (await this.#locker?.lockAhead(ranges)) ?? 0;
-    this.#aheadEnd = this.#rangeAt + (count > 0 ? count : ROWS_AFTER_FAILURE);
+    this.#prelockedRangesEnd = this.#rangeIndex + (count > 0 ? count : UNBATCHED_ROWS_AFTER_FAILURE);
   }
 
   /** Returns whether to read packed rows and decode only the needed columns, which pays for large batches. */
-  #readsBytes(): boolean {
+  #shouldReadPackedRows(): boolean {
     const { plan, lookup, hasWholeKeys } = this.#scan;
-    if (lookup || plan.reverse || hasWholeKeys || this.#pageSize() < FIRST_BATCH) return false;
+    if (lookup || plan.reverse || hasWholeKeys || this.#pageSize() < FIRST_BATCH_ROWS) return false;
     return plan.index === undefined || !this.#needsKeys();
   }
 
@@ -215,42 +217,42 @@ class ScanOperator implements Operator {
    * Processes the next page, which is `rows` or is read now. Returns undefined if no row passes or the range is
    * exhausted.
    */
-  #read(rows: PackedRows | undefined, scanner: Scanner): ValueOrPromise<Batch | undefined> {
-    if (rows !== undefined) return this.#takePacked(rows);
-    return chain(scanner.next(this.#pageSize()), (page) => this.#take(page));
+  #readPage(rows: PackedRows | undefined, scanner: Scanner): ValueOrPromise<Batch | undefined> {
+    if (rows !== undefined) return this.#packedRowsToBatch(rows);
+    return chain(scanner.next(this.#pageSize()), (page) => this.#pairsToBatch(page));
   }
 
-  #takePacked(rows: PackedRows): ValueOrPromise<Batch | undefined> {
+  #packedRowsToBatch(rows: PackedRows): ValueOrPromise<Batch | undefined> {
     const { evaluation } = this.#context;
-    countPacked(this.#context.statement, rows);
+    countExaminedPackedRows(this.#context.statement, rows);
     this.#countRead(rows.count);
-    const { batch, rows: passing } = this.#scan.readPacked(rows, evaluation, this.#bound);
+    const { batch, rows: passing } = this.#scan.readPacked(rows, evaluation, this.#topNBound);
     const keys = this.#needsKeys() ? keysOf(passing) : undefined;
     rows.release?.();
-    return batch.length === 0 ? this.#pause() : this.#finish(batch, keys);
+    return batch.length === 0 ? this.#yieldIfDue() : this.#filterAndLock(batch, keys);
   }
 
   /** Pages grow by what was read. Many short ranges thus keep small pages, which the store caches. */
   #countRead(pairs: number): void {
     this.#locker?.countRead(pairs);
     // An estimate that was too low has usually missed by little.
-    this.#batchSize = this.#isEstimated ? this.#batchSize >> 2 : Math.min(MAX_BATCH, this.#batchSize + pairs);
+    this.#batchSize = this.#isEstimated ? this.#batchSize >> 2 : Math.min(MAX_BATCH_ROWS, this.#batchSize + pairs);
     this.#isEstimated = false;
   }
 
   /** Yields if due. The operators above cannot do that while no rows reach them. */
-  #pause(): ValueOrPromise<undefined> {
+  #yieldIfDue(): ValueOrPromise<undefined> {
     return this.#context.evaluation.yieldIfDue?.()?.then(() => undefined);
   }
 
   /** Applies the slow conditions, and takes locks. Returns undefined if no row remains. */
-  #finish(batch: Batch, keys: readonly Key[] | undefined): ValueOrPromise<Batch | undefined> {
+  #filterAndLock(batch: Batch, keys: readonly Key[] | undefined): ValueOrPromise<Batch | undefined> {
     const { slowPredicate } = this.#scan;
-    if (slowPredicate === undefined) return this.#lock(batch, keys);
-    this.#pace ??= new TimeSlicer(this.#context.evaluation);
-    return chain(this.#pace.select(slowPredicate, batch), (rows) => {
+    if (slowPredicate === undefined) return this.#lockRows(batch, keys);
+    this.#timeSlicer ??= new TimeSlicer(this.#context.evaluation);
+    return chain(this.#timeSlicer.select(slowPredicate, batch), (rows) => {
       if (rows.length === 0) return undefined;
-      return this.#lock(gather(batch, rows), keys && rows.map((row) => keys[row] as Key));
+      return this.#lockRows(gatherRows(batch, rows), keys && rows.map((row) => keys[row] as Key));
     });
   }
 
@@ -258,17 +260,17 @@ class ScanOperator implements Operator {
     return this.#locker?.needsKeys === true;
   }
 
-  #lock(batch: Batch, keys: readonly Key[] | undefined): ValueOrPromise<Batch | undefined> {
+  #lockRows(batch: Batch, keys: readonly Key[] | undefined): ValueOrPromise<Batch | undefined> {
     return this.#locker === undefined ? batch : this.#locker.lockRows(batch, keys);
   }
 
   #currentScanner(): Scanner | undefined {
     if (this.#scanner !== undefined) return this.#scanner;
-    const range = this.#ranges[this.#rangeAt];
+    const range = this.#ranges[this.#rangeIndex];
     if (range === undefined) return undefined;
     if (this.#scan.hasWholeKeys) {
       // One scanner serves all the ranges.
-      this.#rangeAt = this.#ranges.length - 1;
+      this.#rangeIndex = this.#ranges.length - 1;
       this.#scanner = new KeyListScanner(this.#locker?.listReader ?? this.#context.reader, this.#ranges);
       return this.#scanner;
     }
@@ -282,25 +284,25 @@ class ScanOperator implements Operator {
   }
 
   /** Returns the rows of one page that pass, or undefined if none do or the range is exhausted. */
-  #take(pairs: readonly KvPair[]): ValueOrPromise<Batch | undefined> {
+  #pairsToBatch(pairs: readonly KvPair[]): ValueOrPromise<Batch | undefined> {
     if (pairs.length === 0) {
       this.#scanner?.close();
       this.#scanner = undefined;
-      this.#rangeAt++;
+      this.#rangeIndex++;
       return undefined;
     }
-    countPairs(this.#context.statement, pairs);
+    countExaminedPairs(this.#context.statement, pairs);
     this.#countRead(pairs.length);
-    return this.#scan.lookup ? this.#lookUp(pairs) : this.#decode(pairs);
+    return this.#scan.lookup ? this.#lookUpRecords(pairs) : this.#decode(pairs);
   }
 
-  #lookUp(entries: readonly KvPair[]): ValueOrPromise<Batch | undefined> {
+  #lookUpRecords(entries: readonly KvPair[]): ValueOrPromise<Batch | undefined> {
     const { plan, codec } = this.#scan;
     const index = codec.indexCodec(plan.index as NonNullable<typeof plan.index>);
     const keys = entries.map((entry) => codec.recordKey(index.decodeHandle(entry.key, entry.value)));
-    this.#records ??= new KeyQueue();
-    this.#records.fill(keys);
-    return this.#readRecords(this.#records);
+    this.#pendingRecordKeys ??= new KeyQueue();
+    this.#pendingRecordKeys.fill(keys);
+    return this.#readRecords(this.#pendingRecordKeys);
   }
 
   #readRecords(records: KeyQueue): ValueOrPromise<Batch | undefined> {
@@ -316,12 +318,12 @@ class ScanOperator implements Operator {
     let rows: readonly number[] | undefined;
     if (predicate !== undefined) {
       rows = predicate.select(batch, evaluation);
-      if (rows.length === 0) return pairs.length < FIRST_BATCH ? undefined : this.#pause();
-      batch = gather(batch, rows);
+      if (rows.length === 0) return pairs.length < FIRST_BATCH_ROWS ? undefined : this.#yieldIfDue();
+      batch = gatherRows(batch, rows);
     }
-    if (!this.#needsKeys()) return this.#finish(batch, undefined);
+    if (!this.#needsKeys()) return this.#filterAndLock(batch, undefined);
     const keys = (rows?.map((row) => pairs[row] as KvPair) ?? pairs).map((pair) => this.#recordKey(pair));
-    return this.#finish(batch, keys);
+    return this.#filterAndLock(batch, keys);
   }
 
   #recordKey(pair: KvPair): Key {
@@ -333,6 +335,6 @@ class ScanOperator implements Operator {
   close(): ValueOrPromise<void> {
     this.#scanner?.close();
     this.#scanner = undefined;
-    return this.#aheadEnd === undefined ? undefined : this.#locker?.releaseAhead();
+    return this.#prelockedRangesEnd === undefined ? undefined : this.#locker?.releaseAhead();
   }
 }

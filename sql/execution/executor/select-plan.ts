@@ -7,7 +7,7 @@ import { resultColumns } from '../../planning/binder/result-columns.ts';
 import { isRestricted } from '../../planning/plan/key-ranges.ts';
 import { findsRecords, type PhysicalPlan, physicalChildren } from '../../planning/plan/physical-plan.ts';
 import type { MetadataLocks } from '../../schema/catalog/metadata-locks.ts';
-import type { Need } from '../../statement/required-privileges.ts';
+import type { PrivilegeRequirement } from '../../statement/required-privileges.ts';
 import type { ResultColumn } from '../../statement/result.ts';
 import type { ExecutablePlan, StatementContext, StatementOutcome } from '../../statement/statement-context.ts';
 import { CompiledQuery } from './compiled-query.ts';
@@ -20,7 +20,7 @@ export class SelectPlan implements ExecutablePlan {
   readonly cacheable: boolean;
   readonly fixedSlots: readonly number[];
   readonly isWrite: boolean;
-  readonly needs: readonly Need[];
+  readonly needs: readonly PrivilegeRequirement[];
   readonly readTables: readonly number[] | undefined;
   readonly maxExecutionTimeMs: number | undefined;
   readonly isOneRow: boolean;
@@ -34,8 +34,8 @@ export class SelectPlan implements ExecutablePlan {
   /** The plan is for EXPLAIN ANALYZE, so its result is the execution statistics. */
   readonly isAnalyzed: boolean;
   readonly #compiled: CompiledQuery;
-  readonly #access: RowAccess;
-  #onRowStore: SelectPlan | undefined;
+  readonly #rowAccessMode: RowAccess;
+  #rowStorePlan: SelectPlan | undefined;
   #metadataLocks: MetadataLocks | undefined;
 
   /** For EXPLAIN ANALYZE, `analysis` describes the result that replaces the query's own. */
@@ -47,7 +47,7 @@ export class SelectPlan implements ExecutablePlan {
     this.cacheable = analysis === undefined && prepared.context.cacheable;
     this.fixedSlots = [...prepared.context.fixedSlots];
     this.maxExecutionTimeMs = prepared.maxExecutionTimeMs;
-    this.isOneRow = isOneRow(prepared.plan) && !prepared.initial.some(({ plan }) => callsPrograms(plan));
+    this.isOneRow = isSingleValuesRow(prepared.plan) && !prepared.initial.some(({ plan }) => callsStoredPrograms(plan));
     this.hasLimit = prepared.hasLimit;
     this.namedTables = prepared.context.namedTables;
     const plans = [prepared.plan, ...prepared.initial.map((subquery) => subquery.plan)];
@@ -58,8 +58,8 @@ export class SelectPlan implements ExecutablePlan {
     this.readTables = this.isWrite || tables.size === 0 ? undefined : [...tables];
     this.readsWholeTable = plans.some(readsWholeTable);
     this.columnarTables = [...new Set(plans.flatMap(columnarTables))];
-    this.#access = !this.isWrite ? 'read' : locks.every(({ kind }) => kind === 'share') ? 'share' : 'write';
-    this.#compiled = new CompiledQuery(prepared, this.#access, this.readTables !== undefined);
+    this.#rowAccessMode = !this.isWrite ? 'read' : locks.every(({ kind }) => kind === 'share') ? 'share' : 'write';
+    this.#compiled = new CompiledQuery(prepared, this.#rowAccessMode, this.readTables !== undefined);
   }
 
   /**
@@ -75,15 +75,15 @@ export class SelectPlan implements ExecutablePlan {
   get onRowStore(): SelectPlan {
     const { rowStorePlan } = this.physical;
     if (rowStorePlan === undefined || this.isAnalyzed) return this;
-    this.#onRowStore ??= new SelectPlan(rowStorePlan);
-    return this.#onRowStore;
+    this.#rowStorePlan ??= new SelectPlan(rowStorePlan);
+    return this.#rowStorePlan;
   }
 
   execute(statement: StatementContext): ValueOrPromise<StatementOutcome> {
     const locks = this.#metadataLocks;
     if (locks === undefined) return this.#execute(statement);
     const { transaction } = statement;
-    return chain(this.#access === 'share' ? transaction.lockable() : transaction.writable(), (begun) => {
+    return chain(this.#rowAccessMode === 'share' ? transaction.lockable() : transaction.writable(), (begun) => {
       // A schema that has changed during the wait is noticed when the statement takes its timestamp.
       const wait = lockTables(locks, this.physical.context.lockingReads, begun, statement);
       return isPromise(wait) ? wait.then(() => this.execute(statement)) : this.#execute(statement);
@@ -102,18 +102,18 @@ export class SelectPlan implements ExecutablePlan {
 }
 
 /** Returns whether the plan calls stored functions, which run statements of their own. */
-export function callsPrograms(plan: PhysicalPlan): boolean {
-  return plan.kind === 'stored-call' || physicalChildren(plan).some(callsPrograms);
+export function callsStoredPrograms(plan: PhysicalPlan): boolean {
+  return plan.kind === 'stored-call' || physicalChildren(plan).some(callsStoredPrograms);
 }
 
-function isOneRow(plan: PhysicalPlan): boolean {
+function isSingleValuesRow(plan: PhysicalPlan): boolean {
   if (plan.kind === 'values') return plan.rows.length === 1;
-  return (plan.kind === 'project' || plan.kind === 'limit') && isOneRow(plan.child);
+  return (plan.kind === 'project' || plan.kind === 'limit') && isSingleValuesRow(plan.child);
 }
 
 /** Returns whether the plan has a full table scan that no index, key range or LIMIT shortens. */
 export function readsWholeTable(plan: PhysicalPlan): boolean {
-  if (plan.kind === 'limit' && isEveryRow(plan.child)) return false;
+  if (plan.kind === 'limit' && isUnfilteredScan(plan.child)) return false;
   const scan = plan.kind === 'reader' ? plan.scan : plan;
   if (scan.kind !== 'scan') return physicalChildren(plan).some(readsWholeTable);
   // As in MySQL, reading in the order of the primary key counts as using that index.
@@ -122,8 +122,8 @@ export function readsWholeTable(plan: PhysicalPlan): boolean {
 }
 
 /** Returns whether the plan outputs a table's rows unfiltered, so that a LIMIT above it stops the scan early. */
-function isEveryRow(plan: PhysicalPlan): boolean {
-  if (plan.kind === 'project') return isEveryRow(plan.child);
+function isUnfilteredScan(plan: PhysicalPlan): boolean {
+  if (plan.kind === 'project') return isUnfilteredScan(plan.child);
   if (plan.kind === 'reader') return plan.dag.executors.every(({ kind }) => kind === 'limit' || kind === 'projection');
   return plan.kind === 'scan' && plan.conditions.length === 0;
 }

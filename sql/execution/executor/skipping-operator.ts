@@ -6,73 +6,73 @@
 
 import { type Key, type KeyRange, prefixNextKey } from '../../../base/index.ts';
 import { type Batch, type FieldType, type Operator, skipKeyPart, sliceBatch } from '../../../engine/index.ts';
-import { hasUnsignedSuffix, type KeyPart, rangeParts } from '../../planning/optimizer/access-path.ts';
-import type { KeySkipping, PhysicalScan } from '../../planning/plan/physical-plan.ts';
+import { hasUnsignedSuffix, type KeyPart, rangeKeyParts } from '../../planning/optimizer/access-path.ts';
+import type { PhysicalScan, SkipScanSpec } from '../../planning/plan/physical-plan.ts';
 import { firstPair } from '../../schema/catalog/range-scans.ts';
-import { countPairs } from './examined-rows.ts';
+import { countExaminedPairs } from './examined-rows.ts';
 import type { ExecutionContext, OperatorFactory } from './execution-context.ts';
-import { MERGE_RANGES_SLOT } from './index-merge-operator.ts';
+import { MERGED_RANGES_SCAN_ID } from './index-merge-operator.ts';
 import { DESCENDING_NULL, MIN_NOT_NULL, within } from './key-limits.ts';
-import { compileGroupRanges, compileRanges, keyPrefix, type RangeFunction } from './key-ranges.ts';
+import { compileRanges, compileSkipScanRanges, type KeyRangeBuilder, keyPrefix } from './key-ranges.ts';
 
-/** Skipping ends after this multiple of the estimated number of groups, but not before `MIN_GROUPS`. */
-const MAX_GROUPS_FACTOR = 4;
-const MIN_GROUPS = 64;
+/** Skipping ends after this multiple of the estimated number of groups, but not before `MIN_PREFIX_BUDGET`. */
+const PREFIX_BUDGET_FACTOR = 4;
+const MIN_PREFIX_BUDGET = 64;
 
-interface CompiledSkipping {
-  readonly skipping: KeySkipping;
+interface CompiledSkipScan {
+  readonly skipping: SkipScanSpec;
   readonly parts: readonly KeyPart[];
   /** The offset of the first part in a key. */
   readonly firstPart: number;
-  readonly ranges: RangeFunction;
-  readonly groupRanges: ReturnType<typeof compileGroupRanges>;
+  readonly ranges: KeyRangeBuilder;
+  readonly groupRanges: ReturnType<typeof compileSkipScanRanges>;
   readonly forward: OperatorFactory;
   readonly backward: OperatorFactory;
   readonly output: readonly FieldType[];
 }
 
-export function compileSkipping(
+export function compileSkipScan(
   plan: PhysicalScan,
-  skipping: KeySkipping,
+  skipping: SkipScanSpec,
   compile: (scan: PhysicalScan) => OperatorFactory,
 ): OperatorFactory {
   const scan: PhysicalScan = {
     ...plan,
     ranges: { points: [], low: undefined, high: undefined },
     skipping: undefined,
-    givenBy: MERGE_RANGES_SLOT,
+    givenBy: MERGED_RANGES_SCAN_ID,
     expectedRows: skipping.loose && 1,
     ordersUnsignedHandles:
       (skipping.loose?.min === true || skipping.loose?.max === true) &&
       skipping.parts === plan.index?.columns.length &&
       hasUnsignedSuffix(plan.table, plan.index),
   };
-  const compiled: CompiledSkipping = {
+  const compiled: CompiledSkipScan = {
     skipping,
-    parts: rangeParts(plan.table, plan.index),
+    parts: rangeKeyParts(plan.table, plan.index),
     firstPart: keyPrefix(plan.table, plan.index).length,
     ranges: compileRanges(plan),
-    groupRanges: compileGroupRanges(plan, skipping),
+    groupRanges: compileSkipScanRanges(plan, skipping),
     forward: compile(scan),
     backward: compile({ ...scan, reverse: true }),
     output: plan.columns.map(({ type }) => type),
   };
-  return (context) => new SkippingOperator(compiled, context);
+  return (context) => new SkipScanOperator(compiled, context);
 }
 
 /** One scan, of which all matching rows are needed, or only the first or the last. */
-interface Read {
+interface RangeRead {
   readonly ranges: readonly KeyRange[];
   readonly rows: 'all' | 'first' | 'last';
 }
 
-class SkippingOperator implements Operator {
+class SkipScanOperator implements Operator {
   readonly output: readonly FieldType[];
-  readonly #compiled: CompiledSkipping;
+  readonly #compiled: CompiledSkipScan;
   readonly #context: ExecutionContext;
   #batches: AsyncGenerator<Batch, void> | undefined;
 
-  constructor(compiled: CompiledSkipping, context: ExecutionContext) {
+  constructor(compiled: CompiledSkipScan, context: ExecutionContext) {
     this.output = compiled.output;
     this.#compiled = compiled;
     this.#context = context;
@@ -80,7 +80,7 @@ class SkippingOperator implements Operator {
 
   open(): void {
     const { evaluation } = this.#context;
-    this.#batches = this.#skip(this.#compiled.ranges(evaluation), this.#compiled.groupRanges(evaluation));
+    this.#batches = this.#skipScan(this.#compiled.ranges(evaluation), this.#compiled.groupRanges(evaluation));
   }
 
   async next(): Promise<Batch | null> {
@@ -91,55 +91,59 @@ class SkippingOperator implements Operator {
     await this.#batches?.return();
   }
 
-  async *#skip(
+  async *#skipScan(
     ranges: readonly KeyRange[],
     rangesOf: (group: Key) => readonly KeyRange[],
   ): AsyncGenerator<Batch, void> {
     const { evaluation } = this.#context;
-    let groupsLeft = Math.max(MIN_GROUPS, this.#compiled.skipping.estimatedGroups * MAX_GROUPS_FACTOR * ranges.length);
+    let groupsLeft = Math.max(
+      MIN_PREFIX_BUDGET,
+      this.#compiled.skipping.estimatedGroups * PREFIX_BUDGET_FACTOR * ranges.length,
+    );
     for (const { start: first, end } of ranges) {
       for (let start: Key | undefined = first; start !== undefined && (end === undefined || start < end); ) {
         if (groupsLeft-- <= 0) {
-          yield* this.#read({ ranges: [{ start, end }], rows: 'all' });
+          yield* this.#readRanges({ ranges: [{ start, end }], rows: 'all' });
           break;
         }
         evaluation.checkInterrupted();
         await evaluation.yieldIfDue?.();
-        const group: Key | undefined = await this.#seekGroup({ start, end });
+        const group: Key | undefined = await this.#seekNextPrefix({ start, end });
         if (group === undefined) break;
-        for (const read of this.#readsOf(group, within(rangesOf(group), { start, end }))) yield* this.#read(read);
+        for (const read of this.#readsForPrefix(group, within(rangesOf(group), { start, end })))
+          yield* this.#readRanges(read);
         start = prefixNextKey(group);
       }
     }
   }
 
   /** Returns the prefix that the keys of the first group in the range share, or undefined if the range is empty. */
-  async #seekGroup(range: KeyRange): Promise<Key | undefined> {
+  async #seekNextPrefix(range: KeyRange): Promise<Key | undefined> {
     const { parts, firstPart, skipping } = this.#compiled;
     const pair = await firstPair(this.#context.reader, range);
     if (pair === undefined) return undefined;
-    countPairs(this.#context.statement, [pair]);
+    countExaminedPairs(this.#context.statement, [pair]);
     const { key } = pair;
     const end = parts.slice(0, skipping.parts).reduce((at, part) => skipKeyPart(key, at, part.descending), firstPart);
     return key.slice(0, end) as Key;
   }
 
-  #readsOf(group: Key, ranges: readonly KeyRange[]): readonly Read[] {
+  #readsForPrefix(group: Key, ranges: readonly KeyRange[]): readonly RangeRead[] {
     const { loose, parts: grouped } = this.#compiled.skipping;
     const part = this.#compiled.parts[grouped];
     if (loose === undefined) return [{ ranges, rows: 'all' }];
     if (part === undefined || !(loose.min || loose.max)) return [{ ranges, rows: 'first' }];
     const [lowest, highest] = part.descending ? (['last', 'first'] as const) : (['first', 'last'] as const);
-    const reads: Read[] = [];
+    const reads: RangeRead[] = [];
     // The highest row also represents a group that has only NULLs.
     if (loose.max || part.type.nullable) reads.push({ ranges, rows: highest });
     if (loose.min) reads.push({ ranges: within(ranges, notNullRange(group, part.descending)), rows: lowest });
     return reads;
   }
 
-  async *#read({ ranges, rows }: Read): AsyncGenerator<Batch, void> {
+  async *#readRanges({ ranges, rows }: RangeRead): AsyncGenerator<Batch, void> {
     if (ranges.length === 0) return;
-    this.#context.givenRanges.set(MERGE_RANGES_SLOT, ranges);
+    this.#context.givenRanges.set(MERGED_RANGES_SCAN_ID, ranges);
     const scan = (rows === 'last' ? this.#compiled.backward : this.#compiled.forward)(this.#context);
     try {
       await scan.open();

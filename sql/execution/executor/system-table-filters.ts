@@ -19,7 +19,7 @@ import {
   mayTakeLong,
   operandsOf,
 } from '../../../engine/index.ts';
-import { impliedBy } from '../../planning/optimizer/rules/implied-conditions.ts';
+import { conditionImpliedByOr } from '../../planning/optimizer/rules/implied-conditions.ts';
 import { columnUids, conjuncts, isExecutionConstant, isVolatile, rewrite } from '../../planning/plan/expressions.ts';
 import type { PhysicalVirtualScan } from '../../planning/plan/physical-plan.ts';
 import type { ColumnFilter } from '../../schema/catalog/virtual-schema.ts';
@@ -35,12 +35,12 @@ export function scannedColumn({ table, offsets }: PhysicalVirtualScan, position:
 }
 
 /** Returns the conditions that read only the column at `position`, including those that an OR implies. */
-export function conditionsOn({ columns, conditions = [] }: PhysicalVirtualScan, position: number): Expression[] {
+export function conditionsOnColumn({ columns, conditions = [] }: PhysicalVirtualScan, position: number): Expression[] {
   if (columns[position]?.type.class !== 'string') return [];
   return conditions.flatMap(conjuncts).flatMap((condition) => {
     const others = columnUids(condition);
     if (!others.delete(position) || isVolatile(condition)) return [];
-    const own = others.size === 0 ? condition : impliedBy(condition, new Set([position]), others);
+    const own = others.size === 0 ? condition : conditionImpliedByOr(condition, new Set([position]), others);
     return own !== undefined && isCheapCondition(own) ? [own] : [];
   });
 }
@@ -54,7 +54,7 @@ function isCheapCondition(condition: Expression): boolean {
 }
 
 /** Rewrites an expression over one column so that it reads the batches that `batch` makes from lists of names. */
-export function rebindToNameBatch(expression: Expression): {
+export function rebindToSingleColumn(expression: Expression): {
   readonly expression: Expression;
   batch(names: string[]): Batch;
 } {
@@ -67,14 +67,14 @@ export function rebindToNameBatch(expression: Expression): {
   return { expression: moved, batch: (names) => batchOf([names], types, names.length) };
 }
 
-/** Compiles one of the conditions that `conditionsOn` returned. */
+/** Compiles one of the conditions that `conditionsOnColumn` returned. */
 export function compileColumnFilter(condition: Expression): FilterFactory {
-  const { expression, batch } = rebindToNameBatch(condition);
+  const { expression, batch } = rebindToSingleColumn(condition);
   const { select } = compilePredicate(expression);
   const values = comparedValues(condition)?.map(compileExpression);
   return (context) => ({
     select: (names) => evaluateSilently(context, (silent) => select(batch(names), silent)),
-    equalTo: values && evaluateSilently(context, (silent) => keysOf(values, silent)),
+    equalTo: values && evaluateSilently(context, (silent) => equalityFilterKeys(values, silent)),
   });
 }
 
@@ -103,7 +103,10 @@ function comparedValues(condition: Expression): readonly Expression[] | undefine
   return values;
 }
 
-function keysOf(values: readonly CompiledExpression[], context: EvaluationContext): ColumnFilter['equalTo'] {
+function equalityFilterKeys(
+  values: readonly CompiledExpression[],
+  context: EvaluationContext,
+): ColumnFilter['equalTo'] {
   const type = values[0]?.type;
   if (type === undefined) return undefined;
   const keyOf = groupKeyOf(type);

@@ -22,25 +22,25 @@ import type { PhysicalHashJoin, PhysicalPlan, PhysicalVirtualScan } from '../../
 import type { ColumnFilter } from '../../schema/catalog/virtual-schema.ts';
 import type { ExecutionContext, JoinFilter } from './execution-context.ts';
 import { ForwardingOperator } from './forwarding-operator.ts';
-import { conditionsOn, evaluateSilently, rebindToNameBatch, scannedColumn } from './system-table-filters.ts';
+import { conditionsOnColumn, evaluateSilently, rebindToSingleColumn, scannedColumn } from './system-table-filters.ts';
 
 /** If the input that supplies the keys has more rows than this, the other input is not filtered. */
-const MAX_KEY_ROWS = 1024;
+const MAX_RUNTIME_FILTER_ROWS = 1024;
 
 /** Estimates of an input's size, from small to large. System tables have no statistics, so their conditions decide. */
-const SIZE = { namedTables: 0, storedTable: 1, namedSchemas: 2, everything: 3 } as const;
+const INPUT_SIZE_RANK = { namedTables: 0, storedTable: 1, namedSchemas: 2, everything: 3 } as const;
 
 /** Returns the size of a scan that compares the column with given values, or undefined if that saves little work. */
-function sizeByColumn(column: string): number | undefined {
-  if (column === 'TABLE_NAME' || column === 'EVENT_OBJECT_TABLE') return SIZE.namedTables;
-  return column === 'SCHEMA_NAME' || column.endsWith('_SCHEMA') ? SIZE.namedSchemas : undefined;
+function sizeRankByColumn(column: string): number | undefined {
+  if (column === 'TABLE_NAME' || column === 'EVENT_OBJECT_TABLE') return INPUT_SIZE_RANK.namedTables;
+  return column === 'SCHEMA_NAME' || column.endsWith('_SCHEMA') ? INPUT_SIZE_RANK.namedSchemas : undefined;
 }
 
 type Side = 'left' | 'right';
 type ScanColumn = Omit<JoinFilter, 'filter'>;
 
 /** One equality of the join whose values filter system tables. */
-interface FilteringKey {
+interface RuntimeFilterKey {
   /** The key of the input that is read first. */
   readonly source: CompiledExpression;
   /** The key of the filtered input. It reads one column, whose values come from the columns `scanned`. */
@@ -57,12 +57,12 @@ export type JoinInputs = (left: Operator, right: Operator, context: ExecutionCon
 export function compileSystemTableJoin(plan: PhysicalHashJoin): JoinInputs | undefined {
   if (plan.type === 'null-aware-anti') return undefined;
   // Outer and anti joins also return the left rows that have no match.
-  const ofLeft = plan.type === 'inner' || plan.type === 'semi' ? filteringKeys(plan, 'left') : [];
-  const ofRight = filteringKeys(plan, 'right');
+  const ofLeft = plan.type === 'inner' || plan.type === 'semi' ? runtimeFilterKeys(plan, 'left') : [];
+  const ofRight = runtimeFilterKeys(plan, 'right');
   if (ofLeft.length === 0 && ofRight.length === 0) return undefined;
-  const leftSize = sizeOf(plan.left);
+  const leftSize = sizeRankOf(plan.left);
   const filtersRight =
-    ofRight.length > 0 && leftSize !== undefined && leftSize < (sizeOf(plan.right) ?? SIZE.everything);
+    ofRight.length > 0 && leftSize !== undefined && leftSize < (sizeRankOf(plan.right) ?? INPUT_SIZE_RANK.everything);
   if (!filtersRight && ofLeft.length === 0) return undefined;
   return (left, right, context) => {
     // A statement that locks rows must read its tables in the planned order.
@@ -73,7 +73,7 @@ export function compileSystemTableJoin(plan: PhysicalHashJoin): JoinInputs | und
   };
 }
 
-function filteringKeys(plan: PhysicalHashJoin, filtered: Side): FilteringKey[] {
+function runtimeFilterKeys(plan: PhysicalHashJoin, filtered: Side): RuntimeFilterKey[] {
   const [targets, sources] = filtered === 'left' ? [plan.leftKeys, plan.rightKeys] : [plan.rightKeys, plan.leftKeys];
   return targets.flatMap((target, i) => {
     const source = sources[i];
@@ -82,7 +82,7 @@ function filteringKeys(plan: PhysicalHashJoin, filtered: Side): FilteringKey[] {
     if (position === undefined || others.length > 0) return [];
     const scanned = scanColumnsOf(plan[filtered], position, target.kind === 'column' ? target.type : undefined);
     if (scanned.length === 0 || [source, target].some((key) => isVolatile(key) || mayTakeLong(key))) return [];
-    const { expression, batch } = rebindToNameBatch(target);
+    const { expression, batch } = rebindToSingleColumn(target);
     return [{ source: compileExpression(source), target: compileExpression(expression), scanned, batch }];
   });
 }
@@ -95,7 +95,7 @@ function scanColumnsOf(plan: PhysicalPlan, position: number, compared: FieldType
   if (plan.columns[position]?.type.class !== 'string' || !isDeterministicStep(plan)) return [];
   switch (plan.kind) {
     case 'virtual-scan':
-      return sizeByColumn(scannedColumn(plan, position)) === undefined ? [] : [{ scan: plan, position }];
+      return sizeRankByColumn(scannedColumn(plan, position)) === undefined ? [] : [{ scan: plan, position }];
     case 'filter':
       return scanColumnsOf(plan.child, position, compared);
     case 'project': {
@@ -137,23 +137,23 @@ function isDeterministicStep(plan: PhysicalPlan): boolean {
   return !('conditions' in plan) || plan.conditions?.some(isVolatile) !== true;
 }
 
-/** Returns one of `SIZE`, or undefined for an input that must not be read earlier than the join would read it. */
-function sizeOf(plan: PhysicalPlan): number | undefined {
+/** Returns one of `INPUT_SIZE_RANK`, or undefined for an input that must not be read earlier than the join would read it. */
+function sizeRankOf(plan: PhysicalPlan): number | undefined {
   if (!isDeterministicStep(plan)) return undefined;
   switch (plan.kind) {
     case 'virtual-scan':
-      return sizeOfScan(plan);
+      return sizeRankOfScan(plan);
     case 'values':
     case 'point-get':
     case 'scan':
     case 'reader':
-      return SIZE.storedTable;
+      return INPUT_SIZE_RANK.storedTable;
     case 'filter':
     case 'project':
-      return sizeOf(plan.child);
+      return sizeRankOf(plan.child);
     case 'hash-join':
     case 'loop-join': {
-      const [left, right] = [sizeOf(plan.left), sizeOf(plan.right)];
+      const [left, right] = [sizeRankOf(plan.left), sizeRankOf(plan.right)];
       if (left === undefined || right === undefined) return undefined;
       return plan.type === 'inner' || plan.type === 'semi' ? Math.min(left, right) : left;
     }
@@ -162,44 +162,44 @@ function sizeOf(plan: PhysicalPlan): number | undefined {
   }
 }
 
-const SELECTIVE_CALLS: ReadonlySet<string> = new Set(['=', '<=>', 'in', 'like', 'or']);
+const SELECTIVE_OPERATORS: ReadonlySet<string> = new Set(['=', '<=>', 'in', 'like', 'or']);
 
-function sizeOfScan(scan: PhysicalVirtualScan): number {
+function sizeRankOfScan(scan: PhysicalVirtualScan): number {
   const isSelective = (condition: Expression): boolean =>
-    condition.kind === 'call' && SELECTIVE_CALLS.has(condition.name);
+    condition.kind === 'call' && SELECTIVE_OPERATORS.has(condition.name);
   const sizes = scan.columns.flatMap((_, position) => {
-    const size = sizeByColumn(scannedColumn(scan, position));
-    return size !== undefined && conditionsOn(scan, position).some(isSelective) ? [size] : [];
+    const size = sizeRankByColumn(scannedColumn(scan, position));
+    return size !== undefined && conditionsOnColumn(scan, position).some(isSelective) ? [size] : [];
   });
-  return Math.min(SIZE.everything, ...sizes);
+  return Math.min(INPUT_SIZE_RANK.everything, ...sizes);
 }
 
 /** Reads the first rows of an input ahead, and then returns them in their order. */
 class BufferedInput extends ForwardingOperator {
   #batches: Batch[] = [];
   #rows = 0;
-  #returned = 0;
+  #returnedBatchCount = 0;
   #hasEnded = false;
 
   override open(): ValueOrPromise<void> {
     this.#batches = [];
     this.#rows = 0;
-    this.#returned = 0;
+    this.#returnedBatchCount = 0;
     this.#hasEnded = false;
     return this.input.open();
   }
 
-  /** Returns all batches of the input, or undefined if it has more than `MAX_KEY_ROWS` rows. */
+  /** Returns all batches of the input, or undefined if it has more than `MAX_RUNTIME_FILTER_ROWS` rows. */
   readAhead(): ValueOrPromise<readonly Batch[] | undefined> {
-    while (!this.#hasEnded && this.#rows <= MAX_KEY_ROWS) {
+    while (!this.#hasEnded && this.#rows <= MAX_RUNTIME_FILTER_ROWS) {
       const batch = this.input.next();
-      if (isPromise(batch)) return batch.then((arrived) => this.#add(arrived)).then(() => this.readAhead());
-      this.#add(batch);
+      if (isPromise(batch)) return batch.then((arrived) => this.#bufferBatch(arrived)).then(() => this.readAhead());
+      this.#bufferBatch(batch);
     }
     return this.#hasEnded ? this.#batches : undefined;
   }
 
-  #add(batch: Batch | null): void {
+  #bufferBatch(batch: Batch | null): void {
     if (batch === null) this.#hasEnded = true;
     else this.#batches.push(batch);
     this.#rows += batch?.length ?? 0;
@@ -208,7 +208,7 @@ class BufferedInput extends ForwardingOperator {
   override next(): ValueOrPromise<Batch | null> {
     return chain(
       this.readAhead(),
-      () => this.#batches[this.#returned++] ?? (this.#hasEnded ? null : this.input.next()),
+      () => this.#batches[this.#returnedBatchCount++] ?? (this.#hasEnded ? null : this.input.next()),
     );
   }
 
@@ -220,14 +220,14 @@ class BufferedInput extends ForwardingOperator {
 
 /** Opens an input only when its first rows are needed, after giving its system tables the keys of the other input. */
 class FilteredInput extends ForwardingOperator {
-  readonly #other: BufferedInput;
-  readonly #keys: readonly FilteringKey[];
+  readonly #otherJoinInput: BufferedInput;
+  readonly #keys: readonly RuntimeFilterKey[];
   readonly #context: ExecutionContext;
   #isOpen = false;
 
-  constructor(input: Operator, other: BufferedInput, keys: readonly FilteringKey[], context: ExecutionContext) {
+  constructor(input: Operator, other: BufferedInput, keys: readonly RuntimeFilterKey[], context: ExecutionContext) {
     super(input);
-    this.#other = other;
+    this.#otherJoinInput = other;
     this.#keys = keys;
     this.#context = context;
   }
@@ -238,10 +238,10 @@ class FilteredInput extends ForwardingOperator {
 
   override next(): ValueOrPromise<Batch | null> {
     if (this.#isOpen) return this.input.next();
-    return chain(this.#other.readAhead(), (batches) => {
+    return chain(this.#otherJoinInput.readAhead(), (batches) => {
       const { joinFilters, evaluation } = this.#context;
       for (const key of this.#keys) {
-        const filter = batches && filterOf(key, batches, evaluation);
+        const filter = batches && buildJoinKeyFilter(key, batches, evaluation);
         joinFilters.set(key, filter === undefined ? [] : key.scanned.map((column) => ({ ...column, filter })));
       }
       this.#isOpen = true;
@@ -257,8 +257,8 @@ class FilteredInput extends ForwardingOperator {
 }
 
 /** Returns the filter that selects the values whose key occurs in `batches`. */
-function filterOf(
-  { source, target, batch }: FilteringKey,
+function buildJoinKeyFilter(
+  { source, target, batch }: RuntimeFilterKey,
   batches: readonly Batch[],
   context: EvaluationContext,
 ): ColumnFilter | undefined {

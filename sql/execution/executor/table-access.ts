@@ -7,7 +7,7 @@ export function batchOf(vectors: readonly Datum[][], types: readonly FieldType[]
 }
 
 /** Returns the rows of `batch` at the ascending positions `rows`, or the batch itself if all are kept. */
-export function gather(batch: Batch, rows: readonly number[]): Batch {
+export function gatherRows(batch: Batch, rows: readonly number[]): Batch {
   if (rows.length === batch.length) return batch;
   return {
     length: rows.length,

@@ -6,12 +6,12 @@ import type { MetadataLocks, TableLockMode } from '../../schema/catalog/metadata
 import type { StatementContext } from '../../statement/statement-context.ts';
 
 /** Lock modes by table id. 'read' is for tables whose rows are only locked FOR SHARE. */
-export type GuardedTables = ReadonlyMap<number, TableLockMode>;
+export type TableLockModes = ReadonlyMap<number, TableLockMode>;
 
 /** Returns a promise if it has to wait. The schema may then have changed, which the caller checks. */
 export function lockTables(
   locks: MetadataLocks,
-  tables: GuardedTables,
+  tables: TableLockModes,
   transaction: Transaction,
   statement: StatementContext,
 ): ValueOrPromise<void> {
@@ -25,11 +25,11 @@ export function lockTables(
       () => statement.evaluation.checkInterrupted(),
       mode,
     );
-    if (isPromise(wait)) return whileWaiting(statement, wait);
+    if (isPromise(wait)) return withMetadataLockWaitStage(statement, wait);
   }
 }
 
-function whileWaiting(statement: StatementContext, wait: Promise<void>): Promise<void> {
+function withMetadataLockWaitStage(statement: StatementContext, wait: Promise<void>): Promise<void> {
   statement.stage = 'Waiting for table metadata lock';
   statement.transaction.noteWait?.();
   return wait.finally(() => {

@@ -11,33 +11,33 @@ import {
   compileExpression,
   type Datum,
   type FieldType,
+  type FulltextTokenizer,
   type Handle,
   type Operator,
   parseSearch,
-  prefixName,
+  prefixStatisticsKey,
   recordRange,
-  SearchedRow,
   type SearchNode,
   type SearchStatistics,
-  type Words,
+  TokenizedRow,
 } from '../../../engine/index.ts';
 import { KeyListScanner, type Reader } from '../../../tikv-lite/index.ts';
 import type { PhysicalTextSearch } from '../../planning/plan/physical-plan.ts';
 import { tableCodec } from '../../schema/table/table-codec.ts';
-import { searchedWords, type WordIndex } from '../../schema/table/word-index.ts';
+import { type FulltextIndex, tokenizerOfIndex } from '../../schema/table/word-index.ts';
 import type { ExecutionContext, OperatorFactory } from './execution-context.ts';
 import { batchOf } from './table-access.ts';
 
 /** The estimated memory of the parsed search string, per character. */
-const BYTES_PER_CHARACTER = 100;
+const MEMORY_PER_QUERY_CHARACTER = 100;
 
-const PAGE_PAIRS = 1024;
+const SCAN_PAGE_ENTRIES = 1024;
 /** Tables of up to this many rows are counted exactly. For larger ones, the statistics are good enough. */
-const COUNTED_ROWS = 8192;
+const MAX_EXACT_COUNT_ROWS = 8192;
 /** The maximum number of candidate handles. If more rows match, the whole table is scanned. */
 const MAX_CANDIDATES = 500_000;
 /** The maximum number of rows whose words WITH QUERY EXPANSION adds. */
-const MAX_EXPANDED = 10_000;
+const MAX_QUERY_EXPANSION_ROWS = 10_000;
 
 /** The posting list of a word. */
 interface Posting {
@@ -56,9 +56,9 @@ class TextSearchOperator implements Operator {
   readonly #plan: PhysicalTextSearch;
   readonly #context: ExecutionContext;
   readonly #reader: Reader;
-  readonly #against: () => Datum | undefined;
-  readonly #words: Words;
-  readonly #index: WordIndex | undefined;
+  readonly #evaluateSearchString: () => Datum | undefined;
+  readonly #tokenizer: FulltextTokenizer;
+  readonly #index: FulltextIndex | undefined;
   readonly #postings = new Map<string, Posting>();
   #isDone = false;
 
@@ -71,11 +71,11 @@ class TextSearchOperator implements Operator {
     this.output = output;
     this.#plan = plan;
     this.#context = context;
-    this.#against = against;
+    this.#evaluateSearchString = against;
     // Shared locks on the words would make two writers of the rows that they find deadlock.
     const isWrite = context.evaluation.statementKind !== 'select';
     this.#reader = (isWrite ? context.locks?.first.reader : undefined) ?? context.reader;
-    this.#words = searchedWords(plan.table, plan.index);
+    this.#tokenizer = tokenizerOfIndex(plan.table, plan.index);
     this.#index = tableCodec(plan.table).texts.find(({ index }) => index.id === plan.index.id);
   }
 
@@ -86,27 +86,27 @@ class TextSearchOperator implements Operator {
   async next(): Promise<Batch | null> {
     if (this.#isDone) return null;
     this.#isDone = true;
-    const text = String(this.#against() ?? '');
-    checkMemoryFor(this.#context.evaluation.memory, BYTES_PER_CHARACTER * text.length);
+    const text = String(this.#evaluateSearchString() ?? '');
+    checkMemoryFor(this.#context.evaluation.memory, MEMORY_PER_QUERY_CHARACTER * text.length);
     const { mode, table, index } = this.#plan;
-    let nodes = parseSearch(text, mode === 'boolean', this.#words);
+    let nodes = parseSearch(text, mode === 'boolean', this.#tokenizer);
     await this.#readPostings(nodes);
-    let handles = candidates(nodes, this.#postings);
+    let handles = candidateRows(nodes, this.#postings);
     if (mode === 'expansion') {
-      nodes = await this.#expand(nodes, handles);
+      nodes = await this.#expandQuery(nodes, handles);
       await this.#readPostings(nodes);
-      handles = candidates(nodes, this.#postings);
+      handles = candidateRows(nodes, this.#postings);
     }
     const counts: Record<string, number> = {};
-    for (const name of namesIn(nodes)) counts[name] = (counts[name] ?? 0) + (this.#postings.get(name)?.rows ?? 0);
+    for (const name of searchTermsIn(nodes)) counts[name] = (counts[name] ?? 0) + (this.#postings.get(name)?.rows ?? 0);
     const { collation } = (table.columns[index.columns[0]?.columnOffset ?? 0] as { readonly type: FieldType }).type;
-    const { parser, hasStopwords } = this.#words;
+    const { parser, hasStopwords } = this.#tokenizer;
     const figures: SearchStatistics = {
       collation: collation.name,
       parser,
       hasStopwords,
       nodes,
-      documents: await this.#rows(),
+      documents: await this.#tableRowCount(),
       counts,
     };
     this.#context.givenRanges.set(this.#plan.number, this.#rangesOf(handles));
@@ -115,65 +115,65 @@ class TextSearchOperator implements Operator {
 
   /** Loads the posting lists of the query's words. */
   async #readPostings(nodes: readonly SearchNode[]): Promise<void> {
-    const names = new Set(namesIn(nodes).filter((name) => !this.#postings.has(name)));
+    const names = new Set(searchTermsIn(nodes).filter((name) => !this.#postings.has(name)));
     for (const name of names) this.#postings.set(name, { rows: 0, handles: new Set() });
-    if (this.#index === undefined) return names.size === 0 ? undefined : this.#readTable(names);
+    if (this.#index === undefined) return names.size === 0 ? undefined : this.#scanTableForTerms(names);
     for (const name of names) await this.#readEntries(this.#index, name, this.#postings.get(name) as Posting);
   }
 
-  async #readEntries(index: WordIndex, name: string, posting: Posting): Promise<void> {
-    const prefix = prefixOf(name);
+  async #readEntries(index: FulltextIndex, name: string, posting: Posting): Promise<void> {
+    const prefix = wildcardPrefixOf(name);
     const key = prefix ?? name;
     if (key === '') return;
     const range = index.range(key, prefix !== undefined, this.#context.evaluation.timeZone);
-    await this.#eachPair(range, (found) => {
+    await this.#forEachKeyValue(range, (found) => {
       posting.rows++;
-      add(posting, index.handleOf(found));
+      addToPosting(posting, index.handleOf(found));
     });
   }
 
-  async #readTable(names: ReadonlySet<string>): Promise<void> {
+  async #scanTableForTerms(names: ReadonlySet<string>): Promise<void> {
     await this.#eachRow((handle, row) => {
       for (const name of names) {
         const posting = this.#postings.get(name) as Posting;
-        const prefix = prefixOf(name);
+        const prefix = wildcardPrefixOf(name);
         let having = 0;
         if (prefix === undefined) having = row.counts.has(name) ? 1 : 0;
         else if (prefix !== '') for (const word of row.counts.keys()) if (word.startsWith(prefix)) having++;
         posting.rows += having;
-        if (having > 0) add(posting, handle);
+        if (having > 0) addToPosting(posting, handle);
       }
     });
   }
 
-  async #eachRow(visit: (handle: Handle, row: SearchedRow) => void): Promise<void> {
+  async #eachRow(visit: (handle: Handle, row: TokenizedRow) => void): Promise<void> {
     const codec = tableCodec(this.#plan.table);
     const decode = this.#decoder();
-    await this.#eachPair(recordRange(this.#plan.table.id), (key, value) => {
+    await this.#forEachKeyValue(recordRange(this.#plan.table.id), (key, value) => {
       const handle = codec.handleOf(key);
       visit(handle, decode(handle, value));
     });
   }
 
-  #decoder(): (handle: Handle, value: Uint8Array) => SearchedRow {
+  #decoder(): (handle: Handle, value: Uint8Array) => TokenizedRow {
     const offsets = this.#plan.index.columns.map(({ columnOffset }) => columnOffset);
     const decoder = tableCodec(this.#plan.table).decoder(offsets);
     const { timeZone } = this.#context.evaluation;
     return (handle, value) =>
-      new SearchedRow(decoder.decode(handle, value, timeZone) as (string | null)[], this.#words);
+      new TokenizedRow(decoder.decode(handle, value, timeZone) as (string | null)[], this.#tokenizer);
   }
 
   /** Scans the range until `visit` returns false. */
-  async #eachPair(
+  async #forEachKeyValue(
     range: KeyRange,
     visit: (key: Key, value: Uint8Array) => unknown,
     reader = this.#reader,
   ): Promise<void> {
     const { evaluation } = this.#context;
-    const scanner = reader.scan(range, { limit: PAGE_PAIRS });
+    const scanner = reader.scan(range, { limit: SCAN_PAGE_ENTRIES });
     try {
       for (;;) {
-        const page = await scanner.next(PAGE_PAIRS);
+        const page = await scanner.next(SCAN_PAGE_ENTRIES);
         if (page.length === 0) return;
         for (const { key, value } of page) if (visit(key, value) === false) return;
         evaluation.checkInterrupted();
@@ -184,34 +184,34 @@ class TextSearchOperator implements Operator {
     }
   }
 
-  async #rows(): Promise<number> {
-    if (this.#plan.rows >= COUNTED_ROWS) return this.#plan.rows;
+  async #tableRowCount(): Promise<number> {
+    if (this.#plan.rows >= MAX_EXACT_COUNT_ROWS) return this.#plan.rows;
     let rows = 0;
     // The count only affects the ranking, so it takes no locks.
-    await this.#eachPair(
+    await this.#forEachKeyValue(
       recordRange(this.#plan.table.id),
-      () => ++rows < COUNTED_ROWS,
+      () => ++rows < MAX_EXACT_COUNT_ROWS,
       this.#context.locks?.first.reader,
     );
     return rows;
   }
 
   /** Returns the query extended by all words of the rows that it found, for WITH QUERY EXPANSION. */
-  async #expand(nodes: readonly SearchNode[], handles: ReadonlySet<Handle>): Promise<readonly SearchNode[]> {
+  async #expandQuery(nodes: readonly SearchNode[], handles: ReadonlySet<Handle>): Promise<readonly SearchNode[]> {
     const { recordPrefix } = tableCodec(this.#plan.table);
     const decode = this.#decoder();
-    const names = new Set(namesIn(nodes));
-    const keys = [...handles].slice(0, MAX_EXPANDED).map((handle) => (recordPrefix + handle) as Key);
+    const names = new Set(searchTermsIn(nodes));
+    const keys = [...handles].slice(0, MAX_QUERY_EXPANSION_ROWS).map((handle) => (recordPrefix + handle) as Key);
     const rows = new KeyListScanner(
       this.#reader,
       keys.map((start) => ({ start })),
     );
-    for (let page = await rows.next(PAGE_PAIRS); page.length > 0; page = await rows.next(PAGE_PAIRS)) {
+    for (let page = await rows.next(SCAN_PAGE_ENTRIES); page.length > 0; page = await rows.next(SCAN_PAGE_ENTRIES)) {
       for (const { key, value } of page)
         for (const word of decode(key.slice(recordPrefix.length), value).counts.keys()) names.add(word);
       await this.#context.evaluation.yieldIfDue?.();
     }
-    for (const name of namesIn(nodes)) names.delete(name);
+    for (const name of searchTermsIn(nodes)) names.delete(name);
     const added = [...names].map((key): SearchNode => ({ kind: 'word', operator: '', key, isPrefix: false }));
     return [...nodes, ...added];
   }
@@ -229,26 +229,26 @@ class TextSearchOperator implements Operator {
   }
 }
 
-function add({ handles }: Posting, handle: Handle): void {
+function addToPosting({ handles }: Posting, handle: Handle): void {
   if (handles.size < MAX_CANDIDATES) handles.add(handle);
 }
 
-function prefixOf(name: string): string | undefined {
-  const end = prefixName('');
+function wildcardPrefixOf(name: string): string | undefined {
+  const end = prefixStatisticsKey('');
   return name.endsWith(end) ? name.slice(0, -end.length) : undefined;
 }
 
 /** Returns the words that a query looks up, including repetitions. */
-function namesIn(nodes: readonly SearchNode[]): readonly string[] {
+function searchTermsIn(nodes: readonly SearchNode[]): readonly string[] {
   return nodes.flatMap((node) => {
-    if (node.kind === 'group') return namesIn(node.nodes);
+    if (node.kind === 'group') return searchTermsIn(node.nodes);
     if (node.kind === 'phrase') return node.indexed;
-    return [node.isPrefix ? prefixName(node.key) : node.key];
+    return [node.isPrefix ? prefixStatisticsKey(node.key) : node.key];
   });
 }
 
 /** Returns a superset of the rows that can match. */
-function candidates(nodes: readonly SearchNode[], postings: ReadonlyMap<string, Posting>): ReadonlySet<Handle> {
+function candidateRows(nodes: readonly SearchNode[], postings: ReadonlyMap<string, Posting>): ReadonlySet<Handle> {
   const required = nodes.filter(({ operator }) => operator === '+').map((node) => candidatesOfNode(node, postings));
   if (required.length > 0) return required.reduce((least, next) => (next.size < least.size ? next : least));
   const found = nodes.filter(({ operator }) => operator !== '-').map((node) => candidatesOfNode(node, postings));
@@ -256,8 +256,8 @@ function candidates(nodes: readonly SearchNode[], postings: ReadonlyMap<string, 
 }
 
 function candidatesOfNode(node: SearchNode, postings: ReadonlyMap<string, Posting>): ReadonlySet<Handle> {
-  if (node.kind === 'group') return candidates(node.nodes, postings);
-  const found = namesIn([node]).map((name) => postings.get(name)?.handles ?? new Set<Handle>());
+  if (node.kind === 'group') return candidateRows(node.nodes, postings);
+  const found = searchTermsIn([node]).map((name) => postings.get(name)?.handles ?? new Set<Handle>());
   return found.length === 0 ? new Set() : found.reduce((least, next) => (next.size < least.size ? next : least));
 }
 

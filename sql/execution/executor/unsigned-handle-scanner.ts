@@ -12,22 +12,22 @@ import { within } from './key-limits.ts';
 
 const HANDLE_BYTES = 8;
 /** The first byte of the handle 0. */
-const ZERO = '\x80';
+const ZERO_HANDLE_FIRST_BYTE = '\x80';
 
-function groupOf({ key }: KvPair): Key {
+function keyWithoutHandle({ key }: KvPair): Key {
   return key.slice(0, -HANDLE_BYTES) as Key;
 }
 
-function hasHighHandle({ key }: KvPair): boolean {
-  return key.charAt(key.length - HANDLE_BYTES) < ZERO;
+function isAboveSignedMax({ key }: KvPair): boolean {
+  return key.charAt(key.length - HANDLE_BYTES) < ZERO_HANDLE_FIRST_BYTE;
 }
 
-function lowHandles(group: Key): KeyRange {
-  return { start: (group + ZERO) as Key, end: prefixNextKey(group) };
+function rangeUpToSignedMax(group: Key): KeyRange {
+  return { start: (group + ZERO_HANDLE_FIRST_BYTE) as Key, end: prefixNextKey(group) };
 }
 
-function highHandles(group: Key): KeyRange {
-  return { start: group, end: (group + ZERO) as Key };
+function rangeAboveSignedMax(group: Key): KeyRange {
+  return { start: group, end: (group + ZERO_HANDLE_FIRST_BYTE) as Key };
 }
 
 export class UnsignedHandleScanner implements Scanner {
@@ -40,7 +40,7 @@ export class UnsignedHandleScanner implements Scanner {
   constructor(reader: Pick<Reader, 'scan'>, range: KeyRange, reverse: boolean) {
     this.#reader = reader;
     this.#reverse = reverse;
-    this.#pages = this.#inOrder(range);
+    this.#pages = this.#scanInUnsignedOrder(range);
   }
 
   async next(maxPairs: number): Promise<readonly KvPair[]> {
@@ -53,32 +53,32 @@ export class UnsignedHandleScanner implements Scanner {
     this.#scanner = undefined;
   }
 
-  async *#inOrder(range: KeyRange): AsyncGenerator<readonly KvPair[], void> {
+  async *#scanInUnsignedOrder(range: KeyRange): AsyncGenerator<readonly KvPair[], void> {
     let checked: Key | undefined;
     for await (const page of this.#read(range)) {
-      const group = groupOf(page.at(-1) as KvPair);
+      const group = keyWithoutHandle(page.at(-1) as KvPair);
       // A backward scan meets the high handles of a group last, so they may lie beyond the page.
-      const [unread] = this.#reverse && group !== checked ? within([highHandles(group)], range) : [];
+      const [unread] = this.#reverse && group !== checked ? within([rangeAboveSignedMax(group)], range) : [];
       checked = group;
       if (
-        page.some(hasHighHandle) ||
+        page.some(isAboveSignedMax) ||
         (unread !== undefined && (await firstPair(this.#reader, unread, this.#reverse)) !== undefined)
       ) {
         this.close();
         const { key } = page[0] as KvPair;
-        yield* this.#byGroups(this.#reverse ? { ...range, end: `${key}\0` as Key } : { ...range, start: key });
+        yield* this.#scanByKeyPrefix(this.#reverse ? { ...range, end: `${key}\0` as Key } : { ...range, start: key });
         return;
       }
       yield page;
     }
   }
 
-  async *#byGroups(range: KeyRange): AsyncGenerator<readonly KvPair[], void> {
+  async *#scanByKeyPrefix(range: KeyRange): AsyncGenerator<readonly KvPair[], void> {
     for (let rest: KeyRange | undefined = range; rest !== undefined; ) {
       const first = await firstPair(this.#reader, rest, this.#reverse);
       if (first === undefined) return;
-      const group = groupOf(first);
-      const halves = within([lowHandles(group), highHandles(group)], rest);
+      const group = keyWithoutHandle(first);
+      const halves = within([rangeUpToSignedMax(group), rangeAboveSignedMax(group)], rest);
       for (const half of this.#reverse ? halves.toReversed() : halves) yield* this.#read(half);
       const beyond = this.#reverse ? { ...range, end: group } : { ...range, start: prefixNextKey(group) as Key };
       [rest] = within([beyond], range);

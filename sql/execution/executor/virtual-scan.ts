@@ -5,7 +5,7 @@ import { type Batch, type Datum, emptyVectors, type FieldType, type Operator } f
 import type { PhysicalVirtualScan } from '../../planning/plan/physical-plan.ts';
 import type { ColumnFilter, PushedFilters } from '../../schema/catalog/virtual-schema.ts';
 import type { ExecutionContext, OperatorFactory } from './execution-context.ts';
-import { compileColumnFilter, conditionsOn, type FilterFactory, scannedColumn } from './system-table-filters.ts';
+import { compileColumnFilter, conditionsOnColumn, type FilterFactory, scannedColumn } from './system-table-filters.ts';
 import { batchOf } from './table-access.ts';
 
 const BATCH_ROWS = 1024;
@@ -18,7 +18,7 @@ export function compileVirtualScan(plan: PhysicalVirtualScan): OperatorFactory {
   const filtersOf = (column: string, { evaluation, joinFilters }: ExecutionContext): readonly ColumnFilter[] => {
     const position = names.indexOf(column);
     if (position < 0) return [];
-    compiled[position] ??= conditionsOn(plan, position).map(compileColumnFilter);
+    compiled[position] ??= conditionsOnColumn(plan, position).map(compileColumnFilter);
     const joined = [...joinFilters.values()].flat().filter((each) => each.scan === plan && each.position === position);
     return [...compiled[position].map((create) => create(evaluation)), ...joined.map(({ filter }) => filter)];
   };

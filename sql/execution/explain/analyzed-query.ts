@@ -1,6 +1,6 @@
 /** EXPLAIN ANALYZE, which runs a query to completion and returns the statistics of its operators. */
 
-import { type Batch, drain, type FieldType, fieldTypes } from '../../../engine/index.ts';
+import { type Batch, drainBatches, type FieldType, fieldTypes } from '../../../engine/index.ts';
 import type { PreparedPlan } from '../../planning/binder/prepare-query.ts';
 import type { StatementContext } from '../../statement/statement-context.ts';
 import { compileInstrumented } from '../executor/compile-plan.ts';
@@ -9,7 +9,7 @@ import { OperatorProfiler } from '../executor/instrumented-operator.ts';
 import { explainTree } from './explain-tree.ts';
 import { separateFilters } from './separate-filters.ts';
 
-export const TREE_TYPE: FieldType = fieldTypes.longtext();
+export const TREE_COLUMN_TYPE: FieldType = fieldTypes.longtext();
 
 /** Returns the annotated plan tree as text. `compile` compiles the query for the process in which it runs. */
 export async function analyzeQuery(
@@ -27,13 +27,13 @@ export async function analyzeQuery(
   const source = await compileInstrumented(watch, () => compile(apart)).open(statement);
   try {
     await source.open();
-    await drain(source, evaluation, () => undefined);
+    await drainBatches(source, evaluation, () => undefined);
   } finally {
     await source.close();
   }
   return explainTree([apart.plan, ...apart.initial.map((subquery) => subquery.plan)], watch);
 }
 
-export function treeBatch(tree: string): Batch {
-  return { length: 1, columns: [{ kind: 'plain', type: TREE_TYPE, values: [tree] }] };
+export function planTextToBatch(tree: string): Batch {
+  return { length: 1, columns: [{ kind: 'plain', type: TREE_COLUMN_TYPE, values: [tree] }] };
 }

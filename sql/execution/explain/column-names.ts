@@ -30,7 +30,7 @@ function findColumn(plan: PhysicalPlan, uid: number): NamedColumn | undefined {
 }
 
 /** Marks a parameter number in printed text, until the whole plan is known and it can be named. */
-const PARAMETER = '\ue000';
+const PARAMETER_SENTINEL = '\ue000';
 
 /** Replaces each parameter with the name of the outer column that it carries, or else with a question mark. */
 export function nameParameters(text: string, plans: readonly PhysicalPlan[]): string {
@@ -49,10 +49,10 @@ export function nameParameters(text: string, plans: readonly PhysicalPlan[]): st
 }
 
 /** `inputs` are the plans whose concatenated columns the expression refers to. */
-export function printOver(expression: Expression, inputs: readonly PhysicalPlan[]): string {
+export function printWithColumnNames(expression: Expression, inputs: readonly PhysicalPlan[]): string {
   const named = rewrite(expression, (node) => {
     if (node.kind === 'parameter') {
-      return { kind: 'column', index: -1, type: node.type, name: `${PARAMETER}${node.index}` };
+      return { kind: 'column', index: -1, type: node.type, name: `${PARAMETER_SENTINEL}${node.index}` };
     }
     if (node.kind !== 'column') return undefined;
     let position = node.index;

@@ -4,7 +4,7 @@
  */
 
 import { type Expression, printExpression } from '../../../engine/index.ts';
-import { shownCost } from '../../planning/optimizer/physical-cost.ts';
+import { explainCost } from '../../planning/optimizer/physical-cost.ts';
 import { type PhysicalPlan, type PhysicalScan, physicalChildren } from '../../planning/plan/physical-plan.ts';
 
 type JsonValue = string | number | boolean | readonly JsonValue[] | JsonObject;
@@ -16,33 +16,37 @@ interface JsonObject {
 export function explainJson(plan: PhysicalPlan | undefined, subqueries: readonly PhysicalPlan[]): string {
   const block = {
     ...queryBlock(plan, 1),
-    ...(subqueries.length === 0 ? {} : { optimized_away_subqueries: subqueries.map((sub, i) => inner(sub, i + 2)) }),
+    ...(subqueries.length === 0
+      ? {}
+      : { optimized_away_subqueries: subqueries.map((sub, i) => subqueryJson(sub, i + 2)) }),
   };
   return JSON.stringify({ query_block: block }, undefined, 2);
 }
 
 function queryBlock(plan: PhysicalPlan | undefined, id: number): JsonObject {
   if (plan === undefined) return { select_id: id };
-  return { select_id: id, cost_info: { query_cost: shownCost(plan).toFixed(2) }, ...stepOf(plan) };
+  return { select_id: id, cost_info: { query_cost: explainCost(plan).toFixed(2) }, ...planNodeJson(plan) };
 }
 
-function inner(plan: PhysicalPlan, id: number): JsonObject {
+function subqueryJson(plan: PhysicalPlan, id: number): JsonObject {
   return { dependent: false, cacheable: true, query_block: queryBlock(plan, id) };
 }
 
-function stepOf(plan: PhysicalPlan): JsonObject {
+function planNodeJson(plan: PhysicalPlan): JsonObject {
   switch (plan.kind) {
     case 'scan':
-      return { table: tableOf(plan, accessOf(plan), plan) };
+      return { table: tableAccessJson(plan, accessTypeOf(plan), plan) };
     case 'reader':
-      return { table: tableOf(plan.scan, accessOf(plan.scan), { ...plan.scan, passingRows: plan.estimatedRows }) };
+      return {
+        table: tableAccessJson(plan.scan, accessTypeOf(plan.scan), { ...plan.scan, passingRows: plan.estimatedRows }),
+      };
     case 'point-get':
-      return { table: tableOf(plan, 'const', plan) };
+      return { table: tableAccessJson(plan, 'const', plan) };
     case 'virtual-scan':
     case 'json-table':
       return { table: { table_name: plan.alias, access_type: 'ALL' } };
     case 'cte-scan':
-      return { table: materialized(plan.alias, plan.plan) };
+      return { table: materializedTableJson(plan.alias, plan.plan) };
     case 'values':
     case 'stored-call':
     case 'text-search':
@@ -51,30 +55,34 @@ function stepOf(plan: PhysicalPlan): JsonObject {
     case 'loop-join':
     case 'index-join':
     case 'apply':
-      return { nested_loop: joined(plan, plan.kind === 'hash-join') };
+      return { nested_loop: joinedTablesJson(plan, plan.kind === 'hash-join') };
     case 'sort':
     case 'top-n':
-      return { ordering_operation: { using_filesort: true, ...stepOf(plan.child) } };
+      return { ordering_operation: { using_filesort: true, ...planNodeJson(plan.child) } };
     case 'aggregate':
-      return { grouping_operation: { using_temporary_table: true, using_filesort: false, ...stepOf(plan.child) } };
+      return {
+        grouping_operation: { using_temporary_table: true, using_filesort: false, ...planNodeJson(plan.child) },
+      };
     case 'distinct':
-      return { duplicates_removal: { using_temporary_table: true, using_filesort: false, ...stepOf(plan.child) } };
+      return {
+        duplicates_removal: { using_temporary_table: true, using_filesort: false, ...planNodeJson(plan.child) },
+      };
     case 'window':
-      return { windowing: stepOf(plan.child) };
+      return { windowing: planNodeJson(plan.child) };
     case 'set-operation':
       return { union_result: unionResult(plan.children, !plan.all) };
     case 'recursive-cte':
       return { union_result: unionResult([plan.seed, plan.step], plan.distinct) };
     default:
-      return stepOf(plan.child);
+      return planNodeJson(plan.child);
   }
 }
 
-type Accessed = Pick<PhysicalScan, 'alias' | 'table' | 'index' | 'offsets' | 'conditions'>;
+type TableAccess = Pick<PhysicalScan, 'alias' | 'table' | 'index' | 'offsets' | 'conditions'>;
 
 type RowCounts = Pick<PhysicalScan, 'estimatedRows' | 'passingRows'>;
 
-function tableOf(access: Accessed, type: string, { estimatedRows, passingRows }: RowCounts): JsonObject {
+function tableAccessJson(access: TableAccess, type: string, { estimatedRows, passingRows }: RowCounts): JsonObject {
   const rows = Math.max(1, estimatedRows);
   const passing = Math.min(rows, Math.max(1, passingRows ?? rows));
   const { table, index, offsets, conditions } = access;
@@ -100,7 +108,7 @@ function attachedCondition(conditions: readonly Expression[]): JsonObject {
   return { attached_condition: conditions.map((condition) => printExpression(condition)).join(' and ') };
 }
 
-function accessOf({ ranges, index, merged, skipping, window }: PhysicalScan): string {
+function accessTypeOf({ ranges, index, merged, skipping, window }: PhysicalScan): string {
   if (merged !== undefined) return 'index_merge';
   if (skipping !== undefined || window !== undefined) return 'range';
   if (ranges.low !== undefined || ranges.high !== undefined || ranges.condition !== undefined) return 'range';
@@ -108,17 +116,17 @@ function accessOf({ ranges, index, merged, skipping, window }: PhysicalScan): st
   return index === undefined ? 'ALL' : 'index';
 }
 
-function materialized(name: string, plan: PhysicalPlan | undefined): JsonObject {
+function materializedTableJson(name: string, plan: PhysicalPlan | undefined): JsonObject {
   const own = { table_name: name, access_type: 'ALL' };
   if (plan === undefined) return own;
-  const materialization = { using_temporary_table: true, ...inner(plan, 2) };
+  const materialization = { using_temporary_table: true, ...subqueryJson(plan, 2) };
   return { ...own, materialized_from_subquery: materialization };
 }
 
 /** Returns the tables of a join in read order. An input that is more than a table keeps its own structure. */
-function joined(plan: PhysicalPlan, isHash: boolean): readonly JsonValue[] {
+function joinedTablesJson(plan: PhysicalPlan, isHash: boolean): readonly JsonValue[] {
   return physicalChildren(plan).flatMap((child, i): readonly JsonValue[] => {
-    const step = stepOf(child);
+    const step = planNodeJson(child);
     const { nested_loop: tables, table } = step;
     if (Array.isArray(tables)) return tables as readonly JsonValue[];
     if (i === 0 || !isHash || typeof table !== 'object') return [step];
@@ -127,5 +135,5 @@ function joined(plan: PhysicalPlan, isHash: boolean): readonly JsonValue[] {
 }
 
 function unionResult(plans: readonly PhysicalPlan[], isDistinct: boolean): JsonObject {
-  return { using_temporary_table: isDistinct, query_specifications: plans.map((plan, i) => inner(plan, i + 1)) };
+  return { using_temporary_table: isDistinct, query_specifications: plans.map((plan, i) => subqueryJson(plan, i + 1)) };
 }

@@ -9,7 +9,7 @@ import { isRestricted } from '../../planning/plan/key-ranges.ts';
 import type { PhysicalReader } from '../../planning/plan/physical-plan.ts';
 import { listText, rangeText, sortText } from '../../planning/plan/range-text.ts';
 
-export interface ReaderStep {
+export interface PushedDownOperator {
   readonly name: string;
   readonly task: 'root' | 'cop[tikv]';
   readonly rows: number;
@@ -18,35 +18,35 @@ export interface ReaderStep {
 }
 
 /** A reader's root line and its list of pushed-down operators, or two lists for an index lookup. */
-export interface ReaderLines {
-  readonly root: ReaderStep;
+export interface ReaderExplainRows {
+  readonly root: PushedDownOperator;
   /** In each list, an operator is the child of the one before it. */
-  readonly branches: readonly (readonly ReaderStep[])[];
+  readonly branches: readonly (readonly PushedDownOperator[])[];
 }
 
 /** `object` names the table and its index, as on other lines. `table` names only the table. */
-export function readerLines(plan: PhysicalReader, object: string, table: string): ReaderLines {
+export function readerExplainRows(plan: PhysicalReader, object: string, table: string): ReaderExplainRows {
   const { scan, dag, lookup, estimatedRows } = plan;
   const kind = scan.index === undefined ? 'Table' : 'Index';
   const name = lookup === undefined ? `${kind}Reader` : 'IndexLookUp';
-  const root: ReaderStep = { name, task: 'root', rows: estimatedRows, object: '', info: '' };
-  const scanStep: ReaderStep = {
+  const root: PushedDownOperator = { name, task: 'root', rows: estimatedRows, object: '', info: '' };
+  const scanStep: PushedDownOperator = {
     name: `${kind}${isRestricted(scan.ranges) ? 'RangeScan' : 'FullScan'}`,
     task: 'cop[tikv]',
     rows: scan.estimatedRows,
     object,
     info: rangeInfo(plan),
   };
-  const steps = ({ executors }: DagRequest): ReaderStep[] =>
+  const steps = ({ executors }: DagRequest): PushedDownOperator[] =>
     executors.toReversed().map((executor) => ({
       name: EXECUTOR_NAMES[executor.kind],
       task: 'cop[tikv]',
       rows: estimatedRows,
       object: '',
-      info: infoOf(executor),
+      info: operatorInfoOf(executor),
     }));
   if (lookup === undefined) return { root, branches: [[...steps(dag), scanStep]] };
-  const rowScan: ReaderStep = { ...scanStep, name: 'TableRowIDScan', object: table, info: 'keep order:false' };
+  const rowScan: PushedDownOperator = { ...scanStep, name: 'TableRowIDScan', object: table, info: 'keep order:false' };
   return {
     root,
     branches: [
@@ -64,7 +64,7 @@ const EXECUTOR_NAMES: Readonly<Record<DagExecutor['kind'], string>> = {
   limit: 'Limit',
 };
 
-function infoOf(executor: DagExecutor): string {
+function operatorInfoOf(executor: DagExecutor): string {
   switch (executor.kind) {
     case 'selection':
       return listText(executor.conditions);

@@ -25,26 +25,26 @@ import {
 } from '../../planning/plan/physical-plan.ts';
 import { compilePartitions } from '../executor/partition-pruning.ts';
 import { columnSource } from './column-names.ts';
-import { mergedKeys } from './index-merge-text.ts';
+import { mergedIndexNames } from './index-merge-text.ts';
 
-const NAME = fieldTypes.varchar(4096);
+const TEXT_COLUMN_TYPE = fieldTypes.varchar(4096);
 
-export const TABLE_TYPES = {
+export const EXPLAIN_COLUMN_TYPES = {
   id: fieldTypes.bigint({ unsigned: true }),
-  select_type: NAME,
-  table: NAME,
+  select_type: TEXT_COLUMN_TYPE,
+  table: TEXT_COLUMN_TYPE,
   partitions: fieldTypes.longtext(),
-  type: NAME,
-  possible_keys: NAME,
-  key: NAME,
-  key_len: NAME,
-  ref: NAME,
+  type: TEXT_COLUMN_TYPE,
+  possible_keys: TEXT_COLUMN_TYPE,
+  key: TEXT_COLUMN_TYPE,
+  key_len: TEXT_COLUMN_TYPE,
+  ref: TEXT_COLUMN_TYPE,
   rows: fieldTypes.bigint({ unsigned: true }),
   filtered: { ...fieldTypes.double(), length: 5, scale: 2 },
-  Extra: NAME,
+  Extra: TEXT_COLUMN_TYPE,
 } satisfies Record<string, FieldType>;
 
-export const TABLE_COLUMNS = Object.keys(TABLE_TYPES) as readonly (keyof typeof TABLE_TYPES)[];
+export const TABLE_COLUMNS = Object.keys(EXPLAIN_COLUMN_TYPES) as readonly (keyof typeof EXPLAIN_COLUMN_TYPES)[];
 
 export type TableRow = readonly (string | number | null)[];
 
@@ -77,31 +77,35 @@ export function explainTable(
 }
 
 /** Returns the row for the table that an INSERT or REPLACE writes. */
-export function insertRow(type: string, table: string): TableRow {
-  return row({ id: 1, type }, { table, type: 'ALL' });
+export function explainRowForInsert(type: string, table: string): TableRow {
+  return buildExplainRow({ id: 1, type }, { table, type: 'ALL' });
 }
 
 function rowsOf(plan: PhysicalPlan, above: ParentContext): readonly TableRow[] {
   switch (plan.kind) {
     case 'scan':
-      return [accessRow(plan, above, above.counts.get(plan))];
+      return [explainRowForAccess(plan, above, above.counts.get(plan))];
     case 'point-get':
-      return [accessRow(plan, above, undefined)];
+      return [explainRowForAccess(plan, above, undefined)];
     case 'reader':
-      return [accessRow({ ...plan.scan, passingRows: plan.estimatedRows }, above, above.counts.get(plan.scan))];
+      return [
+        explainRowForAccess({ ...plan.scan, passingRows: plan.estimatedRows }, above, above.counts.get(plan.scan)),
+      ];
     case 'values':
     case 'stored-call':
     case 'text-search':
-      return [row(above, { Extra: 'No tables used' })];
+      return [buildExplainRow(above, { Extra: 'No tables used' })];
     case 'virtual-scan':
-      return [row(above, { table: plan.alias, type: 'ALL', rows: plan.estimatedRows, filtered: 100 })];
+      return [buildExplainRow(above, { table: plan.alias, type: 'ALL', rows: plan.estimatedRows, filtered: 100 })];
     case 'json-table': {
       const Extra = 'Table function: json_table; Using temporary';
-      return [row(above, { table: plan.alias, type: 'ALL', rows: plan.estimatedRows, filtered: 100, Extra })];
+      return [
+        buildExplainRow(above, { table: plan.alias, type: 'ALL', rows: plan.estimatedRows, filtered: 100, Extra }),
+      ];
     }
     case 'cte-scan': {
       const name = plan.plan === undefined ? plan.alias : `<derived${above.id + 1}>`;
-      const own = row(above, { table: name, type: 'ALL', rows: plan.estimatedRows, filtered: 100 });
+      const own = buildExplainRow(above, { table: name, type: 'ALL', rows: plan.estimatedRows, filtered: 100 });
       return [
         own,
         ...(plan.plan === undefined
@@ -120,7 +124,7 @@ function rowsOf(plan: PhysicalPlan, above: ParentContext): readonly TableRow[] {
     case 'apply': {
       if (plan.right.kind === 'stored-call' || plan.right.kind === 'values') return rowsOf(plan.left, above);
       const bound = new Map(above.bound);
-      for (const { column, slot } of plan.bindings) bound.set(slot, nameOf(plan.left, column));
+      for (const { column, slot } of plan.bindings) bound.set(slot, qualifiedColumnName(plan.left, column));
       const isJoin = plan.kind === 'index-join' || plan.mode.kind === 'join';
       const inner = isJoin
         ? { ...above, extra: [], bound }
@@ -144,7 +148,7 @@ function rowsOf(plan: PhysicalPlan, above: ParentContext): readonly TableRow[] {
         rowsOf(child, { ...above, id: above.id + i, type: i === 0 ? firstType : name, extra: [] }),
       );
       const result = { id: null, table: `<${plan.operator}${ids}>`, type: 'ALL', Extra: 'Using temporary' };
-      return plan.all ? rows : [...rows, row({ ...above, type: `${name} RESULT` }, result)];
+      return plan.all ? rows : [...rows, buildExplainRow({ ...above, type: `${name} RESULT` }, result)];
     }
     default:
       return physicalChildren(plan).flatMap((child) => rowsOf(child, above));
@@ -157,7 +161,7 @@ function withExtra(above: ParentContext, extra: string): ParentContext {
 
 type Cells = Partial<Record<(typeof TABLE_COLUMNS)[number], string | number | null>>;
 
-function row(above: Pick<ParentContext, 'id' | 'type'>, cells: Cells): TableRow {
+function buildExplainRow(above: Pick<ParentContext, 'id' | 'type'>, cells: Cells): TableRow {
   const all: Cells = { id: above.id, select_type: above.type, ...cells };
   return TABLE_COLUMNS.map((name) => all[name] ?? null);
 }
@@ -166,7 +170,7 @@ function row(above: Pick<ParentContext, 'id' | 'type'>, cells: Cells): TableRow 
 
 type Access = PhysicalScan | PhysicalPointGet;
 
-function accessRow(plan: Access, above: ParentContext, counted: number | undefined): TableRow {
+function explainRowForAccess(plan: Access, above: ParentContext, counted: number | undefined): TableRow {
   const { table, estimatedRows, passingRows = estimatedRows, conditions } = plan;
   const read = Math.max(1, estimatedRows);
   const used = usedKey(plan);
@@ -177,18 +181,18 @@ function accessRow(plan: Access, above: ParentContext, counted: number | undefin
   const isReference = type === 'const' || type === 'eq_ref' || type === 'ref';
   const extra = [
     ...(conditions.length > 0 || type === 'range' ? ['Using where'] : []),
-    ...indexUse(plan),
+    ...indexExtraNotes(plan),
     ...(plan.kind === 'scan' && plan.reverse ? ['Backward index scan'] : []),
     ...above.extra,
   ];
-  return row(above, {
+  return buildExplainRow(above, {
     table: plan.alias,
     partitions: partitionsRead(plan, above.evaluation),
     type: type === 'const' && above.bound.size > 0 ? 'eq_ref' : type,
     possible_keys: possibleKeys(plan, used),
-    key: mergedKeys(plan) ?? used?.name ?? null,
+    key: mergedIndexNames(plan) ?? used?.name ?? null,
     key_len: used === undefined || used.kind === 'vector' ? null : String(keyLength(table, used, parts)),
-    ref: isReference ? points.map(([value]) => reference(value, above.bound)).join(',') : null,
+    ref: isReference ? points.map(([value]) => refColumnText(value, above.bound)).join(',') : null,
     rows: counted === undefined ? read : Math.max(1, counted),
     filtered: Math.min(100, (100 * Math.max(1, passingRows)) / read),
     Extra: extra.length === 0 ? null : [...new Set(extra)].join('; '),
@@ -218,7 +222,7 @@ function usedKey(plan: Access): IndexInfo | undefined {
   return plan.index ?? (isByRecord ? plan.table.indexes.find(isClusteredKey) : undefined);
 }
 
-function indexUse(plan: Access): readonly string[] {
+function indexExtraNotes(plan: Access): readonly string[] {
   if (plan.kind !== 'scan') return [];
   if (plan.candidates !== undefined) return ['Using vector index'];
   if (plan.skipping === undefined) return plan.covering ? ['Using index'] : [];
@@ -243,12 +247,12 @@ function keyPartsUsed(plan: Access, points: number, used: IndexInfo | undefined)
   const { low, high, condition } = plan.ranges;
   const isRange = low !== undefined || high !== undefined || condition !== undefined;
   if (points === 0 && !isRange) return used?.columns.length ?? 0;
-  return Math.max(points + (isRange ? 1 : 0), condition === undefined ? 0 : partsTested(condition));
+  return Math.max(points + (isRange ? 1 : 0), condition === undefined ? 0 : keyPartsTested(condition));
 }
 
-function partsTested(condition: KeyCondition): number {
+function keyPartsTested(condition: KeyCondition): number {
   return 'conditions' in condition
-    ? condition.conditions.reduce((most, one) => Math.max(most, partsTested(one)), 0)
+    ? condition.conditions.reduce((most, one) => Math.max(most, keyPartsTested(one)), 0)
     : condition.part + 1;
 }
 
@@ -264,13 +268,13 @@ function possibleKeys({ table, conditions, columns, offsets }: Access, used: Ind
   return names.length === 0 ? null : names.join(',');
 }
 
-function reference(value: Expression | undefined, bound: ReadonlyMap<number, string>): string {
+function refColumnText(value: Expression | undefined, bound: ReadonlyMap<number, string>): string {
   if (value?.kind === 'parameter') return bound.get(value.index) ?? 'const';
   return value?.kind === 'constant' ? 'const' : 'func';
 }
 
 /** Returns database.table.column, or 'func' for a computed column. */
-function nameOf(plan: PhysicalPlan, position: number): string {
+function qualifiedColumnName(plan: PhysicalPlan, position: number): string {
   const source = columnSource(plan, position);
   return source === undefined ? 'func' : `${source.database}.${source.table}.${source.column}`;
 }

@@ -4,8 +4,8 @@
 
 import { assertNever } from '../../../base/index.ts';
 import type { Expression } from '../../../engine/index.ts';
-import { rangeParts } from '../../planning/optimizer/access-path.ts';
-import { shownCost } from '../../planning/optimizer/physical-cost.ts';
+import { rangeKeyParts } from '../../planning/optimizer/access-path.ts';
+import { explainCost } from '../../planning/optimizer/physical-cost.ts';
 import { isRestricted } from '../../planning/plan/key-ranges.ts';
 import type { SortItem } from '../../planning/plan/logical-plan.ts';
 import {
@@ -19,31 +19,33 @@ import {
 } from '../../planning/plan/physical-plan.ts';
 import { rangeText } from '../../planning/plan/range-text.ts';
 import type { OperatorProfiler } from '../executor/instrumented-operator.ts';
-import { nameParameters, printOver } from './column-names.ts';
-import { mergedKeys } from './index-merge-text.ts';
+import { nameParameters, printWithColumnNames } from './column-names.ts';
+import { mergedIndexNames } from './index-merge-text.ts';
 
-interface Step {
+interface ExplainNode {
   readonly text: string;
   /** Absent for steps that only give their child a name. */
   readonly plan?: PhysicalPlan | undefined;
-  readonly children: readonly Step[];
+  readonly children: readonly ExplainNode[];
 }
 
 export function explainTree(plans: readonly PhysicalPlan[], watch: OperatorProfiler | undefined): string {
-  const drawn = plans.map((plan, i) => (i === 0 ? '' : HEADING) + draw(stepOf(plan), i === 0 ? 0 : 1, watch));
+  const drawn = plans.map(
+    (plan, i) => (i === 0 ? '' : SUBQUERY_HEADING) + renderTree(explainNodeOf(plan), i === 0 ? 0 : 1, watch),
+  );
   return nameParameters(drawn.join(''), plans);
 }
 
-const HEADING = '-> Select (subquery, computed first)\n';
+const SUBQUERY_HEADING = '-> Select (subquery, computed first)\n';
 
-function draw({ text, plan, children }: Step, depth: number, watch: OperatorProfiler | undefined): string {
+function renderTree({ text, plan, children }: ExplainNode, depth: number, watch: OperatorProfiler | undefined): string {
   const own = `${'    '.repeat(depth)}-> ${text}${plan === undefined ? '' : costAndTimingText(plan, watch)}\n`;
-  return own + children.map((child) => draw(child, depth + 1, watch)).join('');
+  return own + children.map((child) => renderTree(child, depth + 1, watch)).join('');
 }
 
 /** Formats the estimates and the measured statistics. As in MySQL, the latter are averages per loop. */
 function costAndTimingText(plan: PhysicalPlan, watch: OperatorProfiler | undefined): string {
-  const estimated = `  (cost=${formatNumber(shownCost(plan))} rows=${formatNumber(plan.estimatedRows)})`;
+  const estimated = `  (cost=${formatNumber(explainCost(plan))} rows=${formatNumber(plan.estimatedRows)})`;
   if (watch === undefined) return estimated;
   const figures = watch.figuresOf(plan);
   if (figures === undefined || figures.loops === 0) return `${estimated} (never executed)`;
@@ -77,15 +79,15 @@ type Inputs = readonly PhysicalPlan[];
 
 const NO_INPUT: Inputs = [];
 
-function list(expressions: readonly Expression[], inputs: Inputs = NO_INPUT): string {
-  return expressions.map((expression) => printOver(expression, inputs)).join(', ');
+function expressionListText(expressions: readonly Expression[], inputs: Inputs = NO_INPUT): string {
+  return expressions.map((expression) => printWithColumnNames(expression, inputs)).join(', ');
 }
 
-function stepOf(plan: PhysicalPlan): Step {
-  const step = (text: string): Step => ({ text, plan, children: physicalChildren(plan).map(stepOf) });
+function explainNodeOf(plan: PhysicalPlan): ExplainNode {
+  const step = (text: string): ExplainNode => ({ text, plan, children: physicalChildren(plan).map(explainNodeOf) });
   switch (plan.kind) {
     case 'point-get':
-      return step(pointText(plan));
+      return step(pointLookupText(plan));
     case 'scan':
       return step(scanText(plan));
     case 'reader':
@@ -101,10 +103,10 @@ function stepOf(plan: PhysicalPlan): Step {
     case 'filter':
       return step(`Filter: ${conditionText(plan.conditions, [plan.child])}`);
     case 'project':
-      return stepOf(plan.child);
+      return explainNodeOf(plan.child);
     case 'hash-join':
     case 'loop-join':
-      return { text: joinText(plan), plan, children: [stepOf(plan.left), hashed(plan)] };
+      return { text: joinText(plan), plan, children: [explainNodeOf(plan.left), joinBuildSideNode(plan)] };
     case 'index-join':
       return step(JOIN_LABELS[plan.type][1]);
     case 'apply':
@@ -112,10 +114,14 @@ function stepOf(plan: PhysicalPlan): Step {
       return step(APPLY_LABELS[plan.mode.kind === 'join' && plan.mode.outer ? 'left' : plan.mode.kind]);
     case 'aggregate': {
       const calls = plan.aggregates.map(
-        ({ descriptor }) => `${descriptor.name}(${list(descriptor.args, [plan.child]) || '0'})`,
+        ({ descriptor }) => `${descriptor.name}(${expressionListText(descriptor.args, [plan.child]) || '0'})`,
       );
       const text = plan.groupBy.length === 0 ? 'Aggregate' : 'Group aggregate';
-      return step(calls.length === 0 ? `${text}: ${list(plan.groupBy, [plan.child])}` : `${text}: ${calls.join(', ')}`);
+      return step(
+        calls.length === 0
+          ? `${text}: ${expressionListText(plan.groupBy, [plan.child])}`
+          : `${text}: ${calls.join(', ')}`,
+      );
     }
     case 'expand':
       return step('Repeat rows for ROLLUP');
@@ -133,7 +139,7 @@ function stepOf(plan: PhysicalPlan): Step {
       return step('At most one row');
     case 'exchange':
       return step(
-        `Exchange between the columnar nodes${plan.key === undefined ? '' : ` by ${list([plan.key], [plan.child])}`}`,
+        `Exchange between the columnar nodes${plan.key === undefined ? '' : ` by ${expressionListText([plan.key], [plan.child])}`}`,
       );
     case 'set-operation': {
       const name = { union: 'Union', intersect: 'Intersect', except: 'Except' }[plan.operator];
@@ -147,7 +153,10 @@ function stepOf(plan: PhysicalPlan): Step {
       return {
         text: 'Materialize recursive CTE',
         plan,
-        children: [stepOf(plan.seed), { text: 'Repeat until convergence', children: [stepOf(plan.step)] }],
+        children: [
+          explainNodeOf(plan.seed),
+          { text: 'Repeat until convergence', children: [explainNodeOf(plan.step)] },
+        ],
       };
     default:
       return assertNever(plan);
@@ -181,30 +190,33 @@ function joinText(plan: PhysicalHashJoin | PhysicalLoopJoin): string {
       ? loop
       : `${loop} on ${conditionText(plan.conditions, [plan.left, plan.right])}`;
   const keys = plan.leftKeys.map(
-    (key, i) => `(${list([key], [plan.left])} = ${list([plan.rightKeys[i] as Expression], [plan.right])})`,
+    (key, i) =>
+      `(${expressionListText([key], [plan.left])} = ${expressionListText([plan.rightKeys[i] as Expression], [plan.right])})`,
   );
   return `${hash} ${keys.join(', ')}${extra}`;
 }
 
 /** Returns the step for the build side of a join. */
-function hashed(plan: PhysicalHashJoin | PhysicalLoopJoin): Step {
-  const right = stepOf(plan.right);
+function joinBuildSideNode(plan: PhysicalHashJoin | PhysicalLoopJoin): ExplainNode {
+  const right = explainNodeOf(plan.right);
   return plan.kind === 'loop-join' ? right : { text: 'Hash', children: [right] };
 }
 
 function conditionText(conditions: readonly Expression[], inputs: Inputs): string {
-  const printed = conditions.map((condition) => printOver(condition, inputs));
+  const printed = conditions.map((condition) => printWithColumnNames(condition, inputs));
   return printed.length === 1 && printed[0]?.startsWith('(') === true ? printed[0] : `(${printed.join(' and ')})`;
 }
 
 function orderText(items: readonly SortItem[], inputs: Inputs): string {
   return items
-    .map(({ expression, descending }) => `${printOver(expression, inputs)}${descending ? ' DESC' : ''}`)
+    .map(({ expression, descending }) => `${printWithColumnNames(expression, inputs)}${descending ? ' DESC' : ''}`)
     .join(', ');
 }
 
 function limitText({ count, offset }: { readonly count: Expression; readonly offset: Expression | undefined }): string {
-  return offset === undefined ? list([count]) : `${list([count])}/${list([offset])}`;
+  return offset === undefined
+    ? expressionListText([count])
+    : `${expressionListText([count])}/${expressionListText([offset])}`;
 }
 
 /* ------------------------------------------------------------------ tables */
@@ -213,9 +225,11 @@ function keyName({ index, table }: Pick<PhysicalScan, 'index' | 'table'>): strin
   return index?.name ?? table.indexes.find(({ primary }) => primary)?.name ?? 'PRIMARY';
 }
 
-function pointText({ alias, table, index, key }: PhysicalPointGet): string {
+function pointLookupText({ alias, table, index, key }: PhysicalPointGet): string {
   const columns = (index ?? table.indexes.find(({ primary }) => primary))?.columns ?? [];
-  const parts = key.map((value, i) => `${table.columns[columns[i]?.columnOffset ?? -1]?.name} = ${list([value])}`);
+  const parts = key.map(
+    (value, i) => `${table.columns[columns[i]?.columnOffset ?? -1]?.name} = ${expressionListText([value])}`,
+  );
   return `Single-row index lookup on ${alias} using ${keyName({ index, table })} (${parts.join(', ')})`;
 }
 
@@ -225,9 +239,10 @@ function scanText(scan: PhysicalScan): string {
   const order = reverse ? ' (reverse)' : '';
   if (scan.isColumnar === true) return `Columnar scan on ${alias}`;
   if (scan.candidates !== undefined) return `Vector index search on ${alias} using ${scan.candidates.index.name}`;
-  if (scan.merged !== undefined) return `Index merge on ${alias} using ${mergedKeys(scan)}`;
+  if (scan.merged !== undefined) return `Index merge on ${alias} using ${mergedIndexNames(scan)}`;
   if (scan.window !== undefined) return `Index range scan on ${alias} using ${keyName(scan)}`;
-  if (scan.array !== undefined) return `Index lookup on ${alias} using ${keyName(scan)} (${list([scan.array.wanted])})`;
+  if (scan.array !== undefined)
+    return `Index lookup on ${alias} using ${keyName(scan)} (${expressionListText([scan.array.wanted])})`;
   if (scan.skipping !== undefined) {
     const purpose = scan.skipping.loose === undefined ? '' : ' for grouping';
     return `${covering ? 'Covering index' : 'Index'} skip scan${purpose} on ${alias} using ${keyName(scan)}`;
@@ -241,10 +256,10 @@ function scanText(scan: PhysicalScan): string {
   if (!isLookup || points.some(({ values }) => values.length !== 1)) {
     return `${start} range scan ${name} over ${rangeText(ranges).replace(/`(\w+)`/g, '$1')}${order}`;
   }
-  const columns = rangeParts(table, index);
+  const columns = rangeKeyParts(table, index);
   const parts = points.map(({ values }, i) => {
     const column = table.columns[columns[i]?.offset ?? -1]?.name ?? '_tidb_rowid';
-    return `${column} = ${list(values)}`;
+    return `${column} = ${expressionListText(values)}`;
   });
   return `${start} lookup ${name} (${parts.join(', ')})${order}`;
 }

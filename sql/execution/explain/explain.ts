@@ -17,20 +17,20 @@ import { PointSelectPlan } from '../executor/point-select.ts';
 import { SelectPlan } from '../executor/select-plan.ts';
 import { analyzeQuery } from './analyzed-query.ts';
 import { explainJson } from './explain-json.ts';
-import { type ReaderStep, readerLines } from './explain-reader.ts';
-import { explainTable, insertRow, TABLE_COLUMNS, TABLE_TYPES } from './explain-table.ts';
+import { type PushedDownOperator, readerExplainRows } from './explain-reader.ts';
+import { EXPLAIN_COLUMN_TYPES, explainRowForInsert, explainTable, TABLE_COLUMNS } from './explain-table.ts';
 import { explainTree } from './explain-tree.ts';
-import { mergedKeys } from './index-merge-text.ts';
+import { mergedIndexNames } from './index-merge-text.ts';
 import { countRanges } from './range-counts.ts';
 import { separateFilters } from './separate-filters.ts';
 
-const SUMMARY_COLUMNS = ['id', 'estRows', 'task', 'access object', 'operator info'];
-const QUERY_NOTE = 1003;
+const BRIEF_FORMAT_COLUMNS = ['id', 'estRows', 'task', 'access object', 'operator info'];
+const REWRITTEN_QUERY_NOTE_CODE = 1003;
 const TEXT_COLUMN = ['EXPLAIN'];
 
 export interface ExplainOptions {
   /** The query that finds the rows of a write statement. */
-  readonly source: Explained | undefined;
+  readonly source: ExplainedPlan | undefined;
   /** The value of explain_format. */
   readonly sessionFormat: string;
   /** Returns the query with qualified names, for the note that follows MySQL's table. */
@@ -46,23 +46,23 @@ export function explainPlan(
   const { format, into } = node;
   if (into !== undefined && format !== 'json') throw sqlErrors.explainIntoFormat(format);
   if (node.analyze) return analyzePlan(node, target);
-  const plans = plansOf(physicalOf(target) ?? source);
+  const plans = plansOf(physicalPlanOf(target) ?? source);
   if (into !== undefined) return explainIntoVariable(target, into, () => explainJson(plans[0], plans.slice(1)));
   switch (format ?? sessionFormat.toLowerCase()) {
     case 'tree':
-      return returningRows(target, TEXT_COLUMN, () => [[explainTree(plans.map(separateFilters), undefined)]]);
+      return planReturningRows(target, TEXT_COLUMN, () => [[explainTree(plans.map(separateFilters), undefined)]]);
     case 'json':
-      return returningRows(target, TEXT_COLUMN, () => [[explainJson(plans[0], plans.slice(1))]]);
+      return planReturningRows(target, TEXT_COLUMN, () => [[explainJson(plans[0], plans.slice(1))]]);
     case 'traditional':
     case 'traditional_strict':
-      return returningRows(
+      return planReturningRows(
         target,
         TABLE_COLUMNS,
         (statement) => tableRows(node, plans, statement, queryText()),
-        TABLE_TYPES,
+        EXPLAIN_COLUMN_TYPES,
       );
     default:
-      return returningRows(target, SUMMARY_COLUMNS, () => plans.flatMap((plan) => describe(plan, '', '')));
+      return planReturningRows(target, BRIEF_FORMAT_COLUMNS, () => plans.flatMap((plan) => describe(plan, '', '')));
   }
 }
 
@@ -72,23 +72,23 @@ async function tableRows(
   statement: StatementContext,
   note: string | undefined,
 ): Promise<Rows> {
-  if (note !== undefined) statement.warn({ level: 'Note', errno: QUERY_NOTE, message: note });
+  if (note !== undefined) statement.warn({ level: 'Note', errno: REWRITTEN_QUERY_NOTE_CODE, message: note });
   const explained = node.target.kind === 'statement' ? node.target.statement : undefined;
   const kind = explained?.kind === 'update' || explained?.kind === 'delete' ? explained.kind.toUpperCase() : 'SIMPLE';
   const rows = explainTable(plans, kind, statement.evaluation, await countRanges(plans, statement));
   if (explained?.kind !== 'insert') return rows;
-  const target = insertRow(explained.replace ? 'REPLACE' : 'INSERT', explained.table.name.name);
+  const target = explainRowForInsert(explained.replace ? 'REPLACE' : 'INSERT', explained.table.name.name);
   return explained.source.kind === 'query' ? [target, ...rows] : [target];
 }
 
-type Explained = Pick<PreparedQuery, 'plan' | 'initial'>;
+type ExplainedPlan = Pick<PreparedQuery, 'plan' | 'initial'>;
 
-function physicalOf(target: ExecutablePlan): Explained | undefined {
+function physicalPlanOf(target: ExecutablePlan): ExplainedPlan | undefined {
   return target instanceof SelectPlan || target instanceof PointSelectPlan ? target.physical : undefined;
 }
 
 /** Returns the statement's plan, followed by those of its initial subqueries. */
-function plansOf(physical: Explained | undefined): readonly PhysicalPlan[] {
+function plansOf(physical: ExplainedPlan | undefined): readonly PhysicalPlan[] {
   return physical === undefined ? [] : [physical.plan, ...physical.initial.map(({ plan }) => plan)];
 }
 
@@ -98,34 +98,34 @@ function analyzePlan({ format }: ExplainStatement, target: ExecutablePlan): Exec
     throw sqlErrors.notSupportedYet(`EXPLAIN ANALYZE with ${format.toUpperCase()} format`);
   }
   if (!(target instanceof SelectPlan || target instanceof PointSelectPlan)) {
-    return returningRows(target, TEXT_COLUMN, () => [['<not executable by iterator executor>\n']]);
+    return planReturningRows(target, TEXT_COLUMN, () => [['<not executable by iterator executor>\n']]);
   }
   const { physical } = target;
   const analyze = (statement: StatementContext): Promise<string> =>
     analyzeQuery(physical, statement, (prepared) => new SelectPlan({ ...physical, ...prepared }));
-  const plan = returningRows(target, TEXT_COLUMN, async (statement) => [[await analyze(statement)]]);
+  const plan = planReturningRows(target, TEXT_COLUMN, async (statement) => [[await analyze(statement)]]);
   if (target instanceof PointSelectPlan || target.columnarTables.length === 0) return plan;
   return new AnalyzedSelect(physical, plan);
 }
 
 /** EXPLAIN ANALYZE of a columnar query. It is a SelectPlan so that it is sent to the replica process. */
 class AnalyzedSelect extends SelectPlan {
-  readonly #fromRows: ExecutablePlan;
+  readonly #rowStorePlan: ExecutablePlan;
 
   constructor(physical: PreparedQuery, fromRows: ExecutablePlan) {
     super(physical, fromRows);
-    this.#fromRows = fromRows;
+    this.#rowStorePlan = fromRows;
   }
 
   override execute(statement: StatementContext): ValueOrPromise<StatementOutcome> {
-    return this.#fromRows.execute(statement);
+    return this.#rowStorePlan.execute(statement);
   }
 }
 
 type Rows = readonly (readonly (string | number | null)[])[];
 
 /** Returns a plan that outputs `rows`. Explaining a view requires the privileges to see its definition. */
-function returningRows(
+function planReturningRows(
   target: ExecutablePlan,
   names: readonly string[],
   rows: (statement: StatementContext) => ValueOrPromise<Rows>,
@@ -166,7 +166,7 @@ function returningRows(
 /** EXPLAIN … INTO, which stores the text in a user variable instead of returning it. */
 function explainIntoVariable(target: ExecutablePlan, variable: string, text: () => string): ExecutablePlan {
   return {
-    ...returningRows(target, [], () => []),
+    ...planReturningRows(target, [], () => []),
     execute: ({ evaluation }) => {
       evaluation.session.setUserVariable(variable, { value: text(), type: fieldTypes.longtext() });
       return okOutcome({});
@@ -174,12 +174,18 @@ function explainIntoVariable(target: ExecutablePlan, variable: string, text: () 
   };
 }
 
-type Line = readonly string[];
+type BriefFormatRow = readonly string[];
 
-function describe(plan: PhysicalPlan, first: string, rest: string): Line[] {
+function describe(plan: PhysicalPlan, first: string, rest: string): BriefFormatRow[] {
   if (plan.kind === 'reader') return describeReader(plan, first, rest);
   const task = plan.kind === 'scan' && plan.isColumnar === true ? 'mpp[tiflash]' : 'root';
-  const cells = [first + nameOf(plan), plan.estimatedRows.toFixed(2), task, objectOf(plan), infoOf(plan)];
+  const cells = [
+    first + operatorNameOf(plan),
+    plan.estimatedRows.toFixed(2),
+    task,
+    accessObjectOf(plan),
+    operatorInfoOf(plan),
+  ];
   const children = physicalChildren(plan);
   const below = children.flatMap((child, i) => {
     const isLast = i === children.length - 1;
@@ -188,9 +194,13 @@ function describe(plan: PhysicalPlan, first: string, rest: string): Line[] {
   return [cells, ...below];
 }
 
-function describeReader(plan: PhysicalReader, first: string, rest: string): Line[] {
-  const { root, branches } = readerLines(plan, objectOf(plan.scan), objectOf({ ...plan.scan, index: undefined }));
-  const line = (branch: string, { name, rows, task, object, info }: ReaderStep): Line => [
+function describeReader(plan: PhysicalReader, first: string, rest: string): BriefFormatRow[] {
+  const { root, branches } = readerExplainRows(
+    plan,
+    accessObjectOf(plan.scan),
+    accessObjectOf({ ...plan.scan, index: undefined }),
+  );
+  const line = (branch: string, { name, rows, task, object, info }: PushedDownOperator): BriefFormatRow => [
     branch + name,
     rows.toFixed(2),
     task,
@@ -208,7 +218,7 @@ function describeReader(plan: PhysicalReader, first: string, rest: string): Line
   return [line(first, root), ...below];
 }
 
-const names: Readonly<Record<Exclude<PhysicalPlan['kind'], 'reader'>, string>> = {
+const OPERATOR_NAMES: Readonly<Record<Exclude<PhysicalPlan['kind'], 'reader'>, string>> = {
   'point-get': 'Point_Get',
   scan: 'TableScan',
   'virtual-scan': 'MemTableScan',
@@ -236,26 +246,26 @@ const names: Readonly<Record<Exclude<PhysicalPlan['kind'], 'reader'>, string>> =
   exchange: 'Exchange',
 };
 
-function nameOf(plan: Exclude<PhysicalPlan, PhysicalReader>): string {
+function operatorNameOf(plan: Exclude<PhysicalPlan, PhysicalReader>): string {
   if (plan.kind === 'scan' && plan.candidates !== undefined) return 'VectorIndexSearch';
   if (plan.kind === 'scan' && plan.skipping !== undefined) return 'IndexSkipScan';
   if (plan.kind === 'scan' && plan.index !== undefined) return plan.covering ? 'IndexScan' : 'IndexLookUp';
   if (plan.kind === 'scan' && plan.merged !== undefined) return 'IndexMerge';
   if (plan.kind === 'scan' && isRestricted(plan.ranges)) return 'TableRangeScan';
   if (plan.kind === 'apply' && plan.mode.kind === 'join') return 'IndexJoin';
-  return names[plan.kind];
+  return OPERATOR_NAMES[plan.kind];
 }
 
-function objectOf(plan: PhysicalPlan): string {
+function accessObjectOf(plan: PhysicalPlan): string {
   if (plan.kind === 'point-get' || plan.kind === 'scan') {
-    const names = mergedKeys(plan) ?? (plan.kind === 'scan' ? (plan.candidates ?? plan) : plan).index?.name;
+    const names = mergedIndexNames(plan) ?? (plan.kind === 'scan' ? (plan.candidates ?? plan) : plan).index?.name;
     const index = names === undefined ? '' : `, index:${names}`;
     return `table:${plan.alias}${index}`;
   }
   return plan.kind === 'virtual-scan' || plan.kind === 'cte-scan' ? `table:${plan.alias}` : '';
 }
 
-function infoOf(plan: PhysicalPlan): string {
+function operatorInfoOf(plan: PhysicalPlan): string {
   switch (plan.kind) {
     case 'scan': {
       const filter = plan.conditions.length === 0 ? '' : `filter: ${listText(plan.conditions)}`;

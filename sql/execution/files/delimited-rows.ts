@@ -7,11 +7,11 @@
  */
 
 import type { FileFormat } from './file-format.ts';
-import type { IsWide } from './multibyte-characters.ts';
+import type { MultibyteTest } from './multibyte-characters.ts';
 
 /** The enclosure and the escape are each one character or empty. */
 export interface DelimitedFormat extends Omit<FileFormat, 'isOptional'> {
-  readonly isWide: IsWide | undefined;
+  readonly isWide: MultibyteTest | undefined;
 }
 
 export interface FileRow {
@@ -43,7 +43,7 @@ export const ESCAPES: Readonly<Record<string, string>> = {
 };
 
 /** Whether a field also ends its line, and where the next field starts. */
-interface End {
+interface FieldEnd {
   readonly isLineEnd: boolean;
   readonly next: number;
 }
@@ -53,20 +53,20 @@ export class DelimitedReader implements RowReader {
   readonly #fieldCount: number;
   readonly #canSplitDirectly: boolean;
   /** A lookup table of the bytes that can start a terminator, an enclosure or an escape. */
-  readonly #special: Uint8Array;
+  readonly #specialByteTable: Uint8Array;
   /** The lookahead needed to interpret a special character. */
-  readonly #lookAhead: number;
+  readonly #lookaheadLength: number;
   #ignoredLines: number;
-  #text = '';
-  #at = 0;
+  #bufferedText = '';
+  #readOffset = 0;
   #isLastChunk = false;
   /** The amount of input required before an incomplete row is parsed again. This avoids quadratic time on long rows. */
   #minBufferedBytes = 0;
   /**
-   * The position of the next escape character. It is the text's length if there is none, and less than `#at` if
+   * The position of the next escape character. It is the text's length if there is none, and less than `#readOffset` if
    * unknown.
    */
-  #nextEscape = -1;
+  #nextEscapeOffset = -1;
 
   /** `fieldCount` is the number of fields to take from each line. */
   constructor(format: DelimitedFormat, fieldCount: number, ignoredLines: number) {
@@ -77,21 +77,21 @@ export class DelimitedReader implements RowReader {
     this.#fieldCount = fieldCount;
     this.#ignoredLines = lineTerminator === '' ? 0 : ignoredLines;
     this.#canSplitDirectly = enclosure === '' && lineStart === '' && lineTerminator !== '' && isWide === undefined;
-    this.#lookAhead = Math.max(fieldTerminator.length, lineTerminator.length) + 4;
-    this.#special = new Uint8Array(256);
+    this.#lookaheadLength = Math.max(fieldTerminator.length, lineTerminator.length) + 4;
+    this.#specialByteTable = new Uint8Array(256);
     for (const first of [fieldTerminator, lineTerminator, enclosure, escapeCharacter]) {
-      if (first !== '') this.#special[first.charCodeAt(0)] = 1;
+      if (first !== '') this.#specialByteTable[first.charCodeAt(0)] = 1;
     }
   }
 
   get unreadBytes(): number {
-    return this.#text.length - this.#at;
+    return this.#bufferedText.length - this.#readOffset;
   }
 
   push(piece: string): void {
-    this.#text = this.#text.slice(this.#at) + piece;
-    this.#at = 0;
-    this.#nextEscape = -1;
+    this.#bufferedText = this.#bufferedText.slice(this.#readOffset) + piece;
+    this.#readOffset = 0;
+    this.#nextEscapeOffset = -1;
   }
 
   end(): void {
@@ -101,36 +101,36 @@ export class DelimitedReader implements RowReader {
   next(): FileRow | undefined {
     if (!this.#isLastChunk && this.unreadBytes < this.#minBufferedBytes) return undefined;
     for (; this.#ignoredLines > 0; this.#ignoredLines--) {
-      const end = this.#lineEnd(this.#at);
-      if (end === undefined) return this.#wait();
-      this.#at = end.next;
+      const end = this.#lineEnd(this.#readOffset);
+      if (end === undefined) return this.#requestMoreInput();
+      this.#readOffset = end.next;
     }
-    const row = (this.#canSplitDirectly ? this.#cutLine() : undefined) ?? this.#readLine();
-    if (row === undefined) return this.#wait();
+    const row = (this.#canSplitDirectly ? this.#splitUnescapedLine() : undefined) ?? this.#readLine();
+    if (row === undefined) return this.#requestMoreInput();
     this.#minBufferedBytes = 0;
     return row;
   }
 
-  #wait(): undefined {
+  #requestMoreInput(): undefined {
     this.#minBufferedBytes = 2 * this.unreadBytes;
     return undefined;
   }
 
   /** Splits a line that has no escapes. Returns undefined for any other line. */
-  #cutLine(): FileRow | undefined {
+  #splitUnescapedLine(): FileRow | undefined {
     const { escape: escapeCharacter, fieldTerminator, lineTerminator } = this.#format;
-    const text = this.#text;
-    const end = text.indexOf(lineTerminator, this.#at);
+    const text = this.#bufferedText;
+    const end = text.indexOf(lineTerminator, this.#readOffset);
     if (end < 0) return undefined;
     if (escapeCharacter !== '') {
-      if (this.#nextEscape < this.#at) {
-        const found = text.indexOf(escapeCharacter, this.#at);
-        this.#nextEscape = found < 0 ? text.length : found;
+      if (this.#nextEscapeOffset < this.#readOffset) {
+        const found = text.indexOf(escapeCharacter, this.#readOffset);
+        this.#nextEscapeOffset = found < 0 ? text.length : found;
       }
-      if (this.#nextEscape < end) return undefined;
+      if (this.#nextEscapeOffset < end) return undefined;
     }
-    const fields = text.slice(this.#at, end).split(fieldTerminator);
-    this.#at = end + lineTerminator.length;
+    const fields = text.slice(this.#readOffset, end).split(fieldTerminator);
+    this.#readOffset = end + lineTerminator.length;
     const isTooLong = fields.length > this.#fieldCount;
     if (isTooLong) fields.length = this.#fieldCount;
     return { fields, isTooLong };
@@ -138,11 +138,11 @@ export class DelimitedReader implements RowReader {
 
   #readLine(): FileRow | undefined {
     const { lineStart, lineTerminator } = this.#format;
-    let at = this.#at;
+    let at = this.#readOffset;
     if (lineStart !== '') {
-      const found = this.#text.indexOf(lineStart, at);
+      const found = this.#bufferedText.indexOf(lineStart, at);
       if (found < 0) {
-        this.#at = Math.max(at, this.#text.length - lineStart.length + 1);
+        this.#readOffset = Math.max(at, this.#bufferedText.length - lineStart.length + 1);
         return undefined;
       }
       at = found + lineStart.length;
@@ -150,7 +150,7 @@ export class DelimitedReader implements RowReader {
     const fields: (string | null)[] = [];
     let isLineEnd = false;
     while (fields.length < this.#fieldCount && !isLineEnd) {
-      if (at >= this.#text.length && this.#isLastChunk) {
+      if (at >= this.#bufferedText.length && this.#isLastChunk) {
         if (fields.length === 0) return undefined;
         break;
       }
@@ -161,15 +161,15 @@ export class DelimitedReader implements RowReader {
     }
     const rest = isLineEnd || lineTerminator === '' ? { at, next: at } : this.#lineEnd(at);
     if (rest === undefined) return undefined;
-    this.#at = rest.next;
+    this.#readOffset = rest.next;
     return { fields, isTooLong: rest.at > at };
   }
 
   /** Finds the end of a line that is being skipped. Quotes are ignored there, but escapes are not. */
   #lineEnd(from: number): { readonly at: number; readonly next: number } | undefined {
     const { escape: escapeCharacter, lineTerminator } = this.#format;
-    const text = this.#text;
-    for (let at = this.#nextSpecial(from); at < text.length; at = this.#nextSpecial(at)) {
+    const text = this.#bufferedText;
+    for (let at = this.#findSpecialCharacter(from); at < text.length; at = this.#findSpecialCharacter(at)) {
       if (this.#isNearBufferEnd(at)) return undefined;
       if (text.startsWith(lineTerminator, at)) return { at, next: at + lineTerminator.length };
       at += text[at] === escapeCharacter ? 2 : 1;
@@ -179,13 +179,13 @@ export class DelimitedReader implements RowReader {
 
   /** Returns whether more input is needed to interpret the character at `at`. */
   #isNearBufferEnd(at: number): boolean {
-    return !this.#isLastChunk && at + this.#lookAhead > this.#text.length;
+    return !this.#isLastChunk && at + this.#lookaheadLength > this.#bufferedText.length;
   }
 
   /** Returns the position of the first special character at or after `from`. */
-  #nextSpecial(from: number): number {
-    const text = this.#text;
-    const special = this.#special;
+  #findSpecialCharacter(from: number): number {
+    const text = this.#bufferedText;
+    const special = this.#specialByteTable;
     const { isWide } = this.#format;
     let at = from;
     while (at < text.length && special[text.charCodeAt(at)] === 0) {
@@ -195,23 +195,23 @@ export class DelimitedReader implements RowReader {
   }
 
   /** Appends the field at `start` to `fields`. Returns undefined if it is incomplete. */
-  #readField(start: number, fields: (string | null)[]): End | undefined {
+  #readField(start: number, fields: (string | null)[]): FieldEnd | undefined {
     const { enclosure } = this.#format;
-    const text = this.#text;
+    const text = this.#bufferedText;
     const isEnclosed = enclosure !== '' && text[start] === enclosure;
     let from = isEnclosed ? start + 1 : start;
     let value = '';
     let hasNullMark = false;
-    for (let at = this.#nextSpecial(from); at < text.length; at = this.#nextSpecial(at)) {
+    for (let at = this.#findSpecialCharacter(from); at < text.length; at = this.#findSpecialCharacter(at)) {
       if (this.#isNearBufferEnd(at)) return undefined;
-      const escaped = this.#escaped(at, isEnclosed);
+      const escaped = this.#readEscapeSequence(at, isEnclosed);
       if (escaped !== undefined) {
         value += text.slice(from, at) + escaped.text;
         hasNullMark ||= escaped.text === 'N';
         from = at = escaped.next;
         continue;
       }
-      const end = isEnclosed ? this.#closing(at) : this.#separator(at);
+      const end = isEnclosed ? this.#matchClosingQuote(at) : this.#matchSeparator(at);
       if (end !== undefined) {
         fields.push(this.#valueOf(value + text.slice(from, at), hasNullMark, isEnclosed));
         return end;
@@ -231,9 +231,9 @@ export class DelimitedReader implements RowReader {
   }
 
   /** Decodes an escape sequence or a doubled quote. */
-  #escaped(at: number, isEnclosed: boolean): { readonly text: string; readonly next: number } | undefined {
+  #readEscapeSequence(at: number, isEnclosed: boolean): { readonly text: string; readonly next: number } | undefined {
     const { enclosure, escape: escapeCharacter, isWide } = this.#format;
-    const text = this.#text;
+    const text = this.#bufferedText;
     const character = text[at];
     const following = text[at + 1];
     if (following === undefined) return undefined;
@@ -253,14 +253,14 @@ export class DelimitedReader implements RowReader {
   /**
    * Checks whether the quote at `at` closes the field. A quote that is not followed by a terminator is ordinary text.
    */
-  #closing(at: number): End | undefined {
-    if (this.#text[at] !== this.#format.enclosure) return undefined;
-    return at + 1 < this.#text.length ? this.#separator(at + 1) : { isLineEnd: true, next: at + 1 };
+  #matchClosingQuote(at: number): FieldEnd | undefined {
+    if (this.#bufferedText[at] !== this.#format.enclosure) return undefined;
+    return at + 1 < this.#bufferedText.length ? this.#matchSeparator(at + 1) : { isLineEnd: true, next: at + 1 };
   }
 
-  #separator(at: number): End | undefined {
+  #matchSeparator(at: number): FieldEnd | undefined {
     const { fieldTerminator, lineTerminator } = this.#format;
-    const text = this.#text;
+    const text = this.#bufferedText;
     if (lineTerminator !== '' && text.startsWith(lineTerminator, at)) {
       return { isLineEnd: true, next: at + lineTerminator.length };
     }

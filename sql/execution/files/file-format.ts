@@ -4,7 +4,7 @@
  */
 
 import { type SqlMode, sqlErrors } from '../../../engine/index.ts';
-import type { DataFormat } from '../../../parser/index.ts';
+import type { DelimitedFileFormat } from '../../../parser/index.ts';
 
 export interface FileFormat {
   readonly fieldTerminator: string;
@@ -24,7 +24,7 @@ export function asBytes(text: string): string {
 
 /** Throws 1083. */
 export function fileFormat(
-  fields: DataFormat,
+  fields: DelimitedFileFormat,
   { noBackslashEscapes }: Pick<SqlMode, 'noBackslashEscapes'>,
 ): FileFormat {
   const { fieldsEnclosedBy: enclosure = '', fieldsEscapedBy: escapedBy = noBackslashEscapes ? '' : '\\' } = fields;

@@ -12,9 +12,9 @@ import {
 
 const NON_ASCII = /[\x80-\xff]/;
 /** Longer than any field. Fields are truncated to their column's length, not to this. */
-const FIELD_LENGTH = 0xffff_ffff;
+const MAX_FIELD_LENGTH = 0xffff_ffff;
 
-export class FileText {
+export class FileFieldDecoder {
   readonly charset: Charset;
   /** The type of every field. */
   readonly type: FieldType;
@@ -26,8 +26,8 @@ export class FileText {
     this.charset = charset;
     const isBinary = charset.name === 'binary';
     this.type = isBinary
-      ? fieldTypes.varbinary(FIELD_LENGTH)
-      : fieldTypes.varchar(FIELD_LENGTH, findCollation(charset.defaultCollation));
+      ? fieldTypes.varbinary(MAX_FIELD_LENGTH)
+      : fieldTypes.varchar(MAX_FIELD_LENGTH, findCollation(charset.defaultCollation));
   }
 
   /** `bytes` is a binary string. As in MySQL, an invalid UTF-8 lead byte throws 1300. */

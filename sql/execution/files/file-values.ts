@@ -8,9 +8,9 @@ import {
   type Datum,
   type FieldType,
   findCharset,
+  formatBytesForError,
   isBitString,
   type SqlError,
-  shownBytes,
   sqlErrors,
   textFunction,
   validPrefixBytes,
@@ -21,14 +21,14 @@ import type { ResultColumn } from '../../statement/result.ts';
 
 export type Warn = (error: SqlError) => void;
 /** `row` is the row number, for warnings. */
-export type ValueText = (value: NonNullable<Datum>, row: number) => string;
+export type ValueFormatter = (value: NonNullable<Datum>, row: number) => string;
 
 function binaryString(bytes: Uint8Array): string {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('latin1');
 }
 
 /** Formats values as in the text protocol. */
-function shownText(type: FieldType): (value: NonNullable<Datum>) => string {
+function displayFormatter(type: FieldType): (value: NonNullable<Datum>) => string {
   if (type.class === 'real') return (value) => realText(value as number, type);
   if (type.class === 'decimal') return (value) => decimalText(value, type);
   return textFunction(type);
@@ -38,10 +38,10 @@ function shownText(type: FieldType): (value: NonNullable<Datum>) => string {
  * Returns the encoder for a column. A binary value is truncated at its first byte that is invalid in `target`, and an
  * unrepresentable character becomes '?'. Both raise a warning.
  */
-export function valueText({ type, name }: ResultColumn, target: Charset | undefined, warn: Warn): ValueText {
-  const text = shownText(type);
+export function valueFormatter({ type, name }: ResultColumn, target: Charset | undefined, warn: Warn): ValueFormatter {
+  const text = displayFormatter(type);
   const report = (bytes: Uint8Array, row: number): void =>
-    warn(sqlErrors.truncatedWrongValueForField('string', shownBytes(bytes), name, row));
+    warn(sqlErrors.truncatedWrongValueForField('string', formatBytesForError(bytes), name, row));
   if ((type.class === 'bytes' && type.vector === undefined) || isBitString(type)) {
     const bytes = (value: NonNullable<Datum>): Uint8Array =>
       value instanceof Uint8Array ? value : Buffer.from(text(value), 'latin1');

@@ -5,14 +5,14 @@
 
 import { type DelimitedFormat, ESCAPES, type FileRow, type RowReader } from './delimited-rows.ts';
 
-export class FixedReader implements RowReader {
+export class FixedWidthReader implements RowReader {
   readonly #format: DelimitedFormat;
   readonly #widths: readonly number[];
   readonly #rowWidth: number;
   #ignoredLines: number;
-  #text = '';
-  #at = 0;
-  #isLast = false;
+  #bufferedText = '';
+  #readOffset = 0;
+  #isLastChunk = false;
 
   /** `widths` holds the field widths in bytes. */
   constructor(format: DelimitedFormat, widths: readonly number[], ignoredLines: number) {
@@ -23,34 +23,35 @@ export class FixedReader implements RowReader {
   }
 
   get unreadBytes(): number {
-    return this.#text.length - this.#at;
+    return this.#bufferedText.length - this.#readOffset;
   }
 
   push(piece: string): void {
-    this.#text = this.#text.slice(this.#at) + piece;
-    this.#at = 0;
+    this.#bufferedText = this.#bufferedText.slice(this.#readOffset) + piece;
+    this.#readOffset = 0;
   }
 
   end(): void {
-    this.#isLast = true;
+    this.#isLastChunk = true;
   }
 
   next(): FileRow | undefined {
     for (; this.#ignoredLines > 0; this.#ignoredLines--) {
-      if (this.#line(Number.MAX_SAFE_INTEGER) === undefined) return undefined;
+      if (this.#readLine(Number.MAX_SAFE_INTEGER) === undefined) return undefined;
     }
-    const start = this.#at;
-    const line = this.#line(this.#rowWidth);
+    const start = this.#readOffset;
+    const line = this.#readLine(this.#rowWidth);
     if (line === undefined) return undefined;
-    const rest = line.isWhole || this.#format.lineTerminator === '' ? '' : this.#line(Number.MAX_SAFE_INTEGER)?.text;
-    if (rest === undefined && !this.#isLast) {
-      this.#at = start;
+    const rest =
+      line.isWhole || this.#format.lineTerminator === '' ? '' : this.#readLine(Number.MAX_SAFE_INTEGER)?.text;
+    if (rest === undefined && !this.#isLastChunk) {
+      this.#readOffset = start;
       return undefined;
     }
-    return { fields: this.#cut(line.text), isTooLong: rest !== undefined && rest !== '' };
+    return { fields: this.#splitFields(line.text), isTooLong: rest !== undefined && rest !== '' };
   }
 
-  #cut(line: string): string[] {
+  #splitFields(line: string): string[] {
     const fields: string[] = [];
     let at = 0;
     for (const width of this.#widths) {
@@ -65,15 +66,15 @@ export class FixedReader implements RowReader {
    * Reads up to `limit` bytes of a line. `isWhole` means that the line ended. Returns undefined if more input is needed
    * or there is no line.
    */
-  #line(limit: number): { readonly text: string; readonly isWhole: boolean } | undefined {
+  #readLine(limit: number): { readonly text: string; readonly isWhole: boolean } | undefined {
     const { escape: escapeCharacter, lineTerminator } = this.#format;
-    const text = this.#text;
+    const text = this.#bufferedText;
     let line = '';
-    let at = this.#at;
+    let at = this.#readOffset;
     while (at < text.length && line.length < limit) {
-      if (!this.#isLast && at + lineTerminator.length + 2 > text.length) return undefined;
+      if (!this.#isLastChunk && at + lineTerminator.length + 2 > text.length) return undefined;
       if (lineTerminator !== '' && text.startsWith(lineTerminator, at)) {
-        this.#at = at + lineTerminator.length;
+        this.#readOffset = at + lineTerminator.length;
         return { text: line, isWhole: true };
       }
       const following = text[at + 1];
@@ -81,8 +82,8 @@ export class FixedReader implements RowReader {
       line += isEscape ? (ESCAPES[following] ?? following) : text[at];
       at += isEscape ? 2 : 1;
     }
-    if (line.length < limit && !(this.#isLast && line !== '')) return undefined;
-    this.#at = at;
+    if (line.length < limit && !(this.#isLastChunk && line !== '')) return undefined;
+    this.#readOffset = at;
     return { text: line, isWhole: false };
   }
 }

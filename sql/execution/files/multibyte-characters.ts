@@ -4,9 +4,9 @@
  */
 
 /** True when the two bytes are one character. */
-export type IsWide = (lead: number, tail: number) => boolean;
+export type MultibyteTest = (lead: number, tail: number) => boolean;
 
-const LEADS: Readonly<Record<string, readonly (readonly [number, number])[]>> = {
+const LEAD_BYTE_RANGES: Readonly<Record<string, readonly (readonly [number, number])[]>> = {
   big5: [[0xa1, 0xf9]],
   gbk: [[0x81, 0xfe]],
   gb18030: [[0x81, 0xfe]],
@@ -21,8 +21,8 @@ const LEADS: Readonly<Record<string, readonly (readonly [number, number])[]>> = 
 };
 
 /** Returns undefined for character sets without this problem, such as UTF-8. */
-export function wideCharacters(charset: string): IsWide | undefined {
-  const leads = LEADS[charset];
+export function multibyteTestFor(charset: string): MultibyteTest | undefined {
+  const leads = LEAD_BYTE_RANGES[charset];
   if (leads === undefined) return undefined;
   return (lead, tail) =>
     lead >= 0x80 && tail >= 0x40 && tail !== 0x7f && leads.some(([first, last]) => lead >= first && lead <= last);

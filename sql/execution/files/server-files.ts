@@ -5,12 +5,12 @@
 
 import { basename, dirname, join, resolve, sep } from 'node:path';
 import {
-  type NewFile,
   OutsideFileError,
   type OutsideFiles,
   type RandomAccessFile,
   reportIfBug,
   type SourceFile,
+  type WritableOutputFile,
 } from '../../../base/index.ts';
 import { type FileContents, type SqlError, sqlErrors } from '../../../engine/index.ts';
 import type { StatementAccess } from '../../statement/statement-access.ts';
@@ -27,7 +27,7 @@ async function mapFileError<T>(path: string, refusal: FileErrorMapper, work: Pro
 
 export class ServerFiles {
   readonly #files: OutsideFiles;
-  readonly #folder: string;
+  readonly #allowedDirectory: string;
   readonly #dataDirectory: string;
 
   /**
@@ -36,13 +36,13 @@ export class ServerFiles {
    */
   constructor(files: OutsideFiles, folder: string, dataDirectory: string) {
     this.#files = files;
-    this.#folder = folder;
+    this.#allowedDirectory = folder;
     this.#dataDirectory = dataDirectory;
   }
 
   /** Opens a file for sequential reading. Throws 1290, 13, 1085 or 29. Reads may throw error 2. */
   async open(name: string): Promise<SourceFile> {
-    const path = await this.#allowed(name);
+    const path = await this.#requireAllowedPath(name);
     const { kind } = await mapFileError(path, sqlErrors.cannotGetStat, this.#files.describe(path));
     if (kind === 'other') throw sqlErrors.textFileNotReadable(path);
     const file = await mapFileError(path, sqlErrors.fileNotFound, this.#files.open(path));
@@ -54,7 +54,7 @@ export class ServerFiles {
 
   /** Opens a file for random access. Throws like `open`, and also rejects pipes. */
   async openRandomAccess(name: string): Promise<RandomAccessFile> {
-    const path = await this.#allowed(name);
+    const path = await this.#requireAllowedPath(name);
     const { kind } = await mapFileError(path, sqlErrors.cannotGetStat, this.#files.describe(path));
     if (kind !== 'regular') throw sqlErrors.textFileNotReadable(path);
     const file = await mapFileError(path, sqlErrors.fileNotFound, this.#files.openRandomAccess(path));
@@ -67,7 +67,7 @@ export class ServerFiles {
 
   /** Returns the path for a new file. Throws 1290 if it is not allowed, and 1086 if it exists. */
   async placeFor(name: string): Promise<string> {
-    const path = await this.#allowed(name);
+    const path = await this.#requireAllowedPath(name);
     try {
       await this.#files.describe(path);
     } catch (error) {
@@ -78,7 +78,7 @@ export class ServerFiles {
   }
 
   /** `path` must come from `placeFor`. Throws error 1, and writes may throw error 3. */
-  async create(path: string): Promise<NewFile> {
+  async create(path: string): Promise<WritableOutputFile> {
     const file = await mapFileError(path, sqlErrors.cannotCreateFile, this.#files.create(path));
     return {
       append: (bytes) => mapFileError(path, sqlErrors.cannotWriteFile, file.append(bytes)),
@@ -88,25 +88,25 @@ export class ServerFiles {
 
   /** Whether a directory is inside the folder, or will be once it and its missing parents are created. */
   async containsDirectory(name: string): Promise<boolean> {
-    if (this.#folder === '') return true;
+    if (this.#allowedDirectory === '') return true;
     // The system resolves `..` after following links, and `resolve` before.
     if (name.split(/[\\/]/).includes('..')) return false;
     for (let path = resolve(name); ; path = dirname(path)) {
       const real = await this.#files.realPath(path).catch(reportIfBug);
-      if (real !== undefined) return `${real}${sep}`.startsWith(this.#folder);
+      if (real !== undefined) return `${real}${sep}`.startsWith(this.#allowedDirectory);
       if (path === dirname(path)) return false;
     }
   }
 
   /** Reads a whole file. Throws 1085 if it is not a regular file. */
   async load(name: string, maxBytes: number): Promise<FileContents> {
-    const path = await this.#find(name);
+    const path = await this.#resolveAllowedPath(name);
     if (path === undefined) return null;
     try {
       const { kind, sizeBytes } = await this.#files.describe(path);
       if (kind !== 'regular') throw sqlErrors.textFileNotReadable(name);
       if (sizeBytes > maxBytes) return 'too long';
-      return await this.#contents(path, sizeBytes);
+      return await this.#readContents(path, sizeBytes);
     } catch (error) {
       if (error instanceof OutsideFileError) return null;
       throw error;
@@ -114,7 +114,7 @@ export class ServerFiles {
   }
 
   /** Reads at most `sizeBytes`, even if the file has grown. */
-  async #contents(path: string, sizeBytes: number): Promise<Uint8Array> {
+  async #readContents(path: string, sizeBytes: number): Promise<Uint8Array> {
     const file = await this.#files.open(path);
     const pieces: Uint8Array[] = [];
     try {
@@ -129,20 +129,20 @@ export class ServerFiles {
     return Buffer.concat(pieces).subarray(0, sizeBytes);
   }
 
-  async #allowed(name: string): Promise<string> {
-    const path = await this.#find(name);
-    if (path === undefined) throw notAllowed();
+  async #requireAllowedPath(name: string): Promise<string> {
+    const path = await this.#resolveAllowedPath(name);
+    if (path === undefined) throw pathNotAllowedError();
     return path;
   }
 
   /** Resolves a name to a real path. Returns undefined if that is outside the allowed directory. */
-  async #find(name: string): Promise<string | undefined> {
+  async #resolveAllowedPath(name: string): Promise<string | undefined> {
     // For the operating system and for MySQL, a name ends at the first NUL.
     const [visible = ''] = name.split('\0', 1);
     const path = resolve(this.#dataDirectory, visible);
     const real = await this.#realPath(path);
-    if (this.#folder === '') return real ?? path;
-    return real !== undefined && `${real}${sep}`.startsWith(this.#folder) ? real : undefined;
+    if (this.#allowedDirectory === '') return real ?? path;
+    return real !== undefined && `${real}${sep}`.startsWith(this.#allowedDirectory) ? real : undefined;
   }
 
   /** For a file that does not exist yet, resolves its directory instead. */
@@ -158,8 +158,8 @@ export class ServerFiles {
 }
 
 /** Throws 1290 if file access is disabled. */
-export function requireFiles({ files }: { readonly files?: ServerFiles | undefined }): ServerFiles {
-  if (files === undefined) throw notAllowed();
+export function requireServerFiles({ files }: { readonly files?: ServerFiles | undefined }): ServerFiles {
+  if (files === undefined) throw pathNotAllowedError();
   return files;
 }
 
@@ -173,6 +173,6 @@ export async function loadFile(
   return files === undefined || !access.holdsGlobally('FILE') ? null : files.load(name, maxBytes);
 }
 
-function notAllowed(): SqlError {
+function pathNotAllowedError(): SqlError {
   return sqlErrors.optionPreventsStatement('--secure-file-priv');
 }

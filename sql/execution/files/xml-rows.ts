@@ -29,7 +29,7 @@ interface XmlValue {
 }
 
 /** `wait` means that more input is needed. */
-type Step = 'on' | 'row' | 'wait';
+type ParseStepResult = 'on' | 'row' | 'wait';
 
 const CDATA = '<![CDATA[';
 const COMMENT = '<!--';
@@ -50,16 +50,16 @@ export class XmlReader implements RowReader {
   readonly #format: XmlFormat;
   readonly #isUtf8: boolean;
   #ignoredRows: number;
-  #text = '';
-  #at = 0;
-  #isLast = false;
+  #bufferedText = '';
+  #readOffset = 0;
+  #isLastChunk = false;
   /** An invalid lead byte was found. MySQL treats that as the end of the file. */
-  #isBroken = false;
+  #isMalformed = false;
   /**
    * The amount of input required before an incomplete token is parsed again. This avoids quadratic time on long values.
    */
   #minBufferedBytes = 0;
-  #level = 0;
+  #elementDepth = 0;
   #values: readonly XmlValue[] = [];
   /** The element and attribute names that are waiting for a value. */
   #tag = '';
@@ -74,25 +74,25 @@ export class XmlReader implements RowReader {
   }
 
   get unreadBytes(): number {
-    return this.#text.length - this.#at;
+    return this.#bufferedText.length - this.#readOffset;
   }
 
   push(piece: string): void {
-    this.#text = this.#isBroken ? '' : this.#text.slice(this.#at) + piece;
-    this.#at = 0;
+    this.#bufferedText = this.#isMalformed ? '' : this.#bufferedText.slice(this.#readOffset) + piece;
+    this.#readOffset = 0;
   }
 
   end(): void {
-    this.#isLast = true;
+    this.#isLastChunk = true;
   }
 
   next(): FileRow | undefined {
-    if (!this.#isLast && this.unreadBytes < this.#minBufferedBytes) return undefined;
+    if (!this.#isLastChunk && this.unreadBytes < this.#minBufferedBytes) return undefined;
     this.#minBufferedBytes = 0;
-    while (this.#at < this.#text.length) {
-      const step = this.#step();
+    while (this.#readOffset < this.#bufferedText.length) {
+      const step = this.#parseNext();
       if (step === 'wait') {
-        if (this.#isLast) this.#at = this.#text.length;
+        if (this.#isLastChunk) this.#readOffset = this.#bufferedText.length;
         this.#minBufferedBytes = 2 * this.unreadBytes;
         return undefined;
       }
@@ -111,38 +111,40 @@ export class XmlReader implements RowReader {
     return this.#format.names.map((name) => values.get(name) ?? null);
   }
 
-  #step(): Step {
-    switch (this.#text[this.#at]) {
+  #parseNext(): ParseStepResult {
+    switch (this.#bufferedText[this.#readOffset]) {
       case '<':
-        if (this.#isPartialMatch(COMMENT, this.#at)) return 'wait';
-        return this.#text.startsWith(COMMENT, this.#at) ? this.#comment() : this.#openElement(this.#at + 1);
+        if (this.#isPartialMatch(COMMENT, this.#readOffset)) return 'wait';
+        return this.#bufferedText.startsWith(COMMENT, this.#readOffset)
+          ? this.#skipComment()
+          : this.#openElement(this.#readOffset + 1);
       case '>':
-        return this.#content();
+        return this.#readContent();
       case '/':
         return this.#closeElement();
       case '=':
-        return this.#attributeValue();
+        return this.#readAttributeValue();
       case ' ':
       case '\t':
       case '\r':
       case '\n':
-        return this.#attributeName();
+        return this.#readAttributeName();
       default:
-        this.#at++;
+        this.#readOffset++;
         return 'on';
     }
   }
 
   /** Returns whether more input is needed to know if `mark` starts at `at`. */
   #isPartialMatch(mark: string, at: number): boolean {
-    const left = this.#text.length - at;
-    return !this.#isLast && left < mark.length && this.#text.startsWith(mark.slice(0, left), at);
+    const left = this.#bufferedText.length - at;
+    return !this.#isLastChunk && left < mark.length && this.#bufferedText.startsWith(mark.slice(0, left), at);
   }
 
-  #comment(): Step {
-    const end = this.#text.indexOf('-->', this.#at + COMMENT.length);
+  #skipComment(): ParseStepResult {
+    const end = this.#bufferedText.indexOf('-->', this.#readOffset + COMMENT.length);
     if (end < 0) return 'wait';
-    this.#at = end + 2;
+    this.#readOffset = end + 2;
     return 'on';
   }
 
@@ -150,101 +152,101 @@ export class XmlReader implements RowReader {
    * Opens the element whose name starts at `from`. `quote` is set for `<field name="a">`, where `a` replaces `field` as
    * the name.
    */
-  #openElement(from: number, quote?: string): Step {
-    const end = this.#find(from, (character) => character === '>' || character === '/' || isBlank(character));
+  #openElement(from: number, quote?: string): ParseStepResult {
+    const end = this.#findCharacter(from, (character) => character === '>' || character === '/' || isBlank(character));
     if (end === undefined) return 'wait';
-    const name = this.#text.slice(from, end);
+    const name = this.#bufferedText.slice(from, end);
     this.#tag = quote === undefined ? name : name.replaceAll(quote, '');
-    this.#isInTag = isBlank(this.#text[end]);
-    if (quote !== undefined) this.#level--;
-    if (this.#text[end] !== '/') {
-      this.#level++;
-      this.#values = this.#values.filter(({ level }) => level <= this.#level);
+    this.#isInTag = isBlank(this.#bufferedText[end]);
+    if (quote !== undefined) this.#elementDepth--;
+    if (this.#bufferedText[end] !== '/') {
+      this.#elementDepth++;
+      this.#values = this.#values.filter(({ level }) => level <= this.#elementDepth);
     }
-    this.#at = end;
+    this.#readOffset = end;
     return 'on';
   }
 
-  #find(from: number, isIt: (character: string) => boolean): number | undefined {
-    const text = this.#text;
+  #findCharacter(from: number, isIt: (character: string) => boolean): number | undefined {
+    const text = this.#bufferedText;
     let at = from;
     while (at < text.length && !isIt(text[at] as string)) at++;
     return at < text.length ? at : undefined;
   }
 
-  #attributeName(): Step {
-    const from = this.#find(this.#at, (character) => !isBlank(character));
+  #readAttributeName(): ParseStepResult {
+    const from = this.#findCharacter(this.#readOffset, (character) => !isBlank(character));
     if (from === undefined) return 'wait';
     let end: number | undefined = from;
     if (this.#isInTag) {
-      end = this.#find(from, (character) => character === '=' || character === '/' || character === '>');
+      end = this.#findCharacter(from, (character) => character === '=' || character === '/' || character === '>');
       if (end === undefined) return 'wait';
-      this.#attribute += this.#text.slice(from, end);
+      this.#attribute += this.#bufferedText.slice(from, end);
     }
-    this.#at = end;
+    this.#readOffset = end;
     return 'on';
   }
 
-  #attributeValue(): Step {
-    const quote = this.#text[this.#at + 1];
+  #readAttributeValue(): ParseStepResult {
+    const quote = this.#bufferedText[this.#readOffset + 1];
     if (quote === undefined) return 'wait';
     if (this.#tag.startsWith('field') && this.#attribute.startsWith('name')) {
-      const step = this.#openElement(this.#at + 2, quote);
+      const step = this.#openElement(this.#readOffset + 2, quote);
       if (step !== 'wait') this.#attribute = '';
       return step;
     }
     const isQuoted = quote === '"' || quote === "'";
-    const read = this.#value(this.#at + (isQuoted ? 2 : 1), isQuoted ? quote : ' ');
+    const read = this.#readValue(this.#readOffset + (isQuoted ? 2 : 1), isQuoted ? quote : ' ');
     if (read === undefined) return 'wait';
-    this.#keep(this.#level + 1, this.#attribute, read.value);
+    this.#storeFieldValue(this.#elementDepth + 1, this.#attribute, read.value);
     this.#attribute = '';
-    this.#at = isQuoted || read.isBroken ? read.end + 1 : read.end;
+    this.#readOffset = isQuoted || read.isBroken ? read.end + 1 : read.end;
     return 'on';
   }
 
   /** Reads the text between two tags. Only the text before an element's first child is its value. */
-  #content(): Step {
-    let end = this.#find(this.#at + 1, (character) => !isBlank(character));
+  #readContent(): ParseStepResult {
+    let end = this.#findCharacter(this.#readOffset + 1, (character) => !isBlank(character));
     if (end === undefined) return 'wait';
     let value = '';
     for (;;) {
-      const read = this.#value(end, '<');
+      const read = this.#readValue(end, '<');
       if (read?.isBroken === true) {
-        this.#isBroken = true;
-        this.#at = this.#text.length;
+        this.#isMalformed = true;
+        this.#readOffset = this.#bufferedText.length;
         return 'on';
       }
       if (read === undefined || this.#isPartialMatch(CDATA, read.end)) return 'wait';
       value += read.value;
       end = read.end;
-      if (!this.#text.startsWith(CDATA, end)) break;
-      const close = this.#text.indexOf(']]>', end + CDATA.length);
+      if (!this.#bufferedText.startsWith(CDATA, end)) break;
+      const close = this.#bufferedText.indexOf(']]>', end + CDATA.length);
       if (close < 0) return 'wait';
-      value += this.#text.slice(end + CDATA.length, close);
+      value += this.#bufferedText.slice(end + CDATA.length, close);
       end = close + 3;
     }
-    this.#keep(this.#level, this.#tag, value);
+    this.#storeFieldValue(this.#elementDepth, this.#tag, value);
     this.#tag = '';
     this.#attribute = '';
     this.#isInTag = false;
-    this.#at = end;
+    this.#readOffset = end;
     return 'on';
   }
 
-  #keep(level: number, name: string, value: string): void {
+  #storeFieldValue(level: number, name: string, value: string): void {
     if (name !== '' && value !== '') this.#values = [...this.#values, { level, name, value }];
   }
 
   /** Handles `</a>`, or the end of `<a b="1"/>`. */
-  #closeElement(): Step {
-    const found = this.#text.indexOf('>', this.#at + 1);
-    if (found < 0 && !this.#isLast) return 'wait';
-    const end = found < 0 ? this.#text.length : found;
-    const isEmptyElement = found === this.#at + 1;
-    if (!isEmptyElement || this.#isInTag) this.#level--;
-    if (!isEmptyElement) this.#tag = this.#text.slice(this.#at + 1, end);
+  #closeElement(): ParseStepResult {
+    const found = this.#bufferedText.indexOf('>', this.#readOffset + 1);
+    if (found < 0 && !this.#isLastChunk) return 'wait';
+    const end = found < 0 ? this.#bufferedText.length : found;
+    const isEmptyElement = found === this.#readOffset + 1;
+    if (!isEmptyElement || this.#isInTag) this.#elementDepth--;
+    if (!isEmptyElement) this.#tag = this.#bufferedText.slice(this.#readOffset + 1, end);
     this.#isInTag = false;
-    this.#at = end + 1;
+    this.#readOffset = end + 1;
     return this.#tag === this.#format.rowTag ? 'row' : 'on';
   }
 
@@ -252,11 +254,11 @@ export class XmlReader implements RowReader {
    * Reads the text from `from` to `delimiter`, where a space matches any whitespace. Returns undefined if it is
    * incomplete.
    */
-  #value(
+  #readValue(
     from: number,
     delimiter: string,
   ): { readonly value: string; readonly end: number; readonly isBroken: boolean } | undefined {
-    const text = this.#text;
+    const text = this.#bufferedText;
     let value = '';
     let start = from;
     for (let at = from; at < text.length; at++) {

@@ -19,21 +19,21 @@ import { isUncatchable, type ProgramHost } from './program-host.ts';
 import type { Variable } from './variable-names.ts';
 
 /** One instruction of a compiled program. It returns the index of the next step. */
-export type Step = (run: Activation) => ValueOrPromise<number>;
+export type Instruction = (run: ProgramCallFrame) => ValueOrPromise<number>;
 
 /**
  * How a step treats the diagnostics area. An 'expression' step clears it first, and for a 'statement' step the session
  * does. The warnings of both can activate a handler. A 'silent' step does neither.
  */
-export type StepKind = 'expression' | 'statement' | 'silent';
+export type InstructionKind = 'expression' | 'statement' | 'silent';
 
 export interface Code {
-  readonly steps: readonly Step[];
+  readonly steps: readonly Instruction[];
   /** For each step, the handlers in scope. */
   readonly scopes: readonly (HandlerScope | undefined)[];
   /** For each step, where execution resumes after a CONTINUE handler. */
   readonly next: readonly { readonly at: number }[];
-  readonly kinds: readonly StepKind[];
+  readonly kinds: readonly InstructionKind[];
   readonly variables: readonly Variable[];
 }
 
@@ -50,7 +50,7 @@ export interface ActiveHandler {
 /** The number of steps between two checks for cancellation and yielding. */
 const STEPS_PER_YIELD_CHECK = 256;
 
-export class Activation {
+export class ProgramCallFrame {
   readonly host: ProgramHost;
   readonly values: Datum[];
   /** The current types of untyped variables, by slot. */
@@ -59,11 +59,11 @@ export class Activation {
   readonly handlers: ActiveHandler[] = [];
   /** The value of RETURN. */
   result: Datum | undefined;
-  readonly #code: Code;
-  #steps = 0;
+  readonly #compiledBody: Code;
+  #executedInstructionCount = 0;
 
   constructor(code: Code, host: ProgramHost) {
-    this.#code = code;
+    this.#compiledBody = code;
     this.host = host;
     this.values = new Array<Datum>(code.variables.length).fill(null);
   }
@@ -98,28 +98,28 @@ export class Activation {
   }
 
   #runFrom(first: number): ValueOrPromise<void> {
-    const { steps } = this.#code;
+    const { steps } = this.#compiledBody;
     let at = first;
     while (at < steps.length) {
-      if (++this.#steps % STEPS_PER_YIELD_CHECK === 0) {
+      if (++this.#executedInstructionCount % STEPS_PER_YIELD_CHECK === 0) {
         const pause = this.host.pause();
         if (pause !== undefined) return pause.then(() => this.#runFrom(at));
       }
-      const next = this.#step(at);
+      const next = this.#executeInstruction(at);
       if (isPromise(next)) return this.#continueAsync(at, next);
       at = next;
     }
   }
 
-  #step(at: number): ValueOrPromise<number> {
+  #executeInstruction(at: number): ValueOrPromise<number> {
     const { host } = this;
-    if (this.#code.kinds[at] === 'expression') host.beginStatement();
+    if (this.#compiledBody.kinds[at] === 'expression') host.beginStatement();
     try {
-      const next = (this.#code.steps[at] as Step)(this);
+      const next = (this.#compiledBody.steps[at] as Instruction)(this);
       if (isPromise(next) || host.diagnostics.warningCount === 0) return next;
-      return this.#afterWarnings(at, next);
+      return this.#handleWarnings(at, next);
     } catch (error) {
-      return this.#handle(error, at);
+      return this.#handleError(error, at);
     }
   }
 
@@ -130,15 +130,15 @@ export class Activation {
     for (;;) {
       try {
         const next = await waiting;
-        at = this.host.diagnostics.warningCount === 0 ? next : this.#afterWarnings(at, next);
+        at = this.host.diagnostics.warningCount === 0 ? next : this.#handleWarnings(at, next);
       } catch (error) {
-        at = this.#handle(error, at);
+        at = this.#handleError(error, at);
       }
       await this.host.pause();
       for (;;) {
-        if (at >= this.#code.steps.length) return;
-        if (++this.#steps % STEPS_PER_YIELD_CHECK === 0) await this.host.pause();
-        const next = this.#step(at);
+        if (at >= this.#compiledBody.steps.length) return;
+        if (++this.#executedInstructionCount % STEPS_PER_YIELD_CHECK === 0) await this.host.pause();
+        const next = this.#executeInstruction(at);
         if (isPromise(next)) {
           waiting = next;
           break;
@@ -156,10 +156,10 @@ export class Activation {
   // ---- conditions -----------------------------------------------------------------------------------------------------
 
   /** Returns the first step of the handler for an error, or rethrows it if there is none. */
-  #handle(error: unknown, at: number): number {
+  #handleError(error: unknown, at: number): number {
     if (!(error instanceof SqlError) || isUncatchable(error.errno)) throw error;
     const condition = conditionOf(error);
-    const handler = findHandler(this.#code.scopes[at], condition);
+    const handler = findHandler(this.#compiledBody.scopes[at], condition);
     if (handler === undefined) throw error;
     // Statements record their own errors. Those of expressions, SET and CALL are recorded here, for GET DIAGNOSTICS.
     const { errno, message, sqlState } = error;
@@ -167,24 +167,24 @@ export class Activation {
       this.host.warn({ level: 'Error', errno, message, sqlState });
     }
     this.host.rowCount = -1;
-    return this.#enter(handler, condition, this.#code.next[at]?.at ?? at + 1);
+    return this.#enterHandler(handler, condition, this.#compiledBody.next[at]?.at ?? at + 1);
   }
 
   /** Enters the handler for the last warning that has one. Otherwise returns `next`. */
-  #afterWarnings(at: number, next: number): number {
-    const scope = this.#code.scopes[at];
-    if (scope === undefined || this.#code.kinds[at] === 'silent') return next;
+  #handleWarnings(at: number, next: number): number {
+    const scope = this.#compiledBody.scopes[at];
+    if (scope === undefined || this.#compiledBody.kinds[at] === 'silent') return next;
     const { warnings } = this.host.diagnostics;
     for (let i = warnings.length - 1; i >= 0; i--) {
       const condition = conditionOfWarning(warnings[i] as (typeof warnings)[number]);
       if (condition.level === 'Error') continue;
       const handler = findHandler(scope, condition);
-      if (handler !== undefined) return this.#enter(handler, condition, next);
+      if (handler !== undefined) return this.#enterHandler(handler, condition, next);
     }
     return next;
   }
 
-  #enter(handler: Handler, condition: Condition, continueAt: number): number {
+  #enterHandler(handler: Handler, condition: Condition, continueAt: number): number {
     const { host } = this;
     const stacked = host.diagnostics;
     const { rowCount } = host;

@@ -3,7 +3,7 @@
 import { type ColumnAssigner, columnAssigner, type FieldType } from '../../../engine/index.ts';
 
 /** Returns a function that gives the converter from a source type to the target. The last converter is cached. */
-export function assignerTo(target: {
+export function variableAssigner(target: {
   readonly name: string;
   readonly type: FieldType;
 }): (from: FieldType) => ColumnAssigner {

@@ -4,8 +4,8 @@ import { chain, type ValueOrPromise } from '../../../base/index.ts';
 import { type ColumnAssigner, type FieldType, fieldTypes, sqlErrors } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
 import { plainColumn } from '../../../parser/index.ts';
-import type { Activation, Code, Step, StepKind } from './activation.ts';
-import { assignerTo } from './assigner.ts';
+import type { Code, Instruction, InstructionKind, ProgramCallFrame } from './activation.ts';
+import { variableAssigner } from './assigner.ts';
 import { BodyCondition, BodyExpression, type BoundExpression } from './body-expression.ts';
 import { compileSql } from './body-sql.ts';
 import type { HandledCondition, Handler, HandlerScope } from './conditions.ts';
@@ -14,22 +14,22 @@ import type { BodySql } from './program-host.ts';
 import {
   NameScope,
   type Names,
-  sentTypeOf,
   type TriggerRows,
   type Variable,
+  widenedVariableType,
   withPlaceholders,
 } from './variable-names.ts';
 
 /** A jump target. Its position is filled in when it is known. */
-export interface Target {
+export interface JumpTarget {
   at: number;
 }
 
 interface Label {
   readonly name: string;
   /** Undefined for a block, which ITERATE cannot name. */
-  readonly start: Target | undefined;
-  readonly end: Target;
+  readonly start: JumpTarget | undefined;
+  readonly end: JumpTarget;
 }
 
 interface CursorQuery {
@@ -52,10 +52,10 @@ export interface BodyContext {
 
 export class BodyCompiler {
   readonly context: BodyContext;
-  readonly #steps: Step[] = [];
-  readonly #scopes: (HandlerScope | undefined)[] = [];
-  readonly #next: Target[] = [];
-  readonly #kinds: StepKind[] = [];
+  readonly #instructions: Instruction[] = [];
+  readonly #handlerScopesByInstruction: (HandlerScope | undefined)[] = [];
+  readonly #continueTargets: JumpTarget[] = [];
+  readonly #instructionKinds: InstructionKind[] = [];
   readonly #variables: Variable[] = [];
   #names = new NameScope();
   #handlers: HandlerScope | undefined;
@@ -81,17 +81,17 @@ export class BodyCompiler {
 
   finish(): Code {
     return {
-      steps: this.#steps,
-      scopes: this.#scopes,
-      next: this.#next,
-      kinds: this.#kinds,
+      steps: this.#instructions,
+      scopes: this.#handlerScopesByInstruction,
+      next: this.#continueTargets,
+      kinds: this.#instructionKinds,
       variables: this.#variables,
     };
   }
 
   /** The index of the step that will follow the next one emitted. */
   get nextStep(): number {
-    return this.#steps.length + 1;
+    return this.#instructions.length + 1;
   }
 
   /**
@@ -114,35 +114,35 @@ export class BodyCompiler {
   }
 
   #allocateVariable(declared: Pick<Variable, 'name' | 'type' | 'isUntyped'>): Variable {
-    const variable = { ...declared, slot: this.#variables.length, sentType: sentTypeOf(declared.type) };
+    const variable = { ...declared, slot: this.#variables.length, sentType: widenedVariableType(declared.type) };
     this.#variables.push(variable);
     return variable;
   }
 
   /** Appends a step. `next` is where a CONTINUE handler resumes, by default the following step. */
-  emit(step: Step, kind: StepKind, next?: Target): number {
+  emit(step: Instruction, kind: InstructionKind, next?: JumpTarget): number {
     const needs = this.context.rows?.takeNeeds() ?? [];
-    const checked: Step = (run) => {
+    const checked: Instruction = (run) => {
       run.host.checkPrivileges(needs);
       return step(run);
     };
-    const at = this.#steps.push(needs.length === 0 ? step : checked) - 1;
-    this.#scopes.push(this.#handlers);
-    this.#kinds.push(kind);
-    this.#next.push(next ?? { at: at + 1 });
+    const at = this.#instructions.push(needs.length === 0 ? step : checked) - 1;
+    this.#handlerScopesByInstruction.push(this.#handlers);
+    this.#instructionKinds.push(kind);
+    this.#continueTargets.push(next ?? { at: at + 1 });
     return at;
   }
 
-  #bindJumpTarget(target: Target): void {
-    target.at = this.#steps.length;
+  #bindJumpTarget(target: JumpTarget): void {
+    target.at = this.#instructions.length;
   }
 
-  #jump(target: Target): void {
+  #emitJump(target: JumpTarget): void {
     this.emit(() => target.at, 'silent');
   }
 
   /** Emits a step that falls through if the condition is true, and otherwise jumps to `otherwise`. */
-  #jumpUnless(node: ast.Expression, otherwise: Target, end: Target): void {
+  #emitJumpUnless(node: ast.Expression, otherwise: JumpTarget, end: JumpTarget): void {
     const condition = new BodyCondition(node, this.source, this.names);
     const after = this.nextStep;
     const choose = (isTrue: boolean): number => (isTrue ? after : otherwise.at);
@@ -154,28 +154,28 @@ export class BodyCompiler {
   compile(node: ast.BodyStatement): void {
     switch (node.kind) {
       case 'block':
-        this.#block(node);
+        this.#compileBlock(node);
         break;
       case 'if':
       case 'case-statement':
-        this.#branches(node);
+        this.#compileIfOrCase(node);
         break;
       case 'loop':
       case 'while':
       case 'repeat':
-        this.#loop(node);
+        this.#compileLoop(node);
         break;
       case 'leave':
       case 'iterate':
-        this.#leave(node);
+        this.#compileLeaveOrIterate(node);
         break;
       case 'return':
-        this.#return(node);
+        this.#compileReturn(node);
         break;
       case 'open':
       case 'close':
       case 'fetch':
-        this.#cursor(node);
+        this.#compileCursorStatement(node);
         break;
       case 'sql':
         compileSql(this, node.statement);
@@ -186,10 +186,10 @@ export class BodyCompiler {
     for (const statement of statements) this.compile(statement);
   }
 
-  #block(node: ast.Block): void {
+  #compileBlock(node: ast.Block): void {
     const names = this.#names;
     const outer = this.#handlers;
-    const end: Target = { at: 0 };
+    const end: JumpTarget = { at: 0 };
     this.#names = new NameScope(names);
     const declared: Handler[] = [];
     const inner: HandlerScope = { handlers: declared, outer };
@@ -198,7 +198,7 @@ export class BodyCompiler {
     for (const declaration of node.declarations) {
       if (declaration.kind === 'handler') {
         stage = 'handlers';
-        declared.push(this.#handler(declaration, declared, end));
+        declared.push(this.#declareHandler(declaration, declared, end));
       } else if (declaration.kind === 'cursor') {
         if (stage === 'handlers') throw sqlErrors.spCursorAfterHandler();
         stage = 'cursors';
@@ -217,8 +217,8 @@ export class BodyCompiler {
     this.#bindJumpTarget(end);
   }
 
-  #branches(node: ast.IfStatement | ast.CaseStatement): void {
-    const end: Target = { at: 0 };
+  #compileIfOrCase(node: ast.IfStatement | ast.CaseStatement): void {
+    const end: JumpTarget = { at: 0 };
     const names = this.#names;
     this.#names = new NameScope(names);
     const operand = node.kind === 'if' ? undefined : node.operand;
@@ -229,7 +229,7 @@ export class BodyCompiler {
       const value = this.declare(name, fieldTypes.null(), true);
       const expression = new BodyExpression(operand, this.source, this.names);
       const after = this.nextStep;
-      const keep = (run: Activation): ValueOrPromise<number> =>
+      const keep = (run: ProgramCallFrame): ValueOrPromise<number> =>
         chain(expression.evaluate(run), (found) => {
           run.values[value.slot] = found.value;
           run.types[value.slot] = found.type;
@@ -240,10 +240,10 @@ export class BodyCompiler {
       conditionOf = (right) => ({ kind: 'binary', operator: '=', left, right, start: right.start, end: right.end });
     }
     for (const { when, statements } of node.branches) {
-      const next: Target = { at: 0 };
-      this.#jumpUnless(conditionOf(when), next, end);
+      const next: JumpTarget = { at: 0 };
+      this.#emitJumpUnless(conditionOf(when), next, end);
       this.#compileAll(statements);
-      this.#jump(end);
+      this.#emitJump(end);
       this.#bindJumpTarget(next);
     }
     if (node.otherwise !== undefined) this.#compileAll(node.otherwise);
@@ -257,14 +257,14 @@ export class BodyCompiler {
     this.#bindJumpTarget(end);
   }
 
-  #loop(node: ast.LoopStatement): void {
-    const start: Target = { at: this.#steps.length };
-    const end: Target = { at: 0 };
+  #compileLoop(node: ast.LoopStatement): void {
+    const start: JumpTarget = { at: this.#instructions.length };
+    const end: JumpTarget = { at: 0 };
     if (node.label !== undefined) this.#enterLabel(node.label, start, end);
-    if (node.kind === 'while' && node.condition !== undefined) this.#jumpUnless(node.condition, end, end);
+    if (node.kind === 'while' && node.condition !== undefined) this.#emitJumpUnless(node.condition, end, end);
     this.#compileAll(node.statements);
-    if (node.kind === 'repeat' && node.condition !== undefined) this.#jumpUnless(node.condition, start, end);
-    else this.#jump(start);
+    if (node.kind === 'repeat' && node.condition !== undefined) this.#emitJumpUnless(node.condition, start, end);
+    else this.#emitJump(start);
     if (node.label !== undefined) this.#labels = this.#labels.slice(0, -1);
     this.#bindJumpTarget(end);
   }
@@ -272,7 +272,7 @@ export class BodyCompiler {
   // ---- labels ---------------------------------------------------------------------------------------------------------
 
   /** Throws 1309. */
-  #enterLabel({ name }: ast.Identifier, start: Target | undefined, end: Target): void {
+  #enterLabel({ name }: ast.Identifier, start: JumpTarget | undefined, end: JumpTarget): void {
     if (this.#findLabel(name) !== undefined) throw sqlErrors.spLabelRedefine(name);
     this.#labels = [...this.#labels, { name, start, end }];
   }
@@ -282,21 +282,21 @@ export class BodyCompiler {
   }
 
   /** Throws 1308. */
-  #leave({ kind, label: { name } }: ast.JumpStatement): void {
+  #compileLeaveOrIterate({ kind, label: { name } }: ast.JumpStatement): void {
     const label = this.#findLabel(name);
     const target = kind === 'leave' ? label?.end : label?.start;
     if (target === undefined) throw sqlErrors.spLilabelMismatch(kind.toUpperCase(), name);
-    this.#jump(target);
+    this.#emitJump(target);
   }
 
   /** Throws 1313. */
-  #return({ value }: ast.ReturnStatement): void {
+  #compileReturn({ value }: ast.ReturnStatement): void {
     const { returns } = this.context;
     if (returns === undefined) throw sqlErrors.spBadReturn();
     this.hasReturn = true;
     const expression = new BodyExpression(value, this.source, this.names, true);
-    const assign = assignerTo(returns);
-    const step: Step = (run) =>
+    const assign = variableAssigner(returns);
+    const step: Instruction = (run) =>
       chain(expression.evaluate(run), ({ type, value: given }) => {
         run.result = assign(type)(run.host.evaluation, given, 1);
         return Number.POSITIVE_INFINITY;
@@ -320,7 +320,7 @@ export class BodyCompiler {
     const { slot } = variable;
     const after = this.nextStep;
     if (expression === undefined) {
-      const clear: Step = (run) => {
+      const clear: Instruction = (run) => {
         run.values[slot] = null;
         return after;
       };
@@ -329,8 +329,8 @@ export class BodyCompiler {
     }
     let known: BoundExpression | undefined;
     let assign: ColumnAssigner | undefined;
-    const assignerOf = assignerTo(variable);
-    const step: Step = (run) => {
+    const assignerOf = variableAssigner(variable);
+    const step: Instruction = (run) => {
       const bound = expression.bound(run);
       const { evaluation } = run.host;
       if (bound === undefined) {
@@ -357,7 +357,11 @@ export class BodyCompiler {
   }
 
   /** The body of a handler sees the variables of its block, but neither its handlers nor the labels around it. */
-  #handler(node: ast.Declaration & { readonly kind: 'handler' }, declared: readonly Handler[], exit: Target): Handler {
+  #declareHandler(
+    node: ast.Declaration & { readonly kind: 'handler' },
+    declared: readonly Handler[],
+    exit: JumpTarget,
+  ): Handler {
     const conditions = node.conditions.map(
       (condition): HandledCondition =>
         condition.kind === 'named' ? this.#names.condition(condition.name.name) : condition,
@@ -368,9 +372,9 @@ export class BodyCompiler {
         throw sqlErrors.spDupHandler();
       }
     });
-    const after: Target = { at: 0 };
-    this.#jump(after);
-    const handler: Handler = { action: node.action, conditions, start: this.#steps.length, exit };
+    const after: JumpTarget = { at: 0 };
+    this.#emitJump(after);
+    const handler: Handler = { action: node.action, conditions, start: this.#instructions.length, exit };
     const labels = this.#labels;
     this.#labels = [];
     this.compile(node.body);
@@ -393,7 +397,7 @@ export class BodyCompiler {
     this.#cursorQueries[slot] = { statement, variables };
     // When a block is entered again, cursors left open from the previous pass are closed.
     const after = this.nextStep;
-    const close: Step = (run) => {
+    const close: Instruction = (run) => {
       const open = run.cursors[slot];
       run.cursors[slot] = undefined;
       return chain(open?.close(), () => after);
@@ -401,12 +405,12 @@ export class BodyCompiler {
     this.emit(close, 'silent');
   }
 
-  #cursor(node: ast.OpenCursor | ast.CloseCursor | ast.FetchCursor): void {
+  #compileCursorStatement(node: ast.OpenCursor | ast.CloseCursor | ast.FetchCursor): void {
     const slot = this.#names.cursor(node.cursor.name);
     const after = this.nextStep;
-    if (node.kind === 'fetch') this.#fetch(slot, node.targets, after);
+    if (node.kind === 'fetch') this.#compileFetch(slot, node.targets, after);
     else if (node.kind === 'close') {
-      const close: Step = (run) => {
+      const close: Instruction = (run) => {
         const cursor = openCursor(run, slot);
         run.cursors[slot] = undefined;
         return chain(cursor.close(), () => after);
@@ -414,7 +418,7 @@ export class BodyCompiler {
       this.emit(close, 'expression');
     } else {
       const { statement, variables } = this.#cursorQueries[slot] as CursorQuery;
-      const open: Step = (run) => {
+      const open: Instruction = (run) => {
         if (run.cursors[slot] !== undefined) throw sqlErrors.spCursorAlreadyOpen();
         return run.host.hold(statement, run.valuesOf(variables)).then((rows) => {
           run.cursors[slot] = new Cursor(rows);
@@ -425,10 +429,10 @@ export class BodyCompiler {
     }
   }
 
-  #fetch(slot: number, targets: readonly ast.Identifier[], after: number): void {
+  #compileFetch(slot: number, targets: readonly ast.Identifier[], after: number): void {
     const variables = targets.map((target) => this.targetVariable(target));
-    const assigners = variables.map(assignerTo);
-    const fetch: Step = (run) => {
+    const assigners = variables.map(variableAssigner);
+    const fetch: Instruction = (run) => {
       const cursor = openCursor(run, slot);
       if (cursor.types.length !== variables.length) throw sqlErrors.spWrongNoOfFetchArgs();
       return chain(cursor.next(), (row) => {
@@ -452,7 +456,7 @@ export class BodyCompiler {
 }
 
 /** Throws 1326. */
-function openCursor(run: Activation, slot: number): Cursor {
+function openCursor(run: ProgramCallFrame, slot: number): Cursor {
   const cursor = run.cursors[slot];
   if (cursor === undefined) throw sqlErrors.spCursorNotOpen();
   return cursor;

@@ -22,11 +22,11 @@ import { newBlock } from '../../planning/binder/block.ts';
 import { newBindContext } from '../../planning/binder/prepare-query.ts';
 import { FromScope } from '../../planning/binder/scope.ts';
 import { isStoredCall } from '../../planning/binder/stored-calls.ts';
-import type { Activation } from './activation.ts';
+import type { ProgramCallFrame } from './activation.ts';
 import type { BodySql, ProgramHost } from './program-host.ts';
 import { type Names, slotName, type Variable, withPlaceholders, withSlots } from './variable-names.ts';
 
-const QUERIES: ReadonlySet<string> = new Set([
+const QUERY_NODE_KINDS: ReadonlySet<string> = new Set([
   'subquery',
   'exists',
   'in-subquery',
@@ -45,7 +45,7 @@ function dependenciesOf(tree: unknown): Dependencies {
   const found: Dependencies = { needsQuery: false, readsSystemVariables: false, userVariables: [] };
   for (const node of treeNodes(tree)) {
     const kind = String(node.kind);
-    if (QUERIES.has(kind)) found.needsQuery = true;
+    if (QUERY_NODE_KINDS.has(kind)) found.needsQuery = true;
     if (kind === 'system-variable') found.readsSystemVariables = true;
     if (kind === 'user-variable') found.userVariables.push((node as ast.UserVariable).name);
     if (kind === 'call') {
@@ -70,15 +70,15 @@ export interface BoundExpression {
 export class BodyExpression {
   readonly #node: ast.Expression;
   readonly #variables: readonly Variable[];
-  readonly #untyped: readonly Variable[];
+  readonly #untypedVariables: readonly Variable[];
   readonly #userVariables: readonly string[];
   readonly #readsSystemVariables: boolean;
   readonly #query: BodySql | undefined;
   readonly #isStrict: boolean;
-  #bound: BoundExpression | undefined;
-  #settings: object | undefined;
+  #boundExpression: BoundExpression | undefined;
+  #settingsAtBind: object | undefined;
   /** The types of the untyped and user variables at the time of binding. */
-  #types: readonly FieldType[] = [];
+  #typesAtBind: readonly FieldType[] = [];
 
   /** `isStrict` applies strict conversion, as is needed for a value that is assigned to a variable. */
   constructor(node: ast.Expression, source: Buffer, names: Names, isStrict = false) {
@@ -87,7 +87,7 @@ export class BodyExpression {
     const { tree, variables } = found.needsQuery ? withPlaceholders(node, names) : withSlots(node, names);
     this.#node = tree;
     this.#variables = variables;
-    this.#untyped = variables.filter(({ isUntyped }) => isUntyped === true);
+    this.#untypedVariables = variables.filter(({ isUntyped }) => isUntyped === true);
     this.#userVariables = found.userVariables;
     this.#readsSystemVariables = found.readsSystemVariables;
     this.#query = found.needsQuery
@@ -96,26 +96,26 @@ export class BodyExpression {
   }
 
   /** Returns the compiled expression, or undefined if it must be run with `query`. Throws SqlError. */
-  bound({ host, types }: Activation): BoundExpression | undefined {
+  bound({ host, types }: ProgramCallFrame): BoundExpression | undefined {
     if (this.#query !== undefined) return undefined;
     const { settings } = host;
-    if (this.#bound !== undefined && this.#settings === settings && this.#isBindingValid(host, types))
-      return this.#bound;
-    this.#types = this.#typesNow(host, types);
-    this.#settings = settings;
-    this.#bound = this.#bind(host, types);
-    return this.#bound;
+    if (this.#boundExpression !== undefined && this.#settingsAtBind === settings && this.#isBindingValid(host, types))
+      return this.#boundExpression;
+    this.#typesAtBind = this.#currentVariableTypes(host, types);
+    this.#settingsAtBind = settings;
+    this.#boundExpression = this.#bind(host, types);
+    return this.#boundExpression;
   }
 
   #isBindingValid(host: ProgramHost, types: readonly FieldType[]): boolean {
     if (this.#readsSystemVariables) return false;
-    if (this.#userVariables.length === 0 && this.#untyped.length === 0) return true;
-    return this.#typesNow(host, types).every((type, i) => type === this.#types[i]);
+    if (this.#userVariables.length === 0 && this.#untypedVariables.length === 0) return true;
+    return this.#currentVariableTypes(host, types).every((type, i) => type === this.#typesAtBind[i]);
   }
 
-  #typesNow({ evaluation }: ProgramHost, types: readonly FieldType[]): readonly FieldType[] {
+  #currentVariableTypes({ evaluation }: ProgramHost, types: readonly FieldType[]): readonly FieldType[] {
     return [
-      ...this.#untyped.map(({ slot, type }) => types[slot] ?? type),
+      ...this.#untypedVariables.map(({ slot, type }) => types[slot] ?? type),
       ...this.#userVariables.map((name) => evaluation.session.userVariable(name).type),
     ];
   }
@@ -136,7 +136,7 @@ export class BodyExpression {
     return { type, value: evaluateRow, expression };
   }
 
-  async query(run: Activation): Promise<TypedValue> {
+  async query(run: ProgramCallFrame): Promise<TypedValue> {
     const query = this.#query as BodySql;
     const { rowCount } = run.host;
     const { columns, rows } = await run.host.query(query, run.valuesOf(this.#variables), 1);
@@ -147,11 +147,11 @@ export class BodyExpression {
     return { type, value: rows[0]?.[0] ?? null };
   }
 
-  valueOf(bound: BoundExpression, { values, host }: Activation): Datum {
+  valueOf(bound: BoundExpression, { values, host }: ProgramCallFrame): Datum {
     return bound.value(values, this.#isStrict ? host.evaluation : host.lenient) ?? null;
   }
 
-  evaluate(run: Activation): ValueOrPromise<TypedValue> {
+  evaluate(run: ProgramCallFrame): ValueOrPromise<TypedValue> {
     const bound = this.bound(run);
     if (bound === undefined) return this.query(run);
     return { type: bound.type, value: this.valueOf(bound, run) };
@@ -169,7 +169,7 @@ export class BodyCondition {
   }
 
   /** Returns false for NULL as well. */
-  test(run: Activation): ValueOrPromise<boolean> {
+  test(run: ProgramCallFrame): ValueOrPromise<boolean> {
     const bound = this.#expression.bound(run);
     if (bound === undefined) return this.#expression.query(run).then(({ value }) => value === 1);
     bound.test ??= compilePredicate(bound.expression).test;

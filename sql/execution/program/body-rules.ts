@@ -7,7 +7,7 @@ import type { ProgramType } from './body-compiler.ts';
 import { type Names, variableOf } from './variable-names.ts';
 
 /** Verifies that the variables in LIMIT clauses are declared and are integers. Throws 1327 or 1691. */
-export function checkLimits(names: Names, tree: unknown): void {
+export function checkLimitClauseVariables(names: Names, tree: unknown): void {
   for (const node of treeNodes(tree)) {
     const { kind, limit } = node as { readonly kind?: string; readonly limit?: Limit | undefined };
     if (limit === undefined || (kind !== 'query' && kind !== 'update' && kind !== 'delete')) continue;
@@ -21,7 +21,7 @@ export function checkLimits(names: Names, tree: unknown): void {
 }
 
 /** Throws 1303, 1314, 1336, 1415 and 1422. */
-export function checkAllowed(type: ProgramType, statement: Statement): void {
+export function checkStatementAllowed(type: ProgramType, statement: Statement): void {
   const { kind } = statement;
   const traits = traitsOf(statement);
   if (traits.refusedInPrograms !== undefined) throw sqlErrors.spBadStatement(traits.refusedInPrograms);

@@ -7,18 +7,18 @@ import { chain, type ValueOrPromise } from '../../../base/index.ts';
 import { type ColumnAssigner, type FieldType, sqlErrors, type TypedValue } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
 import { plainColumn } from '../../../parser/index.ts';
-import type { Activation, Step } from './activation.ts';
-import { assignerTo } from './assigner.ts';
+import type { Instruction, ProgramCallFrame } from './activation.ts';
+import { variableAssigner } from './assigner.ts';
 import type { BodyCompiler } from './body-compiler.ts';
 import { BodyExpression } from './body-expression.ts';
-import { checkAllowed, checkLimits } from './body-rules.ts';
+import { checkLimitClauseVariables, checkStatementAllowed } from './body-rules.ts';
 import { compileDiagnostics, compileSignal } from './diagnostics-statements.ts';
 import type { BodySql, CallArgument } from './program-host.ts';
 import { type Variable, variableOf, withPlaceholders } from './variable-names.ts';
 
 export function compileSql(compiler: BodyCompiler, statement: ast.Statement): void {
-  checkAllowed(compiler.context.type, statement);
-  checkLimits(compiler.names, statement);
+  checkStatementAllowed(compiler.context.type, statement);
+  checkLimitClauseVariables(compiler.names, statement);
   switch (statement.kind) {
     case 'set':
       for (const assignment of statement.assignments) compileAssignment(compiler, assignment);
@@ -37,11 +37,11 @@ export function compileSql(compiler: BodyCompiler, statement: ast.Statement): vo
       compileDiagnostics(compiler, statement);
       break;
     case 'query':
-      if (statement.into?.kind === 'variables') compileInto(compiler, statement, statement.into.targets);
-      else compileOther(compiler, statement);
+      if (statement.into?.kind === 'variables') compileSelectInto(compiler, statement, statement.into.targets);
+      else compileOrdinaryStatement(compiler, statement);
       break;
     default:
-      compileOther(compiler, statement);
+      compileOrdinaryStatement(compiler, statement);
   }
 }
 
@@ -59,11 +59,11 @@ function keepsDiagnostics(statement: ast.Statement): boolean {
   return statement.kind === 'show' && /^(warning|error)/.test(statement.what.kind);
 }
 
-function compileOther(compiler: BodyCompiler, node: ast.Statement): void {
+function compileOrdinaryStatement(compiler: BodyCompiler, node: ast.Statement): void {
   const { tree, variables } = withPlaceholders(node, compiler.names);
   const statement: BodySql = { statement: tree, source: compiler.source, parameterCount: variables.length };
   const after = compiler.nextStep;
-  const step: Step = (run) => chain(run.host.run(statement, run.valuesOf(variables)), () => after);
+  const step: Instruction = (run) => chain(run.host.run(statement, run.valuesOf(variables)), () => after);
   compiler.emit(step, keepsDiagnostics(node) ? 'silent' : 'statement');
 }
 
@@ -80,10 +80,10 @@ function compileAssignment(compiler: BodyCompiler, assignment: ast.SetAssignment
       return;
     }
     case 'row-variable':
-      compileRowAssignment(compiler, assignment);
+      compileTriggerRowAssignment(compiler, assignment);
       return;
     case 'system-variable':
-      compileNamed(compiler, assignment);
+      compileVariableAssignment(compiler, assignment);
       return;
     default: {
       const after = compiler.nextStep;
@@ -93,7 +93,7 @@ function compileAssignment(compiler: BodyCompiler, assignment: ast.SetAssignment
 }
 
 /** Compiles an assignment to a program variable or, if there is none of that name, to a system variable. */
-function compileNamed(
+function compileVariableAssignment(
   compiler: BodyCompiler,
   assignment: ast.SetAssignment & { readonly kind: 'system-variable' },
 ): void {
@@ -101,7 +101,7 @@ function compileNamed(
   const variable = scope === undefined ? compiler.names.scope.variable(name) : undefined;
   if (variable !== undefined) {
     if (value === 'default') throw sqlErrors.parseError('DEFAULT', 1);
-    compiler.setVariable(variable, strictExpressionOf(compiler, named(compiler, value)));
+    compiler.setVariable(variable, strictExpressionOf(compiler, bareWordAsIdentifier(compiler, value)));
     return;
   }
   compiler.context.checkVariable?.(name);
@@ -110,7 +110,7 @@ function compileNamed(
     compiler.emit((run) => chain(run.host.assign(assignment, undefined), () => after), 'statement');
     return;
   }
-  const word = named(compiler, value);
+  const word = bareWordAsIdentifier(compiler, value);
   const isVariable = word.kind === 'column' && variableOf(compiler.names, word) !== undefined;
   emitEvaluation(compiler, isVariable ? word : value, (run, given) => run.host.assign(assignment, given));
 }
@@ -119,7 +119,7 @@ function compileNamed(
  * The parser reads a bare word after `=` as a string, which is right only for system variables. This converts it back
  * to a name.
  */
-function named({ source }: BodyCompiler, value: ast.Expression): ast.Expression {
+function bareWordAsIdentifier({ source }: BodyCompiler, value: ast.Expression): ast.Expression {
   if (value.kind !== 'string' || value.charset !== undefined || value.national) return value;
   const first = source[value.start];
   const isQuoted = first === 0x27 || (first === 0x22 && source[value.end - 1] === 0x22);
@@ -128,7 +128,7 @@ function named({ source }: BodyCompiler, value: ast.Expression): ast.Expression 
 }
 
 /** Throws 1362 and 1363. */
-function compileRowAssignment(
+function compileTriggerRowAssignment(
   compiler: BodyCompiler,
   { row, column, value }: ast.SetAssignment & { readonly kind: 'row-variable' },
 ): void {
@@ -144,11 +144,11 @@ function compileRowAssignment(
 function emitEvaluation(
   compiler: BodyCompiler,
   node: ast.Expression,
-  take: (run: Activation, value: TypedValue) => ValueOrPromise<void>,
+  take: (run: ProgramCallFrame, value: TypedValue) => ValueOrPromise<void>,
 ): void {
   const expression = expressionOf(compiler, node);
   const after = compiler.nextStep;
-  const step: Step = (run) => chain(expression.evaluate(run), (value) => chain(take(run, value), () => after));
+  const step: Instruction = (run) => chain(expression.evaluate(run), (value) => chain(take(run, value), () => after));
   compiler.emit(step, 'expression');
 }
 
@@ -160,7 +160,7 @@ interface IntoTarget {
   readonly userVariable: string;
 }
 
-function compileInto(
+function compileSelectInto(
   compiler: BodyCompiler,
   query: ast.QueryExpression,
   into: readonly (ast.UserVariable | ast.LocalVariable)[],
@@ -170,14 +170,14 @@ function compileInto(
       return { variable: undefined, assign: undefined, userVariable: target.name };
     }
     const variable = compiler.targetVariable(target.name);
-    return { variable, assign: assignerTo(variable), userVariable: '' };
+    return { variable, assign: variableAssigner(variable), userVariable: '' };
   });
   const { tree, variables } = withPlaceholders({ ...query, into: undefined }, compiler.names);
   const isStrict = targets.some(({ variable }) => variable !== undefined);
   const { source } = compiler;
   const statement: BodySql = { statement: tree, source, parameterCount: variables.length, isStrict };
   const after = compiler.nextStep;
-  const step: Step = async (run) => {
+  const step: Instruction = async (run) => {
     const { host } = run;
     const { columns, rows } = await host.query(statement, run.valuesOf(variables), 1);
     if (columns.length !== targets.length) throw sqlErrors.wrongNumberOfColumnsInSelect();
@@ -206,11 +206,11 @@ function compileCall(compiler: BodyCompiler, { procedure, args }: ast.CallStatem
     const expression = expressionOf(compiler, node);
     const variable = node.kind === 'column' ? variableOf(compiler.names, node) : undefined;
     const mayStore = variable !== undefined && compiler.mayAssign(variable);
-    const assign = variable === undefined ? undefined : assignerTo(variable);
+    const assign = variable === undefined ? undefined : variableAssigner(variable);
     const { rows } = compiler.context;
     const storeNeeds =
       variable !== undefined && rows?.rowOf(variable) !== undefined ? rows.needsOn(variable, 'UPDATE') : [];
-    return (run: Activation): CallArgument => {
+    return (run: ProgramCallFrame): CallArgument => {
       const value = (): ValueOrPromise<TypedValue> => expression.evaluate(run);
       if (mayStore && variable !== undefined && assign !== undefined) {
         const store = ({ type, value: back }: TypedValue): void => {
@@ -226,7 +226,7 @@ function compileCall(compiler: BodyCompiler, { procedure, args }: ast.CallStatem
     };
   });
   const after = compiler.nextStep;
-  const step: Step = (run) =>
+  const step: Instruction = (run) =>
     chain(
       run.host.call(
         procedure,

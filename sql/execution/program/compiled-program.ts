@@ -11,31 +11,31 @@ import { parsedProgram } from '../../planning/binder/parsed-program.ts';
 import { definerPrivileges } from '../../schema/privilege/program-privileges.ts';
 import { requireHeap } from '../../statement/heap-headroom.ts';
 import type { ProgramInfo } from '../../statement/program-info.ts';
-import type { Need } from '../../statement/required-privileges.ts';
+import type { PrivilegeRequirement } from '../../statement/required-privileges.ts';
 import type { TriggeredRow } from '../../statement/statement-context.ts';
-import { Activation, type Code } from './activation.ts';
-import { assignerTo } from './assigner.ts';
+import { type Code, ProgramCallFrame } from './activation.ts';
+import { variableAssigner } from './assigner.ts';
 import { BodyCompiler, type BodyContext } from './body-compiler.ts';
 import type { CallArgument, ProgramHost } from './program-host.ts';
-import { type RowVariable, TriggerRows, type Variable } from './variable-names.ts';
+import { TriggerRows, type TriggerRowVariable, type Variable } from './variable-names.ts';
 
 interface Parameter {
   readonly mode: RoutineParameter['mode'];
   readonly variable: Variable;
-  readonly assign: ReturnType<typeof assignerTo>;
+  readonly assign: ReturnType<typeof variableAssigner>;
 }
 
 export interface CompiledProgram {
   readonly info: ProgramInfo;
   /** What the definer must hold when the program starts. */
-  readonly definerPrivileges: readonly Need[];
+  readonly definerPrivileges: readonly PrivilegeRequirement[];
   readonly code: Code;
   readonly parameters: readonly Parameter[];
   /** The NEW and OLD columns that a trigger references. */
-  readonly rows: readonly RowVariable[];
+  readonly rows: readonly TriggerRowVariable[];
 }
 
-type CompiledInfo = Pick<ProgramInfo, 'kind' | 'name' | 'database' | 'databaseCollation' | 'trigger'>;
+type ProgramCompileInput = Pick<ProgramInfo, 'kind' | 'name' | 'database' | 'databaseCollation' | 'trigger'>;
 
 /**
  * Compiles a definition, and throws the errors that MySQL raises at CREATE time. `table` is a trigger's table.
@@ -44,7 +44,7 @@ type CompiledInfo = Pick<ProgramInfo, 'kind' | 'name' | 'database' | 'databaseCo
 export function compileDefinition(
   { definition }: CreateProgram,
   source: Buffer,
-  info: CompiledInfo,
+  info: ProgramCompileInput,
   table: TableInfo | undefined,
   checkVariable?: (name: string) => void,
 ): Omit<CompiledProgram, 'info' | 'definerPrivileges'> {
@@ -63,33 +63,33 @@ export function compileDefinition(
       throw sqlErrors.spDupParam(name.name);
     }
     const variable = compiler.declare(name.name, typeOf(name.name, type));
-    return { mode, variable, assign: assignerTo(variable) };
+    return { mode, variable, assign: variableAssigner(variable) };
   });
   compiler.compile(definition.body);
   if (returns !== undefined && !compiler.hasReturn) throw sqlErrors.spNoReturn(`${info.database}.${info.name}`);
   return { code: compiler.finish(), parameters, rows: [...(rows?.used.values() ?? [])] };
 }
 
-const compiled = new SoftMap<
+const compiledProgramCache = new SoftMap<
   ProgramInfo,
   { readonly program: CompiledProgram; readonly table: TableInfo | undefined }
 >();
 
 /** The estimated memory for the AST and steps, per character of the body. */
-const BYTES_PER_CHARACTER = 200;
+const HEAP_BYTES_PER_SOURCE_CHARACTER = 200;
 
 /** Throws 1037. */
 export function compiledProgram(host: Host, info: ProgramInfo, table?: TableInfo): CompiledProgram {
-  const known = compiled.get(info);
+  const known = compiledProgramCache.get(info);
   if (known !== undefined && known.table === table) return known.program;
-  requireHeap(host, info.body.length * BYTES_PER_CHARACTER);
+  requireHeap(host, info.body.length * HEAP_BYTES_PER_SOURCE_CHARACTER);
   const { statement, source } = parsedProgram(info);
   const program = {
     info,
     definerPrivileges: definerPrivileges(info, table?.name),
     ...compileDefinition(statement, source, info, table),
   };
-  compiled.set(info, { program, table });
+  compiledProgramCache.set(info, { program, table });
   return program;
 }
 
@@ -112,7 +112,7 @@ export async function argumentValues(
 }
 
 /** The final value of an OUT or INOUT parameter. */
-export interface ParameterResult {
+export interface OutParameterValue {
   readonly index: number;
   readonly name: string;
   readonly value: TypedValue;
@@ -123,8 +123,8 @@ export async function runProcedure(
   { parameters, code }: CompiledProgram,
   host: ProgramHost,
   values: readonly (TypedValue | undefined)[],
-): Promise<readonly ParameterResult[]> {
-  const run = new Activation(code, host);
+): Promise<readonly OutParameterValue[]> {
+  const run = new ProgramCallFrame(code, host);
   for (const [i, { variable, assign }] of parameters.entries()) {
     const given = values[i];
     if (given !== undefined) run.values[variable.slot] = assign(given.type)(host.evaluation, given.value, 1);
@@ -141,7 +141,7 @@ export function runFunction(
   host: ProgramHost,
   args: readonly TypedValue[],
 ): ValueOrPromise<Datum> {
-  const run = new Activation(code, host);
+  const run = new ProgramCallFrame(code, host);
   parameters.forEach(({ variable, assign }, i) => {
     const { type, value } = args[i] as TypedValue;
     run.values[variable.slot] = assign(type)(host.evaluation, value, 1);
@@ -157,7 +157,7 @@ export function runTrigger(
   host: ProgramHost,
   row: TriggeredRow,
 ): ValueOrPromise<void> {
-  const run = new Activation(code, host);
+  const run = new ProgramCallFrame(code, host);
   for (const { variable, offset, row: side } of rows) {
     const values = side === 'new' ? row.after : row.before;
     run.values[variable.slot] = values?.[offset] ?? null;
@@ -173,11 +173,11 @@ export function runTrigger(
 
 /** The body of an event. */
 export function runEvent({ code }: CompiledProgram, host: ProgramHost): ValueOrPromise<void> {
-  return new Activation(code, host).run();
+  return new ProgramCallFrame(code, host).run();
 }
 
 /** Compiles a single statement that normally appears in programs, such as SIGNAL, as a body of its own. */
-export function compileStandalone(
+export function compileStandaloneStatement(
   statement: Statement,
   source: Buffer,
 ): { readonly run: (host: ProgramHost) => ValueOrPromise<void> } {
@@ -188,5 +188,5 @@ export function compileStandalone(
   const { start, end } = statement;
   compiler.compile({ kind: 'sql', statement, start, end });
   const code = compiler.finish();
-  return { run: (host) => new Activation(code, host).run() };
+  return { run: (host) => new ProgramCallFrame(code, host).run() };
 }

@@ -32,7 +32,7 @@ export function conditionOf(error: SqlError): Condition {
 const NO_DATA = 1329;
 
 /** The SQLSTATEs of the conditions that occur as notes. Only a truncation is in the class that SQLWARNING handles. */
-const NOTE_STATES: ReadonlyMap<number, string> = new Map([
+const NOTE_SQLSTATES: ReadonlyMap<number, string> = new Map([
   [1050, '42S01'],
   [1051, '42S02'],
   [1060, '42S21'],
@@ -46,7 +46,7 @@ const NOTE_STATES: ReadonlyMap<number, string> = new Map([
 
 /** Converts an entry of the diagnostics area to a condition. */
 export function conditionOfWarning({ level, errno, message, sqlState, items }: SqlWarning): Condition {
-  const general = errno === NO_DATA ? '02000' : level === 'Warning' ? '01000' : (NOTE_STATES.get(errno) ?? 'HY000');
+  const general = errno === NO_DATA ? '02000' : level === 'Warning' ? '01000' : (NOTE_SQLSTATES.get(errno) ?? 'HY000');
   return { level, errno, message, sqlState: sqlState ?? general, items };
 }
 

@@ -8,7 +8,7 @@ export class Cursor {
   readonly #rows: SpillableRowBuffer;
   readonly #reader: Operator;
   #batch: Batch | null = null;
-  #at = 0;
+  #rowIndexInBatch = 0;
   #isOpen = false;
 
   constructor(rows: SpillableRowBuffer) {
@@ -19,8 +19,8 @@ export class Cursor {
 
   /** Returns the next row, or undefined after the last. */
   next(): ValueOrPromise<readonly Datum[] | undefined> {
-    if (this.#batch === null || this.#at >= this.#batch.length) return this.#nextBatch();
-    const at = this.#at++;
+    if (this.#batch === null || this.#rowIndexInBatch >= this.#batch.length) return this.#nextBatch();
+    const at = this.#rowIndexInBatch++;
     return this.#batch.columns.map(({ values }, i) => {
       const { computedScale, scale } = this.types[i] as FieldType;
       const value = values[at] ?? null;
@@ -33,7 +33,7 @@ export class Cursor {
     if (!this.#isOpen) await this.#reader.open();
     this.#isOpen = true;
     this.#batch = await this.#reader.next();
-    this.#at = 0;
+    this.#rowIndexInBatch = 0;
     return this.#batch === null ? undefined : this.next();
   }
 

@@ -4,8 +4,8 @@ import { chain, type ValueOrPromise } from '../../../base/index.ts';
 import { Decimal, fieldTypes, type SqlWarning, sqlErrors, type TypedValue } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
 import type { Diagnostics } from '../../statement/diagnostics.ts';
-import type { Activation, Step } from './activation.ts';
-import { assignerTo } from './assigner.ts';
+import type { Instruction, ProgramCallFrame } from './activation.ts';
+import { variableAssigner } from './assigner.ts';
 import type { BodyCompiler } from './body-compiler.ts';
 import { BodyExpression } from './body-expression.ts';
 import {
@@ -19,18 +19,18 @@ import {
 /* ------------------------------------------------------------------ SIGNAL */
 
 /** The maximum length of MESSAGE_TEXT, and of the other items. */
-const MAX_MESSAGE = 128;
-const MAX_ITEM = 64;
+const MAX_MESSAGE_LENGTH = 128;
+const MAX_CONDITION_ITEM_LENGTH = 64;
 
 /** Returns the default error number and message for a SQLSTATE. */
-function unhandled(sqlState: string): Omit<Condition, 'level' | 'sqlState'> {
+function defaultSignalCondition(sqlState: string): Omit<Condition, 'level' | 'sqlState'> {
   if (sqlState.startsWith('01')) return { errno: 1642, message: 'Unhandled user-defined warning condition' };
   return conditionOf(sqlState.startsWith('02') ? sqlErrors.signalNotFound() : sqlErrors.signalException());
 }
 
 /** Throws 1407, 1641 and 1646. */
 export function compileSignal(compiler: BodyCompiler, node: ast.SignalStatement): void {
-  const sqlState = stateOf(compiler, node);
+  const sqlState = signalSqlState(compiler, node);
   const items = node.items.map(({ name, value }) => ({
     name,
     value: new BodyExpression(value, compiler.source, compiler.names),
@@ -39,18 +39,18 @@ export function compileSignal(compiler: BodyCompiler, node: ast.SignalStatement)
     if (items.slice(0, i).some((other) => other.name === name)) throw sqlErrors.dupSignalSet(name.toUpperCase());
   });
   const after = compiler.nextStep;
-  const step: Step = async (run) => {
+  const step: Instruction = async (run) => {
     const active = run.handlers.at(-1)?.condition ?? run.host.handled;
     if (node.kind === 'resignal' && active === undefined) throw sqlErrors.resignalWithoutActiveHandler();
-    const from = sqlState === undefined ? active : { ...unhandled(sqlState), sqlState };
+    const from = sqlState === undefined ? active : { ...defaultSignalCondition(sqlState), sqlState };
     if (from === undefined) throw sqlErrors.resignalWithoutActiveHandler();
     const said: Record<string, string> = { ...from.items };
     let { message, errno } = from;
     for (const { name, value } of items) {
       const given = await value.evaluate(run);
       if (name === 'mysql_errno') errno = errnoOf(given);
-      else if (name === 'message_text') message = itemOf(run, name, given, MAX_MESSAGE);
-      else said[name] = itemOf(run, name, given, MAX_ITEM);
+      else if (name === 'message_text') message = checkedSignalItem(run, name, given, MAX_MESSAGE_LENGTH);
+      else said[name] = checkedSignalItem(run, name, given, MAX_CONDITION_ITEM_LENGTH);
     }
     const condition = { errno, sqlState: from.sqlState, message, items: said };
     // RESIGNAL keeps the condition's level unless it sets a new SQLSTATE.
@@ -62,7 +62,7 @@ export function compileSignal(compiler: BodyCompiler, node: ast.SignalStatement)
   compiler.emit(step, node.kind === 'signal' ? 'expression' : 'silent');
 }
 
-function stateOf(compiler: BodyCompiler, { sqlState, condition }: ast.SignalStatement): string | undefined {
+function signalSqlState(compiler: BodyCompiler, { sqlState, condition }: ast.SignalStatement): string | undefined {
   if (sqlState !== undefined) {
     if (!/^[0-9A-Z]{5}$/.test(sqlState) || sqlState.startsWith('00')) throw sqlErrors.spBadSqlstate(sqlState);
     return sqlState;
@@ -74,14 +74,19 @@ function stateOf(compiler: BodyCompiler, { sqlState, condition }: ast.SignalStat
 }
 
 /** Throws 1231. */
-function textOf(name: string, { value }: TypedValue): string {
+function signalItemText(name: string, { value }: TypedValue): string {
   if (value === null) throw sqlErrors.wrongValueForVariable(name.toUpperCase(), 'NULL');
   return value instanceof Uint8Array ? Buffer.from(value).toString('utf8') : String(value);
 }
 
 /** A value that is too long throws 1648 in strict mode, and is otherwise truncated with a warning. */
-function itemOf({ host: { evaluation } }: Activation, name: string, given: TypedValue, limit: number): string {
-  const text = textOf(name, given);
+function checkedSignalItem(
+  { host: { evaluation } }: ProgramCallFrame,
+  name: string,
+  given: TypedValue,
+  limit: number,
+): string {
+  const text = signalItemText(name, given);
   if (text.length <= limit) return text;
   const tooLong = sqlErrors.condItemTooLong(name.toUpperCase());
   if (evaluation.sqlMode.strict) throw tooLong;
@@ -91,7 +96,7 @@ function itemOf({ host: { evaluation } }: Activation, name: string, given: Typed
 
 function errnoOf(given: TypedValue): number {
   const { value } = given;
-  const text = textOf('mysql_errno', given);
+  const text = signalItemText('mysql_errno', given);
   // A hexadecimal literal such as x'12' is read as a number.
   const errno = value instanceof Uint8Array ? Number(`0x${Buffer.from(value).toString('hex')}`) : Number(text);
   if (!(errno >= 1 && errno <= 65_535)) throw sqlErrors.wrongValueForVariable('MYSQL_ERRNO', text);
@@ -100,28 +105,28 @@ function errnoOf(given: TypedValue): number {
 
 /* ------------------------------------------------------------------ GET DIAGNOSTICS */
 
-const TEXT = fieldTypes.varchar(512);
-const NUMBER = fieldTypes.bigint();
+const TEXT_ITEM_TYPE = fieldTypes.varchar(512);
+const NUMBER_ITEM_TYPE = fieldTypes.bigint();
 
 function conditionItem(name: string, condition: Condition): TypedValue {
   const { items = {}, sqlState, errno, message } = condition;
   switch (name) {
     case 'returned_sqlstate':
-      return { type: TEXT, value: sqlState };
+      return { type: TEXT_ITEM_TYPE, value: sqlState };
     case 'mysql_errno':
-      return { type: NUMBER, value: errno };
+      return { type: NUMBER_ITEM_TYPE, value: errno };
     case 'message_text':
-      return { type: TEXT, value: message };
+      return { type: TEXT_ITEM_TYPE, value: message };
     case 'class_origin':
     case 'subclass_origin':
-      return { type: TEXT, value: items[name] ?? originOf(sqlState, name === 'class_origin') };
+      return { type: TEXT_ITEM_TYPE, value: items[name] ?? sqlStateOrigin(sqlState, name === 'class_origin') };
     default:
-      return { type: TEXT, value: items[name] ?? '' };
+      return { type: TEXT_ITEM_TYPE, value: items[name] ?? '' };
   }
 }
 
 /** Returns whether a SQLSTATE is defined by the SQL standard or by MySQL. */
-function originOf(sqlState: string, isClass: boolean): string {
+function sqlStateOrigin(sqlState: string, isClass: boolean): string {
   const isStandard = /^[0-4A-H]/.test(sqlState) && (isClass || /^..[0-4A-H]/.test(sqlState));
   return isStandard ? 'ISO 9075' : 'MySQL';
 }
@@ -131,24 +136,24 @@ export function compileDiagnostics(compiler: BodyCompiler, node: ast.GetDiagnost
     node.condition === undefined ? undefined : new BodyExpression(node.condition, compiler.source, compiler.names);
   const items = node.items.map(({ target, name }) => {
     if ('kind' in target) {
-      return { name, take: (run: Activation, value: TypedValue) => run.host.setUserVariable(target.name, value) };
+      return { name, take: (run: ProgramCallFrame, value: TypedValue) => run.host.setUserVariable(target.name, value) };
     }
     const variable = compiler.targetVariable(target);
-    const assign = assignerTo(variable);
-    const take = (run: Activation, { type, value }: TypedValue): void => {
+    const assign = variableAssigner(variable);
+    const take = (run: ProgramCallFrame, { type, value }: TypedValue): void => {
       run.values[variable.slot] = assign(type)(run.host.evaluation, value, 1);
     };
     return { name, take };
   });
   const after = compiler.nextStep;
-  const step: Step = (run) => {
+  const step: Instruction = (run) => {
     const active = run.handlers.at(-1);
     if (node.area === 'stacked' && active === undefined) throw sqlErrors.getStackedDaWithoutActiveHandler();
     const area = node.area === 'stacked' && active !== undefined ? active.stacked : run.host.diagnostics;
     const rowCount = node.area === 'stacked' && active !== undefined ? active.rowCount : run.host.rowCount;
     if (number === undefined) {
       for (const { name, take } of items) {
-        take(run, { type: NUMBER, value: name === 'number' ? area.warningCount : rowCount });
+        take(run, { type: NUMBER_ITEM_TYPE, value: name === 'number' ? area.warningCount : rowCount });
       }
       return after;
     }

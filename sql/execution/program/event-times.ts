@@ -3,9 +3,15 @@
 import type { TimeZone } from '../../../engine/index.ts';
 import type { EventInfo } from '../../statement/program-info.ts';
 
-const SECONDS: Readonly<Record<string, number>> = { WEEK: 604_800, DAY: 86_400, HOUR: 3600, MINUTE: 60, SECOND: 1 };
-const MONTHS: Readonly<Record<string, number>> = { YEAR: 12, QUARTER: 3, MONTH: 1 };
-const MICROS = 1_000_000;
+const SECONDS_PER_UNIT: Readonly<Record<string, number>> = {
+  WEEK: 604_800,
+  DAY: 86_400,
+  HOUR: 3600,
+  MINUTE: 60,
+  SECOND: 1,
+};
+const MONTHS_PER_UNIT: Readonly<Record<string, number>> = { YEAR: 12, QUARTER: 3, MONTH: 1 };
+const MICROS_PER_SECOND = 1_000_000;
 
 interface Interval {
   readonly months: number;
@@ -16,34 +22,34 @@ interface Interval {
  * Parses an interval. '1:30' MINUTE_SECOND is 1 minute and 30 seconds. If parts are missing, they are the larger units.
  */
 export function intervalOf({ amount, unit }: NonNullable<EventInfo['every']>): Interval {
-  const units = unit === 'YEAR_MONTH' ? ['YEAR', 'MONTH'] : unitsBetween(unit);
+  const units = unit === 'YEAR_MONTH' ? ['YEAR', 'MONTH'] : compoundUnitParts(unit);
   const numbers = (amount.match(/\d+/g) ?? ['0']).map(Number).slice(-units.length);
   const named = units.slice(units.length - numbers.length);
   let [months, seconds] = [0, 0];
   for (const [i, name] of named.entries()) {
     const count = numbers[i] ?? 0;
-    months += count * (MONTHS[name] ?? 0);
-    seconds += count * (SECONDS[name] ?? 0);
+    months += count * (MONTHS_PER_UNIT[name] ?? 0);
+    seconds += count * (SECONDS_PER_UNIT[name] ?? 0);
   }
   return { months, seconds };
 }
 
-const ORDER = ['DAY', 'HOUR', 'MINUTE', 'SECOND', 'MICROSECOND'];
+const TIME_UNIT_ORDER = ['DAY', 'HOUR', 'MINUTE', 'SECOND', 'MICROSECOND'];
 
-function unitsBetween(unit: string): readonly string[] {
+function compoundUnitParts(unit: string): readonly string[] {
   const [first = unit, last = first] = unit.split('_');
-  const from = ORDER.indexOf(first);
-  return from < 0 || last === first ? [first] : ORDER.slice(from, ORDER.indexOf(last) + 1);
+  const from = TIME_UNIT_ORDER.indexOf(first);
+  return from < 0 || last === first ? [first] : TIME_UNIT_ORDER.slice(from, TIME_UNIT_ORDER.indexOf(last) + 1);
 }
 
-function afterMonths(start: number, months: number, zone: TimeZone): number {
-  const startMicros = start * MICROS;
-  const local = new Date((startMicros + zone.offsetSecondsAt(startMicros) * MICROS) / 1000);
+function addMonthsInZone(start: number, months: number, zone: TimeZone): number {
+  const startMicros = start * MICROS_PER_SECOND;
+  const local = new Date((startMicros + zone.offsetSecondsAt(startMicros) * MICROS_PER_SECOND) / 1000);
   const month = local.getUTCMonth() + months;
   const lastDay = new Date(Date.UTC(local.getUTCFullYear(), month + 1, 0)).getUTCDate();
   const day = Math.min(local.getUTCDate(), lastDay);
   const time = (local.getTime() % 86_400_000) + (local.getTime() < 0 ? 86_400_000 : 0);
-  return Math.floor(zone.toUtcMicros((Date.UTC(local.getUTCFullYear(), month, day) + time) * 1000) / MICROS);
+  return Math.floor(zone.toUtcMicros((Date.UTC(local.getUTCFullYear(), month, day) + time) * 1000) / MICROS_PER_SECOND);
 }
 
 /** Returns the latest due time up to `now` if it is after `last`, and otherwise undefined. */
@@ -58,13 +64,13 @@ export function dueAt(event: EventInfo, last: number | undefined, now: number, z
   if (months > 0) {
     const distance = (until - starts) / (31 * 86_400);
     let steps = Math.max(0, Math.floor(distance / months));
-    while (afterMonths(starts, (steps + 1) * months, zone) <= until) steps++;
-    due = afterMonths(starts, steps * months, zone);
+    while (addMonthsInZone(starts, (steps + 1) * months, zone) <= until) steps++;
+    due = addMonthsInZone(starts, steps * months, zone);
   } else if (seconds > 0) due = starts + Math.floor((until - starts) / seconds) * seconds;
   return due <= until && (last === undefined || due > last) ? due : undefined;
 }
 
 /** Returns whether the event will never be due again. */
-export function isOver({ at, ends, every }: EventInfo, now: number): boolean {
+export function hasScheduleEnded({ at, ends, every }: EventInfo, now: number): boolean {
   return every === undefined ? at !== undefined && at <= now : ends !== undefined && ends <= now;
 }

@@ -5,7 +5,7 @@ import type { Datum, EvaluationContext, SpillableRowBuffer, SqlWarning, TypedVal
 import type { SetAssignment, Statement, TableName } from '../../../parser/index.ts';
 import type { PlanEnvironment } from '../../planning/binder/bind-context.ts';
 import type { Diagnostics } from '../../statement/diagnostics.ts';
-import type { Need } from '../../statement/required-privileges.ts';
+import type { PrivilegeRequirement } from '../../statement/required-privileges.ts';
 import type { ResultColumn } from '../../statement/result.ts';
 import type { Condition } from './conditions.ts';
 
@@ -46,7 +46,7 @@ export interface ProgramHost {
   diagnostics: Diagnostics;
   environment(): PlanEnvironment;
   /** Throws MySQL's error for the first privilege that the program's account lacks. */
-  checkPrivileges(needs: readonly Need[]): void;
+  checkPrivileges(needs: readonly PrivilegeRequirement[]): void;
   /** Starts a statement of the program: clears the diagnostics and refreshes the statement time. */
   beginStatement(): void;
   /** Throws 1317 or 3024, which no handler can catch. Returns a promise when the program must yield. */

@@ -6,7 +6,7 @@
 import { type FieldType, fieldTypes, sqlErrors, type TableInfo } from '../../../engine/index.ts';
 import type { ColumnReference, Expression, Identifier, ParameterMarker } from '../../../parser/index.ts';
 import type { TriggerInfo } from '../../statement/program-info.ts';
-import { type Need, needColumn } from '../../statement/required-privileges.ts';
+import { type PrivilegeRequirement, requireColumnPrivilege } from '../../statement/required-privileges.ts';
 import type { HandledCondition } from './conditions.ts';
 
 export interface Variable {
@@ -22,7 +22,7 @@ export interface Variable {
 /**
  * Widens a type as MySQL does: small integers to INT, INT to BIGINT, and fixed-length strings to variable-length ones.
  */
-export function sentTypeOf(type: FieldType): FieldType {
+export function widenedVariableType(type: FieldType): FieldType {
   const { unsigned, length, collation } = type;
   switch (type.name) {
     case 'tinyint':
@@ -78,7 +78,7 @@ export class NameScope {
   }
 }
 
-export interface RowVariable {
+export interface TriggerRowVariable {
   readonly variable: Variable;
   /** The column's offset in the table. */
   readonly offset: number;
@@ -87,13 +87,13 @@ export interface RowVariable {
 
 /** The NEW and OLD columns that a trigger's body references. */
 export class TriggerRows {
-  readonly used = new Map<string, RowVariable>();
+  readonly used = new Map<string, TriggerRowVariable>();
   readonly time: TriggerInfo['time'];
   readonly #database: string;
   readonly #table: TableInfo;
   readonly #event: TriggerInfo['event'];
   /** The column privileges required since the last call of `takeNeeds`. */
-  #needs: Need[] = [];
+  #requiredPrivileges: PrivilegeRequirement[] = [];
   /** Allocates a program variable. */
   keep: (variable: Pick<Variable, 'name' | 'type'>) => Variable = () => {
     throw new Error('NEW or OLD was used before the trigger compiler was set up');
@@ -107,42 +107,42 @@ export class TriggerRows {
   }
 
   /** Returns whether the variable is a column of NEW or of OLD, or undefined if it is neither. */
-  rowOf(variable: Variable): RowVariable['row'] | undefined {
+  rowOf(variable: Variable): TriggerRowVariable['row'] | undefined {
     for (const used of this.used.values()) if (used.variable === variable) return used.row;
     return undefined;
   }
 
   /** Resolves a reference. Returns undefined if it is not qualified by NEW or OLD. Throws 1054 or 1363. */
-  find(reference: Pick<ColumnReference, 'schema' | 'table' | 'name'>): RowVariable | undefined {
+  find(reference: Pick<ColumnReference, 'schema' | 'table' | 'name'>): TriggerRowVariable | undefined {
     const word = reference.schema === undefined ? reference.table?.name.toUpperCase() : undefined;
     if (word !== 'NEW' && word !== 'OLD') return undefined;
     const found = this.column(word, reference.name);
-    this.#needs.push(...this.needsOn(found.variable, 'SELECT'));
+    this.#requiredPrivileges.push(...this.needsOn(found.variable, 'SELECT'));
     return found;
   }
 
   /** Returns the column of NEW that a SET assigns to. Throws 1054 and 1363. */
   assigned(name: Identifier): Variable {
     const { variable } = this.column('NEW', name);
-    this.#needs.push(...this.needsOn(variable, 'UPDATE'));
+    this.#requiredPrivileges.push(...this.needsOn(variable, 'UPDATE'));
     return variable;
   }
 
   /** Returns the privilege that the definer needs to read or assign a column of NEW or OLD. */
-  needsOn({ name }: Variable, privilege: 'SELECT' | 'UPDATE'): readonly Need[] {
-    const needs: Need[] = [];
-    needColumn(needs, privilege, { database: this.#database, table: this.#table.name }, name);
+  needsOn({ name }: Variable, privilege: 'SELECT' | 'UPDATE'): readonly PrivilegeRequirement[] {
+    const needs: PrivilegeRequirement[] = [];
+    requireColumnPrivilege(needs, privilege, { database: this.#database, table: this.#table.name }, name);
     return needs;
   }
 
   /** Returns and resets the privileges required by the step that is being compiled. */
-  takeNeeds(): readonly Need[] {
-    const needs = this.#needs;
-    this.#needs = [];
+  takeNeeds(): readonly PrivilegeRequirement[] {
+    const needs = this.#requiredPrivileges;
+    this.#requiredPrivileges = [];
     return needs;
   }
 
-  column(word: 'NEW' | 'OLD', { name }: Identifier): RowVariable {
+  column(word: 'NEW' | 'OLD', { name }: Identifier): TriggerRowVariable {
     if (word === (this.#event === 'INSERT' ? 'OLD' : this.#event === 'DELETE' ? 'NEW' : '')) {
       throw sqlErrors.trgNoSuchRowInTrg(word, this.#event);
     }
@@ -154,7 +154,7 @@ export class TriggerRows {
     );
     if (column === undefined) throw sqlErrors.badField(name, word);
     const variable = this.keep({ name: column.name, type: { ...column.type, nullable: true } });
-    const found: RowVariable = { variable, offset: column.offset, row: word === 'NEW' ? 'new' : 'old' };
+    const found: TriggerRowVariable = { variable, offset: column.offset, row: word === 'NEW' ? 'new' : 'old' };
     this.used.set(key, found);
     return found;
   }

@@ -4,11 +4,11 @@ import {
   ERROR_TOTALS,
   STAGE_EVENT,
   STATEMENT_EVENT,
-  STATEMENT_TOTALS,
+  STATEMENT_TOTAL_COLUMNS,
   TRANSACTION_DETAILS,
   TRANSACTION_TIMERS,
   WAIT_EVENT,
-  WAIT_TIMERS,
+  WAIT_TIMER_COLUMNS,
 } from './shared-columns.ts';
 
 export const EVENT_TABLES = `
@@ -37,22 +37,22 @@ events_stages_summary_by_account_by_event_name
   USER char(32) COLLATE utf8mb4_bin
   HOST char(255) COLLATE ascii_general_ci
   EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
-  ${WAIT_TIMERS}
+  ${WAIT_TIMER_COLUMNS}
 events_stages_summary_by_host_by_event_name
   HOST char(255) COLLATE ascii_general_ci
   EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
-  ${WAIT_TIMERS}
+  ${WAIT_TIMER_COLUMNS}
 events_stages_summary_by_thread_by_event_name
   THREAD_ID bigint unsigned NOT NULL
   EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
-  ${WAIT_TIMERS}
+  ${WAIT_TIMER_COLUMNS}
 events_stages_summary_by_user_by_event_name
   USER char(32) COLLATE utf8mb4_bin
   EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
-  ${WAIT_TIMERS}
+  ${WAIT_TIMER_COLUMNS}
 events_stages_summary_global_by_event_name
   EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
-  ${WAIT_TIMERS}
+  ${WAIT_TIMER_COLUMNS}
 events_statements_current
   ${STATEMENT_EVENT}
 events_statements_histogram_by_digest
@@ -79,14 +79,14 @@ events_statements_summary_by_account_by_event_name
   USER char(32) COLLATE utf8mb4_bin
   HOST char(255) COLLATE ascii_general_ci
   EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
-  ${WAIT_TIMERS}
-  ${STATEMENT_TOTALS}
+  ${WAIT_TIMER_COLUMNS}
+  ${STATEMENT_TOTAL_COLUMNS}
 events_statements_summary_by_digest
   SCHEMA_NAME varchar(64) COLLATE utf8mb4_0900_ai_ci
   DIGEST varchar(64) COLLATE utf8mb4_0900_ai_ci
   DIGEST_TEXT longtext COLLATE utf8mb4_0900_ai_ci
-  ${WAIT_TIMERS}
-  ${STATEMENT_TOTALS}
+  ${WAIT_TIMER_COLUMNS}
+  ${STATEMENT_TOTAL_COLUMNS}
   FIRST_SEEN timestamp(6) NOT NULL
   LAST_SEEN timestamp(6) NOT NULL
   QUANTILE_95 bigint unsigned NOT NULL
@@ -98,33 +98,33 @@ events_statements_summary_by_digest
 events_statements_summary_by_host_by_event_name
   HOST char(255) COLLATE ascii_general_ci
   EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
-  ${WAIT_TIMERS}
-  ${STATEMENT_TOTALS}
+  ${WAIT_TIMER_COLUMNS}
+  ${STATEMENT_TOTAL_COLUMNS}
 events_statements_summary_by_program
   OBJECT_TYPE enum('EVENT','FUNCTION','PROCEDURE','TABLE','TRIGGER') COLLATE utf8mb4_0900_ai_ci NOT NULL
   OBJECT_SCHEMA varchar(64) COLLATE utf8mb4_0900_ai_ci NOT NULL
   OBJECT_NAME varchar(64) COLLATE utf8mb4_0900_ai_ci NOT NULL
-  ${WAIT_TIMERS}
+  ${WAIT_TIMER_COLUMNS}
   COUNT_STATEMENTS bigint unsigned NOT NULL
   SUM_STATEMENTS_WAIT bigint unsigned NOT NULL
   MIN_STATEMENTS_WAIT bigint unsigned NOT NULL
   AVG_STATEMENTS_WAIT bigint unsigned NOT NULL
   MAX_STATEMENTS_WAIT bigint unsigned NOT NULL
-  ${STATEMENT_TOTALS}
+  ${STATEMENT_TOTAL_COLUMNS}
 events_statements_summary_by_thread_by_event_name
   THREAD_ID bigint unsigned NOT NULL
   EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
-  ${WAIT_TIMERS}
-  ${STATEMENT_TOTALS}
+  ${WAIT_TIMER_COLUMNS}
+  ${STATEMENT_TOTAL_COLUMNS}
 events_statements_summary_by_user_by_event_name
   USER char(32) COLLATE utf8mb4_bin
   EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
-  ${WAIT_TIMERS}
-  ${STATEMENT_TOTALS}
+  ${WAIT_TIMER_COLUMNS}
+  ${STATEMENT_TOTAL_COLUMNS}
 events_statements_summary_global_by_event_name
   EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
-  ${WAIT_TIMERS}
-  ${STATEMENT_TOTALS}
+  ${WAIT_TIMER_COLUMNS}
+  ${STATEMENT_TOTAL_COLUMNS}
 events_transactions_current
   THREAD_ID bigint unsigned NOT NULL
   EVENT_ID bigint unsigned NOT NULL
@@ -156,26 +156,26 @@ events_transactions_summary_by_account_by_event_name
   USER char(32) COLLATE utf8mb4_bin
   HOST char(255) COLLATE ascii_general_ci
   EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
-  ${WAIT_TIMERS}
+  ${WAIT_TIMER_COLUMNS}
   ${TRANSACTION_TIMERS}
 events_transactions_summary_by_host_by_event_name
   HOST char(255) COLLATE ascii_general_ci
   EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
-  ${WAIT_TIMERS}
+  ${WAIT_TIMER_COLUMNS}
   ${TRANSACTION_TIMERS}
 events_transactions_summary_by_thread_by_event_name
   THREAD_ID bigint unsigned NOT NULL
   EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
-  ${WAIT_TIMERS}
+  ${WAIT_TIMER_COLUMNS}
   ${TRANSACTION_TIMERS}
 events_transactions_summary_by_user_by_event_name
   USER char(32) COLLATE utf8mb4_bin
   EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
-  ${WAIT_TIMERS}
+  ${WAIT_TIMER_COLUMNS}
   ${TRANSACTION_TIMERS}
 events_transactions_summary_global_by_event_name
   EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
-  ${WAIT_TIMERS}
+  ${WAIT_TIMER_COLUMNS}
   ${TRANSACTION_TIMERS}
 events_waits_current
   ${WAIT_EVENT}
@@ -187,24 +187,24 @@ events_waits_summary_by_account_by_event_name
   USER char(32) COLLATE utf8mb4_bin
   HOST char(255) COLLATE ascii_general_ci
   EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
-  ${WAIT_TIMERS}
+  ${WAIT_TIMER_COLUMNS}
 events_waits_summary_by_host_by_event_name
   HOST char(255) COLLATE ascii_general_ci
   EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
-  ${WAIT_TIMERS}
+  ${WAIT_TIMER_COLUMNS}
 events_waits_summary_by_instance
   EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
   OBJECT_INSTANCE_BEGIN bigint unsigned NOT NULL
-  ${WAIT_TIMERS}
+  ${WAIT_TIMER_COLUMNS}
 events_waits_summary_by_thread_by_event_name
   THREAD_ID bigint unsigned NOT NULL
   EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
-  ${WAIT_TIMERS}
+  ${WAIT_TIMER_COLUMNS}
 events_waits_summary_by_user_by_event_name
   USER char(32) COLLATE utf8mb4_bin
   EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
-  ${WAIT_TIMERS}
+  ${WAIT_TIMER_COLUMNS}
 events_waits_summary_global_by_event_name
   EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
-  ${WAIT_TIMERS}
+  ${WAIT_TIMER_COLUMNS}
 `;

@@ -3,7 +3,7 @@
 import { LOG_TABLES } from './log-tables.ts';
 
 /** The columns that describe a connection, shared by the local and the cluster-wide process list. */
-const CONNECTIONS = `  ID bigint unsigned NOT NULL
+const PROCESSLIST_COLUMNS = `  ID bigint unsigned NOT NULL
   USER varchar(32) NOT NULL
   HOST varchar(261) NOT NULL
   DB varchar(64)
@@ -548,7 +548,7 @@ PREPARED_XA_TRANSACTIONS
   TABLE_NAMES longtext NOT NULL
   BLOCKS_GC varchar(3) NOT NULL
 PROCESSLIST
-${CONNECTIONS}
+${PROCESSLIST_COLUMNS}
 PROFILING
   QUERY_ID int NOT NULL
   SEQ int NOT NULL
@@ -870,7 +870,7 @@ CLUSTER_LOAD
   VALUE varchar(128)
 CLUSTER_PROCESSLIST
   INSTANCE varchar(64) NOT NULL
-${CONNECTIONS}
+${PROCESSLIST_COLUMNS}
 BINLOG_READERS
   ID bigint unsigned NOT NULL
   USER varchar(32) NOT NULL

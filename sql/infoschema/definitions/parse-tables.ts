@@ -19,30 +19,30 @@ import {
   fieldTypes,
   findCollation,
   plainColumn,
-  plainTable,
   type TableInfo,
+  tableWithDefaults,
 } from '../../../engine/index.ts';
 
 /** The ids of virtual tables are above all ids that the store allocates. */
-const FIRST_VIRTUAL_ID = 2 ** 48;
+const FIRST_SYSTEM_OBJECT_ID = 2 ** 48;
 
 /** `schemaNumber` gives each schema its own range of ids. */
 export function virtualDatabaseId(schemaNumber: number): DatabaseId {
-  return (FIRST_VIRTUAL_ID + schemaNumber * 1000) as DatabaseId;
+  return (FIRST_SYSTEM_OBJECT_ID + schemaNumber * 1000) as DatabaseId;
 }
 
-const COLUMN = /^ {2}(\S+) (.+?)(?: COLLATE (\w+))?( NOT NULL)?(?: DEFAULT '(.*)')?( INVISIBLE)?$/;
-const KEY = /^ {2}(PRIMARY |UNIQUE )?KEY (?:(\w+) )?\((.+)\)$/;
-const TYPE = /^(\w+)(?:\((.*)\))?( unsigned)?$/;
+const COLUMN_LINE_PATTERN = /^ {2}(\S+) (.+?)(?: COLLATE (\w+))?( NOT NULL)?(?: DEFAULT '(.*)')?( INVISIBLE)?$/;
+const KEY_LINE_PATTERN = /^ {2}(PRIMARY |UNIQUE )?KEY (?:(\w+) )?\((.+)\)$/;
+const COLUMN_TYPE_PATTERN = /^(\w+)(?:\((.*)\))?( unsigned)?$/;
 
-function parseElements(list: string): readonly string[] {
+function parseEnumElements(list: string): readonly string[] {
   return [...list.matchAll(/'((?:[^']|'')*)'/g)].map((match) => (match[1] ?? '').replaceAll("''", "'"));
 }
 
 /** Parses a type in the notation of `information_schema.COLUMNS.COLUMN_TYPE`. */
 function parseType(text: string, collation: Collation): FieldType {
   const [, name = '', list = '', unsigned] = defined(
-    TYPE.exec(text),
+    COLUMN_TYPE_PATTERN.exec(text),
     `invalid column type ${text} in a system table definition`,
   );
   const options = unsigned === undefined ? {} : { unsigned: true };
@@ -80,7 +80,7 @@ function parseType(text: string, collation: Collation): FieldType {
       return fieldTypes[name](Number(length));
     case 'enum':
     case 'set':
-      return fieldTypes[name](parseElements(list), collation);
+      return fieldTypes[name](parseEnumElements(list), collation);
     default:
       throw new Error(`invalid column type ${text} in a system table definition`);
   }
@@ -88,7 +88,7 @@ function parseType(text: string, collation: Collation): FieldType {
 
 export function parseColumn(line: string, offset: number): ColumnInfo {
   const [, name = '', type = '', collation = 'utf8mb3_general_ci', notNull, given, invisible] = defined(
-    COLUMN.exec(line),
+    COLUMN_LINE_PATTERN.exec(line),
     `column line ${line}`,
   );
   const chosen = defined(findCollation(collation), `collation ${collation}`);
@@ -106,7 +106,7 @@ function parseDefault(text: string, type: FieldType): Datum {
 
 /** The key is only a description, because the rows of a system table are computed. */
 function parseKey(line: string, position: number, columns: readonly ColumnInfo[]): IndexInfo {
-  const [, kind, name = 'PRIMARY', list = ''] = defined(KEY.exec(line), `key line ${line}`);
+  const [, kind, name = 'PRIMARY', list = ''] = defined(KEY_LINE_PATTERN.exec(line), `key line ${line}`);
   const parts = list.split(',').map((part) => ({
     columnOffset: defined(
       columns.find((column) => column.name === part),
@@ -127,14 +127,14 @@ function parseKey(line: string, position: number, columns: readonly ColumnInfo[]
   };
 }
 
-export interface DefinedTable {
+export interface SystemTableDefinition {
   readonly name: string;
   /** The columns are parsed on first use, because most of the roughly two hundred tables are never queried. */
   readonly info: TableInfo;
 }
 
 /** Returns the tables of one virtual schema, in definition order. */
-export function parseTables(lines: string, schemaNumber: number): readonly DefinedTable[] {
+export function parseTables(lines: string, schemaNumber: number): readonly SystemTableDefinition[] {
   const databaseId = virtualDatabaseId(schemaNumber);
   const tables: LazyParsedTable[] = [];
   for (const line of lines.split('\n')) {
@@ -145,7 +145,7 @@ export function parseTables(lines: string, schemaNumber: number): readonly Defin
   return tables;
 }
 
-class LazyParsedTable implements DefinedTable {
+class LazyParsedTable implements SystemTableDefinition {
   readonly name: string;
   readonly lines: string[] = [];
   readonly #id: TableId;
@@ -160,10 +160,15 @@ class LazyParsedTable implements DefinedTable {
 
   get info(): TableInfo {
     if (this.#info !== undefined) return this.#info;
-    const columns = this.lines.filter((line) => !KEY.test(line)).map(parseColumn);
-    const indexes = this.lines.filter((line) => KEY.test(line)).map((line, i) => parseKey(line, i, columns));
+    const columns = this.lines.filter((line) => !KEY_LINE_PATTERN.test(line)).map(parseColumn);
+    const indexes = this.lines
+      .filter((line) => KEY_LINE_PATTERN.test(line))
+      .map((line, i) => parseKey(line, i, columns));
     const named = { id: this.#id, databaseId: this.#databaseId, name: this.name };
-    this.#info = { ...plainTable({ ...named, charset: 'utf8mb3', collation: 'utf8mb3_general_ci', columns }), indexes };
+    this.#info = {
+      ...tableWithDefaults({ ...named, charset: 'utf8mb3', collation: 'utf8mb3_general_ci', columns }),
+      indexes,
+    };
     return this.#info;
   }
 }

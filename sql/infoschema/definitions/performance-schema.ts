@@ -5,11 +5,11 @@
 
 import {
   MEMORY_TOTALS,
-  MISC_TIMERS,
+  MISC_IO_TIMER_COLUMNS,
   READ_TIMERS,
-  STATEMENT_TOTALS,
+  STATEMENT_TOTAL_COLUMNS,
   TABLE_IO_TIMERS,
-  WAIT_TIMERS,
+  WAIT_TIMER_COLUMNS,
   WRITE_TIMERS,
 } from './shared-columns.ts';
 
@@ -80,22 +80,22 @@ file_instances
   OPEN_COUNT int unsigned NOT NULL
 file_summary_by_event_name
   EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
-  ${WAIT_TIMERS}
+  ${WAIT_TIMER_COLUMNS}
   ${READ_TIMERS}
   SUM_NUMBER_OF_BYTES_READ bigint NOT NULL
   ${WRITE_TIMERS}
   SUM_NUMBER_OF_BYTES_WRITE bigint NOT NULL
-  ${MISC_TIMERS}
+  ${MISC_IO_TIMER_COLUMNS}
 file_summary_by_instance
   FILE_NAME varchar(512) COLLATE utf8mb4_0900_ai_ci NOT NULL
   EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
   OBJECT_INSTANCE_BEGIN bigint unsigned NOT NULL
-  ${WAIT_TIMERS}
+  ${WAIT_TIMER_COLUMNS}
   ${READ_TIMERS}
   SUM_NUMBER_OF_BYTES_READ bigint NOT NULL
   ${WRITE_TIMERS}
   SUM_NUMBER_OF_BYTES_WRITE bigint NOT NULL
-  ${MISC_TIMERS}
+  ${MISC_IO_TIMER_COLUMNS}
 global_status
   VARIABLE_NAME varchar(64) COLLATE utf8mb4_0900_ai_ci NOT NULL
   VARIABLE_VALUE varchar(1024) COLLATE utf8mb4_0900_ai_ci
@@ -193,7 +193,7 @@ objects_summary_global_by_type
   OBJECT_TYPE varchar(64) COLLATE utf8mb4_0900_ai_ci
   OBJECT_SCHEMA varchar(64) COLLATE utf8mb4_0900_ai_ci
   OBJECT_NAME varchar(64) COLLATE utf8mb4_0900_ai_ci
-  ${WAIT_TIMERS}
+  ${WAIT_TIMER_COLUMNS}
 performance_timers
   TIMER_NAME enum('CYCLE','NANOSECOND','MICROSECOND','MILLISECOND','THREAD_CPU') COLLATE utf8mb4_0900_ai_ci NOT NULL
   TIMER_FREQUENCY bigint
@@ -220,7 +220,7 @@ prepared_statements_instances
   MIN_TIMER_EXECUTE bigint unsigned NOT NULL
   AVG_TIMER_EXECUTE bigint unsigned NOT NULL
   MAX_TIMER_EXECUTE bigint unsigned NOT NULL
-  ${STATEMENT_TOTALS}
+  ${STATEMENT_TOTAL_COLUMNS}
 processlist
   ID bigint unsigned NOT NULL
   USER varchar(32) COLLATE utf8mb4_0900_ai_ci
@@ -442,21 +442,21 @@ socket_instances
   STATE enum('IDLE','ACTIVE') COLLATE utf8mb4_0900_ai_ci NOT NULL
 socket_summary_by_event_name
   EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
-  ${WAIT_TIMERS}
+  ${WAIT_TIMER_COLUMNS}
   ${READ_TIMERS}
   SUM_NUMBER_OF_BYTES_READ bigint unsigned NOT NULL
   ${WRITE_TIMERS}
   SUM_NUMBER_OF_BYTES_WRITE bigint unsigned NOT NULL
-  ${MISC_TIMERS}
+  ${MISC_IO_TIMER_COLUMNS}
 socket_summary_by_instance
   EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
   OBJECT_INSTANCE_BEGIN bigint unsigned NOT NULL
-  ${WAIT_TIMERS}
+  ${WAIT_TIMER_COLUMNS}
   ${READ_TIMERS}
   SUM_NUMBER_OF_BYTES_READ bigint unsigned NOT NULL
   ${WRITE_TIMERS}
   SUM_NUMBER_OF_BYTES_WRITE bigint unsigned NOT NULL
-  ${MISC_TIMERS}
+  ${MISC_IO_TIMER_COLUMNS}
 status_by_account
   USER char(32) COLLATE utf8mb4_bin
   HOST char(255) COLLATE ascii_general_ci
@@ -488,19 +488,19 @@ table_io_waits_summary_by_index_usage
   OBJECT_SCHEMA varchar(64) COLLATE utf8mb4_0900_ai_ci
   OBJECT_NAME varchar(64) COLLATE utf8mb4_0900_ai_ci
   INDEX_NAME varchar(64) COLLATE utf8mb4_0900_ai_ci
-  ${WAIT_TIMERS}
+  ${WAIT_TIMER_COLUMNS}
   ${TABLE_IO_TIMERS}
 table_io_waits_summary_by_table
   OBJECT_TYPE varchar(64) COLLATE utf8mb4_0900_ai_ci
   OBJECT_SCHEMA varchar(64) COLLATE utf8mb4_0900_ai_ci
   OBJECT_NAME varchar(64) COLLATE utf8mb4_0900_ai_ci
-  ${WAIT_TIMERS}
+  ${WAIT_TIMER_COLUMNS}
   ${TABLE_IO_TIMERS}
 table_lock_waits_summary_by_table
   OBJECT_TYPE varchar(64) COLLATE utf8mb4_0900_ai_ci
   OBJECT_SCHEMA varchar(64) COLLATE utf8mb4_0900_ai_ci
   OBJECT_NAME varchar(64) COLLATE utf8mb4_0900_ai_ci
-  ${WAIT_TIMERS}
+  ${WAIT_TIMER_COLUMNS}
   ${READ_TIMERS}
   ${WRITE_TIMERS}
   COUNT_READ_NORMAL bigint unsigned NOT NULL

@@ -1,6 +1,6 @@
 /** Groups of columns that several system tables have. See `parse-tables.ts` for the format. */
 
-export const STATEMENT_TOTALS = `SUM_LOCK_TIME bigint unsigned NOT NULL
+export const STATEMENT_TOTAL_COLUMNS = `SUM_LOCK_TIME bigint unsigned NOT NULL
   SUM_ERRORS bigint unsigned NOT NULL
   SUM_WARNINGS bigint unsigned NOT NULL
   SUM_ROWS_AFFECTED bigint unsigned NOT NULL
@@ -24,7 +24,7 @@ export const STATEMENT_TOTALS = `SUM_LOCK_TIME bigint unsigned NOT NULL
   MAX_TOTAL_MEMORY bigint unsigned NOT NULL
   COUNT_SECONDARY bigint unsigned NOT NULL`;
 
-export const WAIT_TIMERS = `COUNT_STAR bigint unsigned NOT NULL
+export const WAIT_TIMER_COLUMNS = `COUNT_STAR bigint unsigned NOT NULL
   SUM_TIMER_WAIT bigint unsigned NOT NULL
   MIN_TIMER_WAIT bigint unsigned NOT NULL
   AVG_TIMER_WAIT bigint unsigned NOT NULL
@@ -202,7 +202,7 @@ export const READ_TIMERS = `COUNT_READ bigint unsigned NOT NULL
   AVG_TIMER_READ bigint unsigned NOT NULL
   MAX_TIMER_READ bigint unsigned NOT NULL`;
 
-export const MISC_TIMERS = `COUNT_MISC bigint unsigned NOT NULL
+export const MISC_IO_TIMER_COLUMNS = `COUNT_MISC bigint unsigned NOT NULL
   SUM_TIMER_MISC bigint unsigned NOT NULL
   MIN_TIMER_MISC bigint unsigned NOT NULL
   AVG_TIMER_MISC bigint unsigned NOT NULL

@@ -3,7 +3,7 @@
  * format.
  */
 
-interface Owner {
+interface SummaryDimension {
   readonly name: 'user' | 'host';
   readonly type: string;
   /** The other dimension, whose distinct values are counted. */
@@ -12,7 +12,7 @@ interface Owner {
   readonly fileLatency: string;
 }
 
-function viewsOf({ name, type, other, fileLatency }: Owner): string {
+function summaryViewDefinitions({ name, type, other, fileLatency }: SummaryDimension): string {
   const owner = `IFNULL(${name}, 'background')`;
   const statements = `performance_schema.events_statements_summary_by_${name}_by_event_name`;
   const waits = `performance_schema.events_waits_summary_by_${name}_by_event_name`;
@@ -124,6 +124,16 @@ ORDER BY SUM(current_number_of_bytes_used) DESC
 }
 
 export const ACCOUNT_VIEWS = [
-  viewsOf({ name: 'user', type: 'varchar(32) COLLATE utf8mb4_bin', other: 'host', fileLatency: 'latency' }),
-  viewsOf({ name: 'host', type: 'varchar(255) COLLATE ascii_general_ci', other: 'user', fileLatency: 'total_latency' }),
+  summaryViewDefinitions({
+    name: 'user',
+    type: 'varchar(32) COLLATE utf8mb4_bin',
+    other: 'host',
+    fileLatency: 'latency',
+  }),
+  summaryViewDefinitions({
+    name: 'host',
+    type: 'varchar(255) COLLATE ascii_general_ci',
+    other: 'user',
+    fileLatency: 'total_latency',
+  }),
 ].join('');

@@ -3,9 +3,9 @@
  */
 
 /** The source of the per-event file statistics. */
-const FILE_EVENTS = 'FROM performance_schema.file_summary_by_event_name';
+const FILE_SUMMARY_FROM_CLAUSE = 'FROM performance_schema.file_summary_by_event_name';
 
-function waitClasses(order: string): string {
+function waitClassesViewText(order: string): string {
   return `
   event_class varchar(128) COLLATE utf8mb4_0900_ai_ci = SUBSTRING_INDEX(event_name, '/', 3)
   total decimal(42,0) = SUM(count_star)
@@ -87,9 +87,9 @@ FROM performance_schema.events_waits_summary_global_by_event_name
 WHERE event_name <> 'idle' AND sum_timer_wait > 0
 ORDER BY sum_timer_wait DESC
 
-wait_classes_global_by_latency x$${waitClasses('SUM(sum_timer_wait)')}
+wait_classes_global_by_latency x$${waitClassesViewText('SUM(sum_timer_wait)')}
 
-wait_classes_global_by_avg_latency x$${waitClasses('SUM(sum_timer_wait) / SUM(count_star)')}
+wait_classes_global_by_avg_latency x$${waitClassesViewText('SUM(sum_timer_wait) / SUM(count_star)')}
 
 io_global_by_file_by_bytes x$
   file varchar(512) COLLATE utf8mb4_0900_ai_ci NOT NULL as path = file_name
@@ -132,7 +132,7 @@ io_global_by_wait_by_bytes x$
   total_written bigint NOT NULL as bytes = sum_number_of_bytes_write
   avg_written decimal(23,4) NOT NULL as bytes = IFNULL(sum_number_of_bytes_write / NULLIF(count_write, 0), 0)
   total_requested bigint NOT NULL as bytes = sum_number_of_bytes_read + sum_number_of_bytes_write
-${FILE_EVENTS}
+${FILE_SUMMARY_FROM_CLAUSE}
 WHERE event_name LIKE 'wait/io/file/%' AND count_star > 0
 ORDER BY sum_number_of_bytes_read + sum_number_of_bytes_write DESC
 
@@ -151,7 +151,7 @@ io_global_by_wait_by_latency x$
   count_write bigint unsigned NOT NULL = count_write
   total_written bigint NOT NULL as bytes = sum_number_of_bytes_write
   avg_written decimal(23,4) NOT NULL as bytes = IFNULL(sum_number_of_bytes_write / NULLIF(count_write, 0), 0)
-${FILE_EVENTS}
+${FILE_SUMMARY_FROM_CLAUSE}
 WHERE event_name LIKE 'wait/io/file/%' AND count_star > 0
 ORDER BY sum_timer_wait DESC
 

@@ -13,14 +13,14 @@
  */
 
 import { type DatabaseId, defined, type TableId } from '../../../base/index.ts';
-import { plainTable, type TableInfo } from '../../../engine/index.ts';
+import { type TableInfo, tableWithDefaults } from '../../../engine/index.ts';
 import { quoteIdentifier } from '../../../parser/index.ts';
 import { parseColumn } from '../definitions/parse-tables.ts';
 
 /** The definer that MySQL shows. The views run with the invoker's privileges, so the account need not exist. */
 export const SYS_DEFINER = 'mysql.sys@localhost';
 
-const COLUMN = /^ {2}(\S+) (.+?)(?: (?:as (time|bytes|text|path)|(in x\$)))? = (.*)$/s;
+const COLUMN_LINE_PATTERN = /^ {2}(\S+) (.+?)(?: (?:as (time|bytes|text|path)|(in x\$)))? = (.*)$/s;
 
 const HUMAN_READABLE_FORMATS = {
   time: ['varchar(11)', 'format_pico_time'],
@@ -37,7 +37,10 @@ interface ViewColumn {
 
 /** Parses a column for the formatted or the raw view of a pair. Returns undefined if that view lacks the column. */
 function readColumn(line: string, isForPeople: boolean): ViewColumn | undefined {
-  const [, name = '', type = '', kind, onlyRaw, expression = ''] = defined(COLUMN.exec(line), `column line ${line}`);
+  const [, name = '', type = '', kind, onlyRaw, expression = ''] = defined(
+    COLUMN_LINE_PATTERN.exec(line),
+    `column line ${line}`,
+  );
   if (!isForPeople) return { name, type, expression };
   if (onlyRaw !== undefined) return undefined;
   if (kind === undefined) return { name, type, expression };
@@ -54,7 +57,7 @@ function makeView(
 ): TableInfo {
   const items = columns.map((column) => `${column.expression} AS ${quoteIdentifier(column.name)}`);
   return {
-    ...plainTable({
+    ...tableWithDefaults({
       id,
       databaseId,
       name,

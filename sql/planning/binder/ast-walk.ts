@@ -17,19 +17,19 @@ export function hasWindowCall(node: ast.Expression): boolean {
   return childExpressions(node).some(hasWindowCall);
 }
 
-const SUBQUERIES: ReadonlySet<string> = new Set(['exists', 'subquery']);
+const SUBQUERY_NODE_KINDS: ReadonlySet<string> = new Set(['exists', 'subquery']);
 
 /** Returns the direct operands. Subqueries have none, because their expressions belong to another query block. */
 function childExpressions(node: ast.Expression): readonly ast.Expression[] {
-  if (SUBQUERIES.has(node.kind)) return [];
+  if (SUBQUERY_NODE_KINDS.has(node.kind)) return [];
   const found: ast.Expression[] = [];
-  for (const value of Object.values(node)) collect(value, found);
+  for (const value of Object.values(node)) collectExpressions(value, found);
   return found;
 }
 
-function collect(value: unknown, into: ast.Expression[]): void {
+function collectExpressions(value: unknown, into: ast.Expression[]): void {
   if (Array.isArray(value)) {
-    for (const item of value) collect(item, into);
+    for (const item of value) collectExpressions(item, into);
     return;
   }
   if (value === null || typeof value !== 'object' || value instanceof Uint8Array) return;
@@ -38,7 +38,7 @@ function collect(value: unknown, into: ast.Expression[]): void {
     into.push(value as ast.Expression);
     return;
   }
-  for (const item of Object.values(value)) collect(item, into);
+  for (const item of Object.values(value)) collectExpressions(item, into);
 }
 
 /** Returns whether any node of the AST satisfies `test`, including nodes in subqueries. */

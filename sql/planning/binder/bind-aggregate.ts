@@ -15,11 +15,11 @@ import { columnUids, isVolatile } from '../plan/expressions.ts';
 import type { AggregateCall, SortItem } from '../plan/logical-plan.ts';
 import { columnReferences, hasAggregate } from './ast-walk.ts';
 import type { ExpressionBinder } from './bind-expression.ts';
-import type { Block } from './block.ts';
+import type { QueryBlock } from './block.ts';
 
 export function bindAggregate(binder: ExpressionBinder, node: ast.AggregateFunction): Expression {
   const { aggregates } = binder;
-  const outside = bindOutside(binder, node);
+  const outside = bindInEnclosingQuery(binder, node);
   if (outside !== undefined) return outside;
   if (aggregates === undefined) throw sqlErrors.invalidGroupFuncUse();
   const inner = binder.with({
@@ -56,14 +56,14 @@ export function bindAggregate(binder: ExpressionBinder, node: ast.AggregateFunct
  * another aggregate. Throws 1111 if it would be nested in another aggregate of the same block, or, under sql_mode ANSI,
  * if no enclosing block allows it.
  */
-function bindOutside(binder: ExpressionBinder, node: ast.AggregateFunction): Expression | undefined {
+function bindInEnclosingQuery(binder: ExpressionBinder, node: ast.AggregateFunction): Expression | undefined {
   const { block: own, takesAggregates: isTakenHere } = binder;
   if (node.args.some(hasAggregate)) return undefined;
   const references = [...node.args, ...node.orderBy.map((item) => item.expression)].flatMap(columnReferences);
-  const home = Math.min(...references.map((reference) => levelOf(own, reference)));
-  if (home === Number.POSITIVE_INFINITY) return isTakenHere ? undefined : bindFurtherOut(own, node);
+  const home = Math.min(...references.map((reference) => nestingLevelOf(own, reference)));
+  if (home === Number.POSITIVE_INFINITY) return isTakenHere ? undefined : bindInAncestorQuery(own, node);
   if (home === 0) return undefined;
-  const way: Block[] = [];
+  const way: QueryBlock[] = [];
   for (let block = own; way.length < home && block.outer !== undefined; block = block.outer) way.push(block);
   while (way.length > 0) {
     const clause = way.at(-1)?.enclosing;
@@ -80,8 +80,8 @@ function bindOutside(binder: ExpressionBinder, node: ast.AggregateFunction): Exp
   return undefined;
 }
 
-function bindFurtherOut(own: Block, node: ast.AggregateFunction): Expression | undefined {
-  const way: Block[] = [];
+function bindInAncestorQuery(own: QueryBlock, node: ast.AggregateFunction): Expression | undefined {
+  const way: QueryBlock[] = [];
   for (let block = own; block.outer !== undefined; block = block.outer) {
     way.push(block);
     if (block.enclosing?.takesAggregates !== true) continue;
@@ -93,9 +93,9 @@ function bindFurtherOut(own: Block, node: ast.AggregateFunction): Expression | u
 }
 
 /** Returns how many query blocks outwards the column is found, or infinity if it is not found. */
-function levelOf(own: Block, reference: ast.ColumnReference): number {
+function nestingLevelOf(own: QueryBlock, reference: ast.ColumnReference): number {
   let level = 0;
-  for (let block: Block | undefined = own; block !== undefined; block = block.outer, level++) {
+  for (let block: QueryBlock | undefined = own; block !== undefined; block = block.outer, level++) {
     if (block.scope.find(reference, 'field list') !== undefined) return level;
   }
   return Number.POSITIVE_INFINITY;

@@ -23,15 +23,20 @@ import type * as ast from '../../../parser/index.ts';
 import type { QueryExpression, Select } from '../../../parser/index.ts';
 import type { CoprocessorAbilities } from '../../../tikv-lite/index.ts';
 import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
-import { type PastSchema, pastReaderOf } from '../../schema/catalog/past-schema.ts';
+import { type HistoricalSchema, pastReaderOf } from '../../schema/catalog/past-schema.ts';
 import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
 import type { TableEstimates } from '../../schema/statistics/table-estimates.ts';
-import { type GuardedTable, type Need, needColumn, type ViewNeed } from '../../statement/required-privileges.ts';
+import {
+  type GuardedTable,
+  type PrivilegeRequirement,
+  requireColumnPrivilege,
+  type ViewRequirement,
+} from '../../statement/required-privileges.ts';
 import type { RuleSettings } from '../optimizer/optimizer-context.ts';
-import { Expansion } from '../plan/expansion-limit.ts';
+import { ExpansionBudget } from '../plan/expansion-limit.ts';
 import type { LogicalPlan } from '../plan/logical-plan.ts';
 import { assignedVariables } from './ast-walk.ts';
-import type { Block, BoundQuery } from './block.ts';
+import type { BoundQuery, QueryBlock } from './block.ts';
 import type { MergedView } from './merged-view.ts';
 import type { FromScope, Relation, ScopeColumn } from './scope.ts';
 import { containsStoredCall } from './stored-calls.ts';
@@ -66,7 +71,7 @@ export interface PlanEnvironment {
    */
   readonly mayReadPast?: boolean | undefined;
   /** The schema of the tables that a write reads AS OF a timestamp. Its other tables are in `catalog`. */
-  readonly past?: PastSchema | undefined;
+  readonly past?: HistoricalSchema | undefined;
   /** The current schema, to which grants refer. It is set if the statement reads an earlier time. */
   readonly present?: CatalogSnapshot | undefined;
   /** What may be pushed down to the stores. If absent, nothing is. */
@@ -80,7 +85,7 @@ export interface PlanEnvironment {
   /** If true, a hint cannot select the row store. */
   readonly readsOnlyColumns?: boolean | undefined;
   /** The privileges that the statement requires. Binding adds those for columns and views. */
-  readonly needs: Need[];
+  readonly needs: PrivilegeRequirement[];
   /** Returns the statistics of a table. */
   figures(table: TableInfo): TableEstimates;
   /** Collects the hints that had an effect. */
@@ -115,8 +120,8 @@ export interface ViewSettings {
 }
 
 /** The recursive steps of binding, passed in so that the files of the binder form no cycle. */
-export interface BinderSteps {
-  query(context: BindContext, node: QueryExpression, block: Block): BoundQuery;
+export interface BinderCallbacks {
+  query(context: BindContext, node: QueryExpression, block: QueryBlock): BoundQuery;
   view(context: BindContext, view: TableInfo, database: string): BoundQuery;
   mergedView(
     context: BindContext,
@@ -156,9 +161,9 @@ export class BindContext {
   isOfTable = false;
   #assignedVariables: Set<string> | undefined;
   #callsStoredFunctions: boolean | undefined;
-  readonly #steps: BinderSteps;
+  readonly #binderCallbacks: BinderCallbacks;
   /** What the session's own account needs, as opposed to the definer of a view. */
-  readonly #invokerPrivileges: Need[];
+  readonly #invokerPrivileges: PrivilegeRequirement[];
   /** The ids of the stored tables that the statement uses, directly or through views. */
   readonly namedTables = new Set<number>();
   /** The statement changes rows, and so locks those that it reads. */
@@ -169,19 +174,19 @@ export class BindContext {
   readonly temporaryTables = new Map<number, string>();
   /** The updatable views in the FROM clause of a DML statement. Set only while that clause is being bound. */
   mergedViews: Map<Relation, MergedView> | undefined;
-  readonly expansion = new Expansion();
+  readonly expansion = new ExpansionBudget();
   /** The target of INSERT … VALUES while its rows are bound. Their subqueries see the rows before their own. */
   growingTable: TableInfo | undefined;
-  #uid = 0;
-  #slot: number;
-  #depth = 0;
+  #columnIdCounter = 0;
+  #parameterSlotCounter: number;
+  #subqueryDepth = 0;
   #viewDepth = 0;
 
-  constructor(environment: PlanEnvironment, steps: BinderSteps) {
+  constructor(environment: PlanEnvironment, steps: BinderCallbacks) {
     this.#environment = environment;
-    this.#steps = steps;
+    this.#binderCallbacks = steps;
     this.#invokerPrivileges = environment.needs;
-    this.#slot = environment.parameterTypes.length;
+    this.#parameterSlotCounter = environment.parameterTypes.length;
     this.resolveOptions = {
       collationConnection: environment.collationConnection,
       sqlMode: environment.sqlMode,
@@ -216,19 +221,19 @@ export class BindContext {
    * are not parameters of the statement, and its required privileges are collected separately, to be checked against
    * the definer or the invoker.
    */
-  inView<T>(view: Omit<ViewNeed, 'kind' | 'needs'>, settings: ViewSettings, bind: () => T): T {
+  inView<T>(view: Omit<ViewRequirement, 'kind' | 'needs'>, settings: ViewSettings, bind: () => T): T {
     this.expansion.view();
     const outer = this.#environment;
-    const needs: Need[] = [];
+    const needs: PrivilegeRequirement[] = [];
     outer.needs.push({ kind: 'view', ...view, needs });
     // A grant on today's view says nothing about what an earlier definition showed.
-    if (this.#isRedefined(view.database, view.view))
+    if (this.#isViewRedefined(view.database, view.view))
       this.#invokerPrivileges.push({ kind: 'view', ...view, definer: undefined, needs });
-    return this.#within({ ...outer, ...settings, needs, catalog: outer.catalog.stored }, bind);
+    return this.#withEnvironment({ ...outer, ...settings, needs, catalog: outer.catalog.stored }, bind);
   }
 
   /** Returns whether a name in a historical read now stands for another view, or was a view only then or is one only now. */
-  #isRedefined(database: string, name: string): boolean {
+  #isViewRedefined(database: string, name: string): boolean {
     const { catalog, present } = this.#environment;
     if (present === undefined) return false;
     const [then, now] = [catalog, present].map((schema) => {
@@ -243,16 +248,16 @@ export class BindContext {
 
   /** A grant on a view does not cover the table that had its name earlier, whose columns or rows the view may be there to hide. */
   needsReplacedTable(table: GuardedTable | undefined): void {
-    if (table !== undefined && this.#isRedefined(table.database, table.table))
+    if (table !== undefined && this.#isViewRedefined(table.database, table.table))
       this.#invokerPrivileges.push({ kind: 'database', database: table.database, privileges: ['SELECT'] });
   }
 
   /** Runs `bind` with the tables and views of an earlier time. */
-  inPast<T>(catalog: PastSchema, bind: () => T): T {
-    return this.#within({ ...this.#environment, catalog }, bind);
+  inPast<T>(catalog: HistoricalSchema, bind: () => T): T {
+    return this.#withEnvironment({ ...this.#environment, catalog }, bind);
   }
 
-  #within<T>(environment: PlanEnvironment, bind: () => T): T {
+  #withEnvironment<T>(environment: PlanEnvironment, bind: () => T): T {
     const outer = this.#environment;
     this.#environment = environment;
     try {
@@ -295,7 +300,7 @@ export class BindContext {
   }
 
   needsNamed(table: GuardedTable | undefined, column: string, privilege: ColumnPrivilege, isWildcard = false): void {
-    if (table !== undefined) needColumn(this.#environment.needs, privilege, table, column, isWildcard);
+    if (table !== undefined) requireColumnPrivilege(this.#environment.needs, privilege, table, column, isWildcard);
   }
 
   /**
@@ -320,14 +325,14 @@ export class BindContext {
    * plan is valid for one execution only.
    */
   get setsVariables(): boolean {
-    return this.statement === undefined || this.#assigned().size > 0;
+    return this.statement === undefined || this.#findAssignedVariables().size > 0;
   }
 
   assignsVariable(name: string): boolean {
-    return this.#assigned().has(name.toLowerCase());
+    return this.#findAssignedVariables().has(name.toLowerCase());
   }
 
-  #assigned(): ReadonlySet<string> {
+  #findAssignedVariables(): ReadonlySet<string> {
     this.#assignedVariables ??= assignedVariables(this.statement ?? this.write);
     return this.#assignedVariables;
   }
@@ -344,46 +349,48 @@ export class BindContext {
   }
 
   nextUid(): number {
-    return ++this.#uid;
+    return ++this.#columnIdCounter;
   }
 
   /** Reserves the uids below `count` for use as column positions in a row. */
   reserveUids(count: number): void {
-    this.#uid = Math.max(this.#uid, count);
+    this.#columnIdCounter = Math.max(this.#columnIdCounter, count);
   }
 
   /** Allocates a parameter slot after the statement's own, for a correlated column or an initial subquery. */
   nextSlot(): number {
-    return this.#slot++;
+    return this.#parameterSlotCounter++;
   }
 
   get slotCount(): number {
-    return this.#slot;
+    return this.#parameterSlotCounter;
   }
 
   call(name: string, args: readonly Expression[]): Expression {
     return resolveFunction(name, args, this.resolveOptions);
   }
 
-  bindQuery(node: QueryExpression, block: Block): BoundQuery {
+  bindQuery(node: QueryExpression, block: QueryBlock): BoundQuery {
     // Views inside a subquery are never the target of a write.
     const { mergedViews } = this;
     this.mergedViews = undefined;
     try {
-      return this.#steps.query(this, node, block);
+      return this.#binderCallbacks.query(this, node, block);
     } finally {
       this.mergedViews = mergedViews;
     }
   }
 
   bindView(view: TableInfo, database: string): BoundQuery {
-    return this.#insideView(view, database, () => this.#steps.view(this, view, database));
+    return this.#insideView(view, database, () => this.#binderCallbacks.view(this, view, database));
   }
 
-  bindMergedView(view: TableInfo, relation: Relation): ReturnType<BinderSteps['mergedView']> {
+  bindMergedView(view: TableInfo, relation: Relation): ReturnType<BinderCallbacks['mergedView']> {
     const { mergedViews } = this;
     if (mergedViews === undefined) return undefined;
-    return this.#insideView(view, relation.database, () => this.#steps.mergedView(this, view, relation, mergedViews));
+    return this.#insideView(view, relation.database, () =>
+      this.#binderCallbacks.mergedView(this, view, relation, mergedViews),
+    );
   }
 
   #insideView<T>(view: TableInfo, database: string, bind: () => T): T {
@@ -411,12 +418,12 @@ export class BindContext {
 
   /** Runs `bind` one nesting level deeper. As in MySQL, the limit is 63 levels. */
   nested<T>(bind: () => T): T {
-    if (this.#depth >= MAX_SUBQUERY_DEPTH) throw sqlErrors.tooHighLevelOfNestingForSelect();
-    this.#depth++;
+    if (this.#subqueryDepth >= MAX_SUBQUERY_DEPTH) throw sqlErrors.tooHighLevelOfNestingForSelect();
+    this.#subqueryDepth++;
     try {
       return bind();
     } finally {
-      this.#depth--;
+      this.#subqueryDepth--;
     }
   }
 }

@@ -19,29 +19,29 @@ import {
 } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
 import { quoteIdentifier } from '../../../parser/index.ts';
-import { textForBytes } from '../../statement/literal-collation.ts';
+import { setNamesBinaryCollation } from '../../statement/literal-collation.ts';
 import { columnOf, columnUids, coveredBy, isVolatile } from '../plan/expressions.ts';
 import type { PlanColumn } from '../plan/logical-plan.ts';
 import { memoized } from '../plan/memoize.ts';
 import type { PendingApply } from '../plan/plan-builders.ts';
-import { valueStep } from '../plan/plan-builders.ts';
+import { pendingApplyOfValue } from '../plan/plan-builders.ts';
 import { bindAggregate } from './bind-aggregate.ts';
 import type { BindContext } from './bind-context.ts';
-import { bindSpecialForm } from './bind-functions.ts';
-import { bindIndexedExpression, withIndexedArrays } from './bind-indexed-expression.ts';
+import { bindSpecialSyntaxFunction } from './bind-functions.ts';
+import { bindIndexedExpression, withMultiValuedIndexColumns } from './bind-indexed-expression.ts';
 import { bindLiteral } from './bind-literal.ts';
 import { bindComparison, bindInList } from './bind-rows.ts';
 import { bindExists, bindQuantified, bindScalarSubquery } from './bind-subquery.ts';
 import { bindWindowCall } from './bind-window.ts';
-import type { AggregateCollector, Block, EnclosingClause, WindowCollector } from './block.ts';
+import type { AggregateCollector, EnclosingClause, QueryBlock, WindowCollector } from './block.ts';
 import { columnDefault } from './column-default.ts';
-import { describeOperands, temporalOperands } from './parameter-types.ts';
+import { castTemporalPlaceholders, describeOperands } from './parameter-types.ts';
 import { tableOfOrigin } from './result-columns.ts';
 import { type ClauseName, displayName, type ScopeColumn } from './scope.ts';
 
 export interface ExpressionBinderOptions {
   readonly context: BindContext;
-  readonly block: Block;
+  readonly block: QueryBlock;
   readonly clause: ClauseName;
   /** Collects the Apply operators for the subqueries of this clause. */
   readonly applies: PendingApply[];
@@ -59,7 +59,7 @@ export interface ExpressionBinderOptions {
   /** The only columns of FROM that are visible in HAVING. */
   readonly having?: HavingColumns | undefined;
   /** Resolves DEFAULT, DEFAULT(c) and VALUES(c) in statements that allow them. */
-  readonly special?: SpecialReferences | undefined;
+  readonly special?: DefaultAndValuesResolver | undefined;
   /** Literals become part of the plan instead of parameters. */
   readonly fixLiterals?: boolean | undefined;
   /** The expression must have one value for the whole statement, as the argument of AGAINST does. */
@@ -68,7 +68,7 @@ export interface ExpressionBinderOptions {
   readonly callsOnce?: boolean | undefined;
 }
 
-export interface SpecialReferences {
+export interface DefaultAndValuesResolver {
   defaultOf(column: ast.ColumnReference | undefined): Expression;
   insertedValue(column: ast.ColumnReference): Expression;
 }
@@ -88,7 +88,7 @@ const CLAUSES_EXPOSING_ALIASES: ReadonlySet<ClauseName> = new Set([
   'order clause',
 ]);
 
-const CONDITIONS: ReadonlySet<ClauseName> = new Set([
+const CONDITION_CLAUSES: ReadonlySet<ClauseName> = new Set([
   'where clause',
   'on clause',
   'having clause',
@@ -105,7 +105,7 @@ function hasBranches(node: ast.Expression): boolean {
 
 /** Under SET NAMES binary, converts literals and function results in the connection character set to binary strings. */
 function asBytes(expression: Expression): Expression {
-  if (expression.type.collation !== textForBytes) return expression;
+  if (expression.type.collation !== setNamesBinaryCollation) return expression;
   const coercibility = coercibilityOf(expression);
   if (coercibility === 3) return { ...expression, type: { ...expression.type, collation: defaultCollation } };
   if (expression.kind !== 'constant') {
@@ -119,7 +119,7 @@ function asBytes(expression: Expression): Expression {
 
 export class ExpressionBinder implements EnclosingClause {
   readonly context: BindContext;
-  readonly block: Block;
+  readonly block: QueryBlock;
   readonly clause: ClauseName;
   readonly applies: PendingApply[];
   readonly aggregates: AggregateCollector | undefined;
@@ -150,7 +150,7 @@ export class ExpressionBinder implements EnclosingClause {
 
   /** Whether the expression selects rows, so that an index may need its constant parts before any row is read. */
   get isCondition(): boolean {
-    return CONDITIONS.has(this.clause) || this.#options.isConstant === true;
+    return CONDITION_CLAUSES.has(this.clause) || this.#options.isConstant === true;
   }
 
   /** Whether the statement may finish without evaluating the expression, although it reads rows. */
@@ -164,7 +164,7 @@ export class ExpressionBinder implements EnclosingClause {
 
   call(name: string, args: readonly Expression[]): Expression {
     if (this.context.environment.describePlaceholder !== undefined) describeOperands(this.context, name, args);
-    return resolveFunction(name, temporalOperands(name, args), this.context.resolveOptions);
+    return resolveFunction(name, castTemporalPlaceholders(name, args), this.context.resolveOptions);
   }
 
   /** Binds a scalar expression. A row constructor raises error 1241. */
@@ -177,7 +177,7 @@ export class ExpressionBinder implements EnclosingClause {
         indexed.length === 0
           ? this.#bindNode(node)
           : (bindIndexedExpression(this, indexed, node, () => this.#bindNode(node)) ??
-            withIndexedArrays(this, node, this.#bindNode(node)));
+            withMultiValuedIndexColumns(this, node, this.#bindNode(node)));
       return asBytes(this.context.expansion.expression(bound));
     } finally {
       this.context.branchDepth -= branches;
@@ -210,7 +210,7 @@ export class ExpressionBinder implements EnclosingClause {
         if (this.#options.special === undefined) return this.#defaultOf(node.column);
         return this.#options.special.defaultOf(node.column);
       case 'inserted-value':
-        return this.insertedValue(node.column) ?? this.#outerInsertedValue(node.column);
+        return this.insertedValue(node.column) ?? this.#bindOuterValuesReference(node.column);
       case 'logical':
         return this.connect(node.operator, this.bindAll(node.operands));
       case 'unary':
@@ -236,7 +236,7 @@ export class ExpressionBinder implements EnclosingClause {
       case 'window-function':
         return bindWindowCall(this, node);
       default:
-        return bindSpecialForm(this, node);
+        return bindSpecialSyntaxFunction(this, node);
     }
   }
 
@@ -298,11 +298,11 @@ export class ExpressionBinder implements EnclosingClause {
     const { having } = this.#options;
     if (having !== undefined) return this.#bindHavingColumn(reference, having) ?? this.#bindOuterColumn(reference);
     const aliases = this.#options.aliases ?? 'none';
-    const aliased = aliases === 'first' ? this.#aliased(reference) : undefined;
+    const aliased = aliases === 'first' ? this.#resolveSelectAlias(reference) : undefined;
     if (aliased !== undefined) return aliased;
     const found = this.block.scope.find(reference, this.clause);
     if (found !== undefined) return this.#columnOf(found);
-    const fallback = aliases === 'fallback' ? this.#aliased(reference) : undefined;
+    const fallback = aliases === 'fallback' ? this.#resolveSelectAlias(reference) : undefined;
     return (
       fallback ?? (aliases === 'of rows' ? this.#aliasOfRows(reference) : undefined) ?? this.#bindOuterColumn(reference)
     );
@@ -313,7 +313,7 @@ export class ExpressionBinder implements EnclosingClause {
    * alone.
    */
   #aliasOfRows(reference: ast.ColumnReference): Expression | undefined {
-    const aliased = this.#aliased(reference);
+    const aliased = this.#resolveSelectAlias(reference);
     if (aliased === undefined || coveredBy(aliased, new Set(this.block.scope.columns.map(({ uid }) => uid))))
       return aliased;
     throw sqlErrors.invalidGroupFuncUse();
@@ -322,9 +322,9 @@ export class ExpressionBinder implements EnclosingClause {
   /**
    * Binds VALUES(c) in a query. It is NULL unless the query is inside the ON DUPLICATE KEY UPDATE clause of c's table.
    */
-  #outerInsertedValue(reference: ast.ColumnReference): Expression {
+  #bindOuterValuesReference(reference: ast.ColumnReference): Expression {
     const { type } = this.#bindColumn(reference);
-    const crossed: Block[] = [];
+    const crossed: QueryBlock[] = [];
     for (let block = this.block; block.outer !== undefined; block = block.outer) {
       if (block.scope.find(reference, this.clause) !== undefined) break;
       crossed.push(block);
@@ -349,7 +349,7 @@ export class ExpressionBinder implements EnclosingClause {
     return columnDefault(column, reference.name.name, this.context.environment);
   }
 
-  #aliased(reference: ast.ColumnReference): Expression | undefined {
+  #resolveSelectAlias(reference: ast.ColumnReference): Expression | undefined {
     return reference.table === undefined ? this.block.aliases.find(reference.name.name, this.clause) : undefined;
   }
 
@@ -357,7 +357,7 @@ export class ExpressionBinder implements EnclosingClause {
    * Resolves a name in HAVING. A grouped column takes precedence over an alias, and an alias over a selected column.
    */
   #bindHavingColumn(reference: ast.ColumnReference, { grouped, selected }: HavingColumns): Expression | undefined {
-    const aliased = this.#aliased(reference);
+    const aliased = this.#resolveSelectAlias(reference);
     const group = this.block.scope.among(grouped).find(reference, this.clause);
     if (group !== undefined) {
       const column = this.#columnOf(group);
@@ -367,7 +367,7 @@ export class ExpressionBinder implements EnclosingClause {
       }
       return column;
     }
-    if (aliased !== undefined) return this.#beforeWindows(aliased, reference);
+    if (aliased !== undefined) return this.#rejectWindowAlias(aliased, reference);
     const column = this.block.scope.among(selected).find(reference, this.clause);
     return column === undefined ? undefined : this.#columnOf(column);
   }
@@ -379,14 +379,14 @@ export class ExpressionBinder implements EnclosingClause {
       index: found.uid,
       type: found.type,
       name: found.name,
-      source: memoized(sources, found, sourceOf),
+      source: memoized(qualifiedNameCache, found, qualifiedNameOf),
     };
     if (found.origin?.isUniqueTimestamp === true) return { ...column, isUniqueTimestamp: true };
     return found.coercibility === undefined ? column : { ...column, coercibility: found.coercibility };
   }
 
   #bindOuterColumn(reference: ast.ColumnReference): Expression {
-    const crossed: Block[] = [];
+    const crossed: QueryBlock[] = [];
     for (let block = this.block; block.outer !== undefined; block = block.outer) {
       crossed.push(block);
       const column = block.outer.scope.find(reference, this.clause);
@@ -426,7 +426,7 @@ export class ExpressionBinder implements EnclosingClause {
    * subquery.
    */
   findAlias(reference: ast.ColumnReference, from: ClauseName): Expression | undefined {
-    const found = CLAUSES_EXPOSING_ALIASES.has(this.clause) ? this.#aliased(reference) : undefined;
+    const found = CLAUSES_EXPOSING_ALIASES.has(this.clause) ? this.#resolveSelectAlias(reference) : undefined;
     if (found === undefined) {
       if (reference.table === undefined) this.block.aliases.refuseComing(reference.name.name);
       return undefined;
@@ -436,16 +436,16 @@ export class ExpressionBinder implements EnclosingClause {
     if (!isGrouped && this.aggregates?.calls.some((call) => uids.has(call.uid)) === true) {
       throw sqlErrors.illegalReference(reference.name.name, 'reference to group function');
     }
-    const value = this.#beforeWindows(found, reference);
+    const value = this.#rejectWindowAlias(found, reference);
     if (!isVolatile(value) || this.clause === 'group statement') return value;
     // The subquery compares all its rows with one value, even if it assigns the variable that the alias reads.
-    const step = valueStep(value, () => this.context.nextUid());
+    const step = pendingApplyOfValue(value, () => this.context.nextUid());
     this.applies.push(step);
     return { ...columnOf(step.output[0] as PlanColumn), coercibility: coercibilityOf(value) };
   }
 
   /** Throws 3594 if the alias refers to the result of a window function. */
-  #beforeWindows(aliased: Expression, reference: ast.ColumnReference): Expression {
+  #rejectWindowAlias(aliased: Expression, reference: ast.ColumnReference): Expression {
     const uids = columnUids(aliased);
     if (this.windows?.windows.some(({ calls }) => calls.some((call) => uids.has(call.uid))) === true) {
       throw sqlErrors.windowInvalidWindowFuncAliasUse(reference.name.name);
@@ -454,12 +454,12 @@ export class ExpressionBinder implements EnclosingClause {
   }
 }
 
-const sources = new WeakMap<ScopeColumn, string>();
+const qualifiedNameCache = new WeakMap<ScopeColumn, string>();
 
 /**
  * Returns the column's qualified name. `sources` caches it, because a long condition names the same columns many times.
  */
-function sourceOf({ relation, name }: ScopeColumn): string {
+function qualifiedNameOf({ relation, name }: ScopeColumn): string {
   const parts = [relation.database, relation.alias, name].filter((part) => part !== '');
   return parts.map(quoteIdentifier).join('.');
 }

@@ -27,14 +27,14 @@ export function bindFrame(
   const { unit, start, end = { kind: 'current-row' } } = frame;
   if (unit === 'groups') throw sqlErrors.notSupportedYet('GROUPS');
   if (frame.exclusion !== undefined) throw sqlErrors.notSupportedYet('EXCLUDE');
-  checkEnds(name, start, end);
+  checkFrameBounds(name, start, end);
   const bound = (node: ast.FrameBound): FrameBound => {
     if (node.kind !== 'preceding' && node.kind !== 'following') return { kind: node.kind };
     if (unit === 'rows' && node.unit !== undefined) throw sqlErrors.windowRowsIntervalUse(name);
     const amount = binder.with({ fixLiterals: true }).bind(node.value);
-    checkAmount(name, amount, unit === 'rows');
+    checkFrameOffset(name, amount, unit === 'rows');
     if (unit === 'rows') return { kind: 'rows', sign: node.kind === 'preceding' ? -1 : 1, count: amount };
-    const key = rangeKey(name, orderBy, node.unit);
+    const key = rangeFrameSortKey(name, orderBy, node.unit);
     const direction = { direction: node.kind, amount, ...(node.unit === undefined ? {} : { unit: node.unit }) };
     return {
       kind: 'range',
@@ -59,14 +59,14 @@ const BOUND_ORDER: Readonly<Record<ast.FrameBound['kind'], number>> = {
   'unbounded-following': 4,
 };
 
-function checkEnds(name: string, start: ast.FrameBound, end: ast.FrameBound): void {
+function checkFrameBounds(name: string, start: ast.FrameBound, end: ast.FrameBound): void {
   if (start.kind === 'unbounded-following') throw sqlErrors.windowFrameStartIllegal(name);
   if (end.kind === 'unbounded-preceding') throw sqlErrors.windowFrameEndIllegal(name);
   if (BOUND_ORDER[start.kind] > BOUND_ORDER[end.kind]) throw sqlErrors.windowFrameIllegal(name);
 }
 
 /** Validates a frame offset: a row count for ROWS, or a distance from the ORDER BY value for RANGE. */
-function checkAmount(name: string, amount: Expression, isCount: boolean): void {
+function checkFrameOffset(name: string, amount: Expression, isCount: boolean): void {
   if (!isExecutionConstant(amount) || (amount.kind === 'parameter' && amount.origin === 'subquery')) {
     throw sqlErrors.windowRangeBoundNotConstant(name);
   }
@@ -92,7 +92,7 @@ function isTemporal({ class: kind }: FieldType): boolean {
 }
 
 /** Returns the ORDER BY item to which the offsets of a RANGE frame apply. */
-function rangeKey(name: string, orderBy: readonly SortItem[], unit: string | undefined): SortItem {
+function rangeFrameSortKey(name: string, orderBy: readonly SortItem[], unit: string | undefined): SortItem {
   const [key] = orderBy;
   if (key === undefined || orderBy.length > 1) throw sqlErrors.windowRangeFrameOrderType(name);
   const { type } = key.expression;

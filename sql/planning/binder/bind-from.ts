@@ -6,13 +6,13 @@ import { assertNever, defined } from '../../../base/index.ts';
 import { type Expression, sqlErrors, type TableInfo } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
 import { plainColumn } from '../../../parser/index.ts';
-import { refuseMerged } from '../../schema/catalog/merged-tables.ts';
-import type { PastSchema } from '../../schema/catalog/past-schema.ts';
+import { rejectMergeTable } from '../../schema/catalog/merged-tables.ts';
+import type { HistoricalSchema } from '../../schema/catalog/past-schema.ts';
 import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
 import { missingTable } from '../../schema/catalog/virtual-schema.ts';
-import { arrayText } from '../../schema/table/array-index.ts';
+import { arrayExpressionText } from '../../schema/table/array-index.ts';
 import { type CompatibilityHost, reportIgnored } from '../../statement/compatibility.ts';
-import { databaseAt } from '../../statement/default-database.ts';
+import { givenOrCurrentDatabase } from '../../statement/default-database.ts';
 import { namedPartitions } from '../optimizer/partition-access.ts';
 import { columnOf, conjuncts } from '../plan/expressions.ts';
 import {
@@ -28,12 +28,12 @@ import { ExpressionBinder } from './bind-expression.ts';
 import { equivalentExpressions } from './bind-indexed-expression.ts';
 import { bindJsonTable } from './bind-json-table.ts';
 import {
-  type Block,
   type BoundQuery,
   type CteBinding,
   findCte,
   newBlock,
   type OutputColumn,
+  type QueryBlock,
   siblingBlock,
 } from './block.ts';
 import { isMaterializedQuery } from './materialized-derived-table.ts';
@@ -53,16 +53,16 @@ const ROW_ID_NAME = '_tidb_rowid';
 /** `locking` applies to the tables that the clause names directly, not to those inside derived tables. */
 export function bindFrom(
   context: BindContext,
-  outerBlock: Block,
+  outerBlock: QueryBlock,
   references: readonly ast.TableReference[],
   locking: readonly ast.LockingClause[] = [],
 ): BoundFrom {
   const block = locking.length === 0 ? outerBlock : { ...outerBlock, locking };
   const first = references[0];
   if (first === undefined) return { plan: oneRow, scope: FromScope.empty };
-  let bound = bindReference(context, block, first, undefined);
+  let bound = bindTableReference(context, block, first, undefined);
   for (const reference of references.slice(1)) {
-    bound = crossJoin(bound, reference, bindReference(context, block, reference, bound));
+    bound = crossJoin(bound, reference, bindTableReference(context, block, reference, bound));
   }
   checkUniqueAliases(bound.scope.relations);
   checkLockedNames(bound.scope.relations, locking);
@@ -89,9 +89,9 @@ function checkUniqueAliases(relations: readonly Relation[]): void {
 }
 
 /** `left` holds the tables that a LATERAL reference may use. */
-function bindReference(
+function bindTableReference(
   context: BindContext,
-  block: Block,
+  block: QueryBlock,
   reference: ast.TableReference,
   left: BoundFrom | undefined,
 ): BoundFrom {
@@ -109,7 +109,7 @@ function bindReference(
   }
 }
 
-function bindTable(context: BindContext, block: Block, reference: ast.BaseTable): BoundFrom {
+function bindTable(context: BindContext, block: QueryBlock, reference: ast.BaseTable): BoundFrom {
   const { past, mayReadPast } = context.environment;
   if (reference.asOf !== undefined && past !== undefined) return bindPastTable(context, block, reference, past);
   if (reference.asOf !== undefined && mayReadPast !== true) {
@@ -123,7 +123,7 @@ function bindTable(context: BindContext, block: Block, reference: ast.BaseTable)
     const cte = findCte(block.ctes, name);
     if (cte !== undefined) return bindCteReference(context, cte, alias);
   }
-  const database = databaseAt(reference.table.schema, context.environment.currentDatabase);
+  const database = givenOrCurrentDatabase(reference.table.schema, context.environment.currentDatabase);
   const { catalog } = context.environment;
   const virtual = catalog.virtualTable(database, name);
   if (virtual !== undefined) {
@@ -137,7 +137,7 @@ function bindTable(context: BindContext, block: Block, reference: ast.BaseTable)
     if (!catalog.hasDatabase(database)) throw sqlErrors.badDb(database);
     throw missingTable(database, name);
   }
-  refuseMerged(table);
+  rejectMergeTable(table);
   if (table.view === undefined) context.mention(table, alias);
   const relation = { alias, database, guarded: privilegeTargetOf(database, table) };
   const lock = rowLock(alias, block.locking);
@@ -159,7 +159,12 @@ function bindTable(context: BindContext, block: Block, reference: ast.BaseTable)
 }
 
 /** Binds a table or view that a write reads AS OF a timestamp. A locking clause does not apply to it. */
-function bindPastTable(context: BindContext, block: Block, reference: ast.BaseTable, past: PastSchema): BoundFrom {
+function bindPastTable(
+  context: BindContext,
+  block: QueryBlock,
+  reference: ast.BaseTable,
+  past: HistoricalSchema,
+): BoundFrom {
   const { schema, name } = reference.table;
   const { catalog, currentDatabase } = context.environment;
   const notStored = (): Error =>
@@ -223,7 +228,7 @@ function tableColumns(context: BindContext, table: TableInfo, relation: Relation
     const scopeColumn = { uid, type, name, relation, origin, hidden };
     if (column.isIndexExpression !== true) scopeColumns.push(scopeColumn);
     else if (column.elementType !== undefined)
-      indexed.push({ text: arrayText(column), column: scopeColumn, arrayOffset: column.offset });
+      indexed.push({ text: arrayExpressionText(column), column: scopeColumn, arrayOffset: column.offset });
     else indexed.push({ text: column.generated?.text ?? '', column: scopeColumn });
     indexed.push(...equivalentExpressions(table, column, scopeColumn));
   }
@@ -288,7 +293,7 @@ function bindView(context: BindContext, view: TableInfo, relation: Relation): Bo
 
 function bindDerived(
   context: BindContext,
-  block: Block,
+  block: QueryBlock,
   reference: ast.DerivedTable,
   left: BoundFrom | undefined,
 ): BoundFrom {
@@ -308,12 +313,12 @@ function bindDerived(
 function materializedRows(context: BindContext, { query, alias }: ast.DerivedTable, bound: BoundQuery): BoundQuery {
   if (!isMaterializedQuery(query, bound)) return bound;
   const definition: CteDefinition = { name: alias.name, plan: bound.plan, references: 1, isKept: true };
-  const output = withOwnUids(context, bound.output);
+  const output = withFreshColumnIds(context, bound.output);
   const columns = output.map((item) => item.column);
   return { plan: { kind: 'cte-reference', definition, alias: alias.name, columns }, output };
 }
 
-function withOwnUids(context: BindContext, output: readonly OutputColumn[]): readonly OutputColumn[] {
+function withFreshColumnIds(context: BindContext, output: readonly OutputColumn[]): readonly OutputColumn[] {
   return output.map((item) => ({ ...item, column: { ...item.column, uid: context.nextUid() } }));
 }
 
@@ -343,7 +348,7 @@ function bindCteReference(context: BindContext, named: CteBinding, alias: string
   const cte = named.definition.references === 0 ? named : (named.another?.() ?? named);
   cte.definition.references++;
   const relation = { alias, database: '' };
-  const output = withOwnUids(context, cte.output);
+  const output = withFreshColumnIds(context, cte.output);
   const columns = output.map((item) => item.column);
   return {
     plan: { kind: 'cte-reference', definition: cte.definition, alias, columns },
@@ -355,21 +360,21 @@ function bindCteReference(context: BindContext, named: CteBinding, alias: string
 
 function bindJoin(
   context: BindContext,
-  block: Block,
+  block: QueryBlock,
   reference: ast.Join,
   outerLeft: BoundFrom | undefined,
 ): BoundFrom {
-  const left = bindReference(context, block, reference.left, outerLeft);
+  const left = bindTableReference(context, block, reference.left, outerLeft);
   const visibleLeft = outerLeft === undefined ? left : { ...left, scope: outerLeft.scope.join(left.scope) };
   // The right table of a RIGHT or FULL JOIN is read by itself, so it cannot reference the left side.
   const isFirst = reference.type === 'right' || reference.type === 'full';
   warnOfFullAsAlias(context, reference);
-  const right = bindReference(context, block, reference.right, isFirst ? outerLeft : visibleLeft);
+  const right = bindTableReference(context, block, reference.right, isFirst ? outerLeft : visibleLeft);
   const scopes = joinScopes(reference, left.scope, right.scope);
   const applies: PendingApply[] = [];
   const conditions = [...scopes.equalities(context)];
   if (reference.on !== undefined) {
-    const onBlock: Block = { ...block, scope: scopes.all };
+    const onBlock: QueryBlock = { ...block, scope: scopes.all };
     const binder = new ExpressionBinder({ context, block: onBlock, clause: 'on clause', applies });
     conditions.push(...conjuncts(binder.bind(reference.on)));
   }
@@ -401,7 +406,7 @@ function withFullJoinScope(
     nullableScope(scope, (uid) => defined(outputs.get(uid), 'a column in scope is in the plan')),
   ) as [FromScope, FromScope];
   const both = one.join(other);
-  const names = commonNames(reference, one, other);
+  const names = commonColumnNames(reference, one, other);
   if (names.length === 0) return { plan, scope: both };
   const sources = names.map((name) => [one, other].map((side) => columnNamed(side, name)));
   for (const column of sources.flat()) context.needsColumn(column);
@@ -463,7 +468,7 @@ function nullableScope(scope: FromScope, uidOf = (uid: number): number => uid): 
 function joinScopes(reference: ast.Join, left: FromScope, right: FromScope): JoinScopes {
   const leftAfter = reference.type === 'right' ? nullableScope(left) : left;
   const rightAfter = reference.type === 'left' ? nullableScope(right) : right;
-  const names = commonNames(reference, left, right);
+  const names = commonColumnNames(reference, left, right);
   const all = leftAfter.join(rightAfter);
   if (names.length === 0) {
     const isTurned = reference.natural && reference.type === 'right';
@@ -477,7 +482,7 @@ function joinScopes(reference: ast.Join, left: FromScope, right: FromScope): Joi
   };
 }
 
-function commonNames(reference: ast.Join, left: FromScope, right: FromScope): readonly string[] {
+function commonColumnNames(reference: ast.Join, left: FromScope, right: FromScope): readonly string[] {
   if (!reference.natural) return reference.using.map((column) => column.name);
   const onRight = new Set(right.visible.filter((column) => !column.hidden).map((column) => column.name.toLowerCase()));
   return left.visible

@@ -13,7 +13,7 @@ import {
   isVectorFunction,
   isVectorIndex,
   type JsonNode,
-  type JsonResponse,
+  type OnEmptyOrErrorAction,
   parseJsonText,
   resolveAssignment,
   resolveCast,
@@ -25,7 +25,7 @@ import {
   vectorType,
 } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
-import { textForBytes } from '../../statement/literal-collation.ts';
+import { setNamesBinaryCollation } from '../../statement/literal-collation.ts';
 import type { ExpressionBinder } from './bind-expression.ts';
 import { bindMatch, columnNamed } from './bind-match.ts';
 import { bindLoadFile, bindStoredCall } from './bind-stored-call.ts';
@@ -34,7 +34,7 @@ import { tableOfOrigin } from './result-columns.ts';
 import { isConstantInsertId, isConstantVariable } from './session-constants.ts';
 import { isStoredCall } from './stored-calls.ts';
 
-type SpecialForm =
+type SpecialSyntaxFunction =
   | ast.LikeExpression
   | ast.RegexpExpression
   | ast.IsExpression
@@ -57,7 +57,7 @@ type SpecialForm =
   | ast.SystemVariable
   | ast.VariableAssignment;
 
-export function bindSpecialForm(binder: ExpressionBinder, node: SpecialForm): Expression {
+export function bindSpecialSyntaxFunction(binder: ExpressionBinder, node: SpecialSyntaxFunction): Expression {
   switch (node.kind) {
     case 'like':
       return bindLike(binder, node);
@@ -70,7 +70,7 @@ export function bindSpecialForm(binder: ExpressionBinder, node: SpecialForm): Ex
     case 'case':
       return bindCase(binder, node);
     case 'cast':
-      if (node.type.array && !binder.context.isOfTable) throw sqlErrors.notSupportedYet(ARRAY_OUTSIDE_INDEX);
+      if (node.type.array && !binder.context.isOfTable) throw sqlErrors.notSupportedYet(ARRAY_CAST_ERROR_TEXT);
       if (GEOMETRY_KIND.test(node.type.name))
         return binder.call(`cast as ${node.type.name}`, [binder.bind(node.operand)]);
       return resolveCast(castOperand(binder, node), castType(binder, node.type));
@@ -83,12 +83,20 @@ export function bindSpecialForm(binder: ExpressionBinder, node: SpecialForm): Ex
     case 'trim':
       return bindTrim(binder, node);
     case 'extract':
-      return binder.call('extract', [text(binder, node.unit), binder.bind(node.operand)]);
+      return binder.call('extract', [stringConstant(binder, node.unit), binder.bind(node.operand)]);
     case 'timestamp-function':
-      return binder.call(node.name, [text(binder, node.unit), binder.bind(node.left), binder.bind(node.right)]);
+      return binder.call(node.name, [
+        stringConstant(binder, node.unit),
+        binder.bind(node.left),
+        binder.bind(node.right),
+      ]);
     case 'date-arithmetic': {
       const name = node.operator === '+' ? 'date_add' : 'date_sub';
-      return binder.call(name, [binder.bind(node.operand), binder.bind(node.amount), text(binder, node.unit)]);
+      return binder.call(name, [
+        binder.bind(node.operand),
+        binder.bind(node.amount),
+        stringConstant(binder, node.unit),
+      ]);
     }
     case 'char': {
       const bytes = binder.call('char', binder.bindAll(node.args));
@@ -99,7 +107,10 @@ export function bindSpecialForm(binder: ExpressionBinder, node: SpecialForm): Ex
     case 'json-value':
       return bindJsonValue(binder, node);
     case 'json-extract': {
-      const extracted = binder.call('json_extract', [binder.bind(node.column), fixed(binder).bind(node.path)]);
+      const extracted = binder.call('json_extract', [
+        binder.bind(node.column),
+        constantLiteralBinder(binder).bind(node.path),
+      ]);
       return node.unquote ? binder.call('json_unquote', [extracted]) : extracted;
     }
     case 'match':
@@ -126,10 +137,13 @@ function bindWeightString(binder: ExpressionBinder, node: ast.WeightStringFuncti
   if (as === 'char' && bound.type.class === 'bytes') {
     return binder.call('weight_string', [binder.call('left', [bound, characters])]);
   }
-  return binder.call('weight_string', [sized(binder, bound, as, length), ...(as === 'char' ? [characters] : [])]);
+  return binder.call('weight_string', [
+    castToLength(binder, bound, as, length),
+    ...(as === 'char' ? [characters] : []),
+  ]);
 }
 
-function sized(binder: ExpressionBinder, bound: Expression, as: 'char' | 'binary', length: number): Expression {
+function castToLength(binder: ExpressionBinder, bound: Expression, as: 'char' | 'binary', length: number): Expression {
   const { collation } = bound.type;
   const isText = as === 'char' && bound.type.class === 'string';
   const connection = binder.context.environment.collationConnection;
@@ -149,10 +163,10 @@ function castOperand(binder: ExpressionBinder, { operand, timeZone }: ast.CastEx
   const isTimestamp = bound.type.name === 'timestamp' || (operand.kind === 'temporal' && operand.type === 'timestamp');
   if (!isTimestamp) throw sqlErrors.invalidCast('TIMESTAMP WITH TIME ZONE');
   const { value } = binder.context.environment.variable('session', 'time_zone');
-  return binder.call('convert_tz', [bound, text(binder, String(value)), text(binder, '+00:00')]);
+  return binder.call('convert_tz', [bound, stringConstant(binder, String(value)), stringConstant(binder, '+00:00')]);
 }
 
-function text(binder: ExpressionBinder, value: string): Expression {
+function stringConstant(binder: ExpressionBinder, value: string): Expression {
   const type = fieldTypes.varchar(value.length, binder.context.environment.collationConnection);
   return { kind: 'constant', value, type: { ...type, nullable: false } };
 }
@@ -161,12 +175,12 @@ function text(binder: ExpressionBinder, value: string): Expression {
  * Returns a binder that keeps literals in the plan, because function arguments can affect the result type (ROUND(x, 2),
  * NOW(3)).
  */
-function fixed(binder: ExpressionBinder): ExpressionBinder {
+function constantLiteralBinder(binder: ExpressionBinder): ExpressionBinder {
   return binder.with({ fixLiterals: true });
 }
 
 /** Throws 1210 if the escape character is empty under NO_BACKSLASH_ESCAPES. */
-function escapeOf(mark: Expression, needsOne: boolean): Expression {
+function likeEscapeOf(mark: Expression, needsOne: boolean): Expression {
   if (needsOne && mark.kind === 'constant' && mark.value === '') throw sqlErrors.wrongArguments('ESCAPE');
   return mark;
 }
@@ -174,13 +188,13 @@ function escapeOf(mark: Expression, needsOne: boolean): Expression {
 function bindLike(binder: ExpressionBinder, node: ast.LikeExpression): Expression {
   const args = [binder.bind(node.operand), binder.bind(node.pattern)];
   const hasNone = binder.context.environment.sqlMode.noBackslashEscapes;
-  if (node.escape !== undefined) args.push(escapeOf(fixed(binder).bind(node.escape), hasNone));
-  else if (hasNone) args.push(text(binder, ''));
+  if (node.escape !== undefined) args.push(likeEscapeOf(constantLiteralBinder(binder).bind(node.escape), hasNone));
+  else if (hasNone) args.push(stringConstant(binder, ''));
   return binder.negate(binder.call('like', args), node.negated);
 }
 
 function bindCase(binder: ExpressionBinder, node: ast.CaseExpression): Expression {
-  const inner = fixed(binder);
+  const inner = constantLiteralBinder(binder);
   const args: Expression[] = [];
   if (node.operand !== undefined) args.push(inner.bind(node.operand));
   for (const branch of node.branches) args.push(inner.bind(branch.when), inner.bind(branch.result));
@@ -194,7 +208,7 @@ function bindCall(binder: ExpressionBinder, node: ast.FunctionCall): Expression 
   if (isStoredCall(node)) return bindStoredCall(binder, node);
   if (node.name === 'load_file') return bindLoadFile(binder, node);
   if (node.name === 'last_insert_id' && isConstantInsertId(binder)) return binder.call('last insert id', []);
-  const inner = fixed(binder);
+  const inner = constantLiteralBinder(binder);
   if (node.name === 'grouping' && binder.aggregates === undefined) throw sqlErrors.invalidGroupFuncUse();
   if (node.name === 'any_value' || node.name === 'grouping') {
     const args = inner.bindAll(node.args);
@@ -208,7 +222,10 @@ function bindCall(binder: ExpressionBinder, node: ast.FunctionCall): Expression 
 function bindTrim(binder: ExpressionBinder, node: ast.TrimFunction): Expression {
   const name = node.side === 'both' ? 'trim' : node.side === 'leading' ? 'ltrim' : 'rtrim';
   const operand = binder.bind(node.operand);
-  return binder.call(name, node.remove === undefined ? [operand] : [operand, fixed(binder).bind(node.remove)]);
+  return binder.call(
+    name,
+    node.remove === undefined ? [operand] : [operand, constantLiteralBinder(binder).bind(node.remove)],
+  );
 }
 
 function bindCollate(binder: ExpressionBinder, node: ast.CollateExpression): Expression {
@@ -219,11 +236,13 @@ function bindCollate(binder: ExpressionBinder, node: ast.CollateExpression): Exp
 function bindJsonValue(binder: ExpressionBinder, node: ast.JsonValueFunction): Expression {
   if (node.returning?.name === 'vector') throw sqlErrors.notSupportedYet('JSON_VALUE with RETURNING VECTOR');
   const returning = node.returning === undefined ? undefined : castType(binder, node.returning);
-  const responseOf = (response: ast.JsonResponse | undefined): JsonResponse => {
+  const responseOf = (response: ast.JsonOnEmptyOrError | undefined): OnEmptyOrErrorAction => {
     if (response === undefined) return { kind: 'null' };
-    return response.kind === 'default' ? { kind: 'default', value: defaultOf(response.value, returning) } : response;
+    return response.kind === 'default'
+      ? { kind: 'default', value: jsonValueDefault(response.value, returning) }
+      : response;
   };
-  return resolveJsonValue(binder.bind(node.document), fixed(binder).bind(node.path), {
+  return resolveJsonValue(binder.bind(node.document), constantLiteralBinder(binder).bind(node.path), {
     returning,
     onEmpty: responseOf(node.onEmpty),
     onError: responseOf(node.onError),
@@ -231,7 +250,7 @@ function bindJsonValue(binder: ExpressionBinder, node: ast.JsonValueFunction): E
 }
 
 /** Converts a DEFAULT literal. If the result type is JSON, a string is parsed as a JSON document. */
-function defaultOf(value: ast.Expression, returning: FieldType | undefined): JsonNode {
+function jsonValueDefault(value: ast.Expression, returning: FieldType | undefined): JsonNode {
   const isNegative = value.kind === 'unary' && value.operator === '-';
   const literal = isNegative ? value.operand : value;
   if (literal.kind === 'string') {
@@ -253,13 +272,13 @@ const METRIC_POSITION = 2;
  */
 function bindVectorCall(binder: ExpressionBinder, node: ast.FunctionCall): Expression | undefined {
   if (node.schema !== undefined || !isVectorFunction(node.name)) return undefined;
-  if (isStoredCall(node) && !isDistanceWithoutStoredFunction(binder, node)) return undefined;
-  const args = node.args.map((arg, i) => (i === METRIC_POSITION ? fixed(binder) : binder).bind(arg));
-  return binder.call(node.name === 'vec_distance' ? indexedFunction(binder, node) : node.name, args);
+  if (isStoredCall(node) && !isBuiltinDistanceCall(binder, node)) return undefined;
+  const args = node.args.map((arg, i) => (i === METRIC_POSITION ? constantLiteralBinder(binder) : binder).bind(arg));
+  return binder.call(node.name === 'vec_distance' ? indexedDistanceFunction(binder, node) : node.name, args);
 }
 
 /** Returns the distance function of the arguments' vector index, or the call's own name unless there is exactly one. */
-function indexedFunction(binder: ExpressionBinder, { name, args }: ast.FunctionCall): string {
+function indexedDistanceFunction(binder: ExpressionBinder, { name, args }: ast.FunctionCall): string {
   const functions = args.flatMap((arg) => {
     const named = arg.kind === 'column' ? columnNamed(binder, arg)?.origin : undefined;
     const origin = named?.stored ?? named;
@@ -273,7 +292,7 @@ function indexedFunction(binder: ExpressionBinder, { name, args }: ast.FunctionC
 }
 
 /** Lets DISTANCE report an unknown metric, instead of a missing function. */
-function isDistanceWithoutStoredFunction({ context }: ExpressionBinder, { name, args }: ast.FunctionCall): boolean {
+function isBuiltinDistanceCall({ context }: ExpressionBinder, { name, args }: ast.FunctionCall): boolean {
   const { catalog, currentDatabase } = context.environment;
   return args.length === METRIC_POSITION + 1 && catalog.program('function', currentDatabase ?? '', name) === undefined;
 }
@@ -315,9 +334,9 @@ function castType(binder: ExpressionBinder, type: ast.CastType): FieldType {
     case 'date':
       return nullable(fieldTypes.date());
     case 'datetime':
-      return nullable(fieldTypes.datetime(fraction(type)));
+      return nullable(fieldTypes.datetime(fractionalSecondsPrecision(type)));
     case 'time':
-      return nullable(fieldTypes.time(fraction(type)));
+      return nullable(fieldTypes.time(fractionalSecondsPrecision(type)));
     case 'year':
       return nullable(fieldTypes.year());
     case 'json':
@@ -328,7 +347,7 @@ function castType(binder: ExpressionBinder, type: ast.CastType): FieldType {
       return nullable({ ...fieldTypes.varbinary(type.length ?? 0), length: type.length ?? -1 });
     case 'char': {
       const collation = castCollation(binder, type);
-      if (collation === textForBytes) return castType(binder, { ...type, name: 'binary' });
+      if (collation === setNamesBinaryCollation) return castType(binder, { ...type, name: 'binary' });
       return nullable({ ...fieldTypes.varchar(type.length ?? 0, collation), length: type.length ?? -1 });
     }
     default:
@@ -336,7 +355,7 @@ function castType(binder: ExpressionBinder, type: ast.CastType): FieldType {
   }
 }
 
-const ARRAY_OUTSIDE_INDEX =
+const ARRAY_CAST_ERROR_TEXT =
   'Use of CAST( .. AS .. ARRAY) outside of functional index in CREATE(non-SELECT)/ALTER TABLE or in general expressions';
 const GEOMETRY_KIND = /^((multi)?(point|linestring|polygon)|geometrycollection)$/;
 const MAX_CAST_LENGTH = 2 ** 32 - 1;
@@ -364,7 +383,7 @@ function castDecimal(type: ast.CastType): FieldType {
   return fieldTypes.decimal(precision, scale);
 }
 
-function fraction(type: ast.CastType): number {
+function fractionalSecondsPrecision(type: ast.CastType): number {
   const digits = type.length ?? 0;
   if (digits > 6) throw sqlErrors.tooBigPrecision(digits, 'CAST', 6);
   return digits;

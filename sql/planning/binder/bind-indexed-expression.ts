@@ -14,20 +14,20 @@ import type * as ast from '../../../parser/index.ts';
 import { isLeafKind, quoteIdentifier, treeNodes } from '../../../parser/index.ts';
 import { columnOf, columnUids } from '../plan/expressions.ts';
 import type { BindContext } from './bind-context.ts';
-import type { Block } from './block.ts';
+import type { QueryBlock } from './block.ts';
 import { ExpressionText } from './expression-text.ts';
 import type { ClauseName, IndexedExpression, ScopeColumn } from './scope.ts';
 
 interface Binder {
   readonly context: BindContext;
-  readonly block: Block;
+  readonly block: QueryBlock;
   readonly clause: ClauseName;
 }
 
-const CLAUSES: ReadonlySet<ClauseName> = new Set(['where clause', 'on clause', 'order clause']);
+const INDEXABLE_CLAUSES: ReadonlySet<ClauseName> = new Set(['where clause', 'on clause', 'order clause']);
 
 /** For each function, the argument positions that may hold an indexed array. */
-const ARRAY_ARGUMENTS: Readonly<Record<string, readonly number[]>> = {
+const ARRAY_ARGUMENT_POSITIONS: Readonly<Record<string, readonly number[]>> = {
   'member of': [1],
   json_contains: [0],
   json_overlaps: [0, 1],
@@ -55,10 +55,10 @@ export function bindIndexedExpression(
   bindPlain: () => Expression,
 ): Expression | undefined {
   // Literals and plain column names are never the expression of a functional index.
-  if (isLeafKind(node.kind) || !CLAUSES.has(binder.clause)) return undefined;
+  if (isLeafKind(node.kind) || !INDEXABLE_CLAUSES.has(binder.clause)) return undefined;
   // In ORDER BY, the replacement would no longer match the same expression in GROUP BY or DISTINCT.
   const isOrder = binder.clause === 'order clause' && binder.block.isUngrouped !== true;
-  const found = matching(
+  const found = matchIndexedExpression(
     binder,
     indexed.filter(({ arrayOffset, isConverted }) => arrayOffset === undefined && !(isOrder && isConverted === true)),
     node,
@@ -66,7 +66,7 @@ export function bindIndexedExpression(
   const exact = found.find(({ isConverted }) => isConverted !== true);
   if (exact !== undefined || found.length === 0) return exact && columnOf(exact.column);
   const plain = bindPlain();
-  const holder = found.find(({ column }) => keepsValues(column.type, plain.type));
+  const holder = found.find(({ column }) => storesLosslessly(column.type, plain.type));
   if (holder === undefined) return plain;
   const column = columnOf(holder.column);
   if (plain.type.class !== 'string') return column;
@@ -76,7 +76,7 @@ export function bindIndexedExpression(
 }
 
 /** Returns whether a column stores the values of an expression without rounding them or removing spaces. */
-function keepsValues(column: FieldType, value: FieldType): boolean {
+function storesLosslessly(column: FieldType, value: FieldType): boolean {
   if (column.class !== value.class) return false;
   switch (column.class) {
     case 'int':
@@ -96,12 +96,12 @@ function keepsValues(column: FieldType, value: FieldType): boolean {
 }
 
 /** Annotates a MEMBER OF, JSON_CONTAINS or JSON_OVERLAPS call with the multi-valued indexes on its array argument. */
-export function withIndexedArrays(binder: Binder, node: ast.Expression, bound: Expression): Expression {
-  if (bound.kind !== 'call' || !CLAUSES.has(binder.clause)) return bound;
+export function withMultiValuedIndexColumns(binder: Binder, node: ast.Expression, bound: Expression): Expression {
+  if (bound.kind !== 'call' || !INDEXABLE_CLAUSES.has(binder.clause)) return bound;
   const args = node.kind === 'member-of' ? [node.operand, node.array] : node.kind === 'call' ? node.args : [];
   const arrays = binder.block.scope.indexed.filter(({ arrayOffset }) => arrayOffset !== undefined);
-  for (const argument of args.length === 2 ? (ARRAY_ARGUMENTS[bound.name] ?? []) : []) {
-    const offsets = matching(binder, arrays, args[argument] as ast.Expression).map(
+  for (const argument of args.length === 2 ? (ARRAY_ARGUMENT_POSITIONS[bound.name] ?? []) : []) {
+    const offsets = matchIndexedExpression(binder, arrays, args[argument] as ast.Expression).map(
       ({ arrayOffset }) => arrayOffset as number,
     );
     const uids = [...columnUids(bound.args[argument] as Expression)];
@@ -110,7 +110,7 @@ export function withIndexedArrays(binder: Binder, node: ast.Expression, bound: E
   return bound;
 }
 
-function matching(
+function matchIndexedExpression(
   { context, block, clause }: Binder,
   indexed: readonly IndexedExpression[],
   node: ast.Expression,

@@ -17,19 +17,19 @@ import { columnAt } from '../plan/expressions.ts';
 import type { LogicalPlan } from '../plan/logical-plan.ts';
 import { oneRow, type PendingApply } from '../plan/plan-builders.ts';
 import { type BindContext, type PlanEnvironment, privilegeTargetOf } from './bind-context.ts';
-import { ExpressionBinder, type SpecialReferences } from './bind-expression.ts';
+import { type DefaultAndValuesResolver, ExpressionBinder } from './bind-expression.ts';
 import { bareLiteralTypes } from './bind-literal.ts';
 import { newBlock } from './block.ts';
 import { columnDefault } from './column-default.ts';
 import { type InsertTarget, insertTarget, requireBaseTablePrivileges, type WriteTarget } from './insert-target.ts';
 import type { ViewCheck } from './merged-view.ts';
-import { valueFor } from './parameter-types.ts';
+import { inferTypeFromColumn } from './parameter-types.ts';
 import { newBindContext, type PreparedPlan, planLogical } from './prepare-query.ts';
 import { asRowSubquery } from './row-subquery.ts';
 import { displayName, FromScope, type ScopeColumn } from './scope.ts';
 import { readsTable } from './subquery-effects.ts';
 import { checkTargetNotRead } from './target-in-subquery.ts';
-import { addedScope, upsertSource } from './upsert-source.ts';
+import { appendedColumnsScope, upsertSource } from './upsert-source.ts';
 
 const VALUES_DEPRECATED =
   "'VALUES function' is deprecated and will be removed in a future release. Please use an alias (INSERT INTO ... VALUES (...) AS alias) and replace VALUES(col) in the ON DUPLICATE KEY UPDATE clause with alias.col instead";
@@ -47,7 +47,7 @@ export interface BoundAssignment {
 }
 
 /** The leading rows of a long VALUES list that contain only literals. They are bound lazily. */
-export interface BoundPlainRows {
+export interface BoundLiteralRows {
   readonly count: number;
   /** Binds one row. `warn` receives the warnings about its literals. */
   row(at: number, warn: (warning: SqlWarning) => void): readonly InsertItem[];
@@ -64,7 +64,7 @@ export interface BoundInsert {
   readonly namesColumns: boolean;
   /** The number of rows in the statement: `plainRows` plus `rows`. */
   readonly rowCount: number;
-  readonly plainRows: BoundPlainRows | undefined;
+  readonly plainRows: BoundLiteralRows | undefined;
   readonly rows: readonly (readonly InsertItem[])[];
   /** The query of INSERT … SELECT. Its output columns correspond to `offsets`. */
   readonly source: PreparedPlan | undefined;
@@ -88,22 +88,23 @@ export function* bindInsert(node: ast.Insert, environment: PlanEnvironment): Ste
   const context = newBindContext(environment);
   context.isWrite = true;
   context.write = node;
-  if (node.onDuplicateKeyUpdate.length > 0 && writesCopiedRows(context))
+  if (node.onDuplicateKeyUpdate.length > 0 && writesRowsFromOtherServer(context))
     throw sqlErrors.notSupportedYet('ON DUPLICATE KEY UPDATE with shoal_copied_rows');
   const target = insertTarget(context, node, node.columns, node.replace ? 'REPLACE' : 'INSERT');
   const { database, table, named } = target;
   context.mention(table, table.name);
-  const source = withOwnRows(node.source);
-  const isEmpty = source.kind === 'rows' && !hasColumns(node) && (source.plain?.width ?? source.rows[0]?.length) === 0;
+  const source = unwrapRowConstructors(node.source);
+  const isEmpty =
+    source.kind === 'rows' && !hasColumnList(node) && (source.plain?.width ?? source.rows[0]?.length) === 0;
   const offsets = isEmpty ? [] : targetOffsets(node, target);
-  requireWritePrivileges(context, named, hasColumns(node) ? offsets : []);
+  requireWritePrivileges(context, named, hasColumnList(node) ? offsets : []);
   if (target.isView && !node.ignore) checkViewDefaults(environment, target, offsets);
   let logical: LogicalPlan | undefined;
   let sourceItems: readonly Expression[] = [];
   let read = FromScope.empty;
   if (source.kind === 'query') {
     const { query: own, added } = upsertSource(source.query, node.onDuplicateKeyUpdate, (reference) =>
-      isOwnColumn(node, named.table, reference),
+      isTargetOrAliasColumn(node, named.table, reference),
     );
     const bound = context.bindQuery(own, newBlock(undefined, undefined));
     if (bound.output.length !== offsets.length + added.length) throw sqlErrors.wrongValueCountOnRow(1);
@@ -112,7 +113,7 @@ export function* bindInsert(node: ast.Insert, environment: PlanEnvironment): Ste
     );
     if (generated !== undefined) throw sqlErrors.nonDefaultValueForGeneratedColumn(generated.name, table.name);
     const types = bound.output.slice(offsets.length).map(({ column }) => column.type);
-    read = addedScope(added, types, 2 * table.columns.length);
+    read = appendedColumnsScope(added, types, 2 * table.columns.length);
     sourceItems = bound.output.slice(0, offsets.length).map(({ column }, index) => columnAt(column, index));
     logical = bound.plan;
   }
@@ -129,7 +130,7 @@ export function* bindInsert(node: ast.Insert, environment: PlanEnvironment): Ste
   context.growingTable = undefined;
   const earlierSubqueries = context.initialSubqueries.length;
   const onDuplicate = node.onDuplicateKeyUpdate.map((assignment) => {
-    const bound = bindDuplicate(context, node, target, read, assignment);
+    const bound = bindOnDuplicateKeyUpdate(context, node, target, read, assignment);
     const changed = named.table.columns[bound.offset]?.name ?? '';
     context.needsNamed(privilegeTargetOf(named.database, named.table), changed, 'UPDATE');
     return bound;
@@ -147,7 +148,7 @@ export function* bindInsert(node: ast.Insert, environment: PlanEnvironment): Ste
     replace: node.replace,
     ignore: node.ignore,
     offsets,
-    namesColumns: isEmpty || hasColumns(node),
+    namesColumns: isEmpty || hasColumnList(node),
     ...ownRows,
     source: logical === undefined ? undefined : planned,
     sourceItems,
@@ -171,7 +172,7 @@ function deferIfReading({ initialSubqueries }: BindContext, from: number, table:
 }
 
 /** Returns whether a name in ON DUPLICATE KEY UPDATE refers to the target table or to the row alias. */
-function isOwnColumn(
+function isTargetOrAliasColumn(
   { rowAlias }: ast.Insert,
   table: TableInfo,
   { table: qualifier, name }: ast.ColumnReference,
@@ -200,12 +201,12 @@ function checkViewDefaults(
   if (sqlMode.strict && isLeft) throw sqlErrors.noDefaultForViewField(named.database, named.table.name);
 }
 
-function hasColumns({ columns }: Pick<ast.Insert, 'columns'>): boolean {
+function hasColumnList({ columns }: Pick<ast.Insert, 'columns'>): boolean {
   return columns !== undefined && columns.length > 0;
 }
 
 /** Rewrites VALUES ROW(…), ROW(…) to the equivalent VALUES (…), (…). */
-function withOwnRows(source: ast.Insert['source']): ast.Insert['source'] {
+function unwrapRowConstructors(source: ast.Insert['source']): ast.Insert['source'] {
   if (source.kind !== 'query') return source;
   const { body, orderBy, limit, with: ctes } = source.query;
   const isPlain = orderBy.length === 0 && limit === undefined && ctes === undefined;
@@ -251,7 +252,7 @@ export function bindLoad(node: ast.LoadData, environment: PlanEnvironment, optio
     // The field for a generated column is ignored.
     sourceItems: offsets.map((offset, index) => {
       const column = table.columns[offset];
-      if (column === undefined || !takesValue(context, column)) return undefined;
+      if (column === undefined || !acceptsExplicitValue(context, column)) return undefined;
       return { kind: 'column', index, type: options.fieldType, name: column.name };
     }),
     sets,
@@ -278,7 +279,7 @@ function requireWritePrivileges(
 }
 
 function targetOffsets(node: Pick<ast.Insert, 'columns'>, { named, order }: InsertTarget): readonly number[] {
-  if (node.columns === undefined || !hasColumns(node)) return order;
+  if (node.columns === undefined || !hasColumnList(node)) return order;
   const offsets: number[] = [];
   for (const reference of node.columns) {
     if (reference.table !== undefined && reference.table.name !== named.table.name) {
@@ -325,7 +326,7 @@ function* bindRows(
         ? bindItem(binder, value, table, offsets[k] ?? -1)
         : { kind: 'constant', value, type: typeof value === 'number' ? integer : text },
     );
-  const plainRows: BoundPlainRows | undefined = plain && {
+  const plainRows: BoundLiteralRows | undefined = plain && {
     count: plain.count,
     row(at, warn) {
       const { warnings } = context;
@@ -342,23 +343,23 @@ function* bindRows(
   return { rowCount: before + rows.length, plainRows, rows: bound };
 }
 
-/** Returns whether the statement writes rows that another server has stored. See `finishCopiedRow`. */
-export function writesCopiedRows({ environment }: BindContext): boolean {
+/** Returns whether the statement writes rows that another server has stored. See `computeAndCheckCopiedRow`. */
+export function writesRowsFromOtherServer({ environment }: BindContext): boolean {
   return environment.variable('session', 'shoal_copied_rows').value === 1;
 }
 
 /** A generated column takes only DEFAULT, unless it is stored and the rows are copied. */
-function takesValue(context: BindContext, { generated }: ColumnInfo): boolean {
-  return generated === undefined || (generated.stored && writesCopiedRows(context));
+function acceptsExplicitValue(context: BindContext, { generated }: ColumnInfo): boolean {
+  return generated === undefined || (generated.stored && writesRowsFromOtherServer(context));
 }
 
 function bindItem(binder: ValueBinder, item: ast.Expression, table: TableInfo, offset: number): InsertItem {
   const column = table.columns[offset];
   const isDefault = item.kind === 'default' && item.column === undefined;
-  if (column?.generated !== undefined && isDefault === takesValue(binder.context, column)) {
+  if (column?.generated !== undefined && isDefault === acceptsExplicitValue(binder.context, column)) {
     throw sqlErrors.nonDefaultValueForGeneratedColumn(column.name, table.name);
   }
-  return isDefault ? undefined : valueFor(binder.context, column?.type, binder.bindValue(item));
+  return isDefault ? undefined : inferTypeFromColumn(binder.context, column?.type, binder.bindValue(item));
 }
 
 /** Binds values over one row. */
@@ -368,7 +369,7 @@ interface ValueBinder {
 }
 
 /** Returns a binder for row values. A value with calls or subqueries that depend on the row is a query of its own. */
-function rowBinder(context: BindContext, scope: FromScope, special: SpecialReferences): ValueBinder {
+function rowBinder(context: BindContext, scope: FromScope, special: DefaultAndValuesResolver): ValueBinder {
   const applies: PendingApply[] = [];
   const block = newBlock(undefined, undefined, scope);
   const binder = new ExpressionBinder({ context, block, clause: 'field list', applies, special, callsOnce: true });
@@ -406,7 +407,7 @@ export function defaultsOf(
   context: BindContext,
   { database, table }: WriteTarget,
   insertedBase?: number,
-): SpecialReferences {
+): DefaultAndValuesResolver {
   const reads = (reference: ast.ColumnReference): number => {
     const offset = columnOffset(table, reference);
     context.needsNamed(privilegeTargetOf(database, table), table.columns[offset]?.name ?? '', 'SELECT');
@@ -427,7 +428,7 @@ export function defaultsOf(
   };
 }
 
-function bindDuplicate(
+function bindOnDuplicateKeyUpdate(
   context: BindContext,
   node: ast.Insert,
   target: InsertTarget,
@@ -440,7 +441,7 @@ function bindDuplicate(
   let scope = tableScope(named, table.name, 0).join(read);
   if (node.rowAlias !== undefined) {
     if (node.rowAlias.name.name === table.name) throw sqlErrors.nonUniqTable(table.name);
-    const names = aliasNames(node, target, node.rowAlias.columns);
+    const names = rowAliasColumnNames(node, target, node.rowAlias.columns);
     scope = scope.join(tableScope(named, node.rowAlias.name.name, base, names));
   }
   const binder = rowBinder(context, scope, defaultsOf(context, named, base));
@@ -448,7 +449,7 @@ function bindDuplicate(
   return { offset, value: bindItem(binder, assignment.value, table, offset) };
 }
 
-function aliasNames(
+function rowAliasColumnNames(
   node: ast.Insert,
   target: InsertTarget,
   columns: readonly ast.Identifier[],

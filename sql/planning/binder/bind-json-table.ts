@@ -7,8 +7,8 @@ import {
   fieldTypes,
   type JsonMember,
   type JsonNode,
-  type JsonResponse,
-  type JsonTablePart,
+  type JsonTablePathClause,
+  type OnEmptyOrErrorAction,
   parseJsonPath,
   parseJsonText,
   sqlErrors,
@@ -19,16 +19,16 @@ import type { JsonTablePlan, LogicalPlan, PlanColumn } from '../plan/logical-pla
 import { applyPending, keep, lateralJoin, oneRow, type PendingApply, project } from '../plan/plan-builders.ts';
 import type { BindContext } from './bind-context.ts';
 import { ExpressionBinder } from './bind-expression.ts';
-import type { Block } from './block.ts';
+import type { QueryBlock } from './block.ts';
 import { columnType } from './column-type.ts';
 import { FromScope } from './scope.ts';
 
-const MAX_NESTED_PARTS = 256;
-const NULL_RESPONSE: JsonResponse = { kind: 'null' };
+const MAX_NESTED_PATHS = 256;
+const NULL_RESPONSE: OnEmptyOrErrorAction = { kind: 'null' };
 
 export function bindJsonTable(
   context: BindContext,
-  block: Block,
+  block: QueryBlock,
   reference: ast.JsonTable,
   left: FromScope | undefined,
 ): { readonly plan: LogicalPlan; readonly scope: FromScope } {
@@ -37,15 +37,15 @@ export function bindJsonTable(
   const scoped = { ...block, scope: left ?? FromScope.empty };
   const binder = new ExpressionBinder({ context, block: scoped, clause: 'a table function argument', applies });
   const document = binder.bind(reference.document);
-  const shape = new TableShape(context, alias);
+  const shape = new JsonTableColumnBinder(context, alias);
   const part = shape.part(reference.path, reference.columns);
   const table: JsonTablePlan = { kind: 'json-table', columns: shape.columns, alias, document, part };
-  const plan = applies.length === 0 ? table : withComputedDocument(context, table, applies);
+  const plan = applies.length === 0 ? table : withDocumentSubqueries(context, table, applies);
   return { plan, scope: FromScope.ofComputed(shape.columns, alias) };
 }
 
 /** Computes a document that has subqueries or stored function calls before the table reads it. */
-function withComputedDocument(
+function withDocumentSubqueries(
   context: BindContext,
   table: JsonTablePlan,
   applies: readonly PendingApply[],
@@ -56,29 +56,29 @@ function withComputedDocument(
   return keep(lateralJoin(source, rows, false), table.columns);
 }
 
-class TableShape {
+class JsonTableColumnBinder {
   readonly columns: PlanColumn[] = [];
   readonly #context: BindContext;
   readonly #alias: string;
-  #parts = 0;
+  #pathCount = 0;
 
   constructor(context: BindContext, alias: string) {
     this.#context = context;
     this.#alias = alias;
   }
 
-  part(path: string, columns: readonly ast.JsonTableColumn[]): JsonTablePart {
-    if (++this.#parts > MAX_NESTED_PARTS) throw sqlErrors.tooManyNestedPaths(MAX_NESTED_PARTS, this.#alias);
-    const own: JsonTablePart['columns'][number][] = [];
-    const nested: JsonTablePart[] = [];
+  part(path: string, columns: readonly ast.JsonTableColumn[]): JsonTablePathClause {
+    if (++this.#pathCount > MAX_NESTED_PATHS) throw sqlErrors.tooManyNestedPaths(MAX_NESTED_PATHS, this.#alias);
+    const own: JsonTablePathClause['columns'][number][] = [];
+    const nested: JsonTablePathClause[] = [];
     for (const column of columns) {
       if (column.kind === 'nested') nested.push(this.part(column.path, column.columns));
-      else own.push(this.#column(column));
+      else own.push(this.#bindColumn(column));
     }
     return { path: parseJsonPath(path), columns: own, nested };
   }
 
-  #column(column: Exclude<ast.JsonTableColumn, { kind: 'nested' }>): JsonTablePart['columns'][number] {
+  #bindColumn(column: Exclude<ast.JsonTableColumn, { kind: 'nested' }>): JsonTablePathClause['columns'][number] {
     const { name } = column.name;
     if (this.columns.some((other) => other.name.toLowerCase() === name.toLowerCase()))
       throw sqlErrors.dupFieldName(name);
@@ -93,15 +93,15 @@ class TableShape {
     const member: JsonMember = {
       name,
       type: nullable,
-      onEmpty: responseOf(column.onEmpty),
-      onError: responseOf(column.onError),
+      onEmpty: bindOnEmptyOrError(column.onEmpty),
+      onError: bindOnEmptyOrError(column.onError),
     };
     return { kind: column.kind, at, path: parseJsonPath(column.path), member };
   }
 }
 
 /** A DEFAULT value is parsed as JSON. */
-function responseOf(response: ast.JsonResponse | undefined): JsonResponse {
+function bindOnEmptyOrError(response: ast.JsonOnEmptyOrError | undefined): OnEmptyOrErrorAction {
   if (response === undefined) return NULL_RESPONSE;
   return response.kind === 'default' ? { kind: 'default', value: defaultOf(response.value) } : response;
 }

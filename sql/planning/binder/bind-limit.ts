@@ -7,7 +7,7 @@ import type { LogicalPlan } from '../plan/logical-plan.ts';
 import { limit } from '../plan/plan-builders.ts';
 import type { BindContext } from './bind-context.ts';
 import { bindLiteral } from './bind-literal.ts';
-import { countOfRows } from './parameter-types.ts';
+import { inferRowCountType } from './parameter-types.ts';
 
 /** Returns the plan under its LIMIT clause, if it has one. */
 export function bindLimit(context: BindContext, plan: LogicalPlan, clause: ast.Limit | undefined): LogicalPlan {
@@ -24,7 +24,7 @@ export function bindLimit(context: BindContext, plan: LogicalPlan, clause: ast.L
 
 function rowCount(context: BindContext, node: ast.Expression, isFixed: boolean): Expression {
   if (node.kind === 'integer' || node.kind === 'parameter') {
-    return countOfRows(context, bindLiteral(node, context, isFixed));
+    return inferRowCountType(context, bindLiteral(node, context, isFixed));
   }
   throw sqlErrors.wrongArguments('LIMIT');
 }

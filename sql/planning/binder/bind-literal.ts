@@ -17,7 +17,7 @@ import {
   fieldTypes,
   findCharset,
   findCollation,
-  inWholeUnits,
+  padToCodeUnits,
   parseDateTime,
   parseTime,
   resolveCast,
@@ -26,7 +26,7 @@ import {
   validPrefixBytes,
 } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
-import { textForBytes } from '../../statement/literal-collation.ts';
+import { setNamesBinaryCollation } from '../../statement/literal-collation.ts';
 import type { BindContext } from './bind-context.ts';
 import { requireCharset } from './column-type.ts';
 
@@ -108,7 +108,7 @@ function literalConstant(node: ast.Literal, context: BindContext, negative: bool
     case 'string':
       return stringConstant(node, context);
     case 'bytes':
-      if (node.charset !== undefined) return introducedDigits(node.bytes, node.charset);
+      if (node.charset !== undefined) return hexLiteralWithIntroducer(node.bytes, node.charset);
       return {
         kind: 'constant',
         value: node.bytes,
@@ -139,30 +139,30 @@ function integerConstant(node: ast.IntegerLiteral, negative: boolean): ConstantE
 }
 
 /** Literal types are cached by kind and length, because an INSERT may have thousands of literals. */
-const integerTypes: Readonly<Record<'signed' | 'unsigned', FieldType[]>> = { signed: [], unsigned: [] };
-const decimalTypes: FieldType[][] = [];
+const integerTypeCache: Readonly<Record<'signed' | 'unsigned', FieldType[]>> = { signed: [], unsigned: [] };
+const decimalTypeCache: FieldType[][] = [];
 const doubleType: FieldType = { ...fieldTypes.double(), nullable: false };
 const booleanType: FieldType = { ...fieldTypes.bigint(), length: 1, nullable: false };
 const nullType: FieldType = { ...fieldTypes.null(), nullable: true };
-const textTypes = new WeakMap<Collation, FieldType[]>();
+const stringTypeCache = new WeakMap<Collation, FieldType[]>();
 const MAX_CACHED_LENGTH = 1024;
 
 function integerType(unsigned: boolean, digits: number): FieldType {
-  const known = integerTypes[unsigned ? 'unsigned' : 'signed'];
+  const known = integerTypeCache[unsigned ? 'unsigned' : 'signed'];
   // The length includes the sign, even for a positive value.
   const length = unsigned ? digits : digits + 1;
   return (known[digits] ??= { ...fieldTypes.bigint({ unsigned }), nullable: false, length });
 }
 
 function decimalType(precision: number, scale: number): FieldType {
-  const known = (decimalTypes[precision] ??= []);
+  const known = (decimalTypeCache[precision] ??= []);
   return (known[scale] ??= { ...fieldTypes.decimal(precision, scale), nullable: false });
 }
 
 function textType(length: number, collation: Collation): FieldType {
   if (length > MAX_CACHED_LENGTH) return { ...fieldTypes.varchar(length, collation), nullable: false };
-  let known = textTypes.get(collation);
-  if (known === undefined) textTypes.set(collation, (known = []));
+  let known = stringTypeCache.get(collation);
+  if (known === undefined) stringTypeCache.set(collation, (known = []));
   return (known[length] ??= { ...fieldTypes.varchar(length, collation), nullable: false });
 }
 
@@ -196,16 +196,16 @@ function characterCount(text: string): number {
  */
 function stringConstant(node: ast.StringLiteral, context: BindContext): ConstantExpression {
   const { collationConnection } = context.environment;
-  if (node.charset !== undefined) return sentConstant(sentBytes(node), node.charset, context);
-  if (node.national) return sentConstant(sentBytes(node), 'utf8mb3', context);
-  if (node.bytes !== undefined) return sentConstant(node.bytes, connectionCharset(context), context);
-  if (collationConnection.charset === 'utf8mb4' && collationConnection !== textForBytes) {
+  if (node.charset !== undefined) return decodeStringConstant(rawLiteralBytes(node), node.charset, context);
+  if (node.national) return decodeStringConstant(rawLiteralBytes(node), 'utf8mb3', context);
+  if (node.bytes !== undefined) return decodeStringConstant(node.bytes, connectionCharset(context), context);
+  if (collationConnection.charset === 'utf8mb4' && collationConnection !== setNamesBinaryCollation) {
     return textConstant(node.value, collationConnection);
   }
-  return convertedConstant(node, context);
+  return connectionCharsetConstant(node, context);
 }
 
-function sentBytes(node: ast.StringLiteral): Uint8Array {
+function rawLiteralBytes(node: ast.StringLiteral): Uint8Array {
   return node.bytes ?? Buffer.from(node.value, 'utf8');
 }
 
@@ -224,34 +224,34 @@ function bytesConstant(value: Uint8Array): ConstantExpression {
 const NON_ASCII = /[^\0-\x7f]/;
 
 /** Binds a string literal when the connection's character set is binary or cannot represent all characters. */
-function convertedConstant(node: ast.StringLiteral, context: BindContext): ConstantExpression {
+function connectionCharsetConstant(node: ast.StringLiteral, context: BindContext): ConstantExpression {
   const { value } = node;
   const { collationConnection } = context.environment;
   if (!NON_ASCII.test(value)) return textConstant(value, collationConnection);
   const name = connectionCharset(context);
-  if (name === 'binary') return bytesConstant(sentBytes(node));
+  if (name === 'binary') return bytesConstant(rawLiteralBytes(node));
   const charset = findCharset(name);
   if (charset === undefined || charset.canEncode(value)) return textConstant(value, collationConnection);
   // If no conversion is needed, the bytes are kept as sent, even if they are invalid in the character set.
   const client = context.environment.variable('session', 'character_set_client').value;
-  if (client === name) return sentConstant(sentBytes(node), name, context);
+  if (client === name) return decodeStringConstant(rawLiteralBytes(node), name, context);
   return textConstant(charset.decode(charset.encode(value)) ?? value, collationConnection);
 }
 
 /** The number of bytes that an invalid-string error shows. */
-const SHOWN_BYTES = 3;
+const INVALID_BYTES_IN_MESSAGE = 3;
 
 function invalidString(charset: Charset, bytes: Uint8Array): SqlError {
   const from = validPrefixBytes(charset, bytes);
-  const shown = Buffer.from(bytes.subarray(from, from + SHOWN_BYTES));
+  const shown = Buffer.from(bytes.subarray(from, from + INVALID_BYTES_IN_MESSAGE));
   return sqlErrors.invalidCharacterString(charset.name, shown.toString('hex').toUpperCase());
 }
 
 /** Decodes the bytes in the given character set. Invalid bytes give a binary string and a warning. */
-function sentConstant(bytes: Uint8Array, charsetName: string, context: BindContext): ConstantExpression {
+function decodeStringConstant(bytes: Uint8Array, charsetName: string, context: BindContext): ConstantExpression {
   if (charsetName === 'binary') return bytesConstant(bytes);
   const charset = requireCharset(charsetName);
-  const text = charset.decode(inWholeUnits(bytes, charset));
+  const text = charset.decode(padToCodeUnits(bytes, charset));
   if (text !== undefined) return textConstant(text, collationOf(charsetName));
   const { errno, message } = invalidString(charset, bytes);
   context.warnings.push({ level: 'Warning', errno, message });
@@ -259,10 +259,10 @@ function sentConstant(bytes: Uint8Array, charsetName: string, context: BindConte
 }
 
 /** Binds _charset x'…'. Throws if the bytes are invalid in that character set. */
-function introducedDigits(bytes: Uint8Array, name: string): ConstantExpression {
+function hexLiteralWithIntroducer(bytes: Uint8Array, name: string): ConstantExpression {
   if (name === 'binary') return bytesConstant(bytes);
   const charset = requireCharset(name);
-  const text = charset.decode(inWholeUnits(bytes, charset));
+  const text = charset.decode(padToCodeUnits(bytes, charset));
   if (text === undefined) throw invalidString(charset, bytes);
   return textConstant(text, collationOf(name));
 }

@@ -27,7 +27,7 @@ export function bindMatch(binder: ExpressionBinder, node: ast.MatchAgainst): Exp
   const columns = binder.bindAll(node.columns);
   const against = binder.with({ fixLiterals: true, isConstant: true }).bind(node.against);
   if (columnUids(against).size > 0) throw sqlErrors.wrongArguments('AGAINST');
-  const { table, index } = searched(binder, node.columns);
+  const { table, index } = findFulltextIndex(binder, node.columns);
   const type = { ...fieldTypes.longtext(), nullable: false };
   const slot = context.nextSlot();
   const plan: TextSearch = {
@@ -43,7 +43,7 @@ export function bindMatch(binder: ExpressionBinder, node: ast.MatchAgainst): Exp
   context.initialSubqueries.push({ slot, mode: 'scalar', plan });
   const inOrder = index.columns.map(({ columnOffset }) => {
     const name = table.columns[columnOffset]?.name.toLowerCase();
-    return columns[node.columns.findIndex((column) => storedName(columnNamed(binder, column)) === name)];
+    return columns[node.columns.findIndex((column) => baseColumnName(columnNamed(binder, column)) === name)];
   });
   const figures: Expression = { kind: 'parameter', index: slot, type, origin: 'subquery' };
   return binder.call(MATCH, [figures, ...(inOrder as Expression[])]);
@@ -56,11 +56,11 @@ export function columnNamed(binder: ExpressionBinder, reference: ast.ColumnRefer
   }
 }
 
-function storedName(column: ScopeColumn | undefined): string | undefined {
+function baseColumnName(column: ScopeColumn | undefined): string | undefined {
   return (column?.origin?.stored ?? column?.origin)?.column.toLowerCase();
 }
 
-function searched(
+function findFulltextIndex(
   binder: ExpressionBinder,
   references: readonly ast.ColumnReference[],
 ): { readonly table: TableInfo; readonly index: IndexInfo } {
@@ -68,7 +68,7 @@ function searched(
   if (columns.some((column) => column?.relation !== columns[0]?.relation)) throw sqlErrors.wrongArguments('MATCH');
   const origin = columns[0]?.origin?.stored ?? columns[0]?.origin;
   const table = origin && tableOfOrigin(binder.context.environment, origin);
-  const names = new Set(columns.map(storedName));
+  const names = new Set(columns.map(baseColumnName));
   const index = table?.indexes.find(
     ({ kind, state, columns: parts }) =>
       kind === 'fulltext' &&

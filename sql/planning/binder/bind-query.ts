@@ -24,49 +24,49 @@ import { bindLimit } from './bind-limit.ts';
 import { bindSelect, type QueryTail } from './bind-select.ts';
 import { bindStoredTableQuery } from './bind-table-query.ts';
 import {
-  type Block,
   type BoundQuery,
   type CteBinding,
   type CteScope,
   type OutputColumn,
+  type QueryBlock,
   siblingBlock,
 } from './block.ts';
 import { isMaterializedQuery } from './materialized-derived-table.ts';
 import { roundMaterialized } from './materialized-digits.ts';
-import { checkRecursiveStep, mentionsOf } from './recursive-step.ts';
+import { checkRecursiveStep, countCteReferences } from './recursive-step.ts';
 import { FromScope } from './scope.ts';
 
-const noTail: QueryTail = { orderBy: [], limit: undefined, locking: [] };
+const NO_TRAILING_CLAUSES: QueryTail = { orderBy: [], limit: undefined, locking: [] };
 
 /** Binds a query into `block`, whose `outer` and `ctes` determine what the query may reference. */
-export function bindQuery(context: BindContext, node: ast.QueryExpression, block: Block): BoundQuery {
+export function bindQuery(context: BindContext, node: ast.QueryExpression, block: QueryBlock): BoundQuery {
   return context.nested(() => {
     const ctes = node.with === undefined ? block.ctes : bindWith(context, node.with, block);
     return bindBody(context, node.body, { ...block, ctes }, node);
   });
 }
 
-function bindBody(context: BindContext, body: ast.QueryBody, block: Block, tail: QueryTail): BoundQuery {
+function bindBody(context: BindContext, body: ast.QueryBody, block: QueryBlock, tail: QueryTail): BoundQuery {
   switch (body.kind) {
     case 'select':
       return bindSelect(context, block, body, tail);
     case 'set-operation':
       checkGlobalOrder(tail.orderBy, sqlErrors.aggregateOrderForUnion);
-      return withTail(context, block, bindSetOperation(context, body, block), tail);
+      return applyTrailingClauses(context, block, bindSetOperation(context, body, block), tail);
     case 'values':
-      return withTail(context, block, bindValues(context, body, block), tail);
+      return applyTrailingClauses(context, block, bindValues(context, body, block), tail);
     case 'table-query':
       return bindStoredTableQuery(context, block, body, tail);
     case 'query':
       checkGlobalOrder(tail.orderBy, sqlErrors.aggregateOrderNonAggQuery);
-      return withTail(context, block, bindQuery(context, body, branchBlock(block)), tail);
+      return applyTrailingClauses(context, block, bindQuery(context, body, setOperandBlock(block)), tail);
     default:
       return assertNever(body);
   }
 }
 
 /** Returns a block for one branch of a set operation. Its outer references are recorded on the whole operation. */
-function branchBlock(block: Block): Block {
+function setOperandBlock(block: QueryBlock): QueryBlock {
   return { ...siblingBlock(block, block.ctes), correlated: block.correlated, isBranch: true };
 }
 
@@ -83,7 +83,7 @@ function checkGlobalOrder(orderBy: readonly ast.OrderItem[], aggregateError: (po
 }
 
 /** Applies ORDER BY and LIMIT to a query result. Only its output columns are visible. */
-function withTail(context: BindContext, block: Block, bound: BoundQuery, tail: QueryTail): BoundQuery {
+function applyTrailingClauses(context: BindContext, block: QueryBlock, bound: BoundQuery, tail: QueryTail): BoundQuery {
   let plan = bound.plan;
   const applies: PendingApply[] = [];
   if (tail.orderBy.length > 0) {
@@ -96,12 +96,12 @@ function withTail(context: BindContext, block: Block, bound: BoundQuery, tail: Q
 
 function outputOrder(
   context: BindContext,
-  block: Block,
+  block: QueryBlock,
   output: readonly OutputColumn[],
   orderBy: readonly ast.OrderItem[],
   applies: PendingApply[],
 ): readonly SortItem[] {
-  const scoped: Block = {
+  const scoped: QueryBlock = {
     ...block,
     scope: FromScope.ofComputed(output.map(({ column, name }) => ({ ...column, name }))),
   };
@@ -123,7 +123,7 @@ function outputOrder(
 
 /* ------------------------------------------------------------------ VALUES and set operations */
 
-function bindValues(context: BindContext, node: ast.ValuesRows, block: Block): BoundQuery {
+function bindValues(context: BindContext, node: ast.ValuesRows, block: QueryBlock): BoundQuery {
   const applies: PendingApply[] = [];
   const binder = new ExpressionBinder({ context, block, clause: 'field list', applies, fixLiterals: true });
   const subqueries: PendingApply[][] = [];
@@ -176,16 +176,18 @@ function operandsOf(node: ast.SetOperation): ast.QueryBody[] {
 }
 
 /** Drops the ORDER BY of a branch, which has no effect without LIMIT. */
-function inAnyOrder(body: ast.QueryBody): ast.QueryBody {
+function withoutRedundantOrderBy(body: ast.QueryBody): ast.QueryBody {
   return body.kind === 'query' && body.limit === undefined ? { ...body, orderBy: [] } : body;
 }
 
-function bindSetOperation(context: BindContext, node: ast.SetOperation, block: Block): BoundQuery {
-  const branches = operandsOf(node).map((body) => bindBody(context, inAnyOrder(body), branchBlock(block), noTail));
-  return combine(context, node.operator, node.all, branches);
+function bindSetOperation(context: BindContext, node: ast.SetOperation, block: QueryBlock): BoundQuery {
+  const branches = operandsOf(node).map((body) =>
+    bindBody(context, withoutRedundantOrderBy(body), setOperandBlock(block), NO_TRAILING_CLAUSES),
+  );
+  return buildSetOperation(context, node.operator, node.all, branches);
 }
 
-function combine(
+function buildSetOperation(
   context: BindContext,
   operator: SetOperation['operator'],
   all: boolean,
@@ -203,11 +205,11 @@ function combine(
     return { column: { uid: context.nextUid(), type, name }, name, table: '', origin: undefined };
   });
   const columns = output.map((item) => item.column);
-  const children = branches.map((branch) => convertBranch(context, branch, columns));
+  const children = branches.map((branch) => castSetOperand(context, branch, columns));
   return { plan: { kind: 'set-operation', operator, all, children, columns }, output };
 }
 
-function convertBranch(context: BindContext, branch: BoundQuery, columns: readonly PlanColumn[]): LogicalPlan {
+function castSetOperand(context: BindContext, branch: BoundQuery, columns: readonly PlanColumn[]): LogicalPlan {
   const expressions = branch.output.map(({ column }, i) => {
     const target = (columns[i] as PlanColumn).type;
     return castToResultColumn(columnOf(column), target);
@@ -218,15 +220,15 @@ function convertBranch(context: BindContext, branch: BoundQuery, columns: readon
 
 /* ------------------------------------------------------------------ WITH */
 
-export function bindWith(context: BindContext, clause: ast.WithClause, block: Block): CteScope {
+export function bindWith(context: BindContext, clause: ast.WithClause, block: QueryBlock): CteScope {
   const level: CteScope = { parent: block.ctes, tables: new Map() };
   for (const table of clause.tables) {
     const key = table.name.name;
     if (level.tables.has(key)) throw sqlErrors.nonUniqTable(table.name.name);
-    const recursive = clause.recursive && mentionsOf(table.query, key) > 0;
+    const recursive = clause.recursive && countCteReferences(table.query, key) > 0;
     const before = context.expansion.namedQueries;
     const bound = recursive
-      ? bindRecursive(context, table, block, level)
+      ? bindRecursiveCte(context, table, block, level)
       : roundMaterialized(context, table.query, context.bindQuery(table.query, cteBlock(block, level)));
     const binding = { ...cteBinding(table, bound), queries: 1 + context.expansion.namedQueries - before };
     const isCheap = !recursive && binding.definition.isKept !== true && isOneTable(bound.plan);
@@ -245,7 +247,7 @@ export function bindWith(context: BindContext, clause: ast.WithClause, block: Bl
 function cteBinding(table: ast.CommonTableExpression, bound: BoundQuery): CteBinding {
   const isKept = isMaterializedQuery(table.query, bound);
   const definition: CteDefinition = { name: table.name.name, plan: bound.plan, references: 0, isKept };
-  return { definition, output: renamed(bound.output, table) };
+  return { definition, output: withCteColumnNames(bound.output, table) };
 }
 
 /** Returns whether the plan is a deterministic filter or projection of a single table. */
@@ -255,36 +257,39 @@ function isOneTable(plan: LogicalPlan): boolean {
   return plan.kind === 'data-source';
 }
 
-function cteBlock(block: Block, ctes: CteScope | undefined): Block {
+function cteBlock(block: QueryBlock, ctes: CteScope | undefined): QueryBlock {
   return { ...siblingBlock(block, ctes), correlated: block.correlated };
 }
 
-function renamed(output: readonly OutputColumn[], table: ast.CommonTableExpression): readonly OutputColumn[] {
+function withCteColumnNames(
+  output: readonly OutputColumn[],
+  table: ast.CommonTableExpression,
+): readonly OutputColumn[] {
   if (table.columns.length === 0) return output;
   if (table.columns.length !== output.length) throw sqlErrors.viewWrongList();
   return output.map((item, i) => ({ ...item, name: (table.columns[i] as ast.Identifier).name }));
 }
 
 /** Binds a recursive CTE, `seed UNION [ALL] step`. The column types are those of the seed, made nullable. */
-function bindRecursive(
+function bindRecursiveCte(
   context: BindContext,
   table: ast.CommonTableExpression,
-  block: Block,
+  block: QueryBlock,
   scope: CteScope,
 ): BoundQuery {
   const name = table.name.name;
   const body = table.query.body;
   if (body.kind !== 'set-operation' || body.operator !== 'union') throw sqlErrors.cteRecursiveRequiresUnion(name);
   const operands = operandsOf(body);
-  const stepAt = operands.findIndex((operand) => mentionsOf(operand, name) > 0);
+  const stepAt = operands.findIndex((operand) => countCteReferences(operand, name) > 0);
   if (stepAt <= 0) throw sqlErrors.cteRecursiveRequiresNonrecursiveFirst(name);
   for (const operand of operands.slice(stepAt)) checkRecursiveStep(operand, name);
   const bindAll = (bodies: readonly ast.QueryBody[], ctes: CteScope): BoundQuery => {
-    const bound = bodies.map((operand) => bindBody(context, operand, cteBlock(block, ctes), noTail));
-    return bound.length === 1 ? (bound[0] as BoundQuery) : combine(context, 'union', true, bound);
+    const bound = bodies.map((operand) => bindBody(context, operand, cteBlock(block, ctes), NO_TRAILING_CLAUSES));
+    return bound.length === 1 ? (bound[0] as BoundQuery) : buildSetOperation(context, 'union', true, bound);
   };
   const seed = bindAll(operands.slice(0, stepAt), scope);
-  const output = renamed(seed.output, table).map((item): OutputColumn => {
+  const output = withCteColumnNames(seed.output, table).map((item): OutputColumn => {
     const type = { ...item.column.type, nullable: true };
     return { ...item, column: { uid: context.nextUid(), type, name: item.name } };
   });
@@ -295,11 +300,11 @@ function bindRecursive(
   if (step.output.length !== columns.length) throw sqlErrors.wrongNumberOfColumnsInSelect();
   const plan: LogicalPlan = {
     kind: 'recursive-cte',
-    seed: convertBranch(context, seed, columns),
-    step: convertBranch(context, step, columns),
+    seed: castSetOperand(context, seed, columns),
+    step: castSetOperand(context, step, columns),
     working,
     distinct: !body.all,
     columns,
   };
-  return withTail(context, block, { plan, output }, table.query);
+  return applyTrailingClauses(context, block, { plan, output }, table.query);
 }

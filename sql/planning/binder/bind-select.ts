@@ -7,7 +7,7 @@
 import { type Expression, sqlErrors } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
 import { ExpressionIndex } from '../plan/expression-index.ts';
-import { columnOf, columnUids, conjuncts, type ExpressionMap, rewrite, touches } from '../plan/expressions.ts';
+import { columnOf, columnUids, conjuncts, type ExpressionMap, readsAnyColumn, rewrite } from '../plan/expressions.ts';
 import type { LogicalPlan, PlanColumn, SortItem, WindowPlan } from '../plan/logical-plan.ts';
 import { applyPending, keep, type PendingApply, select } from '../plan/plan-builders.ts';
 import { expressionsOf, mapWindow } from '../plan/plan-walk.ts';
@@ -16,20 +16,20 @@ import type { BindContext } from './bind-context.ts';
 import { ExpressionBinder, type ExpressionBinderOptions } from './bind-expression.ts';
 import { bindFrom } from './bind-from.ts';
 import { checkNamedWindows } from './bind-window.ts';
-import type { AggregateCollector, Block, BoundQuery, WindowCollector } from './block.ts';
+import type { AggregateCollector, BoundQuery, QueryBlock, WindowCollector } from './block.ts';
 import {
   type BlockExpressions,
+  columnIdsUsedBy,
   type PendingRows,
   partitionApplies,
   type SelectItem,
   type SortRequest,
   splitApplies,
-  usedBy,
 } from './block-expressions.ts';
 import { orderSensitiveApplies } from './evaluation-order.ts';
-import { outputUids, readsInBranch, withOperands } from './evaluation-steps.ts';
+import { outputColumnIds, readsInBranch, withOperands } from './evaluation-steps.ts';
 import { finishSelect } from './finish-select.ts';
-import { groupBlock } from './grouping.ts';
+import { planGroupBy } from './grouping.ts';
 import { applyHints } from './optimizer-hints.ts';
 import type { ColumnOrigin } from './scope.ts';
 import { whereConditions } from './where-conditions.ts';
@@ -41,7 +41,7 @@ const MAX_RESULT_COLUMNS = 65_536;
 export type QueryTail = Pick<ast.QueryExpression, 'orderBy' | 'limit' | 'locking'>;
 
 /** The subqueries, aggregates and windows found in a block's expressions, grouped by the stage that computes them. */
-interface Stages {
+interface StageCollectors {
   readonly where: PendingApply[];
   readonly group: PendingApply[];
   readonly select: PendingApply[];
@@ -50,7 +50,7 @@ interface Stages {
   readonly windows: WindowCollector;
 }
 
-export function bindSelect(context: BindContext, block: Block, node: ast.Select, tail: QueryTail): BoundQuery {
+export function bindSelect(context: BindContext, block: QueryBlock, node: ast.Select, tail: QueryTail): BoundQuery {
   const bound = bindFrom(context, block, node.from, tail.locking);
   const from = { ...bound, plan: applyHints(bound.plan, node, context) };
   block.scope = from.scope;
@@ -58,7 +58,7 @@ export function bindSelect(context: BindContext, block: Block, node: ast.Select,
   if (node.calcFoundRows && leadingSelect !== undefined && leadingSelect !== node) {
     throw sqlErrors.cantUseOptionHere('SQL_CALC_FOUND_ROWS');
   }
-  const stages = newStages(node);
+  const stages = newStageCollectors(node);
   const base: ExpressionBinderOptions = { context, block, clause: 'field list', applies: stages.select };
   let plan = from.plan;
 
@@ -91,10 +91,10 @@ export function bindSelect(context: BindContext, block: Block, node: ast.Select,
   };
   if (isAggregated) {
     const inGroups = [...stages.group, ...aggregates.applies];
-    const [before, after] = splitApplies(stage.applies, usedBy(groupBy, inGroups));
+    const [before, after] = splitApplies(stage.applies, columnIdsUsedBy(groupBy, inGroups));
     stage = { ...stage, applies: after };
     const child = applyPending(plan, [...before, ...inGroups]);
-    const grouping = groupBlock({
+    const grouping = planGroupBy({
       context,
       node,
       child,
@@ -104,9 +104,9 @@ export function bindSelect(context: BindContext, block: Block, node: ast.Select,
       stage,
     });
     plan = grouping.plan;
-    stage = { ...rewriteStage(stage, grouping.rewrite), applies: grouping.applies };
+    stage = { ...rewriteBlockExpressions(stage, grouping.rewrite), applies: grouping.applies };
   } else {
-    stage = rewriteStage(stage, withoutGroups);
+    stage = rewriteBlockExpressions(stage, rewriteForUngroupedQuery);
   }
   const filtered = addFilter(context, { plan, applies: stage.applies }, stage.having);
   const windowed = addWindows(context, filtered.plan, stage.windows, filtered.applies);
@@ -125,7 +125,7 @@ export function bindSelect(context: BindContext, block: Block, node: ast.Select,
   return { ...query, passed: { indexed, columns } };
 }
 
-function newStages(node: ast.Select): Stages {
+function newStageCollectors(node: ast.Select): StageCollectors {
   const named = new Map<string, ast.WindowSpecification>();
   for (const { name, specification } of node.windows) {
     if (named.has(name.name.toLowerCase())) throw sqlErrors.windowDuplicateName(name.name);
@@ -150,7 +150,7 @@ function isDistinctByGroups(node: ast.Select, items: readonly SelectItem[], grou
 
 /* ------------------------------------------------------------------ select list */
 
-function bindSelectList(block: Block, node: ast.Select, binder: ExpressionBinder): readonly SelectItem[] {
+function bindSelectList(block: QueryBlock, node: ast.Select, binder: ExpressionBinder): readonly SelectItem[] {
   const items: SelectItem[] = [];
   for (const [i, item] of node.items.entries()) {
     block.aliases.comes(node.items, i);
@@ -170,7 +170,12 @@ function bindSelectList(block: Block, node: ast.Select, binder: ExpressionBinder
   return items;
 }
 
-function expandWildcard(context: BindContext, block: Block, node: ast.Select, item: ast.SelectWildcard): SelectItem[] {
+function expandWildcard(
+  context: BindContext,
+  block: QueryBlock,
+  node: ast.Select,
+  item: ast.SelectWildcard,
+): SelectItem[] {
   if (node.from.length === 0) throw sqlErrors.noTablesUsed();
   const columns = block.scope.expand(item.schema?.name, item.table?.name);
   if (columns === undefined) throw sqlErrors.badTable(item.table?.name ?? '');
@@ -186,7 +191,7 @@ function expandWildcard(context: BindContext, block: Block, node: ast.Select, it
 const MAX_IMPLIED_NAME_BYTES = 255;
 
 /** Returns the name of an unaliased result column: the expression's SQL text, truncated to the maximum name length. */
-function impliedName(text: string): string {
+function implicitColumnName(text: string): string {
   if (text.length * 3 <= MAX_IMPLIED_NAME_BYTES) return text;
   const bytes = Buffer.from(text.slice(0, MAX_IMPLIED_NAME_BYTES + 1), 'utf8');
   let end = Math.min(bytes.length, MAX_IMPLIED_NAME_BYTES);
@@ -205,14 +210,14 @@ function keepsDeclaredSpelling(origin: ColumnOrigin | undefined): boolean {
   return origin?.database.toLowerCase() === 'information_schema' && !NON_VIEW_SYSTEM_TABLES.test(origin.table);
 }
 
-function bindSelectItem(block: Block, item: ast.SelectExpression, binder: ExpressionBinder): SelectItem {
+function bindSelectItem(block: QueryBlock, item: ast.SelectExpression, binder: ExpressionBinder): SelectItem {
   const expression = binder.bind(item.expression);
   if (item.alias !== undefined && item.alias.name !== item.name) {
     const { errno, message } = sqlErrors.removedSpaces(item.alias.name, item.name);
     binder.context.warnings.push({ level: 'Warning', errno, message });
   }
   if (item.expression.kind !== 'column') {
-    const name = item.alias === undefined ? impliedName(item.name) : item.name;
+    const name = item.alias === undefined ? implicitColumnName(item.name) : item.name;
     const { expression: node } = item;
     const isExtreme = node.kind === 'aggregate' && (node.name === 'min' || node.name === 'max');
     return { expression, name, table: '', origin: undefined, isExtreme };
@@ -237,7 +242,7 @@ function bindGroupBy(
   context: BindContext,
   node: ast.Select,
   items: readonly SelectItem[],
-  options: ExpressionBinderOptions & Pick<Stages, 'aggregates' | 'windows'>,
+  options: ExpressionBinderOptions & Pick<StageCollectors, 'aggregates' | 'windows'>,
 ): readonly Expression[] {
   const clause = 'group statement';
   const collectors = { aggregates: undefined, windows: undefined };
@@ -254,7 +259,7 @@ function bindGroupBy(
         ? (resolveAmbiguousColumn(options.block, expression) ?? binder.bind(expression))
         : items[ordinal - 1]?.expression;
     if (bound === undefined) throw sqlErrors.badField(String(ordinal), clause);
-    if (touches(bound, later)) throw sqlErrors.wrongGroupField(groupName(expression, items));
+    if (readsAnyColumn(bound, later)) throw sqlErrors.wrongGroupField(groupByItemName(expression, items));
     if (expression.kind === 'column' && expression.table === undefined) {
       options.block.aliases.warnOfAnother(bound, expression.name.name, clause, context.warnings);
     }
@@ -263,13 +268,13 @@ function bindGroupBy(
 }
 
 /** Resolves a GROUP BY column name that is ambiguous in FROM to the column in the select list. */
-function resolveAmbiguousColumn({ scope, aliases }: Block, expression: ast.Expression): Expression | undefined {
+function resolveAmbiguousColumn({ scope, aliases }: QueryBlock, expression: ast.Expression): Expression | undefined {
   if (expression.kind !== 'column' || expression.table !== undefined) return undefined;
   const { name } = expression.name;
   return scope.isAmbiguous(name) ? aliases.find(name, 'group statement') : undefined;
 }
 
-function groupName(expression: ast.Expression, items: readonly SelectItem[]): string {
+function groupByItemName(expression: ast.Expression, items: readonly SelectItem[]): string {
   if (expression.kind === 'column') return expression.name.name;
   return items[(ordinalOf(expression) ?? 0) - 1]?.name ?? '';
 }
@@ -331,15 +336,15 @@ function argumentsOfAnyValue(expression: Expression): readonly number[] {
 }
 
 /** Rewrites an expression of an ungrouped query: ANY_VALUE(x) becomes x, and GROUPING throws 1111. */
-function withoutGroups(expression: Expression): Expression {
+function rewriteForUngroupedQuery(expression: Expression): Expression {
   return rewrite(expression, (node) => {
     if (node.kind !== 'call') return undefined;
     if (node.name === 'grouping') throw sqlErrors.invalidGroupFuncUse();
-    return node.name === 'any_value' ? withoutGroups(node.args[0] as Expression) : undefined;
+    return node.name === 'any_value' ? rewriteForUngroupedQuery(node.args[0] as Expression) : undefined;
   });
 }
 
-function rewriteStage(stage: BlockExpressions, over: ExpressionMap): BlockExpressions {
+function rewriteBlockExpressions(stage: BlockExpressions, over: ExpressionMap): BlockExpressions {
   const sortItem = ({ expression, descending }: SortItem): SortItem => ({ expression: over(expression), descending });
   return {
     items: stage.items.map((item) => ({ ...item, expression: over(item.expression) })),
@@ -355,9 +360,9 @@ function rewriteStage(stage: BlockExpressions, over: ExpressionMap): BlockExpres
 function addFilter(context: BindContext, rows: PendingRows, conditions: readonly Expression[]): PendingRows {
   if (conditions.length === 0) return rows;
   const { plan: child, applies } = rows;
-  const [used, others] = splitApplies(applies, usedBy(conditions, []));
+  const [used, others] = splitApplies(applies, columnIdsUsedBy(conditions, []));
   const plan = select(applyPending(child, used), conditions);
-  const placed = outputUids(orderSensitiveApplies(context, used, conditions).keys());
+  const placed = outputColumnIds(orderSensitiveApplies(context, used, conditions).keys());
   if (!withOperands(conditions, used).some((condition) => readsInBranch(condition, placed)))
     return { plan, applies: others };
   // A row can pass without a result for an aliased subquery, so the select list runs that again.
@@ -382,7 +387,7 @@ function addWindows(
       ({ uid, descriptor }): PlanColumn => ({ uid, type: descriptor.type, name: descriptor.name }),
     );
     const node: WindowPlan = { kind: 'window', child: plan, columns: [], ...window };
-    const [used, rest] = splitApplies(pending, usedBy(expressionsOf(node), []));
+    const [used, rest] = splitApplies(pending, columnIdsUsedBy(expressionsOf(node), []));
     const input = applyPending(plan, used);
     plan = { ...node, child: input, columns: [...input.columns, ...output] };
     pending = rest;

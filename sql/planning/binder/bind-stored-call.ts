@@ -17,10 +17,10 @@ import {
 import type * as ast from '../../../parser/index.ts';
 import { KEYWORD_FUNCTIONS } from '../../../parser/index.ts';
 import { routinePrivilege } from '../../schema/privilege/program-privileges.ts';
-import { databaseAt } from '../../statement/default-database.ts';
+import { givenOrCurrentDatabase } from '../../statement/default-database.ts';
 import type { ProgramInfo } from '../../statement/program-info.ts';
 import { columnOf, columnUids, sameExpression } from '../plan/expressions.ts';
-import type { AsyncSqlFunction, PlanColumn, StoredCall } from '../plan/logical-plan.ts';
+import type { AsyncSqlFunction, PlanColumn, StoredFunctionCall } from '../plan/logical-plan.ts';
 import type { BindContext } from './bind-context.ts';
 import type { ExpressionBinder } from './bind-expression.ts';
 import { columnType } from './column-type.ts';
@@ -52,7 +52,7 @@ function returnedType(program: ProgramInfo): FieldType {
 export function bindStoredCall(binder: ExpressionBinder, node: ast.FunctionCall): Expression {
   const { context } = binder;
   const { catalog, currentDatabase, needs } = context.environment;
-  const database = databaseAt(node.schema, currentDatabase);
+  const database = givenOrCurrentDatabase(node.schema, currentDatabase);
   const name = `${database}.${node.name}`;
   const program = catalog.program('function', database, node.name);
   needs.push(routinePrivilege({ type: 'function', database, name: node.name }, 'EXECUTE', program));
@@ -72,23 +72,26 @@ export function bindStoredCall(binder: ExpressionBinder, node: ast.FunctionCall)
     name: node.name,
     args,
     type: returnedType(program),
-    isForEachRow: program.routine?.isDeterministic !== true || !mayRunInAdvance(binder, effects),
+    isForEachRow: program.routine?.isDeterministic !== true || !canPreEvaluate(binder, effects),
     hasEffects: effects.hasEffects,
   });
 }
 
-function mayRunInAdvance(binder: ExpressionBinder, { hasEffects, signals, readsTables }: FunctionEffects): boolean {
+function canPreEvaluate(binder: ExpressionBinder, { hasEffects, signals, readsTables }: FunctionEffects): boolean {
   if (!binder.mayBeSkipped) return true;
   // Outside a condition, a function that reads tables must see the rows that the statement has written.
   return !hasEffects && !signals && (binder.isCondition || !readsTables);
 }
 
 /** Returns whether an argument has the same value throughout the statement. */
-function isFixed(context: BindContext, argument: Expression): boolean {
+function isStatementConstant(context: BindContext, argument: Expression): boolean {
   if (argument.kind !== 'call') return argument.kind !== 'column';
   const variable = variableOf(argument);
   if (variable !== undefined) return !context.assignsVariable(variable);
-  return functionTraits(argument.name).volatility !== 'volatile' && argument.args.every((arg) => isFixed(context, arg));
+  return (
+    functionTraits(argument.name).volatility !== 'volatile' &&
+    argument.args.every((arg) => isStatementConstant(context, arg))
+  );
 }
 
 /**
@@ -116,11 +119,11 @@ interface BoundCall {
 function bindCallResult(binder: ExpressionBinder, program: AsyncSqlFunction, call: BoundCall): Expression {
   const { context } = binder;
   const { name, args, type, isForEachRow, hasEffects } = call;
-  const selected = selectedCall(binder, program, args);
+  const selected = reuseSelectListCall(binder, program, args);
   if (selected !== undefined) return selected;
   const answer: PlanColumn = { uid: context.nextUid(), type, name };
-  const plan: StoredCall = { kind: 'stored-call', columns: [answer], program, hasEffects, args };
-  if (!isForEachRow && args.every((arg) => isFixed(context, arg))) {
+  const plan: StoredFunctionCall = { kind: 'stored-call', columns: [answer], program, hasEffects, args };
+  if (!isForEachRow && args.every((arg) => isStatementConstant(context, arg))) {
     const slot = context.nextSlot();
     const defersErrors = binder.mayBeSkipped;
     context.initialSubqueries.push({ slot, mode: 'scalar', plan, defersErrors });
@@ -133,7 +136,7 @@ function bindCallResult(binder: ExpressionBinder, program: AsyncSqlFunction, cal
 }
 
 /** Reuses a call from the select list if GROUP BY or ORDER BY repeats it. */
-function selectedCall(
+function reuseSelectListCall(
   { block, clause }: ExpressionBinder,
   program: AsyncSqlFunction,
   args: readonly Expression[],

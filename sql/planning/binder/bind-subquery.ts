@@ -7,12 +7,12 @@
 import type { FieldType, ParameterExpression } from '../../../engine/index.ts';
 import { booleanType, type Expression, sqlErrors } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
-import { columnOf, NEGATED } from '../plan/expressions.ts';
+import { columnOf, NEGATED_OPERATORS } from '../plan/expressions.ts';
 import type { LogicalPlan, PlanColumn } from '../plan/logical-plan.ts';
 import { project } from '../plan/plan-builders.ts';
 import { hasSideEffects } from '../plan/plan-walk.ts';
 import type { ExpressionBinder } from './bind-expression.ts';
-import { type Block, type BoundQuery, newBlock } from './block.ts';
+import { type BoundQuery, newBlock, type QueryBlock } from './block.ts';
 import { compareItems } from './compare-rows.ts';
 import { callsStoredFunction, mayFail, readsTable, usesAssignedVariable } from './subquery-effects.ts';
 
@@ -24,7 +24,7 @@ interface Subquery extends BoundQuery {
 /** Binds a subquery nested in the binder's block, and determines whether it is correlated. */
 function bindNestedQuery(binder: ExpressionBinder, query: ast.QueryExpression): Subquery {
   const { context, block } = binder;
-  const inner: Block = { ...newBlock(block, block.ctes), enclosing: binder };
+  const inner: QueryBlock = { ...newBlock(block, block.ctes), enclosing: binder };
   const bound = context.bindQuery(query, inner);
   const { plan } = bound;
   const isCorrelated =
@@ -37,7 +37,7 @@ function bindNestedQuery(binder: ExpressionBinder, query: ast.QueryExpression): 
 }
 
 /** Plans a subquery that runs once before the main plan, and returns the parameter for its result. */
-function initial(
+function planUncorrelatedSubquery(
   binder: ExpressionBinder,
   mode: 'scalar' | 'exists',
   plan: LogicalPlan,
@@ -49,7 +49,7 @@ function initial(
   return { kind: 'parameter', index: slot, type, mayFail: defersErrors };
 }
 
-function nullable(column: PlanColumn, uid: number): PlanColumn {
+function asNullableColumn(column: PlanColumn, uid: number): PlanColumn {
   return { ...column, uid, type: { ...column.type, nullable: true } };
 }
 
@@ -76,10 +76,10 @@ function scalarColumns(binder: ExpressionBinder, query: Subquery): Expression[] 
   const { context } = binder;
   const only = query.output[0]?.column;
   if (!query.isCorrelated && query.output.length === 1 && only !== undefined) {
-    const value = initial(binder, 'scalar', query.plan, { ...only.type, nullable: true });
+    const value = planUncorrelatedSubquery(binder, 'scalar', query.plan, { ...only.type, nullable: true });
     return [{ ...value, origin: 'subquery', coercibility: only.coercibility }];
   }
-  const output = query.output.map(({ column }) => nullable(column, context.nextUid()));
+  const output = query.output.map(({ column }) => asNullableColumn(column, context.nextUid()));
   if (output.length === 1) {
     binder.applies.push({ mode: { kind: 'scalar' }, plan: query.plan, output });
     return output.map(valueColumn);
@@ -94,18 +94,19 @@ function scalarColumns(binder: ExpressionBinder, query: Subquery): Expression[] 
   return output.map(valueColumn);
 }
 
-function predicateOf(column: PlanColumn): Expression {
+function predicateColumnOf(column: PlanColumn): Expression {
   return { ...columnOf(column), isPredicate: true };
 }
 
 export function bindExists(binder: ExpressionBinder, node: ast.QueryExpression): Expression {
   const { context } = binder;
-  const query = bindNestedQuery(binder, withoutOrder(withoutBareStar(node)));
+  const query = bindNestedQuery(binder, withoutOrder(replaceTablelessWildcard(node)));
   const type = booleanType();
-  if (!query.isCorrelated) return { ...initial(binder, 'exists', query.plan, type), isPredicate: true };
+  if (!query.isCorrelated)
+    return { ...planUncorrelatedSubquery(binder, 'exists', query.plan, type), isPredicate: true };
   const output: PlanColumn = { uid: context.nextUid(), type, name: 'exists' };
   binder.applies.push({ mode: { kind: 'exists' }, plan: query.plan, output: [output] });
-  return predicateOf(output);
+  return predicateColumnOf(output);
 }
 
 /**
@@ -118,7 +119,7 @@ function withoutOrder(node: ast.QueryExpression): ast.QueryExpression {
 }
 
 /** Allows EXISTS (SELECT *) without tables, because EXISTS ignores the select list. */
-function withoutBareStar(node: ast.QueryExpression): ast.QueryExpression {
+function replaceTablelessWildcard(node: ast.QueryExpression): ast.QueryExpression {
   const { body } = node;
   if (body.kind !== 'select' || body.from.length > 0) return node;
   const { start, end } = body;
@@ -147,14 +148,14 @@ export function bindQuantified(
   const right = query.output.map(({ column }) => valueColumn(column));
   // x < ALL (q) is NOT (x >= ANY (q)).
   const isAll = quantifier === 'all';
-  const comparison = compareItems(binder, isAll ? (NEGATED[operator] ?? '<>') : operator, left, right);
+  const comparison = compareItems(binder, isAll ? (NEGATED_OPERATORS[operator] ?? '<>') : operator, left, right);
   const output: PlanColumn = {
     uid: binder.context.nextUid(),
     type: { ...booleanType(), nullable: true },
     name: quantifier,
   };
   binder.applies.push({ mode: { kind: 'quantified', comparison }, plan: query.plan, output: [output] });
-  return isAll ? binder.call('not', [columnOf(output)]) : predicateOf(output);
+  return isAll ? binder.call('not', [columnOf(output)]) : predicateColumnOf(output);
 }
 
 /** Binds an operand to a list of items. It may be a (nested) row constructor, a row subquery or a single value. */

@@ -4,11 +4,11 @@ import type * as ast from '../../../parser/index.ts';
 import { plainSelect } from '../../../parser/index.ts';
 import type { BindContext } from './bind-context.ts';
 import { bindSelect, type QueryTail } from './bind-select.ts';
-import type { Block, BoundQuery } from './block.ts';
+import type { BoundQuery, QueryBlock } from './block.ts';
 
 export function bindStoredTableQuery(
   context: BindContext,
-  block: Block,
+  block: QueryBlock,
   node: ast.TableQuery,
   tail: QueryTail,
 ): BoundQuery {

@@ -41,13 +41,13 @@ export function bindView(context: BindContext, view: TableInfo, database: string
       return roundMaterialized(context, statement, context.bindQuery(statement, newBlock(undefined, undefined)));
     });
   } catch (error) {
-    if (isMissingName(error)) throw sqlErrors.viewInvalid(database, view.name);
+    if (isUnknownNameError(error)) throw sqlErrors.viewInvalid(database, view.name);
     throw error;
   }
 }
 
 const UNKNOWN_NAME_ERRNOS: ReadonlySet<number> = new Set([1049, 1054, 1146, 1305]);
 
-function isMissingName(error: unknown): boolean {
+function isUnknownNameError(error: unknown): boolean {
   return error instanceof Error && 'errno' in error && UNKNOWN_NAME_ERRNOS.has(error.errno as number);
 }

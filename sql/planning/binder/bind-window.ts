@@ -17,9 +17,9 @@ import { bindFrame, frameKey } from './bind-frame.ts';
 import type { PendingWindow, WindowCollector } from './block.ts';
 
 /** For each function, the position of the argument that counts rows. A literal there must be an integer. */
-const POSITIONS: Readonly<Record<string, number>> = { ntile: 0, nth_value: 1, lag: 1, lead: 1 };
+const COUNT_ARGUMENT_INDEXES: Readonly<Record<string, number>> = { ntile: 0, nth_value: 1, lag: 1, lead: 1 };
 
-const UNNAMED = '<unnamed window>';
+const UNNAMED_WINDOW = '<unnamed window>';
 
 /** Throws if a named window inherits from an unknown window or in a cycle, even if it is unused. */
 export function checkNamedWindows(windows: WindowCollector): void {
@@ -33,24 +33,24 @@ export function bindWindowCall(binder: ExpressionBinder, node: ast.WindowFunctio
   if (node.kind === 'window-function') refuseUnsupported(node);
   const inner = binder.with({ windows: undefined, aliases: 'none' });
   const args = inner.with({ fixLiterals: true }).bindAll(node.args).map(withAllDigits).map(roundedToDeclaredScale);
-  const position = args[POSITIONS[node.name] ?? -1];
-  if (position !== undefined && !isPosition(position)) throw sqlErrors.wrongArguments(node.name);
+  const position = args[COUNT_ARGUMENT_INDEXES[node.name] ?? -1];
+  if (position !== undefined && !isValidCountArgument(position)) throw sqlErrors.wrongArguments(node.name);
   const distinct = node.kind === 'aggregate' && node.distinct;
   const descriptor = resolveWindowFunction(node.name, args, { distinct }, binder.resolveOptions);
   const specification = resolveWindow(windows, node.over);
-  const name = node.over.kind === 'window-name' ? node.over.name.name : UNNAMED;
+  const name = node.over.kind === 'window-name' ? node.over.name.name : UNNAMED_WINDOW;
   const window = findWindow(inner, windows, specification, name);
   const uid = binder.context.nextUid();
   window.calls.push({ uid, descriptor });
   return { kind: 'column', index: uid, type: descriptor.type, name: node.name };
 }
 
-const MAX_POSITION = 2n ** 63n - 1n;
+const MAX_COUNT_ARGUMENT = 2n ** 63n - 1n;
 
-function isPosition(argument: Expression): boolean {
+function isValidCountArgument(argument: Expression): boolean {
   if (argument.kind !== 'constant') return argument.kind !== 'column';
   const { value, type } = argument;
-  return type.class === 'int' && (typeof value !== 'bigint' || value <= MAX_POSITION);
+  return type.class === 'int' && (typeof value !== 'bigint' || value <= MAX_COUNT_ARGUMENT);
 }
 
 /** Rejects standard SQL options that MySQL does not support. */
@@ -62,17 +62,17 @@ function refuseUnsupported({ fromLast, nulls }: ast.WindowFunction): void {
 /** Follows window names and inheritance to one full specification. */
 function resolveWindow(windows: WindowCollector, over: ast.Window): ast.WindowSpecification {
   if (over.kind === 'window-name') return namedWindow(windows, over.name.name, 0);
-  return inherit(windows, over.specification, UNNAMED, 0);
+  return inheritWindowSpec(windows, over.specification, UNNAMED_WINDOW, 0);
 }
 
 function namedWindow(windows: WindowCollector, name: string, depth: number): ast.WindowSpecification {
   const found = windows.named.get(name.toLowerCase());
   if (found === undefined) throw sqlErrors.windowNoSuchWindow(name);
   if (depth > windows.named.size) throw sqlErrors.windowCircularityInWindowGraph();
-  return inherit(windows, found, name, depth + 1);
+  return inheritWindowSpec(windows, found, name, depth + 1);
 }
 
-function inherit(
+function inheritWindowSpec(
   windows: WindowCollector,
   specification: ast.WindowSpecification,
   name: string,

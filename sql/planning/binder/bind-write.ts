@@ -8,9 +8,9 @@ import type { Steps } from '../../../base/index.ts';
 import { type Expression, sqlErrors, type TableInfo } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
 import { partitionFunction } from '../../schema/partition/partition-function.ts';
-import { needColumn } from '../../statement/required-privileges.ts';
-import { Resolver } from '../optimizer/resolve.ts';
-import { isExecutionConstant, touches, uidsOf } from '../plan/expressions.ts';
+import { requireColumnPrivilege } from '../../statement/required-privileges.ts';
+import { ColumnResolver } from '../optimizer/resolve.ts';
+import { isExecutionConstant, readsAnyColumn, uidsOf } from '../plan/expressions.ts';
 import type { DataSource, LogicalPlan, PlanColumn, RowLock, SortItem } from '../plan/logical-plan.ts';
 import { applyPending, fixedSelect, keep, type PendingApply, select, sort } from '../plan/plan-builders.ts';
 import { mapChildren } from '../plan/plan-walk.ts';
@@ -21,10 +21,10 @@ import { bindFrom } from './bind-from.ts';
 import { defaultsOf } from './bind-insert.ts';
 import { bindLimit } from './bind-limit.ts';
 import { bindWith } from './bind-query.ts';
-import { type Block, newBlock } from './block.ts';
+import { newBlock, type QueryBlock } from './block.ts';
 import {
-  columnIn,
-  dependentUids,
+  dependentColumnIds,
+  findBaseColumn,
   type MergedView,
   tablesOf,
   type ViewCheck,
@@ -32,12 +32,12 @@ import {
   type WrittenColumn,
 } from './merged-view.ts';
 import { applyHints } from './optimizer-hints.ts';
-import { valueFor } from './parameter-types.ts';
+import { inferTypeFromColumn } from './parameter-types.ts';
 import { newBindContext, type PreparedPlan, planLogical } from './prepare-query.ts';
-import { updateValue } from './row-subquery.ts';
+import { bindUpdateValue } from './row-subquery.ts';
 import { checkSafeUpdate } from './safe-updates.ts';
 import { displayName, type FromScope, type Relation, type ScopeColumn } from './scope.ts';
-import { checkTargetNotRead, firstNamed } from './target-in-subquery.ts';
+import { checkTargetNotRead, findTableReference } from './target-in-subquery.ts';
 import { whereConditions } from './where-conditions.ts';
 
 /** A target table, with the positions of its columns in the plan's output. */
@@ -74,9 +74,9 @@ export interface BoundUpdate extends BoundWrite {
   readonly assignments: readonly BoundUpdateAssignment[];
 }
 
-interface Source {
+interface WriteRowSource {
   readonly context: BindContext;
-  readonly block: Block;
+  readonly block: QueryBlock;
   readonly plan: LogicalPlan;
   /** The tables that FROM names directly, excluding those inside derived tables. */
   readonly tables: ReadonlyMap<Relation, DataSource>;
@@ -97,7 +97,11 @@ function hasFullJoin(reference: ast.TableReference): boolean {
   );
 }
 
-function bindSource(environment: PlanEnvironment, node: WriteNode, tables: readonly ast.TableReference[]): Source {
+function bindSource(
+  environment: PlanEnvironment,
+  node: WriteNode,
+  tables: readonly ast.TableReference[],
+): WriteRowSource {
   if (tables.some(hasFullJoin)) throw sqlErrors.notSupportedYet('FULL OUTER JOIN in UPDATE and DELETE');
   const context = newBindContext(environment);
   context.isWrite = true;
@@ -120,7 +124,7 @@ function bindSource(environment: PlanEnvironment, node: WriteNode, tables: reado
   let { plan } = from;
   if (node.where !== undefined) {
     const conditions = whereConditions(new ExpressionBinder(options).bind(node.where));
-    plan = filter(applyPending(plan, applies), conditions, [...written.values()]);
+    plan = applyWhereConditions(applyPending(plan, applies), conditions, [...written.values()]);
   }
   const later: PendingApply[] = [];
   const binder = new ExpressionBinder({ ...options, clause: 'field list', applies: later });
@@ -132,10 +136,16 @@ function bindSource(environment: PlanEnvironment, node: WriteNode, tables: reado
  * columns are compared with constants first, and in a join, string columns are converted to numbers only for rows that the
  * join produces.
  */
-function filter(plan: LogicalPlan, conditions: readonly Expression[], tables: readonly DataSource[]): LogicalPlan {
+function applyWhereConditions(
+  plan: LogicalPlan,
+  conditions: readonly Expression[],
+  tables: readonly DataSource[],
+): LogicalPlan {
   const uids = tables.map((table) => uidsOf(table.columns));
   const isLate = (condition: Expression): boolean =>
-    tables.length > 1 && readsTextAsNumber(condition) && uids.filter((own) => touches(condition, own)).length === 1;
+    tables.length > 1 &&
+    readsTextAsNumber(condition) &&
+    uids.filter((own) => readsAnyColumn(condition, own)).length === 1;
   const early = conditions.filter((condition) => !isLate(condition));
   const filtered = select(plan, [...early.filter(isKeyComparison), ...early.filter((item) => !isKeyComparison(item))]);
   return fixedSelect(filtered, conditions.filter(isLate));
@@ -156,7 +166,7 @@ function readsTextAsNumber(expression: Expression): boolean {
   return args.some(readsTextAsNumber);
 }
 
-function withOrder(source: Source, node: WriteNode, plan: LogicalPlan): LogicalPlan {
+function withOrder(source: WriteRowSource, node: WriteNode, plan: LogicalPlan): LogicalPlan {
   const applies: PendingApply[] = [];
   const binder = source.binder.with({ clause: 'order clause', applies });
   const items: SortItem[] = node.orderBy.map((item) => bindSortItem(binder, item));
@@ -175,8 +185,8 @@ function lockTargets(plan: LogicalPlan, targets: ReadonlySet<LogicalPlan>, lock:
  * Plans the query with locked targets. It outputs the target columns for which `isWanted` is true and those that the
  * assignments need, each once.
  */
-function* finish(
-  source: Source,
+function* finishWritePlan(
+  source: WriteRowSource,
   plan: LogicalPlan,
   targets: readonly DataSource[],
   isWanted: (target: DataSource, offset: number) => boolean,
@@ -237,8 +247,10 @@ export function* bindUpdate(node: ast.Update, environment: PlanEnvironment): Ste
     }
     const applies: PendingApply[] = [];
     const binder = source.binder.with({ special: defaultsOf(source.context, target), applies });
-    const given = isDefault ? undefined : valueFor(source.context, info?.type, binder.bindValue(assignment.value));
-    const bound = given && updateValue(source.context, given, applies, assigned, tableIds);
+    const given = isDefault
+      ? undefined
+      : inferTypeFromColumn(source.context, info?.type, binder.bindValue(assignment.value));
+    const bound = given && bindUpdateValue(source.context, given, applies, assigned, tableIds);
     source.applies.push(...(bound?.applies ?? []));
     reads.push(...(bound?.reads ?? []));
     if (isSingle) assigned.add(column.uid);
@@ -249,15 +261,15 @@ export function* bindUpdate(node: ast.Update, environment: PlanEnvironment): Ste
   const order = sourceTables(source);
   targets.sort((a, b) => order.indexOf(a) - order.indexOf(b));
   const read = [node.where, node.assignments, node.orderBy];
-  checkTargetNotRead(read, { operation: 'UPDATE', named: firstNamed(node.tables), targets }, environment);
+  checkTargetNotRead(read, { operation: 'UPDATE', named: findTableReference(node.tables), targets }, environment);
   checkSafeUpdate(source.context, source.plan, targets, node.limit !== undefined);
   const plan = withOrder(source, node, applyPending(source.plan, source.applies));
-  const { prepared, columns } = yield* finish(source, plan, targets, () => true, reads, UPDATE_LOCK);
-  const resolver = new Resolver(columns, new Map());
+  const { prepared, columns } = yield* finishWritePlan(source, plan, targets, () => true, reads, UPDATE_LOCK);
+  const resolver = new ColumnResolver(columns, new Map());
   return {
     targets: targets.map((target) => ({
       ...targetOf(target, columns),
-      viewChecks: checksOf(source, target, assignments),
+      viewChecks: viewChecksOf(source, target, assignments),
     })),
     plan: prepared,
     ignore: node.ignore,
@@ -271,7 +283,7 @@ export function* bindUpdate(node: ast.Update, environment: PlanEnvironment): Ste
 }
 
 /** Returns the tables that FROM names, directly or through updatable views. */
-function sourceTables({ tables, views }: Source): readonly DataSource[] {
+function sourceTables({ tables, views }: WriteRowSource): readonly DataSource[] {
   return [...tables.values(), ...[...views.values()].flatMap((view) => view.tables)];
 }
 
@@ -279,22 +291,22 @@ function sourceTables({ tables, views }: Source): readonly DataSource[] {
  * Resolves an assigned column to its base table. Throws 1288 if the target is not updatable, and 1348 for a computed
  * view column.
  */
-function writtenColumn({ tables, views }: Source, column: ScopeColumn): WrittenColumn {
+function writtenColumn({ tables, views }: WriteRowSource, column: ScopeColumn): WrittenColumn {
   const table = tables.get(column.relation);
-  const direct = table && columnIn([table], column.uid);
+  const direct = table && findBaseColumn([table], column.uid);
   if (direct !== undefined) return direct;
   const view = views.get(column.relation);
   if (view === undefined) throw sqlErrors.nonUpdatableTable(column.relation.alias, 'UPDATE');
-  const found = columnIn(view.tables, column.uid);
+  const found = findBaseColumn(view.tables, column.uid);
   if (view.tables.length === 0) throw sqlErrors.nonUpdatableTable(column.relation.alias, 'UPDATE');
   if (found === undefined) throw sqlErrors.nonUpdatableColumn(column.name);
   const { database, table: base } = found.target;
-  needColumn(view.needs, 'UPDATE', { database, table: base.name }, base.columns[found.offset]?.name ?? '');
+  requireColumnPrivilege(view.needs, 'UPDATE', { database, table: base.name }, base.columns[found.offset]?.name ?? '');
   return found;
 }
 
 /** Throws 1393 if the statement changes more than one table of a join view. */
-function checkJoinViews({ views }: Source, targets: readonly DataSource[]): void {
+function checkJoinViews({ views }: WriteRowSource, targets: readonly DataSource[]): void {
   for (const { database, view, tables } of views.values()) {
     if (tables.filter((table) => targets.includes(table)).length > 1)
       throw sqlErrors.viewMultiupdate(database, view.name);
@@ -302,10 +314,14 @@ function checkJoinViews({ views }: Source, targets: readonly DataSource[]): void
 }
 
 /** Returns the WITH CHECK OPTION conditions that the changed rows of a table must satisfy. */
-function checksOf(source: Source, target: DataSource, written: readonly WrittenColumn[]): readonly ViewCheck[] {
+function viewChecksOf(
+  source: WriteRowSource,
+  target: DataSource,
+  written: readonly WrittenColumn[],
+): readonly ViewCheck[] {
   return [...source.views.values()].flatMap((view) => {
     if (!view.tables.includes(target) || view.checked.length === 0) return [];
-    const checks = viewChecks(view, target, dependentUids(source.plan, changedUids(source, written)));
+    const checks = viewChecks(view, target, dependentColumnIds(source.plan, changedColumnIds(source, written)));
     if (checks === undefined) throw sqlErrors.notSupportedYet('WITH CHECK OPTION over several tables');
     return checks;
   });
@@ -315,7 +331,7 @@ function checksOf(source: Source, target: DataSource, written: readonly WrittenC
  * Returns the assigned columns, and those that may change with them: generated columns, ON UPDATE columns, and any
  * column of a table with triggers.
  */
-function changedUids({ context }: Source, written: readonly WrittenColumn[]): Set<number> {
+function changedColumnIds({ context }: WriteRowSource, written: readonly WrittenColumn[]): Set<number> {
   const uids = new Set<number>();
   for (const { target, offset } of written) {
     const hasTriggers = context.environment.catalog.triggersOf(target.table).length > 0;
@@ -348,8 +364,8 @@ function checkSelfJoinKeyUpdate(
 
 export function* bindDelete(node: ast.Delete, environment: PlanEnvironment): Steps<BoundWrite> {
   const source = bindSource(environment, node, node.from);
-  const targets = node.targets === undefined ? [onlyTarget(source, node)] : namedTargets(source, node.targets);
-  const named = firstNamed(node.from, node.targets?.[0]?.name.name);
+  const targets = node.targets === undefined ? [singleDeleteTarget(source, node)] : namedTargets(source, node.targets);
+  const named = findTableReference(node.from, node.targets?.[0]?.name.name);
   checkTargetNotRead([node.where, node.orderBy], { operation: 'DELETE', named, targets }, environment);
   checkSafeUpdate(source.context, source.plan, targets, node.limit !== undefined);
   const plan = withOrder(source, node, source.plan);
@@ -357,7 +373,7 @@ export function* bindDelete(node: ast.Delete, environment: PlanEnvironment): Ste
   const isNeeded: typeof isKeyColumn = (target, offset) =>
     isKeyColumn(target, offset) ||
     environment.catalog.triggersOf(target.table).some(({ trigger }) => trigger?.event === 'DELETE');
-  const { prepared, columns } = yield* finish(source, plan, targets, isNeeded, [], DELETE_LOCK);
+  const { prepared, columns } = yield* finishWritePlan(source, plan, targets, isNeeded, [], DELETE_LOCK);
   return {
     targets: targets.map((target) => targetOf(target, columns)),
     plan: prepared,
@@ -372,7 +388,7 @@ function isKeyColumn({ table }: DataSource, offset: number): boolean {
   return offset < 0 || table.indexes.some(({ columns }) => columns.some((part) => part.columnOffset === offset));
 }
 
-function onlyTarget({ tables, views }: Source, node: ast.Delete): DataSource {
+function singleDeleteTarget({ tables, views }: WriteRowSource, node: ast.Delete): DataSource {
   const [target] = tables.values();
   if (target !== undefined) return target;
   // The first view of the map is the innermost.
@@ -401,7 +417,10 @@ function targetRelation({ relations }: FromScope, { name, schema }: ast.TableNam
   return relation;
 }
 
-function namedTargets({ tables, views, block }: Source, names: readonly ast.TableName[]): readonly DataSource[] {
+function namedTargets(
+  { tables, views, block }: WriteRowSource,
+  names: readonly ast.TableName[],
+): readonly DataSource[] {
   const targets: DataSource[] = [];
   for (const reference of names) {
     const { name } = reference;

@@ -7,7 +7,7 @@ import type { Expression } from '../../../engine/index.ts';
 import { columnUids } from '../plan/expressions.ts';
 import type { LogicalPlan, SortItem } from '../plan/logical-plan.ts';
 import type { PendingApply } from '../plan/plan-builders.ts';
-import { freeUids } from '../plan/plan-walk.ts';
+import { freeColumnUids } from '../plan/plan-walk.ts';
 import type { WindowCollector } from './block.ts';
 import type { ColumnOrigin } from './scope.ts';
 
@@ -37,7 +37,7 @@ export interface BlockExpressions {
 }
 
 /** Returns the columns that the expressions and subqueries reference. */
-export function usedBy(expressions: readonly Expression[], applies: readonly PendingApply[]): Set<number> {
+export function columnIdsUsedBy(expressions: readonly Expression[], applies: readonly PendingApply[]): Set<number> {
   const uids = new Set<number>();
   for (const expression of expressions) columnUids(expression, uids);
   for (const apply of applies) for (const uid of columnsOfApply(apply)) uids.add(uid);
@@ -45,7 +45,7 @@ export function usedBy(expressions: readonly Expression[], applies: readonly Pen
 }
 
 export function columnsOfApply({ plan, mode }: PendingApply): ReadonlySet<number> {
-  const uids = freeUids(plan);
+  const uids = freeColumnUids(plan);
   if (mode.kind === 'quantified') columnUids(mode.comparison, uids);
   return uids;
 }

@@ -12,7 +12,7 @@ import type {
   LogicalPlan,
   PlanColumn,
   SortItem,
-  StoredCall,
+  StoredFunctionCall,
   WindowCall,
   WindowFrame,
 } from '../plan/logical-plan.ts';
@@ -34,8 +34,8 @@ export interface EnclosingClause {
   findAlias(reference: ColumnReference, from: ClauseName): Expression | undefined;
 }
 
-export interface Block {
-  readonly outer: Block | undefined;
+export interface QueryBlock {
+  readonly outer: QueryBlock | undefined;
   /** The clause of `outer` that contains this block. Undefined for a block in its FROM clause. */
   readonly enclosing: EnclosingClause | undefined;
   scope: FromScope;
@@ -44,7 +44,7 @@ export interface Block {
   /** Grows while the select list is bound. */
   readonly aliases: SelectAliases;
   /** The stored function calls in the select list. */
-  readonly calls: { readonly call: StoredCall; readonly column: PlanColumn }[];
+  readonly calls: { readonly call: StoredFunctionCall; readonly column: PlanColumn }[];
   /** The common table expressions in scope, innermost first. */
   readonly ctes: CteScope | undefined;
   /** FOR UPDATE and FOR SHARE, while FROM is bound. */
@@ -71,12 +71,16 @@ export interface CteBinding {
   readonly another?: () => CteBinding;
 }
 
-export function newBlock(outer: Block | undefined, ctes: CteScope | undefined, scope = FromScope.empty): Block {
+export function newBlock(
+  outer: QueryBlock | undefined,
+  ctes: CteScope | undefined,
+  scope = FromScope.empty,
+): QueryBlock {
   return { outer, enclosing: undefined, scope, correlated: new Set(), aliases: new SelectAliases(), ctes, calls: [] };
 }
 
 /** Returns a sibling block, for a branch of a set operation, a common table expression or a derived table. */
-export function siblingBlock(block: Block, ctes: CteScope | undefined): Block {
+export function siblingBlock(block: QueryBlock, ctes: CteScope | undefined): QueryBlock {
   return { ...newBlock(block.outer, ctes), enclosing: block.enclosing };
 }
 

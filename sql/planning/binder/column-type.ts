@@ -7,9 +7,9 @@ import {
   fieldTypes,
   findCharset,
   findCollation,
+  legacyCollationVariant,
   type SqlError,
   sqlErrors,
-  storedCollation,
   trimEndSpaces,
   vectorType,
 } from '../../../engine/index.ts';
@@ -22,11 +22,11 @@ export interface CharsetDefaults {
   readonly byLanguage?: boolean | undefined;
 }
 
-const MAX_CHAR = 255;
+const MAX_CHAR_LENGTH = 255;
 const MAX_LENGTH = 2 ** 32 - 1;
-const MAX_SET = 64;
+const MAX_SET_MEMBERS = 64;
 /** The maximum number of characters in an ENUM or SET member. */
-const MAX_MEMBER = 255;
+const MAX_ENUM_MEMBER_LENGTH = 255;
 const MAX_VARCHAR_BYTES = 65_535;
 
 /**
@@ -87,32 +87,32 @@ export function columnType(
     case 'set':
       return textType(column, type, resolveCollation(type, defaults), tolerate);
     case 'binary':
-      if ((type.length ?? 1) > MAX_CHAR) throw sqlErrors.tooBigFieldLength(column, MAX_CHAR);
+      if ((type.length ?? 1) > MAX_CHAR_LENGTH) throw sqlErrors.tooBigFieldLength(column, MAX_CHAR_LENGTH);
       return fieldTypes.binary(type.length ?? 1);
     case 'varbinary':
       if ((type.length ?? 0) <= MAX_VARCHAR_BYTES) return fieldTypes.varbinary(type.length ?? 1);
       if (tolerate === undefined) throw sqlErrors.tooBigFieldLength(column, MAX_VARCHAR_BYTES);
       tolerate(sqlErrors.autoConvert(column, 'VARBINARY', 'BLOB'));
-      return sizedBlob(type.length ?? 1);
+      return blobTypeForLength(type.length ?? 1);
     case 'tinyblob':
     case 'mediumblob':
     case 'longblob':
       return fieldTypes[type.name]();
     case 'blob':
-      return type.length === undefined ? fieldTypes.blob() : sizedBlob(type.length);
+      return type.length === undefined ? fieldTypes.blob() : blobTypeForLength(type.length);
     case 'vector':
       return vectorType(type.length);
     default:
-      return { ...fieldTypes.longblob(), geometry: { kind: shapeName(type.name) } };
+      return { ...fieldTypes.longblob(), geometry: { kind: geometryTypeName(type.name) } };
   }
 }
 
 /** GEOMETRYCOLLECTION is displayed under its shorter synonym. */
-function shapeName(name: string): string {
+function geometryTypeName(name: string): string {
   return name === 'geometrycollection' ? 'geomcollection' : name;
 }
 
-const KEPT_AS_BYTES: ReadonlySet<DataType['name']> = new Set([
+const TYPES_STORED_AS_BYTES: ReadonlySet<DataType['name']> = new Set([
   'geometry',
   'point',
   'linestring',
@@ -125,17 +125,17 @@ const KEPT_AS_BYTES: ReadonlySet<DataType['name']> = new Set([
 ]);
 
 export function isStoredAsBytes({ name }: DataType): boolean {
-  return KEPT_AS_BYTES.has(name);
+  return TYPES_STORED_AS_BYTES.has(name);
 }
 
 /** Returns the smallest BLOB type that holds `bytes` bytes, for BLOB(n). */
-function sizedBlob(bytes: number): FieldType {
+function blobTypeForLength(bytes: number): FieldType {
   if (bytes <= 255) return fieldTypes.tinyblob();
   if (bytes <= 65_535) return fieldTypes.blob();
   return bytes <= 16_777_215 ? fieldTypes.mediumblob() : fieldTypes.longblob();
 }
 
-function sizedText(characters: number, collation: Collation): FieldType {
+function textTypeForLength(characters: number, collation: Collation): FieldType {
   const bytes = characters * (findCharset(collation.charset)?.maxBytes ?? 1);
   if (bytes <= 255) return fieldTypes.tinytext(collation);
   if (bytes <= 65_535) return fieldTypes.text(collation);
@@ -174,7 +174,7 @@ function textType(
 ): FieldType {
   switch (type.name) {
     case 'char':
-      if ((type.length ?? 1) > MAX_CHAR) throw sqlErrors.tooBigFieldLength(column, MAX_CHAR);
+      if ((type.length ?? 1) > MAX_CHAR_LENGTH) throw sqlErrors.tooBigFieldLength(column, MAX_CHAR_LENGTH);
       return fieldTypes.char(type.length ?? 1, collation);
     case 'varchar': {
       const max = Math.floor(MAX_VARCHAR_BYTES / (findCharset(collation.charset)?.maxBytes ?? 1));
@@ -182,27 +182,29 @@ function textType(
       if (length <= max) return fieldTypes.varchar(length, collation);
       if (tolerate === undefined) throw sqlErrors.tooBigFieldLength(column, max);
       tolerate(sqlErrors.autoConvert(column, 'VARCHAR', 'TEXT'));
-      return sizedText(length, collation);
+      return textTypeForLength(length, collation);
     }
     case 'tinytext':
     case 'mediumtext':
     case 'longtext':
       return fieldTypes[type.name](collation);
     case 'text':
-      return type.length === undefined ? fieldTypes.text(collation) : sizedText(type.length, collation);
+      return type.length === undefined ? fieldTypes.text(collation) : textTypeForLength(type.length, collation);
     default:
-      return memberType(column, type, collation, tolerate);
+      return enumOrSetType(column, type, collation, tolerate);
   }
 }
 
-function memberType(
+function enumOrSetType(
   column: string,
   type: DataType,
   collation: Collation,
   tolerate: ((error: SqlError) => void) | undefined,
 ): FieldType {
   const elements = type.elements.map(trimEndSpaces);
-  if (elements.some((element) => element.length > MAX_MEMBER && [...element].length > MAX_MEMBER)) {
+  if (
+    elements.some((element) => element.length > MAX_ENUM_MEMBER_LENGTH && [...element].length > MAX_ENUM_MEMBER_LENGTH)
+  ) {
     throw sqlErrors.tooLongFieldValue(column);
   }
   let twins = 0;
@@ -216,7 +218,7 @@ function memberType(
   if (type.name === 'enum') return fieldTypes.enum(elements, collation);
   const withComma = elements.find((element) => element.includes(','));
   if (withComma !== undefined) throw sqlErrors.illegalValueForType('set', withComma);
-  if (elements.length - twins > MAX_SET) throw sqlErrors.tooBigSet(column);
+  if (elements.length - twins > MAX_SET_MEMBERS) throw sqlErrors.tooBigSet(column);
   return fieldTypes.set(elements, collation);
 }
 
@@ -224,20 +226,20 @@ function resolveCollation(type: DataType, defaults: CharsetDefaults): Collation 
   const charset = type.charset ?? (type.binaryCollation ? defaults.collation.charset : undefined);
   if (type.collation === undefined && charset !== undefined) return collationForCharset(charset, type.binaryCollation);
   const named = type.collation === undefined ? defaults.collation : checkedCollation(type.collation, type.charset);
-  return defaults.byLanguage === true ? named : storedCollation(named);
+  return defaults.byLanguage === true ? named : legacyCollationVariant(named);
 }
 
 /** Returns the named collation, which must belong to `charset` if one is given. */
 export function checkedCollation(name: string, charset: string | undefined): Collation {
   const collation = findCollation(name);
   if (collation === undefined) throw sqlErrors.unknownCollation(name);
-  if (charset !== undefined && collation.charset !== normalCharset(charset)) {
+  if (charset !== undefined && collation.charset !== normalizeCharsetName(charset)) {
     throw sqlErrors.collationCharsetMismatch(name, charset);
   }
   return collation;
 }
 
-function normalCharset(name: string): string {
+function normalizeCharsetName(name: string): string {
   return findCharset(name)?.name ?? name;
 }
 

@@ -7,13 +7,13 @@
  */
 
 import type { Expression } from '../../../engine/index.ts';
-import { isVolatile, touches, uidsOf } from '../plan/expressions.ts';
+import { isVolatile, readsAnyColumn, uidsOf } from '../plan/expressions.ts';
 import type { Apply, CteDefinition, LogicalPlan, Selection } from '../plan/logical-plan.ts';
 import { applyPending, type PendingApply, select } from '../plan/plan-builders.ts';
 import { expressionsOf, mapChildren, mapOwnExpressions } from '../plan/plan-walk.ts';
 import type { BindContext } from './bind-context.ts';
 import { columnsOfApply } from './block-expressions.ts';
-import { EvaluationSteps, outputUids, readsInBranch, withOperands } from './evaluation-steps.ts';
+import { EvaluationSteps, outputColumnIds, readsInBranch, withOperands } from './evaluation-steps.ts';
 import { cannotWarnOrFail, type Effects, effectsOf } from './subquery-effects.ts';
 
 export function fixEvaluationOrder(root: LogicalPlan, context: BindContext): LogicalPlan {
@@ -25,14 +25,14 @@ export function fixEvaluationOrder(root: LogicalPlan, context: BindContext): Log
     }
     const user = 'child' in plan && isExpressionApply(plan.child) ? plan : undefined;
     if (user === undefined && !isExpressionApply(plan)) return mapChildren(plan, visit);
-    const { input, applies } = pendingBelow(user?.child ?? plan, visit);
-    return ordered(context, visit(input), applies, user);
+    const { input, applies } = detachSubqueries(user?.child ?? plan, visit);
+    return planInEvaluationOrder(context, visit(input), applies, user);
   };
   return visit(root);
 }
 
 /** Takes the subqueries of expressions off the top of a plan, and passes the plan of each through `map`. */
-export function pendingBelow(
+export function detachSubqueries(
   plan: LogicalPlan,
   map: (subquery: LogicalPlan) => LogicalPlan,
 ): { readonly input: LogicalPlan; readonly applies: readonly PendingApply[] } {
@@ -52,7 +52,7 @@ function isExpressionApply(plan: LogicalPlan): plan is Apply {
 }
 
 /** Builds `user` over `input` and the subqueries that its expressions read. */
-function ordered(
+function planInEvaluationOrder(
   context: BindContext,
   input: LogicalPlan,
   applies: readonly PendingApply[],
@@ -68,7 +68,7 @@ function ordered(
   const below = applyPending(input, free);
   if (placed.size === 0) return user === undefined ? below : mapChildren(user, () => below);
   const steps = new EvaluationSteps(context, below, placed, keepsOrder);
-  if (user?.kind === 'selection') return filtered(user, steps, outputUids(placed.keys()));
+  if (user?.kind === 'selection') return filterInEvaluationOrder(user, steps, outputColumnIds(placed.keys()));
   const distinct = [...new Set(expressions)];
   const rest = new Map(steps.add(distinct).map((expression, i) => [distinct[i], expression]));
   steps.addUnused();
@@ -110,15 +110,19 @@ function hasOperandInBranch({ mode, output }: PendingApply, expressions: readonl
  * Tests the conditions without placed subqueries first, so that indexes can serve them. The others follow one by one, so
  * that each sees only the rows that have passed those before it.
  */
-function filtered(selection: Selection, steps: EvaluationSteps, results: ReadonlySet<number>): LogicalPlan {
+function filterInEvaluationOrder(
+  selection: Selection,
+  steps: EvaluationSteps,
+  results: ReadonlySet<number>,
+): LogicalPlan {
   const { conditions, isFixed } = selection;
   const filter = (tested: readonly Expression[]): void => {
     const next = select(steps.plan, tested);
     steps.plan = isFixed === true && next.kind === 'selection' ? { ...next, isFixed } : next;
   };
-  const first = conditions.findIndex((condition) => touches(condition, results));
+  const first = conditions.findIndex((condition) => readsAnyColumn(condition, results));
   const isLate = (condition: Expression, i: number): boolean =>
-    touches(condition, results) || (first >= 0 && i > first && isVolatile(condition));
+    readsAnyColumn(condition, results) || (first >= 0 && i > first && isVolatile(condition));
   filter(conditions.filter((condition, i) => !isLate(condition, i)));
   for (const condition of conditions.filter(isLate)) filter(steps.add([condition]));
   steps.addUnused();

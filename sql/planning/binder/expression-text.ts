@@ -18,7 +18,7 @@ import {
   type Window,
   type WindowSpecification,
 } from '../../../parser/index.ts';
-import { COMPARISON_OPERATORS, NEGATED } from '../plan/expressions.ts';
+import { COMPARISON_OPERATORS, NEGATED_OPERATORS } from '../plan/expressions.ts';
 import { isStoredCall } from './stored-calls.ts';
 
 export interface ExpressionContext {
@@ -101,7 +101,7 @@ export function isCondition(node: Expression): boolean {
   }
 }
 
-function not(negated: boolean): string {
+function notKeyword(negated: boolean): string {
   return negated ? ' not' : '';
 }
 
@@ -121,27 +121,29 @@ export class ExpressionText {
       case 'integer':
       case 'null':
       case 'temporal':
-        return this.#literal(node);
+        return this.#printLiteral(node);
       case 'logical':
         return `(${node.operands.map((operand) => this.condition(operand)).join(` ${node.operator} `)})`;
       case 'unary':
-        return node.operator === 'not' ? this.#negated(node.operand) : `${node.operator}(${this.print(node.operand)})`;
+        return node.operator === 'not'
+          ? this.#printNegated(node.operand)
+          : `${node.operator}(${this.print(node.operand)})`;
       case 'binary':
-        return this.#binary(node);
+        return this.#printBinary(node);
       case 'quantified':
         // = ANY is printed as IN, and <> ALL as NOT IN.
         if (node.operator === '=' && node.quantifier === 'any') return this.#inQuery(node.left, node.query, false);
         if (node.operator === '<>' && node.quantifier === 'all') return this.#inQuery(node.left, node.query, true);
         return `${this.print(node.left)} ${node.operator} ${node.quantifier} (${this.#context.query(node.query)})`;
       case 'in-list':
-        return this.#inList(node, node.negated);
+        return this.#printInList(node, node.negated);
       case 'in-subquery':
         return this.#inQuery(node.operand, node.query, node.negated);
       case 'between':
-        return `(${this.print(node.operand)}${not(node.negated)} between ${this.print(node.low)} and ${this.print(node.high)})`;
+        return `(${this.print(node.operand)}${notKeyword(node.negated)} between ${this.print(node.low)} and ${this.print(node.high)})`;
       case 'like': {
-        const suffix = node.escape === undefined ? '' : ` escape ${this.#operand(node.escape)}`;
-        const text = `(${this.#operand(node.operand)} like ${this.#operand(node.pattern)}${suffix})`;
+        const suffix = node.escape === undefined ? '' : ` escape ${this.#printOperand(node.escape)}`;
+        const text = `(${this.#printOperand(node.operand)} like ${this.#printOperand(node.pattern)}${suffix})`;
         return node.negated ? `(not(${text}))` : text;
       }
       case 'regexp': {
@@ -149,13 +151,13 @@ export class ExpressionText {
         return node.negated ? `(not(${text}))` : text;
       }
       case 'is':
-        return this.#is(node, node.negated);
+        return this.#printIsTest(node, node.negated);
       case 'exists':
         return `exists(${this.#context.query(node.query)})`;
       case 'subquery':
         return `(${this.#context.query(node.query)})`;
       default:
-        return this.#call(node);
+        return this.#printCall(node);
     }
   }
 
@@ -168,10 +170,10 @@ export class ExpressionText {
     return nodes.map((node) => this.print(node)).join(',');
   }
 
-  #literal(node: Extract<Expression, { kind: 'string' | 'bytes' | 'integer' | 'null' | 'temporal' }>): string {
+  #printLiteral(node: Extract<Expression, { kind: 'string' | 'bytes' | 'integer' | 'null' | 'temporal' }>): string {
     switch (node.kind) {
       case 'string':
-        return this.#string(node);
+        return this.#printString(node);
       case 'bytes': {
         const charset = node.charset === undefined ? '' : `_${node.charset} `;
         const digits = Buffer.from(node.bytes).toString('hex');
@@ -187,7 +189,7 @@ export class ExpressionText {
     }
   }
 
-  #string(node: Extract<Expression, { kind: 'string' }>): string {
+  #printString(node: Extract<Expression, { kind: 'string' }>): string {
     const isPlain = node.charset === undefined && node.bytes === undefined;
     if (isPlain && !this.#context.introducers) return quoteString(node.value);
     if (isPlain) return `_${node.national ? 'utf8mb3' : 'utf8mb4'}${quoteString(node.value)}`;
@@ -201,7 +203,7 @@ export class ExpressionText {
       : `_${name}${quoteString(text)}`;
   }
 
-  #binary(node: BinaryExpression): string {
+  #printBinary(node: BinaryExpression): string {
     const { operator, left, right } = node;
     switch (operator) {
       case '||':
@@ -211,63 +213,66 @@ export class ExpressionText {
       case 'sounds like':
         return `(soundex(${this.print(left)}) = soundex(${this.print(right)}))`;
       case 'div':
-        return `(${this.#operand(left)} DIV ${this.#operand(right)})`;
+        return `(${this.#printOperand(left)} DIV ${this.#printOperand(right)})`;
       case '=':
         if (left.kind === 'row' && right.kind === 'row') {
-          const pairs = left.items.map((item, i) => `(${this.#row(item)} = ${this.#row(right.items[i] ?? item)})`);
+          const pairs = left.items.map(
+            (item, i) => `(${this.#printRow(item)} = ${this.#printRow(right.items[i] ?? item)})`,
+          );
           return `(${pairs.join(' and ')})`;
         }
         break;
       default:
         break;
     }
-    if (!COMPARISON_OPERATORS.includes(operator)) return `(${this.#operand(left)} ${operator} ${this.#operand(right)})`;
-    return `(${this.#row(left)} ${operator} ${this.#row(right)})`;
+    if (!COMPARISON_OPERATORS.includes(operator))
+      return `(${this.#printOperand(left)} ${operator} ${this.#printOperand(right)})`;
+    return `(${this.#printRow(left)} ${operator} ${this.#printRow(right)})`;
   }
 
-  #row(node: Expression): string {
-    return node.kind === 'row' ? `(${node.items.map((item) => this.#row(item)).join(',')})` : this.print(node);
+  #printRow(node: Expression): string {
+    return node.kind === 'row' ? `(${node.items.map((item) => this.#printRow(item)).join(',')})` : this.print(node);
   }
 
-  #inList(node: Extract<Expression, { kind: 'in-list' }>, negated: boolean): string {
+  #printInList(node: Extract<Expression, { kind: 'in-list' }>, negated: boolean): string {
     const [only] = node.list;
     if (node.list.length === 1 && only !== undefined && only.kind !== 'row') {
       return `(${this.print(node.operand)} ${negated ? '<>' : '='} ${this.print(only)})`;
     }
-    return `(${this.#row(node.operand)}${not(negated)} in (${node.list.map((item) => this.#row(item)).join(',')}))`;
+    return `(${this.#printRow(node.operand)}${notKeyword(negated)} in (${node.list.map((item) => this.#printRow(item)).join(',')}))`;
   }
 
   #inQuery(operand: Expression, query: QueryExpression, negated: boolean): string {
-    return `${this.#operand(operand)}${not(negated)} in (${this.#context.query(query)})`;
+    return `${this.#printOperand(operand)}${notKeyword(negated)} in (${this.#context.query(query)})`;
   }
 
   /**
    * Prints an operand of an operator that binds tighter than IN. MySQL omits these parentheses, which changes the
    * meaning.
    */
-  #operand(node: Expression): string {
+  #printOperand(node: Expression): string {
     return node.kind === 'in-subquery' || node.kind === 'quantified' ? `(${this.print(node)})` : this.print(node);
   }
 
-  #is(node: Extract<Expression, { kind: 'is' }>, negated: boolean): string {
+  #printIsTest(node: Extract<Expression, { kind: 'is' }>, negated: boolean): string {
     const isNull = node.test === 'null' || node.test === 'unknown';
     const operand = isNull ? this.print(node.operand) : this.condition(node.operand);
-    return `(${operand} is${not(negated)} ${isNull ? 'null' : node.test})`;
+    return `(${operand} is${notKeyword(negated)} ${isNull ? 'null' : node.test})`;
   }
 
   /** Prints NOT `node`, pushing the negation into the operand where possible. */
-  #negated(node: Expression): string {
+  #printNegated(node: Expression): string {
     switch (node.kind) {
       case 'logical': {
         const operator = node.operator === 'and' ? ' or ' : ' and ';
-        return `(${node.operands.map((operand) => this.#negated(operand)).join(operator)})`;
+        return `(${node.operands.map((operand) => this.#printNegated(operand)).join(operator)})`;
       }
       case 'unary':
         if (node.operator === 'not') return this.condition(node.operand);
         break;
       case 'binary': {
-        const operator = NEGATED[node.operator];
-        if (operator !== undefined) return this.#binary({ ...node, operator });
+        const operator = NEGATED_OPERATORS[node.operator];
+        if (operator !== undefined) return this.#printBinary({ ...node, operator });
         break;
       }
       case 'in-list':
@@ -281,12 +286,12 @@ export class ExpressionText {
     return isCondition(node) ? `(not(${this.print(node)}))` : `(0 = ${this.print(node)})`;
   }
 
-  #call(node: Expression): string {
+  #printCall(node: Expression): string {
     switch (node.kind) {
       case 'call':
-        return isStoredCall(node) ? this.#storedFunction(node) : this.#function(node.name, node.args);
+        return isStoredCall(node) ? this.#printStoredFunction(node) : this.#printFunction(node.name, node.args);
       case 'row':
-        return this.#row(node);
+        return this.#printRow(node);
       case 'case': {
         const operand = node.operand === undefined ? '' : ` ${this.print(node.operand)}`;
         const branches = node.branches.map(
@@ -296,7 +301,7 @@ export class ExpressionText {
         return `(case${operand}${branches.join('')}${otherwise} end)`;
       }
       case 'cast':
-        return this.#cast(node);
+        return this.#printCast(node);
       case 'convert-using':
         return `convert(${this.print(node.operand)} using ${node.charset})`;
       case 'collate':
@@ -332,26 +337,26 @@ export class ExpressionText {
         return node.unquote ? `json_unquote(${extracted})` : extracted;
       }
       case 'json-value':
-        return this.#jsonValue(node);
+        return this.#printJsonValue(node);
       case 'default':
         return node.column === undefined ? 'default' : `default(${this.print(node.column)})`;
       case 'aggregate':
-        return this.#aggregate(node);
+        return this.#printAggregate(node);
       case 'window-function': {
         const last = node.fromLast ? ' from last' : '';
         const nulls = node.nulls === undefined ? '' : ` ${node.nulls} nulls`;
-        return `${node.name}(${this.list(node.args)})${last}${nulls} OVER ${this.#window(node.over)}`;
+        return `${node.name}(${this.list(node.args)})${last}${nulls} OVER ${this.#printWindow(node.over)}`;
       }
       default:
         return printExpression(node);
     }
   }
 
-  #storedFunction({ schema, name, args }: Extract<Expression, { kind: 'call' }>): string {
+  #printStoredFunction({ schema, name, args }: Extract<Expression, { kind: 'call' }>): string {
     return `${quoteQualified(schema?.name ?? this.#context.database, name)}(${this.list(args)})`;
   }
 
-  #function(name: string, args: readonly Expression[]): string {
+  #printFunction(name: string, args: readonly Expression[]): string {
     const [first, second] = args;
     switch (name) {
       case 'instr':
@@ -379,7 +384,7 @@ export class ExpressionText {
     return `${FUNCTION_NAMES[name] ?? name}(${this.list(args)})`;
   }
 
-  #cast(node: Extract<Expression, { kind: 'cast' }>): string {
+  #printCast(node: Extract<Expression, { kind: 'cast' }>): string {
     const { type, timeZone } = node;
     const length =
       type.length === undefined ? '' : `(${type.length}${type.scale === undefined ? '' : `,${type.scale}`})`;
@@ -400,7 +405,7 @@ export class ExpressionText {
     }
   }
 
-  #jsonValue(node: Extract<Expression, { kind: 'json-value' }>): string {
+  #printJsonValue(node: Extract<Expression, { kind: 'json-value' }>): string {
     const type = node.returning;
     const length =
       type?.length === undefined ? '' : `(${type.length}${type.scale === undefined ? '' : `,${type.scale}`})`;
@@ -414,7 +419,7 @@ export class ExpressionText {
     return `json_value(${this.print(node.document)}, ${this.print(node.path)} returning ${returning}${responses})`;
   }
 
-  #aggregate(node: Extract<Expression, { kind: 'aggregate' }>): string {
+  #printAggregate(node: Extract<Expression, { kind: 'aggregate' }>): string {
     const args = node.args.length === 0 ? '0' : this.list(node.args);
     const order = node.orderBy.map(
       ({ expression, descending }) => `${this.print(expression)} ${descending ? 'DESC' : 'ASC'}`,
@@ -422,10 +427,10 @@ export class ExpressionText {
     const orderBy = order.length === 0 ? '' : ` order by ${order.join(',')}`;
     const separator = node.name === 'group_concat' ? ` separator ${quoteString(node.separator ?? ',')}` : '';
     const call = `${node.name}(${node.distinct ? 'distinct ' : ''}${args}${orderBy}${separator})`;
-    return node.over === undefined ? call : `${call} OVER ${this.#window(node.over)}`;
+    return node.over === undefined ? call : `${call} OVER ${this.#printWindow(node.over)}`;
   }
 
-  #window(window: Window): string {
+  #printWindow(window: Window): string {
     return window.kind === 'window-name'
       ? quoteIdentifier(window.name.name)
       : `${this.windowSpecification(window.specification)} `;
@@ -442,14 +447,14 @@ export class ExpressionText {
       parts.push(`ORDER BY ${items.join(',')} `);
     }
     if (frame !== undefined) {
-      const start = this.#frameBound(frame.start);
-      const end = frame.end === undefined ? 'CURRENT ROW' : this.#frameBound(frame.end);
+      const start = this.#printFrameBound(frame.start);
+      const end = frame.end === undefined ? 'CURRENT ROW' : this.#printFrameBound(frame.end);
       parts.push(`${frame.unit.toUpperCase()} BETWEEN ${start} AND ${end}`);
     }
     return `(${parts.join('')})`;
   }
 
-  #frameBound(bound: FrameBound): string {
+  #printFrameBound(bound: FrameBound): string {
     if (bound.kind !== 'preceding' && bound.kind !== 'following') return bound.kind.replace('-', ' ').toUpperCase();
     const value = this.print(bound.value);
     return `${bound.unit === undefined ? value : `INTERVAL ${value} ${bound.unit}`} ${bound.kind.toUpperCase()}`;

@@ -20,17 +20,17 @@ import { bindLimit } from './bind-limit.ts';
 import type { BoundQuery, OutputColumn } from './block.ts';
 import {
   type BlockExpressions,
+  columnIdsUsedBy,
   columnsOfApply,
   type PendingRows,
   partitionApplies,
   splitApplies,
-  usedBy,
 } from './block-expressions.ts';
 import { orderSensitiveApplies } from './evaluation-order.ts';
-import { outputUids, readsInBranch, withOperands } from './evaluation-steps.ts';
+import { outputColumnIds, readsInBranch, withOperands } from './evaluation-steps.ts';
 import { anyValueCalls, qualifiedName } from './grouping.ts';
 import type { FromScope } from './scope.ts';
-import { isSequential } from './subquery-effects.ts';
+import { needsSequentialEvaluation } from './subquery-effects.ts';
 
 export interface SelectEnd {
   readonly context: BindContext;
@@ -61,7 +61,10 @@ export function finishSelect(end: SelectEnd, rows: PendingRows, stage: BlockExpr
     }),
   );
   if (end.distinct) return { plan: distinctRows(end, child, stage, visible), output };
-  return { plan: evaluatedLast(end, rows, stage, visible) ?? evaluatedFirst(end, child, stage, visible), output };
+  return {
+    plan: projectAfterSortAndLimit(end, rows, stage, visible) ?? projectBeforeSortAndLimit(end, child, stage, visible),
+    output,
+  };
 }
 
 /** A plain column of the block keeps its uid. Anything else, including an outer column, gets a new one. */
@@ -87,18 +90,18 @@ function withMaterializedRounding(
   return distinct || windows.windows.length > 0 ? roundedToDeclaredScale(expression) : expression;
 }
 
-function valuesOf(end: SelectEnd, stage: BlockExpressions): Expression[] {
+function selectListExpressions(end: SelectEnd, stage: BlockExpressions): Expression[] {
   return stage.items.map(({ expression }) =>
     withMaterializedRounding(end, stage, end.isKept ? withAllDigits(expression) : expression),
   );
 }
 
-function limited(end: SelectEnd, plan: LogicalPlan): LogicalPlan {
+function applyLimit(end: SelectEnd, plan: LogicalPlan): LogicalPlan {
   return bindLimit(end.context, plan, end.limit);
 }
 
 /** Evaluates the select list after ORDER BY and LIMIT. Returns undefined if that is impossible or makes no difference. */
-function evaluatedLast(
+function projectAfterSortAndLimit(
   end: SelectEnd,
   rows: PendingRows,
   stage: BlockExpressions,
@@ -111,12 +114,12 @@ function evaluatedLast(
   const isVolatileList = windows.windows.length === 0 && values.some(isVolatile);
   if (!isVolatileList && (rows.applies.length === 0 || (keys.length === 0 && end.limit === undefined)))
     return undefined;
-  const [forKeys, others] = splitApplies(rows.applies, usedBy(keys, []));
+  const [forKeys, others] = splitApplies(rows.applies, columnIdsUsedBy(keys, []));
   const placed = orderSensitiveApplies(end.context, rows.applies, [...values, ...keys]);
-  const ofKeys = outputUids(forKeys.filter((pending) => placed.has(pending)));
-  const isShared = [...usedBy(values, others)].some((uid) => ofKeys.has(uid));
+  const ofKeys = outputColumnIds(forKeys.filter((pending) => placed.has(pending)));
+  const isShared = [...columnIdsUsedBy(values, others)].some((uid) => ofKeys.has(uid));
   if (isShared && withOperands(keys, forKeys).some((key) => readsInBranch(key, ofKeys))) return undefined;
-  const hasEffects = others.some((pending) => isSequential(placed.get(pending) ?? 'none'));
+  const hasEffects = others.some((pending) => needsSequentialEvaluation(placed.get(pending) ?? 'none'));
   const maySkipErrors = end.limit !== undefined && others.some((pending) => placed.has(pending));
   if (!isVolatileList && !hasEffects && !maySkipErrors) return undefined;
 
@@ -130,10 +133,10 @@ function evaluatedLast(
     ),
     sorts.map(({ item }) => item),
   );
-  return project(applyPending(limited(end, sorted), late), visible, valuesOf(end, stage));
+  return project(applyPending(applyLimit(end, sorted), late), visible, selectListExpressions(end, stage));
 }
 
-function evaluatedFirst(
+function projectBeforeSortAndLimit(
   end: SelectEnd,
   child: LogicalPlan,
   stage: BlockExpressions,
@@ -141,7 +144,7 @@ function evaluatedFirst(
 ): LogicalPlan {
   const own = uidsOf(child.columns);
   const hidden: PlanColumn[] = [];
-  const expressions = valuesOf(end, stage);
+  const expressions = selectListExpressions(end, stage);
   const sortItems = stage.sorts.map(({ item, position }): SortItem => {
     const known = position === undefined ? undefined : visible[position];
     if (known !== undefined) return { expression: columnOf(known), descending: item.descending };
@@ -150,7 +153,7 @@ function evaluatedFirst(
     expressions.push(item.expression);
     return { expression: columnOf(column), descending: item.descending };
   });
-  const plan = limited(end, sort(project(child, [...visible, ...hidden], expressions), sortItems));
+  const plan = applyLimit(end, sort(project(child, [...visible, ...hidden], expressions), sortItems));
   return hidden.length > 0 ? keep(plan, visible) : plan;
 }
 
@@ -176,20 +179,20 @@ function distinctRows(
     const expression = rewrite(item.expression, (node) => {
       const at = selected.findIndex((candidate) => isSelected(end, candidate, node));
       if (at >= 0) return columnOf(visible[at] as PlanColumn);
-      if (node.kind === 'column' && known.has(node.index)) checkSelected(end, stage, known, node.index, i + 1);
+      if (node.kind === 'column' && known.has(node.index)) checkDistinctOrderBy(end, stage, known, node.index, i + 1);
       return undefined;
     });
     for (const uid of columnUids(expression)) {
       if (known.has(uid) || !own.has(uid)) continue;
-      checkSelected(end, stage, known, uid, i + 1);
+      checkDistinctOrderBy(end, stage, known, uid, i + 1);
       others.set(uid, child.columns.find((column) => column.uid === uid) as PlanColumn);
     }
     return { expression, descending: item.descending };
   });
   const hidden = [...others.values()];
-  const rows = project(child, [...visible, ...hidden], [...valuesOf(end, stage), ...hidden.map(columnOf)]);
-  const distinct = hidden.length === 0 ? distinctOf(rows) : firstOfEach(end, rows, visible, hidden);
-  const plan = limited(end, sort(distinct, sortItems));
+  const rows = project(child, [...visible, ...hidden], [...selectListExpressions(end, stage), ...hidden.map(columnOf)]);
+  const distinct = hidden.length === 0 ? distinctOf(rows) : firstRowPerDistinctValue(end, rows, visible, hidden);
+  const plan = applyLimit(end, sort(distinct, sortItems));
   return hidden.length > 0 ? keep(plan, visible) : plan;
 }
 
@@ -207,7 +210,7 @@ function distinctOf(child: LogicalPlan): LogicalPlan {
   return { kind: 'distinct', child, columns: child.columns };
 }
 
-function firstOfEach(
+function firstRowPerDistinctValue(
   { context }: SelectEnd,
   child: LogicalPlan,
   visible: readonly PlanColumn[],
@@ -218,7 +221,7 @@ function firstOfEach(
 }
 
 /** Throws 3065 or 3066 if ORDER BY uses an unselected value, which may differ between rows that DISTINCT merges. */
-function checkSelected(
+function checkDistinctOrderBy(
   { context, scope, aggregates, anyValues }: SelectEnd,
   stage: BlockExpressions,
   selected: ReadonlySet<number>,

@@ -16,7 +16,7 @@ export interface FunctionEffects {
   signals: boolean;
 }
 
-const EFFECT_NODES: ReadonlySet<unknown> = new Set([
+const SIDE_EFFECT_NODE_KINDS: ReadonlySet<unknown> = new Set([
   'insert',
   'update',
   'delete',
@@ -35,7 +35,7 @@ export function functionEffects(program: ProgramInfo, catalog: CatalogSnapshot):
     containsNode(parsedProgram(one).statement.definition, (node) => {
       if (node.kind === 'table') effects.readsTables = true;
       else if (node.kind === 'signal' || node.kind === 'resignal') effects.signals = true;
-      else if (EFFECT_NODES.has(node.kind) || 'procedure' in node) effects.hasEffects = true;
+      else if (SIDE_EFFECT_NODE_KINDS.has(node.kind) || 'procedure' in node) effects.hasEffects = true;
       else if (node.kind === 'call') {
         const call = node as FunctionCall;
         const callee = isStoredCall(call)

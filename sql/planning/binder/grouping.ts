@@ -5,7 +5,6 @@
 
 import {
   type Datum,
-  declaredType,
   type Expression,
   type FieldType,
   fieldTypes,
@@ -13,6 +12,7 @@ import {
   roundedToDeclaredScale,
   sqlErrors,
   withAllDigits,
+  withoutComputedScale,
 } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
 import { ExpressionIndex } from '../plan/expression-index.ts';
@@ -26,9 +26,9 @@ import {
   uidsOf,
 } from '../plan/expressions.ts';
 import { determinedColumns } from '../plan/functional-dependency.ts';
-import type { AggregateCall, Aggregation, Expand, LogicalPlan, PlanColumn } from '../plan/logical-plan.ts';
+import type { AggregateCall, Aggregation, GroupingSetExpand, LogicalPlan, PlanColumn } from '../plan/logical-plan.ts';
 import { join, type PendingApply, project, sort } from '../plan/plan-builders.ts';
-import { mapExpressions, mapMode, windowExpressions } from '../plan/plan-walk.ts';
+import { mapApplyMode, mapExpressions, windowExpressions } from '../plan/plan-walk.ts';
 import type { BindContext } from './bind-context.ts';
 import { type BlockExpressions, columnsOfApply } from './block-expressions.ts';
 import { roundGroupedArguments } from './materialized-digits.ts';
@@ -42,7 +42,7 @@ export interface Grouping {
   readonly applies: readonly PendingApply[];
 }
 
-export interface GroupRequest {
+export interface GroupByPlanInput {
   readonly context: BindContext;
   readonly node: ast.Select;
   readonly child: LogicalPlan;
@@ -52,33 +52,33 @@ export interface GroupRequest {
   readonly stage: BlockExpressions;
 }
 
-interface Group {
+interface GroupByKey {
   readonly expression: Expression;
   /** The output column that later expressions reference. */
   readonly output: PlanColumn;
 }
 
 /** Returns whether the group at this position is absent from the grouping set of the row. */
-type RolledUp = (group: number) => Expression;
+type RolledUpTest = (group: number) => Expression;
 
-export function groupBlock(request: GroupRequest): Grouping {
+export function planGroupBy(request: GroupByPlanInput): Grouping {
   const { rollup, sets } = request.node.groupBy ?? {};
   if (sets !== undefined) return groupBySets(request, sets);
-  return rollup === true ? groupWithRollup(request) : groupPlainly(request);
+  return rollup === true ? groupWithRollup(request) : groupWithoutRollup(request);
 }
 
-function groupPlainly(request: GroupRequest): Grouping {
+function groupWithoutRollup(request: GroupByPlanInput): Grouping {
   const { context, child } = request;
-  const groups: Group[] = [];
+  const groups: GroupByKey[] = [];
   const own = uidsOf(child.columns);
-  const known = new ExpressionIndex<Group>();
+  const known = new ExpressionIndex<GroupByKey>();
   for (const expression of request.groupBy) {
     if (known.find([expression]) !== undefined) continue;
     const group = { expression, output: groupColumn(context, own, expression) };
     groups.push(group);
     known.add([expression], group);
   }
-  const rewriteOver = rewriter(context, groups, undefined);
+  const rewriteOver = groupedExpressionRewriter(context, groups, undefined);
   const applies = appliesOver(request.stage.applies, groups);
   const loose = ungroupedColumns(request, groups, applies, rewriteOver);
   checkFullGroupBy(request, loose, applies, rewriteOver);
@@ -98,7 +98,7 @@ function groupPlainly(request: GroupRequest): Grouping {
 
 /** A grouped column keeps its uid, so that facts about it hold both below and above the aggregation. */
 function groupColumn(context: BindContext, own: ReadonlySet<number>, expression: Expression): PlanColumn {
-  const type = declaredType(expression.type);
+  const type = withoutComputedScale(expression.type);
   if (expression.kind === 'column' && own.has(expression.index))
     return { uid: expression.index, type, name: expression.name };
   return { uid: context.nextUid(), type, name: 'group' };
@@ -108,7 +108,11 @@ function outputOf(call: AggregateCall): PlanColumn {
   return { uid: call.uid, type: call.descriptor.type, name: call.descriptor.name };
 }
 
-function rewriter(context: BindContext, groups: readonly Group[], rolledUp: RolledUp | undefined): ExpressionMap {
+function groupedExpressionRewriter(
+  context: BindContext,
+  groups: readonly GroupByKey[],
+  rolledUp: RolledUpTest | undefined,
+): ExpressionMap {
   const index = ExpressionIndex.of(groups, (group) => group.expression);
   const replace = (node: Expression): Expression | undefined => {
     if (node.kind === 'call' && node.name === 'any_value') return node.args[0] && rewrite(node.args[0], replace);
@@ -134,7 +138,7 @@ function propagateNullability(expression: Expression): Expression {
 }
 
 /** Rewrites subqueries that reference a grouped expression through its alias. */
-function appliesOver(applies: readonly PendingApply[], groups: readonly Group[]): readonly PendingApply[] {
+function appliesOver(applies: readonly PendingApply[], groups: readonly GroupByKey[]): readonly PendingApply[] {
   const computed = groups.filter(({ expression }) => expression.kind === 'call');
   if (computed.length === 0) return applies;
   const index = ExpressionIndex.of(computed, (group) => group.expression);
@@ -144,7 +148,7 @@ function appliesOver(applies: readonly PendingApply[], groups: readonly Group[])
       return group === undefined ? undefined : columnOf(group.output);
     });
   return applies.map(({ mode, plan, output }) => ({
-    mode: mapMode(mode, over),
+    mode: mapApplyMode(mode, over),
     plan: mapExpressions(plan, over),
     output,
   }));
@@ -153,8 +157,8 @@ function appliesOver(applies: readonly PendingApply[], groups: readonly Group[])
 /** Builds GROUPING(a, b): one bit per argument, set if the row is a super-aggregate over that argument. */
 function groupingCall(
   context: BindContext,
-  groups: readonly Group[],
-  rolledUp: RolledUp | undefined,
+  groups: readonly GroupByKey[],
+  rolledUp: RolledUpTest | undefined,
   args: readonly Expression[],
 ): Expression {
   let bits: Expression = integerConstant(0);
@@ -171,8 +175,8 @@ function groupingCall(
 
 /** Columns used after grouping that are neither grouped nor aggregate results. */
 function ungroupedColumns(
-  request: GroupRequest,
-  groups: readonly Group[],
+  request: GroupByPlanInput,
+  groups: readonly GroupByKey[],
   applies: readonly PendingApply[],
   rewriteOver: ExpressionMap,
 ): PlanColumn[] {
@@ -216,7 +220,7 @@ export function anyValueCalls(context: BindContext, columns: readonly PlanColumn
 /* ------------------------------------------------------------------ ONLY_FULL_GROUP_BY */
 
 function checkFullGroupBy(
-  request: GroupRequest,
+  request: GroupByPlanInput,
   loose: readonly PlanColumn[],
   applies: readonly PendingApply[],
   rewriteOver: ExpressionMap,
@@ -268,37 +272,37 @@ export function qualifiedName(scope: FromScope, uid: number): string {
 
 /* ------------------------------------------------------------------ WITH ROLLUP and grouping sets */
 
-interface Expansion extends Grouping {
+interface GroupingSetExpansion extends Grouping {
   readonly plan: Aggregation;
-  readonly groups: readonly Group[];
+  readonly groups: readonly GroupByKey[];
   /** The position of the row's grouping set. */
   readonly level: PlanColumn;
 }
 
 /** An Expand operator repeats each row once per grouping set. The result is grouped by the expanded keys and the set. */
 function expandAndGroup(
-  request: GroupRequest,
+  request: GroupByPlanInput,
   keys: readonly Expression[],
   sets: readonly ast.GroupingSet[],
   rolledUp: (level: Expression, group: number) => Expression,
-): Expansion {
+): GroupingSetExpansion {
   const { context, child } = request;
   const groups = keys.map(
-    (expression): Group => ({
+    (expression): GroupByKey => ({
       expression,
-      output: { uid: context.nextUid(), type: rollupColumnType(declaredType(expression.type)), name: 'group' },
+      output: { uid: context.nextUid(), type: rollupColumnType(withoutComputedScale(expression.type)), name: 'group' },
     }),
   );
   const level: PlanColumn = { uid: context.nextUid(), type: fieldTypes.bigint(), name: 'level' };
   const outputs = [...groups.map((group) => group.output), level];
-  const expand: Expand = {
+  const expand: GroupingSetExpand = {
     kind: 'expand',
     child,
     columns: [...child.columns, ...outputs],
     groups: keys.map(roundedToDeclaredScale),
     sets,
   };
-  const rewriteOver = rewriter(context, groups, (group) => rolledUp(columnOf(level), group));
+  const rewriteOver = groupedExpressionRewriter(context, groups, (group) => rolledUp(columnOf(level), group));
   const applies = appliesOver(request.stage.applies, groups);
   const loose = ungroupedColumns(request, groups, applies, rewriteOver);
   checkFullGroupBy(request, loose, applies, rewriteOver);
@@ -314,7 +318,7 @@ function expandAndGroup(
 }
 
 /** Builds GROUP BY … WITH ROLLUP. As in MySQL, it is sorted so that each super-aggregate row follows its group. */
-function groupWithRollup(request: GroupRequest): Grouping {
+function groupWithRollup(request: GroupByPlanInput): Grouping {
   const { context, groupBy } = request;
   const sets = Array.from({ length: groupBy.length + 1 }, (_, level) =>
     [...groupBy.keys()].slice(0, groupBy.length - level),
@@ -330,7 +334,7 @@ function groupWithRollup(request: GroupRequest): Grouping {
 }
 
 /** Builds GROUPING SETS and CUBE. An expression that is written several times is one key. */
-function groupBySets(request: GroupRequest, written: readonly ast.GroupingSet[]): Grouping {
+function groupBySets(request: GroupByPlanInput, written: readonly ast.GroupingSet[]): Grouping {
   const { context } = request;
   const keys: Expression[] = [];
   const positions = request.groupBy.map((expression) => {
@@ -339,7 +343,7 @@ function groupBySets(request: GroupRequest, written: readonly ast.GroupingSet[])
   });
   const sets = written.map((set) => [...new Set(set.map((item) => positions[item] as number))]);
   const rolledUp = (level: Expression, group: number): Expression =>
-    isAmong(
+    groupingLevelIn(
       context,
       level,
       [...sets.keys()].filter((at) => !sets[at]?.includes(group)),
@@ -351,7 +355,7 @@ function groupBySets(request: GroupRequest, written: readonly ast.GroupingSet[])
   return { ...rest, plan: withGroupedColumns(withGrandTotals(context, plan, level, emptySets), groups) };
 }
 
-function isAmong(context: BindContext, level: Expression, levels: readonly number[]): Expression {
+function groupingLevelIn(context: BindContext, level: Expression, levels: readonly number[]): Expression {
   return levels.length === 0 ? integerConstant(0) : context.call('in', [level, ...levels.map(integerConstant)]);
 }
 
@@ -372,7 +376,11 @@ function withGrandTotals(
   const copies = plan.columns.map((column) => ({ ...column, uid: context.nextUid() }));
   const groups = project(plan, copies, plan.columns.map(columnOf));
   const copyLevel = columnOf(copies[plan.columns.indexOf(level)] as PlanColumn);
-  const partner = context.call('if', [isAmong(context, copyLevel, emptySets), copyLevel, integerConstant(first)]);
+  const partner = context.call('if', [
+    groupingLevelIn(context, copyLevel, emptySets),
+    copyLevel,
+    integerConstant(first),
+  ]);
   const joined = join('left', totals, groups, [context.call('=', [columnOf(own), partner])]);
   const values = plan.columns.map((column, i): Expression => {
     const { uid, type } = column;
@@ -395,8 +403,8 @@ function emptyInputResult({ descriptor: { name, type } }: AggregateCall): Datum 
 /**
  * Exposes each grouped column under its original uid, which subqueries reference. It is NULL in super-aggregate rows.
  */
-function withGroupedColumns(plan: LogicalPlan, groups: readonly Group[]): LogicalPlan {
-  const known = new Map<number, Group>();
+function withGroupedColumns(plan: LogicalPlan, groups: readonly GroupByKey[]): LogicalPlan {
+  const known = new Map<number, GroupByKey>();
   for (const group of groups) {
     if (group.expression.kind === 'column' && !known.has(group.expression.index))
       known.set(group.expression.index, group);

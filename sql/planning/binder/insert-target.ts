@@ -2,12 +2,12 @@
 
 import { sqlErrors, type TableInfo } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
-import { refuseMerged } from '../../schema/catalog/merged-tables.ts';
-import { databaseAt } from '../../statement/default-database.ts';
-import { type Need, needColumn } from '../../statement/required-privileges.ts';
+import { rejectMergeTable } from '../../schema/catalog/merged-tables.ts';
+import { givenOrCurrentDatabase } from '../../statement/default-database.ts';
+import { type PrivilegeRequirement, requireColumnPrivilege } from '../../statement/required-privileges.ts';
 import { namedPartitions } from '../optimizer/partition-access.ts';
 import { type BindContext, type PlanEnvironment, privilegeTargetOf } from './bind-context.ts';
-import { columnIn, type MergedView, type ViewCheck, viewChecks, type WrittenColumn } from './merged-view.ts';
+import { findBaseColumn, type MergedView, type ViewCheck, viewChecks, type WrittenColumn } from './merged-view.ts';
 import { newBindContext } from './prepare-query.ts';
 import type { Relation, ScopeColumn } from './scope.ts';
 
@@ -26,7 +26,7 @@ export interface InsertTarget extends WriteTarget {
   readonly partitions: readonly number[] | undefined;
   readonly isView: boolean;
   /** The privileges that the view's definition requires. The definer must also be allowed to write the base table. */
-  readonly below?: Need[];
+  readonly below?: PrivilegeRequirement[];
 }
 
 /**
@@ -44,8 +44,8 @@ export function requireBaseTablePrivileges(
   if (changed.length > 0) privileges.push('UPDATE');
   if (replace) privileges.push('DELETE');
   below.push({ kind: 'table', ...place, privileges });
-  for (const offset of given) needColumn(below, 'INSERT', place, table.columns[offset]?.name ?? '');
-  for (const offset of changed) needColumn(below, 'UPDATE', place, table.columns[offset]?.name ?? '');
+  for (const offset of given) requireColumnPrivilege(below, 'INSERT', place, table.columns[offset]?.name ?? '');
+  for (const offset of changed) requireColumnPrivilege(below, 'UPDATE', place, table.columns[offset]?.name ?? '');
 }
 
 /** Throws 1046, 1049, 1146, 1288, 1735 or 1747, and 1393, 1394 or 1471 for a view that is not insertable. */
@@ -56,10 +56,10 @@ export function insertTarget(
   verb: string,
 ): InsertTarget {
   const { environment } = context;
-  const database = databaseAt(name.schema, environment.currentDatabase);
+  const database = givenOrCurrentDatabase(name.schema, environment.currentDatabase);
   const table = environment.catalog.table(database, name.name.name);
-  if (table === undefined) throw missingTable(environment, database, name.name.name, verb);
-  refuseMerged(table);
+  if (table === undefined) throw missingTableError(environment, database, name.name.name, verb);
+  rejectMergeTable(table);
   // MySQL's errors for views say INSERT regardless of the statement.
   if (table.view !== undefined) {
     if (names.length > 0) throw sqlErrors.partitionClauseOnNonpartitioned();
@@ -72,7 +72,7 @@ export function insertTarget(
   return { database, table, named: { database, table }, order, viewChecks: [], partitions, isView: false };
 }
 
-function missingTable({ catalog }: PlanEnvironment, database: string, name: string, verb: string): Error {
+function missingTableError({ catalog }: PlanEnvironment, database: string, name: string, verb: string): Error {
   if (catalog.virtualTable(database, name) !== undefined) return sqlErrors.nonUpdatableTable(name, verb);
   return catalog.hasDatabase(database) ? sqlErrors.noSuchTable(database, name) : sqlErrors.badDb(database);
 }
@@ -111,7 +111,7 @@ function viewTarget(
   return {
     database: target.database,
     table: target.table,
-    named: { database, table: renamed(target.table, view.name, written) },
+    named: { database, table: withViewColumnNames(target.table, view.name, written) },
     order: written.map(({ offset }) => offset),
     viewChecks: checks,
     partitions: target.partitions,
@@ -121,7 +121,7 @@ function viewTarget(
 }
 
 function viewColumn({ tables }: MergedView, { uid, name }: ScopeColumn): ViewColumn | undefined {
-  const found = columnIn(tables, uid);
+  const found = findBaseColumn(tables, uid);
   return found && { ...found, name };
 }
 
@@ -148,7 +148,7 @@ function targetColumns(
 }
 
 /** Returns the table with the view's names. Columns that the view omits cannot be referenced. */
-function renamed(table: TableInfo, name: string, columns: readonly ViewColumn[]): TableInfo {
+function withViewColumnNames(table: TableInfo, name: string, columns: readonly ViewColumn[]): TableInfo {
   const names = new Map(columns.map((column) => [column.offset, column.name]));
   return {
     ...table,

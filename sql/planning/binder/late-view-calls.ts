@@ -11,20 +11,20 @@ import {
   columnUids,
   hasSameUids,
   isVolatile,
+  readsAnyColumn,
   substituteColumns,
-  touches,
   uidsOf,
 } from '../plan/expressions.ts';
 import type { Join, LogicalPlan, PlanColumn, Projection } from '../plan/logical-plan.ts';
 import { applyPending, join, keep, type PendingApply, project } from '../plan/plan-builders.ts';
 import { expressionsOf, mapChildren, mapExpressions, mapOwnExpressions } from '../plan/plan-walk.ts';
 import type { BindContext } from './bind-context.ts';
-import { columnsOfApply, splitApplies, usedBy } from './block-expressions.ts';
-import { pendingBelow } from './evaluation-order.ts';
-import { outputUids, readsInBranch } from './evaluation-steps.ts';
+import { columnIdsUsedBy, columnsOfApply, splitApplies } from './block-expressions.ts';
+import { detachSubqueries } from './evaluation-order.ts';
+import { outputColumnIds, readsInBranch } from './evaluation-steps.ts';
 
 /** A plan of which some columns have not been computed yet. */
-interface Deferred {
+interface PlanWithDeferredColumns {
   /** Has the other columns, and the inputs of `calls` and `values`. */
   readonly rows: LogicalPlan;
   readonly calls: readonly PendingApply[];
@@ -35,14 +35,18 @@ interface Deferred {
 const NO_VALUES: ReadonlyMap<number, Expression> = new Map();
 
 export function delayViewCalls(plan: LogicalPlan, context: BindContext): LogicalPlan {
-  const { rows, calls, values } = defer(context, plan, undefined);
+  const { rows, calls, values } = deferCalls(context, plan, undefined);
   if (hasSameUids(rows.columns, plan.columns) && values.size === 0) return rows;
   const expressions = plan.columns.map((column) => values.get(column.uid) ?? columnOf(column));
   return project(applyPending(rows, calls), plan.columns, expressions);
 }
 
 /** The columns in `needed` are not deferred. It is undefined at the top of a plan, where nothing could be gained. */
-function defer(context: BindContext, plan: LogicalPlan, needed: ReadonlySet<number> | undefined): Deferred {
+function deferCalls(
+  context: BindContext,
+  plan: LogicalPlan,
+  needed: ReadonlySet<number> | undefined,
+): PlanWithDeferredColumns {
   switch (plan.kind) {
     case 'join':
       return deferInJoin(context, plan, needed ?? new Set());
@@ -59,11 +63,11 @@ function defer(context: BindContext, plan: LogicalPlan, needed: ReadonlySet<numb
   }
 }
 
-function deferInJoin(context: BindContext, plan: Join, needed: ReadonlySet<number>): Deferred {
-  const below = new Set([...needed, ...usedBy(plan.conditions, [])]);
-  const left = defer(context, plan.left, below);
-  const inner = defer(context, plan.right, below);
-  const right = plan.type === 'left' && inner.values.size > 0 ? nullWithoutMatch(context, inner) : inner;
+function deferInJoin(context: BindContext, plan: Join, needed: ReadonlySet<number>): PlanWithDeferredColumns {
+  const below = new Set([...needed, ...columnIdsUsedBy(plan.conditions, [])]);
+  const left = deferCalls(context, plan.left, below);
+  const inner = deferCalls(context, plan.right, below);
+  const right = plan.type === 'left' && inner.values.size > 0 ? nullForUnmatchedRows(context, inner) : inner;
   return {
     rows: join(plan.type, left.rows, right.rows, plan.conditions, plan.straight),
     calls: [...left.calls, ...right.calls],
@@ -72,7 +76,10 @@ function deferInJoin(context: BindContext, plan: Join, needed: ReadonlySet<numbe
 }
 
 /** Makes the deferred columns NULL for the rows that an outer join adds. */
-function nullWithoutMatch(context: BindContext, { rows, calls, values }: Deferred): Deferred {
+function nullForUnmatchedRows(
+  context: BindContext,
+  { rows, calls, values }: PlanWithDeferredColumns,
+): PlanWithDeferredColumns {
   const one: Expression = { kind: 'constant', value: 1, type: fieldTypes.bigint() };
   const nothing: Expression = { kind: 'constant', value: null, type: fieldTypes.null() };
   const marker: PlanColumn = { uid: context.nextUid(), type: { ...one.type, nullable: true }, name: 'matched' };
@@ -89,10 +96,14 @@ function nullWithoutMatch(context: BindContext, { rows, calls, values }: Deferre
   };
 }
 
-type Unary = Extract<LogicalPlan, { kind: 'projection' | 'selection' | 'sort' | 'limit' | 'aggregation' }>;
+type SingleInputPlan = Extract<LogicalPlan, { kind: 'projection' | 'selection' | 'sort' | 'limit' | 'aggregation' }>;
 
-function deferInUnary(context: BindContext, plan: Unary, needed: ReadonlySet<number> | undefined): Deferred {
-  const { input, applies } = pendingBelow(plan.child, (subquery) => delayViewCalls(subquery, context));
+function deferInUnary(
+  context: BindContext,
+  plan: SingleInputPlan,
+  needed: ReadonlySet<number> | undefined,
+): PlanWithDeferredColumns {
+  const { input, applies } = detachSubqueries(plan.child, (subquery) => delayViewCalls(subquery, context));
   const isComputing = plan.kind === 'projection' || plan.kind === 'aggregation';
   const below = new Set(isComputing ? [] : needed);
   for (const pending of applies)
@@ -107,19 +118,19 @@ function deferInUnary(context: BindContext, plan: Unary, needed: ReadonlySet<num
       for (const uid of columnUids(expression)) if (!readsInBranch(expression, new Set([uid]))) below.add(uid);
     }
   }
-  const child = defer(context, input, below);
+  const child = deferCalls(context, input, below);
   const inline = (expression: Expression): Expression => substituteColumns(expression, child.values);
   const own = applies.map((pending) =>
     pending.plan.kind === 'stored-call' ? { ...pending, plan: mapExpressions(pending.plan, inline) } : pending,
   );
   const node = mapOwnExpressions(plan, inline);
-  const [used] = splitApplies(child.calls, usedBy(expressionsOf(node), own));
+  const [used] = splitApplies(child.calls, columnIdsUsedBy(expressionsOf(node), own));
   if (node.kind === 'projection')
     return deferInProjection(node, child.rows, [...used, ...own], needed ?? uidsOf(plan.columns));
   const rows = mapChildren(node, () => applyPending(child.rows, [...used, ...own]));
   if (isComputing) return { rows, calls: [], values: NO_VALUES };
   // A call in a branch of this node may have been skipped, so its result is dropped.
-  const results = outputUids(used);
+  const results = outputColumnIds(used);
   const kept = rows.columns.filter(({ uid }) => !results.has(uid));
   return { ...child, rows: used.length === 0 ? rows : keep(rows, kept) };
 }
@@ -129,18 +140,18 @@ function deferInProjection(
   input: LogicalPlan,
   applies: readonly PendingApply[],
   needed: ReadonlySet<number>,
-): Deferred {
+): PlanWithDeferredColumns {
   const canWait = ({ plan: call }: PendingApply): boolean =>
     call.kind === 'stored-call' && !call.hasEffects && !call.args.some(isVolatile);
   const isNeeded = plan.expressions.map((value, i) => needed.has(plan.columns[i]?.uid ?? -1) || isVolatile(value));
   const staying = applies.filter((pending) => !canWait(pending));
-  const fixed = usedBy(
+  const fixed = columnIdsUsedBy(
     plan.expressions.filter((_, i) => isNeeded[i]),
     staying,
   );
   const [, unused] = splitApplies(applies, fixed);
   const calls = isMergeable(input) ? unused.filter(canWait) : [];
-  const results = outputUids(calls);
+  const results = outputColumnIds(calls);
   const source = applyPending(
     input,
     applies.filter((pending) => !calls.includes(pending)),
@@ -149,11 +160,11 @@ function deferInProjection(
   const columns = new Map<number, readonly [PlanColumn, Expression]>();
   for (const [i, column] of plan.columns.entries()) {
     const value = plan.expressions[i] as Expression;
-    if (touches(value, results)) values.set(column.uid, value);
+    if (readsAnyColumn(value, results)) values.set(column.uid, value);
     else columns.set(column.uid, [column, value]);
   }
   if (values.size === 0) return { rows: { ...plan, child: source }, calls: [], values };
-  const inputs = usedBy([...values.values()], calls);
+  const inputs = columnIdsUsedBy([...values.values()], calls);
   for (const column of source.columns) if (inputs.has(column.uid)) columns.set(column.uid, [column, columnOf(column)]);
   const outputs = [...columns.values()];
   return {

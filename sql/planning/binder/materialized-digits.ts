@@ -45,7 +45,7 @@ export function roundGroupedArguments(
 ): readonly AggregateCall[] {
   if (groupBy.length === 0 || !calls.some(({ descriptor }) => descriptor.args.some(hasComputedScale))) return calls;
   const sorts = calls.some(({ descriptor }) => descriptor.distinct || SORTING_AGGREGATES.has(descriptor.name));
-  if (sorts || leadsAnIndex(child, groupBy)) return calls;
+  if (sorts || isIndexPrefix(child, groupBy)) return calls;
   return calls.map((call) => {
     const { descriptor } = call;
     if (!ROUNDING_AGGREGATES.has(descriptor.name)) return call;
@@ -53,7 +53,7 @@ export function roundGroupedArguments(
   });
 }
 
-function leadsAnIndex(child: LogicalPlan, groupBy: readonly Expression[]): boolean {
+function isIndexPrefix(child: LogicalPlan, groupBy: readonly Expression[]): boolean {
   const origins = columnOrigins(child);
   const columns = groupBy.map((group) => (group.kind === 'column' ? origins.get(group.index) : undefined));
   const source = columns[0]?.source;

@@ -3,8 +3,8 @@
  */
 
 import type { Expression, TableInfo } from '../../../engine/index.ts';
-import type { Need } from '../../statement/required-privileges.ts';
-import { rewrite, touches, uidsOf } from '../plan/expressions.ts';
+import type { PrivilegeRequirement } from '../../statement/required-privileges.ts';
+import { readsAnyColumn, rewrite, uidsOf } from '../plan/expressions.ts';
 import { childrenOf, type DataSource, type LogicalPlan } from '../plan/logical-plan.ts';
 import { expressionsOf, refersTo } from '../plan/plan-walk.ts';
 import type { FromScope, Relation } from './scope.ts';
@@ -21,7 +21,7 @@ export interface MergedView {
   /** The conditions that changed rows must satisfy because of WITH CHECK OPTION on this view or a nested one. */
   readonly checked: readonly Expression[];
   /** The privileges required of the definer. Writes through the view add to them. */
-  readonly needs: Need[];
+  readonly needs: PrivilegeRequirement[];
 }
 
 /** A WITH CHECK OPTION condition. It references base table columns by offset. */
@@ -54,7 +54,7 @@ export function tablesOf(plan: LogicalPlan, scope: FromScope): Map<Relation, Dat
   return tables;
 }
 
-export function columnIn(tables: readonly DataSource[], uid: number): WrittenColumn | undefined {
+export function findBaseColumn(tables: readonly DataSource[], uid: number): WrittenColumn | undefined {
   for (const target of tables) {
     const at = target.columns.findIndex((column) => column.uid === uid);
     if (at >= 0) return { target, offset: target.offsets[at] ?? -1 };
@@ -63,14 +63,17 @@ export function columnIn(tables: readonly DataSource[], uid: number): WrittenCol
 }
 
 /** Adds to `changed` the columns that the plan computes from it, and returns it. */
-export function dependentUids(plan: LogicalPlan, changed: Set<number>): Set<number> {
-  for (const child of childrenOf(plan)) dependentUids(child, changed);
+export function dependentColumnIds(plan: LogicalPlan, changed: Set<number>): Set<number> {
+  for (const child of childrenOf(plan)) dependentColumnIds(child, changed);
   if (plan.kind === 'projection') {
     for (const [i, { uid }] of plan.columns.entries()) {
-      if (touches(plan.expressions[i] as Expression, changed)) changed.add(uid);
+      if (readsAnyColumn(plan.expressions[i] as Expression, changed)) changed.add(uid);
     }
   } else if (plan.kind === 'apply') {
-    if (refersTo(plan.right, changed) || expressionsOf(plan).some((expression) => touches(expression, changed))) {
+    if (
+      refersTo(plan.right, changed) ||
+      expressionsOf(plan).some((expression) => readsAnyColumn(expression, changed))
+    ) {
       const passed = uidsOf(plan.left.columns);
       for (const { uid } of plan.columns) if (!passed.has(uid)) changed.add(uid);
     }
@@ -92,12 +95,12 @@ export function viewChecks(
     let isWhole = true;
     const own = rewrite(condition, (node) => {
       if (node.kind !== 'column') return undefined;
-      const found = columnIn([target], node.index);
+      const found = findBaseColumn([target], node.index);
       if (found === undefined) isWhole = false;
       return { ...node, index: found?.offset ?? -1 };
     });
     if (isWhole) checks.push({ database, view: view.name, condition: own });
-    else if (changing === undefined || touches(condition, changing)) return undefined;
+    else if (changing === undefined || readsAnyColumn(condition, changing)) return undefined;
   }
   return checks;
 }

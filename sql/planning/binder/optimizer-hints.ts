@@ -27,7 +27,7 @@ export function applyHints(
   { hints, straightJoin = false }: { readonly hints: readonly Hint[]; readonly straightJoin?: boolean },
   context: BindContext,
 ): LogicalPlan {
-  let plan = straightJoin ? inWrittenOrder(from) : from;
+  let plan = straightJoin ? withFixedJoinOrder(from) : from;
   for (const hint of hints) {
     const hinted = withHint(plan, hint, context);
     if (hinted === undefined) continue;
@@ -46,14 +46,14 @@ function withHint(from: LogicalPlan, { name, argument }: Hint, context: BindCont
     const [table = '', ...indexes] = words;
     // TiDB's USE_INDEX without an index means a table scan.
     if (indexes.length === 0 && name !== 'USE_INDEX') return undefined;
-    return mapTable(from, table, (source) => withIndexes(source, action, indexes, context));
+    return mapTable(from, table, (source) => withIndexHint(source, action, indexes, context));
   }
-  if (FIXED_ORDER_HINTS.has(name)) return inWrittenOrder(from);
-  if (ORDER_HINTS.has(name)) return inOrder(from, words);
-  return name === 'READ_FROM_STORAGE' ? withEngines(from, text, context) : undefined;
+  if (FIXED_ORDER_HINTS.has(name)) return withFixedJoinOrder(from);
+  if (ORDER_HINTS.has(name)) return withJoinOrder(from, words);
+  return name === 'READ_FROM_STORAGE' ? withStorageHints(from, text, context) : undefined;
 }
 
-function isNamed(plan: LogicalPlan, table: string): plan is DataSource {
+function isTableNamed(plan: LogicalPlan, table: string): plan is DataSource {
   return plan.kind === 'data-source' && plan.alias.toLowerCase() === table.replace(/^.*\./, '');
 }
 
@@ -66,7 +66,7 @@ function mapTable(
   let isChanged = false;
   const visit = (plan: LogicalPlan): LogicalPlan => {
     if (plan.kind === 'join') return mapChildren(plan, visit);
-    const changed = isNamed(plan, table) ? change(plan) : undefined;
+    const changed = isTableNamed(plan, table) ? change(plan) : undefined;
     isChanged ||= changed !== undefined;
     return changed ?? plan;
   };
@@ -74,7 +74,7 @@ function mapTable(
   return isChanged ? plan : undefined;
 }
 
-function withIndexes(
+function withIndexHint(
   source: DataSource,
   action: keyof IndexHints,
   names: readonly string[],
@@ -94,13 +94,13 @@ function withIndexes(
   return { ...source, indexHints: { ...indexHints, [action]: [...(indexHints[action] ?? []), ...usable] } };
 }
 
-function inWrittenOrder(plan: LogicalPlan): LogicalPlan {
-  const rebuilt = plan.kind === 'join' ? mapChildren(plan, inWrittenOrder) : plan;
+function withFixedJoinOrder(plan: LogicalPlan): LogicalPlan {
+  const rebuilt = plan.kind === 'join' ? mapChildren(plan, withFixedJoinOrder) : plan;
   return rebuilt.kind === 'join' ? { ...rebuilt, straight: true } : rebuilt;
 }
 
 /** Joins the tables in the given order. Returns undefined unless they are exactly the tables of an inner join. */
-function inOrder(from: LogicalPlan, names: readonly string[]): LogicalPlan | undefined {
+function withJoinOrder(from: LogicalPlan, names: readonly string[]): LogicalPlan | undefined {
   const tables: LogicalPlan[] = [];
   const conditions: Expression[] = [];
   const flatten = (plan: LogicalPlan): void => {
@@ -114,7 +114,7 @@ function inOrder(from: LogicalPlan, names: readonly string[]): LogicalPlan | und
   };
   flatten(from);
   const ordered: LogicalPlan[] = [
-    ...new Set(names.flatMap((name) => tables.find((table) => isNamed(table, name)) ?? [])),
+    ...new Set(names.flatMap((name) => tables.find((table) => isTableNamed(table, name)) ?? [])),
   ];
   if (tables.length < 2 || names.length !== tables.length || ordered.length !== tables.length) return undefined;
   // Predicate pushdown moves the conditions from the last join to the first one that can evaluate them.
@@ -122,17 +122,17 @@ function inOrder(from: LogicalPlan, names: readonly string[]): LogicalPlan | und
 }
 
 /** `text` is an argument such as `tiflash[t, s], tikv[u]`. */
-function withEngines(from: LogicalPlan, text: string, context: BindContext): LogicalPlan | undefined {
+function withStorageHints(from: LogicalPlan, text: string, context: BindContext): LogicalPlan | undefined {
   let plan: LogicalPlan | undefined;
   for (const [, engine = '', tables = ''] of text.matchAll(/(tiflash|tikv)\s*\[([^\]]*)\]/g)) {
     for (const table of tables.split(',')) {
-      plan = mapTable(plan ?? from, table.trim(), (source) => withEngine(source, engine, context)) ?? plan;
+      plan = mapTable(plan ?? from, table.trim(), (source) => withStorageHint(source, engine, context)) ?? plan;
     }
   }
   return plan;
 }
 
-function withEngine(source: DataSource, engine: string, context: BindContext): DataSource | undefined {
+function withStorageHint(source: DataSource, engine: string, context: BindContext): DataSource | undefined {
   const { environment, warnings } = context;
   if (engine === 'tikv') return environment.readsOnlyColumns === true ? undefined : { ...source, isColumnar: false };
   if (environment.hasColumns?.(source.table) === true) return { ...source, isColumnar: true };

@@ -4,7 +4,7 @@
  */
 
 import { coercibilityOf, type Expression, fieldTypes, resolveWindowFunction } from '../../../engine/index.ts';
-import { columnOf, isVolatile, rewrite, touches, uidsOf } from '../plan/expressions.ts';
+import { columnOf, isVolatile, readsAnyColumn, rewrite, uidsOf } from '../plan/expressions.ts';
 import type { CteDefinition, LogicalPlan, PlanColumn } from '../plan/logical-plan.ts';
 import {
   applyPending,
@@ -20,7 +20,7 @@ import {
 import type { BindContext } from './bind-context.ts';
 import { columnsOfApply, partitionApplies } from './block-expressions.ts';
 import { orderSensitiveApplies } from './evaluation-order.ts';
-import { outputUids, readsInBranch } from './evaluation-steps.ts';
+import { outputColumnIds, readsInBranch } from './evaluation-steps.ts';
 
 export function outerJoin(
   context: BindContext,
@@ -31,20 +31,22 @@ export function outerJoin(
 ): LogicalPlan {
   if (applies.length === 0) return join('left', outer, inner, conditions);
   const [ofOuter, others] = partitionApplies(applies, () => false, uidsOf(inner.columns));
-  const outerUids = new Set([...uidsOf(outer.columns), ...outputUids(ofOuter)]);
-  const innerUids = new Set([...uidsOf(inner.columns), ...outputUids(others)]);
+  const outerUids = new Set([...uidsOf(outer.columns), ...outputColumnIds(ofOuter)]);
+  const innerUids = new Set([...uidsOf(inner.columns), ...outputColumnIds(others)]);
   const placed = orderSensitiveApplies(context, applies, conditions);
-  const results = outputUids(placed.keys());
+  const results = outputColumnIds(placed.keys());
   const needsPair =
     others.some((one) => [...columnsOfApply(one)].some((uid) => outerUids.has(uid))) ||
-    conditions.some((one) => touches(one, outerUids) && touches(one, innerUids) && readsInBranch(one, results));
+    conditions.some(
+      (one) => readsAnyColumn(one, outerUids) && readsAnyColumn(one, innerUids) && readsInBranch(one, results),
+    );
   if (needsPair) {
     const early = ofOuter.filter((one) => !placed.has(one));
     const late = applies.filter((one) => !early.includes(one));
     return lateralOuterJoin(applyPending(outer, early), inner, conditions, late);
   }
-  const left = computeOperands(context, applyPending(outer, ofOuter), conditions, results, innerUids);
-  const right = computeOperands(
+  const left = precomputeJoinOperands(context, applyPending(outer, ofOuter), conditions, results, innerUids);
+  const right = precomputeJoinOperands(
     context,
     applyPending(inner, others),
     left.conditions,
@@ -125,7 +127,7 @@ function withRowNumbers(context: BindContext, child: LogicalPlan): LogicalPlan {
  * Makes one side compute the parts of the conditions that read `results` but nothing of the other side. It computes them
  * only for the rows that pass the earlier conditions on that side. Returns the conditions that read the computed columns.
  */
-function computeOperands(
+function precomputeJoinOperands(
   context: BindContext,
   side: LogicalPlan,
   conditions: readonly Expression[],
@@ -139,7 +141,7 @@ function computeOperands(
   const values: Expression[] = [];
   const passed: Expression[] = [];
   const computed = (node: Expression): Expression | undefined => {
-    if (!touches(node, own) || touches(node, otherSide)) return undefined;
+    if (!readsAnyColumn(node, own) || readsAnyColumn(node, otherSide)) return undefined;
     const type = { ...node.type, nullable: true };
     const nothing: Expression = { kind: 'constant', value: null, type: fieldTypes.null() };
     const guarded = (value: Expression, condition: Expression): Expression => ({
@@ -155,7 +157,7 @@ function computeOperands(
   };
   const rewritten = conditions.map((condition) => {
     const result = rewrite(condition, computed);
-    if (!touches(condition, otherSide) && !isVolatile(condition)) passed.push(condition);
+    if (!readsAnyColumn(condition, otherSide) && !isVolatile(condition)) passed.push(condition);
     return result;
   });
   return { plan: project(side, [...kept, ...columns], [...kept.map(columnOf), ...values]), conditions: rewritten };

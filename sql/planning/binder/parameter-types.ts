@@ -12,19 +12,19 @@ const COMPARISONS: ReadonlySet<string> = new Set(
 );
 const ARITHMETIC: ReadonlySet<string> = new Set(['+', '-', '*', '/', '%', 'div', 'mod']);
 
-const SIGNED_DIGITS = 21;
+const INTEGER_DISPLAY_LENGTH = 21;
 const DOUBLE: FieldType = { ...fieldTypes.double(), length: 23 };
 
 /** Every integer type is reported as BIGINT. */
-function integer(unsigned: boolean): FieldType {
-  return fieldTypes.bigint({ unsigned, length: SIGNED_DIGITS });
+function integerParameterType(unsigned: boolean): FieldType {
+  return fieldTypes.bigint({ unsigned, length: INTEGER_DISPLAY_LENGTH });
 }
 
 /** Returns the widest type of the same class, because a parameter may be any value of that class. */
-function widest(type: FieldType): FieldType | undefined {
+function widestTypeOf(type: FieldType): FieldType | undefined {
   switch (type.class) {
     case 'int':
-      return type.name === 'bit' || type.name === 'year' ? type : integer(type.unsigned);
+      return type.name === 'bit' || type.name === 'year' ? type : integerParameterType(type.unsigned);
     case 'decimal':
       return fieldTypes.decimal(65, 30);
     case 'real':
@@ -50,7 +50,7 @@ function isPlaceholder(expression: Expression): boolean {
   return expression.kind === 'parameter' && expression.origin === 'marker';
 }
 
-function describe(context: BindContext, expression: Expression, type: FieldType | undefined): void {
+function inferPlaceholderType(context: BindContext, expression: Expression, type: FieldType | undefined): void {
   if (expression.kind !== 'parameter' || !isPlaceholder(expression) || type === undefined) return;
   context.environment.describePlaceholder?.(expression.index, asNullable(type));
 }
@@ -61,8 +61,8 @@ export function describeOperands(context: BindContext, name: string, args: reado
   if (!isArithmetic && !COMPARISONS.has(name)) return;
   const known = args.find((arg) => !isPlaceholder(arg))?.type;
   const isReal = isArithmetic && (known === undefined || !isNumber(known));
-  const type = isReal ? DOUBLE : known && widest(known);
-  for (const arg of args) describe(context, arg, type);
+  const type = isReal ? DOUBLE : known && widestTypeOf(known);
+  for (const arg of args) inferPlaceholderType(context, arg, type);
 }
 
 /**
@@ -79,13 +79,13 @@ const TEMPORAL_ARGUMENTS: Readonly<Record<string, readonly (FieldType | undefine
   timestamp: [fieldTypes.datetime(6), fieldTypes.time(6)],
   time: [fieldTypes.time(6)],
 };
-const DAYS = /^(day|week|month|quarter|year|year_month)$/;
+const DATE_INTERVAL_UNITS = /^(day|week|month|quarter|year|year_month)$/;
 
 /** Casts placeholder arguments to the temporal types that the function expects. */
-export function temporalOperands(name: string, args: readonly Expression[]): readonly Expression[] {
+export function castTemporalPlaceholders(name: string, args: readonly Expression[]): readonly Expression[] {
   const types = TEMPORAL_ARGUMENTS[name];
   if (types === undefined || !args.some(isPlaceholder)) return args;
-  const addsDays = args.some((arg) => arg.kind === 'constant' && DAYS.test(String(arg.value)));
+  const addsDays = args.some((arg) => arg.kind === 'constant' && DATE_INTERVAL_UNITS.test(String(arg.value)));
   return args.map((arg, i) => {
     const type = types[i];
     if (type === undefined || !isPlaceholder(arg)) return arg;
@@ -97,14 +97,14 @@ export function temporalOperands(name: string, args: readonly Expression[]): rea
 }
 
 /** Returns `value`. If it is a placeholder, infers its type from the target column's `type`. */
-export function valueFor(context: BindContext, type: FieldType | undefined, value: Expression): Expression {
+export function inferTypeFromColumn(context: BindContext, type: FieldType | undefined, value: Expression): Expression {
   if (value.kind === 'parameter' && context.environment.describePlaceholder !== undefined)
-    describe(context, value, type && widest(type));
+    inferPlaceholderType(context, value, type && widestTypeOf(type));
   return value;
 }
 
 /** Returns the row count `value`. If it is a placeholder, infers an unsigned integer type. */
-export function countOfRows(context: BindContext, value: Expression): Expression {
-  describe(context, value, integer(true));
+export function inferRowCountType(context: BindContext, value: Expression): Expression {
+  inferPlaceholderType(context, value, integerParameterType(true));
   return value;
 }

@@ -11,10 +11,10 @@ export interface ParsedProgram {
   readonly source: Buffer;
 }
 
-const parsed = new SoftMap<ProgramInfo, ParsedProgram>();
+const parsedProgramCache = new SoftMap<ProgramInfo, ParsedProgram>();
 
 /** Returns the parser flags of a stored sql_mode. */
-export function readingMode(sqlMode: string): ParserMode {
+export function parserModeFor(sqlMode: string): ParserMode {
   const has = (name: string): boolean => sqlMode.split(',').includes(name);
   return {
     ansiQuotes: has('ANSI_QUOTES'),
@@ -31,17 +31,17 @@ export function readingMode(sqlMode: string): ParserMode {
  * reconstructed.
  */
 export function parsedProgram(program: ProgramInfo): ParsedProgram {
-  const known = parsed.get(program);
+  const known = parsedProgramCache.get(program);
   if (known !== undefined) return known;
-  const source = Buffer.from(`CREATE ${headOf(program)}\n${program.body}`);
-  const statement = parse(source, { sqlMode: readingMode(program.sqlMode) });
+  const source = Buffer.from(`CREATE ${createStatementHeader(program)}\n${program.body}`);
+  const statement = parse(source, { sqlMode: parserModeFor(program.sqlMode) });
   if (statement.kind !== 'create-program') throw sqlErrors.spDoesNotExist(program.kind.toUpperCase(), program.name);
   const found = { statement, source };
-  parsed.set(program, found);
+  parsedProgramCache.set(program, found);
   return found;
 }
 
-function headOf({ kind, name, routine, trigger }: ProgramInfo): string {
+function createStatementHeader({ kind, name, routine, trigger }: ProgramInfo): string {
   const quoted = quoteIdentifier(name);
   if (trigger !== undefined) return `TRIGGER ${quoted} ${trigger.time} ${trigger.event} ON t FOR EACH ROW`;
   if (routine === undefined) return `EVENT ${quoted} ON SCHEDULE EVERY 1 DAY DO`;

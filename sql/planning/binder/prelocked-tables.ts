@@ -20,7 +20,7 @@ import type { ProgramInfo, ProgramKind } from '../../statement/program-info.ts';
 import { parsedProgram } from './parsed-program.ts';
 
 type Event = 'INSERT' | 'UPDATE' | 'DELETE';
-type Written = Map<TableInfo, Set<Event>>;
+type WriteEventsByTable = Map<TableInfo, Set<Event>>;
 
 /** Returns the table ids, or undefined if no stored program is involved. */
 export function lockedTables(
@@ -37,7 +37,7 @@ class LockedTables {
   readonly #schema: CatalogSnapshot;
   readonly #tables: (readonly [TableInfo, ReadonlySet<Event>])[] = [];
   readonly #routines: ProgramInfo[] = [];
-  readonly #known = new Set<ProgramInfo>();
+  readonly #visitedPrograms = new Set<ProgramInfo>();
 
   constructor(schema: CatalogSnapshot) {
     this.#schema = schema;
@@ -45,7 +45,7 @@ class LockedTables {
 
   /** Adds the tables that one program, or the statement itself, writes. Each is added once. */
   add(tree: object, database: string): void {
-    const written: Written = new Map();
+    const written: WriteEventsByTable = new Map();
     this.#visit(tree, database, written);
     this.#tables.push(...written);
   }
@@ -61,16 +61,16 @@ class LockedTables {
           if (program.trigger !== undefined && next[1].has(program.trigger.event)) this.#addProgram(program);
       }
     }
-    return this.#known.size === 0 ? undefined : this.#tables.map(([{ id }]) => id);
+    return this.#visitedPrograms.size === 0 ? undefined : this.#tables.map(([{ id }]) => id);
   }
 
   #addProgram(program: ProgramInfo): void {
-    if (this.#known.has(program)) return;
-    this.#known.add(program);
+    if (this.#visitedPrograms.has(program)) return;
+    this.#visitedPrograms.add(program);
     this.add(parsedProgram(program).statement.definition, program.database);
   }
 
-  #visit(node: unknown, database: string, written: Written): void {
+  #visit(node: unknown, database: string, written: WriteEventsByTable): void {
     if (typeof node !== 'object' || node === null || node instanceof Uint8Array) return;
     const { kind } = node as { readonly kind?: unknown };
     const write = (name: TableName, events: readonly Event[]): void => {
@@ -84,13 +84,13 @@ class LockedTables {
         'INSERT',
         ...(replace ? ['DELETE' as const] : onDuplicateKeyUpdate.length > 0 ? ['UPDATE' as const] : []),
       ]);
-    } else if (kind === 'update') for (const table of updated(node as Update)) write(table, ['UPDATE']);
-    else if (kind === 'delete') for (const table of deletedFrom(node as Delete)) write(table, ['DELETE']);
-    else if (kind === 'call') this.#call(node as Call, database);
+    } else if (kind === 'update') for (const table of updatedTables(node as Update)) write(table, ['UPDATE']);
+    else if (kind === 'delete') for (const table of deleteTargetTables(node as Delete)) write(table, ['DELETE']);
+    else if (kind === 'call') this.#visitCall(node as Call, database);
     for (const child of Object.values(node)) this.#visit(child, database, written);
   }
 
-  #call(call: Call, database: string): void {
+  #visitCall(call: Call, database: string): void {
     const [type, schema, name]: [ProgramKind, Identifier | undefined, string] =
       'procedure' in call
         ? ['procedure', call.procedure.schema, call.procedure.name.name]
@@ -107,20 +107,20 @@ function baseTables(node: unknown): BaseTable[] {
   return nodesOfKind(node, 'table', ({ kind }) => kind !== 'table' && kind !== 'derived' && kind !== 'query');
 }
 
-function isNamed({ table, alias }: BaseTable, name: Identifier): boolean {
+function hasNameOrAlias({ table, alias }: BaseTable, name: Identifier): boolean {
   return (alias ?? table.name).name.toLowerCase() === name.name.toLowerCase();
 }
 
 /** Returns the tables that an UPDATE writes. An unqualified column may belong to any of them. */
-function updated({ tables, assignments }: Update): TableName[] {
+function updatedTables({ tables, assignments }: Update): TableName[] {
   const owners = assignments.map(({ column }: { readonly column: ColumnReference }) => column.table);
   return baseTables(tables)
-    .filter((one) => owners.some((owner) => owner === undefined || isNamed(one, owner)))
+    .filter((one) => owners.some((owner) => owner === undefined || hasNameOrAlias(one, owner)))
     .map(({ table }) => table);
 }
 
-function deletedFrom({ targets, from }: Delete): TableName[] {
+function deleteTargetTables({ targets, from }: Delete): TableName[] {
   const tables = baseTables(from);
   if (targets === undefined) return tables.map(({ table }) => table);
-  return targets.map((target) => tables.find((one) => isNamed(one, target.name))?.table ?? target);
+  return targets.map((target) => tables.find((one) => hasNameOrAlias(one, target.name))?.table ?? target);
 }

@@ -9,11 +9,11 @@ import { buildPhysical } from '../optimizer/physical-builder.ts';
 import { pushDown } from '../optimizer/push-down.ts';
 import { optimize, rewriteSubqueries } from '../optimizer/rules/optimize.ts';
 import { checkPlanHeight } from '../plan/expansion-limit.ts';
-import type { CteDefinition, FoundRowsOf, LogicalPlan } from '../plan/logical-plan.ts';
+import type { CteDefinition, FoundRowsMode, LogicalPlan } from '../plan/logical-plan.ts';
 import type { PhysicalPlan } from '../plan/physical-plan.ts';
 import { firstRow } from '../plan/plan-builders.ts';
 import { mapChildren } from '../plan/plan-walk.ts';
-import { BindContext, type BinderSteps, type InitialSubquery, type PlanEnvironment } from './bind-context.ts';
+import { BindContext, type BinderCallbacks, type InitialSubquery, type PlanEnvironment } from './bind-context.ts';
 import { bindMergedView } from './bind-merged-view.ts';
 import { bindQuery } from './bind-query.ts';
 import { bindView } from './bind-view.ts';
@@ -44,17 +44,17 @@ export interface PreparedQuery extends PreparedPlan {
   readonly rowStorePlan?: PreparedQuery;
 }
 
-const steps: BinderSteps = { query: bindQuery, view: bindView, mergedView: bindMergedView };
+const binderCallbacks: BinderCallbacks = { query: bindQuery, view: bindView, mergedView: bindMergedView };
 
 export function newBindContext(environment: PlanEnvironment): BindContext {
-  return new BindContext(environment, steps);
+  return new BindContext(environment, binderCallbacks);
 }
 
 export function prepareQuery(query: QueryExpression, environment: PlanEnvironment): PreparedQuery {
-  return runToCompletion(prepareInSteps(query, environment));
+  return runToCompletion(prepareQueryYielding(query, environment));
 }
 
-export function* prepareInSteps(query: QueryExpression, environment: PlanEnvironment): Steps<PreparedQuery> {
+export function* prepareQueryYielding(query: QueryExpression, environment: PlanEnvironment): Steps<PreparedQuery> {
   const context = newBindContext(environment);
   context.leadingSelect = leadingSelect(query);
   context.statement = query;
@@ -90,13 +90,13 @@ function hasLimit(query: QueryExpression): boolean {
 }
 
 /** Marks the statement's final LIMIT for FOUND_ROWS(). Only the select list can be above it. */
-function withFoundRows(plan: LogicalPlan, found: FoundRowsOf): LogicalPlan {
+function withFoundRows(plan: LogicalPlan, found: FoundRowsMode): LogicalPlan {
   if (plan.kind === 'limit') return { ...plan, found };
   if (plan.kind === 'apply') return { ...plan, left: withFoundRows(plan.left, found) };
   return plan.kind === 'projection' ? mapChildren(plan, (child) => withFoundRows(child, found)) : plan;
 }
 
-const keepPlan = (plan: PhysicalPlan): PhysicalPlan => plan;
+const identityRewrite = (plan: PhysicalPlan): PhysicalPlan => plan;
 
 /** Optimises a bound plan and its initial subqueries. */
 export function* planLogical(logical: LogicalPlan, context: BindContext): Steps<PreparedPlan> {
@@ -107,17 +107,17 @@ export function* planLogical(logical: LogicalPlan, context: BindContext): Steps<
   const { environment } = context;
   const stores = environment.pushDown;
   const pushes = stores !== undefined && environment.variable('session', 'lc_time_names').value === 'en_US';
-  const place = pushes ? pushDown(context, stores) : keepPlan;
+  const place = pushes ? pushDown(context, stores) : identityRewrite;
   const choose = (optimized: LogicalPlan): PhysicalPlan => place(buildPhysical(optimized, build));
   const initial: PhysicalInitialSubquery[] = [];
   for (const { plan, ...subquery } of [...context.initialSubqueries]) {
     const needed = subquery.mode === 'exists' ? firstRow(plan) : plan;
-    initial.push({ ...subquery, plan: yield* optimizeAndChoose(needed, context, choose) });
+    initial.push({ ...subquery, plan: yield* optimizeToPhysicalPlan(needed, context, choose) });
   }
-  return { plan: yield* optimizeAndChoose(logical, context, choose), initial, slotCount: context.slotCount };
+  return { plan: yield* optimizeToPhysicalPlan(logical, context, choose), initial, slotCount: context.slotCount };
 }
 
-function* optimizeAndChoose(
+function* optimizeToPhysicalPlan(
   bound: LogicalPlan,
   context: BindContext,
   choose: (optimized: LogicalPlan) => PhysicalPlan,

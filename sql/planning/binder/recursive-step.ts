@@ -9,11 +9,11 @@ import { nodesOfKind } from '../../../parser/index.ts';
 import { hasAggregate } from './ast-walk.ts';
 
 /** Counts the references to the table in an AST. */
-export function mentionsOf(node: unknown, name: string): number {
-  return nodesOfKind(node, 'table').filter((table) => isNamed(table, name)).length;
+export function countCteReferences(node: unknown, name: string): number {
+  return nodesOfKind(node, 'table').filter((table) => isTableNamed(table, name)).length;
 }
 
-function isNamed({ table }: ast.BaseTable, name: string): boolean {
+function isTableNamed({ table }: ast.BaseTable, name: string): boolean {
   return table.schema === undefined && table.name.name === name;
 }
 
@@ -21,9 +21,9 @@ function isNamed({ table }: ast.BaseTable, name: string): boolean {
 export function checkRecursiveStep(step: ast.QueryBody, name: string): void {
   if (step.kind === 'query') checkRecursiveStep(step.body, name);
   if (step.kind !== 'select') return;
-  const mentions = mentionsOf(step, name);
+  const mentions = countCteReferences(step, name);
   if (mentions === 0) return;
-  const places = step.from.flatMap((reference) => placesOf(reference, name, false));
+  const places = step.from.flatMap((reference) => cteJoinPositions(reference, name, false));
   if (mentions > 1 || places.length === 0) throw sqlErrors.cteRecursiveRequiresSingleReference(name);
   const aggregates = step.items.some((item) => item.kind === 'expression' && hasAggregate(item.expression));
   if (aggregates || step.groupBy !== undefined || step.qualify !== undefined)
@@ -32,11 +32,15 @@ export function checkRecursiveStep(step: ast.QueryBody, name: string): void {
 }
 
 /** Lists the direct references to the table in FROM. `optional` means the NULL-extended side of an outer join. */
-function placesOf(reference: ast.TableReference, name: string, isOptional: boolean): ('optional' | 'required')[] {
-  if (reference.kind === 'table') return isNamed(reference, name) ? [isOptional ? 'optional' : 'required'] : [];
+function cteJoinPositions(
+  reference: ast.TableReference,
+  name: string,
+  isOptional: boolean,
+): ('optional' | 'required')[] {
+  if (reference.kind === 'table') return isTableNamed(reference, name) ? [isOptional ? 'optional' : 'required'] : [];
   if (reference.kind !== 'join') return [];
   return [
-    ...placesOf(reference.left, name, isOptional || reference.type === 'right' || reference.type === 'full'),
-    ...placesOf(reference.right, name, isOptional || reference.type === 'left' || reference.type === 'full'),
+    ...cteJoinPositions(reference.left, name, isOptional || reference.type === 'right' || reference.type === 'full'),
+    ...cteJoinPositions(reference.right, name, isOptional || reference.type === 'left' || reference.type === 'full'),
   ];
 }

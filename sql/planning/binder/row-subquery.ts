@@ -7,11 +7,11 @@
 import type { Expression } from '../../../engine/index.ts';
 import { columnUids, rewrite } from '../plan/expressions.ts';
 import { applyPending, oneRow, type PendingApply, project } from '../plan/plan-builders.ts';
-import { freeUids, mapExpressions } from '../plan/plan-walk.ts';
+import { freeColumnUids, mapExpressions } from '../plan/plan-walk.ts';
 import type { BindContext } from './bind-context.ts';
 import { partitionApplies, splitApplies } from './block-expressions.ts';
 import { fixEvaluationOrder, orderSensitiveApplies } from './evaluation-order.ts';
-import { outputUids } from './evaluation-steps.ts';
+import { outputColumnIds } from './evaluation-steps.ts';
 import { readsTable } from './subquery-effects.ts';
 
 /**
@@ -26,7 +26,7 @@ export function asRowSubquery(
   const { type } = value;
   const result = project(applyPending(oneRow, applies), [{ uid: context.nextUid(), type, name: '' }], [value]);
   const whole = fixEvaluationOrder(result, context);
-  const inputs = new Map([...freeUids(whole)].map((uid) => [uid, context.nextSlot()]));
+  const inputs = new Map([...freeColumnUids(whole)].map((uid) => [uid, context.nextSlot()]));
   const plan = mapExpressions(whole, (expression) =>
     rewrite(expression, (node) => {
       const index = node.kind === 'column' ? inputs.get(node.index) : undefined;
@@ -54,7 +54,7 @@ export interface UpdateValue {
  * may become joins, unless they read a column in `assigned`. It also computes those that read a changed table through a
  * derived table, because they must see its old rows.
  */
-export function updateValue(
+export function bindUpdateValue(
   context: BindContext,
   value: Expression,
   applies: readonly PendingApply[],
@@ -64,7 +64,7 @@ export function updateValue(
   const placed = orderSensitiveApplies(context, applies, [value]);
   const [, late] = partitionApplies(applies, (pending) => placed.has(pending), assigned);
   const needsOldRows = late.filter(({ plan }) => tableIds.some((id) => readsTable(plan, id)));
-  const [, perRow] = splitApplies(late, outputUids(needsOldRows));
+  const [, perRow] = splitApplies(late, outputColumnIds(needsOldRows));
   if (perRow.length === 0) return { value, reads: [...columnUids(value)], applies };
   return { ...asRowSubquery(context, value, perRow), applies: applies.filter((pending) => !perRow.includes(pending)) };
 }

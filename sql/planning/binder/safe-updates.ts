@@ -5,15 +5,21 @@
  */
 
 import { type Expression, type IndexInfo, sqlErrors } from '../../../engine/index.ts';
-import { COMPARISON_OPERATORS, touches, uidsOf } from '../plan/expressions.ts';
+import { COMPARISON_OPERATORS, readsAnyColumn, uidsOf } from '../plan/expressions.ts';
 import { childrenOf, type DataSource, type LogicalPlan } from '../plan/logical-plan.ts';
 import type { BindContext } from './bind-context.ts';
 
 /** The comparisons that can become an index range, including negated ones. */
-const RANGES: ReadonlySet<string> = new Set([...COMPARISON_OPERATORS, 'in', 'between', 'is null', 'is not null']);
+const RANGE_OPERATORS: ReadonlySet<string> = new Set([
+  ...COMPARISON_OPERATORS,
+  'in',
+  'between',
+  'is null',
+  'is not null',
+]);
 
-type Keys = ReadonlySet<IndexInfo>;
-const NONE: Keys = new Set();
+type IndexSet = ReadonlySet<IndexInfo>;
+const NO_INDEXES: IndexSet = new Set();
 
 /** Throws 1175. `plan` holds the conditions of the statement, `targets` the tables whose rows it changes. */
 export function checkSafeUpdate(
@@ -25,7 +31,7 @@ export function checkSafeUpdate(
   if (hasLimit || context.environment.variable('session', 'sql_safe_updates').value !== 1) return;
   const { conditions, quantified } = conditionsOf(plan);
   for (const target of targets) {
-    const keys = keyFinder(target, quantified);
+    const keys = usableIndexFinder(target, quantified);
     if (!conditions.some((condition) => keys(condition).size > 0)) throw sqlErrors.updateWithoutKeyInSafeMode();
   }
 }
@@ -52,33 +58,36 @@ function conditionsOf(plan: LogicalPlan): Conditions {
 }
 
 /** Finds the indexes of one table on which a condition gives a range. */
-function keyFinder(target: DataSource, quantified: Conditions['quantified']): (condition: Expression) => Keys {
+function usableIndexFinder(
+  target: DataSource,
+  quantified: Conditions['quantified'],
+): (condition: Expression) => IndexSet {
   const own = uidsOf(target.columns);
   return keys;
 
-  function keys(condition: Expression): Keys {
+  function keys(condition: Expression): IndexSet {
     if (condition.kind === 'column') {
       const comparison = quantified.get(condition.index);
-      return comparison === undefined ? NONE : keys(comparison);
+      return comparison === undefined ? NO_INDEXES : keys(comparison);
     }
-    if (condition.kind !== 'call') return NONE;
+    if (condition.kind !== 'call') return NO_INDEXES;
     const { name, args } = condition;
-    if (name === 'not') return args[0] === undefined ? NONE : keys(args[0]);
+    if (name === 'not') return args[0] === undefined ? NO_INDEXES : keys(args[0]);
     if (name === 'and') return new Set(args.flatMap((arg) => [...keys(arg)]));
     if (name === 'or') return args.map((arg) => keys(arg)).reduce(intersection);
     if (name === 'like') return ledBy(args[0]);
-    return RANGES.has(name) ? compared(args) : NONE;
+    return RANGE_OPERATORS.has(name) ? compared(args) : NO_INDEXES;
   }
 
   /** Handles a comparison between a column and operands that do not depend on the row. */
-  function compared(args: readonly Expression[]): Keys {
+  function compared(args: readonly Expression[]): IndexSet {
     const [first, ...others] = args;
-    if (!others.some((other) => touches(other, own))) return ledBy(first);
-    return others.length === 1 && first !== undefined && !touches(first, own) ? ledBy(others[0]) : NONE;
+    if (!others.some((other) => readsAnyColumn(other, own))) return ledBy(first);
+    return others.length === 1 && first !== undefined && !readsAnyColumn(first, own) ? ledBy(others[0]) : NO_INDEXES;
   }
 
-  function ledBy(column: Expression | undefined): Keys {
-    if (column?.kind !== 'column') return NONE;
+  function ledBy(column: Expression | undefined): IndexSet {
+    if (column?.kind !== 'column') return NO_INDEXES;
     const at = target.columns.findIndex(({ uid }) => uid === column.index);
     const offset = target.offsets[at];
     const { indexes } = target.table;
@@ -86,6 +95,6 @@ function keyFinder(target: DataSource, quantified: Conditions['quantified']): (c
   }
 }
 
-function intersection(left: Keys, right: Keys): Keys {
+function intersection(left: IndexSet, right: IndexSet): IndexSet {
   return new Set([...left].filter((key) => right.has(key)));
 }

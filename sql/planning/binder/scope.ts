@@ -159,11 +159,11 @@ export function computedColumn(column: PlanColumn, relation: Relation): ScopeCol
 }
 
 function matchesTable(relation: Relation, schema: string | undefined, table: string): boolean {
-  return relation.alias === table && (schema === undefined || isDatabase(relation, schema));
+  return relation.alias === table && (schema === undefined || isInDatabase(relation, schema));
 }
 
 /** information_schema is the only database name that is case-insensitive here. */
-function isDatabase({ database }: Relation, name: string): boolean {
+function isInDatabase({ database }: Relation, name: string): boolean {
   return database === name || (database === 'information_schema' && name.toLowerCase() === database);
 }
 

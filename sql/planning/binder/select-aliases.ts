@@ -6,42 +6,42 @@ import { sameExpression } from '../plan/expressions.ts';
 import type { ClauseName } from './scope.ts';
 
 export class SelectAliases {
-  /** The select list. The items from `#next` on are not bound yet. */
+  /** The select list. The items from `#nextItemIndex` on are not bound yet. */
   #selectItems: readonly ast.SelectItem[] = [];
-  #next = 0;
+  #nextItemIndex = 0;
   /** By lower-case name; several if more than one item has the name. */
-  readonly #named = new Map<string, Expression[]>();
+  readonly #expressionsByAlias = new Map<string, Expression[]>();
 
   /**
    * The expressions that are not FROM columns, although they may be plan columns, such as aggregates and subqueries.
    */
-  readonly #computed = new Set<Expression>();
+  readonly #computedExpressions = new Set<Expression>();
 
   add(name: string, expression: Expression, isComputed: boolean): void {
-    if (isComputed) this.#computed.add(expression);
+    if (isComputed) this.#computedExpressions.add(expression);
     const key = name.toLowerCase();
-    const known = this.#named.get(key);
-    if (known === undefined) this.#named.set(key, [expression]);
+    const known = this.#expressionsByAlias.get(key);
+    if (known === undefined) this.#expressionsByAlias.set(key, [expression]);
     else known.push(expression);
   }
 
   /** Records that the items from `next` on are not bound yet. */
   comes(items: readonly ast.SelectItem[], next: number): void {
     this.#selectItems = items;
-    this.#next = next;
+    this.#nextItemIndex = next;
   }
 
   /** Throws 1247 for a forward reference to a later item. */
   refuseComing(name: string): void {
     const isNamed = this.#selectItems
-      .slice(this.#next)
+      .slice(this.#nextItemIndex)
       .some((item) => item.kind === 'expression' && item.name.toLowerCase() === name.toLowerCase());
     if (isNamed) throw sqlErrors.illegalReference(name, 'forward reference in item list');
   }
 
   /** Warns if a name resolved to a column although the select list has a different expression under that name. */
   warnOfAnother(column: Expression, name: string, clause: ClauseName, warnings: SqlWarning[]): void {
-    const found = this.#named.get(name.toLowerCase()) ?? [];
+    const found = this.#expressionsByAlias.get(name.toLowerCase()) ?? [];
     if (found.length === 0 || found.some((other) => sameExpression(other, column))) return;
     const { errno, message } = sqlErrors.nonUniq(name, clause);
     warnings.push({ level: 'Warning', errno, message });
@@ -53,9 +53,9 @@ export class SelectAliases {
    */
   find(name: string, clause: ClauseName): Expression | undefined {
     let column: Expression | undefined;
-    for (const expression of this.#named.get(name.toLowerCase()) ?? []) {
+    for (const expression of this.#expressionsByAlias.get(name.toLowerCase()) ?? []) {
       if (column !== undefined && sameExpression(column, expression)) continue;
-      if (expression.kind !== 'column' || this.#computed.has(expression)) return expression;
+      if (expression.kind !== 'column' || this.#computedExpressions.has(expression)) return expression;
       if (column !== undefined) throw sqlErrors.nonUniq(name, clause);
       column = expression;
     }

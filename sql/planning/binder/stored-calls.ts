@@ -5,7 +5,7 @@ import type { FunctionCall } from '../../../parser/index.ts';
 import { containsNode } from './ast-walk.ts';
 
 /** Functions that the binder implements itself. */
-const SPECIAL_FORMS: ReadonlySet<string> = new Set(['any_value', 'grouping']);
+const BINDER_HANDLED_FUNCTIONS: ReadonlySet<string> = new Set(['any_value', 'grouping']);
 
 /**
  * A built-in function takes precedence over a stored function of the same name. Many schemas for MySQL 8.0 have a function
@@ -14,7 +14,7 @@ const SPECIAL_FORMS: ReadonlySet<string> = new Set(['any_value', 'grouping']);
 export function isStoredCall({ schema, name, args }: FunctionCall): boolean {
   if (schema === undefined && name === 'distance')
     return !(args.length === 3 && args[2]?.kind === 'string' && isMetricName(args[2].value));
-  return schema !== undefined || (findFunction(name) === undefined && !SPECIAL_FORMS.has(name));
+  return schema !== undefined || (findFunction(name) === undefined && !BINDER_HANDLED_FUNCTIONS.has(name));
 }
 
 export function containsStoredCall(tree: unknown): boolean {

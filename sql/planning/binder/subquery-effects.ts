@@ -4,11 +4,11 @@
  */
 
 import { compileExpression, type Expression } from '../../../engine/index.ts';
-import { callsWithSideEffects, touches } from '../plan/expressions.ts';
+import { callsWithSideEffects, readsAnyColumn } from '../plan/expressions.ts';
 import { hasOneRowPerKey } from '../plan/functional-dependency.ts';
 import type { LogicalPlan } from '../plan/logical-plan.ts';
 import type { PendingApply } from '../plan/plan-builders.ts';
-import { expressionsOf, freeUids, nodesOf } from '../plan/plan-walk.ts';
+import { expressionsOf, freeColumnUids, nodesOf } from '../plan/plan-walk.ts';
 import type { BindContext } from './bind-context.ts';
 
 /**
@@ -22,15 +22,15 @@ export type Effects = 'none' | 'may fail' | 'side effects' | 'ordered';
 
 export function effectsOf(context: BindContext, { mode, plan }: Pick<PendingApply, 'mode' | 'plan'>): Effects {
   if (plan.kind === 'stored-call' || usesAssignedVariable(context, plan)) return 'ordered';
-  if (callsForEffect(plan)) return 'side effects';
+  if (hasStoredOrSideEffectCall(plan)) return 'side effects';
   const needsOneRow = mode.kind === 'scalar' || plan.kind === 'max-one-row';
   if (needsOneRow && !hasAtMostOneRow(plan)) return 'may fail';
-  const outer = freeUids(plan);
-  return someExpression(plan, (expression) => mayFailFor(expression, outer)) ? 'may fail' : 'none';
+  const outer = freeColumnUids(plan);
+  return someExpression(plan, (expression) => mayFailForOuterRow(expression, outer)) ? 'may fail' : 'none';
 }
 
 /** Returns whether the number and the order of evaluations can be observed. */
-export function isSequential(effects: Effects): boolean {
+export function needsSequentialEvaluation(effects: Effects): boolean {
   return effects === 'ordered' || effects === 'side effects';
 }
 
@@ -74,13 +74,13 @@ export function variableOf(expression: Expression): string | undefined {
   return name?.kind === 'constant' ? String(name.value) : undefined;
 }
 
-function callsForEffect(plan: LogicalPlan): boolean {
+function hasStoredOrSideEffectCall(plan: LogicalPlan): boolean {
   return callsStoredFunction(plan) || someExpression(plan, callsWithSideEffects);
 }
 
 /** Returns whether a function of the outer row can fail. JSON_TABLE parses its document through a cast. */
-function mayFailFor(expression: Expression, outer: ReadonlySet<number>): boolean {
-  return expression.kind === 'call' && touches(expression, outer) && !cannotWarnOrFail(expression);
+function mayFailForOuterRow(expression: Expression, outer: ReadonlySet<number>): boolean {
+  return expression.kind === 'call' && readsAnyColumn(expression, outer) && !cannotWarnOrFail(expression);
 }
 
 function hasAtMostOneRow(plan: LogicalPlan): boolean {

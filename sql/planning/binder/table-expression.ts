@@ -26,7 +26,7 @@ export function bindRowExpression(
 }
 
 /** Like `bindRowExpression`, but from the SQL text stored in the schema. */
-export function bindRowText(
+export function bindRowExpressionSql(
   text: string,
   tableName: string,
   columns: readonly ColumnInfo[],
@@ -37,5 +37,5 @@ export function bindRowText(
 
 /** Returns the binder that the table layer uses for defaults, generated columns and checks. */
 export function rowBinder(environment: PlanEnvironment): RowBinder {
-  return (table, text) => bindRowText(text, table.name, table.columns, environment);
+  return (table, text) => bindRowExpressionSql(text, table.name, table.columns, environment);
 }

@@ -15,20 +15,24 @@ interface QualifiedTable {
 }
 
 /** A table or view as a statement names it. */
-type Named = Pick<ast.BaseTable, 'table' | 'alias'>;
+type AliasedTable = Pick<ast.BaseTable, 'table' | 'alias'>;
 
-export interface Write {
+export interface WriteTargetInfo {
   readonly operation: 'UPDATE' | 'DELETE' | 'INSERT';
   /** The first table that the statement names, which error messages mention. */
-  readonly named: Named | undefined;
+  readonly named: AliasedTable | undefined;
   readonly targets: readonly { readonly database: string; readonly table: Pick<TableInfo, 'name'> }[];
 }
 
 /** The maximum nesting depth of views. */
-const MAX_DEPTH = 32;
+const MAX_VIEW_DEPTH = 32;
 
 /** Searches the subqueries in `nodes`, the statement's expressions. */
-export function checkTargetNotRead(nodes: readonly unknown[], write: Write, environment: PlanEnvironment): void {
+export function checkTargetNotRead(
+  nodes: readonly unknown[],
+  write: WriteTargetInfo,
+  environment: PlanEnvironment,
+): void {
   const visit = (value: unknown, insideQuery: boolean): void => {
     if (Array.isArray(value)) {
       for (const item of value) visit(item, insideQuery);
@@ -37,15 +41,15 @@ export function checkTargetNotRead(nodes: readonly unknown[], write: Write, envi
     if (value === null || typeof value !== 'object' || value instanceof Uint8Array) return;
     const kind = 'kind' in value ? value.kind : undefined;
     if (kind === 'derived-table' || isLeafKind(kind)) return;
-    if (kind === 'table' && insideQuery) checkTable(value as ast.BaseTable, write, environment);
+    if (kind === 'table' && insideQuery) checkTableIsNotTarget(value as ast.BaseTable, write, environment);
     for (const item of Object.values(value)) visit(item, insideQuery || kind === 'query');
   };
   visit(nodes, false);
 }
 
-function checkTable(read: ast.BaseTable, write: Write, environment: PlanEnvironment): void {
+function checkTableIsNotTarget(read: ast.BaseTable, write: WriteTargetInfo, environment: PlanEnvironment): void {
   const place = qualifyTable(read, environment.currentDatabase);
-  if (place === undefined || !reaches(place, write, environment, 0)) return;
+  if (place === undefined || !readsWriteTarget(place, write, environment, 0)) return;
   const { operation, named = read } = write;
   const written = qualifyTable(named, environment.currentDatabase);
   const [readView, writtenView] = [isView(place, environment), written !== undefined && isView(written, environment)];
@@ -57,19 +61,24 @@ function checkTable(read: ast.BaseTable, write: Write, environment: PlanEnvironm
 }
 
 /** Returns whether `place` is a target table, or a mergeable view that reads one. */
-function reaches(place: QualifiedTable, write: Write, environment: PlanEnvironment, depth: number): boolean {
-  const isTarget = ({ database, table }: Write['targets'][number]): boolean =>
+function readsWriteTarget(
+  place: QualifiedTable,
+  write: WriteTargetInfo,
+  environment: PlanEnvironment,
+  depth: number,
+): boolean {
+  const isTarget = ({ database, table }: WriteTargetInfo['targets'][number]): boolean =>
     table.name === place.name && database === place.database;
   if (write.targets.some(isTarget)) return true;
   const view = environment.catalog.table(place.database, place.name)?.view;
-  if (view === undefined || depth >= MAX_DEPTH) return false;
+  if (view === undefined || depth >= MAX_VIEW_DEPTH) return false;
   // Views that are not mergeable are materialized first, so they are allowed.
   return tablesIn(mergeableSelect(view)?.from ?? []).some(({ schema, name }) =>
-    reaches({ database: schema?.name ?? place.database, name: name.name }, write, environment, depth + 1),
+    readsWriteTarget({ database: schema?.name ?? place.database, name: name.name }, write, environment, depth + 1),
   );
 }
 
-function qualifyTable({ table }: Named, currentDatabase: string | null): QualifiedTable | undefined {
+function qualifyTable({ table }: AliasedTable, currentDatabase: string | null): QualifiedTable | undefined {
   const database = table.schema?.name ?? currentDatabase;
   return database === null ? undefined : { database, name: table.name.name };
 }
@@ -78,15 +87,18 @@ function isView({ database, name }: QualifiedTable, { catalog }: PlanEnvironment
   return catalog.table(database, name)?.view !== undefined;
 }
 
-function aliasOf({ table, alias }: Named): string {
+function aliasOf({ table, alias }: AliasedTable): string {
   return (alias ?? table.name).name;
 }
 
 /** The first table that a FROM clause names, or the one that is called `wanted` there. */
-export function firstNamed(references: readonly ast.TableReference[], wanted?: string): Named | undefined {
+export function findTableReference(
+  references: readonly ast.TableReference[],
+  wanted?: string,
+): AliasedTable | undefined {
   for (const reference of references) {
     if (reference.kind === 'table' && (wanted === undefined || aliasOf(reference) === wanted)) return reference;
-    const inner = reference.kind === 'join' ? firstNamed([reference.left, reference.right], wanted) : undefined;
+    const inner = reference.kind === 'join' ? findTableReference([reference.left, reference.right], wanted) : undefined;
     if (inner !== undefined) return inner;
   }
   return undefined;

@@ -11,7 +11,7 @@ import {
 } from '../../../parser/index.ts';
 
 /** The maximum nesting depth of views. */
-const MAX_DEPTH = 32;
+const MAX_VIEW_DEPTH = 32;
 
 /**
  * Returns the view's SELECT if its rows correspond one to one to base table rows. Returns undefined if it uses
@@ -20,17 +20,17 @@ const MAX_DEPTH = 32;
 export function mergeableSelect(view: ViewInfo): Select | undefined {
   if (view.algorithm === 'TEMPTABLE') return undefined;
   const statement = parse(view.select, {});
-  return statement.kind === 'query' ? rowsOfTables(statement) : undefined;
+  return statement.kind === 'query' ? asSimpleSelect(statement) : undefined;
 }
 
-function rowsOfTables({ with: ctes, body, limit }: QueryExpression): Select | undefined {
+function asSimpleSelect({ with: ctes, body, limit }: QueryExpression): Select | undefined {
   if (ctes !== undefined || limit !== undefined) return undefined;
-  if (body.kind === 'query') return body.orderBy.length === 0 ? rowsOfTables(body) : undefined;
+  if (body.kind === 'query') return body.orderBy.length === 0 ? asSimpleSelect(body) : undefined;
   if (body.kind !== 'select' || body.from.length === 0) return undefined;
   const { distinct, groupBy, having, windows, items } = body;
   if (distinct || groupBy !== undefined || having !== undefined || windows.length > 0) return undefined;
   if (body.qualify !== undefined || body.from.some(hasOuterJoin)) return undefined;
-  return items.some((item) => item.kind === 'expression' && combinesRows(item.expression)) ? undefined : body;
+  return items.some((item) => item.kind === 'expression' && hasAggregateOrWindow(item.expression)) ? undefined : body;
 }
 
 function hasOuterJoin(reference: TableReference): boolean {
@@ -46,7 +46,7 @@ export function isUpdatable(
   find: (database: string, name: string) => TableInfo | undefined,
   depth = 0,
 ): boolean {
-  const select = depth < MAX_DEPTH ? mergeableSelect(view) : undefined;
+  const select = depth < MAX_VIEW_DEPTH ? mergeableSelect(view) : undefined;
   if (select?.items.some((item) => item.kind === 'wildcard' || item.expression.kind === 'column') !== true)
     return false;
   return tablesIn(select.from).some(({ schema, name }) => {
@@ -64,7 +64,7 @@ export function tablesIn(references: readonly TableReference[]): readonly TableN
 }
 
 /** Returns whether the expression has an aggregate or window function outside its subqueries. */
-function combinesRows(value: unknown): boolean {
+function hasAggregateOrWindow(value: unknown): boolean {
   const own = [...treeNodes(value, ({ kind }) => kind !== 'query')];
   return own.some(({ kind }) => kind === 'aggregate' || kind === 'window-function');
 }

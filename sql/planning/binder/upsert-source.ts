@@ -26,7 +26,7 @@ export function upsertSource(
     return { query, added: [] };
   }
   const named = new Map<string, ast.ColumnReference>();
-  for (const reference of assignments.flatMap(({ value }) => referencesOf(value))) {
+  for (const reference of assignments.flatMap(({ value }) => columnReferencesIn(value))) {
     if (!isOwn(reference)) named.set(displayName(reference).toLowerCase(), reference);
   }
   const added = [...named.values()];
@@ -48,12 +48,12 @@ function hasAggregate(node: unknown): boolean {
 }
 
 /** Returns the column references of an expression, excluding those in subqueries. */
-function referencesOf(node: unknown): ast.ColumnReference[] {
+function columnReferencesIn(node: unknown): ast.ColumnReference[] {
   return nodesOfKind(node, 'column', ({ kind }) => kind !== 'query' && kind !== 'inserted-value' && kind !== 'default');
 }
 
 /** Returns the scope of the appended columns, with uids starting at `base`. */
-export function addedScope(
+export function appendedColumnsScope(
   added: readonly ast.ColumnReference[],
   types: readonly FieldType[],
   base: number,

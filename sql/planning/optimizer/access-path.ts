@@ -18,7 +18,7 @@ import {
   type TableInfo,
 } from '../../../engine/index.ts';
 import { partitionFunction } from '../../schema/partition/partition-function.ts';
-import { listedParts } from '../plan/key-ranges.ts';
+import { pointKeyPartMask } from '../plan/key-ranges.ts';
 import { childrenOf, type DataSource, type LogicalPlan, type SortItem } from '../plan/logical-plan.ts';
 import {
   type ArraySearch,
@@ -27,8 +27,8 @@ import {
   type KeyCondition,
   type KeyPoint,
   type KeyRanges,
-  type KeySkipping,
-  type WindowSearch,
+  type SkipScanSpec,
+  type SpatialWindowSearch,
 } from '../plan/physical-plan.ts';
 import { nodesOf } from '../plan/plan-walk.ts';
 import type { KeyFact } from './column-conditions.ts';
@@ -43,9 +43,9 @@ export interface AccessPath {
   /** Set if a full-text search supplies the rows. The ranges are then ignored. */
   readonly search?: TextSearchAccess | undefined;
   readonly array?: ArraySearch | undefined;
-  readonly window?: WindowSearch | undefined;
+  readonly window?: SpatialWindowSearch | undefined;
   readonly merged?: readonly KeyAccess[] | undefined;
-  readonly skipping?: KeySkipping | undefined;
+  readonly skipping?: SkipScanSpec | undefined;
   /** Every part of a unique key equals a single value, so there is at most one row. */
   readonly isPoint: boolean;
   /** The number of keys, if the ranges are a list of whole keys of a unique index. */
@@ -73,7 +73,7 @@ export function providesOrder(
   if (usesColumnar(source)) return undefined;
   if (path.isPoint) return 'forward';
   if (path.search !== undefined || findsRecords(path)) return undefined;
-  const { parts, isUnique } = entryOrder(source.table, path.index);
+  const { parts, isUnique } = indexEntryOrder(source.table, path.index);
   // Rows arrive in the order of the whole key. Parts that are fixed to one value can be skipped.
   const fixed = new Set(path.ranges.points.flatMap(({ values }, i) => (values.length === 1 ? [parts[i]?.offset] : [])));
   let at = 0;
@@ -119,7 +119,7 @@ export function keyParts(table: TableInfo, index: IndexInfo | undefined): readon
 }
 
 function clusteredKey(table: TableInfo): IndexInfo | undefined {
-  return hasOwnHandle(table) ? table.indexes.find((candidate) => candidate.primary) : undefined;
+  return hasClusteredPrimaryKey(table) ? table.indexes.find((candidate) => candidate.primary) : undefined;
 }
 
 /** MySQL's limit on the parts of a key, which also applies to one that is extended by the primary key. */
@@ -141,8 +141,8 @@ export function suffixColumns(table: TableInfo, index: IndexInfo | undefined): r
 }
 
 /** Returns the parts that ranges can restrict: the key parts, followed by those of `suffixColumns`, or the hidden row id. */
-export function rangeParts(table: TableInfo, index: IndexInfo | undefined): readonly KeyPart[] {
-  if (index === undefined && !hasOwnHandle(table)) return [ROW_ID];
+export function rangeKeyParts(table: TableInfo, index: IndexInfo | undefined): readonly KeyPart[] {
+  if (index === undefined && !hasClusteredPrimaryKey(table)) return [ROW_ID];
   const parts = keyParts(table, index);
   const { length } = suffixColumns(table, index);
   return length === 0 ? parts : [...parts, ...keyParts(table, undefined).slice(0, length)];
@@ -153,10 +153,10 @@ export function rangeParts(table: TableInfo, index: IndexInfo | undefined): read
  * values from 2^63 on come first.
  */
 export function hasUnsignedSuffix(table: TableInfo, index: IndexInfo | undefined): boolean {
-  return hasUnsignedHandle(table) && suffixColumns(table, index).length > 0;
+  return hasUnsignedIntPrimaryKey(table) && suffixColumns(table, index).length > 0;
 }
 
-function hasUnsignedHandle(table: TableInfo): boolean {
+function hasUnsignedIntPrimaryKey(table: TableInfo): boolean {
   const type = table.pkIsHandle ? keyParts(table, undefined)[0]?.type : undefined;
   return type?.name === 'bigint' && type.unsigned;
 }
@@ -169,7 +169,7 @@ export function ordersByUnsignedSuffix(source: DataSource, { index }: AccessPath
 }
 
 /** Returns the storage order of an index or of the table: its key parts, followed by the handle. */
-function entryOrder(
+function indexEntryOrder(
   table: TableInfo,
   index: IndexInfo | undefined,
 ): { readonly parts: readonly KeyPart[]; readonly isUnique: boolean } {
@@ -177,10 +177,10 @@ function entryOrder(
   const isWhole = parts.length > 0 && parts.every(({ prefix, type }) => !prefix && !type.nullable);
   if (isWhole && (index === undefined || index.unique)) return { parts, isUnique: true };
   // In a global index, the partition id precedes a hidden row id.
-  if (isGlobalIndex(index) && !hasOwnHandle(table)) return { parts, isUnique: false };
+  if (isGlobalIndex(index) && !hasClusteredPrimaryKey(table)) return { parts, isUnique: false };
   const known = new Set(parts.map(({ offset }) => offset));
-  const handle = hasOwnHandle(table) ? keyParts(table, undefined) : [ROW_ID];
-  if (hasUnsignedHandle(table) && !hasUnsignedSuffix(table, index)) return { parts, isUnique: false };
+  const handle = hasClusteredPrimaryKey(table) ? keyParts(table, undefined) : [ROW_ID];
+  if (hasUnsignedIntPrimaryKey(table) && !hasUnsignedSuffix(table, index)) return { parts, isUnique: false };
   return { parts: [...parts, ...handle.filter(({ offset }) => !known.has(offset))], isUnique: true };
 }
 
@@ -188,13 +188,13 @@ function entryOrder(
 export function hasWholeKeys({ table, index, ranges }: KeyAccess & { readonly table: TableInfo }): boolean {
   const { points, condition } = ranges;
   if (index?.unique === false || (points.length === 0 && condition === undefined)) return false;
-  const listed = condition === undefined ? 0 : listedParts(condition, false);
+  const listed = condition === undefined ? 0 : pointKeyPartMask(condition, false);
   const isListed = (position: number): boolean =>
     points[position]?.nullSafe === false || (listed & (1 << position)) !== 0;
-  return rangeParts(table, index).every(({ prefix }, position) => !prefix && isListed(position));
+  return rangeKeyParts(table, index).every(({ prefix }, position) => !prefix && isListed(position));
 }
 
-function hasOwnHandle(table: TableInfo): boolean {
+function hasClusteredPrimaryKey(table: TableInfo): boolean {
   return table.pkIsHandle || table.isCommonHandle;
 }
 
@@ -226,7 +226,7 @@ export function usesOnlyColumnar(plan: LogicalPlan): boolean {
 }
 
 /** Returns a path without key ranges, which leaves every condition to be tested on the rows. */
-export function unrangedPath({ conditions }: DataSource, estimatedRows: number, cost: number): AccessPath {
+export function fullScanPath({ conditions }: DataSource, estimatedRows: number, cost: number): AccessPath {
   const ranges = { points: [], low: undefined, high: undefined };
   return { index: undefined, ranges, isPoint: false, covering: false, residual: conditions, estimatedRows, cost };
 }
@@ -243,7 +243,7 @@ export function allowedIndexes(source: DataSource): readonly IndexInfo[] {
   return source.table.indexes.filter((index) => {
     const name = index.name.toLowerCase();
     if (index.state !== 'public' || index.kind === 'fulltext' || lacksSpatialEntries(index)) return false;
-    if (index.primary && hasOwnHandle(source.table)) return false;
+    if (index.primary && hasClusteredPrimaryKey(source.table)) return false;
     if (isGlobalIndex(index) && source.partitions !== undefined) return false;
     if (index.invisible && wanted === undefined) return false;
     if (ignore.includes(name)) return false;
@@ -274,7 +274,7 @@ interface MatchedRanges {
 }
 
 /** Returns the ranges that the conjuncts allow for a key with these parts. */
-export function rangesOver(parts: readonly KeyPart[], conjuncts: readonly Conjunct[]): MatchedRanges {
+export function matchKeyRanges(parts: readonly KeyPart[], conjuncts: readonly Conjunct[]): MatchedRanges {
   const points: KeyPoint[] = [];
   const answered = new Set<Conjunct>();
   let alternatives = 1;
@@ -293,14 +293,15 @@ export function rangesOver(parts: readonly KeyPart[], conjuncts: readonly Conjun
 }
 
 export function pathOver(source: DataSource, index: IndexInfo | undefined, conjuncts: readonly Conjunct[]): AccessPath {
-  const parts = rangeParts(source.table, index);
-  const { ranges, answered, seeks } = rangesOver(parts, conjuncts);
+  const parts = rangeKeyParts(source.table, index);
+  const { ranges, answered, seeks } = matchKeyRanges(parts, conjuncts);
   const { points } = ranges;
-  const isUnique = index === undefined ? hasOwnHandle(source.table) : index.unique;
+  const isUnique = index === undefined ? hasClusteredPrimaryKey(source.table) : index.unique;
   const full = isUnique && parts.length > 0 && points.length === parts.length;
-  const isPoint = full && points.every((point) => point.values.length === 1 && !point.nullSafe) && noPrefix(parts);
-  const residual = residualOf(source, conjuncts, answered);
-  const covering = index !== undefined && covers(source, index);
+  const isPoint =
+    full && points.every((point) => point.values.length === 1 && !point.nullSafe) && hasNoPrefixParts(parts);
+  const residual = residualConditions(source, conjuncts, answered);
+  const covering = index !== undefined && isCoveringIndex(source, index);
   const offsets = parts.map(({ offset }) => offset);
   const found = rowsInRanges(source, offsets, ranges);
   const perRow = scannedRowCost(index, covering);
@@ -322,22 +323,22 @@ function partitionsSought(table: TableInfo, index: IndexInfo | undefined, conjun
 }
 
 /** Returns the conditions that must still be evaluated on the rows of the ranges. */
-function residualOf(
+function residualConditions(
   { conditions }: DataSource,
   conjuncts: readonly Conjunct[],
   answered: ReadonlySet<Conjunct>,
 ): readonly Expression[] {
   if (answered.size === 0) return conditions;
-  const open = new Set(conjuncts.filter((conjunct) => !answered.has(conjunct)).map(sourceOf));
-  const exact = new Set([...answered].filter(({ fact }) => fact.exact && !open.has(fact.source)).map(sourceOf));
+  const open = new Set(conjuncts.filter((conjunct) => !answered.has(conjunct)).map(originalFilterOf));
+  const exact = new Set([...answered].filter(({ fact }) => fact.exact && !open.has(fact.source)).map(originalFilterOf));
   return conditions.filter((condition) => !exact.has(condition));
 }
 
-function sourceOf({ fact }: Conjunct): Expression {
+function originalFilterOf({ fact }: Conjunct): Expression {
   return fact.source;
 }
 
-function noPrefix(parts: readonly KeyPart[]): boolean {
+function hasNoPrefixParts(parts: readonly KeyPart[]): boolean {
   return parts.every((part) => !part.prefix);
 }
 
@@ -353,25 +354,25 @@ function pickEquality(conjuncts: readonly Conjunct[], part: KeyPart, alternative
     if (condition.kind !== 'points' || condition.part !== part.offset) continue;
     if (condition.values.length * alternatives > MAX_RANGES) continue;
     // NULL may be most of a column, so IS NULL is intersected with the other conditions on it.
-    if (condition.nullSafe && conjuncts.some((other) => other !== conjunct && isOnPart(other.condition, part)))
+    if (condition.nullSafe && conjuncts.some((other) => other !== conjunct && isOnKeyPart(other.condition, part)))
       continue;
     // So is a list with a range, which may exclude most of its values.
-    if (condition.values.length > 1 && conjuncts.some((other) => isBoundOn(other.condition, part))) continue;
+    if (condition.values.length > 1 && conjuncts.some((other) => boundsKeyPart(other.condition, part))) continue;
     if (best === undefined || condition.values.length < best.condition.values.length) best = { conjunct, condition };
   }
   return best;
 }
 
-function isOnPart(condition: KeyCondition, { offset }: KeyPart): boolean {
+function isOnKeyPart(condition: KeyCondition, { offset }: KeyPart): boolean {
   return 'part' in condition && condition.part === offset;
 }
 
-function isBoundOn(condition: KeyCondition, part: KeyPart): boolean {
-  return condition.kind === 'bounds' && isOnPart(condition, part) && (condition.low ?? condition.high) !== undefined;
+function boundsKeyPart(condition: KeyCondition, part: KeyPart): boolean {
+  return condition.kind === 'bounds' && isOnKeyPart(condition, part) && (condition.low ?? condition.high) !== undefined;
 }
 
 /** Returns whether the index covers all columns that are read. */
-function covers(source: DataSource, index: IndexInfo): boolean {
+function isCoveringIndex(source: DataSource, index: IndexInfo): boolean {
   const held = coveredColumns(source.table, index);
   return source.offsets.every((offset) => held.has(offset));
 }
@@ -386,7 +387,7 @@ export function coveredColumns(table: TableInfo, index: IndexInfo): ReadonlySet<
     const type = table.columns[part.columnOffset]?.type;
     if (part.prefixLength < 0 && type !== undefined) held.add(part.columnOffset);
   }
-  if (!hasOwnHandle(table)) held.add(-1);
+  if (!hasClusteredPrimaryKey(table)) held.add(-1);
   for (const part of clusteredKey(table)?.columns ?? []) {
     const type = table.columns[part.columnOffset]?.type;
     if (part.prefixLength < 0 && type !== undefined && !needsRestoredData(type)) held.add(part.columnOffset);

@@ -4,7 +4,7 @@
 
 import type { Expression } from '../../../engine/index.ts';
 import { type ColumnOrigin, type ColumnOrigins, columnOrigins } from '../plan/column-origins.ts';
-import { columnOf, columnUids, coveredBy, isExecutionConstant, plainUids, uidsOf } from '../plan/expressions.ts';
+import { bareColumnUids, columnOf, columnUids, coveredBy, isExecutionConstant, uidsOf } from '../plan/expressions.ts';
 import { isUnique, uniqueKeys } from '../plan/functional-dependency.ts';
 import {
   type CteDefinition,
@@ -18,12 +18,12 @@ import {
 } from '../plan/logical-plan.ts';
 import { expressionsOf, firstSource } from '../plan/plan-walk.ts';
 import { equiKeys } from './equi-keys.ts';
-import { impliedBy } from './rules/implied-conditions.ts';
+import { conditionImpliedByOr } from './rules/implied-conditions.ts';
 import { originOf, selectivityOf, selectivityOfAll } from './selectivity.ts';
 
 const DEFAULT_GROUP_FRACTION = 0.3;
 const DEFAULT_MATCH_FRACTION = 0.5;
-const UNKNOWN_ROWS = 100;
+const DEFAULT_ROW_ESTIMATE = 100;
 const JSON_TABLE_ROWS = 2;
 /** Products of estimates are capped here, so that the costs derived from them stay finite. */
 const MAX_ROWS = 1e100;
@@ -34,18 +34,18 @@ const rowEstimateCache = new WeakMap<LogicalPlan, number>();
 export function estimateRows(plan: LogicalPlan): number {
   const before = rowEstimateCache.get(plan);
   if (before !== undefined) return before;
-  const estimated = estimate(plan);
-  const rows = estimated >= 0 ? Math.min(estimated, MAX_ROWS) : UNKNOWN_ROWS;
+  const estimated = computeRowEstimate(plan);
+  const rows = estimated >= 0 ? Math.min(estimated, MAX_ROWS) : DEFAULT_ROW_ESTIMATE;
   rowEstimateCache.set(plan, rows);
   return rows;
 }
 
-function estimate(plan: LogicalPlan): number {
+function computeRowEstimate(plan: LogicalPlan): number {
   switch (plan.kind) {
     case 'data-source':
       return plan.candidates?.estimatedRows ?? estimateSource(plan);
     case 'virtual-source':
-      return UNKNOWN_ROWS;
+      return DEFAULT_ROW_ESTIMATE;
     case 'values':
       return plan.rows.length;
     case 'json-table':
@@ -60,9 +60,9 @@ function estimate(plan: LogicalPlan): number {
     case 'apply':
       return estimateRows(plan.left) * (plan.mode.kind === 'join' ? Math.max(1, estimateRows(plan.right)) : 1);
     case 'aggregation':
-      return plan.groupBy.length === 0 ? 1 : groups(plan.child, plan.groupBy);
+      return plan.groupBy.length === 0 ? 1 : estimateGroupCount(plan.child, plan.groupBy);
     case 'distinct':
-      return groups(plan.child, plan.columns.map(columnOf));
+      return estimateGroupCount(plan.child, plan.columns.map(columnOf));
     case 'expand':
       return estimateRows(plan.child) * plan.sets.length;
     case 'limit': {
@@ -75,7 +75,7 @@ function estimate(plan: LogicalPlan): number {
     case 'set-operation':
       return plan.children.reduce((rows, child) => rows + estimateRows(child), 0);
     case 'cte-reference':
-      return estimateDefinition(plan.definition);
+      return estimateCteRows(plan.definition);
     case 'recursive-cte':
       return estimateRows(plan.seed) * 10;
     case 'max-one-row':
@@ -91,12 +91,12 @@ export function rowGoalOf(plan: Limit): number | undefined {
 }
 
 function sumOfLimits({ child }: Limit, values: readonly Expression[]): number {
-  return firstSource(child)?.figures.rowsOfLimit(values) ?? UNKNOWN_ROWS;
+  return firstSource(child)?.figures.rowsOfLimit(values) ?? DEFAULT_ROW_ESTIMATE;
 }
 
-function estimateDefinition(definition: CteDefinition): number {
+function estimateCteRows(definition: CteDefinition): number {
   const plan = definition.estimated ?? definition.plan;
-  return plan === undefined ? UNKNOWN_ROWS : estimateRows(plan);
+  return plan === undefined ? DEFAULT_ROW_ESTIMATE : estimateRows(plan);
 }
 
 /** IS NULL on the optional side of an outer join also passes the rows without a match, which statistics do not show. */
@@ -106,8 +106,8 @@ function estimateSelection({ child, conditions }: Selection): number {
   let rows = estimateRows(child);
   for (const condition of conditions) {
     const [column] = condition.kind === 'call' && condition.name === 'is null' ? condition.args : [];
-    const unmatched = column?.kind === 'column' ? unmatchedShare(child, column.index) : undefined;
-    const top = child.kind === 'window' ? topRowsShare(child, condition) : undefined;
+    const unmatched = column?.kind === 'column' ? unmatchedRowFraction(child, column.index) : undefined;
+    const top = child.kind === 'window' ? rowNumberSelectivity(child, condition) : undefined;
     if (top !== undefined) rows *= top;
     else if (unmatched === undefined) others.push(condition);
     else rows *= unmatched + (1 - unmatched) * selectivityOf(condition, origins);
@@ -116,26 +116,26 @@ function estimateSelection({ child, conditions }: Selection): number {
 }
 
 /** Returns the selectivity of `ROW_NUMBER() <= n`, or undefined for another condition. */
-function topRowsShare({ child, partitionBy, calls }: WindowPlan, condition: Expression): number | undefined {
+function rowNumberSelectivity({ child, partitionBy, calls }: WindowPlan, condition: Expression): number | undefined {
   const [column, count] = condition.kind === 'call' && condition.name === '<=' ? condition.args : [];
   if (column?.kind !== 'column' || count?.kind !== 'constant' || count.type.class !== 'int') return undefined;
   if (calls.find(({ uid }) => uid === column.index)?.descriptor.name !== 'row_number') return undefined;
-  return Math.min(1, (groups(child, partitionBy) * Number(count.value)) / Math.max(1, estimateRows(child)));
+  return Math.min(1, (estimateGroupCount(child, partitionBy) * Number(count.value)) / Math.max(1, estimateRows(child)));
 }
 
 /** Returns the fraction of rows in which an outer join has filled the column with NULL, or undefined without one. */
-function unmatchedShare(plan: LogicalPlan, uid: number): number | undefined {
+function unmatchedRowFraction(plan: LogicalPlan, uid: number): number | undefined {
   const hasColumn = ({ columns }: LogicalPlan): boolean => columns.some((column) => column.uid === uid);
   if (plan.kind === 'projection') {
     const expression = plan.expressions[plan.columns.findIndex((column) => column.uid === uid)];
-    return expression?.kind === 'column' ? unmatchedShare(plan.child, expression.index) : undefined;
+    return expression?.kind === 'column' ? unmatchedRowFraction(plan.child, expression.index) : undefined;
   }
   if (plan.kind === 'join' && plan.type === 'left' && hasColumn(plan.right)) {
     const [left, right] = sidesOf(plan);
-    return (left.rows * unmatchedLeft(left, right, plan.conditions)) / Math.max(1, estimateRows(plan));
+    return (left.rows * estimateUnmatchedLeft(left, right, plan.conditions)) / Math.max(1, estimateRows(plan));
   }
   const input = childrenOf(plan).find(hasColumn);
-  return input && unmatchedShare(input, uid);
+  return input && unmatchedRowFraction(input, uid);
 }
 
 /* ------------------------------------------------------------------ tables */
@@ -174,30 +174,30 @@ function sidesOf({ left, right }: Join): readonly [JoinSide, JoinSide] {
 function estimateJoin(plan: Join): number {
   const [left, right] = sidesOf(plan);
   if (plan.type === 'inner') return joinRows(left, right, plan.conditions);
-  if (plan.type === 'left' && isUnique(plan.right, plainUids(equiKeys(plan).right))) return left.rows;
+  if (plan.type === 'left' && isUnique(plan.right, bareColumnUids(equiKeys(plan).right))) return left.rows;
   if (plan.type === 'left') return Math.max(left.rows, joinRows(left, right, plan.conditions));
-  if (plan.type === 'anti') return Math.max(1, left.rows * unmatchedLeft(left, right, plan.conditions));
-  const matching = left.rows * matchingShare(left, right, plan.conditions);
+  if (plan.type === 'anti') return Math.max(1, left.rows * estimateUnmatchedLeft(left, right, plan.conditions));
+  const matching = left.rows * matchingRowFraction(left, right, plan.conditions);
   return Math.max(1, plan.type === 'semi' ? matching : left.rows - matching);
 }
 
 /** Estimates the row count of an inner join. */
 export function joinRows(left: JoinSide, right: JoinSide, conditions: readonly Expression[]): number {
-  return Math.max(1, passingPairs(left, right, conditions));
+  return Math.max(1, estimateMatchingRowPairs(left, right, conditions));
 }
 
 /** Returns the fraction of all pairs of rows that satisfy the conditions of an inner join. */
 export function joinSelectivity(left: JoinSide, right: JoinSide, conditions: readonly Expression[]): number {
-  return passingPairs(left, right, conditions) / Math.max(1, left.rows * right.rows);
+  return estimateMatchingRowPairs(left, right, conditions) / Math.max(1, left.rows * right.rows);
 }
 
-function passingPairs(left: JoinSide, right: JoinSide, conditions: readonly Expression[]): number {
+function estimateMatchingRowPairs(left: JoinSide, right: JoinSide, conditions: readonly Expression[]): number {
   const others: Expression[] = [];
   const pairs = new Map<DataSource, Map<DataSource, ColumnPair[]>>();
   for (const condition of conditions) {
     const pair = columnPair(condition, left.plan, right.plan);
     if (pair === undefined) others.push(condition);
-    else pairsOf(pairs, pair).push(pair);
+    else columnPairsForTables(pairs, pair).push(pair);
   }
   let rows = left.rows * right.rows;
   for (const [one, byOther] of pairs) {
@@ -207,15 +207,15 @@ function passingPairs(left: JoinSide, right: JoinSide, conditions: readonly Expr
       const [only, second] = equal;
       const [inLeft, inRight] = only === undefined || second !== undefined ? [1, 1] : relevantShares(only, left, right);
       const stored = Math.max(
-        combinations(one, ofLeft, left.rows) * inLeft,
-        combinations(other, ofRight, right.rows) * inRight,
+        distinctCombinations(one, ofLeft, left.rows) * inLeft,
+        distinctCombinations(other, ofRight, right.rows) * inRight,
       );
-      const allowed = equal.reduce((product, pair) => product * valuesAllowedOnBothSides(pair), 1);
+      const allowed = equal.reduce((product, pair) => product * maxFilteredDistinctValues(pair), 1);
       rows /= Math.max(1, Math.min(stored, allowed));
     }
   }
   if (others.length === 0) return rows;
-  const origins = joinedOrigins(left.plan, right.plan);
+  const origins = joinedColumnOrigins(left.plan, right.plan);
   for (const condition of others) rows *= nonEquiSelectivity(condition, origins, left, right);
   return rows;
 }
@@ -228,7 +228,10 @@ function nonEquiSelectivity(condition: Expression, origins: ColumnOrigins, left:
   if (condition.kind === 'call' && condition.name === 'or') {
     // What the condition implies for each side has been pushed down, and is already part of that side's estimate.
     const [inLeft, inRight] = [uidsOf(left.plan.columns), uidsOf(right.plan.columns)];
-    const implied = [impliedBy(condition, inLeft, inRight), impliedBy(condition, inRight, inLeft)];
+    const implied = [
+      conditionImpliedByOr(condition, inLeft, inRight),
+      conditionImpliedByOr(condition, inRight, inLeft),
+    ];
     const passed = implied.reduce(
       (share, part) => (part === undefined ? share : share * selectivityOf(part, origins)),
       1,
@@ -255,19 +258,19 @@ interface ColumnPair {
  * Returns how many values of a join key remain if both tables restrict it, and infinity otherwise. A condition on one
  * side is copied to the other, and its selectivity must not be counted twice.
  */
-function valuesAllowedOnBothSides({ left, right }: ColumnPair): number {
+function maxFilteredDistinctValues({ left, right }: ColumnPair): number {
   if (!left.source.figures.isCollected || !right.source.figures.isCollected) return Number.POSITIVE_INFINITY;
   return Math.max(allowedValues(left.source, left.offset), allowedValues(right.source, right.offset));
 }
 
 /** A key's range is narrow if it covers less than this share of the other table. */
-const NARROW_RANGE = 0.25;
+const NARROW_RANGE_FRACTION = 0.25;
 
 /** Returns, for each side, the share of its key values that the other side's values are compared with. */
 function relevantShares(pair: ColumnPair, left: JoinSide, right: JoinSide): readonly [number, number] {
   return [
-    relevantShare(pair.left, left.leftByOthers ?? left.rows, pair.right),
-    relevantShare(pair.right, right.leftByOthers ?? right.rows, pair.left),
+    rangeOverlapFraction(pair.left, left.leftByOthers ?? left.rows, pair.right),
+    rangeOverlapFraction(pair.right, right.leftByOthers ?? right.rows, pair.left),
   ];
 }
 
@@ -275,9 +278,9 @@ function relevantShares(pair: ColumnPair, left: JoinSide, right: JoinSide): read
  * A calendar table may span centuries while the table that refers to it spans a few years. A filter that could fit into
  * those years is assumed to do so, because the query would otherwise be pointless. `rows` are left after all filters.
  */
-function relevantShare({ source, offset }: ColumnOrigin, rows: number, other: ColumnOrigin): number {
+function rangeOverlapFraction({ source, offset }: ColumnOrigin, rows: number, other: ColumnOrigin): number {
   const used = source.figures.column(offset).shareWithin?.(other.source.figures.column(other.offset)) ?? 1;
-  if (used >= NARROW_RANGE || used <= 0) return 1;
+  if (used >= NARROW_RANGE_FRACTION || used <= 0) return 1;
   const byColumns = new Map<string, Expression[]>();
   for (const condition of source.conditions) {
     const columns = [...columnUids(condition)].join();
@@ -288,7 +291,10 @@ function relevantShare({ source, offset }: ColumnOrigin, rows: number, other: Co
   return narrowest <= 2 * used ? Math.max(used, narrowest) : 1;
 }
 
-function pairsOf(pairs: Map<DataSource, Map<DataSource, ColumnPair[]>>, { left, right }: ColumnPair): ColumnPair[] {
+function columnPairsForTables(
+  pairs: Map<DataSource, Map<DataSource, ColumnPair[]>>,
+  { left, right }: ColumnPair,
+): ColumnPair[] {
   const byOther = pairs.get(left.source) ?? new Map<DataSource, ColumnPair[]>();
   const found = byOther.get(right.source) ?? [];
   pairs.set(left.source, byOther.set(right.source, found));
@@ -305,7 +311,7 @@ function columnPair(condition: Expression, left: LogicalPlan, right: LogicalPlan
   return one === undefined || other === undefined ? undefined : { left: one, right: other };
 }
 
-function joinedOrigins(left: LogicalPlan, right: LogicalPlan): ColumnOrigins {
+function joinedColumnOrigins(left: LogicalPlan, right: LogicalPlan): ColumnOrigins {
   return new Map([...columnOrigins(left), ...columnOrigins(right)]);
 }
 
@@ -313,14 +319,14 @@ function joinedOrigins(left: LogicalPlan, right: LogicalPlan): ColumnOrigins {
  * Returns the number of distinct values of the columns in the whole table. Filters are ignored, because filtered-out
  * values still lower the chance of a match.
  */
-function combinations({ figures, table }: DataSource, offsets: readonly number[], rows: number): number {
+function distinctCombinations({ figures, table }: DataSource, offsets: readonly number[], rows: number): number {
   if (figures.isCollected) return figures.distinct(offsets);
   const isKey = uniqueKeys(table).some((key) => key.every((offset) => offsets.includes(offset)));
   return isKey ? Math.max(figures.rows, 1) : Math.min(figures.rows, rows) / 2;
 }
 
 /** Returns the fraction of left rows that have a match. Filters of the right side are taken to be independent of the key. */
-function matchingShare(left: JoinSide, right: JoinSide, conditions: readonly Expression[]): number {
+function matchingRowFraction(left: JoinSide, right: JoinSide, conditions: readonly Expression[]): number {
   const key = conditions.find((condition) => columnPair(condition, left.plan, right.plan) !== undefined);
   const pair = key && columnPair(key, left.plan, right.plan);
   if (key === undefined || !pair?.left.source.figures.isCollected || !pair.right.source.figures.isCollected) {
@@ -331,16 +337,16 @@ function matchingShare(left: JoinSide, right: JoinSide, conditions: readonly Exp
   const stored = figures.column(pair.right.offset).distinct;
   const passing = conditions.length === 1 ? 1 : joinRows(left, right, conditions) / joinRows(left, right, [key]);
   const there = distinctInSample(stored, right.rows * Math.min(1, passing), figures.rows);
-  const compared = Math.max(1, wanted, stored * relevantShare(pair.right, right.rows, pair.left));
+  const compared = Math.max(1, wanted, stored * rangeOverlapFraction(pair.right, right.rows, pair.left));
   return Math.min(1, Math.min(there, allowedValues(pair.right.source, pair.right.offset)) / compared);
 }
 
 /** Returns the fraction of left rows without a match, which includes those whose key is NULL. */
-function unmatchedLeft(left: JoinSide, right: JoinSide, conditions: readonly Expression[]): number {
+function estimateUnmatchedLeft(left: JoinSide, right: JoinSide, conditions: readonly Expression[]): number {
   const key = conditions.map((condition) => columnPair(condition, left.plan, right.plan)?.left).find((found) => found);
   const figures = key?.source.figures;
   const nulls = key && figures?.isCollected ? figures.column(key.offset).nullRows / Math.max(1, figures.rows) : 0;
-  return 1 - (1 - nulls) * matchingShare(left, right, conditions);
+  return 1 - (1 - nulls) * matchingRowFraction(left, right, conditions);
 }
 
 /* ------------------------------------------------------------------ groups */
@@ -393,21 +399,22 @@ function maxDistinctValues(expression: Expression): number | undefined {
 }
 
 /** Returns the expression by which a projection in `plan` computes a column, or else the expression itself. */
-function definitionOf(expression: Expression, plan: LogicalPlan): Expression {
+function projectedExpressionOf(expression: Expression, plan: LogicalPlan): Expression {
   if (expression.kind !== 'column' || columnOrigins(plan).has(expression.index)) return expression;
   const positionIn = ({ columns }: LogicalPlan): number => columns.findIndex(({ uid }) => uid === expression.index);
-  if (plan.kind === 'projection') return definitionOf(plan.expressions[positionIn(plan)] ?? expression, plan.child);
+  if (plan.kind === 'projection')
+    return projectedExpressionOf(plan.expressions[positionIn(plan)] ?? expression, plan.child);
   const input = childrenOf(plan).find((child) => positionIn(child) >= 0);
-  return input === undefined ? expression : definitionOf(expression, input);
+  return input === undefined ? expression : projectedExpressionOf(expression, input);
 }
 
-function groups(child: LogicalPlan, groupBy: readonly Expression[]): number {
+function estimateGroupCount(child: LogicalPlan, groupBy: readonly Expression[]): number {
   const rows = estimateRows(child);
   const origins = columnOrigins(child);
   const bySource = new Map<DataSource, Set<number>>();
   let combinations = 1;
   for (const key of groupBy) {
-    const expression = definitionOf(key, child);
+    const expression = projectedExpressionOf(key, child);
     const most = maxDistinctValues(expression);
     const columns = [...columnUids(expression)].map((uid) => origins.get(uid));
     if (most !== undefined) {

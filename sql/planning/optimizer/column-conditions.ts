@@ -11,10 +11,17 @@ import {
   type FieldType,
   fieldTypes,
   localTimeOperand,
+  localTimeToTimestampBound,
   operandsOf,
-  timestampBound,
 } from '../../../engine/index.ts';
-import { columnUids, isVolatile, NEGATED, SWAPPED, touches, uidsOf } from '../plan/expressions.ts';
+import {
+  columnUids,
+  isVolatile,
+  NEGATED_OPERATORS,
+  readsAnyColumn,
+  SWAPPED_OPERATORS,
+  uidsOf,
+} from '../plan/expressions.ts';
 import type { DataSource } from '../plan/logical-plan.ts';
 import type { KeyCondition, KeyPartCondition } from '../plan/physical-plan.ts';
 
@@ -26,35 +33,36 @@ export interface KeyFact {
   readonly exact: boolean;
 }
 
-export function keyFacts(source: DataSource): readonly KeyFact[] {
-  const reader = new FactReader(source);
+export function sargablePredicates(source: DataSource): readonly KeyFact[] {
+  const reader = new PredicateExtractor(source);
   return source.conditions.flatMap((condition) => {
     const found = reader.read(condition, false);
     return found === undefined ? [] : [{ source: condition, ...found }];
   });
 }
 
-type Fact = Omit<KeyFact, 'source'>;
+type DerivedPredicate = Omit<KeyFact, 'source'>;
 
 const ZERO: Expression = { kind: 'constant', value: 0, type: fieldTypes.bigint() };
 
-class FactReader {
-  readonly #own: ReadonlySet<number>;
-  readonly #offsets: ReadonlyMap<number, number>;
-  readonly #figures: DataSource['figures'];
+class PredicateExtractor {
+  readonly #tableColumnIds: ReadonlySet<number>;
+  readonly #offsetsByColumnId: ReadonlyMap<number, number>;
+  readonly #tableStatistics: DataSource['figures'];
 
   constructor(source: DataSource) {
-    this.#own = uidsOf(source.columns);
-    this.#figures = source.figures;
-    this.#offsets = new Map(source.columns.map((column, i) => [column.uid, source.offsets[i] as number]));
+    this.#tableColumnIds = uidsOf(source.columns);
+    this.#tableStatistics = source.figures;
+    this.#offsetsByColumnId = new Map(source.columns.map((column, i) => [column.uid, source.offsets[i] as number]));
   }
 
   /**
    * Returns the key condition of an expression, or undefined if there is none. A NULL result rejects the row whether or
    * not it is negated.
    */
-  read(node: Expression, negated: boolean): Fact | undefined {
-    if (node.kind === 'column' && node.type.class === 'int') return this.#comparison(node, negated ? '=' : '<>', ZERO);
+  read(node: Expression, negated: boolean): DerivedPredicate | undefined {
+    if (node.kind === 'column' && node.type.class === 'int')
+      return this.#extractComparison(node, negated ? '=' : '<>', ZERO);
     if (node.kind !== 'call') return undefined;
     const [first, second] = node.args;
     if (first === undefined) return undefined;
@@ -63,30 +71,32 @@ class FactReader {
         return this.read(first, !negated);
       case 'and':
       case 'or':
-        return (node.name === 'and') === negated ? this.#either(node, negated) : this.#both(node, negated);
+        return (node.name === 'and') === negated
+          ? this.#extractDisjunction(node, negated)
+          : this.#extractConjunction(node, negated);
       case 'is null':
       case 'is not null':
         if (negated === (node.name === 'is null'))
-          return this.#fact(first, [], (part) => ({ kind: 'bounds', part, low: undefined, high: undefined }));
-        return this.#points(first, [{ kind: 'constant', value: null, type: fieldTypes.null() }], true);
+          return this.#buildPredicate(first, [], (part) => ({ kind: 'bounds', part, low: undefined, high: undefined }));
+        return this.#extractEqualities(first, [{ kind: 'constant', value: null, type: fieldTypes.null() }], true);
       case 'in': {
         const values = node.args.slice(1);
         return negated
-          ? this.#fact(first, values, (part) => ({ kind: 'others', part, values }))
-          : this.#points(first, values, false);
+          ? this.#buildPredicate(first, values, (part) => ({ kind: 'others', part, values }))
+          : this.#extractEqualities(first, values, false);
       }
       case 'like':
-        return negated ? undefined : this.#like(node);
+        return negated ? undefined : this.#extractLike(node);
       default: {
-        const operator = negated ? NEGATED[node.name] : node.name;
-        const swapped = operator === undefined ? undefined : SWAPPED[operator];
+        const operator = negated ? NEGATED_OPERATORS[node.name] : node.name;
+        const swapped = operator === undefined ? undefined : SWAPPED_OPERATORS[operator];
         if (operator === undefined || swapped === undefined || second === undefined) return undefined;
-        return this.#comparison(first, operator, second) ?? this.#comparison(second, swapped, first);
+        return this.#extractComparison(first, operator, second) ?? this.#extractComparison(second, swapped, first);
       }
     }
   }
 
-  #both(node: CallExpression, negated: boolean): Fact | undefined {
+  #extractConjunction(node: CallExpression, negated: boolean): DerivedPredicate | undefined {
     const facts = node.args.map((arg) => this.read(arg, negated));
     const known = facts.filter((fact) => fact !== undefined);
     if (known.length === 0) return undefined;
@@ -94,22 +104,22 @@ class FactReader {
     return { condition: allOf(known.map((fact) => fact.condition)), exact };
   }
 
-  #either(node: CallExpression, negated: boolean): Fact | undefined {
-    const facts: Fact[] = [];
+  #extractDisjunction(node: CallExpression, negated: boolean): DerivedPredicate | undefined {
+    const facts: DerivedPredicate[] = [];
     const switches: Expression[] = [];
     for (const arg of operandsOf(node.name, node)) {
       const fact = this.read(arg, negated);
       if (fact !== undefined) facts.push(fact);
-      else if (!negated && isSwitch(arg) && this.#figures.isFalse(arg)) switches.push(arg);
+      else if (!negated && isParameterOnlyCondition(arg) && this.#tableStatistics.isFalse(arg)) switches.push(arg);
       else return undefined;
     }
     if (facts.length === 0) return undefined;
     const condition = anyOf(facts.map((fact) => fact.condition));
-    if (switches.length > 0) return { condition: switched(condition, switches), exact: false };
+    if (switches.length > 0) return { condition: withParameterGuards(condition, switches), exact: false };
     return { condition, exact: facts.every((fact) => fact.exact) };
   }
 
-  #comparison(column: Expression, operator: string, value: Expression): Fact | undefined {
+  #extractComparison(column: Expression, operator: string, value: Expression): DerivedPredicate | undefined {
     const bound = { value, open: operator === '<' || operator === '>' };
     switch (operator) {
       case '=':
@@ -121,37 +131,51 @@ class FactReader {
           bareColumn(column)?.column.type.name === 'bigint'
         ) {
           if (operator === '<=>') return undefined;
-          return this.#fact(column, [value], (part) => ({ kind: 'bounds', part, low: bound, high: bound }));
+          return this.#buildPredicate(column, [value], (part) => ({ kind: 'bounds', part, low: bound, high: bound }));
         }
-        return this.#points(column, [value], operator === '<=>');
+        return this.#extractEqualities(column, [value], operator === '<=>');
       case '<>':
-        return this.#fact(column, [value], (part) => ({ kind: 'others', part, values: [value] }));
+        return this.#buildPredicate(column, [value], (part) => ({ kind: 'others', part, values: [value] }));
       case '<':
       case '<=':
-        return this.#fact(column, [value], (part) => ({ kind: 'bounds', part, low: undefined, high: bound }), true);
+        return this.#buildPredicate(
+          column,
+          [value],
+          (part) => ({ kind: 'bounds', part, low: undefined, high: bound }),
+          true,
+        );
       default:
-        return this.#fact(column, [value], (part) => ({ kind: 'bounds', part, low: bound, high: undefined }), true);
+        return this.#buildPredicate(
+          column,
+          [value],
+          (part) => ({ kind: 'bounds', part, low: bound, high: undefined }),
+          true,
+        );
     }
   }
 
-  #points(column: Expression, values: readonly Expression[], nullSafe: boolean): Fact | undefined {
+  #extractEqualities(
+    column: Expression,
+    values: readonly Expression[],
+    nullSafe: boolean,
+  ): DerivedPredicate | undefined {
     const make = (part: number): KeyPartCondition => ({ kind: 'points', part, values, nullSafe });
-    const fact = this.#fact(column, values, make) ?? this.#narrowerFact(column, values, make);
-    return fact ?? (nullSafe ? undefined : this.#paddedFact(column, values));
+    const fact = this.#buildPredicate(column, values, make) ?? this.#extractCrossTypeEquality(column, values, make);
+    return fact ?? (nullSafe ? undefined : this.#extractPadSpaceEquality(column, values));
   }
 
   /**
    * Handles a NO PAD column that is compared in a PAD SPACE binary collation, such as utf8mb4_bin. The equal strings
    * differ in their trailing spaces, so they all sort between the bare value and that value followed by '!'.
    */
-  #paddedFact(compared: Expression, values: readonly Expression[]): Fact | undefined {
+  #extractPadSpaceEquality(compared: Expression, values: readonly Expression[]): DerivedPredicate | undefined {
     const column = withoutCasts(compared);
     const { type } = column;
-    const part = column.kind === 'column' ? this.#offsets.get(column.index) : undefined;
+    const part = column.kind === 'column' ? this.#offsetsByColumnId.get(column.index) : undefined;
     const { collation } = compared.type;
     if (part === undefined || type.class !== 'string' || isPadded(type) || !isPadded(compared.type)) return undefined;
     const isText = (value: Expression): boolean => value.type.class === 'string' && value.type.collation === collation;
-    if (!collation.name.endsWith('_bin') || !values.every((value) => this.#isFixed(value) && isText(value)))
+    if (!collation.name.endsWith('_bin') || !values.every((value) => this.#isConstantForScan(value) && isText(value)))
       return undefined;
     const text = { ...fieldTypes.longtext(), collation: type.collation };
     const ranges = values.map((value): KeyCondition => {
@@ -164,25 +188,25 @@ class FactReader {
   }
 
   /** Handles a column that is compared as another type, if equal values still map to one key. See `keyBound`. */
-  #narrowerFact(
+  #extractCrossTypeEquality(
     compared: Expression,
     values: readonly Expression[],
     make: (part: number) => KeyPartCondition,
-  ): Fact | undefined {
+  ): DerivedPredicate | undefined {
     const column = withoutCasts(compared);
-    const offset = column.kind === 'column' ? this.#offsets.get(column.index) : undefined;
+    const offset = column.kind === 'column' ? this.#offsetsByColumnId.get(column.index) : undefined;
     const isAlike = ({ type }: Expression): boolean =>
       type.class === 'null' || (type.class === compared.type.class && type.collation === compared.type.collation);
     if (offset === undefined || !hasOneKeyPerValue(column.type, compared)) return undefined;
-    const isKnown = values.every((value) => this.#isFixed(value) && isAlike(value));
+    const isKnown = values.every((value) => this.#isConstantForScan(value) && isAlike(value));
     return isKnown ? { condition: make(offset), exact: false } : undefined;
   }
 
-  #isFixed(value: Expression): boolean {
-    return !touches(value, this.#own) && !isVolatile(value);
+  #isConstantForScan(value: Expression): boolean {
+    return !readsAnyColumn(value, this.#tableColumnIds) && !isVolatile(value);
   }
 
-  #like({ args }: CallExpression): Fact | undefined {
+  #extractLike({ args }: CallExpression): DerivedPredicate | undefined {
     const [text, pattern, escaping] = args;
     if (text === undefined || pattern === undefined) return undefined;
     const { class: kind, collation } = withoutCasts(text).type;
@@ -193,38 +217,41 @@ class FactReader {
     // The collation of the column applies, not that of the pattern.
     const compared = { ...pattern, type: { ...pattern.type, collation: text.type.collation } };
     const make = (part: number): KeyPartCondition => ({ kind: 'like', part, pattern, mark });
-    const fact = this.#fact(text, [compared], make) ?? this.#narrowerFact(text, [compared], make);
+    const fact = this.#buildPredicate(text, [compared], make) ?? this.#extractCrossTypeEquality(text, [compared], make);
     return fact && { ...fact, exact: false };
   }
 
   /** `isOrder` means that the comparison depends on key order, not only on equality. */
-  #fact(
+  #buildPredicate(
     column: Expression,
     values: readonly Expression[],
     make: (part: number) => KeyCondition,
     isOrder = false,
-  ): Fact | undefined {
+  ): DerivedPredicate | undefined {
     const timestamp = localTimeOperand(column);
-    if (timestamp !== undefined) return this.#fact(timestamp, values, (part) => onInstants(make(part)));
+    if (timestamp !== undefined) return this.#buildPredicate(timestamp, values, (part) => toUtcCondition(make(part)));
     const bare = bareColumn(column);
-    const offset = bare === undefined ? undefined : this.#offsets.get(bare.column.index);
+    const offset = bare === undefined ? undefined : this.#offsetsByColumnId.get(bare.column.index);
     if (bare === undefined || offset === undefined) return undefined;
     const { type } = bare.column;
-    if (!values.every((value) => this.#isFixed(value) && isComparable(type, value.type))) return undefined;
-    const exact = !bare.wrapped && !(isOrder && isPadded(type)) && values.every((value) => isExact(type, value.type));
+    if (!values.every((value) => this.#isConstantForScan(value) && isComparable(type, value.type))) return undefined;
+    const exact =
+      !bare.wrapped &&
+      !(isOrder && isPadded(type)) &&
+      values.every((value) => comparesWithoutConversion(type, value.type));
     return { condition: make(offset), exact };
   }
 }
 
 /** Converts a condition on the local times of a TIMESTAMP column to one that covers their instants. */
-function onInstants(condition: KeyCondition): KeyCondition {
+function toUtcCondition(condition: KeyCondition): KeyCondition {
   switch (condition.kind) {
     case 'points': {
       // Under <=>, a NULL for a missing second occurrence would select the rows that are NULL.
       const second = condition.nullSafe ? 'latest' : 'repeated';
       const values = condition.values.flatMap((value) => [
-        timestampBound('earliest', value),
-        timestampBound(second, value),
+        localTimeToTimestampBound('earliest', value),
+        localTimeToTimestampBound(second, value),
       ]);
       return { ...condition, values };
     }
@@ -232,8 +259,8 @@ function onInstants(condition: KeyCondition): KeyCondition {
       const { low, high } = condition;
       return {
         ...condition,
-        low: low && { ...low, value: timestampBound('earliest', low.value) },
-        high: high && { ...high, value: timestampBound('latest', high.value) },
+        low: low && { ...low, value: localTimeToTimestampBound('earliest', low.value) },
+        high: high && { ...high, value: localTimeToTimestampBound('latest', high.value) },
       };
     }
     default:
@@ -242,7 +269,7 @@ function onInstants(condition: KeyCondition): KeyCondition {
 }
 
 /** Returns whether the expression is a boolean that depends only on the statement's parameters. */
-function isSwitch(node: Expression): boolean {
+function isParameterOnlyCondition(node: Expression): boolean {
   return (node.type.class === 'int' || node.type.class === 'null') && columnUids(node).size === 0 && !isVolatile(node);
 }
 
@@ -250,9 +277,9 @@ function isSwitch(node: Expression): boolean {
  * Adds the switches as OR alternatives, because a cached plan may run with parameters that make them true. Every leaf
  * gets them, since an index may use any leaf alone.
  */
-function switched(condition: KeyCondition, values: readonly Expression[]): KeyCondition {
+function withParameterGuards(condition: KeyCondition, values: readonly Expression[]): KeyCondition {
   if (condition.kind === 'and' || condition.kind === 'or')
-    return { ...condition, conditions: condition.conditions.map((part) => switched(part, values)) };
+    return { ...condition, conditions: condition.conditions.map((part) => withParameterGuards(part, values)) };
   return { kind: 'or', conditions: [condition, { kind: 'switch', part: condition.part, values }] };
 }
 
@@ -284,7 +311,7 @@ function withoutCasts(node: Expression): Expression {
 }
 
 /** Character sets in which strings and byte sequences correspond one to one. */
-const PLAIN_CHARSETS = /^(utf8mb[34]|ascii|latin1)$/;
+const UNIQUE_ENCODING_CHARSETS = /^(utf8mb[34]|ascii|latin1)$/;
 
 /**
  * Returns whether each compared value maps to one key of the column: an ENUM compared as a string, or a string compared
@@ -292,7 +319,7 @@ const PLAIN_CHARSETS = /^(utf8mb[34]|ascii|latin1)$/;
  */
 function hasOneKeyPerValue(column: FieldType, { type }: Expression): boolean {
   if (column.class === 'enum') return type.class === 'string' && areDistinct(['', ...column.elements], type.collation);
-  if (column.class !== 'string' || !PLAIN_CHARSETS.test(column.collation.charset)) return false;
+  if (column.class !== 'string' || !UNIQUE_ENCODING_CHARSETS.test(column.collation.charset)) return false;
   if (type.class === 'bytes') return true;
   return type.class === 'string' && type.collation.name.endsWith('_bin') && (isPadded(column) || !isPadded(type));
 }
@@ -301,13 +328,15 @@ function areDistinct(texts: readonly string[], collation: Collation): boolean {
   return new Set(texts.map((text) => collation.groupKey(text))).size === texts.length;
 }
 
-const NUMERIC: ReadonlySet<string> = new Set(['int', 'real', 'decimal']);
+const NUMERIC_TYPE_CLASSES: ReadonlySet<string> = new Set(['int', 'real', 'decimal']);
 
 /** Returns whether a value of this type can be converted to bounds in the column's key order. */
 function isComparable(column: FieldType, value: FieldType): boolean {
   if (value.class === 'null') return true;
-  if (column.class === 'int') return column.name === 'bit' ? value.class === 'int' : NUMERIC.has(value.class);
-  if (column.class === 'decimal' || column.class === 'real') return NUMERIC.has(value.class) && column.name !== 'float';
+  if (column.class === 'int')
+    return column.name === 'bit' ? value.class === 'int' : NUMERIC_TYPE_CLASSES.has(value.class);
+  if (column.class === 'decimal' || column.class === 'real')
+    return NUMERIC_TYPE_CLASSES.has(value.class) && column.name !== 'float';
   if (column.class === 'string') return value.class === 'string' && value.collation === column.collation;
   if (column.class === 'bytes') return value.class === 'bytes';
   if (column.class === 'datetime') return value.class === 'datetime';
@@ -322,34 +351,34 @@ export function isPadded(column: FieldType): boolean {
   return column.class === 'string' && column.collation.padSpace;
 }
 
-function isExact(column: FieldType, value: FieldType): boolean {
+function comparesWithoutConversion(column: FieldType, value: FieldType): boolean {
   if (column.class !== value.class) return value.class === 'null';
   return column.class === 'int' || column.class === 'string' || column.class === 'bytes' || column.class === 'real';
 }
 
 /* ---- combining conditions ---- */
 
-function flat(kind: 'and' | 'or', conditions: readonly KeyCondition[]): readonly KeyCondition[] {
+function flattenConditions(kind: 'and' | 'or', conditions: readonly KeyCondition[]): readonly KeyCondition[] {
   return conditions.flatMap((condition) => (condition.kind === kind ? condition.conditions : [condition]));
 }
 
 /** How far back a bound searches for its opposite bound. The limit keeps long chains of conditions linear. */
-const MAX_DISTANCE = 8;
+const MAX_BOUND_LOOKBACK = 8;
 
 /** Returns the conjunction. A lower and an upper bound on one column are merged into one range. */
 export function allOf(conditions: readonly KeyCondition[]): KeyCondition {
   const merged: KeyCondition[] = [];
-  for (const next of flat('and', conditions)) {
-    const nearby = merged.slice(-MAX_DISTANCE);
-    const distance = nearby.findIndex((known) => complement(known, next) !== undefined);
-    const both = distance < 0 ? undefined : complement(nearby[distance] as KeyCondition, next);
+  for (const next of flattenConditions('and', conditions)) {
+    const nearby = merged.slice(-MAX_BOUND_LOOKBACK);
+    const distance = nearby.findIndex((known) => mergeOppositeBounds(known, next) !== undefined);
+    const both = distance < 0 ? undefined : mergeOppositeBounds(nearby[distance] as KeyCondition, next);
     if (both === undefined) merged.push(next);
     else merged[merged.length - nearby.length + distance] = both;
   }
   return merged.length === 1 ? (merged[0] as KeyCondition) : { kind: 'and', conditions: merged };
 }
 
-function complement(left: KeyCondition, right: KeyCondition): KeyCondition | undefined {
+function mergeOppositeBounds(left: KeyCondition, right: KeyCondition): KeyCondition | undefined {
   if (left.kind !== 'bounds' || right.kind !== 'bounds' || left.part !== right.part) return undefined;
   const overlaps = (left.low && right.low) !== undefined || (left.high && right.high) !== undefined;
   return overlaps ? undefined : { ...left, low: left.low ?? right.low, high: left.high ?? right.high };
@@ -359,7 +388,7 @@ function complement(left: KeyCondition, right: KeyCondition): KeyCondition | und
 function anyOf(conditions: readonly KeyCondition[]): KeyCondition {
   const merged: KeyCondition[] = [];
   const values = new Map<number, Expression[]>();
-  for (const next of flat('or', conditions)) {
+  for (const next of flattenConditions('or', conditions)) {
     if (next.kind !== 'points' || next.nullSafe) {
       merged.push(next);
       continue;

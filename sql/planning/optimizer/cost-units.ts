@@ -34,7 +34,7 @@ export const REMOTE_READ_COST = 1000;
 /** Evaluating a filter or a projection for one row. */
 export const ROW_EVAL_COST = 0.5;
 /** Testing a condition on one JSON document or geometry, which neither engine can vectorize. */
-export const DOCUMENT_TEST_COST = 2;
+export const JSON_OR_SPATIAL_FILTER_COST = 2;
 /** Keeping one row in a hash table. */
 export const HASH_BUILD_COST = 1.5;
 /** Probing another table with one row's key, without the cost of the rows that are found. */
@@ -50,11 +50,11 @@ export const APPLY_ROW_COST = 12;
 /** Starting one execution of a correlated subquery, without the cost of what it reads. */
 export const SUBPLAN_START_COST = 40;
 /** One comparison of a sort. */
-const SORT_COMPARISON = 0.2;
+const SORT_COMPARISON_COST = 0.2;
 
 /** A sort with a LIMIT keeps only the `wanted` rows in its heap. */
 export function sortCost(rows: number, wanted: number | undefined): number {
-  return rows * SORT_COMPARISON * Math.log2(2 + Math.min(rows, wanted ?? rows));
+  return rows * SORT_COMPARISON_COST * Math.log2(2 + Math.min(rows, wanted ?? rows));
 }
 
 /** The cost per row of a scan that reads `index`, or the table itself if that is undefined. */

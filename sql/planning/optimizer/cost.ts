@@ -60,10 +60,10 @@ export function rowByRowCost(plan: Join, asking: number): number | undefined {
 }
 
 /** Planning a probe tries both sides of each join, so its work doubles with each table. This is the work for none. */
-const PLANNING_COST = 100;
-const MAX_PROBED_TABLES = 8;
+const BASE_PROBE_PLANNING_COST = 100;
+const MAX_PROBE_PLAN_TABLES = 8;
 /** A probe must cost at most this fraction of the whole, so that more left rows than expected do limited harm. */
-const MAX_PROBED_SHARE = 0.1;
+const MAX_PROBE_COST_FRACTION = 0.1;
 
 /**
  * Returns the cost of a probe, which runs the right side with the join conditions pushed into it for one left row. The
@@ -72,12 +72,12 @@ const MAX_PROBED_SHARE = 0.1;
 export function probeCost({ type, right, conditions }: Join, asking: number): number | undefined {
   if (type === 'null-aware-anti' || conditions.length === 0 || right.kind === 'data-source') return undefined;
   const whole = readCost(right);
-  if (whole < Math.max(PLANNING_COST, asking * SUBPLAN_START_COST)) return undefined;
+  if (whole < Math.max(BASE_PROBE_PLANNING_COST, asking * SUBPLAN_START_COST)) return undefined;
   const tables = [...nodesOf(right)].filter(({ kind }) => kind === 'data-source').length;
-  if (tables > MAX_PROBED_TABLES || whole < PLANNING_COST * 2 ** tables) return undefined;
+  if (tables > MAX_PROBE_PLAN_TABLES || whole < BASE_PROBE_PLANNING_COST * 2 ** tables) return undefined;
   if (hasSideEffects(right) || usesAnyColumnar(right)) return undefined;
   // Each probe starts a scan for each table, and a join between each two.
   const cost =
     SUBPLAN_START_COST * Math.max(1, 2 * tables - 1) + readCost(pushDownPredicates(select(right, conditions)));
-  return cost <= whole * MAX_PROBED_SHARE ? cost : undefined;
+  return cost <= whole * MAX_PROBE_COST_FRACTION ? cost : undefined;
 }

@@ -1,7 +1,7 @@
 /** Extracts the equi-join keys from a join's conditions. */
 
 import type { Expression } from '../../../engine/index.ts';
-import { touches, uidsOf } from '../plan/expressions.ts';
+import { readsAnyColumn, uidsOf } from '../plan/expressions.ts';
 import type { Join } from '../plan/logical-plan.ts';
 
 export interface EquiKeys {
@@ -18,7 +18,7 @@ export function equiKeys(plan: Join): EquiKeys {
   const keys: EquiKeys = { left: [], right: [], nullSafe: [], others: [] };
   for (const condition of plan.conditions) {
     const isOperand = plan.type === 'null-aware-anti' && keys.left.length === 0;
-    const pair = equality(condition, leftUids, rightUids, isOperand);
+    const pair = equiPairOf(condition, leftUids, rightUids, isOperand);
     if (pair === undefined || (plan.type === 'null-aware-anti' && !isOperand)) {
       keys.others.push(condition);
       continue;
@@ -37,7 +37,7 @@ interface EquiPair {
 }
 
 /** With `isOperand`, the operands of NOT IN count as keys even if one is a constant. */
-function equality(
+function equiPairOf(
   condition: Expression,
   leftUids: ReadonlySet<number>,
   rightUids: ReadonlySet<number>,
@@ -47,8 +47,10 @@ function equality(
   const [first, second] = condition.args;
   if (first === undefined || second === undefined) return undefined;
   const nullSafe = condition.name === '<=>';
-  const isLeft = (side: Expression): boolean => (isOperand || touches(side, leftUids)) && !touches(side, rightUids);
-  const isRight = (side: Expression): boolean => (isOperand || touches(side, rightUids)) && !touches(side, leftUids);
+  const isLeft = (side: Expression): boolean =>
+    (isOperand || readsAnyColumn(side, leftUids)) && !readsAnyColumn(side, rightUids);
+  const isRight = (side: Expression): boolean =>
+    (isOperand || readsAnyColumn(side, rightUids)) && !readsAnyColumn(side, leftUids);
   if (isLeft(first) && isRight(second)) return { left: first, right: second, nullSafe };
   if (isLeft(second) && isRight(first)) return { left: second, right: first, nullSafe };
   return undefined;

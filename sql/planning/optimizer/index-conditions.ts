@@ -10,7 +10,7 @@ import { allOf } from './column-conditions.ts';
 /** The maximum number of ranges in one scan. */
 export const MAX_RANGES = 32_768;
 
-export interface KeyTail<C> {
+export interface TrailingKeyRanges<C> {
   readonly low: RangeBound | undefined;
   readonly high: RangeBound | undefined;
   readonly condition: KeyCondition | undefined;
@@ -18,33 +18,34 @@ export interface KeyTail<C> {
   readonly answered: readonly C[];
 }
 
-const NOTHING = { low: undefined, high: undefined, condition: undefined, answered: [] };
+const NO_TRAILING_RANGES = { low: undefined, high: undefined, condition: undefined, answered: [] };
 
-interface Part {
+interface IndexPart {
   readonly offset: number;
   readonly prefix: boolean;
 }
 
 /** `alternatives` is the number of point combinations in the prefix, which multiplies the number of ranges. */
 export function rangesAfterPoints<C extends { readonly condition: KeyCondition }>(
-  parts: readonly Part[],
+  parts: readonly IndexPart[],
   first: number,
   conjuncts: readonly C[],
   alternatives: number,
-): KeyTail<C> {
+): TrailingKeyRanges<C> {
   const part = parts[first];
-  if (part === undefined || !conjuncts.some(({ condition }) => leads(condition, part.offset))) return NOTHING;
+  if (part === undefined || !conjuncts.some(({ condition }) => restrictsKeyPart(condition, part.offset)))
+    return NO_TRAILING_RANGES;
   const positions = new Map(parts.slice(first).map(({ offset }, i) => [offset, first + i]));
   const placed = conjuncts.flatMap((conjunct) => {
-    const condition = place(conjunct.condition, positions);
-    return condition === undefined ? [] : [{ conjunct, condition, leads: leads(condition, first) }];
+    const condition = mapToKeyParts(conjunct.condition, positions);
+    return condition === undefined ? [] : [{ conjunct, condition, leads: restrictsKeyPart(condition, first) }];
   });
   const used = placed.filter((item) => item.leads);
   let product = alternatives;
   let sum = 0;
   const isAffordable = (condition: KeyCondition): boolean => {
     const count = rangeCount(condition);
-    const isSplit = isOnly(condition, first);
+    const isSplit = usesOnlyKeyPart(condition, first);
     const more = isSplit ? product * (sum + count) : product * count * Math.max(1, sum);
     if (more > MAX_RANGES) return false;
     if (isSplit) sum += count;
@@ -52,44 +53,49 @@ export function rangesAfterPoints<C extends { readonly condition: KeyCondition }
     return true;
   };
   const leading = used.filter(({ condition }) => isAffordable(condition));
-  if (leading.length === 0) return NOTHING;
+  if (leading.length === 0) return NO_TRAILING_RANGES;
   const answered = part.prefix
     ? []
-    : leading.map(({ conjunct }) => conjunct).filter(({ condition }) => isOnly(condition, part.offset));
+    : leading.map(({ conjunct }) => conjunct).filter(({ condition }) => usesOnlyKeyPart(condition, part.offset));
   const whole = allOf(leading.map(({ condition }) => condition));
-  if (whole.kind === 'bounds') return { low: whole.low, high: whole.high, condition: notNull(whole), answered };
-  if (!hasPoints(whole, first)) return { ...NOTHING, condition: whole, answered };
+  if (whole.kind === 'bounds')
+    return { low: whole.low, high: whole.high, condition: asNotNullCondition(whole), answered };
+  if (!hasPoints(whole, first)) return { ...NO_TRAILING_RANGES, condition: whole, answered };
   const further = placed.filter((item) => !item.leads && isAffordable(item.condition));
-  return { ...NOTHING, condition: allOf([whole, ...further.map(({ condition }) => condition)]), answered };
+  return { ...NO_TRAILING_RANGES, condition: allOf([whole, ...further.map(({ condition }) => condition)]), answered };
 }
 
 /** Returns the combined condition on these columns, or undefined if there is none or it gives too many ranges. */
-export function conditionOver(
+export function keyConditionOver(
   offsets: readonly number[],
   conditions: readonly KeyCondition[],
 ): KeyCondition | undefined {
   const positions = new Map(offsets.map((offset, i) => [offset, i]));
-  const placed = conditions.map((condition) => place(condition, positions)).filter((part) => part !== undefined);
+  const placed = conditions
+    .map((condition) => mapToKeyParts(condition, positions))
+    .filter((part) => part !== undefined);
   const whole = placed.length === 0 ? undefined : allOf(placed);
   return whole !== undefined && rangeCount(whole) <= MAX_RANGES ? whole : undefined;
 }
 
 /** IS NOT NULL has neither bound. */
-function notNull(bounds: Extract<KeyCondition, { kind: 'bounds' }>): KeyCondition | undefined {
+function asNotNullCondition(bounds: Extract<KeyCondition, { kind: 'bounds' }>): KeyCondition | undefined {
   return bounds.low === undefined && bounds.high === undefined ? bounds : undefined;
 }
 
 /**
  * Renumbers a condition from column offsets to key positions. Returns undefined if it does not restrict these parts.
  */
-function place(condition: KeyCondition, positions: ReadonlyMap<number, number>): KeyCondition | undefined {
+function mapToKeyParts(condition: KeyCondition, positions: ReadonlyMap<number, number>): KeyCondition | undefined {
   switch (condition.kind) {
     case 'and': {
-      const known = condition.conditions.map((part) => place(part, positions)).filter((part) => part !== undefined);
+      const known = condition.conditions
+        .map((part) => mapToKeyParts(part, positions))
+        .filter((part) => part !== undefined);
       return known.length === 0 ? undefined : allOf(known);
     }
     case 'or': {
-      const conditions = condition.conditions.map((part) => place(part, positions));
+      const conditions = condition.conditions.map((part) => mapToKeyParts(part, positions));
       return conditions.every((part) => part !== undefined) ? { kind: 'or', conditions } : undefined;
     }
     default: {
@@ -100,15 +106,15 @@ function place(condition: KeyCondition, positions: ReadonlyMap<number, number>):
 }
 
 /** Returns whether every branch of the condition restricts this part. */
-function leads(condition: KeyCondition, part: number): boolean {
-  if (condition.kind === 'and') return condition.conditions.some((other) => leads(other, part));
-  if (condition.kind === 'or') return condition.conditions.every((other) => leads(other, part));
+function restrictsKeyPart(condition: KeyCondition, part: number): boolean {
+  if (condition.kind === 'and') return condition.conditions.some((other) => restrictsKeyPart(other, part));
+  if (condition.kind === 'or') return condition.conditions.every((other) => restrictsKeyPart(other, part));
   return condition.part === part;
 }
 
-function isOnly(condition: KeyCondition, part: number): boolean {
+function usesOnlyKeyPart(condition: KeyCondition, part: number): boolean {
   if (condition.kind !== 'and' && condition.kind !== 'or') return condition.part === part;
-  return condition.conditions.every((other) => isOnly(other, part));
+  return condition.conditions.every((other) => usesOnlyKeyPart(other, part));
 }
 
 function hasPoints(condition: KeyCondition, part: number): boolean {
@@ -117,9 +123,9 @@ function hasPoints(condition: KeyCondition, part: number): boolean {
   return condition.conditions.some((other) => hasPoints(other, part));
 }
 
-function partOf(condition: KeyCondition): number {
+function firstKeyPartOf(condition: KeyCondition): number {
   return condition.kind === 'and' || condition.kind === 'or'
-    ? partOf(condition.conditions[0] as KeyCondition)
+    ? firstKeyPartOf(condition.conditions[0] as KeyCondition)
     : condition.part;
 }
 
@@ -132,7 +138,7 @@ export function rangeCount(condition: KeyCondition): number {
     case 'or':
       return condition.conditions.reduce((sum, part) => sum + rangeCount(part), 0);
     case 'and':
-      if (isOnly(condition, partOf(condition))) {
+      if (usesOnlyKeyPart(condition, firstKeyPartOf(condition))) {
         return condition.conditions.reduce((sum, part) => sum + rangeCount(part), 0);
       }
       return condition.conditions.reduce((product, part) => product * rangeCount(part), 1);

@@ -8,7 +8,7 @@ import {
   operandsOf,
   resolveCast,
 } from '../../../engine/index.ts';
-import { arrayPosition } from '../../schema/table/array-index.ts';
+import { arrayKeyPartPosition } from '../../schema/table/array-index.ts';
 import { columnUids, conjuncts as conjunctsIn, isVolatile } from '../plan/expressions.ts';
 import { isRestricted } from '../plan/key-ranges.ts';
 import type { DataSource } from '../plan/logical-plan.ts';
@@ -17,32 +17,32 @@ import {
   type AccessPath,
   type Conjunct,
   conjunctsOf,
+  fullScanPath,
   offsetOf,
   pathOver,
-  unrangedPath,
   usableIndexes,
 } from './access-path.ts';
-import { keyFacts } from './column-conditions.ts';
+import { sargablePredicates } from './column-conditions.ts';
 import { LOOKUP_COST, SEEK_COST } from './cost-units.ts';
 import { SPATIAL_SELECTIVITY, spatialRelation } from './spatial-conditions.ts';
 
 /** The limits for index merge: the number of OR conditions considered, and the number of branches in each. */
-const MAX_MERGED = 2;
+const MAX_MERGED_OR_CONDITIONS = 2;
 const MAX_OR_BRANCHES = 16;
 
 /** Returns an index merge path for each OR whose branches can all use a key, unless ranges of one key serve them all. */
-export function mergedPaths(source: DataSource): readonly AccessPath[] {
+export function indexMergePaths(source: DataSource): readonly AccessPath[] {
   const alternatives = source.conditions.filter((condition) => condition.kind === 'call' && condition.name === 'or');
   if (alternatives.length === 0) return [];
   const indexes = usableIndexes(source);
-  return alternatives.slice(0, MAX_MERGED).flatMap((condition) => {
+  return alternatives.slice(0, MAX_MERGED_OR_CONDITIONS).flatMap((condition) => {
     const sides = operandsOf('or', condition);
     if (indexes.length === 0 || sides.length > MAX_OR_BRANCHES) return [];
     const others = source.conditions.filter((other) => !alternatives.includes(other));
     const merged: AccessPath[] = [];
     for (const side of sides) {
       const narrowed = { ...source, conditions: [...others, ...conjunctsIn(side)] };
-      const facts = conjunctsOf(keyFacts(narrowed));
+      const facts = conjunctsOf(sargablePredicates(narrowed));
       const paths = [undefined, ...indexes]
         .flatMap((index) =>
           index === undefined || isOrderedIndex(index)
@@ -56,7 +56,7 @@ export function mergedPaths(source: DataSource): readonly AccessPath[] {
     if (merged.every((path) => !findsRecords(path) && path.index === merged[0]?.index)) return [];
     const estimatedRows = merged.reduce((rows, path) => rows + path.estimatedRows, 0);
     const cost = SEEK_COST * (1 + merged.length) + estimatedRows * (2 + LOOKUP_COST);
-    return { ...unrangedPath(source, estimatedRows, cost), merged };
+    return { ...fullScanPath(source, estimatedRows, cost), merged };
   });
 }
 
@@ -79,15 +79,15 @@ function spatialPaths(source: DataSource, index: IndexInfo): readonly AccessPath
   const estimatedRows = Math.max(1, source.figures.rows * SPATIAL_SELECTIVITY);
   return source.conditions.flatMap((condition) => {
     const { geometries = [], holdsApart: readsAllIf } = spatialRelation(condition) ?? {};
-    const geometry = geometries.some(isIndexed) ? geometries.find((side) => isFixed(source, side)) : undefined;
+    const geometry = geometries.some(isIndexed) ? geometries.find((side) => isRowIndependent(source, side)) : undefined;
     if (geometry === undefined || (readsAllIf !== undefined && !source.figures.isFalse(readsAllIf))) return [];
     const cost = SEEK_COST * SPATIAL_SEEKS + estimatedRows * (1 + LOOKUP_COST);
-    return { ...unrangedPath(source, estimatedRows, cost), index, window: { geometry, readsAllIf } };
+    return { ...fullScanPath(source, estimatedRows, cost), index, window: { geometry, readsAllIf } };
   });
 }
 
 /** Returns whether the value is the same for all rows of the table. */
-function isFixed(source: DataSource, value: Expression): boolean {
+function isRowIndependent(source: DataSource, value: Expression): boolean {
   return !isVolatile(value) && [...columnUids(value)].every((uid) => offsetOf(source, uid) === undefined);
 }
 
@@ -99,7 +99,7 @@ const ELEMENT_SELECTIVITY = 0.01;
  * equalities.
  */
 function arrayPaths(source: DataSource, index: IndexInfo, conjuncts: readonly Conjunct[]): readonly AccessPath[] {
-  const position = arrayPosition(source.table, index);
+  const position = arrayKeyPartPosition(source.table, index);
   const offset = index.columns[position]?.columnOffset ?? -1;
   const leading = pathOver(source, { ...index, columns: index.columns.slice(0, position), unique: false }, conjuncts);
   const { points } = leading.ranges;
@@ -111,17 +111,17 @@ function arrayPaths(source: DataSource, index: IndexInfo, conjuncts: readonly Co
     const [array, wanted] = [condition.args[argument], condition.args[1 - argument]] as [Expression, Expression];
     const isOwn = (uid: number): boolean => offsetOf(source, uid) !== undefined;
     const isAsBound = [...columnUids(array)].join() === uids.join() && uids.every(isOwn);
-    if (!isAsBound || !isFixed(source, wanted)) return [];
+    if (!isAsBound || !isRowIndependent(source, wanted)) return [];
     return {
-      ...unrangedPath(source, estimatedRows, SEEK_COST + estimatedRows * (1 + LOOKUP_COST)),
+      ...fullScanPath(source, estimatedRows, SEEK_COST + estimatedRows * (1 + LOOKUP_COST)),
       index,
       ranges: { points, low: undefined, high: undefined },
-      array: { wanted: asDocument(condition.name, wanted), needsAll: condition.name !== 'json_overlaps' },
+      array: { wanted: asJsonDocument(condition.name, wanted), needsAll: condition.name !== 'json_overlaps' },
     };
   });
 }
 
-function asDocument(condition: string, wanted: Expression): Expression {
+function asJsonDocument(condition: string, wanted: Expression): Expression {
   const type = { ...fieldTypes.json(), nullable: true };
   if (condition === 'member of') return { kind: 'call', name: 'json_array', args: [wanted], type };
   return wanted.type.class === 'json' ? wanted : resolveCast(wanted, type);

@@ -1,6 +1,6 @@
 /** Estimates the number of rows in the ranges of an index from the column statistics. */
 
-import { listedParts } from '../plan/key-ranges.ts';
+import { pointKeyPartMask } from '../plan/key-ranges.ts';
 import type { DataSource } from '../plan/logical-plan.ts';
 import type { KeyCondition, KeyPartCondition, KeyRanges } from '../plan/physical-plan.ts';
 
@@ -15,7 +15,7 @@ export function rowsInRanges({ figures }: DataSource, offsets: readonly number[]
   function shareOf(node: KeyCondition, listed: number): number {
     if (node.kind === 'or') return 1 - node.conditions.reduce((none, part) => none * (1 - shareOf(part, listed)), 1);
     if (node.kind === 'and') {
-      const together = listed | listedParts(node, true);
+      const together = listed | pointKeyPartMask(node, true);
       return node.conditions.reduce((all, part) => all * shareOf(part, together), 1);
     }
     const before = (1 << node.part) - 1;

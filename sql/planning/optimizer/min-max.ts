@@ -8,24 +8,24 @@ import { hasSideEffects } from '../plan/plan-walk.ts';
 import { usesAnyColumnar } from './access-path.ts';
 import { estimateRows } from './cardinality.ts';
 import { readCost } from './cost.ts';
-import { chooseOrdered } from './ordered-plan.ts';
+import { chooseOrderedPlan } from './ordered-plan.ts';
 import { pushDownPredicates } from './rules/predicate-pushdown.ts';
 
-interface Extreme {
+interface MinMaxCall {
   readonly column: PlanColumn;
   readonly descending: boolean;
 }
 
 /** Returns a smaller input with the same result, or undefined if reading all rows is as cheap. */
-export function extremeRowsOf({ child, groupBy, aggregates }: Aggregation): LogicalPlan | undefined {
+export function minMaxRowsPlan({ child, groupBy, aggregates }: Aggregation): LogicalPlan | undefined {
   if (groupBy.length > 0 || aggregates.length === 0) return undefined;
-  const extremes = aggregates.flatMap(({ descriptor }) => extremeOf(descriptor, child) ?? []);
+  const extremes = aggregates.flatMap(({ descriptor }) => minMaxCallOf(descriptor, child) ?? []);
   if (extremes.length < aggregates.length || hasSideEffects(child) || usesAnyColumnar(child)) return undefined;
   if (isCrossJoin(child)) return ofCrossJoin(child, extremes);
   let cost = 0;
   for (const { column, descending } of extremes) {
-    const rows = notNull(child, column);
-    const ordered = chooseOrdered(rows, [{ expression: columnOf(column), descending }], 1);
+    const rows = filterNotNull(child, column);
+    const ordered = chooseOrderedPlan(rows, [{ expression: columnOf(column), descending }], 1);
     if (ordered === undefined || ordered.path.isPoint) return undefined;
     const isFirstEntry = rows.kind === 'data-source' && ordered.path.residual.length === 0;
     if (!isFirstEntry) cost += ordered.cost / Math.max(1, estimateRows(rows));
@@ -33,7 +33,7 @@ export function extremeRowsOf({ child, groupBy, aggregates }: Aggregation): Logi
   return cost <= readCost(child) ? firstRows(child, extremes, []) : undefined;
 }
 
-function extremeOf({ name, args: [value] }: AggregateDescriptor, input: LogicalPlan): Extreme | undefined {
+function minMaxCallOf({ name, args: [value] }: AggregateDescriptor, input: LogicalPlan): MinMaxCall | undefined {
   if ((name !== 'min' && name !== 'max') || value?.kind !== 'column') return undefined;
   const column = input.columns.find(({ uid }) => uid === value.index);
   // MIN and MAX compare these types in another order than they sort in.
@@ -41,14 +41,14 @@ function extremeOf({ name, args: [value] }: AggregateDescriptor, input: LogicalP
   return { column, descending: name === 'max' };
 }
 
-function notNull(plan: LogicalPlan, column: PlanColumn): LogicalPlan {
+function filterNotNull(plan: LogicalPlan, column: PlanColumn): LogicalPlan {
   return column.type.nullable ? pushDownPredicates(select(plan, [isNotNull(columnOf(column))])) : plan;
 }
 
 /** Returns the row with each extreme value, followed by the rows of `others`. */
-function firstRows(plan: LogicalPlan, extremes: readonly Extreme[], others: readonly LogicalPlan[]): LogicalPlan {
+function firstRows(plan: LogicalPlan, extremes: readonly MinMaxCall[], others: readonly LogicalPlan[]): LogicalPlan {
   const rows = extremes.map(({ column, descending }) =>
-    firstRow(sort(notNull(plan, column), [{ expression: columnOf(column), descending }])),
+    firstRow(sort(filterNotNull(plan, column), [{ expression: columnOf(column), descending }])),
   );
   return unionAll([...rows, ...others], [...new Set(extremes.map(({ column }) => column))]);
 }
@@ -58,7 +58,7 @@ function isCrossJoin(plan: LogicalPlan): plan is Join {
 }
 
 /** Reduces each side on its own. A side must keep a row if it has one, even if all its values are NULL. */
-function ofCrossJoin(plan: LogicalPlan, extremes: readonly Extreme[]): LogicalPlan {
+function ofCrossJoin(plan: LogicalPlan, extremes: readonly MinMaxCall[]): LogicalPlan {
   if (isCrossJoin(plan)) return join('inner', ofCrossJoin(plan.left, extremes), ofCrossJoin(plan.right, extremes), []);
   const own = extremes.filter(({ column }) => plan.columns.some(({ uid }) => uid === column.uid));
   return firstRows(plan, own, own.every(({ column }) => column.type.nullable) ? [firstRow(plan)] : []);

@@ -19,25 +19,25 @@ import {
   coveredBy,
   isExecutionConstant,
   isVolatile,
+  readsAnyColumn,
   readsFallibleParameter,
   rewrite,
   sameExpression,
   substituteColumns,
-  touches,
   uidsOf,
 } from '../plan/expressions.ts';
 import { childrenOf, type DataSource, type LogicalPlan, type PlanColumn, type SortItem } from '../plan/logical-plan.ts';
 import type { NearestSearch, PhysicalScan } from '../plan/physical-plan.ts';
 import { hasSideEffects, mapChildren, sourcesOf } from '../plan/plan-walk.ts';
-import { allowedIndexes, unrangedPath } from './access-path.ts';
-import { choosePath, isNarrowed } from './path-choice.ts';
+import { allowedIndexes, fullScanPath } from './access-path.ts';
+import { choosePath, isRestrictedPath } from './path-choice.ts';
 import type { BuildContext } from './physical-inner.ts';
-import { buildPath } from './physical-scan.ts';
-import { Resolver } from './resolve.ts';
+import { buildAccessPath } from './physical-scan.ts';
+import { ColumnResolver } from './resolve.ts';
 
 /** If an ordinary index leaves at most this many rows, reading them costs less than a search in the replica. */
-const MAX_EXACT_ROWS = 200;
-const DOUBLE = fieldTypes.double();
+const MAX_EXACT_SEARCH_ROWS = 200;
+const DOUBLE_TYPE = fieldTypes.double();
 
 /** The table that a sort key comes from, with that key and the filters above in terms of the table's columns. */
 interface SortedSource {
@@ -57,7 +57,7 @@ interface IndexedDistance {
  * Returns the input of the top-N and its search, or undefined if no vector index serves the order. `rowGoal` returns the
  * number of rows that the LIMIT takes, or undefined for all.
  */
-export function planNearest(
+export function planNearestNeighborSearch(
   rows: LogicalPlan,
   [first]: readonly SortItem[],
   rowGoal: () => number | undefined,
@@ -75,13 +75,13 @@ export function planNearest(
 
   const { optimizer } = context;
   const { distance, index, column } = indexed;
-  const radius = { kind: 'parameter', index: optimizer.nextSlot(), type: DOUBLE } as const;
+  const radius = { kind: 'parameter', index: optimizer.nextSlot(), type: DOUBLE_TYPE } as const;
   const nullDistance = first.descending ? Number.MAX_VALUE : -1;
-  const position = optimizer.call('ifnull', [distance, { kind: 'constant', value: nullDistance, type: DOUBLE }]);
+  const position = optimizer.call('ifnull', [distance, { kind: 'constant', value: nullDistance, type: DOUBLE_TYPE }]);
   const isWithinRadius = optimizer.call('<=', [position, radius]);
   const candidates = { index, number: radius.index, estimatedRows, isWithinRadius };
   const bounds = conditions.filter((condition) => isUpperBound(condition, distance));
-  const filter = replicaFilter(source, column, context);
+  const filter = columnarReplicaFilter(source, column, context);
   const probe = {
     columnOffset: index.columns[0]!.columnOffset,
     metric: index.metric,
@@ -90,16 +90,16 @@ export function planNearest(
     countSlot: optimizer.nextSlot(),
     nullDistance,
     skipsNullVectors: bounds.length > 0 || conditions.some((condition) => isNotNullOf(condition, [column, distance])),
-    isForced: isForced(source),
+    isForced: hasUseOrForceHint(source),
   };
   const output = (name: string, type: FieldType): PlanColumn => ({ uid: optimizer.nextUid(), name, type });
-  const columns = [output('key', fieldTypes.text()), output('least', DOUBLE), output('greatest', DOUBLE)];
+  const columns = [output('key', fieldTypes.text()), output('least', DOUBLE_TYPE), output('greatest', DOUBLE_TYPE)];
   const narrowed = (plan: LogicalPlan): LogicalPlan =>
     plan === source ? { ...source, onlyTested: undefined, candidates } : mapChildren(plan, narrowed);
   return {
     rows: narrowed(rows),
     nearest: {
-      query: new Resolver([], context.outer).expression(indexed.query),
+      query: new ColumnResolver([], context.outer).expression(indexed.query),
       search: { ...filter, columns, offsets: [], conditions: [], probe },
       radiusSlot: radius.index,
       bounds: bounds.map((bound) => rewrite(bound, (node) => (sameExpression(node, distance) ? radius : undefined))),
@@ -125,13 +125,13 @@ function sortedSource(plan: LogicalPlan, key: Expression, conditions: readonly E
     case 'projection': {
       const byUid = new Map(plan.columns.map(({ uid }, i) => [uid, plan.expressions[i]!]));
       // Substituting a column that occurs several times could double the expression at each level.
-      const isSimple = (expression: Expression): boolean => countColumns(expression) <= MAX_KEY_COLUMNS;
+      const isSimple = (expression: Expression): boolean => countColumns(expression) <= MAX_SORT_KEY_COLUMNS;
       const below = substituteColumns(key, byUid);
       const filters = conditions.map((condition) => substituteColumns(condition, byUid)).filter(isSimple);
       return isSimple(below) ? sortedSource(plan.child, below, filters) : undefined;
     }
     case 'join':
-      if (touches(key, uidsOf(plan.left.columns))) return sortedSource(plan.left, key, conditions);
+      if (readsAnyColumn(key, uidsOf(plan.left.columns))) return sortedSource(plan.left, key, conditions);
       return plan.type === 'inner' ? sortedSource(plan.right, key, conditions) : undefined;
     case 'apply':
       return sortedSource(plan.left, key, conditions);
@@ -140,7 +140,7 @@ function sortedSource(plan: LogicalPlan, key: Expression, conditions: readonly E
   }
 }
 
-const MAX_KEY_COLUMNS = 8;
+const MAX_SORT_KEY_COLUMNS = 8;
 
 function countColumns(expression: Expression): number {
   if (expression.kind !== 'call') return expression.kind === 'column' ? 1 : 0;
@@ -174,7 +174,7 @@ function indexedDistance(
   return undefined;
 }
 
-function isForced({ indexHints }: DataSource): boolean {
+function hasUseOrForceHint({ indexHints }: DataSource): boolean {
   return (indexHints.force ?? indexHints.use) !== undefined;
 }
 
@@ -183,7 +183,7 @@ function prefersExactSearch(source: DataSource, { given }: BuildContext): boolea
     return true;
   const path = choosePath(source);
   if (path.isPoint || path.search !== undefined) return true;
-  return !isForced(source) && isNarrowed(path) && path.estimatedRows <= MAX_EXACT_ROWS;
+  return !hasUseOrForceHint(source) && isRestrictedPath(path) && path.estimatedRows <= MAX_EXACT_SEARCH_ROWS;
 }
 
 /** Returns whether the condition holds only up to some distance. */
@@ -206,7 +206,7 @@ function isNotNullOf(condition: Expression, operands: readonly Expression[]): bo
 }
 
 /** Returns a scan with the conditions that the replica can test without reading the vectors. */
-function replicaFilter(source: DataSource, vectors: Expression, context: BuildContext): PhysicalScan {
+function columnarReplicaFilter(source: DataSource, vectors: Expression, context: BuildContext): PhysicalScan {
   const testable = new Set([...uidsOf(source.columns), ...context.outer.keys()]);
   for (const uid of columnUids(vectors)) testable.delete(uid);
   const conditions = source.conditions.filter(
@@ -216,5 +216,5 @@ function replicaFilter(source: DataSource, vectors: Expression, context: BuildCo
       !callsFunction(condition, ({ volatility, runsOn }) => volatility === 'volatile' || runsOn === 'gateway'),
   );
   const filtered = { ...source, conditions, isColumnar: true, onlyTested: uidsOf(source.columns) };
-  return buildPath(filtered, unrangedPath(filtered, source.estimatedRows, 0), context) as PhysicalScan;
+  return buildAccessPath(filtered, fullScanPath(filtered, source.estimatedRows, 0), context) as PhysicalScan;
 }

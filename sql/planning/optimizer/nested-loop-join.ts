@@ -12,7 +12,7 @@ import { estimateRows } from './cardinality.ts';
 import { APPLY_ROW_COST } from './cost-units.ts';
 import { choosePath } from './path-choice.ts';
 import { type BuildStep, joinRowByRow, lookupSource } from './physical-index-join.ts';
-import { type BuildContext, buildInner } from './physical-inner.ts';
+import { type BuildContext, buildInnerPlan } from './physical-inner.ts';
 import { pushDownPredicates } from './rules/predicate-pushdown.ts';
 import { spatialRelation } from './spatial-conditions.ts';
 
@@ -20,7 +20,7 @@ import { spatialRelation } from './spatial-conditions.ts';
  * Returns the total cost of finding each left row's matches by index merge, as in `ON b.x = a.id OR b.y = a.id`, or in a
  * spatial index.
  */
-export function mergedLookupCost(plan: Join): number | undefined {
+export function indexMergeLookupCost(plan: Join): number | undefined {
   const hasAlternatives = plan.conditions.some((condition) => condition.kind === 'call' && condition.name === 'or');
   const isSpatial = plan.conditions.some((condition) => spatialRelation(condition) !== undefined);
   const asked = hasAlternatives || isSpatial ? lookupSource(plan) : undefined;
@@ -45,7 +45,7 @@ export function buildNestedLoopJoin(
     columns: [...columns, { uid: -1, type, name: '' }],
     estimatedRows,
     left,
-    ...buildInner(firstRow(pushDownPredicates(select(plan.right, plan.conditions))), left, context, build),
+    ...buildInnerPlan(firstRow(pushDownPredicates(select(plan.right, plan.conditions))), left, context, build),
   };
   const mark: Expression = { kind: 'column', index: columns.length, type, name: '' };
   const conditions: Expression[] = [plan.type === 'semi' ? mark : { kind: 'call', name: 'not', args: [mark], type }];

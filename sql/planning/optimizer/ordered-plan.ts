@@ -6,7 +6,7 @@
  */
 
 import type { Expression } from '../../../engine/index.ts';
-import { columnOf, coveredBy, isVolatile, touches, uidsOf } from '../plan/expressions.ts';
+import { columnOf, coveredBy, isVolatile, readsAnyColumn, uidsOf } from '../plan/expressions.ts';
 import { dependentColumns, determinedKeys } from '../plan/functional-dependency.ts';
 import type { Aggregation, Apply, DataSource, Join, LogicalPlan, Projection, SortItem } from '../plan/logical-plan.ts';
 import type { PhysicalPlan } from '../plan/physical-plan.ts';
@@ -19,12 +19,12 @@ import { JOIN_OUTPUT_COST, sortCost } from './cost-units.ts';
 import { equiKeys } from './equi-keys.ts';
 import { withNarrowedKeys } from './implied-key-conditions.ts';
 import { buildNestedLoopJoin } from './nested-loop-join.ts';
-import { chooseOrderedLoosePath, chooseOrderedPath, choosePath, isNarrowed } from './path-choice.ts';
+import { chooseOrderedLooseScan, chooseOrderedPath, choosePath, isRestrictedPath } from './path-choice.ts';
 import { buildApply, orderedApplyCost } from './physical-apply.ts';
 import { type BuildStep, buildIndexJoin, findLookup, type KeyLookup } from './physical-index-join.ts';
 import type { BuildContext } from './physical-inner.ts';
 import { buildAggregate, buildFilter, buildProjection } from './physical-nodes.ts';
-import { buildPath } from './physical-scan.ts';
+import { buildAccessPath } from './physical-scan.ts';
 import { asAntiJoin } from './quantified-subquery.ts';
 import { hasOneValue } from './rules/equal-values.ts';
 
@@ -37,7 +37,7 @@ export interface OrderedPlan {
   build(context: BuildContext, build: BuildStep): PhysicalPlan;
 }
 
-interface Request {
+interface OrderRequest {
   readonly order: readonly SortItem[];
   /** The fraction of the rows that a LIMIT consumes, or undefined without one. */
   readonly share: number | undefined;
@@ -48,20 +48,20 @@ interface Request {
 }
 
 /** A full scan finds its first rows late if the matching rows are clustered, whereas a range has a known size. */
-const FULL_SCAN_RISK = 4;
+const FULL_SCAN_RISK_FACTOR = 4;
 /** The assumed chance that too few rows match, so that row-by-row joins run for the whole table. */
-const WORST_CASE_CHANCE = 0.01;
+const FULL_READ_PROBABILITY = 0.01;
 /** A scan that is expected to deliver more rows than this starts with batches of the usual size. */
-const MAX_EXPECTED_ROWS = 512;
+const MAX_SHORT_SCAN_ROWS = 512;
 /** For fewer left rows, single lookups cost less than the hash table of a batch. */
-const MIN_BATCHED_ROWS = 8;
+const MIN_BATCHED_LOOKUP_ROWS = 8;
 const DUPLICATE_INSENSITIVE: ReadonlySet<string> = new Set(['min', 'max', 'any_value']);
 
 /**
  * Returns a plan that delivers `order` without sorting, or undefined if there is none or it is not worthwhile. `wanted`
  * is the number of rows that are consumed, or undefined for all. The order may be empty.
  */
-export function chooseOrdered(
+export function chooseOrderedPlan(
   plan: LogicalPlan,
   order: readonly SortItem[],
   wanted: number | undefined,
@@ -70,18 +70,18 @@ export function chooseOrdered(
   const rows = Math.max(1, estimateRows(plan));
   const share = wanted === undefined ? undefined : Math.min(1, wanted / rows);
   const isDirect = isPipeline(plan);
-  const ordered = inOrder(plan, { order, share, isDirect });
+  const ordered = planInOrder(plan, { order, share, isDirect });
   if (ordered === undefined) return undefined;
   const { source, path, cost } = ordered;
-  const hasRange = isNarrowed(choosePath(source));
+  const hasRange = isRestrictedPath(choosePath(source));
   // A sort reads and locks every row that matches, which leaves none for the other sessions of a queue.
-  const locksFewer = source.lock?.wait === 'skip-locked' || (!isDirect && (isNarrowed(path) || !hasRange));
+  const locksFewer = source.lock?.wait === 'skip-locked' || (!isDirect && (isRestrictedPath(path) || !hasRange));
   if (wanted !== undefined && source.lock !== undefined && locksFewer) return ordered;
-  if (isDirect && !hasRange && (source.lock !== undefined || (wanted !== undefined && isNarrowed(path))))
+  if (isDirect && !hasRange && (source.lock !== undefined || (wanted !== undefined && isRestrictedPath(path))))
     return ordered;
-  const risk = order.length === 0 || (hasRange && !isNarrowed(path)) ? FULL_SCAN_RISK : 1;
+  const risk = order.length === 0 || (hasRange && !isRestrictedPath(path)) ? FULL_SCAN_RISK_FACTOR : 1;
   const sorting = order.length === 0 ? 0 : sortCost(rows, wanted);
-  const worstCase = isDirect ? 0 : (cost - path.cost) * WORST_CASE_CHANCE;
+  const worstCase = isDirect ? 0 : (cost - path.cost) * FULL_READ_PROBABILITY;
   return Math.min(cost, cost * risk * (share ?? 1) + worstCase) <= readCost(plan) + sorting ? ordered : undefined;
 }
 
@@ -89,31 +89,33 @@ export function chooseOrdered(
  * Returns the plan with each branch of a UNION ALL reduced to its own first `count` rows in the order, so that each
  * can use an index. The plan is returned unchanged if it is no such union.
  */
-export function withLimitedBranches(plan: LogicalPlan, order: readonly SortItem[], count: Expression): LogicalPlan {
+export function pushLimitIntoUnion(plan: LogicalPlan, order: readonly SortItem[], count: Expression): LogicalPlan {
   if (plan.kind === 'projection') {
-    const below = plan.expressions.some(isVolatile) ? undefined : orderBelow(plan, order);
-    return below === undefined ? plan : mapChildren(plan, (child) => withLimitedBranches(child, below, count));
+    const below = plan.expressions.some(isVolatile) ? undefined : orderBelowProjection(plan, order);
+    return below === undefined ? plan : mapChildren(plan, (child) => pushLimitIntoUnion(child, below, count));
   }
   if (plan.kind !== 'set-operation' || plan.operator !== 'union' || !plan.all) return plan;
   if (hasSideEffects(plan) || usesAnyColumnar(plan)) return plan;
   return mapChildren(plan, (branch) => {
-    const below = orderBelow({ columns: plan.columns, expressions: branch.columns.map(columnOf) }, order);
+    const below = orderBelowProjection({ columns: plan.columns, expressions: branch.columns.map(columnOf) }, order);
     return below === undefined ? branch : keep(limit(sort(branch, below), count, undefined), branch.columns);
   });
 }
 
-function inOrder(plan: LogicalPlan, request: Request): OrderedPlan | undefined {
+function planInOrder(plan: LogicalPlan, request: OrderRequest): OrderedPlan | undefined {
   switch (plan.kind) {
     case 'data-source':
       return orderedScan(plan, request);
     case 'selection':
-      return above(inOrder(plan.child, extendDistinctOn(request, plan.conditions)), 0, (input, context) =>
-        buildFilter(plan, input, context),
+      return addOperatorAbove(
+        planInOrder(plan.child, extendDistinctOn(request, plan.conditions)),
+        0,
+        (input, context) => buildFilter(plan, input, context),
       );
     case 'projection': {
-      const order = orderBelow(plan, request.order);
-      const child = order && inOrder(plan.child, { ...extendDistinctOn(request, plan.expressions), order });
-      return above(child, 0, (input, context) => buildProjection(plan, input, context));
+      const order = orderBelowProjection(plan, request.order);
+      const child = order && planInOrder(plan.child, { ...extendDistinctOn(request, plan.expressions), order });
+      return addOperatorAbove(child, 0, (input, context) => buildProjection(plan, input, context));
     }
     case 'join':
       return bothJoinOrders(plan)
@@ -122,11 +124,11 @@ function inOrder(plan: LogicalPlan, request: Request): OrderedPlan | undefined {
     case 'apply':
       return orderedApply(plan, request);
     case 'aggregation':
-      return orderedGroups(plan, request);
+      return orderedAggregation(plan, request);
     case 'distinct': {
       const { child, columns } = plan;
       const groupBy = columns.map(columnOf);
-      return orderedGroups({ kind: 'aggregation', child, columns, groupBy, aggregates: [] }, request);
+      return orderedAggregation({ kind: 'aggregation', child, columns, groupBy, aggregates: [] }, request);
     }
     default:
       return undefined;
@@ -134,7 +136,7 @@ function inOrder(plan: LogicalPlan, request: Request): OrderedPlan | undefined {
 }
 
 /** Puts an operator that keeps the order above an ordered input. */
-function above(
+function addOperatorAbove(
   input: OrderedPlan | undefined,
   cost: number,
   add: (input: PhysicalPlan, context: BuildContext, build: BuildStep) => PhysicalPlan,
@@ -148,31 +150,31 @@ function above(
   );
 }
 
-function orderedScan(source: DataSource, request: Request): OrderedPlan | undefined {
+function orderedScan(source: DataSource, request: OrderRequest): OrderedPlan | undefined {
   const { share, isDirect } = request;
   const varying = request.order.filter(({ expression }) => !hasOneValue(source, expression));
   const order = varying.length > 0 ? varying : request.order;
   const plain = chooseOrderedPath(source, order, share !== undefined);
   if (plain === undefined) return undefined;
-  const path = (share === undefined ? undefined : cheaperLoosePath(source, plain, order, share)) ?? plain;
-  const isShort = share !== undefined && !isDirect && share * path.estimatedRows <= MAX_EXPECTED_ROWS;
+  const path = (share === undefined ? undefined : cheaperLooseIndexScan(source, plain, order, share)) ?? plain;
+  const isShort = share !== undefined && !isDirect && share * path.estimatedRows <= MAX_SHORT_SCAN_ROWS;
   const expectedRows = isShort ? Math.max(1, Math.ceil(share * estimateRows(source))) : undefined;
   return {
     source,
     path,
     cost: path.cost,
-    build: (context) => buildPath(source, path, context, { order, expectedRows }),
+    build: (context) => buildAccessPath(source, path, context, { order, expectedRows }),
   };
 }
 
 /** Returns a loose index scan that reaches the wanted groups sooner than `plain`, which begins with all the NULLs. */
-function cheaperLoosePath(
+function cheaperLooseIndexScan(
   source: DataSource,
   plain: AccessPath,
   order: readonly SortItem[],
   share: number,
 ): AccessPath | undefined {
-  const loose = chooseOrderedLoosePath(source, order);
+  const loose = chooseOrderedLooseScan(source, order);
   if (loose === undefined) return undefined;
   const { figures, table } = source;
   const { points, low, high } = plain.ranges;
@@ -182,7 +184,7 @@ function cheaperLoosePath(
 }
 
 /** Returns the order in terms of the projection's input, or undefined if it has a computed column. */
-export function orderBelow(
+export function orderBelowProjection(
   { columns, expressions }: Pick<Projection, 'columns' | 'expressions'>,
   order: readonly SortItem[],
 ): SortItem[] | undefined {
@@ -208,18 +210,18 @@ function reducedOrder(plan: LogicalPlan, order: readonly SortItem[]): readonly S
 }
 
 /** Returns the ordered plan of the left input, if that input has all columns of the order. */
-function orderedLeft(plan: Join | Apply, request: Request): OrderedPlan | undefined {
+function orderedLeftInput(plan: Join | Apply, request: OrderRequest): OrderedPlan | undefined {
   const left = uidsOf(plan.left.columns);
   const isLeft = ({ expression }: SortItem): boolean => coveredBy(expression, left);
   const order = request.order.every(isLeft) ? request.order : reducedOrder(plan, request.order);
-  return order.every(isLeft) ? inOrder(plan.left, { ...request, order }) : undefined;
+  return order.every(isLeft) ? planInOrder(plan.left, { ...request, order }) : undefined;
 }
 
-function orderedJoin(whole: Join, request: Request): OrderedPlan | undefined {
+function orderedJoin(whole: Join, request: OrderRequest): OrderedPlan | undefined {
   if (request.share === undefined) return undefined;
-  const plan = withFirstMatches(whole, request.distinctOn);
+  const plan = asSemiJoinIfPossible(whole, request.distinctOn);
   const narrowed = withNarrowedKeys(plan, request.order);
-  const left = orderedLeft(narrowed, extendDistinctOn(request, plan.conditions));
+  const left = orderedLeftInput(narrowed, extendDistinctOn(request, plan.conditions));
   if (left === undefined) return undefined;
   const rows = estimateRows(narrowed.left);
   const asking = rows * request.share;
@@ -229,24 +231,25 @@ function orderedJoin(whole: Join, request: Request): OrderedPlan | undefined {
       : { join: plan, cost: rowByRowCost(plan, asking) };
   if (join === undefined || perRow === undefined) return undefined;
   const cost = rows * perRow + estimateRows(plan) * JOIN_OUTPUT_COST;
-  return above(left, cost, (input, context, build) => {
-    const lookup = asking >= MIN_BATCHED_ROWS && context.locksRows !== true ? uniqueLookup(join) : undefined;
+  return addOperatorAbove(left, cost, (input, context, build) => {
+    const lookup = asking >= MIN_BATCHED_LOOKUP_ROWS && context.locksRows !== true ? uniqueLookup(join) : undefined;
     if (lookup === undefined) return buildNestedLoopJoin(join, input, context, build);
     return { ...buildIndexJoin(join, lookup, input, context, build), keepsOrder: true };
   });
 }
 
 /** Turns an inner join into a semijoin if neither the right columns nor the number of matches affect the result. */
-function withFirstMatches(plan: Join, distinctOn: Request['distinctOn']): Join {
+function asSemiJoinIfPossible(plan: Join, distinctOn: OrderRequest['distinctOn']): Join {
   if (plan.type !== 'inner' || distinctOn === undefined) return plan;
   const right = uidsOf(plan.right.columns);
-  if (distinctOn.some((expression) => touches(expression, right)) || plan.conditions.some(isVolatile)) return plan;
+  if (distinctOn.some((expression) => readsAnyColumn(expression, right)) || plan.conditions.some(isVolatile))
+    return plan;
   if (plan.right.kind !== 'data-source' || plan.right.lock !== undefined || hasSideEffects(plan)) return plan;
   return uniqueLookup(plan) === undefined ? { ...plan, type: 'semi', columns: plan.left.columns } : plan;
 }
 
 /** Returns the request for the input of an operator that evaluates `expressions`. */
-function extendDistinctOn(request: Request, expressions: readonly Expression[]): Request {
+function extendDistinctOn(request: OrderRequest, expressions: readonly Expression[]): OrderRequest {
   const { distinctOn } = request;
   if (distinctOn === undefined) return request;
   return { ...request, distinctOn: expressions.some(isVolatile) ? undefined : [...distinctOn, ...expressions] };
@@ -261,16 +264,16 @@ function uniqueLookup(plan: Join): KeyLookup | undefined {
   return lookup?.path.isPoint === true && equiKeys(plan).left.length > 0 ? lookup : undefined;
 }
 
-function orderedApply(plan: Apply, request: Request): OrderedPlan | undefined {
-  const left = orderedLeft(plan, { ...request, distinctOn: undefined });
+function orderedApply(plan: Apply, request: OrderRequest): OrderedPlan | undefined {
+  const left = orderedLeftInput(plan, { ...request, distinctOn: undefined });
   const asking = estimateRows(plan.left) * (request.share ?? 1);
   const cost = left && orderedApplyCost(plan, asking);
   if (cost === undefined) return undefined;
-  return above(left, cost, (input, context, build) => buildApply(plan, input, context, build, asking));
+  return addOperatorAbove(left, cost, (input, context, build) => buildApply(plan, input, context, build, asking));
 }
 
 /** Plans a stream aggregation. Its input is ordered by the requested columns, and then by the other group columns. */
-function orderedGroups(plan: Aggregation, request: Request): OrderedPlan | undefined {
+function orderedAggregation(plan: Aggregation, request: OrderRequest): OrderedPlan | undefined {
   const { child, groupBy } = plan;
   if (groupBy.length === 0) return undefined;
   const items: SortItem[] = [];
@@ -286,12 +289,12 @@ function orderedGroups(plan: Aggregation, request: Request): OrderedPlan | undef
   const distinctOn = ignoresDuplicates && !evaluated.some(isVolatile) ? evaluated : undefined;
   const withOthers = (descending: boolean): OrderedPlan | undefined => {
     const order = reducedOrder(child, [...items, ...others.map((expression) => ({ expression, descending }))]);
-    return inOrder(child, { ...request, order, distinctOn });
+    return planInOrder(child, { ...request, order, distinctOn });
   };
   // Either direction of the other columns keeps the groups together.
   const isDescending = items[0]?.descending === true;
   const input = withOthers(isDescending) ?? (items.length > 0 ? withOthers(!isDescending) : undefined);
-  return above(input, estimateRows(plan), (rows, context) => buildAggregate(plan, rows, true, context));
+  return addOperatorAbove(input, estimateRows(plan), (rows, context) => buildAggregate(plan, rows, true, context));
 }
 
 /** Returns the input expression behind an output column, if it has one value in each group. */

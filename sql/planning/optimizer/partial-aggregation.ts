@@ -41,7 +41,7 @@ export function splitAggregation(
   const groupBy = target.all(plan.groupBy);
   if (groupBy === undefined) return undefined;
   const hasDistinct = plan.aggregates.some(({ descriptor }) => descriptor.distinct);
-  if (hasDistinct && target.hasOwnValues !== true) return distinctValues(plan, groupBy, target);
+  if (hasDistinct && target.hasOwnValues !== true) return splitDistinctAggregation(plan, groupBy, target);
   const partials: AggregateDescriptor[] = [];
   const finals: ((columns: readonly Expression[]) => AggregateDescriptor)[] = [];
   const starts: number[] = [];
@@ -78,14 +78,14 @@ export function splitAggregation(
 }
 
 /** Aggregates whose result is unaffected by duplicate inputs. */
-const IDEMPOTENT: ReadonlySet<string> = new Set(['min', 'max', 'any_value', 'bit_and', 'bit_or']);
+const IDEMPOTENT_AGGREGATES: ReadonlySet<string> = new Set(['min', 'max', 'any_value', 'bit_and', 'bit_or']);
 
 /**
  * Splits an aggregation whose aggregates are all DISTINCT or unaffected by duplicates. The partial phase only
  * deduplicates the combinations of group and arguments, in first-seen order, and the final phase computes the
  * aggregates.
  */
-function distinctValues(
+function splitDistinctAggregation(
   plan: PhysicalAggregate,
   groupBy: readonly Expression[],
   target: PartialAggregationTarget,
@@ -94,7 +94,7 @@ function distinctValues(
   const calls: PhysicalAggregate['aggregates'][number][] = [];
   for (const call of plan.aggregates) {
     const { name, distinct: isDistinct, orderBy } = call.descriptor;
-    if ((!isDistinct && !IDEMPOTENT.has(name)) || orderBy.length > 0) return undefined;
+    if ((!isDistinct && !IDEMPOTENT_AGGREGATES.has(name)) || orderBy.length > 0) return undefined;
     const args = target.all(call.descriptor.args);
     if (args === undefined || args.some(({ type }) => type.class === 'json')) return undefined;
     const inputs = args.map(({ type }, i) => columnAt({ type, name: `argument of ${name}` }, keys.length + i));

@@ -3,13 +3,13 @@
 import { type Expression, isGlobalIndex, partitionLeaves, sqlErrors, type TableInfo } from '../../../engine/index.ts';
 import type { Identifier } from '../../../parser/index.ts';
 import { type PartitionSelector, partitionFunction } from '../../schema/partition/partition-function.ts';
-import { type ExpressionMap, rewrite, touches, uidsOf } from '../plan/expressions.ts';
+import { type ExpressionMap, readsAnyColumn, rewrite, uidsOf } from '../plan/expressions.ts';
 import { mapCondition } from '../plan/key-ranges.ts';
 import type { DataSource, SortItem } from '../plan/logical-plan.ts';
 import type { KeyCondition, PartitionAccess } from '../plan/physical-plan.ts';
 import { type AccessPath, offsetOf, providesOrder } from './access-path.ts';
-import { type KeyFact, keyFacts } from './column-conditions.ts';
-import { conditionOver } from './index-conditions.ts';
+import { type KeyFact, sargablePredicates } from './column-conditions.ts';
+import { keyConditionOver } from './index-conditions.ts';
 
 /**
  * Returns the positions of the leaf partitions that a PARTITION clause names, or undefined without a clause. Throws
@@ -42,21 +42,21 @@ export function namedPartitions(
 export function partitionAccess(source: DataSource, map: ExpressionMap): PartitionAccess | undefined {
   if (source.table.partitioning === undefined) return undefined;
   const { partitions, subpartitions } = partitionFunction(source.table);
-  const facts = keyFacts(source);
+  const facts = sargablePredicates(source);
   const conditions = facts.map(({ condition }) => condition);
   const over = (chooser: PartitionSelector | undefined): KeyCondition | undefined => {
-    const condition = chooser && conditionOver(chooser.offsets, conditions);
+    const condition = chooser && keyConditionOver(chooser.offsets, conditions);
     return condition && mapCondition(condition, map);
   };
   return {
     named: source.partitions,
     condition: over(partitions),
     subcondition: over(subpartitions),
-    filters: otherFilters(source, facts, map),
+    filters: residualFilters(source, facts, map),
   };
 }
 
-function otherFilters(source: DataSource, facts: readonly KeyFact[], map: ExpressionMap): readonly Expression[] {
+function residualFilters(source: DataSource, facts: readonly KeyFact[], map: ExpressionMap): readonly Expression[] {
   const { offsets } = partitionFunction(source.table);
   const partitioning = uidsOf(source.columns.filter((_, at) => offsets.includes(source.offsets[at]!)));
   const analyzed = new Set(facts.map((fact) => fact.source));
@@ -66,7 +66,7 @@ function otherFilters(source: DataSource, facts: readonly KeyFact[], map: Expres
     return node.kind === 'column' && index !== undefined ? { ...node, index } : map(node);
   };
   return source.conditions
-    .filter((condition) => touches(condition, partitioning) && !analyzed.has(condition))
+    .filter((condition) => readsAnyColumn(condition, partitioning) && !analyzed.has(condition))
     .map((condition) => rewrite(condition, byOffset));
 }
 

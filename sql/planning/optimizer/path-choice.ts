@@ -12,59 +12,59 @@ import { findsRecords } from '../plan/physical-plan.ts';
 import {
   type AccessPath,
   conjunctsOf,
+  fullScanPath,
   keyParts,
   offsetOf,
   ordersByUnsignedSuffix,
   pathOver,
   providesOrder,
-  unrangedPath,
   usableIndexes,
   usesColumnar,
 } from './access-path.ts';
 import { estimateRows } from './cardinality.ts';
-import { keyFacts } from './column-conditions.ts';
+import { sargablePredicates } from './column-conditions.ts';
 import { COLUMNAR_ROW_COST, HASH_BUILD_COST, LOOKUP_COST } from './cost-units.ts';
-import { mergedPaths, searchPaths } from './index-merge-paths.ts';
+import { indexMergePaths, searchPaths } from './index-merge-paths.ts';
 import { partitionOrder } from './partition-access.ts';
-import { skippingPaths } from './skipping-paths.ts';
-import { searchPath } from './text-search-path.ts';
+import { skipScanPaths } from './skipping-paths.ts';
+import { fulltextAccessPath } from './text-search-path.ts';
 
 /** A longer list of keys competes with the other paths by cost. */
-const MAX_PREFERRED_KEYS = 4096;
+const MAX_PREFERRED_POINT_LOOKUPS = 4096;
 /** Up to this size, a statement that locks rows prefers every index range to a full scan. */
 const SMALL_TABLE_ROWS = 1000;
 const TINY_TABLE_ROWS = 100;
 /** An index merge of at most this many rows returns its first row about as soon as a scan does. */
-const SMALL_MERGE_ROWS = 100;
+const SMALL_INDEX_MERGE_ROWS = 100;
 
-const knownPaths = new WeakMap<DataSource, readonly AccessPath[]>();
+const accessPathCache = new WeakMap<DataSource, readonly AccessPath[]>();
 
 /** Returns every way to read the table. Plans are immutable, so the result is cached. */
 export function accessPaths(source: DataSource): readonly AccessPath[] {
-  return memoized(knownPaths, source, findPaths);
+  return memoized(accessPathCache, source, findPaths);
 }
 
 function findPaths(source: DataSource): readonly AccessPath[] {
   const candidates = source.candidates?.estimatedRows;
-  if (candidates !== undefined) return [unrangedPath(source, candidates, candidates * LOOKUP_COST)];
+  if (candidates !== undefined) return [fullScanPath(source, candidates, candidates * LOOKUP_COST)];
   if (usesColumnar(source))
-    return [unrangedPath(source, source.estimatedRows, source.estimatedRows * COLUMNAR_ROW_COST)];
-  const facts = conjunctsOf(keyFacts(source));
-  const withSkipping = (path: AccessPath): readonly AccessPath[] => [path, ...skippingPaths(source, path, facts)];
+    return [fullScanPath(source, source.estimatedRows, source.estimatedRows * COLUMNAR_ROW_COST)];
+  const facts = conjunctsOf(sargablePredicates(source));
+  const withSkipping = (path: AccessPath): readonly AccessPath[] => [path, ...skipScanPaths(source, path, facts)];
   const records = withSkipping(pathOver(source, undefined, facts));
   const indexes = usableIndexes(source).flatMap((index) =>
     !isOrderedIndex(index) ? searchPaths(source, index, facts) : withSkipping(pathOver(source, index, facts)),
   );
   if (source.indexHints.force !== undefined && indexes.length > 0) return indexes;
-  const search = searchPath(source);
+  const search = fulltextAccessPath(source);
   return search === undefined
-    ? [...records, ...indexes, ...mergedPaths(source)]
+    ? [...records, ...indexes, ...indexMergePaths(source)]
     : [search, ...[...records, ...indexes].filter((path) => path.isPoint)];
 }
 
 /** Returns the best path for reading all rows that match, in any order. */
 export function choosePath(source: DataSource): AccessPath {
-  return cheapest(preferredPaths(source)) as AccessPath;
+  return cheapestPath(preferredPaths(source)) as AccessPath;
 }
 
 /**
@@ -76,53 +76,57 @@ export function chooseOrderedPath(
   order: readonly SortItem[],
   isLimited: boolean,
 ): AccessPath | undefined {
-  const candidates = isLimited && !prefersAnyRange(source) ? withKeyLists(accessPaths(source)) : preferredPaths(source);
+  const candidates =
+    isLimited && !prefersAnyRange(source) ? preferKeyLists(accessPaths(source)) : preferredPaths(source);
   // Merging partitions, and restoring the order of unsigned handles, pay only if the scan stops early.
   const ordered = candidates.filter(
     (path) =>
       providesOrder(source, path, order) !== undefined &&
       (isLimited || (partitionOrder(source, path, order) !== 'merge' && !ordersByUnsignedSuffix(source, path, order))),
   );
-  if (!isLimited) return cheapest(ordered);
+  if (!isLimited) return cheapestPath(ordered);
   const unordered = order.length === 0 ? choosePath(source) : undefined;
-  if (unordered?.merged !== undefined && unordered.estimatedRows <= SMALL_MERGE_ROWS) return unordered;
+  if (unordered?.merged !== undefined && unordered.estimatedRows <= SMALL_INDEX_MERGE_ROWS) return unordered;
   // In an index on a filtered column the matches lie together, so a full scan of it may find the first one late.
-  if (order.length === 0 && source.conditions.length > 0 && !ordered.some(isNarrowed))
-    return cheapest(preferring(ordered, ({ index }) => index === undefined));
+  if (order.length === 0 && source.conditions.length > 0 && !ordered.some(isRestrictedPath))
+    return cheapestPath(preferMatchingPaths(ordered, ({ index }) => index === undefined));
   // In the same order, a range reaches the last wanted row no later than a full scan does. A range on the sorted column
   // applies to every such path, so one with more equalities is narrower still.
   const equalities = Math.max(...ordered.map(({ ranges }) => ranges.points.length));
-  return cheapest(preferring(ordered, isNarrowed).filter(({ ranges }) => ranges.points.length === equalities));
+  return cheapestPath(
+    preferMatchingPaths(ordered, isRestrictedPath).filter(({ ranges }) => ranges.points.length === equalities),
+  );
 }
 
 /** Returns the best loose index scan whose groups come in `order`, or undefined if there is none. */
-export function chooseOrderedLoosePath(source: DataSource, order: readonly SortItem[]): AccessPath | undefined {
+export function chooseOrderedLooseScan(source: DataSource, order: readonly SortItem[]): AccessPath | undefined {
   const { groups, table } = source;
   const isGrouped = ({ expression }: SortItem): boolean =>
     expression.kind === 'column' && groups?.offsets.includes(offsetOf(source, expression.index) ?? Number.NaN) === true;
   if (groups === undefined || table.partitioning !== undefined || !order.every(isGrouped)) return undefined;
   const isOrdered = (path: AccessPath): boolean =>
     path.skipping?.loose !== undefined && providesOrder(source, { ...path, skipping: undefined }, order) === 'forward';
-  return cheapest(accessPaths(source).filter(isOrdered));
+  return cheapestPath(accessPaths(source).filter(isOrdered));
 }
 
 /** Returns whether the path reads only a part of the table. */
-export function isNarrowed(path: AccessPath): boolean {
+export function isRestrictedPath(path: AccessPath): boolean {
   return isRestricted(path.ranges) || findsRecords(path) || path.search !== undefined;
 }
 
-function cheapest(paths: readonly AccessPath[]): AccessPath | undefined {
+function cheapestPath(paths: readonly AccessPath[]): AccessPath | undefined {
   return paths.length === 0 ? undefined : paths.reduce((best, next) => (next.cost < best.cost ? next : best));
 }
 
 /** Returns the paths that may be chosen for reading all rows that match. */
 function preferredPaths(source: DataSource): readonly AccessPath[] {
-  const paths = withKeyLists(accessPaths(source));
+  const paths = preferKeyLists(accessPaths(source));
   // The row count may lag far behind, and an index merge costs little if the table really is tiny.
   const isTiny = source.figures.rows <= TINY_TABLE_ROWS;
-  if (source.lock === undefined) return isTiny && paths.some(findsRecords) ? preferring(paths, isNarrowed) : paths;
+  if (source.lock === undefined)
+    return isTiny && paths.some(findsRecords) ? preferMatchingPaths(paths, isRestrictedPath) : paths;
   const avoidsScan = source.figures.rows <= SMALL_TABLE_ROWS || paths.some(({ ranges }) => ranges.points.length > 0);
-  return avoidsScan ? preferring(paths, isNarrowed) : paths;
+  return avoidsScan ? preferMatchingPaths(paths, isRestrictedPath) : paths;
 }
 
 /** SKIP LOCKED is exempt, because a sort would lock the rows that other sessions are meant to get. */
@@ -130,21 +134,24 @@ function prefersAnyRange({ lock, figures }: DataSource): boolean {
   return lock !== undefined && lock.wait !== 'skip-locked' && figures.rows <= SMALL_TABLE_ROWS;
 }
 
-function withKeyLists(paths: readonly AccessPath[]): readonly AccessPath[] {
-  return preferring(paths, ({ listedKeys }) => listedKeys !== undefined && listedKeys <= MAX_PREFERRED_KEYS);
+function preferKeyLists(paths: readonly AccessPath[]): readonly AccessPath[] {
+  return preferMatchingPaths(
+    paths,
+    ({ listedKeys }) => listedKeys !== undefined && listedKeys <= MAX_PREFERRED_POINT_LOOKUPS,
+  );
 }
 
 /** Returns the paths that pass the test, or all of them if none does. */
-function preferring(paths: readonly AccessPath[], test: (path: AccessPath) => boolean): readonly AccessPath[] {
+function preferMatchingPaths(paths: readonly AccessPath[], test: (path: AccessPath) => boolean): readonly AccessPath[] {
   return paths.some(test) ? paths.filter(test) : paths;
 }
 
 /** Returns a path that delivers rows group by group, if that is cheaper than hash aggregation. */
-export function groupedPath(source: DataSource, groupBy: readonly Expression[]): AccessPath | undefined {
+export function pathProvidingGrouping(source: DataSource, groupBy: readonly Expression[]): AccessPath | undefined {
   const offsets = groupBy.map((key) => (key.kind === 'column' ? offsetOf(source, key.index) : undefined));
   if (groupBy.length === 0 || offsets.includes(undefined)) return undefined;
   const paths = preferredPaths(source).filter((path) => providesGrouping(source, path, new Set(offsets as number[])));
-  const best = cheapest(paths);
+  const best = cheapestPath(paths);
   const unordered = choosePath(source);
   const hashing = Math.min(estimateRows(source), unordered.estimatedRows) * HASH_BUILD_COST;
   return best !== undefined && best.cost <= unordered.cost + hashing ? best : undefined;

@@ -8,14 +8,14 @@ import { conjuncts, uidsOf } from '../plan/expressions.ts';
 import type { Apply, ApplyMode, LogicalPlan } from '../plan/logical-plan.ts';
 import type { PhysicalApply, PhysicalApplyMode, PhysicalPlan } from '../plan/physical-plan.ts';
 import { firstRow, join } from '../plan/plan-builders.ts';
-import { hasSideEffects, mapMode, refersTo } from '../plan/plan-walk.ts';
+import { hasSideEffects, mapApplyMode, refersTo } from '../plan/plan-walk.ts';
 import { estimateRows } from './cardinality.ts';
 import { readCost } from './cost.ts';
 import { equiKeys } from './equi-keys.ts';
 import type { BuildStep } from './physical-index-join.ts';
-import { type BuildContext, buildInner } from './physical-inner.ts';
-import { decidingRow, extremeRows } from './quantified-subquery.ts';
-import { Resolver } from './resolve.ts';
+import { type BuildContext, buildInnerPlan } from './physical-inner.ts';
+import { decidingRow, minMaxRows } from './quantified-subquery.ts';
+import { ColumnResolver } from './resolve.ts';
 
 /** `asking` is the number of left rows that are expected to reach the operator. */
 export function buildApply(
@@ -26,25 +26,25 @@ export function buildApply(
   asking = estimateRows(plan.left),
 ): PhysicalApply {
   const { mode } = plan;
-  const inner = buildInner(narrowed(plan, asking), left, context, build);
+  const inner = buildInnerPlan(narrowedSubquery(plan, asking), left, context, build);
   const built: PhysicalApply = {
     kind: 'apply',
     columns: [...left.columns, ...plan.columns.slice(plan.left.columns.length)],
     estimatedRows: Math.round(estimateRows(plan)),
-    mode: applyMode(mode, new Resolver([...left.columns, ...inner.right.columns], context.outer)),
+    mode: applyMode(mode, new ColumnResolver([...left.columns, ...inner.right.columns], context.outer)),
     left,
     ...inner,
   };
   if (mode.kind === 'in-place') {
     const { isSequential, isRepeated } = mode;
-    const guard = mode.guard && new Resolver(left.columns, context.outer).expression(mode.guard);
+    const guard = mode.guard && new ColumnResolver(left.columns, context.outer).expression(mode.guard);
     const placement = { guard, isSequential, isRepeated };
     return { ...built, ...(isRepeated ? { isRepeated, isSteady: false } : {}), placement };
   }
-  const keys = mode.kind === 'quantified' && !inner.isRepeated ? keysOf(plan, mode.comparison) : undefined;
+  const keys = mode.kind === 'quantified' && !inner.isRepeated ? comparisonKeysOf(plan, mode.comparison) : undefined;
   const resolved = keys && {
-    left: new Resolver(left.columns, context.outer).all(keys.left),
-    right: new Resolver(inner.right.columns, context.outer).all(keys.right),
+    left: new ColumnResolver(left.columns, context.outer).all(keys.left),
+    right: new ColumnResolver(inner.right.columns, context.outer).all(keys.right),
   };
   return { ...built, keys: resolved };
 }
@@ -64,20 +64,20 @@ export function orderedApplyCost(plan: Apply, asking: number): number | undefine
 }
 
 /** Returns the rows of the subquery that can decide the result. */
-function narrowed({ left, right, mode }: Apply, asking: number): LogicalPlan {
+function narrowedSubquery({ left, right, mode }: Apply, asking: number): LogicalPlan {
   if (mode.kind === 'exists') return hasSideEffects(right) ? right : firstRow(right);
   if (mode.kind !== 'quantified') return right;
   return (
-    decidingRow(left, right, mode.comparison, asking)?.plan ?? extremeRows(left, right, mode.comparison, true) ?? right
+    decidingRow(left, right, mode.comparison, asking)?.plan ?? minMaxRows(left, right, mode.comparison, true) ?? right
   );
 }
 
-function keysOf({ left, right }: Apply, comparison: Expression): PhysicalApply['keys'] {
+function comparisonKeysOf({ left, right }: Apply, comparison: Expression): PhysicalApply['keys'] {
   const keys = equiKeys(join('semi', left, right, conjuncts(comparison)));
   return keys.others.length === 0 && !keys.nullSafe.includes(true) ? keys : undefined;
 }
 
-function applyMode(mode: ApplyMode, pairs: Resolver): PhysicalApplyMode {
+function applyMode(mode: ApplyMode, pairs: ColumnResolver): PhysicalApplyMode {
   if (mode.kind === 'in-place') return applyMode(mode.result, pairs);
-  return mapMode(mode, pairs.expression) as PhysicalApplyMode;
+  return mapApplyMode(mode, pairs.expression) as PhysicalApplyMode;
 }

@@ -14,16 +14,16 @@ import type { PhysicalPlan } from '../plan/physical-plan.ts';
 import { select } from '../plan/plan-builders.ts';
 import { firstSource, isPipeline } from '../plan/plan-walk.ts';
 import { estimateRows, rowGoalOf } from './cardinality.ts';
-import { extremeRowsOf } from './min-max.ts';
-import { planNearest } from './nearest-search.ts';
-import { chooseOrdered, withLimitedBranches } from './ordered-plan.ts';
-import { choosePath, groupedPath } from './path-choice.ts';
+import { minMaxRowsPlan } from './min-max.ts';
+import { planNearestNeighborSearch } from './nearest-search.ts';
+import { chooseOrderedPlan, pushLimitIntoUnion } from './ordered-plan.ts';
+import { choosePath, pathProvidingGrouping } from './path-choice.ts';
 import { buildApply } from './physical-apply.ts';
 import type { BuildContext } from './physical-inner.ts';
 import { buildJoin } from './physical-join.ts';
 import { buildAggregate, buildFilter, buildProjection } from './physical-nodes.ts';
-import { buildPath } from './physical-scan.ts';
-import { Resolver } from './resolve.ts';
+import { buildAccessPath } from './physical-scan.ts';
+import { ColumnResolver } from './resolve.ts';
 import { optimize } from './rules/optimize.ts';
 import { countedTable } from './stored-row-count.ts';
 
@@ -32,7 +32,7 @@ export function buildPhysical(plan: LogicalPlan, context: BuildContext): Physica
   const { columns } = plan;
   switch (plan.kind) {
     case 'data-source':
-      return buildPath(plan, context.given?.get(plan)?.path ?? choosePath(plan), context);
+      return buildAccessPath(plan, context.given?.get(plan)?.path ?? choosePath(plan), context);
     case 'virtual-source':
       return {
         kind: 'virtual-scan',
@@ -43,19 +43,19 @@ export function buildPhysical(plan: LogicalPlan, context: BuildContext): Physica
         offsets: plan.offsets,
       };
     case 'values': {
-      const resolver = new Resolver([], context.outer);
+      const resolver = new ColumnResolver([], context.outer);
       return { kind: 'values', columns, estimatedRows, rows: plan.rows.map(resolver.all) };
     }
     case 'json-table': {
-      const document = new Resolver([], context.outer).expression(plan.document);
+      const document = new ColumnResolver([], context.outer).expression(plan.document);
       return { kind: 'json-table', columns, estimatedRows, alias: plan.alias, document, part: plan.part };
     }
     case 'stored-call': {
-      const args = new Resolver([], context.outer).all(plan.args);
+      const args = new ColumnResolver([], context.outer).all(plan.args);
       return { kind: 'stored-call', columns, estimatedRows, program: plan.program, args };
     }
     case 'text-search': {
-      const against = new Resolver([], context.outer).expression(plan.against);
+      const against = new ColumnResolver([], context.outer).expression(plan.against);
       return { ...plan, estimatedRows, against };
     }
     case 'selection':
@@ -67,21 +67,21 @@ export function buildPhysical(plan: LogicalPlan, context: BuildContext): Physica
     case 'apply':
       return buildApply(plan, buildPhysical(plan.left, context), context, buildPhysical);
     case 'aggregation': {
-      const first = extremeRowsOf(plan);
+      const first = minMaxRowsPlan(plan);
       if (first !== undefined) return buildAggregate(plan, buildPhysical(first, context), false, context);
       const isTable = plan.child.kind === 'data-source' && context.given?.has(plan.child) !== true;
       const source = isTable ? (plan.child as DataSource) : undefined;
-      const path = source && groupedPath(source, plan.groupBy);
+      const path = source && pathProvidingGrouping(source, plan.groupBy);
       const isOrdered = source !== undefined && path !== undefined;
-      const child = isOrdered ? buildPath(source, path, context) : buildPhysical(plan.child, context);
+      const child = isOrdered ? buildAccessPath(source, path, context) : buildPhysical(plan.child, context);
       return { ...buildAggregate(plan, child, isOrdered, context), countedTable: source && countedTable(plan, source) };
     }
     case 'expand': {
       const child = buildPhysical(plan.child, context);
-      const groups = new Resolver(child.columns, context.outer).all(plan.groups);
+      const groups = new ColumnResolver(child.columns, context.outer).all(plan.groups);
       return {
         kind: 'expand',
-        columns: appended(plan, plan.child, child),
+        columns: withAppendedColumns(plan, plan.child, child),
         estimatedRows,
         child,
         groups,
@@ -90,10 +90,10 @@ export function buildPhysical(plan: LogicalPlan, context: BuildContext): Physica
     }
     case 'window': {
       const child = buildWindowInput(plan, context);
-      const resolver = new Resolver(child.columns, context.outer);
+      const resolver = new ColumnResolver(child.columns, context.outer);
       return {
         kind: 'window',
-        columns: appended(plan, plan.child, child),
+        columns: withAppendedColumns(plan, plan.child, child),
         estimatedRows,
         child,
         partitionBy: resolver.all(plan.partitionBy),
@@ -135,7 +135,7 @@ export function buildPhysical(plan: LogicalPlan, context: BuildContext): Physica
 }
 
 /** Returns the built input's columns (a join may have swapped its sides), followed by those that the node adds. */
-function appended(plan: LogicalPlan, input: LogicalPlan, built: PhysicalPlan): readonly PlanColumn[] {
+function withAppendedColumns(plan: LogicalPlan, input: LogicalPlan, built: PhysicalPlan): readonly PlanColumn[] {
   return [...built.columns, ...plan.columns.slice(input.columns.length)];
 }
 
@@ -143,11 +143,11 @@ function appended(plan: LogicalPlan, input: LogicalPlan, built: PhysicalPlan): r
 function buildWindowInput(plan: WindowPlan, context: BuildContext): PhysicalPlan {
   const child = buildPhysical(plan.child, context);
   const wanted = [...plan.partitionBy.map((expression) => ({ expression, descending: false })), ...plan.orderBy];
-  return wanted.length === 0 ? child : sorted(child, wanted, context);
+  return wanted.length === 0 ? child : addSort(child, wanted, context);
 }
 
-function sorted(child: PhysicalPlan, order: readonly SortItem[], context: BuildContext): PhysicalPlan {
-  const items = new Resolver(child.columns, context.outer).order(order);
+function addSort(child: PhysicalPlan, order: readonly SortItem[], context: BuildContext): PhysicalPlan {
+  const items = new ColumnResolver(child.columns, context.outer).order(order);
   return { kind: 'sort', columns: child.columns, estimatedRows: child.estimatedRows, child, items };
 }
 
@@ -164,8 +164,8 @@ function ctePlan(definition: CteDefinition, context: BuildContext): PhysicalPlan
 /* ------------------------------------------------------------------ order */
 
 function buildSort(plan: Sort, context: BuildContext): PhysicalPlan {
-  const ordered = chooseOrdered(plan.child, plan.items, undefined);
-  return ordered?.build(context, buildPhysical) ?? sorted(buildPhysical(plan.child, context), plan.items, context);
+  const ordered = chooseOrderedPlan(plan.child, plan.items, undefined);
+  return ordered?.build(context, buildPhysical) ?? addSort(buildPhysical(plan.child, context), plan.items, context);
 }
 
 /** An index merge collects all its keys first, so a scan may find a few rows sooner, unless it would lock its way there. */
@@ -175,7 +175,7 @@ function isAlreadyStreaming(plan: LogicalPlan): boolean {
 }
 
 function buildLimit(plan: Limit, context: BuildContext): PhysicalPlan {
-  const resolver = new Resolver([], context.outer);
+  const resolver = new ColumnResolver([], context.outer);
   const count = resolver.expression(plan.count);
   const offset = plan.offset === undefined ? undefined : resolver.expression(plan.offset);
   const estimatedRows = Math.round(estimateRows(plan));
@@ -183,19 +183,19 @@ function buildLimit(plan: Limit, context: BuildContext): PhysicalPlan {
   const consumedRows = skipsRows ? (rowGoalOf(plan) ?? estimateRows(plan.child)) : undefined;
   const limit = { estimatedRows, consumedRows, count, offset, found: plan.found };
   const [rows, order] = plan.child.kind === 'sort' ? [plan.child.child, plan.child.items] : [plan.child, []];
-  const search = planNearest(rows, order, () => rowGoalOf(plan), context);
+  const search = planNearestNeighborSearch(rows, order, () => rowGoalOf(plan), context);
   if (search !== undefined) {
     const child = buildPhysical(search.rows, context);
-    const items = new Resolver(child.columns, context.outer).order(order);
+    const items = new ColumnResolver(child.columns, context.outer).order(order);
     return { kind: 'top-n', columns: child.columns, child, items, nearest: search.nearest, ...limit };
   }
   const ordered =
-    order.length > 0 || !isAlreadyStreaming(rows) ? chooseOrdered(rows, order, rowGoalOf(plan)) : undefined;
+    order.length > 0 || !isAlreadyStreaming(rows) ? chooseOrderedPlan(rows, order, rowGoalOf(plan)) : undefined;
   const takesFirst = order.length > 0 && plan.offset === undefined && plan.found !== 'all';
   const child =
     ordered?.build(context, buildPhysical) ??
-    buildPhysical(takesFirst ? withLimitedBranches(rows, order, plan.count) : rows, context);
+    buildPhysical(takesFirst ? pushLimitIntoUnion(rows, order, plan.count) : rows, context);
   if (ordered !== undefined || order.length === 0) return { kind: 'limit', columns: child.columns, child, ...limit };
-  const items = new Resolver(child.columns, context.outer).order(order);
+  const items = new ColumnResolver(child.columns, context.outer).order(order);
   return { kind: 'top-n', columns: child.columns, child, items, ...limit };
 }

@@ -16,11 +16,11 @@ import {
   COLUMNAR_COST_FACTOR,
   COLUMNAR_ROW_COST,
   COLUMNAR_SCAN_START_COST,
-  DOCUMENT_TEST_COST,
   HASH_BUILD_COST,
   HASH_PROBE_COST,
   hashJoinCost,
   JOIN_OUTPUT_COST,
+  JSON_OR_SPATIAL_FILTER_COST,
   PAIR_COMPARE_COST,
   ROW_BUFFER_COST,
   ROW_EVAL_COST,
@@ -42,60 +42,60 @@ export interface PlanCost {
 }
 
 /** What an execution knows better than the optimizer did when it made the plan. */
-export interface CurrentEstimates {
+export interface RuntimeRowEstimates {
   scannedRows(scan: PhysicalScan): number;
   /** The number of rows that the LIMIT consumes, including its offset. */
   limitedRows(limit: PhysicalLimit): number;
 }
 
-export const AS_PLANNED: CurrentEstimates = {
+export const PLAN_TIME_ESTIMATES: RuntimeRowEstimates = {
   scannedRows: ({ estimatedRows }) => estimatedRows,
   limitedRows: ({ consumedRows, estimatedRows }) => consumedRows ?? estimatedRows,
 };
 
 export class PhysicalCosts {
-  readonly #estimates: CurrentEstimates;
+  readonly #estimates: RuntimeRowEstimates;
   readonly #cache = new WeakMap<PhysicalPlan, PlanCost>();
 
-  constructor(estimates: CurrentEstimates = AS_PLANNED) {
+  constructor(estimates: RuntimeRowEstimates = PLAN_TIME_ESTIMATES) {
     this.#estimates = estimates;
   }
 
   of(plan: PhysicalPlan): PlanCost {
     let cost = this.#cache.get(plan);
     if (cost === undefined) {
-      cost = this.#compute(plan);
+      cost = this.#computeCost(plan);
       this.#cache.set(plan, cost);
     }
     return cost;
   }
 
-  #compute(plan: PhysicalPlan): PlanCost {
+  #computeCost(plan: PhysicalPlan): PlanCost {
     switch (plan.kind) {
       case 'point-get':
-        return reading(1, 1);
+        return rowReadCost(1, 1);
       case 'scan': {
         const rows = this.#estimates.scannedRows(plan);
-        const testing = documentTestCost(plan, rows);
+        const testing = jsonOrSpatialFilterCost(plan, rows);
         if (plan.isColumnar === true)
           return sumCosts([], COLUMNAR_SCAN_START_COST + rows * COLUMNAR_ROW_COST + testing);
-        return sumCosts([reading(rows, scannedRowCost(plan.index, plan.covering))], testing);
+        return sumCosts([rowReadCost(rows, scannedRowCost(plan.index, plan.covering))], testing);
       }
       case 'reader':
         return {
-          ...reading(plan.estimatedRows, ROW_TRANSFER_COST),
-          pushedDown: this.of(plan.scan).total * pushedShare(plan),
+          ...rowReadCost(plan.estimatedRows, ROW_TRANSFER_COST),
+          pushedDown: this.of(plan.scan).total * scanFractionUntilLimit(plan),
         };
       case 'apply': {
         const runs = plan.isRepeated ? outputRows(plan.left) : 1;
         const own = runs * (plan.right.kind === 'point-get' ? APPLY_ROW_COST : SUBPLAN_START_COST);
-        return sumCosts([this.of(plan.left), times(this.of(plan.right), runs)], own);
+        return sumCosts([this.of(plan.left), scaleCost(this.of(plan.right), runs)], own);
       }
       case 'index-join': {
         const probes = outputRows(plan.left);
-        const lookups = times(this.of(plan.right), probes);
+        const lookups = scaleCost(this.of(plan.right), probes);
         // Unique keys are fetched in batches instead of with one scan each.
-        const isBatched = readsWholeKeys(plan.right);
+        const isBatched = readsByFullKey(plan.right);
         const joining =
           probes * (isBatched ? HASH_PROBE_COST : APPLY_ROW_COST) +
           lookups.rowsRead * HASH_BUILD_COST +
@@ -108,15 +108,15 @@ export class PhysicalCosts {
         const share = isStreaming(plan.child)
           ? this.#estimates.limitedRows(plan) / Math.max(1, outputRows(plan.child))
           : 1;
-        const cost = times(this.of(plan.child), Math.min(1, share));
+        const cost = scaleCost(this.of(plan.child), Math.min(1, share));
         // Stopping early does not save the start of the scan.
-        const total = Math.max(cost.total, runsOnColumns(plan) ? COLUMNAR_SCAN_START_COST : 0);
+        const total = Math.max(cost.total, runsOnColumnarEngine(plan) ? COLUMNAR_SCAN_START_COST : 0);
         return { ...cost, total, reads: Math.ceil(cost.reads) };
       }
       default:
         return sumCosts(
           physicalChildren(plan).map((child) => this.of(child)),
-          operatorCost(plan) * (runsOnColumns(plan) ? COLUMNAR_COST_FACTOR : 1),
+          operatorCost(plan) * (runsOnColumnarEngine(plan) ? COLUMNAR_COST_FACTOR : 1),
         );
     }
   }
@@ -130,18 +130,18 @@ export function outputRows(plan: PhysicalPlan): number {
 }
 
 /** Other conditions are assumed to be tested first, and to leave few further rows. */
-function documentTestCost(scan: PhysicalScan, rows: number): number {
-  if (!scan.conditions.some(readsDocument)) return 0;
-  return (scan.conditions.every(readsDocument) ? rows : outputRows(scan)) * DOCUMENT_TEST_COST;
+function jsonOrSpatialFilterCost(scan: PhysicalScan, rows: number): number {
+  if (!scan.conditions.some(readsJsonOrSpatial)) return 0;
+  return (scan.conditions.every(readsJsonOrSpatial) ? rows : outputRows(scan)) * JSON_OR_SPATIAL_FILTER_COST;
 }
 
-function readsDocument(expression: Expression): boolean {
+function readsJsonOrSpatial(expression: Expression): boolean {
   if (expression.kind !== 'call') return expression.kind === 'column' && expression.type.class === 'json';
-  return spatialRelation(expression) !== undefined || expression.args.some(readsDocument);
+  return spatialRelation(expression) !== undefined || expression.args.some(readsJsonOrSpatial);
 }
 
 /** Returns the share of a scan that the stores read before a pushed-down LIMIT stops them. */
-function pushedShare({ dag, lookup, scan, estimatedRows }: PhysicalReader): number {
+function scanFractionUntilLimit({ dag, lookup, scan, estimatedRows }: PhysicalReader): number {
   const stopsEarly = lookup?.limit !== undefined || dag.executors.some(({ kind }) => kind === 'limit');
   return stopsEarly ? Math.min(1, estimatedRows / Math.max(1, outputRows(scan))) : 1;
 }
@@ -149,10 +149,10 @@ function pushedShare({ dag, lookup, scan, estimatedRows }: PhysicalReader): numb
 const columnarPlans = new WeakMap<PhysicalPlan, boolean>();
 
 /** Returns whether the operator belongs to a pipeline that starts at a columnar replica. */
-function runsOnColumns(plan: PhysicalPlan): boolean {
+function runsOnColumnarEngine(plan: PhysicalPlan): boolean {
   if (plan.kind === 'scan') return plan.isColumnar === true;
   if (plan.kind === 'apply' || plan.kind === 'index-join' || plan.kind === 'recursive-cte') return false;
-  return memoized(columnarPlans, plan, () => physicalChildren(plan).some(runsOnColumns));
+  return memoized(columnarPlans, plan, () => physicalChildren(plan).some(runsOnColumnarEngine));
 }
 
 /** The cost of an operator without that of its inputs. */
@@ -180,16 +180,16 @@ function operatorCost(plan: PhysicalPlan): number {
 
 /** In the columnar engine, the keys of the build side drop the rows without a match during their scan. */
 function probingRows({ type, left, estimatedRows }: PhysicalHashJoin): number {
-  const isFiltered = (type === 'inner' || type === 'semi') && runsOnColumns(left);
+  const isFiltered = (type === 'inner' || type === 'semi') && runsOnColumnarEngine(left);
   return isFiltered ? Math.min(outputRows(left), estimatedRows) : outputRows(left);
 }
 
-function reading(rows: number, rowCost: number): PlanCost {
+function rowReadCost(rows: number, rowCost: number): PlanCost {
   return { total: SEEK_COST + rows * rowCost, pushedDown: 0, rowsRead: rows, reads: 1 };
 }
 
-function readsWholeKeys(plan: PhysicalPlan): boolean {
-  if (plan.kind === 'filter' || plan.kind === 'project') return readsWholeKeys(plan.child);
+function readsByFullKey(plan: PhysicalPlan): boolean {
+  if (plan.kind === 'filter' || plan.kind === 'project') return readsByFullKey(plan.child);
   return plan.kind === 'scan' && hasWholeKeys(plan);
 }
 
@@ -202,7 +202,7 @@ function isStreaming(plan: PhysicalPlan): boolean {
   return plan.kind === 'scan' || plan.kind === 'reader' || (plan.kind === 'apply' && isStreaming(plan.left));
 }
 
-function times({ total, pushedDown, rowsRead, reads }: PlanCost, factor: number): PlanCost {
+function scaleCost({ total, pushedDown, rowsRead, reads }: PlanCost, factor: number): PlanCost {
   return { total: total * factor, pushedDown: pushedDown * factor, rowsRead: rowsRead * factor, reads: reads * factor };
 }
 
@@ -218,11 +218,11 @@ export function sumCosts(costs: readonly PlanCost[], own = 0): PlanCost {
   );
 }
 
-const planned = new PhysicalCosts();
+const planTimeCosts = new PhysicalCosts();
 /** MySQL's EXPLAIN counts 0.1 for a row that is read in order. */
-const MYSQL_UNITS = 0.1;
+const MYSQL_COST_SCALE = 0.1;
 
 /** Returns the cost that EXPLAIN shows. */
-export function shownCost(plan: PhysicalPlan): number {
-  return planned.of(plan).total * MYSQL_UNITS;
+export function explainCost(plan: PhysicalPlan): number {
+  return planTimeCosts.of(plan).total * MYSQL_COST_SCALE;
 }

@@ -3,7 +3,7 @@
  * left row were constant, and the indexable ones become ranges with parameters for the left columns.
  */
 
-import { columnUids, touches, uidsOf } from '../plan/expressions.ts';
+import { columnUids, readsAnyColumn, uidsOf } from '../plan/expressions.ts';
 import { rangeExpressions } from '../plan/key-ranges.ts';
 import type { Aggregation, DataSource, Join, LogicalPlan, PlanColumn } from '../plan/logical-plan.ts';
 import type { PhysicalIndexJoin, PhysicalPlan } from '../plan/physical-plan.ts';
@@ -14,8 +14,8 @@ import { estimateRows } from './cardinality.ts';
 import { DISK_SEEK_COST, HASH_PROBE_COST } from './cost-units.ts';
 import { equiKeys } from './equi-keys.ts';
 import { accessPaths } from './path-choice.ts';
-import { type BuildContext, bindOuterColumns, buildInner } from './physical-inner.ts';
-import { Resolver } from './resolve.ts';
+import { type BuildContext, bindOuterColumns, buildInnerPlan } from './physical-inner.ts';
+import { ColumnResolver } from './resolve.ts';
 import { pushDownPredicates } from './rules/predicate-pushdown.ts';
 
 export type BuildStep = (plan: LogicalPlan, context: BuildContext) => PhysicalPlan;
@@ -37,11 +37,11 @@ export function outputColumns(plan: Join, left: PhysicalPlan, right: PhysicalPla
 
 /** Returns the cheapest index lookup of the right side by left columns, or undefined if there is none. */
 export function findLookup(plan: Join): KeyLookup | undefined {
-  if (!knownLookups.has(plan)) knownLookups.set(plan, cheapestLookup(plan));
-  return knownLookups.get(plan);
+  if (!keyLookupCache.has(plan)) keyLookupCache.set(plan, cheapestLookup(plan));
+  return keyLookupCache.get(plan);
 }
 
-const knownLookups = new WeakMap<Join, KeyLookup | undefined>();
+const keyLookupCache = new WeakMap<Join, KeyLookup | undefined>();
 
 function cheapestLookup(plan: Join): KeyLookup | undefined {
   const source = sourceOf(plan.right);
@@ -49,7 +49,7 @@ function cheapestLookup(plan: Join): KeyLookup | undefined {
   if (source === undefined || asked === undefined) return undefined;
   const left = uidsOf(plan.left.columns);
   const named = accessPaths(asked).filter(
-    (path) => !findsRecords(path) && rangeExpressions(path.ranges).some((value) => touches(value, left)),
+    (path) => !findsRecords(path) && rangeExpressions(path.ranges).some((value) => readsAnyColumn(value, left)),
   );
   if (named.length === 0) return undefined;
   const path = named.reduce((best, next) => (next.cost < best.cost ? next : best));
@@ -98,11 +98,11 @@ export function buildIndexJoin(
   const { outer, bindings } = bindOuterColumns(uids, left, context);
   const number = context.optimizer.nextSlot();
   const asking = uidsOf(plan.left.columns);
-  const residual = path.residual.filter((condition) => !touches(condition, asking));
+  const residual = path.residual.filter((condition) => !readsAnyColumn(condition, asking));
   const given = new Map(context.given).set(source, { number, path: { ...path, residual }, outer });
   const right = build(plan.right, { ...context, given });
   const keys = equiKeys(plan);
-  const pairs = new Resolver([...left.columns, ...right.columns], context.outer);
+  const pairs = new ColumnResolver([...left.columns, ...right.columns], context.outer);
   return {
     kind: 'index-join',
     type: plan.type as Exclude<Join['type'], 'null-aware-anti'>,
@@ -112,8 +112,8 @@ export function buildIndexJoin(
     left,
     right,
     bindings,
-    leftKeys: new Resolver(left.columns, context.outer).all(keys.left),
-    rightKeys: new Resolver(right.columns, context.outer).all(keys.right),
+    leftKeys: new ColumnResolver(left.columns, context.outer).all(keys.left),
+    rightKeys: new ColumnResolver(right.columns, context.outer).all(keys.right),
     nullSafe: keys.nullSafe,
     conditions: pairs.all(keys.others),
   };
@@ -131,7 +131,7 @@ export function buildLockedLookup(plan: Join, context: BuildContext, build: Buil
 /** Builds an inner or left join as an Apply, which preserves the order of `left`. */
 export function joinRowByRow(plan: Join, left: PhysicalPlan, context: BuildContext, build: BuildStep): PhysicalPlan {
   const inner = pushDownPredicates(select(plan.right, plan.conditions));
-  const built = buildInner(inner, left, context, build);
+  const built = buildInnerPlan(inner, left, context, build);
   return {
     kind: 'apply',
     mode: { kind: 'join', outer: plan.type === 'left' },

@@ -5,41 +5,41 @@
 
 import type { CteDefinition, DataSource, LogicalPlan } from '../plan/logical-plan.ts';
 import type { PhysicalApply, PhysicalPlan } from '../plan/physical-plan.ts';
-import { ctesOf, freeUids, hasSideEffects, isDeterministicPlan, refersTo } from '../plan/plan-walk.ts';
+import { ctesOf, freeColumnUids, hasSideEffects, isDeterministicPlan, refersTo } from '../plan/plan-walk.ts';
 import type { AccessPath } from './access-path.ts';
 import type { OptimizerContext } from './optimizer-context.ts';
-import { type OuterSlots, positionsOf } from './resolve.ts';
+import { type OuterColumnSlots, positionsOf } from './resolve.ts';
 
 /** State of building one statement's physical plan. */
 export interface BuildContext {
   readonly optimizer: OptimizerContext;
   /** Each common table expression is planned once. */
   readonly ctes: Map<CteDefinition, PhysicalPlan>;
-  readonly outer: OuterSlots;
+  readonly outer: OuterColumnSlots;
   /** The statement locks what it reads. */
   readonly locksRows?: boolean | undefined;
   /** The tables whose ranges are supplied by an index join, with their access paths. */
-  readonly given?: ReadonlyMap<DataSource, GivenScan> | undefined;
+  readonly given?: ReadonlyMap<DataSource, ParameterizedScan> | undefined;
 }
 
-export interface GivenScan {
+export interface ParameterizedScan {
   readonly number: number;
   readonly path: AccessPath;
   /** The outer slots, including the parameters of its ranges. */
-  readonly outer: OuterSlots;
+  readonly outer: OuterColumnSlots;
 }
 
 /** The inner part of a PhysicalApply. */
 type InnerPlan = Pick<PhysicalApply, 'right' | 'bindings' | 'correlatedCtes' | 'isRepeated' | 'isSteady'>;
 
 /** Builds the inner side with a parameter for each left column that it refers to. */
-export function buildInner(
+export function buildInnerPlan(
   inner: LogicalPlan,
   left: PhysicalPlan,
   context: BuildContext,
   build: (plan: LogicalPlan, context: BuildContext) => PhysicalPlan,
 ): InnerPlan {
-  const { outer, bindings } = bindOuterColumns(freeUids(inner), left, context);
+  const { outer, bindings } = bindOuterColumns(freeColumnUids(inner), left, context);
   const bound = new Set(bindings.map(({ column }) => left.columns[column]!.uid));
   const correlatedCtes = [...ctesOf(inner)].filter(({ plan }) => plan !== undefined && refersTo(plan, bound));
   const isRepeated = bindings.length > 0 || hasSideEffects(inner);

@@ -12,17 +12,17 @@ import { estimateRows } from './cardinality.ts';
 import { probeCost, readCost } from './cost.ts';
 import { APPLY_ROW_COST, HASH_BUILD_COST, PAIR_COMPARE_COST, SUBPLAN_START_COST } from './cost-units.ts';
 import { equiKeys } from './equi-keys.ts';
-import { withRangesOfRight } from './implied-key-conditions.ts';
-import { buildNestedLoopJoin, mergedLookupCost } from './nested-loop-join.ts';
+import { withRangesImpliedByRight } from './implied-key-conditions.ts';
+import { buildNestedLoopJoin, indexMergeLookupCost } from './nested-loop-join.ts';
 import { type BuildStep, buildIndexJoin, buildLockedLookup, findLookup, outputColumns } from './physical-index-join.ts';
 import type { BuildContext } from './physical-inner.ts';
-import { asAntiJoin, extremeRows } from './quantified-subquery.ts';
-import { Resolver } from './resolve.ts';
+import { asAntiJoin, minMaxRows } from './quantified-subquery.ts';
+import { ColumnResolver } from './resolve.ts';
 
 /** Up to this many outer rows, a statement that locks what it reads prefers lookups to a scan of the inner table. */
 const MAX_LOCKING_LOOKUPS = 1000;
 
-interface Candidate {
+interface JoinCandidate {
   readonly cost: number;
   build(): PhysicalPlan;
 }
@@ -33,19 +33,22 @@ const FIRST_MATCH_COST = 4 * SUBPLAN_START_COST;
 export function buildJoin(plan: Join, context: BuildContext, build: BuildStep): PhysicalPlan {
   const locked = buildLockedLookup(plan, context, build);
   if (locked !== undefined) return locked;
-  const narrowed = buildNarrowed(plan, context, build);
+  const narrowed = buildReducedSemiJoin(plan, context, build);
   if (narrowed !== undefined) return narrowed;
-  const joins = context.locksRows === true ? bothJoinOrders(plan) : bothJoinOrders(plan).map(withRangesOfRight);
+  const joins = context.locksRows === true ? bothJoinOrders(plan) : bothJoinOrders(plan).map(withRangesImpliedByRight);
   const candidates = joins.map(
-    (join): Candidate => ({ cost: plainCost(join), build: () => buildPlainJoin(join, context, build) }),
+    (join): JoinCandidate => ({
+      cost: hashOrLoopJoinCost(join),
+      build: () => buildHashOrLoopJoin(join, context, build),
+    }),
   );
   const scans = candidates.length;
   for (const join of joins) {
-    const applied = (cost: number): Candidate => ({
+    const applied = (cost: number): JoinCandidate => ({
       cost: readCost(join.left) + cost,
       build: () => buildNestedLoopJoin(join, build(join.left, context), context, build),
     });
-    const merged = mergedLookupCost(join);
+    const merged = indexMergeLookupCost(join);
     if (merged !== undefined) candidates.push(applied(merged));
     const lookup = findLookup(join);
     const probe = lookup === undefined ? probeCost(join, estimateRows(join.left)) : undefined;
@@ -81,28 +84,28 @@ function looksUpFewRows(join: Join): boolean {
 }
 
 /** Builds a semi or anti join that reads only the subquery rows that can decide its result. */
-function buildNarrowed(plan: Join, context: BuildContext, build: BuildStep): PhysicalPlan | undefined {
+function buildReducedSemiJoin(plan: Join, context: BuildContext, build: BuildStep): PhysicalPlan | undefined {
   const [comparison, ...others] = plan.conditions;
   if (comparison === undefined || plan.type === 'inner' || plan.type === 'left') return undefined;
   if (plan.type !== 'null-aware-anti') {
-    const right = others.length === 0 ? extremeRows(plan.left, plan.right, comparison, false) : undefined;
-    return right && buildPlainJoin({ ...plan, right }, context, build);
+    const right = others.length === 0 ? minMaxRows(plan.left, plan.right, comparison, false) : undefined;
+    return right && buildHashOrLoopJoin({ ...plan, right }, context, build);
   }
   const anti = asAntiJoin(plan, estimateRows(plan.left));
   return anti && buildNestedLoopJoin(anti.join, build(plan.left, context), context, build);
 }
 
-function plainCost(plan: Join): number {
+function hashOrLoopJoinCost(plan: Join): number {
   const [asking, kept] = [estimateRows(plan.left), estimateRows(plan.right)];
   const pairs = equiKeys(plan).left.length === 0 ? asking * kept : 0;
   return readCost(plan.left) + readCost(plan.right) + kept * HASH_BUILD_COST + asking + pairs * PAIR_COMPARE_COST;
 }
 
-function buildPlainJoin(plan: Join, context: BuildContext, build: BuildStep): PhysicalPlan {
+function buildHashOrLoopJoin(plan: Join, context: BuildContext, build: BuildStep): PhysicalPlan {
   const left = build(plan.left, context);
   const right = build(plan.right, context);
   const keys = equiKeys(plan);
-  const pairs = new Resolver([...left.columns, ...right.columns], context.outer);
+  const pairs = new ColumnResolver([...left.columns, ...right.columns], context.outer);
   const base = {
     type: plan.type,
     columns: outputColumns(plan, left, right),
@@ -114,8 +117,8 @@ function buildPlainJoin(plan: Join, context: BuildContext, build: BuildStep): Ph
   return {
     kind: 'hash-join',
     ...base,
-    leftKeys: new Resolver(left.columns, context.outer).all(keys.left),
-    rightKeys: new Resolver(right.columns, context.outer).all(keys.right),
+    leftKeys: new ColumnResolver(left.columns, context.outer).all(keys.left),
+    rightKeys: new ColumnResolver(right.columns, context.outer).all(keys.right),
     nullSafe: keys.nullSafe,
     conditions: pairs.all(keys.others),
   };

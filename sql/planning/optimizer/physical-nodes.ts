@@ -8,10 +8,10 @@ import { hasSideEffects } from '../plan/plan-walk.ts';
 import { usesAnyColumnar } from './access-path.ts';
 import { estimateRows } from './cardinality.ts';
 import type { BuildContext } from './physical-inner.ts';
-import { Resolver } from './resolve.ts';
+import { ColumnResolver } from './resolve.ts';
 
 export function buildFilter(plan: Selection, input: PhysicalPlan, context: BuildContext): PhysicalPlan {
-  const conditions = new Resolver(input.columns, context.outer).all(plan.conditions);
+  const conditions = new ColumnResolver(input.columns, context.outer).all(plan.conditions);
   const child = input.kind === 'virtual-scan' ? { ...input, conditions } : input;
   const estimatedRows = Math.round(estimateRows(plan));
   const isConstant =
@@ -20,7 +20,7 @@ export function buildFilter(plan: Selection, input: PhysicalPlan, context: Build
 }
 
 export function buildProjection(plan: Projection, child: PhysicalPlan, context: BuildContext): PhysicalPlan {
-  const expressions = new Resolver(child.columns, context.outer).all(plan.expressions);
+  const expressions = new ColumnResolver(child.columns, context.outer).all(plan.expressions);
   const isIdentity =
     expressions.length === child.columns.length &&
     expressions.every((expression, i) => expression.kind === 'column' && expression.index === i);
@@ -34,7 +34,7 @@ export function buildAggregate(
   isOrdered: boolean,
   context: BuildContext,
 ): PhysicalAggregate {
-  const resolver = new Resolver(child.columns, context.outer);
+  const resolver = new ColumnResolver(child.columns, context.outer);
   const aggregates = plan.aggregates.map(({ uid, descriptor }) => ({
     uid,
     descriptor: { ...descriptor, args: resolver.all(descriptor.args), orderBy: resolver.order(descriptor.orderBy) },

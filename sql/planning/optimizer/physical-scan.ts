@@ -10,26 +10,26 @@ import { estimateRows } from './cardinality.ts';
 import { partitionAccess, partitionOrder } from './partition-access.ts';
 import { choosePath } from './path-choice.ts';
 import type { BuildContext } from './physical-inner.ts';
-import { Resolver } from './resolve.ts';
+import { ColumnResolver } from './resolve.ts';
 
 /** What the plan above requires of a scan. */
-interface ScanGoal {
+interface ScanRequirements {
   /** An order that the path provides. */
   readonly order?: readonly SortItem[];
   readonly expectedRows?: number | undefined;
 }
 
-export function buildPath(
+export function buildAccessPath(
   plan: DataSource,
   path: AccessPath,
   context: BuildContext,
-  { order = [], expectedRows }: ScanGoal = {},
+  { order = [], expectedRows }: ScanRequirements = {},
 ): PhysicalPlan {
   const given = context.given?.get(plan);
   const { database, alias, table, lock } = plan;
   const { columns, offsets } = given === undefined ? columnsToRead(plan, path) : plan;
-  const values = new Resolver([], given?.outer ?? context.outer);
-  const rows = new Resolver(columns, context.outer);
+  const values = new ColumnResolver([], given?.outer ?? context.outer);
+  const rows = new ColumnResolver(columns, context.outer);
   const estimatedRows = Math.round(path.estimatedRows);
   const passingRows = Math.min(estimatedRows, Math.round(estimateRows(plan)));
   const partitions = partitionAccess(plan, values.expression);
@@ -47,7 +47,7 @@ export function buildPath(
   const scan: PhysicalPlan = {
     kind: 'scan',
     ...access,
-    ...resolved(path, values),
+    ...resolveKeyAccess(path, values),
     covering: path.covering,
     reverse: order.length > 0 && providesOrder(plan, path, order) === 'reverse',
     conditions: rows.all(path.residual),
@@ -57,14 +57,14 @@ export function buildPath(
     ...(ordersByUnsignedSuffix(plan, path, order) ? { ordersUnsignedHandles: true } : {}),
     ...(givenBy === undefined ? {} : { givenBy }),
     ...(path.search?.readsAllIf && { readsAllIf: values.expression(path.search.readsAllIf) }),
-    ...(path.merged && { merged: path.merged.map((side) => resolved(side, values)) }),
+    ...(path.merged && { merged: path.merged.map((side) => resolveKeyAccess(side, values)) }),
     ...(skipping && { skipping: { ...skipping, ranges: mapRanges(skipping.ranges, values.expression) } }),
     ...(usesColumnar(plan) ? { isColumnar: true } : {}),
   };
   if (plan.candidates !== undefined && givenBy === undefined && order.length === 0) {
     const { index, number, isWithinRadius } = plan.candidates;
     const whole = { ...plan, candidates: undefined };
-    const candidates = { index, exact: buildPath(whole, choosePath(whole), context) };
+    const candidates = { index, exact: buildAccessPath(whole, choosePath(whole), context) };
     return { ...scan, candidates, givenBy: number, conditions: [...scan.conditions, rows.expression(isWithinRadius)] };
   }
   const { search } = path;
@@ -73,7 +73,7 @@ export function buildPath(
   return { kind: 'sort', columns, estimatedRows, child: scan, items };
 }
 
-function resolved({ index, ranges, array, window }: KeyAccess, values: Resolver): KeyAccess {
+function resolveKeyAccess({ index, ranges, array, window }: KeyAccess, values: ColumnResolver): KeyAccess {
   const access = { index, ranges: mapRanges(ranges, values.expression) };
   if (window !== undefined) {
     const readsAllIf = window.readsAllIf && values.expression(window.readsAllIf);

@@ -8,7 +8,7 @@ import { type Expression, type FieldType, functionTraits } from '../../../engine
 import { forEachColumn, uidsOf } from '../plan/expressions.ts';
 import { childrenOf, type LogicalPlan, type PlanColumn } from '../plan/logical-plan.ts';
 import { joinColumns } from '../plan/plan-builders.ts';
-import { expressionsOf, freeUids, nodesOf } from '../plan/plan-walk.ts';
+import { expressionsOf, freeColumnUids, nodesOf } from '../plan/plan-walk.ts';
 
 /** Fails an assertion unless `after` is well formed and can replace `before`. */
 export function verifyRewrite(rule: string, before: LogicalPlan, after: LogicalPlan): void {
@@ -19,7 +19,7 @@ export function verifyRewrite(rule: string, before: LogicalPlan, after: LogicalP
     if (found === undefined || !canBeReadAs(found, type)) problems.push(`the result lost or changed column ${name}`);
   }
   if (volatileCalls(after) > volatileCalls(before)) problems.push('a call of a volatile function was duplicated');
-  checkNode(after, freeUids(before), problems);
+  checkNode(after, freeColumnUids(before), problems);
   assert(problems.length === 0, `optimizer rule ${rule} produced an invalid plan: ${problems[0]}`);
 }
 
@@ -45,14 +45,14 @@ function checkNode(plan: LogicalPlan, outer: ReadonlySet<number>, problems: stri
         problems.push(`${plan.kind} reads the ${produced.name} column ${name} as ${type.name}`);
     });
   }
-  if (!hasRightColumns(plan)) problems.push(`the columns of ${plan.kind} do not match what it computes`);
+  if (!hasExpectedColumns(plan)) problems.push(`the columns of ${plan.kind} do not match what it computes`);
   for (const child of children) {
     const isSubquery = plan.kind === 'apply' && child === plan.right;
     checkNode(child, isSubquery ? new Set([...outer, ...uidsOf(plan.left.columns)]) : outer, problems);
   }
 }
 
-function hasRightColumns(plan: LogicalPlan): boolean {
+function hasExpectedColumns(plan: LogicalPlan): boolean {
   const { columns } = plan;
   const passesOn = (input: readonly PlanColumn[], added = 0): boolean =>
     columns.length === input.length + added && input.every(({ uid }, i) => uid === columns[i]?.uid);

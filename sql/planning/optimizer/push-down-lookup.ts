@@ -32,10 +32,10 @@ export function lookupReader(reader: PhysicalReader, rowIdType: FieldType): Look
     scan: { table, index: undefined, offsets: [...offsets, handle], types, reverse: false },
     executors: [],
   };
-  return { ...reader, dag, lookup: indexHalf(scan, handleType, [], undefined) };
+  return { ...reader, dag, lookup: indexSideOfLookup(scan, handleType, [], undefined) };
 }
 
-function indexHalf(
+function indexSideOfLookup(
   scan: PhysicalScan,
   handleType: FieldType,
   conditions: readonly Expression[],
@@ -81,7 +81,7 @@ export function withConditions(
   const all = [...(reader.lookup?.conditions ?? []), ...conditions];
   return {
     ...reader,
-    lookup: indexHalf(reader.scan, handleTypeOf(reader), all, undefined),
+    lookup: indexSideOfLookup(reader.scan, handleTypeOf(reader), all, undefined),
     estimatedRows: options.rows,
     computed: [...reader.computed, ...options.computed],
   };
@@ -90,7 +90,7 @@ export function withConditions(
 /** Pushes a limit into the index half, provided that the table half filters nothing. */
 export function withLimit(reader: LookupReader, limit: DagLimit): PhysicalReader {
   if (reader.dag.executors.some(({ kind }) => kind === 'selection')) return reader;
-  return { ...reader, lookup: indexHalf(reader.scan, handleTypeOf(reader), reader.lookup.conditions, limit) };
+  return { ...reader, lookup: indexSideOfLookup(reader.scan, handleTypeOf(reader), reader.lookup.conditions, limit) };
 }
 
 /** Returns the handle column, which follows the reader's columns. */

@@ -33,7 +33,7 @@ import { splitAggregation } from './partial-aggregation.ts';
 import { handleColumn, isForIndex, isLookup, lookupReader, withConditions, withLimit } from './push-down-lookup.ts';
 
 /** Functions with branches that may never be taken, so their arguments are not precomputed. */
-const BRANCHING: ReadonlySet<string> = new Set(['if', 'case', 'ifnull', 'coalesce', 'nullif']);
+const CONDITIONAL_FUNCTIONS: ReadonlySet<string> = new Set(['if', 'case', 'ifnull', 'coalesce', 'nullif']);
 const CONDITION_SELECTIVITY = 0.5;
 
 type TopN = Extract<PhysicalPlan, { kind: 'top-n' }>;
@@ -49,41 +49,43 @@ export function pushDown(
 
 class PushDown {
   readonly #context: OptimizerContext;
-  readonly #stores: CoprocessorAbilities;
-  readonly #placed = new Map<PhysicalPlan, PhysicalPlan>();
+  readonly #coprocessorAbilities: CoprocessorAbilities;
+  readonly #pushedDownPlans = new Map<PhysicalPlan, PhysicalPlan>();
 
   constructor(context: OptimizerContext, stores: CoprocessorAbilities) {
     this.#context = context;
-    this.#stores = stores;
+    this.#coprocessorAbilities = stores;
   }
 
   readonly place = (plan: PhysicalPlan): PhysicalPlan => {
-    let placed = this.#placed.get(plan);
+    let placed = this.#pushedDownPlans.get(plan);
     if (placed === undefined) {
-      placed = this.#place(plan);
-      this.#placed.set(plan, placed);
+      placed = this.#pushDownNode(plan);
+      this.#pushedDownPlans.set(plan, placed);
     }
     return placed;
   };
 
-  #place(plan: PhysicalPlan): PhysicalPlan {
+  #pushDownNode(plan: PhysicalPlan): PhysicalPlan {
     switch (plan.kind) {
       case 'scan':
-        return this.#scan(plan);
+        return this.#pushScan(plan);
       case 'filter': {
         const child = this.place(plan.child);
-        return isExtensibleReader(child) && plan.isConstant !== true
-          ? this.#filter(child, plan.conditions, plan)
+        return acceptsMorePushdown(child) && plan.isConstant !== true
+          ? this.#pushFilter(child, plan.conditions, plan)
           : { ...plan, child: revertUselessPushdown(child) };
       }
       case 'project': {
         const child = this.place(plan.child);
-        const pushed = isExtensibleReader(child) ? this.#project(child, plan.expressions, plan.columns) : undefined;
+        const pushed = acceptsMorePushdown(child)
+          ? this.#pushProjection(child, plan.expressions, plan.columns)
+          : undefined;
         return pushed ?? { ...plan, child: revertUselessPushdown(child) };
       }
       case 'aggregate': {
         const child = this.place(plan.child);
-        const pushed = isExtensibleScan(child) ? this.#aggregate({ ...plan, isOrdered: false }, child) : undefined;
+        const pushed = isExtensibleScan(child) ? this.#pushAggregate({ ...plan, isOrdered: false }, child) : undefined;
         return pushed ?? { ...plan, child: revertUselessPushdown(child) };
       }
       case 'distinct': {
@@ -91,7 +93,7 @@ class PushDown {
         return {
           ...plan,
           child:
-            (isExtensibleScan(child) ? this.#ifSupported(distinct(plan, child)) : undefined) ??
+            (isExtensibleScan(child) ? this.#ifSupported(pushDistinct(plan, child)) : undefined) ??
             revertUselessPushdown(child),
         };
       }
@@ -99,8 +101,10 @@ class PushDown {
         const child = this.place(plan.child);
         if (plan.found === 'all') return { ...plan, child: revertUselessPushdown(child) };
         const pushed = isExtensibleScan(child)
-          ? this.#topN(plan, child)
-          : this.#belowProjection(plan.child, (reader, project) => this.#topN(overInput(plan, project), reader));
+          ? this.#pushTopN(plan, child)
+          : this.#pushBelowProjection(plan.child, (reader, project) =>
+              this.#pushTopN(topNOverProjectionInput(plan, project), reader),
+            );
         return { ...plan, child: pushed ?? revertUselessPushdown(child) };
       }
       case 'limit': {
@@ -111,8 +115,8 @@ class PushDown {
         if (isLookup(child))
           return { ...plan, child: revertUselessPushdown(this.#ifSupported(withLimit(child, limit)) ?? child) };
         const limited = (reader: PhysicalReader): PhysicalReader | undefined =>
-          this.#ifSupported(extend(reader, limit, { rows: plan.estimatedRows }));
-        const pushed = isExtensibleReader(child) ? limited(child) : this.#belowProjection(plan.child, limited);
+          this.#ifSupported(extendReader(reader, limit, { rows: plan.estimatedRows }));
+        const pushed = acceptsMorePushdown(child) ? limited(child) : this.#pushBelowProjection(plan.child, limited);
         return { ...plan, child: pushed ?? revertUselessPushdown(child) };
       }
       default:
@@ -121,7 +125,7 @@ class PushDown {
   }
 
   /** Pushes a top-N or a limit past a projection that stays on the gateway, which then computes fewer rows. */
-  #belowProjection(
+  #pushBelowProjection(
     plan: PhysicalPlan,
     push: (reader: PhysicalReader, project: PhysicalProject) => PhysicalReader | undefined,
   ): PhysicalProject | undefined {
@@ -134,7 +138,9 @@ class PushDown {
   /** Returns the reader if the stores run its DAGs. */
   #ifSupported(reader: PhysicalReader): PhysicalReader | undefined {
     const { dag, lookup } = reader;
-    return this.#stores.runs(dag) && (lookup === undefined || this.#stores.runs(lookup.dag)) ? reader : undefined;
+    return this.#coprocessorAbilities.runs(dag) && (lookup === undefined || this.#coprocessorAbilities.runs(lookup.dag))
+      ? reader
+      : undefined;
   }
 
   /**
@@ -142,7 +148,7 @@ class PushDown {
    * scans, indexes with descending parts, which tipb does not support, and index lookups in tables with a common handle
    * or partitions. Neither are scans that must stop after a few rows or restore an order that the keys lack.
    */
-  #scan(plan: PhysicalScan): PhysicalPlan {
+  #pushScan(plan: PhysicalScan): PhysicalPlan {
     if (findsRecords(plan) || (plan.givenBy === undefined && hasWholeKeys(plan))) return plan;
     if (plan.ordersUnsignedHandles === true) return plan;
     if (plan.expectedRows !== undefined || plan.partitionOrder !== undefined) return plan;
@@ -157,17 +163,18 @@ class PushDown {
     const scan: PhysicalScan = { ...plan, conditions: [] };
     const reader: PhysicalReader = { kind: 'reader', columns, estimatedRows, scan, dag, computed: [] };
     const open = isLookup ? lookupReader(reader, this.#context.rowIdType) : reader;
-    if (this.#ifSupported(open) === undefined || (isLookup && !this.#stores.looksUp(open.dag))) return plan;
-    return plan.conditions.length === 0 ? open : this.#filter(open, plan.conditions, plan);
+    if (this.#ifSupported(open) === undefined || (isLookup && !this.#coprocessorAbilities.looksUp(open.dag)))
+      return plan;
+    return plan.conditions.length === 0 ? open : this.#pushFilter(open, plan.conditions, plan);
   }
 
-  #filter(reader: PhysicalReader, conditions: readonly Expression[], whole: PhysicalPlan): PhysicalPlan {
+  #pushFilter(reader: PhysicalReader, conditions: readonly Expression[], whole: PhysicalPlan): PhysicalPlan {
     const near: Expression[] = [];
     const far: Expression[] = [];
     const nearest: Expression[] = [];
-    const parts = new PushableExpressions(this.#context, this.#stores);
+    const parts = new PushableExpressions(this.#context, this.#coprocessorAbilities);
     for (const condition of conditions) {
-      const part = this.#stores.filters(condition) ? parts.part(condition) : undefined;
+      const part = this.#coprocessorAbilities.filters(condition) ? parts.part(condition) : undefined;
       if (part === undefined) far.push(condition);
       else if (isForIndex(reader, part)) nearest.push(part);
       else near.push(part);
@@ -176,27 +183,30 @@ class PushDown {
     const options = { rows: Math.round(rows), computed: parts.computed };
     const entries = nearest.length === 0 ? reader : withConditions(reader, nearest, options);
     const computed = nearest.length === 0 ? options : { rows: options.rows };
-    const below = near.length === 0 ? entries : extend(entries, { kind: 'selection', conditions: near }, computed);
+    const below =
+      near.length === 0 ? entries : extendReader(entries, { kind: 'selection', conditions: near }, computed);
     if (far.length === 0) return below;
     const { columns, estimatedRows } = whole;
     return { kind: 'filter', columns, estimatedRows, child: revertUselessPushdown(below), conditions: far };
   }
 
-  #project(
+  #pushProjection(
     reader: PhysicalReader,
     expressions: readonly Expression[],
     columns: readonly PlanColumn[],
   ): PhysicalReader | undefined {
-    const parts = new PushableExpressions(this.#context, this.#stores);
+    const parts = new PushableExpressions(this.#context, this.#coprocessorAbilities);
     const pushed = parts.all(expressions);
     if (pushed === undefined || (reader.lookup !== undefined && reader.dag.executors.length === 0)) return undefined;
     const options = { rows: reader.estimatedRows, columns, computed: parts.computed };
     const handle = reader.lookup === undefined ? [] : [handleColumn(reader)];
-    return this.#ifSupported(extend(reader, { kind: 'projection', expressions: [...pushed, ...handle] }, options));
+    return this.#ifSupported(
+      extendReader(reader, { kind: 'projection', expressions: [...pushed, ...handle] }, options),
+    );
   }
 
-  #aggregate(plan: PhysicalAggregate, reader: PhysicalReader): PhysicalAggregate | undefined {
-    const parts = new PushableExpressions(this.#context, this.#stores);
+  #pushAggregate(plan: PhysicalAggregate, reader: PhysicalReader): PhysicalAggregate | undefined {
+    const parts = new PushableExpressions(this.#context, this.#coprocessorAbilities);
     const halves = splitAggregation(plan, {
       resolve: this.#context.resolveOptions,
       all: (expressions) => parts.all(expressions),
@@ -205,18 +215,18 @@ class PushDown {
     if (halves === undefined) return undefined;
     const { groupBy, aggregates, columns } = halves;
     const options = { rows: plan.estimatedRows, columns, computed: parts.computed };
-    const partial = this.#ifSupported(extend(reader, { kind: 'aggregation', groupBy, aggregates }, options));
+    const partial = this.#ifSupported(extendReader(reader, { kind: 'aggregation', groupBy, aggregates }, options));
     return partial && halves.final(partial);
   }
 
-  #topN(plan: TopN, reader: PhysicalReader): PhysicalReader | undefined {
-    const parts = new PushableExpressions(this.#context, this.#stores);
+  #pushTopN(plan: TopN, reader: PhysicalReader): PhysicalReader | undefined {
+    const parts = new PushableExpressions(this.#context, this.#coprocessorAbilities);
     const keys = parts.all(plan.items.map(({ expression }) => expression));
     if (keys === undefined) return undefined;
     const items = plan.items.map(({ descending }, i) => ({ expression: keys[i] as Expression, descending }));
     const { count, offset } = plan;
     const options = { rows: plan.estimatedRows, computed: parts.computed };
-    return this.#ifSupported(extend(reader, { kind: 'top-n', items, count, offset }, options));
+    return this.#ifSupported(extendReader(reader, { kind: 'top-n', items, count, offset }, options));
   }
 }
 
@@ -224,11 +234,11 @@ class PushDown {
 class PushableExpressions {
   readonly computed: { slot: number; expression: Expression }[] = [];
   readonly #context: OptimizerContext;
-  readonly #stores: CoprocessorAbilities;
+  readonly #coprocessorAbilities: CoprocessorAbilities;
 
   constructor(context: OptimizerContext, stores: CoprocessorAbilities) {
     this.#context = context;
-    this.#stores = stores;
+    this.#coprocessorAbilities = stores;
   }
 
   all(expressions: readonly Expression[]): Expression[] | undefined {
@@ -243,10 +253,10 @@ class PushableExpressions {
 
   /** Undefined when the store cannot compute it. */
   part(expression: Expression): Expression | undefined {
-    if (this.#stores.evaluates(expression)) return expression;
+    if (this.#coprocessorAbilities.evaluates(expression)) return expression;
     const { length } = this.computed;
     const part = this.#withParameters(expression);
-    if (this.#stores.evaluates(part)) return part;
+    if (this.#coprocessorAbilities.evaluates(part)) return part;
     this.computed.length = length;
     return undefined;
   }
@@ -255,12 +265,14 @@ class PushableExpressions {
   #withParameters(expression: Expression): Expression {
     if (expression.kind !== 'call') return expression;
     if (isExecutionConstant(expression))
-      return this.#stores.evaluates(expression) ? expression : (this.#compute(expression) ?? expression);
-    if (BRANCHING.has(expression.name)) return expression;
+      return this.#coprocessorAbilities.evaluates(expression)
+        ? expression
+        : (this.#precomputeAsParameter(expression) ?? expression);
+    if (CONDITIONAL_FUNCTIONS.has(expression.name)) return expression;
     return { ...expression, args: expression.args.map((arg) => this.#withParameters(arg)) };
   }
 
-  #compute(expression: Expression): Expression | undefined {
+  #precomputeAsParameter(expression: Expression): Expression | undefined {
     if (expression.type.class === 'json' || readsFallibleParameter(expression)) return undefined;
     const slot = this.#context.nextSlot();
     this.computed.push({ slot, expression });
@@ -280,18 +292,18 @@ function revertUselessPushdown(plan: PhysicalPlan): PhysicalPlan {
 }
 
 /** Returns whether the plan is a reader to which more operators can be added. */
-function isExtensibleReader(plan: PhysicalPlan): plan is PhysicalReader {
+function acceptsMorePushdown(plan: PhysicalPlan): plan is PhysicalReader {
   if (plan.kind !== 'reader') return false;
   const last = plan.dag.executors.at(-1);
   return last === undefined || last.kind === 'selection' || last.kind === 'projection';
 }
 
-/** Like `isExtensibleReader`, but excludes index lookups, whose rows are reordered after they are computed. */
+/** Like `acceptsMorePushdown`, but excludes index lookups, whose rows are reordered after they are computed. */
 function isExtensibleScan(plan: PhysicalPlan): plan is PhysicalReader {
-  return isExtensibleReader(plan) && plan.lookup === undefined;
+  return acceptsMorePushdown(plan) && plan.lookup === undefined;
 }
 
-function extend(
+function extendReader(
   reader: PhysicalReader,
   executor: DagExecutor,
   options: {
@@ -310,14 +322,14 @@ function extend(
 }
 
 /** Returns the top-N with its keys expressed over the input of the projection below it. */
-function overInput(plan: TopN, { expressions }: PhysicalProject): TopN {
+function topNOverProjectionInput(plan: TopN, { expressions }: PhysicalProject): TopN {
   const inlined = (node: Expression): Expression | undefined =>
     node.kind === 'column' ? expressions[node.index] : undefined;
   return { ...plan, items: plan.items.map((item) => ({ ...item, expression: rewrite(item.expression, inlined) })) };
 }
 
 /** Each store removes its own duplicates. The Distinct above removes those between stores. */
-function distinct(plan: PhysicalDistinct, reader: PhysicalReader): PhysicalReader {
+function pushDistinct(plan: PhysicalDistinct, reader: PhysicalReader): PhysicalReader {
   const groupBy = reader.columns.map(columnAt);
-  return extend(reader, { kind: 'aggregation', groupBy, aggregates: [] }, { rows: plan.estimatedRows });
+  return extendReader(reader, { kind: 'aggregation', groupBy, aggregates: [] }, { rows: plan.estimatedRows });
 }

@@ -9,7 +9,7 @@ import {
   isNotNull,
   isNull,
   isVolatile,
-  touches,
+  readsAnyColumn,
   uidsOf,
 } from '../plan/expressions.ts';
 import type { Join, LogicalPlan } from '../plan/logical-plan.ts';
@@ -21,7 +21,7 @@ import { SUBPLAN_START_COST } from './cost-units.ts';
 import { pushDownPredicates } from './rules/predicate-pushdown.ts';
 import { selectivityOf } from './selectivity.ts';
 
-export interface DecidingRow {
+export interface InSubqueryProbe {
   readonly plan: LogicalPlan;
   /** The cost for one left row. */
   readonly cost: number;
@@ -37,12 +37,12 @@ export function decidingRow(
   right: LogicalPlan,
   comparison: Expression,
   asking: number,
-): DecidingRow | undefined {
+): InSubqueryProbe | undefined {
   const equalities = conjuncts(comparison);
-  if (equalities.length > 1) return decidingRowOfSeveral(left, right, equalities, asking);
+  if (equalities.length > 1) return planMultiColumnProbe(left, right, equalities, asking);
   const [value, column] = comparison.kind === 'call' && comparison.name === '=' ? comparison.args : [];
   if (value === undefined || column?.kind !== 'column' || isVolatile(value) || hasSideEffects(right)) return undefined;
-  if (touches(value, uidsOf(right.columns))) return undefined;
+  if (readsAnyColumn(value, uidsOf(right.columns))) return undefined;
   const where = (condition: Expression): LogicalPlan => pushDownPredicates(select(right, [condition]));
   let cost = SUBPLAN_START_COST + lookupCost(join('semi', left, right, [comparison]), asking);
   if (!(asking * cost < readCost(right))) return undefined;
@@ -63,22 +63,22 @@ export function decidingRow(
  * Does the same for a row of values. Every row that can decide the result matches an indexed one of the equalities, or
  * has NULL on one side of it.
  */
-function decidingRowOfSeveral(
+function planMultiColumnProbe(
   left: LogicalPlan,
   right: LogicalPlan,
   equalities: readonly Expression[],
   asking: number,
-): DecidingRow | undefined {
+): InSubqueryProbe | undefined {
   const comparison = connected('and', equalities);
   if (isVolatile(comparison) || hasSideEffects(right) || asking * SUBPLAN_START_COST >= readCost(right))
     return undefined;
   const where = (...conditions: Expression[]): LogicalPlan => pushDownPredicates(select(right, conditions));
   const compared = right.columns.filter(({ uid }) => columnUids(comparison).has(uid));
   const isUnknown = isNull(comparison);
-  let best: DecidingRow | undefined;
+  let best: InSubqueryProbe | undefined;
   for (const key of equalities) {
     const [value, column] = key.kind === 'call' && key.name === '=' ? key.args : [];
-    if (value === undefined || column?.kind !== 'column' || touches(value, uidsOf(right.columns))) continue;
+    if (value === undefined || column?.kind !== 'column' || readsAnyColumn(value, uidsOf(right.columns))) continue;
     const others = equalities.filter((other) => other !== key);
     const untilMatch = (rows: LogicalPlan): number => readCost(rows) / Math.max(1, estimateRows(select(rows, others)));
     const branches: LogicalPlan[] = [firstRow(where(...equalities)), firstRow(where(key, isUnknown))];
@@ -114,29 +114,29 @@ export function asAntiJoin(
 }
 
 /** For each operator, whether the largest right-hand value is the one most likely to satisfy it. */
-const USES_MAX: Readonly<Record<string, boolean>> = { '<': true, '<=': true, '>': false, '>=': false };
+const USES_MAX_BY_OPERATOR: Readonly<Record<string, boolean>> = { '<': true, '<=': true, '>': false, '>=': false };
 /** Below this number of pairs, the rewrite is not worthwhile. */
-const MANY_PAIRS = 10_000;
+const MIN_ROW_PAIRS_TO_REWRITE = 10_000;
 
 /**
  * For `value < ANY (subquery)` and similar, returns a plan for only the largest or smallest row, plus one NULL row if
  * `countsNull` is set.
  */
-export function extremeRows(
+export function minMaxRows(
   left: LogicalPlan,
   right: LogicalPlan,
   comparison: Expression,
   countsNull: boolean,
 ): LogicalPlan | undefined {
-  const wantsGreatest = comparison.kind === 'call' ? USES_MAX[comparison.name] : undefined;
+  const wantsGreatest = comparison.kind === 'call' ? USES_MAX_BY_OPERATOR[comparison.name] : undefined;
   if (comparison.kind !== 'call' || wantsGreatest === undefined) return undefined;
   const [asking, own] = [uidsOf(left.columns), uidsOf(right.columns)];
-  const side = comparison.args.findIndex((arg) => touches(arg, own));
+  const side = comparison.args.findIndex((arg) => readsAnyColumn(arg, own));
   const [column, value] = [comparison.args[side], comparison.args[1 - side]];
-  if (column?.kind !== 'column' || value === undefined || touches(value, own)) return undefined;
+  if (column?.kind !== 'column' || value === undefined || readsAnyColumn(value, own)) return undefined;
   // These types sort in a different order than they compare.
   if (['enum', 'set', 'json'].includes(column.type.class) || column.type.class !== value.type.class) return undefined;
-  if (estimateRows(left) * estimateRows(right) < MANY_PAIRS || hasSideEffects(right)) return undefined;
+  if (estimateRows(left) * estimateRows(right) < MIN_ROW_PAIRS_TO_REWRITE || hasSideEffects(right)) return undefined;
   if (refersTo(right, asking)) return undefined;
   const where = (condition: Expression): LogicalPlan => pushDownPredicates(select(right, [condition]));
   const known = where(isNotNull(column));

@@ -10,7 +10,7 @@ import type { FrameBound, PlanColumn, SortItem, WindowFrame } from '../plan/logi
 import { mapWindowCall } from '../plan/plan-walk.ts';
 
 /** The parameter slots of the columns that enclosing Apply operators supply, by uid. */
-export type OuterSlots = ReadonlyMap<number, number>;
+export type OuterColumnSlots = ReadonlyMap<number, number>;
 
 export function positionsOf(columns: readonly PlanColumn[]): Map<number, number> {
   const positions = new Map<number, number>();
@@ -20,21 +20,21 @@ export function positionsOf(columns: readonly PlanColumn[]): Map<number, number>
   return positions;
 }
 
-export class Resolver {
-  readonly #positions: ReadonlyMap<number, number>;
-  readonly #outer: OuterSlots;
+export class ColumnResolver {
+  readonly #positionsByUid: ReadonlyMap<number, number>;
+  readonly #outerColumnSlots: OuterColumnSlots;
 
-  constructor(columns: readonly PlanColumn[], outer: OuterSlots) {
-    this.#positions = positionsOf(columns);
-    this.#outer = outer;
+  constructor(columns: readonly PlanColumn[], outer: OuterColumnSlots) {
+    this.#positionsByUid = positionsOf(columns);
+    this.#outerColumnSlots = outer;
   }
 
   expression = (expression: Expression): Expression =>
     rewrite(expression, (node) => {
       if (node.kind !== 'column') return undefined;
-      const position = this.#positions.get(node.index);
+      const position = this.#positionsByUid.get(node.index);
       if (position !== undefined) return position === node.index ? node : { ...node, index: position };
-      const slot = this.#outer.get(node.index);
+      const slot = this.#outerColumnSlots.get(node.index);
       assert(slot !== undefined, `column ${node.name} (${node.index}) is neither an input column nor an outer column`);
       return { kind: 'parameter', index: slot, type: node.type };
     });

@@ -14,11 +14,11 @@ const LIKE_SELECTIVITY = 0.1;
 
 /** Returns the selectivity of a conjunction. */
 export function selectivityOfAll(conditions: readonly Expression[], origins: ColumnOrigins): number {
-  const facts = new Facts();
+  const facts = new ColumnConstraints();
   // A constant condition, such as `1 = 1`, passes all rows or none, and the plan only matters if it passes all.
   const parts = conditions.flatMap((condition) => conjuncts(condition)).filter((part) => !isExecutionConstant(part));
   let share = 1;
-  for (const part of withoutWiderLists(parts, origins))
+  for (const part of withoutRedundantInLists(parts, origins))
     if (!facts.take(part, origins)) share *= selectivityOf(part, origins);
   return share * facts.share();
 }
@@ -27,7 +27,7 @@ export function selectivityOfAll(conditions: readonly Expression[], origins: Col
  * Keeps only the most selective of several OR and IN conditions on one column. They usually repeat each other, because
  * one was derived from another.
  */
-function withoutWiderLists(parts: readonly Expression[], origins: ColumnOrigins): readonly Expression[] {
+function withoutRedundantInLists(parts: readonly Expression[], origins: ColumnOrigins): readonly Expression[] {
   const lists = parts.filter((part) => part.kind === 'call' && (part.name === 'or' || part.name === 'in'));
   if (lists.length < 2) return parts;
   const narrowest = new Map<number, Expression>();
@@ -47,9 +47,9 @@ function withoutWiderLists(parts: readonly Expression[], origins: ColumnOrigins)
  * Collects conjuncts on single columns, so that the two bounds of a range, and the columns of an index, are estimated
  * together.
  */
-class Facts {
+class ColumnConstraints {
   readonly #bounds = new Map<ColumnEstimates, { rows: number; low?: ValueBound; high?: ValueBound }>();
-  readonly #equal = new Map<DataSource, Map<number, readonly Expression[]>>();
+  readonly #equalitiesBySource = new Map<DataSource, Map<number, readonly Expression[]>>();
 
   /** Returns false if the condition is not a comparison that this class handles. */
   take(condition: Expression, origins: ColumnOrigins): boolean {
@@ -58,8 +58,8 @@ class Facts {
     const { origin, operator, values } = comparison;
     const { figures } = origin.source;
     if (operator === '=' || operator === 'in') {
-      const columns = this.#equal.get(origin.source) ?? new Map<number, readonly Expression[]>();
-      this.#equal.set(origin.source, columns);
+      const columns = this.#equalitiesBySource.get(origin.source) ?? new Map<number, readonly Expression[]>();
+      this.#equalitiesBySource.set(origin.source, columns);
       const before = columns.get(origin.offset);
       if (before === undefined || values.length < before.length) columns.set(origin.offset, values);
       return true;
@@ -80,7 +80,7 @@ class Facts {
     for (const [column, { rows, low, high }] of this.#bounds) {
       share *= rows === 0 ? 0 : column.rowsBetween(low, high) / rows;
     }
-    for (const [{ figures }, columns] of this.#equal) share *= equalitySelectivity(figures, columns);
+    for (const [{ figures }, columns] of this.#equalitiesBySource) share *= equalitySelectivity(figures, columns);
     return share;
   }
 }
@@ -105,7 +105,7 @@ interface Comparison {
   readonly values: readonly Expression[];
 }
 
-const SWAPPED: Readonly<Record<string, string>> = { '=': '=', '<': '>', '<=': '>=', '>': '<', '>=': '<=' };
+const SWAPPED_OPERATORS: Readonly<Record<string, string>> = { '=': '=', '<': '>', '<=': '>=', '>': '<', '>=': '<=' };
 
 function isRange(operator: string): boolean {
   return operator[0] === '<' || operator[0] === '>';
@@ -115,29 +115,32 @@ function comparisonOf(condition: Expression, origins: ColumnOrigins): Comparison
   if (condition.kind !== 'call') return undefined;
   const [first, ...rest] = condition.args;
   if (first === undefined || rest.length === 0) return undefined;
-  if (condition.name === 'in') return compared(first, 'in', rest, origins);
-  const swapped = SWAPPED[condition.name];
+  if (condition.name === 'in') return columnComparison(first, 'in', rest, origins);
+  const swapped = SWAPPED_OPERATORS[condition.name];
   if (swapped === undefined || rest.length !== 1) return undefined;
-  return compared(first, condition.name, rest, origins) ?? compared(rest[0] as Expression, swapped, [first], origins);
+  return (
+    columnComparison(first, condition.name, rest, origins) ??
+    columnComparison(rest[0] as Expression, swapped, [first], origins)
+  );
 }
 
-function compared(
+function columnComparison(
   column: Expression,
   operator: string,
   values: readonly Expression[],
   origins: ColumnOrigins,
 ): Comparison | undefined {
   const origin = originOf(column, origins);
-  return origin === undefined || !values.every((value) => isFixed(value, origins))
+  return origin === undefined || !values.every((value) => isRowIndependent(value, origins))
     ? undefined
     : { origin, operator, values };
 }
 
 /** Returns whether the value is constant during the scan. Outer columns count as constants. */
-function isFixed(value: Expression, origins: ColumnOrigins): boolean {
+function isRowIndependent(value: Expression, origins: ColumnOrigins): boolean {
   if (value.kind === 'column') return !origins.has(value.index);
   if (value.kind !== 'call') return true;
-  return isExecutionConstant(value) || value.args.every((arg) => isFixed(arg, origins));
+  return isExecutionConstant(value) || value.args.every((arg) => isRowIndependent(arg, origins));
 }
 
 /** Returns the table column behind an expression, looking through implicit casts of integers, ENUMs and TIMESTAMPs. */
@@ -160,14 +163,14 @@ export function selectivityOf(condition: Expression, origins: ColumnOrigins): nu
     case 'or':
       return 1 - args.reduce((none, arg) => none * (1 - selectivityOf(arg, origins)), 1);
     case 'not':
-      return args[0] === undefined ? DEFAULT_SELECTIVITY : notSelectivity(args[0], origins);
+      return args[0] === undefined ? DEFAULT_SELECTIVITY : negationSelectivity(args[0], origins);
     case 'is null':
     case 'is unknown':
       return isNullSelectivity(args[0], origins);
     case 'is not null':
       return 1 - isNullSelectivity(args[0], origins);
     case '<>':
-      return Math.max(0, notNull(args, origins) - selectivityOf({ ...condition, name: '=' }, origins));
+      return Math.max(0, notNullSelectivity(args, origins) - selectivityOf({ ...condition, name: '=' }, origins));
     case '<=>':
     case '=':
     case 'in':
@@ -186,13 +189,13 @@ export function selectivityOf(condition: Expression, origins: ColumnOrigins): nu
 }
 
 /** A row for which the condition is NULL passes neither it nor its negation. */
-function notSelectivity(condition: Expression, origins: ColumnOrigins): number {
+function negationSelectivity(condition: Expression, origins: ColumnOrigins): number {
   const passing = selectivityOf(condition, origins);
   if (condition.kind !== 'call' || condition.name === 'is null') return 1 - passing;
-  return Math.max(0, notNull(condition.args, origins) - passing);
+  return Math.max(0, notNullSelectivity(condition.args, origins) - passing);
 }
 
-function notNull(args: readonly Expression[], origins: ColumnOrigins): number {
+function notNullSelectivity(args: readonly Expression[], origins: ColumnOrigins): number {
   return args.reduce(
     (share, arg) => (arg.kind === 'column' ? share * (1 - isNullSelectivity(arg, origins)) : share),
     1,
@@ -236,7 +239,7 @@ function betweenSelectivity({ args }: CallExpression, origins: ColumnOrigins): n
   const [value, low, high] = args;
   const origin = value === undefined ? undefined : originOf(value, origins);
   if (origin === undefined || low === undefined || high === undefined) return RANGE_SELECTIVITY * RANGE_SELECTIVITY;
-  if (!isFixed(low, origins) || !isFixed(high, origins)) return RANGE_SELECTIVITY * RANGE_SELECTIVITY;
+  if (!isRowIndependent(low, origins) || !isRowIndependent(high, origins)) return RANGE_SELECTIVITY * RANGE_SELECTIVITY;
   const { figures } = origin.source;
   const bounds = [low, high].map((bound) => ({ value: bound, open: false }));
   return figures.rows === 0 ? 0 : figures.column(origin.offset).rowsBetween(bounds[0], bounds[1]) / figures.rows;

@@ -4,24 +4,24 @@
  */
 
 import type { IndexInfo, TableInfo } from '../../../engine/index.ts';
-import { isRestricted, listedParts } from '../plan/key-ranges.ts';
-import type { DataSource, NeededGroups } from '../plan/logical-plan.ts';
-import { type Extremes, findsRecords } from '../plan/physical-plan.ts';
+import { isRestricted, pointKeyPartMask } from '../plan/key-ranges.ts';
+import type { DataSource, LooseScanGroups } from '../plan/logical-plan.ts';
+import { findsRecords, type MinMaxSpec } from '../plan/physical-plan.ts';
 import {
   type AccessPath,
   type Conjunct,
   hasUnsignedSuffix,
   type KeyPart,
   keyParts,
-  rangeParts,
-  rangesOver,
+  matchKeyRanges,
+  rangeKeyParts,
 } from './access-path.ts';
 import { estimateRows } from './cardinality.ts';
 import { SEEK_COST, SKIP_SCAN_READ_COST, scannedRowCost } from './cost-units.ts';
 import { rowsInRanges } from './key-cardinality.ts';
 
 /** Returns the variants of a range path that skip. A statement that locks rows has none, because it locks ranges. */
-export function skippingPaths(
+export function skipScanPaths(
   source: DataSource,
   path: AccessPath,
   conjuncts: readonly Conjunct[],
@@ -32,26 +32,26 @@ export function skippingPaths(
     return [];
   const parts = keyParts(table, path.index);
   const found: AccessPath[] = [];
-  const grouped = groups && groupedParts(rangeParts(table, path.index), groups);
-  if (grouped !== undefined && grouped <= skippingParts(table, path.index).length) {
+  const grouped = groups && groupedKeyPartCount(rangeKeyParts(table, path.index), groups);
+  if (grouped !== undefined && grouped <= skipScanKeyParts(table, path.index).length) {
     const { min = false, max = false } = groups?.extremes ?? {};
-    found.push(skippingPath(source, path, conjuncts, grouped, { min, max }));
+    found.push(skipScanPath(source, path, conjuncts, grouped, { min, max }));
   }
   for (let skipped = path.ranges.points.length + 1; skipped < parts.length && conjuncts.length > 0; skipped++) {
-    if (!isRestricted(rangesOver(parts.slice(skipped), conjuncts).ranges)) continue;
-    found.push(skippingPath(source, path, conjuncts, skipped, undefined));
+    if (!isRestricted(matchKeyRanges(parts.slice(skipped), conjuncts).ranges)) continue;
+    found.push(skipScanPath(source, path, conjuncts, skipped, undefined));
     break;
   }
   return found;
 }
 
 /** Returns the parts of a key that are stored in the order of their values. */
-export function skippingParts(table: TableInfo, index: IndexInfo | undefined): readonly KeyPart[] {
-  return hasUnsignedSuffix(table, index) ? keyParts(table, index) : rangeParts(table, index);
+export function skipScanKeyParts(table: TableInfo, index: IndexInfo | undefined): readonly KeyPart[] {
+  return hasUnsignedSuffix(table, index) ? keyParts(table, index) : rangeKeyParts(table, index);
 }
 
 /** Returns the number of leading parts that contain all group columns and are followed by that of the extremes. */
-function groupedParts(parts: readonly KeyPart[], { offsets, extremes }: NeededGroups): number | undefined {
+function groupedKeyPartCount(parts: readonly KeyPart[], { offsets, extremes }: LooseScanGroups): number | undefined {
   const positionOf = (offset: number): number => parts.findIndex((part) => part.offset === offset && !part.prefix);
   const positions = offsets.map(positionOf);
   const count = extremes === undefined ? Math.max(-1, ...positions) + 1 : positionOf(extremes.offset);
@@ -61,21 +61,21 @@ function groupedParts(parts: readonly KeyPart[], { offsets, extremes }: NeededGr
   return kind === 'enum' || kind === 'set' ? undefined : count;
 }
 
-function skippingPath(
+function skipScanPath(
   source: DataSource,
   path: AccessPath,
   conjuncts: readonly Conjunct[],
   skipped: number,
-  loose: Extremes | undefined,
+  loose: MinMaxSpec | undefined,
 ): AccessPath {
   const { figures } = source;
-  const parts = skippingParts(source.table, path.index);
+  const parts = skipScanKeyParts(source.table, path.index);
   const offsets = parts.map(({ offset }) => offset);
-  const { ranges, seeks } = rangesOver(parts.slice(skipped), conjuncts);
-  const { ranges: outer, seeks: outerRanges } = rangesOver(parts.slice(0, skipped), conjuncts);
+  const { ranges, seeks } = matchKeyRanges(parts.slice(skipped), conjuncts);
+  const { ranges: outer, seeks: outerRanges } = matchKeyRanges(parts.slice(0, skipped), conjuncts);
   const share = rowsInRanges(source, offsets, outer) / figures.rows;
   const listed =
-    ((1 << outer.points.length) - 1) | (outer.condition === undefined ? 0 : listedParts(outer.condition, true));
+    ((1 << outer.points.length) - 1) | (outer.condition === undefined ? 0 : pointKeyPartMask(outer.condition, true));
   const mostGroups = listed === (1 << skipped) - 1 ? outerRanges : Number.POSITIVE_INFINITY;
   const estimatedGroups = Math.max(1, Math.min(mostGroups, figures.distinct(offsets.slice(0, skipped)) * share));
   const inRanges = share * rowsInRanges(source, offsets.slice(skipped), ranges);

@@ -5,7 +5,8 @@ import type { Expression } from '../../../engine/index.ts';
 /** The assumed fraction of rows that pass such a condition. */
 export const SPATIAL_SELECTIVITY = 0.001;
 
-const RELATIONS = /^(st_|mbr)(contains|within|intersects|covers|coveredby|equals|overlaps|touches|crosses)$/;
+const SPATIAL_RELATION_PATTERN =
+  /^(st_|mbr)(contains|within|intersects|covers|coveredby|equals|overlaps|touches|crosses)$/;
 
 export interface SpatialRelation {
   readonly geometries: readonly Expression[];
@@ -17,13 +18,14 @@ export interface SpatialRelation {
 export function spatialRelation(condition: Expression): SpatialRelation | undefined {
   if (condition.kind !== 'call') return undefined;
   const { name, args } = condition;
-  if (RELATIONS.test(name)) return { geometries: args, holdsApart: undefined };
-  const relation = name === '=' ? args.find((arg) => arg.kind === 'call' && RELATIONS.test(arg.name)) : undefined;
-  if (relation?.kind !== 'call' || !args.some(mayBeOne)) return undefined;
+  if (SPATIAL_RELATION_PATTERN.test(name)) return { geometries: args, holdsApart: undefined };
+  const relation =
+    name === '=' ? args.find((arg) => arg.kind === 'call' && SPATIAL_RELATION_PATTERN.test(arg.name)) : undefined;
+  if (relation?.kind !== 'call' || !args.some(isParameterOrOne)) return undefined;
   const zero: Expression = { kind: 'constant', value: 0, type: relation.type };
   return { geometries: relation.args, holdsApart: { ...condition, args: args.with(args.indexOf(relation), zero) } };
 }
 
-function mayBeOne(value: Expression): boolean {
+function isParameterOrOne(value: Expression): boolean {
   return value.kind === 'parameter' || (value.kind === 'constant' && value.value === 1);
 }

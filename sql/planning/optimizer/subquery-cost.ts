@@ -22,23 +22,23 @@ import {
   sortCost,
 } from './cost-units.ts';
 import { equiKeys } from './equi-keys.ts';
-import { extremeRowsOf } from './min-max.ts';
-import { chooseOrdered } from './ordered-plan.ts';
+import { minMaxRowsPlan } from './min-max.ts';
+import { chooseOrderedPlan } from './ordered-plan.ts';
 import { findLookup } from './physical-index-join.ts';
 import { reorderJoins } from './rules/join-reorder.ts';
 
 /** Returns the share of its input that a LIMIT reads, with the cost of that, if a plan can stop early. */
-export function earlyStop(plan: Limit): { readonly share: number; readonly cost: number } | undefined {
+export function limitEarlyStopEstimate(plan: Limit): { readonly share: number; readonly cost: number } | undefined {
   const [rows, order] = plan.child.kind === 'sort' ? [plan.child.child, plan.child.items] : [plan.child, []];
   const wanted = rowGoalOf(plan);
-  const ordered = chooseOrdered(rows, order, wanted);
+  const ordered = chooseOrderedPlan(rows, order, wanted);
   if (wanted === undefined || ordered === undefined) return undefined;
   const share = Math.min(1, wanted / Math.max(1, estimateRows(rows)));
   return { share, cost: ordered.cost * share };
 }
 
 /** Returns the cost of running the subquery for one outer row. */
-export function costPerRun({ mode, right }: Apply): number {
+export function costPerExecution({ mode, right }: Apply): number {
   const { kind } = mode.kind === 'in-place' ? mode.result : mode;
   const starts = sourcesOf(right).map((source) =>
     usesColumnar(source) ? COLUMNAR_SCAN_START_COST : SUBPLAN_START_COST,
@@ -47,13 +47,13 @@ export function costPerRun({ mode, right }: Apply): number {
 }
 
 /** Returns the cost of one run on the row store, from the process that holds the replicas. */
-export function remoteCostPerRun(plan: Apply): number {
-  const right = reorderJoins(onRowStore(plan.right));
-  return remoteReadCost(costPerRun({ ...plan, right }), sourcesOf(right).length);
+export function remoteCostPerExecution(plan: Apply): number {
+  const right = reorderJoins(withRowStoreScans(plan.right));
+  return remoteReadCost(costPerExecution({ ...plan, right }), sourcesOf(right).length);
 }
 
-export function onRowStore(plan: LogicalPlan): LogicalPlan {
-  return plan.kind === 'data-source' ? { ...plan, isColumnar: false } : mapChildren(plan, onRowStore);
+export function withRowStoreScans(plan: LogicalPlan): LogicalPlan {
+  return plan.kind === 'data-source' ? { ...plan, isColumnar: false } : mapChildren(plan, withRowStoreScans);
 }
 
 /** Returns the cost of a join without that of its left input, of which `asking` rows are read. */
@@ -62,24 +62,24 @@ export function addedJoinCost(plan: Join, asking: number): number {
   const { others } = equiKeys(plan);
   const keys = conditions.filter((condition) => !others.includes(condition));
   const pairs = joinRows({ plan: left, rows: asking }, { plan: right, rows: estimateRows(right) }, keys);
-  const hashing = (hashJoinCost(estimateRows(right), asking) + pairs * JOIN_OUTPUT_COST) * engineFactor(plan);
+  const hashing = (hashJoinCost(estimateRows(right), asking) + pairs * JOIN_OUTPUT_COST) * engineCostFactor(plan);
   const lookup = keys.length === 0 ? undefined : findLookup(plan);
   return Math.min(planCost(right) + hashing, asking * (lookup?.costPerRow ?? Number.POSITIVE_INFINITY));
 }
 
-function engineFactor(plan: LogicalPlan): number {
+function engineCostFactor(plan: LogicalPlan): number {
   return sourcesOf(plan).some(usesColumnar) ? COLUMNAR_COST_FACTOR : 1;
 }
 
-const knownCosts = new WeakMap<LogicalPlan, number>();
+const planCostCache = new WeakMap<LogicalPlan, number>();
 
 function planCost(plan: LogicalPlan): number {
-  return memoized(knownCosts, plan, computeCost);
+  return memoized(planCostCache, plan, computeCost);
 }
 
 function computeCost(plan: LogicalPlan): number {
   const withInputs = (own: number): number =>
-    childrenOf(plan).reduce((sum, child) => sum + planCost(child), own * engineFactor(plan));
+    childrenOf(plan).reduce((sum, child) => sum + planCost(child), own * engineCostFactor(plan));
   switch (plan.kind) {
     case 'data-source':
       return readCost(plan);
@@ -93,12 +93,12 @@ function computeCost(plan: LogicalPlan): number {
         ),
       );
     case 'apply':
-      return planCost(plan.left) + costPerRun(plan) * (isCorrelated(plan) ? estimateRows(plan.left) : 1);
+      return planCost(plan.left) + costPerExecution(plan) * (isCorrelated(plan) ? estimateRows(plan.left) : 1);
     case 'limit':
-      return earlyStop(plan)?.cost ?? planCost(plan.child);
+      return limitEarlyStopEstimate(plan)?.cost ?? planCost(plan.child);
     case 'aggregation': {
-      const child = extremeRowsOf(plan) ?? plan.child;
-      return planCost(child) + estimateRows(child) * HASH_BUILD_COST * engineFactor(plan);
+      const child = minMaxRowsPlan(plan) ?? plan.child;
+      return planCost(child) + estimateRows(child) * HASH_BUILD_COST * engineCostFactor(plan);
     }
     case 'sort':
       return withInputs(sortCost(estimateRows(plan), undefined));

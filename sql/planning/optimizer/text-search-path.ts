@@ -3,24 +3,24 @@
 import { type Expression, MATCH } from '../../../engine/index.ts';
 import { isExecutionConstant, rewrite, sameExpression } from '../plan/expressions.ts';
 import type { DataSource } from '../plan/logical-plan.ts';
-import { type AccessPath, type TextSearchAccess, unrangedPath } from './access-path.ts';
+import { type AccessPath, fullScanPath, type TextSearchAccess } from './access-path.ts';
 import { LOOKUP_COST } from './cost-units.ts';
 
 const MATCH_SELECTIVITY = 0.05;
 
 /** Returns the path if a condition rejects the rows without relevance, such as MATCH itself or `MATCH > 0`. */
-export function searchPath(source: DataSource): AccessPath | undefined {
+export function fulltextAccessPath(source: DataSource): AccessPath | undefined {
   for (const condition of source.conditions) {
-    const search = searchFor(condition);
+    const search = fulltextSearchFor(condition);
     if (search === undefined || (search.readsAllIf !== undefined && !source.figures.isFalse(search.readsAllIf)))
       continue;
     const estimatedRows = Math.max(1, source.estimatedRows * MATCH_SELECTIVITY);
-    return { ...unrangedPath(source, estimatedRows, estimatedRows * (1 + LOOKUP_COST)), search };
+    return { ...fullScanPath(source, estimatedRows, estimatedRows * (1 + LOOKUP_COST)), search };
   }
   return undefined;
 }
 
-function searchFor(condition: Expression): TextSearchAccess | undefined {
+function fulltextSearchFor(condition: Expression): TextSearchAccess | undefined {
   const match = findMatch(condition);
   const statistics = match?.kind === 'call' ? match.args[0] : undefined;
   if (match === undefined || statistics?.kind !== 'parameter') return undefined;

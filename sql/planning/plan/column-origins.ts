@@ -31,9 +31,9 @@ function findOrigins(plan: LogicalPlan): ColumnOrigins {
   }
   if (plan.kind === 'cte-reference') {
     const query = plan.definition.estimated ?? plan.definition.plan;
-    return query === undefined ? new Map() : byPosition(plan.columns, [query]);
+    return query === undefined ? new Map() : originsByPosition(plan.columns, [query]);
   }
-  if (plan.kind === 'set-operation') return byPosition(plan.columns, plan.children);
+  if (plan.kind === 'set-operation') return originsByPosition(plan.columns, plan.children);
   const [first, ...others] = childrenOf(plan).map(columnOrigins);
   const renamed = plan.kind === 'projection' || plan.kind === 'aggregation' ? renamedColumns(plan) : [];
   if (first === undefined || (others.length === 0 && renamed.length === 0)) return first ?? new Map();
@@ -47,7 +47,7 @@ function findOrigins(plan: LogicalPlan): ColumnOrigins {
 }
 
 /** Gives each column the origin that it has in `inputs`. Among several tables, the largest stands for all. */
-function byPosition(columns: readonly PlanColumn[], inputs: readonly LogicalPlan[]): ColumnOrigins {
+function originsByPosition(columns: readonly PlanColumn[], inputs: readonly LogicalPlan[]): ColumnOrigins {
   const origins = new Map<number, ColumnOrigin>();
   for (const input of inputs) {
     const below = columnOrigins(input);

@@ -9,12 +9,12 @@ import { nestingTooDeep } from '../../../parser/index.ts';
 import { childrenOf, type LogicalPlan } from './logical-plan.ts';
 
 /** An expression may have this many nodes, plus `MAX_EXPANSION_FACTOR` for each node in the SQL text. */
-const MAX_NODES = 1 << 17;
+const MAX_EXPRESSION_NODES = 1 << 17;
 const MAX_EXPANSION_FACTOR = 64;
 /** The maximum number of queries added by repeated references to views and CTEs. */
-const MAX_REPEATED_QUERIES = 1 << 15;
+const MAX_QUERY_EXPANSIONS = 1 << 15;
 /** A view counts as several queries, because it is parsed and bound at each reference. */
-const QUERIES_PER_VIEW = 8;
+const VIEW_EXPANSION_WEIGHT = 8;
 /** Smaller expressions are cheaper to count again than to cache. */
 const MIN_NODES_TO_CACHE = 32;
 
@@ -32,30 +32,31 @@ export function nodeCount(expression: Expression): number {
 }
 
 /** Tracks the expansion of one statement. Its methods throw 1436 if it grows too large. */
-export class Expansion {
-  #written = 0;
-  #namedQueries = 0;
-  #repeatedQueries = 0;
+export class ExpansionBudget {
+  #writtenNodeCount = 0;
+  #namedQueryCount = 0;
+  #repeatedQueryCount = 0;
 
   get namedQueries(): number {
-    return this.#namedQueries;
+    return this.#namedQueryCount;
   }
 
   /** Accounts for one AST node that was bound to `bound`, and returns `bound`. */
   expression(bound: Expression): Expression {
-    if (nodeCount(bound) > MAX_NODES + MAX_EXPANSION_FACTOR * ++this.#written) throw nestingTooDeep();
+    if (nodeCount(bound) > MAX_EXPRESSION_NODES + MAX_EXPANSION_FACTOR * ++this.#writtenNodeCount)
+      throw nestingTooDeep();
     return bound;
   }
 
   /** Accounts for a name that expands to `queries` queries. */
   name(queries: number, { isRepeated }: { readonly isRepeated: boolean }): void {
-    this.#namedQueries += queries;
-    if (isRepeated) this.#repeatedQueries += queries;
-    if (this.#repeatedQueries > MAX_REPEATED_QUERIES) throw nestingTooDeep();
+    this.#namedQueryCount += queries;
+    if (isRepeated) this.#repeatedQueryCount += queries;
+    if (this.#repeatedQueryCount > MAX_QUERY_EXPANSIONS) throw nestingTooDeep();
   }
 
   view(): void {
-    this.name(QUERIES_PER_VIEW, { isRepeated: true });
+    this.name(VIEW_EXPANSION_WEIGHT, { isRepeated: true });
   }
 }
 

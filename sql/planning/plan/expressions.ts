@@ -32,7 +32,7 @@ export function columnUids(expression: Expression, into = new Set<number>()): Se
 }
 
 /** Returns the uids of those expressions that are columns. */
-export function plainUids(expressions: readonly Expression[]): Set<number> {
+export function bareColumnUids(expressions: readonly Expression[]): Set<number> {
   return new Set(expressions.flatMap((expression) => (expression.kind === 'column' ? [expression.index] : [])));
 }
 
@@ -48,9 +48,9 @@ export function coveredBy(expression: Expression, uids: ReadonlySet<number>): bo
   return expression.kind !== 'call' || expression.args.every((arg) => coveredBy(arg, uids));
 }
 
-export function touches(expression: Expression, uids: ReadonlySet<number>): boolean {
+export function readsAnyColumn(expression: Expression, uids: ReadonlySet<number>): boolean {
   if (expression.kind === 'column') return uids.has(expression.index);
-  return expression.kind === 'call' && expression.args.some((arg) => touches(arg, uids));
+  return expression.kind === 'call' && expression.args.some((arg) => readsAnyColumn(arg, uids));
 }
 
 /**
@@ -74,7 +74,7 @@ export function substituteColumns(expression: Expression, byUid: ReadonlyMap<num
 }
 
 /** Returns a function that replaces each column among `from` by the column at the same position of `to`. */
-export function renaming(from: readonly Expression[], to: readonly PlanColumn[]): ExpressionMap {
+export function columnRenamer(from: readonly Expression[], to: readonly PlanColumn[]): ExpressionMap {
   const uids = new Map(from.flatMap((old, i) => (old.kind === 'column' ? [[old.index, to[i]?.uid] as const] : [])));
   return (expression) =>
     rewrite(expression, (node) =>
@@ -112,7 +112,7 @@ function sameConstant(left: ConstantExpression, right: ConstantExpression): bool
 /** The functions whose type is an argument of the call. */
 const CASTS: ReadonlySet<string> = new Set(['cast', 'cast as', 'cast to length']);
 
-function sameTarget({ type: left }: CallExpression, { type: right }: CallExpression): boolean {
+function sameCastTarget({ type: left }: CallExpression, { type: right }: CallExpression): boolean {
   return (
     left.length === right.length &&
     left.scale === right.scale &&
@@ -125,7 +125,7 @@ function sameCall(left: CallExpression, right: CallExpression): boolean {
   return (
     left.name === right.name &&
     left.type.name === right.type.name &&
-    (!CASTS.has(left.name) || sameTarget(left, right)) &&
+    (!CASTS.has(left.name) || sameCastTarget(left, right)) &&
     left.args.length === right.args.length &&
     left.args.every((arg, i) => sameExpression(arg, right.args[i] as Expression))
   );
@@ -186,7 +186,7 @@ export function integerConstant(value: number): Expression {
 export const COMPARISON_OPERATORS = ['=', '<=>', '<>', '<', '<=', '>', '>='];
 
 /** Maps a comparison operator to the one that has the same result for swapped operands. */
-export const SWAPPED: Readonly<Record<string, string>> = {
+export const SWAPPED_OPERATORS: Readonly<Record<string, string>> = {
   '=': '=',
   '<=>': '<=>',
   '<>': '<>',
@@ -197,7 +197,7 @@ export const SWAPPED: Readonly<Record<string, string>> = {
 };
 
 /** Maps a comparison operator to its negation. `<=>` has none. */
-export const NEGATED: Readonly<Record<string, ComparisonOperator>> = {
+export const NEGATED_OPERATORS: Readonly<Record<string, ComparisonOperator>> = {
   '=': '<>',
   '<>': '=',
   '<': '>=',

@@ -4,12 +4,12 @@
  */
 
 import type { Expression, TableInfo } from '../../../engine/index.ts';
-import { columnUids, isExecutionConstant, substituteColumns, touches } from './expressions.ts';
+import { columnUids, isExecutionConstant, readsAnyColumn, substituteColumns } from './expressions.ts';
 import { type CteReference, childrenOf, type DataSource, type Join, type LogicalPlan } from './logical-plan.ts';
 import { rejectsNull } from './null-rejection.ts';
 
 /** An upper bound on the number of uids in a statement. */
-const MAX_UIDS = 2 ** 24;
+const COLUMN_ID_LIMIT = 2 ** 24;
 
 interface Dependency {
   readonly determinants: readonly number[];
@@ -18,7 +18,7 @@ interface Dependency {
 
 export function determinedColumns(plan: LogicalPlan, groupBy: readonly Expression[]): Set<number> {
   const dependencies: Dependency[] = [];
-  collect(plan, dependencies);
+  collectDependencies(plan, dependencies);
   return closure(dependencies, groupBy);
 }
 
@@ -27,7 +27,7 @@ export function determinedKeys(plan: LogicalPlan, groupBy: readonly Expression[]
   const determinedBy = dependentColumns(plan);
   const determined: number[] = [];
   // Strings cost more to compare than numbers, so they are eliminated first.
-  const order = groupBy.map((_, i) => i).sort((a, b) => weightOf(groupBy[b]!) - weightOf(groupBy[a]!));
+  const order = groupBy.map((_, i) => i).sort((a, b) => groupKeyWeight(groupBy[b]!) - groupKeyWeight(groupBy[a]!));
   for (const at of order) {
     const expression = groupBy[at]!;
     const others = groupBy.filter((_, i) => i !== at && !determined.includes(i));
@@ -43,7 +43,7 @@ export function dependentColumns(plan: LogicalPlan): (expressions: readonly Expr
   return (expressions) => closure(dependencies, expressions);
 }
 
-function weightOf({ type }: Expression): number {
+function groupKeyWeight({ type }: Expression): number {
   return type.class === 'string' ? type.length : 0;
 }
 
@@ -52,12 +52,12 @@ function collectKeys(plan: LogicalPlan, into: Dependency[]): void {
   if (plan.kind === 'data-source') into.push(...keyDependencies(plan));
   if (plan.kind === 'join' && plan.type === 'inner') {
     const equalities: Dependency[] = [];
-    for (const condition of plan.conditions) equality(condition, equalities);
+    for (const condition of plan.conditions) addEqualityDependencies(condition, equalities);
     // A column that equals a constant may also be NULL above an outer join.
     into.push(...equalities.filter(({ determinants }) => determinants.length > 0));
   }
   if (plan.kind === 'join' && plan.type === 'left') {
-    into.push(...ofUniqueMatch(plan).filter(({ determinants }) => determinants.length > 0));
+    into.push(...uniqueMatchDependencies(plan).filter(({ determinants }) => determinants.length > 0));
   }
   if (plan.kind === 'projection') {
     plan.expressions.forEach((expression, i) => {
@@ -72,7 +72,7 @@ function collectKeys(plan: LogicalPlan, into: Dependency[]): void {
 }
 
 /** If an outer join finds at most one row by equalities of columns, those columns determine the row or its absence. */
-function ofUniqueMatch({ right, conditions }: Join): readonly Dependency[] {
+function uniqueMatchDependencies({ right, conditions }: Join): readonly Dependency[] {
   const isPlain = (condition: Expression): boolean =>
     condition.kind === 'call' && condition.name === '=' && condition.args.every(({ kind }) => kind === 'column');
   if (!conditions.every(isPlain) || !hasOneRowPerKey(right, conditions)) return [];
@@ -99,14 +99,14 @@ function closure(dependencies: readonly Dependency[], groupBy: readonly Expressi
 }
 
 /** `filters` are the conditions above `plan` that its rows must satisfy to reach the result. */
-function collect(plan: LogicalPlan, into: Dependency[], filters: readonly Expression[] = []): void {
+function collectDependencies(plan: LogicalPlan, into: Dependency[], filters: readonly Expression[] = []): void {
   switch (plan.kind) {
     case 'data-source':
       into.push(...keyDependencies(plan, filters));
       break;
     case 'selection':
     case 'join':
-      for (const condition of plan.conditions) equality(condition, into);
+      for (const condition of plan.conditions) addEqualityDependencies(condition, into);
       break;
     case 'projection': {
       plan.expressions.forEach((expression, i) => {
@@ -135,7 +135,7 @@ function collect(plan: LogicalPlan, into: Dependency[], filters: readonly Expres
     default:
       break;
   }
-  for (const child of childrenOf(plan)) collect(child, into, filtersOn(child, plan, filters));
+  for (const child of childrenOf(plan)) collectDependencies(child, into, filtersOn(child, plan, filters));
 }
 
 function filtersOn(child: LogicalPlan, parent: LogicalPlan, above: readonly Expression[]): readonly Expression[] {
@@ -160,11 +160,11 @@ function filtersOn(child: LogicalPlan, parent: LogicalPlan, above: readonly Expr
 function dependenciesOf({ definition, columns }: CteReference): Dependency[] {
   if (definition.plan === undefined) return [];
   const inner: Dependency[] = [];
-  collect(definition.plan, inner);
+  collectDependencies(definition.plan, inner);
   const names = new Map(definition.plan.columns.map(({ uid }, i) => [uid, columns[i]?.uid ?? -1]));
   const first = columns[0]?.uid ?? 0;
   // Internal columns get negative uids, which no plan uses. The first column's uid makes them unique per reference.
-  const own = (uid: number): number => names.get(uid) ?? -(first * MAX_UIDS + uid) - 2;
+  const own = (uid: number): number => names.get(uid) ?? -(first * COLUMN_ID_LIMIT + uid) - 2;
   return inner.map(({ determinants, determined }) => ({
     determinants: determinants.map(own),
     determined: determined.map(own),
@@ -193,7 +193,7 @@ export function uniqueKeys(table: TableInfo, isNullRejected?: (offset: number) =
     );
 }
 
-function equality(condition: Expression, into: Dependency[]): void {
+function addEqualityDependencies(condition: Expression, into: Dependency[]): void {
   if (condition.kind !== 'call' || condition.name !== '=') return;
   const [left, right] = condition.args;
   if (left === undefined || right === undefined) return;
@@ -221,7 +221,7 @@ export function hasOneRowPerKey(plan: LogicalPlan, conditions: readonly Expressi
       [left, right],
       [right, left],
     ] as const) {
-      if (side.kind === 'column' && own.has(side.index) && !touches(other, own)) fixed.add(side.index);
+      if (side.kind === 'column' && own.has(side.index) && !readsAnyColumn(other, own)) fixed.add(side.index);
     }
   }
   return isUnique(plan, fixed);

@@ -50,12 +50,12 @@ export function rangeExpressions(ranges: KeyRanges): readonly Expression[] {
  * Returns the key parts that every branch of the condition restricts to a list of values, one bit each. IS NULL counts
  * only with `countsNull`.
  */
-export function listedParts(condition: KeyCondition, countsNull: boolean): number {
+export function pointKeyPartMask(condition: KeyCondition, countsNull: boolean): number {
   switch (condition.kind) {
     case 'and':
-      return condition.conditions.reduce((parts, other) => parts | listedParts(other, countsNull), 0);
+      return condition.conditions.reduce((parts, other) => parts | pointKeyPartMask(other, countsNull), 0);
     case 'or':
-      return condition.conditions.reduce((parts, other) => parts & listedParts(other, countsNull), -1);
+      return condition.conditions.reduce((parts, other) => parts & pointKeyPartMask(other, countsNull), -1);
     default:
       return condition.kind === 'points' && (countsNull || !condition.nullSafe) ? 1 << condition.part : 0;
   }

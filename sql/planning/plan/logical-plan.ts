@@ -13,7 +13,7 @@ import type {
   Expression,
   FieldType,
   IndexInfo,
-  JsonTablePart,
+  JsonTablePathClause,
   TableInfo,
   WindowDescriptor,
 } from '../../../engine/index.ts';
@@ -37,7 +37,7 @@ export type LogicalPlan =
   | VirtualSource
   | ValuesPlan
   | JsonTablePlan
-  | StoredCall
+  | StoredFunctionCall
   | TextSearch
   | Selection
   | Projection
@@ -51,7 +51,7 @@ export type LogicalPlan =
   | SetOperation
   | CteReference
   | RecursiveCte
-  | Expand
+  | GroupingSetExpand
   | MaxOneRow;
 
 /** A stored table. `columns[i]` stands for the table column at `offsets[i]`; -1 is the hidden row id. */
@@ -77,12 +77,12 @@ export interface DataSource {
   /** The uids of the columns that only `conditions` needs. */
   readonly onlyTested?: ReadonlySet<number> | undefined;
   /** Set if the operator above needs only a few rows of each group. It also accepts all the others. */
-  readonly groups?: NeededGroups | undefined;
-  readonly candidates?: CandidateSource | undefined;
+  readonly groups?: LooseScanGroups | undefined;
+  readonly candidates?: VectorIndexCandidates | undefined;
 }
 
 /** A top-N above reads only the rows that a vector index proposes. */
-export interface CandidateSource {
+export interface VectorIndexCandidates {
   readonly index: IndexInfo;
   /** The number under which the top-N supplies their keys. */
   readonly number: number;
@@ -92,7 +92,7 @@ export interface CandidateSource {
 }
 
 /** One matching row is needed for each combination of values, or the rows with the extremes of a further column. */
-export interface NeededGroups {
+export interface LooseScanGroups {
   /** Column offsets in the table. */
   readonly offsets: readonly number[];
   readonly extremes: { readonly offset: number; readonly min: boolean; readonly max: boolean } | undefined;
@@ -135,7 +135,7 @@ export interface JsonTablePlan {
   readonly columns: readonly PlanColumn[];
   readonly alias: string;
   readonly document: Expression;
-  readonly part: JsonTablePart;
+  readonly part: JsonTablePathClause;
 }
 
 /** A function that may wait, and so cannot run inside an expression: a stored function or LOAD_FILE(). */
@@ -145,7 +145,7 @@ export type AsyncSqlFunction = ProgramInfo | 'load_file';
  * A call of such a function, which produces one row with the result. The arguments may depend on the row of an
  * enclosing Apply.
  */
-export interface StoredCall {
+export interface StoredFunctionCall {
   readonly kind: 'stored-call';
   readonly columns: readonly PlanColumn[];
   readonly program: AsyncSqlFunction;
@@ -216,9 +216,9 @@ export type ApplyMode =
   /** A lateral derived table: each left row joined with the rows `right` has for it. */
   | { readonly kind: 'join'; readonly outer: boolean }
   /** Like `result`, for a subquery or call that must be evaluated at this point, and so never becomes a join. */
-  | ({ readonly kind: 'in-place'; readonly result: ApplyMode } & Placement);
+  | ({ readonly kind: 'in-place'; readonly result: ApplyMode } & SubqueryEvaluationRules);
 
-export interface Placement {
+export interface SubqueryEvaluationRules {
   /** If present, `right` runs only for the rows for which this is true. Other rows get a result that nothing reads. */
   readonly guard: Expression | undefined;
   /** Each row passes through the operators above before `right` runs for the next one. */
@@ -255,7 +255,7 @@ export interface Aggregation {
  * Repeats each row once per grouping set. `columns` are the child's columns, then one copy per group that is NULL where
  * the set lacks it, then the position of the set.
  */
-export interface Expand {
+export interface GroupingSetExpand {
   readonly kind: 'expand';
   readonly child: LogicalPlan;
   readonly columns: readonly PlanColumn[];
@@ -309,13 +309,13 @@ export interface Sort {
 }
 
 /** What FOUND_ROWS() counts: the rows up to the limit, or, with SQL_CALC_FOUND_ROWS, all rows without the limit. */
-export type FoundRowsOf = 'limit' | 'all';
+export type FoundRowsMode = 'limit' | 'all';
 
 /** Row counts are constants or parameters. */
 export interface Limit {
   readonly kind: 'limit';
   /** Set only on the statement's outermost limit. */
-  readonly found?: FoundRowsOf | undefined;
+  readonly found?: FoundRowsMode | undefined;
   readonly child: LogicalPlan;
   readonly columns: readonly PlanColumn[];
   readonly offset: Expression | undefined;

@@ -6,7 +6,7 @@
 import type { Expression } from '../../../engine/index.ts';
 
 /** Functions that return NULL if any argument is NULL. */
-const STRICT: ReadonlySet<string> = new Set([
+const NULL_PROPAGATING_FUNCTIONS: ReadonlySet<string> = new Set([
   '=',
   '<>',
   '<',
@@ -37,12 +37,13 @@ const STRICT: ReadonlySet<string> = new Set([
 ]);
 
 /** Returns whether the expression is NULL if all of the columns are. */
-export function isNullWhenNull(expression: Expression, uids: ReadonlySet<number>): boolean {
+export function propagatesNullFrom(expression: Expression, uids: ReadonlySet<number>): boolean {
   if (expression.kind === 'column') return uids.has(expression.index);
   if (expression.kind !== 'call') return false;
-  if (STRICT.has(expression.name)) return expression.args.some((arg) => isNullWhenNull(arg, uids));
+  if (NULL_PROPAGATING_FUNCTIONS.has(expression.name))
+    return expression.args.some((arg) => propagatesNullFrom(arg, uids));
   const [first] = expression.args;
-  return expression.name === 'in' && first !== undefined && isNullWhenNull(first, uids);
+  return expression.name === 'in' && first !== undefined && propagatesNullFrom(first, uids);
 }
 
 export function rejectsNull(condition: Expression, uids: ReadonlySet<number>): boolean {
@@ -51,9 +52,9 @@ export function rejectsNull(condition: Expression, uids: ReadonlySet<number>): b
     if (condition.name === 'or') return condition.args.every((arg) => rejectsNull(arg, uids));
     const [inner] = condition.args;
     if (condition.name === 'not' && inner?.kind === 'call' && inner.name === 'is null') {
-      return inner.args.some((arg) => isNullWhenNull(arg, uids));
+      return inner.args.some((arg) => propagatesNullFrom(arg, uids));
     }
-    if (condition.name === 'is not null') return condition.args.some((arg) => isNullWhenNull(arg, uids));
+    if (condition.name === 'is not null') return condition.args.some((arg) => propagatesNullFrom(arg, uids));
   }
-  return isNullWhenNull(condition, uids);
+  return propagatesNullFrom(condition, uids);
 }

@@ -12,14 +12,14 @@ import type {
   AggregateCall,
   ApplyMode,
   CteDefinition,
-  Expand,
-  FoundRowsOf,
+  FoundRowsMode,
+  GroupingSetExpand,
   JsonTablePlan,
-  Placement,
   PlanColumn,
   RowLock,
   SortItem,
-  StoredCall,
+  StoredFunctionCall,
+  SubqueryEvaluationRules,
   TextSearch,
   ValuesPlan,
   WindowPlan,
@@ -153,7 +153,7 @@ export interface ArraySearch {
 }
 
 /** A search in a spatial index for the rows that meet the bounding box of a geometry. */
-export interface WindowSearch {
+export interface SpatialWindowSearch {
   readonly geometry: Expression;
   /** If this is true, other rows may match too, and the whole table is read. */
   readonly readsAllIf: Expression | undefined;
@@ -164,22 +164,22 @@ export interface KeyAccess {
   readonly index: IndexInfo | undefined;
   readonly ranges: KeyRanges;
   readonly array?: ArraySearch | undefined;
-  readonly window?: WindowSearch | undefined;
+  readonly window?: SpatialWindowSearch | undefined;
 }
 
 /** A skip scan or loose index scan, which seeks from one value of the leading key parts (a group) to the next. */
-export interface KeySkipping {
+export interface SkipScanSpec {
   /** The number of leading key parts that form a group. */
   readonly parts: number;
   /** The ranges within each group, over the remaining parts. */
   readonly ranges: KeyRanges;
   /** Set for a loose index scan, which needs only one matching row of each group, or those with these extremes. */
-  readonly loose?: Extremes | undefined;
+  readonly loose?: MinMaxSpec | undefined;
   readonly estimatedGroups: number;
 }
 
 /** Which extreme values of a column are needed. */
-export interface Extremes {
+export interface MinMaxSpec {
   readonly min: boolean;
   readonly max: boolean;
 }
@@ -209,10 +209,10 @@ export interface PhysicalScan extends PhysicalBase, TableAccess {
   /** For a full-text search, a constant condition that is true if rows that it does not find can match too. */
   readonly readsAllIf?: Expression | undefined;
   readonly array?: ArraySearch | undefined;
-  readonly window?: WindowSearch | undefined;
+  readonly window?: SpatialWindowSearch | undefined;
   /** For an index merge, the accesses whose rows are united. */
   readonly merged?: readonly KeyAccess[] | undefined;
-  readonly skipping?: KeySkipping | undefined;
+  readonly skipping?: SkipScanSpec | undefined;
   /** The scan reads the candidates of a vector search, which `givenBy` supplies. Without any, `exact` runs instead. */
   readonly candidates?: { readonly index: IndexInfo; readonly exact: PhysicalPlan } | undefined;
   /** The scan searches a vector index of the columnar replica. It returns keys, each with two bounds of its distance. */
@@ -265,7 +265,7 @@ export interface PhysicalValues extends PhysicalBase, ValuesPlan {}
 
 export interface PhysicalJsonTable extends PhysicalBase, JsonTablePlan {}
 
-export interface PhysicalStoredCall extends PhysicalBase, Omit<StoredCall, 'hasEffects'> {}
+export interface PhysicalStoredCall extends PhysicalBase, Omit<StoredFunctionCall, 'hasEffects'> {}
 
 export interface PhysicalTextSearch extends PhysicalBase, Omit<TextSearch, 'columns'> {}
 
@@ -336,7 +336,7 @@ export interface PhysicalApply extends PhysicalBase {
   /** `right` is deterministic for given values of the left columns that it references. */
   readonly isSteady: boolean;
   /** Present if the subquery or call is evaluated where it stands in its expression. The guard reads the left row. */
-  readonly placement?: Placement | undefined;
+  readonly placement?: SubqueryEvaluationRules | undefined;
   /** For an uncorrelated IN, the two sides of its equalities, which serve as hash keys. */
   readonly keys?: { readonly left: readonly Expression[]; readonly right: readonly Expression[] } | undefined;
 }
@@ -353,7 +353,7 @@ export interface PhysicalAggregate extends PhysicalUnary {
   readonly countedTable?: TableId | undefined;
 }
 
-export interface PhysicalExpand extends PhysicalUnary, Omit<Expand, 'child'> {}
+export interface PhysicalExpand extends PhysicalUnary, Omit<GroupingSetExpand, 'child'> {}
 
 export interface PhysicalWindow extends PhysicalUnary, Omit<WindowPlan, 'child'> {}
 
@@ -402,7 +402,7 @@ export interface PhysicalLimit extends PhysicalUnary {
   readonly kind: 'limit';
   readonly count: Expression;
   readonly offset: Expression | undefined;
-  readonly found: FoundRowsOf | undefined;
+  readonly found: FoundRowsMode | undefined;
   /** The estimated number of rows that it takes from its input, if that is more than it returns. */
   readonly consumedRows?: number | undefined;
 }

@@ -127,11 +127,11 @@ function swapSides(plan: Join): Join {
 }
 
 /** The optimizer caches its estimates by plan node, so each join is turned only once. */
-const swappedJoins = new WeakMap<Join, Join>();
+const swappedJoinCache = new WeakMap<Join, Join>();
 
 /** Returns the join, and also its mirror image if the sides may be exchanged. */
 export function bothJoinOrders(plan: Join): readonly Join[] {
-  return plan.type === 'inner' && !plan.straight ? [plan, memoized(swappedJoins, plan, swapSides)] : [plan];
+  return plan.type === 'inner' && !plan.straight ? [plan, memoized(swappedJoinCache, plan, swapSides)] : [plan];
 }
 
 /** A subquery to be applied to the block's rows before the expression that uses `column` is evaluated. */
@@ -142,7 +142,7 @@ export interface PendingApply {
 }
 
 /** Returns a subquery without tables that computes one expression of the outer row. */
-export function valueStep(value: Expression, nextUid: () => number): PendingApply {
+export function pendingApplyOfValue(value: Expression, nextUid: () => number): PendingApply {
   const column = (): PlanColumn => ({ uid: nextUid(), type: { ...value.type, nullable: true }, name: 'value' });
   const plan: ValuesPlan = { kind: 'values', columns: [column()], rows: [[value]] };
   return { mode: { kind: 'scalar' }, plan, output: [column()] };

@@ -44,7 +44,7 @@ export function mapChildren(plan: LogicalPlan, map: (child: LogicalPlan) => Logi
       const left = map(plan.left);
       const right = map(plan.right);
       if (left === plan.left && right === plan.right) return plan;
-      return { ...plan, left, right, columns: [...left.columns, ...ownColumns(plan, plan.left)] };
+      return { ...plan, left, right, columns: [...left.columns, ...addedColumns(plan, plan.left)] };
     }
     case 'set-operation':
       return { ...plan, children: plan.children.map(map) };
@@ -59,7 +59,7 @@ export function mapChildren(plan: LogicalPlan, map: (child: LogicalPlan) => Logi
     case 'window': {
       const child = map(plan.child);
       if (child === plan.child) return plan;
-      return { ...plan, child, columns: [...child.columns, ...ownColumns(plan, plan.child)] };
+      return { ...plan, child, columns: [...child.columns, ...addedColumns(plan, plan.child)] };
     }
     default: {
       const child = map(plan.child);
@@ -71,12 +71,14 @@ export function mapChildren(plan: LogicalPlan, map: (child: LogicalPlan) => Logi
 export function withLeft<Plan extends Join | Apply>(plan: Plan, left: LogicalPlan): Plan {
   if (left === plan.left) return plan;
   const columns =
-    plan.kind === 'join' ? joinColumns(plan.type, left, plan.right) : [...left.columns, ...ownColumns(plan, plan.left)];
+    plan.kind === 'join'
+      ? joinColumns(plan.type, left, plan.right)
+      : [...left.columns, ...addedColumns(plan, plan.left)];
   return { ...plan, left, columns };
 }
 
 /** Returns the columns that a node appends to those of its input. */
-function ownColumns(plan: LogicalPlan, input: LogicalPlan): readonly PlanColumn[] {
+function addedColumns(plan: LogicalPlan, input: LogicalPlan): readonly PlanColumn[] {
   return plan.columns.slice(input.columns.length);
 }
 
@@ -98,7 +100,7 @@ export function expressionsOf(plan: LogicalPlan): readonly Expression[] {
     case 'projection':
       return plan.expressions;
     case 'apply':
-      return modeExpressions(plan.mode);
+      return applyModeExpressions(plan.mode);
     case 'aggregation':
       return aggregationExpressions(plan);
     case 'expand':
@@ -130,9 +132,9 @@ function sortKeys(items: readonly SortItem[]): readonly Expression[] {
   return items.map((item) => item.expression);
 }
 
-export function modeExpressions(mode: ApplyMode): readonly Expression[] {
+export function applyModeExpressions(mode: ApplyMode): readonly Expression[] {
   if (mode.kind === 'in-place')
-    return [...(mode.guard === undefined ? [] : [mode.guard]), ...modeExpressions(mode.result)];
+    return [...(mode.guard === undefined ? [] : [mode.guard]), ...applyModeExpressions(mode.result)];
   return mode.kind === 'quantified' ? [mode.comparison] : [];
 }
 
@@ -210,7 +212,7 @@ function isNondeterministicCall(plan: LogicalPlan): boolean {
 }
 
 /** Uids that the plan uses but does not produce: its correlation with enclosing Applies. */
-export function freeUids(plan: LogicalPlan): Set<number> {
+export function freeColumnUids(plan: LogicalPlan): Set<number> {
   const used = new Set<number>();
   const produced = new Set<number>();
   for (const node of nodesOf(plan)) {
@@ -253,7 +255,7 @@ export function mapOwnExpressions(plan: LogicalPlan, map: ExpressionMap): Logica
     case 'projection':
       return { ...plan, expressions: plan.expressions.map(map) };
     case 'apply':
-      return { ...plan, mode: mapMode(plan.mode, map) };
+      return { ...plan, mode: mapApplyMode(plan.mode, map) };
     case 'aggregation': {
       const aggregates = plan.aggregates.map(({ uid, descriptor }) => ({
         uid,
@@ -272,9 +274,9 @@ export function mapOwnExpressions(plan: LogicalPlan, map: ExpressionMap): Logica
   }
 }
 
-export function mapMode(mode: ApplyMode, map: ExpressionMap): ApplyMode {
+export function mapApplyMode(mode: ApplyMode, map: ExpressionMap): ApplyMode {
   if (mode.kind === 'in-place')
-    return { ...mode, result: mapMode(mode.result, map), guard: mode.guard && map(mode.guard) };
+    return { ...mode, result: mapApplyMode(mode.result, map), guard: mode.guard && map(mode.guard) };
   return mode.kind === 'quantified' ? { ...mode, comparison: map(mode.comparison) } : mode;
 }
 
@@ -301,7 +303,7 @@ function mapFrame(frame: WindowFrame | undefined, map: ExpressionMap): WindowFra
 
 /** Returns whether a plan reads any of the given columns of an outer query. */
 export function refersTo(plan: LogicalPlan, outer: ReadonlySet<number>): boolean {
-  return [...freeUids(plan)].some((uid) => outer.has(uid));
+  return [...freeColumnUids(plan)].some((uid) => outer.has(uid));
 }
 
 export function isCorrelated({ left, right }: Apply): boolean {

@@ -9,9 +9,9 @@ export interface ReadEngines {
   readonly columns: boolean;
 }
 
-const NAMES: ReadonlySet<string> = new Set(['tikv', 'tiflash', 'tidb']);
+const ENGINE_NAMES: ReadonlySet<string> = new Set(['tikv', 'tiflash', 'tidb']);
 
-function namesIn(value: Datum): readonly string[] {
+function engineNamesIn(value: Datum): readonly string[] {
   return String(value ?? '')
     .toLowerCase()
     .split(',')
@@ -20,10 +20,10 @@ function namesIn(value: Datum): readonly string[] {
 
 /** Returns whether the value is valid for the variable. */
 export function areReadEngines(value: Datum): boolean {
-  return namesIn(value).every((name) => NAMES.has(name));
+  return engineNamesIn(value).every((name) => ENGINE_NAMES.has(name));
 }
 
 export function readEngines(value: Datum): ReadEngines {
-  const names = namesIn(value);
+  const names = engineNamesIn(value);
   return { rows: names.includes('tikv'), columns: names.includes('tiflash') };
 }

@@ -8,7 +8,7 @@ import {
   type CallExpression,
   type Expression,
   type FieldType,
-  type JsonTablePart,
+  type JsonTablePathClause,
   localTimeOperand,
 } from '../../../engine/index.ts';
 import { COMPARISON_OPERATORS, isExecutionConstant, readsFallibleParameter } from './expressions.ts';
@@ -19,7 +19,7 @@ import { expressionsOf, nodesOf } from './plan-walk.ts';
  * The functions that cannot warn or fail if their arguments do not. The row engine does not mark them as quiet, because
  * they are too slow to evaluate for rows that do not need them.
  */
-export const QUIET_FUNCTIONS: ReadonlySet<string> = new Set([
+export const INFALLIBLE_FUNCTIONS: ReadonlySet<string> = new Set([
   ...['year', 'quarter', 'month', 'day', 'dayofmonth', 'dayofweek', 'weekday', 'dayofyear', 'week', 'yearweek'],
   ...['hour', 'minute', 'second', 'extract', 'to_days', 'to_seconds', 'datediff', 'timestampdiff', 'date_format'],
   ...['unix_timestamp', 'from_unixtime', 'convert_tz', 'json_unquote', 'md5', 'sha1', 'crc32'],
@@ -27,7 +27,7 @@ export const QUIET_FUNCTIONS: ReadonlySet<string> = new Set([
   ...['length', 'char_length', 'locate', 'instr'],
 ]);
 /** An operand of another type is wrapped in a cast, which is judged separately. */
-const QUIET_OPERATORS: ReadonlySet<string> = new Set([
+const INFALLIBLE_OPERATORS: ReadonlySet<string> = new Set([
   ...COMPARISON_OPERATORS,
   ...['and', 'or', 'xor', 'not', 'in', 'is null', 'is not null', 'is true', 'is not true', 'is false', 'is not false'],
   ...['like', 'if', 'case', 'ifnull', 'coalesce', 'nullif', 'greatest', 'least'],
@@ -37,18 +37,18 @@ const JSON_FUNCTIONS: ReadonlySet<string> = new Set(['json_extract', 'json_lengt
 
 const MAX_DECIMAL_DIGITS = 65;
 /** A string of this many characters fits into the smallest max_allowed_packet. */
-const MAX_SHORT_STRING = 256;
+const MAX_SHORT_STRING_LENGTH = 256;
 const SMALL_INTEGERS: ReadonlySet<string> = new Set(['tinyint', 'smallint', 'mediumint', 'int']);
 
 export function isSafeToSpeculate(expression: Expression): boolean {
   if (isExecutionConstant(expression)) return !readsFallibleParameter(expression);
-  return expression.kind !== 'call' || (acceptsAllValues(expression) && expression.args.every(isSafeToSpeculate));
+  return expression.kind !== 'call' || (callCannotFail(expression) && expression.args.every(isSafeToSpeculate));
 }
 
-function acceptsAllValues(call: CallExpression): boolean {
+function callCannotFail(call: CallExpression): boolean {
   const { name, type, args } = call;
   const [first, ...others] = args;
-  if (QUIET_OPERATORS.has(name) || QUIET_FUNCTIONS.has(name)) return true;
+  if (INFALLIBLE_OPERATORS.has(name) || INFALLIBLE_FUNCTIONS.has(name)) return true;
   if (first === undefined) return false;
   if (JSON_FUNCTIONS.has(name)) return first.type.class === 'json' && others.every(isExecutionConstant);
   switch (name) {
@@ -63,7 +63,7 @@ function acceptsAllValues(call: CallExpression): boolean {
       return type.class === 'decimal' ? type.length < MAX_DECIMAL_DIGITS : args.every(isSmallSignedInteger);
     case 'concat':
     case 'concat_ws':
-      return type.length <= MAX_SHORT_STRING;
+      return type.length <= MAX_SHORT_STRING_LENGTH;
     default:
       return false;
   }
@@ -112,7 +112,7 @@ export function isSafePlan(plan: LogicalPlan): boolean {
 }
 
 /** Rounding a DECIMAL or dropping the time of a DATE is no error, but leaves a note. */
-function returnsNullOnError({ columns, nested }: JsonTablePart): boolean {
+function returnsNullOnError({ columns, nested }: JsonTablePathClause): boolean {
   const members = columns.flatMap((column) => (column.kind === 'ordinality' ? [] : [column.member]));
   return (
     members.every(({ onEmpty, onError }) => onEmpty.kind === 'null' && onError.kind === 'null') &&

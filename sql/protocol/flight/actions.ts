@@ -4,14 +4,14 @@ import { encodeMessage, flight, flightSql, type MessageType, RpcError } from '..
 import type { FieldType } from '../../../engine/index.ts';
 import type { Arrow } from './arrow-columns.ts';
 import { schemaMessage, schemaOf } from './arrow-messages.ts';
-import { commandIn, commandOf } from './commands.ts';
+import { decodeCommand, encodeCommand } from './commands.ts';
 import type { FlightLogin } from './flight-login.ts';
 
 type Action = (login: FlightLogin, body: Uint8Array, arrow: Arrow) => Promise<Uint8Array | undefined>;
 
 /** Decodes the message inside an action's protobuf `Any`. */
 function unpackAny<T>(type: MessageType<T>, body: Uint8Array): T {
-  return type.decode(commandIn(body).value);
+  return type.decode(decodeCommand(body).value);
 }
 
 function parameterSchema(arrow: Arrow, types: readonly (FieldType | undefined)[]): Uint8Array {
@@ -23,9 +23,9 @@ function parameterSchema(arrow: Arrow, types: readonly (FieldType | undefined)[]
     : new Uint8Array();
 }
 
-async function cancel(login: FlightLogin, { endpoint }: flight.FlightInfo): Promise<void> {
+async function cancelQuery(login: FlightLogin, { endpoint }: flight.FlightInfo): Promise<void> {
   for (const { ticket } of endpoint) {
-    const { name, value } = commandIn(ticket?.ticket ?? new Uint8Array());
+    const { name, value } = decodeCommand(ticket?.ticket ?? new Uint8Array());
     if (name !== 'TicketStatementQuery') continue;
     const { session, result } = login.take('result', flightSql.TicketStatementQuery.decode(value).statementHandle);
     if (!result.isSettled) session.interrupt();
@@ -46,13 +46,15 @@ async function setOptions(login: FlightLogin, body: Uint8Array): Promise<Uint8Ar
   return encodeMessage(flight.SetSessionOptionsResult, { errors });
 }
 
-const text = (value: string): flight.SessionOptionValue => ({ optionValue: { $case: 'stringValue', value } });
+const stringOptionValue = (value: string): flight.SessionOptionValue => ({
+  optionValue: { $case: 'stringValue', value },
+});
 
 export const actions: Readonly<Record<string, Action>> = {
   CreatePreparedStatement: async (login, body, arrow) => {
     const { query, transactionId } = unpackAny(flightSql.ActionCreatePreparedStatementRequest, body);
     const { handle, info } = await login.prepare(query, transactionId);
-    return commandOf('ActionCreatePreparedStatementResult', flightSql.ActionCreatePreparedStatementResult, {
+    return encodeCommand('ActionCreatePreparedStatementResult', flightSql.ActionCreatePreparedStatementResult, {
       preparedStatementHandle: handle,
       datasetSchema: info.columns.length === 0 ? new Uint8Array() : schemaMessage(arrow, schemaOf(arrow, info.columns)),
       parameterSchema: parameterSchema(arrow, info.parameterTypes),
@@ -65,7 +67,7 @@ export const actions: Readonly<Record<string, Action>> = {
     return undefined;
   },
   BeginTransaction: async (login) =>
-    commandOf('ActionBeginTransactionResult', flightSql.ActionBeginTransactionResult, {
+    encodeCommand('ActionBeginTransactionResult', flightSql.ActionBeginTransactionResult, {
       transactionId: await login.begin(),
     }),
   EndTransaction: async (login, body) => {
@@ -76,7 +78,7 @@ export const actions: Readonly<Record<string, Action>> = {
   },
   BeginSavepoint: async (login, body) => {
     const { transactionId, name } = unpackAny(flightSql.ActionBeginSavepointRequest, body);
-    return commandOf('ActionBeginSavepointResult', flightSql.ActionBeginSavepointResult, {
+    return encodeCommand('ActionBeginSavepointResult', flightSql.ActionBeginSavepointResult, {
       savepointId: await login.beginSavepoint(transactionId, name),
     });
   },
@@ -88,18 +90,18 @@ export const actions: Readonly<Record<string, Action>> = {
   },
   CancelFlightInfo: async (login, body) => {
     const { info } = flight.CancelFlightInfoRequest.decode(body);
-    if (info !== undefined) await cancel(login, info);
+    if (info !== undefined) await cancelQuery(login, info);
     return encodeMessage(flight.CancelFlightInfoResult, { status: flight.CancelStatus.CANCEL_STATUS_CANCELLED });
   },
   CancelQuery: async (login, body) => {
-    await cancel(login, flight.FlightInfo.decode(unpackAny(flightSql.ActionCancelQueryRequest, body).info));
+    await cancelQuery(login, flight.FlightInfo.decode(unpackAny(flightSql.ActionCancelQueryRequest, body).info));
     const { CANCEL_RESULT_CANCELLED: result } = flightSql.ActionCancelQueryResult_CancelResult;
-    return commandOf('ActionCancelQueryResult', flightSql.ActionCancelQueryResult, { result });
+    return encodeCommand('ActionCancelQueryResult', flightSql.ActionCancelQueryResult, { result });
   },
   SetSessionOptions: setOptions,
   GetSessionOptions: async (login) =>
     encodeMessage(flight.GetSessionOptionsResult, {
-      sessionOptions: { catalog: text('def'), schema: text(login.database ?? '') },
+      sessionOptions: { catalog: stringOptionValue('def'), schema: stringOptionValue(login.database ?? '') },
     }),
   CloseSession: async (login) => {
     await login.close();

@@ -31,41 +31,47 @@ const MAX_DECIMAL128_DIGITS = 38;
 export function arrowColumn(arrow: Arrow, type: FieldType): ArrowColumn {
   switch (type.class) {
     case 'int':
-      return integers(arrow, type);
+      return integerColumn(arrow, type);
     case 'real':
       return type.name === 'float'
-        ? numbers(arrow, new arrow.Float32(), Float32Array)
-        : numbers(arrow, new arrow.Float64(), Float64Array);
+        ? numberColumn(arrow, new arrow.Float32(), Float32Array)
+        : numberColumn(arrow, new arrow.Float64(), Float64Array);
     case 'decimal':
-      return decimals(arrow, type);
+      return decimalColumn(arrow, type);
     case 'datetime':
-      return type.name === 'date' ? days(arrow) : timestamps(arrow);
+      return type.name === 'date' ? dateColumn(arrow) : timestampColumn(arrow);
     case 'time':
-      return longs(arrow, new arrow.DurationMicrosecond(), (value) => BigInt(value as number));
+      return int64Column(arrow, new arrow.DurationMicrosecond(), (value) => BigInt(value as number));
     case 'bytes':
-      if (type.vector !== undefined) return vectors(arrow);
-      return texts(arrow, new arrow.Binary(), (value) => value as Uint8Array);
+      if (type.vector !== undefined) return vectorColumn(arrow);
+      return stringOrBinaryColumn(arrow, new arrow.Binary(), (value) => value as Uint8Array);
     case 'null':
       return { type: new arrow.Null(), data: ({ length }) => arrow.makeData({ type: new arrow.Null(), length }) };
     default: {
       const textOf = textFunction(type);
-      return texts(arrow, new arrow.Utf8(), (value) => Buffer.from(textOf(value), 'utf8'));
+      return stringOrBinaryColumn(arrow, new arrow.Utf8(), (value) => Buffer.from(textOf(value), 'utf8'));
     }
   }
 }
 
-function integers(arrow: Arrow, { name, unsigned }: FieldType): ArrowColumn {
+function integerColumn(arrow: Arrow, { name, unsigned }: FieldType): ArrowColumn {
   switch (name) {
     case 'tinyint':
-      return unsigned ? numbers(arrow, new arrow.Uint8(), Uint8Array) : numbers(arrow, new arrow.Int8(), Int8Array);
+      return unsigned
+        ? numberColumn(arrow, new arrow.Uint8(), Uint8Array)
+        : numberColumn(arrow, new arrow.Int8(), Int8Array);
     case 'smallint':
     case 'year':
-      return unsigned ? numbers(arrow, new arrow.Uint16(), Uint16Array) : numbers(arrow, new arrow.Int16(), Int16Array);
+      return unsigned
+        ? numberColumn(arrow, new arrow.Uint16(), Uint16Array)
+        : numberColumn(arrow, new arrow.Int16(), Int16Array);
     case 'mediumint':
     case 'int':
-      return unsigned ? numbers(arrow, new arrow.Uint32(), Uint32Array) : numbers(arrow, new arrow.Int32(), Int32Array);
+      return unsigned
+        ? numberColumn(arrow, new arrow.Uint32(), Uint32Array)
+        : numberColumn(arrow, new arrow.Int32(), Int32Array);
     default:
-      return longs(arrow, unsigned ? new arrow.Uint64() : new arrow.Int64(), (value) => BigInt(value as number));
+      return int64Column(arrow, unsigned ? new arrow.Uint64() : new arrow.Int64(), (value) => BigInt(value as number));
   }
 }
 
@@ -85,7 +91,7 @@ class ValidityBitmap {
   }
 }
 
-function numbers(
+function numberColumn(
   arrow: Arrow,
   type: DataType,
   NumberArray: new (length: number) => Record<number, number | bigint>,
@@ -108,22 +114,22 @@ function numbers(
   };
 }
 
-function longs(arrow: Arrow, type: DataType, longOf: (value: Value) => bigint | undefined): ArrowColumn {
-  return numbers(arrow, type, type instanceof arrow.Uint64 ? BigUint64Array : BigInt64Array, longOf);
+function int64Column(arrow: Arrow, type: DataType, longOf: (value: Value) => bigint | undefined): ArrowColumn {
+  return numberColumn(arrow, type, type instanceof arrow.Uint64 ? BigUint64Array : BigInt64Array, longOf);
 }
 
-function days(arrow: Arrow): ArrowColumn {
-  return numbers(arrow, new arrow.DateDay(), Int32Array, (value) => (value as DateTime).epochDay);
+function dateColumn(arrow: Arrow): ArrowColumn {
+  return numberColumn(arrow, new arrow.DateDay(), Int32Array, (value) => (value as DateTime).epochDay);
 }
 
-function timestamps(arrow: Arrow): ArrowColumn {
-  return longs(arrow, new arrow.TimestampMicrosecond(), (value) => {
+function timestampColumn(arrow: Arrow): ArrowColumn {
+  return int64Column(arrow, new arrow.TimestampMicrosecond(), (value) => {
     const { epochDay, micros } = value as DateTime;
     return epochDay === undefined ? undefined : BigInt(epochDay) * MICROS_PER_DAY + BigInt(micros);
   });
 }
 
-function decimals(arrow: Arrow, { length: digits, scale }: FieldType): ArrowColumn {
+function decimalColumn(arrow: Arrow, { length: digits, scale }: FieldType): ArrowColumn {
   const isShort = digits <= MAX_DECIMAL128_DIGITS;
   const type = new arrow.Decimal(scale, digits, isShort ? 128 : 256);
   const words = isShort ? 2 : 4;
@@ -148,10 +154,10 @@ function decimals(arrow: Arrow, { length: digits, scale }: FieldType): ArrowColu
 }
 
 /** A list of floats has the layout of a binary column, with offsets that count elements instead of bytes. */
-function vectors(arrow: Arrow): ArrowColumn {
+function vectorColumn(arrow: Arrow): ArrowColumn {
   const element = new arrow.Float32();
   const type = new arrow.List(new arrow.Field('item', element, true));
-  const packed = texts(arrow, new arrow.Binary(), (value) => value as Uint8Array);
+  const packed = stringOrBinaryColumn(arrow, new arrow.Binary(), (value) => value as Uint8Array);
   return {
     type,
     data: (values) => {
@@ -163,7 +169,7 @@ function vectors(arrow: Arrow): ArrowColumn {
   };
 }
 
-function texts(arrow: Arrow, type: DataType, bytesOf: (value: Value) => Uint8Array): ArrowColumn {
+function stringOrBinaryColumn(arrow: Arrow, type: DataType, bytesOf: (value: Value) => Uint8Array): ArrowColumn {
   return {
     type,
     data: (values) => {

@@ -16,25 +16,25 @@ export interface ArrowMessage {
   readonly dataBody: Uint8Array;
 }
 
-const PREFIX_BYTES = 8;
-const CONTINUATION = 0xffff_ffff;
+const IPC_PREFIX_BYTES = 8;
+const IPC_CONTINUATION_MARKER = 0xffff_ffff;
 const NO_BYTES = new Uint8Array();
 
 /** The column metadata that goes into an Arrow schema. */
-export type ColumnLabel = Pick<ResultColumn, 'name' | 'type'> &
+export type ColumnDescription = Pick<ResultColumn, 'name' | 'type'> &
   Partial<Pick<ResultColumn, 'database' | 'originalTable'>>;
 
-function fieldOf(arrow: Arrow, column: ColumnLabel): Field {
+function fieldOf(arrow: Arrow, column: ColumnDescription): Field {
   const { name, type } = column;
   // An invalid date becomes NULL even in a NOT NULL column.
   const isNullable = type.nullable || type.class === 'datetime';
-  return new arrow.Field(name, arrowColumn(arrow, type).type, isNullable, labelsOf(column));
+  return new arrow.Field(name, arrowColumn(arrow, type).type, isNullable, fieldMetadataOf(column));
 }
 
 /**
  * Returns a field's metadata. Catalog results have none, because clients compare their schemas with the specification.
  */
-function labelsOf({ type, database, originalTable }: ColumnLabel): Map<string, string> {
+function fieldMetadataOf({ type, database, originalTable }: ColumnDescription): Map<string, string> {
   const labels = new Map<string, string>();
   if (database === undefined || originalTable === undefined) return labels;
   const add = (name: string, value: string | number): unknown => labels.set(`ARROW:FLIGHT:SQL:${name}`, String(value));
@@ -48,7 +48,7 @@ function labelsOf({ type, database, originalTable }: ColumnLabel): Map<string, s
   return labels;
 }
 
-export function schemaOf(arrow: Arrow, columns: readonly ColumnLabel[]): Schema {
+export function schemaOf(arrow: Arrow, columns: readonly ColumnDescription[]): Schema {
   return new arrow.Schema(columns.map((column) => fieldOf(arrow, column)));
 }
 
@@ -59,12 +59,12 @@ function lengthOfHeader(stream: Uint8Array, at: number): number {
 /** Returns the schema message including its prefix, as FlightInfo carries it. */
 export function schemaMessage(arrow: Arrow, schema: Schema): Uint8Array {
   const stream = arrow.tableToIPC(new arrow.Table(schema), 'stream');
-  return stream.subarray(0, PREFIX_BYTES + lengthOfHeader(stream, 0));
+  return stream.subarray(0, IPC_PREFIX_BYTES + lengthOfHeader(stream, 0));
 }
 
 /** Returns the schema message that starts every stream. */
-export function openingMessage(arrow: Arrow, schema: Schema): ArrowMessage {
-  return { dataHeader: schemaMessage(arrow, schema).subarray(PREFIX_BYTES), dataBody: NO_BYTES };
+export function initialSchemaMessage(arrow: Arrow, schema: Schema): ArrowMessage {
+  return { dataHeader: schemaMessage(arrow, schema).subarray(IPC_PREFIX_BYTES), dataBody: NO_BYTES };
 }
 
 export function batchMessage(arrow: Arrow, schema: Schema, columns: readonly ArrowData[], rows: number): ArrowMessage {
@@ -73,19 +73,19 @@ export function batchMessage(arrow: Arrow, schema: Schema, columns: readonly Arr
   const batch = new arrow.RecordBatch(schema, data as never) as RecordBatch;
   // An Arrow Table is not used, because it cannot have two columns with the same name.
   const stream = arrow.RecordBatchStreamWriter.writeAll([batch]).toUint8Array(true);
-  const begin = PREFIX_BYTES + lengthOfHeader(stream, 0);
-  const body = begin + PREFIX_BYTES + lengthOfHeader(stream, begin);
+  const begin = IPC_PREFIX_BYTES + lengthOfHeader(stream, 0);
+  const body = begin + IPC_PREFIX_BYTES + lengthOfHeader(stream, begin);
   return {
-    dataHeader: stream.subarray(begin + PREFIX_BYTES, body),
-    dataBody: stream.subarray(body, stream.length - PREFIX_BYTES),
+    dataHeader: stream.subarray(begin + IPC_PREFIX_BYTES, body),
+    dataBody: stream.subarray(body, stream.length - IPC_PREFIX_BYTES),
   };
 }
 
 /** Converts a client's Flight message back to the IPC stream format. */
-export function streamPart({ dataHeader, dataBody }: ArrowMessage): Uint8Array {
-  const prefix = new DataView(new ArrayBuffer(PREFIX_BYTES));
+export function ipcStreamBytes({ dataHeader, dataBody }: ArrowMessage): Uint8Array {
+  const prefix = new DataView(new ArrayBuffer(IPC_PREFIX_BYTES));
   const padding = -dataHeader.length & 7;
-  prefix.setUint32(0, CONTINUATION, true);
+  prefix.setUint32(0, IPC_CONTINUATION_MARKER, true);
   prefix.setInt32(4, dataHeader.length + padding, true);
   return Buffer.concat([new Uint8Array(prefix.buffer), dataHeader, new Uint8Array(padding), dataBody]);
 }
@@ -100,7 +100,7 @@ export class BatchWriter {
   #rows = 0;
   #textBytes = 0;
 
-  constructor(arrow: Arrow, columns: readonly ColumnLabel[]) {
+  constructor(arrow: Arrow, columns: readonly ColumnDescription[]) {
     this.#arrow = arrow;
     this.#types = columns.map(({ type }) => type);
     this.#columns = this.#types.map((type) => arrowColumn(arrow, type));

@@ -7,13 +7,13 @@ import { quoteIdentifier } from '../../../parser/index.ts';
 import { boundBytes, boundText } from '../mysql/messages/bound-parameters.ts';
 import type { BoundParameter } from '../mysql/session-port.ts';
 import type { Arrow } from './arrow-columns.ts';
-import { type ArrowMessage, streamPart } from './arrow-messages.ts';
+import { type ArrowMessage, ipcStreamBytes } from './arrow-messages.ts';
 
-type ValueOf = (row: number) => BoundParameter;
+type ParameterReader = (row: number) => BoundParameter;
 
 const NULL: BoundParameter = { value: null, type: fieldTypes.null() };
 const MICROS_PER_DAY = 86_400_000_000n;
-const MAX_SIGNED = 2n ** 63n - 1n;
+const MAX_INT64 = 2n ** 63n - 1n;
 
 export interface ArrowRows {
   readonly schema: Schema;
@@ -22,12 +22,12 @@ export interface ArrowRows {
 
 /** Reads a client's messages as they arrive. Rejects with RpcError if they are not valid Arrow. */
 export async function readArrow(arrow: Arrow, messages: AsyncIterable<ArrowMessage>): Promise<ArrowRows | undefined> {
-  const parts = partsOf(messages);
+  const parts = ipcChunksOf(messages);
   const first = await parts.next();
   // Statements without parameters come without a schema.
   if (first.done === true) return undefined;
   try {
-    const reader = await arrow.RecordBatchReader.from(startingWith(first.value, parts));
+    const reader = await arrow.RecordBatchReader.from(prependItem(first.value, parts));
     await reader.open();
     return { schema: reader.schema, batches: reader as unknown as AsyncIterable<RecordBatch> };
   } catch (error) {
@@ -35,36 +35,36 @@ export async function readArrow(arrow: Arrow, messages: AsyncIterable<ArrowMessa
   }
 }
 
-async function* partsOf(messages: AsyncIterable<ArrowMessage>): AsyncGenerator<Uint8Array, void> {
-  for await (const message of messages) if (message.dataHeader.length > 0) yield streamPart(message);
+async function* ipcChunksOf(messages: AsyncIterable<ArrowMessage>): AsyncGenerator<Uint8Array, void> {
+  for await (const message of messages) if (message.dataHeader.length > 0) yield ipcStreamBytes(message);
 }
 
-export async function* startingWith<T>(first: T, rest: AsyncIterable<T>): AsyncGenerator<T> {
+export async function* prependItem<T>(first: T, rest: AsyncIterable<T>): AsyncGenerator<T> {
   yield first;
   yield* rest;
 }
 
 /** Converts the rows of a record batch to statement parameters. */
 export function parameterRows(arrow: Arrow, batch: RecordBatch): BoundParameter[][] {
-  const columns = batch.schema.fields.map((field, i) => valuesOf(arrow, field.type, batch.getChildAt(i)));
+  const columns = batch.schema.fields.map((field, i) => parameterReaderOf(arrow, field.type, batch.getChildAt(i)));
   return Array.from({ length: batch.numRows }, (_, row) => columns.map((valueAt) => valueAt(row)));
 }
 
-function valuesOf(arrow: Arrow, type: DataType, vector: Vector | null): ValueOf {
+function parameterReaderOf(arrow: Arrow, type: DataType, vector: Vector | null): ParameterReader {
   if (vector === null) return () => NULL;
-  const convert = conversion(arrow, type);
+  const convert = parameterConverter(arrow, type);
   return (row) => (vector.isValid(row) ? convert(vector, row) : NULL);
 }
 
 /** Reads the raw integer, which Arrow's own accessor would round. */
-function rawOf(vector: Vector, row: number): bigint {
+function rawIntegerAt(vector: Vector, row: number): bigint {
   const data = vector.data[0]!;
   return BigInt((data.values as BigInt64Array | Int32Array)[row]!);
 }
 
-function integer(value: number | bigint): BoundParameter {
+function integerParameter(value: number | bigint): BoundParameter {
   const isLong = typeof value === 'bigint';
-  const type = fieldTypes.bigint({ unsigned: isLong && value > MAX_SIGNED });
+  const type = fieldTypes.bigint({ unsigned: isLong && value > MAX_INT64 });
   return { value: isLong ? canonicalInt(value) : value, type };
 }
 
@@ -76,11 +76,11 @@ function isBytes({ DataType }: Arrow, type: DataType): boolean {
   return DataType.isBinary(type) || DataType.isLargeBinary(type) || DataType.isBinaryView(type);
 }
 
-function conversion(arrow: Arrow, type: DataType): (vector: Vector, row: number) => BoundParameter {
+function parameterConverter(arrow: Arrow, type: DataType): (vector: Vector, row: number) => BoundParameter {
   const { DataType } = arrow;
-  if (DataType.isInt(type)) return (vector, row) => integer(vector.get(row) as number | bigint);
-  if (DataType.isBool(type)) return (vector, row) => integer(Number(vector.get(row)));
-  if (DataType.isFloat(type)) return (vector, row) => real(vector.get(row) as number);
+  if (DataType.isInt(type)) return (vector, row) => integerParameter(vector.get(row) as number | bigint);
+  if (DataType.isBool(type)) return (vector, row) => integerParameter(Number(vector.get(row)));
+  if (DataType.isFloat(type)) return (vector, row) => doubleParameter(vector.get(row) as number);
   if (DataType.isDecimal(type)) {
     const of = fieldTypes.decimal(Math.min(65, type.precision), type.scale);
     const words = type.bitWidth / 64;
@@ -88,19 +88,20 @@ function conversion(arrow: Arrow, type: DataType): (vector: Vector, row: number)
   }
   if (DataType.isDate(type)) {
     const isDays = type.unit === arrow.DateUnit.DAY;
-    return (vector, row) => moment(rawOf(vector, row) * (isDays ? MICROS_PER_DAY : 1000n), fieldTypes.date());
+    return (vector, row) =>
+      dateTimeParameter(rawIntegerAt(vector, row) * (isDays ? MICROS_PER_DAY : 1000n), fieldTypes.date());
   }
   if (DataType.isTimestamp(type)) {
     const micros = microsOf(arrow, type.unit);
     const isZoned = type.timezone !== null && type.timezone !== undefined && type.timezone !== '';
     return (vector, row) => {
-      const local = moment(micros(rawOf(vector, row)), fieldTypes.datetime(6));
+      const local = dateTimeParameter(micros(rawIntegerAt(vector, row)), fieldTypes.datetime(6));
       return isZoned ? boundText(`${(local.value as DateTime).toString(6)}+00:00`) : local;
     };
   }
   if (DataType.isTime(type) || DataType.isDuration(type)) {
     const micros = microsOf(arrow, type.unit);
-    return (vector, row) => ({ value: Number(micros(rawOf(vector, row))), type: fieldTypes.time(6) });
+    return (vector, row) => ({ value: Number(micros(rawIntegerAt(vector, row))), type: fieldTypes.time(6) });
   }
   if (isText(arrow, type)) return (vector, row) => boundText(String(vector.get(row)));
   if (isBytes(arrow, type) || DataType.isFixedSizeBinary(type)) {
@@ -108,24 +109,24 @@ function conversion(arrow: Arrow, type: DataType): (vector: Vector, row: number)
   }
   if (DataType.isDictionary(type)) return dictionaryValue(arrow, type.dictionary as DataType);
   if (DataType.isNull(type)) return () => NULL;
-  return (vector, row) => boundText(JSON.stringify(vector.get(row), plainJson));
+  return (vector, row) => boundText(JSON.stringify(vector.get(row), jsonReplacer));
 }
 
 function dictionaryValue(arrow: Arrow, type: DataType): (vector: Vector, row: number) => BoundParameter {
   if (isText(arrow, type)) {
     return (vector, row) => boundText(String(vector.get(row)));
   }
-  if (arrow.DataType.isInt(type)) return (vector, row) => integer(vector.get(row) as number | bigint);
-  if (arrow.DataType.isFloat(type)) return (vector, row) => real(vector.get(row) as number);
+  if (arrow.DataType.isInt(type)) return (vector, row) => integerParameter(vector.get(row) as number | bigint);
+  if (arrow.DataType.isFloat(type)) return (vector, row) => doubleParameter(vector.get(row) as number);
   throw new RpcError('invalid-argument', `a dictionary of ${String(type)} is not supported`);
 }
 
-function plainJson(_: string, value: unknown): unknown {
+function jsonReplacer(_: string, value: unknown): unknown {
   return typeof value === 'bigint' ? Number(value) : value;
 }
 
 /** There is no NaN in SQL. */
-function real(value: number): BoundParameter {
+function doubleParameter(value: number): BoundParameter {
   return Number.isFinite(value) ? { value, type: fieldTypes.double() } : NULL;
 }
 
@@ -150,7 +151,7 @@ function microsOf(arrow: Arrow, unit: number): (value: bigint) => bigint {
   }
 }
 
-function moment(micros: bigint, type: FieldType): BoundParameter {
+function dateTimeParameter(micros: bigint, type: FieldType): BoundParameter {
   const rest = ((micros % MICROS_PER_DAY) + MICROS_PER_DAY) % MICROS_PER_DAY;
   const day = DateTime.fromEpochMicros(0)!.dayNumber + Number((micros - rest) / MICROS_PER_DAY);
   const value = DateTime.fromDayNumber(day, Number(rest));

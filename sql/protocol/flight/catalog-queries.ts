@@ -2,11 +2,11 @@
 
 import { flightSql } from '../../../base/rpc/index.ts';
 import { type FieldType, fieldTypes, notNull } from '../../../engine/index.ts';
-import type { ColumnLabel } from './arrow-messages.ts';
+import type { ColumnDescription } from './arrow-messages.ts';
 
 /** MySQL has one catalog, `def`. Its databases are Flight SQL's schemas. */
 export interface CatalogQuery {
-  readonly columns: readonly ColumnLabel[];
+  readonly columns: readonly ColumnDescription[];
   readonly sql: string;
   /** The values of the placeholders in `sql`. */
   readonly values?: readonly string[];
@@ -18,11 +18,11 @@ export interface CatalogQuery {
 
 const TEXT = fieldTypes.varchar(64);
 const INT = fieldTypes.int();
-const RULE = notNull(fieldTypes.tinyint({ unsigned: true }));
+const REFERENTIAL_ACTION_TYPE = notNull(fieldTypes.tinyint({ unsigned: true }));
 
-const column = (name: string, type: FieldType): ColumnLabel => ({ name, type });
-const text = (name: string): ColumnLabel => column(name, TEXT);
-const textNotNull = (name: string): ColumnLabel => column(name, notNull(TEXT));
+const column = (name: string, type: FieldType): ColumnDescription => ({ name, type });
+const textColumn = (name: string): ColumnDescription => column(name, TEXT);
+const textNotNull = (name: string): ColumnDescription => column(name, notNull(TEXT));
 
 /** A part of a query, with the values of its placeholders. */
 interface Clause {
@@ -39,24 +39,29 @@ function where(...conditions: readonly (Clause | undefined)[]): Clause {
   };
 }
 
-const isNamed = (of: string, name: string | undefined): Clause | undefined =>
+const nameEqualsClause = (of: string, name: string | undefined): Clause | undefined =>
   name === undefined ? undefined : { sql: `${of} = ?`, values: [name] };
-const isCatalog = (name: string | undefined): Clause | undefined => isNamed("'def'", name);
+const catalogClause = (name: string | undefined): Clause | undefined => nameEqualsClause("'def'", name);
 /** The escape character is explicit, because LIKE has none under NO_BACKSLASH_ESCAPES. */
-const isLike = (of: string, pattern: string | undefined): Clause | undefined =>
+const likeClause = (of: string, pattern: string | undefined): Clause | undefined =>
   pattern === undefined ? undefined : { sql: `${of} LIKE ? ESCAPE ?`, values: [pattern, '\\'] };
 
 const TABLE_TYPE = "IF(TABLE_TYPE = 'BASE TABLE', 'TABLE', IF(TABLE_TYPE = 'SYSTEM VIEW', 'SYSTEM TABLE', TABLE_TYPE))";
 
-function tables(command: flightSql.CommandGetTables): CatalogQuery {
+function tablesQuery(command: flightSql.CommandGetTables): CatalogQuery {
   const types = command.tableTypes.map(() => '?').join();
   const conditions = where(
-    isCatalog(command.catalog),
-    isLike('TABLE_SCHEMA', command.dbSchemaFilterPattern),
-    isLike('TABLE_NAME', command.tableNameFilterPattern),
+    catalogClause(command.catalog),
+    likeClause('TABLE_SCHEMA', command.dbSchemaFilterPattern),
+    likeClause('TABLE_NAME', command.tableNameFilterPattern),
     types === '' ? undefined : { sql: `${TABLE_TYPE} IN (${types})`, values: command.tableTypes },
   );
-  const columns = [text('catalog_name'), text('db_schema_name'), textNotNull('table_name'), textNotNull('table_type')];
+  const columns = [
+    textColumn('catalog_name'),
+    textColumn('db_schema_name'),
+    textNotNull('table_name'),
+    textNotNull('table_type'),
+  ];
   const schema = column('table_schema', notNull(fieldTypes.longblob()));
   return {
     columns: command.includeSchema ? [...columns, schema] : columns,
@@ -68,18 +73,18 @@ function tables(command: flightSql.CommandGetTables): CatalogQuery {
 
 function primaryKeys({ catalog, dbSchema, table }: flightSql.CommandGetPrimaryKeys): CatalogQuery {
   const conditions = where(
-    isNamed('CONSTRAINT_NAME', 'PRIMARY'),
-    isCatalog(catalog),
-    isNamed('TABLE_SCHEMA', dbSchema),
-    isNamed('TABLE_NAME', table),
+    nameEqualsClause('CONSTRAINT_NAME', 'PRIMARY'),
+    catalogClause(catalog),
+    nameEqualsClause('TABLE_SCHEMA', dbSchema),
+    nameEqualsClause('TABLE_NAME', table),
   );
   return {
     columns: [
-      text('catalog_name'),
-      text('db_schema_name'),
+      textColumn('catalog_name'),
+      textColumn('db_schema_name'),
       textNotNull('table_name'),
       textNotNull('column_name'),
-      text('key_name'),
+      textColumn('key_name'),
       column('key_sequence', notNull(INT)),
     ],
     sql: `SELECT 'def', TABLE_SCHEMA, TABLE_NAME, COLUMN_NAME, CONSTRAINT_NAME, ORDINAL_POSITION
@@ -88,32 +93,32 @@ function primaryKeys({ catalog, dbSchema, table }: flightSql.CommandGetPrimaryKe
   };
 }
 
-const KEY_COLUMNS = [
-  text('pk_catalog_name'),
-  text('pk_db_schema_name'),
+const FOREIGN_KEY_RESULT_COLUMNS = [
+  textColumn('pk_catalog_name'),
+  textColumn('pk_db_schema_name'),
   textNotNull('pk_table_name'),
   textNotNull('pk_column_name'),
-  text('fk_catalog_name'),
-  text('fk_db_schema_name'),
+  textColumn('fk_catalog_name'),
+  textColumn('fk_db_schema_name'),
   textNotNull('fk_table_name'),
   textNotNull('fk_column_name'),
   column('key_sequence', notNull(INT)),
-  text('fk_key_name'),
-  text('pk_key_name'),
-  column('update_rule', RULE),
-  column('delete_rule', RULE),
+  textColumn('fk_key_name'),
+  textColumn('pk_key_name'),
+  column('update_rule', REFERENTIAL_ACTION_TYPE),
+  column('delete_rule', REFERENTIAL_ACTION_TYPE),
 ];
 
-const ruleOf = (name: string): string =>
+const referentialActionSql = (name: string): string =>
   `FIELD(r.${name}, 'CASCADE', 'RESTRICT', 'SET NULL', 'NO ACTION', 'SET DEFAULT') - 1`;
 
 /** `order` sorts by the side of the key that the client did not specify. */
 function foreignKeys(conditions: Clause, order: string): CatalogQuery {
   return {
-    columns: KEY_COLUMNS,
+    columns: FOREIGN_KEY_RESULT_COLUMNS,
     sql: `SELECT 'def', k.REFERENCED_TABLE_SCHEMA, k.REFERENCED_TABLE_NAME, k.REFERENCED_COLUMN_NAME,
         'def', k.TABLE_SCHEMA, k.TABLE_NAME, k.COLUMN_NAME, k.ORDINAL_POSITION, k.CONSTRAINT_NAME,
-        r.UNIQUE_CONSTRAINT_NAME, ${ruleOf('UPDATE_RULE')}, ${ruleOf('DELETE_RULE')}
+        r.UNIQUE_CONSTRAINT_NAME, ${referentialActionSql('UPDATE_RULE')}, ${referentialActionSql('DELETE_RULE')}
       FROM information_schema.KEY_COLUMN_USAGE k
       JOIN information_schema.REFERENTIAL_CONSTRAINTS r
         ON r.CONSTRAINT_SCHEMA = k.CONSTRAINT_SCHEMA AND r.CONSTRAINT_NAME = k.CONSTRAINT_NAME
@@ -122,32 +127,40 @@ function foreignKeys(conditions: Clause, order: string): CatalogQuery {
   };
 }
 
-const parentIs = (catalog: string | undefined, schema: string | undefined, table: string): (Clause | undefined)[] => [
-  isCatalog(catalog),
-  isNamed('k.REFERENCED_TABLE_SCHEMA', schema),
-  isNamed('k.REFERENCED_TABLE_NAME', table),
+const parentTableClause = (
+  catalog: string | undefined,
+  schema: string | undefined,
+  table: string,
+): (Clause | undefined)[] => [
+  catalogClause(catalog),
+  nameEqualsClause('k.REFERENCED_TABLE_SCHEMA', schema),
+  nameEqualsClause('k.REFERENCED_TABLE_NAME', table),
 ];
-const childIs = (catalog: string | undefined, schema: string | undefined, table: string): (Clause | undefined)[] => [
-  isCatalog(catalog),
-  isNamed('k.TABLE_SCHEMA', schema),
-  isNamed('k.TABLE_NAME', table),
+const childTableClause = (
+  catalog: string | undefined,
+  schema: string | undefined,
+  table: string,
+): (Clause | undefined)[] => [
+  catalogClause(catalog),
+  nameEqualsClause('k.TABLE_SCHEMA', schema),
+  nameEqualsClause('k.TABLE_NAME', table),
 ];
-const BY_CHILD = '6, 7, 10';
-const BY_PARENT = '2, 3, 11';
+const ORDER_BY_CHILD_TABLE = '6, 7, 10';
+const ORDER_BY_PARENT_TABLE = '2, 3, 11';
 
 /** The queries by command name. Other commands do not use information_schema. */
 export const catalogQueries: Readonly<Record<string, (command: Uint8Array) => CatalogQuery>> = {
   CommandGetCatalogs: () => ({ columns: [textNotNull('catalog_name')], sql: "SELECT 'def'" }),
   CommandGetDbSchemas: (bytes) => {
     const { catalog, dbSchemaFilterPattern } = flightSql.CommandGetDbSchemas.decode(bytes);
-    const conditions = where(isCatalog(catalog), isLike('SCHEMA_NAME', dbSchemaFilterPattern));
+    const conditions = where(catalogClause(catalog), likeClause('SCHEMA_NAME', dbSchemaFilterPattern));
     return {
-      columns: [text('catalog_name'), textNotNull('db_schema_name')],
+      columns: [textColumn('catalog_name'), textNotNull('db_schema_name')],
       sql: `SELECT 'def', SCHEMA_NAME FROM information_schema.SCHEMATA${conditions.sql} ORDER BY 2`,
       values: conditions.values,
     };
   },
-  CommandGetTables: (bytes) => tables(flightSql.CommandGetTables.decode(bytes)),
+  CommandGetTables: (bytes) => tablesQuery(flightSql.CommandGetTables.decode(bytes)),
   CommandGetTableTypes: () => ({
     columns: [textNotNull('table_type')],
     sql: "SELECT 'SYSTEM TABLE' UNION ALL SELECT 'TABLE' UNION ALL SELECT 'VIEW'",
@@ -155,16 +168,16 @@ export const catalogQueries: Readonly<Record<string, (command: Uint8Array) => Ca
   CommandGetPrimaryKeys: (bytes) => primaryKeys(flightSql.CommandGetPrimaryKeys.decode(bytes)),
   CommandGetExportedKeys: (bytes) => {
     const { catalog, dbSchema, table } = flightSql.CommandGetExportedKeys.decode(bytes);
-    return foreignKeys(where(...parentIs(catalog, dbSchema, table)), BY_CHILD);
+    return foreignKeys(where(...parentTableClause(catalog, dbSchema, table)), ORDER_BY_CHILD_TABLE);
   },
   CommandGetImportedKeys: (bytes) => {
     const { catalog, dbSchema, table } = flightSql.CommandGetImportedKeys.decode(bytes);
-    return foreignKeys(where(...childIs(catalog, dbSchema, table)), BY_PARENT);
+    return foreignKeys(where(...childTableClause(catalog, dbSchema, table)), ORDER_BY_PARENT_TABLE);
   },
   CommandGetCrossReference: (bytes) => {
     const command = flightSql.CommandGetCrossReference.decode(bytes);
-    const parent = parentIs(command.pkCatalog, command.pkDbSchema, command.pkTable);
-    const child = childIs(command.fkCatalog, command.fkDbSchema, command.fkTable);
-    return foreignKeys(where(...parent, ...child), BY_PARENT);
+    const parent = parentTableClause(command.pkCatalog, command.pkDbSchema, command.pkTable);
+    const child = childTableClause(command.fkCatalog, command.fkDbSchema, command.fkTable);
+    return foreignKeys(where(...parent, ...child), ORDER_BY_PARENT_TABLE);
   },
 };

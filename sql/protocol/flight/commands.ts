@@ -3,7 +3,7 @@
 import { reportIfBug } from '../../../base/index.ts';
 import { encodeMessage, flightSql, type MessageType, RpcError } from '../../../base/rpc/index.ts';
 
-const PREFIX = 'type.googleapis.com/arrow.flight.protocol.sql.';
+const TYPE_URL_PREFIX = 'type.googleapis.com/arrow.flight.protocol.sql.';
 
 export interface Command {
   /** The message type, without its package. */
@@ -12,7 +12,7 @@ export interface Command {
 }
 
 /** Throws RpcError if the bytes are not a Flight SQL command. */
-export function commandIn(bytes: Uint8Array): Command {
+export function decodeCommand(bytes: Uint8Array): Command {
   let any: flightSql.Any;
   try {
     any = flightSql.Any.decode(bytes);
@@ -25,6 +25,6 @@ export function commandIn(bytes: Uint8Array): Command {
   return { name, value: any.value };
 }
 
-export function commandOf<T>(name: string, type: MessageType<T>, message: T): Uint8Array {
-  return encodeMessage(flightSql.Any, { typeUrl: `${PREFIX}${name}`, value: encodeMessage(type, message) });
+export function encodeCommand<T>(name: string, type: MessageType<T>, message: T): Uint8Array {
+  return encodeMessage(flightSql.Any, { typeUrl: `${TYPE_URL_PREFIX}${name}`, value: encodeMessage(type, message) });
 }

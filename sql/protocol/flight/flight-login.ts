@@ -9,7 +9,7 @@ import { sqlErrors } from '../../../engine/index.ts';
 import { quoteIdentifier } from '../../../parser/index.ts';
 import type { BoundParameter, ConnectionIdentity, SessionFactory } from '../mysql/session-port.ts';
 import { FlightSession } from './flight-session.ts';
-import { MAX_HANDLES, MAX_SESSIONS, SESSION_IDLE_MS } from './limits.ts';
+import { MAX_HANDLES_PER_LOGIN, MAX_SESSIONS_PER_LOGIN, SESSION_IDLE_MS } from './limits.ts';
 import type { QueryResult } from './query-result.ts';
 
 export interface LoginContext {
@@ -65,18 +65,18 @@ export class FlightLogin {
   async session(): Promise<FlightSession> {
     const free = this.#sessions.filter(({ inTransaction }) => !inTransaction);
     const idle = free.find(({ isBusy }) => !isBusy);
-    const session = idle ?? (this.#sessions.length < MAX_SESSIONS ? await this.#open() : free[0]);
+    const session = idle ?? (this.#sessions.length < MAX_SESSIONS_PER_LOGIN ? await this.#openSession() : free[0]);
     if (session === undefined) throw sqlErrors.conCountError();
     session.usedMs = this.#context.clock.monotonicMs();
     return session;
   }
 
-  async #open(): Promise<FlightSession> {
+  async #openSession(): Promise<FlightSession> {
     const { sessions, clock } = this.#context;
     const database = this.#sessions[0]?.database ?? this.#database;
     let session: FlightSession | undefined;
     const control = {
-      disconnect: () => void (session && this.#drop(session)),
+      disconnect: () => void (session && this.#dropSession(session)),
       tlsDetails: () => undefined,
       requestLocalFile: () => {
         throw sqlErrors.notAllowedCommand();
@@ -100,7 +100,7 @@ export class FlightLogin {
     return this.#sessions[0]?.database ?? this.#database;
   }
 
-  async #drop(session: FlightSession): Promise<void> {
+  async #dropSession(session: FlightSession): Promise<void> {
     const at = this.#sessions.indexOf(session);
     if (at < 0) return;
     if (at === 0) this.#database = session.database;
@@ -112,21 +112,21 @@ export class FlightLogin {
   /** Closes sessions that have been idle for too long, which rolls back their transactions. */
   tidy(nowMs: number): void {
     for (const session of [...this.#sessions]) {
-      if (session.isIdle && nowMs - session.usedMs > SESSION_IDLE_MS) void this.#drop(session);
+      if (session.isIdle && nowMs - session.usedMs > SESSION_IDLE_MS) void this.#dropSession(session);
     }
   }
 
   async close(): Promise<void> {
-    for (const session of [...this.#sessions]) await this.#drop(session);
+    for (const session of [...this.#sessions]) await this.#dropSession(session);
   }
 
   // ---- handles --------------------------------------------------------------------------------------------------------
 
   keep<Kind extends keyof HandleKinds>(kind: Kind, value: HandleKinds[Kind]): Uint8Array {
-    if (this.#handles.size >= MAX_HANDLES) {
+    if (this.#handles.size >= MAX_HANDLES_PER_LOGIN) {
       throw new RpcError(
         'resource-exhausted',
-        `more than ${MAX_HANDLES} results, statements and transactions are open`,
+        `more than ${MAX_HANDLES_PER_LOGIN} results, statements and transactions are open`,
       );
     }
     const id = Buffer.from(this.#context.random.bytes(16)).toString('hex');

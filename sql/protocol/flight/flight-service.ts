@@ -14,9 +14,9 @@ import {
 } from '../../../base/rpc/index.ts';
 import { actionOf, actions } from './actions.ts';
 import type { Arrow } from './arrow-columns.ts';
-import { type ArrowMessage, BatchWriter, openingMessage, schemaMessage, schemaOf } from './arrow-messages.ts';
-import { parameterRows, readArrow, startingWith } from './arrow-parameters.ts';
-import { type Command, commandIn, commandOf } from './commands.ts';
+import { type ArrowMessage, BatchWriter, initialSchemaMessage, schemaMessage, schemaOf } from './arrow-messages.ts';
+import { parameterRows, prependItem, readArrow } from './arrow-parameters.ts';
+import { type Command, decodeCommand, encodeCommand } from './commands.ts';
 import type { FlightLogin, HandleKinds } from './flight-login.ts';
 import { ingest } from './ingest.ts';
 import { MAX_PARAMETER_ROWS } from './limits.ts';
@@ -41,14 +41,14 @@ export class FlightService {
 
   get handlers(): Handlers<typeof flight.FlightServiceDefinition> {
     return {
-      handshake: (stream) => this.#answer(stream, () => this.#handshake(stream)),
+      handshake: (stream) => this.#serveStream(stream, () => this.#handshake(stream)),
       listFlights: (stream) => stream.end(),
-      getFlightInfo: (descriptor, call) => this.#info(descriptor, call).catch(fail),
-      getSchema: (descriptor, call) => this.#schema(descriptor, call).catch(fail),
-      doGet: (stream, { ticket }) => this.#answer(stream, () => this.#get(stream, commandIn(ticket))),
-      doPut: (stream) => this.#answer(stream, () => this.#put(stream)),
+      getFlightInfo: (descriptor, call) => this.#getFlightInfo(descriptor, call).catch(throwRpcError),
+      getSchema: (descriptor, call) => this.#getSchema(descriptor, call).catch(throwRpcError),
+      doGet: (stream, { ticket }) => this.#serveStream(stream, () => this.#doGet(stream, decodeCommand(ticket))),
+      doPut: (stream) => this.#serveStream(stream, () => this.#doPut(stream)),
       doAction: (stream, { type, body }) =>
-        this.#answer(stream, async () => {
+        this.#serveStream(stream, async () => {
           const login = await this.#context.logins.of(stream);
           const result = await actionOf(type)(login, body, this.#context.arrow);
           if (result !== undefined) stream.send({ body: result });
@@ -61,7 +61,7 @@ export class FlightService {
   }
 
   /** Runs `work`, then ends the stream or fails it with the error. */
-  #answer<In, Out>(stream: MessageStream<In, Out>, work: () => Promise<void>): void {
+  #serveStream<In, Out>(stream: MessageStream<In, Out>, work: () => Promise<void>): void {
     work().then(
       () => stream.end(),
       (error: unknown) => stream.cancel(asRpcError(error)),
@@ -74,7 +74,7 @@ export class FlightService {
   }
 
   /** Starts a query. Metadata commands do not come here, because they run when they are fetched. */
-  async #begin(login: FlightLogin, { name, value }: Command): Promise<HandleKinds['result']> {
+  async #startQuery(login: FlightLogin, { name, value }: Command): Promise<HandleKinds['result']> {
     if (name === 'CommandStatementQuery') {
       const { query, transactionId } = flightSql.CommandStatementQuery.decode(value);
       return login.query(query, transactionId);
@@ -86,17 +86,17 @@ export class FlightService {
     throw new RpcError('unimplemented', `${name} is not supported by GetFlightInfo`);
   }
 
-  async #info(descriptor: flight.FlightDescriptor, caller: Caller): Promise<flight.FlightInfo> {
+  async #getFlightInfo(descriptor: flight.FlightDescriptor, caller: Caller): Promise<flight.FlightInfo> {
     const { arrow, logins } = this.#context;
     const login = await logins.of(caller);
-    const command = commandIn(descriptor.cmd);
+    const command = decodeCommand(descriptor.cmd);
     let schema = metadataSchema(arrow, command);
     let ticket = descriptor.cmd;
     if (schema === undefined) {
-      const begun = await this.#begin(login, command);
+      const begun = await this.#startQuery(login, command);
       schema = schemaOf(arrow, await begun.result.described());
       const statementHandle = login.keep('result', begun);
-      ticket = commandOf('TicketStatementQuery', flightSql.TicketStatementQuery, { statementHandle });
+      ticket = encodeCommand('TicketStatementQuery', flightSql.TicketStatementQuery, { statementHandle });
     }
     return {
       schema: schemaMessage(arrow, schema),
@@ -108,10 +108,10 @@ export class FlightService {
     };
   }
 
-  async #schema(descriptor: flight.FlightDescriptor, caller: Caller): Promise<flight.SchemaResult> {
+  async #getSchema(descriptor: flight.FlightDescriptor, caller: Caller): Promise<flight.SchemaResult> {
     const { arrow, logins } = this.#context;
     const login = await logins.of(caller);
-    const command = commandIn(descriptor.cmd);
+    const command = decodeCommand(descriptor.cmd);
     const known = metadataSchema(arrow, command);
     if (known !== undefined) return { schema: schemaMessage(arrow, known) };
     if (command.name !== 'CommandStatementQuery') {
@@ -124,7 +124,7 @@ export class FlightService {
     return { schema: schemaMessage(arrow, schemaOf(arrow, columns)) };
   }
 
-  async #get(stream: MessageStream<never, flight.FlightData>, command: Command): Promise<void> {
+  async #doGet(stream: MessageStream<never, flight.FlightData>, command: Command): Promise<void> {
     const { arrow, logins, version } = this.#context;
     const login = await logins.of(stream);
     if (command.name !== 'TicketStatementQuery') {
@@ -148,7 +148,7 @@ export class FlightService {
   async *#messagesOf(login: FlightLogin, { session, result }: HandleKinds['result']): AsyncGenerator<ArrowMessage> {
     const { arrow } = this.#context;
     const writer = new BatchWriter(arrow, await result.described());
-    yield openingMessage(arrow, writer.schema);
+    yield initialSchemaMessage(arrow, writer.schema);
     for (let batch = await result.next(); batch !== null; batch = await result.next()) {
       login.touch(session);
       const message = writer.add(batch);
@@ -158,22 +158,22 @@ export class FlightService {
     if (last !== undefined) yield last;
   }
 
-  async #put(stream: MessageStream<flight.FlightData, flight.PutResult>): Promise<void> {
+  async #doPut(stream: MessageStream<flight.FlightData, flight.PutResult>): Promise<void> {
     const messages = messagesOf(stream as unknown as MessageStream<flight.FlightData, never>);
     const login = await this.#context.logins.of(stream);
     const first = await messages.next();
     const descriptor = first.done === true ? undefined : first.value.flightDescriptor;
     if (first.done === true || descriptor === undefined)
       throw new RpcError('invalid-argument', 'the DoPut stream has no command');
-    const command = commandIn(descriptor.cmd);
-    const count = await this.#take(login, command, startingWith(first.value, messages));
+    const command = decodeCommand(descriptor.cmd);
+    const count = await this.#runPutCommand(login, command, prependItem(first.value, messages));
     if (count === undefined) return;
     const recordCount = BigInt(count);
     stream.send({ appMetadata: encodeMessage(flightSql.DoPutUpdateResult, { recordCount }) });
   }
 
   /** Handles a DoPut command. Returns the number of affected rows, or undefined if it only bound parameters. */
-  async #take(
+  async #runPutCommand(
     login: FlightLogin,
     { name, value }: Command,
     messages: AsyncIterable<flight.FlightData>,
@@ -188,7 +188,7 @@ export class FlightService {
       case 'CommandPreparedStatementUpdate': {
         const { preparedStatementHandle } = flightSql.CommandPreparedStatementUpdate.decode(value);
         const statement = login.find('statement', preparedStatementHandle);
-        if (statement.parameterCount > 0) await this.#bind(statement, messages);
+        if (statement.parameterCount > 0) await this.#bindParameters(statement, messages);
         return name === 'CommandPreparedStatementQuery' ? undefined : login.execute(statement).result.affectedRows();
       }
       case 'CommandStatementIngest': {
@@ -201,7 +201,10 @@ export class FlightService {
     }
   }
 
-  async #bind(statement: HandleKinds['statement'], messages: AsyncIterable<flight.FlightData>): Promise<void> {
+  async #bindParameters(
+    statement: HandleKinds['statement'],
+    messages: AsyncIterable<flight.FlightData>,
+  ): Promise<void> {
     const { arrow } = this.#context;
     const { parameterCount } = statement;
     const sent = await readArrow(arrow, messages);
@@ -224,7 +227,7 @@ export class FlightService {
   }
 }
 
-function fail(error: unknown): never {
+function throwRpcError(error: unknown): never {
   throw asRpcError(error);
 }
 

@@ -7,9 +7,9 @@ import { QueryResult } from './query-result.ts';
 
 export class FlightSession {
   readonly #session: SqlSession;
-  #last: Promise<unknown> = Promise.resolve();
+  #lastQueuedWork: Promise<unknown> = Promise.resolve();
   /** The number of unfinished statements. */
-  #running = 0;
+  #runningStatementCount = 0;
   /** The results of unfinished statements. */
   readonly #results = new Set<QueryResult>();
   /** The current database. */
@@ -25,7 +25,7 @@ export class FlightSession {
   }
 
   get isBusy(): boolean {
-    return this.#running > 0;
+    return this.#runningStatementCount > 0;
   }
 
   /** True if no statement is running, or the running one is waiting for its reader. */
@@ -72,18 +72,18 @@ export class FlightSession {
   /** Queues `work`. Earlier statements stop waiting for their readers and buffer their rows instead. */
   #enqueue<T>(work: () => ValueOrPromise<T>): Promise<T> {
     for (const result of this.#results) result.release();
-    this.#running++;
-    const done = this.#last.then(async () => {
+    this.#runningStatementCount++;
+    const done = this.#lastQueuedWork.then(async () => {
       try {
         return await work();
       } finally {
-        this.#running--;
+        this.#runningStatementCount--;
         for (const change of this.#session.takeStateChanges() ?? []) {
           if (change.kind === 'schema') this.database = change.name === '' ? undefined : change.name;
         }
       }
     });
-    this.#last = done.catch(reportIfBug);
+    this.#lastQueuedWork = done.catch(reportIfBug);
     return done;
   }
 
@@ -95,7 +95,7 @@ export class FlightSession {
   async close(): Promise<void> {
     this.#session.interrupt();
     for (const result of this.#results) result.release();
-    await this.#last;
+    await this.#lastQueuedWork;
     await this.#session.close();
   }
 }

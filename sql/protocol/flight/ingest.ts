@@ -6,7 +6,7 @@ import type { Arrow } from './arrow-columns.ts';
 import { type ArrowRows, columnDefinition, parameterRows } from './arrow-parameters.ts';
 import type { FlightLogin } from './flight-login.ts';
 import type { FlightSession } from './flight-session.ts';
-import { INSERT_PARAMETERS, INSERT_ROWS } from './limits.ts';
+import { MAX_PARAMETERS_PER_INSERT, MAX_ROWS_PER_INSERT } from './limits.ts';
 
 const { TABLE_NOT_EXIST_OPTION_CREATE: CREATE } = flightSql.TableDefinitionOptions_TableNotExistOption;
 const { TABLE_EXISTS_OPTION_APPEND: APPEND, TABLE_EXISTS_OPTION_REPLACE: REPLACE } =
@@ -50,7 +50,10 @@ async function insertAll(
 ): Promise<number> {
   const names = schema.fields.map(({ name }) => quoteIdentifier(name)).join();
   const row = `(${schema.fields.map(() => '?').join()})`;
-  const rowsAtOnce = Math.max(1, Math.min(INSERT_ROWS, Math.floor(INSERT_PARAMETERS / schema.fields.length)));
+  const rowsAtOnce = Math.max(
+    1,
+    Math.min(MAX_ROWS_PER_INSERT, Math.floor(MAX_PARAMETERS_PER_INSERT / schema.fields.length)),
+  );
   const insertOf = (rows: number): string =>
     `INSERT INTO ${table} (${names}) VALUES ${new Array(rows).fill(row).join()}`;
   let count = 0;

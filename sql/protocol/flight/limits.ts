@@ -5,14 +5,14 @@ export const BATCH_ROWS = 8192;
 /** A record batch ends early when its string and binary values reach this size. */
 export const BATCH_TEXT_BYTES = 16 * 1024 * 1024;
 /** The number of result batches buffered for a reader. When the buffer is full, the query waits. */
-export const MAX_WAITING_BATCHES = 8;
+export const MAX_UNREAD_RESULT_BATCHES = 8;
 
 /** The maximum number of logins. Beyond it, the least recently used one must log in again. */
 export const MAX_LOGINS = 10_000;
 /** The maximum number of sessions per login. Further statements share a session, and unread results are spilled. */
-export const MAX_SESSIONS = 16;
+export const MAX_SESSIONS_PER_LOGIN = 16;
 /** The maximum total of open results, prepared statements and transactions per login. */
-export const MAX_HANDLES = 1000;
+export const MAX_HANDLES_PER_LOGIN = 1000;
 
 /** A session that is idle for this long is closed, and its transaction is rolled back. */
 export const SESSION_IDLE_MS = 600_000;
@@ -23,5 +23,5 @@ export const IDLE_CHECK_MS = 10_000;
 /** The maximum number of parameter rows for one execution of a prepared statement. */
 export const MAX_PARAMETER_ROWS = 100_000;
 /** The maximum number of rows and of parameters in one INSERT of a bulk ingestion. */
-export const INSERT_ROWS = 1000;
-export const INSERT_PARAMETERS = 65_000;
+export const MAX_ROWS_PER_INSERT = 1000;
+export const MAX_PARAMETERS_PER_INSERT = 65_000;

@@ -7,11 +7,11 @@ import { createHash } from 'node:crypto';
 import { LruCache } from '../../../base/index.ts';
 import { type CallHeaders, RpcError } from '../../../base/rpc/index.ts';
 import { SqlError } from '../../../engine/index.ts';
-import { type Admission, checkPlainPassword, isStillAdmitted } from '../mysql/auth/plain-password.ts';
+import { type AdmittedCredentials, checkPlainPassword, isStillAdmitted } from '../mysql/auth/plain-password.ts';
 import { FlightLogin, type LoginContext } from './flight-login.ts';
 import { LOGIN_IDLE_MS, MAX_LOGINS } from './limits.ts';
 
-const UTF8MB4 = 255;
+const UTF8MB4_COLLATION_ID = 255;
 const BEARER = 'Bearer ';
 const BASIC = 'Basic ';
 
@@ -27,19 +27,19 @@ function hostOf(peer: string): string {
     .replace(/^::ffff:/, '');
 }
 
-interface AdmittedLogin {
+interface AuthenticatedLogin {
   readonly login: FlightLogin;
-  readonly admission: Admission;
+  readonly admission: AdmittedCredentials;
 }
 
 export class Logins {
   readonly #context: LoginContext;
   readonly #isEncrypted: boolean;
   /** The logins that were evicted and must still be closed. */
-  readonly #evicted: FlightLogin[] = [];
+  readonly #evictedLogins: FlightLogin[] = [];
   /** By token. */
-  readonly #logins = new LruCache<string, AdmittedLogin>(MAX_LOGINS, {
-    onEvict: ({ login }) => this.#evicted.push(login),
+  readonly #logins = new LruCache<string, AuthenticatedLogin>(MAX_LOGINS, {
+    onEvict: ({ login }) => this.#evictedLogins.push(login),
   });
 
   constructor(context: LoginContext, isEncrypted: boolean) {
@@ -52,23 +52,23 @@ export class Logins {
     const header = caller.header('authorization') ?? '';
     if (!header.startsWith(BASIC)) throw new RpcError('unauthenticated', 'a user name and password are required');
     const token = Buffer.from(this.#context.random.bytes(32)).toString('hex');
-    await this.#add(token, header, hostOf(caller.peer));
+    await this.#addLogin(token, header, hostOf(caller.peer));
     return `${BEARER}${token}`;
   }
 
-  async #add(token: string, header: string, host: string): Promise<AdmittedLogin> {
+  async #addLogin(token: string, header: string, host: string): Promise<AuthenticatedLogin> {
     const [, user = '', password = ''] =
       /^([^:]*):?(.*)$/s.exec(Buffer.from(header.slice(BASIC.length), 'base64').toString('utf8')) ?? [];
     const identity = {
       user,
       host,
-      collationId: UTF8MB4,
+      collationId: UTF8MB4_COLLATION_ID,
       attributes: new Map([['_client_name', 'Arrow Flight SQL']]),
       tls: this.#isEncrypted,
       capabilities: 0,
     };
     const { sessions } = this.#context;
-    let admission: Admission;
+    let admission: AdmittedCredentials;
     try {
       admission = await checkPlainPassword(sessions, { user, password, host, tls: this.#isEncrypted });
     } catch (error) {
@@ -78,7 +78,7 @@ export class Logins {
     // A concurrent call with the same credentials may have added the login already.
     const admitted = this.#logins.get(token) ?? { login: new FlightLogin(this.#context, identity), admission };
     this.#logins.set(token, admitted);
-    await this.#evicted.pop()?.close();
+    await this.#evictedLogins.pop()?.close();
     return admitted;
   }
 
@@ -97,15 +97,15 @@ export class Logins {
       : createHash('sha256').update(`${host} ${header}`).digest('hex');
     const known = this.#logins.get(token);
     if (known !== undefined && !(await isStillAdmitted(this.#context.sessions, known.admission)))
-      await this.#forget(token);
-    const admitted = this.#logins.get(token) ?? (isToken ? undefined : await this.#add(token, header, host));
+      await this.#removeLogin(token);
+    const admitted = this.#logins.get(token) ?? (isToken ? undefined : await this.#addLogin(token, header, host));
     if (admitted === undefined)
       throw new RpcError('unauthenticated', 'the token is invalid or has expired; log in again');
     admitted.login.usedMs = this.#context.clock.monotonicMs();
     return admitted.login;
   }
 
-  async #forget(token: string): Promise<void> {
+  async #removeLogin(token: string): Promise<void> {
     const admitted = this.#logins.get(token);
     this.#logins.delete(token);
     await admitted?.login.close();
@@ -115,11 +115,11 @@ export class Logins {
     const nowMs = this.#context.clock.monotonicMs();
     for (const [token, { login }] of this.#logins.entries) {
       login.tidy(nowMs);
-      if (nowMs - login.usedMs > LOGIN_IDLE_MS) void this.#forget(token);
+      if (nowMs - login.usedMs > LOGIN_IDLE_MS) void this.#removeLogin(token);
     }
   }
 
   async close(): Promise<void> {
-    for (const token of [...this.#logins.entries.keys()]) await this.#forget(token);
+    for (const token of [...this.#logins.entries.keys()]) await this.#removeLogin(token);
   }
 }

@@ -6,7 +6,7 @@ import { flightSql } from '../../../base/rpc/index.ts';
 import type { Batch, Datum } from '../../../engine/index.ts';
 import { quoteQualified } from '../../../parser/index.ts';
 import type { Arrow } from './arrow-columns.ts';
-import { type ArrowMessage, BatchWriter, openingMessage, schemaMessage, schemaOf } from './arrow-messages.ts';
+import { type ArrowMessage, BatchWriter, initialSchemaMessage, schemaMessage, schemaOf } from './arrow-messages.ts';
 import { type CatalogQuery, catalogQueries } from './catalog-queries.ts';
 import type { Command } from './commands.ts';
 import type { FlightLogin } from './flight-login.ts';
@@ -29,14 +29,14 @@ export async function* metadataMessages(
   version: string,
 ): AsyncGenerator<ArrowMessage> {
   if (name === SQL_INFO_COMMAND) {
-    yield openingMessage(arrow, sqlInfoSchema(arrow));
+    yield initialSchemaMessage(arrow, sqlInfoSchema(arrow));
     yield sqlInfoMessage(arrow, version, flightSql.CommandGetSqlInfo.decode(value).info);
     return;
   }
   const query = catalogQueries[name]?.(value);
   if (query === undefined) return;
   const writer = new BatchWriter(arrow, query.columns);
-  yield openingMessage(arrow, writer.schema);
+  yield initialSchemaMessage(arrow, writer.schema);
   const session = await login.session();
   for await (const batch of batchesOf(arrow, session, query)) {
     const message = writer.add(batch);

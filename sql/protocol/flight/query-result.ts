@@ -8,7 +8,7 @@ import type { ValueOrPromise } from '../../../base/index.ts';
 import type { Batch, FieldType, Operator, SpillableRowBuffer } from '../../../engine/index.ts';
 import type { OkResult, ResultColumn } from '../../statement/result.ts';
 import type { ResultWriter } from '../mysql/session-port.ts';
-import { MAX_WAITING_BATCHES } from './limits.ts';
+import { MAX_UNREAD_RESULT_BATCHES } from './limits.ts';
 
 export class QueryResult implements ResultWriter {
   readonly #createBuffer: (types: readonly FieldType[]) => SpillableRowBuffer;
@@ -19,11 +19,11 @@ export class QueryResult implements ResultWriter {
   #batches: Batch[] = [];
   #spillBuffer: SpillableRowBuffer | undefined;
   #spillReader: Operator | undefined;
-  #isWanted = false;
+  #hasReader = false;
   #isAbandoned = false;
-  #end: { readonly error: unknown } | undefined;
-  #resume: (() => void) | undefined;
-  readonly #readers: (() => void)[] = [];
+  #outcome: { readonly error: unknown } | undefined;
+  #resumeCallback: (() => void) | undefined;
+  readonly #waitingReaders: (() => void)[] = [];
 
   constructor(hold: (types: readonly FieldType[]) => SpillableRowBuffer) {
     this.#createBuffer = hold;
@@ -43,15 +43,15 @@ export class QueryResult implements ResultWriter {
 
   rows(batch: Batch): ValueOrPromise<void> {
     if (this.#isExtraResultSet || this.#isAbandoned) return;
-    if (this.#isWanted) {
+    if (this.#hasReader) {
       this.#spillBuffer ??= this.#createBuffer((this.#columns ?? []).map(({ type }) => type));
       return this.#spillBuffer.append(batch);
     }
     this.#batches.push(batch);
     this.#wakeReaders();
-    if (this.#batches.length < MAX_WAITING_BATCHES) return;
+    if (this.#batches.length < MAX_UNREAD_RESULT_BATCHES) return;
     return new Promise((resolve) => {
-      this.#resume = resolve;
+      this.#resumeCallback = resolve;
     });
   }
 
@@ -59,41 +59,41 @@ export class QueryResult implements ResultWriter {
 
   /** Marks the statement as finished. */
   settle(error?: unknown): void {
-    this.#end = { error };
+    this.#outcome = { error };
     if (this.#isAbandoned) void this.#spillBuffer?.close();
     this.#wakeReaders();
   }
 
   /** The query waits for the reader. */
   get isStalled(): boolean {
-    return this.#resume !== undefined;
+    return this.#resumeCallback !== undefined;
   }
 
   get isSettled(): boolean {
-    return this.#end !== undefined;
+    return this.#outcome !== undefined;
   }
 
   /** Stops applying backpressure, because the session is needed for another statement. */
   release(): void {
-    this.#isWanted = true;
+    this.#hasReader = true;
     this.#resumeQuery();
   }
 
   #resumeQuery(): void {
-    const resume = this.#resume;
-    this.#resume = undefined;
+    const resume = this.#resumeCallback;
+    this.#resumeCallback = undefined;
     resume?.();
   }
 
   #wakeReaders(): void {
-    for (const wake of this.#readers.splice(0)) wake();
+    for (const wake of this.#waitingReaders.splice(0)) wake();
   }
 
   // ---- the reader's side ----------------------------------------------------------------------------------------------
 
-  #untilChanged(): Promise<void> {
+  #waitForStateChange(): Promise<void> {
     return new Promise((resolve) => {
-      this.#readers.push(resolve);
+      this.#waitingReaders.push(resolve);
     });
   }
 
@@ -102,15 +102,15 @@ export class QueryResult implements ResultWriter {
    * statement's error.
    */
   async described(): Promise<readonly ResultColumn[]> {
-    while (this.#columns === undefined && this.#end === undefined) await this.#untilChanged();
-    if (this.#columns === undefined && this.#end?.error !== undefined) throw this.#end.error;
+    while (this.#columns === undefined && this.#outcome === undefined) await this.#waitForStateChange();
+    if (this.#columns === undefined && this.#outcome?.error !== undefined) throw this.#outcome.error;
     return this.#columns ?? [];
   }
 
   /** Waits for the statement to finish. Rejects with its error. */
   async affectedRows(): Promise<number> {
-    while (this.#end === undefined) await this.#untilChanged();
-    if (this.#end.error !== undefined) throw this.#end.error;
+    while (this.#outcome === undefined) await this.#waitForStateChange();
+    if (this.#outcome.error !== undefined) throw this.#outcome.error;
     return this.#affectedRows;
   }
 
@@ -121,11 +121,11 @@ export class QueryResult implements ResultWriter {
         this.#resumeQuery();
         return batch;
       }
-      if (this.#end !== undefined) {
-        if (this.#end.error !== undefined) throw this.#end.error;
+      if (this.#outcome !== undefined) {
+        if (this.#outcome.error !== undefined) throw this.#outcome.error;
         return this.#nextSpilledBatch();
       }
-      await this.#untilChanged();
+      await this.#waitForStateChange();
     }
   }
 

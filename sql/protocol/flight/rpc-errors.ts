@@ -3,7 +3,7 @@
 import { RpcError, type RpcErrorCode } from '../../../base/rpc/index.ts';
 import { SqlError } from '../../../engine/index.ts';
 
-const CODES: Readonly<Record<number, RpcErrorCode>> = {
+const RPC_CODE_BY_ERRNO: Readonly<Record<number, RpcErrorCode>> = {
   1045: 'unauthenticated',
   3118: 'unauthenticated',
   1044: 'permission-denied',
@@ -26,5 +26,5 @@ export function asRpcError(error: unknown): RpcError {
   if (error instanceof RpcError) return error;
   if (!(error instanceof SqlError)) return new RpcError('internal', String(error));
   const { errno, sqlState, message } = error;
-  return new RpcError(CODES[errno] ?? 'invalid-argument', `ERROR ${errno} (${sqlState}): ${message}`);
+  return new RpcError(RPC_CODE_BY_ERRNO[errno] ?? 'invalid-argument', `ERROR ${errno} (${sqlState}): ${message}`);
 }

@@ -42,7 +42,7 @@ function sqlInfoValues(version: string): ReadonlyMap<number, SqlInfoValue> {
   ]);
 }
 
-function unionOf(arrow: Arrow): InstanceType<Arrow['DenseUnion']> {
+function sqlInfoUnionType(arrow: Arrow): InstanceType<Arrow['DenseUnion']> {
   const { Field, Int32 } = arrow;
   const list = new arrow.List(new Field('item', new arrow.Utf8(), true));
   const entry = new arrow.Struct([
@@ -66,7 +66,7 @@ function unionOf(arrow: Arrow): InstanceType<Arrow['DenseUnion']> {
 export function sqlInfoSchema(arrow: Arrow): Schema {
   return new arrow.Schema([
     new arrow.Field('info_name', new arrow.Uint32(), false),
-    new arrow.Field('value', unionOf(arrow), false),
+    new arrow.Field('value', sqlInfoUnionType(arrow), false),
   ]);
 }
 

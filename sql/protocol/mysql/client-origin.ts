@@ -15,12 +15,12 @@ import { parseProxyHeader } from './wire/proxy-header.ts';
  * A loopback address behind a proxy belongs to the proxy's machine. These equivalent spellings match neither the accounts
  * of `localhost`, `127.0.0.1` and `::1`, nor the rule that lets local clients log in without a password.
  */
-const PROXIED_LOOPBACK: ReadonlyMap<string, string> = new Map([
+const PROXIED_LOOPBACK_ALIASES: ReadonlyMap<string, string> = new Map([
   ['127.0.0.1', '::ffff:127.0.0.1'],
   ['::1', '0:0:0:0:0:0:0:1'],
 ]);
 
-const NOTHING: Buffer = Buffer.alloc(0);
+const NO_BYTES: Buffer = Buffer.alloc(0);
 
 /** The networks whose PROXY protocol headers are believed. */
 export class TrustedProxies {
@@ -40,21 +40,22 @@ export class TrustedProxies {
 }
 
 export class ClientOrigin {
-  readonly #peer: string;
+  readonly #peerAddress: string;
   /** Undefined unless the peer is a trusted proxy. */
   readonly #proxy: ProxyProtocolOptions | undefined;
-  readonly #acceptedMs: number;
+  readonly #acceptedAtMs: number;
   /** The bytes of an incomplete header. Undefined once the origin is known. */
-  #received: Buffer | undefined;
+  #proxyHeaderBytes: Buffer | undefined;
   #host: string;
 
   /** `address` is the peer of a TCP socket. It is undefined for a Unix socket and an in-process stream. */
   constructor(address: string | undefined, proxies: TrustedProxies | undefined, acceptedMs: number) {
-    this.#peer = address?.replace(/^::ffff:(?=\d+\.)/, '') ?? '';
-    this.#proxy = proxies?.includes(this.#peer) === true ? proxies.options : undefined;
-    this.#acceptedMs = acceptedMs;
-    this.#received = address === undefined ? undefined : NOTHING;
-    this.#host = address === undefined || PROXIED_LOOPBACK.has(this.#peer) ? 'localhost' : this.#peer;
+    this.#peerAddress = address?.replace(/^::ffff:(?=\d+\.)/, '') ?? '';
+    this.#proxy = proxies?.includes(this.#peerAddress) === true ? proxies.options : undefined;
+    this.#acceptedAtMs = acceptedMs;
+    this.#proxyHeaderBytes = address === undefined ? undefined : NO_BYTES;
+    this.#host =
+      address === undefined || PROXIED_LOOPBACK_ALIASES.has(this.#peerAddress) ? 'localhost' : this.#peerAddress;
   }
 
   /** The client's address, or 'localhost' for a direct local client. It is final once `take` has returned any bytes. */
@@ -64,30 +65,30 @@ export class ClientOrigin {
 
   /** Consumes the header, and returns the part of `chunk` that belongs to the MySQL protocol. Throws SqlError 1130. */
   take(chunk: Buffer): Buffer {
-    if (this.#received === undefined) return chunk;
-    const bytes = this.#received.length === 0 ? chunk : Buffer.concat([this.#received, chunk]);
+    if (this.#proxyHeaderBytes === undefined) return chunk;
+    const bytes = this.#proxyHeaderBytes.length === 0 ? chunk : Buffer.concat([this.#proxyHeaderBytes, chunk]);
     const header = parseProxyHeader(bytes);
     if (header.kind === 'incomplete') {
-      this.#received = bytes;
-      return NOTHING;
+      this.#proxyHeaderBytes = bytes;
+      return NO_BYTES;
     }
     if (header.kind === 'absent') {
-      if (this.#proxy?.isHeaderOptional === false) throw sqlErrors.proxyHeaderRequired(this.#peer);
-      this.#received = undefined;
+      if (this.#proxy?.isHeaderOptional === false) throw sqlErrors.proxyHeaderRequired(this.#peerAddress);
+      this.#proxyHeaderBytes = undefined;
       return bytes;
     }
-    if (this.#proxy === undefined) throw sqlErrors.proxyHeaderNotAccepted(this.#peer);
-    if (header.kind === 'invalid') throw sqlErrors.proxyHeaderInvalid(this.#peer, header.reason);
-    const client = header.source ?? this.#peer;
-    this.#host = PROXIED_LOOPBACK.get(client) ?? client;
-    this.#received = undefined;
+    if (this.#proxy === undefined) throw sqlErrors.proxyHeaderNotAccepted(this.#peerAddress);
+    if (header.kind === 'invalid') throw sqlErrors.proxyHeaderInvalid(this.#peerAddress, header.reason);
+    const client = header.source ?? this.#peerAddress;
+    this.#host = PROXIED_LOOPBACK_ALIASES.get(client) ?? client;
+    this.#proxyHeaderBytes = undefined;
     return bytes.subarray(header.length);
   }
 
   /** Returns whether a proxy has taken too long to send its header. Sending it byte by byte gains no time. */
   isOverdue(nowMs: number): boolean {
-    if (this.#proxy === undefined || this.#received === undefined) return false;
-    if (this.#proxy.isHeaderOptional && this.#received.length === 0) return false;
-    return nowMs - this.#acceptedMs > this.#proxy.headerTimeoutMs;
+    if (this.#proxy === undefined || this.#proxyHeaderBytes === undefined) return false;
+    if (this.#proxy.isHeaderOptional && this.#proxyHeaderBytes.length === 0) return false;
+    return nowMs - this.#acceptedAtMs > this.#proxy.headerTimeoutMs;
   }
 }

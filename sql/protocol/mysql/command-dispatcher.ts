@@ -79,11 +79,11 @@ export class CommandDispatcher {
   #runUncommonCommand(payload: Buffer, session: SqlSession): ValueOrPromise<void> {
     switch (payload[0]) {
       case Command.INIT_DB:
-        return this.#thenOk(session.useDatabase(textOf(payload.subarray(1), session.clientCharset())));
+        return this.#sendOkAfter(session.useDatabase(textOf(payload.subarray(1), session.clientCharset())));
       case Command.FIELD_LIST:
         return this.#fieldList(payload, session);
       case Command.STATISTICS:
-        return this.#answerStatistics();
+        return this.#sendStatistics();
       case Command.PROCESS_KILL:
         return this.run(queryCommand(`KILL ${new PayloadReader(payload, 1).u32()}`), session);
       case Command.PROCESS_INFO:
@@ -91,7 +91,7 @@ export class CommandDispatcher {
       case Command.CHANGE_USER:
         return chain(this.#statements.clear(), () => this.#connection.changeUser(payload));
       case Command.RESET_CONNECTION:
-        return this.#thenOk(chain(this.#statements.clear(), () => session.reset()));
+        return this.#sendOkAfter(chain(this.#statements.clear(), () => session.reset()));
       case Command.SET_OPTION:
         return this.#setOption(payload, session);
       case Command.DEBUG:
@@ -100,13 +100,13 @@ export class CommandDispatcher {
       case Command.BINLOG_DUMP_GTID:
         return this.#dumpBinlog(payload, session);
       case Command.REGISTER_REPLICA:
-        return this.#thenOk(session.registerReplica(readRegistration(payload)));
+        return this.#sendOkAfter(session.registerReplica(readRegistration(payload)));
       default:
         throw sqlErrors.unknownCommand();
     }
   }
 
-  #thenOk(done: ValueOrPromise<void>): ValueOrPromise<void> {
+  #sendOkAfter(done: ValueOrPromise<void>): ValueOrPromise<void> {
     return chain(done, () => this.#writer.ok(EMPTY_OK, false));
   }
 
@@ -131,7 +131,7 @@ export class CommandDispatcher {
     }
   }
 
-  #answerStatistics(): void {
+  #sendStatistics(): void {
     const { out } = this.#connection;
     out.begin();
     out.text(this.#statistics());
@@ -145,12 +145,12 @@ export class CommandDispatcher {
     const wildcard = textOf(reader.nulOrRestBytes(), charset);
     const isWanted = wildcard === '' ? () => true : nameMatcher(wildcard);
     return chain(session.fieldList(table), (columns) =>
-      this.#answerFieldList(columns.filter(({ name }) => isWanted(name))),
+      this.#sendFieldList(columns.filter(({ name }) => isWanted(name))),
     );
   }
 
   /** Sends column definitions with a default value field, which is always NULL. */
-  #answerFieldList(columns: readonly ResultColumn[]): void {
+  #sendFieldList(columns: readonly ResultColumn[]): void {
     const { out } = this.#connection;
     const charset = this.#connection.resultCharset();
     for (const column of columns) {

@@ -10,7 +10,7 @@ import { type Clock, defined, type Random, type Timers, type ValueOrPromise } fr
 import { SqlError, sqlErrors } from '../../../engine/index.ts';
 import { nestingTooDeep } from '../../../parser/index.ts';
 import type { DumpClient } from '../../statement/binary-log.ts';
-import { admit, checkTransport } from './auth/admission.ts';
+import { checkLoginAllowed, checkTransport } from './auth/admission.ts';
 import type { AuthenticationExchange, Authenticator } from './auth/authenticator.ts';
 import { ClientOrigin, type TrustedProxies } from './client-origin.ts';
 import { CommandDispatcher } from './command-dispatcher.ts';
@@ -40,12 +40,12 @@ import { TLS_VERSIONS, type TlsVersion } from './tls-versions.ts';
 import type { TlsContext, Transport, TransportListener } from './transport.ts';
 import { CompressedStream } from './wire/compressed-stream.ts';
 import { Capability, Command, Status } from './wire/constants.ts';
-import { PacketBuffer, returnBuffer } from './wire/packet-buffer.ts';
+import { PacketBuffer, returnBufferToPool } from './wire/packet-buffer.ts';
 import { PacketSplitter, type SplitResult } from './wire/packet-splitter.ts';
 import { MalformedPacketError } from './wire/payload-reader.ts';
 
 /** What a connection shares with the others of its server. */
-export interface ConnectionHost {
+export interface SharedServerResources {
   readonly clock: Clock;
   readonly random: Random;
   readonly timers: Timers;
@@ -72,7 +72,7 @@ export class Connection implements TransportListener, ResponseOutput, Connection
   readonly connectionId: number;
   readonly out = new PacketBuffer();
   capabilities = 0;
-  readonly #host: ConnectionHost;
+  readonly #host: SharedServerResources;
   #transport: Transport | undefined;
   #origin: ClientOrigin | undefined;
   #splitter = new PacketSplitter(MAX_HANDSHAKE_PACKET_BYTES);
@@ -85,20 +85,20 @@ export class Connection implements TransportListener, ResponseOutput, Connection
   #busy = false;
   #paused = false;
   /** Set while a multi-packet exchange (authentication, LOCAL INFILE) waits for the client. */
-  #waiter: { readonly resolve: (packet: Buffer) => void; readonly reject: (error: Error) => void } | undefined;
+  #packetWaiter: { readonly resolve: (packet: Buffer) => void; readonly reject: (error: Error) => void } | undefined;
   readonly #drainWaiters: (() => void)[] = [];
   #closeAfterResponse = false;
   /** The server is shutting down, so the connection closes as soon as it has no open transaction. */
   #isShuttingDown = false;
   /** Set while the client reads the binlog. Its input is then ignored. */
-  #stream: EventStream | undefined;
+  #binlogEventStream: EventStream | undefined;
   /** The monotonic time of the last packet received or response sent. */
   #lastActivityMs: number;
-  #drainSinceMs = 0;
+  #drainWaitStartedMs = 0;
   /** The arrival time of the running query, or 0 if there is none. */
   #queryStartedMs = 0;
 
-  constructor(connectionId: number, host: ConnectionHost) {
+  constructor(connectionId: number, host: SharedServerResources) {
     this.connectionId = connectionId;
     this.#host = host;
     this.#lastActivityMs = host.clock.monotonicMs();
@@ -122,7 +122,7 @@ export class Connection implements TransportListener, ResponseOutput, Connection
     this.#transport = transport;
     this.#host.figures.failed(error.errno);
     this.#writer.error(error);
-    this.#finish();
+    this.#flushAndClose();
   }
 
   // ---- phases -------------------------------------------------------------------------------------------------------
@@ -134,11 +134,11 @@ export class Connection implements TransportListener, ResponseOutput, Connection
     const capabilities = SERVER_CAPABILITIES | (offersTls ? Capability.SSL : 0);
     const nonce = this.#newNonce();
     writeGreeting(this.out, { version: this.#host.version, connectionId: this.connectionId, nonce, capabilities });
-    let payload = await this.#exchange();
+    let payload = await this.#flushAndReceive();
     if (offersTls && isSslRequest(payload)) {
       const context = await secureContext(versions);
       this.#transport?.startTls(context, this.#splitter.takeRest());
-      payload = await this.#receive();
+      payload = await this.#receivePacket();
     }
     const response = this.#readHandshake(payload, capabilities);
     this.capabilities = response.capabilities;
@@ -181,7 +181,7 @@ export class Connection implements TransportListener, ResponseOutput, Connection
     const tls = this.#transport?.tls ?? false;
     const certificate = account?.certificate && this.#transport?.clientCertificate();
     const handlesExpiredPassword = (this.capabilities & Capability.CAN_HANDLE_EXPIRED_PASSWORDS) !== 0;
-    admit(account, { ...verdict, user: response.user, host, tls, certificate, handlesExpiredPassword });
+    checkLoginAllowed(account, { ...verdict, user: response.user, host, tls, certificate, handlesExpiredPassword });
     this.#identity = {
       user: response.user,
       host,
@@ -213,7 +213,7 @@ export class Connection implements TransportListener, ResponseOutput, Connection
         this.out.bytes(payload);
         this.out.end();
       },
-      receive: () => this.#exchange(),
+      receive: () => this.#flushAndReceive(),
     };
   }
 
@@ -243,11 +243,11 @@ export class Connection implements TransportListener, ResponseOutput, Connection
 
   streamEvents(): DumpClient {
     this.#closeAfterResponse = true;
-    this.#stream = new EventStream(this, this.#host.timers);
-    if (this.#phase === 'closed') this.#stream.end();
+    this.#binlogEventStream = new EventStream(this, this.#host.timers);
+    if (this.#phase === 'closed') this.#binlogEventStream.end();
     if (this.#paused) this.#transport?.resume();
     this.#paused = false;
-    return this.#stream;
+    return this.#binlogEventStream;
   }
 
   // ---- packets in ---------------------------------------------------------------------------------------------------
@@ -255,17 +255,17 @@ export class Connection implements TransportListener, ResponseOutput, Connection
   onData(chunk: Buffer): void {
     if (this.#phase === 'closed' || this.#phase === 'closing') return;
     this.#lastActivityMs = this.#host.clock.monotonicMs();
-    if (this.#stream !== undefined) return;
+    if (this.#binlogEventStream !== undefined) return;
     try {
       if (this.#phase === 'handshake') this.#pushHandshakeBytes(chunk);
       else if (this.#compression === undefined) this.#splitter.push(chunk);
       else for (const inner of this.#compression.decode(chunk)) this.#splitter.push(inner);
     } catch (error) {
-      this.#fail(error);
+      this.#failConnection(error);
       return;
     }
-    this.#pump();
-    const isWanted = !this.#busy || this.#waiter !== undefined;
+    this.#processBufferedPackets();
+    const isWanted = !this.#busy || this.#packetWaiter !== undefined;
     if (!isWanted && !this.#paused && this.#splitter.bufferedBytes > MAX_BUFFERED_INPUT_BYTES) {
       this.#paused = true;
       this.#transport?.pause();
@@ -284,24 +284,27 @@ export class Connection implements TransportListener, ResponseOutput, Connection
   }
 
   /** Dispatches buffered packets while the connection is idle or an exchange is waiting for one. */
-  #pump(): void {
-    while (this.#waiter !== undefined || !this.#busy) {
+  #processBufferedPackets(): void {
+    while (this.#packetWaiter !== undefined || !this.#busy) {
       if (this.#phase === 'closed' || this.#phase === 'closing') return;
       const result = this.#splitter.next();
       if (result === undefined) break;
       if (result.kind !== 'packet') {
-        this.#fail(result.kind === 'broken' ? sqlErrors.netPacketsOutOfOrder() : sqlErrors.netPacketTooLarge(), result);
+        this.#failConnection(
+          result.kind === 'broken' ? sqlErrors.netPacketsOutOfOrder() : sqlErrors.netPacketTooLarge(),
+          result,
+        );
         return;
       }
       this.out.sequence = this.#compression?.sequence ?? (result.lastSequence + 1) & 0xff;
-      if (this.#waiter !== undefined) {
-        const { resolve } = this.#waiter;
-        this.#waiter = undefined;
+      if (this.#packetWaiter !== undefined) {
+        const { resolve } = this.#packetWaiter;
+        this.#packetWaiter = undefined;
         resolve(result.payload);
         return;
       }
       if (result.sequence !== 0 && this.#splitter.checksSequence) {
-        this.#fail(sqlErrors.netPacketsOutOfOrder());
+        this.#failConnection(sqlErrors.netPacketsOutOfOrder());
         return;
       }
       this.#runCommand(result.payload);
@@ -309,34 +312,34 @@ export class Connection implements TransportListener, ResponseOutput, Connection
     if (!this.#busy) this.#flushNow();
     if (this.#isShuttingDown) this.#closeWhenIdle();
     // Resume reading if a waiter or the next command needs more input.
-    if (this.#paused && (!this.#busy || this.#waiter !== undefined)) {
+    if (this.#paused && (!this.#busy || this.#packetWaiter !== undefined)) {
       this.#paused = false;
       this.#transport?.resume();
     }
   }
 
   /** Flushes the output and waits for the client's reply. */
-  async #exchange(): Promise<Buffer> {
+  async #flushAndReceive(): Promise<Buffer> {
     this.#flushNow();
-    return this.#receive();
+    return this.#receivePacket();
   }
 
-  #receive(): Promise<Buffer> {
+  #receivePacket(): Promise<Buffer> {
     return new Promise((resolve, reject) => {
       if (this.#phase === 'closed') {
         reject(sqlErrors.netErrorOnWrite());
         return;
       }
       this.#lastActivityMs = this.#host.clock.monotonicMs();
-      this.#waiter = { resolve, reject };
-      this.#pump();
+      this.#packetWaiter = { resolve, reject };
+      this.#processBufferedPackets();
     });
   }
 
   /** Ends the wait for the client's next packet, if there is one. */
-  #stopWaiting(error: SqlError): void {
-    const waiter = this.#waiter;
-    this.#waiter = undefined;
+  #rejectPacketWaiter(error: SqlError): void {
+    const waiter = this.#packetWaiter;
+    this.#packetWaiter = undefined;
     waiter?.reject(error);
   }
 
@@ -345,7 +348,7 @@ export class Connection implements TransportListener, ResponseOutput, Connection
   #runCommand(payload: Buffer): void {
     const session = this.#session as SqlSession;
     if (payload[0] === Command.QUIT) {
-      this.#finish();
+      this.#flushAndClose();
       return;
     }
     this.#busy = true;
@@ -360,7 +363,7 @@ export class Connection implements TransportListener, ResponseOutput, Connection
     if (done === undefined) {
       this.#queryDone();
       this.#busy = false;
-      if (this.#closeAfterResponse) this.#finish();
+      if (this.#closeAfterResponse) this.#flushAndClose();
       return;
     }
     done
@@ -386,15 +389,15 @@ export class Connection implements TransportListener, ResponseOutput, Connection
     }
     this.#lastActivityMs = this.#host.clock.monotonicMs();
     if (this.#closeAfterResponse) {
-      this.#finish();
+      this.#flushAndClose();
       return;
     }
-    this.#pump();
+    this.#processBufferedPackets();
   }
 
   #commandFailed(error: unknown): void {
     this.#busy = false;
-    this.#fail(error);
+    this.#failConnection(error);
   }
 
   #sendError(error: unknown): void {
@@ -436,9 +439,9 @@ export class Connection implements TransportListener, ResponseOutput, Connection
     const transport = this.#transport as Transport;
     this.#throwIfDisconnected();
     if (transport.closed || transport.queuedBytes <= MAX_QUEUED_OUTPUT_BYTES) return undefined;
-    this.#drainSinceMs = this.#host.clock.monotonicMs();
+    this.#drainWaitStartedMs = this.#host.clock.monotonicMs();
     return new Promise<void>((resolve) => this.#drainWaiters.push(resolve)).then(() => {
-      this.#drainSinceMs = 0;
+      this.#drainWaitStartedMs = 0;
       this.#throwIfDisconnected();
     });
   }
@@ -458,7 +461,7 @@ export class Connection implements TransportListener, ResponseOutput, Connection
       out.release();
     } else if (out.isStream) {
       const { buffer } = out;
-      if (transport.writeLarge(out.built(), () => returnBuffer(buffer))) out.release();
+      if (transport.writeLarge(out.built(), () => returnBufferToPool(buffer))) out.release();
       else out.detach();
     } else if (transport.write(out.buffer, out.position)) {
       out.release();
@@ -475,12 +478,12 @@ export class Connection implements TransportListener, ResponseOutput, Connection
 
   disconnect(): void {
     this.#closeAfterResponse = true;
-    if (this.#stream !== undefined) {
+    if (this.#binlogEventStream !== undefined) {
       this.destroy();
       return;
     }
-    if (!this.#busy) this.#finish();
-    else this.#stopWaiting(sqlErrors.queryInterrupted());
+    if (!this.#busy) this.#flushAndClose();
+    else this.#rejectPacketWaiter(sqlErrors.queryInterrupted());
   }
 
   tlsDetails(): { readonly version: string; readonly cipher: string } | undefined {
@@ -501,13 +504,13 @@ export class Connection implements TransportListener, ResponseOutput, Connection
     let ended = false;
     try {
       while (!ended) {
-        const packet = await this.#receive();
+        const packet = await this.#receivePacket();
         ended = packet.length === 0;
         if (!ended) yield packet;
       }
     } finally {
       // The client always sends the whole file, so the rest must be drained.
-      while (!ended && !this.#isEnding()) ended = (await this.#receive()).length === 0;
+      while (!ended && !this.#isEnding()) ended = (await this.#receivePacket()).length === 0;
     }
   }
 
@@ -520,7 +523,7 @@ export class Connection implements TransportListener, ResponseOutput, Connection
   /** Starts a graceful close. The client may finish its transaction, and then gets a shutdown error. */
   leave(): void {
     this.#isShuttingDown = true;
-    if (this.#stream !== undefined) this.destroy();
+    if (this.#binlogEventStream !== undefined) this.destroy();
     else this.#closeWhenIdle();
   }
 
@@ -530,7 +533,7 @@ export class Connection implements TransportListener, ResponseOutput, Connection
     if ((this.statusFlags() & Status.IN_TRANS) !== 0) return;
     this.out.sequence = 0;
     this.#writer.error(sqlErrors.serverShutdown());
-    this.#finish();
+    this.#flushAndClose();
   }
 
   /** Called by the server about once a second. */
@@ -538,20 +541,20 @@ export class Connection implements TransportListener, ResponseOutput, Connection
     const idleMs = nowMs - this.#lastActivityMs;
     if (this.#phase === 'handshake') {
       // While the server looks up the account, the client is not the one that is late.
-      if (this.#waiter === undefined && this.#busy) return;
+      if (this.#packetWaiter === undefined && this.#busy) return;
       if (idleMs > this.#host.connectTimeoutMs || this.#origin?.isOverdue(nowMs) === true) this.destroy();
       return;
     }
-    if (this.#drainSinceMs > 0) {
+    if (this.#drainWaitStartedMs > 0) {
       const limitMs = Number(this.#session?.protocolVariable('net_write_timeout') ?? 60) * 1000;
-      if (nowMs - this.#drainSinceMs > limitMs) this.destroy();
+      if (nowMs - this.#drainWaitStartedMs > limitMs) this.destroy();
       return;
     }
     if (this.#phase !== 'command') return;
-    if (this.#waiter !== undefined) {
+    if (this.#packetWaiter !== undefined) {
       if (idleMs <= Number(this.#session?.protocolVariable('net_read_timeout') ?? 30) * 1000) return;
       this.#closeAfterResponse = true;
-      this.#stopWaiting(sqlErrors.netReadInterrupted());
+      this.#rejectPacketWaiter(sqlErrors.netReadInterrupted());
       return;
     }
     if (this.#busy) return;
@@ -559,22 +562,22 @@ export class Connection implements TransportListener, ResponseOutput, Connection
     if (idleMs <= limitMs) return;
     this.out.sequence = 0;
     this.#writer.error(sqlErrors.clientInteractionTimeout());
-    this.#finish();
+    this.#flushAndClose();
   }
 
   /** Sends the error and closes. */
-  #fail(error: unknown, at?: SplitResult): void {
+  #failConnection(error: unknown, at?: SplitResult): void {
     if (this.#phase === 'closed' || this.#phase === 'closing') {
       if (!this.#busy) this.#closeSession();
       return;
     }
     if (at !== undefined) this.out.sequence = (at.sequence + 1) & 0xff;
     this.#sendError(error);
-    this.#finish();
+    this.#flushAndClose();
   }
 
   /** Flushes the output, then closes. */
-  #finish(): void {
+  #flushAndClose(): void {
     if (this.#phase === 'closed') return;
     this.#phase = 'closing';
     this.#flushNow();
@@ -597,9 +600,9 @@ export class Connection implements TransportListener, ResponseOutput, Connection
     if (this.#phase === 'closed') return;
     this.#phase = 'closed';
     this.out.release();
-    this.#stopWaiting(sqlErrors.netErrorOnWrite());
+    this.#rejectPacketWaiter(sqlErrors.netErrorOnWrite());
     this.onDrain();
-    this.#stream?.end();
+    this.#binlogEventStream?.end();
     if (this.#busy) this.#session?.clientLeft();
     else this.#closeSession();
   }

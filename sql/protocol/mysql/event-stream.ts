@@ -11,11 +11,11 @@ import type { ResponseOutput } from './messages/result-writer.ts';
 export class EventStream implements DumpClient {
   readonly #output: Pick<ResponseOutput, 'out' | 'flush'>;
   readonly #timers: Pick<Timers, 'nextTurn'>;
-  #wake: (() => void) | undefined;
+  #wakeWaiter: (() => void) | undefined;
   #isDisconnected = false;
   #isFlushDue = false;
   /** The last write was full, so the next one starts with a large buffer. */
-  #isBusy = false;
+  #needsLargeBuffer = false;
   /** Resolves when the client has drained the output. */
   #backpressure: Promise<void> | undefined;
 
@@ -30,19 +30,19 @@ export class EventStream implements DumpClient {
 
   onGone(wake: () => void): void {
     if (this.#isDisconnected) wake();
-    else this.#wake = wake;
+    else this.#wakeWaiter = wake;
   }
 
   send(event: Uint8Array): Promise<void> | undefined {
     if (this.#isDisconnected) return undefined;
     const { out } = this.#output;
-    if (this.#isBusy && out.position === 0) out.ensureStream();
+    if (this.#needsLargeBuffer && out.position === 0) out.ensureStream();
     out.begin();
     out.u8(0);
     out.bytes(event);
     out.end();
-    this.#isBusy = out.position >= STREAM_FLUSH_BYTES;
-    if (this.#isBusy) this.#flush();
+    this.#needsLargeBuffer = out.position >= STREAM_FLUSH_BYTES;
+    if (this.#needsLargeBuffer) this.#flush();
     else if (!this.#isFlushDue) {
       this.#isFlushDue = true;
       this.#timers.nextTurn(() => {
@@ -73,8 +73,8 @@ export class EventStream implements DumpClient {
   end(): void {
     if (this.#isDisconnected) return;
     this.#isDisconnected = true;
-    const wake = this.#wake;
-    this.#wake = undefined;
+    const wake = this.#wakeWaiter;
+    this.#wakeWaiter = undefined;
     wake?.();
   }
 }

@@ -16,7 +16,7 @@ export const MAX_PACKET_BYTES = 1024 * 1024 * 1024;
 export const MAX_BUFFERED_INPUT_BYTES = 1024 * 1024;
 
 /** A response is handed to the socket once it holds this many bytes, or when it is complete. */
-export const FLUSH_BYTES = 64 * 1024;
+export const FLUSH_THRESHOLD_BYTES = 64 * 1024;
 
 /** The flush threshold for a binlog client. */
 export const STREAM_FLUSH_BYTES = 256 * 1024;

@@ -18,7 +18,7 @@ import {
 import { sqlErrors } from '../../../engine/index.ts';
 import { Authenticator } from './auth/authenticator.ts';
 import { TrustedProxies } from './client-origin.ts';
-import { Connection, type ConnectionHost } from './connection.ts';
+import { Connection, type SharedServerResources } from './connection.ts';
 import { QueryStatistics } from './query-statistics.ts';
 import type { MySqlServerOptions, TlsCredentials } from './server-options.ts';
 import type { SessionFactory } from './session-port.ts';
@@ -27,7 +27,7 @@ import { type TlsContext, Transport } from './transport.ts';
 
 const TIMEOUT_CHECK_MS = 1000;
 /** The listen backlog, which the OS may cap. A client that overflows it retries only after seconds. */
-const BACKLOG = 4096;
+const LISTEN_BACKLOG = 4096;
 const MAX_CONNECTION_ID = 0xffff_ffff;
 
 export class MySqlServer {
@@ -35,11 +35,11 @@ export class MySqlServer {
   readonly #env: Env;
   readonly #options: MySqlServerOptions;
   readonly #listeners: Server[] = [];
-  readonly #host: ConnectionHost;
+  readonly #host: SharedServerResources;
   readonly #connections = new Set<Connection>();
-  readonly #checks: PeriodicTask;
+  readonly #timeoutCheckTask: PeriodicTask;
   #nextConnectionId = 1;
-  #accepted = 0;
+  #acceptedConnectionCount = 0;
   #closing = false;
   #closed: Promise<unknown> | undefined;
   /** The connections that a draining server is waiting for. */
@@ -51,7 +51,7 @@ export class MySqlServer {
     this.#env = env;
     this.#options = options;
     this.#startedMs = env.clock.monotonicMs();
-    this.#checks = new PeriodicTask({
+    this.#timeoutCheckTask = new PeriodicTask({
       timers: env.timers,
       intervalMs: TIMEOUT_CHECK_MS,
       round: () => this.#checkTimeouts(),
@@ -85,7 +85,7 @@ export class MySqlServer {
     const server = this.#newListener(false);
     await new Promise<void>((resolve, reject) => {
       server.once('error', reject);
-      server.listen({ host, port, backlog: BACKLOG }, () => {
+      server.listen({ host, port, backlog: LISTEN_BACKLOG }, () => {
         server.removeListener('error', reject);
         resolve();
       });
@@ -98,7 +98,12 @@ export class MySqlServer {
 
   async #listenOnSocket(path: string): Promise<void> {
     try {
-      await listenOnSocket(this.#newListener(true), { path, backlog: BACKLOG, readableAll: true, writableAll: true });
+      await listenOnSocket(this.#newListener(true), {
+        path,
+        backlog: LISTEN_BACKLOG,
+        readableAll: true,
+        writableAll: true,
+      });
     } catch (error) {
       await this.close();
       throw error;
@@ -117,7 +122,7 @@ export class MySqlServer {
 
   /** Starts enforcing timeouts such as wait_timeout. `listen` calls it. */
   watchTimeouts(): void {
-    this.#checks.start();
+    this.#timeoutCheckTask.start();
   }
 
   get connectionCount(): number {
@@ -132,7 +137,7 @@ export class MySqlServer {
 
   /** Connections accepted since the start: the status variable Connections. */
   get acceptedCount(): number {
-    return this.#accepted;
+    return this.#acceptedConnectionCount;
   }
 
   /** Drops a connection without a response, like a network failure. Returns false if it does not exist. */
@@ -162,7 +167,7 @@ export class MySqlServer {
 
   /** Stops accepting and cuts all connections. */
   async close(): Promise<void> {
-    this.#checks.close();
+    this.#timeoutCheckTask.close();
     const closed = this.#stopListening();
     for (const connection of this.#connections) connection.abort();
     await closed;
@@ -179,7 +184,7 @@ export class MySqlServer {
   accept(socket: Duplex, isUnixSocket = false): void {
     const connection = new Connection(this.newConnectionId(), this.#host);
     const transport = new Transport(socket, connection, isUnixSocket);
-    this.#accepted++;
+    this.#acceptedConnectionCount++;
     if (this.#closing) {
       socket.destroy();
       return;

@@ -4,21 +4,21 @@
  */
 
 /** The upper bounds of the histogram buckets. */
-const BOUNDS_MS: readonly number[] = [
+const LATENCY_BUCKET_BOUNDS_MS: readonly number[] = [
   0.25, 0.5, 1, 2.5, 5, 10, 25, 50, 100, 250, 500, 1000, 2500, 5000, 10_000, 30_000,
 ];
 
 export class QueryStatistics {
-  static readonly boundsSeconds: readonly number[] = BOUNDS_MS.map((bound) => bound / 1000);
+  static readonly boundsSeconds: readonly number[] = LATENCY_BUCKET_BOUNDS_MS.map((bound) => bound / 1000);
   /** The number of queries per bucket. The last bucket counts those above every bound. */
-  readonly counts = new Float64Array(BOUNDS_MS.length + 1);
+  readonly counts = new Float64Array(LATENCY_BUCKET_BOUNDS_MS.length + 1);
   totalMs = 0;
   /** Counts by MySQL error number. */
   readonly errors = new Map<number, number>();
 
   answered(tookMs: number): void {
     let at = 0;
-    while (tookMs > BOUNDS_MS[at]!) at++;
+    while (tookMs > LATENCY_BUCKET_BOUNDS_MS[at]!) at++;
     this.counts[at]!++;
     this.totalMs += tookMs;
   }

@@ -29,7 +29,7 @@ interface Statement {
 const CURSOR_READ_ONLY = 0x01;
 
 /** The name of the MySQL function that appears in these error messages. */
-const PRECHECK = 'mysql_stmt_precheck';
+const PRECHECK_FUNCTION_NAME = 'mysql_stmt_precheck';
 
 export class StatementCommands {
   readonly #connection: CommandConnection;
@@ -51,10 +51,10 @@ export class StatementCommands {
     if (this.#statements.size >= MAX_STATEMENTS_PER_CONNECTION) {
       throw sqlErrors.maxPreparedStmtCountReached(MAX_STATEMENTS_PER_CONNECTION);
     }
-    return chain(session.prepare(payload.subarray(1)), (info) => this.#answerPrepared(info));
+    return chain(session.prepare(payload.subarray(1)), (info) => this.#sendPrepareOk(info));
   }
 
-  #answerPrepared(info: PreparedStatementInfo): void {
+  #sendPrepareOk(info: PreparedStatementInfo): void {
     const parameterCount = info.parameterTypes.length;
     this.#statements.set(info.statementId, {
       parameterCount,
@@ -78,16 +78,16 @@ export class StatementCommands {
     if (info.columns.length > 0) this.#writer.definitions(info.columns);
   }
 
-  #statement(id: number): Statement {
+  #statementById(id: number): Statement {
     const statement = this.#statements.get(id);
-    if (statement === undefined) throw sqlErrors.unknownStatementHandler(String(id), PRECHECK);
+    if (statement === undefined) throw sqlErrors.unknownStatementHandler(String(id), PRECHECK_FUNCTION_NAME);
     return statement;
   }
 
   execute(payload: Buffer, session: SqlSession): ValueOrPromise<void> {
     const reader = new PayloadReader(payload, 1);
     const id = reader.u32();
-    const statement = this.#statement(id);
+    const statement = this.#statementById(id);
     const flags = reader.u8();
     reader.skip(4);
     const { longData, longDataError } = statement;
@@ -135,7 +135,7 @@ export class StatementCommands {
     const reader = new PayloadReader(payload, 1);
     const id = reader.u32();
     const count = reader.u32();
-    const statement = this.#statement(id);
+    const statement = this.#statementById(id);
     const { cursor } = statement;
     if (cursor === undefined) throw sqlErrors.statementHasNoOpenCursor(id);
     return chain(cursor.fetch(count, this.#connection.out), () =>
@@ -155,7 +155,7 @@ export class StatementCommands {
   }
 
   reset(payload: Buffer): ValueOrPromise<void> {
-    const statement = this.#statement(new PayloadReader(payload, 1).u32());
+    const statement = this.#statementById(new PayloadReader(payload, 1).u32());
     forgetLongData(statement);
     return chain(closeCursor(statement), () => this.#writer.ok(EMPTY_OK, false));
   }
@@ -166,7 +166,8 @@ export class StatementCommands {
     const statement = this.#statements.get(reader.u32());
     const parameter = reader.u16();
     if (statement === undefined) return;
-    if (parameter >= statement.parameterCount) statement.longDataError = sqlErrors.wrongArguments(PRECHECK);
+    if (parameter >= statement.parameterCount)
+      statement.longDataError = sqlErrors.wrongArguments(PRECHECK_FUNCTION_NAME);
     const data = reader.rest();
     statement.longDataBytes += data.length;
     if (statement.longDataBytes > Number(session.protocolVariable('max_allowed_packet'))) {

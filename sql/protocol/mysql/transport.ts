@@ -24,7 +24,7 @@ interface VerifiedSocket {
 }
 
 /** Formats a name in OpenSSL's one-line form, which REQUIRE SUBJECT and REQUIRE ISSUER use. */
-function oneLine(name: string | undefined): string {
+function formatDistinguishedName(name: string | undefined): string {
   return (name ?? '').replace(/^|\n/g, '/').replace(/\\([,+"\\<>;# ])/g, '$1');
 }
 
@@ -41,7 +41,7 @@ export class Transport {
   readonly isUnixSocket: boolean;
   #socket: Duplex;
   /** The same socket, while it is an unencrypted OS socket. */
-  #plain: Socket | undefined;
+  #plainSocket: Socket | undefined;
   readonly #listener: TransportListener;
   #closed = false;
   #tls = false;
@@ -58,7 +58,7 @@ export class Transport {
     }
     // Bun and Deno imitate the internals that direct reads and writes use, but not closely enough.
     if (runtime === 'node' && socket instanceof Socket && !(socket instanceof TLSSocket)) {
-      this.#plain = socket;
+      this.#plainSocket = socket;
       readDirectly(socket, (chunk) => listener.onData(chunk));
     }
     this.#attach(socket);
@@ -89,7 +89,13 @@ export class Transport {
     if (!isVerified) return undefined;
     const { raw } = socket.getPeerCertificate();
     const shown = raw && new X509Certificate(raw);
-    return shown && { subject: oneLine(shown.subject), issuer: oneLine(shown.issuer), cipher: socket.getCipher().name };
+    return (
+      shown && {
+        subject: formatDistinguishedName(shown.subject),
+        issuer: formatDistinguishedName(shown.issuer),
+        cipher: socket.getCipher().name,
+      }
+    );
   }
 
   /** Bytes written that the operating system has not taken yet. */
@@ -107,7 +113,7 @@ export class Transport {
    */
   write(bytes: Uint8Array, length = bytes.length): boolean {
     if (this.#closed) return true;
-    const taken = this.#plain === undefined ? 0 : writeDirectly(this.#plain, bytes, length);
+    const taken = this.#plainSocket === undefined ? 0 : writeDirectly(this.#plainSocket, bytes, length);
     if (taken === length) return true;
     this.#socket.write(bytes.subarray(taken, length));
     return this.#socket.writableLength === 0;
@@ -147,7 +153,7 @@ export class Transport {
 
   #continueOn(secure: TLSSocket): void {
     this.#socket = secure;
-    this.#plain = undefined;
+    this.#plainSocket = undefined;
     this.#tls = true;
     this.#attach(secure);
     secure.on('close', () => this.#onClose());

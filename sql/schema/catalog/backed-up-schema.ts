@@ -5,10 +5,10 @@
 
 import { type Key, type KeyRange, type KvPair, nextKey } from '../../../base/index.ts';
 import {
-  identityOf,
   indexRanges,
   isGlobalIndex,
   recordRanges,
+  stableTableId,
   type TableInfo,
   tableRanges,
 } from '../../../engine/index.ts';
@@ -26,16 +26,16 @@ import {
   databaseContents,
   databaseKey,
   databasesRange,
-  definitionOf,
+  idRecoveryMarkKey,
+  idRecoveryMarksRange,
   nextGlobalIdKey,
-  openCounterKey,
-  openCounters,
+  parseSchemaKey,
   policiesRange,
-  programKey,
-  programsRange,
   rowIdKey,
   runningJobKey,
   runningJobs,
+  storedProgramKey,
+  storedProgramsRange,
   tableKey,
 } from './meta-keys.ts';
 import { scanAll } from './range-scans.ts';
@@ -52,14 +52,14 @@ function inKeyOrder(ranges: readonly KeyRange[]): readonly KeyRange[] {
 }
 
 /** The keys that `BackedUpSchema` reads, in key order. */
-export const definitionRanges = inKeyOrder([
+export const schemaKeyRanges = inKeyOrder([
   rangeOfKey(nextGlobalIdKey),
   databasesRange,
   databaseContents,
-  programsRange,
+  storedProgramsRange,
   policiesRange,
   runningJobs,
-  openCounters,
+  idRecoveryMarksRange,
 ]);
 
 /** Returns the ranges of a table's rows and of the entries of its indexes, in key order. */
@@ -67,27 +67,27 @@ export function dataRanges(table: TableInfo): readonly KeyRange[] {
   return inKeyOrder([...recordRanges(table), ...table.indexes.flatMap((index) => indexRanges(table, index))]);
 }
 
-function counterKeys({ databaseId, id }: TableInfo): readonly Key[] {
+function autoIdCounterKeys({ databaseId, id }: TableInfo): readonly Key[] {
   const counter = autoIncrementKey(databaseId, id);
-  return [rowIdKey(databaseId, id), counter, openCounterKey(counter)];
+  return [rowIdKey(databaseId, id), counter, idRecoveryMarkKey(counter)];
 }
 
 /** The contents of a database, or one table with its triggers. */
-export interface Selection {
+export interface SelectedObjects {
   readonly database: CatalogDatabase['info'];
   readonly tables: readonly TableInfo[];
   readonly programs: readonly ProgramInfo[];
 }
 
 /** Returns undefined if the object does not exist. */
-export function select(databases: ReadonlyMap<string, CatalogDatabase>, name: ObjectName): Selection | undefined {
+export function select(databases: ReadonlyMap<string, CatalogDatabase>, name: ObjectName): SelectedObjects | undefined {
   const found = databases.get(name.database);
   if (found === undefined) return undefined;
   const programs = [...(found.programs?.values() ?? [])];
   if (name.table === undefined) return { database: found.info, tables: [...found.tables.values()], programs };
   const table = found.tables.get(name.table);
   if (table === undefined) return undefined;
-  const triggers = programs.filter(({ trigger }) => trigger?.table === identityOf(table));
+  const triggers = programs.filter(({ trigger }) => trigger?.table === stableTableId(table));
   return { database: found.info, tables: [table], programs: triggers };
 }
 
@@ -102,10 +102,10 @@ export async function rangesOfObjects(
     const selection = select(databases, name);
     if (selection === undefined) return undefined;
     ranges.push(rangeOfKey(databaseKey(selection.database.id)));
-    for (const { id } of selection.programs) ranges.push(rangeOfKey(programKey(id)));
+    for (const { id } of selection.programs) ranges.push(rangeOfKey(storedProgramKey(id)));
     for (const table of selection.tables) {
       const job = table.job === undefined ? [] : [runningJobKey(table.job)];
-      ranges.push(...[tableKey(table.databaseId, table.id), ...counterKeys(table), ...job].map(rangeOfKey));
+      ranges.push(...[tableKey(table.databaseId, table.id), ...autoIdCounterKeys(table), ...job].map(rangeOfKey));
       ranges.push(...tableRanges(table));
     }
   }
@@ -136,7 +136,7 @@ export class BackedUpSchema {
   readonly databases = new Map<string, CatalogDatabase>();
   readonly #values: ReadonlyMap<Key, Uint8Array>;
 
-  /** `pairs` are the backup's keys in `definitionRanges`. */
+  /** `pairs` are the backup's keys in `schemaKeyRanges`. */
   constructor(pairs: readonly KvPair[]) {
     this.#values = new Map(pairs.map(({ key, value }) => [key, value]));
     const within = (range: KeyRange): readonly KvPair[] => pairs.filter(({ key }) => rangeContains(range, key));
@@ -149,12 +149,12 @@ export class BackedUpSchema {
       }),
     );
     for (const { key, value } of within(databaseContents)) {
-      const definition = definitionOf(key);
+      const definition = parseSchemaKey(key);
       const owner = definition?.kind === 'table' ? byId.get(definition.databaseId) : undefined;
-      const table = owner && this.#settled(decodeTable(owner.info.id, value));
+      const table = owner && this.#withoutUnfinishedChanges(decodeTable(owner.info.id, value));
       if (table !== undefined) owner?.tables.set(table.name, table);
     }
-    for (const { value } of within(programsRange)) {
+    for (const { value } of within(storedProgramsRange)) {
       const program = decodeProgram(value);
       byId.get(program.databaseId)?.programs.set(nameKey(program.kind, program.name), program);
     }
@@ -164,7 +164,7 @@ export class BackedUpSchema {
     return this.#values.get(key);
   }
 
-  #settled(table: TableInfo): TableInfo {
+  #withoutUnfinishedChanges(table: TableInfo): TableInfo {
     const job = table.job === undefined ? undefined : this.get(runningJobKey(table.job));
     const stored = job && decodeJob(job).work?.before;
     const before = stored === undefined ? table : decodeTable(table.databaseId, Buffer.from(JSON.stringify(stored)));
@@ -190,7 +190,7 @@ export class BackedUpSchema {
       for (const program of programs?.values() ?? []) schema.putProgram(info, program);
       for (const table of tables.values()) {
         schema.putTable(info, table);
-        for (const key of counterKeys(table)) {
+        for (const key of autoIdCounterKeys(table)) {
           const value = this.get(key);
           if (value !== undefined) transaction.put(key, value);
         }

@@ -1,6 +1,6 @@
 /**
  * The KV records that the binlog is generated from, in addition to the row changes: where the log starts, its settings,
- * and extra information about single transactions (`BinlogNote`). They are committed like rows, so their commit
+ * and extra information about single transactions (`BinlogMetadataRecord`). They are committed like rows, so their commit
  * timestamps order them among the logged transactions.
  */
 
@@ -14,7 +14,7 @@ import type {
 } from '../../statement/binlog-metadata.ts';
 import type { ReplicatedStep } from '../../statement/replica-progress.ts';
 import type { TransactionWriter } from './metadata-transaction.ts';
-import { beginStep, finishStep } from './replica-progress.ts';
+import { beginReplicatedStep, finishStep } from './replica-progress.ts';
 
 /** Holds a `BinlogStart`. */
 export const binlogStartKey: Key = keyOf('mshoal:binlog:start');
@@ -47,7 +47,7 @@ export interface BinlogStart {
 }
 
 export const DEFAULT_EXPIRY_SECONDS = 2_592_000;
-export const DEFAULT_SLOT_BYTES = 107_374_182_400;
+export const DEFAULT_SLOT_RETENTION_BYTES = 107_374_182_400;
 
 /** An additional binlog, for readers that need another event format or a subset of the tables. */
 export interface SideLog {
@@ -85,7 +85,7 @@ export interface BinlogSettings {
   /** The value of `binlog_replica_selections`. */
   readonly replicaSelections?: string | undefined;
   readonly sides?: readonly SideLog[] | undefined;
-  /** The event format version, which every binlog writer must support. See `EVENT_FORMAT`. */
+  /** The event format version, which every binlog writer must support. See `NEWEST_EVENT_FORMAT`. */
   readonly eventFormat?: number | undefined;
 }
 
@@ -97,34 +97,34 @@ export interface BinlogSettings {
  * - 3: stored programs.
  * - 4: rows of partitioned tables.
  * - 5: partial row images, and XA transactions that are rolled back after XA PREPARE.
- * - 6: DDL is logged in its `LoggedForm`, and non-transactional tables get separate statements.
+ * - 6: DDL is logged in its `BinlogRewrite`, and non-transactional tables get separate statements.
  * - 7: one commit may hold several replicated transactions, and replicated DDL keeps its text and server id. Objects
  *   that FLASHBACK or RESTORE brings back are logged with their rows.
  * - 8: cascaded changes are recorded, rows are logged with the time zone on which they depend, and no row image is empty.
  *   GTIDs may have tags.
  */
-export const EVENT_FORMAT = 8;
+export const NEWEST_EVENT_FORMAT = 8;
 /** From this format on, GTIDs may have tags. */
-export const TAG_FORMAT = 8;
-/** From this format on, every gateway writes `CascadeNote`s, and the log relies on them. */
-export const CASCADE_FORMAT = 8;
+export const MIN_FORMAT_FOR_GTID_TAGS = 8;
+/** From this format on, every gateway writes `CascadeMetadataRecord`s, and the log relies on them. */
+export const MIN_FORMAT_FOR_CASCADES = 8;
 /** From this format on, a TABLE_MAP says whether its table has a generated invisible primary key. */
-export const GENERATED_KEY_FORMAT = 8;
-/** From this format on, the log has `ZoneNote`s, the time zone of replicated DDL, and the stopword setting. */
-export const ZONE_FORMAT = 8;
+export const MIN_FORMAT_FOR_GENERATED_KEYS = 8;
+/** From this format on, the log has `TimeZoneMetadataRecord`s, the time zone of replicated DDL, and the stopword setting. */
+export const MIN_FORMAT_FOR_TIME_ZONES = 8;
 /** From this format on, the log covers the commits of replication channels. */
 export const CHANNEL_FORMAT = 7;
-/** From this format on, `DefinitionNote` and `RowsNote` are logged. */
-export const RECOVERY_FORMAT = 7;
+/** From this format on, `DdlMetadataRecord` and `RecoveredRowsRecord` are logged. */
+export const MIN_FORMAT_FOR_TABLE_RECOVERY = 7;
 /** From this format on, statements are normalized for MySQL replicas. */
-export const REPLICA_FORMAT = 6;
+export const MIN_FORMAT_FOR_REPLICAS = 6;
 /** From this format on, the log records which columns a statement writes. */
 export const WRITES_FORMAT = 5;
 export const PARTITION_FORMAT = 4;
 /** From this format on, the log covers stored programs. */
 export const PROGRAM_FORMAT = 3;
 /** From this format on, events that do not involve stored programs match MySQL's. */
-export const EXACT_FORMAT = 2;
+export const MIN_MYSQL_IDENTICAL_FORMAT = 2;
 
 /** Encodes either record as JSON. */
 export function encodeBinlogRecord(record: BinlogStart | BinlogSettings): Uint8Array {
@@ -139,19 +139,19 @@ export function decodeBinlogSettings(value: Uint8Array): BinlogSettings {
   return JSON.parse(Buffer.from(value).toString()) as BinlogSettings;
 }
 
-const NOTES = 'mshoal:binlog:notes:';
+const METADATA_KEY_PREFIX = 'mshoal:binlog:notes:';
 /** The key range of the metadata records of all transactions. */
-export const binlogNotes: KeyRange = prefixRange(keyOf(NOTES));
+export const binlogMetadataRange: KeyRange = prefixRange(keyOf(METADATA_KEY_PREFIX));
 const TS_BYTES = 8;
 /** The key tag of row images. Other records use the first letter of their kind. */
-const IMAGE = 'i';
+const ROW_IMAGE_KEY_TAG = 'i';
 
 /**
  * A metadata record with information that the binlog needs and the changed rows lack. It is committed with the
  * transaction and deleted after the binlog has read it. Its `order` positions it among the row changes: a statement's
  * record has the statement's first order, and a record for the whole transaction has 0.
  */
-export type BinlogNote =
+export type BinlogMetadataRecord =
   /**
    * The intermediate row image after the change at `order`. It is needed when the transaction changes the same key
    * again.
@@ -159,22 +159,22 @@ export type BinlogNote =
   | { readonly kind: 'image'; readonly key: Key; readonly value: Uint8Array | undefined }
   | StatementMetadata
   | TextNote
-  | SessionNote
+  | SessionMetadataRecord
   | XaNote
-  | DefinitionNote
-  | RowsNote
-  | CascadeNote
-  | ZoneNote
+  | DdlMetadataRecord
+  | RecoveredRowsRecord
+  | CascadeMetadataRecord
+  | TimeZoneMetadataRecord
   | TransactionMetadata;
 
 /** Foreign key actions made the changes from this record's order up to and including `lastOrder`. */
-export interface CascadeNote {
+export interface CascadeMetadataRecord {
   readonly kind: 'cascade';
   readonly lastOrder: StatementOrder;
 }
 
 /** The statement changes a table whose generated columns, indexes or checks depend on this value of @@time_zone. */
-export interface ZoneNote {
+export interface TimeZoneMetadataRecord {
   readonly kind: 'zone';
   readonly name: string;
 }
@@ -182,7 +182,7 @@ export interface ZoneNote {
 /**
  * The session's settings, if they are not interned (`interned-settings.ts`). Written with the transaction's first change.
  */
-export interface SessionNote {
+export interface SessionMetadataRecord {
   readonly kind: 'begin';
   readonly settings: SessionMetadata['settings'];
 }
@@ -204,7 +204,7 @@ export interface XaNote {
   readonly settings: SessionMetadata['settings'];
   /** The GTID_NEXT of the commit or rollback, if it differs from that of the prepare. */
   readonly endedAs?: string | undefined;
-  /** Absent if the transaction was prepared by a version that wrote no `CascadeNote`s. */
+  /** Absent if the transaction was prepared by a version that wrote no `CascadeMetadataRecord`s. */
   readonly recordsCascades?: boolean | undefined;
 }
 
@@ -221,7 +221,7 @@ export interface TextNote {
 }
 
 /** A statement that a replica needs for an object that the transaction recovers, usually its CREATE statement. */
-export interface DefinitionNote {
+export interface DdlMetadataRecord {
   readonly kind: 'definition';
   readonly text: string;
   /** The default database. */
@@ -234,12 +234,12 @@ export interface DefinitionNote {
 }
 
 /** Stands for all rows that a recovered table has at the commit. They are logged as inserts. */
-export interface RowsNote {
+export interface RecoveredRowsRecord {
   readonly kind: 'rows';
   readonly tableId: number;
 }
 
-export interface PlacedNote {
+export interface MetadataRecordPosition {
   readonly startTs: Ts;
   readonly order: StatementOrder;
 }
@@ -247,13 +247,13 @@ export interface PlacedNote {
 /**
  * Returns a record's key. Records at the same position are distinguished by `kind`, and images also by their row key.
  */
-export function binlogNoteKey({ startTs, order }: PlacedNote, note: BinlogNote): Key {
-  const name = note.kind === 'image' ? `${IMAGE}${note.key}` : (note.kind[0] as string);
-  return `${NOTES}${encodeUint64(startTs)}${encodeUint64(BigInt(order))}${name}` as Key;
+export function binlogMetadataKey({ startTs, order }: MetadataRecordPosition, note: BinlogMetadataRecord): Key {
+  const name = note.kind === 'image' ? `${ROW_IMAGE_KEY_TAG}${note.key}` : (note.kind[0] as string);
+  return `${METADATA_KEY_PREFIX}${encodeUint64(startTs)}${encodeUint64(BigInt(order))}${name}` as Key;
 }
 
-export function writeBinlogNote(transaction: Transaction, order: StatementOrder, note: BinlogNote): void {
-  transaction.put(binlogNoteKey({ startTs: transaction.startTs, order }, note), encodeBinlogNote(note));
+export function putBinlogMetadata(transaction: Transaction, order: StatementOrder, note: BinlogMetadataRecord): void {
+  transaction.put(binlogMetadataKey({ startTs: transaction.startTs, order }, note), encodeBinlogMetadata(note));
 }
 
 /**
@@ -269,47 +269,50 @@ export function statementLogger(
   const isLogged = notes !== undefined && about?.isHidden !== true;
   if (step !== undefined) {
     return async (transaction) => {
-      await beginStep(transaction, step);
+      await beginReplicatedStep(transaction, step);
       await finishStep(transaction, step);
       if (!isLogged) return;
-      writeBinlogNote(transaction, 0, { kind: 'transaction', ...about, serverId: step.serverId });
-      writeBinlogNote(transaction, 1, text);
+      putBinlogMetadata(transaction, 0, { kind: 'transaction', ...about, serverId: step.serverId });
+      putBinlogMetadata(transaction, 1, text);
     };
   }
   if (!isLogged) return undefined;
   return (transaction) => {
-    if (about !== undefined) writeBinlogNote(transaction, 0, about);
-    writeBinlogNote(transaction, 1, text);
+    if (about !== undefined) putBinlogMetadata(transaction, 0, about);
+    putBinlogMetadata(transaction, 1, text);
   };
 }
 
 /** Returns the key range of one transaction's records. */
 export function binlogNotesOf(startTs: Ts): KeyRange {
-  return prefixRange(`${NOTES}${encodeUint64(startTs)}` as Key);
+  return prefixRange(`${METADATA_KEY_PREFIX}${encodeUint64(startTs)}` as Key);
 }
 
 /** Returns the key that the same record would have in the transaction `startTs`. */
 export function movedNoteKey(key: Key, startTs: Ts): Key {
-  return `${NOTES}${encodeUint64(startTs)}${key.slice(NOTES.length + TS_BYTES)}` as Key;
+  return `${METADATA_KEY_PREFIX}${encodeUint64(startTs)}${key.slice(METADATA_KEY_PREFIX.length + TS_BYTES)}` as Key;
 }
 
 /** Decodes the transaction and order from a record's key. Returns undefined for any other key. */
-export function placeOfBinlogNote(key: Key): PlacedNote | undefined {
-  if (!key.startsWith(NOTES)) return undefined;
-  const numbers = Buffer.from(key.slice(NOTES.length, NOTES.length + 2 * TS_BYTES), 'latin1');
+export function placeOfBinlogNote(key: Key): MetadataRecordPosition | undefined {
+  if (!key.startsWith(METADATA_KEY_PREFIX)) return undefined;
+  const numbers = Buffer.from(
+    key.slice(METADATA_KEY_PREFIX.length, METADATA_KEY_PREFIX.length + 2 * TS_BYTES),
+    'latin1',
+  );
   return { startTs: numbers.readBigUInt64BE(0) as Ts, order: Number(numbers.readBigUInt64BE(TS_BYTES)) };
 }
 
 /** Returns whether the record with this key is a row image. */
-export function isBinlogImage(noteKey: Key): boolean {
-  return noteKey[NOTES.length + 2 * TS_BYTES] === IMAGE;
+export function isRowImageKey(noteKey: Key): boolean {
+  return noteKey[METADATA_KEY_PREFIX.length + 2 * TS_BYTES] === ROW_IMAGE_KEY_TAG;
 }
 
 /**
  * An image is encoded as key length, key, a byte that says whether a value follows, and the value. Other records are
  * JSON.
  */
-export function encodeBinlogNote(note: BinlogNote): Uint8Array {
+export function encodeBinlogMetadata(note: BinlogMetadataRecord): Uint8Array {
   if (note.kind !== 'image') return Buffer.from(JSON.stringify(note));
   const { key, value } = note;
   const bytes = Buffer.allocUnsafe(5 + key.length + (value?.length ?? 0));
@@ -321,9 +324,9 @@ export function encodeBinlogNote(note: BinlogNote): Uint8Array {
 }
 
 /** `key` is the record's own KV key. */
-export function decodeBinlogNote(key: Key, value: Uint8Array): BinlogNote {
+export function decodeBinlogMetadata(key: Key, value: Uint8Array): BinlogMetadataRecord {
   const bytes = Buffer.from(value.buffer, value.byteOffset, value.byteLength);
-  if (!isBinlogImage(key)) return JSON.parse(bytes.toString()) as BinlogNote;
+  if (!isRowImageKey(key)) return JSON.parse(bytes.toString()) as BinlogMetadataRecord;
   const end = 4 + bytes.readUInt32BE(0);
   return {
     kind: 'image',

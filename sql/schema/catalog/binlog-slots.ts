@@ -11,15 +11,15 @@ import { decodeRecord } from './json-records.ts';
 import { scanLatest } from './range-scans.ts';
 
 const PREFIX = 'mshoal:binlog:slot:';
-const SLOTS: KeyRange = prefixRange(keyOf(PREFIX));
+const SLOT_KEY_RANGE: KeyRange = prefixRange(keyOf(PREFIX));
 export const MAX_SLOTS = 64;
 /** The maximum length of a user name. */
-const MAX_NAME = 32;
+const MAX_SLOT_NAME_LENGTH = 32;
 /**
  * A file counts as consumed only this long after it was sent, because a consumer resumes from its last saved position.
  */
-const READ_AFTER_MS = 600_000;
-const SEEN_EVERY_MS = 60_000;
+const FILE_CONSUMED_AFTER_MS = 600_000;
+const LAST_SEEN_UPDATE_MS = 60_000;
 
 export interface BinlogSlot extends LogPosition {
   /** The oldest file that is retained for the consumer. */
@@ -43,7 +43,7 @@ export function slotNames(text: string): readonly string[] | undefined {
     .split(',')
     .map((name) => name.trim())
     .filter((name) => name !== '');
-  const isValid = names.length <= MAX_SLOTS && names.every((name) => name.length <= MAX_NAME);
+  const isValid = names.length <= MAX_SLOTS && names.every((name) => name.length <= MAX_SLOT_NAME_LENGTH);
   return isValid ? [...new Set(names)] : undefined;
 }
 
@@ -59,7 +59,7 @@ export function newSlot({ file, position }: LogPosition): BinlogSlot {
 export function moveSlot(slot: BinlogSlot, reader: SlotReader, nowMs: number): BinlogSlot {
   const { file, position, seconds } = reader;
   let { keptFrom, next } = slot;
-  if (next !== undefined && nowMs - next.sinceMs >= READ_AFTER_MS) {
+  if (next !== undefined && nowMs - next.sinceMs >= FILE_CONSUMED_AFTER_MS) {
     keptFrom = next.file;
     next = undefined;
   }
@@ -68,7 +68,7 @@ export function moveSlot(slot: BinlogSlot, reader: SlotReader, nowMs: number): B
     next = undefined;
   } else next ??= { file, sinceMs: nowMs };
   const isSame = file === slot.file && position === slot.position && keptFrom === slot.keptFrom;
-  if (isSame && nowMs - slot.seenMs < SEEN_EVERY_MS) return slot;
+  if (isSame && nowMs - slot.seenMs < LAST_SEEN_UPDATE_MS) return slot;
   return { file, position, keptFrom, next, seconds: seconds || slot.seconds, seenMs: nowMs };
 }
 
@@ -78,7 +78,7 @@ export function fileNumber(name: string): number {
 }
 
 /** Returns the number of binlog bytes after the position. */
-export function bytesAfter({ file, position }: LogPosition, files: readonly LogFile[]): number {
+export function binlogBytesAfter({ file, position }: LogPosition, files: readonly LogFile[]): number {
   const left = files.filter(({ name }) => fileNumber(name) >= fileNumber(file));
   const read = left[0]?.name === file ? position : 0;
   return Math.max(
@@ -89,7 +89,7 @@ export function bytesAfter({ file, position }: LogPosition, files: readonly LogF
 
 /** Returns all slots by name. */
 export async function readSlots(storage: Storage): Promise<ReadonlyMap<string, BinlogSlot>> {
-  const pairs = await scanLatest(storage, SLOTS);
+  const pairs = await scanLatest(storage, SLOT_KEY_RANGE);
   return new Map(
     pairs.map(({ key, value }) => [
       Buffer.from(key, 'latin1').toString().slice(PREFIX.length),

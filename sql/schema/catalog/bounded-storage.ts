@@ -21,7 +21,7 @@ import type { SchemaSync } from './schema-sync.ts';
 
 type SchemaLease = Pick<SchemaSync, 'commitBound' | 'covers' | 'isRunning' | 'extend'>;
 
-export class BoundedStorage implements Storage {
+export class SchemaLeaseStorage implements Storage {
   readonly #storage: Storage;
   readonly #lease: SchemaLease;
 
@@ -62,13 +62,13 @@ export class BoundedStorage implements Storage {
   /** Returns a timestamp within the lease. */
   currentTs(): ValueOrPromise<Ts> {
     const ts = this.#storage.currentTs();
-    return isPromise(ts) ? ts.then((late) => this.#covered(late)) : this.#covered(ts);
+    return isPromise(ts) ? ts.then((late) => this.#ensureLeaseCovers(late)) : this.#ensureLeaseCovers(ts);
   }
 
   /**
    * A timestamp outside the lease is discarded and fetched again after renewal, because the schema may have changed.
    */
-  #covered(ts: Ts): ValueOrPromise<Ts> {
+  #ensureLeaseCovers(ts: Ts): ValueOrPromise<Ts> {
     return this.#lease.covers(ts) ? ts : this.#lease.extend(ts).then(() => this.currentTs());
   }
 
@@ -91,11 +91,12 @@ export class BoundedStorage implements Storage {
   /** Returns only while the lease is valid. The caller must check whether the schema changed meanwhile. */
   getLatest(key: Key, checkInterrupted?: () => void): ValueOrPromise<Uint8Array | undefined> {
     const value = this.#storage.getLatest(key, checkInterrupted);
-    if (this.#lease.isRunning()) return isPromise(value) ? value.then((late) => this.#checked(late)) : value;
-    return Promise.resolve(value).then((late) => this.#checked(late));
+    if (this.#lease.isRunning())
+      return isPromise(value) ? value.then((late) => this.#valueAfterLeaseCheck(late)) : value;
+    return Promise.resolve(value).then((late) => this.#valueAfterLeaseCheck(late));
   }
 
-  #checked(value: Uint8Array | undefined): ValueOrPromise<Uint8Array | undefined> {
+  #valueAfterLeaseCheck(value: Uint8Array | undefined): ValueOrPromise<Uint8Array | undefined> {
     if (this.#lease.isRunning()) return value;
     return Promise.resolve(this.currentTs()).then(() => value);
   }

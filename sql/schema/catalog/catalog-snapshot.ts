@@ -8,8 +8,8 @@ import type { Ts } from '../../../base/index.ts';
 import {
   type DatabaseInfo,
   type ForeignKeyInfo,
-  identityOf,
   sqlErrors,
+  stableTableId,
   storedIds,
   type TableInfo,
 } from '../../../engine/index.ts';
@@ -35,7 +35,7 @@ export function allTables(databases: ReadonlyMap<string, CatalogDatabase>): Tabl
   return [...databases.values()].flatMap(({ tables }) => [...tables.values()]);
 }
 
-const NO_PROGRAMS: readonly ProgramInfo[] = [];
+const NO_STORED_PROGRAMS: readonly ProgramInfo[] = [];
 
 export class CatalogSnapshot {
   readonly version: number;
@@ -46,8 +46,8 @@ export class CatalogSnapshot {
   readonly since: Ts;
   readonly databases: ReadonlyMap<string, CatalogDatabase>;
   readonly virtualSchemas: ReadonlyMap<string, VirtualSchema>;
-  #referencing: Map<string, ReferencingKey[]> | undefined;
-  #byId: Map<number, TableInfo> | undefined;
+  #referencingForeignKeys: Map<string, ReferencingKey[]> | undefined;
+  #tablesById: Map<number, TableInfo> | undefined;
   #triggers: Map<number, ProgramInfo[]> | undefined;
 
   /**
@@ -107,7 +107,7 @@ export class CatalogSnapshot {
   /** Returns the table's triggers in firing order. */
   triggersOf(table: TableInfo): readonly ProgramInfo[] {
     this.#triggers ??= this.#collectTriggers();
-    return this.#triggers.get(identityOf(table)) ?? NO_PROGRAMS;
+    return this.#triggers.get(stableTableId(table)) ?? NO_STORED_PROGRAMS;
   }
 
   #collectTriggers(): Map<number, ProgramInfo[]> {
@@ -132,14 +132,14 @@ export class CatalogSnapshot {
 
   /** `id` may be a table id or a partition id. */
   tableById(id: number): TableInfo | undefined {
-    if (this.#byId === undefined) {
-      this.#byId = new Map();
+    if (this.#tablesById === undefined) {
+      this.#tablesById = new Map();
       for (const table of allTables(this.databases)) {
-        this.#byId.set(table.id, table);
-        for (const id of storedIds(table)) this.#byId.set(id, table);
+        this.#tablesById.set(table.id, table);
+        for (const id of storedIds(table)) this.#tablesById.set(id, table);
       }
     }
-    return this.#byId.get(id);
+    return this.#tablesById.get(id);
   }
 
   databaseOf(table: TableInfo): CatalogDatabase | undefined {
@@ -158,8 +158,8 @@ export class CatalogSnapshot {
 
   /** Foreign keys of other tables (and of itself) that refer to `database`.`table`. */
   referencing(database: string, table: string): readonly ReferencingKey[] {
-    this.#referencing ??= this.#collectReferences();
-    return this.#referencing.get(`${database}\0${table}`) ?? [];
+    this.#referencingForeignKeys ??= this.#collectReferences();
+    return this.#referencingForeignKeys.get(`${database}\0${table}`) ?? [];
   }
 
   #collectReferences(): Map<string, ReferencingKey[]> {

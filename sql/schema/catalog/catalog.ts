@@ -27,11 +27,11 @@ import {
 } from '../../../engine/index.ts';
 import { type ClusterView, type Storage, type Transaction, TransactionError } from '../../../tikv-lite/index.ts';
 import { encodeProgram, programKey as nameKey, type ProgramInfo } from '../../statement/program-info.ts';
-import { BoundedStorage } from './bounded-storage.ts';
+import { SchemaLeaseStorage } from './bounded-storage.ts';
 import { type CatalogDatabase, CatalogSnapshot } from './catalog-snapshot.ts';
 import type { DdlJob } from './ddl-job.ts';
 import { DiscardedRanges, recordDiscarded } from './discarded-ranges.ts';
-import { LockKeeper } from './explicit-locks.ts';
+import { ExplicitLockManager } from './explicit-locks.ts';
 import { fixedFeatures, type GatewayFeatures } from './gateway-features.ts';
 import { HiddenTables } from './hidden-tables.ts';
 import { encodeCounter, IdAllocator, parseCounter } from './id-allocator.ts';
@@ -43,20 +43,20 @@ import {
   databaseKey,
   databaseRange,
   nextGlobalIdKey,
-  programKey,
   rowIdKey,
   runningJobKey,
   schemaVersionKey,
+  storedProgramKey,
   tableKey,
 } from './meta-keys.ts';
-import { type HeldTable, MetadataLocks, type TableWait } from './metadata-locks.ts';
+import { type HeldTableLock, MetadataLocks, type TableWait } from './metadata-locks.ts';
 import { retryOnConflict } from './metadata-transaction.ts';
-import { PeerRanges } from './peer-ranges.ts';
+import { PeerIdRanges } from './peer-ranges.ts';
 import type { Policies } from './policy-store.ts';
 import { scanAll } from './range-scans.ts';
-import { forgetOldVersions, putDiff, SchemaHistory, type TouchedSchema } from './schema-history.ts';
+import { type DefinitionsBeforeChange, forgetOldVersions, putDiff, SchemaHistory } from './schema-history.ts';
 import { readDatabases, readDatabasesFrom } from './schema-loader.ts';
-import { claimKey } from './schema-records.ts';
+import { ddlLockKey } from './schema-records.ts';
 import type { SchemaSync } from './schema-sync.ts';
 import { ServerLocks } from './server-locks.ts';
 import { TableStatistics } from './table-statistics.ts';
@@ -64,10 +64,10 @@ import { UnfinishedChanges } from './unfinished-changes.ts';
 import type { VirtualSchema } from './virtual-schema.ts';
 import { isHeldByXa } from './xa-records.ts';
 
-const CHANGE_BYTES = 64 << 20;
+const MAX_SCHEMA_CHANGE_BYTES = 64 << 20;
 /** The number of old schema versions that are cached for historical reads. */
 const MAX_CACHED_SNAPSHOTS = 16;
-const MAX_WAIT_MS = 25;
+const MAX_RETRY_DELAY_MS = 25;
 const XA_POLL_MS = 100;
 /** The job id used when a table is being changed without a DDL job that could be waited for. */
 export const NO_JOB = 0;
@@ -107,7 +107,7 @@ export class SchemaEdit {
   readonly transaction: Transaction;
   readonly #databases: Map<string, CatalogDatabase>;
   /** The databases whose maps were copied for editing. The others are shared with `snapshot`. */
-  readonly #edited = new Map<string, EditedDatabase>();
+  readonly #editedDatabases = new Map<string, EditedDatabase>();
   readonly #touchedDatabases = new Map<number, DatabaseInfo | undefined>();
   readonly #touchedTables = new Map<number, { readonly databaseId: number; readonly before: TableInfo | undefined }>();
   #nextId: bigint;
@@ -176,7 +176,7 @@ export class SchemaEdit {
   }
 
   /** The previous definitions of the changed objects. Empty if the change only allocated ids or discarded ranges. */
-  get touched(): TouchedSchema {
+  get touched(): DefinitionsBeforeChange {
     return { databases: this.#touchedDatabases, tables: this.#touchedTables };
   }
 
@@ -195,17 +195,17 @@ export class SchemaEdit {
 
   putDatabase(info: DatabaseInfo): void {
     this.#touchDatabase(info);
-    this.#edit({ tables: new Map(), ...this.#databases.get(info.name), info });
+    this.#copyForEditing({ tables: new Map(), ...this.#databases.get(info.name), info });
     this.transaction.put(databaseKey(info.id), encodeDatabase(info));
   }
 
   async dropDatabase(info: DatabaseInfo): Promise<void> {
     this.#touchDatabase(info);
-    const { tables, programs } = this.#entry(info.name);
+    const { tables, programs } = this.#editableDatabase(info.name);
     for (const table of tables.values()) this.#touchTable(table);
-    for (const program of programs.values()) this.transaction.delete(programKey(program.id));
+    for (const program of programs.values()) this.transaction.delete(storedProgramKey(program.id));
     this.#databases.delete(info.name);
-    this.#edited.delete(info.name);
+    this.#editedDatabases.delete(info.name);
     this.transaction.delete(databaseKey(info.id));
     for (const { key } of await scanAll(this.transaction, databaseRange(info.id))) this.transaction.delete(key);
   }
@@ -213,15 +213,15 @@ export class SchemaEdit {
   putTable(database: DatabaseInfo, table: TableInfo): void {
     const info = this.#storesFulltextEntries ? table : withoutFulltextEntries(table, this.snapshot.tableById(table.id));
     this.#touchTable(info);
-    const replaced = this.#entry(database.name).tables.get(info.name);
+    const replaced = this.#editableDatabase(database.name).tables.get(info.name);
     if (replaced !== undefined) this.#touchTable(replaced);
-    this.#entry(database.name).tables.set(info.name, info);
+    this.#editableDatabase(database.name).tables.set(info.name, info);
     this.transaction.put(tableKey(database.id, info.id), encodeTable(info));
   }
 
   dropTable(database: DatabaseInfo, info: TableInfo): void {
     this.#touchTable(info);
-    this.#entry(database.name).tables.delete(info.name);
+    this.#editableDatabase(database.name).tables.delete(info.name);
     this.transaction.delete(tableKey(database.id, info.id));
   }
 
@@ -234,14 +234,14 @@ export class SchemaEdit {
    */
   putProgram(database: DatabaseInfo, info: ProgramInfo): void {
     this.#touchDatabase(database);
-    this.#entry(database.name).programs.set(nameKey(info.kind, info.name), info);
-    this.transaction.put(programKey(info.id), encodeProgram(info));
+    this.#editableDatabase(database.name).programs.set(nameKey(info.kind, info.name), info);
+    this.transaction.put(storedProgramKey(info.id), encodeProgram(info));
   }
 
   dropProgram(database: DatabaseInfo, info: ProgramInfo): void {
     this.#touchDatabase(database);
-    this.#entry(database.name).programs.delete(nameKey(info.kind, info.name));
-    this.transaction.delete(programKey(info.id));
+    this.#editableDatabase(database.name).programs.delete(nameKey(info.kind, info.name));
+    this.transaction.delete(storedProgramKey(info.id));
   }
 
   /** Returns a database's stored programs, including the edits so far. */
@@ -254,15 +254,15 @@ export class SchemaEdit {
     return this.#databases;
   }
 
-  #entry(database: string): EditedDatabase {
+  #editableDatabase(database: string): EditedDatabase {
     const entry = this.#databases.get(database);
     if (entry === undefined) throw new Error(`database ${database} is not in the schema`);
-    return this.#edited.get(database) ?? this.#edit(entry);
+    return this.#editedDatabases.get(database) ?? this.#copyForEditing(entry);
   }
 
-  #edit({ info, tables, programs }: CatalogDatabase): EditedDatabase {
+  #copyForEditing({ info, tables, programs }: CatalogDatabase): EditedDatabase {
     const edited = { info, tables: new Map(tables), programs: new Map(programs) };
-    this.#edited.set(info.name, edited);
+    this.#editedDatabases.set(info.name, edited);
     this.#databases.set(info.name, edited);
     return edited;
   }
@@ -304,7 +304,7 @@ export class Catalog {
   /** The global read lock and the backup lock. */
   readonly serverLocks: ServerLocks;
   /** Explicit locks that sessions hold, such as those of LOCK TABLES. */
-  readonly lockKeeper: LockKeeper;
+  readonly lockKeeper: ExplicitLockManager;
   readonly discarded: DiscardedRanges;
   readonly unfinished: UnfinishedChanges;
   readonly hiddenTables: HiddenTables;
@@ -347,10 +347,10 @@ export class Catalog {
     this.#keepsHistory = options.keepsHistory ?? true;
     this.#storage = storage;
     this.history = new SchemaHistory(storage, options.timers);
-    this.storage = sync === undefined ? storage : new BoundedStorage(storage, sync);
+    this.storage = sync === undefined ? storage : new SchemaLeaseStorage(storage, sync);
     this.metadataLocks = new MetadataLocks({ ...options, version: () => this.#snapshot.version });
     this.serverLocks = new ServerLocks(options);
-    this.lockKeeper = new LockKeeper({
+    this.lockKeeper = new ExplicitLockManager({
       metadataLocks: this.metadataLocks,
       serverLocks: this.serverLocks,
       ...options,
@@ -360,7 +360,7 @@ export class Catalog {
     this.discarded = new DiscardedRanges(storage);
     this.hiddenTables = new HiddenTables(this);
     this.unfinished = new UnfinishedChanges(this, options.timers);
-    this.ids = new IdAllocator(storage, sync && new PeerRanges(sync, options.clock));
+    this.ids = new IdAllocator(storage, sync && new PeerIdRanges(sync, options.clock));
     this.#snapshot = snapshot;
   }
 
@@ -436,7 +436,7 @@ export class Catalog {
    */
   async withoutWriters<T>(tableIds: readonly number[], wait: TableWait, change: () => Promise<T>): Promise<T> {
     const deadlineMs = this.clock.monotonicMs() + wait.timeoutMs;
-    const conflicts = ({ id }: HeldTable): boolean => tableIds.includes(id);
+    const conflicts = ({ id }: HeldTableLock): boolean => tableIds.includes(id);
     // A transaction keeps its metadata locks until its XA record lists them, so none can slip between the two checks.
     const unlessPrepared = async (): Promise<{ readonly result: T } | undefined> =>
       tableIds.length > 0 && (await isHeldByXa(this.#storage, conflicts)) ? undefined : { result: await change() };
@@ -453,7 +453,10 @@ export class Catalog {
   }
 
   /** Resolves when no prepared XA transaction holds a conflicting table. `keepWaiting` aborts the wait by throwing. */
-  async #untilXaEnds(conflicts: (table: HeldTable) => boolean, keepWaiting: () => ValueOrPromise<void>): Promise<void> {
+  async #untilXaEnds(
+    conflicts: (table: HeldTableLock) => boolean,
+    keepWaiting: () => ValueOrPromise<void>,
+  ): Promise<void> {
     while (await isHeldByXa(this.#storage, conflicts)) {
       await keepWaiting();
       await pause(this.#timers, XA_POLL_MS);
@@ -474,7 +477,7 @@ export class Catalog {
     for (
       let waitMs = 1;
       this.metadataLocks.isWrittenBefore(tableId, version);
-      waitMs = Math.min(2 * waitMs, MAX_WAIT_MS)
+      waitMs = Math.min(2 * waitMs, MAX_RETRY_DELAY_MS)
     ) {
       await keepWaiting();
       await pause(this.#timers, waitMs);
@@ -487,7 +490,7 @@ export class Catalog {
   async untilJobEnds(jobId: number, keepWaiting: () => ValueOrPromise<void>): Promise<void> {
     do {
       await keepWaiting();
-      await pause(this.#timers, MAX_WAIT_MS);
+      await pause(this.#timers, MAX_RETRY_DELAY_MS);
       await this.reload();
     } while (jobId !== NO_JOB && (await this.#storage.getLatest(runningJobKey(jobId))) !== undefined);
   }
@@ -500,7 +503,7 @@ export class Catalog {
   async enterTable(schema: SchemaEdit, tableId: number, own: string | undefined): Promise<void> {
     if (this.metadataLocks.isLocked(tableId, own)) throw new TableIsChanging(NO_JOB);
     if (this.#sync === undefined) return;
-    const key = claimKey(tableId);
+    const key = ddlLockKey(tableId);
     if ((await schema.transaction.get(key)) !== undefined) throw new TableIsChanging(NO_JOB);
     schema.transaction.delete(key);
   }
@@ -519,7 +522,9 @@ export class Catalog {
    * change belongs to.
    */
   async change<T>(edit: (schema: SchemaEdit) => ValueOrPromise<T>, note?: JobRecorder): Promise<T> {
-    const queued = this.#lastChange.then(() => retryOnConflict(this.#storage, () => this.#changeOnce(edit, note)));
+    const queued = this.#lastChange.then(() =>
+      retryOnConflict(this.#storage, () => this.#attemptSchemaChange(edit, note)),
+    );
     this.#lastChange = queued.catch(reportIfBug);
     const result = await queued;
     // Wait until every gateway has loaded the change.
@@ -527,10 +532,10 @@ export class Catalog {
     return result;
   }
 
-  async #changeOnce<T>(edit: (schema: SchemaEdit) => ValueOrPromise<T>, note?: JobRecorder): Promise<T> {
+  async #attemptSchemaChange<T>(edit: (schema: SchemaEdit) => ValueOrPromise<T>, note?: JobRecorder): Promise<T> {
     const base = await this.reload();
     const ts = await this.#storage.currentTs();
-    const transaction = this.storage.begin(ts, { mode: 'optimistic', maxMemoryBytes: CHANGE_BYTES });
+    const transaction = this.storage.begin(ts, { mode: 'optimistic', maxMemoryBytes: MAX_SCHEMA_CHANGE_BYTES });
     try {
       const stored = parseCounter(await transaction.get(schemaVersionKey));
       const nextId = parseCounter(await transaction.get(nextGlobalIdKey));

@@ -6,10 +6,10 @@
 import { runtime } from '../../../base/index.ts';
 import { isVectorIndex, sqlErrors, type TableInfo } from '../../../engine/index.ts';
 
-const OPTION = 'tiflash_replica';
+const REPLICA_TABLE_OPTION = 'tiflash_replica';
 
 export function columnarReplicasOf({ options }: Pick<TableInfo, 'options'>): number {
-  return Number(options[OPTION] ?? 0);
+  return Number(options[REPLICA_TABLE_OPTION] ?? 0);
 }
 
 /** Returns whether the table's definition calls for a replica. A vector index is stored in one. */
@@ -19,8 +19,8 @@ export function needsColumnarReplica(table: TableInfo): boolean {
 
 /** Returns the options with `count` replicas. A count of 0 removes the option. */
 export function withColumnarReplicas(options: TableInfo['options'], count: number): TableInfo['options'] {
-  const { [OPTION]: _, ...others } = options;
-  return count === 0 ? others : { ...others, [OPTION]: String(count) };
+  const { [REPLICA_TABLE_OPTION]: _, ...others } = options;
+  return count === 0 ? others : { ...others, [REPLICA_TABLE_OPTION]: String(count) };
 }
 
 /** Throws 1235 where no replica can be kept. */

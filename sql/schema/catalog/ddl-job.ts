@@ -28,7 +28,7 @@ export interface JobWork {
 }
 
 /** What the binlog contains instead of a statement that a MySQL replica could not run as written. */
-export interface LoggedForm {
+export interface BinlogRewrite {
   /** Empty if the statement has no effect on a replica. */
   readonly statements: readonly string[];
   /** The statements leave the table empty, and all of its rows follow as row events. */
@@ -60,7 +60,7 @@ export interface DdlJob {
   readonly table: string;
   readonly query: string;
   /** If absent, `query` is logged. */
-  readonly logged?: LoggedForm | undefined;
+  readonly logged?: BinlogRewrite | undefined;
   /** The system variables that affect the statement's meaning, by name. They include `database` and `timestamp`. */
   readonly session: Readonly<Record<string, string | number | null>>;
   /** The last schema version before the job, and the latest version that the job created. */

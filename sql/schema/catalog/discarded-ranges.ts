@@ -24,10 +24,10 @@ import { capabilitiesOf } from './storage-capabilities.ts';
 import { isLockedByXa } from './xa-records.ts';
 
 /** A gateway learns of a schema change within its lease, so a reader of the old range may begin that much after the commit. */
-const STALE_SCHEMA_MS = 2 * SCHEMA_LEASE_MS;
-const PAGE = 64;
+const STALE_SCHEMA_GRACE_MS = 2 * SCHEMA_LEASE_MS;
+const SCAN_PAGE_SIZE = 64;
 
-interface RecordJson {
+interface DiscardedRangeJson {
   readonly start: string;
   readonly end: string | null;
   /** Earlier versions of Shoal use this time to decide when to destroy the range. */
@@ -35,7 +35,7 @@ interface RecordJson {
 }
 
 export function recordDiscarded(transaction: Transaction, id: number, range: KeyRange): void {
-  const record: RecordJson = {
+  const record: DiscardedRangeJson = {
     start: keyToBytes(range.start).toString('hex'),
     end: range.end === undefined ? null : keyToBytes(range.end).toString('hex'),
     atMs: physicalMsOf(transaction.startTs),
@@ -56,15 +56,15 @@ export async function destroyImmediately(storage: Storage, ranges: readonly KeyR
 export class DiscardedRanges {
   readonly #storage: Storage;
   readonly #unregister: (() => void) | undefined;
-  #collecting: Promise<unknown> | undefined;
+  #runningCollection: Promise<unknown> | undefined;
   #isClosed = false;
 
   constructor(storage: Storage) {
     this.#storage = storage;
     // After a failure the record remains, so the next GC round retries.
     this.#unregister = storage.garbage?.afterRound(async (safePoint) => {
-      const collecting = this.collect(earlierTs(safePoint, STALE_SCHEMA_MS));
-      this.#collecting = collecting.catch(reportIfBug);
+      const collecting = this.collect(earlierTs(safePoint, STALE_SCHEMA_GRACE_MS));
+      this.#runningCollection = collecting.catch(reportIfBug);
       await collecting;
     });
   }
@@ -77,15 +77,15 @@ export class DiscardedRanges {
     const scanner = this.#storage.snapshot(now).scan(discardedRanges, {});
     // A record is written only once, so a read below the safe point still shows whether it was committed by then.
     const past = this.#storage.snapshot(upTo ?? now, { isWaitedFor: true });
-    for await (const page of pagesOf(scanner, PAGE)) {
+    for await (const page of pagesOf(scanner, SCAN_PAGE_SIZE)) {
       for (const [key, value] of await past.batchGet(page.map((pair) => pair.key))) {
         if (this.#isClosed) return;
-        await this.#destroy(key, JSON.parse(Buffer.from(value).toString()) as RecordJson);
+        await this.#destroyRange(key, JSON.parse(Buffer.from(value).toString()) as DiscardedRangeJson);
       }
     }
   }
 
-  async #destroy(key: Key, { start, end }: RecordJson): Promise<void> {
+  async #destroyRange(key: Key, { start, end }: DiscardedRangeJson): Promise<void> {
     const keyOf = (hex: string): Key => keyFromBytes(Buffer.from(hex, 'hex'));
     const range = { start: keyOf(start), ...(end === null ? {} : { end: keyOf(end) }) };
     // DROP INDEX does not wait for writers, and an entry of the index may be the primary lock of a prepared transaction.
@@ -97,6 +97,6 @@ export class DiscardedRanges {
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#unregister?.();
-    await this.#collecting;
+    await this.#runningCollection;
   }
 }

@@ -10,12 +10,12 @@
 
 import { type Clock, pause, type Timers } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
-import { type ExclusiveLockRequest, type HeldTable, isLockTimeout, type MetadataLocks } from './metadata-locks.ts';
+import { type ExclusiveLockRequest, type HeldTableLock, isLockTimeout, type MetadataLocks } from './metadata-locks.ts';
 import type { LockRecord } from './schema-records.ts';
 import type { LockWaitOptions, ServerLocks } from './server-locks.ts';
 
-const FIRST_HOLD_MS = 500;
-const MAX_HOLD_MS = 2000;
+const FIRST_LOCK_ATTEMPT_MS = 500;
+const MAX_LOCK_ATTEMPT_MS = 2000;
 const FIRST_POLL_MS = 1;
 const MAX_POLL_MS = 25;
 
@@ -36,7 +36,7 @@ export interface LocalLocks {
 }
 
 /** The other gateways. */
-export interface SharedLocks {
+export interface ClusterWideLocks {
   /** Publishes a lock to the other gateways. */
   announce(lock: LockRecord): Promise<void>;
   withdraw(name: string): Promise<void>;
@@ -67,21 +67,21 @@ export function requestLocalLocks({ metadataLocks, serverLocks }: LocalLocks, lo
   };
 }
 
-export interface LockKeeperOptions extends LocalLocks {
+export interface ExplicitLockManagerOptions extends LocalLocks {
   readonly clock: Clock;
   readonly timers: Timers;
-  readonly others: SharedLocks | undefined;
+  readonly others: ClusterWideLocks | undefined;
   /** Resolves when no prepared XA transaction holds a conflicting table. */
-  untilXaEnds(conflicts: (table: HeldTable) => boolean, keepWaiting: () => void): Promise<void>;
+  untilXaEnds(conflicts: (table: HeldTableLock) => boolean, keepWaiting: () => void): Promise<void>;
 }
 
-export class LockKeeper {
-  readonly #options: LockKeeperOptions;
+export class ExplicitLockManager {
+  readonly #options: ExplicitLockManagerOptions;
   /** The held locks, each with the callback for its loss. */
   readonly #heldLocks = new Map<SessionLock, () => void>();
-  #count = 0;
+  #lockNameCounter = 0;
 
-  constructor(options: LockKeeperOptions) {
+  constructor(options: ExplicitLockManagerOptions) {
     this.#options = options;
     options.others?.onLost(() => {
       const hadLocks = this.#heldLocks.size > 0;
@@ -94,10 +94,10 @@ export class LockKeeper {
   async take(request: LockRequest, wait: LockWaitOptions, lost: () => void): Promise<SessionLock> {
     const { clock, timers } = this.#options;
     const deadlineMs = clock.monotonicMs() + wait.timeoutMs;
-    for (let holdMs = FIRST_HOLD_MS; ; holdMs = Math.min(2 * holdMs, MAX_HOLD_MS)) {
+    for (let holdMs = FIRST_LOCK_ATTEMPT_MS; ; holdMs = Math.min(2 * holdMs, MAX_LOCK_ATTEMPT_MS)) {
       const untilMs = request.server === undefined ? Math.min(deadlineMs, clock.monotonicMs() + holdMs) : deadlineMs;
       try {
-        return await this.#acquireBefore(untilMs, request, wait, lost);
+        return await this.#acquireBeforeDeadline(untilMs, request, wait, lost);
       } catch (error) {
         if (!isLockTimeout(error) || clock.monotonicMs() >= deadlineMs) throw error;
         await pause(timers, Math.min(holdMs, deadlineMs - clock.monotonicMs()));
@@ -105,14 +105,14 @@ export class LockKeeper {
     }
   }
 
-  async #acquireBefore(
+  async #acquireBeforeDeadline(
     untilMs: number,
     request: LockRequest,
     wait: LockWaitOptions,
     lost: () => void,
   ): Promise<SessionLock> {
     const { others } = this.#options;
-    const name = `${others?.gatewayId ?? ''}:${++this.#count}`;
+    const name = `${others?.gatewayId ?? ''}:${++this.#lockNameCounter}`;
     const lock: LockRecord = { name, ...request };
     const claim = requestLocalLocks(this.#options, lock);
     const release = async (): Promise<void> => {
@@ -136,7 +136,7 @@ export class LockKeeper {
   }
 
   #untilXaEnds({ read = [], write = [] }: LockRequest, untilMs: number, wait: LockWaitOptions): Promise<void> {
-    const conflicts = ({ id, mode }: HeldTable): boolean =>
+    const conflicts = ({ id, mode }: HeldTableLock): boolean =>
       write.includes(id) || (mode === 'write' && read.includes(id));
     return this.#options.untilXaEnds(conflicts, () => {
       wait.checkInterrupted();

@@ -16,7 +16,7 @@ import {
   PeriodicTask,
   type ProcessVersion,
 } from '../../../base/index.ts';
-import { type FeatureResponse, fetchFeatures, type PdAdmin, PdError } from '../../../pd/index.ts';
+import { type FeatureVersionResponse, fetchFeatures, type PdAdmin, PdError } from '../../../pd/index.ts';
 import { type Storage, TransactionError } from '../../../tikv-lite/index.ts';
 import {
   gatewayVersions,
@@ -40,41 +40,41 @@ export interface FeatureUpgradeOptions {
 }
 
 /** A PD member that is down counts as supporting the active version, because it cannot return without it. */
-function storageVersions(answer: FeatureResponse | undefined): readonly ProcessVersion[] {
+function storageVersions(answer: FeatureVersionResponse | undefined): readonly ProcessVersion[] {
   return answer?.processes.map((one) => ({ ...one, version: Math.max(one.version, answer.activeVersion) })) ?? [];
 }
 
 export class FeatureUpgrade {
   readonly #options: FeatureUpgradeOptions;
-  readonly #polls: PeriodicTask;
-  #waitsFor: readonly string[] = [];
+  readonly #pollTask: PeriodicTask;
+  #upgradeBlockers: readonly string[] = [];
 
   constructor(options: FeatureUpgradeOptions) {
     this.#options = options;
-    this.#polls = new PeriodicTask({ timers: options.env.timers, intervalMs: POLL_MS, round: () => this.#poll() });
+    this.#pollTask = new PeriodicTask({ timers: options.env.timers, intervalMs: POLL_MS, round: () => this.#poll() });
   }
 
   /** What keeps the newest version from being activated, as of the last poll. */
   get waitsFor(): readonly string[] {
-    return this.#waitsFor;
+    return this.#upgradeBlockers;
   }
 
   /** Makes the first attempt. Call it once the gateway has registered. Rejects with ConfigError if PD is too new. */
   async start(): Promise<void> {
     await this.#poll();
-    this.#polls.start();
+    this.#pollTask.start();
   }
 
   async close(): Promise<void> {
-    this.#polls.close();
-    await this.#polls.untilIdle();
+    this.#pollTask.close();
+    await this.#pollTask.untilIdle();
   }
 
   async #poll(): Promise<void> {
     try {
-      if ((await this.#advance()) < NEWEST_FEATURE_VERSION) return;
-      this.#waitsFor = [];
-      this.#polls.close();
+      if ((await this.#advanceFeatureVersion()) < NEWEST_FEATURE_VERSION) return;
+      this.#upgradeBlockers = [];
+      this.#pollTask.close();
     } catch (error) {
       if (!(error instanceof PdError || error instanceof TransactionError)) throw error;
       this.#options.logger?.warn({ err: error }, 'failed to check whether the upgrade can be finished; will retry');
@@ -82,7 +82,7 @@ export class FeatureUpgrade {
   }
 
   /** Returns the active version. */
-  async #advance(): Promise<number> {
+  async #advanceFeatureVersion(): Promise<number> {
     const { storage, pd, binlogVersions } = this.#options;
     const { version, gateways } = await readActiveVersion(storage);
     if (version >= NEWEST_FEATURE_VERSION) return version;
@@ -92,8 +92,8 @@ export class FeatureUpgrade {
     const holders = gateways.filter(({ holdsUpgrade }) => holdsUpgrade === true);
     const limit = holders.length === 0 ? NEWEST_FEATURE_VERSION : (below?.activeVersion ?? version);
     const target = Math.min(limit, commonVersion(processes));
-    if (target > Math.max(version, BASELINE_FEATURE_VERSION)) return this.#activate(target, version);
-    this.#report([
+    if (target > Math.max(version, BASELINE_FEATURE_VERSION)) return this.#activateVersion(target, version);
+    this.#reportUpgradeBlockers([
       ...processes.filter((one) => one.version < NEWEST_FEATURE_VERSION).map(({ process }) => process),
       ...holders.map(({ address }) => `--hold-upgrade on gateway ${address}`),
     ]);
@@ -101,7 +101,7 @@ export class FeatureUpgrade {
   }
 
   /** Returns `target`, or `former` if an older process has joined in the meantime. */
-  async #activate(target: number, former: number): Promise<number> {
+  async #activateVersion(target: number, former: number): Promise<number> {
     const { storage, pd, logger } = this.#options;
     const below = await pd?.ask({ kind: 'activate-features', version: target });
     if (below !== undefined && below.activeVersion < target) return former;
@@ -117,9 +117,9 @@ export class FeatureUpgrade {
     return target;
   }
 
-  #report(waitsFor: readonly string[]): void {
-    if (waitsFor.join() === this.#waitsFor.join()) return;
-    this.#waitsFor = waitsFor;
+  #reportUpgradeBlockers(waitsFor: readonly string[]): void {
+    if (waitsFor.join() === this.#upgradeBlockers.join()) return;
+    this.#upgradeBlockers = waitsFor;
     this.#options.logger?.info({ waitsFor }, 'the upgrade is not finished; the features of this release stay off');
   }
 }

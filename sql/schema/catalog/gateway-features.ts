@@ -28,7 +28,7 @@ export function fixedFeatures(version = NEWEST_FEATURE_VERSION): GatewayFeatures
 }
 
 /** The features of a gateway in a cluster. */
-export class SharedFeatures implements GatewayFeatures {
+export class ClusterGatewayFeatures implements GatewayFeatures {
   readonly #readGateways: () => Promise<readonly GatewayRecord[]>;
   #storedVersion = BASELINE_FEATURE_VERSION;
   #version = 0;

@@ -16,7 +16,7 @@ import { firstPage } from './range-scans.ts';
 export const REQUEST_PREFIX = 'mshoal:gateway:q:';
 const RESPONSE_PREFIX = 'mshoal:gateway-answer:';
 const POLL_MS = 25;
-const PAGE = 256;
+const SCAN_PAGE_SIZE = 256;
 
 export interface RpcRequest {
   /** Unique among all gateways: `from` and a number. */
@@ -46,7 +46,7 @@ export async function deleteGatewayRpcs(
   }
   const answers: KeyRange = prefixRange(responseKey(`${gatewayId}:`));
   const scanner = transaction.scan(answers, {});
-  for (const { key } of await firstPage(scanner, PAGE)) transaction.delete(key);
+  for (const { key } of await firstPage(scanner, SCAN_PAGE_SIZE)) transaction.delete(key);
 }
 
 export class GatewayRpc {

@@ -21,7 +21,7 @@ const PREFIX = 'mshoal:hidden-table:';
 
 type TableKey = Pick<TableInfo, 'id' | 'databaseId'>;
 
-interface HiddenRecord extends TableKey, JobLease {}
+interface HiddenTableRecord extends TableKey, JobLease {}
 
 interface CatalogServices {
   readonly storage: Storage;
@@ -34,12 +34,12 @@ function recordKey(id: TableId): Key {
 }
 
 export class HiddenTables {
-  readonly #home: CatalogServices;
+  readonly #catalogServices: CatalogServices;
   /** The tables that statements of this server are filling. */
-  readonly #filling = new Set<TableId>();
+  readonly #tablesBeingFilled = new Set<TableId>();
 
   constructor(home: CatalogServices) {
-    this.#home = home;
+    this.#catalogServices = home;
   }
 
   /**
@@ -52,54 +52,54 @@ export class HiddenTables {
   ): Promise<T> {
     const { id } = table;
     let mayBePublished = false;
-    this.#filling.add(id);
+    this.#tablesBeingFilled.add(id);
     try {
-      const lease = await inTransaction(this.#home.storage, (transaction) =>
-        this.#acquire(transaction, table, undefined),
+      const lease = await inTransaction(this.#catalogServices.storage, (transaction) =>
+        this.#acquireLease(transaction, table, undefined),
       );
       return await fill(async (transaction) => {
-        if (lease === undefined || !isSameLease(await readRecord<HiddenRecord>(transaction, recordKey(id)), lease))
+        if (lease === undefined || !isSameLease(await readRecord<HiddenTableRecord>(transaction, recordKey(id)), lease))
           throw new SchemaLeaseError('schema-changed', 'another gateway has discarded the rows of the new table');
         transaction.delete(recordKey(id));
         mayBePublished = true;
       });
     } finally {
-      this.#filling.delete(id);
+      this.#tablesBeingFilled.delete(id);
       // If this fails, a later `collect` does it.
-      await (mayBePublished ? this.#reclaim(id) : this.#delete(table)).catch(reportIfBug);
+      await (mayBePublished ? this.#reclaimAbandonedTable(id) : this.#delete(table)).catch(reportIfBug);
     }
   }
 
   /** Deletes the rows of the tables that no running statement is filling. */
   async collect(): Promise<void> {
-    for (const { value } of await scanLatest(this.#home.storage, prefixRange(keyOf(PREFIX)))) {
-      const { id } = decodeRecord<HiddenRecord>(value);
-      if (!this.#filling.has(id)) await this.#reclaim(id);
+    for (const { value } of await scanLatest(this.#catalogServices.storage, prefixRange(keyOf(PREFIX)))) {
+      const { id } = decodeRecord<HiddenTableRecord>(value);
+      if (!this.#tablesBeingFilled.has(id)) await this.#reclaimAbandonedTable(id);
     }
   }
 
-  async #acquire(
+  async #acquireLease(
     transaction: Transaction,
     { id, databaseId }: TableKey,
     found: JobLease | undefined,
-  ): Promise<HiddenRecord | undefined> {
-    const lease = await this.#home.leases.acquire(transaction, found);
+  ): Promise<HiddenTableRecord | undefined> {
+    const lease = await this.#catalogServices.leases.acquire(transaction, found);
     const record = lease && { id, databaseId, ...lease };
     if (record !== undefined) transaction.put(recordKey(id), encodeRecord(record));
     return record;
   }
 
   /** Does nothing if the table was published. Writing the record also settles a commit whose outcome is unknown. */
-  async #reclaim(id: TableId): Promise<void> {
-    const record = await inTransaction(this.#home.storage, async (transaction) => {
-      const found = await readRecord<HiddenRecord>(transaction, recordKey(id));
-      return found && this.#acquire(transaction, found, found);
+  async #reclaimAbandonedTable(id: TableId): Promise<void> {
+    const record = await inTransaction(this.#catalogServices.storage, async (transaction) => {
+      const found = await readRecord<HiddenTableRecord>(transaction, recordKey(id));
+      return found && this.#acquireLease(transaction, found, found);
     });
     if (record !== undefined) await this.#delete(record);
   }
 
   async #delete({ id, databaseId }: TableKey): Promise<void> {
-    const { storage, ids } = this.#home;
+    const { storage, ids } = this.#catalogServices;
     const counters = [rowIdKey(databaseId, id), autoIncrementKey(databaseId, id)];
     for (const key of counters) ids.forget(key);
     const isDestroyed = await destroyImmediately(storage, [tableRange(id)]);

@@ -15,19 +15,19 @@
 import { chain, type Key, reportIfBug, type ValueOrPromise } from '../../../base/index.ts';
 import type { Datum, TableInfo } from '../../../engine/index.ts';
 import type { Storage, Transaction } from '../../../tikv-lite/index.ts';
-import { autoIncrementKey, openCounterKey } from './meta-keys.ts';
+import { autoIncrementKey, idRecoveryMarkKey } from './meta-keys.ts';
 import { inTransaction } from './metadata-transaction.ts';
-import type { IdInterval, PeerRanges } from './peer-ranges.ts';
+import type { IdInterval, PeerIdRanges } from './peer-ranges.ts';
 
 /** The table option that selects ids in insert order if it is 1. */
 export const AUTO_ID_CACHE = 'auto_id_cache';
 
-const FIRST_STEP = 1_000;
-const MAX_STEP = 1_000_000;
+const FIRST_RESERVATION_SIZE = 1_000;
+const MAX_RESERVATION_SIZE = 1_000_000;
 /** The maximum number of times a range's mark is advanced. After that the mark is dropped, and a crash may skip ids. */
-const MAX_MARKS = 16;
+const MAX_RECOVERY_MARK_MOVES = 16;
 /** The factor by which the number of skipped ids grows while another gateway keeps storing ids of an idle range. */
-const SKIP_GROWTH = 16n;
+const SKIPPED_IDS_GROWTH_FACTOR = 16n;
 
 /** The session's auto_increment_increment and auto_increment_offset, and the largest value of the column. */
 export interface IdSeries {
@@ -36,10 +36,10 @@ export interface IdSeries {
   readonly max: bigint;
 }
 
-const UNMARKED = { openFrom: undefined };
-const EVERY_ID: IdSeries = { increment: 1n, offset: 1n, max: 2n ** 64n - 1n };
+const NO_RECOVERY_MARK = { openFrom: undefined };
+const DEFAULT_ID_SERIES: IdSeries = { increment: 1n, offset: 1n, max: 2n ** 64n - 1n };
 
-interface Range {
+interface ReservedIdRange {
   /** The lowest id that can still be allocated. `last` is the last one reserved. */
   next: bigint;
   last: bigint;
@@ -64,14 +64,14 @@ interface Range {
 }
 
 /** A pending change of a counter that is used without ranges. */
-interface Advance {
+interface CounterAdvance {
   readonly update: (stored: bigint) => bigint;
   readonly resolve: (added: IdInterval) => void;
   readonly reject: (error: unknown) => void;
 }
 
 /** The source of one statement's AUTO_INCREMENT values. `IdAllocator` describes the methods. */
-export interface StatementIds {
+export interface AutoIncrementIdSource {
   allocate(key: Key, series: IdSeries): ValueOrPromise<bigint>;
   rebase(key: Key, used: bigint): ValueOrPromise<void>;
   mark(key: Key): bigint;
@@ -81,7 +81,7 @@ export interface StatementIds {
 }
 
 /** A request for `ahead` ids after `behind` (an explicit id) or after the stored counter, whichever is larger. */
-interface Reservation {
+interface IdReservationRequest {
   readonly behind: bigint;
   readonly ahead: bigint;
   /** The ids are visible to users, who would notice a gap after a crash. */
@@ -89,21 +89,21 @@ interface Reservation {
 }
 
 /** The mark stored with a counter. It is valid while the counter equals `last`. */
-export interface OpenCounter {
+export interface CounterRecoveryMark {
   readonly openFrom: bigint;
   readonly last: bigint;
 }
 
-export class IdAllocator implements StatementIds {
+export class IdAllocator implements AutoIncrementIdSource {
   readonly #storage: Storage;
-  readonly #ranges = new Map<Key, Range>();
-  readonly #peers: PeerRanges | undefined;
+  readonly #ranges = new Map<Key, ReservedIdRange>();
+  readonly #peers: PeerIdRanges | undefined;
   readonly #isOnlyGateway: boolean;
   /** For each counter that is being advanced, the changes for its next transaction. A statement has at most one. */
-  readonly #advances = new Map<Key, Advance[]>();
+  readonly #queuedCounterAdvances = new Map<Key, CounterAdvance[]>();
 
   /** `peers` is undefined if no other node uses the storage. */
-  constructor(storage: Storage, peers: PeerRanges | undefined) {
+  constructor(storage: Storage, peers: PeerIdRanges | undefined) {
     this.#storage = storage;
     this.#peers = peers;
     this.#isOnlyGateway = peers === undefined;
@@ -125,17 +125,17 @@ export class IdAllocator implements StatementIds {
    * Returns the next id of a series, synchronously while the reserved range lasts. Ids start at 1. Once the column's
    * maximum is reached, that value is returned repeatedly.
    */
-  allocate(key: Key, series = EVERY_ID): ValueOrPromise<bigint> {
+  allocate(key: Key, series = DEFAULT_ID_SERIES): ValueOrPromise<bigint> {
     const range = this.#rangeOf(key);
-    const id = nextOf(series, range.next);
+    const id = nextIdInSeries(series, range.next);
     if (id <= range.last) {
-      range.next = id >= series.max ? id : positionAfter(series, id);
+      range.next = id >= series.max ? id : counterValueAfterId(series, id);
       range.skipped = 1n;
       return id;
     }
     const needed = id - range.last;
     const ahead = range.step > needed ? range.step : needed;
-    return this.#reserve(key, range, { behind: 0n, ahead, isSeen: series !== EVERY_ID }).then(() =>
+    return this.#reserve(key, range, { behind: 0n, ahead, isSeen: series !== DEFAULT_ID_SERIES }).then(() =>
       this.allocate(key, series),
     );
   }
@@ -146,39 +146,41 @@ export class IdAllocator implements StatementIds {
    */
   rebase(key: Key, used: bigint): ValueOrPromise<void> {
     const peers = this.#peers;
-    const rebased = this.#rebaseOwn(key, used);
+    const rebased = this.#rebaseLocalRange(key, used);
     return peers === undefined ? rebased : chain(rebased, () => this.#excludeFromPeers(peers, key, used));
   }
 
-  #rebaseOwn(key: Key, used: bigint): ValueOrPromise<void> {
+  #rebaseLocalRange(key: Key, used: bigint): ValueOrPromise<void> {
     const range = this.#rangeOf(key);
     if (used < range.next) return;
     if (used <= range.last) {
       range.next = used + 1n;
       return;
     }
-    if (range.reserving !== undefined) return range.reserving.then(() => this.#rebaseOwn(key, used));
+    if (range.reserving !== undefined) return range.reserving.then(() => this.#rebaseLocalRange(key, used));
     const ahead = range.isGiven ? range.step : 0n;
     range.isGiven = true;
     return this.#reserve(key, range, { behind: used, ahead, isSeen: true });
   }
 
   /** Ensures that no other gateway generates `used` from now on. */
-  #excludeFromPeers(peers: PeerRanges, key: Key, used: bigint): ValueOrPromise<void> {
+  #excludeFromPeers(peers: PeerIdRanges, key: Key, used: bigint): ValueOrPromise<void> {
     const range = this.#rangeOf(key);
     if (used >= range.exclusiveFrom && used <= range.last) return;
     if (used <= range.checkedUpTo && !range.foreign.some(({ first, last }) => first <= used && used <= last)) return;
     if (range.checking !== undefined) return range.checking.then(() => this.#excludeFromPeers(peers, key, used));
-    range.checking = this.#askPeers(peers, key, range, used).finally(() => {
+    range.checking = this.#askPeersToSkip(peers, key, range, used).finally(() => {
       range.checking = undefined;
     });
     return range.checking;
   }
 
-  async #askPeers(peers: PeerRanges, key: Key, range: Range, used: bigint): Promise<void> {
+  async #askPeersToSkip(peers: PeerIdRanges, key: Key, range: ReservedIdRange, used: bigint): Promise<void> {
     // A gateway that shuts down returns its range only if the counter is unchanged, so changing it prevents that.
     const step = (await peers.peers()).length > 0 ? 1n : 0n;
-    const counter = await this.#change(key, UNMARKED, (stored) => (used > stored ? used : stored + step));
+    const counter = await this.#updateCounter(key, NO_RECOVERY_MARK, (stored) =>
+      used > stored ? used : stored + step,
+    );
     range.foreign = await peers.skip(key, used);
     range.checkedUpTo = counter;
   }
@@ -194,9 +196,9 @@ export class IdAllocator implements StatementIds {
     await range.reserving?.catch(reportIfBug);
     if (range.next <= id && id <= range.last) {
       range.next = id + range.skipped > range.last ? range.last + 1n : id + range.skipped;
-      if (range.skipped < MAX_STEP) range.skipped *= SKIP_GROWTH;
+      if (range.skipped < MAX_RESERVATION_SIZE) range.skipped *= SKIPPED_IDS_GROWTH_FACTOR;
       // Otherwise a mix of explicit and generated ids would use up ever larger ranges.
-      if (range.next > range.last) range.step = BigInt(FIRST_STEP);
+      if (range.next > range.last) range.step = BigInt(FIRST_RESERVATION_SIZE);
     }
     // The other gateway takes the lower ids to be used, so they must not be given back.
     range.first = range.next;
@@ -210,17 +212,17 @@ export class IdAllocator implements StatementIds {
    */
   advance(key: Key, update: (stored: bigint) => bigint): Promise<IdInterval> {
     return new Promise((resolve, reject) => {
-      const waiting = this.#advances.get(key);
-      if (waiting === undefined) void this.#runAdvances(key, [{ update, resolve, reject }]);
+      const waiting = this.#queuedCounterAdvances.get(key);
+      if (waiting === undefined) void this.#runCounterAdvances(key, [{ update, resolve, reject }]);
       else waiting.push({ update, resolve, reject });
     });
   }
 
-  async #runAdvances(key: Key, first: readonly Advance[]): Promise<void> {
-    const waiting: Advance[] = [];
-    this.#advances.set(key, waiting);
+  async #runCounterAdvances(key: Key, first: readonly CounterAdvance[]): Promise<void> {
+    const waiting: CounterAdvance[] = [];
+    this.#queuedCounterAdvances.set(key, waiting);
     for (let batch = first; batch.length > 0; batch = waiting.splice(0)) {
-      const added = new Map<Advance, IdInterval>();
+      const added = new Map<CounterAdvance, IdInterval>();
       const applyAll = (stored: bigint): bigint =>
         batch.reduce((counter, advance) => {
           const last = advance.update(counter);
@@ -228,13 +230,13 @@ export class IdAllocator implements StatementIds {
           return last > counter ? last : counter;
         }, stored);
       try {
-        await this.#change(key, UNMARKED, applyAll);
+        await this.#updateCounter(key, NO_RECOVERY_MARK, applyAll);
         for (const [{ resolve }, interval] of added) resolve(interval);
       } catch (error) {
         for (const { reject } of batch) reject(error);
       }
     }
-    this.#advances.delete(key);
+    this.#queuedCounterAdvances.delete(key);
   }
 
   /** Raises the stored counter to at least `used`, without reserving a range. */
@@ -263,12 +265,12 @@ export class IdAllocator implements StatementIds {
   release(key: Key, id: bigint): ValueOrPromise<void> {
     const range = this.#ranges.get(key);
     if (range?.openFrom === undefined || id < range.openFrom) return;
-    return this.#moveMark(key, range);
+    return this.#advanceRecoveryMark(key, range);
   }
 
-  async #moveMark(key: Key, range: Range): Promise<void> {
-    const openFrom = ++range.marks > MAX_MARKS ? undefined : range.next;
-    await this.#change(key, { ...range, openFrom }, (stored) => stored);
+  async #advanceRecoveryMark(key: Key, range: ReservedIdRange): Promise<void> {
+    const openFrom = ++range.marks > MAX_RECOVERY_MARK_MOVES ? undefined : range.next;
+    await this.#updateCounter(key, { ...range, openFrom }, (stored) => stored);
     range.openFrom = openFrom;
   }
 
@@ -299,15 +301,17 @@ export class IdAllocator implements StatementIds {
     for (const [key, range] of this.#ranges) {
       if (range.next > range.last && range.openFrom === undefined) continue;
       const used = range.next > range.last ? range.last : range.next - 1n;
-      await this.#change(key, { ...range, openFrom: undefined }, (stored) => (stored === range.last ? used : stored));
+      await this.#updateCounter(key, { ...range, openFrom: undefined }, (stored) =>
+        stored === range.last ? used : stored,
+      );
     }
     this.#ranges.clear();
   }
 
-  #rangeOf(key: Key): Range {
+  #rangeOf(key: Key): ReservedIdRange {
     let range = this.#ranges.get(key);
     if (range === undefined) {
-      const step = BigInt(FIRST_STEP);
+      const step = BigInt(FIRST_RESERVATION_SIZE);
       const unmarked = { openFrom: undefined, marks: 0 };
       const shared = { exclusiveFrom: 1n, checkedUpTo: 0n, foreign: [], checking: undefined, skipped: 1n };
       range = { next: 1n, last: 0n, first: 1n, step, reserving: undefined, isGiven: false, ...unmarked, ...shared };
@@ -316,18 +320,18 @@ export class IdAllocator implements StatementIds {
     return range;
   }
 
-  #reserve(key: Key, range: Range, wanted: Reservation): Promise<void> {
+  #reserve(key: Key, range: ReservedIdRange, wanted: IdReservationRequest): Promise<void> {
     range.reserving ??= this.#reserveNow(key, range, wanted).finally(() => {
       range.reserving = undefined;
     });
     return range.reserving;
   }
 
-  async #reserveNow(key: Key, range: Range, { behind, ahead, isSeen }: Reservation): Promise<void> {
+  async #reserveNow(key: Key, range: ReservedIdRange, { behind, ahead, isSeen }: IdReservationRequest): Promise<void> {
     const opened = { openFrom: range.openFrom };
     let before = 0n;
     let from = 0n;
-    const last = await this.#change(key, opened, (stored) => {
+    const last = await this.#updateCounter(key, opened, (stored) => {
       before = stored;
       from = behind > stored ? behind : stored;
       if (isSeen && ahead > 0n && this.#isOnlyGateway)
@@ -343,11 +347,12 @@ export class IdAllocator implements StatementIds {
     if (before === range.checkedUpTo) range.checkedUpTo = last;
     if (from !== range.last) range.next = from + 1n;
     range.last = last;
-    if (ahead > 0n) range.step = range.step * 2n > BigInt(MAX_STEP) ? BigInt(MAX_STEP) : range.step * 2n;
+    if (ahead > 0n)
+      range.step = range.step * 2n > BigInt(MAX_RESERVATION_SIZE) ? BigInt(MAX_RESERVATION_SIZE) : range.step * 2n;
   }
 
   /** Updates the stored counter, and stores `range.openFrom` with it. `update` may change that field. */
-  #change(
+  #updateCounter(
     key: Key,
     range: { readonly openFrom: bigint | undefined },
     update: (stored: bigint) => bigint,
@@ -356,13 +361,13 @@ export class IdAllocator implements StatementIds {
       const stored = parseCounter(await transaction.get(key));
       const last = update(stored);
       if (last !== stored) transaction.put(key, encodeCounter(last));
-      if (this.#isOnlyGateway) await writeMark(transaction, openCounterKey(key), range.openFrom, last);
+      if (this.#isOnlyGateway) await writeRecoveryMark(transaction, idRecoveryMarkKey(key), range.openFrom, last);
       return last;
     });
   }
 }
 
-async function writeMark(
+async function writeRecoveryMark(
   transaction: Transaction,
   key: Key,
   openFrom: bigint | undefined,
@@ -372,25 +377,25 @@ async function writeMark(
   else if ((await transaction.get(key)) !== undefined) transaction.delete(key);
 }
 
-export function parseMark(value: Uint8Array): OpenCounter {
+export function parseRecoveryMark(value: Uint8Array): CounterRecoveryMark {
   const [openFrom = '0', last = '0'] = Buffer.from(value).toString('latin1').split(' ');
   return { openFrom: BigInt(openFrom), last: BigInt(last) };
 }
 
 /** The first id of the series that is not below `from`. */
-export function nextOf({ increment, offset, max }: IdSeries, from: bigint): bigint {
+export function nextIdInSeries({ increment, offset, max }: IdSeries, from: bigint): bigint {
   if (increment === 1n) return from < max ? from : max;
   const id = from <= offset ? offset : ((from - offset + increment - 1n) / increment) * increment + offset;
   return id < max ? id : max;
 }
 
-/** Returns the position after `id`. MySQL ignores an offset larger than the increment here, but not in `nextOf`. */
-function positionAfter({ increment, offset }: IdSeries, id: bigint): bigint {
+/** Returns the position after `id`. MySQL ignores an offset larger than the increment here, but not in `nextIdInSeries`. */
+function counterValueAfterId({ increment, offset }: IdSeries, id: bigint): bigint {
   return offset <= increment ? id + increment : (id / increment + 1n) * increment;
 }
 
 /** Converts an explicit id to an integer. AUTO_INCREMENT columns may have a floating-point type. */
-export function wholeId(id: Datum): bigint {
+export function idAsBigInt(id: Datum): bigint {
   return typeof id === 'bigint' ? id : BigInt(Math.trunc(Number(id)));
 }
 

@@ -48,12 +48,12 @@ export interface InternedSettings {
 }
 
 /** The number of combinations that are cached. */
-const MAX_CACHED = 4096;
+const MAX_CACHED_SETTINGS = 4096;
 
 export class SettingsInterner {
   readonly #storage: Storage;
-  readonly #cache = new LruCache<string, InternedSettings>(MAX_CACHED);
-  #numbering: Promise<void> = Promise.resolve();
+  readonly #cache = new LruCache<string, InternedSettings>(MAX_CACHED_SETTINGS);
+  #pendingIdAssignment: Promise<void> = Promise.resolve();
   /** The binlog's event format, as last read. */
   eventFormat = 1;
 
@@ -67,14 +67,16 @@ export class SettingsInterner {
     if (kind === undefined) {
       kind = { settings, number: 0 };
       this.#cache.set(name, kind);
-      this.#numbering = this.#numbering.then(this.#assignId.bind(this, kind, name)).catch(reportIfBug);
+      this.#pendingIdAssignment = this.#pendingIdAssignment
+        .then(this.#assignId.bind(this, kind, name))
+        .catch(reportIfBug);
     }
     return kind;
   }
 
   /** Resolves when no number assignment is pending. */
   settled(): Promise<void> {
-    return this.#numbering;
+    return this.#pendingIdAssignment;
   }
 
   /**

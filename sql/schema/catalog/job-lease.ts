@@ -27,18 +27,18 @@ export function isSameLease(stored: JobLease | undefined, own: JobLease): boolea
 }
 
 /** Returns an epoch that fences every earlier holder, if `transaction` commits. */
-export function newEpoch({ startTs }: Transaction): string {
+export function newFencingToken({ startTs }: Transaction): string {
   return String(startTs);
 }
 
 export class JobLeases {
   readonly owner: string;
-  readonly #isShared: boolean;
+  readonly #hasMultipleGateways: boolean;
 
   /** On a single server, every other owner is an earlier run of that server. */
   constructor(owner: string, { isShared }: { readonly isShared: boolean }) {
     this.owner = owner;
-    this.#isShared = isShared;
+    this.#hasMultipleGateways = isShared;
   }
 
   /**
@@ -50,11 +50,11 @@ export class JobLeases {
     found: JobLease | undefined,
   ): Promise<{ readonly owner: string; readonly epoch: string } | undefined> {
     if (found !== undefined && (await this.#isHeldByOther(transaction, found))) return undefined;
-    return { owner: this.owner, epoch: newEpoch(transaction) };
+    return { owner: this.owner, epoch: newFencingToken(transaction) };
   }
 
   async #isHeldByOther(transaction: Transaction, { owner, untilMs }: JobLease): Promise<boolean> {
-    if (!this.#isShared || owner === this.owner) return false;
+    if (!this.#hasMultipleGateways || owner === this.owner) return false;
     if (untilMs !== undefined) return untilMs > physicalMsOf(transaction.startTs);
     return (await transaction.get(gatewayKey(owner))) !== undefined;
   }

@@ -11,14 +11,14 @@ import { scanLatest } from './range-scans.ts';
 /** Returns running jobs, then finished ones, each newest first. */
 export async function listJobs(storage: Storage): Promise<readonly DdlJob[]> {
   const running = await runningJobsOf(storage);
-  return [...running.toReversed(), ...(await read(storage, endedJobs, true))];
+  return [...running.toReversed(), ...(await readJobs(storage, endedJobs, true))];
 }
 
 export function runningJobsOf(storage: Storage): Promise<readonly DdlJob[]> {
-  return read(storage, runningJobs, false);
+  return readJobs(storage, runningJobs, false);
 }
 
-async function read(storage: Storage, range: KeyRange, reverse: boolean): Promise<readonly DdlJob[]> {
+async function readJobs(storage: Storage, range: KeyRange, reverse: boolean): Promise<readonly DdlJob[]> {
   return (await scanLatest(storage, range, { reverse })).map(({ value }) => decodeJob(value));
 }
 

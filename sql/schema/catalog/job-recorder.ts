@@ -7,13 +7,13 @@ import { sqlErrors } from '../../../engine/index.ts';
 import type { Storage, Transaction } from '../../../tikv-lite/index.ts';
 import type { TextNote } from './binlog-records.ts';
 import { allTables, type CatalogSnapshot } from './catalog-snapshot.ts';
-import { type DdlJob, hasEnded, type JobState, type LoggedForm } from './ddl-job.ts';
+import { type BinlogRewrite, type DdlJob, hasEnded, type JobState } from './ddl-job.ts';
 import { isSameLease } from './job-lease.ts';
 import { encodeRecord, readRecord } from './json-records.ts';
 import { endedJobKey, runningJobKey } from './meta-keys.ts';
 import { inTransaction } from './metadata-transaction.ts';
-import { beginStep, finishStep } from './replica-progress.ts';
-import type { TouchedSchema } from './schema-history.ts';
+import { beginReplicatedStep, finishStep } from './replica-progress.ts';
+import type { DefinitionsBeforeChange } from './schema-history.ts';
 
 /** The fields of a job that are known before it starts. */
 export type Statement = Pick<
@@ -28,7 +28,7 @@ export type JobProgress = Partial<Pick<DdlJob, 'state' | 'schemaState' | 'rowCou
 interface PendingChange {
   readonly transaction: Transaction;
   readonly snapshot: CatalogSnapshot;
-  readonly touched: TouchedSchema;
+  readonly touched: DefinitionsBeforeChange;
   databases(): CatalogSnapshot['databases'];
   allocateId(): number;
 }
@@ -36,9 +36,9 @@ interface PendingChange {
 export class JobRecorder {
   readonly #statement: Statement;
   #job: DdlJob | undefined;
-  #pending: DdlJob | undefined;
-  #ownId: number | undefined;
-  #logged: LoggedForm | undefined;
+  #uncommittedJob: DdlJob | undefined;
+  #ownJobId: number | undefined;
+  #binlogRewrite: BinlogRewrite | undefined;
   #progress: JobProgress = { state: 'synced', schemaState: 'public' };
 
   constructor(statement: Statement) {
@@ -52,19 +52,19 @@ export class JobRecorder {
   /**
    * Sets what the binlog contains instead of the statement's text. Call it before the change that makes the job public.
    */
-  logAs(logged: LoggedForm | undefined): void {
-    this.#logged = logged;
+  logAs(logged: BinlogRewrite | undefined): void {
+    this.#binlogRewrite = logged;
   }
 
-  get logged(): LoggedForm | undefined {
-    return this.#logged;
+  get logged(): BinlogRewrite | undefined {
+    return this.#binlogRewrite;
   }
 
   /** The binlog record for a statement that changed nothing, or undefined if there is nothing to log. */
   get text(): TextNote | undefined {
     const { query, session: variables, connectionId } = this.#statement;
-    const text = this.#logged === undefined ? query : this.#logged.statements[0];
-    if (text === undefined || this.#logged?.hasRows === true) return undefined;
+    const text = this.#binlogRewrite === undefined ? query : this.#binlogRewrite.statements[0];
+    if (text === undefined || this.#binlogRewrite?.hasRows === true) return undefined;
     const { database } = variables;
     return { kind: 'query', text, database: database == null ? undefined : String(database), variables, connectionId };
   }
@@ -91,8 +91,8 @@ export class JobRecorder {
    */
   idFor(schema: { allocateId(): number }): number {
     if (this.#job !== undefined) return this.#job.id;
-    this.#ownId = schema.allocateId();
-    return this.#ownId;
+    this.#ownJobId = schema.allocateId();
+    return this.#ownJobId;
   }
 
   /** Sets the progress that the next schema change will record. */
@@ -109,12 +109,12 @@ export class JobRecorder {
     const known = this.#job;
     const state = this.#progress.state ?? 'synced';
     if (known !== undefined && !hasEnded(known)) await checkOwner(transaction, known, state);
-    const id = known?.id ?? this.#ownId ?? schema.allocateId();
+    const id = known?.id ?? this.#ownJobId ?? schema.allocateId();
     const { work, ...progress } = this.#progress;
     const job: DdlJob = {
-      ...(known ?? { ...this.#statement, id, ...subjectOf(schema), versionBefore: snapshot.version, rowCount: 0 }),
+      ...(known ?? { ...this.#statement, id, ...jobTargetOf(schema), versionBefore: snapshot.version, rowCount: 0 }),
       ...progress,
-      logged: this.#logged,
+      logged: this.#binlogRewrite,
       state,
       schemaState: this.#progress.schemaState ?? 'public',
       versionAfter: version,
@@ -122,14 +122,14 @@ export class JobRecorder {
       endMs: hasEnded({ state }) ? nowMs : 0,
       work: hasEnded({ state }) ? undefined : work,
     };
-    this.#pending = job;
+    this.#uncommittedJob = job;
     await advanceReplicaPosition(transaction, job, known);
     putJob(transaction, job, known);
     return id;
   }
 
   committed(): void {
-    this.#job = this.#pending;
+    this.#job = this.#uncommittedJob;
   }
 
   /** Persists the progress of a running job. Throws 8214 if the job was cancelled. */
@@ -154,7 +154,7 @@ export class JobLost extends Error {
 }
 
 /** Rethrows the error. `JobLost` becomes a SQL error that says the outcome is unknown. */
-export function explainLostJob(error: unknown): never {
+export function rethrowMappingJobLost(error: unknown): never {
   if (!(error instanceof JobLost)) throw error;
   throw sqlErrors.errorDuringCommit(149, `${error.message}: see ADMIN SHOW DDL JOBS`);
 }
@@ -166,7 +166,7 @@ async function advanceReplicaPosition(
   before: DdlJob | undefined,
 ): Promise<void> {
   if (job.replicated === undefined) return;
-  if (before === undefined) await beginStep(transaction, job.replicated);
+  if (before === undefined) await beginReplicatedStep(transaction, job.replicated);
   if (job.state === 'synced') await finishStep(transaction, job.replicated);
 }
 
@@ -188,7 +188,7 @@ export function putJob(transaction: Transaction, job: DdlJob, before: DdlJob | u
 }
 
 /** Returns the object that the job changes: its database, or else its first table. A renamed table has its new name. */
-function subjectOf(schema: PendingChange): Pick<DdlJob, 'databaseId' | 'database' | 'tableId' | 'table'> {
+function jobTargetOf(schema: PendingChange): Pick<DdlJob, 'databaseId' | 'database' | 'tableId' | 'table'> {
   const { databases, tables } = schema.touched;
   const databasesAfter = new Map([...schema.databases().values()].map(({ info }) => [info.id as number, info]));
   const [databaseId = 0] = databases.keys();

@@ -9,6 +9,6 @@ import { sqlErrors, type TableInfo } from '../../../engine/index.ts';
 export const UNION_OPTION = 'union';
 
 /** Throws 1168. */
-export function refuseMerged({ options }: TableInfo): void {
+export function rejectMergeTable({ options }: TableInfo): void {
   if (options[UNION_OPTION] !== undefined) throw sqlErrors.wrongMergeTable();
 }

@@ -14,8 +14,8 @@ import {
   type FieldType,
   type ForeignKeyInfo,
   type IndexInfo,
-  identityOf,
   type SchemaState,
+  stableTableId,
   type TableInfo,
   type ViewInfo,
 } from '../../../engine/index.ts';
@@ -137,7 +137,7 @@ interface TableJson {
   };
 }
 
-const states: readonly SchemaState[] = [
+const SCHEMA_STATES_BY_CODE: readonly SchemaState[] = [
   'none',
   'delete-only',
   'write-only',
@@ -148,7 +148,7 @@ const states: readonly SchemaState[] = [
 const indexKinds: readonly IndexInfo['kind'][] = ['btree', 'hash', 'fulltext', 'spatial', 'array', 'vector'];
 
 function stateOf(number: number): SchemaState {
-  return states[number] ?? 'none';
+  return SCHEMA_STATES_BY_CODE[number] ?? 'none';
 }
 
 export function encodeDatabase(info: DatabaseInfo): Buffer {
@@ -157,7 +157,7 @@ export function encodeDatabase(info: DatabaseInfo): Buffer {
     db_name: nameJson(info.name),
     charset: info.charset,
     collate: info.collation,
-    state: states.indexOf('public'),
+    state: SCHEMA_STATES_BY_CODE.indexOf('public'),
     ...(info.placement === undefined
       ? {}
       : { policy_ref_info: { id: info.placement.id, name: nameJson(info.placement.name) } }),
@@ -180,7 +180,7 @@ export function decodeDatabase(bytes: Uint8Array): DatabaseInfo {
 /* ------------------------------------------------------------------ tables */
 
 /** Returns the ids of the matching items. Without any, it returns undefined, so that JSON omits the field. */
-function idsOf<T extends ColumnInfo | IndexInfo>(
+function idsOfMatchingItems<T extends ColumnInfo | IndexInfo>(
   items: readonly T[],
   matches: (item: T) => boolean | undefined,
 ): number[] | undefined {
@@ -188,8 +188,8 @@ function idsOf<T extends ColumnInfo | IndexInfo>(
   return ids.length > 0 ? ids : undefined;
 }
 
-/** Like `idsOf`, for the defined values of an attribute. */
-function byId<T extends ColumnInfo | IndexInfo, V>(
+/** Like `idsOfMatchingItems`, for the defined values of an attribute. */
+function valuesById<T extends ColumnInfo | IndexInfo, V>(
   items: readonly T[],
   attribute: (item: T) => V | undefined,
 ): Record<string, V> | undefined {
@@ -207,7 +207,7 @@ export function encodeTable(info: TableInfo): Buffer {
     index_info: info.indexes.map((index) => encodeIndex(info, index)),
     constraint_info: info.checks,
     fk_info: info.foreignKeys,
-    state: states.indexOf(info.state),
+    state: SCHEMA_STATES_BY_CODE.indexOf(info.state),
     pk_is_handle: info.pkIsHandle,
     is_common_handle: info.isCommonHandle,
     common_handle_version: info.isCommonHandle ? 1 : 0,
@@ -223,20 +223,20 @@ export function encodeTable(info: TableInfo): Buffer {
     shoal: {
       createTime: info.createTime,
       options: info.options,
-      implied: idsOf(info.indexes, (index) => index.implied),
-      btree: idsOf(info.indexes, (index) => index.namesBtree),
-      words: idsOf(info.indexes, (index) => index.hasWords),
-      stopwords: idsOf(info.indexes, (index) => index.hasStopwords),
-      ngrams: idsOf(info.indexes, (index) => index.parser === 'ngram'),
-      spatial: byId(info.indexes, (index) => index.spatialFormat),
-      expressions: idsOf(info.columns, (column) => column.isIndexExpression),
-      elements: byId(info.columns, ({ elementType }) => elementType && encodeType(elementType)),
-      declaredTypes: byId(info.columns, (column) => column.declaredType),
-      vectors: byId(info.columns, ({ type }) => type.vector),
-      srids: byId(info.columns, ({ type }) => type.geometry?.srid),
-      collated: idsOf(info.columns, (column) => column.namesCollation),
+      implied: idsOfMatchingItems(info.indexes, (index) => index.implied),
+      btree: idsOfMatchingItems(info.indexes, (index) => index.namesBtree),
+      words: idsOfMatchingItems(info.indexes, (index) => index.hasWords),
+      stopwords: idsOfMatchingItems(info.indexes, (index) => index.hasStopwords),
+      ngrams: idsOfMatchingItems(info.indexes, (index) => index.parser === 'ngram'),
+      spatial: valuesById(info.indexes, (index) => index.spatialFormat),
+      expressions: idsOfMatchingItems(info.columns, (column) => column.isIndexExpression),
+      elements: valuesById(info.columns, ({ elementType }) => elementType && encodeType(elementType)),
+      declaredTypes: valuesById(info.columns, (column) => column.declaredType),
+      vectors: valuesById(info.columns, ({ type }) => type.vector),
+      srids: valuesById(info.columns, ({ type }) => type.geometry?.srid),
+      collated: idsOfMatchingItems(info.columns, (column) => column.namesCollation),
       ...(info.filledFrom === undefined ? {} : { filledFrom: info.filledFrom }),
-      ...(identityOf(info) === info.id ? {} : { identity: identityOf(info) }),
+      ...(stableTableId(info) === info.id ? {} : { identity: stableTableId(info) }),
       ...(info.job === undefined ? {} : { job: info.job }),
       ...(info.notesId === undefined ? {} : { notesId: info.notesId }),
     },
@@ -263,7 +263,7 @@ export function decodeTable(databaseId: DatabaseId, bytes: Uint8Array): TableInf
       const decoded = decodeColumn(column, expressions?.includes(column.id) === true, vectors?.[column.id]);
       return {
         ...decoded,
-        ...(declared === undefined ? {} : declaredAs(decoded.type, declared, srids?.[column.id])),
+        ...(declared === undefined ? {} : withDeclaredType(decoded.type, declared, srids?.[column.id])),
         ...(element === undefined ? {} : { elementType: decodeType(element) }),
         ...(collated?.includes(column.id) === true ? { namesCollation: true } : {}),
       };
@@ -296,7 +296,7 @@ export function decodeTable(databaseId: DatabaseId, bytes: Uint8Array): TableInf
   };
 }
 
-function declaredAs(
+function withDeclaredType(
   type: FieldType,
   declaredType: string,
   srid: number | undefined,
@@ -321,7 +321,7 @@ function encodeColumn(column: ColumnInfo): ColumnJson {
     generated_expr_string: column.generated?.text ?? '',
     generated_stored: column.generated?.stored ?? false,
     type: given.kind === 'none' && given.dropped === true ? withoutDefault(encodeType(type)) : encodeType(type),
-    state: states.indexOf(column.state),
+    state: SCHEMA_STATES_BY_CODE.indexOf(column.state),
     comment: column.comment,
     hidden: column.invisible,
     auto_increment: column.autoIncrement,
@@ -369,7 +369,7 @@ function encodeIndex(table: TableInfo, index: IndexInfo): IndexJson {
       length: part.prefixLength,
       desc: part.descending,
     })),
-    state: states.indexOf(index.state),
+    state: SCHEMA_STATES_BY_CODE.indexOf(index.state),
     comment: index.comment,
     index_type: indexKinds.indexOf(index.kind) + 1,
     is_unique: index.unique,

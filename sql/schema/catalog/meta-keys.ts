@@ -7,15 +7,15 @@ import type { Key, KeyRange } from '../../../base/index.ts';
 import { decodeBytes, encodeBytes, encodeUint64, keyOf, prefixRange } from '../../../base/index.ts';
 
 const META_PREFIX = 'm';
-const STRING_DATA = encodeUint64(BigInt('s'.charCodeAt(0)));
-const HASH_DATA = encodeUint64(BigInt('h'.charCodeAt(0)));
+const STRING_KEY_TYPE_FLAG = encodeUint64(BigInt('s'.charCodeAt(0)));
+const HASH_KEY_TYPE_FLAG = encodeUint64(BigInt('h'.charCodeAt(0)));
 
 function stringKey(name: string): Key {
-  return `${META_PREFIX}${encodeBytes(keyOf(name))}${STRING_DATA}` as Key;
+  return `${META_PREFIX}${encodeBytes(keyOf(name))}${STRING_KEY_TYPE_FLAG}` as Key;
 }
 
 function hashPrefix(name: string): Key {
-  return `${META_PREFIX}${encodeBytes(keyOf(name))}${HASH_DATA}` as Key;
+  return `${META_PREFIX}${encodeBytes(keyOf(name))}${HASH_KEY_TYPE_FLAG}` as Key;
 }
 
 function hashKey(name: string, field: string): Key {
@@ -66,9 +66,9 @@ export function tableKey(databaseId: number, tableId: number): Key {
 }
 
 /** The stored programs of all databases. */
-export const programsRange: KeyRange = prefixRange(hashPrefix('Programs'));
+export const storedProgramsRange: KeyRange = prefixRange(hashPrefix('Programs'));
 
-export function programKey(id: number): Key {
+export function storedProgramKey(id: number): Key {
   return hashKey('Programs', `Program:${id}`);
 }
 
@@ -82,7 +82,7 @@ export function policyKey(id: number): Key {
 }
 
 /** The key of the time, in seconds, at which a scheduled event was last due. */
-export function eventTimeKey(id: number): Key {
+export function eventLastDueKey(id: number): Key {
   return hashKey('EventTimes', `Event:${id}`);
 }
 
@@ -112,20 +112,20 @@ export function discardedRangeKey(id: number): Key {
 export const recycleBin: KeyRange = prefixRange(hashPrefix('RecycleBin'));
 
 export function recycleBinKey(id: number): Key {
-  return hashKey('RecycleBin', orderedId(id));
+  return hashKey('RecycleBin', sortableIdText(id));
 }
 
 /** The shadow tables of running ALTER TABLE copies, by shadow table id. */
-export const unfinishedCopies: KeyRange = prefixRange(hashPrefix('UnfinishedCopies'));
+export const unfinishedTableCopiesRange: KeyRange = prefixRange(hashPrefix('UnfinishedCopies'));
 
 export function unfinishedCopyKey(id: number): Key {
   return hashKey('UnfinishedCopies', `Table:${id}`);
 }
 
 /** Row counts, by the id of a table's key range. */
-export const tableCounts: KeyRange = prefixRange(hashPrefix('TableCounts'));
+export const tableRowCountsRange: KeyRange = prefixRange(hashPrefix('TableCounts'));
 
-export function tableCountKey(tableId: number): Key {
+export function tableRowCountKey(tableId: number): Key {
   return hashKey('TableCounts', `Table:${tableId}`);
 }
 
@@ -135,9 +135,9 @@ export function tableStatisticsKey(identity: number): Key {
 }
 
 /** The crash recovery marks of id counters that are in use. See `id-allocator.ts`. */
-export const openCounters: KeyRange = prefixRange(hashPrefix('OpenCounters'));
+export const idRecoveryMarksRange: KeyRange = prefixRange(hashPrefix('OpenCounters'));
 
-export function openCounterKey(counter: Key): Key {
+export function idRecoveryMarkKey(counter: Key): Key {
   return hashKey('OpenCounters', counter);
 }
 
@@ -145,14 +145,14 @@ export function openCounterKey(counter: Key): Key {
 export const endedJobs: KeyRange = prefixRange(hashPrefix('DDLJobHistory'));
 
 export function endedJobKey(id: number): Key {
-  return hashKey('DDLJobHistory', orderedId(id));
+  return hashKey('DDLJobHistory', sortableIdText(id));
 }
 
 /** Running DDL jobs, by job id. */
 export const runningJobs: KeyRange = prefixRange(hashPrefix('DDLJobs'));
 
 export function runningJobKey(id: number): Key {
-  return hashKey('DDLJobs', orderedId(id));
+  return hashKey('DDLJobs', sortableIdText(id));
 }
 
 /** A decoded schema metadata key, for CDC subscribers. */
@@ -162,19 +162,20 @@ export type SchemaKey =
   /** A finished DDL job. */
   | { readonly kind: 'job'; readonly id: number };
 
-const DATABASES = hashPrefix('DBs');
-const ENDED_JOBS = hashPrefix('DDLJobHistory');
-const DATABASE_HASH = `${META_PREFIX}DB:`;
+const DATABASES_PREFIX = hashPrefix('DBs');
+const ENDED_JOBS_PREFIX = hashPrefix('DDLJobHistory');
+const DATABASE_HASH_PREFIX = `${META_PREFIX}DB:`;
 
 /** Decodes the key of a database, a table or a finished job. Returns undefined for any other key. */
-export function definitionOf(key: Key): SchemaKey | undefined {
-  if (key.startsWith(DATABASES))
-    return { kind: 'database', id: numberAfter('DB:', decodeBytes(key, DATABASES.length).value) };
-  if (key.startsWith(ENDED_JOBS)) return { kind: 'job', id: Number(decodeBytes(key, ENDED_JOBS.length).value) };
-  if (!key.startsWith(DATABASE_HASH)) return undefined;
+export function parseSchemaKey(key: Key): SchemaKey | undefined {
+  if (key.startsWith(DATABASES_PREFIX))
+    return { kind: 'database', id: numberAfter('DB:', decodeBytes(key, DATABASES_PREFIX.length).value) };
+  if (key.startsWith(ENDED_JOBS_PREFIX))
+    return { kind: 'job', id: Number(decodeBytes(key, ENDED_JOBS_PREFIX.length).value) };
+  if (!key.startsWith(DATABASE_HASH_PREFIX)) return undefined;
   const { value: name, end } = decodeBytes(key, META_PREFIX.length);
-  if (!key.startsWith(HASH_DATA, end)) return undefined;
-  const field = decodeBytes(key, end + HASH_DATA.length).value;
+  if (!key.startsWith(HASH_KEY_TYPE_FLAG, end)) return undefined;
+  const field = decodeBytes(key, end + HASH_KEY_TYPE_FLAG.length).value;
   if (!field.startsWith('Table:')) return undefined;
   return { kind: 'table', databaseId: numberAfter('DB:', name), id: numberAfter('Table:', field) };
 }
@@ -183,11 +184,11 @@ function numberAfter(prefix: string, text: string): number {
   return Number(text.slice(prefix.length));
 }
 
-export const schemaTimes: KeyRange = prefixRange(hashPrefix('SchemaTimes'));
+export const schemaVersionTimesRange: KeyRange = prefixRange(hashPrefix('SchemaTimes'));
 
 /** The commit timestamp of a schema version. */
 export function schemaTimeKey(version: number): Key {
-  return hashKey('SchemaTimes', orderedId(version));
+  return hashKey('SchemaTimes', sortableIdText(version));
 }
 
 /** The oldest schema version that the history retains. */
@@ -200,6 +201,6 @@ export function schemaHistoryPinKey(name: string): Key {
   return hashKey('HistoryNeeds', name);
 }
 
-function orderedId(id: number): string {
+function sortableIdText(id: number): string {
   return String(id).padStart(16, '0');
 }

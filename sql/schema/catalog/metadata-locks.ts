@@ -22,13 +22,13 @@ const MAX_TIMER_MS = 2 ** 31 - 1;
 /** How often a waiter checks whether it was killed. */
 const POLL_MS = 100;
 /** The initial and maximum time for which waiting DDL blocks new lock requests in one attempt. */
-const FIRST_HOLD_MS = 50;
-const MAX_HOLD_MS = 400;
+const FIRST_LOCK_ATTEMPT_MS = 50;
+const MAX_LOCK_ATTEMPT_MS = 400;
 
 export type TableLockMode = 'read' | 'write';
 
 /** A shared lock of one transaction. */
-export interface HeldTable {
+export interface HeldTableLock {
   readonly id: number;
   /** The schema version at which the lock was acquired. */
   readonly version: number;
@@ -104,7 +104,7 @@ export class MetadataLocks {
   readonly #transactionWaits = new Set<TransactionWait>();
   readonly #tables = new Map<number, TableLock>();
   readonly #tablesByOwner = new GcFriendlyMap<object, number[]>();
-  #lockedForWriting = 0;
+  #writeLockedTableCount = 0;
 
   constructor(options: MetadataLocksOptions) {
     this.#options = options;
@@ -170,7 +170,7 @@ export class MetadataLocks {
     return this.#tablesByOwner.get(owner)?.includes(tableId) === true;
   }
 
-  heldBy(owner: object): readonly HeldTable[] {
+  heldBy(owner: object): readonly HeldTableLock[] {
     return (this.#tablesByOwner.get(owner) ?? []).map((id) => {
       const { holders, readers } = this.#lockOf(id);
       return { id, version: holders.get(owner) ?? 0, mode: readers.has(owner) ? 'read' : 'write' };
@@ -202,7 +202,7 @@ export class MetadataLocks {
       if (lock === undefined) continue;
       lock.holders.delete(owner);
       lock.readers.delete(owner);
-      this.#advance(tableId, lock);
+      this.#wakeNextWaiters(tableId, lock);
     }
     for (const wait of this.#transactionWaits) {
       if (wait.awaited.delete(owner) && wait.awaited.size === 0) wait.done();
@@ -242,17 +242,17 @@ export class MetadataLocks {
         mode === 'read' ? !lock.exclusive && allowsReaders(lock) && !hasWriters(lock) : isFree(lock, undefined);
       if (!isGranted) return undefined;
       lock.locks.set(name, mode);
-      this.#lockedForWriting += mode === 'write' ? 1 : 0;
+      this.#writeLockedTableCount += mode === 'write' ? 1 : 0;
       return () => {
         lock.locks.delete(name);
-        this.#lockedForWriting -= mode === 'write' ? 1 : 0;
+        this.#writeLockedTableCount -= mode === 'write' ? 1 : 0;
       };
     });
   }
 
   /** Whether any table has a LOCK TABLES … WRITE lock. */
   get keepsReadersAway(): boolean {
-    return this.#lockedForWriting > 0;
+    return this.#writeLockedTableCount > 0;
   }
 
   /** Returns whether none of the tables has a LOCK TABLES … WRITE lock other than `own`. */
@@ -305,14 +305,14 @@ export class MetadataLocks {
       release: () => {
         if (giveBack === undefined) lock.waiting.splice(lock.waiting.indexOf(attempt), 1);
         else giveBack();
-        this.#advance(tableId, lock);
+        this.#wakeNextWaiters(tableId, lock);
       },
     };
   }
 
   async #lockExclusive(tableId: number, { timeoutMs, checkInterrupted, own }: TableWait): Promise<void> {
     const deadlineMs = this.#clock.monotonicMs() + timeoutMs;
-    for (let holdMs = FIRST_HOLD_MS; ; holdMs = Math.min(2 * holdMs, MAX_HOLD_MS)) {
+    for (let holdMs = FIRST_LOCK_ATTEMPT_MS; ; holdMs = Math.min(2 * holdMs, MAX_LOCK_ATTEMPT_MS)) {
       const lock = this.#lockOf(tableId);
       if (isFree(lock, own)) {
         lock.exclusive = true;
@@ -329,7 +329,7 @@ export class MetadataLocks {
           checkInterrupted,
         );
       } catch (error) {
-        this.#advance(tableId, lock);
+        this.#wakeNextWaiters(tableId, lock);
         if (!isLockTimeout(error) || this.#clock.monotonicMs() >= deadlineMs) throw error;
         await this.#waitForOwners(blockers, deadlineMs, checkInterrupted);
       }
@@ -353,7 +353,7 @@ export class MetadataLocks {
   #unlockExclusive(tableId: number): void {
     const lock = this.#lockOf(tableId);
     lock.exclusive = false;
-    this.#advance(tableId, lock);
+    this.#wakeNextWaiters(tableId, lock);
   }
 
   #lockOf(tableId: number): TableLock {
@@ -380,7 +380,7 @@ export class MetadataLocks {
   }
 
   /** Wakes the next waiters after a release. */
-  #advance(tableId: number, lock: TableLock): void {
+  #wakeNextWaiters(tableId: number, lock: TableLock): void {
     if (lock.exclusive) return;
     if (hasWriters(lock) && lock.waiting.length > 0) return;
     if (lock.waiting.length > 0) {

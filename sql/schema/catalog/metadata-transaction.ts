@@ -6,9 +6,9 @@
 import { type Key, recoverWith, type Ts, type ValueOrPromise } from '../../../base/index.ts';
 import { type Storage, type Transaction, TransactionError, type TransactionOptions } from '../../../tikv-lite/index.ts';
 
-const MAX_BYTES = 64 << 20;
+const MAX_TRANSACTION_BYTES = 64 << 20;
 /** The limit on attempts with a storage that has no backoff. */
-const MAX_IMMEDIATE_ATTEMPTS = 16;
+const MAX_ATTEMPTS_WITHOUT_BACKOFF = 16;
 
 /** Adds writes to a transaction. */
 export type TransactionWriter = (transaction: Transaction) => ValueOrPromise<void>;
@@ -29,7 +29,7 @@ export async function retryOnConflict<T>(storage: Storage, attempt: () => Promis
       return await attempt();
     } catch (error) {
       if (!(error instanceof TransactionError) || error.kind !== 'write-conflict') throw error;
-      if (backOff === undefined && attempts >= MAX_IMMEDIATE_ATTEMPTS) throw error;
+      if (backOff === undefined && attempts >= MAX_ATTEMPTS_WITHOUT_BACKOFF) throw error;
       if (attempts === 1) continue;
       await backOff?.wait('write-conflict', error.message).catch(recoverWith(() => Promise.reject(error)));
     }
@@ -44,7 +44,11 @@ export function commitMetadata<T>(
 ): Promise<{ readonly result: T; readonly commitTs: Ts | undefined }> {
   return retryOnConflict(storage, async () => {
     const startTs = await storage.currentTs();
-    const transaction = storage.begin(startTs, { mode: 'optimistic', maxMemoryBytes: MAX_BYTES, ...options });
+    const transaction = storage.begin(startTs, {
+      mode: 'optimistic',
+      maxMemoryBytes: MAX_TRANSACTION_BYTES,
+      ...options,
+    });
     try {
       const result = await edit(transaction);
       if (transaction.isDirty) return { result, commitTs: (await transaction.commit()).commitTs };

@@ -7,21 +7,21 @@
  */
 
 import { chain, type Key, type ValueOrPromise } from '../../../base/index.ts';
-import { type IdAllocator, type IdSeries, nextOf, type StatementIds } from './id-allocator.ts';
+import { type AutoIncrementIdSource, type IdAllocator, type IdSeries, nextIdInSeries } from './id-allocator.ts';
 
-const MAX_BATCH = 65_535;
+const MAX_IDS_PER_RESERVATION = 65_535;
 
-export class OrderedIds implements StatementIds {
+export class OrderedIds implements AutoIncrementIdSource {
   readonly #allocator: IdAllocator;
   /** The number of rows that the statement lists, or 0 if it is unknown. */
   readonly #rowCount: number;
-  #rows = 0;
-  /** The reserved ids. Those from `#next` on are unused. */
-  #first = 1n;
-  #next = 1n;
-  #last = 0n;
+  #rowsSeen = 0;
+  /** The reserved ids. Those from `#nextId` on are unused. */
+  #firstReservedId = 1n;
+  #nextId = 1n;
+  #lastReservedId = 0n;
   /** The largest explicit id that the stored counter may not cover yet, or 0. */
-  #uncounted = 0n;
+  #maxUnpersistedExplicitId = 0n;
 
   constructor(allocator: IdAllocator, rowCount: number) {
     this.#allocator = allocator;
@@ -29,47 +29,47 @@ export class OrderedIds implements StatementIds {
   }
 
   allocate(key: Key, series: IdSeries): ValueOrPromise<bigint> {
-    const id = nextOf(series, this.#next);
-    if (id > this.#last) return this.#reserve(key, series).then(() => this.allocate(key, series));
-    this.#rows++;
-    this.#next = id + 1n;
+    const id = nextIdInSeries(series, this.#nextId);
+    if (id > this.#lastReservedId) return this.#reserve(key, series).then(() => this.allocate(key, series));
+    this.#rowsSeen++;
+    this.#nextId = id + 1n;
     return id;
   }
 
   async #reserve(key: Key, series: IdSeries): Promise<void> {
-    const left = this.#rowCount - this.#rows;
-    const count = BigInt(left > 0 ? left : Math.min(this.#rows + 1, MAX_BATCH));
-    const given = this.#uncounted;
+    const left = this.#rowCount - this.#rowsSeen;
+    const count = BigInt(left > 0 ? left : Math.min(this.#rowsSeen + 1, MAX_IDS_PER_RESERVATION));
+    const given = this.#maxUnpersistedExplicitId;
     const { first, last } = await this.#allocator.advance(key, (stored) => {
-      const start = nextOf(series, (stored > given ? stored : given) + 1n);
+      const start = nextIdInSeries(series, (stored > given ? stored : given) + 1n);
       return start + (count - 1n) * series.increment;
     });
-    this.#uncounted = 0n;
-    this.#first = first > given ? first : given + 1n;
-    this.#next = this.#first;
-    this.#last = last;
+    this.#maxUnpersistedExplicitId = 0n;
+    this.#firstReservedId = first > given ? first : given + 1n;
+    this.#nextId = this.#firstReservedId;
+    this.#lastReservedId = last;
   }
 
   /** Dumps supply thousands of ids in a statement, so only the first and the largest one are stored. */
   rebase(key: Key, used: bigint): ValueOrPromise<void> {
-    const isFirst = this.#rows++ === 0;
-    if (used >= this.#next) this.#next = used + 1n;
-    if (used > this.#last && used > this.#uncounted) this.#uncounted = used;
+    const isFirst = this.#rowsSeen++ === 0;
+    if (used >= this.#nextId) this.#nextId = used + 1n;
+    if (used > this.#lastReservedId && used > this.#maxUnpersistedExplicitId) this.#maxUnpersistedExplicitId = used;
     return isFirst ? this.flush(key) : undefined;
   }
 
   flush(key: Key): ValueOrPromise<void> {
-    if (this.#uncounted === 0n) return;
-    return chain(this.#allocator.raise(key, this.#uncounted), () => {
-      this.#uncounted = 0n;
+    if (this.#maxUnpersistedExplicitId === 0n) return;
+    return chain(this.#allocator.raise(key, this.#maxUnpersistedExplicitId), () => {
+      this.#maxUnpersistedExplicitId = 0n;
     });
   }
 
   mark(): bigint {
-    return this.#next;
+    return this.#nextId;
   }
 
   giveBack(_key: Key, mark: bigint, after: bigint): void {
-    if (this.#next === after && mark >= this.#first) this.#next = mark;
+    if (this.#nextId === after && mark >= this.#firstReservedId) this.#nextId = mark;
   }
 }

@@ -4,9 +4,9 @@
 
 import type { TableId } from '../../../base/index.ts';
 import type {
+  PartitionDeclarationStyle,
   PartitionInfo,
   PartitioningInfo,
-  PartitionListing,
   PartitionPart,
   PartitionRule,
 } from '../../../engine/index.ts';
@@ -16,7 +16,7 @@ export interface NameJson {
   readonly L: string;
 }
 
-interface RuleJson {
+interface PartitionRuleJson {
   /** TiDB's numbers: 1 RANGE, 2 HASH, 3 LIST, 4 KEY. */
   readonly type: number;
   readonly expr: string;
@@ -25,25 +25,25 @@ interface RuleJson {
   readonly algorithm?: 1;
 }
 
-interface PartJson {
+interface PartitionPartJson {
   readonly id: number;
   readonly name: NameJson;
   readonly comment: string;
   readonly options?: Readonly<Record<string, string>>;
 }
 
-interface DefinitionJson extends PartJson {
+interface DefinitionJson extends PartitionPartJson {
   readonly less_than?: readonly string[];
   readonly in_values?: readonly (readonly string[])[];
-  readonly subpartitions?: readonly PartJson[];
+  readonly subpartitions?: readonly PartitionPartJson[];
 }
 
-export interface PartitioningJson extends RuleJson {
+export interface PartitioningJson extends PartitionRuleJson {
   readonly enable: true;
   readonly num: number;
   /** Defaults to 'names'. */
-  readonly listing?: PartitionListing;
-  readonly subpartition?: RuleJson & { readonly listing: PartitionListing };
+  readonly listing?: PartitionDeclarationStyle;
+  readonly subpartition?: PartitionRuleJson & { readonly listing: PartitionDeclarationStyle };
   readonly definitions: readonly DefinitionJson[];
 }
 
@@ -53,7 +53,7 @@ export function nameJson(name: string): NameJson {
   return { O: name, L: name.toLowerCase() };
 }
 
-function encodeRule({ method, expression, columns, linear, algorithm }: PartitionRule): RuleJson {
+function encodeRule({ method, expression, columns, linear, algorithm }: PartitionRule): PartitionRuleJson {
   return {
     type: METHODS.indexOf(method) + 1,
     expr: expression ?? '',
@@ -63,7 +63,7 @@ function encodeRule({ method, expression, columns, linear, algorithm }: Partitio
   };
 }
 
-function encodePart({ id, name, comment, options }: PartitionPart): PartJson {
+function encodePart({ id, name, comment, options }: PartitionPart): PartitionPartJson {
   const hasOptions = Object.keys(options).length > 0;
   return { id, name: nameJson(name), comment, ...(hasOptions ? { options } : {}) };
 }
@@ -85,7 +85,7 @@ export function encodePartitioning(info: PartitioningInfo): PartitioningJson {
   };
 }
 
-function decodeRule({ type, expr, columns, linear = false, algorithm }: RuleJson): PartitionRule {
+function decodeRule({ type, expr, columns, linear = false, algorithm }: PartitionRuleJson): PartitionRule {
   return {
     method: METHODS[type - 1] ?? 'hash',
     linear,
@@ -95,7 +95,7 @@ function decodeRule({ type, expr, columns, linear = false, algorithm }: RuleJson
   };
 }
 
-function decodePart({ id, name, comment, options = {} }: PartJson): PartitionPart {
+function decodePart({ id, name, comment, options = {} }: PartitionPartJson): PartitionPart {
   return { id: id as TableId, name: name.O, comment, options };
 }
 

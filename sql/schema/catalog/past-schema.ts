@@ -7,13 +7,13 @@ import type { TableInfo } from '../../../engine/index.ts';
 import type { Snapshot } from '../../../tikv-lite/index.ts';
 import { CatalogSnapshot } from './catalog-snapshot.ts';
 
-interface PastTable extends TableInfo {
+interface HistoricalTable extends TableInfo {
   readonly pastReader: Snapshot;
 }
 
-export class PastSchema extends CatalogSnapshot {
+export class HistoricalSchema extends CatalogSnapshot {
   readonly reader: Snapshot;
-  readonly #tables = new Map<TableInfo, PastTable>();
+  readonly #tables = new Map<TableInfo, HistoricalTable>();
 
   /** `schema` is the one at the timestamp of `reader`. */
   constructor(schema: CatalogSnapshot, reader: Snapshot) {
@@ -30,7 +30,7 @@ export class PastSchema extends CatalogSnapshot {
   }
 }
 
-/** Returns the snapshot for a table of a `PastSchema`, and undefined for a table that the statement's reader serves. */
+/** Returns the snapshot for a table of a `HistoricalSchema`, and undefined for a table that the statement's reader serves. */
 export function pastReaderOf(table: TableInfo): Snapshot | undefined {
-  return (table as Partial<PastTable>).pastReader;
+  return (table as Partial<HistoricalTable>).pastReader;
 }

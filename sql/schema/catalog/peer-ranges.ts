@@ -11,7 +11,7 @@ import { TransactionError } from '../../../tikv-lite/index.ts';
 import type { GatewayRecord } from './schema-records.ts';
 import type { SchemaSync } from './schema-sync.ts';
 
-const RESPONSE_MS = 3000;
+const RESPONSE_TIMEOUT_MS = 3000;
 /** This is longer than the schema lease, after which a dead gateway is evicted. */
 const MAX_WAIT_MS = 30_000;
 
@@ -21,20 +21,20 @@ export interface IdInterval {
   readonly last: bigint;
 }
 
-export interface RangeOwner {
+export interface IdRangeOwner {
   /** Ensures that `id` is not generated from now on, and returns the reserved ids that remain. */
   skip(key: Key, id: bigint): Promise<IdInterval>;
   forgetAll(): void;
 }
 
-interface SkipRequest {
+interface SkipIdsRequest {
   readonly kind: 'skip-id';
   readonly key: Key;
   /** In decimal. */
   readonly id: string;
 }
 
-export class PeerRanges {
+export class PeerIdRanges {
   readonly #sync: SchemaSync;
   readonly #clock: Clock;
 
@@ -44,13 +44,13 @@ export class PeerRanges {
   }
 
   /** Handles the requests of other gateways. */
-  serve(owner: RangeOwner): void {
+  serve(owner: IdRangeOwner): void {
     this.#sync.onLost(() => {
       owner.forgetAll();
       return false;
     });
     this.#sync.rpc.serveKind('skip-id', async (body) => {
-      const { key, id } = body as SkipRequest;
+      const { key, id } = body as SkipIdsRequest;
       const { first, last } = await owner.skip(key, BigInt(id));
       return [`${first}`, `${last}`];
     });
@@ -66,16 +66,19 @@ export class PeerRanges {
 
   /** Makes all other gateways skip `id`, and returns the ids that they may still generate from their ranges. */
   async skip(key: Key, id: bigint): Promise<readonly IdInterval[]> {
-    const request: SkipRequest = { kind: 'skip-id', key, id: `${id}` };
-    const responses = await Promise.all((await this.peers()).map((peer) => this.#ask(peer, request)));
+    const request: SkipIdsRequest = { kind: 'skip-id', key, id: `${id}` };
+    const responses = await Promise.all((await this.peers()).map((peer) => this.#sendSkipRequest(peer, request)));
     return responses.filter((interval) => interval !== undefined);
   }
 
   /** Returns undefined if the gateway has left the cluster. */
-  async #ask({ gatewayId, address }: GatewayRecord, request: SkipRequest): Promise<IdInterval | undefined> {
+  async #sendSkipRequest(
+    { gatewayId, address }: GatewayRecord,
+    request: SkipIdsRequest,
+  ): Promise<IdInterval | undefined> {
     const deadlineMs = this.#clock.monotonicMs() + MAX_WAIT_MS;
     while (this.#clock.monotonicMs() < deadlineMs) {
-      const response = await this.#sync.rpc.ask(gatewayId, request, RESPONSE_MS);
+      const response = await this.#sync.rpc.ask(gatewayId, request, RESPONSE_TIMEOUT_MS);
       if (Array.isArray(response)) return { first: BigInt(response[0]), last: BigInt(response[1]) };
       if (!(await this.peers()).some((peer) => peer.gatewayId === gatewayId)) return undefined;
     }

@@ -1,11 +1,11 @@
 /** Placement policies, with TiDB's option names and TiDB's KV encoding. */
 
-import { PLACEMENT_COUNTS, PLACEMENT_TEXTS, type PlacementOption } from '../../../parser/index.ts';
+import { PLACEMENT_STRING_OPTIONS, type PlacementOption, REPLICA_COUNT_OPTIONS } from '../../../parser/index.ts';
 
 export type PlacementSettings = {
-  readonly [Name in (typeof PLACEMENT_TEXTS)[number]]?: string | undefined;
+  readonly [Name in (typeof PLACEMENT_STRING_OPTIONS)[number]]?: string | undefined;
 } & {
-  readonly [Name in (typeof PLACEMENT_COUNTS)[number]]?: number | undefined;
+  readonly [Name in (typeof REPLICA_COUNT_OPTIONS)[number]]?: number | undefined;
 };
 
 export interface PlacementPolicy {
@@ -15,21 +15,28 @@ export interface PlacementPolicy {
 }
 
 /** The format version byte that precedes the JSON. */
-const FORMAT = Buffer.of(0);
-const PUBLIC = 5;
+const FORMAT_VERSION_BYTE = Buffer.of(0);
+const PUBLIC_SCHEMA_STATE = 5;
 
 export function encodePolicy({ id, name, settings }: PlacementPolicy): Buffer {
   const fields = [
-    ...PLACEMENT_TEXTS.map((key) => [key.toLowerCase(), settings[key] ?? '']),
-    ...PLACEMENT_COUNTS.map((key) => [key.toLowerCase(), settings[key] ?? 0]),
+    ...PLACEMENT_STRING_OPTIONS.map((key) => [key.toLowerCase(), settings[key] ?? '']),
+    ...REPLICA_COUNT_OPTIONS.map((key) => [key.toLowerCase(), settings[key] ?? 0]),
   ];
-  const json = { ...Object.fromEntries(fields), id, name: { O: name, L: name.toLowerCase() }, state: PUBLIC };
-  return Buffer.concat([FORMAT, Buffer.from(JSON.stringify(json))]);
+  const json = {
+    ...Object.fromEntries(fields),
+    id,
+    name: { O: name, L: name.toLowerCase() },
+    state: PUBLIC_SCHEMA_STATE,
+  };
+  return Buffer.concat([FORMAT_VERSION_BYTE, Buffer.from(JSON.stringify(json))]);
 }
 
 export function decodePolicy(value: Uint8Array): PlacementPolicy {
-  const json = JSON.parse(Buffer.from(value).toString('utf8', FORMAT.length)) as Readonly<Record<string, unknown>>;
-  const fields = [...PLACEMENT_TEXTS, ...PLACEMENT_COUNTS].flatMap((key) => {
+  const json = JSON.parse(Buffer.from(value).toString('utf8', FORMAT_VERSION_BYTE.length)) as Readonly<
+    Record<string, unknown>
+  >;
+  const fields = [...PLACEMENT_STRING_OPTIONS, ...REPLICA_COUNT_OPTIONS].flatMap((key) => {
     const field = json[key.toLowerCase()];
     return field === undefined || field === '' || field === 0 ? [] : [[key, field]];
   });
@@ -38,7 +45,7 @@ export function decodePolicy(value: Uint8Array): PlacementPolicy {
 }
 
 /** TiDB's order. */
-const SHOWN: readonly PlacementOption['name'][] = [
+const OPTION_DISPLAY_ORDER: readonly PlacementOption['name'][] = [
   'PRIMARY_REGION',
   'REGIONS',
   'SCHEDULE',
@@ -54,7 +61,7 @@ const SHOWN: readonly PlacementOption['name'][] = [
 
 /** Formats settings as SQL, for example `PRIMARY_REGION="a" FOLLOWERS=4`. */
 export function settingsText(settings: PlacementSettings): string {
-  return SHOWN.flatMap((name) => {
+  return OPTION_DISPLAY_ORDER.flatMap((name) => {
     const value = settings[name];
     if (value === undefined) return [];
     return typeof value === 'number' ? `${name}=${value}` : `${name}="${value.replaceAll('"', '\\"')}"`;

@@ -9,7 +9,7 @@
 
 import type { Key, Ts } from '../../../base/index.ts';
 import {
-  mayBeCollected,
+  maxPossibleSafePoint,
   type Reader,
   readRetention,
   type Storage,
@@ -47,7 +47,7 @@ function decode(value: Uint8Array): RecycledObject {
 
 /** Returns the oldest timestamp that is within tidb_gc_life_time. */
 export async function oldestRecoverable(storage: Storage): Promise<Ts> {
-  return mayBeCollected(await readRetention(storage), await storage.currentTs());
+  return maxPossibleSafePoint(await readRetention(storage), await storage.currentTs());
 }
 
 /** Returns the entries from `oldest` on that satisfy `isWanted`, newest first. */
@@ -68,11 +68,11 @@ export async function expireRecycled(storage: Storage, upTo: Ts): Promise<void> 
   const scanner = storage.snapshot(await storage.currentTs()).scan(recycleBin, {});
   for await (const page of pagesOf(scanner)) {
     const due = page.filter(({ value }) => decode(value).ts <= upTo).map(({ key }) => key);
-    if (due.length > 0) await inTransaction(storage, (transaction) => deleteDue(transaction, due, upTo));
+    if (due.length > 0) await inTransaction(storage, (transaction) => deleteExpiredEntries(transaction, due, upTo));
   }
 }
 
 /** A table may have been recovered and dropped again since the scan, so its entry is read again. */
-async function deleteDue(transaction: Transaction, keys: readonly Key[], upTo: Ts): Promise<void> {
+async function deleteExpiredEntries(transaction: Transaction, keys: readonly Key[], upTo: Ts): Promise<void> {
   for (const [key, value] of await transaction.batchGet(keys)) if (decode(value).ts <= upTo) transaction.delete(key);
 }

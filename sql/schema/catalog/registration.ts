@@ -7,24 +7,24 @@
  */
 
 import type { Ts } from '../../../base/index.ts';
-import { type CommitBound, TransactionError } from '../../../tikv-lite/index.ts';
+import { type CommitTsUpperBound, TransactionError } from '../../../tikv-lite/index.ts';
 import type { SchemaRecords } from './schema-records.ts';
 
 /** The schema lease has expired, although the schema is not known to have changed. Clients get error 8027. */
 export class SchemaLeaseError extends TransactionError {}
 
-export function renewalFailed(cause?: string): SchemaLeaseError {
+export function leaseRenewalError(cause?: string): SchemaLeaseError {
   return new SchemaLeaseError(
     'unavailable',
     `it could not be renewed in time${cause === undefined ? '' : `: ${cause}`}`,
   );
 }
 
-export function locksLost(): SchemaLeaseError {
+export function locksLostError(): SchemaLeaseError {
   return new SchemaLeaseError('schema-changed', 'the locks that this gateway held were released');
 }
 
-export class Registration implements CommitBound {
+export class GatewayRegistration implements CommitTsUpperBound {
   readonly registeredTs: Ts;
   allowedUntil: Ts = 1n as Ts;
   isLost = false;
@@ -33,22 +33,22 @@ export class Registration implements CommitBound {
   /** The newest schema version that the gateway has acknowledged under this registration. */
   schemaVersion = 0;
   /** Once the gateway has registered again: the registration that took over the transactions, or why they fail. */
-  outcome: Registration | TransactionError | undefined;
-  readonly #renew: (registration: Registration, commitTs: Ts) => Promise<void>;
+  outcome: GatewayRegistration | TransactionError | undefined;
+  readonly #renewLease: (registration: GatewayRegistration, commitTs: Ts) => Promise<void>;
 
-  constructor(registeredTs: Ts, renew: (registration: Registration, commitTs: Ts) => Promise<void>) {
+  constructor(registeredTs: Ts, renew: (registration: GatewayRegistration, commitTs: Ts) => Promise<void>) {
     this.registeredTs = registeredTs;
-    this.#renew = renew;
+    this.#renewLease = renew;
   }
 
   allow(commitTs: Ts): Promise<void> {
-    return this.#renew(this, commitTs);
+    return this.#renewLease(this, commitTs);
   }
 
   /** Returns whether its transactions may commit at `commitTs` now. Throws if they never may. */
   allows(commitTs: Ts): boolean {
-    let newest: Registration = this;
-    while (newest.outcome instanceof Registration) newest = newest.outcome;
+    let newest: GatewayRegistration = this;
+    while (newest.outcome instanceof GatewayRegistration) newest = newest.outcome;
     if (newest.outcome !== undefined) throw newest.outcome;
     return !newest.isLost && commitTs <= newest.allowedUntil;
   }

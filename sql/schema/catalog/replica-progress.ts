@@ -30,7 +30,7 @@ export function movedTo(position: AppliedPosition, epoch: string, { startTs }: T
  * Makes an optimistic transaction depend on the applier still owning its channel. Throws error 1317 if the channel was
  * stopped or taken over.
  */
-export async function beginStep(transaction: Transaction, { channel, epoch }: ReplicatedStep): Promise<void> {
+export async function beginReplicatedStep(transaction: Transaction, { channel, epoch }: ReplicatedStep): Promise<void> {
   const stored = await readProgress(transaction, channel);
   if (stored?.epoch !== epoch) throw sqlErrors.queryInterrupted();
   putProgress(transaction, channel, stored);

@@ -24,42 +24,42 @@ import { decodeDatabase, decodeTable } from './meta-json.ts';
 import {
   accountsVersionKey,
   databasesRange,
-  definitionOf,
   endedJobs,
   nextGlobalIdKey,
   oldestVersionKey,
-  programsRange,
+  parseSchemaKey,
   recycleBin,
   schemaDiffs,
   schemaHistoryPins,
-  schemaTimes,
   schemaVersionKey,
+  schemaVersionTimesRange,
+  storedProgramsRange,
 } from './meta-keys.ts';
 import { inTransaction } from './metadata-transaction.ts';
 import { pagesOf } from './range-scans.ts';
 import { withTtlDisabled } from './table-ttl.ts';
 
 /** The prefix of all metadata keys. */
-const META = 'm';
+const META_KEY_PREFIX = 'm';
 /** The prefix of metadata outside the schema: accounts, variables, and coordination between processes. */
-const SERVICE = 'mshoal:';
+const INTERNAL_KEY_PREFIX = 'mshoal:';
 /** The only keys under that prefix that are restored. */
 const KEPT_SERVICE = ['mshoal:account:', 'mshoal:binding:', 'mshoal:resource:records', 'mshoal:variable:'] as const;
 /** The schema history is not restored, because the new cluster starts its own. The recycle bin refers to that history. */
-const HISTORY = [endedJobs, schemaHistoryPins, recycleBin, schemaDiffs, schemaTimes];
+const SCHEMA_HISTORY_RANGES = [endedJobs, schemaHistoryPins, recycleBin, schemaDiffs, schemaVersionTimesRange];
 
 export function isSchemaKey(key: Key): boolean {
-  return key.startsWith(META);
+  return key.startsWith(META_KEY_PREFIX);
 }
 
-function isKept(key: Key): boolean {
-  if (key.startsWith(SERVICE)) return KEPT_SERVICE.some((prefix) => key.startsWith(prefix));
+function shouldRestoreKey(key: Key): boolean {
+  if (key.startsWith(INTERNAL_KEY_PREFIX)) return KEPT_SERVICE.some((prefix) => key.startsWith(prefix));
   if (key === schemaVersionKey || key === nextGlobalIdKey || key === oldestVersionKey) return false;
-  return !HISTORY.some((range) => rangeContains(range, key));
+  return !SCHEMA_HISTORY_RANGES.some((range) => rangeContains(range, key));
 }
 
 /** Returns the last object id that the source cluster allocated, or undefined if `pairs` does not contain it. */
-export function lastIdIn(pairs: readonly KvPair[]): bigint | undefined {
+export function lastGlobalIdIn(pairs: readonly KvPair[]): bigint | undefined {
   const found = pairs.find(({ key }) => key === nextGlobalIdKey);
   return found && parseCounter(found.value);
 }
@@ -68,7 +68,7 @@ export function lastIdIn(pairs: readonly KvPair[]): bigint | undefined {
 export function tableNameIn(pairs: readonly KvPair[], rowKey: Key): string | undefined {
   const storedId = tableIdOfKey(rowKey);
   for (const { key, value } of pairs) {
-    const definition = definitionOf(key);
+    const definition = parseSchemaKey(key);
     if (definition?.kind !== 'table') continue;
     const table = decodeTable(definition.databaseId as DatabaseId, value);
     if (storedIds(table).some((id) => id === storedId)) return table.name;
@@ -80,7 +80,7 @@ export function tableNameIn(pairs: readonly KvPair[], rowKey: Key): string | und
  * Reserves all ids up to `last`, so that tables created during the restore cannot collide with restored ones. Returns
  * false and does nothing if the cluster already has databases.
  */
-export function reserveTables(catalog: Catalog, last: bigint): Promise<boolean> {
+export function reserveTableIds(catalog: Catalog, last: bigint): Promise<boolean> {
   return catalog.change((schema) => {
     if (schema.snapshot.databases.size > 0) return false;
     schema.skipIds(last);
@@ -106,12 +106,12 @@ export function restoreSchema(catalog: Catalog, pairs: readonly KvPair[]): Promi
  * Returns their ids.
  */
 export async function suspendEvents(catalog: Catalog): Promise<readonly number[]> {
-  return changeEvents(catalog, ({ status }) => (status === 'ENABLED' ? 'REPLICA_SIDE_DISABLED' : status));
+  return updateScheduledEvents(catalog, ({ status }) => (status === 'ENABLED' ? 'REPLICA_SIDE_DISABLED' : status));
 }
 
 export async function resumeEvents(catalog: Catalog, ids: readonly number[]): Promise<void> {
   const asleep = new Set(ids);
-  await changeEvents(catalog, ({ status }, id) => (asleep.has(id) ? 'ENABLED' : status));
+  await updateScheduledEvents(catalog, ({ status }, id) => (asleep.has(id) ? 'ENABLED' : status));
 }
 
 /** Sets TTL_ENABLE='OFF' on all tables, since the replayed binlog may have enabled it. */
@@ -128,7 +128,7 @@ export function disableTtl(catalog: Catalog): Promise<void> {
 
 type EventInfo = NonNullable<ProgramInfo['event']>;
 
-function changeEvents(
+function updateScheduledEvents(
   catalog: Catalog,
   statusOf: (event: EventInfo, id: number) => EventInfo['status'],
 ): Promise<readonly number[]> {
@@ -162,7 +162,7 @@ function withoutSpatialEntries(table: TableInfo): TableInfo {
 
 async function putAll(schema: SchemaEdit, pairs: readonly KvPair[], keepsSpatialEntries: boolean): Promise<void> {
   const { transaction } = schema;
-  for (const prefix of KEPT_SERVICE) await clear(transaction, prefixRange(keyOf(prefix)));
+  for (const prefix of KEPT_SERVICE) await clearRange(transaction, prefixRange(keyOf(prefix)));
   const databases = pairs
     .filter(({ key }) => rangeContains(databasesRange, key))
     .map(({ value }) => decodeDatabase(value));
@@ -170,14 +170,14 @@ async function putAll(schema: SchemaEdit, pairs: readonly KvPair[], keepsSpatial
   for (const info of databases) schema.putDatabase(info);
   for (const { key, value } of pairs) {
     if (key === nextGlobalIdKey) schema.skipIds(parseCounter(value));
-    if (key === binlogSettingsKey) await putLogSettings(transaction, decodeBinlogSettings(value));
-    if (!isKept(key) || rangeContains(databasesRange, key)) continue;
-    const definition = definitionOf(key);
+    if (key === binlogSettingsKey) await putBinlogSettings(transaction, decodeBinlogSettings(value));
+    if (!shouldRestoreKey(key) || rangeContains(databasesRange, key)) continue;
+    const definition = parseSchemaKey(key);
     const owner = definition?.kind === 'table' ? byId.get(definition.databaseId) : undefined;
     if (owner !== undefined) {
       const table = withTtlDisabled(decodeTable(owner.id, value));
       schema.putTable(owner, keepsSpatialEntries ? table : withoutSpatialEntries(table));
-    } else if (rangeContains(programsRange, key)) {
+    } else if (rangeContains(storedProgramsRange, key)) {
       const program = decodeProgram(value);
       const home = byId.get(program.databaseId);
       if (home !== undefined) schema.putProgram(home, program);
@@ -187,13 +187,13 @@ async function putAll(schema: SchemaEdit, pairs: readonly KvPair[], keepsSpatial
 }
 
 /** Deletes a range. Without this, the new cluster's own root account would be added to the restored accounts. */
-async function clear(transaction: Transaction, range: KeyRange): Promise<void> {
+async function clearRange(transaction: Transaction, range: KeyRange): Promise<void> {
   const scanner = transaction.scan(range, {});
   for await (const page of pagesOf(scanner)) for (const { key } of page) transaction.delete(key);
 }
 
 /** Restores the user-configurable binlog settings, and keeps the identity of this cluster's own log. */
-async function putLogSettings(transaction: Transaction, restored: BinlogSettings): Promise<void> {
+async function putBinlogSettings(transaction: Transaction, restored: BinlogSettings): Promise<void> {
   const own = await transaction.get(binlogSettingsKey);
   if (own === undefined) return;
   const { maxFileBytes, rowMetadata, expireSeconds, keepsExpired, slotMaxBytes } = restored;
@@ -209,24 +209,24 @@ async function putLogSettings(transaction: Transaction, restored: BinlogSettings
 }
 
 /** The key ranges of persistent settings, most of which the binlog does not record. See `restoreSettings`. */
-export const settingRanges: readonly KeyRange[] = [
+export const persistedSettingKeyRanges: readonly KeyRange[] = [
   prefixRange(keyOf('mshoal:variable:')),
   { start: binlogSettingsKey, end: nextKey(binlogSettingsKey) },
 ];
 
-/** Replaces the persistent settings with `pairs`, which must hold all keys of `settingRanges`. */
+/** Replaces the persistent settings with `pairs`, which must hold all keys of `persistedSettingKeyRanges`. */
 export function restoreSettings(storage: Storage, pairs: readonly KvPair[]): Promise<void> {
   return inTransaction(storage, async (transaction) => {
-    await clear(transaction, settingRanges[0] as KeyRange);
+    await clearRange(transaction, persistedSettingKeyRanges[0] as KeyRange);
     for (const { key, value } of pairs) {
-      if (key === binlogSettingsKey) await putLogSettings(transaction, decodeBinlogSettings(value));
+      if (key === binlogSettingsKey) await putBinlogSettings(transaction, decodeBinlogSettings(value));
       else transaction.put(key, value);
     }
   });
 }
 
 /** Returns the reason why the cluster cannot be restored into, or undefined if it can. */
-export async function whyNotEmpty(
+export async function whyClusterNotEmpty(
   catalog: Catalog,
   accounts: readonly { readonly user: string }[],
 ): Promise<string | undefined> {

@@ -33,13 +33,13 @@ const PURGE_BATCH_VERSIONS = 4;
  * DROP DATABASE can touch any number of tables. A diff that exceeds the maximum value size is split into parts of this
  * size.
  */
-const PART_BYTES = 1 << 20;
+const DIFF_PART_BYTES = 1 << 20;
 /** How long a commit timestamp waits to be written together with the next schema change. */
-const TIMES_FLUSH_DELAY_MS = 500;
+const VERSION_TIMES_FLUSH_DELAY_MS = 500;
 /** How many recent versions are checked at startup for commit timestamps that a crashed process did not persist. */
-const MAX_REPAIRED_VERSIONS = 8;
+const VERSIONS_CHECKED_AT_STARTUP = 8;
 
-interface TableBefore {
+interface TableBeforeChange {
   readonly databaseId: number;
   readonly id: number;
   /** The previous definition in its stored form, or null if the table did not exist. */
@@ -52,13 +52,13 @@ export interface SchemaDiff {
   readonly jobId?: number | undefined;
   readonly startTs?: string;
   readonly databases?: readonly { readonly id: number; readonly before: unknown }[];
-  readonly tables?: readonly TableBefore[];
+  readonly tables?: readonly TableBeforeChange[];
   /** Present instead of `tables` when the diff is split. It is the number of additional values. */
   readonly parts?: number;
 }
 
 /** The previous definitions of the objects that a change touched. */
-export interface TouchedSchema {
+export interface DefinitionsBeforeChange {
   readonly databases: ReadonlyMap<number, DatabaseInfo | undefined>;
   readonly tables: ReadonlyMap<number, { readonly databaseId: number; readonly before: TableInfo | undefined }>;
 }
@@ -67,7 +67,7 @@ export interface TouchedSchema {
 export async function putDiff(
   transaction: Transaction,
   { version, jobId }: Pick<SchemaDiff, 'version' | 'jobId'>,
-  touched: TouchedSchema,
+  touched: DefinitionsBeforeChange,
   mayCut: () => Promise<boolean>,
 ): Promise<void> {
   const head: SchemaDiff = {
@@ -91,10 +91,13 @@ export async function putDiff(
     transaction.put(schemaDiffKey(version), whole);
     return;
   }
-  const parts = Math.ceil(whole.length / PART_BYTES);
+  const parts = Math.ceil(whole.length / DIFF_PART_BYTES);
   transaction.put(schemaDiffKey(version), encodeRecord({ ...head, parts }));
   for (let part = 0; part < parts; part++)
-    transaction.put(schemaDiffPartKey(version, part), whole.subarray(part * PART_BYTES, (part + 1) * PART_BYTES));
+    transaction.put(
+      schemaDiffPartKey(version, part),
+      whole.subarray(part * DIFF_PART_BYTES, (part + 1) * DIFF_PART_BYTES),
+    );
 }
 
 async function readDiff(reader: Reader, version: number): Promise<SchemaDiff | undefined> {
@@ -120,7 +123,7 @@ export async function forgetOldVersions(transaction: Transaction, newest: number
   const last = newest - KEPT_VERSIONS;
   if (last < 1) return;
   let oldest = Number(parseCounter(await transaction.get(oldestVersionKey))) || 1;
-  const neededSince = await oldestPin(transaction);
+  const neededSince = await oldestHistoryPin(transaction);
   for (let i = 0; i < PURGE_BATCH_VERSIONS && oldest <= last; i++, oldest++) {
     // The schema at a time is found by undoing all later versions, so the first version after that time must be
     // retained.
@@ -135,7 +138,7 @@ export async function forgetOldVersions(transaction: Transaction, newest: number
   transaction.put(oldestVersionKey, encodeCounter(BigInt(oldest)));
 }
 
-async function oldestPin(reader: Reader): Promise<bigint | undefined> {
+async function oldestHistoryPin(reader: Reader): Promise<bigint | undefined> {
   let oldest: bigint | undefined;
   for (const { value } of await scanAll(reader, schemaHistoryPins)) {
     const since = parseCounter(value);
@@ -148,7 +151,7 @@ export class SchemaHistory {
   readonly #storage: Storage;
   readonly #timers: Timers;
   /** Commit timestamps that are not in the store yet, by version. */
-  readonly #times = new Map<number, Ts>();
+  readonly #unwrittenVersionTimes = new Map<number, Ts>();
   #timer: TimerHandle | undefined;
   #pendingWrite: Promise<void> = Promise.resolve();
 
@@ -162,37 +165,38 @@ export class SchemaHistory {
    * after a short delay. `mend` recovers timestamps that a crash loses.
    */
   committed(version: number, commitTs: Ts): void {
-    this.#times.set(version, commitTs);
-    this.#timer ??= this.#timers.after(TIMES_FLUSH_DELAY_MS, () => {
-      this.#pendingWrite = this.#writeTimes();
+    this.#unwrittenVersionTimes.set(version, commitTs);
+    this.#timer ??= this.#timers.after(VERSION_TIMES_FLUSH_DELAY_MS, () => {
+      this.#pendingWrite = this.#writeVersionTimes();
     });
   }
 
   /** Writes the queued commit timestamps of earlier versions in the transaction of a schema change. */
   putTimes(transaction: Transaction): void {
-    for (const [version, time] of this.#times) transaction.put(schemaTimeKey(version), encodeCounter(time));
+    for (const [version, time] of this.#unwrittenVersionTimes)
+      transaction.put(schemaTimeKey(version), encodeCounter(time));
   }
 
   /** Call this after the transaction passed to `putTimes` has committed. */
   timesAreKept(): void {
-    this.#times.clear();
+    this.#unwrittenVersionTimes.clear();
   }
 
-  async #writeTimes(): Promise<void> {
+  async #writeVersionTimes(): Promise<void> {
     this.#timer?.cancel();
     this.#timer = undefined;
-    const times = [...this.#times];
+    const times = [...this.#unwrittenVersionTimes];
     if (times.length === 0) return;
     const changes = times.map(([version, time]) => ({ key: schemaTimeKey(version), value: encodeCounter(time) }));
     await changeKeys(this.#storage, changes).then(() => {
-      for (const [version] of times) this.#times.delete(version);
+      for (const [version] of times) this.#unwrittenVersionTimes.delete(version);
     }, reportIfBug);
   }
 
   /** Resolves when nothing is left to write. */
   async settled(): Promise<void> {
     await this.#pendingWrite;
-    await this.#writeTimes();
+    await this.#writeVersionTimes();
   }
 
   /**
@@ -206,13 +210,13 @@ export class SchemaHistory {
 
   /** Recovers the commit timestamps that a crashed process did not persist. */
   async mend(newest: number): Promise<void> {
-    for (let version = newest; version > 0 && version > newest - MAX_REPAIRED_VERSIONS; version--) {
+    for (let version = newest; version > 0 && version > newest - VERSIONS_CHECKED_AT_STARTUP; version--) {
       const ts = await this.#storage.currentTs();
       const reader = this.#storage.snapshot(ts);
       if ((await reader.get(schemaTimeKey(version))) !== undefined) continue;
       const diff = await readRecord<SchemaDiff>(reader, schemaDiffKey(version));
       if (diff?.startTs === undefined) return;
-      this.committed(version, await this.#firstSeen(schemaDiffKey(version), BigInt(diff.startTs), ts));
+      this.committed(version, await this.#findFirstVisibleTs(schemaDiffKey(version), BigInt(diff.startTs), ts));
     }
     await this.settled();
   }
@@ -221,7 +225,7 @@ export class SchemaHistory {
    * Finds the commit timestamp of `key` by binary search. The key must be absent at `from` and present at `to`. It is
    * written only once, so GC has removed none of its versions and reads below the safe point are valid.
    */
-  async #firstSeen(key: Key, from: bigint, to: bigint): Promise<Ts> {
+  async #findFirstVisibleTs(key: Key, from: bigint, to: bigint): Promise<Ts> {
     let [absent, present] = [from, to];
     while (present - absent > 1n) {
       const middle = (absent + present) / 2n;

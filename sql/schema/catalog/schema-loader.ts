@@ -10,20 +10,20 @@ import type { Reader } from '../../../tikv-lite/index.ts';
 import { decodeProgram, programKey as nameKey, type ProgramInfo } from '../../statement/program-info.ts';
 import type { CatalogDatabase, CatalogSnapshot } from './catalog-snapshot.ts';
 import { decodeDatabase, decodeTable } from './meta-json.ts';
-import { databasesRange, programsRange, tableKey, tablesRange } from './meta-keys.ts';
+import { databasesRange, storedProgramsRange, tableKey, tablesRange } from './meta-keys.ts';
 import { scanAll } from './range-scans.ts';
 import { readDiffs } from './schema-history.ts';
 
 /** Beyond this many versions or lookups of tables, the whole schema is read. */
-const MAX_DIFFS = 256;
-const MAX_LOOKUPS = 4096;
+const MAX_INCREMENTAL_LOAD_VERSIONS = 256;
+const MAX_INCREMENTAL_LOAD_TABLES = 4096;
 
 type Databases = ReadonlyMap<string, CatalogDatabase>;
 type DatabaseWithoutTables = Omit<CatalogDatabase, 'tables'>;
 
 export async function readDatabases(reader: Reader): Promise<Databases> {
   const databases = new Map<string, CatalogDatabase>();
-  for (const { info, programs } of await readWithoutTables(reader)) {
+  for (const { info, programs } of await readDatabasesWithoutTables(reader)) {
     const tables = new Map<string, TableInfo>();
     for (const { value } of await scanAll(reader, tablesRange(info.id))) {
       const table = decodeTable(info.id, value);
@@ -44,11 +44,14 @@ export async function readDatabasesFrom(
   { reader, history }: { readonly reader: Reader; readonly history: Reader },
 ): Promise<Databases> {
   const [older, newer] = [Math.min(known.version, version), Math.max(known.version, version)];
-  const diffs = older === 0 || newer - older > MAX_DIFFS ? undefined : await readDiffs(history, older + 1, newer);
+  const diffs =
+    older === 0 || newer - older > MAX_INCREMENTAL_LOAD_VERSIONS
+      ? undefined
+      : await readDiffs(history, older + 1, newer);
   if (diffs === undefined) return readDatabases(reader);
   const changed = new Map(diffs.flatMap(({ tables = [] }) => tables.map(({ id, databaseId }) => [id, databaseId])));
   const hasDatabaseChanges = diffs.some(({ databases = [] }) => databases.length > 0);
-  const databases = hasDatabaseChanges ? await readWithoutTables(reader) : [...known.databases.values()];
+  const databases = hasDatabaseChanges ? await readDatabasesWithoutTables(reader) : [...known.databases.values()];
   const tables = await readTables(reader, changed, databases);
   return tables === undefined ? readDatabases(reader) : withTables(known, databases, changed, tables);
 }
@@ -62,11 +65,11 @@ async function readTables(
   changed: ReadonlyMap<number, number>,
   databases: readonly DatabaseWithoutTables[],
 ): Promise<readonly TableInfo[] | undefined> {
-  if (changed.size > MAX_LOOKUPS) return undefined;
+  if (changed.size > MAX_INCREMENTAL_LOAD_TABLES) return undefined;
   const found = await readTablesAt(reader, [...changed]);
   const foundIds = new Set<number>(found.map(({ id }) => id));
   const missing = [...changed.keys()].filter((id) => !foundIds.has(id));
-  if (missing.length * databases.length > MAX_LOOKUPS) return undefined;
+  if (missing.length * databases.length > MAX_INCREMENTAL_LOAD_TABLES) return undefined;
   const elsewhere = missing.flatMap((id) => databases.map(({ info }) => [id, info.id] as const));
   return [...found, ...(await readTablesAt(reader, elsewhere))];
 }
@@ -104,9 +107,9 @@ function withTables(
   return result;
 }
 
-async function readWithoutTables(reader: Reader): Promise<readonly DatabaseWithoutTables[]> {
+async function readDatabasesWithoutTables(reader: Reader): Promise<readonly DatabaseWithoutTables[]> {
   const programs = new Map<number, Map<string, ProgramInfo>>();
-  for (const { value } of await scanAll(reader, programsRange)) {
+  for (const { value } of await scanAll(reader, storedProgramsRange)) {
     const program = decodeProgram(value);
     const known = programs.get(program.databaseId) ?? new Map<string, ProgramInfo>();
     programs.set(program.databaseId, known.set(nameKey(program.kind, program.name), program));

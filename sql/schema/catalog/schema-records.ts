@@ -13,14 +13,14 @@ import { decodeRecord } from './json-records.ts';
 import { accountsVersionKey, schemaVersionKey } from './meta-keys.ts';
 
 const GATEWAY_PREFIX = 'mshoal:gateway:g:';
-const CLAIM_PREFIX = 'mshoal:gateway:t:';
+const DDL_LOCK_PREFIX = 'mshoal:gateway:t:';
 /** The range of the gateways' own records, which change with every renewal of a lease. */
 export const gatewayRecords: KeyRange = prefixRange(keyOf(GATEWAY_PREFIX));
-const RECORDS: KeyRange = prefixRange(keyOf('mshoal:gateway:'));
+const GATEWAY_KEY_RANGE: KeyRange = prefixRange(keyOf('mshoal:gateway:'));
 export const MAX_SERVER_ID = 2047;
 /** Changes with every claim, so that polling one key detects new claims. */
-export const lastClaimKey: Key = keyOf('mshoal:gateway-claims');
-const PAGE = 256;
+export const lastDdlLockKey: Key = keyOf('mshoal:gateway-claims');
+const SCAN_PAGE_SIZE = 256;
 
 export interface GatewayRecord {
   readonly gatewayId: string;
@@ -62,7 +62,7 @@ export interface LockRecord {
 }
 
 /** An exclusive claim of a table by DDL. It is in effect on every gateway that has acknowledged it. */
-export interface ClaimRecord {
+export interface DdlLockRecord {
   readonly tableId: number;
   readonly claimId: string;
   readonly gatewayId: string;
@@ -75,7 +75,7 @@ export interface SchemaRecords {
   readonly schemaVersion: number;
   readonly accountsVersion: string;
   readonly gateways: ReadonlyMap<string, GatewayRecord>;
-  readonly claims: readonly ClaimRecord[];
+  readonly claims: readonly DdlLockRecord[];
   readonly questions: readonly RpcRequest[];
 }
 
@@ -83,8 +83,8 @@ export function gatewayKey(gatewayId: string): Key {
   return keyOf(`${GATEWAY_PREFIX}${gatewayId}`);
 }
 
-export function claimKey(tableId: number): Key {
-  return keyOf(`${CLAIM_PREFIX}${tableId}`);
+export function ddlLockKey(tableId: number): Key {
+  return keyOf(`${DDL_LOCK_PREFIX}${tableId}`);
 }
 
 export function encodeGateway({ featureVersion: ways, ...record }: GatewayRecord): Buffer {
@@ -107,22 +107,22 @@ export function decodeGateway(value: Uint8Array): GatewayRecord {
 /** All records as `reader` sees them. */
 export async function readSchemaRecords(reader: Reader): Promise<SchemaRecords> {
   const gateways = new Map<string, GatewayRecord>();
-  const claims: ClaimRecord[] = [];
+  const claims: DdlLockRecord[] = [];
   const questions: RpcRequest[] = [];
-  const scanner = reader.scan(RECORDS, {});
+  const scanner = reader.scan(GATEWAY_KEY_RANGE, {});
   try {
     const [versions, first] = await Promise.all([
       reader.batchGet([schemaVersionKey, accountsVersionKey]),
-      scanner.next(PAGE),
+      scanner.next(SCAN_PAGE_SIZE),
     ]);
-    for (let page = first; page.length > 0; page = await scanner.next(PAGE)) {
+    for (let page = first; page.length > 0; page = await scanner.next(SCAN_PAGE_SIZE)) {
       for (const { key, value } of page) {
         const name = keyToBytes(key).toString('latin1');
         if (name.startsWith(REQUEST_PREFIX)) questions.push(decodeRecord(value));
         else if (name.startsWith(GATEWAY_PREFIX)) {
           const record = decodeGateway(value);
           gateways.set(record.gatewayId, record);
-        } else claims.push(decodeRecord<ClaimRecord>(value));
+        } else claims.push(decodeRecord<DdlLockRecord>(value));
       }
     }
     const schemaVersion = Number(parseCounter(versions.get(schemaVersionKey)));

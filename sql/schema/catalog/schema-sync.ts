@@ -3,7 +3,7 @@
  * gateways.
  *
  * Each gateway holds a lease: a record with a timestamp up to which its transactions may commit without further checks
- * (`CommitBound`). DDL that needs exclusive access claims its tables, and waits until every gateway acknowledges that
+ * (`CommitTsUpperBound`). DDL that needs exclusive access claims its tables, and waits until every gateway acknowledges that
  * it has no writers on them and blocks new ones. Every schema change then waits until all gateways have loaded the new
  * version. An unresponsive gateway is waited for until its lease expires, and is then evicted.
  *
@@ -30,33 +30,33 @@ import {
 } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import {
-  type CommitBound,
-  notifiedTask,
+  type CommitTsUpperBound,
+  noticeTriggeredTask,
   type Storage,
   type Transaction,
   TransactionError,
 } from '../../../tikv-lite/index.ts';
 import type { CatalogSnapshot } from './catalog-snapshot.ts';
-import type { LocalLocks, SharedLocks } from './explicit-locks.ts';
+import type { ClusterWideLocks, LocalLocks } from './explicit-locks.ts';
 import { putFeatureRecord, readFeatureRecord } from './feature-record.ts';
-import { SharedFeatures } from './gateway-features.ts';
+import { ClusterGatewayFeatures } from './gateway-features.ts';
 import { deleteGatewayRpcs, GatewayRpc } from './gateway-rpc.ts';
 import { parseCounter } from './id-allocator.ts';
 import { encodeRecord } from './json-records.ts';
 import { schemaVersionKey } from './meta-keys.ts';
 import { type ExclusiveLockRequest, isLockTimeout, type TableWait } from './metadata-locks.ts';
 import { inTransaction } from './metadata-transaction.ts';
-import { locksLost, Registration, renewalFailed } from './registration.ts';
+import { GatewayRegistration, leaseRenewalError, locksLostError } from './registration.ts';
 import { RemoteLocks } from './remote-locks.ts';
 import {
-  type ClaimRecord,
-  claimKey,
+  type DdlLockRecord,
+  ddlLockKey,
   decodeGateway,
   encodeGateway,
   type GatewayRecord,
   gatewayKey,
   type LockRecord,
-  lastClaimKey,
+  lastDdlLockKey,
   MAX_SERVER_ID,
   readSchemaRecords,
   type SchemaRecords,
@@ -74,16 +74,16 @@ const POLL_MS = 200;
 const QUICK_POLL_MS = 20;
 const FAST_POLL_WINDOW_MS = 10_000;
 /** How often a waiting schema change polls for acknowledgements. */
-const WAIT_MS = 10;
+const ACKNOWLEDGEMENT_POLL_MS = 10;
 /** The initial and maximum time for which waiting DDL blocks new writers in one attempt. */
-const FIRST_HOLD_MS = 250;
-const MAX_HOLD_MS = 1000;
-const RENEW_BELOW_MS = (SCHEMA_LEASE_MS * 2) / 3;
+const FIRST_LOCK_ATTEMPT_MS = 250;
+const MAX_LOCK_ATTEMPT_MS = 1000;
+const LEASE_RENEWAL_THRESHOLD_MS = (SCHEMA_LEASE_MS * 2) / 3;
 /**
  * A gateway that has begun no transaction since its last renewal renews at the multiples of this interval. Idle gateways
  * thus write together, and share the Raft messages and disk syncs.
  */
-const IDLE_RENEWAL_MS = SCHEMA_LEASE_MS / 2;
+const IDLE_LEASE_RENEWAL_MS = SCHEMA_LEASE_MS / 2;
 /** A poll for a lease starts this much later than it is due, so that it does not find the lease just short of due. */
 const TIMER_SLACK_MS = 10;
 /** How long a commit beyond the lease waits for its renewal. */
@@ -92,7 +92,7 @@ const RENEWAL_RETRY_MS = 100;
 /** How long a schema change keeps waiting while the gateway records cannot be read. */
 const MAX_OUTAGE_WAIT_MS = 60_000;
 /** Logins do not rely on the last part of a lease, because PD's time jumps ahead when its leader changes. */
-const LOGIN_MARGIN_MS = 4000;
+const LOGIN_LEASE_MARGIN_MS = 4000;
 
 /** The catalog of this gateway. */
 interface SchemaSyncHost extends LocalLocks {
@@ -102,12 +102,12 @@ interface SchemaSyncHost extends LocalLocks {
 }
 
 /** The local lock that is held for another gateway's claim. */
-interface RemoteClaim {
+interface RemoteDdlLock {
   readonly tableId: number;
   readonly lock: ExclusiveLockRequest;
 }
 
-interface ClaimWait extends TableWait {
+interface DdlLockWaitOptions extends TableWait {
   readonly deadlineMs: number;
   /** How long writers are blocked in one attempt. */
   readonly holdMs: number;
@@ -115,52 +115,52 @@ interface ClaimWait extends TableWait {
 
 const NO_LOCKS: readonly LockRecord[] = [];
 
-export class SchemaSync implements SharedLocks {
+export class SchemaSync implements ClusterWideLocks {
   readonly gatewayId: string;
   readonly rpc: GatewayRpc;
   /** Reports expired leases. */
   logger: Logger | undefined;
-  readonly features = new SharedFeatures(() => this.gateways());
+  readonly features = new ClusterGatewayFeatures(() => this.gateways());
   /** Asks all gateways to keep the active feature version. Set it before `start`. */
   holdsUpgrade = false;
   readonly #address: string;
   readonly #hasClients: boolean;
   #serverId = 0;
-  readonly #onLost: (() => boolean)[] = [];
+  readonly #leaseLostListeners: (() => boolean)[] = [];
   readonly #storage: Storage;
   readonly #env: Env;
   #host: SchemaSyncHost | undefined;
-  #registration: Registration;
+  #registration: GatewayRegistration;
   /** By claim id and table. */
-  readonly #remoteClaims = new Map<string, RemoteClaim>();
-  /** The explicit locks of this gateway's sessions. `#foreignLocks` has those of other gateways. */
+  readonly #remoteDdlLocks = new Map<string, RemoteDdlLock>();
+  /** The explicit locks of this gateway's sessions. `#otherGatewayLocks` has those of other gateways. */
   #locks = NO_LOCKS;
-  readonly #foreignLocks = new RemoteLocks();
+  readonly #otherGatewayLocks = new RemoteLocks();
   /** This gateway's record as last written. */
   #ownRecord: GatewayRecord | undefined;
   /** The versions at the last poll. That of the accounts stays undefined if logins do not rely on the lease. */
   #accountsVersion: string | undefined;
   #polledSchemaVersion: number | undefined;
   #lastPoll: Promise<void> = Promise.resolve();
-  readonly #polls: PeriodicTask;
-  readonly #quickPolls: PeriodicTask;
+  readonly #pollTask: PeriodicTask;
+  readonly #quickPollTask: PeriodicTask;
   /** Schema changes come in bursts, so polling is faster until this time. */
   #fastPollUntilMs = Number.NEGATIVE_INFINITY;
   /** The value of the claim key at the last poll. */
-  #lastClaim: string | undefined;
+  #lastDdlLockId: string | undefined;
   /** The time until the next poll if no notice arrives. */
   #idlePollMs = POLL_MS;
   /** No transaction has begun since the lease was renewed. */
   #isIdle = false;
   #isClosed = false;
-  #claimCounter = 0;
+  #ddlLockCounter = 0;
   /** This gateway's active and pending claims. Any other stored claim of this gateway is stale and is deleted. */
-  readonly #ownClaimIds = new Set<string>();
+  readonly #ownDdlLockIds = new Set<string>();
   /**
    * The number of changes running under claims. Re-registration waits for them, because it does not carry their claims
    * over.
    */
-  #running = 0;
+  #runningChangeCount = 0;
 
   /** `address` is the host:port that clients connect to, or a name for a node without clients. */
   constructor(env: Env, storage: Storage, address = '', hasClients = true) {
@@ -171,9 +171,9 @@ export class SchemaSync implements SharedLocks {
     if (hasClients && capabilitiesOf(storage).leasesAccounts) this.#accountsVersion = '';
     this.gatewayId = Buffer.from(env.random.bytes(8)).toString('hex');
     this.rpc = new GatewayRpc(env, storage, this.gatewayId);
-    this.#registration = this.#lostRegistration();
+    this.#registration = this.#createInvalidRegistration();
     // If the cluster is unreachable, the lease expires and commits beyond it wait.
-    this.#polls = notifiedTask({
+    this.#pollTask = noticeTriggeredTask({
       timers: env.timers,
       notices: storage.notices,
       topics: ['schema', 'gateways'],
@@ -181,7 +181,7 @@ export class SchemaSync implements SharedLocks {
       notifiedMs: () => this.#idlePollMs,
       round: () => this.#poll(),
     });
-    this.#quickPolls = new PeriodicTask({
+    this.#quickPollTask = new PeriodicTask({
       timers: env.timers,
       intervalMs: () => (env.clock.monotonicMs() < this.#fastPollUntilMs ? QUICK_POLL_MS : Number.POSITIVE_INFINITY),
       round: () => this.#quickPoll(),
@@ -189,8 +189,8 @@ export class SchemaSync implements SharedLocks {
   }
 
   /** The commit bound for transactions that begin now. */
-  get commitBound(): CommitBound {
-    if (this.#isIdle) this.#polls.wake(POLL_MS);
+  get commitBound(): CommitTsUpperBound {
+    if (this.#isIdle) this.#pollTask.wake(POLL_MS);
     this.#isIdle = false;
     return this.#registration;
   }
@@ -215,12 +215,12 @@ export class SchemaSync implements SharedLocks {
    * It returns whether it held any, in which case no open transaction may commit.
    */
   onLost(lost: () => boolean): void {
-    this.#onLost.push(lost);
+    this.#leaseLostListeners.push(lost);
   }
 
   /** Returns the registered gateways, including this one. */
   async gateways(): Promise<readonly GatewayRecord[]> {
-    const { records } = await this.#records();
+    const { records } = await this.#readLatestRecords();
     return [...records.gateways.values()];
   }
 
@@ -241,7 +241,7 @@ export class SchemaSync implements SharedLocks {
   async extend(ts: Ts): Promise<void> {
     const deadlineMs = this.#env.clock.monotonicMs() + RENEWAL_WAIT_MS;
     while (!this.covers(ts)) {
-      if (this.#isClosed || this.#env.clock.monotonicMs() > deadlineMs) throw this.#renewalFailed();
+      if (this.#isClosed || this.#env.clock.monotonicMs() > deadlineMs) throw this.#leaseRenewalError();
       await this.#poll(ts).catch(recoverWith(() => pause(this.#env.timers, RENEWAL_RETRY_MS)));
     }
   }
@@ -250,8 +250,8 @@ export class SchemaSync implements SharedLocks {
   async start(host: SchemaSyncHost): Promise<void> {
     this.#host = host;
     await this.#poll();
-    this.#polls.start();
-    this.#quickPolls.start();
+    this.#pollTask.start();
+    this.#quickPollTask.start();
   }
 
   /** Checks two keys cheaply, and runs a full poll at once if anything has changed. */
@@ -262,16 +262,16 @@ export class SchemaSync implements SharedLocks {
     }
     const [version, claimValue] = await Promise.all([
       this.#storage.getLatest(schemaVersionKey),
-      this.#storage.getLatest(lastClaimKey),
+      this.#storage.getLatest(lastDdlLockKey),
     ]);
     const lastClaim = claimValue && Buffer.from(claimValue).toString();
     if (
       Number(parseCounter(version)) === this.#requireHost().snapshot().version &&
-      lastClaim === this.#lastClaim &&
+      lastClaim === this.#lastDdlLockId &&
       !this.#isRecordStale()
     )
       return;
-    this.#lastClaim = lastClaim;
+    this.#lastDdlLockId = lastClaim;
     await this.#poll();
   }
 
@@ -283,14 +283,14 @@ export class SchemaSync implements SharedLocks {
     if (tableIds.length === 0) return change();
     const { clock, timers } = this.#env;
     const deadlineMs = clock.monotonicMs() + wait.timeoutMs;
-    for (let holdMs = FIRST_HOLD_MS; ; holdMs = Math.min(2 * holdMs, MAX_HOLD_MS)) {
+    for (let holdMs = FIRST_LOCK_ATTEMPT_MS; ; holdMs = Math.min(2 * holdMs, MAX_LOCK_ATTEMPT_MS)) {
       let hasBegun = false;
       const begin = (): Promise<T> => {
         hasBegun = true;
         return change();
       };
       try {
-        return await this.#withClaim(tableIds, { ...wait, deadlineMs, holdMs }, begin);
+        return await this.#withDdlLock(tableIds, { ...wait, deadlineMs, holdMs }, begin);
       } catch (error) {
         if (hasBegun || !isLockTimeout(error) || clock.monotonicMs() >= deadlineMs) throw error;
         await pause(timers, Math.min(holdMs, deadlineMs - clock.monotonicMs()));
@@ -298,20 +298,20 @@ export class SchemaSync implements SharedLocks {
     }
   }
 
-  async #withClaim<T>(tableIds: readonly number[], wait: ClaimWait, change: () => Promise<T>): Promise<T> {
+  async #withDdlLock<T>(tableIds: readonly number[], wait: DdlLockWaitOptions, change: () => Promise<T>): Promise<T> {
     const { deadlineMs, holdMs, own, checkInterrupted } = wait;
-    const claimId = `${this.gatewayId}:${++this.#claimCounter}`;
+    const claimId = `${this.gatewayId}:${++this.#ddlLockCounter}`;
     const registration = this.#registration;
-    this.#ownClaimIds.add(claimId);
+    this.#ownDdlLockIds.add(claimId);
     try {
-      await this.#claim(tableIds, claimId, wait);
+      await this.#acquireDdlLock(tableIds, claimId, wait);
     } catch (error) {
-      this.#ownClaimIds.delete(claimId);
+      this.#ownDdlLockIds.delete(claimId);
       throw error;
     }
-    this.#running++;
+    this.#runningChangeCount++;
     try {
-      if (registration !== this.#registration) throw locksLost();
+      if (registration !== this.#registration) throw locksLostError();
       const { clock } = this.#env;
       const untilMs = Math.min(deadlineMs, clock.monotonicMs() + holdMs);
       const timeoutMs = Math.max(0, untilMs - clock.monotonicMs());
@@ -323,16 +323,16 @@ export class SchemaSync implements SharedLocks {
       const { metadataLocks } = this.#requireHost();
       return await metadataLocks.withExclusive(tableIds, { timeoutMs, checkInterrupted, own }, begin);
     } finally {
-      this.#running--;
-      this.#ownClaimIds.delete(claimId);
+      this.#runningChangeCount--;
+      this.#ownDdlLockIds.delete(claimId);
       // If this fails, a later poll deletes the claim.
-      await this.#unclaim(tableIds, claimId).catch(reportIfBug);
+      await this.#releaseDdlLock(tableIds, claimId).catch(reportIfBug);
     }
   }
 
   async announce(lock: LockRecord): Promise<void> {
     this.#locks = [...this.#locks, lock];
-    await inTransaction(this.#storage, (transaction) => transaction.put(lastClaimKey, Buffer.from(lock.name)));
+    await inTransaction(this.#storage, (transaction) => transaction.put(lastDdlLockKey, Buffer.from(lock.name)));
     await this.#poll();
   }
 
@@ -343,7 +343,7 @@ export class SchemaSync implements SharedLocks {
     if (this.#isClosed) return;
     await this.#poll()
       .then(() =>
-        inTransaction(this.#storage, (transaction) => transaction.put(lastClaimKey, Buffer.from(`${name} ended`))),
+        inTransaction(this.#storage, (transaction) => transaction.put(lastDdlLockKey, Buffer.from(`${name} ended`))),
       )
       .catch(reportIfBug);
   }
@@ -359,7 +359,7 @@ export class SchemaSync implements SharedLocks {
     const isDone = ({ acknowledged, featureVersion }: GatewayRecord): boolean =>
       !hasFeature(featureVersion, 'shared-locks') || acknowledged.includes(name);
     return this.#waitForOtherGateways(isDone, untilMs, () => {
-      if (!this.#locks.some((lock) => lock.name === name)) throw locksLost();
+      if (!this.#locks.some((lock) => lock.name === name)) throw locksLostError();
       keepWaiting();
     });
   }
@@ -384,7 +384,7 @@ export class SchemaSync implements SharedLocks {
   /** See `AccountsLease`. A restore replaces the accounts as a part of a schema change. */
   leasedAccountsVersion(): string | undefined {
     const { isLost, runsUntilMs } = this.#registration;
-    if (isLost || this.#env.clock.monotonicMs() > runsUntilMs - LOGIN_MARGIN_MS) return undefined;
+    if (isLost || this.#env.clock.monotonicMs() > runsUntilMs - LOGIN_LEASE_MARGIN_MS) return undefined;
     const isPolled = this.#polledSchemaVersion === this.#requireHost().snapshot().version;
     return isPolled && this.features.has('leased-accounts') ? this.#accountsVersion : undefined;
   }
@@ -400,82 +400,85 @@ export class SchemaSync implements SharedLocks {
   /** Deregisters this gateway. */
   async close(): Promise<void> {
     this.#isClosed = true;
-    this.#polls.close();
-    this.#quickPolls.close();
+    this.#pollTask.close();
+    this.#quickPollTask.close();
     await this.#lastPoll;
     this.#registration.isLost = true;
-    for (const key of [...this.#remoteClaims.keys()]) this.#releaseRemoteClaim(key);
-    this.#foreignLocks.releaseAll();
+    for (const key of [...this.#remoteDdlLocks.keys()]) this.#releaseRemoteDdlLock(key);
+    this.#otherGatewayLocks.releaseAll();
     // If this fails, other gateways wait until the lease expires.
     await this.#removeGateway(this.gatewayId, { onlyExpired: false }).catch(reportIfBug);
   }
 
   // ---- the lease ------------------------------------------------------------------------------------------------------
 
-  #lostRegistration(): Registration {
-    const registration = new Registration(NO_TS, (of, commitTs) => this.#extendLeaseForCommit(of, commitTs));
+  #createInvalidRegistration(): GatewayRegistration {
+    const registration = new GatewayRegistration(NO_TS, (of, commitTs) => this.#extendLeaseForCommit(of, commitTs));
     registration.isLost = true;
-    registration.outcome = locksLost();
+    registration.outcome = locksLostError();
     return registration;
   }
 
-  async #extendLeaseForCommit(registration: Registration, commitTs: Ts): Promise<void> {
+  async #extendLeaseForCommit(registration: GatewayRegistration, commitTs: Ts): Promise<void> {
     const deadlineMs = this.#env.clock.monotonicMs() + RENEWAL_WAIT_MS;
     while (!registration.allows(commitTs)) {
-      if (this.#isClosed) throw locksLost();
-      if (this.#env.clock.monotonicMs() > deadlineMs) throw this.#renewalFailed();
+      if (this.#isClosed) throw locksLostError();
+      if (this.#env.clock.monotonicMs() > deadlineMs) throw this.#leaseRenewalError();
       await this.#poll(commitTs).catch(recoverWith(() => pause(this.#env.timers, RENEWAL_RETRY_MS)));
     }
   }
 
-  #renewalFailed(): TransactionError {
+  #leaseRenewalError(): TransactionError {
     if (!this.#isClosed)
       this.logger?.warn(
         {},
         'failed to renew the schema lease; statements fail with error 8027 until PD and the stores respond',
       );
-    return renewalFailed(this.#storage.outageCause?.());
+    return leaseRenewalError(this.#storage.outageCause?.());
   }
 
   /** Polls the records of other gateways and updates this gateway's own. Polls run serially. */
   #poll(leaseBeyond?: Ts): Promise<void> {
     const polled = this.#lastPoll.then(() => this.#pollNow(leaseBeyond));
-    this.#lastPoll = polled.catch(recoverWith(() => this.#polls.wake(POLL_MS)));
+    this.#lastPoll = polled.catch(recoverWith(() => this.#pollTask.wake(POLL_MS)));
     return polled;
   }
 
   async #pollNow(leaseBeyond: Ts = NO_TS): Promise<void> {
     if (this.#isClosed) return;
     this.#idlePollMs = POLL_MS;
-    const { ts, records } = await this.#records();
+    const { ts, records } = await this.#readLatestRecords();
     const own = records.gateways.get(this.gatewayId);
     if (own === undefined || own.registeredTs !== this.#registration.registeredTs) return this.#register();
     await this.#applyRecords(records);
     for (const { gatewayId, claimId, tableId } of records.claims)
-      if (gatewayId === this.gatewayId && !this.#ownClaimIds.has(claimId)) await this.#unclaim([tableId], claimId);
+      if (gatewayId === this.gatewayId && !this.#ownDdlLockIds.has(claimId))
+        await this.#releaseDdlLock([tableId], claimId);
     this.rpc.receive(records.questions);
     await this.#removeExpired(ts, records);
-    const isLow = physicalMsOf(ts) > this.#renewalMs(own.leaseUntil);
-    if (isLow || leaseBeyond > own.leaseUntil || this.#isRecordStale()) await this.#renew();
-    if (this.#isInProgress(records)) this.#polls.wake(POLL_MS);
-    else this.#idlePollMs = Math.max(POLL_MS, this.#untilLeaseEventMs(ts, records));
+    const isLow = physicalMsOf(ts) > this.#leaseRenewalTimeMs(own.leaseUntil);
+    if (isLow || leaseBeyond > own.leaseUntil || this.#isRecordStale()) await this.#renewLease();
+    if (this.#hasPendingDdlOrRpc(records)) this.#pollTask.wake(POLL_MS);
+    else this.#idlePollMs = Math.max(POLL_MS, this.#msUntilRenewalOrExpiry(ts, records));
   }
 
   /** Returns whether something may need this gateway's attention without a further notice. */
-  #isInProgress({ claims, questions }: SchemaRecords): boolean {
+  #hasPendingDdlOrRpc({ claims, questions }: SchemaRecords): boolean {
     const hasOlderWrites = Object.keys(this.#ownRecord?.olderWrites ?? {}).length > 0;
-    return claims.length + questions.length + this.#foreignLocks.size > 0 || hasOlderWrites || !this.isRegistered;
+    return claims.length + questions.length + this.#otherGatewayLocks.size > 0 || hasOlderWrites || !this.isRegistered;
   }
 
   /** Returns the physical time after which a lease is renewed. */
-  #renewalMs(leaseUntil: Ts): number {
+  #leaseRenewalTimeMs(leaseUntil: Ts): number {
     const endMs = physicalMsOf(leaseUntil);
-    return this.#isIdle ? endMs - (endMs % IDLE_RENEWAL_MS) - IDLE_RENEWAL_MS : endMs - RENEW_BELOW_MS;
+    return this.#isIdle
+      ? endMs - (endMs % IDLE_LEASE_RENEWAL_MS) - IDLE_LEASE_RENEWAL_MS
+      : endMs - LEASE_RENEWAL_THRESHOLD_MS;
   }
 
   /** Returns the time from `ts` until this gateway's lease is due for renewal or that of another one expires. */
-  #untilLeaseEventMs(ts: Ts, { gateways }: SchemaRecords): number {
-    let dueMs = this.#renewalMs(this.#registration.allowedUntil);
+  #msUntilRenewalOrExpiry(ts: Ts, { gateways }: SchemaRecords): number {
+    let dueMs = this.#leaseRenewalTimeMs(this.#registration.allowedUntil);
     for (const { gatewayId, leaseUntil } of gateways.values())
       if (gatewayId !== this.gatewayId) dueMs = Math.min(dueMs, physicalMsOf(leaseUntil));
     return Math.ceil(dueMs - physicalMsOf(ts)) + TIMER_SLACK_MS;
@@ -485,37 +488,37 @@ export class SchemaSync implements SharedLocks {
   async #register(): Promise<void> {
     const former = this.#registration;
     former.isLost = true;
-    if (this.#ownClaimIds.size > 0 || this.#locks !== NO_LOCKS) former.outcome ??= locksLost();
-    this.#polls.wake(POLL_MS);
-    if (this.#running > 0) return pause(this.#env.timers, RENEWAL_RETRY_MS);
+    if (this.#ownDdlLockIds.size > 0 || this.#locks !== NO_LOCKS) former.outcome ??= locksLostError();
+    this.#pollTask.wake(POLL_MS);
+    if (this.#runningChangeCount > 0) return pause(this.#env.timers, RENEWAL_RETRY_MS);
     this.#locks = NO_LOCKS;
     const askedMs = this.#env.clock.monotonicMs();
     const ts = await this.#storage.currentTs();
-    const registration = new Registration(ts, (of, commitTs) => this.#extendLeaseForCommit(of, commitTs));
-    let record = this.#record(ts, ts);
+    const registration = new GatewayRegistration(ts, (of, commitTs) => this.#extendLeaseForCommit(of, commitTs));
+    let record = this.#buildGatewayRecord(ts, ts);
     await inTransaction(this.#storage, async (transaction) => {
       await this.#takeServerId(transaction);
-      record = this.#record(ts, ts);
+      record = this.#buildGatewayRecord(ts, ts);
       transaction.put(gatewayKey(this.gatewayId), encodeGateway(record));
     });
     this.#ownRecord = record;
     this.#storage.notices?.publish('gateways');
-    const { records } = await this.#records();
+    const { records } = await this.#readLatestRecords();
     await this.#applyRecords(records);
     registration.allowedUntil = record.leaseUntil;
     registration.runsUntilMs = askedMs + SCHEMA_LEASE_MS;
     registration.schemaVersion = record.schemaVersion;
     this.#registration = registration;
-    if (former.registeredTs !== NO_TS) this.#takeOver(former, records);
-    await this.#renew();
+    if (former.registeredTs !== NO_TS) this.#takeOverRegistration(former, records);
+    await this.#renewLease();
   }
 
-  #takeOver(former: Registration, records: SchemaRecords): void {
-    for (const lost of this.#onLost) if (lost()) former.outcome ??= locksLost();
+  #takeOverRegistration(former: GatewayRegistration, records: SchemaRecords): void {
+    for (const lost of this.#leaseLostListeners) if (lost()) former.outcome ??= locksLostError();
     const hasOlderWrites = Object.keys(this.#requireHost().metadataLocks.olderWrites()).length > 0;
     former.outcome ??= former.obstacleIn(records, hasOlderWrites) ?? this.#registration;
     const { outcome } = former;
-    const next = outcome instanceof Registration ? 'continue' : `fail: ${outcome.message}`;
+    const next = outcome instanceof GatewayRegistration ? 'continue' : `fail: ${outcome.message}`;
     this.logger?.warn(
       { expiredMs: physicalMsOf(this.registeredTs) - physicalMsOf(former.allowedUntil) },
       `the schema lease expired because this gateway was overloaded, paused or disconnected; it is renewed, and open transactions ${next}`,
@@ -550,39 +553,39 @@ export class SchemaSync implements SharedLocks {
     for (const { claimId, tableId, gatewayId, own } of records.claims) {
       const key = `${claimId}/${tableId}`;
       claimed.add(key);
-      if (gatewayId !== this.gatewayId && !this.#remoteClaims.has(key))
-        this.#remoteClaims.set(key, { tableId, lock: host.metadataLocks.claimExclusive(tableId, own) });
+      if (gatewayId !== this.gatewayId && !this.#remoteDdlLocks.has(key))
+        this.#remoteDdlLocks.set(key, { tableId, lock: host.metadataLocks.claimExclusive(tableId, own) });
     }
-    for (const key of [...this.#remoteClaims.keys()]) if (!claimed.has(key)) this.#releaseRemoteClaim(key);
-    this.#foreignLocks.follow(
+    for (const key of [...this.#remoteDdlLocks.keys()]) if (!claimed.has(key)) this.#releaseRemoteDdlLock(key);
+    this.#otherGatewayLocks.follow(
       [...records.gateways.values()].filter(({ gatewayId }) => gatewayId !== this.gatewayId),
       host,
     );
-    if (this.#foreignLocks.size > 0) this.#pollQuickly();
+    if (this.#otherGatewayLocks.size > 0) this.#pollQuickly();
   }
 
   #pollQuickly(): void {
     this.#fastPollUntilMs = this.#env.clock.monotonicMs() + FAST_POLL_WINDOW_MS;
-    this.#quickPolls.wake(QUICK_POLL_MS);
+    this.#quickPollTask.wake(QUICK_POLL_MS);
   }
 
-  #releaseRemoteClaim(key: string): void {
-    const claim = this.#remoteClaims.get(key);
-    this.#remoteClaims.delete(key);
+  #releaseRemoteDdlLock(key: string): void {
+    const claim = this.#remoteDdlLocks.get(key);
+    this.#remoteDdlLocks.delete(key);
     if (claim === undefined) return;
     this.#requireHost().forgetIds(claim.tableId);
     claim.lock.release();
   }
 
-  #acknowledged(): string[] {
+  #acknowledgedLockIds(): string[] {
     const waiting = new Set<string>();
     const all = new Set<string>();
-    for (const [key, { lock }] of this.#remoteClaims) {
+    for (const [key, { lock }] of this.#remoteDdlLocks) {
       const claimId = key.slice(0, key.lastIndexOf('/'));
       all.add(claimId);
       if (!lock.isGranted) waiting.add(claimId);
     }
-    return [...[...all].filter((claimId) => !waiting.has(claimId)), ...this.#foreignLocks.granted()].sort();
+    return [...[...all].filter((claimId) => !waiting.has(claimId)), ...this.#otherGatewayLocks.granted()].sort();
   }
 
   #isRecordStale(): boolean {
@@ -591,10 +594,10 @@ export class SchemaSync implements SharedLocks {
     if ((written.locks ?? NO_LOCKS) !== this.#locks || written.accountsVersion !== this.#accountsVersion) return true;
     if (JSON.stringify(written.olderWrites) !== JSON.stringify(this.#requireHost().metadataLocks.olderWrites()))
       return true;
-    return written.acknowledged.join() !== this.#acknowledged().join();
+    return written.acknowledged.join() !== this.#acknowledgedLockIds().join();
   }
 
-  #record(registeredTs: Ts, nowTs: Ts): GatewayRecord {
+  #buildGatewayRecord(registeredTs: Ts, nowTs: Ts): GatewayRecord {
     return {
       gatewayId: this.gatewayId,
       serverId: this.#serverId,
@@ -604,7 +607,7 @@ export class SchemaSync implements SharedLocks {
       leaseUntil: composeTs(physicalMsOf(nowTs) + SCHEMA_LEASE_MS, 0),
       schemaVersion: this.#requireHost().snapshot().version,
       accountsVersion: this.#accountsVersion,
-      acknowledged: this.#acknowledged(),
+      acknowledged: this.#acknowledgedLockIds(),
       featureVersion: NEWEST_FEATURE_VERSION,
       holdsUpgrade: this.holdsUpgrade ? true : undefined,
       olderWrites: this.#requireHost().metadataLocks.olderWrites(),
@@ -613,14 +616,14 @@ export class SchemaSync implements SharedLocks {
   }
 
   /** Renews this gateway's record, or registers again if it was evicted. */
-  async #renew(): Promise<void> {
+  async #renewLease(): Promise<void> {
     const registration = this.#registration;
 
     const renewedMs = this.#env.clock.monotonicMs();
     const record = await inTransaction(this.#storage, async (transaction) => {
       const stored = await transaction.get(gatewayKey(this.gatewayId));
       if (stored === undefined || decodeGateway(stored).registeredTs !== registration.registeredTs) return undefined;
-      const renewed = this.#record(registration.registeredTs, transaction.startTs);
+      const renewed = this.#buildGatewayRecord(registration.registeredTs, transaction.startTs);
       transaction.put(gatewayKey(this.gatewayId), encodeGateway(renewed));
       return renewed;
     });
@@ -656,14 +659,14 @@ export class SchemaSync implements SharedLocks {
         if (!isTransient || clock.monotonicMs() - seenMs > MAX_OUTAGE_WAIT_MS) throw error;
       }
       if (clock.monotonicMs() >= deadlineMs) throw sqlErrors.lockWaitTimeout();
-      await pause(timers, WAIT_MS);
+      await pause(timers, ACKNOWLEDGEMENT_POLL_MS);
     }
   }
 
   /** Evicts gateways with expired leases before it reports that the rest are ready. */
   async #areOthersReady(isReady: (gateway: GatewayRecord, records: SchemaRecords) => boolean): Promise<boolean> {
     for (;;) {
-      const { ts, records } = await this.#records();
+      const { ts, records } = await this.#readLatestRecords();
       await this.#removeExpired(ts, records);
       const others = [...records.gateways.values()].filter(({ gatewayId }) => gatewayId !== this.gatewayId);
       if (!others.every((gateway) => gateway.leaseUntil < ts || isReady(gateway, records))) return false;
@@ -686,49 +689,50 @@ export class SchemaSync implements SharedLocks {
       if (onlyExpired && stored !== undefined && decodeGateway(stored).leaseUntil >= transaction.startTs) return;
       transaction.delete(key);
       const { claims, questions } = await readSchemaRecords(transaction);
-      for (const claim of claims) if (claim.gatewayId === gatewayId) transaction.delete(claimKey(claim.tableId));
+      for (const claim of claims) if (claim.gatewayId === gatewayId) transaction.delete(ddlLockKey(claim.tableId));
       await deleteGatewayRpcs(transaction, gatewayId, questions);
     });
     this.#storage.notices?.publish('gateways');
   }
 
   /** Writes the claims for all tables atomically, once no other change has claimed any of them. */
-  async #claim(
+  async #acquireDdlLock(
     tableIds: readonly number[],
     claimId: string,
-    { deadlineMs, own, checkInterrupted }: ClaimWait,
+    { deadlineMs, own, checkInterrupted }: DdlLockWaitOptions,
   ): Promise<void> {
     for (;;) {
       checkInterrupted?.();
       const isTaken = await inTransaction(this.#storage, async (transaction) => {
-        for (const tableId of tableIds) if ((await transaction.get(claimKey(tableId))) !== undefined) return true;
+        for (const tableId of tableIds) if ((await transaction.get(ddlLockKey(tableId))) !== undefined) return true;
         for (const tableId of tableIds)
           transaction.put(
-            claimKey(tableId),
-            encodeRecord<ClaimRecord>({ tableId, claimId, gatewayId: this.gatewayId, own }),
+            ddlLockKey(tableId),
+            encodeRecord<DdlLockRecord>({ tableId, claimId, gatewayId: this.gatewayId, own }),
           );
-        transaction.put(lastClaimKey, Buffer.from(claimId));
+        transaction.put(lastDdlLockKey, Buffer.from(claimId));
         return false;
       });
       if (!isTaken) return this.#storage.notices?.publish('schema');
       if (this.#env.clock.monotonicMs() >= deadlineMs) throw sqlErrors.lockWaitTimeout();
-      await pause(this.#env.timers, WAIT_MS);
+      await pause(this.#env.timers, ACKNOWLEDGEMENT_POLL_MS);
     }
   }
 
-  async #unclaim(tableIds: readonly number[], claimId: string): Promise<void> {
+  async #releaseDdlLock(tableIds: readonly number[], claimId: string): Promise<void> {
     await inTransaction(this.#storage, async (transaction) => {
       const { claims } = await readSchemaRecords(transaction);
       for (const claim of claims)
-        if (claim.claimId === claimId && tableIds.includes(claim.tableId)) transaction.delete(claimKey(claim.tableId));
-      transaction.put(lastClaimKey, Buffer.from(`${claimId} ended`));
+        if (claim.claimId === claimId && tableIds.includes(claim.tableId))
+          transaction.delete(ddlLockKey(claim.tableId));
+      transaction.put(lastDdlLockKey, Buffer.from(`${claimId} ended`));
     });
     this.#storage.notices?.publish('schema');
   }
 
   // ---- helpers ----
 
-  async #records(): Promise<{ readonly ts: Ts; readonly records: SchemaRecords }> {
+  async #readLatestRecords(): Promise<{ readonly ts: Ts; readonly records: SchemaRecords }> {
     const ts = await this.#storage.currentTs();
     const reader = this.#storage.snapshot(ts);
     const records = await readSchemaRecords(reader);

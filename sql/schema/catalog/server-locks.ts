@@ -22,7 +22,7 @@ export interface LockWaitOptions {
   readonly own?: string | undefined;
 }
 
-const WAITING_FOR: Readonly<Record<ServerLockMode, string>> = {
+const WAIT_STATE_BY_MODE: Readonly<Record<ServerLockMode, string>> = {
   read: 'Waiting for global read lock',
   backup: 'Waiting for backup lock',
 };
@@ -30,7 +30,7 @@ const WAITING_FOR: Readonly<Record<ServerLockMode, string>> = {
 export class ServerLocks {
   /** True while commits are blocked. */
   isClosed = false;
-  #commits = 0;
+  #runningCommitCount = 0;
   #runningDdlCount = 0;
   /** The names of the locks that are granted or requested. */
   readonly #locks: Readonly<Record<ServerLockMode, Set<string>>> = { read: new Set(), backup: new Set() };
@@ -47,19 +47,19 @@ export class ServerLocks {
    */
   enterCommit(): boolean {
     if (this.isClosed) return false;
-    this.#commits++;
+    this.#runningCommitCount++;
     return true;
   }
 
   leaveCommit(): void {
-    this.#commits--;
+    this.#runningCommitCount--;
   }
 
   /**
    * Resolves when commits are allowed, and rejects with 1205 on timeout. `stage` is the process list state while
    * waiting.
    */
-  async untilOpen(wait: LockWaitOptions, stage = WAITING_FOR.read): Promise<void> {
+  async untilOpen(wait: LockWaitOptions, stage = WAIT_STATE_BY_MODE.read): Promise<void> {
     await this.#untilFree(() => !this.isClosed, wait, stage);
   }
 
@@ -75,14 +75,14 @@ export class ServerLocks {
       const mode = (['read', 'backup'] as const).find(isBlockedBy);
       if (mode === undefined) break;
       const timeoutMs = Math.max(0, deadlineMs - this.#env.clock.monotonicMs());
-      await this.#untilFree(() => !isBlockedBy(mode), { ...wait, timeoutMs }, WAITING_FOR[mode]);
+      await this.#untilFree(() => !isBlockedBy(mode), { ...wait, timeoutMs }, WAIT_STATE_BY_MODE[mode]);
     }
     this.#runningDdlCount++;
     try {
       return await change();
     } finally {
       this.#runningDdlCount--;
-      this.#changed();
+      this.#wakeWaiters();
     }
   }
 
@@ -90,15 +90,16 @@ export class ServerLocks {
   claim(mode: ServerLockMode, holder: string): ExclusiveLockRequest {
     const locks = this.#locks[mode];
     locks.add(holder);
-    this.#changed();
-    const isGranted = (): boolean => this.#runningDdlCount === 0 && (mode === 'backup' || this.#commits === 0);
+    this.#wakeWaiters();
+    const isGranted = (): boolean =>
+      this.#runningDdlCount === 0 && (mode === 'backup' || this.#runningCommitCount === 0);
     return {
       get isGranted() {
         return isGranted();
       },
       release: () => {
         locks.delete(holder);
-        this.#changed();
+        this.#wakeWaiters();
       },
     };
   }
@@ -118,7 +119,7 @@ export class ServerLocks {
     }
   }
 
-  #changed(): void {
+  #wakeWaiters(): void {
     this.isClosed = this.#locks.read.size > 0 && this.#runningDdlCount === 0;
     for (const resume of this.#waiters.splice(0)) resume();
   }

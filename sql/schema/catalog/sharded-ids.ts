@@ -6,7 +6,7 @@
 
 import { chain, type Key, type Ts, type ValueOrPromise } from '../../../base/index.ts';
 import { type ColumnInfo, sqlErrors, type TableInfo } from '../../../engine/index.ts';
-import type { IdSeries, StatementIds } from './id-allocator.ts';
+import type { AutoIncrementIdSource, IdSeries } from './id-allocator.ts';
 
 export interface ShardLayout {
   readonly shardBits: number;
@@ -48,7 +48,7 @@ export function shardedRowId(table: TableInfo, counter: bigint, startTs: Ts): bi
 }
 
 /** Returns the counter value that would generate the id, or 0 if the column's counter cannot generate it. */
-export function counterOf(column: ColumnInfo, id: bigint): bigint {
+export function counterValueOfId(column: ColumnInfo, id: bigint): bigint {
   const layout = columnLayout(column);
   if (layout === undefined) return id;
   const isInRange = id >> BigInt(layout.shardBits + layout.counterBits) === 0n;
@@ -56,29 +56,29 @@ export function counterOf(column: ColumnInfo, id: bigint): bigint {
 }
 
 /** The source of one statement's AUTO_RANDOM values. It adds the shard bits to the values of a counter. */
-export class RandomIds implements StatementIds {
-  readonly #counter: StatementIds;
+export class AutoRandomIds implements AutoIncrementIdSource {
+  readonly #counter: AutoIncrementIdSource;
   readonly #column: ColumnInfo;
-  readonly #prefix: bigint;
-  readonly #largest: bigint;
+  readonly #shardPrefix: bigint;
+  readonly #maxCounter: bigint;
 
-  constructor(counter: StatementIds, column: ColumnInfo, layout: ShardLayout, startTs: Ts) {
+  constructor(counter: AutoIncrementIdSource, column: ColumnInfo, layout: ShardLayout, startTs: Ts) {
     this.#counter = counter;
     this.#column = column;
-    this.#prefix = shardPrefix(layout, startTs);
-    this.#largest = largestCounter(layout);
+    this.#shardPrefix = shardPrefix(layout, startTs);
+    this.#maxCounter = largestCounter(layout);
   }
 
   /** Throws error 1467 once the counter has used all its bits. */
   allocate(key: Key, series: IdSeries): ValueOrPromise<bigint> {
-    return chain(this.#counter.allocate(key, { ...series, max: this.#largest + 1n }), (value) => {
-      if (value > this.#largest) throw sqlErrors.autoIncrementReadFailed();
-      return this.#prefix | value;
+    return chain(this.#counter.allocate(key, { ...series, max: this.#maxCounter + 1n }), (value) => {
+      if (value > this.#maxCounter) throw sqlErrors.autoIncrementReadFailed();
+      return this.#shardPrefix | value;
     });
   }
 
   rebase(key: Key, used: bigint): ValueOrPromise<void> {
-    const value = counterOf(this.#column, used);
+    const value = counterValueOfId(this.#column, used);
     return value > 0n ? this.#counter.rebase(key, value) : undefined;
   }
 

@@ -21,7 +21,7 @@ function uuidOf({ uuid, after }: SideLogOrigin, name: string): string {
   return `${hex.slice(0, 8)}-${hex.slice(8, 12)}-4${hex.slice(13, 16)}-a${hex.slice(17, 20)}-${hex.slice(20, 32)}`;
 }
 
-function sideLog(place: SideLogOrigin, { sides: _, ...settings }: BinlogSettings, name: string): SideLog {
+function newSecondaryBinlog(place: SideLogOrigin, { sides: _, ...settings }: BinlogSettings, name: string): SideLog {
   // One purged GTID represents all older data.
   const purged = place.executed.isEmpty ? 0 : 1;
   return {
@@ -36,20 +36,20 @@ export function withMariaDbLog(settings: BinlogSettings, place: SideLogOrigin, i
   if (!isOn) return { ...settings, sides: others };
   return others.length < sides.length
     ? settings
-    : { ...settings, sides: [...others, sideLog(place, settings, MARIADB_LOG)] };
+    : { ...settings, sides: [...others, newSecondaryBinlog(place, settings, MARIADB_LOG)] };
 }
 
-export function streamsOf({ sides = [] }: BinlogSettings): readonly SideLog[] {
+export function binlogStreamsOf({ sides = [] }: BinlogSettings): readonly SideLog[] {
   return sides.filter(({ part }) => part !== undefined);
 }
 
 /** Configures the logs `stream1` to `stream<count>`. Changing the count restarts all of them. */
-export function withStreams(settings: BinlogSettings, place: SideLogOrigin, count: number): BinlogSettings {
-  if (streamsOf(settings).length === count) return settings;
+export function withBinlogStreams(settings: BinlogSettings, place: SideLogOrigin, count: number): BinlogSettings {
+  if (binlogStreamsOf(settings).length === count) return settings;
   const others = (settings.sides ?? []).filter(({ part }) => part === undefined);
   const syncUuid = uuidOf(place, 'streams');
   const streams = Array.from({ length: count }, (_, index) => ({
-    ...sideLog(place, settings, `stream${index + 1}`),
+    ...newSecondaryBinlog(place, settings, `stream${index + 1}`),
     part: { index, count },
     syncUuid,
   }));
@@ -57,6 +57,9 @@ export function withStreams(settings: BinlogSettings, place: SideLogOrigin, coun
 }
 
 /** Restarts all side logs together with the main log. */
-export function restarted(sides: readonly SideLog[] | undefined, after: string): readonly SideLog[] | undefined {
+export function restartSecondaryBinlogs(
+  sides: readonly SideLog[] | undefined,
+  after: string,
+): readonly SideLog[] | undefined {
   return sides?.map((side) => ({ ...side, start: { ...side.start, after, purged: 0 } }));
 }

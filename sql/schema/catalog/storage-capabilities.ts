@@ -20,7 +20,7 @@ export interface StorageCapabilities {
   readonly accountsWaitMs: number;
 }
 
-const SHOAL: StorageCapabilities = {
+const SHOAL_CAPABILITIES: StorageCapabilities = {
   hasPdExtensions: true,
   destroysBusyRanges: true,
   collectsPastPrepared: true,
@@ -31,7 +31,7 @@ const SHOAL: StorageCapabilities = {
   accountsWaitMs: 8000,
 };
 
-const TIKV: StorageCapabilities = {
+const TIKV_CAPABILITIES: StorageCapabilities = {
   hasPdExtensions: false,
   destroysBusyRanges: false,
   collectsPastPrepared: false,
@@ -44,5 +44,5 @@ const TIKV: StorageCapabilities = {
 
 /** Accepts a storage, or the view of its cluster. */
 export function capabilitiesOf(storage: { readonly isTikv?: boolean | undefined }): StorageCapabilities {
-  return storage.isTikv === true ? TIKV : SHOAL;
+  return storage.isTikv === true ? TIKV_CAPABILITIES : SHOAL_CAPABILITIES;
 }

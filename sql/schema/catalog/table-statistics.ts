@@ -13,7 +13,7 @@ export interface TableChanges {
   readonly changed: number;
 }
 
-interface Count {
+interface RowCounters {
   /** If false, the base count is unknown and `rows` is only a delta. */
   isKnown: boolean;
   rows: number;
@@ -24,8 +24,8 @@ interface Count {
 }
 
 export class TableStatistics {
-  readonly #tables = new Map<number, Count>();
-  readonly #changed = new Set<number>();
+  readonly #tables = new Map<number, RowCounters>();
+  readonly #changedTableIds = new Set<number>();
   /** Called for the first change after `takeChanges`. */
   onChange: (() => void) | undefined;
   /** If true, a table without an entry is new and therefore started empty. */
@@ -45,26 +45,26 @@ export class TableStatistics {
 
   /** Counts |difference| rows as changed. */
   add(tableId: number, difference: number): void {
-    this.#count(tableId, difference, Math.abs(difference));
+    this.#addRowCounts(tableId, difference, Math.abs(difference));
   }
 
   updated(tableId: number, rows: number): void {
-    this.#count(tableId, 0, rows);
+    this.#addRowCounts(tableId, 0, rows);
   }
 
-  #count(tableId: number, rows: number, changed: number): void {
+  #addRowCounts(tableId: number, rows: number, changed: number): void {
     if (changed === 0) return;
-    const count = this.#countOf(tableId);
+    const count = this.#rowCountersOf(tableId);
     if (count === undefined) return;
     count.rows += rows;
     count.changed += changed;
     count.newRows += rows;
     count.newChanges += changed;
-    if (this.#changed.size === 0) this.onChange?.();
-    this.#changed.add(tableId);
+    if (this.#changedTableIds.size === 0) this.onChange?.();
+    this.#changedTableIds.add(tableId);
   }
 
-  #countOf(tableId: number): Count | undefined {
+  #rowCountersOf(tableId: number): RowCounters | undefined {
     let count = this.#tables.get(tableId);
     if (count === undefined && this.#tables.size < MAX_TABLES) {
       count = { isKnown: this.knowsAll, rows: 0, changed: 0, newRows: 0, newChanges: 0 };
@@ -75,7 +75,7 @@ export class TableStatistics {
 
   /** Loads a table's persisted counts, which exclude the local changes that `takeChanges` has yet to return. */
   load(tableId: number, rows: number | undefined, changed: number): void {
-    const count = this.#countOf(tableId);
+    const count = this.#rowCountersOf(tableId);
     if (count === undefined) return;
     count.isKnown = rows !== undefined;
     count.rows = (rows ?? 0) + count.newRows;
@@ -90,32 +90,32 @@ export class TableStatistics {
 
   /** Records that the table had `rows` rows when `mark` was taken. Later changes are added on top. */
   recounted(tableId: number, rows: number, mark: TableChanges): void {
-    const count = this.#countOf(tableId);
+    const count = this.#rowCountersOf(tableId);
     if (count === undefined) return;
     count.isKnown = true;
     count.rows += rows - mark.rows;
     count.changed -= mark.changed;
     count.newRows = 0;
     count.newChanges = 0;
-    this.#changed.delete(tableId);
+    this.#changedTableIds.delete(tableId);
   }
 
   /** Returns the changes since the last call, by table id. */
   takeChanges(): ReadonlyMap<number, TableChanges> {
     const taken = new Map<number, TableChanges>();
-    for (const tableId of this.#changed) {
+    for (const tableId of this.#changedTableIds) {
       const count = this.#tables.get(tableId);
       if (count === undefined) continue;
       taken.set(tableId, { rows: count.newRows, changed: count.newChanges });
       count.newRows = 0;
       count.newChanges = 0;
     }
-    this.#changed.clear();
+    this.#changedTableIds.clear();
     return taken;
   }
 
   forget(tableId: number): void {
     this.#tables.delete(tableId);
-    this.#changed.delete(tableId);
+    this.#changedTableIds.delete(tableId);
   }
 }

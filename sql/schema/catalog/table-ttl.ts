@@ -6,7 +6,7 @@
 
 import type { ColumnInfo, TableInfo } from '../../../engine/index.ts';
 
-const OPTION = 'ttl';
+const TTL_TABLE_OPTION = 'ttl';
 
 export interface TableTtl {
   /** The id, so that the setting follows a renamed column. */
@@ -20,7 +20,7 @@ export interface TableTtl {
 }
 
 export function ttlOf({ options }: Pick<TableInfo, 'options'>): TableTtl | undefined {
-  const text = options[OPTION];
+  const text = options[TTL_TABLE_OPTION];
   return text === undefined ? undefined : (JSON.parse(text) as TableTtl);
 }
 
@@ -45,8 +45,8 @@ export function ttlColumn({ columns }: TableInfo, { columnId }: TableTtl): Colum
 
 /** Returns the table with the setting, or without one if `ttl` is undefined. */
 export function withTtl(table: TableInfo, ttl: TableTtl | undefined): TableInfo {
-  const { [OPTION]: _, ...others } = table.options;
-  return { ...table, options: ttl === undefined ? others : { ...others, [OPTION]: JSON.stringify(ttl) } };
+  const { [TTL_TABLE_OPTION]: _, ...others } = table.options;
+  return { ...table, options: ttl === undefined ? others : { ...others, [TTL_TABLE_OPTION]: JSON.stringify(ttl) } };
 }
 
 /** Sets TTL_ENABLE='OFF'. A table that is brought back from the past would otherwise lose its old rows at once. */

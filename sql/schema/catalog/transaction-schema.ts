@@ -37,7 +37,8 @@ export class TransactionSchema extends CatalogSnapshot {
   override table(database: string, name: string): TableInfo | undefined {
     const { pinned, hasRead } = this.#history;
     const before = pinned.table(database, name);
-    if (before !== undefined && hasRead(before.id)) return this.#known(before, this.#newest.table(database, name));
+    if (before !== undefined && hasRead(before.id))
+      return this.#resolveAlreadyReadTable(before, this.#newest.table(database, name));
     const table = this.#newest.table(database, name);
     if (table === undefined || table.view !== undefined) return table;
     const old = pinned.tableById(table.id);
@@ -45,23 +46,23 @@ export class TransactionSchema extends CatalogSnapshot {
     // has written the new one.
     const isFilledSince = before !== undefined && before.id === table.filledFrom && hasSameColumns(before, table);
     if (old === undefined && isFilledSince && !this.#history.hasWritten(table.id)) return before;
-    if (old === undefined || !hasSameRows(old, table)) throw sqlErrors.tableDefChanged();
-    return asOf(old, table);
+    if (old === undefined || !hasSameRowStorage(old, table)) throw sqlErrors.tableDefChanged();
+    return withoutNewerIndexes(old, table);
   }
 
   /** Resolves a table that the transaction has already read. `named` is the table that has its name now. */
-  #known(before: TableInfo, named: TableInfo | undefined): TableInfo {
+  #resolveAlreadyReadTable(before: TableInfo, named: TableInfo | undefined): TableInfo {
     const now = this.#newest.tableById(before.id);
     const { hasWritten } = this.#history;
-    if (named !== undefined && named.id !== before.id && hasWritten(named.id)) throw replacedSince(before);
-    if (now !== undefined && hasSameRows(before, now)) return asOf(before, now);
+    if (named !== undefined && named.id !== before.id && hasWritten(named.id)) throw tableReplacedError(before);
+    if (now !== undefined && hasSameRowStorage(before, now)) return withoutNewerIndexes(before, now);
     if (!hasWritten(before.id)) return before;
-    if (now === undefined || !hasSamePartitions(before, now)) throw replacedSince(before);
-    return asOf(before, now);
+    if (now === undefined || !hasSamePartitions(before, now)) throw tableReplacedError(before);
+    return withoutNewerIndexes(before, now);
   }
 }
 
-function replacedSince({ name }: TableInfo): TransactionError {
+function tableReplacedError({ name }: TableInfo): TransactionError {
   return new TransactionError(
     'deadlock',
     `DDL replaced the table ${name} between a read and a write of the transaction`,
@@ -79,7 +80,7 @@ function hasSameColumns(old: TableInfo, now: TableInfo): boolean {
  * Returns whether the snapshot's rows are still readable through `now`. They are not if a partition was dropped or
  * truncated.
  */
-function hasSameRows(old: TableInfo, now: TableInfo): boolean {
+function hasSameRowStorage(old: TableInfo, now: TableInfo): boolean {
   return hasSameColumns(old, now) && hasSamePartitions(old, now);
 }
 
@@ -90,7 +91,7 @@ function hasSamePartitions(old: TableInfo, now: TableInfo): boolean {
 }
 
 /** The table as it is now, without the indexes that `old` did not have. */
-function asOf(old: TableInfo, now: TableInfo): TableInfo {
+function withoutNewerIndexes(old: TableInfo, now: TableInfo): TableInfo {
   if (old === now) return now;
   const usable = new Set(old.indexes.filter(({ state }) => state === 'public').map(({ id }) => id));
   if (now.indexes.every(({ id, state }) => usable.has(id) || state !== 'public')) return now;

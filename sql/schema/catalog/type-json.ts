@@ -6,7 +6,7 @@ import {
   type FieldType,
   findCharset,
   findCollation,
-  storedCollation,
+  legacyCollationVariant,
   type TypeClass,
   type TypeName,
 } from '../../../engine/index.ts';
@@ -23,15 +23,15 @@ export interface TypeJson {
   readonly OwnOrder?: true;
 }
 
-const NOT_NULL = 1;
-const BLOB = 16;
-const UNSIGNED = 32;
-const ZEROFILL = 64;
-const BINARY = 128;
-const NO_DEFAULT_VALUE = 4096;
+const NOT_NULL_FLAG = 1;
+const BLOB_FLAG = 16;
+const UNSIGNED_FLAG = 32;
+const ZEROFILL_FLAG = 64;
+const BINARY_FLAG = 128;
+const NO_DEFAULT_VALUE_FLAG = 4096;
 
 /** MySQL's type numbers. Where a number also denotes a binary type, the third item is that type's name. */
-const codes: readonly (readonly [number, TypeName, TypeName | undefined, TypeClass])[] = [
+const MYSQL_TYPE_CODES: readonly (readonly [number, TypeName, TypeName | undefined, TypeClass])[] = [
   [1, 'tinyint', undefined, 'int'],
   [2, 'smallint', undefined, 'int'],
   [9, 'mediumint', undefined, 'int'],
@@ -59,14 +59,14 @@ const codes: readonly (readonly [number, TypeName, TypeName | undefined, TypeCla
 ];
 
 export function encodeType(type: FieldType): TypeJson {
-  const found = codes.find(([, name, binary]) => name === type.name || binary === type.name);
+  const found = MYSQL_TYPE_CODES.find(([, name, binary]) => name === type.name || binary === type.name);
   if (found === undefined) throw new Error(`type ${type.name} has no MySQL type number`);
   let flag = 0;
-  if (!type.nullable) flag |= NOT_NULL;
-  if (type.unsigned) flag |= UNSIGNED;
-  if (type.zerofill) flag |= ZEROFILL;
-  if (type.class === 'bytes') flag |= BINARY;
-  if (found[0] >= 249 && found[0] <= 252) flag |= BLOB;
+  if (!type.nullable) flag |= NOT_NULL_FLAG;
+  if (type.unsigned) flag |= UNSIGNED_FLAG;
+  if (type.zerofill) flag |= ZEROFILL_FLAG;
+  if (type.class === 'bytes') flag |= BINARY_FLAG;
+  if (found[0] >= 249 && found[0] <= 252) flag |= BLOB_FLAG;
   return {
     Tp: found[0],
     Flag: flag,
@@ -80,7 +80,7 @@ export function encodeType(type: FieldType): TypeJson {
 }
 
 export function decodeType(json: TypeJson): FieldType {
-  const found = codes.find(([code]) => code === json.Tp);
+  const found = MYSQL_TYPE_CODES.find(([code]) => code === json.Tp);
   if (found === undefined) throw new Error(`type number ${json.Tp} is not known`);
   const [, text, binary, typeClass] = found;
   const isBinary = binary !== undefined && json.Charset === 'binary';
@@ -90,22 +90,22 @@ export function decodeType(json: TypeJson): FieldType {
   return {
     name: isBinary ? binary : text,
     class: isBinary ? 'bytes' : typeClass,
-    unsigned: (json.Flag & UNSIGNED) !== 0,
-    zerofill: (json.Flag & ZEROFILL) !== 0,
-    nullable: (json.Flag & NOT_NULL) === 0,
+    unsigned: (json.Flag & UNSIGNED_FLAG) !== 0,
+    zerofill: (json.Flag & ZEROFILL_FLAG) !== 0,
+    nullable: (json.Flag & NOT_NULL_FLAG) === 0,
     length: json.Flen,
     scale: json.Decimal,
     charset,
-    collation: json.OwnOrder === true ? collation : storedCollation(collation),
+    collation: json.OwnOrder === true ? collation : legacyCollationVariant(collation),
     elements: json.Elems ?? [],
   };
 }
 
 /** Marks a column that has no default, not even NULL. */
 export function withoutDefault(json: TypeJson): TypeJson {
-  return { ...json, Flag: json.Flag | NO_DEFAULT_VALUE };
+  return { ...json, Flag: json.Flag | NO_DEFAULT_VALUE_FLAG };
 }
 
 export function hasNoDefault(json: TypeJson): boolean {
-  return (json.Flag & NO_DEFAULT_VALUE) !== 0;
+  return (json.Flag & NO_DEFAULT_VALUE_FLAG) !== 0;
 }

@@ -12,15 +12,15 @@ import type { SchemaEdit } from './catalog.ts';
 import { allTables, type CatalogSnapshot } from './catalog-snapshot.ts';
 import { destroyImmediately } from './discarded-ranges.ts';
 import { decodeRecord, encodeRecord } from './json-records.ts';
-import { unfinishedCopies, unfinishedCopyKey } from './meta-keys.ts';
+import { unfinishedCopyKey, unfinishedTableCopiesRange } from './meta-keys.ts';
 import type { TableWait } from './metadata-locks.ts';
 import { scanLatest } from './range-scans.ts';
 
-const CHECK_MS = 60_000;
+const CLEANUP_INTERVAL_MS = 60_000;
 /** If the table's lock is not available within this time, it is retried in the next round. */
-const WAIT_MS = 1_000;
+const LOCK_WAIT_MS = 1_000;
 
-interface CopyJson {
+interface TableCopyJson {
   /** The id of the shadow table. */
   readonly id: TableId;
   /** The id of the source table. */
@@ -36,25 +36,25 @@ interface CatalogServices {
 }
 
 /** Registers a shadow table before its first row is written, and returns its id, which it also appends to `ids`. */
-export function beginCopy(schema: SchemaEdit, of: number, ids?: number[]): number {
+export function beginTableCopy(schema: SchemaEdit, of: number, ids?: number[]): number {
   const id = schema.reserveId() as TableId;
-  schema.transaction.put(unfinishedCopyKey(id), encodeRecord<CopyJson>({ id, of }));
+  schema.transaction.put(unfinishedCopyKey(id), encodeRecord<TableCopyJson>({ id, of }));
   ids?.push(id);
   return id;
 }
 
-/** Unregisters shadow tables that were swapped in or deleted. `ids` come from `beginCopy`. */
-export function endCopy(schema: SchemaEdit, ...ids: readonly number[]): void {
+/** Unregisters shadow tables that were swapped in or deleted. `ids` come from `beginTableCopy`. */
+export function endTableCopy(schema: SchemaEdit, ...ids: readonly number[]): void {
   for (const id of ids) schema.transaction.delete(unfinishedCopyKey(id));
 }
 
 export class UnfinishedChanges {
-  readonly #home: CatalogServices;
+  readonly #catalogServices: CatalogServices;
   readonly #cleanupTask: PeriodicTask;
 
   constructor(home: CatalogServices, timers: Timers) {
-    this.#home = home;
-    this.#cleanupTask = new PeriodicTask({ timers, intervalMs: CHECK_MS, round: () => this.collect() });
+    this.#catalogServices = home;
+    this.#cleanupTask = new PeriodicTask({ timers, intervalMs: CLEANUP_INTERVAL_MS, round: () => this.collect() });
   }
 
   start(): void {
@@ -63,31 +63,31 @@ export class UnfinishedChanges {
 
   /** Cleans up after all interrupted changes, including imports. */
   async collect(): Promise<void> {
-    await this.#home.hiddenTables.collect();
-    const tables = allTables(this.#home.snapshot().databases);
+    await this.#catalogServices.hiddenTables.collect();
+    const tables = allTables(this.#catalogServices.snapshot().databases);
     const ids = new Set([
       ...tables.filter(hasUnfinishedIndex).map(({ id }) => id as number),
-      ...(await this.#copied()),
+      ...(await this.#copiedTableIds()),
     ]);
     for (const id of ids) {
       if (this.#cleanupTask.isClosed) return;
-      await this.#home.withTables([id], { timeoutMs: WAIT_MS }, () => this.settle(id));
+      await this.#catalogServices.withTables([id], { timeoutMs: LOCK_WAIT_MS }, () => this.settle(id));
     }
   }
 
   /** Returns whether the table has leftovers. A running blocking change looks the same. */
   async hasLeftovers(tableId: number): Promise<boolean> {
-    const table = this.#home.snapshot().tableById(tableId);
-    return (table !== undefined && hasUnfinishedIndex(table)) || (await this.#copied()).includes(tableId);
+    const table = this.#catalogServices.snapshot().tableById(tableId);
+    return (table !== undefined && hasUnfinishedIndex(table)) || (await this.#copiedTableIds()).includes(tableId);
   }
 
   /** Cleans up one table. The caller must hold it exclusively. */
   async settle(tableId: number): Promise<void> {
     if (!(await this.hasLeftovers(tableId))) return;
-    const copies = (await this.#copies()).filter((copy) => copy.of === tableId);
-    await this.#home.change((schema) => {
+    const copies = (await this.#readUnfinishedCopies()).filter((copy) => copy.of === tableId);
+    await this.#catalogServices.change((schema) => {
       for (const { id } of copies) {
-        endCopy(schema, id);
+        endTableCopy(schema, id);
         schema.discard(tableRange(id));
       }
       dropUnfinishedIndexes(schema, tableId);
@@ -95,28 +95,30 @@ export class UnfinishedChanges {
   }
 
   /**
-   * Deletes the shadow tables of a change that has failed. `ids` come from `beginCopy`. If the commit that swaps them in
+   * Deletes the shadow tables of a change that has failed. `ids` come from `beginTableCopy`. If the commit that swaps them in
    * has begun, it may have succeeded or may still arrive. Deleting their records settles that, because the swap does so too.
    */
   async abandonCopies(ids: readonly number[], { mayBeSwapped }: { readonly mayBeSwapped: boolean }): Promise<void> {
     const rangeOf = (id: number): KeyRange => tableRange(id as TableId);
     // Where it is safe, the rows go first, because the change may have failed on a full disk.
-    const areDestroyed = !mayBeSwapped && (await destroyImmediately(this.#home.storage, ids.map(rangeOf)));
-    await this.#home.change(async (schema) => {
+    const areDestroyed = !mayBeSwapped && (await destroyImmediately(this.#catalogServices.storage, ids.map(rangeOf)));
+    await this.#catalogServices.change(async (schema) => {
       const records = await schema.transaction.batchGet(ids.map(unfinishedCopyKey));
       for (const id of ids.filter((each) => records.has(unfinishedCopyKey(each)))) {
-        endCopy(schema, id);
+        endTableCopy(schema, id);
         if (!areDestroyed) schema.discard(rangeOf(id));
       }
     });
   }
 
-  async #copied(): Promise<readonly number[]> {
-    return (await this.#copies()).map((copy) => copy.of);
+  async #copiedTableIds(): Promise<readonly number[]> {
+    return (await this.#readUnfinishedCopies()).map((copy) => copy.of);
   }
 
-  async #copies(): Promise<readonly CopyJson[]> {
-    return (await scanLatest(this.#home.storage, unfinishedCopies)).map(({ value }) => decodeRecord<CopyJson>(value));
+  async #readUnfinishedCopies(): Promise<readonly TableCopyJson[]> {
+    return (await scanLatest(this.#catalogServices.storage, unfinishedTableCopiesRange)).map(({ value }) =>
+      decodeRecord<TableCopyJson>(value),
+    );
   }
 
   async close(): Promise<void> {

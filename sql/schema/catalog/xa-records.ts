@@ -12,11 +12,11 @@ import { type Key, type KeyRange, keyOf, prefixRange, type Ts } from '../../../b
 import type { XaStatement } from '../../../parser/index.ts';
 import type { PreparedLocks, Reader, Storage, Transaction } from '../../../tikv-lite/index.ts';
 import type { XaNote } from './binlog-records.ts';
-import type { HeldTable } from './metadata-locks.ts';
+import type { HeldTableLock } from './metadata-locks.ts';
 import { scanAll } from './range-scans.ts';
 
 const PREFIX = 'mshoal:xa:';
-const BUCKETS = 4096;
+const XID_HASH_BUCKETS = 4096;
 export const FORMAT = 1;
 
 export type Xid = NonNullable<XaStatement['xid']>;
@@ -33,7 +33,7 @@ export interface XaRecord {
   /** That server's registration, whose end also ends a transaction that is not prepared. Absent for a single server. */
   readonly gateway?: { readonly id: string; readonly registeredTs: string } | undefined;
   /** The tables on which it held metadata locks at XA PREPARE. */
-  readonly tables: readonly HeldTable[];
+  readonly tables: readonly HeldTableLock[];
   /** Absent if it has neither written nor locked anything. */
   readonly locks?: (Omit<PreparedLocks, 'startTs'> & { readonly startTs: string }) | undefined;
   readonly hasWrites?: boolean | undefined;
@@ -59,7 +59,7 @@ function bucketKey(xid: Xid): Key {
   const name = uniqueNameOf(xid);
   let hash = 0x811c_9dc5;
   for (let i = 0; i < name.length; i++) hash = Math.imul(hash ^ name.charCodeAt(i), 0x0100_0193) >>> 0;
-  return keyOf(`${PREFIX}${(hash % BUCKETS).toString(16).padStart(3, '0')}`);
+  return keyOf(`${PREFIX}${(hash % XID_HASH_BUCKETS).toString(16).padStart(3, '0')}`);
 }
 
 function decodeBucket(value: Uint8Array | undefined): readonly XaRecord[] {
@@ -92,7 +92,7 @@ export async function readXaRecords(storage: Storage, ts?: Ts): Promise<readonly
 }
 
 /** Returns whether an XA transaction holds a table for which `conflicts` is true. */
-export async function isHeldByXa(storage: Storage, conflicts: (table: HeldTable) => boolean): Promise<boolean> {
+export async function isHeldByXa(storage: Storage, conflicts: (table: HeldTableLock) => boolean): Promise<boolean> {
   return (await readXaRecords(storage)).some(({ tables }) => tables.some(conflicts));
 }
 

@@ -12,15 +12,15 @@ import {
   type TableInfo,
   trimEndSpaces,
 } from '../../../engine/index.ts';
-import { imageOf } from './mysql-format.ts';
+import { mysqlStorageEncoder } from './mysql-format.ts';
 
-interface State {
+interface HashState {
   hash: number;
   /** Grows with each byte. */
   salt: number;
 }
 
-type ColumnHash = (state: State, value: Datum) => void;
+type ColumnHash = (state: HashState, value: Datum) => void;
 
 /** `offsets` lists the columns in definition order. TIMESTAMP values must be in UTC. */
 export function compileKeyHash(
@@ -33,7 +33,7 @@ export function compileKeyHash(
     return { offset, add: columnHash(type, algorithm === 1) };
   });
   return (row) => {
-    const state: State = { hash: 1, salt: 4 };
+    const state: HashState = { hash: 1, salt: 4 };
     for (const { offset, add } of parts) {
       const value = row[offset] ?? null;
       if (value === null) state.hash = (state.hash ^ ((state.hash << 1) | 1)) >>> 0;
@@ -43,7 +43,7 @@ export function compileKeyHash(
   };
 }
 
-function addByte(state: State, byte: number): void {
+function addByte(state: HashState, byte: number): void {
   const { hash, salt } = state;
   state.hash = (hash ^ (Math.imul((hash & 63) + salt, byte) + (hash << 8))) >>> 0;
   state.salt += 3;
@@ -52,7 +52,7 @@ function addByte(state: State, byte: number): void {
 /** `isOld` selects the hash of MySQL 5.1 (ALGORITHM = 1). */
 function columnHash(type: FieldType, isOld: boolean): ColumnHash {
   if (type.class === 'string') return textHash(type);
-  const image = imageOf(type);
+  const image = mysqlStorageEncoder(type);
   if (isOld ? !isEnumOrSet(type) : isEnumOrSet(type) || !isNumeric(type)) {
     return (state, value) => {
       for (const byte of image(value)) addByte(state, byte);

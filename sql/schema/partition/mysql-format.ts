@@ -10,7 +10,7 @@ import {
 } from '../../../engine/index.ts';
 
 /** Returns the size in MySQL of a value that is not stored as a BLOB. */
-export function plainBytes(type: FieldType): number {
+export function inlineStorageBytes(type: FieldType): number {
   const fractionBytes = Math.ceil(type.scale / 2);
   switch (type.name) {
     case 'tinyint':
@@ -26,7 +26,7 @@ export function plainBytes(type: FieldType): number {
     case 'double':
       return 8;
     case 'decimal':
-      return digitBytes(type.length - type.scale) + digitBytes(type.scale);
+      return decimalDigitBytes(type.length - type.scale) + decimalDigitBytes(type.scale);
     case 'bit':
       return Math.ceil(type.length / 8);
     case 'date':
@@ -47,17 +47,17 @@ export function plainBytes(type: FieldType): number {
 }
 
 /** Nine decimal digits take four bytes. */
-function digitBytes(digits: number): number {
+function decimalDigitBytes(digits: number): number {
   return Math.floor(digits / 9) * 4 + Math.ceil((digits % 9) / 2);
 }
 
 /** Returns the encoder for any type except text and JSON. A BIT value always takes eight bytes. */
-export function imageOf(type: FieldType): (value: Datum) => Uint8Array {
+export function mysqlStorageEncoder(type: FieldType): (value: Datum) => Uint8Array {
   const { name, length, scale } = type;
   switch (type.class) {
     case 'int': {
       if (name === 'bit') return (value) => bigEndian(BigInt(value as number | bigint), 8);
-      const size = plainBytes(type);
+      const size = inlineStorageBytes(type);
       const base = name === 'year' ? 1900n : 0n;
       return (value) => {
         const number = BigInt(value as number | bigint);
@@ -66,7 +66,7 @@ export function imageOf(type: FieldType): (value: Datum) => Uint8Array {
     }
     case 'enum':
     case 'set': {
-      const size = plainBytes(type);
+      const size = inlineStorageBytes(type);
       return (value) => bigEndian(BigInt(value as number | bigint), size).reverse();
     }
     case 'real':
@@ -94,7 +94,7 @@ function bigEndian(value: bigint, size: number): Uint8Array {
 }
 
 /** Encodes fractional seconds, with two digits per byte. */
-function fraction(micros: number, scale: number): Uint8Array {
+function fractionalSecondsBytes(micros: number, scale: number): Uint8Array {
   const size = Math.ceil(scale / 2);
   return bigEndian(BigInt(Math.floor(micros / 10 ** (6 - 2 * size))), size);
 }
@@ -113,7 +113,7 @@ function packedTime(micros: number, scale: number): Uint8Array {
 function packedDateTime(value: DateTime, { name, scale }: FieldType): Uint8Array {
   const { year, month, day, hour, minute, second, microsecond } = value;
   if (name === 'date') return bigEndian(BigInt(day + month * 32 + year * 512), 3).reverse();
-  const parts = fraction(microsecond, scale);
+  const parts = fractionalSecondsBytes(microsecond, scale);
   if (name === 'timestamp') {
     const seconds = value.isZero ? 0 : Math.floor(value.toEpochMicros() / 1e6);
     return Buffer.concat([bigEndian(BigInt(seconds), 4), parts]);

@@ -3,7 +3,7 @@
 import type { TableId } from '../../../base/index.ts';
 import type { PartitioningInfo, PartitionPart, TableInfo } from '../../../engine/index.ts';
 
-export function withNewRanges(table: TableInfo, id: number, nextId: () => number): TableInfo {
+export function withNewPhysicalIds(table: TableInfo, id: number, nextId: () => number): TableInfo {
   const { partitioning } = table;
   const moved: TableInfo = { ...table, id: id as TableId };
   return partitioning === undefined ? moved : { ...moved, partitioning: emptyPartitions(partitioning, nextId) };

@@ -17,7 +17,7 @@ import {
 import type * as ast from '../../../parser/index.ts';
 import { parseExpression } from '../../../parser/index.ts';
 
-const OPTIONS: ResolveOptions = {
+const RESOLVE_OPTIONS: ResolveOptions = {
   collationConnection: defaultCollation,
   sqlMode: { noUnsignedSubtraction: false },
   divPrecisionIncrement: 4,
@@ -49,7 +49,7 @@ export const TEMPORAL_ARGUMENTS: Readonly<Record<string, readonly TemporalKind[]
 };
 
 /** The deterministic functions that MySQL allows in a partition function. */
-const ALLOWED: ReadonlySet<string> = new Set([
+const ALLOWED_FUNCTIONS: ReadonlySet<string> = new Set([
   'abs',
   'ceil',
   'ceiling',
@@ -58,7 +58,7 @@ const ALLOWED: ReadonlySet<string> = new Set([
   ...Object.keys(TEMPORAL_ARGUMENTS),
 ]);
 
-const OPERATORS: ReadonlySet<string> = new Set(['+', '-', '*', 'div', '%']);
+const ALLOWED_OPERATORS: ReadonlySet<string> = new Set(['+', '-', '*', 'div', '%']);
 
 /** Throws 1054 for an unknown column, and 1564 for a construct that is not allowed. */
 export function bindPartitionExpression(text: string, columns: TableInfo['columns']): Expression {
@@ -70,7 +70,7 @@ function bind(node: ast.Expression, columns: TableInfo['columns']): Expression {
     resolveFunction(
       name,
       args.map((arg) => bind(arg, columns)),
-      OPTIONS,
+      RESOLVE_OPTIONS,
     );
   switch (node.kind) {
     case 'integer':
@@ -90,14 +90,14 @@ function bind(node: ast.Expression, columns: TableInfo['columns']): Expression {
       }
       return call('unary -', [node.operand]);
     case 'binary':
-      if (OPERATORS.has(node.operator)) return call(node.operator, [node.left, node.right]);
+      if (ALLOWED_OPERATORS.has(node.operator)) return call(node.operator, [node.left, node.right]);
       break;
     case 'call':
-      if (ALLOWED.has(node.name)) return call(node.name, node.args);
+      if (ALLOWED_FUNCTIONS.has(node.name)) return call(node.name, node.args);
       break;
     case 'extract': {
       const unit = constant(node.unit, fieldTypes.varchar(node.unit.length, defaultCollation));
-      return resolveFunction('extract', [unit, bind(node.operand, columns)], OPTIONS);
+      return resolveFunction('extract', [unit, bind(node.operand, columns)], RESOLVE_OPTIONS);
     }
     default:
       break;

@@ -54,7 +54,7 @@ export class PartitionFunction {
   readonly partitioning: PartitioningInfo;
   readonly partitions: PartitionSelector;
   readonly subpartitions: PartitionSelector | undefined;
-  readonly #perPartition: number;
+  readonly #subpartitionsPerPartition: number;
   /** The offsets of the partition columns that are TIMESTAMPs. */
   readonly #timestampOffsets: readonly number[];
 
@@ -62,7 +62,7 @@ export class PartitionFunction {
     this.partitioning = partitioning;
     this.partitions = makeSelector(table, partitioning, partitioning.partitions);
     const { subpartitions: rule, partitions } = partitioning;
-    this.#perPartition = Math.max(1, partitions[0]?.subpartitions.length ?? 0);
+    this.#subpartitionsPerPartition = Math.max(1, partitions[0]?.subpartitions.length ?? 0);
     this.subpartitions = rule && makeSelector(table, rule, partitions[0]?.subpartitions ?? []);
     this.#timestampOffsets = this.offsets.filter((offset) => table.columns[offset]?.type.name === 'timestamp');
   }
@@ -80,7 +80,7 @@ export class PartitionFunction {
     const values = this.#inUtc(row, zone);
     const partition = this.partitions.choose(values);
     if (partition < 0 || this.subpartitions === undefined) return partition;
-    return partition * this.#perPartition + this.subpartitions.choose(values);
+    return partition * this.#subpartitionsPerPartition + this.subpartitions.choose(values);
   }
 
   /** Returns error 1526 for a row that no partition accepts. */
@@ -102,28 +102,28 @@ export class PartitionFunction {
   }
 }
 
-const functions = new WeakMap<TableInfo['columns'], PartitionFunction>();
+const partitionFunctionCache = new WeakMap<TableInfo['columns'], PartitionFunction>();
 
 /** Compiled once per schema version. */
 export function partitionFunction(table: TableInfo): PartitionFunction {
   const { partitioning } = table;
   assert(partitioning !== undefined, `table ${table.name} is not partitioned`);
-  let found = functions.get(table.columns);
+  let found = partitionFunctionCache.get(table.columns);
   if (found?.partitioning !== partitioning) {
     found = new PartitionFunction(table, partitioning);
-    functions.set(table.columns, found);
+    partitionFunctionCache.set(table.columns, found);
   }
   return found;
 }
 
 /* ------------------------------------------------------------------ choosing */
 
-type Part = PartitionPart & { readonly values?: readonly string[] };
+type PartitionWithValues = PartitionPart & { readonly values?: readonly string[] };
 
-function makeSelector(table: TableInfo, rule: PartitionRule, parts: readonly Part[]): PartitionSelector {
+function makeSelector(table: TableInfo, rule: PartitionRule, parts: readonly PartitionWithValues[]): PartitionSelector {
   const expression =
     rule.expression === undefined ? undefined : bindPartitionExpression(rule.expression, table.columns);
-  const offsets = expression === undefined ? ruleColumns(table, rule) : columnsIn(expression);
+  const offsets = expression === undefined ? partitionColumnOffsets(table, rule) : columnsIn(expression);
   const types =
     expression === undefined
       ? offsets.map((offset) => (table.columns[offset] as ColumnInfo).type)
@@ -131,14 +131,14 @@ function makeSelector(table: TableInfo, rule: PartitionRule, parts: readonly Par
   const own = { rule, offsets, expression, types, bounds: [], listed: new Map<string, number>() };
   const count = parts.length;
   if (rule.method === 'hash') {
-    const value = valueFunction(defined(expression, 'HASH partitioning has no expression'));
-    return { ...own, choose: (row) => byHash(value(row), count, rule.linear) };
+    const value = compileValueFunction(defined(expression, 'HASH partitioning has no expression'));
+    return { ...own, choose: (row) => hashPartitionIndex(value(row), count, rule.linear) };
   }
   if (rule.method === 'key') {
     const hash = compileKeyHash(table, offsets, rule.algorithm);
-    return { ...own, choose: (row) => byHash(hash(row), count, rule.linear) };
+    return { ...own, choose: (row) => hashPartitionIndex(hash(row), count, rule.linear) };
   }
-  const keyOf = keyFunction(own);
+  const keyOf = compileSortKeyFunction(own);
   if (rule.method === 'list') {
     const listed = new Map(
       parts.flatMap(({ values = [] }, at) => values.map((text) => [keyOfValues(text, types), at] as const)),
@@ -163,7 +163,7 @@ export function isUniqueAcrossPartitions(table: TableInfo, { unique, columns }: 
   );
 }
 
-function ruleColumns(table: TableInfo, { columns }: PartitionRule): readonly number[] {
+function partitionColumnOffsets(table: TableInfo, { columns }: PartitionRule): readonly number[] {
   if (columns.length === 0) {
     const primary = table.indexes.find((index) => index.primary) ?? table.indexes.find((index) => index.unique);
     return (primary?.columns ?? []).map(({ columnOffset }) => columnOffset);
@@ -185,18 +185,18 @@ function columnsIn(expression: Expression): readonly number[] {
   return [...found];
 }
 
-export function valueFunction(expression: Expression): (row: Row) => number | bigint | null {
+export function compileValueFunction(expression: Expression): (row: Row) => number | bigint | null {
   const { evaluateRow } = compileExpression(expression);
   return (row) => evaluateRow(row, PLAIN_EVALUATION) as number | bigint | null;
 }
 
-function keyFunction({
+function compileSortKeyFunction({
   expression,
   offsets,
   types,
 }: Pick<PartitionSelector, 'expression' | 'offsets' | 'types'>): (row: Row) => string {
   if (expression !== undefined) {
-    const value = valueFunction(expression);
+    const value = compileValueFunction(expression);
     const type = types[0] as FieldType;
     return (row) => encodeKeyDatum(value(row), type);
   }
@@ -225,14 +225,14 @@ export function boundKey(values: readonly string[], types: readonly FieldType[])
 const NULL_HASH = -(2n ** 63n);
 
 /** Computes MySQL's HASH partition number. Values are treated as signed, and NULL as the smallest value. */
-export function byHash(value: number | bigint | null, count: number, linear: boolean): number {
-  if (linear) return byLinearHash(value ?? NULL_HASH, count);
+export function hashPartitionIndex(value: number | bigint | null, count: number, linear: boolean): number {
+  if (linear) return linearHashPartitionIndex(value ?? NULL_HASH, count);
   if (typeof value === 'number') return Math.abs(value % count);
   const rest = BigInt.asIntN(64, value ?? NULL_HASH) % BigInt(count);
   return Number(rest < 0n ? -rest : rest);
 }
 
-function byLinearHash(value: number | bigint, count: number): number {
+function linearHashPartitionIndex(value: number | bigint, count: number): number {
   let mask = 1;
   while (mask < count) mask *= 2;
   const low = Number(BigInt.asUintN(32, BigInt(value)));

@@ -1,7 +1,7 @@
 /** Label constraints of placement policies: YAML lists `[+region=a, -disk=hdd]` and dictionaries `{+region=a: 2}`. */
 
 import { sqlErrors } from '../../../engine/index.ts';
-import { flowOf } from './yaml-flow.ts';
+import { parseFlowCollection } from './yaml-flow.ts';
 
 export interface LabelConstraint {
   readonly key: string;
@@ -10,7 +10,7 @@ export interface LabelConstraint {
 }
 
 /** One dictionary entry: a number of replicas on stores that satisfy the constraints. */
-export interface CountedConstraints {
+export interface ReplicaCountConstraints {
   readonly constraints: readonly LabelConstraint[];
   readonly count: number;
   /** Set by `#evict-leader`: these replicas should not be leaders. */
@@ -19,13 +19,13 @@ export interface CountedConstraints {
 
 const EVICT_LEADER = '#evict-leader';
 
-function refuse(message: string): never {
+function throwInvalidConstraint(message: string): never {
   throw sqlErrors.unknownError(message);
 }
 
 /** Parses the list form. Returns undefined if the text is not a list, and throws 1105 for an invalid constraint. */
-export function listedConstraints(text: string): readonly LabelConstraint[] | undefined {
-  const value = flowOf(text);
+export function parseConstraintList(text: string): readonly LabelConstraint[] | undefined {
+  const value = parseFlowCollection(text);
   if (value === null) return [];
   if (value?.kind !== 'list') return undefined;
   return value.items.reduce<readonly LabelConstraint[]>(
@@ -35,23 +35,26 @@ export function listedConstraints(text: string): readonly LabelConstraint[] | un
 }
 
 /** Parses the dictionary form. Throws 1105 if it is invalid. */
-export function countedConstraints(option: string, text: string): readonly CountedConstraints[] {
-  const value = flowOf(text);
+export function parseConstraintCounts(option: string, text: string): readonly ReplicaCountConstraints[] {
+  const value = parseFlowCollection(text);
   if (value?.kind !== 'dictionary') {
-    refuse(`invalid label constraints format: ${option} should be [constraint1, ...] or {constraint1: cnt1, ...}`);
+    throwInvalidConstraint(
+      `invalid label constraints format: ${option} should be [constraint1, ...] or {constraint1: cnt1, ...}`,
+    );
   }
   return [...value.entries].map(([labels, count]) => {
     if (count === null && /:\d/.test(labels)) {
-      refuse('mappings use a colon and space (“: ”) to mark each key/value pair');
+      throwInvalidConstraint('mappings use a colon and space (“: ”) to mark each key/value pair');
     }
     if (!Number.isSafeInteger(count) || (count as number) <= 0) {
-      refuse(
+      throwInvalidConstraint(
         `label constraints in map syntax have invalid replicas: count of labels '${labels}' should be positive, but got ${count}`,
       );
     }
     const parts = labels.split(',').map((part) => part.trim());
     const attribute = parts.find((part) => part.startsWith('#') && part !== EVICT_LEADER);
-    if (attribute !== undefined) refuse(`unsupported label constraint: unsupported attribute '${attribute}'`);
+    if (attribute !== undefined)
+      throwInvalidConstraint(`unsupported label constraint: unsupported attribute '${attribute}'`);
     const constraints = parts
       .filter((part) => part !== EVICT_LEADER)
       .reduce<readonly LabelConstraint[]>((all, part) => withConstraint(all, constraintOf(part)), []);
@@ -61,21 +64,21 @@ export function countedConstraints(option: string, text: string): readonly Count
 
 /** SURVIVAL_PREFERENCES: `[region, zone, host]`. */
 export function labelNames(text: string): readonly string[] {
-  const value = flowOf(text);
+  const value = parseFlowCollection(text);
   const labels = value?.kind === 'list' ? value.items.map(String) : [];
   if (labels.length > 0 && !labels.includes('')) return labels;
-  refuse('survival preference format should be in format [xxx=yyy, ...]');
+  throwInvalidConstraint('survival preference format should be in format [xxx=yyy, ...]');
 }
 
 /** `+key=value` or `-key=value`. */
 function constraintOf(text: string): LabelConstraint {
   const [, sign, key = '', value = ''] = /^([+-])([^=]*)=([^=]*)$/.exec(text) ?? [];
   if (sign === undefined || key.trim() === '' || value.trim() === '') {
-    refuse(`label constraint should be in format '{+|-}key=value': ${text}`);
+    throwInvalidConstraint(`label constraint should be in format '{+|-}key=value': ${text}`);
   }
   const constraint = { key: key.trim(), op: sign === '+' ? 'in' : 'notIn', values: [value.trim()] } as const;
   if (constraint.op === 'in' && constraint.key === 'engine' && value.trim().toLowerCase() === 'tiflash') {
-    refuse(`unsupported label constraint: ${text}`);
+    throwInvalidConstraint(`unsupported label constraint: ${text}`);
   }
   return constraint;
 }
@@ -94,7 +97,7 @@ export function withConstraint(
     const isSameValue = known.values.join() === added.values.join();
     if (known.op === added.op && isSameValue) return constraints;
     if (known.op !== added.op ? isSameValue : added.op === 'in') {
-      refuse(`conflicting label constraints: '${textOf(added)}' and '${textOf(known)}'`);
+      throwInvalidConstraint(`conflicting label constraints: '${textOf(added)}' and '${textOf(known)}'`);
     }
   }
   return [...constraints, added];

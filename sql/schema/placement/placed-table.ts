@@ -2,24 +2,24 @@
 
 import type { KeyRange, TableId } from '../../../base/index.ts';
 import { keyToBytes } from '../../../base/index.ts';
-import { identityOf, isGlobalIndex, partitionLeaves, type TableInfo, tableRange } from '../../../engine/index.ts';
-import type { HexRange, RuleGroupJson, RuleJson } from '../../../pd/index.ts';
+import { isGlobalIndex, partitionLeaves, stableTableId, type TableInfo, tableRange } from '../../../engine/index.ts';
+import type { HexKeyRange, RuleGroupJson, RuleJson } from '../../../pd/index.ts';
 import { regionRangeOf } from '../../../tikv-lite/index.ts';
 import type { Policies } from '../catalog/policy-store.ts';
 import { compilePolicy } from './policy-rules.ts';
 
 /** The policy name is stored in the table or partition options, which cluster members of every version preserve. */
-const OPTION = 'placement';
+const PLACEMENT_TABLE_OPTION = 'placement';
 
 type Options = TableInfo['options'];
 
 export function policyOf({ options }: { readonly options: Options }): string | undefined {
-  return options[OPTION];
+  return options[PLACEMENT_TABLE_OPTION];
 }
 
 export function withPolicy(options: Options, policy: string | undefined): Options {
-  const { [OPTION]: _, ...others } = options;
-  return policy === undefined ? others : { ...others, [OPTION]: policy };
+  const { [PLACEMENT_TABLE_OPTION]: _, ...others } = options;
+  return policy === undefined ? others : { ...others, [PLACEMENT_TABLE_OPTION]: policy };
 }
 
 /** Returns the names of all policies that the table and its partitions use. */
@@ -28,14 +28,14 @@ export function policiesOf(table: TableInfo): readonly string[] {
   return [table, ...parts].flatMap((one) => policyOf(one) ?? []);
 }
 
-interface PlacedRange {
+interface RangeWithPolicy {
   readonly policy: string;
   readonly first: TableId;
   last: TableId;
 }
 
 /** Adjacent key ranges with the same policy are merged, so that regions need not be split between them. */
-function placedRanges(table: TableInfo): readonly PlacedRange[] {
+function rangesWithPolicies(table: TableInfo): readonly RangeWithPolicy[] {
   const own = policyOf(table);
   const { partitioning } = table;
   const leaves =
@@ -46,7 +46,7 @@ function placedRanges(table: TableInfo): readonly PlacedRange[] {
           return { id, policy: (part && policyOf(part)) ?? own };
         });
   if (table.indexes.some(isGlobalIndex)) leaves.push({ id: table.id, policy: own });
-  const ranges: PlacedRange[] = [];
+  const ranges: RangeWithPolicy[] = [];
   for (const { id, policy } of [...leaves].sort((a, b) => a.id - b.id)) {
     const former = ranges.at(-1);
     if (policy === undefined) continue;
@@ -58,16 +58,16 @@ function placedRanges(table: TableInfo): readonly PlacedRange[] {
 
 /** TiDB's id prefix and index for the rule groups of tables. */
 export const TABLE_GROUPS = 'TiDB_DDL_';
-const GROUP_INDEX = 40;
+const RULE_GROUP_INDEX = 40;
 
-export function groupIdOf(table: Pick<TableInfo, 'id' | 'identity'>): string {
-  return `${TABLE_GROUPS}${identityOf(table)}`;
+export function ruleGroupIdOf(table: Pick<TableInfo, 'id' | 'identity'>): string {
+  return `${TABLE_GROUPS}${stableTableId(table)}`;
 }
 
 /** Returns the table's rule group, or undefined if it has no existing policy. Throws 1105 for an invalid policy. */
-export function groupOf(table: TableInfo, policies: Policies): RuleGroupJson | undefined {
-  const groupId = groupIdOf(table);
-  const rules = placedRanges(table).flatMap(({ policy: name, first, last }): readonly RuleJson[] => {
+export function placementRuleGroupOf(table: TableInfo, policies: Policies): RuleGroupJson | undefined {
+  const groupId = ruleGroupIdOf(table);
+  const rules = rangesWithPolicies(table).flatMap(({ policy: name, first, last }): readonly RuleJson[] => {
     const policy = policies.get(name.toLowerCase());
     if (policy === undefined) return [];
     const range = regionRangeOf({ start: tableRange(first).start, end: tableRange(last).end });
@@ -84,7 +84,7 @@ export function groupOf(table: TableInfo, policies: Policies): RuleGroupJson | u
     }));
   });
   if (rules.length === 0) return undefined;
-  return { group_id: groupId, group_index: GROUP_INDEX, group_override: true, rules };
+  return { group_id: groupId, group_index: RULE_GROUP_INDEX, group_override: true, rules };
 }
 
 export function hex(key: KeyRange['end']): string {
@@ -92,7 +92,7 @@ export function hex(key: KeyRange['end']): string {
 }
 
 /** Returns the region keys of a table or partition. */
-export function hexRangeOf(id: TableId): HexRange {
+export function hexRangeOf(id: TableId): HexKeyRange {
   const { start, end } = regionRangeOf(tableRange(id));
   return { start: hex(start), end: hex(end) };
 }

@@ -6,18 +6,18 @@
  */
 
 import { type Env, PeriodicTask, reportIfBug, type TableId } from '../../../base/index.ts';
-import { identityOf, rangeIds, sqlErrors, type TableInfo } from '../../../engine/index.ts';
+import { rangeIds, sqlErrors, stableTableId, type TableInfo } from '../../../engine/index.ts';
 import { type PdAdmin, PdError, type RuleGroupJson } from '../../../pd/index.ts';
 import type { Catalog, PlacementHook, SchemaEdit } from '../catalog/catalog.ts';
 import { allTables } from '../catalog/catalog-snapshot.ts';
 import { newestPolicies, type Policies, policyNamed, readPolicies } from '../catalog/policy-store.ts';
-import { groupIdOf, groupOf, hexRangeOf, policiesOf, TABLE_GROUPS } from './placed-table.ts';
+import { hexRangeOf, placementRuleGroupOf, policiesOf, ruleGroupIdOf, TABLE_GROUPS } from './placed-table.ts';
 
 const RECONCILE_MS = 300_000;
 /** Concurrent DDL may force retries. Beyond this many, the periodic reconciliation takes over. */
 const MAX_TRIES = 8;
 /** The number of dropped tables and partitions in one request. */
-const MAX_REPORTED_RANGES = 4096;
+const DROPPED_TABLES_PER_REQUEST = 4096;
 
 export class PlacementSync implements PlacementHook {
   readonly #catalog: Catalog;
@@ -53,22 +53,22 @@ export class PlacementSync implements PlacementHook {
     const after = allTables(schema.databases()).filter(({ id }) => tables.has(id));
     const kept = new Set(after.flatMap(rangeIds));
     const dropped = before.flatMap(rangeIds).filter((id) => !kept.has(id));
-    const updateRules = await this.#followRules(schema, before, after);
+    const updateRules = await this.#syncChangedRules(schema, before, after);
     return async () => {
-      this.#reportDropped(dropped);
+      this.#reportDroppedRanges(dropped);
       await updateRules?.();
     };
   }
 
   /** If this fails, the regions are merged after the usual interval. */
-  #reportDropped(ids: readonly TableId[]): void {
-    for (let at = 0; at < ids.length; at += MAX_REPORTED_RANGES) {
-      const ranges = ids.slice(at, at + MAX_REPORTED_RANGES).map(hexRangeOf);
+  #reportDroppedRanges(ids: readonly TableId[]): void {
+    for (let at = 0; at < ids.length; at += DROPPED_TABLES_PER_REQUEST) {
+      const ranges = ids.slice(at, at + DROPPED_TABLES_PER_REQUEST).map(hexRangeOf);
       this.#pd?.ask({ kind: 'ranges-dropped', ranges }).catch(reportIfBug);
     }
   }
 
-  async #followRules(
+  async #syncChangedRules(
     schema: SchemaEdit,
     before: readonly TableInfo[],
     after: readonly TableInfo[],
@@ -78,7 +78,7 @@ export class PlacementSync implements PlacementHook {
     const policies = await readPolicies(schema.transaction);
     const former = new Set(before.flatMap(policiesOf));
     for (const name of after.flatMap(policiesOf)) if (!former.has(name)) policyNamed(policies, name);
-    return await this.followPolicies(new Set(placed.map(identityOf)), after, policies);
+    return await this.followPolicies(new Set(placed.map(stableTableId)), after, policies);
   }
 
   async followPolicies(
@@ -86,7 +86,7 @@ export class PlacementSync implements PlacementHook {
     tables: readonly TableInfo[],
     policies: Policies,
   ): Promise<(() => Promise<void>) | undefined> {
-    const groups = tables.flatMap((table) => groupOf(table, policies) ?? []);
+    const groups = tables.flatMap((table) => placementRuleGroupOf(table, policies) ?? []);
     if (this.#pd === undefined) return undefined;
     try {
       if (groups.length > 0) await this.#pd.ask({ kind: 'change-rules', groups, isTrial: true });
@@ -104,12 +104,12 @@ export class PlacementSync implements PlacementHook {
         const snapshot = await this.#catalog.reload();
         const policies = await newestPolicies(this.#catalog.storage);
         const tables = allTables(this.#catalog.snapshot().databases).filter((table) =>
-          identities.has(identityOf(table)),
+          identities.has(stableTableId(table)),
         );
-        const groups = tables.flatMap((table) => groupOf(table, policies) ?? []);
+        const groups = tables.flatMap((table) => placementRuleGroupOf(table, policies) ?? []);
         const there = new Set(groups.map(({ group_id }) => group_id));
         const dropped = [...identities].map((identity) => `${TABLE_GROUPS}${identity}`).filter((id) => !there.has(id));
-        await this.#change(groups, dropped);
+        await this.#updateRuleGroups(groups, dropped);
         if ((await this.#catalog.reload()).version === snapshot.version) return;
       }
     } catch (error) {
@@ -119,7 +119,7 @@ export class PlacementSync implements PlacementHook {
   }
 
   /** `dropped` has the ids of the rule groups to delete. */
-  async #change(groups: readonly RuleGroupJson[], dropped: readonly string[]): Promise<void> {
+  async #updateRuleGroups(groups: readonly RuleGroupJson[], dropped: readonly string[]): Promise<void> {
     if (groups.length + dropped.length === 0) return;
     const gone = dropped.map((groupId) => ({ groupId }));
     await this.#pd?.ask({ kind: 'change-rules', groups, dropped: gone });
@@ -133,16 +133,16 @@ export class PlacementSync implements PlacementHook {
     const known = await pd.ask({ kind: 'rules', prefix: TABLE_GROUPS });
     if (policies.size === 0 && known.length === 0) return;
     const placed = allTables(this.#catalog.snapshot().databases).filter((table) => policiesOf(table).length > 0);
-    const wanted = placed.flatMap((table) => groupOf(table, policies) ?? []);
+    const wanted = placed.flatMap((table) => placementRuleGroupOf(table, policies) ?? []);
     const texts = new Set(known.map((group) => JSON.stringify(group)));
     const groups = wanted.filter((group) => !texts.has(JSON.stringify(group)));
-    const ids = new Set(placed.map(groupIdOf));
+    const ids = new Set(placed.map(ruleGroupIdOf));
     const dropped = known.map(({ group_id }) => group_id).filter((id) => !ids.has(id));
     // The schema changed meanwhile, so this result is stale.
     if ((await this.#catalog.reload()).version !== version) return;
-    await this.#change([], dropped);
+    await this.#updateRuleGroups([], dropped);
     // Groups are sent separately, so that one that PD now rejects does not block the others.
-    for (const group of groups) await this.#change([group], []).catch(ignoreRefusal);
+    for (const group of groups) await this.#updateRuleGroups([group], []).catch(ignoreInvalidValueError);
   }
 
   async close(): Promise<void> {
@@ -151,6 +151,6 @@ export class PlacementSync implements PlacementHook {
   }
 }
 
-function ignoreRefusal(error: unknown): void {
+function ignoreInvalidValueError(error: unknown): void {
   if (!(error instanceof PdError) || error.kind !== 'invalid-value') throw error;
 }

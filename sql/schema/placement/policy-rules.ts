@@ -3,10 +3,10 @@
 import { sqlErrors } from '../../../engine/index.ts';
 import { type PlacementSettings, settingsText } from '../catalog/placement-policy.ts';
 import {
-  countedConstraints,
   type LabelConstraint,
   labelNames,
-  listedConstraints,
+  parseConstraintCounts,
+  parseConstraintList,
   withConstraint,
 } from './constraints.ts';
 
@@ -24,8 +24,8 @@ export interface CompiledPolicy {
 
 const MAX_FOLLOWERS = 8;
 const DEFAULT_FOLLOWERS = 2;
-const BY_REGION = ['PRIMARY_REGION', 'REGIONS', 'SCHEDULE'] as const;
-const BY_CONSTRAINTS = [
+const REGION_OPTIONS = ['PRIMARY_REGION', 'REGIONS', 'SCHEDULE'] as const;
+const CONSTRAINT_OPTIONS = [
   'CONSTRAINTS',
   'LEADER_CONSTRAINTS',
   'FOLLOWER_CONSTRAINTS',
@@ -33,56 +33,57 @@ const BY_CONSTRAINTS = [
   'LEARNERS',
 ] as const;
 
-function refuse(message: string): never {
+function throwInvalidPolicy(message: string): never {
   throw sqlErrors.unknownError(`invalid placement option: ${message}`);
 }
 
 /** Throws 1105. */
 export function compilePolicy(settings: PlacementSettings): CompiledPolicy {
   const given = settingsText(settings);
-  const isByConstraints = BY_CONSTRAINTS.some((name) => settings[name] !== undefined);
-  if (isByConstraints && BY_REGION.some((name) => settings[name] !== undefined)) {
-    refuse(
+  const isByConstraints = CONSTRAINT_OPTIONS.some((name) => settings[name] !== undefined);
+  if (isByConstraints && REGION_OPTIONS.some((name) => settings[name] !== undefined)) {
+    throwInvalidPolicy(
       `should be [LEADER/VOTER/LEARNER/FOLLOWER]_CONSTRAINTS=.. [VOTERS/FOLLOWERS/LEARNERS]=.., mixed other sugar options ${given}`,
     );
   }
   const followers = followersOf(settings);
-  const rules = isByConstraints ? byConstraints(settings, followers) : byRegion(settings, followers);
+  const rules = isByConstraints ? rulesFromConstraints(settings, followers) : rulesFromRegions(settings, followers);
   const { SURVIVAL_PREFERENCES: preferences } = settings;
   return { rules, locationLabels: preferences === undefined ? undefined : labelNames(preferences) };
 }
 
 function followersOf({ FOLLOWERS: followers, VOTERS: voters }: PlacementSettings): number | undefined {
   if (followers !== undefined && voters !== undefined && voters !== followers + 1) {
-    refuse(`VOTERS=${voters} are one leader and ${voters - 1} followers, not FOLLOWERS=${followers}`);
+    throwInvalidPolicy(`VOTERS=${voters} are one leader and ${voters - 1} followers, not FOLLOWERS=${followers}`);
   }
   const count = followers ?? (voters === undefined ? undefined : voters - 1);
   if (count !== undefined && count > MAX_FOLLOWERS) {
-    refuse(`followers should be less than or equal to ${MAX_FOLLOWERS}: ${count}`);
+    throwInvalidPolicy(`followers should be less than or equal to ${MAX_FOLLOWERS}: ${count}`);
   }
   return count;
 }
 
 /* ------------------------------------------------------------------ PRIMARY_REGION, REGIONS, SCHEDULE */
 
-function inRegions(...values: readonly string[]): readonly LabelConstraint[] {
+function regionConstraints(...values: readonly string[]): readonly LabelConstraint[] {
   return [{ key: 'region', op: 'in', values }];
 }
 
-function byRegion(settings: PlacementSettings, followers = DEFAULT_FOLLOWERS): readonly PolicyRule[] {
+function rulesFromRegions(settings: PlacementSettings, followers = DEFAULT_FOLLOWERS): readonly PolicyRule[] {
   const primary = settings.PRIMARY_REGION?.trim() ?? '';
   const regions = [...new Set((settings.REGIONS ?? '').split(',').map((name) => name.trim()))].filter(Boolean).sort();
   const replicas = followers + 1;
   if (primary === '' && regions.length === 0) return [{ role: 'voter', count: replicas, constraints: [] }];
-  if (!regions.includes(primary)) refuse('primary region must be included in regions');
+  if (!regions.includes(primary)) throwInvalidPolicy('primary region must be included in regions');
   const schedule = settings.SCHEDULE?.toLowerCase() ?? 'even';
-  if (schedule !== 'even' && schedule !== 'majority_in_primary') refuse(`unsupported schedule ${settings.SCHEDULE}`);
+  if (schedule !== 'even' && schedule !== 'majority_in_primary')
+    throwInvalidPolicy(`unsupported schedule ${settings.SCHEDULE}`);
   const inPrimary = schedule === 'even' ? Math.ceil(replicas / regions.length) : Math.floor(replicas / 2) + 1;
   const others = regions.filter((name) => name !== primary);
-  const elsewhere = others.length === 0 ? [] : inRegions(...others);
+  const elsewhere = others.length === 0 ? [] : regionConstraints(...others);
   const rules: readonly PolicyRule[] = [
-    { role: 'leader', count: 1, constraints: inRegions(primary) },
-    { role: 'voter', count: inPrimary - 1, constraints: inRegions(primary) },
+    { role: 'leader', count: 1, constraints: regionConstraints(primary) },
+    { role: 'voter', count: inPrimary - 1, constraints: regionConstraints(primary) },
     { role: 'voter', count: replicas - inPrimary, constraints: elsewhere },
   ];
   return rules.filter(({ count }) => count > 0);
@@ -90,8 +91,8 @@ function byRegion(settings: PlacementSettings, followers = DEFAULT_FOLLOWERS): r
 
 /* ------------------------------------------------------------------ …CONSTRAINTS */
 
-function byConstraints(settings: PlacementSettings, followers: number | undefined): readonly PolicyRule[] {
-  const common = listedConstraints(settings.CONSTRAINTS ?? '');
+function rulesFromConstraints(settings: PlacementSettings, followers: number | undefined): readonly PolicyRule[] {
+  const common = parseConstraintList(settings.CONSTRAINTS ?? '');
   const counted = common === undefined ? countedRules('CONSTRAINTS', settings.CONSTRAINTS ?? '', 'voter') : [];
   const withCommon = (rule: PolicyRule): PolicyRule => ({
     ...rule,
@@ -99,16 +100,16 @@ function byConstraints(settings: PlacementSettings, followers: number | undefine
   });
   const isWhole = counted.length === 0;
   const rules: PolicyRule[] = [...counted];
-  const leading = listedConstraints(settings.LEADER_CONSTRAINTS ?? '');
+  const leading = parseConstraintList(settings.LEADER_CONSTRAINTS ?? '');
   if (leading === undefined) {
-    refuse("'LeaderConstraints' should be [constraint1, ...] or any yaml compatible array representation");
+    throwInvalidPolicy("'LeaderConstraints' should be [constraint1, ...] or any yaml compatible array representation");
   }
   if (isWhole || leading.length > 0) rules.push({ role: 'leader', count: 1, constraints: leading });
   const following = settings.FOLLOWER_CONSTRAINTS;
   if (isWhole || following !== undefined) {
     rules.push(...roleRules('FOLLOWER', following ?? '', followers ?? DEFAULT_FOLLOWERS, followers !== undefined));
   } else if (followers !== undefined) {
-    refuse('specify follower count without specify follower constraints when specify other constraints');
+    throwInvalidPolicy('specify follower count without specify follower constraints when specify other constraints');
   }
   const learners = settings.LEARNERS ?? 0;
   rules.push(...roleRules('LEARNER', settings.LEARNER_CONSTRAINTS ?? '', learners, learners > 0));
@@ -126,10 +127,10 @@ function roleRules(
   isCountGiven: boolean,
 ): readonly PolicyRule[] {
   const role = name === 'LEARNER' ? 'learner' : 'voter';
-  const listed = listedConstraints(text);
+  const listed = parseConstraintList(text);
   if (listed !== undefined) {
     if (count === 0 && text !== '') {
-      refuse(
+      throwInvalidPolicy(
         `label constraints with invalid REPLICAS: count of replicas should be positive, but got 0, constraint ${text}`,
       );
     }
@@ -138,7 +139,7 @@ function roleRules(
   const rules = countedRules(`${name}_CONSTRAINTS`, text, role);
   const total = rules.reduce((sum, rule) => sum + rule.count, 0);
   if (isCountGiven && total !== count) {
-    refuse(
+    throwInvalidPolicy(
       `label constraints with invalid REPLICAS: count of replicas in dict constrains is ${total}, but got ${count}`,
     );
   }
@@ -146,7 +147,7 @@ function roleRules(
 }
 
 function countedRules(option: string, text: string, role: 'voter' | 'learner'): readonly PolicyRule[] {
-  return countedConstraints(option, text).map(({ constraints, count, isFollower }) => ({
+  return parseConstraintCounts(option, text).map(({ constraints, count, isFollower }) => ({
     role: isFollower && role === 'voter' ? 'follower' : role,
     count,
     constraints,

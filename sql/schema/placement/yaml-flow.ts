@@ -5,7 +5,7 @@
 
 /** A string, or an integer if it looks like one. */
 export type FlowValue = string | number | null;
-export type Flow =
+export type FlowCollection =
   | { readonly kind: 'list'; readonly items: readonly FlowValue[] }
   | { readonly kind: 'dictionary'; readonly entries: ReadonlyMap<string, FlowValue> };
 
@@ -15,7 +15,7 @@ export type Flow =
 const SCALAR = /\s*(?:"((?:[^"\\]|\\.)*)"|'((?:[^']|'')*)'|((?:[^\s,:[\]{}]|:(?!\s|$)|[^\S\n](?=[^\s,:[\]{}]))+))\s*/y;
 
 /** Returns null for empty text, and undefined if it is neither a list nor a dictionary. */
-export function flowOf(text: string): Flow | null | undefined {
+export function parseFlowCollection(text: string): FlowCollection | null | undefined {
   const whole = text.trim();
   if (whole === '') return null;
   const isList = whole.startsWith('[') && whole.endsWith(']');

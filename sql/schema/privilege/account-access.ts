@@ -10,13 +10,13 @@
  */
 
 import { sqlErrors } from '../../../engine/index.ts';
-import type { Need, RoutineName } from '../../statement/required-privileges.ts';
+import type { PrivilegeRequirement, RoutineName } from '../../statement/required-privileges.ts';
 import type { StatementAccess } from '../../statement/statement-access.ts';
 import { type Account, type AccountStore, accountName } from './account-store.ts';
 import { checkPrivilege, hasRoutinePrivilege, type Principal } from './check-privilege.ts';
 import { globalPrivileges, type Privileges } from './granted.ts';
 import { COLUMN_PRIVILEGES, GRANT_OPTION, isStaticPrivilege } from './privilege-names.ts';
-import { EVERYTHING_ON_TABLE, Rights } from './rights.ts';
+import { ALL_TABLE_PRIVILEGES, EffectivePrivileges } from './rights.ts';
 import { grantedRoles, type RoleSettings, roleListText, rolesAtLogin, withInherited } from './roles.ts';
 import { isInformationSchema, isReadableByAll, isVisibleToAll } from './system-tables.ts';
 
@@ -47,20 +47,20 @@ export class AccountAccess implements SessionAccess, Principal {
   readonly #store: AccountStore;
   readonly #settings: RoleSettings;
   /** The global privileges. The static ones are as of login or the last SET ROLE. */
-  #global: Privileges;
+  #globalPrivileges: Privileges;
   /** The activated roles, as user@host. Each applies only while it is still granted. */
   #roles: readonly string[];
-  #current: CurrentDatabase | undefined;
-  #rights: Rights | undefined;
-  #generation: number;
-  #passedChecks = new WeakSet<readonly Need[]>();
+  #currentDatabase: CurrentDatabase | undefined;
+  #rights: EffectivePrivileges | undefined;
+  #accountStoreGeneration: number;
+  #passedChecks = new WeakSet<readonly PrivilegeRequirement[]>();
 
   /** `clientHost` is the client's host as shown in error messages. */
   constructor(store: AccountStore, account: Account, clientHost: string, settings: RoleSettings) {
     this.#store = store;
     this.#settings = settings;
-    this.#generation = store.generation;
-    this.#global = globalPrivileges([account]);
+    this.#accountStoreGeneration = store.generation;
+    this.#globalPrivileges = globalPrivileges([account]);
     this.#roles = rolesAtLogin(account, settings);
     this.account = accountName(account.user, account.host);
     this.user = account.user;
@@ -68,8 +68,8 @@ export class AccountAccess implements SessionAccess, Principal {
     this.clientHost = clientHost;
   }
 
-  check(needs: readonly Need[]): void {
-    if (this.#generation !== this.#store.generation) this.#clearCache();
+  check(needs: readonly PrivilegeRequirement[]): void {
+    if (this.#accountStoreGeneration !== this.#store.generation) this.#clearCache();
     if (this.#passedChecks.has(needs)) return;
     for (const need of needs) checkPrivilege(need, this, this.#store);
     this.#passedChecks.add(needs);
@@ -98,19 +98,19 @@ export class AccountAccess implements SessionAccess, Principal {
     const missing = roles?.find((role) => !granted.includes(role));
     if (missing !== undefined) throw sqlErrors.roleNotGranted(roleListText([missing]), roleListText([this.account]));
     this.#roles = roles ?? account?.defaultRoles.filter((role) => granted.includes(role)) ?? [];
-    if (account !== undefined) this.#global = globalPrivileges([account]);
+    if (account !== undefined) this.#globalPrivileges = globalPrivileges([account]);
     this.#clearCache();
-    if (this.#current !== undefined) this.enter(this.#current.name);
+    if (this.#currentDatabase !== undefined) this.enter(this.#currentDatabase.name);
   }
 
   checkDatabase(database: string): void {
-    if (this.#generation !== this.#store.generation) this.#clearCache();
+    if (this.#accountStoreGeneration !== this.#store.generation) this.#clearCache();
     checkPrivilege({ kind: 'presence', database }, this, this.#store);
   }
 
   enter(database: string): void {
     this.#clearCache();
-    this.#current = { name: database, privileges: this.rights.onDatabase(database) };
+    this.#currentDatabase = { name: database, privileges: this.rights.onDatabase(database) };
   }
 
   #refreshDynamicPrivileges(): void {
@@ -118,36 +118,38 @@ export class AccountAccess implements SessionAccess, Principal {
     if (account === undefined) return;
     const isStatic = (name: string): boolean => name === GRANT_OPTION || isStaticPrivilege(name);
     const dynamic = [...globalPrivileges([account])].filter((name) => !isStatic(name));
-    this.#global = new Set([...[...this.#global].filter(isStatic), ...dynamic]);
+    this.#globalPrivileges = new Set([...[...this.#globalPrivileges].filter(isStatic), ...dynamic]);
   }
 
   #clearCache(): void {
-    if (this.#generation !== this.#store.generation) this.#refreshDynamicPrivileges();
-    this.#generation = this.#store.generation;
+    if (this.#accountStoreGeneration !== this.#store.generation) this.#refreshDynamicPrivileges();
+    this.#accountStoreGeneration = this.#store.generation;
     this.#rights = undefined;
     this.#passedChecks = new WeakSet();
   }
 
   // ---- Holder ---------------------------------------------------------------------------------------------------------
 
-  get rights(): Rights {
+  get rights(): EffectivePrivileges {
     if (this.#rights === undefined) {
       const roles = withInherited(this.#store, this.activeRoles());
       const account = this.#store.get(this.user, this.host);
       const own = roles.length === 0 ? this.#store.fitting(this.user, this.clientHost, account) : account && [account];
-      this.#rights = new Rights({ own: own ?? [], roles, global: this.#global });
+      this.#rights = new EffectivePrivileges({ own: own ?? [], roles, global: this.#globalPrivileges });
     }
     return this.#rights;
   }
 
   inDatabase(database: string): Privileges {
-    return this.#current?.name === database ? this.#current.privileges : this.rights.onDatabase(database);
+    return this.#currentDatabase?.name === database
+      ? this.#currentDatabase.privileges
+      : this.rights.onDatabase(database);
   }
 
   // ---- StatementAccess ------------------------------------------------------------------------------------------------
 
-  #currentRights(): Rights {
-    if (this.#generation !== this.#store.generation) this.#clearCache();
+  #currentRights(): EffectivePrivileges {
+    if (this.#accountStoreGeneration !== this.#store.generation) this.#clearCache();
     return this.rights;
   }
 
@@ -212,6 +214,6 @@ export const fullAccess: SessionAccess = {
   holdsOnRoutine: () => true,
   seesDatabase: () => true,
   seesTable: () => true,
-  tablePrivileges: () => EVERYTHING_ON_TABLE,
+  tablePrivileges: () => ALL_TABLE_PRIVILEGES,
   columnPrivileges: () => COLUMN_PRIVILEGES,
 };

@@ -14,19 +14,19 @@ import { type Account, LIMIT_NAMES, type PasswordPolicy } from './account-store.
 import { roleListText } from './roles.ts';
 
 /** PASSWORD_LOCK_TIME UNBOUNDED. */
-export const UNBOUNDED = -1;
-const MAX_DAYS = 65_535;
-const MAX_LOCKING = 32_767;
-const MAX_LIMIT = 2 ** 32 - 1;
+export const UNBOUNDED_LOCK_TIME = -1;
+const MAX_PASSWORD_POLICY_DAYS = 65_535;
+const MAX_LOGIN_LOCK_OPTION = 32_767;
+const MAX_RESOURCE_LIMIT = 2 ** 32 - 1;
 
 /** Throws 1225, 1396, 1525 and 3982. */
 export function withOptions(account: Account, options: UserOptions, nowMs: number): Account {
   const { require, resources, locked, password, resourceGroup } = options;
   const expires = password.includes('password expire');
   if (expires && account.user === '') throw sqlErrors.cannotUser('CREATE USER', 'anonymous user');
-  const policy: PasswordPolicy = Object.assign({}, ...password.map(policyOf));
+  const policy: PasswordPolicy = Object.assign({}, ...password.map(parsePasswordOption));
   const forgetsFailures = locked === false || 'failedAttempts' in policy || 'lockDays' in policy;
-  const limits = Object.fromEntries(resources.map(({ name, value }) => [name, Math.min(value, MAX_LIMIT)]));
+  const limits = Object.fromEntries(resources.map(({ name, value }) => [name, Math.min(value, MAX_RESOURCE_LIMIT)]));
   return {
     ...account,
     ...(require !== undefined && { requireTls: require !== 'none', certificate: certificateOf(require) }),
@@ -48,20 +48,20 @@ function certificateOf(require: NonNullable<UserOptions['require']>): Account['c
 }
 
 /** Converts one password option from the parser. An undefined field means DEFAULT. */
-function policyOf(words: string): PasswordPolicy {
+function parsePasswordOption(words: string): PasswordPolicy {
   const digits = /\d+/.exec(words)?.[0];
   const within = (name: string, least: number, most: number): number => {
     if (Number(digits) < least || Number(digits) > most) throw sqlErrors.wrongValue(name, String(digits));
     return Number(digits);
   };
-  const count = digits === undefined ? undefined : Math.min(Number(digits), MAX_DAYS);
+  const count = digits === undefined ? undefined : Math.min(Number(digits), MAX_PASSWORD_POLICY_DAYS);
   switch (words.replace(/ \d+( day)?$| default$/, '')) {
     case 'password expire':
       return words.endsWith('default') ? { lifetimeDays: undefined } : {};
     case 'password expire never':
       return { lifetimeDays: 0 };
     case 'password expire interval':
-      return { lifetimeDays: within('DAY', 1, MAX_DAYS) };
+      return { lifetimeDays: within('DAY', 1, MAX_PASSWORD_POLICY_DAYS) };
     case 'password history':
       return { history: count };
     case 'password reuse interval':
@@ -71,9 +71,11 @@ function policyOf(words: string): PasswordPolicy {
     case 'password require current optional':
       return { requiresCurrent: false };
     case 'failed_login_attempts':
-      return { failedAttempts: within('FAILED_LOGIN_ATTEMPTS', 0, MAX_LOCKING) };
+      return { failedAttempts: within('FAILED_LOGIN_ATTEMPTS', 0, MAX_LOGIN_LOCK_OPTION) };
     default:
-      return { lockDays: digits === undefined ? UNBOUNDED : within('PASSWORD_LOCK_TIME', 0, MAX_LOCKING) };
+      return {
+        lockDays: digits === undefined ? UNBOUNDED_LOCK_TIME : within('PASSWORD_LOCK_TIME', 0, MAX_LOGIN_LOCK_OPTION),
+      };
   }
 }
 
@@ -116,17 +118,17 @@ export function createUserText(account: Account): string {
     `CREATE USER ${quoteAccount({ user, host })} IDENTIFIED WITH '${plugin}'`,
     authentication !== '' && `AS ${secret}`,
     defaultRoles.length > 0 && `DEFAULT ROLE ${roleListText(defaultRoles)}`,
-    `REQUIRE ${requiredText(account)}`,
+    `REQUIRE ${requireClauseText(account)}`,
     limited.length > 0 && `WITH ${limited.join(' ')}`,
     `PASSWORD EXPIRE${expiryText(account)} ACCOUNT ${locked ? 'LOCK' : 'UNLOCK'}`,
-    ...policyTexts(account.policy ?? {}),
+    ...passwordPolicyClauses(account.policy ?? {}),
     metadata !== undefined && `ATTRIBUTE '${escapeQuotes(new Json(metadata).toString())}'`,
   ]
     .filter((part) => part !== false)
     .join(' ');
 }
 
-function requiredText({ requireTls, certificate }: Account): string {
+function requireClauseText({ requireTls, certificate }: Account): string {
   if (!requireTls || certificate === undefined) return requireTls ? 'SSL' : 'NONE';
   const parts = (['subject', 'issuer', 'cipher'] as const).flatMap((name) => {
     const value = certificate[name];
@@ -141,13 +143,13 @@ function expiryText({ expired, policy }: Account): string {
   return policy.lifetimeDays === 0 ? ' NEVER' : ` INTERVAL ${policy.lifetimeDays} DAY`;
 }
 
-function policyTexts(policy: PasswordPolicy): readonly (string | false)[] {
+function passwordPolicyClauses(policy: PasswordPolicy): readonly (string | false)[] {
   const { history, reuseDays, requiresCurrent, failedAttempts = 0, lockDays = 0 } = policy;
   return [
     `PASSWORD HISTORY ${history ?? 'DEFAULT'}`,
     `PASSWORD REUSE INTERVAL ${reuseDays === undefined ? 'DEFAULT' : `${reuseDays} DAY`}`,
     `PASSWORD REQUIRE CURRENT${requiresCurrent === undefined ? ' DEFAULT' : requiresCurrent ? '' : ' OPTIONAL'}`,
     failedAttempts !== 0 && `FAILED_LOGIN_ATTEMPTS ${failedAttempts}`,
-    lockDays !== 0 && `PASSWORD_LOCK_TIME ${lockDays === UNBOUNDED ? 'UNBOUNDED' : lockDays}`,
+    lockDays !== 0 && `PASSWORD_LOCK_TIME ${lockDays === UNBOUNDED_LOCK_TIME ? 'UNBOUNDED' : lockDays}`,
   ];
 }

@@ -10,7 +10,12 @@ import type {
   Statement,
   UserSpecification,
 } from '../../../parser/index.ts';
-import { type AccountNeed, type GuardedTable, type Need, NO_NEEDS } from '../../statement/required-privileges.ts';
+import {
+  type AccountNeed,
+  type GuardedTable,
+  NO_NEEDS,
+  type PrivilegeRequirement,
+} from '../../statement/required-privileges.ts';
 import { allPrivilegesAt, levelOf } from './grants.ts';
 import { ALL, GRANT_OPTION, isDynamicPrivilege, isStaticPrivilege } from './privilege-names.ts';
 import type { PrivilegeRules } from './privilege-rules.ts';
@@ -24,7 +29,7 @@ const CREATE_USER = ['CREATE USER'];
 /**
  * Returns the privileges required to change these accounts. With `mayBeOwn`, changing one's own account requires none.
  */
-function changing(
+function accountChangePrivileges(
   names: readonly AccountName[],
   orOnSystem: 'UPDATE' | 'DELETE',
   mayBeOwn = false,
@@ -44,21 +49,24 @@ function dropRolePrivileges({ roles }: RoleStatement): readonly AccountNeed[] {
 }
 
 /** Only system users change the password, privileges or roles of a system user. */
-function systemUserPrivileges(names: readonly AccountName[]): readonly Need[] {
-  return names.flatMap((name): readonly Need[] => {
+function systemUserPrivileges(names: readonly AccountName[]): readonly PrivilegeRequirement[] {
+  return names.flatMap((name): readonly PrivilegeRequirement[] => {
     const account = keyOf(name);
     return account === undefined ? NO_NEEDS : [{ kind: 'system-user', account }];
   });
 }
 
-function rolePrivileges(roles: readonly AccountName[], accounts: readonly AccountName[]): readonly Need[] {
+function rolePrivileges(
+  roles: readonly AccountName[],
+  accounts: readonly AccountName[],
+): readonly PrivilegeRequirement[] {
   return [{ kind: 'role-admin', roles: roles.map(keyOf) }, ...systemUserPrivileges(accounts)];
 }
 
-const PROXY: readonly Need[] = [{ kind: 'proxy' }];
+const PROXY_PRIVILEGES: readonly PrivilegeRequirement[] = [{ kind: 'proxy' }];
 
 /** Without a privilege, an account may change its password and its default roles. Any option is for administrators. */
-function isSelfService({ users, options, defaultRoles }: Extract<Statement, { kind: 'alter-user' }>): boolean {
+function isSelfServiceAlterUser({ users, options, defaultRoles }: Extract<Statement, { kind: 'alter-user' }>): boolean {
   const isUnset = (option: unknown): boolean => option === undefined || (Array.isArray(option) && option.length === 0);
   const changesPassword = ({ plugin, password, randomPassword, discardOld }: UserSpecification): boolean =>
     plugin === undefined && (password !== undefined || randomPassword || discardOld);
@@ -68,7 +76,7 @@ function isSelfService({ users, options, defaultRoles }: Extract<Statement, { ki
 /** Dual passwords require a privilege even for one's own account. */
 function secondPasswordPrivileges(
   users: readonly { readonly retainCurrent: boolean; readonly discardOld?: boolean }[],
-): readonly Need[] {
+): readonly PrivilegeRequirement[] {
   const hasSecond = users.some(({ retainCurrent, discardOld }) => retainCurrent || discardOld === true);
   return hasSecond
     ? [{ kind: 'global', anyOf: ['CREATE USER', 'APPLICATION_PASSWORD_ADMIN'], orOnSystem: 'UPDATE' }]
@@ -81,16 +89,16 @@ function accountsOf(users: readonly UserSpecification[]): readonly AccountName[]
 
 export const accountStatementPrivileges = {
   'create-user': ({ defaultRoles }) => {
-    const creating: Need = { kind: 'global', anyOf: CREATE_USER, orOnSystem: 'INSERT' };
+    const creating: PrivilegeRequirement = { kind: 'global', anyOf: CREATE_USER, orOnSystem: 'INSERT' };
     return defaultRoles.length === 0 ? [creating] : [creating, { kind: 'role-admin', roles: defaultRoles.map(keyOf) }];
   },
   'alter-user': (statement) => [
-    ...changing(accountsOf(statement.users), 'UPDATE', isSelfService(statement)),
+    ...accountChangePrivileges(accountsOf(statement.users), 'UPDATE', isSelfServiceAlterUser(statement)),
     ...secondPasswordPrivileges(statement.users),
   ],
-  'drop-user': ({ accounts }) => changing(accounts, 'DELETE'),
+  'drop-user': ({ accounts }) => accountChangePrivileges(accounts, 'DELETE'),
   'rename-user': ({ renames }) =>
-    changing(
+    accountChangePrivileges(
       renames.map(({ from }) => from),
       'UPDATE',
     ),
@@ -107,13 +115,13 @@ export const accountStatementPrivileges = {
     ];
   },
   'set-role': () => NO_NEEDS,
-  'set-default-role': ({ accounts }) => changing(accounts, 'UPDATE', true),
+  'set-default-role': ({ accounts }) => accountChangePrivileges(accounts, 'UPDATE', true),
   grant: (statement, database) => [
     ...privilegesForGrant(statement, database),
     ...systemUserPrivileges(accountsOf(statement.to)),
   ],
   revoke: (statement, database) => {
-    if (statement.on === undefined) return changing(statement.from, 'UPDATE');
+    if (statement.on === undefined) return accountChangePrivileges(statement.from, 'UPDATE');
     return [
       ...privilegesForGrant({ ...statement, on: statement.on }, database),
       ...systemUserPrivileges(statement.from),
@@ -121,16 +129,19 @@ export const accountStatementPrivileges = {
   },
   'grant-roles': ({ roles, to }) => rolePrivileges(roles, to),
   'revoke-roles': ({ roles, from }) => rolePrivileges(roles, from),
-  'grant-proxy': () => PROXY,
-  'revoke-proxy': () => PROXY,
+  'grant-proxy': () => PROXY_PRIVILEGES,
+  'revoke-proxy': () => PROXY_PRIVILEGES,
 } satisfies Partial<PrivilegeRules>;
 
-type Granting = Pick<GrantPrivileges | RevokePrivileges, 'privileges'> & {
+type GrantOrRevoke = Pick<GrantPrivileges | RevokePrivileges, 'privileges'> & {
   readonly on: PrivilegeLevel;
 };
 
 /** GRANT and REVOKE require holding each privilege WITH GRANT OPTION. */
-function privilegesForGrant({ privileges, on }: Granting, database: string | null): readonly Need[] {
+function privilegesForGrant(
+  { privileges, on }: GrantOrRevoke,
+  database: string | null,
+): readonly PrivilegeRequirement[] {
   const level = levelOf(on, database);
   const { schema } = level;
   const names = new Set<string>([GRANT_OPTION]);
@@ -168,13 +179,13 @@ function privilegesForTableGrant(
   place: GuardedTable,
   names: readonly string[],
   privileges: readonly Privilege[],
-): readonly Need[] {
+): readonly PrivilegeRequirement[] {
   const onColumns = privileges.filter(({ columns }) => columns.length > 0);
   const whole = names.filter((name) => !onColumns.some((privilege) => privilege.name === name));
   return [
     { kind: 'table', ...place, privileges: names },
     { kind: 'table', ...place, privileges: whole, isOnWhole: true },
-    ...onColumns.map(({ name, columns }): Need => {
+    ...onColumns.map(({ name, columns }): PrivilegeRequirement => {
       const wanted = new Set(columns.map((column) => column.name));
       return { kind: 'columns', ...place, privilege: name, columns: wanted, isWildcard: false };
     }),

@@ -130,7 +130,7 @@ function keyFor(name: string): Key {
   return keyOf(`${PREFIX}${name}`);
 }
 
-const EVERYTHING: Grant = {
+const ALL_PRIVILEGES_GRANT: Grant = {
   schema: '*',
   object: '*',
   privileges: ['ALL PRIVILEGES'],
@@ -157,7 +157,7 @@ export function newAccount(user: string, host: string): Account {
 }
 
 /** The account of a new server: root, from this machine only, without a password. */
-const ROOT: Account = { ...newAccount('root', 'localhost'), grants: [EVERYTHING] };
+const ROOT: Account = { ...newAccount('root', 'localhost'), grants: [ALL_PRIVILEGES_GRANT] };
 
 /** The lease under which a gateway of a cluster knows that its accounts are current. */
 export interface AccountsLease {
@@ -202,10 +202,10 @@ export class AccountStore {
       if (accounts.size > MAX_ACCOUNTS) break;
     }
     this.#version = version === undefined ? '' : Buffer.from(version).toString('latin1');
-    this.#index(accounts);
+    this.#indexAccounts(accounts);
   }
 
-  #index(accounts: Map<string, Account>): void {
+  #indexAccounts(accounts: Map<string, Account>): void {
     const byUser = new Map<string, Account[]>();
     for (const account of accounts.values()) {
       const list = byUser.get(account.user) ?? [];
@@ -303,7 +303,7 @@ export class AccountStore {
       else accounts.set(name, account);
     }
     this.#version = version;
-    this.#index(accounts);
+    this.#indexAccounts(accounts);
     await this.#lease?.accountsPublished();
   }
 }

@@ -6,24 +6,24 @@
 import type { Clock } from '../../../base/index.ts';
 import { LruCache } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
-import { UNBOUNDED } from './account-options.ts';
+import { UNBOUNDED_LOCK_TIME } from './account-options.ts';
 import { type Account, accountName } from './account-store.ts';
 
 const HOUR_MS = 3_600_000;
 export const DAY_MS = 24 * HOUR_MS;
 /** The maximum number of entries. Without it, entries of dropped accounts would accumulate. */
-const MAX_COUNTED = 100_000;
+const MAX_TRACKED_ACCOUNTS = 100_000;
 
 /** The resource names in the message of error 1226. */
-const HOURLY = {
+const HOURLY_LIMITS = {
   max_queries_per_hour: 'max_questions',
   max_updates_per_hour: 'max_updates',
   max_connections_per_hour: 'max_connections_per_hour',
 } as const;
 
-type Hourly = keyof typeof HOURLY;
+type HourlyLimit = keyof typeof HOURLY_LIMITS;
 
-interface Failures {
+interface LoginFailures {
   /** The account's `unlocking` value when the first failure was counted. */
   readonly unlocking: number | undefined;
   readonly count: number;
@@ -31,15 +31,15 @@ interface Failures {
   readonly day: number;
 }
 
-interface Hour {
+interface HourlyUsage {
   readonly sinceMs: number;
-  readonly used: { [Name in Hourly]?: number };
+  readonly used: { [Name in HourlyLimit]?: number };
 }
 
 export class AccountUsage {
   readonly #clock: Clock;
-  readonly #failures = new LruCache<string, Failures>(MAX_COUNTED);
-  readonly #hours = new LruCache<string, Hour>(MAX_COUNTED);
+  readonly #loginFailures = new LruCache<string, LoginFailures>(MAX_TRACKED_ACCOUNTS);
+  readonly #hourlyUsage = new LruCache<string, HourlyUsage>(MAX_TRACKED_ACCOUNTS);
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -52,48 +52,48 @@ export class AccountUsage {
     const name = accountName(user, host);
     const day = Math.floor(this.#clock.nowMs() / DAY_MS);
     const blocked = (remaining: number): Error => {
-      const shown = (days: number): string => (lockDays === UNBOUNDED ? 'unlimited' : String(days));
+      const shown = (days: number): string => (lockDays === UNBOUNDED_LOCK_TIME ? 'unlimited' : String(days));
       return sqlErrors.accountBlocked(user, host, shown(lockDays), shown(remaining), failedAttempts);
     };
-    const known = this.#failures.get(name);
+    const known = this.#loginFailures.get(name);
     let count = known !== undefined && known.unlocking === unlocking ? known.count : 0;
     if (known !== undefined && count >= failedAttempts) {
       const remaining = known.day + lockDays - day;
-      if (lockDays === UNBOUNDED || remaining > 0) throw blocked(remaining);
+      if (lockDays === UNBOUNDED_LOCK_TIME || remaining > 0) throw blocked(remaining);
       count = 0;
     }
     if (isRight) {
-      this.#failures.delete(name);
+      this.#loginFailures.delete(name);
       return;
     }
-    this.#failures.set(name, { unlocking, count: count + 1, day });
+    this.#loginFailures.set(name, { unlocking, count: count + 1, day });
     if (count + 1 >= failedAttempts) throw blocked(lockDays);
   }
 
   /** Counts one use of an hourly resource. Throws 1226 if the limit for this hour is reached. */
-  use({ user, host, limits }: Account, what: Hourly): void {
+  use({ user, host, limits }: Account, what: HourlyLimit): void {
     const limit = limits?.[what] ?? 0;
     if (limit === 0) return;
     const name = accountName(user, host);
     const nowMs = this.#clock.monotonicMs();
-    let hour = this.#hours.get(name);
+    let hour = this.#hourlyUsage.get(name);
     if (hour === undefined || nowMs - hour.sinceMs >= HOUR_MS) {
       hour = { sinceMs: nowMs, used: {} };
-      this.#hours.set(name, hour);
+      this.#hourlyUsage.set(name, hour);
     }
     const used = hour.used[what] ?? 0;
-    if (used >= limit) throw sqlErrors.userLimitReached(user, HOURLY[what], limit);
+    if (used >= limit) throw sqlErrors.userLimitReached(user, HOURLY_LIMITS[what], limit);
     hour.used[what] = used + 1;
   }
 
   /** FLUSH USER_RESOURCES. */
   forgetHours(): void {
-    this.#hours.clear();
+    this.#hourlyUsage.clear();
   }
 
   /** FLUSH PRIVILEGES. */
   forgetAll(): void {
     this.forgetHours();
-    this.#failures.clear();
+    this.#loginFailures.clear();
   }
 }

@@ -5,36 +5,36 @@ import { SqlError, sqlErrors } from '../../../engine/index.ts';
 import type {
   AccountNeed,
   AllGlobalNeed,
-  AnyPrivilegeNeed,
-  ColumnNeed,
-  DatabaseNeed,
-  DefinerNeed,
-  GlobalNeed,
-  Need,
-  RoleAdminNeed,
+  AnyPrivilegeRequirement,
+  ColumnRequirement,
+  DatabaseRequirement,
+  DefinerRequirement,
+  GlobalRequirement,
+  PrivilegeRequirement,
+  RoleAdminRequirement,
   RoutineName,
-  RoutineNeed,
+  RoutineRequirement,
   TableNeed,
-  ViewNeed,
+  ViewRequirement,
 } from '../../statement/required-privileges.ts';
 import { type Account, type AccountStore, accountName, splitAccountName } from './account-store.ts';
 import { globalPrivileges, type Privileges } from './granted.ts';
-import { routineObject } from './grants.ts';
+import { routineObjectName } from './grants.ts';
 import {
-  commandText,
   DEFINER_PRIVILEGES,
+  deniedCommandText,
   GRANT_OPTION,
   isDynamicPrivilege,
   MYSQL_84_PRIVILEGES,
   withGrantOption,
 } from './privilege-names.ts';
-import { Rights } from './rights.ts';
+import { EffectivePrivileges } from './rights.ts';
 import { isSystemRole, withInherited } from './roles.ts';
-import { isInformationSchema, isReadableByAll, needsProcess } from './system-tables.ts';
+import { isInformationSchema, isReadableByAll, requiresProcessPrivilege } from './system-tables.ts';
 
 /** The identity whose privileges are checked: a session, or the definer of a view. */
 export interface Principal {
-  readonly rights: Rights;
+  readonly rights: EffectivePrivileges;
   /** The account. */
   readonly user: string;
   readonly host: string;
@@ -44,7 +44,7 @@ export interface Principal {
   inDatabase(database: string): Privileges;
 }
 
-export function checkPrivilege(need: Need, holder: Principal, store: AccountStore): void {
+export function checkPrivilege(need: PrivilegeRequirement, holder: Principal, store: AccountStore): void {
   switch (need.kind) {
     case 'global':
       checkGlobal(need, holder);
@@ -56,7 +56,7 @@ export function checkPrivilege(need: Need, holder: Principal, store: AccountStor
       checkDatabase(need, holder);
       break;
     case 'presence':
-      checkPresence(need, holder);
+      checkAnyDatabasePrivilege(need, holder);
       break;
     case 'table':
       checkTable(need, holder);
@@ -98,7 +98,7 @@ export function checkPrivilege(need: Need, holder: Principal, store: AccountStor
 /* ------------------------------------------------------------------ levels */
 
 /** Formats alternative privileges as MySQL does: with "or" for dynamic privileges, and otherwise as a list. */
-function alternatives(names: readonly string[]): string {
+function privilegeAlternativesText(names: readonly string[]): string {
   const last = names.at(-1) ?? '';
   if (names.length < 2 || !isDynamicPrivilege(last)) return names.join(', ');
   return `${names.slice(0, -1).join(', ')} or ${last}`;
@@ -106,7 +106,7 @@ function alternatives(names: readonly string[]): string {
 
 const SYSTEM_DATABASE = 'mysql';
 
-function checkGlobal({ anyOf, isAllOf, orOnSystem, named, isForXa }: GlobalNeed, holder: Principal): void {
+function checkGlobal({ anyOf, isAllOf, orOnSystem, named, isForXa }: GlobalRequirement, holder: Principal): void {
   const { global } = holder.rights;
   const holds = (name: string): boolean => global.has(name);
   if (isAllOf === true) {
@@ -114,7 +114,7 @@ function checkGlobal({ anyOf, isAllOf, orOnSystem, named, isForXa }: GlobalNeed,
   } else if (!anyOf.some(holds)) {
     if (orOnSystem !== undefined && (holds(orOnSystem) || holder.inDatabase(SYSTEM_DATABASE).has(orOnSystem))) return;
     if (isForXa === true) throw sqlErrors.xaerRmerr();
-    throw sqlErrors.specificAccessDenied(named ?? alternatives(anyOf));
+    throw sqlErrors.specificAccessDenied(named ?? privilegeAlternativesText(anyOf));
   }
 }
 
@@ -136,7 +136,7 @@ function accessDenied({ user, host, clientHost }: Principal, store: AccountStore
   return sqlErrors.accessDenied(user, clientHost, (store.get(user, host)?.authentication ?? '') !== '');
 }
 
-function checkDatabase({ database, privileges, isPattern }: DatabaseNeed, holder: Principal): void {
+function checkDatabase({ database, privileges, isPattern }: DatabaseRequirement, holder: Principal): void {
   const inDatabase = isPattern === true ? holder.rights.onPattern(database) : holder.inDatabase(database);
   const holds = (name: string): boolean => inDatabase.has(name) || holder.rights.global.has(name);
   if (isInformationSchema(database) || !privileges.every(holds)) {
@@ -144,7 +144,7 @@ function checkDatabase({ database, privileges, isPattern }: DatabaseNeed, holder
   }
 }
 
-function checkPresence({ database }: AnyPrivilegeNeed, holder: Principal): void {
+function checkAnyDatabasePrivilege({ database }: AnyPrivilegeRequirement, holder: Principal): void {
   if (isInformationSchema(database) || holder.rights.holdsOnDatabases()) return;
   if (holder.rights.holdsSomethingIn(database)) return;
   throw sqlErrors.dbAccessDenied(holder.user, holder.host, database);
@@ -156,7 +156,7 @@ function checkTable(need: TableNeed, holder: Principal): void {
   const onlyReads = privileges.length === 1 && privileges[0] === 'SELECT';
   if (isInformationSchema(database)) {
     if (anyOfFor === undefined && !onlyReads) throw sqlErrors.dbAccessDenied(user, holder.host, database);
-    if (onlyReads && needsProcess(table) && !rights.global.has('PROCESS')) {
+    if (onlyReads && requiresProcessPrivilege(table) && !rights.global.has('PROCESS')) {
       throw sqlErrors.specificAccessDenied('PROCESS');
     }
     return;
@@ -169,12 +169,12 @@ function checkTable(need: TableNeed, holder: Principal): void {
   const { orInDatabase, orGlobally } = need;
   if (orGlobally !== undefined && rights.global.has(orGlobally)) return;
   if (orInDatabase !== undefined && (rights.global.has(orInDatabase) || where.inDatabase.has(orInDatabase))) return;
-  if (need.hidesTable === true) throw sqlErrors.specificAccessDenied(commandText(missing));
+  if (need.hidesTable === true) throw sqlErrors.specificAccessDenied(deniedCommandText(missing));
   const shown = need.isNamedInFull === true ? `${database}.${table}` : table;
-  throw sqlErrors.tableAccessDenied(anyOfFor ?? commandText(missing), user, clientHost, shown);
+  throw sqlErrors.tableAccessDenied(anyOfFor ?? deniedCommandText(missing), user, clientHost, shown);
 }
 
-function checkColumns({ database, table, privilege, columns, isWildcard }: ColumnNeed, holder: Principal): void {
+function checkColumns({ database, table, privilege, columns, isWildcard }: ColumnRequirement, holder: Principal): void {
   if (isInformationSchema(database) || (privilege === 'SELECT' && isReadableByAll(database, table))) return;
   const where = { database, table, inDatabase: holder.inDatabase(database) };
   if (holder.rights.missingOnTable([privilege], where, false).length === 0) return;
@@ -198,14 +198,14 @@ export function hasRoutinePrivilege(
   privilege: string,
 ): boolean {
   if (holder.rights.global.has(privilege) || holder.inDatabase(database).has(privilege)) return true;
-  return holder.rights.onTable(database, routineObject(type, name))?.privileges.has(privilege) === true;
+  return holder.rights.onTable(database, routineObjectName(type, name))?.privileges.has(privilege) === true;
 }
 
-function checkRoutine(need: RoutineNeed, holder: Principal): void {
+function checkRoutine(need: RoutineRequirement, holder: Principal): void {
   const { database, name, privilege, exempt } = need;
   if (hasRoutinePrivilege(holder, need, privilege) || exempt === accountName(holder.user, holder.host)) return;
   throw sqlErrors.procAccessDenied(
-    commandText([privilege]).toLowerCase(),
+    deniedCommandText([privilege]).toLowerCase(),
     holder.user,
     holder.host,
     `${database}.${name}`,
@@ -235,7 +235,7 @@ function checkAccount(
   if (!isOwn) checkSystemUser(account, holder, store);
 }
 
-function checkDefiner({ account }: DefinerNeed, holder: Principal, store: AccountStore): void {
+function checkDefiner({ account }: DefinerRequirement, holder: Principal, store: AccountStore): void {
   if (account === accountName(holder.user, holder.host)) return;
   checkGlobal(
     { kind: 'global', anyOf: ['SUPER', 'SET_USER_ID', 'SET_ANY_DEFINER'], named: 'SUPER or SET_USER_ID' },
@@ -246,7 +246,7 @@ function checkDefiner({ account }: DefinerNeed, holder: Principal, store: Accoun
   checkSystemUser(account, holder, store);
 }
 
-function checkRoleAdmin({ roles }: RoleAdminNeed, holder: Principal, store: AccountStore): void {
+function checkRoleAdmin({ roles }: RoleAdminRequirement, holder: Principal, store: AccountStore): void {
   const { global } = holder.rights;
   const own = store.get(holder.user, holder.host)?.roles ?? [];
   const administers = (role: string | undefined): boolean =>
@@ -265,7 +265,7 @@ function checkRoleAdmin({ roles }: RoleAdminNeed, holder: Principal, store: Acco
  * Checks a view's query against its definer or the invoker. A failure is reported as an invalid view, so that it
  * reveals nothing about the query.
  */
-function checkView(need: ViewNeed, holder: Principal, store: AccountStore): void {
+function checkView(need: ViewRequirement, holder: Principal, store: AccountStore): void {
   const { database, view, definer, needs } = need;
   const inner = definer === undefined ? holder : definerOf(definer, holder, store);
   try {
@@ -273,10 +273,10 @@ function checkView(need: ViewNeed, holder: Principal, store: AccountStore): void
   } catch (error) {
     throw error instanceof SqlError && error.errno !== NO_SUCH_DEFINER ? sqlErrors.viewInvalid(database, view) : error;
   }
-  if (need.isExplained === true) checkExplained(need, holder, store);
+  if (need.isExplained === true) checkExplainOfView(need, holder, store);
 }
 
-function checkExplained({ database, view, needs }: ViewNeed, holder: Principal, store: AccountStore): void {
+function checkExplainOfView({ database, view, needs }: ViewRequirement, holder: Principal, store: AccountStore): void {
   try {
     checkTable({ kind: 'table', database, table: view, privileges: ['SHOW VIEW'] }, holder);
     for (const need of needs) checkPrivilege(need, holder, store);
@@ -306,7 +306,7 @@ function principalFor(account: Account, store: AccountStore): Principal {
     store,
     account.defaultRoles.filter((role) => granted.includes(role)),
   );
-  const rights = new Rights({ own: [account], roles });
+  const rights = new EffectivePrivileges({ own: [account], roles });
   const { user, host } = account;
   return { rights, user, host, clientHost: host, inDatabase: (database) => rights.onDatabase(database) };
 }

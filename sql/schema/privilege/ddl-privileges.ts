@@ -7,38 +7,38 @@ import {
   type AlterTableAction,
   type ColumnDefinition,
   type CreateProgram,
-  type DefinitionStatement,
+  type DdlStatement,
   flashbackTarget,
   type TableConstraint,
   type TableName,
 } from '../../../parser/index.ts';
-import { databaseAt } from '../../statement/default-database.ts';
-import { type Need, NO_NEEDS } from '../../statement/required-privileges.ts';
+import { givenOrCurrentDatabase } from '../../statement/default-database.ts';
+import { NO_NEEDS, type PrivilegeRequirement } from '../../statement/required-privileges.ts';
 import type { PrivilegeRules } from './privilege-rules.ts';
 import {
   eachTable,
   eachVisibleTable,
+  qualifiedTable,
   readPrivileges,
-  tableAt,
   tablesRead,
-  unlessTemporary,
-  wholeTables,
+  waivedForTemporaryTable,
+  wholeTablePrivileges,
 } from './read-tables.ts';
 
-function onDatabase(database: string, ...privileges: readonly string[]): readonly Need[] {
+function databaseLevelPrivileges(database: string, ...privileges: readonly string[]): readonly PrivilegeRequirement[] {
   return [{ kind: 'database', database, privileges }];
 }
 
-function definerPrivileges(definer: AccountName | undefined): readonly Need[] {
+function definerPrivileges(definer: AccountName | undefined): readonly PrivilegeRequirement[] {
   return definer?.kind === 'account' ? [{ kind: 'definer', account: `${definer.user}@${definer.host}` }] : NO_NEEDS;
 }
 
 /** Foreign keys need REFERENCES on their parents. `database` is the child table's, where unqualified parents are looked up. */
-function references(
+function referencesPrivileges(
   columns: readonly ColumnDefinition[],
   constraints: readonly TableConstraint[],
   database: string,
-): readonly Need[] {
+): readonly PrivilegeRequirement[] {
   const inColumns = columns.flatMap(({ options }) => options.filter((option) => option.kind === 'references'));
   const keys = [...inColumns, ...constraints.filter((constraint) => constraint.kind === 'foreign-key')];
   return eachTable(
@@ -49,14 +49,22 @@ function references(
 }
 
 /** Returns the privileges for a rename. `source` holds those required on the old name. */
-function renamePrivileges(source: readonly Need[], to: TableName, database: string | null): readonly Need[] {
+function renamePrivileges(
+  source: readonly PrivilegeRequirement[],
+  to: TableName,
+  database: string | null,
+): readonly PrivilegeRequirement[] {
   return [...source, ...eachTable([to], database, 'INSERT', 'CREATE')];
 }
 
 const EXCHANGE_PRIVILEGES = ['INSERT', 'CREATE', 'DROP', 'ALTER'];
 
 /** Actions that need more than ALTER on the table. */
-function alterActionPrivileges(table: TableName, action: AlterTableAction, database: string | null): readonly Need[] {
+function alterActionPrivileges(
+  table: TableName,
+  action: AlterTableAction,
+  database: string | null,
+): readonly PrivilegeRequirement[] {
   switch (action.kind) {
     case 'rename-table':
       return renamePrivileges(eachVisibleTable([table], database, 'DROP', 'ALTER'), action.to, database);
@@ -75,56 +83,59 @@ function alterActionPrivileges(table: TableName, action: AlterTableAction, datab
 }
 
 /** If the statement also renames the table, a parent may be resolved in either database, so both are checked. */
-function addedReferences({ table, actions }: AlterTable, database: string | null): readonly Need[] {
+function addedReferences({ table, actions }: AlterTable, database: string | null): readonly PrivilegeRequirement[] {
   const names = [table, ...actions.flatMap((action) => (action.kind === 'rename-table' ? [action.to] : []))];
-  const homes = new Set(names.map(({ schema }) => databaseAt(schema, database)));
+  const homes = new Set(names.map(({ schema }) => givenOrCurrentDatabase(schema, database)));
   const columns = actions.flatMap((action) =>
     action.kind === 'add-column' || action.kind === 'modify-column' || action.kind === 'change-column'
       ? [action.column]
       : [],
   );
   const constraints = actions.flatMap((action) => (action.kind === 'add-constraint' ? [action.constraint] : []));
-  return [...homes].flatMap((home) => references(columns, constraints, home));
+  return [...homes].flatMap((home) => referencesPrivileges(columns, constraints, home));
 }
 
-function onEvent({ schema }: TableName, database: string | null): readonly Need[] {
-  return onDatabase(databaseAt(schema, database), 'EVENT');
+function eventPrivileges({ schema }: TableName, database: string | null): readonly PrivilegeRequirement[] {
+  return databaseLevelPrivileges(givenOrCurrentDatabase(schema, database), 'EVENT');
 }
 
 /** The table of a trigger is looked up in the trigger's database, not in the current one. */
 function createProgramPrivileges(
   { name, definition, definer }: CreateProgram,
   database: string | null,
-): readonly Need[] {
-  const home = databaseAt(name.schema, database);
+): readonly PrivilegeRequirement[] {
+  const home = givenOrCurrentDatabase(name.schema, database);
   const own =
     definition.kind === 'trigger'
       ? eachTable([definition.table], home, 'TRIGGER')
-      : onDatabase(home, definition.kind === 'event' ? 'EVENT' : 'CREATE ROUTINE');
+      : databaseLevelPrivileges(home, definition.kind === 'event' ? 'EVENT' : 'CREATE ROUTINE');
   return [...own, ...definerPrivileges(definer)];
 }
 
 /** The privileges for an existing routine depend on the catalog. See `catalogPrivileges`. */
-function alterProgramPrivileges({ name, changes, definer }: AlterProgram, database: string | null): readonly Need[] {
+function alterProgramPrivileges(
+  { name, changes, definer }: AlterProgram,
+  database: string | null,
+): readonly PrivilegeRequirement[] {
   if (!('kind' in changes)) return NO_NEEDS;
   const names = changes.renameTo === undefined ? [name] : [name, changes.renameTo];
-  return [...definerPrivileges(definer), ...names.flatMap((each) => onEvent(each, database))];
+  return [...definerPrivileges(definer), ...names.flatMap((each) => eventPrivileges(each, database))];
 }
 
-export const ddlPrivileges: Pick<PrivilegeRules, DefinitionStatement['kind']> = {
-  'create-database': ({ name }) => onDatabase(name.name, 'CREATE'),
-  'alter-database': ({ name }, database) => onDatabase(databaseAt(name, database), 'ALTER'),
-  'drop-database': ({ name }) => onDatabase(name.name, 'DROP'),
+export const ddlPrivileges: Pick<PrivilegeRules, DdlStatement['kind']> = {
+  'create-database': ({ name }) => databaseLevelPrivileges(name.name, 'CREATE'),
+  'alter-database': ({ name }, database) => databaseLevelPrivileges(givenOrCurrentDatabase(name, database), 'ALTER'),
+  'drop-database': ({ name }) => databaseLevelPrivileges(name.name, 'DROP'),
   'create-table': ({ temporary, table, columns, constraints, as }, database) => {
     const own = temporary
-      ? onDatabase(tableAt(table, database).database, 'CREATE TEMPORARY TABLES')
+      ? databaseLevelPrivileges(qualifiedTable(table, database).database, 'CREATE TEMPORARY TABLES')
       : eachTable([table], database, ...(as === undefined ? ['CREATE'] : ['INSERT', 'CREATE']));
-    const parents = references(columns, constraints, tableAt(table, database).database);
+    const parents = referencesPrivileges(columns, constraints, qualifiedTable(table, database).database);
     return [...own, ...parents, ...readPrivileges(as, database)];
   },
   'create-table-like': ({ temporary, table, like }, database) => {
     const own = temporary
-      ? onDatabase(tableAt(table, database).database, 'CREATE TEMPORARY TABLES')
+      ? databaseLevelPrivileges(qualifiedTable(table, database).database, 'CREATE TEMPORARY TABLES')
       : eachTable([table], database, 'CREATE');
     return [...own, ...eachVisibleTable([like], database, 'SELECT')];
   },
@@ -135,7 +146,7 @@ export const ddlPrivileges: Pick<PrivilegeRules, DefinitionStatement['kind']> = 
       ...addedReferences(statement, database),
     ];
     const isOnlyTruncation = actions.length > 0 && actions.every(({ kind }) => kind === 'truncate-partition');
-    return isOnlyTruncation ? more : [...moreThanAlter(more, table, database), ...more];
+    return isOnlyTruncation ? more : [...alterPrivilegeIfMissing(more, table, database), ...more];
   },
   'drop-table': ({ temporary, tables }, database) =>
     temporary ? NO_NEEDS : eachVisibleTable(tables, database, 'DROP'),
@@ -144,12 +155,12 @@ export const ddlPrivileges: Pick<PrivilegeRules, DefinitionStatement['kind']> = 
   'truncate-table': ({ table }, database) => eachVisibleTable([table], database, 'DROP'),
   /** FLASHBACK reveals all rows under the new name. It checks the privileges for views and programs when it finds them. */
   'flashback-table': (statement, database) => [
-    ...wholeTables([statement.table], database, 'SELECT', 'DROP'),
-    ...wholeTables([flashbackTarget(statement)], database, 'INSERT', 'CREATE'),
+    ...wholeTablePrivileges([statement.table], database, 'SELECT', 'DROP'),
+    ...wholeTablePrivileges([flashbackTarget(statement)], database, 'INSERT', 'CREATE'),
   ],
   'flashback-database': ({ name, to = name }) => [
-    ...onDatabase(name.name, 'SELECT', 'DROP'),
-    ...onDatabase(to.name, 'INSERT', 'CREATE'),
+    ...databaseLevelPrivileges(name.name, 'SELECT', 'DROP'),
+    ...databaseLevelPrivileges(to.name, 'INSERT', 'CREATE'),
   ],
   'create-index': ({ table }, database) => eachVisibleTable([table], database, 'INDEX'),
   'drop-index': ({ table }, database) => eachVisibleTable([table], database, 'INDEX'),
@@ -158,7 +169,7 @@ export const ddlPrivileges: Pick<PrivilegeRules, DefinitionStatement['kind']> = 
     return [
       ...eachTable([view], database, 'CREATE VIEW'),
       ...(mode === 'create' ? NO_NEEDS : eachTable([view], database, 'DROP')),
-      ...tablesRead(query, database).map((table) => unlessTemporary({ ...looks, ...table })),
+      ...tablesRead(query, database).map((table) => waivedForTemporaryTable({ ...looks, ...table })),
       ...definerPrivileges(definer),
     ];
   },
@@ -166,13 +177,17 @@ export const ddlPrivileges: Pick<PrivilegeRules, DefinitionStatement['kind']> = 
   'create-program': createProgramPrivileges,
   'alter-program': alterProgramPrivileges,
   /** For routines and triggers see `catalogPrivileges`. */
-  'drop-program': ({ type, name }, database) => (type === 'event' ? onEvent(name, database) : NO_NEEDS),
+  'drop-program': ({ type, name }, database) => (type === 'event' ? eventPrivileges(name, database) : NO_NEEDS),
   sequence: ({ action, names }, database) =>
     eachTable(names, database, action === 'create' ? 'CREATE' : action === 'alter' ? 'ALTER' : 'DROP'),
 };
 
 /** Requires ALTER, unless the actions' requirements already include it. */
-function moreThanAlter(more: readonly Need[], table: TableName, database: string | null): readonly Need[] {
+function alterPrivilegeIfMissing(
+  more: readonly PrivilegeRequirement[],
+  table: TableName,
+  database: string | null,
+): readonly PrivilegeRequirement[] {
   const named = more.some((need) => need.kind === 'table' && need.privileges.includes('ALTER'));
   return named ? NO_NEEDS : eachVisibleTable([table], database, 'ALTER');
 }

@@ -11,20 +11,20 @@ import type {
   Update,
   WithClause,
 } from '../../../parser/index.ts';
-import type { Need, TableNeed } from '../../statement/required-privileges.ts';
+import type { PrivilegeRequirement, TableNeed } from '../../statement/required-privileges.ts';
 import { eachVisibleTable, readPrivileges } from './read-tables.ts';
 
-type NeedsOf<T> = (statement: T, database: string | null) => readonly Need[];
+type PrivilegeRule<T> = (statement: T, database: string | null) => readonly PrivilegeRequirement[];
 
-const FILE: Need = { kind: 'global', anyOf: ['FILE'] };
+const FILE_PRIVILEGE: PrivilegeRequirement = { kind: 'global', anyOf: ['FILE'] };
 
 /** The tables that a join names itself, neither those inside of derived tables nor common table expressions. */
-function joined(references: readonly TableReference[], ctes: WithClause | undefined): readonly BaseTable[] {
+function joinedBaseTables(references: readonly TableReference[], ctes: WithClause | undefined): readonly BaseTable[] {
   const isCte = ({ schema, name }: TableName): boolean =>
     schema === undefined && ctes?.tables.some((cte) => cte.name.name === name.name) === true;
   return references.flatMap((reference): readonly BaseTable[] => {
     if (reference.kind === 'table') return isCte(reference.table) ? [] : [reference];
-    return reference.kind === 'join' ? joined([reference.left, reference.right], ctes) : [];
+    return reference.kind === 'join' ? joinedBaseTables([reference.left, reference.right], ctes) : [];
   });
 }
 
@@ -33,12 +33,12 @@ function namesOf(tables: readonly BaseTable[]): readonly TableName[] {
 }
 
 /** The planner adds what FOR UPDATE needs, for each table that it locks. */
-export const queryPrivileges: NeedsOf<QueryExpression> = (query, database) => {
+export const queryPrivileges: PrivilegeRule<QueryExpression> = (query, database) => {
   const needs = readPrivileges(query, database);
-  return query.into === undefined || query.into.kind === 'variables' ? needs : [FILE, ...needs];
+  return query.into === undefined || query.into.kind === 'variables' ? needs : [FILE_PRIVILEGE, ...needs];
 };
 
-export const insertPrivileges: NeedsOf<Insert> = (statement, database) => {
+export const insertPrivileges: PrivilegeRule<Insert> = (statement, database) => {
   const privileges = ['INSERT'];
   if (statement.onDuplicateKeyUpdate.length > 0) privileges.push('UPDATE');
   if (statement.replace) privileges.push('DELETE');
@@ -48,37 +48,40 @@ export const insertPrivileges: NeedsOf<Insert> = (statement, database) => {
   ];
 };
 
-export const loadDataPrivileges: NeedsOf<LoadData> = ({ table, duplicates, local, assignments }, database) => {
+export const loadDataPrivileges: PrivilegeRule<LoadData> = ({ table, duplicates, local, assignments }, database) => {
   const privileges = duplicates === 'replace' ? ['INSERT', 'DELETE'] : ['INSERT'];
   const needs = [...eachVisibleTable([table], database, ...privileges), ...readPrivileges(assignments, database)];
   return local ? needs : [{ kind: 'everywhere', privileges: ['FILE'] }, ...needs];
 };
 
 /** A multi-table UPDATE requires SELECT or UPDATE on each table. The binder adds UPDATE for the assigned columns. */
-export const updatePrivileges: NeedsOf<Update> = ({ with: ctes, tables, where, assignments, orderBy }, database) => {
-  const named = joined(tables, ctes);
+export const updatePrivileges: PrivilegeRule<Update> = (
+  { with: ctes, tables, where, assignments, orderBy },
+  database,
+) => {
+  const named = joinedBaseTables(tables, ctes);
   const isSingle = tables.length === 1 && tables[0]?.kind === 'table';
   const names = namesOf(named);
   const targets: readonly TableNeed[] = isSingle
     ? eachVisibleTable(names, database, 'UPDATE')
     : eachVisibleTable(names, database, 'SELECT', 'UPDATE').map((need) => ({ ...need, anyOfFor: 'SELECT' }));
   const own = new Set(named);
-  const others = tables.map((reference) => withoutTables(reference, own));
+  const others = tables.map((reference) => withoutHandledTables(reference, own));
   return [...targets, ...readPrivileges({ with: ctes, from: others, where, assignments, orderBy }, database)];
 };
 
 /** Returns a table reference without the tables that were already handled. */
-function withoutTables(reference: TableReference, known: ReadonlySet<BaseTable>): unknown {
+function withoutHandledTables(reference: TableReference, known: ReadonlySet<BaseTable>): unknown {
   if (reference.kind === 'table') return known.has(reference) ? undefined : reference;
   if (reference.kind !== 'join') return reference;
-  return [withoutTables(reference.left, known), withoutTables(reference.right, known), reference.on];
+  return [withoutHandledTables(reference.left, known), withoutHandledTables(reference.right, known), reference.on];
 }
 
 /** The planner adds DELETE on the targets of a multiple-table DELETE, which may be aliases. */
-export const deletePrivileges: NeedsOf<Delete> = ({ with: ctes, targets, from, where, orderBy }, database) => {
+export const deletePrivileges: PrivilegeRule<Delete> = ({ with: ctes, targets, from, where, orderBy }, database) => {
   if (targets !== undefined) return readPrivileges({ with: ctes, from, where }, database);
   return [
-    ...eachVisibleTable(namesOf(joined(from, ctes)), database, 'DELETE'),
+    ...eachVisibleTable(namesOf(joinedBaseTables(from, ctes)), database, 'DELETE'),
     ...readPrivileges({ with: ctes, where, orderBy }, database),
   ];
 };

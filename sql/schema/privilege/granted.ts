@@ -4,7 +4,7 @@
  */
 
 import type { Account, Grant } from './account-store.ts';
-import { allPrivilegesAt, grantableOf } from './grants.ts';
+import { allPrivilegesAt, grantableDynamicPrivileges } from './grants.ts';
 import { ALL, GRANT_OPTION, withGrantOption } from './privilege-names.ts';
 
 export type Privileges = ReadonlySet<string>;
@@ -15,7 +15,7 @@ export const NO_PRIVILEGES: Privileges = new Set();
 function privilegesOf(grant: Grant): string[] {
   const names = grant.privileges.includes(ALL) ? [...allPrivilegesAt(grant)] : [...grant.privileges];
   if (grant.grantOption) names.push(GRANT_OPTION);
-  if (grant.schema === '*') names.push(...grantableOf(grant).map(withGrantOption));
+  if (grant.schema === '*') names.push(...grantableDynamicPrivileges(grant).map(withGrantOption));
   return names;
 }
 
@@ -33,19 +33,19 @@ export function globalPrivileges(accounts: readonly Account[]): Privileges {
 export function databaseMatches(pattern: string, database: string): boolean {
   if (pattern === database) return true;
   if (!/[%_\\]/.test(pattern)) return false;
-  return wildcardMatch(symbolsOf(pattern), [...database]);
+  return wildcardMatch(tokenizePattern(pattern), [...database]);
 }
 
 /** Whether `pattern` matches every database that the pattern `other` matches. */
 export function patternCovers(pattern: string, other: string): boolean {
-  return wildcardMatch(symbolsOf(pattern), symbolsOf(other));
+  return wildcardMatch(tokenizePattern(pattern), tokenizePattern(other));
 }
 
 const ANY_CHARACTER = 'any character';
 const ANY_STRING = 'any string';
 
 /** Splits a pattern into literal characters and the two wildcards. */
-function symbolsOf(pattern: string): readonly string[] {
+function tokenizePattern(pattern: string): readonly string[] {
   return (pattern.match(/\\.|./gsu) ?? []).map((symbol) => {
     if (symbol === '%') return ANY_STRING;
     return symbol === '_' ? ANY_CHARACTER : symbol.replace(/^\\(?=.)/su, '');

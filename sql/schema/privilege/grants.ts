@@ -33,11 +33,11 @@ export function levelOf(on: PrivilegeLevel, database: string | null): GrantLevel
   const schema = on.schema ?? database;
   if (schema === null) throw sqlErrors.noDb();
   const isRoutine = on.object === 'procedure' || on.object === 'function';
-  return { schema, object: isRoutine ? routineObject(on.object, on.name) : on.name };
+  return { schema, object: isRoutine ? routineObjectName(on.object, on.name) : on.name };
 }
 
 /** Returns the object name under which a routine's grants are stored. It cannot collide with a table name. */
-export function routineObject(type: 'procedure' | 'function', name: string): string {
+export function routineObjectName(type: 'procedure' | 'function', name: string): string {
   return `\0${type.toUpperCase()}\0${name.toLowerCase()}`;
 }
 
@@ -54,7 +54,7 @@ export function routineOf(object: string): RoutineName | undefined {
 
 const ROUTINE_PRIVILEGES: readonly string[] = ['EXECUTE', 'ALTER ROUTINE'];
 
-function normalized(name: string): string {
+function normalizePrivilegeName(name: string): string {
   const upper = name.toUpperCase();
   return upper === 'ALL' ? ALL : upper;
 }
@@ -70,7 +70,7 @@ export function allPrivilegesAt({ schema, object }: GrantLevel, listed = DYNAMIC
 export function checkGrantable(level: GrantLevel, privileges: readonly Privilege[]): void {
   const isGlobal = level.schema === '*';
   for (const { name, columns } of privileges) {
-    const wanted = normalized(name);
+    const wanted = normalizePrivilegeName(name);
     if (columns.length > 0 && (level.object === '*' || !COLUMN_PRIVILEGES.includes(wanted))) {
       throw sqlErrors.illegalGrantForTable();
     }
@@ -92,7 +92,7 @@ function dynamicPrivileges({ privileges }: Pick<Grant, 'privileges'>, listed = D
 }
 
 /** Returns the dynamic privileges that have the grant option. */
-export function grantableOf(grant: Grant): readonly string[] {
+export function grantableDynamicPrivileges(grant: Grant): readonly string[] {
   const { grantable, grantOption, privileges } = grant;
   if (grantable === undefined) return grantOption ? dynamicPrivileges(grant) : [];
   // Earlier versions stored ALL PRIVILEGES WITH GRANT OPTION with a list that lacks the privileges of 8.4.
@@ -113,7 +113,9 @@ export function addGrant(
   grantOption: boolean,
 ): readonly Grant[] {
   const existing = grants.find((grant) => sameLevel(grant, level));
-  const plain = privileges.filter(({ columns }) => columns.length === 0).map(({ name }) => normalized(name));
+  const plain = privileges
+    .filter(({ columns }) => columns.length === 0)
+    .map(({ name }) => normalizePrivilegeName(name));
   const columns: Record<string, readonly string[]> = { ...existing?.columns };
   for (const { name, columns: given } of privileges) {
     if (given.length === 0) continue;
@@ -122,7 +124,7 @@ export function addGrant(
   const all = [...new Set([...(existing?.privileges ?? []), ...plain])].filter((name) => name !== 'USAGE');
   const isOnlyDynamic =
     plain.some(isDynamicPrivilege) && !plain.some((name) => name !== 'USAGE' && !isDynamicPrivilege(name));
-  const known = existing === undefined ? [] : grantableOf(existing);
+  const known = existing === undefined ? [] : grantableDynamicPrivileges(existing);
   const added = grantOption ? dynamicPrivileges({ privileges: plain }) : [];
   const grant: Grant = {
     ...level,
@@ -143,7 +145,9 @@ export function removeGrant(
 ): readonly Grant[] | undefined {
   const existing = grants.find((grant) => sameLevel(grant, level));
   if (existing === undefined) return level.schema === '*' ? grants : undefined;
-  const names = new Set(privileges.filter(({ columns }) => columns.length === 0).map(({ name }) => normalized(name)));
+  const names = new Set(
+    privileges.filter(({ columns }) => columns.length === 0).map(({ name }) => normalizePrivilegeName(name)),
+  );
   const others = grants.filter((grant) => grant !== existing);
   if (names.has(ALL))
     return existing.grantOption ? [...others, { ...existing, privileges: [], columns: {}, grantable: [] }] : others;
@@ -166,7 +170,7 @@ export function removeGrant(
     columns,
     grantOption: existing.grantOption && !names.has(GRANT_OPTION),
     ...(level.schema === '*'
-      ? { grantable: grantableOf(existing).filter((name) => held.includes(name) && !names.has(name)) }
+      ? { grantable: grantableDynamicPrivileges(existing).filter((name) => held.includes(name) && !names.has(name)) }
       : {}),
   };
   const isEmpty = rest.privileges.length === 0 && Object.keys(rest.columns).length === 0 && !rest.grantOption;
@@ -225,7 +229,9 @@ function union(left: Grant, right: Grant): Grant {
     privileges: privileges.includes(ALL) ? [ALL] : privileges,
     columns,
     grantOption: left.grantOption || right.grantOption,
-    ...(left.schema === '*' ? { grantable: [...new Set([...grantableOf(left), ...grantableOf(right)])] } : {}),
+    ...(left.schema === '*'
+      ? { grantable: [...new Set([...grantableDynamicPrivileges(left), ...grantableDynamicPrivileges(right)])] }
+      : {}),
   };
 }
 
@@ -233,7 +239,7 @@ function union(left: Grant, right: Grant): Grant {
  * Returns the rows of SHOW GRANTS: *.* first, then databases, tables and roles. The grants of the roles in `using` are
  * merged in.
  */
-export function grantTexts(
+export function showGrantsLines(
   account: Account,
   using: readonly Account[] = [],
   listed = DYNAMIC_PRIVILEGES,
@@ -247,7 +253,7 @@ export function grantTexts(
     global === undefined ? `GRANT USAGE ON *.* TO ${to}` : row(privilegeText(global, GLOBAL_PRIVILEGES), global),
   ];
   if (global !== undefined) {
-    const grantable = new Set(grantableOf(global));
+    const grantable = new Set(grantableDynamicPrivileges(global));
     for (const grantOption of [false, true]) {
       const names = dynamicPrivileges(global, listed).filter((name) => grantable.has(name) === grantOption);
       if (names.length > 0) rows.push(row(names.join(','), { ...global, grantOption }));

@@ -134,7 +134,7 @@ export function listedDynamicPrivileges(version: string): readonly string[] {
  * Privileges of newer servers and optional plugins that appear in dumps. They can be granted, but nothing requires
  * them.
  */
-const FOREIGN_PRIVILEGES: readonly string[] = [
+const COMPATIBILITY_ONLY_PRIVILEGES: readonly string[] = [
   'CREATE_SPATIAL_REFERENCE_SYSTEM',
   'FIREWALL_ADMIN',
   'FIREWALL_USER',
@@ -146,8 +146,8 @@ const FOREIGN_PRIVILEGES: readonly string[] = [
   'VERSION_TOKEN_ADMIN',
 ];
 
-export function isForeignPrivilege(name: string): boolean {
-  return FOREIGN_PRIVILEGES.includes(name);
+export function isCompatibilityOnlyPrivilege(name: string): boolean {
+  return COMPATIBILITY_ONLY_PRIVILEGES.includes(name);
 }
 
 /** The order of privileges in error messages. GRANT OPTION comes between FILE and REFERENCES, and is shown as GRANT. */
@@ -156,7 +156,7 @@ const ERROR_MESSAGE_ORDER: readonly string[] = GLOBAL_PRIVILEGES.flatMap((name) 
 );
 
 /** Formats the command list of error 1142. */
-export function commandText(privileges: readonly string[]): string {
+export function deniedCommandText(privileges: readonly string[]): string {
   const sorted = ERROR_MESSAGE_ORDER.filter((name) => privileges.includes(name));
   return sorted.map((name) => (name === GRANT_OPTION ? 'GRANT' : name)).join(', ');
 }
@@ -166,13 +166,13 @@ export function withGrantOption(name: string): string {
   return `${name} ${GRANT_OPTION}`;
 }
 
-const STATIC: ReadonlySet<string> = new Set(GLOBAL_PRIVILEGES);
-const DYNAMIC: ReadonlySet<string> = new Set([...DYNAMIC_PRIVILEGES, ...FOREIGN_PRIVILEGES]);
+const STATIC_PRIVILEGE_SET: ReadonlySet<string> = new Set(GLOBAL_PRIVILEGES);
+const DYNAMIC_PRIVILEGE_SET: ReadonlySet<string> = new Set([...DYNAMIC_PRIVILEGES, ...COMPATIBILITY_ONLY_PRIVILEGES]);
 
 export function isStaticPrivilege(name: string): boolean {
-  return STATIC.has(name);
+  return STATIC_PRIVILEGE_SET.has(name);
 }
 
 export function isDynamicPrivilege(name: string): boolean {
-  return DYNAMIC.has(name);
+  return DYNAMIC_PRIVILEGE_SET.has(name);
 }

@@ -1,5 +1,5 @@
 /** The rows of SHOW PRIVILEGES: name, where it applies, what it allows. */
-export const PRIVILEGE_ROWS: readonly (readonly [string, string, string])[] = [
+export const SHOW_PRIVILEGES_ROWS: readonly (readonly [string, string, string])[] = [
   ['Alter', 'Tables', 'To alter the table'],
   ['Alter routine', 'Functions,Procedures', 'To alter or drop stored functions/procedures'],
   ['Create', 'Databases,Tables,Indexes', 'To create new databases and tables'],

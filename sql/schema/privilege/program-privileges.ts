@@ -1,7 +1,7 @@
 /** The privileges required to run, change and see an existing stored program. */
 
 import type { ProgramInfo } from '../../statement/program-info.ts';
-import type { Need, RoutineName, RoutineNeed } from '../../statement/required-privileges.ts';
+import type { PrivilegeRequirement, RoutineName, RoutineRequirement } from '../../statement/required-privileges.ts';
 import type { StatementAccess } from '../../statement/statement-access.ts';
 
 /**
@@ -12,13 +12,13 @@ export function routinePrivilege(
   routine: RoutineName,
   privilege: string,
   program: ProgramInfo | undefined,
-): RoutineNeed {
+): RoutineRequirement {
   const exempt = program?.creator === undefined ? program?.definer : undefined;
   return { kind: 'routine', ...routine, privilege, exempt };
 }
 
 /** Returns what the definer must hold each time the program starts. `table` is the name of a trigger's table. */
-export function definerPrivileges(program: ProgramInfo, table: string | undefined): readonly Need[] {
+export function definerPrivileges(program: ProgramInfo, table: string | undefined): readonly PrivilegeRequirement[] {
   const { kind, database, name } = program;
   if (kind === 'event') return [{ kind: 'database', database, privileges: ['EVENT'] }];
   if (kind === 'trigger') return [{ kind: 'table', database, table: table ?? '', privileges: ['TRIGGER'] }];
@@ -28,7 +28,7 @@ export function definerPrivileges(program: ProgramInfo, table: string | undefine
 }
 
 /** Whether the account may read the body of a routine. */
-export function readsRoutine(access: StatementAccess, { definer }: ProgramInfo): boolean {
+export function mayReadRoutineBody(access: StatementAccess, { definer }: ProgramInfo): boolean {
   return definer === access.account || access.holdsGlobally('SELECT', 'SHOW_ROUTINE');
 }
 
@@ -37,7 +37,7 @@ export function seesRoutine(access: StatementAccess, program: ProgramInfo): bool
   const { kind, database, name } = program;
   if (kind !== 'procedure' && kind !== 'function') return false;
   return (
-    readsRoutine(access, program) ||
+    mayReadRoutineBody(access, program) ||
     access.holdsInDatabase(database, 'CREATE ROUTINE') ||
     ['EXECUTE', 'ALTER ROUTINE'].some((privilege) => access.holdsOnRoutine({ type: kind, database, name }, privilege))
   );

@@ -7,21 +7,21 @@ import {
   type TableName,
   type TableQuery,
 } from '../../../parser/index.ts';
-import { databaseAt } from '../../statement/default-database.ts';
+import { givenOrCurrentDatabase } from '../../statement/default-database.ts';
 import type { GuardedTable, TableNeed } from '../../statement/required-privileges.ts';
 
 /** Names of the common table expressions in scope. They are case-sensitive, as in the planner. */
-type Scope = ReadonlySet<string>;
+type CteScope = ReadonlySet<string>;
 
-const NOTHING: Scope = new Set();
+const EMPTY_CTE_SCOPE: CteScope = new Set();
 
 function isNode(value: unknown): value is Readonly<Record<string, unknown>> {
   return typeof value === 'object' && value !== null && !(value instanceof Uint8Array);
 }
 
 /** Returns the table that a name stands for. Throws 1046. */
-export function tableAt({ schema, name }: TableName, database: string | null): GuardedTable {
-  return { database: databaseAt(schema, database), table: name.name };
+export function qualifiedTable({ schema, name }: TableName, database: string | null): GuardedTable {
+  return { database: givenOrCurrentDatabase(schema, database), table: name.name };
 }
 
 export interface NamedTable extends GuardedTable {
@@ -36,14 +36,14 @@ export function tablesRead(node: unknown, database: string | null): readonly Gua
 /** Returns the tables in the order in which MySQL checks them, with those of FROM first. */
 export function tablesNamed(node: unknown, database: string | null): readonly NamedTable[] {
   const found: NamedTable[] = [];
-  const add = (reference: BaseTable | TableQuery, scope: Scope): void => {
+  const add = (reference: BaseTable | TableQuery, scope: CteScope): void => {
     const { table: name } = reference;
     if (name.schema === undefined && scope.has(name.name.name)) return;
-    const table = tableAt(name, database);
+    const table = qualifiedTable(name, database);
     const alias = reference.kind === 'table' ? reference.alias?.name : undefined;
     found.push({ ...table, alias });
   };
-  const visit = (value: unknown, scope: Scope): void => {
+  const visit = (value: unknown, scope: CteScope): void => {
     if (Array.isArray(value)) {
       for (const item of value) visit(item, scope);
       return;
@@ -53,20 +53,20 @@ export function tablesNamed(node: unknown, database: string | null): readonly Na
       add(value as unknown as BaseTable | TableQuery, scope);
       return;
     }
-    const inner = 'with' in value ? visitWith(value as unknown as QueryExpression, scope, visit) : scope;
+    const inner = 'with' in value ? visitWithClause(value as unknown as QueryExpression, scope, visit) : scope;
     if ('from' in value) visit(value['from'], inner);
     for (const name in value) if (name !== 'from' && name !== 'with') visit(value[name], inner);
   };
-  visit(node, NOTHING);
+  visit(node, EMPTY_CTE_SCOPE);
   return found;
 }
 
 /** Visits a WITH clause. Each CTE sees the earlier ones, and itself if it is recursive. */
-function visitWith(
+function visitWithClause(
   node: Pick<QueryExpression, 'with'>,
-  outer: Scope,
-  visit: (value: unknown, scope: Scope) => void,
-): Scope {
+  outer: CteScope,
+  visit: (value: unknown, scope: CteScope) => void,
+): CteScope {
   if (node.with === undefined) return outer;
   const scope = new Set(outer);
   for (const { name, query } of node.with.tables) {
@@ -79,7 +79,7 @@ function visitWith(
 
 export function readPrivileges(node: unknown, database: string | null): readonly TableNeed[] {
   return tablesRead(node, database).map((table) =>
-    unlessTemporary({ kind: 'table', ...table, privileges: ['SELECT'] }),
+    waivedForTemporaryTable({ kind: 'table', ...table, privileges: ['SELECT'] }),
   );
 }
 
@@ -89,7 +89,7 @@ export function eachTable(
   database: string | null,
   ...privileges: readonly string[]
 ): readonly TableNeed[] {
-  return tables.map((name) => ({ kind: 'table', ...tableAt(name, database), privileges }));
+  return tables.map((name) => ({ kind: 'table', ...qualifiedTable(name, database), privileges }));
 }
 
 /** Like `eachTable`, for statements in which a temporary table hides the permanent table of its name. */
@@ -98,11 +98,11 @@ export function eachVisibleTable(
   database: string | null,
   ...privileges: readonly string[]
 ): readonly TableNeed[] {
-  return eachTable(tables, database, ...privileges).map(unlessTemporary);
+  return eachTable(tables, database, ...privileges).map(waivedForTemporaryTable);
 }
 
 /** Like `eachTable`, for statements for which privileges on single columns do not suffice. */
-export function wholeTables(
+export function wholeTablePrivileges(
   tables: readonly TableName[],
   database: string | null,
   ...privileges: readonly string[]
@@ -110,6 +110,6 @@ export function wholeTables(
   return eachTable(tables, database, ...privileges).map((need) => ({ ...need, isOnWhole: true }));
 }
 
-export function unlessTemporary(need: TableNeed): TableNeed {
+export function waivedForTemporaryTable(need: TableNeed): TableNeed {
   return { ...need, waivedByTemporary: need.table };
 }

@@ -3,14 +3,14 @@
  * text, prepared it, or it is part of a routine, trigger or event.
  */
 
-import { identityOf } from '../../../engine/index.ts';
+import { stableTableId } from '../../../engine/index.ts';
 import type { Statement, TableName } from '../../../parser/index.ts';
 import type { ProgramKind } from '../../statement/program-info.ts';
-import { type Need, NO_NEEDS, type TableNeed } from '../../statement/required-privileges.ts';
+import { NO_NEEDS, type PrivilegeRequirement, type TableNeed } from '../../statement/required-privileges.ts';
 import type { CatalogSnapshot } from '../catalog/catalog-snapshot.ts';
 import { isTemporaryTable } from '../catalog/temporary-ids.ts';
 import { routinePrivilege } from './program-privileges.ts';
-import { tableAt } from './read-tables.ts';
+import { qualifiedTable } from './read-tables.ts';
 import { statementPrivileges } from './statement-privileges.ts';
 
 /** `catalog` includes the session's temporary tables. Throws 1046 for a name without a database. */
@@ -18,31 +18,35 @@ export function requiredPrivileges(
   statement: Statement,
   database: string | null,
   catalog: CatalogSnapshot,
-): readonly Need[] {
-  const needs = statementPrivileges(statement, database).filter((need) => !isWaived(need, catalog));
+): readonly PrivilegeRequirement[] {
+  const needs = statementPrivileges(statement, database).filter((need) => !isWaivedForTemporaryTable(need, catalog));
   return [...needs, ...catalogPrivileges(statement, database, catalog.stored)];
 }
 
-function isWaived(need: Need, catalog: CatalogSnapshot): boolean {
+function isWaivedForTemporaryTable(need: PrivilegeRequirement, catalog: CatalogSnapshot): boolean {
   if ((need.kind !== 'table' && need.kind !== 'database') || need.waivedByTemporary === undefined) return false;
   const table = catalog.table(need.database, need.waivedByTemporary);
   return table !== undefined && isTemporaryTable(table);
 }
 
 /** Returns the required privileges that depend on a stored object: on its definer, or on the table of a trigger. */
-function catalogPrivileges(statement: Statement, database: string | null, catalog: CatalogSnapshot): readonly Need[] {
+function catalogPrivileges(
+  statement: Statement,
+  database: string | null,
+  catalog: CatalogSnapshot,
+): readonly PrivilegeRequirement[] {
   switch (statement.kind) {
     case 'call': {
-      const { database: home, table: name } = tableAt(statement.procedure, database);
+      const { database: home, table: name } = qualifiedTable(statement.procedure, database);
       const program = catalog.program('procedure', home, name);
       return [routinePrivilege({ type: 'procedure', database: home, name }, 'EXECUTE', program)];
     }
     case 'alter-program':
     case 'drop-program':
-      return changePrivileges(statement.type, statement.name, database, catalog);
+      return storedProgramChangePrivileges(statement.type, statement.name, database, catalog);
     case 'drop-view':
       return statement.views.flatMap((name) => {
-        const place = tableAt(name, database);
+        const place = qualifiedTable(name, database);
         return ownerPrivileges(catalog.table(place.database, place.table)?.view?.definer);
       });
     case 'show':
@@ -53,31 +57,31 @@ function catalogPrivileges(statement: Statement, database: string | null, catalo
   }
 }
 
-function changePrivileges(
+function storedProgramChangePrivileges(
   type: ProgramKind,
   named: TableName,
   current: string | null,
   catalog: CatalogSnapshot,
-): readonly Need[] {
+): readonly PrivilegeRequirement[] {
   if (type === 'trigger') return triggerPrivileges(named, current, catalog);
-  const { database, table: name } = tableAt(named, current);
+  const { database, table: name } = qualifiedTable(named, current);
   const program = catalog.program(type, database, name);
   const owner = ownerPrivileges(program?.definer);
   return type === 'event' ? owner : [routinePrivilege({ type, database, name }, 'ALTER ROUTINE', program), ...owner];
 }
 
 /** Only system users change the objects of a system user. */
-function ownerPrivileges(definer: string | undefined): readonly Need[] {
+function ownerPrivileges(definer: string | undefined): readonly PrivilegeRequirement[] {
   return definer === undefined ? NO_NEEDS : [{ kind: 'system-user', account: definer }];
 }
 
 /** There are none for a trigger that does not exist, which the statement reports itself. */
 function triggerPrivileges(named: TableName, current: string | null, catalog: CatalogSnapshot): readonly TableNeed[] {
-  const { database, table: name } = tableAt(named, current);
+  const { database, table: name } = qualifiedTable(named, current);
   const trigger = catalog.program('trigger', database, name)?.trigger;
   if (trigger === undefined) return [];
   const tables = [...(catalog.database(database)?.tables.values() ?? [])];
   // If the table is not found, the empty name matches no table grant, so the privilege is required on the database.
-  const table = tables.find((each) => identityOf(each) === trigger.table)?.name ?? '';
+  const table = tables.find((each) => stableTableId(each) === trigger.table)?.name ?? '';
   return [{ kind: 'table', database, table, privileges: ['TRIGGER'] }];
 }

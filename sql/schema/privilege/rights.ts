@@ -18,20 +18,20 @@ import {
 } from './granted.ts';
 import { COLUMN_PRIVILEGES, DATABASE_PRIVILEGES, GRANT_OPTION, TABLE_PRIVILEGES } from './privilege-names.ts';
 
-const ALL_ON_TABLE: readonly string[] = [...TABLE_PRIVILEGES, GRANT_OPTION];
-export const EVERYTHING_ON_TABLE: Privileges = new Set(ALL_ON_TABLE);
+const ALL_TABLE_PRIVILEGE_NAMES: readonly string[] = [...TABLE_PRIVILEGES, GRANT_OPTION];
+export const ALL_TABLE_PRIVILEGES: Privileges = new Set(ALL_TABLE_PRIVILEGE_NAMES);
 
 /** The size limit of the database and table caches. Every statement reads them, so a hit does not reorder them. */
-const MAX_CACHED = 1024;
+const MAX_CACHED_GRANTS = 1024;
 
 /** A table, and the privileges held on its database. */
-export interface TablePlace {
+export interface TableWithDatabasePrivileges {
   readonly database: string;
   readonly table: string;
   readonly inDatabase: Privileges;
 }
 
-export interface RightsSource {
+export interface PrivilegeSource {
   /**
    * The accounts that match the client, starting with the one it logged in as. For a database or table, the first
    * matching grant among them applies. With active roles, only the login account is included.
@@ -43,27 +43,27 @@ export interface RightsSource {
   readonly global?: Privileges | undefined;
 }
 
-export class Rights {
+export class EffectivePrivileges {
   readonly global: Privileges;
   /** The global privileges cover every table, so table and column grants need not be checked. */
   readonly #isAllOnTables: boolean;
-  readonly #source: RightsSource;
-  readonly #databases = new LruCache<string, Privileges>(MAX_CACHED);
+  readonly #source: PrivilegeSource;
+  readonly #databases = new LruCache<string, Privileges>(MAX_CACHED_GRANTS);
   /** False stands for a table without grants. */
-  readonly #tables = new LruCache<string, TableGrants | false>(MAX_CACHED);
+  readonly #tables = new LruCache<string, TableGrants | false>(MAX_CACHED_GRANTS);
 
-  constructor(of: RightsSource) {
+  constructor(of: PrivilegeSource) {
     this.#source = of;
     const own = of.global ?? globalPrivileges(of.own.slice(0, 1));
     this.global = of.roles.length === 0 ? own : new Set([...own, ...globalPrivileges(of.roles)]);
-    this.#isAllOnTables = ALL_ON_TABLE.every((name) => this.global.has(name));
+    this.#isAllOnTables = ALL_TABLE_PRIVILEGE_NAMES.every((name) => this.global.has(name));
   }
 
   /** Granted on the database itself. */
   onDatabase(database: string): Privileges {
     let found = this.#databases.entries.get(database);
     if (found === undefined) {
-      found = this.#granted(database, databaseMatches);
+      found = this.#grantedOnDatabase(database, databaseMatches);
       this.#databases.set(database, found);
     }
     return found;
@@ -71,10 +71,10 @@ export class Rights {
 
   /** Granted on every database that a pattern of GRANT matches. */
   onPattern(pattern: string): Privileges {
-    return this.#granted(pattern, patternCovers);
+    return this.#grantedOnDatabase(pattern, patternCovers);
   }
 
-  #granted(name: string, matches: typeof databaseMatches): Privileges {
+  #grantedOnDatabase(name: string, matches: typeof databaseMatches): Privileges {
     const own = this.#source.own.map((account) => databasePrivileges([account], name, matches));
     const roles = databasePrivileges(this.#source.roles, name, matches);
     return new Set([...(own.find(({ size }) => size > 0) ?? NO_PRIVILEGES), ...roles]);
@@ -107,7 +107,7 @@ export class Rights {
   /**
    * Returns the privileges in `wanted` that are held neither on the table nor, with `onColumns`, on any of its columns.
    */
-  missingOnTable(wanted: readonly string[], where: TablePlace, onColumns: boolean): readonly string[] {
+  missingOnTable(wanted: readonly string[], where: TableWithDatabasePrivileges, onColumns: boolean): readonly string[] {
     const left = wanted.filter((name) => !this.global.has(name) && !where.inDatabase.has(name));
     if (left.length === 0) return left;
     const granted = this.onTable(where.database, where.table);
@@ -116,20 +116,20 @@ export class Rights {
   }
 
   /** Returns all privileges that apply to the whole table. */
-  onWholeTable(where: TablePlace): Privileges {
-    if (this.#isAllOnTables) return EVERYTHING_ON_TABLE;
+  onWholeTable(where: TableWithDatabasePrivileges): Privileges {
+    if (this.#isAllOnTables) return ALL_TABLE_PRIVILEGES;
     const held = TABLE_PRIVILEGES.filter((name) => this.missingOnTable([name], where, false).length === 0);
     if (this.onTable(where.database, where.table)?.privileges.has(GRANT_OPTION) === true) held.push(GRANT_OPTION);
     return new Set(held);
   }
 
   /** Returns whether any privilege applies to the table or to one of its columns. */
-  holdsSomethingOn({ database, table, inDatabase }: TablePlace): boolean {
+  holdsSomethingOn({ database, table, inDatabase }: TableWithDatabasePrivileges): boolean {
     const isInherited = TABLE_PRIVILEGES.some((name) => this.global.has(name) || inDatabase.has(name));
     return isInherited || this.onTable(database, table) !== undefined;
   }
 
-  columnPrivileges(column: string, where: TablePlace): readonly string[] {
+  columnPrivileges(column: string, where: TableWithDatabasePrivileges): readonly string[] {
     if (this.#isAllOnTables || COLUMN_PRIVILEGES.every((name) => where.inDatabase.has(name))) return COLUMN_PRIVILEGES;
     const onColumns = this.onTable(where.database, where.table)?.columns;
     const isOnColumn = (name: string): boolean => onColumns?.get(name)?.has(column.toLowerCase()) === true;

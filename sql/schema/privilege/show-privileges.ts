@@ -1,31 +1,33 @@
 /** The privileges required by SHOW and DESCRIBE. Their results are also filtered to what the account may see. */
 
 import type { AccountName, ShowStatement } from '../../../parser/index.ts';
-import { databaseAt } from '../../statement/default-database.ts';
-import { type Need, NO_NEEDS, type TableNeed } from '../../statement/required-privileges.ts';
+import { givenOrCurrentDatabase } from '../../statement/default-database.ts';
+import { NO_NEEDS, type PrivilegeRequirement, type TableNeed } from '../../statement/required-privileges.ts';
 import { TABLE_PRIVILEGES } from './privilege-names.ts';
-import { eachTable, eachVisibleTable, unlessTemporary } from './read-tables.ts';
+import { eachTable, eachVisibleTable, waivedForTemporaryTable } from './read-tables.ts';
 
-const PROCESS: readonly Need[] = [{ kind: 'global', anyOf: ['PROCESS'] }];
-const BACKUP: readonly Need[] = [{ kind: 'global', anyOf: ['SUPER', 'BACKUP_ADMIN'] }];
-const REPLICATION_CLIENT: readonly Need[] = [{ kind: 'global', anyOf: ['SUPER', 'REPLICATION CLIENT'] }];
-const REPLICATION_SLAVE: readonly Need[] = [{ kind: 'global', anyOf: ['REPLICATION SLAVE'] }];
+const PROCESS_PRIVILEGES: readonly PrivilegeRequirement[] = [{ kind: 'global', anyOf: ['PROCESS'] }];
+const SHOW_BACKUP_PRIVILEGES: readonly PrivilegeRequirement[] = [{ kind: 'global', anyOf: ['SUPER', 'BACKUP_ADMIN'] }];
+const REPLICATION_CLIENT: readonly PrivilegeRequirement[] = [
+  { kind: 'global', anyOf: ['SUPER', 'REPLICATION CLIENT'] },
+];
+const REPLICATION_SLAVE: readonly PrivilegeRequirement[] = [{ kind: 'global', anyOf: ['REPLICATION SLAVE'] }];
 
 /** Returns the requirement for describing a table, which is any privilege on it or its columns. */
 export function describePrivilege(database: string, table: string): TableNeed {
   return { kind: 'table', database, table, privileges: ['SELECT'], orAnythingOnTable: true, isLookedUp: true };
 }
 
-function inDatabase(database: string, isLookedUp: boolean): readonly Need[] {
+function showInDatabasePrivileges(database: string, isLookedUp: boolean): readonly PrivilegeRequirement[] {
   return [{ kind: 'presence', database, isLookedUp }];
 }
 
-function eventsOf(database: string): readonly Need[] {
+function showEventsPrivileges(database: string): readonly PrivilegeRequirement[] {
   return [{ kind: 'database', database, privileges: ['EVENT'] }];
 }
 
 /** Showing another account requires the privilege to read the system tables. */
-function ofAccount(account: AccountName | undefined, otherwise: Need): readonly Need[] {
+function ofAccount(account: AccountName | undefined, otherwise: PrivilegeRequirement): readonly PrivilegeRequirement[] {
   if (account === undefined || account.kind === 'current-user') return NO_NEEDS;
   return [{ kind: 'self', account: `${account.user}@${account.host.toLowerCase()}`, otherwise }];
 }
@@ -75,19 +77,19 @@ type UnrestrictedKind =
   | 'other';
 
 /** A kind of SHOW that has no case here and is not in the list does not compile. */
-function unrestricted(_kind: UnrestrictedKind): readonly Need[] {
+function noPrivilegesRequired(_kind: UnrestrictedKind): readonly PrivilegeRequirement[] {
   return NO_NEEDS;
 }
 
 export function showStatementPrivileges(
   { what }: Pick<ShowStatement, 'what'>,
   database: string | null,
-): readonly Need[] {
+): readonly PrivilegeRequirement[] {
   switch (what.kind) {
     case 'columns':
     case 'index':
       return eachTable([what.table], database).map((place) =>
-        unlessTemporary(describePrivilege(place.database, place.table)),
+        waivedForTemporaryTable(describePrivilege(place.database, place.table)),
       );
     case 'create table':
       return eachVisibleTable([what.table], database, ...TABLE_PRIVILEGES).map((need) => ({
@@ -104,15 +106,15 @@ export function showStatementPrivileges(
       return eachTable([what.table], database, 'SELECT').map((need) => ({ ...need, orAnythingOnTable: true }));
     case 'create database':
     case 'placement of database':
-      return inDatabase(what.database.name, false);
+      return showInDatabasePrivileges(what.database.name, false);
     case 'tables':
     case 'table status':
     case 'triggers':
-      return inDatabase(databaseAt(what.database, database), true);
+      return showInDatabasePrivileges(givenOrCurrentDatabase(what.database, database), true);
     case 'events':
-      return eventsOf(databaseAt(what.database, database));
+      return showEventsPrivileges(givenOrCurrentDatabase(what.database, database));
     case 'create event':
-      return eventsOf(databaseAt(what.name.schema, database));
+      return showEventsPrivileges(givenOrCurrentDatabase(what.name.schema, database));
     case 'create trigger':
       // The catalog knows the trigger's table: see `catalogPrivileges`.
       return NO_NEEDS;
@@ -124,11 +126,11 @@ export function showStatementPrivileges(
       // A global binding shows the names and values of another account's statement.
       return what.scope === 'global' ? [{ kind: 'global', anyOf: ['SUPER'] }] : NO_NEEDS;
     case 'engine':
-      return PROCESS;
+      return PROCESS_PRIVILEGES;
     case 'backups':
     case 'restores':
     case 'backup logs status':
-      return BACKUP;
+      return SHOW_BACKUP_PRIVILEGES;
     case 'binary logs':
     case 'master status':
     case 'replica status':
@@ -140,6 +142,6 @@ export function showStatementPrivileges(
     case 'slave hosts':
       return REPLICATION_SLAVE;
     default:
-      return unrestricted(what.kind);
+      return noPrivilegesRequired(what.kind);
   }
 }

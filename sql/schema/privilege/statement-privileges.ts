@@ -5,7 +5,7 @@
  */
 
 import type { Statement, TableName } from '../../../parser/index.ts';
-import { type GlobalNeed, type Need, NO_NEEDS } from '../../statement/required-privileges.ts';
+import { type GlobalRequirement, NO_NEEDS, type PrivilegeRequirement } from '../../statement/required-privileges.ts';
 import type { StatementOf } from '../../statement/traits.ts';
 import { accountStatementPrivileges } from './account-privileges.ts';
 import { ddlPrivileges } from './ddl-privileges.ts';
@@ -18,42 +18,47 @@ import {
 } from './dml-privileges.ts';
 import { reloadsTls } from './other-statements.ts';
 import type { PrivilegeRules } from './privilege-rules.ts';
-import { eachTable, eachVisibleTable, wholeTables } from './read-tables.ts';
-import { setStatementPrivileges, VARIABLES } from './set-privileges.ts';
+import { eachTable, eachVisibleTable, wholeTablePrivileges } from './read-tables.ts';
+import { GLOBAL_VARIABLE_PRIVILEGES, setStatementPrivileges } from './set-privileges.ts';
 import { showStatementPrivileges } from './show-privileges.ts';
 
 type Kind = Statement['kind'];
-type Of<K extends Kind> = Extract<Statement, { readonly kind: K }>;
+type StatementOfKind<K extends Kind> = Extract<Statement, { readonly kind: K }>;
 
-const noPrivileges = (): readonly Need[] => NO_NEEDS;
+const noPrivileges = (): readonly PrivilegeRequirement[] => NO_NEEDS;
 
-function requiresGlobal(...anyOf: readonly string[]): () => readonly GlobalNeed[] {
-  const needs: readonly GlobalNeed[] = [{ kind: 'global', anyOf }];
+function requiresGlobal(...anyOf: readonly string[]): () => readonly GlobalRequirement[] {
+  const needs: readonly GlobalRequirement[] = [{ kind: 'global', anyOf }];
   return () => needs;
 }
 
 /** SET RESOURCE GROUP and the RESOURCE_GROUP hint each need one of these. */
-export const CHOOSE_GROUP_PRIVILEGES = ['RESOURCE_GROUP_ADMIN', 'RESOURCE_GROUP_USER'] as const;
+export const SET_RESOURCE_GROUP_PRIVILEGES = ['RESOURCE_GROUP_ADMIN', 'RESOURCE_GROUP_USER'] as const;
 
-const RESOURCE_GROUP: Need = {
+const RESOURCE_GROUP_PRIVILEGE: PrivilegeRequirement = {
   kind: 'global',
-  anyOf: CHOOSE_GROUP_PRIVILEGES,
+  anyOf: SET_RESOURCE_GROUP_PRIVILEGES,
   named: 'RESOURCE_GROUP_ADMIN OR RESOURCE_GROUP_USER',
 };
 
-const BACKUP_PRIVILEGES: readonly Need[] = [{ kind: 'global', anyOf: ['SUPER', 'BACKUP_ADMIN'] }];
+const BACKUP_PRIVILEGES: readonly PrivilegeRequirement[] = [{ kind: 'global', anyOf: ['SUPER', 'BACKUP_ADMIN'] }];
 /** The privileges for views, stored programs and foreign keys are checked when the backup's contents are known. */
-function restorePrivileges({ databases, tables }: StatementOf<'backup'>, database: string | null): readonly Need[] {
+function restorePrivileges(
+  { databases, tables }: StatementOf<'backup'>,
+  database: string | null,
+): readonly PrivilegeRequirement[] {
   const privileges = ['CREATE', 'INSERT'];
   const created = tables.map(({ name, as = name }) => ({ ...as, schema: as.schema ?? name.schema }));
   return [
     { kind: 'global', anyOf: ['SUPER'] },
-    ...databases.map(({ name, as = name }): Need => ({ kind: 'database', database: as.name, privileges })),
-    ...wholeTables(created, database, ...privileges),
+    ...databases.map(
+      ({ name, as = name }): PrivilegeRequirement => ({ kind: 'database', database: as.name, privileges }),
+    ),
+    ...wholeTablePrivileges(created, database, ...privileges),
   ];
 }
 
-const XA_RECOVER: Need = { kind: 'global', anyOf: ['XA_RECOVER_ADMIN'], isForXa: true };
+const XA_RECOVER: PrivilegeRequirement = { kind: 'global', anyOf: ['XA_RECOVER_ADMIN'], isForXa: true };
 
 /** The FLUSH targets that have their own privilege as an alternative to RELOAD. */
 const FLUSH_PRIVILEGES: ReadonlyMap<string, string> = new Map([
@@ -63,8 +68,11 @@ const FLUSH_PRIVILEGES: ReadonlyMap<string, string> = new Map([
   ['optimizer_costs', 'FLUSH_OPTIMIZER_COSTS'],
 ]);
 
-function flushPrivileges({ targets, tables, lock }: Of<'flush'>, database: string | null): readonly Need[] {
-  const needs = targets.map((target): Need => {
+function flushPrivileges(
+  { targets, tables, lock }: StatementOfKind<'flush'>,
+  database: string | null,
+): readonly PrivilegeRequirement[] {
+  const needs = targets.map((target): PrivilegeRequirement => {
     if (target === 'privileges') return { kind: 'global', anyOf: ['RELOAD', 'FLUSH_PRIVILEGES'], named: 'RELOAD' };
     const own = FLUSH_PRIVILEGES.get(target);
     return { kind: 'global', anyOf: own === undefined ? ['RELOAD'] : ['RELOAD', own] };
@@ -73,8 +81,8 @@ function flushPrivileges({ targets, tables, lock }: Of<'flush'>, database: strin
   return [...needs, ...lockPrivileges(tables, database)];
 }
 
-function lockPrivileges(tables: readonly TableName[], database: string | null): readonly Need[] {
-  return eachVisibleTable(tables, database, 'SELECT').flatMap((need): readonly Need[] => [
+function lockPrivileges(tables: readonly TableName[], database: string | null): readonly PrivilegeRequirement[] {
+  return eachVisibleTable(tables, database, 'SELECT').flatMap((need): readonly PrivilegeRequirement[] => [
     { kind: 'database', database: need.database, privileges: ['LOCK TABLES'], waivedByTemporary: need.table },
     need,
   ]);
@@ -89,7 +97,7 @@ const PRIVILEGE_RULES: PrivilegeRules = {
   delete: deletePrivileges,
   'load-data': loadDataPrivileges,
   'flashback-to-timestamp': ({ tables }, database) =>
-    wholeTables(tables, database, 'SELECT', 'INSERT', 'UPDATE', 'DELETE'),
+    wholeTablePrivileges(tables, database, 'SELECT', 'INSERT', 'UPDATE', 'DELETE'),
   explain: ({ target }, database) =>
     target.kind === 'statement' ? statementPrivileges(target.statement, database) : NO_NEEDS,
   batch: ({ statement }, database) => statementPrivileges(statement, database),
@@ -114,7 +122,8 @@ const PRIVILEGE_RULES: PrivilegeRules = {
   },
   'analyze-table': ({ tables }, database) => eachVisibleTable(tables, database, 'SELECT', 'INSERT'),
   flush: flushPrivileges,
-  reset: ({ target }) => (target.startsWith('persist') ? [VARIABLES] : [{ kind: 'global', anyOf: ['RELOAD'] }]),
+  reset: ({ target }) =>
+    target.startsWith('persist') ? [GLOBAL_VARIABLE_PRIVILEGES] : [{ kind: 'global', anyOf: ['RELOAD'] }],
   'purge-binary-logs': requiresGlobal('SUPER', 'BINLOG_ADMIN'),
   /** With REPLICATION_APPLIER alone, each event also needs the privilege for its change. */
   binlog: requiresGlobal('SUPER', 'BINLOG_ADMIN', 'REPLICATION_APPLIER'),
@@ -127,7 +136,7 @@ const PRIVILEGE_RULES: PrivilegeRules = {
   split: ({ table }, database) => eachTable([table], database, 'SELECT', 'INSERT'),
   admin: requiresGlobal('SUPER'),
   binding: requiresGlobal('SUPER'),
-  'set-resource-group': () => [RESOURCE_GROUP],
+  'set-resource-group': () => [RESOURCE_GROUP_PRIVILEGE],
   'resource-group': requiresGlobal('RESOURCE_GROUP_ADMIN'),
   'query-watch': requiresGlobal('RESOURCE_GROUP_ADMIN'),
   /** The rest are refused as not supported. */
@@ -152,7 +161,7 @@ const PRIVILEGE_RULES: PrivilegeRules = {
   'get-diagnostics': noPrivileges,
   // Session state
   set: setStatementPrivileges,
-  'set-transaction': ({ scope }) => (scope === 'global' ? [VARIABLES] : NO_NEEDS),
+  'set-transaction': ({ scope }) => (scope === 'global' ? [GLOBAL_VARIABLE_PRIVILEGES] : NO_NEEDS),
   /** The session checks USE itself, because it captures the database's privileges. */
   use: noPrivileges,
   /** Its expressions are checked when they are planned, like those of SET and KILL. */
@@ -175,8 +184,11 @@ const PRIVILEGE_RULES: PrivilegeRules = {
   xa: ({ action }) => (action === 'recover' ? [XA_RECOVER] : NO_NEEDS),
 };
 
-export function statementPrivileges(statement: Statement, database: string | null): readonly Need[] {
-  const needs = PRIVILEGE_RULES[statement.kind] as (statement: Statement, database: string | null) => readonly Need[];
+export function statementPrivileges(statement: Statement, database: string | null): readonly PrivilegeRequirement[] {
+  const needs = PRIVILEGE_RULES[statement.kind] as (
+    statement: Statement,
+    database: string | null,
+  ) => readonly PrivilegeRequirement[];
   return needs(statement, database);
 }
 

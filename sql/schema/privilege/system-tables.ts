@@ -7,7 +7,7 @@ export function isInformationSchema(database: string): boolean {
 }
 
 /** Returns whether an information_schema table exposes server internals and so requires PROCESS. */
-export function needsProcess(table: string): boolean {
+export function requiresProcessPrivilege(table: string): boolean {
   const name = table.toLowerCase();
   if (name === 'innodb_ft_default_stopword') return false;
   return name.startsWith('innodb_') || name.startsWith('tikv_') || name === 'files';

@@ -3,12 +3,12 @@
  * checked whenever the view is used.
  */
 
-import type { Need } from '../../statement/required-privileges.ts';
+import type { PrivilegeRequirement } from '../../statement/required-privileges.ts';
 import type { StatementAccess } from '../../statement/statement-access.ts';
 
 /** The creator needs EXECUTE on the functions that the query calls, and some privilege on each column. Throws 1143 and 1370. */
-export function checkViewCreator(access: StatementAccess, queryPrivileges: readonly Need[]): void {
-  const unmet = queryPrivileges.flatMap((need): readonly Need[] => {
+export function checkViewCreator(access: StatementAccess, queryPrivileges: readonly PrivilegeRequirement[]): void {
+  const unmet = queryPrivileges.flatMap((need): readonly PrivilegeRequirement[] => {
     if (need.kind !== 'columns') return need.kind === 'routine' ? [need] : [];
     const hidden = [...need.columns].filter(
       (name) => access.columnPrivileges(need.database, need.table, name).length === 0,

@@ -21,7 +21,7 @@ import { type CollectedTable, type ColumnStatistics, type IndexStatistics, keyTy
 import { estimateDistinct, ValueCounter } from './distinct-values.ts';
 import { type CountedValue, histogramDocument } from './histogram.ts';
 import { type RowSample, sampleRows } from './row-sample.ts';
-import { hasKeys, valueKey } from './value-keys.ts';
+import { supportsValueKeys, valueKey } from './value-keys.ts';
 
 export interface CollectOptions {
   readonly reader: Reader;
@@ -41,23 +41,23 @@ export interface CollectOptions {
 /** Only this many leading columns get statistics. */
 const MAX_COLUMNS = 256;
 /** A column whose declared length exceeds this (MEDIUMTEXT and above) may hold large values. */
-const LARGE_VALUE = 1 << 20;
+const LARGE_VALUE_BYTES = 1 << 20;
 /** The number of entries from which an index's average entry size is computed. */
-const MEASURED_ENTRIES = 200;
+const INDEX_ENTRY_SAMPLE_SIZE = 200;
 
-export async function collectTable(table: TableInfo, options: CollectOptions): Promise<CollectedTable> {
+export async function collectTableStatistics(table: TableInfo, options: CollectOptions): Promise<CollectedTable> {
   const codec = tableCodec(table);
   const sample = await sampleRows({
     ...options,
     ...recordsInKeyOrder(options.reader, table),
     hasNumbers: !table.isCommonHandle && table.partitioning === undefined,
-    mayBeLarge: table.columns.some(({ type }) => type.class === 'json' || type.length > LARGE_VALUE),
+    mayBeLarge: table.columns.some(({ type }) => type.class === 'json' || type.length > LARGE_VALUE_BYTES),
   });
   const columns = new Map<number, ColumnStatistics>();
   for (const column of table.columns.slice(0, MAX_COLUMNS)) {
-    if (column.state !== 'public' || !hasKeys(column.type)) continue;
+    if (column.state !== 'public' || !supportsValueKeys(column.type)) continue;
     const { values, nulls } = await countValues(codec, sample, [column.offset], options);
-    const counted = { values, nulls, rows: sample.sampledRows, fraction: fractionOf(sample) };
+    const counted = { values, nulls, rows: sample.sampledRows, fraction: sampledFraction(sample) };
     const distribution = await buildDistribution(counted, options.yieldPoint);
     const buckets = options.histograms?.get(column.id);
     const histogram =
@@ -73,7 +73,7 @@ export async function collectTable(table: TableInfo, options: CollectOptions): P
   return { rows, rowBytes, sampledRows, atSeconds: Math.floor(options.nowMicros / 1_000_000), columns, indexes };
 }
 
-function fractionOf({ sampledRows, rows, isWhole }: RowSample): number {
+function sampledFraction({ sampledRows, rows, isWhole }: RowSample): number {
   return isWhole ? 1 : sampledRows / rows;
 }
 
@@ -99,7 +99,7 @@ async function countValues(
     for (const { key, value } of page) {
       const row = decoder.decode(codec.handleOf(key), value, UTC);
       if (offsets.length === 1 && row[0] === null) nulls++;
-      else values.add(combined(row, types), number);
+      else values.add(compositeValueKey(row, types), number);
     }
     await yieldPoint();
   }
@@ -129,11 +129,11 @@ async function histogramOf(
   }
   const keys = await cooperativeSort(counted.keys(), yieldPoint);
   const values = keys.map((key) => counted.get(key) as CountedValue);
-  const found = { values, nulls, rows: sample.sampledRows, fraction: fractionOf(sample) };
+  const found = { values, nulls, rows: sample.sampledRows, fraction: sampledFraction(sample) };
   return histogramDocument(type, found, buckets, nowMicros);
 }
 
-function combined(row: readonly Datum[], types: readonly FieldType[]): string {
+function compositeValueKey(row: readonly Datum[], types: readonly FieldType[]): string {
   let key = '';
   for (let i = 0; i < row.length; i++) {
     const value = row[i] as Datum;
@@ -161,15 +161,15 @@ async function indexStatistics(
       distinct.push(single.distinct + (single.nullShare > 0 ? 1 : 0));
     } else {
       const { values } = await countValues(codec, sample, offsets.slice(0, length), options);
-      distinct.push(Math.round(estimateDistinct(values.counts, fractionOf(sample))));
+      distinct.push(Math.round(estimateDistinct(values.counts, sampledFraction(sample))));
     }
   }
-  return { columns: ids, distinct, entryBytes: entryBytes(codec, index, sample) };
+  return { columns: ids, distinct, entryBytes: averageIndexEntryBytes(codec, index, sample) };
 }
 
-function entryBytes(codec: TableCodec, index: IndexInfo, { pages }: RowSample): number {
+function averageIndexEntryBytes(codec: TableCodec, index: IndexInfo, { pages }: RowSample): number {
   const own = codec.indexes.find((candidate) => candidate.index.id === index.id);
-  const rows = spread(pages, MEASURED_ENTRIES);
+  const rows = evenlySpacedRows(pages, INDEX_ENTRY_SAMPLE_SIZE);
   if (own === undefined || rows.length === 0) return 0;
   const decoder = codec.rowDecoder();
   let bytes = 0;
@@ -182,7 +182,7 @@ function entryBytes(codec: TableCodec, index: IndexInfo, { pages }: RowSample): 
 }
 
 /** Picks about `wanted` rows, spread evenly over the pages. */
-function spread(pages: readonly (readonly KvPair[])[], wanted: number): readonly KvPair[] {
+function evenlySpacedRows(pages: readonly (readonly KvPair[])[], wanted: number): readonly KvPair[] {
   const perPage = Math.max(1, Math.ceil(wanted / Math.max(1, pages.length)));
   const step = Math.max(1, Math.floor(pages.length / wanted));
   return pages.filter((_, i) => i % step === 0).flatMap((page) => page.slice(0, perPage));

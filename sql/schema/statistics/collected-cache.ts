@@ -4,14 +4,14 @@ import { LruCache } from '../../../base/index.ts';
 import type { CollectedTable } from './collected-table.ts';
 
 /** The limit for the keys in all cached distributions, which amounts to some tens of megabytes. */
-const MAX_KEYS = 400_000;
+const MAX_CACHED_VALUE_KEYS = 400_000;
 
 /** Returns a cache by table identity. */
-export function newCollectedCache(): LruCache<number, CollectedTable> {
-  return new LruCache(MAX_KEYS, { weigh: keysOf });
+export function newStatisticsCache(): LruCache<number, CollectedTable> {
+  return new LruCache(MAX_CACHED_VALUE_KEYS, { weigh: countValueKeys });
 }
 
-function keysOf({ columns }: CollectedTable): number {
+function countValueKeys({ columns }: CollectedTable): number {
   let keys = 1;
   for (const { distribution } of columns.values()) keys += distribution.frequent.length + distribution.bounds.length;
   return keys;

@@ -3,42 +3,42 @@
 import type { Expression, FieldType, TableInfo } from '../../../engine/index.ts';
 import { type CollectedTable, distributionOf } from './collected-table.ts';
 import { DefaultEstimates } from './default-estimates.ts';
-import { averageShare, type Distribution, type KeyLimit, shareBetween, shareOfKey } from './distribution.ts';
+import { averageShare, type Distribution, type KeyRangeBound, selectivityOfKey, shareBetween } from './distribution.ts';
 import {
   type ColumnEstimates,
-  constantsOnly,
+  constantPlanValues,
   type KeyRangeSpec,
-  type PlanValues,
-  sumOfCounts,
+  type PlanTimeValues,
+  sumOfLimitValues,
   type TableEstimates,
   type ValueBound,
 } from './table-estimates.ts';
-import { placeOf, valueKey } from './value-keys.ts';
+import { keyPositionOf, valueKey } from './value-keys.ts';
 
-function withoutTracking(known: PlanValues): PlanValues {
-  return { ...constantsOnly, valueOf: (expression) => known.valueOf(expression) };
+function withoutEstimateTracking(known: PlanTimeValues): PlanTimeValues {
+  return { ...constantPlanValues, valueOf: (expression) => known.valueOf(expression) };
 }
 
 /** A longer IN list is sampled down to this many values. */
-const MAX_WEIGHED_VALUES = 1000;
-const SMALL_TABLE = 1_000;
+const IN_LIST_SAMPLE_SIZE = 1000;
+const SMALL_TABLE_ROWS = 1_000;
 /** Above this ratio of distinct values to rows, the distinct count is assumed to grow with the table. */
-const GROWING_SHARE = 0.1;
+const HIGH_CARDINALITY_RATIO = 0.1;
 /** Columns count as correlated if they have this many times fewer combinations than independent columns would. */
-const CORRELATION_RATIO = 3;
+const COLUMN_CORRELATION_THRESHOLD = 3;
 
 export class CollectedEstimates implements TableEstimates {
   readonly rows: number;
   readonly rowBytes: number;
   readonly isCollected = true;
   readonly #table: TableInfo;
-  readonly #collected: CollectedTable;
-  readonly #planValues: PlanValues;
+  readonly #statistics: CollectedTable;
+  readonly #planValues: PlanTimeValues;
   readonly #columns = new Map<number, ColumnEstimates>();
 
-  constructor(table: TableInfo, collected: CollectedTable, rows: number, known: PlanValues) {
+  constructor(table: TableInfo, collected: CollectedTable, rows: number, known: PlanTimeValues) {
     this.#table = table;
-    this.#collected = collected;
+    this.#statistics = collected;
     this.#planValues = known;
     this.rows = rows;
     this.rowBytes = collected.rowBytes;
@@ -56,11 +56,11 @@ export class CollectedEstimates implements TableEstimates {
   #columnAt(offset: number): ColumnEstimates {
     const { rows } = this;
     const type = this.#table.columns[offset]?.type;
-    if (type === undefined) return new UniqueNumber(rows);
-    const distribution = distributionOf(this.#collected, this.#table, offset);
+    if (type === undefined) return new UniqueNumberEstimates(rows);
+    const distribution = distributionOf(this.#statistics, this.#table, offset);
     if (distribution === undefined) return new DefaultEstimates(rows).column();
-    const known = this.#cannotAffectPlan(offset) ? withoutTracking(this.#planValues) : this.#planValues;
-    return new CollectedColumn(type, distribution, this.#scaleDistinct(distribution.distinct), rows, known);
+    const known = this.#cannotAffectPlan(offset) ? withoutEstimateTracking(this.#planValues) : this.#planValues;
+    return new CollectedColumnEstimates(type, distribution, this.#scaleDistinct(distribution.distinct), rows, known);
   }
 
   /**
@@ -70,12 +70,12 @@ export class CollectedEstimates implements TableEstimates {
   #cannotAffectPlan(offset: number): boolean {
     const { pkIsHandle, isCommonHandle, indexes } = this.#table;
     const leading = indexes.find(({ primary }) => primary)?.columns[0]?.columnOffset;
-    return this.rows < SMALL_TABLE || ((pkIsHandle || isCommonHandle) && leading === offset);
+    return this.rows < SMALL_TABLE_ROWS || ((pkIsHandle || isCommonHandle) && leading === offset);
   }
 
   #scaleDistinct(distinct: number): number {
-    const { rows } = this.#collected;
-    const now = distinct > rows * GROWING_SHARE ? (distinct * this.rows) / Math.max(1, rows) : distinct;
+    const { rows } = this.#statistics;
+    const now = distinct > rows * HIGH_CARDINALITY_RATIO ? (distinct * this.rows) / Math.max(1, rows) : distinct;
     return Math.min(now, this.rows);
   }
 
@@ -87,7 +87,7 @@ export class CollectedEstimates implements TableEstimates {
       const { distinct, nullRows } = this.column(first);
       return Math.min(this.rows, distinct + (nullRows > 0 ? 1 : 0));
     }
-    const measured = this.#measured(columns);
+    const measured = this.#indexPrefixCardinality(columns);
     const others = columns.filter((offset) => measured?.columns.has(offset) !== true);
     const counts = others.map((offset) => Math.max(1, this.distinct([offset])));
     if (measured !== undefined) counts.push(measured.distinct);
@@ -100,12 +100,12 @@ export class CollectedEstimates implements TableEstimates {
   }
 
   /** Finds the longest index prefix that consists of these columns, and returns its distinct count. */
-  #measured(
+  #indexPrefixCardinality(
     offsets: readonly number[],
   ): { readonly columns: ReadonlySet<number>; readonly distinct: number } | undefined {
     const wanted = new Map(offsets.map((offset) => [this.#table.columns[offset]?.id ?? -1, offset]));
     let best: { columns: Set<number>; distinct: number } | undefined;
-    for (const index of this.#collected.indexes.values()) {
+    for (const index of this.#statistics.indexes.values()) {
       let length = 0;
       while (length < index.columns.length && wanted.has(index.columns[length] as number)) length++;
       if (length < 2 || length <= (best?.columns.size ?? 0)) continue;
@@ -120,7 +120,7 @@ export class CollectedEstimates implements TableEstimates {
   }
 
   rowsOfLimit(values: readonly Expression[]): number | undefined {
-    return sumOfCounts(this.#planValues, values);
+    return sumOfLimitValues(this.#planValues, values);
   }
 
   rowsInKey(offsets: readonly number[], { points, low, high }: KeyRangeSpec): number {
@@ -133,9 +133,9 @@ export class CollectedEstimates implements TableEstimates {
       let own = column.rowsIn(point.values) / this.rows;
       if (point.nullSafe && point.values.some((value) => this.#planValues.valueOf(value) === null))
         own += column.nullRows / this.rows;
-      const together = i === 0 ? column.distinct : this.#measured(offsets.slice(0, i + 1))?.distinct;
+      const together = i === 0 ? column.distinct : this.#indexPrefixCardinality(offsets.slice(0, i + 1))?.distinct;
       const given = together === undefined ? 0 : before / Math.max(1, together);
-      const isDependent = i > 0 && given * Math.max(1, column.distinct) > CORRELATION_RATIO;
+      const isDependent = i > 0 && given * Math.max(1, column.distinct) > COLUMN_CORRELATION_THRESHOLD;
       share *= isDependent ? Math.min(1, Math.max(own, given * point.values.length)) : Math.min(1, own);
       before = together ?? before * Math.max(1, column.distinct);
     }
@@ -146,7 +146,7 @@ export class CollectedEstimates implements TableEstimates {
   }
 }
 
-class UniqueNumber implements ColumnEstimates {
+class UniqueNumberEstimates implements ColumnEstimates {
   readonly distinct: number;
   readonly nullRows = 0;
 
@@ -167,24 +167,24 @@ class UniqueNumber implements ColumnEstimates {
   }
 }
 
-const SKEW_RATIO = 4;
+const FREQUENCY_SKEW_THRESHOLD = 4;
 const LIKE_SELECTIVITY = 0.1;
 const WILDCARD = /[%_\\]/;
 /** Sorts after every letter in all collations. */
 const LAST_CHARACTER = '\u{10ffff}';
 /** Selectivities for bounds that are known only at execution. */
-const UNKNOWN_HALF_OPEN = 1 / 3;
-const UNKNOWN_BETWEEN = 0.1;
+const DEFAULT_HALF_OPEN_SELECTIVITY = 1 / 3;
+const DEFAULT_BETWEEN_SELECTIVITY = 0.1;
 
-class CollectedColumn implements ColumnEstimates {
+class CollectedColumnEstimates implements ColumnEstimates {
   readonly distinct: number;
   readonly nullRows: number;
   readonly #type: FieldType;
   readonly #distribution: Distribution;
   readonly #rows: number;
-  readonly #planValues: PlanValues;
+  readonly #planValues: PlanTimeValues;
 
-  constructor(type: FieldType, distribution: Distribution, distinct: number, rows: number, known: PlanValues) {
+  constructor(type: FieldType, distribution: Distribution, distinct: number, rows: number, known: PlanTimeValues) {
     this.#type = type;
     this.#distribution = distribution;
     this.#rows = rows;
@@ -194,7 +194,7 @@ class CollectedColumn implements ColumnEstimates {
   }
 
   /** Returns the ratio of the distinct count at collection time to the current one. */
-  #growth(): number {
+  #oldToNewDistinctRatio(): number {
     return this.#distribution.distinct / Math.max(1, this.distinct);
   }
 
@@ -202,10 +202,10 @@ class CollectedColumn implements ColumnEstimates {
     const value = this.#planValues.valueOf(expression);
     const distribution = this.#distribution;
     if (value === null) return 0;
-    const place = value === undefined ? undefined : placeOf(value, expression.type, this.#type);
-    if (place === undefined) return this.#rows * averageShare(distribution) * this.#growth();
+    const place = value === undefined ? undefined : keyPositionOf(value, expression.type, this.#type);
+    if (place === undefined) return this.#rows * averageShare(distribution) * this.#oldToNewDistinctRatio();
     if (place.kind !== 'at') return 0;
-    return this.#rows * shareOfKey(distribution, place.key, this.#growth());
+    return this.#rows * selectivityOfKey(distribution, place.key, this.#oldToNewDistinctRatio());
   }
 
   rowsIn(values: readonly Expression[]): number {
@@ -216,7 +216,7 @@ class CollectedColumn implements ColumnEstimates {
 
   #rowsIn(values: readonly Expression[]): number {
     let rows = 0;
-    const step = Math.ceil(values.length / MAX_WEIGHED_VALUES);
+    const step = Math.ceil(values.length / IN_LIST_SAMPLE_SIZE);
     for (let i = 0; i < values.length; i += step)
       rows += this.#rowsEqual(values[i]!) * Math.min(step, values.length - i);
     return Math.min(this.#rows - this.nullRows, rows);
@@ -226,7 +226,7 @@ class CollectedColumn implements ColumnEstimates {
   #isSkewed(): boolean {
     const average = averageShare(this.#distribution);
     return this.#distribution.frequent.some(
-      ({ share }) => share > average * SKEW_RATIO || share < average / SKEW_RATIO,
+      ({ share }) => share > average * FREQUENCY_SKEW_THRESHOLD || share < average / FREQUENCY_SKEW_THRESHOLD,
     );
   }
 
@@ -238,7 +238,7 @@ class CollectedColumn implements ColumnEstimates {
   }
 
   shareWithin(other: ColumnEstimates): number {
-    if (!(other instanceof CollectedColumn)) return 1;
+    if (!(other instanceof CollectedColumnEstimates)) return 1;
     const [own, its] = [this.#type, other.#type];
     if (own.class !== its.class || own.unsigned !== its.unsigned || (own.class !== 'int' && own.class !== 'datetime'))
       return 1;
@@ -272,24 +272,24 @@ class CollectedColumn implements ColumnEstimates {
 
   #rowsBetween(low: ValueBound | undefined, high: ValueBound | undefined): number {
     const notNull = this.#rows - this.nullRows;
-    const from = low === undefined ? undefined : this.#limit(low, 'low');
-    const to = high === undefined ? undefined : this.#limit(high, 'high');
+    const from = low === undefined ? undefined : this.#keyLimitOf(low, 'low');
+    const to = high === undefined ? undefined : this.#keyLimitOf(high, 'high');
     if (from === 'none' || to === 'none') return 0;
-    if (from === 'unknown' && to === 'unknown') return notNull * UNKNOWN_BETWEEN;
+    if (from === 'unknown' && to === 'unknown') return notNull * DEFAULT_BETWEEN_SELECTIVITY;
     const known = shareBetween(
       this.#distribution,
       from === 'unknown' ? undefined : from,
       to === 'unknown' ? undefined : to,
     );
-    return this.#rows * known * (from === 'unknown' || to === 'unknown' ? UNKNOWN_HALF_OPEN : 1);
+    return this.#rows * known * (from === 'unknown' || to === 'unknown' ? DEFAULT_HALF_OPEN_SELECTIVITY : 1);
   }
 
   /** Returns undefined if the bound excludes no value. */
-  #limit({ value, open }: ValueBound, side: 'low' | 'high'): KeyLimit | 'unknown' | 'none' | undefined {
+  #keyLimitOf({ value, open }: ValueBound, side: 'low' | 'high'): KeyRangeBound | 'unknown' | 'none' | undefined {
     const known = this.#planValues.valueOf(value);
     if (known === undefined) return 'unknown';
     if (known === null) return 'none';
-    const place = placeOf(known, value.type, this.#type);
+    const place = keyPositionOf(known, value.type, this.#type);
     if (place === undefined) return 'unknown';
     if (place.kind === 'below') return side === 'low' ? undefined : 'none';
     if (place.kind === 'above') return side === 'high' ? undefined : 'none';

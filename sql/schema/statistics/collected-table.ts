@@ -70,7 +70,7 @@ interface StoredTable extends Omit<CollectedTable, 'columns' | 'indexes'> {
   readonly indexes: readonly (IndexStatistics & { readonly id: number })[];
 }
 
-export function encodeCollected(table: CollectedTable): Uint8Array {
+export function encodeTableStatistics(table: CollectedTable): Uint8Array {
   const stored: StoredTable = {
     ...table,
     format: FORMAT,
@@ -79,8 +79,8 @@ export function encodeCollected(table: CollectedTable): Uint8Array {
       type,
       distinct: distribution.distinct,
       nulls: distribution.nullShare,
-      frequent: distribution.frequent.map(({ key, share }) => [packed(key), share]),
-      bounds: distribution.bounds.map(packed),
+      frequent: distribution.frequent.map(({ key, share }) => [keyToBase64(key), share]),
+      bounds: distribution.bounds.map(keyToBase64),
       spread: distribution.spread,
       histogram,
     })),
@@ -90,7 +90,7 @@ export function encodeCollected(table: CollectedTable): Uint8Array {
 }
 
 /** Returns undefined for a format written by a later version. */
-export function decodeCollected(value: Uint8Array): CollectedTable | undefined {
+export function decodeTableStatistics(value: Uint8Array): CollectedTable | undefined {
   const stored = JSON.parse(Buffer.from(value).toString('utf8')) as StoredTable;
   assert(typeof stored.format === 'number', 'statistics have a format');
   if (stored.format !== FORMAT) return undefined;
@@ -109,8 +109,8 @@ export function decodeCollected(value: Uint8Array): CollectedTable | undefined {
           distribution: {
             distinct,
             nullShare: nulls,
-            frequent: frequent.map(([key, share]) => ({ key: unpacked(key), share })),
-            bounds: bounds.map(unpacked),
+            frequent: frequent.map(([key, share]) => ({ key: keyFromBase64(key), share })),
+            bounds: bounds.map(keyFromBase64),
             spread,
           },
         },
@@ -120,10 +120,10 @@ export function decodeCollected(value: Uint8Array): CollectedTable | undefined {
   };
 }
 
-function packed(key: string): string {
+function keyToBase64(key: string): string {
   return Buffer.from(key, 'latin1').toString('base64');
 }
 
-function unpacked(text: string): string {
+function keyFromBase64(text: string): string {
   return Buffer.from(text, 'base64').toString('latin1');
 }

@@ -3,10 +3,10 @@
 import type { Expression } from '../../../engine/index.ts';
 import {
   type ColumnEstimates,
-  constantsOnly,
+  constantPlanValues,
   type KeyRangeSpec,
-  type PlanValues,
-  sumOfCounts,
+  type PlanTimeValues,
+  sumOfLimitValues,
   type TableEstimates,
   type ValueBound,
 } from './table-estimates.ts';
@@ -15,9 +15,9 @@ const EQUAL_SELECTIVITY = 0.05;
 const MAX_EQUAL_SELECTIVITY = 0.5;
 const HALF_OPEN_SELECTIVITY = 0.33;
 const BETWEEN_SELECTIVITY = 0.1;
-const KEY_EQUAL = 0.02;
-const KEY_HALF_OPEN = 0.3;
-const KEY_BETWEEN = 0.05;
+const INDEX_EQUAL_SELECTIVITY = 0.02;
+const INDEX_HALF_OPEN_SELECTIVITY = 0.3;
+const INDEX_BETWEEN_SELECTIVITY = 0.05;
 const LIKE_SELECTIVITY = 0.1;
 const ROW_BYTES = 100;
 const DISTINCT_FRACTION = 0.3;
@@ -27,12 +27,12 @@ export class DefaultEstimates implements TableEstimates {
   readonly rowBytes = ROW_BYTES;
   readonly isCollected = false;
   readonly #column: ColumnEstimates;
-  readonly #planValues: PlanValues;
+  readonly #planValues: PlanTimeValues;
 
-  constructor(rows: number, known = constantsOnly) {
+  constructor(rows: number, known = constantPlanValues) {
     this.rows = rows;
     this.#planValues = known;
-    this.#column = new GuessedColumn(rows);
+    this.#column = new DefaultColumnEstimates(rows);
   }
 
   column(): ColumnEstimates {
@@ -48,19 +48,19 @@ export class DefaultEstimates implements TableEstimates {
   }
 
   rowsOfLimit(values: readonly Expression[]): number | undefined {
-    return sumOfCounts(this.#planValues, values);
+    return sumOfLimitValues(this.#planValues, values);
   }
 
   rowsInKey(_offsets: readonly number[], { points, low, high }: KeyRangeSpec): number {
     let share = 1;
-    for (const point of points) share *= Math.min(MAX_EQUAL_SELECTIVITY, KEY_EQUAL * point.values.length);
-    if (low !== undefined && high !== undefined) share *= KEY_BETWEEN;
-    else if (low !== undefined || high !== undefined) share *= KEY_HALF_OPEN;
+    for (const point of points) share *= Math.min(MAX_EQUAL_SELECTIVITY, INDEX_EQUAL_SELECTIVITY * point.values.length);
+    if (low !== undefined && high !== undefined) share *= INDEX_BETWEEN_SELECTIVITY;
+    else if (low !== undefined || high !== undefined) share *= INDEX_HALF_OPEN_SELECTIVITY;
     return this.rows * share;
   }
 }
 
-class GuessedColumn implements ColumnEstimates {
+class DefaultColumnEstimates implements ColumnEstimates {
   readonly distinct: number;
   readonly nullRows: number;
   readonly #rows: number;

@@ -54,56 +54,66 @@ function unseenValues({ inOnePage, inTwoPages, inThreePages }: ValueCounts, rest
 /** Counts values, which must be added page by page. */
 export class ValueCounter {
   /** Last page and number of pages of each value. */
-  readonly #seen = new Map<string, { page: number; pages: number; rows: number }>();
-  #appearances = 0;
+  readonly #countsByValue = new Map<string, { page: number; pages: number; rows: number }>();
+  #pageAppearances = 0;
 
-  #last: { readonly key: string; readonly page: number } | undefined;
+  #previousValue: { readonly key: string; readonly page: number } | undefined;
   #rows = 0;
   /** The pairs of adjacent rows within a page, and those of them that have different values. */
-  #pairs = 0;
-  #changes = 0;
+  #adjacentRowPairs = 0;
+  #adjacentValueChanges = 0;
 
   add(key: string, page: number): void {
     this.#rows++;
-    if (this.#last?.page === page) {
-      this.#pairs++;
-      if (this.#last.key !== key) this.#changes++;
+    if (this.#previousValue?.page === page) {
+      this.#adjacentRowPairs++;
+      if (this.#previousValue.key !== key) this.#adjacentValueChanges++;
     }
-    this.#last = { key, page };
-    const known = this.#seen.get(key);
+    this.#previousValue = { key, page };
+    const known = this.#countsByValue.get(key);
     if (known === undefined) {
-      this.#seen.set(key, { page, pages: 1, rows: 1 });
-      this.#appearances++;
+      this.#countsByValue.set(key, { page, pages: 1, rows: 1 });
+      this.#pageAppearances++;
       return;
     }
     known.rows++;
     if (known.page === page) return;
     known.page = page;
     known.pages++;
-    this.#appearances++;
+    this.#pageAppearances++;
   }
 
   get counts(): ValueCounts {
     let [inOnePage, inTwoPages, inThreePages] = [0, 0, 0];
-    for (const { pages } of this.#seen.values()) {
+    for (const { pages } of this.#countsByValue.values()) {
       if (pages === 1) inOnePage++;
       else if (pages === 2) inTwoPages++;
       else if (pages === 3) inThreePages++;
     }
-    const runs = this.#pairs === 0 ? undefined : ((this.#changes + 1) * this.#rows) / this.#pairs;
-    return { distinct: this.#seen.size, appearances: this.#appearances, inOnePage, inTwoPages, inThreePages, runs };
+    const runs =
+      this.#adjacentRowPairs === 0
+        ? undefined
+        : ((this.#adjacentValueChanges + 1) * this.#rows) / this.#adjacentRowPairs;
+    return {
+      distinct: this.#countsByValue.size,
+      appearances: this.#pageAppearances,
+      inOnePage,
+      inTwoPages,
+      inThreePages,
+      runs,
+    };
   }
 
   keys(): Iterable<string> {
-    return this.#seen.keys();
+    return this.#countsByValue.keys();
   }
 
   pagesOf(key: string): number {
-    return this.#seen.get(key)?.pages ?? 0;
+    return this.#countsByValue.get(key)?.pages ?? 0;
   }
 
   /** Returns the number of sampled rows with the value. */
   rowsOf(key: string): number {
-    return this.#seen.get(key)?.rows ?? 0;
+    return this.#countsByValue.get(key)?.rows ?? 0;
   }
 }

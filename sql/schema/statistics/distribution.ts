@@ -27,31 +27,31 @@ export interface Distribution {
  * A bound of a key range. If `behind` is true, the bound is just after the rows with this key, otherwise just before
  * them.
  */
-export interface KeyLimit {
+export interface KeyRangeBound {
   readonly key: string;
   readonly behind: boolean;
 }
 
 /** Memoized, because cached plans recompute their estimates on every execution. */
-const restShares = new WeakMap<Distribution, number>();
+const infrequentShareCache = new WeakMap<Distribution, number>();
 
 /** Returns the fraction of rows that have neither NULL nor a frequent value. */
-export function restShare(distribution: Distribution): number {
-  let share = restShares.get(distribution);
+export function infrequentValuesShare(distribution: Distribution): number {
+  let share = infrequentShareCache.get(distribution);
   if (share === undefined) {
     const { frequent, nullShare } = distribution;
     share = Math.max(
       0,
       frequent.reduce((rest, value) => rest - value.share, 1 - nullShare),
     );
-    restShares.set(distribution, share);
+    infrequentShareCache.set(distribution, share);
   }
   return share;
 }
 
 /** Returns the average fraction of rows per non-frequent value. */
-export function averageRestShare(distribution: Distribution): number {
-  return restShare(distribution) / Math.max(1, distribution.distinct - distribution.frequent.length);
+export function averageInfrequentSelectivity(distribution: Distribution): number {
+  return infrequentValuesShare(distribution) / Math.max(1, distribution.distinct - distribution.frequent.length);
 }
 
 /** Returns the average fraction of rows per value, which is the selectivity of a join on the column. */
@@ -63,36 +63,36 @@ export function averageShare({ distinct, nullShare }: Distribution): number {
  * Returns the fraction of rows with the key. `growth` scales it for non-frequent values when the table's size has
  * changed.
  */
-export function shareOfKey(distribution: Distribution, key: string, growth = 1): number {
+export function selectivityOfKey(distribution: Distribution, key: string, growth = 1): number {
   const { frequent, bounds } = distribution;
-  const at = firstFrom(frequent, key);
+  const at = firstFrequentAtOrAfter(frequent, key);
   if (frequent[at]?.key === key) return (frequent[at] as FrequentValue).share;
   if (bounds.length === 0) return 0;
-  const first = firstBound(bounds, key);
+  const first = firstBoundAtOrAfter(bounds, key);
   // A value that fills whole buckets is the bound of each of them.
   const repeats = partitionPoint(first, bounds.length, (at) => bounds[at]! <= key) - first;
-  if (repeats > 1) return (restShare(distribution) * repeats) / bounds.length;
+  if (repeats > 1) return (infrequentValuesShare(distribution) * repeats) / bounds.length;
   const bucket = first - 1;
   const values = distribution.spread[Math.max(0, bucket)] ?? 0;
-  const average = averageRestShare(distribution);
+  const average = averageInfrequentSelectivity(distribution);
   if (values <= 0) return average * growth;
-  return Math.min(restShare(distribution), average / (values * distribution.spread.length)) * growth;
+  return Math.min(infrequentValuesShare(distribution), average / (values * distribution.spread.length)) * growth;
 }
 
 /** Returns the index of the first bound that is at least `key`, or the last index if there is none. */
-function firstBound(bounds: readonly string[], key: string): number {
+function firstBoundAtOrAfter(bounds: readonly string[], key: string): number {
   return partitionPoint(0, bounds.length - 1, (at) => bounds[at]! < key);
 }
 
 /** Returns the fraction of rows in a range. An undefined limit is unbounded. NULL is never in a range. */
 export function shareBetween(
   distribution: Distribution,
-  low: KeyLimit | undefined,
-  high: KeyLimit | undefined,
+  low: KeyRangeBound | undefined,
+  high: KeyRangeBound | undefined,
 ): number {
   const { frequent, bounds } = distribution;
   let share = 0;
-  const from = low === undefined ? 0 : firstFrom(frequent, low.key);
+  const from = low === undefined ? 0 : firstFrequentAtOrAfter(frequent, low.key);
   for (let i = from; i < frequent.length; i++) {
     const value = frequent[i] as FrequentValue;
     if (low?.behind === true && value.key === low.key) continue;
@@ -100,27 +100,27 @@ export function shareBetween(
     share += value.share;
   }
   if (bounds.length === 0) return share;
-  const rest = restShare(distribution);
-  const one = averageRestShare(distribution);
+  const rest = infrequentValuesShare(distribution);
+  const one = averageInfrequentSelectivity(distribution);
   const start = low === undefined ? 0 : fractionBelow(bounds, low, one / Math.max(rest, one));
   const end = high === undefined ? 1 : fractionBelow(bounds, high, one / Math.max(rest, one));
   return share + rest * Math.max(0, end - start);
 }
 
 /** Returns the index of the first frequent value that is at least `key`. */
-function firstFrom(frequent: readonly FrequentValue[], key: string): number {
+function firstFrequentAtOrAfter(frequent: readonly FrequentValue[], key: string): number {
   return partitionPoint(0, frequent.length, (at) => frequent[at]!.key < key);
 }
 
 /** Returns the fraction of the histogram's rows below the limit. `one` is the fraction for a single value. */
-function fractionBelow(bounds: readonly string[], { key, behind }: KeyLimit, one: number): number {
+function fractionBelow(bounds: readonly string[], { key, behind }: KeyRangeBound, one: number): number {
   const last = bounds.length - 1;
   const smallest = bounds[0] as string;
   const largest = bounds[last] as string;
   if (key < smallest) return 0;
   if (key > largest) return 1;
   if (last === 0) return behind ? 1 : 0;
-  const at = firstBound(bounds, key);
+  const at = firstBoundAtOrAfter(bounds, key);
   // A value that fills whole buckets appears as several bounds.
   let end = at;
   while (end < last && bounds[end + 1] === key) end++;

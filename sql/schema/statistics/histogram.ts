@@ -1,7 +1,6 @@
 /** Histograms for ANALYZE TABLE … UPDATE HISTOGRAM and information_schema.column_statistics. */
 
 import {
-  clockText,
   DateTime,
   type Datum,
   Decimal,
@@ -11,6 +10,7 @@ import {
   Json,
   type JsonNode,
   parseJsonText,
+  timeOfDayText,
 } from '../../../engine/index.ts';
 
 /** A value of the column and how many of the rows have it. */
@@ -27,7 +27,7 @@ export interface HistogramSample {
   readonly fraction: number;
 }
 
-const DECIMAL = 'decimal:';
+const DECIMAL_TAG_PREFIX = 'decimal:';
 
 /** Parses a stored histogram. */
 export function histogramJson(text: string): Json {
@@ -35,7 +35,8 @@ export function histogramJson(text: string): Json {
 }
 
 function withDecimals(node: JsonNode): JsonNode {
-  if (typeof node === 'string' && node.startsWith(DECIMAL)) return Decimal.parse(node.slice(DECIMAL.length)) ?? node;
+  if (typeof node === 'string' && node.startsWith(DECIMAL_TAG_PREFIX))
+    return Decimal.parse(node.slice(DECIMAL_TAG_PREFIX.length)) ?? node;
   if (isJsonArray(node)) return node.map(withDecimals);
   return isJsonObject(node) ? new Map([...node].map(([key, value]) => [key, withDecimals(value)])) : node;
 }
@@ -52,7 +53,7 @@ export function histogramDocument(
 ): string {
   const isSingleton = values.length <= buckets;
   const share = (count: number): string => String(rows === 0 ? 0 : count / rows);
-  const shown = isSingleton ? singletons(type, values, share) : equiHeight(type, values, buckets, share);
+  const shown = isSingleton ? singletonBuckets(type, values, share) : equiHeightBuckets(type, values, buckets, share);
   const time = DateTime.fromEpochMicros(atMicros);
   return `{"buckets": [${shown.join(', ')}], ${[
     `"data-type": "${dataType(type)}"`,
@@ -65,7 +66,11 @@ export function histogramDocument(
   ].join(', ')}}`;
 }
 
-function singletons(type: FieldType, values: readonly CountedValue[], share: (count: number) => string): string[] {
+function singletonBuckets(
+  type: FieldType,
+  values: readonly CountedValue[],
+  share: (count: number) => string,
+): string[] {
   let passed = 0;
   return values.map(({ value, rows }) => {
     passed += rows;
@@ -73,7 +78,7 @@ function singletons(type: FieldType, values: readonly CountedValue[], share: (co
   });
 }
 
-function equiHeight(
+function equiHeightBuckets(
   type: FieldType,
   values: readonly CountedValue[],
   buckets: number,
@@ -97,11 +102,11 @@ function equiHeight(
 }
 
 /** The id of latin1_swedish_ci, which MySQL reports for numeric and temporal columns. */
-const NUMBER_COLLATION = 8;
+const NUMERIC_COLLATION_ID = 8;
 
 function collationId({ class: typeClass, name, collation }: FieldType): number {
   const isText = typeClass === 'string' || typeClass === 'bytes' || typeClass === 'enum' || typeClass === 'set';
-  return isText || name === 'bit' ? collation.id : NUMBER_COLLATION;
+  return isText || name === 'bit' ? collation.id : NUMERIC_COLLATION_ID;
 }
 
 function dataType({ class: typeClass, name, unsigned }: FieldType): string {
@@ -130,8 +135,8 @@ function valueText(type: FieldType, value: Datum): string {
   }
   if (type.class === 'time') {
     const micros = value as number;
-    return `"${micros < 0 ? '-' : ''}${clockText(Math.abs(micros), 6)}"`;
+    return `"${micros < 0 ? '-' : ''}${timeOfDayText(Math.abs(micros), 6)}"`;
   }
   // JSON text has no decimal type, so decimals get a prefix that `histogramJson` recognizes.
-  return type.class === 'decimal' ? `"${DECIMAL}${value}"` : String(value);
+  return type.class === 'decimal' ? `"${DECIMAL_TAG_PREFIX}${value}"` : String(value);
 }

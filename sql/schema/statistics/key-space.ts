@@ -6,16 +6,16 @@
 import type { Key } from '../../../base/index.ts';
 
 /** The precision of a distance, in bytes. */
-const DIGITS = 6;
+const SIGNIFICANT_KEY_BYTES = 6;
 
 function byteAt(key: string, at: number): number {
   return at < key.length ? key.charCodeAt(at) : 0;
 }
 
 /** Caps the exponent so that distances do not underflow. Keys with a longer common prefix are practically adjacent. */
-const MAX_DEPTH = 120;
+const MAX_KEY_DEPTH_BYTES = 120;
 
-export function commonLength(left: string, right: string): number {
+export function commonPrefixLength(left: string, right: string): number {
   let at = 0;
   while (at < left.length && at < right.length && left.charCodeAt(at) === right.charCodeAt(at)) at++;
   return at;
@@ -27,16 +27,17 @@ export function commonLength(left: string, right: string): number {
  */
 function difference(low: Key, high: Key): { readonly value: number; readonly end: number } {
   if (low >= high) return { value: 0, end: low.length };
-  const limit = Math.max(low.length, high.length) + DIGITS;
-  let [value, end] = [0, commonLength(low, high)];
-  for (; value < 256 ** (DIGITS - 1) && end < limit; end++) value = value * 256 + byteAt(high, end) - byteAt(low, end);
+  const limit = Math.max(low.length, high.length) + SIGNIFICANT_KEY_BYTES;
+  let [value, end] = [0, commonPrefixLength(low, high)];
+  for (; value < 256 ** (SIGNIFICANT_KEY_BYTES - 1) && end < limit; end++)
+    value = value * 256 + byteAt(high, end) - byteAt(low, end);
   return { value, end };
 }
 
 /** Returns the distance from `low` to `high`. `origin` is the length of the prefix that all keys of the table share. */
 export function distance(low: Key, high: Key, origin: number): number {
   const { value, end } = difference(low, high);
-  return value * 256 ** -Math.min(MAX_DEPTH, end - origin);
+  return value * 256 ** -Math.min(MAX_KEY_DEPTH_BYTES, end - origin);
 }
 
 /** Interpolates a key between `low` and `high`. */

@@ -14,7 +14,7 @@ import {
   type TableInfo,
 } from '../../../engine/index.ts';
 import { SessionlessEvaluation } from '../../statement/sessionless-evaluation.ts';
-import type { PlanValues } from './table-estimates.ts';
+import type { PlanTimeValues } from './table-estimates.ts';
 
 /** The state of a table that a plan depends on. */
 export interface TableState {
@@ -23,7 +23,7 @@ export interface TableState {
   readonly collection: object | undefined;
 }
 
-export interface PlanSource {
+export interface StatisticsSource {
   /** Changes whenever the results of `stateOf` may have changed. */
   readonly epoch: number;
   stateOf(table: TableInfo): TableState;
@@ -43,24 +43,24 @@ interface RecordedEstimate {
 /** Estimates that differ by up to this factor are assumed to lead to the same plan. */
 const SIMILAR_SIZE_RATIO = 4;
 /** Up to this many rows, the choice of plan does not matter. */
-const FEW_ROWS = 100;
+const NEGLIGIBLE_ROW_COUNT = 100;
 const MAX_RECORDED_ESTIMATES = 4;
-const MAX_SWITCHES = 32;
+const MAX_PARAMETER_CONDITIONS = 32;
 
-export class StatementValues implements PlanValues {
-  readonly #source: PlanSource;
+export class StatementPlanValues implements PlanTimeValues {
+  readonly #source: StatisticsSource;
   readonly #evaluation: SessionlessEvaluation;
   readonly #hasParameters: boolean;
   readonly #tables = new Map<TableInfo, TableState>();
   /** The estimates to recheck, by the expression with the parameter that they depend on. */
   readonly #recordedEstimates = new Map<Expression, RecordedEstimate>();
-  readonly #switches = new Map<Expression, boolean>();
-  readonly #compiled = new Map<Expression, (row: readonly Datum[], context: EvaluationContext) => Datum>();
-  #epoch: number;
+  readonly #parameterConditionIsFalse = new Map<Expression, boolean>();
+  readonly #compiledExpressions = new Map<Expression, (row: readonly Datum[], context: EvaluationContext) => Datum>();
+  #statisticsEpoch: number;
 
-  constructor(source: PlanSource, { parameters, ...settings }: PlanSettings) {
+  constructor(source: StatisticsSource, { parameters, ...settings }: PlanSettings) {
     this.#source = source;
-    this.#epoch = source.epoch;
+    this.#statisticsEpoch = source.epoch;
     this.#hasParameters = parameters !== undefined;
     this.#evaluation = new SessionlessEvaluation(parameters ?? [], settings);
   }
@@ -71,13 +71,13 @@ export class StatementValues implements PlanValues {
 
   valueOf(expression: Expression): Datum | undefined {
     if (expression.kind === 'constant') return expression.value;
-    if (!this.#isKnown(expression)) return undefined;
+    if (!this.#isKnownAtPlanTime(expression)) return undefined;
     if (expression.kind === 'parameter') return this.#evaluation.parameters[expression.index] ?? null;
     try {
-      let value = this.#compiled.get(expression);
+      let value = this.#compiledExpressions.get(expression);
       if (value === undefined) {
         value = compileExpression(expression).evaluateRow;
-        this.#compiled.set(expression, value);
+        this.#compiledExpressions.set(expression, value);
       }
       return value(NO_ROW, this.#evaluation);
     } catch (error) {
@@ -86,15 +86,15 @@ export class StatementValues implements PlanValues {
     }
   }
 
-  #isKnown(expression: Expression): boolean {
+  #isKnownAtPlanTime(expression: Expression): boolean {
     if (expression.kind === 'column') return false;
-    if (expression.kind === 'call') return expression.args.every((arg) => this.#isKnown(arg));
+    if (expression.kind === 'call') return expression.args.every((arg) => this.#isKnownAtPlanTime(arg));
     if (expression.kind === 'constant') return true;
     return this.#hasParameters && expression.index < this.#evaluation.parameters.length;
   }
 
   remember(values: readonly Expression[], rows: number, again: () => number): void {
-    const about = values.find((value) => hasParameter(value) && this.#isKnown(value));
+    const about = values.find((value) => hasParameter(value) && this.#isKnownAtPlanTime(value));
     if (about === undefined) return;
     if (this.#recordedEstimates.size < MAX_RECORDED_ESTIMATES || this.#recordedEstimates.has(about))
       this.#recordedEstimates.set(about, { rows, again });
@@ -102,7 +102,8 @@ export class StatementValues implements PlanValues {
 
   isFalse(condition: Expression): boolean {
     const isFalse = this.#isFalse(condition);
-    if (hasParameter(condition) && this.#switches.size < MAX_SWITCHES) this.#switches.set(condition, isFalse);
+    if (hasParameter(condition) && this.#parameterConditionIsFalse.size < MAX_PARAMETER_CONDITIONS)
+      this.#parameterConditionIsFalse.set(condition, isFalse);
     return isFalse;
   }
 
@@ -119,11 +120,13 @@ export class StatementValues implements PlanValues {
   /** Returns true if the plan also suits these parameter values and the current state of the tables. */
   fits(parameters: readonly Datum[]): boolean {
     if (this.isOutdated()) return false;
-    if (this.#recordedEstimates.size === 0 && this.#switches.size === 0) return true;
+    if (this.#recordedEstimates.size === 0 && this.#parameterConditionIsFalse.size === 0) return true;
     this.#evaluation.parameters = parameters;
     try {
-      for (const [condition, wasFalse] of this.#switches) if (this.#isFalse(condition) !== wasFalse) return false;
-      for (const { rows, again } of this.#recordedEstimates.values()) if (!isSameSize(rows, again())) return false;
+      for (const [condition, wasFalse] of this.#parameterConditionIsFalse)
+        if (this.#isFalse(condition) !== wasFalse) return false;
+      for (const { rows, again } of this.#recordedEstimates.values())
+        if (!isSimilarRowCount(rows, again())) return false;
       return true;
     } finally {
       this.forget();
@@ -133,21 +136,21 @@ export class StatementValues implements PlanValues {
   /** Returns true if a table has new statistics or a very different row count. */
   isOutdated(): boolean {
     const { epoch } = this.#source;
-    if (this.#epoch === epoch) return false;
+    if (this.#statisticsEpoch === epoch) return false;
     for (const [table, before] of this.#tables) {
       const { rows, collection } = this.#source.stateOf(table);
-      if (collection !== before.collection || !isSameSize(rows, before.rows)) return true;
+      if (collection !== before.collection || !isSimilarRowCount(rows, before.rows)) return true;
     }
-    this.#epoch = epoch;
+    this.#statisticsEpoch = epoch;
     return false;
   }
 }
 
 const NO_ROW: readonly Datum[] = [];
 
-function isSameSize(left: number, right: number): boolean {
+function isSimilarRowCount(left: number, right: number): boolean {
   const [small, large] = left < right ? [left, right] : [right, left];
-  return large <= FEW_ROWS || large <= Math.max(small, 1) * SIMILAR_SIZE_RATIO;
+  return large <= NEGLIGIBLE_ROW_COUNT || large <= Math.max(small, 1) * SIMILAR_SIZE_RATIO;
 }
 
 function hasParameter(expression: Expression): boolean {

@@ -18,8 +18,8 @@ import {
 } from '../../../base/index.ts';
 import { PACKED_PAIRS, type Reader } from '../../../tikv-lite/index.ts';
 import { firstPage } from '../catalog/range-scans.ts';
-import { commonLength, distance, interpolateKey } from './key-space.ts';
-import { keptRows, SAMPLE_BYTES, SpreadPages } from './spread-pages.ts';
+import { commonPrefixLength, distance, interpolateKey } from './key-space.ts';
+import { EvenPageSampler, SAMPLE_BYTES, withoutLargeRows } from './spread-pages.ts';
 
 /** If the expected row count exceeds the sample size by this factor, no attempt is made to read the whole table. */
 const FULL_READ_MAX_RATIO = 1.5;
@@ -27,8 +27,8 @@ const PAGE_ROWS = 100;
 /** The size limit of a page, which is fetched in one read. */
 const PAGE_BYTES = 128 << 10;
 /** The page size for rows that may be many megabytes each. */
-const FEW_ROWS = 8;
-const PROBES = 200;
+const LARGE_ROWS_PER_PAGE = 8;
+const MAX_PROBES = 200;
 const PROBE_ROWS = 64;
 
 export interface RowSample {
@@ -42,7 +42,7 @@ export interface RowSample {
   readonly rowBytes: number;
 }
 
-export interface Sampling {
+export interface SamplingOptions {
   readonly reader: Reader;
   readonly range: KeyRange;
   readonly random: Random;
@@ -60,7 +60,7 @@ export interface Sampling {
   readonly yieldPoint: YieldPoint;
 }
 
-export async function sampleRows(sampling: Sampling): Promise<RowSample> {
+export async function sampleRows(sampling: SamplingOptions): Promise<RowSample> {
   const { wantedRows, expectedRows = 0, hasNumbers } = sampling;
   const hasMore = hasNumbers && expectedRows > wantedRows * FULL_READ_MAX_RATIO;
   const pages: (readonly KvPair[])[] = [];
@@ -68,35 +68,36 @@ export async function sampleRows(sampling: Sampling): Promise<RowSample> {
   let bytes = 0;
   let start: Key = sampling.range.start;
   while (rows < wantedRows && bytes < SAMPLE_BYTES) {
-    const page = await readPage(sampling, start, pageRows(rows, bytes));
+    const page = await readPage(sampling, start, nextPageRowCount(rows, bytes));
     const last = page.at(-1);
-    if (last === undefined) return { pages, sampledRows: rows, rows, isWhole: true, rowBytes: average(bytes, rows) };
-    pages.push(keptRows(page));
+    if (last === undefined)
+      return { pages, sampledRows: rows, rows, isWhole: true, rowBytes: averageRowBytes(bytes, rows) };
+    pages.push(withoutLargeRows(page));
     rows += page.length;
     bytes += bytesOfPairs(page);
     start = nextKey(last.key);
     if (hasMore) break;
   }
-  if (hasNumbers) return sampleByProbing(sampling, average(bytes, rows));
+  if (hasNumbers) return sampleByProbing(sampling, averageRowBytes(bytes, rows));
   return sampleByFullScan(sampling, { pages, rows, bytes, start });
 }
 
-function average(bytes: number, rows: number): number {
+function averageRowBytes(bytes: number, rows: number): number {
   return rows === 0 ? 0 : bytes / rows;
 }
 
 /** Returns the size of the next page. The first is short because the row size is still unknown. */
-function pageRows(rows: number, bytes: number): number {
-  return rows === 0 ? 8 : Math.max(1, Math.min(PAGE_ROWS, Math.floor(PAGE_BYTES / average(bytes, rows))));
+function nextPageRowCount(rows: number, bytes: number): number {
+  return rows === 0 ? 8 : Math.max(1, Math.min(PAGE_ROWS, Math.floor(PAGE_BYTES / averageRowBytes(bytes, rows))));
 }
 
 async function readPage(
-  { reader, range, yieldPoint, mayBeLarge }: Sampling,
+  { reader, range, yieldPoint, mayBeLarge }: SamplingOptions,
   start: Key,
   wantedRows: number,
 ): Promise<readonly KvPair[]> {
   await yieldPoint();
-  const maxRows = mayBeLarge ? Math.min(FEW_ROWS, wantedRows) : wantedRows;
+  const maxRows = mayBeLarge ? Math.min(LARGE_ROWS_PER_PAGE, wantedRows) : wantedRows;
   const scanner = reader.scan({ start, end: range.end }, { limit: maxRows });
   return await firstPage(scanner, maxRows);
 }
@@ -111,10 +112,13 @@ interface PartialSample {
 }
 
 /** Scans to the end. It keeps every second, then every fourth page and so on, to bound the sample size. */
-async function sampleByFullScan(sampling: Sampling, { pages, rows, bytes, start }: PartialSample): Promise<RowSample> {
+async function sampleByFullScan(
+  sampling: SamplingOptions,
+  { pages, rows, bytes, start }: PartialSample,
+): Promise<RowSample> {
   const { reader, range, yieldPoint, mayBeLarge, wantedRows } = sampling;
-  const perPage = pageRows(rows, bytes);
-  const spread = new SpreadPages(pages, { rows, bytes }, { rows: wantedRows, perPage });
+  const perPage = nextPageRowCount(rows, bytes);
+  const spread = new EvenPageSampler(pages, { rows, bytes }, { rows: wantedRows, perPage });
   const scanner = reader.scan({ start, end: range.end }, {});
   try {
     for (;;) {
@@ -125,7 +129,7 @@ async function sampleByFullScan(sampling: Sampling, { pages, rows, bytes, start 
         packed.release?.();
         continue;
       }
-      const page = await scanner.next(mayBeLarge ? Math.min(FEW_ROWS, perPage) : perPage);
+      const page = await scanner.next(mayBeLarge ? Math.min(LARGE_ROWS_PER_PAGE, perPage) : perPage);
       if (page.length === 0) break;
       spread.add(page);
     }
@@ -133,31 +137,31 @@ async function sampleByFullScan(sampling: Sampling, { pages, rows, bytes, start 
     scanner.close();
   }
   const sampledRows = spread.pages.reduce((sum, page) => sum + page.length, 0);
-  const rowBytes = average(spread.bytes, spread.rows);
+  const rowBytes = averageRowBytes(spread.bytes, spread.rows);
   return { pages: spread.pages, sampledRows, rows: spread.rows, isWhole: false, rowBytes };
 }
 
 /* ------------------------------------------------------------------ large tables with integer keys */
 
 /** A key range that has not been probed, with the row density at each end. */
-interface Gap {
+interface UnsampledGap {
   readonly from: Key;
   readonly to: Key;
   readonly densities: readonly [low: number, high: number];
 }
 
 /** A key range that was read, and its number of rows. */
-interface Probe {
+interface KeyRangeProbe {
   readonly from: Key;
   readonly to: Key;
   readonly rows: number;
 }
 
-async function sampleByProbing(sampling: Sampling, rowBytes: number): Promise<RowSample> {
+async function sampleByProbing(sampling: SamplingOptions, rowBytes: number): Promise<RowSample> {
   const keySpace = new KeySpace(sampling);
   await keySpace.explore();
   const { rows } = keySpace;
-  const most = sampling.mayBeLarge ? FEW_ROWS : PAGE_ROWS;
+  const most = sampling.mayBeLarge ? LARGE_ROWS_PER_PAGE : PAGE_ROWS;
   const perPage = Math.max(1, Math.min(most, Math.floor(PAGE_BYTES / Math.max(1, rowBytes))));
   const budget = Math.min(sampling.wantedRows, SAMPLE_BYTES / Math.max(1, rowBytes));
   const count = Math.max(1, Math.floor(budget / perPage));
@@ -167,7 +171,7 @@ async function sampleByProbing(sampling: Sampling, rowBytes: number): Promise<Ro
   let end: Key | undefined;
   const take = (page: readonly KvPair[]): void => {
     if (page.length === 0) return;
-    pages.push(keptRows(page));
+    pages.push(withoutLargeRows(page));
     sampledRows += page.length;
     bytes += bytesOfPairs(page);
     end = page.at(-1)?.key;
@@ -185,43 +189,43 @@ async function sampleByProbing(sampling: Sampling, rowBytes: number): Promise<Ro
     sampledRows,
     rows: Math.max(rows, sampledRows),
     isWhole: false,
-    rowBytes: average(bytes, sampledRows),
+    rowBytes: averageRowBytes(bytes, sampledRows),
   };
 }
 
 /** Estimates the density of keys in a range by probing it. */
 class KeySpace {
-  readonly #sampling: Sampling;
-  #origin = 0;
+  readonly #sampling: SamplingOptions;
+  #commonPrefixLength = 0;
   /** The distance between the keys of two consecutive integers. */
-  #step = 1;
-  readonly #probes: Probe[] = [];
-  readonly #gaps: Gap[] = [];
+  #adjacentKeyDistance = 1;
+  readonly #probes: KeyRangeProbe[] = [];
+  readonly #gaps: UnsampledGap[] = [];
   /** The last rows. */
   tail: readonly KvPair[] = [];
   /** In key order. */
-  #parts: readonly Probe[] | undefined;
+  #orderedRanges: readonly KeyRangeProbe[] | undefined;
 
-  constructor(sampling: Sampling) {
+  constructor(sampling: SamplingOptions) {
     this.#sampling = sampling;
   }
 
   async explore(): Promise<void> {
     const { range, reader, mayBeLarge } = this.#sampling;
     const head = await readPage(this.#sampling, range.start, PROBE_ROWS);
-    const probeRows = mayBeLarge ? FEW_ROWS : PROBE_ROWS;
+    const probeRows = mayBeLarge ? LARGE_ROWS_PER_PAGE : PROBE_ROWS;
     const scanner = reader.scan(range, { reverse: true, limit: probeRows });
     const tail = [...(await firstPage(scanner, probeRows))].reverse();
     this.tail = tail;
     const [first, last] = [head[0], tail.at(-1)];
     if (first === undefined || last === undefined) return;
-    this.#origin = commonLength(first.key, last.key);
-    this.#step = 256 ** (this.#origin - first.key.length);
-    const start: Probe = { from: first.key, to: (head.at(-1) as KvPair).key, rows: head.length };
-    const end: Probe = { from: (tail[0] as KvPair).key, to: last.key, rows: tail.length };
+    this.#commonPrefixLength = commonPrefixLength(first.key, last.key);
+    this.#adjacentKeyDistance = 256 ** (this.#commonPrefixLength - first.key.length);
+    const start: KeyRangeProbe = { from: first.key, to: (head.at(-1) as KvPair).key, rows: head.length };
+    const end: KeyRangeProbe = { from: (tail[0] as KvPair).key, to: last.key, rows: tail.length };
     this.#probes.push(start, end);
-    this.#gaps.push({ from: start.to, to: end.from, densities: [this.#density(start), this.#density(end)] });
-    for (let i = 0; i < PROBES; i++) {
+    this.#gaps.push({ from: start.to, to: end.from, densities: [this.#rowDensity(start), this.#rowDensity(end)] });
+    for (let i = 0; i < MAX_PROBES; i++) {
       const widest = this.#mostUncertainGap();
       if (widest === undefined) return;
       await this.#probeGap(widest);
@@ -232,13 +236,13 @@ class KeySpace {
    * Returns the rows per unit of distance. The last of n rows is n − 1 steps from the first, plus half a step if the
    * probe started before the first. A probe may cover no distance, so the result is capped at one row per integer.
    */
-  #density({ from, to, rows }: Probe, before = 0): number {
-    const covered = Math.max(this.#step, distance(from, to, this.#origin));
-    return Math.min(Math.max(rows - 1 + before, rows / 2) / covered, 1 / this.#step);
+  #rowDensity({ from, to, rows }: KeyRangeProbe, before = 0): number {
+    const covered = Math.max(this.#adjacentKeyDistance, distance(from, to, this.#commonPrefixLength));
+    return Math.min(Math.max(rows - 1 + before, rows / 2) / covered, 1 / this.#adjacentKeyDistance);
   }
 
-  #rowsIn({ from, to, densities: [low, high] }: Gap): number {
-    return (distance(from, to, this.#origin) * (low + high)) / 2;
+  #rowsIn({ from, to, densities: [low, high] }: UnsampledGap): number {
+    return (distance(from, to, this.#commonPrefixLength) * (low + high)) / 2;
   }
 
   /** Returns the most uncertain gap: a wide one whose ends differ most in density. */
@@ -247,7 +251,7 @@ class KeySpace {
     let most = 0;
     this.#gaps.forEach((gap, i) => {
       const [low, high] = gap.densities;
-      const doubt = distance(gap.from, gap.to, this.#origin) * (Math.abs(low - high) + (low + high) / 8);
+      const doubt = distance(gap.from, gap.to, this.#commonPrefixLength) * (Math.abs(low - high) + (low + high) / 8);
       if (doubt <= most) return;
       best = i;
       most = doubt;
@@ -256,7 +260,7 @@ class KeySpace {
   }
 
   async #probeGap(at: number): Promise<void> {
-    const gap = this.#gaps[at] as Gap;
+    const gap = this.#gaps[at] as UnsampledGap;
     const [low, high] = gap.densities;
     const middle = interpolateKey(gap.from, gap.to, 0.25 + this.#sampling.random.float() / 2);
     if (middle <= gap.from) {
@@ -268,11 +272,11 @@ class KeySpace {
     // If the page extends beyond the gap, it covers the gap's whole upper part.
     const isEnd = inside.length < page.length || page.length === 0;
     const to = isEnd ? gap.to : (inside.at(-1) as KvPair).key;
-    const probe: Probe = { from: middle, to, rows: inside.length };
-    const density = this.#density(probe, 0.5);
+    const probe: KeyRangeProbe = { from: middle, to, rows: inside.length };
+    const density = this.#rowDensity(probe, 0.5);
     this.#probes.push(probe);
-    const before: Gap = { from: gap.from, to: middle, densities: [low, density] };
-    const behind: Gap = { from: to, to: gap.to, densities: [density, high] };
+    const before: UnsampledGap = { from: gap.from, to: middle, densities: [low, density] };
+    const behind: UnsampledGap = { from: to, to: gap.to, densities: [density, high] };
     this.#gaps.splice(at, 1, before, ...(isEnd ? [] : [behind]));
   }
 
@@ -283,12 +287,12 @@ class KeySpace {
 
   /** Returns the approximate key of the n-th row. */
   keyOfRow(n: number): Key {
-    this.#parts ??= [
+    this.#orderedRanges ??= [
       ...this.#probes,
-      ...this.#gaps.map((gap): Probe => ({ from: gap.from, to: gap.to, rows: this.#rowsIn(gap) })),
+      ...this.#gaps.map((gap): KeyRangeProbe => ({ from: gap.from, to: gap.to, rows: this.#rowsIn(gap) })),
     ].sort((left, right) => (left.from < right.from ? -1 : left.from > right.from ? 1 : 0));
     let passed = 0;
-    for (const { from, to, rows } of this.#parts) {
+    for (const { from, to, rows } of this.#orderedRanges) {
       if (passed + rows >= n) return interpolateKey(from, to, rows === 0 ? 0 : (n - passed) / rows);
       passed += rows;
     }

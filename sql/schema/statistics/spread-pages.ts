@@ -8,29 +8,29 @@ import { bytesOfPacked, type PackedRows } from '../../../engine/index.ts';
 
 /** The memory limit of a sample. */
 export const SAMPLE_BYTES = 16 << 20;
-const LARGE_BYTES = 1 << 20;
+const LARGE_ROW_BYTES = 1 << 20;
 
 function isLarge({ value }: KvPair): boolean {
-  return value.length > LARGE_BYTES;
+  return value.length > LARGE_ROW_BYTES;
 }
 
 /** Removes very large rows from a page. They are counted but not sampled. */
-export function keptRows(page: readonly KvPair[]): readonly KvPair[] {
+export function withoutLargeRows(page: readonly KvPair[]): readonly KvPair[] {
   return page.some(isLarge) ? page.filter((pair) => !isLarge(pair)) : page;
 }
 
-export class SpreadPages {
+export class EvenPageSampler {
   readonly #wantedRows: number;
-  readonly #perPage: number;
+  readonly #rowsPerPage: number;
   #pages: (readonly KvPair[])[];
-  #keptBytes: number;
+  #sampledBytes: number;
   #rows = 0;
   #bytes = 0;
-  #number = 0;
-  #step = 1;
+  #pageNumber = 0;
+  #pageStride = 1;
   /** The last page added, and whether it is already in `#pages`. */
-  #end: readonly KvPair[] = [];
-  #isEndKept = true;
+  #lastPage: readonly KvPair[] = [];
+  #isLastPageSampled = true;
 
   /** `first` holds the pages that were already read, and `size` their totals. */
   constructor(
@@ -41,9 +41,9 @@ export class SpreadPages {
     this.#pages = [...first];
     this.#rows = size.rows;
     this.#bytes = size.bytes;
-    this.#keptBytes = size.bytes;
+    this.#sampledBytes = size.bytes;
     this.#wantedRows = wanted.rows;
-    this.#perPage = wanted.perPage;
+    this.#rowsPerPage = wanted.perPage;
   }
 
   /** The number of rows added, including those that were not kept. */
@@ -57,22 +57,22 @@ export class SpreadPages {
 
   /** The kept pages in key order, always including the last page. */
   get pages(): readonly (readonly KvPair[])[] {
-    return this.#isEndKept ? this.#pages : [...this.#pages, keptRows(this.#end)];
+    return this.#isLastPageSampled ? this.#pages : [...this.#pages, withoutLargeRows(this.#lastPage)];
   }
 
   add(page: readonly KvPair[]): void {
-    this.#count(page.length, bytesOfPairs(page));
-    this.#take(page);
+    this.#countRows(page.length, bytesOfPairs(page));
+    this.#samplePage(page);
   }
 
   /** Adds packed rows, and unpacks only the pages that are kept. */
   addPacked(rows: PackedRows): void {
     const { bytes, places, count } = rows;
-    for (let from = 0; from < count; from += this.#perPage) {
-      const to = Math.min(count, from + this.#perPage);
-      this.#count(to - from, bytesOfPacked(rows, from, to));
-      if (to < count && this.#number % this.#step !== 0) {
-        this.#number++;
+    for (let from = 0; from < count; from += this.#rowsPerPage) {
+      const to = Math.min(count, from + this.#rowsPerPage);
+      this.#countRows(to - from, bytesOfPacked(rows, from, to));
+      if (to < count && this.#pageNumber % this.#pageStride !== 0) {
+        this.#pageNumber++;
         continue;
       }
       const page: KvPair[] = [];
@@ -80,25 +80,25 @@ export class SpreadPages {
         const key = bytes.toString('latin1', places[at], places[at + 1]) as Key;
         page.push({ key, value: Uint8Array.prototype.slice.call(bytes, places[at + 2], places[at + 3]) });
       }
-      this.#take(page);
+      this.#samplePage(page);
     }
   }
 
-  #count(rows: number, bytes: number): void {
+  #countRows(rows: number, bytes: number): void {
     this.#rows += rows;
     this.#bytes += bytes;
   }
 
-  #take(page: readonly KvPair[]): void {
-    this.#end = page;
-    this.#isEndKept = this.#number++ % this.#step === 0;
-    if (!this.#isEndKept) return;
-    if (this.#pages.length * this.#perPage >= this.#wantedRows || this.#keptBytes >= SAMPLE_BYTES) {
+  #samplePage(page: readonly KvPair[]): void {
+    this.#lastPage = page;
+    this.#isLastPageSampled = this.#pageNumber++ % this.#pageStride === 0;
+    if (!this.#isLastPageSampled) return;
+    if (this.#pages.length * this.#rowsPerPage >= this.#wantedRows || this.#sampledBytes >= SAMPLE_BYTES) {
       this.#pages = this.#pages.filter((_, i) => i % 2 === 0);
-      this.#step *= 2;
-      this.#keptBytes /= 2;
+      this.#pageStride *= 2;
+      this.#sampledBytes /= 2;
     }
-    this.#pages.push(keptRows(page));
-    this.#keptBytes += bytesOfPairs(page);
+    this.#pages.push(withoutLargeRows(page));
+    this.#sampledBytes += bytesOfPairs(page);
   }
 }

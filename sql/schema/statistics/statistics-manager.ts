@@ -15,55 +15,55 @@ import {
   type Ts,
   type ValueOrPromise,
 } from '../../../base/index.ts';
-import { type Datum, identityOf, isOrderedIndex, type SqlMode, type TableInfo } from '../../../engine/index.ts';
+import { type Datum, isOrderedIndex, type SqlMode, stableTableId, type TableInfo } from '../../../engine/index.ts';
 import { TransactionError } from '../../../tikv-lite/index.ts';
 import type { Catalog } from '../catalog/catalog.ts';
 import { decodeRecord, encodeRecord } from '../catalog/json-records.ts';
-import { tableCountKey, tableCounts, tableStatisticsKey } from '../catalog/meta-keys.ts';
+import { tableRowCountKey, tableRowCountsRange, tableStatisticsKey } from '../catalog/meta-keys.ts';
 import { inTransaction } from '../catalog/metadata-transaction.ts';
 import { pagesOf } from '../catalog/range-scans.ts';
-import { collectTable } from './collect-table.ts';
-import { newCollectedCache } from './collected-cache.ts';
+import { collectTableStatistics } from './collect-table.ts';
+import { newStatisticsCache } from './collected-cache.ts';
 import { CollectedEstimates } from './collected-estimates.ts';
-import { type CollectedTable, decodeCollected, encodeCollected, keyTypeOf } from './collected-table.ts';
+import { type CollectedTable, decodeTableStatistics, encodeTableStatistics, keyTypeOf } from './collected-table.ts';
 import { DefaultEstimates } from './default-estimates.ts';
-import { StatementValues, type TableState } from './plan-values.ts';
-import type { TableCount } from './table-count.ts';
-import { constantsOnly, type PlanValues, type TableEstimates } from './table-estimates.ts';
+import { StatementPlanValues, type TableState } from './plan-values.ts';
+import type { TableRowCount } from './table-count.ts';
+import { constantPlanValues, type PlanTimeValues, type TableEstimates } from './table-estimates.ts';
 import { summarize, summaryOf, type TableSummary } from './table-summary.ts';
-import { validateCollected, validateCount } from './valid-statistics.ts';
+import { validateCount, validateTableStatistics } from './valid-statistics.ts';
 
 /** The row count assumed for a table that was never counted. */
-const UNKNOWN_ROWS = 1_000;
+const DEFAULT_ROW_COUNT = 1_000;
 /** The fraction of changed rows that triggers a new collection. */
-const CHANGED_SHARE = 0.1;
+const STALE_CHANGE_FRACTION = 0.1;
 /** The delay of the first round after startup or after the first change. */
-const FIRST_ROUND_MS = 3_000;
+const FIRST_REFRESH_DELAY_MS = 3_000;
 /** The interval between rounds while there are changes. */
-const ROUND_MS = 10_000;
+const REFRESH_INTERVAL_MS = 10_000;
 /** The minimum interval between two automatic collections of a table. */
-const RENEWAL_SECONDS = 10;
+const MIN_REANALYZE_SECONDS = 10;
 /** The interval is also at least this multiple of the last collection's work time, however fast the table grows. */
-const INTERVAL_TO_WORK_RATIO = 50;
+const ANALYZE_COOLDOWN_FACTOR = 50;
 /**
  * A table that changes by this fraction during a short observation is being loaded, so its statistics would soon be
  * stale.
  */
 const FILLING_SHARE = 0.01;
-const OBSERVATION_STEPS = 10;
-const OBSERVATION_STEP_MS = 50;
+const BULK_LOAD_CHECKS = 10;
+const BULK_LOAD_CHECK_MS = 50;
 /** The longest time that a collection is postponed during a load. */
-const FILLING_SECONDS = 60;
+const MAX_BULK_LOAD_WAIT_SECONDS = 60;
 /**
  * Rows are counted before they are committed, so a collection during a long transaction would erase them from the count.
  * If this fraction of the table has changed, it waits for the transactions that write the table, up to the given time.
  */
-const UNCOMMITTED_SHARE = 0.5;
-const UNCOMMITTED_SECONDS = 3_600;
+const UNCOMMITTED_ROWS_FRACTION = 0.5;
+const MAX_UNCOMMITTED_WAIT_SECONDS = 3_600;
 const ANALYZE_LEASE_SECONDS = 300;
 /** Sample sizes. Background collections use the smaller one, because a larger sample would slow down writers. */
-const ANALYZED_ROWS = 30_000;
-const AUTO_ANALYZE_ROWS = 10_000;
+const ANALYZE_SAMPLE_ROWS = 30_000;
+const AUTO_ANALYZE_SAMPLE_ROWS = 10_000;
 
 export interface StatisticsManagerOptions {
   readonly env: Env;
@@ -72,7 +72,7 @@ export interface StatisticsManagerOptions {
   readonly isShared: boolean;
 }
 
-type LastCollection = Pick<TableCount, 'collected' | 'summary'>;
+type LastAnalyzeResult = Pick<TableRowCount, 'collected' | 'summary'>;
 
 interface PlanRequest {
   readonly parameterValues?: readonly Datum[] | undefined;
@@ -80,7 +80,7 @@ interface PlanRequest {
   readonly fixedNowMicros?: number | undefined;
 }
 
-interface CollectingRules {
+interface AnalyzeOptions {
   readonly priority: Priority;
   readonly wantedRows: number;
   checkInterrupted(): void;
@@ -89,27 +89,27 @@ interface CollectingRules {
 
 export class StatisticsManager {
   readonly #options: StatisticsManagerOptions;
-  readonly #cache = newCollectedCache();
+  readonly #cache = newStatisticsCache();
   /** The stored counts, by table id. */
-  readonly #counts = new Map<number, TableCount>();
+  readonly #rowCounts = new Map<number, TableRowCount>();
   /** By identity. */
-  readonly #collected = new Map<number, LastCollection>();
+  readonly #lastCollections = new Map<number, LastAnalyzeResult>();
   /** The work time of each table's last collection. */
-  readonly #workMs = new Map<number, number>();
+  readonly #analyzeDurationsMs = new Map<number, number>();
   /** Tables that may need new statistics. */
   readonly #analyzeCandidates = new Set<number>();
   /** When a table's collection was first postponed because of a load. */
-  readonly #fillingSince = new Map<number, number>();
+  readonly #bulkLoadStartTimes = new Map<number, number>();
   #timer: TimerHandle | undefined;
-  #dueMs = Number.POSITIVE_INFINITY;
+  #nextRefreshAtMs = Number.POSITIVE_INFINITY;
   #isRunning = false;
   /** True if something has changed since the current round began. */
   #isRunRequested = false;
   #isClosed = false;
   /** Undefined until `start`. */
-  #isAutomatic: (() => boolean) | undefined;
-  #epoch = 0;
-  #work: Promise<void> = Promise.resolve();
+  #isAutoAnalyzeEnabled: (() => boolean) | undefined;
+  #statisticsVersion = 0;
+  #pendingWork: Promise<void> = Promise.resolve();
 
   private constructor(options: StatisticsManagerOptions) {
     this.#options = options;
@@ -120,81 +120,81 @@ export class StatisticsManager {
     const manager = new StatisticsManager(options);
     const { statistics } = options.catalog;
     await manager.reload();
-    statistics.onChange = () => manager.#schedule(FIRST_ROUND_MS);
+    statistics.onChange = () => manager.#scheduleRefresh(FIRST_REFRESH_DELAY_MS);
     return manager;
   }
 
   /** Starts the background rounds. `isAutomatic` returns innodb_stats_auto_recalc. */
   start(isAutomatic: () => boolean): void {
-    this.#isAutomatic = isAutomatic;
-    this.#planFirstRound();
+    this.#isAutoAnalyzeEnabled = isAutomatic;
+    this.#scheduleFirstRefresh();
   }
 
   /** Reloads the counts, for tables that were not written through this server. */
   async reload(): Promise<void> {
     const { catalog, isShared } = this.#options;
     const { statistics } = catalog;
-    await this.#readCounts();
+    await this.#readRowCounts();
     statistics.knowsAll = !isShared;
     for (const table of storedTables(catalog)) {
-      const count = this.#counts.get(table.id);
+      const count = this.#rowCounts.get(table.id);
       if (count?.rows === undefined) statistics.load(table.id, undefined, 0);
       const isDoubtful = count?.rows === undefined || (count.open === true && !isShared);
       if (isDoubtful || isOutdated(count.rows ?? 0, count.changed)) this.#analyzeCandidates.add(table.id);
     }
-    this.#epoch++;
-    this.#planFirstRound();
+    this.#statisticsVersion++;
+    this.#scheduleFirstRefresh();
   }
 
-  #planFirstRound(): void {
-    if (this.#analyzeCandidates.size > 0) this.#schedule(FIRST_ROUND_MS);
-    else if (this.#options.isShared) this.#schedule(ROUND_MS);
+  #scheduleFirstRefresh(): void {
+    if (this.#analyzeCandidates.size > 0) this.#scheduleRefresh(FIRST_REFRESH_DELAY_MS);
+    else if (this.#options.isShared) this.#scheduleRefresh(REFRESH_INTERVAL_MS);
   }
 
   /* ------------------------------------------------------------------ estimates */
 
   /** Changes whenever cached plans may have become outdated. */
   get epoch(): number {
-    return this.#epoch;
+    return this.#statisticsVersion;
   }
 
   stateOf(table: TableInfo): TableState {
-    const rows = this.#options.catalog.statistics.rows(table.id) ?? UNKNOWN_ROWS;
-    const identity = identityOf(table);
+    const rows = this.#options.catalog.statistics.rows(table.id) ?? DEFAULT_ROW_COUNT;
+    const identity = stableTableId(table);
     // Statistics that are still loading do not count, because the plan did not use them.
-    return { rows, collection: this.#cache.entries.has(identity) ? this.#collected.get(identity) : undefined };
+    return { rows, collection: this.#cache.entries.has(identity) ? this.#lastCollections.get(identity) : undefined };
   }
 
   /** Returns the values for planning one statement. */
-  valuesOf({ parameterValues, sqlMode, fixedNowMicros }: PlanRequest): StatementValues {
+  valuesOf({ parameterValues, sqlMode, fixedNowMicros }: PlanRequest): StatementPlanValues {
     const nowMicros = fixedNowMicros ?? this.#options.env.clock.nowMicros();
-    return new StatementValues(this, { parameters: parameterValues, sqlMode, nowMicros });
+    return new StatementPlanValues(this, { parameters: parameterValues, sqlMode, nowMicros });
   }
 
   /** Returns the estimates for a table. `known` provides the values of the statement's expressions. */
-  figures(table: TableInfo, known: PlanValues = constantsOnly): TableEstimates {
+  figures(table: TableInfo, known: PlanTimeValues = constantPlanValues): TableEstimates {
     const rows = this.#options.catalog.statistics.rows(table.id);
     const collected = this.collected(table);
-    if (collected === undefined) return new DefaultEstimates(rows ?? UNKNOWN_ROWS, known);
+    if (collected === undefined) return new DefaultEstimates(rows ?? DEFAULT_ROW_COUNT, known);
     return new CollectedEstimates(table, collected, rows ?? collected.rows, known);
   }
 
   /** Schedules a collection if an index is newer than the statistics. */
   #lookForNewIndexes(table: TableInfo): void {
-    const indexes = this.#collected.get(identityOf(table))?.summary?.indexes;
+    const indexes = this.#lastCollections.get(stableTableId(table))?.summary?.indexes;
     if (indexes === undefined || this.#analyzeCandidates.has(table.id)) return;
     for (const { id, state } of table.indexes.filter(isOrderedIndex)) {
       if (state !== 'public' || indexes[id] !== undefined) continue;
-      this.#collectSoon(table.id);
+      this.#scheduleAnalyze(table.id);
       return;
     }
   }
 
   /** Returns undefined if nothing was collected, or if the statistics are still loading from a remote store. */
   collected(table: TableInfo): CollectedTable | undefined {
-    const identity = identityOf(table);
+    const identity = stableTableId(table);
     this.#lookForNewIndexes(table);
-    if (!this.#collected.has(identity)) return undefined;
+    if (!this.#lastCollections.has(identity)) return undefined;
     const known = this.#cache.get(identity);
     if (known !== undefined) return known;
     let value: ValueOrPromise<Uint8Array | undefined>;
@@ -206,36 +206,36 @@ export class StatisticsManager {
     }
     if (value instanceof Promise) {
       value.then((late) => {
-        this.#keep(table, late);
-        this.#epoch++;
+        this.#cacheStatistics(table, late);
+        this.#statisticsVersion++;
       }, reportIfBug);
       return undefined;
     }
-    return this.#keep(table, value);
+    return this.#cacheStatistics(table, value);
   }
 
-  #keep(table: TableInfo, stored: Uint8Array | undefined): CollectedTable | undefined {
-    const identity = identityOf(table);
-    const decoded = stored === undefined ? undefined : decodeCollected(stored);
+  #cacheStatistics(table: TableInfo, stored: Uint8Array | undefined): CollectedTable | undefined {
+    const identity = stableTableId(table);
+    const decoded = stored === undefined ? undefined : decodeTableStatistics(stored);
     if (decoded === undefined) {
-      this.#collected.delete(identity);
+      this.#lastCollections.delete(identity);
       return undefined;
     }
-    const { value, wasRepaired } = validateCollected(decoded);
-    if (wasRepaired) this.#collectSoon(table.id);
+    const { value, wasRepaired } = validateTableStatistics(decoded);
+    if (wasRepaired) this.#scheduleAnalyze(table.id);
     this.#cache.set(identity, value);
     return value;
   }
 
-  #collectSoon(tableId: number): void {
+  #scheduleAnalyze(tableId: number): void {
     this.#analyzeCandidates.add(tableId);
-    this.#schedule(FIRST_ROUND_MS);
+    this.#scheduleRefresh(FIRST_REFRESH_DELAY_MS);
   }
 
   /** Returns the statistics that users see. */
   summary(table: TableInfo): TableSummary {
     this.#lookForNewIndexes(table);
-    const last = this.#collected.get(identityOf(table));
+    const last = this.#lastCollections.get(stableTableId(table));
     const rows = this.#options.catalog.statistics.rows(table.id) ?? last?.summary?.rows ?? 0;
     return summarize(table, rows, last?.summary, last?.collected ?? 0);
   }
@@ -244,12 +244,17 @@ export class StatisticsManager {
 
   /** Runs ANALYZE TABLE. For UPDATE HISTOGRAM, `histograms` has the bucket counts by column id. */
   analyze(table: TableInfo, checkInterrupted: () => void, histograms?: ReadonlyMap<number, number>): Promise<void> {
-    return this.#collect(table, { priority: 'normal', wantedRows: ANALYZED_ROWS, checkInterrupted, histograms });
+    return this.#collectStatistics(table, {
+      priority: 'normal',
+      wantedRows: ANALYZE_SAMPLE_ROWS,
+      checkInterrupted,
+      histograms,
+    });
   }
 
   /** Returns the ids of the columns that had a histogram. */
   async dropHistograms(table: TableInfo, columnIds: readonly number[]): Promise<ReadonlySet<number>> {
-    const collected = await this.#loaded(table);
+    const collected = await this.#loadStatistics(table);
     const there = await this.histograms(table);
     const dropped = new Set(columnIds.filter((id) => there.has(id)));
     if (collected === undefined || dropped.size === 0) return dropped;
@@ -265,8 +270,8 @@ export class StatisticsManager {
   /** Returns the histograms as JSON text, by column id. */
   async histograms(table: TableInfo): Promise<ReadonlyMap<number, string>> {
     const found = new Map<number, string>();
-    if (this.#collected.get(identityOf(table))?.summary?.hasHistograms !== true) return found;
-    const collected = await this.#loaded(table);
+    if (this.#lastCollections.get(stableTableId(table))?.summary?.hasHistograms !== true) return found;
+    const collected = await this.#loadStatistics(table);
     for (const { id, type } of table.columns) {
       const column = collected?.columns.get(id);
       if (column?.histogram !== undefined && column.type === keyTypeOf(type)) found.set(id, column.histogram);
@@ -274,14 +279,14 @@ export class StatisticsManager {
     return found;
   }
 
-  async #loaded(table: TableInfo): Promise<CollectedTable | undefined> {
+  async #loadStatistics(table: TableInfo): Promise<CollectedTable | undefined> {
     const known = this.collected(table);
-    const identity = identityOf(table);
-    if (known !== undefined || !this.#collected.has(identity)) return known;
-    return this.#keep(table, await this.#options.catalog.storage.getLatest(tableStatisticsKey(identity)));
+    const identity = stableTableId(table);
+    if (known !== undefined || !this.#lastCollections.has(identity)) return known;
+    return this.#cacheStatistics(table, await this.#options.catalog.storage.getLatest(tableStatisticsKey(identity)));
   }
 
-  async #collect(table: TableInfo, rules: CollectingRules): Promise<void> {
+  async #collectStatistics(table: TableInfo, rules: AnalyzeOptions): Promise<void> {
     const { priority, wantedRows, checkInterrupted, histograms } = rules;
     const { env, catalog } = this.#options;
     const { storage, statistics } = catalog;
@@ -291,7 +296,7 @@ export class StatisticsManager {
     const release = snapshot.hold();
     const task = new Task(env, { priority, checkKilled: checkInterrupted });
     try {
-      const fresh = await collectTable(table, {
+      const fresh = await collectTableStatistics(table, {
         reader: snapshot,
         random: env.random,
         nowMicros: env.clock.nowMicros(),
@@ -300,11 +305,11 @@ export class StatisticsManager {
         histograms,
         yieldPoint: task.yieldPoint(),
       });
-      const counts = validateCollected({ ...fresh, rows: trueRows(fresh, counted) }).value;
-      const collected = withHistograms(counts, await this.#loaded(table), table);
+      const counts = validateTableStatistics({ ...fresh, rows: bestRowCount(fresh, counted) }).value;
+      const collected = withHistograms(counts, await this.#loadStatistics(table), table);
       statistics.recounted(table.id, collected.rows, mark);
       await this.save(table, collected);
-      this.#workMs.set(table.id, task.workMs);
+      this.#analyzeDurationsMs.set(table.id, task.workMs);
     } finally {
       release();
     }
@@ -313,9 +318,9 @@ export class StatisticsManager {
   /** Stores a table's statistics and its row count. */
   async save(table: TableInfo, statistics: CollectedTable): Promise<void> {
     const { catalog } = this.#options;
-    const collected = validateCollected(statistics).value;
-    const identity = identityOf(table);
-    const count: TableCount = {
+    const collected = validateTableStatistics(statistics).value;
+    const identity = stableTableId(table);
+    const count: TableRowCount = {
       table: table.id,
       identity,
       rows: catalog.statistics.rows(table.id),
@@ -324,13 +329,13 @@ export class StatisticsManager {
       summary: summaryOf(collected),
     };
     await inTransaction(catalog.storage, (transaction) => {
-      transaction.put(tableStatisticsKey(identity), encodeCollected(collected));
-      transaction.put(tableCountKey(table.id), encodeRecord(count));
+      transaction.put(tableStatisticsKey(identity), encodeTableStatistics(collected));
+      transaction.put(tableRowCountKey(table.id), encodeRecord(count));
     });
-    this.#counts.set(table.id, count);
-    this.#collected.set(identity, count);
+    this.#rowCounts.set(table.id, count);
+    this.#lastCollections.set(identity, count);
     this.#cache.set(identity, collected);
-    this.#epoch++;
+    this.#statisticsVersion++;
   }
 
   /**
@@ -346,96 +351,97 @@ export class StatisticsManager {
     statistics.load(table.id, rows, 0);
     try {
       const stored = await storage.snapshot(ts).get(tableStatisticsKey(identity));
-      const collected = stored && decodeCollected(stored);
+      const collected = stored && decodeTableStatistics(stored);
       if (collected !== undefined) return await this.save(table, collected);
     } catch (error) {
       if (!(error instanceof TransactionError)) throw error;
     }
-    this.#collectSoon(table.id);
+    this.#scheduleAnalyze(table.id);
   }
 
   /* ------------------------------------------------------------------ rounds */
 
   /** Schedules the next round within `delayMs`. If a round is running, the next one is scheduled when it ends. */
-  #schedule(delayMs: number): void {
+  #scheduleRefresh(delayMs: number): void {
     if (this.#isRunning) {
       this.#isRunRequested = true;
       return;
     }
     const { clock, timers } = this.#options.env;
     const dueMs = clock.monotonicMs() + delayMs;
-    if (this.#isClosed || this.#isAutomatic === undefined || dueMs >= this.#dueMs) return;
+    if (this.#isClosed || this.#isAutoAnalyzeEnabled === undefined || dueMs >= this.#nextRefreshAtMs) return;
     this.#timer?.cancel();
-    this.#dueMs = dueMs;
+    this.#nextRefreshAtMs = dueMs;
     this.#timer = timers.after(delayMs, () => {
-      this.#dueMs = Number.POSITIVE_INFINITY;
-      this.#work = this.#runRound();
+      this.#nextRefreshAtMs = Number.POSITIVE_INFINITY;
+      this.#pendingWork = this.#runRefreshCycle();
     });
   }
 
   /** After a failure, the next round retries. */
-  async #runRound(): Promise<void> {
+  async #runRefreshCycle(): Promise<void> {
     this.#isRunning = true;
     this.#isRunRequested = false;
     try {
-      await this.#round();
+      await this.#refreshOnce();
     } catch (error) {
       reportIfBug(error);
       this.#isRunRequested = true;
     }
     this.#isRunning = false;
-    if (this.#isRunRequested) this.#schedule(ROUND_MS);
+    if (this.#isRunRequested) this.#scheduleRefresh(REFRESH_INTERVAL_MS);
   }
 
-  async #round(): Promise<void> {
+  async #refreshOnce(): Promise<void> {
     const { isShared } = this.#options;
-    if (isShared) await this.#readCounts();
-    const hadChanges = await this.#writeCounts(true);
-    await this.#forgetDropped();
+    if (isShared) await this.#readRowCounts();
+    const hadChanges = await this.#writeRowCounts(true);
+    await this.#forgetDroppedTables();
     await this.#refreshStale();
     if (hadChanges || isShared || this.#analyzeCandidates.size > 0)
-      this.#schedule(this.#options.env.timers.coalesce?.(ROUND_MS) ?? ROUND_MS);
+      this.#scheduleRefresh(this.#options.env.timers.coalesce?.(REFRESH_INTERVAL_MS) ?? REFRESH_INTERVAL_MS);
   }
 
-  async #readCounts(): Promise<void> {
+  async #readRowCounts(): Promise<void> {
     const { storage, statistics } = this.#options.catalog;
-    const scanner = storage.snapshot(await storage.currentTs()).scan(tableCounts, {});
+    const scanner = storage.snapshot(await storage.currentTs()).scan(tableRowCountsRange, {});
     for await (const page of pagesOf(scanner)) {
       for (const { value } of page) {
         const { value: count, wasRepaired } = validateCount(decodeRecord(value));
         if (wasRepaired) this.#analyzeCandidates.add(count.table);
-        this.#counts.set(count.table, count);
+        this.#rowCounts.set(count.table, count);
         statistics.load(count.table, count.rows, count.changed);
-        if (count.collected <= (this.#collected.get(count.identity)?.collected ?? 0)) continue;
-        this.#collected.set(count.identity, count);
+        if (count.collected <= (this.#lastCollections.get(count.identity)?.collected ?? 0)) continue;
+        this.#lastCollections.set(count.identity, count);
         this.#cache.delete(count.identity);
       }
     }
   }
 
   /** Stores the changed counts and returns true if there were any. `isOpen` means that more changes may follow. */
-  async #writeCounts(isOpen: boolean): Promise<boolean> {
+  async #writeRowCounts(isOpen: boolean): Promise<boolean> {
     const { catalog, isShared } = this.#options;
     const changes = new Map(catalog.statistics.takeChanges());
     const same = { rows: 0, changed: 0 };
-    for (const [id, { open }] of this.#counts) if (!isOpen && open === true && !changes.has(id)) changes.set(id, same);
+    for (const [id, { open }] of this.#rowCounts)
+      if (!isOpen && open === true && !changes.has(id)) changes.set(id, same);
     // A table that got a new key range keeps its statistics, so store a count under the new id.
     for (const { id, identity } of storedTables(catalog)) {
-      if (identity !== undefined && this.#collected.has(identity) && !this.#counts.has(id) && !changes.has(id))
+      if (identity !== undefined && this.#lastCollections.has(identity) && !this.#rowCounts.has(id) && !changes.has(id))
         changes.set(id, same);
     }
     if (changes.size === 0) return false;
     const written = await inTransaction(catalog.storage, async (transaction) => {
-      const counts: TableCount[] = [];
+      const counts: TableRowCount[] = [];
       for (const [id, { rows, changed }] of changes) {
         const table = catalog.snapshot().tableById(id);
         if (table === undefined) continue;
-        const value = isShared ? await transaction.get(tableCountKey(id)) : undefined;
-        const before = value === undefined ? this.#counts.get(id) : validateCount(decodeRecord(value)).value;
-        const last = this.#collected.get(identityOf(table));
-        const count: TableCount = {
+        const value = isShared ? await transaction.get(tableRowCountKey(id)) : undefined;
+        const before = value === undefined ? this.#rowCounts.get(id) : validateCount(decodeRecord(value)).value;
+        const last = this.#lastCollections.get(stableTableId(table));
+        const count: TableRowCount = {
           table: id,
-          identity: identityOf(table),
+          identity: stableTableId(table),
           rows: isShared && before?.rows !== undefined ? before.rows + rows : catalog.statistics.rows(id),
           changed: isShared ? (before?.changed ?? 0) + changed : catalog.statistics.changes(id),
           collected: last?.collected ?? 0,
@@ -443,40 +449,42 @@ export class StatisticsManager {
           claimed: before?.claimed,
           open: isOpen,
         };
-        transaction.put(tableCountKey(id), encodeRecord(count));
+        transaction.put(tableRowCountKey(id), encodeRecord(count));
         counts.push(count);
       }
       return counts;
     });
-    this.#epoch++;
+    this.#statisticsVersion++;
     for (const count of written) {
-      this.#counts.set(count.table, count);
+      this.#rowCounts.set(count.table, count);
       if (isOutdated(count.rows ?? 0, count.changed)) this.#analyzeCandidates.add(count.table);
     }
     return written.length > 0;
   }
 
   /** Deletes the counts and statistics of dropped tables. */
-  async #forgetDropped(): Promise<void> {
+  async #forgetDroppedTables(): Promise<void> {
     const { catalog } = this.#options;
     const tables = new Set<number>(Array.from(storedTables(catalog), ({ id }) => id));
-    const identities = new Set<number>(Array.from(storedTables(catalog), identityOf));
-    const gone = [...this.#counts.values()].filter(({ table }) => !tables.has(table) && this.#wasThere(table));
+    const identities = new Set<number>(Array.from(storedTables(catalog), stableTableId));
+    const gone = [...this.#rowCounts.values()].filter(
+      ({ table }) => !tables.has(table) && this.#isBelowKnownTableIds(table),
+    );
     if (gone.length === 0) return;
     await inTransaction(catalog.storage, (transaction) => {
       for (const { table, identity } of gone) {
-        transaction.delete(tableCountKey(table));
+        transaction.delete(tableRowCountKey(table));
         if (!identities.has(identity)) transaction.delete(tableStatisticsKey(identity));
       }
     });
     for (const { table, identity } of gone) {
-      this.#counts.delete(table);
+      this.#rowCounts.delete(table);
       catalog.statistics.forget(table);
       this.#analyzeCandidates.delete(table);
-      this.#workMs.delete(table);
-      this.#fillingSince.delete(table);
+      this.#analyzeDurationsMs.delete(table);
+      this.#bulkLoadStartTimes.delete(table);
       if (identities.has(identity)) continue;
-      this.#collected.delete(identity);
+      this.#lastCollections.delete(identity);
       this.#cache.delete(identity);
     }
   }
@@ -484,7 +492,7 @@ export class StatisticsManager {
   /**
    * Ids are allocated in order, so an id above all known ones may belong to a table that this gateway has not seen yet.
    */
-  #wasThere(tableId: number): boolean {
+  #isBelowKnownTableIds(tableId: number): boolean {
     if (!this.#options.isShared) return true;
     for (const { id } of storedTables(this.#options.catalog)) if (id > tableId) return true;
     return false;
@@ -493,44 +501,43 @@ export class StatisticsManager {
   async #refreshStale(): Promise<void> {
     const { env, catalog } = this.#options;
     for (const tableId of [...this.#analyzeCandidates]) {
-      if (this.#isClosed || this.#isAutomatic?.() !== true) return;
+      if (this.#isClosed || this.#isAutoAnalyzeEnabled?.() !== true) return;
       const table = catalog.snapshot().tableById(tableId);
       const nowSeconds = env.clock.nowMs() / 1000;
       const quietSeconds = Math.max(
-        RENEWAL_SECONDS,
-        ((this.#workMs.get(tableId) ?? 0) * INTERVAL_TO_WORK_RATIO) / 1000,
+        MIN_REANALYZE_SECONDS,
+        ((this.#analyzeDurationsMs.get(tableId) ?? 0) * ANALYZE_COOLDOWN_FACTOR) / 1000,
       );
-      const isFresh = nowSeconds - (this.#counts.get(tableId)?.collected ?? 0) < quietSeconds;
+      const isFresh = nowSeconds - (this.#rowCounts.get(tableId)?.collected ?? 0) < quietSeconds;
       if (table !== undefined && isFresh) continue;
-      if (table !== undefined && (await this.#isFilling(tableId, nowSeconds))) continue;
+      if (table !== undefined && (await this.#isBulkLoading(tableId, nowSeconds))) continue;
       this.#analyzeCandidates.delete(tableId);
       if (table === undefined || !(await this.#acquireAnalyzeLease(table, nowSeconds))) continue;
-      await this.#collect(table, {
+      await this.#collectStatistics(table, {
         priority: 'background',
-        wantedRows: AUTO_ANALYZE_ROWS,
+        wantedRows: AUTO_ANALYZE_SAMPLE_ROWS,
         checkInterrupted: () => this.#checkOpen(),
       });
     }
   }
 
   /** Returns true if the table is being loaded. A collection would then slow down the writers and be stale at once. */
-  async #isFilling(tableId: number, nowSeconds: number): Promise<boolean> {
+  async #isBulkLoading(tableId: number, nowSeconds: number): Promise<boolean> {
     const { env, catalog } = this.#options;
-    const since = this.#fillingSince.get(tableId) ?? nowSeconds;
+    const since = this.#bulkLoadStartTimes.get(tableId) ?? nowSeconds;
     const before = catalog.statistics.changes(tableId);
     const writers = catalog.metadataLocks.writersOf(tableId);
-    for (let step = 0; step < OBSERVATION_STEPS && !this.#isClosed; step++)
-      await pause(env.timers, OBSERVATION_STEP_MS);
+    for (let step = 0; step < BULK_LOAD_CHECKS && !this.#isClosed; step++) await pause(env.timers, BULK_LOAD_CHECK_MS);
     const rows = catalog.statistics.rows(tableId) ?? 0;
     const changed = catalog.statistics.changes(tableId) - before;
-    const isGrowing = changed > 0 && changed > rows * FILLING_SHARE && nowSeconds - since < FILLING_SECONDS;
+    const isGrowing = changed > 0 && changed > rows * FILLING_SHARE && nowSeconds - since < MAX_BULK_LOAD_WAIT_SECONDS;
     const isUncommitted =
-      before > rows * UNCOMMITTED_SHARE &&
-      nowSeconds - since < UNCOMMITTED_SECONDS &&
+      before > rows * UNCOMMITTED_ROWS_FRACTION &&
+      nowSeconds - since < MAX_UNCOMMITTED_WAIT_SECONDS &&
       writers.some((writer) => catalog.metadataLocks.holds(writer, tableId));
     const isFilling = isGrowing || isUncommitted;
-    if (isFilling) this.#fillingSince.set(tableId, since);
-    else this.#fillingSince.delete(tableId);
+    if (isFilling) this.#bulkLoadStartTimes.set(tableId, since);
+    else this.#bulkLoadStartTimes.delete(tableId);
     return isFilling;
   }
 
@@ -539,16 +546,16 @@ export class StatisticsManager {
     const { catalog, isShared } = this.#options;
     if (!isShared) return true;
     return inTransaction(catalog.storage, async (transaction) => {
-      const value = await transaction.get(tableCountKey(table.id));
-      const count: TableCount =
+      const value = await transaction.get(tableRowCountKey(table.id));
+      const count: TableRowCount =
         value === undefined
-          ? { table: table.id, identity: identityOf(table), changed: 0, collected: 0 }
+          ? { table: table.id, identity: stableTableId(table), changed: 0, collected: 0 }
           : validateCount(decodeRecord(value)).value;
-      const isMine = (count.claimed ?? 0) < nowSeconds && nowSeconds - count.collected >= RENEWAL_SECONDS;
+      const isMine = (count.claimed ?? 0) < nowSeconds && nowSeconds - count.collected >= MIN_REANALYZE_SECONDS;
       if (isMine)
         transaction.put(
-          tableCountKey(table.id),
-          encodeRecord<TableCount>({ ...count, claimed: nowSeconds + ANALYZE_LEASE_SECONDS }),
+          tableRowCountKey(table.id),
+          encodeRecord<TableRowCount>({ ...count, claimed: nowSeconds + ANALYZE_LEASE_SECONDS }),
         );
       return isMine;
     });
@@ -563,14 +570,14 @@ export class StatisticsManager {
     this.#isClosed = true;
     this.#timer?.cancel();
     this.#options.catalog.statistics.onChange = undefined;
-    await this.#work;
+    await this.#pendingWork;
     // If this fails, the tables are counted again after the next start.
-    await this.#writeCounts(false).catch(reportIfBug);
+    await this.#writeRowCounts(false).catch(reportIfBug);
   }
 }
 
 function isOutdated(rows: number, changed: number): boolean {
-  return changed > 0 && changed > rows * CHANGED_SHARE;
+  return changed > 0 && changed > rows * STALE_CHANGE_FRACTION;
 }
 
 function* storedTables(catalog: Catalog): Generator<TableInfo> {
@@ -580,9 +587,9 @@ function* storedTables(catalog: Catalog): Generator<TableInfo> {
 }
 
 /** Prefers the running count unless it is far from the sample's estimate, which is only accurate to a few percent. */
-function trueRows({ rows, sampledRows }: CollectedTable, counted: number | undefined): number {
+function bestRowCount({ rows, sampledRows }: CollectedTable, counted: number | undefined): number {
   const isWhole = sampledRows === rows;
-  return isWhole || counted === undefined || Math.abs(counted - rows) > rows * CHANGED_SHARE ? rows : counted;
+  return isWhole || counted === undefined || Math.abs(counted - rows) > rows * STALE_CHANGE_FRACTION ? rows : counted;
 }
 
 /** Carries over the users' histograms for columns whose type has not changed. */

@@ -2,7 +2,7 @@
 
 import type { CollectedSummary } from './table-summary.ts';
 
-export interface TableCount {
+export interface TableRowCount {
   /** The id of its key range. */
   readonly table: number;
   /** The table's identity, under which its statistics are stored. */

@@ -70,7 +70,7 @@ export interface KeyRangeSpec {
 }
 
 /** The values of expressions during planning. */
-export interface PlanValues {
+export interface PlanTimeValues {
   /** Returns undefined if the value is known only at execution. */
   valueOf(expression: Expression): Datum | undefined;
   /** Records an estimate that depends on `values`. `again` recomputes it for later parameter values. */
@@ -79,14 +79,14 @@ export interface PlanValues {
   isFalse(condition: Expression): boolean;
 }
 
-export const constantsOnly: PlanValues = {
+export const constantPlanValues: PlanTimeValues = {
   valueOf: (expression) => (expression.kind === 'constant' ? expression.value : undefined),
   remember: () => undefined,
   isFalse: (condition) => condition.kind === 'constant' && !condition.value,
 };
 
 /** Adds up row counts. The plan is then reused only for values with a similar sum. */
-export function sumOfCounts(known: PlanValues, values: readonly Expression[]): number | undefined {
+export function sumOfLimitValues(known: PlanTimeValues, values: readonly Expression[]): number | undefined {
   const sum = (): number => values.reduce((rows, value) => rows + Number(known.valueOf(value)), 0);
   const rows = sum();
   if (!(rows >= 0)) return undefined;

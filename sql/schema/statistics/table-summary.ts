@@ -40,7 +40,7 @@ export function summaryOf({ rows, rowBytes, sampledRows, columns, indexes }: Col
 }
 
 /** The row size assumed without statistics. */
-const UNKNOWN_BYTES = 64;
+const DEFAULT_ROW_BYTES = 64;
 
 export function summarize(
   table: TableInfo,
@@ -50,15 +50,15 @@ export function summarize(
 ): TableSummary {
   const isItself = (index: IndexInfo): boolean => index.primary && (table.pkIsHandle || table.isCommonHandle);
   const growth = collected === undefined || collected.rows === 0 ? 1 : rows / collected.rows;
-  const rowBytes = collected?.rowBytes || UNKNOWN_BYTES;
+  const rowBytes = collected?.rowBytes || DEFAULT_ROW_BYTES;
   return {
     rows,
     atSeconds,
-    dataBytes: pages(rows * rowBytes) * PAGE_BYTES,
-    sampledPages: pages((collected?.sampledRows ?? 0) * rowBytes),
+    dataBytes: pageCountOf(rows * rowBytes) * PAGE_BYTES,
+    sampledPages: pageCountOf((collected?.sampledRows ?? 0) * rowBytes),
     indexBytes: (index) => {
       if (isItself(index)) return 0;
-      return pages(rows * (collected?.indexes[index.id]?.entryBytes ?? UNKNOWN_BYTES / 2)) * PAGE_BYTES;
+      return pageCountOf(rows * (collected?.indexes[index.id]?.entryBytes ?? DEFAULT_ROW_BYTES / 2)) * PAGE_BYTES;
     },
     distinct: (index, length) => {
       const isWhole = length === index.columns.length && (index.primary || index.unique);
@@ -71,6 +71,6 @@ export function summarize(
   };
 }
 
-function pages(bytes: number): number {
+function pageCountOf(bytes: number): number {
   return Math.max(1, Math.ceil(bytes / PAGE_BYTES));
 }

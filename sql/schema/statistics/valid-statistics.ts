@@ -6,7 +6,7 @@
 
 import type { CollectedTable } from './collected-table.ts';
 import type { Distribution } from './distribution.ts';
-import type { TableCount } from './table-count.ts';
+import type { TableRowCount } from './table-count.ts';
 
 export interface Validated<T> {
   readonly value: T;
@@ -15,13 +15,13 @@ export interface Validated<T> {
 }
 
 /** No table has more rows, and no row has more bytes. */
-const MAX_AMOUNT = 2 ** 50;
+const MAX_STATISTIC_VALUE = 2 ** 50;
 
 class Validator {
   wasRepaired = false;
 
   /** Returns `figure` if it is a number from 0 to `max`, otherwise `fallback`. */
-  amount(figure: unknown, fallback: number, max = MAX_AMOUNT): number {
+  amount(figure: unknown, fallback: number, max = MAX_STATISTIC_VALUE): number {
     if (typeof figure === 'number' && figure >= 0 && figure <= max) return figure;
     this.wasRepaired = true;
     return fallback;
@@ -46,7 +46,7 @@ class Validator {
   }
 }
 
-export function validateCollected(table: CollectedTable): Validated<CollectedTable> {
+export function validateTableStatistics(table: CollectedTable): Validated<CollectedTable> {
   const check = new Validator();
   const sampledRows = check.rows(table.sampledRows, 0);
   const rows = check.rows(table.rows, sampledRows);
@@ -68,10 +68,11 @@ export function validateCollected(table: CollectedTable): Validated<CollectedTab
   return { value, wasRepaired: check.wasRepaired };
 }
 
-export function validateCount(count: TableCount): Validated<TableCount> {
+export function validateCount(count: TableRowCount): Validated<TableRowCount> {
   const check = new Validator();
   // Gateways add their changes in any order, so a count may be negative for a while.
-  const isValid = (figure: unknown): boolean => Number.isInteger(figure) && Math.abs(figure as number) <= MAX_AMOUNT;
+  const isValid = (figure: unknown): boolean =>
+    Number.isInteger(figure) && Math.abs(figure as number) <= MAX_STATISTIC_VALUE;
   const hasValidRows = count.rows === undefined || isValid(count.rows);
   const hasValidChanges = isValid(count.changed);
   let { summary } = count;
@@ -85,7 +86,7 @@ export function validateCount(count: TableCount): Validated<TableCount> {
     const rowBytes = check.amount(summary.rowBytes, 0);
     summary = { ...summary, rows, sampledRows, rowBytes, indexes: Object.fromEntries(indexes) };
   }
-  const value: TableCount = {
+  const value: TableRowCount = {
     ...count,
     rows: hasValidRows ? count.rows : undefined,
     changed: hasValidChanges ? count.changed : 0,

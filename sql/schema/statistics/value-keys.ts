@@ -6,54 +6,56 @@
 import { readBinary, writeBinary } from '../../../base/index.ts';
 import { type Datum, encodeKeyDatum, type FieldType } from '../../../engine/index.ts';
 import { keyBound } from '../table/key-bounds.ts';
-import { commonLength } from './key-space.ts';
+import { commonPrefixLength } from './key-space.ts';
 
 const MAX_KEY_BYTES = 64;
 /** Enough characters to fill a key, because nearly every character has a weight of at least one byte. */
-const MAX_VALUE_UNITS = MAX_KEY_BYTES;
-const prefix = Buffer.alloc(MAX_KEY_BYTES);
+const MAX_VALUE_LENGTH = MAX_KEY_BYTES;
+const keyPrefixBuffer = Buffer.alloc(MAX_KEY_BYTES);
 
 /** JSON values have an order but no key encoding. */
-export function hasKeys(type: FieldType): boolean {
+export function supportsValueKeys(type: FieldType): boolean {
   return type.class !== 'json' && type.class !== 'null';
 }
 
 /** `value` must have the column's type and must not be NULL. */
 export function valueKey(value: Datum, type: FieldType): string {
   let short = value;
-  if (typeof value === 'string') short = value.length > MAX_VALUE_UNITS ? value.slice(0, MAX_VALUE_UNITS) : value;
-  else if (value instanceof Uint8Array && value.length > MAX_VALUE_UNITS) short = value.subarray(0, MAX_VALUE_UNITS);
+  if (typeof value === 'string') short = value.length > MAX_VALUE_LENGTH ? value.slice(0, MAX_VALUE_LENGTH) : value;
+  else if (value instanceof Uint8Array && value.length > MAX_VALUE_LENGTH) short = value.subarray(0, MAX_VALUE_LENGTH);
   const key = encodeKeyDatum(short, type);
   if (key.length <= MAX_KEY_BYTES) return key;
   // Copy the prefix: a V8 slice keeps the whole string alive and is slower to compare.
-  return readBinary(prefix, 0, writeBinary(prefix, 0, key));
+  return readBinary(keyPrefixBuffer, 0, writeBinary(keyPrefixBuffer, 0, key));
 }
 
 /** The position of a value in a column's order: at a key, just after one, or outside the column's range. */
-export type KeyPlace =
+export type KeyPosition =
   | { readonly kind: 'at' | 'behind'; readonly key: string }
   | { readonly kind: 'below' }
   | { readonly kind: 'above' };
 
 /** Returns undefined if the two types do not compare in the order of the column's keys. */
-export function placeOf(value: Datum, from: FieldType, column: FieldType): KeyPlace | undefined {
-  if (column.class === 'enum' && typeof value === 'string') return placeOfMember(value, column);
-  if (!hasKeys(column) || !isComparable(from, column)) return undefined;
+export function keyPositionOf(value: Datum, from: FieldType, column: FieldType): KeyPosition | undefined {
+  if (column.class === 'enum' && typeof value === 'string') return keyPositionOfEnumMember(value, column);
+  if (!supportsValueKeys(column) || !isComparable(from, column)) return undefined;
   const bound = keyBound(value, from, column);
   if (bound.kind !== 'value') return bound;
   return { kind: bound.exact ? 'at' : 'behind', key: valueKey(bound.floor, column) };
 }
 
-function placeOfMember(text: string, column: FieldType): KeyPlace {
+function keyPositionOfEnumMember(text: string, column: FieldType): KeyPosition {
   const wanted = text.toLowerCase();
   const member = column.elements.findIndex((element) => element.toLowerCase() === wanted) + 1;
   return member === 0 ? { kind: 'below' } : { kind: 'at', key: valueKey(member, column) };
 }
 
-const NUMERIC: ReadonlySet<string> = new Set(['int', 'decimal', 'real']);
+const NUMERIC_TYPE_CLASSES: ReadonlySet<string> = new Set(['int', 'decimal', 'real']);
 
 function isComparable(from: FieldType, column: FieldType): boolean {
-  return from.class === column.class || (NUMERIC.has(from.class) && NUMERIC.has(column.class));
+  return (
+    from.class === column.class || (NUMERIC_TYPE_CLASSES.has(from.class) && NUMERIC_TYPE_CLASSES.has(column.class))
+  );
 }
 
 /** The number of bytes after the common prefix that interpolation uses. */
@@ -63,13 +65,13 @@ const COMPARED_BYTES = 6;
 export function positionBetween(key: string, low: string, high: string): number {
   if (key <= low) return 0;
   if (key >= high) return 1;
-  const at = commonLength(low, high);
-  const start = digits(low, at);
-  const span = digits(high, at) - start;
-  return span <= 0 ? 0.5 : Math.min(1, Math.max(0, (digits(key, at) - start) / span));
+  const at = commonPrefixLength(low, high);
+  const start = keyBytesAsNumber(low, at);
+  const span = keyBytesAsNumber(high, at) - start;
+  return span <= 0 ? 0.5 : Math.min(1, Math.max(0, (keyBytesAsNumber(key, at) - start) / span));
 }
 
-function digits(key: string, from: number): number {
+function keyBytesAsNumber(key: string, from: number): number {
   let value = 0;
   for (let i = from; i < from + COMPARED_BYTES; i++) value = value * 256 + (i < key.length ? key.charCodeAt(i) : 0);
   return value;

@@ -33,15 +33,15 @@ import type { RowValue } from './table-rules.ts';
 
 /** Elements are converted independently of any session's settings. */
 const STRICT_EVALUATION = withStrictMode(PLAIN_EVALUATION);
-const OUT_OF_RANGE = 1264;
-const TOO_LONG = 1406;
+const OUT_OF_RANGE_ERRNO = 1264;
+const DATA_TOO_LONG_ERRNO = 1406;
 
-export interface ArrayEntry extends IndexEntry {
+export interface MultiValuedIndexEntry extends IndexEntry {
   readonly index: IndexCodec;
 }
 
 /** Returns the text of the expression in `CAST(… AS … ARRAY)`. */
-export function arrayText({ generated }: ColumnInfo): string {
+export function arrayExpressionText({ generated }: ColumnInfo): string {
   return /^cast\((.*) as [a-z]+(\([\d, ]+\))? array\)$/s.exec(generated?.text ?? '')?.[1] ?? '';
 }
 
@@ -54,7 +54,7 @@ function isNumeric({ class: kind }: FieldType): boolean {
 }
 
 /** Converts an element through its text, so that 2, 2.0 and "2" are the same number. Throws SqlError. */
-function converter(column: ColumnInfo, type: FieldType): (node: JsonNode) => Datum {
+function elementConverter(column: ColumnInfo, type: FieldType): (node: JsonNode) => Datum {
   const assign = columnAssigner(fieldTypes.longtext(), { ...column, type });
   return (node) => {
     if (typeof node === 'string') return assign(STRICT_EVALUATION, node, 1);
@@ -63,13 +63,13 @@ function converter(column: ColumnInfo, type: FieldType): (node: JsonNode) => Dat
   };
 }
 
-function asNode(value: Datum, type: FieldType): JsonNode {
+function datumToJsonNode(value: Datum, type: FieldType): JsonNode {
   if (type.class === 'int') return BigInt(value as number | bigint);
   if (type.class === 'time' || value instanceof DateTime) return { kind: type.name, value } as JsonTemporal;
   return type.class === 'bytes' ? Buffer.from(value as Uint8Array).toString() : (value as JsonNode);
 }
 
-function fromNode(node: JsonNode, type: FieldType): Datum {
+function jsonNodeToDatum(node: JsonNode, type: FieldType): Datum {
   if (type.class === 'time' || type.class === 'datetime') return (node as JsonTemporal).value;
   return type.class === 'bytes' ? Buffer.from(node as string) : (node as Datum);
 }
@@ -79,13 +79,13 @@ function fromNode(node: JsonNode, type: FieldType): Datum {
  */
 export function arrayValue(table: TableInfo, column: ColumnInfo, type: FieldType, document: RowValue): RowValue {
   const name = table.indexes.find(({ columns }) => columns.some((part) => part.columnOffset === column.offset))?.name;
-  const convert = converter(column, type);
+  const convert = elementConverter(column, type);
   const element = (node: JsonNode, row: number): JsonNode => {
     if (node === null) throw sqlErrors.functionalIndexInvalidJson(name ?? '');
     if (isJsonArray(node)) throw sqlErrors.notScalarInIndex(name ?? '');
     if (isJsonObject(node)) throw sqlErrors.notSupportedYet('CAST-ing JSON OBJECT type to array');
     try {
-      return asNode(convert(node), type);
+      return datumToJsonNode(convert(node), type);
     } catch (error) {
       throw error instanceof SqlError ? conversionError(error.errno, type, name ?? '', row) : error;
     }
@@ -100,42 +100,42 @@ export function arrayValue(table: TableInfo, column: ColumnInfo, type: FieldType
 }
 
 function conversionError(errno: number, type: FieldType, index: string, row: number): SqlError {
-  if (errno === TOO_LONG) return sqlErrors.functionalIndexTooLong(index);
-  if (errno === OUT_OF_RANGE) return sqlErrors.functionalIndexOutOfRange(index, row);
+  if (errno === DATA_TOO_LONG_ERRNO) return sqlErrors.functionalIndexTooLong(index);
+  if (errno === OUT_OF_RANGE_ERRNO) return sqlErrors.functionalIndexOutOfRange(index, row);
   return isNumeric(type) ? sqlErrors.functionalIndexInvalidJson(index) : sqlErrors.functionalIndexTruncated(index, row);
 }
 
 /** Returns the position of the array among the key parts of a multi-valued index. */
-export function arrayPosition(table: TableInfo, index: IndexInfo): number {
+export function arrayKeyPartPosition(table: TableInfo, index: IndexInfo): number {
   return index.columns.findIndex(({ columnOffset }) => table.columns[columnOffset]?.elementType !== undefined);
 }
 
-export class ArrayIndex {
+export class MultiValuedIndex {
   readonly index: IndexInfo;
   /** The codec for a single entry. */
   readonly codec: IndexCodec;
-  readonly #position: number;
-  readonly #offset: number;
+  readonly #keyPartPosition: number;
+  readonly #columnOffset: number;
   readonly #type: FieldType;
   readonly #convert: (node: JsonNode) => Datum;
 
   constructor(table: TableInfo, index: IndexInfo, codecOf: (table: TableInfo, index: IndexInfo) => IndexCodec) {
     this.index = index;
-    this.#position = arrayPosition(table, index);
-    const column = table.columns[index.columns[this.#position]?.columnOffset ?? -1] as ColumnInfo;
+    this.#keyPartPosition = arrayKeyPartPosition(table, index);
+    const column = table.columns[index.columns[this.#keyPartPosition]?.columnOffset ?? -1] as ColumnInfo;
     const type = column.elementType as FieldType;
-    this.#offset = column.offset;
+    this.#columnOffset = column.offset;
     this.#type = type;
-    this.#convert = converter(column, type);
+    this.#convert = elementConverter(column, type);
     this.codec = codecOf({ ...table, columns: table.columns.with(column.offset, { ...column, type }) }, index);
   }
 
   /** Returns a row's entries. NULL and an empty array have none. */
-  entries(values: readonly Datum[], handle: Handle, zone: TimeZone): ArrayEntry[] {
-    const array = (values[this.#offset] ?? null) as Json | null;
+  entries(values: readonly Datum[], handle: Handle, zone: TimeZone): MultiValuedIndexEntry[] {
+    const array = (values[this.#columnOffset] ?? null) as Json | null;
     const row = values.slice();
     return (array === null ? [] : elementsOf(array.root)).map((node) => {
-      row[this.#offset] = fromNode(node, this.#type);
+      row[this.#columnOffset] = jsonNodeToDatum(node, this.#type);
       return { ...this.codec.encode(row, handle, zone), index: this.codec };
     });
   }
@@ -149,8 +149,8 @@ export class ArrayIndex {
     if (isJsonArray(node) || isJsonObject(node) || !(typeof node === 'string' || isNumeric(this.#type)))
       return undefined;
     try {
-      const stored = fromNode(asNode(this.#convert(node), this.#type), this.#type);
-      return this.codec.encodeColumn(this.#position, stored, zone);
+      const stored = jsonNodeToDatum(datumToJsonNode(this.#convert(node), this.#type), this.#type);
+      return this.codec.encodeColumn(this.#keyPartPosition, stored, zone);
     } catch (error) {
       if (error instanceof SqlError) return null;
       throw error;

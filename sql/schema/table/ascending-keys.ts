@@ -5,7 +5,7 @@
 
 import type { Key } from '../../../base/index.ts';
 
-export class AscendingKeys {
+export class MaxKeyTracker {
   #greatest = '' as Key;
 
   /** Returns whether `key` is greater than all keys passed so far. */

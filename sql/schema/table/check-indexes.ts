@@ -19,7 +19,7 @@ import type { Reader } from '../../../tikv-lite/index.ts';
 import { firstPage } from '../catalog/range-scans.ts';
 import { tableCodec } from './table-codec.ts';
 
-export interface CheckHost {
+export interface IndexCheckContext {
   /** Reads at a single timestamp. */
   readonly reader: Reader;
   readonly zone: TimeZone;
@@ -31,10 +31,10 @@ export interface IndexCheck {
   readonly index: string;
   readonly entries: number;
   /** A sample of the entries that are missing or have no row. */
-  readonly faults: readonly EntryFault[];
+  readonly faults: readonly IndexEntryMismatch[];
 }
 
-export interface EntryFault {
+export interface IndexEntryMismatch {
   readonly kind: 'missing' | 'extra';
   /** The row's handle in readable form. */
   readonly handle: string;
@@ -46,19 +46,19 @@ export interface TableCheck {
   readonly indexes: readonly IndexCheck[];
 }
 
-interface Checked {
+interface CheckedIndex {
   readonly codec: IndexCodec;
   /** Returns the index keys that a row should have. */
   keys(values: readonly Datum[], handle: Handle): readonly Key[];
 }
 
-const BUCKETS = 4096;
+const CHECKSUM_BUCKETS = 4096;
 const PAGE_ROWS = 1024;
-const MAX_FAULTS = 10;
+const MAX_REPORTED_MISMATCHES = 10;
 
 /** Signed counts and hash sums of entries, by hash bucket. */
 class BucketChecksums {
-  readonly #sums = new Int32Array(2 * BUCKETS);
+  readonly #sums = new Int32Array(2 * CHECKSUM_BUCKETS);
   entries = 0;
 
   add(key: string, handle: Handle, sign: 1 | -1): void {
@@ -83,18 +83,18 @@ function hashOf(key: string, handle: Handle): number {
 }
 
 function bucketOf(hash: number): number {
-  return hash & (BUCKETS - 1);
+  return hash & (CHECKSUM_BUCKETS - 1);
 }
 
 /** Rethrows the decoding error of an unreadable record. */
-export async function checkIndexes(host: CheckHost, table: TableInfo): Promise<TableCheck> {
+export async function checkIndexes(host: IndexCheckContext, table: TableInfo): Promise<TableCheck> {
   const { indexes: ordered, arrays } = tableCodec(table);
   const checked = [
     ...ordered.map(
-      (codec): Checked => ({ codec, keys: (values, handle) => [codec.encodeKey(values, handle, host.zone)] }),
+      (codec): CheckedIndex => ({ codec, keys: (values, handle) => [codec.encodeKey(values, handle, host.zone)] }),
     ),
     ...arrays.map(
-      (array): Checked => ({
+      (array): CheckedIndex => ({
         codec: array.codec,
         keys: (values, handle) => array.entries(values, handle, host.zone).map(({ key }) => key),
       }),
@@ -102,55 +102,55 @@ export async function checkIndexes(host: CheckHost, table: TableInfo): Promise<T
   ].filter(({ codec }) => codec.index.state === 'public');
   const tallies = checked.map(() => new BucketChecksums());
   let rows = 0;
-  await eachRow(host, table, (handle, values) => {
+  await forEachRow(host, table, (handle, values) => {
     rows++;
     for (let i = 0; i < checked.length; i++) {
-      for (const key of (checked[i] as Checked).keys(values, handle)) tallies[i]?.add(key, handle, 1);
+      for (const key of (checked[i] as CheckedIndex).keys(values, handle)) tallies[i]?.add(key, handle, 1);
     }
   });
   const indexes: IndexCheck[] = [];
   for (const [i, index] of checked.entries()) {
     const { codec } = index;
     const tally = tallies[i] as BucketChecksums;
-    await eachEntry(host, table, codec, (key, handle) => {
+    await forEachIndexEntry(host, table, codec, (key, handle) => {
       tally.entries++;
       tally.add(key, handle, -1);
     });
     const bucket = tally.unbalanced;
-    const faults = bucket === undefined ? [] : await faultsIn(host, table, index, bucket);
+    const faults = bucket === undefined ? [] : await findMismatches(host, table, index, bucket);
     indexes.push({ index: codec.index.name, entries: tally.entries, faults });
   }
   return { rows, indexes };
 }
 
-export async function eachRow(
-  host: CheckHost,
+export async function forEachRow(
+  host: IndexCheckContext,
   table: TableInfo,
   visit: (handle: Handle, values: readonly Datum[]) => void,
 ): Promise<void> {
   const codec = tableCodec(table);
   const decoder = codec.rowDecoder();
   for (const range of recordRanges(table)) {
-    await eachPair(host, range, (key, value) => {
+    await forEachKvPair(host, range, (key, value) => {
       const handle = codec.handleOf(key);
       visit(handle, decoder.decode(handle, value, host.zone));
     });
   }
 }
 
-async function eachEntry(
-  host: CheckHost,
+async function forEachIndexEntry(
+  host: IndexCheckContext,
   table: TableInfo,
   codec: IndexCodec,
   visit: (key: Key, handle: Handle, value: Uint8Array) => void,
 ): Promise<void> {
   for (const range of indexRanges(table, codec.index)) {
-    await eachPair(host, range, (key, value) => visit(key, codec.decodeHandle(key, value), value));
+    await forEachKvPair(host, range, (key, value) => visit(key, codec.decodeHandle(key, value), value));
   }
 }
 
-export async function eachPair(
-  { reader, yieldPoint }: CheckHost,
+export async function forEachKvPair(
+  { reader, yieldPoint }: IndexCheckContext,
   range: KeyRange,
   visit: (key: Key, value: Uint8Array) => void,
 ): Promise<void> {
@@ -166,27 +166,27 @@ export async function eachPair(
   }
 }
 
-async function faultsIn(
-  host: CheckHost,
+async function findMismatches(
+  host: IndexCheckContext,
   table: TableInfo,
-  { codec, keys }: Checked,
+  { codec, keys }: CheckedIndex,
   bucket: number,
-): Promise<readonly EntryFault[]> {
-  const faults = new Map<string, EntryFault>();
+): Promise<readonly IndexEntryMismatch[]> {
+  const faults = new Map<string, IndexEntryMismatch>();
   const { columns } = codec.index;
-  await eachRow(host, table, (handle, values) => {
+  await forEachRow(host, table, (handle, values) => {
     for (const key of keys(values, handle)) {
       if (bucketOf(hashOf(key, handle)) !== bucket) continue;
       const indexed = columns.map(({ columnOffset }) => values[columnOffset] ?? null);
       faults.set(key + handle, { kind: 'missing', handle: handleText(table, handle), values: indexed });
     }
   });
-  await eachEntry(host, table, codec, (key, handle, value) => {
+  await forEachIndexEntry(host, table, codec, (key, handle, value) => {
     if (bucketOf(hashOf(key, handle)) !== bucket || faults.delete(key + handle)) return;
     const values = codec.decode(key, value, host.zone);
     faults.set(key + handle, { kind: 'extra', handle: handleText(table, handle), values });
   });
-  return [...faults.values()].slice(0, MAX_FAULTS);
+  return [...faults.values()].slice(0, MAX_REPORTED_MISMATCHES);
 }
 
 function handleText(table: TableInfo, handle: Handle): string {

@@ -34,7 +34,7 @@ import { tableCodec } from './table-codec.ts';
 import { TableWriter } from './table-writer.ts';
 import type { WriteSession } from './write-session.ts';
 
-const SCAN_PAGE = 256;
+const SCAN_PAGE_SIZE = 256;
 
 /** A foreign key of the table, with the columns that it compares. */
 interface ParentKey {
@@ -104,7 +104,7 @@ export class ForeignKeys {
       if (before !== undefined && own.every((offset, i) => isSameValue(before[offset] ?? null, wanted[i] ?? null))) {
         continue;
       }
-      if (parent?.id === this.#table.id && this.#isOwnParent(session, values, referenced, wanted)) continue;
+      if (parent?.id === this.#table.id && this.#isSelfReferencingRow(session, values, referenced, wanted)) continue;
       if (parent !== undefined && (await this.#hasParent(session, parent, referenced, wanted))) continue;
       const place = [foreignKey.referencedDatabase, foreignKey.referencedTable] as const;
       if (!session.statement.access.seesTable(...place)) throw sqlErrors.noReferencedRow();
@@ -122,7 +122,7 @@ export class ForeignKeys {
       const wanted = own.map((offset) => values[offset] ?? null);
       if (wanted.includes(null)) continue;
       if (parent === undefined) return undefined;
-      if (parent.id === this.#table.id && this.#isOwnParent(session, values, referenced, wanted)) continue;
+      if (parent.id === this.#table.id && this.#isSelfReferencingRow(session, values, referenced, wanted)) continue;
       const path = searchPath(session, { table: parent, offsets: referenced, wanted });
       if (path?.kind !== 'record') return undefined;
       keys.push(tableCodec(parent).recordKey(path.handle));
@@ -131,7 +131,7 @@ export class ForeignKeys {
   }
 
   /** Returns whether a row refers to itself. The keys are compared as the index does, by their collation. */
-  #isOwnParent(
+  #isSelfReferencingRow(
     session: WriteSession,
     values: readonly Datum[],
     offsets: readonly number[],
@@ -170,7 +170,7 @@ export class ForeignKeys {
     for (const key of this.children) {
       const wanted = key.referenced.map((offset) => removed[offset] ?? null);
       if (wanted.includes(null) || (await this.#hasParent(session, this.#table, key.referenced, wanted))) continue;
-      if ((await this.childrenOf(session, key, removed, 1, ts)).length > 0) throw rowIsReferenced(session, key);
+      if ((await this.childrenOf(session, key, removed, 1, ts)).length > 0) throw rowIsReferencedError(session, key);
     }
   }
 
@@ -226,7 +226,7 @@ function nameOf({ database, foreignKey }: ChildKey): string {
  * Returns error 1451 for a parent row that is still referenced. An account without a privilege on the child table gets
  * 1217, which does not name it.
  */
-export function rowIsReferenced({ statement }: WriteSession, { database, table, foreignKey }: ChildKey): SqlError {
+export function rowIsReferencedError({ statement }: WriteSession, { database, table, foreignKey }: ChildKey): SqlError {
   if (!statement.access.seesTable(database, table.name)) return sqlErrors.rowIsReferenced();
   return sqlErrors.rowIsReferenced2(describeForeignKey(database, table, foreignKey));
 }
@@ -285,7 +285,7 @@ async function findRows(session: WriteSession, search: RowSearch, ts: Ts): Promi
   const rows: StoredRow[] = [];
   try {
     while (rows.length < limit) {
-      const page = await scanner.next(Math.min(limit - rows.length, SCAN_PAGE));
+      const page = await scanner.next(Math.min(limit - rows.length, SCAN_PAGE_SIZE));
       if (page.length === 0) break;
       for (const pair of page) {
         const handle = handleOf(pair);
@@ -352,7 +352,9 @@ export function searchPath(
   { table, offsets, wanted }: Pick<RowSearch, 'table' | 'offsets' | 'wanted'>,
 ): SearchPath | undefined {
   const codec = tableCodec(table);
-  const indexes = table.indexes.filter((candidate) => isOrderedIndex(candidate) && startsWith(candidate, offsets));
+  const indexes = table.indexes.filter(
+    (candidate) => isOrderedIndex(candidate) && indexStartsWithColumns(candidate, offsets),
+  );
   const index = indexes.find(({ state }) => state === 'public') ?? indexes[0];
   if (index === undefined) return undefined;
   const values: Datum[] = table.columns.map(() => null);
@@ -373,7 +375,7 @@ export function searchPath(
   return { kind: 'prefix', values, prefix: prefixOf(values), prefixOf, handleOf };
 }
 
-function startsWith(index: IndexInfo, offsets: readonly number[]): boolean {
+function indexStartsWithColumns(index: IndexInfo, offsets: readonly number[]): boolean {
   const leading = index.columns.slice(0, offsets.length);
   return leading.length === offsets.length && leading.every((part) => offsets.includes(part.columnOffset));
 }

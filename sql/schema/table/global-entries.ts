@@ -12,38 +12,38 @@ import {
   type TimeZone,
 } from '../../../engine/index.ts';
 import type { Transaction } from '../../../tikv-lite/index.ts';
-import type { ArrayIndex } from './array-index.ts';
+import type { MultiValuedIndex } from './array-index.ts';
 import type { StoredRow } from './stored-row.ts';
 import { TableWriter } from './table-writer.ts';
 
-type OwnedEntry = IndexEntry & { readonly index: IndexCodec };
+type EntryWithIndex = IndexEntry & { readonly index: IndexCodec };
 
 /** Rows that are decoded only to be encoded again must not pass through a zone with ambiguous hours. */
 const UTC = findTimeZone('+00:00') as TimeZone;
 
-export class GlobalEntries {
+export class GlobalIndexEntries {
   readonly #writer: TableWriter;
   readonly #indexes: readonly IndexCodec[];
-  readonly #arrays: readonly ArrayIndex[];
+  readonly #multiValuedIndexes: readonly MultiValuedIndex[];
   /** The columns that the entries depend on. */
-  readonly #offsets: readonly number[];
+  readonly #columnOffsets: readonly number[];
   readonly #decoder: RowDecoder;
 
   constructor(table: TableInfo) {
     this.#writer = new TableWriter(table);
     const { codec } = this.#writer;
     this.#indexes = codec.indexes.filter(({ index }) => isGlobalIndex(index));
-    this.#arrays = codec.arrays.filter(({ index }) => isGlobalIndex(index));
-    const all = [...this.#indexes, ...this.#arrays.map((array) => array.codec)];
-    this.#offsets = [...new Set(all.flatMap(({ columnOffsets }) => columnOffsets))];
-    this.#decoder = codec.decoder(this.#offsets);
+    this.#multiValuedIndexes = codec.arrays.filter(({ index }) => isGlobalIndex(index));
+    const all = [...this.#indexes, ...this.#multiValuedIndexes.map((array) => array.codec)];
+    this.#columnOffsets = [...new Set(all.flatMap(({ columnOffsets }) => columnOffsets))];
+    this.#decoder = codec.decoder(this.#columnOffsets);
   }
 
   /** Decodes the indexed columns of a record. The other columns are NULL. */
   decode(handle: Handle, record: Uint8Array): StoredRow {
     const found = this.#decoder.decode(handle, record, UTC);
     const values = nullRow(this.#writer.table.columns.length);
-    for (const [at, offset] of this.#offsets.entries()) values[offset] = found[at] ?? null;
+    for (const [at, offset] of this.#columnOffsets.entries()) values[offset] = found[at] ?? null;
     return { handle, values };
   }
 
@@ -68,10 +68,10 @@ export class GlobalEntries {
     for (const { key } of this.#entriesOf(row)) transaction.delete(key);
   }
 
-  #entriesOf({ values, handle }: StoredRow): readonly OwnedEntry[] {
+  #entriesOf({ values, handle }: StoredRow): readonly EntryWithIndex[] {
     return [
       ...this.#indexes.map((index) => ({ ...index.encode(values, handle, UTC), index })),
-      ...this.#arrays.flatMap((array) => array.entries(values, handle, UTC)),
+      ...this.#multiValuedIndexes.flatMap((array) => array.entries(values, handle, UTC)),
     ];
   }
 }

@@ -14,7 +14,7 @@ import {
 } from '../../../engine/index.ts';
 import type { RowValue } from './table-rules.ts';
 
-const OUT_OF_RANGE: ReadonlySet<number> = new Set([1264, 1690]);
+const OUT_OF_RANGE_ERRNOS: ReadonlySet<number> = new Set([1264, 1690]);
 const JSON_OUT_OF_RANGE = 3155;
 const JSON_INVALID = 3156;
 
@@ -22,12 +22,13 @@ export function indexExpression(table: TableInfo, column: ColumnInfo, value: Row
   const index = table.indexes.find(({ columns }) => columns.some((part) => part.columnOffset === column.offset));
   const name = index?.name ?? '';
   return (row, context, rowNumber) => {
-    const hear = (errno: number, level: SqlWarning['level']): void => report(errno, level, name, context, rowNumber);
+    const hear = (errno: number, level: SqlWarning['level']): void =>
+      reportIndexError(errno, level, name, context, rowNumber);
     return value(row, deriveEvaluation(context, { ignoreErrors: true, hear }), rowNumber);
   };
 }
 
-function report(
+function reportIndexError(
   errno: number,
   level: SqlWarning['level'],
   index: string,
@@ -36,16 +37,16 @@ function report(
 ): void {
   const isRefused =
     context.sqlMode.strict && !context.ignoreErrors && errno !== JSON_INVALID && errno !== JSON_OUT_OF_RANGE;
-  const error = errorFor(errno, index, rowNumber);
+  const error = functionalIndexError(errno, index, rowNumber);
   // A note, such as that a quotient was rounded to the scale of the index, is never an error.
   if (isRefused && level !== 'Note') throw error;
   context.warn({ level: level === 'Note' ? level : 'Warning', errno: error.errno, message: error.message });
 }
 
-function errorFor(errno: number, index: string, rowNumber: number): SqlError {
+function functionalIndexError(errno: number, index: string, rowNumber: number): SqlError {
   if (errno === JSON_INVALID) return sqlErrors.functionalIndexInvalidJson(index);
   if (errno === JSON_OUT_OF_RANGE) return sqlErrors.functionalIndexJsonOutOfRange(index);
-  return OUT_OF_RANGE.has(errno)
+  return OUT_OF_RANGE_ERRNOS.has(errno)
     ? sqlErrors.functionalIndexOutOfRange(index, rowNumber)
     : sqlErrors.functionalIndexTruncated(index, rowNumber);
 }

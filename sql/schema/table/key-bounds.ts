@@ -11,7 +11,7 @@ export type KeyBound =
   | { readonly kind: 'below' }
   | { readonly kind: 'above' };
 
-function exact(floor: Datum): KeyBound {
+function exactBound(floor: Datum): KeyBound {
   return { kind: 'value', floor, exact: true };
 }
 
@@ -20,16 +20,17 @@ export function keyBound(value: Datum, from: FieldType, column: FieldType): KeyB
   if (column.class === 'int') return integerBound(value, from, column);
   if (column.class === 'decimal') return decimalBound(value, from, column);
   if (column.class === 'datetime' && (value as DateTime).date < 0) return { kind: 'below' };
-  if (column.class === 'real') return exact(from.class === 'decimal' ? (value as Decimal).toNumber() : Number(value));
+  if (column.class === 'real')
+    return exactBound(from.class === 'decimal' ? (value as Decimal).toNumber() : Number(value));
   // The next two cases are used only for equality. A string that is not a member maps to 0, the index of ENUM's empty
   // error value.
   if (column.class === 'enum' && typeof value === 'string')
-    return exact(column.elements.findIndex((member) => from.collation.compare(member, value) === 0) + 1);
+    return exactBound(column.elements.findIndex((member) => from.collation.compare(member, value) === 0) + 1);
   if (column.class === 'string' && value instanceof Uint8Array) {
     const text = column.charset.decodeExactly(value);
-    return text === undefined ? { kind: 'below' } : exact(text);
+    return text === undefined ? { kind: 'below' } : exactBound(text);
   }
-  return exact(value);
+  return exactBound(value);
 }
 
 const INT64_MIN = -(2n ** 63n);
@@ -40,10 +41,10 @@ function integerBound(value: Datum, from: FieldType, column: FieldType): KeyBoun
   const low = column.unsigned ? 0n : INT64_MIN;
   const high = column.unsigned ? UINT64_MAX : INT64_MAX;
   if (from.class === 'int') {
-    if (typeof value === 'number' && value >= 0) return exact(value);
+    if (typeof value === 'number' && value >= 0) return exactBound(value);
     const int = BigInt(value as number | bigint);
     if (int < low) return { kind: 'below' };
-    return int > high ? { kind: 'above' } : exact(value);
+    return int > high ? { kind: 'above' } : exactBound(value);
   }
   if (from.class === 'real') {
     const real = value as number;

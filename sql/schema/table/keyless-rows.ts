@@ -27,22 +27,22 @@ import type { RowImage, StoredRow } from './stored-row.ts';
 import type { TableWriter } from './table-writer.ts';
 import type { WriteSession } from './write-session.ts';
 
-const SCAN_PAGE = 256;
+const SCAN_PAGE_SIZE = 256;
 
 export class KeylessRowFinder {
   readonly #session: WriteSession;
   readonly #writer: TableWriter;
   readonly #images: readonly RowImage[];
   /** The columns that the images have, without the generated ones. */
-  readonly #plain: readonly ColumnInfo[];
-  readonly #plainEncoder: RowEncoder;
+  readonly #nonGeneratedColumns: readonly ColumnInfo[];
+  readonly #nonGeneratedEncoder: RowEncoder;
   /** The columns in which a copy may differ from its source. */
-  readonly #inexact: readonly ColumnInfo[];
+  readonly #inexactColumns: readonly ColumnInfo[];
   readonly #inexactEncoder: RowEncoder;
-  /** The handles of the rows that were found, by `#similarKey` and then by `#exactKey`. */
-  readonly #found = new Map<string, Map<string, Handle[]>>();
+  /** The handles of the rows that were found, by `#approximateMatchKey` and then by `#exactMatchKey`. */
+  readonly #candidateHandles = new Map<string, Map<string, Handle[]>>();
   /** True while partitions have been left out. EXCHANGE PARTITION can put rows where they do not belong. */
-  #hasPruned: boolean;
+  #hasPrunedPartitions: boolean;
 
   private constructor(session: WriteSession, writer: TableWriter, images: readonly RowImage[]) {
     const { columns, partitioning } = writer.table;
@@ -50,11 +50,11 @@ export class KeylessRowFinder {
     this.#session = session;
     this.#writer = writer;
     this.#images = images;
-    this.#plain = known.filter(({ generated }) => generated === undefined);
-    this.#inexact = known.filter(({ generated, type }) => generated?.stored ?? type.class === 'json');
-    this.#plainEncoder = new RowEncoder(this.#plain);
-    this.#inexactEncoder = new RowEncoder(this.#inexact);
-    this.#hasPruned = partitioning !== undefined;
+    this.#nonGeneratedColumns = known.filter(({ generated }) => generated === undefined);
+    this.#inexactColumns = known.filter(({ generated, type }) => generated?.stored ?? type.class === 'json');
+    this.#nonGeneratedEncoder = new RowEncoder(this.#nonGeneratedColumns);
+    this.#inexactEncoder = new RowEncoder(this.#inexactColumns);
+    this.#hasPrunedPartitions = partitioning !== undefined;
   }
 
   /** The images must all have the same columns. */
@@ -64,38 +64,39 @@ export class KeylessRowFinder {
     images: readonly RowImage[],
   ): Promise<KeylessRowFinder> {
     const finder = new KeylessRowFinder(session, writer, images);
-    await finder.#search();
+    await finder.#searchCandidateRows();
     return finder;
   }
 
   async find(image: RowImage): Promise<StoredRow | undefined> {
-    let handle = this.#take(image);
-    if (handle === undefined && this.#hasPruned) {
-      this.#hasPruned = false;
-      await this.#search();
-      handle = this.#take(image);
+    let handle = this.#takeMatchingHandle(image);
+    if (handle === undefined && this.#hasPrunedPartitions) {
+      this.#hasPrunedPartitions = false;
+      await this.#searchCandidateRows();
+      handle = this.#takeMatchingHandle(image);
     }
     return handle === undefined ? undefined : this.#writer.read(this.#session, handle);
   }
 
   changed(handle: Handle, values: readonly Datum[]): void {
-    this.#offer(handle, values);
+    this.#addCandidateRow(handle, values);
   }
 
-  #take(image: RowImage): Handle | undefined {
-    const similar = this.#found.get(this.#similarKey(image));
+  #takeMatchingHandle(image: RowImage): Handle | undefined {
+    const similar = this.#candidateHandles.get(this.#approximateMatchKey(image));
     if (similar === undefined) return undefined;
     return (
-      similar.get(this.#exactKey(image))?.shift() ?? [...similar.values()].findLast(({ length }) => length > 0)?.shift()
+      similar.get(this.#exactMatchKey(image))?.shift() ??
+      [...similar.values()].findLast(({ length }) => length > 0)?.shift()
     );
   }
 
   /** Keeps a row that resembles an image, up to the number that the event can need. Returns its two keys if it does. */
-  #offer(handle: Handle, values: readonly Datum[]): string | undefined {
-    const similarKey = this.#similarKey(values);
-    const similar = this.#found.get(similarKey);
+  #addCandidateRow(handle: Handle, values: readonly Datum[]): string | undefined {
+    const similarKey = this.#approximateMatchKey(values);
+    const similar = this.#candidateHandles.get(similarKey);
     if (similar === undefined) return undefined;
-    const exactKey = this.#exactKey(values);
+    const exactKey = this.#exactMatchKey(values);
     // Rows that are identical to no image share the last list.
     const handles = similar.get(exactKey) ?? similar.get('') ?? [];
     if (!similar.has(exactKey)) similar.set('', handles);
@@ -103,13 +104,16 @@ export class KeylessRowFinder {
     return similarKey + exactKey;
   }
 
-  async #search(): Promise<void> {
+  async #searchCandidateRows(): Promise<void> {
     const index = this.#bestIndex();
     const missingByPrefix = new Map<Key, Map<string, number>>();
-    this.#found.clear();
+    this.#candidateHandles.clear();
     for (const image of this.#images) {
-      const [similarKey, exactKey] = [this.#similarKey(image), this.#exactKey(image)];
-      this.#found.set(similarKey, (this.#found.get(similarKey) ?? new Map<string, Handle[]>()).set(exactKey, []));
+      const [similarKey, exactKey] = [this.#approximateMatchKey(image), this.#exactMatchKey(image)];
+      this.#candidateHandles.set(
+        similarKey,
+        (this.#candidateHandles.get(similarKey) ?? new Map<string, Handle[]>()).set(exactKey, []),
+      );
       for (const prefix of this.#prefixesOf(image, index)) {
         const missing = missingByPrefix.get(prefix) ?? new Map<string, number>();
         missingByPrefix.set(prefix, missing.set(similarKey + exactKey, (missing.get(similarKey + exactKey) ?? 0) + 1));
@@ -134,7 +138,9 @@ export class KeylessRowFinder {
   }
 
   #leadingValues({ index: { columns } }: IndexCodec, image: RowImage): Datum[] {
-    const end = columns.findIndex(({ columnOffset }) => this.#plain.every(({ offset }) => offset !== columnOffset));
+    const end = columns.findIndex(({ columnOffset }) =>
+      this.#nonGeneratedColumns.every(({ offset }) => offset !== columnOffset),
+    );
     return columns.slice(0, end < 0 ? undefined : end).map(({ columnOffset }) => image[columnOffset] ?? null);
   }
 
@@ -144,7 +150,7 @@ export class KeylessRowFinder {
     const { zone } = this.#session;
     const prefix = index?.encodePrefix(this.#leadingValues(index, image), zone);
     if (prefix !== undefined && isGlobalIndex(index?.index)) return [prefix];
-    const leaf = this.#hasPruned
+    const leaf = this.#hasPrunedPartitions
       ? partitionFunction(table).leafOf(
           image.map((value) => value ?? null),
           zone,
@@ -163,7 +169,7 @@ export class KeylessRowFinder {
     const scanner = reader.scan(prefixRange(prefix), {});
     try {
       while (missing.size > 0) {
-        const page = await scanner.next(SCAN_PAGE);
+        const page = await scanner.next(SCAN_PAGE_SIZE);
         if (page.length === 0) return;
         const records =
           index === undefined
@@ -171,7 +177,7 @@ export class KeylessRowFinder {
             : await reader.batchGet(page.map(({ key, value }) => codec.recordKey(index.decodeHandle(key, value))));
         for (const [key, value] of records) {
           const handle = codec.handleOf(key);
-          const identity = this.#offer(handle, decoder.decode(handle, value, zone));
+          const identity = this.#addCandidateRow(handle, decoder.decode(handle, value, zone));
           if (identity === undefined) continue;
           const count = missing.get(identity) ?? 0;
           if (count > 1) missing.set(identity, count - 1);
@@ -185,17 +191,17 @@ export class KeylessRowFinder {
     }
   }
 
-  #similarKey(row: RowImage): string {
-    const values = this.#plain.map(({ offset }) => asCopied(row[offset] ?? null));
-    return this.#plainEncoder.encode(values, this.#session.zone).toString('latin1');
+  #approximateMatchKey(row: RowImage): string {
+    const values = this.#nonGeneratedColumns.map(({ offset }) => withJsonReparsed(row[offset] ?? null));
+    return this.#nonGeneratedEncoder.encode(values, this.#session.zone).toString('latin1');
   }
 
-  #exactKey(row: RowImage): string {
-    const values = this.#inexact.map(({ offset }) => row[offset] ?? null);
+  #exactMatchKey(row: RowImage): string {
+    const values = this.#inexactColumns.map(({ offset }) => row[offset] ?? null);
     return this.#inexactEncoder.encode(values, this.#session.zone).toString('latin1');
   }
 }
 
-function asCopied(value: Datum): Datum {
+function withJsonReparsed(value: Datum): Datum {
   return value instanceof Json ? new Json(parseJsonText(value.toString(), 1, 'cast_as_json')) : value;
 }

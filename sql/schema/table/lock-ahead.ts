@@ -19,10 +19,10 @@ import type { NewRow, TableWriter } from './table-writer.ts';
 import type { WriteSession } from './write-session.ts';
 
 /** The number of rows in a batch. For fewer than the minimum, batching saves no requests. */
-export const ROWS_AHEAD = 128;
+export const LOCK_BATCH_ROWS = 128;
 export const MIN_ROWS_AHEAD = 4;
 /** The number of rows that are processed one by one after a batch could not be formed. */
-export const ROWS_AFTER_FAILURE = 16;
+export const UNBATCHED_ROWS_AFTER_FAILURE = 16;
 
 /** Triggers may do anything between two rows, so nothing can be predicted for a table that has them. */
 export function mayLockAhead({ transaction, locks }: WriteSession, changer: RowChanger): boolean {
@@ -40,8 +40,8 @@ export interface RowSteps {
 export async function forEachLockingAhead(session: WriteSession, count: number, steps: RowSteps): Promise<void> {
   for (let at = 0; at < count; ) {
     try {
-      const locked = await steps.lock(at, Math.min(count, at + ROWS_AHEAD));
-      const end = Math.min(count, at + (locked > 0 ? locked : ROWS_AFTER_FAILURE));
+      const locked = await steps.lock(at, Math.min(count, at + LOCK_BATCH_ROWS));
+      const end = Math.min(count, at + (locked > 0 ? locked : UNBATCHED_ROWS_AFTER_FAILURE));
       for (; at < end; at++) await steps.process(at);
     } finally {
       await session.locks.releaseAhead();
@@ -50,7 +50,7 @@ export async function forEachLockingAhead(session: WriteSession, count: number, 
 }
 
 /** Returns the unique keys that a row gives up or takes when it gets `values`. */
-export function keysOfChange(
+export function changedUniqueKeys(
   session: WriteSession,
   writer: TableWriter,
   row: StoredRow,
@@ -66,7 +66,7 @@ export function keysOfChange(
 /** What happens to a row that has a key of a new row. With 'replace', it may also give up its other unique keys. */
 export type OnDuplicate = 'fail' | 'skip' | 'update' | 'replace';
 
-export interface PredictedRow extends NewRow {
+export interface UpcomingInsertRow extends NewRow {
   /** The offset of the AUTO_INCREMENT column if its value is only a guess, or -1. */
   readonly guessed: number;
 }
@@ -75,7 +75,7 @@ export interface PredictedRow extends NewRow {
 export async function lockNewRows(
   session: WriteSession,
   { writer, foreignKeys }: RowChanger,
-  rows: readonly PredictedRow[],
+  rows: readonly UpcomingInsertRow[],
   onDuplicate: OnDuplicate,
 ): Promise<number> {
   const { locks, transaction } = session;
@@ -151,7 +151,7 @@ async function lockStoredRows(
 }
 
 /** The search for the children of several parents under one foreign key. */
-interface ChildSearch {
+interface ChildRowSearch {
   readonly writer: TableWriter;
   /** For each leading parent that can certainly be deleted, its children and the locks of their range. */
   readonly found: readonly { readonly handles: readonly Handle[]; readonly locks: readonly RangeLock[] }[];
@@ -161,7 +161,7 @@ interface ChildSearch {
  * Locks ahead for the deletion of the leading parent rows, and returns their number. An undefined row is not deleted. It
  * stops at a parent whose children refuse the deletion or may have children themselves.
  */
-export async function lockChildren(
+export async function lockChildRows(
   session: WriteSession,
   changer: RowChanger,
   rows: readonly (StoredRow | undefined)[],
@@ -171,7 +171,7 @@ export async function lockChildren(
   locks.advance(lockedSince);
   const { ts } = locks.latest;
   const reader = new LockingReader(locks, { mode: 'exclusive', isCheck: true, locksGaps: true });
-  const searches: ChildSearch[] = [];
+  const searches: ChildRowSearch[] = [];
   let count = rows.length;
   for (const key of changer.foreignKeys.children) {
     const targets: ({ readonly range: KeyRange; handleOf(pair: KvPair): Handle } | undefined)[] = [];
@@ -186,7 +186,7 @@ export async function lockChildren(
     const previews = (await reader.preview(targets.flatMap((target) => target?.range ?? []))).values();
     const child = changer.childChanger(key);
     const cannotFail = isCascading(key.foreignKey.onDelete) && child.isWithoutChildren(session);
-    const found: ChildSearch['found'][number][] = [];
+    const found: ChildRowSearch['found'][number][] = [];
     for (const target of targets) {
       const preview = target === undefined ? { pairs: [], locks: [] } : previews.next().value;
       if (preview === undefined || (preview.pairs.length > 0 && !cannotFail)) break;

@@ -26,7 +26,7 @@ import {
   type ScanOptions,
   TransactionError,
 } from '../../../tikv-lite/index.ts';
-import { changedWhileLocking, keyLocks, type ReadView, type StatementLocks } from './statement-locks.ts';
+import { changedWhileLockingError, keyLocks, type ReadView, type StatementLocks } from './statement-locks.ts';
 
 export type ReadLockMode = 'shared' | 'exclusive';
 
@@ -47,9 +47,9 @@ export interface LockingOptions {
 }
 
 /** This is less than the first page of any scan that reads its whole range. */
-const PREVIEW_PAIRS = 64;
+const RANGE_PREFETCH_KEYS = 64;
 
-export interface RangePreview {
+export interface PrefetchedRange {
   readonly pairs: readonly KvPair[];
   readonly locks: readonly RangeLock[];
 }
@@ -65,7 +65,7 @@ export class LockingReader implements Reader {
   readonly #waitTimeoutMs: number;
   readonly #locksGaps: boolean;
   /** A change cannot be caught up with, because the statement has read other data without locking it. */
-  readonly #retries: boolean;
+  readonly #retriesOnChange: boolean;
   /** With `onlyWaits`: the last call has waited. The read that follows does not, or a busy row could starve it. */
   #hasWaited = false;
 
@@ -75,7 +75,7 @@ export class LockingReader implements Reader {
     this.#waitTimeoutMs = options.waitTimeoutMs ?? locks.waitTimeoutMs;
     this.#locksGaps = locks.locksGaps || options.locksGaps === true;
     const readsUnlocked = locks.readsMore && !locks.locksReads && locks.isCareful;
-    this.#retries = options.isCheck !== true && (!locks.locksGaps || readsUnlocked);
+    this.#retriesOnChange = options.isCheck !== true && (!locks.locksGaps || readsUnlocked);
   }
 
   get mode(): ReadLockMode {
@@ -84,7 +84,7 @@ export class LockingReader implements Reader {
 
   /** The view from which this reader reads now. It takes no locks. */
   get view(): ReadView {
-    return this.#retries ? this.#locks.first : this.#locks.latest;
+    return this.#retriesOnChange ? this.#locks.first : this.#locks.latest;
   }
 
   get(key: Key): ValueOrPromise<Uint8Array | undefined> {
@@ -139,7 +139,7 @@ export class LockingReader implements Reader {
       const existing = found.size === keys.length ? keys : keys.filter((key) => found.has(key));
       const missing = found.size === keys.length ? [] : keys.filter((key) => !found.has(key));
       const lockMissing = (): ValueOrPromise<boolean> => this.#lockKeys(missing, () => false, ts);
-      const locked = chain(this.#claim(existing, found, ts), (taken) => taken !== undefined && lockMissing());
+      const locked = chain(this.#tryLockKeys(existing, found, ts), (taken) => taken !== undefined && lockMissing());
       return chain(locked, (isUnchanged) => (isUnchanged ? found : this.claimAll(keys, maxBytes)));
     });
   }
@@ -147,15 +147,15 @@ export class LockingReader implements Reader {
   /** Like `claimAll`, for the rows of locked index entries. They exist, so a single one can be locked before it is read. */
   claimExisting(keys: readonly Key[], maxBytes?: number): ValueOrPromise<Map<Key, Uint8Array>> {
     const { ts, reader } = this.view;
-    if (keys.length !== 1 || reader.prefetcher === undefined || this.#retries || !this.#locks.hasSharedLocks)
+    if (keys.length !== 1 || reader.prefetcher === undefined || this.#retriesOnChange || !this.#locks.hasSharedLocks)
       return this.claimAll(keys, maxBytes);
-    return chain(this.#claim(keys, undefined, ts), (taken) =>
+    return chain(this.#tryLockKeys(keys, undefined, ts), (taken) =>
       taken === undefined ? this.claimAll(keys, maxBytes) : new Map(taken.values),
     );
   }
 
   /** Without `readValues`, the result has the values. Returns undefined if the keys must be read again. */
-  #claim(
+  #tryLockKeys(
     keys: readonly Key[],
     readValues: ReadonlyMap<Key, Uint8Array> | undefined,
     forUpdateTs: Ts,
@@ -163,7 +163,7 @@ export class LockingReader implements Reader {
     const { transaction, hasSharedLocks } = this.#locks;
     const changed = (error: unknown): ValueOrPromise<undefined> => {
       const isChange = error instanceof TransactionError && error.kind === 'write-conflict';
-      if (!isChange || this.#retries || !hasSharedLocks) throw error;
+      if (!isChange || this.#retriesOnChange || !hasSharedLocks) throw error;
       return chain(this.#locks.advanceToNow(), () => undefined);
     };
     try {
@@ -193,7 +193,7 @@ export class LockingReader implements Reader {
    */
   lock(locks: readonly RangeLock[], ts: Ts, keepsRows = this.#options.isCheck === true): ValueOrPromise<boolean> {
     // After a wait for another table's lock, the ranges may lack rows that the awaited transaction has committed.
-    const instant = { reportsChanges: this.#retries && this.#locks.readsMore };
+    const instant = { reportsChanges: this.#retriesOnChange && this.#locks.readsMore };
     const lock = (some: readonly RangeLock[], isInstant: boolean): ValueOrPromise<boolean> =>
       some.length === 0 ||
       this.#checkUnchanged(this.#locks.lockRanges(some, ts, this.#waitTimeoutMs, isInstant ? instant : undefined));
@@ -205,13 +205,13 @@ export class LockingReader implements Reader {
     if (this.#locksGaps) return lock(locks, false);
     const kept = keepsRows ? locks.filter(({ mode }) => mode !== 'gap') : [];
     const awaited = keepsRows ? locks.filter(({ mode }) => mode === 'gap') : locks;
-    const waits = this.#locks.isCareful || !this.#retries;
+    const waits = this.#locks.isCareful || !this.#retriesOnChange;
     return chain(!waits || lock(awaited, true), (isUnchanged) => isUnchanged && lock(kept, false));
   }
 
   #checkUnchanged(locked: ValueOrPromise<boolean>): ValueOrPromise<boolean> {
     return chain(locked, (isUnchanged) => {
-      if (!isUnchanged && this.#retries) throw changedWhileLocking();
+      if (!isUnchanged && this.#retriesOnChange) throw changedWhileLockingError();
       return isUnchanged;
     });
   }
@@ -220,18 +220,18 @@ export class LockingReader implements Reader {
    * Prefetches the leading ranges, and returns their pairs with the locks that a scan of each would take. The list ends
    * before the first range that has too many pairs for one page.
    */
-  async preview(ranges: readonly KeyRange[]): Promise<readonly RangePreview[]> {
+  async preview(ranges: readonly KeyRange[]): Promise<readonly PrefetchedRange[]> {
     const { reader } = this.view;
-    const pages = (await reader.prefetcher?.ranges(ranges, PREVIEW_PAIRS, false)) ?? [];
-    const previews: RangePreview[] = [];
+    const pages = (await reader.prefetcher?.ranges(ranges, RANGE_PREFETCH_KEYS, false)) ?? [];
+    const previews: PrefetchedRange[] = [];
     for (const [i, page] of pages.entries()) {
       const range = ranges[i] as KeyRange;
       if (page.rest !== undefined) break;
       // The scan adds the transaction's own writes.
       const scanner = reader.scan(range, {});
-      const pairs = await scanner.next(PREVIEW_PAIRS + 1);
+      const pairs = await scanner.next(RANGE_PREFETCH_KEYS + 1);
       scanner.close();
-      if (pairs.length > PREVIEW_PAIRS) break;
+      if (pairs.length > RANGE_PREFETCH_KEYS) break;
       previews.push({ pairs, locks: locksOfPage(range, pairs, this.#options.mode) });
     }
     return previews;
@@ -271,22 +271,22 @@ class LockingScanner implements Scanner {
   readonly #options: ScanOptions;
   readonly #mode: ReadLockMode;
   /** The part that is not locked yet, or undefined at the end. */
-  #rest: KeyRange | undefined;
+  #remainingRange: KeyRange | undefined;
   #source: { readonly scanner: Scanner; readonly ts: Ts } | undefined;
   #hasRows = false;
   #hasFetched = false;
 
   constructor(owner: LockingReader, range: KeyRange, options: ScanOptions, mode: ReadLockMode) {
     this.#owner = owner;
-    this.#rest = range;
+    this.#remainingRange = range;
     this.#options = options;
     this.#mode = mode;
   }
 
   next(maxPairs: number): ValueOrPromise<readonly KvPair[]> {
-    if (!this.#hasFetched && !this.#hasRows && this.#rest !== undefined) {
+    if (!this.#hasFetched && !this.#hasRows && this.#remainingRange !== undefined) {
       this.#hasFetched = true;
-      const fetched = this.#owner.fetchLocked(this.#rest, maxPairs, this.#options.reverse === true);
+      const fetched = this.#owner.fetchLocked(this.#remainingRange, maxPairs, this.#options.reverse === true);
       if (fetched !== undefined) return fetched.then(() => this.next(maxPairs));
     }
     const scanner = this.#scanner();
@@ -315,18 +315,18 @@ class LockingScanner implements Scanner {
   }
 
   #scanner(): Scanner | undefined {
-    if (this.#rest === undefined) return undefined;
+    if (this.#remainingRange === undefined) return undefined;
     if (this.#source === undefined) {
       const { ts, reader } = this.#owner.view;
-      this.#owner.prefetchLocks(this.#rest, ts);
-      this.#source = { scanner: reader.scan(this.#rest, this.#options), ts };
+      this.#owner.prefetchLocks(this.#remainingRange, ts);
+      this.#source = { scanner: reader.scan(this.#remainingRange, this.#options), ts };
     }
     return this.#source.scanner;
   }
 
   /** `first` and `last` are in scan order. Returns false if the page must be read again. */
   #lock(first: Key | undefined, last: Key | undefined, isLast: boolean): ValueOrPromise<boolean> {
-    const rest = this.#rest;
+    const rest = this.#remainingRange;
     const source = this.#source;
     if (rest === undefined || source === undefined) return true;
     const reverse = this.#options.reverse === true;
@@ -347,7 +347,7 @@ class LockingScanner implements Scanner {
       if (reverse) locks.reverse();
     }
     return chain(this.#owner.lock(locks, source.ts), (isUnchanged) => {
-      if (isUnchanged && this.#rest !== undefined) this.#rest = next;
+      if (isUnchanged && this.#remainingRange !== undefined) this.#remainingRange = next;
       if (isUnchanged) this.#hasRows = true;
       if (!isUnchanged || next === undefined) this.#closeSource();
       return isUnchanged;
@@ -360,7 +360,7 @@ class LockingScanner implements Scanner {
   }
 
   close(): void {
-    this.#rest = undefined;
+    this.#remainingRange = undefined;
     this.#closeSource();
   }
 }

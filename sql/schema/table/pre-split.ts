@@ -37,7 +37,7 @@ export async function preSplit(
   const ids = storedIds(table).filter((id) => !old.has(id));
   if (ids.length === 0) return;
   const bits = Math.min(table.preSplitRegions, Math.max(0, MAX_REGION_BITS - Math.ceil(Math.log2(ids.length))));
-  const handles = boundaries(table, bits, statement.evaluation.timeZone);
+  const handles = splitBoundaries(table, bits, statement.evaluation.timeZone);
   const hasIndexEntries = table.indexes.some(({ primary }) => !primary);
   const keys = ids.flatMap((id): Key[] => [
     tableRange(id).start,
@@ -61,7 +61,7 @@ function warn(statement: StatementContext, cause: string): void {
 }
 
 /** Returns the handles that divide the shards into 2^bits equal parts. */
-function boundaries(table: TableInfo, bits: number, zone: TimeZone): readonly Handle[] {
+function splitBoundaries(table: TableInfo, bits: number, zone: TimeZone): readonly Handle[] {
   const column = table.columns.find(({ autoRandom }) => autoRandom !== undefined);
   const layout = column === undefined ? rowIdLayout(table) : columnLayout(column);
   if (layout === undefined) return [];

@@ -13,17 +13,21 @@ import {
   type Json,
   type TableInfo,
 } from '../../../engine/index.ts';
-import { imageOf, plainBytes } from '../partition/mysql-format.ts';
+import { inlineStorageBytes, mysqlStorageEncoder } from '../partition/mysql-format.ts';
 
-type Image = (value: NonNullable<Datum>) => Uint8Array;
+type ValueEncoder = (value: NonNullable<Datum>) => Uint8Array;
 
 const NO_BYTES = new Uint8Array(0);
 /** The variable-length types. In a row without them, MySQL reserves the first NULL bit as a "row exists" flag. */
-const VARIABLE = new Set(['varchar', 'varbinary', 'json']);
+const VARIABLE_LENGTH_TYPES = new Set(['varchar', 'varbinary', 'json']);
 
 export class RecordChecksum {
-  readonly #columns: readonly { readonly column: ColumnInfo; readonly image: Image; readonly absent: Uint8Array }[];
-  readonly #isFixed: boolean;
+  readonly #columns: readonly {
+    readonly column: ColumnInfo;
+    readonly image: ValueEncoder;
+    readonly absent: Uint8Array;
+  }[];
+  readonly #isFixedLength: boolean;
   readonly #nullBytes: number;
   #sum = 0;
 
@@ -32,12 +36,12 @@ export class RecordChecksum {
       ({ state, isIndexExpression }) => state === 'public' && isIndexExpression !== true,
     );
     this.#columns = columns.map((column) => {
-      const image = recordImageOf(column.type, column.declaredType);
-      return { column, image, absent: absentImage(column, image) };
+      const image = recordValueEncoder(column.type, column.declaredType);
+      return { column, image, absent: nullValueBytes(column, image) };
     });
-    this.#isFixed = columns.every(({ type, declaredType }) => declaredType === undefined && isFixed(type));
+    this.#isFixedLength = columns.every(({ type, declaredType }) => declaredType === undefined && isFixedLength(type));
     const nullable = columns.filter(({ type }) => type.nullable).length;
-    this.#nullBytes = (nullable + (this.#isFixed ? 1 : 0) + 7) >> 3;
+    this.#nullBytes = (nullable + (this.#isFixedLength ? 1 : 0) + 7) >> 3;
   }
 
   /** `row[i]` is the value of table column i, a TIMESTAMP in UTC. */
@@ -62,21 +66,21 @@ export class RecordChecksum {
       if (isSet) bits[at >> 3] = (bits[at >> 3] as number) | (1 << (at & 7));
       at++;
     };
-    if (this.#isFixed) put(true);
+    if (this.#isFixedLength) put(true);
     for (const { column } of this.#columns) if (column.type.nullable) put((row[column.offset] ?? null) === null);
     while (at < 8 * this.#nullBytes) put(true);
     return bits;
   }
 }
 
-function isFixed({ name }: FieldType): boolean {
-  return !VARIABLE.has(name) && !/text$|blob$/.test(name);
+function isFixedLength({ name }: FieldType): boolean {
+  return !VARIABLE_LENGTH_TYPES.has(name) && !/text$|blob$/.test(name);
 }
 
 /** Returns the bytes that represent NULL: the column's default, or else the type's zero value. */
-function absentImage({ type, default: usual }: ColumnInfo, image: Image): Uint8Array {
+function nullValueBytes({ type, default: usual }: ColumnInfo, image: ValueEncoder): Uint8Array {
   if (type.name === 'json') return Buffer.from('null');
-  if (!isFixed(type)) return NO_BYTES;
+  if (!isFixedLength(type)) return NO_BYTES;
   if (usual.kind === 'value' && usual.value !== null) return image(usual.value);
   switch (type.name) {
     case 'char':
@@ -91,22 +95,22 @@ function absentImage({ type, default: usual }: ColumnInfo, image: Image): Uint8A
     case 'bit':
       return image(0);
     default:
-      return new Uint8Array(plainBytes(type));
+      return new Uint8Array(inlineStorageBytes(type));
   }
 }
 
 /** `declared` is set for types that are stored as plain bytes. */
-function recordImageOf(type: FieldType, declared: string | undefined): Image {
+function recordValueEncoder(type: FieldType, declared: string | undefined): ValueEncoder {
   if (declared !== undefined) return (value) => value as Uint8Array;
-  const image = imageOf(type);
-  const text: Image = type.class === 'bytes' ? image : (value) => type.charset.encode(value as string);
+  const image = mysqlStorageEncoder(type);
+  const text: ValueEncoder = type.class === 'bytes' ? image : (value) => type.charset.encode(value as string);
   switch (type.name) {
     case 'bit':
-      return (value) => image(value).subarray(-plainBytes(type));
+      return (value) => image(value).subarray(-inlineStorageBytes(type));
     case 'json':
       return (value) => Buffer.from((value as Json).toString());
     case 'char':
-      return (value) => padded(text(value), plainBytes(type), 0x20);
+      return (value) => padded(text(value), inlineStorageBytes(type), 0x20);
     case 'binary':
       return (value) => padded(value as Uint8Array, type.length, 0);
     default:

@@ -27,7 +27,7 @@ import {
 import type { IndexedTable } from '../../statement/statement-context.ts';
 
 /** With more written rows than this, their keys are taken from the transaction's buffer instead of being listed twice. */
-const MAX_LISTED_ROWS = 4096;
+const MAX_TRACKED_WRITTEN_ROWS = 4096;
 const ROWS_PER_READ = 512;
 
 /** A table or one partition. The partitions of a table with a global index share one. */
@@ -42,11 +42,11 @@ interface WrittenTable {
 }
 
 /** null hides the snapshot's entry. */
-interface Repair {
+interface IndexEntryRepair {
   readonly value: Uint8Array | null;
 }
 
-export interface RepairedViewParts {
+export interface IndexRepairOptions {
   /** Both are replaced when the session gets its first temporary table. */
   readonly transaction: () => Transaction;
   /** The snapshot with the transaction's writes on top. */
@@ -57,15 +57,15 @@ export interface RepairedViewParts {
   readonly yieldPoint: () => Promise<void>;
 }
 
-export class RepairedView implements Reader {
-  readonly #parts: RepairedViewParts;
+export class IndexRepairReader implements Reader {
+  readonly #options: IndexRepairOptions;
   readonly #tables = new Map<TableId, WrittenTable>();
-  #repairs = newKeyTree<Repair>();
+  #repairs = newKeyTree<IndexEntryRepair>();
   /** Where the transaction's writes stood at the last comparison. */
-  #checkedAt: Checkpoint | undefined;
+  #checkedSavepoint: Checkpoint | undefined;
 
-  constructor(parts: RepairedViewParts) {
-    this.#parts = parts;
+  constructor(parts: IndexRepairOptions) {
+    this.#options = parts;
   }
 
   noteWrite(table: IndexedTable, recordKey: Key): void {
@@ -77,34 +77,34 @@ export class RepairedView implements Reader {
       written.ids.push(id);
       this.#tables.set(id, written).set(owner, written);
     }
-    if (written.unchecked !== 'all' && written.unchecked.add(recordKey).size > MAX_LISTED_ROWS)
+    if (written.unchecked !== 'all' && written.unchecked.add(recordKey).size > MAX_TRACKED_WRITTEN_ROWS)
       written.unchecked = 'all';
   }
 
   /** The transaction went back to `checkpoint`. Repairs for writes that were undone must go. */
   rolledBackTo(checkpoint: Checkpoint): void {
-    if (this.#checkedAt === undefined || checkpoint >= this.#checkedAt) return;
-    this.#checkedAt = undefined;
+    if (this.#checkedSavepoint === undefined || checkpoint >= this.#checkedSavepoint) return;
+    this.#checkedSavepoint = undefined;
     this.#repairs = newKeyTree();
     for (const written of this.#tables.values()) written.unchecked = 'all';
   }
 
   get(key: Key): ValueOrPromise<Uint8Array | undefined> {
-    if (!isIndexKey(key)) return this.#parts.view().get(key);
-    return chain(this.#check(key), () => {
+    if (!isIndexKey(key)) return this.#options.view().get(key);
+    return chain(this.#ensureRepairsFor(key), () => {
       const repair = this.#repairOf(key);
-      return repair === undefined ? this.#parts.view().get(key) : (repair.value ?? undefined);
+      return repair === undefined ? this.#options.view().get(key) : (repair.value ?? undefined);
     });
   }
 
   batchGet(keys: readonly Key[], maxBytes?: number): ValueOrPromise<Map<Key, Uint8Array>> {
     const entries = keys.filter(isIndexKey);
-    return entries.length === 0 ? this.#parts.view().batchGet(keys, maxBytes) : this.#batchGet(keys, entries);
+    return entries.length === 0 ? this.#options.view().batchGet(keys, maxBytes) : this.#batchGet(keys, entries);
   }
 
   async #batchGet(keys: readonly Key[], entries: readonly Key[]): Promise<Map<Key, Uint8Array>> {
-    for (const key of entries) await this.#check(key);
-    const found = await this.#parts.view().batchGet(keys);
+    for (const key of entries) await this.#ensureRepairsFor(key);
+    const found = await this.#options.view().batchGet(keys);
     for (const key of entries) {
       const repair = this.#repairOf(key);
       if (repair?.value === null) found.delete(key);
@@ -114,7 +114,7 @@ export class RepairedView implements Reader {
   }
 
   scan(range: KeyRange, options: ScanOptions): Scanner {
-    const scanner = this.#parts.view().scan(range, options);
+    const scanner = this.#options.view().scan(range, options);
     if (!isIndexKey(range.start)) return scanner;
     let repaired: Scanner | undefined;
     const open = (): Scanner => {
@@ -124,46 +124,47 @@ export class RepairedView implements Reader {
     };
     return {
       next: (maxPairs): ValueOrPromise<readonly KvPair[]> =>
-        repaired?.next(maxPairs) ?? chain(this.#check(range.start), () => open().next(maxPairs)),
+        repaired?.next(maxPairs) ?? chain(this.#ensureRepairsFor(range.start), () => open().next(maxPairs)),
       close: () => scanner.close(),
     };
   }
 
   /** A store cannot compute over the indexes of a written table, since it does not know the repairs. */
   select(request: DagSelect): DagStream | undefined {
-    const isWritten = ({ start }: KeyRange): boolean => isIndexKey(start) && this.#writtenAt(start) !== undefined;
-    return request.ranges.some(isWritten) ? undefined : this.#parts.view().select?.(request);
+    const isWritten = ({ start }: KeyRange): boolean =>
+      isIndexKey(start) && this.#writtenTableOfKey(start) !== undefined;
+    return request.ranges.some(isWritten) ? undefined : this.#options.view().select?.(request);
   }
 
-  #writtenAt(key: Key): WrittenTable | undefined {
+  #writtenTableOfKey(key: Key): WrittenTable | undefined {
     return this.#tables.get(tableIdOfKey(key) as TableId);
   }
 
-  #repairOf(key: Key): Repair | undefined {
+  #repairOf(key: Key): IndexEntryRepair | undefined {
     const repair = this.#repairs.get(key);
-    return repair !== undefined && this.#parts.transaction().buffered(key) === undefined ? repair : undefined;
+    return repair !== undefined && this.#options.transaction().buffered(key) === undefined ? repair : undefined;
   }
 
-  *#repairsIn(range: KeyRange, reverse: boolean): Generator<readonly [Key, Repair]> {
+  *#repairsIn(range: KeyRange, reverse: boolean): Generator<readonly [Key, IndexEntryRepair]> {
     const repairs = this.#repairs.clone();
     const end = endOf(range);
     for (const pair of reverse ? repairs.entriesReversed(end, undefined, true) : repairs.entries(range.start)) {
       if (pair[0] < range.start || pair[0] >= end) return;
-      if (this.#parts.transaction().buffered(pair[0]) === undefined) yield pair;
+      if (this.#options.transaction().buffered(pair[0]) === undefined) yield pair;
     }
   }
 
   /** Brings the repairs up to date for the table that has the index entry `key`. */
-  #check(key: Key): Promise<void> | undefined {
-    const written = this.#writtenAt(key);
+  #ensureRepairsFor(key: Key): Promise<void> | undefined {
+    const written = this.#writtenTableOfKey(key);
     if (written === undefined) return undefined;
     const { unchecked, checking } = written;
-    if (checking !== undefined) return checking.then(() => this.#check(key));
+    if (checking !== undefined) return checking.then(() => this.#ensureRepairsFor(key));
     if (unchecked !== 'all' && unchecked.size === 0) return undefined;
     written.unchecked = new Set();
-    this.#checkedAt = this.#parts.transaction().checkpoint();
+    this.#checkedSavepoint = this.#options.transaction().checkpoint();
     const keys = unchecked === 'all' ? this.#writtenRecords(written) : unchecked;
-    written.checking = this.#compareAll(written.table, keys)
+    written.checking = this.#compareAllRowVersions(written.table, keys)
       .catch((error: unknown) => {
         written.unchecked = 'all';
         throw error;
@@ -175,23 +176,23 @@ export class RepairedView implements Reader {
   }
 
   *#writtenRecords({ ids }: WrittenTable): Generator<Key> {
-    for (const id of ids) for (const [key] of this.#parts.transaction().writes?.(recordRange(id)) ?? []) yield key;
+    for (const id of ids) for (const [key] of this.#options.transaction().writes?.(recordRange(id)) ?? []) yield key;
   }
 
-  async #compareAll(table: IndexedTable, keys: Iterable<Key>): Promise<void> {
+  async #compareAllRowVersions(table: IndexedTable, keys: Iterable<Key>): Promise<void> {
     let batch: Key[] = [];
     for (const key of keys) {
       if (batch.push(key) < ROWS_PER_READ) continue;
-      await this.#compare(table, batch);
-      await this.#parts.yieldPoint();
+      await this.#compareRowVersions(table, batch);
+      await this.#options.yieldPoint();
       batch = [];
     }
-    await this.#compare(table, batch);
+    await this.#compareRowVersions(table, batch);
   }
 
-  async #compare(table: IndexedTable, keys: readonly Key[]): Promise<void> {
-    const transaction = this.#parts.transaction();
-    const oldRows = await this.#parts.snapshot.batchGet(keys);
+  async #compareRowVersions(table: IndexedTable, keys: readonly Key[]): Promise<void> {
+    const transaction = this.#options.transaction();
+    const oldRows = await this.#options.snapshot.batchGet(keys);
     for (const key of keys) {
       const [oldRow, newRow] = [oldRows.get(key), transaction.buffered(key)];
       if (newRow === undefined) continue;
@@ -199,16 +200,16 @@ export class RepairedView implements Reader {
       const newEntries = newRow && table.entriesOfRecord(key, newRow);
       for (const entry of oldEntries?.keys() ?? []) {
         // Another row that was written may have taken the key of a unique index.
-        if (newEntries?.has(entry) !== true && !this.#repairs.has(entry)) this.#repair(entry, null);
+        if (newEntries?.has(entry) !== true && !this.#repairs.has(entry)) this.#repairIndexEntry(entry, null);
       }
       for (const [entry, value] of newEntries ?? []) {
         const oldValue = oldEntries?.get(entry);
-        if (oldValue === undefined || Buffer.compare(oldValue, value) !== 0) this.#repair(entry, value);
+        if (oldValue === undefined || Buffer.compare(oldValue, value) !== 0) this.#repairIndexEntry(entry, value);
       }
     }
   }
 
-  #repair(entry: Key, value: Uint8Array | null): void {
-    if (this.#parts.transaction().buffered(entry) === undefined) this.#repairs.set(entry, { value });
+  #repairIndexEntry(entry: Key, value: Uint8Array | null): void {
+    if (this.#options.transaction().buffered(entry) === undefined) this.#repairs.set(entry, { value });
   }
 }

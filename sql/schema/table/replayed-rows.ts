@@ -17,14 +17,14 @@ import {
   type TimeZone,
 } from '../../../engine/index.ts';
 import { partitionFunction } from '../partition/partition-function.ts';
-import { idInHandle } from '../partition/partition-keys.ts';
+import { encodePartitionId } from '../partition/partition-keys.ts';
 import { KeylessRowFinder } from './keyless-rows.ts';
 import type { RowImage, StoredRow } from './stored-row.ts';
 import type { TableWriter } from './table-writer.ts';
 import type { WriteSession } from './write-session.ts';
 
 /** Decoders cache their work by the identity of a table's column list. */
-const replicated = new WeakMap<TableInfo, readonly ColumnInfo[]>();
+const replicatedColumnsCache = new WeakMap<TableInfo, readonly ColumnInfo[]>();
 
 export interface RowFinder {
   /** Returns undefined if there is no such row. */
@@ -52,8 +52,10 @@ export async function findRows(
       changed: () => undefined,
     };
   }
-  const unique = writer.codec.indexes.find(({ index }) => isKey(table, index) && hasAll(offsetsOf(index)));
-  if (unique !== undefined) return uniqueFinder(session, writer, unique);
+  const unique = writer.codec.indexes.find(
+    ({ index }) => isNotNullUniqueIndex(table, index) && hasAll(offsetsOf(index)),
+  );
+  if (unique !== undefined) return uniqueIndexRowFinder(session, writer, unique);
   return KeylessRowFinder.open(session, writer, images);
 }
 
@@ -62,21 +64,21 @@ export function uniqueKeyOf(table: TableInfo, index: IndexCodec, values: readonl
   if (table.partitioning === undefined || isGlobalIndex(index.index)) return index.encodeKey(values, '', zone);
   // The key has no handle in it, but the handle selects the partition.
   const partition = storedIds(table)[partitionFunction(table).leafOf(values, zone)] ?? table.id;
-  return index.encodeKey(values, idInHandle(partition), zone);
+  return index.encodeKey(values, encodePartitionId(partition), zone);
 }
 
 function offsetsOf({ columns }: IndexInfo): readonly number[] {
   return columns.map(({ columnOffset }) => columnOffset);
 }
 
-function isKey({ columns }: TableInfo, index: IndexInfo): boolean {
+function isNotNullUniqueIndex({ columns }: TableInfo, index: IndexInfo): boolean {
   if (!index.unique || index.state !== 'public') return false;
   return index.columns.every(
     ({ columnOffset, prefixLength }) => prefixLength < 0 && columns[columnOffset]?.type.nullable === false,
   );
 }
 
-function uniqueFinder(session: WriteSession, writer: TableWriter, index: IndexCodec): RowFinder {
+function uniqueIndexRowFinder(session: WriteSession, writer: TableWriter, index: IndexCodec): RowFinder {
   const find: RowFinder['find'] = (image) => {
     const { transaction, forUpdateTs, waitTimeoutMs, zone } = session;
     const row = image as readonly Datum[];
@@ -97,16 +99,16 @@ function uniqueFinder(session: WriteSession, writer: TableWriter, index: IndexCo
 
 /** Returns the columns that row events contain, in order. The hidden columns of functional indexes are excluded. */
 export function replicatedColumns(table: TableInfo): readonly ColumnInfo[] {
-  let columns = replicated.get(table);
+  let columns = replicatedColumnsCache.get(table);
   if (columns === undefined) {
     columns = table.columns.filter((column) => column.state === 'public' && column.isIndexExpression !== true);
-    replicated.set(table, columns);
+    replicatedColumnsCache.set(table, columns);
   }
   return columns;
 }
 
 /** Rearranges an image from the event's column order to the table's column offsets. */
-export function placeImage(image: RowImage, columns: readonly ColumnInfo[], table: TableInfo): RowImage {
+export function imageInTableOrder(image: RowImage, columns: readonly ColumnInfo[], table: TableInfo): RowImage {
   const placed = new Array<Datum | undefined>(table.columns.length).fill(undefined);
   for (let i = 0; i < columns.length; i++) placed[defined(columns[i], 'the column exists').offset] = image[i];
   return placed;

@@ -15,13 +15,13 @@ import {
 import { type Reader, type Transaction, TransactionError } from '../../../tikv-lite/index.ts';
 import type { Catalog } from '../catalog/catalog.ts';
 import type { CatalogSnapshot } from '../catalog/catalog-snapshot.ts';
-import { encodeCounter, parseCounter, parseMark, wholeId } from '../catalog/id-allocator.ts';
-import { autoIncrementKey, openCounterKey, openCounters } from '../catalog/meta-keys.ts';
+import { encodeCounter, idAsBigInt, parseCounter, parseRecoveryMark } from '../catalog/id-allocator.ts';
+import { autoIncrementKey, idRecoveryMarkKey, idRecoveryMarksRange } from '../catalog/meta-keys.ts';
 import { firstPage, firstPair } from '../catalog/range-scans.ts';
 import { readXaRecords } from '../catalog/xa-records.ts';
 import { tableCodec } from './table-codec.ts';
 
-const PAGE = 1_024;
+const SCAN_PAGE_SIZE = 1_024;
 const TRANSACTION_BYTES = 16 << 20;
 /** The total time that startup waits for rows still locked by transactions that the crash interrupted. */
 const LOCK_WAIT_MS = 1_000;
@@ -32,7 +32,7 @@ interface CountedTable {
 }
 
 /** Call it before the first statement, and only if no other node uses the storage. */
-export async function resumeIds(catalog: Catalog, clock: Clock): Promise<void> {
+export async function recoverIdCounters(catalog: Catalog, clock: Clock): Promise<void> {
   const { storage } = catalog;
   const deadlineMs = clock.monotonicMs() + LOCK_WAIT_MS;
   const checkInterrupted = (): void => {
@@ -46,15 +46,15 @@ export async function resumeIds(catalog: Catalog, clock: Clock): Promise<void> {
   const options = { mode: 'optimistic', maxMemoryBytes: TRANSACTION_BYTES, checkInterrupted } as const;
   const transaction = storage.begin(ts, options);
   try {
-    const scanner = transaction.scan(openCounters, {});
-    const open = await firstPage(scanner, PAGE);
-    const tables = open.length === 0 ? undefined : countedTables(catalog.snapshot());
+    const scanner = transaction.scan(idRecoveryMarksRange, {});
+    const open = await firstPage(scanner, SCAN_PAGE_SIZE);
+    const tables = open.length === 0 ? undefined : tablesByCounterKey(catalog.snapshot());
     // The rows of prepared XA transactions are invisible, so the largest id in their tables is unknown.
     const prepared = open.length === 0 ? [] : await readXaRecords(storage, ts);
     const skipped = new Set(prepared.flatMap((record) => record.tables.map(({ id }) => id)));
     for (const { key, value } of open) {
       const counted = tables?.get(key);
-      if (counted !== undefined && !skipped.has(counted.table.id)) await resume(transaction, counted, value);
+      if (counted !== undefined && !skipped.has(counted.table.id)) await recoverIdCounter(transaction, counted, value);
       transaction.delete(key);
     }
     await transaction.commit();
@@ -65,19 +65,23 @@ export async function resumeIds(catalog: Catalog, clock: Clock): Promise<void> {
 }
 
 /** Returns the tables with an AUTO_INCREMENT column, by the key of their reservation record. */
-function countedTables(schema: CatalogSnapshot): Map<Key, CountedTable> {
+function tablesByCounterKey(schema: CatalogSnapshot): Map<Key, CountedTable> {
   const counted = new Map<Key, CountedTable>();
   for (const { info, tables } of schema.databases.values()) {
     for (const table of tables.values()) {
       const column = table.columns.find(({ autoIncrement }) => autoIncrement);
       const counter = autoIncrementKey(info.id, table.id);
-      if (column !== undefined) counted.set(openCounterKey(counter), { table, counter });
+      if (column !== undefined) counted.set(idRecoveryMarkKey(counter), { table, counter });
     }
   }
   return counted;
 }
 
-async function resume(transaction: Transaction, { table, counter }: CountedTable, mark: Uint8Array): Promise<void> {
+async function recoverIdCounter(
+  transaction: Transaction,
+  { table, counter }: CountedTable,
+  mark: Uint8Array,
+): Promise<void> {
   const stored = parseCounter(await transaction.get(counter));
   const used = await lastUsedId(transaction, table, stored, mark);
   if (used < stored) transaction.put(counter, encodeCounter(used));
@@ -85,11 +89,11 @@ async function resume(transaction: Transaction, { table, counter }: CountedTable
 
 /** Returns the value of an AUTO_INCREMENT counter without the reserved ids that no row of the table has used. */
 export async function lastUsedId(reader: Reader, table: TableInfo, stored: bigint, mark: Uint8Array): Promise<bigint> {
-  const { openFrom, last } = parseMark(mark);
+  const { openFrom, last } = parseRecoveryMark(mark);
   const column = table.columns.find(({ autoIncrement }) => autoIncrement);
   // A mark is obsolete if ALTER TABLE … AUTO_INCREMENT has set the counter since.
   if (stored !== last || column === undefined) return stored;
-  const largest = wholeId((await largestId(reader, table, column)) ?? 0);
+  const largest = idAsBigInt((await largestId(reader, table, column)) ?? 0);
   const used = largest >= openFrom ? largest : openFrom - 1n;
   return used < last ? used : last;
 }
@@ -111,7 +115,7 @@ async function largestId(reader: Reader, table: TableInfo, { offset }: ColumnInf
     const [value] = isClustered
       ? codec.decoder([offset]).decode(codec.handleOf(pair.key), pair.value, zone)
       : codec.indexCodec(index).decode(pair.key, pair.value, zone);
-    if (largest === undefined || wholeId(value ?? 0) > wholeId(largest)) largest = value;
+    if (largest === undefined || idAsBigInt(value ?? 0) > idAsBigInt(largest)) largest = value;
   }
   return largest;
 }

@@ -17,15 +17,15 @@ import { quoteIdentifier } from '../../../parser/index.ts';
 import type { StatementOrder } from '../../../tikv-lite/index.ts';
 import type { Catalog } from '../catalog/catalog.ts';
 import type { CatalogSnapshot } from '../catalog/catalog-snapshot.ts';
-import { wholeId } from '../catalog/id-allocator.ts';
+import { idAsBigInt } from '../catalog/id-allocator.ts';
 import { autoIncrementKey, rowIdKey } from '../catalog/meta-keys.ts';
-import { counterOf } from '../catalog/sharded-ids.ts';
+import { counterValueOfId } from '../catalog/sharded-ids.ts';
 import { partitionFunction } from '../partition/partition-function.ts';
-import { type ChildKey, ForeignKeys, rowIsReferenced } from './foreign-keys.ts';
-import { promotedKey } from './promoted-key.ts';
+import { type ChildKey, ForeignKeys, rowIsReferencedError } from './foreign-keys.ts';
+import { implicitPrimaryKey } from './promoted-key.ts';
 import { checkNulls, RowTriggers } from './row-triggers.ts';
 import { isSameRow, isSameValue, type StoredRow } from './stored-row.ts';
-import { finishRow, previewGenerated, type RowBinder, type TableRules, tableRules } from './table-rules.ts';
+import { finishRow, previewGeneratedColumns, type RowBinder, type TableRules, tableRules } from './table-rules.ts';
 import { type NewRow, TableWriter } from './table-writer.ts';
 import { lockAndRead } from './unique-key-locks.ts';
 import { type ViewCondition, withViewChecks } from './view-check.ts';
@@ -46,14 +46,14 @@ export interface WrittenTable {
 type CatalogServices = Pick<Catalog, 'ids' | 'storage' | 'statistics'>;
 
 /** A row change in progress, linked to the change that caused it. */
-interface Step {
+interface CascadeStep {
   readonly table: TableInfo;
   readonly row: StoredRow;
   /** Undefined if the row is deleted. */
   readonly after: readonly Datum[] | undefined;
   /** The foreign key that cascaded the change to this row. */
   readonly foreignKey: ForeignKeyInfo | undefined;
-  readonly cause: Step | undefined;
+  readonly cause: CascadeStep | undefined;
   readonly depth: number;
   /** The change's position in the binlog, if it was reserved ahead of its cascades. */
   readonly order?: StatementOrder | undefined;
@@ -69,7 +69,7 @@ export class RowChangers {
   /** Returns the catalog that holds a table's ids and rows. */
   readonly homeOf: (table: TableInfo) => CatalogServices;
   readonly firesTriggers: boolean;
-  readonly #bind: RowBinder;
+  readonly #bindExpression: RowBinder;
   readonly #byTable = new Map<TableInfo, RowChanger>();
 
   /** `firesTriggers` is false for replicated rows, because the triggers' effects are replicated too. */
@@ -82,13 +82,13 @@ export class RowChangers {
     this.firesTriggers = firesTriggers;
     this.schema = schema;
     this.homeOf = homeOf;
-    this.#bind = bind;
+    this.#bindExpression = bind;
   }
 
   of(written: WrittenTable): RowChanger {
     let changer = this.#byTable.get(written.table);
     if (changer === undefined) {
-      changer = new RowChanger(written, this, this.#bind);
+      changer = new RowChanger(written, this, this.#bindExpression);
       this.#byTable.set(written.table, changer);
     }
     return changer;
@@ -103,10 +103,10 @@ export class RowChanger {
   readonly isReachedByCascades: boolean;
   readonly triggers: RowTriggers;
   readonly foreignKeys: ForeignKeys;
-  readonly #others: RowChangers;
+  readonly #relatedChangers: RowChangers;
   readonly #partitions: readonly number[] | undefined;
   /** The key of the table's AUTO_INCREMENT counter. */
-  readonly #counter: Key;
+  readonly #autoIncrementKey: Key;
 
   constructor(written: WrittenTable, others: RowChangers, bind: RowBinder) {
     const { database, table } = written;
@@ -116,9 +116,9 @@ export class RowChanger {
     this.triggers = new RowTriggers(others.firesTriggers ? others.schema.triggersOf(table) : [], table);
     this.isReachedByCascades = table.foreignKeys.some((key) => isCascading(key.onDelete) || isCascading(key.onUpdate));
     this.foreignKeys = new ForeignKeys(database, table, others.schema, () => this.#currentTs());
-    this.#others = others;
+    this.#relatedChangers = others;
     this.#partitions = written.partitions;
-    this.#counter = autoIncrementKey(table.databaseId, table.id);
+    this.#autoIncrementKey = autoIncrementKey(table.databaseId, table.id);
   }
 
   /**
@@ -147,7 +147,7 @@ export class RowChanger {
 
   /** Computes the generated columns for BEFORE triggers to see. `complete` computes them again afterwards. */
   showGenerated(session: Pick<WriteSession, 'evaluation'>, values: Datum[], rowNumber: number): void {
-    previewGenerated(this.table, this.rules, values, session.evaluation, rowNumber);
+    previewGeneratedColumns(this.table, this.rules, values, session.evaluation, rowNumber);
   }
 
   /**
@@ -241,15 +241,15 @@ export class RowChanger {
     const buffered = transaction.buffered(key);
     const occupant = buffered === undefined ? await lockAndRead(locks, key) : buffered;
     if (occupant === undefined || occupant === null) return handle;
-    const rowId = await this.#others.homeOf(table).ids.allocate(rowIdKey(table.databaseId, table.id));
+    const rowId = await this.#relatedChangers.homeOf(table).ids.allocate(rowIdKey(table.databaseId, table.id));
     return codec.handle(values, -rowId, zone);
   }
 
   /** Like `update`, for values that are complete and checked. It fires no triggers and returns true. */
   overwrite(session: WriteSession, row: StoredRow, after: StoredRow): ValueOrPromise<boolean> {
     const { values } = after;
-    this.#others.homeOf(this.table).statistics.updated(this.table.id, 1);
-    const replaced = this.#replace(session, after, firstStep(this.table, row, values));
+    this.#relatedChangers.homeOf(this.table).statistics.updated(this.table.id, 1);
+    const replaced = this.#replace(session, after, firstCascadeStep(this.table, row, values));
     if (this.rules.autoIncrement === undefined) return isPromise(replaced) ? replaced.then(() => true) : true;
     return chain(replaced, () => chain(this.#advanceAutoIncrement(row.values, values), () => true));
   }
@@ -260,9 +260,9 @@ export class RowChanger {
     if (autoIncrement === undefined) return;
     const id = after[autoIncrement.offset] ?? null;
     if (id === null || id === before[autoIncrement.offset]) return;
-    const { ids } = this.#others.homeOf(this.table);
-    return chain(ids.release(this.#counter, wholeId(before[autoIncrement.offset] ?? 0)), () =>
-      ids.follow(this.table, counterOf(autoIncrement, wholeId(id))),
+    const { ids } = this.#relatedChangers.homeOf(this.table);
+    return chain(ids.release(this.#autoIncrementKey, idAsBigInt(before[autoIncrement.offset] ?? 0)), () =>
+      ids.follow(this.table, counterValueOfId(autoIncrement, idAsBigInt(id))),
     );
   }
 
@@ -275,22 +275,22 @@ export class RowChanger {
       const id = values[autoIncrement.offset] as number | bigint | null;
       if (id !== null && id > largest) largest = id;
     }
-    const released = this.#others.homeOf(this.table).ids.release(this.#counter, wholeId(largest));
+    const released = this.#relatedChangers.homeOf(this.table).ids.release(this.#autoIncrementKey, idAsBigInt(largest));
     return chain(released, () => this.writer.remove(session, rows));
   }
 
-  #replace(session: WriteSession, after: StoredRow, step: Step): ValueOrPromise<void> {
+  #replace(session: WriteSession, after: StoredRow, step: CascadeStep): ValueOrPromise<void> {
     if (!this.foreignKeys.isParentNeeded(session) && !this.foreignKeys.isReferenced(session)) {
       const change = this.writer.claimChange(session, step.row, after);
       if (isPromise(change)) return change.then((claimed) => this.writer.replace(session, claimed));
       return this.writer.replace(session, change);
     }
-    return this.#replaceRelated(session, after, step);
+    return this.#replaceWithForeignKeys(session, after, step);
   }
 
-  async #replaceRelated(session: WriteSession, after: StoredRow, step: Step): Promise<void> {
+  async #replaceWithForeignKeys(session: WriteSession, after: StoredRow, step: CascadeStep): Promise<void> {
     const { row, foreignKey } = step;
-    await this.#changeChildren(session, step);
+    await this.#cascadeToChildren(session, step);
     const change = await this.writer.claimChange(session, row, after);
     // A row whose clustered key changes is new to all its indexes, so MySQL checks all its parents again.
     const known =
@@ -318,7 +318,7 @@ export class RowChanger {
 
   /** Returns the changer of a table that references this one. */
   childChanger(key: ChildKey): RowChanger {
-    return this.#others.of(key);
+    return this.#relatedChangers.of(key);
   }
 
   /** Returns whether changing the columns, or deleting a row, can neither lock nor read anything but that row. */
@@ -358,7 +358,7 @@ export class RowChanger {
     for (const row of rows) {
       await this.triggers.before(session, 'DELETE', row.values, undefined);
       afterTriggers?.();
-      await this.#remove(session, firstStep(this.table, row, undefined));
+      await this.#remove(session, firstCascadeStep(this.table, row, undefined));
       await this.triggers.after(session, 'DELETE', row.values, undefined);
       await session.pause();
     }
@@ -366,13 +366,13 @@ export class RowChanger {
 
   async #removeAll(session: WriteSession, rows: readonly StoredRow[]): Promise<void> {
     for (const row of rows) {
-      await this.#remove(session, firstStep(this.table, row, undefined));
+      await this.#remove(session, firstCascadeStep(this.table, row, undefined));
       await session.pause();
     }
   }
 
-  async #remove(session: WriteSession, step: Step): Promise<void> {
-    await this.#changeChildren(session, step);
+  async #remove(session: WriteSession, step: CascadeStep): Promise<void> {
+    await this.#cascadeToChildren(session, step);
     session.takeOrder(step.order);
     const remove = async (): Promise<void> => this.#removeRows(session, [step.row]);
     // MySQL 8.0 refuses to delete a row that restricts itself, so a replica must apply this like a cascaded change.
@@ -381,18 +381,18 @@ export class RowChanger {
   }
 
   #currentTs(): ValueOrPromise<Ts> {
-    return this.#others.homeOf(this.table).storage.currentTs();
+    return this.#relatedChangers.homeOf(this.table).storage.currentTs();
   }
 
   /** Applies the referential actions. Children are written before their parent in the transaction. */
-  #changeChildren(session: WriteSession, step: Step): ValueOrPromise<void> {
+  #cascadeToChildren(session: WriteSession, step: CascadeStep): ValueOrPromise<void> {
     if (!this.foreignKeys.isReferenced(session)) return;
     return step.depth > 0
-      ? this.#runActions(session, step)
-      : session.recordCascade(() => this.#runActions(session, step));
+      ? this.#runReferentialActions(session, step)
+      : session.recordCascade(() => this.#runReferentialActions(session, step));
   }
 
-  async #runActions(session: WriteSession, step: Step): Promise<void> {
+  async #runReferentialActions(session: WriteSession, step: CascadeStep): Promise<void> {
     const { row, after } = step;
     let ts = step.depth > 0 ? undefined : session.lockedSince;
     for (const key of this.foreignKeys.children) {
@@ -405,8 +405,8 @@ export class RowChanger {
       const children = found.filter((child) => !isBeingDeleted(step, key.table, child));
       if (children.length < found.length && !isCascading(action)) step.restrictsItself = true;
       if (children.length === 0) continue;
-      if (!isCascading(action)) throw rowIsReferenced(session, key);
-      const changer = this.#others.of(key);
+      if (!isCascading(action)) throw rowIsReferencedError(session, key);
+      const changer = this.#relatedChangers.of(key);
       for (const child of children) {
         await changer.#cascadeToChild(session, key, child, step);
         await session.pause();
@@ -415,7 +415,7 @@ export class RowChanger {
   }
 
   /** Applies a parent's change (`cause`) to a row of this table. */
-  async #cascadeToChild(session: WriteSession, key: ChildKey, found: StoredRow, cause: Step): Promise<void> {
+  async #cascadeToChild(session: WriteSession, key: ChildKey, found: StoredRow, cause: CascadeStep): Promise<void> {
     // The cascades of a sibling row may already have changed or deleted this row.
     const row = this.writer.current(session, found);
     if (row === undefined) return;
@@ -423,17 +423,17 @@ export class RowChanger {
     const depth = cause.depth + 1;
     if (depth >= MAX_CASCADE_DEPTH) throw sqlErrors.fkDepthExceeded(MAX_CASCADE_DEPTH);
     const isCascade = (cause.after === undefined ? foreignKey.onDelete : foreignKey.onUpdate) === 'CASCADE';
-    const { statistics } = this.#others.homeOf(this.table);
+    const { statistics } = this.#relatedChangers.homeOf(this.table);
     const order = this.isWithoutChildren(session) ? undefined : session.orderAhead();
     if (cause.after === undefined && isCascade) {
       session.countRows(statistics, this.table, -1);
       return this.#remove(session, { table: this.table, row, after: undefined, foreignKey, cause, depth, order });
     }
-    if (isBeingUpdated(cause, this.table)) throw rowIsReferenced(session, key);
+    if (isBeingUpdated(cause, this.table)) throw rowIsReferencedError(session, key);
     const after = row.values.slice();
     key.own.forEach((offset, i) => {
       const value = isCascade ? (cause.after?.[key.referenced[i] as number] ?? null) : null;
-      if (!fits(this.table, offset, value)) throw rowIsReferenced(session, key);
+      if (!fitsColumn(this.table, offset, value)) throw rowIsReferencedError(session, key);
       after[offset] = value;
     });
     for (const { offset, value } of generatedFrom(this.table, this.rules, key.own))
@@ -458,15 +458,15 @@ function generatedFrom({ columns }: TableInfo, rules: TableRules, offsets: reado
 /** The key by which InnoDB would order the table need not be its handle here. */
 function keepsClusteredKey(table: TableInfo, before: readonly Datum[], after: readonly Datum[]): boolean {
   if (table.pkIsHandle) return true;
-  const key = table.indexes.find(({ primary }) => primary) ?? promotedKey(table);
+  const key = table.indexes.find(({ primary }) => primary) ?? implicitPrimaryKey(table);
   return key?.columns.every(({ columnOffset: at }) => isSameValue(before[at] ?? null, after[at] ?? null)) ?? true;
 }
 
-function firstStep<After extends readonly Datum[] | undefined>(
+function firstCascadeStep<After extends readonly Datum[] | undefined>(
   table: TableInfo,
   row: StoredRow,
   after: After,
-): Step & { readonly after: After } {
+): CascadeStep & { readonly after: After } {
   return { table, row, after, foreignKey: undefined, cause: undefined, depth: 0 };
 }
 
@@ -474,7 +474,7 @@ export function isCascading(action: ForeignKeyInfo['onDelete']): boolean {
   return action === 'CASCADE' || action === 'SET NULL';
 }
 
-function isBeingDeleted(step: Step | undefined, table: TableInfo, { handle }: StoredRow): boolean {
+function isBeingDeleted(step: CascadeStep | undefined, table: TableInfo, { handle }: StoredRow): boolean {
   for (let at = step; at !== undefined; at = at.cause) {
     if (at.after === undefined && at.table.id === table.id && at.row.handle === handle) return true;
   }
@@ -485,7 +485,7 @@ function isBeingDeleted(step: Step | undefined, table: TableInfo, { handle }: St
  * Detects an update cascade that returns to a table that it is already updating. It could loop forever, so MySQL
  * rejects it.
  */
-function isBeingUpdated(step: Step | undefined, table: TableInfo): boolean {
+function isBeingUpdated(step: CascadeStep | undefined, table: TableInfo): boolean {
   for (let at = step; at !== undefined; at = at.cause) {
     if (at.after !== undefined && at.table.id === table.id) return true;
   }
@@ -493,7 +493,7 @@ function isBeingUpdated(step: Step | undefined, table: TableInfo): boolean {
 }
 
 /** Returns whether a cascaded value fits. The parent's column may be longer, and the child's may be NOT NULL. */
-function fits(table: TableInfo, offset: number, value: Datum): boolean {
+function fitsColumn(table: TableInfo, offset: number, value: Datum): boolean {
   const type = table.columns[offset]?.type;
   if (type === undefined) return false;
   if (value === null) return type.nullable;

@@ -15,11 +15,11 @@ import {
 
 export class SpatialIndexCodec extends IndexCodec {
   override encode(row: readonly Datum[], handle: Handle, zone: TimeZone): IndexEntry {
-    return super.encode(this.#withKey(row), handle, zone);
+    return super.encode(this.#withSpatialKey(row), handle, zone);
   }
 
   override encodeKey(row: readonly Datum[], handle: Handle, zone: TimeZone): Key {
-    return super.encodeKey(this.#withKey(row), handle, zone);
+    return super.encodeKey(this.#withSpatialKey(row), handle, zone);
   }
 
   /** Returns the spatial key of an entry. */
@@ -33,7 +33,7 @@ export class SpatialIndexCodec extends IndexCodec {
     return { start: entryAt(start), end: end === undefined ? prefixNextKey(this.prefix) : entryAt(end) };
   }
 
-  #withKey(row: readonly Datum[]): readonly Datum[] {
+  #withSpatialKey(row: readonly Datum[]): readonly Datum[] {
     const offset = this.index.columns[0]?.columnOffset as number;
     return row.with(offset, spatialKeyOf(row[offset] ?? null));
   }

@@ -17,7 +17,7 @@ import {
 import type { StatementTransaction } from '../../statement/statement-context.ts';
 
 /** A statement that need not be retried for its correctness is retried only in this many attempts, so that it ends. */
-const MAX_OPTIONAL_ATTEMPTS = 3;
+const MAX_OPTIONAL_RETRY_ATTEMPTS = 3;
 /** The limit on the values that are read ahead together. Wider rows are locked one by one. */
 const MAX_PREFETCH_BYTES = 16 << 20;
 
@@ -59,8 +59,8 @@ export class StatementLocks {
   /** The newest view that a lock has called for. */
   latest: ReadView;
   /** The committed values of keys on which `shareAhead` has taken shared locks for the current batch of rows. */
-  #sharedAhead: ReadonlyMap<Key, Uint8Array> | undefined;
-  readonly #control: StatementTransaction;
+  #shareLockedValues: ReadonlyMap<Key, Uint8Array> | undefined;
+  readonly #statementTransaction: StatementTransaction;
 
   constructor({
     transaction,
@@ -79,12 +79,12 @@ export class StatementLocks {
     this.isStale = isStale;
     this.first = { ts: forUpdateTs, reader: transaction.currentReader(forUpdateTs) };
     this.latest = this.first;
-    this.#control = control;
+    this.#statementTransaction = control;
   }
 
   /** The statement's ranges are protected, by locks or by a check at the commit. */
   get protectsRanges(): boolean {
-    return this.#control.freshTs !== undefined && this.transaction.ranges !== undefined;
+    return this.#statementTransaction.freshTs !== undefined && this.transaction.ranges !== undefined;
   }
 
   /** False on stores without range locks. Rows that need a shared lock then get pessimistic locks. */
@@ -99,7 +99,7 @@ export class StatementLocks {
 
   /** The statement may still be retried where that only makes its result more consistent. */
   get isCareful(): boolean {
-    return (this.#control.attempt ?? 1) <= MAX_OPTIONAL_ATTEMPTS;
+    return (this.#statementTransaction.attempt ?? 1) <= MAX_OPTIONAL_RETRY_ATTEMPTS;
   }
 
   /** Makes `latest` at least as new as `ts`. */
@@ -118,7 +118,7 @@ export class StatementLocks {
   }
 
   advanceToNow(): ValueOrPromise<void> {
-    return chain(this.#control.freshTs?.() ?? this.forUpdateTs, (ts) => this.advance(ts));
+    return chain(this.#statementTransaction.freshTs?.() ?? this.forUpdateTs, (ts) => this.advance(ts));
   }
 
   /** Call it before reading a range at `readTs` of which `lockRanges` will be asked for parts. */
@@ -194,17 +194,17 @@ export class StatementLocks {
   async shareAhead(values: ReadonlyMap<Key, Uint8Array>): Promise<void> {
     const locks = keyLocks([...values.keys()], () => 'shared');
     if (values.size === 0) return;
-    if (await this.lockRangesAhead(locks, this.forUpdateTs, !this.hasSharedLocks)) this.#sharedAhead = values;
+    if (await this.lockRangesAhead(locks, this.forUpdateTs, !this.hasSharedLocks)) this.#shareLockedValues = values;
   }
 
   /** Returns the value of a key that `shareAhead` has locked and that the transaction has not written. */
   sharedValue(key: Key): Uint8Array | undefined {
-    const value = this.#sharedAhead?.get(key);
+    const value = this.#shareLockedValues?.get(key);
     return value !== undefined && this.transaction.buffered(key) === undefined ? value : undefined;
   }
 
   releaseAhead(): ValueOrPromise<void> {
-    this.#sharedAhead = undefined;
+    this.#shareLockedValues = undefined;
     return this.transaction.lockAhead?.release();
   }
 
@@ -212,7 +212,7 @@ export class StatementLocks {
   shareKeys(keys: readonly Key[], waitTimeoutMs: number): ValueOrPromise<void> {
     const locks = keyLocks(keys, () => 'shared');
     return chain(this.lockRanges(locks, this.forUpdateTs, waitTimeoutMs), (isUnchanged) => {
-      if (!isUnchanged) throw changedWhileLocking();
+      if (!isUnchanged) throw changedWhileLockingError();
     });
   }
 }
@@ -231,6 +231,6 @@ export function inKeyOrder(locks: readonly RangeLock[]): RangeLock[] {
 }
 
 /** The error that makes the session run the statement again. The locks are kept, so the retry finds them unchanged. */
-export function changedWhileLocking(): TransactionError {
+export function changedWhileLockingError(): TransactionError {
   return new TransactionError('write-conflict', 'rows changed between the read and the lock');
 }

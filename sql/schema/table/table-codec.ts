@@ -22,11 +22,11 @@ import {
   type TimeZone,
 } from '../../../engine/index.ts';
 import { type PartitionFunction, partitionFunction } from '../partition/partition-function.ts';
-import { idInHandle, idInKey, LocalIndexCodec, recordKeyIn } from '../partition/partition-keys.ts';
-import { ArrayIndex } from './array-index.ts';
+import { encodePartitionId, LocalIndexCodec, partitionIdInKey, recordKeyIn } from '../partition/partition-keys.ts';
+import { MultiValuedIndex } from './array-index.ts';
 import { SpatialIndexCodec } from './spatial-index.ts';
-import { WordIndex } from './word-index.ts';
-import { hasZoneDependentRules } from './zone-dependence.ts';
+import { FulltextIndex } from './word-index.ts';
+import { hasTimeZoneDependentRules } from './zone-dependence.ts';
 
 export class TableCodec {
   readonly table: TableInfo;
@@ -40,9 +40,9 @@ export class TableCodec {
    */
   readonly fading: readonly IndexCodec[];
   /** FULLTEXT indexes that rows have entries in, one for each word. */
-  readonly texts: readonly WordIndex[];
+  readonly texts: readonly FulltextIndex[];
   /** Multi-valued indexes: rows have one entry for each element. */
-  readonly arrays: readonly ArrayIndex[];
+  readonly arrays: readonly MultiValuedIndex[];
   readonly hasUniqueIndex: boolean;
   /** A backfill may be writing index entries for existing rows. */
   readonly isBeingIndexed: boolean;
@@ -59,19 +59,19 @@ export class TableCodec {
     this.table = table;
     this.recordPrefix = recordPrefix(table.id);
     const codecs = table.indexes
-      .filter((index) => hasEntries(table, index))
+      .filter((index) => storesIndexEntries(table, index))
       .map((index) => newIndexCodec(table, index));
     this.indexes = codecs.filter(({ index }) => index.state !== 'delete-only');
     this.fading = codecs.filter(({ index }) => index.state === 'delete-only');
     this.texts = table.indexes
       .filter(({ hasWords, state }) => hasWords === true && state !== 'none')
-      .map((index) => new WordIndex(table, index));
+      .map((index) => new FulltextIndex(table, index));
     this.arrays = table.indexes
       .filter(({ kind, state }) => kind === 'array' && state !== 'none')
-      .map((index) => new ArrayIndex(table, index, newIndexCodec));
+      .map((index) => new MultiValuedIndex(table, index, newIndexCodec));
     this.hasUniqueIndex = [...this.indexes, ...this.arrays].some(({ index }) => index.unique);
     this.isBeingIndexed = table.indexes.some(({ state }) => state === 'write-only');
-    this.dependsOnZone = hasZoneDependentRules(table);
+    this.dependsOnZone = hasTimeZoneDependentRules(table);
     this.hasRowId = !table.pkIsHandle && !table.isCommonHandle;
     this.handleOffset = table.pkIsHandle ? (handleLayoutOf(table).columnOffsets[0] ?? -1) : -1;
     this.#encoder = RowEncoder.ofTableRows(table.columns.filter((column) => !isStoredInHandle(table, column)));
@@ -146,14 +146,14 @@ function newIndexCodec(table: TableInfo, index: IndexInfo): IndexCodec {
  * row. Code that decodes a handle from its start can ignore that suffix.
  */
 class PartitionedTableCodec extends TableCodec {
-  readonly #function: PartitionFunction;
+  readonly #partitionFunction: PartitionFunction;
   /** The encoded partition ids, by position among the leaf partitions. */
-  readonly #ids: readonly string[];
+  readonly #encodedPartitionIds: readonly string[];
 
   constructor(table: TableInfo) {
     super(table);
-    this.#function = partitionFunction(table);
-    this.#ids = storedIds(table).map(idInHandle);
+    this.#partitionFunction = partitionFunction(table);
+    this.#encodedPartitionIds = storedIds(table).map(encodePartitionId);
   }
 
   override recordKey(handle: Handle): Key {
@@ -161,13 +161,13 @@ class PartitionedTableCodec extends TableCodec {
   }
 
   override handleOf(key: Key): Handle {
-    return super.handleOf(key) + idInKey(key);
+    return super.handleOf(key) + partitionIdInKey(key);
   }
 
   /** Throws 1526. */
   override handle(row: readonly Datum[], rowId: number | bigint, zone: TimeZone): Handle {
-    const id = this.#ids[this.#function.leafOf(row, zone)];
-    if (id === undefined) throw this.#function.refusal(row, zone);
+    const id = this.#encodedPartitionIds[this.#partitionFunction.leafOf(row, zone)];
+    if (id === undefined) throw this.#partitionFunction.refusal(row, zone);
     return super.handle(row, rowId, zone) + id;
   }
 
@@ -176,7 +176,7 @@ class PartitionedTableCodec extends TableCodec {
   }
 }
 
-function hasEntries(table: TableInfo, index: IndexInfo): boolean {
+function storesIndexEntries(table: TableInfo, index: IndexInfo): boolean {
   if (index.state === 'none' || !hasEntryPerRow(index)) return false;
   return !(index.primary && (table.pkIsHandle || table.isCommonHandle));
 }
@@ -195,6 +195,6 @@ export function tableCodec(table: TableInfo): TableCodec {
 const TS_LENGTH = 8;
 
 /** Returns the handle of the row that a change record refers to. */
-export function changeLogHandle(notesId: TableId, key: Key): Handle {
+export function rowHandleFromLogKey(notesId: TableId, key: Key): Handle {
   return key.slice(recordPrefix(notesId).length, -TS_LENGTH);
 }

@@ -23,9 +23,9 @@ import {
   timestampFromUtc,
   zeroValue,
 } from '../../../engine/index.ts';
-import { arrayText, arrayValue } from './array-index.ts';
+import { arrayExpressionText, arrayValue } from './array-index.ts';
 import { indexExpression } from './index-expression.ts';
-import { dependsOnZone } from './zone-dependence.ts';
+import { dependsOnTimeZone } from './zone-dependence.ts';
 import { hasZonedDefault } from './zoned-default.ts';
 
 /** Binds an expression's stored text over one row of a table. The binder, in a higher layer, supplies this function. */
@@ -89,7 +89,9 @@ function compileRules(table: TableInfo, bind: RowBinder): TableRules {
     const { evaluateRow } = compileExpression(bound);
     const assign = columnAssigner(bound.type, column);
     const value: RowValue = (row, context, rowNumber) => assign(context, evaluateRow(row, context), rowNumber);
-    return column.type.name === 'timestamp' && /^current_timestamp\b/i.test(text) ? inAnyZone(value) : value;
+    return column.type.name === 'timestamp' && /^current_timestamp\b/i.test(text)
+      ? withoutTimeZoneTracking(value)
+      : value;
   };
   const defaults = table.columns.map((column) => defaultOf(column, fromText));
   const initial = table.columns.map(initialValue);
@@ -99,7 +101,8 @@ function compileRules(table: TableInfo, bind: RowBinder): TableRules {
     computedDefaults: offsetsOf(table, (column) => column.default.kind === 'expression' || hasZonedDefault(column)),
     required: offsetsOf(table, isRequired),
     missing: table.columns.map((column) => {
-      if (column.type.name === 'timestamp' && !column.type.nullable) return fromText(nowText(column), column);
+      if (column.type.name === 'timestamp' && !column.type.nullable)
+        return fromText(currentTimestampText(column), column);
       const value = initial[column.offset] === null ? null : zeroValue(column.type);
       return () => value;
     }),
@@ -107,7 +110,7 @@ function compileRules(table: TableInfo, bind: RowBinder): TableRules {
       if (column.generated === undefined) return [];
       const { offset, elementType } = column;
       if (elementType !== undefined) {
-        const document = fromText(`cast(${arrayText(column)} as json)`, column);
+        const document = fromText(`cast(${arrayExpressionText(column)} as json)`, column);
         return [{ offset, value: arrayValue(table, column, elementType, document) }];
       }
       const value = fromText(column.generated.text, column);
@@ -123,10 +126,10 @@ function compileRules(table: TableInfo, bind: RowBinder): TableRules {
       .map((check) => {
         const condition = bind(table, check.text);
         const { evaluateRow } = compileExpression(condition);
-        const explain = schemaExplainer(condition);
+        const explain = jsonSchemaViolationReporter(condition);
         return {
           name: check.name,
-          dependsOnZone: dependsOnZone(table, check.text),
+          dependsOnZone: dependsOnTimeZone(table, check.text),
           holds: (row, context) => {
             const value = evaluateRow(row, context);
             if (value === null || isTruthy(value)) return true;
@@ -138,14 +141,14 @@ function compileRules(table: TableInfo, bind: RowBinder): TableRules {
     autoIncrement: table.columns.find(generatesIds),
     onUpdateNow: table.columns
       .filter((column) => column.onUpdateNow)
-      .map((column) => ({ offset: column.offset, value: fromText(nowText(column), column) })),
+      .map((column) => ({ offset: column.offset, value: fromText(currentTimestampText(column), column) })),
   };
 }
 
 /**
  * For a check that consists only of JSON_SCHEMA_VALID, returns a function that adds a warning explaining the violation.
  */
-function schemaExplainer(
+function jsonSchemaViolationReporter(
   condition: Expression,
 ): ((row: readonly Datum[], context: EvaluationContext) => void) | undefined {
   if (condition.kind !== 'call' || condition.name !== 'json_schema_valid') return undefined;
@@ -158,7 +161,7 @@ function schemaExplainer(
 }
 
 /** The current time as a TIMESTAMP is the same in all zones, so it does not count as using the time zone. */
-function inAnyZone(value: RowValue): RowValue {
+function withoutTimeZoneTracking(value: RowValue): RowValue {
   return (row, context, rowNumber) => {
     const { usesTimeZone = false } = context;
     const now = value(row, context, rowNumber);
@@ -171,7 +174,7 @@ export function isTruthy(value: Exclude<Datum, null>): boolean {
   return typeof value === 'object' ? Number(String(value)) !== 0 : Number(value) !== 0;
 }
 
-function nowText(column: ColumnInfo): string {
+function currentTimestampText(column: ColumnInfo): string {
   return `CURRENT_TIMESTAMP(${column.type.scale})`;
 }
 
@@ -214,13 +217,13 @@ function hasImplicitDefault(column: ColumnInfo): boolean {
   return generatesIds(column) || column.type.class === 'enum' || column.generated !== undefined;
 }
 
-const BAD_NULL = 1048;
+const BAD_NULL_ERRNO = 1048;
 
 /**
  * Computes the generated columns of a row that triggers may still change. It raises no warnings, and allows NULL in a
  * NOT NULL column.
  */
-export function previewGenerated(
+export function previewGeneratedColumns(
   table: TableInfo,
   rules: TableRules,
   values: Datum[],
@@ -234,7 +237,7 @@ export function previewGenerated(
     try {
       values[offset] = value(values, quiet, rowNumber);
     } catch (error) {
-      if (!(error instanceof SqlError) || error.errno !== BAD_NULL) throw error;
+      if (!(error instanceof SqlError) || error.errno !== BAD_NULL_ERRNO) throw error;
       values[offset] = null;
     }
   }
@@ -256,7 +259,7 @@ export function finishRow(rules: TableRules, values: Datum[], context: Evaluatio
  * Like `finishRow`, for a row that another server has stored. The generated values that it supplies are kept. Checks that
  * depend on the time zone are not repeated, because the zone in which they held is not always known.
  */
-export function finishCopiedRow(
+export function computeAndCheckCopiedRow(
   rules: TableRules,
   values: Datum[],
   isSupplied: (offset: number) => boolean,

@@ -22,7 +22,7 @@ export function scanRecords(reader: Pick<Reader, 'scan'>, table: TableInfo, opti
 }
 
 /** This page size bypasses the store's cache of hot ranges, which a full scan would only evict. */
-const PAGE_PAIRS = 1024;
+const KV_PAIRS_PER_PAGE = 1024;
 
 /** Visits all pages, yields between them, and closes the scanner. */
 export async function eachPage(
@@ -30,7 +30,7 @@ export async function eachPage(
   evaluation: Pick<EvaluationContext, 'checkInterrupted' | 'yieldIfDue'>,
   visit: (page: readonly KvPair[]) => ValueOrPromise<void>,
 ): Promise<void> {
-  for await (const page of pagesOf(scanner, PAGE_PAIRS)) {
+  for await (const page of pagesOf(scanner, KV_PAIRS_PER_PAGE)) {
     await visit(page);
     evaluation.checkInterrupted();
     await evaluation.yieldIfDue?.();
@@ -75,7 +75,7 @@ export class RangesScanner implements Scanner {
   readonly #reader: Pick<Reader, 'scan'>;
   readonly #ranges: readonly KeyRange[];
   readonly #options: ScanOptions;
-  #at = 0;
+  #rangeIndex = 0;
   #scanner: Scanner | undefined;
 
   constructor(reader: Pick<Reader, 'scan'>, ranges: readonly KeyRange[], options: ScanOptions) {
@@ -86,7 +86,7 @@ export class RangesScanner implements Scanner {
 
   next(maxPairs: number): ValueOrPromise<readonly KvPair[]> {
     for (;;) {
-      const range = this.#ranges[this.#at];
+      const range = this.#ranges[this.#rangeIndex];
       if (range === undefined) return [];
       this.#scanner ??= this.#reader.scan(range, this.#options);
       const pairs = this.#scanner.next(maxPairs);
@@ -103,7 +103,7 @@ export class RangesScanner implements Scanner {
 
   #endRange(): void {
     this.close();
-    this.#at++;
+    this.#rangeIndex++;
   }
 
   close(): void {
@@ -117,7 +117,7 @@ export async function isEmptyRange(reader: Reader, range: KeyRange): Promise<boo
 }
 
 /** Initializes the store's row count for an empty table, so that even the first COUNT(*) needs no scan. */
-export async function countFromEmpty(storage: Storage, table: TableInfo): Promise<void> {
+export async function initializeRowCount(storage: Storage, table: TableInfo): Promise<void> {
   try {
     const snapshot = storage.snapshot(await storage.currentTs());
     const count = snapshot.countRecords?.(table.id);

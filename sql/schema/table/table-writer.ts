@@ -29,15 +29,15 @@ import {
   type TransactionErrorKind,
 } from '../../../tikv-lite/index.ts';
 import { isTemporaryTable } from '../catalog/temporary-ids.ts';
-import type { ArrayEntry } from './array-index.ts';
+import type { MultiValuedIndexEntry } from './array-index.ts';
 import { isSameValue, type StoredRow } from './stored-row.ts';
 import { type TableCodec, tableCodec } from './table-codec.ts';
 import { lockAndRead, lockNewOrShareExisting, shareLockDuplicate } from './unique-key-locks.ts';
-import { WORD_VALUE } from './word-index.ts';
-import { KEYS_PER_LOCK, type WriteSession } from './write-session.ts';
+import { PLACEHOLDER_ENTRY_VALUE } from './word-index.ts';
+import { KEYS_PER_LOCK_REQUEST, type WriteSession } from './write-session.ts';
 
 /**
- * A row to be inserted, with its index entries encoded once: one per index of the codec, followed by its `ArrayEntry`s.
+ * A row to be inserted, with its index entries encoded once: one per index of the codec, followed by its `MultiValuedIndexEntry`s.
  */
 export interface NewRow extends StoredRow {
   readonly entries: readonly IndexEntry[];
@@ -48,10 +48,10 @@ export interface RowChange {
   readonly before: StoredRow;
   readonly after: StoredRow;
   /** The entries to rewrite: those whose columns changed, or all of them if the handle changes. */
-  readonly entries: readonly EntryChange[];
+  readonly entries: readonly IndexEntryChange[];
 }
 
-interface EntryChange {
+interface IndexEntryChange {
   /** Undefined for a new array element. */
   readonly before: Key | undefined;
   /** Undefined if the index is delete-only, or the array element was removed. */
@@ -66,7 +66,7 @@ interface UniqueKey {
 }
 
 /** Another row that has a unique key of a row to be written. */
-export interface Conflict {
+export interface UniqueKeyConflict {
   readonly handle: Handle;
   /** This is the table's last unique key. */
   readonly isLast: boolean;
@@ -76,8 +76,8 @@ export interface Conflict {
   error(): SqlError;
 }
 
-const NO_ENTRIES: readonly ArrayEntry[] = [];
-const CHANGE_LOG_VALUE = new Uint8Array([1]);
+const NO_ENTRIES: readonly MultiValuedIndexEntry[] = [];
+const CHANGE_LOG_MARKER_VALUE = new Uint8Array([1]);
 /** Rows that are decoded only to be encoded again must not pass through a zone with ambiguous hours. */
 const UTC = findTimeZone('+00:00') as TimeZone;
 
@@ -96,14 +96,14 @@ export class TableWriter {
   /** The table is temporary, so its changes are private and not logged. */
   readonly #isTemporary: boolean;
   /** The table has indexes that other sessions write too. */
-  readonly #hasSharedIndexes: boolean;
+  readonly #hasNonTemporaryIndexes: boolean;
 
   constructor(table: TableInfo) {
     this.table = table;
     this.codec = tableCodec(table);
     this.#isTemporary = isTemporaryTable(table);
     const { indexes, arrays, texts } = this.codec;
-    this.#hasSharedIndexes = !this.#isTemporary && indexes.length + arrays.length + texts.length > 0;
+    this.#hasNonTemporaryIndexes = !this.#isTemporary && indexes.length + arrays.length + texts.length > 0;
   }
 
   encode(session: WriteSession, row: StoredRow): NewRow {
@@ -113,7 +113,7 @@ export class TableWriter {
     return { handle, values, entries: [...entries, ...this.#arrayEntries(row, session.zone)] };
   }
 
-  #arrayEntries({ values, handle }: StoredRow, zone: TimeZone): readonly ArrayEntry[] {
+  #arrayEntries({ values, handle }: StoredRow, zone: TimeZone): readonly MultiValuedIndexEntry[] {
     const { arrays } = this.codec;
     return arrays.length === 0 ? NO_ENTRIES : arrays.flatMap((array) => array.entries(values, handle, zone));
   }
@@ -157,14 +157,14 @@ export class TableWriter {
   /** Writes a row whose unique keys are locked. */
   put(session: WriteSession, row: NewRow): void {
     const { transaction, zone } = session;
-    const order = this.#nextOrder(session);
+    const order = this.#nextWriteSequence(session);
     this.#changeRecord(session, row.handle, this.codec.encodeRow(row.values, zone), order);
     for (const { key, value } of row.entries) transaction.put(key, value);
-    this.#putWords(transaction, row, zone);
+    this.#putFulltextEntries(transaction, row, zone);
     this.note(transaction, row.handle);
   }
 
-  #nextOrder(session: WriteSession): StatementOrder {
+  #nextWriteSequence(session: WriteSession): StatementOrder {
     if (this.#isTemporary) return 0;
     const order = session.nextOrder();
     if (this.codec.dependsOnZone) session.recordTimeZone();
@@ -174,7 +174,7 @@ export class TableWriter {
   #changeRecord(session: WriteSession, handle: Handle, value: Uint8Array | undefined, order: StatementOrder): void {
     const key = this.codec.recordKey(handle);
     session.change(key, value, order);
-    if (this.#hasSharedIndexes) session.statement.transaction.noteWrite?.(this, key);
+    if (this.#hasNonTemporaryIndexes) session.statement.transaction.noteWrite?.(this, key);
   }
 
   entriesOfRecord(key: Key, value: Uint8Array): ReadonlyMap<Key, Uint8Array> {
@@ -185,7 +185,8 @@ export class TableWriter {
     const encoded = codec.indexes.map((index) => index.encode(values, handle, UTC));
     for (const entry of [...encoded, ...this.#arrayEntries({ handle, values }, UTC)])
       entries.set(entry.key, entry.value);
-    for (const index of codec.texts) for (const word of index.keys(values, handle, UTC)) entries.set(word, WORD_VALUE);
+    for (const index of codec.texts)
+      for (const word of index.keys(values, handle, UTC)) entries.set(word, PLACEHOLDER_ENTRY_VALUE);
     return entries;
   }
 
@@ -201,7 +202,7 @@ export class TableWriter {
   putUnclaimed(session: WriteSession, row: NewRow): void {
     const { transaction, zone } = session;
     const { codec } = this;
-    const order = this.#nextOrder(session);
+    const order = this.#nextWriteSequence(session);
     const record = codec.recordKey(row.handle);
     const value = codec.encodeRow(row.values, zone);
     if (this.codec.hasRowId) transaction.put(record, value, order);
@@ -211,26 +212,26 @@ export class TableWriter {
       else if (transaction.buffered(key) !== undefined) throw keyExistsError(key);
       else transaction.insertUnlocked?.(key, value);
     }
-    this.#putWords(transaction, row, zone);
+    this.#putFulltextEntries(transaction, row, zone);
     this.note(transaction, row.handle);
   }
 
-  #putWords(transaction: Transaction, { values, handle }: StoredRow, zone: TimeZone): void {
+  #putFulltextEntries(transaction: Transaction, { values, handle }: StoredRow, zone: TimeZone): void {
     for (const index of this.codec.texts)
-      for (const key of index.keys(values, handle, zone)) transaction.put(key, WORD_VALUE);
+      for (const key of index.keys(values, handle, zone)) transaction.put(key, PLACEHOLDER_ENTRY_VALUE);
   }
 
-  #deleteWords(transaction: Transaction, { values, handle }: StoredRow, zone: TimeZone): void {
+  #deleteFulltextEntries(transaction: Transaction, { values, handle }: StoredRow, zone: TimeZone): void {
     for (const index of this.codec.texts) for (const key of index.keys(values, handle, zone)) transaction.delete(key);
   }
 
   /** Updates only the FULLTEXT entries whose word or count has changed. */
-  #replaceWords(transaction: Transaction, before: StoredRow, after: StoredRow, zone: TimeZone): void {
+  #replaceFulltextEntries(transaction: Transaction, before: StoredRow, after: StoredRow, zone: TimeZone): void {
     for (const index of this.codec.texts) {
       if (before.handle === after.handle && !index.touches(before.values, after.values)) continue;
       const gone = new Set(index.keys(before.values, before.handle, zone));
       for (const key of index.keys(after.values, after.handle, zone))
-        if (!gone.delete(key)) transaction.put(key, WORD_VALUE);
+        if (!gone.delete(key)) transaction.put(key, PLACEHOLDER_ENTRY_VALUE);
       for (const key of gone) transaction.delete(key);
     }
   }
@@ -238,14 +239,14 @@ export class TableWriter {
   /** Backfills the FULLTEXT entries of an existing row. */
   addWords(transaction: Transaction, index: IndexInfo, row: StoredRow, zone: TimeZone): void {
     const words = this.codec.texts.find((text) => text.index.id === index.id);
-    for (const key of words?.keys(row.values, row.handle, zone) ?? []) transaction.put(key, WORD_VALUE);
+    for (const key of words?.keys(row.values, row.handle, zone) ?? []) transaction.put(key, PLACEHOLDER_ENTRY_VALUE);
   }
 
   /** Records the row change for an online table copy, and orders it after the entries that an index backfill writes. */
   note(transaction: Transaction, handle: Handle): void {
     if (this.codec.isBeingIndexed) transaction.shareKeys?.();
     const key = this.codec.noteKey(handle, transaction.startTs);
-    if (key !== undefined) transaction.put(key, CHANGE_LOG_VALUE);
+    if (key !== undefined) transaction.put(key, CHANGE_LOG_MARKER_VALUE);
   }
 
   /** Deletes a row from a shadow table that no statement can see yet. */
@@ -253,7 +254,7 @@ export class TableWriter {
     transaction.delete(this.codec.recordKey(row.handle));
     for (const index of this.codec.indexes) transaction.delete(index.encodeKey(row.values, row.handle, zone));
     for (const { key } of this.#arrayEntries(row, zone)) transaction.delete(key);
-    this.#deleteWords(transaction, row, zone);
+    this.#deleteFulltextEntries(transaction, row, zone);
   }
 
   /**
@@ -266,7 +267,7 @@ export class TableWriter {
     transaction.put(record, this.codec.encodeRow(row.values, zone));
     for (const index of this.codec.indexes) await this.addEntry(transaction, index, row, zone);
     for (const entry of this.#arrayEntries(row, zone)) await this.#addEncoded(transaction, entry.index, row, entry);
-    this.#putWords(transaction, row, zone);
+    this.#putFulltextEntries(transaction, row, zone);
   }
 
   /** Backfills an existing row's entry in a new index. Throws error 1062. */
@@ -288,7 +289,7 @@ export class TableWriter {
   claimChange(session: WriteSession, before: StoredRow, after: StoredRow): ValueOrPromise<RowChange> {
     const { zone } = session;
     const moves = before.handle !== after.handle;
-    const entries: EntryChange[] = [];
+    const entries: IndexEntryChange[] = [];
     const given: Key[] = [];
     const taken: UniqueKey[] = [];
     if (moves) taken.push({ key: this.codec.recordKey(after.handle), index: undefined });
@@ -309,20 +310,20 @@ export class TableWriter {
       entries.push({ before: index.encodeKey(before.values, before.handle, zone), after: undefined });
     }
     const change: RowChange = { before, after, entries };
-    if (this.codec.arrays.length > 0) this.#changeElements(session, change, { entries, given, taken });
+    if (this.codec.arrays.length > 0) this.#updateMultiValuedEntries(session, change, { entries, given, taken });
     if (given.length === 0 && taken.length === 0) return change;
     const locked = given.length === 0 ? undefined : this.#lock(session, given);
     return chain(locked, () => chain(this.#lockUniqueKeys(session, after, taken), () => change));
   }
 
   /** Adds the entry changes for array elements that are added, removed or point to a new handle. */
-  #changeElements(
+  #updateMultiValuedEntries(
     { zone, transaction }: WriteSession,
     { before, after }: RowChange,
-    into: { readonly entries: EntryChange[]; readonly given: Key[]; readonly taken: UniqueKey[] },
+    into: { readonly entries: IndexEntryChange[]; readonly given: Key[]; readonly taken: UniqueKey[] },
   ): void {
     const old = new Map(this.#arrayEntries(before, zone).map((entry) => [entry.key, entry]));
-    const leave = ({ key, distinct }: ArrayEntry, next: ArrayEntry | undefined): void => {
+    const leave = ({ key, distinct }: MultiValuedIndexEntry, next: MultiValuedIndexEntry | undefined): void => {
       into.entries.push({ before: key, after: next });
       if (distinct && transaction.buffered(key) === undefined) into.given.push(key);
     };
@@ -343,7 +344,7 @@ export class TableWriter {
    */
   replace(session: WriteSession, { before, after, entries }: RowChange): void {
     const { transaction, zone } = session;
-    const order = this.#nextOrder(session);
+    const order = this.#nextWriteSequence(session);
     if (before.handle !== after.handle) this.#changeRecord(session, before.handle, undefined, order);
     this.#changeRecord(session, after.handle, this.codec.encodeRow(after.values, zone), order);
     this.note(transaction, after.handle);
@@ -352,14 +353,14 @@ export class TableWriter {
       if (old !== undefined && old !== next?.key) transaction.delete(old);
       if (next !== undefined) transaction.put(next.key, next.value);
     }
-    if (this.codec.texts.length > 0) this.#replaceWords(transaction, before, after, zone);
+    if (this.codec.texts.length > 0) this.#replaceFulltextEntries(transaction, before, after, zone);
   }
 
   /** Deletes the already locked rows from position `first` on, in batches. */
   remove(session: WriteSession, rows: readonly StoredRow[], first = 0): ValueOrPromise<void> {
-    for (let at = first; at < rows.length; at += KEYS_PER_LOCK) {
-      const next = at + KEYS_PER_LOCK;
-      const some = rows.length <= KEYS_PER_LOCK ? rows : rows.slice(at, next);
+    for (let at = first; at < rows.length; at += KEYS_PER_LOCK_REQUEST) {
+      const next = at + KEYS_PER_LOCK_REQUEST;
+      const some = rows.length <= KEYS_PER_LOCK_REQUEST ? rows : rows.slice(at, next);
       const removed = this.#removeBatch(session, some);
       if (next >= rows.length) return removed;
       const pending = isPromise(removed) ? removed : session.evaluation.yieldIfDue?.();
@@ -378,7 +379,7 @@ export class TableWriter {
 
   #deleteRow(session: WriteSession, row: StoredRow): void {
     const { transaction, zone } = session;
-    const order = this.#nextOrder(session);
+    const order = this.#nextWriteSequence(session);
     this.#changeRecord(session, row.handle, undefined, order);
     this.note(transaction, row.handle);
     for (const index of this.codec.indexes) {
@@ -388,7 +389,7 @@ export class TableWriter {
       transaction.delete(index.encodeKey(row.values, row.handle, zone));
     }
     for (const { key } of this.#arrayEntries(row, zone)) transaction.delete(key);
-    this.#deleteWords(transaction, row, zone);
+    this.#deleteFulltextEntries(transaction, row, zone);
   }
 
   /**
@@ -410,10 +411,10 @@ export class TableWriter {
     session: WriteSession,
     row: NewRow,
     { all, isKept }: { readonly all: boolean; readonly isKept: boolean },
-  ): Promise<Conflict[]> {
+  ): Promise<UniqueKeyConflict[]> {
     const { transaction, locks } = session;
     const read = isKept && locks.hasSharedLocks && !this.#isTemporary ? lockNewOrShareExisting : lockAndRead;
-    const conflicts: Conflict[] = [];
+    const conflicts: UniqueKeyConflict[] = [];
     // Each element of an array may conflict with another row.
     const hasUniqueArray = this.codec.arrays.some(({ index }) => index.unique);
     const lastUnique = hasUniqueArray ? null : this.codec.indexes.findLast(({ index }) => index.unique);
@@ -437,7 +438,7 @@ export class TableWriter {
   /** Like `read`, for the row of a conflict. */
   readConflict(
     session: WriteSession,
-    { handle, record }: Conflict,
+    { handle, record }: UniqueKeyConflict,
     failsIfChanged = false,
   ): ValueOrPromise<StoredRow | undefined> {
     if (record === undefined) return this.read(session, handle, failsIfChanged);
@@ -473,7 +474,8 @@ export class TableWriter {
     if (!this.codec.hasUniqueIndex) return keys;
     for (let i = 0; i < row.entries.length; i++) {
       const entry = row.entries[i] as IndexEntry;
-      if (entry.distinct) keys.push({ key: entry.key, index: this.codec.indexes[i] ?? (entry as ArrayEntry).index });
+      if (entry.distinct)
+        keys.push({ key: entry.key, index: this.codec.indexes[i] ?? (entry as MultiValuedIndexEntry).index });
     }
     return keys;
   }

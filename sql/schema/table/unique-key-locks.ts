@@ -3,7 +3,7 @@
 import { chain, type Key, type ValueOrPromise } from '../../../base/index.ts';
 import { TransactionError } from '../../../tikv-lite/index.ts';
 import { LockingReader } from './locking-reader.ts';
-import { changedWhileLocking, type StatementLocks } from './statement-locks.ts';
+import { changedWhileLockingError, type StatementLocks } from './statement-locks.ts';
 import type { WriteSession } from './write-session.ts';
 
 /** Locks the key exclusively and returns its value, for a statement that changes the row which has the key. */
@@ -45,6 +45,6 @@ export function shareLockDuplicate({ locks, statement }: WriteSession, key: Key)
   if (locks.hasSharedLocks) return locks.shareKeys([key], waitTimeoutMs);
   const options = { forUpdateTs, waitTimeoutMs, isShared: true, returnValues: true, onlyIfExists: true };
   return chain(transaction.lockKeys([key], options), ({ values }) => {
-    if (!values.has(key)) throw changedWhileLocking();
+    if (!values.has(key)) throw changedWhileLockingError();
   });
 }

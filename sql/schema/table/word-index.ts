@@ -7,54 +7,54 @@ import { type Key, type KeyRange, prefixNextKey } from '../../../base/index.ts';
 import {
   type ColumnInfo,
   type Datum,
+  type FulltextTokenizer,
   fieldTypes,
   type Handle,
   IndexCodec,
   type IndexInfo,
-  SearchedRow,
   type TableInfo,
   type TimeZone,
-  type Words,
-  wordsOf,
+  TokenizedRow,
+  tokenizerFor,
 } from '../../../engine/index.ts';
 
 /** A placeholder value, because the entry's key holds all its information. */
-export const WORD_VALUE = Buffer.of(0x30);
-const MAX_COUNT = 0xffff;
-const KEY_BYTES = 3072;
+export const PLACEHOLDER_ENTRY_VALUE = Buffer.of(0x30);
+const MAX_WORD_OCCURRENCES = 0xffff;
+const MAX_KEY_BYTES = 3072;
 
-export class WordIndex {
+export class FulltextIndex {
   readonly index: IndexInfo;
-  readonly words: Words;
+  readonly words: FulltextTokenizer;
   readonly #codec: IndexCodec;
-  readonly #offsets: readonly number[];
-  readonly #at: number;
+  readonly #columnOffsets: readonly number[];
+  readonly #wordColumnOffset: number;
 
   constructor(table: TableInfo, index: IndexInfo) {
     this.index = index;
-    this.words = searchedWords(table, index);
-    this.#offsets = index.columns.map(({ columnOffset }) => columnOffset);
-    this.#at = table.columns.length;
-    const word = columnAt(table, this.#at, { ...fieldTypes.varbinary(KEY_BYTES), nullable: false });
-    const count = columnAt(table, this.#at + 1, { ...fieldTypes.int(), nullable: false });
+    this.words = tokenizerOfIndex(table, index);
+    this.#columnOffsets = index.columns.map(({ columnOffset }) => columnOffset);
+    this.#wordColumnOffset = table.columns.length;
+    const word = columnAt(table, this.#wordColumnOffset, { ...fieldTypes.varbinary(MAX_KEY_BYTES), nullable: false });
+    const count = columnAt(table, this.#wordColumnOffset + 1, { ...fieldTypes.int(), nullable: false });
     const parts = [word, count].map(({ offset }) => ({ columnOffset: offset, prefixLength: -1, descending: false }));
     this.#codec = new IndexCodec({ ...table, columns: [...table.columns, word, count] }, { ...index, columns: parts });
   }
 
   keys(values: readonly Datum[], handle: Handle, zone: TimeZone): Key[] {
-    const texts = this.#offsets.map((offset) => (values[offset] ?? null) as string | null);
+    const texts = this.#columnOffsets.map((offset) => (values[offset] ?? null) as string | null);
     const keys: Key[] = [];
     const entry: Datum[] = [];
-    for (const [word, count] of new SearchedRow(texts, this.words).counts) {
-      entry[this.#at] = Buffer.from(word, 'latin1');
-      entry[this.#at + 1] = Math.min(count, MAX_COUNT);
+    for (const [word, count] of new TokenizedRow(texts, this.words).counts) {
+      entry[this.#wordColumnOffset] = Buffer.from(word, 'latin1');
+      entry[this.#wordColumnOffset + 1] = Math.min(count, MAX_WORD_OCCURRENCES);
       keys.push(this.#codec.encodeKey(entry, handle, zone));
     }
     return keys;
   }
 
   touches(before: readonly Datum[], after: readonly Datum[]): boolean {
-    return this.#offsets.some((offset) => (before[offset] ?? null) !== (after[offset] ?? null));
+    return this.#columnOffsets.some((offset) => (before[offset] ?? null) !== (after[offset] ?? null));
   }
 
   /** Returns the key range for a word, or for all words with that prefix. */
@@ -67,14 +67,14 @@ export class WordIndex {
   }
 
   handleOf(key: Key): Handle {
-    return this.#codec.decodeHandle(key, WORD_VALUE);
+    return this.#codec.decodeHandle(key, PLACEHOLDER_ENTRY_VALUE);
   }
 }
 
 /** Returns the index's tokenizer, which uses the collation of its first column. */
-export function searchedWords(table: TableInfo, index: IndexInfo): Words {
+export function tokenizerOfIndex(table: TableInfo, index: IndexInfo): FulltextTokenizer {
   const { type } = table.columns[index.columns[0]?.columnOffset ?? 0] as ColumnInfo;
-  return wordsOf(type.collation, index.parser, index.hasStopwords);
+  return tokenizerFor(type.collation, index.parser, index.hasStopwords);
 }
 
 function columnAt(table: TableInfo, offset: number, type: ColumnInfo['type']): ColumnInfo {

@@ -8,17 +8,17 @@ import type { EvaluationContext, TableInfo, TimeZone } from '../../../engine/ind
 import type { StatementOrder, Transaction } from '../../../tikv-lite/index.ts';
 import type { ChangeMetadata, SessionMetadata } from '../../statement/binlog-metadata.ts';
 import type { RowCounts, StatementContext } from '../../statement/statement-context.ts';
-import { binlogNoteKey, writeBinlogNote } from '../catalog/binlog-records.ts';
+import { binlogMetadataKey, putBinlogMetadata } from '../catalog/binlog-records.ts';
 import type { StatementLocks } from './statement-locks.ts';
 
 /** The number of keys per lock request, small enough not to block the event loop. */
-export const KEYS_PER_LOCK = 256;
+export const KEYS_PER_LOCK_REQUEST = 256;
 
 /**
  * The maximum number of rows between yield checks. It starts lower, because checks or generated columns can make rows
  * slow.
  */
-const MAX_ROWS_PER_CHECK = 16;
+const MAX_ROWS_PER_YIELD_CHECK = 16;
 
 export function checksForeignKeys(statement: StatementContext): boolean {
   const { value } = statement.variable('foreign_key_checks');
@@ -36,28 +36,28 @@ export class WriteSession {
   lockedSince: Ts | undefined;
   /** The value of @@time_zone that `zone` stands for, if it is not the session's. */
   zoneName: string | undefined;
-  /** The key of the statement's `ZoneNote`. */
-  #zoneKey: Key | undefined;
+  /** The key of the statement's `TimeZoneMetadataRecord`. */
+  #timeZoneMetadataKey: Key | undefined;
   /** The orders that the running cascade has used. */
-  #cascade: { first: StatementOrder | undefined; last: StatementOrder } | undefined;
+  #cascadeWriteSequenceRange: { first: StatementOrder | undefined; last: StatementOrder } | undefined;
   #hasChanged: boolean;
-  #firstOrder: StatementOrder = 0;
-  #lastOrder: StatementOrder = 0;
-  #notes: ChangeMetadata | undefined;
-  #repeatsOrder = false;
-  #keptOrder: StatementOrder | undefined;
+  #initialWriteSequence: StatementOrder = 0;
+  #lastWriteSequence: StatementOrder = 0;
+  #binlogMetadata: ChangeMetadata | undefined;
+  #reusesLastWriteSequence = false;
+  #pinnedWriteSequence: StatementOrder | undefined;
   #session: SessionMetadata | undefined;
   #checksForeignKeys: boolean | undefined;
   /** The statement's binlog metadata, if it overrides the session's. */
   #statementMetadata: ChangeMetadata['statement'];
-  #steps = 0;
-  #rowsPerCheck = 2;
+  #rowsSinceYieldCheck = 0;
+  #rowsPerYieldCheck = 2;
 
   /** `goesOn` means that an earlier WriteSession has changed rows for the same statement. */
   constructor(statement: StatementContext, evaluation: EvaluationContext, locks: StatementLocks, goesOn = false) {
     this.#hasChanged = goesOn;
     if (goesOn) {
-      this.#notes = statement.changeNotes;
+      this.#binlogMetadata = statement.changeNotes;
       if (statement.outermost !== undefined) statement.outermost.firstWrites = this;
     }
     this.statement = statement;
@@ -118,11 +118,11 @@ export class WriteSession {
    * `isSlow` means that a single row may take long.
    */
   pause(isSlow = false): Promise<void> | undefined {
-    if (++this.#steps < this.#rowsPerCheck && !isSlow) return undefined;
-    this.#steps = 0;
+    if (++this.#rowsSinceYieldCheck < this.#rowsPerYieldCheck && !isSlow) return undefined;
+    this.#rowsSinceYieldCheck = 0;
     this.evaluation.checkInterrupted();
     const turn = this.evaluation.yieldIfDue?.();
-    this.#rowsPerCheck = turn === undefined ? Math.min(2 * this.#rowsPerCheck, MAX_ROWS_PER_CHECK) : 1;
+    this.#rowsPerYieldCheck = turn === undefined ? Math.min(2 * this.#rowsPerYieldCheck, MAX_ROWS_PER_YIELD_CHECK) : 1;
     return turn;
   }
 
@@ -130,34 +130,35 @@ export class WriteSession {
   nextOrder(): StatementOrder {
     if (!this.#hasChanged) {
       this.#hasChanged = true;
-      this.#begin();
+      this.#beginChanges();
     }
-    if (this.#keptOrder !== undefined) {
-      this.#lastOrder = this.#keptOrder;
-      this.#keptOrder = undefined;
-      return this.#lastOrder;
+    if (this.#pinnedWriteSequence !== undefined) {
+      this.#lastWriteSequence = this.#pinnedWriteSequence;
+      this.#pinnedWriteSequence = undefined;
+      return this.#lastWriteSequence;
     }
-    if (!this.#repeatsOrder) this.#lastOrder = this.transaction.nextOrder();
-    this.#repeatsOrder = false;
-    if (this.#cascade !== undefined) {
-      this.#cascade.first ??= this.#lastOrder;
-      this.#cascade.last = this.#lastOrder;
+    if (!this.#reusesLastWriteSequence) this.#lastWriteSequence = this.transaction.nextOrder();
+    this.#reusesLastWriteSequence = false;
+    if (this.#cascadeWriteSequenceRange !== undefined) {
+      this.#cascadeWriteSequenceRange.first ??= this.#lastWriteSequence;
+      this.#cascadeWriteSequenceRange.last = this.#lastWriteSequence;
     }
     // Write the metadata with the first change, and again if IGNORE has rolled both back.
-    if (this.#notes !== undefined && this.#lastOrder === this.#firstOrder + 1) this.#writeBinlogMetadata(this.#notes);
-    return this.#lastOrder;
+    if (this.#binlogMetadata !== undefined && this.#lastWriteSequence === this.#initialWriteSequence + 1)
+      this.#writeBinlogMetadata(this.#binlogMetadata);
+    return this.#lastWriteSequence;
   }
 
   /** Runs the foreign key actions of one row, and records for the binlog which changes they make. */
   async recordCascade(runActions: () => Promise<void>): Promise<void> {
-    this.#cascade = { first: undefined, last: 0 };
+    this.#cascadeWriteSequenceRange = { first: undefined, last: 0 };
     try {
       await runActions();
-      const { first, last: lastOrder } = this.#cascade;
-      if (first !== undefined && this.#isLogged())
-        writeBinlogNote(this.transaction, first, { kind: 'cascade', lastOrder });
+      const { first, last: lastOrder } = this.#cascadeWriteSequenceRange;
+      if (first !== undefined && this.#isBinlogged())
+        putBinlogMetadata(this.transaction, first, { kind: 'cascade', lastOrder });
     } finally {
-      this.#cascade = undefined;
+      this.#cascadeWriteSequenceRange = undefined;
     }
   }
 
@@ -165,26 +166,30 @@ export class WriteSession {
   recordTimeZone(): void {
     const { transaction } = this;
     // IGNORE may have rolled the record back together with a row.
-    if (!this.#isLogged() || (this.#zoneKey !== undefined && transaction.buffered(this.#zoneKey) !== undefined)) return;
+    if (
+      !this.#isBinlogged() ||
+      (this.#timeZoneMetadataKey !== undefined && transaction.buffered(this.#timeZoneMetadataKey) !== undefined)
+    )
+      return;
     const note = { kind: 'zone', name: this.zoneName ?? String(this.statement.variable('time_zone').value) } as const;
-    const order = this.#firstOrder > 0 ? this.#firstOrder : this.#lastOrder;
-    this.#zoneKey = binlogNoteKey({ startTs: transaction.startTs, order }, note);
-    writeBinlogNote(transaction, order, note);
+    const order = this.#initialWriteSequence > 0 ? this.#initialWriteSequence : this.#lastWriteSequence;
+    this.#timeZoneMetadataKey = binlogMetadataKey({ startTs: transaction.startTs, order }, note);
+    putBinlogMetadata(transaction, order, note);
   }
 
   /** The writes of triggers and functions belong to the statement that invoked them. */
-  #begin(): void {
+  #beginChanges(): void {
     const { outermost } = this.statement;
     const first = outermost?.firstWrites;
     if (first instanceof WriteSession && first.transaction === this.transaction) {
-      this.#notes = first.#notes;
+      this.#binlogMetadata = first.#binlogMetadata;
       this.#session = first.#session;
-      this.#firstOrder = first.#firstOrder;
+      this.#initialWriteSequence = first.#initialWriteSequence;
       return;
     }
-    this.#notes = this.statement.changeNotes;
-    this.#session = this.#notes?.session?.noted(this.evaluation.usesTimeZone === true);
-    this.#firstOrder = this.transaction.beginStatement(this.#session?.number);
+    this.#binlogMetadata = this.statement.changeNotes;
+    this.#session = this.#binlogMetadata?.session?.noted(this.evaluation.usesTimeZone === true);
+    this.#initialWriteSequence = this.transaction.beginStatement(this.#session?.number);
     if (outermost !== undefined) outermost.firstWrites = this;
   }
 
@@ -193,42 +198,43 @@ export class WriteSession {
    * the binlog format logs changes in write order.
    */
   orderAhead(): StatementOrder | undefined {
-    const notes = this.#hasChanged ? this.#notes : this.statement.changeNotes;
+    const notes = this.#hasChanged ? this.#binlogMetadata : this.statement.changeNotes;
     return notes?.session?.putsParentsFirst === true ? this.nextOrder() : undefined;
   }
 
   /** Gives the next change the order number that `orderAhead` reserved. */
   takeOrder(order: StatementOrder | undefined): void {
-    this.#keptOrder = order;
+    this.#pinnedWriteSequence = order;
   }
 
   #writeBinlogMetadata({ transaction, statement }: ChangeMetadata): void {
     const session = this.#session;
     if (session?.number === 0 && this.transaction.activity?.writeCount === 0)
-      writeBinlogNote(this.transaction, this.#firstOrder, { kind: 'begin', settings: session.settings });
-    if (transaction !== undefined) writeBinlogNote(this.transaction, 0, transaction);
-    const locked = this.#notes?.session?.tellsLocked === true ? this.statement.outermost?.lockedTables : undefined;
+      putBinlogMetadata(this.transaction, this.#initialWriteSequence, { kind: 'begin', settings: session.settings });
+    if (transaction !== undefined) putBinlogMetadata(this.transaction, 0, transaction);
+    const locked =
+      this.#binlogMetadata?.session?.tellsLocked === true ? this.statement.outermost?.lockedTables : undefined;
     const about = this.#statementMetadata ?? statement;
     if (locked !== undefined)
-      writeBinlogNote(this.transaction, this.#firstOrder, { kind: 'statement', ...about, locked });
-    else if (about !== undefined) writeBinlogNote(this.transaction, this.#firstOrder, about);
+      putBinlogMetadata(this.transaction, this.#initialWriteSequence, { kind: 'statement', ...about, locked });
+    else if (about !== undefined) putBinlogMetadata(this.transaction, this.#initialWriteSequence, about);
   }
 
-  #isLogged(): boolean {
-    return this.#notes !== undefined && this.#notes.transaction?.isHidden !== true;
+  #isBinlogged(): boolean {
+    return this.#binlogMetadata !== undefined && this.#binlogMetadata.transaction?.isHidden !== true;
   }
 
   /** Gives the next change the same order number as the last one, because the new row replaces the deleted one. */
   repeatOrder(): void {
-    this.#repeatsOrder = true;
+    this.#reusesLastWriteSequence = true;
   }
 
   /** Writes a row's record, or deletes it if `value` is undefined. */
   change(key: Key, value: Uint8Array | undefined, order: StatementOrder): void {
     const { transaction } = this;
     const earlier = value === undefined ? transaction.delete(key, order) : transaction.put(key, value, order);
-    if (earlier?.order === undefined || earlier.order === order || !this.#isLogged()) return;
+    if (earlier?.order === undefined || earlier.order === order || !this.#isBinlogged()) return;
     // Only the last write of a key is committed, so the earlier version is saved for the binlog.
-    writeBinlogNote(transaction, earlier.order, { kind: 'image', key, value: earlier.value ?? undefined });
+    putBinlogMetadata(transaction, earlier.order, { kind: 'image', key, value: earlier.value ?? undefined });
   }
 }

@@ -8,7 +8,7 @@ import type { TableInfo } from '../../../engine/index.ts';
 import { quoteIdentifier } from '../../../parser/index.ts';
 
 /** `text` is an expression as the table stores it, in which all column names are quoted. */
-export function dependsOnZone({ columns }: TableInfo, text: string): boolean {
+export function dependsOnTimeZone({ columns }: TableInfo, text: string): boolean {
   const lower = text.toLowerCase();
   return (
     /\b(from_unixtime|unix_timestamp)\(/.test(lower) ||
@@ -16,12 +16,12 @@ export function dependsOnZone({ columns }: TableInfo, text: string): boolean {
   );
 }
 
-export function hasZoneDependentRules(table: TableInfo): boolean {
+export function hasTimeZoneDependentRules(table: TableInfo): boolean {
   return (
-    table.checks.some(({ text, enforced }) => enforced && dependsOnZone(table, text)) ||
+    table.checks.some(({ text, enforced }) => enforced && dependsOnTimeZone(table, text)) ||
     table.columns.some(
       ({ generated, type }) =>
-        generated !== undefined && (type.name === 'timestamp' || dependsOnZone(table, generated.text)),
+        generated !== undefined && (type.name === 'timestamp' || dependsOnTimeZone(table, generated.text)),
     )
   );
 }

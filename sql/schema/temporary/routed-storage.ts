@@ -13,10 +13,10 @@ import {
   type ConflictBackOff,
   type DagSelect,
   type DagStream,
-  type EarlierWrite,
   type LockOptions,
   type LockResult,
   type PreparedLocks,
+  type PriorBufferedWrite,
   type Reader,
   type ReadOptions,
   type Scanner,
@@ -27,7 +27,7 @@ import {
   type Transaction,
   TransactionalBulkWrite,
   type TransactionOptions,
-  type TransactionRanges,
+  type TransactionRangeLocks,
 } from '../../../tikv-lite/index.ts';
 import { FIRST_TEMPORARY_ID } from '../catalog/temporary-ids.ts';
 import type { TemporaryStorage, TemporaryTransaction } from './temporary-storage.ts';
@@ -128,24 +128,24 @@ export class RoutedStorage implements Storage {
 }
 
 /** Checkpoints of routed transactions are numbered from here. Smaller ones were made before `join`. */
-const FIRST_MARK = 2 ** 48;
+const FIRST_SAVEPOINT_ID = 2 ** 48;
 
-interface Mark {
+interface RoutedSavepoint {
   readonly main: Checkpoint;
   readonly own: Checkpoint;
 }
 
 /** False for a transaction that wrote temporary tables only. */
-export function changesCluster(transaction: Transaction): boolean {
+export function writesPersistentTables(transaction: Transaction): boolean {
   return !(transaction instanceof RoutedTransaction) || transaction.changesCluster;
 }
 
 class RoutedTransaction extends RoutedReader implements Transaction {
   readonly #main: Transaction;
   readonly #temporary: TemporaryTransaction;
-  #marks: Mark[] = [];
+  #savepoints: RoutedSavepoint[] = [];
   /** The number of discarded checkpoints. */
-  #forgotten = 0;
+  #releasedSavepointCount = 0;
 
   constructor(main: Transaction, own: TemporaryTransaction) {
     super(main, own);
@@ -197,7 +197,7 @@ class RoutedTransaction extends RoutedReader implements Transaction {
     return this.#main.nextOrder();
   }
 
-  put(key: Key, value: Uint8Array, order?: StatementOrder): EarlierWrite | undefined {
+  put(key: Key, value: Uint8Array, order?: StatementOrder): PriorBufferedWrite | undefined {
     return this.#routeFor(key).put(key, value, order);
   }
 
@@ -205,7 +205,7 @@ class RoutedTransaction extends RoutedReader implements Transaction {
     this.#routeFor(key).insert(key, value, order);
   }
 
-  delete(key: Key, order?: StatementOrder): EarlierWrite | undefined {
+  delete(key: Key, order?: StatementOrder): PriorBufferedWrite | undefined {
     return this.#routeFor(key).delete(key, order);
   }
 
@@ -213,7 +213,7 @@ class RoutedTransaction extends RoutedReader implements Transaction {
     return this.#routeFor(key).buffered(key);
   }
 
-  writes(range: KeyRange): Iterable<readonly [Key, EarlierWrite]> {
+  writes(range: KeyRange): Iterable<readonly [Key, PriorBufferedWrite]> {
     return this.#routeFor(range.start).writes?.(range) ?? [];
   }
 
@@ -230,7 +230,7 @@ class RoutedTransaction extends RoutedReader implements Transaction {
   }
 
   /** Temporary tables need no range locks. */
-  get ranges(): TransactionRanges | undefined {
+  get ranges(): TransactionRangeLocks | undefined {
     const { ranges } = this.#main;
     if (ranges === undefined) return undefined;
     return {
@@ -250,15 +250,15 @@ class RoutedTransaction extends RoutedReader implements Transaction {
 
   checkpoint(isOnly = false): Checkpoint {
     if (isOnly) {
-      this.#forgotten += this.#marks.length;
-      this.#marks = [];
+      this.#releasedSavepointCount += this.#savepoints.length;
+      this.#savepoints = [];
     }
-    this.#marks.push({ main: this.#main.checkpoint(isOnly), own: this.#temporary.checkpoint() });
-    return (FIRST_MARK + this.#forgotten + this.#marks.length - 1) as Checkpoint;
+    this.#savepoints.push({ main: this.#main.checkpoint(isOnly), own: this.#temporary.checkpoint() });
+    return (FIRST_SAVEPOINT_ID + this.#releasedSavepointCount + this.#savepoints.length - 1) as Checkpoint;
   }
 
   rollbackTo(checkpoint: Checkpoint): void {
-    const mark = this.#marks[checkpoint - FIRST_MARK - this.#forgotten];
+    const mark = this.#savepoints[checkpoint - FIRST_SAVEPOINT_ID - this.#releasedSavepointCount];
     this.#main.rollbackTo(mark?.main ?? checkpoint);
     this.#temporary.rollbackTo(mark?.own ?? (0 as Checkpoint));
   }

@@ -29,7 +29,7 @@ import {
 } from '../../../tikv-lite/index.ts';
 
 /** The approximate overhead of a pair in bytes. */
-const PAIR_BYTES = 64;
+const ENTRY_OVERHEAD_BYTES = 64;
 
 /** The memory limit for the temporary tables of all sessions together (temptable_max_ram). */
 export interface MemoryQuota {
@@ -40,7 +40,7 @@ export interface MemoryQuota {
 type Tree = KeyTree<Uint8Array>;
 
 function sizeOf(key: Key, value: Uint8Array | undefined): number {
-  return value === undefined ? 0 : PAIR_BYTES + key.length + value.length;
+  return value === undefined ? 0 : ENTRY_OVERHEAD_BYTES + key.length + value.length;
 }
 
 class TreeScanner implements Scanner {
@@ -48,7 +48,7 @@ class TreeScanner implements Scanner {
   readonly #range: KeyRange;
   readonly #reverse: boolean;
   /** The last key returned. */
-  #last: Key | undefined;
+  #lastKey: Key | undefined;
   #isClosed = false;
 
   constructor(tree: Tree, range: KeyRange, reverse: boolean) {
@@ -60,23 +60,23 @@ class TreeScanner implements Scanner {
   next(maxPairs: number): readonly KvPair[] {
     const pairs: KvPair[] = [];
     if (this.#isClosed) return pairs;
-    for (const [key, value] of this.#rest()) {
-      if (!this.#isInside(key)) break;
-      if (key === this.#last) continue;
+    for (const [key, value] of this.#remainingEntries()) {
+      if (!this.#isInRange(key)) break;
+      if (key === this.#lastKey) continue;
       pairs.push({ key, value });
       if (pairs.length >= maxPairs) break;
     }
-    this.#last = pairs.at(-1)?.key ?? this.#last;
+    this.#lastKey = pairs.at(-1)?.key ?? this.#lastKey;
     return pairs;
   }
 
   /** Returns the entries from the last key on, including that key if it still exists. */
-  #rest(): Iterable<[Key, Uint8Array]> {
-    if (!this.#reverse) return this.#tree.entries(this.#last ?? this.#range.start);
-    return this.#tree.entriesReversed(this.#last ?? endOf(this.#range), undefined, true);
+  #remainingEntries(): Iterable<[Key, Uint8Array]> {
+    if (!this.#reverse) return this.#tree.entries(this.#lastKey ?? this.#range.start);
+    return this.#tree.entriesReversed(this.#lastKey ?? endOf(this.#range), undefined, true);
   }
 
-  #isInside(key: Key): boolean {
+  #isInRange(key: Key): boolean {
     return this.#reverse ? key >= this.#range.start : key < endOf(this.#range);
   }
 
@@ -189,7 +189,7 @@ export class TemporaryStorage implements Storage {
   }
 }
 
-interface Replaced {
+interface UndoEntry {
   readonly key: Key;
   readonly before: Uint8Array | undefined;
 }
@@ -198,7 +198,7 @@ export class TemporaryTransaction extends TreeReader implements Transaction {
   readonly startTs: Ts;
   readonly mode: Transaction['mode'];
   readonly #storage: TemporaryStorage;
-  #journal: Replaced[] = [];
+  #undoLog: UndoEntry[] = [];
 
   constructor(storage: TemporaryStorage, tree: Tree, startTs: Ts, mode: Transaction['mode']) {
     super(tree);
@@ -208,11 +208,11 @@ export class TemporaryTransaction extends TreeReader implements Transaction {
   }
 
   get isDirty(): boolean {
-    return this.#journal.length > 0;
+    return this.#undoLog.length > 0;
   }
 
   get sizeBytes(): number {
-    return this.#journal.reduce((sum, { key, before }) => sum + key.length + (before?.length ?? 0), 0);
+    return this.#undoLog.reduce((sum, { key, before }) => sum + key.length + (before?.length ?? 0), 0);
   }
 
   currentReader(): Reader {
@@ -229,16 +229,16 @@ export class TemporaryTransaction extends TreeReader implements Transaction {
   }
 
   put(key: Key, value: Uint8Array): undefined {
-    this.#journal.push({ key, before: this.#storage.replace(key, value) });
+    this.#undoLog.push({ key, before: this.#storage.replace(key, value) });
   }
 
   insert(key: Key, value: Uint8Array): void {
-    if (this.#storage.getLatest(key) !== undefined) throw exists(key);
+    if (this.#storage.getLatest(key) !== undefined) throw keyExistsError(key);
     this.put(key, value);
   }
 
   delete(key: Key): undefined {
-    this.#journal.push({ key, before: this.#storage.replace(key, undefined) });
+    this.#undoLog.push({ key, before: this.#storage.replace(key, undefined) });
   }
 
   /** Nothing is buffered, because writes are applied immediately. */
@@ -251,22 +251,22 @@ export class TemporaryTransaction extends TreeReader implements Transaction {
     for (const key of keys) {
       const value = this.#storage.getLatest(key);
       if (value === undefined) continue;
-      if (shouldNotExist === true) throw exists(key);
+      if (shouldNotExist === true) throw keyExistsError(key);
       if (returnValues === true) values.set(key, value);
     }
     return { locked: onlyIfExists === true ? keys.filter((key) => values.has(key)) : keys, values };
   }
 
   checkpoint(): Checkpoint {
-    return this.#journal.length as Checkpoint;
+    return this.#undoLog.length as Checkpoint;
   }
 
   rollbackTo(checkpoint: Checkpoint): void {
-    for (const { key, before } of this.#journal.splice(checkpoint).reverse()) this.#storage.restore(key, before);
+    for (const { key, before } of this.#undoLog.splice(checkpoint).reverse()) this.#storage.restore(key, before);
   }
 
   commit(): { readonly commitTs: Ts } {
-    this.#journal = [];
+    this.#undoLog = [];
     return { commitTs: this.#storage.currentTs() };
   }
 
@@ -275,6 +275,6 @@ export class TemporaryTransaction extends TreeReader implements Transaction {
   }
 }
 
-function exists(key: Key): TransactionError {
+function keyExistsError(key: Key): TransactionError {
   return new TransactionError('key-exists', 'the key exists', key);
 }

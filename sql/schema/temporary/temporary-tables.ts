@@ -15,25 +15,27 @@ import { type MemoryQuota, TemporaryStorage } from './temporary-storage.ts';
 
 /** A schema in which temporary tables take precedence. */
 class SessionSchema extends CatalogSnapshot {
-  readonly #base: CatalogSnapshot;
-  readonly #own: CatalogSnapshot;
+  readonly #baseSchema: CatalogSnapshot;
+  readonly #temporarySchema: CatalogSnapshot;
 
   constructor(version: number, base: CatalogSnapshot, own: CatalogSnapshot) {
     super(version, base.since, base.databases, base.virtualSchemas);
-    this.#base = base;
-    this.#own = own;
+    this.#baseSchema = base;
+    this.#temporarySchema = own;
   }
 
   override get stored(): CatalogSnapshot {
-    return this.#base;
+    return this.#baseSchema;
   }
 
   override table(database: string, name: string): TableInfo | undefined {
-    return this.#own.table(database, name) ?? this.#base.table(database, name);
+    return this.#temporarySchema.table(database, name) ?? this.#baseSchema.table(database, name);
   }
 
   override referencing(database: string, table: string): readonly ReferencingKey[] {
-    return this.#own.table(database, table) === undefined ? this.#base.referencing(database, table) : [];
+    return this.#temporarySchema.table(database, table) === undefined
+      ? this.#baseSchema.referencing(database, table)
+      : [];
   }
 }
 
@@ -53,8 +55,10 @@ export class TemporaryTables {
   readonly storage: TemporaryStorage;
   readonly catalog: Catalog;
   /** The cached result of `over`. Its version changes only when one of the two schemas does. */
-  #seen: { readonly base: CatalogSnapshot; readonly own: CatalogSnapshot; readonly joined: SessionSchema } | undefined;
-  #versions = 0;
+  #cachedSchemas:
+    | { readonly base: CatalogSnapshot; readonly own: CatalogSnapshot; readonly joined: SessionSchema }
+    | undefined;
+  #versionCounter = 0;
 
   private constructor(storage: TemporaryStorage, catalog: Catalog) {
     this.storage = storage;
@@ -88,7 +92,9 @@ export class TemporaryTables {
   }
 
   #renamedSchema(base: CatalogSnapshot, database: string): RenamedSchema {
-    return Object.assign(new RenamedSchema(-++this.#versions, base, this.catalog.snapshot()), { renamedIn: database });
+    return Object.assign(new RenamedSchema(-++this.#versionCounter, base, this.catalog.snapshot()), {
+      renamedIn: database,
+    });
   }
 
   has(database: string, name: string): boolean {
@@ -101,11 +107,11 @@ export class TemporaryTables {
    */
   over(base: CatalogSnapshot): CatalogSnapshot {
     const own = this.catalog.snapshot();
-    if (this.#seen?.base !== base || this.#seen.own !== own) {
-      this.#versions++;
-      this.#seen = { base, own, joined: new SessionSchema(-this.#versions, base, own) };
+    if (this.#cachedSchemas?.base !== base || this.#cachedSchemas.own !== own) {
+      this.#versionCounter++;
+      this.#cachedSchemas = { base, own, joined: new SessionSchema(-this.#versionCounter, base, own) };
     }
-    return this.#seen.joined;
+    return this.#cachedSchemas.joined;
   }
 
   countRows(database: string, name: string): number {

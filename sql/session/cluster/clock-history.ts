@@ -6,7 +6,7 @@
 
 import { type Clock, composeTs, type Key, keyOf, reportIfBug, type Ts } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
-import { CATCH_UP_SHARE } from '../../../pd/index.ts';
+import { CLOCK_SLEW_FRACTION } from '../../../pd/index.ts';
 import type { Storage } from '../../../tikv-lite/index.ts';
 import { inTransaction } from '../../schema/catalog/metadata-transaction.ts';
 import { type ClockSample, ClockSkew, isSkewed, MAX_SKEW_MS, skewOf } from './clock-skew.ts';
@@ -15,7 +15,7 @@ const PERIODS_KEY: Key = keyOf('mshoal:clock:skewed-periods');
 /** Beyond this many periods, the two oldest are merged. */
 const MAX_PERIODS = 32;
 /** The stored end of an open period is this far in the future, so that it needs rewriting only about once a minute. */
-const AHEAD_MS = 60_000;
+const OPEN_PERIOD_EXTENSION_MS = 60_000;
 
 export interface SkewedPeriod {
   /** The timestamp's physical time when a gateway noticed it. It identifies the period while it is open. */
@@ -31,7 +31,7 @@ function decode(value: Uint8Array | undefined): SkewedPeriod[] {
   return value === undefined ? [] : (JSON.parse(Buffer.from(value).toString()) as SkewedPeriod[]);
 }
 
-function bounded(periods: readonly SkewedPeriod[]): readonly SkewedPeriod[] {
+function limitPeriodCount(periods: readonly SkewedPeriod[]): readonly SkewedPeriod[] {
   const [first, second, ...rest] = periods;
   if (periods.length <= MAX_PERIODS || first === undefined || second === undefined) return periods;
   const [fromMs, untilMs] = [Math.min(first.fromMs, second.fromMs), Math.max(first.untilMs, second.untilMs)];
@@ -43,13 +43,13 @@ export function whyTimeIsUnreliable(periods: readonly SkewedPeriod[], timeMs: nu
   const period = periods.findLast(({ fromMs, untilMs }) => fromMs <= timeMs && timeMs <= untilMs);
   if (period === undefined) return undefined;
   const { skewMs, atMs } = period;
-  const caughtUpMs = skewMs > 0 ? CATCH_UP_SHARE * (atMs - timeMs) : 0;
+  const caughtUpMs = skewMs > 0 ? CLOCK_SLEW_FRACTION * (atMs - timeMs) : 0;
   const estimate = composeTs(Math.max(0, Math.floor(timeMs + skewMs + caughtUpMs)), 0);
   const distance = `${Math.round(Math.abs(skewMs) / 1000)} s ${skewMs > 0 ? 'ahead of' : 'behind'}`;
   return `after a clock jump, timestamps were ${distance} the clock at that time, which is about TSO ${estimate}`;
 }
 
-interface OpenPeriod {
+interface OpenSkewPeriod {
   /** The first sample with skew. */
   readonly noticed: ClockSample;
   /** The start of the skew on the monotonic clock. */
@@ -60,9 +60,9 @@ interface OpenPeriod {
 export class ClockHistory {
   readonly skew: ClockSkew;
   readonly #storage: Storage;
-  #open: OpenPeriod | undefined;
-  #last: ClockSample | undefined;
-  #observing: Promise<unknown> = Promise.resolve();
+  #openSkewPeriod: OpenSkewPeriod | undefined;
+  #lastSample: ClockSample | undefined;
+  #pendingObservation: Promise<unknown> = Promise.resolve();
 
   constructor(clock: Clock, storage: Storage) {
     this.#storage = storage;
@@ -72,8 +72,8 @@ export class ClockHistory {
   /** Takes a clock sample and persists any skew that it shows. Throws TransactionError. */
   async observe(): Promise<void> {
     const sample = await this.skew.sample();
-    const recorded = this.#observing.then(() => this.#record(sample));
-    this.#observing = recorded.catch(reportIfBug);
+    const recorded = this.#pendingObservation.then(() => this.#recordSample(sample));
+    this.#pendingObservation = recorded.catch(reportIfBug);
     await recorded;
   }
 
@@ -91,25 +91,25 @@ export class ClockHistory {
     return composeTs(timeMs, 0);
   }
 
-  async #record(sample: ClockSample): Promise<void> {
-    if (this.#open === undefined && isSkewed(sample)) {
-      const onsetMs = Math.min(this.skew.onsetMs(sample), this.#last?.monotonicMs ?? sample.monotonicMs);
-      this.#open = { noticed: sample, onsetMs, stored: undefined };
+  async #recordSample(sample: ClockSample): Promise<void> {
+    if (this.#openSkewPeriod === undefined && isSkewed(sample)) {
+      const onsetMs = Math.min(this.skew.onsetMs(sample), this.#lastSample?.monotonicMs ?? sample.monotonicMs);
+      this.#openSkewPeriod = { noticed: sample, onsetMs, stored: undefined };
     }
-    this.#last = sample;
-    const open = this.#open;
+    this.#lastSample = sample;
+    const open = this.#openSkewPeriod;
     if (open === undefined) return;
     const period = periodOf(open, sample);
     if (isSkewed(sample) && period !== undefined && isCovered(period, open.stored)) return;
-    await this.#store(open.noticed.timestampMs, period);
+    await this.#storePeriod(open.noticed.timestampMs, period);
     open.stored = period;
-    if (!isSkewed(sample)) this.#open = undefined;
+    if (!isSkewed(sample)) this.#openSkewPeriod = undefined;
   }
 
-  #store(noticedMs: number, period: SkewedPeriod | undefined): Promise<void> {
+  #storePeriod(noticedMs: number, period: SkewedPeriod | undefined): Promise<void> {
     return inTransaction(this.#storage, async (transaction) => {
       const others = decode(await transaction.get(PERIODS_KEY)).filter((other) => other.noticedMs !== noticedMs);
-      const periods = bounded(period === undefined ? others : [...others, period]);
+      const periods = limitPeriodCount(period === undefined ? others : [...others, period]);
       transaction.put(PERIODS_KEY, Buffer.from(JSON.stringify(periods)));
     });
   }
@@ -119,7 +119,7 @@ export class ClockHistory {
  * Computes the skewed period, assuming that the wall clock is correct now and dating earlier samples by the monotonic
  * clock. Returns undefined if the timestamps were correct throughout and only the wall clock was temporarily wrong.
  */
-function periodOf({ noticed, onsetMs, stored }: OpenPeriod, now: ClockSample): SkewedPeriod | undefined {
+function periodOf({ noticed, onsetMs, stored }: OpenSkewPeriod, now: ClockSample): SkewedPeriod | undefined {
   const wallAt = (monotonicMs: number): number => Math.floor(now.wallMs - (now.monotonicMs - monotonicMs));
   const wasSkewed = Math.abs(noticed.timestampMs - wallAt(noticed.monotonicMs)) > MAX_SKEW_MS;
   if (!wasSkewed && !isSkewed(now)) return undefined;
@@ -127,7 +127,7 @@ function periodOf({ noticed, onsetMs, stored }: OpenPeriod, now: ClockSample): S
   return {
     noticedMs: noticed.timestampMs,
     fromMs: Math.min(wallAt(onsetMs), noticed.timestampMs),
-    untilMs: Math.max(now.wallMs, now.timestampMs) + (isSkewed(now) ? AHEAD_MS : 0),
+    untilMs: Math.max(now.wallMs, now.timestampMs) + (isSkewed(now) ? OPEN_PERIOD_EXTENSION_MS : 0),
     skewMs,
     atMs,
   };
@@ -137,6 +137,6 @@ function isCovered(period: SkewedPeriod, stored: SkewedPeriod | undefined): bool
   return (
     stored !== undefined &&
     Math.abs(period.fromMs - stored.fromMs) <= MAX_SKEW_MS &&
-    period.untilMs - AHEAD_MS / 2 <= stored.untilMs
+    period.untilMs - OPEN_PERIOD_EXTENSION_MS / 2 <= stored.untilMs
   );
 }

@@ -4,13 +4,13 @@
  */
 
 import { type Clock, physicalMsOf } from '../../../base/index.ts';
-import { CATCH_UP_SHARE } from '../../../pd/index.ts';
+import { CLOCK_SLEW_FRACTION } from '../../../pd/index.ts';
 import { type Storage, TransactionError } from '../../../tikv-lite/index.ts';
 
 /** Smaller skew is normal: a new PD leader starts up to 3 seconds ahead. */
 export const MAX_SKEW_MS = 5000;
-const MAX_INTERVALS = 16;
-const MAX_SAMPLE_MS = 2000;
+const MAX_STABLE_CLOCK_INTERVALS = 16;
+const MAX_SAMPLE_LATENCY_MS = 2000;
 const SAMPLE_ATTEMPTS = 3;
 
 /** The three clocks at one instant. */
@@ -30,7 +30,7 @@ export function isSkewed(sample: ClockSample): boolean {
 
 function hasClockJumped(before: ClockSample, after: ClockSample, clock: 'wallMs' | 'timestampMs'): boolean {
   const elapsedMs = after.monotonicMs - before.monotonicMs;
-  return Math.abs(after[clock] - before[clock] - elapsedMs) > MAX_SKEW_MS + CATCH_UP_SHARE * elapsedMs;
+  return Math.abs(after[clock] - before[clock] - elapsedMs) > MAX_SKEW_MS + CLOCK_SLEW_FRACTION * elapsedMs;
 }
 
 interface JumpFreeInterval {
@@ -42,9 +42,9 @@ interface JumpFreeInterval {
 export class ClockSkew {
   readonly #clock: Clock;
   readonly #storage: Pick<Storage, 'currentTs'>;
-  #last: ClockSample | undefined;
+  #lastSample: ClockSample | undefined;
   /** No clock has jumped since this sample, and the skew has stayed on the same side of the limit. */
-  #steadySince: ClockSample | undefined;
+  #firstStableClockSample: ClockSample | undefined;
   readonly #startedMs: number;
   /** The intervals in which timestamps did not jump, oldest first. */
   readonly #intervals: JumpFreeInterval[] = [];
@@ -57,12 +57,12 @@ export class ClockSkew {
 
   /** How far timestamps were ahead of the wall clock at the last sample. */
   get skewMs(): number {
-    return this.#last === undefined ? 0 : skewOf(this.#last);
+    return this.#lastSample === undefined ? 0 : skewOf(this.#lastSample);
   }
 
   /** Like `skewMs`, but 0 while the skew is within the normal range. */
   get largeSkewMs(): number {
-    return this.#last !== undefined && isSkewed(this.#last) ? this.skewMs : 0;
+    return this.#lastSample !== undefined && isSkewed(this.#lastSample) ? this.skewMs : 0;
   }
 
   /** Estimates the physical time of a fresh timestamp, for measuring the lag of a CDC subscriber. */
@@ -77,20 +77,20 @@ export class ClockSkew {
       const timestampMs = physicalMsOf(await this.#storage.currentTs());
       const monotonicMs = this.#clock.monotonicMs();
       // A delayed response would look like skew.
-      if (monotonicMs - askedMs <= MAX_SAMPLE_MS)
-        return this.#take({ monotonicMs, wallMs: this.#clock.nowMs(), timestampMs });
+      if (monotonicMs - askedMs <= MAX_SAMPLE_LATENCY_MS)
+        return this.#recordSample({ monotonicMs, wallMs: this.#clock.nowMs(), timestampMs });
     }
     throw new TransactionError('unavailable', 'cannot measure clock skew: timestamp requests are too slow');
   }
 
-  #take(sample: ClockSample): ClockSample {
-    const last = this.#last;
-    this.#last = sample;
+  #recordSample(sample: ClockSample): ClockSample {
+    const last = this.#lastSample;
+    this.#lastSample = sample;
     const timestampsLeapt = last === undefined || hasClockJumped(last, sample, 'timestampMs');
     if (timestampsLeapt) this.#intervals.push({ afterMs: last?.monotonicMs ?? this.#startedMs, first: sample });
-    if (this.#intervals.length > MAX_INTERVALS) this.#intervals.shift();
+    if (this.#intervals.length > MAX_STABLE_CLOCK_INTERVALS) this.#intervals.shift();
     if (timestampsLeapt || hasClockJumped(last, sample, 'wallMs') || isSkewed(last) !== isSkewed(sample)) {
-      this.#steadySince = sample;
+      this.#firstStableClockSample = sample;
     }
     return sample;
   }
@@ -110,7 +110,7 @@ export class ClockSkew {
 
   /** Returns the physical time of timestamps when the wall clock showed `wallMs`, or undefined if a clock has jumped since. */
   timestampMsAt(wallMs: number): number | undefined {
-    const [from, to] = [this.#steadySince, this.#last];
+    const [from, to] = [this.#firstStableClockSample, this.#lastSample];
     if (from === undefined || to === undefined || wallMs < from.wallMs) return undefined;
     if (!isSkewed(to)) return wallMs;
     const share = wallMs >= to.wallMs ? 1 : (wallMs - from.wallMs) / (to.wallMs - from.wallMs);

@@ -21,7 +21,7 @@ import { UserLockWaits } from './user-lock-waits.ts';
 import type { UserLocks } from './user-locks.ts';
 
 /** How often a lock that another gateway holds is polled. */
-const POLL_MS = 50;
+const LOCK_POLL_INTERVAL_MS = 50;
 const RETRY_MS = 1000;
 
 interface LockRecord {
@@ -55,14 +55,14 @@ export class ClusterLocks {
 
   constructor(options: ClusterLocksOptions) {
     this.#options = options;
-    this.#waits = new UserLockWaits({ ...options, holderIn: (reader, name) => this.#holderIn(reader, name) });
+    this.#waits = new UserLockWaits({ ...options, holderIn: (reader, name) => this.#readLockHolder(reader, name) });
     options.gateways.onLost(() => this.#onLeaseLost());
   }
 
   /** Returns 1 if the lock was acquired, and 0 on timeout or abort. Throws 3058 if waiting would be a deadlock. */
   async take(name: string, connectionId: number, timeoutMs: number, signal: AbortSignal): Promise<number> {
     try {
-      return await this.#take(name, connectionId, timeoutMs, signal);
+      return await this.#acquireLock(name, connectionId, timeoutMs, signal);
     } finally {
       await this.#waits.end(connectionId);
     }
@@ -74,7 +74,7 @@ export class ClusterLocks {
     if (holdsAnother) await this.#waits.begin(connectionId, name);
   }
 
-  async #take(name: string, connectionId: number, timeoutMs: number, signal: AbortSignal): Promise<number> {
+  async #acquireLock(name: string, connectionId: number, timeoutMs: number, signal: AbortSignal): Promise<number> {
     const { env, local } = this.#options;
     const isOwn = local.holder(name) === connectionId;
     const deadlineMs = env.clock.monotonicMs() + timeoutMs;
@@ -103,7 +103,7 @@ export class ClusterLocks {
     while (!(await this.#tryAcquire(name, connectionId))) {
       if (signal.aborted || env.clock.monotonicMs() >= deadlineMs) return false;
       await this.#beginWait(name, connectionId);
-      await pause(env.timers, POLL_MS);
+      await pause(env.timers, LOCK_POLL_INTERVAL_MS);
     }
     if (signal.aborted) await this.#releaseLock(name);
     return !signal.aborted;
@@ -130,7 +130,7 @@ export class ClusterLocks {
   async #tryAcquire(name: string, connectionId: number): Promise<boolean> {
     const { storage } = this.#options;
     const key = lockKey(name);
-    if (this.#isForeign(await storage.getLatest(key)) && (await this.holder(name)) !== null) {
+    if (this.#isHeldByOtherGateway(await storage.getLatest(key)) && (await this.holder(name)) !== null) {
       return false;
     }
     let isTaken = false;
@@ -141,7 +141,7 @@ export class ClusterLocks {
         const { gatewayId, registeredTs } = this.#options.gateways;
         registered = registeredTs;
         const stored = await transaction.get(key);
-        isTaken = this.#isForeign(stored) && (await this.#holderIn(transaction, name)) !== null;
+        isTaken = this.#isHeldByOtherGateway(stored) && (await this.#readLockHolder(transaction, name)) !== null;
         if (isTaken) return;
         const record: LockRecord = { gatewayId, registeredTs: `${registeredTs}`, connectionId };
         transaction.put(key, encodeRecord(record));
@@ -157,17 +157,17 @@ export class ClusterLocks {
     return false;
   }
 
-  #isForeign(stored: Uint8Array | undefined): boolean {
+  #isHeldByOtherGateway(stored: Uint8Array | undefined): boolean {
     return stored !== undefined && decodeRecord<LockRecord>(stored).gatewayId !== this.#options.gateways.gatewayId;
   }
 
   /** Returns the connection that holds the lock on any gateway, or null. */
   async holder(name: string): Promise<number | null> {
     const { storage } = this.#options;
-    return this.#holderIn(storage.snapshot(await storage.currentTs()), name);
+    return this.#readLockHolder(storage.snapshot(await storage.currentTs()), name);
   }
 
-  async #holderIn(reader: Reader, name: string): Promise<number | null> {
+  async #readLockHolder(reader: Reader, name: string): Promise<number | null> {
     const stored = await reader.get(lockKey(name));
     if (stored === undefined) return null;
     const { gatewayId, registeredTs, connectionId } = decodeRecord<LockRecord>(stored);
@@ -201,19 +201,19 @@ export class ClusterLocks {
   async #releaseLock(name: string): Promise<void> {
     if (!this.#heldLockNames.delete(name)) return;
     try {
-      await this.#remove(name);
+      await this.#deleteLockRecord(name);
     } catch (error) {
       reportIfBug(error);
-      void this.#removeLater(name);
+      void this.#deleteLockRecordLater(name);
     }
   }
 
-  async #removeLater(name: string): Promise<void> {
+  async #deleteLockRecordLater(name: string): Promise<void> {
     const { env, gateways } = this.#options;
     const { registeredTs } = gateways;
     while (!this.#heldLockNames.has(name) && gateways.registeredTs === registeredTs && gateways.isRegistered) {
       await pause(env.timers, RETRY_MS);
-      const isRemoved = await this.#remove(name).then(
+      const isRemoved = await this.#deleteLockRecord(name).then(
         () => true,
         recoverWith(() => false),
       );
@@ -221,7 +221,7 @@ export class ClusterLocks {
     }
   }
 
-  async #remove(name: string): Promise<void> {
+  async #deleteLockRecord(name: string): Promise<void> {
     const { storage, gateways } = this.#options;
     await inTransaction(storage, async (transaction) => {
       const stored = await transaction.get(lockKey(name));

@@ -7,7 +7,7 @@
 import { type Clock, reportIfBug, type Timers, within } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import type { SchemaSync } from '../../schema/catalog/schema-sync.ts';
-import { MAX_SENT_SLOW_STATEMENTS } from '../monitoring/limits.ts';
+import { MAX_SLOW_QUERIES_PER_RPC } from '../monitoring/limits.ts';
 import type { Deadlock, DeadlockLog } from '../monitoring/locks/deadlock-log.ts';
 import {
   type ReportOptions,
@@ -20,14 +20,14 @@ import type { Process, ProcessList } from '../monitoring/process-list.ts';
 import type { RegisteredReplica, ReplicaIdentity, ReplicaList } from '../replication/replica-list.ts';
 import type { ClusterMembers, DetailRequest, MemberReport } from './cluster-members.ts';
 
-const SERVER_SHIFT = 2 ** 21;
-const MAX_LOCAL_ID = 2 ** 20 - 1;
+const SERVER_ID_MULTIPLIER = 2 ** 21;
+const MAX_LOCAL_CONNECTION_ID = 2 ** 20 - 1;
 /** The timeout for a response from another gateway. */
 const RPC_TIMEOUT_MS = 3000;
 /** How long a starting gateway waits for the global variables of the others. */
-const START_MS = 1000;
-const MAX_LISTED = 4096;
-const MAX_LISTED_CHARACTERS = 1024;
+const STARTUP_GLOBALS_TIMEOUT_MS = 1000;
+const MAX_LISTED_PROCESSES = 4096;
+const MAX_PROCESSLIST_SQL_LENGTH = 1024;
 
 /** A connection of any gateway, as the process list shows it. */
 export interface ProcessEntry {
@@ -71,7 +71,7 @@ export function processEntry(processes: ProcessList, process: Process): ProcessE
 }
 
 /** The local state that a gateway serves to other gateways. */
-export interface GatewayParts {
+export interface LocalGatewayServices {
   readonly processes: ProcessList;
   readonly replicas: ReplicaList;
   readonly members: ClusterMembers | undefined;
@@ -84,12 +84,12 @@ export interface GatewayParts {
 
 export class GatewayGroup {
   readonly #sync: SchemaSync;
-  readonly #local: GatewayParts;
+  readonly #local: LocalGatewayServices;
   /** By name, in the order in which they were set. */
   readonly #globals = new Map<string, string>();
-  #lastLocalId = 0;
+  #lastLocalConnectionId = 0;
 
-  constructor(sync: SchemaSync, local: GatewayParts) {
+  constructor(sync: SchemaSync, local: LocalGatewayServices) {
     this.#sync = sync;
     this.#local = local;
     sync.rpc.serve((body) => this.#handleRequest(body as GatewayRequest));
@@ -107,9 +107,9 @@ export class GatewayGroup {
 
   /** Allocates a connection id that is unique in the cluster. */
   newConnectionId(): number {
-    for (let tries = 0; tries <= MAX_LOCAL_ID; tries++) {
-      this.#lastLocalId = (this.#lastLocalId % MAX_LOCAL_ID) + 1;
-      const id = this.#sync.serverId * SERVER_SHIFT + this.#lastLocalId * 2;
+    for (let tries = 0; tries <= MAX_LOCAL_CONNECTION_ID; tries++) {
+      this.#lastLocalConnectionId = (this.#lastLocalConnectionId % MAX_LOCAL_CONNECTION_ID) + 1;
+      const id = this.#sync.serverId * SERVER_ID_MULTIPLIER + this.#lastLocalConnectionId * 2;
       if (this.#local.processes.find(id) === undefined) return id;
     }
     throw sqlErrors.conCountError();
@@ -120,7 +120,7 @@ export class GatewayGroup {
    * does not respond.
    */
   async kill(connectionId: number, target: 'connection' | 'query'): Promise<void> {
-    const serverId = Math.floor(connectionId / SERVER_SHIFT);
+    const serverId = Math.floor(connectionId / SERVER_ID_MULTIPLIER);
     const gateway = (await this.#sync.gateways()).find((other) => other.serverId === serverId);
     if (gateway === undefined || gateway.gatewayId === this.#sync.gatewayId) throw sqlErrors.noSuchThread(connectionId);
     const question: GatewayRequest = { kind: 'kill', connectionId, target };
@@ -189,22 +189,22 @@ export class GatewayGroup {
       // A value that was received or set in the meantime is newer.
       for (const [name, value] of values) if (!this.#globals.has(name)) this.#applyGlobal(name, value);
     }, reportIfBug);
-    await within(timers, START_MS, taken);
+    await within(timers, STARTUP_GLOBALS_TIMEOUT_MS, taken);
   }
 
   #applyGlobal(name: string, value: string): void {
-    this.#remember(name, value);
+    this.#recordGlobalVariable(name, value);
     this.#local.setGlobal(name, value);
   }
 
-  #remember(name: string, value: string): void {
+  #recordGlobalVariable(name: string, value: string): void {
     this.#globals.delete(name);
     this.#globals.set(name, value);
   }
 
   /** Propagates a SET GLOBAL. Resolves when every responding gateway has applied it. */
   async broadcastGlobal(name: string, value: string): Promise<void> {
-    this.#remember(name, value);
+    this.#recordGlobalVariable(name, value);
     await this.#broadcast({ kind: 'set-global', name, value }, false);
   }
 
@@ -231,24 +231,24 @@ export class GatewayGroup {
     );
   }
 
-  #list(): readonly ProcessEntry[] {
-    const all = this.#local.processes.all().slice(0, MAX_LISTED);
+  #listLocalProcesses(): readonly ProcessEntry[] {
+    const all = this.#local.processes.all().slice(0, MAX_LISTED_PROCESSES);
     return all.map((process) => {
       const entry = processEntry(this.#local.processes, process);
-      return { ...entry, info: entry.info?.slice(0, MAX_LISTED_CHARACTERS) ?? null };
+      return { ...entry, info: entry.info?.slice(0, MAX_PROCESSLIST_SQL_LENGTH) ?? null };
     });
   }
 
   async #slowStatements(): Promise<readonly SlowStatement[]> {
-    const newest = (await this.#local.logs.slow.statements()).slice(-MAX_SENT_SLOW_STATEMENTS);
-    return newest.map((entry) => ({ ...entry, text: entry.text.slice(0, MAX_LISTED_CHARACTERS) }));
+    const newest = (await this.#local.logs.slow.statements()).slice(-MAX_SLOW_QUERIES_PER_RPC);
+    return newest.map((entry) => ({ ...entry, text: entry.text.slice(0, MAX_PROCESSLIST_SQL_LENGTH) }));
   }
 
   #handleRequest(question: GatewayRequest): unknown {
     const { processes, replicas, members, deadlocks, clock } = this.#local;
-    if (question.kind === 'processes') return this.#list();
+    if (question.kind === 'processes') return this.#listLocalProcesses();
     if (question.kind === 'transactions')
-      return transactionReports(processes.all(), clock, question.options).slice(0, MAX_LISTED);
+      return transactionReports(processes.all(), clock, question.options).slice(0, MAX_LISTED_PROCESSES);
     if (question.kind === 'deadlock') return deadlocks.latest === undefined ? [] : [deadlocks.latest];
     if (question.kind === 'replicas') return replicas.registered();
     if (question.kind === 'reports') return members === undefined ? [] : Promise.all([members.own(question.request)]);

@@ -3,10 +3,10 @@
  * `replication.max-replicas`.
  */
 
-const REPLICATION: ReadonlySet<string> = new Set(['max-replicas', 'location-labels', 'isolation-level']);
+const REPLICATION_SETTINGS: ReadonlySet<string> = new Set(['max-replicas', 'location-labels', 'isolation-level']);
 
-export function shownSetting(name: string): string {
-  return `${REPLICATION.has(name) ? 'replication' : 'schedule'}.${name}`;
+export function settingDisplayName(name: string): string {
+  return `${REPLICATION_SETTINGS.has(name) ? 'replication' : 'schedule'}.${name}`;
 }
 
 /** Strips the optional section prefix from a setting's name. */

@@ -32,9 +32,9 @@ export interface UserLockWaitsOptions {
 export class UserLockWaits {
   readonly #options: UserLockWaitsOptions;
   /** The waits of this gateway's connections. Every write of the record replaces the gateway's entries with these. */
-  readonly #own = new Map<number, string>();
+  readonly #localWaits = new Map<number, string>();
   /** The last write. A gateway writes the record serially, so that its connections do not conflict. */
-  #writing: Promise<unknown> = Promise.resolve();
+  #pendingWrite: Promise<unknown> = Promise.resolve();
   #isRetrying = false;
 
   constructor(options: UserLockWaitsOptions) {
@@ -43,21 +43,21 @@ export class UserLockWaits {
 
   /** Records a wait, unless it is recorded already. Throws 3058 if it would close a cycle. */
   async begin(connectionId: number, name: string): Promise<void> {
-    if (this.#own.has(connectionId)) return;
+    if (this.#localWaits.has(connectionId)) return;
     const { gatewayId } = this.#options.gateways;
-    if (!(await this.#write({ gatewayId, connectionId, name }))) throw sqlErrors.userLockDeadlock();
+    if (!(await this.#writeWaitsRecord({ gatewayId, connectionId, name }))) throw sqlErrors.userLockDeadlock();
   }
 
   /** Removes the connection's wait, if it has one. A failure is retried in the background. */
   async end(connectionId: number): Promise<void> {
-    if (this.#own.delete(connectionId) && !(await this.#tryWrite())) void this.#retry();
+    if (this.#localWaits.delete(connectionId) && !(await this.#tryWrite())) void this.#retryWrite();
   }
 
   #tryWrite(): Promise<boolean> {
-    return this.#write(undefined).catch(recoverWith(() => false));
+    return this.#writeWaitsRecord(undefined).catch(recoverWith(() => false));
   }
 
-  async #retry(): Promise<void> {
+  async #retryWrite(): Promise<void> {
     if (this.#isRetrying) return;
     const { env, gateways } = this.#options;
     this.#isRetrying = true;
@@ -67,22 +67,22 @@ export class UserLockWaits {
   }
 
   /** Returns false, and leaves `added` out, if it closes a cycle. */
-  #write(added: Wait | undefined): Promise<boolean> {
-    const written = this.#writing.then(() => this.#writeNow(added));
-    this.#writing = written.catch(reportIfBug);
+  #writeWaitsRecord(added: Wait | undefined): Promise<boolean> {
+    const written = this.#pendingWrite.then(() => this.#writeWaitsRecordNow(added));
+    this.#pendingWrite = written.catch(reportIfBug);
     return written;
   }
 
-  async #writeNow(added: Wait | undefined): Promise<boolean> {
+  async #writeWaitsRecordNow(added: Wait | undefined): Promise<boolean> {
     const { storage, gateways } = this.#options;
     const { gatewayId } = gateways;
     let isDeadlock = false;
     await inTransaction(storage, async (transaction) => {
-      if (added !== undefined) this.#own.set(added.connectionId, added.name);
-      const own = [...this.#own].map(([connectionId, name]): Wait => ({ gatewayId, connectionId, name }));
-      const waits = [...(await this.#foreignWaits(transaction)), ...own];
+      if (added !== undefined) this.#localWaits.set(added.connectionId, added.name);
+      const own = [...this.#localWaits].map(([connectionId, name]): Wait => ({ gatewayId, connectionId, name }));
+      const waits = [...(await this.#readOtherGatewayWaits(transaction)), ...own];
       isDeadlock = added !== undefined && (await this.#closesCycle(transaction, waits, added));
-      if (added !== undefined && isDeadlock) this.#own.delete(added.connectionId);
+      if (added !== undefined && isDeadlock) this.#localWaits.delete(added.connectionId);
       else if (waits.length === 0) transaction.delete(WAITS_KEY);
       else transaction.put(WAITS_KEY, encodeRecord(waits));
     });
@@ -90,7 +90,7 @@ export class UserLockWaits {
   }
 
   /** Returns the waits on other gateways, without those of gateways that have left the cluster. */
-  async #foreignWaits(reader: Reader): Promise<readonly Wait[]> {
+  async #readOtherGatewayWaits(reader: Reader): Promise<readonly Wait[]> {
     const waits = (await readRecord<readonly Wait[]>(reader, WAITS_KEY)) ?? [];
     const others = new Set(waits.map(({ gatewayId }) => gatewayId));
     others.delete(this.#options.gateways.gatewayId);

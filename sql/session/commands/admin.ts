@@ -3,14 +3,14 @@
 import { fieldTypes, sqlErrors } from '../../../engine/index.ts';
 import type { AdminStatement } from '../../../parser/index.ts';
 import { cancelJob, runningJobsOf } from '../../schema/catalog/job-list.ts';
-import type { Answer, Session } from '../state/session.ts';
+import type { ResultDestination, Session } from '../state/session.ts';
 import { explainSchedule } from './placement.ts';
 import { resultColumn, sendRows, textColumn } from './rows.ts';
 import { adminCheck, adminChecksum } from './table-checks.ts';
 
-const DEFAULT_JOBS = 10;
-const TEXT_LENGTH = 256;
-const QUERY_LENGTH = 65535;
+const DEFAULT_SHOWN_DDL_JOBS = 10;
+const TEXT_COLUMN_LENGTH = 256;
+const QUERY_COLUMN_LENGTH = 65535;
 const JOB_COLUMNS = [
   'JOB_ID',
   'DB_NAME',
@@ -26,26 +26,26 @@ const JOB_COLUMNS = [
   'STATE',
 ].join(', ');
 
-const CANCEL_COLUMNS = [textColumn('JOB_ID', 64), textColumn('RESULT', TEXT_LENGTH)];
+const CANCEL_COLUMNS = [textColumn('JOB_ID', 64), textColumn('RESULT', TEXT_COLUMN_LENGTH)];
 
 const OVERVIEW_COLUMNS = [
   resultColumn('SCHEMA_VER', fieldTypes.bigint()),
   textColumn('OWNER_ID', 64),
-  textColumn('OWNER_ADDRESS', TEXT_LENGTH),
-  textColumn('RUNNING_JOBS', TEXT_LENGTH),
+  textColumn('OWNER_ADDRESS', TEXT_COLUMN_LENGTH),
+  textColumn('RUNNING_JOBS', TEXT_COLUMN_LENGTH),
   textColumn('SELF_ID', 64),
-  textColumn('QUERY', QUERY_LENGTH),
+  textColumn('QUERY', QUERY_COLUMN_LENGTH),
 ];
 
 export async function runAdmin(
   session: Session,
   { action }: AdminStatement,
-  answer: Answer,
+  answer: ResultDestination,
   source: Buffer,
 ): Promise<void> {
   switch (action.kind) {
     case 'show-ddl-jobs': {
-      const { where, limit = DEFAULT_JOBS } = action;
+      const { where, limit = DEFAULT_SHOWN_DDL_JOBS } = action;
       const condition = where === undefined ? '' : ` WHERE ${source.toString('utf8', where.start, where.end)}`;
       const running = "STATE IN ('synced', 'cancelled', 'rollback done')";
       const text = `SELECT ${JOB_COLUMNS} FROM information_schema.DDL_JOBS${condition} ORDER BY ${running}, JOB_ID DESC LIMIT ${limit}`;
@@ -73,7 +73,7 @@ export async function runAdmin(
  * ADMIN SHOW DDL. There is no single DDL owner, because each gateway runs its own clients' statements. The owner shown
  * is that of the oldest job, or this gateway.
  */
-async function showOverview(session: Session, answer: Answer): Promise<void> {
+async function showOverview(session: Session, answer: ResultDestination): Promise<void> {
   const { storage, address, gateways } = session.server;
   const jobs = await runningJobsOf(storage);
   const self = gateways?.gatewayId ?? jobs[0]?.owner ?? address;

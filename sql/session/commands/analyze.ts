@@ -3,21 +3,21 @@
 import { type ColumnInfo, type Datum, SqlError, sqlErrors, type TableInfo } from '../../../engine/index.ts';
 import type { AnalyzeTable, TableName } from '../../../parser/index.ts';
 import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
-import { hasKeys } from '../../schema/statistics/value-keys.ts';
-import type { Answer, Session } from '../state/session.ts';
+import { supportsValueKeys } from '../../schema/statistics/value-keys.ts';
+import type { ResultDestination, Session } from '../state/session.ts';
 import {
   MAINTENANCE_COLUMNS,
   type MaintenanceMessage,
   qualifiedName,
   storedTable,
   TABLE_ERRORS,
-  wrongPartitions,
+  unknownPartitionMessages,
 } from './maintenance-rows.ts';
 import { sendRows } from './rows.ts';
 
-export async function runAnalyze(session: Session, statement: AnalyzeTable, answer: Answer): Promise<void> {
+export async function runAnalyze(session: Session, statement: AnalyzeTable, answer: ResultDestination): Promise<void> {
   const { histogram, tables, partitions } = statement;
-  checkNames(session, tables);
+  rejectDuplicateTables(session, tables);
   if (histogram !== undefined) checkHistogram(histogram);
   const rows: Datum[][] = [];
   if (histogram !== undefined && tables.length > 1) {
@@ -28,7 +28,7 @@ export async function runAnalyze(session: Session, statement: AnalyzeTable, answ
       const operation = histogram === undefined ? 'analyze' : 'histogram';
       const messages =
         histogram === undefined
-          ? ((partitions.length > 0 ? wrongPartitions(session, table, partitions) : undefined) ??
+          ? ((partitions.length > 0 ? unknownPartitionMessages(session, table, partitions) : undefined) ??
             (await analyzeTable(session, table)))
           : await changeHistograms(session, table, histogram);
       for (const [type, text] of messages) rows.push([name, operation, type, text]);
@@ -38,7 +38,7 @@ export async function runAnalyze(session: Session, statement: AnalyzeTable, answ
 }
 
 /** Throws 1066 for a table that is named twice. */
-function checkNames(session: Session, tables: readonly TableName[]): void {
+function rejectDuplicateTables(session: Session, tables: readonly TableName[]): void {
   const seen = new Set<string>();
   for (const table of tables) {
     const name = qualifiedName(session, table);
@@ -116,12 +116,12 @@ async function changeHistograms(
     }
   } else {
     const dropped = await statistics.dropHistograms(table, [...wanted.keys()]);
-    for (const [id, column] of wanted) messages.set(column, droppedMessage(column, dropped.has(id)));
+    for (const [id, column] of wanted) messages.set(column, histogramDroppedMessage(column, dropped.has(id)));
   }
   return [...messages].sort(([left], [right]) => (left < right ? -1 : 1)).map(([, message]) => message);
 }
 
-function droppedMessage(column: string, wasThere: boolean): MaintenanceMessage {
+function histogramDroppedMessage(column: string, wasThere: boolean): MaintenanceMessage {
   return wasThere
     ? ['status', `Histogram statistics removed for column '${column}'.`]
     : ['Error', `No histogram statistics found for column '${column}'.`];
@@ -135,7 +135,7 @@ function histogramErrorOf(
 ): string | undefined {
   if (column === undefined || column.isIndexExpression === true) return `The column '${name}' does not exist.`;
   if (action === 'drop') return undefined;
-  if (!hasKeys(column.type) || column.declaredType !== undefined) {
+  if (!supportsValueKeys(column.type) || column.declaredType !== undefined) {
     return `The column '${column.name}' has an unsupported data type.`;
   }
   const isCovered = table.indexes.some(

@@ -5,8 +5,8 @@ import { sqlErrors } from '../../../engine/index.ts';
 import { type BackupStatement, quoteIdentifier } from '../../../parser/index.ts';
 import { ObjectRestore, type RestoredItem } from '../../execution/ddl/recovery/restored-objects.ts';
 import type { BackupRecord, Backups, LogBackupStatus, ObjectName, RestoreOptions } from '../../statement/backups.ts';
-import { databaseAt } from '../../statement/default-database.ts';
-import type { Answer, Session } from '../state/session.ts';
+import { givenOrCurrentDatabase } from '../../statement/default-database.ts';
+import type { ResultDestination, Session } from '../state/session.ts';
 import { StatementRun } from '../state/statement-run.ts';
 
 const KEY_FILE = 'encryption_keyfile';
@@ -45,16 +45,20 @@ async function keyFileOf(session: Session, { options }: BackupStatement): Promis
   return String(given.value);
 }
 
-function countOption(options: Options, name: string, max: number): number | undefined {
+function positiveNumberOption(options: Options, name: string, max: number): number | undefined {
   const value = options.get(name);
   if (value === undefined) return undefined;
   if (typeof value !== 'number' || value < 1 || value > max) throw sqlErrors.wrongValue(name.toUpperCase(), `${value}`);
   return value;
 }
 
-export async function runBackup(session: Session, statement: BackupStatement, answer: Answer): Promise<void> {
+export async function runBackup(
+  session: Session,
+  statement: BackupStatement,
+  answer: ResultDestination,
+): Promise<void> {
   const { action, target } = statement;
-  const items = itemsOf(session, statement);
+  const items = namedDatabasesAndTables(session, statement);
   const objects = items.length === 0 ? undefined : items.map(({ from }) => from);
   const backups = requireBackups(session, action === 'restore' ? 'RESTORE' : 'BACKUP');
   if (action !== 'stop-log') await checkDirectory(session, target);
@@ -79,21 +83,21 @@ export async function runBackup(session: Session, statement: BackupStatement, an
       return session.ok(answer);
     case 'backup': {
       const options = optionsOf(statement, 'rate_limit', 'concurrency', 'last_backup');
-      const rate = countOption(options, 'rate_limit', MEGABYTE);
+      const rate = positiveNumberOption(options, 'rate_limit', MEGABYTE);
       const maxBytesPerSecond = rate === undefined ? undefined : rate * MEGABYTE;
-      const concurrency = countOption(options, 'concurrency', MAX_CONCURRENCY);
-      const sinceMs = await lastBackupIn(session, options);
-      for (const name of objects ?? []) requireStored(session, name);
+      const concurrency = positiveNumberOption(options, 'concurrency', MAX_CONCURRENCY);
+      const sinceMs = await lastBackupOption(session, options);
+      for (const name of objects ?? []) requireBackupableObject(session, name);
       const made = await withSqlError(
         () => backups.backUp({ ...common, objects, maxBytesPerSecond, concurrency, sinceMs }),
         sqlErrors.backupFailed,
       );
-      return session.statements.runText(`SELECT ${outcomeOf(made)}`, answer);
+      return session.statements.runText(`SELECT ${backupResultSelectList(made)}`, answer);
     }
     case 'restore': {
       const options = optionsOf(statement, 'concurrency', 'restored_ts', 'restored_gtid', 'backup_ts');
-      const concurrency = countOption(options, 'concurrency', MAX_CONCURRENCY);
-      const until = await untilOf(session, options);
+      const concurrency = positiveNumberOption(options, 'concurrency', MAX_CONCURRENCY);
+      const until = await restorePointOf(session, options);
       const backupTs = options.get('backup_ts');
       const backupMs = backupTs === undefined ? undefined : (await timestampOption(session, String(backupTs))).timeMs;
       const warn = (message: string): void =>
@@ -103,17 +107,17 @@ export async function runBackup(session: Session, statement: BackupStatement, an
         () => (objects === undefined ? backups.restore(restore) : restoreItems(session, backups, restore, items)),
         sqlErrors.restoreFailed,
       );
-      return session.statements.runText(`SELECT ${outcomeOf(done)}`, answer);
+      return session.statements.runText(`SELECT ${backupResultSelectList(done)}`, answer);
     }
   }
 }
 
 /** Returns the named databases or tables. A new name without a database stays in the table's database. */
-function itemsOf({ state }: Session, { databases, tables }: BackupStatement): readonly RestoredItem[] {
+function namedDatabasesAndTables({ state }: Session, { databases, tables }: BackupStatement): readonly RestoredItem[] {
   return [
     ...databases.map(({ name, as = name }) => ({ from: { database: name.name }, to: { database: as.name } })),
     ...tables.map(({ name, as = name }) => {
-      const database = databaseAt(name.schema, state.database);
+      const database = givenOrCurrentDatabase(name.schema, state.database);
       return {
         from: { database, table: name.name.name },
         to: { database: as.schema?.name ?? database, table: as.name.name },
@@ -123,7 +127,7 @@ function itemsOf({ state }: Session, { databases, tables }: BackupStatement): re
 }
 
 /** Throws 1049 or 1146. System schemas and temporary tables cannot be backed up. */
-function requireStored({ planner }: Session, { database, table }: ObjectName): void {
+function requireBackupableObject({ planner }: Session, { database, table }: ObjectName): void {
   const found = planner.catalog.snapshot().databases.get(database);
   if (found === undefined) throw sqlErrors.badDb(database);
   if (table !== undefined && !found.tables.has(table)) throw sqlErrors.noSuchTable(database, table);
@@ -150,11 +154,11 @@ async function restoreItems(
 }
 
 /** Parses LAST_BACKUP, which is 'newest', a time in the session's time zone, or a TSO. */
-async function lastBackupIn(session: Session, options: Options): Promise<number | undefined> {
+async function lastBackupOption(session: Session, options: Options): Promise<number | undefined> {
   const last = options.get('last_backup');
   if (last === undefined) return undefined;
   if (typeof last === 'number') return last / LOGICALS_PER_MS;
-  return last.toLowerCase() === 'newest' ? Number.POSITIVE_INFINITY : timeIn(session, last);
+  return last.toLowerCase() === 'newest' ? Number.POSITIVE_INFINITY : parseSessionTime(session, last);
 }
 
 const TSO = /^\d{15,20}$/;
@@ -163,7 +167,7 @@ const TSO = /^\d{15,20}$/;
  * Parses the restore point. RESTORED_TS is a time in the session's time zone, a TSO, or 'end'. RESTORED_GTID is
  * 'source:number'.
  */
-async function untilOf(session: Session, options: Options): Promise<RestoreOptions['until']> {
+async function restorePointOf(session: Session, options: Options): Promise<RestoreOptions['until']> {
   const gtid = options.get('restored_gtid');
   if (gtid !== undefined) return { gtid: String(gtid) };
   const time = options.get('restored_ts');
@@ -178,10 +182,10 @@ async function timestampOption(
   text: string,
 ): Promise<{ readonly timeMs: number; readonly isTso?: boolean }> {
   if (TSO.test(text)) return { timeMs: Math.floor(Number(text) / LOGICALS_PER_MS), isTso: true };
-  return { timeMs: await timeIn(session, text) };
+  return { timeMs: await parseSessionTime(session, text) };
 }
 
-async function timeIn(session: Session, text: string): Promise<number> {
+async function parseSessionTime(session: Session, text: string): Promise<number> {
   const { value } = await session.statements.evaluate(`UNIX_TIMESTAMP(CAST(${literal(text)} AS DATETIME(6)))`);
   if (value === null || Number(value) === 0) throw sqlErrors.wrongValue('DATETIME', text);
   return Number(value) * 1000;
@@ -206,14 +210,14 @@ function time(ms: number | undefined): string {
   return ms === undefined ? 'NULL' : `FROM_UNIXTIME(${Math.floor(ms / 1000)})`;
 }
 
-function columns(values: Readonly<Record<string, string>>): string {
+function selectListSql(values: Readonly<Record<string, string>>): string {
   return Object.entries(values)
     .map(([name, value]) => `${value} AS ${quoteIdentifier(name)}`)
     .join(', ');
 }
 
-function outcomeOf({ target, bytes, ts, startedMs, finishedMs }: BackupRecord): string {
-  return columns({
+function backupResultSelectList({ target, bytes, ts, startedMs, finishedMs }: BackupRecord): string {
+  return selectListSql({
     Destination: literal(target),
     Size: String(bytes),
     BackupTS: String(ts),
@@ -222,8 +226,8 @@ function outcomeOf({ target, bytes, ts, startedMs, finishedMs }: BackupRecord): 
   });
 }
 
-function recordOf(record: BackupRecord): string {
-  return columns({
+function showBackupsSelectList(record: BackupRecord): string {
+  return selectListSql({
     Destination: literal(record.target),
     State: literal(record.state),
     Progress: (record.progress * 100).toFixed(2),
@@ -235,8 +239,8 @@ function recordOf(record: BackupRecord): string {
   });
 }
 
-function logStatusOf(status: LogBackupStatus, skewMs: number): string {
-  return columns({
+function logStatusSelectList(status: LogBackupStatus, skewMs: number): string {
+  return selectListSql({
     Destination: literal(status.target),
     State: literal(status.state),
     File: literal(status.file),
@@ -248,7 +252,7 @@ function logStatusOf(status: LogBackupStatus, skewMs: number): string {
   });
 }
 
-const NO_RECORD: BackupRecord = {
+const EMPTY_BACKUP_RECORD: BackupRecord = {
   kind: 'backup',
   target: '',
   state: 'Completed',
@@ -260,7 +264,7 @@ const NO_RECORD: BackupRecord = {
   connectionId: 0,
   message: '',
 };
-const NO_STATUS: LogBackupStatus = {
+const EMPTY_LOG_BACKUP_STATUS: LogBackupStatus = {
   target: '',
   state: 'shipping',
   file: '',
@@ -276,19 +280,19 @@ export async function showBackups(
   session: Session,
   kind: 'backups' | 'restores' | 'backup logs status',
   where: string,
-  answer: Answer,
+  answer: ResultDestination,
 ): Promise<void> {
   const backups = requireBackups(session, `SHOW ${kind.toUpperCase()}`);
   let rows: readonly string[];
   if (kind === 'backup logs status') {
     const status = await withSqlError(() => backups.logStatus(), sqlErrors.backupFailed);
-    rows = status === undefined ? [] : [logStatusOf(status, session.server.clockHistory.skew.largeSkewMs)];
+    rows = status === undefined ? [] : [logStatusSelectList(status, session.server.clockHistory.skew.largeSkewMs)];
   } else {
     const wanted = kind === 'backups' ? 'backup' : 'restore';
-    rows = backups.records.filter((record) => record.kind === wanted).map(recordOf);
+    rows = backups.records.filter((record) => record.kind === wanted).map(showBackupsSelectList);
   }
   // An empty result still needs its columns.
-  const none = `${kind === 'backup logs status' ? logStatusOf(NO_STATUS, 0) : recordOf(NO_RECORD)} LIMIT 0`;
+  const none = `${kind === 'backup logs status' ? logStatusSelectList(EMPTY_LOG_BACKUP_STATUS, 0) : showBackupsSelectList(EMPTY_BACKUP_RECORD)} LIMIT 0`;
   const text = rows.length === 0 ? `(SELECT ${none})` : rows.map((row) => `SELECT ${row}`).join(' UNION ALL ');
   await session.statements.runText(`SELECT * FROM (${text}) AS shown${where}`, answer);
 }

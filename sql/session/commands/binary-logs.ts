@@ -15,26 +15,26 @@ import {
   encodeBinlogRecord,
 } from '../../schema/catalog/binlog-records.ts';
 import { changeKeys, inTransaction } from '../../schema/catalog/metadata-transaction.ts';
-import { restarted } from '../../schema/catalog/side-logs.ts';
+import { restartSecondaryBinlogs } from '../../schema/catalog/side-logs.ts';
 import {
   BINLOG_HISTORY_LOST,
   BINLOG_STALLED_TEXT,
   type BinaryLog,
   type LogStatus,
 } from '../../statement/binary-log.ts';
-import type { Answer, Session } from '../state/session.ts';
+import type { ResultDestination, Session } from '../state/session.ts';
 import { forgetAppliedGtids } from './replica.ts';
 import { addWarning } from './rows.ts';
 
 const LARGEST_FILE_NUMBER = 2_000_000_000;
-const RESTART_POLLS = 50;
+const MAX_RESTART_POLLS = 50;
 const RESTART_POLL_MS = 200;
 
 /** PURGE BINARY LOGS TO and PURGE BINARY LOGS BEFORE. */
 export async function purgeBinaryLogs(
   session: Session,
   { to, before }: PurgeBinaryLogs,
-  answer: Answer,
+  answer: ResultDestination,
   source: Buffer,
 ): Promise<void> {
   const { binlog } = session.server;
@@ -78,7 +78,7 @@ export async function resetBinaryLogs(session: Session, target: string): Promise
     const after = String(transaction.startTs);
     const set = await transaction.get(binlogSettingsKey);
     const before = set && decodeBinlogSettings(set);
-    const settings = before && { ...before, adopted: undefined, sides: restarted(before.sides, after) };
+    const settings = before && { ...before, adopted: undefined, sides: restartSecondaryBinlogs(before.sides, after) };
     const start: BinlogStart = { uuid: binlog.serverUuid, after, purged: 0, firstFile, settings };
     transaction.put(binlogStartKey, encodeBinlogRecord(start));
     if (settings !== undefined) transaction.put(binlogSettingsKey, encodeBinlogRecord(settings));
@@ -89,7 +89,7 @@ export async function resetBinaryLogs(session: Session, target: string): Promise
 
 /** Waits for the new binlog, so that later readers use it. A stopped node polls for the reset every few seconds. */
 async function waitForRestart({ env }: Session, binlog: BinaryLog): Promise<void> {
-  for (let poll = 0; poll < RESTART_POLLS; poll++) {
+  for (let poll = 0; poll < MAX_RESTART_POLLS; poll++) {
     if ((await statusUnlessStopped(binlog)) !== undefined) return;
     await pause(env.timers, RESTART_POLL_MS);
   }

@@ -4,37 +4,43 @@ import type { ValueOrPromise } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import {
   type BindingStatement,
-  bindingText,
   type Hint,
   type IndexHint,
   parse,
+  planBindingText,
   type Statement,
 } from '../../../parser/index.ts';
 import { reportIgnored } from '../../statement/compatibility.ts';
 import type { BindingEdit } from '../plan-bindings/binding-store.ts';
-import { hintSites, isBindable } from '../plan-bindings/bound-statement.ts';
+import { hintableNodes, isBindable } from '../plan-bindings/bound-statement.ts';
 import { MAX_BINDING_BYTES } from '../plan-bindings/limits.ts';
 import { bindingDigest, type PlanBinding } from '../plan-bindings/plan-binding.ts';
 import { countParameters } from '../plan-cache/prepared-texts.ts';
-import type { Answer, Session } from '../state/session.ts';
+import type { ResultDestination, Session } from '../state/session.ts';
 import { addWarning } from './rows.ts';
 import { sendShowRows } from './show/shown-rows.ts';
 
 type Scope = BindingStatement['scope'];
 
-export async function runBinding(session: Session, statement: BindingStatement, answer: Answer): Promise<void> {
+export async function runBinding(
+  session: Session,
+  statement: BindingStatement,
+  answer: ResultDestination,
+): Promise<void> {
   const { action, scope } = statement;
   if (statement.action === 'create') {
     const binding = await newBinding(session, statement.original, statement.hinted);
-    await change(session, scope, binding.digest, () => binding);
+    await applyBindingEdit(session, scope, binding.digest, () => binding);
     return session.ok(answer);
   }
   const { target } = statement;
   const { state, env } = session;
   const digest =
-    'digest' in target ? target.digest.toLowerCase() : bindingDigest(state.database, read(session, target.text).text);
+    'digest' in target
+      ? target.digest.toLowerCase()
+      : bindingDigest(state.database, parseBindingSql(session, target.text).text);
   let isFound = false;
-  await change(session, scope, digest, (binding) => {
+  await applyBindingEdit(session, scope, digest, (binding) => {
     isFound = binding !== undefined;
     if (binding === undefined || action === 'drop') return undefined;
     const isEnabled = action === 'enable';
@@ -44,23 +50,28 @@ export async function runBinding(session: Session, statement: BindingStatement, 
   session.ok(answer);
 }
 
-async function change({ server, state }: Session, scope: Scope, digest: string, edit: BindingEdit): Promise<void> {
+async function applyBindingEdit(
+  { server, state }: Session,
+  scope: Scope,
+  digest: string,
+  edit: BindingEdit,
+): Promise<void> {
   if (scope === 'global') await server.bindings.changeGlobal(digest, edit);
   else state.planning.useBindings(server.bindings.changeSession(state.planning.bindings, digest, edit));
 }
 
 /** Parses and normalizes one of the statements inside a binding statement. */
-function read(session: Session, sql: string): { readonly statement: Statement; readonly text: string } {
+function parseBindingSql(session: Session, sql: string): { readonly statement: Statement; readonly text: string } {
   const statement = parse(sql, session.plans.parsing);
   if (!isBindable(statement)) throw sqlErrors.statementNotBindable();
-  return { statement, text: bindingText(sql, session.state.sqlMode) };
+  return { statement, text: planBindingText(sql, session.state.sqlMode) };
 }
 
 async function newBinding(session: Session, original: string, hintedSql: string): Promise<PlanBinding> {
   const { state, env } = session;
   if (Buffer.byteLength(hintedSql) > MAX_BINDING_BYTES) throw sqlErrors.bindingTooLong(MAX_BINDING_BYTES);
-  const { text } = read(session, original);
-  const hinted = read(session, hintedSql);
+  const { text } = parseBindingSql(session, original);
+  const hinted = parseBindingSql(session, hintedSql);
   if (hinted.text !== text) throw sqlErrors.bindingMismatch(text, hinted.text);
   await checkHints(session, hinted.statement, Buffer.from(hintedSql));
   const nowMs = env.clock.nowMs();
@@ -86,7 +97,7 @@ async function checkHints(session: Session, statement: Statement, source: Buffer
   const request = { ...plans.request(types), findBinding: undefined, obeyedHints };
   const plan = await plans.made(request, () => planner.plan(statement, source, request));
   access.check(plan.needs);
-  for (const site of hintSites(statement)) {
+  for (const site of hintableNodes(statement)) {
     const hints = site.kind === 'table' ? site.indexHints : site.kind === 'join' ? [] : site.hints;
     for (const hint of hints) {
       if (obeyedHints.has(hint)) continue;
@@ -101,7 +112,7 @@ function hintText(hint: Hint | IndexHint): string {
   return `${words} (${hint.indexes.map(({ name }) => name).join(', ')})`;
 }
 
-const COLUMNS = [
+const SHOW_BINDINGS_COLUMNS = [
   'Original_sql',
   'Bind_sql',
   'Default_db',
@@ -116,7 +127,12 @@ const COLUMNS = [
 ];
 
 /** Lists the bindings with TiDB's columns, the most recently changed first. */
-export function showBindings(session: Session, scope: Scope, where: string, answer: Answer): ValueOrPromise<void> {
+export function showBindings(
+  session: Session,
+  scope: Scope,
+  where: string,
+  answer: ResultDestination,
+): ValueOrPromise<void> {
   const { server, state } = session;
   const timeText = (ms: number): string => {
     const local = new Date(ms + 1000 * state.timeZone.offsetSecondsAt(ms * 1000));
@@ -138,5 +154,5 @@ export function showBindings(session: Session, scope: Scope, where: string, answ
       binding.digest,
       '',
     ]);
-  return sendShowRows(session, COLUMNS, rows, where, answer);
+  return sendShowRows(session, SHOW_BINDINGS_COLUMNS, rows, where, answer);
 }

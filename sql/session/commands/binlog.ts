@@ -3,8 +3,8 @@
 import { sqlErrors } from '../../../engine/index.ts';
 import type { BinlogStatement } from '../../../parser/index.ts';
 import type { EventDecoder, ReplayedRows } from '../../statement/event-decoder.ts';
-import type { Need } from '../../statement/required-privileges.ts';
-import type { Answer, Session } from '../state/session.ts';
+import type { PrivilegeRequirement } from '../../statement/required-privileges.ts';
+import type { ResultDestination, Session } from '../state/session.ts';
 
 const BASE64 = /^[A-Za-z0-9+/]*={0,2}$/;
 
@@ -12,7 +12,7 @@ const BASE64 = /^[A-Za-z0-9+/]*={0,2}$/;
 const decoders = new WeakMap<Session, EventDecoder>();
 
 /** Throws if the events are invalid or their rows cannot be applied. In that case none of them takes effect. */
-export async function runBinlog(session: Session, { text }: BinlogStatement, answer: Answer): Promise<void> {
+export async function runBinlog(session: Session, { text }: BinlogStatement, answer: ResultDestination): Promise<void> {
   const decoder = decoders.get(session) ?? session.server.openDecoder?.();
   if (decoder === undefined) throw sqlErrors.notSupportedYet('BINLOG');
   decoders.set(session, decoder);
@@ -23,7 +23,7 @@ export async function runBinlog(session: Session, { text }: BinlogStatement, ans
 }
 
 /** An account with REPLICATION_APPLIER alone changes only what it could change with statements. */
-function requiredPrivilege({ database, table, kind }: ReplayedRows): Need {
+function requiredPrivilege({ database, table, kind }: ReplayedRows): PrivilegeRequirement {
   return { kind: 'table', database, table, privileges: [kind.toUpperCase()], isOnWhole: true };
 }
 

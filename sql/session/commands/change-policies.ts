@@ -1,6 +1,6 @@
 /** CREATE, ALTER, DROP and SHOW CREATE PLACEMENT POLICY. */
 
-import { identityOf, sqlErrors, type TableInfo } from '../../../engine/index.ts';
+import { sqlErrors, stableTableId, type TableInfo } from '../../../engine/index.ts';
 import { type PlacementPolicyStatement, quoteIdentifier } from '../../../parser/index.ts';
 import { notePlacementIgnored } from '../../execution/ddl/placement-options.ts';
 import type { Catalog, SchemaEdit } from '../../schema/catalog/catalog.ts';
@@ -16,16 +16,16 @@ import {
 } from '../../schema/catalog/policy-store.ts';
 import { policiesOf } from '../../schema/placement/placed-table.ts';
 import { compilePolicy } from '../../schema/placement/policy-rules.ts';
-import type { Answer, Session } from '../state/session.ts';
+import type { ResultDestination, Session } from '../state/session.ts';
 import { addNote, sendRows, textColumn } from './rows.ts';
 
-const MAX_NAME = 64;
-const MAX_TEXT = 16_777_215;
+const MAX_POLICY_NAME_LENGTH = 64;
+const MEDIUMTEXT_LENGTH = 16_777_215;
 
 export async function runPlacementPolicy(
   session: Session,
   statement: PlacementPolicyStatement,
-  answer: Answer,
+  answer: ResultDestination,
 ): Promise<void> {
   if (String(session.functions.systemVariable('session', 'tidb_placement_mode').value) === 'IGNORE') {
     notePlacementIgnored(session.state);
@@ -34,7 +34,7 @@ export async function runPlacementPolicy(
   const { catalog } = session.planner;
   const settings = settingsOf(statement);
   if (statement.action !== 'drop') compilePolicy(settings);
-  const followed = await catalog.change((schema) => change(session, catalog, schema, statement, settings));
+  const followed = await catalog.change((schema) => applyPolicyChange(session, catalog, schema, statement, settings));
   await followed?.();
   session.ok(answer);
 }
@@ -45,7 +45,7 @@ function settingsOf({ options }: PlacementPolicyStatement): PlacementSettings {
 
 type AfterCommit = (() => Promise<void>) | undefined;
 
-async function change(
+async function applyPolicyChange(
   session: Session,
   catalog: Catalog,
   schema: SchemaEdit,
@@ -59,7 +59,7 @@ async function change(
       if (!isConditional) throw sqlErrors.placementPolicyExists(known.name);
       return void addNote(session, sqlErrors.placementPolicyExists(known.name));
     }
-    if (name === '' || name.length > MAX_NAME) throw sqlErrors.tooLongIdent(name);
+    if (name === '' || name.length > MAX_POLICY_NAME_LENGTH) throw sqlErrors.tooLongIdent(name);
     putPolicy(schema, { id: await newPolicyId(schema), name, settings });
     return undefined;
   }
@@ -75,7 +75,7 @@ async function change(
   return await updateRules(catalog, schema, new Map(policies).set(name.toLowerCase(), changed), name);
 }
 
-function tablesWith(schema: SchemaEdit, policy: string): readonly TableInfo[] {
+function tablesUsingPolicy(schema: SchemaEdit, policy: string): readonly TableInfo[] {
   return [...schema.databases().values()].flatMap(({ tables }) =>
     [...tables.values()].filter((table) =>
       policiesOf(table).some((name) => name.toLowerCase() === policy.toLowerCase()),
@@ -86,22 +86,23 @@ function tablesWith(schema: SchemaEdit, policy: string): readonly TableInfo[] {
 function isUsed(schema: SchemaEdit, policy: string): boolean {
   const databases = [...schema.databases().values()];
   const isDefault = databases.some(({ info }) => info.placement?.name.toLowerCase() === policy.toLowerCase());
-  return isDefault || tablesWith(schema, policy).length > 0;
+  return isDefault || tablesUsingPolicy(schema, policy).length > 0;
 }
 
 function updateRules(catalog: Catalog, schema: SchemaEdit, policies: Policies, name: string): Promise<AfterCommit> {
-  const tables = tablesWith(schema, name);
+  const tables = tablesUsingPolicy(schema, name);
   return (
-    catalog.placement?.followPolicies(new Set(tables.map(identityOf)), tables, policies) ?? Promise.resolve(undefined)
+    catalog.placement?.followPolicies(new Set(tables.map(stableTableId)), tables, policies) ??
+    Promise.resolve(undefined)
   );
 }
 
-export async function showCreatePolicy(session: Session, name: string, answer: Answer): Promise<void> {
+export async function showCreatePolicy(session: Session, name: string, answer: ResultDestination): Promise<void> {
   const policy = policyNamed(await newestPolicies(session.server.storage), name);
   const text = `CREATE PLACEMENT POLICY ${quoteIdentifier(policy.name)} ${settingsText(policy.settings)}`.trimEnd();
   sendRows(
     session,
-    [textColumn('Policy', MAX_NAME), textColumn('Create Policy', MAX_TEXT)],
+    [textColumn('Policy', MAX_POLICY_NAME_LENGTH), textColumn('Create Policy', MEDIUMTEXT_LENGTH)],
     [[policy.name, text]],
     answer,
   );

@@ -6,10 +6,15 @@
 import type { ValueOrPromise } from '../../../base/index.ts';
 import type { Statement } from '../../../parser/index.ts';
 import type { SchemaChange, StatementOf } from '../../statement/traits.ts';
-import type { Answer, Session } from '../state/session.ts';
+import type { ResultDestination, Session } from '../state/session.ts';
 
 /** Sends its result to `answer`, or throws a SqlError. `source` is the text that the statement's spans refer to. */
-export type Handler<S> = (session: Session, statement: S, answer: Answer, source: Buffer) => ValueOrPromise<void>;
+export type Handler<S> = (
+  session: Session,
+  statement: S,
+  answer: ResultDestination,
+  source: Buffer,
+) => ValueOrPromise<void>;
 
 export type CommandKind = Exclude<
   Statement['kind'],

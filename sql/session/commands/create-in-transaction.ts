@@ -5,7 +5,7 @@
  */
 
 import { type CreateTable, type Statement, statementSource } from '../../../parser/index.ts';
-import type { Answer, Session } from '../state/session.ts';
+import type { ResultDestination, Session } from '../state/session.ts';
 import { statementTextLogger } from './logged-statements.ts';
 import { hasExactBinlog } from './xa.ts';
 
@@ -29,7 +29,7 @@ export async function createInTransaction(
   session: Session,
   { start, end }: CreateTable,
   source: Buffer,
-  answer: Answer,
+  answer: ResultDestination,
 ): Promise<void> {
   const { gtidNext, state, transaction } = session;
   if (gtidNext.isGiven && !gtidNext.admitsChanges) return session.ok(answer);

@@ -6,7 +6,7 @@ import type { Description, PreparedText } from '../plan-cache/prepared-texts.ts'
 import type { Session } from '../state/session.ts';
 import { hasAsOfClause } from '../state/stale-reads.ts';
 import { isLong } from '../state/statement-kinds.ts';
-import { validationTarget } from './prepare-validation.ts';
+import { statementToValidate } from './prepare-validation.ts';
 import { findProcedure } from './programs/program-settings.ts';
 import { hasInto } from './select-into.ts';
 
@@ -17,7 +17,7 @@ export function describePrepared(
 ): ValueOrPromise<Pick<Description, 'parameterTypes' | 'columns'>> {
   const { statement, source, parameterCount } = text;
   const types = new Array<FieldType | undefined>(parameterCount).fill(undefined);
-  const lookedUp = validationTarget(statement);
+  const lookedUp = statementToValidate(statement);
   if (statement.kind === 'call') findProcedure(session, statement.procedure);
   // The tables that a write reads in the past are known only when the time has been evaluated.
   const readsPast = statement.kind !== 'query' && statement.kind !== 'explain' && hasAsOfClause(statement);

@@ -5,7 +5,7 @@ import { Decimal, sqlErrors, type TypedValue } from '../../../engine/index.ts';
 import type { DoStatement, ExecuteStatement, PrepareStatement } from '../../../parser/index.ts';
 import { traitsOf } from '../../statement/traits.ts';
 import { CapturingWriter } from '../state/capture.ts';
-import type { Answer, Session } from '../state/session.ts';
+import type { ResultDestination, Session } from '../state/session.ts';
 import type { Commands } from './command.ts';
 import { describePrepared } from './describe-prepared.ts';
 
@@ -26,7 +26,7 @@ export const SESSION_COMMANDS = {
   comment: (session, _, answer) => session.ok(answer),
 } satisfies Commands;
 
-function runPrepare(session: Session, statement: PrepareStatement, answer: Answer): ValueOrPromise<void> {
+function runPrepare(session: Session, statement: PrepareStatement, answer: ResultDestination): ValueOrPromise<void> {
   const { name, source } = statement;
   // A previous statement of this name is deallocated even if the new one fails to prepare.
   session.prepared.forgetNamed(name.name);
@@ -45,7 +45,7 @@ function textOf({ value }: TypedValue): string {
   return value instanceof Uint8Array ? Buffer.from(value).toString('utf8') : String(value);
 }
 
-function runExecute(session: Session, statement: ExecuteStatement, answer: Answer): ValueOrPromise<void> {
+function runExecute(session: Session, statement: ExecuteStatement, answer: ResultDestination): ValueOrPromise<void> {
   const prepared = session.prepared.named(statement.name.name, 'EXECUTE');
   const parameters = statement.variables.map(({ name }) => ({
     ...session.functions.userVariable(name),
@@ -65,7 +65,12 @@ function runExecute(session: Session, statement: ExecuteStatement, answer: Answe
 }
 
 /** DO evaluates its expressions and discards the results. */
-async function runDo(session: Session, statement: DoStatement, answer: Answer, source: Buffer): Promise<void> {
+async function runDo(
+  session: Session,
+  statement: DoStatement,
+  answer: ResultDestination,
+  source: Buffer,
+): Promise<void> {
   const texts = statement.expressions.map(({ start, end }) => source.toString('utf8', start, end));
   await session.statements.runText(`SELECT ${texts.join(', ')}`, {
     writer: new CapturingWriter(),

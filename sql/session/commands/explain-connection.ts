@@ -6,16 +6,16 @@
 import { type ValueOrPromise, withFinally } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import type { ExplainStatement } from '../../../parser/index.ts';
-import type { Answer, Session } from '../state/session.ts';
+import type { ResultDestination, Session } from '../state/session.ts';
 import { integerOf } from './dynamic-statements.ts';
 import { literalValue } from './literal-value.ts';
 
-const EXPLAINED = /^\s*(select|with|table|values|\(|insert|replace|update|delete)/i;
+const EXPLAINABLE_STATEMENT = /^\s*(select|with|table|values|\(|insert|replace|update|delete)/i;
 
 export function explainConnection(
   session: Session,
   { format, target: what }: ExplainStatement,
-  answer: Answer,
+  answer: ResultDestination,
 ): ValueOrPromise<void> {
   // EXPLAIN of a statement is handled by the planner and does not get here.
   const id = what.kind === 'connection' ? literalValue(session, what.id) : undefined;
@@ -26,7 +26,8 @@ export function explainConnection(
     throw sqlErrors.accessDenied(session.process.user, session.process.host, true);
   }
   const text = target.statementText();
-  if (text === null || target === session.process || !EXPLAINED.test(text)) throw sqlErrors.explainNotSupported();
+  if (text === null || target === session.process || !EXPLAINABLE_STATEMENT.test(text))
+    throw sqlErrors.explainNotSupported();
   const { state } = session;
   const own = state.database;
   const back = (): void => state.useDatabase(own);

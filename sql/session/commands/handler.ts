@@ -7,22 +7,26 @@ import type { ValueOrPromise } from '../../../base/index.ts';
 import { type Batch, type Datum, type IndexInfo, SqlError, sqlErrors, type TableInfo } from '../../../engine/index.ts';
 import { type HandlerRead, type HandlerStatement, quoteIdentifier, quoteQualified } from '../../../parser/index.ts';
 import type { BoundParameter, ResultWriter } from '../../protocol/mysql/session-port.ts';
-import { databaseAt } from '../../statement/default-database.ts';
+import { givenOrCurrentDatabase } from '../../statement/default-database.ts';
 import type { ResultColumn } from '../../statement/result.ts';
 import { CapturingWriter } from '../state/capture.ts';
 import type { OpenTable, OrderColumn, Position } from '../state/open-handlers.ts';
-import type { Answer, Session } from '../state/session.ts';
+import type { ResultDestination, Session } from '../state/session.ts';
 
 const ROW_ID = '_tidb_rowid';
 const UNKNOWN_COLUMN = 1054;
 
-export function runHandler(session: Session, statement: HandlerStatement, answer: Answer): ValueOrPromise<void> {
+export function runHandler(
+  session: Session,
+  statement: HandlerStatement,
+  answer: ResultDestination,
+): ValueOrPromise<void> {
   const { action, alias, read, table } = statement;
   const name = (alias ?? table.name).name;
   if (read !== undefined) return readRows(session, session.handlers.get(name, session.planner), { name, read }, answer);
   if (action === 'close') session.handlers.close(name, session.planner);
   else {
-    const database = databaseAt(table.schema, session.state.database);
+    const database = givenOrCurrentDatabase(table.schema, session.state.database);
     session.handlers.open(name, database, session.planner.storedTable(database, table.name.name));
   }
   return session.ok(answer);
@@ -32,11 +36,11 @@ async function readRows(
   session: Session,
   open: OpenTable,
   { name, read }: { readonly name: string; readonly read: HandlerRead },
-  answer: Answer,
+  answer: ResultDestination,
 ): Promise<void> {
   const index = indexOf(open.table, name, read);
   if (open.order === undefined || open.indexId !== index?.id) {
-    open.order = orderOf(open.table, index);
+    open.order = sortColumnsOf(open.table, index);
     open.indexId = index?.id;
     open.position = 'start';
     // After switching to another index, NEXT starts at the beginning and PREV at the end.
@@ -69,7 +73,7 @@ function indexOf(table: TableInfo, alias: string, { index }: HandlerRead): Index
 }
 
 /** Returns the sort order: the index columns, followed by the primary key or row id to break ties. */
-function orderOf(table: TableInfo, index: IndexInfo | undefined): readonly OrderColumn[] {
+function sortColumnsOf(table: TableInfo, index: IndexInfo | undefined): readonly OrderColumn[] {
   const primary = table.indexes.find((candidate) => candidate.primary);
   const parts = [...(index?.columns ?? []), ...(primary?.columns ?? [])];
   const order = new Map<number, OrderColumn>();
@@ -87,8 +91,8 @@ interface Condition {
   readonly parameters: readonly BoundParameter[];
 }
 
-const ALL: Condition = { text: 'TRUE', parameters: [] };
-const NONE: Condition = { text: 'FALSE', parameters: [] };
+const TRUE_CONDITION: Condition = { text: 'TRUE', parameters: [] };
+const FALSE_CONDITION: Condition = { text: 'FALSE', parameters: [] };
 
 async function seekConditionOf(
   session: Session,
@@ -99,21 +103,21 @@ async function seekConditionOf(
 ): Promise<{ readonly isBackward: boolean; readonly condition: Condition }> {
   if (typeof to === 'string') {
     const isBackward = to === 'prev' || to === 'last';
-    if (to === 'first' || to === 'last') return { isBackward, condition: ALL };
+    if (to === 'first' || to === 'last') return { isBackward, condition: TRUE_CONDITION };
     if (typeof position !== 'string') return { isBackward, condition: afterKey(order, position, isBackward) };
-    return { isBackward, condition: position === (isBackward ? 'end' : 'start') ? ALL : NONE };
+    return { isBackward, condition: position === (isBackward ? 'end' : 'start') ? TRUE_CONDITION : FALSE_CONDITION };
   }
   const count = index?.columns.length ?? 0;
   if (to.values.length > count) throw sqlErrors.tooManyKeyParts(count);
-  const values = await valuesOf(session, to.values);
+  const values = await evaluateKeyValues(session, to.values);
   const isBackward = to.operator.startsWith('<');
-  const same = equal(order, values);
+  const same = keyEqualsCondition(order, values);
   if (to.operator === '=') return { isBackward, condition: same };
   const others = afterKey(order, values, isBackward);
-  return { isBackward, condition: to.operator.endsWith('=') ? either([same, others]) : others };
+  return { isBackward, condition: to.operator.endsWith('=') ? orConditions([same, others]) : others };
 }
 
-async function valuesOf(session: Session, texts: readonly string[]): Promise<readonly BoundParameter[]> {
+async function evaluateKeyValues(session: Session, texts: readonly string[]): Promise<readonly BoundParameter[]> {
   const writer = new CapturingWriter();
   try {
     await session.statements.runText(`SELECT ${texts.join(', ')}`, { writer, more: false });
@@ -129,12 +133,12 @@ function boundValues(columns: readonly ResultColumn[], row: readonly Datum[]): r
   return columns.map(({ type }, i) => ({ type, value: row[i] ?? null }));
 }
 
-function equal(order: readonly OrderColumn[], values: readonly BoundParameter[]): Condition {
+function keyEqualsCondition(order: readonly OrderColumn[], values: readonly BoundParameter[]): Condition {
   const texts = values.map((_, i) => `${quoteIdentifier((order[i] as OrderColumn).name)} <=> ?`);
   return { text: texts.length === 0 ? 'TRUE' : `(${texts.join(' AND ')})`, parameters: values };
 }
 
-function either(conditions: readonly Condition[]): Condition {
+function orConditions(conditions: readonly Condition[]): Condition {
   return {
     text: `(${conditions.map(({ text }) => text).join(' OR ')})`,
     parameters: conditions.flatMap(({ parameters }) => parameters),
@@ -145,7 +149,7 @@ function either(conditions: readonly Condition[]): Condition {
 function afterKey(order: readonly OrderColumn[], values: readonly BoundParameter[], isBackward: boolean): Condition {
   const conditions = values.map((bound, i): Condition => {
     const { name, descending } = order[i] as OrderColumn;
-    const before = equal(order, values.slice(0, i));
+    const before = keyEqualsCondition(order, values.slice(0, i));
     const column = quoteIdentifier(name);
     if (bound.value === null) {
       const text = descending === isBackward ? `${column} IS NOT NULL` : 'FALSE';
@@ -154,7 +158,7 @@ function afterKey(order: readonly OrderColumn[], values: readonly BoundParameter
     const text = descending === isBackward ? `${column} > ?` : `(${column} < ? OR ${column} IS NULL)`;
     return { text: `(${before.text} AND ${text})`, parameters: [...before.parameters, bound] };
   });
-  return either(conditions);
+  return orConditions(conditions);
 }
 
 /* ------------------------------------------------------------------ result */

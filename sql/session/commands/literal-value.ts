@@ -41,7 +41,7 @@ export function literalValue(session: Session, expression: Expression): TypedVal
     case 'null':
       return NULL_VALUE;
     case 'unary':
-      return signed(expression.operator, expression.operand);
+      return signedLiteralValue(expression.operator, expression.operand);
     case 'user-variable':
       return session.functions.userVariable(expression.name);
     case 'system-variable': {
@@ -56,7 +56,7 @@ export function literalValue(session: Session, expression: Expression): TypedVal
   }
 }
 
-function signed(operator: string, operand: Expression): TypedValue | undefined {
+function signedLiteralValue(operator: string, operand: Expression): TypedValue | undefined {
   if (operator !== '-') return undefined;
   if (operand.kind === 'integer') return { value: canonicalInt(-BigInt(operand.value)), type: BIGINT };
   if (operand.kind === 'decimal') return decimalValue(operand.text, true);

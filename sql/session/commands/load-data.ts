@@ -23,20 +23,20 @@ import {
 import { type LoadBatch, LoadTotals } from '../../execution/dml/load-rows.ts';
 import { type DelimitedFormat, DelimitedReader, type RowReader } from '../../execution/files/delimited-rows.ts';
 import { asBytes, type FileFormat, fileFormat, hasNonAsciiSeparator } from '../../execution/files/file-format.ts';
-import { FileText } from '../../execution/files/file-text.ts';
-import { FixedReader } from '../../execution/files/fixed-rows.ts';
+import { FileFieldDecoder } from '../../execution/files/file-text.ts';
+import { FixedWidthReader } from '../../execution/files/fixed-rows.ts';
 import { clientFile, InputFile, withoutEndMarker } from '../../execution/files/input-file.ts';
-import { wideCharacters } from '../../execution/files/multibyte-characters.ts';
+import { multibyteTestFor } from '../../execution/files/multibyte-characters.ts';
 import { type RowSource, type SourceRow, TextSource } from '../../execution/files/row-source.ts';
-import { requireFiles } from '../../execution/files/server-files.ts';
+import { requireServerFiles } from '../../execution/files/server-files.ts';
 import { XmlReader } from '../../execution/files/xml-rows.ts';
 import { containsNode } from '../../planning/binder/ast-walk.ts';
 import { columnOffset } from '../../planning/binder/bind-insert.ts';
 import { isStoredCall } from '../../planning/binder/stored-calls.ts';
 import { columnLength } from '../../protocol/mysql/messages/column-definition.ts';
-import { databaseAt } from '../../statement/default-database.ts';
-import { textOptions } from '../state/client-text.ts';
-import type { Answer, Session } from '../state/session.ts';
+import { givenOrCurrentDatabase } from '../../statement/default-database.ts';
+import { unpreparedParseOptions } from '../state/client-text.ts';
+import type { ResultDestination, Session } from '../state/session.ts';
 import type { HiddenTable } from '../state/statement-planner.ts';
 import { StatementRun } from '../state/statement-run.ts';
 import { type Load, withImportOptions } from './import-options.ts';
@@ -44,33 +44,33 @@ import { addWarning } from './rows.ts';
 
 const ROWS_PER_BATCH = 256;
 /** The batch size if the SET clause has functions that wait, because each wait restarts its batch. */
-const ROWS_PER_WAITING_BATCH = 8;
+const ROWS_PER_RESTARTABLE_BATCH = 8;
 /** The savepoint that makes the statement atomic inside a transaction. A client cannot use this name. */
 const SAVEPOINT = '\0load data';
 /** A file above this size is loaded into an empty table through a shadow table, which costs a schema change. */
 const LARGE_FILE_BYTES = 1024 * 1024;
 
-export async function runLoadData(session: Session, given: LoadData, answer: Answer): Promise<void> {
+export async function runLoadData(session: Session, given: LoadData, answer: ResultDestination): Promise<void> {
   const statement = withImportOptions(session, given);
   // local_infile protects the client's files. A stream names no file, so it needs no such protection.
-  if (statement.local && !isStream(statement) && session.state.number('local_infile') === 0)
+  if (statement.local && !isImportStream(statement) && session.state.number('local_infile') === 0)
     throw sqlErrors.clientLocalFilesDisabled();
   const totals = new LoadTotals();
   const load = (hidden?: HiddenTable): Promise<void> =>
     (statement.format === 'parquet' ? loadParquet : loadText)(session, statement, { totals, hidden });
-  await (statement.newColumns === undefined ? load() : createAndLoad(session, statement, load));
+  await (statement.newColumns === undefined ? load() : createTableAndLoad(session, statement, load));
   const { records, deleted, skipped, affectedRows } = totals;
   const warnings = session.state.warningCount;
   const info = `Records: ${records}  Deleted: ${deleted}  Skipped: ${skipped}  Warnings: ${warnings}`;
   session.ok(answer, affectedRows, info);
 }
 
-function isStream({ importClauses }: LoadData): boolean {
+function isImportStream({ importClauses }: LoadData): boolean {
   return importClauses?.isStream === true;
 }
 
 /** Implements the option create_table of IMPORT INTO. The table appears with all of its rows, or not at all. */
-async function createAndLoad(
+async function createTableAndLoad(
   session: Session,
   statement: Load,
   load: (hidden: HiddenTable) => Promise<void>,
@@ -80,7 +80,7 @@ async function createAndLoad(
   const { schema, name } = statement.table;
 
   const source = Buffer.from(`CREATE TABLE ${quoteQualified(schema?.name, name.name)} (${statement.newColumns})`);
-  const definition = parse(source, textOptions(plans.parsing));
+  const definition = parse(source, unpreparedParseOptions(plans.parsing));
   if (definition.kind !== 'create-table' || definition.as !== undefined || definition.options.length > 0)
     throw sqlErrors.invalidImportOption('create_table');
   session.access.check(planner.needsOf(definition, state.database));
@@ -88,20 +88,21 @@ async function createAndLoad(
   await planner.loadIntoNewTable(definition, source, plans.request([]), run, load);
 }
 
-interface Destination {
+interface LoadDestination {
   readonly totals: LoadTotals;
   /** Set if the statement creates its table. */
   readonly hidden: HiddenTable | undefined;
 }
 
-async function loadText(session: Session, statement: Load, destination: Destination): Promise<void> {
+async function loadText(session: Session, statement: Load, destination: LoadDestination): Promise<void> {
   const loader = new Loader(session, statement, destination);
   const format = loader.textFormat();
   let reader = loader.textReader(format);
   const file = await openFile(session, statement);
   try {
     const input = new InputFile(file);
-    if (statement.importClauses !== undefined && !isStream(statement) && loader.isUtf8) await input.skipByteOrderMark();
+    if (statement.importClauses !== undefined && !isImportStream(statement) && loader.isUtf8)
+      await input.skipByteOrderMark();
     if (statement.importClauses !== undefined && statement.fields.linesTerminatedBy === undefined)
       reader = loader.textReader({ ...format, lineTerminator: await input.firstLineEnd(format.enclosure) });
     await loader.load(new TextSource(input, reader));
@@ -111,7 +112,7 @@ async function loadText(session: Session, statement: Load, destination: Destinat
 }
 
 /** Loads a Parquet file. Fields are matched to columns by name, unless the statement has a column list. */
-async function loadParquet(session: Session, statement: Load, destination: Destination): Promise<void> {
+async function loadParquet(session: Session, statement: Load, destination: LoadDestination): Promise<void> {
   const { ParquetSource } = await import('../../execution/files/parquet/parquet-source.ts');
   const file = await openRandomAccess(session, statement);
   try {
@@ -134,19 +135,19 @@ async function loadParquet(session: Session, statement: Load, destination: Desti
 }
 
 function tableOf({ planner, state }: Session, { table }: LoadData): TableInfo {
-  const database = databaseAt(table.schema, state.database);
+  const database = givenOrCurrentDatabase(table.schema, state.database);
   const named = planner.schema().table(database, table.name.name);
   return named?.view === undefined ? planner.storedTable(database, table.name.name) : named;
 }
 
 function clientData({ control }: Session, statement: LoadData): AsyncIterable<Uint8Array> {
   const pieces = control.requestLocalFile(statement.file);
-  return isStream(statement) ? withoutEndMarker(pieces) : pieces;
+  return isImportStream(statement) ? withoutEndMarker(pieces) : pieces;
 }
 
 /** Opens the file for random access. A client's file is first copied to disk, because Parquet is read from the end. */
 async function openRandomAccess(session: Session, statement: LoadData): Promise<RandomAccessFile> {
-  if (!statement.local) return requireFiles(session.server).openRandomAccess(statement.file);
+  if (!statement.local) return requireServerFiles(session.server).openRandomAccess(statement.file);
   const copy = defined(session.server.memory.files, 'the server has a directory for temporary files').create();
   let sizeBytes = 0;
   try {
@@ -164,7 +165,7 @@ async function openRandomAccess(session: Session, statement: LoadData): Promise<
 
 async function openFile(session: Session, statement: LoadData): Promise<SourceFile> {
   if (statement.local) return clientFile(clientData(session, statement));
-  const file = await requireFiles(session.server).open(statement.file);
+  const file = await requireServerFiles(session.server).open(statement.file);
   // The file may be a pipe with a slow writer, so the wait must be interruptible.
   const waits = new InterruptibleWaits(session.env.timers);
   return { next: async () => waits.until(file.next(), () => session.checkKilled()), close: () => file.close() };
@@ -174,7 +175,7 @@ async function openFile(session: Session, statement: LoadData): Promise<SourceFi
 function delimitedFormat(fields: FileFormat, charset: string): DelimitedFormat {
   const { enclosure, escape: escapeCharacter } = fields;
   if (enclosure.length > 1 || escapeCharacter.length > 1) throw sqlErrors.wrongFieldTerminators();
-  return { ...fields, isWide: wideCharacters(charset) };
+  return { ...fields, isWide: multibyteTestFor(charset) };
 }
 
 /** The destination of a field. */
@@ -214,7 +215,7 @@ function readerOf(format: DelimitedFormat, targets: readonly Target[], ignoredLi
     if (/blob|text|json/.test(type.name)) throw sqlErrors.blobsAndNoTerminated();
     return columnLength(type, undefined);
   });
-  return new FixedReader(format, widths, ignoredLines);
+  return new FixedWidthReader(format, widths, ignoredLines);
 }
 
 /**
@@ -225,7 +226,7 @@ function rowsPerBatch({ assignments }: LoadData): number {
   const calls = (test: (call: FunctionCall) => boolean): boolean =>
     containsNode(assignments, (node) => node.kind === 'call' && test(node as FunctionCall));
   if (calls(isStoredCall)) return 1;
-  return calls(({ name }) => functionTraits(name).waits) ? ROWS_PER_WAITING_BATCH : ROWS_PER_BATCH;
+  return calls(({ name }) => functionTraits(name).waits) ? ROWS_PER_RESTARTABLE_BATCH : ROWS_PER_BATCH;
 }
 
 type InsertBatch = (batch: LoadBatch) => Promise<void>;
@@ -235,14 +236,14 @@ class Loader {
   readonly #hiddenTable: HiddenTable | undefined;
   readonly #session: Session;
   readonly #statement: Load;
-  readonly #ignore: boolean;
-  readonly #text: FileText;
+  readonly #ignoresErrors: boolean;
+  readonly #text: FileFieldDecoder;
   readonly #targets: readonly Target[];
   readonly #rowsPerBatch: number;
   /** The rows collected for the next batch. */
   #rows: SourceRow[] = [];
 
-  constructor(session: Session, statement: Load, { totals, hidden }: Destination) {
+  constructor(session: Session, statement: Load, { totals, hidden }: LoadDestination) {
     const { state } = session;
     const { table, duplicates, local } = statement;
     if (table.schema === undefined && state.database === null) throw sqlErrors.noDb();
@@ -252,8 +253,8 @@ class Loader {
     this.#hiddenTable = hidden;
     this.#rowsPerBatch = rowsPerBatch(statement);
     // LOCAL implies IGNORE, because the client cannot be stopped once it is sending the file.
-    this.#ignore = duplicates === 'ignore' || (local && !isStream(statement) && duplicates === undefined);
-    this.#text = new FileText(statement.charset ?? String(state.variables.getByName('character_set_database')));
+    this.#ignoresErrors = duplicates === 'ignore' || (local && !isImportStream(statement) && duplicates === undefined);
+    this.#text = new FileFieldDecoder(statement.charset ?? String(state.variables.getByName('character_set_database')));
     this.#targets = targetsOf(statement, hidden?.info ?? tableOf(session, statement));
   }
 
@@ -283,19 +284,19 @@ class Loader {
   /** Reports a line that has more fields than expected. */
   #reportTooLong(row: number, to: Pick<EvaluationContext, 'warn'> = this.#session.state): void {
     const error = sqlErrors.warnTooManyRecords(row);
-    if (this.#session.state.sqlMode.strict && !this.#ignore) throw error;
+    if (this.#session.state.sqlMode.strict && !this.#ignoresErrors) throw error;
     to.warn({ level: 'Warning', errno: error.errno, message: error.message });
   }
 
   async load(file: RowSource): Promise<void> {
     const { planner, plans, transaction } = this.#session;
-    const options = { fieldType: this.#text.type, ignore: this.#ignore };
+    const options = { fieldType: this.#text.type, ignore: this.#ignoresErrors };
     const fill = (insert: InsertBatch): Promise<void> => this.#loadAllRows(file, insert);
     if (this.#hiddenTable !== undefined) return this.#hiddenTable.load(this.#statement, options, fill);
     const isLarge = await file.isLongerThan(LARGE_FILE_BYTES);
     if (!transaction.isAutocommit) return this.#loadInTransaction(file);
     if (isLarge) {
-      const run = new StatementRun(this.#session, [], 'insert', this.#ignore, 0);
+      const run = new StatementRun(this.#session, [], 'insert', this.#ignoresErrors, 0);
       if (await planner.loadThroughShadowTable(this.#statement, plans.request([]), run, options, fill)) return;
     }
     await transaction.start({ snapshot: false });
@@ -322,7 +323,7 @@ class Loader {
   }
 
   readonly #insert: InsertBatch = async (batch) => {
-    await this.#session.statements.loadRows(this.#statement, this.#ignore, batch);
+    await this.#session.statements.loadRows(this.#statement, this.#ignoresErrors, batch);
   };
 
   /** Reads all rows and inserts them in batches. */

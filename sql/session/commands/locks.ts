@@ -2,7 +2,7 @@
 
 import { sqlErrors } from '../../../engine/index.ts';
 import type { FlushStatement, LockControl, LockTables } from '../../../parser/index.ts';
-import type { Answer, Session } from '../state/session.ts';
+import type { ResultDestination, Session } from '../state/session.ts';
 import type { Commands } from './command.ts';
 
 export const LOCK_COMMANDS = {
@@ -12,7 +12,7 @@ export const LOCK_COMMANDS = {
   'unlock-instance': runLockInstance,
 } satisfies Commands;
 
-async function runLockTables(session: Session, { tables }: LockTables, answer: Answer): Promise<void> {
+async function runLockTables(session: Session, { tables }: LockTables, answer: ResultDestination): Promise<void> {
   await session.locks.lockTables(tables);
   session.ok(answer);
 }
@@ -20,7 +20,7 @@ async function runLockTables(session: Session, { tables }: LockTables, answer: A
 /**
  * UNLOCK TABLES commits only if LOCK TABLES is in effect, because dump tools send it inside their snapshot transaction.
  */
-async function unlockTables(session: Session, answer: Answer): Promise<void> {
+async function unlockTables(session: Session, answer: ResultDestination): Promise<void> {
   const { locks, transaction } = session;
   if (locks.hasTables) {
     await transaction.commit();
@@ -30,7 +30,7 @@ async function unlockTables(session: Session, answer: Answer): Promise<void> {
   session.ok(answer);
 }
 
-async function runLockInstance(session: Session, { kind }: LockControl, answer: Answer): Promise<void> {
+async function runLockInstance(session: Session, { kind }: LockControl, answer: ResultDestination): Promise<void> {
   if (kind === 'lock-instance') await session.locks.lockServer('backup');
   else await session.locks.unlockServer('backup');
   session.ok(answer);

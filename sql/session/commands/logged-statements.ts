@@ -2,8 +2,8 @@
  * Logs statements that change neither rows nor the schema, such as FLUSH and ANALYZE TABLE, to the binlog as SQL text.
  */
 
-import { DefinitionEditor, type Statement, statementSource } from '../../../parser/index.ts';
-import { settingsOf } from '../../execution/ddl/statement-job.ts';
+import { DdlTextEditor, type Statement, statementSource } from '../../../parser/index.ts';
+import { ddlSessionSettings } from '../../execution/ddl/statement-job.ts';
 import { statementLogger, type TextNote } from '../../schema/catalog/binlog-records.ts';
 import type { TransactionWriter } from '../../schema/catalog/metadata-transaction.ts';
 import { changeKeys } from '../../schema/catalog/metadata-transaction.ts';
@@ -26,7 +26,7 @@ export function statementTextLogger(
   const fixed = state.number('timestamp');
   const micros = fixed > 0 ? Math.round(fixed * 1_000_000) : env.clock.nowMicros();
   const variable = (name: string) => functions.systemVariable(undefined, name).value;
-  const variables = settingsOf(variable, state.database, micros);
+  const variables = ddlSessionSettings(variable, state.database, micros);
   return statementLogger(
     state.changeNotes,
     {
@@ -42,7 +42,7 @@ export function statementTextLogger(
 }
 
 /** Wraps a handler so that the statement's text goes to the binlog after it has run, if its traits require that. */
-export function logged<S extends Statement>(handler: Handler<S>): Handler<S> {
+export function withStatementBinlogging<S extends Statement>(handler: Handler<S>): Handler<S> {
   return async (session, statement, answer, source) => {
     await handler(session, statement, answer, source);
     if (traitsOf(statement).logged === 'text') await logStatement(session, statement, source);
@@ -52,7 +52,7 @@ export function logged<S extends Statement>(handler: Handler<S>): Handler<S> {
 async function logStatement(session: Session, statement: Statement, source: Buffer): Promise<void> {
   const { sqlMode } = session.state;
   const text = statementSource(source, statement, sqlMode);
-  const editor = new DefinitionEditor(text, sqlMode);
+  const editor = new DdlTextEditor(text, sqlMode);
   const tell = statementTextLogger(session, editor.isEdited ? editor.toString() : text);
   if (tell !== undefined) await changeKeys(session.server.storage, [], tell);
 }

@@ -2,7 +2,7 @@
 
 import { sqlErrors, type TableInfo } from '../../../engine/index.ts';
 import type { PartitionNames, TableName } from '../../../parser/index.ts';
-import { databaseAt } from '../../statement/default-database.ts';
+import { givenOrCurrentDatabase } from '../../statement/default-database.ts';
 import type { ResultColumn } from '../../statement/result.ts';
 import type { Session } from '../state/session.ts';
 import { textColumn } from './rows.ts';
@@ -13,12 +13,12 @@ export const MAINTENANCE_COLUMNS: readonly ResultColumn[] = ['Table', 'Op', 'Msg
 
 /** Throws 1046. */
 export function qualifiedName(session: Session, table: TableName): string {
-  const schema = databaseAt(table.schema, session.state.database);
+  const schema = givenOrCurrentDatabase(table.schema, session.state.database);
   return `${schema}.${table.name.name}`;
 }
 
 /** Returns the error messages if the table lacks a partition that the statement names, and undefined otherwise. */
-export function wrongPartitions(
+export function unknownPartitionMessages(
   { planner, state }: Session,
   table: TableName,
   names: PartitionNames,

@@ -16,29 +16,29 @@ import { accountName } from '../../schema/privilege/account-store.ts';
 import { reloadsTls } from '../../schema/privilege/other-statements.ts';
 import { isSystemRole } from '../../schema/privilege/roles.ts';
 import type { Process } from '../monitoring/process-list.ts';
-import type { Answer, Session } from '../state/session.ts';
+import type { ResultDestination, Session } from '../state/session.ts';
 import { runAnalyze } from './analyze.ts';
 import { resetBinaryLogs, rotateBinaryLog } from './binary-logs.ts';
 import type { Commands } from './command.ts';
 import { integerOf } from './dynamic-statements.ts';
 import { literalValue } from './literal-value.ts';
 import { flushTables } from './locks.ts';
-import { logged } from './logged-statements.ts';
+import { withStatementBinlogging } from './logged-statements.ts';
 import {
   MAINTENANCE_COLUMNS,
   type MaintenanceMessage,
   OPERATION_FAILED,
   qualifiedName,
-  wrongPartitions,
+  unknownPartitionMessages,
 } from './maintenance-rows.ts';
 import { optimizeTable } from './optimize-table.ts';
 import { addWarning, sendRows } from './rows.ts';
 import { checksumTables, checkTable } from './table-checks.ts';
 
 export const MAINTENANCE_COMMANDS = {
-  flush: logged(runFlush),
-  'analyze-table': logged(runAnalyze),
-  'table-maintenance': logged(runMaintenance),
+  flush: withStatementBinlogging(runFlush),
+  'analyze-table': withStatementBinlogging(runAnalyze),
+  'table-maintenance': withStatementBinlogging(runMaintenance),
   reset: runReset,
   kill: runKill,
   other: (session, statement, answer) => {
@@ -47,7 +47,12 @@ export const MAINTENANCE_COMMANDS = {
   },
 } satisfies Commands;
 
-async function runKill(session: Session, statement: KillStatement, answer: Answer, source: Buffer): Promise<void> {
+async function runKill(
+  session: Session,
+  statement: KillStatement,
+  answer: ResultDestination,
+  source: Buffer,
+): Promise<void> {
   const { id } = statement;
   const value = literalValue(session, id) ?? (await session.statements.evaluate(source.subarray(id.start, id.end)));
   const connectionId = integerOf(value) ?? 0;
@@ -79,7 +84,7 @@ async function mayKill(session: Session, connectionId: number, target: Process |
   return account === undefined || !isSystemRole(server.accounts, accountName(account.user, account.host));
 }
 
-async function runFlush(session: Session, statement: FlushStatement, answer: Answer): Promise<void> {
+async function runFlush(session: Session, statement: FlushStatement, answer: ResultDestination): Promise<void> {
   if (statement.targets.includes('tables')) {
     session.handlers.rewind();
     await flushTables(session, statement);
@@ -98,12 +103,12 @@ async function runFlush(session: Session, statement: FlushStatement, answer: Ans
  * ALTER INSTANCE RELOAD TLS only warns. tls_version applies as soon as it is set, and certificates are read only at
  * startup.
  */
-function runReloadTls(session: Session, answer: Answer): void {
+function runReloadTls(session: Session, answer: ResultDestination): void {
   addWarning(session, sqlErrors.notSupportedYet('reloading certificates without a restart'));
   session.ok(answer);
 }
 
-async function runReset(session: Session, statement: ResetStatement, answer: Answer): Promise<void> {
+async function runReset(session: Session, statement: ResetStatement, answer: ResultDestination): Promise<void> {
   const [what, name] = statement.target.split(/\s+/);
   if (what === 'master' || what === 'binary') {
     await resetBinaryLogs(session, statement.target);
@@ -122,20 +127,21 @@ function maintenanceText(operation: string, ofPartitions: boolean): readonly Mai
   return [['status', 'OK']];
 }
 
-async function runMaintenance(session: Session, statement: TableMaintenance, answer: Answer): Promise<void> {
+async function runMaintenance(session: Session, statement: TableMaintenance, answer: ResultDestination): Promise<void> {
   const { operation, tables, options, keyCache } = statement;
   if (operation === 'checksum') return checksumTables(session, tables, options, answer);
   if (keyCache !== undefined && keyCache.toLowerCase() !== 'default') throw sqlErrors.unknownKeyCache(keyCache);
   const rows: Datum[][] = [];
   for (const table of tables) {
     const name = qualifiedName(session, table);
-    for (const [type, text] of await maintain(session, statement, table)) rows.push([name, operation, type, text]);
+    for (const [type, text] of await runTableMaintenanceOperation(session, statement, table))
+      rows.push([name, operation, type, text]);
   }
   sendRows(session, MAINTENANCE_COLUMNS, rows, answer);
 }
 
 /** Returns false for views and system tables, which have no stored data to check. */
-function isStored({ planner, state }: Session, { schema, name }: TableName): boolean {
+function isStoredTable({ planner, state }: Session, { schema, name }: TableName): boolean {
   const table = planner.schema().table(schema?.name ?? state.database ?? '', name.name);
   return table !== undefined && table.view === undefined;
 }
@@ -150,16 +156,16 @@ function exists(session: Session, table: TableName): boolean {
   }
 }
 
-async function maintain(
+async function runTableMaintenanceOperation(
   session: Session,
   { operation, options, partitions }: TableMaintenance,
   table: TableName,
 ): Promise<readonly MaintenanceMessage[]> {
   if (!exists(session, table))
     return [['Error', `Table '${qualifiedName(session, table)}' doesn't exist`], OPERATION_FAILED];
-  const refusal = partitions && wrongPartitions(session, table, partitions);
+  const refusal = partitions && unknownPartitionMessages(session, table, partitions);
   if (refusal !== undefined) return refusal;
   if (operation === 'optimize') return optimizeTable(session, table, partitions);
-  const reads = operation === 'check' && isStored(session, table) && options.join() !== 'for upgrade';
+  const reads = operation === 'check' && isStoredTable(session, table) && options.join() !== 'for upgrade';
   return reads ? checkTable(session, table) : maintenanceText(operation, partitions !== undefined);
 }

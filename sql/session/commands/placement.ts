@@ -4,14 +4,14 @@ import { sqlErrors } from '../../../engine/index.ts';
 import type { AdminRequest, AdminResponse } from '../../../pd/index.ts';
 import type { ClusterView } from '../../../tikv-lite/index.ts';
 import { sqlErrorOfPd } from '../cluster/pd-errors.ts';
-import type { Answer, Session } from '../state/session.ts';
+import type { ResultDestination, Session } from '../state/session.ts';
 import { sendRows, textColumn } from './rows.ts';
 
-const TEXT_LENGTH = 1024;
-const REASON_COLUMNS = [textColumn('ABOUT', 64), textColumn('VERDICT', 64), textColumn('REASON', TEXT_LENGTH)];
+const TEXT_COLUMN_LENGTH = 1024;
+const REASON_COLUMNS = [textColumn('ABOUT', 64), textColumn('VERDICT', 64), textColumn('REASON', TEXT_COLUMN_LENGTH)];
 
 /** Throws error 1235 if the storage has no regions, 9001 if PD is unreachable, and 1105 if PD refuses. */
-export async function askCluster<T>(session: Session, ask: (cluster: ClusterView) => Promise<T>): Promise<T> {
+export async function withClusterView<T>(session: Session, ask: (cluster: ClusterView) => Promise<T>): Promise<T> {
   const { cluster } = session.server;
   if (cluster === undefined) throw sqlErrors.notSupportedYet('regions on this storage');
   try {
@@ -25,13 +25,13 @@ export function requestFromPd<Question extends AdminRequest>(
   session: Session,
   question: Question,
 ): Promise<AdminResponse<Question['kind']>> {
-  return askCluster(session, (cluster) => cluster.ask(question));
+  return withClusterView(session, (cluster) => cluster.ask(question));
 }
 
 export async function explainSchedule(
   session: Session,
   { subject, id }: { readonly subject: 'region' | 'store'; readonly id: number },
-  answer: Answer,
+  answer: ResultDestination,
 ): Promise<void> {
   const reasons =
     subject === 'region'

@@ -6,7 +6,7 @@ import { type Expression, queryOf, type SetStatement, type Statement } from '../
  * Returns a statement whose planning resolves the tables, columns and functions of `statement`, or undefined if nothing
  * needs validation.
  */
-export function validationTarget(statement: Statement): Statement | undefined {
+export function statementToValidate(statement: Statement): Statement | undefined {
   switch (statement.kind) {
     // These statements keep the column and parameter metadata of the plan made at PREPARE.
     case 'query':
@@ -17,7 +17,7 @@ export function validationTarget(statement: Statement): Statement | undefined {
     case 'batch':
       return statement.statement;
     case 'explain':
-      return statement.target.kind === 'statement' ? validationTarget(statement.target.statement) : undefined;
+      return statement.target.kind === 'statement' ? statementToValidate(statement.target.statement) : undefined;
     case 'create-table':
       return statement.as?.query;
     case 'create-view':

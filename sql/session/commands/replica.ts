@@ -16,30 +16,34 @@ import { movedTo } from '../../schema/catalog/replica-progress.ts';
 import {
   editChannel,
   FORMAT,
-  fenced,
   globalFilterKey,
-  preparedRange,
+  preparedXaKeyRange,
   readChannels,
   type StoredChannel,
   type UntilCondition,
+  withNewFencingEpoch,
 } from '../replication/channels/channel-records.ts';
 import { gtidsOf } from '../replication/channels/channel-status.ts';
 import { type FilterRules, SELECTION_RULE, withRules } from '../replication/channels/replication-filter.ts';
 import { DEFAULT_SOURCE, withOptions } from '../replication/channels/source-settings.ts';
 import { MAX_CHANNEL_NAME_CHARACTERS, MAX_CHANNELS } from '../replication/limits.ts';
-import type { Answer, Session } from '../state/session.ts';
+import type { ResultDestination, Session } from '../state/session.ts';
 import { requireVariable } from '../variables/variable-definition.ts';
 import { addNote } from './rows.ts';
 import { defaultAssignment } from './set-variable.ts';
 
 type Command<Action> = ReplicationCommand & { readonly action: Action };
 
-const FIRST_POSITION = 4;
-const NO_POSITION = { file: '', position: FIRST_POSITION };
+const FIRST_BINLOG_POSITION = 4;
+const NO_POSITION = { file: '', position: FIRST_BINLOG_POSITION };
 const JOB_POLL_MS = 100;
 const SKIP_COUNTERS = ['sql_replica_skip_counter', 'sql_slave_skip_counter'];
 
-export async function controlReplica(session: Session, statement: ReplicationStatement, answer: Answer): Promise<void> {
+export async function controlReplica(
+  session: Session,
+  statement: ReplicationStatement,
+  answer: ResultDestination,
+): Promise<void> {
   const { command } = statement;
   const { storage, channels } = session.server;
   if (command.action === 'group-replication') throw sqlErrors.notSupportedYet('group replication');
@@ -61,7 +65,7 @@ function optionValue(options: readonly ReplicationOption[], name: string): Repli
 }
 
 /** Throws 1235 unless this server, every other gateway and every binlog node supports channels. */
-async function requireSupport({ server }: Session): Promise<void> {
+async function requireChannelSupport({ server }: Session): Promise<void> {
   const { channels, binlog, logSettings, sharedPlanner } = server;
   if (channels === undefined) throw sqlErrors.notSupportedYet('replication from a source on this server');
   await logSettings?.refresh();
@@ -78,7 +82,7 @@ async function changeSource(
   given: string | undefined,
   all: readonly StoredChannel[],
 ): Promise<void> {
-  await requireSupport(session);
+  await requireChannelSupport(session);
   const name = given ?? '';
   if (given === undefined && all.some(({ channel }) => channel.name !== ''))
     throw sqlErrors.replicaHasSeveralChannels();
@@ -103,10 +107,10 @@ async function changeSource(
     const from = isOtherServer ? NO_POSITION : progress;
     const moved = {
       file: String(file ?? from.file),
-      position: Math.max(FIRST_POSITION, Number(position ?? (file === undefined ? from.position : 0))),
+      position: Math.max(FIRST_BINLOG_POSITION, Number(position ?? (file === undefined ? from.position : 0))),
     };
     const next = isOtherServer || hasPosition ? movedTo({ ...progress, ...moved }, '', transaction) : progress;
-    return fenced({ channel: { ...channel, source, until: undefined }, progress: next }, transaction);
+    return withNewFencingEpoch({ channel: { ...channel, source, until: undefined }, progress: next }, transaction);
   });
 }
 
@@ -149,13 +153,16 @@ async function changeFilter(
       transaction.put(globalFilterKey, encodeRecord(withRules(await globalFilter(transaction), command)));
     });
   }
-  await editEach(storage, selected, ({ channel, progress }, transaction) => {
+  await editEachChannel(storage, selected, ({ channel, progress }, transaction) => {
     if (channel.applies) throw sqlErrors.replicaApplierMustStop(channel.name);
-    return fenced({ channel: { ...channel, filter: withRules(channel.filter, command) }, progress }, transaction);
+    return withNewFencingEpoch(
+      { channel: { ...channel, filter: withRules(channel.filter, command) }, progress },
+      transaction,
+    );
   });
 }
 
-async function editEach(
+async function editEachChannel(
   storage: Session['server']['storage'],
   selected: readonly StoredChannel[],
   edit: (stored: StoredChannel, transaction: Transaction) => ReturnType<Parameters<typeof editChannel>[2]>,
@@ -172,12 +179,12 @@ async function start(session: Session, command: Command<'start'>, all: readonly 
   if (command.connection.length > 0) {
     throw sqlErrors.notSupportedYet('START REPLICA with credentials; give them to CHANGE REPLICATION SOURCE TO');
   }
-  await requireSupport(session);
-  const until = untilOf(command.until);
+  await requireChannelSupport(session);
+  const until = parseUntilCondition(command.until);
   const skipEvents = Math.max(...SKIP_COUNTERS.map((variable) => globals.number(variable)));
   if (selected.length > 1 && (until !== undefined || skipEvents > 0)) throw sqlErrors.replicaHasSeveralChannels();
-  const unlogged = unloggedGtids(session);
-  await editEach(storage, selected, ({ channel, progress }, transaction) => {
+  const unlogged = executedGtidsWithoutBinlog(session);
+  await editEachChannel(storage, selected, ({ channel, progress }, transaction) => {
     const [receiver, applier] = [command.receiver && !channel.receives, command.applier && !channel.applies];
     if (!receiver && !applier) return void addNote(session, sqlErrors.replicaChannelWasRunning(channel.name));
     const started = {
@@ -187,7 +194,7 @@ async function start(session: Session, command: Command<'start'>, all: readonly 
     };
     const gtids = gtidsOf(progress.gtids).union(unlogged).toString();
     const skipping = applier && skipEvents > 0 ? { skipEvents } : {};
-    return fenced({ channel: started, progress: { ...progress, gtids, ...skipping } }, transaction);
+    return withNewFencingEpoch({ channel: started, progress: { ...progress, gtids, ...skipping } }, transaction);
   });
   if (command.applier && skipEvents > 0) {
     for (const variable of SKIP_COUNTERS) await defaultAssignment(session, 'global', variable)();
@@ -195,13 +202,13 @@ async function start(session: Session, command: Command<'start'>, all: readonly 
 }
 
 /** Without a binlog, nothing but the channel remembers gtid_purged and the transactions committed under GTID_NEXT. */
-function unloggedGtids({ server: { binlog, globals, recentGtids } }: Session): GtidSet {
+function executedGtidsWithoutBinlog({ server: { binlog, globals, recentGtids } }: Session): GtidSet {
   if (binlog !== undefined && binlog.written.file !== '') return GtidSet.empty;
   const purged = String(globals.get(requireVariable('gtid_purged')) ?? '').replace(/^\s*\+/, '');
   return gtidsOf([purged, ...recentGtids.entries.keys()].join());
 }
 
-function untilOf(options: readonly ReplicationOption[]): UntilCondition | undefined {
+function parseUntilCondition(options: readonly ReplicationOption[]): UntilCondition | undefined {
   const [first, ...others] = options;
   if (first === undefined) return undefined;
   if ((first.name === 'SQL_BEFORE_GTIDS' || first.name === 'SQL_AFTER_GTIDS') && others.length === 0) {
@@ -218,12 +225,14 @@ function untilOf(options: readonly ReplicationOption[]): UntilCondition | undefi
 async function stop(session: Session, command: Command<'stop'>, selected: readonly StoredChannel[]): Promise<void> {
   const { storage, env } = session.server;
   if (selected.length === 0) addNote(session, sqlErrors.slaveChannelWasNotRunning(''));
-  await editEach(storage, selected, ({ channel, progress }, transaction) => {
+  await editEachChannel(storage, selected, ({ channel, progress }, transaction) => {
     const [receiver, applier] = [command.receiver && channel.receives, command.applier && channel.applies];
     if (!receiver && !applier) return void addNote(session, sqlErrors.slaveChannelWasNotRunning(channel.name));
     const stopped = { ...channel, receives: channel.receives && !receiver, applies: channel.applies && !applier };
     // If only the receiver stops, the applier goes on with what was received.
-    return stopped.applies ? { channel: stopped, progress } : fenced({ channel: stopped, progress }, transaction);
+    return stopped.applies
+      ? { channel: stopped, progress }
+      : withNewFencingEpoch({ channel: stopped, progress }, transaction);
   });
   for (const { channel } of command.applier ? selected : []) {
     while (await hasReplicatedJob(storage, channel.name)) {
@@ -238,15 +247,15 @@ async function reset(session: Session, { all }: Command<'reset'>, selected: read
     if (channel.receives || channel.applies) throw sqlErrors.replicaChannelMustStop(channel.name);
   };
   for (const stored of selected) requireStopped(stored);
-  await editEach(session.server.storage, selected, async (stored, transaction) => {
+  await editEachChannel(session.server.storage, selected, async (stored, transaction) => {
     requireStopped(stored);
     const { name, source, filter } = stored.channel;
     if (all) {
-      for (const { key } of await scanAll(transaction, preparedRange(name))) transaction.delete(key);
+      for (const { key } of await scanAll(transaction, preparedXaKeyRange(name))) transaction.delete(key);
       return null;
     }
     const progress = movedTo({ ...stored.progress, ...NO_POSITION, skipEvents: undefined }, '', transaction);
-    return fenced(
+    return withNewFencingEpoch(
       { channel: { format: FORMAT, name, source, filter, receives: false, applies: false }, progress },
       transaction,
     );
@@ -258,9 +267,12 @@ export async function forgetAppliedGtids({ server }: Session): Promise<void> {
   const { storage } = server;
   const all = await readChannels(storage.snapshot(await storage.currentTs()));
   const applied = all.filter(({ progress }) => progress.gtids !== '');
-  await editEach(storage, applied, ({ channel, progress }, transaction) => {
+  await editEachChannel(storage, applied, ({ channel, progress }, transaction) => {
     if (channel.applies) throw sqlErrors.replicaChannelMustStop(channel.name);
-    return fenced({ channel, progress: movedTo({ ...progress, gtids: '' }, '', transaction) }, transaction);
+    return withNewFencingEpoch(
+      { channel, progress: movedTo({ ...progress, gtids: '' }, '', transaction) },
+      transaction,
+    );
   });
   server.recentGtids.clear();
 }

@@ -19,7 +19,7 @@ import {
   SYSTEM_GROUP,
   withOptions,
 } from '../resource-groups/resource-group.ts';
-import type { Answer, Session } from '../state/session.ts';
+import type { ResultDestination, Session } from '../state/session.ts';
 import type { Commands } from './command.ts';
 import { addNote, resultColumn, sendRows, textColumn } from './rows.ts';
 
@@ -32,7 +32,7 @@ export const RESOURCE_GROUP_COMMANDS = {
 async function runResourceGroup(
   session: Session,
   { action, name, conditional, options }: ResourceGroupStatement,
-  answer: Answer,
+  answer: ResultDestination,
 ): Promise<void> {
   const { resources, env } = session.server;
   const isPermanent = groupKey(name) === DEFAULT_GROUP || groupKey(name) === SYSTEM_GROUP;
@@ -61,14 +61,14 @@ export function requireGroup(session: Session, name: string): ResourceGroup {
 }
 
 /** SHOW CREATE RESOURCE GROUP. */
-export function showCreateGroup(session: Session, name: string, answer: Answer): void {
+export function showCreateGroup(session: Session, name: string, answer: ResultDestination): void {
   const group = session.server.resources.groups.find(name);
   if (group === undefined) throw sqlErrors.resourceGroupNotExists(name);
   const columns = [textColumn('Resource_Group', 64), textColumn('Create Resource Group', 1024)];
   sendRows(session, columns, [[group.name, createGroupText(group)]], answer);
 }
 
-function setResourceGroup(session: Session, { name, threads }: SetResourceGroup, answer: Answer): void {
+function setResourceGroup(session: Session, { name, threads }: SetResourceGroup, answer: ResultDestination): void {
   requireGroup(session, name.name);
   const { processes } = session.server;
   const targets = threads.length === 0 ? [session.process] : threads.map((id) => processes.find(id));
@@ -81,7 +81,7 @@ function setResourceGroup(session: Session, { name, threads }: SetResourceGroup,
 
 const WATCH_COLUMNS = [resultColumn('id', fieldTypes.bigint())];
 
-const WATCHES: ReadonlyMap<string, RunawayWatch['watch']> = new Map([
+const WATCH_KINDS_BY_NAME: ReadonlyMap<string, RunawayWatch['watch']> = new Map([
   ['EXACT', 'EXACT'],
   ['SIMILAR', 'SIMILAR'],
   ['PLAN', 'PLAN'],
@@ -89,7 +89,11 @@ const WATCHES: ReadonlyMap<string, RunawayWatch['watch']> = new Map([
   ['PLAN DIGEST', 'PLAN'],
 ]);
 
-async function runQueryWatch(session: Session, statement: QueryWatchStatement, answer: Answer): Promise<void> {
+async function runQueryWatch(
+  session: Session,
+  statement: QueryWatchStatement,
+  answer: ResultDestination,
+): Promise<void> {
   const { resources, env } = session.server;
   if (statement.action === 'remove') {
     if (!(await resources.groups.unwatch(statement.id))) throw sqlErrors.wrongResourceGroupOption('QUERY WATCH REMOVE');
@@ -97,7 +101,7 @@ async function runQueryWatch(session: Session, statement: QueryWatchStatement, a
     return session.ok(answer);
   }
   const options = new Map(statement.options.map(({ name, value }) => [name, value]));
-  const watched = [...options].find(([name]) => WATCHES.has(name));
+  const watched = [...options].find(([name]) => WATCH_KINDS_BY_NAME.has(name));
   if (watched === undefined) throw sqlErrors.wrongResourceGroupOption('QUERY WATCH ADD');
   const [name, given] = watched;
   const group = requireGroup(session, String(options.get('GROUP') ?? session.process.groupName));
@@ -107,7 +111,7 @@ async function runQueryWatch(session: Session, statement: QueryWatchStatement, a
     group: groupKey(group.name),
     startedMs: env.clock.nowMs(),
     endsMs: undefined,
-    watch: WATCHES.get(name) ?? 'EXACT',
+    watch: WATCH_KINDS_BY_NAME.get(name) ?? 'EXACT',
     text: isDigest ? String(given) : digestOf(session, String(given)),
     action: action.action,
     switchTo: action.group,

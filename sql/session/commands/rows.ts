@@ -10,7 +10,7 @@ import {
   type SqlError,
 } from '../../../engine/index.ts';
 import type { ResultColumn } from '../../statement/result.ts';
-import type { Answer, Session } from '../state/session.ts';
+import type { ResultDestination, Session } from '../state/session.ts';
 
 export function resultColumn(name: string, type: FieldType): ResultColumn {
   return { database: '', table: '', originalTable: '', name, originalName: '', type, flags: 0 };
@@ -42,7 +42,7 @@ export function sendRows(
   session: Session,
   columns: readonly ResultColumn[],
   rows: readonly (readonly Datum[])[],
-  { writer, more }: Answer,
+  { writer, more }: ResultDestination,
   warnings = session.state.warningCount,
 ): void {
   writer.columns(columns, more);

@@ -3,39 +3,39 @@
  * statement leaves its partial file behind.
  */
 
-import type { NewFile, ValueOrPromise } from '../../../base/index.ts';
+import type { ValueOrPromise, WritableOutputFile } from '../../../base/index.ts';
 import { type Batch, sqlErrors } from '../../../engine/index.ts';
 import type { IntoClause, QueryExpression } from '../../../parser/index.ts';
 import { fileFormat, hasNonAsciiSeparator } from '../../execution/files/file-format.ts';
 import type { FileOutput } from '../../execution/files/file-output.ts';
-import { valueText, type Warn } from '../../execution/files/file-values.ts';
+import { valueFormatter, type Warn } from '../../execution/files/file-values.ts';
 import { OutfileRows } from '../../execution/files/outfile-rows.ts';
-import { requireFiles, type ServerFiles } from '../../execution/files/server-files.ts';
+import { requireServerFiles, type ServerFiles } from '../../execution/files/server-files.ts';
 import { requireCharset } from '../../planning/binder/column-type.ts';
 import type { ResultWriter } from '../../protocol/mysql/session-port.ts';
 import type { ResultColumn } from '../../statement/result.ts';
-import type { Answer, Session } from '../state/session.ts';
+import type { ResultDestination, Session } from '../state/session.ts';
 
 type IntoFile = Exclude<IntoClause, { readonly kind: 'variables' }>;
 /** Formats a batch as binary strings for the file. */
-type BatchText = (batch: Batch) => Iterable<string>;
-type MakeOutput = (columns: readonly ResultColumn[]) => FileOutput;
+type BatchFormatter = (batch: Batch) => Iterable<string>;
+type FileOutputFactory = (columns: readonly ResultColumn[]) => FileOutput;
 
 /** Throws 1083, 1115, 1290, 1086, 1, 3, and 1172 for a third row of a dump. */
 export async function selectIntoFile(
   session: Session,
   query: QueryExpression,
   into: IntoFile,
-  run: (answer: Answer) => ValueOrPromise<void>,
-  answer: Answer,
+  run: (answer: ResultDestination) => ValueOrPromise<void>,
+  answer: ResultDestination,
 ): Promise<void> {
   // Privileges are checked first, so that an unauthorized user cannot probe for files.
   session.access.check(session.planner.needsOf(query, session.state.database));
   const output =
     into.kind === 'parquet'
       ? await parquetOutput(session)
-      : asText(into.kind === 'outfile' ? outfileText(session, into) : dumpText);
-  const files = requireFiles(session.server);
+      : textOutputFactory(into.kind === 'outfile' ? outfileFormatter(session, into) : dumpfileFormatter);
+  const files = requireServerFiles(session.server);
   const writer = new FileWriter(files, await files.placeFor(into.file), output);
   try {
     await run({ writer, more: false });
@@ -46,7 +46,7 @@ export async function selectIntoFile(
   session.ok(answer, writer.rowCount);
 }
 
-function asText(lines: (columns: readonly ResultColumn[]) => BatchText): MakeOutput {
+function textOutputFactory(lines: (columns: readonly ResultColumn[]) => BatchFormatter): FileOutputFactory {
   return (columns) => {
     const linesOf = lines(columns);
     return {
@@ -58,17 +58,17 @@ function asText(lines: (columns: readonly ResultColumn[]) => BatchText): MakeOut
   };
 }
 
-async function parquetOutput({ state, server }: Session): Promise<MakeOutput> {
+async function parquetOutput({ state, server }: Session): Promise<FileOutputFactory> {
   const { ParquetOutput } = await import('../../execution/files/parquet/parquet-output.ts');
   const writing = await import('hyparquet-writer');
   const warn: Warn = ({ errno, message }) => state.warn({ level: 'Warning', errno, message });
   return (columns) => new ParquetOutput(writing, columns, state.timeZone, `Shoal ${server.version}`, warn);
 }
 
-function outfileText(
+function outfileFormatter(
   { state }: Session,
   { format: fields, charset: name }: Extract<IntoFile, { readonly kind: 'outfile' }>,
-): (columns: readonly ResultColumn[]) => BatchText {
+): (columns: readonly ResultColumn[]) => BatchFormatter {
   const format = fileFormat(fields, state.sqlMode);
   const charset = name === undefined ? undefined : requireCharset(name);
   const warn: Warn = ({ errno, message }) => state.warn({ level: 'Warning', errno, message });
@@ -80,8 +80,8 @@ function outfileText(
 }
 
 /** Concatenates the values, with a NUL byte for NULL. Like MySQL, it accepts up to two rows. */
-function dumpText(columns: readonly ResultColumn[]): BatchText {
-  const texts = columns.map((column) => valueText(column, undefined, () => undefined));
+function dumpfileFormatter(columns: readonly ResultColumn[]): BatchFormatter {
+  const texts = columns.map((column) => valueFormatter(column, undefined, () => undefined));
   let rows = 0;
   return function* ({ length, columns: values }) {
     for (let row = 0; row < length; row++) {
@@ -98,11 +98,11 @@ class FileWriter implements ResultWriter {
   rowCount = 0;
   readonly #files: ServerFiles;
   readonly #path: string;
-  readonly #makeOutput: MakeOutput;
+  readonly #makeOutput: FileOutputFactory;
   #output: FileOutput | undefined;
-  #file: NewFile | undefined;
+  #file: WritableOutputFile | undefined;
 
-  constructor(files: ServerFiles, path: string, makeOutput: MakeOutput) {
+  constructor(files: ServerFiles, path: string, makeOutput: FileOutputFactory) {
     this.#files = files;
     this.#path = path;
     this.#makeOutput = makeOutput;
@@ -135,7 +135,7 @@ class FileWriter implements ResultWriter {
    * Creates the file only once there are rows or the result is known to be empty, because an outdated plan may cause a
    * retry before that.
    */
-  async create(): Promise<NewFile> {
+  async create(): Promise<WritableOutputFile> {
     this.#file ??= await this.#files.create(this.#path);
     return this.#file;
   }

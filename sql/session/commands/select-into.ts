@@ -7,7 +7,7 @@ import type { ValueOrPromise } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import type { QueryExpression, Statement } from '../../../parser/index.ts';
 import { CapturingWriter } from '../state/capture.ts';
-import type { Answer, Session } from '../state/session.ts';
+import type { ResultDestination, Session } from '../state/session.ts';
 import { selectIntoFile } from './select-into-file.ts';
 
 type QueryInto = QueryExpression & { readonly into: NonNullable<QueryExpression['into']> };
@@ -23,8 +23,8 @@ export function hasInto(statement: Statement): statement is QueryInto {
 export async function selectInto(
   session: Session,
   query: QueryInto,
-  run: (answer: Answer) => ValueOrPromise<void>,
-  answer: Answer,
+  run: (answer: ResultDestination) => ValueOrPromise<void>,
+  answer: ResultDestination,
 ): Promise<void> {
   const { into } = query;
   if (into.kind !== 'variables') return selectIntoFile(session, query, into, run, answer);

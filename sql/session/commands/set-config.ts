@@ -3,14 +3,14 @@
 import { sqlErrors } from '../../../engine/index.ts';
 import type { SetConfig } from '../../../parser/index.ts';
 import { settingNamed } from '../cluster/scheduling-names.ts';
-import type { Answer, Session } from '../state/session.ts';
+import type { ResultDestination, Session } from '../state/session.ts';
 import { requestFromPd } from './placement.ts';
 
 /** Throws error 1105 for a setting that cannot be changed at run time, or one that PD rejects. */
 export async function runSetConfig(
   session: Session,
   { target, name, value: given }: SetConfig,
-  answer: Answer,
+  answer: ResultDestination,
   source: Buffer,
 ): Promise<void> {
   if (target.toLowerCase() !== 'pd') {

@@ -18,7 +18,7 @@ import type { VariableScope } from '../../../parser/index.ts';
 import { areReadEngines } from '../../planning/plan/read-engines.ts';
 import { isClientCharset } from '../../protocol/mysql/messages/client-charset.ts';
 import { reportIgnored } from '../../statement/compatibility.ts';
-import { contradictsBinlog } from '../replication/binlog-variables.ts';
+import { conflictsWithFixedSetting } from '../replication/binlog-variables.ts';
 import type { Session } from '../state/session.ts';
 import { snapshotTimestamp } from '../state/stale-reads.ts';
 import { GC_LIFE_TIME, gcLifeTimeValue, storeGcSetting } from '../variables/gc-settings.ts';
@@ -27,7 +27,7 @@ import { ignoredSetting } from '../variables/ignored-variables.ts';
 import { findLocale } from '../variables/locales.ts';
 import { variableText } from '../variables/persisted-variables.ts';
 import { normalizeSqlMode, sqlModeFromNumber, sqlModeWarnings } from '../variables/sql-mode.ts';
-import { changedSwitches, SWITCH_LISTS } from '../variables/switches.ts';
+import { changedSwitches, SWITCH_LIST_VARIABLES } from '../variables/switches.ts';
 import { isTtlVariable, TTL_WINDOW_END, TTL_WINDOW_START, windowBoundValue } from '../variables/ttl-settings.ts';
 import { typedVariable } from '../variables/typed-variable.ts';
 import { findVariable, type VariableDefinition } from '../variables/variable-definition.ts';
@@ -65,8 +65,8 @@ export function expressionAssignment(
   value: TypedValue,
 ): Assignment {
   const definition = requireSettable(scope, name);
-  const converted = convert(session, scope, definition, value);
-  return assignment(session, scope, definition, converted);
+  const converted = convertAssignedValue(session, scope, definition, value);
+  return prepareAssignment(session, scope, definition, converted);
 }
 
 /** SET x = DEFAULT. A session variable gets the global value, and a global variable the built-in default. */
@@ -75,23 +75,23 @@ export function defaultAssignment(session: Session, scope: VariableScope | undef
   const { globals } = session.server;
   const isSession = scope === undefined || scope === 'session';
   const value = isSession && definition.hasGlobal ? globals.get(definition) : globals.defaultOf(definition);
-  if (value === definition.default) return () => store(session, scope, definition, value);
-  return assignment(session, scope, definition, value);
+  if (value === definition.default) return () => storeVariableValue(session, scope, definition, value);
+  return prepareAssignment(session, scope, definition, value);
 }
 
 /** Returns the assignment. A value that would have no effect is reported now, before anything is assigned. */
-function assignment(
+function prepareAssignment(
   session: Session,
   scope: VariableScope | undefined,
   definition: VariableDefinition,
   value: Datum,
 ): Assignment {
-  if (contradictsBinlog(session.server.binlog, definition.name, value)) {
+  if (conflictsWithFixedSetting(session.server.binlog, definition.name, value)) {
     reportIgnored(session.state, { what: definition.name, instead: 'the binary log always has whole rows and GTIDs' });
     return async () => undefined;
   }
   reportIgnoredSetting(session, definition, value);
-  return () => store(session, scope, definition, value);
+  return () => storeVariableValue(session, scope, definition, value);
 }
 
 export function reportIgnoredSetting({ state }: Session, definition: VariableDefinition, value: Datum): void {
@@ -112,14 +112,14 @@ function requireSettable(scope: VariableScope | undefined, name: string): Variab
   return definition;
 }
 
-function convert(
+function convertAssignedValue(
   session: Session,
   scope: VariableScope | undefined,
   definition: VariableDefinition,
   given: TypedValue,
 ): Datum {
   const { name } = definition;
-  if (SWITCH_LISTS.has(name) && typeof given.value === 'string')
+  if (SWITCH_LIST_VARIABLES.has(name) && typeof given.value === 'string')
     return mergeSwitches(session, scope, definition, given.value);
   if (name === 'sql_mode') {
     const mode = sqlModeValue(given.value);
@@ -137,7 +137,7 @@ function convert(
     return collationName(definition, given.value);
   if (name.startsWith('character_set_') && name !== 'character_sets_dir') return charsetName(definition, given.value);
   const value = convertForVariable(definition, given, (warning) => session.state.warn(warning));
-  return checked(definition, value);
+  return validateVariableValue(definition, value);
 }
 
 function mergeSwitches(
@@ -192,7 +192,7 @@ function charsetAlias(value: Datum): string {
   return name === 'utf8' ? 'utf8mb3' : name;
 }
 
-function checked(definition: VariableDefinition, value: Datum): Datum {
+function validateVariableValue(definition: VariableDefinition, value: Datum): Datum {
   switch (definition.name) {
     case 'time_zone': {
       const name = String(value ?? 'NULL');
@@ -213,7 +213,7 @@ function checked(definition: VariableDefinition, value: Datum): Datum {
   }
 }
 
-async function store(
+async function storeVariableValue(
   session: Session,
   scope: VariableScope | undefined,
   definition: VariableDefinition,
@@ -256,7 +256,7 @@ function checkLogSetting({ access, server }: Session, name: string, value: Datum
 }
 
 /** Variables that cannot change inside a transaction, because a transaction is logged as a whole and in one format. */
-const FIXED_IN_TRANSACTION: ReadonlyMap<string, () => SqlError> = new Map([
+const UNSETTABLE_IN_TRANSACTION: ReadonlyMap<string, () => SqlError> = new Map([
   ['sql_log_bin', sqlErrors.sqlLogBinInTransaction],
   ['binlog_format', sqlErrors.binlogFormatInTransaction],
   ['binlog_row_value_options', () => sqlErrors.notSettableInTransaction('binlog_row_value_options')],
@@ -265,7 +265,7 @@ const FIXED_IN_TRANSACTION: ReadonlyMap<string, () => SqlError> = new Map([
 async function storeInSession(session: Session, definition: VariableDefinition, value: Datum): Promise<void> {
   const { state } = session;
   const { name } = definition;
-  const refusal = FIXED_IN_TRANSACTION.get(name);
+  const refusal = UNSETTABLE_IN_TRANSACTION.get(name);
   if (refusal !== undefined && session.transaction.inTransaction) throw refusal();
   if (name === 'autocommit' && value === 1 && !state.autocommit) {
     const committed = session.transaction.commit();

@@ -2,13 +2,18 @@
 
 import { type Charset, findCharset, findCollation, sqlErrors, type TypedValue } from '../../../engine/index.ts';
 import type { Expression, SetAssignment, SetStatement } from '../../../parser/index.ts';
-import type { Answer, Session } from '../state/session.ts';
+import type { ResultDestination, Session } from '../state/session.ts';
 import { UNSET_USER_VARIABLE } from '../variables/typed-variable.ts';
 import { literalValue } from './literal-value.ts';
 import { type Assignment, assignSystemVariable, defaultAssignment, expressionAssignment } from './set-variable.ts';
 
 /** All values are computed and checked before the first is assigned: an error leaves everything as it was. */
-export async function runSet(session: Session, statement: SetStatement, answer: Answer, source: Buffer): Promise<void> {
+export async function runSet(
+  session: Session,
+  statement: SetStatement,
+  answer: ResultDestination,
+  source: Buffer,
+): Promise<void> {
   const assignments: Assignment[] = [];
   for (const each of statement.assignments) assignments.push(await assignmentOf(session, each, source));
   for (const assign of assignments) await assign();
@@ -22,7 +27,7 @@ async function assignmentOf(session: Session, assignment: SetAssignment, source:
       const { value, type } =
         given.kind === 'column'
           ? await session.statements.evaluate(source.subarray(given.start, given.end))
-          : await evaluated(session, given, source);
+          : await evaluateSetExpression(session, given, source);
       return async () => {
         session.state.userVariables.set(name, value === null ? UNSET_USER_VARIABLE : { value, type });
         session.state.tracker.noteState();
@@ -32,10 +37,10 @@ async function assignmentOf(session: Session, assignment: SetAssignment, source:
       const { scope, name, value } = assignment;
       if (value === 'default') return defaultAssignment(session, scope, name);
       if (value.kind === 'column' && value.table !== undefined) throw sqlErrors.wrongTypeForVariable(name);
-      return expressionAssignment(session, scope, name, await evaluated(session, value, source));
+      return expressionAssignment(session, scope, name, await evaluateSetExpression(session, value, source));
     }
     case 'names':
-      return namesAssignment(session, assignment.charset, assignment.collation);
+      return setNamesAssignment(session, assignment.charset, assignment.collation);
     case 'charset':
       return charsetAssignment(session, assignment.charset);
     case 'row-variable':
@@ -47,13 +52,13 @@ async function assignmentOf(session: Session, assignment: SetAssignment, source:
  * Evaluates a value, without the planner if it is simple. A column name is treated as a bare word (`SET sql_mode =
  * ansi`).
  */
-async function evaluated(session: Session, expression: Expression, source: Buffer): Promise<TypedValue> {
+async function evaluateSetExpression(session: Session, expression: Expression, source: Buffer): Promise<TypedValue> {
   const known = await session.plans.withLog(() => literalValue(session, expression));
   if (known !== undefined) return known;
   return session.statements.evaluate(source.subarray(expression.start, expression.end));
 }
 
-function namesAssignment(session: Session, given: string | undefined, collation: string | undefined): Assignment {
+function setNamesAssignment(session: Session, given: string | undefined, collation: string | undefined): Assignment {
   const charset = charsetOf(session, given);
   const ofUtf8mb4 = String(session.state.variables.getByName('default_collation_for_utf8mb4'));
   const usual = findCollation(ofUtf8mb4)?.charset === charset.name ? ofUtf8mb4 : charset.defaultCollation;
@@ -82,7 +87,7 @@ function charsetOf(session: Session, given: string | undefined, others?: Readonl
 }
 
 /** Obsolete names of character set conversions, which SET CHARACTER SET still accepts. */
-const FORMER_CHARSETS: ReadonlyMap<string, string> = new Map([
+const OBSOLETE_CHARSET_ALIASES: ReadonlyMap<string, string> = new Map([
   ['cp1250_latin2', 'cp1250'],
   ['cp1251_koi8', 'cp1251'],
   ['kam_latin2', 'keybcs2'],
@@ -94,7 +99,7 @@ const FORMER_CHARSETS: ReadonlyMap<string, string> = new Map([
 
 /** SET CHARACTER SET: like NAMES, but the connection takes the database's character set. */
 function charsetAssignment(session: Session, given: string | undefined): Assignment {
-  const charset = charsetOf(session, given, FORMER_CHARSETS);
+  const charset = charsetOf(session, given, OBSOLETE_CHARSET_ALIASES);
   return async () => {
     session.state.clientCollation = charset.defaultCollation;
     await assignSystemVariable(session, 'session', 'character_set_client', charset.name);

@@ -16,16 +16,16 @@ import {
 } from '../../../engine/index.ts';
 import type { Expression, SplitStatement } from '../../../parser/index.ts';
 import { tableCodec } from '../../schema/table/table-codec.ts';
-import type { Answer, Session } from '../state/session.ts';
+import type { ResultDestination, Session } from '../state/session.ts';
 import { StatementEvaluation } from '../state/statement-evaluation.ts';
-import { askCluster } from './placement.ts';
+import { withClusterView } from './placement.ts';
 import { resultColumn, sendRows } from './rows.ts';
 import { indexOf, tableOf } from './show/show-regions.ts';
 
 const MAX_REGIONS = 1000;
 /** The minimum number of integer keys per region. */
-const MIN_STEP = 1000n;
-const COLUMNS = [
+const MIN_SPLIT_KEY_STEP = 1000n;
+const SPLIT_RESULT_COLUMNS = [
   resultColumn('TOTAL_SPLIT_REGION', fieldTypes.bigint()),
   resultColumn('SCATTER_FINISH_RATIO', fieldTypes.double()),
 ];
@@ -34,7 +34,7 @@ const COLUMNS = [
 export async function runSplit(
   session: Session,
   statement: SplitStatement,
-  answer: Answer,
+  answer: ResultDestination,
   source: Buffer,
 ): Promise<void> {
   if (statement.partitions.length > 0) throw sqlErrors.notSupportedYet('PARTITION');
@@ -42,15 +42,20 @@ export async function runSplit(
   if (table.partitioning !== undefined) throw sqlErrors.notSupportedYet('SPLIT of a table with partitions');
   const index = statement.index === undefined ? undefined : indexOf(table, statement.index.name);
   const target = targetOf(session, table, index);
-  const keys = await keysOf(session, statement, target, source);
+  const keys = await splitKeysOf(session, statement, target, source);
   const unique = [...new Set(keys)].sort();
-  const { newRegions, regionIds } = await askCluster(session, (cluster) => cluster.split(unique));
-  await askCluster(session, (cluster) => cluster.scatter(regionIds));
-  sendRows(session, COLUMNS, [[newRegions, regionIds.length === 0 ? 0 : regionIds.length / unique.length]], answer);
+  const { newRegions, regionIds } = await withClusterView(session, (cluster) => cluster.split(unique));
+  await withClusterView(session, (cluster) => cluster.scatter(regionIds));
+  sendRows(
+    session,
+    SPLIT_RESULT_COLUMNS,
+    [[newRegions, regionIds.length === 0 ? 0 : regionIds.length / unique.length]],
+    answer,
+  );
 }
 
 /** The table or index to split, with the encoding of values to its keys. */
-interface Target {
+interface SplitTarget {
   readonly name: string;
   readonly columns: readonly { readonly name: string; readonly type: Parameters<typeof convertForStore>[2]['type'] }[];
   /** The keys are integers, so the range is divided arithmetically. */
@@ -60,7 +65,7 @@ interface Target {
   keyOf(values: readonly Datum[]): Key;
 }
 
-function targetOf(session: Session, table: TableInfo, index: IndexInfo | undefined): Target {
+function targetOf(session: Session, table: TableInfo, index: IndexInfo | undefined): SplitTarget {
   const codec = tableCodec(table);
   const zone = session.state.timeZone;
   const columnsOf = ({ columns }: IndexInfo) =>
@@ -101,18 +106,23 @@ function targetOf(session: Session, table: TableInfo, index: IndexInfo | undefin
   };
 }
 
-async function keysOf(session: Session, { by }: SplitStatement, target: Target, source: Buffer): Promise<Key[]> {
+async function splitKeysOf(
+  session: Session,
+  { by }: SplitStatement,
+  target: SplitTarget,
+  source: Buffer,
+): Promise<Key[]> {
   if (by.kind === 'values') {
     const keys: Key[] = [...target.edges];
-    for (const row of by.rows) keys.push(target.keyOf(await valuesOf(session, target, row, source)));
+    for (const row of by.rows) keys.push(target.keyOf(await evaluateSplitValues(session, target, row, source)));
     return keys;
   }
   const count = Number(by.regions);
   if (count > MAX_REGIONS)
     throw sqlErrors.invalidSplitRegionRanges(`${target.name} region num exceeded the limit ${MAX_REGIONS}`);
   if (count < 1) throw sqlErrors.invalidSplitRegionRanges(`${target.name} region num should be greater than 0`);
-  const low = await valuesOf(session, target, by.low, source);
-  const high = await valuesOf(session, target, by.high, source);
+  const low = await evaluateSplitValues(session, target, by.low, source);
+  const high = await evaluateSplitValues(session, target, by.high, source);
   const [lowKey, highKey] = [target.keyOf(low), target.keyOf(high)];
   if (lowKey >= highKey) {
     const text = (values: readonly Datum[]): string => values.map(String).join(',');
@@ -124,9 +134,9 @@ async function keysOf(session: Session, { by }: SplitStatement, target: Target, 
   return [...target.edges, ...keysBetween(lowKey, highKey, count)];
 }
 
-async function valuesOf(
+async function evaluateSplitValues(
   session: Session,
-  target: Target,
+  target: SplitTarget,
   row: readonly Expression[],
   source: Buffer,
 ): Promise<readonly Datum[]> {
@@ -144,12 +154,12 @@ async function valuesOf(
 }
 
 /** Divides the range into `count` equal parts, and returns the first key of each part except the first. */
-function integerKeys(target: Target, low: Datum, high: Datum, count: number): Key[] {
+function integerKeys(target: SplitTarget, low: Datum, high: Datum, count: number): Key[] {
   const first = BigInt(low as number | bigint);
   const step = (BigInt(high as number | bigint) - first) / BigInt(count);
-  if (step < MIN_STEP) {
+  if (step < MIN_SPLIT_KEY_STEP) {
     throw sqlErrors.invalidSplitRegionRanges(
-      `the region size is too small, expected at least ${MIN_STEP}, but got ${step}`,
+      `the region size is too small, expected at least ${MIN_SPLIT_KEY_STEP}, but got ${step}`,
     );
   }
   return Array.from({ length: count - 1 }, (_, at) => target.keyOf([first + step * BigInt(at + 1)]));

@@ -16,30 +16,30 @@ import {
 import type { TableName } from '../../../parser/index.ts';
 import { crc64, type Reader } from '../../../tikv-lite/index.ts';
 import {
-  type CheckHost,
   checkIndexes,
-  eachPair,
-  eachRow,
+  forEachKvPair,
+  forEachRow,
   type IndexCheck,
+  type IndexCheckContext,
   type TableCheck,
 } from '../../schema/table/check-indexes.ts';
 import { RecordChecksum } from '../../schema/table/record-checksum.ts';
-import type { Answer, Session } from '../state/session.ts';
+import type { ResultDestination, Session } from '../state/session.ts';
 import { type MaintenanceMessage, qualifiedName, storedTable, TABLE_ERRORS } from './maintenance-rows.ts';
 import { resultColumn, sendRows, textColumn } from './rows.ts';
 
 /** TIMESTAMP values are read as they are stored. */
-function hostOf(session: Session, reader: Reader): CheckHost {
+function createIndexCheckContext(session: Session, reader: Reader): IndexCheckContext {
   return { reader, zone: UTC, yieldPoint: new Task(session.env, session).yieldPoint() };
 }
 
 /** Runs `work` on a snapshot of committed data, which is protected from garbage collection until it finishes. */
-async function withSnapshot<T>(session: Session, work: (host: CheckHost) => Promise<T>): Promise<T> {
+async function withSnapshot<T>(session: Session, work: (host: IndexCheckContext) => Promise<T>): Promise<T> {
   const { storage } = session.server;
   const snapshot = storage.snapshot(session.transaction.mode.past?.ts ?? (await storage.currentTs()));
   const release = snapshot.hold();
   try {
-    return await work(hostOf(session, snapshot));
+    return await work(createIndexCheckContext(session, snapshot));
   } finally {
     release();
   }
@@ -62,18 +62,25 @@ export async function checkTable(session: Session, name: TableName): Promise<rea
   }
   const faulty = check.indexes.filter(({ faults }) => faults.length > 0);
   if (faulty.length === 0) return [['status', 'OK']];
-  return [...faulty.map((index): MaintenanceMessage => ['Warning', faultText(check, index)]), ['error', 'Corrupt']];
+  return [
+    ...faulty.map((index): MaintenanceMessage => ['Warning', indexInconsistencyMessage(check, index)]),
+    ['error', 'Corrupt'],
+  ];
 }
 
 /** Describes an inconsistent index. A wrong entry count uses InnoDB's wording. */
-function faultText({ rows }: TableCheck, { index, entries, faults }: IndexCheck): string {
+function indexInconsistencyMessage({ rows }: TableCheck, { index, entries, faults }: IndexCheck): string {
   if (entries !== rows) return `Index '${index}' contains ${entries} entries, should be ${rows}.`;
   const shown = faults.map(({ kind, handle }) => `${kind === 'missing' ? 'none' : 'a wrong one'} for row ${handle}`);
   return `Index '${index}' has wrong entries: ${shown.join(', ')}.`;
 }
 
 /** ADMIN CHECK TABLE. It returns no rows on success, and throws error 8223 for the first inconsistency. */
-export async function adminCheck(session: Session, names: readonly TableName[], answer: Answer): Promise<void> {
+export async function adminCheck(
+  session: Session,
+  names: readonly TableName[],
+  answer: ResultDestination,
+): Promise<void> {
   const tables = names.map((name) => storedTable(session, name));
   for (const table of tables) {
     const { indexes } = await withSnapshot(session, (host) => checkIndexes(host, table));
@@ -97,7 +104,7 @@ export async function checksumTables(
   session: Session,
   names: readonly TableName[],
   options: readonly string[],
-  answer: Answer,
+  answer: ResultDestination,
 ): Promise<void> {
   const rows: Datum[][] = [];
   for (const name of names) rows.push([qualifiedName(session, name), await checksumOf(session, name, options)]);
@@ -119,7 +126,9 @@ async function checksumOf(session: Session, name: TableName, options: readonly s
   transaction.startStatement({ readTables: [table.id] });
   const checksum = new RecordChecksum(table);
   try {
-    await eachRow(hostOf(session, await transaction.consistentReader()), table, (_handle, row) => checksum.add(row));
+    await forEachRow(createIndexCheckContext(session, await transaction.consistentReader()), table, (_handle, row) =>
+      checksum.add(row),
+    );
   } finally {
     await transaction.finishStatement();
   }
@@ -135,7 +144,11 @@ const ADMIN_CHECKSUM_COLUMNS = [
 ];
 
 /** ADMIN CHECKSUM TABLE, which checksums the stored keys and values of rows and indexes. */
-export async function adminChecksum(session: Session, names: readonly TableName[], answer: Answer): Promise<void> {
+export async function adminChecksum(
+  session: Session,
+  names: readonly TableName[],
+  answer: ResultDestination,
+): Promise<void> {
   const rows: Datum[][] = [];
   for (const name of names) {
     const table = storedTable(session, name);
@@ -148,7 +161,7 @@ export async function adminChecksum(session: Session, names: readonly TableName[
       bytes += key.length + value.length;
     };
     await withSnapshot(session, async (host) => {
-      for (const range of tableRanges(table)) await eachPair(host, range, add);
+      for (const range of tableRanges(table)) await forEachKvPair(host, range, add);
     });
     rows.push([name.schema?.name ?? session.state.database, table.name, checksum, pairs, bytes]);
   }

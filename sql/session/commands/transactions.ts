@@ -11,8 +11,8 @@ import {
   type StartTransaction,
 } from '../../../parser/index.ts';
 import { TransactionError } from '../../../tikv-lite/index.ts';
-import { writeBinlogNote } from '../../schema/catalog/binlog-records.ts';
-import type { Answer, Session } from '../state/session.ts';
+import { putBinlogMetadata } from '../../schema/catalog/binlog-records.ts';
+import type { ResultDestination, Session } from '../state/session.ts';
 import { timestampOf } from '../state/stale-reads.ts';
 import { transactionFailure } from '../state/transaction-errors.ts';
 import type { IsolationLevel, TransactionCharacteristics } from '../state/transaction-mode.ts';
@@ -38,7 +38,7 @@ const HA_ERR_UNSUPPORTED = 138;
 function startTransaction(
   session: Session,
   statement: StartTransaction,
-  answer: Answer,
+  answer: ResultDestination,
   source: Buffer,
 ): ValueOrPromise<void> {
   if (statement.asOf !== undefined) return startStaleRead(session, statement.asOf, source, answer);
@@ -65,7 +65,12 @@ function warnOfIgnoredSnapshot(session: Session): void {
 }
 
 /** START TRANSACTION READ ONLY AS OF TIMESTAMP, in which all reads are stale reads at that time. */
-async function startStaleRead(session: Session, time: Expression, source: Buffer, answer: Answer): Promise<void> {
+async function startStaleRead(
+  session: Session,
+  time: Expression,
+  source: Buffer,
+  answer: ResultDestination,
+): Promise<void> {
   const ts = await timestampOf(session, time, source);
   await commitAndUnlock(session);
   await session.transaction.start({ readOnly: true, snapshot: false, past: { origin: 'transaction', ts } });
@@ -99,7 +104,7 @@ function commitIfAllowed(session: Session): ValueOrPromise<void> {
   });
 }
 
-function endTransaction(session: Session, statement: EndTransaction, answer: Answer): ValueOrPromise<void> {
+function endTransaction(session: Session, statement: EndTransaction, answer: ResultDestination): ValueOrPromise<void> {
   const { transaction } = session;
   const completion = session.state.variables.getByName('completion_type');
   const isChained = statement.chain ?? completion === 'CHAIN';
@@ -108,7 +113,7 @@ function endTransaction(session: Session, statement: EndTransaction, answer: Ans
   if (statement.kind !== 'commit') warnOfIncompleteRollback(session);
   const done = statement.kind === 'commit' ? commitIfAllowed(session) : transaction.rollback();
   transaction.mode.forgetNext();
-  const finish = (): void => afterEnd(session, previous, release && !isChained, answer);
+  const finish = (): void => applyChainOrRelease(session, previous, release && !isChained, answer);
   return isPromise(done) ? done.then(finish) : finish();
 }
 
@@ -116,18 +121,22 @@ function warnOfIncompleteRollback(session: Session): void {
   for (const warning of session.transaction.rollbackWarnings()) addWarning(session, warning);
 }
 
-function afterEnd(
+function applyChainOrRelease(
   session: Session,
   previous: TransactionCharacteristics | undefined,
   release: boolean,
-  answer: Answer,
+  answer: ResultDestination,
 ): void {
   if (previous !== undefined) session.transaction.startLike(previous);
   session.ok(answer);
   if (release) session.control.disconnect();
 }
 
-function runSavepoint(session: Session, statement: SavepointStatement, answer: Answer): ValueOrPromise<void> {
+function runSavepoint(
+  session: Session,
+  statement: SavepointStatement,
+  answer: ResultDestination,
+): ValueOrPromise<void> {
   const { transaction } = session;
   const { name } = statement.name;
   if (statement.kind === 'savepoint') {
@@ -136,7 +145,7 @@ function runSavepoint(session: Session, statement: SavepointStatement, answer: A
     // The statement is logged between the row events. It is omitted if no rows precede it.
     if (written !== undefined && changeNotes !== undefined && changeNotes.transaction?.isHidden !== true) {
       written.beginStatement();
-      writeBinlogNote(written, written.nextOrder(), {
+      putBinlogMetadata(written, written.nextOrder(), {
         kind: 'query',
         text: `SAVEPOINT ${quoteIdentifier(name)}`,
         database: database ?? undefined,
@@ -157,7 +166,7 @@ function runSavepoint(session: Session, statement: SavepointStatement, answer: A
 async function setTransaction(
   session: Session,
   statement: SetTransaction,
-  answer: Answer,
+  answer: ResultDestination,
   source: Buffer,
 ): Promise<void> {
   if (statement.asOf !== undefined && statement.scope !== undefined)

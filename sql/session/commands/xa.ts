@@ -7,16 +7,16 @@
 import { type Datum, fieldTypes, sqlErrors } from '../../../engine/index.ts';
 import type { XaStatement } from '../../../parser/index.ts';
 import type { Transaction } from '../../../tikv-lite/index.ts';
-import { EXACT_FORMAT, writeBinlogNote, type XaNote } from '../../schema/catalog/binlog-records.ts';
+import { MIN_MYSQL_IDENTICAL_FORMAT, putBinlogMetadata, type XaNote } from '../../schema/catalog/binlog-records.ts';
 import { commitMetadata } from '../../schema/catalog/metadata-transaction.ts';
 import { isSameXid, type Xid } from '../../schema/catalog/xa-records.ts';
-import type { Answer, Session } from '../state/session.ts';
-import { limitsForLog, logRolledBackXa, logsRolledBackXa } from '../state/xa-rollback.ts';
+import type { ResultDestination, Session } from '../state/session.ts';
+import { loggingTransactionLimits, logRolledBackXa, logsRolledBackXa } from '../state/xa-rollback.ts';
 import type { Branch, XaDecision } from '../state/xa-transactions.ts';
 import { resultColumn, sendRows, textColumn } from './rows.ts';
 
 /** Returns whether the statement commits or rolls back a prepared XA transaction. */
-export function endsPrepared(session: Session, { action, xid }: XaStatement): boolean {
+export function endsPreparedTransaction(session: Session, { action, xid }: XaStatement): boolean {
   if (xid === undefined || (action !== 'commit' && action !== 'rollback')) return false;
   return session.xa.isPrepared || session.xa.branch === undefined;
 }
@@ -29,7 +29,7 @@ const RECOVER_COLUMNS = [
 /** The length of two XID parts in hexadecimal, with `0x`. */
 const DATA_LENGTH = 258;
 
-export async function runXa(session: Session, statement: XaStatement, answer: Answer): Promise<void> {
+export async function runXa(session: Session, statement: XaStatement, answer: ResultDestination): Promise<void> {
   const { xid, action, option } = statement;
   if (action === 'recover') {
     recover(session, await session.server.branches.recover(), option === 'convert xid', answer);
@@ -37,14 +37,14 @@ export async function runXa(session: Session, statement: XaStatement, answer: An
   }
   if (xid === undefined) throw sqlErrors.xaerInval();
   const branch = session.xa.branch;
-  if (action === 'start') await start(session, xid, option, branch);
-  else if (action === 'end') end(session, xid, option, branch);
+  if (action === 'start') await runXaStart(session, xid, option, branch);
+  else if (action === 'end') runXaEnd(session, xid, option, branch);
   else if (action === 'prepare') await prepare(session, xid, branch);
-  else await finish(session, statement, xid, branch);
+  else await commitOrRollbackXa(session, statement, xid, branch);
   session.ok(answer);
 }
 
-async function start(
+async function runXaStart(
   session: Session,
   xid: Xid,
   option: XaStatement['option'],
@@ -69,7 +69,7 @@ async function start(
   await session.transaction.start({ snapshot: false });
 }
 
-function end(session: Session, xid: Xid, option: XaStatement['option'], branch: Branch | undefined): void {
+function runXaEnd(session: Session, xid: Xid, option: XaStatement['option'], branch: Branch | undefined): void {
   if (option !== undefined) throw sqlErrors.xaerInval();
   if (branch?.phase !== 'active') throw session.xa.wrongState();
   if (!isSameXid(branch.xid, xid)) throw sqlErrors.xaerNota();
@@ -123,7 +123,7 @@ function prepareInMemory({ state }: Session, branch: Branch): void {
 }
 
 /** XA COMMIT and XA ROLLBACK. */
-async function finish(
+async function commitOrRollbackXa(
   session: Session,
   { action, option }: XaStatement,
   xid: Xid,
@@ -131,7 +131,11 @@ async function finish(
 ): Promise<void> {
   const { server, transaction, xa } = session;
   const isCommit = action === 'commit';
-  if (own === undefined ? transaction.inTransaction : !mayEnd(own, isCommit, option) || !isSameXid(own.xid, xid))
+  if (
+    own === undefined
+      ? transaction.inTransaction
+      : !mayCommitOrRollback(own, isCommit, option) || !isSameXid(own.xid, xid)
+  )
     throw xa.wrongState();
   const branch = own ?? server.branches.volatile(xid);
   if (branch === undefined || branch.preparedTs !== undefined) return finishDurable(session, xid, isCommit, own);
@@ -154,7 +158,7 @@ async function finish(
 }
 
 /** Returns whether a session may commit or roll back its own XA transaction in its current state. */
-function mayEnd({ phase }: Branch, isCommit: boolean, option: XaStatement['option']): boolean {
+function mayCommitOrRollback({ phase }: Branch, isCommit: boolean, option: XaStatement['option']): boolean {
   if (phase === 'prepared') return option !== 'one phase';
   return phase === 'rollback only' || (phase === 'idle' && (!isCommit || option === 'one phase'));
 }
@@ -168,7 +172,7 @@ async function finishDurable(session: Session, xid: Xid, isCommit: boolean, own:
   };
   const decision: XaDecision = isCommit
     ? { state: 'committing', note: binlogMetadataOf(session, xid, { isOnePhase: false }) }
-    : { state: 'rolling back', log, limits: limitsForLog(server) };
+    : { state: 'rolling back', log, limits: loggingTransactionLimits(server) };
   await transaction.committer.asCommit(async () => {
     try {
       const { hasWrites = false } = await server.branches.decide(xid, decision, own);
@@ -185,7 +189,7 @@ async function finishDurable(session: Session, xid: Xid, isCommit: boolean, own:
 async function commit(session: Session, xid: Xid, isOnePhase: boolean): Promise<void> {
   const note = binlogMetadataOf(session, xid, { isOnePhase });
   const { written } = session.transaction;
-  if (note !== undefined && written !== undefined) writeBinlogNote(written, 0, note);
+  if (note !== undefined && written !== undefined) putBinlogMetadata(written, 0, note);
   await session.transaction.commit();
 }
 
@@ -200,7 +204,7 @@ async function rollback(session: Session, xid: Xid, wasPrepared: boolean): Promi
   const branch = transaction.handOver();
   try {
     const log = (told: Transaction) => branch && logRolledBackXa(told, branch, note);
-    if ((await commitMetadata(server.storage, log, limitsForLog(server))).commitTs !== undefined)
+    if ((await commitMetadata(server.storage, log, loggingTransactionLimits(server))).commitTs !== undefined)
       transaction.committer.commits++;
   } finally {
     transaction.takeOver(branch);
@@ -216,7 +220,7 @@ function rollbackMetadataOf(session: Session, xid: Xid): XaNote | undefined {
 
 /** Returns whether the binlog format logs XA transactions and CREATE TABLE … SELECT exactly as MySQL does. */
 export function hasExactBinlog({ server }: Session): boolean {
-  return (server.logSettings?.kinds.eventFormat ?? 1) >= EXACT_FORMAT;
+  return (server.logSettings?.kinds.eventFormat ?? 1) >= MIN_MYSQL_IDENTICAL_FORMAT;
 }
 
 /** Returns the binlog metadata record for the XA transaction, or undefined if it is not logged. */
@@ -236,7 +240,7 @@ function binlogMetadataOf(
   return { kind: 'xa', ...xid, ...how, endedAs, settings, recordsCascades: true };
 }
 
-function recover(session: Session, xids: readonly Xid[], isHex: boolean, answer: Answer): void {
+function recover(session: Session, xids: readonly Xid[], isHex: boolean, answer: ResultDestination): void {
   // Transaction managers use arbitrary bytes, which a text column would convert.
   const isBinary = !isHex && xids.some(({ gtrid, bqual }) => /[\x80-\xff]/.test(gtrid + bqual));
   const rows = xids.map(({ formatId, gtrid, bqual }): Datum[] => {

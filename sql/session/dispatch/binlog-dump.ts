@@ -7,14 +7,16 @@ import { reportIfBug } from '../../../base/index.ts';
 import { type Datum, SqlError, sqlErrors } from '../../../engine/index.ts';
 import type { DumpCommand, ReplicaRegistration } from '../../protocol/mysql/session-port.ts';
 import type { BinaryLog, DumpClient, DumpRequest, LogPosition } from '../../statement/binary-log.ts';
-import type { Need } from '../../statement/required-privileges.ts';
+import type { PrivilegeRequirement } from '../../statement/required-privileges.ts';
 import { LogReader } from '../replication/binlog-reader.ts';
 import type { Session } from '../state/session.ts';
 import { snapshotTimestamp } from '../state/stale-reads.ts';
 import { statementFilterOf } from './replica-selection.ts';
 
-const REGISTER_PRIVILEGES: readonly Need[] = [{ kind: 'everywhere', privileges: ['REPLICATION SLAVE'] }];
-const DUMP_PRIVILEGES: readonly Need[] = [{ kind: 'global', anyOf: ['REPLICATION SLAVE'] }];
+const REGISTER_PRIVILEGES: readonly PrivilegeRequirement[] = [
+  { kind: 'everywhere', privileges: ['REPLICATION SLAVE'] },
+];
+const DUMP_PRIVILEGES: readonly PrivilegeRequirement[] = [{ kind: 'global', anyOf: ['REPLICATION SLAVE'] }];
 
 const NANOSECONDS_PER_MS = 1e6;
 

@@ -60,7 +60,7 @@ export class ClientSession implements SqlSession {
   query(sql: Buffer, writer: ResultWriter): ValueOrPromise<void> {
     const { process, server } = this.session;
     const text = this.#toUtf8(sql);
-    return this.#command('Query', text, () => {
+    return this.#runClientCommand('Query', text, () => {
       server.runningStatementMemory.admit(text.length);
       return process.run(text, () => this.#dispatcher.runQuery(text, writer));
     });
@@ -68,7 +68,7 @@ export class ClientSession implements SqlSession {
 
   prepare(sql: Buffer, options?: PrepareOptions): ValueOrPromise<PreparedStatementInfo> {
     const text = this.#toUtf8(sql);
-    return this.#command('Prepare', text, () => this.#dispatcher.prepare(Buffer.from(text), options));
+    return this.#runClientCommand('Prepare', text, () => this.#dispatcher.prepare(Buffer.from(text), options));
   }
 
   execute(id: number, parameters: readonly BoundParameter[], writer: ResultWriter): ValueOrPromise<void> {
@@ -81,7 +81,7 @@ export class ClientSession implements SqlSession {
       );
     };
     process.summary = summaryOf(prepared, server.summaries, state);
-    return this.#command('Execute', prepared.source, () => process.run(prepared.source, run));
+    return this.#runClientCommand('Execute', prepared.source, () => process.run(prepared.source, run));
   }
 
   closeStatement(id: number): void {
@@ -136,7 +136,7 @@ export class ClientSession implements SqlSession {
   async dumpLog(command: DumpCommand, open: () => DumpClient): Promise<void> {
     this.session.login.limits?.checkPassword();
     const name = command.gtids === undefined ? 'Binlog Dump' : 'Binlog Dump GTID';
-    return this.#command(name, undefined, () => dumpLog(this.session, command, open));
+    return this.#runClientCommand(name, undefined, () => dumpLog(this.session, command, open));
   }
 
   interrupt(): void {
@@ -166,7 +166,11 @@ export class ClientSession implements SqlSession {
   }
 
   /** Runs one command of the protocol. A failure becomes a SqlError and is added to the diagnostics area. */
-  #command<T>(command: ProcessCommand, text: Buffer | undefined, run: () => ValueOrPromise<T>): ValueOrPromise<T> {
+  #runClientCommand<T>(
+    command: ProcessCommand,
+    text: Buffer | undefined,
+    run: () => ValueOrPromise<T>,
+  ): ValueOrPromise<T> {
     const { process } = this.session;
     process.begin(command, text);
     this.#dispatcher.unbound = [];
@@ -175,7 +179,7 @@ export class ClientSession implements SqlSession {
     try {
       done = run();
     } catch (error) {
-      return this.#failed(error);
+      return this.#failCommand(error);
     }
     if (!isPromise(done)) {
       process.end();
@@ -186,11 +190,11 @@ export class ClientSession implements SqlSession {
         process.end();
         return value;
       },
-      (error: unknown) => this.#failed(error),
+      (error: unknown) => this.#failCommand(error),
     );
   }
 
-  #failed(error: unknown): never {
+  #failCommand(error: unknown): never {
     const sqlError = recordFailure(this.session.state, error, this.session.planner.schema());
     this.session.process.end(sqlError instanceof SqlError ? sqlError : undefined);
     throw sqlError;

@@ -28,7 +28,7 @@ import { runDescribe, runShow } from '../commands/show/show.ts';
 import { runSplit } from '../commands/split.ts';
 import { TRANSACTION_COMMANDS } from '../commands/transactions.ts';
 import { runXa } from '../commands/xa.ts';
-import type { Answer, Session } from '../state/session.ts';
+import type { ResultDestination, Session } from '../state/session.ts';
 
 function notSupported(_session: Session, { kind }: Statement): never {
   throw sqlErrors.notSupportedYet(kind.toUpperCase());
@@ -69,7 +69,7 @@ export function runCommand(
   session: Session,
   statement: Statement,
   source: Buffer,
-  answer: Answer,
+  answer: ResultDestination,
 ): ValueOrPromise<void> {
   return (HANDLERS[statement.kind as CommandKind] as Handler<Statement>)(session, statement, answer, source);
 }

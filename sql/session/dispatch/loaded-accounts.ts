@@ -4,7 +4,7 @@ import type { AccountSource } from '../../protocol/mysql/session-port.ts';
 import { AccountAccess } from '../../schema/privilege/account-access.ts';
 import { type Account, type AccountCredentials, credentialsOf } from '../../schema/privilege/account-store.ts';
 import type { RoleSettings } from '../../schema/privilege/roles.ts';
-import { isExpired } from '../state/account-limits.ts';
+import { isPasswordExpired } from '../state/account-limits.ts';
 import type { ServerContext } from '../state/server-context.ts';
 
 /** Only local clients may use an account without a password. */
@@ -43,7 +43,7 @@ export class LoadedAccounts implements AccountSource {
     const { globals, usage } = this.#server;
     return {
       ...credentialsOf(account),
-      isExpired: globals.number('disconnect_on_expired_password') === 1 && isExpired(this.#server, account),
+      isExpired: globals.number('disconnect_on_expired_password') === 1 && isPasswordExpired(this.#server, account),
       tried: (isRight) => usage.tried(account, isRight),
     };
   }

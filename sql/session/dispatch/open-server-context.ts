@@ -26,7 +26,7 @@ import type { ClusterMembers } from '../cluster/cluster-members.ts';
 import { GatewayGroup } from '../cluster/gateway-group.ts';
 import { UserLocks } from '../cluster/user-locks.ts';
 import { AccountActivities } from '../monitoring/account-activity.ts';
-import { DEADLOCK_LOCK_BYTES, DeadlockLog } from '../monitoring/locks/deadlock-log.ts';
+import { DeadlockLog, MAX_REPORTED_LOCK_BYTES } from '../monitoring/locks/deadlock-log.ts';
 import { defaultLogFiles, ServerLogs } from '../monitoring/logs/server-logs.ts';
 import { ProcessList } from '../monitoring/process-list.ts';
 import { ServerStatus } from '../monitoring/server-status.ts';
@@ -162,7 +162,7 @@ export async function openServerContext(
     processes,
     globals,
     logger: options.logger,
-    elsewhere: (ids) => context.gateways?.otherTransactions({ ids, lockBytes: DEADLOCK_LOCK_BYTES }),
+    elsewhere: (ids) => context.gateways?.otherTransactions({ ids, lockBytes: MAX_REPORTED_LOCK_BYTES }),
   });
   const context: ServerContext = {
     sharedPlanner,
@@ -222,7 +222,7 @@ export async function openServerContext(
       limitBytes: () => Math.min(globals.number('temptable_max_ram'), shares.statementsBytes),
     },
     memory: new MemoryAccount(options.memory?.serverBytes ?? shares.statementsBytes, {
-      files: options.temporaryFiles ?? ownFiles(env),
+      files: options.temporaryFiles ?? createDefaultTemporaryFiles(env),
       host: env.host,
     }),
     statementMemoryBytes: options.memory?.statementBytes ?? shares.statementBytes,
@@ -253,7 +253,7 @@ function serverFilesOf({ outsideFiles, variables }: SessionLayerOptions): Server
     : undefined;
 }
 
-function ownFiles({ disk, host, random }: Env): TemporaryFiles {
+function createDefaultTemporaryFiles({ disk, host, random }: Env): TemporaryFiles {
   const name = Buffer.from(random.bytes(8)).toString('hex');
   return new TemporaryFiles(disk, {
     directory: `${host.temporaryDirectory}/shoal-${name}`,

@@ -6,11 +6,11 @@
 
 import { chain, isPromise, type Ts, type ValueOrPromise } from '../../../base/index.ts';
 import { type Datum, sqlErrors } from '../../../engine/index.ts';
-import { type LoadData, type MeasuredStatement, parseMeasured, type Statement } from '../../../parser/index.ts';
+import { type LoadData, type MeasuredStatement, parseWithMemorySize, type Statement } from '../../../parser/index.ts';
 import type { LoadBatch } from '../../execution/dml/load-rows.ts';
 import type { ReplaySettings } from '../../execution/dml/replay-plan.ts';
 import type { BoundParameter, ResultWriter } from '../../protocol/mysql/session-port.ts';
-import { PastSchema } from '../../schema/catalog/past-schema.ts';
+import { HistoricalSchema } from '../../schema/catalog/past-schema.ts';
 import type { ReplayedRows } from '../../statement/event-decoder.ts';
 import { type ExecutablePlan, SchemaChangedError } from '../../statement/statement-context.ts';
 import { isSchemaChange, traitsOf } from '../../statement/traits.ts';
@@ -20,10 +20,10 @@ import type { PlanRequest, PlanSettings } from '../plan-cache/plan-settings.ts';
 import { findCachedPlan, withPlan } from '../plan-cache/prepared-plans.ts';
 import type { PreparedStatement } from '../plan-cache/prepared-statements.ts';
 import { CapturingWriter } from '../state/capture.ts';
-import { hasByteFrom } from '../state/client-text.ts';
+import { hasByteAtLeast } from '../state/client-text.ts';
 import { MAX_REPLANS } from '../state/limits.ts';
 import type { PlanRunner } from '../state/plan-runner.ts';
-import type { Answer, Session } from '../state/session.ts';
+import type { ResultDestination, Session } from '../state/session.ts';
 import { hasAsOfClause, historicalReadOf, sourceTimestamp } from '../state/stale-reads.ts';
 import { isIgnore, isLong, statementKindOf } from '../state/statement-kinds.ts';
 import { timeZoneOf } from '../variables/time-zone.ts';
@@ -34,7 +34,7 @@ import { isInSystemDump } from './system-table-dump.ts';
 const TYPE_CONVERSIONS = requireVariable('replica_type_conversions');
 
 /** Parses a text, which may contain any statements, and runs them. */
-type RunParsed = (text: Buffer, writer: ResultWriter) => ValueOrPromise<void>;
+type ParseAndRun = (text: Buffer, writer: ResultWriter) => ValueOrPromise<void>;
 
 /** A text from the server is part of a statement that has already been checked, counted and given its digest. */
 type TextOrigin = 'client' | 'server';
@@ -43,7 +43,7 @@ export class PlannedStatements {
   readonly #session: Session;
   readonly #runner: PlanRunner;
   /** The number of times that the current command was replanned after a schema change. */
-  #replans = 0;
+  #replanCount = 0;
 
   constructor(session: Session) {
     this.#session = session;
@@ -52,18 +52,18 @@ export class PlannedStatements {
 
   /** Starts a new client command, or the next statement of a procedure. */
   begin(): void {
-    this.#replans = 0;
+    this.#replanCount = 0;
     this.#runner.begin();
   }
 
   /** Runs a query or DML statement through the plan cache. `runParsed` runs what cannot use the cache. */
-  runCached(text: Buffer, answer: Answer, runParsed: RunParsed, origin: TextOrigin): ValueOrPromise<void> {
+  runCached(text: Buffer, answer: ResultDestination, runParsed: ParseAndRun, origin: TextOrigin): ValueOrPromise<void> {
     const { writer } = answer;
     const { normalizer } = this.#session.server;
     const { cache: plans, planner } = this.#session.plans;
     const { state } = this.#session;
     const { firstDoubtfulByte } = state.charsets;
-    const isDoubtful = firstDoubtfulByte <= 0xff && hasByteFrom(text, firstDoubtfulByte);
+    const isDoubtful = firstDoubtfulByte <= 0xff && hasByteAtLeast(text, firstDoubtfulByte);
     if (isDoubtful || !this.#mayUsePlanCache(origin)) return runParsed(text, writer);
     const normalized = normalizer.normalize(text, state.sqlMode);
     if (origin === 'client' && normalized !== undefined && normalized.next >= text.length) {
@@ -77,7 +77,7 @@ export class PlannedStatements {
     const literals = normalized === undefined || normalized.next < text.length ? undefined : literalValues(normalizer);
     if (normalized === undefined || literals === undefined) return runParsed(text, writer);
     const known = plans.find(normalized, literals, state.planning.settings, planner.schema().version);
-    if (known === undefined) return this.#planText(text, literals, answer, runParsed, origin);
+    if (known === undefined) return this.#planSqlText(text, literals, answer, runParsed, origin);
     if (origin === 'client') this.#startStatement();
     const done = this.#runner.run(known.plan, literals.values, known.kind, known.ignore, answer);
     return isPromise(done)
@@ -103,11 +103,11 @@ export class PlannedStatements {
   }
 
   /** Plans a normalized statement with its literals as parameters, and caches the plan. */
-  #planText(
+  #planSqlText(
     text: Buffer,
     literals: LiteralValues,
-    answer: Answer,
-    runParsed: RunParsed,
+    answer: ResultDestination,
+    runParsed: ParseAndRun,
     origin: TextOrigin,
   ): ValueOrPromise<void> {
     const { normalizer } = this.#session.server;
@@ -115,7 +115,7 @@ export class PlannedStatements {
     const { state } = this.#session;
     const { sqlMode, maxMemoryBytes } = this.#session.plans.parsing;
     const parsed = (): MeasuredStatement =>
-      parseMeasured(text, { sqlMode, maxMemoryBytes, acceptsParameters: false, literalSlots: normalizer });
+      parseWithMemorySize(text, { sqlMode, maxMemoryBytes, acceptsParameters: false, literalSlots: normalizer });
     const { tracer } = this.#session.env;
     const { statement, memoryBytes } =
       tracer === undefined ? parsed() : (tracer.span('parse', {}, parsed) as MeasuredStatement);
@@ -148,7 +148,7 @@ export class PlannedStatements {
     return this.#session.server.runningStatementMemory.hold(memoryBytes, planAndRun);
   }
 
-  runStatement(statement: Statement, source: Buffer, answer: Answer): ValueOrPromise<void> {
+  runStatement(statement: Statement, source: Buffer, answer: ResultDestination): ValueOrPromise<void> {
     if (this.#isStaleRead() || hasAsOfClause(statement)) return this.#runStaleRead(statement, source, [], answer);
     const behind = this.#session.transaction.behindSchema;
     const { plans } = this.#session;
@@ -165,7 +165,7 @@ export class PlannedStatements {
   runPrepared(
     prepared: PreparedStatement,
     parameters: readonly BoundParameter[],
-    answer: Answer,
+    answer: ResultDestination,
   ): ValueOrPromise<void> {
     // Only plans that read current data are cached.
     if (this.#isStaleRead() || (prepared.plan === undefined && hasAsOfClause(prepared.statement))) {
@@ -181,7 +181,7 @@ export class PlannedStatements {
   #runPreparedPlan(
     prepared: PreparedStatement,
     parameters: readonly BoundParameter[],
-    answer: Answer,
+    answer: ResultDestination,
   ): ValueOrPromise<void> {
     const values = parameters.map(({ value }) => value);
     const { statement, source } = prepared;
@@ -213,7 +213,7 @@ export class PlannedStatements {
    * Planning yields only on the first attempt. Otherwise, frequent schema changes could keep it from ever finishing.
    */
   #mayYield(statement: Statement): boolean {
-    return isLong(statement) && this.#replans === 0 && !isSchemaChange(statement);
+    return isLong(statement) && this.#replanCount === 0 && !isSchemaChange(statement);
   }
 
   /** Plans a long statement, and yields between the planning steps. Throws SchemaChangedError. */
@@ -265,7 +265,7 @@ export class PlannedStatements {
     statement: Statement,
     source: Buffer,
     parameters: readonly BoundParameter[],
-    answer: Answer,
+    answer: ResultDestination,
     settings?: PlanSettings,
   ): Promise<void> {
     const sourceTs = await sourceTimestamp(this.#session, statement, source, parameters);
@@ -301,7 +301,7 @@ export class PlannedStatements {
     statement: Statement,
     source: Buffer,
     parameters: readonly BoundParameter[],
-    answer: Answer,
+    answer: ResultDestination,
     ts: Ts,
     settings: PlanSettings | undefined,
   ): Promise<void> {
@@ -311,7 +311,7 @@ export class PlannedStatements {
     const release = reader.hold();
     const values = parameters.map(({ value }) => value);
     try {
-      const past = new PastSchema(await catalog.snapshotAt(ts), reader);
+      const past = new HistoricalSchema(await catalog.snapshotAt(ts), reader);
       const run = async (): Promise<void> => {
         const request = {
           ...session.plans.request(
@@ -334,11 +334,12 @@ export class PlannedStatements {
     plan: ExecutablePlan,
     parameters: readonly Datum[],
     statement: Statement,
-    answer: Answer,
+    answer: ResultDestination,
     isStrict = false,
   ): ValueOrPromise<void> {
     if (hasInto(statement)) {
-      const run = (inner: Answer): ValueOrPromise<void> => this.#runner.run(plan, parameters, 'select', false, inner);
+      const run = (inner: ResultDestination): ValueOrPromise<void> =>
+        this.#runner.run(plan, parameters, 'select', false, inner);
       return selectInto(this.#session, statement, run, answer);
     }
     const kind = isStrict ? 'update' : statementKindOf(statement);
@@ -354,7 +355,7 @@ export class PlannedStatements {
   #retryOnSchemaChange(done: Promise<void>, again: () => ValueOrPromise<void>): Promise<void> {
     return done.catch((error: unknown) => {
       if (!(error instanceof SchemaChangedError)) throw error;
-      if (++this.#replans > MAX_REPLANS) throw sqlErrors.informationSchemaChanged();
+      if (++this.#replanCount > MAX_REPLANS) throw sqlErrors.informationSchemaChanged();
       this.#runner.keepWaits();
       return again();
     });

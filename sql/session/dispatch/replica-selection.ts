@@ -2,7 +2,7 @@
 
 import { findCollation, SqlError, sqlErrors } from '../../../engine/index.ts';
 import type { DumpRequest } from '../../statement/binary-log.ts';
-import { selectedText } from '../replication/selection/selected-statement.ts';
+import { filterStatementText } from '../replication/selection/selected-statement.ts';
 import { parseReplicaSelections } from '../replication/selection/selection.ts';
 import { clientCharsets, toUtf8 } from '../state/client-text.ts';
 import { parseSqlMode, sqlModeFromNumber } from '../variables/sql-mode.ts';
@@ -23,7 +23,7 @@ export function statementFilterOf(
     const origin = { database, invoker, sqlMode: parseSqlMode(sqlModeFromNumber(sqlMode)), protectsExcluded: true };
     const utf8 = charset === undefined ? text : toUtf8(text, charset, origin.sqlMode);
     try {
-      const kept = selectedText(selection, utf8, origin);
+      const kept = filterStatementText(selection, utf8, origin);
       if (kept === utf8) return text;
       return kept === undefined || charset === undefined ? kept : Buffer.from(charset.encode(kept.toString()));
     } catch (error) {

@@ -5,8 +5,8 @@
 
 import type { CreateProgram, DropProgram } from '../../../parser/index.ts';
 import { type Account, accountName } from '../../schema/privilege/account-store.ts';
-import { addGrant, routineObject } from '../../schema/privilege/grants.ts';
-import { tableAt } from '../../schema/privilege/read-tables.ts';
+import { addGrant, routineObjectName } from '../../schema/privilege/grants.ts';
+import { qualifiedTable } from '../../schema/privilege/read-tables.ts';
 import type { ProgramInfo } from '../../statement/program-info.ts';
 import type { RoutineName } from '../../statement/required-privileges.ts';
 import type { Session } from '../state/session.ts';
@@ -15,7 +15,7 @@ const CREATOR_PRIVILEGES = ['EXECUTE', 'ALTER ROUTINE'];
 
 function routineOf({ state }: Session, { type, name }: CreateProgram | DropProgram): RoutineName | undefined {
   if (type !== 'procedure' && type !== 'function') return undefined;
-  const { database, table } = tableAt(name, state.database);
+  const { database, table } = qualifiedTable(name, state.database);
   return { type, database, name: table };
 }
 
@@ -38,7 +38,7 @@ export async function withCreatorGrants(
   await server.accounts.refresh();
   const account = server.accounts.named(session.currentAccount);
   if (account === undefined) return;
-  const level = { schema: routine.database, object: routineObject(routine.type, routine.name) };
+  const level = { schema: routine.database, object: routineObjectName(routine.type, routine.name) };
   const privileges = CREATOR_PRIVILEGES.map((name) => ({ name, columns: [] }));
   await server.accounts.change([
     [session.currentAccount, { ...account, grants: addGrant(account.grants, level, privileges, false) }],
@@ -54,7 +54,7 @@ export async function withRevokedGrants(session: Session, statement: DropProgram
   if (routine === undefined || (before === undefined && statement.ifExists)) return;
   const { accounts } = session.server;
   await accounts.refresh();
-  const object = routineObject(routine.type, routine.name);
+  const object = routineObjectName(routine.type, routine.name);
   const changes = accounts.all().flatMap((account): readonly (readonly [string, Account])[] => {
     const grants = account.grants.filter((grant) => grant.schema !== routine.database || grant.object !== object);
     return grants.length === account.grants.length

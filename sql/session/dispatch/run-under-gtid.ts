@@ -2,16 +2,16 @@
 
 import type { ValueOrPromise } from '../../../base/index.ts';
 import type { Statement } from '../../../parser/index.ts';
-import { binlogNoteKey, encodeBinlogNote } from '../../schema/catalog/binlog-records.ts';
+import { binlogMetadataKey, encodeBinlogMetadata } from '../../schema/catalog/binlog-records.ts';
 import { traitsOf } from '../../statement/traits.ts';
-import { endsPrepared, hasExactBinlog } from '../commands/xa.ts';
-import type { Answer, Session } from '../state/session.ts';
+import { endsPreparedTransaction, hasExactBinlog } from '../commands/xa.ts';
+import type { ResultDestination, Session } from '../state/session.ts';
 
 /** Runs a statement while GTID_NEXT is a GTID. */
 export async function runUnderGtid(
   session: Session,
   statement: Statement,
-  answer: Answer,
+  answer: ResultDestination,
   run: () => ValueOrPromise<void>,
 ): Promise<void> {
   const { gtidNext, transaction } = session;
@@ -33,7 +33,7 @@ export async function runUnderGtid(
   }
   // A statement that changed no rows leaves the GTID for the next statement.
   if (transaction.inTransaction || (logged === 'rows' && transaction.committer.commits === commits)) return;
-  recordGtid(session);
+  addToRecentGtids(session);
   gtidNext.end();
 }
 
@@ -43,41 +43,42 @@ async function endUnderGtid(session: Session, statement: Statement, run: () => V
   const isXa = statement.kind === 'xa';
   const ends = isXa ? statement.action !== 'start' && statement.action !== 'end' : transaction.inTransaction;
   const { commits } = transaction.committer;
-  const wasPrepared = isXa && endsPrepared(session, statement);
+  const wasPrepared = isXa && endsPreparedTransaction(session, statement);
   const commitsHere =
     statement.kind === 'commit' ||
     (isXa && (statement.action === 'commit' || statement.action === 'prepare' || wasPrepared));
-  if (ends && commitsHere && !isXa && !transaction.isDirty && gtidNext.owned !== undefined) await noteGtid(session);
+  if (ends && commitsHere && !isXa && !transaction.isDirty && gtidNext.owned !== undefined)
+    await recordGtidInTransaction(session);
   try {
     await run();
     // A prepared XA transaction commits under the GTID with which it was prepared, and may log the current GTID itself.
     const hasCommitted = transaction.committer.commits > commits;
     const isLogged = hasCommitted && (!wasPrepared || hasExactBinlog(session));
     if (isXa && statement.action === 'commit' && !isLogged) await commitEmptyTransaction(session);
-    if (ends && commitsHere) recordGtid(session);
+    if (ends && commitsHere) addToRecentGtids(session);
   } finally {
     if (ends) gtidNext.end();
   }
 }
 
-function recordGtid({ gtidNext, server }: Session): void {
+function addToRecentGtids({ gtidNext, server }: Session): void {
   const { owned } = gtidNext;
   if (owned === undefined) return;
   server.recentGtids.set(owned, true);
 }
 
 /** Records the GTID in the open transaction, or in a new one, so that it is logged even without changes. */
-async function noteGtid(session: Session): Promise<void> {
+async function recordGtidInTransaction(session: Session): Promise<void> {
   const gtid = session.gtidNext.owned;
   if (gtid === undefined) return;
   const transaction = await session.transaction.lockable();
   const note = { kind: 'transaction', gtid } as const;
-  transaction.put(binlogNoteKey({ startTs: transaction.startTs, order: 0 }, note), encodeBinlogNote(note));
+  transaction.put(binlogMetadataKey({ startTs: transaction.startTs, order: 0 }, note), encodeBinlogMetadata(note));
 }
 
 async function commitEmptyTransaction(session: Session): Promise<void> {
   if (session.gtidNext.owned === undefined || session.server.binlog === undefined) return;
   await session.transaction.start({ snapshot: false });
-  await noteGtid(session);
+  await recordGtidInTransaction(session);
   await session.transaction.commit();
 }

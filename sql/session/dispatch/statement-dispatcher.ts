@@ -20,7 +20,7 @@ import {
   type MeasuredStatement,
   type ParseOptions,
   parse,
-  parseMeasured,
+  parseWithMemorySize,
   type Statement,
   StatementText,
 } from '../../../parser/index.ts';
@@ -41,11 +41,11 @@ import { truncatesSummary } from '../commands/truncate-summary.ts';
 import { CachedPreparedStatement, type PreparedStatement } from '../plan-cache/prepared-statements.ts';
 import { textWithValues, trimmedText } from '../state/binlog-metadata.ts';
 import { CapturingWriter } from '../state/capture.ts';
-import { textOptions } from '../state/client-text.ts';
+import { unpreparedParseOptions } from '../state/client-text.ts';
 import type { StatementRunner } from '../state/runners.ts';
-import type { Answer, Session } from '../state/session.ts';
+import type { ResultDestination, Session } from '../state/session.ts';
 import { checkAllowedInStaleRead } from '../state/stale-reads.ts';
-import { hasLastingEffect, isLong } from '../state/statement-kinds.ts';
+import { hasEffectBeyondSession, isLong } from '../state/statement-kinds.ts';
 import { readOnlyServerError } from '../variables/read-only.ts';
 import { runCommand } from './command-handlers.ts';
 import { PlannedStatements } from './planned-statements.ts';
@@ -53,7 +53,7 @@ import { runUnderGtid } from './run-under-gtid.ts';
 import { isInSystemDump, loadSystemTable, loadsSystemTable, withoutAriaOptions } from './system-table-dump.ts';
 
 /** The number of statements of a multi-statement text that run before the session yields. */
-const STATEMENTS_PER_SLICE = 64;
+const STATEMENTS_PER_YIELD = 64;
 
 interface StartedStatement {
   readonly done: ValueOrPromise<void>;
@@ -93,19 +93,19 @@ export class StatementDispatcher implements StatementRunner {
   readonly #parseAndRun = (sent: Buffer, writer: ResultWriter): ValueOrPromise<void> => {
     const text = isInSystemDump(this.#session) ? withoutAriaOptions(sent) : sent;
     if (!this.acceptsMultipleStatements) {
-      return this.#runParsed(parseMeasured(text, this.#textOptions()), text, { writer, more: false });
+      return this.#runParsed(parseWithMemorySize(text, this.#unpreparedParseOptions()), text, { writer, more: false });
     }
     const statements = new StatementText(text);
     const first = this.#runNext(statements, 0, text, writer);
-    return first.next < text.length ? this.#runRemaining(first, statements, text, writer) : first.done;
+    return first.next < text.length ? this.#runRemainingStatements(first, statements, text, writer) : first.done;
   };
 
-  #textOptions(): ParseOptions {
-    return textOptions(this.#session.plans.parsing);
+  #unpreparedParseOptions(): ParseOptions {
+    return unpreparedParseOptions(this.#session.plans.parsing);
   }
 
   #runNext(statements: StatementText, from: number, text: Buffer, writer: ResultWriter): StartedStatement {
-    const { statement, next, memoryBytes } = statements.next(from, this.#textOptions());
+    const { statement, next, memoryBytes } = statements.next(from, this.#unpreparedParseOptions());
     if (statement === undefined) throw sqlErrors.emptyQuery();
     const { process } = this.#session;
     const part = text.subarray(from, next);
@@ -118,7 +118,7 @@ export class StatementDispatcher implements StatementRunner {
     return { done: mayBeCached ? this.#planned.runCached(part, answer, run, 'client') : run(), next };
   }
 
-  async #runRemaining(
+  async #runRemainingStatements(
     first: StartedStatement,
     statements: StatementText,
     text: Buffer,
@@ -131,12 +131,16 @@ export class StatementDispatcher implements StatementRunner {
       if (started.next >= text.length) return;
       process.nextStatement(text.subarray(started.next));
       planRunner.begin();
-      if (count % STATEMENTS_PER_SLICE === 0) await yieldNow(env.timers);
+      if (count % STATEMENTS_PER_YIELD === 0) await yieldNow(env.timers);
       started = this.#runNext(statements, started.next, text, writer);
     }
   }
 
-  #runParsed({ statement, memoryBytes }: MeasuredStatement, text: Buffer, answer: Answer): ValueOrPromise<void> {
+  #runParsed(
+    { statement, memoryBytes }: MeasuredStatement,
+    text: Buffer,
+    answer: ResultDestination,
+  ): ValueOrPromise<void> {
     const run = (): ValueOrPromise<void> => this.#run(statement, text, answer);
     return this.#session.server.runningStatementMemory.hold(memoryBytes, () =>
       chain(this.#yieldAfterParsing(statement), run),
@@ -147,7 +151,7 @@ export class StatementDispatcher implements StatementRunner {
     return isLong(statement) ? yieldToSockets(this.#session.env.timers) : undefined;
   }
 
-  #run(statement: Statement, source: Buffer, answer: Answer): ValueOrPromise<void> {
+  #run(statement: Statement, source: Buffer, answer: ResultDestination): ValueOrPromise<void> {
     const session = this.#session;
     const traits = traitsOf(statement);
     return this.#checkAndRun(statement, traits, answer, () => {
@@ -180,25 +184,28 @@ export class StatementDispatcher implements StatementRunner {
   #checkAndRun(
     statement: Statement,
     traits: StatementTraits,
-    answer: Answer,
+    answer: ResultDestination,
     run: () => ValueOrPromise<void>,
   ): ValueOrPromise<void> {
     const session = this.#session;
     const { limits } = session.login;
     session.server.status.queries++;
-    const mayCommit = answer.more || hasLastingEffect(statement, traits);
+    const mayCommit = answer.more || hasEffectBeyondSession(statement, traits);
     if (mayCommit !== undefined) session.process.declareEffect(mayCommit);
     const isCounted = limits?.isWatching === true && session.programs.running.length === 0;
     if (isCounted && statement.kind !== 'execute') limits.admit(statement);
     if (traits.keepsDiagnostics) return run();
     session.state.startDiagnostics();
     // CREATE TABLE ... START TRANSACTION passes its GTID on to the rows that follow it.
-    if (!session.gtidNext.isGiven || startsTransaction(statement)) return chain(this.#admit(statement, traits), run);
-    return runUnderGtid(session, statement, answer, () => chain(this.#admit(statement, traits), run));
+    if (!session.gtidNext.isGiven || startsTransaction(statement))
+      return chain(this.#checkStateAndCommitImplicitly(statement, traits), run);
+    return runUnderGtid(session, statement, answer, () =>
+      chain(this.#checkStateAndCommitImplicitly(statement, traits), run),
+    );
   }
 
   /** Refuses a statement that the session's locks, XA state or read-only modes forbid, and does the implicit commit. */
-  #admit(statement: Statement, traits: StatementTraits): ValueOrPromise<void> {
+  #checkStateAndCommitImplicitly(statement: Statement, traits: StatementTraits): ValueOrPromise<void> {
     const { access, locks, server, state, transaction, xa } = this.#session;
     if (!locks.isEmpty) locks.check(statement, traits);
     xa.check(statement, traits);
@@ -264,7 +271,7 @@ export class StatementDispatcher implements StatementRunner {
   runPrepared(
     prepared: PreparedStatement,
     parameters: readonly BoundParameter[],
-    answer: Answer,
+    answer: ResultDestination,
   ): ValueOrPromise<void> {
     if (parameters.length !== prepared.parameterCount) throw sqlErrors.wrongArguments('EXECUTE');
     const { state } = this.#session;
@@ -280,7 +287,11 @@ export class StatementDispatcher implements StatementRunner {
     );
   }
 
-  #execute(prepared: PreparedStatement, parameters: readonly BoundParameter[], answer: Answer): ValueOrPromise<void> {
+  #execute(
+    prepared: PreparedStatement,
+    parameters: readonly BoundParameter[],
+    answer: ResultDestination,
+  ): ValueOrPromise<void> {
     const { statement, source } = prepared;
     const { process, server } = this.#session;
     process.currentText = () => textWithValues(source, statement, parameters);
@@ -293,18 +304,18 @@ export class StatementDispatcher implements StatementRunner {
     return this.#checkAndRun(statement, traits, answer, () => this.#planned.runPrepared(prepared, parameters, answer));
   }
 
-  runText(sql: string | Buffer, answer: Answer): ValueOrPromise<void> {
+  runText(sql: string | Buffer, answer: ResultDestination): ValueOrPromise<void> {
     this.#session.planRunner.ignoreTimeLimit();
     const source = Buffer.from(sql);
     if (this.unbound.length === 0)
-      return this.#planned.runStatement(parse(source, this.#textOptions()), source, answer);
+      return this.#planned.runStatement(parse(source, this.#unpreparedParseOptions()), source, answer);
     const prepared = this.parsePrepared(source);
     const parameters = this.unbound.slice(0, prepared.parameterCount);
     this.unbound = this.unbound.slice(prepared.parameterCount);
     return this.#planned.runPrepared(prepared, parameters, answer);
   }
 
-  runCachedText(sql: string, answer: Answer): ValueOrPromise<void> {
+  runCachedText(sql: string, answer: ResultDestination): ValueOrPromise<void> {
     if (this.unbound.length > 0) return this.runText(sql, answer);
     this.#session.planRunner.ignoreTimeLimit();
     return this.#planned.runCached(Buffer.from(sql), answer, (text) => this.runText(text, answer), 'server');

@@ -20,14 +20,14 @@ import { addGrant, levelOf } from '../../schema/privilege/grants.ts';
 import { DEFAULT_ROLE, type DumpedStatement, GRANT_TABLES } from '../commands/accounts/dumped-accounts.ts';
 import { addWarning } from '../commands/rows.ts';
 import { CapturingWriter } from '../state/capture.ts';
-import type { Answer, Session } from '../state/session.ts';
+import type { ResultDestination, Session } from '../state/session.ts';
 import { runCommand } from './command-handlers.ts';
 
 /** Tables whose rows describe the old server itself, and that Shoal has its own contents for. */
 const SERVER_TABLES =
   /^(help_\w+|time_zone\w*|innodb_\w+_stats|(column|index|table)_stats|(engine|server)_cost|gtid_\w+|slave_\w+|replication_\w+|(general|slow)_log|ndb_binlog_index|transaction_registry)$/;
 /** Tables whose rows a user may miss, with what to do about them. */
-const UNLOADED_TABLES: Readonly<Record<string, string>> = {
+const SKIPPED_TABLE_ADVICE: Readonly<Record<string, string>> = {
   func: 'Shoal has no loadable functions',
   plugin: 'Shoal has no plugins',
   component: 'Shoal has no components',
@@ -40,21 +40,21 @@ const UNLOADED_TABLES: Readonly<Record<string, string>> = {
 const MARIADB_ROUTINES = ['AddGeometryColumn', 'DropGeometryColumn'];
 const ARIA_OPTIONS = /^(CREATE TABLE .*\n\) ENGINE=Aria [^'\n]*?) PAGE_CHECKSUM=\d TRANSACTIONAL=\d/s;
 /** A table, column or routine does not exist. */
-const MISSING_OBJECT = [1054, 1146, 1305];
+const MISSING_OBJECT_ERRNOS = [1054, 1146, 1305];
 const SYNTAX_ERROR = 1064;
 /** Errors that concern one row: an unknown privilege or authentication plugin, or a hash in an unknown format. */
-const UNSUPPORTED = [SYNTAX_ERROR, 1144, 1149, 1221, 1235, 1470, 1524, 1827];
-const MAX_KEPT_ENTRIES = 1_000_000;
+const UNSUPPORTED_ERRNOS = [SYNTAX_ERROR, 1144, 1149, 1221, 1235, 1470, 1524, 1827];
+const MAX_BUFFERED_GRANT_ENTRIES = 1_000_000;
 
 /** What a session has read of a dump so far. The grant tables come in alphabetical order, so most precede their accounts. */
-class DumpedTables {
+class SystemTableDumpLoader {
   columns: { readonly table: string; readonly names: readonly string[] } | undefined;
   readonly #session: Session;
-  readonly #provided = new Set<string>();
+  readonly #satisfiedDependencies = new Set<string>();
   /** Statements by the first thing that they lack. */
-  readonly #waiting = new Map<string, DumpedStatement[]>();
+  readonly #statementsByMissingDependency = new Map<string, DumpedStatement[]>();
   readonly #defaultRoles = new Map<string, string>();
-  #entries = 0;
+  #retainedEntryCount = 0;
 
   constructor(session: Session) {
     this.#session = session;
@@ -68,16 +68,17 @@ class DumpedTables {
 
   /** Runs the statement, and those that were waiting for it, as soon as everything that it needs exists. */
   async add(first: DumpedStatement): Promise<void> {
-    if (++this.#entries > MAX_KEPT_ENTRIES) throw sqlErrors.notSupportedYet('a dump with more than a million grants');
+    if (++this.#retainedEntryCount > MAX_BUFFERED_GRANT_ENTRIES)
+      throw sqlErrors.notSupportedYet('a dump with more than a million grants');
     const ready = [first];
     for (const statement of ready) {
-      const lacking = statement.needs.find((need) => !this.#provided.has(need));
+      const lacking = statement.needs.find((need) => !this.#satisfiedDependencies.has(need));
       if (lacking !== undefined) {
-        appendTo(this.#waiting, lacking, statement);
+        appendTo(this.#statementsByMissingDependency, lacking, statement);
       } else if ((await this.#apply(statement)) && statement.provides !== undefined) {
-        this.#provided.add(statement.provides);
-        for (const waiting of this.#waiting.get(statement.provides) ?? []) ready.push(waiting);
-        this.#waiting.delete(statement.provides);
+        this.#satisfiedDependencies.add(statement.provides);
+        for (const waiting of this.#statementsByMissingDependency.get(statement.provides) ?? []) ready.push(waiting);
+        this.#statementsByMissingDependency.delete(statement.provides);
       }
     }
   }
@@ -91,10 +92,10 @@ class DumpedTables {
     if (loss !== undefined) this.warn(`${sql === undefined ? 'The' : 'A part of the'} account ${account}`, loss);
     if (sql === undefined) return false;
     try {
-      await this.#run(account, this.#withEarlierRoles(account, sql));
+      await this.#run(account, this.#withEarlierDefaultRoles(account, sql));
       return true;
     } catch (error) {
-      if (!(error instanceof SqlError) || !UNSUPPORTED.includes(error.errno)) throw error;
+      if (!(error instanceof SqlError) || !UNSUPPORTED_ERRNOS.includes(error.errno)) throw error;
       // A syntax error would quote the password hash.
       const reason = error.errno === SYNTAX_ERROR ? 'Shoal does not support it' : error.message;
       this.warn(isCreation ? `The account ${account}` : sql, `${reason}; replace it with CREATE USER or GRANT`);
@@ -102,7 +103,7 @@ class DumpedTables {
     }
   }
 
-  #withEarlierRoles(account: string, sql: string): string {
+  #withEarlierDefaultRoles(account: string, sql: string): string {
     if (!sql.startsWith(DEFAULT_ROLE)) return sql;
     const earlier = this.#defaultRoles.get(account);
     const all =
@@ -119,14 +120,14 @@ class DumpedTables {
     try {
       await runCommand(session, statement, source, { writer: new CapturingWriter(), more: false });
     } catch (error) {
-      if (statement.kind !== 'grant' || !(error instanceof SqlError) || !MISSING_OBJECT.includes(error.errno))
+      if (statement.kind !== 'grant' || !(error instanceof SqlError) || !MISSING_OBJECT_ERRNOS.includes(error.errno))
         throw error;
-      await this.#grantInAdvance(account, statement);
+      await this.#grantBeforeObjectExists(account, statement);
     }
   }
 
   /** Stores a grant on an object that comes later in the dump. It is not logged, because a replica would refuse it. */
-  async #grantInAdvance(name: string, { on, privileges, grantOption }: GrantPrivileges): Promise<void> {
+  async #grantBeforeObjectExists(name: string, { on, privileges, grantOption }: GrantPrivileges): Promise<void> {
     const { accounts } = this.#session.server;
     const account = accounts.named(name);
     if (account === undefined) throw sqlErrors.cantCreateUserWithGrant();
@@ -135,7 +136,7 @@ class DumpedTables {
   }
 }
 
-const dumps = new WeakMap<Session, DumpedTables>();
+const dumps = new WeakMap<Session, SystemTableDumpLoader>();
 
 function hasDumpSettings({ state }: Session): boolean {
   return state.variables.getByName('foreign_key_checks') === 0 && state.variables.getByName('unique_checks') === 0;
@@ -151,7 +152,8 @@ export function withoutAriaOptions(text: Buffer): Buffer {
 }
 
 function isSystemTable({ schema, name: { name } }: TableName): boolean {
-  const isKnown = Object.hasOwn(GRANT_TABLES, name) || Object.hasOwn(UNLOADED_TABLES, name) || SERVER_TABLES.test(name);
+  const isKnown =
+    Object.hasOwn(GRANT_TABLES, name) || Object.hasOwn(SKIPPED_TABLE_ADVICE, name) || SERVER_TABLES.test(name);
   return schema === undefined && isKnown;
 }
 
@@ -193,12 +195,12 @@ function bytesOf(value: Expression | undefined): Buffer | undefined {
 
 async function loadRows(
   session: Session,
-  dump: DumpedTables,
+  dump: SystemTableDumpLoader,
   { table, start, end }: Insert,
   text: Buffer,
 ): Promise<void> {
   const { name } = table.name;
-  const [translate, reason] = [GRANT_TABLES[name], UNLOADED_TABLES[name]];
+  const [translate, reason] = [GRANT_TABLES[name], SKIPPED_TABLE_ADVICE[name]];
   if (reason !== undefined) dump.warn(`The table mysql.${name}`, reason);
   if (translate === undefined) return;
   // The statement is parsed again, because the first parse leaves long lists of rows unread.
@@ -219,10 +221,10 @@ export async function loadSystemTable(
   session: Session,
   statement: Statement,
   source: Buffer,
-  answer: Answer,
+  answer: ResultDestination,
 ): Promise<void> {
   session.access.check([{ kind: 'table', database: 'mysql', table: 'user', privileges: ['INSERT'] }]);
-  const dump = dumps.get(session) ?? new DumpedTables(session);
+  const dump = dumps.get(session) ?? new SystemTableDumpLoader(session);
   dumps.set(session, dump);
   if (statement.kind === 'create-table') {
     dump.columns = { table: statement.table.name.name, names: statement.columns.map(({ name }) => name.name) };

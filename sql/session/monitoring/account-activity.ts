@@ -3,7 +3,7 @@
  * statement costs one map lookup and a few additions.
  */
 
-import { MAX_KNOWN_ACCOUNTS } from './limits.ts';
+import { MAX_TRACKED_ACCOUNTS } from './limits.ts';
 
 export class StatementTotals {
   count = 0;
@@ -68,14 +68,14 @@ export class AccountActivity {
 
 export class AccountActivities {
   readonly #byAccount = new Map<string, AccountActivity>();
-  readonly #others = new AccountActivity(null, null);
+  readonly #overflowActivity = new AccountActivity(null, null);
 
   /** `host` is the client's host. */
   of(user: string, host: string): AccountActivity {
     const key = `${user}\0${host}`;
     let activity = this.#byAccount.get(key);
     if (activity === undefined) {
-      if (this.#byAccount.size >= MAX_KNOWN_ACCOUNTS) return this.#others;
+      if (this.#byAccount.size >= MAX_TRACKED_ACCOUNTS) return this.#overflowActivity;
       activity = new AccountActivity(user, host);
       this.#byAccount.set(key, activity);
     }
@@ -84,12 +84,12 @@ export class AccountActivities {
 
   /** Returns the accounts that have connected. */
   all(): readonly AccountActivity[] {
-    return [...this.#byAccount.values(), this.#others].filter(({ connections }) => connections > 0);
+    return [...this.#byAccount.values(), this.#overflowActivity].filter(({ connections }) => connections > 0);
   }
 
   /** Implements TRUNCATE TABLE on a summary table. */
   clearStatements(): void {
     for (const { statements } of this.#byAccount.values()) statements.clear();
-    this.#others.statements.clear();
+    this.#overflowActivity.statements.clear();
   }
 }

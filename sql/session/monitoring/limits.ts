@@ -6,7 +6,7 @@
 export const MAX_STATEMENT_SUMMARIES = 2_000;
 
 /** The maximum number of user and host pairs that performance_schema counts separately. Further ones share one row. */
-export const MAX_KNOWN_ACCOUNTS = 1_000;
+export const MAX_TRACKED_ACCOUNTS = 1_000;
 
 export const MAX_SUMMARY_SAMPLE_CHARACTERS = 1_024;
 
@@ -24,4 +24,4 @@ export const MAX_LOG_TABLE_BYTES = 8 * 1024 * 1024;
 export const MAX_AUDIT_TABLE_BYTES = 16 * 1024 * 1024;
 
 /** The maximum number of slow statements that a gateway sends to another. */
-export const MAX_SENT_SLOW_STATEMENTS = 512;
+export const MAX_SLOW_QUERIES_PER_RPC = 512;

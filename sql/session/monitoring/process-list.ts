@@ -58,7 +58,7 @@ export interface Process {
 export class ProcessList {
   readonly #processes = new Map<number, Process>();
   /** Internal sessions share one connection id, so `#processes` has only the newest of them. */
-  readonly #internal = new Set<Process>();
+  readonly #internalProcesses = new Set<Process>();
   readonly #clock: Clock;
 
   constructor(clock: Clock) {
@@ -67,13 +67,13 @@ export class ProcessList {
 
   add(process: Process): void {
     this.#processes.set(process.connectionId, process);
-    if (process.connectionId === OWN_CONNECTION) this.#internal.add(process);
+    if (process.connectionId === OWN_CONNECTION) this.#internalProcesses.add(process);
   }
 
   /** Removes the process unless it was replaced, because COM_CHANGE_USER opens a new session with the same id. */
   remove(process: Process): void {
     if (this.#processes.get(process.connectionId) === process) this.#processes.delete(process.connectionId);
-    this.#internal.delete(process);
+    this.#internalProcesses.delete(process);
   }
 
   find(connectionId: number): Process | undefined {
@@ -85,7 +85,7 @@ export class ProcessList {
   }
 
   all(): readonly Process[] {
-    return [...new Set([...this.#internal, ...this.#processes.values()])].sort(
+    return [...new Set([...this.#internalProcesses, ...this.#processes.values()])].sort(
       (left, right) => left.connectionId - right.connectionId,
     );
   }

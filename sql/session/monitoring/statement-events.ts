@@ -3,7 +3,7 @@
 const PREFIX = 'statement/sql/';
 
 /** Statements that are identified by their first word alone. */
-const FIRST_WORDS: ReadonlyMap<string, string> = new Map([
+const EVENT_BY_FIRST_KEYWORD: ReadonlyMap<string, string> = new Map([
   ...[
     ...['select', 'insert', 'update', 'delete', 'replace', 'truncate', 'load', 'do', 'signal', 'resignal'],
     ...['commit', 'rollback', 'savepoint', 'begin', 'grant', 'revoke', 'kill', 'flush', 'purge', 'reset'],
@@ -25,7 +25,7 @@ const FIRST_WORDS: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** Second words that MySQL spells differently in event names. */
-const SECOND_WORDS: ReadonlyMap<string, string> = new Map([
+const EVENT_SPELLING_BY_KEYWORD: ReadonlyMap<string, string> = new Map([
   ['database', 'db'],
   ['schema', 'db'],
   ['schemas', 'databases'],
@@ -36,7 +36,7 @@ const SECOND_WORDS: ReadonlyMap<string, string> = new Map([
 ]);
 
 const SHOW_OPTIONS = /^show (?:full|global|session|local|extended) /;
-const WORDS = /^([a-z]+)(?: ([a-z_]+))?/;
+const LEADING_KEYWORDS = /^([a-z]+)(?: ([a-z_]+))?/;
 
 /** Returns the event name for a digest text, which starts with the statement's keywords. */
 export function statementEvent(digest: string | null): string {
@@ -47,10 +47,10 @@ export function statementEvent(digest: string | null): string {
     .replace(/^[( ]+/, '')
     .toLowerCase()
     .replace(SHOW_OPTIONS, 'show ');
-  const [, first = '', second] = WORDS.exec(text) ?? [];
-  const known = FIRST_WORDS.get(first);
+  const [, first = '', second] = LEADING_KEYWORDS.exec(text) ?? [];
+  const known = EVENT_BY_FIRST_KEYWORD.get(first);
   if (known !== undefined) return PREFIX + known;
   if (second === undefined) return `${PREFIX}${first === '' ? 'error' : first}`;
-  const object = first === 'show' || second !== 'index' ? (SECOND_WORDS.get(second) ?? second) : second;
+  const object = first === 'show' || second !== 'index' ? (EVENT_SPELLING_BY_KEYWORD.get(second) ?? second) : second;
   return `${PREFIX}${first}_${object}`;
 }

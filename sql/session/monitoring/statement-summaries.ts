@@ -12,18 +12,18 @@ import { statementEvent } from './statement-events.ts';
 /** The latency histogram has buckets that are 19 % apart, starting at one microsecond. */
 const BUCKETS_PER_DOUBLING = 4;
 const LATENCY_BUCKETS = 32 * BUCKETS_PER_DOUBLING;
-const MICROSECONDS = 1_000;
+const MICROS_PER_MS = 1_000;
 
 /** The limits of the cache from exact SQL text to summary, for statements that have no hash (SET, COMMIT, …). */
 const MAX_CACHED_TEXTS = 1_024;
-const MAX_KNOWN_TEXT_BYTES = 256;
+const MAX_CACHED_SQL_BYTES = 256;
 /** Long prepared statements are cached too, because some drivers prepare the same text again for each execution. */
-const MAX_KNOWN_PREPARED_BYTES = 2_048;
+const MAX_CACHED_PREPARED_SQL_BYTES = 2_048;
 /** The limit of the cache from normalized-text hash to summary. Many hashes can share one digest. */
-const MAX_KNOWN_HASHES = 4 * MAX_STATEMENT_SUMMARIES;
+const MAX_CACHED_HASHES = 4 * MAX_STATEMENT_SUMMARIES;
 
 /** Matches the digests of writes and locking reads. */
-const LOCKING = /^(INSERT|UPDATE|DELETE|REPLACE|LOAD|CALL|EXECUTE)\b| FOR (UPDATE|SHARE)\b| IN SHARE MODE\b/;
+const LOCKING_STATEMENT = /^(INSERT|UPDATE|DELETE|REPLACE|LOAD|CALL|EXECUTE)\b| FOR (UPDATE|SHARE)\b| IN SHARE MODE\b/;
 
 export interface StatementFailure {
   readonly errno: number;
@@ -49,7 +49,7 @@ export class StatementSummary extends StatementTotals {
   firstMs = 0;
   lastMs = 0;
   lastFailure: FailedStatement | undefined;
-  readonly #counts = new Uint32Array(LATENCY_BUCKETS);
+  readonly #latencyHistogram = new Uint32Array(LATENCY_BUCKETS);
 
   constructor(schema: string | null, text: string | null, sample: string | null) {
     super();
@@ -57,7 +57,7 @@ export class StatementSummary extends StatementTotals {
     this.text = text;
     this.sample = sample;
     this.event = statementEvent(text);
-    this.mayLock = text === null || LOCKING.test(text);
+    this.mayLock = text === null || LOCKING_STATEMENT.test(text);
   }
 
   /** Counts one execution here and in `own`, the account's totals. `endedMs` is on the monotonic clock. */
@@ -73,7 +73,7 @@ export class StatementSummary extends StatementTotals {
     this.lastMs = endedMs;
     this.add(tookMs, rowsAffected, rowsSent, warnings);
     own.add(tookMs, rowsAffected, rowsSent, warnings);
-    this.#counts[latencyBucketOf(tookMs)]!++;
+    this.#latencyHistogram[latencyBucketOf(tookMs)]!++;
   }
 
   /** Counts what an execution has read. */
@@ -103,15 +103,15 @@ export class StatementSummary extends StatementTotals {
   quantileMs(share: number): number {
     let missing = Math.ceil(this.count * share);
     for (let at = 0; at < LATENCY_BUCKETS; at++) {
-      missing -= this.#counts[at]!;
-      if (missing <= 0) return Math.min(this.mostMs, 2 ** ((at + 1) / BUCKETS_PER_DOUBLING) / MICROSECONDS);
+      missing -= this.#latencyHistogram[at]!;
+      if (missing <= 0) return Math.min(this.mostMs, 2 ** ((at + 1) / BUCKETS_PER_DOUBLING) / MICROS_PER_MS);
     }
     return this.mostMs;
   }
 }
 
 function latencyBucketOf(tookMs: number): number {
-  const at = Math.floor(Math.log2(tookMs * MICROSECONDS) * BUCKETS_PER_DOUBLING);
+  const at = Math.floor(Math.log2(tookMs * MICROS_PER_MS) * BUCKETS_PER_DOUBLING);
   return at < 0 ? 0 : Math.min(at, LATENCY_BUCKETS - 1);
 }
 
@@ -120,7 +120,7 @@ export class StatementSummaries {
   readonly #byDigest = new Map<string, StatementSummary>();
   /** By database, then by the hash of the normalised text. */
   readonly #byHash = new Map<string | null, Map<number, StatementSummary>>();
-  #knownHashes = 0;
+  #cachedHashCount = 0;
   readonly #byText = new LruCache<string, StatementSummary>(MAX_CACHED_TEXTS);
   #overflowSummary = new StatementSummary(null, null, null);
 
@@ -132,10 +132,10 @@ export class StatementSummaries {
   ofHash(schema: string | null, hash: number, text: Buffer, mode: ParserMode): StatementSummary {
     const known = this.#byHash.get(schema)?.get(hash);
     if (known !== undefined) return known;
-    const summary = this.#ofDigest(schema, text, mode);
-    if (++this.#knownHashes > MAX_KNOWN_HASHES) {
+    const summary = this.#summaryForDigest(schema, text, mode);
+    if (++this.#cachedHashCount > MAX_CACHED_HASHES) {
       this.#byHash.clear();
-      this.#knownHashes = 1;
+      this.#cachedHashCount = 1;
     }
     const hashes = this.#byHash.get(schema);
     if (hashes === undefined) this.#byHash.set(schema, new Map([[hash, summary]]));
@@ -144,26 +144,26 @@ export class StatementSummaries {
   }
 
   ofPrepared(schema: string | null, text: Buffer, mode: ParserMode): StatementSummary {
-    return this.ofText(schema, text, mode, MAX_KNOWN_PREPARED_BYTES);
+    return this.ofText(schema, text, mode, MAX_CACHED_PREPARED_SQL_BYTES);
   }
 
   ofText(
     schema: string | null,
     text: Buffer,
     mode: ParserMode,
-    maxKnownBytes = MAX_KNOWN_TEXT_BYTES,
+    maxKnownBytes = MAX_CACHED_SQL_BYTES,
   ): StatementSummary {
-    if (text.length > maxKnownBytes) return this.#ofDigest(schema, text, mode);
+    if (text.length > maxKnownBytes) return this.#summaryForDigest(schema, text, mode);
     const key = `${schema ?? ''}\0${text.toString('latin1')}`;
     // Every BEGIN and COMMIT gets here, so a hit does not reorder the cache.
     const known = this.#byText.entries.get(key);
     if (known !== undefined) return known;
-    const summary = this.#ofDigest(schema, text, mode);
+    const summary = this.#summaryForDigest(schema, text, mode);
     this.#byText.set(key, summary);
     return summary;
   }
 
-  #ofDigest(schema: string | null, text: Buffer, mode: ParserMode): StatementSummary {
+  #summaryForDigest(schema: string | null, text: Buffer, mode: ParserMode): StatementSummary {
     const digest = digestText(text, mode);
     const key = `${schema ?? ''}\0${digest}`;
     const known = this.#byDigest.get(key);
@@ -191,7 +191,7 @@ export class StatementSummaries {
     this.#byDigest.clear();
     this.#byHash.clear();
     this.#byText.clear();
-    this.#knownHashes = 0;
+    this.#cachedHashCount = 0;
     this.#overflowSummary = new StatementSummary(null, null, null);
   }
 }

@@ -12,7 +12,7 @@ const TRACE_PARENT = /traceparent\s*=\s*['"]?(00-[0-9a-f]{32}-[0-9a-f]{16}-[0-9a
 
 const FIRST_WORD = /^(?:\s|\(|\/\*[\s\S]*?\*\/)*(\w+)/;
 
-function parentIn(text: Buffer): Uint8Array | undefined {
+function findTraceParent(text: Buffer): Uint8Array | undefined {
   const start = text.toString('latin1', 0, SEARCHED_BYTES);
   const end = text.toString('latin1', Math.max(0, text.length - SEARCHED_BYTES));
   const found = TRACE_PARENT.exec(end) ?? TRACE_PARENT.exec(start);
@@ -41,5 +41,5 @@ export function tracedStatement(
     'db.user': user,
     'db.connection_id': connectionId,
   });
-  return tracer.span(name, { kind: 'server', parent: parentIn(text), attributes }, run);
+  return tracer.span(name, { kind: 'server', parent: findTraceParent(text), attributes }, run);
 }

@@ -26,7 +26,7 @@ export class BindingStore {
   /** The version key's value and the timestamp at which `global` was read. */
   #version = '';
   #readTs: Ts | undefined;
-  #lastId = 0;
+  #lastBindingSetId = 0;
 
   private constructor(storage: Storage) {
     this.#storage = storage;
@@ -48,14 +48,14 @@ export class BindingStore {
     if (this.#readTs !== undefined && this.#readTs > ts) return;
     this.#readTs = ts;
     this.#version = version;
-    this.global = this.#setOf(bindings);
+    this.global = this.#newBindingSet(bindings);
   }
 
   /** Changes one global binding. Throws error 1105 if there would be too many. */
   async changeGlobal(digest: string, edit: BindingEdit): Promise<void> {
     await inTransaction(this.#storage, async (transaction) => {
       const bindings = await readBindings(transaction);
-      const binding = edited(bindings, digest, edit, MAX_GLOBAL_BINDINGS);
+      const binding = applyBindingEdit(bindings, digest, edit, MAX_GLOBAL_BINDINGS);
       if (binding === bindings.get(digest)) return;
       const key = keyOf(RECORD_PREFIX + digest);
       if (binding === undefined) transaction.delete(key);
@@ -68,19 +68,19 @@ export class BindingStore {
 
   /** Returns a session's bindings with one of them changed. Throws error 1105 if there would be too many. */
   changeSession({ byDigest }: BindingSet, digest: string, edit: BindingEdit): BindingSet {
-    const binding = edited(byDigest, digest, edit, MAX_SESSION_BINDINGS);
+    const binding = applyBindingEdit(byDigest, digest, edit, MAX_SESSION_BINDINGS);
     const bindings = new Map(byDigest);
     if (binding === undefined) bindings.delete(digest);
     else bindings.set(digest, binding);
-    return this.#setOf(bindings);
+    return this.#newBindingSet(bindings);
   }
 
-  #setOf(byDigest: BindingSet['byDigest']): BindingSet {
-    return byDigest.size === 0 ? NO_BINDINGS : { id: ++this.#lastId, byDigest };
+  #newBindingSet(byDigest: BindingSet['byDigest']): BindingSet {
+    return byDigest.size === 0 ? NO_BINDINGS : { id: ++this.#lastBindingSetId, byDigest };
   }
 }
 
-function edited(
+function applyBindingEdit(
   bindings: BindingSet['byDigest'],
   digest: string,
   edit: BindingEdit,

@@ -19,9 +19,9 @@ import { parseSqlMode } from '../variables/sql-mode.ts';
 import type { PlanBinding } from './plan-binding.ts';
 
 /** A node that can carry hints. */
-export type HintSite = Select | Insert | Update | Delete | BaseTable | Join;
+export type HintableNode = Select | Insert | Update | Delete | BaseTable | Join;
 
-const SITE_KINDS: ReadonlySet<unknown> = new Set(['select', 'insert', 'update', 'delete', 'table', 'join']);
+const HINTABLE_NODE_KINDS: ReadonlySet<unknown> = new Set(['select', 'insert', 'update', 'delete', 'table', 'join']);
 
 /** These hints are taken from the statement only, never from its binding. */
 const STATEMENT_HINTS: ReadonlySet<string> = new Set(['RESOURCE_GROUP', 'SET_VAR']);
@@ -32,17 +32,17 @@ export function isBindable(statement: Statement): boolean {
 }
 
 /** Returns the statement with the binding's hints in place of its own, or undefined if their structures differ. */
-export function boundStatement(statement: Statement, binding: PlanBinding): Statement | undefined {
-  const given = hintSites(parse(binding.hintedSql, { sqlMode: parseSqlMode(binding.sqlMode) }));
-  const own = hintSites(statement);
+export function applyBindingHints(statement: Statement, binding: PlanBinding): Statement | undefined {
+  const given = hintableNodes(parse(binding.hintedSql, { sqlMode: parseSqlMode(binding.sqlMode) }));
+  const own = hintableNodes(statement);
   if (own.length !== given.length || own.some(({ kind }, i) => kind !== given[i]?.kind)) return undefined;
   let next = 0;
-  return mapSites(statement, (site) => withHints(site, given[next++] as HintSite)) as Statement;
+  return mapHintableNodes(statement, (site) => withHints(site, given[next++] as HintableNode)) as Statement;
 }
 
-export function hintSites(statement: Statement): readonly HintSite[] {
-  const sites: HintSite[] = [];
-  mapSites(statement, (site) => {
+export function hintableNodes(statement: Statement): readonly HintableNode[] {
+  const sites: HintableNode[] = [];
+  mapHintableNodes(statement, (site) => {
     sites.push(site);
     return site;
   });
@@ -50,26 +50,26 @@ export function hintSites(statement: Statement): readonly HintSite[] {
 }
 
 /** Replaces the sites below `node`, children first. It copies only the nodes on the way to a changed site. */
-function mapSites(node: unknown, replace: (site: HintSite) => HintSite): unknown {
+function mapHintableNodes(node: unknown, replace: (site: HintableNode) => HintableNode): unknown {
   if (typeof node !== 'object' || node === null || node instanceof Uint8Array) return node;
   let copy: object | undefined;
   for (const [key, child] of Object.entries(node)) {
-    const mapped = mapSites(child, replace);
+    const mapped = mapHintableNodes(child, replace);
     if (mapped === child) continue;
     copy ??= Array.isArray(node) ? [...node] : { ...node };
     Reflect.set(copy, key, mapped);
   }
   const result = copy ?? node;
-  return isSite(result) ? replace(result) : result;
+  return isHintableNode(result) ? replace(result) : result;
 }
 
-function isSite(node: object): node is HintSite {
+function isHintableNode(node: object): node is HintableNode {
   // The body of a TABLE statement has the kind of a table reference, but takes no hints.
-  return 'kind' in node && SITE_KINDS.has(node.kind) && (node.kind !== 'table' || 'indexHints' in node);
+  return 'kind' in node && HINTABLE_NODE_KINDS.has(node.kind) && (node.kind !== 'table' || 'indexHints' in node);
 }
 
 /** `given` has the same kind as `site`. */
-function withHints(site: HintSite, given: HintSite): HintSite {
+function withHints(site: HintableNode, given: HintableNode): HintableNode {
   switch (site.kind) {
     case 'table':
       return { ...site, indexHints: (given as BaseTable).indexHints };

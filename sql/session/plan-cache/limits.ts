@@ -4,13 +4,13 @@
 export const MAX_PREPARED_STATEMENTS = 16_382;
 
 /** The maximum length of a prepared statement text that sessions share. */
-export const MAX_SHARED_TEXT_BYTES = 16_000;
+export const MAX_SHARED_STATEMENT_BYTES = 16_000;
 
 /** The maximum number of shared texts that stay cached after their last statement is closed. The oldest is evicted. */
-export const MAX_CLOSED_TEXTS = 4_096;
+export const MAX_CACHED_CLOSED_STATEMENTS = 4_096;
 
 /** The maximum number of plans of one text, for different types, settings and values. The oldest is dropped. */
-export const MAX_PLANS_PER_TEXT = 16;
+export const MAX_PLANS_PER_STATEMENT = 16;
 
 /** The maximum number of value-specific plans of one text. Beyond it, the newest plan serves all other values. */
-export const MAX_PLANS_FOR_VALUES = 8;
+export const MAX_VALUE_SPECIFIC_PLANS = 8;

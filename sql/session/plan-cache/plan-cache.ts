@@ -11,13 +11,13 @@
 
 import { LruCache, registerHeapCache } from '../../../base/index.ts';
 import { type Datum, Decimal, type FieldType, fieldTypes } from '../../../engine/index.ts';
-import { type Normalized, type Normalizer, SLOT } from '../../../parser/index.ts';
+import { LITERAL_KIND, type NormalizedStatement, type Normalizer } from '../../../parser/index.ts';
 import type { ExecutablePlan, StatementKind } from '../../statement/statement-context.ts';
-import { MAX_PLANS_FOR_VALUES, MAX_PLANS_PER_TEXT } from './limits.ts';
+import { MAX_PLANS_PER_STATEMENT, MAX_VALUE_SPECIFIC_PLANS } from './limits.ts';
 import { type PlanSettings, PlanSettingsPool } from './plan-settings.ts';
 
 /** The maximum number of hashes in a generation. */
-const GENERATION_SIZE = 4096;
+const MAX_HASHES_PER_GENERATION = 4096;
 
 export interface CachedStatement {
   readonly plan: ExecutablePlan;
@@ -46,17 +46,17 @@ export interface LiteralValues {
 
 export class PlanCache {
   readonly settings = new PlanSettingsPool();
-  #young = new Map<number, Entry[]>();
-  #old = new Map<number, Entry[]>();
+  #youngGeneration = new Map<number, Entry[]>();
+  #oldGeneration = new Map<number, Entry[]>();
   /** The hashes of uncached texts that have been seen once. */
-  readonly #seenOnce = new LruCache<number, true>(GENERATION_SIZE);
-  readonly #generationBytes: number;
-  #youngBytes = 0;
+  readonly #hashesSeenOnce = new LruCache<number, true>(MAX_HASHES_PER_GENERATION);
+  readonly #maxGenerationBytes: number;
+  #youngGenerationBytes = 0;
   hits = 0;
   misses = 0;
 
   constructor(limitBytes: number) {
-    this.#generationBytes = limitBytes / 2;
+    this.#maxGenerationBytes = limitBytes / 2;
     registerHeapCache(this);
   }
 
@@ -65,15 +65,15 @@ export class PlanCache {
    * estimates miss.
    */
   giveUp(): boolean {
-    const hadAny = this.#young.size + this.#old.size > 0;
-    this.#young = new Map();
-    this.#old = new Map();
-    this.#youngBytes = 0;
+    const hadAny = this.#youngGeneration.size + this.#oldGeneration.size > 0;
+    this.#youngGeneration = new Map();
+    this.#oldGeneration = new Map();
+    this.#youngGenerationBytes = 0;
     return hadAny;
   }
 
   find(
-    normalized: Normalized,
+    normalized: NormalizedStatement,
     { types, values }: LiteralValues,
     settings: PlanSettings,
     schemaVersion: number,
@@ -87,7 +87,7 @@ export class PlanCache {
           entry.schemaVersion === schemaVersion &&
           entry.settings === settings &&
           sameTypes(entry.types, types) &&
-          sameFixedLiterals(entry, values) &&
+          matchesUnparameterizedLiterals(entry, values) &&
           normalized.matches(entry.skeleton)
         ) {
           if (entry.fits === undefined || entry.fits(values)) {
@@ -99,7 +99,7 @@ export class PlanCache {
           other ??= entry;
         }
       }
-      if (others >= MAX_PLANS_FOR_VALUES) {
+      if (others >= MAX_VALUE_SPECIFIC_PLANS) {
         this.hits++;
         return other;
       }
@@ -109,28 +109,31 @@ export class PlanCache {
   }
 
   #entries(hash: number): Entry[] | undefined {
-    const young = this.#young.get(hash);
+    const young = this.#youngGeneration.get(hash);
     if (young !== undefined) return young;
-    const old = this.#old.get(hash);
+    const old = this.#oldGeneration.get(hash);
     if (old !== undefined) this.#put(hash, old);
     return old;
   }
 
   #put(hash: number, entries: Entry[]): void {
     const bytes = memoryOf(entries);
-    this.#youngBytes += bytes - memoryOf(this.#young.get(hash) ?? []);
-    if (this.#young.size >= GENERATION_SIZE || this.#youngBytes > this.#generationBytes) {
-      this.#old = this.#young;
-      this.#young = new Map();
-      this.#youngBytes = bytes;
+    this.#youngGenerationBytes += bytes - memoryOf(this.#youngGeneration.get(hash) ?? []);
+    if (
+      this.#youngGeneration.size >= MAX_HASHES_PER_GENERATION ||
+      this.#youngGenerationBytes > this.#maxGenerationBytes
+    ) {
+      this.#oldGeneration = this.#youngGeneration;
+      this.#youngGeneration = new Map();
+      this.#youngGenerationBytes = bytes;
     }
-    this.#young.set(hash, entries);
+    this.#youngGeneration.set(hash, entries);
   }
 
   /** Returns whether a plan for this hash should be cached, which is the case if the text has been seen before. */
   isWorthKeeping(hash: number): boolean {
-    if (this.#entries(hash) !== undefined || this.#seenOnce.entries.has(hash)) return true;
-    this.#seenOnce.set(hash, true);
+    if (this.#entries(hash) !== undefined || this.#hashesSeenOnce.entries.has(hash)) return true;
+    this.#hashesSeenOnce.set(hash, true);
     return false;
   }
 
@@ -142,7 +145,7 @@ export class PlanCache {
     schemaVersion: number,
     statement: CachedStatement,
   ): void {
-    if (statement.memoryBytes > this.#generationBytes / 2) return;
+    if (statement.memoryBytes > this.#maxGenerationBytes / 2) return;
     const entry: Entry = {
       ...statement,
       skeleton: key.skeleton,
@@ -153,7 +156,7 @@ export class PlanCache {
       fixed: statement.plan.fixedSlots.map((slot) => values[slot] ?? null),
     };
     const known = this.#entries(key.hash)?.filter((other) => other.schemaVersion === schemaVersion) ?? [];
-    const variants = Math.min(MAX_PLANS_PER_TEXT, this.#generationBytes / statement.memoryBytes);
+    const variants = Math.min(MAX_PLANS_PER_STATEMENT, this.#maxGenerationBytes / statement.memoryBytes);
     this.#put(key.hash, [entry, ...known].slice(0, variants));
   }
 }
@@ -168,7 +171,7 @@ function sameTypes(left: readonly FieldType[], right: readonly FieldType[]): boo
   return true;
 }
 
-function sameFixedLiterals(entry: Entry, values: readonly Datum[]): boolean {
+function matchesUnparameterizedLiterals(entry: Entry, values: readonly Datum[]): boolean {
   const slots = entry.plan.fixedSlots;
   for (let i = 0; i < slots.length; i++) {
     const value = values[slots[i] as number] ?? null;
@@ -211,11 +214,11 @@ export function literalValues(normalizer: Normalizer): LiteralValues | undefined
     const value = normalizer.value(slot);
     if (value === undefined) return undefined;
     const kind = kinds[slot];
-    if (kind === SLOT.integer) types[slot] = BIGINT;
-    else if (kind === SLOT.bigInteger) types[slot] = UNSIGNED;
-    else if (kind === SLOT.float) types[slot] = DOUBLE;
-    else if (kind === SLOT.string) types[slot] = textType((value as string).length);
-    if (kind === SLOT.decimal) {
+    if (kind === LITERAL_KIND.integer) types[slot] = BIGINT;
+    else if (kind === LITERAL_KIND.bigInteger) types[slot] = UNSIGNED;
+    else if (kind === LITERAL_KIND.float) types[slot] = DOUBLE;
+    else if (kind === LITERAL_KIND.string) types[slot] = textType((value as string).length);
+    if (kind === LITERAL_KIND.decimal) {
       const decimal = Decimal.parse(value as string);
       if (decimal === undefined) return undefined;
       types[slot] = decimalType(decimal);

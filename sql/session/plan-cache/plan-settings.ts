@@ -18,7 +18,7 @@ import type {
   TypedValue,
 } from '../../../engine/index.ts';
 import type { TemporaryTables } from '../../schema/temporary/temporary-tables.ts';
-import type { Need } from '../../statement/required-privileges.ts';
+import type { PrivilegeRequirement } from '../../statement/required-privileges.ts';
 import type { PlanBinding } from '../plan-bindings/plan-binding.ts';
 
 /**
@@ -51,7 +51,7 @@ const PLAN_VARIABLES = [
 ] as const;
 
 /** As in MySQL, a prepared statement keeps these, because they determine the types of its results. */
-const FIXED_BY_PREPARE = ['collation_connection', 'div_precision_increment', 'lc_time_names'];
+const VARIABLES_FIXED_AT_PREPARE = ['collation_connection', 'div_precision_increment', 'lc_time_names'];
 
 type PreparedOptions = Pick<ResolveOptions, 'timeLocale' | 'divPrecisionIncrement'>;
 
@@ -73,7 +73,7 @@ export interface PlanSettings {
 }
 
 /** The maximum number of distinct settings. Sessions that ask for evicted settings share no plans with earlier ones. */
-const MAX_SETTINGS = 4096;
+const MAX_INTERNED_SETTINGS = 4096;
 
 /** The inputs from which a session's settings are built. */
 export type SettingsSource = Omit<PlanSettings, 'id' | 'variables'> & {
@@ -82,7 +82,7 @@ export type SettingsSource = Omit<PlanSettings, 'id' | 'variables'> & {
 
 /** Interns equal settings across all sessions of a server. */
 export class PlanSettingsPool {
-  readonly #known = new LruCache<string, PlanSettings>(MAX_SETTINGS);
+  readonly #internedSettings = new LruCache<string, PlanSettings>(MAX_INTERNED_SETTINGS);
   #lastId = 0;
 
   get(source: SettingsSource): PlanSettings {
@@ -98,7 +98,7 @@ export class PlanSettingsPool {
       sessionBindings,
       globalBindings,
     ]);
-    let settings = this.#known.get(key);
+    let settings = this.#internedSettings.get(key);
     if (settings === undefined) {
       settings = {
         id: ++this.#lastId,
@@ -111,7 +111,7 @@ export class PlanSettingsPool {
         variables,
         prepared: source.prepared,
       };
-      this.#known.set(key, settings);
+      this.#internedSettings.set(key, settings);
     }
     return settings;
   }
@@ -120,7 +120,7 @@ export class PlanSettingsPool {
   forExecution(current: PlanSettings, prepared: PlanSettings): PlanSettings {
     const isKept = (name: string): boolean =>
       current.variables.get(name)?.value === prepared.variables.get(name)?.value;
-    if (FIXED_BY_PREPARE.every(isKept)) return current;
+    if (VARIABLES_FIXED_AT_PREPARE.every(isKept)) return current;
     return this.get({
       ...current,
       collationConnection: prepared.collationConnection,
@@ -152,8 +152,8 @@ export interface PlanRequest {
   /** The client counts found rows instead of changed ones (CLIENT_FOUND_ROWS). */
   readonly countFoundRows: boolean;
   /** The privileges that the statement requires. The planner fills this list, and the plan keeps it. */
-  readonly needs: Need[];
-  /** Returns the binding for a statement's `bindingText`. Undefined if no bindings are in effect. */
+  readonly needs: PrivilegeRequirement[];
+  /** Returns the binding for a statement's `planBindingText`. Undefined if no bindings are in effect. */
   readonly findBinding: ((normalizedSql: string) => PlanBinding | undefined) | undefined;
   /** Returns false once the planner has read something that is not part of the plan cache key. */
   fitsKey(): boolean;

@@ -6,7 +6,7 @@
 import type { Datum, FieldType } from '../../../engine/index.ts';
 import type { BoundParameter } from '../../protocol/mysql/session-port.ts';
 import type { ExecutablePlan } from '../../statement/statement-context.ts';
-import { MAX_PLANS_FOR_VALUES, MAX_PLANS_PER_TEXT } from './limits.ts';
+import { MAX_PLANS_PER_STATEMENT, MAX_VALUE_SPECIFIC_PLANS } from './limits.ts';
 import type { PlanSettings } from './plan-settings.ts';
 
 /** A plan and the conditions for which it is valid. The plans of a statement form a list, newest first. */
@@ -19,14 +19,14 @@ export interface CachedPlan {
 }
 
 /** The execution for which a plan must be valid. */
-interface Execution extends Pick<CachedPlan, 'schemaVersion' | 'settings'> {
+interface PlanLookupKey extends Pick<CachedPlan, 'schemaVersion' | 'settings'> {
   readonly parameters: readonly BoundParameter[];
   readonly values: readonly Datum[];
 }
 
 export function findCachedPlan(
   newest: CachedPlan | undefined,
-  { schemaVersion, settings, parameters, values }: Execution,
+  { schemaVersion, settings, parameters, values }: PlanLookupKey,
 ): ExecutablePlan | undefined {
   let forOtherValues: ExecutablePlan | undefined;
   let count = 0;
@@ -39,7 +39,7 @@ export function findCachedPlan(
     forOtherValues ??= plan;
     count++;
   }
-  return count >= MAX_PLANS_FOR_VALUES ? forOtherValues : undefined;
+  return count >= MAX_VALUE_SPECIFIC_PLANS ? forOtherValues : undefined;
 }
 
 function hasTypes(parameters: readonly BoundParameter[], types: readonly FieldType[]): boolean {
@@ -60,7 +60,7 @@ function isSameType(left: FieldType, right: FieldType | undefined): boolean {
 /** Returns the list with a new plan, and without the plans that can no longer be used. */
 export function withPlan(newest: CachedPlan | undefined, made: Omit<CachedPlan, 'older'>): CachedPlan {
   const kept: CachedPlan[] = [];
-  for (let known = newest; known !== undefined && kept.length < MAX_PLANS_PER_TEXT - 1; known = known.older) {
+  for (let known = newest; known !== undefined && kept.length < MAX_PLANS_PER_STATEMENT - 1; known = known.older) {
     if (known.schemaVersion === made.schemaVersion && known.plan.isOutdated?.() !== true) kept.push(known);
   }
   return {

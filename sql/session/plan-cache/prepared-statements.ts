@@ -98,14 +98,14 @@ export class PreparedStatements {
   readonly #byName = new Map<string, CachedPreparedStatement>();
   #nextId = 1;
 
-  #checkCount(): void {
+  #checkStatementLimit(): void {
     if (this.#byId.size + this.#byName.size >= MAX_PREPARED_STATEMENTS) {
       throw sqlErrors.maxPreparedStmtCountReached(MAX_PREPARED_STATEMENTS);
     }
   }
 
   add(prepared: CachedPreparedStatement): number {
-    this.#checkCount();
+    this.#checkStatementLimit();
     const id = this.#nextId++;
     this.#byId.set(id, prepared);
     prepared.open();
@@ -126,7 +126,7 @@ export class PreparedStatements {
 
   /** Adds a statement for PREPARE. The caller has already deallocated any previous statement of that name. */
   addNamed(name: string, prepared: CachedPreparedStatement): void {
-    this.#checkCount();
+    this.#checkStatementLimit();
     this.#byName.set(name.toLowerCase(), prepared);
     prepared.open();
   }

@@ -15,12 +15,12 @@ import {
   type MeasuredStatement,
   nodesOfKind,
   type ParseOptions,
-  parseMeasured,
+  parseWithMemorySize,
   type Statement,
 } from '../../../parser/index.ts';
 import type { ResultColumn } from '../../statement/result.ts';
 import type { ExecutablePlan } from '../../statement/statement-context.ts';
-import { MAX_CLOSED_TEXTS, MAX_SHARED_TEXT_BYTES } from './limits.ts';
+import { MAX_CACHED_CLOSED_STATEMENTS, MAX_SHARED_STATEMENT_BYTES } from './limits.ts';
 import type { PlanSettings } from './plan-settings.ts';
 import { type CachedPlan, countPlans } from './prepared-plans.ts';
 
@@ -38,11 +38,11 @@ export interface Description {
 export class PreparedTextCache {
   readonly #limitBytes: number;
   /** The cached texts with their charged sizes, oldest first. */
-  readonly #charged = new Map<PreparedText, number>();
+  readonly #accountedBytes = new Map<PreparedText, number>();
   /** The cached texts that other sessions can find. */
   readonly #byKey = new Map<string, PreparedText>();
   /** The texts of `#byKey` that no session has open, in the order in which they were closed. */
-  readonly #closed = new Set<PreparedText>();
+  readonly #closedStatements = new Set<PreparedText>();
   #sizeBytes = 0;
 
   constructor(limitBytes: number) {
@@ -51,8 +51,8 @@ export class PreparedTextCache {
   }
 
   giveUp(): boolean {
-    const hadAny = this.#charged.size > 0;
-    for (const text of this.#charged.keys()) this.#evict(text);
+    const hadAny = this.#accountedBytes.size > 0;
+    for (const text of this.#accountedBytes.keys()) this.#evict(text);
     return hadAny;
   }
 
@@ -61,65 +61,65 @@ export class PreparedTextCache {
    * only once it is opened. Throws the parser's errors.
    */
   get(source: Buffer, parsing: ParseOptions, settings: PlanSettings | undefined): PreparedText {
-    const mayShare = settings !== undefined && source.length <= MAX_SHARED_TEXT_BYTES;
+    const mayShare = settings !== undefined && source.length <= MAX_SHARED_STATEMENT_BYTES;
     const key = mayShare ? `${settings.id} ${source.toString('latin1')}` : undefined;
     const known = key === undefined ? undefined : this.#byKey.get(key);
     if (known !== undefined && known.memoryBytes <= (parsing.maxMemoryBytes ?? Infinity)) return known;
-    const parsed = parseMeasured(source, parsing);
+    const parsed = parseWithMemorySize(source, parsing);
     return new PreparedText(this, source, parsing, parsed, SHARED_KINDS.has(parsed.statement.kind) ? key : undefined);
   }
 
   open(text: PreparedText): void {
     text.openCount++;
-    this.#closed.delete(text);
-    if (!this.#charged.has(text)) this.charge(text);
+    this.#closedStatements.delete(text);
+    if (!this.#accountedBytes.has(text)) this.charge(text);
   }
 
   close(text: PreparedText): void {
     if (--text.openCount > 0) return;
-    if (!this.#isFindable(text)) {
+    if (!this.#isCachedByKey(text)) {
       this.#evict(text);
       return;
     }
-    this.#closed.add(text);
-    for (const oldest of this.#closed) {
-      if (this.#closed.size <= MAX_CLOSED_TEXTS) break;
+    this.#closedStatements.add(text);
+    for (const oldest of this.#closedStatements) {
+      if (this.#closedStatements.size <= MAX_CACHED_CLOSED_STATEMENTS) break;
       this.#evict(oldest);
     }
   }
 
   /** Caches an open text or updates its size, and evicts others as needed. The text is kept regardless of its size. */
   charge(text: PreparedText): void {
-    if (text.openCount === 0 && !this.#charged.has(text)) return;
+    if (text.openCount === 0 && !this.#accountedBytes.has(text)) return;
     const { sizeBytes, key } = text;
-    this.#uncharge(text);
-    for (const [oldest, bytes] of this.#charged) {
+    this.#releaseAccountedBytes(text);
+    for (const [oldest, bytes] of this.#accountedBytes) {
       if (this.#sizeBytes + sizeBytes <= this.#limitBytes) break;
       if (!oldest.wasUsed) this.#evict(oldest);
       else {
         oldest.wasUsed = false;
-        this.#charged.delete(oldest);
-        this.#charged.set(oldest, bytes);
+        this.#accountedBytes.delete(oldest);
+        this.#accountedBytes.set(oldest, bytes);
       }
     }
-    this.#charged.set(text, sizeBytes);
+    this.#accountedBytes.set(text, sizeBytes);
     this.#sizeBytes += sizeBytes;
     if (key !== undefined && !this.#byKey.has(key)) this.#byKey.set(key, text);
   }
 
-  #isFindable(text: PreparedText): boolean {
+  #isCachedByKey(text: PreparedText): boolean {
     return text.key !== undefined && this.#byKey.get(text.key) === text;
   }
 
-  #uncharge(text: PreparedText): void {
-    this.#sizeBytes -= this.#charged.get(text) ?? 0;
-    this.#charged.delete(text);
+  #releaseAccountedBytes(text: PreparedText): void {
+    this.#sizeBytes -= this.#accountedBytes.get(text) ?? 0;
+    this.#accountedBytes.delete(text);
   }
 
   #evict(text: PreparedText): void {
-    this.#uncharge(text);
-    this.#closed.delete(text);
-    if (text.key !== undefined && this.#isFindable(text)) this.#byKey.delete(text.key);
+    this.#releaseAccountedBytes(text);
+    this.#closedStatements.delete(text);
+    if (text.key !== undefined && this.#isCachedByKey(text)) this.#byKey.delete(text.key);
     text.release();
   }
 }
@@ -139,7 +139,7 @@ export class PreparedText {
   openCount = 0;
   /** The text has been used since it last got a second chance. */
   wasUsed = false;
-  readonly #parsing: ParseOptions;
+  readonly #parseOptions: ParseOptions;
   #statement: Statement | undefined;
   #plan: CachedPlan | undefined;
 
@@ -155,7 +155,7 @@ export class PreparedText {
     this.parameterCount = countParameters(statement);
     this.memoryBytes = memoryBytes;
     this.key = key;
-    this.#parsing = parsing;
+    this.#parseOptions = parsing;
     this.#statement = statement;
   }
 
@@ -167,7 +167,7 @@ export class PreparedText {
   get statement(): Statement {
     this.wasUsed = true;
     if (this.#statement === undefined) {
-      this.#statement = parseMeasured(this.source, this.#parsing).statement;
+      this.#statement = parseWithMemorySize(this.source, this.#parseOptions).statement;
       this.cache.charge(this);
     }
     return this.#statement;
@@ -185,7 +185,7 @@ export class PreparedText {
   /** Returns a text with the same AST that no other session can find. */
   privateCopy(): PreparedText {
     const { statement, memoryBytes } = this;
-    return new PreparedText(this.cache, this.source, this.#parsing, { statement, memoryBytes }, undefined);
+    return new PreparedText(this.cache, this.source, this.#parseOptions, { statement, memoryBytes }, undefined);
   }
 
   /** Drops everything but the source. */

@@ -9,10 +9,10 @@ import { MemoryAccount } from '../../statement/memory-account.ts';
 const COUNTED_BYTES = 1 << 20;
 
 /** A text is held as received, as literals with two bytes per character, and as column names. */
-const TEXT_COPIES = 5;
+const SQL_TEXT_COPIES = 5;
 
 /** The share of a statement's memory that is allocated after parsing. */
-const PLAN_SHARE = 1 / 2;
+const POST_PARSE_MEMORY_FRACTION = 1 / 2;
 
 export class RunningStatementMemory {
   readonly #account: MemoryAccount;
@@ -30,7 +30,7 @@ export class RunningStatementMemory {
 
   /** Checks the free heap before a text of this size is parsed. Throws error 1037. */
   admit(textBytes: number): void {
-    if (textBytes * TEXT_COPIES >= COUNTED_BYTES) requireHeap(this.#host, textBytes * TEXT_COPIES);
+    if (textBytes * SQL_TEXT_COPIES >= COUNTED_BYTES) requireHeap(this.#host, textBytes * SQL_TEXT_COPIES);
   }
 
   /** Like `admit`, for the parameters of an execution, of which one copy already exists. */
@@ -43,7 +43,7 @@ export class RunningStatementMemory {
   /** Charges the memory while `run` executes. Throws error 1037 if the running statements leave too little. */
   hold<T>(memoryBytes: number, run: () => ValueOrPromise<T>): ValueOrPromise<T> {
     if (memoryBytes < COUNTED_BYTES) return run();
-    requireHeap(this.#host, memoryBytes * PLAN_SHARE);
+    requireHeap(this.#host, memoryBytes * POST_PARSE_MEMORY_FRACTION);
     this.#account.consume(memoryBytes);
     return withFinally(run, () => this.#account.release(memoryBytes));
   }

@@ -7,11 +7,11 @@ import { SqlError, sqlErrors } from '../../../engine/index.ts';
 import type { BinaryLog, DumpClient, DumpRequest, LogPosition } from '../../statement/binary-log.ts';
 
 /** Offsets of the event fields that this class reads. */
-const TYPE_AT = 4;
-const END_AT = 13;
+const EVENT_TYPE_OFFSET = 4;
+const END_POSITION_OFFSET = 13;
 const HEADER_BYTES = 19;
-const ROTATE = 4;
-const ROTATE_NAME_AT = HEADER_BYTES + 8;
+const ROTATE_EVENT_TYPE = 4;
+const ROTATE_FILE_NAME_OFFSET = HEADER_BYTES + 8;
 const CHECKSUM_BYTES = 4;
 
 const DUPLICATE_REPLICA_MESSAGE =
@@ -22,8 +22,8 @@ export class LogReader implements DumpClient {
   readonly #request: DumpRequest;
   #wake: (() => void) | undefined;
   /** Aborts a wait for a slow client. */
-  #giveUp: (() => void) | undefined;
-  #end: 'killed' | 'taken over' | undefined;
+  #abortClientWait: (() => void) | undefined;
+  #endReason: 'killed' | 'taken over' | undefined;
   #firstFile: string | undefined;
   #file = '';
   #position = 0;
@@ -42,7 +42,7 @@ export class LogReader implements DumpClient {
     } catch (error) {
       throw error instanceof SqlError && error.errno === 1236 ? this.#error(error.message) : error;
     }
-    if (this.#end === 'taken over') throw this.#error(DUPLICATE_REPLICA_MESSAGE);
+    if (this.#endReason === 'taken over') throw this.#error(DUPLICATE_REPLICA_MESSAGE);
   }
 
   /** Builds error 1236. If events have been sent, the message includes the position. */
@@ -58,8 +58,8 @@ export class LogReader implements DumpClient {
 
   /** Stops the dump, after KILL or because another client with the same identity has connected. */
   stop(reason: 'killed' | 'taken over'): void {
-    this.#end ??= reason;
-    this.#giveUp?.();
+    this.#endReason ??= reason;
+    this.#abortClientWait?.();
     const wake = this.#wake;
     this.#wake = undefined;
     wake?.();
@@ -89,7 +89,7 @@ export class LogReader implements DumpClient {
   // ---- DumpClient -----------------------------------------------------------------------------------------------------
 
   get isGone(): boolean {
-    return this.#end !== undefined || this.#client.isGone;
+    return this.#endReason !== undefined || this.#client.isGone;
   }
 
   onGone(wake: () => void): void {
@@ -111,22 +111,22 @@ export class LogReader implements DumpClient {
     const sent = this.#client.send(event);
     if (sent === undefined) return undefined;
     return new Promise((resolve, reject) => {
-      this.#giveUp = resolve;
+      this.#abortClientWait = resolve;
       sent.then(resolve, reject);
     });
   }
 
   #trackPosition(event: Buffer): void {
-    if (event[TYPE_AT] !== ROTATE) {
+    if (event[EVENT_TYPE_OFFSET] !== ROTATE_EVENT_TYPE) {
       this.seconds = event.readUInt32LE(0) || this.seconds;
-      this.#position = event.readUInt32LE(END_AT) || this.#position;
+      this.#position = event.readUInt32LE(END_POSITION_OFFSET) || this.#position;
       return;
     }
     // Until the first file's format is known, an event has a checksum only if the client asked for CRC32.
     const { checksum } = this.#request;
     const hasChecksum = this.#firstFile === undefined ? checksum === 'CRC32' : checksum !== undefined;
     const end = event.length - (hasChecksum ? CHECKSUM_BYTES : 0);
-    this.#file = event.toString('utf8', ROTATE_NAME_AT, end);
+    this.#file = event.toString('utf8', ROTATE_FILE_NAME_OFFSET, end);
     this.#position = Number(event.readBigUInt64LE(HEADER_BYTES));
     this.#firstFile ??= this.#file;
   }

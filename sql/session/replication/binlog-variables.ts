@@ -10,17 +10,17 @@ import {
   type BinlogSettings,
   binlogSettingsKey,
   DEFAULT_EXPIRY_SECONDS,
-  DEFAULT_SLOT_BYTES,
+  DEFAULT_SLOT_RETENTION_BYTES,
   decodeBinlogSettings,
   encodeBinlogRecord,
   MARIADB_LOG,
-  TAG_FORMAT,
+  MIN_FORMAT_FOR_GTID_TAGS,
 } from '../../schema/catalog/binlog-records.ts';
 import { newSlot, slotKey, slotNames } from '../../schema/catalog/binlog-slots.ts';
 import { SettingsInterner } from '../../schema/catalog/interned-settings.ts';
 import { encodeRecord } from '../../schema/catalog/json-records.ts';
 import { inTransaction } from '../../schema/catalog/metadata-transaction.ts';
-import { streamsOf, withMariaDbLog, withStreams } from '../../schema/catalog/side-logs.ts';
+import { binlogStreamsOf, withBinlogStreams, withMariaDbLog } from '../../schema/catalog/side-logs.ts';
 import type { BinaryLog, LogPosition } from '../../statement/binary-log.ts';
 import { requireVariable } from '../variables/variable-definition.ts';
 import type { ComputedVariable, GlobalVariables } from '../variables/variable-store.ts';
@@ -68,13 +68,13 @@ const FIXED_VALUES: ReadonlyMap<string, Datum> = new Map<string, Datum>([
 ]);
 
 /** Returns whether the value conflicts with a fixed setting, in which case SET has no effect. */
-export function contradictsBinlog(binlog: BinaryLog | undefined, name: string, value: Datum): boolean {
+export function conflictsWithFixedSetting(binlog: BinaryLog | undefined, name: string, value: Datum): boolean {
   const fact = binlog === undefined ? undefined : FIXED_VALUES.get(name);
   return fact !== undefined && fact !== (typeof value === 'string' ? value.toUpperCase() : value);
 }
 
 /** Maps system variables to and from the fields of the settings record. */
-const SETTINGS: Readonly<
+const VARIABLE_FIELD_MAPPINGS: Readonly<
   Record<
     string,
     {
@@ -103,10 +103,10 @@ const SETTINGS: Readonly<
   },
   binlog_replica_selections: {
     of: ({ replicaSelections }) => replicaSelections ?? '',
-    as: (value) => ({ replicaSelections: requireSelections(String(value ?? '')) }),
+    as: (value) => ({ replicaSelections: validateReplicaSelections(String(value ?? '')) }),
   },
   binlog_streams: {
-    of: (settings) => streamsOf(settings).length,
+    of: (settings) => binlogStreamsOf(settings).length,
     as: () => ({}),
   },
   binlog_mariadb: {
@@ -114,12 +114,12 @@ const SETTINGS: Readonly<
     as: () => ({}),
   },
   binlog_slot_max_bytes: {
-    of: ({ slotMaxBytes }) => slotMaxBytes ?? DEFAULT_SLOT_BYTES,
+    of: ({ slotMaxBytes }) => slotMaxBytes ?? DEFAULT_SLOT_RETENTION_BYTES,
     as: (value) => ({ slotMaxBytes: Number(value) }),
   },
 };
 
-function changeSlots(
+function changeReplicationSlots(
   transaction: Transaction,
   before: readonly string[],
   after: readonly string[],
@@ -135,7 +135,7 @@ function requireSlots(value: Datum | undefined): readonly string[] {
   return names;
 }
 
-function requireSelections(text: string): string {
+function validateReplicaSelections(text: string): string {
   if (parseReplicaSelections(text) === undefined)
     throw sqlErrors.wrongValueForVariable('binlog_replica_selections', text);
   return text;
@@ -172,12 +172,13 @@ export class LogSettings {
   #apply(settings: BinlogSettings): void {
     this.kinds.eventFormat = settings.eventFormat ?? 1;
     this.sides = (settings.sides ?? []).map(({ name }) => name);
-    for (const [name, { of }] of Object.entries(SETTINGS)) this.#globals.set(requireVariable(name), of(settings));
+    for (const [name, { of }] of Object.entries(VARIABLE_FIELD_MAPPINGS))
+      this.#globals.set(requireVariable(name), of(settings));
   }
 
   /** False while a gateway or a binlog node of an earlier version could not read tagged GTIDs. */
   get allowsTags(): boolean {
-    return this.#binlog.written.file === '' || this.kinds.eventFormat >= TAG_FORMAT;
+    return this.#binlog.written.file === '' || this.kinds.eventFormat >= MIN_FORMAT_FOR_GTID_TAGS;
   }
 
   /** Throws 1235 unless `allowsTags` is true. */
@@ -188,27 +189,27 @@ export class LogSettings {
   /** Handles SET GLOBAL. Returns false if the variable is not a binlog setting. Throws 1231 for an invalid GTID set. */
   async set(name: string, value: Datum): Promise<boolean> {
     if (name === 'gtid_purged') {
-      await this.#adopt(String(value ?? ''));
+      await this.#addPurgedGtids(String(value ?? ''));
       return true;
     }
     if (name === 'binlog_streams' || name === 'binlog_mariadb') return this.#changeSideLogs(name, Number(value));
-    const setting = SETTINGS[name];
+    const setting = VARIABLE_FIELD_MAPPINGS[name];
     if (setting === undefined) return false;
     const end = name === 'binlog_slots' ? await this.#binlog.status() : undefined;
-    return this.#change((settings) => ({ ...settings, ...setting.as(value) }), end);
+    return this.#updateSettings((settings) => ({ ...settings, ...setting.as(value) }), end);
   }
 
   /**
    * Adds a dump's GTIDs to gtid_purged. GTIDs that the log already has are ignored, so that a dump can be loaded into
    * its own source.
    */
-  async #adopt(text: string): Promise<void> {
+  async #addPurgedGtids(text: string): Promise<void> {
     const gtids = GtidSet.parse(text.replace(/^\s*\+/, ''));
     if (gtids === undefined) throw sqlErrors.wrongValueForVariable('gtid_purged', text);
     if (gtids.hasTags) this.requireTags();
     const added = gtids.minus((await this.#binlog.status()).executed);
     if (added.isEmpty) return;
-    await this.#change((settings) => {
+    await this.#updateSettings((settings) => {
       const before = GtidSet.parse(settings.adopted ?? '') ?? GtidSet.empty;
       return { ...settings, adopted: before.union(added).toString() };
     });
@@ -217,10 +218,10 @@ export class LogSettings {
   /** Changes the side logs. New ones start at this transaction's start timestamp. */
   async #changeSideLogs(name: string, value: number): Promise<boolean> {
     const { serverUuid: uuid } = this.#binlog;
-    return this.#change(async (settings, after) => {
+    return this.#updateSettings(async (settings, after) => {
       const place = { uuid, after, executed: (await this.#binlog.status(after)).executed };
       return name === 'binlog_streams'
-        ? withStreams(settings, place, value)
+        ? withBinlogStreams(settings, place, value)
         : withMariaDbLog(settings, place, value === 1);
     });
   }
@@ -229,7 +230,7 @@ export class LogSettings {
    * Updates the settings record, and returns false if no log has started. If `end` is given, slots are created at that
    * position or dropped to match the settings.
    */
-  async #change(
+  async #updateSettings(
     change: (settings: BinlogSettings, after: Ts) => ValueOrPromise<BinlogSettings>,
     end?: LogPosition,
   ): Promise<boolean> {
@@ -239,7 +240,8 @@ export class LogSettings {
       const before = decodeBinlogSettings(record);
       const settings = await change(before, transaction.startTs);
       transaction.put(binlogSettingsKey, encodeBinlogRecord(settings));
-      if (end !== undefined) changeSlots(transaction, requireSlots(before.slots), requireSlots(settings.slots), end);
+      if (end !== undefined)
+        changeReplicationSlots(transaction, requireSlots(before.slots), requireSlots(settings.slots), end);
       this.#apply(settings);
       return true;
     });

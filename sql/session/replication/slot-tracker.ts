@@ -6,7 +6,7 @@ import { type Env, PeriodicTask } from '../../../base/index.ts';
 import type { Storage } from '../../../tikv-lite/index.ts';
 import {
   type BinlogSlot,
-  bytesAfter,
+  binlogBytesAfter,
   moveSlot,
   readSlots,
   type SlotReader,
@@ -65,10 +65,10 @@ export class SlotTracker {
     }
     for (const [name, reader] of this.#readers()) {
       const slot = slots.get(name);
-      if (slot !== undefined) slots.set(name, await this.#move(name, slot, reader));
+      if (slot !== undefined) slots.set(name, await this.#advanceSlot(name, slot, reader));
     }
     const files = await this.#binlog.files();
-    this.behindBytes = new Map(Array.from(slots, ([name, slot]) => [name, bytesAfter(slot, files)]));
+    this.behindBytes = new Map(Array.from(slots, ([name, slot]) => [name, binlogBytesAfter(slot, files)]));
   }
 
   /** Returns, for each account, the reader that is furthest behind. */
@@ -85,7 +85,7 @@ export class SlotTracker {
     return readers;
   }
 
-  async #move(name: string, slot: BinlogSlot, reader: SlotReader): Promise<BinlogSlot> {
+  async #advanceSlot(name: string, slot: BinlogSlot, reader: SlotReader): Promise<BinlogSlot> {
     const nowMs = this.#server.env.clock.nowMs();
     if (moveSlot(slot, reader, nowMs) === slot) return slot;
     return inTransaction(this.#storage, async (transaction) => {

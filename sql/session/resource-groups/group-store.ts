@@ -33,7 +33,7 @@ export interface RunawayWatch {
   readonly source: string;
 }
 
-interface Records {
+interface GroupsAndWatches {
   readonly groups: readonly ResourceGroup[];
   readonly watches: readonly RunawayWatch[];
 }
@@ -42,12 +42,12 @@ const RECORDS_KEY: Key = keyOf('mshoal:resource:records');
 /** The key prefix for each gateway's demand for request units. See `quota-shares.ts`. */
 const DEMAND_PREFIX = 'mshoal:resource:demand:';
 
-const NO_RECORDS: Records = { groups: [], watches: [] };
+const NO_RECORDS: GroupsAndWatches = { groups: [], watches: [] };
 
 export class GroupStore {
   readonly #storage: Storage;
-  #text = '';
-  #records: Records = NO_RECORDS;
+  #serializedRecords = '';
+  #records: GroupsAndWatches = NO_RECORDS;
   readonly #groups = new Map<string, ResourceGroup>();
 
   private constructor(storage: Storage) {
@@ -64,14 +64,14 @@ export class GroupStore {
   async refresh(): Promise<boolean> {
     const record = await this.#storage.getLatest(RECORDS_KEY);
     const text = record === undefined ? '' : Buffer.from(record).toString('utf8');
-    if (text === this.#text) return false;
+    if (text === this.#serializedRecords) return false;
     this.#loadRecords(text);
     return true;
   }
 
   #loadRecords(text: string): void {
-    this.#text = text;
-    this.#records = text === '' ? NO_RECORDS : (JSON.parse(text) as Records);
+    this.#serializedRecords = text;
+    this.#records = text === '' ? NO_RECORDS : (JSON.parse(text) as GroupsAndWatches);
     this.#groups.clear();
     for (const group of this.#records.groups) this.#groups.set(groupKey(group.name), group);
   }
@@ -137,9 +137,9 @@ export class GroupStore {
     return isKnown;
   }
 
-  async #edit(change: (records: Records) => Records): Promise<void> {
+  async #edit(change: (records: GroupsAndWatches) => GroupsAndWatches): Promise<void> {
     const text = await inTransaction(this.#storage, async (transaction) => {
-      const value = encodeRecord(change((await readRecord<Records>(transaction, RECORDS_KEY)) ?? NO_RECORDS));
+      const value = encodeRecord(change((await readRecord<GroupsAndWatches>(transaction, RECORDS_KEY)) ?? NO_RECORDS));
       transaction.put(RECORDS_KEY, value);
       return value.toString();
     });

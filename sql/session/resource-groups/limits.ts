@@ -13,4 +13,4 @@ export const MAX_RUNAWAY_WATCHES = 1_000;
 export const MAX_RUNAWAY_QUERIES = 1_000;
 
 /** The maximum number of statements that wait for innodb_thread_concurrency. Exceeding it gives error 1637. */
-export const MAX_GATED_STATEMENTS = 1_000;
+export const MAX_ADMISSION_QUEUE_LENGTH = 1_000;

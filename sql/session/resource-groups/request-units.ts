@@ -3,14 +3,14 @@
  * each reading statement costs 1/8 RU and each commit 1 RU.
  */
 
-const MS_PER_UNIT = 3;
+const CPU_MS_PER_UNIT = 3;
 const READ_BYTES_PER_UNIT = 64 * 1024;
 const WRITTEN_BYTES_PER_UNIT = 1024;
 const UNITS_PER_READ = 1 / 8;
 const UNITS_PER_COMMIT = 1;
 
 export function unitsOfCpu(ms: number): number {
-  return ms / MS_PER_UNIT;
+  return ms / CPU_MS_PER_UNIT;
 }
 
 export function unitsOfRead(bytes: number): number {
@@ -28,22 +28,22 @@ export function unitsOfCommit(bytes: number): number {
 export class TokenBucket {
   #rate = Number.POSITIVE_INFINITY;
   #tokens = 0;
-  #filledMs = 0;
+  #lastRefillMs = 0;
 
   /** Sets the rate in request units per second. */
   setRate(rate: number, nowMs: number): void {
     if (rate === this.#rate) return;
-    this.#fill(nowMs);
+    this.#refillTokens(nowMs);
     if (this.#rate === Number.POSITIVE_INFINITY) this.#tokens = rate;
     this.#rate = rate;
     this.#tokens = Math.min(this.#tokens, rate);
   }
 
-  #fill(nowMs: number): void {
+  #refillTokens(nowMs: number): void {
     if (this.#rate !== Number.POSITIVE_INFINITY) {
-      this.#tokens = Math.min(this.#rate, this.#tokens + ((nowMs - this.#filledMs) / 1000) * this.#rate);
+      this.#tokens = Math.min(this.#rate, this.#tokens + ((nowMs - this.#lastRefillMs) / 1000) * this.#rate);
     }
-    this.#filledMs = nowMs;
+    this.#lastRefillMs = nowMs;
   }
 
   take(units: number): void {
@@ -53,7 +53,7 @@ export class TokenBucket {
   /** Returns the time until the bucket has tokens again, or 0 if it has some. */
   emptyForMs(nowMs: number): number {
     if (this.#rate === Number.POSITIVE_INFINITY) return 0;
-    this.#fill(nowMs);
+    this.#refillTokens(nowMs);
     return this.#tokens > 0 ? 0 : Math.max(1, (-this.#tokens / this.#rate) * 1000);
   }
 }

@@ -8,7 +8,7 @@ import { type Env, PeriodicTask, reportIfBug } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import type { GroupStore, RunawayWatch } from './group-store.ts';
 import { MAX_RUNAWAY_QUERIES } from './limits.ts';
-import { type Demand, partOf, STALE_SECONDS } from './quota-shares.ts';
+import { DEMAND_EXPIRY_SECONDS, type GatewayDemand, partOf } from './quota-shares.ts';
 import {
   DEFAULT_GROUP,
   groupKey,
@@ -17,22 +17,22 @@ import {
   type RunawayAction,
   weightOf,
 } from './resource-group.ts';
-import { GroupShare } from './share.ts';
-import { StatementGate } from './statement-gate.ts';
+import { ResourceGroupRuntime } from './share.ts';
+import { StatementConcurrencyLimiter } from './statement-gate.ts';
 
-const QUOTA_MS = 1000;
+const QUOTA_REBALANCE_INTERVAL_MS = 1000;
 const RUNAWAY_CHECK_MS = 50;
 /** The weight of a statement in COOLDOWN, relative to its group's. */
 const COOLDOWN_WEIGHT = 1 / 16;
 
 /** The view of a running statement that query limits need. */
-export interface LimitedProcess {
+export interface QueryLimitedProcess {
   readonly runningMs: number;
   /** Returns the text with secrets removed. */
   statementText(): string;
   statementDigest(): string;
   /** Charges the statement to another share from now on. */
-  moveTo(share: GroupShare): void;
+  moveTo(share: ResourceGroupRuntime): void;
   stopRunaway(): void;
 }
 
@@ -56,23 +56,27 @@ export interface ResourceControlOptions {
 
 export class ResourceControl {
   readonly groups: GroupStore;
-  readonly gate = new StatementGate();
+  readonly gate = new StatementConcurrencyLimiter();
   isOn = false;
   /** The recent runaway queries, newest last. */
   readonly runaways: RunawayQuery[] = [];
   readonly #options: ResourceControlOptions;
-  readonly #shares = new Map<string, GroupShare>();
+  readonly #runtimeStateByGroup = new Map<string, ResourceGroupRuntime>();
   /** The running statements whose group has a QUERY_LIMIT. */
-  readonly #limited = new Map<LimitedProcess, QueryLimit & { readonly of: ResourceGroup }>();
-  readonly #quotas: PeriodicTask;
+  readonly #queryLimitsByProcess = new Map<QueryLimitedProcess, QueryLimit & { readonly of: ResourceGroup }>();
+  readonly #quotaRebalanceTask: PeriodicTask;
   #runawayChecks: PeriodicTask | undefined;
-  readonly #unitsBefore = new Map<string, number>();
+  readonly #unitsAtLastRebalance = new Map<string, number>();
 
   constructor(options: ResourceControlOptions) {
     const { env, groups } = options;
     this.#options = options;
     this.groups = groups;
-    this.#quotas = new PeriodicTask({ timers: env.timers, intervalMs: QUOTA_MS, round: () => this.#shareQuotas() });
+    this.#quotaRebalanceTask = new PeriodicTask({
+      timers: env.timers,
+      intervalMs: QUOTA_REBALANCE_INTERVAL_MS,
+      round: () => this.#rebalanceQuotas(),
+    });
     this.groupsChanged();
   }
 
@@ -85,17 +89,17 @@ export class ResourceControl {
 
   groupsChanged(): void {
     this.isOn = !this.groups.isEmpty || this.gate.limit > 0;
-    for (const [key, share] of this.#shares)
-      this.#set(share, this.groups.find(key) ?? this.groups.find(DEFAULT_GROUP)!);
+    for (const [key, share] of this.#runtimeStateByGroup)
+      this.#applyGroupSettings(share, this.groups.find(key) ?? this.groups.find(DEFAULT_GROUP)!);
     if (this.isOn && !this.#hasStarted && this.#options.isShared) {
       this.#hasStarted = true;
-      this.#quotas.start();
+      this.#quotaRebalanceTask.start();
     }
   }
 
   #hasStarted = false;
 
-  #set(share: GroupShare, group: ResourceGroup, part = 1): void {
+  #applyGroupSettings(share: ResourceGroupRuntime, group: ResourceGroup, part = 1): void {
     share.weight = weightOf(group);
     share.isBurstable = group.isBurstable;
     const rate = (group.ruPerSecond ?? Number.POSITIVE_INFINITY) * part;
@@ -105,31 +109,31 @@ export class ResourceControl {
   /**
    * Returns the share that a group's statements are charged to. A dropped or disabled group maps to the default group.
    */
-  shareOf(name: string): GroupShare {
+  shareOf(name: string): ResourceGroupRuntime {
     const group = this.groups.find(name);
     const key = group === undefined || !group.isEnabled ? DEFAULT_GROUP : groupKey(name);
-    let share = this.#shares.get(key);
+    let share = this.#runtimeStateByGroup.get(key);
     if (share === undefined) {
-      share = new GroupShare(key, 1, this.#options.env.clock);
-      this.#set(share, this.groups.find(key)!);
-      this.#shares.set(key, share);
+      share = new ResourceGroupRuntime(key, 1, this.#options.env.clock);
+      this.#applyGroupSettings(share, this.groups.find(key)!);
+      this.#runtimeStateByGroup.set(key, share);
     }
     return share;
   }
 
-  shares(): readonly GroupShare[] {
-    return [...this.#shares.values()];
+  shares(): readonly ResourceGroupRuntime[] {
+    return [...this.#runtimeStateByGroup.values()];
   }
 
   // ---- runaway statements ---------------------------------------------------------------------------------------------
 
   /** Registers a starting statement. Throws error 8254 if the watch list rejects it. */
-  begin(groupName: string, process: LimitedProcess): void {
+  begin(groupName: string, process: QueryLimitedProcess): void {
     const group = this.groups.find(groupName) ?? this.groups.find(DEFAULT_GROUP)!;
-    if (this.groups.watches.length > 0) this.#checkWatched(group, process);
+    if (this.groups.watches.length > 0) this.#checkRunawayWatchList(group, process);
     const { queryLimit } = group;
     if (queryLimit === undefined) return;
-    this.#limited.set(process, { ...queryLimit, of: group });
+    this.#queryLimitsByProcess.set(process, { ...queryLimit, of: group });
     if (this.#runawayChecks !== undefined) return;
     const { timers } = this.#options.env;
     this.#runawayChecks = new PeriodicTask({
@@ -140,11 +144,11 @@ export class ResourceControl {
     this.#runawayChecks.start();
   }
 
-  end(process: LimitedProcess): void {
-    this.#limited.delete(process);
+  end(process: QueryLimitedProcess): void {
+    this.#queryLimitsByProcess.delete(process);
   }
 
-  #checkWatched(group: ResourceGroup, process: LimitedProcess): void {
+  #checkRunawayWatchList(group: ResourceGroup, process: QueryLimitedProcess): void {
     const nowMs = this.#options.env.clock.nowMs();
     const found = this.groups.watches.find(
       (watch) =>
@@ -159,16 +163,16 @@ export class ResourceControl {
   }
 
   #checkRunaways(): void {
-    if (this.#limited.size === 0) {
+    if (this.#queryLimitsByProcess.size === 0) {
       this.#runawayChecks?.close();
       this.#runawayChecks = undefined;
       return;
     }
-    for (const [process, limit] of this.#limited) {
+    for (const [process, limit] of this.#queryLimitsByProcess) {
       if (process.runningMs < limit.elapsedMs) continue;
-      this.#limited.delete(process);
+      this.#queryLimitsByProcess.delete(process);
       this.#recordRunaway(limit.of, process, 'identify', limit.action);
-      if (limit.watch !== undefined) void this.#watch(limit, process).catch(reportIfBug);
+      if (limit.watch !== undefined) void this.#addRunawayWatch(limit, process).catch(reportIfBug);
       this.#applyRunawayAction(limit.action, limit.group, limit.of, process);
     }
   }
@@ -177,17 +181,17 @@ export class ResourceControl {
     action: RunawayAction,
     switchTo: string | undefined,
     group: ResourceGroup,
-    process: LimitedProcess,
+    process: QueryLimitedProcess,
   ): void {
     if (action === 'KILL') process.stopRunaway();
     else if (action === 'SWITCH_GROUP') process.moveTo(this.shareOf(switchTo ?? DEFAULT_GROUP));
     else if (action === 'COOLDOWN') {
       const { name, weight, bucket } = this.shareOf(group.name);
-      process.moveTo(new GroupShare(name, weight * COOLDOWN_WEIGHT, this.#options.env.clock, bucket));
+      process.moveTo(new ResourceGroupRuntime(name, weight * COOLDOWN_WEIGHT, this.#options.env.clock, bucket));
     }
   }
 
-  #watch(limit: QueryLimit & { readonly of: ResourceGroup }, process: LimitedProcess): Promise<number> {
+  #addRunawayWatch(limit: QueryLimit & { readonly of: ResourceGroup }, process: QueryLimitedProcess): Promise<number> {
     const { watch = 'EXACT', watchMs, action, group } = limit;
     const nowMs = this.#options.env.clock.nowMs();
     const entry: Omit<RunawayWatch, 'id'> = {
@@ -205,7 +209,7 @@ export class ResourceControl {
 
   #recordRunaway(
     group: ResourceGroup,
-    process: LimitedProcess,
+    process: QueryLimitedProcess,
     match: RunawayQuery['match'],
     action: RunawayAction,
   ): void {
@@ -222,33 +226,33 @@ export class ResourceControl {
 
   // ---- several gateways -----------------------------------------------------------------------------------------------
 
-  async #shareQuotas(): Promise<void> {
+  async #rebalanceQuotas(): Promise<void> {
     const limited = this.groups.all().filter(({ ruPerSecond }) => ruPerSecond !== undefined);
     const units: Record<string, number> = {};
     for (const { name } of limited) {
-      const share = this.#shares.get(groupKey(name));
+      const share = this.#runtimeStateByGroup.get(groupKey(name));
       if (share === undefined) continue;
       // If statements are waiting, assume that the demand is twice the usage.
-      const taken = share.units - (this.#unitsBefore.get(share.name) ?? 0);
+      const taken = share.units - (this.#unitsAtLastRebalance.get(share.name) ?? 0);
       units[share.name] = share.waiting.length > 0 ? taken * 2 + 1 : taken;
-      this.#unitsBefore.set(share.name, share.units);
+      this.#unitsAtLastRebalance.set(share.name, share.units);
     }
     if (Object.keys(units).length === 0) return;
-    const own: Demand = { atSeconds: Math.floor(this.#options.env.clock.nowMs() / 1000), units };
+    const own: GatewayDemand = { atSeconds: Math.floor(this.#options.env.clock.nowMs() / 1000), units };
     const { address } = this.#options;
     const demands = await this.groups.exchange(address, own);
     const others = [...demands].filter(([gateway]) => gateway !== address);
-    const gone = others.filter(([, { atSeconds }]) => atSeconds < own.atSeconds - 4 * STALE_SECONDS);
+    const gone = others.filter(([, { atSeconds }]) => atSeconds < own.atSeconds - 4 * DEMAND_EXPIRY_SECONDS);
     await this.groups.forgetDemands(gone.map(([gateway]) => gateway));
     for (const group of limited) {
-      const share = this.#shares.get(groupKey(group.name));
-      if (share !== undefined) this.#set(share, group, partOf(share.name, own, [...demands.values()]));
+      const share = this.#runtimeStateByGroup.get(groupKey(group.name));
+      if (share !== undefined) this.#applyGroupSettings(share, group, partOf(share.name, own, [...demands.values()]));
     }
   }
 
   async close(): Promise<void> {
     this.#runawayChecks?.close();
-    this.#quotas.close();
-    await this.#quotas.untilIdle();
+    this.#quotaRebalanceTask.close();
+    await this.#quotaRebalanceTask.untilIdle();
   }
 }

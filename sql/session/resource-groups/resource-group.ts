@@ -3,7 +3,7 @@
 import { parseDuration } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import { quoteIdentifier, type ResourceGroupOption } from '../../../parser/index.ts';
-import { CHOOSE_GROUP_PRIVILEGES } from '../../schema/privilege/statement-privileges.ts';
+import { SET_RESOURCE_GROUP_PRIVILEGES } from '../../schema/privilege/statement-privileges.ts';
 import type { StatementAccess } from '../../statement/statement-access.ts';
 
 export const DEFAULT_GROUP = 'default';
@@ -61,11 +61,11 @@ export function groupKey(name: string): string {
 
 const PRIORITIES = { LOW: 1, MEDIUM: 8, HIGH: 16 } as const;
 /** This many steps of THREAD_PRIORITY change the weight by a factor of two. */
-const STEPS_PER_DOUBLING = 5;
+const PRIORITY_STEPS_PER_WEIGHT_DOUBLING = 5;
 
 /** Returns the group's weight in the weighted fair sharing of event loop time. */
 export function weightOf({ priority, threadPriority }: Pick<ResourceGroup, 'priority' | 'threadPriority'>): number {
-  return PRIORITIES[priority] * 2 ** (-threadPriority / STEPS_PER_DOUBLING);
+  return PRIORITIES[priority] * 2 ** (-threadPriority / PRIORITY_STEPS_PER_WEIGHT_DOUBLING);
 }
 
 type Value = ResourceGroupOption['value'];
@@ -78,7 +78,7 @@ export function withOptions(
 ): ResourceGroup {
   let changed = group;
   for (const { name, value } of options) changed = { ...changed, ...settingOf(name, value) };
-  checkThreads(changed, processors);
+  checkPriorityAndVcpus(changed, processors);
   return changed;
 }
 
@@ -154,7 +154,7 @@ function durationMs(name: string, value: Value | undefined): number {
   return ms;
 }
 
-function checkThreads({ name, type, threadPriority, vcpus }: ResourceGroup, processors: number): void {
+function checkPriorityAndVcpus({ name, type, threadPriority, vcpus }: ResourceGroup, processors: number): void {
   const [least, most] = type === 'USER' ? [0, 19] : [-20, 0];
   if (threadPriority < least || threadPriority > most) {
     throw sqlErrors.invalidThreadPriority(threadPriority, type === 'USER' ? 'User' : 'System', name, least, most);
@@ -208,5 +208,5 @@ export function createGroupText(group: ResourceGroup): string {
 
 /** The RESOURCE_GROUP hint needs the same privilege as SET RESOURCE GROUP. */
 export function mayChooseGroup(access: Pick<StatementAccess, 'holdsGlobally'>): boolean {
-  return access.holdsGlobally(...CHOOSE_GROUP_PRIVILEGES);
+  return access.holdsGlobally(...SET_RESOURCE_GROUP_PRIVILEGES);
 }

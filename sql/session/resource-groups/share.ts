@@ -3,7 +3,7 @@
 import { type Clock, SchedulingGroup } from '../../../base/index.ts';
 import { TokenBucket, unitsOfCpu } from './request-units.ts';
 
-export class GroupShare extends SchedulingGroup {
+export class ResourceGroupRuntime extends SchedulingGroup {
   readonly name: string;
   readonly bucket: TokenBucket;
   /** The request units used since the server started. */

@@ -6,47 +6,47 @@
 
 import { type ValueOrPromise, withFinally } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
-import { MAX_GATED_STATEMENTS } from './limits.ts';
+import { MAX_ADMISSION_QUEUE_LENGTH } from './limits.ts';
 
-export class StatementGate {
+export class StatementConcurrencyLimiter {
   /** 0 means unlimited. */
   limit = 0;
-  #running = 0;
-  readonly #waiting = new Set<() => void>();
+  #runningCount = 0;
+  readonly #queuedStatements = new Set<() => void>();
 
   /**
    * Runs `work` once admitted, and holds the slot until it settles. `leaveEarly` receives a function that ends the
    * wait. Throws error 1637.
    */
   enter<T>(passes: boolean, work: () => ValueOrPromise<T>, leaveEarly: (begin: () => void) => void): ValueOrPromise<T> {
-    if (passes || this.limit === 0 || this.#running < this.limit) return this.#run(work);
-    if (this.#waiting.size >= MAX_GATED_STATEMENTS) throw sqlErrors.tooManyConcurrentTrxs();
+    if (passes || this.limit === 0 || this.#runningCount < this.limit) return this.#run(work);
+    if (this.#queuedStatements.size >= MAX_ADMISSION_QUEUE_LENGTH) throw sqlErrors.tooManyConcurrentTrxs();
     return new Promise<T>((resolve, reject) => {
       const begin = (): void => {
-        if (!this.#waiting.delete(begin)) return;
+        if (!this.#queuedStatements.delete(begin)) return;
         try {
           resolve(this.#run(work));
         } catch (error) {
           reject(error);
         }
       };
-      this.#waiting.add(begin);
+      this.#queuedStatements.add(begin);
       leaveEarly(begin);
     });
   }
 
   #run<T>(work: () => ValueOrPromise<T>): ValueOrPromise<T> {
-    this.#running++;
+    this.#runningCount++;
     return withFinally(work, () => {
-      this.#running--;
+      this.#runningCount--;
       this.admit();
     });
   }
 
   /** Starts waiting statements while slots are free. Call it after raising the limit. */
   admit(): void {
-    for (const begin of this.#waiting) {
-      if (this.limit !== 0 && this.#running >= this.limit) return;
+    for (const begin of this.#queuedStatements) {
+      if (this.limit !== 0 && this.#runningCount >= this.limit) return;
       begin();
     }
   }

@@ -7,7 +7,7 @@ import { type AccountUsage, DAY_MS } from '../../schema/privilege/account-usage.
 import { traitsOf } from '../../statement/traits.ts';
 import type { ServerContext } from './server-context.ts';
 
-export function isExpired({ globals, env }: ServerContext, account: Account): boolean {
+export function isPasswordExpired({ globals, env }: ServerContext, account: Account): boolean {
   const days = account.policy?.lifetimeDays ?? globals.number('default_password_lifetime');
   const { passwordChangedMs = Number.POSITIVE_INFINITY } = account;
   return account.expired || (days > 0 && env.clock.nowMs() > passwordChangedMs + days * DAY_MS);
@@ -29,7 +29,7 @@ export function checkConnections({ globals, processes, usage }: ServerContext, a
 export class AccountLimits {
   readonly #account: Account;
   readonly #usage: AccountUsage;
-  readonly #isCounted: boolean;
+  readonly #hasHourlyLimits: boolean;
   /** The password is expired. This stays true until the session sets a new one. */
   isExpired: boolean;
 
@@ -37,13 +37,13 @@ export class AccountLimits {
     const { max_queries_per_hour: queries = 0, max_updates_per_hour: updates = 0 } = account.limits ?? {};
     this.#account = account;
     this.#usage = server.usage;
-    this.#isCounted = queries > 0 || updates > 0;
-    this.isExpired = isExpired(server, account);
+    this.#hasHourlyLimits = queries > 0 || updates > 0;
+    this.isExpired = isPasswordExpired(server, account);
   }
 
   /** Whether `admit` has to see every statement. */
   get isWatching(): boolean {
-    return this.isExpired || this.#isCounted;
+    return this.isExpired || this.#hasHourlyLimits;
   }
 
   /** Undefined if the account has no limit of its own. */

@@ -12,7 +12,7 @@ import {
   type Statement,
 } from '../../../parser/index.ts';
 import type { BoundParameter } from '../../protocol/mysql/session-port.ts';
-import { EXACT_FORMAT, PROGRAM_FORMAT, WRITES_FORMAT } from '../../schema/catalog/binlog-records.ts';
+import { MIN_MYSQL_IDENTICAL_FORMAT, PROGRAM_FORMAT, WRITES_FORMAT } from '../../schema/catalog/binlog-records.ts';
 import {
   CLIENT_COLLATION,
   type SessionSettings,
@@ -34,22 +34,22 @@ const SESSION_VARIABLES: Readonly<Record<string, string | number>> = {
   auto_increment_offset: 1,
   lc_time_names: 'en_US',
 };
-const HIDDEN: ChangeMetadata = { transaction: { kind: 'transaction', isHidden: true } };
+const UNLOGGED_CHANGE_METADATA: ChangeMetadata = { transaction: { kind: 'transaction', isHidden: true } };
 
 /** A snapshot of the session's logged settings. It is replaced when a variable changes. */
-class OwnSession implements LoggedSession {
-  readonly #kinds: SettingsInterner;
+class SessionSettingsSnapshot implements LoggedSession {
+  readonly #settingsInterner: SettingsInterner;
   readonly #settings: SessionSettings;
   readonly #timeZone: string;
   #metadata: SessionMetadata | undefined;
   #metadataWithZone: SessionMetadata | undefined;
 
   constructor(variables: SessionVariables, kinds: SettingsInterner, clientCollation: string | undefined) {
-    this.#kinds = kinds;
+    this.#settingsInterner = kinds;
     const names = Object.keys(SESSION_VARIABLES).filter(
       (name) => variables.getByName(name) !== SESSION_VARIABLES[name],
     );
-    const client = kinds.eventFormat >= WRITES_FORMAT ? ownCollation(variables, clientCollation) : {};
+    const client = kinds.eventFormat >= WRITES_FORMAT ? clientCollationSetting(variables, clientCollation) : {};
     this.#settings = {
       ...Object.fromEntries(names.map((name) => [name, variables.getByName(name) as string | number])),
       ...client,
@@ -59,28 +59,28 @@ class OwnSession implements LoggedSession {
 
   noted(usesTimeZone: boolean): SessionMetadata | undefined {
     if (usesTimeZone) {
-      this.#metadataWithZone ??= this.#kinds.of({ ...this.#settings, time_zone: this.#timeZone });
+      this.#metadataWithZone ??= this.#settingsInterner.of({ ...this.#settings, time_zone: this.#timeZone });
       return this.#metadataWithZone;
     }
-    if (Object.keys(this.#settings).length > 0) this.#metadata ??= this.#kinds.of(this.#settings);
+    if (Object.keys(this.#settings).length > 0) this.#metadata ??= this.#settingsInterner.of(this.#settings);
     return this.#metadata;
   }
 
   get tellsLocked(): boolean {
-    return this.#kinds.eventFormat >= PROGRAM_FORMAT;
+    return this.#settingsInterner.eventFormat >= PROGRAM_FORMAT;
   }
 
   get tellsWrites(): boolean {
-    return this.#kinds.eventFormat >= WRITES_FORMAT;
+    return this.#settingsInterner.eventFormat >= WRITES_FORMAT;
   }
 
   get putsParentsFirst(): boolean {
-    return this.#kinds.eventFormat >= EXACT_FORMAT;
+    return this.#settingsInterner.eventFormat >= MIN_MYSQL_IDENTICAL_FORMAT;
   }
 }
 
 /** Returns the client's collation as a setting, if it cannot be derived from the connection's. */
-function ownCollation(variables: SessionVariables, named: string | undefined): SessionSettings {
+function clientCollationSetting(variables: SessionVariables, named: string | undefined): SessionSettings {
   const charset = String(variables.getByName('character_set_client'));
   const usual = findCharset(charset)?.defaultCollation;
   const ofCharset = (name: string): string | undefined => (findCollation(name)?.charset === charset ? name : usual);
@@ -96,13 +96,13 @@ export function changeMetadataOf(
   clientCollation: string | undefined,
 ): ChangeMetadata | undefined {
   if (variables.getByName('log_bin') !== 1) return undefined;
-  if (variables.getByName('sql_log_bin') !== 1) return HIDDEN;
+  if (variables.getByName('sql_log_bin') !== 1) return UNLOGGED_CHANGE_METADATA;
   const gtid = String(variables.getByName('gtid_next'));
   const rowImage = String(variables.getByName('binlog_row_image')).toLowerCase();
   const skipsForeignKeys = variables.getByName('foreign_key_checks') === 0;
   const skipsUniqueKeys = variables.getByName('unique_checks') === 0;
   const isOrdinary = rowImage === 'full' && !skipsForeignKeys && !skipsUniqueKeys;
-  const session = kinds && new OwnSession(variables, kinds, clientCollation);
+  const session = kinds && new SessionSettingsSnapshot(variables, kinds, clientCollation);
   if (isOrdinary && !gtid.includes(':')) return { session };
   return {
     session,
@@ -119,7 +119,7 @@ export function changeMetadataOf(
 }
 
 /** Adds the statement's text, for binlog_rows_query_log_events. */
-export function withText(notes: ChangeMetadata, text: string): ChangeMetadata {
+export function withStatementText(notes: ChangeMetadata, text: string): ChangeMetadata {
   return { ...notes, statement: { kind: 'statement', ...notes.statement, text } };
 }
 

@@ -8,7 +8,7 @@ import { isAscii } from 'node:buffer';
 import { defined } from '../../../base/index.ts';
 import { type Charset, findCharset, type SqlMode } from '../../../engine/index.ts';
 import type { ParseOptions } from '../../../parser/index.ts';
-import { type IsWide, wideCharacters } from '../../execution/files/multibyte-characters.ts';
+import { type MultibyteTest, multibyteTestFor } from '../../execution/files/multibyte-characters.ts';
 
 const BACKSLASH = 0x5c;
 const QUOTE = 0x27;
@@ -44,38 +44,38 @@ function lowestByteToConvert(client: string, connection: string): number {
   return connection === client && connection !== 'binary' && connection !== 'ascii' ? 0x100 : 0x80;
 }
 
-export function hasByteFrom(text: Uint8Array, first: number): boolean {
+export function hasByteAtLeast(text: Uint8Array, first: number): boolean {
   for (let i = 0; i < text.length; i++) if ((text[i] as number) >= first) return true;
   return false;
 }
 
 /** Matches a possible introducer, in which case the text must be scanned literal by literal. */
-const MAYBE_INTRODUCED = /_[a-z0-9]+\s*['"]|n'/i;
+const POSSIBLE_CHARSET_INTRODUCER = /_[a-z0-9]+\s*['"]|n'/i;
 
 /** Converts `sql` from `charset`. Returns the same buffer if nothing needs converting. */
 export function toUtf8(sql: Buffer, charset: Charset, mode: SqlMode): Buffer {
   if (isAscii(sql)) return sql;
-  if (!MAYBE_INTRODUCED.test(sql.toString('latin1'))) {
+  if (!POSSIBLE_CHARSET_INTRODUCER.test(sql.toString('latin1'))) {
     const text = charset.decode(sql);
     if (text !== undefined) return Buffer.from(text, 'utf8');
   }
-  return new Converter(sql, charset, mode).run();
+  return new SqlToUtf8Converter(sql, charset, mode).run();
 }
 
-class Converter {
+class SqlToUtf8Converter {
   readonly #sql: Buffer;
   readonly #charset: Charset;
   readonly #mode: SqlMode;
-  readonly #isWide: IsWide | undefined;
-  readonly #out: Uint8Array[] = [];
-  /** The input before this offset has been written to `#out`. */
+  readonly #isDoubleByte: MultibyteTest | undefined;
+  readonly #outputChunks: Uint8Array[] = [];
+  /** The input before this offset has been written to `#outputChunks`. */
   #convertedUpTo = 0;
 
   constructor(sql: Buffer, charset: Charset, mode: SqlMode) {
     this.#sql = sql;
     this.#charset = charset;
     this.#mode = mode;
-    this.#isWide = wideCharacters(charset.name);
+    this.#isDoubleByte = multibyteTestFor(charset.name);
   }
 
   run(): Buffer {
@@ -83,36 +83,36 @@ class Converter {
     let at = 0;
     while (at < sql.length) {
       const byte = sql[at] as number;
-      if (byte === QUOTE || byte === DOUBLE_QUOTE || byte === BACK_QUOTE) at = this.#quoted(at, byte);
-      else at = this.#commentEnd(at, byte) ?? at + this.#width(at);
+      if (byte === QUOTE || byte === DOUBLE_QUOTE || byte === BACK_QUOTE) at = this.#convertQuotedToken(at, byte);
+      else at = this.#commentEnd(at, byte) ?? at + this.#characterBytesAt(at);
     }
-    this.#convertTo(sql.length);
-    return Buffer.concat(this.#out);
+    this.#convertUpTo(sql.length);
+    return Buffer.concat(this.#outputChunks);
   }
 
   /** Returns the width of the character at `at`, as far as it matters for finding a closing quote. */
-  #width(at: number): 1 | 2 {
-    return this.#isWide?.(this.#sql[at] as number, this.#sql[at + 1] ?? 0) === true ? 2 : 1;
+  #characterBytesAt(at: number): 1 | 2 {
+    return this.#isDoubleByte?.(this.#sql[at] as number, this.#sql[at + 1] ?? 0) === true ? 2 : 1;
   }
 
   /** Processes the quoted token at `open`, and returns its end. */
-  #quoted(open: number, quote: number): number {
+  #convertQuotedToken(open: number, quote: number): number {
     const isName = quote === BACK_QUOTE || (quote === DOUBLE_QUOTE && this.#mode.ansiQuotes);
-    const end = this.#quotedEnd(open, quote, !isName && !this.#mode.noBackslashEscapes);
+    const end = this.#endOfQuotedToken(open, quote, !isName && !this.#mode.noBackslashEscapes);
     if (isName || end > this.#sql.length) return Math.min(end, this.#sql.length);
     const content = this.#sql.subarray(open + 1, end - 1);
     if (isAscii(content)) return end;
-    const isIntroduced = this.#isIntroduced(open);
+    const isIntroduced = this.#hasCharsetIntroducer(open);
     if (!isIntroduced && this.#charset.decode(content) !== undefined) return end;
-    this.#convertTo(open);
-    if (!isIntroduced) this.#out.push(Buffer.from(' _binary'));
-    this.#out.push(this.#sql.subarray(open, open + 1), this.#unconvertedLiteral(content));
+    this.#convertUpTo(open);
+    if (!isIntroduced) this.#outputChunks.push(Buffer.from(' _binary'));
+    this.#outputChunks.push(this.#sql.subarray(open, open + 1), this.#unconvertedLiteral(content));
     this.#convertedUpTo = end - 1;
     return end;
   }
 
   /** Returns the offset after the closing quote, or an offset past the end if there is none. */
-  #quotedEnd(open: number, quote: number, escapes: boolean): number {
+  #endOfQuotedToken(open: number, quote: number, escapes: boolean): number {
     const sql = this.#sql;
     let at = open + 1;
     while (at < sql.length) {
@@ -120,14 +120,14 @@ class Converter {
       if (byte === quote) {
         if (sql[at + 1] !== quote) return at + 1;
         at += 2;
-      } else if (byte === BACKSLASH && escapes) at += 1 + (at + 1 < sql.length ? this.#width(at + 1) : 1);
-      else at += this.#width(at);
+      } else if (byte === BACKSLASH && escapes) at += 1 + (at + 1 < sql.length ? this.#characterBytesAt(at + 1) : 1);
+      else at += this.#characterBytesAt(at);
     }
     return sql.length + 1;
   }
 
   /** Returns whether `_charset` or N precedes the quote at `open`. */
-  #isIntroduced(open: number): boolean {
+  #hasCharsetIntroducer(open: number): boolean {
     const before = this.#sql.toString('latin1', Math.max(0, open - 64), open);
     const [, word, blanks] = /([\w$\x80-\xff]*)(\s*)$/.exec(before) as RegExpExecArray;
     if (word === 'N' || word === 'n') return blanks === '';
@@ -139,18 +139,18 @@ class Converter {
    * a backslash.
    */
   #unconvertedLiteral(content: Buffer): Uint8Array {
-    if (this.#isWide === undefined || this.#mode.noBackslashEscapes) return content;
+    if (this.#isDoubleByte === undefined || this.#mode.noBackslashEscapes) return content;
     const sql = content.toString('latin1');
     const start = content.byteOffset - this.#sql.byteOffset;
     let text = '';
     let from = 0;
     for (let at = 0; at < content.length; ) {
-      const width = this.#width(start + at);
+      const width = this.#characterBytesAt(start + at);
       if (width === 2 && content[at + 1] === BACKSLASH) {
         text += `${sql.slice(from, at + 2)}\\`;
         from = at + 2;
       }
-      at += width === 1 && content[at] === BACKSLASH ? 1 + this.#width(start + at + 1) : width;
+      at += width === 1 && content[at] === BACKSLASH ? 1 + this.#characterBytesAt(start + at + 1) : width;
     }
     return Buffer.from(text + sql.slice(from), 'latin1');
   }
@@ -168,16 +168,16 @@ class Converter {
     return end < 0 ? sql.length : end + 2;
   }
 
-  #convertTo(end: number): void {
+  #convertUpTo(end: number): void {
     if (end <= this.#convertedUpTo) return;
     const piece = this.#sql.subarray(this.#convertedUpTo, end);
     this.#convertedUpTo = end;
     const text = this.#charset.decode(piece);
-    this.#out.push(text === undefined ? piece : Buffer.from(text, 'utf8'));
+    this.#outputChunks.push(text === undefined ? piece : Buffer.from(text, 'utf8'));
   }
 }
 
 /** Returns the parse options for statements that are not prepared. */
-export function textOptions({ sqlMode, maxMemoryBytes }: ParseOptions): ParseOptions {
+export function unpreparedParseOptions({ sqlMode, maxMemoryBytes }: ParseOptions): ParseOptions {
   return { sqlMode, maxMemoryBytes, acceptsParameters: false, passesPlainRows: true };
 }

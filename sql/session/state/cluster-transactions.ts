@@ -6,13 +6,13 @@ import type { ServerContext } from './server-context.ts';
 
 const LOCAL_LOCK_BYTES = 16 << 20;
 /** Another gateway sends its locks in one KV record. */
-const SENT_LOCK_BYTES = 512 << 10;
+const MAX_REMOTE_LOCK_REPORT_BYTES = 512 << 10;
 
 export function clusterTransactions(
   { processes, env, gateways }: Pick<ServerContext, 'processes' | 'env' | 'gateways'>,
   withLocks: boolean,
 ): ValueOrPromise<readonly TransactionReport[]> {
   const own = transactionReports(processes.all(), env.clock, { lockBytes: withLocks ? LOCAL_LOCK_BYTES : 0 });
-  const others = gateways?.otherTransactions({ lockBytes: withLocks ? SENT_LOCK_BYTES : 0 });
+  const others = gateways?.otherTransactions({ lockBytes: withLocks ? MAX_REMOTE_LOCK_REPORT_BYTES : 0 });
   return others === undefined ? own : others.then((reports) => [...own, ...reports]);
 }

@@ -10,17 +10,17 @@ import { digestText } from '../../../parser/index.ts';
 import { loggedText } from '../monitoring/logs/statement-end.ts';
 import { MAX_THROTTLED_MS, MAX_WAITING_STATEMENTS } from '../resource-groups/limits.ts';
 import { unitsOfCommit, unitsOfRead } from '../resource-groups/request-units.ts';
-import type { LimitedProcess, ResourceControl } from '../resource-groups/resource-control.ts';
+import type { QueryLimitedProcess, ResourceControl } from '../resource-groups/resource-control.ts';
 import { mayChooseGroup } from '../resource-groups/resource-group.ts';
-import type { GroupShare } from '../resource-groups/share.ts';
+import type { ResourceGroupRuntime } from '../resource-groups/share.ts';
 import { trimmedText } from './binlog-metadata.ts';
 import type { SessionState } from './session-state.ts';
 
 /** The RESOURCE_GROUP hint is searched for only in this many leading bytes. */
-const HINTED_BYTES = 1024;
+const HINT_SEARCH_BYTES = 1024;
 const HINT = /\/\*\+[^*]*\bRESOURCE_GROUP\s*\(\s*`?([^\s`)]+)`?\s*\)/i;
 
-export interface GroupedSession {
+export interface ResourceGroupSession {
   readonly process: { readonly groupName: string; kill(target: 'query'): void };
   readonly state: SessionState;
   readonly env: TaskEnv;
@@ -29,25 +29,25 @@ export interface GroupedSession {
   checkKilled(): void;
 }
 
-export class GroupedStatement implements LimitedProcess {
-  readonly #session: GroupedSession;
+export class StatementInResourceGroup implements QueryLimitedProcess {
+  readonly #session: ResourceGroupSession;
   readonly #resources: ResourceControl;
   readonly #text: Buffer;
   readonly groupName: string;
-  share: GroupShare;
+  share: ResourceGroupRuntime;
   /** The statement was killed as a runaway query. */
   isRunaway = false;
   isWaiting = false;
   #startedMs = 0;
-  readonly #writtenBefore: number;
-  #leaveGate: (() => void) | undefined;
+  readonly #writtenBytesAtStart: number;
+  #leaveAdmissionQueue: (() => void) | undefined;
 
-  constructor(session: GroupedSession, resources: ResourceControl, text: Buffer) {
+  constructor(session: ResourceGroupSession, resources: ResourceControl, text: Buffer) {
     this.#session = session;
     this.#resources = resources;
     this.#text = text;
-    this.#writtenBefore = session.transaction.committer.writtenBytes;
-    const hint = HINT.exec(text.toString('latin1', 0, HINTED_BYTES))?.[1];
+    this.#writtenBytesAtStart = session.transaction.committer.writtenBytes;
+    const hint = HINT.exec(text.toString('latin1', 0, HINT_SEARCH_BYTES))?.[1];
     const isHinted = hint !== undefined && resources.groups.find(hint) !== undefined && mayChooseGroup(session.access);
     this.groupName = isHinted ? hint : session.process.groupName;
     this.share = resources.shareOf(this.groupName);
@@ -68,13 +68,13 @@ export class GroupedStatement implements LimitedProcess {
     const { transaction, access } = this.#session;
     const passes = transaction.inTransaction || access.holdsGlobally('CONNECTION_ADMIN', 'SUPER');
     return gate.enter(passes, start, (leave) => {
-      this.#leaveGate = leave;
+      this.#leaveAdmissionQueue = leave;
     });
   }
 
   /** Ends the wait for admission after KILL. */
   interrupt(): void {
-    if (this.isWaiting) this.#leaveGate?.();
+    if (this.isWaiting) this.#leaveAdmissionQueue?.();
   }
 
   /** Throws 8252 if the group is far beyond its quota, and 1226 if too many of its statements wait. */
@@ -89,7 +89,7 @@ export class GroupedStatement implements LimitedProcess {
 
   end({ bytesExamined }: { readonly bytesExamined: number }): void {
     this.#session.env.timers.scheduler.charge(this.share);
-    const writtenBytes = this.#session.transaction.committer.writtenBytes - this.#writtenBefore;
+    const writtenBytes = this.#session.transaction.committer.writtenBytes - this.#writtenBytesAtStart;
     this.share.take(unitsOfRead(bytesExamined) + unitsOfCommit(writtenBytes));
     this.#resources.end(this);
   }
@@ -110,7 +110,7 @@ export class GroupedStatement implements LimitedProcess {
     return createHash('sha256').update(digestText(this.#text, sqlMode)).digest('hex');
   }
 
-  moveTo(share: GroupShare): void {
+  moveTo(share: ResourceGroupRuntime): void {
     this.share = share;
   }
 

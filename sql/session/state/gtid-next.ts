@@ -67,7 +67,7 @@ export class GtidNext {
     const { source, number } = parsed;
     if (isTaggedSource(source)) checkTagAllowed(session);
     const gtid = `${source}:${number}`;
-    const isKnown = session.server.recentGtids.entries.has(gtid) || hasLogged(session, source, number);
+    const isKnown = session.server.recentGtids.entries.has(gtid) || isGtidLogged(session, source, number);
     this.#gtid = gtid;
     this.#state = isKnown ? 'known' : 'owned';
     return gtid;
@@ -88,6 +88,6 @@ function checkTagAllowed({ access, server }: GtidSession): void {
   server.logSettings?.requireTags();
 }
 
-function hasLogged({ server }: GtidSession, source: string, number: bigint): boolean {
+function isGtidLogged({ server }: GtidSession, source: string, number: bigint): boolean {
   return server.binlog?.written.executed.has(source, number) === true;
 }

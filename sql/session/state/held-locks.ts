@@ -10,15 +10,15 @@ import type { Catalog } from '../../schema/catalog/catalog.ts';
 import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
 import type { LockRequest, SessionLock } from '../../schema/catalog/explicit-locks.ts';
 import type { LockWaitOptions } from '../../schema/catalog/server-locks.ts';
-import type { Need } from '../../statement/required-privileges.ts';
-import type { OwnLocks } from '../../statement/statement-context.ts';
+import type { PrivilegeRequirement } from '../../statement/required-privileges.ts';
+import type { ExplicitSessionLocks } from '../../statement/statement-context.ts';
 import type { StatementTraits } from '../../statement/traits.ts';
-import { asOfNow, checkLocked, type LockedTable, lockRequestFor, tablesToLock } from './locked-tables.ts';
+import { checkLocked, type LockedTable, lockRequestFor, refreshLockedTables, tablesToLock } from './locked-tables.ts';
 
 export interface LockingSession {
   readonly locks: Pick<Catalog, 'lockKeeper' | 'metadataLocks' | 'serverLocks'>;
   schema(): CatalogSnapshot;
-  needsOf(statement: Statement): readonly Need[];
+  needsOf(statement: Statement): readonly PrivilegeRequirement[];
   isTemporary(database: string, table: string): boolean;
   currentDatabase(): string | null;
   lockWaitTimeoutMs(): number;
@@ -30,7 +30,7 @@ export interface LockingSession {
 
 type ServerLock = 'read' | 'backup';
 
-export class HeldLocks implements OwnLocks {
+export class HeldLocks implements ExplicitSessionLocks {
   /** The wait state for the process list, in MySQL's wording. */
   stage: string | undefined;
   /**
@@ -39,7 +39,7 @@ export class HeldLocks implements OwnLocks {
    */
   innerDepth = 0;
   readonly #session: LockingSession;
-  readonly #server: { read: SessionLock | undefined; backup: SessionLock | undefined } = {
+  readonly #serverWideLocks: { read: SessionLock | undefined; backup: SessionLock | undefined } = {
     read: undefined,
     backup: undefined,
   };
@@ -58,7 +58,7 @@ export class HeldLocks implements OwnLocks {
   }
 
   get backupName(): string | undefined {
-    return this.#server.backup?.name;
+    return this.#serverWideLocks.backup?.name;
   }
 
   covers(tableId: number): boolean {
@@ -74,7 +74,7 @@ export class HeldLocks implements OwnLocks {
 
   /** Whether FLUSH TABLES WITH READ LOCK is in effect. */
   get keepsOthersFromWriting(): boolean {
-    return this.#server.read !== undefined;
+    return this.#serverWideLocks.read !== undefined;
   }
 
   /** Throws error 1223, 1100, 1099 or 1192 if the session's own locks forbid the statement. */
@@ -115,7 +115,7 @@ export class HeldLocks implements OwnLocks {
     await this.unlockTables();
     const { schema, currentDatabase } = this.#session;
     const tables = tablesToLock(named, schema(), currentDatabase());
-    await this.#keep(tables, () => tablesToLock(named, schema(), currentDatabase()));
+    await this.#acquireTableLocks(tables, () => tablesToLock(named, schema(), currentDatabase()));
   }
 
   /** FLUSH TABLES under LOCK TABLES requires write locks on all locked tables. Throws error 1099. */
@@ -128,21 +128,21 @@ export class HeldLocks implements OwnLocks {
   async follow(): Promise<void> {
     if (!this.hasTables) return;
     const before = this.#tableLock;
-    const tables = asOfNow(this.#tables, this.#session.schema());
+    const tables = refreshLockedTables(this.#tables, this.#session.schema());
     if (tables.length === 0) return this.unlockTables();
     this.#tables = tables;
     const isSame = tables.every(({ table }) => table.view !== undefined || this.covers(table.id));
     if (isSame) return;
-    await this.#keep(tables, () => asOfNow(tables, this.#session.schema()));
+    await this.#acquireTableLocks(tables, () => refreshLockedTables(tables, this.#session.schema()));
     await before?.release();
   }
 
   /** Acquires the table locks, and retries if the schema changed during the wait. */
-  async #keep(tables: readonly LockedTable[], again: () => readonly LockedTable[]): Promise<void> {
+  async #acquireTableLocks(tables: readonly LockedTable[], again: () => readonly LockedTable[]): Promise<void> {
     const { schema } = this.#session;
     for (let wanted = tables; ; ) {
       const { version } = schema();
-      const lock = await this.#take(lockRequestFor(wanted, schema()), 'Waiting for table metadata lock');
+      const lock = await this.#acquireLock(lockRequestFor(wanted, schema()), 'Waiting for table metadata lock');
       if (schema().version === version) {
         this.#tables = wanted;
         this.#tableLock = lock;
@@ -154,12 +154,12 @@ export class HeldLocks implements OwnLocks {
   }
 
   async lockServer(mode: ServerLock): Promise<void> {
-    if (this.#server[mode] !== undefined) return;
+    if (this.#serverWideLocks[mode] !== undefined) return;
     const stage = mode === 'read' ? 'Waiting for global read lock' : 'Waiting for backup lock';
-    this.#server[mode] = await this.#take({ server: mode }, stage);
+    this.#serverWideLocks[mode] = await this.#acquireLock({ server: mode }, stage);
   }
 
-  async #take(wish: LockRequest, stage: string): Promise<SessionLock> {
+  async #acquireLock(wish: LockRequest, stage: string): Promise<SessionLock> {
     this.stage = stage;
     try {
       const lock = await this.#session.locks.lockKeeper.take(wish, this.patience, () => this.#session.cut());
@@ -183,13 +183,13 @@ export class HeldLocks implements OwnLocks {
   }
 
   async unlockServer(mode: ServerLock): Promise<void> {
-    const lock = this.#server[mode];
-    this.#server[mode] = undefined;
+    const lock = this.#serverWideLocks[mode];
+    this.#serverWideLocks[mode] = undefined;
     await lock?.release();
   }
 
   get isEmpty(): boolean {
-    return !this.hasTables && this.#server.read === undefined && this.#server.backup === undefined;
+    return !this.hasTables && this.#serverWideLocks.read === undefined && this.#serverWideLocks.backup === undefined;
   }
 
   /** Marks the session as closed, so that a lock granted later is released immediately. */

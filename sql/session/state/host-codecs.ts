@@ -11,10 +11,10 @@ function algorithmOf({ mode }: CipherRequest): string {
 }
 
 /** The ids reserved per microsecond, so that a process started later begins above all ids of an earlier one. */
-const SHORT_IDS_PER_MICRO = 4096n;
+const UUID_SHORTS_PER_MICROSECOND = 4096n;
 
 class NodeCodecs implements HostCodecs {
-  #lastShortId = 0n;
+  #lastUuidShort = 0n;
 
   encrypt(request: CipherRequest, bytes: Uint8Array): Uint8Array {
     const cipher = createCipheriv(algorithmOf(request), request.key, request.vector ?? null);
@@ -52,8 +52,8 @@ class NodeCodecs implements HostCodecs {
   }
 
   nextShortId(currentMicros: number): bigint {
-    if (this.#lastShortId === 0n) this.#lastShortId = BigInt(currentMicros) * SHORT_IDS_PER_MICRO;
-    return ++this.#lastShortId;
+    if (this.#lastUuidShort === 0n) this.#lastUuidShort = BigInt(currentMicros) * UUID_SHORTS_PER_MICROSECOND;
+    return ++this.#lastUuidShort;
   }
 }
 

@@ -22,7 +22,7 @@ export const MAX_STATEMENT_ATTEMPTS = 256;
 export const MAX_REPLANS = 64;
 
 /** The size of the private plan cache of a session with temporary tables. */
-export const OWN_PLANS_BYTES = 4 * 1024 * 1024;
+export const PRIVATE_PLAN_CACHE_BYTES = 4 * 1024 * 1024;
 
 /** The maximum number of prepared XA transactions. Exceeding it gives error 1401. */
 export const MAX_PREPARED_XA_TRANSACTIONS = 4_096;

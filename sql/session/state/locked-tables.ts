@@ -9,17 +9,17 @@ import { tablesOf } from '../../execution/ddl/view-references.ts';
 import { affectedTables } from '../../execution/dml/guarded-write.ts';
 import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
 import type { LockRequest } from '../../schema/catalog/explicit-locks.ts';
-import { refuseMerged } from '../../schema/catalog/merged-tables.ts';
+import { rejectMergeTable } from '../../schema/catalog/merged-tables.ts';
 import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
-import { tableAt, tablesNamed } from '../../schema/privilege/read-tables.ts';
-import { databaseAt } from '../../statement/default-database.ts';
-import type { Need } from '../../statement/required-privileges.ts';
+import { qualifiedTable, tablesNamed } from '../../schema/privilege/read-tables.ts';
+import { givenOrCurrentDatabase } from '../../statement/default-database.ts';
+import type { PrivilegeRequirement } from '../../statement/required-privileges.ts';
 import { traitsOf } from '../../statement/traits.ts';
 
 /** The maximum nesting depth of views. */
-const MAX_DEPTH = 64;
+const MAX_NESTING_DEPTH = 64;
 const OPEN_SCHEMAS: ReadonlySet<string> = new Set(['information_schema', 'performance_schema']);
-const READING: ReadonlySet<string> = new Set(['SELECT', 'SHOW VIEW']);
+const READ_PRIVILEGES: ReadonlySet<string> = new Set(['SELECT', 'SHOW VIEW']);
 
 export interface LockedTable {
   readonly database: string;
@@ -43,16 +43,16 @@ export function tablesToLock(
       if (!schema.hasDatabase(database)) throw sqlErrors.badDb(database);
       throw sqlErrors.noSuchTable(database, name);
     }
-    refuseMerged(table);
+    rejectMergeTable(table);
     found.push({ database, table, ...as });
-    if (table.view === undefined || depth >= MAX_DEPTH) return;
+    if (table.view === undefined || depth >= MAX_NESTING_DEPTH) return;
     for (const part of tablesOf(table, database)) {
       add(part.database, part.name, { alias: part.name, mode: as.mode }, depth + 1);
     }
   };
-  refuseMixture(named, currentDatabase);
+  rejectMixedSystemTableLocks(named, currentDatabase);
   for (const { table, alias, mode } of named) {
-    const database = databaseAt(table.schema, currentDatabase);
+    const database = givenOrCurrentDatabase(table.schema, currentDatabase);
     const as = { alias: alias?.name ?? table.name.name, mode: mode === 'write' ? 'write' : 'read' } as const;
     add(database, table.name.name, as, 0);
   }
@@ -60,7 +60,7 @@ export function tablesToLock(
 }
 
 /** Throws error 1428 if write locks on system tables are combined with any other locks. */
-function refuseMixture(named: LockTables['tables'], currentDatabase: string | null): void {
+function rejectMixedSystemTableLocks(named: LockTables['tables'], currentDatabase: string | null): void {
   const writesSystem = named.map(
     ({ table, mode }) => mode === 'write' && (table.schema?.name ?? currentDatabase)?.toLowerCase() === 'mysql',
   );
@@ -79,7 +79,7 @@ export function lockRequestFor(tables: readonly LockedTable[], schema: CatalogSn
 }
 
 /** Returns the locked tables with their current names and ids, without those that were dropped. */
-export function asOfNow(tables: readonly LockedTable[], schema: CatalogSnapshot): readonly LockedTable[] {
+export function refreshLockedTables(tables: readonly LockedTable[], schema: CatalogSnapshot): readonly LockedTable[] {
   return tables.flatMap((locked): readonly LockedTable[] => {
     const same = schema.tableById(locked.table.id);
     const place = same && [...schema.databases.values()].find(({ info }) => info.id === same.databaseId);
@@ -97,13 +97,13 @@ export function asOfNow(tables: readonly LockedTable[], schema: CatalogSnapshot)
 export function checkLocked(
   locked: readonly LockedTable[],
   statement: Statement,
-  needs: readonly Need[],
+  needs: readonly PrivilegeRequirement[],
   { database, isTemporary }: { readonly database: string | null; isTemporary(database: string, name: string): boolean },
 ): void {
   if (statement.kind === 'lock-tables' || statement.kind === 'flush') return;
   if (statement.kind === 'show') {
     const { what } = statement;
-    const place = what.kind === 'create table' ? tableAt(what.table, database) : undefined;
+    const place = what.kind === 'create table' ? qualifiedTable(what.table, database) : undefined;
     if (place !== undefined && !isTemporary(place.database, place.table)) {
       requireLock(locked, { ...place, alias: place.table }, false);
     }
@@ -112,22 +112,22 @@ export function checkLocked(
   const traits = traitsOf(statement);
   if (!traits.runsUnderLockTables) throw sqlErrors.lockOrActiveTransaction();
   const changes = traits.commitsImplicitly && traits.refusedInReadOnlyTransaction;
-  const written = writtenNames(statement);
+  const written = modifiedAliasPredicate(statement);
   for (const { database: home, table, alias = table } of tablesNamed(statement, database)) {
     if (OPEN_SCHEMAS.has(home.toLowerCase()) || isTemporary(home, table)) continue;
     requireLock(locked, { database: home, table, alias }, written(alias));
   }
   if (statement.kind === 'query' || statement.kind === 'update' || statement.kind === 'delete') return;
   // The target names of a rename do not exist yet, so they need no lock.
-  const given = newNames(statement);
+  const given = newTableNames(statement);
   for (const need of needs) {
     if (need.kind !== 'table' || given.includes(need.table) || OPEN_SCHEMAS.has(need.database.toLowerCase())) continue;
-    const writes = changes || need.privileges.some((privilege) => !READING.has(privilege));
+    const writes = changes || need.privileges.some((privilege) => !READ_PRIVILEGES.has(privilege));
     if (writes) requireLock(locked, { ...need, alias: need.table }, statement.kind !== 'analyze-table');
   }
 }
 
-function newNames(statement: Statement): readonly string[] {
+function newTableNames(statement: Statement): readonly string[] {
   if (statement.kind === 'rename-table') return statement.renames.map(({ to }) => to.name.name);
   if (statement.kind !== 'alter-table') return [];
   const names = statement.actions.flatMap((action) => (action.kind === 'rename-table' ? [action.to.name.name] : []));
@@ -147,7 +147,7 @@ function requireLock(
 }
 
 /** Returns a test for the aliases that the statement modifies. */
-function writtenNames(statement: Statement): (alias: string) => boolean {
+function modifiedAliasPredicate(statement: Statement): (alias: string) => boolean {
   if (statement.kind === 'delete') {
     const { targets, from } = statement;
     const names = new Set(targets?.map(({ name }) => name.name) ?? from.flatMap(namesIn));

@@ -38,7 +38,7 @@ export class OpenHandlers {
   /** Throws error 1109 if the handler is not open, or its table has since been altered or dropped. */
   get(name: string, planner: StatementPlanner): OpenTable {
     const open = this.#tables.get(name.toLowerCase());
-    const now = open && tableNow(planner, open);
+    const now = open && currentTableInfo(planner, open);
     if (open !== undefined && now !== undefined && isSameTable(open.table, now)) {
       open.table = now;
       return open;
@@ -62,7 +62,7 @@ export class OpenHandlers {
   }
 }
 
-function tableNow(planner: StatementPlanner, { database, table }: OpenTable): TableInfo | undefined {
+function currentTableInfo(planner: StatementPlanner, { database, table }: OpenTable): TableInfo | undefined {
   try {
     return planner.storedTable(database, table.name);
   } catch (error) {

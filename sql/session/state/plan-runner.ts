@@ -24,7 +24,7 @@ import {
 import type { HeldLocks } from './held-locks.ts';
 import { MAX_STATEMENT_ATTEMPTS } from './limits.ts';
 import { drain } from './result-delivery.ts';
-import type { Answer } from './session.ts';
+import type { ResultDestination } from './session.ts';
 import type { StatementPlanner } from './statement-planner.ts';
 import { type RunningSession, StatementRun } from './statement-run.ts';
 import type { StatementWaits } from './statement-waits.ts';
@@ -34,7 +34,7 @@ import { transactionFailure } from './transaction-errors.ts';
 /** A sql_select_limit of at least this means no limit. The default, 2^64 − 1, is not exact as a double. */
 const MAX_SELECT_LIMIT = 2 ** 63;
 
-const STAGES: Readonly<Partial<Record<StatementKind, string>>> = {
+const PROCESS_STATE_BY_KIND: Readonly<Partial<Record<StatementKind, string>>> = {
   insert: 'update',
   update: 'updating',
   delete: 'updating',
@@ -52,7 +52,7 @@ export class PlanRunner {
   /** The waits of the current statement. */
   waits: StatementWaits;
   #keepsWaitResults = false;
-  #isUntimed = false;
+  #ignoresExecutionTimeout = false;
   /** Whether the last query did a full table scan. */
   readsWholeTable = false;
   /** The totals over all plans of the current command. */
@@ -69,7 +69,7 @@ export class PlanRunner {
   /** The innermost statement's state for the process list, in MySQL's wording. */
   get stage(): string | undefined {
     if (this.#running === undefined) return undefined;
-    return this.#running.stage ?? this.waits.stage ?? STAGES[this.#running.statementKind];
+    return this.#running.stage ?? this.waits.stage ?? PROCESS_STATE_BY_KIND[this.#running.statementKind];
   }
 
   /** Starts a new client command. */
@@ -89,7 +89,7 @@ export class PlanRunner {
 
   /** Exempts the next plan from max_execution_time. */
   ignoreTimeLimit(): void {
-    this.#isUntimed = true;
+    this.#ignoresExecutionTimeout = true;
   }
 
   /** Throws error 1317 if the statement or its connection was killed, and 3024 if the running plan has timed out. */
@@ -107,7 +107,7 @@ export class PlanRunner {
     parameters: readonly Datum[],
     kind: StatementKind,
     ignore: boolean,
-    answer: Answer,
+    answer: ResultDestination,
   ): ValueOrPromise<void> {
     this.#session.access.check(plan.needs);
     // The writes of an open transaction would be rolled back anyway if its client left.
@@ -117,8 +117,8 @@ export class PlanRunner {
     if (wait !== undefined) return this.#runAfter(wait, () => this.run(plan, parameters, kind, ignore, answer));
     const { state, transaction } = this.#session;
     const outer = this.#running;
-    const deadlineMs = this.#isUntimed || outer !== undefined ? 0 : this.#deadlineMs(plan, kind);
-    this.#isUntimed = false;
+    const deadlineMs = this.#ignoresExecutionTimeout || outer !== undefined ? 0 : this.#deadlineMs(plan, kind);
+    this.#ignoresExecutionTimeout = false;
     const limitMs = plan.isOneRow === true ? 0 : deadlineMs;
     const run = new StatementRun(this.#session, parameters, kind, ignore, limitMs, outer);
     run.namedTables = plan.namedTables;
@@ -129,7 +129,7 @@ export class PlanRunner {
     if (selectLimit < MAX_SELECT_LIMIT && kind === 'select' && plan.hasLimit !== true && isForClient) {
       run.selectLimit = selectLimit;
     }
-    if (outer !== undefined) return this.#runInner(plan, run, answer);
+    if (outer !== undefined) return this.#runNestedStatement(plan, run, answer);
     this.readsWholeTable = plan.readsWholeTable === true && !isInProgram;
     if (this.#keepsWaitResults) this.waits.restart();
     else this.waits.clear(deadlineMs);
@@ -151,7 +151,7 @@ export class PlanRunner {
   }
 
   /** Runs a nested statement, with its own waits and its own rollback point. */
-  #runInner(plan: ExecutablePlan, run: StatementRun, answer: Answer): ValueOrPromise<void> {
+  #runNestedStatement(plan: ExecutablePlan, run: StatementRun, answer: ResultDestination): ValueOrPromise<void> {
     const { transaction, state } = this.#session;
     const { waits } = this;
     const variables = state.userVariables.enterInner();
@@ -170,21 +170,21 @@ export class PlanRunner {
     );
   }
 
-  #runToEnd(plan: ExecutablePlan, run: StatementRun, answer: Answer): ValueOrPromise<void> {
+  #runToEnd(plan: ExecutablePlan, run: StatementRun, answer: ResultDestination): ValueOrPromise<void> {
     const outer = this.#running;
     this.#running = run;
     try {
-      const done = this.#attempt(plan, run, answer, 1);
-      if (isPromise(done)) return done.finally(() => this.#end(plan, run, outer));
-      this.#end(plan, run, outer);
+      const done = this.#runAttempt(plan, run, answer, 1);
+      if (isPromise(done)) return done.finally(() => this.#endStatement(plan, run, outer));
+      this.#endStatement(plan, run, outer);
       return done;
     } catch (error) {
-      this.#end(plan, run, outer);
+      this.#endStatement(plan, run, outer);
       throw error;
     }
   }
 
-  #end(plan: ExecutablePlan, run: StatementRun, outer: StatementRun | undefined): void {
+  #endStatement(plan: ExecutablePlan, run: StatementRun, outer: StatementRun | undefined): void {
     this.#session.state.planning.isLastPlanFromBinding = plan.isFromBinding === true;
     this.#running = outer;
     const counter = outer ?? this;
@@ -199,7 +199,12 @@ export class PlanRunner {
     return limitMs === 0 ? 0 : this.#session.env.clock.monotonicMs() + limitMs;
   }
 
-  #attempt(plan: ExecutablePlan, run: StatementRun, answer: Answer, attempt: number): ValueOrPromise<void> {
+  #runAttempt(
+    plan: ExecutablePlan,
+    run: StatementRun,
+    answer: ResultDestination,
+    attempt: number,
+  ): ValueOrPromise<void> {
     try {
       run.checkInterrupted();
       const guarded = this.#session.transaction.locksReads ? this.#lockReadTables(plan, run) : undefined;
@@ -207,15 +212,17 @@ export class PlanRunner {
         ? guarded.then(() => this.#execute(plan, run, answer))
         : this.#execute(plan, run, answer);
       const done = isPromise(outcome)
-        ? outcome.then((ready) => this.#deliver(plan, run, ready, answer))
-        : this.#deliver(plan, run, outcome, answer);
-      return isPromise(done) ? done.catch((error: unknown) => this.#recover(error, plan, run, answer, attempt)) : done;
+        ? outcome.then((ready) => this.#sendOutcome(plan, run, ready, answer))
+        : this.#sendOutcome(plan, run, outcome, answer);
+      return isPromise(done)
+        ? done.catch((error: unknown) => this.#retryOrRollBack(error, plan, run, answer, attempt))
+        : done;
     } catch (error) {
-      return this.#recover(error, plan, run, answer, attempt);
+      return this.#retryOrRollBack(error, plan, run, answer, attempt);
     }
   }
 
-  #execute(plan: ExecutablePlan, run: StatementRun, { writer }: Answer): ValueOrPromise<StatementOutcome> {
+  #execute(plan: ExecutablePlan, run: StatementRun, { writer }: ResultDestination): ValueOrPromise<StatementOutcome> {
     plan.reportIgnoredHints?.(run);
     return this.#session.server.offload?.execute(plan, run, this.#session, writer) ?? plan.execute(run);
   }
@@ -231,7 +238,12 @@ export class PlanRunner {
     });
   }
 
-  #deliver(plan: ExecutablePlan, run: StatementRun, outcome: StatementOutcome, answer: Answer): ValueOrPromise<void> {
+  #sendOutcome(
+    plan: ExecutablePlan,
+    run: StatementRun,
+    outcome: StatementOutcome,
+    answer: ResultDestination,
+  ): ValueOrPromise<void> {
     if (outcome.kind === 'ok') {
       const finished = this.#session.transaction.finishStatement();
       if (isPromise(finished)) return finished.then(() => this.#deliverOk(outcome, answer));
@@ -248,7 +260,7 @@ export class PlanRunner {
     plan: ExecutablePlan,
     run: StatementRun,
     outcome: StatementOutcome & { readonly kind: 'rows' },
-    answer: Answer,
+    answer: ResultDestination,
   ): ValueOrPromise<void> {
     if (plan.isWrite) return this.#deliverLockedRows(run, outcome, answer);
     const { writer } = answer;
@@ -266,17 +278,17 @@ export class PlanRunner {
     const rows = drain(outcome.source, send, () => run.yieldIfDue());
     const finish = (count: number): ValueOrPromise<void> => {
       if (!run.hasSentColumns) writer.columns(outcome.columns, answer.more);
-      return this.#finishRows(run.foundRows ?? count, answer);
+      return this.#endResultSet(run.foundRows ?? count, answer);
     };
     return isPromise(rows) ? rows.then(finish) : finish(rows);
   }
 
-  #deliverOk(outcome: StatementOutcome & { readonly kind: 'ok' }, answer: Answer): void {
+  #deliverOk(outcome: StatementOutcome & { readonly kind: 'ok' }, answer: ResultDestination): void {
     this.#session.state.rowCount = outcome.result.affectedRows;
     answer.writer.ok({ ...outcome.result, warnings: this.#session.state.warningCount }, answer.more);
   }
 
-  #finishRows(count: number, answer: Answer): ValueOrPromise<void> {
+  #endResultSet(count: number, answer: ResultDestination): ValueOrPromise<void> {
     this.#session.state.foundRows = count;
     this.#session.state.rowCount = -1;
     const finished = this.#session.transaction.finishStatement();
@@ -289,7 +301,7 @@ export class PlanRunner {
   async #deliverLockedRows(
     run: StatementRun,
     outcome: StatementOutcome & { readonly kind: 'rows' },
-    answer: Answer,
+    answer: ResultDestination,
   ): Promise<void> {
     const held = new SpillableRowBuffer(outcome.source.output, run);
     const pause = () => run.yieldIfDue();
@@ -298,7 +310,7 @@ export class PlanRunner {
       answer.writer.columns(outcome.columns, answer.more);
       run.hasSentColumns = true;
       await drain(held.reader(), (batch) => answer.writer.rows(batch), pause);
-      await this.#finishRows(run.foundRows ?? count, answer);
+      await this.#endResultSet(run.foundRows ?? count, answer);
     } finally {
       await held.close();
     }
@@ -307,20 +319,20 @@ export class PlanRunner {
   /**
    * Retries the statement after a write conflict. Otherwise, rolls it back and throws the corresponding MySQL error.
    */
-  #recover(
+  #retryOrRollBack(
     error: unknown,
     plan: ExecutablePlan,
     run: StatementRun,
-    answer: Answer,
+    answer: ResultDestination,
     attempt: number,
   ): ValueOrPromise<void> {
-    if (error instanceof StatementSuspended) return this.#resume(error, plan, run, answer, attempt);
+    if (error instanceof StatementSuspended) return this.#resumeSuspendedStatement(error, plan, run, answer, attempt);
     const isTransactionError = error instanceof TransactionError;
     const canRetry = plan.isWrite ? !run.hasSentColumns : this.#session.transaction.locksReads && run.sentRows === 0;
     if (isTransactionError && error.kind === 'write-conflict' && canRetry && attempt < MAX_STATEMENT_ATTEMPTS) {
       this.#session.transaction.prepareRedo();
-      this.#forgetEffects(run);
-      return this.#attempt(plan, run, answer, attempt + 1);
+      this.#undoVariablesAndWarnings(run);
+      return this.#runAttempt(plan, run, answer, attempt + 1);
     }
     const failure = isTransactionError ? transactionFailure(error, false, this.#session.planner.schema()) : undefined;
     // An error that ends the transaction also ends the outer statement. No condition handler can catch it.
@@ -345,7 +357,7 @@ export class PlanRunner {
   /**
    * Undoes the statement's changes to user variables and its warnings before a retry, which will produce them again.
    */
-  #forgetEffects(run: StatementRun): void {
+  #undoVariablesAndWarnings(run: StatementRun): void {
     const { state } = this.#session;
     run.redo();
     state.userVariables.undoStatement();
@@ -353,24 +365,24 @@ export class PlanRunner {
   }
 
   /** Waits, and then restarts a suspended statement. If rows have already been sent, it keeps the same snapshot. */
-  async #resume(
+  async #resumeSuspendedStatement(
     suspended: StatementSuspended,
     plan: ExecutablePlan,
     run: StatementRun,
-    answer: Answer,
+    answer: ResultDestination,
     attempt: number,
   ): Promise<void> {
     try {
       await suspended.ready;
     } catch (error) {
-      return this.#recover(error, plan, run, answer, attempt);
+      return this.#retryOrRollBack(error, plan, run, answer, attempt);
     }
     // As in MySQL, a killed statement that was only sleeping completes, and its SLEEP returns 1.
     if (plan.isOneRow === true && this.waits.wasWokenUp) this.#session.outliveKill();
     if (run.sentRows === 0) this.#session.transaction.prepareRedo();
-    this.#forgetEffects(run);
+    this.#undoVariablesAndWarnings(run);
     this.waits.restart();
     if (this.waits.isOverdue) run.expire();
-    await this.#attempt(plan, run, answer, attempt);
+    await this.#runAttempt(plan, run, answer, attempt);
   }
 }

@@ -12,7 +12,7 @@ export type BatchSink = (batch: Batch) => ValueOrPromise<void>;
 export type Pause = () => Promise<void> | undefined;
 
 /** Smaller batches skip the check for yielding, which reads the clock. Most statements return only one such batch. */
-const MIN_ROWS_FOR_PAUSE = 64;
+const MIN_ROWS_BEFORE_YIELD = 64;
 
 /** Returns the number of rows. The operator is always closed. */
 export function drain(source: Operator, sink: BatchSink, pause: Pause): ValueOrPromise<number> {
@@ -21,7 +21,7 @@ export function drain(source: Operator, sink: BatchSink, pause: Pause): ValueOrP
   let pending: ValueOrPromise<Batch | null> | undefined;
   try {
     const opened = source.open();
-    if (isPromise(opened)) return drainLater(source, sink, pause, opened, 0, undefined);
+    if (isPromise(opened)) return drainAsync(source, sink, pause, opened, 0, undefined);
     for (;;) {
       const next = source.next();
       if (isPromise(next)) {
@@ -31,18 +31,18 @@ export function drain(source: Operator, sink: BatchSink, pause: Pause): ValueOrP
       if (next === null) break;
       rows += next.length;
       const sent = sink(next);
-      waiting = isPromise(sent) ? sent : next.length < MIN_ROWS_FOR_PAUSE ? undefined : pause();
+      waiting = isPromise(sent) ? sent : next.length < MIN_ROWS_BEFORE_YIELD ? undefined : pause();
       if (waiting !== undefined) break;
     }
   } catch (error) {
     return closeAndThrow(source, error);
   }
-  if (waiting !== undefined || pending !== undefined) return drainLater(source, sink, pause, waiting, rows, pending);
+  if (waiting !== undefined || pending !== undefined) return drainAsync(source, sink, pause, waiting, rows, pending);
   const closed = source.close();
   return isPromise(closed) ? closed.then(() => rows) : rows;
 }
 
-async function drainLater(
+async function drainAsync(
   source: Operator,
   sink: BatchSink,
   pause: Pause,

@@ -8,7 +8,7 @@ interface Change {
 }
 
 /** The net changes at one moment, by table id. */
-export type RowCountMark = ReadonlyMap<number, Change>;
+export type RowCountSnapshot = ReadonlyMap<number, Change>;
 
 export class RowCountChanges {
   readonly #changes = new Map<number, Change>();
@@ -17,12 +17,12 @@ export class RowCountChanges {
     this.#changes.set(tableId, { statistics, rows: rows + (this.#changes.get(tableId)?.rows ?? 0) });
   }
 
-  mark(): RowCountMark {
+  mark(): RowCountSnapshot {
     return new Map(this.#changes);
   }
 
   /** Undoes the changes since `mark`, or all of them. */
-  undo(mark?: RowCountMark): void {
+  undo(mark?: RowCountSnapshot): void {
     for (const [tableId, { statistics, rows }] of this.#changes) {
       const kept = mark?.get(tableId)?.rows ?? 0;
       statistics.add(tableId, kept - rows);

@@ -11,8 +11,8 @@ import type { SessionAccess } from '../../schema/privilege/account-access.ts';
 import type { ReplayedRows } from '../../statement/event-decoder.ts';
 import type { ProgramInfo } from '../../statement/program-info.ts';
 import type { CachedPreparedStatement, PreparedStatement } from '../plan-cache/prepared-statements.ts';
-import type { Answer } from './session.ts';
-import type { InnerPrograms } from './statement-run.ts';
+import type { ResultDestination } from './session.ts';
+import type { StoredProgramCallStack } from './statement-run.ts';
 
 export interface StatementRunner {
   /**
@@ -27,11 +27,15 @@ export interface StatementRunner {
   /** Parses a text for PREPARE. The result keeps a reference to `text`. Throws 1037, 1064, 1065 and 3170. */
   parsePrepared(text: Buffer): CachedPreparedStatement;
   /** Throws 1210 if the number of parameters is wrong. */
-  runPrepared(prepared: PreparedStatement, parameters: readonly BoundParameter[], answer: Answer): ValueOrPromise<void>;
+  runPrepared(
+    prepared: PreparedStatement,
+    parameters: readonly BoundParameter[],
+    answer: ResultDestination,
+  ): ValueOrPromise<void>;
   /** Runs a query or DDL statement that the server has composed, as part of the current statement. */
-  runText(sql: string | Buffer, answer: Answer): ValueOrPromise<void>;
+  runText(sql: string | Buffer, answer: ResultDestination): ValueOrPromise<void>;
   /** Like `runText`, for a query that is likely to recur with other literals. It uses the plan cache. */
-  runCachedText(sql: string, answer: Answer): ValueOrPromise<void>;
+  runCachedText(sql: string, answer: ResultDestination): ValueOrPromise<void>;
   /** Calls `run` with information_schema describing `schema`, or the cluster's current schema if it is undefined. */
   describing(schema: CatalogSnapshot | undefined, run: () => ValueOrPromise<void>): ValueOrPromise<void>;
   /** Returns the value of `SELECT expression`. */
@@ -47,7 +51,7 @@ export interface StatementRunner {
   authorize(statement: Statement): void;
 }
 
-export interface ProgramRunner extends InnerPrograms {
+export interface ProgramRunner extends StoredProgramCallStack {
   /** The stored programs that are running, the innermost last. */
   readonly running: ProgramInfo[];
   /** The privileges of definers by account, each valid for one generation of the account store. */

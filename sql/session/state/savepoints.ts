@@ -4,13 +4,13 @@ import { defined } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import type { Checkpoint } from '../../../tikv-lite/index.ts';
 import { MAX_SAVEPOINTS } from './limits.ts';
-import type { RowCountMark } from './row-count-changes.ts';
+import type { RowCountSnapshot } from './row-count-changes.ts';
 
 export interface Savepoint {
   readonly name: string;
   /** Undefined if the storage transaction had not begun yet, which means rolling back to its start. */
   readonly checkpoint: Checkpoint | undefined;
-  readonly rowCounts: RowCountMark | undefined;
+  readonly rowCounts: RowCountSnapshot | undefined;
   /** The transaction had not used a table yet. */
   readonly isAtStart: boolean;
 }

@@ -21,7 +21,7 @@ import { waitForPosition } from '../replication/channels/wait-for-position.ts';
 import { waitForGtids } from '../replication/wait-for-gtids.ts';
 import { typedVariable } from '../variables/typed-variable.ts';
 import { findVariable } from '../variables/variable-definition.ts';
-import { withReplicatedChanges } from './replicated-changes.ts';
+import { readThenCatchUp } from './replicated-changes.ts';
 import type { ServerContext } from './server-context.ts';
 import type { SessionState } from './session-state.ts';
 import type { StatementWaits } from './statement-waits.ts';
@@ -122,13 +122,13 @@ export class SessionFunctionsView implements SessionFunctions {
     if (scope === 'session' && !definition.hasSession) {
       throw sqlErrors.incorrectGlobalLocalVariable(definition.name, 'GLOBAL');
     }
-    this.#requireLog(definition.name);
+    this.#requireBinlogCaughtUp(definition.name);
     const value = scope === 'global' ? this.#server.globals.get(definition) : this.#state.variables.get(definition);
     return typedVariable(definition, value);
   }
 
   /** Throws BinlogLagError the first time that a statement reads a GTID set, so that it waits for the binlog to catch up. */
-  #requireLog(name: string): void {
+  #requireBinlogCaughtUp(name: string): void {
     const { binlog } = this.#server;
     if (binlog !== undefined && GTID_SET_VARIABLES.has(name) && !this.#state.hasReadLog)
       throw new BinlogLagError(binlog.status());
@@ -154,14 +154,12 @@ export class SessionFunctionsView implements SessionFunctions {
 
   waitForGtids(gtids: GtidSet, timeoutSeconds: number): number {
     const server = this.#server;
-    return this.#waits().ask((signal) =>
-      withReplicatedChanges(server, waitForGtids(server, gtids, timeoutSeconds, signal)),
-    );
+    return this.#waits().ask((signal) => readThenCatchUp(server, waitForGtids(server, gtids, timeoutSeconds, signal)));
   }
 
   waitForSourcePosition(wait: SourcePositionWait): number | null {
     const server = this.#server;
-    return this.#waits().ask((signal) => withReplicatedChanges(server, waitForPosition(server, wait, signal)));
+    return this.#waits().ask((signal) => readThenCatchUp(server, waitForPosition(server, wait, signal)));
   }
 
   loadFile(name: string): FileContents {

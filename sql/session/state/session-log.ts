@@ -4,14 +4,14 @@ import type { SqlError } from '../../../engine/index.ts';
 import type { GeneralCommand } from '../monitoring/logs/general-log.ts';
 import type { LoggedSession } from '../monitoring/logs/logged-session.ts';
 import type { ServerLogs } from '../monitoring/logs/server-logs.ts';
-import { loggedText, type RunStatement, StatementEnd } from '../monitoring/logs/statement-end.ts';
+import { type ExecutedStatement, loggedText, StatementEnd } from '../monitoring/logs/statement-end.ts';
 import { OWN_CONNECTION } from '../monitoring/process-list.ts';
 import { trimmedText } from './binlog-metadata.ts';
 import type { SessionState } from './session-state.ts';
 
 type LoggedProcess = Omit<LoggedSession, 'database'>;
 
-export interface EndedCommand extends Pick<RunStatement, 'isPrepared' | 'summary' | 'executedText'> {
+export interface EndedCommand extends Pick<ExecutedStatement, 'isPrepared' | 'summary' | 'executedText'> {
   readonly text: Buffer;
   readonly tookMs: number;
   readonly error: SqlError | undefined;

@@ -16,7 +16,7 @@ import { SessionState } from './session-state.ts';
 import { TransactionControl } from './transaction-control.ts';
 import type { IsolationLevel } from './transaction-mode.ts';
 
-export function openState(session: Session): SessionState {
+export function createSessionState(session: Session): SessionState {
   const { server, identity, login } = session;
   const computed = new Map<string, ComputedVariable>([
     ['pseudo_thread_id', () => identity.connectionId],
@@ -53,7 +53,7 @@ export function applyClientFlags(state: SessionState, { capabilities }: Connecti
   state.refresh();
 }
 
-export function openLocks(session: Session): HeldLocks {
+export function createHeldLocks(session: Session): HeldLocks {
   const { state } = session;
   return new HeldLocks({
     locks: session.planner.catalog,

@@ -8,14 +8,14 @@ import { typedVariable } from '../variables/typed-variable.ts';
 import { requireVariable } from '../variables/variable-definition.ts';
 import type { SessionVariables } from '../variables/variable-store.ts';
 
-export interface PlanSharing {
+export interface SharedPlanningContext {
   readonly settings: PlanSettingsPool;
   readonly bindings?: BindingStore | undefined;
   /** CLIENT_FOUND_ROWS. */
   readonly countFoundRows: boolean;
 }
 
-interface Source {
+interface PlanningSessionState {
   readonly variables: SessionVariables;
   readonly database: string | null;
   readonly sqlMode: SqlMode;
@@ -25,29 +25,29 @@ interface Source {
 export class SessionPlanning {
   /** `last_plan_from_binding`: the last statement with a plan took its hints from a binding. */
   isLastPlanFromBinding = false;
-  readonly #source: Source;
-  readonly #plans: PlanSharing;
+  readonly #source: PlanningSessionState;
+  readonly #sharedContext: SharedPlanningContext;
   #settings: PlanSettings | undefined;
   #bindings = NO_BINDINGS;
   /** The id of the global bindings when `#settings` was built. */
-  #globalBindings = 0;
+  #globalBindingSetId = 0;
 
-  constructor(source: Source, plans: PlanSharing) {
+  constructor(source: PlanningSessionState, plans: SharedPlanningContext) {
     this.#source = source;
-    this.#plans = plans;
+    this.#sharedContext = plans;
   }
 
   /** The settings that affect this session's plans. They are part of the plan cache key. */
   get settings(): PlanSettings {
-    const globalBindings = this.#plans.bindings?.global.id ?? 0;
-    if (this.#settings !== undefined && globalBindings === this.#globalBindings) return this.#settings;
+    const globalBindings = this.#sharedContext.bindings?.global.id ?? 0;
+    if (this.#settings !== undefined && globalBindings === this.#globalBindingSetId) return this.#settings;
     const usesBindings = this.#source.variables.getByName('tidb_use_plan_baselines') === 1;
-    this.#globalBindings = globalBindings;
-    this.#settings = this.#plans.settings.get({
+    this.#globalBindingSetId = globalBindings;
+    this.#settings = this.#sharedContext.settings.get({
       sessionBindings: usesBindings ? this.#bindings.id : 0,
       globalBindings: usesBindings ? globalBindings : 0,
       database: this.#source.database,
-      countFoundRows: this.#plans.countFoundRows,
+      countFoundRows: this.#sharedContext.countFoundRows,
       sqlMode: this.#source.sqlMode,
       collationConnection: this.#source.collationConnection,
       variable: (name) => {
@@ -63,7 +63,7 @@ export class SessionPlanning {
     const current = this.settings;
     return prepared === undefined || prepared === current
       ? current
-      : this.#plans.settings.forExecution(current, prepared);
+      : this.#sharedContext.settings.forExecution(current, prepared);
   }
 
   /** The session's own plan bindings. */

@@ -12,17 +12,17 @@ import { findBinding, type PlanBinding } from '../plan-bindings/plan-binding.ts'
 import { PlanCache } from '../plan-cache/plan-cache.ts';
 import { type PlanRequest, type PlanSettings, requestPlan } from '../plan-cache/plan-settings.ts';
 import { BinlogLagError } from '../replication/binlog-variables.ts';
-import { OWN_PLANS_BYTES } from './limits.ts';
+import { PRIVATE_PLAN_CACHE_BYTES } from './limits.ts';
 import type { Session } from './session.ts';
 import { locksRows } from './statement-kinds.ts';
-import type { OlderTransaction, StatementPlanner } from './statement-planner.ts';
+import type { OlderSnapshotTransaction, StatementPlanner } from './statement-planner.ts';
 import { transactionFailure } from './transaction-errors.ts';
 
 /** The approximate size of the plan for one statement in a stored program. */
-const PROGRAM_PLAN_BYTES = 8192;
+const STORED_PROGRAM_PLAN_BYTES = 8192;
 
 /** The heap that must remain free for the schema to grow, so that statements can still use or shrink it. */
-const SCHEMA_RESERVE_BYTES = 16 * 1024 * 1024;
+const DDL_HEAP_HEADROOM_BYTES = 16 * 1024 * 1024;
 
 export class SessionPlans {
   /** Undefined until the session creates a temporary table. */
@@ -50,7 +50,7 @@ export class SessionPlans {
       this.temporary = await TemporaryTables.open(server.temporaryMemory, env);
       transaction.joinTemporary(new RoutedStorage(server.storage, this.temporary.storage));
       this.planner = server.sharedPlanner.withTemporary(this.temporary);
-      this.cache = new PlanCache(OWN_PLANS_BYTES);
+      this.cache = new PlanCache(PRIVATE_PLAN_CACHE_BYTES);
     }
     return this.temporary;
   };
@@ -80,7 +80,7 @@ export class SessionPlans {
     statement: Statement,
     source: Buffer,
     request: PlanRequest,
-    behind: OlderTransaction,
+    behind: OlderSnapshotTransaction,
   ): ValueOrPromise<ExecutablePlan> {
     const isQuery = statement.kind === 'query' || statement.kind === 'explain';
     if (!isQuery || locksRows(statement)) return this.plan(statement, source, request);
@@ -99,7 +99,7 @@ export class SessionPlans {
   plan(statement: Statement, source: Buffer, request: PlanRequest): ValueOrPromise<ExecutablePlan> {
     // The whole schema is in the heap of every server.
     const mayGrow = statement.kind.startsWith('create-') || statement.kind === 'alter-table';
-    if (mayGrow) requireHeap(this.#session.server.env.host, SCHEMA_RESERVE_BYTES);
+    if (mayGrow) requireHeap(this.#session.server.env.host, DDL_HEAP_HEADROOM_BYTES);
     return this.made(request, () => this.planner.plan(statement, source, request));
   }
 
@@ -120,7 +120,7 @@ export class SessionPlans {
     try {
       const { host, tracer } = this.#session.server.env;
       // The plans of a program add up while it runs.
-      if (this.#session.programs.running.length > 0) requireHeap(host, PROGRAM_PLAN_BYTES);
+      if (this.#session.programs.running.length > 0) requireHeap(host, STORED_PROGRAM_PLAN_BYTES);
       else relieveHeap(host);
       const made = tracer === undefined ? this.withLog(plan) : tracer.span('plan', {}, () => this.withLog(plan));
       return isPromise(made) ? made.catch(refused) : made;

@@ -17,7 +17,7 @@ import { tracedStatement } from '../monitoring/traced-statement.ts';
 import type { LogReader } from '../replication/binlog-reader.ts';
 import { DEFAULT_GROUP } from '../resource-groups/resource-group.ts';
 import { trimmedText } from './binlog-metadata.ts';
-import { GroupedStatement } from './grouped-statement.ts';
+import { StatementInResourceGroup } from './grouped-statement.ts';
 import { MAX_SHOWN_STATEMENT_CHARACTERS } from './limits.ts';
 import type { Session } from './session.ts';
 import { SessionLog } from './session-log.ts';
@@ -35,7 +35,7 @@ export class SessionProcess implements Process {
   sinceMs: number;
   resourceGroup: string | undefined;
   /** The running statement's share of its resource group. Undefined while no resource group is in use. */
-  turn: GroupedStatement | undefined;
+  turn: StatementInResourceGroup | undefined;
   /** Set while the client reads the binlog. */
   reader: LogReader | undefined;
   /** The summary of the running command, if it was looked up before the command ran. */
@@ -47,20 +47,20 @@ export class SessionProcess implements Process {
   readonly #session: Session;
   readonly #activity: AccountActivity;
   #command: ProcessCommand = 'Sleep';
-  #text: Buffer | undefined;
+  #sqlText: Buffer | undefined;
   /** The start of the running statement, which is later than `sinceMs` in a multi-statement text. */
-  #statementSinceMs = 0;
-  /** The text that `lastStatement` returns: that of a prepared statement, or `#lastTextCopy`. */
-  #lastText: Buffer | undefined;
-  #lastTextCopy: Buffer | undefined;
-  #lastTextBytes = 0;
+  #statementStartMs = 0;
+  /** The text that `lastStatement` returns: that of a prepared statement, or `#lastSqlTextCopy`. */
+  #lastSqlText: Buffer | undefined;
+  #lastSqlTextCopy: Buffer | undefined;
+  #lastSqlTextBytes = 0;
   /** The start timestamp of the latest transaction that ran a write or a locking read. */
-  #lockingTs: Ts | undefined;
+  #lockingTransactionStartTs: Ts | undefined;
   #killed: 'query' | 'connection' | undefined;
   /** The client has disconnected without being killed. */
   #hasDisconnected = false;
   /** Whether the running statement may commit something. It is undefined until the statement has been analyzed. */
-  #mayCommit: boolean | undefined;
+  #statementMayCommit: boolean | undefined;
 
   constructor(session: Session) {
     const { identity, server } = session;
@@ -118,20 +118,20 @@ export class SessionProcess implements Process {
   }
 
   statementText(): string | null {
-    return this.#text?.toString('utf8', 0, MAX_SHOWN_STATEMENT_CHARACTERS) ?? null;
+    return this.#sqlText?.toString('utf8', 0, MAX_SHOWN_STATEMENT_CHARACTERS) ?? null;
   }
 
   lastStatement(): string | null {
-    if (this.#lastText === undefined || !this.transaction.inTransaction) return null;
+    if (this.#lastSqlText === undefined || !this.transaction.inTransaction) return null;
     return textForProcessList(
-      this.#lastText.toString('utf8', 0, this.#lastTextBytes).trim(),
+      this.#lastSqlText.toString('utf8', 0, this.#lastSqlTextBytes).trim(),
       this.#session.state.sqlMode,
     );
   }
 
   /** Returns the whole text of the running statement, with the values of a prepared statement filled in. */
   runningText(): string {
-    return this.currentText?.() ?? trimmedText(this.#text ?? NO_TEXT);
+    return this.currentText?.() ?? trimmedText(this.#sqlText ?? NO_TEXT);
   }
 
   isCompressed(): boolean {
@@ -163,16 +163,16 @@ export class SessionProcess implements Process {
   /** As in MySQL, a statement that may commit something runs to its end without its client. Others are interrupted. */
   clientLeft(): void {
     if (this.#killed === undefined) this.#hasDisconnected = true;
-    if (this.#mayCommit === false) this.interrupt();
+    if (this.#statementMayCommit === false) this.interrupt();
   }
 
   get outlivesClient(): boolean {
-    return this.#mayCommit === true;
+    return this.#statementMayCommit === true;
   }
 
   /** Called when the statement, or one that it runs, is about to start. */
   declareEffect(mayCommit: boolean): void {
-    this.#mayCommit ||= mayCommit;
+    this.#statementMayCommit ||= mayCommit;
     if (this.#hasDisconnected) this.clientLeft();
   }
 
@@ -195,14 +195,14 @@ export class SessionProcess implements Process {
   }
 
   begin(command: ProcessCommand, text: Buffer | undefined): void {
-    this.#mayCommit = command === 'Query' || command === 'Execute' ? undefined : false;
+    this.#statementMayCommit = command === 'Query' || command === 'Execute' ? undefined : false;
     const { env, logs, status } = this.#session.server;
     this.#command = command;
-    this.#text = text;
+    this.#sqlText = text;
     this.currentText = undefined;
     this.log.piece = undefined;
     this.sinceMs = env.clock.monotonicMs();
-    this.#statementSinceMs = this.sinceMs;
+    this.#statementStartMs = this.sinceMs;
     this.clearQueryKill();
     status.questions++;
     env.timers.scheduler.noteRequest();
@@ -217,7 +217,7 @@ export class SessionProcess implements Process {
     if ((!resources.isOn && env.tracer === undefined) || this.connectionId === OWN_CONNECTION) return work();
     const scheduled = (): ValueOrPromise<void> => {
       if (!resources.isOn) return work();
-      this.turn = new GroupedStatement(this.#session, resources, text);
+      this.turn = new StatementInResourceGroup(this.#session, resources, text);
       return this.turn.run(work);
     };
     if (env.tracer === undefined) return scheduled();
@@ -230,59 +230,59 @@ export class SessionProcess implements Process {
     this.turn = undefined;
     const endedMs = this.#session.env.clock.monotonicMs();
     const isStatement = this.#command === 'Query' || this.#command === 'Execute';
-    if (isStatement && this.connectionId !== OWN_CONNECTION) this.#summarize(endedMs, error);
+    if (isStatement && this.connectionId !== OWN_CONNECTION) this.#recordStatementSummary(endedMs, error);
     this.#command = 'Sleep';
-    this.#text = undefined;
+    this.#sqlText = undefined;
     this.summary = undefined;
     this.sinceMs = endedMs;
   }
 
   /** Ends one statement of a multi-statement text. `rest` stands for the next one until that has been parsed. */
   nextStatement(rest: Buffer): void {
-    this.#mayCommit = undefined;
+    this.#statementMayCommit = undefined;
     const endedMs = this.#session.env.clock.monotonicMs();
-    if (this.connectionId !== OWN_CONNECTION) this.#summarize(endedMs, undefined);
-    this.#statementSinceMs = endedMs;
+    if (this.connectionId !== OWN_CONNECTION) this.#recordStatementSummary(endedMs, undefined);
+    this.#statementStartMs = endedMs;
     this.summary = undefined;
     this.log.piece = rest;
   }
 
-  #summarize(endedMs: number, error: SqlError | undefined): void {
+  #recordStatementSummary(endedMs: number, error: SqlError | undefined): void {
     const { server, state, planRunner } = this.#session;
     const { database, foundRows, rowCount, sqlMode, warningCount } = state;
-    const text = this.log.piece ?? this.#text ?? NO_TEXT;
+    const text = this.log.piece ?? this.#sqlText ?? NO_TEXT;
     const summary = this.summary ?? server.summaries.ofText(database, text, sqlMode);
     const hasRows = rowCount < 0 && error === undefined;
     const own = this.#activity.statementsOf(summary.event);
-    const tookMs = endedMs - this.#statementSinceMs;
+    const tookMs = endedMs - this.#statementStartMs;
     summary.addWith(own, endedMs, tookMs, Math.max(0, rowCount), hasRows ? foundRows : 0, warningCount);
     summary.readWith(own, planRunner.rowsExamined, planRunner.readsWholeTable);
     if (error !== undefined)
       summary.failWith(own, error, text.toString('utf8', 0, MAX_SHOWN_STATEMENT_CHARACTERS).trim());
-    if (this.transaction.inTransaction) this.#keepLastText(text, summary.mayLock);
-    if (server.logs.watchesEnds || tookMs > state.longQueryMs) this.#logEnd(tookMs, summary, error);
+    if (this.transaction.inTransaction) this.#saveLastSqlText(text, summary.mayLock);
+    if (server.logs.watchesEnds || tookMs > state.longQueryMs) this.#logStatementEnd(tookMs, summary, error);
   }
 
   /** The text of a query is a view of a packet buffer, which is reused after the statement. */
-  #keepLastText(text: Buffer, mayLock: boolean): void {
+  #saveLastSqlText(text: Buffer, mayLock: boolean): void {
     const startTs = this.transaction.open?.startTs;
-    if (mayLock) this.#lockingTs = startTs;
-    else if (startTs !== undefined && startTs === this.#lockingTs) return;
+    if (mayLock) this.#lockingTransactionStartTs = startTs;
+    else if (startTs !== undefined && startTs === this.#lockingTransactionStartTs) return;
     if (this.#command === 'Execute' && text.length <= MAX_SUMMARY_SAMPLE_CHARACTERS) {
-      this.#lastText = text;
-      this.#lastTextBytes = text.length;
+      this.#lastSqlText = text;
+      this.#lastSqlTextBytes = text.length;
       return;
     }
-    this.#lastTextCopy ??= Buffer.alloc(MAX_SUMMARY_SAMPLE_CHARACTERS);
-    this.#lastText = this.#lastTextCopy;
-    this.#lastTextBytes = text.copy(this.#lastTextCopy);
+    this.#lastSqlTextCopy ??= Buffer.alloc(MAX_SUMMARY_SAMPLE_CHARACTERS);
+    this.#lastSqlText = this.#lastSqlTextCopy;
+    this.#lastSqlTextBytes = text.copy(this.#lastSqlTextCopy);
   }
 
   /** Reports the end of a statement to the slow log and the audit log. */
-  #logEnd(tookMs: number, summary: StatementSummary, error: SqlError | undefined): void {
+  #logStatementEnd(tookMs: number, summary: StatementSummary, error: SqlError | undefined): void {
     const isPrepared = this.#command === 'Execute';
     const executedText = (): string | undefined => this.currentText?.();
-    const text = this.#text ?? NO_TEXT;
+    const text = this.#sqlText ?? NO_TEXT;
     this.log.ended({ isPrepared, summary, executedText, text, tookMs, error }, this.#session.planRunner);
   }
 

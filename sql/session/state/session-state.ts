@@ -29,13 +29,13 @@ import { timeZoneOf } from '../variables/time-zone.ts';
 import type { SessionVariables } from '../variables/variable-store.ts';
 import { changeMetadataOf } from './binlog-metadata.ts';
 import { type ClientCharsets, clientCharsets } from './client-text.ts';
-import { type PlanSharing, SessionPlanning } from './session-planning.ts';
+import { SessionPlanning, type SharedPlanningContext } from './session-planning.ts';
 import { SessionTracker } from './session-tracker.ts';
 import type { HistoricalRead } from './transaction-mode.ts';
 import { UserVariables } from './user-variables.ts';
 
 /** The server-wide objects that a session's state uses. */
-interface SharedState extends PlanSharing {
+interface SharedState extends SharedPlanningContext {
   /** The tracker that large user variables are charged to. */
   readonly memory?: MemoryTracker | undefined;
   /** The interned session settings of the binlog. */

@@ -13,14 +13,15 @@ export class SessionTracker {
   }
 
   noteDatabase(name: string | null): void {
-    if (this.#variables.getByName('session_track_schema') === 1) this.#note({ kind: 'schema', name: name ?? '' });
+    if (this.#variables.getByName('session_track_schema') === 1)
+      this.#recordStateChange({ kind: 'schema', name: name ?? '' });
     this.noteState();
   }
 
   /** Reports that the session's state has changed, which connection pools need to know. */
   noteState(): void {
     if (this.#variables.getByName('session_track_state_change') !== 1) return;
-    if (this.#changes?.some(({ kind }) => kind === 'state') !== true) this.#note({ kind: 'state' });
+    if (this.#changes?.some(({ kind }) => kind === 'state') !== true) this.#recordStateChange({ kind: 'state' });
   }
 
   noteVariable(name: string): void {
@@ -30,14 +31,14 @@ export class SessionTracker {
     const definition = findVariable(name);
     if (definition === undefined) return;
     if (tracked !== '*' && !tracked.split(',').some((word) => word.trim() === definition.name)) return;
-    this.#note({
+    this.#recordStateChange({
       kind: 'variable',
       name: definition.name,
       value: variableText(definition, this.#variables.get(definition)),
     });
   }
 
-  #note(change: SessionStateChange): void {
+  #recordStateChange(change: SessionStateChange): void {
     this.#changes ??= [];
     this.#changes.push(change);
   }

@@ -11,9 +11,9 @@ import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
 import type { SessionAccess } from '../../schema/privilege/account-access.ts';
 import type { ChangeMetadata } from '../../statement/binlog-metadata.ts';
 import type { ReplicatedStep } from '../../statement/replica-progress.ts';
-import type { OwnLocks } from '../../statement/statement-context.ts';
+import type { ExplicitSessionLocks } from '../../statement/statement-context.ts';
 import { PreparedStatements } from '../plan-cache/prepared-statements.ts';
-import { withText } from './binlog-metadata.ts';
+import { withStatementText } from './binlog-metadata.ts';
 import { GtidNext } from './gtid-next.ts';
 import type { HeldLocks } from './held-locks.ts';
 import type { Login } from './login.ts';
@@ -22,7 +22,7 @@ import { PlanRunner } from './plan-runner.ts';
 import type { ProgramRunner, StatementRunner } from './runners.ts';
 import type { ServerContext } from './server-context.ts';
 import { SessionFunctionsView } from './session-functions.ts';
-import { applyClientFlags, openLocks, openState, openTransactionControl } from './session-parts.ts';
+import { applyClientFlags, createHeldLocks, createSessionState, openTransactionControl } from './session-parts.ts';
 import { SessionPlans } from './session-plans.ts';
 import { SessionProcess } from './session-process.ts';
 import type { SessionState } from './session-state.ts';
@@ -33,7 +33,7 @@ import type { TransactionControl } from './transaction-control.ts';
 import { XaState } from './xa-state.ts';
 
 /** Where a statement's result goes, and whether another result follows in the same response. */
-export interface Answer {
+export interface ResultDestination {
   readonly writer: ResultWriter;
   readonly more: boolean;
   /** The query evaluates an expression of another statement, such as SET or IF, and so locks what it reads. */
@@ -72,7 +72,7 @@ export class Session implements RunningSession {
   readonly statements: StatementRunner;
   readonly programs: ProgramRunner;
   /** The rows of open cursors. */
-  readonly #heldRows = new Set<SpillableRowBuffer>();
+  readonly #openRowBuffers = new Set<SpillableRowBuffer>();
 
   constructor(
     server: ServerContext,
@@ -85,9 +85,9 @@ export class Session implements RunningSession {
     this.control = control;
     this.login = login;
     this.access = login.access;
-    this.state = openState(this);
+    this.state = createSessionState(this);
     this.plans = new SessionPlans(this);
-    this.locks = openLocks(this);
+    this.locks = createHeldLocks(this);
     this.transaction = openTransactionControl(this);
     this.xa = new XaState(server.branches, this.transaction);
     this.process = new SessionProcess(this);
@@ -111,13 +111,15 @@ export class Session implements RunningSession {
     return this.access.account ?? this.login.account;
   }
 
-  get ownLocks(): OwnLocks | undefined {
+  get ownLocks(): ExplicitSessionLocks | undefined {
     return this.locks.hasTables || this.locks.backupName !== undefined ? this.locks : undefined;
   }
 
   get changeNotes(): ChangeMetadata | undefined {
     const { changeNotes, logsTexts } = this.state;
-    return logsTexts && changeNotes !== undefined ? withText(changeNotes, this.process.runningText()) : changeNotes;
+    return logsTexts && changeNotes !== undefined
+      ? withStatementText(changeNotes, this.process.runningText())
+      : changeNotes;
   }
 
   get described(): CatalogSnapshot | undefined {
@@ -147,13 +149,13 @@ export class Session implements RunningSession {
 
   /** Returns a buffer for rows that outlive their statement. It is closed with the session at the latest. */
   holdRows(types: readonly FieldType[]): SpillableRowBuffer {
-    const rows = new SpillableRowBuffer(types, this.server.memory.lasting, () => this.#heldRows.delete(rows));
-    this.#heldRows.add(rows);
+    const rows = new SpillableRowBuffer(types, this.server.memory.lasting, () => this.#openRowBuffers.delete(rows));
+    this.#openRowBuffers.add(rows);
     return rows;
   }
 
   /** Ends a statement with an OK packet. */
-  ok(answer: Answer, affectedRows = 0, info = ''): void {
+  ok(answer: ResultDestination, affectedRows = 0, info = ''): void {
     this.state.rowCount = affectedRows;
     answer.writer.ok({ affectedRows, lastInsertId: 0, warnings: this.state.warningCount, info }, answer.more);
   }
@@ -182,7 +184,7 @@ export class Session implements RunningSession {
     this.prepared.clear();
     this.planRunner.waits.interrupt();
     const released = chain(
-      forEachSequentially([...this.#heldRows], (rows) => rows.close()),
+      forEachSequentially([...this.#openRowBuffers], (rows) => rows.close()),
       () => this.#releaseLocks(),
     );
     const ended = chain(released, () => chain(this.transaction.rollback(), () => this.plans.dropTemporaryTables()));

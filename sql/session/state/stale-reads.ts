@@ -9,7 +9,7 @@ import {
   DateTime,
   type Datum,
   instantOf,
-  secondOccurrence,
+  laterAmbiguousTime,
   sqlErrors,
   type TypedValue,
 } from '../../../engine/index.ts';
@@ -21,21 +21,21 @@ import { placeholdersOf } from './binlog-metadata.ts';
 import type { Session } from './session.ts';
 import type { HistoricalRead } from './transaction-mode.ts';
 
-const BOUNDED = /^tidb_bounded_staleness$/i;
-const OFFSET = /:\d\d(\.\d*)?[+-]\d\d:\d\d/;
+const BOUNDED_STALENESS_FUNCTION = /^tidb_bounded_staleness$/i;
+const ZONE_OFFSET_PATTERN = /:\d\d(\.\d*)?[+-]\d\d:\d\d/;
 const MICROS_PER_MS = 1000;
 
 /** Returns whether the statement has an AS OF TIMESTAMP or TO TIMESTAMP clause. */
 export function hasAsOfClause(statement: Statement): boolean {
   if (statement.kind === 'flashback-to-timestamp') return true;
-  return (isQuery(statement) || copiesRows(statement)) && asOfExpressions(statement).length > 0;
+  return (isQuery(statement) || isInsertOrCreateFromSelect(statement)) && asOfExpressions(statement).length > 0;
 }
 
 function isQuery({ kind }: Statement): boolean {
   return kind === 'query' || kind === 'explain';
 }
 
-function copiesRows(statement: Statement): boolean {
+function isInsertOrCreateFromSelect(statement: Statement): boolean {
   if (statement.kind === 'insert') return statement.source.kind === 'query';
   return statement.kind === 'create-table' && statement.as !== undefined;
 }
@@ -52,10 +52,12 @@ export async function sourceTimestamp(
 ): Promise<Ts | undefined> {
   if (isQuery(statement) || !hasAsOfClause(statement)) return undefined;
   if (statement.kind !== 'flashback-to-timestamp')
-    return await commonTime(session, asOfExpressions(statement), source, parameters);
+    return await commonAsOfTimestamp(session, asOfExpressions(statement), source, parameters);
   const { time, tables } = statement;
   const ts =
-    typeof time === 'string' ? await tsoOf(session, time) : await commonTime(session, [time], source, parameters);
+    typeof time === 'string'
+      ? await tsoOf(session, time)
+      : await commonAsOfTimestamp(session, [time], source, parameters);
   if (ts < (await oldestRecoverable(session.server.storage)))
     throw sqlErrors.beyondGcLifeTime(tables.map(({ name }) => name.name).join(', '));
   return ts;
@@ -100,7 +102,7 @@ export async function historicalReadOf(
     if (transaction.inTransaction) throw sqlErrors.invalidAsOf("as of timestamp can't be set in transaction.");
     if (past?.origin === 'transaction')
       throw sqlErrors.invalidAsOf("can't use select as of while already set transaction as of");
-    return { origin: 'clause', ts: await commonTime(session, times, source, parameters) };
+    return { origin: 'clause', ts: await commonAsOfTimestamp(session, times, source, parameters) };
   }
   // A query in a trigger or function belongs to the transaction of the statement that invoked it.
   const isOwnTransaction = transaction.isAutocommit && locks.innerDepth === 0;
@@ -109,7 +111,7 @@ export async function historicalReadOf(
   return { origin: 'tidb_read_staleness', ts: composeTs(nowMs + state.readStalenessSeconds * 1000, 0) };
 }
 
-async function commonTime(
+async function commonAsOfTimestamp(
   session: Session,
   times: readonly Expression[],
   source: Buffer,
@@ -139,14 +141,15 @@ export async function timestampOf(
   parameters: readonly BoundParameter[] = [],
 ): Promise<Ts> {
   const evaluate = (expression: Expression): Promise<Ts> => timeOfExpression(session, expression, source, parameters);
-  if (time.kind === 'call' && BOUNDED.test(time.name)) return await boundedTimestamp(session, time.args, evaluate);
+  if (time.kind === 'call' && BOUNDED_STALENESS_FUNCTION.test(time.name))
+    return await boundedStalenessTimestamp(session, time.args, evaluate);
   const ts = await evaluate(time);
   if (ts > (await session.server.storage.currentTs())) throw sqlErrors.readTimestampInFuture();
   return ts;
 }
 
 /** TIDB_BOUNDED_STALENESS(from, to), which is the latest time in the range that is not in the future. */
-async function boundedTimestamp(
+async function boundedStalenessTimestamp(
   session: Session,
   bounds: readonly Expression[],
   evaluate: (bound: Expression) => Promise<Ts>,
@@ -194,10 +197,10 @@ async function timeOf(session: Session, text: string): Promise<Ts> {
   const given = await session.statements.evaluate(`(${text})`);
   const local = given.value instanceof DateTime ? given.value : await toDateTime(session, given);
   if (local === null) throw sqlErrors.invalidAsOf('as of timestamp cannot be NULL');
-  const isInstant = given.type.name === 'timestamp' || OFFSET.test(`${text} ${given.value}`);
+  const isInstant = given.type.name === 'timestamp' || ZONE_OFFSET_PATTERN.test(`${text} ${given.value}`);
   const micros = local.hasZeroPart
     ? 0
-    : instantOf(isInstant ? local : latestOccurrence(session, local), session.state.timeZone);
+    : instantOf(isInstant ? local : resolveAmbiguousLocalTime(session, local), session.state.timeZone);
   return session.server.clockHistory.timestampAt(Math.floor(Math.max(0, micros) / MICROS_PER_MS));
 }
 
@@ -207,8 +210,8 @@ async function toDateTime({ statements }: Session, given: TypedValue): Promise<D
 }
 
 /** Chooses the later occurrence of a repeated local time, so that `NOW() - INTERVAL 1 MINUTE` is not an hour too early. */
-function latestOccurrence({ env, state }: Session, local: DateTime): DateTime {
-  const second = local.repeatSeconds === 0 ? secondOccurrence(local, state.timeZone) : undefined;
+function resolveAmbiguousLocalTime({ env, state }: Session, local: DateTime): DateTime {
+  const second = local.repeatSeconds === 0 ? laterAmbiguousTime(local, state.timeZone) : undefined;
   if (second === undefined || instantOf(second, state.timeZone) > env.clock.nowMicros()) return local;
   const message = `The local time ${local} occurred twice, and the later one is used. Add a UTC offset to choose`;
   state.warn({ level: 'Warning', errno: 1105, message });

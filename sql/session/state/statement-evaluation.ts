@@ -7,7 +7,7 @@ import {
   type EvaluationContext,
   findTimeZone,
   type HostCodecs,
-  type LongCallStep,
+  type ResumableCallStep,
   type SessionFunctions,
   type SpillSpace,
   type SqlError,
@@ -27,7 +27,7 @@ import { StatementSpill } from './statement-spill.ts';
  * The delay before moving to a helper process. Starting one blocks the event loop too, so clients that were held up get
  * their responses first, even after a commit.
  */
-const BEFORE_OFFLOAD_MS = 10;
+const WORKER_OFFLOAD_DELAY_MS = 10;
 
 /** The part of the session that expressions use. */
 export interface EvaluatingSession extends FrameHost {
@@ -46,7 +46,7 @@ export class StatementEvaluation extends Frame implements EvaluationContext {
    */
   longCalls: 'stay' | 'move' | 'met' = 'stay';
   readonly #session: EvaluatingSession;
-  #statementMicros = -1;
+  #statementTimeMicros = -1;
   #spill: StatementSpill | undefined;
 
   constructor(
@@ -76,20 +76,20 @@ export class StatementEvaluation extends Frame implements EvaluationContext {
   }
 
   get statementMicros(): number {
-    if (this.#statementMicros < 0 && this.parent instanceof StatementEvaluation) {
+    if (this.#statementTimeMicros < 0 && this.parent instanceof StatementEvaluation) {
       // A nested statement uses the start time of the outer statement.
-      this.#statementMicros = this.parent.statementMicros;
+      this.#statementTimeMicros = this.parent.statementMicros;
     }
-    if (this.#statementMicros < 0) {
+    if (this.#statementTimeMicros < 0) {
       const fixed = this.#session.state.variables.getByName('timestamp') as number;
-      this.#statementMicros = fixed > 0 ? Math.round(fixed * 1_000_000) : this.#session.env.clock.nowMicros();
+      this.#statementTimeMicros = fixed > 0 ? Math.round(fixed * 1_000_000) : this.#session.env.clock.nowMicros();
     }
-    return this.#statementMicros;
+    return this.#statementTimeMicros;
   }
 
   /** Resets NOW() for the next statement of a procedure. */
   restartClock(): void {
-    this.#statementMicros = -1;
+    this.#statementTimeMicros = -1;
   }
 
   currentMicros(): number {
@@ -147,19 +147,19 @@ export class StatementEvaluation extends Frame implements EvaluationContext {
     return this.#spill;
   }
 
-  beforeLongCall(step?: LongCallStep): void {
+  beforeLongCall(step?: ResumableCallStep): void {
     if (this.longCalls === 'stay') return;
     this.longCalls = 'met';
-    throw new StatementSuspended(this.#beforeOffload(step));
+    throw new StatementSuspended(this.#delayWorkerOffload(step));
   }
 
   /** Finishes the call in time slices first, because a call that fails needs no helper. */
-  async #beforeOffload(step: LongCallStep | undefined): Promise<void> {
+  async #delayWorkerOffload(step: ResumableCallStep | undefined): Promise<void> {
     const { timers } = this.#session.env;
     do {
       await yieldNow(timers);
       this.checkInterrupted();
     } while (step?.() === false);
-    await pause(timers, BEFORE_OFFLOAD_MS);
+    await pause(timers, WORKER_OFFLOAD_DELAY_MS);
   }
 }

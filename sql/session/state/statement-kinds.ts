@@ -34,7 +34,7 @@ export function isLong({ start, end }: Statement): boolean {
 }
 
 /** Returns whether the statement may change something that outlasts its session, or undefined if its plan decides that. */
-export function hasLastingEffect(statement: Statement, traits: StatementTraits): boolean | undefined {
+export function hasEffectBeyondSession(statement: Statement, traits: StatementTraits): boolean | undefined {
   switch (statement.kind) {
     case 'query':
       return statement.into === undefined || statement.into.kind === 'variables' ? undefined : true;

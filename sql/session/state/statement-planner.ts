@@ -12,12 +12,12 @@ import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
 import type { StatisticsManager } from '../../schema/statistics/statistics-manager.ts';
 import type { TemporaryTables } from '../../schema/temporary/temporary-tables.ts';
 import type { ReplayedRows } from '../../statement/event-decoder.ts';
-import type { Need } from '../../statement/required-privileges.ts';
+import type { PrivilegeRequirement } from '../../statement/required-privileges.ts';
 import type { ResultColumn } from '../../statement/result.ts';
 import type { ExecutablePlan, StatementContext } from '../../statement/statement-context.ts';
 import type { PlanRequest } from '../plan-cache/plan-settings.ts';
 
-export type CreateText =
+export type ShowCreateResult =
   | { readonly kind: 'table'; readonly text: string }
   | {
       readonly kind: 'view';
@@ -27,7 +27,7 @@ export type CreateText =
     };
 
 /** A transaction whose snapshot may be older than the newest schema. */
-export interface OlderTransaction {
+export interface OlderSnapshotTransaction {
   /** The newest schema when its snapshot was taken. */
   readonly pinned: CatalogSnapshot;
   hasRead(tableId: number): boolean;
@@ -58,7 +58,7 @@ export interface StatementPlanner {
     statement: Statement,
     source: Uint8Array,
     request: PlanRequest,
-    transaction: OlderTransaction,
+    transaction: OlderSnapshotTransaction,
   ): ExecutablePlan;
   /** Plans one batch of LOAD DATA. `ignore` is set by IGNORE or implied by LOCAL. Throws SqlError. */
   planLoad(statement: LoadData, request: PlanRequest, ignore: boolean, batch: LoadBatch): ExecutablePlan;
@@ -67,7 +67,7 @@ export interface StatementPlanner {
   /** Returns the environment for expressions outside any statement, such as those of stored programs. */
   environmentOf(request: PlanRequest): PlanEnvironment;
   /** See `requiredPrivileges`. Throws 1046. */
-  needsOf(statement: Statement, database: string | null): readonly Need[];
+  needsOf(statement: Statement, database: string | null): readonly PrivilegeRequirement[];
   /**
    * Loads a large file through a shadow table, with the batches that `fill` supplies. Returns false without calling
    * `fill` if the table is not empty or not eligible. Throws SqlError.
@@ -100,7 +100,7 @@ export interface StatementPlanner {
     table: string,
     currentDatabase: string | null,
     zone: TimeZone,
-  ): ValueOrPromise<CreateText>;
+  ): ValueOrPromise<ShowCreateResult>;
   /** Throws 1049. */
   showCreateDatabase(database: string, ifNotExists: boolean): string;
   /** Columns of a stored or virtual table, for COM_FIELD_LIST. Throws 1146. */

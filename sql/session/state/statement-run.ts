@@ -18,14 +18,14 @@ import {
 import { loadFile } from '../../execution/files/server-files.ts';
 import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
 import type { ChangeMetadata } from '../../statement/binlog-metadata.ts';
-import type { DiagnosticsMark } from '../../statement/diagnostics.ts';
+import type { DiagnosticCountsSnapshot } from '../../statement/diagnostics.ts';
 import type { InnerStatements } from '../../statement/inner-statements.ts';
 import type { ProgramInfo } from '../../statement/program-info.ts';
 import type { ReplicatedStep } from '../../statement/replica-progress.ts';
 import type { StatementAccess } from '../../statement/statement-access.ts';
 import type {
-  IdSettings,
-  OwnLocks,
+  AutoIncrementSettings,
+  ExplicitSessionLocks,
   StatementContext,
   StatementKind,
   StatementTransaction,
@@ -36,7 +36,7 @@ import { findVariable, type VariableDefinition } from '../variables/variable-def
 import type { ServerContext } from './server-context.ts';
 import { type EvaluatingSession, StatementEvaluation } from './statement-evaluation.ts';
 
-export interface InnerPrograms {
+export interface StoredProgramCallStack {
   /** The running programs, innermost last. */
   readonly running: readonly ProgramInfo[];
   inside<T>(memory: MemoryTracker, body: (statements: InnerStatements) => ValueOrPromise<T>): ValueOrPromise<T>;
@@ -55,14 +55,14 @@ export interface RunningSession extends EvaluatingSession {
   readonly access: StatementAccess;
   readonly described: CatalogSnapshot | undefined;
   /** Undefined if the session holds no explicit locks. */
-  readonly ownLocks?: OwnLocks | undefined;
+  readonly ownLocks?: ExplicitSessionLocks | undefined;
   /** See `StatementContext.changeNotes`. It is absent in read-only sessions. */
   readonly changeNotes?: ChangeMetadata | undefined;
   readonly replicatedStep?: ReplicatedStep | undefined;
   /** Clears a pending KILL QUERY that has already had its effect. */
   outliveKill(): void;
   /** Runs nested statements and stored programs. It is undefined in read-only sessions. */
-  readonly programs?: InnerPrograms | undefined;
+  readonly programs?: StoredProgramCallStack | undefined;
   readonly server: Pick<ServerContext, 'memory' | 'statementMemoryBytes' | 'globals' | 'offload' | 'files'> &
     Partial<Pick<ServerContext, 'deadlocks'>>;
 }
@@ -87,10 +87,10 @@ export class StatementRun extends StatementEvaluation implements StatementContex
   /** See `ExecutablePlan`. */
   namedTables: ReadonlySet<number> | undefined;
   /** The state of the diagnostics area before the statement began. */
-  readonly diagnosticsBefore: DiagnosticsMark;
+  readonly diagnosticsBefore: DiagnosticCountsSnapshot;
   readonly #session: RunningSession;
   /** Saved so that a retry uses the same settings. */
-  #idSettings: IdSettings | undefined;
+  #idSettings: AutoIncrementSettings | undefined;
   #undo: (() => void) | undefined;
 
   constructor(
@@ -114,7 +114,7 @@ export class StatementRun extends StatementEvaluation implements StatementContex
     return this.#session.transaction;
   }
 
-  get ownLocks(): OwnLocks | undefined {
+  get ownLocks(): ExplicitSessionLocks | undefined {
     return this.#session.ownLocks;
   }
 
@@ -165,7 +165,7 @@ export class StatementRun extends StatementEvaluation implements StatementContex
     undo?.();
   }
 
-  takeIdSettings(): IdSettings {
+  takeIdSettings(): AutoIncrementSettings {
     if (this.#idSettings === undefined) {
       const { variables } = this.#session.state;
       const next = variables.get(insertId) as number | bigint;
@@ -200,7 +200,7 @@ export class StatementRun extends StatementEvaluation implements StatementContex
     return this.#programs().inside(this, body);
   }
 
-  #programs(): InnerPrograms {
+  #programs(): StoredProgramCallStack {
     const { programs } = this.#session;
     if (programs === undefined) throw new Error('a read-only session cannot run nested statements');
     return programs;

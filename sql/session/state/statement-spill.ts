@@ -6,19 +6,19 @@
  */
 
 import { defined, type TemporaryFile, type TemporaryFiles } from '../../../base/index.ts';
-import type { SpillSpace, SpillUse } from '../../../engine/index.ts';
+import type { SpillPurpose, SpillSpace } from '../../../engine/index.ts';
 import type { MemoryAccount } from '../../statement/memory-account.ts';
 import { findVariable } from '../variables/variable-definition.ts';
 import type { SessionVariables } from '../variables/variable-store.ts';
 
 /** The share of its quota that a statement uses before spilling. The rest is for operators that cannot spill. */
-const SOFT_SHARE = 0.5;
+const SPILL_THRESHOLD_FRACTION = 0.5;
 
 /** The share of the quota that an operator may always hold, because less is not worth a file. */
-const MIN_SHARE = 1 / 32;
-const MAX_MIN_BYTES = 4 * 1024 * 1024;
+const MIN_SPILL_QUOTA_FRACTION = 1 / 32;
+const ALWAYS_SPILLABLE_BYTES = 4 * 1024 * 1024;
 
-const LIMITS: Readonly<Record<SpillUse, readonly string[]>> = {
+const LIMIT_VARIABLES_BY_USE: Readonly<Record<SpillPurpose, readonly string[]>> = {
   sort: ['sort_buffer_size'],
   join: ['join_buffer_size'],
   table: ['tmp_table_size', 'max_heap_table_size'],
@@ -32,7 +32,7 @@ export class StatementSpill implements SpillSpace {
   readonly #variables: SessionVariables;
   /** Returns the statement's current memory use. */
   readonly #heldBytes: () => number;
-  readonly #limits = new Map<SpillUse, number>();
+  readonly #limits = new Map<SpillPurpose, number>();
 
   constructor(
     files: TemporaryFiles,
@@ -48,17 +48,19 @@ export class StatementSpill implements SpillSpace {
     this.#heldBytes = heldBytes;
   }
 
-  isDue(use: SpillUse, heldBytes: number, moreBytes: number): boolean {
+  isDue(use: SpillPurpose, heldBytes: number, moreBytes: number): boolean {
     const wanted = heldBytes + moreBytes;
     if (wanted > this.#limitOf(use)) return true;
-    if (wanted < Math.min(this.#quotaBytes * MIN_SHARE, MAX_MIN_BYTES)) return false;
-    return this.#heldBytes() + moreBytes > this.#quotaBytes * SOFT_SHARE || this.#account.isTight(moreBytes);
+    if (wanted < Math.min(this.#quotaBytes * MIN_SPILL_QUOTA_FRACTION, ALWAYS_SPILLABLE_BYTES)) return false;
+    return (
+      this.#heldBytes() + moreBytes > this.#quotaBytes * SPILL_THRESHOLD_FRACTION || this.#account.isTight(moreBytes)
+    );
   }
 
-  #limitOf(use: SpillUse): number {
+  #limitOf(use: SpillPurpose): number {
     let limit = this.#limits.get(use);
     if (limit === undefined) {
-      limit = Math.min(...LIMITS[use].map((name) => this.#setting(name)));
+      limit = Math.min(...LIMIT_VARIABLES_BY_USE[use].map((name) => this.#setting(name)));
       this.#limits.set(use, limit);
     }
     return limit;

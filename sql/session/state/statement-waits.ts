@@ -29,10 +29,10 @@ type WaitResult = number | string | Uint8Array | null;
 export class StatementWaits {
   readonly #env: Env;
   readonly #session: WaitingSession;
-  readonly #results: WaitResult[] = [];
+  readonly #recordedResults: WaitResult[] = [];
   /** The effects of calls that ran while the statement was suspended, by sequence number. */
-  #effects: Map<number, () => void> | undefined;
-  #cursor = 0;
+  #deferredSideEffects: Map<number, () => void> | undefined;
+  #nextResultIndex = 0;
   /** The statement's deadline in monotonic milliseconds, or 0 if it has none. */
   #deadlineMs = 0;
   /** The statement timed out while it waited. */
@@ -58,14 +58,14 @@ export class StatementWaits {
     this.#deadlineMs = deadlineMs;
     this.isOverdue = false;
     this.wasWokenUp = false;
-    if (this.#results.length > 0) this.#results.length = 0;
-    this.#effects = undefined;
-    this.#cursor = 0;
+    if (this.#recordedResults.length > 0) this.#recordedResults.length = 0;
+    this.#deferredSideEffects = undefined;
+    this.#nextResultIndex = 0;
   }
 
   /** Rewinds to the first call, for a restart of the same statement. */
   restart(): void {
-    this.#cursor = 0;
+    this.#nextResultIndex = 0;
   }
 
   /** The wait state for the process list. */
@@ -80,8 +80,8 @@ export class StatementWaits {
   }
 
   #recordedResult(): WaitResult | undefined {
-    const answer = this.#results[this.#cursor];
-    if (answer !== undefined) this.#cursor++;
+    const answer = this.#recordedResults[this.#nextResultIndex];
+    if (answer !== undefined) this.#nextResultIndex++;
     return answer;
   }
 
@@ -111,9 +111,9 @@ export class StatementWaits {
 
   /** Calls `action` `times` times. If that takes long, most calls are made while the statement is suspended. */
   repeat(times: number, action: () => void): void {
-    const own = this.#cursor;
+    const own = this.#nextResultIndex;
     if (this.#recordedResult() !== undefined) {
-      this.#effects?.get(own)?.();
+      this.#deferredSideEffects?.get(own)?.();
       return;
     }
     this.#recordResult(0);
@@ -122,18 +122,18 @@ export class StatementWaits {
     const calls = new RepeatedCalls(
       times,
       () => {
-        this.#cursor = own + 1;
+        this.#nextResultIndex = own + 1;
         action();
-        if (this.#results.length > own + 1) this.#results.length = own + 1;
+        if (this.#recordedResults.length > own + 1) this.#recordedResults.length = own + 1;
       },
       task,
       this.#env.clock,
     );
     const stop = this.#session.record();
     const isOver = (): void => {
-      this.#cursor = own + 1;
-      this.#effects ??= new Map();
-      this.#effects.set(own, stop());
+      this.#nextResultIndex = own + 1;
+      this.#deferredSideEffects ??= new Map();
+      this.#deferredSideEffects.set(own, stop());
     };
     let pending: Promise<void> | undefined;
     try {
@@ -142,12 +142,13 @@ export class StatementWaits {
       isOver();
       throw error;
     }
-    if (pending !== undefined) throw new StatementSuspended(this.#finish(calls, task, pending).finally(isOver));
+    if (pending !== undefined)
+      throw new StatementSuspended(this.#finishRepeatedCalls(calls, task, pending).finally(isOver));
     isOver();
-    this.#effects?.get(own)?.();
+    this.#deferredSideEffects?.get(own)?.();
   }
 
-  async #finish(calls: RepeatedCalls, task: Task, first: Promise<void>): Promise<void> {
+  async #finishRepeatedCalls(calls: RepeatedCalls, task: Task, first: Promise<void>): Promise<void> {
     for (let pending: Promise<void> | undefined = first; pending !== undefined; pending = calls.runSlice()) {
       await pending;
       task.checkInterrupted();
@@ -165,7 +166,7 @@ export class StatementWaits {
     const ready = request(controller.signal).then(
       (answer) => {
         this.#wake = undefined;
-        this.#results.push(answer);
+        this.#recordedResults.push(answer);
       },
       (error: unknown) => {
         this.#wake = undefined;
@@ -176,8 +177,8 @@ export class StatementWaits {
   }
 
   #recordResult<Value extends number | null>(value: Value): Value {
-    this.#results.push(value);
-    this.#cursor++;
+    this.#recordedResults.push(value);
+    this.#nextResultIndex++;
     return value;
   }
 
@@ -194,7 +195,7 @@ export class StatementWaits {
         timer.cancel();
         this.#isSleeping = false;
         this.#wake = undefined;
-        this.#results.push(value);
+        this.#recordedResults.push(value);
         resolve();
       };
       const giveUp = start((value) => finish(value));

@@ -7,7 +7,7 @@ import { isPromise, type Tracer, type ValueOrPromise } from '../../../base/index
 import { sqlErrors } from '../../../engine/index.ts';
 import type { Transaction } from '../../../tikv-lite/index.ts';
 import type { ServerLocks } from '../../schema/catalog/server-locks.ts';
-import { changesCluster } from '../../schema/temporary/routed-storage.ts';
+import { writesPersistentTables } from '../../schema/temporary/routed-storage.ts';
 import type { HeldLocks } from './held-locks.ts';
 
 export interface CommitSettings {
@@ -68,8 +68,8 @@ export class TransactionCommitter {
     const { serverLocks } = this.#settings;
     this.commits++;
     this.writtenBytes += transaction.sizeBytes;
-    if (!changesCluster(transaction)) return transaction.commit();
-    if (!serverLocks.enterCommit()) return this.#commitWhenOpen(transaction);
+    if (!writesPersistentTables(transaction)) return transaction.commit();
+    if (!serverLocks.enterCommit()) return this.#commitAfterGlobalReadLock(transaction);
     let committed: ValueOrPromise<unknown>;
     try {
       committed = transaction.commit();
@@ -91,7 +91,7 @@ export class TransactionCommitter {
   /**
    * Waits for the global read lock to be released, and then commits. If the wait fails, the transaction is rolled back.
    */
-  async #commitWhenOpen(transaction: Transaction): Promise<void> {
+  async #commitAfterGlobalReadLock(transaction: Transaction): Promise<void> {
     const { serverLocks, heldLocks } = this.#settings;
     this.committing = transaction;
     try {

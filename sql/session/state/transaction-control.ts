@@ -28,13 +28,13 @@ import type {
   Reader,
   ReadOptions,
   Snapshot,
-  Spill,
   Storage,
   Transaction,
+  WriteSpillOptions,
 } from '../../../tikv-lite/index.ts';
 import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
 import { LockingReader } from '../../schema/table/locking-reader.ts';
-import { RepairedView } from '../../schema/table/repaired-view.ts';
+import { IndexRepairReader } from '../../schema/table/repaired-view.ts';
 import { StatementLocks } from '../../schema/table/statement-locks.ts';
 import type { RoutedStorage } from '../../schema/temporary/routed-storage.ts';
 import {
@@ -42,12 +42,12 @@ import {
   type IndexedTable,
   type RowCounts,
   SchemaChangedError,
-  type SplitView,
+  type SnapshotWithWrittenKeys,
   type StatementTransaction,
 } from '../../statement/statement-context.ts';
 import { RowCountChanges } from './row-count-changes.ts';
 import { Savepoints } from './savepoints.ts';
-import type { OlderTransaction } from './statement-planner.ts';
+import type { OlderSnapshotTransaction } from './statement-planner.ts';
 import { StatementScope } from './statement-scope.ts';
 import { type CommitSettings, TransactionCommitter } from './transaction-committer.ts';
 import {
@@ -70,7 +70,7 @@ export interface TransactionSettings extends ModeSettings, CommitSettings {
   /** The limit on the keys and values that a transaction writes. */
   readonly maxBytes: number;
   /** Where large transactions spill their writes. */
-  readonly spill?: Spill | undefined;
+  readonly spill?: WriteSpillOptions | undefined;
   /** Throws error 1317 if the statement was killed, and 3024 if it has timed out. */
   checkInterrupted(): void;
   /** Makes the statements' waits interruptible. */
@@ -85,7 +85,7 @@ export interface TransactionSettings extends ModeSettings, CommitSettings {
   joined(transaction: Transaction, joined: Transaction): void;
 }
 
-type StartedPlan = Pick<ExecutablePlan, 'readTables' | 'writesOwnOnly' | 'locksReads' | 'columnarTables'>;
+type PlanTableAccess = Pick<ExecutablePlan, 'readTables' | 'writesOwnOnly' | 'locksReads' | 'columnarTables'>;
 
 export class TransactionControl implements StatementTransaction {
   readonly mode: TransactionMode;
@@ -95,13 +95,13 @@ export class TransactionControl implements StatementTransaction {
   #storage: Storage;
   readonly #settings: TransactionSettings;
   readonly #checkInterrupted: () => void;
-  #explicit = false;
+  #isExplicitTransaction = false;
   #transaction: Transaction | undefined;
   #beginCheckpoint: Checkpoint | undefined;
   #rowCounts: RowCountChanges | undefined;
-  #temporaryChanges: Set<'created' | 'dropped'> | undefined;
+  #temporaryTableChanges: Set<'created' | 'dropped'> | undefined;
   /** Reads happened without a storage transaction (READ COMMITTED): the transaction counts as started. */
-  #touched = false;
+  #hasReadWithoutTransaction = false;
   /** The state of the current statement. */
   #statement = new StatementScope();
 
@@ -136,7 +136,7 @@ export class TransactionControl implements StatementTransaction {
   // ---- state ----------------------------------------------------------------------------------------------------------
 
   get isAutocommit(): boolean {
-    return this.#statement.outer === undefined && !this.#explicit && this.#settings.autocommit();
+    return this.#statement.outer === undefined && !this.#isExplicitTransaction && this.#settings.autocommit();
   }
 
   get claimsAtCommit(): boolean {
@@ -157,7 +157,7 @@ export class TransactionControl implements StatementTransaction {
   }
 
   /** The open transaction, if its view predates the latest schema. Its consistent reads then need their own plans. */
-  get behindSchema(): OlderTransaction | undefined {
+  get behindSchema(): OlderSnapshotTransaction | undefined {
     return this.#transaction && this.#view.olderThan(this.#settings.schema(), this.#transaction);
   }
 
@@ -177,12 +177,15 @@ export class TransactionControl implements StatementTransaction {
 
   /** SERVER_STATUS_IN_TRANS. */
   get inTransaction(): boolean {
-    return this.#explicit || (!this.#settings.autocommit() && (this.#transaction !== undefined || this.#touched));
+    return (
+      this.#isExplicitTransaction ||
+      (!this.#settings.autocommit() && (this.#transaction !== undefined || this.#hasReadWithoutTransaction))
+    );
   }
 
   /** Whether the transaction was begun with BEGIN or XA START, and has not ended. */
   get isExplicit(): boolean {
-    return this.#explicit;
+    return this.#isExplicitTransaction;
   }
 
   get lockWaitTimeoutMs(): number {
@@ -211,7 +214,7 @@ export class TransactionControl implements StatementTransaction {
   }
 
   /** Starts a statement whose plan matches the current schema. */
-  startStatement(plan: StartedPlan = {}, isExpression = false): void {
+  startStatement(plan: PlanTableAccess = {}, isExpression = false): void {
     const { readTables, writesOwnOnly } = plan;
     this.#statement.writesOwnOnly = writesOwnOnly === true;
     this.#statement.canRetryCommit = plan.locksReads !== undefined;
@@ -227,11 +230,11 @@ export class TransactionControl implements StatementTransaction {
     );
     if (this.isAutocommit) this.mode.replace(undefined);
     else if (readTables !== undefined) this.#view.noteReads(readTables);
-    this.#statement.locksReads = this.#statement.ts === undefined && this.#locksReadsOf(plan, isExpression);
+    this.#statement.locksReads = this.#statement.ts === undefined && this.#needsLockingReads(plan, isExpression);
   }
 
   /** InnoDB's rules. A query in a trigger or function locks only if the statement that has invoked it does. */
-  #locksReadsOf({ locksReads, columnarTables }: StartedPlan, isExpression: boolean): boolean {
+  #needsLockingReads({ locksReads, columnarTables }: PlanTableAccess, isExpression: boolean): boolean {
     if (locksReads !== undefined) return locksReads === 'always' || !this.mode.readsCommitted;
     const { outer } = this.#statement;
     if (outer !== undefined) return outer.locksReads && (isExpression || this.mode.isolation === 'SERIALIZABLE');
@@ -252,7 +255,7 @@ export class TransactionControl implements StatementTransaction {
 
   consistentReader(): ValueOrPromise<Reader> {
     if (this.#statement.ts !== undefined) {
-      this.#touched = true;
+      this.#hasReadWithoutTransaction = true;
       this.#statement.reader ??= this.#pinSnapshot(
         this.#snapshot(this.#statement.ts, { ...this.#settings.reads(), isStale: true }),
         this.#statement.readersLeft,
@@ -265,10 +268,12 @@ export class TransactionControl implements StatementTransaction {
       if (this.#transaction !== undefined) return this.#transaction;
     } else if (!this.mode.readsCommitted) {
       return (
-        this.#view.repaired ?? this.#view.reader ?? chain(this.#openView(), (view) => this.#checkSchemaVersion(view))
+        this.#view.repaired ??
+        this.#view.reader ??
+        chain(this.#openReadView(), (view) => this.#checkSchemaVersion(view))
       );
     }
-    this.#touched = true;
+    this.#hasReadWithoutTransaction = true;
     const statement = this.#statement.readersLeft;
     const reader = chain(this.freshTs(), (ts): Reader => {
       this.#checkSchemaVersion(ts);
@@ -297,7 +302,7 @@ export class TransactionControl implements StatementTransaction {
     const { viewTs } = this;
     // A view that is opened later sees the same row versions that were locked, so it needs no repair.
     if (viewTs === undefined) return;
-    this.#view.repaired ??= new RepairedView({
+    this.#view.repaired ??= new IndexRepairReader({
       transaction: () => defined(this.#transaction, 'a transaction has written'),
       view: () => defined(this.#view.reader, 'the read view is open'),
       snapshot: this.#snapshot(viewTs, this.#settings.reads()),
@@ -323,7 +328,7 @@ export class TransactionControl implements StatementTransaction {
     return transaction !== undefined && (transaction.activity?.writeCount ?? 1) > 0 ? undefined : this.#snapshotTs();
   }
 
-  splitView(ranges: readonly KeyRange[], maxKeys: number): SplitView | undefined {
+  splitView(ranges: readonly KeyRange[], maxKeys: number): SnapshotWithWrittenKeys | undefined {
     const ts = this.#statement.overlaidTs ?? this.#snapshotTs();
     if (ts === undefined) return undefined;
     const writtenKeys: Key[] = [];
@@ -343,7 +348,7 @@ export class TransactionControl implements StatementTransaction {
     return this.mode.readsCommitted || this.isAutocommit ? readTs : this.viewTs;
   }
 
-  #openView(): ValueOrPromise<Reader> {
+  #openReadView(): ValueOrPromise<Reader> {
     const transaction = this.#transaction;
     const { outerReadTs } = this.#statement;
     if (outerReadTs !== undefined) {
@@ -357,7 +362,7 @@ export class TransactionControl implements StatementTransaction {
     return chain(this.freshTs(), (ts) => {
       if (this.#view.reader !== undefined) return this.#view.reader;
       const schema = this.#settings.schema();
-      if (ts < schema.since) return this.#openView();
+      if (ts < schema.since) return this.#openReadView();
       this.#view.pinned = schema;
       this.#view.ts = ts;
       this.#view.reader = transaction.currentReader(ts);
@@ -493,14 +498,14 @@ export class TransactionControl implements StatementTransaction {
     readonly snapshot: boolean;
     readonly past?: HistoricalRead | undefined;
   }): ValueOrPromise<void> {
-    this.#explicit = true;
+    this.#isExplicitTransaction = true;
     this.mode.start(options.readOnly, options.past);
     if (options.snapshot && this.mode.past === undefined && this.mode.isolation === 'REPEATABLE-READ')
-      return chain(this.#openView(), () => this.#pinExactSchema());
+      return chain(this.#openReadView(), () => this.#pinSchemaAtSnapshot());
   }
 
   /** Pins the exact schema at the view's timestamp, including recent changes by other servers. */
-  #pinExactSchema(): Promise<void> | undefined {
+  #pinSchemaAtSnapshot(): Promise<void> | undefined {
     const view = this.#view.reader;
     return this.#settings.followSchema(defined(this.viewTs, 'the read view is open'))?.then((schema) => {
       if (this.#view.reader === view) this.#view.pinned = schema;
@@ -534,13 +539,13 @@ export class TransactionControl implements StatementTransaction {
 
   noteTemporaryTable(change: 'created' | 'dropped'): void {
     if (this.isAutocommit) return;
-    this.#temporaryChanges ??= new Set();
-    this.#temporaryChanges.add(change);
+    this.#temporaryTableChanges ??= new Set();
+    this.#temporaryTableChanges.add(change);
   }
 
   /** Returns the warnings about what a rollback of the transaction leaves in place. */
   rollbackWarnings(): readonly SqlError[] {
-    const changes = this.#temporaryChanges;
+    const changes = this.#temporaryTableChanges;
     return [
       ...(changes?.has('created') === true ? [sqlErrors.createdTemporaryTablesRemain()] : []),
       ...(changes?.has('dropped') === true ? [sqlErrors.droppedTemporaryTablesRemain()] : []),
@@ -549,7 +554,7 @@ export class TransactionControl implements StatementTransaction {
 
   /** Begins the next transaction like the one that just ended (AND CHAIN). */
   startLike(previous: TransactionCharacteristics): void {
-    this.#explicit = true;
+    this.#isExplicitTransaction = true;
     this.mode.replace(previous);
   }
 
@@ -561,9 +566,9 @@ export class TransactionControl implements StatementTransaction {
     this.#statement.leaveReader();
     this.#statement.forUpdateTs = undefined;
     this.mode.replace(undefined);
-    this.#explicit = false;
-    this.#touched = false;
-    this.#temporaryChanges = undefined;
+    this.#isExplicitTransaction = false;
+    this.#hasReadWithoutTransaction = false;
+    this.#temporaryTableChanges = undefined;
     this.#rowCounts = undefined;
     this.savepoints.clear();
   }
@@ -573,7 +578,8 @@ export class TransactionControl implements StatementTransaction {
   /** Outside a transaction a savepoint would end with its own statement, so none is kept. */
   savepoint(name: string): void {
     if (this.isAutocommit) return;
-    const isAtStart = this.#transaction === undefined && !this.#touched && this.#statement.outer === undefined;
+    const isAtStart =
+      this.#transaction === undefined && !this.#hasReadWithoutTransaction && this.#statement.outer === undefined;
     const [checkpoint, rowCounts] = [this.#transaction?.checkpoint(), this.#rowCounts?.mark()];
     this.savepoints.add({ name, checkpoint, rowCounts, isAtStart });
   }
@@ -587,27 +593,27 @@ export class TransactionControl implements StatementTransaction {
 
   /** Attaches a detached transaction in order to commit or roll it back. No other may be open. */
   takeOver(transaction: Transaction | undefined): void {
-    this.#explicit = true;
+    this.#isExplicitTransaction = true;
     this.#transaction = transaction;
   }
 
   /** Locks are kept, unless the savepoint precedes the transaction's first access to a table. Throws 1305. */
   rollbackToSavepoint(name: string): ValueOrPromise<void> {
     const savepoint = this.savepoints.returnTo(name);
-    if (savepoint.isAtStart) return this.#startOver();
+    if (savepoint.isAtStart) return this.#rollBackStorageTransaction();
     this.#rowCounts?.undo(savepoint.rowCounts);
     this.#rollBackTo((savepoint.checkpoint ?? this.#beginCheckpoint) as Checkpoint);
   }
 
   /** Rolls the storage transaction back, while the session's transaction stays open. */
-  #startOver(): ValueOrPromise<void> {
-    const kept = [this.#explicit, this.inTransaction, this.#temporaryChanges] as const;
+  #rollBackStorageTransaction(): ValueOrPromise<void> {
+    const kept = [this.#isExplicitTransaction, this.inTransaction, this.#temporaryTableChanges] as const;
     const characteristics = this.mode.replace(undefined);
     const restoreSavepoints = this.savepoints.enterScope();
     const ended = this.rollback();
     restoreSavepoints();
     this.mode.replace(characteristics);
-    [this.#explicit, this.#touched, this.#temporaryChanges] = kept;
+    [this.#isExplicitTransaction, this.#hasReadWithoutTransaction, this.#temporaryTableChanges] = kept;
     return ended;
   }
 }

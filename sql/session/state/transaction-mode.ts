@@ -31,7 +31,7 @@ export interface ModeSettings {
 export class TransactionMode {
   readonly #settings: ModeSettings;
   #characteristics: TransactionCharacteristics | undefined;
-  #next: Partial<TransactionCharacteristics> | undefined;
+  #nextCharacteristics: Partial<TransactionCharacteristics> | undefined;
   /** The time that the running statement has chosen for itself. */
   #statementStaleRead: HistoricalRead | undefined;
 
@@ -41,7 +41,11 @@ export class TransactionMode {
 
   /** The time at which the open or next transaction reads, or undefined for the present. Every read follows it. */
   get past(): HistoricalRead | undefined {
-    return this.#statementStaleRead ?? (this.#characteristics ?? this.#next)?.past ?? this.#settings.snapshot();
+    return (
+      this.#statementStaleRead ??
+      (this.#characteristics ?? this.#nextCharacteristics)?.past ??
+      this.#settings.snapshot()
+    );
   }
 
   get isolation(): IsolationLevel {
@@ -55,7 +59,8 @@ export class TransactionMode {
   get characteristics(): TransactionCharacteristics {
     if (this.#characteristics !== undefined) return this.#characteristics;
     const defaults = this.#settings.defaults();
-    this.#characteristics = this.#next === undefined ? defaults : { ...defaults, ...this.#next };
+    this.#characteristics =
+      this.#nextCharacteristics === undefined ? defaults : { ...defaults, ...this.#nextCharacteristics };
     return this.#characteristics;
   }
 
@@ -75,12 +80,12 @@ export class TransactionMode {
 
   /** Discards the settings of SET TRANSACTION. COMMIT and ROLLBACK do this even if no transaction was started. */
   forgetNext(): void {
-    this.#next = undefined;
+    this.#nextCharacteristics = undefined;
   }
 
   /** Changes the next transaction only. None may be open. */
   setNext(next: Partial<TransactionCharacteristics>): void {
-    this.#next = { ...this.#next, ...next };
+    this.#nextCharacteristics = { ...this.#nextCharacteristics, ...next };
     this.#characteristics = undefined;
   }
 
@@ -88,11 +93,11 @@ export class TransactionMode {
   start(readOnly: boolean | undefined, past: HistoricalRead | undefined): void {
     this.#characteristics = {
       ...this.#settings.defaults(),
-      ...this.#next,
+      ...this.#nextCharacteristics,
       ...(readOnly === undefined ? {} : { readOnly }),
       ...(past === undefined ? {} : { past }),
     };
-    this.#next = undefined;
+    this.#nextCharacteristics = undefined;
   }
 
   /** Replaces the fixed characteristics and returns them. With undefined, the next use fixes them again. */

@@ -3,14 +3,14 @@
 import type { Ts } from '../../../base/index.ts';
 import type { Reader, Transaction } from '../../../tikv-lite/index.ts';
 import type { CatalogSnapshot } from '../../schema/catalog/catalog-snapshot.ts';
-import type { RepairedView } from '../../schema/table/repaired-view.ts';
-import type { OlderTransaction } from './statement-planner.ts';
+import type { IndexRepairReader } from '../../schema/table/repaired-view.ts';
+import type { OlderSnapshotTransaction } from './statement-planner.ts';
 
 export class TransactionView {
   /** The equivalent of InnoDB's read view, which all consistent reads of the transaction use. */
   reader: Reader | undefined;
   /** Replaces the view once the transaction has written indexed rows after opening it. */
-  repaired: RepairedView | undefined;
+  repaired: IndexRepairReader | undefined;
   /** The view's timestamp, if it is not the transaction's start timestamp. */
   ts: Ts | undefined;
   /** The schema at the view's timestamp, or at the transaction's start if there is no view yet. */
@@ -24,7 +24,7 @@ export class TransactionView {
   }
 
   /** Describes `owner` to the planner if the view is open and predates the latest schema. */
-  olderThan(latest: CatalogSnapshot, owner: Transaction): OlderTransaction | undefined {
+  olderThan(latest: CatalogSnapshot, owner: Transaction): OlderSnapshotTransaction | undefined {
     const { pinned } = this;
     if (pinned === undefined || pinned.version === latest.version || this.reader === undefined) return undefined;
     return { pinned, owner, hasRead: (tableId) => this.#readTables?.has(tableId) === true };

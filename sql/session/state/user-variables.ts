@@ -9,7 +9,7 @@ import { UNSET_USER_VARIABLE } from '../variables/typed-variable.ts';
 import { MAX_USER_VARIABLES } from './limits.ts';
 
 /** Shorter values are bounded by the number of variables. */
-const LONG_BYTES = 4096;
+const MIN_TRACKED_VALUE_BYTES = 4096;
 
 type ReplacedVariables = Map<string, TypedValue | undefined>;
 
@@ -19,7 +19,7 @@ export class UserVariables {
   /** User variables as they were before the running statement changed them. */
   #replacedVariables: ReplacedVariables = new Map();
   readonly #memory: MemoryTracker | undefined;
-  readonly #bytes = new Map<string, number>();
+  readonly #trackedBytesByName = new Map<string, number>();
 
   constructor(memory: MemoryTracker | undefined) {
     this.#memory = memory;
@@ -32,7 +32,7 @@ export class UserVariables {
   set(name: string, value: TypedValue): void {
     const key = name.toLowerCase();
     if (!this.values.has(key) && this.values.size >= MAX_USER_VARIABLES) throw sqlErrors.outOfResources();
-    this.#charge(key, value);
+    this.#trackValueMemory(key, value);
     if (!this.#replacedVariables.has(key)) this.#replacedVariables.set(key, this.values.get(key));
     this.values.set(
       detachString(key),
@@ -48,7 +48,7 @@ export class UserVariables {
   /** Undoes the statement's changes to user variables before a retry. */
   undoStatement(): void {
     for (const [key, value] of this.#replacedVariables) {
-      this.#charge(key, value);
+      this.#trackValueMemory(key, value);
       if (value === undefined) this.values.delete(key);
       else this.values.set(key, value);
     }
@@ -70,8 +70,8 @@ export class UserVariables {
 
   clear(): void {
     this.values.clear();
-    for (const bytes of this.#bytes.values()) this.#memory?.release(bytes);
-    this.#bytes.clear();
+    for (const bytes of this.#trackedBytesByName.values()) this.#memory?.release(bytes);
+    this.#trackedBytesByName.clear();
   }
 
   /** Returns the variables that the running statement has set, with their values. */
@@ -83,14 +83,14 @@ export class UserVariables {
    * Accounts for a variable's new value, or its removal if `value` is undefined. Throws error 1037, and changes
    * nothing, if memory is exhausted.
    */
-  #charge(name: string, value: TypedValue | undefined): void {
+  #trackValueMemory(name: string, value: TypedValue | undefined): void {
     const bytes = value === undefined ? 0 : datumBytes(value.value);
-    const before = this.#bytes.get(name) ?? 0;
-    if (bytes < LONG_BYTES && before === 0) return;
-    const after = bytes < LONG_BYTES ? 0 : bytes;
+    const before = this.#trackedBytesByName.get(name) ?? 0;
+    if (bytes < MIN_TRACKED_VALUE_BYTES && before === 0) return;
+    const after = bytes < MIN_TRACKED_VALUE_BYTES ? 0 : bytes;
     if (after > before) this.#memory?.consume(after - before);
     else this.#memory?.release(before - after);
-    if (after === 0) this.#bytes.delete(name);
-    else this.#bytes.set(name, after);
+    if (after === 0) this.#trackedBytesByName.delete(name);
+    else this.#trackedBytesByName.set(name, after);
   }
 }

@@ -7,18 +7,18 @@
 
 import { type Key, type KeyRange, memoryShares } from '../../../base/index.ts';
 import { isRecordKey, tableIdOfKey } from '../../../engine/index.ts';
-import type { EarlierWrite, Transaction, TransactionOptions } from '../../../tikv-lite/index.ts';
+import type { PriorBufferedWrite, Transaction, TransactionOptions } from '../../../tikv-lite/index.ts';
 import {
   binlogNotesOf,
   movedNoteKey,
   placeOfBinlogNote,
+  putBinlogMetadata,
   WRITES_FORMAT,
-  writeBinlogNote,
   type XaNote,
 } from '../../schema/catalog/binlog-records.ts';
 import type { ServerContext } from './server-context.ts';
 
-const TABLES: KeyRange = { start: 't' as Key, end: 'u' as Key };
+const TABLE_DATA_RANGE: KeyRange = { start: 't' as Key, end: 'u' as Key };
 const ROWS_PER_READ = 256;
 
 /** Returns whether the binlog format supports rolled-back XA transactions. */
@@ -27,7 +27,7 @@ export function logsRolledBackXa({ logSettings }: Pick<ServerContext, 'logSettin
 }
 
 /** Returns the limits for the transaction that `logRolledBackXa` writes to. */
-export function limitsForLog({
+export function loggingTransactionLimits({
   env,
   memory,
   transactionBytes,
@@ -43,14 +43,14 @@ export function limitsForLog({
  * no rows were changed.
  */
 export async function logRolledBackXa(told: Transaction, branch: Transaction, note: XaNote): Promise<boolean> {
-  const writes = branch.writes?.(TABLES) ?? [];
-  let rows: (readonly [Key, EarlierWrite])[] = [];
+  const writes = branch.writes?.(TABLE_DATA_RANGE) ?? [];
+  let rows: (readonly [Key, PriorBufferedWrite])[] = [];
   let count = 0;
   const tell = async (): Promise<void> => {
     const before = await told.batchGet(rows.map(([key]) => key));
     for (const [key, { value, order = 0 }] of rows) {
-      writeBinlogNote(told, 0, { kind: 'image', key, value: before.get(key) });
-      writeBinlogNote(told, order, { kind: 'image', key, value: value ?? undefined });
+      putBinlogMetadata(told, 0, { kind: 'image', key, value: before.get(key) });
+      putBinlogMetadata(told, order, { kind: 'image', key, value: value ?? undefined });
     }
     count += rows.length;
     rows = [];
@@ -65,6 +65,6 @@ export async function logRolledBackXa(told: Transaction, branch: Transaction, no
   if (count === 0) return false;
   for (const [key, { value }] of branch.writes?.(binlogNotesOf(branch.startTs)) ?? [])
     if (value !== null && placeOfBinlogNote(key) !== undefined) told.put(movedNoteKey(key, told.startTs), value);
-  writeBinlogNote(told, 0, note);
+  putBinlogMetadata(told, 0, note);
   return true;
 }

@@ -56,11 +56,11 @@ export class XaState {
     if (traits.commitsImplicitly || traits.endsTransaction) throw this.wrongState();
     const { isRolledBack } = this;
     if (this.branch.phase === 'active' && !isRolledBack) return;
-    if (traits.logged === 'rows' || (statement.kind === 'query' && namesTable(statement)))
+    if (traits.logged === 'rows' || (statement.kind === 'query' && referencesTable(statement)))
       throw isRolledBack ? sqlErrors.xaRbdeadlock() : this.wrongState();
   }
 }
 
-function namesTable(statement: Statement): boolean {
+function referencesTable(statement: Statement): boolean {
   return containsNode(statement, ({ kind }) => kind === 'table');
 }

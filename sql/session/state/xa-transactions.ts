@@ -25,15 +25,15 @@ import {
 import { sqlErrors } from '../../../engine/index.ts';
 import {
   LOST_NOTICE_MS,
-  notifiedTask,
+  noticeTriggeredTask,
   type PreparedLocks,
   type Reader,
   type Storage,
   type Transaction,
   type TransactionOptions,
 } from '../../../tikv-lite/index.ts';
-import { binlogNoteKey, encodeBinlogNote, type XaNote } from '../../schema/catalog/binlog-records.ts';
-import type { HeldTable } from '../../schema/catalog/metadata-locks.ts';
+import { binlogMetadataKey, encodeBinlogMetadata, type XaNote } from '../../schema/catalog/binlog-records.ts';
+import type { HeldTableLock } from '../../schema/catalog/metadata-locks.ts';
 import { commitMetadata } from '../../schema/catalog/metadata-transaction.ts';
 import { decodeGateway, gatewayKey } from '../../schema/catalog/schema-records.ts';
 import type { SchemaSync } from '../../schema/catalog/schema-sync.ts';
@@ -53,7 +53,7 @@ import { MAX_PREPARED_XA_TRANSACTIONS } from './limits.ts';
 
 const RECOVERY_INTERVAL_MS = 1000;
 /** A transaction that has been prepared for this long is reported in the log, once. */
-const OVERDUE_SECONDS = 60;
+const LONG_PREPARED_WARNING_SECONDS = 60;
 
 /** An XA transaction that started on this server and has not ended. */
 export interface Branch {
@@ -96,33 +96,35 @@ export class XaTransactions {
   /** By `uniqueNameOf`. */
   readonly #branches = new Map<string, Branch>();
   /** The XIDs that a statement on this server is deciding, with the number of such statements. */
-  readonly #deciding = new Map<string, number>();
+  readonly #activeDecisionsByXid = new Map<string, number>();
   readonly #recoveryTask: PeriodicTask;
   /** The number of record changes by this server, and its value before a round that found no record. */
-  #changes = 0;
+  #changeCount = 0;
   #emptyAtChangeCount = -1;
   /** One notice per recovery round is enough, because gateways keep polling while they find records. */
-  #hasPublished = false;
+  #hasPublishedChangeNotice = false;
   /** The ids of the overdue transactions that are in the log. */
-  #reported = new Set<string>();
-  #isFailing = false;
+  #loggedOverdueIds = new Set<string>();
+  #isRecoveryFailing = false;
 
   constructor(options: XaTransactionsOptions) {
     this.#options = options;
     const round = (): Promise<void> | undefined =>
-      options.gateways === undefined && this.#emptyAtChangeCount === this.#changes ? undefined : this.#recoveryRound();
+      options.gateways === undefined && this.#emptyAtChangeCount === this.#changeCount
+        ? undefined
+        : this.#recoveryRound();
     const failed = (error: unknown): void => {
-      if (!this.#isFailing)
+      if (!this.#isRecoveryFailing)
         options.logger?.warn({ err: error }, 'failed to check for unfinished XA transactions; will retry');
-      this.#isFailing = true;
+      this.#isRecoveryFailing = true;
     };
-    this.#recoveryTask = notifiedTask({
+    this.#recoveryTask = noticeTriggeredTask({
       timers: options.env.timers,
       notices: options.storage.notices,
       topics: ['xa'],
       pollMs: RECOVERY_INTERVAL_MS,
       delayMs: RECOVERY_INTERVAL_MS,
-      notifiedMs: () => (this.#emptyAtChangeCount === this.#changes ? LOST_NOTICE_MS : RECOVERY_INTERVAL_MS),
+      notifiedMs: () => (this.#emptyAtChangeCount === this.#changeCount ? LOST_NOTICE_MS : RECOVERY_INTERVAL_MS),
       round,
       failed,
     });
@@ -138,7 +140,7 @@ export class XaTransactions {
     await this.#recoveryTask.untilIdle();
     for (const branch of [...this.#branches.values()]) {
       if (branch.isVolatile === true) await branch.transaction?.rollback();
-      else if (branch.phase === 'prepared') this.#ended(branch, false);
+      else if (branch.phase === 'prepared') this.#onBranchEnded(branch, false);
     }
   }
 
@@ -162,26 +164,26 @@ export class XaTransactions {
     const name = uniqueNameOf(xid);
     const previous = this.#branches.get(name);
     if (previous !== branch) {
-      if ((await this.#settled(xid)) !== undefined || !branch.isAttached) throw sqlErrors.xaerDupid();
-      if (previous !== undefined) this.#ended(previous, false);
+      if ((await this.#readRecordAfterRecovery(xid)) !== undefined || !branch.isAttached) throw sqlErrors.xaerDupid();
+      if (previous !== undefined) this.#onBranchEnded(previous, false);
       if (this.#branches.has(name)) throw sqlErrors.xaerDupid();
       this.#branches.set(name, branch);
     }
     for (;;) {
       let isFree = false;
-      await this.#change(xid, (found, transaction) => {
+      await this.#updateRecord(xid, (found, transaction) => {
         isFree = found === undefined;
         return found ?? (this.#options.gateways && this.#newRecord(branch, transaction));
       });
       if (isFree) return;
-      if ((await this.#settled(xid)) !== undefined) throw sqlErrors.xaerDupid();
+      if ((await this.#readRecordAfterRecovery(xid)) !== undefined) throw sqlErrors.xaerDupid();
     }
   }
 
   /** Releases the XID of a transaction that ends without being prepared durably. If that fails, recovery does it. */
   async forget(branch: Branch): Promise<void> {
     if (!this.#remove(branch) || this.#options.gateways === undefined) return;
-    await this.#change(branch.xid, (found) => (found?.id === branch.id ? undefined : found)).catch(reportIfBug);
+    await this.#updateRecord(branch.xid, (found) => (found?.id === branch.id ? undefined : found)).catch(reportIfBug);
   }
 
   #newRecord({ id, xid }: Branch, { startTs }: Transaction): XaRecord {
@@ -209,28 +211,35 @@ export class XaTransactions {
    * Prepares `branch.transaction` durably. If this throws, the transaction is rolled back, unless the error is
    * 'undetermined'.
    */
-  async prepare(branch: Branch, tables: readonly HeldTable[]): Promise<void> {
+  async prepare(branch: Branch, tables: readonly HeldTableLock[]): Promise<void> {
     const { transaction } = branch;
     const hasWrites = (transaction?.activity?.writeCount ?? 0) > 0;
     try {
       await transaction?.prepare?.(async (locks) => {
-        await this.#advance(branch, { state: 'preparing', tables, locks: { ...locks, startTs: `${locks.startTs}` } });
+        await this.#updateUnpreparedRecord(branch, {
+          state: 'preparing',
+          tables,
+          locks: { ...locks, startTs: `${locks.startTs}` },
+        });
       });
-      branch.preparedTs = await this.#advance(branch, { state: 'prepared', tables, hasWrites });
+      branch.preparedTs = await this.#updateUnpreparedRecord(branch, { state: 'prepared', tables, hasWrites });
       branch.phase = 'prepared';
     } catch (error) {
       this.#remove(branch);
       // If the record is not settled now, recovery does it.
-      await this.#settled(branch.xid).catch(reportIfBug);
+      await this.#readRecordAfterRecovery(branch.xid).catch(reportIfBug);
       transaction?.endPrepared?.(false);
       throw error;
     }
   }
 
   /** Changes the record of a transaction that is not prepared yet. Throws error 1402 if the record was lost. */
-  #advance(branch: Branch, change: Pick<XaRecord, 'state'> & Partial<XaRecord>): Promise<Ts | undefined> {
+  #updateUnpreparedRecord(
+    branch: Branch,
+    change: Pick<XaRecord, 'state'> & Partial<XaRecord>,
+  ): Promise<Ts | undefined> {
     const { gateways } = this.#options;
-    return this.#change(branch.xid, (found, transaction) => {
+    return this.#updateRecord(branch.xid, (found, transaction) => {
       const record = found ?? (gateways === undefined ? this.#newRecord(branch, transaction) : undefined);
       // Under a later registration, DDL may have changed the tables without waiting for the transaction.
       const isOwn = record?.id === branch.id && record.gateway?.registeredTs === gateways?.registeredTs.toString();
@@ -255,25 +264,25 @@ export class XaTransactions {
     const name = uniqueNameOf(xid);
     const branch = this.#branches.get(name);
     if (branch?.preparedTs !== undefined && branch !== own && branch.isAttached) throw sqlErrors.xaerNota();
-    this.#deciding.set(name, (this.#deciding.get(name) ?? 0) + 1);
+    this.#activeDecisionsByXid.set(name, (this.#activeDecisionsByXid.get(name) ?? 0) + 1);
     try {
       const record = await this.#storeDecision(xid, decision, own);
       if (record === undefined) {
         // The error must not be reported before the outcome that another statement chose is visible.
-        await this.#settled(xid);
+        await this.#readRecordAfterRecovery(xid);
         throw sqlErrors.xaerNota();
       }
-      const commitTs = await this.#applyToPrimary(record);
-      if (own !== undefined) this.#ended(own, record.state === 'committing');
+      const commitTs = await this.#applyDecisionToPrimaryLock(record);
+      if (own !== undefined) this.#onBranchEnded(own, record.state === 'committing');
       // The outcome is final and visible. If the rest fails, recovery repeats it.
       await this.#cleanUp(record, commitTs).catch(reportIfBug);
       if (record.state === 'committing' && record.locks !== undefined && commitTs === NO_TS)
         throw sqlErrors.xaRbrollback();
       return record;
     } finally {
-      const others = (this.#deciding.get(name) ?? 1) - 1;
-      if (others === 0) this.#deciding.delete(name);
-      else this.#deciding.set(name, others);
+      const others = (this.#activeDecisionsByXid.get(name) ?? 1) - 1;
+      if (others === 0) this.#activeDecisionsByXid.delete(name);
+      else this.#activeDecisionsByXid.set(name, others);
     }
   }
 
@@ -288,7 +297,7 @@ export class XaTransactions {
       decided = { ...found, state, since: `${transaction.startTs}`, note: found.hasWrites === true ? note : undefined };
       return decided;
     };
-    await this.#change(xid, edit, limits);
+    await this.#updateRecord(xid, edit, limits);
     return decided;
   }
 
@@ -297,7 +306,7 @@ export class XaTransactions {
     const records = await readXaRecords(this.#options.storage);
     for (const record of records) if (isDecided(record)) await this.#finish(record);
     const volatile = [...this.#branches.values()].filter(({ isVolatile }) => isVolatile === true);
-    return [...preparedOf(records), ...volatile].map(({ xid }) => xid);
+    return [...preparedRecords(records), ...volatile].map(({ xid }) => xid);
   }
 
   /** Returns the records of the prepared transactions, the oldest first. */
@@ -311,24 +320,24 @@ export class XaTransactions {
   // Finishing and recovery.
 
   /** Returns the XID's record after any unfinished work on it is done. */
-  async #settled(xid: Xid): Promise<XaRecord | undefined> {
+  async #readRecordAfterRecovery(xid: Xid): Promise<XaRecord | undefined> {
     const { storage } = this.#options;
     for (;;) {
       const reader = storage.snapshot(await storage.currentTs());
       const record = await readXaRecord(reader, xid);
-      if (record === undefined || !(await this.#settle(record, reader))) return record;
+      if (record === undefined || !(await this.#finishIfDecidedOrAbandoned(record, reader))) return record;
     }
   }
 
   /** Finishes a transaction that is decided or abandoned. Returns false for any other. */
-  async #settle(record: XaRecord, reader: Reader): Promise<boolean> {
+  async #finishIfDecidedOrAbandoned(record: XaRecord, reader: Reader): Promise<boolean> {
     if (isDecided(record)) {
       await this.#finish(record);
       return true;
     }
     if (!isUnprepared(record) || (await this.#isRunning(record, reader))) return false;
     let abandoned: XaRecord | undefined;
-    await this.#change(record.xid, (found) => {
+    await this.#updateRecord(record.xid, (found) => {
       abandoned = found?.id === record.id && isUnprepared(found) ? { ...found, state: 'rolling back' } : undefined;
       return abandoned ?? found;
     });
@@ -347,11 +356,11 @@ export class XaTransactions {
   }
 
   async #finish(record: XaRecord): Promise<void> {
-    await this.#cleanUp(record, await this.#applyToPrimary(record));
+    await this.#cleanUp(record, await this.#applyDecisionToPrimaryLock(record));
   }
 
   /** Returns the commit_ts, or NO_TS if nothing is committed. */
-  async #applyToPrimary(record: XaRecord): Promise<Ts> {
+  async #applyDecisionToPrimaryLock(record: XaRecord): Promise<Ts> {
     const { prepared } = this.#options.storage;
     const locks = locksOf(record);
     if (locks === undefined || prepared === undefined) return NO_TS;
@@ -369,50 +378,52 @@ export class XaTransactions {
       await this.#options.storage.prepared?.release({ ...locks, ranges }, commitTs);
     }
     const branch = this.#branchOf(record);
-    if (branch?.preparedTs !== undefined && !branch.isAttached) this.#ended(branch, false);
-    await this.#change(record.xid, (found) => (found?.id === record.id ? undefined : found));
+    if (branch?.preparedTs !== undefined && !branch.isAttached) this.#onBranchEnded(branch, false);
+    await this.#updateRecord(record.xid, (found) => (found?.id === record.id ? undefined : found));
   }
 
   async #recoveryRound(): Promise<void> {
     const { storage, serverLocks } = this.#options;
-    const changes = this.#changes;
-    this.#hasPublished = false;
+    const changes = this.#changeCount;
+    this.#hasPublishedChangeNotice = false;
     const ts = await storage.currentTs();
     const records = await readXaRecords(storage, ts);
     this.#emptyAtChangeCount = records.length === 0 ? changes : -1;
-    this.#report(preparedOf(records), ts);
+    this.#reportPreparedTransactions(preparedRecords(records), ts);
     const ids = new Set(records.map(({ id }) => id));
     for (const [name, branch] of this.#branches) {
       const hasEnded = branch.preparedTs !== undefined && branch.preparedTs <= ts && !ids.has(branch.id);
-      if (hasEnded && !this.#deciding.has(name)) this.#ended(branch, false);
+      if (hasEnded && !this.#activeDecisionsByXid.has(name)) this.#onBranchEnded(branch, false);
     }
     const failures: unknown[] = [];
     for (const record of records) {
-      if (record.state === 'prepared' || this.#deciding.has(uniqueNameOf(record.xid))) continue;
+      if (record.state === 'prepared' || this.#activeDecisionsByXid.has(uniqueNameOf(record.xid))) continue;
       if (this.#recoveryTask.isClosed || !serverLocks.enterCommit()) return;
-      await this.#settle(record, storage.snapshot(ts)).catch((error: unknown) => failures.push(error));
+      await this.#finishIfDecidedOrAbandoned(record, storage.snapshot(ts)).catch((error: unknown) =>
+        failures.push(error),
+      );
       serverLocks.leaveCommit();
     }
     if (failures.length > 0) throw failures[0];
-    this.#isFailing = false;
+    this.#isRecoveryFailing = false;
   }
 
-  #report(prepared: readonly XaRecord[], now: Ts): void {
+  #reportPreparedTransactions(prepared: readonly XaRecord[], now: Ts): void {
     const [oldest] = prepared;
     this.summary = { count: prepared.length, oldestSeconds: oldest === undefined ? 0 : ageSecondsOf(oldest, now) };
-    const overdue = prepared.filter((record) => ageSecondsOf(record, now) >= OVERDUE_SECONDS);
+    const overdue = prepared.filter((record) => ageSecondsOf(record, now) >= LONG_PREPARED_WARNING_SECONDS);
     const { logger, storage } = this.#options;
     const blocked = capabilitiesOf(storage).collectsPastPrepared
       ? 'writers and DDL'
       : 'writers, DDL and garbage collection';
     for (const record of overdue) {
-      if (this.#reported.has(record.id)) continue;
+      if (this.#loggedOverdueIds.has(record.id)) continue;
       logger?.warn(
         { xid: xidText(record.xid), seconds: ageSecondsOf(record, now), startedOn: record.address },
         `an XA transaction is still prepared; it blocks ${blocked} until XA COMMIT or XA ROLLBACK`,
       );
     }
-    this.#reported = new Set(overdue.map(({ id }) => id));
+    this.#loggedOverdueIds = new Set(overdue.map(({ id }) => id));
   }
 
   // Helpers.
@@ -429,12 +440,12 @@ export class XaTransactions {
   }
 
   /** Frees what this process holds for a durably prepared transaction. `keepsTemporary` commits temporary tables. */
-  #ended(branch: Branch, keepsTemporary: boolean): void {
+  #onBranchEnded(branch: Branch, keepsTemporary: boolean): void {
     if (this.#remove(branch)) branch.transaction?.endPrepared?.(keepsTemporary);
   }
 
   /** Replaces an XID's record with the result of `edit`, which may run several times. Returns the commit_ts, if any. */
-  async #change(
+  async #updateRecord(
     xid: Xid,
     edit: (
       found: XaRecord | undefined,
@@ -450,9 +461,9 @@ export class XaTransactions {
     try {
       return (await commitMetadata(this.#options.storage, change, limits)).commitTs;
     } finally {
-      this.#changes++;
-      if (!this.#hasPublished) this.#options.storage.notices?.publish('xa');
-      this.#hasPublished = true;
+      this.#changeCount++;
+      if (!this.#hasPublishedChangeNotice) this.#options.storage.notices?.publish('xa');
+      this.#hasPublishedChangeNotice = true;
     }
   }
 }
@@ -469,12 +480,12 @@ function byAge(a: XaRecord, b: XaRecord): number {
   return Number(BigInt(a.since) - BigInt(b.since));
 }
 
-function preparedOf(records: readonly XaRecord[]): readonly XaRecord[] {
+function preparedRecords(records: readonly XaRecord[]): readonly XaRecord[] {
   return records.filter(({ state }) => state === 'prepared').sort(byAge);
 }
 
 function metadataWriteOf({ note }: XaRecord, { startTs }: PreparedLocks): KvPair | undefined {
-  return note && { key: binlogNoteKey({ startTs, order: 0 }, note), value: encodeBinlogNote(note) };
+  return note && { key: binlogMetadataKey({ startTs, order: 0 }, note), value: encodeBinlogMetadata(note) };
 }
 
 /** Returns for how long the record has been in its state. */

@@ -5,7 +5,7 @@
  */
 
 import { type Datum, type SqlError, sqlErrors } from '../../../engine/index.ts';
-import type { Ignored } from '../../statement/compatibility.ts';
+import type { IgnoredFeature } from '../../statement/compatibility.ts';
 import { type VariableDefinition, variableText } from './variable-definition.ts';
 
 interface IgnoredVariables {
@@ -19,7 +19,7 @@ interface IgnoredVariables {
 }
 
 /** For limits that Shoal does not enforce, only a lowered value is reported. */
-function isNotLowered(value: Datum, definition: VariableDefinition): boolean {
+function isAtLeastDefault(value: Datum, definition: VariableDefinition): boolean {
   return Number(value) >= Number(definition.default);
 }
 
@@ -89,7 +89,7 @@ const IGNORED: readonly IgnoredVariables[] = [
       'max_prepared_stmt_count',
     ],
     instead: 'this limit is not enforced',
-    holds: isNotLowered,
+    holds: isAtLeastDefault,
   },
   { names: ['expire_logs_days'], instead: 'binlog_expire_logs_seconds decides when log files expire' },
   { names: ['log_bin_use_v1_row_events'], instead: 'row events have version 2' },
@@ -133,10 +133,10 @@ const IGNORED_BY_NAME: ReadonlyMap<string, IgnoredVariables> = new Map(
   IGNORED.flatMap((group) => group.names.map((name) => [name, group] as const)),
 );
 
-export const REPORTED_VARIABLES: readonly string[] = [...IGNORED_BY_NAME.keys()];
+export const VARIABLES_REPORTED_AS_IGNORED: readonly string[] = [...IGNORED_BY_NAME.keys()];
 
 /** Returns what to report when the variable gets `value`, or undefined if Shoal behaves accordingly. */
-export function ignoredSetting(definition: VariableDefinition, value: Datum): Ignored | undefined {
+export function ignoredSetting(definition: VariableDefinition, value: Datum): IgnoredFeature | undefined {
   const { name } = definition;
   if (name === 'sql_mode' && String(value).includes('PAD_CHAR_TO_FULL_LENGTH'))
     return { what: 'PAD_CHAR_TO_FULL_LENGTH', instead: 'CHAR values are returned without trailing spaces' };
@@ -150,7 +150,7 @@ export function ignoredSetting(definition: VariableDefinition, value: Datum): Ig
 }
 
 /** Names of harmless tuning knobs. `*` stands for any text. A variable that Shoal uses or reports may match too. */
-export const HARMLESS_VARIABLES: readonly string[] = `
+export const SAFELY_IGNORED_VARIABLES: readonly string[] = `
   innodb_adaptive_* innodb_api_* innodb_autoextend_increment innodb_buffer_pool_* innodb_change_buffer* innodb_checksum_algorithm
   innodb_cmp_per_index_enabled innodb_commit_concurrency innodb_compression_* innodb_concurrency_tickets innodb_ddl_*
   innodb_deadlock_detect innodb_default_row_format innodb_disable_sort_file_cache innodb_extend_and_initialize innodb_fast_shutdown
@@ -192,8 +192,8 @@ export const HARMLESS_VARIABLES: readonly string[] = `
   .trim()
   .split(/\s+/);
 
-const HARMLESS = new RegExp(`^(?:${HARMLESS_VARIABLES.join('|').replaceAll('*', '.*')})$`);
+const SAFELY_IGNORED_PATTERN = new RegExp(`^(?:${SAFELY_IGNORED_VARIABLES.join('|').replaceAll('*', '.*')})$`);
 
-export function isHarmlessVariable(name: string): boolean {
-  return HARMLESS.test(name) && !IGNORED_BY_NAME.has(name);
+export function isSafelyIgnoredVariable(name: string): boolean {
+  return SAFELY_IGNORED_PATTERN.test(name) && !IGNORED_BY_NAME.has(name);
 }

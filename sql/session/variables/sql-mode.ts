@@ -39,7 +39,7 @@ const MODES: readonly (string | undefined)[] = [
   'TIME_TRUNCATE_FRACTIONAL',
 ];
 
-const COMBINATIONS: ReadonlyMap<string, readonly string[]> = new Map([
+const COMBINATION_MODES: ReadonlyMap<string, readonly string[]> = new Map([
   ['ANSI', ['REAL_AS_FLOAT', 'PIPES_AS_CONCAT', 'ANSI_QUOTES', 'IGNORE_SPACE', 'ONLY_FULL_GROUP_BY', 'ANSI']],
   [
     'TRADITIONAL',
@@ -79,7 +79,7 @@ export function normalizeSqlMode(text: string): string {
   for (const word of text.split(',')) {
     const mode = word.trim().toUpperCase();
     if (mode === '' || REMOVED_MODES.has(mode)) continue;
-    const combination = COMBINATIONS.get(mode);
+    const combination = COMBINATION_MODES.get(mode);
     if (combination !== undefined) for (const part of combination) chosen.add(part);
     else if (MODES.includes(mode)) chosen.add(mode);
     else throw sqlErrors.wrongValueForVariable('sql_mode', word.trim());

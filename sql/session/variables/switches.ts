@@ -5,7 +5,7 @@
 
 import { sqlErrors } from '../../../engine/index.ts';
 
-export const SWITCH_LISTS: ReadonlySet<string> = new Set([
+export const SWITCH_LIST_VARIABLES: ReadonlySet<string> = new Set([
   'optimizer_switch',
   'optimizer_trace',
   'optimizer_trace_features',

@@ -23,13 +23,13 @@ function differences(values: readonly Datum[], base: readonly Datum[]): Map<numb
 
 export class GlobalVariables {
   readonly #values: Datum[] = [...DEFAULTS];
-  readonly #fixed: ReadonlyMap<string, Datum>;
+  readonly #fixedValues: ReadonlyMap<string, Datum>;
   /** By index; most are absent. */
   readonly #computed: ComputedVariable[] = [];
 
   /** `fixed`: values of this server (version, port, server_uuid, hostname …) that replace the defaults. */
   constructor(fixed: ReadonlyMap<string, Datum>, computed: ReadonlyMap<string, ComputedVariable> = new Map()) {
-    this.#fixed = fixed;
+    this.#fixedValues = fixed;
     for (const [name, read] of computed) this.#computed[findVariable(name)?.index ?? -1] = read;
     for (const [name, value] of fixed) {
       const definition = findVariable(name);
@@ -54,7 +54,7 @@ export class GlobalVariables {
 
   /** What SET GLOBAL x = DEFAULT means. */
   defaultOf(definition: VariableDefinition): Datum {
-    return this.#fixed.get(definition.name) ?? definition.default;
+    return this.#fixedValues.get(definition.name) ?? definition.default;
   }
 
   copy(): Datum[] {

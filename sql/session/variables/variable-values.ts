@@ -11,12 +11,12 @@ import {
 import type { VariableDefinition } from './variable-definition.ts';
 
 /** Formats a value for an error message. */
-function shown(value: Datum): string {
+function valueForErrorMessage(value: Datum): string {
   return value === null ? 'NULL' : value instanceof Uint8Array ? Buffer.from(value).toString('utf8') : String(value);
 }
 
 function wrongValue(definition: VariableDefinition, value: Datum): Error {
-  return sqlErrors.wrongValueForVariable(definition.name, shown(value));
+  return sqlErrors.wrongValueForVariable(definition.name, valueForErrorMessage(value));
 }
 
 /**

@@ -5,7 +5,7 @@ import {
   decodeDouble,
   decodeInt64,
   decodeUint64,
-  decodeUint64Int,
+  decodeUint64PreferNumber,
   encodeBytes,
   encodeDouble,
   encodeInt64,
@@ -77,7 +77,7 @@ test(`encoded integers keep their order and round-trip (seed ${seed})`, () => {
       const [ua, ub] = [BigInt.asUintN(64, a), BigInt.asUintN(64, b)];
       assert.equal(order(encodeUint64(canonical(ua)), encodeUint64(ub)), order(ua, ub));
       assert.equal(decodeUint64(encodeUint64(ua)), ua);
-      assert.equal(decodeUint64Int(encodeUint64(ua)), canonical(ua));
+      assert.equal(decodeUint64PreferNumber(encodeUint64(ua)), canonical(ua));
     }),
     { seed, numRuns: 1000 },
   );

@@ -5,7 +5,7 @@ import { isIP } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import tls from 'node:tls';
 import { realEnv } from '../../../base/index.ts';
-import { frameOf, OPEN } from '../../../base/rpc/direct-stream.ts';
+import { frameOf, OPEN_FRAME } from '../../../base/rpc/direct-stream.ts';
 import {
   addHealthService,
   GrpcChannel,
@@ -161,7 +161,7 @@ test('a stream that bypasses gRPC requires the same TLS certificate as gRPC', as
     socket
       .on('error', () => undefined)
       .resume()
-      .write(frameOf(OPEN, Buffer.from('/pdpb.PD/Tso')));
+      .write(frameOf(OPEN_FRAME, Buffer.from('/pdpb.PD/Tso')));
     await new Promise((resolve) => socket.on('close', resolve));
   }
   const stream = channel.directCall(pdpb.PDDefinition, 'tso', realEnv.timers);

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import type { DatabaseId, TableId } from '../../../base/index.ts';
 import { DamagedLog, EVENT, EventBuffer, imagesOf, MAGIC, readEvents, tableFormat } from '../../../binlog/index.ts';
-import { fieldTypes, plainColumn, plainTable } from '../../../engine/index.ts';
+import { fieldTypes, plainColumn, tableWithDefaults } from '../../../engine/index.ts';
 import { rewriteEvents } from '../../conformance/binlog/rewrite-events.ts';
 
 const file = await readFile(join(import.meta.dirname, '../../../../test/binlog/format/mysql-9.7.binlog'));
@@ -49,7 +49,7 @@ test('row images have the columns that binlog_row_image selects', () => {
     charset: 'utf8mb4',
     collation: 'utf8mb4_0900_ai_ci',
   };
-  const table = { ...tableFormat('d', plainTable({ ...id, columns })), primaryKey: [{ column: 0, prefix: 0 }] };
+  const table = { ...tableFormat('d', tableWithDefaults({ ...id, columns })), primaryKey: [{ column: 0, prefix: 0 }] };
   const [before, after] = [
     [1, 'long', 'a', null],
     [1, 'long', 'b', null],

@@ -4,11 +4,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ByteReader, type DatabaseId, type TableId } from '../../../base/index.ts';
 import {
+  assignEventPositions,
   beginRows,
   EventBuffer,
   finishRows,
   HEADER_BYTES,
-  placeEvents,
   readEvents,
   readRows,
   readTableMap,
@@ -26,7 +26,7 @@ import {
   Json,
   parseJsonText,
   plainColumn,
-  plainTable,
+  tableWithDefaults,
 } from '../../../engine/index.ts';
 
 const MINUS_ONE_SECOND_AND_A_TENTH = -1_100_000;
@@ -86,7 +86,10 @@ const VALUES: readonly (readonly [FieldType, Datum, string])[] = [
 test('values in row images are encoded as in MySQL', () => {
   const columns = VALUES.map(([type], i) => plainColumn(i, `c${i}`, type));
   const id = { id: 1 as TableId, databaseId: 1 as DatabaseId, name: 't' };
-  const table = tableFormat('d', plainTable({ ...id, charset: 'utf8mb4', collation: 'utf8mb4_0900_ai_ci', columns }));
+  const table = tableFormat(
+    'd',
+    tableWithDefaults({ ...id, charset: 'utf8mb4', collation: 'utf8mb4_0900_ai_ci', columns }),
+  );
   const origin = { seconds: 1, serverId: 1 };
   const all = VALUES.map((_, i) => i);
   for (const [i, [type, value, expected]] of VALUES.entries()) {
@@ -115,7 +118,7 @@ test('values in row images are encoded as in MySQL', () => {
     VALUES.map(() => null),
   );
   finishRows(out);
-  placeEvents(out.view, 4);
+  assignEventPositions(out.view, 4);
   const [map, rows] = [...readEvents(out.view, 0)];
   assert.ok(map !== undefined && rows !== undefined);
   const read = readRows(rows.type, rows.body, readTableMap(map.body));

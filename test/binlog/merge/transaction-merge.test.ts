@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Key, keyOf, SeededRandom, TemporaryFiles, type Ts } from '../../../base/index.ts';
 import { type CommittedTransaction, type TransactionItem, TransactionMerge } from '../../../binlog/index.ts';
-import { binlogNoteKey, encodeBinlogNote } from '../../../sql/index.ts';
+import { binlogMetadataKey, encodeBinlogMetadata } from '../../../sql/index.ts';
 import type { CommittedChange } from '../../../tikv-lite/index.ts';
 import { SimulatedWorld } from '../../simulation/env/index.ts';
 
@@ -39,8 +39,8 @@ class History {
     const tell = (key: Key, value: Uint8Array, order = 0): void => {
       this.changes.push({ ...names, key, value, oldValue: undefined, order });
     };
-    const note = (order: number, content: Parameters<typeof encodeBinlogNote>[0]): void =>
-      tell(binlogNoteKey({ startTs: names.startTs, order }, content), encodeBinlogNote(content));
+    const note = (order: number, content: Parameters<typeof encodeBinlogMetadata>[0]): void =>
+      tell(binlogMetadataKey({ startTs: names.startTs, order }, content), encodeBinlogMetadata(content));
     note(0, { kind: 'transaction', serverId: number });
     for (let order = 1; order <= changeCount; order++) {
       const key = keyOf(`row ${this.#random.below(keyCount)}`);

@@ -3,13 +3,13 @@
 import {
   EVENT,
   EVENT_FLAG,
-  endOfBranch,
   gtidText,
   MAGIC,
   ROWS_FLAG,
   readEvents,
   readGtid,
   readQuery,
+  xaPrepareInfo,
 } from '../../../binlog/index.ts';
 import { ROWS_KINDS } from '../../../binlog/replay/event-rows.ts';
 import { querySettings } from '../../../binlog/replay/query-settings.ts';
@@ -42,7 +42,7 @@ export function* printLog(file: Buffer): Generator<string, void> {
     if (type === EVENT.gtid) yield `SET @@SESSION.GTID_NEXT = '${gtidText(readGtid(type, body))}'`;
     else if (type === EVENT.formatDescription) yield binlogStatement([event]);
     else if (type === EVENT.xid) yield 'COMMIT';
-    else if (type === EVENT.xaPrepare) yield endOfBranch(body);
+    else if (type === EVENT.xaPrepare) yield xaPrepareInfo(body);
     else if (type === EVENT.query) yield* printQuery(body, flags, seconds);
     else if (type === EVENT.tableMap || ROWS_KINDS.has(type)) statement.push(event);
     if (ROWS_KINDS.has(type) && (body.readUInt16LE(ROWS_FLAGS_AT) & ROWS_FLAG.statementEnd) !== 0)

@@ -1,6 +1,6 @@
 /** A binlog dump client that collects the events it receives. */
 
-import { EVENT, type ReadEvent, readEvents } from '../../../binlog/index.ts';
+import { EVENT, type ParsedEvent, readEvents } from '../../../binlog/index.ts';
 import type { DumpClient, DumpRequest } from '../../../sql/index.ts';
 
 export const REQUEST: DumpRequest = {
@@ -34,7 +34,7 @@ export class CollectingClient implements DumpClient {
     for (const wake of this.#wakes) wake();
   }
 
-  read(): readonly ReadEvent[] {
+  read(): readonly ParsedEvent[] {
     return [...readEvents(Buffer.concat(this.events), 0)];
   }
 

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { EventBuffer } from '../../../binlog/format/event-buffer.ts';
 import { gtid, query } from '../../../binlog/format/events.ts';
-import { placeEvents } from '../../../binlog/format/place-events.ts';
+import { assignEventPositions } from '../../../binlog/format/place-events.ts';
 import { readQuery } from '../../../binlog/index.ts';
 import { FilteredClient } from '../../../binlog/serve/filtered-client.ts';
 import { CollectingClient } from './collecting-client.ts';
@@ -25,7 +25,7 @@ function eventOf(write: (out: EventBuffer) => void): Buffer {
   const out = new EventBuffer();
   write(out);
   const event = Buffer.from(out.view);
-  placeEvents(event, 4);
+  assignEventPositions(event, 4);
   return event;
 }
 

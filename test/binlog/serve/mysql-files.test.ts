@@ -7,7 +7,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { ServedLog } from '../../../binlog/index.ts';
-import type { LogEventLine } from '../../../sql/index.ts';
+import type { ShowBinlogEventsRow } from '../../../sql/index.ts';
 import { SimulatedWorld } from '../../simulation/env/index.ts';
 import { openFiles, UUID } from '../files/histories.ts';
 import { CollectingClient, REQUEST } from './collecting-client.ts';
@@ -23,7 +23,7 @@ async function open() {
   return { world, log: new ServedLog({ files, timers, serverUuid: UUID, catchUp: () => Promise.resolve() }) };
 }
 
-async function printed(lines: AsyncIterable<LogEventLine>): Promise<readonly string[]> {
+async function printed(lines: AsyncIterable<ShowBinlogEventsRow>): Promise<readonly string[]> {
   const texts: string[] = [];
   for await (const { position, type, serverId, end, info } of lines) {
     texts.push([position, type, serverId, end, JSON.stringify(info)].join(' '));

@@ -7,7 +7,7 @@ import { crc32 } from 'node:zlib';
 import {
   EVENT,
   type MappedTable,
-  type ReadEvent,
+  type ParsedEvent,
   ROWS_FLAG,
   readQuery,
   readRows,
@@ -25,7 +25,7 @@ const KINDS: Readonly<Record<number, string>> = {
 };
 
 /** Formats the events of one transaction and skips events between transactions. */
-export function eventLines(events: Iterable<ReadEvent>): string[] {
+export function eventLines(events: Iterable<ParsedEvent>): string[] {
   const tables = new Map<number, MappedTable>();
   const lines: string[] = [];
   for (const event of events) {
@@ -51,7 +51,7 @@ function checksum(body: Buffer): string {
   return crc32(body.subarray(NUMBER_BYTES)).toString(16).padStart(8, '0');
 }
 
-function queryLine({ body, flags }: ReadEvent): string {
+function queryLine({ body, flags }: ParsedEvent): string {
   const { text, database, options, sqlMode, collations, timeZone, ...rest } = readQuery(body, flags);
   const isBegin = text === 'BEGIN';
   const marks = [

@@ -7,7 +7,13 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createLogger, realEnv, TemporaryFiles } from '../../../base/index.ts';
-import { BinlogNode, type OtherWriters, type ReadEvent, SessionDecoder, SourceDecoder } from '../../../binlog/index.ts';
+import {
+  BinlogNode,
+  type ParsedEvent,
+  type PeerBinlogNodes,
+  SessionDecoder,
+  SourceDecoder,
+} from '../../../binlog/index.ts';
 import { SqlError } from '../../../engine/index.ts';
 import { openSql } from '../../../sql/index.ts';
 import type { ChangeFeed } from '../../../tikv-lite/index.ts';
@@ -45,7 +51,7 @@ export async function openLoggedServer({ hasOrderRecords = false, memoryBytes = 
     quotaBytes: 1 << 30,
   });
   /** Each writer of the same log has its own directory. */
-  const openNode = (name = 'log', others?: OtherWriters, adapt = (own: ChangeFeed) => own): Promise<BinlogNode> =>
+  const openNode = (name = 'log', others?: PeerBinlogNodes, adapt = (own: ChangeFeed) => own): Promise<BinlogNode> =>
     BinlogNode.open({
       env: realEnv,
       logger: createLogger({ level: 'silent' }),
@@ -85,7 +91,7 @@ export async function openLoggedServer({ hasOrderRecords = false, memoryBytes = 
       return [...client.files().values()].at(-1) ?? Buffer.alloc(0);
     },
     /** Runs the statements, which may fail, then `last`, and returns their events. */
-    async log(statements: readonly string[], last?: () => Promise<void>): Promise<readonly ReadEvent[]> {
+    async log(statements: readonly string[], last?: () => Promise<void>): Promise<readonly ParsedEvent[]> {
       const before = await binlog.status();
       for (const statement of statements) {
         await sql.query(statement).catch((error: unknown) => {

@@ -12,9 +12,9 @@ import {
   decodeBinlogSettings,
   encodeBinlogRecord,
   inTransaction,
-  REPLICA_FORMAT,
+  MIN_FORMAT_FOR_REPLICAS,
 } from '../../../sql/index.ts';
-import { RECOVERY_FORMAT } from '../../../sql/schema/catalog/binlog-records.ts';
+import { MIN_FORMAT_FOR_TABLE_RECOVERY } from '../../../sql/schema/catalog/binlog-records.ts';
 import { eventLines } from './event-lines.ts';
 import { openLoggedServer } from './logged-server.ts';
 
@@ -113,18 +113,18 @@ test('adding a column with a nondeterministic default logs the values as row eve
 });
 
 test('the binlog keeps its old event format until every node supports the new one', async () => {
-  await useFormat(REPLICA_FORMAT - 1);
+  await useFormat(MIN_FORMAT_FOR_REPLICAS - 1);
   const statement = 'ALTER TABLE t ADD r DOUBLE DEFAULT (RAND()), LOCK=SHARED';
   assert.deepEqual(await logOf(statement), [statement]);
-  await useFormat(REPLICA_FORMAT);
+  await useFormat(MIN_FORMAT_FOR_REPLICAS);
 });
 
 test('a table recovered after DROP is logged as its definition and its rows, in transactions of limited size', async () => {
   const fill = 'INSERT INTO back VALUES (REPEAT(1, 600000)), (REPEAT(2, 600000)), (3)';
   await server.log(['CREATE TABLE back (v LONGBLOB)', fill, 'DROP TABLE back']);
-  await useFormat(RECOVERY_FORMAT - 1);
+  await useFormat(MIN_FORMAT_FOR_TABLE_RECOVERY - 1);
   await assert.rejects(server.sql.query('FLASHBACK TABLE back'), { errno: 1235 });
-  await useFormat(RECOVERY_FORMAT);
+  await useFormat(MIN_FORMAT_FOR_TABLE_RECOVERY);
   const [definition, ...rest] = await logOf('FLASHBACK TABLE back');
   assert.match(definition ?? '', /^CREATE TABLE `back` \(/);
   assert.deepEqual(rest, ['BEGIN', 'rows', 'rows', 'BEGIN', 'rows']);

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type ColumnId, type DatabaseId, type IndexId, SeededRandom, type TableId } from '../../../base/index.ts';
 import { EventBuffer, tableFormat, writeImage } from '../../../binlog/index.ts';
-import { StoredRows } from '../../../binlog/translate/stored-rows.ts';
+import { StoredRowTranscoder } from '../../../binlog/translate/stored-rows.ts';
 import {
   type ColumnInfo,
   DateTime,
@@ -21,11 +21,11 @@ import {
   Json,
   parseJsonText,
   plainColumn,
-  plainTable,
   RowEncoder,
   recordKey,
   type TableInfo,
   type TimeZone,
+  tableWithDefaults,
 } from '../../../engine/index.ts';
 
 const TABLES = 200;
@@ -146,7 +146,7 @@ function makeTable(random: SeededRandom): Made {
     state: 'public',
   };
   const names = { name: 't', charset: 'utf8mb4', collation: 'utf8mb4_0900_ai_ci' };
-  const plain = plainTable({ id: 7 as TableId, databaseId: 1 as DatabaseId, ...names, columns });
+  const plain = tableWithDefaults({ id: 7 as TableId, databaseId: 1 as DatabaseId, ...names, columns });
   const table = {
     ...plain,
     indexes: key === 'hidden' ? [] : [primary],
@@ -173,7 +173,7 @@ test('row images built from stored records equal those built from decoded values
     const stored = table.columns.filter((column) => column.offset <= young && !isStoredInHandle(table, column));
     const encoder = new RowEncoder(stored);
     const format = tableFormat('d', added);
-    const rows = new StoredRows(added, format);
+    const rows = new StoredRowTranscoder(added, format);
     const all = format.columns.map((_, i) => i);
     for (let row = 0; row < ROWS; row++) {
       const made = values(random);

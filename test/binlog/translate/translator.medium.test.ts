@@ -10,12 +10,12 @@ import { after, before, test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { type Key, realEnv, Task, TemporaryFiles, type Ts } from '../../../base/index.ts';
 import {
+  assignEventPositions,
   type CommittedTransaction,
   EVENT,
   MAGIC,
   type MappedTable,
-  placeEvents,
-  type ReadEvent,
+  type ParsedEvent,
   ROWS_FLAG,
   readEvents,
   readRows,
@@ -53,7 +53,7 @@ function openTranslator(): Translator {
   });
 }
 
-async function translate(translator: Translator, items: readonly TransactionItem[]): Promise<readonly ReadEvent[]> {
+async function translate(translator: Translator, items: readonly TransactionItem[]): Promise<readonly ParsedEvent[]> {
   const pages = [items, []];
   const transaction: CommittedTransaction = {
     startTs: 1n as Ts,
@@ -68,7 +68,7 @@ async function translate(translator: Translator, items: readonly TransactionItem
   entry.close();
   const events = Buffer.concat(pieces);
   assert.equal(events.length, entry.byteLength);
-  placeEvents(events, MAGIC.length);
+  assignEventPositions(events, MAGIC.length);
   return [...readEvents(events, 0)];
 }
 

@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { encodeInt64, type IndexId, type Key, keyOf, Metrics, type TableId } from '../../../base/index.ts';
 import { exportMetric } from '../../../cli/status/metric-definitions.ts';
 import { MetricHistory } from '../../../cli/status/metric-history.ts';
-import { HISTORY_MS, type Sample, sum } from '../../../dashboard/index.ts';
+import { HISTORY_RETENTION_MS, type Sample, sum } from '../../../dashboard/index.ts';
 import { HeatHistory } from '../../../dashboard/reports/heat-history.ts';
 import { historyOf } from '../../../dashboard/server/graphs.ts';
 import { heatMapOf } from '../../../dashboard/server/heat-map.ts';
@@ -72,7 +72,7 @@ test('the dashboard keeps the metrics of a dead process for an hour, and fetches
   await update(3 * MINUTE_MS, ['a']);
   await update(5 * MINUTE_MS, ['b']);
   assert.deepEqual(counts(), ['a 3', 'b 5']);
-  await update(HISTORY_MS + 5 * MINUTE_MS, ['b']);
+  await update(HISTORY_RETENTION_MS + 5 * MINUTE_MS, ['b']);
   assert.deepEqual(counts(), ['b 60']);
 });
 
@@ -138,7 +138,7 @@ test('heat map statistics stay within a size limit without changing the total of
   assert.equal(parts.length, 33);
   assert.ok(parts.every(({ bins }) => bins.length <= 32));
   assert.equal(sum(parts.flatMap(({ bins }) => bins.map(([, reads]) => reads))), 100_000);
-  time.nowMs += HISTORY_MS;
+  time.nowMs += HISTORY_RETENTION_MS;
   history.record([], 10_000);
   assert.deepEqual(history.since(0), []);
 });

@@ -5,6 +5,7 @@
 
 import { ByteReader } from '../../../base/index.ts';
 import {
+  assignEventPositions,
   beginRows,
   CHECKSUM_BYTES,
   EVENT,
@@ -13,10 +14,9 @@ import {
   gtid,
   HEADER_BYTES,
   type MappedTable,
-  placeEvents,
+  type ParsedEvent,
   previousGtids,
   query,
-  type ReadEvent,
   ROWS_FLAG,
   readEvents,
   readGtid,
@@ -48,12 +48,12 @@ export function* rewriteEvents(file: Buffer): Generator<Rewritten> {
     if (!writeAgain(out, event, tables)) continue;
     const original = file.subarray(event.at, event.at + out.length);
     const ours = Buffer.from(out.view);
-    placeEvents(ours, event.nextPosition - ours.length);
+    assignEventPositions(ours, event.nextPosition - ours.length);
     yield { type: event.type, at: event.at, original, ours };
   }
 }
 
-function writeAgain(out: EventBuffer, event: ReadEvent, tables: Map<number, MappedTable>): boolean {
+function writeAgain(out: EventBuffer, event: ParsedEvent, tables: Map<number, MappedTable>): boolean {
   const { type, body } = event;
   if (type === EVENT.xid) {
     xid(out, event, new ByteReader(body).u64le());

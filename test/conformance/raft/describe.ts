@@ -15,11 +15,11 @@ import {
   LOCAL_APPEND_THREAD,
   LOCAL_APPLY_THREAD,
   type Message,
-  NONE,
+  NO_NODE_ID,
   type Snapshot,
   type SoftState,
 } from '../../../raft/message.ts';
-import { type AckedIndex, type JointConfig, jointIds, type VoterSet } from '../../../raft/quorum/quorum.ts';
+import { type AckedIndex, type JointConfig, jointVoterIds, type VoterSet } from '../../../raft/quorum/quorum.ts';
 import type { Ready } from '../../../raft/ready.ts';
 import type { Progress } from '../../../raft/tracker/progress.ts';
 import type { TrackerConfig } from '../../../raft/tracker/tracker.ts';
@@ -41,7 +41,7 @@ export function describeEntries(entries: readonly Entry[]): string {
 }
 
 export function describeHardState({ term, vote, commit }: HardState): string {
-  return `Term:${term}${vote === NONE ? '' : ` Vote:${vote}`} Commit:${commit}`;
+  return `Term:${term}${vote === NO_NODE_ID ? '' : ` Vote:${vote}`} Commit:${commit}`;
 }
 
 export function describeSoftState({ lead, raftState }: SoftState): string {
@@ -61,7 +61,7 @@ export function describeSnapshot({ index, term, confState }: Snapshot): string {
 }
 
 function describeTarget(id: number): string {
-  if (id === NONE) return 'None';
+  if (id === NO_NODE_ID) return 'None';
   if (id === LOCAL_APPEND_THREAD) return 'AppendThread';
   return id === LOCAL_APPLY_THREAD ? 'ApplyThread' : String(id);
 }
@@ -72,7 +72,7 @@ export function describeMessage(message: Message, indent = ''): string {
   let text = `${indent}${describeTarget(from)}->${describeTarget(to)} ${type} Term:${term} Log:${logTerm}/${index}`;
   if (message.reject) text += ` Rejected (Hint: ${message.rejectHint})`;
   if (message.commit !== 0) text += ` Commit:${message.commit}`;
-  if (message.vote !== NONE) text += ` Vote:${message.vote}`;
+  if (message.vote !== NO_NODE_ID) text += ` Vote:${message.vote}`;
   if (entries.length === 1) {
     text += ` Entries:[${describeEntry(entries[0]!)}]`;
   } else if (entries.length > 1) {
@@ -106,7 +106,7 @@ export function describeReady(ready: Ready): string {
 
 /** Returns one line per voter. A longer bar means a higher index, and `?` an unknown one. */
 export function describeProgressBars(config: JointConfig, acked: AckedIndex): string {
-  const ids = jointIds(config);
+  const ids = jointVoterIds(config);
   if (ids.length === 0) return '<empty majority quorum>';
   const rows = ids.map((id) => ({ id, index: acked(id), bar: 0 }));
   const ascending = [...rows].sort((a, b) => (a.index ?? 0) - (b.index ?? 0) || a.id - b.id);

@@ -1,6 +1,6 @@
 /** Turns Raft's events into log lines with the wording of etcd-io/raft, which its cases expect in exact mode. */
 import type { RaftEvent } from '../../../raft/events.ts';
-import { jointIds } from '../../../raft/quorum/quorum.ts';
+import { jointVoterIds } from '../../../raft/quorum/quorum.ts';
 import type { Raft } from '../../../raft/raft.ts';
 import { confChangeText, describeProgress, describeTrackerConfig } from './describe.ts';
 import type { Level } from './output.ts';
@@ -43,7 +43,7 @@ function nodeLines(event: RaftEvent, node: Raft): Lines {
     case 'started':
       return [
         'INFO',
-        `newRaft ${me} [peers: [${jointIds(tracker.config.voters).map(hex).join(',')}], term: ${term}, ` +
+        `newRaft ${me} [peers: [${jointVoterIds(tracker.config.voters).map(hex).join(',')}], term: ${term}, ` +
           `commit: ${log.committed}, applied: ${log.applied}, lastindex: ${log.lastIndex}, lastterm: ${log.lastEntryId.term}]`,
       ];
     case 'role-changed':

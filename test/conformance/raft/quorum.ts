@@ -2,8 +2,8 @@
 import {
   type JointConfig,
   jointCommittedIndex,
-  jointIds,
   jointVoteResult,
+  jointVoterIds,
   majorityCommittedIndex,
   majorityVoteResult,
 } from '../../../raft/index.ts';
@@ -58,7 +58,7 @@ export function runQuorumCase({ command, args }: Case): string {
     .map(Number);
   const config: JointConfig = { incoming: new Set(ids), outgoing: new Set(idsj) };
   const values = valuesOf(args, command === 'vote' ? 'votes' : 'idx');
-  const voters = jointIds(config);
+  const voters = jointVoterIds(config);
   if (voters.length !== values.length) {
     const shown = values.map((value) => MISMATCHED[value] ?? value);
     return `error: mismatched input (explicit or _) for voters [${voters.join(' ')}]: [${shown.join(' ')}]\n`;

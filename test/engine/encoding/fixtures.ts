@@ -7,9 +7,9 @@ import {
   type IndexColumn,
   type IndexInfo,
   plainColumn,
-  plainTable,
   type TableInfo,
   type TimeZone,
+  tableWithDefaults,
   UTC,
 } from '../../../engine/index.ts';
 import { fixedTimeZone } from '../../../engine/types/time-zone.ts';
@@ -44,7 +44,7 @@ export function table(
 ): TableInfo {
   const named = { id: 42 as TableId, databaseId: 1 as DatabaseId, name: 't', columns };
   return {
-    ...plainTable({ ...named, charset: 'utf8mb4', collation: 'utf8mb4_0900_ai_ci' }),
+    ...tableWithDefaults({ ...named, charset: 'utf8mb4', collation: 'utf8mb4_0900_ai_ci' }),
     indexes,
     nextIndexId: indexes.length + 1,
     ...parts,

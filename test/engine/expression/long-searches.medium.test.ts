@@ -2,7 +2,12 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { likeMatcher } from '../../../engine/expression/functions/like.ts';
 import { indexOfText, splitText } from '../../../engine/expression/text/find-characters.ts';
-import { ANY_CHARACTER, ANY_SEQUENCE, type Element, ParallelMatch } from '../../../engine/expression/text/wildcards.ts';
+import {
+  ANY_CHARACTER,
+  ANY_SEQUENCE,
+  BitParallelMatcher,
+  type Element,
+} from '../../../engine/expression/text/wildcards.ts';
 import { binaryCollation } from '../../../engine/index.ts';
 import { fc } from '../../support/fast-check.ts';
 
@@ -21,7 +26,10 @@ test('the bit-parallel LIKE matcher agrees with an equivalent regular expression
         (sign): Element => (sign === '%' ? ANY_SEQUENCE : sign === '_' ? ANY_CHARACTER : sign),
       );
       const expected = new RegExp(`^${pattern.replaceAll('_', '.').replaceAll('%', '.*')}$`, 'i').test(text);
-      assert.equal(new ParallelMatch(elements, (left, right) => left.toLowerCase() === right).fits(text), expected);
+      assert.equal(
+        new BitParallelMatcher(elements, (left, right) => left.toLowerCase() === right).fits(text),
+        expected,
+      );
     }),
     { numRuns: 2000 },
   );

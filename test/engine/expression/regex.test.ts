@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { caseVariants } from '../../../engine/expression/regex/case-folding.ts';
-import { Machine, NO_MATCH } from '../../../engine/expression/regex/machine.ts';
+import { BacktrackingMachine, NO_MATCH } from '../../../engine/expression/regex/machine.ts';
 import { nativePattern } from '../../../engine/expression/regex/native.ts';
 import { parsePattern } from '../../../engine/expression/regex/parser.ts';
 import { compileProgram } from '../../../engine/expression/regex/program.ts';
@@ -51,7 +51,7 @@ test('simple patterns match the same with native RegExp and with the backtrackin
     const quick = nativePattern(parsed.pattern);
     if (quick === undefined) continue;
     native++;
-    const machine = new Machine(compileProgram(parsed));
+    const machine = new BacktrackingMachine(compileProgram(parsed));
     for (let t = 0; t < 5; t++) {
       const text = Array.from({ length: roll(8) }, () => pick(['a', 'b', 'c', 'A', 'B', '1', ' ', '\n', '\r\n'])).join(
         '',

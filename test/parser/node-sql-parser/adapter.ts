@@ -8,7 +8,7 @@
  */
 
 import nodeSqlParser from 'node-sql-parser/build/mysql.js';
-import type { SlotPositions } from '../../../parser/literal-parser.ts';
+import type { ParameterizedLiteralOffsets } from '../../../parser/literal-parser.ts';
 import type { ParserMode } from '../../../parser/sql-mode.ts';
 import type { Statement } from '../../../parser/statement.ts';
 import type { TokenList } from '../../../parser/tokens.ts';
@@ -29,7 +29,7 @@ const parser = new nodeSqlParser.Parser();
 export function parseWithNodeSqlParser(
   tokens: TokenList,
   mode: ParserMode,
-  slots: SlotPositions | undefined,
+  slots: ParameterizedLiteralOffsets | undefined,
 ): Statement | undefined {
   if (!BEGINNINGS.has(tokens.symbols[0]!) || tokens.types.length > MAX_TOKENS) return undefined;
   if (mode.highNotPrecedence || mode.pipesAsConcat || depthOf(tokens) > MAX_DEPTH) return undefined;

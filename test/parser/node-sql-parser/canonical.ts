@@ -9,7 +9,7 @@
 
 import type { Expression, Identifier } from '../../../parser/ast.ts';
 import { isCharacterSetName } from '../../../parser/charset-names.ts';
-import { LiteralParser, type SlotPositions } from '../../../parser/literal-parser.ts';
+import { LiteralParser, type ParameterizedLiteralOffsets } from '../../../parser/literal-parser.ts';
 import type { ParserMode } from '../../../parser/sql-mode.ts';
 import { TOKEN, type TokenList } from '../../../parser/tokens.ts';
 import { UnsupportedTree } from './unsupported.ts';
@@ -27,7 +27,7 @@ export class CanonicalText extends LiteralParser {
   #parts: string[] = [];
   #length = 0;
 
-  constructor(tokens: TokenList, mode: ParserMode, slots: SlotPositions | undefined) {
+  constructor(tokens: TokenList, mode: ParserMode, slots: ParameterizedLiteralOffsets | undefined) {
     super(tokens, mode, slots);
     while (!this.atEnd) this.#translate();
     this.canonicalText = this.#parts.join(' ');

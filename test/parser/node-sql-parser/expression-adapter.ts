@@ -10,7 +10,7 @@ import type {
   OrderItem,
   QueryExpression,
 } from '../../../parser/ast.ts';
-import { ADJACENT_FUNCTIONS, AGGREGATES, isAdjacencySensitive } from '../../../parser/function-names.ts';
+import { AGGREGATES, IGNORE_SPACE_FUNCTIONS, isAffectedByIgnoreSpace } from '../../../parser/function-names.ts';
 import type { CanonicalText } from './canonical.ts';
 import { type Item, reassociate } from './reassociate.ts';
 import { isParenthesised, listOf, type NspNode, nodeOf, only, optionalListOf, textOf } from './tree.ts';
@@ -319,7 +319,7 @@ export abstract class ExpressionAdapter {
   /** Returns true if a built-in function name is followed by a space that changes its meaning. */
   #isWrittenApart(name: string): boolean {
     const { tokenList, parserMode } = this.canonical;
-    if (parserMode.ignoreSpace || !(isAdjacencySensitive(name) || ADJACENT_FUNCTIONS.has(name))) return false;
+    if (parserMode.ignoreSpace || !(isAffectedByIgnoreSpace(name) || IGNORE_SPACE_FUNCTIONS.has(name))) return false;
     const { source } = tokenList;
     return new RegExp(`\\b${name}\\s+\\(`, 'i').test(source);
   }

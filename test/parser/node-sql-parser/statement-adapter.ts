@@ -18,7 +18,7 @@ import type {
   TableReference,
   Update,
 } from '../../../parser/ast.ts';
-import { resultName } from '../../../parser/result-name.ts';
+import { resultColumnName } from '../../../parser/result-name.ts';
 import type { Statement } from '../../../parser/statement.ts';
 import { ExpressionAdapter } from './expression-adapter.ts';
 import { isEmpty, listOf, type NspNode, nodeOf, only, optionalListOf, textOf } from './tree.ts';
@@ -137,7 +137,13 @@ export class StatementAdapter extends ExpressionAdapter {
       const alias = this.name(node['as']);
       return { kind: 'expression', expression, alias, name: alias.name };
     }
-    const name = resultName(expression, this.canonical.tokenList, range.first, range.last, this.canonical.parserMode);
+    const name = resultColumnName(
+      expression,
+      this.canonical.tokenList,
+      range.first,
+      range.last,
+      this.canonical.parserMode,
+    );
     return { kind: 'expression', expression, alias: undefined, name };
   }
 

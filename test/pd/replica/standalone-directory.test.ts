@@ -7,7 +7,7 @@ import { test } from 'node:test';
 import { gunzipSync } from 'node:zlib';
 import { composeTs, physicalMsOf, type StoreId, type Ts } from '../../../base/index.ts';
 import { PlacementDriver } from '../../../pd/index.ts';
-import { parseInitialCluster, ReplicatedPd, rebuiltMap } from '../../../pd/rpc/index.ts';
+import { parseInitialCluster, ReplicatedPd, rebuildStateFromStores } from '../../../pd/rpc/index.ts';
 import { type SimulatedMachine, SimulatedWorld } from '../../simulation/env/index.ts';
 import { aStore } from '../support/fixtures.ts';
 
@@ -87,7 +87,7 @@ test('PD is rebuilt from its old directory and the state of the stores, once per
     occasions++;
     const ahead = composeTs(physicalMsOf(before) + 3_600_000, 0);
     const witness = { clusterId: 77n, store: aStore(4), maxId: 5000, maxTs: ahead, gcSafePoint: before };
-    return rebuiltMap(known, [witness]);
+    return rebuildStateFromStores(known, [witness]);
   };
   for (const source of ['first', 'first', 'second']) {
     const member = await world.settle(

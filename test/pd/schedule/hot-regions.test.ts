@@ -4,12 +4,12 @@ import type { RegionId, StoreId } from '../../../base/index.ts';
 import { HotRegions } from '../../../pd/cluster/hot-regions.ts';
 import { infoOfHeartbeat, type RegionInfo } from '../../../pd/cluster/region-info.ts';
 import { RegionTree } from '../../../pd/cluster/region-tree.ts';
-import type { RegionFlow, StoreHeartbeat } from '../../../pd/index.ts';
+import type { RegionTraffic, StoreHeartbeat } from '../../../pd/index.ts';
 import type { ClusterView } from '../../../pd/schedule/cluster-view.ts';
 import { DEFAULT_SCHEDULE } from '../../../pd/schedule/config.ts';
 import { OperatorController } from '../../../pd/schedule/operator-controller.ts';
 import { defaultRule } from '../../../pd/schedule/rules/placement-rule.ts';
-import { RuleBook } from '../../../pd/schedule/rules/rule-book.ts';
+import { PlacementRuleIndex } from '../../../pd/schedule/rules/rule-book.ts';
 import { balanceHotRegion } from '../../../pd/schedule/schedulers/balance-hot-region.ts';
 import { balanceLeader } from '../../../pd/schedule/schedulers/balance-leader.ts';
 import { aHeartbeat, aPeer, aRegion, aStore } from '../support/fixtures.ts';
@@ -25,13 +25,13 @@ function infoOf(id: number, leader: StoreId): RegionInfo {
   return infoOfHeartbeat(aHeartbeat(region, { leader: peers[leader - 1] ?? aPeer(0, 0) }));
 }
 
-function reads(id: number, perSecond: number): RegionFlow {
+function reads(id: number, perSecond: number): RegionTraffic {
   const count = perSecond * SECONDS;
   const nothing = { bytesWritten: 0, keysWritten: 0, writeRequests: 0 };
   return { regionId: id as RegionId, bytesRead: count * 100, keysRead: count, readRequests: count, ...nothing };
 }
 
-function heartbeatOf(storeId: StoreId, regions: readonly RegionFlow[]): StoreHeartbeat {
+function heartbeatOf(storeId: StoreId, regions: readonly RegionTraffic[]): StoreHeartbeat {
   const figures = { capacityBytes: 0, availableBytes: 0, usedBytes: 0, regionCount: 9, leaderCount: 0, isBusy: false };
   const flow = { intervalMs: SECONDS * 1000, total: reads(0, 0), regions };
   return { storeId, ...figures, sendingSnapshots: 0, receivingSnapshots: 0, flow };
@@ -55,7 +55,7 @@ function busyFirst(rates: readonly number[], reports = 3): { readonly view: Clus
     config: { ...DEFAULT_SCHEDULE, maxReplicas: 3 },
     nowMs: 0,
     regions,
-    rules: new RuleBook(new Map(), defaultRule(DEFAULT_SCHEDULE)),
+    rules: new PlacementRuleIndex(new Map(), defaultRule(DEFAULT_SCHEDULE)),
     hot,
     stores: new Map(stores.map((store) => [store.store.storeId, store])),
     takePeerId: () => undefined,

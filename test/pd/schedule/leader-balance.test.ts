@@ -7,7 +7,7 @@ import type { ClusterView } from '../../../pd/schedule/cluster-view.ts';
 import { DEFAULT_SCHEDULE } from '../../../pd/schedule/config.ts';
 import { OperatorController } from '../../../pd/schedule/operator-controller.ts';
 import { defaultRule } from '../../../pd/schedule/rules/placement-rule.ts';
-import { RuleBook } from '../../../pd/schedule/rules/rule-book.ts';
+import { PlacementRuleIndex } from '../../../pd/schedule/rules/rule-book.ts';
 import { balanceLeader } from '../../../pd/schedule/schedulers/balance-leader.ts';
 import { aHeartbeat, aPeer, aRegion, aStore } from '../support/fixtures.ts';
 
@@ -43,7 +43,7 @@ test('to find leaders to move to a new store in a large cluster, PD scans the re
     config: { ...DEFAULT_SCHEDULE, maxReplicas: 3 },
     nowMs: 0,
     regions,
-    rules: new RuleBook(new Map(), defaultRule(DEFAULT_SCHEDULE)),
+    rules: new PlacementRuleIndex(new Map(), defaultRule(DEFAULT_SCHEDULE)),
     stores: new Map(stores.map((store) => [store.store.storeId, store])),
     takePeerId: () => undefined,
   };

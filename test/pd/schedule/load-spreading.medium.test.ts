@@ -7,7 +7,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Key } from '../../../base/index.ts';
-import { LOAD_KEYS, type Region, type RegionFlow, type StoreActivity } from '../../../pd/index.ts';
+import { LOAD_SAMPLE_KEY_COUNT, type Region, type RegionTraffic, type StoreActivity } from '../../../pd/index.ts';
 import type { ScheduleConfig } from '../../../pd/schedule/config.ts';
 import { SimulatedWorld } from '../../simulation/env/index.ts';
 import { anActivity } from '../support/fixtures.ts';
@@ -26,16 +26,17 @@ function keysOf({ range }: Region): readonly [first: number, count: number] {
 
 /** Each report differs from the true rate by up to `noise`. A transaction has 50 reads, and writes to every region. */
 function load(cluster: SyntheticCluster, transactionsPerSecond: number, noise = 0.2): void {
-  cluster.flowOf = (region): RegionFlow => {
+  cluster.flowOf = (region): RegionTraffic => {
     const [first, count] = keysOf(region);
     const transactions = 10 * transactionsPerSecond * (1 + noise * (2 * cluster.world.random.float() - 1));
     const reads = Math.round((50 * transactions * count) / KEYS);
-    const keyAt = (at: number): Key => String(first + Math.floor((at * count) / LOAD_KEYS)).padStart(8, '0') as Key;
+    const keyAt = (at: number): Key =>
+      String(first + Math.floor((at * count) / LOAD_SAMPLE_KEY_COUNT)).padStart(8, '0') as Key;
     return {
       regionId: region.regionId,
       ...{ readRequests: reads, keysRead: reads, bytesRead: 100 * reads },
       ...{ writeRequests: Math.round(transactions), keysWritten: reads, bytesWritten: 100 * reads },
-      loadKeys: Array.from({ length: LOAD_KEYS }, (_, at) => keyAt(at)),
+      loadKeys: Array.from({ length: LOAD_SAMPLE_KEY_COUNT }, (_, at) => keyAt(at)),
     };
   };
 }

@@ -7,7 +7,7 @@ import { DEFAULT_SCHEDULE } from '../../../pd/schedule/config.ts';
 import { planMembership } from '../../../pd/schedule/membership-plan.ts';
 import { OperatorController } from '../../../pd/schedule/operator-controller.ts';
 import { defaultRule } from '../../../pd/schedule/rules/placement-rule.ts';
-import { RuleBook } from '../../../pd/schedule/rules/rule-book.ts';
+import { PlacementRuleIndex } from '../../../pd/schedule/rules/rule-book.ts';
 import { aHeartbeat, aPeer, aRegion } from '../support/fixtures.ts';
 
 const members = [aPeer(11, 1), aPeer(12, 2), aPeer(13, 3)];
@@ -26,7 +26,7 @@ function replacing(): { readonly operators: OperatorController; heard(info: Regi
     config: DEFAULT_SCHEDULE,
     nowMs: 0,
     regions,
-    rules: new RuleBook(new Map(), defaultRule(DEFAULT_SCHEDULE)),
+    rules: new PlacementRuleIndex(new Map(), defaultRule(DEFAULT_SCHEDULE)),
     stores: new Map(),
     takePeerId: () => undefined,
   };

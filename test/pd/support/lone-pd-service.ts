@@ -2,7 +2,7 @@
 
 import type { Clock } from '../../../base/index.ts';
 import { addHealthService, etcdserverpb, type GrpcServer, pdpb } from '../../../base/rpc/index.ts';
-import { type Group, keyHandlers, listHandlers, memberHandlers } from '../../../pd/rpc/member-services.ts';
+import { keyHandlers, listHandlers, memberHandlers, type PdMembership } from '../../../pd/rpc/member-services.ts';
 import { leaderHandlers } from '../../../pd/rpc/pd-service.ts';
 import type { PlacementDriver } from '../../../pd/server/placement-driver.ts';
 
@@ -17,7 +17,7 @@ export interface PdServiceOptions {
 /** Registers the services of a standalone PD. Call this before the server listens. */
 export function addPdService(server: GrpcServer, driver: PlacementDriver, options: PdServiceOptions): void {
   const { advertiseAddress: address, isSecure = false, clock } = options;
-  const group: Group = {
+  const group: PdMembership = {
     clusterId: driver.clusterId,
     selfId: 1,
     members: [{ memberId: 1, name: 'pd', address, isLearner: false, hasStarted: true }],

@@ -6,7 +6,13 @@
 
 import assert from 'node:assert/strict';
 import type { Env, Key, PeerId, RegionId, StoreId } from '../../../base/index.ts';
-import type { Flow, RegionFlow, StoreActivity, StoreFlow, StoreHeartbeat } from '../../../pd/index.ts';
+import type {
+  ReadWriteTraffic,
+  RegionTraffic,
+  StoreActivity,
+  StoreHeartbeat,
+  StoreTraffic,
+} from '../../../pd/index.ts';
 import {
   LocalPdClient,
   type PeerChange,
@@ -43,7 +49,7 @@ export class SyntheticCluster {
   /** Fields that the heartbeats of a store have in addition. */
   readonly reports = new Map<number, Partial<StoreHeartbeat>>();
   /** Returns a region's traffic in the ten seconds between two store heartbeats. */
-  flowOf: ((region: Region) => RegionFlow) | undefined;
+  flowOf: ((region: Region) => RegionTraffic) | undefined;
   /** Returns a store's activity in those ten seconds. */
   activityOf: ((storeId: number) => StoreActivity) | undefined;
   instructions = 0;
@@ -172,11 +178,12 @@ export class SyntheticCluster {
     this.world.queue.schedule(10_000, () => this.#beat());
   }
 
-  #flowOn(storeId: number): StoreFlow | undefined {
+  #flowOn(storeId: number): StoreTraffic | undefined {
     if (this.flowOf === undefined) return undefined;
     const regions = this.regions.filter((region) => this.leaderOf(region) === storeId).map(this.flowOf);
     const total = { bytesRead: 0, keysRead: 0, readRequests: 0, bytesWritten: 0, keysWritten: 0, writeRequests: 0 };
-    for (const flow of regions) for (const name of Object.keys(total) as (keyof Flow)[]) total[name] += flow[name];
+    for (const flow of regions)
+      for (const name of Object.keys(total) as (keyof ReadWriteTraffic)[]) total[name] += flow[name];
     return { intervalMs: 10_000, total, regions };
   }
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { composeTs, DiskError, physicalMsOf, type Ts } from '../../../base/index.ts';
-import { LocalOracle, SAVE_AHEAD_MS, TimestampState } from '../../../pd/index.ts';
+import { LocalTimestampOracle, TimestampState, TSO_SAVE_WINDOW_MS } from '../../../pd/index.ts';
 import { SimulatedWorld } from '../../simulation/env/index.ts';
 import { fc } from '../../support/fast-check.ts';
 
@@ -41,12 +41,14 @@ test('the local timestamp oracle never repeats a timestamp across crashes and cl
   const machine = world.machine('pd');
   let last = 0n;
   for (let life = 0; life < 5; life++) {
-    const oracle = await world.settle(LocalOracle.open({ clock: machine.clock, disk: machine.disk, path: '/pd/tso' }));
+    const oracle = await world.settle(
+      LocalTimestampOracle.open({ clock: machine.clock, disk: machine.disk, path: '/pd/tso' }),
+    );
     for (let i = 0; i < 200; i++) {
       const ts: Ts = await world.settle(Promise.resolve(oracle.getTs()));
       assert.ok(ts > last, `life ${life}, ${i}`);
       last = ts;
-      await world.run(i % 7 === 0 ? SAVE_AHEAD_MS : 3);
+      await world.run(i % 7 === 0 ? TSO_SAVE_WINDOW_MS : 3);
     }
     machine.jumpClock(-60_000);
     machine.crash();
@@ -56,14 +58,14 @@ test('the local timestamp oracle never repeats a timestamp across crashes and cl
 test('timestamps are still allocated while the disk is full, also after a restart', async () => {
   const world = new SimulatedWorld(3);
   const machine = world.machine('pd');
-  const open = () => LocalOracle.open({ clock: machine.clock, disk: machine.disk, path: '/pd/tso' });
+  const open = () => LocalTimestampOracle.open({ clock: machine.clock, disk: machine.disk, path: '/pd/tso' });
   let oracle = await world.settle(open());
   machine.disk.capacityBytes = 0;
   machine.disk.replaceFile = (path) => Promise.reject(new DiskError('ENOSPC', path));
   let last = 0n;
   for (let life = 0; life < 3; life++) {
     for (let i = 0; i < 5; i++) {
-      await world.run(2 * SAVE_AHEAD_MS);
+      await world.run(2 * TSO_SAVE_WINDOW_MS);
       const ts: Ts = await world.settle(Promise.resolve(oracle.getTs()));
       assert.ok(ts > last);
       last = ts;
@@ -76,7 +78,7 @@ test('timestamps are still allocated while the disk is full, also after a restar
 test('after the timestamp oracle is advanced past the clock, timestamps stay above that value, also after a crash', async () => {
   const world = new SimulatedWorld(4);
   const machine = world.machine('pd');
-  const open = () => LocalOracle.open({ clock: machine.clock, disk: machine.disk, path: '/pd/tso' });
+  const open = () => LocalTimestampOracle.open({ clock: machine.clock, disk: machine.disk, path: '/pd/tso' });
   const oracle = await world.settle(open());
   const toMs = machine.clock.nowMs() + 3_600_000;
   await world.settle(oracle.raise(toMs));
@@ -94,7 +96,7 @@ test('the timestamp oracle rejects a damaged file of its persisted upper bound',
   const { clock, disk } = world.machine('pd');
   await world.settle(disk.replaceFile('/pd/tso', Buffer.from('nonsense')));
   await assert.rejects(
-    world.settle(LocalOracle.open({ clock, disk, path: '/pd/tso' })),
+    world.settle(LocalTimestampOracle.open({ clock, disk, path: '/pd/tso' })),
     /does not hold a valid upper bound/,
   );
 });

@@ -4,7 +4,7 @@
  */
 
 import { createLogger, PeriodicTask, TemporaryFiles } from '../../../base/index.ts';
-import { BinlogNode, type OtherWriters } from '../../../binlog/index.ts';
+import { BinlogNode, type PeerBinlogNodes } from '../../../binlog/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import { serverUuid } from '../../../sql/index.ts';
 import { type ChangeFeed, openClusterStorage } from '../../../tikv-lite/index.ts';
@@ -89,7 +89,7 @@ export class NodeProcess implements Process {
     host.started();
   }
 
-  #askOf(other: NodeProcess): OtherWriters['log'] {
+  #askOf(other: NodeProcess): PeerBinlogNodes['log'] {
     const ask = async <T>(question: (node: BinlogNode) => Promise<T>): Promise<T> => {
       const { node } = other;
       try {

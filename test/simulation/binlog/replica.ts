@@ -6,7 +6,7 @@
 import {
   EVENT,
   type MappedTable,
-  type ReadEvent,
+  type ParsedEvent,
   ROWS_FLAG,
   readEvents,
   readGtid,
@@ -52,7 +52,7 @@ export class Replica {
     );
   }
 
-  #apply(event: ReadEvent): void {
+  #apply(event: ParsedEvent): void {
     const { type, body } = event;
     if (type === EVENT.gtid) {
       const { number } = readGtid(type, body);

@@ -6,7 +6,7 @@
 import { createLogger, TemporaryFiles, type Ts } from '../../../base/index.ts';
 import { BinlogNode } from '../../../binlog/index.ts';
 import { openSql, type SqlLayer, serverUuid } from '../../../sql/index.ts';
-import { type ChangeFeed, openLoneStore, openStorage, type Storage } from '../../../tikv-lite/index.ts';
+import { type ChangeFeed, openStandaloneStore, openStorage, type Storage } from '../../../tikv-lite/index.ts';
 import type { CrashableEngine } from '../../tikv-lite/kv/crashable-engine.ts';
 import { FaultEngine } from '../../tikv-lite/kv/fault-engine.ts';
 import type { SimulatedMachine } from '../env/index.ts';
@@ -38,7 +38,7 @@ export interface ServerOptions {
 export async function bootServer({ machine, memory, followed }: ServerOptions): Promise<ServerLife> {
   const { clock, timers, disk, random } = machine;
   const logger = createLogger({ level: 'silent' });
-  const store = await openLoneStore(machine, {
+  const store = await openStandaloneStore(machine, {
     directory: '/data',
     pdDirectory: '/pd',
     address: 'server:4000',

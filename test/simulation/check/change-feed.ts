@@ -6,7 +6,7 @@
 
 import type { Key, Ts } from '../../../base/index.ts';
 import type { CommittedChange, FeedListener } from '../../../tikv-lite/index.ts';
-import { DATA_FAMILY, HISTORY_FAMILY, plainUserKey, versionedUserKey } from '../../../tikv-lite/mvcc/keys.ts';
+import { DATA_FAMILY, HISTORY_FAMILY, plainUserKey, userKeyOfVersionedKey } from '../../../tikv-lite/mvcc/keys.ts';
 import { commitTsOf, isPut, isVersion, valueBytesOf } from '../../../tikv-lite/mvcc/version.ts';
 import { check } from '../support/outcome.ts';
 import type { Records } from './percolator.ts';
@@ -62,7 +62,7 @@ export class FeedCheck implements FeedListener {
     const newest = await records.pairs(DATA_FAMILY);
     for (const { key, value } of newest) if (isVersion(value)) this.#requireTold(plainUserKey(key), value, upTo);
     const older = await records.pairs(HISTORY_FAMILY);
-    for (const { key, value } of older) this.#requireTold(versionedUserKey(key), value, upTo);
+    for (const { key, value } of older) this.#requireTold(userKeyOfVersionedKey(key), value, upTo);
   }
 
   #requireTold(key: Key, record: Uint8Array, upTo: Ts): void {

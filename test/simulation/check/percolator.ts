@@ -17,8 +17,8 @@ import {
   LOCK_FAMILY,
   plainUserKey,
   STATUS_FAMILY,
-  versionedTs,
-  versionedUserKey,
+  tsOfVersionedKey,
+  userKeyOfVersionedKey,
 } from '../../../tikv-lite/mvcc/keys.ts';
 import { decodeLock } from '../../../tikv-lite/mvcc/lock.ts';
 import { commitTsOf, decodeStatus, isVersion, startTsOf } from '../../../tikv-lite/mvcc/version.ts';
@@ -95,11 +95,11 @@ export async function checkPercolator(records: Records): Promise<void> {
     fates.committed(userKey, startTsOf(value), commitTsOf(value));
   }
   for (const { key, value } of await records.pairs(HISTORY_FAMILY)) {
-    const userKey = versionedUserKey(key);
+    const userKey = userKeyOfVersionedKey(key);
     const newestTs = newest.get(userKey);
     check(newestTs !== undefined, () => `${shortened(userKey)} has a history, but no newest version`);
     check(
-      commitTsOf(value) === versionedTs(key),
+      commitTsOf(value) === tsOfVersionedKey(key),
       () => `${shortened(userKey)}: a version stands at another commit_ts than its own`,
     );
     check(
@@ -110,8 +110,8 @@ export async function checkPercolator(records: Records): Promise<void> {
   }
   for (const { key, value } of await records.pairs(STATUS_FAMILY)) {
     const status = decodeStatus(value);
-    const startTs = versionedTs(key);
-    const userKey = versionedUserKey(key);
+    const startTs = tsOfVersionedKey(key);
+    const userKey = userKeyOfVersionedKey(key);
     check(known.has(userKey), () => `${shortened(userKey)} has statuses, but no record of its own`);
     if (status.commitTs > 0n) fates.committed(userKey, startTs, status.commitTs);
     else fates.rolledBack(userKey, startTs);

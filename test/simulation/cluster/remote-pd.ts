@@ -14,7 +14,6 @@ import {
   type AdminRequest,
   type AdminResponse,
   type GcState,
-  type Inventory,
   longPollMsOf,
   type PdClient,
   PdError,
@@ -26,6 +25,7 @@ import {
   type SplitIds,
   type StoreDescriptor,
   type StoreHeartbeat,
+  type StoreReplicaInventory,
   type TimestampOracle,
 } from '../../../pd/index.ts';
 import type { TimestampOrder } from '../check/timestamps.ts';
@@ -105,7 +105,7 @@ export class RemotePd implements PdClient {
     return this.#call((pd) => pd.ask(question), longPollMsOf(question));
   }
 
-  storeHeartbeat(heartbeat: StoreHeartbeat, inventory?: Inventory): Promise<RecoveryOrders | undefined> {
+  storeHeartbeat(heartbeat: StoreHeartbeat, inventory?: StoreReplicaInventory): Promise<RecoveryOrders | undefined> {
     return this.#call((pd) => pd.storeHeartbeat(heartbeat, inventory));
   }
 

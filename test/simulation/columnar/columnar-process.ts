@@ -6,7 +6,7 @@
 import { DiskError, pause, type Ts } from '../../../base/index.ts';
 import type { Datum, TableInfo } from '../../../engine/index.ts';
 import { ReplicaFeeder } from '../../../sql/columnar/replica-feeder.ts';
-import { decodeReplicaAck, filesOf } from '../../../sql/columnar/replica-frames.ts';
+import { decodeReplicaAck, directoryOfTable } from '../../../sql/columnar/replica-frames.ts';
 import { SegmentDamaged } from '../../../sql/columnar/storage/segments/segment-file.ts';
 import { ReplicaStore } from '../../../sql/columnar/worker/replica-store.ts';
 import { openClusterStorage } from '../../../tikv-lite/index.ts';
@@ -133,7 +133,7 @@ export class ColumnarProcess {
       });
       return;
     }
-    const directory = `${DIRECTORY}/${filesOf(this.#table.id)}`;
+    const directory = `${DIRECTORY}/${directoryOfTable(this.#table.id)}`;
     try {
       const names = await disk.list(directory);
       const path = `${directory}/${names[random.below(Math.max(1, names.length))]}`;

@@ -6,7 +6,7 @@
 import { pairsOf } from '../../../backup/block-file.ts';
 import { blocksOf } from '../../../backup/copied-file.ts';
 import { DirectoryTarget } from '../../../backup/directory-target.ts';
-import { barrierHold } from '../../../backup/gc-holds.ts';
+import { pdGcBarrierHold } from '../../../backup/gc-holds.ts';
 import { type GcHold, takeBackup } from '../../../backup/take-backup.ts';
 import { type KeyRange, type KvPair, pause, type Random, type Ts } from '../../../base/index.ts';
 import { recordRange, SqlError } from '../../../engine/index.ts';
@@ -92,7 +92,7 @@ async function pairsIn(snapshot: Snapshot, range: KeyRange): Promise<readonly Kv
 
 /** A backup that reaches the tables long after it began has every row that they had then. */
 export async function backUpLate({ sql, storage, pd, machine }: ClientContext, number: number): Promise<void> {
-  const barrier = barrierHold(pd, `backup-${number}`);
+  const barrier = pdGcBarrierHold(pd, `backup-${number}`);
   let expected: KvPair[] | undefined;
   const hold = async (ts: Ts): Promise<void> => {
     await barrier.hold(ts);

@@ -7,7 +7,7 @@ import { Duplex } from 'node:stream';
 import { type Connection, createLogger, Opened } from '../../../base/index.ts';
 import { openBinlogNode } from '../../../binlog/index.ts';
 import { type ClientSession, MySqlServer, openSql } from '../../../sql/index.ts';
-import { MemoryEngine, openLoneStore, openStorage } from '../../../tikv-lite/index.ts';
+import { MemoryEngine, openStandaloneStore, openStorage } from '../../../tikv-lite/index.ts';
 import type { ClientContext } from '../binlog/gateway-clients.ts';
 import { openSession, query } from '../binlog/tables.ts';
 import type { SimulatedMachine } from '../env/index.ts';
@@ -41,7 +41,7 @@ async function startSource(env: SimulatedMachine): Promise<ClientSession> {
   const { clock, timers } = env;
   const logger = createLogger({ level: 'silent' });
   const place = { directory: '/data', pdDirectory: '/data/pd', address: `source:${PORT}`, cacheBytes: 0 };
-  const { node, pd, feed } = await openLoneStore(env, { ...place, openEngine: async () => new MemoryEngine() });
+  const { node, pd, feed } = await openStandaloneStore(env, { ...place, openEngine: async () => new MemoryEngine() });
   const storage = await openStorage({ host: node.host, oracle: pd, clock, timers });
   const binlog = await openBinlogNode({ env, logger, directory: '/data', storage, feed }, new Opened());
   const sql = await openSql({ env, storage, binlog, version: '0.1.0', systemTimeZone: 'UTC', variables: {} });

@@ -4,7 +4,7 @@
  */
 
 import { type Key, keyOf, type RegionId, type SeededRandom } from '../../../base/index.ts';
-import { LocalOracle } from '../../../pd/index.ts';
+import { LocalTimestampOracle } from '../../../pd/index.ts';
 import { type LocalStorage, openStorage, openStore, type RegionKv, type Store } from '../../../tikv-lite/index.ts';
 import { CrashableEngine } from '../../tikv-lite/kv/crashable-engine.ts';
 import { FaultEngine } from '../../tikv-lite/kv/fault-engine.ts';
@@ -82,7 +82,11 @@ export class StoreProcess {
       cacheBytes: CACHE_BYTES,
       openEngine: () => Promise.resolve(engine),
     });
-    const local = await LocalOracle.open({ clock: machine.clock, disk: machine.disk, path: `${DIRECTORY}/tso` });
+    const local = await LocalTimestampOracle.open({
+      clock: machine.clock,
+      disk: machine.disk,
+      path: `${DIRECTORY}/tso`,
+    });
     const oracle = this.#order.watch(local);
     const regions = store.regions.flatMap((region) => split(components.region(region, random)));
     const { clock, timers } = machine;

@@ -5,7 +5,7 @@
  */
 
 import { defined, keyOf, SeededRandom } from '../../../base/index.ts';
-import type { StoreTroubleKind } from '../../../pd/index.ts';
+import type { StoreFaultKind } from '../../../pd/index.ts';
 import { regionKeyOf } from '../../../tikv-lite/raftstore/region-keys.ts';
 import type { Host } from '../cluster/host.ts';
 import type { StoreProcess } from '../cluster/store-process.ts';
@@ -164,7 +164,7 @@ class PartialRun {
     cluster.world.queue.schedule(0, () => cluster.powerCycle(store, 0));
   }
 
-  async #requireHandover(store: StoreProcess, trouble: StoreTroubleKind): Promise<void> {
+  async #requireHandover(store: StoreProcess, trouble: StoreFaultKind): Promise<void> {
     const { name } = store.host;
     const { failures } = this.#writers;
     await this.#until(HANDOVER_LIMIT_MS, `${name} leads no region`, () => !leads(store));
@@ -182,7 +182,7 @@ class PartialRun {
     check(!(await this.cluster.run(WATCH_MS, () => leads(store))), () => `${name} leads again despite ${trouble}`);
   }
 
-  async #troublesShown({ storeId }: StoreProcess): Promise<readonly StoreTroubleKind[]> {
+  async #troublesShown({ storeId }: StoreProcess): Promise<readonly StoreFaultKind[]> {
     const stores = await this.cluster.pd.driver?.admin.ask({ kind: 'stores' });
     return stores?.find((one) => one.storeId === storeId)?.troubles?.map(({ kind }) => kind) ?? [];
   }

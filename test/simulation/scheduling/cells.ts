@@ -4,7 +4,14 @@
  */
 
 import type { Key, PeerId, RegionId, StoreId } from '../../../base/index.ts';
-import type { Flow, PeerChange, PeerDescriptor, PeerRole, Region, RegionHeartbeat } from '../../../pd/index.ts';
+import type {
+  PeerChange,
+  PeerDescriptor,
+  PeerRole,
+  ReadWriteTraffic,
+  Region,
+  RegionHeartbeat,
+} from '../../../pd/index.ts';
 
 /** A region has three peers, and some more while it moves. */
 const SLOTS = 6;
@@ -26,7 +33,7 @@ export interface Busyness {
 const IDLE: Busyness = { reads: 0, writes: 0 };
 const BYTES_PER_KEY = 100;
 
-export function flowOf({ reads, writes }: Busyness, seconds: number): Flow {
+export function flowOf({ reads, writes }: Busyness, seconds: number): ReadWriteTraffic {
   return {
     bytesRead: reads * seconds * BYTES_PER_KEY,
     keysRead: reads * seconds,

@@ -5,7 +5,7 @@
 
 import type { StoreId } from '../../../base/index.ts';
 import { encodeMessage, pdpb } from '../../../base/rpc/index.ts';
-import { PlacementDriver, type RegionFlow, type RegionInstruction, type ScheduleConfig } from '../../../pd/index.ts';
+import { PlacementDriver, type RegionInstruction, type RegionTraffic, type ScheduleConfig } from '../../../pd/index.ts';
 import { regionHeartbeatFromProto, regionHeartbeatToProto } from '../../../pd/rpc/convert-heartbeat.ts';
 import { aRegion, aStore } from '../../pd/support/fixtures.ts';
 import { SimulatedWorld } from '../env/index.ts';
@@ -144,8 +144,8 @@ export class Fleet {
   }
 
   /** Returns the flow that each store reports for the regions it leads. */
-  #flows(): ReadonlyMap<number, RegionFlow[]> {
-    const flows = new Map<number, RegionFlow[]>();
+  #flows(): ReadonlyMap<number, RegionTraffic[]> {
+    const flows = new Map<number, RegionTraffic[]>();
     for (const [at, busyness] of this.cells.busy) {
       const store = this.cells.leaderOf(at);
       const flow = { regionId: this.cells.idOf(at), ...flowOf(busyness, STORE_HEARTBEAT_MS / 1000) };

@@ -9,14 +9,14 @@ import { join } from 'node:path';
 import { type Logger, Opened, realEnv } from '../../../base/index.ts';
 import { configSchema } from '../../../cli/config.ts';
 import { memorySettings } from '../../../cli/memory-settings.ts';
-import { openPdPart, untilLeadingAlone } from '../../../cli/roles/pd.ts';
+import { awaitSingleMemberElection, openPdComponent } from '../../../cli/roles/pd.ts';
 import { RoleServer } from '../../../cli/roles/role-server.ts';
-import { openStorePart, type StorePart } from '../../../cli/roles/store.ts';
+import { openStorePart, type StoreComponent } from '../../../cli/roles/store.ts';
 import { parseInitialCluster } from '../../../pd/rpc/index.ts';
 import { freePorts } from '../../support/free-ports.ts';
 import { startRole } from '../../support/role-process.ts';
 
-export interface OwnNode extends StorePart {
+export interface OwnNode extends StoreComponent {
   /** The addresses of the stores, beginning with the one in this process. */
   readonly addresses: readonly string[];
 }
@@ -30,10 +30,10 @@ export async function openOwnNode(shortcuts: string, log: Logger, opened: Opened
   const { config, memory } = memorySettings('start', given, realEnv.host, log);
   const server = await RoleServer.open({ env: realEnv, config, log, memory }, config.store, opened);
   const beginning = { kind: 'group', members: parseInitialCluster(`pd=${addr}`) } as const;
-  const { member } = await openPdPart(server, { name: 'pd', directory: join(parent, 'pd'), beginning }, opened);
+  const { member } = await openPdComponent(server, { name: 'pd', directory: join(parent, 'pd'), beginning }, opened);
   const ofStore = opened.add(new Opened(), (it) => it.close());
   await server.listen(opened);
-  await untilLeadingAlone(realEnv, member);
+  await awaitSingleMemberElection(realEnv, member);
   const store = await openStorePart(server, { directory, endpoints: [addr], ownMember: member }, ofStore);
   await store.node.registered;
   for (const [i, address] of others.entries()) {

@@ -14,10 +14,10 @@ import {
   type ClusterView,
   clusterViewOf,
   openClusterStorage,
-  openLoneStore,
+  openStandaloneStore,
   openStorage,
   type Storage,
-  untilServed,
+  waitUntilStorageReady,
 } from '../../../tikv-lite/index.ts';
 import { GrpcStoreClient } from '../../../tikv-lite/server/index.ts';
 import { startCluster } from '../../support/cluster-process.ts';
@@ -49,7 +49,7 @@ const REPLICATION_TIMEOUT_MS = 120_000;
 async function openLevelDb(opened: Opened): Promise<Storage> {
   const directory = opened.add(await mkdtemp(join(tmpdir(), 'shoal-cases-')), (it) => rm(it, { recursive: true }));
   const options = { directory, pdDirectory: join(directory, 'pd'), address: '127.0.0.1:0', cacheBytes: 0, shortcuts };
-  const { node, pd } = opened.add(await openLoneStore(realEnv, options), (it) => it.close());
+  const { node, pd } = opened.add(await openStandaloneStore(realEnv, options), (it) => it.close());
   return opened.add(await openStorage({ host: node.host, oracle: pd, clock, timers }), (it) => it.close());
 }
 
@@ -86,7 +86,7 @@ async function openCluster(kind: 'cluster' | 'nodes'): Promise<CaseStores> {
   const stores = opened.add(new GrpcStoreClient({ pd, clock, timers, logger }), (it) => it.close());
   const options = { pd, stores, ownStore: own?.node.own, clock, timers, random, isTikv: isOnTikv };
   const storage = opened.add(openClusterStorage(options), (it) => it.close());
-  await untilServed({ storage, timers, logger });
+  await waitUntilStorageReady({ storage, timers, logger });
   const cluster = clusterViewOf(pd);
   await untilReplicated(cluster);
   const { regionIds } = await cluster.split(SPLIT_TABLES.map(recordPrefix));

@@ -2,19 +2,19 @@
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { AutomaticTables } from '../../../sql/columnar/automatic-tables.ts';
+import { AutomaticReplicaPolicy } from '../../../sql/columnar/automatic-tables.ts';
 
 const MEGABYTE = 2 ** 20;
 const MINUTE_MS = 60_000;
 const [SALES, ITEMS, LOGS] = [1, 2, 3];
 const rows = 1_000_000;
 
-function tables(): AutomaticTables {
-  return new AutomaticTables({ memoryBytes: 100 * MEGABYTE, diskBytes: 50 * MEGABYTE });
+function tables(): AutomaticReplicaPolicy {
+  return new AutomaticReplicaPolicy({ memoryBytes: 100 * MEGABYTE, diskBytes: 50 * MEGABYTE });
 }
 
 /** Queries that read the tables whole, a second apart. */
-function read(automatic: AutomaticTables, ids: readonly number[], times: number, fromMs = 0): void {
+function read(automatic: AutomaticReplicaPolicy, ids: readonly number[], times: number, fromMs = 0): void {
   for (let i = 0; i < times; i++) automatic.note({ tables: ids, rows }, fromMs + i * 1000);
 }
 

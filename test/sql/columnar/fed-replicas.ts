@@ -5,8 +5,8 @@ import { type Disk, realEnv, type Ts } from '../../../base/index.ts';
 import type { Datum, TableInfo } from '../../../engine/index.ts';
 import {
   decodeReplicaAck,
+  directoryOfTable,
   encodeCommand,
-  filesOf,
   type ReplicaAck,
   type ReplicaCommand,
   tsBytes,
@@ -101,7 +101,7 @@ export class FedReplica {
   /** Returns the paths of the replica's files, after all writes and deletions have ended. */
   async paths(): Promise<string[]> {
     await this.replicas.idle();
-    const directory = `${DIRECTORY}/${filesOf(this.table.id)}`;
+    const directory = `${DIRECTORY}/${directoryOfTable(this.table.id)}`;
     return (await this.#disk.list(directory).catch(() => [])).map((name) => `${directory}/${name}`);
   }
 }

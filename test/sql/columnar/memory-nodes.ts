@@ -3,7 +3,7 @@
 import { tmpdir } from 'node:os';
 import { realEnv } from '../../../base/index.ts';
 import { ColumnarNode } from '../../../sql/columnar/nodes/columnar-node.ts';
-import type { NodeLinks } from '../../../sql/columnar/nodes/node-links.ts';
+import type { NodeTransport } from '../../../sql/columnar/nodes/node-links.ts';
 import { ColumnsUnavailable } from '../../../sql/offload/failure.ts';
 import type { PartStream } from '../../../sql/offload/parts.ts';
 import { startSqlServer } from '../session/sql-server.ts';
@@ -15,7 +15,7 @@ const BUILD = 'tests';
 const MEGABYTES = 256;
 
 /** Asks the nodes directly. */
-export class MemoryLinks implements NodeLinks {
+export class MemoryLinks implements NodeTransport {
   readonly nodes = new Map<string, ColumnarNode>();
   /** Messages that went from one to another. */
   messages = 0;
@@ -26,11 +26,11 @@ export class MemoryLinks implements NodeLinks {
     return node;
   }
 
-  async status(address: string): ReturnType<NodeLinks['status']> {
+  async status(address: string): ReturnType<NodeTransport['status']> {
     return this.#node(address).status();
   }
 
-  start(address: string, request: Parameters<NodeLinks['start']>[1]): PartStream {
+  start(address: string, request: Parameters<NodeTransport['start']>[1]): PartStream {
     const messages: Buffer[] = [];
     let end: { readonly error: unknown } | undefined;
     let wake: (() => void) | undefined;

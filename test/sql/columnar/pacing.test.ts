@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { RowsSource } from '../../../sql/columnar/compute/source.ts';
-import { drive } from '../../../sql/columnar/compute/stream.ts';
+import { runPipeline } from '../../../sql/columnar/compute/stream.ts';
 
 /** The number of chunks in the source, and thus the minimum number of loop calls. */
 const CHUNKS = 40;
@@ -29,7 +29,7 @@ test('a time-sliced query pipeline processes each row once when a slow batch fol
       return undefined;
     },
   };
-  for await (const _ of drive(
+  for await (const _ of runPipeline(
     { source, steps: [] },
     (writer, [column]) => {
       const total = writer.constant(sum, 'total', () => sum);

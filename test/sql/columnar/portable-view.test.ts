@@ -4,8 +4,13 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MemoryDisk, SeededRandom } from '../../../base/index.ts';
 import { fieldTypes } from '../../../engine/index.ts';
-import { portableView, SentItems, ViewReceiver } from '../../../sql/columnar/storage/portable-view.ts';
-import { CacheSlot, cacheBudget, PartCache, releaseCache } from '../../../sql/columnar/storage/segments/part-cache.ts';
+import { ItemsSentToThread, portableView, ViewReceiver } from '../../../sql/columnar/storage/portable-view.ts';
+import {
+  CacheSlot,
+  cacheBudget,
+  DecodedChunkCache,
+  releaseCache,
+} from '../../../sql/columnar/storage/segments/part-cache.ts';
 import { SegmentDamaged } from '../../../sql/columnar/storage/segments/segment-file.ts';
 import { VALUE_CODEC } from '../../../sql/columnar/worker/replica.ts';
 import { DIRECTORY, FedReplica, sortedRows } from './fed-replicas.ts';
@@ -20,11 +25,11 @@ async function withThread(directory: string | undefined) {
   await fed.load(new Map(Array.from({ length: 30 }, (_, i) => [i, [i, `text ${i % 3}`]])));
   const receiver = new ViewReceiver({
     disk,
-    cache: new PartCache(structuredClone(fed.replicas.memory.cache.budget), 1),
+    cache: new DecodedChunkCache(structuredClone(fed.replicas.memory.cache.budget), 1),
     values: VALUE_CODEC,
     damaged: (replica, reason) => fed.replicas.reportDamage(replica, reason),
   });
-  const sent = new SentItems();
+  const sent = new ItemsSentToThread();
   const post = (columns = ALL) => structuredClone(portableView(fed.view()!, columns, sent));
   return { disk, fed, receiver, post };
 }
@@ -56,14 +61,14 @@ test('a columnar replica is rebuilt when a query thread finds corrupt data in it
 });
 
 /** Reads the slots in order, and returns the number of hits. */
-function scan(cache: PartCache, slots: readonly CacheSlot<number>[]): number {
+function scan(cache: DecodedChunkCache, slots: readonly CacheSlot<number>[]): number {
   return slots.filter((slot) => cache.get(slot) !== undefined || cache.offer(slot, 0, 100_000) !== 0).length;
 }
 
 const slotsOf = (length: number): CacheSlot<number>[] => Array.from({ length }, () => new CacheSlot());
 
 test('a scan larger than the cache is cached in part, without evicting frequently read data', () => {
-  const cache = new PartCache(cacheBudget(1_010_000));
+  const cache = new DecodedChunkCache(cacheBudget(1_010_000));
   const [hot, large, next] = [slotsOf(4), slotsOf(30), slotsOf(10)];
   scan(cache, hot);
   scan(cache, large);
@@ -73,7 +78,7 @@ test('a scan larger than the cache is cached in part, without evicting frequentl
 
 test('columnar data caches share one memory limit fairly', () => {
   const budget = cacheBudget(1_010_000);
-  const [one, other] = [new PartCache(budget, 0), new PartCache(budget, 1)];
+  const [one, other] = [new DecodedChunkCache(budget, 0), new DecodedChunkCache(budget, 1)];
   const [own, others] = [slotsOf(20), slotsOf(20)];
   scan(one, own);
   scan(other, others);

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SeededRandom } from '../../../base/index.ts';
 import { type ColumnInfo, type Datum, fieldTypes } from '../../../engine/index.ts';
-import type { Bound, ColumnPredicate } from '../../../sql/columnar/compute/column-predicates.ts';
+import type { ColumnPredicate, RangeEndpoint } from '../../../sql/columnar/compute/column-predicates.ts';
 import { RuntimeFilter } from '../../../sql/columnar/compute/runtime-filter.ts';
 import { Column } from '../../../sql/columnar/storage/column.ts';
 import { Dictionary } from '../../../sql/columnar/storage/dictionary.ts';
@@ -52,7 +52,7 @@ test('a runtime filter built from join keys keeps every matching row and drops m
     const texts = Array.from({ length: ROWS }, () => pick([null, 'a', 'b', 'c']));
     const number = (): number =>
       random.below(12) === 0 ? pick([Number.NaN, -Infinity, Infinity, 2 ** 40]) : base + random.below(90) / 2 - 2;
-    const bound = (): Bound => ({ number: number(), isIncluded: random.below(2) === 0 });
+    const bound = (): RangeEndpoint => ({ number: number(), isIncluded: random.below(2) === 0 });
     const predicates = Array.from({ length: 1 + random.below(3) }, (): ColumnPredicate => {
       const wanted = pick([null, 'a', 'd']);
       return pick<ColumnPredicate>([

@@ -3,16 +3,16 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { realEnv, yieldNow } from '../../../base/index.ts';
-import { MAX_SHARED_PART_BYTES } from '../../../sql/columnar/limits.ts';
-import type { PartConsumer } from '../../../sql/columnar/nodes/served-part.ts';
-import { SharedParts } from '../../../sql/columnar/nodes/shared-parts.ts';
+import { MAX_CACHED_FRAGMENT_BYTES } from '../../../sql/columnar/limits.ts';
+import type { FragmentConsumer } from '../../../sql/columnar/nodes/served-part.ts';
+import { FragmentResultCache } from '../../../sql/columnar/nodes/shared-parts.ts';
 
 /** `runs` are the started fragments. A requester never asks for more, and notes what it receives. */
 function sharing(context: TestContext) {
-  const parts = new SharedParts(realEnv.timers);
+  const parts = new FragmentResultCache(realEnv.timers);
   context.after(() => parts.close());
-  const runs: PartConsumer[] = [];
-  const start = (taker: PartConsumer): (() => void) => {
+  const runs: FragmentConsumer[] = [];
+  const start = (taker: FragmentConsumer): (() => void) => {
     runs.push(taker);
     return () => undefined;
   };
@@ -57,7 +57,7 @@ test('a result too large to share is computed separately for each request, with 
   const { runs, request } = sharing(context);
   request(true);
   const second = request();
-  assert.ok(runs[0]!.send(new Uint8Array(MAX_SHARED_PART_BYTES + 1)) instanceof Promise);
+  assert.ok(runs[0]!.send(new Uint8Array(MAX_CACHED_FRAGMENT_BYTES + 1)) instanceof Promise);
   assert.equal(runs.length, 2);
   assert.deepEqual(second.received, []);
 });

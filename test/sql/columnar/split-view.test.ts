@@ -4,7 +4,12 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Datum, fieldTypes } from '../../../engine/index.ts';
 import type { TableView } from '../../../sql/columnar/storage/table-view.ts';
-import { hashedView, stripedView, stripesOf, type ThreadShare } from '../../../sql/columnar/threads/split-view.ts';
+import {
+  hashedView,
+  rangePartitionsOf,
+  stripedView,
+  type ThreadShare,
+} from '../../../sql/columnar/threads/split-view.ts';
 import { changeOf, follow, replicaOf, rowsOf, tableOf, ts } from './storage/small-tables.ts';
 
 const THREADS = 3;
@@ -49,8 +54,8 @@ test('splitting a replica by hash assigns each row to exactly one thread', () =>
   checkShares((view, share) => hashedView(view, column.id, column.type, share)));
 
 test('splitting a replica by ranges of a clustered column assigns most blocks without reading their rows', () => {
-  assert.equal(stripesOf(scattered, column.id, THREADS), undefined);
-  const stripes = stripesOf(clustered, column.id, THREADS)!;
+  assert.equal(rangePartitionsOf(scattered, column.id, THREADS), undefined);
+  const stripes = rangePartitionsOf(clustered, column.id, THREADS)!;
   checkShares((view, share) => stripedView(view, column.id, stripes, share));
   const { blocks } = stripedView(clustered, column.id, stripes, { index: 0, count: THREADS });
   assert.ok(blocks.filter(({ rowTest }) => rowTest !== undefined).length < blocks.length / 5);

@@ -11,7 +11,7 @@ import {
   findTimeZone,
 } from '../../../engine/index.ts';
 import { type Kernel, KernelState, KernelWriter } from '../../../sql/columnar/compute/kernel.ts';
-import { type Term, TermWriter } from '../../../sql/columnar/compute/term.ts';
+import { type CompiledTerm, TermWriter } from '../../../sql/columnar/compute/term.ts';
 import { PLAIN_EVALUATION } from '../../../sql/statement/sessionless-evaluation.ts';
 
 function call(name: string, type: FieldType, ...args: Expression[]): Expression {
@@ -23,7 +23,13 @@ function kernelOf(today: DateTime, days: number, zoneName: string): Kernel {
   const zone = findTimeZone(zoneName)!;
   const evaluation = deriveEvaluation(PLAIN_EVALUATION, { parameters: [today], timeZone: zone });
   const [least, greatest] = [2020, 2025].map((year) => DateTime.of(year, 1, 1).date * 86_400) as [number, number];
-  const stamp: Term = { code: 'i', form: { kind: 'instant', digits: 0, zone }, nullable: false, least, greatest };
+  const stamp: CompiledTerm = {
+    code: 'i',
+    form: { kind: 'instant', digits: 0, zone },
+    nullable: false,
+    least,
+    greatest,
+  };
   const age = call(
     'datediff',
     fieldTypes.bigint(),

@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { SeededRandom } from '../../../base/index.ts';
 import { comparatorOf, type FieldType, findCollation, groupKeyOf, likeMatcher } from '../../../engine/index.ts';
 import { FALSE, TRUE, UNDECIDED } from '../../../sql/columnar/compute/text/entry-test.ts';
-import { ranksOf } from '../../../sql/columnar/compute/text/ranks.ts';
+import { sortRanksOf } from '../../../sql/columnar/compute/text/ranks.ts';
 import { textOrderOf } from '../../../sql/columnar/compute/text/text-order.ts';
 import { TextList, TextRun } from '../../../sql/columnar/compute/text/text-pool.ts';
 import { likeCondition } from '../../../sql/columnar/compute/text/text-search.ts';
@@ -59,7 +59,7 @@ test('LIKE on encoded strings matches the row engine, for one dictionary entry a
 test('comparisons, hashes and sort ranks computed on encoded strings agree with the collation', () => {
   for (const { type, texts, list } of cases()) {
     const [order, compare, keyOf, run] = [textOrderOf(type), comparatorOf(type), groupKeyOf(type), list.runOf(0)];
-    const ranks = ranksOf(Int32Array.from(texts.keys()), texts.length, list, type, UNLIMITED);
+    const ranks = sortRanksOf(Int32Array.from(texts.keys()), texts.length, list, type, UNLIMITED);
     for (const [a, one] of texts.entries()) {
       for (const [b, other] of texts.entries()) {
         const about = `'${one}' and '${other}' in ${type.collation.name}`;

@@ -13,7 +13,7 @@ import {
 } from '../../../base/index.ts';
 import { tableRange } from '../../../engine/index.ts';
 import { Catalog } from '../../../sql/schema/catalog/catalog.ts';
-import { discardedRanges, unfinishedCopies } from '../../../sql/schema/catalog/meta-keys.ts';
+import { discardedRanges, unfinishedTableCopiesRange } from '../../../sql/schema/catalog/meta-keys.ts';
 import type { Storage, Transaction, TransactionOptions } from '../../../tikv-lite/index.ts';
 import { SqlHarness } from '../support/sql-harness.ts';
 import { openTestStorage } from '../support/test-storage.ts';
@@ -83,12 +83,12 @@ test('an index whose backfill an earlier version did not finish is removed, and 
 
 test('the shadow table of an ALTER TABLE whose process died is discarded', async (t) => {
   const storage = await killedIn('ALTER TABLE d.t MODIFY v VARCHAR(10)', 2);
-  assert.equal(await storage.count(unfinishedCopies), 1);
+  assert.equal(await storage.count(unfinishedTableCopiesRange), 1);
   const discarded = await storage.count(discardedRanges);
   const sql = await SqlHarness.open(storage);
   t.after(() => sql.close());
   await sql.query('ALTER TABLE d.t COMMENT = "x"');
-  assert.equal(await storage.count(unfinishedCopies), 0);
+  assert.equal(await storage.count(unfinishedTableCopiesRange), 0);
   assert.equal(await storage.count(discardedRanges), discarded + 1);
   assert.deepEqual((await sql.query('SELECT COUNT(*), SUM(v) FROM d.t')).rows, [['600', '1795']]);
 });

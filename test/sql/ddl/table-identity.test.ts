@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { realEnv } from '../../../base/index.ts';
-import { identityOf, type TableInfo } from '../../../engine/index.ts';
+import { stableTableId, type TableInfo } from '../../../engine/index.ts';
 import { Catalog } from '../../../sql/schema/catalog/catalog.ts';
 import { decodeTable, encodeTable } from '../../../sql/schema/catalog/meta-json.ts';
 import type { Storage } from '../../../tikv-lite/index.ts';
@@ -23,18 +23,18 @@ test('a table keeps its original id as its identity when TRUNCATE or ALTER TABLE
   await sql.query('CREATE DATABASE d');
   await sql.query('CREATE TABLE d.t (id INT PRIMARY KEY, v INT)');
   const created = await tableOf(storage, 't');
-  assert.equal(identityOf(created), created.id);
+  assert.equal(stableTableId(created), created.id);
   let last = created;
   for (const change of ['TRUNCATE TABLE d.t', 'ALTER TABLE d.t MODIFY v VARCHAR(10)', 'TRUNCATE TABLE d.t']) {
     await sql.query(change);
     const changed = await tableOf(storage, 't');
     assert.notEqual(changed.id, last.id, change);
-    assert.equal(identityOf(changed), created.id, change);
+    assert.equal(stableTableId(changed), created.id, change);
     last = changed;
   }
   await sql.query('CREATE TABLE d.u LIKE d.t');
   const other = await tableOf(storage, 'u');
-  assert.equal(identityOf(other), other.id);
+  assert.equal(stableTableId(other), other.id);
 });
 
 test('a table whose id never changed is stored without an identity field', async (t) => {
@@ -46,5 +46,5 @@ test('a table whose id never changed is stored without an identity field', async
   const table = await tableOf(storage, 't');
   const json = encodeTable(table);
   assert.doesNotMatch(json.toString(), /identity/);
-  assert.equal(identityOf(decodeTable(table.databaseId, json)), table.id);
+  assert.equal(stableTableId(decodeTable(table.databaseId, json)), table.id);
 });

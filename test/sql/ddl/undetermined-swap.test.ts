@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { unfinishedCopies } from '../../../sql/schema/catalog/meta-keys.ts';
+import { unfinishedTableCopiesRange } from '../../../sql/schema/catalog/meta-keys.ts';
 import { type Storage, TransactionError } from '../../../tikv-lite/index.ts';
 import { SqlHarness } from '../support/sql-harness.ts';
 import { openTestStorage } from '../support/test-storage.ts';
@@ -25,7 +25,7 @@ function loseSwapResponse(storage: Storage, arrival: Arrival): void {
     const transaction = begin(startTs, options);
     const remove = transaction.delete.bind(transaction);
     transaction.delete = (key, order) => {
-      if (isArmed && key.startsWith(unfinishedCopies.start)) {
+      if (isArmed && key.startsWith(unfinishedTableCopiesRange.start)) {
         isArmed = false;
         const commit = transaction.commit.bind(transaction);
         transaction.rollback = () => undefined;

@@ -12,7 +12,7 @@ import {
   parseVector,
   vectorType,
 } from '../../../engine/index.ts';
-import { type ArrowMessage, BatchWriter, openingMessage } from '../../../sql/protocol/flight/arrow-messages.ts';
+import { type ArrowMessage, BatchWriter, initialSchemaMessage } from '../../../sql/protocol/flight/arrow-messages.ts';
 import { parameterRows, readArrow } from '../../../sql/protocol/flight/arrow-parameters.ts';
 
 async function* sent(messages: readonly (ArrowMessage | undefined)[]): AsyncGenerator<ArrowMessage> {
@@ -22,7 +22,7 @@ async function* sent(messages: readonly (ArrowMessage | undefined)[]): AsyncGene
 async function thereAndBack(type: FieldType, values: Datum[]): Promise<Datum[]> {
   const writer = new BatchWriter(arrow, [{ name: 'value', type }]);
   const full = writer.add({ length: values.length, columns: [{ kind: 'plain', type, values }] });
-  const rows = await readArrow(arrow, sent([openingMessage(arrow, writer.schema), full, writer.finish()]));
+  const rows = await readArrow(arrow, sent([initialSchemaMessage(arrow, writer.schema), full, writer.finish()]));
   const back: Datum[] = [];
   for await (const batch of rows!.batches) back.push(...parameterRows(arrow, batch).map(([value]) => value!.value));
   return back;

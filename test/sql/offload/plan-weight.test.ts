@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { weightOf } from '../../../sql/offload/plan-weight.ts';
+import { offloadableCpuMicros } from '../../../sql/offload/plan-weight.ts';
 import type { PreparedPlan } from '../../../sql/planning/binder/prepare-query.ts';
 
 const FIRST = { kind: 'parameter', index: 0 };
@@ -22,21 +22,21 @@ function sort(child: object): object {
 
 test('the cost of a cached full-scan plan rises when its table grows', () => {
   const plan = prepared(sort(scan(true)));
-  const before = weightOf(plan, [], () => 100);
-  assert.ok(weightOf(plan, [], () => 300) > before);
+  const before = offloadableCpuMicros(plan, [], () => 100);
+  assert.ok(offloadableCpuMicros(plan, [], () => 300) > before);
 });
 
 test('the cost of a cached plan rises with its LIMIT parameter', () => {
   const rows = { kind: 'apply', left: scan(false), right: sort(scan(false)), isRepeated: true, estimatedRows: 100 };
   const plan = prepared({ kind: 'limit', child: rows, count: FIRST, offset: undefined, estimatedRows: 10 });
-  const few = weightOf(plan, [1], () => 0);
-  assert.ok(weightOf(plan, [100], () => 0) > few);
+  const few = offloadableCpuMicros(plan, [1], () => 0);
+  assert.ok(offloadableCpuMicros(plan, [100], () => 0) > few);
 });
 
 test('the cost of a cached range-scan plan does not change with the table size', () => {
   const plan = prepared(sort(scan(false)));
-  const weight = weightOf(plan, [1], () => 1000);
+  const weight = offloadableCpuMicros(plan, [1], () => 1000);
   assert.ok(weight > 0);
-  const later = weightOf(plan, [2], () => 1_000_000);
+  const later = offloadableCpuMicros(plan, [2], () => 1_000_000);
   assert.equal(later, weight);
 });

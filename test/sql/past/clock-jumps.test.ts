@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { type Clock, keyOf, MemoryDisk, physicalMsOf, realEnv } from '../../../base/index.ts';
 import { liveBarriers } from '../../../pd/cluster/gc.ts';
-import { BarrierClock } from '../../../pd/server/barrier-clock.ts';
+import { GcBarrierExpiryClock } from '../../../pd/server/barrier-clock.ts';
 import { whyTimeIsUnreliable } from '../../../sql/index.ts';
 import { ClockHistory } from '../../../sql/session/cluster/clock-history.ts';
 import { MemoryEngine, MemoryStore, openStorage } from '../../../tikv-lite/index.ts';
@@ -71,7 +71,7 @@ test('the locks of a long transaction do not expire while timestamps are ahead o
 
 test('a hold on garbage collection (GC barrier) lasts for its TTL even if the wall clock jumps', () => {
   const clock = new HandClock();
-  const barriers = new BarrierClock(clock);
+  const barriers = new GcBarrierExpiryClock(clock);
   const ts = 1n as never;
   const barrier = barriers.stamp({ barrierId: 'b', ts, expiresAtMs: clock.nowMs() + 60_000 });
   const state = { gcSafePoint: ts, txnSafePoint: ts, barriers: [barrier] };

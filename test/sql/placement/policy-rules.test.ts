@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { PlacementSettings } from '../../../sql/schema/catalog/placement-policy.ts';
 import { compilePolicy } from '../../../sql/schema/placement/policy-rules.ts';
-import { flowOf } from '../../../sql/schema/placement/yaml-flow.ts';
+import { parseFlowCollection } from '../../../sql/schema/placement/yaml-flow.ts';
 
 /** `leader 1 region in us` and so on, one a rule. */
 function rulesOf(settings: PlacementSettings): readonly string[] {
@@ -41,7 +41,7 @@ test('placement options become the same placement rules as in TiDB', () => {
 
 test('the constraints of a placement policy are parsed as a YAML list or dictionary', () => {
   const listed = (text: string) => {
-    const flow = flowOf(text);
+    const flow = parseFlowCollection(text);
     return flow?.kind === 'list' ? flow.items : flow?.kind === 'dictionary' ? [...flow.entries] : flow;
   };
   assert.deepEqual(listed(''), null);

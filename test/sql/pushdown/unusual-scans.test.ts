@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import type { KeyRange } from '../../../base/index.ts';
-import { divide } from '../../../tikv-lite/client/dag-stream.ts';
+import { splitRangesAtRegion } from '../../../tikv-lite/client/dag-stream.ts';
 import { SqlHarness } from '../support/sql-harness.ts';
 
 let sql: SqlHarness;
@@ -23,8 +23,8 @@ test('a scan reads each partition once even if the internal partition ids are no
     KeyRange,
   ];
   const region = { start: '' } as KeyRange;
-  assert.deepEqual(divide([b, c, a], region, false), { inside: [b, c], outside: [a] });
-  assert.deepEqual(divide([c, a, b], region, true), { inside: [a, b], outside: [c] });
+  assert.deepEqual(splitRangesAtRegion([b, c, a], region, false), { inside: [b, c], outside: [a] });
+  assert.deepEqual(splitRangesAtRegion([c, a, b], region, true), { inside: [a, b], outside: [c] });
 });
 
 test('an index lookup can return the hidden row id', async () => {

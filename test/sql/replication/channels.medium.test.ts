@@ -6,7 +6,7 @@ import { type AddressInfo, connect, createServer } from 'node:net';
 import { after, beforeEach, test } from 'node:test';
 import { EVENT, SourceDecoder } from '../../../binlog/index.ts';
 import { openInternalSession } from '../../../sql/session/dispatch/internal-session.ts';
-import { editChannel, fenced } from '../../../sql/session/replication/channels/channel-records.ts';
+import { editChannel, withNewFencingEpoch } from '../../../sql/session/replication/channels/channel-records.ts';
 import { openLoggedServer } from '../../binlog/statements/logged-server.ts';
 import { eventually, firstRow, linesOf, REPLICA_ACCOUNT, ReplicaPair } from '../../ecosystem/sources/replica-pair.ts';
 import { startSqlServer } from '../session/sql-server.ts';
@@ -271,7 +271,7 @@ test('a replication applier cannot commit after another SQL server has taken ove
     async () => (await linesOf(pair.replica, 'SELECT 1 FROM performance_schema.data_lock_waits')).length > 0,
   );
   await editChannel(replica.sql.context.sharedPlanner.catalog.storage, '', (stored, transaction) => {
-    const next = stored && fenced(stored, transaction);
+    const next = stored && withNewFencingEpoch(stored, transaction);
     return next && { ...next, channel: { ...next.channel, receives: false, applies: false } };
   });
   await blocker.query('ROLLBACK');

@@ -2,13 +2,13 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parseReplicaSelections, parseSqlMode, selectedText } from '../../../sql/index.ts';
+import { filterStatementText, parseReplicaSelections, parseSqlMode } from '../../../sql/index.ts';
 
 const SELECTION = { databases: ['my_shop'], excluded: ['my_shop.big', 'own@%'], hasAccounts: true };
 const ORIGIN = { database: 'my_shop', invoker: 'own@%', sqlMode: parseSqlMode('') };
 
 function selected(sql: string, protectsExcluded = false): string | undefined {
-  const text = selectedText(SELECTION, Buffer.from(sql), { ...ORIGIN, protectsExcluded });
+  const text = filterStatementText(SELECTION, Buffer.from(sql), { ...ORIGIN, protectsExcluded });
   return text?.toString().replace(/ +/g, ' ').trim();
 }
 

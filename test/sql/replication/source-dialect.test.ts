@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { NO_TS } from '../../../base/index.ts';
-import { inOwnDialect } from '../../../sql/background/replica/source-dialect.ts';
+import { translateSourceStatement } from '../../../sql/background/replica/source-dialect.ts';
 import { CatalogSnapshot, type SourceServer } from '../../../sql/index.ts';
 
 const MYSQL: SourceServer = { product: 'mysql', version: 80_033 };
@@ -20,7 +20,14 @@ function rewritten(sql: string, { server = MYSQL, settings = {}, foldsNames = fa
     invoker: undefined,
   } as const;
   const schema = new CatalogSnapshot(0, NO_TS, new Map(), new Map());
-  return inOwnDialect(text, { source, database, schema, parsing: {}, foldsNames, warn: assert.fail }).text.toString();
+  return translateSourceStatement(text, {
+    source,
+    database,
+    schema,
+    parsing: {},
+    foldsNames,
+    warn: assert.fail,
+  }).text.toString();
 }
 
 test('replicated DDL omits the foreign keys that the source server ignores, as on MyISAM tables', () => {

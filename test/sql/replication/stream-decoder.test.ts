@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
-import { EVENT, readEvents, SourceDecoder, signEvent } from '../../../binlog/index.ts';
+import { EVENT, readEvents, SourceDecoder, writeEventChecksum } from '../../../binlog/index.ts';
 import { openLoggedServer } from '../../binlog/statements/logged-server.ts';
 
 const server = await openLoggedServer();
@@ -50,7 +50,7 @@ test('decoding reports a corrupt binlog event, and a stream that starts in the m
 test('an event of an unknown type fails its transaction instead of being left out', () => {
   const at = events.findIndex((event) => event[4] === EVENT.deleteRows);
   const unknown = Buffer.from(events[at] as Buffer).fill(99, 4, 5);
-  signEvent(unknown);
+  writeEventChecksum(unknown);
   assert.deepEqual(
     decodeAll(events.with(at, unknown))
       .at(-2)

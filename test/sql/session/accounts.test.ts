@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { realEnv } from '../../../base/index.ts';
 import { createUserText } from '../../../sql/schema/privilege/account-options.ts';
 import { AccountStore } from '../../../sql/schema/privilege/account-store.ts';
-import { addGrant, grantTexts, removeGrant } from '../../../sql/schema/privilege/grants.ts';
+import { addGrant, removeGrant, showGrantsLines } from '../../../sql/schema/privilege/grants.ts';
 import { hostMatches, hostRank } from '../../../sql/schema/privilege/host-pattern.ts';
 import { serverUuid } from '../../../sql/session/replication/server-uuid.ts';
 import { openCluster } from '../../tikv-lite/client/cluster.ts';
@@ -56,7 +56,7 @@ test('grants are added, merged, revoked and written like MySQL writes them', () 
     roles: [{ role: 'reader@%', adminOption: false }],
     defaultRoles: [],
   };
-  assert.deepEqual(grantTexts(account), [
+  assert.deepEqual(showGrantsLines(account), [
     'GRANT USAGE ON *.* TO `app`@`%`',
     'GRANT SELECT, INSERT ON `db`.* TO `app`@`%` WITH GRANT OPTION',
     'GRANT UPDATE (`a`, `b`) ON `db`.`t` TO `app`@`%`',

@@ -5,9 +5,9 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import {
-  HARMLESS_VARIABLES,
-  isHarmlessVariable,
-  REPORTED_VARIABLES,
+  isSafelyIgnoredVariable,
+  SAFELY_IGNORED_VARIABLES,
+  VARIABLES_REPORTED_AS_IGNORED,
 } from '../../../sql/session/variables/ignored-variables.ts';
 import { findVariable, variableDefinitions } from '../../../sql/session/variables/variable-definition.ts';
 import { SqlHarness } from '../support/sql-harness.ts';
@@ -49,7 +49,7 @@ test('each settable variable takes effect, warns that it does not, or is a harml
   const forgotten = variableDefinitions
     .filter(({ readOnly }) => !readOnly)
     .map(({ name }) => name)
-    .filter((name) => !isUsed(name) && !REPORTED_VARIABLES.includes(name) && !isHarmlessVariable(name));
+    .filter((name) => !isUsed(name) && !VARIABLES_REPORTED_AS_IGNORED.includes(name) && !isSafelyIgnoredVariable(name));
   assert.deepEqual(forgotten, []);
 });
 
@@ -58,11 +58,13 @@ test('the manual lists the variables without effect, both those that warn and th
     '## Harmless tuning knobs',
   );
   assert.deepEqual(
-    REPORTED_VARIABLES.filter((name) => findVariable(name) === undefined || !reported.includes(`\`${name}\``)),
+    VARIABLES_REPORTED_AS_IGNORED.filter(
+      (name) => findVariable(name) === undefined || !reported.includes(`\`${name}\``),
+    ),
     [],
   );
   assert.deepEqual(
-    HARMLESS_VARIABLES.filter((pattern) => !harmless.includes(`\`${pattern}\``)),
+    SAFELY_IGNORED_VARIABLES.filter((pattern) => !harmless.includes(`\`${pattern}\``)),
     [],
   );
 });

@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type DelimitedFormat, DelimitedReader, type FileRow } from '../../../sql/execution/files/delimited-rows.ts';
-import { FixedReader } from '../../../sql/execution/files/fixed-rows.ts';
-import { wideCharacters } from '../../../sql/execution/files/multibyte-characters.ts';
+import { FixedWidthReader } from '../../../sql/execution/files/fixed-rows.ts';
+import { multibyteTestFor } from '../../../sql/execution/files/multibyte-characters.ts';
 
 const TABS: DelimitedFormat = {
   fieldTerminator: '\t',
@@ -95,7 +95,7 @@ const CASES: readonly Case[] = [
   },
   {
     name: 'backslashes inside of wide characters',
-    format: { ...TABS, isWide: wideCharacters('gbk') },
+    format: { ...TABS, isWide: multibyteTestFor('gbk') },
     text: '\xd5\x5c\t\\\xd5\\\x5c\n\xd5\x5c\t\\N',
     rows: [
       ['\xd5\x5c', '\xd5\x5c'],
@@ -128,7 +128,7 @@ for (const { name, format, fieldCount = 2, ignored = 0, text, rows } of CASES) {
 }
 
 test('without a field terminator, fields are read with the fixed widths of their columns', () => {
-  const reader = new FixedReader({ ...TABS, fieldTerminator: '' }, [4, 3], 1);
+  const reader = new FixedWidthReader({ ...TABS, fieldTerminator: '' }, [4, 3], 1);
   reader.push('head\n1   abc\n22\n-128xyz and more\n3');
   reader.end();
   const found: (readonly (string | null)[])[] = [];

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Scheduler } from '../../../base/scheduler/scheduler.ts';
 import { partOf } from '../../../sql/session/resource-groups/quota-shares.ts';
-import { GroupShare } from '../../../sql/session/resource-groups/share.ts';
+import { ResourceGroupRuntime } from '../../../sql/session/resource-groups/share.ts';
 
 /** Returns a fake event loop whose time advances only when the test simulates work. */
 function loop() {
@@ -42,7 +42,7 @@ const alive = (): boolean => false;
 
 test('a statement runs before the queued statements of a resource group that has used more CPU', async () => {
   const { scheduler, clock, turn, work, now } = loop();
-  const [storm, calm] = [new GroupShare('storm', 8, clock), new GroupShare('calm', 8, clock)];
+  const [storm, calm] = [new ResourceGroupRuntime('storm', 8, clock), new ResourceGroupRuntime('calm', 8, clock)];
   for (let i = 0; i < 200; i++) void scheduler.startInGroup(storm, alive, () => work(0.5));
   await turn();
   let finishedMs = 0;
@@ -60,9 +60,9 @@ test('a statement runs before the queued statements of a resource group that has
 test('busy resource groups get CPU time in proportion to their weights', async () => {
   const { scheduler, clock, turn, work } = loop();
   const shares = [
-    new GroupShare('high', 16, clock),
-    new GroupShare('medium', 8, clock),
-    new GroupShare('low', 1, clock),
+    new ResourceGroupRuntime('high', 16, clock),
+    new ResourceGroupRuntime('medium', 8, clock),
+    new ResourceGroupRuntime('low', 1, clock),
   ];
   let isOver = false;
   for (const share of shares) {
@@ -84,7 +84,7 @@ test('busy resource groups get CPU time in proportion to their weights', async (
 
 test('a rate-limited resource group gets its request units per second', async () => {
   const { scheduler, clock, turn, work, now } = loop();
-  const share = new GroupShare('limited', 8, clock);
+  const share = new ResourceGroupRuntime('limited', 8, clock);
   share.bucket.setRate(100, now());
   const startedMs = now();
   let count = 0;
@@ -101,7 +101,7 @@ test('a rate-limited resource group gets its request units per second', async ()
 
 test('a throttled resource group delays no other group, and its statements can still be killed', async () => {
   const { scheduler, clock, turn, now } = loop();
-  const [limited, free] = [new GroupShare('limited', 8, clock), new GroupShare('free', 8, clock)];
+  const [limited, free] = [new ResourceGroupRuntime('limited', 8, clock), new ResourceGroupRuntime('free', 8, clock)];
   limited.bucket.setRate(1, now());
   limited.take(20);
   const startedMs = now();
@@ -120,7 +120,7 @@ test('a throttled resource group delays no other group, and its statements can s
 
 test('the scheduler alternates between tasks that belong to a resource group and tasks that do not', async () => {
   const { scheduler, clock, turn } = loop();
-  const share = new GroupShare('group', 8, clock);
+  const share = new ResourceGroupRuntime('group', 8, clock);
   let order = '';
   for (let i = 0; i < 3; i++) {
     void scheduler.yieldInGroup(share, alive).then(() => (order += 'g'));

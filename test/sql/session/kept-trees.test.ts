@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { MAX_CLOSED_TEXTS } from '../../../sql/session/plan-cache/limits.ts';
+import { MAX_CACHED_CLOSED_STATEMENTS } from '../../../sql/session/plan-cache/limits.ts';
 import type { PlanSettings } from '../../../sql/session/plan-cache/plan-settings.ts';
 import { type PreparedText, PreparedTextCache } from '../../../sql/session/plan-cache/prepared-texts.ts';
 import { SqlHarness } from '../support/sql-harness.ts';
@@ -34,7 +34,7 @@ test('the ASTs of unused prepared statements are evicted first, and are parsed a
 test('the cache keeps a bounded number of closed prepared statements', () => {
   const cache = new PreparedTextCache(Infinity);
   const stillOpen = open(cache, 'SELECT -1');
-  const closed = Array.from({ length: MAX_CLOSED_TEXTS + 1 }, (_, i) => open(cache, `SELECT ${i}`));
+  const closed = Array.from({ length: MAX_CACHED_CLOSED_STATEMENTS + 1 }, (_, i) => open(cache, `SELECT ${i}`));
   for (const text of closed) cache.close(text);
   assert.notEqual(find(cache, 'SELECT 0'), closed[0]);
   assert.equal(find(cache, 'SELECT 1'), closed[1]);

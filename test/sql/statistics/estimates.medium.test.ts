@@ -7,8 +7,8 @@ import { test } from 'node:test';
 import { SeededRandom } from '../../../base/index.ts';
 import { type Datum, type Expression, type FieldType, fieldTypes } from '../../../engine/index.ts';
 import { CollectedEstimates } from '../../../sql/schema/statistics/collected-estimates.ts';
-import { decodeCollected, encodeCollected } from '../../../sql/schema/statistics/collected-table.ts';
-import { constantsOnly, type TableEstimates } from '../../../sql/schema/statistics/table-estimates.ts';
+import { decodeTableStatistics, encodeTableStatistics } from '../../../sql/schema/statistics/collected-table.ts';
+import { constantPlanValues, type TableEstimates } from '../../../sql/schema/statistics/table-estimates.ts';
 import { collectRows } from './sampled-table.ts';
 
 const int = fieldTypes.bigint();
@@ -39,10 +39,10 @@ async function known(
 ): Promise<Known> {
   const rows = Array.from({ length: count }, (_, i) => row(i));
   const { table, collected } = await collectRows(types, count, (i) => rows[i] as readonly Datum[], indexes);
-  const stored = decodeCollected(encodeCollected(collected));
+  const stored = decodeTableStatistics(encodeTableStatistics(collected));
   assert.deepEqual(stored, collected, 'the KV gives back what it was given');
   return {
-    figures: new CollectedEstimates(table, collected, collected.rows, constantsOnly),
+    figures: new CollectedEstimates(table, collected, collected.rows, constantPlanValues),
     count: (offset, passes) => rows.filter((values) => passes(values[offset] as Datum)).length,
   };
 }
@@ -194,7 +194,7 @@ test('the row estimate for a value that spans many histogram buckets reflects th
 test('estimates are close for unsampled values of a column that is correlated with the primary key', async () => {
   const row = (i: number): readonly Datum[] => [i, Math.floor(i / 365)];
   const { table, collected } = await collectRows([int, int], 73_000, row, [], { wantedRows: 10_000 });
-  const years = new CollectedEstimates(table, collected, collected.rows, constantsOnly).column(1);
+  const years = new CollectedEstimates(table, collected, collected.rows, constantPlanValues).column(1);
   assertWithin(1.5, years.distinct, 200, 'distinct years');
   for (let year = 0; year < 200; year++) assertWithin(4, years.rowsIn([constant(year)]), 365, `year ${year}`);
 });
@@ -216,7 +216,7 @@ test('a sample estimates the distinct values of a column in which a few values f
   ]);
   const looking = { wantedRows: 3000, expectedRows: rows.length };
   const { table, collected } = await collectRows([int, int, int], rows.length, (i) => rows[i] ?? [], [], looking);
-  const figures = new CollectedEstimates(table, collected, collected.rows, constantsOnly);
+  const figures = new CollectedEstimates(table, collected, collected.rows, constantPlanValues);
   for (const offset of [1, 2])
     assertWithin(
       1.6,
@@ -231,7 +231,7 @@ test('a sample does not overestimate the newest values of an ascending column', 
     wantedRows: 2000,
     expectedRows: 30_000,
   });
-  const column = new CollectedEstimates(table, collected, collected.rows, constantsOnly).column(0);
+  const column = new CollectedEstimates(table, collected, collected.rows, constantPlanValues).column(0);
   const rows = column.rowsBetween({ value: constant(29_950), open: false }, undefined);
   assert.ok(rows > 0 && rows < 100, `${rows} instead of 50`);
 });

@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { type Env, realEnv, reportBugsTo } from '../../../base/index.ts';
 import { openSql } from '../../../sql/index.ts';
-import { tableCounts } from '../../../sql/schema/catalog/meta-keys.ts';
+import { tableRowCountsRange } from '../../../sql/schema/catalog/meta-keys.ts';
 import type { Storage } from '../../../tikv-lite/index.ts';
 import { SqlHarness } from '../support/sql-harness.ts';
 import { openTestStorage } from '../support/test-storage.ts';
@@ -99,7 +99,7 @@ test('row counts survive a restart', async () => {
 test('tables without stored row counts are counted after startup', async () => {
   const storage = await openTestStorage();
   await (await filled(storage)).close();
-  await storage.destroyRange(tableCounts);
+  await storage.destroyRange(tableRowCountsRange);
   const sql = await SqlHarness.open(storage, hurried);
   await until(() => isCollected(sql, 't', 200));
   assert.deepEqual(await rowsOf(sql), ['t 200']);
@@ -109,7 +109,7 @@ test('tables without stored row counts are counted after startup', async () => {
 test('background statistics work does not run before a slow startup has finished', async () => {
   const storage = await openTestStorage();
   await (await filled(storage)).close();
-  await storage.destroyRange(tableCounts);
+  await storage.destroyRange(tableRowCountsRange);
   const bugs: Error[] = [];
   reportBugsTo((error) => bugs.push(error));
   const currentTs = storage.currentTs.bind(storage);

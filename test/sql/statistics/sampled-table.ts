@@ -15,10 +15,10 @@ import {
   findTimeZone,
   type IndexInfo,
   plainColumn,
-  plainTable,
   type TableInfo,
+  tableWithDefaults,
 } from '../../../engine/index.ts';
-import { collectTable } from '../../../sql/schema/statistics/collect-table.ts';
+import { collectTableStatistics } from '../../../sql/schema/statistics/collect-table.ts';
 import type { CollectedTable } from '../../../sql/schema/statistics/collected-table.ts';
 import { tableCodec } from '../../../sql/schema/table/table-codec.ts';
 import type { Reader } from '../../../tikv-lite/index.ts';
@@ -56,7 +56,7 @@ export async function collectRows(
   }
   pairs.sort((left, right) => (left.key < right.key ? -1 : 1));
   let readRows = 0;
-  const collected = await collectTable(table, {
+  const collected = await collectTableStatistics(table, {
     reader: readerOver(pairs, (rows) => {
       readRows += rows;
     }),
@@ -72,7 +72,7 @@ function tableOf(types: readonly FieldType[], indexes: readonly (readonly number
   const isInt = types[0]?.class === 'int';
   const columns = types.map((type, i) => plainColumn(i, `c${i}`, i === 0 ? { ...type, nullable: false } : type));
   const id = 1 as TableId;
-  const base = plainTable({
+  const base = tableWithDefaults({
     id,
     databaseId: 1 as DatabaseId,
     name: 't',

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { bytesOfPairs, type Key, type KvPair } from '../../../base/index.ts';
 import type { PackedRows } from '../../../engine/index.ts';
-import { SpreadPages } from '../../../sql/schema/statistics/spread-pages.ts';
+import { EvenPageSampler } from '../../../sql/schema/statistics/spread-pages.ts';
 
 const ROWS = 40_000;
 const PER_PAGE = 100;
@@ -33,7 +33,7 @@ test('sampled pages are spread over the whole table and include its last rows, f
   const first = table.slice(0, PER_PAGE);
   for (const takesPacked of [false, true]) {
     const size = { rows: first.length, bytes: bytesOfPairs(first) };
-    const spread = new SpreadPages([first], size, { rows: WANTED, perPage: PER_PAGE });
+    const spread = new EvenPageSampler([first], size, { rows: WANTED, perPage: PER_PAGE });
     const atOnce = takesPacked ? 1024 : PER_PAGE;
     for (let from = first.length; from < ROWS; from += atOnce) {
       const rows = table.slice(from, from + atOnce);

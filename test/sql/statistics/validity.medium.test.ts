@@ -3,12 +3,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { defined, realEnv } from '../../../base/index.ts';
-import { fieldTypes, identityOf } from '../../../engine/index.ts';
+import { fieldTypes, stableTableId } from '../../../engine/index.ts';
 import { openSql, type SqlLayer } from '../../../sql/index.ts';
-import { tableCountKey, tableStatisticsKey } from '../../../sql/schema/catalog/meta-keys.ts';
+import { tableRowCountKey, tableStatisticsKey } from '../../../sql/schema/catalog/meta-keys.ts';
 import { inTransaction } from '../../../sql/schema/catalog/metadata-transaction.ts';
 import type { ColumnEstimates, TableEstimates } from '../../../sql/schema/statistics/table-estimates.ts';
-import { validateCollected } from '../../../sql/schema/statistics/valid-statistics.ts';
+import { validateTableStatistics } from '../../../sql/schema/statistics/valid-statistics.ts';
 import type { Storage } from '../../../tikv-lite/index.ts';
 import { fc } from '../../support/fast-check.ts';
 import { openMemoryStore } from '../support/memory-store.ts';
@@ -26,7 +26,7 @@ test('sampling estimates a plausible row count for any integer keys', async () =
   const property = fc.asyncProperty(keys, async ({ count, first, step, seed }) => {
     const looking = { wantedRows: 100, expectedRows: count, seed };
     const { collected } = await collectRows([int, int], count, (i) => [first + i * step, i % 7], [[1]], looking);
-    assert.equal(validateCollected(collected).wasRepaired, false);
+    assert.equal(validateTableStatistics(collected).wasRepaired, false);
     assert.ok(collected.rows > count / 2 && collected.rows < count * 2, `${collected.rows} rows instead of ${count}`);
   });
   await fc.assert(property, { seed: 1, numRuns: 40 });
@@ -107,7 +107,7 @@ test('invalid statistics that an earlier version stored are repaired, and keep t
     await writer.query(statement);
   const table = defined(first.catalog.snapshot().table('d', 'a'), 'the table exists');
   await writer.close();
-  const keys = [tableStatisticsKey(identityOf(table)), tableCountKey(table.id)];
+  const keys = [tableStatisticsKey(stableTableId(table)), tableRowCountKey(table.id)];
   const stored = await Promise.all(
     keys.map(async (key) => Buffer.from(defined(await storage.getLatest(key), 'it is stored')).toString()),
   );
@@ -128,7 +128,7 @@ test('invalid statistics that an earlier version stored are repaired, and keep t
     const sql = SqlHarness.over(layer);
     try {
       const loaded = defined(layer.context.sharedPlanner.statistics.collected(table), 'the statistics are loaded');
-      assert.equal(validateCollected(loaded).wasRepaired, false);
+      assert.equal(validateTableStatistics(loaded).wasRepaired, false);
       await assertAnswers(sql, runs++);
       const shown = await sql.query("SELECT cardinality FROM information_schema.statistics WHERE table_schema = 'd'");
       for (const [cardinality] of shown.rows) assert.match(String(cardinality), /^\d{1,4}$/);

@@ -4,9 +4,15 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Key, type KeyRange, realEnv, type Ts } from '../../../base/index.ts';
-import { clusterViewOf, MemoryEngine, openLoneStore, openStorage, type Storage } from '../../../tikv-lite/index.ts';
+import {
+  clusterViewOf,
+  MemoryEngine,
+  openStandaloneStore,
+  openStorage,
+  type Storage,
+} from '../../../tikv-lite/index.ts';
 import { DATA_FAMILY, familyRange, plainUserKey } from '../../../tikv-lite/mvcc/keys.ts';
-import { isPut, isVersion, orderOf, startTsOf, valueBytesOf } from '../../../tikv-lite/mvcc/version.ts';
+import { isPut, isVersion, startTsOf, statementOrderOf, valueBytesOf } from '../../../tikv-lite/mvcc/version.ts';
 
 /** The newest version of a key. */
 export interface CommittedVersion {
@@ -28,7 +34,7 @@ export async function openMemoryStore({ recordsOrder = false, isTikvOnly = false
   const { clock, timers } = realEnv;
   const directory = await mkdtemp(join(tmpdir(), 'shoal-sql-'));
   const engine = new MemoryEngine();
-  const lone = await openLoneStore(realEnv, {
+  const lone = await openStandaloneStore(realEnv, {
     directory,
     pdDirectory: join(directory, 'pd'),
     address: '127.0.0.1:20160',
@@ -60,7 +66,7 @@ export async function openMemoryStore({ recordsOrder = false, isTikvOnly = false
         .map(({ key, value: record }) => ({
           key: plainUserKey(key),
           startTs: startTsOf(record),
-          order: orderOf(record),
+          order: statementOrderOf(record),
           value: isPut(record) ? valueBytesOf(record) : undefined,
         }));
     },

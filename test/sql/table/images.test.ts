@@ -7,8 +7,8 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { keyOf, prefixRange, realEnv } from '../../../base/index.ts';
 import { isRecordKey } from '../../../engine/index.ts';
-import { binlogNotes, binlogNotesOf, decodeBinlogNote, placeOfBinlogNote } from '../../../sql/index.ts';
-import { statementOf } from '../../../tikv-lite/index.ts';
+import { binlogMetadataRange, binlogNotesOf, decodeBinlogMetadata, placeOfBinlogNote } from '../../../sql/index.ts';
+import { statementNumberOf } from '../../../tikv-lite/index.ts';
 import { type CommittedVersion, openMemoryStore } from '../support/memory-store.ts';
 import { SqlHarness } from '../support/sql-harness.ts';
 
@@ -34,7 +34,7 @@ async function run(...statements: string[]): Promise<void> {
 /** Rows have one byte as their only stored column. */
 function change(order: number | undefined, value: Uint8Array | undefined): string {
   assert.ok(order !== undefined);
-  return `${statementOf(order)}.${order % 2 ** 28}=${value === undefined ? 'gone' : value.at(-1)}`;
+  return `${statementNumberOf(order)}.${order % 2 ** 28}=${value === undefined ? 'gone' : value.at(-1)}`;
 }
 
 /** All states of the rows that the last transaction changed, images first. */
@@ -44,7 +44,7 @@ async function states(): Promise<{ readonly images: string[]; readonly last: str
   const notes = await store.committed(binlogNotesOf(newest.startTs));
   return {
     images: notes.flatMap(({ key, value }) => {
-      const note = decodeBinlogNote(key, value ?? new Uint8Array());
+      const note = decodeBinlogMetadata(key, value ?? new Uint8Array());
       return note.kind === 'image' ? change(placeOfBinlogNote(key)?.order, note.value) : [];
     }),
     last: rows.filter(isOf(newest)).map(({ order, value }) => change(order, value)),
@@ -102,10 +102,10 @@ test('the binlog_row_image setting of an UPDATE IGNORE is recorded even if its f
   await run('INSERT INTO child VALUES (10, 1)', "SET binlog_row_image = 'minimal'");
   // The child follows before its parent is refused.
   await run('UPDATE IGNORE parent SET id = IF(id = 1, 2, 7) ORDER BY id', "SET binlog_row_image = 'full'");
-  const notes = await store.committed(binlogNotes);
+  const notes = await store.committed(binlogMetadataRange);
   const last = notes.at(-1);
   assert.ok(last?.value !== undefined);
-  assert.deepEqual(decodeBinlogNote(last.key, last.value), { kind: 'statement', rowImage: 'minimal' });
+  assert.deepEqual(decodeBinlogMetadata(last.key, last.value), { kind: 'statement', rowImage: 'minimal' });
   assert.deepEqual((await sql.query('SELECT id FROM parent')).rows, [['1'], ['7']]);
 });
 

@@ -6,7 +6,7 @@ import { keyOf, prefixRange, realEnv } from '../../../base/index.ts';
 import { decodeIntHandle, fieldTypes, handleOfRecordKey, isIndexKey, isRecordKey } from '../../../engine/index.ts';
 import { type LoadData, parse } from '../../../parser/index.ts';
 import { LoadTotals } from '../../../sql/execution/dml/load-rows.ts';
-import { statementOf } from '../../../tikv-lite/index.ts';
+import { statementNumberOf } from '../../../tikv-lite/index.ts';
 import { openMemoryStore } from '../support/memory-store.ts';
 import { SqlHarness } from '../support/sql-harness.ts';
 
@@ -38,7 +38,7 @@ async function lastChanges(): Promise<string[]> {
     .sort((a, b) => (a.order ?? 0) - (b.order ?? 0))
     .map(({ key, order = 0, value }) => {
       const sign = value === undefined ? '-' : '+';
-      return `${statementOf(order)}.${order % 2 ** 28} ${sign}${decodeIntHandle(handleOfRecordKey(key))}`;
+      return `${statementNumberOf(order)}.${order % 2 ** 28} ${sign}${decodeIntHandle(handleOfRecordKey(key))}`;
     });
 }
 

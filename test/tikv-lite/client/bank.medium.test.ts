@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { composeTs, pause, physicalMsOf, SeededRandom, type Ts } from '../../../base/index.ts';
-import { LocalOracle } from '../../../pd/index.ts';
+import { LocalTimestampOracle } from '../../../pd/index.ts';
 import { openStorage, openStore } from '../../../tikv-lite/index.ts';
 import { SimulatedWorld } from '../../simulation/env/index.ts';
 import { CrashableEngine } from '../kv/crashable-engine.ts';
@@ -73,7 +73,7 @@ async function openAll(world: SimulatedWorld, engine: CrashableEngine, machine: 
     cacheBytes: 1 << 20,
     openEngine: () => Promise.resolve(engine.open()),
   });
-  const oracle = await LocalOracle.open({ clock: machine.clock, disk: machine.disk, path: '/tso' });
+  const oracle = await LocalTimestampOracle.open({ clock: machine.clock, disk: machine.disk, path: '/tso' });
   const { clock, timers } = machine;
   return { store, storage: await openStorage({ regions: store.regions, oracle, clock, timers }), world };
 }

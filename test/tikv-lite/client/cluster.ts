@@ -12,7 +12,7 @@ import {
   type StoreId,
   type Ts,
 } from '../../../base/index.ts';
-import { LocalOracle, type Region } from '../../../pd/index.ts';
+import { LocalTimestampOracle, type Region } from '../../../pd/index.ts';
 import { CachedEngine } from '../../../tikv-lite/cache/cached-engine.ts';
 import { type LocalStorage, openStorage } from '../../../tikv-lite/client/local-storage.ts';
 import type { Transaction } from '../../../tikv-lite/client/storage.ts';
@@ -105,7 +105,7 @@ export interface Cluster {
   readonly world: SimulatedWorld;
   readonly machine: SimulatedMachine;
   readonly regions: readonly MemoryRegion[];
-  readonly oracle: LocalOracle;
+  readonly oracle: LocalTimestampOracle;
   storage: LocalStorage;
   /** Forgets everything in memory and opens the storage again. */
   restart(): Promise<void>;
@@ -126,7 +126,7 @@ interface ClusterOptions {
 export async function openCluster(options: ClusterOptions = {}): Promise<Cluster> {
   const world = new SimulatedWorld(options.seed ?? 1);
   const machine = world.machine('store');
-  const opening = LocalOracle.open({ clock: machine.clock, disk: machine.disk, path: 'tso' });
+  const opening = LocalTimestampOracle.open({ clock: machine.clock, disk: machine.disk, path: 'tso' });
   const oracle = await world.settle(opening);
   const edges = [keyOf(''), ...(options.splitKeys ?? (options.splits ?? []).map((text) => keyOf(text)))];
   const memory = new MemoryEngine();

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Key, keyOf, type Ts } from '../../../base/index.ts';
-import { type CommitBound, type Transaction, TransactionError } from '../../../tikv-lite/index.ts';
+import { type CommitTsUpperBound, type Transaction, TransactionError } from '../../../tikv-lite/index.ts';
 import { bytes, type Cluster, openCluster, text } from './cluster.ts';
 
-async function begin(cluster: Cluster, commitBound: CommitBound): Promise<Transaction> {
+async function begin(cluster: Cluster, commitBound: CommitTsUpperBound): Promise<Transaction> {
   const startTs = await cluster.now();
   return cluster.storage.begin(startTs, { mode: 'optimistic', maxMemoryBytes: 1 << 20, commitBound });
 }
@@ -20,7 +20,7 @@ for (const splits of [[], ['b']]) {
   test(`a commit over ${shape} skips the schema check while the schema is known to be valid`, async () => {
     const cluster = await openCluster({ splits });
     const allowedUntil = ((await cluster.now()) + (1n << 40n)) as Ts;
-    const bound: CommitBound = { allowedUntil, allow: () => Promise.reject(new Error('nobody should ask')) };
+    const bound: CommitTsUpperBound = { allowedUntil, allow: () => Promise.reject(new Error('nobody should ask')) };
     const txn = await begin(cluster, bound);
     txn.put(keyOf('a'), bytes('1'));
     txn.put(keyOf('c'), bytes('2'));
@@ -32,7 +32,7 @@ for (const splits of [[], ['b']]) {
   test(`a commit over ${shape} rechecks the schema if it is not known to be valid at commit time`, async () => {
     const cluster = await openCluster({ splits });
     const asked: Ts[] = [];
-    const bound: CommitBound = {
+    const bound: CommitTsUpperBound = {
       allowedUntil: await cluster.now(),
       allow: (commitTs) => {
         asked.push(commitTs);
@@ -50,7 +50,7 @@ for (const splits of [[], ['b']]) {
   test(`a transaction over ${shape} that fails the schema check leaves neither data nor locks`, async () => {
     const cluster = await openCluster({ splits });
     const refusal = new TransactionError('schema-changed', 'the table is another one now');
-    const bound: CommitBound = { allowedUntil: await cluster.now(), allow: () => Promise.reject(refusal) };
+    const bound: CommitTsUpperBound = { allowedUntil: await cluster.now(), allow: () => Promise.reject(refusal) };
     const txn = await begin(cluster, bound);
     txn.put(keyOf('a'), bytes('1'));
     txn.put(keyOf('c'), bytes('2'));

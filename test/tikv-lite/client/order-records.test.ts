@@ -16,7 +16,7 @@ import {
   isOrderRecord,
   openClusterStorage,
   orderRecordContents,
-  orderRecords,
+  orderRecordRange,
 } from '../../../tikv-lite/index.ts';
 import type { PrewriteRequest } from '../../../tikv-lite/mvcc/commands/prewrite.ts';
 import { bytes } from './cluster.ts';
@@ -54,7 +54,7 @@ async function commit(keys: readonly Key[], version = NEWEST_FEATURE_VERSION) {
       for (let page = await scanner.next(1000); page.length > 0; page = await scanner.next(1000)) pairs += page.length;
       return pairs;
     };
-    return { rows: await count(recordRange(TABLE)), pairs: await count(orderRecords) };
+    return { rows: await count(recordRange(TABLE)), pairs: await count(orderRecordRange) };
   };
   const stored = await world.settle(work());
   const records = prewrites.flatMap(({ mutations }) => mutations.filter(({ key }) => isOrderRecord(key)));

@@ -6,8 +6,8 @@ import { keyOf, NO_TS, type Ts } from '../../../base/index.ts';
 import { kvrpcpb } from '../../../base/rpc/index.ts';
 import { PackedWrites } from '../../../tikv-lite/client/packed-writes.ts';
 import { decodeLock, encodeLock } from '../../../tikv-lite/mvcc/lock.ts';
-import { MAX_STATEMENT_ORDER, nextStatement, statementOf } from '../../../tikv-lite/mvcc/statement-order.ts';
-import { encodeVersion, orderOf } from '../../../tikv-lite/mvcc/version.ts';
+import { MAX_STATEMENT_ORDER, nextStatement, statementNumberOf } from '../../../tikv-lite/mvcc/statement-order.ts';
+import { encodeVersion, statementOrderOf } from '../../../tikv-lite/mvcc/version.ts';
 import { bytes, key, openCluster } from './cluster.ts';
 
 const order = MAX_STATEMENT_ORDER;
@@ -23,17 +23,17 @@ test('the 48-bit sequence number of a write is preserved in the write buffer, RP
   assert.equal(Number(kvrpcpb.Mutation.decode(sent).statementOrder), order);
   const lock = { primary: keyOf('a'), startTs, ttlMs: 1, forUpdateTs: NO_TS, minCommitTs: NO_TS, txnSize: 1 };
   assert.equal(decodeLock(encodeLock({ ...lock, kind: 'put', value, generation: 0, order })).order, order);
-  assert.equal(orderOf(encodeVersion({ kind: 'put', startTs, commitTs: startTs, value, order })), order);
+  assert.equal(statementOrderOf(encodeVersion({ kind: 'put', startTs, commitTs: startTs, value, order })), order);
 });
 
 test('the statement counter of a transaction advances only after a write, and does not overflow at its maximum', async () => {
   const last = nextStatement(order - 2 ** 28);
-  assert.equal(statementOf(last), 2 ** 20 - 1);
+  assert.equal(statementNumberOf(last), 2 ** 20 - 1);
   assert.equal(nextStatement(last + 5), last + 5);
   const transaction = await (await openCluster()).begin();
   const first = transaction.beginStatement();
   assert.equal(transaction.beginStatement(), first, 'without a change there was no statement');
-  assert.equal(statementOf(first), 1);
-  assert.equal(statementOf(transaction.nextOrder()), 1);
-  assert.equal(statementOf(transaction.beginStatement()), 2);
+  assert.equal(statementNumberOf(first), 1);
+  assert.equal(statementNumberOf(transaction.nextOrder()), 1);
+  assert.equal(statementNumberOf(transaction.beginStatement()), 2);
 });

@@ -1,10 +1,10 @@
 import { keyOf, SeededRandom, TemporaryFiles, type Ts } from '../../../base/index.ts';
 import {
   type LocalStorage,
-  type LoneStore,
-  openLoneStore,
+  openStandaloneStore,
   openStorage,
   type SplitLimits,
+  type StandaloneStore,
 } from '../../../tikv-lite/index.ts';
 import { type SimulatedMachine, SimulatedWorld } from '../../simulation/env/index.ts';
 import { CrashableEngine } from '../kv/crashable-engine.ts';
@@ -13,7 +13,7 @@ export class LoneHost {
   readonly world: SimulatedWorld;
   readonly machine: SimulatedMachine;
   readonly memory = new CrashableEngine();
-  lone!: LoneStore;
+  lone!: StandaloneStore;
   storage!: LocalStorage;
 
   constructor(seed: number) {
@@ -25,7 +25,7 @@ export class LoneHost {
     const { clock, timers } = this.machine;
     const openEngine = async () => this.memory.open();
     const options = { directory: '/data', pdDirectory: '/data/pd', address: 'host:4000', cacheBytes: 0, openEngine };
-    this.lone = await this.settle(openLoneStore(this.machine, { ...options, splitLimits }));
+    this.lone = await this.settle(openStandaloneStore(this.machine, { ...options, splitLimits }));
     this.storage = await this.settle(openStorage({ host: this.lone.node.host, oracle: this.lone.pd, clock, timers }));
   }
 

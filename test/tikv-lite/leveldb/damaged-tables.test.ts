@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { DiskError, keyOf, realEnv, type Timers } from '../../../base/index.ts';
 import { openLevelEngine } from '../../../tikv-lite/index.ts';
-import { findDamage } from '../../../tikv-lite/leveldb/sstable/table-file.ts';
+import { findCorruption } from '../../../tikv-lite/leveldb/sstable/table-file.ts';
 import { put } from '../kv/engine-conformance.ts';
 import { temporaryDirectory } from '../kv/temporary-directory.ts';
 
@@ -36,7 +36,7 @@ async function firstTable(directory: string): Promise<string> {
 }
 
 function lookAt(table: Uint8Array): Promise<string | undefined> {
-  return findDamage({ read: async (offset, length) => table.subarray(offset, offset + length) }, table.length);
+  return findCorruption({ read: async (offset, length) => table.subarray(offset, offset + length) }, table.length);
 }
 
 async function changeByte(path: string): Promise<void> {

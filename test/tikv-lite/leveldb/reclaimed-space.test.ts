@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { type Key, keyOf, MIN_KEY, prefixRange, realEnv, type Timers } from '../../../base/index.ts';
 import { openLevelEngine } from '../../../tikv-lite/index.ts';
-import { Deletions } from '../../../tikv-lite/leveldb/deleted-ranges.ts';
+import { DeletionTracker } from '../../../tikv-lite/leveldb/deleted-ranges.ts';
 import type { LevelEngine } from '../../../tikv-lite/leveldb/level-engine.ts';
 import { compactKeys } from '../../../tikv-lite/raftstore/compact-keys.ts';
 import { temporaryDirectory } from '../kv/temporary-directory.ts';
@@ -59,7 +59,7 @@ test('only the ranges that are mostly garbage are chosen for compaction', async 
   await engine.flush();
   const deleted = [...documents, ...rows.filter((_, at) => at % 100 === 0)];
   await remove(engine, deleted);
-  const deletions = new Deletions();
+  const deletions = new DeletionTracker();
   for (const key of deleted) deletions.note(key);
   const ranges = await deletions.take({
     sizeOf: (range) => engine.approximateSizeBytes(range),

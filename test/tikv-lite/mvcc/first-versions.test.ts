@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { keyOf, NO_TS, type Ts } from '../../../base/index.ts';
-import { committedVersions, newRecordOf } from '../../../tikv-lite/feed/committed-versions.ts';
+import { committedVersions, newVersionRecordOf } from '../../../tikv-lite/feed/committed-versions.ts';
 import { toKeyOperations } from '../../../tikv-lite/kv/sorted-batch.ts';
 import { type Mutation, prewrite } from '../../../tikv-lite/mvcc/commands/prewrite.ts';
 import { KeySpace } from './key-space.ts';
@@ -35,7 +35,7 @@ test('a bulk insert is written as sorted batches, which yield the same CDC event
     ['run', 'run'],
   );
   assert.equal(newestTs, 30n);
-  assert.ok(operations.every(newRecordOf));
+  assert.ok(operations.every(newVersionRecordOf));
   const told = committedVersions(operations);
   assert.deepEqual(told, committedVersions(toKeyOperations(operations)));
   assert.deepEqual(

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { keyOf, NO_TS } from '../../../base/index.ts';
-import { type FlushRequest, prewriteOfFlush, readFlushed } from '../../../tikv-lite/mvcc/commands/flush.ts';
+import { type FlushRequest, flushToPrewriteRequest, readFlushed } from '../../../tikv-lite/mvcc/commands/flush.ts';
 import { txnHeartBeat } from '../../../tikv-lite/mvcc/commands/pessimistic-lock.ts';
 import { prewrite } from '../../../tikv-lite/mvcc/commands/prewrite.ts';
 import type { MutationOp } from '../../../tikv-lite/mvcc/lock.ts';
@@ -24,7 +24,7 @@ class Pipelined {
       generation,
       assertionLevel: 'off',
     };
-    const result = prewrite(this.space.reader, this.space.maxTs, prewriteOfFlush(request));
+    const result = prewrite(this.space.reader, this.space.maxTs, flushToPrewriteRequest(request));
     assert.equal(result.kind, 'prewritten');
     if (result.kind === 'prewritten') this.space.apply(result.changes);
   }

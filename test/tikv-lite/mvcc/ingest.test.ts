@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { keyOf, NO_TS } from '../../../base/index.ts';
 import { FixedWidthPairs } from '../../../engine/index.ts';
-import { committedVersions, newRecordOf } from '../../../tikv-lite/feed/committed-versions.ts';
+import { committedVersions, newVersionRecordOf } from '../../../tikv-lite/feed/committed-versions.ts';
 import { ingest, ingestFixedWidth } from '../../../tikv-lite/mvcc/commands/ingest.ts';
 import { commitTsOf } from '../../../tikv-lite/mvcc/version.ts';
 import { KeySpace, ts } from './key-space.ts';
@@ -11,7 +11,7 @@ import { KeySpace, ts } from './key-space.ts';
 function put(space: KeySpace, keys: string, areDistinct = false, asOf = 5): string {
   const pairs = [...keys].map((key) => ({ key: keyOf(key), value: Buffer.from('old') }));
   const { changes, left } = ingest(space.reader, { pairs, asOf: ts(asOf), areDistinct });
-  assert.ok(!changes.operations.some(newRecordOf), 'followers do not hear of it');
+  assert.ok(!changes.operations.some(newVersionRecordOf), 'followers do not hear of it');
   assert.deepEqual(committedVersions(changes.operations), []);
   space.apply(changes);
   return left.join('');

@@ -16,7 +16,7 @@ import {
 import { CachedEngine } from '../../../tikv-lite/cache/cached-engine.ts';
 import type { WriteOperation } from '../../../tikv-lite/kv/kv-engine.ts';
 import { MemoryEngine } from '../../../tikv-lite/kv/memory-engine.ts';
-import { rewrittenBy } from '../../../tikv-lite/mvcc/cached-versions.ts';
+import { cacheKeyInvalidatedBy } from '../../../tikv-lite/mvcc/cached-versions.ts';
 import type { Changes } from '../../../tikv-lite/mvcc/changes.ts';
 import { checkSecondaryLocks } from '../../../tikv-lite/mvcc/commands/check-secondary-locks.ts';
 import { type CheckTxnStatusRequest, checkTxnStatus } from '../../../tikv-lite/mvcc/commands/check-txn-status.ts';
@@ -51,7 +51,7 @@ export class KeySpace {
   readonly cached = new CachedEngine(this.engine, {
     cachedRange: { start: keyOf('d'), end: keyOf('e') },
     quotaBytes: 1 << 20,
-    rewrittenBy,
+    rewrittenBy: cacheKeyInvalidatedBy,
   });
   readonly locks = new Map<Key, Lock>();
   readonly maxTs = new MaxTs();

@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Key, NO_TS, type TableId } from '../../../base/index.ts';
 import { tablePrefix } from '../../../engine/index.ts';
-import { largeLockIn, PrewrittenKeys } from '../../../tikv-lite/feed/prewritten-versions.ts';
+import { findLargeTransactionLock, PrewrittenKeys } from '../../../tikv-lite/feed/prewritten-versions.ts';
 import type { KvReader, WriteOperation } from '../../../tikv-lite/kv/kv-engine.ts';
 import { toKeyOperations } from '../../../tikv-lite/kv/sorted-batch.ts';
 import { type Mutation, prewrite } from '../../../tikv-lite/mvcc/commands/prewrite.ts';
-import { MANY_LOCKS, pessimisticLockOf } from '../../../tikv-lite/mvcc/lock.ts';
+import { LARGE_TRANSACTION_LOCKS, pessimisticLockOf } from '../../../tikv-lite/mvcc/lock.ts';
 import { KeySpace, ts } from './key-space.ts';
 
 const keyAt = (n: number): Key => `k${String(n).padStart(4, '0')}` as Key;
@@ -42,7 +42,14 @@ function lockedSpace(): KeySpace {
 
 function attempt(space: KeySpace, given: readonly Mutation[]) {
   const times = { startTs: ts(20), forUpdateTs: ts(20), minCommitTs: ts(21), maxCommitTs: NO_TS };
-  const request = { mutations: given, primary, lockTtlMs: 150, txnSize: MANY_LOCKS + 1, tryOnePc: false, ...times };
+  const request = {
+    mutations: given,
+    primary,
+    lockTtlMs: 150,
+    txnSize: LARGE_TRANSACTION_LOCKS + 1,
+    tryOnePc: false,
+    ...times,
+  };
   return prewrite(space.reader, space.maxTs, request);
 }
 
@@ -53,7 +60,7 @@ function written(space: KeySpace, given: readonly Mutation[]): readonly WriteOpe
 }
 
 function told(operations: readonly WriteOperation[]): PrewrittenKeys {
-  return new PrewrittenKeys(operations, largeLockIn(operations)!);
+  return new PrewrittenKeys(operations, findLargeTransactionLock(operations)!);
 }
 
 test('a large prewrite writes its locks as one sorted batch, with the same records as individual prewrites', () => {

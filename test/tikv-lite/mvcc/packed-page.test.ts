@@ -6,7 +6,7 @@ import { openLevelEngine, type WriteOperation } from '../../../tikv-lite/index.t
 import { dataKey, escapeKey } from '../../../tikv-lite/mvcc/keys.ts';
 import { readPackedPage } from '../../../tikv-lite/mvcc/packed-page.ts';
 import { readPage, readTsOf } from '../../../tikv-lite/mvcc/read.ts';
-import { encodeVersion, historyKeyOf, statusOnly } from '../../../tikv-lite/mvcc/version.ts';
+import { encodeVersion, historyKeyOf, statusOnlyRecord } from '../../../tikv-lite/mvcc/version.ts';
 import { fc } from '../../support/fast-check.ts';
 import { temporaryDirectory } from '../kv/temporary-directory.ts';
 
@@ -28,7 +28,7 @@ function recordsOf(histories: readonly (readonly AnyVersion[])[]): WriteOperatio
   return histories.flatMap((versions, i) => {
     const key = `t${String(i).padStart(3, '0')}` as Key;
     if (versions.length === 0)
-      return [{ kind: 'put', key: dataKey(key), value: statusOnly({ kind: 'rollback', ts: 5n as Ts }) }];
+      return [{ kind: 'put', key: dataKey(key), value: statusOnlyRecord({ kind: 'rollback', ts: 5n as Ts }) }];
     return versions.map(({ kind, hasStatus, order }, at) => {
       const isNewest = at === versions.length - 1;
       const commitTs = (BigInt(at + 1) * 0x8000_0000n) as Ts;

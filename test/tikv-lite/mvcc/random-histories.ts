@@ -18,13 +18,13 @@ import { type Key, keyOf, NO_TS, SeededRandom, type Ts } from '../../../base/ind
 import { checkSecondaryLocks } from '../../../tikv-lite/mvcc/commands/check-secondary-locks.ts';
 import { checkTxnStatus } from '../../../tikv-lite/mvcc/commands/check-txn-status.ts';
 import { commit } from '../../../tikv-lite/mvcc/commands/commit.ts';
-import { prewriteOfFlush } from '../../../tikv-lite/mvcc/commands/flush.ts';
+import { flushToPrewriteRequest } from '../../../tikv-lite/mvcc/commands/flush.ts';
 import { gcKeys } from '../../../tikv-lite/mvcc/commands/gc.ts';
 import { pessimisticLock } from '../../../tikv-lite/mvcc/commands/pessimistic-lock.ts';
 import { type Mutation, type PrewriteResult, prewrite } from '../../../tikv-lite/mvcc/commands/prewrite.ts';
 import { resolveLock } from '../../../tikv-lite/mvcc/commands/resolve-lock.ts';
 import { batchRollback } from '../../../tikv-lite/mvcc/commands/rollback.ts';
-import { dataKey, versionedUserKey } from '../../../tikv-lite/mvcc/keys.ts';
+import { dataKey, userKeyOfVersionedKey } from '../../../tikv-lite/mvcc/keys.ts';
 import type { MutationOp } from '../../../tikv-lite/mvcc/lock.ts';
 import { usesAsyncCommit } from '../../../tikv-lite/mvcc/lock.ts';
 import { blocksRead, readTsOf, readValue } from '../../../tikv-lite/mvcc/read.ts';
@@ -235,7 +235,7 @@ export class History {
       lockTtlMs: 0,
       assertionLevel: 'off',
     } as const;
-    const result = prewrite(this.#space.reader, this.#space.maxTs, prewriteOfFlush(request));
+    const result = prewrite(this.#space.reader, this.#space.maxTs, flushToPrewriteRequest(request));
     if (result.kind !== 'failed') this.#space.apply(result.changes);
     return result;
   }
@@ -396,7 +396,7 @@ export class History {
     }
     for (const family of ['h', 's']) {
       for (const pair of this.#space.records(family)) {
-        const owner = dataKey(versionedUserKey(pair.key));
+        const owner = dataKey(userKeyOfVersionedKey(pair.key));
         assert.ok(this.#space.engine.get(owner) !== undefined, `I7: ${family} record without a d record`);
       }
     }

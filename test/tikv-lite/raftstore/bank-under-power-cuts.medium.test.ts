@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Key, keyOf } from '../../../base/index.ts';
-import { LocalOracle } from '../../../pd/index.ts';
+import { LocalTimestampOracle } from '../../../pd/index.ts';
 import { openStorage, openStore, type Storage, TransactionError } from '../../../tikv-lite/index.ts';
 import { type SimulatedMachine, SimulatedWorld } from '../../simulation/env/index.ts';
 import { CrashableEngine } from '../kv/crashable-engine.ts';
@@ -11,7 +11,7 @@ const START = 100;
 
 interface Bank {
   readonly storage: Storage;
-  readonly oracle: LocalOracle;
+  readonly oracle: LocalTimestampOracle;
 }
 
 function account(n: number): Key {
@@ -25,7 +25,7 @@ async function open(machine: SimulatedMachine, engine: CrashableEngine): Promise
     openEngine: () => Promise.resolve(engine.open()),
   });
   const { clock, timers, disk } = machine;
-  const oracle = await LocalOracle.open({ clock, disk, path: '/data/tso' });
+  const oracle = await LocalTimestampOracle.open({ clock, disk, path: '/data/tso' });
   return { oracle, storage: await openStorage({ regions: store.regions, oracle, clock, timers }) };
 }
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { kvrpcpb } from '../../../base/rpc/index.ts';
-import { fittingInFrame } from '../../../tikv-lite/server/frame-size.ts';
+import { messagesFittingInFrame } from '../../../tikv-lite/server/frame-size.ts';
 
 const MIB = 1 << 20;
 
@@ -17,7 +17,7 @@ function frames(...sizes: readonly number[]): number[] {
     return { cmd };
   });
   const counts: number[] = [];
-  for (let at = 0; at < messages.length; at += counts.at(-1)!) counts.push(fittingInFrame(messages, at));
+  for (let at = 0; at < messages.length; at += counts.at(-1)!) counts.push(messagesFittingInFrame(messages, at));
   return counts;
 }
 

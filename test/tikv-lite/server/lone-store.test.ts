@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Key, keyOf, type PeerId, type RegionId } from '../../../base/index.ts';
-import { LocalOracle, type ScheduleConfig } from '../../../pd/index.ts';
+import { LocalTimestampOracle, type ScheduleConfig } from '../../../pd/index.ts';
 import {
   type LocalStorage,
-  type LoneStore,
-  openLoneStore,
+  openStandaloneStore,
   openStorage,
   openStore,
   type SplitLimits,
+  type StandaloneStore,
 } from '../../../tikv-lite/index.ts';
 import { regionKeyOf } from '../../../tikv-lite/raftstore/region-keys.ts';
 import { type SimulatedMachine, SimulatedWorld } from '../../simulation/env/index.ts';
@@ -32,11 +32,11 @@ class Host {
     this.machine = this.world.machine('host');
   }
 
-  async open(shape: Shape = {}): Promise<{ readonly lone: LoneStore; readonly storage: LocalStorage }> {
+  async open(shape: Shape = {}): Promise<{ readonly lone: StandaloneStore; readonly storage: LocalStorage }> {
     const { clock, timers } = this.machine;
     const openEngine = async () => this.memory.open();
     const options = { directory: '/data', pdDirectory: '/data/pd', address: 'host:4000', cacheBytes: 0, openEngine };
-    const lone = await this.world.settle(openLoneStore(this.machine, { ...options, ...shape }));
+    const lone = await this.world.settle(openStandaloneStore(this.machine, { ...options, ...shape }));
     const storage = await this.world.settle(openStorage({ host: lone.node.host, oracle: lone.pd, clock, timers }));
     return { lone, storage };
   }
@@ -47,7 +47,7 @@ class Host {
     await this.world.settle(Promise.resolve(txn.commit()));
   }
 
-  async close({ lone, storage }: { readonly lone: LoneStore; readonly storage: LocalStorage }): Promise<void> {
+  async close({ lone, storage }: { readonly lone: StandaloneStore; readonly storage: LocalStorage }): Promise<void> {
     await this.world.settle(storage.close());
     await this.world.settle(lone.close());
   }
@@ -77,7 +77,7 @@ test('regions that grow are split, and merged again when they are small and old'
   const host = new Host(2);
   const split = { splitLimits: { splitBytes: 100_000 }, schedule: { splitMergeIntervalMs: 60 * MINUTE_MS } };
   const first = await host.open(split);
-  const ids = (lone: LoneStore): number[] => lone.node.store.regions.map(({ regionId }) => regionId);
+  const ids = (lone: StandaloneStore): number[] => lone.node.store.regions.map(({ regionId }) => regionId);
   await host.write(first.storage, 0, 1000);
   await host.world.run(5 * MINUTE_MS);
   const count = ids(first.lone).length;
@@ -128,7 +128,7 @@ test('a data directory from a version without an embedded placement driver keeps
   const { clock, disk } = machine;
   await world.settle(disk.makeDirectory('/data'));
   await world.settle(disk.makeDirectory('/data/pd'));
-  const oracle = await world.settle(LocalOracle.open({ clock, disk, path: '/data/pd/tso' }));
+  const oracle = await world.settle(LocalTimestampOracle.open({ clock, disk, path: '/data/pd/tso' }));
   const old = await world.settle(openStore(machine, { directory: '/data', openEngine: async () => memory.open() }));
   const before = await world.settle(Promise.resolve(oracle.getTs()));
   const [whole] = old.regions;

@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { type Disk, realEnv } from '../../../base/index.ts';
-import { makeReplacement, takeReplacement } from '../../../tikv-lite/server/replacement.ts';
+import { installReplacementStore, stageReplacementStore } from '../../../tikv-lite/server/replacement.ts';
 
 const FILES = ['STORE', 'kv/CURRENT', 'pd/cluster', 'pd/tso', 'raft/1.log'];
 
@@ -47,14 +47,14 @@ test('a crash at any step of replacing a store directory leaves all old files or
     await writeFile(join(pdDirectory, 'LOCK'), 'somebody');
     const disk = failingDisk(changes);
     try {
-      await makeReplacement(disk, directory, (place) => fill(place, 'new'));
-      await takeReplacement(disk, directory, pdDirectory);
+      await stageReplacementStore(disk, directory, (place) => fill(place, 'new'));
+      await installReplacementStore(disk, directory, pdDirectory);
       isDone = true;
     } catch {
       const [identity, ...others] = await contentsOf(directory);
       if (identity !== 'none') deepEqual(new Set(others), new Set([identity]), `after ${changes} changes`);
     }
-    await takeReplacement(realEnv.disk, directory, pdDirectory);
+    await installReplacementStore(realEnv.disk, directory, pdDirectory);
     equal(new Set(await contentsOf(directory)).size, 1, `after ${changes} changes`);
     deepEqual(await readdir(directory), ['STORE', 'kv', 'pd', 'raft']);
     equal(await readFile(join(pdDirectory, 'LOCK'), 'utf8'), 'somebody');

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { type Key, NO_TS, Opened, realEnv, type TableId } from '../../../base/index.ts';
 import { encodeIntHandle, recordKey, recordRange } from '../../../engine/index.ts';
-import { MemoryEngine, MemoryStore, openLoneStore, openStorage, type Storage } from '../../../tikv-lite/index.ts';
+import { MemoryEngine, MemoryStore, openStandaloneStore, openStorage, type Storage } from '../../../tikv-lite/index.ts';
 import { dataKey } from '../../../tikv-lite/mvcc/keys.ts';
 import { commitTsOf } from '../../../tikv-lite/mvcc/version.ts';
 import { LargeCommits } from '../../../tikv-lite/txn/large-commits.ts';
@@ -34,7 +34,7 @@ async function usedShortcuts(t: TestContext, shortcuts: boolean): Promise<Record
   t.after(() => opened.close());
   const { path } = opened.add(await temporaryDirectory(), (it) => it.remove());
   const options = { directory: path, pdDirectory: join(path, 'pd'), address: '127.0.0.1:0', shortcuts };
-  const { node, pd } = opened.add(await openLoneStore(realEnv, options), (it) => it.close());
+  const { node, pd } = opened.add(await openStandaloneStore(realEnv, options), (it) => it.close());
   const storage = opened.add(await openStorage({ host: node.host, oracle: pd, clock, timers }), (it) => it.close());
   const { engine } = node.store;
   const prewrites = t.mock.method(TransactionRegion.prototype, 'prewrite').mock;

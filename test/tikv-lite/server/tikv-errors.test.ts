@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { keyOf, MIN_KEY, type PeerId, type RegionId, type StoreId, type Ts } from '../../../base/index.ts';
 import { errorpb, kvrpcpb } from '../../../base/rpc/index.ts';
 import { readTsOf } from '../../../tikv-lite/mvcc/read.ts';
-import { replyOf, requestOf } from '../../../tikv-lite/server/convert/calls.ts';
+import { fromWireResponse, toWireRequest } from '../../../tikv-lite/server/convert/calls.ts';
 import { keyErrorFromProto } from '../../../tikv-lite/server/convert/key-error.ts';
 import { regionErrorFromProto } from '../../../tikv-lite/server/convert/region-error.ts';
 import { abortToText } from '../../../tikv-lite/server/convert/tikv-aborts.ts';
@@ -43,11 +43,11 @@ test('a read that TiKV aborts fails with the abort message and is not retried', 
   const failure = { name: 'TransactionError', kind: 'rejected', message: /^.{0,60}DefaultNotFound.{0,400}$/ };
   const at = readTsOf(5n as Ts);
   const get = { $case: 'get', value: kvrpcpb.GetResponse.create({ error }) } as const;
-  assert.throws(() => replyOf('get', get, [KEY, at, undefined], REGION), failure);
+  assert.throws(() => fromWireResponse('get', get, [KEY, at, undefined], REGION), failure);
   const scan = { $case: 'scan', value: kvrpcpb.ScanResponse.create({ error }) } as const;
-  assert.throws(() => replyOf('scan', scan, [{ start: MIN_KEY }, at, 1, false, undefined], REGION), failure);
+  assert.throws(() => fromWireResponse('scan', scan, [{ start: MIN_KEY }, at, 1, false, undefined], REGION), failure);
   const locks = { $case: 'scanLock', value: kvrpcpb.ScanLockResponse.create({ error }) } as const;
-  assert.throws(() => replyOf('scanLocks', locks, [{ start: MIN_KEY }, 1, at.ts], REGION), failure);
+  assert.throws(() => fromWireResponse('scanLocks', locks, [{ start: MIN_KEY }, 1, at.ts], REGION), failure);
 });
 
 test('a decoded ServerIsBusy error has a reason and a backoff time, and an unknown error has no backoff time', () => {
@@ -60,7 +60,7 @@ test('a decoded ServerIsBusy error has a reason and a backoff time, and an unkno
 test('a request carries the cluster id and the timeout of the client', () => {
   const peer = { peerId: 1 as PeerId, storeId: 1 as StoreId, role: 'voter' } as const;
   const context = { regionId: REGION, epoch: { confVer: 1, version: 1 }, peer };
-  const request = requestOf('getLatest', context, [KEY], { timeoutMs: 5000.5, clusterId: 9n });
+  const request = toWireRequest('getLatest', context, [KEY], { timeoutMs: 5000.5, clusterId: 9n });
   const sent = request.$case === 'get' ? request.value.context : undefined;
   assert.deepEqual([sent?.maxExecutionDurationMs, sent?.clusterId], [5001n, 9n]);
 });

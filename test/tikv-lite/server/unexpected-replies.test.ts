@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { keyOf, type RegionId, type Ts } from '../../../base/index.ts';
 import { kvrpcpb } from '../../../base/rpc/index.ts';
 import { readTsOf } from '../../../tikv-lite/mvcc/read.ts';
-import { replyOf, type WireResponse } from '../../../tikv-lite/server/convert/calls.ts';
+import { fromWireResponse, type WireResponse } from '../../../tikv-lite/server/convert/calls.ts';
 import type { RegionArguments, RegionMethod } from '../../../tikv-lite/txn/kv-service.ts';
 
 const REGION = 7 as RegionId;
@@ -21,7 +21,7 @@ function refuses<M extends RegionMethod>(
   kind = 'rejected',
 ): void {
   test(`an error in a ${method} response is thrown with the matching kind`, () => {
-    assert.throws(() => replyOf(method, response, args, REGION), { kind });
+    assert.throws(() => fromWireResponse(method, response, args, REGION), { kind });
   });
 }
 
@@ -64,12 +64,12 @@ test('a lock request with shouldNotExist fails if a successful response says tha
     value: kvrpcpb.PessimisticLockResponse.create({ results: [result] }),
   };
   const replyTo = (shouldNotExist: boolean) =>
-    replyOf('pessimisticLock', response, [{ ...request, shouldNotExist }, 0], REGION).kind;
+    fromWireResponse('pessimisticLock', response, [{ ...request, shouldNotExist }, 0], REGION).kind;
   assert.equal(replyTo(false), 'locked');
   assert.equal(replyTo(true), 'failed');
 });
 
 test('an empty value in a get response is treated as a missing key', () => {
   const value = kvrpcpb.GetResponse.create({ value: new Uint8Array(0) });
-  assert.equal(replyOf('get', { $case: 'get', value }, [KEY, AT, undefined], REGION), undefined);
+  assert.equal(fromWireResponse('get', { $case: 'get', value }, [KEY, AT, undefined], REGION), undefined);
 });

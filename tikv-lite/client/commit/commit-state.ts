@@ -7,22 +7,22 @@ import { NEVER_EXPIRES } from '../../mvcc/lock.ts';
 import type { RangeRead } from '../../mvcc/range-lock.ts';
 import { type BackOff, MAX_PREWRITE_BACK_OFF_MS } from '../back-off.ts';
 import { type ClientContext, newBackOff } from '../client-context.ts';
-import { keyFailure, mayHaveRun, mayHaveWritten } from '../failures.ts';
-import { ageMsOf, MANAGED_TTL_MS } from '../heart-beats.ts';
+import { keyFailure, mayHaveWritten, requestMayHaveExecuted } from '../failures.ts';
+import { ageMsOf, MANAGED_LOCK_TTL_MS } from '../heart-beats.ts';
 import type { RangeLocks } from '../locks/range-locks.ts';
-import { type CommitBound, MAX_REMOTE_VALUE_BYTES, TransactionError } from '../storage.ts';
-import type { References } from '../tikv-locks/references.ts';
+import { type CommitTsUpperBound, MAX_REMOTE_VALUE_BYTES, TransactionError } from '../storage.ts';
+import type { ForeignKeyChecks } from '../tikv-locks/references.ts';
 import { valueLimitOf, valueTooLarge } from '../value-size.ts';
 import type { ManyMutations, Writes } from './mutations.ts';
 
-export interface Committing extends Writes {
+export interface CommittingTransaction extends Writes {
   readonly startTs: Ts;
   /** The start time on the monotonic clock. */
   readonly startedMs: number;
   readonly forUpdateTs: Ts;
   readonly sizeBytes: number;
   readonly primary: Key | undefined;
-  readonly bound: CommitBound | undefined;
+  readonly bound: CommitTsUpperBound | undefined;
   readonly writesNewKeys: boolean;
   /** The commit does not wait for locks. It fails with 'write-conflict' if a key exists or is locked. */
   readonly hasUnlockedInserts?: boolean | undefined;
@@ -36,18 +36,18 @@ export interface Committing extends Writes {
   /** The transaction's range locks, which may have to be validated. */
   readonly ranges?: RangeLocks | undefined;
   /** The foreign key conditions, if they have to be validated. */
-  readonly references?: References | undefined;
+  readonly references?: ForeignKeyChecks | undefined;
   /** Waits until a key lies in no range lock of another transaction. */
   readonly untilWritable?: ((key: Key) => ValueOrPromise<void>) | undefined;
   /** Throws to interrupt a large commit, which is rolled back if it is not yet decided. */
   readonly checkInterrupted?: (() => void) | undefined;
 }
 
-export interface Committed {
+export interface CommitResult {
   readonly commitTs: Ts;
 }
 
-interface RequestMode {
+interface PrewriteRequestOptions {
   readonly tryOnePc: boolean;
   readonly minCommitTs: Ts;
   /** The ranges are validated up to this timestamp, so a store must not choose a later one. */
@@ -59,12 +59,12 @@ interface RequestMode {
 /** A transaction with more keys is committed in batches. */
 export const FEW_COMMITTED_KEYS = 4096;
 const OPTIMISTIC_TTL_MS = 3000;
-const TTL_PER_ROOT_MIB_MS = 6000;
+const LOCK_TTL_PER_SQRT_MIB_MS = 6000;
 const MIB = 1024 * 1024;
 
 export class CommitState {
   readonly context: ClientContext;
-  readonly committing: Committing;
+  readonly committing: CommittingTransaction;
   /** The mutations of a small transaction. A large one uses `many` instead. */
   readonly few: readonly Mutation[] | undefined;
   readonly many: ManyMutations | undefined;
@@ -79,7 +79,11 @@ export class CommitState {
    */
   #isRetry = false;
 
-  constructor(context: ClientContext, committing: Committing, mutations: readonly Mutation[] | ManyMutations) {
+  constructor(
+    context: ClientContext,
+    committing: CommittingTransaction,
+    mutations: readonly Mutation[] | ManyMutations,
+  ) {
     this.context = context;
     this.committing = committing;
     if ('endOfPiece' in mutations) this.many = mutations;
@@ -118,8 +122,8 @@ export class CommitState {
   }
 
   noteFailure(error: unknown, decides: boolean): void {
-    if (this.context.router.isRemote || mayHaveRun(error)) this.#isRetry = true;
-    if (decides && mayHaveRun(error)) this.isOpen = true;
+    if (this.context.router.isRemote || requestMayHaveExecuted(error)) this.#isRetry = true;
+    if (decides && requestMayHaveExecuted(error)) this.isOpen = true;
   }
 
   async settleLocks(errors: readonly KeyError[]): Promise<void> {
@@ -132,7 +136,7 @@ export class CommitState {
     await (isAlive ? this.backOff.wait('lock', 'a lock') : this.backOff.afterSettledLocks());
   }
 
-  request(mutations: readonly Mutation[], mode: RequestMode): PrewriteRequest {
+  request(mutations: readonly Mutation[], mode: PrewriteRequestOptions): PrewriteRequest {
     const { startTs, isPessimistic, forUpdateTs } = this.committing;
     // Below the safe point, conflicting deletions may have been garbage-collected. Pessimistic locks do not depend on
     // them.
@@ -146,7 +150,7 @@ export class CommitState {
       forUpdateTs: isPessimistic ? forUpdateTs : NO_TS,
       txnSize: this.few?.length ?? this.many!.length,
       minCommitTs: mode.minCommitTs === NO_TS ? leastCommitTs(this.committing) : mode.minCommitTs,
-      maxCommitTs: earlier(this.committing.bound?.allowedUntil, mode.validatedTs) ?? NO_TS,
+      maxCommitTs: earlierTimestamp(this.committing.bound?.allowedUntil, mode.validatedTs) ?? NO_TS,
       secondaries: mode.secondaries,
       tryOnePc: mode.tryOnePc,
       reads: mode.reads,
@@ -160,12 +164,12 @@ export class CommitState {
     if (isPrepared === true && mutations.some(({ key }) => key === this.primary)) return NEVER_EXPIRES;
     const ageMs = ageMsOf(this.context, this.committing);
     if (isPessimistic) return this.context.heartBeats.lockTtlMs + ageMs;
-    const bySize = Math.round(TTL_PER_ROOT_MIB_MS * Math.sqrt(sizeBytes / MIB));
-    return Math.min(MANAGED_TTL_MS, Math.max(OPTIMISTIC_TTL_MS, bySize)) + ageMs;
+    const bySize = Math.round(LOCK_TTL_PER_SQRT_MIB_MS * Math.sqrt(sizeBytes / MIB));
+    return Math.min(MANAGED_LOCK_TTL_MS, Math.max(OPTIMISTIC_TTL_MS, bySize)) + ageMs;
   }
 }
 
-function earlier(a: Ts | undefined, b: Ts | undefined): Ts | undefined {
+function earlierTimestamp(a: Ts | undefined, b: Ts | undefined): Ts | undefined {
   return a === undefined || (b !== undefined && b < a) ? b : a;
 }
 
@@ -178,6 +182,6 @@ function choosePrimary(mutations: readonly Mutation[] | ManyMutations): Key {
 }
 
 /** Returns the initial min_commit_ts. Readers can push it forward instead of waiting for the lock. */
-function leastCommitTs({ startTs, forUpdateTs }: Committing): Ts {
+function leastCommitTs({ startTs, forUpdateTs }: CommittingTransaction): Ts {
   return ((forUpdateTs > startTs ? forUpdateTs : startTs) + 1n) as Ts;
 }

@@ -12,19 +12,22 @@ import type { Mutation } from '../../mvcc/commands/prewrite.ts';
 import { MAX_CLEAN_UP_BACK_OFF_MS } from '../back-off.ts';
 import { ingestPairs } from '../bulk-write.ts';
 import { type ClientContext, newBackOff } from '../client-context.ts';
-import { MAX_NEW_KEYS } from '../membuffer.ts';
+import { MAX_ONE_PHASE_INSERTS } from '../membuffer.ts';
 import { MAX_REMOTE_VALUE_BYTES, type PreparedLocks } from '../storage.ts';
-import { CommitState, type Committed, type Committing, FEW_COMMITTED_KEYS } from './commit-state.ts';
-import { type ManyMutations, manyMutationsOf, mutationsOf } from './mutations.ts';
+import { type CommitResult, CommitState, type CommittingTransaction, FEW_COMMITTED_KEYS } from './commit-state.ts';
+import { largeMutationListOf, type ManyMutations, mutationsOf } from './mutations.ts';
 import { ONE_PC_MAX_BYTES, OnePhaseCommit } from './one-phase-commit.ts';
 import { TwoPhaseCommit, unlock } from './two-phase-commit.ts';
 
 /** The batch size for new keys that no reader can see yet. */
 const NEW_KEYS_PER_CHUNK = 1024;
 
-export function commitTransaction(context: ClientContext, committing: Committing): ValueOrPromise<Committed> {
+export function commitTransaction(
+  context: ClientContext,
+  committing: CommittingTransaction,
+): ValueOrPromise<CommitResult> {
   const { buffer, locked, startTs, hasUnlockedInserts } = committing;
-  const few = hasUnlockedInserts === true && !context.router.isRemote ? MAX_NEW_KEYS : FEW_COMMITTED_KEYS;
+  const few = hasUnlockedInserts === true && !context.router.isRemote ? MAX_ONE_PHASE_INSERTS : FEW_COMMITTED_KEYS;
   if (buffer.packed !== undefined || buffer.size + (locked?.size ?? 0) > few)
     return commitInChunks(context, committing);
   const mutations = mutationsOf(committing);
@@ -36,14 +39,14 @@ export function commitTransaction(context: ClientContext, committing: Committing
 
 function commitMutations(
   context: ClientContext,
-  committing: Committing,
+  committing: CommittingTransaction,
   mutations: readonly Mutation[] | ManyMutations,
-): ValueOrPromise<Committed> {
+): ValueOrPromise<CommitResult> {
   return new OnePhaseCommit(new CommitState(context, committing, mutations)).run();
 }
 
 /** In one process, a commit of new keys is as cheap as ingesting them. */
-function mayIngest(context: ClientContext, { buffer }: Committing, mutations: readonly Mutation[]): boolean {
+function mayIngest(context: ClientContext, { buffer }: CommittingTransaction, mutations: readonly Mutation[]): boolean {
   if (!context.router.isRemote || !context.ingests() || buffer.longestValue > MAX_REMOTE_VALUE_BYTES) return false;
   return mutations.every(({ op }) => op === 'put' || op === 'insert');
 }
@@ -51,9 +54,9 @@ function mayIngest(context: ClientContext, { buffer }: Committing, mutations: re
 /** Like `commitNewKeys`, this is not atomic. The keys that the stores reject are committed in the ordinary way. */
 async function ingestNewKeys(
   context: ClientContext,
-  committing: Committing,
+  committing: CommittingTransaction,
   mutations: readonly Mutation[],
-): Promise<Committed> {
+): Promise<CommitResult> {
   const pairs = mutations as readonly KvPair[];
   const rejected = new Set(await ingestPairs(context, { pairs, asOf: committing.startTs, areDistinct: false }));
   if (rejected.size === 0) return { commitTs: committing.startTs };
@@ -61,7 +64,7 @@ async function ingestNewKeys(
   return commitMutations(context, committing, left);
 }
 
-async function commitInChunks(context: ClientContext, committing: Committing): Promise<Committed> {
+async function commitInChunks(context: ClientContext, committing: CommittingTransaction): Promise<CommitResult> {
   const mutations = await sortMutations(context, committing);
   if (committing.writesNewKeys) return commitNewKeys(context, committing, mutations);
   return commitMutations(context, committing, mutations);
@@ -70,7 +73,7 @@ async function commitInChunks(context: ClientContext, committing: Committing): P
 /** See `Transaction.prepare`. */
 export async function prepareTransaction(
   context: ClientContext,
-  committing: Committing,
+  committing: CommittingTransaction,
   record: (locks: PreparedLocks) => Promise<void>,
 ): Promise<void> {
   const { buffer, locked } = committing;
@@ -80,12 +83,12 @@ export async function prepareTransaction(
 }
 
 /** Sorts the keys of a large transaction. If that is interrupted, the transaction is rolled back. */
-function sortMutations(context: ClientContext, committing: Committing): Promise<ManyMutations> {
+function sortMutations(context: ClientContext, committing: CommittingTransaction): Promise<ManyMutations> {
   const yieldPoint = async (): Promise<void> => {
     await yieldNow(context.timers);
     committing.checkInterrupted?.();
   };
-  return manyMutationsOf(committing, yieldPoint).catch(async (error: unknown) => {
+  return largeMutationListOf(committing, yieldPoint).catch(async (error: unknown) => {
     committing.buffer.release();
     await context.background.run(() => unlock(context, committing, newBackOff(context, MAX_CLEAN_UP_BACK_OFF_MS)));
     throw error;
@@ -98,9 +101,9 @@ function sortMutations(context: ClientContext, committing: Committing): Promise<
  */
 async function commitNewKeys(
   context: ClientContext,
-  committing: Committing,
+  committing: CommittingTransaction,
   mutations: ManyMutations,
-): Promise<Committed> {
+): Promise<CommitResult> {
   let commitTs = committing.startTs;
   for (let at = 0; at < mutations.length; ) {
     const end = mutations.endOfPiece(at, NEW_KEYS_PER_CHUNK, ONE_PC_MAX_BYTES / 4);

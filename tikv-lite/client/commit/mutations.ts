@@ -29,7 +29,7 @@ export interface ManyMutations {
 }
 
 /** The number of locked keys looked up in packed writes between two yields. */
-const LOCKED_PER_SLICE = 4096;
+const LOCKED_KEYS_PER_YIELD = 4096;
 
 /** Builds all mutations at once. */
 export function mutationsOf(writes: Writes): Mutation[] {
@@ -44,23 +44,23 @@ export function mutationsOf(writes: Writes): Mutation[] {
   for (const key of locked.keys()) {
     if (buffer.get(key) !== undefined) continue;
     isSorted = false;
-    mutations.push(lockOf(writes, key));
+    mutations.push(lockMutationOf(writes, key));
   }
   if (!isSorted) mutations.sort((a, b) => (a.key < b.key ? -1 : 1));
   return mutations;
 }
 
 /** Sorts the keys of a large transaction, which must not write any more. */
-export async function manyMutationsOf(writes: Writes, yieldPoint: YieldPoint): Promise<ManyMutations> {
+export async function largeMutationListOf(writes: Writes, yieldPoint: YieldPoint): Promise<ManyMutations> {
   const { packed } = writes.buffer;
   if (packed === undefined) return new SortedMutations(writes, await cooperativeSort(touchedKeys(writes), yieldPoint));
   const locked = writes.locked?.keys();
-  while (locked !== undefined && !noteLocked(packed, locked)) await yieldPoint();
+  while (locked !== undefined && !markNextLockedKeys(packed, locked)) await yieldPoint();
   return new PackedMutations(writes, packed, await packed.entriesInOrder(yieldPoint));
 }
 
 /** Presents the sorted mutations of a transaction with few keys, but much data, like those of a large one. */
-export function asMany(mutations: readonly Mutation[]): ManyMutations {
+export function asLargeMutationList(mutations: readonly Mutation[]): ManyMutations {
   return {
     length: mutations.length,
     slice: (from, to) => mutations.slice(from, to),
@@ -81,11 +81,11 @@ function endOfChunk(from: number, limit: number, maxBytes: number, lengthAt: (at
 }
 
 /** Records the next slice of locked keys, and returns whether it was the last. */
-function noteLocked(packed: PackedWrites, rest: MapIterator<Key>): boolean {
+function markNextLockedKeys(packed: PackedWrites, rest: MapIterator<Key>): boolean {
   let count = 0;
   for (const key of rest) {
     packed.noteLocked(key);
-    if (++count === LOCKED_PER_SLICE) return false;
+    if (++count === LOCKED_KEYS_PER_YIELD) return false;
   }
   return true;
 }
@@ -110,7 +110,7 @@ class SortedMutations implements ManyMutations {
       const write = buffer.get(key);
       const mutation =
         write === undefined
-          ? lockOf(this.#writes, key)
+          ? lockMutationOf(this.#writes, key)
           : mutationOf(isPessimistic, locked?.has(key) === true, key, write);
       if (mutation !== undefined) mutations.push(mutation);
     }
@@ -130,28 +130,28 @@ class SortedMutations implements ManyMutations {
 class PackedMutations implements ManyMutations {
   readonly #writes: Writes;
   readonly #packed: PackedWrites;
-  readonly #order: Int32Array;
+  readonly #sortedEntryIndexes: Int32Array;
 
   constructor(writes: Writes, packed: PackedWrites, order: Int32Array) {
     this.#writes = writes;
     this.#packed = packed;
-    this.#order = order;
+    this.#sortedEntryIndexes = order;
   }
 
   get length(): number {
-    return this.#order.length;
+    return this.#sortedEntryIndexes.length;
   }
 
   slice(from: number, to: number): readonly Mutation[] {
     const mutations: Mutation[] = [];
     const packed = this.#packed;
     const writes = this.#writes;
-    const entries = this.#order.subarray(from, to);
+    const entries = this.#sortedEntryIndexes.subarray(from, to);
     for (let i = 0; i < entries.length; i++) {
       const key = packed.keyOf(entries[i]!);
       const write = packed.writeOf(entries[i]!);
       const mutation = write.isLockOnly
-        ? lockOf(writes, key)
+        ? lockMutationOf(writes, key)
         : mutationOf(writes.isPessimistic, write.isLocked, key, write);
       if (mutation !== undefined) mutations.push(mutation);
     }
@@ -161,7 +161,7 @@ class PackedMutations implements ManyMutations {
   keys(from: number, to: number): readonly Key[] {
     const { isPessimistic } = this.#writes;
     const keys: Key[] = [];
-    for (const entry of this.#order.subarray(from, to)) {
+    for (const entry of this.#sortedEntryIndexes.subarray(from, to)) {
       const isLocked = isPessimistic && this.#packed.isLocked(entry);
       if (isLocked || !this.#packed.isInsertTakenBack(entry)) keys.push(this.#packed.keyOf(entry));
     }
@@ -170,7 +170,7 @@ class PackedMutations implements ManyMutations {
 
   endOfPiece(from: number, maxKeys: number, maxBytes: number): number {
     const limit = Math.min(this.length, from + maxKeys);
-    return endOfChunk(from, limit, maxBytes, (at) => this.#packed.valueLengthOf(this.#order[at]!));
+    return endOfChunk(from, limit, maxBytes, (at) => this.#packed.valueLengthOf(this.#sortedEntryIndexes[at]!));
   }
 }
 
@@ -201,7 +201,7 @@ function mutationOf(isPessimistic: boolean, hasLock: boolean, key: Key, write: B
   return isPessimistic ? undefined : { op: 'check-not-exists', key };
 }
 
-function lockOf({ isPessimistic }: Writes, key: Key): Mutation {
+function lockMutationOf({ isPessimistic }: Writes, key: Key): Mutation {
   return {
     op: 'lock',
     key,

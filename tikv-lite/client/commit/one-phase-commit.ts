@@ -15,22 +15,22 @@ import {
   type PrewriteReply,
   type RegionService,
 } from '../../txn/region-service.ts';
-import { isRetryable, mayHaveRun, regionFailure, waitAfter } from '../failures.ts';
+import { backOffAfterError, isRetryable, regionFailure, requestMayHaveExecuted } from '../failures.ts';
 import type { RangeLocks } from '../locks/range-locks.ts';
 import { MAX_REMOTE_VALUE_BYTES } from '../storage.ts';
-import type { CommitState, Committed } from './commit-state.ts';
-import { asMany, type ManyMutations } from './mutations.ts';
+import type { CommitResult, CommitState } from './commit-state.ts';
+import { asLargeMutationList, type ManyMutations } from './mutations.ts';
 import { TwoPhaseCommit } from './two-phase-commit.ts';
 
 /** The limit on the data of one request. Above it, the region would write locks anyway. */
 export const ONE_PC_MAX_BYTES = 4 << 20;
 /** The limit on the keys of a large transaction, which the region latches in one step. */
-const MAX_LARGE_KEYS = 98_304;
+const MAX_LARGE_COMMIT_KEYS = 98_304;
 /** The size of a batch, which the region encodes in one event-loop iteration. */
 const BATCH_KEYS = 256;
 const BATCH_BYTES = 128 << 10;
 /** The number of batches whose keys are listed between two yields. */
-const BATCHES_PER_SLICE = 32;
+const BATCHES_PER_YIELD = 32;
 
 export class OnePhaseCommit {
   readonly #state: CommitState;
@@ -43,23 +43,23 @@ export class OnePhaseCommit {
     this.#twoPhase = new TwoPhaseCommit(state);
   }
 
-  run(): ValueOrPromise<Committed> {
+  run(): ValueOrPromise<CommitResult> {
     const { context, committing, few } = this.#state;
     const { sizeBytes, buffer, hasUnlockedInserts, sharesKeys, references } = committing;
     const bytes = hasUnlockedInserts === true ? buffer.contentBytes : sizeBytes;
     if (few === undefined || bytes > ONE_PC_MAX_BYTES || buffer.longestValue > MAX_REMOTE_VALUE_BYTES)
-      return this.#runLarge();
+      return this.#commitLargeTransaction();
     // Shoal's stores keep the versions of a one-phase commit in order, but a remote store may be TiKV.
     if (references !== undefined || (sharesKeys === true && context.router.isRemote)) return this.#twoPhase.run();
     const located = context.router.locate(few[0]!.key);
-    if (!isPromise(located)) return this.#runFrom(located, few);
+    if (!isPromise(located)) return this.#commitStartingAtRegion(located, few);
     return located.then(
-      (first) => this.#runFrom(first, few),
+      (first) => this.#commitStartingAtRegion(first, few),
       (error: unknown) => this.#twoPhase.giveUp(error),
     );
   }
 
-  #runFrom(first: RegionService, few: readonly Mutation[]): ValueOrPromise<Committed> {
+  #commitStartingAtRegion(first: RegionService, few: readonly Mutation[]): ValueOrPromise<CommitResult> {
     const last = few[few.length - 1]!.key;
     const { end } = first.range;
     if (end !== undefined && last >= end) return this.#twoPhase.run();
@@ -76,10 +76,13 @@ export class OnePhaseCommit {
   }
 
   /** Chooses the commit_ts for ranges that the prewrite cannot validate (`../../txn/commit-reservations.ts`). */
-  async #validateFirst(region: RegionService, few: readonly Mutation[], ranges: RangeLocks): Promise<Committed> {
+  async #validateFirst(region: RegionService, few: readonly Mutation[], ranges: RangeLocks): Promise<CommitResult> {
     if (!ranges.combinesRequests || few.length > MAX_RESERVED_KEYS) return this.#twoPhase.run();
     try {
-      const [reservedTs, nowTs] = await Promise.all([this.#reserve(region, few), this.#state.context.oracle.getTs()]);
+      const [reservedTs, nowTs] = await Promise.all([
+        this.#reserveCommitTs(region, few),
+        this.#state.context.oracle.getTs(),
+      ]);
       // If an earlier attempt has committed, only a one-phase prewrite reports its commit_ts.
       if (reservedTs !== NO_TS || this.#state.isOpen) {
         const commitTs = reservedTs > nowTs ? reservedTs : nowTs;
@@ -92,7 +95,7 @@ export class OnePhaseCommit {
     return this.#validatedTs === undefined ? this.#twoPhase.run() : this.run();
   }
 
-  async #reserve(region: RegionService, few: readonly Mutation[]): Promise<Ts> {
+  async #reserveCommitTs(region: RegionService, few: readonly Mutation[]): Promise<Ts> {
     const { context, committing, primary } = this.#state;
     const keys = few.map(({ key }) => key);
     try {
@@ -114,23 +117,23 @@ export class OnePhaseCommit {
     few: readonly Mutation[],
     minCommitTs: Ts,
     reads: readonly RangeRead[] | undefined,
-  ): ValueOrPromise<Committed> {
+  ): ValueOrPromise<CommitResult> {
     let reply: ValueOrPromise<PrewriteReply>;
     try {
       reply = region.prewrite(
         this.#state.request(few, { tryOnePc: true, minCommitTs, reads, validatedTs: this.#validatedTs }),
       );
     } catch (error) {
-      return this.#failed(region, error);
+      return this.#onPrewriteError(region, error);
     }
-    if (!isPromise(reply)) return this.#replied(region, reply);
+    if (!isPromise(reply)) return this.#onPrewriteReply(region, reply);
     return reply.then(
-      (late) => this.#replied(region, late),
-      (error: unknown) => this.#failed(region, error),
+      (late) => this.#onPrewriteReply(region, late),
+      (error: unknown) => this.#onPrewriteError(region, error),
     );
   }
 
-  #replied(region: RegionService, reply: PrewriteReply): ValueOrPromise<Committed> {
+  #onPrewriteReply(region: RegionService, reply: PrewriteReply): ValueOrPromise<CommitResult> {
     if (reply.kind === 'one-pc') {
       this.#state.committing.ranges?.committedIn(region.range);
       return { commitTs: reply.commitTs };
@@ -148,16 +151,16 @@ export class OnePhaseCommit {
     return this.#twoPhase.giveUp(this.#state.failureOf(error!));
   }
 
-  async #failed(region: RegionService, error: unknown): Promise<Committed> {
+  async #onPrewriteError(region: RegionService, error: unknown): Promise<CommitResult> {
     this.#state.noteFailure(error, true);
     // TiKV's Raft entry holds each key up to three times, so a transaction of long keys may not fit into one.
     if (error instanceof RegionError && error.kind === 'raft-entry-too-large') return this.#twoPhase.run();
     if (!isRetryable(error)) return this.#twoPhase.giveUp(regionFailure(error));
     this.#state.context.router.failed(region, error);
-    return this.#retryAfter(waitAfter(error, this.#state.backOff));
+    return this.#retryAfter(backOffAfterError(error, this.#state.backOff));
   }
 
-  async #retryAfter(wait: Promise<void>): Promise<Committed> {
+  async #retryAfter(wait: Promise<void>): Promise<CommitResult> {
     try {
       await wait;
     } catch (error) {
@@ -166,16 +169,16 @@ export class OnePhaseCommit {
     return this.run();
   }
 
-  async #runLarge(): Promise<Committed> {
+  async #commitLargeTransaction(): Promise<CommitResult> {
     const state = this.#state;
     let commitTs: Ts | undefined;
     try {
       await state.requireValueSizes();
-      commitTs = await this.#tryLarge();
+      commitTs = await this.#tryLargeCommit();
     } catch (error) {
       state.noteFailure(error, true);
       // Two-phase commit repeats its requests until the region serves, and needs less room in the Raft log.
-      const mayGoOn = error instanceof RegionError && !mayHaveRun(error);
+      const mayGoOn = error instanceof RegionError && !requestMayHaveExecuted(error);
       if (!mayGoOn) return this.#twoPhase.giveUp(regionFailure(error));
     }
     if (commitTs === undefined) return this.#twoPhase.run();
@@ -184,13 +187,13 @@ export class OnePhaseCommit {
   }
 
   /** Returns undefined if nothing was written. */
-  async #tryLarge(): Promise<Ts | undefined> {
+  async #tryLargeCommit(): Promise<Ts | undefined> {
     const { context, committing, primary, few } = this.#state;
     const { buffer, ranges, references, writesNewKeys } = committing;
-    const mutations = this.#state.many ?? asMany(few!);
+    const mutations = this.#state.many ?? asLargeMutationList(few!);
     const needsValidation = references !== undefined || ranges?.needsValidation === true;
     if (context.router.trustsHints !== true || needsValidation || writesNewKeys) return undefined;
-    if (mutations.length > MAX_LARGE_KEYS) return undefined;
+    if (mutations.length > MAX_LARGE_COMMIT_KEYS) return undefined;
     const batches = await this.#batchesOf(mutations);
     const region = await context.router.locate(primary);
     const isOutside = ({ keys }: LargeCommitBatch): boolean =>
@@ -215,7 +218,7 @@ export class OnePhaseCommit {
           return state.request(mutations.slice(from, end), { tryOnePc: true, minCommitTs });
         },
       });
-      if (batches.length % BATCHES_PER_SLICE === 0) await yieldNow(state.context.timers);
+      if (batches.length % BATCHES_PER_YIELD === 0) await yieldNow(state.context.timers);
     }
     return batches;
   }

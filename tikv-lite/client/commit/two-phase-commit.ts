@@ -23,15 +23,15 @@ import type { CommitRequest } from '../../mvcc/commands/commit.ts';
 import type { Mutation } from '../../mvcc/commands/prewrite.ts';
 import type { KeyError } from '../../mvcc/key-error.ts';
 import type { RangeRead } from '../../mvcc/range-lock.ts';
-import type { Done, PrewriteReply, RegionService } from '../../txn/region-service.ts';
+import type { OkOrFailed, PrewriteReply, RegionService } from '../../txn/region-service.ts';
 import { type BackOff, MAX_CLEAN_UP_BACK_OFF_MS, MAX_COMMIT_BACK_OFF_MS } from '../back-off.ts';
 import { type ClientContext, newBackOff } from '../client-context.ts';
-import { isRetryable, keyFailure, mayHaveWritten, regionFailure, waitAfter } from '../failures.ts';
+import { backOffAfterError, isRetryable, keyFailure, mayHaveWritten, regionFailure } from '../failures.ts';
 import { type HeartBeatSender, keepAlive } from '../heart-beats.ts';
 import { lockedRanges } from '../prepared-transactions.ts';
 import { forEachRegion, inKeyBatches, inParallel, runYielding } from '../region-groups.ts';
 import { type PreparedLocks, TransactionError } from '../storage.ts';
-import type { CommitState, Committed, Committing } from './commit-state.ts';
+import type { CommitResult, CommitState, CommittingTransaction } from './commit-state.ts';
 import { lockingKeys, type ManyMutations } from './mutations.ts';
 
 /** TiDB's bounds for async commit: every secondary is listed in the primary's lock. */
@@ -42,10 +42,10 @@ const ASYNC_COMMIT_MAX_KEY_BYTES = 4096;
  * concurrent requests. A large local commit yields between requests and builds the next ones while the previous one is
  * written.
  */
-const LOCAL_BATCH = { keys: 128, bytes: 128 * 1024, atOnce: 2, pieces: 8 };
-const REMOTE_BATCH = { keys: 1024, bytes: 16 * 1024, atOnce: 16, pieces: 1 };
+const LOCAL_BATCH_LIMITS = { keys: 128, bytes: 128 * 1024, atOnce: 2, pieces: 8 };
+const REMOTE_BATCH_LIMITS = { keys: 1024, bytes: 16 * 1024, atOnce: 16, pieces: 1 };
 /** The locks of a large transaction are written as sorted batches, which is much cheaper than removing them. */
-const LOCAL_SORTED_BATCH = { ...LOCAL_BATCH, keys: 512 };
+const LOCAL_SORTED_BATCH_LIMITS = { ...LOCAL_BATCH_LIMITS, keys: 512 };
 
 /**
  * In a single process, a large transaction waits this long for its remaining keys to be committed. That work saturates
@@ -54,7 +54,7 @@ const LOCAL_SORTED_BATCH = { ...LOCAL_BATCH, keys: 512 };
 const SECONDARIES_WAIT_MS = 3000;
 
 /** A commit of this size may outlast its lock TTL, so it sends heartbeats. */
-const HEART_BEAT_BYTES = 8 << 20;
+const HEARTBEAT_THRESHOLD_BYTES = 8 << 20;
 
 interface PrewriteMode {
   readonly isAsync: boolean;
@@ -64,44 +64,44 @@ interface PrewriteMode {
 }
 
 /** A slice of the mutations of a large transaction. */
-interface Chunk {
+interface MutationChunk {
   readonly start: number;
   readonly end: number;
   /** All slices below this key are finished. */
   readonly from: Key | undefined;
 }
 
-interface Batch {
+interface RegionBatch {
   readonly region: RegionService;
   readonly mutations: readonly Mutation[];
 }
 
 export class TwoPhaseCommit implements HeartBeatSender {
   readonly #state: CommitState;
-  readonly #batch: typeof LOCAL_BATCH;
-  /** The keys that may be locked by now. A large transaction counts them in `#startedMutations` instead. */
+  readonly #batchLimits: typeof LOCAL_BATCH_LIMITS;
+  /** The keys that may be locked by now. A large transaction counts them in `#sentMutationCount` instead. */
   #prewritten: Key[] = [];
-  #startedMutations = 0;
+  #sentMutationCount = 0;
   /** The regions in which a small transaction has prewritten keys. */
-  readonly #regions: KeyRange[] = [];
+  readonly #prewrittenRegions: KeyRange[] = [];
   #isPrimaryCommitted = false;
   #hasLocks = false;
   /** The last wait for a range lock. */
-  #rangeWaits = Promise.resolve();
+  #rangeLockWaits = Promise.resolve();
 
   constructor(state: CommitState) {
     this.#state = state;
-    this.#batch = state.context.router.isRemote
-      ? REMOTE_BATCH
+    this.#batchLimits = state.context.router.isRemote
+      ? REMOTE_BATCH_LIMITS
       : state.many === undefined
-        ? LOCAL_BATCH
-        : LOCAL_SORTED_BATCH;
+        ? LOCAL_BATCH_LIMITS
+        : LOCAL_SORTED_BATCH_LIMITS;
   }
 
-  async run(): Promise<Committed> {
+  async run(): Promise<CommitResult> {
     const { sizeBytes, isPessimistic, hasUnlockedInserts } = this.#state.committing;
     // A pessimistic transaction keeps its locks alive itself, if it has any.
-    const isLarge = hasUnlockedInserts === true || (sizeBytes > HEART_BEAT_BYTES && !isPessimistic);
+    const isLarge = hasUnlockedInserts === true || (sizeBytes > HEARTBEAT_THRESHOLD_BYTES && !isPessimistic);
     if (isLarge) this.#state.context.heartBeats.add(this);
     try {
       return await this.#commitInBatches();
@@ -128,10 +128,10 @@ export class TwoPhaseCommit implements HeartBeatSender {
     }
   }
 
-  async #commitInBatches(): Promise<Committed> {
+  async #commitInBatches(): Promise<CommitResult> {
     let minCommitTs: Ts | undefined;
     this.#prewritten = [];
-    this.#startedMutations = 0;
+    this.#sentMutationCount = 0;
     try {
       const fits = this.#fitsAsyncCommit();
       const validates = this.#state.committing.ranges?.needsValidation === true;
@@ -149,7 +149,7 @@ export class TwoPhaseCommit implements HeartBeatSender {
     const committed = minCommitTs === undefined ? await this.#commitPrimary() : { commitTs: minCommitTs };
     const { background, router, timers } = this.#state.context;
     const finished = this.#commitAll(committed.commitTs).catch(reportIfBug);
-    this.#state.committing.ranges?.leaveToCommits(this.#regions, finished);
+    this.#state.committing.ranges?.leaveToCommits(this.#prewrittenRegions, finished);
     await background.run(() => finished);
     if (this.#state.many !== undefined && !router.isRemote) await within(timers, SECONDARIES_WAIT_MS, finished);
     return committed;
@@ -165,18 +165,18 @@ export class TwoPhaseCommit implements HeartBeatSender {
   async #prewriteChunks(mode: PrewriteMode): Promise<Ts | undefined> {
     if (this.#state.few !== undefined) return this.#prewriteAll(this.#state.few, mode, this.#prewritten);
     const many = this.#state.many!;
-    await runYielding(this.#state.context.timers, this.#batch.pieces, () => {
-      if (this.#startedMutations === many.length) return undefined;
+    await runYielding(this.#state.context.timers, this.#batchLimits.pieces, () => {
+      if (this.#sentMutationCount === many.length) return undefined;
       this.#state.checkInterrupted();
-      const from = this.#startedMutations;
-      this.#startedMutations = this.#endOfChunk(many, from, LOCAL_SORTED_BATCH.keys);
-      return this.#prewriteAll(many.slice(from, this.#startedMutations), mode).then(() => undefined);
+      const from = this.#sentMutationCount;
+      this.#sentMutationCount = this.#endOfChunk(many, from, LOCAL_SORTED_BATCH_LIMITS.keys);
+      return this.#prewriteAll(many.slice(from, this.#sentMutationCount), mode).then(() => undefined);
     });
     return undefined;
   }
 
   #endOfChunk(many: ManyMutations, from: number, localKeys: number): number {
-    const { keys, bytes, atOnce } = this.#batch;
+    const { keys, bytes, atOnce } = this.#batchLimits;
     if (this.#state.context.router.isRemote) return many.endOfPiece(from, keys * atOnce, bytes * atOnce);
     return many.endOfPiece(from, localKeys, bytes);
   }
@@ -185,10 +185,10 @@ export class TwoPhaseCommit implements HeartBeatSender {
   async #prewriteAll(mutations: readonly Mutation[], mode: PrewriteMode, begun?: Key[]): Promise<Ts | undefined> {
     let commitTs = NO_TS;
     let isAsync = mode.isAsync;
-    await inParallel(await this.#batches(mutations), this.#batch.atOnce, async (batch) => {
+    await inParallel(await this.#batches(mutations), this.#batchLimits.atOnce, async (batch) => {
       this.#hasLocks ||= batch.mutations.some(({ op }) => op !== 'check-not-exists');
       begun?.push(...lockingKeys(batch.mutations));
-      if (begun !== undefined) this.#regions.push(batch.region.range);
+      if (begun !== undefined) this.#prewrittenRegions.push(batch.region.range);
       const promised = await this.#prewriteBatch(batch, { ...mode, isAsync });
       if (promised === undefined) isAsync = false;
       else if (promised > commitTs) commitTs = promised;
@@ -196,7 +196,7 @@ export class TwoPhaseCommit implements HeartBeatSender {
     return isAsync ? commitTs : undefined;
   }
 
-  async #prewriteBatch(batch: Batch, mode: PrewriteMode): Promise<Ts | undefined> {
+  async #prewriteBatch(batch: RegionBatch, mode: PrewriteMode): Promise<Ts | undefined> {
     for (;;) {
       const secondaries = mode.isAsync ? this.#secondaries(batch.mutations) : undefined;
       const request = this.#state.request(batch.mutations, {
@@ -212,14 +212,14 @@ export class TwoPhaseCommit implements HeartBeatSender {
         this.#state.noteFailure(error, mode.isAsync);
         if (!isRetryable(error)) throw error;
         this.#state.context.router.failed(batch.region, error);
-        await waitAfter(error, this.#state.backOff);
+        await backOffAfterError(error, this.#state.backOff);
         return this.#prewriteAll(batch.mutations, mode);
       }
       if (reply.kind === 'prewritten') return reply.minCommitTs === NO_TS ? undefined : reply.minCommitTs;
       if (reply.kind === 'one-pc') return reply.commitTs;
       if (reply.kind === 'max-timestamp-not-synced') await this.#state.backOff.wait('max-timestamp', 'a new leader');
       else if (this.#state.waitsFor(reply.errors)) await this.#state.settleLocks(reply.errors);
-      else await this.#waitForRange(reply.errors[0]!);
+      else await this.#waitForRangeLock(reply.errors[0]!);
     }
   }
 
@@ -227,22 +227,22 @@ export class TwoPhaseCommit implements HeartBeatSender {
    * Only a large transaction waits for a range lock, one key at a time. A small one has announced its writes or can be
    * retried, and the locks of an async commit would block readers during the wait.
    */
-  async #waitForRange(error: KeyError): Promise<void> {
+  async #waitForRangeLock(error: KeyError): Promise<void> {
     const { untilWritable } = this.#state.committing;
     if (error.kind !== 'range-locked' || this.#state.many === undefined || untilWritable === undefined)
       throw this.#state.failureOf(error);
-    this.#rangeWaits = this.#rangeWaits.then(() => untilWritable(error.key));
-    await this.#rangeWaits;
+    this.#rangeLockWaits = this.#rangeLockWaits.then(() => untilWritable(error.key));
+    await this.#rangeLockWaits;
   }
 
   /** The point of no return of a two-phase commit. */
-  async #commitPrimary(): Promise<Committed> {
+  async #commitPrimary(): Promise<CommitResult> {
     const { startTs } = this.#state.committing;
     const backOff = newBackOff(this.#state.context, MAX_COMMIT_BACK_OFF_MS);
     // A commit whose response was lost may have succeeded, so it is retried with the same timestamp.
     let commitTs: Ts | undefined;
     for (;;) {
-      let done: Done;
+      let done: OkOrFailed;
       let region: RegionService | undefined;
       try {
         commitTs ??= await this.#newCommitTs();
@@ -253,7 +253,7 @@ export class TwoPhaseCommit implements HeartBeatSender {
         if (!isRetryable(error)) return this.giveUp(regionFailure(error));
         if (region !== undefined) this.#state.context.router.failed(region, error);
         try {
-          await waitAfter(error, backOff);
+          await backOffAfterError(error, backOff);
         } catch (exhausted) {
           return this.giveUp(exhausted);
         }
@@ -261,7 +261,7 @@ export class TwoPhaseCommit implements HeartBeatSender {
       }
       if (done.kind === 'ok') {
         this.#isPrimaryCommitted = true;
-        this.#committedIn(region);
+        this.#markRegionCommitted(region);
         return { commitTs };
       }
       if (done.error.kind === 'commit-ts-expired') {
@@ -283,7 +283,7 @@ export class TwoPhaseCommit implements HeartBeatSender {
     return commitTs;
   }
 
-  #committedIn({ range }: RegionService): void {
+  #markRegionCommitted({ range }: RegionService): void {
     const { ranges } = this.#state.committing;
     if (ranges?.combinesRequests === true) ranges.committedIn(range);
   }
@@ -298,13 +298,13 @@ export class TwoPhaseCommit implements HeartBeatSender {
     const commit = (keys: readonly Key[], told?: Pick<CommitRequest, 'known' | 'from'>): Promise<void> =>
       forEachRegion(this.#state.context, keys, backOff, (region, group) =>
         chain(region.commit({ keys: group, startTs, commitTs, isSecondary, ...told }), (done) => {
-          if (done.kind === 'ok') this.#committedIn(region);
+          if (done.kind === 'ok') this.#markRegionCommitted(region);
         }),
       );
     const isLeft = (key: Key): boolean => !this.#isPrimaryCommitted || key !== this.#state.primary;
     if (many === undefined) return this.#releaseBufferAfter(inKeyBatches(context, this.#keys().filter(isLeft), commit));
     const { garbage, router } = this.#state.context;
-    const commitPiece = ({ start, end, from }: Chunk): Promise<void> => {
+    const commitPiece = ({ start, end, from }: MutationChunk): Promise<void> => {
       if (router.trustsHints !== true || garbage.safePoint >= commitTs) return commit(many.keys(start, end));
       // In a single process, pass the mutations again so that the store need not read them from the locks.
       const mutations = many.slice(start, end);
@@ -320,18 +320,18 @@ export class TwoPhaseCommit implements HeartBeatSender {
   }
 
   /** Calls `work`, in key order, for each slice of a large transaction that may hold locks. */
-  #forEachChunk(many: ManyMutations, work: (piece: Chunk) => Promise<void>): Promise<void> {
+  #forEachChunk(many: ManyMutations, work: (piece: MutationChunk) => Promise<void>): Promise<void> {
     /** The start offsets of the slices in progress. */
     const open = new Set<number>();
     let at = 0;
-    return runYielding(this.#state.context.timers, this.#batch.pieces, () => {
-      if (at >= this.#startedMutations) return undefined;
+    return runYielding(this.#state.context.timers, this.#batchLimits.pieces, () => {
+      if (at >= this.#sentMutationCount) return undefined;
       const start = at;
       open.add(start);
       const [oldest = start] = open;
       const [from] = many.keys(oldest, oldest + 1);
-      at = this.#endOfChunk(many, start, LOCAL_BATCH.keys);
-      return work({ start, end: Math.min(at, this.#startedMutations), from }).then(() => void open.delete(start));
+      at = this.#endOfChunk(many, start, LOCAL_BATCH_LIMITS.keys);
+      return work({ start, end: Math.min(at, this.#sentMutationCount), from }).then(() => void open.delete(start));
     });
   }
 
@@ -342,7 +342,7 @@ export class TwoPhaseCommit implements HeartBeatSender {
   // Failure handling.
 
   /** Rolls back and throws, unless the transaction turns out to be committed. */
-  async giveUp(error: unknown): Promise<Committed> {
+  async giveUp(error: unknown): Promise<CommitResult> {
     if (this.#state.isOpen) {
       const commitTs = await this.#resolveOutcome(error);
       if (commitTs !== undefined) {
@@ -352,7 +352,7 @@ export class TwoPhaseCommit implements HeartBeatSender {
     }
     try {
       // An interrupted statement does not wait for the rollback.
-      await (this.#state.isInterrupted ? this.#state.context.background.run(() => this.#undo()) : this.#undo());
+      await (this.#state.isInterrupted ? this.#state.context.background.run(() => this.#rollBack()) : this.#rollBack());
     } catch (error) {
       // The next transaction that meets the locks resolves them.
       reportIfBug(error);
@@ -375,20 +375,20 @@ export class TwoPhaseCommit implements HeartBeatSender {
         const done = await region.batchRollback({ keys: [this.#state.primary], startTs });
         if (done.kind === 'ok') return undefined;
         if (done.error.kind === 'committed') return done.error.commitTs;
-        throw undetermined(cause);
+        throw undeterminedCommitError(cause);
       } catch (error) {
-        if (!isRetryable(error)) throw undetermined(cause);
+        if (!isRetryable(error)) throw undeterminedCommitError(cause);
         if (region !== undefined) this.#state.context.router.failed(region, error);
-        await waitAfter(error, backOff).catch(
+        await backOffAfterError(error, backOff).catch(
           recoverWith(() => {
-            throw undetermined(cause);
+            throw undeterminedCommitError(cause);
           }),
         );
       }
     }
   }
 
-  async #undo(): Promise<void> {
+  async #rollBack(): Promise<void> {
     const { startTs } = this.#state.committing;
     const backOff = newBackOff(this.#state.context, MAX_CLEAN_UP_BACK_OFF_MS);
     const rollBack = (piece: readonly Key[]): Promise<void> =>
@@ -432,11 +432,11 @@ export class TwoPhaseCommit implements HeartBeatSender {
     return hasPrimary ? this.#keys().filter((key) => key !== this.#state.primary) : [];
   }
 
-  async #batches(mutations: readonly Mutation[]): Promise<Batch[]> {
-    const batches: Batch[] = [];
+  async #batches(mutations: readonly Mutation[]): Promise<RegionBatch[]> {
+    const batches: RegionBatch[] = [];
     for (let from = 0, end = 0; from < mutations.length; from = end) {
       const region = await this.#state.context.router.locate(mutations[from]!.key);
-      end = endOfBatch(mutations, from, region.range.end, this.#batch);
+      end = endOfBatch(mutations, from, region.range.end, this.#batchLimits);
       batches.push({ region, mutations: mutations.slice(from, end) });
     }
     return batches;
@@ -444,7 +444,11 @@ export class TwoPhaseCommit implements HeartBeatSender {
 }
 
 /** Releases the pessimistic locks of a transaction that did not commit. */
-export async function unlock(context: ClientContext, committing: Committing, backOff: BackOff): Promise<void> {
+export async function unlock(
+  context: ClientContext,
+  committing: CommittingTransaction,
+  backOff: BackOff,
+): Promise<void> {
   const { startTs, locked, isPessimistic } = committing;
   if (!isPessimistic || locked === undefined) return;
   await inKeyBatches(context, [...locked.keys()], (piece) =>
@@ -459,7 +463,7 @@ function endOfBatch(
   mutations: readonly Mutation[],
   from: number,
   below: Key | undefined,
-  max: typeof LOCAL_BATCH,
+  max: typeof LOCAL_BATCH_LIMITS,
 ): number {
   const limit = Math.min(mutations.length, from + max.keys);
   let end = from;
@@ -471,7 +475,7 @@ function endOfBatch(
   return Math.max(end, from + 1);
 }
 
-function undetermined(cause: unknown): TransactionError {
+function undeterminedCommitError(cause: unknown): TransactionError {
   const message = cause instanceof Error ? cause.message : String(cause);
   return new TransactionError('undetermined', `the outcome of the commit is not known: ${message}`);
 }

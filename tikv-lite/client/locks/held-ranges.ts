@@ -4,7 +4,7 @@
  */
 
 import type { KeyRange, Ts } from '../../../base/index.ts';
-import { indexRangeAround } from '../../../engine/index.ts';
+import { enclosingIndexRange } from '../../../engine/index.ts';
 import { endOf } from '../../kv/key-tree.ts';
 import { RangeMap, rangeOfSegment } from '../../kv/range-map.ts';
 import { includesMode, type RangeLock, type RangeLockMode, type RangeRead } from '../../mvcc/range-lock.ts';
@@ -22,7 +22,7 @@ interface HeldLock {
 export class HeldRanges {
   readonly #ranges = new RangeMap<HeldLock>((a, b) => a.mode === b.mode && a.sinceTs === b.sinceTs);
   /** All locks that were added count, also those that were merged, because the stores keep a list of them. */
-  #added = 0;
+  #addedLockCount = 0;
   #keyBytes = 0;
 
   get size(): number {
@@ -31,7 +31,7 @@ export class HeldRanges {
 
   /** The three locks of one more page might have to be escalated. */
   get isNearLimit(): boolean {
-    return this.#added + 3 > MAX_LOCKS || this.#keyBytes > MAX_KEY_BYTES;
+    return this.#addedLockCount + 3 > MAX_LOCKS || this.#keyBytes > MAX_KEY_BYTES;
   }
 
   /** Returns the timestamp since which the range is unchanged, or undefined if it is not held in that mode. */
@@ -57,11 +57,11 @@ export class HeldRanges {
 
   /** Returns the locks to request for `locks`, which are in key order. Throws TransactionError 'too-large'. */
   escalated(locks: readonly RangeLock[]): readonly RangeLock[] {
-    const load = Math.max((this.#added + locks.length) / MAX_LOCKS, this.#keyBytes / MAX_KEY_BYTES);
+    const load = Math.max((this.#addedLockCount + locks.length) / MAX_LOCKS, this.#keyBytes / MAX_KEY_BYTES);
     if (load <= 1) return locks;
     const wide: RangeLock[] = [];
     for (const { range, mode } of locks) {
-      const whole = indexRangeAround(range);
+      const whole = enclosingIndexRange(range);
       if (whole === undefined && load > 2)
         throw new TransactionError('too-large', `a transaction may lock at most ${2 * MAX_LOCKS} ranges`);
       const last = wide.at(-1);
@@ -73,7 +73,7 @@ export class HeldRanges {
 
   /** Parts that are already held keep their timestamp. */
   add({ range, mode }: RangeLock, sinceTs: Ts): void {
-    this.#added++;
+    this.#addedLockCount++;
     this.#keyBytes += range.start.length + (range.end?.length ?? 0);
     this.#ranges.update(range, (held) => {
       if (held === undefined) return { mode, sinceTs };

@@ -4,13 +4,13 @@
  */
 
 import { chain, isPromise, type Key, NO_TS, nextKey, type Ts, type ValueOrPromise } from '../../../base/index.ts';
-import type { Done, PessimisticLockReply, RegionService } from '../../txn/region-service.ts';
+import type { OkOrFailed, PessimisticLockReply, RegionService } from '../../txn/region-service.ts';
 import { type ClientContext, newBackOff } from '../client-context.ts';
-import { isRetryable, keyFailure, keyOf, mayHaveRun, regionFailure } from '../failures.ts';
+import { isRetryable, keyFailure, keyOf, regionFailure, requestMayHaveExecuted } from '../failures.ts';
 import { ageMsOf, type HeartBeatSender, type TransactionStart } from '../heart-beats.ts';
 import type { Membuffer } from '../membuffer.ts';
 import { forEachRegion } from '../region-groups.ts';
-import { type LockAhead, type LockOptions, type LockResult, type Reader, TransactionError } from '../storage.ts';
+import { type LockOptions, type LockPrefetcher, type LockResult, type Reader, TransactionError } from '../storage.ts';
 import { bypassSharedLock, SHARED_MIN_COMMIT_TS, sharedLockIn } from '../tikv-locks/lock-probe.ts';
 import { lockBatchAt } from './lock-batch.ts';
 import type { LockWaiter, WaitLimit } from './lock-waiter.ts';
@@ -19,12 +19,12 @@ import { releaseLocks } from './release-locks.ts';
 import { TentativeLocks } from './tentative-locks.ts';
 
 /** The number of keys locked individually between two yields. */
-const KEYS_PER_SLICE = 256;
+const KEYS_PER_YIELD = 256;
 /** More keys than this are locked with one request even in a single process. */
-const FEW_KEYS = 32;
+const MAX_UNBATCHED_LOCK_KEYS = 32;
 /** The limits on the values that are remembered with their locks. When there are too many, all are forgotten. */
 const MAX_CACHED_VALUES = 128;
-const MAX_KNOWN_VALUE_BYTES = 4096;
+const MAX_CACHED_VALUE_BYTES = 4096;
 
 const NO_VALUES: ReadonlyMap<Key, Uint8Array> = new Map();
 
@@ -65,12 +65,12 @@ export class KeyLocks {
   /** Locked keys with the for_update_ts of their locks. */
   #locked: Map<Key, Ts> | undefined;
   /** The locked keys whose locks are marked as shared. */
-  #shared: Set<Key> | undefined;
+  #sharedLockKeys: Set<Key> | undefined;
   #primary: Key | undefined;
   #tentative: TentativeLocks | undefined;
   #forUpdateTs: Ts;
   /** The committed values of recently locked keys. Null means that the key does not exist. */
-  #values: Map<Key, Uint8Array | null> | undefined;
+  #cachedValues: Map<Key, Uint8Array | null> | undefined;
 
   constructor(owner: LockOwner) {
     this.#owner = owner;
@@ -115,9 +115,9 @@ export class KeyLocks {
     };
     this.advanceTo(options.forUpdateTs);
     if (!this.#owner.isPessimistic) return this.#lockOptimistically(locking);
-    const few = keys.length > 1 && this.#context.router.prefersBatches ? 1 : FEW_KEYS;
+    const few = keys.length > 1 && this.#context.router.prefersBatches ? 1 : MAX_UNBATCHED_LOCK_KEYS;
     const done =
-      keys.length > few && mayLockTogether(options) ? this.#lockInBatches(locking) : this.#lockFrom(locking, 0);
+      keys.length > few && mayLockInBatch(options) ? this.#lockInBatches(locking) : this.#lockKeysFromIndex(locking, 0);
     const { readers } = locking;
     return readers === undefined ? done : chain(done, () => this.#joinSharedLocks(locking, readers));
   }
@@ -128,7 +128,7 @@ export class KeyLocks {
     if (readers.size === 0) return { locked, values };
     const { forUpdateTs: readTs, waitTimeoutMs, returnValues, onlyIfExists } = options;
     const own = new Set(locked);
-    const keys = locking.keys.filter((key) => (hasMetSharedLock(locking) ? !own.has(key) : readers.has(key)));
+    const keys = locking.keys.filter((key) => (encounteredSharedLock(locking) ? !own.has(key) : readers.has(key)));
     const lockedTs = [...readers.values()].reduce((newest, ts) => (ts > newest ? ts : newest));
     await this.#owner.rangeLocks().joinReaders(keys, lockedTs, { readTs, waitTimeoutMs });
     if (returnValues === true)
@@ -143,10 +143,10 @@ export class KeyLocks {
   async #lockInBatches(locking: LockOperation): Promise<LockResult> {
     const { keys } = locking;
     const mayHold = new Set<Key>();
-    const isSingle = (key: Key): boolean => this.#needsNoBatch(key, locking);
+    const isSingle = (key: Key): boolean => this.#isLockedOrWritten(key, locking);
     try {
       let obstacle: Key | undefined;
-      for (let i = 0; i < keys.length && !hasMetSharedLock(locking); ) {
+      for (let i = 0; i < keys.length && !encounteredSharedLock(locking); ) {
         const key = keys[i]!;
         const region = await this.#waiter.until(this.#context.router.locate(key));
         const run = lockBatchAt(region.range, keys, i, (next) => next === obstacle || isSingle(next));
@@ -158,7 +158,7 @@ export class KeyLocks {
           continue;
         }
         if (!this.#isLockedAlready(key, locking)) await this.#lockKey(key, locking);
-        if (++i % KEYS_PER_SLICE === 0) await this.#owner.yieldPoint();
+        if (++i % KEYS_PER_YIELD === 0) await this.#owner.yieldPoint();
       }
     } catch (error) {
       const strays = [...mayHold].filter((key) => this.#locked?.has(key) !== true);
@@ -195,7 +195,7 @@ export class KeyLocks {
   ): Promise<Key | undefined> {
     const { forUpdateTs, shouldNotExist = false } = locking.options;
     const [first] = keys as [Key];
-    let reply: Done;
+    let reply: OkOrFailed;
     try {
       reply = await region.pessimisticLockAll({
         keys,
@@ -207,22 +207,22 @@ export class KeyLocks {
         shouldNotExist,
       });
     } catch (error) {
-      if (isRetryable(error) && mayHaveRun(error)) for (const key of keys) mayHold.add(key);
+      if (isRetryable(error) && requestMayHaveExecuted(error)) for (const key of keys) mayHold.add(key);
       throw error;
     }
     if (reply.kind === 'failed') return keys.find((key) => key === keyOf(reply.error)) ?? first;
-    if (this.#owner.isFinished()) return this.#dropLateLocks(keys);
-    for (const key of keys) this.#noteLock(key, forUpdateTs, locking);
+    if (this.#owner.isFinished()) return this.#releaseLocksGrantedAfterEnd(keys);
+    for (const key of keys) this.#recordLock(key, forUpdateTs, locking);
     locking.locked.push(...keys);
     return undefined;
   }
 
-  #noteLock(key: Key, forUpdateTs: Ts, { readers }: LockOperation): void {
-    const locked = this.#locked ?? this.#firstLock(key);
+  #recordLock(key: Key, forUpdateTs: Ts, { readers }: LockOperation): void {
+    const locked = this.#locked ?? this.#initializePrimaryLock(key);
     if (readers !== undefined && !locked.has(key)) {
-      this.#shared ??= new Set();
-      this.#shared.add(key);
-    } else if (readers === undefined && this.#shared?.delete(key) === true) {
+      this.#sharedLockKeys ??= new Set();
+      this.#sharedLockKeys.add(key);
+    } else if (readers === undefined && this.#sharedLockKeys?.delete(key) === true) {
       // The upgrade has raised the lock's for_update_ts, so it would not reveal that the shared lock had been lost.
       this.#owner.rangeLocks().held.add({ range: { start: key, end: nextKey(key) }, mode: 'shared' }, locked.get(key)!);
     }
@@ -233,20 +233,20 @@ export class KeyLocks {
     return this.#context.background.run(async () => await releaseLocks(this.#context, this.#startTs, keys));
   }
 
-  #lockFrom(locking: LockOperation, from: number): ValueOrPromise<LockResult> {
-    for (let i = from; i < locking.keys.length && !hasMetSharedLock(locking); i++) {
-      if (i === from + KEYS_PER_SLICE) return this.#lockLater(locking, i);
+  #lockKeysFromIndex(locking: LockOperation, from: number): ValueOrPromise<LockResult> {
+    for (let i = from; i < locking.keys.length && !encounteredSharedLock(locking); i++) {
+      if (i === from + KEYS_PER_YIELD) return this.#lockRemainingKeysAsync(locking, i);
       const key = locking.keys[i]!;
       if (this.#isLockedAlready(key, locking)) continue;
       const reply = this.#lockKey(key, locking);
-      if (isPromise(reply)) return reply.then(() => this.#lockFrom(locking, i + 1));
+      if (isPromise(reply)) return reply.then(() => this.#lockKeysFromIndex(locking, i + 1));
     }
     return { locked: locking.locked, values: locking.values };
   }
 
-  async #lockLater(locking: LockOperation, from: number): Promise<LockResult> {
+  async #lockRemainingKeysAsync(locking: LockOperation, from: number): Promise<LockResult> {
     await this.#owner.yieldPoint();
-    return this.#lockFrom(locking, from);
+    return this.#lockKeysFromIndex(locking, from);
   }
 
   /**
@@ -256,9 +256,9 @@ export class KeyLocks {
   #isLockedAlready(key: Key, locking: LockOperation): boolean {
     const { options, locked } = locking;
     if (this.#locked === undefined) return false;
-    if (this.#tentative !== undefined && this.#takeTentative(key, locking)) return true;
+    if (this.#tentative !== undefined && this.#confirmTentativeLock(key, locking)) return true;
     if (!this.#locked.has(key) || this.#isUpgrade(key, locking)) return false;
-    if (options.shouldNotExist === true || (options.returnValues === true && !this.#takeKnownValue(key, locking)))
+    if (options.shouldNotExist === true || (options.returnValues === true && !this.#useCachedValue(key, locking)))
       return false;
     locked.push(key);
     return true;
@@ -268,10 +268,10 @@ export class KeyLocks {
    * Adds the value of a locked key to the result. Returns false if the value is unknown or a local region has lost the
    * lock. If a remote region has lost it, the commit finds that out.
    */
-  #takeKnownValue(key: Key, { values }: LockOperation): boolean {
+  #useCachedValue(key: Key, { values }: LockOperation): boolean {
     if (!this.#remembersValues) return false;
     const own = this.#buffer.get(key);
-    const value = own === undefined ? this.#values?.get(key) : own.value;
+    const value = own === undefined ? this.#cachedValues?.get(key) : own.value;
     if (value === undefined) return false;
     const region = this.#context.router.locate(key);
     if (isPromise(region) || region.shortcuts?.isLockedBy(key, this.#startTs, this.#locked!.get(key)!) === false)
@@ -285,24 +285,24 @@ export class KeyLocks {
     return router.isRemote ? !isTikv : router.hasShortcuts === true;
   }
 
-  #rememberValue(key: Key, value: Uint8Array | undefined): void {
-    if (!this.#remembersValues || (value?.length ?? 0) > MAX_KNOWN_VALUE_BYTES) return;
-    this.#values ??= new Map();
-    if (this.#values.size === MAX_CACHED_VALUES) this.#values.clear();
-    this.#values.set(key, value ?? null);
+  #cacheValue(key: Key, value: Uint8Array | undefined): void {
+    if (!this.#remembersValues || (value?.length ?? 0) > MAX_CACHED_VALUE_BYTES) return;
+    this.#cachedValues ??= new Map();
+    if (this.#cachedValues.size === MAX_CACHED_VALUES) this.#cachedValues.clear();
+    this.#cachedValues.set(key, value ?? null);
   }
 
   /** Only a request with a newer for_update_ts rewrites a lock, and with it the mark that lets other readers pass. */
   #isUpgrade(key: Key, { readers }: LockOperation): boolean {
-    return readers === undefined && this.#shared?.has(key) === true;
+    return readers === undefined && this.#sharedLockKeys?.has(key) === true;
   }
 
-  #needsNoBatch(key: Key, locking?: LockOperation): boolean {
+  #isLockedOrWritten(key: Key, locking?: LockOperation): boolean {
     const isHeld = this.holdsLock(key) && (locking === undefined || !this.#isUpgrade(key, locking));
     return isHeld || this.#buffer.get(key) !== undefined || this.#tentative?.get(key) !== undefined;
   }
 
-  get lockAhead(): LockAhead | undefined {
+  get lockAhead(): LockPrefetcher | undefined {
     if (!this.#owner.isPessimistic) return undefined;
     const hasPrimary = (): boolean => this.#primary !== undefined;
     return {
@@ -316,7 +316,7 @@ export class KeyLocks {
 
   async #lockTentatively(all: readonly Key[], values: ReadonlyMap<Key, Uint8Array>, forUpdateTs: Ts): Promise<boolean> {
     this.#owner.checkActive();
-    const keys = [...new Set(all)].filter((key) => !this.#needsNoBatch(key));
+    const keys = [...new Set(all)].filter((key) => !this.#isLockedOrWritten(key));
     const primary = this.#primary;
     if (primary === undefined) return keys.length === 0;
     this.advanceTo(forUpdateTs);
@@ -326,11 +326,11 @@ export class KeyLocks {
     const [lockTtlMs, minCommitTs] = [this.#lockTtlMs(), this.#leastCommitTs()];
     const request = { keys, primary, startTs: this.#startTs, lockTtlMs, minCommitTs, forUpdateTs };
     const areLocked = await tentative.lock(request, values);
-    return this.#owner.isFinished() ? this.#dropLateLocks(keys) : areLocked;
+    return this.#owner.isFinished() ? this.#releaseLocksGrantedAfterEnd(keys) : areLocked;
   }
 
   /** Serves a lock request from a tentative lock, as the store would. Returns false if there is none. */
-  #takeTentative(key: Key, { options, locked, values }: LockOperation): boolean {
+  #confirmTentativeLock(key: Key, { options, locked, values }: LockOperation): boolean {
     const lock = this.#tentative?.get(key);
     if (lock === undefined || lock.forUpdateTs > options.forUpdateTs) return false;
     const own = this.#buffer.get(key);
@@ -369,10 +369,10 @@ export class KeyLocks {
       patience: locking.patience,
       send: (region, waitMs, keepsPlace) => {
         const sent = region.pessimisticLock(this.#lockRequest(key, locking, keepsPlace), probes ? 0 : waitMs);
-        if (checksDuplicate) return chain(sent, (late) => this.#findSharedDuplicate(late));
+        if (checksDuplicate) return chain(sent, (late) => this.#checkDuplicateUnderSharedLock(late));
         return readers === undefined ? sent : chain(sent, (late) => bypassSharedLock(late, readers));
       },
-      modeAt: keyMode,
+      modeAt: singleKeyLockMode,
       blocked: (kind) => {
         probes = false;
         metRangeLock ||= kind === 'range-locked';
@@ -381,12 +381,12 @@ export class KeyLocks {
         mayHold = true;
       },
     });
-    if (!isPromise(reply)) return reply && this.#locksTaken(key, locking, reply);
+    if (!isPromise(reply)) return reply && this.#onLockReply(key, locking, reply);
     return reply
       .then((late) => {
         if (late === undefined) return undefined;
-        if (this.#owner.isFinished()) return this.#dropLateLocks([key]);
-        this.#locksTaken(key, locking, late);
+        if (this.#owner.isFinished()) return this.#releaseLocksGrantedAfterEnd([key]);
+        this.#onLockReply(key, locking, late);
         if (metRangeLock && locking.options.failsIfChanged === true)
           throw new TransactionError('write-conflict', 'the key was locked after a wait for a range lock', key);
         return undefined;
@@ -398,7 +398,7 @@ export class KeyLocks {
   }
 
   /** Turns the reply for an existing key that a reader holds into that for a duplicate. */
-  async #findSharedDuplicate(reply: PessimisticLockReply): Promise<PessimisticLockReply> {
+  async #checkDuplicateUnderSharedLock(reply: PessimisticLockReply): Promise<PessimisticLockReply> {
     const lock = sharedLockIn(reply);
     if (lock === undefined) return reply;
     const { key, forUpdateTs } = lock;
@@ -408,32 +408,33 @@ export class KeyLocks {
     return value === undefined ? reply : { kind: 'failed', error: { kind: 'already-exist', key } };
   }
 
-  #locksTaken(key: Key, locking: LockOperation, reply: PessimisticLockReply): void {
+  #onLockReply(key: Key, locking: LockOperation, reply: PessimisticLockReply): void {
     if (reply.kind === 'failed') {
-      if (reply.error.kind === 'write-conflict' && skipsChanged(locking.options)) return;
+      if (reply.error.kind === 'write-conflict' && skipsChangedKeys(locking.options)) return;
       throw keyFailure(reply.error);
     }
     const heldAt = this.#locked?.get(key);
     if (!reply.isLocked && heldAt === undefined) return;
-    if (heldAt !== undefined && reply.lockedWithConflictTs > heldAt) throw lostLock(key, reply.lockedWithConflictTs);
-    this.#noteLock(key, reply.forUpdateTs, locking);
+    if (heldAt !== undefined && reply.lockedWithConflictTs > heldAt)
+      throw lostLockError(key, reply.lockedWithConflictTs);
+    this.#recordLock(key, reply.forUpdateTs, locking);
     this.advanceTo(reply.forUpdateTs);
     const { returnValues = false, failsIfChanged = false, forUpdateTs, readValues } = locking.options;
     if ((!returnValues || failsIfChanged) && reply.lockedWithConflictTs > forUpdateTs)
-      throw changedSince(key, locking, reply.lockedWithConflictTs);
+      throw keyChangedError(key, locking, reply.lockedWithConflictTs);
     locking.locked.push(key);
     // A lock without a conflict shows that the key is as the caller has read it.
     const isAsRead = readValues !== undefined && heldAt === undefined && reply.lockedWithConflictTs === NO_TS;
-    if (isAsRead && this.#buffer.get(key) === undefined) this.#rememberValue(key, readValues.get(key));
+    if (isAsRead && this.#buffer.get(key) === undefined) this.#cacheValue(key, readValues.get(key));
     if (!returnValues) return;
     this.#tentative?.remember(key, { forUpdateTs: reply.forUpdateTs, value: reply.value });
-    this.#rememberValue(key, reply.value);
+    this.#cacheValue(key, reply.value);
     const own = this.#buffer.get(key);
     const value = own === undefined ? reply.value : (own.value ?? undefined);
     if (value !== undefined) locking.values.set(key, value);
   }
 
-  #firstLock(primary: Key): Map<Key, Ts> {
+  #initializePrimaryLock(primary: Key): Map<Key, Ts> {
     this.#locked = new Map();
     this.#primary = primary;
     this.#context.heartBeats.add(this.#owner.start);
@@ -441,7 +442,7 @@ export class KeyLocks {
   }
 
   /** Releases locks that were granted after the transaction ended, which nothing else would release. */
-  async #dropLateLocks(keys: readonly Key[]): Promise<never> {
+  async #releaseLocksGrantedAfterEnd(keys: readonly Key[]): Promise<never> {
     await releaseLocks(this.#context, this.#startTs, keys);
     throw new TransactionError('aborted', 'the transaction ended while it waited for a lock', keys[0]);
   }
@@ -467,7 +468,7 @@ export class KeyLocks {
       shouldNotExist: options.shouldNotExist === true && own === undefined,
       returnValues: options.returnValues === true,
       lockOnlyIfExists: options.onlyIfExists === true,
-      allowLockWithConflict: !skipsChanged(options),
+      allowLockWithConflict: !skipsChangedKeys(options),
       isSentOnce: this.#context.router.trustsHints === true,
       keepsPlace,
     };
@@ -497,8 +498,8 @@ export class KeyLocks {
     const free = keys.length < locked.size ? keys.filter((key) => key !== this.#primary) : keys;
     for (const key of free) {
       locked.delete(key);
-      this.#values?.delete(key);
-      this.#shared?.delete(key);
+      this.#cachedValues?.delete(key);
+      this.#sharedLockKeys?.delete(key);
     }
     if (locked.size === 0) {
       this.#locked = undefined;
@@ -568,25 +569,25 @@ export class KeyLocks {
   forget(): void {
     this.#tentative = undefined;
     this.#locked = undefined;
-    this.#values = undefined;
+    this.#cachedValues = undefined;
   }
 }
 
-function keyMode(): 'key' {
+function singleKeyLockMode(): 'key' {
   return 'key';
 }
 
 /** The other reader probably holds the remaining keys too, so they are not requested. SKIP LOCKED must try each. */
-function hasMetSharedLock({ readers, options }: LockOperation): boolean {
+function encounteredSharedLock({ readers, options }: LockOperation): boolean {
   return readers !== undefined && readers.size > 0 && options.skipLocked !== true;
 }
 
 /** Returns whether the keys can be locked in batches, which return no per-key results. */
-function mayLockTogether({ returnValues, shouldNotExist, onlyIfExists }: LockOptions): boolean {
+function mayLockInBatch({ returnValues, shouldNotExist, onlyIfExists }: LockOptions): boolean {
   return onlyIfExists !== true && (returnValues !== true || shouldNotExist === true);
 }
 
-function lostLock(key: Key, commitTs: Ts): TransactionError {
+function lostLockError(key: Key, commitTs: Ts): TransactionError {
   return new TransactionError(
     'aborted',
     `the pessimistic lock was lost, and another transaction changed the key at ${commitTs}`,
@@ -599,7 +600,7 @@ function lostLock(key: Key, commitTs: Ts): TransactionError {
  * The lock is kept so that the retry cannot conflict again, and so that other waiters keep waiting instead of failing
  * one after another.
  */
-function changedSince(key: Key, locking: LockOperation, commitTs: Ts): TransactionError {
+function keyChangedError(key: Key, locking: LockOperation, commitTs: Ts): TransactionError {
   const { forUpdateTs } = locking.options;
   return new TransactionError(
     'write-conflict',
@@ -609,6 +610,6 @@ function changedSince(key: Key, locking: LockOperation, commitTs: Ts): Transacti
 }
 
 /** A key that has changed since `forUpdateTs` was locked while the statement ran, so SKIP LOCKED may pass it. */
-function skipsChanged({ skipLocked, returnValues }: LockOptions): boolean {
+function skipsChangedKeys({ skipLocked, returnValues }: LockOptions): boolean {
   return skipLocked === true && returnValues !== true;
 }

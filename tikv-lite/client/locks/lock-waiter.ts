@@ -9,16 +9,16 @@ import type { KeyError } from '../../mvcc/key-error.ts';
 import { isExpired } from '../../mvcc/lock.ts';
 import type { Failed, RegionService } from '../../txn/region-service.ts';
 import { type ClientContext, newBackOff } from '../client-context.ts';
-import { isRetryable, mayHaveRun, regionFailure, waitAfter } from '../failures.ts';
+import { backOffAfterError, isRetryable, regionFailure, requestMayHaveExecuted } from '../failures.ts';
 import { type LockWaitState, TransactionError } from '../storage.ts';
 
 /** How often a lock wait checks whether it was interrupted. */
-const WAIT_SLICE_MS = 200;
+const WAIT_PER_ATTEMPT_MS = 200;
 /**
  * TiKV forgets a waiter between two requests, which can cost it its place or make it the victim of a deadlock. After the
  * first request, the slices there are therefore as long as TiKV allows by default.
  */
-const TIKV_WAIT_SLICE_MS = 1000;
+const TIKV_WAIT_PER_ATTEMPT_MS = 1000;
 
 /** How long a call may wait for locks, over all its requests. */
 export interface WaitLimit {
@@ -39,10 +39,10 @@ export interface LockRequest<Reply> {
   /** Called if a request may have been granted although its response was lost. */
   mayHold?(): void;
   /** Called for each reply that names another transaction's lock. */
-  blocked?(kind: Blocked['kind']): void;
+  blocked?(kind: LockConflictError['kind']): void;
 }
 
-type Blocked = Extract<KeyError, { kind: 'key-is-locked' | 'range-locked' }>;
+type LockConflictError = Extract<KeyError, { kind: 'key-is-locked' | 'range-locked' }>;
 
 export class LockWaiter {
   /** The current wait, for the system tables. */
@@ -72,23 +72,25 @@ export class LockWaiter {
     request: LockRequest<Reply>,
   ): ValueOrPromise<Reply | Failed | undefined> {
     const region = this.#context.router.locate(request.key);
-    if (isPromise(region)) return this.#repeat(request, undefined);
+    if (isPromise(region)) return this.#retryLockRequest(request, undefined);
     let reply: ValueOrPromise<Reply | Failed>;
     try {
-      reply = this.#send(request, region, this.#sliceMs(request.patience));
+      reply = this.#send(request, region, this.#waitPerAttemptMs(request.patience));
     } catch (error) {
       if (!isRetryable(error)) throw regionFailure(error);
-      return this.#repeat(request, undefined);
+      return this.#retryLockRequest(request, undefined);
     }
-    return isPromise(reply) || blockedBy(reply) !== undefined ? this.#repeat(request, { region, reply }) : reply;
+    return isPromise(reply) || blockedBy(reply) !== undefined
+      ? this.#retryLockRequest(request, { region, reply })
+      : reply;
   }
 
   #send<Reply>(request: LockRequest<Reply>, region: RegionService, waitMs: number): ValueOrPromise<Reply | Failed> {
-    this.#keepsQueuePosition = waitMs >= WAIT_SLICE_MS;
+    this.#keepsQueuePosition = waitMs >= WAIT_PER_ATTEMPT_MS;
     return request.send(region, waitMs, this.#keepsQueuePosition);
   }
 
-  async #repeat<Reply extends { readonly kind: 'locked' }>(
+  async #retryLockRequest<Reply extends { readonly kind: 'locked' }>(
     request: LockRequest<Reply>,
     first: { readonly region: RegionService; readonly reply: ValueOrPromise<Reply | Failed> } | undefined,
   ): Promise<Reply | Failed | undefined> {
@@ -103,24 +105,24 @@ export class LockWaiter {
         const region = sent?.region ?? (await this.until(router.locate(request.key)));
         let reply: Reply | Failed;
         try {
-          reply = await (sent?.reply ?? this.#send(request, region, isLeaving ? 0 : this.#sliceMs(patience)));
+          reply = await (sent?.reply ?? this.#send(request, region, isLeaving ? 0 : this.#waitPerAttemptMs(patience)));
         } catch (error) {
           if (!isRetryable(error)) throw regionFailure(error);
-          if (mayHaveRun(error)) request.mayHold?.();
+          if (requestMayHaveExecuted(error)) request.mayHold?.();
           router.failed(region, error);
-          await this.until(waitAfter(error, backOff));
+          await this.until(backOffAfterError(error, backOff));
           this.#checkInterrupted?.();
           continue;
         }
         const blocked = blockedBy(reply);
         if (blocked === undefined) return reply;
         request.blocked?.(blocked.kind);
-        const { key } = this.#noteWait(request, blocked);
+        const { key } = this.#recordLockWait(request, blocked);
         isLeaving = this.#keepsQueuePosition && this.#isInterrupted();
         if (isLeaving) continue;
         this.#checkInterrupted?.();
-        if (skipsAt !== undefined && (attempt > 0 || isSurelyHeld(blocked, skipsAt))) return undefined;
-        if (blocked.kind === 'key-is-locked' && this.#context.isTikv && this.#sliceMs(patience) > 0) {
+        if (skipsAt !== undefined && (attempt > 0 || isUnexpiredPessimisticLock(blocked, skipsAt))) return undefined;
+        if (blocked.kind === 'key-is-locked' && this.#context.isTikv && this.#waitPerAttemptMs(patience) > 0) {
           // TiKV forgets a waiter between two requests. Another could overtake it then, or close a cycle and leave it to be
           // the victim. So the holder is checked during the next request, which ends if the lock is resolved.
           if (isResolving) continue;
@@ -157,7 +159,7 @@ export class LockWaiter {
     }
   }
 
-  #noteWait(request: LockRequest<unknown>, blocked: Blocked): LockWaitState {
+  #recordLockWait(request: LockRequest<unknown>, blocked: LockConflictError): LockWaitState {
     const { key, holderTs } =
       blocked.kind === 'range-locked' ? blocked : { key: blocked.lock.key, holderTs: blocked.lock.startTs };
     const sinceMs = this.state?.sinceMs ?? this.#context.clock.monotonicMs();
@@ -175,20 +177,23 @@ export class LockWaiter {
   }
 
   /** Splits an interruptible wait into short waits. */
-  #sliceMs(patience: WaitLimit): number {
+  #waitPerAttemptMs(patience: WaitLimit): number {
     if (this.beforeWait !== undefined) return 0;
     const leftMs = Math.max(0, this.#waitMs(patience));
     if (this.#checkInterrupted === undefined) return leftMs;
-    return Math.min(leftMs, this.#context.isTikv && this.state !== undefined ? TIKV_WAIT_SLICE_MS : WAIT_SLICE_MS);
+    return Math.min(
+      leftMs,
+      this.#context.isTikv && this.state !== undefined ? TIKV_WAIT_PER_ATTEMPT_MS : WAIT_PER_ATTEMPT_MS,
+    );
   }
 }
 
 /** Other locks may be left over from a transaction that has committed or died, so their primary lock must be asked. */
-function isSurelyHeld(blocked: Blocked, ts: Ts): boolean {
+function isUnexpiredPessimisticLock(blocked: LockConflictError, ts: Ts): boolean {
   return blocked.kind === 'key-is-locked' && blocked.lock.kind === 'pessimistic' && !isExpired(blocked.lock, ts);
 }
 
-function blockedBy(reply: { readonly kind: 'locked' } | Failed): Blocked | undefined {
+function blockedBy(reply: { readonly kind: 'locked' } | Failed): LockConflictError | undefined {
   if (reply.kind !== 'failed') return undefined;
   const { error } = reply;
   return error.kind === 'key-is-locked' || error.kind === 'range-locked' ? error : undefined;

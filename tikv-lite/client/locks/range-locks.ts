@@ -30,7 +30,7 @@ import { type RangeLockOptions, TransactionError } from '../storage.ts';
 import { RangeWaits } from '../tikv-locks/range-waits.ts';
 import { HeldRanges } from './held-ranges.ts';
 import type { LockWaiter, WaitLimit } from './lock-waiter.ts';
-import { type Validation, validateReads } from './range-validation.ts';
+import { type ValidationContext, validateReads } from './range-validation.ts';
 
 /** A prewrite carries at most this many ranges to check. */
 const MAX_READS_IN_PREWRITE = 256;
@@ -39,10 +39,10 @@ const MAX_BATCH_INTENTS = 1024;
 /** With this many repeated reads, all ranges are validated before the commit, so that the list can be emptied. */
 const MAX_REPEATED_READS = 4096;
 /** How long a rollback waits for a region that has not answered a scan, so that a killed statement ends promptly. */
-const UNCERTAIN_RELEASE_MS = 250;
+const UNRESPONSIVE_REGION_RELEASE_TIMEOUT_MS = 250;
 const NONE: readonly never[] = [];
 
-export interface RangeLocksParts {
+export interface RangeLocksDependencies {
   readonly context: ClientContext;
   readonly start: TransactionStart;
   readonly waiter: LockWaiter;
@@ -56,41 +56,41 @@ export interface RangeLocksParts {
 
 export class RangeLocks {
   readonly held = new HeldRanges();
-  readonly #parts: RangeLocksParts;
+  readonly #dependencies: RangeLocksDependencies;
   /** For each region that was asked, by its start key, a range that covers all requests. */
   readonly #requestedRanges = new Map<Key, KeyRange>();
   /** Committing its writes releases all that it holds, because that is only intents for those writes. */
-  #endsWithWrites = true;
+  #holdsOnlyWriteIntents = true;
   #hasEnded = false;
   /** The number of locking scans without a reply. Their regions may be unavailable. */
   #unansweredScans = 0;
   /** The regions to which commit requests are on their way, and the end of those requests. */
-  #commits: { readonly regions: readonly KeyRange[]; readonly finished: Promise<void> } | undefined;
+  #pendingRegionCommits: { readonly regions: readonly KeyRange[]; readonly finished: Promise<void> } | undefined;
   /** Only on TiKV. */
   readonly #waits: RangeWaits | undefined;
   /**
    * Reads of held ranges at other timestamps. Validation on TiKV compares values, so without these it would miss a change
    * that the transaction has seen and that was reverted before the commit.
    */
-  #repeated: RangeRead[] = [];
+  #repeatedReads: RangeRead[] = [];
 
-  constructor(parts: RangeLocksParts) {
-    this.#parts = parts;
+  constructor(parts: RangeLocksDependencies) {
+    this.#dependencies = parts;
     const { context, start, waiter } = parts;
     this.#waits = context.isTikv ? new RangeWaits(context, start.startTs, waiter) : undefined;
   }
 
-  /** See `TransactionRanges.prefetch`. */
+  /** See `TransactionRangeLocks.prefetch`. */
   prefetch(range: KeyRange, readTs: Ts): void {
     if (this.#waits === undefined || range.start >= endOf(range)) return;
     if (this.held.sinceTs({ range, mode: 'gap' }) === undefined) this.#waits.prefetch(range, readTs);
   }
 
-  /** See `TransactionRanges.lock`. */
+  /** See `TransactionRangeLocks.lock`. */
   lock(wanted: readonly RangeLock[], options: RangeLockOptions): ValueOrPromise<Ts | undefined> {
     const { readTs, isInstant = false } = options;
-    const { areLocked, waiter } = this.#parts;
-    if (this.#waits !== undefined) return this.#waitAndRecord(this.#waits, wanted, options);
+    const { areLocked, waiter } = this.#dependencies;
+    if (this.#waits !== undefined) return this.#awaitWritersAndRecordLocks(this.#waits, wanted, options);
     let sinceTs = readTs;
     const missing: RangeLock[] = [];
     for (const lock of wanted) {
@@ -104,19 +104,19 @@ export class RangeLocks {
       if (!isInstant) for (const lock of locks) this.held.add(lock, readTs);
       return undefined;
     }
-    if (!isInstant) this.#endsWithWrites = false;
-    return this.#lockFrom(locks, options, waiter.patience(options.waitTimeoutMs), sinceTs);
+    if (!isInstant) this.#holdsOnlyWriteIntents = false;
+    return this.#lockRemainingRanges(locks, options, waiter.patience(options.waitTimeoutMs), sinceTs);
   }
 
-  /** See `TransactionRanges.lockingScan`. */
+  /** See `TransactionRangeLocks.lockingScan`. */
   lockingScan(range: KeyRange, mode: RangeLockMode): RangesScan | undefined {
-    const { combinesRequests, start } = this.#parts;
+    const { combinesRequests, start } = this.#dependencies;
     const whole: RangeLock = { range, mode: 'gap' };
     if (!combinesRequests || this.held.isNearLimit || this.held.sinceTs(whole) !== undefined) return undefined;
     return async (region, request) => {
       if (this.#hasEnded) throw new TransactionError('aborted', 'the transaction has ended');
-      this.#endsWithWrites = false;
-      this.#recordRequested(region, { locks: [whole], intents: NONE, expires: true });
+      this.#holdsOnlyWriteIntents = false;
+      this.#recordRequestedRange(region, { locks: [whole], intents: NONE, expires: true });
       this.#unansweredScans++;
       const reply = await region.scanRanges({ ...request, lock: { startTs: start.startTs, mode } });
       this.#unansweredScans--;
@@ -128,30 +128,30 @@ export class RangeLocks {
     };
   }
 
-  async #waitAndRecord(
+  async #awaitWritersAndRecordLocks(
     waits: RangeWaits,
     wanted: readonly RangeLock[],
     { readTs, statementTs = readTs, waitTimeoutMs, isInstant = false }: RangeLockOptions,
   ): Promise<Ts | undefined> {
     const locks = wanted.filter(({ range }) => range.start < endOf(range));
     const missing = locks.filter(({ range }) => this.held.sinceTs({ range, mode: 'gap' }) === undefined);
-    const hasWaited = await waits.waitForWriters(missing, readTs, this.#parts.waiter.patience(waitTimeoutMs));
+    const hasWaited = await waits.waitForWriters(missing, readTs, this.#dependencies.waiter.patience(waitTimeoutMs));
     const ts = hasWaited ? await this.freshTs() : readTs;
     // The statement continues at the new timestamp only if what it has read so far is still the same.
     if (hasWaited) await this.#validateSince(statementTs, ts);
     if (!isInstant) {
       for (const { range } of locks)
-        if (this.held.overlapsOtherTs(range, ts)) this.#repeated.push({ range, sinceTs: ts });
+        if (this.held.overlapsOtherTs(range, ts)) this.#repeatedReads.push({ range, sinceTs: ts });
       for (const lock of this.held.escalated(missing)) this.held.add(lock, ts);
-      if (this.#repeated.length >= MAX_REPEATED_READS) await this.#validateRepeated();
+      if (this.#repeatedReads.length >= MAX_REPEATED_READS) await this.#validateRepeatedReads();
     }
     return hasWaited ? ts : undefined;
   }
 
-  async #validateRepeated(): Promise<void> {
+  async #validateRepeatedReads(): Promise<void> {
     try {
       await this.validate(await this.freshTs());
-      this.#repeated = [];
+      this.#repeatedReads = [];
     } catch (error) {
       // A retry of the statement would not help, because earlier statements have read these ranges too.
       const isConflict = error instanceof TransactionError && error.kind === 'write-conflict';
@@ -172,15 +172,15 @@ export class RangeLocks {
     if (lockedTs > options.readTs) await validateReads(this.validation, reads, lockedTs);
   }
 
-  /** See `TransactionRanges.forgetSince`. */
+  /** See `TransactionRangeLocks.forgetSince`. */
   forgetSince(ts: Ts): void {
-    if (this.#parts.areLocked) return;
+    if (this.#dependencies.areLocked) return;
     this.held.forgetSince(ts);
-    this.#repeated = this.#repeated.filter(({ sinceTs }) => sinceTs < ts);
+    this.#repeatedReads = this.#repeatedReads.filter(({ sinceTs }) => sinceTs < ts);
   }
 
   /** `sinceTs` is the timestamp since which the locks before `locks` are unchanged. */
-  #lockFrom(
+  #lockRemainingRanges(
     locks: readonly RangeLock[],
     options: RangeLockOptions,
     patience: WaitLimit,
@@ -191,7 +191,7 @@ export class RangeLocks {
     if (first === undefined) return sinceTs > readTs ? sinceTs : undefined;
     let batch = locks;
     let rest: readonly RangeLock[] = NONE;
-    const reply = this.#request(first.range.start, patience, (region) => {
+    const reply = this.#sendLockRequest(first.range.start, patience, (region) => {
       // The router of a single process may return a region that ends before the key, while a split is applied.
       [batch, rest] = rangeContains(region, first.range.start) ? splitAtRegion(locks, region) : [locks, NONE];
       return { locks: batch, intents: NONE, readTs: isInstant && !options.reportsChanges ? NO_TS : readTs, isInstant };
@@ -199,12 +199,12 @@ export class RangeLocks {
     const unchangedSince = chain(reply, (mayHaveChanged) => (mayHaveChanged ? this.freshTs() : readTs));
     return chain(unchangedSince, (ts) => {
       if (!isInstant) for (const lock of batch) this.held.add(lock, ts);
-      return this.#lockFrom(rest, options, patience, ts > sinceTs ? ts : sinceTs);
+      return this.#lockRemainingRanges(rest, options, patience, ts > sinceTs ? ts : sinceTs);
     });
   }
 
   freshTs(): ValueOrPromise<Ts> {
-    const ts = this.#parts.waiter.until(this.#parts.context.oracle.getTs());
+    const ts = this.#dependencies.waiter.until(this.#dependencies.context.oracle.getTs());
     return isPromise(ts) ? ts.catch((error: unknown) => Promise.reject(regionFailure(error))) : ts;
   }
 
@@ -213,7 +213,7 @@ export class RangeLocks {
     const [first] = keys;
     if (first === undefined) return undefined;
     let count = 0;
-    const reply = this.#request(first, patience, (region) => {
+    const reply = this.#sendLockRequest(first, patience, (region) => {
       for (count = 1; count < MAX_BATCH_INTENTS && count < keys.length && keys[count]! < endOf(region); ) count++;
       return { locks: NONE, intents: keys.slice(0, count), readTs: NO_TS, isInstant: false };
     });
@@ -222,16 +222,16 @@ export class RangeLocks {
 
   /** Writes were undone, so the commit may not reach every region that has an intent. */
   writesUndone(): void {
-    if (this.#requestedRanges.size > 0) this.#endsWithWrites = false;
+    if (this.#requestedRanges.size > 0) this.#holdsOnlyWriteIntents = false;
   }
 
   /** Sends what `partIn` selects for the region of `key` until it is granted. Returns `mayHaveChanged`. */
-  #request(
+  #sendLockRequest(
     key: Key,
     patience: WaitLimit,
     partIn: (region: KeyRange) => Omit<RangeLockRequest, 'startTs' | 'expires'>,
   ): ValueOrPromise<boolean> {
-    const { context, start, waiter } = this.#parts;
+    const { context, start, waiter } = this.#dependencies;
     let sent: RangeLockRequest | undefined;
     let attempts = 0;
     const reply = waiter.request<Extract<RangeLockReply, { kind: 'locked' }>>({
@@ -240,7 +240,7 @@ export class RangeLocks {
       send: (region, waitMs, keepsPlace) => {
         attempts++;
         sent = { startTs: start.startTs, expires: context.router.isRemote, keepsPlace, ...partIn(region.range) };
-        if (!sent.isInstant) this.#recordRequested(region, sent);
+        if (!sent.isInstant) this.#recordRequestedRange(region, sent);
         return region.lockRanges(sent, waitMs);
       },
       modeAt: (at) => sent?.locks.find(({ range }) => rangeContains(range, at))?.mode ?? 'insert',
@@ -256,7 +256,7 @@ export class RangeLocks {
     });
   }
 
-  #recordRequested(
+  #recordRequestedRange(
     region: RegionService,
     { locks, intents, expires }: Pick<RangeLockRequest, 'locks' | 'intents' | 'expires'>,
   ): void {
@@ -267,26 +267,26 @@ export class RangeLocks {
       start: known.start < start ? known.start : start,
       end: endOf(known) > endOf({ start, end }) ? known.end : end,
     });
-    if (expires) this.#parts.beforeRemoteLock();
+    if (expires) this.#dependencies.beforeRemoteLock();
   }
 
   /** Renews the locks in every region. */
   keepAlive(): Promise<void> {
-    const { startTs } = this.#parts.start;
+    const { startTs } = this.#dependencies.start;
     const request = { startTs, locks: NONE, intents: NONE, readTs: NO_TS, isInstant: false, expires: true };
-    return this.#inRequestedRegions((region) => region.lockRanges(request, 0));
+    return this.#forEachRequestedRegion((region) => region.lockRanges(request, 0));
   }
 
   // The commit.
 
   /** In a single process no lock can be lost, so there is nothing to check. */
   get needsValidation(): boolean {
-    const { context, areLocked } = this.#parts;
+    const { context, areLocked } = this.#dependencies;
     return this.held.size > 0 && (context.router.isRemote || !areLocked);
   }
 
-  get validation(): Validation {
-    const { context, start, areLocked } = this.#parts;
+  get validation(): ValidationContext {
+    const { context, start, areLocked } = this.#dependencies;
     return { context, start, isOnStores: areLocked };
   }
 
@@ -296,13 +296,13 @@ export class RangeLocks {
   }
 
   #validateSince(fromTs: Ts, ts: Ts): Promise<void> {
-    const reads = [...this.held.reads(), ...this.#repeated].filter(({ sinceTs }) => sinceTs >= fromTs);
+    const reads = [...this.held.reads(), ...this.#repeatedReads].filter(({ sinceTs }) => sinceTs >= fromTs);
     return validateReads(this.validation, reads, ts);
   }
 
   /** Returns the ranges for the prewrites in `regions` to check, or undefined unless each of them can check them all. */
   readsFor(regions: readonly RegionService[]): readonly RangeRead[] | undefined {
-    const { context, areLocked, combinesRequests } = this.#parts;
+    const { context, areLocked, combinesRequests } = this.#dependencies;
     if (!areLocked || this.held.size > MAX_READS_IN_PREWRITE) return undefined;
     const reads = this.held.reads();
     const [first] = regions as [RegionService];
@@ -321,12 +321,12 @@ export class RangeLocks {
   }
 
   get combinesRequests(): boolean {
-    return this.#parts.combinesRequests;
+    return this.#dependencies.combinesRequests;
   }
 
   /** Leaves the release of the locks in `regions` to commit requests, which report to `committedIn`. */
   leaveToCommits(regions: readonly KeyRange[], finished: Promise<void>): void {
-    if (this.combinesRequests) this.#commits = { regions, finished };
+    if (this.combinesRequests) this.#pendingRegionCommits = { regions, finished };
   }
 
   /** A commit has released the locks in its region. */
@@ -338,41 +338,41 @@ export class RangeLocks {
   /** Releases what the commit has not. `commitTs` is NO_TS if nothing was written. A failure leaves locks that expire. */
   release(commitTs: Ts): ValueOrPromise<unknown> {
     this.#hasEnded = true;
-    if (this.#requestedRanges.size === 0 || (commitTs !== NO_TS && this.#endsWithWrites)) return undefined;
-    const { context, start } = this.#parts;
+    if (this.#requestedRanges.size === 0 || (commitTs !== NO_TS && this.#holdsOnlyWriteIntents)) return undefined;
+    const { context, start } = this.#dependencies;
     const expires = context.router.isRemote;
     const release = (region: RegionService, range: KeyRange): ValueOrPromise<void> =>
       region.releaseRanges({ startTs: start.startTs, commitTs, range, expires });
     if (!expires && this.#releaseLocally(release)) return undefined;
-    const commits = this.#commits;
+    const commits = this.#pendingRegionCommits;
     if (commits === undefined) {
-      const released = this.#inRequestedRegions(release).catch(reportIfBug);
+      const released = this.#forEachRequestedRegion(release).catch(reportIfBug);
       if (this.#unansweredScans === 0) return released;
       return chain(
         context.background.run(() => released),
-        () => within(context.timers, UNCERTAIN_RELEASE_MS, released),
+        () => within(context.timers, UNRESPONSIVE_REGION_RELEASE_TIMEOUT_MS, released),
       );
     }
     const isLeft = (range: KeyRange): boolean => commits.regions.some((region) => isWithin(range, region));
     // After a split, the commits may miss a part of their region.
-    const missed = commits.finished.then(() => this.#inRequestedRegions(release, isLeft));
-    return Promise.all([this.#inRequestedRegions(release, (range) => !isLeft(range)), missed]).catch(reportIfBug);
+    const missed = commits.finished.then(() => this.#forEachRequestedRegion(release, isLeft));
+    return Promise.all([this.#forEachRequestedRegion(release, (range) => !isLeft(range)), missed]).catch(reportIfBug);
   }
 
   /** Returns whether all locks could be released without waiting. */
   #releaseLocally(release: (region: RegionService, range: KeyRange) => ValueOrPromise<void>): boolean {
     for (const range of this.#requestedRanges.values()) {
-      const region = this.#parts.context.router.locate(range.start);
+      const region = this.#dependencies.context.router.locate(range.start);
       if (isPromise(region) || !isWithin(range, region.range) || isPromise(release(region, range))) return false;
     }
     return true;
   }
 
-  async #inRequestedRegions(
+  async #forEachRequestedRegion(
     step: (region: RegionService, range: KeyRange) => ValueOrPromise<unknown>,
     includes: (range: KeyRange) => boolean = () => true,
   ): Promise<void> {
-    const { context } = this.#parts;
+    const { context } = this.#dependencies;
     await inParallel([...this.#requestedRanges.values()].filter(includes), PARALLEL_REGIONS, (range) =>
       forEachRangeBatch(context, [{ range }], newBackOff(context, MAX_CLEAN_UP_BACK_OFF_MS), (region, [part]) =>
         step(region, part!.range),

@@ -11,19 +11,19 @@ import { type Key, type KeyRange, type KvPair, NO_TS, type Ts } from '../../../b
 import { endOf } from '../../kv/key-tree.ts';
 import type { RangeRead } from '../../mvcc/range-lock.ts';
 import { LockedRead, readTsOf, type ScanPage } from '../../mvcc/read.ts';
-import type { Done, RegionService } from '../../txn/region-service.ts';
+import type { OkOrFailed, RegionService } from '../../txn/region-service.ts';
 import { type ClientContext, newBackOff } from '../client-context.ts';
 import { keyFailure, regionFailure } from '../failures.ts';
-import { ageMsOf, MANAGED_TTL_MS, type TransactionStart } from '../heart-beats.ts';
+import { ageMsOf, MANAGED_LOCK_TTL_MS, type TransactionStart } from '../heart-beats.ts';
 import { forEachRangeBatch } from '../range-batches.ts';
 import { forEachRegion, inParallel } from '../region-groups.ts';
 import { TransactionError } from '../storage.ts';
 
-const PAGE_PAIRS = 1024;
+const PAIRS_PER_PAGE = 1024;
 /** Each comparison holds two pages, and a page may have a row of several megabytes. */
 const PARALLEL_READS = 8;
 
-export interface Validation {
+export interface ValidationContext {
   readonly context: ClientContext;
   readonly start: TransactionStart;
   /** The stores have range locks. */
@@ -34,14 +34,18 @@ export interface Validation {
  * Throws TransactionError if another transaction has changed one of the ranges by `commitTs`. For stores with range locks,
  * the ranges must be disjoint and in key order.
  */
-export async function validateReads(validation: Validation, reads: readonly RangeRead[], commitTs: Ts): Promise<void> {
+export async function validateReads(
+  validation: ValidationContext,
+  reads: readonly RangeRead[],
+  commitTs: Ts,
+): Promise<void> {
   const { context, start, isOnStores } = validation;
   const { startTs } = start;
   // Below the safe point, a deletion may have been garbage-collected.
   for (const { sinceTs } of reads) context.garbage.require(sinceTs);
   if (isOnStores)
     return forEachRangeBatch(context, reads, newBackOff(context), async (region, batch) =>
-      requireDone(await region.checkRanges({ startTs, commitTs, reads: batch, lockedKeys: [] })),
+      throwIfFailed(await region.checkRanges({ startTs, commitTs, reads: batch, lockedKeys: [] })),
     );
   await inParallel(reads, PARALLEL_READS, (read) =>
     forEachRangeBatch(context, [read], newBackOff(context), (region, [part]) =>
@@ -51,13 +55,17 @@ export async function validateReads(validation: Validation, reads: readonly Rang
 }
 
 /** Throws TransactionError if a transaction without writes has lost one of its pessimistic locks. */
-export async function validateLocks(validation: Validation, locked: ReadonlyMap<Key, Ts>, primary: Key): Promise<void> {
+export async function validateLocks(
+  validation: ValidationContext,
+  locked: ReadonlyMap<Key, Ts>,
+  primary: Key,
+): Promise<void> {
   const { context, start, isOnStores } = validation;
   const { startTs } = start;
   const check = async (region: RegionService, lockedKeys: readonly Key[]): Promise<void> => {
-    if (isOnStores) return requireDone(await region.checkRanges({ startTs, commitTs: NO_TS, reads: [], lockedKeys }));
+    if (isOnStores) return throwIfFailed(await region.checkRanges({ startTs, commitTs: NO_TS, reads: [], lockedKeys }));
     // Locking the keys again fails if another transaction has changed or locked one of them.
-    const lockTtlMs = MANAGED_TTL_MS + ageMsOf(context, start);
+    const lockTtlMs = MANAGED_LOCK_TTL_MS + ageMsOf(context, start);
     const byTs = new Map<Ts, Key[]>();
     for (const key of lockedKeys) {
       const forUpdateTs = locked.get(key) ?? startTs;
@@ -74,12 +82,12 @@ export async function validateLocks(validation: Validation, locked: ReadonlyMap<
   });
 }
 
-function requireDone(done: Done): void {
+function throwIfFailed(done: OkOrFailed): void {
   if (done.kind === 'failed') throw keyFailure(done.error);
 }
 
 async function compareReads(
-  validation: Validation,
+  validation: ValidationContext,
   region: RegionService,
   read: RangeRead,
   commitTs: Ts,
@@ -91,7 +99,7 @@ async function compareReads(
 
 /** Compares the first pages, and returns the key to continue from. In the caller's loop, they would outlive the next read. */
 async function comparePages(
-  { context, start: { startTs } }: Validation,
+  { context, start: { startTs } }: ValidationContext,
   region: RegionService,
   { range, sinceTs }: RangeRead,
   commitTs: Ts,
@@ -103,7 +111,7 @@ async function comparePages(
   const end = beforeEnd < nowEnd ? beforeEnd : nowEnd;
   const [old, current] = [before.pairs.filter(({ key }) => key < end), now.pairs.filter(({ key }) => key < end)];
   if (old.length !== current.length || !old.every((pair, i) => isSamePair(pair, current[i])))
-    throw changed(range.start);
+    throw keyChangedError(range.start);
   return end;
 }
 
@@ -117,9 +125,9 @@ export async function readUnlockedPage(
 ): Promise<ScanPage> {
   const backOff = newBackOff(context);
   for (;;) {
-    const page = await region.scan(range, readTsOf(ts), PAGE_PAIRS, false, new Set([startTs]));
+    const page = await region.scan(range, readTsOf(ts), PAIRS_PER_PAGE, false, new Set([startTs]));
     if (!(page instanceof LockedRead)) return page;
-    if ((await context.resolver.resolve(page.lock, NO_TS)) !== 'resolved') throw changed(page.lock.key);
+    if ((await context.resolver.resolve(page.lock, NO_TS)) !== 'resolved') throw keyChangedError(page.lock.key);
     await backOff.afterSettledLocks();
   }
 }
@@ -128,6 +136,6 @@ function isSamePair(pair: KvPair, other: KvPair | undefined): boolean {
   return pair.key === other?.key && Buffer.compare(pair.value, other.value) === 0;
 }
 
-function changed(key: Key): TransactionError {
+function keyChangedError(key: Key): TransactionError {
   return new TransactionError('write-conflict', 'another transaction changed a range that this one has read', key);
 }

@@ -16,14 +16,14 @@ import { type ClientContext, newBackOff } from '../client-context.ts';
 import { forEachRegion } from '../region-groups.ts';
 
 /** More keys than this are released in batches. */
-const FEW_KEYS = 256;
+const MAX_UNBATCHED_RELEASE_KEYS = 256;
 /** The number of keys released in batches between two yields. A killed statement waits for all these batches. */
-const RELEASED_PER_SLICE = 2048;
+const RELEASED_LOCKS_PER_YIELD = 2048;
 
 /** A failure is harmless, because the locks expire. */
 export function releaseLocks(context: ClientContext, startTs: Ts, keys: readonly Key[]): ValueOrPromise<void> {
   if (context.router.isRemote) return releaseWithRetries(context, startTs, keys);
-  if (keys.length > FEW_KEYS) return releaseInSlices(context, startTs, keys);
+  if (keys.length > MAX_UNBATCHED_RELEASE_KEYS) return releaseInBatches(context, startTs, keys);
   let pending: Promise<unknown>[] | undefined;
   for (const key of keys) {
     const released = releaseLocally(context, startTs, key);
@@ -34,9 +34,9 @@ export function releaseLocks(context: ClientContext, startTs: Ts, keys: readonly
   return pending === undefined ? undefined : Promise.all(pending).then(() => undefined);
 }
 
-async function releaseInSlices(context: ClientContext, startTs: Ts, keys: readonly Key[]): Promise<void> {
-  for (let at = 0; at < keys.length; at += RELEASED_PER_SLICE) {
-    await releaseWithRetries(context, startTs, keys.slice(at, at + RELEASED_PER_SLICE));
+async function releaseInBatches(context: ClientContext, startTs: Ts, keys: readonly Key[]): Promise<void> {
+  for (let at = 0; at < keys.length; at += RELEASED_LOCKS_PER_YIELD) {
+    await releaseWithRetries(context, startTs, keys.slice(at, at + RELEASED_LOCKS_PER_YIELD));
     await yieldNow(context.timers);
   }
 }

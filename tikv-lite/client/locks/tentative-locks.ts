@@ -7,7 +7,7 @@
 import type { Key, Ts } from '../../../base/index.ts';
 import type { PessimisticLockAllRequest } from '../../mvcc/commands/pessimistic-lock-all.ts';
 import type { ClientContext } from '../client-context.ts';
-import { isRetryable, mayHaveRun, regionFailure } from '../failures.ts';
+import { isRetryable, regionFailure, requestMayHaveExecuted } from '../failures.ts';
 import { groupByRegion, inParallel, PARALLEL_REGIONS } from '../region-groups.ts';
 
 /** Keys beyond this number are left to be locked one by one. */
@@ -59,7 +59,8 @@ export class TentativeLocks {
         else for (const key of keys) this.#locks.set(key, { forUpdateTs, value: values.get(key) });
       } catch (error) {
         areLocked = false;
-        if (!isRetryable(error) || mayHaveRun(error)) for (const key of keys) this.#locks.set(key, undefined);
+        if (!isRetryable(error) || requestMayHaveExecuted(error))
+          for (const key of keys) this.#locks.set(key, undefined);
         if (!isRetryable(error)) throw regionFailure(error);
         router.failed(region, error);
       }

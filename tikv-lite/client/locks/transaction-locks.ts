@@ -25,7 +25,7 @@ import type {
   Transaction,
   TransactionActivity,
   TransactionOptions,
-  TransactionRanges,
+  TransactionRangeLocks,
 } from '../storage.ts';
 import { KeyLocks } from './key-locks.ts';
 import { LockWaiter } from './lock-waiter.ts';
@@ -48,7 +48,7 @@ export interface LockingTransaction extends Pick<Transaction, 'startTs' | 'mode'
   heartBeat(): Promise<void>;
 }
 
-export class TransactionLocks implements TransactionRanges {
+export class TransactionLocks implements TransactionRangeLocks {
   readonly areLocked: boolean;
   readonly #context: ClientContext;
   readonly #owner: LockingTransaction;
@@ -60,8 +60,8 @@ export class TransactionLocks implements TransactionRanges {
   keyLocks: KeyLocks | undefined;
   rangeLocks: RangeLocks | undefined;
   /** The keys that were first written since the last `announceWrites`. */
-  #unsentIntents: Key[] = [];
-  #sentIntents = 0;
+  #unsentWriteIntents: Key[] = [];
+  #sentWriteIntentCount = 0;
   sharesKeys = false;
 
   constructor(context: ClientContext, owner: LockingTransaction, buffer: Membuffer, options: TransactionOptions) {
@@ -131,7 +131,7 @@ export class TransactionLocks implements TransactionRanges {
     });
   }
 
-  lockingScan(range: KeyRange, mode: RangeLockMode): ReturnType<TransactionRanges['lockingScan']> {
+  lockingScan(range: KeyRange, mode: RangeLockMode): ReturnType<TransactionRangeLocks['lockingScan']> {
     // The transaction's own writes decide which parts count as gaps, and the store does not know them.
     const isUnwritten = this.#buffer.view(range, false).next().done === true;
     return isUnwritten ? this.#openRangeLocks().lockingScan(range, mode) : undefined;
@@ -142,22 +142,22 @@ export class TransactionLocks implements TransactionRanges {
   }
 
   noteFirstWrite(key: Key): void {
-    if (this.#buffer.size > FEW_COMMITTED_KEYS || this.#sentIntents >= MAX_WRITE_INTENTS) return;
-    this.#unsentIntents.push(key);
-    this.#sentIntents++;
+    if (this.#buffer.size > FEW_COMMITTED_KEYS || this.#sentWriteIntentCount >= MAX_WRITE_INTENTS) return;
+    this.#unsentWriteIntents.push(key);
+    this.#sentWriteIntentCount++;
   }
 
   announceWrites(): ValueOrPromise<void> {
     // An index backfill writes shared keys without locks, and must not have to wait for this transaction.
     const locksWrites = this.#context.isTikv && !this.sharesKeys;
-    if (this.#unsentIntents.length === 0 || !(this.areLocked || locksWrites)) return undefined;
-    const keys = this.#unsentIntents.filter(
+    if (this.#unsentWriteIntents.length === 0 || !(this.areLocked || locksWrites)) return undefined;
+    const keys = this.#unsentWriteIntents.filter(
       (key) =>
         (isIndexKey(key) || isRecordKey(key)) &&
         this.keyLocks?.holdsLock(key) !== true &&
         this.#buffer.get(key) !== undefined,
     );
-    this.#unsentIntents = [];
+    this.#unsentWriteIntents = [];
     if (keys.length === 0) return undefined;
     return locksWrites ? this.openKeyLocks().lockWrites(keys) : this.announce(keys.sort());
   }

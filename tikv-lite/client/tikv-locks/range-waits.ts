@@ -6,21 +6,21 @@
  */
 
 import { type Key, type KeyRange, MAX_TS, nextKey, reportIfBug, type Ts } from '../../../base/index.ts';
-import { clip, endOf, rangeContains } from '../../kv/key-tree.ts';
+import { clipRange, endOf, rangeContains } from '../../kv/key-tree.ts';
 import type { LockInfo } from '../../mvcc/lock.ts';
 import type { RangeLock } from '../../mvcc/range-lock.ts';
 import { RegionError } from '../../raftstore/region-kv.ts';
 import { type ClientContext, newBackOff } from '../client-context.ts';
-import { isRetryable, keyFailure, regionFailure, waitAfter } from '../failures.ts';
+import { backOffAfterError, isRetryable, keyFailure, regionFailure } from '../failures.ts';
 import type { LockWaiter, WaitLimit } from '../locks/lock-waiter.ts';
 import { isOrderRecord } from '../order-records.ts';
 import { isSharedLock, probeRequest } from './lock-probe.ts';
 
-const PAGE_LOCKS = 256;
+const LOCKS_PER_PAGE = 256;
 /** The search ends after this many full pages. */
-const MAX_FULL_PAGES = 4;
+const MAX_LOCK_SCAN_PAGES = 4;
 /** TiKV refuses ScanLock while a one-phase commit is under way in the range, which in a busy range may be always. */
-const MAX_REFUSALS = 3;
+const MAX_SCAN_LOCK_REJECTIONS = 3;
 
 interface LockPage {
   readonly locks: readonly LockInfo[];
@@ -28,7 +28,7 @@ interface LockPage {
   readonly range: KeyRange;
 }
 
-interface Writer {
+interface BlockingWriter {
   readonly lock: LockInfo;
   readonly mode: RangeLock['mode'];
 }
@@ -47,7 +47,7 @@ export class RangeWaits {
 
   /** Starts the search for the next call of `waitForWriters`, so that it overlaps the read of the range. */
   prefetch(range: KeyRange, readTs: Ts): void {
-    this.#prefetched = { readTs, page: this.#scan(range).catch(reportIfBug) };
+    this.#prefetched = { readTs, page: this.#scanLocks(range).catch(reportIfBug) };
   }
 
   /** Returns whether there was a writer. The ranges are disjoint and in key order. Throws like `LockWaiter.request`. */
@@ -58,17 +58,19 @@ export class RangeWaits {
   }
 
   /** Returns one lock of each other transaction. */
-  async #findWriters(wanted: readonly RangeLock[], readTs: Ts): Promise<readonly Writer[]> {
+  async #findWriters(wanted: readonly RangeLock[], readTs: Ts): Promise<readonly BlockingWriter[]> {
     const prefetched = this.#prefetched?.readTs === readTs ? this.#prefetched.page : undefined;
     this.#prefetched = undefined;
-    const writers = new Map<Ts, Writer>();
+    const writers = new Map<Ts, BlockingWriter>();
     let known = await prefetched;
     let start = wanted[0]?.range.start;
-    for (let at = 0, fullPages = 0; start !== undefined && fullPages < MAX_FULL_PAGES; known = undefined) {
+    for (let at = 0, fullPages = 0; start !== undefined && fullPages < MAX_LOCK_SCAN_PAGES; known = undefined) {
       const page =
-        known && rangeContains(known.range, start) ? known : await this.#scan({ start, end: wanted.at(-1)?.range.end });
+        known && rangeContains(known.range, start)
+          ? known
+          : await this.#scanLocks({ start, end: wanted.at(-1)?.range.end });
       if (page === undefined) break;
-      if (page.locks.length >= PAGE_LOCKS) fullPages++;
+      if (page.locks.length >= LOCKS_PER_PAGE) fullPages++;
       const skipTo = (key: Key): RangeLock | undefined => {
         while (at < wanted.length && endOf(wanted[at]!.range) <= key) at++;
         return wanted[at];
@@ -90,28 +92,28 @@ export class RangeWaits {
   }
 
   /** Returns undefined if the store keeps refusing the request as busy. */
-  async #scan(range: KeyRange): Promise<LockPage | undefined> {
+  async #scanLocks(range: KeyRange): Promise<LockPage | undefined> {
     const { router } = this.#context;
     const backOff = newBackOff(this.#context);
-    for (let refusals = 0; refusals < MAX_REFUSALS; ) {
+    for (let refusals = 0; refusals < MAX_SCAN_LOCK_REJECTIONS; ) {
       const region = await router.locate(range.start);
-      const part = clip(range, region.range);
+      const part = clipRange(range, region.range);
       try {
-        const locks = await region.scanLocks(part, PAGE_LOCKS, MAX_TS);
-        const last = locks[PAGE_LOCKS - 1];
+        const locks = await region.scanLocks(part, LOCKS_PER_PAGE, MAX_TS);
+        const last = locks[LOCKS_PER_PAGE - 1];
         return { locks, range: last === undefined ? part : { start: part.start, end: nextKey(last.key) } };
       } catch (error) {
         if (!isRetryable(error)) throw regionFailure(error);
         router.failed(region, error);
         if (error instanceof RegionError && error.kind === 'server-is-busy') refusals++;
-        else await waitAfter(error, backOff);
+        else await backOffAfterError(error, backOff);
       }
     }
     return undefined;
   }
 
   /** Waits for this holder only. A probe never gets the lock, so it could wait forever for a key that is in demand. */
-  async #waitFor({ lock, mode }: Writer, readTs: Ts, patience: WaitLimit): Promise<void> {
+  async #waitFor({ lock, mode }: BlockingWriter, readTs: Ts, patience: WaitLimit): Promise<void> {
     const { key } = lock;
     await this.#waiter.request({
       key,

@@ -15,22 +15,22 @@ import type { Membuffer } from '../membuffer.ts';
 import { forEachRangeBatch } from '../range-batches.ts';
 import { forEachRegion, inParallel } from '../region-groups.ts';
 import { SnapshotReader } from '../snapshot.ts';
-import { type Checkpoint, TransactionError, type TransactionReferences } from '../storage.ts';
+import { type Checkpoint, TransactionError, type TransactionForeignKeyChecks } from '../storage.ts';
 import { probeRequest } from './lock-probe.ts';
 
 /** Each parent costs a request at the commit. Further ones are locked, which takes one request for many. */
-const MAX_PARENTS = 4096;
+const MAX_PARENT_KEYS = 4096;
 const PARALLEL_CHECKS = 16;
-const PAGE_LOCKS = 1024;
+const LOCKS_PER_PAGE = 1024;
 /** How long a child waits for a deletion of its parent that is being committed, and that usually fails because of it. */
 const DELETION_WAIT_MS = 1000;
 
-type Condition = ({ readonly parent: Key } | { readonly children: KeyRange }) & {
+type ForeignKeyCondition = ({ readonly parent: Key } | { readonly children: KeyRange }) & {
   /** The first checkpoint that was taken after the condition was added. */
   before?: Checkpoint;
 };
 
-export interface ReferencesParts {
+export interface ForeignKeyCheckDependencies {
   readonly context: ClientContext;
   readonly startTs: Ts;
   readonly buffer: Membuffer;
@@ -40,19 +40,19 @@ export interface ReferencesParts {
   lockedAt(key: Key): Ts | undefined;
 }
 
-export class References implements TransactionReferences {
-  readonly #parts: ReferencesParts;
+export class ForeignKeyChecks implements TransactionForeignKeyChecks {
+  readonly #dependencies: ForeignKeyCheckDependencies;
   /** In the order in which they were added. Each emptied range belongs to a write, so the buffer's limit bounds them. */
-  readonly #conditions: Condition[] = [];
+  readonly #conditions: ForeignKeyCondition[] = [];
   /** The parent keys, each with a timestamp at which it existed. */
   readonly #parents = new Map<Key, Ts>();
 
-  constructor(parts: ReferencesParts) {
-    this.#parts = parts;
+  constructor(parts: ForeignKeyCheckDependencies) {
+    this.#dependencies = parts;
   }
 
   get acceptsParents(): boolean {
-    return this.#parts.sharesParents && this.#parents.size < MAX_PARENTS;
+    return this.#dependencies.sharesParents && this.#parents.size < MAX_PARENT_KEYS;
   }
 
   hasParent(key: Key): boolean {
@@ -85,7 +85,7 @@ export class References implements TransactionReferences {
   }
 
   #isWritten(key: Key): boolean {
-    return this.#parts.buffer.get(key) !== undefined;
+    return this.#dependencies.buffer.get(key) !== undefined;
   }
 
   // The commit.
@@ -98,7 +98,7 @@ export class References implements TransactionReferences {
   #unprotectedParents(): Key[] {
     const keys: Key[] = [];
     for (const [key, readTs] of this.#parents)
-      if (!this.#isWritten(key) && (this.#parts.lockedAt(key) ?? MAX_TS) > readTs) keys.push(key);
+      if (!this.#isWritten(key) && (this.#dependencies.lockedAt(key) ?? MAX_TS) > readTs) keys.push(key);
     return keys;
   }
 
@@ -107,7 +107,7 @@ export class References implements TransactionReferences {
    * commit. Throws TransactionError 'write-conflict' if one does not hold.
    */
   async validate(): Promise<Ts> {
-    const { context, startTs } = this.#parts;
+    const { context, startTs } = this.#dependencies;
     const ranges = this.#conditions.flatMap((condition) => ('children' in condition ? [condition.children] : []));
     const changed: Key[] = [];
     try {
@@ -116,14 +116,14 @@ export class References implements TransactionReferences {
         inParallel(this.#unprotectedParents(), PARALLEL_CHECKS, async (key) => {
           if (!(await this.#probeParent(key))) changed.push(key);
         }),
-        inParallel(ranges, PARALLEL_CHECKS, (range) => this.#refuseChildLocks(range)),
+        inParallel(ranges, PARALLEL_CHECKS, (range) => this.#requireNoChildRowLocks(range)),
       ]);
       // A parent may have been deleted after `earlyTs`, but not after a timestamp that follows its probe.
       const ts = changed.length === 0 ? earlyTs : await context.oracle.getTs();
       const reader = new SnapshotReader(context, ts).bypassing(startTs);
       await Promise.all([
         inParallel(changed, PARALLEL_CHECKS, async (key) => {
-          if ((await reader.get(key)) === undefined) throw parentRemoved(key);
+          if ((await reader.get(key)) === undefined) throw parentRowRemovedError(key);
         }),
         // A prepared child may have committed after `ts` but before the search for its lock. Reading the latest versions
         // finds it without the round trip for another timestamp.
@@ -137,7 +137,7 @@ export class References implements TransactionReferences {
 
   /** Makes sure that no deletion of the key is prewritten. Returns whether the key is unchanged since it was read. */
   async #probeParent(key: Key): Promise<boolean> {
-    const { context, startTs, lockedAt } = this.#parts;
+    const { context, startTs, lockedAt } = this.#dependencies;
     if (lockedAt(key) !== undefined) return false;
     const request = probeRequest(key, startTs, this.#parents.get(key)!);
     const deadlineMs = context.clock.monotonicMs() + DELETION_WAIT_MS;
@@ -146,7 +146,7 @@ export class References implements TransactionReferences {
     await forEachRegion(context, [key], backOff, async (region) => {
       for (;;) {
         const reply = await region.pessimisticLock(request, 0);
-        if (reply.kind !== 'failed') throw parentRemoved(key);
+        if (reply.kind !== 'failed') throw parentRowRemovedError(key);
         const { error } = reply;
         isUnchanged = error.kind === 'already-exist';
         if (isUnchanged || error.kind === 'write-conflict') return;
@@ -154,22 +154,22 @@ export class References implements TransactionReferences {
         if (error.lock.kind !== 'delete') return;
         if (await this.#isResolved(error.lock)) await backOff.afterSettledLocks();
         else if (context.clock.monotonicMs() < deadlineMs) await backOff.wait('lock', 'a lock');
-        else throw parentRemoved(key);
+        else throw parentRowRemovedError(key);
       }
     });
     return isUnchanged;
   }
 
   /** Makes sure that no other transaction has prewritten a key in the range. */
-  #refuseChildLocks(range: KeyRange): Promise<void> {
-    const { context, startTs } = this.#parts;
+  #requireNoChildRowLocks(range: KeyRange): Promise<void> {
+    const { context, startTs } = this.#dependencies;
     const check = async (region: RegionService, part: KeyRange): Promise<void> => {
       for (let { start } = part; start < endOf(part); ) {
-        const locks = await region.scanLocks({ start, end: part.end }, PAGE_LOCKS, MAX_TS);
+        const locks = await region.scanLocks({ start, end: part.end }, LOCKS_PER_PAGE, MAX_TS);
         for (const lock of locks)
           if (lock.kind === 'put' && lock.startTs !== startTs && !(await this.#isResolved(lock)))
-            throw childAdded(lock.key);
-        const last = locks[PAGE_LOCKS - 1];
+            throw childRowAddedError(lock.key);
+        const last = locks[LOCKS_PER_PAGE - 1];
         start = last === undefined ? endOf(part) : nextKey(last.key);
       }
     };
@@ -177,26 +177,26 @@ export class References implements TransactionReferences {
   }
 
   #refuseChildren(range: KeyRange, ts: Ts): Promise<void> {
-    const { context, startTs } = this.#parts;
+    const { context, startTs } = this.#dependencies;
     return forEachRangeBatch(context, [{ range }], newBackOff(context), async (region, [part]) => {
       for (let rest = part?.range; rest !== undefined && rest.start < endOf(rest); ) {
         const page = await readUnlockedPage(context, startTs, region, rest, ts);
         const child = page.pairs.find(({ key }) => !this.#isWritten(key));
-        if (child !== undefined) throw childAdded(child.key);
+        if (child !== undefined) throw childRowAddedError(child.key);
         rest = page.rest;
       }
     });
   }
 
   async #isResolved(lock: LockInfo): Promise<boolean> {
-    return (await this.#parts.context.resolver.resolve(lock, NO_TS)) === 'resolved';
+    return (await this.#dependencies.context.resolver.resolve(lock, NO_TS)) === 'resolved';
   }
 }
 
-function parentRemoved(key: Key): TransactionError {
+function parentRowRemovedError(key: Key): TransactionError {
   return new TransactionError('write-conflict', 'another transaction removed a row that this one references', key);
 }
 
-function childAdded(key: Key): TransactionError {
+function childRowAddedError(key: Key): TransactionError {
   return new TransactionError('write-conflict', 'another transaction references a row that this one removes', key);
 }

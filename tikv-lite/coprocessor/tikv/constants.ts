@@ -8,15 +8,15 @@ import {
   type Datum,
   type Decimal,
   type FieldType,
-  isSkipped,
+  isInDstGap,
+  laterAmbiguousTime,
   MAX_TIME_MICROS,
   MICROS_PER_DAY,
-  secondOccurrence,
   type TimeZone,
   timestampFromUtc,
   timestampToUtc,
 } from '../../../engine/index.ts';
-import { unsupported } from './types.ts';
+import { throwUnsupported } from './types.ts';
 
 export const MAX_DECIMAL_DIGITS = 65;
 export const MAX_DECIMAL_SCALE = 30;
@@ -60,14 +60,14 @@ export function isRepresentable(value: Exclude<Datum, null>, type: FieldType): b
 export function utcOfInstant(local: DateTime, zone: TimeZone): DateTime {
   if (local.year < TIMESTAMP_YEARS.before || local.year > TIMESTAMP_YEARS.after) return local;
   const utc = timestampToUtc(local, zone);
-  if (local.hasZeroPart || !timestampFromUtc(utc, zone).equals(local)) unsupported('a time that does not exist');
+  if (local.hasZeroPart || !timestampFromUtc(utc, zone).equals(local)) throwUnsupported('a time that does not exist');
   return utc;
 }
 
 /** Like `utcOfInstant` for a comparison of local times, which no instant can replace if the time occurs twice or never. */
 export function utcOfLocalTime(local: DateTime, zone: TimeZone): DateTime {
   const utc = utcOfInstant(local, zone);
-  if (utc !== local && (isSkipped(local, zone) || secondOccurrence(local, zone) !== undefined))
-    unsupported('a time at which the clocks change');
+  if (utc !== local && (isInDstGap(local, zone) || laterAmbiguousTime(local, zone) !== undefined))
+    throwUnsupported('a time at which the clocks change');
   return utc;
 }

@@ -27,27 +27,27 @@ import {
   columnAt,
   constant,
   digitsOf,
-  type Execution,
+  type ExecutionInputs,
   ExpressionTranslator,
   failIf,
   translatedToProto,
 } from './expression.ts';
 import { type ScanColumn, type TikvScan, translateScan } from './scan.ts';
-import { SIGNED, tikvTypeOf, unsupported } from './types.ts';
+import { SIGNED_BIGINT_TYPE, throwUnsupported, tikvTypeOf } from './types.ts';
 
 const { ExecType } = tipb;
 /** ALLOW_INVALID_DATES alone, so that TiKV accepts every stored date. Without flags, a truncation is an error. */
 const SQL_MODE = 1n << 25n;
 /** The estimated size of a value apart from the bytes of a string. */
-const VALUE_BYTES = 16;
-const MIN_STRING_BYTES = 1024;
+const ESTIMATED_VALUE_BYTES = 16;
+const MIN_STRING_LIMIT_BYTES = 1024;
 const MIN_PAGE_ROWS = 32;
 
 export const TIKV_DIALECT: TikvDialect = {
   translate: translateDag,
   evaluates: (expression) =>
     !isCastOfConstant(expression) &&
-    attempt(() => translatedToProto(new ExpressionTranslator().value(expression))) !== undefined,
+    tryTranslate(() => translatedToProto(new ExpressionTranslator().value(expression))) !== undefined,
   filters: (condition) => condition.type.class === 'int',
   runs: (dag) => translateDag(dag, undefined) !== undefined,
   // A lookup holds thousands of rows at once, so it must not get longer ones than the guard would let through.
@@ -55,8 +55,8 @@ export const TIKV_DIALECT: TikvDialect = {
 };
 
 /** Returns undefined if TiKV might not evaluate the DAG as Shoal does, with the values of this execution if given. */
-function translateDag(dag: DagRequest, execution: Execution | undefined): TikvDag | undefined {
-  return attempt(() => new DagTranslator(dag, execution).translate());
+function translateDag(dag: DagRequest, execution: ExecutionInputs | undefined): TikvDag | undefined {
+  return tryTranslate(() => new DagTranslator(dag, execution).translate());
 }
 
 /** The gateway computes such a cast beforehand, because some comparisons need to see the value of their operand. */
@@ -65,7 +65,7 @@ function isCastOfConstant(expression: Expression): boolean {
   return expression.args.every((arg) => arg.kind === 'constant' || arg.kind === 'parameter' || isCastOfConstant(arg));
 }
 
-function attempt<T>(translate: () => T): T | undefined {
+function tryTranslate<T>(translate: () => T): T | undefined {
   try {
     return translate();
   } catch (error) {
@@ -75,7 +75,7 @@ function attempt<T>(translate: () => T): T | undefined {
 }
 
 /** A column of TiKV's response. */
-interface Output {
+interface OutputColumn {
   /** The position in the output of the last executor. */
   readonly position: number;
   /** The type in Shoal. */
@@ -87,7 +87,7 @@ interface Output {
 /** The executor that ends a DAG, and what it returns. */
 interface FinalExecutor {
   readonly executor?: tipb.Executor;
-  readonly outputs: readonly Output[];
+  readonly outputs: readonly OutputColumn[];
   /** The most rows that it returns in total. */
   readonly rows: number;
   /** It returns nothing before it has read all of its input. */
@@ -105,7 +105,7 @@ class DagTranslator {
   readonly #expressions: ExpressionTranslator;
   #columns: readonly ScanColumn[];
 
-  constructor(dag: DagRequest, execution: Execution | undefined) {
+  constructor(dag: DagRequest, execution: ExecutionInputs | undefined) {
     this.#dag = dag;
     this.#scan = translateScan(dag.scan);
     this.#columns = this.#scan.columns;
@@ -117,7 +117,7 @@ class DagTranslator {
     const conditions: Expression[] = [];
     let ending: FinalExecutor | undefined;
     for (const step of this.#dag.executors) {
-      if (ending !== undefined) unsupported(`a ${step.kind} after the last executor`);
+      if (ending !== undefined) throwUnsupported(`a ${step.kind} after the last executor`);
       if (step.kind === 'projection') this.#project(step.expressions);
       else if (step.kind !== 'selection') ending = this.#finalExecutor(step);
       else {
@@ -156,13 +156,13 @@ class DagTranslator {
   /** A projection only chooses columns. Computed values are no smaller to send, and errors in them would cost a scan. */
   #project(expressions: readonly Expression[]): void {
     this.#columns = expressions.map((each) =>
-      each.kind === 'column' ? (this.#columns[each.index] as ScanColumn) : unsupported('a computed column'),
+      each.kind === 'column' ? (this.#columns[each.index] as ScanColumn) : throwUnsupported('a computed column'),
     );
     this.#expressions.columns = this.#columns;
   }
 
   /** A row without columns could not be counted, so it gets the last part of the key. */
-  #rowOutputs(): readonly Output[] {
+  #rowOutputs(): readonly OutputColumn[] {
     const columns = this.#columns.length > 0 ? this.#columns : this.#scan.key.slice(-1);
     return columns.map(({ position, type }) => ({ position, type, source: columnAt(position, tikvTypeOf(type)) }));
   }
@@ -170,13 +170,13 @@ class DagTranslator {
   #finalExecutor(step: Exclude<DagExecutor, { kind: 'selection' | 'projection' }>): FinalExecutor {
     if (step.kind === 'aggregation') return this.#aggregation(step);
     if (step.kind === 'top-n') return this.#topN(step);
-    const rows = this.#countOf(step);
+    const rows = this.#limitRowCount(step);
     const limit = { limit: BigInt(rows), partitionBy: [], truncateKeyExpr: [] };
     return { executor: { tp: ExecType.TypeLimit, limit }, outputs: this.#rowOutputs(), rows };
   }
 
   /** The count is at least 1, because TiKV panics on a limit of 0. The gateway applies the limit again. */
-  #countOf({ count, offset }: DagLimit | DagTopN): number {
+  #limitRowCount({ count, offset }: DagLimit | DagTopN): number {
     const numberOf = (each: Expression | undefined): number => Number(each ? this.#expressions.fixedValue(each) : 0);
     return Math.min(Math.max(1, numberOf(count) + numberOf(offset)), Number.MAX_SAFE_INTEGER);
   }
@@ -188,15 +188,15 @@ class DagTranslator {
       by(this.#expressions.sortKey(this.#expressions.value(expression), expression.type, 'order'), descending),
     );
     for (const { position, type, prefixLength } of this.#scan.key) {
-      if (prefixLength >= 0) unsupported('a top-N over a key with a prefix');
+      if (prefixLength >= 0) throwUnsupported('a top-N over a key with a prefix');
       const key = this.#expressions.sortKey(columnAt(position, tikvTypeOf(type)), type, 'key order');
       orderBy.push(by(key, this.#dag.scan.reverse));
     }
-    const rows = this.#countOf(step);
+    const rows = this.#limitRowCount(step);
     const outputs = this.#rowOutputs();
     if (rows > TIKV_TOP_N_ROWS) {
       // A cached plan may get a large count. TiKV then only filters, and the top-N on the gateway does the rest.
-      if (step.count.kind === 'constant' && step.offset?.kind !== 'parameter') unsupported('a large top-N');
+      if (step.count.kind === 'constant' && step.offset?.kind !== 'parameter') throwUnsupported('a large top-N');
       return { outputs, rows: Number.POSITIVE_INFINITY };
     }
     const topN = { orderBy, limit: BigInt(rows), partitionBy: [] };
@@ -208,17 +208,19 @@ class DagTranslator {
    * of its first row as further aggregates, by which the gateway sorts.
    */
   #aggregation({ groupBy, aggregates }: DagAggregation): FinalExecutor {
-    if (groupBy.length + aggregates.length === 0) unsupported('an empty aggregation');
+    if (groupBy.length + aggregates.length === 0) throwUnsupported('an empty aggregation');
     const key = groupBy.length === 0 ? [] : this.#scan.key;
     const firsts = key.map(({ position, type }) => {
       const source = columnAt(position, tikvTypeOf(type));
       return { name: 'any_value', source, type, result: source.type };
     });
     const calls = [...aggregates.map((aggregate) => this.#aggregate(aggregate)), ...firsts];
-    const groups = groupBy.map((each) => this.#expressions.sortKey(this.#output(each), each.type, 'equality'));
+    const groups = groupBy.map((each) =>
+      this.#expressions.sortKey(this.#translateOutputExpression(each), each.type, 'equality'),
+    );
     const aggFunc = calls.map(({ name, source, result }) => aggregateCall(name, result, [translatedToProto(source)]));
     const aggregation = { groupBy: groups.map(translatedToProto), aggFunc, rpnGroupBy: [], rpnAggFunc: [] };
-    const outputs: Output[] = [
+    const outputs: OutputColumn[] = [
       ...groupBy.map(({ type }, i) => ({ position: calls.length + i, type, source: groups[i] as Expression })),
       ...calls.map(({ type, source }, position) => ({ position, type, source })),
     ];
@@ -229,25 +231,25 @@ class DagTranslator {
 
   #aggregate(aggregate: AggregateDescriptor): { name: string; source: Expression; type: FieldType; result: FieldType } {
     const { name, args, type } = aggregate;
-    if (!isPushableAggregate(aggregate)) unsupported(name);
-    const [arg = constant(1, SIGNED)] = args;
+    if (!isPushableAggregate(aggregate)) throwUnsupported(name);
+    const [arg = constant(1, SIGNED_BIGINT_TYPE)] = args;
     const result = tikvTypeOf(type);
-    if (name === 'any_value') return { name, source: this.#output(arg), type, result };
+    if (name === 'any_value') return { name, source: this.#translateOutputExpression(arg), type, result };
     if (name === 'min' || name === 'max') {
-      const source = this.#expressions.sortKey(this.#output(arg), arg.type, 'order');
+      const source = this.#expressions.sortKey(this.#translateOutputExpression(arg), arg.type, 'order');
       return { name, source, type, result: source.type };
     }
     const source = this.#expressions.value(arg);
     if (name === 'sum' && arg.type.class === 'decimal') {
       const { integer, scale } = digitsOf(source);
-      if (scale > type.scale || integer + scale > MAX_DECIMAL_DIGITS) unsupported('a sum of very long decimals');
-    } else if (name !== 'count' && arg.type.class !== 'int') unsupported(`${name} of ${arg.type.name}`);
+      if (scale > type.scale || integer + scale > MAX_DECIMAL_DIGITS) throwUnsupported('a sum of very long decimals');
+    } else if (name !== 'count' && arg.type.class !== 'int') throwUnsupported(`${name} of ${arg.type.name}`);
     return { name, source, type, result };
   }
 
   /** Translates a value that is returned as it is. The scale of a computed decimal may differ in TiKV. */
-  #output(expression: Expression): Expression {
-    if (expression.type.class === 'decimal' && expression.kind !== 'column') unsupported('a computed decimal');
+  #translateOutputExpression(expression: Expression): Expression {
+    if (expression.type.class === 'decimal' && expression.kind !== 'column') throwUnsupported('a computed decimal');
     return this.#expressions.value(expression);
   }
 }
@@ -257,7 +259,7 @@ type Paging = Pick<TikvDag, 'maxPageRows' | 'concurrency'> & { readonly guard: E
 /** Chooses the page size, the prefetching and the guard that keep the responses of one stream within their limit. */
 function pagingOf({ outputs, rows, isBlocking, mixesRows }: FinalExecutor): Paging {
   const strings = outputs.filter(({ type }) => tikvTypeOf(type).class === 'bytes');
-  const fixedBytes = outputs.length * VALUE_BYTES;
+  const fixedBytes = outputs.length * ESTIMATED_VALUE_BYTES;
   const declaredBytes = strings.reduce((sum, { type }) => sum + maxBytesOf(type), fixedBytes);
   const fitting = Math.floor(TIKV_RESPONSE_BYTES / declaredBytes) - TIKV_BATCH_ROWS;
   const leastRows = Math.min(TIKV_FIRST_PAGE_ROWS, Math.floor(TIKV_RESPONSE_BYTES / fixedBytes) - TIKV_BATCH_ROWS);
@@ -270,13 +272,18 @@ function pagingOf({ outputs, rows, isBlocking, mixesRows }: FinalExecutor): Pagi
     maxPageRows: isBlocking === true ? Number.POSITIVE_INFINITY : maxPageRows,
     concurrency: Math.min(STREAM_CONCURRENCY, Math.floor(TIKV_RESPONSE_BYTES / firstBytes)),
   };
-  const stringBytes = Math.max(MIN_STRING_BYTES, Math.floor(TIKV_RESPONSE_BYTES / mostRows) - fixedBytes);
+  const stringBytes = Math.max(MIN_STRING_LIMIT_BYTES, Math.floor(TIKV_RESPONSE_BYTES / mostRows) - fixedBytes);
   if (declaredBytes - fixedBytes <= stringBytes) return { ...paging, guard: undefined };
 
-  const zero = constant(0, SIGNED);
-  const lengths = strings.map(({ source }) => call('ifnull', [call('length', [source], SIGNED), zero], SIGNED));
+  const zero = constant(0, SIGNED_BIGINT_TYPE);
+  const lengths = strings.map(({ source }) =>
+    call('ifnull', [call('length', [source], SIGNED_BIGINT_TYPE), zero], SIGNED_BIGINT_TYPE),
+  );
   const limit = mixesRows === true ? Math.floor(stringBytes / strings.length) : stringBytes;
-  return { ...paging, guard: failIf(call('>', [balancedCallTree('+', lengths), constant(limit, SIGNED)], SIGNED)) };
+  return {
+    ...paging,
+    guard: failIf(call('>', [balancedCallTree('+', lengths), constant(limit, SIGNED_BIGINT_TYPE)], SIGNED_BIGINT_TYPE)),
+  };
 }
 
 /** Strings are stored in UTF-8, whatever their character set. */

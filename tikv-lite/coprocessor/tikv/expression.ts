@@ -31,12 +31,12 @@ import type { ScanColumn } from './scan.ts';
 import {
   BINARY,
   type CollationUse,
-  SIGNED,
+  miscollatedUtf8Prefixes,
+  SIGNED_BIGINT_TYPE,
+  throwUnsupported,
   tikvCollationOf,
   tikvTypeOf,
-  UNSIGNED,
-  unsupported,
-  wrongWeightPrefixes,
+  UNSIGNED_BIGINT_TYPE,
 } from './types.ts';
 
 /** The signatures that Shoal's own stores lack or number differently. */
@@ -53,56 +53,58 @@ const INTEGER_AS_DECIMAL = fieldTypes.decimal(20, 0);
 
 const EQUALITIES: ReadonlySet<string> = new Set(['=', '<>', '<=>', 'in', 'like']);
 const COMPARISONS: ReadonlySet<string> = new Set([...EQUALITIES, '<', '<=', '>', '>=']);
-const NEGATED_TESTS: Readonly<Record<string, string>> = {
+const NEGATED_PREDICATES: Readonly<Record<string, string>> = {
   'is not null': 'is null',
   'is not true': 'is true',
   'is not false': 'is false',
 };
 
 /** The values of one execution. While a statement is planned there are none, and every parameter counts as NULL. */
-export type Execution = Pick<CoprocessorRequest, 'parameters' | 'settings'>;
+export type ExecutionInputs = Pick<CoprocessorRequest, 'parameters' | 'settings'>;
 
 /** Translates the expressions of one DAG. The results are trees over TiKV's scan columns, in the types of `types.ts`. */
 export class ExpressionTranslator {
-  readonly #execution: Execution | undefined;
-  #guards: Expression[] = [];
-  readonly #guarded = new Set<number>();
+  readonly #execution: ExecutionInputs | undefined;
+  #runtimeChecks: Expression[] = [];
+  readonly #runtimeCheckedColumns = new Set<number>();
   /** The input of the current executor. It is undefined for an expression that is checked on its own. */
   columns: readonly ScanColumn[] | undefined;
 
-  constructor(execution?: Execution) {
+  constructor(execution?: ExecutionInputs) {
     this.#execution = execution;
   }
 
   /** Returns the conditions that TiKV must evaluate before the expressions that were translated since the last call. */
   takeGuards(): readonly Expression[] {
-    const guards = this.#guards;
-    this.#guards = [];
+    const guards = this.#runtimeChecks;
+    this.#runtimeChecks = [];
     return guards;
   }
 
   condition(expression: Expression, depth = 0): Expression {
-    if (expression.type.class !== 'int') unsupported(`a condition of type ${expression.type.name}`);
+    if (expression.type.class !== 'int') throwUnsupported(`a condition of type ${expression.type.name}`);
     return this.value(expression, depth);
   }
 
   value(expression: Expression, depth = 0): Expression {
-    if (depth > MAX_DEPTH) unsupported('a deeply nested expression');
-    if (expression.kind === 'call') return this.#call(expression, depth + 1);
+    if (depth > MAX_DEPTH) throwUnsupported('a deeply nested expression');
+    if (expression.kind === 'call') return this.#translateCall(expression, depth + 1);
     const type = tikvTypeOf(expression.type);
     if (expression.kind === 'column') return columnAt(this.columns?.[expression.index]?.position ?? 0, type);
     const value = this.fixedValue(expression);
-    if (value !== null && expression.type.name === 'timestamp') return constant(this.#utc(value, utcOfInstant), type);
+    if (value !== null && expression.type.name === 'timestamp')
+      return constant(this.#convertToUtc(value, utcOfInstant), type);
     return constant(typeof value === 'string' ? Buffer.from(value, 'utf8') : value, type);
   }
 
   /** Returns the value of a constant or a parameter. */
   fixedValue(expression: Expression): Datum {
-    if (!isFixed(expression) || expression.type.class === 'json') unsupported('a computed constant');
-    if (expression.kind === 'parameter' && expression.mayFail === true) unsupported('a subquery that may fail');
+    if (!isFixed(expression) || expression.type.class === 'json') throwUnsupported('a computed constant');
+    if (expression.kind === 'parameter' && expression.mayFail === true) throwUnsupported('a subquery that may fail');
     const value =
       expression.kind === 'constant' ? expression.value : (this.#execution?.parameters[expression.index] ?? null);
-    if (value !== null && !isRepresentable(value, expression.type)) unsupported(`this ${expression.type.name} value`);
+    if (value !== null && !isRepresentable(value, expression.type))
+      throwUnsupported(`this ${expression.type.name} value`);
     return value;
   }
 
@@ -118,31 +120,34 @@ export class ExpressionTranslator {
   /** Returns the collation for comparing the operands, and guards against the strings that TiKV would get wrong. */
   #collate(operands: readonly Expression[], type: FieldType, use: CollationUse): Collation {
     const collation = tikvCollationOf(type, use);
-    const misweighed = wrongWeightPrefixes(collation);
+    const misweighed = miscollatedUtf8Prefixes(collation);
     if (misweighed.length === 0) return collation;
-    for (const leaf of operands.flatMap(stringSources)) {
+    for (const leaf of operands.flatMap(stringLeafOperands)) {
       if (leaf.kind === 'constant' && misweighed.some((bytes) => (leaf.value as Buffer | null)?.includes(bytes)))
-        unsupported('a character that TiKV weighs differently');
-      if (leaf.kind !== 'column' || this.#guarded.has(leaf.index)) continue;
-      this.#guarded.add(leaf.index);
-      const found = misweighed.map((bytes) => call('binary instr', [leaf, constant(bytes, BINARY)], SIGNED));
-      this.#guards.push(failIf(balancedCallTree('or', found)));
+        throwUnsupported('a character that TiKV weighs differently');
+      if (leaf.kind !== 'column' || this.#runtimeCheckedColumns.has(leaf.index)) continue;
+      this.#runtimeCheckedColumns.add(leaf.index);
+      const found = misweighed.map((bytes) =>
+        call('binary instr', [leaf, constant(bytes, BINARY)], SIGNED_BIGINT_TYPE),
+      );
+      this.#runtimeChecks.push(failIf(balancedCallTree('or', found)));
     }
     return collation;
   }
 
-  #utc(local: Datum, convert: typeof utcOfInstant): Datum {
+  #convertToUtc(local: Datum, convert: typeof utcOfInstant): Datum {
     const zone = this.#execution?.settings.timeZone;
     return zone === undefined || local === null ? null : convert(local as DateTime, zone);
   }
 
-  #call(node: CallExpression, depth: number): Expression {
+  #translateCall(node: CallExpression, depth: number): Expression {
     const { name, args } = node;
-    if (COMPARISONS.has(name)) return this.#enumTest(node) ?? this.#comparison(node, depth);
-    const negated = NEGATED_TESTS[name];
-    if (negated !== undefined) return call('not', [this.#call({ ...node, name: negated }, depth + 1)], SIGNED);
+    if (COMPARISONS.has(name)) return this.#translateEnumPredicate(node) ?? this.#translateComparison(node, depth);
+    const negated = NEGATED_PREDICATES[name];
+    if (negated !== undefined)
+      return call('not', [this.#translateCall({ ...node, name: negated }, depth + 1)], SIGNED_BIGINT_TYPE);
     const [first] = args;
-    if (first === undefined) unsupported(name);
+    if (first === undefined) throwUnsupported(name);
     const type = tikvTypeOf(node.type);
     const values = (): Expression[] => args.map((arg) => this.value(arg, depth));
     const integers = (): Expression[] => args.map((arg) => this.condition(arg, depth));
@@ -173,7 +178,7 @@ export class ExpressionTranslator {
       case 'case':
       case 'ifnull':
       case 'coalesce':
-        return this.#conditional(node, depth);
+        return this.#translateConditional(node, depth);
       case 'cast':
       case 'to decimal':
         return implicitCast(this.value(first, depth), first.type, node.type);
@@ -190,35 +195,36 @@ export class ExpressionTranslator {
       case 'octet_length':
         return call(name, values(), type);
     }
-    return unsupported(name);
+    return throwUnsupported(name);
   }
 
-  #comparison({ name, args }: CallExpression, depth: number): Expression {
+  #translateComparison({ name, args }: CallExpression, depth: number): Expression {
     const { type } = args[0] as Expression;
-    if (args.some((arg) => arg.type.class !== type.class)) unsupported('a comparison of different types');
-    if (name === 'like' && args.length > 2) unsupported('LIKE with an escape character');
+    if (args.some((arg) => arg.type.class !== type.class)) throwUnsupported('a comparison of different types');
+    if (name === 'like' && args.length > 2) throwUnsupported('LIKE with an escape character');
     const hasTimestamp = args.some((arg) => arg.type.name === 'timestamp' || localTimeOperand(arg) !== undefined);
     const operands = hasTimestamp ? this.#timestampOperands(args, depth) : args.map((arg) => this.value(arg, depth));
     const collation = this.#collate(operands, type, EQUALITIES.has(name) ? 'equality' : 'order');
-    if (name === 'in' && type.class === 'int' && hasAmbiguousBits(operands)) unsupported('IN over both integer ranges');
+    if (name === 'in' && type.class === 'int' && hasAmbiguousBits(operands))
+      throwUnsupported('IN over both integer ranges');
     // TiKV takes the collation from the type of the result, and LIKE takes the character set from its operands.
-    const result = { ...SIGNED, collation };
+    const result = { ...SIGNED_BIGINT_TYPE, collation };
     if (name !== 'like') return call(name, operands, result);
     const texts = operands.map((operand) => ({
       ...operand,
       type: type.class === 'string' ? fieldTypes.longtext(collation) : BINARY,
     }));
-    return call(name, [...texts, constant(BACKSLASH, SIGNED)], result);
+    return call(name, [...texts, constant(BACKSLASH, SIGNED_BIGINT_TYPE)], result);
   }
 
   /** Translates the operands of a comparison with a TIMESTAMP to UTC. See `timestamp-comparison.ts` in the engine. */
   #timestampOperands(args: readonly Expression[], depth: number): Expression[] {
     if (args.every(({ type }) => type.name === 'timestamp')) return args.map((arg) => this.value(arg, depth));
-    if (args.filter((arg) => !isFixed(arg)).length !== 1) unsupported('a comparison of local times');
+    if (args.filter((arg) => !isFixed(arg)).length !== 1) throwUnsupported('a comparison of local times');
     return args.map((arg) => {
-      if (isFixed(arg)) return constant(this.#utc(this.fixedValue(arg), utcOfLocalTime), tikvTypeOf(arg.type));
+      if (isFixed(arg)) return constant(this.#convertToUtc(this.fixedValue(arg), utcOfLocalTime), tikvTypeOf(arg.type));
       const timestamp = localTimeOperand(arg) ?? arg;
-      if (timestamp.type.name !== 'timestamp' || isFixed(timestamp)) unsupported('a comparison of local times');
+      if (timestamp.type.name !== 'timestamp' || isFixed(timestamp)) throwUnsupported('a comparison of local times');
       return this.value(timestamp, depth);
     });
   }
@@ -227,7 +233,7 @@ export class ExpressionTranslator {
    * Translates a comparison of an ENUM column's text with constants. The gateway compares each member, under any
    * collation, and TiKV only looks up the stored number.
    */
-  #enumTest(node: CallExpression): Expression | undefined {
+  #translateEnumPredicate(node: CallExpression): Expression | undefined {
     const [operand, ...others] = node.args.filter((arg) => !isFixed(arg));
     let column: Expression | undefined = operand;
     while (column?.kind === 'call' && column.name === 'cast' && column.args[0]?.type.charset === column.type.charset)
@@ -238,35 +244,38 @@ export class ExpressionTranslator {
     if (!isPlain || operand?.type.class !== 'string' || members > MAX_ENUM_MEMBERS) return undefined;
     for (const arg of node.args) if (arg !== operand) this.fixedValue(arg);
     const stored = this.value(column);
-    if (this.#execution === undefined) return call('is null', [stored], SIGNED);
+    if (this.#execution === undefined) return call('is null', [stored], SIGNED_BIGINT_TYPE);
 
     const evaluation = new DagEvaluation(this.#execution.parameters, this.#execution.settings, () => undefined);
     const { evaluateRow } = compileExpression(node);
     const row: Datum[] = [];
     // Number 0 is the empty string that replaces an invalid value. The number after the last keeps the lists non-empty.
-    const lists = [0, 1].map(() => [stored, constant(members + 1, UNSIGNED)]);
+    const lists = [0, 1].map(() => [stored, constant(members + 1, UNSIGNED_BIGINT_TYPE)]);
     for (let number = 0; number <= members; number++) {
       row[column.index] = number;
       const outcome = evaluateRow(row, evaluation);
-      if (outcome !== null) lists[Number(outcome)]?.push(constant(number, UNSIGNED));
+      if (outcome !== null) lists[Number(outcome)]?.push(constant(number, UNSIGNED_BIGINT_TYPE));
     }
-    const branches = lists.flatMap((list, outcome) => [call('in', list, SIGNED), constant(outcome, SIGNED)]);
-    return call('case', branches, SIGNED);
+    const branches = lists.flatMap((list, outcome) => [
+      call('in', list, SIGNED_BIGINT_TYPE),
+      constant(outcome, SIGNED_BIGINT_TYPE),
+    ]);
+    return call('case', branches, SIGNED_BIGINT_TYPE);
   }
 
   /** Translates a constant that is cast to a decimal type that holds it exactly, as is the 0 in `COALESCE(price, 0)`. */
   #widenedConstant(operand: Expression, type: FieldType): Expression {
     const isExact = operand.type.class === 'int' || operand.type.class === 'decimal';
-    if (!isExact || type.class !== 'decimal') unsupported('an explicit cast');
+    if (!isExact || type.class !== 'decimal') throwUnsupported('an explicit cast');
     const value = this.fixedValue(operand);
     if (value === null) return constant(null, tikvTypeOf(type));
     const decimal = value instanceof Decimal ? value : Decimal.fromInt(value as number | bigint);
     const fits = decimal.scale <= type.scale && decimal.integerDigits <= type.length - type.scale;
-    if (!fits || (type.unsigned && decimal.coefficient < 0)) unsupported('a cast that changes a value');
+    if (!fits || (type.unsigned && decimal.coefficient < 0)) throwUnsupported('a cast that changes a value');
     return constant(decimal.round(type.scale), tikvTypeOf(type));
   }
 
-  #conditional({ name, args, type }: CallExpression, depth: number): Expression {
+  #translateConditional({ name, args, type }: CallExpression, depth: number): Expression {
     const isCondition = (i: number): boolean =>
       name === 'if' ? i === 0 : name === 'case' && i % 2 === 0 && i + 1 < args.length;
     const translated = args.map((arg, i) => {
@@ -275,7 +284,7 @@ export class ExpressionTranslator {
       const value = this.value(arg, depth);
       const number = value.kind === 'constant' && arg.type.class === 'int' ? Number(value.value) : -1;
       const isSmall = number >= 0 && number < Number(MAX_INT64);
-      return hasSameValues(arg, type, isSmall) ? value : unsupported(`${name} over different types`);
+      return isBitCompatibleWith(arg, type, isSmall) ? value : throwUnsupported(`${name} over different types`);
     });
     return call(name, translated, tikvTypeOf(type));
   }
@@ -293,7 +302,7 @@ function isUtf8({ class: typeClass, charset }: FieldType): boolean {
  * Returns whether the expression's values mean the same as values of `type`, although TiKV keeps only their bits. A
  * small constant is the same whether it is signed or not.
  */
-function hasSameValues(expression: Expression, type: FieldType, isSmall: boolean): boolean {
+function isBitCompatibleWith(expression: Expression, type: FieldType, isSmall: boolean): boolean {
   const own = expression.type;
   if (own.class !== type.class || type.class === 'json') return false;
   if (type.class === 'datetime') return (own.name === 'timestamp') === (type.name === 'timestamp');
@@ -308,9 +317,9 @@ function hasAmbiguousBits(operands: readonly Expression[]): boolean {
 }
 
 /** Returns the columns and constants whose value a translated string expression may have. */
-function stringSources(expression: Expression): Expression[] {
+function stringLeafOperands(expression: Expression): Expression[] {
   if (expression.type.class !== 'bytes') return [];
-  return expression.kind === 'call' ? expression.args.flatMap(stringSources) : [expression];
+  return expression.kind === 'call' ? expression.args.flatMap(stringLeafOperands) : [expression];
 }
 
 function implicitCast(operand: Expression, from: FieldType, to: FieldType): Expression {
@@ -324,34 +333,34 @@ function implicitCast(operand: Expression, from: FieldType, to: FieldType): Expr
     // Strings are stored in UTF-8, whatever their character set.
     (isUtf8(from) && (to.class === 'bytes' || (to.class === 'string' && to.charset.name === 'utf8mb4'))) ||
     (from.class === 'datetime' && from.name !== 'timestamp' && to.name === 'datetime');
-  return keepsValue ? operand : unsupported(`a cast from ${from.name} to ${to.name}`);
+  return keepsValue ? operand : throwUnsupported(`a cast from ${from.name} to ${to.name}`);
 }
 
 /** Returns `translated` if TiKV computes the arithmetic operation `node` with the same range and precision. */
 function checkedArithmetic(node: CallExpression, translated: CallExpression): Expression {
   const { name, args, type } = translated;
-  if (node.args.some((arg) => arg.type.class !== node.type.class)) unsupported(`${name} over different types`);
+  if (node.args.some((arg) => arg.type.class !== node.type.class)) throwUnsupported(`${name} over different types`);
   const isDivision = name === '%' || name === 'mod' || name === 'div';
   if (isDivision) {
     // TiKV does not warn about a division by zero, and panics on the remainder of the smallest integer and −1.
     const divisor = args[1];
     const isSafe = divisor?.kind === 'constant' && (divisor.value === null || Number(divisor.value) > 0);
-    if (type.class !== 'int' || !isSafe) unsupported(`${name} without a positive constant divisor`);
+    if (type.class !== 'int' || !isSafe) throwUnsupported(`${name} without a positive constant divisor`);
   }
   if (type.class === 'int') {
     const deciding = name === 'unary -' ? [] : name === '%' || name === 'mod' ? args.slice(0, 1) : args;
-    if (type.unsigned !== deciding.some((arg) => arg.type.unsigned)) unsupported(`${name} with a change of sign`);
+    if (type.unsigned !== deciding.some((arg) => arg.type.unsigned)) throwUnsupported(`${name} with a change of sign`);
   } else if (type.class === 'decimal') {
     const { integer, scale } = digitsOf(translated);
-    const words = args.map(digitsOf).map((each) => wordsOf(each.integer) + 1 + wordsOf(each.scale));
+    const words = args.map(digitsOf).map((each) => decimalWordCount(each.integer) + 1 + decimalWordCount(each.scale));
     const fits = name !== '*' || words.reduce((sum, count) => sum + count) <= DECIMAL_WORDS;
     if (!fits || scale > Math.min(type.scale, MAX_DECIMAL_SCALE) || integer + scale > MAX_DECIMAL_DIGITS)
-      unsupported(`${name} over very long decimals`);
-  } else if (type.class !== 'real') unsupported(`${name} over ${node.type.name}`);
+      throwUnsupported(`${name} over very long decimals`);
+  } else if (type.class !== 'real') throwUnsupported(`${name} over ${node.type.name}`);
   return translated;
 }
 
-function wordsOf(digits: number): number {
+function decimalWordCount(digits: number): number {
   return Math.ceil(digits / WORD_DIGITS);
 }
 
@@ -398,13 +407,17 @@ export function balancedCallTree(name: string, operands: readonly Expression[]):
   return call(
     name,
     [balancedCallTree(name, operands.slice(0, half)), balancedCallTree(name, operands.slice(half))],
-    SIGNED,
+    SIGNED_BIGINT_TYPE,
   );
 }
 
 /** Returns a condition that keeps every row, but fails the request with an overflow if `test` is true for one. */
 export function failIf(test: Expression): Expression {
-  return call('+', [call('is true', [test], SIGNED), constant(MAX_INT64, SIGNED)], SIGNED);
+  return call(
+    '+',
+    [call('is true', [test], SIGNED_BIGINT_TYPE), constant(MAX_INT64, SIGNED_BIGINT_TYPE)],
+    SIGNED_BIGINT_TYPE,
+  );
 }
 
 const IDENTITY_SCOPE = { column: (index: number) => index, parameter: () => null };
@@ -414,7 +427,7 @@ export function translatedToProto(expression: Expression): tipb.Expr {
   const { name, args, type } = expression;
   return {
     tp: tipb.ExprType.ScalarFunc,
-    sig: TIKV_SIGNATURES[name as keyof typeof TIKV_SIGNATURES] ?? signatureOf(expression) ?? unsupported(name),
+    sig: TIKV_SIGNATURES[name as keyof typeof TIKV_SIGNATURES] ?? signatureOf(expression) ?? throwUnsupported(name),
     children: args.map(translatedToProto),
     fieldType: fieldTypeToProto(type),
     orderBy: [],

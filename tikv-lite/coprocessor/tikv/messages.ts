@@ -23,20 +23,20 @@ import {
 import { outputTypes } from '../compile-dag.ts';
 import { MAX_BATCH_ROWS } from '../limits.ts';
 import type { CoprocessorReply, CoprocessorRequest, TikvDag } from '../request.ts';
-import { DAG_REQUEST, examinedIn, rangeToProto, remaining, rowsFromBytes } from '../wire/messages.ts';
+import { DAG_REQUEST_TYPE, rangeToProto, remaining, rowsFromBytes, scanStatisticsOf } from '../wire/messages.ts';
 
 /** The length of a record key with an integer handle. */
 export const INT_RECORD_KEY_BYTES = HANDLE_START + 8;
 const REFUSED: CoprocessorReply = { kind: 'refused' };
 
 export function tikvRequestToProto(request: CoprocessorRequest, translated: TikvDag): coprocessor.Request {
-  const isIntRecords = readsIntRecords(request);
+  const isIntRecords = scansIntHandleRows(request);
   const asPoint = ({ start, end }: KeyRange): KeyRange =>
     isIntRecords && start.length === INT_RECORD_KEY_BYTES && end === nextKey(start)
       ? { start, end: prefixNextKey(start) }
       : { start, end };
   return coprocessor.Request.create({
-    tp: DAG_REQUEST,
+    tp: DAG_REQUEST_TYPE,
     data: tipb.DAGRequest.encode(translated.message).finish(),
     startTs: request.at.ts,
     ranges: rangesOf(request).map((range) => rangeToProto(asPoint(range))),
@@ -44,7 +44,7 @@ export function tikvRequestToProto(request: CoprocessorRequest, translated: Tikv
   });
 }
 
-function readsIntRecords({ dag: { scan } }: CoprocessorRequest): boolean {
+function scansIntHandleRows({ dag: { scan } }: CoprocessorRequest): boolean {
   return scan.index === undefined && !scan.table.isCommonHandle;
 }
 
@@ -53,7 +53,7 @@ function readsIntRecords({ dag: { scan } }: CoprocessorRequest): boolean {
  * starts with less than a whole key, such as that of all records, therefore starts at its smallest possible key instead.
  */
 function rangesOf(request: CoprocessorRequest): readonly KeyRange[] {
-  if (!readsIntRecords(request)) return request.ranges;
+  if (!scansIntHandleRows(request)) return request.ranges;
   return request.ranges
     .map(({ start, end }) => ({ start: start.padEnd(INT_RECORD_KEY_BYTES, '\0') as Key, end }))
     .filter(({ start, end }) => end === undefined || start < end);
@@ -82,10 +82,12 @@ export function tikvReplyFromProto(
     .filter(({ length }) => length > 0)
     .map(({ length, columns }) => ({
       length,
-      columns: wanted.map((type, i) => plainVector(type, restored(columns[i]?.values ?? [], type, settings.timeZone))),
+      columns: wanted.map((type, i) =>
+        plainVector(type, restoreZoneAndScale(columns[i]?.values ?? [], type, settings.timeZone)),
+      ),
     }));
   const rest = remaining({ dag, ranges: rangesOf(request) }, response.range);
-  return { kind: 'rows', batches, warnings: [], rest, examined: examinedIn(response) };
+  return { kind: 'rows', batches, warnings: [], rest, examined: scanStatisticsOf(response) };
 }
 
 /** Sorts groups by the key of their first row, whose parts are their last columns. */
@@ -111,7 +113,7 @@ function inScanOrder(chunks: readonly Batch[], key: NonNullable<TikvDag['groupKe
 }
 
 /** Converts a TIMESTAMP to the session's time zone, and gives a decimal back the trailing zeros that TiKV may drop. */
-function restored(values: Datum[], type: FieldType, zone: TimeZone): Datum[] {
+function restoreZoneAndScale(values: Datum[], type: FieldType, zone: TimeZone): Datum[] {
   if (type.name === 'timestamp') return values.map((value) => value && timestampFromUtc(value as DateTime, zone));
   if (type.class !== 'decimal') return values;
   return values.map((value) =>

@@ -19,14 +19,14 @@ import {
 import type { DagScan } from '../dag.ts';
 import { writeDatum } from '../wire/datum.ts';
 import { collationToProto, typeCode, typeFlags } from '../wire/field-type.ts';
-import { BINARY, collationNamed, SIGNED, tikvTypeOf, unsupported } from './types.ts';
+import { BINARY, collationNamed, SIGNED_BIGINT_TYPE, throwUnsupported, tikvTypeOf } from './types.ts';
 
 const ROW_ID = -1n;
 /**
  * The type of every string that an index entry repeats in its value. Under a `_bin` collation, TiKV would expect only
  * the number of trailing spaces there.
  */
-const RESTORED_TEXT = fieldTypes.longtext(collationNamed('utf8mb4_general_ci'));
+const INDEX_RESTORED_STRING_TYPE = fieldTypes.longtext(collationNamed('utf8mb4_general_ci'));
 
 /** A column that TiKV's scan outputs. */
 export interface ScanColumn {
@@ -50,7 +50,7 @@ export interface TikvScan {
 
 export function translateScan({ table, index, offsets, types, reverse }: DagScan): TikvScan {
   if (index !== undefined && (!isOrderedIndex(index) || index.columns.some((part) => part.descending)))
-    unsupported(`a scan of index ${index.name}`);
+    throwUnsupported(`a scan of index ${index.name}`);
   const columnAt = (offset: number): ColumnInfo => table.columns[offset] as ColumnInfo;
   const infos: tipb.ColumnInfo[] = [];
   /** The positions of the columns whose whole value is listed, by their offsets in the table. */
@@ -77,14 +77,18 @@ export function translateScan({ table, index, offsets, types, reverse }: DagScan
   if (!table.isCommonHandle) {
     const [offset = -1] = handleLayoutOf(table).columnOffsets;
     const position =
-      infos.push({ ...typeToProto(table.columns[offset]?.type ?? SIGNED), columnId: ROW_ID, pkHandle: true }) - 1;
+      infos.push({
+        ...typeToProto(table.columns[offset]?.type ?? SIGNED_BIGINT_TYPE),
+        columnId: ROW_ID,
+        pkHandle: true,
+      }) - 1;
     positions.set(offset, position);
     // Keys order an unsigned handle as if it were signed.
-    key.push({ position, type: SIGNED, prefixLength: -1 });
+    key.push({ position, type: SIGNED_BIGINT_TYPE, prefixLength: -1 });
   }
   const columns = offsets.map((offset, i): ScanColumn => {
     if (!positions.has(offset)) {
-      if (index !== undefined || offset < 0) unsupported('a column that the scanned entries lack');
+      if (index !== undefined || offset < 0) throwUnsupported('a column that the scanned entries lack');
       positions.set(offset, infos.push(columnToProto(columnAt(offset))) - 1);
     }
     return { position: positions.get(offset) as number, type: types[i] as FieldType };
@@ -105,7 +109,7 @@ export function translateScan({ table, index, offsets, types, reverse }: DagScan
 
 /** Every column is nullable, so that a row that was written before the column was added never counts as corrupt. */
 function typeToProto(type: FieldType): tipb.ColumnInfo {
-  const sent = needsRestoredData(type) ? RESTORED_TEXT : tikvTypeOf(type);
+  const sent = needsRestoredData(type) ? INDEX_RESTORED_STRING_TYPE : tikvTypeOf(type);
   return {
     tp: typeCode(sent),
     collation: collationToProto(sent),

@@ -9,15 +9,15 @@ import { defined } from '../../../base/index.ts';
 import { binaryCollation, type Collation, type FieldType, fieldTypes, findCollation } from '../../../engine/index.ts';
 import { WireError } from '../wire/expression.ts';
 
-export const SIGNED = fieldTypes.bigint();
-export const UNSIGNED = fieldTypes.bigint({ unsigned: true });
+export const SIGNED_BIGINT_TYPE = fieldTypes.bigint();
+export const UNSIGNED_BIGINT_TYPE = fieldTypes.bigint({ unsigned: true });
 export const BINARY = fieldTypes.longblob();
 const DOUBLE = fieldTypes.double();
 const DATETIME = fieldTypes.datetime(6);
 const TIME = fieldTypes.time(6);
 
 /** Ends the translation of something that TiKV might not evaluate exactly as Shoal does. */
-export function unsupported(what: string): never {
+export function throwUnsupported(what: string): never {
   throw new WireError(`${what} is not pushed down to TiKV`);
 }
 
@@ -25,14 +25,14 @@ export function unsupported(what: string): never {
 export function tikvTypeOf(type: FieldType): FieldType {
   switch (type.class) {
     case 'int':
-      return type.unsigned ? UNSIGNED : SIGNED;
+      return type.unsigned ? UNSIGNED_BIGINT_TYPE : SIGNED_BIGINT_TYPE;
     case 'enum':
     case 'set':
-      return UNSIGNED;
+      return UNSIGNED_BIGINT_TYPE;
     case 'real':
       return DOUBLE;
     case 'decimal':
-      if (type.computedScale !== undefined) unsupported('a quotient');
+      if (type.computedScale !== undefined) throwUnsupported('a quotient');
       return { ...type, unsigned: false, zerofill: false, nullable: true };
     case 'string':
     case 'bytes':
@@ -43,7 +43,7 @@ export function tikvTypeOf(type: FieldType): FieldType {
     case 'time':
       return TIME;
     case 'null':
-      return unsupported('an untyped NULL');
+      return throwUnsupported('an untyped NULL');
   }
 }
 
@@ -54,7 +54,7 @@ export type CollationUse = 'equality' | 'key order' | 'order';
  * The collations whose weights are the same in TiKV, with the name that TiKV has for them. Under PAD SPACE, TiKV removes
  * trailing spaces, as index keys do, whereas SQL pads the shorter string. The two orders differ for a tab, for example.
  */
-const COLLATIONS: Readonly<Record<string, string>> = {
+const TIKV_COLLATION_NAMES: Readonly<Record<string, string>> = {
   utf8mb4_0900_ai_ci: 'utf8mb4_0900_ai_ci',
   utf8mb4_0900_bin: 'utf8mb4_0900_bin',
   utf8mb4_bin: 'utf8mb4_bin',
@@ -69,11 +69,11 @@ export function collationNamed(name: string): Collation {
 
 /** Returns the collation under which TiKV compares values of the type. */
 export function tikvCollationOf(type: FieldType, use: CollationUse): Collation {
-  if (type.class === 'json') unsupported('a comparison of JSON values');
+  if (type.class === 'json') throwUnsupported('a comparison of JSON values');
   if (type.class !== 'string') return binaryCollation;
   const { name, padSpace } = type.collation;
-  const known = COLLATIONS[name];
-  if (known === undefined || (padSpace && use === 'order')) unsupported(`${use} under ${name}`);
+  const known = TIKV_COLLATION_NAMES[name];
+  if (known === undefined || (padSpace && use === 'order')) throwUnsupported(`${use} under ${name}`);
   return collationNamed(known);
 }
 
@@ -82,9 +82,9 @@ export function tikvCollationOf(type: FieldType, use: CollationUse): Collation {
  * end of its weight table, and makes it panic. The compatibility ideographs from U+2F800, and the tags and variation
  * selectors from U+E0000, are missing from that table and get other weights than in MySQL.
  */
-const WRONG_WEIGHT_PREFIXES: readonly Buffer[] = ['f0acbaa1', 'f0af', 'f3a0'].map((hex) => Buffer.from(hex, 'hex'));
+const MISCOLLATED_UTF8_PREFIXES: readonly Buffer[] = ['f0acbaa1', 'f0af', 'f3a0'].map((hex) => Buffer.from(hex, 'hex'));
 
 /** Returns the byte sequences that a string must not contain if TiKV is to compare it under the collation. */
-export function wrongWeightPrefixes(collation: Collation): readonly Buffer[] {
-  return collation.name === 'utf8mb4_0900_ai_ci' ? WRONG_WEIGHT_PREFIXES : [];
+export function miscollatedUtf8Prefixes(collation: Collation): readonly Buffer[] {
+  return collation.name === 'utf8mb4_0900_ai_ci' ? MISCOLLATED_UTF8_PREFIXES : [];
 }

@@ -28,15 +28,15 @@ const { ExecType } = tipb;
 const MAX_EXECUTORS = 64;
 /** DAGRequest.flags. */
 const TRUNCATE_AS_WARNING = 1n << 1n;
-const IN_INSERT = 1n << 3n;
-const IN_UPDATE_OR_DELETE = 1n << 4n;
-const IN_SELECT = 1n << 5n;
+const IN_INSERT_FLAG = 1n << 3n;
+const IN_UPDATE_OR_DELETE_FLAG = 1n << 4n;
+const IN_SELECT_FLAG = 1n << 5n;
 /** Shoal's extension: the client reads the mark on the second occurrence of a local time. Other stores ignore it. */
-const READS_REPEAT_MARKS = 1n << 48n;
+const READS_DST_FOLD_FLAG = 1n << 48n;
 const MAX_UINT64 = 2n ** 64n - 1n;
 const MAX_PACKET = 64n * 1024n * 1024n;
 
-const MODES: readonly (readonly [keyof SqlMode, bigint])[] = [
+const SQL_MODE_BITS: readonly (readonly [keyof SqlMode, bigint])[] = [
   ['realAsFloat', 1n << 0n],
   ['pipesAsConcat', 1n << 1n],
   ['ansiQuotes', 1n << 2n],
@@ -76,8 +76,8 @@ export function dagToProto(request: CoprocessorRequest): tipb.DAGRequest {
   return tipb.DAGRequest.create({
     executors,
     outputOffsets: [...(mapped ?? outputTypes(dag).keys())],
-    flags: flagsOf(settings) | (settings.timeZone.isFixed || settings.omitsRepeatMarks ? 0n : READS_REPEAT_MARKS),
-    sqlMode: MODES.reduce((bits, [mode, bit]) => (settings.sqlMode[mode] ? bits | bit : bits), 0n),
+    flags: flagsOf(settings) | (settings.timeZone.isFixed || settings.omitsRepeatMarks ? 0n : READS_DST_FOLD_FLAG),
+    sqlMode: SQL_MODE_BITS.reduce((bits, [mode, bit]) => (settings.sqlMode[mode] ? bits | bit : bits), 0n),
     timeZoneName: offset ? '' : settings.timeZone.name,
     timeZoneOffset: offset ? BigInt(settings.timeZone.offsetSecondsAt(0)) : 0n,
     maxAllowedPacket: BigInt(settings.maxAllowedPacket),
@@ -88,9 +88,9 @@ export function dagToProto(request: CoprocessorRequest): tipb.DAGRequest {
 
 function flagsOf({ statementKind, ignoreErrors }: DagSettings): bigint {
   const lenient = ignoreErrors ? TRUNCATE_AS_WARNING : 0n;
-  if (statementKind === 'insert') return IN_INSERT | lenient;
-  if (statementKind === 'update' || statementKind === 'delete') return IN_UPDATE_OR_DELETE | lenient;
-  return IN_SELECT | TRUNCATE_AS_WARNING;
+  if (statementKind === 'insert') return IN_INSERT_FLAG | lenient;
+  if (statementKind === 'update' || statementKind === 'delete') return IN_UPDATE_OR_DELETE_FLAG | lenient;
+  return IN_SELECT_FLAG | TRUNCATE_AS_WARNING;
 }
 
 function executorToProto(step: DagExecutor, scope: EncodeScope, request: CoprocessorRequest): tipb.Executor {
@@ -111,18 +111,18 @@ function executorToProto(step: DagExecutor, scope: EncodeScope, request: Coproce
         expr: expressionToProto(expression, scope),
         desc: descending,
       }));
-      const limit = countOf(step.count, step.offset, request);
+      const limit = limitPlusOffset(step.count, step.offset, request);
       return { tp: ExecType.TypeTopN, topN: { orderBy, limit, partitionBy: [] } };
     }
     case 'limit': {
-      const limit = countOf(step.count, step.offset, request);
+      const limit = limitPlusOffset(step.count, step.offset, request);
       return { tp: ExecType.TypeLimit, limit: { limit, partitionBy: [], truncateKeyExpr: [] } };
     }
   }
 }
 
 /** At most what uint64 holds: `LIMIT 5, 18446744073709551615` is how MySQL's users ask for all rows from an offset on. */
-function countOf(count: Expression, offset: Expression | undefined, request: CoprocessorRequest): bigint {
+function limitPlusOffset(count: Expression, offset: Expression | undefined, request: CoprocessorRequest): bigint {
   const evaluation = new DagEvaluation(request.parameters, request.settings, () => undefined);
   const value = (expression: Expression): bigint => {
     const datum: Datum = compileExpression(expression).evaluateRow([], evaluation);
@@ -174,33 +174,33 @@ function executorFromProto(executor: tipb.Executor, types: readonly FieldType[])
       if (expr === undefined) throw new WireError('an ORDER BY item has no expression');
       return { expression: expressionFromProto(expr, types), descending: desc === true };
     });
-    return { kind: 'top-n', items, count: constantCount(topN.limit), offset: undefined };
+    return { kind: 'top-n', items, count: limitConstant(topN.limit), offset: undefined };
   }
-  if (limit !== undefined) return { kind: 'limit', count: constantCount(limit.limit), offset: undefined };
+  if (limit !== undefined) return { kind: 'limit', count: limitConstant(limit.limit), offset: undefined };
   throw new WireError(`executor type ${executor.tp} is not supported`);
 }
 
-function constantCount(value: bigint | undefined): Expression {
+function limitConstant(value: bigint | undefined): Expression {
   return { kind: 'constant', value: Number(value ?? 0n), type: fieldTypes.bigint() };
 }
 
 function settingsFromProto(message: tipb.DAGRequest): DagSettings {
   const { flags = 0n, sqlMode = 0n, timeZoneName = '', timeZoneOffset = 0n } = message;
-  const timeZone = findTimeZone(timeZoneName === '' ? offsetName(Number(timeZoneOffset)) : timeZoneName);
+  const timeZone = findTimeZone(timeZoneName === '' ? formatZoneOffset(Number(timeZoneOffset)) : timeZoneName);
   if (timeZone === undefined) throw new WireError(`unknown time zone ${timeZoneName}`);
-  const isWrite = (flags & (IN_INSERT | IN_UPDATE_OR_DELETE)) !== 0n;
-  const modes = Object.fromEntries(MODES.map(([mode, bit]) => [mode, (sqlMode & bit) !== 0n]));
+  const isWrite = (flags & (IN_INSERT_FLAG | IN_UPDATE_OR_DELETE_FLAG)) !== 0n;
+  const modes = Object.fromEntries(SQL_MODE_BITS.map(([mode, bit]) => [mode, (sqlMode & bit) !== 0n]));
   return {
     sqlMode: modes as unknown as SqlMode,
     timeZone,
-    statementKind: (flags & IN_INSERT) !== 0n ? 'insert' : isWrite ? 'update' : 'select',
+    statementKind: (flags & IN_INSERT_FLAG) !== 0n ? 'insert' : isWrite ? 'update' : 'select',
     ignoreErrors: isWrite && (flags & TRUNCATE_AS_WARNING) !== 0n,
     maxAllowedPacket: Number(message.maxAllowedPacket ?? MAX_PACKET),
-    ...(!timeZone.isFixed && (flags & READS_REPEAT_MARKS) === 0n && { omitsRepeatMarks: true }),
+    ...(!timeZone.isFixed && (flags & READS_DST_FOLD_FLAG) === 0n && { omitsRepeatMarks: true }),
   };
 }
 
-function offsetName(seconds: number): string {
+function formatZoneOffset(seconds: number): string {
   const minutes = Math.round(Math.abs(seconds) / 60);
   const pad = (value: number): string => String(value).padStart(2, '0');
   return `${seconds < 0 ? '-' : '+'}${pad(Math.floor(minutes / 60))}:${pad(minutes % 60)}`;

@@ -12,7 +12,7 @@ import {
   decodeDouble,
   decodeInt64,
   decodeUint64,
-  decodeUint64Int,
+  decodeUint64PreferNumber,
   encodeDouble,
   encodeInt64,
   encodeUint64,
@@ -43,7 +43,7 @@ const VARINT_FLAG = 8;
 const UVARINT_FLAG = 9;
 const JSON_FLAG = 10;
 /** Shoal's extension: `DateTime.repeatSeconds`, followed by the packed local time. */
-const REPEATED_TIME_FLAG = 128;
+const DST_FOLD_TIME_FLAG = 128;
 const NANOS_PER_MICRO = 1000;
 
 export function writeDatum(writer: ByteWriter, value: Datum, type: FieldType, omitsRepeatMarks = false): void {
@@ -75,7 +75,7 @@ export function writeDatum(writer: ByteWriter, value: Datum, type: FieldType, om
     case 'datetime': {
       const time = value as DateTime;
       if (time.repeatSeconds === 0 || omitsRepeatMarks) writer.u8(UVARINT_FLAG);
-      else writer.u8(REPEATED_TIME_FLAG).uvarint(time.repeatSeconds);
+      else writer.u8(DST_FOLD_TIME_FLAG).uvarint(time.repeatSeconds);
       writer.uvarint(time.toPacked());
       return;
     }
@@ -116,23 +116,23 @@ export function readDatum(reader: ByteReader, type: FieldType): Datum {
     case VARINT_FLAG:
       return reader.varint();
     case UVARINT_FLAG:
-      return unsigned(reader.uvarint(), type);
-    case REPEATED_TIME_FLAG: {
+      return datumFromUnsigned(reader.uvarint(), type);
+    case DST_FOLD_TIME_FLAG: {
       const repeatSeconds = Number(reader.uvarint());
       return dateTimeOf(BigInt(reader.uvarint())).withRepeatSeconds(repeatSeconds);
     }
     case INT_FLAG:
       return decodeInt64(reader.binaryString(8));
     case UINT_FLAG:
-      return unsigned(decodeUint64Int(reader.binaryString(8)), type);
+      return datumFromUnsigned(decodeUint64PreferNumber(reader.binaryString(8)), type);
     case FLOAT_FLAG:
       return decodeDouble(reader.binaryString(8));
     case DURATION_FLAG:
       return Number(BigInt(decodeInt64(reader.binaryString(8))) / BigInt(NANOS_PER_MICRO));
     case BYTES_FLAG:
-      return stringOf(memcomparableBytes(reader), type);
+      return stringDatumOf(memcomparableBytes(reader), type);
     case COMPACT_BYTES_FLAG:
-      return stringOf(reader.compactBytes(), type);
+      return stringDatumOf(reader.compactBytes(), type);
     case DECIMAL_FLAG: {
       const [precision, scale] = [reader.u8(), reader.u8()];
       const digits = reader.binaryString(decimalBinarySize(precision, scale));
@@ -153,12 +153,12 @@ function memcomparableBytes(reader: ByteReader): Buffer {
 }
 
 /** TiKV is told that a JSON column is a binary string. */
-function stringOf(bytes: Buffer, type: FieldType): Datum {
+function stringDatumOf(bytes: Buffer, type: FieldType): Datum {
   if (type.class === 'json') return decodeJson(new Uint8Array(bytes));
   return type.class === 'bytes' ? new Uint8Array(bytes) : bytes.toString('utf8');
 }
 
-function unsigned(value: number | bigint, type: FieldType): Datum {
+function datumFromUnsigned(value: number | bigint, type: FieldType): Datum {
   return type.class === 'datetime' ? dateTimeOf(BigInt(value)) : value;
 }
 

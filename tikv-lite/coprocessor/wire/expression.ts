@@ -6,7 +6,7 @@
  * Incoming expressions are validated: unknown signatures and shapes throw WireError.
  */
 
-import { decodeDouble, decodeInt64, decodeUint64Int, encodeInt64, encodeUint64 } from '../../../base/index.ts';
+import { decodeDouble, decodeInt64, decodeUint64PreferNumber, encodeInt64, encodeUint64 } from '../../../base/index.ts';
 import { tipb } from '../../../base/rpc/index.ts';
 import {
   type AggregateDescriptor,
@@ -26,7 +26,7 @@ import { fieldTypeFromProto, fieldTypeToProto } from './field-type.ts';
 
 const { ExprType } = tipb;
 const BACKSLASH = 92;
-const COLUMN_BYTES = 8;
+const COLUMN_REF_BYTES = 8;
 const MAX_DEPTH = 200;
 const NANOS_PER_MICRO = 1000;
 
@@ -35,11 +35,16 @@ export class WireError extends Error {
   override readonly name = 'WireError';
 }
 
-function expr(tp: tipb.ExprType, type: FieldType, val: Uint8Array | undefined, children: tipb.Expr[] = []): tipb.Expr {
+function newProtoExpr(
+  tp: tipb.ExprType,
+  type: FieldType,
+  val: Uint8Array | undefined,
+  children: tipb.Expr[] = [],
+): tipb.Expr {
   return { tp, val, children, fieldType: fieldTypeToProto(type), orderBy: [] };
 }
 
-function binary(text: string): Buffer {
+function binaryStringToBuffer(text: string): Buffer {
   return Buffer.from(text, 'latin1');
 }
 
@@ -52,9 +57,9 @@ export interface EncodeScope {
 export function expressionToProto(expression: Expression, scope: EncodeScope): tipb.Expr {
   switch (expression.kind) {
     case 'column': {
-      const position = binary(encodeInt64(scope.column(expression.index)));
+      const position = binaryStringToBuffer(encodeInt64(scope.column(expression.index)));
       const val = Buffer.concat([position, Buffer.from(expression.name, 'utf8')]);
-      return expr(ExprType.ColumnRef, expression.type, val);
+      return newProtoExpr(ExprType.ColumnRef, expression.type, val);
     }
     case 'constant':
       return constantToProto(expression.value, expression.type);
@@ -69,48 +74,52 @@ function callToProto(call: CallExpression, scope: EncodeScope): tipb.Expr {
   const sig = signatureOf(call);
   if (sig === undefined) throw new WireError(`function ${call.name} cannot be pushed down: it has no tipb signature`);
   let children = call.args.map((arg) => expressionToProto(arg, scope));
-  if (sig === LIKE_SIGNATURE) children = likeChildren(call, children);
+  if (sig === LIKE_SIGNATURE) children = likeArgsToProto(call, children);
   const [first] = children;
   const isPaired = call.name === 'and' || call.name === 'or';
   if (isPaired && children.length > 2 && first !== undefined) {
-    return children.slice(1).reduce((left, right) => callOf(sig, call.type, [left, right]), first);
+    return children.slice(1).reduce((left, right) => scalarFunctionExpr(sig, call.type, [left, right]), first);
   }
-  return callOf(sig, call.type, children);
+  return scalarFunctionExpr(sig, call.type, children);
 }
 
-function callOf(sig: number, type: FieldType, children: tipb.Expr[]): tipb.Expr {
-  return { ...expr(ExprType.ScalarFunc, type, undefined, children), sig };
+function scalarFunctionExpr(sig: number, type: FieldType, children: tipb.Expr[]): tipb.Expr {
+  return { ...newProtoExpr(ExprType.ScalarFunc, type, undefined, children), sig };
 }
 
 /** In tipb, the escape character of LIKE is passed as its code. */
-function likeChildren(call: CallExpression, children: readonly tipb.Expr[]): tipb.Expr[] {
+function likeArgsToProto(call: CallExpression, children: readonly tipb.Expr[]): tipb.Expr[] {
   const mark = call.args[2];
   const code = mark?.kind === 'constant' ? String(mark.value).charCodeAt(0) : BACKSLASH;
   return [...children.slice(0, 2), constantToProto(code, fieldTypes.int())];
 }
 
 function constantToProto(value: Datum, type: FieldType): tipb.Expr {
-  if (value === null) return expr(ExprType.Null, type, undefined);
+  if (value === null) return newProtoExpr(ExprType.Null, type, undefined);
   switch (type.class) {
     case 'int':
       return type.unsigned
-        ? expr(ExprType.Uint64, type, binary(encodeUint64(value as number | bigint)))
-        : expr(ExprType.Int64, type, binary(encodeInt64(value as number | bigint)));
+        ? newProtoExpr(ExprType.Uint64, type, binaryStringToBuffer(encodeUint64(value as number | bigint)))
+        : newProtoExpr(ExprType.Int64, type, binaryStringToBuffer(encodeInt64(value as number | bigint)));
     case 'enum':
     case 'set':
-      return expr(ExprType.Uint64, type, binary(encodeUint64(value as number | bigint)));
+      return newProtoExpr(ExprType.Uint64, type, binaryStringToBuffer(encodeUint64(value as number | bigint)));
     case 'real':
-      return expr(ExprType.Float64, type, binary(doubleBytes(value as number)));
+      return newProtoExpr(ExprType.Float64, type, binaryStringToBuffer(doubleBytes(value as number)));
     case 'decimal':
-      return expr(ExprType.MysqlDecimal, type, binary(decimalBytes(value as Decimal)));
+      return newProtoExpr(ExprType.MysqlDecimal, type, binaryStringToBuffer(decimalBytes(value as Decimal)));
     case 'string':
-      return expr(ExprType.String, type, Buffer.from(value as string, 'utf8'));
+      return newProtoExpr(ExprType.String, type, Buffer.from(value as string, 'utf8'));
     case 'bytes':
-      return expr(ExprType.Bytes, type, value as Uint8Array);
+      return newProtoExpr(ExprType.Bytes, type, value as Uint8Array);
     case 'datetime':
-      return expr(ExprType.MysqlTime, type, binary(dateTimeBytes(value as DateTime)));
+      return newProtoExpr(ExprType.MysqlTime, type, binaryStringToBuffer(dateTimeBytes(value as DateTime)));
     case 'time':
-      return expr(ExprType.MysqlDuration, type, binary(encodeInt64(Math.round((value as number) * NANOS_PER_MICRO))));
+      return newProtoExpr(
+        ExprType.MysqlDuration,
+        type,
+        binaryStringToBuffer(encodeInt64(Math.round((value as number) * NANOS_PER_MICRO))),
+      );
     default:
       throw new WireError(`a constant of type ${type.name} cannot be pushed down`);
   }
@@ -134,11 +143,11 @@ export function expressionFromProto(message: tipb.Expr, columns: readonly FieldT
 
 function columnFromProto(message: tipb.Expr, columns: readonly FieldType[]): Expression {
   const val = Buffer.from(message.val ?? []);
-  if (val.length < COLUMN_BYTES) throw new WireError('a column reference has no column offset');
-  const index = Number(decodeInt64(val.toString('latin1', 0, COLUMN_BYTES)));
+  if (val.length < COLUMN_REF_BYTES) throw new WireError('a column reference has no column offset');
+  const index = Number(decodeInt64(val.toString('latin1', 0, COLUMN_REF_BYTES)));
   const type = columns[index];
   if (type === undefined) throw new WireError(`column ${index} is out of range: there are ${columns.length} columns`);
-  const name = val.toString('utf8', COLUMN_BYTES);
+  const name = val.toString('utf8', COLUMN_REF_BYTES);
   return { kind: 'column', index, type, name: name === '' ? `Column#${index}` : name };
 }
 
@@ -147,7 +156,7 @@ function callFromProto(message: tipb.Expr, type: FieldType, columns: readonly Fi
   const name = functionOf(sig);
   if (name === undefined) throw new WireError(`function signature ${sig} is not supported`);
   const args = message.children.map((child) => expressionFromProto(child, columns, depth + 1));
-  const call: CallExpression = { kind: 'call', name, args: name === 'like' ? likeArgs(args) : args, type };
+  const call: CallExpression = { kind: 'call', name, args: name === 'like' ? likeArgsFromProto(args) : args, type };
   const definition = findFunction(name);
   const isShaped = definition !== undefined && args.length >= definition.minArgs && args.length <= definition.maxArgs;
   if (!isShaped || signatureOf(call) === undefined)
@@ -157,7 +166,7 @@ function callFromProto(message: tipb.Expr, type: FieldType, columns: readonly Fi
   return call;
 }
 
-function likeArgs(args: readonly Expression[]): readonly Expression[] {
+function likeArgsFromProto(args: readonly Expression[]): readonly Expression[] {
   const [text, pattern, mark] = args;
   if (text === undefined || pattern === undefined)
     throw new WireError('a LIKE expression lacks its string or its pattern');
@@ -178,7 +187,7 @@ function constantFromProto({ tp, val }: tipb.Expr, type: FieldType): ConstantExp
       case ExprType.Int64:
         return decodeInt64(text);
       case ExprType.Uint64:
-        return decodeUint64Int(text);
+        return decodeUint64PreferNumber(text);
       case ExprType.Float32:
       case ExprType.Float64:
         return decodeDouble(text);
@@ -201,7 +210,7 @@ function constantFromProto({ tp, val }: tipb.Expr, type: FieldType): ConstantExp
 
 /* ------------------------------------------------------------------ aggregates */
 
-const AGGREGATES: ReadonlyMap<string, tipb.ExprType> = new Map<string, tipb.ExprType>([
+const AGGREGATE_EXPR_TYPES: ReadonlyMap<string, tipb.ExprType> = new Map<string, tipb.ExprType>([
   ['count', ExprType.Count],
   ['sum', ExprType.Sum],
   ['min', ExprType.Min],
@@ -211,7 +220,7 @@ const AGGREGATES: ReadonlyMap<string, tipb.ExprType> = new Map<string, tipb.Expr
   ['bit_or', ExprType.Agg_BitOr],
   ['bit_xor', ExprType.Agg_BitXor],
 ]);
-const AGGREGATE_NAMES = new Map([...AGGREGATES].map(([name, tp]) => [tp, name]));
+const AGGREGATE_NAMES = new Map([...AGGREGATE_EXPR_TYPES].map(([name, tp]) => [tp, name]));
 
 /** COUNT(*) counts a constant. */
 export function aggregateToProto({ name, args, type }: AggregateDescriptor, scope: EncodeScope): tipb.Expr {
@@ -221,9 +230,9 @@ export function aggregateToProto({ name, args, type }: AggregateDescriptor, scop
 }
 
 export function aggregateCall(name: string, type: FieldType, children: tipb.Expr[]): tipb.Expr {
-  const tp = AGGREGATES.get(name);
+  const tp = AGGREGATE_EXPR_TYPES.get(name);
   if (tp === undefined) throw new WireError(`aggregate ${name} cannot be pushed down`);
-  return expr(tp, type, undefined, children);
+  return newProtoExpr(tp, type, undefined, children);
 }
 
 export function aggregateFromProto(message: tipb.Expr, columns: readonly FieldType[]): AggregateDescriptor {

@@ -12,7 +12,7 @@ import {
   fieldTypes,
   findCharset,
   findCollation,
-  storedCollation,
+  legacyCollationVariant,
   type TypeClass,
   type TypeName,
 } from '../../../engine/index.ts';
@@ -22,13 +22,13 @@ const UNSIGNED = 32;
 const ZEROFILL = 64;
 const BINARY = 128;
 
-interface WireName {
+interface WireTypeInfo {
   readonly code: number;
   readonly class: TypeClass;
 }
 
 /** MySQL's type codes. Character and binary strings share them and are distinguished by collation. */
-const TYPES: Readonly<Record<TypeName, WireName>> = {
+const WIRE_TYPES: Readonly<Record<TypeName, WireTypeInfo>> = {
   tinyint: { code: 1, class: 'int' },
   smallint: { code: 2, class: 'int' },
   int: { code: 3, class: 'int' },
@@ -64,9 +64,9 @@ const TYPES: Readonly<Record<TypeName, WireName>> = {
 const VAR_STRING = 253;
 const VARCHAR = 15;
 
-const names = new Map<string, TypeName>();
-for (const [name, { code, class: typeClass }] of Object.entries(TYPES)) {
-  names.set(`${code}${typeClass === 'bytes' ? 'b' : ''}`, name as TypeName);
+const typeNamesByWireType = new Map<string, TypeName>();
+for (const [name, { code, class: typeClass }] of Object.entries(WIRE_TYPES)) {
+  typeNamesByWireType.set(`${code}${typeClass === 'bytes' ? 'b' : ''}`, name as TypeName);
 }
 
 /**
@@ -76,7 +76,7 @@ for (const [name, { code, class: typeClass }] of Object.entries(TYPES)) {
 const COMPUTED_SCALE_SHIFT = 26;
 
 export function typeCode(type: FieldType): number {
-  return TYPES[type.name].code;
+  return WIRE_TYPES[type.name].code;
 }
 
 export function typeFlags(type: FieldType): number {
@@ -114,15 +114,15 @@ export function fieldTypeToProto(type: FieldType): tipb.FieldType {
 /** Throws AssertionError for a type code that does not exist. */
 export function fieldTypeFromProto(type: tipb.FieldType): FieldType {
   const { tp = 0, flag = 0, flen = -1, decimal = 0, collate = binaryCollation.id, elems } = type;
-  const collation = storedCollation(findCollation(Math.abs(collate)) ?? defaultCollation);
+  const collation = legacyCollationVariant(findCollation(Math.abs(collate)) ?? defaultCollation);
   const code = tp === VAR_STRING ? VARCHAR : tp;
-  const suffix = collation.id === binaryCollation.id && names.has(`${code}b`) ? 'b' : '';
-  const name = defined(names.get(`${code}${suffix}`), `type code ${tp} is known`);
+  const suffix = collation.id === binaryCollation.id && typeNamesByWireType.has(`${code}b`) ? 'b' : '';
+  const name = defined(typeNamesByWireType.get(`${code}${suffix}`), `type code ${tp} is known`);
   const computedScale = (flag >> COMPUTED_SCALE_SHIFT) & 31;
   return {
     ...fieldTypes.bigint(),
     name,
-    class: TYPES[name].class,
+    class: WIRE_TYPES[name].class,
     unsigned: (flag & UNSIGNED) !== 0,
     zerofill: (flag & ZEROFILL) !== 0,
     nullable: (flag & NOT_NULL) === 0,

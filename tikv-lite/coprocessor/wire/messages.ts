@@ -31,13 +31,13 @@ import { dagFromProto, dagToProto } from './dag.ts';
 import { readDatum, writeDatum } from './datum.ts';
 import { WireError } from './expression.ts';
 
-export const DAG_REQUEST = 103n;
+export const DAG_REQUEST_TYPE = 103n;
 const NO_BYTES = new Uint8Array(0);
 
 /** Builds the request without its context, which is where `bypass` belongs (resolved_locks). */
 export function requestToProto(request: CoprocessorRequest): coprocessor.Request {
   return coprocessor.Request.create({
-    tp: DAG_REQUEST,
+    tp: DAG_REQUEST_TYPE,
     data: tipb.DAGRequest.encode(dagToProto(request)).finish(),
     startTs: request.at.ts,
     ranges: request.ranges.map(rangeToProto),
@@ -50,10 +50,10 @@ export function requestFromProto(
   message: coprocessor.Request,
   bypass: ReadonlySet<Ts> | undefined,
 ): CoprocessorRequest | string {
-  if (message.tp !== DAG_REQUEST) return `coprocessor request type ${message.tp} is not supported`;
+  if (message.tp !== DAG_REQUEST_TYPE) return `coprocessor request type ${message.tp} is not supported`;
   try {
     return {
-      ...decoded(message.data),
+      ...decodeDagCached(message.data),
       ranges: message.ranges.map(rangeFromProto),
       at: readTsOf(message.startTs as Ts),
       bypass,
@@ -70,7 +70,7 @@ type DecodedDag = Pick<CoprocessorRequest, 'dag' | 'settings'>;
 /** An LRU cache of decoded DAGs, keyed by their bytes. */
 const dagCache = new LruCache<string, DecodedDag>(MAX_CACHED_DAGS);
 
-function decoded(data: Uint8Array): DecodedDag {
+function decodeDagCached(data: Uint8Array): DecodedDag {
   const bytes = Buffer.from(data.buffer, data.byteOffset, data.length).toString('latin1');
   const known = dagCache.get(bytes) ?? dagFromProto(tipb.DAGRequest.decode(data));
   dagCache.set(bytes, known);
@@ -92,7 +92,7 @@ export function replyToProto(request: CoprocessorRequest, reply: CoprocessorRepl
   const warnings = reply.warnings.map(warningToProto);
   if (reply.kind === 'failed') {
     const { errno, sqlState, message } = reply.error;
-    return responseOf({ error: { code: errno, msg: `#${sqlState}${message}` }, warnings }, undefined);
+    return wrapSelectResponse({ error: { code: errno, msg: `#${sqlState}${message}` }, warnings }, undefined);
   }
   const types = outputTypes(request.dag);
   const chunks = reply.batches.map((batch) => ({
@@ -100,11 +100,11 @@ export function replyToProto(request: CoprocessorRequest, reply: CoprocessorRepl
     rowsMeta: [],
   }));
   const outputCounts = reply.batches.map((batch) => BigInt(batch.length));
-  const response = responseOf({ chunks, outputCounts, warnings }, consumed(request, reply.rest));
-  return { ...response, execDetailsV2: detailsOf(reply.examined) };
+  const response = wrapSelectResponse({ chunks, outputCounts, warnings }, scannedRange(request, reply.rest));
+  return { ...response, execDetailsV2: execDetailsToProto(reply.examined) };
 }
 
-function detailsOf(
+function execDetailsToProto(
   examined: { readonly rows: number; readonly bytes: number } | undefined,
 ): kvrpcpb.ExecDetailsV2 | undefined {
   if (examined === undefined) return undefined;
@@ -115,7 +115,7 @@ function detailsOf(
   return kvrpcpb.ExecDetailsV2.create({ scanDetailV2 });
 }
 
-function responseOf(
+function wrapSelectResponse(
   select: Partial<tipb.SelectResponse>,
   range: coprocessor.KeyRange | undefined,
 ): coprocessor.Response {
@@ -136,10 +136,16 @@ export function replyFromProto(request: CoprocessorRequest, response: coprocesso
   const batches = select.chunks
     .map((chunk, i) => rowsFromBytes(chunk.rowsData ?? NO_BYTES, types, Number(select.outputCounts[i] ?? -1n)))
     .filter((batch) => batch.length > 0);
-  return { kind: 'rows', batches, warnings, rest: remaining(request, response.range), examined: examinedIn(response) };
+  return {
+    kind: 'rows',
+    batches,
+    warnings,
+    rest: remaining(request, response.range),
+    examined: scanStatisticsOf(response),
+  };
 }
 
-export function examinedIn(response: coprocessor.Response): { rows: number; bytes: number } | undefined {
+export function scanStatisticsOf(response: coprocessor.Response): { rows: number; bytes: number } | undefined {
   const detail = response.execDetailsV2?.scanDetailV2;
   return detail && { rows: Number(detail.processedVersions), bytes: Number(detail.processedVersionsSize) };
 }
@@ -171,7 +177,7 @@ export function rowsFromBytes(bytes: Uint8Array, types: readonly FieldType[], co
 /* ------------------------------------------------------------------ what is left */
 
 /** From the edge where the scan began to where the next page begins. */
-function consumed({ dag, ranges }: CoprocessorRequest, rest: readonly KeyRange[]): coprocessor.KeyRange {
+function scannedRange({ dag, ranges }: CoprocessorRequest, rest: readonly KeyRange[]): coprocessor.KeyRange {
   const start = ranges[0]?.start ?? ('' as Key);
   const end = ranges.at(-1)?.end;
   if (rest.length === 0) return rangeToProto({ start, end });
@@ -200,8 +206,8 @@ export function remaining(
 
 /* ------------------------------------------------------------------ errors and warnings */
 
-const LEVEL = /^#(Note|Error):/;
-const STATE = /^#([0-9A-Z]{5})/;
+const WARNING_LEVEL_PREFIX = /^#(Note|Error):/;
+const SQLSTATE_PREFIX = /^#([0-9A-Z]{5})/;
 
 /** Warnings have no level on the wire, so any other level is prefixed to the text. */
 function warningToProto({ level, errno, message }: SqlWarning): tipb.Error {
@@ -209,12 +215,12 @@ function warningToProto({ level, errno, message }: SqlWarning): tipb.Error {
 }
 
 function warningFromProto({ code, msg = '' }: tipb.Error): SqlWarning {
-  const level = LEVEL.exec(msg);
+  const level = WARNING_LEVEL_PREFIX.exec(msg);
   if (level === null) return { level: 'Warning', errno: code ?? 1105, message: msg };
   return { level: level[1] as WarningLevel, errno: code ?? 1105, message: msg.slice(level[0].length) };
 }
 
 function errorFromProto({ code, msg = '' }: tipb.Error): SqlError {
-  const state = STATE.exec(msg);
+  const state = SQLSTATE_PREFIX.exec(msg);
   return new SqlError(code ?? 1105, state?.[1] ?? 'HY000', state === null ? msg : msg.slice(state[0].length));
 }

@@ -28,7 +28,7 @@ import { WireError } from './expression.ts';
 import { collationToProto, fieldTypeFromProto, lengthToProto, typeCode, typeFlags } from './field-type.ts';
 
 /** The hidden row id in place of a column id. */
-const ROW_ID = -1n;
+const ROW_ID_COLUMN_ID = -1n;
 const MAX_COLUMNS = 4096 * 2;
 
 export interface WireScan {
@@ -57,7 +57,7 @@ export function scanToProto(scan: DagScan): WireScan {
       columns,
       desc: reverse,
       primaryColumnIds,
-      primaryPrefixColumnIds: prefixColumns(table),
+      primaryPrefixColumnIds: prefixColumnIds(table),
       ranges: [],
       keepOrder: true,
       pushedDownFilterConditions: [],
@@ -76,7 +76,7 @@ export function scanToProto(scan: DagScan): WireScan {
   return { executor: { tp: tipb.ExecType.TypeIndexScan, idxScan }, positions };
 }
 
-function prefixColumns(table: TableInfo): bigint[] {
+function prefixColumnIds(table: TableInfo): bigint[] {
   if (!table.isCommonHandle) return [];
   const primary = table.indexes.find((index) => index.primary);
   return (primary?.columns ?? [])
@@ -89,7 +89,7 @@ function columnToProto(table: TableInfo, offset: number, typeOf: (offset: number
   const column = table.columns[offset];
   const isHandle = offset < 0 || (table.pkIsHandle && handleLayoutOf(table).columnOffsets[0] === offset);
   return {
-    columnId: column === undefined ? ROW_ID : BigInt(column.id),
+    columnId: column === undefined ? ROW_ID_COLUMN_ID : BigInt(column.id),
     tp: typeCode(type),
     collation: collationToProto(type),
     columnLen: lengthToProto(type),
@@ -116,7 +116,7 @@ export function scanFromProto(executor: tipb.Executor): DagScan {
   if (message === undefined) throw new WireError('the first executor of a DAG request must be a scan');
   if (message.columns.length > MAX_COLUMNS)
     throw new WireError(`the scan has too many columns (${message.columns.length})`);
-  const stored = message.columns.filter((column) => column.columnId !== ROW_ID);
+  const stored = message.columns.filter((column) => column.columnId !== ROW_ID_COLUMN_ID);
   const columns = stored.map(columnFromProto);
   const offsetOf = (id: bigint | undefined): number => columns.findIndex((column) => column.id === Number(id));
   const { primaryColumnIds } = message;
@@ -124,19 +124,19 @@ export function scanFromProto(executor: tipb.Executor): DagScan {
   const pkIsHandle = primaryColumnIds.length === 0 && handle >= 0;
   const prefixes = new Set(tblScan?.primaryPrefixColumnIds ?? []);
   const primaryColumns = pkIsHandle
-    ? [part(handle)]
-    : primaryColumnIds.map((id) => part(offsetOf(id), prefixes.has(id) ? 0 : -1));
+    ? [newIndexColumn(handle)]
+    : primaryColumnIds.map((id) => newIndexColumn(offsetOf(id), prefixes.has(id) ? 0 : -1));
   if (primaryColumns.some(({ columnOffset }) => columnOffset < 0))
     throw new WireError('a primary key column is missing from the columns of the scan');
   const primary = primaryColumns.length === 0 ? [] : [indexInfo(0, primaryColumns, { unique: true, primary: true })];
   const isCommonHandle = primaryColumnIds.length > 0;
   const table = tableInfo(Number(message.tableId ?? 0n), columns, primary, { pkIsHandle, isCommonHandle });
-  const offsets = message.columns.map(({ columnId }) => (columnId === ROW_ID ? -1 : offsetOf(columnId)));
+  const offsets = message.columns.map(({ columnId }) => (columnId === ROW_ID_COLUMN_ID ? -1 : offsetOf(columnId)));
   const types = offsets.map((offset) => columns[offset]?.type ?? fieldTypes.bigint());
   const reverse = message.desc === true;
   if (executor.tp !== tipb.ExecType.TypeIndexScan) return { table, index: undefined, offsets, types, reverse };
   const indexColumns = indexColumnCount(message as tipb.IndexScan, columns, pkIsHandle, handle);
-  const parts = columns.slice(0, indexColumns).map((_, offset) => part(offset));
+  const parts = columns.slice(0, indexColumns).map((_, offset) => newIndexColumn(offset));
   const unique = idxScan?.unique === true;
   const index = indexInfo(Number(idxScan?.indexId ?? 0n), parts, { unique, primary: false });
   return { table, index, offsets, types, reverse };
@@ -156,7 +156,7 @@ function indexColumnCount(
   return count;
 }
 
-function part(columnOffset: number, prefixLength = -1): IndexColumn {
+function newIndexColumn(columnOffset: number, prefixLength = -1): IndexColumn {
   return { columnOffset, prefixLength, descending: false };
 }
 

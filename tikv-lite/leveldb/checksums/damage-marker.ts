@@ -5,26 +5,26 @@
 
 import { type Disk, DiskError, reportIfBug } from '../../../base/index.ts';
 import type { DamagedTableError } from '../sstable/sstable.ts';
-import { findDamage } from '../sstable/table-file.ts';
+import { findCorruption } from '../sstable/table-file.ts';
 
 export type MarkerDisk = Pick<Disk, 'open' | 'readFile' | 'replaceFile' | 'remove'>;
 
-const MARKER = 'DAMAGED';
+const MARKER_FILE_NAME = 'DAMAGED';
 
 /** What an operator can do about any damaged file of a store. */
 export const DAMAGE_REMEDY =
   'Put the intact file back if you have it. Otherwise, start a store of a cluster with an empty data directory, ' +
   'and restore a single server from a backup';
 
-export function damagedFile(directory: string, name: string, problem: string): DiskError {
+export function damagedFileError(directory: string, name: string, problem: string): DiskError {
   return new DiskError('EIO', `${directory}/${name} is damaged: ${problem}. ${DAMAGE_REMEDY}`);
 }
 
 export class DamageMarker {
   readonly #disk: MarkerDisk;
   readonly #directory: string;
-  readonly #tables = new Set<string>();
-  #written: Promise<void> = Promise.resolve();
+  readonly #damagedSstables = new Set<string>();
+  #markerWrite: Promise<void> = Promise.resolve();
 
   constructor(disk: MarkerDisk, directory: string) {
     this.#disk = disk;
@@ -34,42 +34,45 @@ export class DamageMarker {
   /** Removes the marker if its tables are sound again. Rejects as `requireNoDamage`. */
   async clear(): Promise<void> {
     await requireNoDamage(this.#disk, this.#directory);
-    await this.#disk.remove(`${this.#directory}/${MARKER}`);
+    await this.#disk.remove(`${this.#directory}/${MARKER_FILE_NAME}`);
   }
 
   record({ table }: DamagedTableError, onWarning: ((message: string) => void) | undefined): void {
-    if (this.#tables.has(table)) return;
-    this.#tables.add(table);
-    this.#written = this.#written
+    if (this.#damagedSstables.has(table)) return;
+    this.#damagedSstables.add(table);
+    this.#markerWrite = this.#markerWrite
       .then(() =>
-        this.#disk.replaceFile(`${this.#directory}/${MARKER}`, Buffer.from(`${[...this.#tables].join('\n')}\n`)),
+        this.#disk.replaceFile(
+          `${this.#directory}/${MARKER_FILE_NAME}`,
+          Buffer.from(`${[...this.#damagedSstables].join('\n')}\n`),
+        ),
       )
       .catch((failure: unknown) => onWarning?.(`failed to record the damage (${failure}); do not restart this store`));
   }
 
   untilWritten(): Promise<void> {
-    return this.#written;
+    return this.#markerWrite;
   }
 }
 
 /** Rejects with DiskError EIO unless every listed table still exists and is sound again. */
 export async function requireNoDamage(disk: Pick<Disk, 'open' | 'readFile'>, directory: string): Promise<void> {
-  const marker = await disk.readFile(`${directory}/${MARKER}`);
+  const marker = await disk.readFile(`${directory}/${MARKER_FILE_NAME}`);
   if (marker === undefined) return;
   for (const name of Buffer.from(marker).toString().split('\n').filter(Boolean)) {
-    await requireSoundTable(disk, directory, name).catch((error: unknown) => {
+    await requireIntactSstable(disk, directory, name).catch((error: unknown) => {
       const isGone = error instanceof DiskError && error.code === 'ENOENT';
-      throw isGone ? damagedFile(directory, name, 'a compaction has copied its entries into other tables') : error;
+      throw isGone ? damagedFileError(directory, name, 'a compaction has copied its entries into other tables') : error;
     });
   }
 }
 
 /** Verifies every block of a table. Rejects with DiskError, which is EIO if the table is damaged. */
-export async function requireSoundTable(disk: Pick<Disk, 'open'>, directory: string, name: string): Promise<void> {
+export async function requireIntactSstable(disk: Pick<Disk, 'open'>, directory: string, name: string): Promise<void> {
   const file = await disk.open(`${directory}/${name}`, { create: false, isReadOnly: true });
   try {
-    const problem = await findDamage(file, await file.size());
-    if (problem !== undefined) throw damagedFile(directory, name, problem);
+    const problem = await findCorruption(file, await file.size());
+    if (problem !== undefined) throw damagedFileError(directory, name, problem);
   } finally {
     await file.close().catch(reportIfBug);
   }

@@ -7,17 +7,17 @@ import type { TimerHandle, Timers } from '../../../base/index.ts';
 import type { LiveTables } from '../read/live-tables.ts';
 
 /** The pause between two tables, each of which takes about 20 ms. */
-const BETWEEN_TABLES_MS = 1_000;
-const BETWEEN_ROUNDS_MS = 24 * 3600 * 1000;
+const PAUSE_BETWEEN_SSTABLES_MS = 1_000;
+const SCRUB_INTERVAL_MS = 24 * 3600 * 1000;
 
 export class Scrub {
   readonly #tables: LiveTables;
   readonly #timers: Timers;
   readonly #onFailure: (error: unknown) => void;
   /** The tables that were verified in this round. */
-  readonly #verified = new Set<string>();
-  #next: TimerHandle | undefined;
-  #step: Promise<void> = Promise.resolve();
+  readonly #verifiedSstables = new Set<string>();
+  #nextVerifyTimer: TimerHandle | undefined;
+  #runningVerification: Promise<void> = Promise.resolve();
   #isClosed = false;
 
   constructor(tables: LiveTables, timers: Timers, onFailure: (error: unknown) => void) {
@@ -28,35 +28,35 @@ export class Scrub {
 
   /** Starts the first round, which skips the tables that were verified at startup. */
   start(verified: readonly string[]): void {
-    for (const name of verified) this.#verified.add(name);
-    this.#later(BETWEEN_TABLES_MS);
+    for (const name of verified) this.#verifiedSstables.add(name);
+    this.#scheduleVerification(PAUSE_BETWEEN_SSTABLES_MS);
   }
 
   async close(): Promise<void> {
     this.#isClosed = true;
-    this.#next?.cancel();
-    await this.#step;
+    this.#nextVerifyTimer?.cancel();
+    await this.#runningVerification;
   }
 
-  #later(delayMs: number): void {
+  #scheduleVerification(delayMs: number): void {
     if (this.#isClosed) return;
-    this.#next = this.#timers.after(delayMs, () => {
-      this.#step = this.#verifyNext();
+    this.#nextVerifyTimer = this.#timers.after(delayMs, () => {
+      this.#runningVerification = this.#verifyNext();
     });
   }
 
   async #verifyNext(): Promise<void> {
     const version = this.#tables.current;
-    const table = version.levels.flat().find(({ name }) => !this.#verified.has(name));
+    const table = version.levels.flat().find(({ name }) => !this.#verifiedSstables.has(name));
     if (table === undefined) {
-      this.#verified.clear();
-      this.#later(BETWEEN_ROUNDS_MS);
+      this.#verifiedSstables.clear();
+      this.#scheduleVerification(SCRUB_INTERVAL_MS);
       return;
     }
-    this.#verified.add(table.name);
+    this.#verifiedSstables.add(table.name);
     version.hold();
     await table.verify().catch(this.#onFailure);
     version.release();
-    this.#later(BETWEEN_TABLES_MS);
+    this.#scheduleVerification(PAUSE_BETWEEN_SSTABLES_MS);
   }
 }

@@ -7,14 +7,14 @@
  */
 
 import { viewOf } from '../../../base/index.ts';
-import { giveBackMemory, takeMemory } from '../../kv/buffer-pool.ts';
-import { type Entries, LARGE_VALUE_BYTES } from '../../kv/entries.ts';
+import { acquireBuffer, releaseBuffer } from '../../kv/buffer-pool.ts';
+import { LARGE_VALUE_BYTES, type PackedEntries } from '../../kv/entries.ts';
 
 const SLAB_BYTES = 256 << 10;
 const PROBATION_SHARE = 1 / 8;
 const MAX_PROBATION_BYTES = 4 << 20;
 
-export class Slab implements Entries {
+export class Slab implements PackedEntries {
   /** Numbers ascend by one for every SLAB_BYTES that were allocated. */
   readonly id: number;
   readonly bytes: Buffer;
@@ -30,7 +30,7 @@ export class Slab implements Entries {
   constructor(id: number, neededBytes: number) {
     this.id = id;
     this.#isPooled = neededBytes < LARGE_VALUE_BYTES;
-    const memory = this.#isPooled ? takeMemory(SLAB_BYTES) : Buffer.allocUnsafeSlow(neededBytes).buffer;
+    const memory = this.#isPooled ? acquireBuffer(SLAB_BYTES) : Buffer.allocUnsafeSlow(neededBytes).buffer;
     this.bytes = Buffer.from(memory);
     this.view = viewOf(this.bytes);
     this.places = new Int32Array(memory, 0, memory.byteLength >>> 2);
@@ -47,11 +47,11 @@ export class Slab implements Entries {
   }
 
   release(): void {
-    if (--this.#refCount === 0 && this.#isPooled) giveBackMemory(this.bytes.buffer as ArrayBuffer);
+    if (--this.#refCount === 0 && this.#isPooled) releaseBuffer(this.bytes.buffer as ArrayBuffer);
   }
 }
 
-interface Queue {
+interface EvictionQueue {
   /** The oldest first. */
   readonly slabs: Set<Slab>;
   sizeBytes: number;
@@ -63,22 +63,22 @@ export class BlockCache {
   /** It may be changed at any time, and takes effect with the next slab. Each queue keeps at least one slab. */
   capacityBytes: number;
   readonly #slabs = new Map<number, Slab>();
-  readonly #main: Queue = { slabs: new Set(), sizeBytes: 0, open: undefined };
-  readonly #probation: Queue = { slabs: new Set(), sizeBytes: 0, open: undefined };
+  readonly #mainQueue: EvictionQueue = { slabs: new Set(), sizeBytes: 0, open: undefined };
+  readonly #probationQueue: EvictionQueue = { slabs: new Set(), sizeBytes: 0, open: undefined };
   #nextId = 1;
-  #transient: Slab | undefined;
+  #transientSlab: Slab | undefined;
 
   constructor(capacityBytes: number) {
     this.capacityBytes = capacityBytes;
   }
 
   get sizeBytes(): number {
-    return this.#main.sizeBytes + this.#probation.sizeBytes;
+    return this.#mainQueue.sizeBytes + this.#probationQueue.sizeBytes;
   }
 
   /** True if the next slab of the main queue evicts another. */
   get isFull(): boolean {
-    return this.#main.sizeBytes + SLAB_BYTES > this.capacityBytes - this.#probationBytes;
+    return this.#mainQueue.sizeBytes + SLAB_BYTES > this.capacityBytes - this.#probationBytes;
   }
 
   get #probationBytes(): number {
@@ -96,10 +96,10 @@ export class BlockCache {
     const mainBytes = this.capacityBytes - probationBytes;
     const isReadAgain = formerId > 0 && (this.#nextId - formerId) * SLAB_BYTES <= mainBytes;
     const isMain = (!isLargeScan || isReadAgain) && neededBytes <= Math.max(SLAB_BYTES, mainBytes / 2);
-    const queue = isMain ? this.#main : this.#probation;
+    const queue = isMain ? this.#mainQueue : this.#probationQueue;
     const isSmall = neededBytes < LARGE_VALUE_BYTES;
     if (isSmall && queue.open !== undefined && queue.open.filled + neededBytes <= SLAB_BYTES) return queue.open;
-    this.#shrink(queue, (isMain ? mainBytes : probationBytes) - (isSmall ? SLAB_BYTES : neededBytes));
+    this.#evictToSize(queue, (isMain ? mainBytes : probationBytes) - (isSmall ? SLAB_BYTES : neededBytes));
     const slab = new Slab(this.#nextId, neededBytes);
     this.#nextId += Math.ceil(neededBytes / SLAB_BYTES);
     this.#slabs.set(slab.id, slab);
@@ -112,19 +112,19 @@ export class BlockCache {
   /** Returns a slab for entries that are not cached. They are valid until the next call, unless the caller holds it. */
   transientSlab(neededBytes: number): Slab {
     if (neededBytes >= LARGE_VALUE_BYTES) return new Slab(0, neededBytes);
-    if (this.#transient?.isShared === false) this.#transient.filled = 0;
-    if (this.#transient === undefined || this.#transient.filled + neededBytes > SLAB_BYTES) {
-      this.#transient?.release();
-      this.#transient = new Slab(0, neededBytes);
+    if (this.#transientSlab?.isShared === false) this.#transientSlab.filled = 0;
+    if (this.#transientSlab === undefined || this.#transientSlab.filled + neededBytes > SLAB_BYTES) {
+      this.#transientSlab?.release();
+      this.#transientSlab = new Slab(0, neededBytes);
     }
-    return this.#transient;
+    return this.#transientSlab;
   }
 
   clear(): void {
-    for (const queue of [this.#main, this.#probation]) this.#shrink(queue, 0);
+    for (const queue of [this.#mainQueue, this.#probationQueue]) this.#evictToSize(queue, 0);
   }
 
-  #shrink(queue: Queue, sizeBytes: number): void {
+  #evictToSize(queue: EvictionQueue, sizeBytes: number): void {
     for (const slab of queue.slabs) {
       if (queue.sizeBytes <= sizeBytes) return;
       queue.slabs.delete(slab);

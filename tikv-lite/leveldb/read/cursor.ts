@@ -1,14 +1,14 @@
 /** The inputs of a scan. Each cursor goes through the entries of a memtable or of a level, in the order of the scan. */
 
 import type { Key, KeyRange } from '../../../base/index.ts';
-import { ENTRY_OFFSETS, type Entries, type KeySlice, NO_VIEW } from '../../kv/entries.ts';
-import { keySliceOf, sharedLength } from './key-place.ts';
+import { ENTRY_OFFSETS, type KeySlice, NO_VIEW, type PackedEntries } from '../../kv/entries.ts';
+import { commonPrefixLength, keySliceOf } from './key-place.ts';
 
 /** Receives the pairs of a scan. */
 export interface PairSink {
   readonly count: number;
   /** Adds the entries from `from` up to `to`, except for deletions. */
-  addEntries(entries: Entries, from: number, to: number): void;
+  addEntries(entries: PackedEntries, from: number, to: number): void;
 }
 
 /** A scan for more pairs is large, and does not displace the cached blocks of other reads. */
@@ -31,7 +31,7 @@ export class ScanRequest {
     this.end = end;
     this.startPlace = keySliceOf(start);
     this.endPlace = end === undefined ? undefined : keySliceOf(end);
-    this.shared = end === undefined ? 0 : sharedLength(start, end);
+    this.shared = end === undefined ? 0 : commonPrefixLength(start, end);
     this.limit = limit;
     this.step = reverse ? -1 : 1;
     this.isLarge = limit > LARGE_SCAN_PAIRS;
@@ -71,7 +71,7 @@ export abstract class Cursor implements KeySlice {
     this.state = 'end';
   }
 
-  protected standAt({ view, places }: Entries, entry: number): void {
+  protected standAt({ view, places }: PackedEntries, entry: number): void {
     this.view = view;
     this.keyStart = places[ENTRY_OFFSETS * entry]!;
     this.keyEnd = places[ENTRY_OFFSETS * entry + 1]!;

@@ -4,15 +4,15 @@ import { type Key, viewOf, writeBinary } from '../../../base/index.ts';
 import type { KeySlice } from '../../kv/entries.ts';
 
 const scratchBytes = new Uint8Array(1024);
-const scratch = { view: viewOf(scratchBytes), keyStart: 0, keyEnd: 0 };
+const scratchKeySlice = { view: viewOf(scratchBytes), keyStart: 0, keyEnd: 0 };
 
 /** Consecutive keys share a buffer and its view, which cost more to create than a short scan's comparisons. */
-const SHARED_BYTES = 8 << 10;
-let shared = { bytes: scratchBytes, view: scratch.view, filled: scratchBytes.length };
+const SHARED_KEY_BUFFER_BYTES = 8 << 10;
+let shared = { bytes: scratchBytes, view: scratchKeySlice.view, filled: scratchBytes.length };
 
 export function keySliceOf(key: Key): KeySlice {
   if (shared.filled + key.length >= shared.bytes.length) {
-    const bytes = new Uint8Array(SHARED_BYTES + key.length);
+    const bytes = new Uint8Array(SHARED_KEY_BUFFER_BYTES + key.length);
     shared = { bytes, view: viewOf(bytes), filled: 0 };
   }
   const keyStart = shared.filled;
@@ -23,12 +23,12 @@ export function keySliceOf(key: Key): KeySlice {
 /** The result is valid until the next call. */
 export function scratchSliceOf(key: Key): KeySlice {
   if (key.length > scratchBytes.length) return keySliceOf(key);
-  scratch.keyEnd = writeBinary(scratchBytes, 0, key);
-  return scratch;
+  scratchKeySlice.keyEnd = writeBinary(scratchBytes, 0, key);
+  return scratchKeySlice;
 }
 
 /** Returns the length of the common prefix, which all keys between the two have as well. */
-export function sharedLength(low: Key, high: Key): number {
+export function commonPrefixLength(low: Key, high: Key): number {
   let length = 0;
   while (length < low.length && low.charCodeAt(length) === high.charCodeAt(length)) length++;
   return length;

@@ -3,7 +3,7 @@
  * more than it needs, and a long one makes few system calls. Blocks are decoded only when the scan reaches them.
  */
 
-import { ENTRY_OFFSETS, findEntry, findNext, type KeySlice } from '../../kv/entries.ts';
+import { ENTRY_OFFSETS, findEntry, gallopToKey, type KeySlice } from '../../kv/entries.ts';
 import type { ReadLatency } from '../read-latency.ts';
 import type { Slab } from './block-cache.ts';
 import { Cursor, type PairSink, type ScanRequest } from './cursor.ts';
@@ -20,16 +20,16 @@ export class LevelCursor extends Cursor {
   /** The tables that overlap the range, and the current one. */
   readonly #firstTable: number;
   readonly #lastTable: number;
-  #tableAt: number;
+  #sstableIndex: number;
   /** The blocks of the current table that overlap the range, and the current one. */
   #firstBlock = 0;
   #lastBlock = 0;
-  #block = 0;
+  #blockIndex = 0;
   /** The entries of the current block that are in the range, and the current one. */
   #slab: Slab | undefined;
   #firstEntry = 0;
   #endEntry = 0;
-  #entry = 0;
+  #entryIndex = 0;
   #readAhead: StoredBlocks | undefined;
   #readAheadBlocks = 1;
 
@@ -39,21 +39,21 @@ export class LevelCursor extends Cursor {
     this.#latency = latency;
     this.#firstTable = first;
     this.#lastTable = last;
-    this.#tableAt = request.step > 0 ? first : last;
+    this.#sstableIndex = request.step > 0 ? first : last;
     this.#enterTable();
   }
 
   load(): Promise<void> | undefined {
     while (this.state === 'unloaded') {
-      const table = this.#level[this.#tableAt]!;
-      const block = this.#block;
+      const table = this.#level[this.#sstableIndex]!;
+      const block = this.#blockIndex;
       const slab = table.cached(block);
       const ahead = this.#readAhead;
       if (slab !== undefined) this.#enterBlock(table, slab);
       else if (ahead !== undefined && block >= ahead.first && block < ahead.end)
         this.#enterBlock(table, table.load(ahead, block, this.request.isLarge));
       else {
-        const reading = this.#read(table);
+        const reading = this.#readBlocks(table);
         if (reading !== undefined) return reading;
       }
     }
@@ -61,18 +61,18 @@ export class LevelCursor extends Cursor {
   }
 
   next(): void {
-    this.#goTo(this.#entry + this.request.step);
+    this.#moveToEntry(this.#entryIndex + this.request.step);
   }
 
   take(sink: PairSink, other: KeySlice | undefined, pairs: number): number {
     const slab = this.#slab!;
     const { step, shared } = this.request;
-    const from = this.#entry;
+    const from = this.#entryIndex;
     let to = step > 0 ? Math.min(this.#endEntry, from + pairs) : from + 1;
-    if (other !== undefined) to = findNext(slab, other, from, to, shared);
+    if (other !== undefined) to = gallopToKey(slab, other, from, to, shared);
     const takenBytes = slab.places[ENTRY_OFFSETS * to - 1]! - slab.places[ENTRY_OFFSETS * from]!;
     sink.addEntries(slab, from, to);
-    this.#goTo(step > 0 ? to : from - 1);
+    this.#moveToEntry(step > 0 ? to : from - 1);
     return takenBytes;
   }
 
@@ -84,55 +84,55 @@ export class LevelCursor extends Cursor {
 
   #enterTable(): void {
     this.#setReadAhead(undefined);
-    if (this.#tableAt < this.#firstTable || this.#tableAt > this.#lastTable) {
+    if (this.#sstableIndex < this.#firstTable || this.#sstableIndex > this.#lastTable) {
       this.state = 'end';
       return;
     }
-    const table = this.#level[this.#tableAt]!;
+    const table = this.#level[this.#sstableIndex]!;
     const { start, startPlace, end, endPlace, step } = this.request;
     this.#firstBlock = table.blockOf(start, startPlace);
     this.#lastBlock =
       end === undefined || endPlace === undefined
         ? table.index.blocks - 1
         : table.blockOf(end, endPlace, this.#firstBlock);
-    this.#block = step > 0 ? this.#firstBlock : this.#lastBlock;
+    this.#blockIndex = step > 0 ? this.#firstBlock : this.#lastBlock;
   }
 
   #enterBlock(table: Table, cached: Slab): void {
     const { step } = this.request;
-    const block = this.#block;
+    const block = this.#blockIndex;
     const startPlace = block === this.#firstBlock ? this.request.startPlace : undefined;
     const endPlace = block === this.#lastBlock ? this.request.endPlace : undefined;
     let { slab, first, end } = table.entries(block, cached, startPlace, endPlace);
     // The previous table may end with a newer version of the first key.
-    const followsTable = block === 0 && this.#tableAt > this.#firstTable;
-    if (followsTable && this.#level[this.#tableAt - 1]!.largestKey === table.smallestKey) first++;
+    const followsTable = block === 0 && this.#sstableIndex > this.#firstTable;
+    if (followsTable && this.#level[this.#sstableIndex - 1]!.largestKey === table.smallestKey) first++;
     if (startPlace !== undefined) first = findEntry(slab, startPlace, first, end);
     if (endPlace !== undefined) end = findEntry(slab, endPlace, first, end);
     this.#setSlab(slab);
     this.#firstEntry = first;
     this.#endEntry = end;
-    this.#goTo(step > 0 ? first : end - 1);
+    this.#moveToEntry(step > 0 ? first : end - 1);
   }
 
-  #goTo(entry: number): void {
-    this.#entry = entry;
+  #moveToEntry(entry: number): void {
+    this.#entryIndex = entry;
     if (entry >= this.#firstEntry && entry < this.#endEntry) {
       this.standAt(this.#slab!, entry);
       return;
     }
     this.state = 'unloaded';
-    this.#block += this.request.step;
-    if (this.#block >= this.#firstBlock && this.#block <= this.#lastBlock) return;
-    this.#tableAt += this.request.step;
+    this.#blockIndex += this.request.step;
+    if (this.#blockIndex >= this.#firstBlock && this.#blockIndex <= this.#lastBlock) return;
+    this.#sstableIndex += this.request.step;
     this.#enterTable();
   }
 
   /** Reads the current block, and the following ones that are in the range and not cached. */
-  #read(table: Table): Promise<void> | undefined {
+  #readBlocks(table: Table): Promise<void> | undefined {
     const { index } = table;
     const { step } = this.request;
-    let [first, end] = [this.#block, this.#block + 1];
+    let [first, end] = [this.#blockIndex, this.#blockIndex + 1];
     for (let block = first + step; block >= this.#firstBlock && block <= this.#lastBlock; block += step) {
       const [low, high] = step > 0 ? [first, block + 1] : [block, end];
       if (high - low > this.#readAheadBlocks || index.offsetOf(high) - index.offsetOf(low) > MAX_READ_BYTES) break;

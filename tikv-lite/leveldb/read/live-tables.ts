@@ -6,7 +6,7 @@
  */
 
 import { type Disk, DiskError, reportIfBug, type TimerHandle, type Timers } from '../../../base/index.ts';
-import { levelsOf, type Manifest, ManifestFollower, type ManifestTable } from '../recovery/manifest.ts';
+import { levelsOf, type Manifest, type ManifestTable, ManifestTailer } from '../recovery/manifest.ts';
 import { DamagedTableError } from '../sstable/sstable.ts';
 import { BlockCache } from './block-cache.ts';
 import { Table, type TableContext } from './table.ts';
@@ -26,33 +26,33 @@ export interface LiveTablesOptions extends Pick<TableContext, 'latency'> {
 
 /** The MANIFEST is polled often while compactions follow each other, and rarely after that. */
 const BUSY_POLL_MS = 250;
-const BUSY_POLLS = 120;
+const POLLS_BEFORE_IDLE = 120;
 const IDLE_POLL_MS = 10_000;
 /** Filters may take memory from cached blocks until indexes and filters have this share. */
-const METADATA_SHARE = 3 / 4;
+const METADATA_CACHE_SHARE = 3 / 4;
 /** The shares that remain for filters and for blocks if the indexes are large. */
-const MIN_SHARE = 1 / 8;
+const MIN_CACHE_SHARE = 1 / 8;
 
 export class LiveTables {
   readonly cache: BlockCache;
   readonly #options: LiveTablesOptions;
-  readonly #manifest: ManifestFollower;
-  readonly #open = new Map<string, Table>();
+  readonly #manifest: ManifestTailer;
+  readonly #openSstables = new Map<string, Table>();
   /** The current version, and older ones that readers still hold. */
   readonly #versions = new Set<Version>();
   #current: Version;
   /** The state of the MANIFEST that the current version has. */
-  #installed: Manifest | undefined;
+  #installedManifest: Manifest | undefined;
   #metadataBytes = 0;
-  #work: Promise<unknown> = Promise.resolve();
-  #poll: TimerHandle | undefined;
+  #serialWorkQueue: Promise<unknown> = Promise.resolve();
+  #pollTimer: TimerHandle | undefined;
   #idlePolls = 0;
   #isClosed = false;
 
   constructor(options: LiveTablesOptions) {
     this.#options = options;
     this.cache = new BlockCache(options.cacheBytes);
-    this.#manifest = new ManifestFollower(options.disk, options.directory);
+    this.#manifest = new ManifestTailer(options.disk, options.directory);
     this.#current = this.#newVersion([]);
   }
 
@@ -67,19 +67,19 @@ export class LiveTables {
 
   /** Moves to the tables that LevelDB has now. After DiskError or DamagedTableError, the current version stays valid. */
   refresh(): Promise<void> {
-    return this.#runSerially(() => this.#update());
+    return this.#runSerially(() => this.#reloadManifest());
   }
 
   /** Starts polling, or polls often again, because LevelDB may be about to compact. */
   watch(): void {
-    this.#poll?.cancel();
+    this.#pollTimer?.cancel();
     this.#idlePolls = 0;
     this.#pollLater();
   }
 
   /** Closes all files, also those that snapshots still hold. */
   close(): Promise<void> {
-    this.#poll?.cancel();
+    this.#pollTimer?.cancel();
     this.#isClosed = true;
     return this.#runSerially(async () => {
       this.#versions.clear();
@@ -89,25 +89,25 @@ export class LiveTables {
   }
 
   #runSerially(work: () => Promise<void>): Promise<void> {
-    const done = this.#work.then(work);
-    this.#work = done.then(undefined, () => undefined);
+    const done = this.#serialWorkQueue.then(work);
+    this.#serialWorkQueue = done.then(undefined, () => undefined);
     return done;
   }
 
   #pollLater(): void {
     if (this.#isClosed) return;
-    const poll = this.#options.timers.after(this.#idlePolls++ < BUSY_POLLS ? BUSY_POLL_MS : IDLE_POLL_MS, () => {
+    const poll = this.#options.timers.after(this.#idlePolls++ < POLLS_BEFORE_IDLE ? BUSY_POLL_MS : IDLE_POLL_MS, () => {
       void this.refresh()
         .catch(this.#options.onFailure)
-        .then(() => this.#poll === poll && this.#pollLater());
+        .then(() => this.#pollTimer === poll && this.#pollLater());
     });
-    this.#poll = poll;
+    this.#pollTimer = poll;
   }
 
-  async #update(): Promise<void> {
+  async #reloadManifest(): Promise<void> {
     if (this.#isClosed) return;
     let manifest = await this.#manifest.read();
-    if (manifest === this.#installed) return;
+    if (manifest === this.#installedManifest) return;
     this.#idlePolls = 0;
     // A compaction may delete a table between the reading of the MANIFEST and the opening of the table.
     for (let missing = await this.#openAll(manifest); missing !== undefined; missing = await this.#openAll(manifest)) {
@@ -115,15 +115,18 @@ export class LiveTables {
       if (newer === manifest) throw new DamagedTableError('the file is missing', missing.name);
       manifest = newer;
     }
-    const levels = levelsOf(manifest.tables).map((level) => level.map(({ name }) => this.#open.get(name)!));
+    const levels = levelsOf(manifest.tables).map((level) => level.map(({ name }) => this.#openSstables.get(name)!));
     const listed = new Set(levels.flat());
     const used = this.#usedTables();
-    const inputs = [...this.#current.levels.flat(), ...[...this.#open.values()].filter((table) => !used.has(table))];
+    const inputs = [
+      ...this.#current.levels.flat(),
+      ...[...this.#openSstables.values()].filter((table) => !used.has(table)),
+    ];
     for (const table of inputs) if (!listed.has(table)) await table.verify();
-    await this.#divideMemory([...listed]);
+    await this.#divideCacheBudget([...listed]);
     const former = this.#current;
     this.#current = this.#newVersion(levels);
-    this.#installed = manifest;
+    this.#installedManifest = manifest;
     this.#options.onVersion(this.#current, manifest.walNumber);
     former.release();
   }
@@ -132,10 +135,10 @@ export class LiveTables {
   async #openAll({ tables }: Manifest): Promise<ManifestTable | undefined> {
     const { disk, directory, latency } = this.#options;
     for (const table of tables) {
-      if (this.#open.has(table.name)) continue;
+      if (this.#openSstables.has(table.name)) continue;
       try {
         const file = await disk.open(`${directory}/${table.name}`, { create: false, isReadOnly: true });
-        this.#open.set(table.name, await Table.open(file, table, { cache: this.cache, latency }));
+        this.#openSstables.set(table.name, await Table.open(file, table, { cache: this.cache, latency }));
       } catch (error) {
         if (error instanceof DiskError && error.code === 'ENOENT') return table;
         throw error;
@@ -145,17 +148,17 @@ export class LiveTables {
   }
 
   /** `tables` begin with the newest level. Its filters are worth the most, because most lookups do not end there. */
-  async #divideMemory(tables: readonly Table[]): Promise<void> {
+  async #divideCacheBudget(tables: readonly Table[]): Promise<void> {
     const { cacheBytes } = this.#options;
     let usedBytes = tables.reduce((sum, { indexBytes }) => sum + indexBytes, 0);
-    const limitBytes = Math.max(cacheBytes * METADATA_SHARE, usedBytes + cacheBytes * MIN_SHARE);
+    const limitBytes = Math.max(cacheBytes * METADATA_CACHE_SHARE, usedBytes + cacheBytes * MIN_CACHE_SHARE);
     for (const table of tables) {
       const fits = usedBytes + table.filterBytes <= limitBytes;
       await table.useFilter(fits);
       if (fits) usedBytes += table.filterBytes;
     }
     this.#metadataBytes = usedBytes;
-    this.cache.capacityBytes = Math.max(cacheBytes - usedBytes, cacheBytes * MIN_SHARE);
+    this.cache.capacityBytes = Math.max(cacheBytes - usedBytes, cacheBytes * MIN_CACHE_SHARE);
   }
 
   #newVersion(levels: Version['levels']): Version {
@@ -173,9 +176,9 @@ export class LiveTables {
 
   async #closeUnused(): Promise<void> {
     const used = this.#usedTables();
-    for (const table of [...this.#open.values()]) {
+    for (const table of [...this.#openSstables.values()]) {
       if (used.has(table)) continue;
-      this.#open.delete(table.name);
+      this.#openSstables.delete(table.name);
       await table.close().catch(reportIfBug);
     }
   }

@@ -5,16 +5,16 @@ import { Cursor, type PairSink, type ScanRequest } from './cursor.ts';
 
 export class MemtableCursor extends Cursor {
   readonly #memtable: Memtable;
-  readonly #visible: number;
+  readonly #visibleEntryCount: number;
   readonly #position: Position = { leaf: 0, slot: 0 };
   /** The number of entries when the position was found. */
-  #positionedAt = 0;
+  #entryCountAtSeek = 0;
   #entry = NO_ENTRY;
 
   constructor(request: ScanRequest, age: number, memtable: Memtable, visible: number) {
     super(request, age);
     this.#memtable = memtable;
-    this.#visible = visible;
+    this.#visibleEntryCount = visible;
   }
 
   load(): undefined {
@@ -29,17 +29,21 @@ export class MemtableCursor extends Cursor {
       position.leaf = memtable.leaves.length - 1;
       position.slot = memtable.leaves[position.leaf]!.count;
     }
-    this.#positionedAt = memtable.count;
+    this.#entryCountAtSeek = memtable.count;
     this.next();
     return undefined;
   }
 
   next(): void {
     const memtable = this.#memtable;
-    if (this.#positionedAt !== memtable.count) memtable.seek(memtable.keyOf(this.#entry), this, this.#position);
-    this.#positionedAt = memtable.count;
-    for (let newest = this.#step(); newest !== NO_ENTRY && this.#isInRange(newest); newest = this.#step()) {
-      this.#entry = memtable.visibleEntry(newest, this.#visible);
+    if (this.#entryCountAtSeek !== memtable.count) memtable.seek(memtable.keyOf(this.#entry), this, this.#position);
+    this.#entryCountAtSeek = memtable.count;
+    for (
+      let newest = this.#advancePosition();
+      newest !== NO_ENTRY && this.#isInRange(newest);
+      newest = this.#advancePosition()
+    ) {
+      this.#entry = memtable.visibleEntry(newest, this.#visibleEntryCount);
       if (this.#entry === NO_ENTRY) continue;
       this.standAt(memtable.chunkOf(this.#entry), this.#entry);
       return;
@@ -55,7 +59,7 @@ export class MemtableCursor extends Cursor {
   }
 
   /** Moves to the next key, and returns its newest entry. */
-  #step(): number {
+  #advancePosition(): number {
     const { leaves } = this.#memtable;
     const position = this.#position;
     const { step } = this.request;

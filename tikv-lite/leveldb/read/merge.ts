@@ -8,55 +8,55 @@ import { compareKeys } from '../../kv/entries.ts';
 import type { Cursor, PairSink, ScanRequest } from './cursor.ts';
 
 /** One run goes through about this many bytes, including deleted and superseded entries. */
-const RUN_BYTES = 1 << 20;
+const BYTES_BEFORE_YIELD = 1 << 20;
 
 /** 'paused' means that the run has used up its bytes. After a promise has settled, the same run continues. */
-export type RunResult = 'complete' | 'paused' | Promise<void>;
+export type MergeStepResult = 'complete' | 'paused' | Promise<void>;
 
-export class Merge {
+export class MergingIterator {
   readonly #request: ScanRequest;
   readonly #sink: PairSink;
   readonly #cursors: readonly Cursor[];
   /** The cursors that stand at an entry, in the order of the scan. No two have the same key. */
-  readonly #order: Cursor[] = [];
-  readonly #unloaded: Cursor[];
-  #runBytes = 0;
+  readonly #sortedCursors: Cursor[] = [];
+  readonly #unloadedCursors: Cursor[];
+  #bytesSinceYield = 0;
   #hasAdvanced = false;
 
   constructor(request: ScanRequest, sink: PairSink, cursors: readonly Cursor[]) {
     this.#request = request;
     this.#sink = sink;
     this.#cursors = cursors;
-    this.#unloaded = [...cursors];
+    this.#unloadedCursors = [...cursors];
   }
 
   /** The first key that the merge has not passed, or undefined at the end of the range. It requires `findsNext`. */
   get nextKey(): Key | undefined {
-    const [first] = this.#order;
+    const [first] = this.#sortedCursors;
     if (first === undefined) return undefined;
     const { view, keyStart, keyEnd } = first;
     return readBinary(new Uint8Array(view.buffer, view.byteOffset), keyStart, keyEnd) as Key;
   }
 
   /** Without `findsNext`, nothing is read after the last pair. */
-  run(findsNext: boolean): RunResult {
-    const [sink, order, unloaded] = [this.#sink, this.#order, this.#unloaded];
+  run(findsNext: boolean): MergeStepResult {
+    const [sink, order, unloaded] = [this.#sink, this.#sortedCursors, this.#unloadedCursors];
     const { limit } = this.#request;
     while (findsNext || sink.count < limit) {
       while (unloaded.length > 0) {
         const loading = unloaded[unloaded.length - 1]!.load();
         if (loading !== undefined) return loading;
         order.unshift(unloaded.pop()!);
-        this.#reinsertFirst();
+        this.#reinsertFirstCursor();
       }
       if (order.length === 0 || sink.count >= limit) break;
-      if (this.#hasAdvanced && this.#runBytes >= RUN_BYTES) {
-        this.#runBytes = 0;
+      if (this.#hasAdvanced && this.#bytesSinceYield >= BYTES_BEFORE_YIELD) {
+        this.#bytesSinceYield = 0;
         return 'paused';
       }
-      this.#runBytes += order[0]!.take(sink, order.length > 1 ? order[1] : undefined, limit - sink.count);
+      this.#bytesSinceYield += order[0]!.take(sink, order.length > 1 ? order[1] : undefined, limit - sink.count);
       this.#hasAdvanced = true;
-      this.#reinsertFirst();
+      this.#reinsertFirstCursor();
     }
     return 'complete';
   }
@@ -65,8 +65,8 @@ export class Merge {
     for (const cursor of this.#cursors) cursor.close();
   }
 
-  #reinsertFirst(): void {
-    const order = this.#order;
+  #reinsertFirstCursor(): void {
+    const order = this.#sortedCursors;
     const { step, shared } = this.#request;
     let moving = order[0]!;
     let at = 0;
@@ -83,11 +83,11 @@ export class Merge {
         order[at] = moving;
         moving = other;
       }
-      this.#runBytes += moving.entryBytes;
+      this.#bytesSinceYield += moving.entryBytes;
       moving.next();
     }
     for (; at + 1 < order.length; at++) order[at] = order[at + 1]!;
     order.pop();
-    if (moving.state === 'unloaded') this.#unloaded.push(moving);
+    if (moving.state === 'unloaded') this.#unloadedCursors.push(moving);
   }
 }

@@ -1,19 +1,19 @@
 /** Copies entries out of memtables and cached blocks, for callers that want an object per pair. */
 
 import { type Key, type KvPair, partOf, readBinary } from '../../../base/index.ts';
-import { ENTRY_OFFSETS, type Entries, LARGE_VALUE_BYTES } from '../../kv/entries.ts';
+import { ENTRY_OFFSETS, LARGE_VALUE_BYTES, type PackedEntries } from '../../kv/entries.ts';
 import { RecordAllocator } from '../../kv/record-allocator.ts';
 import type { PairSink } from './cursor.ts';
 
-const values = new RecordAllocator(8 << 10);
+const valueAllocator = new RecordAllocator(8 << 10);
 
 /** Returns undefined for a deletion. The caller may keep the result. */
-export function valueAt({ bytes, places }: Entries, entry: number): Uint8Array | undefined {
+export function valueAt({ bytes, places }: PackedEntries, entry: number): Uint8Array | undefined {
   const start = places[ENTRY_OFFSETS * entry + 2]!;
   if (start < 0) return undefined;
   const stored = partOf(bytes, start, places[ENTRY_OFFSETS * entry + 3]!);
   if (stored.length >= LARGE_VALUE_BYTES) return stored;
-  const copy = values.take(stored.length);
+  const copy = valueAllocator.take(stored.length);
   copy.set(stored);
   return copy;
 }
@@ -25,7 +25,7 @@ export class PairList implements PairSink {
     return this.pairs.length;
   }
 
-  addEntries(entries: Entries, from: number, to: number): void {
+  addEntries(entries: PackedEntries, from: number, to: number): void {
     const { bytes, places } = entries;
     for (let entry = from; entry < to; entry++) {
       const value = valueAt(entries, entry);

@@ -4,17 +4,17 @@
  */
 
 import { bufferOver, type DiskFile, type Key, viewOf } from '../../../base/index.ts';
-import { giveBackMemory, takeMemory } from '../../kv/buffer-pool.ts';
+import { acquireBuffer, releaseBuffer } from '../../kv/buffer-pool.ts';
 import { ENTRY_OFFSETS, type KeySlice, LARGE_VALUE_BYTES } from '../../kv/entries.ts';
 import type { ReadLatency } from '../read-latency.ts';
 import type { ManifestTable } from '../recovery/manifest.ts';
 import { BloomFilter } from '../sstable/bloom-filter.ts';
-import { type Block, DamagedTableError, problemOf, verifiedContents } from '../sstable/sstable.ts';
-import { findDamage, readBlock, readMetadata } from '../sstable/table-file.ts';
+import { type Block, DamagedTableError, describeCorruption, verifiedBlockContents } from '../sstable/sstable.ts';
+import { findCorruption, readBlock, readMetadata } from '../sstable/table-file.ts';
 import { TableIndex } from '../sstable/table-index.ts';
 import type { BlockCache, Slab } from './block-cache.ts';
 import { BlockDecoder } from './block-decoder.ts';
-import { sharedLength } from './key-place.ts';
+import { commonPrefixLength } from './key-place.ts';
 
 /** What all tables of an engine share. */
 export interface TableContext {
@@ -39,7 +39,7 @@ export interface BlockEntries {
 }
 
 export function releaseBlocks({ into }: StoredBlocks): void {
-  giveBackMemory(into.buffer as ArrayBuffer);
+  releaseBuffer(into.buffer as ArrayBuffer);
 }
 
 /** Most blocks are decompressed into this buffer. */
@@ -50,17 +50,17 @@ function decompressionBuffer(length: number): Uint8Array {
 }
 
 /** The bytes per block that say where it is cached. */
-const LOCATION_BYTES = 10;
+const BLOCK_LOCATION_BYTES = 10;
 const HEADER_BYTES = 4 * ENTRY_OFFSETS;
 /** The header of a block that is cached undecoded holds this value and the block's end. */
-const UNDECODED = -1;
+const UNDECODED_BLOCK = -1;
 
 /** Returns the number of the block's header. */
-function appendUndecoded(slab: Slab, contents: Uint8Array): number {
+function appendUndecodedBlock(slab: Slab, contents: Uint8Array): number {
   const header = Math.ceil(slab.filled / HEADER_BYTES);
   slab.bytes.set(contents, HEADER_BYTES * (header + 1));
   slab.filled = HEADER_BYTES * (header + 1) + contents.length;
-  slab.places[ENTRY_OFFSETS * header] = UNDECODED;
+  slab.places[ENTRY_OFFSETS * header] = UNDECODED_BLOCK;
   slab.places[ENTRY_OFFSETS * header + 1] = slab.filled;
   return header;
 }
@@ -77,16 +77,16 @@ export class Table {
   #filter: BloomFilter | undefined;
   /** For each block, the slab that last held it, and the number of its header there. */
   readonly #slabIds: Float64Array;
-  readonly #headers: Uint16Array;
+  readonly #blockHeaderIndexes: Uint16Array;
 
   static async open(file: DiskFile, listed: ManifestTable, context: TableContext): Promise<Table> {
     try {
       const { index, filter } = await readMetadata(file, listed.sizeBytes);
-      const prefixLength = sharedLength(listed.smallestKey, listed.largestKey);
+      const prefixLength = commonPrefixLength(listed.smallestKey, listed.largestKey);
       return new Table(file, listed, context, new TableIndex(index, prefixLength), filter);
     } catch (error) {
       await file.close();
-      throw new DamagedTableError(problemOf(error), listed.name);
+      throw new DamagedTableError(describeCorruption(error), listed.name);
     }
   }
 
@@ -106,11 +106,11 @@ export class Table {
     this.#context = context;
     this.#filterBlock = filterBlock;
     this.#slabIds = new Float64Array(index.blocks);
-    this.#headers = new Uint16Array(index.blocks);
+    this.#blockHeaderIndexes = new Uint16Array(index.blocks);
   }
 
   get indexBytes(): number {
-    return this.index.sizeBytes + LOCATION_BYTES * this.index.blocks;
+    return this.index.sizeBytes + BLOCK_LOCATION_BYTES * this.index.blocks;
   }
 
   /** The memory that the Bloom filter takes if it is loaded. */
@@ -124,7 +124,7 @@ export class Table {
       if (!isWanted || this.#filterBlock === undefined) this.#filter = undefined;
       else this.#filter ??= new BloomFilter(await readBlock(this.#file, this.#filterBlock));
     } catch (error) {
-      throw new DamagedTableError(problemOf(error), this.name);
+      throw new DamagedTableError(describeCorruption(error), this.name);
     }
   }
 
@@ -148,8 +148,8 @@ export class Table {
    */
   entries(block: number, cached: Slab, start: KeySlice | undefined, end: KeySlice | undefined): BlockEntries {
     let slab = cached;
-    let header = this.#headers[block]!;
-    if (slab.places[ENTRY_OFFSETS * header] === UNDECODED) {
+    let header = this.#blockHeaderIndexes[block]!;
+    if (slab.places[ENTRY_OFFSETS * header] === UNDECODED_BLOCK) {
       try {
         const { bytes, view, places } = cached;
         const decoder = new BlockDecoder(bytes, view, HEADER_BYTES * (header + 1), places[ENTRY_OFFSETS * header + 1]!);
@@ -157,7 +157,7 @@ export class Table {
         slab = this.#context.cache.transientSlab(decoder.measure());
         header = this.#decode(decoder, block, slab);
       } catch (error) {
-        throw new DamagedTableError(problemOf(error), this.name);
+        throw new DamagedTableError(describeCorruption(error), this.name);
       }
     }
     return { slab, first: slab.places[ENTRY_OFFSETS * header]!, end: slab.places[ENTRY_OFFSETS * header + 1]! };
@@ -166,7 +166,7 @@ export class Table {
   /** Reads blocks on the event loop. */
   readNow(first: number, end: number): StoredBlocks {
     const { latency } = this.#context;
-    const into = this.#bufferFor(first, end);
+    const into = this.#bufferForBlocks(first, end);
     latency.beginRead();
     const bytes = this.#file.readNow(this.index.offsetOf(first), into.length, into);
     latency.endRead(bytes.length);
@@ -176,7 +176,7 @@ export class Table {
   /** Reads blocks in the thread pool. */
   read(first: number, end: number): Promise<StoredBlocks> {
     return this.#context.latency.inThread(async () => {
-      const into = this.#bufferFor(first, end);
+      const into = this.#bufferForBlocks(first, end);
       return { first, end, into, bytes: await this.#file.read(this.index.offsetOf(first), into.length, into) };
     });
   }
@@ -190,7 +190,7 @@ export class Table {
     const formerId = this.#slabIds[block]!;
     let slab: Slab;
     try {
-      const contents = verifiedContents(
+      const contents = verifiedBlockContents(
         bytes,
         this.index.block(block),
         this.index.offsetOf(first),
@@ -198,14 +198,14 @@ export class Table {
       );
       if (cache.isFull && !isLargeScan && contents.length < LARGE_VALUE_BYTES) {
         slab = cache.slabFor(2 * HEADER_BYTES + contents.length, formerId, false);
-        this.#headers[block] = appendUndecoded(slab, contents);
+        this.#blockHeaderIndexes[block] = appendUndecodedBlock(slab, contents);
       } else {
         const decoder = new BlockDecoder(contents, viewOf(contents), 0, contents.length);
         slab = cache.slabFor(decoder.measure(), formerId, isLargeScan);
-        this.#headers[block] = this.#decode(decoder, block, slab);
+        this.#blockHeaderIndexes[block] = this.#decode(decoder, block, slab);
       }
     } catch (error) {
-      throw new DamagedTableError(problemOf(error), this.name);
+      throw new DamagedTableError(describeCorruption(error), this.name);
     }
     this.#slabIds[block] = slab.id;
     return slab;
@@ -213,7 +213,7 @@ export class Table {
 
   /** Verifies every block as the file holds it now. */
   async verify(): Promise<void> {
-    const problem = await findDamage(this.#file, this.sizeBytes);
+    const problem = await findCorruption(this.#file, this.sizeBytes);
     if (problem !== undefined) throw new DamagedTableError(problem, this.name);
   }
 
@@ -236,8 +236,8 @@ export class Table {
     return header;
   }
 
-  #bufferFor(first: number, end: number): Buffer {
+  #bufferForBlocks(first: number, end: number): Buffer {
     const length = this.index.offsetOf(end) - this.index.offsetOf(first);
-    return bufferOver(takeMemory(length), 0, length);
+    return bufferOver(acquireBuffer(length), 0, length);
   }
 }

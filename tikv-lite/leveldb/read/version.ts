@@ -32,7 +32,7 @@ export class Version {
     for (const level of this.levels) {
       const { first = 0, last = -1 } = tablesIn(level, { start, end }) ?? {};
       for (const table of level.slice(first, last + 1)) {
-        const share = (end === undefined ? 1 : shareBefore(table, end)) - shareBefore(table, start);
+        const share = (end === undefined ? 1 : fractionBeforeKey(table, end)) - fractionBeforeKey(table, start);
         sizeBytes += Math.max(0, Math.round(share * table.sizeBytes));
       }
     }
@@ -59,7 +59,7 @@ export function tablesIn(level: Level, { start, end }: KeyRange): TableSpan | un
   return first < after ? { level, first, last: after - 1 } : undefined;
 }
 
-function shareBefore(table: Table, key: Key): number {
+function fractionBeforeKey(table: Table, key: Key): number {
   if (key > table.largestKey) return 1;
   const { index } = table;
   return index.offsetOf(table.blockOf(key, scratchSliceOf(key))) / index.offsetOf(index.blocks);

@@ -24,7 +24,7 @@ import { type Cursor, type PairSink, ScanRequest } from './cursor.ts';
 import { scratchSliceOf } from './key-place.ts';
 import { LevelCursor } from './level-cursor.ts';
 import { MemtableCursor } from './memtable-cursor.ts';
-import { Merge, type RunResult } from './merge.ts';
+import { type MergeStepResult, MergingIterator } from './merge.ts';
 import { PairList, valueAt } from './pair-list.ts';
 import { releaseBlocks, type StoredBlocks, type Table } from './table.ts';
 import { firstTableFrom, tablesIn, type Version } from './version.ts';
@@ -50,32 +50,32 @@ class CacheMiss {
   }
 }
 
-type Lookup = Uint8Array | undefined | CacheMiss;
+type LookupResult = Uint8Array | undefined | CacheMiss;
 
-export class View {
+export class LsmReadView {
   /** The newest first. Only that one can receive writes. */
   readonly memtables: readonly Memtable[];
   readonly version: Version;
   readonly #context: ViewContext;
   /** The number of entries of the newest memtable that this view sees. */
-  readonly #visible: number;
+  readonly #visibleEntryCount: number;
 
   constructor(context: ViewContext, memtables: readonly Memtable[], version: Version, visible = ALL_ENTRIES) {
     this.#context = context;
     this.memtables = memtables;
     this.version = version;
-    this.#visible = visible;
+    this.#visibleEntryCount = visible;
   }
 
   /** Returns a view that sees no later writes. The caller must hold its version. */
-  frozen(): View {
-    return new View(this.#context, this.memtables, this.version, this.#visibleIn(0));
+  frozen(): LsmReadView {
+    return new LsmReadView(this.#context, this.memtables, this.version, this.#visibleMemtableEntries(0));
   }
 
   get(key: Key): Uint8Array | undefined {
     let found = this.#lookUp(key);
     while (found instanceof CacheMiss)
-      found = this.#resume(key, found, found.table.readNow(found.block, found.block + 1));
+      found = this.#resumeLookup(key, found, found.table.readNow(found.block, found.block + 1));
     return found;
   }
 
@@ -83,7 +83,7 @@ export class View {
   fetch(keys: readonly Key[], values: (Uint8Array | undefined)[]): ValueOrPromise<(Uint8Array | undefined)[]> {
     while (values.length < keys.length) {
       const found = this.#lookUp(keys[values.length]!);
-      if (found instanceof CacheMiss) return this.#fetchRest(keys, values, found);
+      if (found instanceof CacheMiss) return this.#fetchRemainingKeys(keys, values, found);
       values.push(found);
     }
     return values;
@@ -92,29 +92,29 @@ export class View {
   /** The caller must hold the version until the result is there, as for `scanPacked`. */
   scan(range: KeyRange, limit: number, reverse: boolean): ValueOrPromise<readonly KvPair[]> {
     const list = new PairList();
-    return chain(this.#merge(new ScanRequest(range, limit, reverse), list, false), () => list.pairs);
+    return chain(this.#mergeScan(new ScanRequest(range, limit, reverse), list, false), () => list.pairs);
   }
 
   scanPacked(range: KeyRange, limit: number): ValueOrPromise<PackedPage> {
     const pairs = new PackedPairs(Math.min(limit, MAX_EXPECTED_PAIRS));
-    return chain(this.#merge(new ScanRequest(range, limit, false), pairs, true), (next) => ({ pairs, next }));
+    return chain(this.#mergeScan(new ScanRequest(range, limit, false), pairs, true), (next) => ({ pairs, next }));
   }
 
-  #visibleIn(age: number): number {
-    return Math.min(this.memtables[age]?.count ?? 0, age === 0 ? this.#visible : ALL_ENTRIES);
+  #visibleMemtableEntries(age: number): number {
+    return Math.min(this.memtables[age]?.count ?? 0, age === 0 ? this.#visibleEntryCount : ALL_ENTRIES);
   }
 
-  #lookUp(key: Key): Lookup {
+  #lookUp(key: Key): LookupResult {
     const place = scratchSliceOf(key);
     for (let age = 0; age < this.memtables.length; age++) {
       const memtable = this.memtables[age]!;
-      const entry = memtable.find(key, place, this.#visibleIn(age));
+      const entry = memtable.find(key, place, this.#visibleMemtableEntries(age));
       if (entry !== NO_ENTRY) return valueAt(memtable.chunkOf(entry), entry);
     }
     return this.#lookUpFrom(0, key, place);
   }
 
-  #lookUpFrom(firstLevel: number, key: Key, place: KeySlice): Lookup {
+  #lookUpFrom(firstLevel: number, key: Key, place: KeySlice): LookupResult {
     const { levels } = this.version;
     const hash = bloomHash(place);
     for (let level = firstLevel; level < levels.length; level++) {
@@ -126,22 +126,22 @@ export class View {
       if (!table.mayHold(block, hash)) continue;
       const slab = table.cached(block);
       if (slab === undefined) return new CacheMiss(level, table, block);
-      const value = valueIn(slab, table, block, place);
+      const value = findValueInBlock(slab, table, block, place);
       if (value !== null) return value;
     }
     return undefined;
   }
 
-  #resume(key: Key, { level, table, block }: CacheMiss, stored: StoredBlocks): Lookup {
+  #resumeLookup(key: Key, { level, table, block }: CacheMiss, stored: StoredBlocks): LookupResult {
     const slab = table.cached(block) ?? table.load(stored, block, false);
     releaseBlocks(stored);
     const place = scratchSliceOf(key);
-    const value = valueIn(slab, table, block, place);
+    const value = findValueInBlock(slab, table, block, place);
     return value === null ? this.#lookUpFrom(level + 1, key, place) : value;
   }
 
   /** `miss` is the result for the first key that has no value yet. */
-  async #fetchRest(
+  async #fetchRemainingKeys(
     keys: readonly Key[],
     values: (Uint8Array | undefined)[],
     miss: CacheMiss,
@@ -149,47 +149,48 @@ export class View {
     for (const [at, key] of keys.slice(values.length).entries()) {
       let found = at === 0 ? miss : this.#lookUp(key);
       while (found instanceof CacheMiss)
-        found = this.#resume(key, found, await found.table.read(found.block, found.block + 1));
+        found = this.#resumeLookup(key, found, await found.table.read(found.block, found.block + 1));
       values.push(found);
     }
     return values;
   }
 
   /** A page ends after one run of the merge, and the result is the key at which the next page begins. */
-  #merge(request: ScanRequest, sink: PairSink, isPage: boolean): ValueOrPromise<Key | undefined> {
+  #mergeScan(request: ScanRequest, sink: PairSink, isPage: boolean): ValueOrPromise<Key | undefined> {
     const { start, end } = request;
     if (end !== undefined && end <= start) return undefined;
     const cursors: Cursor[] = [];
     for (const [age, memtable] of this.memtables.entries())
-      if (memtable.count > 0) cursors.push(new MemtableCursor(request, cursors.length, memtable, this.#visibleIn(age)));
+      if (memtable.count > 0)
+        cursors.push(new MemtableCursor(request, cursors.length, memtable, this.#visibleMemtableEntries(age)));
     for (const level of this.version.levels) {
       const tables = tablesIn(level, request);
       if (tables !== undefined) cursors.push(new LevelCursor(request, cursors.length, tables, this.#context.latency));
     }
-    const merge = new Merge(request, sink, cursors);
+    const merge = new MergingIterator(request, sink, cursors);
     const result = merge.run(isPage);
     return result instanceof Promise || (result === 'paused' && !isPage)
-      ? this.#finish(merge, result, isPage)
-      : close(merge, isPage);
+      ? this.#finishMerge(merge, result, isPage)
+      : closeMerge(merge, isPage);
   }
 
-  async #finish(merge: Merge, first: RunResult, isPage: boolean): Promise<Key | undefined> {
+  async #finishMerge(merge: MergingIterator, first: MergeStepResult, isPage: boolean): Promise<Key | undefined> {
     for (let result = first; ; result = merge.run(isPage)) {
       if (result instanceof Promise) await result;
       else if (result === 'paused' && !isPage) await yieldNow(this.#context.timers);
-      else return close(merge, isPage);
+      else return closeMerge(merge, isPage);
     }
   }
 }
 
 /** Returns undefined for a deletion, and null if the block does not have the key. */
-function valueIn(cached: Slab, table: Table, block: number, key: KeySlice): Uint8Array | undefined | null {
+function findValueInBlock(cached: Slab, table: Table, block: number, key: KeySlice): Uint8Array | undefined | null {
   const { slab, first, end } = table.entries(block, cached, key, key);
   const entry = findEntry(slab, key, first, end);
   return entry < end && compareEntry(slab, entry, key, 0) === 0 ? valueAt(slab, entry) : null;
 }
 
-function close(merge: Merge, isPage: boolean): Key | undefined {
+function closeMerge(merge: MergingIterator, isPage: boolean): Key | undefined {
   const next = isPage ? merge.nextKey : undefined;
   merge.close();
   return next;

@@ -27,7 +27,7 @@ export interface Manifest {
   readonly intactBytes: number;
 }
 
-const TAG = {
+const VERSION_EDIT_TAGS = {
   comparator: 1,
   walNumber: 2,
   nextFileNumber: 3,
@@ -80,11 +80,11 @@ function compareTables(a: ManifestTable, b: ManifestTable): number {
 }
 
 /** Reads the edits that an open LevelDB appends. */
-export class ManifestFollower {
+export class ManifestTailer {
   readonly #disk: Pick<Disk, 'open' | 'readFile'>;
   readonly #directory: string;
-  #name: string | undefined;
-  #known: Manifest | undefined;
+  #manifestFileName: string | undefined;
+  #lastManifest: Manifest | undefined;
 
   constructor(disk: Pick<Disk, 'open' | 'readFile'>, directory: string) {
     this.#disk = disk;
@@ -95,7 +95,7 @@ export class ManifestFollower {
   async read(): Promise<Manifest> {
     const name = manifestNameIn((await this.#disk.readFile(`${this.#directory}/CURRENT`)) ?? new Uint8Array(0));
     if (name === undefined) throw new DiskError('EIO', `${this.#directory}/CURRENT does not name a MANIFEST`);
-    const known = name === this.#name ? this.#known : undefined;
+    const known = name === this.#manifestFileName ? this.#lastManifest : undefined;
     const offset = BLOCK_BYTES * Math.floor((known?.intactBytes ?? 0) / BLOCK_BYTES);
     const file = await this.#disk.open(`${this.#directory}/${name}`, { create: false, isReadOnly: true });
     try {
@@ -103,8 +103,8 @@ export class ManifestFollower {
       if (known !== undefined && sizeBytes <= known.intactBytes) return known;
       const manifest = parseManifest(await file.read(offset, sizeBytes - offset), known, offset);
       if (manifest === undefined) throw new DiskError('EIO', `${file.path} cannot be read`);
-      this.#name = name;
-      this.#known = manifest;
+      this.#manifestFileName = name;
+      this.#lastManifest = manifest;
       return manifest;
     } finally {
       await file.close();
@@ -119,19 +119,19 @@ function applyEdit(edit: Cursor, tables: Map<number, ManifestTable>): number | u
     const tag = edit.varint();
     // Every field begins with a number: its value, its length or a level.
     const first = edit.varint();
-    if (tag === TAG.walNumber) walNumber = first;
-    else if (tag === TAG.comparator) edit.skip(first);
-    else if (tag === TAG.compactPointer) edit.skip(edit.varint());
-    else if (tag === TAG.deletedTable) tables.delete(edit.varint());
-    else if (tag === TAG.newTable) {
-      const table = newTable(edit, first);
+    if (tag === VERSION_EDIT_TAGS.walNumber) walNumber = first;
+    else if (tag === VERSION_EDIT_TAGS.comparator) edit.skip(first);
+    else if (tag === VERSION_EDIT_TAGS.compactPointer) edit.skip(edit.varint());
+    else if (tag === VERSION_EDIT_TAGS.deletedTable) tables.delete(edit.varint());
+    else if (tag === VERSION_EDIT_TAGS.newTable) {
+      const table = readNewFileEntry(edit, first);
       tables.set(table.number, table);
     }
   }
   return walNumber;
 }
 
-function newTable(edit: Cursor, level: number): ManifestTable {
+function readNewFileEntry(edit: Cursor, level: number): ManifestTable {
   const [number, sizeBytes] = [edit.varint(), edit.varint()];
   const [smallest, largest] = [edit.take(edit.varint()), edit.take(edit.varint())];
   return {

@@ -9,7 +9,7 @@
  */
 
 import { type Disk, DiskError } from '../../../base/index.ts';
-import { damagedFile, requireNoDamage, requireSoundTable } from '../checksums/damage-marker.ts';
+import { damagedFileError, requireIntactSstable, requireNoDamage } from '../checksums/damage-marker.ts';
 import { type Manifest, manifestNameIn, parseManifest } from './manifest.ts';
 
 export interface StoredFiles extends Manifest {
@@ -32,21 +32,21 @@ export type ReadOnlyDisk = Pick<Disk, 'list' | 'open' | 'readFile'>;
  * EIO, which names the file, if it is incomplete.
  */
 export async function verifyStoredFiles(disk: ReadOnlyDisk, directory: string): Promise<StoredFiles | undefined> {
-  const names = await namesIn(disk, directory);
-  const damaged = (name: string, problem: string): DiskError => damagedFile(directory, name, problem);
+  const names = await listFileNames(disk, directory);
+  const damaged = (name: string, problem: string): DiskError => damagedFileError(directory, name, problem);
   await requireNoDamage(disk, directory);
   const found = await readManifest(disk, directory);
   if ('problem' in found) {
-    if (await holdsWrites(disk, directory, names)) throw damaged(found.name, found.problem);
+    if (await containsWrittenData(disk, directory, names)) throw damaged(found.name, found.problem);
     return undefined;
   }
   const { name, manifest, sizeBytes } = found;
   const present = new Set(names);
-  const walNames = numbered(names, '.log').filter((wal) => numberOf(wal) >= manifest.walNumber);
+  const walNames = numberedFileNames(names, '.log').filter((wal) => fileNumberOf(wal) >= manifest.walNumber);
   const listed = new Set(manifest.tables.map((table) => table.name));
-  const unlisted = numbered(names, '.ldb').findLast((table) => !listed.has(table));
+  const unlisted = numberedFileNames(names, '.ldb').findLast((table) => !listed.has(table));
   // A missing WAL alone loses nothing, because the Raft log has its writes.
-  if (unlisted !== undefined && walNames.length > 0 && numberOf(walNames[0]!) > manifest.walNumber)
+  if (unlisted !== undefined && walNames.length > 0 && fileNumberOf(walNames[0]!) > manifest.walNumber)
     throw damaged(name, `it has lost its end or is an old copy, because it does not list ${unlisted}`);
   for (const table of manifest.tables) {
     if (!present.has(table.name)) {
@@ -68,7 +68,7 @@ async function verifyNewestTables(disk: ReadOnlyDisk, directory: string, { table
   let bytes = 0;
   for (const { name, sizeBytes } of tables.toSorted((a, b) => b.number - a.number)) {
     if (bytes >= MAX_VERIFIED_BYTES) break;
-    await requireSoundTable(disk, directory, name);
+    await requireIntactSstable(disk, directory, name);
     verified.push(name);
     bytes += sizeBytes;
   }
@@ -90,13 +90,14 @@ async function readManifest(disk: ReadOnlyDisk, directory: string): Promise<Foun
   return manifest === undefined ? { name, problem: 'it cannot be read' } : { name, manifest, sizeBytes: file.length };
 }
 
-async function holdsWrites(disk: ReadOnlyDisk, directory: string, names: readonly string[]): Promise<boolean> {
-  if (numbered(names, '.ldb').length > 0) return true;
-  for (const name of numbered(names, '.log')) if ((await sizeOf(disk, `${directory}/${name}`)) > 0) return true;
+async function containsWrittenData(disk: ReadOnlyDisk, directory: string, names: readonly string[]): Promise<boolean> {
+  if (numberedFileNames(names, '.ldb').length > 0) return true;
+  for (const name of numberedFileNames(names, '.log'))
+    if ((await sizeOf(disk, `${directory}/${name}`)) > 0) return true;
   return false;
 }
 
-async function namesIn(disk: ReadOnlyDisk, directory: string): Promise<readonly string[]> {
+async function listFileNames(disk: ReadOnlyDisk, directory: string): Promise<readonly string[]> {
   try {
     return await disk.list(directory);
   } catch (error) {
@@ -106,12 +107,12 @@ async function namesIn(disk: ReadOnlyDisk, directory: string): Promise<readonly 
 }
 
 /** Returns LevelDB's files with the extension, oldest first. */
-function numbered(names: readonly string[], extension: string): readonly string[] {
+function numberedFileNames(names: readonly string[], extension: string): readonly string[] {
   const found = names.filter((name) => /^\d+\.\w+$/.test(name) && name.endsWith(extension));
-  return found.sort((a, b) => numberOf(a) - numberOf(b));
+  return found.sort((a, b) => fileNumberOf(a) - fileNumberOf(b));
 }
 
-function numberOf(name: string): number {
+function fileNumberOf(name: string): number {
   return Number.parseInt(name, 10);
 }
 

@@ -4,11 +4,11 @@
  */
 
 import { type Key, keyFromBytes, type Timers } from '../../../base/index.ts';
-import { damagedFile } from '../checksums/damage-marker.ts';
+import { damagedFileError } from '../checksums/damage-marker.ts';
 import { BlockCache } from '../read/block-cache.ts';
 import { Table } from '../read/table.ts';
 import { Version } from '../read/version.ts';
-import { View } from '../read/view.ts';
+import { LsmReadView } from '../read/view.ts';
 import { ReadLatency } from '../read-latency.ts';
 import { Cursor, DamagedTableError } from '../sstable/sstable.ts';
 import { intactRecords } from './log-records.ts';
@@ -27,7 +27,7 @@ interface Bounds {
   readonly end: Key;
 }
 
-const PUT = 1;
+const VALUE_TYPE_PUT = 1;
 /** A write batch begins with the sequence number of its first write and the number of writes. */
 const BATCH_HEADER_BYTES = 12;
 
@@ -48,10 +48,10 @@ export async function readStoredRange(
       opened.set(table.name, await Table.open(file, table, context));
     }
     const levels = levelsOf(overlapping).map((level) => level.map(({ name }) => opened.get(name)!));
-    const view = new View(context, [], new Version(levels, () => {}));
+    const view = new LsmReadView(context, [], new Version(levels, () => {}));
     for (const { key, value } of await view.scan(range, Number.MAX_SAFE_INTEGER, false)) flushed.set(key, value);
   } catch (error) {
-    throw error instanceof DamagedTableError ? damagedFile(directory, error.table, error.message) : error;
+    throw error instanceof DamagedTableError ? damagedFileError(directory, error.table, error.message) : error;
   } finally {
     for (const table of opened.values()) await table.close();
   }
@@ -67,7 +67,7 @@ function replayBatch(batch: Uint8Array, { start, end }: Bounds, pairs: Map<Key, 
   const lastFirstByte = end.charCodeAt(0);
   const cursor = new Cursor(batch, BATCH_HEADER_BYTES, batch.length);
   while (cursor.at < cursor.end) {
-    const isPut = batch[cursor.skip(1)] === PUT;
+    const isPut = batch[cursor.skip(1)] === VALUE_TYPE_PUT;
     const keyAt = cursor.skip(cursor.varint());
     const keyEnd = cursor.at;
     const valueAt = isPut ? cursor.skip(cursor.varint()) : keyEnd;

@@ -8,33 +8,33 @@
 import { bufferOver, partOf, readUvarint } from '../../../base/index.ts';
 
 /** An upper bound on Snappy's compression ratio. */
-const MAX_INFLATION = 64;
+const MAX_EXPANSION_RATIO = 64;
 const FRAGMENT_BYTES = 64 << 10;
 /** An upper bound on the compressed size of a fragment. */
 const MAX_COMPRESSED_BYTES = 80 << 10;
 /** A copy may read and write this many bytes past its end. */
-const SLACK = 16;
+const COPY_OVERRUN_BYTES = 16;
 /** Longer runs are worth a native call. */
-const LONG_RUN = 64;
+const NATIVE_COPY_THRESHOLD_BYTES = 64;
 const LITERAL = 0;
-const NEAR_COPY = 1;
-const COPY = 2;
+const COPY_1_BYTE_OFFSET = 1;
+const COPY_2_BYTE_OFFSET = 2;
 /** The longest literal whose length fits into its tag. */
-const LONGEST_IN_TAG = 60;
+const MAX_INLINE_LITERAL_LENGTH = 60;
 
 /**
  * One buffer holds a compressed fragment, followed by its output. The views are constants so that V8 compiles their
  * address and length into the loop, which is two to three times as fast as with arguments.
  */
-const OUTPUT_AT = MAX_COMPRESSED_BYTES + SLACK;
-const memory = new ArrayBuffer(OUTPUT_AT + FRAGMENT_BYTES + SLACK);
-const bytes = new Uint8Array(memory);
-const view = new DataView(memory);
+const OUTPUT_OFFSET = MAX_COMPRESSED_BYTES + COPY_OVERRUN_BYTES;
+const scratchMemory = new ArrayBuffer(OUTPUT_OFFSET + FRAGMENT_BYTES + COPY_OVERRUN_BYTES);
+const scratchBytes = new Uint8Array(scratchMemory);
+const scratchView = new DataView(scratchMemory);
 
 /** Returns the uncompressed length. Throws RangeError if it is implausible. */
 export function uncompressedLength(source: Uint8Array): number {
   const length = readUvarint(source, 0);
-  if (length > MAX_INFLATION * source.length) throw new RangeError('corrupt Snappy block: invalid length');
+  if (length > MAX_EXPANSION_RATIO * source.length) throw new RangeError('corrupt Snappy block: invalid length');
   return length;
 }
 
@@ -49,9 +49,9 @@ export function uncompress(
   for (let at = 0; at < length; at += FRAGMENT_BYTES) {
     const end = Math.min(source.length, from + MAX_COMPRESSED_BYTES);
     const fragment = Math.min(FRAGMENT_BYTES, length - at);
-    bytes.set(partOf(source, from, end));
-    from += uncompressFragment(end - from, OUTPUT_AT + fragment);
-    target.set(bufferOver(memory, OUTPUT_AT, fragment), at);
+    scratchBytes.set(partOf(source, from, end));
+    from += uncompressFragment(end - from, OUTPUT_OFFSET + fragment);
+    target.set(bufferOver(scratchMemory, OUTPUT_OFFSET, fragment), at);
   }
   if (from !== source.length) throw new RangeError('corrupt Snappy block: length mismatch');
   return target;
@@ -60,39 +60,40 @@ export function uncompress(
 /** Fills the output up to `last` from the input up to `end`, and returns the number of input bytes consumed. */
 function uncompressFragment(end: number, last: number): number {
   let from = 0;
-  for (let filled = OUTPUT_AT; filled < last; ) {
-    const word = view.getInt32(from, true);
+  for (let filled = OUTPUT_OFFSET; filled < last; ) {
+    const word = scratchView.getInt32(from, true);
     const kind = word & 3;
     let length = 1 + ((word >>> 2) & 63);
     let run: number;
     if (kind === LITERAL) {
-      const lengthBytes = Math.max(0, length - LONGEST_IN_TAG);
+      const lengthBytes = Math.max(0, length - MAX_INLINE_LITERAL_LENGTH);
       const long = 1 + ((word >>> 8) & ((1 << (8 * lengthBytes)) - 1));
       if (lengthBytes > 0) length = long;
       run = from + 1 + lengthBytes;
       from = run + length;
     } else {
-      if (kind === NEAR_COPY) length = 4 + ((word >>> 2) & 7);
-      run = filled - (kind === NEAR_COPY ? ((word & 0xe0) << 3) | ((word >>> 8) & 255) : (word >>> 8) & 0xffff);
+      if (kind === COPY_1_BYTE_OFFSET) length = 4 + ((word >>> 2) & 7);
+      run =
+        filled - (kind === COPY_1_BYTE_OFFSET ? ((word & 0xe0) << 3) | ((word >>> 8) & 255) : (word >>> 8) & 0xffff);
       from += 1 + kind;
-      if (run < OUTPUT_AT || run === filled || kind > COPY)
+      if (run < OUTPUT_OFFSET || run === filled || kind > COPY_2_BYTE_OFFSET)
         throw new RangeError('corrupt Snappy block: invalid copy offset');
     }
     if (from > end || filled + length > last) throw new RangeError('corrupt Snappy block: data exceeds the block');
-    copyRun(run, filled, length);
+    copyByteRange(run, filled, length);
     filled += length;
   }
   return from;
 }
 
 /** An overlapping copy repeats its pattern. Only short copies can overlap. */
-function copyRun(from: number, to: number, length: number): void {
-  if (length > LONG_RUN) bytes.copyWithin(to, from, from + length);
-  else if (to - from < 4) for (let i = 0; i < length; i++) bytes[to + i] = bytes[from + i]!;
+function copyByteRange(from: number, to: number, length: number): void {
+  if (length > NATIVE_COPY_THRESHOLD_BYTES) scratchBytes.copyWithin(to, from, from + length);
+  else if (to - from < 4) for (let i = 0; i < length; i++) scratchBytes[to + i] = scratchBytes[from + i]!;
   else {
     for (let i = 0; i < length; i += 8) {
-      view.setInt32(to + i, view.getInt32(from + i, true), true);
-      view.setInt32(to + i + 4, view.getInt32(from + i + 4, true), true);
+      scratchView.setInt32(to + i, scratchView.getInt32(from + i, true), true);
+      scratchView.setInt32(to + i + 4, scratchView.getInt32(from + i + 4, true), true);
     }
   }
 }

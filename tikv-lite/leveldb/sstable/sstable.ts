@@ -34,7 +34,7 @@ export class DamagedTableError extends RangeError {
 }
 
 /** Describes the damage that made parsing a table fail. Rethrows any other error. */
-export function problemOf(error: unknown): string {
+export function describeCorruption(error: unknown): string {
   if (error instanceof DamagedTableError) return error.message;
   if (error instanceof RangeError) return `it cannot be parsed (${error.message})`;
   throw error;
@@ -63,7 +63,7 @@ export function verifyBlock(bytes: Uint8Array, offset: number, { start, end }: B
  * Verifies and uncompresses a block. `bytes` are those of the file from `offset` on. `allocate` provides the memory for the
  * result if the block is compressed.
  */
-export function verifiedContents(
+export function verifiedBlockContents(
   bytes: Uint8Array,
   block: Block,
   offset = block.start,

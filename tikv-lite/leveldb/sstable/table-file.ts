@@ -1,26 +1,26 @@
 /** Reads the metadata of an SSTable from its file, and verifies a whole file. All functions throw RangeError on damage. */
 
 import type { DiskFile } from '../../../base/index.ts';
-import { giveBackMemory, takeMemory } from '../../kv/buffer-pool.ts';
+import { acquireBuffer, releaseBuffer } from '../../kv/buffer-pool.ts';
 import {
   type Block,
   Cursor,
+  describeCorruption,
   entriesEnd,
   FOOTER_BYTES,
   footerOf,
-  problemOf,
   TRAILER_BYTES,
-  verifiedContents,
+  verifiedBlockContents,
   verifyBlock,
 } from './sstable.ts';
 
 export type TableFile = Pick<DiskFile, 'read'>;
 
 /** The most that is read and verified in one event-loop iteration, unless a block is larger. */
-const SLICE_BYTES = 512 << 10;
+const READ_CHUNK_BYTES = 512 << 10;
 
 export async function readBlock(file: TableFile, block: Block): Promise<Uint8Array> {
-  return verifiedContents(await file.read(block.start, block.end + TRAILER_BYTES - block.start), block);
+  return verifiedBlockContents(await file.read(block.start, block.end + TRAILER_BYTES - block.start), block);
 }
 
 /** Returns the contents of the index block, and where the filter block is. */
@@ -37,22 +37,22 @@ export async function readMetadata(
 }
 
 /** Verifies every block. Returns a description of the first damage, or undefined. */
-export async function findDamage(file: TableFile, sizeBytes: number): Promise<string | undefined> {
+export async function findCorruption(file: TableFile, sizeBytes: number): Promise<string | undefined> {
   try {
     const { index, filter } = await readMetadata(file, sizeBytes);
     const blocks = [...blocksIn(index), ...(filter === undefined ? [] : [filter])];
     for (let first = 0, end = 0; first < blocks.length; first = end) {
       const { start } = blocks[end++]!;
-      while (end < blocks.length && blocks[end]!.end - start <= SLICE_BYTES) end++;
+      while (end < blocks.length && blocks[end]!.end - start <= READ_CHUNK_BYTES) end++;
       const length = blocks[end - 1]!.end + TRAILER_BYTES - start;
-      const memory = takeMemory(length);
+      const memory = acquireBuffer(length);
       const bytes = await file.read(start, length, Buffer.from(memory));
       for (let at = first; at < end; at++) verifyBlock(bytes, start, blocks[at]!);
-      giveBackMemory(memory);
+      releaseBuffer(memory);
     }
     return undefined;
   } catch (error) {
-    return problemOf(error);
+    return describeCorruption(error);
   }
 }
 

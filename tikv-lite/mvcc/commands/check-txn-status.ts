@@ -51,10 +51,10 @@ export function checkTxnStatus(reader: MvccReader, maxTs: MaxTs, request: CheckT
   const changes = new Changes();
   const lock = reader.lock(request.primary);
   if (lock === undefined || lock.startTs !== request.lockTs) return missingLock(reader, changes, request, undefined);
-  return presentLock(reader, changes, request, lock);
+  return checkExistingLock(reader, changes, request, lock);
 }
 
-function presentLock(
+function checkExistingLock(
   reader: MvccReader,
   changes: Changes,
   request: CheckTxnStatusRequest,
@@ -67,47 +67,52 @@ function presentLock(
     return { kind: 'failed', error: { kind: 'primary-mismatch', lock: lockInfo(key, lock) } };
   }
   if (usesAsyncCommit(lock) && !request.forceSyncCommit) {
-    return alive(changes, key, request.isAbandoned === true ? { ...lock, ttlMs: 0 } : lock, 'no-action');
+    return lockAliveResult(changes, key, request.isAbandoned === true ? { ...lock, ttlMs: 0 } : lock, 'no-action');
   }
   if (lock.lockedWithConflict === true) {
     const record = reader.transactionRecord(key, lock.startTs);
     if (record.kind === 'committed') {
       changes.removeLock(key, lock);
-      return decided(changes, record);
+      return finalStatusResult(changes, record);
     }
   }
   // A prepared transaction outlives its client.
   const isAbandoned = request.isAbandoned === true && lock.ttlMs !== NEVER_EXPIRES;
-  if (!isAbandoned && !isExpired(lock, currentTs)) return push(reader, changes, request, lock);
+  if (!isAbandoned && !isExpired(lock, currentTs)) return pushMinCommitTs(reader, changes, request, lock);
   if (lock.kind === 'pessimistic' && request.resolvingPessimisticLock) {
     changes.removeLock(key, lock);
-    return decided(changes, { kind: 'nothing', action: 'ttl-expire-pessimistic-rollback' });
+    return finalStatusResult(changes, { kind: 'nothing', action: 'ttl-expire-pessimistic-rollback' });
   }
   rollbackLock(reader, changes, key, lock, { collapse: true });
-  return decided(changes, { kind: 'rolled-back', action: 'ttl-expire-rollback' });
+  return finalStatusResult(changes, { kind: 'rolled-back', action: 'ttl-expire-rollback' });
 }
 
 /** Pushes the min_commit_ts of a live transaction above the reader, so that the reader need not wait. */
-function push(reader: MvccReader, changes: Changes, request: CheckTxnStatusRequest, lock: Lock): CheckTxnStatusResult {
+function pushMinCommitTs(
+  reader: MvccReader,
+  changes: Changes,
+  request: CheckTxnStatusRequest,
+  lock: Lock,
+): CheckTxnStatusResult {
   const { primary: key, callerStartTs, currentTs } = request;
   let current = lock;
   const isInTheWay = lock.minCommitTs !== NO_TS && callerStartTs !== MAX_TS && callerStartTs >= lock.minCommitTs;
-  if (isInTheWay && mayBeRewritten(lock, currentTs)) {
+  if (isInTheWay && mayRewriteLock(lock, currentTs)) {
     const above = (callerStartTs + 1n) as Ts;
     current = { ...lock, minCommitTs: currentTs > above ? currentTs : above };
     changes.putLock(key, reader.wholeLock(key, current));
   }
   const isPushed = (callerStartTs !== NO_TS && current.minCommitTs > callerStartTs) || callerStartTs === MAX_TS;
-  return alive(changes, key, current, isPushed ? 'min-commit-ts-pushed' : 'no-action');
+  return lockAliveResult(changes, key, current, isPushed ? 'min-commit-ts-pushed' : 'no-action');
 }
 
 const LARGE_VALUE_BYTES = 1 << 20;
-const REWRITTEN_BYTES_PER_MS = 16 << 10;
+const LOCK_REWRITE_BYTES_PER_MS = 16 << 10;
 
 /** A push rewrites the lock's value, so pushes of a large value are rate-limited and readers wait instead. */
-function mayBeRewritten({ value, valueBytes = value?.length ?? 0, minCommitTs }: Lock, currentTs: Ts): boolean {
+function mayRewriteLock({ value, valueBytes = value?.length ?? 0, minCommitTs }: Lock, currentTs: Ts): boolean {
   const restedMs = physicalMsOf(currentTs) - physicalMsOf(minCommitTs);
-  return valueBytes < LARGE_VALUE_BYTES || restedMs >= valueBytes / REWRITTEN_BYTES_PER_MS;
+  return valueBytes < LARGE_VALUE_BYTES || restedMs >= valueBytes / LOCK_REWRITE_BYTES_PER_MS;
 }
 
 function missingLock(
@@ -121,19 +126,19 @@ function missingLock(
   if (record.kind === 'none' && !request.rollbackIfNotExist && request.isAbandoned !== true)
     return { kind: 'failed', error: { kind: 'txn-not-found', primary: key, startTs: lockTs } };
   if (stray !== undefined) changes.removeLock(key, stray);
-  if (record.kind === 'committed') return decided(changes, record);
-  if (record.kind === 'rolled-back') return decided(changes, { kind: 'rolled-back', action: 'no-action' });
+  if (record.kind === 'committed') return finalStatusResult(changes, record);
+  if (record.kind === 'rolled-back') return finalStatusResult(changes, { kind: 'rolled-back', action: 'no-action' });
   if (request.resolvingPessimisticLock)
-    return decided(changes, { kind: 'nothing', action: 'lock-not-exist-do-nothing' });
+    return finalStatusResult(changes, { kind: 'nothing', action: 'lock-not-exist-do-nothing' });
   changes.putRollback(key, reader.newest(key), lockTs, { isProtected: true, collapse: true });
-  return decided(changes, { kind: 'rolled-back', action: 'lock-not-exist-rollback' });
+  return finalStatusResult(changes, { kind: 'rolled-back', action: 'lock-not-exist-rollback' });
 }
 
-function decided(changes: Changes, status: TxnStatus): CheckTxnStatusResult {
+function finalStatusResult(changes: Changes, status: TxnStatus): CheckTxnStatusResult {
   return { kind: 'ok', status, changes };
 }
 
-function alive(
+function lockAliveResult(
   changes: Changes,
   key: Key,
   lock: Lock,

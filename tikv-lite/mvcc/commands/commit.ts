@@ -36,7 +36,7 @@ export function commit(reader: MvccReader, request: CommitRequest): CommandResul
   const changes = new Changes(request.keys.length);
   for (const key of request.keys) {
     const mutation = request.known?.get(key);
-    if (mutation !== undefined && commitKnown(reader, changes, mutation, startTs, commitTs)) continue;
+    if (mutation !== undefined && commitFromMutation(reader, changes, mutation, startTs, commitTs)) continue;
     const error = commitKey(reader, changes, key, startTs, commitTs);
     if (error !== undefined) return { kind: 'failed', error };
   }
@@ -44,7 +44,7 @@ export function commit(reader: MvccReader, request: CommitRequest): CommandResul
 }
 
 /** Commits a key from its known mutation. Returns false if the lock has to be read after all. */
-function commitKnown(
+function commitFromMutation(
   reader: MvccReader,
   changes: Changes,
   { key, op, value, order }: Mutation,

@@ -26,10 +26,10 @@ export interface FlushRequest {
 
 /** The final size is unknown, so report one that is too large for resolving locks individually. */
 const UNKNOWN_SIZE = 0xffff_ffff;
-const DELETED = new Uint8Array(0);
+const DELETED_VALUE = new Uint8Array(0);
 
 /** The locks get a min_commit_ts above start_ts so that readers can push it, because such transactions run for long. */
-export function prewriteOfFlush({ assertionLevel, ...request }: FlushRequest): PrewriteRequest {
+export function flushToPrewriteRequest({ assertionLevel, ...request }: FlushRequest): PrewriteRequest {
   return {
     ...request,
     assertionLevel,
@@ -52,8 +52,8 @@ export function readFlushed(kv: KvReader, keys: readonly Key[], startTs: Ts): re
     if (record === undefined) continue;
     const lock = decodeLock(record);
     if (lock.startTs !== startTs) continue;
-    if (lock.kind === 'put') pairs.push({ key, value: lock.value ?? DELETED });
-    else if (lock.kind === 'delete') pairs.push({ key, value: DELETED });
+    if (lock.kind === 'put') pairs.push({ key, value: lock.value ?? DELETED_VALUE });
+    else if (lock.kind === 'delete') pairs.push({ key, value: DELETED_VALUE });
   }
   return pairs;
 }

@@ -7,24 +7,24 @@
 
 import { type Key, type KeyRange, type KvPair, MAX_TS, NO_TS, type Ts } from '../../../base/index.ts';
 import { Changes } from '../changes.ts';
-import { dataKey, historyRange, statusRange, versionedTs } from '../keys.ts';
+import { dataKey, historyRange, statusRange, tsOfVersionedKey } from '../keys.ts';
 import type { MvccReader } from '../reader.ts';
 import { commitTsOf, decodeStatus, isPut, isVersion, newestTsOf } from '../version.ts';
 
 /** The number of records examined per key and call. The rest is left to the next round. */
-const GC_PAGE = 1024;
+const GC_PAGE_SIZE = 1024;
 
 /** The number of records of adjacent keys that are read together. */
-const NEIGHBOURS_PAGE = 1024;
+const BATCH_READ_RECORDS = 1024;
 
-type RecordsOf = (key: Key) => readonly KvPair[];
+type RecordLookup = (key: Key) => readonly KvPair[];
 
 /** Cleans distinct keys, ascending and close to each other. */
 export function gcKeys(reader: MvccReader, keys: readonly Key[], safePoint: Ts): Changes {
   const changes = new Changes();
   const history = readRecordsInBatch(reader, keys, (key) => historyRange(key, safePoint));
   const statuses = readRecordsInBatch(reader, keys, (key) => statusRange(key, MAX_TS));
-  reader.each(keys, (key) => collect(changes, reader, key, safePoint, history(key), statuses(key)));
+  reader.each(keys, (key) => collectKeyGarbage(changes, reader, key, safePoint, history(key), statuses(key)));
   return changes;
 }
 
@@ -32,20 +32,20 @@ export function gcKeys(reader: MvccReader, keys: readonly Key[], safePoint: Ts):
  * Reads one page for all keys, which must be requested in order. A key beyond that page needs its own read, which
  * suspends and reruns the command if it goes to disk.
  */
-function readRecordsInBatch(reader: MvccReader, keys: readonly Key[], rangeOf: (key: Key) => KeyRange): RecordsOf {
+function readRecordsInBatch(reader: MvccReader, keys: readonly Key[], rangeOf: (key: Key) => KeyRange): RecordLookup {
   const whole = { start: rangeOf(keys[0]!).start, end: rangeOf(keys[keys.length - 1]!).end };
-  const page = reader.page(whole, NEIGHBOURS_PAGE);
+  const page = reader.page(whole, BATCH_READ_RECORDS);
   let at = 0;
   return (key) => {
     const range = rangeOf(key);
     while (at < page.length && page[at]!.key < range.start) at++;
     const from = at;
     while (at < page.length && page[at]!.key < range.end!) at++;
-    return at === NEIGHBOURS_PAGE ? reader.page(range, GC_PAGE) : page.slice(from, at);
+    return at === BATCH_READ_RECORDS ? reader.page(range, GC_PAGE_SIZE) : page.slice(from, at);
   };
 }
 
-function collect(
+function collectKeyGarbage(
   changes: Changes,
   reader: MvccReader,
   key: Key,
@@ -56,7 +56,7 @@ function collect(
   const newest = reader.newest(key);
   const newestIsBelow = newest !== undefined && isVersion(newest) && commitTsOf(newest) <= safePoint;
   const dropsAll = newest === undefined || newestIsBelow || (history[0] !== undefined && !isPut(history[0].value));
-  const seesAllVersions = history.length < GC_PAGE;
+  const seesAllVersions = history.length < GC_PAGE_SIZE;
   // Delete the oldest versions first and a tombstone last, so that an interruption cannot resurrect a value.
   for (let i = history.length - 1; i >= (dropsAll ? 0 : 1); i--) {
     const isGuard = i === 0 && !seesAllVersions;
@@ -64,14 +64,14 @@ function collect(
   }
   for (const pair of statuses) {
     const status = decodeStatus(pair.value);
-    const statusTs = status.commitTs === NO_TS ? versionedTs(pair.key) : status.commitTs;
+    const statusTs = status.commitTs === NO_TS ? tsOfVersionedKey(pair.key) : status.commitTs;
     if (statusTs <= safePoint) changes.deleteRecord(pair.key);
   }
-  const seesAll = seesAllVersions && statuses.length < GC_PAGE;
-  if (newest !== undefined && seesAll && isDead(newest, safePoint)) changes.deleteRecord(dataKey(key));
+  const seesAll = seesAllVersions && statuses.length < GC_PAGE_SIZE;
+  if (newest !== undefined && seesAll && isObsoleteRecord(newest, safePoint)) changes.deleteRecord(dataKey(key));
 }
 
 /** Returns whether the `d` record is obsolete: a deletion or a bare status at or below the safe point. */
-function isDead(newest: Uint8Array, safePoint: Ts): boolean {
+function isObsoleteRecord(newest: Uint8Array, safePoint: Ts): boolean {
   return !isPut(newest) && newestTsOf(newest) <= safePoint;
 }

@@ -116,7 +116,7 @@ function acquire(reader: MvccReader, request: PessimisticLockRequest): Pessimist
         return { kind: 'failed', error: { kind: 'committed', key, commitTs: own.commitTs } };
       conflictStartTs = status?.ts === newestTs ? status.ts : startTsOf(newest);
       if (request.allowLockWithConflict !== true)
-        return { kind: 'failed', error: retry(request, conflictStartTs, newestTs) };
+        return { kind: 'failed', error: retryableWriteConflict(request, conflictStartTs, newestTs) };
       conflictTs = newestTs;
       forUpdateTs = newestTs;
     }
@@ -126,7 +126,9 @@ function acquire(reader: MvccReader, request: PessimisticLockRequest): Pessimist
   const exists = newest !== undefined && isPut(newest);
   if (request.shouldNotExist === true && exists) {
     const error: KeyError =
-      conflictTs === NO_TS ? { kind: 'already-exist', key } : retry(request, conflictStartTs, conflictTs);
+      conflictTs === NO_TS
+        ? { kind: 'already-exist', key }
+        : retryableWriteConflict(request, conflictStartTs, conflictTs);
     return { kind: 'failed', error };
   }
   const changes = new Changes();
@@ -145,7 +147,7 @@ function acquire(reader: MvccReader, request: PessimisticLockRequest): Pessimist
   return { kind: 'locked', lock, changes, value, exists, lockedWithConflictTs: conflictTs };
 }
 
-function retry(request: PessimisticLockRequest, conflictStartTs: Ts, conflictCommitTs: Ts): KeyError {
+function retryableWriteConflict(request: PessimisticLockRequest, conflictStartTs: Ts, conflictCommitTs: Ts): KeyError {
   const { key, primary, startTs } = request;
   return {
     kind: 'write-conflict',

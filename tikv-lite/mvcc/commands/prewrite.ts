@@ -16,7 +16,7 @@ import { Changes } from '../changes.ts';
 import { isIndexKey } from '../index-keys.ts';
 import type { KeyError, WriteConflictReason } from '../key-error.ts';
 import { dataKey } from '../keys.ts';
-import { type Lock, lockInfo, lockKindOf, MANY_LOCKS, type MutationOp, usesAsyncCommit } from '../lock.ts';
+import { LARGE_TRANSACTION_LOCKS, type Lock, lockInfo, lockKindOf, type MutationOp, usesAsyncCommit } from '../lock.ts';
 import type { MaxTs } from '../max-ts.ts';
 import type { RangeRead } from '../range-lock.ts';
 import type { MvccReader } from '../reader.ts';
@@ -76,22 +76,22 @@ export type PrewriteResult =
   | { readonly kind: 'one-pc'; readonly commitTs: Ts; readonly changes: Changes; readonly guard: Lock | undefined }
   | { readonly kind: 'failed'; readonly errors: readonly KeyError[] };
 
-type Checked =
+type MutationCheckResult =
   | { readonly kind: 'write'; readonly own: Lock | undefined; readonly newest: Uint8Array | undefined | 'unread' }
   | { readonly kind: 'done'; readonly minCommitTs: Ts }
   | { readonly kind: 'nothing' }
   | { readonly kind: 'failed'; readonly error: KeyError };
 
-type Writable = Extract<Checked, { kind: 'write' }>;
+type WritableMutation = Extract<MutationCheckResult, { kind: 'write' }>;
 
 const NO_CHANGES = new Changes();
-const ABSENT_KEY: Checked = { kind: 'write', own: undefined, newest: undefined };
+const ABSENT_KEY: MutationCheckResult = { kind: 'write', own: undefined, newest: undefined };
 /** Above this many mutations, one probe of their whole range pays off. */
-const MANY_MUTATIONS = 12;
+const RANGE_PROBE_THRESHOLD = 12;
 /** At least this many new keys, or locks of a large transaction, are written as sorted batches. */
 const MIN_SORTED_MUTATIONS = 128;
 /** The minimum average number of similar locks per group in a sorted batch. */
-const MIN_LOCK_GROUP = 8;
+const MIN_LOCK_GROUP_SIZE = 8;
 /** The length of the prefix that the row keys of one table share. */
 const KEY_PREFIX_LENGTH = 11;
 
@@ -109,33 +109,33 @@ class Prewrite {
   readonly #maxTs: MaxTs;
   readonly #request: PrewriteRequest;
   readonly #isPessimistic: boolean;
-  readonly #promisesCommitTs: boolean;
+  readonly #calculatesMinCommitTs: boolean;
   /** The mutations from here on are in ascending order, and nothing was ever committed or rolled back on their keys. */
-  #firstNew: number;
+  #firstNewKeyIndex: number;
 
   constructor(reader: MvccReader, maxTs: MaxTs, request: PrewriteRequest) {
     this.#reader = reader;
     this.#maxTs = maxTs;
     this.#request = request;
-    this.#firstNew = request.mutations.length;
+    this.#firstNewKeyIndex = request.mutations.length;
     this.#isPessimistic = request.forUpdateTs !== NO_TS;
-    this.#promisesCommitTs = request.tryOnePc || request.secondaries !== undefined;
+    this.#calculatesMinCommitTs = request.tryOnePc || request.secondaries !== undefined;
   }
 
   keysLookedAt(): readonly Key[] {
     this.#detectNewKeys();
     const { mutations, areKeysNew } = this.#request;
-    return areKeysNew === true ? [] : mutations.slice(0, this.#firstNew).map(({ key }) => key);
+    return areKeysNew === true ? [] : mutations.slice(0, this.#firstNewKeyIndex).map(({ key }) => key);
   }
 
   run(): PrewriteResult {
     const { mutations, areKeysNew } = this.#request;
     this.#detectNewKeys();
-    const checked: Checked[] = [];
+    const checked: MutationCheckResult[] = [];
     const locked: KeyError[] = [];
     let assertionFailure: KeyError | undefined;
     for (const mutation of mutations) {
-      const outcome = this.#check(mutation, areKeysNew === true || checked.length >= this.#firstNew);
+      const outcome = this.#checkMutation(mutation, areKeysNew === true || checked.length >= this.#firstNewKeyIndex);
       checked.push(outcome);
       if (outcome.kind !== 'failed') continue;
       const { error } = outcome;
@@ -143,15 +143,15 @@ class Prewrite {
         assertionFailure ??= error;
         continue;
       }
-      const committed = this.#committedBefore(mutation.key, error);
+      const committed = this.#resultIfAlreadyCommitted(mutation.key, error);
       if (committed !== undefined) return committed;
       if (error.kind !== 'key-is-locked') return { kind: 'failed', errors: [error] };
       locked.push(error);
     }
     if (locked.length > 0) return { kind: 'failed', errors: locked };
     if (assertionFailure !== undefined) return { kind: 'failed', errors: [assertionFailure] };
-    if (this.#request.tryOnePc) return this.#commitOnePhase(checked) ?? this.#asTwoPhase();
-    return this.#writeLockBatch(checked) ?? this.#writeLocks(checked) ?? this.#asTwoPhase();
+    if (this.#request.tryOnePc) return this.#commitOnePhase(checked) ?? this.#fallBackToTwoPhase();
+    return this.#writeLockBatch(checked) ?? this.#writeLocks(checked) ?? this.#fallBackToTwoPhase();
   }
 
   /**
@@ -160,39 +160,39 @@ class Prewrite {
    */
   #detectNewKeys(): void {
     const { mutations, areKeysNew } = this.#request;
-    if (mutations.length <= MANY_MUTATIONS || this.#request.readsEveryKey === true) return;
+    if (mutations.length <= RANGE_PROBE_THRESHOLD || this.#request.readsEveryKey === true) return;
     const { key: last, action } = mutations.at(-1)!;
     if (this.#isPessimistic && action !== 'constraint-check') return;
     const kind = last.length > KEY_PREFIX_LENGTH ? last.slice(0, KEY_PREFIX_LENGTH) : '';
     let first = mutations.length - 1;
     while (first > 0 && mutations[first - 1]!.key < mutations[first]!.key && mutations[first - 1]!.key >= kind) first--;
     const range = { start: dataKey(mutations[first]!.key), end: `${dataKey(last)}\0` as Key };
-    if (areKeysNew === true || this.#reader.page(range, 1).length === 0) this.#firstNew = first;
+    if (areKeysNew === true || this.#reader.page(range, 1).length === 0) this.#firstNewKeyIndex = first;
   }
 
   /** Falls back to two-phase commit, if max_commit_ts is exceeded or an earlier attempt left locks. */
-  #asTwoPhase(): PrewriteResult {
+  #fallBackToTwoPhase(): PrewriteResult {
     return prewrite(this.#reader, this.#maxTs, { ...this.#request, tryOnePc: false, secondaries: undefined });
   }
 
-  #check(mutation: Mutation, isNew: boolean): Checked {
+  #checkMutation(mutation: Mutation, isNew: boolean): MutationCheckResult {
     const { key, op } = mutation;
     const request = this.#request;
     if (mustNotExist(mutation)) this.#maxTs.advance(request.startTs);
     if (this.#isPessimistic && op === 'check-not-exists')
-      return failed({ kind: 'invalid-request', message: 'a pessimistic transaction cannot check for absence' });
+      return failedCheck({ kind: 'invalid-request', message: 'a pessimistic transaction cannot check for absence' });
     const lock = this.#reader.lock(key);
     const action = this.#isPessimistic ? (mutation.action ?? 'skip-check') : 'skip-check';
     if (lock !== undefined && lock.startTs !== request.startTs) return this.#onExistingLock(key, lock, action);
     if (lock !== undefined && lock.kind === 'pessimistic') {
-      if (!this.#isPessimistic) return failed({ kind: 'lock-type-not-match', key, lock: lockInfo(key, lock) });
+      if (!this.#isPessimistic) return failedCheck({ kind: 'lock-type-not-match', key, lock: lockInfo(key, lock) });
       const expected = mutation.expectedForUpdateTs;
       if (expected !== undefined && expected !== lock.forUpdateTs)
-        return failed({ kind: 'pessimistic-lock-not-found', key, reason: 'for-update-ts-changed' });
+        return failedCheck({ kind: 'pessimistic-lock-not-found', key, reason: 'for-update-ts-changed' });
       return this.#checkAssertion(mutation, lock, 'unread');
     }
     if (lock !== undefined) return this.#onOwnPrewrite(mutation, lock);
-    if (action === 'pessimistic-check') return this.#amend(mutation);
+    if (action === 'pessimistic-check') return this.#amendPessimisticLock(mutation);
     return this.#checkConstraints(mutation, action, undefined, isNew);
   }
 
@@ -200,11 +200,11 @@ class Prewrite {
    * Handles another transaction's lock. A pessimistic transaction gets it with a TTL of 0, so that it resolves the lock instead of
    * waiting: a wait during prewrite would be invisible to the deadlock detector.
    */
-  #onExistingLock(key: Key, lock: Lock, action: PessimisticAction): Checked {
+  #onExistingLock(key: Key, lock: Lock, action: PessimisticAction): MutationCheckResult {
     if (action === 'pessimistic-check')
-      return failed({ kind: 'pessimistic-lock-not-found', key, reason: 'lock-missing' });
+      return failedCheck({ kind: 'pessimistic-lock-not-found', key, reason: 'lock-missing' });
     const info = lockInfo(key, lock);
-    return failed({ kind: 'key-is-locked', lock: this.#isPessimistic ? { ...info, ttlMs: 0 } : info });
+    return failedCheck({ kind: 'key-is-locked', lock: this.#isPessimistic ? { ...info, ttlMs: 0 } : info });
   }
 
   /**
@@ -212,11 +212,11 @@ class Prewrite {
    * A pipelined transaction flushes a key as often as it changes it. The constraints hold each time; an
    * assertion is about what was there before the transaction, so only the first one counts.
    */
-  #onOwnPrewrite(mutation: Mutation, lock: Lock): Checked {
+  #onOwnPrewrite(mutation: Mutation, lock: Lock): MutationCheckResult {
     const generation = this.#request.generation ?? 0;
     if (generation > 0 && lock.generation >= generation) return { kind: 'done', minCommitTs: NO_TS };
     if (lock.generation > 0 && lock.kind === 'put' && mustNotExist(mutation))
-      return failed({ kind: 'already-exist', key: mutation.key });
+      return failedCheck({ kind: 'already-exist', key: mutation.key });
     if (generation > 0) return this.#checkConstraints({ ...mutation, assertion: undefined }, 'skip-check', lock);
     return { kind: 'done', minCommitTs: usesAsyncCommit(lock) ? lock.minCommitTs : NO_TS };
   }
@@ -225,12 +225,12 @@ class Prewrite {
    * The pessimistic lock was lost with a leader's memory. The prewrite still succeeds if the key has no record at or after start_ts.
    * An ingested index entry has no timestamp, and may have arrived after the transaction found its unique key free.
    */
-  #amend(mutation: Mutation): Checked {
+  #amendPessimisticLock(mutation: Mutation): MutationCheckResult {
     const { key } = mutation;
     const newest = this.#reader.newest(key);
     const isIngestedEntry = newest !== undefined && isIndexKey(key, 0) && isPut(newest) && commitTsOf(newest) === NO_TS;
     if (isIngestedEntry || (newest !== undefined && newestTsOf(newest) >= this.#request.startTs))
-      return failed({ kind: 'pessimistic-lock-not-found', key, reason: 'lock-missing-amend-fail' });
+      return failedCheck({ kind: 'pessimistic-lock-not-found', key, reason: 'lock-missing-amend-fail' });
     return this.#checkAssertion(mutation, undefined, newest);
   }
 
@@ -238,7 +238,12 @@ class Prewrite {
    * Checks a key without a lock for conflicts and duplicates, then checks its assertion. A pessimistic transaction skips the conflict
    * check, unless the mutation asks for it or the request is a retry; it still fails on a rollback record on its primary.
    */
-  #checkConstraints(mutation: Mutation, action: PessimisticAction, own: Lock | undefined, isNew = false): Checked {
+  #checkConstraints(
+    mutation: Mutation,
+    action: PessimisticAction,
+    own: Lock | undefined,
+    isNew = false,
+  ): MutationCheckResult {
     const request = this.#request;
     const needed = this.#isPessimistic
       ? action === 'constraint-check' || request.isRetryRequest === true
@@ -248,11 +253,13 @@ class Prewrite {
     else if (needed) {
       newest = this.#reader.newest(mutation.key);
       const error = this.#constraintError(mutation, newest);
-      if (error !== undefined) return failed(error);
+      if (error !== undefined) return failedCheck(error);
     } else if (this.#isPessimistic && mutation.key === request.primary) {
       newest = this.#reader.newest(mutation.key);
       if (this.#reader.isRolledBack(mutation.key, newest, request.startTs))
-        return failed(this.#conflict(mutation.key, request.startTs, request.startTs, 'self-rolled-back'));
+        return failedCheck(
+          this.#writeConflictError(mutation.key, request.startTs, request.startTs, 'self-rolled-back'),
+        );
     }
     const checked = this.#checkAssertion(mutation, own, newest, !needed);
     if (mutation.op !== 'check-not-exists' || checked.kind === 'failed') return checked;
@@ -266,11 +273,11 @@ class Prewrite {
     const newestTs = newestTsOf(newest);
     const status = newestStatusOf(newest);
     if (newestTs === startTs && status?.ts === startTs && status.kind !== 'lock')
-      return this.#conflict(key, startTs, startTs, 'self-rolled-back');
+      return this.#writeConflictError(key, startTs, startTs, 'self-rolled-back');
     if (newestTs > startTs && (!this.#isPessimistic || mutation.action === 'constraint-check')) {
       const isStatus = status?.ts === newestTs;
       const conflictStartTs = isStatus ? status.ts : startTsOf(newest);
-      return this.#conflict(
+      return this.#writeConflictError(
         key,
         conflictStartTs,
         newestTs,
@@ -295,7 +302,7 @@ class Prewrite {
     if (status.kind === 'lock' || this.#reader.lockCommitAbove(key, forUpdateTs, status.ts) !== undefined)
       return conflict;
     if (this.#reader.isRolledBack(key, newest, startTs))
-      return this.#conflict(key, startTs, startTs, 'self-rolled-back');
+      return this.#writeConflictError(key, startTs, startTs, 'self-rolled-back');
     return undefined;
   }
 
@@ -305,7 +312,7 @@ class Prewrite {
     own: Lock | undefined,
     loaded: Uint8Array | undefined | 'unread',
     constraintsUnchecked = false,
-  ): Checked {
+  ): MutationCheckResult {
     const { key, assertion } = mutation;
     const level = this.#request.assertionLevel ?? 'off';
     if (assertion === undefined || level === 'off')
@@ -316,13 +323,13 @@ class Prewrite {
     if (exists === (assertion === 'exist')) return { kind: 'write', own, newest };
     if (constraintsUnchecked) {
       const conflict = this.#constraintError(mutation, newest);
-      if (conflict !== undefined) return failed(conflict);
+      if (conflict !== undefined) return failedCheck(conflict);
     }
-    return failed({ kind: 'assertion-failed', key, assertion });
+    return failedCheck({ kind: 'assertion-failed', key, assertion });
   }
 
   /** A retry after a lost reply finds its own commit instead of its locks: that is success. */
-  #committedBefore(key: Key, error: KeyError): PrewriteResult | undefined {
+  #resultIfAlreadyCommitted(key: Key, error: KeyError): PrewriteResult | undefined {
     const { startTs, tryOnePc, secondaries } = this.#request;
     if (error.kind === 'write-conflict' ? error.conflictCommitTs <= startTs : !mayHideCommit(error)) return undefined;
     const record = this.#reader.transactionRecord(key, startTs);
@@ -351,17 +358,17 @@ class Prewrite {
    * Writes the locks of a large transaction as one sorted batch, without an object per lock. Returns undefined if they
    * do not qualify.
    */
-  #writeLockBatch(checked: readonly Checked[]): PrewriteResult | undefined {
+  #writeLockBatch(checked: readonly MutationCheckResult[]): PrewriteResult | undefined {
     const { mutations, txnSize, generation = 0 } = this.#request;
-    if (txnSize <= MANY_LOCKS || generation > 0 || this.#promisesCommitTs) return undefined;
+    if (txnSize <= LARGE_TRANSACTION_LOCKS || generation > 0 || this.#calculatesMinCommitTs) return undefined;
     if (mutations.length < MIN_SORTED_MUTATIONS || !areAscendingWrites(mutations, checked)) return undefined;
     const groups: LockGroup[] = [];
     for (let from = 0, end = 0; from < mutations.length; from = end) {
       end = endOfLockGroup(checked, from);
       // Keys that were locked individually have no common lock to share.
-      if (groups.length * MIN_LOCK_GROUP > mutations.length) return undefined;
+      if (groups.length * MIN_LOCK_GROUP_SIZE > mutations.length) return undefined;
       groups.push({
-        model: this.#lock(mutations[from]!, checked[from]!, NO_TS),
+        model: this.#buildLock(mutations[from]!, checked[from]!, NO_TS),
         mutations: mutations.slice(from, end),
       });
     }
@@ -371,7 +378,7 @@ class Prewrite {
   }
 
   /** Undefined when the request has to fall back to two-phase locks. */
-  #writeLocks(checked: readonly Checked[]): PrewriteResult | undefined {
+  #writeLocks(checked: readonly MutationCheckResult[]): PrewriteResult | undefined {
     const { mutations, startTs } = this.#request;
     const changes = new Changes(mutations.length);
     let minCommitTs = NO_TS;
@@ -382,17 +389,17 @@ class Prewrite {
         case 'failed':
           continue;
         case 'done':
-          if (this.#promisesCommitTs && outcome.minCommitTs === NO_TS) return undefined;
+          if (this.#calculatesMinCommitTs && outcome.minCommitTs === NO_TS) return undefined;
           promised = outcome.minCommitTs;
           break;
         case 'nothing':
           this.#maxTs.advance(startTs);
-          if (this.#promisesCommitTs) promised = this.#chooseCommitTs(undefined);
+          if (this.#calculatesMinCommitTs) promised = this.#chooseCommitTs(undefined);
           break;
         case 'write':
-          if (this.#promisesCommitTs) promised = this.#chooseCommitTs(outcome.own);
+          if (this.#calculatesMinCommitTs) promised = this.#chooseCommitTs(outcome.own);
           if (promised !== undefined)
-            changes.putLock(mutations[i]!.key, this.#lock(mutations[i]!, outcome, promised), outcome.own);
+            changes.putLock(mutations[i]!.key, this.#buildLock(mutations[i]!, outcome, promised), outcome.own);
           break;
         default:
           assertNever(outcome);
@@ -403,7 +410,7 @@ class Prewrite {
     return { kind: 'prewritten', minCommitTs, changes };
   }
 
-  #lock(mutation: Mutation, outcome: Writable, promised: Ts): Lock {
+  #buildLock(mutation: Mutation, outcome: WritableMutation, promised: Ts): Lock {
     const request = this.#request;
     const { own } = outcome;
     const isPrimary = mutation.key === request.primary;
@@ -425,7 +432,7 @@ class Prewrite {
   /**
    * Returns the smallest commit_ts that keeps the versions of an unlocked key in order, if its newest version was read.
    */
-  #aboveNewest({ newest }: Writable): Ts {
+  #aboveNewest({ newest }: WritableMutation): Ts {
     if (!this.#isPessimistic || newest === undefined || newest === 'unread') return NO_TS;
     const newestTs = commitTsOf(newest);
     return newestTs > this.#request.startTs ? ((newestTs + 1n) as Ts) : NO_TS;
@@ -435,7 +442,7 @@ class Prewrite {
    * One-phase commit: writes versions instead of locks. Undefined when it has to fall back, as it does when a pessimistic
    * transaction that neither locked nor checked its key would commit no later than the newest version there.
    */
-  #commitOnePhase(checked: readonly Checked[]): PrewriteResult | undefined {
+  #commitOnePhase(checked: readonly MutationCheckResult[]): PrewriteResult | undefined {
     const { mutations, startTs, primary, forUpdateTs, lockTtlMs } = this.#request;
     let commitTs = this.#chooseCommitTs(undefined);
     if (commitTs === undefined) return undefined;
@@ -447,7 +454,7 @@ class Prewrite {
       if (promised > commitTs) commitTs = promised;
     }
     const changes = new Changes(mutations.length);
-    const singles = this.#endsInSortedBatch(checked) ? this.#firstNew : mutations.length;
+    const singles = this.#canBatchTrailingInserts(checked) ? this.#firstNewKeyIndex : mutations.length;
     for (let i = 0; i < singles; i++) {
       const outcome = checked[i]!;
       if (outcome.kind !== 'write') continue;
@@ -482,21 +489,21 @@ class Prewrite {
   }
 
   /** Returns whether the request ends with many new keys that only need their values written. */
-  #endsInSortedBatch(checked: readonly Checked[]): boolean {
+  #canBatchTrailingInserts(checked: readonly MutationCheckResult[]): boolean {
     const { mutations } = this.#request;
-    if (mutations.length - this.#firstNew < MIN_SORTED_MUTATIONS) return false;
-    for (let i = this.#firstNew; i < mutations.length; i++)
+    if (mutations.length - this.#firstNewKeyIndex < MIN_SORTED_MUTATIONS) return false;
+    for (let i = this.#firstNewKeyIndex; i < mutations.length; i++)
       if (checked[i] !== ABSENT_KEY || lockKindOf(mutations[i]!.op) !== 'put') return false;
     return true;
   }
 
-  #conflict(key: Key, conflictStartTs: Ts, conflictCommitTs: Ts, reason: WriteConflictReason): KeyError {
+  #writeConflictError(key: Key, conflictStartTs: Ts, conflictCommitTs: Ts, reason: WriteConflictReason): KeyError {
     const { primary, startTs } = this.#request;
     return { kind: 'write-conflict', key, primary, startTs, conflictStartTs, conflictCommitTs, reason };
   }
 }
 
-function failed(error: KeyError): Checked {
+function failedCheck(error: KeyError): MutationCheckResult {
   return { kind: 'failed', error };
 }
 
@@ -515,15 +522,15 @@ function mayHideCommit(error: KeyError): boolean {
 /** Returns whether all mutations are to be written and their keys ascend. */
 function areAscendingWrites(
   mutations: readonly Mutation[],
-  checked: readonly Checked[],
-): checked is readonly Writable[] {
+  checked: readonly MutationCheckResult[],
+): checked is readonly WritableMutation[] {
   for (let i = 0; i < mutations.length; i++)
     if (checked[i]!.kind !== 'write' || (i > 0 && mutations[i]!.key <= mutations[i - 1]!.key)) return false;
   return true;
 }
 
 /** Returns the end of the outcomes that equal the one at `from`. */
-function endOfLockGroup(checked: readonly Writable[], from: number): number {
+function endOfLockGroup(checked: readonly WritableMutation[], from: number): number {
   const { own, newest } = checked[from]!;
   let end = from + 1;
   while (end < checked.length && checked[end]!.own === own && checked[end]!.newest === newest) end++;

@@ -26,7 +26,7 @@ export function resolveLock(reader: MvccReader, request: ResolveLockRequest): Co
     const lock = reader.lock(key);
     if (lock === undefined || lock.startTs !== startTs) continue;
     if (commitTs === NO_TS) {
-      if (needsNoRecord(key, lock)) changes.removeLock(key, lock);
+      if (needsNoRollbackRecord(key, lock)) changes.removeLock(key, lock);
       else rollbackLock(reader, changes, key, lock, { collapse: true });
       continue;
     }
@@ -46,6 +46,6 @@ export function resolveLock(reader: MvccReader, request: ResolveLockRequest): Co
  * A rollback record rewrites the key's `d` record, and on a secondary it only serves to reject late prewrites. A large
  * transaction does without it: a late lock is resolved through the primary.
  */
-function needsNoRecord(key: Key, lock: Lock): boolean {
+function needsNoRollbackRecord(key: Key, lock: Lock): boolean {
   return isOfLargeTransaction(lock) && lock.generation === 0 && key !== lock.primary;
 }

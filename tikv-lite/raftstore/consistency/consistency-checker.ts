@@ -15,16 +15,16 @@ import type { Region } from '../../../pd/index.ts';
 import type { KvEngine, KvSnapshot } from '../../kv/kv-engine.ts';
 import type { ComputeHashCommand } from '../admin-codec.ts';
 import {
-  CHECK_LIMIT_MS,
-  CHECK_STRAGGLER_MS,
+  CONSISTENCY_CHECK_TIMEOUT_MS,
   HASH_BYTES_PER_SECOND,
   MAX_RUNNING_CHECKS,
   MAX_RUNNING_HASHES,
+  MIN_STRAGGLER_HASH_WAIT_MS,
 } from '../limits.ts';
 import type { Peer } from '../peer/peer.ts';
 import { RegionError } from '../region-kv.ts';
 import { ByteRateLimiter } from '../snapshot/rate-limiter.ts';
-import { type RegionMessage, signalOf } from '../transport.ts';
+import { newSignalMessage, type RegionMessage } from '../transport.ts';
 import { hashRegion } from './region-hash.ts';
 import { CHECK_RESULTS, type CheckResult, type Verdict, verdictOf } from './verdict.ts';
 
@@ -42,7 +42,7 @@ export interface CheckerHost {
 }
 
 /** A check whose hashes this store is collecting. */
-class Round {
+class RunningCheck {
   readonly hashes = new Map<PeerId, string | undefined>();
   readonly region: Region;
   #wake: (() => void) | undefined;
@@ -72,7 +72,7 @@ export class ConsistencyChecker {
   readonly results = new Map<CheckResult, number>(CHECK_RESULTS.map((result) => [result, 0]));
   readonly #host: CheckerHost;
   readonly #limiter: ByteRateLimiter;
-  readonly #rounds = new Map<number, Round>();
+  readonly #runningChecks = new Map<number, RunningCheck>();
   #runningHashes = 0;
 
   constructor(host: CheckerHost) {
@@ -91,20 +91,20 @@ export class ConsistencyChecker {
     const leader = this.#host.peer(regionId);
     if (leader === undefined) throw refuse('region-not-found', 'the store has no replica of the region');
     if (!this.isSupported) throw refuse('invalid-change', 'replicas can be compared once the upgrade is finished');
-    if (this.#rounds.size >= MAX_RUNNING_CHECKS) throw refuse('server-is-busy', 'too many checks are running');
+    if (this.#runningChecks.size >= MAX_RUNNING_CHECKS) throw refuse('server-is-busy', 'too many checks are running');
     const { region } = leader;
     const header = { epochVersion: region.epoch.version, confVer: region.epoch.confVer };
     const checkId = this.#host.env.random.below(2 ** 47);
-    const round = new Round(region);
-    this.#rounds.set(checkId, round);
+    const round = new RunningCheck(region);
+    this.#runningChecks.set(checkId, round);
     try {
       await leader.proposals.change({ kind: 'compute-hash', ...header, checkId, proposer: leader.peer });
-      await this.#collect(round);
+      await this.#collectHashes(round);
     } finally {
-      this.#rounds.delete(checkId);
+      this.#runningChecks.delete(checkId);
     }
     const verdict = verdictOf(region.peers, round.hashes);
-    this.#report(regionId, verdict);
+    this.#reportVerdict(regionId, verdict);
     if (verdict.result === 'diverged') {
       const peerIds = verdict.differing.map(({ peerId }) => peerId);
       await leader.proposals.change({ kind: 'mark-diverged', ...header, peerIds });
@@ -113,16 +113,16 @@ export class ConsistencyChecker {
   }
 
   /** Waits for half of the replicas, and then gives the others some multiple of the time that those took. */
-  async #collect(round: Round): Promise<void> {
+  async #collectHashes(round: RunningCheck): Promise<void> {
     const { clock, timers } = this.#host.env;
     const { length } = round.region.peers;
     const startMs = clock.monotonicMs();
-    await within(timers, CHECK_LIMIT_MS, round.until(Math.ceil(length / 2)));
-    const patienceMs = CHECK_STRAGGLER_MS + MAX_RUNNING_HASHES * (clock.monotonicMs() - startMs);
-    await within(timers, Math.min(CHECK_LIMIT_MS, patienceMs), round.until(length));
+    await within(timers, CONSISTENCY_CHECK_TIMEOUT_MS, round.until(Math.ceil(length / 2)));
+    const patienceMs = MIN_STRAGGLER_HASH_WAIT_MS + MAX_RUNNING_HASHES * (clock.monotonicMs() - startMs);
+    await within(timers, Math.min(CONSISTENCY_CHECK_TIMEOUT_MS, patienceMs), round.until(length));
   }
 
-  #report(regionId: RegionId, { result, differing }: Verdict): void {
+  #reportVerdict(regionId: RegionId, { result, differing }: Verdict): void {
     this.results.set(result, (this.results.get(result) ?? 0) + 1);
     const details = { regionId, stores: differing.map(({ storeId }) => storeId) };
     if (result === 'diverged')
@@ -135,9 +135,11 @@ export class ConsistencyChecker {
   computeHash(peer: CheckedPeer, region: Region, { checkId, proposer }: ComputeHashCommand, isExact: boolean): void {
     const { engine } = this.#host;
     const respond = (digest: string | undefined): void => {
-      if (proposer.peerId === peer.peer.peerId) this.#rounds.get(checkId)?.add(proposer.peerId, digest);
+      if (proposer.peerId === peer.peer.peerId) this.#runningChecks.get(checkId)?.add(proposer.peerId, digest);
       else if (!this.#host.isOver())
-        this.#host.send([{ ...signalOf(region, peer.peer, proposer, 'replica-hash'), hash: { checkId, digest } }]);
+        this.#host.send([
+          { ...newSignalMessage(region, peer.peer, proposer, 'replica-hash'), hash: { checkId, digest } },
+        ]);
     };
     if (!isExact || engine.state !== 'open' || this.#runningHashes >= MAX_RUNNING_HASHES) respond(undefined);
     else this.#hash(peer, region, engine.snapshot()).then(respond).catch(reportIfBug);
@@ -164,12 +166,12 @@ export class ConsistencyChecker {
 
   /** Takes a 'replica-hash' message. */
   receive({ from, hash }: RegionMessage): void {
-    if (hash !== undefined) this.#rounds.get(hash.checkId)?.add(from.peerId, hash.digest);
+    if (hash !== undefined) this.#runningChecks.get(hash.checkId)?.add(from.peerId, hash.digest);
   }
 
   /** Ends the running checks, so that their timers do not outlive the store. */
   close(): void {
-    for (const round of this.#rounds.values())
+    for (const round of this.#runningChecks.values())
       for (const { peerId } of round.region.peers) round.add(peerId, round.hashes.get(peerId));
   }
 }

@@ -9,60 +9,60 @@
 import type { Logger, PeerId, RegionId } from '../../../base/index.ts';
 import type { KvReader, WriteOperation } from '../../kv/kv-engine.ts';
 import type { Peer } from '../peer/peer.ts';
-import { DIVERGED_RANGE, divergedKey, regionIdOfKey } from '../region.ts';
+import { DIVERGED_MARKER_RANGE, divergedMarkerKey, regionIdOfKey } from '../region.ts';
 import type { StoreHealth } from '../store-health.ts';
 
-type MarkedPeer = Pick<Peer, 'regionId' | 'peerId' | 'markDiverged'>;
+type DivergenceTrackedPeer = Pick<Peer, 'regionId' | 'peerId' | 'markDiverged'>;
 
-export interface DivergedHost {
+export interface DivergedReplicasHost {
   readonly health: Pick<StoreHealth, 'setDiverged'>;
   readonly logger: Logger | undefined;
   write(operations: readonly WriteOperation[]): void;
 }
 
 export async function readDivergedPeers(engine: KvReader): Promise<ReadonlyMap<RegionId, PeerId>> {
-  const pairs = await engine.scan(DIVERGED_RANGE, Number.MAX_SAFE_INTEGER, false);
+  const pairs = await engine.scan(DIVERGED_MARKER_RANGE, Number.MAX_SAFE_INTEGER, false);
   return new Map(pairs.map(({ key, value }) => [regionIdOfKey(key), Number(Buffer.from(value).toString()) as PeerId]));
 }
 
 export class DivergedReplicas {
-  readonly #host: DivergedHost;
+  readonly #host: DivergedReplicasHost;
   readonly #peerIds: Map<RegionId, PeerId>;
 
-  constructor(host: DivergedHost, stored: ReadonlyMap<RegionId, PeerId>) {
+  constructor(host: DivergedReplicasHost, stored: ReadonlyMap<RegionId, PeerId>) {
     this.#host = host;
     this.#peerIds = new Map(stored);
-    this.#report();
+    this.#reportDivergedReplicas();
   }
 
   /** Called for every new peer object. */
-  restore(peer: MarkedPeer): void {
-    if (this.#has(peer)) peer.markDiverged();
+  restore(peer: DivergenceTrackedPeer): void {
+    if (this.#isDiverged(peer)) peer.markDiverged();
   }
 
-  mark(peer: MarkedPeer): void {
-    if (this.#has(peer)) return;
+  mark(peer: DivergenceTrackedPeer): void {
+    if (this.#isDiverged(peer)) return;
     const { regionId, peerId } = peer;
     this.#peerIds.set(regionId, peerId);
-    this.#host.write([{ kind: 'put', key: divergedKey(regionId), value: Buffer.from(String(peerId)) }]);
+    this.#host.write([{ kind: 'put', key: divergedMarkerKey(regionId), value: Buffer.from(String(peerId)) }]);
     this.#host.logger?.error(
       { regionId, peerId },
       'a replica differs from the majority of its region; it stops serving until PD has rebuilt it',
     );
     peer.markDiverged();
-    this.#report();
+    this.#reportDivergedReplicas();
   }
 
   /** Called when a split or a merge gives data of `source` to `heir`. */
-  inherit(source: MarkedPeer, heir: MarkedPeer): void {
-    if (this.#has(source)) this.mark(heir);
+  inherit(source: DivergenceTrackedPeer, heir: DivergenceTrackedPeer): void {
+    if (this.#isDiverged(source)) this.mark(heir);
   }
 
-  #has({ regionId, peerId }: MarkedPeer): boolean {
+  #isDiverged({ regionId, peerId }: DivergenceTrackedPeer): boolean {
     return this.#peerIds.get(regionId) === peerId;
   }
 
-  #report(): void {
+  #reportDivergedReplicas(): void {
     const replicas = [...this.#peerIds].map(([regionId, peerId]) => ({ regionId, peerId }));
     this.#host.health.setDiverged(replicas, 'a consistency check found data that differs from the other replicas');
   }

@@ -1,7 +1,7 @@
 /** Checks the regions that a store leads one at a time, spread evenly over the interval. */
 
 import { type Env, reportIfBug, type TimerHandle } from '../../../base/index.ts';
-import { MIN_CHECK_PAUSE_MS } from '../limits.ts';
+import { MIN_CONSISTENCY_CHECK_PAUSE_MS } from '../limits.ts';
 import type { RegionAdmin } from '../region-kv.ts';
 import type { ConsistencyChecker } from './consistency-checker.ts';
 
@@ -35,11 +35,11 @@ export class PeriodicChecks {
 
   #sleep(ms: number): void {
     if (this.#isClosed) return;
-    const delayMs = Math.min(MAX_SLEEP_MS, Math.max(MIN_CHECK_PAUSE_MS, ms));
-    this.#timer = this.#options.env.timers.after(delayMs, () => void this.#step().catch(reportIfBug));
+    const delayMs = Math.min(MAX_SLEEP_MS, Math.max(MIN_CONSISTENCY_CHECK_PAUSE_MS, ms));
+    this.#timer = this.#options.env.timers.after(delayMs, () => void this.#checkNextRegion().catch(reportIfBug));
   }
 
-  async #step(): Promise<void> {
+  async #checkNextRegion(): Promise<void> {
     const { env, store, intervalMs } = this.#options;
     const led = store.regions.filter(({ isLeader, region }) => isLeader && region.peers.length > 1);
     const pauseMs = intervalMs / Math.max(1, led.length);

@@ -5,7 +5,7 @@ import { toKeyOperations } from '../../kv/sorted-batch.ts';
 import type { RegionCheckpoint } from '../checkpoint.ts';
 import { decodeCommand } from '../command-codec.ts';
 import { type LogItem, readItems } from './log-items.ts';
-import { decodeFileHeader, FILE_HEADER_BYTES, segmentSeed } from './segment-format.ts';
+import { decodeFileHeader, FILE_HEADER_BYTES, segmentChecksumSeed } from './segment-format.ts';
 import { scanSegment } from './segment-reader.ts';
 
 /** One line per item of the segment file's contents, then how the segment ends. */
@@ -17,7 +17,7 @@ export function* dumpSegment(contents: Uint8Array): Generator<string> {
     return;
   }
   yield `segment ${header.segmentId}, format ${header.formatVersion}, ${segment.byteLength} bytes`;
-  const { records, end } = scanSegment(segment, FILE_HEADER_BYTES, segmentSeed(header.segmentId), 0);
+  const { records, end } = scanSegment(segment, FILE_HEADER_BYTES, segmentChecksumSeed(header.segmentId), 0);
   for (const { offset, group, payload } of records) {
     yield `${offset}: group ${group}, ${payload.byteLength} bytes`;
     for (const item of readItems(payload)) yield* describeItem(item);

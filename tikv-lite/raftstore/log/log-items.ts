@@ -35,7 +35,7 @@ export type LogItem =
 
 /** eraftpb's numbers. */
 const entryTypes: readonly EntryType[] = ['EntryNormal', 'EntryConfChange', 'EntryConfChangeV2'];
-const codes = {
+const LOG_ITEM_CODES = {
   entries: 1,
   'hard-state': 2,
   truncated: 3,
@@ -45,8 +45,8 @@ const codes = {
   applying: 7,
   replacing: 8,
 } as const;
-const IS_FIRST = 1;
-const IS_LAST = 2;
+const FIRST_PART_FLAG = 1;
+const LAST_PART_FLAG = 2;
 
 /** Roughly what an item takes in a record. */
 export function itemLength(item: LogItem): number {
@@ -65,16 +65,18 @@ export function itemLength(item: LogItem): number {
 }
 
 export function entryLength(entry: Entry): number {
-  return writeLength(entry.data.length);
+  return maxLogBytesForEntry(entry.data.length);
 }
 
 /** Returns an upper bound on the log space for an entry with this much data, alone in a record. */
-export function writeLength(dataBytes: number): number {
+export function maxLogBytesForEntry(dataBytes: number): number {
   return dataBytes + 96;
 }
 
 export function writeItem(writer: ByteWriter, item: LogItem): void {
-  writer.u8(item.kind === 'applying' && item.replaced.length > 0 ? codes.replacing : codes[item.kind]);
+  writer.u8(
+    item.kind === 'applying' && item.replaced.length > 0 ? LOG_ITEM_CODES.replacing : LOG_ITEM_CODES[item.kind],
+  );
   switch (item.kind) {
     case 'entries':
       writeEntries(writer, item.regionId, item.entries);
@@ -98,7 +100,7 @@ export function writeItem(writer: ByteWriter, item: LogItem): void {
       writer.uvarint(item.previousEnd);
       return;
     case 'checkpoint':
-      writer.u8((item.isFirst ? IS_FIRST : 0) | (item.isLast ? IS_LAST : 0));
+      writer.u8((item.isFirst ? FIRST_PART_FLAG : 0) | (item.isLast ? LAST_PART_FLAG : 0));
       writer.uvarint(item.replicas.length);
       for (const replica of item.replicas) writeCheckpoint(writer, replica);
       return;
@@ -131,29 +133,29 @@ export function* readItems(payload: Buffer): Generator<LogItem> {
 
 function readItem(reader: ByteReader): LogItem {
   const code = reader.u8();
-  if (code === codes.link)
+  if (code === LOG_ITEM_CODES.link)
     return { kind: 'link', previousSegmentId: reader.uvarintNumber(), previousEnd: reader.uvarintNumber() };
-  if (code === codes.checkpoint) return readCheckpointPart(reader);
-  if (code === codes.applying) return { kind: 'applying', replica: readCheckpoint(reader), replaced: [] };
-  if (code === codes.replacing) return readReplacing(reader);
+  if (code === LOG_ITEM_CODES.checkpoint) return readCheckpointPart(reader);
+  if (code === LOG_ITEM_CODES.applying) return { kind: 'applying', replica: readCheckpoint(reader), replaced: [] };
+  if (code === LOG_ITEM_CODES.replacing) return readApplyingSnapshotItem(reader);
   const regionId = reader.uvarintNumber() as RegionId;
   switch (code) {
-    case codes.entries:
+    case LOG_ITEM_CODES.entries:
       return { kind: 'entries', regionId, entries: readEntries(reader) };
-    case codes['hard-state']: {
+    case LOG_ITEM_CODES['hard-state']: {
       const hardState = { term: reader.uvarintNumber(), vote: reader.uvarintNumber(), commit: reader.uvarintNumber() };
       return { kind: 'hard-state', regionId, hardState };
     }
-    case codes.truncated:
+    case LOG_ITEM_CODES.truncated:
       return { kind: 'truncated', regionId, index: reader.uvarintNumber(), term: reader.uvarintNumber() };
-    case codes.purge:
+    case LOG_ITEM_CODES.purge:
       return { kind: 'purge', regionId };
     default:
       throw new Error(`raft log item of unknown kind ${code}`);
   }
 }
 
-function readReplacing(reader: ByteReader): LogItem {
+function readApplyingSnapshotItem(reader: ByteReader): LogItem {
   const replica = readCheckpoint(reader);
   const replaced: RegionCheckpoint[] = [];
   for (let count = reader.uvarintNumber(); count > 0; count--) replaced.push(readCheckpoint(reader));
@@ -164,7 +166,12 @@ function readCheckpointPart(reader: ByteReader): LogItem {
   const flags = reader.u8();
   const replicas: RegionCheckpoint[] = [];
   for (let count = reader.uvarintNumber(); count > 0; count--) replicas.push(readCheckpoint(reader));
-  return { kind: 'checkpoint', replicas, isFirst: (flags & IS_FIRST) !== 0, isLast: (flags & IS_LAST) !== 0 };
+  return {
+    kind: 'checkpoint',
+    replicas,
+    isFirst: (flags & FIRST_PART_FLAG) !== 0,
+    isLast: (flags & LAST_PART_FLAG) !== 0,
+  };
 }
 
 function readEntries(reader: ByteReader): Entry[] {

@@ -30,7 +30,7 @@ export interface RaftLogOptions {
 
 /** A record is closed once it has this much; only a single large entry makes a longer one. */
 const RECORD_TARGET_BYTES = 1 << 20;
-const KEEP_BUFFER_BYTES = 4 << 20;
+const MAX_RETAINED_BUFFER_BYTES = 4 << 20;
 /** Kept free for what raft itself appends: no-ops, conf changes, hard states, links. */
 const RESERVE_BYTES = 64 << 10;
 /**
@@ -46,18 +46,18 @@ export class RaftLog {
   readonly #regions: Map<RegionId, RegionLog>;
   readonly #segments: Segment[];
   /** The segment with the newest hard state and truncation point of each region. */
-  readonly #hardStateAt: Map<RegionId, number>;
-  readonly #truncatedAt: Map<RegionId, number>;
+  readonly #hardStateSegmentIds: Map<RegionId, number>;
+  readonly #truncationSegmentIds: Map<RegionId, number>;
   readonly #checkpoint: CheckpointTracker;
   /** The size of the newest checkpoint, as an estimate for the next. */
   #checkpointBytes = 0;
-  readonly #recycled: string[] = [];
-  readonly #writer = new ByteWriter(KEEP_BUFFER_BYTES / 4);
-  #spare: Segment | undefined;
-  #preparing: Promise<void> | undefined;
-  #spareFailure: DiskError | undefined;
+  readonly #recycledPaths: string[] = [];
+  readonly #writer = new ByteWriter(MAX_RETAINED_BUFFER_BYTES / 4);
+  #spareSegment: Segment | undefined;
+  #spareSegmentCreation: Promise<void> | undefined;
+  #spareSegmentError: DiskError | undefined;
   #failure: DiskError | undefined;
-  #group: number;
+  #groupCommitNumber: number;
   #isWriting = false;
   #writtenBytes = 0;
   /** Where the checkpoint that was written last begins. */
@@ -69,11 +69,11 @@ export class RaftLog {
     this.#options = { disk, directory, segmentBytes };
     this.#regions = replayed.regions;
     this.#segments = replayed.segments;
-    this.#spare = replayed.spare;
-    this.#hardStateAt = replayed.hardStateAt;
-    this.#truncatedAt = replayed.truncatedAt;
+    this.#spareSegment = replayed.spare;
+    this.#hardStateSegmentIds = replayed.hardStateAt;
+    this.#truncationSegmentIds = replayed.truncatedAt;
     this.#checkpoint = replayed.checkpoint;
-    this.#group = replayed.lastGroup + 1;
+    this.#groupCommitNumber = replayed.lastGroup + 1;
     this.prepareSpare();
   }
 
@@ -107,7 +107,7 @@ export class RaftLog {
   /** The bytes of entries that can be accepted now with guaranteed disk space. */
   get roomBytes(): number {
     if (this.#failure !== undefined) return 0;
-    const segment = this.#spare ?? this.#current();
+    const segment = this.#spareSegment ?? this.#currentSegment();
     return Math.max(0, segment.remainingBytes - RESERVE_BYTES - 2 * this.#checkpointBytes);
   }
 
@@ -118,12 +118,12 @@ export class RaftLog {
 
   /** Segments begun since the newest checkpoint. */
   get segmentsSinceCheckpoint(): number {
-    return this.#current().id - (this.#checkpoint.segmentId ?? 0);
+    return this.#currentSegment().id - (this.#checkpoint.segmentId ?? 0);
   }
 
   /** Why there is no spare segment, when the disk refused one. */
   get spareFailure(): DiskError | undefined {
-    return this.#spareFailure;
+    return this.#spareSegmentError;
   }
 
   /** Bytes in segments that hold records. */
@@ -144,7 +144,7 @@ export class RaftLog {
   }
 
   get currentSegmentId(): number {
-    return this.#current().id;
+    return this.#currentSegment().id;
   }
 
   /** The largest entry that fits into an empty segment together with the reserved overhead. */
@@ -159,11 +159,11 @@ export class RaftLog {
    * Returns false if there is no spare or it is large enough.
    */
   enlargeSpare(entryBytes: number): boolean {
-    const spare = this.#spare;
+    const spare = this.#spareSegment;
     const sizeBytes = entryBytes + 2 * (RESERVE_BYTES + SEGMENT_OVERHEAD_BYTES + this.#checkpointBytes);
     if (spare === undefined || spare.sizeBytes >= sizeBytes) return false;
-    this.#spare = undefined;
-    this.#preparing = this.#remove(spare).then(() => this.#makeSpare(sizeBytes, undefined));
+    this.#spareSegment = undefined;
+    this.#spareSegmentCreation = this.#remove(spare).then(() => this.#createSpareSegment(sizeBytes, undefined));
     return true;
   }
 
@@ -174,10 +174,10 @@ export class RaftLog {
 
   /** Whether the spare segment is ready, so that `roomBytes` is at its maximum. */
   get hasSpare(): boolean {
-    return this.#spare !== undefined;
+    return this.#spareSegment !== undefined;
   }
 
-  #current(): Segment {
+  #currentSegment(): Segment {
     const current = this.#segments.at(-1);
     assert(current !== undefined, 'a raft log has a current segment');
     return current;
@@ -192,7 +192,7 @@ export class RaftLog {
     if (this.#failure !== undefined) throw this.#failure;
     this.#isWriting = true;
     try {
-      this.#group++;
+      this.#groupCommitNumber++;
       await this.#writeGroup(items);
     } catch (error) {
       this.#failure = error instanceof DiskError ? error : new DiskError('EIO', String(error));
@@ -200,11 +200,11 @@ export class RaftLog {
     } finally {
       this.#isWriting = false;
     }
-    this.#noteCheckpoint(items);
+    this.#trackCheckpointItems(items);
     for (const item of items) applyItem(this.#regions, item);
   }
 
-  #noteCheckpoint(items: readonly LogItem[]): void {
+  #trackCheckpointItems(items: readonly LogItem[]): void {
     let length = 0;
     for (const item of items) {
       if (item.kind === 'checkpoint') length += itemLength(item);
@@ -216,11 +216,11 @@ export class RaftLog {
   /** Returns the hard states and truncation points that are stored in older segments and must be rewritten. */
   stateItems(): LogItem[] {
     const items: LogItem[] = [];
-    const { id } = this.#current();
-    for (const [regionId, at] of this.#hardStateAt) {
+    const { id } = this.#currentSegment();
+    for (const [regionId, at] of this.#hardStateSegmentIds) {
       if (at < id) items.push({ kind: 'hard-state', regionId, hardState: this.region(regionId).hardState });
     }
-    for (const [regionId, at] of this.#truncatedAt) {
+    for (const [regionId, at] of this.#truncationSegmentIds) {
       const log = this.region(regionId);
       if (at < id) items.push({ kind: 'truncated', regionId, index: log.truncatedIndex, term: log.truncatedTerm });
     }
@@ -231,7 +231,7 @@ export class RaftLog {
   regionsBehind(count: number): ReadonlySet<RegionId> {
     const regions = new Set<RegionId>();
     for (const { id, lastIndexes } of this.#segments) {
-      if (id > this.#current().id - count) break;
+      if (id > this.#currentSegment().id - count) break;
       for (const [regionId, lastIndex] of lastIndexes) {
         if ((this.#regions.get(regionId)?.truncatedIndex ?? lastIndex) < lastIndex) regions.add(regionId);
       }
@@ -242,16 +242,16 @@ export class RaftLog {
   /** Removes the oldest segments that are no longer needed and returns their number. Rejects with DiskError. */
   async dropDeadSegments(): Promise<number> {
     const dead: Segment[] = [];
-    while (this.#segments.length > 1 && this.#isDead(this.#segments[0])) {
+    while (this.#segments.length > 1 && this.#isSegmentObsolete(this.#segments[0])) {
       const segment = this.#segments.shift();
       if (segment !== undefined) dead.push(segment);
     }
     for (const segment of dead) {
       await segment.file.close();
-      if (this.#recycled.length < MAX_RECYCLED_FILES && segment.sizeBytes === this.#options.segmentBytes) {
+      if (this.#recycledPaths.length < MAX_RECYCLED_FILES && segment.sizeBytes === this.#options.segmentBytes) {
         const path = `${segment.path}.old`;
         await this.#options.disk.rename(segment.path, path);
-        this.#recycled.push(path);
+        this.#recycledPaths.push(path);
       } else await this.#options.disk.remove(segment.path);
       // If only a later removal survived a power cut, the gap would look like a lost segment.
       await this.#options.disk.syncDirectory(this.#options.directory);
@@ -261,41 +261,42 @@ export class RaftLog {
 
   /** Creates a spare segment in the background. A failure is kept in `spareFailure` until a later call succeeds. */
   prepareSpare(): void {
-    if (this.#spare !== undefined || this.#preparing !== undefined || this.#failure !== undefined) return;
-    this.#preparing = this.#makeSpare(this.#options.segmentBytes, this.#recycled.shift());
+    if (this.#spareSegment !== undefined || this.#spareSegmentCreation !== undefined || this.#failure !== undefined)
+      return;
+    this.#spareSegmentCreation = this.#createSpareSegment(this.#options.segmentBytes, this.#recycledPaths.shift());
   }
 
   /** Never rejects. */
-  #makeSpare(sizeBytes: number, recycledPath: string | undefined): Promise<void> {
+  #createSpareSegment(sizeBytes: number, recycledPath: string | undefined): Promise<void> {
     const { disk, directory } = this.#options;
-    return createSegment(disk, directory, this.#current().id + 1, sizeBytes, recycledPath).then(
+    return createSegment(disk, directory, this.#currentSegment().id + 1, sizeBytes, recycledPath).then(
       (segment) => {
-        this.#preparing = undefined;
-        this.#spareFailure = undefined;
-        this.#spare = segment;
+        this.#spareSegmentCreation = undefined;
+        this.#spareSegmentError = undefined;
+        this.#spareSegment = segment;
       },
       (error: unknown) => {
-        this.#preparing = undefined;
-        this.#spareFailure = error instanceof DiskError ? error : new DiskError('EIO', String(error));
+        this.#spareSegmentCreation = undefined;
+        this.#spareSegmentError = error instanceof DiskError ? error : new DiskError('EIO', String(error));
       },
     );
   }
 
   /** Resolves once the attempt to prepare a spare segment that is under way, if any, has ended. */
   async settled(): Promise<void> {
-    await this.#preparing;
+    await this.#spareSegmentCreation;
   }
 
   async close(): Promise<void> {
-    await this.#preparing;
+    await this.#spareSegmentCreation;
     for (const segment of this.#segments) await segment.file.close();
-    await this.#spare?.file.close();
+    await this.#spareSegment?.file.close();
   }
 
-  #isDead(segment: Segment | undefined): boolean {
+  #isSegmentObsolete(segment: Segment | undefined): boolean {
     if (segment === undefined || segment.id >= (this.#checkpoint.segmentId ?? segment.id + 1)) return false;
-    for (const at of this.#hardStateAt.values()) if (at === segment.id) return false;
-    for (const at of this.#truncatedAt.values()) if (at === segment.id) return false;
+    for (const at of this.#hardStateSegmentIds.values()) if (at === segment.id) return false;
+    for (const at of this.#truncationSegmentIds.values()) if (at === segment.id) return false;
     for (const [regionId, lastIndex] of segment.lastIndexes) {
       const log = this.#regions.get(regionId);
       if (log !== undefined && log.truncatedIndex < lastIndex) return false;
@@ -304,9 +305,9 @@ export class RaftLog {
   }
 
   async #writeGroup(items: readonly LogItem[]): Promise<void> {
-    this.#writer.clear(KEEP_BUFFER_BYTES);
+    this.#writer.clear(MAX_RETAINED_BUFFER_BYTES);
     const targetBytes = Math.min(RECORD_TARGET_BYTES, this.#options.segmentBytes / 4);
-    for (const record of recordsOf(items, targetBytes)) {
+    for (const record of splitIntoRecords(items, targetBytes)) {
       await this.#addRecord(record);
       // The first group after a start skips a number. Were its first record torn and a later one intact, the later one
       // would seem to belong to a later group, and the torn write would be taken for damage.
@@ -319,17 +320,17 @@ export class RaftLog {
   async #addRecord(items: readonly LogItem[]): Promise<void> {
     const start = this.#encode(items);
     const length = this.#writer.length - start;
-    if (this.#current().writeOffset + this.#writer.length > this.#current().sizeBytes) {
+    if (this.#currentSegment().writeOffset + this.#writer.length > this.#currentSegment().sizeBytes) {
       this.#writer.truncate(start);
       await this.#flush();
-      await this.#roll(length);
+      await this.#rotateSegment(length);
       assert(
-        this.#current().writeOffset + this.#writer.length + length <= this.#current().sizeBytes,
+        this.#currentSegment().writeOffset + this.#writer.length + length <= this.#currentSegment().sizeBytes,
         'a record fits a segment',
       );
       this.#encode(items);
     }
-    for (const item of items) this.#note(item);
+    for (const item of items) this.#trackItemSegment(item);
   }
 
   #encode(items: readonly LogItem[]): number {
@@ -338,48 +339,48 @@ export class RaftLog {
     for (const item of items) writeItem(writer, item);
     const payloadLength = writer.length - start - RECORD_HEADER_BYTES;
     writer.skip(recordLength(payloadLength) - RECORD_HEADER_BYTES - payloadLength);
-    sealRecord(writer.written, start, payloadLength, this.#group, this.#current().seed);
+    sealRecord(writer.written, start, payloadLength, this.#groupCommitNumber, this.#currentSegment().seed);
     return start;
   }
 
   async #flush(): Promise<void> {
     const bytes = this.#writer.written;
     if (bytes.length === 0) return;
-    const segment = this.#current();
+    const segment = this.#currentSegment();
     await segment.file.writeDurably(segment.writeOffset, [bytes]);
     segment.writeOffset += bytes.length;
     this.#writtenBytes += bytes.length;
-    this.#writer.clear(KEEP_BUFFER_BYTES);
+    this.#writer.clear(MAX_RETAINED_BUFFER_BYTES);
   }
 
   /** A follower learns the size of a large entry only when it arrives, so its spare segment may be too small. */
-  async #roll(recordBytes: number): Promise<void> {
-    const full = this.#current();
-    if (this.#spare === undefined) {
+  async #rotateSegment(recordBytes: number): Promise<void> {
+    const full = this.#currentSegment();
+    if (this.#spareSegment === undefined) {
       this.prepareSpare();
-      await this.#preparing;
+      await this.#spareSegmentCreation;
     }
-    const fits = recordBytes + SEGMENT_OVERHEAD_BYTES <= (this.#spare?.remainingBytes ?? 0);
-    if (!fits && this.enlargeSpare(recordBytes)) await this.#preparing;
-    const next = this.#spare;
+    const fits = recordBytes + SEGMENT_OVERHEAD_BYTES <= (this.#spareSegment?.remainingBytes ?? 0);
+    if (!fits && this.enlargeSpare(recordBytes)) await this.#spareSegmentCreation;
+    const next = this.#spareSegment;
     if (next === undefined)
-      throw this.#spareFailure ?? new DiskError('ENOSPC', 'not enough disk space for another raft log segment');
-    this.#spare = undefined;
+      throw this.#spareSegmentError ?? new DiskError('ENOSPC', 'not enough disk space for another raft log segment');
+    this.#spareSegment = undefined;
     this.#segments.push(next);
     this.#encode([{ kind: 'link', previousSegmentId: full.id, previousEnd: full.writeOffset }]);
     this.prepareSpare();
   }
 
-  #note(item: LogItem): void {
-    const segment = this.#current();
+  #trackItemSegment(item: LogItem): void {
+    const segment = this.#currentSegment();
     segment.note(item);
-    if (item.kind === 'hard-state') this.#hardStateAt.set(item.regionId, segment.id);
-    else if (item.kind === 'truncated') this.#truncatedAt.set(item.regionId, segment.id);
-    else if (item.kind === 'applying') this.#truncatedAt.set(item.replica.region.regionId, segment.id);
+    if (item.kind === 'hard-state') this.#hardStateSegmentIds.set(item.regionId, segment.id);
+    else if (item.kind === 'truncated') this.#truncationSegmentIds.set(item.regionId, segment.id);
+    else if (item.kind === 'applying') this.#truncationSegmentIds.set(item.replica.region.regionId, segment.id);
     else if (item.kind === 'checkpoint' && item.isFirst) this.#checkpointSegment = segment.id;
     else if (item.kind === 'purge') {
-      this.#hardStateAt.delete(item.regionId);
-      this.#truncatedAt.delete(item.regionId);
+      this.#hardStateSegmentIds.delete(item.regionId);
+      this.#truncationSegmentIds.delete(item.regionId);
     }
   }
 }
@@ -404,7 +405,7 @@ export function applyItem(regions: Map<RegionId, RegionLog>, item: LogItem): voi
 }
 
 /** Distributes items over records of bounded size; runs of entries are cut where needed. */
-function recordsOf(items: readonly LogItem[], targetBytes: number): LogItem[][] {
+function splitIntoRecords(items: readonly LogItem[], targetBytes: number): LogItem[][] {
   const records: LogItem[][] = [];
   let record: LogItem[] = [];
   let length = 0;

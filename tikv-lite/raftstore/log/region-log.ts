@@ -8,7 +8,7 @@ import { assert } from '../../../base/index.ts';
 import { EMPTY_HARD_STATE, type Entry, type HardState } from '../../../raft/index.ts';
 
 /** From `index` on (until the next run) released entries had `term`. */
-interface TermRun {
+interface TermRange {
   readonly index: number;
   readonly term: number;
 }
@@ -16,7 +16,7 @@ interface TermRun {
 /** The memory overhead of an entry in addition to its data. */
 const ENTRY_OVERHEAD_BYTES = 160;
 
-function memoryOf({ data }: Entry): number {
+function entryMemoryBytes({ data }: Entry): number {
   return data.length + ENTRY_OVERHEAD_BYTES;
 }
 
@@ -25,9 +25,9 @@ export class RegionLog {
   #truncatedIndex = 0;
   #truncatedTerm = 0;
   /** Entries up to here are durable in the segments but no longer in memory; entries[0] has index #releasedIndex + 1. */
-  #releasedIndex = 0;
-  #releasedTerm = 0;
-  #releasedRuns: TermRun[] = [];
+  #lastEvictedIndex = 0;
+  #lastEvictedTerm = 0;
+  #evictedTermRanges: TermRange[] = [];
   #entries: Entry[] = [];
   #cachedBytes = 0;
 
@@ -42,11 +42,11 @@ export class RegionLog {
 
   /** The first entry in memory. */
   get firstIndex(): number {
-    return this.#releasedIndex + 1;
+    return this.#lastEvictedIndex + 1;
   }
 
   get lastIndex(): number {
-    return this.#releasedIndex + this.#entries.length;
+    return this.#lastEvictedIndex + this.#entries.length;
   }
 
   /** The approximate memory size of the entries. */
@@ -56,11 +56,11 @@ export class RegionLog {
 
   /** The term of the entry at `index`; undefined outside [truncatedIndex, lastIndex]. */
   termAt(index: number): number | undefined {
-    if (index > this.#releasedIndex) return this.#entries[index - this.#releasedIndex - 1]?.term;
-    if (index === this.#releasedIndex) return this.#releasedTerm;
+    if (index > this.#lastEvictedIndex) return this.#entries[index - this.#lastEvictedIndex - 1]?.term;
+    if (index === this.#lastEvictedIndex) return this.#lastEvictedTerm;
     if (index === this.#truncatedIndex) return this.#truncatedTerm;
     if (index < this.#truncatedIndex) return undefined;
-    return this.#releasedRuns.findLast((run) => run.index <= index)?.term;
+    return this.#evictedTermRanges.findLast((run) => run.index <= index)?.term;
   }
 
   /** Entries with low ≤ index < high, all of which must be in memory. */
@@ -74,16 +74,17 @@ export class RegionLog {
     const first = entries[0];
     if (first === undefined) return;
     assert(first.index <= this.lastIndex + 1, () => `entry ${first.index} leaves a gap after ${this.lastIndex}`);
-    assert(first.index > this.#releasedIndex, () => `entry ${first.index} would replace an applied one`);
+    assert(first.index > this.#lastEvictedIndex, () => `entry ${first.index} would replace an applied one`);
     // Setting an array's length is slow, and drops its storage when it empties.
     const kept = first.index - this.firstIndex;
     if (kept < this.#entries.length) {
-      for (let i = kept; i < this.#entries.length; i++) this.#cachedBytes -= memoryOf(this.#entries[i] as Entry);
+      for (let i = kept; i < this.#entries.length; i++)
+        this.#cachedBytes -= entryMemoryBytes(this.#entries[i] as Entry);
       this.#entries.length = kept;
     }
     for (const entry of entries) {
       this.#entries.push(entry);
-      this.#cachedBytes += memoryOf(entry);
+      this.#cachedBytes += entryMemoryBytes(entry);
     }
   }
 
@@ -91,18 +92,18 @@ export class RegionLog {
    * Frees the entries up to `index`, which are applied and no longer needed by other members. Their terms stay known.
    */
   release(index: number): void {
-    const count = Math.min(index, this.lastIndex) - this.#releasedIndex;
+    const count = Math.min(index, this.lastIndex) - this.#lastEvictedIndex;
     if (count <= 0) return;
-    let runTerm = this.#releasedRuns.at(-1)?.term;
+    let runTerm = this.#evictedTermRanges.at(-1)?.term;
     for (let i = 0; i < count; i++) {
       const entry = this.#entries[i] as Entry;
       const { index: at, term } = entry;
-      this.#cachedBytes -= memoryOf(entry);
-      if (runTerm !== term) this.#releasedRuns.push({ index: at, term });
+      this.#cachedBytes -= entryMemoryBytes(entry);
+      if (runTerm !== term) this.#evictedTermRanges.push({ index: at, term });
       runTerm = term;
-      this.#releasedTerm = term;
+      this.#lastEvictedTerm = term;
     }
-    this.#releasedIndex += count;
+    this.#lastEvictedIndex += count;
     if (count === this.#entries.length) this.#entries = [];
     else this.#entries.splice(0, count);
   }
@@ -111,9 +112,9 @@ export class RegionLog {
   reset(index: number, term: number): void {
     this.#truncatedIndex = index;
     this.#truncatedTerm = term;
-    this.#releasedIndex = index;
-    this.#releasedTerm = term;
-    this.#releasedRuns = [];
+    this.#lastEvictedIndex = index;
+    this.#lastEvictedTerm = term;
+    this.#evictedTermRanges = [];
     this.#entries = [];
     this.#cachedBytes = 0;
   }
@@ -123,14 +124,15 @@ export class RegionLog {
     if (index < this.#truncatedIndex) return;
     this.#truncatedIndex = index;
     this.#truncatedTerm = term;
-    if (index >= this.#releasedIndex) {
-      for (const entry of this.#entries.splice(0, index - this.#releasedIndex)) this.#cachedBytes -= memoryOf(entry);
-      this.#releasedIndex = index;
-      this.#releasedTerm = term;
-      this.#releasedRuns = [];
+    if (index >= this.#lastEvictedIndex) {
+      for (const entry of this.#entries.splice(0, index - this.#lastEvictedIndex))
+        this.#cachedBytes -= entryMemoryBytes(entry);
+      this.#lastEvictedIndex = index;
+      this.#lastEvictedTerm = term;
+      this.#evictedTermRanges = [];
     } else {
-      const current = this.#releasedRuns.findLastIndex((run) => run.index <= index);
-      if (current > 0) this.#releasedRuns.splice(0, current);
+      const current = this.#evictedTermRanges.findLastIndex((run) => run.index <= index);
+      if (current > 0) this.#evictedTermRanges.splice(0, current);
     }
   }
 }

@@ -17,9 +17,9 @@ import {
   RECORD_HEADER_BYTES,
   readRecordHeader,
   recordLength,
+  segmentChecksumSeed,
   segmentFileName,
   segmentIdOf,
-  segmentSeed,
 } from './segment-format.ts';
 import { type SegmentScan, scanSegment } from './segment-reader.ts';
 
@@ -127,7 +127,7 @@ async function loadSegment(
   previous: LoadedSegment | undefined,
 ): Promise<LoadedSegment | undefined> {
   const path = `${directory}/${segmentFileName(id)}`;
-  const seed = segmentSeed(id);
+  const seed = segmentChecksumSeed(id);
   const { bytes, sizeBytes } = await readSegment(disk, path, seed);
   const header = decodeFileHeader(bytes);
   if (header.kind === 'valid' && header.formatVersion > LOG_FORMAT_VERSION) {
@@ -151,7 +151,7 @@ async function loadSegment(
       ? sizeBytes < segmentBytes && end.offset + RECORD_HEADER_BYTES > sizeBytes
       : end.offset + recordLength(next.payloadLength) > sizeBytes;
   if (isCut) throw damagedStore(`${path} has lost its end: the file was cut to ${sizeBytes} bytes`);
-  verifyLink(previous, scan);
+  verifySegmentContinuity(previous, scan);
   const endBytes = Buffer.alloc(Math.max(0, Math.min(RECORD_HEADER_BYTES, sizeBytes - end.offset)));
   bytes.subarray(end.offset).copy(endBytes);
   return { id, path, sizeBytes, scan, lastIndexes: new Map(), endBytes };
@@ -193,7 +193,7 @@ function endOfRecords(bytes: Buffer, seed: number): number {
 }
 
 /** Checks that a segment's link matches the actual end of the previous segment. */
-function verifyLink(previous: LoadedSegment | undefined, scan: SegmentScan): void {
+function verifySegmentContinuity(previous: LoadedSegment | undefined, scan: SegmentScan): void {
   const first = scan.records[0];
   if (previous === undefined || first === undefined) return;
   const [item] = readItems(first.payload);

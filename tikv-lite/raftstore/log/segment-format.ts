@@ -19,7 +19,7 @@ export const FILE_HEADER_BYTES = 32;
 export const RECORD_HEADER_BYTES = 24;
 const RECORD_ALIGNMENT = 8;
 const MAGIC = Buffer.from('SHOALLOG', 'latin1');
-const TWO_32 = 2 ** 32;
+const TWO_POW_32 = 2 ** 32;
 
 export interface RecordHeader {
   readonly payloadLength: number;
@@ -28,12 +28,12 @@ export interface RecordHeader {
 }
 
 function writeUInt53(buffer: Buffer, value: number, at: number): void {
-  buffer.writeUInt32LE(value % TWO_32, at);
-  buffer.writeUInt32LE(Math.floor(value / TWO_32), at + 4);
+  buffer.writeUInt32LE(value % TWO_POW_32, at);
+  buffer.writeUInt32LE(Math.floor(value / TWO_POW_32), at + 4);
 }
 
 function readUInt53(buffer: Buffer, at: number): number {
-  return buffer.readUInt32LE(at) + buffer.readUInt32LE(at + 4) * TWO_32;
+  return buffer.readUInt32LE(at) + buffer.readUInt32LE(at + 4) * TWO_POW_32;
 }
 
 export function segmentFileName(segmentId: number): string {
@@ -68,7 +68,7 @@ export function decodeFileHeader(bytes: Buffer): FileHeader {
 }
 
 /** Binds a record to its segment, so that a recycled file's old records do not count. */
-export function segmentSeed(segmentId: number): number {
+export function segmentChecksumSeed(segmentId: number): number {
   const bytes = Buffer.alloc(8);
   writeUInt53(bytes, segmentId, 0);
   return crc32(bytes);

@@ -42,7 +42,7 @@ export function scanSegment(segment: Buffer, firstOffset: number, seed: number, 
     const header = readRecordHeader(segment, offset, seed);
     const payload = header === undefined ? undefined : readPayload(segment, offset, header);
     if (header === undefined || payload === undefined || header.group < group) {
-      return { records, end: classifyEnd(segment, offset, seed, header, group), lastGroup: group };
+      return { records, end: classifySegmentEnd(segment, offset, seed, header, group), lastGroup: group };
     }
     records.push({ offset, group: header.group, payload });
     group = header.group;
@@ -50,7 +50,7 @@ export function scanSegment(segment: Buffer, firstOffset: number, seed: number, 
   }
 }
 
-function classifyEnd(
+function classifySegmentEnd(
   segment: Buffer,
   offset: number,
   seed: number,
@@ -58,7 +58,7 @@ function classifyEnd(
   lastGroup: number,
 ): SegmentEnd {
   const damagedGroup = header?.group ?? lastGroup + 1;
-  const later = findLaterGroup(segment, offset, seed, damagedGroup);
+  const later = findLaterCommitGroup(segment, offset, seed, damagedGroup);
   if (later !== undefined) return { kind: 'damaged', offset, nextValidOffset: later };
   return header === undefined && isUnused(segment, offset) ? { kind: 'clean', offset } : { kind: 'torn', offset };
 }
@@ -66,7 +66,7 @@ function classifyEnd(
 /** Unused space is skipped in blocks of this size. */
 const ZEROS = Buffer.alloc(4096);
 
-function findLaterGroup(segment: Buffer, offset: number, seed: number, group: number): number | undefined {
+function findLaterCommitGroup(segment: Buffer, offset: number, seed: number, group: number): number | undefined {
   for (let at = alignRecord(offset + 1); at + RECORD_HEADER_BYTES <= segment.byteLength; at += 8) {
     while (isZero(segment, at)) at += ZEROS.byteLength - RECORD_HEADER_BYTES;
     if (!mayBeHeader(segment, at)) continue;

@@ -2,7 +2,7 @@
 
 import type { Disk, DiskFile, RegionId } from '../../../base/index.ts';
 import type { LogItem } from './log-items.ts';
-import { encodeFileHeader, FILE_HEADER_BYTES, segmentFileName, segmentSeed } from './segment-format.ts';
+import { encodeFileHeader, FILE_HEADER_BYTES, segmentChecksumSeed, segmentFileName } from './segment-format.ts';
 
 export class Segment {
   readonly id: number;
@@ -21,7 +21,7 @@ export class Segment {
     this.path = path;
     this.file = file;
     this.sizeBytes = sizeBytes;
-    this.seed = segmentSeed(id);
+    this.seed = segmentChecksumSeed(id);
   }
 
   get remainingBytes(): number {

@@ -21,11 +21,11 @@ import type {
 import type { RegionCheckpoint } from '../checkpoint.ts';
 import { decodeCommand, isCommitMerge, operationsOf } from '../command-codec.ts';
 import type { RegionLog } from '../log/region-log.ts';
-import { regionAfter } from '../membership.ts';
+import { regionAfterConfChange } from '../membership.ts';
 import { type MergeState, regionAfterMerge, regionAfterPrepare, regionAfterRollback } from '../merging.ts';
 import { applyStateKey, encodeApplyState, INITIAL_INDEX, INITIAL_TERM } from '../region.ts';
 import type { EntryParts } from '../region-kv.ts';
-import { refuseSplit, regionsAfterSplit } from '../region-split.ts';
+import { regionsAfterSplit, splitRejectionReason } from '../region-split.ts';
 import type { ApplyBatch } from './apply-batch.ts';
 import type { LeaderLease } from './leader-lease.ts';
 import type { PeerErrors } from './peer-errors.ts';
@@ -49,7 +49,7 @@ export type ApplyHost<R> = Pick<
   'observers' | 'gradualWrites' | 'block' | 'neighbour' | 'changes' | 'registry' | 'consistency' | 'diverged'
 >;
 
-export interface ApplierParts {
+export interface ApplierDependencies {
   readonly node: RawNode;
   readonly log: RegionLog;
   readonly lease: LeaderLease;
@@ -61,7 +61,7 @@ export interface ApplierParts {
 export class Applier<R extends ApplyingReplica> {
   readonly #peer: R;
   readonly #host: ApplyHost<R>;
-  readonly #parts: ApplierParts;
+  readonly #dependencies: ApplierDependencies;
   /** The last applied entry. */
   index: number;
   term: number;
@@ -69,7 +69,7 @@ export class Applier<R extends ApplyingReplica> {
   region: Region;
   /** From PrepareMerge on, until the target has taken the region over or the merge is taken back. */
   mergeState: MergeState | undefined;
-  #stoppedAt: number;
+  #prepareMergeIndex: number;
   /** Committed entries that wait for the source replica of a merge. */
   #backlog: readonly Entry[] = [];
   #hasYielded = false;
@@ -80,17 +80,17 @@ export class Applier<R extends ApplyingReplica> {
     peer: R,
     host: ApplyHost<R>,
     { region, applied, merge }: Pick<PeerInitialState, 'region' | 'applied' | 'merge'>,
-    parts: ApplierParts,
+    parts: ApplierDependencies,
   ) {
     this.#peer = peer;
     this.#host = host;
-    this.#parts = parts;
+    this.#dependencies = parts;
     this.#replayedIndex = parts.log.lastIndex;
     this.region = region;
     this.index = applied.index;
     this.term = applied.term;
     this.mergeState = merge;
-    this.#stoppedAt = merge?.commit ?? 0;
+    this.#prepareMergeIndex = merge?.commit ?? 0;
   }
 
   get last(): EntryId {
@@ -102,7 +102,7 @@ export class Applier<R extends ApplyingReplica> {
     assert(index > this.index, 'a snapshot is ahead of what is applied');
     this.#backlog = [];
     this.mergeState = merge;
-    this.#stoppedAt = merge?.commit ?? 0;
+    this.#prepareMergeIndex = merge?.commit ?? 0;
     this.index = index;
     this.term = term;
     this.region = region;
@@ -113,7 +113,7 @@ export class Applier<R extends ApplyingReplica> {
     const { queuedIndex } = this;
     if (queuedIndex < commit) {
       const minIndex = commit - entries.length;
-      const own = queuedIndex < minIndex ? this.#parts.log.slice(queuedIndex + 1, minIndex + 1) : [];
+      const own = queuedIndex < minIndex ? this.#dependencies.log.slice(queuedIndex + 1, minIndex + 1) : [];
       this.apply([...own, ...entries], batch);
     }
     return this.index >= commit;
@@ -121,7 +121,10 @@ export class Applier<R extends ApplyingReplica> {
 
   /** Marks the region as merged, after which it applies nothing. */
   yieldAt(commit: number): void {
-    assert(this.#stoppedAt === commit && this.mergeState !== undefined, 'a region that is taken over was stopped');
+    assert(
+      this.#prepareMergeIndex === commit && this.mergeState !== undefined,
+      'a region that is taken over was stopped',
+    );
     this.#hasYielded = true;
   }
 
@@ -145,7 +148,7 @@ export class Applier<R extends ApplyingReplica> {
     let done = 0;
     for (; done < due.length; done++) {
       const entry = due[done] as Entry;
-      if (isCommitMerge(entry) && !this.#canTakeOver(entry, batch)) break;
+      if (isCommitMerge(entry) && !this.#canApplyCommitMerge(entry, batch)) break;
       this.#applyEntry(entry, batch);
     }
     this.#backlog = due.slice(done);
@@ -159,11 +162,11 @@ export class Applier<R extends ApplyingReplica> {
       key: applyStateKey(this.#peer.regionId),
       value: encodeApplyState({ index: last.index, term: last.term }),
     });
-    this.#parts.applied(last, batch);
+    this.#dependencies.applied(last, batch);
   }
 
   /** Whether the source of a merge is here and has applied all it can, or the merge is refused anyway. */
-  #canTakeOver(entry: Entry, batch: ApplyBatch): boolean {
+  #canApplyCommitMerge(entry: Entry, batch: ApplyBatch): boolean {
     const command = decodeCommand(entry.data);
     assert(command.kind === 'commit-merge', 'an entry that commits a merge');
     const { version, confVer } = this.region.epoch;
@@ -172,7 +175,7 @@ export class Applier<R extends ApplyingReplica> {
   }
 
   #applyEntry(entry: Entry, batch: ApplyBatch): void {
-    const proposal = this.#parts.proposals.take(entry);
+    const proposal = this.#dependencies.proposals.take(entry);
     if (entry.data.length === 0) {
       if (proposal === undefined) return;
       batch.effects.push(() => proposal.reject(this.#peer.errors.refuse('invalid-change', 'raft rejected the change')));
@@ -185,7 +188,7 @@ export class Applier<R extends ApplyingReplica> {
     }
     const command = proposal?.command ?? decodeCommand(entry.data);
     if (command.epochVersion !== this.region.epoch.version) {
-      if (command.kind === 'prepare-merge') this.#parts.proposals.mergeDecided();
+      if (command.kind === 'prepare-merge') this.#dependencies.proposals.mergeDecided();
       batch.effects.push(() => proposal?.reject(this.#peer.errors.epochNotMatch()));
       return;
     }
@@ -197,7 +200,7 @@ export class Applier<R extends ApplyingReplica> {
         });
         return;
       case 'gradual-write':
-        this.#applyGradually(command.entry, defined(proposal, 'only a proposal has parts'));
+        this.#applyEntryInParts(command.entry, defined(proposal, 'only a proposal has parts'));
         return;
       case 'destroy-range':
         this.#host.gradualWrites.finish(batch);
@@ -264,7 +267,7 @@ export class Applier<R extends ApplyingReplica> {
     proposal: Proposal | undefined,
     batch: ApplyBatch,
   ): void {
-    this.#parts.proposals.mergeDecided();
+    this.#dependencies.proposals.mergeDecided();
     if (command.confVer !== this.region.epoch.confVer) {
       batch.effects.push(() => proposal?.reject(this.#peer.errors.epochNotMatch()));
       return;
@@ -273,11 +276,11 @@ export class Applier<R extends ApplyingReplica> {
     const region = regionAfterPrepare(this.region);
     this.region = region;
     this.mergeState = { target, minIndex, commit: entry.index, commitTerm: entry.term };
-    this.#stoppedAt = entry.index;
+    this.#prepareMergeIndex = entry.index;
     batch.effects.push(() => {
-      this.#parts.lease.revoke();
+      this.#dependencies.lease.revoke();
       this.#host.changes.membersChanged(this.#peer, region);
-      this.#parts.proposals.settle(proposal, [region]);
+      this.#dependencies.proposals.settle(proposal, [region]);
       this.#host.changes.mergePrepared(this.#peer);
     });
   }
@@ -293,7 +296,7 @@ export class Applier<R extends ApplyingReplica> {
     this.region = region;
     batch.effects.push(() => {
       this.#host.changes.regionMerged(source, this.#peer, region);
-      this.#parts.proposals.settle(proposal, [region]);
+      this.#dependencies.proposals.settle(proposal, [region]);
     });
   }
 
@@ -307,7 +310,7 @@ export class Applier<R extends ApplyingReplica> {
     this.mergeState = undefined;
     batch.effects.push(() => {
       this.#host.changes.membersChanged(this.#peer, region);
-      this.#parts.proposals.settle(proposal, [region]);
+      this.#dependencies.proposals.settle(proposal, [region]);
     });
   }
 
@@ -320,7 +323,7 @@ export class Applier<R extends ApplyingReplica> {
     });
   }
 
-  #applyGradually({ parts, onPartApplied }: EntryParts, { onApplied, resolve }: Proposal): void {
+  #applyEntryInParts({ parts, onPartApplied }: EntryParts, { onApplied, resolve }: Proposal): void {
     let applied = 0;
     this.#host.gradualWrites.add({
       parts: [...parts],
@@ -333,7 +336,7 @@ export class Applier<R extends ApplyingReplica> {
   }
 
   #applySplit({ splits }: SplitCommand, proposal: Proposal | undefined, batch: ApplyBatch): void {
-    const problem = refuseSplit(this.region, splits);
+    const problem = splitRejectionReason(this.region, splits);
     if (problem !== undefined) {
       batch.effects.push(() => proposal?.reject(this.#peer.errors.refuse('invalid-change', problem)));
       return;
@@ -348,7 +351,7 @@ export class Applier<R extends ApplyingReplica> {
     }
     batch.effects.push(() => {
       this.#host.changes.regionSplit(this.#peer, parts);
-      this.#parts.proposals.settle(proposal, parts);
+      this.#dependencies.proposals.settle(proposal, parts);
     });
   }
 
@@ -362,12 +365,12 @@ export class Applier<R extends ApplyingReplica> {
       batch.effects.push(() => proposal?.reject(this.#peer.errors.epochNotMatch()));
       return;
     }
-    const region = regionAfter(this.region, command.changes);
+    const region = regionAfterConfChange(this.region, command.changes);
     this.region = region;
-    this.#parts.node.applyConfChange(v2);
+    this.#dependencies.node.applyConfChange(v2);
     batch.effects.push(() => {
       this.#host.changes.membersChanged(this.#peer, region);
-      this.#parts.proposals.settle(proposal, [region]);
+      this.#dependencies.proposals.settle(proposal, [region]);
       if (!region.peers.some(({ peerId }) => peerId === this.#peer.peerId))
         this.#host.registry.remove(this.#peer, region);
     });

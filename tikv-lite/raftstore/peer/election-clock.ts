@@ -4,10 +4,10 @@
  * pre-vote is retried soon, because the other replicas may have received the leader's last message slightly later.
  */
 
-import { LATE_LEADER_MS, MAX_CATCH_UP_TICKS, TICK_MS, VOTE_RETRY_TICKS } from '../limits.ts';
+import { MAX_CATCH_UP_TICKS, MAX_LEADER_SILENCE_MS, TICK_MS, VOTE_RETRY_TICKS } from '../limits.ts';
 
 /** The number of pre-vote retries after which the backoff stops growing. */
-const MAX_DOUBLINGS = 4;
+const MAX_BACKOFF_DOUBLINGS = 4;
 
 export class ElectionClock {
   readonly #randomBelow: (bound: number) => number;
@@ -34,7 +34,7 @@ export class ElectionClock {
    */
   dueTicks(nowMs: number, isStoreAlive: boolean): number {
     const silentMs = nowMs - this.#heardAtMs;
-    if (isStoreAlive && silentMs < LATE_LEADER_MS) return 0;
+    if (isStoreAlive && silentMs < MAX_LEADER_SILENCE_MS) return 0;
     const ticks = Math.ceil(silentMs / TICK_MS);
     const due = Math.min(Math.max(0, ticks - this.#ticks), MAX_CATCH_UP_TICKS);
     this.#ticks = Math.max(ticks, this.#ticks);
@@ -49,7 +49,7 @@ export class ElectionClock {
       return false;
     }
     if (this.#ticksUntilRetry === 0) {
-      const longest = VOTE_RETRY_TICKS * 2 ** Math.min(++this.#voteRetries, MAX_DOUBLINGS);
+      const longest = VOTE_RETRY_TICKS * 2 ** Math.min(++this.#voteRetries, MAX_BACKOFF_DOUBLINGS);
       this.#ticksUntilRetry = VOTE_RETRY_TICKS + this.#randomBelow(longest);
     }
     return --this.#ticksUntilRetry === 0;

@@ -25,7 +25,7 @@ export class ForceLeader {
   readonly #replica: ForceLeaderReplica;
   readonly #node: RawNode;
   #failedStores = NO_STORES;
-  #lost: ReadonlySet<number> = new Set();
+  #lostPeerIds: ReadonlySet<number> = new Set();
 
   constructor(replica: ForceLeaderReplica, node: RawNode) {
     this.#replica = replica;
@@ -34,12 +34,12 @@ export class ForceLeader {
 
   /** Whether it is operating without lost members. */
   get isActive(): boolean {
-    return this.#lost.size > 0;
+    return this.#lostPeerIds.size > 0;
   }
 
   /** Returns whether messages from this member are ignored. */
   isLost(peerId: number): boolean {
-    return this.#lost.size > 0 && this.#lost.has(peerId);
+    return this.#lostPeerIds.size > 0 && this.#lostPeerIds.has(peerId);
   }
 
   /** Stands for election without the members on these stores. */
@@ -51,9 +51,9 @@ export class ForceLeader {
 
   membersChanged(): void {
     if (this.#failedStores.size === 0) return;
-    this.#lost = new Set(this.#lostMembers().map(({ peerId }) => peerId));
-    this.#node.goOnWithout(this.#lost);
-    if (this.#lost.size === 0) this.#failedStores = NO_STORES;
+    this.#lostPeerIds = new Set(this.#lostMembers().map(({ peerId }) => peerId));
+    this.#node.goOnWithout(this.#lostPeerIds);
+    if (this.#lostPeerIds.size === 0) this.#failedStores = NO_STORES;
   }
 
   #lostMembers(): readonly PeerDescriptor[] {

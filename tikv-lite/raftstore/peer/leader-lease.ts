@@ -9,20 +9,20 @@
  */
 
 import type { RawNode } from '../../../raft/index.ts';
-import { FRESH_LEASE_MS, LEASE_MS, MAX_WAITING_READS, READ_TIMEOUT_MS } from '../limits.ts';
+import { LEASE_MS, MAX_WAITING_READS, READ_TIMEOUT_MS, SKIP_TICKS_AFTER_RENEWAL_MS } from '../limits.ts';
 
 /** The first byte of a read index context that renews the lease. */
-export const LEASE_ROUND = 0;
-const CONTEXT_BYTES = 17;
+export const LEASE_CONTEXT_TAG = 0;
+const RENEWAL_CONTEXT_BYTES = 17;
 
 export class LeaderLease {
   readonly #node: RawNode;
   readonly #nowMs: () => number;
-  #untilMs = 0;
+  #expiresAtMs = 0;
   #electedAtMs = Number.NEGATIVE_INFINITY;
-  #round = 0;
+  #renewalNumber = 0;
   #renewalSentAtMs = Number.NEGATIVE_INFINITY;
-  #handoverTerm = 0;
+  #leaderTransferTerm = 0;
   /** The index of this leader's last proposed region change. */
   #regionChangeIndex = 0;
   /** The callers that wait for the lease, each with its deadline. */
@@ -34,27 +34,27 @@ export class LeaderLease {
   }
 
   get isHeld(): boolean {
-    return this.#node.isLeader && !this.isHandedOver && this.#nowMs() < this.#untilMs;
+    return this.#node.isLeader && !this.isHandedOver && this.#nowMs() < this.#expiresAtMs;
   }
 
   /** Whether the lease was renewed so recently that a quiet leader can skip a tick. */
   get isFresh(): boolean {
-    return !this.isHandedOver && this.#nowMs() < this.#untilMs - LEASE_MS + FRESH_LEASE_MS;
+    return !this.isHandedOver && this.#nowMs() < this.#expiresAtMs - LEASE_MS + SKIP_TICKS_AFTER_RENEWAL_MS;
   }
 
   /** Whether a leader transfer began in this term. */
   get isHandedOver(): boolean {
-    return this.#handoverTerm === this.#node.term;
+    return this.#leaderTransferTerm === this.#node.term;
   }
 
   /** Ends the lease for the rest of the term, whatever the outcome of the transfer. */
   handOver(): void {
-    this.#handoverTerm = this.#node.term;
+    this.#leaderTransferTerm = this.#node.term;
     this.revoke();
   }
 
   revoke(): void {
-    this.#untilMs = 0;
+    this.#expiresAtMs = 0;
     this.settle(false);
   }
 
@@ -76,13 +76,13 @@ export class LeaderLease {
   /** Called when the first entry of the term is applied, which proves that a quorum acknowledged the new leader. */
   began(appliedIndex: number): void {
     if (this.isHandedOver || appliedIndex < this.#regionChangeIndex) return;
-    this.#untilMs = Math.max(this.#untilMs, this.#electedAtMs + LEASE_MS);
+    this.#expiresAtMs = Math.max(this.#expiresAtMs, this.#electedAtMs + LEASE_MS);
     if (this.isHeld) this.settle(true);
   }
 
   /** Starts a renewal round unless one started recently. */
   renew(): void {
-    if (this.#nowMs() - this.#renewalSentAtMs >= LEASE_MS / 4) this.#node.readIndex(this.#newRound());
+    if (this.#nowMs() - this.#renewalSentAtMs >= LEASE_MS / 4) this.#node.readIndex(this.#newRenewalContext());
   }
 
   /** Resolves with true when the lease is held, or with false after a timeout. All waiters share one renewal round. */
@@ -104,7 +104,7 @@ export class LeaderLease {
       for (const { settle } of this.#waiters.filter(({ untilMs }) => untilMs <= nowMs)) settle(false);
       this.#waiters = this.#waiters.filter(({ untilMs }) => untilMs > nowMs);
     }
-    if (this.#node.beatsNext) this.#node.readIndexWithHeartbeat(this.#newRound());
+    if (this.#node.beatsNext) this.#node.readIndexWithHeartbeat(this.#newRenewalContext());
     else if (!this.isHeld) this.renew();
   }
 
@@ -115,7 +115,7 @@ export class LeaderLease {
       return;
     }
     const sentAtMs = Buffer.from(context.buffer, context.byteOffset, context.byteLength).readDoubleBE(9);
-    this.#untilMs = Math.max(this.#untilMs, sentAtMs + LEASE_MS);
+    this.#expiresAtMs = Math.max(this.#expiresAtMs, sentAtMs + LEASE_MS);
     if (this.isHeld) this.settle(true);
   }
 
@@ -127,12 +127,12 @@ export class LeaderLease {
     for (const { settle } of waiters) settle(isHeld);
   }
 
-  #newRound(): Uint8Array {
+  #newRenewalContext(): Uint8Array {
     this.#renewalSentAtMs = this.#nowMs();
-    this.#round++;
-    const context = Buffer.alloc(CONTEXT_BYTES);
-    context[0] = LEASE_ROUND;
-    context.writeDoubleBE(this.#round, 1);
+    this.#renewalNumber++;
+    const context = Buffer.alloc(RENEWAL_CONTEXT_BYTES);
+    context[0] = LEASE_CONTEXT_TAG;
+    context.writeDoubleBE(this.#renewalNumber, 1);
     context.writeDoubleBE(this.#renewalSentAtMs, 9);
     return context;
   }

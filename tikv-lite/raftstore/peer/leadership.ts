@@ -5,7 +5,7 @@
 
 import { type PeerId, reportIfBug, type StoreId } from '../../../base/index.ts';
 import type { EntryId, RawNode } from '../../../raft/index.ts';
-import { EVACUATE_AGAIN_MS, HANDOVER_MS, MAX_TRANSFEREE_SILENCE_MS } from '../limits.ts';
+import { HANDOVER_MS, LEADER_EVACUATION_RETRY_MS, MAX_TRANSFEREE_SILENCE_MS } from '../limits.ts';
 import type { RegionLog } from '../log/region-log.ts';
 import type { RegionObserver, RegionReplica } from '../region-kv.ts';
 import type { StoreHealth } from '../store-health.ts';
@@ -84,14 +84,14 @@ export class Leadership<R extends LeadingReplica> {
       return Promise.reject(errors.refuse('invalid-change', `peer ${to} cannot lead`));
     if (to === published.own.peerId) return Promise.resolve();
     const trouble = this.#host.health.worseTroubleOf(target.storeId);
-    if (trouble === undefined) return this.#handOver(to);
+    if (trouble === undefined) return this.#transferLeadership(to);
     return Promise.reject(errors.refuse('invalid-change', `store ${target.storeId} is unfit to lead (${trouble})`));
   }
 
   /** Hands the leadership to a voter that keeps up and whose store is fitter to lead. Returns false if it does not. */
   evacuate(): boolean {
     const nowMs = this.#host.monotonicMs();
-    if (!this.#replica.isLeader || nowMs - this.#evacuatedAtMs < EVACUATE_AGAIN_MS) return false;
+    if (!this.#replica.isLeader || nowMs - this.#evacuatedAtMs < LEADER_EVACUATION_RETRY_MS) return false;
     const { progress, id, leadTransferee } = this.#node.status();
     if (leadTransferee !== 0) return false;
     const able = this.#replica.region.peers.filter(({ peerId, storeId, role }) => {
@@ -105,7 +105,7 @@ export class Leadership<R extends LeadingReplica> {
     const heir = heirs.length === 0 ? undefined : heirs[this.#host.randomBelow(heirs.length)];
     if (heir === undefined) return false;
     this.#evacuatedAtMs = nowMs;
-    this.#handOver(heir.peerId).catch(reportIfBug);
+    this.#transferLeadership(heir.peerId).catch(reportIfBug);
     return true;
   }
 
@@ -122,7 +122,7 @@ export class Leadership<R extends LeadingReplica> {
     const candidates = inReach.length > 0 ? inReach : others;
     const any = candidates[this.#host.randomBelow(Math.max(1, candidates.length))];
     const to = candidates.find(({ storeId }) => storeId === preferred) ?? any;
-    if (to !== undefined) this.#handOver(to.peerId).catch(reportIfBug);
+    if (to !== undefined) this.#transferLeadership(to.peerId).catch(reportIfBug);
   }
 
   /** Gives observers a limited time to persist what exists only in the leader's memory, such as pessimistic locks. */
@@ -131,7 +131,7 @@ export class Leadership<R extends LeadingReplica> {
     if (saved.length > 0) await Promise.race([Promise.allSettled(saved), this.#host.pause(HANDOVER_MS)]);
   }
 
-  async #handOver(to: PeerId): Promise<void> {
+  async #transferLeadership(to: PeerId): Promise<void> {
     await this.prepareHandover();
     if (!this.#replica.isLeader) throw this.#replica.errors.notLeader();
     this.#replica.stir();

@@ -2,21 +2,21 @@
 
 import type { EntryId, RawNode } from '../../../raft/index.ts';
 import type { RegionLog } from '../log/region-log.ts';
-import { unneededIndex } from '../log-trimming.ts';
+import { trimmableLogIndex } from '../log-trimming.ts';
 import { type MergeState, preparedFrom } from '../merging.ts';
 
-export interface RetainingReplica {
+export interface LogRetentionHost {
   readonly appliedIndex: number;
   readonly merging: { readonly state: MergeState | undefined };
   readonly proposals: { readonly stoppingFrom: number | undefined };
 }
 
 export class LogRetention {
-  readonly #replica: RetainingReplica;
+  readonly #replica: LogRetentionHost;
   readonly #node: RawNode;
   readonly #log: RegionLog;
 
-  constructor(replica: RetainingReplica, node: RawNode, log: RegionLog) {
+  constructor(replica: LogRetentionHost, node: RawNode, log: RegionLog) {
     this.#replica = replica;
     this.#node = node;
     this.#log = log;
@@ -38,7 +38,7 @@ export class LogRetention {
     const mergeFrom = merging.state?.minIndex ?? proposals.stoppingFrom ?? preparedFrom(this.#log, appliedIndex);
     // During a log write Raft's applied index lags behind the peer's, and Raft may still read the entries between them.
     const limit = Math.min(this.#node.applied, mergeFrom ?? appliedIndex);
-    this.#log.release(which === 'applied' ? limit : Math.min(limit, unneededIndex(this.#node, this.#log)));
+    this.#log.release(which === 'applied' ? limit : Math.min(limit, trimmableLogIndex(this.#node, this.#log)));
   }
 
   /** Returns the last index that is needed neither in memory nor for a replay from a checkpoint at `index`. */

@@ -2,12 +2,12 @@
 
 import type { PeerChange, PeerDescriptor, Region, RegionEpoch } from '../../../pd/index.ts';
 import type { AdminCommand } from '../admin-codec.ts';
-import { refuseChange } from '../membership.ts';
+import { validateConfChange } from '../membership.ts';
 import type { RegionSplit } from '../region-kv.ts';
-import { refuseSplit } from '../region-split.ts';
+import { splitRejectionReason } from '../region-split.ts';
 import type { PeerErrors } from './peer-errors.ts';
 
-interface ChangedReplica {
+interface AdminCommandTarget {
   readonly peer: PeerDescriptor;
   readonly region: Region;
   readonly epoch: RegionEpoch;
@@ -16,22 +16,22 @@ interface ChangedReplica {
 }
 
 export class PeerAdmin {
-  readonly #replica: ChangedReplica;
+  readonly #replica: AdminCommandTarget;
 
-  constructor(replica: ChangedReplica) {
+  constructor(replica: AdminCommandTarget) {
     this.#replica = replica;
   }
 
   async split(splits: readonly RegionSplit[]): Promise<readonly Region[]> {
     const { version: epochVersion, confVer } = this.#replica.epoch;
-    const problem = refuseSplit(this.#replica.region, splits);
+    const problem = splitRejectionReason(this.#replica.region, splits);
     if (problem !== undefined) throw this.#replica.errors.refuse('invalid-change', problem);
     return await this.#replica.proposals.change({ kind: 'split', epochVersion, confVer, splits });
   }
 
   async changePeers(changes: readonly PeerChange[]): Promise<Region> {
     const { version: epochVersion, confVer } = this.#replica.epoch;
-    const problem = refuseChange(this.#replica.region, this.#replica.peer, changes);
+    const problem = validateConfChange(this.#replica.region, this.#replica.peer, changes);
     if (problem !== undefined) throw this.#replica.errors.refuse('invalid-change', problem);
     await this.#replica.proposals.change({ kind: 'change-peers', epochVersion, confVer, changes });
     return this.#replica.region;

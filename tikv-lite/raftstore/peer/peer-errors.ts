@@ -5,17 +5,17 @@ import type { PeerDescriptor, Region } from '../../../pd/index.ts';
 import { RegionError, type RegionErrorDetails, type RegionErrorKind } from '../region-kv.ts';
 import type { PeerRegion } from './peer-region.ts';
 
-export interface FailingReplica {
+export interface ReplicaErrorContext {
   readonly regionId: RegionId;
   readonly published: PeerRegion;
   readonly leader: PeerDescriptor | undefined;
 }
 
 export class PeerErrors {
-  readonly #replica: FailingReplica;
+  readonly #replica: ReplicaErrorContext;
   readonly #store: { regionsIn(range: KeyRange): readonly Region[] };
 
-  constructor(replica: FailingReplica, store: { regionsIn(range: KeyRange): readonly Region[] }) {
+  constructor(replica: ReplicaErrorContext, store: { regionsIn(range: KeyRange): readonly Region[] }) {
     this.#replica = replica;
     this.#store = store;
   }

@@ -5,7 +5,7 @@ import type { PeerDescriptor, Region } from '../../../pd/index.ts';
 import type { Message, Snapshot } from '../../../raft/index.ts';
 import type { KvReader } from '../../kv/kv-engine.ts';
 import type { ComputeHashCommand } from '../admin-codec.ts';
-import type { Admission } from '../admission.ts';
+import type { ProposalAdmission } from '../admission.ts';
 import type { FlowControl } from '../flow-control.ts';
 import type { GradualWrites } from '../gradual-writes.ts';
 import type { RegionLog } from '../log/region-log.ts';
@@ -22,7 +22,7 @@ export interface PeerHost<P> {
   readonly flow: FlowControl;
   readonly health: StoreHealth;
   readonly tracer?: Tracer | undefined;
-  readonly admission: Admission;
+  readonly admission: ProposalAdmission;
   readonly changes: {
     /** Publishes the members of `peer`'s region. */
     membersChanged(peer: P, region: Region): void;

@@ -5,7 +5,7 @@ import type { Region } from '../../../pd/index.ts';
 import type { Entry, RawNode } from '../../../raft/index.ts';
 import type { AdminCommand } from '../admin-codec.ts';
 import type { RegionLog } from '../log/region-log.ts';
-import { entriesBetween, type MergeState, matchedByAll, type Neighbour, refuseMerge } from '../merging.ts';
+import { type AdjacentReplica, entriesBetween, type MergeState, minMatchIndex, refuseMerge } from '../merging.ts';
 import type { PeerErrors } from './peer-errors.ts';
 
 export interface MergingReplica {
@@ -23,7 +23,7 @@ export interface MergeSource {
 }
 
 export interface MergeHost {
-  neighbour(regionId: RegionId): Neighbour | undefined;
+  neighbour(regionId: RegionId): AdjacentReplica | undefined;
 }
 
 export class PeerMerge {
@@ -79,7 +79,7 @@ export class PeerMerge {
   missingEntries(): readonly Entry[] | undefined {
     if (this.state === undefined) return undefined;
     const { minIndex, commit } = this.state;
-    const low = this.#node.isLeader ? Math.max(minIndex, matchedByAll(this.#node.status())) : minIndex;
+    const low = this.#node.isLeader ? Math.max(minIndex, minMatchIndex(this.#node.status())) : minIndex;
     return low >= commit ? [] : entriesBetween(this.#log, low, commit);
   }
 

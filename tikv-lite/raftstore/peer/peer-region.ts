@@ -11,23 +11,23 @@ import { PeerCache } from './peer-cache.ts';
 export class PeerRegion {
   /** The addresses of senders that are not members. */
   readonly cache = new PeerCache();
-  #own: PeerDescriptor;
+  #localPeer: PeerDescriptor;
   #region: Region;
   #userRange: KeyRange;
   #formerRange: KeyRange;
   #isSoleVoter = false;
-  #isAlone = false;
+  #isOnlyReplica = false;
 
   constructor(own: PeerDescriptor, region: Region) {
-    this.#own = own;
+    this.#localPeer = own;
     this.#region = region;
     this.#formerRange = region.range;
     this.#userRange = userRangeOf(region.range);
-    this.#noteMembers();
+    this.#updateMembershipFlags();
   }
 
   get own(): PeerDescriptor {
-    return this.#own;
+    return this.#localPeer;
   }
 
   get region(): Region {
@@ -50,7 +50,7 @@ export class PeerRegion {
 
   /** The region has no other member, not even a learner. */
   get isAlone(): boolean {
-    return this.#isAlone;
+    return this.#isOnlyReplica;
   }
 
   member(id: number): PeerDescriptor | undefined {
@@ -71,16 +71,16 @@ export class PeerRegion {
       this.#userRange = userRangeOf(region.range);
     }
     this.#region = region;
-    this.#noteMembers();
+    this.#updateMembershipFlags();
     return { isResized, hasNewMembers };
   }
 
-  #noteMembers(): void {
+  #updateMembershipFlags(): void {
     const { peers } = this.#region;
     const voters = peers.filter(({ role }) => role !== 'learner');
-    this.#own = this.member(this.#own.peerId) ?? this.#own;
-    this.#isSoleVoter = voters.length === 1 && voters[0]?.peerId === this.#own.peerId;
-    this.#isAlone = this.#isSoleVoter && peers.length === 1;
+    this.#localPeer = this.member(this.#localPeer.peerId) ?? this.#localPeer;
+    this.#isSoleVoter = voters.length === 1 && voters[0]?.peerId === this.#localPeer.peerId;
+    this.#isOnlyReplica = this.#isSoleVoter && peers.length === 1;
     this.cache.forget(peers);
   }
 }

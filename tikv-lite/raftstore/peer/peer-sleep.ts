@@ -22,7 +22,7 @@ export interface HibernatingReplica {
   readonly hasUnanswered: boolean;
 }
 
-export class PeerSleep {
+export class PeerHibernation {
   readonly #replica: HibernatingReplica;
   readonly #node: RawNode;
   /** Ticks since anything happened that a sleeping replica would have missed. */
@@ -30,10 +30,10 @@ export class PeerSleep {
   #ticksSinceRead = 0;
   /** Ticks since a leader was heard. */
   #leaderlessTicks = 0;
-  #isAsleep = false;
+  #isHibernating = false;
   /** The followers that have agreed to hibernate since the leader's last activity. */
   readonly #hibernateVotes = new Set<PeerId>();
-  #areOthersAsleep = false;
+  #areOtherPeersHibernating = false;
 
   constructor(sleeper: HibernatingReplica, node: RawNode) {
     this.#replica = sleeper;
@@ -41,12 +41,12 @@ export class PeerSleep {
   }
 
   get isAsleep(): boolean {
-    return this.#isAsleep;
+    return this.#isHibernating;
   }
 
   /** Whether this is a leader with nothing to replicate, so that only its lease depends on its heartbeats. */
   get isQuietLeader(): boolean {
-    return this.#node.isLeader && (this.#areOthersAsleep || (this.#idleTicks > 1 && this.#hasNoPendingWork()));
+    return this.#node.isLeader && (this.#areOtherPeersHibernating || (this.#idleTicks > 1 && this.#hasNoPendingWork()));
   }
 
   noteTick(): void {
@@ -67,33 +67,33 @@ export class PeerSleep {
   /** Records activity. Returns true if the replica was hibernated. */
   stir(): boolean {
     this.#idleTicks = 0;
-    this.#areOthersAsleep = false;
+    this.#areOtherPeersHibernating = false;
     if (this.#hibernateVotes.size > 0) this.#hibernateVotes.clear();
-    const wasAsleep = this.#isAsleep;
-    this.#isAsleep = false;
+    const wasAsleep = this.#isHibernating;
+    this.#isHibernating = false;
     return wasAsleep;
   }
 
   /** Records a read, which does not wake the followers. Returns true if the leader was hibernated. */
   noteRead(): boolean {
     this.#ticksSinceRead = 0;
-    const wasAsleep = this.#isAsleep;
-    this.#isAsleep = false;
+    const wasAsleep = this.#isHibernating;
+    this.#isHibernating = false;
     return wasAsleep;
   }
 
   begin(): void {
-    this.#isAsleep = true;
+    this.#isHibernating = true;
   }
 
   /** Whether this leader should send a hibernate request now. */
   get asks(): boolean {
     const isTime = this.#idleTicks >= HIBERNATE_TICKS && this.#idleTicks % HEARTBEAT_TICKS === 0;
-    if (!isTime || (this.#areOthersAsleep && this.#isRead())) return false;
+    if (!isTime || (this.#areOtherPeersHibernating && this.#wasRecentlyRead())) return false;
     return this.#node.isLeader && this.#isIdle();
   }
 
-  #isRead(): boolean {
+  #wasRecentlyRead(): boolean {
     return this.#ticksSinceRead < HIBERNATE_TICKS;
   }
 
@@ -120,8 +120,8 @@ export class PeerSleep {
     this.#hibernateVotes.add(follower);
     const { region, peerId: own } = this.#replica;
     const areAll = region.peers.every(({ peerId }) => peerId === own || this.#hibernateVotes.has(peerId));
-    this.#areOthersAsleep = areAll && this.#isIdle();
-    return this.#areOthersAsleep && !this.#isRead();
+    this.#areOtherPeersHibernating = areAll && this.#isIdle();
+    return this.#areOtherPeersHibernating && !this.#wasRecentlyRead();
   }
 
   #hasNoPendingWork(): boolean {

@@ -5,7 +5,7 @@ import type { Region } from '../../../pd/index.ts';
 import type { RawNode } from '../../../raft/index.ts';
 import type { WriteOperation } from '../../kv/kv-engine.ts';
 import { keyCountOf } from '../../kv/sorted-batch.ts';
-import { DOWN_AFTER_MS } from '../limits.ts';
+import { PEER_DOWN_AFTER_MS } from '../limits.ts';
 import { LoadSampler } from '../load-sampler.ts';
 import type { RegionLog } from '../log/region-log.ts';
 import type { RegionReport, SampledFlow } from '../region-kv.ts';
@@ -90,7 +90,7 @@ export class PeerStatistics {
     return this.#replica.region.peers
       .filter(({ peerId }) => peerId !== this.#replica.peerId)
       .map((peer) => ({ peer, downMs: this.#host.silenceOf(peer.storeId) }))
-      .filter(({ downMs }) => downMs >= DOWN_AFTER_MS);
+      .filter(({ downMs }) => downMs >= PEER_DOWN_AFTER_MS);
   }
 
   #followerView(): FollowerView {

@@ -26,12 +26,12 @@ import { PeerErrors } from './peer-errors.ts';
 import type { PeerHost, PeerInitialState } from './peer-host.ts';
 import { PeerMerge } from './peer-merge.ts';
 import { PeerRegion } from './peer-region.ts';
-import { PeerSleep } from './peer-sleep.ts';
+import { PeerHibernation } from './peer-sleep.ts';
 import { PeerStatistics } from './peer-statistics.ts';
 import { PeerStorage } from './peer-storage.ts';
 import { Proposals } from './proposals.ts';
 import { RaftDriver } from './raft-driver.ts';
-import { preparedTs, ReadIndex } from './read-index.ts';
+import { ReadIndex, readTsForLeader } from './read-index.ts';
 import { SnapshotInstallation } from './snapshot-installation.ts';
 
 export class Peer implements RegionAdmin {
@@ -47,14 +47,14 @@ export class Peer implements RegionAdmin {
   readonly merging: PeerMerge;
   readonly installation: SnapshotInstallation;
   readonly log: LogRetention;
-  readonly sleep: PeerSleep;
+  readonly sleep: PeerHibernation;
   readonly statistics: PeerStatistics;
   readonly forceLeader: ForceLeader;
   readonly #host: PeerHost<Peer>;
   readonly #node: RawNode;
   readonly #readIndex: ReadIndex<Peer>;
   /** The commit index when the peer was created or restarted. */
-  readonly #firstCommit: number;
+  readonly #initialCommitIndex: number;
   #isRemoved = false;
   #isMarkedDiverged = false;
   #hasResigned = false;
@@ -64,7 +64,7 @@ export class Peer implements RegionAdmin {
     this.#host = host;
     this.peerId = own.peerId;
     this.regionId = region.regionId;
-    this.#firstCommit = log.hardState.commit;
+    this.#initialCommitIndex = log.hardState.commit;
     this.published = new PeerRegion(own, region);
     this.errors = new PeerErrors(this, host);
     const node = new RawNode({
@@ -91,17 +91,17 @@ export class Peer implements RegionAdmin {
       log,
       lease,
       proposals: this.proposals,
-      applied: (last, batch) => this.#applied(last, batch, log),
+      applied: (last, batch) => this.#onEntriesApplied(last, batch, log),
     });
     this.merging = new PeerMerge(this, host, node, log);
     this.log = new LogRetention(this, node, log);
-    this.sleep = new PeerSleep(this, node);
+    this.sleep = new PeerHibernation(this, node);
     this.statistics = new PeerStatistics(this, host, node, log);
     this.forceLeader = new ForceLeader(this, node);
     const readIndex = new ReadIndex<Peer>(this, node, host);
     this.#readIndex = readIndex;
     this.installation = new SnapshotInstallation({ applier: this.applier, readIndex }, installedVersion);
-    const steppedDown = (): void => this.#steppedDown();
+    const steppedDown = (): void => this.#onSteppedDown();
     this.raft = new RaftDriver<Peer>(this, host, { node, lease, readIndex, isNewborn, steppedDown });
     if (this.published.isSoleVoter) node.campaign();
   }
@@ -155,7 +155,7 @@ export class Peer implements RegionAdmin {
   read(): KvReader {
     const refusal = this.#host.admission.readRefusal();
     if (refusal !== undefined) throw this.errors.refuse(refusal.kind, refusal.message);
-    if (this.sleep.noteRead()) this.#wokeUp();
+    if (this.sleep.noteRead()) this.#onHibernationEnded();
     if (this.isDiverged) throw this.errors.diverged();
     if (this.isMerging) throw this.errors.proposalInMergingMode();
     if (!this.isServing || !this.hasLease) throw this.errors.notLeader();
@@ -163,7 +163,7 @@ export class Peer implements RegionAdmin {
   }
 
   readIndex(readTs?: Ts): Promise<KvReader> {
-    return this.#readIndex.read(preparedTs(readTs));
+    return this.#readIndex.read(readTsForLeader(readTs));
   }
 
   readApplied(): KvReader {
@@ -172,7 +172,7 @@ export class Peer implements RegionAdmin {
 
   confirmLeadership(): Promise<void> | undefined {
     if (this.hasLease || !this.isServing) return undefined;
-    if (this.sleep.noteRead()) this.#wokeUp();
+    if (this.sleep.noteRead()) this.#onHibernationEnded();
     return this.leadership.renewLease();
   }
 
@@ -182,7 +182,7 @@ export class Peer implements RegionAdmin {
 
   propose(operations: readonly WriteOperation[], onApplied?: () => void): Promise<void> {
     if (this.#host.tracer?.carried() === undefined) return this.proposals.write(operations, onApplied);
-    return this.#traced(operations.length, () => this.proposals.write(operations, onApplied));
+    return this.#traceProposal(operations.length, () => this.proposals.write(operations, onApplied));
   }
 
   maxGradualBytes(): number {
@@ -190,10 +190,10 @@ export class Peer implements RegionAdmin {
   }
 
   proposeGradually(entry: EntryParts, onApplied: () => void): Promise<void> {
-    return this.#traced(entry.parts.length, () => this.proposals.writeGradually(entry, onApplied));
+    return this.#traceProposal(entry.parts.length, () => this.proposals.writeGradually(entry, onApplied));
   }
 
-  #traced(operations: number, propose: () => Promise<void>): Promise<void> {
+  #traceProposal(operations: number, propose: () => Promise<void>): Promise<void> {
     const { tracer } = this.#host;
     if (tracer?.carried() === undefined) return propose();
     const attributes = () => ({ 'shoal.region': this.regionId, 'shoal.operations': operations });
@@ -218,7 +218,7 @@ export class Peer implements RegionAdmin {
 
   /** The peer has applied and published everything that it knew to be committed when it started. */
   get isReplayed(): boolean {
-    return this.appliedIndex >= this.#firstCommit && this.applier.region === this.region;
+    return this.appliedIndex >= this.#initialCommitIndex && this.applier.region === this.region;
   }
 
   get isServing(): boolean {
@@ -266,7 +266,7 @@ export class Peer implements RegionAdmin {
 
   /** Reports activity: a hibernating peer wakes up, and an idle one stays awake for longer. */
   stir(): void {
-    if (this.sleep.stir()) this.#wokeUp();
+    if (this.sleep.stir()) this.#onHibernationEnded();
   }
 
   remove(): void {
@@ -293,12 +293,12 @@ export class Peer implements RegionAdmin {
     this.leadership.stopServing();
   }
 
-  #wokeUp(): void {
+  #onHibernationEnded(): void {
     this.statistics.forgetFollowers();
     this.#host.rouse(this);
   }
 
-  #applied(last: Entry, batch: ApplyBatch, log: RegionLog): void {
+  #onEntriesApplied(last: Entry, batch: ApplyBatch, log: RegionLog): void {
     if (this.published.isAlone) log.release(last.index);
     if (this.#readIndex.isWaiting) batch.effects.push(() => this.#readIndex.applied());
     if (this.isServing || !this.#node.isLeader || last.term !== this.#node.term) return;
@@ -307,7 +307,7 @@ export class Peer implements RegionAdmin {
     });
   }
 
-  #steppedDown(): void {
+  #onSteppedDown(): void {
     this.proposals.steppedDown();
     this.leadership.lease.steppedDown();
     this.statistics.forgetFollowers();

@@ -1,7 +1,7 @@
 /** A FIFO queue of one region's pending proposals, which also tracks their total size. */
 
 import type { ProposedCommand } from '../command-codec.ts';
-import type { ProposalSum } from '../flow-control.ts';
+import type { ProposalLoadCounter } from '../flow-control.ts';
 import type { RegionError } from '../region-kv.ts';
 
 export interface Proposal {
@@ -17,15 +17,15 @@ export interface Proposal {
   readonly reject: (error: RegionError) => void;
 }
 
-const COMPACT_AFTER = 1024;
+const COMPACT_AFTER_DEQUEUES = 1024;
 
 export class ProposalQueue {
-  readonly #sum: ProposalSum;
+  readonly #loadCounter: ProposalLoadCounter;
   #items: Proposal[] = [];
   #head = 0;
 
-  constructor(sum: ProposalSum) {
-    this.#sum = sum;
+  constructor(sum: ProposalLoadCounter) {
+    this.#loadCounter = sum;
   }
 
   get length(): number {
@@ -38,18 +38,18 @@ export class ProposalQueue {
 
   push(proposal: Proposal): void {
     this.#items.push(proposal);
-    this.#sum.add(proposal.data.length);
+    this.#loadCounter.add(proposal.data.length);
   }
 
   shift(): Proposal | undefined {
     const proposal = this.#items[this.#head];
     if (proposal === undefined) return undefined;
-    this.#sum.remove(proposal.data.length);
+    this.#loadCounter.remove(proposal.data.length);
     this.#head++;
     if (this.#head === this.#items.length) {
       this.#items = [];
       this.#head = 0;
-    } else if (this.#head >= COMPACT_AFTER) {
+    } else if (this.#head >= COMPACT_AFTER_DEQUEUES) {
       this.#items.splice(0, this.#head);
       this.#head = 0;
     }

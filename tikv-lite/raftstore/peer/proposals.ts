@@ -15,13 +15,13 @@ import type { Region, RegionEpoch } from '../../../pd/index.ts';
 import type { Entry, RawNode } from '../../../raft/index.ts';
 import type { WriteOperation } from '../../kv/kv-engine.ts';
 import type { AdminCommand, ChangePeersCommand, PrepareMergeCommand } from '../admin-codec.ts';
-import type { Admission } from '../admission.ts';
+import type { ProposalAdmission } from '../admission.ts';
 import { encodeAdmin, encodeDestroyRange, encodeWrite, joinWrites, type ProposedCommand } from '../command-codec.ts';
-import { type FlowControl, ProposalSum } from '../flow-control.ts';
+import { type FlowControl, ProposalLoadCounter } from '../flow-control.ts';
 import { MAX_UNCOMMITTED_BYTES } from '../limits.ts';
 import type { RegionLog } from '../log/region-log.ts';
-import { confChangeOf, hasQuorum, regionAfter } from '../membership.ts';
-import { mergeFrom } from '../merging.ts';
+import { confChangeOf, hasQuorum, regionAfterConfChange } from '../membership.ts';
+import { mergeMinIndexOf } from '../merging.ts';
 import type { EntryParts, RegionError, RegionErrorKind } from '../region-kv.ts';
 import type { LeaderLease } from './leader-lease.ts';
 import type { PeerErrors } from './peer-errors.ts';
@@ -48,7 +48,7 @@ export interface ProposingReplica {
 /** What proposals need from the store. */
 export interface ProposalHost<R> {
   readonly flow: FlowControl;
-  readonly admission: Pick<Admission, 'refusal'>;
+  readonly admission: Pick<ProposalAdmission, 'refusal'>;
   wake(replica: R): void;
 }
 
@@ -70,14 +70,14 @@ export class Proposals<R extends ProposingReplica> {
   readonly #log: RegionLog;
   readonly #lease: LeaderLease;
   /** The total of the proposals in flight. */
-  readonly #inFlight: ProposalSum;
+  readonly #inFlight: ProposalLoadCounter;
   /** Not in the log yet. */
-  readonly #waiting: ProposalQueue;
+  readonly #waitingProposals: ProposalQueue;
   /** In the log, not applied yet. */
-  readonly #proposed: ProposalQueue;
+  readonly #submittedProposals: ProposalQueue;
   #mergeMinIndex: number | undefined;
   /** The resulting regions of the change whose effect is running. */
-  #outcome: readonly Region[] = [];
+  #resultingRegions: readonly Region[] = [];
 
   constructor(replica: R, host: ProposalHost<R>, { node, log, lease }: ProposalTarget) {
     this.#replica = replica;
@@ -85,27 +85,27 @@ export class Proposals<R extends ProposingReplica> {
     this.#node = node;
     this.#log = log;
     this.#lease = lease;
-    this.#inFlight = new ProposalSum(host.flow.underWay);
-    this.#waiting = new ProposalQueue(this.#inFlight);
-    this.#proposed = new ProposalQueue(this.#inFlight);
+    this.#inFlight = new ProposalLoadCounter(host.flow.underWay);
+    this.#waitingProposals = new ProposalQueue(this.#inFlight);
+    this.#submittedProposals = new ProposalQueue(this.#inFlight);
   }
 
   /** Whether any proposals are not in the log yet. */
   get areWaiting(): boolean {
-    return this.#waiting.length > 0;
+    return this.#waitingProposals.length > 0;
   }
 
   get waitingCount(): number {
-    return this.#waiting.length;
+    return this.#waitingProposals.length;
   }
 
   /** The size of the next waiting proposal. */
   get nextBytes(): number {
-    return this.#waiting.first?.data.length ?? 0;
+    return this.#waitingProposals.first?.data.length ?? 0;
   }
 
   get areUnanswered(): boolean {
-    return this.#waiting.length > 0 || this.#proposed.length > 0;
+    return this.#waitingProposals.length > 0 || this.#submittedProposals.length > 0;
   }
 
   /** The `minIndex` of a PrepareMerge that is in the log of this leader and not applied. */
@@ -137,7 +137,7 @@ export class Proposals<R extends ProposingReplica> {
   async change(command: AdminCommand): Promise<readonly Region[]> {
     let outcome: readonly Region[] = [];
     await this.#enqueue(encodeAdmin(command), command, () => {
-      outcome = this.#outcome;
+      outcome = this.#resultingRegions;
     });
     return outcome;
   }
@@ -154,16 +154,16 @@ export class Proposals<R extends ProposingReplica> {
     if (replica.isMerging && command.kind !== 'rollback-merge')
       return Promise.reject(replica.errors.proposalInMergingMode());
     return new Promise((resolve, reject) => {
-      this.#waiting.push({ data, command, index: 0, term: 0, onApplied, resolve, reject });
+      this.#waitingProposals.push({ data, command, index: 0, term: 0, onApplied, resolve, reject });
       this.#host.wake(replica);
     });
   }
 
   /** Passes waiting proposals to Raft for as long as `admits` accepts the next. */
   admit(admits: (entryBytes: number) => boolean): void {
-    for (let next = this.#waiting.first; next !== undefined; next = this.#waiting.first) {
+    for (let next = this.#waitingProposals.first; next !== undefined; next = this.#waitingProposals.first) {
       if (this.#node.isLeader && !admits(next.data.length)) break;
-      this.#waiting.shift();
+      this.#waitingProposals.shift();
       const refusal = this.#proposeToRaft(next);
       if (refusal !== undefined) {
         next.reject(refusal);
@@ -172,7 +172,7 @@ export class Proposals<R extends ProposingReplica> {
       next.index = this.#node.lastIndex;
       next.term = this.#node.term;
       if (!isWrite(next.command)) this.#lease.reorganisedAt(next.index);
-      this.#proposed.push(next);
+      this.#submittedProposals.push(next);
     }
   }
 
@@ -187,16 +187,16 @@ export class Proposals<R extends ProposingReplica> {
     if (command.kind === 'prepare-merge') return this.#proposePrepareMerge(proposal, command);
     if (!isWrite(command) && command.epochVersion !== replica.epoch.version) return replica.errors.epochNotMatch();
     if (command.kind === 'change-peers') {
-      const refusal = this.#refuseMembership(command);
+      const refusal = this.#validateMembershipChange(command);
       if (refusal !== undefined) return refusal;
       const outcome = this.#node.proposeConfChange(confChangeOf(command.changes, data));
       return outcome === 'ok' ? undefined : replica.errors.notLeader();
     }
-    return this.#node.propose(data) === 'ok' ? undefined : this.#dropped();
+    return this.#node.propose(data) === 'ok' ? undefined : this.#proposalDroppedError();
   }
 
   /** The error for a proposal that Raft dropped, because of a leader transfer or too many uncommitted entries. */
-  #dropped(): RegionError {
+  #proposalDroppedError(): RegionError {
     if (this.#node.leadTransferee !== 0) return this.#replica.errors.notLeader();
     return this.#replica.errors.refuse(
       'server-is-busy',
@@ -209,7 +209,7 @@ export class Proposals<R extends ProposingReplica> {
     const replica = this.#replica;
     const { version, confVer } = replica.epoch;
     if (command.epochVersion !== version || command.confVer !== confVer) return replica.errors.epochNotMatch();
-    const minIndex = this.#node.hasPendingConfChange ? undefined : mergeFrom(this.#node.status(), this.#log);
+    const minIndex = this.#node.hasPendingConfChange ? undefined : mergeMinIndexOf(this.#node.status(), this.#log);
     if (minIndex === undefined)
       return replica.errors.refuse('server-is-busy', 'a member lags too far behind for a merge');
     const complete = { ...command, minIndex };
@@ -220,7 +220,7 @@ export class Proposals<R extends ProposingReplica> {
     return undefined;
   }
 
-  #refuseMembership({ confVer, changes }: ChangePeersCommand): RegionError | undefined {
+  #validateMembershipChange({ confVer, changes }: ChangePeersCommand): RegionError | undefined {
     const replica = this.#replica;
     if (confVer !== replica.epoch.confVer) return replica.errors.epochNotMatch();
     if (this.#node.hasPendingConfChange) {
@@ -230,7 +230,7 @@ export class Proposals<R extends ProposingReplica> {
     const { progress } = this.#node.status();
     const matchOf = (id: number): number =>
       id === replica.peerId ? this.#node.lastIndex : (progress.get(id)?.match ?? 0);
-    return hasQuorum(regionAfter(replica.region, changes), matchOf, this.#log.firstIndex - 1)
+    return hasQuorum(regionAfterConfChange(replica.region, changes), matchOf, this.#log.firstIndex - 1)
       ? undefined
       : replica.errors.refuse(
           'invalid-change',
@@ -240,15 +240,15 @@ export class Proposals<R extends ProposingReplica> {
 
   /** Removes and returns the local proposal that an applied entry belongs to, if any. */
   take(entry: Entry): Proposal | undefined {
-    const { first } = this.#proposed;
+    const { first } = this.#submittedProposals;
     return first !== undefined && first.index === entry.index && first.term === entry.term
-      ? this.#proposed.shift()
+      ? this.#submittedProposals.shift()
       : undefined;
   }
 
   /** Resolves the proposal of a change with the resulting regions. */
   settle(proposal: Proposal | undefined, outcome: readonly Region[]): void {
-    this.#outcome = outcome;
+    this.#resultingRegions = outcome;
     proposal?.onApplied?.();
     proposal?.resolve();
   }
@@ -260,12 +260,13 @@ export class Proposals<R extends ProposingReplica> {
 
   /** Rejects the waiting proposals, or the oldest `count` of them. */
   refuseWaiting(kind: RegionErrorKind, message: string, count?: number): void {
-    for (const proposal of this.#waiting.takeAll(count)) proposal.reject(this.#replica.errors.refuse(kind, message));
+    for (const proposal of this.#waitingProposals.takeAll(count))
+      proposal.reject(this.#replica.errors.refuse(kind, message));
   }
 
   /** Rejects all pending proposals. Those already in the log may or may not be applied. */
   abandon(kind: 'stale-command' | 'store-failed', message: string): void {
-    for (const proposal of [...this.#proposed.takeAll(), ...this.#waiting.takeAll()]) {
+    for (const proposal of [...this.#submittedProposals.takeAll(), ...this.#waitingProposals.takeAll()]) {
       proposal.reject(this.#replica.errors.refuse(kind, message));
     }
   }

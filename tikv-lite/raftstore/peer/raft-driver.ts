@@ -12,19 +12,19 @@ import type { RegionObserver, RegionReplica } from '../region-kv.ts';
 import { StoreError } from '../store-error.ts';
 import type { StoreHealth } from '../store-health.ts';
 import { ElectionClock } from './election-clock.ts';
-import { LEASE_ROUND, type LeaderLease } from './leader-lease.ts';
+import { LEASE_CONTEXT_TAG, type LeaderLease } from './leader-lease.ts';
 import type { PeerRegion } from './peer-region.ts';
-import type { PeerSleep } from './peer-sleep.ts';
+import type { PeerHibernation } from './peer-sleep.ts';
 import type { PeerStatistics } from './peer-statistics.ts';
-import { bringsEntries, isHeartbeat } from './raft-messages.ts';
+import { carriesEntries, isHeartbeat } from './raft-messages.ts';
 import type { ReadIndex, ReadingReplica } from './read-index.ts';
 
-export interface DrivenReplica extends RegionReplica {
+export interface RaftDriverReplica extends RegionReplica {
   readonly published: PeerRegion;
   readonly isRemoved: boolean;
   readonly isDiverged: boolean;
   readonly leadership: { transferToAny(): void };
-  readonly sleep: PeerSleep;
+  readonly sleep: PeerHibernation;
   readonly forceLeader: { isLost(peerId: number): boolean };
   readonly statistics: Pick<PeerStatistics, 'heardFrom' | 'hasRecovered'>;
   stir(): void;
@@ -40,7 +40,7 @@ export interface RaftDriverHost<R> {
   randomBelow(bound: number): number;
 }
 
-export interface RaftDriverParts {
+export interface RaftDriverDependencies {
   readonly node: RawNode;
   readonly lease: LeaderLease;
   readonly readIndex: Pick<ReadIndex<ReadingReplica>, 'tick' | 'asked' | 'confirmed'>;
@@ -49,25 +49,25 @@ export interface RaftDriverParts {
   readonly steppedDown: () => void;
 }
 
-export class RaftDriver<R extends DrivenReplica> {
+export class RaftDriver<R extends RaftDriverReplica> {
   readonly #replica: R;
   readonly #host: RaftDriverHost<R>;
-  readonly #parts: RaftDriverParts;
+  readonly #dependencies: RaftDriverDependencies;
   readonly #node: RawNode;
   readonly #elections: ElectionClock;
   /** A lease that this peer granted before a restart may last until then, so it does not vote earlier. */
-  readonly #votesFromMs: number;
+  readonly #mayVoteAfterMs: number;
   /** A change of only the commit index is not worth a log write; it goes with the next one. */
   #unwrittenHardState: HardState | undefined;
   /** The ticks since the leader was last heard in which this peer was not allowed to campaign. */
   #deferredTicks = 0;
 
-  constructor(replica: R, host: RaftDriverHost<R>, parts: RaftDriverParts) {
+  constructor(replica: R, host: RaftDriverHost<R>, parts: RaftDriverDependencies) {
     this.#replica = replica;
     this.#host = host;
-    this.#parts = parts;
+    this.#dependencies = parts;
     this.#node = parts.node;
-    this.#votesFromMs = parts.isNewborn ? 0 : host.monotonicMs() + LEASE_MS;
+    this.#mayVoteAfterMs = parts.isNewborn ? 0 : host.monotonicMs() + LEASE_MS;
     this.#elections = new ElectionClock(host.attentiveMs(), (bound) => host.randomBelow(bound));
   }
 
@@ -79,7 +79,7 @@ export class RaftDriver<R extends DrivenReplica> {
 
   tick(): void {
     const { sleep, published } = this.#replica;
-    const { lease, readIndex } = this.#parts;
+    const { lease, readIndex } = this.#dependencies;
     sleep.noteTick();
     readIndex.tick();
     if (this.#replica.isInstalling) {
@@ -115,18 +115,18 @@ export class RaftDriver<R extends DrivenReplica> {
     const replica = this.#replica;
     const node = this.#node;
     if (message.type === 'MsgVote' || message.type === 'MsgPreVote') {
-      if (this.#host.monotonicMs() < this.#votesFromMs) return;
+      if (this.#host.monotonicMs() < this.#mayVoteAfterMs) return;
       // Raft decides by its ticks whether the leader has been silent for long enough.
       if (!node.isLeader) for (let due = this.#dueTicks(); due > 0; due--) node.tickQuiesced();
     }
     if (replica.forceLeader.isLost(message.from)) return;
     if (message.type === 'MsgTimeoutNow' && replica.isDiverged) return;
-    if (bringsEntries(message) && (replica.isInstalling || node.hasPendingSnapshot)) return;
-    if (message.type === 'MsgHeartbeat' && message.term >= node.term) this.#checkLogIsWhole(message.commit);
+    if (carriesEntries(message) && (replica.isInstalling || node.hasPendingSnapshot)) return;
+    if (message.type === 'MsgHeartbeat' && message.term >= node.term) this.#checkNoEntriesLost(message.commit);
     if (!isHeartbeat(message) || message.term > node.term) replica.stir();
     const from = message.from as PeerId;
     if (node.isLeader) replica.statistics.heardFrom(from);
-    if (message.type === 'MsgReadIndex') this.#parts.readIndex.asked(message);
+    if (message.type === 'MsgReadIndex') this.#dependencies.readIndex.asked(message);
     else node.step(message);
     if (replica.statistics.hasRecovered(from))
       for (const observer of this.#host.observers) observer.recovered?.(replica);
@@ -138,7 +138,7 @@ export class RaftDriver<R extends DrivenReplica> {
   }
 
   /** A heartbeat's commit index is at most what this peer has acknowledged. Throws StoreError if the log is shorter. */
-  #checkLogIsWhole(commit: number): void {
+  #checkNoEntriesLost(commit: number): void {
     const { lastIndex } = this.#node;
     if (commit <= lastIndex) return;
     throw new StoreError(
@@ -155,11 +155,11 @@ export class RaftDriver<R extends DrivenReplica> {
 
   /** Begins a round. `finish` must follow once its work is done. */
   ready(): Ready {
-    const { lease, readIndex, steppedDown } = this.#parts;
+    const { lease, readIndex, steppedDown } = this.#dependencies;
     const ready = this.#node.ready();
     if (ready.hardState !== undefined) this.#unwrittenHardState = ready.hardState;
     for (const { requestContext, index } of ready.readStates) {
-      if (requestContext[0] === LEASE_ROUND) lease.confirmed(requestContext, this.#replica.appliedIndex);
+      if (requestContext[0] === LEASE_CONTEXT_TAG) lease.confirmed(requestContext, this.#replica.appliedIndex);
       else readIndex.confirmed(requestContext, index);
     }
     if (ready.softState?.raftState === 'StateLeader') lease.elected();

@@ -5,7 +5,7 @@ import type { Message } from '../../../raft/index.ts';
 /**
  * Returns whether a message must be dropped while a snapshot is applied, because the log would run ahead of the data.
  */
-export function bringsEntries({ type }: Message): boolean {
+export function carriesEntries({ type }: Message): boolean {
   return type === 'MsgApp' || type === 'MsgSnap' || type === 'MsgTimeoutNow';
 }
 

@@ -14,10 +14,10 @@
 import { keyFromBytes, MAX_TS, NO_TS, reportIfBug, type Ts } from '../../../base/index.ts';
 import { type Message, newMessage, type RawNode } from '../../../raft/index.ts';
 import type { KvReader } from '../../kv/kv-engine.ts';
-import type { Admission } from '../admission.ts';
+import type { ProposalAdmission } from '../admission.ts';
 import {
   MAX_PENDING_READ_INDEXES,
-  MAX_READ_ROUNDS,
+  MAX_READ_INDEX_ROUNDS,
   MAX_WAITING_READS,
   READ_RETRY_MS,
   READ_TIMEOUT_MS,
@@ -26,11 +26,11 @@ import type { RegionError, RegionErrorKind, RegionObserver, RegionReplica } from
 import type { PeerErrors } from './peer-errors.ts';
 
 /** The first byte of the context of a read index request. */
-export const INDEX_ROUND = 1;
+export const READ_INDEX_CONTEXT_TAG = 1;
 const CONTEXT_BYTES = 25;
 /** Each incarnation of a replica numbers its requests from a random multiple of this. */
 const IDS_PER_INCARNATION = 2 ** 22;
-const INCARNATIONS = 2 ** 30;
+const MAX_INCARNATIONS = 2 ** 30;
 
 /** The replica whose reads these are. */
 export interface ReadingReplica extends RegionReplica {
@@ -47,7 +47,7 @@ export interface ReadingReplica extends RegionReplica {
 export interface ReadingHost<R> {
   readonly reader: KvReader;
   readonly observers: readonly RegionObserver[];
-  readonly admission: Pick<Admission, 'readRefusal'>;
+  readonly admission: Pick<ProposalAdmission, 'readRefusal'>;
   wake(replica: R): void;
   /** Sends a message directly, bypassing Raft's own queue. */
   send(replica: R, message: Message): void;
@@ -66,7 +66,7 @@ interface WaitingRead {
 }
 
 /** A request in flight, shared by all reads that arrived before it. */
-interface Round {
+interface ReadIndexRound {
   readonly context: Uint8Array;
   readonly readTs: Ts;
   readonly reads: readonly WaitingRead[];
@@ -83,15 +83,15 @@ export class ReadIndex<R extends ReadingReplica> {
   readonly #replica: R;
   readonly #node: RawNode;
   readonly #host: ReadingHost<R>;
-  #nextNumber: number | undefined;
+  #nextRequestNumber: number | undefined;
   /** Reads whose index has not been requested yet. */
   #queued: WaitingRead[] = [];
-  readonly #rounds = new Map<string, Round>();
+  readonly #rounds = new Map<string, ReadIndexRound>();
   /** Reads that wait for their index to be applied. */
   #awaitingApply: WaitingRead[] = [];
   /** The number of requests that wait for the observers. */
   #awaitingObservers = 0;
-  #waiting = 0;
+  #waitingReadCount = 0;
 
   constructor(replica: R, node: RawNode, host: ReadingHost<R>) {
     this.#replica = replica;
@@ -100,12 +100,12 @@ export class ReadIndex<R extends ReadingReplica> {
   }
 
   get isWaiting(): boolean {
-    return this.#waiting > 0;
+    return this.#waitingReadCount > 0;
   }
 
   /** Returns a reader of the applied state. Throws RegionError. */
   readApplied(): KvReader {
-    const refusal = this.#refusal(this.#replica.epoch.version);
+    const refusal = this.#readRejection(this.#replica.epoch.version);
     if (refusal !== undefined) throw refusal;
     if (this.#replica.isInstalling)
       throw this.#replica.errors.refuse('read-index-not-ready', 'the replica is applying a snapshot');
@@ -114,14 +114,14 @@ export class ReadIndex<R extends ReadingReplica> {
 
   /** Resolves when this replica has applied all that was committed when it was called. Rejects with RegionError. */
   read(readTs: Ts): Promise<KvReader> {
-    const refusal = this.#refusal(this.#replica.epoch.version);
+    const refusal = this.#readRejection(this.#replica.epoch.version);
     if (refusal !== undefined) return Promise.reject(refusal);
     this.#replica.stir();
-    return this.#wait(readTs).then(() => this.#host.reader);
+    return this.#waitForReadIndex(readTs).then(() => this.#host.reader);
   }
 
   /** Returns the error, if any, for a read that began at this region version. */
-  #refusal(version: number): RegionError | undefined {
+  #readRejection(version: number): RegionError | undefined {
     const replica = this.#replica;
     const refusal = this.#host.admission.readRefusal();
     if (refusal !== undefined) return replica.errors.refuse(refusal.kind, refusal.message);
@@ -133,51 +133,51 @@ export class ReadIndex<R extends ReadingReplica> {
     return version === replica.epoch.version ? undefined : replica.errors.epochNotMatch();
   }
 
-  #wait(readTs: Ts): Promise<void> {
+  #waitForReadIndex(readTs: Ts): Promise<void> {
     const { version } = this.#replica.epoch;
-    if (this.#waiting >= MAX_WAITING_READS)
+    if (this.#waitingReadCount >= MAX_WAITING_READS)
       return Promise.reject(
-        this.#replica.errors.refuse('server-is-busy', `${this.#waiting} reads wait for the commit index`),
+        this.#replica.errors.refuse('server-is-busy', `${this.#waitingReadCount} reads wait for the commit index`),
       );
     return new Promise((resolve, reject) => {
       const untilMs = this.#host.monotonicMs() + READ_TIMEOUT_MS;
-      this.#waiting++;
+      this.#waitingReadCount++;
       this.#queued.push({ readTs, version, untilMs, resolve, reject, index: 0 });
-      this.#requestForQueued();
+      this.#requestIndexForQueuedReads();
     });
   }
 
-  #requestForQueued(): void {
-    if (this.#queued.length === 0 || this.#rounds.size >= MAX_READ_ROUNDS) return;
+  #requestIndexForQueuedReads(): void {
+    if (this.#queued.length === 0 || this.#rounds.size >= MAX_READ_INDEX_ROUNDS) return;
     const reads = this.#queued;
     this.#queued = [];
     let readTs: Ts = NO_TS;
     for (const read of reads) if (read.readTs > readTs) readTs = read.readTs;
     const context = this.#newContext(readTs);
-    const round: Round = { context, readTs, reads, askedAtMs: 0 };
+    const round: ReadIndexRound = { context, readTs, reads, askedAtMs: 0 };
     this.#rounds.set(keyFromBytes(context), round);
     this.#requestReadIndex(round);
   }
 
   #newContext(readTs: Ts): Uint8Array {
-    const first = this.#nextNumber ?? this.#host.randomBelow(INCARNATIONS) * IDS_PER_INCARNATION;
-    this.#nextNumber = first + 1;
+    const first = this.#nextRequestNumber ?? this.#host.randomBelow(MAX_INCARNATIONS) * IDS_PER_INCARNATION;
+    this.#nextRequestNumber = first + 1;
     const context = Buffer.alloc(CONTEXT_BYTES);
-    context[0] = INDEX_ROUND;
+    context[0] = READ_INDEX_CONTEXT_TAG;
     context.writeDoubleBE(this.#node.id, 1);
     context.writeDoubleBE(first, 9);
     context.writeBigUInt64BE(readTs, 17);
     return context;
   }
 
-  #requestReadIndex(round: Round): void {
+  #requestReadIndex(round: ReadIndexRound): void {
     const { context, readTs } = round;
     round.askedAtMs = this.#host.monotonicMs();
     if (!this.#node.isLeader) {
       this.#node.readIndex(context);
       this.#host.wake(this.#replica);
     } else if (this.#replica.isServing) {
-      this.#prepared(readTs, () => {
+      this.#afterObserversReady(readTs, () => {
         if (this.#replica.hasLease) this.confirmed(context, this.#node.committed);
         else this.#node.readIndex(context);
         this.#host.wake(this.#replica);
@@ -189,22 +189,22 @@ export class ReadIndex<R extends ReadingReplica> {
   asked(question: Message): void {
     const context = question.entries[0]?.data;
     if (!this.#node.isLeader || !this.#replica.isServing || this.#awaitingObservers >= MAX_PENDING_READ_INDEXES) return;
-    this.#prepared(readTsOf(context), () => {
-      if (this.#replica.hasLease) this.#answer(question);
+    this.#afterObserversReady(readTsOf(context), () => {
+      if (this.#replica.hasLease) this.#sendReadIndexResponse(question);
       else this.#node.step(question);
       this.#host.wake(this.#replica);
     });
   }
 
-  #answer({ from, entries }: Message): void {
+  #sendReadIndexResponse({ from, entries }: Message): void {
     const { id, term, committed } = this.#node;
     this.#host.send(this.#replica, newMessage('MsgReadIndexResp', from, { from: id, term, index: committed, entries }));
   }
 
   /** Calls `answer` when the observers are done, if this replica is still the leader. Otherwise the sender retries. */
-  #prepared(readTs: Ts, answer: () => void): void {
+  #afterObserversReady(readTs: Ts, answer: () => void): void {
     const { term } = this.#node;
-    const preparing = this.#prepare(readTs);
+    const preparing = this.#notifyReadObservers(readTs);
     if (preparing === undefined) {
       answer();
       return;
@@ -219,7 +219,7 @@ export class ReadIndex<R extends ReadingReplica> {
       });
   }
 
-  #prepare(readTs: Ts): Promise<unknown> | undefined {
+  #notifyReadObservers(readTs: Ts): Promise<unknown> | undefined {
     const preparing = this.#host.observers.flatMap(
       (observer) => observer.beforeReplicaRead?.(this.#replica, readTs) ?? [],
     );
@@ -237,7 +237,7 @@ export class ReadIndex<R extends ReadingReplica> {
       this.#awaitingApply.push(read);
     }
     this.applied();
-    this.#requestForQueued();
+    this.#requestIndexForQueuedReads();
   }
 
   /** Completes the reads whose index is now applied. */
@@ -248,8 +248,8 @@ export class ReadIndex<R extends ReadingReplica> {
     if (due.length === 0) return;
     this.#awaitingApply = this.#awaitingApply.filter(({ index }) => index > appliedIndex);
     for (const read of due) {
-      const refusal = this.#refusal(read.version);
-      this.#waiting--;
+      const refusal = this.#readRejection(read.version);
+      this.#waitingReadCount--;
       if (refusal === undefined) read.resolve();
       else read.reject(refusal);
     }
@@ -261,7 +261,7 @@ export class ReadIndex<R extends ReadingReplica> {
   }
 
   tick(): void {
-    if (this.#waiting === 0) return;
+    if (this.#waitingReadCount === 0) return;
     const nowMs = this.#host.monotonicMs();
     const isOver = ({ untilMs }: WaitingRead): boolean => untilMs <= nowMs;
     for (const [key, round] of [...this.#rounds]) {
@@ -274,12 +274,12 @@ export class ReadIndex<R extends ReadingReplica> {
     this.#awaitingApply = this.#awaitingApply.filter((read) => !isOver(read));
     this.#expire(this.#queued.filter(isOver));
     this.#queued = this.#queued.filter((read) => !isOver(read));
-    this.#requestForQueued();
+    this.#requestIndexForQueuedReads();
   }
 
   #expire(reads: readonly WaitingRead[]): void {
     for (const { reject } of reads) {
-      this.#waiting--;
+      this.#waitingReadCount--;
       reject(
         this.#replica.errors.refuse('read-index-not-ready', 'the commit index of the leader was not reached in time'),
       );
@@ -288,7 +288,7 @@ export class ReadIndex<R extends ReadingReplica> {
 
   /** Rejects all waiting reads. */
   abandon(kind: RegionErrorKind, message: string): void {
-    if (this.#waiting === 0) return;
+    if (this.#waitingReadCount === 0) return;
     const reads = [
       ...this.#queued,
       ...this.#awaitingApply,
@@ -297,12 +297,12 @@ export class ReadIndex<R extends ReadingReplica> {
     this.#queued = [];
     this.#awaitingApply = [];
     this.#rounds.clear();
-    this.#waiting = 0;
+    this.#waitingReadCount = 0;
     for (const { reject } of reads) reject(this.#replica.errors.refuse(kind, message));
   }
 }
 
 /** Returns the timestamp to send to the leader. A read of the latest version places no bound on later commits. */
-export function preparedTs(ts: Ts | undefined): Ts {
+export function readTsForLeader(ts: Ts | undefined): Ts {
   return ts === undefined || ts === MAX_TS ? NO_TS : ts;
 }

@@ -4,14 +4,14 @@
  */
 
 import type { PeerId } from '../../../base/index.ts';
-import type { Flow, PeerDescriptor } from '../../../pd/index.ts';
+import type { PeerDescriptor, ReadWriteTraffic } from '../../../pd/index.ts';
 import type { Status } from '../../../raft/index.ts';
-import { DOWN_AFTER_MS } from '../limits.ts';
+import { PEER_DOWN_AFTER_MS } from '../limits.ts';
 import type { RegionReport } from '../region-kv.ts';
 
 type ReportedFlow = Omit<RegionReport, 'downPeers' | 'pendingPeers'>;
 
-const NO_FLOW: Flow = {
+const NO_FLOW: ReadWriteTraffic = {
   bytesRead: 0,
   keysRead: 0,
   readRequests: 0,
@@ -23,12 +23,12 @@ const NO_FLOW: Flow = {
 export class FlowMeter {
   #approximateBytes = 0;
   #approximateKeys = 0;
-  #isMeasured = false;
-  #uncheckedBytes = 0;
+  #isSizeMeasured = false;
+  #bytesSinceSplitCheck = 0;
   /** The cumulative flow. Region and store heartbeats each report the difference since their last report. */
   readonly #flow = { ...NO_FLOW };
-  #atRegionHeartbeat = NO_FLOW;
-  #atStoreHeartbeat = NO_FLOW;
+  #flowAtRegionHeartbeat = NO_FLOW;
+  #flowAtStoreHeartbeat = NO_FLOW;
 
   /** As last measured by the split checker. */
   get approximateBytes(): number {
@@ -37,12 +37,12 @@ export class FlowMeter {
 
   /** False until the split checker has seen the region once. */
   get isMeasured(): boolean {
-    return this.#isMeasured;
+    return this.#isSizeMeasured;
   }
 
   /** Written since it was last measured. */
   get uncheckedBytes(): number {
-    return this.#uncheckedBytes;
+    return this.#bytesSinceSplitCheck;
   }
 
   get requests(): number {
@@ -52,21 +52,21 @@ export class FlowMeter {
   measured(bytes: number, keys: number): void {
     this.#approximateBytes = bytes;
     this.#approximateKeys = keys;
-    this.#isMeasured = true;
-    this.#uncheckedBytes = 0;
+    this.#isSizeMeasured = true;
+    this.#bytesSinceSplitCheck = 0;
   }
 
   /** Discards the measured size after the range has changed. */
   forgetSize(): void {
-    this.#isMeasured = false;
-    this.#uncheckedBytes = 0;
+    this.#isSizeMeasured = false;
+    this.#bytesSinceSplitCheck = 0;
   }
 
   noteWritten(keys: number, bytes: number): void {
     this.#flow.writeRequests++;
     this.#flow.keysWritten += keys;
     this.#flow.bytesWritten += bytes;
-    this.#uncheckedBytes += bytes;
+    this.#bytesSinceSplitCheck += bytes;
   }
 
   noteRead(keys: number, bytes: number): void {
@@ -76,20 +76,20 @@ export class FlowMeter {
   }
 
   /** Returns the flow since the last store heartbeat, or undefined if there was none. */
-  takeForStore(): Flow | undefined {
-    const { readRequests, writeRequests } = this.#atStoreHeartbeat;
+  takeForStore(): ReadWriteTraffic | undefined {
+    const { readRequests, writeRequests } = this.#flowAtStoreHeartbeat;
     if (this.#flow.readRequests === readRequests && this.#flow.writeRequests === writeRequests) return undefined;
-    const flow = since(this.#flow, this.#atStoreHeartbeat);
-    this.#atStoreHeartbeat = { ...this.#flow };
+    const flow = flowDelta(this.#flow, this.#flowAtStoreHeartbeat);
+    this.#flowAtStoreHeartbeat = { ...this.#flow };
     return flow;
   }
 
   /** Returns the flow since the last call. Only a region that was never measured reports a size of 0. */
   take(): ReportedFlow {
-    const { bytesWritten, keysWritten, bytesRead, keysRead } = since(this.#flow, this.#atRegionHeartbeat);
-    this.#atRegionHeartbeat = { ...this.#flow };
+    const { bytesWritten, keysWritten, bytesRead, keysRead } = flowDelta(this.#flow, this.#flowAtRegionHeartbeat);
+    this.#flowAtRegionHeartbeat = { ...this.#flow };
     return {
-      approximateBytes: this.#isMeasured ? Math.max(1, this.#approximateBytes) : this.#approximateBytes,
+      approximateBytes: this.#isSizeMeasured ? Math.max(1, this.#approximateBytes) : this.#approximateBytes,
       approximateKeys: this.#approximateKeys,
       bytesWritten,
       keysWritten,
@@ -99,7 +99,7 @@ export class FlowMeter {
   }
 }
 
-function since(now: Flow, before: Flow): Flow {
+function flowDelta(now: ReadWriteTraffic, before: ReadWriteTraffic): ReadWriteTraffic {
   return {
     bytesRead: now.bytesRead - before.bytesRead,
     keysRead: now.keysRead - before.keysRead,
@@ -135,9 +135,9 @@ export class FollowerMeter {
     const pendingPeers: PeerDescriptor[] = [];
     for (const peer of peers) {
       if (peer.peerId === view.id || !view.progress.has(peer.peerId)) continue;
-      if (isPending(peer.peerId, view)) pendingPeers.push(peer);
-      const downMs = this.#silenceOf(peer.peerId, view.nowMs);
-      if (downMs >= DOWN_AFTER_MS) downPeers.push({ peer, downMs });
+      if (isPendingPeer(peer.peerId, view)) pendingPeers.push(peer);
+      const downMs = this.#msSinceLastHeard(peer.peerId, view.nowMs);
+      if (downMs >= PEER_DOWN_AFTER_MS) downPeers.push({ peer, downMs });
     }
     this.#unhealthyPeers = new Set([...pendingPeers, ...downPeers.map(({ peer }) => peer)].map(({ peerId }) => peerId));
     return { downPeers, pendingPeers };
@@ -149,7 +149,7 @@ export class FollowerMeter {
 
   /** Returns whether a follower that has just responded is healthy, although the last report said otherwise. */
   hasRecovered(peerId: PeerId, view: FollowerView): boolean {
-    return this.#unhealthyPeers.has(peerId) && !isPending(peerId, view) && this.#unhealthyPeers.delete(peerId);
+    return this.#unhealthyPeers.has(peerId) && !isPendingPeer(peerId, view) && this.#unhealthyPeers.delete(peerId);
   }
 
   clear(): void {
@@ -158,14 +158,14 @@ export class FollowerMeter {
   }
 
   /** For a peer that was never heard, the silence is counted from the first call. */
-  #silenceOf(peerId: PeerId, nowMs: number): number {
+  #msSinceLastHeard(peerId: PeerId, nowMs: number): number {
     const heardAtMs = this.#heardAtMs.get(peerId);
     if (heardAtMs === undefined) this.#heardAtMs.set(peerId, nowMs);
     return heardAtMs === undefined ? 0 : nowMs - heardAtMs;
   }
 }
 
-function isPending(peerId: PeerId, { progress, firstIndex }: FollowerView): boolean {
+function isPendingPeer(peerId: PeerId, { progress, firstIndex }: FollowerView): boolean {
   const follower = progress.get(peerId);
   return follower !== undefined && follower.match < firstIndex - 1;
 }

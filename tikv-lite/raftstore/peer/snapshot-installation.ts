@@ -3,21 +3,21 @@
 import type { Message } from '../../../raft/index.ts';
 import type { RegionCheckpoint } from '../checkpoint.ts';
 
-export interface InstallationParts {
+export interface InstallationDependencies {
   readonly applier: { jump(snapshot: RegionCheckpoint): void };
   readonly readIndex: { applied(): void };
 }
 
 export class SnapshotInstallation {
-  readonly #parts: InstallationParts;
+  readonly #dependencies: InstallationDependencies;
   #isActive = false;
-  #count = 0;
-  #version: number;
+  #installCount = 0;
+  #installedEpochVersion: number;
   #heldMessages: readonly Message[] = [];
 
-  constructor(parts: InstallationParts, version: number) {
-    this.#parts = parts;
-    this.#version = version;
+  constructor(parts: InstallationDependencies, version: number) {
+    this.#dependencies = parts;
+    this.#installedEpochVersion = version;
   }
 
   get isActive(): boolean {
@@ -26,19 +26,19 @@ export class SnapshotInstallation {
 
   /** The number of installations that have begun. */
   get count(): number {
-    return this.#count;
+    return this.#installCount;
   }
 
   /** The epoch version of the last snapshot. A merge may be rolled back only with evidence that this can provide (see `Witness`). */
   get version(): number {
-    return this.#version;
+    return this.#installedEpochVersion;
   }
 
   begin(snapshot: RegionCheckpoint): void {
     this.#isActive = true;
-    this.#count++;
-    this.#version = snapshot.region.epoch.version;
-    this.#parts.applier.jump(snapshot);
+    this.#installCount++;
+    this.#installedEpochVersion = snapshot.region.epoch.version;
+    this.#dependencies.applier.jump(snapshot);
   }
 
   /** Holds back the replies that acknowledge the snapshot. */
@@ -51,7 +51,7 @@ export class SnapshotInstallation {
     const held = this.#heldMessages;
     this.#heldMessages = [];
     this.#isActive = false;
-    this.#parts.readIndex.applied();
+    this.#dependencies.readIndex.applied();
     return held;
   }
 }

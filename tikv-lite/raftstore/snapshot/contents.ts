@@ -13,15 +13,15 @@ const FIRST_PAGE_PAIRS = 16;
 const MAX_PAGE_PAIRS = 1024;
 
 /** All pairs of a range of region keys as a snapshot's contents, in chunks. Reads a page at a time. */
-export async function* contentsOf(reader: KvReader, range: KeyRange): AsyncGenerator<Uint8Array> {
+export async function* snapshotChunksOf(reader: KvReader, range: KeyRange): AsyncGenerator<Uint8Array> {
   const writer = new BlockWriter();
   for await (const page of pagesOf(reader, range)) {
     for (const pair of page) {
       const block = writer.add(pair);
-      if (block !== undefined) yield* slicesOf(block);
+      if (block !== undefined) yield* splitIntoChunks(block);
     }
   }
-  yield* slicesOf(writer.end());
+  yield* splitIntoChunks(writer.end());
 }
 
 /** All pairs of a range of region keys, one column family after the other, in pages of about a megabyte at most. */
@@ -41,7 +41,7 @@ export async function* pagesOf(reader: KvReader, range: KeyRange): AsyncGenerato
   }
 }
 
-function* slicesOf(block: Buffer): Generator<Uint8Array> {
+function* splitIntoChunks(block: Buffer): Generator<Uint8Array> {
   for (let at = 0; at < block.byteLength; at += MAX_CHUNK_BYTES) yield block.subarray(at, at + MAX_CHUNK_BYTES);
 }
 

@@ -20,7 +20,7 @@ const BLOCK_BYTES = 256 << 10;
 /** An upper bound on valid blocks. */
 const MAX_BLOCK_BYTES = BLOCK_BYTES + MAX_LARGE_ENTRY_BYTES;
 
-export function encodeDescription(region: Region): Buffer {
+export function encodeSnapshotMetadata(region: Region): Buffer {
   const writer = new ByteWriter(256);
   writer.u8(FORMAT_VERSION);
   writeRegion(writer, region);
@@ -28,7 +28,7 @@ export function encodeDescription(region: Region): Buffer {
 }
 
 /** Returns undefined for an unknown format. */
-export function decodeDescription(data: Uint8Array): Region | undefined {
+export function decodeSnapshotMetadata(data: Uint8Array): Region | undefined {
   if (data[0] !== FORMAT_VERSION) return undefined;
   return readRegion(new ByteReader(Buffer.from(data.buffer, data.byteOffset, data.byteLength), 1));
 }
@@ -36,7 +36,7 @@ export function decodeDescription(data: Uint8Array): Region | undefined {
 /** Collects pairs into blocks. */
 export class BlockWriter {
   readonly #writer = new ByteWriter(BLOCK_BYTES + (BLOCK_BYTES >> 2));
-  #pairs = 0;
+  #pairCount = 0;
 
   constructor() {
     this.#writer.skip(HEADER_BYTES);
@@ -46,18 +46,18 @@ export class BlockWriter {
   add({ key, value }: KvPair): Buffer | undefined {
     this.#writer.key(key);
     this.#writer.sizedBytes(value);
-    this.#pairs++;
-    return this.#writer.length >= BLOCK_BYTES ? this.#close() : undefined;
+    this.#pairCount++;
+    return this.#writer.length >= BLOCK_BYTES ? this.#finishBlock() : undefined;
   }
 
   /** Returns the last partial block and the end marker. */
   end(): Buffer {
     const end = Buffer.alloc(HEADER_BYTES);
-    end.writeUInt32LE(this.#pairs % 2 ** 32, 4);
-    return this.#writer.length > HEADER_BYTES ? Buffer.concat([this.#close(), end]) : end;
+    end.writeUInt32LE(this.#pairCount % 2 ** 32, 4);
+    return this.#writer.length > HEADER_BYTES ? Buffer.concat([this.#finishBlock(), end]) : end;
   }
 
-  #close(): Buffer {
+  #finishBlock(): Buffer {
     const block = Buffer.from(this.#writer.written);
     block.writeUInt32LE(block.byteLength - HEADER_BYTES, 0);
     block.writeUInt32LE(crc32(block.subarray(HEADER_BYTES)), 4);
@@ -94,7 +94,7 @@ export class ContentsVerifier {
   readonly #header = Buffer.alloc(HEADER_BYTES);
   #headerBytes = 0;
   #payloadLeft = 0;
-  #running = 0;
+  #runningChecksum = 0;
   #checksum = 0;
   #isComplete = false;
 
@@ -106,11 +106,11 @@ export class ContentsVerifier {
   take(bytes: Uint8Array): void {
     for (let at = 0; at < bytes.byteLength; ) {
       if (this.#isComplete) throw new Error('corrupt snapshot: data after the end marker');
-      at += this.#payloadLeft > 0 ? this.#takePayload(bytes.subarray(at)) : this.#takeHeader(bytes.subarray(at));
+      at += this.#payloadLeft > 0 ? this.#consumePayload(bytes.subarray(at)) : this.#consumeHeader(bytes.subarray(at));
     }
   }
 
-  #takeHeader(bytes: Uint8Array): number {
+  #consumeHeader(bytes: Uint8Array): number {
     const count = Math.min(HEADER_BYTES - this.#headerBytes, bytes.byteLength);
     this.#header.set(bytes.subarray(0, count), this.#headerBytes);
     this.#headerBytes += count;
@@ -121,17 +121,17 @@ export class ContentsVerifier {
     else {
       this.#payloadLeft = header.payloadLength;
       this.#checksum = header.checksum;
-      this.#running = 0;
+      this.#runningChecksum = 0;
     }
     return count;
   }
 
-  #takePayload(bytes: Uint8Array): number {
+  #consumePayload(bytes: Uint8Array): number {
     assert(this.#payloadLeft > 0, 'a payload is under way');
     const part = bytes.subarray(0, this.#payloadLeft);
-    this.#running = crc32(part, this.#running);
+    this.#runningChecksum = crc32(part, this.#runningChecksum);
     this.#payloadLeft -= part.byteLength;
-    if (this.#payloadLeft === 0 && this.#running !== this.#checksum) {
+    if (this.#payloadLeft === 0 && this.#runningChecksum !== this.#checksum) {
       throw new Error('a snapshot was damaged in transit');
     }
     return part.byteLength;

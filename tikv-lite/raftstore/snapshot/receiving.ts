@@ -29,7 +29,7 @@ import { rangesOverlap } from '../peer-directory.ts';
 import { RegionError } from '../region-kv.ts';
 import type { RegionMessage } from '../transport.ts';
 import { writeContents } from './contents.ts';
-import { decodeDescription } from './format.ts';
+import { decodeSnapshotMetadata } from './format.ts';
 import { withIdleTimeout } from './idle-timeout.ts';
 import type { SnapshotPoint, StagingArea } from './staging.ts';
 
@@ -74,12 +74,12 @@ interface ReceivedSnapshot {
 export class SnapshotReceiver<P extends ReceivingPeer> {
   readonly #host: ReceivingHost<P>;
   /** The regions whose snapshots are being written to staging files. */
-  readonly #receiving = new Set<RegionId>();
+  readonly #receivingRegions = new Set<RegionId>();
   /** The snapshots that are staged and have been passed to Raft. */
-  readonly #arrived = new Map<RegionId, ReceivedSnapshot>();
+  readonly #receivedSnapshots = new Map<RegionId, ReceivedSnapshot>();
   /** The regions that wait for a checkpoint before their snapshot is applied. */
-  readonly #preparing = new Set<RegionId>();
-  #installing: Promise<void> = Promise.resolve();
+  readonly #regionsPreparingInstall = new Set<RegionId>();
+  #installQueueTail: Promise<void> = Promise.resolve();
 
   constructor(host: ReceivingHost<P>) {
     this.#host = host;
@@ -89,41 +89,42 @@ export class SnapshotReceiver<P extends ReceivingPeer> {
    * Resolves when the snapshot is durable and has been passed to Raft. Rejects with RegionError or DiskError otherwise.
    */
   async receive(header: RegionMessage, chunks: AsyncIterable<Uint8Array>): Promise<void> {
-    const arrival = this.#admit(header);
+    const arrival = this.#acceptSnapshotHeader(header);
     const { point } = arrival;
     const { regionId } = point;
-    if (this.#receiving.size >= MAX_INCOMING_SNAPSHOTS) throw refusal(regionId, 'too many incoming snapshots');
-    this.#receiving.add(regionId);
+    if (this.#receivingRegions.size >= MAX_INCOMING_SNAPSHOTS)
+      throw snapshotRejectedError(regionId, 'too many incoming snapshots');
+    this.#receivingRegions.add(regionId);
     try {
       await this.#host.staging.receive(point, withIdleTimeout(chunks, this.#host.timers));
     } finally {
-      this.#receiving.delete(regionId);
+      this.#receivingRegions.delete(regionId);
     }
     try {
-      this.#admit(header);
+      this.#acceptSnapshotHeader(header);
     } catch (error) {
       await this.#host.staging.discard(point);
       throw error;
     }
-    this.#arrived.set(regionId, arrival);
+    this.#receivedSnapshots.set(regionId, arrival);
     this.#host.deliver(header);
   }
 
   /** Returns whether Raft may apply the pending snapshot of `peer` now. If not, the peer is woken later. */
   mayApply(peer: P): boolean {
-    const arrival = this.#arrived.get(peer.regionId);
+    const arrival = this.#receivedSnapshots.get(peer.regionId);
     if (arrival === undefined) return true;
     const { region } = arrival;
     const isFree = this.#overlappingRegion(region) === undefined;
-    if (isFree && this.#isCovered(peer, region)) return true;
-    if (this.#preparing.has(peer.regionId)) return false;
-    this.#preparing.add(peer.regionId);
+    if (isFree && this.#isCoveredByCheckpoint(peer, region)) return true;
+    if (this.#regionsPreparingInstall.has(peer.regionId)) return false;
+    this.#regionsPreparingInstall.add(peer.regionId);
     const prepared = isFree
       ? this.#host.makeCheckpoint().catch(recoverWith(() => this.#host.pause(RETRY_MS)))
       : this.#host.pause(RETRY_MS);
     prepared
       .finally(() => {
-        this.#preparing.delete(peer.regionId);
+        this.#regionsPreparingInstall.delete(peer.regionId);
         this.#host.wake(peer);
       })
       .catch(reportIfBug);
@@ -135,7 +136,7 @@ export class SnapshotReceiver<P extends ReceivingPeer> {
     peer: P,
     { index, term }: Snapshot,
   ): { readonly replica: RegionCheckpoint; readonly replacing: ReadonlyMap<P, Region> } {
-    const arrival = this.#arrived.get(peer.regionId);
+    const arrival = this.#receivedSnapshots.get(peer.regionId);
     if (arrival?.point.index !== index || arrival.point.term !== term) {
       throw new Error(`region ${peer.regionId}: raft asked to apply a snapshot that this store has not received`);
     }
@@ -147,22 +148,22 @@ export class SnapshotReceiver<P extends ReceivingPeer> {
 
   /** Discards a received snapshot that Raft ignored or whose replica is gone. */
   forget(peer: P): void {
-    const arrival = this.#arrived.get(peer.regionId);
+    const arrival = this.#receivedSnapshots.get(peer.regionId);
     if (arrival === undefined) return;
-    this.#arrived.delete(peer.regionId);
+    this.#receivedSnapshots.delete(peer.regionId);
     if (!arrival.hasBegun) this.#host.staging.discard(arrival.point).catch(reportIfBug);
   }
 
   get hasArrivals(): boolean {
-    return this.#arrived.size > 0;
+    return this.#receivedSnapshots.size > 0;
   }
 
   /** Runs steps 4 and 5 once the log records 'applying'. `formerRange` is the replica's previous range. */
   install(peer: P, formerRange: KeyRange | undefined): void {
-    const arrival = this.#arrived.get(peer.regionId);
+    const arrival = this.#receivedSnapshots.get(peer.regionId);
     if (arrival === undefined) return;
-    this.#arrived.delete(peer.regionId);
-    this.#installing = this.#installing.then(() => this.#install(peer, arrival, formerRange));
+    this.#receivedSnapshots.delete(peer.regionId);
+    this.#installQueueTail = this.#installQueueTail.then(() => this.#install(peer, arrival, formerRange));
   }
 
   async #install(peer: P, { point, region }: ReceivedSnapshot, formerRange: KeyRange | undefined): Promise<void> {
@@ -183,26 +184,27 @@ export class SnapshotReceiver<P extends ReceivingPeer> {
         await this.#host.pause(RETRY_MS);
       }
     }
-    if (!this.#host.isOver()) await this.#discardCovered(point);
+    if (!this.#host.isOver()) await this.#discardCoveredSnapshot(point);
   }
 
   /** Deletes the staging file unless a restart might still need it. */
-  async #discardCovered(point: SnapshotPoint): Promise<void> {
+  async #discardCoveredSnapshot(point: SnapshotPoint): Promise<void> {
     const replica = this.#host.checkpoint()?.get(point.regionId);
     if (replica?.state === 'applying' && replica.index === point.index) return;
     await this.#host.staging.discard(point);
   }
 
-  #admit(header: RegionMessage): ReceivedSnapshot {
+  #acceptSnapshotHeader(header: RegionMessage): ReceivedSnapshot {
     const { regionId, message, to } = header;
     const snapshot = message?.snapshot;
-    const region = snapshot === undefined ? undefined : decodeDescription(snapshot.data);
+    const region = snapshot === undefined ? undefined : decodeSnapshotMetadata(snapshot.data);
     const peer = this.#host.peer(regionId);
     if (snapshot === undefined || region === undefined)
-      throw refusal(regionId, 'the snapshot is not addressed to this store');
-    if (peer === undefined || peer.peerId !== to.peerId) throw refusal(regionId, `peer ${to.peerId} is not here`);
-    if (peer.isInstalling || this.#arrived.has(regionId) || this.#receiving.has(regionId)) {
-      throw refusal(regionId, 'another snapshot of the region is being applied');
+      throw snapshotRejectedError(regionId, 'the snapshot is not addressed to this store');
+    if (peer === undefined || peer.peerId !== to.peerId)
+      throw snapshotRejectedError(regionId, `peer ${to.peerId} is not here`);
+    if (peer.isInstalling || this.#receivedSnapshots.has(regionId) || this.#receivingRegions.has(regionId)) {
+      throw snapshotRejectedError(regionId, 'another snapshot of the region is being applied');
     }
     this.#checkRange(region);
     return { region, point: { regionId, index: snapshot.index, term: snapshot.term }, hasBegun: false };
@@ -213,12 +215,13 @@ export class SnapshotReceiver<P extends ReceivingPeer> {
     const obstacle = this.#overlappingRegion(region);
     if (obstacle !== undefined) {
       this.#host.refused(region);
-      throw refusal(regionId, `region ${obstacle} is in its range`);
+      throw snapshotRejectedError(regionId, `region ${obstacle} is in its range`);
     }
-    for (const { region: arriving } of this.#arrived.values()) {
-      if (rangesOverlap(arriving.range, range)) throw refusal(regionId, 'a snapshot is being applied in its range');
+    for (const { region: arriving } of this.#receivedSnapshots.values()) {
+      if (rangesOverlap(arriving.range, range))
+        throw snapshotRejectedError(regionId, 'a snapshot is being applied in its range');
     }
-    if (this.#host.isBeingCleared(range)) throw refusal(regionId, 'its range is being cleared');
+    if (this.#host.isBeingCleared(range)) throw snapshotRejectedError(regionId, 'its range is being cleared');
   }
 
   /** Returns a region that overlaps the snapshot and would not be removed by it. */
@@ -230,7 +233,7 @@ export class SnapshotReceiver<P extends ReceivingPeer> {
   }
 
   /** Checks the condition of step 2 in the file header. */
-  #isCovered(peer: P, region: Region): boolean {
+  #isCoveredByCheckpoint(peer: P, region: Region): boolean {
     const checkpoint = this.#host.checkpoint();
     if (checkpoint === undefined) return false;
     const known = checkpoint.get(peer.regionId);
@@ -249,6 +252,6 @@ export class SnapshotReceiver<P extends ReceivingPeer> {
   }
 }
 
-function refusal(regionId: RegionId, message: string): RegionError {
+function snapshotRejectedError(regionId: RegionId, message: string): RegionError {
   return new RegionError('server-is-busy', regionId, `the snapshot is refused: ${message}`);
 }

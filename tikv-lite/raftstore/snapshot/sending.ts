@@ -12,8 +12,8 @@ import { MAX_OUTGOING_SNAPSHOTS, SNAPSHOT_EXPIRY_MS, SNAPSHOT_STALL_MS } from '.
 import { confStateOf } from '../membership.ts';
 import type { Peer } from '../peer/peer.ts';
 import type { RegionMessage, StoreTransport } from '../transport.ts';
-import { contentsOf } from './contents.ts';
-import { decodeDescription, encodeDescription } from './format.ts';
+import { snapshotChunksOf } from './contents.ts';
+import { decodeSnapshotMetadata, encodeSnapshotMetadata } from './format.ts';
 import type { ByteRateLimiter } from './rate-limiter.ts';
 
 export type SendingPeer = Pick<Peer, 'regionId' | 'isLeader' | 'isRemoved' | 'isMerging' | 'checkpoint' | 'raft'>;
@@ -30,18 +30,18 @@ export interface SendingHost<P extends SendingPeer> {
 }
 
 /** A view of the engine at one index of a region. */
-interface Prepared {
+interface PreparedSnapshot {
   readonly snapshot: Snapshot;
   readonly view: KvSnapshot;
 }
 
 export class SnapshotSender<P extends SendingPeer> {
   readonly #host: SendingHost<P>;
-  readonly #requestedBy = new Set<P>();
-  readonly #prepared = new Map<RegionId, Prepared>();
+  readonly #requestingPeers = new Set<P>();
+  readonly #preparedSnapshots = new Map<RegionId, PreparedSnapshot>();
   /** Handed to raft, not yet in a message. */
-  readonly #handedOut = new Map<Snapshot, { readonly peer: P; readonly view: KvSnapshot }>();
-  #sending = 0;
+  readonly #snapshotsGivenToRaft = new Map<Snapshot, { readonly peer: P; readonly view: KvSnapshot }>();
+  #activeSendCount = 0;
 
   constructor(host: SendingHost<P>) {
     this.#host = host;
@@ -49,40 +49,40 @@ export class SnapshotSender<P extends SendingPeer> {
 
   /** The number of engine snapshots held. */
   get count(): number {
-    return this.#prepared.size + this.#handedOut.size + this.#sending;
+    return this.#preparedSnapshots.size + this.#snapshotsGivenToRaft.size + this.#activeSendCount;
   }
 
   /** Returns the region's snapshot for Raft, or returns undefined and schedules its preparation. */
   take(peer: P): Snapshot | undefined {
-    const prepared = this.#prepared.get(peer.regionId);
+    const prepared = this.#preparedSnapshots.get(peer.regionId);
     if (prepared === undefined) {
-      this.#requestedBy.add(peer);
+      this.#requestingPeers.add(peer);
       this.#host.wake(peer);
       return undefined;
     }
-    this.#prepared.delete(peer.regionId);
-    this.#handedOut.set(prepared.snapshot, { peer, view: prepared.view });
+    this.#preparedSnapshots.delete(peer.regionId);
+    this.#snapshotsGivenToRaft.set(prepared.snapshot, { peer, view: prepared.view });
     return prepared.snapshot;
   }
 
   /** Whether a snapshot is waiting to be prepared. */
   get wantsTurn(): boolean {
-    return this.#requestedBy.size > 0;
+    return this.#requestingPeers.size > 0;
   }
 
   /** Called at the start of a loop iteration. */
   prepare(): void {
-    if (this.#requestedBy.size === 0 || !this.#host.isSettled()) return;
-    for (const peer of this.#requestedBy) {
+    if (this.#requestingPeers.size === 0 || !this.#host.isSettled()) return;
+    for (const peer of this.#requestingPeers) {
       if (this.count >= MAX_OUTGOING_SNAPSHOTS) return;
-      this.#requestedBy.delete(peer);
+      this.#requestingPeers.delete(peer);
       // A leader that cannot commit in its term yet may need this very follower for it.
-      if (!peer.isLeader || peer.isRemoved || peer.isMerging || this.#prepared.has(peer.regionId)) continue;
+      if (!peer.isLeader || peer.isRemoved || peer.isMerging || this.#preparedSnapshots.has(peer.regionId)) continue;
       const { region, index, term } = peer.checkpoint;
-      const snapshot = { index, term, confState: confStateOf(region), data: encodeDescription(region) };
+      const snapshot = { index, term, confState: confStateOf(region), data: encodeSnapshotMetadata(region) };
       const prepared = { snapshot, view: this.#host.engine.snapshot() };
-      this.#prepared.set(peer.regionId, prepared);
-      this.#expire(peer.regionId, prepared);
+      this.#preparedSnapshots.set(peer.regionId, prepared);
+      this.#expireSnapshot(peer.regionId, prepared);
       peer.raft.ping();
       this.#host.wake(peer);
     }
@@ -91,50 +91,50 @@ export class SnapshotSender<P extends SendingPeer> {
   /** Sends a MsgSnap with its contents, and reports the outcome to Raft. */
   dispatch(peer: P, header: RegionMessage): void {
     const snapshot = defined(header.message?.snapshot, 'a MsgSnap carries a snapshot');
-    const view = this.#handedOut.get(snapshot)?.view;
-    this.#handedOut.delete(snapshot);
-    this.#sending++;
-    const described = defined(decodeDescription(snapshot.data), 'a snapshot of our own describes its region');
+    const view = this.#snapshotsGivenToRaft.get(snapshot)?.view;
+    this.#snapshotsGivenToRaft.delete(snapshot);
+    this.#activeSendCount++;
+    const described = defined(decodeSnapshotMetadata(snapshot.data), 'a snapshot of our own describes its region');
     const sent =
       view === undefined
         ? Promise.reject(new Error('the prepared snapshot has expired'))
         : this.#send(header, described, view);
     const { peerId } = header.to;
     sent.then(
-      () => this.#report(peer, peerId, 'finished'),
+      () => this.#reportSnapshotStatus(peer, peerId, 'finished'),
       (error: unknown) => {
         this.#host.logger?.warn(
           { regionId: peer.regionId, peerId, error: String(error) },
           'failed to send a snapshot; raft will retry',
         );
-        this.#report(peer, peerId, 'failed');
+        this.#reportSnapshotStatus(peer, peerId, 'failed');
       },
     );
   }
 
   /** Releases the unsent snapshots of a removed replica. */
   forget(peer: P): void {
-    this.#requestedBy.delete(peer);
-    this.#prepared.get(peer.regionId)?.view.release();
-    this.#prepared.delete(peer.regionId);
-    for (const [snapshot, held] of this.#handedOut) {
+    this.#requestingPeers.delete(peer);
+    this.#preparedSnapshots.get(peer.regionId)?.view.release();
+    this.#preparedSnapshots.delete(peer.regionId);
+    for (const [snapshot, held] of this.#snapshotsGivenToRaft) {
       if (held.peer !== peer) continue;
-      this.#handedOut.delete(snapshot);
+      this.#snapshotsGivenToRaft.delete(snapshot);
       held.view.release();
     }
   }
 
   /** Releases all unsent snapshots. */
   close(): void {
-    this.#requestedBy.clear();
-    for (const { view } of this.#prepared.values()) view.release();
-    for (const { view } of this.#handedOut.values()) view.release();
-    this.#prepared.clear();
-    this.#handedOut.clear();
+    this.#requestingPeers.clear();
+    for (const { view } of this.#preparedSnapshots.values()) view.release();
+    for (const { view } of this.#snapshotsGivenToRaft.values()) view.release();
+    this.#preparedSnapshots.clear();
+    this.#snapshotsGivenToRaft.clear();
   }
 
-  #report(peer: P, peerId: PeerId, outcome: 'finished' | 'failed'): void {
-    this.#sending--;
+  #reportSnapshotStatus(peer: P, peerId: PeerId, outcome: 'finished' | 'failed'): void {
+    this.#activeSendCount--;
     if (peer.isRemoved) return;
     peer.raft.reportSnapshot(peerId, outcome);
     this.#host.wake(peer);
@@ -144,8 +144,8 @@ export class SnapshotSender<P extends SendingPeer> {
   async #send(header: RegionMessage, described: Region, view: KvSnapshot): Promise<void> {
     const progress = { chunks: 0, isOver: false };
     try {
-      const chunks = this.#rateLimited(contentsOf(view, described.range), progress);
-      await Promise.race([this.#host.transport.sendSnapshot({ header, chunks }), this.#stalled(progress)]);
+      const chunks = this.#rateLimited(snapshotChunksOf(view, described.range), progress);
+      await Promise.race([this.#host.transport.sendSnapshot({ header, chunks }), this.#rejectOnStall(progress)]);
     } finally {
       progress.isOver = true;
       view.release();
@@ -165,7 +165,7 @@ export class SnapshotSender<P extends SendingPeer> {
   }
 
   /** Rejects if no chunk is consumed within `SNAPSHOT_STALL_MS`. */
-  #stalled(progress: { readonly chunks: number; readonly isOver: boolean }): Promise<never> {
+  #rejectOnStall(progress: { readonly chunks: number; readonly isOver: boolean }): Promise<never> {
     return new Promise((_, reject) => {
       const watch = (seen: number): void => {
         this.#host.timers.after(SNAPSHOT_STALL_MS, () => {
@@ -178,10 +178,10 @@ export class SnapshotSender<P extends SendingPeer> {
     });
   }
 
-  #expire(regionId: RegionId, prepared: Prepared): void {
+  #expireSnapshot(regionId: RegionId, prepared: PreparedSnapshot): void {
     this.#host.timers.after(SNAPSHOT_EXPIRY_MS, () => {
-      if (this.#prepared.get(regionId) !== prepared) return;
-      this.#prepared.delete(regionId);
+      if (this.#preparedSnapshots.get(regionId) !== prepared) return;
+      this.#preparedSnapshots.delete(regionId);
       prepared.view.release();
     });
   }

@@ -22,13 +22,13 @@ export interface SnapshotPoint {
   readonly term: number;
 }
 
-const UNFINISHED = '.part';
+const PARTIAL_FILE_SUFFIX = '.part';
 const VERIFIED_CHUNK_BYTES = 1 << 20;
 
 export class StagingArea {
   readonly #disk: Disk;
   readonly #directory: string;
-  #lastPart = 0;
+  #lastPartialFileNumber = 0;
 
   constructor(disk: Disk, storeDirectory: string) {
     this.#disk = disk;
@@ -38,7 +38,7 @@ export class StagingArea {
   /** Removes everything but the files of these points. */
   async clear(needed: readonly SnapshotPoint[]): Promise<void> {
     await this.#disk.makeDirectory(this.#directory);
-    const names = new Set(needed.map(nameOf));
+    const names = new Set(needed.map(snapshotFileName));
     for (const name of await this.#disk.list(this.#directory)) {
       if (!names.has(name)) await this.#disk.remove(`${this.#directory}/${name}`);
     }
@@ -50,7 +50,7 @@ export class StagingArea {
    */
   async receive(point: SnapshotPoint, chunks: AsyncIterable<Uint8Array>): Promise<void> {
     await this.#disk.makeDirectory(this.#directory);
-    const partPath = `${this.#directory}/${nameOf(point)}.${++this.#lastPart}${UNFINISHED}`;
+    const partPath = `${this.#directory}/${snapshotFileName(point)}.${++this.#lastPartialFileNumber}${PARTIAL_FILE_SUFFIX}`;
     try {
       const file = await this.#disk.open(partPath, { create: true });
       try {
@@ -108,11 +108,11 @@ export class StagingArea {
   }
 
   #pathOf(point: SnapshotPoint): string {
-    return `${this.#directory}/${nameOf(point)}`;
+    return `${this.#directory}/${snapshotFileName(point)}`;
   }
 }
 
-function nameOf({ regionId, index, term }: SnapshotPoint): string {
+function snapshotFileName({ regionId, index, term }: SnapshotPoint): string {
   return `${regionId}-${term}-${index}`;
 }
 

@@ -15,11 +15,11 @@ export function keysFromBytes(keys: readonly Uint8Array[]): Key[] {
 const MAX_UINT32 = 0xff_ff_ff_ffn;
 
 /** Clamps a TTL in ms or a transaction size in keys, for which clients send 2^64 - 1 to mean unbounded. */
-export function atMostUint32(value: bigint): number {
+export function clampToUint32(value: bigint): number {
   return Number(value < MAX_UINT32 ? value : MAX_UINT32);
 }
 
-/** The inverse of `atMostUint32` for a TTL. TiKV adds it to a time in 64 bits, so it must stay below 2^64 - 1. */
+/** The inverse of `clampToUint32` for a TTL. TiKV adds it to a time in 64 bits, so it must stay below 2^64 - 1. */
 export function ttlToProto(ttlMs: number): bigint {
   return BigInt(ttlMs) === MAX_UINT32 ? 2n ** 62n : BigInt(ttlMs);
 }
@@ -79,7 +79,7 @@ export function contextToProto(context: RequestContext, flags?: CallFlags): kvrp
 }
 
 /** Returns the transactions whose locks the reader may ignore. */
-export function bypassOf(context: kvrpcpb.Context | undefined): ReadonlySet<Ts> | undefined {
+export function bypassedLocksOf(context: kvrpcpb.Context | undefined): ReadonlySet<Ts> | undefined {
   const locks = context?.resolvedLocks;
   return locks === undefined || locks.length === 0 ? undefined : new Set(locks as Ts[]);
 }

@@ -25,7 +25,7 @@ import type { LockInfo } from '../../mvcc/lock.ts';
 import { LockedRead, type ReadTs } from '../../mvcc/read.ts';
 import { RegionError } from '../../raftstore/region-kv.ts';
 import type { RegionArguments, RegionMethod, RegionReply, RequestContext } from '../../txn/kv-service.ts';
-import type { Done, Failed } from '../../txn/region-service.ts';
+import type { Failed, OkOrFailed } from '../../txn/region-service.ts';
 import { contextToProto, NO_BYTES } from './basics.ts';
 import { ingestToProto } from './ingest.ts';
 import { keyErrorFromProto, lockInfoFromProto } from './key-error.ts';
@@ -40,9 +40,9 @@ const NO_WAIT = -1n;
 
 export type WireRequest = NonNullable<tikvpb.BatchCommandsRequest_Request['cmd']>;
 export type WireResponse = NonNullable<tikvpb.BatchCommandsResponse_Response['cmd']>;
-type Case = WireRequest['$case'] & WireResponse['$case'];
-type RequestValue<C extends Case> = Extract<WireRequest, { $case: C }>['value'];
-type ResponseValue<C extends Case> = Extract<WireResponse, { $case: C }>['value'];
+type CommandName = WireRequest['$case'] & WireResponse['$case'];
+type RequestValue<C extends CommandName> = Extract<WireRequest, { $case: C }>['value'];
+type ResponseValue<C extends CommandName> = Extract<WireResponse, { $case: C }>['value'];
 
 interface WireCall<M extends RegionMethod> {
   request(context: RequestContext, args: RegionArguments<M>): WireRequest;
@@ -50,7 +50,7 @@ interface WireCall<M extends RegionMethod> {
 }
 
 /** Ties a method to a case of BatchCommands. */
-function call<M extends RegionMethod, C extends Case>(
+function defineWireCall<M extends RegionMethod, C extends CommandName>(
   $case: C,
   encode: (context: RequestContext, ...args: RegionArguments<M>) => RequestValue<C>,
   decode: (reply: ResponseValue<C>, args: RegionArguments<M>, regionId: RegionId) => RegionReply<M>,
@@ -68,13 +68,13 @@ function call<M extends RegionMethod, C extends Case>(
 }
 
 /** Returns the lock that a read met, and throws for any other key error. */
-function lockIn(error: kvrpcpb.KeyError, regionId: RegionId): LockInfo {
+function lockInfoFromError(error: kvrpcpb.KeyError, regionId: RegionId): LockInfo {
   if (error.locked !== undefined) return lockInfoFromProto(error.locked);
-  throw failureOf(error, regionId);
+  throw keyErrorToException(error, regionId);
 }
 
 /** Converts a key error that the command's result cannot express. An abort is permanent, and the others are retried. */
-function failureOf(error: kvrpcpb.KeyError, regionId: RegionId): Error {
+function keyErrorToException(error: kvrpcpb.KeyError, regionId: RegionId): Error {
   if (error.abort !== '') return keyFailure(keyErrorFromProto(error));
   const reason =
     error.locked === undefined ? error.retryable || keyErrorFromProto(error).kind : 'a lock is still being written';
@@ -85,13 +85,21 @@ function storeBusyError(reason: string, regionId: RegionId): RegionError {
   return new RegionError('server-is-busy', regionId, `the store could not answer: ${reason}`);
 }
 
-type Bypass = ReadonlySet<Ts> | undefined;
+type BypassedLocks = ReadonlySet<Ts> | undefined;
 
-const calls: { readonly [M in RegionMethod]: WireCall<M> } = {
-  get: call<'get', 'get'>('get', (context, key, at, bypass) => getToProto(context, key, at.ts, bypass), readOf),
-  getLatest: call<'getLatest', 'get'>('get', (context, key) => getToProto(context, key, MAX_TS, undefined), readOf),
+const WIRE_CALLS: { readonly [M in RegionMethod]: WireCall<M> } = {
+  get: defineWireCall<'get', 'get'>(
+    'get',
+    (context, key, at, bypass) => getToProto(context, key, at.ts, bypass),
+    getReplyFromProto,
+  ),
+  getLatest: defineWireCall<'getLatest', 'get'>(
+    'get',
+    (context, key) => getToProto(context, key, MAX_TS, undefined),
+    getReplyFromProto,
+  ),
 
-  batchGet: call<'batchGet', 'batchGet'>(
+  batchGet: defineWireCall<'batchGet', 'batchGet'>(
     'batchGet',
     (context, keys, at, bypass) => ({
       context: contextToProto(context, { resolvedLocks: bypass }),
@@ -103,49 +111,55 @@ const calls: { readonly [M in RegionMethod]: WireCall<M> } = {
     ({ pairs, error, unread }, [keys], regionId) => {
       if (error !== undefined) {
         // TiKV reads none of the keys if one has an in-memory lock, which a commit holds while it is being written.
-        const lock = lockIn(error, regionId);
+        const lock = lockInfoFromError(error, regionId);
         return { pairs: [], locks: [lock], unread: keys.filter((key) => key !== lock.key) };
       }
       const locks: LockInfo[] = [];
       const found: { key: Key; value: Uint8Array }[] = [];
       for (const pair of pairs) {
-        if (pair.error !== undefined) locks.push(lockIn(pair.error, regionId));
+        if (pair.error !== undefined) locks.push(lockInfoFromError(pair.error, regionId));
         else if (pair.value.length > 0) found.push({ key: keyFromBytes(pair.key), value: pair.value });
       }
       return unread === 0 ? { pairs: found, locks } : { pairs: found, locks, unread: keys.slice(-unread) };
     },
   ),
 
-  scan: call<'scan', 'scan'>('scan', scanToProto, (reply, args, regionId) => pageOf(reply, args, regionId)),
+  scan: defineWireCall<'scan', 'scan'>('scan', scanToProto, (reply, args, regionId) =>
+    scanPageFromProto(reply, args, regionId),
+  ),
 
-  scanRanges: call<'scanRanges', 'scanRanges'>('scanRanges', scanRangesToProto, pagesFromProto),
+  scanRanges: defineWireCall<'scanRanges', 'scanRanges'>('scanRanges', scanRangesToProto, pagesFromProto),
 
-  prewrite: call<'prewrite', 'prewrite'>('prewrite', prewriteToProto, ({ errors, minCommitTs, onePcCommitTs }) => {
-    if (errors.length > 0) return { kind: 'failed', errors: errors.map(keyErrorFromProto) };
-    if (onePcCommitTs > 0n) return { kind: 'one-pc', commitTs: onePcCommitTs as Ts };
-    return { kind: 'prewritten', minCommitTs: minCommitTs as Ts };
-  }),
+  prewrite: defineWireCall<'prewrite', 'prewrite'>(
+    'prewrite',
+    prewriteToProto,
+    ({ errors, minCommitTs, onePcCommitTs }) => {
+      if (errors.length > 0) return { kind: 'failed', errors: errors.map(keyErrorFromProto) };
+      if (onePcCommitTs > 0n) return { kind: 'one-pc', commitTs: onePcCommitTs as Ts };
+      return { kind: 'prewritten', minCommitTs: minCommitTs as Ts };
+    },
+  ),
 
-  flush: call<'flush', 'flush'>('flush', flushToProto, ({ errors }) =>
+  flush: defineWireCall<'flush', 'flush'>('flush', flushToProto, ({ errors }) =>
     errors.length > 0 ? { kind: 'failed', errors: errors.map(keyErrorFromProto) } : { kind: 'ok' },
   ),
 
-  ingest: call<'ingest', 'ingest'>('ingest', ingestToProto, ({ error, rejected }, _args, regionId) => {
+  ingest: defineWireCall<'ingest', 'ingest'>('ingest', ingestToProto, ({ error, rejected }, _args, regionId) => {
     if (error !== '') throw new RegionError('invalid-change', regionId, error);
     return rejected.map((key) => keyFromBytes(key));
   }),
 
-  bufferBatchGet: call<'bufferBatchGet', 'bufferBatchGet'>(
+  bufferBatchGet: defineWireCall<'bufferBatchGet', 'bufferBatchGet'>(
     'bufferBatchGet',
     (context, keys, startTs) => ({ context: contextToProto(context), keys: keys.map(keyToBytes), version: startTs }),
     ({ pairs, error }, _args, regionId) => {
       const wrong = error ?? pairs.find((pair) => pair.error !== undefined)?.error;
-      if (wrong !== undefined) throw failureOf(wrong, regionId);
+      if (wrong !== undefined) throw keyErrorToException(wrong, regionId);
       return pairs.map(({ key, value }) => ({ key: keyFromBytes(key), value }));
     },
   ),
 
-  commit: call<'commit', 'commit'>(
+  commit: defineWireCall<'commit', 'commit'>(
     'commit',
     (context, { keys, startTs, commitTs, isSecondary }) => ({
       context: contextToProto(context),
@@ -157,10 +171,10 @@ const calls: { readonly [M in RegionMethod]: WireCall<M> } = {
       useAsyncCommit: false,
       isTxnFile: false,
     }),
-    doneOf,
+    outcomeFromProto,
   ),
 
-  batchRollback: call<'batchRollback', 'batchRollback'>(
+  batchRollback: defineWireCall<'batchRollback', 'batchRollback'>(
     'batchRollback',
     (context, { keys, startTs }) => ({
       context: contextToProto(context),
@@ -168,10 +182,10 @@ const calls: { readonly [M in RegionMethod]: WireCall<M> } = {
       keys: keys.map(keyToBytes),
       isTxnFile: false,
     }),
-    doneOf,
+    outcomeFromProto,
   ),
 
-  cleanup: call<'cleanup', 'cleanup'>(
+  cleanup: defineWireCall<'cleanup', 'cleanup'>(
     'cleanup',
     (context, { key, startTs, currentTs }) => ({
       context: contextToProto(context),
@@ -180,12 +194,12 @@ const calls: { readonly [M in RegionMethod]: WireCall<M> } = {
       currentTs,
     }),
     (reply, [{ key }]) => {
-      if (reply.commitVersion === 0n) return doneOf(reply);
+      if (reply.commitVersion === 0n) return outcomeFromProto(reply);
       return { kind: 'failed', error: { kind: 'committed', key, commitTs: reply.commitVersion as Ts } };
     },
   ),
 
-  checkTxnStatus: call<'checkTxnStatus', 'checkTxnStatus'>(
+  checkTxnStatus: defineWireCall<'checkTxnStatus', 'checkTxnStatus'>(
     'checkTxnStatus',
     (context, request) => ({
       context: contextToProto(context),
@@ -202,10 +216,10 @@ const calls: { readonly [M in RegionMethod]: WireCall<M> } = {
     (reply, [{ primary, lockTs }]) =>
       reply.error === undefined
         ? { kind: 'ok', status: txnStatusFromProto(reply, primary, lockTs) }
-        : failedWith(reply.error),
+        : failedReplyFromProto(reply.error),
   ),
 
-  checkSecondaryLocks: call<'checkSecondaryLocks', 'checkSecondaryLocks'>(
+  checkSecondaryLocks: defineWireCall<'checkSecondaryLocks', 'checkSecondaryLocks'>(
     'checkSecondaryLocks',
     (context, { keys, startTs }) => ({
       context: contextToProto(context),
@@ -213,14 +227,14 @@ const calls: { readonly [M in RegionMethod]: WireCall<M> } = {
       startVersion: startTs,
     }),
     ({ locks, commitTs, error }, [{ keys }], regionId) => {
-      if (error !== undefined) throw failureOf(error, regionId);
+      if (error !== undefined) throw keyErrorToException(error, regionId);
       if (commitTs > 0n) return { kind: 'committed', commitTs: commitTs as Ts };
       if (locks.length === 0 && keys.length > 0) return { kind: 'rolled-back' };
       return { kind: 'locked', locks: locks.map(lockInfoFromProto) };
     },
   ),
 
-  resolveLock: call<'resolveLock', 'resolveLock'>(
+  resolveLock: defineWireCall<'resolveLock', 'resolveLock'>(
     'resolveLock',
     (context, { keys, startTs, commitTs }) => ({
       context: contextToProto(context),
@@ -231,16 +245,22 @@ const calls: { readonly [M in RegionMethod]: WireCall<M> } = {
       isAsync: false,
       isTxnFile: false,
     }),
-    doneOf,
+    outcomeFromProto,
   ),
 
-  pessimisticLock: call<'pessimisticLock', 'pessimisticLock'>('pessimisticLock', lockToProto, lockedOf),
-
-  pessimisticLockAll: call<'pessimisticLockAll', 'pessimisticLock'>('pessimisticLock', lockAllToProto, ({ errors }) =>
-    doneOf({ error: errors[0] }),
+  pessimisticLock: defineWireCall<'pessimisticLock', 'pessimisticLock'>(
+    'pessimisticLock',
+    lockToProto,
+    lockReplyFromProto,
   ),
 
-  pessimisticRollback: call<'pessimisticRollback', 'pessimisticRollback'>(
+  pessimisticLockAll: defineWireCall<'pessimisticLockAll', 'pessimisticLock'>(
+    'pessimisticLock',
+    lockAllToProto,
+    ({ errors }) => outcomeFromProto({ error: errors[0] }),
+  ),
+
+  pessimisticRollback: defineWireCall<'pessimisticRollback', 'pessimisticRollback'>(
     'pessimisticRollback',
     (context, { keys, startTs, forUpdateTs }) => ({
       context: contextToProto(context),
@@ -251,17 +271,24 @@ const calls: { readonly [M in RegionMethod]: WireCall<M> } = {
     () => undefined,
   ),
 
-  lockRanges: call<'lockRanges', 'lockRanges'>('lockRanges', lockRangesToProto, ({ error, mayHaveChanged }) =>
-    error === undefined ? { kind: 'locked', mayHaveChanged } : failedWith(error),
+  lockRanges: defineWireCall<'lockRanges', 'lockRanges'>(
+    'lockRanges',
+    lockRangesToProto,
+    ({ error, mayHaveChanged }) =>
+      error === undefined ? { kind: 'locked', mayHaveChanged } : failedReplyFromProto(error),
   ),
-  checkRanges: call<'checkRanges', 'checkRanges'>('checkRanges', checkRangesToProto, doneOf),
-  reserveCommit: call<'reserveCommit', 'reserveCommit'>(
+  checkRanges: defineWireCall<'checkRanges', 'checkRanges'>('checkRanges', checkRangesToProto, outcomeFromProto),
+  reserveCommit: defineWireCall<'reserveCommit', 'reserveCommit'>(
     'reserveCommit',
     reserveCommitToProto,
     ({ minCommitTs }) => minCommitTs as Ts,
   ),
-  releaseRanges: call<'releaseRanges', 'releaseRanges'>('releaseRanges', releaseRangesToProto, () => undefined),
-  txnHeartBeat: call<'txnHeartBeat', 'txnHeartBeat'>(
+  releaseRanges: defineWireCall<'releaseRanges', 'releaseRanges'>(
+    'releaseRanges',
+    releaseRangesToProto,
+    () => undefined,
+  ),
+  txnHeartBeat: defineWireCall<'txnHeartBeat', 'txnHeartBeat'>(
     'txnHeartBeat',
     (context, { primary, startTs, adviseTtlMs, minCommitTs }) => ({
       context: contextToProto(context),
@@ -271,10 +298,11 @@ const calls: { readonly [M in RegionMethod]: WireCall<M> } = {
       minCommitTs: minCommitTs ?? NO_TS,
       isTxnFile: false,
     }),
-    ({ error, lockTtl }) => (error === undefined ? { kind: 'ok', ttlMs: Number(lockTtl) } : failedWith(error)),
+    ({ error, lockTtl }) =>
+      error === undefined ? { kind: 'ok', ttlMs: Number(lockTtl) } : failedReplyFromProto(error),
   ),
 
-  scanLocks: call<'scanLocks', 'scanLock'>(
+  scanLocks: defineWireCall<'scanLocks', 'scanLock'>(
     'scanLock',
     (context, range, limit, maxTs, startTs) => ({
       context: contextToProto(context),
@@ -286,12 +314,12 @@ const calls: { readonly [M in RegionMethod]: WireCall<M> } = {
     }),
     ({ locks, error }, _args, regionId) => {
       // TiKV reports an in-memory lock as an error and omits the other locks, so retry.
-      if (error !== undefined) throw failureOf(error, regionId);
+      if (error !== undefined) throw keyErrorToException(error, regionId);
       return locks.map(lockInfoFromProto);
     },
   ),
 
-  collectGarbage: call<'collectGarbage', 'gc'>(
+  collectGarbage: defineWireCall<'collectGarbage', 'gc'>(
     'gc',
     (context, safePoint, cursor) => ({ context: contextToProto(context), safePoint, cursor: keyToBytes(cursor) }),
     ({ next, isComplete, removedRecords }) => ({
@@ -300,7 +328,7 @@ const calls: { readonly [M in RegionMethod]: WireCall<M> } = {
     }),
   ),
 
-  coprocessor: call<'coprocessor', 'coprocessor'>(
+  coprocessor: defineWireCall<'coprocessor', 'coprocessor'>(
     'coprocessor',
     (context, request) => ({
       ...(request.translated ? tikvRequestToProto(request, request.translated) : coprocessorToProto(request)),
@@ -313,7 +341,7 @@ const calls: { readonly [M in RegionMethod]: WireCall<M> } = {
     },
   ),
 
-  destroyRange: call<'destroyRange', 'deleteRange'>(
+  destroyRange: defineWireCall<'destroyRange', 'deleteRange'>(
     'deleteRange',
     (context, range) => ({
       context: contextToProto(context),
@@ -331,13 +359,13 @@ const calls: { readonly [M in RegionMethod]: WireCall<M> } = {
  * TiKV drops a request that is still queued after `timeoutMs`, when its client no longer waits for it. It does not know
  * Shoal's identity headers, but refuses a request with another `clusterId`.
  */
-export function requestOf<M extends RegionMethod>(
+export function toWireRequest<M extends RegionMethod>(
   method: M,
   context: RequestContext,
   args: RegionArguments<M>,
   { timeoutMs = 0, clusterId = 0n }: { readonly timeoutMs?: number; readonly clusterId?: bigint | undefined } = {},
 ): WireRequest {
-  const request = (calls[method] as WireCall<M>).request(context, args);
+  const request = (WIRE_CALLS[method] as WireCall<M>).request(context, args);
   const { context: sent } = request.value as { readonly context?: kvrpcpb.Context | undefined };
   if (sent !== undefined) {
     sent.maxExecutionDurationMs = BigInt(Math.ceil(timeoutMs));
@@ -347,16 +375,16 @@ export function requestOf<M extends RegionMethod>(
 }
 
 /** Throws RegionError if the response has a region error. */
-export function replyOf<M extends RegionMethod>(
+export function fromWireResponse<M extends RegionMethod>(
   method: M,
   response: WireResponse,
   args: RegionArguments<M>,
   regionId: RegionId,
 ): RegionReply<M> {
-  return (calls[method] as WireCall<M>).reply(response, args, regionId);
+  return (WIRE_CALLS[method] as WireCall<M>).reply(response, args, regionId);
 }
 
-function getToProto(context: RequestContext, key: Key, version: Ts, bypass: Bypass): kvrpcpb.GetRequest {
+function getToProto(context: RequestContext, key: Key, version: Ts, bypass: BypassedLocks): kvrpcpb.GetRequest {
   return {
     context: contextToProto(context, { resolvedLocks: bypass }),
     key: keyToBytes(key),
@@ -366,12 +394,12 @@ function getToProto(context: RequestContext, key: Key, version: Ts, bypass: Bypa
 }
 
 /** As in client-go, an empty value means absent: no transaction writes one, and not every store sets `not_found`. */
-function readOf(
+function getReplyFromProto(
   { error, notFound, value }: kvrpcpb.GetResponse,
   _args: unknown,
   regionId: RegionId,
 ): Uint8Array | undefined | LockedRead {
-  if (error !== undefined) return new LockedRead(lockIn(error, regionId));
+  if (error !== undefined) return new LockedRead(lockInfoFromError(error, regionId));
   return notFound || value.length === 0 ? undefined : value;
 }
 
@@ -381,7 +409,7 @@ function scanToProto(
   at: ReadTs,
   limit: number,
   reverse: boolean,
-  bypass: Bypass,
+  bypass: BypassedLocks,
 ): kvrpcpb.ScanRequest {
   return {
     context: contextToProto(context, { resolvedLocks: bypass }),
@@ -400,19 +428,19 @@ function scanToProto(
  * TiKV fills the page unless the range is exhausted. A page of Shoal's stores has an explicit `rest`, and ends before a
  * lock.
  */
-function pageOf(
+function scanPageFromProto(
   { pairs, rest, ...reply }: kvrpcpb.ScanResponse,
   [range, , limit, reverse]: RegionArguments<'scan'>,
   regionId: RegionId,
 ): RegionReply<'scan'> {
-  if (reply.error !== undefined) return new LockedRead(lockIn(reply.error, regionId));
+  if (reply.error !== undefined) return new LockedRead(lockInfoFromError(reply.error, regionId));
   const found: { key: Key; value: Uint8Array }[] = [];
   for (const { key, value, error } of pairs) {
     if (error === undefined) {
       found.push({ key: keyFromBytes(key), value });
       continue;
     }
-    const lock = lockIn(error, regionId);
+    const lock = lockInfoFromError(error, regionId);
     if (found.length === 0) return new LockedRead(lock);
     const from = reverse ? { start: range.start, end: `${lock.key}\0` as Key } : { start: lock.key, end: range.end };
     return { pairs: found, rest: from };
@@ -475,11 +503,11 @@ function lockAllToProto(
  * TiKV skips the existence check for a key that the transaction has already locked, so the client checks the returned
  * existence.
  */
-function lockedOf(
+function lockReplyFromProto(
   { errors, results, values, notFounds }: kvrpcpb.PessimisticLockResponse,
   [request]: RegionArguments<'pessimisticLock'>,
 ): RegionReply<'pessimisticLock'> {
-  if (errors[0] !== undefined) return failedWith(errors[0]);
+  if (errors[0] !== undefined) return failedReplyFromProto(errors[0]);
   const result = results[0];
   const exists = result === undefined ? notFounds[0] === false : result.existence;
   const value = request.returnValues === true && exists ? (result?.value ?? values[0]) : undefined;
@@ -496,10 +524,10 @@ function lockedOf(
   };
 }
 
-function doneOf({ error }: { readonly error?: kvrpcpb.KeyError | undefined }): Done {
-  return error === undefined ? { kind: 'ok' } : failedWith(error);
+function outcomeFromProto({ error }: { readonly error?: kvrpcpb.KeyError | undefined }): OkOrFailed {
+  return error === undefined ? { kind: 'ok' } : failedReplyFromProto(error);
 }
 
-function failedWith(error: kvrpcpb.KeyError): Failed {
+function failedReplyFromProto(error: kvrpcpb.KeyError): Failed {
   return { kind: 'failed', error: keyErrorFromProto(error) };
 }

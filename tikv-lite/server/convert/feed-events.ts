@@ -23,10 +23,10 @@ const ROW_TYPES = new Map<cdcpb.Event_LogType, FeedRow['type']>(
 );
 const { PUT, DELETE, UNKNOWN } = cdcpb.Event_Row_OpType;
 /** A message is sent once it reaches this size. */
-const MESSAGE_BYTES = 1 << 20;
+const TARGET_MESSAGE_BYTES = 1 << 20;
 const ROW_OVERHEAD = 64;
 
-const NO_ROW = cdcpb.Event_Row.create({ type: INITIALIZED, opType: UNKNOWN });
+const INITIALIZED_ROW = cdcpb.Event_Row.create({ type: INITIALIZED, opType: UNKNOWN });
 
 function rowToProto(change: CommittedChange | PrewrittenChange, withOldValues: boolean): cdcpb.Event_Row {
   const { key, startTs, value, oldValue, order } = change;
@@ -87,7 +87,7 @@ export function changeFromProto(row: cdcpb.Event_Row): CommittedChange {
 }
 
 /** Yields the messages for `events` in order, skipping the events of unknown registrations. */
-export function* messagesOf(
+export function* feedEventsToProto(
   events: readonly FeedEvent[],
   nameOf: (requestId: number) => WireRegistration | undefined,
 ): Generator<cdcpb.ChangeDataEvent> {
@@ -102,13 +102,13 @@ export function* messagesOf(
   for (const event of events) {
     if (event.kind === 'resolved') {
       if (pending.length > 0) yield message();
-      yield* timestampsOf(event, nameOf);
+      yield* resolvedTsMessages(event, nameOf);
       continue;
     }
     const name = nameOf(event.requestId);
     if (name === undefined) continue;
     if (event.kind !== 'changes' && event.kind !== 'prewritten' && event.kind !== 'rows') {
-      pending.push(eventOf(name, contentsOf(event)));
+      pending.push(newRegionEvent(name, eventPayloadToProto(event)));
       continue;
     }
     const $case = event.kind === 'prewritten' ? 'prewritten' : 'entries';
@@ -120,26 +120,26 @@ export function* messagesOf(
     for (const row of rows) {
       entries.push(row);
       sizeBytes += ROW_OVERHEAD + row.key.length + row.value.length + row.oldValue.length;
-      if (sizeBytes < MESSAGE_BYTES) continue;
-      pending.push(eventOf(name, { $case, value: { entries } }));
+      if (sizeBytes < TARGET_MESSAGE_BYTES) continue;
+      pending.push(newRegionEvent(name, { $case, value: { entries } }));
       entries = [];
       yield message();
     }
-    if (entries.length > 0) pending.push(eventOf(name, { $case, value: { entries } }));
+    if (entries.length > 0) pending.push(newRegionEvent(name, { $case, value: { entries } }));
   }
   if (pending.length > 0) yield message();
 }
 
-function eventOf({ wireId, regionId }: WireRegistration, event: cdcpb.Event['event']): cdcpb.Event {
+function newRegionEvent({ wireId, regionId }: WireRegistration, event: cdcpb.Event['event']): cdcpb.Event {
   return { regionId: BigInt(regionId), index: 0n, requestId: wireId, event };
 }
 
-function contentsOf(
+function eventPayloadToProto(
   event: Exclude<FeedEvent, { kind: 'changes' | 'prewritten' | 'rows' | 'resolved' }>,
 ): cdcpb.Event['event'] {
   switch (event.kind) {
     case 'initialized':
-      return { $case: 'entries', value: { entries: [NO_ROW] } };
+      return { $case: 'entries', value: { entries: [INITIALIZED_ROW] } };
     case 'held-up': {
       const { transaction } = event;
       const txnInfo = transaction && { startTs: transaction.startTs, primary: keyToBytes(transaction.primary) };
@@ -155,7 +155,7 @@ function contentsOf(
 }
 
 /** One message for all regions of a request. */
-function* timestampsOf(
+function* resolvedTsMessages(
   { requestIds, ts }: Extract<FeedEvent, { kind: 'resolved' }>,
   nameOf: (requestId: number) => WireRegistration | undefined,
 ): Generator<cdcpb.ChangeDataEvent> {

@@ -10,11 +10,11 @@ import type { RequestContext } from '../../txn/kv-service.ts';
 import { contextToProto } from './basics.ts';
 
 /** The longest encoding of a key's length and a value's length. */
-const LENGTHS_BYTES = 10;
+const LENGTH_PREFIXES_BYTES = 10;
 
 export function ingestToProto(context: RequestContext, request: IngestRequest): kvrpcpb.IngestRequest {
   let bytes = 0;
-  for (const { key, value } of request.pairs) bytes += key.length + value.length + LENGTHS_BYTES;
+  for (const { key, value } of request.pairs) bytes += key.length + value.length + LENGTH_PREFIXES_BYTES;
   const writer = new ByteWriter(bytes);
   for (const { key, value } of request.pairs) writer.key(key).sizedBytes(value);
   const { asOf, areDistinct } = request;

@@ -7,7 +7,7 @@ import { type Key, keyFromBytes, keyToBytes, NO_TS, type Ts } from '../../../bas
 import { type deadlock, kvrpcpb } from '../../../base/rpc/index.ts';
 import type { KeyError, WriteConflictReason } from '../../mvcc/key-error.ts';
 import type { LockInfo, LockKind } from '../../mvcc/lock.ts';
-import { atMostUint32, keysFromBytes, NO_BYTES } from './basics.ts';
+import { clampToUint32, keysFromBytes, NO_BYTES } from './basics.ts';
 import { abortFromText, abortToText } from './tikv-aborts.ts';
 
 const LOCK_OPS: Readonly<Record<LockKind, kvrpcpb.Op>> = {
@@ -18,14 +18,16 @@ const LOCK_OPS: Readonly<Record<LockKind, kvrpcpb.Op>> = {
 };
 const LOCK_KINDS = new Map(Object.entries(LOCK_OPS).map(([kind, op]) => [op, kind as LockKind]));
 
-const REASONS: Readonly<Record<WriteConflictReason, kvrpcpb.WriteConflict_Reason>> = {
+const CONFLICT_REASONS_TO_PROTO: Readonly<Record<WriteConflictReason, kvrpcpb.WriteConflict_Reason>> = {
   optimistic: kvrpcpb.WriteConflict_Reason.Optimistic,
   'pessimistic-retry': kvrpcpb.WriteConflict_Reason.PessimisticRetry,
   'self-rolled-back': kvrpcpb.WriteConflict_Reason.SelfRolledBack,
   'rc-check-ts': kvrpcpb.WriteConflict_Reason.RcCheckTs,
   'lazy-uniqueness-check': kvrpcpb.WriteConflict_Reason.LazyUniquenessCheck,
 };
-const REASON_WORDS = new Map(Object.entries(REASONS).map(([word, reason]) => [reason, word as WriteConflictReason]));
+const CONFLICT_REASONS_FROM_PROTO = new Map(
+  Object.entries(CONFLICT_REASONS_TO_PROTO).map(([word, reason]) => [reason, word as WriteConflictReason]),
+);
 
 export function lockInfoToProto(lock: LockInfo): kvrpcpb.LockInfo {
   return {
@@ -50,21 +52,21 @@ export function lockInfoFromProto(lock: kvrpcpb.LockInfo): LockInfo {
     key: keyFromBytes(lock.key),
     primary: keyFromBytes(lock.primaryLock),
     startTs: lock.lockVersion as Ts,
-    ttlMs: atMostUint32(lock.lockTtl),
+    ttlMs: clampToUint32(lock.lockTtl),
     kind: LOCK_KINDS.get(lock.lockType) ?? 'lock',
     forUpdateTs: lock.lockForUpdateTs as Ts,
     minCommitTs: lock.minCommitTs as Ts,
-    txnSize: atMostUint32(lock.txnSize),
+    txnSize: clampToUint32(lock.txnSize),
     secondaries: lock.useAsyncCommit ? keysFromBytes(lock.secondaries) : undefined,
   };
 }
 
-const NO_TEXT = { retryable: '', abort: '' };
+const EMPTY_ERROR_STRINGS = { retryable: '', abort: '' };
 
 export function keyErrorToProto(error: KeyError): kvrpcpb.KeyError {
   switch (error.kind) {
     case 'key-is-locked':
-      return { ...NO_TEXT, locked: lockInfoToProto(error.lock) };
+      return { ...EMPTY_ERROR_STRINGS, locked: lockInfoToProto(error.lock) };
     case 'write-conflict': {
       const conflict = {
         startTs: error.startTs,
@@ -72,14 +74,14 @@ export function keyErrorToProto(error: KeyError): kvrpcpb.KeyError {
         key: keyToBytes(error.key),
         primary: keyToBytes(error.primary),
         conflictCommitTs: error.conflictCommitTs,
-        reason: REASONS[error.reason],
+        reason: CONFLICT_REASONS_TO_PROTO[error.reason],
       };
-      return { ...NO_TEXT, retryable: `write conflict (${error.reason})`, conflict };
+      return { ...EMPTY_ERROR_STRINGS, retryable: `write conflict (${error.reason})`, conflict };
     }
     case 'already-exist':
-      return { ...NO_TEXT, alreadyExist: { key: keyToBytes(error.key) } };
+      return { ...EMPTY_ERROR_STRINGS, alreadyExist: { key: keyToBytes(error.key) } };
     case 'deadlock':
-      return { ...NO_TEXT, deadlock: deadlockToProto(error) };
+      return { ...EMPTY_ERROR_STRINGS, deadlock: deadlockToProto(error) };
     case 'commit-ts-expired': {
       const commitTsExpired = {
         startTs: NO_TS,
@@ -87,24 +89,28 @@ export function keyErrorToProto(error: KeyError): kvrpcpb.KeyError {
         key: keyToBytes(error.key),
         minCommitTs: error.minCommitTs,
       };
-      return { ...NO_TEXT, commitTsExpired };
+      return { ...EMPTY_ERROR_STRINGS, commitTsExpired };
     }
     case 'commit-ts-too-large':
-      return { ...NO_TEXT, commitTsTooLarge: { commitTs: error.minCommitTs } };
+      return { ...EMPTY_ERROR_STRINGS, commitTsTooLarge: { commitTs: error.minCommitTs } };
     case 'txn-not-found':
-      return { ...NO_TEXT, txnNotFound: { startTs: error.startTs, primaryKey: keyToBytes(error.primary) } };
+      return { ...EMPTY_ERROR_STRINGS, txnNotFound: { startTs: error.startTs, primaryKey: keyToBytes(error.primary) } };
     case 'txn-lock-not-found':
-      return { ...NO_TEXT, retryable: 'no lock of the transaction', txnLockNotFound: { key: keyToBytes(error.key) } };
+      return {
+        ...EMPTY_ERROR_STRINGS,
+        retryable: 'no lock of the transaction',
+        txnLockNotFound: { key: keyToBytes(error.key) },
+      };
     case 'primary-mismatch':
-      return { ...NO_TEXT, primaryMismatch: { lockInfo: lockInfoToProto(error.lock) } };
+      return { ...EMPTY_ERROR_STRINGS, primaryMismatch: { lockInfo: lockInfoToProto(error.lock) } };
     case 'assertion-failed': {
       const assertion = error.assertion === 'exist' ? kvrpcpb.Assertion.Exist : kvrpcpb.Assertion.NotExist;
       const key = keyToBytes(error.key);
       const assertionFailed = { startTs: 0n, key, assertion, existingStartTs: 0n, existingCommitTs: 0n };
-      return { ...NO_TEXT, assertionFailed };
+      return { ...EMPTY_ERROR_STRINGS, assertionFailed };
     }
     default:
-      return aborted(error);
+      return abortErrorToProto(error);
   }
 }
 
@@ -125,7 +131,7 @@ function deadlockToProto({ key, lockTs, waitChain }: Deadlock): kvrpcpb.Deadlock
 }
 
 /** Converts an error that has no field of its own. */
-function aborted(error: KeyError): kvrpcpb.KeyError {
+function abortErrorToProto(error: KeyError): kvrpcpb.KeyError {
   const abortDetail: kvrpcpb.AbortDetail = {
     kind: error.kind,
     key: 'key' in error ? keyToBytes(error.key) : NO_BYTES,
@@ -156,7 +162,7 @@ export function keyErrorFromProto(error: kvrpcpb.KeyError): KeyError {
       startTs: conflict.startTs as Ts,
       conflictStartTs: conflict.conflictTs as Ts,
       conflictCommitTs: conflict.conflictCommitTs as Ts,
-      reason: REASON_WORDS.get(conflict.reason) ?? 'optimistic',
+      reason: CONFLICT_REASONS_FROM_PROTO.get(conflict.reason) ?? 'optimistic',
     };
   }
   if (error.alreadyExist !== undefined) return { kind: 'already-exist', key: keyFromBytes(error.alreadyExist.key) };
@@ -165,10 +171,10 @@ export function keyErrorFromProto(error: kvrpcpb.KeyError): KeyError {
     const chain = waitChain.map(({ txn }) => txn as Ts);
     return { kind: 'deadlock', key: keyFromBytes(lockKey), lockTs: lockTs as Ts, waitChain: chain };
   }
-  return rarerError(error);
+  return uncommonErrorFromProto(error);
 }
 
-function rarerError(error: kvrpcpb.KeyError): KeyError {
+function uncommonErrorFromProto(error: kvrpcpb.KeyError): KeyError {
   const { commitTsExpired, commitTsTooLarge, txnNotFound, txnLockNotFound, primaryMismatch, assertionFailed } = error;
   if (commitTsExpired !== undefined) {
     const { key, minCommitTs, attemptedCommitTs } = commitTsExpired;

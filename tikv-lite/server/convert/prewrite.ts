@@ -2,25 +2,27 @@
 
 import { keyFromBytes, keyToBytes, type Ts } from '../../../base/index.ts';
 import { kvrpcpb } from '../../../base/rpc/index.ts';
-import { ownBytes } from '../../../pd/rpc/index.ts';
+import { copyOutOfFrame } from '../../../pd/rpc/index.ts';
 import type { FlushRequest } from '../../mvcc/commands/flush.ts';
 import type { Mutation, PessimisticAction, PrewriteRequest } from '../../mvcc/commands/prewrite.ts';
 import type { MutationOp } from '../../mvcc/lock.ts';
 import type { RequestContext } from '../../txn/kv-service.ts';
-import { atMostUint32, contextToProto, keysFromBytes, NO_BYTES, ttlToProto } from './basics.ts';
+import { clampToUint32, contextToProto, keysFromBytes, NO_BYTES, ttlToProto } from './basics.ts';
 import { rangeReadFromProto, rangeReadToProto } from './range-locks.ts';
 
-const OPS: Readonly<Record<MutationOp, kvrpcpb.Op>> = {
+const MUTATION_OPS_TO_PROTO: Readonly<Record<MutationOp, kvrpcpb.Op>> = {
   put: kvrpcpb.Op.Put,
   delete: kvrpcpb.Op.Del,
   lock: kvrpcpb.Op.Lock,
   insert: kvrpcpb.Op.Insert,
   'check-not-exists': kvrpcpb.Op.CheckNotExists,
 };
-const OP_WORDS = new Map(Object.entries(OPS).map(([word, op]) => [op, word as MutationOp]));
+const MUTATION_OPS_FROM_PROTO = new Map(
+  Object.entries(MUTATION_OPS_TO_PROTO).map(([word, op]) => [op, word as MutationOp]),
+);
 const ACTIONS: readonly PessimisticAction[] = ['skip-check', 'pessimistic-check', 'constraint-check'];
 const ASSERTIONS = [undefined, 'exist', 'not-exist'] as const;
-const LEVELS = ['off', 'fast', 'strict'] as const;
+const ASSERTION_LEVELS = ['off', 'fast', 'strict'] as const;
 
 /** Returns an error message if the request is invalid. */
 export function prewriteFromProto(request: kvrpcpb.PrewriteRequest): PrewriteRequest | string {
@@ -31,7 +33,7 @@ export function prewriteFromProto(request: kvrpcpb.PrewriteRequest): PrewriteReq
   }
   const mutations: Mutation[] = [];
   for (const [at, mutation] of request.mutations.entries()) {
-    const op = OP_WORDS.get(mutation.op);
+    const op = MUTATION_OPS_FROM_PROTO.get(mutation.op);
     if (op === undefined) return `unsupported operation ${mutation.op} in a prewrite`;
     // The spread comes last, because V8 is slow to add properties after one.
     mutations.push({
@@ -44,30 +46,30 @@ export function prewriteFromProto(request: kvrpcpb.PrewriteRequest): PrewriteReq
     mutations,
     primary: keyFromBytes(request.primaryLock),
     startTs: request.startVersion as Ts,
-    lockTtlMs: atMostUint32(request.lockTtl),
+    lockTtlMs: clampToUint32(request.lockTtl),
     forUpdateTs: request.forUpdateTs as Ts,
-    txnSize: atMostUint32(request.txnSize),
+    txnSize: clampToUint32(request.txnSize),
     minCommitTs: request.minCommitTs as Ts,
     maxCommitTs: request.maxCommitTs as Ts,
     secondaries: request.useAsyncCommit ? keysFromBytes(request.secondaries) : undefined,
     tryOnePc: request.tryOnePc,
     skipConstraintCheck: request.skipConstraintCheck,
     isRetryRequest: request.context?.isRetryRequest === true,
-    assertionLevel: LEVELS[request.assertionLevel] ?? 'off',
+    assertionLevel: ASSERTION_LEVELS[request.assertionLevel] ?? 'off',
     reads: request.reads.length === 0 ? undefined : request.reads.map(rangeReadFromProto),
   };
 }
 
 /** Generations take four bytes in a lock. */
-const MAX_GENERATION = 0xffff_ffffn;
+const MAX_FLUSH_GENERATION = 0xffff_ffffn;
 
 /** Returns an error message if the request is invalid. */
 export function flushFromProto(request: kvrpcpb.FlushRequest): FlushRequest | string {
   const { generation } = request;
-  if (generation === 0n || generation > MAX_GENERATION) return `invalid generation ${generation} in a flush`;
+  if (generation === 0n || generation > MAX_FLUSH_GENERATION) return `invalid generation ${generation} in a flush`;
   const mutations: Mutation[] = [];
   for (const mutation of request.mutations) {
-    const op = OP_WORDS.get(mutation.op);
+    const op = MUTATION_OPS_FROM_PROTO.get(mutation.op);
     if (op === undefined) return `unsupported operation ${mutation.op} in a flush`;
     mutations.push(mutationFromProto(op, mutation));
   }
@@ -75,9 +77,9 @@ export function flushFromProto(request: kvrpcpb.FlushRequest): FlushRequest | st
     mutations,
     primary: keyFromBytes(request.primaryKey),
     startTs: request.startTs as Ts,
-    lockTtlMs: atMostUint32(request.lockTtl),
+    lockTtlMs: clampToUint32(request.lockTtl),
     generation: Number(generation),
-    assertionLevel: LEVELS[request.assertionLevel] ?? 'off',
+    assertionLevel: ASSERTION_LEVELS[request.assertionLevel] ?? 'off',
   };
 }
 
@@ -90,7 +92,7 @@ export function flushToProto(context: RequestContext, request: FlushRequest): kv
     minCommitTs: request.startTs + 1n,
     generation: BigInt(request.generation),
     lockTtl: ttlToProto(request.lockTtlMs),
-    assertionLevel: LEVELS.indexOf(request.assertionLevel) as kvrpcpb.AssertionLevel,
+    assertionLevel: ASSERTION_LEVELS.indexOf(request.assertionLevel) as kvrpcpb.AssertionLevel,
   };
 }
 
@@ -115,7 +117,7 @@ export function prewriteToProto(context: RequestContext, request: PrewriteReques
     secondaries: secondaries === undefined ? [] : secondaries.map(keyToBytes),
     tryOnePc: request.tryOnePc,
     maxCommitTs: request.maxCommitTs,
-    assertionLevel: LEVELS.indexOf(request.assertionLevel ?? 'off') as kvrpcpb.AssertionLevel,
+    assertionLevel: ASSERTION_LEVELS.indexOf(request.assertionLevel ?? 'off') as kvrpcpb.AssertionLevel,
     forUpdateTsConstraints,
     txnFileChunks: [],
     reads: request.reads?.map(rangeReadToProto) ?? [],
@@ -130,7 +132,7 @@ function mutationFromProto(op: MutationOp, { key, value, statementOrder, asserti
   return {
     op,
     key: keyFromBytes(key),
-    value: op === 'put' || op === 'insert' ? ownBytes(value) : undefined,
+    value: op === 'put' || op === 'insert' ? copyOutOfFrame(value) : undefined,
     order: statementOrder === 0n ? undefined : Number(statementOrder),
     assertion: ASSERTIONS[assertion],
   };
@@ -138,7 +140,7 @@ function mutationFromProto(op: MutationOp, { key, value, statementOrder, asserti
 
 function mutationToProto(mutation: Mutation): kvrpcpb.Mutation {
   return {
-    op: OPS[mutation.op],
+    op: MUTATION_OPS_TO_PROTO[mutation.op],
     key: keyToBytes(mutation.key),
     value: mutation.value ?? NO_BYTES,
     assertion: ASSERTIONS.indexOf(mutation.assertion) as kvrpcpb.Assertion,

@@ -31,7 +31,7 @@ const WIRE_SIGNALS = {
 } as const satisfies Readonly<
   Record<Exclude<PeerSignal, 'tombstone' | 'merged' | 'replica-hash'>, raft_serverpb.ExtraMessageType>
 >;
-const SIGNALS = new Map(
+const PEER_SIGNALS_FROM_PROTO = new Map(
   Object.entries(WIRE_SIGNALS).map(([signal, wire]) => [wire as number, signal as keyof typeof WIRE_SIGNALS]),
 );
 const NO_BYTES = new Uint8Array(0);
@@ -52,7 +52,7 @@ export function regionMessageToProto(message: RegionMessage): raft_serverpb.Raft
       signal === undefined || signal === 'tombstone' || signal === 'merged' || signal === 'replica-hash'
         ? undefined
         : raft_serverpb.ExtraMessage.create({ type: WIRE_SIGNALS[signal], checkPeers: members.map(peerToProto) }),
-    extraCtx: message.committed === undefined ? NO_BYTES : committedToBytes(message.committed),
+    extraCtx: message.committed === undefined ? NO_BYTES : entryIdToBytes(message.committed),
     health: message.health && healthToProto(message.health),
     replicaHash: hash && { checkId: BigInt(hash.checkId), digest: hash.digest ?? '' },
   };
@@ -75,7 +75,7 @@ export function regionMessageFromProto(message: raft_serverpb.RaftMessage): Regi
     ...(signal === 'merged' && message.mergeTarget && { mergeTarget: regionFromProto(message.mergeTarget) }),
     ...(signal === 'check-stale-peer-response' && { members: message.extraMsg?.checkPeers.map(peerFromProto) }),
     ...((signal === 'check-stale-peer-response' || signal === 'tombstone') && {
-      committed: committedFromBytes(message.extraCtx),
+      committed: entryIdFromBytes(message.extraCtx),
     }),
     ...(message.health && { health: healthFromProto(message.health) }),
     ...(hash && { hash: { checkId: Number(hash.checkId), digest: hash.digest === '' ? undefined : hash.digest } }),
@@ -96,17 +96,17 @@ function healthFromProto({ trouble, hasPd, isFull, syncMs }: raft_serverpb.Healt
 }
 
 /** A Shoal extension for which TiKV's message has no field: index and term as big-endian numbers. */
-const COMMITTED_BYTES = 16;
+const ENTRY_ID_BYTES = 16;
 
-function committedToBytes({ index, term }: EntryId): Buffer {
-  const bytes = Buffer.alloc(COMMITTED_BYTES);
+function entryIdToBytes({ index, term }: EntryId): Buffer {
+  const bytes = Buffer.alloc(ENTRY_ID_BYTES);
   bytes.writeBigUInt64BE(BigInt(index), 0);
   bytes.writeBigUInt64BE(BigInt(term), 8);
   return bytes;
 }
 
-function committedFromBytes(bytes: Uint8Array): EntryId | undefined {
-  if (bytes.byteLength !== COMMITTED_BYTES) return undefined;
+function entryIdFromBytes(bytes: Uint8Array): EntryId | undefined {
+  if (bytes.byteLength !== ENTRY_ID_BYTES) return undefined;
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   return { index: Number(buffer.readBigUInt64BE(0)), term: Number(buffer.readBigUInt64BE(8)) };
 }
@@ -115,5 +115,5 @@ function signalFromProto(message: raft_serverpb.RaftMessage): PeerSignal | undef
   if (message.isTombstone) return 'tombstone';
   if (message.replicaHash !== undefined) return 'replica-hash';
   if (message.mergeTarget !== undefined) return 'merged';
-  return message.extraMsg === undefined ? undefined : SIGNALS.get(message.extraMsg.type);
+  return message.extraMsg === undefined ? undefined : PEER_SIGNALS_FROM_PROTO.get(message.extraMsg.type);
 }

@@ -7,10 +7,10 @@ import { RegionError, type RegionErrorDetails, type RegionErrorKind } from '../.
 import { NO_BYTES } from './basics.ts';
 
 export function regionErrorToProto(error: RegionError): errorpb.Error {
-  return { message: error.message, ...detailOf(error) };
+  return { message: error.message, ...detailsToProto(error) };
 }
 
-function detailOf({ kind, regionId: id, details, message }: RegionError): Partial<errorpb.Error> {
+function detailsToProto({ kind, regionId: id, details, message }: RegionError): Partial<errorpb.Error> {
   const regionId = BigInt(id);
   switch (kind) {
     case 'not-leader': {
@@ -58,7 +58,7 @@ function detailOf({ kind, regionId: id, details, message }: RegionError): Partia
 }
 
 /** The region error kind of each errorpb field. */
-const FIELDS: readonly (readonly [keyof errorpb.Error, RegionErrorKind])[] = [
+const ERROR_KINDS_BY_FIELD: readonly (readonly [keyof errorpb.Error, RegionErrorKind])[] = [
   ['notLeader', 'not-leader'],
   ['epochNotMatch', 'epoch-not-match'],
   ['regionNotFound', 'region-not-found'],
@@ -79,7 +79,7 @@ const FIELDS: readonly (readonly [keyof errorpb.Error, RegionErrorKind])[] = [
 
 /** An unknown error is treated as 'server-is-busy'. */
 export function regionErrorFromProto(error: errorpb.Error, regionId: RegionId): RegionError {
-  const kind = FIELDS.find(([field]) => error[field] !== undefined)?.[1] ?? 'server-is-busy';
+  const kind = ERROR_KINDS_BY_FIELD.find(([field]) => error[field] !== undefined)?.[1] ?? 'server-is-busy';
   return new RegionError(kind, regionId, error.message || error.serverIsBusy?.reason || kind, detailsFromProto(error));
 }
 

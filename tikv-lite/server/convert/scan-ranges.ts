@@ -6,7 +6,7 @@ import { rangeFromProto } from '../../../pd/rpc/index.ts';
 import { readTsOf } from '../../mvcc/read.ts';
 import type { RequestContext } from '../../txn/kv-service.ts';
 import type { ScanRangesReply, ScanRangesRequest } from '../../txn/scan-ranges.ts';
-import { bypassOf, contextToProto, rangeToProto } from './basics.ts';
+import { bypassedLocksOf, contextToProto, rangeToProto } from './basics.ts';
 import { modeFromProto, modeToProto } from './range-locks.ts';
 
 export function scanRangesToProto(context: RequestContext, request: ScanRangesRequest): kvrpcpb.ScanRangesRequest {
@@ -27,7 +27,7 @@ export function scanRangesFromProto(request: kvrpcpb.ScanRangesRequest): ScanRan
     at: readTsOf(request.version as Ts),
     limit: request.limit,
     reverse: request.reverse,
-    bypass: bypassOf(request.context),
+    bypass: bypassedLocksOf(request.context),
     lookup: request.lookup,
     lock: request.lock && { startTs: request.lock.startVersion as Ts, mode: modeFromProto(request.lock.mode) },
   };

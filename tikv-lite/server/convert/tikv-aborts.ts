@@ -33,20 +33,20 @@ export function abortToText(error: KeyError): string | undefined {
     case 'key-too-large':
       return `Error(KeyTooLarge { size: ${error.sizeBytes}, limit: ${error.maxBytes} })`;
     case 'committed':
-      return mvccText('Committed', `commit_ts: TimeStamp(${error.commitTs}), ${keyText(error.key)}`);
+      return formatMvccError('Committed', `commit_ts: TimeStamp(${error.commitTs}), ${formatKey(error.key)}`);
     case 'pessimistic-lock-not-found':
-      return mvccText('PessimisticLockNotFound', `${keyText(error.key)}, reason: LockMissingAmendFail`);
+      return formatMvccError('PessimisticLockNotFound', `${formatKey(error.key)}, reason: LockMissingAmendFail`);
     case 'pessimistic-lock-rolled-back':
-      return mvccText('PessimisticLockRolledBack', keyText(error.key));
+      return formatMvccError('PessimisticLockRolledBack', formatKey(error.key));
     default:
       return undefined;
   }
 }
 
-function mvccText(name: string, fields: string): string {
+function formatMvccError(name: string, fields: string): string {
   return `Error(Txn(Error(Mvcc(Error(${name} { start_ts: TimeStamp(0), ${fields} })))))`;
 }
 
-function keyText(key: Key): string {
+function formatKey(key: Key): string {
   return `key: [${keyToBytes(key).join(', ')}]`;
 }

@@ -6,9 +6,9 @@ import type { TxnStatus } from '../../mvcc/commands/check-txn-status.ts';
 import type { LockInfo } from '../../mvcc/lock.ts';
 import { lockInfoFromProto, lockInfoToProto } from './key-error.ts';
 
-type ActionWord = Exclude<TxnStatus, { kind: 'committed' }>['action'];
+type TxnStatusAction = Exclude<TxnStatus, { kind: 'committed' }>['action'];
 
-const ACTIONS: Readonly<Record<ActionWord, kvrpcpb.Action>> = {
+const ACTIONS: Readonly<Record<TxnStatusAction, kvrpcpb.Action>> = {
   'no-action': kvrpcpb.Action.NoAction,
   'ttl-expire-rollback': kvrpcpb.Action.TTLExpireRollback,
   'lock-not-exist-rollback': kvrpcpb.Action.LockNotExistRollback,
@@ -31,7 +31,8 @@ export function txnStatusFromProto(reply: kvrpcpb.CheckTxnStatusResponse, primar
   if (reply.commitVersion > 0n) return { kind: 'committed', commitTs: reply.commitVersion as Ts };
   if (reply.lockTtl > 0n || reply.lockInfo !== undefined) {
     const isPushed = reply.action === kvrpcpb.Action.MinCommitTSPushed;
-    const lock = reply.lockInfo === undefined ? bareLock(reply, primary, lockTs) : lockInfoFromProto(reply.lockInfo);
+    const lock =
+      reply.lockInfo === undefined ? minimalLockInfo(reply, primary, lockTs) : lockInfoFromProto(reply.lockInfo);
     return { kind: 'alive', action: isPushed ? 'min-commit-ts-pushed' : 'no-action', lock };
   }
   switch (reply.action) {
@@ -48,7 +49,7 @@ export function txnStatusFromProto(reply: kvrpcpb.CheckTxnStatusResponse, primar
   }
 }
 
-function bareLock(reply: kvrpcpb.CheckTxnStatusResponse, primary: Key, lockTs: Ts): LockInfo {
+function minimalLockInfo(reply: kvrpcpb.CheckTxnStatusResponse, primary: Key, lockTs: Ts): LockInfo {
   return {
     key: primary,
     primary,

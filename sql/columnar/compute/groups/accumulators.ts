@@ -8,8 +8,8 @@ import { isVolatile, sameExpression } from '../../../planning/plan/expressions.t
 import type { KernelWriter } from '../kernel.ts';
 import type { ColumnShape } from '../number-rows.ts';
 import type { ComputedColumn } from '../pipeline/buffers.ts';
-import { isNull, type Term, type TermWriter } from '../term.ts';
-import type { Wide } from '../wide/limb-code.ts';
+import { type CompiledTerm, isNull, type TermWriter } from '../term.ts';
+import type { WideNumberTerm } from '../wide/limb-code.ts';
 import type { KeyColumn, KeyTable } from './key-table.ts';
 
 export const GROUP_NUMBER: ColumnShape = { form: { kind: 'int' }, nullable: false, least: 0, greatest: 2 ** 30 };
@@ -58,7 +58,7 @@ export class Accumulators {
   /** The statements that update the accumulators. They run after the group has been found. */
   readonly updates: string[] = [];
   readonly #states: ByExpressions;
-  readonly #written = new ByExpressions();
+  readonly #emittedUpdates = new ByExpressions();
 
   /** `states` holds the accumulators for all loops of the pipeline. */
   constructor(row: GroupedRow, states: ByExpressions) {
@@ -69,7 +69,7 @@ export class Accumulators {
   /** Returns the state for a purpose. `make` creates it once, and `update` generates its statements once per loop. */
   state<T>(purpose: string, args: readonly Expression[], make: () => T, update: (state: T) => string): T {
     const state = this.#states.get(purpose, args, make);
-    this.#written.get(purpose, args, () => this.updates.push(update(state)));
+    this.#emittedUpdates.get(purpose, args, () => this.updates.push(update(state)));
     return state;
   }
 
@@ -89,7 +89,7 @@ export class Accumulators {
   }
 
   /** Compiles an argument. Integers and decimals become limbs, of which small ones have only one. */
-  operand(arg: Expression): Term | Wide {
+  operand(arg: Expression): CompiledTerm | WideNumberTerm {
     const { operands, terms } = this.row;
     const isExact = arg.type.class === 'int' || arg.type.class === 'decimal';
     return operands.get('operand', [arg], () => (isExact ? terms.wide(arg) : terms.termOrWide(arg)));
@@ -107,12 +107,12 @@ export class Accumulators {
   }
 }
 
-export function isNullCode(operand: Term | Wide): string {
+export function isNullCode(operand: CompiledTerm | WideNumberTerm): string {
   return 'limbs' in operand ? operand.isNull : isNull(operand);
 }
 
 /** Returns statements that run only if none of the operands is NULL. */
-export function unlessNull(operands: readonly (Term | Wide)[], statements: string): string {
+export function unlessNull(operands: readonly (CompiledTerm | WideNumberTerm)[], statements: string): string {
   const tests = operands.map(isNullCode).filter((code) => code !== 'false');
   return tests.length === 0 ? statements : `if (!(${tests.join(' || ')})) { ${statements} }`;
 }

@@ -9,30 +9,30 @@ import {
 } from '../../../../engine/index.ts';
 import { writeLimbs } from '../../storage/limbs.ts';
 import type { NumberForm } from '../../storage/number-form.ts';
-import { boxOf, flooredInteger, NO_ID } from '../form.ts';
+import { flooredInteger, NO_ID, valueDecoderFor } from '../form.ts';
 import { boundsIn, type NumberColumn } from '../number-rows.ts';
 import type { ComputedColumn } from '../pipeline/buffers.ts';
-import { divisionOf } from '../terms/numbers.ts';
-import { EXACT, magnitudeOf, UNBOUND } from '../terms/term-code.ts';
-import { LIMB } from '../wide/limb-code.ts';
+import { describeDecimalDivision } from '../terms/numbers.ts';
+import { MAX_EXACT_INTEGER, magnitudeOf, UNBOUNDED_RANGE } from '../terms/term-code.ts';
+import { LIMB_BASE } from '../wide/limb-code.ts';
 import { MAX_DIVIDEND } from '../wide/long-division.ts';
-import { WideList } from '../wide/wide-pool.ts';
+import { WideNumberList } from '../wide/wide-pool.ts';
 
 /** An integer for each row: the sum of its limbs times powers of 2^32, and of its carry. NaN in a limb means NULL. */
-export interface Integers {
+export interface MultiLimbIntegers {
   readonly count: number;
   readonly form: NumberForm;
   readonly limbs: readonly Float64Array[];
   readonly carries?: ReadonlyMap<number, bigint>;
 }
 
-function bigintAt({ limbs, carries }: Integers, row: number): bigint {
+function bigintAt({ limbs, carries }: MultiLimbIntegers, row: number): bigint {
   return limbs.reduceRight((high, limb) => (high << 32n) + BigInt(limb[row]!), 0n) + (carries?.get(row) ?? 0n);
 }
 
 /** The result may share the array of a single limb. `magnitude` is about the greatest absolute value. */
 export function exactColumn(
-  integers: Integers,
+  integers: MultiLimbIntegers,
   memory: MemoryTracker,
 ): ComputedColumn & { readonly magnitude: number } {
   const { count, form, limbs, carries = new Map() } = integers;
@@ -41,13 +41,13 @@ export function exactColumn(
     memory.consume(8 * count);
     values = values.slice(0, count);
     for (const limb of limbs.slice(0, -1).reverse())
-      for (let row = 0; row < count; row++) values[row] = values[row]! * LIMB + limb[row]!;
+      for (let row = 0; row < count; row++) values[row] = values[row]! * LIMB_BASE + limb[row]!;
     for (const row of carries.keys()) values[row] = Number(bigintAt(integers, row));
   }
   const { least, greatest, hasNull: nullable } = boundsIn(values, count);
   const magnitude = Math.max(0, -least, greatest);
-  if (magnitude <= EXACT) return { shape: { form, nullable, least, greatest }, values, magnitude };
-  const list = new WideList(
+  if (magnitude <= MAX_EXACT_INTEGER) return { shape: { form, nullable, least, greatest }, values, magnitude };
+  const list = new WideNumberList(
     { form, limbCount: Math.ceil((Math.log2(magnitude) + 1.1) / 32), isUnsigned: false },
     memory,
   );
@@ -60,8 +60,8 @@ export function exactColumn(
     else {
       for (let k = 0, carry = 0; k < list.limbCount; k++) {
         const limb = (k < limbs.length ? limbs[k]![row]! : 0) + carry;
-        carry = Math.floor(limb / LIMB);
-        list.limbs[at + k] = limb - carry * LIMB;
+        carry = Math.floor(limb / LIMB_BASE);
+        list.limbs[at + k] = limb - carry * LIMB_BASE;
       }
     }
   }
@@ -73,16 +73,16 @@ export function exactColumn(
 }
 
 /** Splits a column of integers or decimals into limbs that can be summed over all its rows. A NULL becomes 0 or NaN. */
-export function integersOf(
+export function splitColumnIntoLimbs(
   { shape, values }: ComputedColumn,
   type: FieldType,
   count: number,
   memory: MemoryTracker,
-): Omit<Integers, 'limbs'> & { readonly limbs: readonly NumberColumn[] } {
+): Omit<MultiLimbIntegers, 'limbs'> & { readonly limbs: readonly NumberColumn[] } {
   const form = { kind: 'decimal', scale: type.class === 'decimal' ? computedScaleOf(type) : 0 } as const;
   const isSame = shape.form.kind === 'int' || (shape.form.kind === 'decimal' && shape.form.scale === form.scale);
   if (isSame && magnitudeOf(shape) * count <= MAX_DIVIDEND) return { count, form, limbs: [values] };
-  const box = boxOf(shape.form);
+  const box = valueDecoderFor(shape.form);
   const limbs: Float64Array[] = [];
   for (let row = 0; row < count; row++) {
     const value = box(values[row]!);
@@ -111,14 +111,14 @@ export function averagesOf(
   const values = new Float64Array(count);
   if (type.class === 'real') {
     for (let row = 0; row < count; row++) values[row] = sums[row]! / counts[row]!;
-    return { shape: { form: { kind: 'real' }, nullable: true, ...UNBOUND }, values };
+    return { shape: { form: { kind: 'real' }, nullable: true, ...UNBOUNDED_RANGE }, values };
   }
   const division =
     form.kind === 'decimal'
-      ? divisionOf([form.scale, 0], summed.class === 'decimal' ? summed.scale : 0, type)
+      ? describeDecimalDivision([form.scale, 0], summed.class === 'decimal' ? summed.scale : 0, type)
       : undefined;
   const factor = division?.digits === computedScaleOf(type) ? 10 ** division.shift : Number.NaN;
-  const [box, carries] = [boxOf(form), new Map<number, bigint>()];
+  const [box, carries] = [valueDecoderFor(form), new Map<number, bigint>()];
   let scale = computedScaleOf(type);
   for (let row = 0; row < count; row++) {
     const sum = sums[row]!;
@@ -134,15 +134,15 @@ export function averagesOf(
       scale = exact.scale;
       if (typeof exact.coefficient === 'number') values[row] = exact.coefficient;
       else {
-        memory.consume(CARRY_BYTES);
+        memory.consume(BIGINT_MAP_ENTRY_BYTES);
         carries.set(row, exact.coefficient);
       }
     }
   }
   const averages = exactColumn({ count, form: { kind: 'decimal', scale }, limbs: [values], carries }, memory);
-  memory.release(CARRY_BYTES * carries.size);
+  memory.release(BIGINT_MAP_ENTRY_BYTES * carries.size);
   return averages;
 }
 
 /** The approximate size of a bigint in a Map. */
-export const CARRY_BYTES = 80;
+export const BIGINT_MAP_ENTRY_BYTES = 80;

@@ -7,26 +7,33 @@ import {
   type MemoryTracker,
 } from '../../../../engine/index.ts';
 import { NO_ID, Unsupported } from '../form.ts';
-import { NumberRows, shapeOf } from '../number-rows.ts';
+import { NumericRowBuffer, shapeOf } from '../number-rows.ts';
 import type { ComputedColumn } from '../pipeline/buffers.ts';
-import { hasAllDigits, type Term } from '../terms/term-code.ts';
-import { idComparator, ranksOf } from '../text/ranks.ts';
+import { type CompiledTerm, hasAllDigits } from '../terms/term-code.ts';
+import { idComparator, sortRanksOf } from '../text/ranks.ts';
 import { type TextOrder, textOrderOf } from '../text/text-order.ts';
 import { TextList, TextPool } from '../text/text-pool.ts';
-import { approximation, evaluated, LIMB, normalized, type Wide, wideOfTerm } from '../wide/limb-code.ts';
+import {
+  doubleApproximationCode,
+  emitSetupStatements,
+  LIMB_BASE,
+  normalizeLimbs,
+  type WideNumberTerm,
+  wideOfTerm,
+} from '../wide/limb-code.ts';
 import { WidePool } from '../wide/wide-pool.ts';
 import { type Accumulators, GROUP_NUMBER, type GroupResult, unlessNull } from './accumulators.ts';
 import { exactColumn } from './exact-results.ts';
 import type { KeyColumn } from './key-table.ts';
 
 /** Computes MIN, MAX, or ANY_VALUE (the first value that is not NULL). */
-export function extremeOf(states: Accumulators, name: string, arg: Expression): GroupResult {
+export function compileMinMax(states: Accumulators, name: string, arg: Expression): GroupResult {
   const { writer, terms, operands } = states.row;
   // MIN and MAX pad their result to the declared scale.
   const isPadded = name !== 'any_value' && (hasAllDigits(arg) || arg.type.computedScale === undefined);
   const value = operands.get(`extreme ${isPadded}`, [arg], () => (isPadded ? terms.termOrWide(arg) : terms.value(arg)));
   const sign = name === 'min' ? '<' : '>';
-  if ('limbs' in value) return wideExtreme(states, name, arg, value);
+  if ('limbs' in value) return compileWideMinMax(states, name, arg, value);
   const { form, code } = value;
   if (form.kind !== 'id') {
     const update = (column: KeyColumn): string => {
@@ -41,12 +48,12 @@ export function extremeOf(states: Accumulators, name: string, arg: Expression): 
   }
   const { values } = form;
   if (name !== 'any_value' && values instanceof WidePool)
-    return wideExtreme(states, name, arg, wideOfTerm(writer, value)!);
+    return compileWideMinMax(states, name, arg, wideOfTerm(writer, value)!);
   const isCopied = name !== 'any_value' && values instanceof TextPool && values.size === Number.POSITIVE_INFINITY;
-  const make = (): { readonly column: KeyColumn<Int32Array>; readonly copies: TextExtreme | undefined } => ({
+  const make = (): { readonly column: KeyColumn<Int32Array>; readonly copies: StringMinMax | undefined } => ({
     column: states.row.table.addColumn(Int32Array, 1, NO_ID),
     copies: isCopied
-      ? new TextExtreme(values, textOrderOf(arg.type), name === 'min' ? -1 : 1, states.row.memory)
+      ? new StringMinMax(values, textOrderOf(arg.type), name === 'min' ? -1 : 1, states.row.memory)
       : undefined,
   });
   const { column, copies } = states.state(name, [arg], make, (state) => {
@@ -69,16 +76,16 @@ export function extremeOf(states: Accumulators, name: string, arg: Expression): 
 }
 
 /** Keeps a copy of each string that was the best of its group so far, so that its block need not be read again. */
-class TextExtreme extends TextList {
+class StringMinMax extends TextList {
   readonly #source: TextPool;
   readonly #order: TextOrder;
-  readonly #sign: number;
+  readonly #comparisonSign: number;
 
   constructor(source: TextPool, order: TextOrder, sign: number, memory: MemoryTracker) {
     super(order.isBinary, memory);
     this.#source = source;
     this.#order = order;
-    this.#sign = sign;
+    this.#comparisonSign = sign;
   }
 
   /** Returns the copy `best`, or a new copy of the source's string if that is better. */
@@ -86,21 +93,21 @@ class TextExtreme extends TextList {
     const run = this.#source.runOf(id);
     if (best >= 0) {
       const own = this.runOf(best);
-      if (this.#order.compare(run, id - run.first, own, best - own.first) * this.#sign <= 0) return best;
+      if (this.#order.compare(run, id - run.first, own, best - own.first) * this.#comparisonSign <= 0) return best;
     }
     return this.append(run, id - run.first);
   }
 }
 
 /** More than the relative error of a wide number as a double. */
-const ROUNDING = 2 ** -48;
+const MAX_RELATIVE_ERROR = 2 ** -48;
 
-function wideExtreme(states: Accumulators, name: string, arg: Expression, value: Wide): GroupResult {
+function compileWideMinMax(states: Accumulators, name: string, arg: Expression, value: WideNumberTerm): GroupResult {
   const { writer, table, memory } = states.row;
-  const wide = evaluated(writer, normalized(writer, value));
+  const wide = emitSetupStatements(writer, normalizeLimbs(writer, value));
   const update = (columns: readonly KeyColumn[]): string => {
     const best = columns.map((column) => states.cell(column));
-    const difference = approximation({
+    const difference = doubleApproximationCode({
       limbs: wide.limbs.map((limb, k) => ({ ...limb, code: `(${limb.code} - ${best[k]})` })),
     });
     // The difference is NaN while the group has no value.
@@ -110,18 +117,18 @@ function wideExtreme(states: Accumulators, name: string, arg: Expression, value:
   const columns = states.state(name, [arg], () => wide.limbs.map(() => states.column(Number.NaN)), update);
   const limbs = (): Float64Array[] => columns.map(({ values }) => values);
   const bound = (): number => {
-    const best = limbs().reduceRight((high, limb) => high * LIMB + limb[0]!, 0);
-    return best + Math.abs(best) * (name === 'min' ? ROUNDING : -ROUNDING);
+    const best = limbs().reduceRight((high, limb) => high * LIMB_BASE + limb[0]!, 0);
+    return best + Math.abs(best) * (name === 'min' ? MAX_RELATIVE_ERROR : -MAX_RELATIVE_ERROR);
   };
   return Object.assign(() => exactColumn({ count: table.count, form: wide.form, limbs: limbs() }, memory), { bound });
 }
 
 /** Computes BIT_AND, BIT_OR or BIT_XOR on the two halves of 64 bits. */
-export function bitsOf(states: Accumulators, { name, args }: AggregateDescriptor): GroupResult {
+export function compileBitAggregate(states: Accumulators, { name, args }: AggregateDescriptor): GroupResult {
   const { writer, table, memory } = states.row;
   const operand = states.operand(args[0]!);
   if (!('limbs' in operand)) throw new Unsupported('the argument of a bit aggregate has an unsupported encoding');
-  const wide = evaluated(writer, normalized(writer, operand, 2));
+  const wide = emitSetupStatements(writer, normalizeLimbs(writer, operand, 2));
   const operator = { bit_and: '&', bit_or: '|' }[name] ?? '^';
   const update = (columns: readonly KeyColumn[]): string =>
     unlessNull(
@@ -134,7 +141,7 @@ export function bitsOf(states: Accumulators, { name, args }: AggregateDescriptor
   const columns = states.state(
     name,
     args,
-    () => [0, 1].map(() => states.column(name === 'bit_and' ? LIMB - 1 : 0)),
+    () => [0, 1].map(() => states.column(name === 'bit_and' ? LIMB_BASE - 1 : 0)),
     update,
   );
   return () =>
@@ -142,7 +149,7 @@ export function bitsOf(states: Accumulators, { name, args }: AggregateDescriptor
 }
 
 /** The values of all groups, in the order of the rows. */
-class GroupValues extends NumberRows {
+class GroupValues extends NumericRowBuffer {
   add(group: number, value: number): void {
     const row = this.addRow();
     this.columns[0]![row] = group;
@@ -156,7 +163,7 @@ export function percentileOf(states: Accumulators, { args }: AggregateDescriptor
   const arg = args[0]!;
   const percent = terms.tryTerm(args[1]!)?.least ?? Number.NaN;
   if (!(percent >= 1 && percent <= 100)) throw new Unsupported('the percentage is out of range');
-  const term: Term = operands.get('percentile', [arg], () => terms.value(arg));
+  const term: CompiledTerm = operands.get('percentile', [arg], () => terms.value(arg));
   const rows = states.state(
     'percentile',
     [arg],
@@ -166,7 +173,7 @@ export function percentileOf(states: Accumulators, { args }: AggregateDescriptor
   return (): ComputedColumn => {
     const [groups, values] = rows.columns as [Int32Array, Int32Array | Float64Array];
     const { form } = term;
-    const keys = form.kind === 'id' ? ranksOf(values, rows.count, form.values, arg.type, memory) : values;
+    const keys = form.kind === 'id' ? sortRanksOf(values, rows.count, form.values, arg.type, memory) : values;
     memory.consume(12 * (rows.count + table.count));
     // A counting sort brings the values of each group together.
     const ends = new Int32Array(table.count + 1);

@@ -3,7 +3,6 @@
 import type { Datum, FieldType, MemoryTracker } from '../../../../engine/index.ts';
 import { writeLimbs } from '../../storage/limbs.ts';
 import {
-  boxOf,
   comparableNumber,
   type Form,
   flooredInteger,
@@ -11,27 +10,34 @@ import {
   type OrderedForm,
   toNumericOperand,
   type ValuePool,
+  valueDecoderFor,
 } from '../form.ts';
 import type { KernelWriter } from '../kernel.ts';
-import { EXACT, isNull, isSameForm, type Term, UNBOUND } from '../terms/term-code.ts';
-import { classesOf, hasClasses, type ValueClasses } from '../value-classes.ts';
-import { approximation, evaluated, LIMB, normalized, wideOfTerm } from '../wide/limb-code.ts';
+import { type CompiledTerm, isNull, isSameForm, MAX_EXACT_INTEGER, UNBOUNDED_RANGE } from '../terms/term-code.ts';
+import { type EquivalenceClasses, needsEquivalenceClasses, newEquivalenceClasses } from '../value-classes.ts';
+import {
+  doubleApproximationCode,
+  emitSetupStatements,
+  LIMB_BASE,
+  normalizeLimbs,
+  wideOfTerm,
+} from '../wide/limb-code.ts';
 import { WidePool } from '../wide/wide-pool.ts';
 import { KeyTable, NOT_FOUND } from './key-table.ts';
 
 /** A key that is not NULL, and equals no integer. */
-const NO_MATCH = 0.5;
+const UNMATCHABLE_KEY = 0.5;
 /** Nothing reads the value of a key that is a class. */
-const CLASSES: ValuePool = { size: Number.POSITIVE_INFINITY, at: () => null };
+const EQUIVALENCE_CLASS_POOL: ValuePool = { size: Number.POSITIVE_INFINITY, at: () => null };
 
 /** The hashed side decides the encoding: its own numbers if it has any, and otherwise classes of equal values. */
-export class JoinKey {
+export class JoinKeyEncoder {
   readonly #type: FieldType;
   readonly #memory: MemoryTracker;
   /** The form of the hashed side's values. */
-  #form: Form | undefined;
-  #classes: ValueClasses | undefined;
-  #wide: KeyTable | undefined;
+  #buildSideEncoding: Form | undefined;
+  #equivalenceClasses: EquivalenceClasses | undefined;
+  #wideNumberKeys: KeyTable | undefined;
 
   constructor(type: FieldType, memory: MemoryTracker) {
     this.#type = type;
@@ -39,62 +45,62 @@ export class JoinKey {
   }
 
   /** Encodes a key of the hashed side. */
-  stored(writer: KernelWriter, term: Term): Term {
-    this.#form ??= term.form;
+  stored(writer: KernelWriter, term: CompiledTerm): CompiledTerm {
+    this.#buildSideEncoding ??= term.form;
     return this.#encode(writer, term, true);
   }
 
   /** Encodes a key of the other side, after all keys have been stored. */
-  sought(writer: KernelWriter, term: Term): Term {
+  sought(writer: KernelWriter, term: CompiledTerm): CompiledTerm {
     return this.#encode(writer, term, false);
   }
 
-  #encode(writer: KernelWriter, term: Term, isStored: boolean): Term {
-    const form = this.#form ?? term.form;
-    if (form.kind !== 'id' && !hasClasses(this.#type)) return inNumberForm(writer, term, form, this.#type);
+  #encode(writer: KernelWriter, term: CompiledTerm, isStored: boolean): CompiledTerm {
+    const form = this.#buildSideEncoding ?? term.form;
+    if (form.kind !== 'id' && !needsEquivalenceClasses(this.#type)) return inNumberForm(writer, term, form, this.#type);
     const code =
       form.kind === 'id' && form.values instanceof WidePool
-        ? this.#wideClass(writer, term, form.values, isStored)
-        : this.#valueClass(writer, term, isStored);
+        ? this.#wideNumberIdCode(writer, term, form.values, isStored)
+        : this.#equivalenceClassCode(writer, term, isStored);
     return {
       code,
-      form: { kind: 'id', values: CLASSES },
+      form: { kind: 'id', values: EQUIVALENCE_CLASS_POOL },
       nullable: term.nullable,
       least: NO_ID,
       greatest: NOT_FOUND,
     };
   }
 
-  #valueClass(writer: KernelWriter, term: Term, isStored: boolean): string {
+  #equivalenceClassCode(writer: KernelWriter, term: CompiledTerm, isStored: boolean): string {
     const { form, code } = term;
-    this.#classes ??= classesOf(this.#type, this.#memory);
-    const [classes, lookup] = [this.#classes, isStored ? 'class' : 'known class'] as const;
+    this.#equivalenceClasses ??= newEquivalenceClasses(this.#type, this.#memory);
+    const [classes, lookup] = [this.#equivalenceClasses, isStored ? 'class' : 'known class'] as const;
     if (form.kind === 'id')
       return writer.bind(
-        `${writer.constant(this, `${lookup} ${slotOf(writer, form.values)}`, () => classes.over(form.values, lookup))}.of(${code})`,
+        `${writer.constant(this, `${lookup} ${encodingIdentifier(writer, form.values)}`, () => classes.over(form.values, lookup))}.of(${code})`,
       );
     const classOf = writer.constant(this, `${lookup} ${JSON.stringify(form)}`, () =>
-      classes.ofNumbers(boxOf(form), lookup),
+      classes.ofNumbers(valueDecoderFor(form), lookup),
     );
     return writer.bind(`(${isNull(term)} ? ${NO_ID} : ${classOf}(${code}))`);
   }
 
-  #wideClass(writer: KernelWriter, term: Term, stored: WidePool, isStored: boolean): string {
+  #wideNumberIdCode(writer: KernelWriter, term: CompiledTerm, stored: WidePool, isStored: boolean): string {
     const count = stored.limbCount;
-    const least = stored.isUnsigned ? 0 : -LIMB / 2;
-    this.#wide ??= new KeyTable(count, this.#memory);
+    const least = stored.isUnsigned ? 0 : -LIMB_BASE / 2;
+    this.#wideNumberKeys ??= new KeyTable(count, this.#memory);
     const own = wideOfTerm(writer, term);
     let fits: string;
     let limbs: readonly string[];
     if (own !== undefined && isSameForm(own.form, stored.form)) {
-      const wide = evaluated(writer, normalized(writer, own, count));
-      const top = writer.bind(approximation({ limbs: wide.limbs.slice(count - 1) }));
-      fits = `${top} >= ${least} && ${top} < ${least + LIMB}`;
+      const wide = emitSetupStatements(writer, normalizeLimbs(writer, own, count));
+      const top = writer.bind(doubleApproximationCode({ limbs: wide.limbs.slice(count - 1) }));
+      fits = `${top} >= ${least} && ${top} < ${least + LIMB_BASE}`;
       limbs = wide.limbs.slice(0, count).map(({ code }) => code);
     } else {
       const scratch = writer.state.slots[writer.state.slot(this, 'limbs', () => new Int32Array(count))] as Int32Array;
-      const write = writer.constant(this, `convert ${slotOf(writer, term.form)}`, () =>
-        limbWriter(boxOf(term.form), this.#type, stored, scratch),
+      const write = writer.constant(this, `convert ${encodingIdentifier(writer, term.form)}`, () =>
+        limbWriter(valueDecoderFor(term.form), this.#type, stored, scratch),
       );
       fits = `${write}(${term.code})`;
       limbs = Array.from(scratch, (_, k) => `${writer.constant(this, 'limbs', () => scratch)}[${k}]`);
@@ -104,14 +110,14 @@ export class JoinKey {
     writer.line(
       `if (${number} >= 0 && ${fits}) { const ${words.map((word, k) => `${word} = ${limbs[k]} | 0`).join(', ')};`,
     );
-    writer.line(`${this.#wide.lookup(writer, number!, words, isStored ? '' : undefined)} }`);
+    writer.line(`${this.#wideNumberKeys.lookup(writer, number!, words, isStored ? '' : undefined)} }`);
     return number!;
   }
 }
 
 /** Returns a text that identifies a form or a list within the pipeline. */
-function slotOf(writer: KernelWriter, owner: Form | ValuePool): string {
-  if ('kind' in owner) return owner.kind === 'id' ? slotOf(writer, owner.values) : JSON.stringify(owner);
+function encodingIdentifier(writer: KernelWriter, owner: Form | ValuePool): string {
+  if ('kind' in owner) return owner.kind === 'id' ? encodingIdentifier(writer, owner.values) : JSON.stringify(owner);
   return `${writer.state.slot(owner, 'identity', () => undefined)}`;
 }
 
@@ -131,33 +137,34 @@ function limbWriter(
 }
 
 /** Converts a key to the numbers of the hashed side. */
-function inNumberForm(writer: KernelWriter, term: Term, form: OrderedForm, type: FieldType): Term {
+function inNumberForm(writer: KernelWriter, term: CompiledTerm, form: OrderedForm, type: FieldType): CompiledTerm {
   const own = term.form;
   if (isSameForm(own, form) || (own.kind !== 'id' && term.least > term.greatest)) return { ...term, form };
-  const converted = (code: string): Term => ({
+  const converted = (code: string): CompiledTerm => ({
     code: writer.bind(`(${isNull(term)} ? NaN : ${code})`),
     form,
     nullable: term.nullable,
-    ...UNBOUND,
+    ...UNBOUNDED_RANGE,
   });
-  if (own.kind === 'decimal' && form.kind === 'decimal' && Math.abs(own.scale - form.scale) <= MAX_EXACT_POWER) {
+  if (own.kind === 'decimal' && form.kind === 'decimal' && Math.abs(own.scale - form.scale) <= MAX_EXACT_POWER_OF_TEN) {
     const factor = 10 ** Math.abs(own.scale - form.scale);
     if (own.scale < form.scale) return converted(`${term.code} * ${factor}`);
-    return converted(`(${term.code} % ${factor} === 0 ? ${term.code} / ${factor} : ${NO_MATCH})`);
+    return converted(`(${term.code} % ${factor} === 0 ? ${term.code} / ${factor} : ${UNMATCHABLE_KEY})`);
   }
   const wide = wideOfTerm(writer, term);
   // A value that is not a safe integer is rounded to another such value, which no stored key equals.
-  if (wide !== undefined && isSameForm(wide.form, form)) return converted(approximation(evaluated(writer, wide)));
-  const numberOf = writer.constant(form, `from ${slotOf(writer, own)}`, () => {
-    const box = boxOf(own);
+  if (wide !== undefined && isSameForm(wide.form, form))
+    return converted(doubleApproximationCode(emitSetupStatements(writer, wide)));
+  const numberOf = writer.constant(form, `from ${encodingIdentifier(writer, own)}`, () => {
+    const box = valueDecoderFor(own);
     return (number: number): number => {
-      if (form.kind === 'instant') return comparableNumber(form, box(number)) ?? NO_MATCH;
+      if (form.kind === 'instant') return comparableNumber(form, box(number)) ?? UNMATCHABLE_KEY;
       if (form.kind === 'real') return Number(box(number));
       const { floor, isExact } = flooredInteger(form, toNumericOperand(box(number), type, form));
-      return isExact && Math.abs(Number(floor)) <= EXACT ? Number(floor) : NO_MATCH;
+      return isExact && Math.abs(Number(floor)) <= MAX_EXACT_INTEGER ? Number(floor) : UNMATCHABLE_KEY;
     };
   });
   return converted(`${numberOf}(${term.code})`);
 }
 
-const MAX_EXACT_POWER = 22;
+const MAX_EXACT_POWER_OF_TEN = 22;

@@ -3,27 +3,27 @@
 import type { FieldType, MemoryTracker } from '../../../../engine/index.ts';
 import type { KernelWriter } from '../kernel.ts';
 import type { ComputedColumn } from '../pipeline/buffers.ts';
-import type { Term } from '../terms/term-code.ts';
-import type { Wide } from '../wide/limb-code.ts';
+import type { CompiledTerm } from '../terms/term-code.ts';
+import type { WideNumberTerm } from '../wide/limb-code.ts';
 import { type KeyColumn, KeyTable } from './key-table.ts';
-import { KeyEncoder, type KeyWords } from './key-words.ts';
+import { type EncodedGroupKey, KeyEncoder } from './key-words.ts';
 
 /** Keys are indexed directly, without hashing, if there are at most this many combinations in total or per expected row. */
-const FEW_COMBINATIONS = 65_536;
-const COMBINATIONS_PER_ROW = 2;
-const MAX_COMBINATIONS = 1 << 24;
+const DIRECT_INDEX_COMBINATIONS = 65_536;
+const DIRECT_SLOTS_PER_ROW = 2;
+const MAX_KEY_COMBINATIONS = 1 << 24;
 /** For strings, the direct index is only a cache in front of the hash table. A large one would not pay. */
-const MAX_CACHED_COMBINATIONS = 1 << 20;
+const MAX_CACHED_KEY_COMBINATIONS = 1 << 20;
 
 export class KeyIndex {
   readonly #encoders: readonly KeyEncoder[];
   readonly #memory: MemoryTracker;
   readonly #expectedRows: number;
   /** The keys and their table. They are created by the first loop, because their width depends on the encodings. */
-  #found:
+  #keysAndTable:
     | {
         readonly table: KeyTable;
-        readonly keys: readonly KeyWords[];
+        readonly keys: readonly EncodedGroupKey[];
         readonly ids: readonly (KeyColumn<Int32Array> | undefined)[];
       }
     | undefined;
@@ -36,23 +36,27 @@ export class KeyIndex {
 
   /** Undefined if no loop was generated. */
   get table(): KeyTable | undefined {
-    return this.#found?.table;
+    return this.#keysAndTable?.table;
   }
 
   /** Encodes the keys of a row. `isDecoded` must be true if `decode` will be called. */
-  encode(writer: KernelWriter, values: readonly (Term | Wide)[], isDecoded: boolean): readonly KeyWords[] {
+  encode(
+    writer: KernelWriter,
+    values: readonly (CompiledTerm | WideNumberTerm)[],
+    isDecoded: boolean,
+  ): readonly EncodedGroupKey[] {
     const keys = values.map((value, k) => this.#encoders[k]!.encode(writer, value));
-    if (this.#found === undefined) {
+    if (this.#keysAndTable === undefined) {
       const table = new KeyTable(keys.flatMap(({ words }) => words).length, this.#memory);
       const ids = keys.map(({ id }) => (isDecoded && id !== undefined ? table.addColumn(Int32Array) : undefined));
-      this.#found = { table, keys, ids };
+      this.#keysAndTable = { table, keys, ids };
     }
     return keys;
   }
 
   /** Returns statements that declare the variable `number` with the number of the keys, and run `whenNew` if they are new. */
-  lookup(writer: KernelWriter, keys: readonly KeyWords[], number: string, whenNew = ''): string {
-    const { table, ids } = this.#found!;
+  lookup(writer: KernelWriter, keys: readonly EncodedGroupKey[], number: string, whenNew = ''): string {
+    const { table, ids } = this.#keysAndTable!;
     const stores = ids.flatMap((column, k) =>
       column === undefined ? [] : [`${table.arrayIn(writer, column)}[${number}] = ${keys[k]!.id};`],
     );
@@ -63,10 +67,10 @@ export class KeyIndex {
     const hasClasses = keys.some(({ id }) => id !== undefined);
     const size = keys.reduce((product, { domain }) => product * (domain?.size ?? Number.POSITIVE_INFINITY), 1);
     const most = Math.min(
-      hasClasses ? MAX_CACHED_COMBINATIONS : MAX_COMBINATIONS,
-      this.#expectedRows * COMBINATIONS_PER_ROW,
+      hasClasses ? MAX_CACHED_KEY_COMBINATIONS : MAX_KEY_COMBINATIONS,
+      this.#expectedRows * DIRECT_SLOTS_PER_ROW,
     );
-    const isDirect = size <= Math.max(FEW_COMBINATIONS, most);
+    const isDirect = size <= Math.max(DIRECT_INDEX_COMBINATIONS, most);
     const [only, ...others] = keys.filter(({ domain }) => domain?.size !== 1);
     let search: string;
     if (isDirect && !hasClasses) search = `${table.addition(writer, number, words)} ${added}`;
@@ -87,7 +91,7 @@ export class KeyIndex {
 
   /** Returns the values of each key column, by number. No lookup may follow. */
   decode(): readonly ComputedColumn[] {
-    const { table, keys, ids } = this.#found!;
+    const { table, keys, ids } = this.#keysAndTable!;
     table.releaseIndex();
     let next = 0;
     return keys.map((key, k) => {

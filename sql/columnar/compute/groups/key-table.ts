@@ -10,8 +10,8 @@ import type { KernelWriter } from '../kernel.ts';
 export const NOT_FOUND = 2 ** 30;
 const INITIAL_CAPACITY = 256;
 /** Small arrays grow fourfold, which saves copying. Above this they only double, which saves memory. */
-const MANY_KEYS = 1 << 18;
-const MAX_LOAD = 0.625;
+const FAST_GROWTH_MAX_KEYS = 1 << 18;
+const MAX_LOAD_FACTOR = 0.625;
 
 /**
  * Open addressing with linear probing. A slot is a pair of a hash and a number plus 1, so a probe seldom reads a key
@@ -35,7 +35,7 @@ export class HashSlots {
     this.slots[slot] = hash;
     this.slots[slot + 1] = number + 1;
     const size = this.slots.length / 2;
-    if (--this.#maxEntries === 0) this.#resize(size * (size < MANY_KEYS ? 4 : 2));
+    if (--this.#maxEntries === 0) this.#resize(size * (size < FAST_GROWTH_MAX_KEYS ? 4 : 2));
   }
 
   #resize(size: number): void {
@@ -66,7 +66,7 @@ export class HashSlots {
 }
 
 function maxEntriesOf(size: number): number {
-  return size * (size < MANY_KEYS ? MAX_LOAD / 2 : MAX_LOAD);
+  return size * (size < FAST_GROWTH_MAX_KEYS ? MAX_LOAD_FACTOR / 2 : MAX_LOAD_FACTOR);
 }
 
 /** An array with `width` elements for each key of a table. The table replaces it when it grows. */
@@ -85,15 +85,15 @@ export class KeyColumn<T extends Int32Array | Float64Array = Int32Array | Float6
 export class KeyTable {
   count = 0;
   /** For keys that are small numbers themselves, the number of each key plus 1. */
-  #dense: Int32Array = new Int32Array(0);
+  #directIndex: Int32Array = new Int32Array(0);
   /** True while each such key is its own number, which saves the array. */
-  #isIdentity = true;
+  #isIdentityMapping = true;
   #capacity = INITIAL_CAPACITY;
   #hash: HashSlots | undefined;
   readonly #columns: KeyColumn[] = [];
   readonly #memory: MemoryTracker;
   /** The variables in which each loop holds the columns. */
-  readonly #names = new WeakMap<KernelWriter, Map<KeyColumn, string>>();
+  readonly #columnVariableNames = new WeakMap<KernelWriter, Map<KeyColumn, string>>();
   #indexBytes = 0;
   /** The words of the keys. */
   readonly words: KeyColumn<Int32Array>;
@@ -127,7 +127,7 @@ export class KeyTable {
   /** Returns the number for a new key. This may replace the arrays, and throws error 1037 above the memory quota. */
   add(): number {
     if (this.count === this.#capacity) {
-      const capacity = this.#capacity * (this.#capacity < MANY_KEYS ? 4 : 2);
+      const capacity = this.#capacity * (this.#capacity < FAST_GROWTH_MAX_KEYS ? 4 : 2);
       for (const column of this.#columns) this.#resize(column, capacity);
       this.#capacity = capacity;
     }
@@ -136,24 +136,24 @@ export class KeyTable {
 
   /** Returns the number of a key of one word that is at least −1, or −1 if the key is new. */
   denseNumber(word: number): number {
-    if (this.#isIdentity) return word < this.count ? word : -1;
-    return word + 1 < this.#dense.length ? this.#dense[word + 1]! - 1 : -1;
+    if (this.#isIdentityMapping) return word < this.count ? word : -1;
+    return word + 1 < this.#directIndex.length ? this.#directIndex[word + 1]! - 1 : -1;
   }
 
   addDense(word: number): number {
-    if (this.#isIdentity) {
+    if (this.#isIdentityMapping) {
       if (word === this.count) return this.add();
-      this.#isIdentity = false;
-      this.#dense = this.directIndex(this.count + 1).map((_, at) => at);
+      this.#isIdentityMapping = false;
+      this.#directIndex = this.directIndex(this.count + 1).map((_, at) => at);
     }
-    if (word + 1 >= this.#dense.length) {
-      const old = this.#dense;
-      this.#dense = this.directIndex(Math.max(INITIAL_CAPACITY, 2 * (word + 1)));
-      this.#dense.set(old);
+    if (word + 1 >= this.#directIndex.length) {
+      const old = this.#directIndex;
+      this.#directIndex = this.directIndex(Math.max(INITIAL_CAPACITY, 2 * (word + 1)));
+      this.#directIndex.set(old);
       this.#memory.release(old.byteLength);
       this.#indexBytes -= old.byteLength;
     }
-    this.#dense[word + 1] = this.count + 1;
+    this.#directIndex[word + 1] = this.count + 1;
     return this.add();
   }
 
@@ -169,7 +169,7 @@ export class KeyTable {
     this.#hash?.release();
     this.#memory.release(this.#indexBytes);
     this.#indexBytes = 0;
-    this.#dense = new Int32Array(0);
+    this.#directIndex = new Int32Array(0);
   }
 
   release(): void {
@@ -179,8 +179,8 @@ export class KeyTable {
 
   /** Returns the variable that holds a column's array. It must be declared before the code that adds keys is generated. */
   arrayIn(writer: KernelWriter, column: KeyColumn): string {
-    const names = this.#names.get(writer) ?? new Map<KeyColumn, string>();
-    this.#names.set(writer, names);
+    const names = this.#columnVariableNames.get(writer) ?? new Map<KeyColumn, string>();
+    this.#columnVariableNames.set(writer, names);
     let name = names.get(column);
     if (name === undefined) {
       name = writer.name();
@@ -193,7 +193,7 @@ export class KeyTable {
   /** Returns the statements that add a key by `call`, store its words, and put its number into the variable `number`. */
   addition(writer: KernelWriter, number: string, words: readonly string[], call = 'add()'): string {
     const keys = this.arrayIn(writer, this.words);
-    const reloads = [...this.#names.get(writer)!].map(
+    const reloads = [...this.#columnVariableNames.get(writer)!].map(
       ([column, name]) => `${name} = ${writer.constant(column, 'column', () => column)}.values;`,
     );
     const stores = words.map((word, k) => `${keys}[${number} * ${words.length} + ${k}] = ${word};`);

@@ -3,16 +3,23 @@
 import type { FieldType, MemoryTracker } from '../../../../engine/index.ts';
 import { NO_ID } from '../form.ts';
 import type { KernelWriter } from '../kernel.ts';
-import { isNarrow, shapeOf } from '../number-rows.ts';
+import { fitsInt32, shapeOf } from '../number-rows.ts';
 import type { ComputedColumn } from '../pipeline/buffers.ts';
-import { domainOf, isNull, magnitudeOf, rangeOf, type Term } from '../terms/term-code.ts';
-import { classesOf, TextClasses, type ValueClasses } from '../value-classes.ts';
-import { evaluated, LIMB, normalized, shapeOfWide, type Wide, wideOfTerm } from '../wide/limb-code.ts';
+import { type CompiledTerm, domainOf, isNull, magnitudeOf, rangeOf } from '../terms/term-code.ts';
+import { type EquivalenceClasses, newEquivalenceClasses, TextClasses } from '../value-classes.ts';
+import {
+  emitSetupStatements,
+  LIMB_BASE,
+  normalizeLimbs,
+  shapeOfWide,
+  type WideNumberTerm,
+  wideOfTerm,
+} from '../wide/limb-code.ts';
 import { MAX_DIVIDEND } from '../wide/long-division.ts';
-import { WidePool, type WideShape } from '../wide/wide-pool.ts';
+import { type WideNumberLayout, WidePool } from '../wide/wide-pool.ts';
 
 /** The words of one key column, for all groups. Word k of group g is `words[g * stride + offset + k]`. */
-export interface StoredWords {
+export interface StoredKeyEncoding {
   readonly words: Int32Array;
   readonly stride: number;
   readonly offset: number;
@@ -21,7 +28,7 @@ export interface StoredWords {
   readonly ids: Int32Array | undefined;
 }
 
-export interface KeyWords {
+export interface EncodedGroupKey {
   /** Statements that precede the words. They are skipped if `domain` finds the group. */
   readonly setup?: string;
   readonly words: readonly string[];
@@ -29,38 +36,38 @@ export interface KeyWords {
   readonly domain?: { readonly index: string; readonly size: number } | undefined;
   /** For a key whose word is a class, code for the id of the row's own value. Classes are numbered densely. */
   readonly id?: string;
-  decode(stored: StoredWords): ComputedColumn;
+  decode(stored: StoredKeyEncoding): ComputedColumn;
 }
 
-const MAX_DOMAIN = 1 << 24;
+const MAX_KEY_DOMAIN_SIZE = 1 << 24;
 /** The second word of a NULL. No safe integer and no finite double has it. */
-const NULL_HIGH = 0x7ff00000;
-const double = new Float64Array(1);
-const halves = new Int32Array(double.buffer);
+const NULL_HIGH_WORD = 0x7ff00000;
+const scratchDouble = new Float64Array(1);
+const scratchDoubleWords = new Int32Array(scratchDouble.buffer);
 
 /** One column of a key, in all loops of a pipeline. */
 export class KeyEncoder {
   readonly #type: FieldType;
   readonly #memory: MemoryTracker;
-  #classes: ValueClasses | undefined;
+  #equivalenceClasses: EquivalenceClasses | undefined;
 
   constructor(type: FieldType, memory: MemoryTracker) {
     this.#type = type;
     this.#memory = memory;
   }
 
-  encode(writer: KernelWriter, key: Term | Wide): KeyWords {
-    if ('limbs' in key) return this.#wide(writer, key);
+  encode(writer: KernelWriter, key: CompiledTerm | WideNumberTerm): EncodedGroupKey {
+    if ('limbs' in key) return this.#encodeWideKey(writer, key);
     const { form } = key;
-    if (form.kind !== 'id') return this.#number(writer, key);
-    if (form.values instanceof WidePool) return this.#wide(writer, wideOfTerm(writer, key)!);
-    this.#classes ??= classesOf(this.#type, this.#memory);
-    const classes = this.#classes;
+    if (form.kind !== 'id') return this.#encodeNumberKey(writer, key);
+    if (form.values instanceof WidePool) return this.#encodeWideKey(writer, wideOfTerm(writer, key)!);
+    this.#equivalenceClasses ??= newEquivalenceClasses(this.#type, this.#memory);
+    const classes = this.#equivalenceClasses;
     // The strings of a block are copied, so that the result need not read the block again.
     const isCopied = classes instanceof TextClasses && form.values.size === Number.POSITIVE_INFINITY;
     const found = `${writer.constant(this, 'classes', () => classes.over(form.values, isCopied ? 'copy' : 'class'))}.of(${key.code})`;
     if (!isCopied) {
-      const size = domainOf(key, MAX_DOMAIN)?.size;
+      const size = domainOf(key, MAX_KEY_DOMAIN_SIZE)?.size;
       const domain = size === undefined ? undefined : { index: `(${key.code} + 1)`, size };
       return {
         words: [found],
@@ -87,15 +94,15 @@ export class KeyEncoder {
     };
   }
 
-  #number(writer: KernelWriter, key: Term): KeyWords {
+  #encodeNumberKey(writer: KernelWriter, key: CompiledTerm): EncodedGroupKey {
     const { code, form, nullable } = key;
     const [least, greatest] = rangeOf(key);
     const orNull = (value: string, missing: string): string =>
       nullable ? `(${isNull(key)} ? ${missing} : ${value})` : value;
     if (form.kind === 'real') {
       const [bits, words] = [
-        writer.constant(double, 'double', () => double),
-        writer.constant(halves, 'halves', () => halves),
+        writer.constant(scratchDouble, 'double', () => scratchDouble),
+        writer.constant(scratchDoubleWords, 'halves', () => scratchDoubleWords),
       ];
       // Adding 0 turns −0 into 0.
       const setup = `${bits}[0] = ${orNull(`${code} + 0`, 'Infinity')};`;
@@ -103,12 +110,12 @@ export class KeyEncoder {
       return {
         setup: `${setup} const ${low} = ${words}[0], ${high} = ${words}[1];`,
         words: [low, high],
-        decode: (stored) => this.#decoded(key, stored, realAt),
+        decode: (stored) => this.#decodeKeyColumn(key, stored, decodeDoubleKey),
       };
     }
-    if (greatest - least >= LIMB - 1 || magnitudeOf(key) > MAX_DIVIDEND) {
-      const words = [`${code} | 0`, orNull(`Math.floor(${code} / ${LIMB}) | 0`, `${NULL_HIGH}`)];
-      return { words, decode: (stored) => this.#decoded(key, stored, integerAt) };
+    if (greatest - least >= LIMB_BASE - 1 || magnitudeOf(key) > MAX_DIVIDEND) {
+      const words = [`${code} | 0`, orNull(`Math.floor(${code} / ${LIMB_BASE}) | 0`, `${NULL_HIGH_WORD}`)];
+      return { words, decode: (stored) => this.#decodeKeyColumn(key, stored, decodeIntegerKey) };
     }
     // NULL is the number after the greatest one.
     const value = nullable
@@ -127,29 +134,29 @@ export class KeyEncoder {
     return {
       words: [`${value} | 0`],
       domain:
-        size < MAX_DOMAIN
+        size < MAX_KEY_DOMAIN_SIZE
           ? { index: `((${value} - ${writer.constant(this, 'least', () => least)}) | 0)`, size }
           : undefined,
       decode: (stored) =>
-        stored.stride === 1 && isNarrow(key)
+        stored.stride === 1 && fitsInt32(key)
           ? { shape: shapeOf(key), values: stored.words }
-          : this.#decoded(key, stored, valueAt),
+          : this.#decodeKeyColumn(key, stored, valueAt),
     };
   }
 
-  #decoded(
-    key: Term,
-    { words, stride, offset, count }: StoredWords,
+  #decodeKeyColumn(
+    key: CompiledTerm,
+    { words, stride, offset, count }: StoredKeyEncoding,
     valueAt: (words: Int32Array, at: number) => number,
   ): ComputedColumn {
-    this.#memory.consume(count * (isNarrow(key) ? 4 : 8));
-    const values = isNarrow(key) ? new Int32Array(count) : new Float64Array(count);
+    this.#memory.consume(count * (fitsInt32(key) ? 4 : 8));
+    const values = fitsInt32(key) ? new Int32Array(count) : new Float64Array(count);
     for (let group = 0; group < count; group++) values[group] = valueAt(words, group * stride + offset);
     return { shape: shapeOf(key), values };
   }
 
-  #wide(writer: KernelWriter, key: Wide): KeyWords {
-    const wide = evaluated(writer, normalized(writer, key, 2));
+  #encodeWideKey(writer: KernelWriter, key: WideNumberTerm): EncodedGroupKey {
+    const wide = emitSetupStatements(writer, normalizeLimbs(writer, key, 2));
     const nullable = wide.isNull !== 'false';
     const words = wide.limbs.map(({ code }) => (nullable ? `(${wide.isNull} ? 0 : ${code} | 0)` : `${code} | 0`));
     return {
@@ -161,7 +168,7 @@ export class KeyEncoder {
         for (let group = 0; group < count; group++) {
           ids[group] = nullable && stored.words[group * stride + offset + words.length] === 1 ? NO_ID : group;
         }
-        const values = new WideKeys(shapeOfWide(wide), stored);
+        const values = new WideNumberKeys(shapeOfWide(wide), stored);
         return {
           shape: { form: { kind: 'id', values }, nullable, least: NO_ID, greatest: count },
           values: ids,
@@ -171,21 +178,21 @@ export class KeyEncoder {
   }
 }
 
-function realAt(words: Int32Array, at: number): number {
-  halves[0] = words[at]!;
-  halves[1] = words[at + 1]!;
-  return double[0] === Number.POSITIVE_INFINITY ? Number.NaN : double[0]!;
+function decodeDoubleKey(words: Int32Array, at: number): number {
+  scratchDoubleWords[0] = words[at]!;
+  scratchDoubleWords[1] = words[at + 1]!;
+  return scratchDouble[0] === Number.POSITIVE_INFINITY ? Number.NaN : scratchDouble[0]!;
 }
 
-function integerAt(words: Int32Array, at: number): number {
-  return words[at + 1] === NULL_HIGH ? Number.NaN : words[at + 1]! * LIMB + (words[at]! >>> 0);
+function decodeIntegerKey(words: Int32Array, at: number): number {
+  return words[at + 1] === NULL_HIGH_WORD ? Number.NaN : words[at + 1]! * LIMB_BASE + (words[at]! >>> 0);
 }
 
 /** The wide keys of a hash table, which are read where they are. An id is the number of a group. */
-class WideKeys extends WidePool {
-  readonly #stored: StoredWords;
+class WideNumberKeys extends WidePool {
+  readonly #stored: StoredKeyEncoding;
 
-  constructor(shape: WideShape, stored: StoredWords) {
+  constructor(shape: WideNumberLayout, stored: StoredKeyEncoding) {
     super(shape);
     this.#stored = stored;
   }

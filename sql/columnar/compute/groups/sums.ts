@@ -4,20 +4,20 @@ import type { AggregateDescriptor, Expression } from '../../../../engine/index.t
 import { isExecutionConstant } from '../../../planning/plan/expressions.ts';
 import { Unsupported } from '../form.ts';
 import type { ComputedColumn } from '../pipeline/buffers.ts';
-import { INT, isSameForm, REAL, type Term, UNBOUND } from '../terms/term-code.ts';
-import { evaluated, sizeOf, withSmallLimbs } from '../wide/limb-code.ts';
+import { type CompiledTerm, INT, isSameForm, REAL, UNBOUNDED_RANGE } from '../terms/term-code.ts';
+import { emitSetupStatements, limbMagnitude, withSmallLimbs } from '../wide/limb-code.ts';
 import { type Accumulators, type GroupResult, isNullCode, unlessNull } from './accumulators.ts';
-import { averagesOf, CARRY_BYTES, exactColumn } from './exact-results.ts';
+import { averagesOf, BIGINT_MAP_ENTRY_BYTES, exactColumn } from './exact-results.ts';
 import type { KeyColumn } from './key-table.ts';
 
 /** An accumulator is moved to a bigint above this, so that it stays exact when a limb is added. */
-const MAX_SUM = 2 ** 52;
+const MAX_EXACT_SUM = 2 ** 52;
 /** Larger values are split into limbs, so that an accumulator takes thousands of them before it overflows. */
-const MAX_ADDED = 2 ** 40;
+const MAX_UNSPLIT_ADDEND = 2 ** 40;
 /** No query has enough rows for a sum of such small values to overflow. */
-const SMALL = 2 ** 11;
+const MAX_OVERFLOW_FREE_ADDEND = 2 ** 11;
 /** The engine raises an error for a sum with more than 65 digits. */
-const MAX_MAGNITUDE = 1e64;
+const MAX_SUM_MAGNITUDE = 1e64;
 
 export function countOf(states: Accumulators, args: readonly Expression[]): GroupResult {
   const { table, memory } = states.row;
@@ -37,7 +37,7 @@ export function mergedCountOf(states: Accumulators, arg: Expression): GroupResul
 export function sumOf(states: Accumulators, { name, args, type }: AggregateDescriptor): GroupResult {
   const { table, memory, group } = states.row;
   const arg = args[0]!;
-  const base = offsetOf(states, arg)?.base ?? arg;
+  const base = splitConstantAddend(states, arg)?.base ?? arg;
   // A group always has rows, so its sum is NULL only if all values are NULL.
   const isAlways = name === 'sum' && group !== undefined && base === arg && isNullCode(states.operand(arg)) === 'false';
   const counts = isAlways ? undefined : states.count([base]);
@@ -48,7 +48,7 @@ export function sumOf(states: Accumulators, { name, args, type }: AggregateDescr
 }
 
 /** Splits `x + constant`, so that the sums of one value with different constants share the accumulator of the value. */
-function offsetOf(
+function splitConstantAddend(
   { row: { terms } }: Accumulators,
   arg: Expression,
 ): { readonly base: Expression; readonly offset: number } | undefined {
@@ -69,7 +69,7 @@ function offsetOf(
 }
 
 /** The sums of each limb, and the parts of them that were moved to a bigint. */
-class Totals {
+class LimbSums {
   readonly limbs: readonly KeyColumn<Float64Array>[];
   readonly carries = new Map<number, bigint>();
   readonly #states: Accumulators;
@@ -81,7 +81,7 @@ class Totals {
 
   /** Moves the sum of limb `k` into the group's carry. Returns 0, the accumulator's new value. */
   carry(k: number, group: number, sum: number): number {
-    if (!this.carries.has(group)) this.#states.row.memory.consume(CARRY_BYTES);
+    if (!this.carries.has(group)) this.#states.row.memory.consume(BIGINT_MAP_ENTRY_BYTES);
     this.carries.set(group, (this.carries.get(group) ?? 0n) + (BigInt(sum) << BigInt(32 * k)));
     return 0;
   }
@@ -90,24 +90,24 @@ class Totals {
 /** Without `counts`, a group that has only NULLs gets the sum 0. */
 function exactSumOf(states: Accumulators, arg: Expression, counts: KeyColumn | undefined): GroupResult {
   const { writer, table, memory, group = '0' } = states.row;
-  const { base, offset } = (counts && offsetOf(states, arg)) ?? { base: arg, offset: 0 };
+  const { base, offset } = (counts && splitConstantAddend(states, arg)) ?? { base: arg, offset: 0 };
   const operand = states.operand(base);
   if (!('limbs' in operand)) throw new Unsupported('the SUM argument has an unsupported encoding');
   const wide = states.row.operands.get('summed', [base], () =>
-    evaluated(writer, withSmallLimbs(writer, operand, MAX_ADDED)),
+    emitSetupStatements(writer, withSmallLimbs(writer, operand, MAX_UNSPLIT_ADDEND)),
   );
-  const update = (totals: Totals): string => {
+  const update = (totals: LimbSums): string => {
     const additions = wide.limbs.map((limb, k) => {
       const cell = states.cell(totals.limbs[k]!);
-      if (sizeOf(limb) <= SMALL) return `${cell} += ${limb.code};`;
+      if (limbMagnitude(limb) <= MAX_OVERFLOW_FREE_ADDEND) return `${cell} += ${limb.code};`;
       const sum = writer.name();
-      const isLarge = limb.least >= 0 ? `${sum} > ${MAX_SUM}` : `Math.abs(${sum}) > ${MAX_SUM}`;
+      const isLarge = limb.least >= 0 ? `${sum} > ${MAX_EXACT_SUM}` : `Math.abs(${sum}) > ${MAX_EXACT_SUM}`;
       const carry = `${writer.constant(totals, 'totals', () => totals)}.carry(${k}, ${group}, ${sum})`;
       return `const ${sum} = ${cell} + ${limb.code}; ${cell} = ${isLarge} ? +${carry} : ${sum};`;
     });
     return unlessNull([wide], additions.join(' '));
   };
-  const totals = states.state('sum', [base], () => new Totals(states, wide.limbs.length), update);
+  const totals = states.state('sum', [base], () => new LimbSums(states, wide.limbs.length), update);
   const form = { kind: 'decimal', scale: wide.form.kind === 'decimal' ? wide.form.scale : 0 } as const;
   return () => {
     const { count } = table;
@@ -118,25 +118,25 @@ function exactSumOf(states: Accumulators, arg: Expression, counts: KeyColumn | u
       limbs[0] = limbs[0]!.slice(0, count);
       for (let row = 0; row < count; row++) {
         const added = offset * counts!.values[row]!;
-        if (Math.abs(added) + Math.abs(limbs[0][row]!) > MAX_SUM) {
+        if (Math.abs(added) + Math.abs(limbs[0][row]!) > MAX_EXACT_SUM) {
           carries.set(row, (carries.get(row) ?? 0n) + BigInt(offset) * BigInt(counts!.values[row]!));
         } else limbs[0][row]! += added;
       }
     }
-    markEmpty(limbs[0]!, counts, count);
+    setEmptyGroupsNull(limbs[0]!, counts, count);
     const column = exactColumn({ count, form, limbs, carries }, memory);
-    if (column.magnitude > MAX_MAGNITUDE) throw new Unsupported('a DECIMAL may be out of range');
+    if (column.magnitude > MAX_SUM_MAGNITUDE) throw new Unsupported('a DECIMAL may be out of range');
     return column;
   };
 }
 
-function markEmpty(sums: Float64Array, counts: KeyColumn | undefined, count: number): void {
+function setEmptyGroupsNull(sums: Float64Array, counts: KeyColumn | undefined, count: number): void {
   if (counts === undefined) return;
   const { values } = counts;
   for (let group = 0; group < count; group++) if (values[group] === 0) sums[group] = Number.NaN;
 }
 
-function realOperand(states: Accumulators, arg: Expression): Term {
+function realOperand(states: Accumulators, arg: Expression): CompiledTerm {
   const term = states.operand(arg);
   if ('limbs' in term || term.form.kind === 'id')
     throw new Unsupported('the DOUBLE argument has an unsupported encoding');
@@ -144,7 +144,7 @@ function realOperand(states: Accumulators, arg: Expression): Term {
 }
 
 function realColumn(values: Float64Array): ComputedColumn {
-  return { shape: { form: REAL, nullable: true, ...UNBOUND }, values };
+  return { shape: { form: REAL, nullable: true, ...UNBOUNDED_RANGE }, values };
 }
 
 function realSumOf(states: Accumulators, arg: Expression, counts: KeyColumn | undefined): GroupResult {
@@ -161,7 +161,7 @@ function realSumOf(states: Accumulators, arg: Expression, counts: KeyColumn | un
       if (!Number.isFinite(sums.values[group]) && counts?.values[group] !== 0)
         throw new Unsupported('a DOUBLE out of range');
     }
-    markEmpty(sums.values, counts, count);
+    setEmptyGroupsNull(sums.values, counts, count);
     return realColumn(sums.values);
   };
 }

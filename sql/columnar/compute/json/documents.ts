@@ -12,7 +12,7 @@ import {
 import type { BlockView } from '../../storage/table-view.ts';
 import type { ColumnReader } from '../column-reader.ts';
 import type { ValuePool } from '../form.ts';
-import { ByteKeys } from '../memo/byte-keys.ts';
+import { ByteStringInterner } from '../memo/byte-keys.ts';
 import type { TextBuilder } from '../text/text-builder.ts';
 import { textReader } from '../text/text-column.ts';
 import type { TextPool } from '../text/text-pool.ts';
@@ -21,9 +21,9 @@ import type { TextPool } from '../text/text-pool.ts';
 export type MemberPath = readonly string[];
 
 /** The type byte of a member that does not exist. */
-const ABSENT = 0;
+const MISSING_MEMBER_TYPE = 0;
 
-export class Documents implements ValuePool {
+export class JsonDocumentPool implements ValuePool {
   readonly encoded: TextPool;
   readonly size: number;
   readonly hasManyBlocks: boolean;
@@ -42,13 +42,13 @@ export class Documents implements ValuePool {
 
   /** Returns a function whose results are equal only for documents that agree in these members. */
   keysOf(paths: readonly MemberPath[]): (id: number) => number {
-    const [keys, names, cursor] = [new ByteKeys(), paths.map(encodedPath), this.#cursor];
+    const [keys, names, cursor] = [new ByteStringInterner(), paths.map(encodedPath), this.#cursor];
     return (id) => {
       let key = 0;
       for (const path of names) {
         key = this.#seek(id, path)
           ? keys.keyOf(cursor.bytes, cursor.start, cursor.end, cursor.type, key)
-          : keys.keyOf(cursor.bytes, 0, 0, ABSENT, key);
+          : keys.keyOf(cursor.bytes, 0, 0, MISSING_MEMBER_TYPE, key);
       }
       return key;
     };
@@ -108,6 +108,6 @@ export function documentReader(column: ColumnInfo, blocks: readonly BlockView[])
   const originDefault = column.originDefault instanceof Json ? encodeJson(column.originDefault) : null;
   const reader = textReader({ ...column, originDefault, type: { ...column.type, class: 'bytes' } }, blocks);
   if (reader?.shape.form.kind !== 'id') return undefined;
-  const values = new Documents(reader.shape.form.values as TextPool);
+  const values = new JsonDocumentPool(reader.shape.form.values as TextPool);
   return { ...reader, shape: { ...reader.shape, form: { kind: 'id', values } } };
 }

@@ -5,7 +5,7 @@ import {
   type Datum,
   type EvaluationContext,
   type Expression,
-  evaluateQuietly,
+  evaluateIfWarningFree,
   parseJsonPath,
   SqlError,
 } from '../../../../engine/index.ts';
@@ -22,10 +22,10 @@ const PATH_ARGUMENTS: Readonly<Record<string, readonly [from: number, to?: numbe
   json_contains_path: [2],
 };
 /** An expression with more paths decodes whole documents. */
-const MAX_PATHS = 32;
+const MAX_TRACKED_JSON_PATHS = 32;
 
 /** Returns at least one path. None is a prefix of another. */
-export function membersRead(
+export function accessedMemberPaths(
   expression: Expression,
   column: number,
   evaluation: EvaluationContext,
@@ -39,7 +39,7 @@ export function membersRead(
   const kept: MemberPath[] = [];
   for (const path of pathsIn(expression).toSorted((one, other) => one.length - other.length)) {
     if (!kept.some((prefix) => prefix.every((key, depth) => key === path[depth]))) kept.push(path);
-    if (kept.length > MAX_PATHS) return [[]];
+    if (kept.length > MAX_TRACKED_JSON_PATHS) return [[]];
   }
   return kept;
 }
@@ -52,7 +52,7 @@ export function membersReadBy(
   const range = PATH_ARGUMENTS[name];
   const given = range === undefined ? [] : args.slice(...range);
   const paths = given.map((path) =>
-    isExecutionConstant(path) ? memberPathOf(evaluateQuietly(path, evaluation))?.keys : undefined,
+    isExecutionConstant(path) ? memberPathOf(evaluateIfWarningFree(path, evaluation))?.keys : undefined,
   );
   return paths.length > 0 && paths.every((path) => path !== undefined) ? paths : undefined;
 }

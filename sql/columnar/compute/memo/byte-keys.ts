@@ -2,19 +2,19 @@
 
 import { Unsupported } from '../form.ts';
 
-const FIRST_SLOTS = 256;
+const INITIAL_SLOTS = 256;
 /** All strings are forgotten when half of the slots, or all of the bytes, are used. The table then grows up to this size. */
 const MAX_SLOTS = 1 << 16;
 const BYTES_PER_SLOT = 16;
 /** A longer string is unlikely to recur, and gets a new number each time. */
-const MAX_LENGTH = 256;
+const MAX_INTERNED_LENGTH = 256;
 const MAX_KEY = 2 ** 31 - 1;
 /** The words of a slot. The key of an empty slot is 0. */
 const [KEY, PREFIX, TAG, START, WORDS] = [0, 1, 2, 3, 4];
 
-export class ByteKeys {
-  #slots = new Int32Array(WORDS * FIRST_SLOTS);
-  #bytes = new Uint8Array(BYTES_PER_SLOT * FIRST_SLOTS);
+export class ByteStringInterner {
+  #slots = new Int32Array(WORDS * INITIAL_SLOTS);
+  #bytes = new Uint8Array(BYTES_PER_SLOT * INITIAL_SLOTS);
   #usedSlots = 0;
   #usedBytes = 0;
   #lastKey = 0;
@@ -22,9 +22,9 @@ export class ByteKeys {
   /** Returns a positive number for the bytes together with a `type` byte and an earlier result, the `prefix`. */
   keyOf(bytes: Uint8Array, start: number, end: number, type = 0, prefix = 0): number {
     const length = end - start;
-    if (length > MAX_LENGTH) return this.#newKey();
+    if (length > MAX_INTERNED_LENGTH) return this.#newKey();
     if (2 * WORDS * this.#usedSlots >= this.#slots.length || this.#usedBytes + length > this.#bytes.length)
-      this.#forget();
+      this.#clearAndGrow();
     const tag = (length << 8) | type;
     let hash = Math.imul(prefix, 0x9e3779b1) ^ tag;
     for (let at = start; at < end; at++) hash = Math.imul(hash ^ bytes[at]!, 0x01000193);
@@ -53,7 +53,7 @@ export class ByteKeys {
     return ++this.#lastKey;
   }
 
-  #forget(): void {
+  #clearAndGrow(): void {
     const count = Math.min(MAX_SLOTS, (16 * this.#slots.length) / WORDS);
     this.#slots = new Int32Array(WORDS * count);
     this.#bytes = new Uint8Array(BYTES_PER_SLOT * count);

@@ -22,21 +22,21 @@ import { Unsupported } from '../form.ts';
 import type { SpillTarget } from '../spill/spilled-rows.ts';
 import { isOutOfMemory, ScopedMemoryTracker } from './held-memory.ts';
 
-export interface ParallelRun extends Pick<FusedStatement, 'context' | 'watch' | 'factoryOf'> {
+export interface ParallelExecutionContext extends Pick<FusedStatementContext, 'context' | 'watch' | 'factoryOf'> {
   /** Holds the rows that the threads return. */
   readonly memory: MemoryTracker;
 }
 
-export interface Parallelism {
+export interface ParallelExecutor {
   /**
    * Runs most of the plan's work on several threads, and returns the plan that completes it from their rows. Returns
    * undefined if the top operator should run in this thread alone.
    */
-  run(plan: PhysicalPlan, run: ParallelRun): Promise<PhysicalPlan | undefined>;
+  run(plan: PhysicalPlan, run: ParallelExecutionContext): Promise<PhysicalPlan | undefined>;
 }
 
 /** What a fused part needs from the statement that it runs in. */
-export interface FusedStatement {
+export interface FusedStatementContext {
   readonly context: ExecutionContext;
   /** Collects statistics for EXPLAIN ANALYZE. */
   readonly watch: OperatorProfiler | undefined;
@@ -44,7 +44,7 @@ export interface FusedStatement {
   readonly batchRows: number;
   /** The memory limit for the loops. The statement's quota also applies. */
   readonly loopBytes: number;
-  readonly parallelism?: Parallelism | undefined;
+  readonly parallelism?: ParallelExecutor | undefined;
   /** The view leaves out the partitions that the scan's conditions rule out. */
   viewOf(scan: PhysicalScan, evaluation?: EvaluationContext): TableView;
   /** Compiles a subplan that cannot be fused. */
@@ -60,8 +60,8 @@ export function fallbackReasonOf(error: unknown): string | undefined {
   return isOutOfMemory(error) ? 'the memory quota was reached' : undefined;
 }
 
-export class Attempt implements SpillTarget {
-  readonly statement: FusedStatement;
+export class FusedExecutionAttempt implements SpillTarget {
+  readonly statement: FusedStatementContext;
   /** The context for everything that the attempt evaluates. */
   readonly context: ExecutionContext;
   readonly memory: ScopedMemoryTracker;
@@ -69,7 +69,7 @@ export class Attempt implements SpillTarget {
   #warnings = 0;
   #deferredWarnings: (() => void)[] | undefined = [];
 
-  constructor(statement: FusedStatement) {
+  constructor(statement: FusedStatementContext) {
     const { context } = statement;
     const defer = (report: () => void): void => {
       this.#warnings++;

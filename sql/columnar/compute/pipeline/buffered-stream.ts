@@ -2,10 +2,10 @@
 
 import { RowsSink } from '../row-writer.ts';
 import type { ComputedRows } from '../source.ts';
-import { FlushingRows, SpilledRows } from '../spill/spilled-rows.ts';
+import { AutoFlushRowBuffer, SpilledRows } from '../spill/spilled-rows.ts';
 import type { Stream } from '../stream.ts';
 import { keptColumns } from '../wanted-columns.ts';
-import { outputOf, storedStream } from './buffers.ts';
+import { outputColumnStream, storedStream } from './buffers.ts';
 import type { PipelineBuilder } from './builder.ts';
 
 export interface BufferedStream {
@@ -23,7 +23,7 @@ export interface BufferOptions {
 }
 
 /** Returns undefined if there are no rows. */
-export async function buffered(
+export async function materializeStream(
   builder: PipelineBuilder,
   input: (inner: PipelineBuilder) => Promise<Stream>,
   { wanted, width, isSpilled }: BufferOptions,
@@ -32,7 +32,7 @@ export async function buffered(
   let spilled: SpilledRows | undefined;
   const buffer = new RowsSink(
     (shapes, memory) =>
-      new FlushingRows(shapes, memory, {
+      new AutoFlushRowBuffer(shapes, memory, {
         mayGrow: ({ bytes }) => !isSpilled && spilled === undefined && !attempt.isSpillDue(bytes),
         flush: (full) => {
           spilled ??= new SpilledRows(shapes, attempt.spillFile);
@@ -49,5 +49,5 @@ export async function buffered(
   if (spilled === undefined)
     return rows.count === 0 ? undefined : { stream: storedStream(rows, storage), count: rows.count, rows };
   rows.release();
-  return { stream: outputOf(spilled.source, storage), count: spilled.count, rows: undefined };
+  return { stream: outputColumnStream(spilled.source, storage), count: spilled.count, rows: undefined };
 }

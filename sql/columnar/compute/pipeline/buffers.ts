@@ -27,7 +27,7 @@ export function withActualBounds({ shape, values }: ComputedColumn, count: numbe
 }
 
 /** How a plan's output is stored in rows of numbers. */
-export interface Storage {
+export interface StoredOutputLayout {
   /** The number of leading columns that are not output. */
   readonly skipped: number;
   /** The output columns that follow them, of `width` in all. */
@@ -37,18 +37,18 @@ export interface Storage {
   readonly order?: Int32Array;
 }
 
-export function storedStream(rows: ComputedRows, storage: Storage): Stream {
+export function storedStream(rows: ComputedRows, storage: StoredOutputLayout): Stream {
   const all = new RowsSource(rows);
   const { order } = storage;
-  if (order === undefined) return outputOf(all, storage);
+  if (order === undefined) return outputColumnStream(all, storage);
   const chunk = { from: 0, to: order.length, rows: order, columns: rows.columns, base: 0, layout: '' };
-  return outputOf(
+  return outputColumnStream(
     { chunks: () => (order.length === 0 ? [] : [chunk]), columns: (writer) => all.columns(writer) },
     storage,
   );
 }
 
 /** Returns the stream of the output columns among those of the source. */
-export function outputOf(source: Source, { skipped, wanted, width }: Storage): Stream {
+export function outputColumnStream(source: Source, { skipped, wanted, width }: StoredOutputLayout): Stream {
   return { source, steps: [(_, columns, next) => next(atOriginalPositions(columns.slice(skipped), wanted, width))] };
 }

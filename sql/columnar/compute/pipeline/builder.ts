@@ -6,14 +6,14 @@
 import type { EvaluationContext, Expression, MemoryTracker } from '../../../../engine/index.ts';
 import type { PhysicalPlan } from '../../../planning/plan/physical-plan.ts';
 import { expressionsOf } from '../../plan-properties.ts';
-import { watchedLoop, watchedStream } from '../loop-statistics.ts';
-import { numberRows, RowsSink } from '../row-writer.ts';
+import { profiledLoop, profiledStream } from '../loop-statistics.ts';
+import { newNumericRowBuffer, RowsSink } from '../row-writer.ts';
 import type { ComputedRows } from '../source.ts';
-import { drive, type Pacing, type Sink, type Stream, streamOf } from '../stream.ts';
+import { type LoopYieldContext, runPipeline, type Sink, type Stream, streamOf } from '../stream.ts';
 import { profileExpressions } from '../terms/interpreted-calls.ts';
 import type { RequiredColumns } from '../wanted-columns.ts';
-import type { Extreme } from '../zone-map-filter.ts';
-import type { Attempt, FusedStatement } from './attempt.ts';
+import type { RunningMinMax } from '../zone-map-filter.ts';
+import type { FusedExecutionAttempt, FusedStatementContext } from './attempt.ts';
 import { columnsOfRows, rowsOfColumns, withActualBounds } from './buffers.ts';
 import { fallbackOf, noteFallback } from './fallback.ts';
 import { type FusedPlan, isFused } from './fusable.ts';
@@ -22,7 +22,7 @@ import type { KeyFilter } from './key-filter.ts';
 import { encodeRows } from './operator-rows.ts';
 
 /** Says that a top-N needs no row whose value in a column sorts after a bound, which tightens as rows arrive. */
-export interface Cutoff {
+export interface TopNCutoff {
   readonly column: number;
   readonly descending: boolean;
   /** Returns undefined while there is no bound. */
@@ -36,9 +36,9 @@ export interface StreamRequirements {
   /** The conditions that are applied to the output next. */
   readonly conditions?: readonly Expression[];
   readonly filters?: readonly KeyFilter[];
-  readonly cutoff?: Cutoff | undefined;
+  readonly cutoff?: TopNCutoff | undefined;
   /** The consumer wants nothing but these minimums and maximums. Only a scan uses them. */
-  readonly extremes?: readonly Extreme[] | undefined;
+  readonly extremes?: readonly RunningMinMax[] | undefined;
   /** The values are final output, which no later step computes with. */
   readonly isOutput?: boolean | undefined;
   /** The consumer sorts the rows, so the stream may leave a sort of its own to it (`Stream.pendingOrder`). */
@@ -46,9 +46,9 @@ export interface StreamRequirements {
 }
 
 /** What all pipelines of one execution of a fused plan share. */
-export interface FusedRun extends FusedStatement {
+export interface FusedExecution extends FusedStatementContext {
   readonly root: PhysicalPlan;
-  readonly attempt: Attempt;
+  readonly attempt: FusedExecutionAttempt;
   /** Builds the stream of the plan's top operator, which asks the builder for those of its inputs. */
   readonly operatorStream: (
     builder: PipelineBuilder,
@@ -58,11 +58,11 @@ export interface FusedRun extends FusedStatement {
 }
 
 /** A runtime filter counts as selective if it has fewer keys than this share of the rows that it filters. */
-const SELECTIVE_SHARE = 0.25;
+const SELECTIVE_FILTER_RATIO = 0.25;
 
 export function builderFor(
-  attempt: Attempt,
-  { root, operatorStream }: Pick<FusedRun, 'root' | 'operatorStream'>,
+  attempt: FusedExecutionAttempt,
+  { root, operatorStream }: Pick<FusedExecution, 'root' | 'operatorStream'>,
 ): PipelineBuilder {
   return new PipelineBuilder(
     { ...attempt.statement, context: attempt.context, root, attempt, operatorStream },
@@ -71,13 +71,13 @@ export function builderFor(
 }
 
 export class PipelineBuilder {
-  readonly run: FusedRun;
+  readonly run: FusedExecution;
   readonly evaluation: EvaluationContext;
   /** Holds what the streams of this builder read. */
   readonly memory: MemoryTracker;
-  readonly pacing: Pacing;
+  readonly pacing: LoopYieldContext;
 
-  constructor(run: FusedRun, memory: MemoryTracker) {
+  constructor(run: FusedExecution, memory: MemoryTracker) {
     const { evaluation } = run.context;
     this.run = run;
     this.evaluation = evaluation;
@@ -93,11 +93,11 @@ export class PipelineBuilder {
   }
 
   async stream(plan: PhysicalPlan, demand: StreamRequirements = {}): Promise<Stream> {
-    if (!isFused(plan) || fallbackOf(this.run, plan) !== undefined) return this.#fromOperator(plan);
+    if (!isFused(plan) || fallbackOf(this.run, plan) !== undefined) return this.#streamFromOperator(plan);
     try {
       return await this.watched(
         plan,
-        async () => (await this.#onThreads(plan, demand)) ?? this.run.operatorStream(this, plan, demand),
+        async () => (await this.#tryParallelStream(plan, demand)) ?? this.run.operatorStream(this, plan, demand),
       );
     } catch (error) {
       noteFallback(this.run, plan, error);
@@ -114,8 +114,8 @@ export class PipelineBuilder {
     profileExpressions(this.evaluation, expressionsOf(plan) ?? [], statistics);
     // The top operator is counted by the wrapper around the whole fused part.
     if (plan === root) return make();
-    const loop = watchedLoop(statistics, watch);
-    return watchedStream(await make(), statistics, loop);
+    const loop = profiledLoop(statistics, watch);
+    return profiledStream(await make(), statistics, loop);
   }
 
   noteSpills(plan: PhysicalPlan, parts: number): void {
@@ -123,23 +123,23 @@ export class PipelineBuilder {
   }
 
   /** Other threads cannot use this one's join tables, so a plan with a selective runtime filter stays here. */
-  async #onThreads(plan: PhysicalPlan, demand: StreamRequirements): Promise<Stream | undefined> {
+  async #tryParallelStream(plan: PhysicalPlan, demand: StreamRequirements): Promise<Stream | undefined> {
     const { parallelism } = this.run;
     const isSelective = ({ side }: KeyFilter): boolean =>
-      (side.table?.count ?? 0) < plan.estimatedRows * SELECTIVE_SHARE;
+      (side.table?.count ?? 0) < plan.estimatedRows * SELECTIVE_FILTER_RATIO;
     if (parallelism === undefined || demand.filters?.some(isSelective) === true) return undefined;
     const rest = await parallelism.run(plan, { ...this.run, memory: this.memory });
     return rest && this.stream(rest, demand);
   }
 
   /** Runs a subplan that is not fused with ordinary operators, and encodes its rows as numbers. */
-  async #fromOperator(plan: PhysicalPlan): Promise<Stream> {
+  async #streamFromOperator(plan: PhysicalPlan): Promise<Stream> {
     return streamOf(await encodeRows(this.run.factoryOf(plan)(this.run.context), this.memory, this.pacing));
   }
 
   /** Computes all rows of a plan. */
   async materialize(plan: PhysicalPlan): Promise<ComputedRows> {
-    const buffer = new RowsSink(numberRows, this.memory);
+    const buffer = new RowsSink(newNumericRowBuffer, this.memory);
     await this.consume((inner) => inner.stream(plan), buffer.sink);
     const { rows } = buffer;
     if (rows === undefined) return rowsOfColumns([], 0);
@@ -165,7 +165,7 @@ export class PipelineBuilder {
   }
 
   async drain(stream: Stream, sink: Sink, isDone?: () => boolean): Promise<void> {
-    for await (const _ of drive(stream, sink, this.pacing)) if (isDone?.() === true) return;
+    for await (const _ of runPipeline(stream, sink, this.pacing)) if (isDone?.() === true) return;
   }
 
   /** Runs a computation, and pauses between its steps if that is due. */

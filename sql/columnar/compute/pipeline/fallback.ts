@@ -4,17 +4,17 @@
  */
 
 import { type PhysicalPlan, physicalChildren } from '../../../planning/plan/physical-plan.ts';
-import { type FusedStatement, fallbackReasonOf } from './attempt.ts';
+import { type FusedStatementContext, fallbackReasonOf } from './attempt.ts';
 import { isOutOfMemory } from './held-memory.ts';
 
-type Execution = Pick<FusedStatement, 'context' | 'watch'>;
+type Execution = Pick<FusedStatementContext, 'context' | 'watch'>;
 
 /** How an operator runs after a failure: as a partitioned aggregation in loops, or as an ordinary operator. */
 export type Fallback = 'partitions' | 'rows';
 
 const fallbacks = new WeakMap<Execution['context']['statement'], Map<PhysicalPlan, Fallback>>();
 /** The operator whose own pipeline raised each error. */
-const origins = new WeakMap<object, PhysicalPlan>();
+const failedPlanByError = new WeakMap<object, PhysicalPlan>();
 
 export function fallbackOf({ context }: Execution, plan: PhysicalPlan): Fallback | undefined {
   return fallbacks.get(context.statement)?.get(plan);
@@ -24,9 +24,9 @@ export function fallbackOf({ context }: Execution, plan: PhysicalPlan): Fallback
 export function noteFallback({ context, watch }: Execution, plan: PhysicalPlan, error: unknown): void {
   const reason = fallbackReasonOf(error);
   if (reason === undefined) return;
-  const origin = origins.get(error as object);
+  const origin = failedPlanByError.get(error as object);
   if (origin === plan) return;
-  origins.set(error as object, origin ?? plan);
+  failedPlanByError.set(error as object, origin ?? plan);
   const known = fallbacks.get(context.statement) ?? new Map<PhysicalPlan, Fallback>();
   const hasGroups = plan.kind === 'distinct' || (plan.kind === 'aggregate' && plan.groupBy.length > 0);
   const maySpill = origin === undefined && isOutOfMemory(error) && context.evaluation.spill !== undefined;
@@ -37,7 +37,7 @@ export function noteFallback({ context, watch }: Execution, plan: PhysicalPlan, 
 }
 
 /** Discards what EXPLAIN ANALYZE has counted below a plan that starts again. */
-export function forgetStatistics(execution: Execution, plan: PhysicalPlan): void {
+export function resetOperatorStatistics(execution: Execution, plan: PhysicalPlan): void {
   const { watch, context } = execution;
   if (watch === undefined || (plan.kind === 'cte-scan' && context.spools.has(plan.definition))) return;
   for (const child of physicalChildren(plan)) {
@@ -46,6 +46,6 @@ export function forgetStatistics(execution: Execution, plan: PhysicalPlan): void
     delete statistics.spills;
     delete statistics.packs;
     delete statistics.interpreted;
-    forgetStatistics(execution, child);
+    resetOperatorStatistics(execution, child);
   }
 }

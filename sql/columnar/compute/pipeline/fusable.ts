@@ -25,18 +25,18 @@ export type FusedPlan = PlanOf<
   | 'cte-scan'
 >;
 
-const fused = new WeakMap<PhysicalPlan, boolean>();
+const fusabilityCache = new WeakMap<PhysicalPlan, boolean>();
 
 /** Returns whether generated loops can compute the plan's top operator. */
 export function isFused(plan: PhysicalPlan): plan is FusedPlan {
-  if (!fused.has(plan)) fused.set(plan, whyNotFused(plan) === undefined);
-  return fused.get(plan) === true;
+  if (!fusabilityCache.has(plan)) fusabilityCache.set(plan, whyNotFused(plan) === undefined);
+  return fusabilityCache.get(plan) === true;
 }
 
 /** Returns why the plan's top operator runs on rows, for EXPLAIN ANALYZE, or undefined if it need not. */
 export function whyNotFused(plan: PhysicalPlan): string | undefined {
   const expressions = expressionsOf(plan);
-  if (expressions?.every(isPlain) === false) return 'an expression must be evaluated in row order';
+  if (expressions?.every(isFusableExpression) === false) return 'an expression must be evaluated in row order';
   const missing = expressions === undefined ? 'this operator' : missingFeature(plan);
   return missing && `only the row engine has ${missing}`;
 }
@@ -72,7 +72,7 @@ function missingWindowFeature({ partitionBy, orderBy, calls }: PlanOf<'window'>)
 }
 
 /** Returns whether the expression does not require row-by-row evaluation. */
-function isPlain(expression: Expression): boolean {
+function isFusableExpression(expression: Expression): boolean {
   // The loops would take a vector for a binary string, which has another order.
   return !involvesVectors(expression) && !compileExpression(expression).sequential;
 }
@@ -80,9 +80,9 @@ function isPlain(expression: Expression): boolean {
 /** Returns whether the plan does some work in loops on the rows of a columnar scan. */
 export function isWorthFusing(plan: PhysicalPlan): boolean {
   if (plan.kind === 'scan' && plan.conditions.length === 0) return false;
-  return readsColumns(plan);
+  return readsColumnarReplica(plan);
 }
 
-function readsColumns(plan: PhysicalPlan): boolean {
-  return isFused(plan) && (plan.kind === 'scan' || physicalChildren(plan).some(readsColumns));
+function readsColumnarReplica(plan: PhysicalPlan): boolean {
+  return isFused(plan) && (plan.kind === 'scan' || physicalChildren(plan).some(readsColumnarReplica));
 }

@@ -17,17 +17,17 @@ import { columnOf } from '../../plan-properties.ts';
 import { NO_ID, Unsupported } from '../form.ts';
 import { averagesOf } from '../groups/exact-results.ts';
 import type { ColumnShape } from '../number-rows.ts';
-import { RankedPool } from '../sort/id-order.ts';
+import { SortedValuePool } from '../sort/id-order.ts';
 import type { ComputedRows } from '../source.ts';
-import { NO_ROWS, newScope, type Stream, streamOf, withStep } from '../stream.ts';
-import { NULL_TERM, type Term, TermWriter } from '../term.ts';
-import { ranksOf } from '../text/ranks.ts';
-import { allOf, columnsIn } from '../wanted-columns.ts';
+import { NO_ROWS, newSlotScope, type Stream, streamOf, withStep } from '../stream.ts';
+import { type CompiledTerm, NULL_TERM, TermWriter } from '../term.ts';
+import { sortRanksOf } from '../text/ranks.ts';
+import { allColumnPositions, columnsIn } from '../wanted-columns.ts';
 import { type ComputedColumn, columnsOfRows, rowsOfColumns, withActualBounds } from './buffers.ts';
 import type { PipelineBuilder, StreamRequirements } from './builder.ts';
 import { isFused, type PlanOf } from './fusable.ts';
 import { columnExpression, groupRows } from './grouping.ts';
-import { filtersBelow, filtersPast } from './key-filter.ts';
+import { mapFiltersToInput, pushableFilters } from './key-filter.ts';
 import { unionOf } from './union-source.ts';
 
 /** The output is the input's columns, the keys, and the number of the set. */
@@ -39,32 +39,32 @@ export async function expandStream(
   const { evaluation } = builder;
   const { groups, sets, child } = plan;
   const width = child.columns.length;
-  const below = filtersBelow(demand.filters ?? [], (c) => (c < width ? c : columnOf(groups[c - width])));
+  const below = mapFiltersToInput(demand.filters ?? [], (c) => (c < width ? c : columnOf(groups[c - width])));
   const wanted = new Set(
-    [...(demand.wanted ?? allOf(plan.columns))].filter((c) => c < width).concat(...columnsIn(groups)),
+    [...(demand.wanted ?? allColumnPositions(plan.columns))].filter((c) => c < width).concat(...columnsIn(groups)),
   );
-  const input = await builder.stream(child, { wanted, filters: filtersPast(below, groups, evaluation) });
-  const scope = newScope();
+  const input = await builder.stream(child, { wanted, filters: pushableFilters(below, groups, evaluation) });
+  const scope = newSlotScope();
   return withStep(input, (writer, columns, next) => {
     const terms = new TermWriter(writer, columns, evaluation, scope);
     const keys = groups.map((group) => terms.value(group));
     const level = writer.name();
     writer.block(`for (let ${level} = 0; ${level} < ${sets.length}; ${level}++)`);
-    const masked = keys.map((key, k): Term => {
+    const masked = keys.map((key, k): CompiledTerm => {
       const isIn = writer.constant(scope, `sets ${k}`, () => Uint8Array.from(sets, (set) => (set.includes(k) ? 1 : 0)));
       const missing = key.form.kind === 'id' ? NO_ID : 'NaN';
       return { ...key, nullable: true, code: writer.bind(`(${isIn}[${level}] === 1 ? ${key.code} : ${missing})`) };
     });
-    const all = [...masked, { ...levelShape(plan), code: level }];
+    const all = [...masked, { ...groupingSetNumberShape(plan), code: level }];
     next([...columns, ...all.map((term) => () => term)]);
   });
 }
 
-function levelShape({ sets }: PlanOf<'expand'>): ColumnShape {
+function groupingSetNumberShape({ sets }: PlanOf<'expand'>): ColumnShape {
   return { form: { kind: 'int' }, nullable: false, least: 0, greatest: sets.length - 1 };
 }
 
-const MERGEABLE: ReadonlySet<string> = new Set(['count', 'sum', 'avg', 'min', 'max', 'any_value']);
+const MERGEABLE_AGGREGATES: ReadonlySet<string> = new Set(['count', 'sum', 'avg', 'min', 'max', 'any_value']);
 
 /** Returns the Expand below the aggregation, if coarser sets can be computed from finer ones. */
 export function mergeableExpand({ child, groupBy, aggregates }: PlanOf<'aggregate'>): PlanOf<'expand'> | undefined {
@@ -77,27 +77,27 @@ export function mergeableExpand({ child, groupBy, aggregates }: PlanOf<'aggregat
     child.groups.every(({ type }, k) => type.class !== 'json' && columns.includes(width + k));
   const areMergeable = aggregates.every(
     ({ descriptor: { name, distinct, args } }) =>
-      MERGEABLE.has(name) && !distinct && [...columnsIn(args)].every((column) => column < width),
+      MERGEABLE_AGGREGATES.has(name) && !distinct && [...columnsIn(args)].every((column) => column < width),
   );
   return hasKeys && areMergeable ? child : undefined;
 }
 
-const NUMBER = withNullable(bigintType(), false);
+const NON_NULL_BIGINT = withNullable(bigintType(), false);
 const MAX_PRECISION = 65;
 
 /** Returns the aggregates from which an aggregate can be computed for any union of groups. */
-function partialsOf(whole: AggregateDescriptor): readonly AggregateDescriptor[] {
+function partialAggregatesOf(whole: AggregateDescriptor): readonly AggregateDescriptor[] {
   if (whole.name !== 'avg') return [whole];
   const { type } = whole.args[0]!;
   const exact = decimalType(MAX_PRECISION, type.class === 'decimal' ? (type.computedScale ?? type.scale) : 0);
   return [
     { ...whole, name: 'sum', type: whole.type.class === 'real' ? whole.type : withNullable(exact, true) },
-    { ...whole, name: 'count', type: NUMBER },
+    { ...whole, name: 'count', type: NON_NULL_BIGINT },
   ];
 }
 
 /** The groups of one set. */
-interface Level {
+interface GroupingSetGroups {
   /** The set's keys, by their position among all keys. */
   readonly keys: ReadonlyMap<number, ComputedColumn>;
   readonly partials: readonly ComputedColumn[];
@@ -112,10 +112,10 @@ export async function groupingSetsStream(
 ): Promise<Stream> {
   const { groups, sets, child } = expand;
   const width = child.columns.length;
-  const partials = plan.aggregates.flatMap(({ descriptor }) => partialsOf(descriptor));
+  const partials = plan.aggregates.flatMap(({ descriptor }) => partialAggregatesOf(descriptor));
   const wanted = columnsIn([...groups, ...partials.flatMap(({ args }) => args)]);
   const keyOf = (key: Expression): number => columnOf(key)! - width;
-  const filters = filtersBelow(
+  const filters = mapFiltersToInput(
     demand.filters ?? [],
     (c) => plan.groupBy[c] && columnOf(groups[keyOf(plan.groupBy[c])]),
   );
@@ -126,40 +126,50 @@ export async function groupingSetsStream(
   if (count === 0) return NO_ROWS;
   const columns = columnsOfRows(finest);
   builder.memory.consume(count * groups.length * Int32Array.BYTES_PER_ELEMENT);
-  const keys = new Map(groups.map(({ type }, k) => [k, canonical(columns[k]!, count, type, builder.memory)]));
-  const known: Level[] = [{ keys, partials: columns.slice(groups.length), count }];
-  const levels = new Map<readonly number[], Level>();
+  const keys = new Map(groups.map(({ type }, k) => [k, canonicalizeColumn(columns[k]!, count, type, builder.memory)]));
+  const known: GroupingSetGroups[] = [{ keys, partials: columns.slice(groups.length), count }];
+  const levels = new Map<readonly number[], GroupingSetGroups>();
   for (const set of sets.toSorted((one, other) => other.length - one.length)) {
     const finer = known
       .filter((level) => set.every((k) => level.keys.has(k)))
       .reduce((a, b) => (b.count <= a.count ? b : a));
     const distinct = [...new Set(set)];
     const level =
-      finer.keys.size === distinct.length ? finer : await merged(builder, finer, distinct, partials, expand);
+      finer.keys.size === distinct.length
+        ? finer
+        : await mergeIntoCoarserSet(builder, finer, distinct, partials, expand);
     known.push(level);
     levels.set(set, level);
   }
   const branches = sets.map((set, number) => {
     const level = levels.get(set)!;
-    const stored = [...level.keys.values(), ...resultsOf(level, plan, builder)];
+    const stored = [...level.keys.values(), ...groupingSetResults(level, plan, builder)];
     const order = [...level.keys.keys()];
     return withStep(streamOf(rowsOfColumns(stored, level.count)), (writer, own, next) => {
       const keyColumns = plan.groupBy.map(keyOf).map((k) => {
         if (k < groups.length) return own[order.indexOf(k)] ?? (() => NULL_TERM);
-        return () => ({ ...levelShape(expand), code: writer.constant(set, `level ${number}`, () => number) });
+        return () => ({
+          ...groupingSetNumberShape(expand),
+          code: writer.constant(set, `level ${number}`, () => number),
+        });
       });
       next([...keyColumns, ...own.slice(order.length)]);
     });
   });
-  return unionOf(branches, demand.wanted ?? allOf(plan.columns));
+  return unionOf(branches, demand.wanted ?? allColumnPositions(plan.columns));
 }
 
 /** Returns a column in which equal values have the same number. */
-function canonical(column: ComputedColumn, count: number, type: FieldType, memory: MemoryTracker): ComputedColumn {
+function canonicalizeColumn(
+  column: ComputedColumn,
+  count: number,
+  type: FieldType,
+  memory: MemoryTracker,
+): ComputedColumn {
   const { shape, values } = column;
   if (shape.form.kind !== 'id') return withActualBounds(column, count);
-  const ranks = ranksOf(values, count, shape.form.values, type, memory);
-  const ranked = new RankedPool(shape.form.values, values, ranks, type);
+  const ranks = sortRanksOf(values, count, shape.form.values, type, memory);
+  const ranked = new SortedValuePool(shape.form.values, values, ranks, type);
   // A group must show a string of its own, not an equal one from another group.
   if (type.class === 'string' && ranks.some((rank, row) => rank >= 0 && !ranked.isRepresentative(values[row]!, rank))) {
     throw new Unsupported('a grouping key has several spellings');
@@ -169,13 +179,13 @@ function canonical(column: ComputedColumn, count: number, type: FieldType, memor
 }
 
 /** Merges the groups of a finer set. Canonical ids are grouped as plain integers. */
-async function merged(
+async function mergeIntoCoarserSet(
   builder: PipelineBuilder,
-  finer: Level,
+  finer: GroupingSetGroups,
   set: readonly number[],
   partials: readonly AggregateDescriptor[],
   expand: PlanOf<'expand'>,
-): Promise<Level> {
+): Promise<GroupingSetGroups> {
   const keys = set.map((k) => finer.keys.get(k)!);
   const numbers = keys.map(
     ({ shape, values }): ComputedColumn =>
@@ -184,7 +194,7 @@ async function merged(
         : { shape, values },
   );
   const groupBy = keys.map(({ shape }, k) =>
-    columnExpression(shape.form.kind === 'id' ? NUMBER : expand.groups[set[k]!]!.type, k),
+    columnExpression(shape.form.kind === 'id' ? NON_NULL_BIGINT : expand.groups[set[k]!]!.type, k),
   );
   const aggregates = partials.map((partial, p) => ({
     ...partial,
@@ -205,8 +215,8 @@ async function merged(
   };
 }
 
-function resultsOf(
-  { partials, count }: Level,
+function groupingSetResults(
+  { partials, count }: GroupingSetGroups,
   { aggregates }: PlanOf<'aggregate'>,
   { memory }: PipelineBuilder,
 ): readonly ComputedColumn[] {

@@ -2,12 +2,12 @@
 
 import type { AggregateDescriptor, Expression, FieldType } from '../../../../engine/index.ts';
 import type { PhysicalAggregate, PhysicalPlan } from '../../../planning/plan/physical-plan.ts';
-import { Groups } from '../group-step.ts';
+import { CompiledHashAggregation } from '../group-step.ts';
 import type { ComputedRows } from '../source.ts';
 import type { Stream } from '../stream.ts';
 import type { PipelineBuilder } from './builder.ts';
 
-export interface Grouping {
+export interface GroupingSpec {
   readonly groupBy: readonly Expression[];
   readonly aggregates: readonly AggregateDescriptor[];
   /** The plan whose row estimate stands for the input. */
@@ -18,7 +18,7 @@ export function columnExpression(type: FieldType, index: number): Expression {
   return { kind: 'column', index, type, name: '' };
 }
 
-export function aggregationOf({ groupBy, aggregates, input }: Grouping): PhysicalAggregate {
+export function aggregationOf({ groupBy, aggregates, input }: GroupingSpec): PhysicalAggregate {
   return {
     kind: 'aggregate',
     child: input,
@@ -32,10 +32,10 @@ export function aggregationOf({ groupBy, aggregates, input }: Grouping): Physica
 /** Returns the groups of a stream, with the keys followed by the aggregates. */
 export async function groupRows(
   builder: PipelineBuilder,
-  grouping: Grouping,
+  grouping: GroupingSpec,
   stream: (inner: PipelineBuilder) => Promise<Stream>,
 ): Promise<ComputedRows> {
-  const groups = new Groups(aggregationOf(grouping), builder.evaluation, builder.memory);
+  const groups = new CompiledHashAggregation(aggregationOf(grouping), builder.evaluation, builder.memory);
   await builder.consume(stream, groups.sink);
   return builder.paced(groups.finish());
 }

@@ -9,16 +9,16 @@ import {
 } from '../../../planning/plan/physical-plan.ts';
 import { columnOf } from '../../plan-properties.ts';
 import { bloomFilterOf } from '../bloom-filter.ts';
-import { JoinBuild, withoutDuplicateKeys } from '../join-step.ts';
-import { isMarkedJoin, MarkedJoin } from '../marked-join.ts';
-import { copyValues } from '../own-values.ts';
+import { RightBuildHashJoin, withoutDuplicateKeys } from '../join-step.ts';
+import { isSwappedSemiJoin, SwappedSemiJoin } from '../marked-join.ts';
+import { copyValuesFromBlocks } from '../own-values.ts';
 import type { ComputedRows } from '../source.ts';
 import { SpilledJoinSource } from '../spill/spilled-join.ts';
 import { NO_ROWS, type Stream, withStep } from '../stream.ts';
 import { columnsIn, requiredJoinColumns, withColumnsIn } from '../wanted-columns.ts';
-import { type BufferedStream, buffered } from './buffered-stream.ts';
+import { type BufferedStream, materializeStream } from './buffered-stream.ts';
 import type { PipelineBuilder, StreamRequirements } from './builder.ts';
-import { filtersBelow, filtersPast, type JoinKeys, type KeyFilter, withProbes } from './key-filter.ts';
+import { type JoinKeys, type KeyFilter, mapFiltersToInput, pushableFilters, withProbes } from './key-filter.ts';
 
 export async function hashJoinStream(
   builder: PipelineBuilder,
@@ -31,36 +31,36 @@ export async function hashJoinStream(
   const { leftKeys, rightKeys, type } = join;
   const kept = requiredJoinColumns(join, demand.wanted);
   const leftColumns = new Set([...kept.left, ...columnsIn(leftKeys)]);
-  const above = filtersPast(demand.filters ?? [], [...leftKeys, ...rightKeys, ...join.conditions], evaluation);
+  const above = pushableFilters(demand.filters ?? [], [...leftKeys, ...rightKeys, ...join.conditions], evaluation);
   const filterOf = (side: JoinKeys, keys: readonly Expression[]): readonly KeyFilter[] =>
-    join.nullSafe.includes(true) ? [] : filtersPast([{ side, columns: keys.map(columnOf) }], keys, evaluation);
+    join.nullSafe.includes(true) ? [] : pushableFilters([{ side, columns: keys.map(columnOf) }], keys, evaluation);
   const left = (inner: PipelineBuilder, own: readonly KeyFilter[] = []): Promise<Stream> =>
     inner.stream(join.left, {
       wanted: leftColumns,
-      filters: [...filtersBelow(above, (column) => leftSource(join, column)), ...own],
+      filters: [...mapFiltersToInput(above, (column) => leftSourceColumn(join, column)), ...own],
     });
   const right = (inner: PipelineBuilder, filters: readonly KeyFilter[]): Promise<Stream> =>
     inner.stream(join.right, { wanted: withColumnsIn(kept.right, rightKeys), filters });
 
-  if (isMarkedJoin(join)) {
-    const marked = new MarkedJoin(join, 'left', kept.left, evaluation, memory);
+  if (isSwappedSemiJoin(join)) {
+    const marked = new SwappedSemiJoin(join, 'left', kept.left, evaluation, memory);
     await builder.consume(left, marked.sink);
     const { marking } = marked;
     if (marking !== undefined) await builder.consume((inner) => right(inner, filterOf(marked, rightKeys)), marking);
     return marked.stream;
   }
   const buffer = (isSpilled: boolean): Promise<BufferedStream | undefined> =>
-    buffered(builder, left, { wanted: leftColumns, width: join.left.columns.length, isSpilled });
-  const filters = filtersBelow(above, (column) => rightSource(join, column));
+    materializeStream(builder, left, { wanted: leftColumns, width: join.left.columns.length, isSpilled });
+  const filters = mapFiltersToInput(above, (column) => rightSourceColumn(join, column));
   let own: readonly KeyFilter[] = [];
   let early: BufferedStream | undefined;
   if (readsLeftFirst(join)) {
     early = await buffer(false);
     if (early === undefined) return NO_ROWS;
-    if (early.rows !== undefined) own = filterOf(keysIn(early.rows, leftColumns, leftKeys, memory), rightKeys);
+    if (early.rows !== undefined) own = filterOf(joinKeysOfRows(early.rows, leftColumns, leftKeys, memory), rightKeys);
   }
   const spill = type === 'null-aware-anti' ? undefined : builder.run.attempt;
-  const build = new JoinBuild(join, 'right', kept.right, evaluation, memory, spill);
+  const build = new RightBuildHashJoin(join, 'right', kept.right, evaluation, memory, spill);
   await builder.consume(async (inner) => withProbes(await right(inner, [...filters, ...own]), own), build.sink);
   const { table } = build;
   if (table !== undefined && table.parts.length > 0) {
@@ -73,7 +73,7 @@ export async function hashJoinStream(
   }
   const needsMatch = type === 'inner' || type === 'semi';
   if (needsMatch && (table?.count ?? 0) === 0) return NO_ROWS;
-  if (table !== undefined) await builder.paced(copyValues(table, rightKeys.length, memory));
+  if (table !== undefined) await builder.paced(copyValuesFromBlocks(table, rightKeys.length, memory));
   const probe = early?.stream ?? (await left(builder, needsMatch ? filterOf(build, leftKeys) : []));
   return {
     ...withStep(probe, build.step),
@@ -82,7 +82,7 @@ export async function hashJoinStream(
 }
 
 /** The left side is read first if the right side has this many times more rows. */
-const MIN_SIZE_RATIO = 8;
+const LEFT_FIRST_SIZE_RATIO = 8;
 
 /**
  * Returns whether to compute the left side first, so that its keys can filter the right side. That costs little if it
@@ -90,10 +90,10 @@ const MIN_SIZE_RATIO = 8;
  * does this if the estimates say that few left rows remain.
  */
 function readsLeftFirst({ type, left, right, leftKeys, rightKeys, nullSafe }: PhysicalHashJoin): boolean {
-  const hasFilter = leftKeys.some((key) => partnerOf(columnOf(key) ?? -1, leftKeys, rightKeys) !== undefined);
+  const hasFilter = leftKeys.some((key) => equatedColumnOf(columnOf(key) ?? -1, leftKeys, rightKeys) !== undefined);
   if (type === 'null-aware-anti' || nullSafe.includes(true) || !hasFilter) return false;
-  if (left.kind !== 'scan' && scannedRows(left) * MIN_SIZE_RATIO < scannedRows(right)) return true;
-  return type === 'left' && left.estimatedRows * MIN_SIZE_RATIO < right.estimatedRows;
+  if (left.kind !== 'scan' && scannedRows(left) * LEFT_FIRST_SIZE_RATIO < scannedRows(right)) return true;
+  return type === 'left' && left.estimatedRows * LEFT_FIRST_SIZE_RATIO < right.estimatedRows;
 }
 
 function scannedRows(plan: PhysicalPlan): number {
@@ -102,7 +102,7 @@ function scannedRows(plan: PhysicalPlan): number {
 }
 
 /** Returns the join keys among buffered columns. A key that is computed has no values. */
-function keysIn(
+function joinKeysOfRows(
   rows: ComputedRows,
   wanted: ReadonlySet<number>,
   keys: readonly Expression[],
@@ -120,7 +120,7 @@ function keysIn(
   return { table, filterStep: bloomFilterOf(table as ComputedRows, memory) };
 }
 
-const SAME_KEY: Expression = { kind: 'constant', value: 0, type: withNullable(bigintType(), false) };
+const CONSTANT_JOIN_KEY: Expression = { kind: 'constant', value: 0, type: withNullable(bigintType(), false) };
 
 /** A join without keys is a hash join in which all rows have the same key. */
 export function loopJoinStream(
@@ -128,26 +128,30 @@ export function loopJoinStream(
   plan: PhysicalLoopJoin,
   demand: StreamRequirements,
 ): Promise<Stream> {
-  const keys = { leftKeys: [SAME_KEY], rightKeys: [{ ...SAME_KEY }], nullSafe: [false] };
+  const keys = { leftKeys: [CONSTANT_JOIN_KEY], rightKeys: [{ ...CONSTANT_JOIN_KEY }], nullSafe: [false] };
   return hashJoinStream(builder, { ...plan, kind: 'hash-join', ...keys }, demand, plan);
 }
 
 /** Returns the left column that equals an output column in every output row. */
-function leftSource({ left, type, leftKeys, rightKeys }: PhysicalHashJoin, column: number): number | undefined {
+function leftSourceColumn({ left, type, leftKeys, rightKeys }: PhysicalHashJoin, column: number): number | undefined {
   const width = left.columns.length;
   if (column < width) return column;
-  return type === 'inner' ? partnerOf(column - width, rightKeys, leftKeys) : undefined;
+  return type === 'inner' ? equatedColumnOf(column - width, rightKeys, leftKeys) : undefined;
 }
 
 /** Returns a right column such that right rows with an unwanted value in it affect only unwanted output rows. */
-function rightSource({ left, type, leftKeys, rightKeys }: PhysicalHashJoin, column: number): number | undefined {
+function rightSourceColumn({ left, type, leftKeys, rightKeys }: PhysicalHashJoin, column: number): number | undefined {
   const width = left.columns.length;
   if (column >= width) return type === 'inner' ? column - width : undefined;
-  return type === 'inner' || type === 'semi' ? partnerOf(column, leftKeys, rightKeys) : undefined;
+  return type === 'inner' || type === 'semi' ? equatedColumnOf(column, leftKeys, rightKeys) : undefined;
 }
 
 /** Returns the column that the join equates with `column`. Only integers are equal under every comparison. */
-function partnerOf(column: number, keys: readonly Expression[], others: readonly Expression[]): number | undefined {
+function equatedColumnOf(
+  column: number,
+  keys: readonly Expression[],
+  others: readonly Expression[],
+): number | undefined {
   const k = keys.findIndex((key) => columnOf(key) === column);
   return keys[k]?.type.class === 'int' && others[k]?.type.class === 'int' ? columnOf(others[k]) : undefined;
 }

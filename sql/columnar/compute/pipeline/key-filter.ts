@@ -31,7 +31,7 @@ export interface KeyFilter {
 }
 
 /** Translates filters to an operator's input. `source` returns the input column that an output column repeats. */
-export function filtersBelow(
+export function mapFiltersToInput(
   filters: readonly KeyFilter[],
   source: (column: number) => number | undefined,
 ): readonly KeyFilter[] {
@@ -41,7 +41,7 @@ export function filtersBelow(
 }
 
 /** Returns the filters if they may pass an operator that evaluates `expressions`, and otherwise none. */
-export function filtersPast(
+export function pushableFilters(
   filters: readonly KeyFilter[],
   expressions: readonly Expression[],
   evaluation: EvaluationContext,

@@ -2,29 +2,34 @@
 
 import { assert, defined } from '../../../../base/index.ts';
 import type { Batch, Datum, FieldType, MemoryTracker, Operator } from '../../../../engine/index.ts';
-import { boxOf, type Form, formOf, hasEncoding, NO_ID, unboxTo, ValueList } from '../form.ts';
-import { type ColumnShape, type NumberColumn, NumberRows } from '../number-rows.ts';
+import { encodingOfType, type Form, hasEncoding, NO_ID, ValueList, valueDecoderFor, valueEncoderFor } from '../form.ts';
+import { type ColumnShape, type NumberColumn, NumericRowBuffer } from '../number-rows.ts';
 import type { ComputedRows } from '../source.ts';
-import type { Pacing } from '../stream.ts';
+import type { LoopYieldContext } from '../stream.ts';
 
 /** Runs the operator and encodes its rows. A column with a value that has no numeric encoding becomes a list. */
-export async function encodeRows(source: Operator, memory: MemoryTracker, { pause }: Pacing): Promise<ComputedRows> {
-  const forms = source.output.map((type) => formOf(type, () => new ValueList(false, memory)));
+export async function encodeRows(
+  source: Operator,
+  memory: MemoryTracker,
+  { pause }: LoopYieldContext,
+): Promise<ComputedRows> {
+  const forms = source.output.map((type) => encodingOfType(type, () => new ValueList(false, memory)));
   const shapes = forms.map((form): { -readonly [K in keyof ColumnShape]: ColumnShape[K] } => ({
     form,
     nullable: true,
     least: Number.POSITIVE_INFINITY,
     greatest: Number.NEGATIVE_INFINITY,
   }));
-  const numbersOf = forms.map(unboxTo);
-  const rows = new NumberRows(shapes, memory);
+  const numbersOf = forms.map(valueEncoderFor);
+  const rows = new NumericRowBuffer(shapes, memory);
   for await (const batch of batchesOf(source)) {
     while (rows.count + batch.length > rows.capacity) rows.grow();
     for (const [c, { values }] of batch.columns.entries()) {
       const column = rows.columns[c]!;
       const shape = shapes[c]!;
       for (let i = 0; i < batch.length; i++) {
-        if (!hasEncoding(shape.form, values[i]!)) numbersOf[c] = toList(shape, column, rows.count + i, memory);
+        if (!hasEncoding(shape.form, values[i]!))
+          numbersOf[c] = convertToValueList(shape, column, rows.count + i, memory);
         const number = numbersOf[c]!(values[i]!);
         column[rows.count + i] = number;
         if (number < shape.least) shape.least = number;
@@ -39,19 +44,19 @@ export async function encodeRows(source: Operator, memory: MemoryTracker, { paus
 }
 
 /** Converts the first `count` numbers of a column to ids in a new list, and returns the encoder for that list. */
-function toList(
+function convertToValueList(
   shape: { form: Form; least: number; greatest: number },
   column: NumberColumn,
   count: number,
   memory: MemoryTracker,
 ): (value: Datum) => number {
-  const box = boxOf(shape.form);
+  const box = valueDecoderFor(shape.form);
   Object.assign(shape, {
     form: { kind: 'id', values: new ValueList(false, memory) },
     least: NO_ID,
     greatest: count,
   });
-  const idOf = unboxTo(shape.form);
+  const idOf = valueEncoderFor(shape.form);
   for (let row = 0; row < count; row++) column[row] = idOf(box(column[row]!));
   return idOf;
 }
@@ -59,7 +64,7 @@ function toList(
 /** Decodes the rows as batches of at most `batchRows` rows. */
 export function* decodeRows(rows: ComputedRows, types: readonly FieldType[], batchRows: number): Generator<Batch> {
   assert(rows.count === 0 || rows.columns.length === types.length, 'a pipeline returns the columns of its plan');
-  const boxes = rows.shapes.map(({ form }) => boxOf(form));
+  const boxes = rows.shapes.map(({ form }) => valueDecoderFor(form));
   for (let from = 0; from < rows.count; from += batchRows) {
     const length = Math.min(batchRows, rows.count - from);
     const columns = rows.columns.map((numbers, c) => {

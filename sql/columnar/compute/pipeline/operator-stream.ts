@@ -8,8 +8,8 @@ import { expandStream, groupingSetsStream, mergeableExpand } from './grouping-se
 import { hashJoinStream, loopJoinStream } from './join.ts';
 import { filterStream, projectStream, scanStream } from './scan.ts';
 import { distinctStream, setOperationStream } from './set-operation.ts';
-import { sharedStream } from './shared-rows.ts';
-import { limitStream, sortStream, topStream } from './sort.ts';
+import { sharedCteStream } from './shared-rows.ts';
+import { limitStream, sortStream, topNStream } from './sort.ts';
 import { windowStream } from './window.ts';
 
 export function operatorStream(
@@ -41,7 +41,7 @@ export function operatorStream(
     case 'sort':
       return sortStream(builder, plan, demand);
     case 'top-n':
-      return topStream(builder, plan, demand);
+      return topNStream(builder, plan, demand);
     case 'limit':
       return limitStream(builder, plan, demand);
     case 'distinct':
@@ -49,6 +49,6 @@ export function operatorStream(
     case 'set-operation':
       return setOperationStream(builder, plan, demand);
     case 'cte-scan':
-      return sharedStream(builder, plan);
+      return sharedCteStream(builder, plan);
   }
 }

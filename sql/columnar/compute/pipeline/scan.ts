@@ -3,16 +3,16 @@
 import type { ColumnInfo, EvaluationContext, Expression } from '../../../../engine/index.ts';
 import { columnOf } from '../../plan-properties.ts';
 import type { TableView } from '../../storage/table-view.ts';
-import { type Bound, type ColumnPredicate, columnAt, scanPredicatesOf } from '../column-predicates.ts';
+import { type ColumnPredicate, columnAt, type RangeEndpoint, scanPredicatesOf } from '../column-predicates.ts';
 import { raisesNoWarnings } from '../fixed.ts';
 import { RuntimeFilter } from '../runtime-filter.ts';
 import { ColumnSource } from '../source.ts';
-import { filterStep, isLazy, projectStep, type Stream, withStep } from '../stream.ts';
+import { filterStep, isLazilyEvaluated, projectStep, type Stream, withStep } from '../stream.ts';
 import { columnsIn, withColumnsIn } from '../wanted-columns.ts';
 import { ZoneMapFilter } from '../zone-map-filter.ts';
-import type { Cutoff, PipelineBuilder, StreamRequirements } from './builder.ts';
+import type { PipelineBuilder, StreamRequirements, TopNCutoff } from './builder.ts';
 import type { PlanOf } from './fusable.ts';
-import { filtersBelow, filtersPast } from './key-filter.ts';
+import { mapFiltersToInput, pushableFilters } from './key-filter.ts';
 
 export function scanStream(
   { run, evaluation }: PipelineBuilder,
@@ -22,10 +22,10 @@ export function scanStream(
   const { conditions } = plan;
   const view = run.viewOf(plan, run.context.evaluation);
   const { forRows, forPacks } = scanPredicatesOf(plan, [...conditions, ...(demand.conditions ?? [])], view, evaluation);
-  const cutoff = cutoffPast(demand.cutoff, conditions, evaluation);
+  const cutoff = pushableTopNCutoff(demand.cutoff, conditions, evaluation);
   const sorted = cutoff && columnAt(plan, cutoff.column);
   const zoneMaps = new ZoneMapFilter(
-    cutoff && sorted ? [...forPacks, ...cutoffPredicates(cutoff, sorted, view)] : forPacks,
+    cutoff && sorted ? [...forPacks, ...topNCutoffPredicates(cutoff, sorted, view)] : forPacks,
   );
   const extremes = conditions.every((condition) => raisesNoWarnings(condition, evaluation))
     ? demand.extremes
@@ -34,7 +34,7 @@ export function scanStream(
   if (run.watch !== undefined) run.watch.countFor(plan).packs = zoneMaps;
   if (run.watch !== undefined) run.watch.countFor(plan).reads = view.reads;
   const runtimeFilter = new RuntimeFilter(view.blocks, forRows);
-  for (const { side, columns } of filtersPast(demand.filters ?? [], conditions, evaluation)) {
+  for (const { side, columns } of pushableFilters(demand.filters ?? [], conditions, evaluation)) {
     const { table } = side;
     for (const [k, index] of columns.entries()) {
       const column = index === undefined ? undefined : columnAt(plan, index);
@@ -46,29 +46,29 @@ export function scanStream(
   if (cutoff?.descending === true && sorted !== undefined && isAscending(sorted, view)) source.readBackwards();
   if (extremes !== undefined) {
     source.readFirst(
-      extremes.flatMap(({ index, isMax }) => mostExtremeBlock(view, columnAt(plan, index), isMax) ?? []),
+      extremes.flatMap(({ index, isMax }) => blockWithMinOrMax(view, columnAt(plan, index), isMax) ?? []),
     );
   }
   return { source, steps: conditions.length === 0 ? [] : [filterStep(conditions, evaluation)] };
 }
 
-function cutoffPast(
-  cutoff: Cutoff | undefined,
+function pushableTopNCutoff(
+  cutoff: TopNCutoff | undefined,
   expressions: readonly Expression[],
   evaluation: EvaluationContext,
-): Cutoff | undefined {
+): TopNCutoff | undefined {
   return cutoff && expressions.every((expression) => raisesNoWarnings(expression, evaluation)) ? cutoff : undefined;
 }
 
 /** Zone maps do not show which packs have NULL, which an ascending order needs first. */
-function cutoffPredicates(
-  { descending, bound }: Cutoff,
+function topNCutoffPredicates(
+  { descending, bound }: TopNCutoff,
   column: ColumnInfo,
   { blocks }: TableView,
 ): readonly ColumnPredicate[] {
   const summaries = blocks.map((block) => block.summary(column.id));
   if (!summaries.every((summary) => summary?.kind === 'numbers' && (descending || !summary.hasNulls))) return [];
-  const edge = (open: number, isBounded: boolean): Bound => ({
+  const edge = (open: number, isBounded: boolean): RangeEndpoint => ({
     isIncluded: true,
     get number() {
       return (isBounded ? bound() : undefined) ?? open;
@@ -91,7 +91,7 @@ function isAscending(column: ColumnInfo, { blocks }: TableView): boolean {
 }
 
 /** Returns the number of the first block whose zone map has the column's greatest or least value. */
-function mostExtremeBlock({ blocks }: TableView, column: ColumnInfo | undefined, isMax: boolean): number | undefined {
+function blockWithMinOrMax({ blocks }: TableView, column: ColumnInfo | undefined, isMax: boolean): number | undefined {
   let [best, bound]: [number | undefined, number] = [undefined, Number.NEGATIVE_INFINITY];
   for (const [number, block] of blocks.entries()) {
     const summary = column && block.summary(column.id);
@@ -110,12 +110,12 @@ export async function filterStream(
   const { conditions } = plan;
   const { evaluation } = builder;
   const wanted = withColumnsIn(demand.wanted, conditions);
-  const filters = filtersPast(demand.filters ?? [], conditions, evaluation);
+  const filters = pushableFilters(demand.filters ?? [], conditions, evaluation);
   const input = await builder.stream(plan.child, {
     wanted,
     conditions,
     filters,
-    cutoff: cutoffPast(demand.cutoff, conditions, evaluation),
+    cutoff: pushableTopNCutoff(demand.cutoff, conditions, evaluation),
     isSortedAgain: demand.isSortedAgain,
   });
   return withStep(input, filterStep(conditions, evaluation));
@@ -128,14 +128,15 @@ export async function projectStream(
 ): Promise<Stream> {
   const { expressions } = plan;
   const { evaluation } = builder;
-  const below = filtersBelow(demand.filters ?? [], (column) => columnOf(expressions[column]));
+  const below = mapFiltersToInput(demand.filters ?? [], (column) => columnOf(expressions[column]));
   // The groups of an unnested subquery that have no match are never evaluated in MySQL either.
-  const filters = plan.child.kind === 'aggregate' ? below : filtersPast(below, expressions, evaluation);
+  const filters = plan.child.kind === 'aggregate' ? below : pushableFilters(below, expressions, evaluation);
   const wanted = columnsIn(
-    expressions.filter((expression, c) => demand.wanted?.has(c) !== false || !isLazy(expression)),
+    expressions.filter((expression, c) => demand.wanted?.has(c) !== false || !isLazilyEvaluated(expression)),
   );
   const column = demand.cutoff && columnOf(expressions[demand.cutoff.column]);
-  const cutoff = column === undefined ? undefined : cutoffPast({ ...demand.cutoff!, column }, expressions, evaluation);
+  const cutoff =
+    column === undefined ? undefined : pushableTopNCutoff({ ...demand.cutoff!, column }, expressions, evaluation);
   const input = await builder.stream(plan.child, { wanted, filters, cutoff, isSortedAgain: demand.isSortedAgain });
   return withStep(input, projectStep(expressions, evaluation, demand.isOutput));
 }

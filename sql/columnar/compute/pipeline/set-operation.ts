@@ -3,15 +3,15 @@
 import { bigintType, withNullable } from '../../../../engine/index.ts';
 import { typesOf } from '../../plan-properties.ts';
 import { type Stream, streamOf, withStep } from '../stream.ts';
-import type { Term } from '../term.ts';
-import { allOf } from '../wanted-columns.ts';
+import type { CompiledTerm } from '../term.ts';
+import { allColumnPositions } from '../wanted-columns.ts';
 import type { PipelineBuilder, StreamRequirements } from './builder.ts';
 import type { PlanOf } from './fusable.ts';
 import { columnExpression, groupRows } from './grouping.ts';
 import { withProbes } from './key-filter.ts';
 import { unionOf } from './union-source.ts';
 
-const BRANCH = withNullable(bigintType(), false);
+const BRANCH_COLUMN_TYPE = withNullable(bigintType(), false);
 
 export async function distinctStream(
   builder: PipelineBuilder,
@@ -36,7 +36,7 @@ export async function setOperationStream(
     for (const child of children) branches.push(await inner.stream(child, { wanted, filters }));
     return unionOf(branches, wanted);
   };
-  const all = allOf(plan.columns);
+  const all = allColumnPositions(plan.columns);
   if (plan.all) return union(builder, demand.wanted ?? all);
   const groupBy = typesOf(plan).map(columnExpression);
   if (operator === 'union') {
@@ -45,8 +45,8 @@ export async function setOperationStream(
   // Each row gets one flag for each branch, and each group the maximum of every flag.
   const width = groupBy.length;
   const aggregates = children.map((_, b) => ({
-    ...{ name: 'max', distinct: false, separator: '', orderBy: [], type: BRANCH },
-    args: [columnExpression(BRANCH, width + b)],
+    ...{ name: 'max', distinct: false, separator: '', orderBy: [], type: BRANCH_COLUMN_TYPE },
+    args: [columnExpression(BRANCH_COLUMN_TYPE, width + b)],
   }));
   const flagged = async (inner: PipelineBuilder): Promise<Stream> => {
     const branches: Stream[] = [];
@@ -56,7 +56,7 @@ export async function setOperationStream(
         withStep(await inner.stream(child, { filters }), (_, columns, next) => next([...columns, ...flags])),
       );
     }
-    return unionOf(branches, allOf([...groupBy, ...aggregates]));
+    return unionOf(branches, allColumnPositions([...groupBy, ...aggregates]));
   };
   const groups = await groupRows(builder, { groupBy, aggregates, input: plan }, flagged);
   return withStep(streamOf(groups), (writer, columns, next) => {
@@ -68,6 +68,6 @@ export async function setOperationStream(
   });
 }
 
-function flagTerm(isSet: boolean): Term {
+function flagTerm(isSet: boolean): CompiledTerm {
   return { code: isSet ? '1' : '0', form: { kind: 'int' }, nullable: false, least: 0, greatest: 1 };
 }

@@ -5,7 +5,7 @@ import { Spool } from '../../../../engine/index.ts';
 import { typesOf } from '../../plan-properties.ts';
 import type { ComputedRows } from '../source.ts';
 import { type Stream, streamOf } from '../stream.ts';
-import { Attempt } from './attempt.ts';
+import { FusedExecutionAttempt } from './attempt.ts';
 import { builderFor, type PipelineBuilder } from './builder.ts';
 import type { PlanOf } from './fusable.ts';
 import { BatchReader, decodeRows, encodeRows } from './operator-rows.ts';
@@ -14,17 +14,17 @@ import { BatchReader, decodeRows, encodeRows } from './operator-rows.ts';
  * The numbers behind spools. An execution finds a common table expression by its spool, so ordinary operators read the
  * same rows, and discarding the spool discards the numbers.
  */
-const spooled = new WeakMap<Spool, ComputedRows>();
+const rowsBySpool = new WeakMap<Spool, ComputedRows>();
 
-export async function sharedStream(builder: PipelineBuilder, plan: PlanOf<'cte-scan'>): Promise<Stream> {
+export async function sharedCteStream(builder: PipelineBuilder, plan: PlanOf<'cte-scan'>): Promise<Stream> {
   const { statement } = builder.run.attempt;
   const { context } = statement;
   const known = context.spools.get(plan.definition);
   if (known !== undefined) {
-    return streamOf(spooled.get(known) ?? (await encodeRows(known.reader(), builder.memory, builder.pacing)));
+    return streamOf(rowsBySpool.get(known) ?? (await encodeRows(known.reader(), builder.memory, builder.pacing)));
   }
   // The rows and their warnings outlast the fused part that reads them first, even if that part fails.
-  const attempt = new Attempt(statement);
+  const attempt = new FusedExecutionAttempt(statement);
   try {
     const rows = await builderFor(attempt, builder.run).materialize(defined(plan.plan, 'a fused reference has a plan'));
     attempt.commit();
@@ -33,7 +33,7 @@ export async function sharedStream(builder: PipelineBuilder, plan: PlanOf<'cte-s
     const batches = () => decodeRows(rows, types, statement.batchRows);
     const spool = new Spool(new BatchReader(types, batches, () => attempt.memory.release()), context.evaluation);
     context.spools.set(plan.definition, spool);
-    spooled.set(spool, rows);
+    rowsBySpool.set(spool, rows);
     return streamOf(rows);
   } catch (error) {
     await attempt.fail(error);

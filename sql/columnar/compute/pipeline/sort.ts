@@ -3,42 +3,42 @@
 import { compileLimit } from '../../../execution/executor/compile-plan.ts';
 import { columnOf } from '../../plan-properties.ts';
 import { raisesNoWarnings } from '../fixed.ts';
-import type { NumberRows } from '../number-rows.ts';
-import { copyValues } from '../own-values.ts';
-import { numberRows, RowsSink } from '../row-writer.ts';
-import { ORDER_BYTES, orderOf } from '../sort/row-order.ts';
+import type { NumericRowBuffer } from '../number-rows.ts';
+import { copyValuesFromBlocks } from '../own-values.ts';
+import { newNumericRowBuffer, RowsSink } from '../row-writer.ts';
+import { SORT_BYTES_PER_ROW, sortedRowNumbers } from '../sort/row-order.ts';
 import type { SortKey } from '../sort/sort-words.ts';
-import { sortColumnsOf, Threshold, TopRows } from '../sort/top-rows.ts';
+import { sortColumnsOf, TopNThreshold, TopRows } from '../sort/top-rows.ts';
 import { SortedRuns } from '../spill/sorted-runs.ts';
-import { FlushingRows } from '../spill/spilled-rows.ts';
-import { drive, NO_ROWS, newScope, type Sink, type Stream, withStep } from '../stream.ts';
-import { type Term, TermWriter } from '../term.ts';
-import { allOf, keptColumns, withColumnsIn } from '../wanted-columns.ts';
-import { outputOf, storedStream } from './buffers.ts';
-import type { Cutoff, PipelineBuilder, StreamRequirements } from './builder.ts';
+import { AutoFlushRowBuffer } from '../spill/spilled-rows.ts';
+import { NO_ROWS, newSlotScope, runPipeline, type Sink, type Stream, withStep } from '../stream.ts';
+import { type CompiledTerm, TermWriter } from '../term.ts';
+import { allColumnPositions, keptColumns, withColumnsIn } from '../wanted-columns.ts';
+import { outputColumnStream, storedStream } from './buffers.ts';
+import type { PipelineBuilder, StreamRequirements, TopNCutoff } from './builder.ts';
 import type { PlanOf } from './fusable.ts';
-import { filtersPast } from './key-filter.ts';
+import { pushableFilters } from './key-filter.ts';
 
 /** Up to this many sorted rows read their values from the replica's blocks. */
-const MAX_KEPT_IN_BLOCKS = 256;
+const MAX_UNCOPIED_TOP_ROWS = 256;
 
 /** Returns the input of a sort, unsorted, with the keys that put it in order. */
-async function keyedStream(
+async function streamWithSortKeys(
   builder: PipelineBuilder,
   plan: PlanOf<'sort' | 'top-n'>,
   demand: StreamRequirements,
-  cutoff?: Cutoff,
+  cutoff?: TopNCutoff,
 ): Promise<Stream & Required<Pick<Stream, 'pendingOrder'>>> {
   const { evaluation } = builder;
   const expressions = plan.items.map(({ expression }) => expression);
   const input = await builder.stream(plan.child, {
     wanted: withColumnsIn(demand.wanted, expressions),
-    filters: plan.kind === 'sort' ? filtersPast(demand.filters ?? [], expressions, evaluation) : [],
+    filters: plan.kind === 'sort' ? pushableFilters(demand.filters ?? [], expressions, evaluation) : [],
     isSortedAgain: true,
     cutoff,
   });
-  const scope = newScope();
-  let terms: readonly Term[] = [];
+  const scope = newSlotScope();
+  let terms: readonly CompiledTerm[] = [];
   const keyed = withStep(input, (writer, columns, next) => {
     const writing = new TermWriter(writer, columns, evaluation, scope);
     terms = [...expressions.map((expression) => writing.term(expression)), ...(input.pendingOrder?.terms() ?? [])];
@@ -54,18 +54,18 @@ export async function sortStream(
   demand: StreamRequirements,
 ): Promise<Stream> {
   // The sort above is stable, so these keys only break its ties.
-  if (demand.isSortedAgain === true) return keyedStream(builder, plan, demand);
-  const wanted = demand.wanted ?? allOf(plan.columns);
+  if (demand.isSortedAgain === true) return streamWithSortKeys(builder, plan, demand);
+  const wanted = demand.wanted ?? allColumnPositions(plan.columns);
   const { memory } = builder;
   const { attempt } = builder.run;
   const { rows, keys, runs } = await builder.within(async (inner) => {
-    const input = await keyedStream(inner, plan, demand);
+    const input = await streamWithSortKeys(inner, plan, demand);
     const { keys, terms } = input.pendingOrder;
     const runs = new SortedRuns(keys, attempt, memory);
-    const mayGrow = ({ bytes, capacity }: NumberRows): boolean =>
-      runs.count === 0 && !attempt.isSpillDue(bytes + capacity * ORDER_BYTES);
+    const mayGrow = ({ bytes, capacity }: NumericRowBuffer): boolean =>
+      runs.count === 0 && !attempt.isSpillDue(bytes + capacity * SORT_BYTES_PER_ROW);
     const buffer = new RowsSink(
-      (shapes) => new FlushingRows(shapes, memory, { mayGrow, flush: (full) => runs.add(full) }),
+      (shapes) => new AutoFlushRowBuffer(shapes, memory, { mayGrow, flush: (full) => runs.add(full) }),
       memory,
     );
     await inner.drain(input, (writer, columns) => {
@@ -75,75 +75,76 @@ export async function sortStream(
   });
   if (rows === undefined) return NO_ROWS;
   const storage = { skipped: keys.length, wanted, width: plan.columns.length };
-  if (runs.count === 0) return storedStream(rows, { ...storage, order: await sorted(builder, rows, keys, rows.count) });
+  if (runs.count === 0)
+    return storedStream(rows, { ...storage, order: await sortBufferedRows(builder, rows, keys, rows.count) });
   rows.flush();
   rows.release();
   builder.noteSpills(plan, runs.count);
-  return outputOf(runs.merged(), storage);
+  return outputColumnStream(runs.merged(), storage);
 }
 
-export async function topStream(
+export async function topNStream(
   builder: PipelineBuilder,
   plan: PlanOf<'top-n'>,
   demand: StreamRequirements,
 ): Promise<Stream> {
   const { context } = builder.run;
   const { count, offset } = compileLimit(plan.count, plan.offset)(context);
-  const wanted = demand.wanted ?? allOf(plan.columns);
+  const wanted = demand.wanted ?? allColumnPositions(plan.columns);
   const keep = count + offset;
   const { rows, keys } =
     count === 0
-      ? NOTHING
+      ? EMPTY_SORT_INPUT
       : await builder.within(async (inner) => {
-          const input = await keyedStream(
+          const input = await streamWithSortKeys(
             inner,
             plan,
             demand,
-            cutoffOf(plan, () => threshold.first, builder),
+            topNCutoffOf(plan, () => threshold.first, builder),
           );
-          const threshold: Threshold = new Threshold(input.pendingOrder.keys);
+          const threshold: TopNThreshold = new TopNThreshold(input.pendingOrder.keys);
           const buffer = new RowsSink((shapes, memory) => new TopRows(shapes, memory, threshold, keep), builder.memory);
           const sink: Sink = (writer, columns) => {
             const terms = input.pendingOrder.terms();
             threshold.write(writer, terms);
             buffer.write(writer, [...terms, ...keptColumns(columns, wanted).map((column) => column())]);
           };
-          for await (const _ of drive(input, sink, inner.pacing)) buffer.rows?.tighten();
+          for await (const _ of runPipeline(input, sink, inner.pacing)) buffer.rows?.tighten();
           return { rows: buffer.rows, keys: threshold.keys };
         });
   if (plan.found !== undefined) context.statement.noteFoundRows(Math.min(rows?.count ?? 0, keep));
   if (rows === undefined) return NO_ROWS;
-  const order = (await sorted(builder, rows, keys, keep)).subarray(offset);
+  const order = (await sortBufferedRows(builder, rows, keys, keep)).subarray(offset);
   return storedStream(rows, { skipped: keys.length, wanted, width: plan.columns.length, order });
 }
 
-function cutoffOf(
+function topNCutoffOf(
   { items }: PlanOf<'top-n'>,
-  bound: Cutoff['bound'],
+  bound: TopNCutoff['bound'],
   { evaluation }: PipelineBuilder,
-): Cutoff | undefined {
+): TopNCutoff | undefined {
   const column = columnOf(items[0]?.expression);
   if (column === undefined || !items.every(({ expression }) => raisesNoWarnings(expression, evaluation)))
     return undefined;
   return { column, descending: items[0]!.descending, bound };
 }
 
-const NOTHING = { rows: undefined, keys: [] };
+const EMPTY_SORT_INPUT = { rows: undefined, keys: [] };
 
-async function sorted(
+async function sortBufferedRows(
   builder: PipelineBuilder,
-  rows: NumberRows,
+  rows: NumericRowBuffer,
   keys: readonly SortKey[],
   keep: number,
 ): Promise<Int32Array> {
   // The sort reads the limbs of its keys in random order.
-  if (keep > MAX_KEPT_IN_BLOCKS) await builder.paced(copyValues(rows, 0, builder.memory, true));
-  builder.memory.consume(rows.count * ORDER_BYTES);
+  if (keep > MAX_UNCOPIED_TOP_ROWS) await builder.paced(copyValuesFromBlocks(rows, 0, builder.memory, true));
+  builder.memory.consume(rows.count * SORT_BYTES_PER_ROW);
   const order = await builder.paced(
-    orderOf(sortColumnsOf(rows, keys), rows.count, Math.min(keep, rows.count), builder.memory),
+    sortedRowNumbers(sortColumnsOf(rows, keys), rows.count, Math.min(keep, rows.count), builder.memory),
   );
-  builder.memory.release(rows.count * (ORDER_BYTES - Int32Array.BYTES_PER_ELEMENT));
-  if (keep > MAX_KEPT_IN_BLOCKS) await builder.paced(copyValues(rows, keys.length, builder.memory));
+  builder.memory.release(rows.count * (SORT_BYTES_PER_ROW - Int32Array.BYTES_PER_ELEMENT));
+  if (keep > MAX_UNCOPIED_TOP_ROWS) await builder.paced(copyValuesFromBlocks(rows, keys.length, builder.memory));
   return order;
 }
 
@@ -155,8 +156,8 @@ export async function limitStream(
 ): Promise<Stream> {
   const { context } = builder.run;
   const { count, offset } = compileLimit(plan.count, plan.offset)(context);
-  const wanted = demand.wanted ?? allOf(plan.columns);
-  const buffer = new RowsSink(numberRows, builder.memory);
+  const wanted = demand.wanted ?? allColumnPositions(plan.columns);
+  const buffer = new RowsSink(newNumericRowBuffer, builder.memory);
   const sink: Sink = (writer, columns) => buffer.sink(writer, keptColumns(columns, wanted));
   const isDone = (): boolean => (buffer.rows?.count ?? 0) >= count + offset;
   if (count > 0)

@@ -3,23 +3,23 @@
  * in the common sink. The sink needs the same shapes from every loop, so the branches convert their columns to them.
  */
 
-import { boxOf, type Form, NO_ID, Unsupported, ValueList, type ValuePool } from '../form.ts';
+import { type Form, NO_ID, Unsupported, ValueList, type ValuePool, valueDecoderFor } from '../form.ts';
 import { KernelWriter } from '../kernel.ts';
 import type { ColumnShape } from '../number-rows.ts';
 import type { Chunk, Source } from '../source.ts';
-import { columnsAfter, type Stream } from '../stream.ts';
-import { type Columns, isNull, type Term } from '../term.ts';
+import { emitPipelineSteps, type Stream } from '../stream.ts';
+import { type Columns, type CompiledTerm, isNull } from '../term.ts';
 import { isSameForm } from '../terms/term-code.ts';
-import { JoinedTexts, TextConstant, type TextRange, textRangeOf } from '../text/joined-texts.ts';
+import { CombinedStringPool, type StringIdRange, stringIdRangeOf, TextConstant } from '../text/joined-texts.ts';
 
 /** A column's common shape, and the conversion of one branch's term to it. */
-interface CommonColumn {
+interface UnifiedColumn {
   readonly shape: ColumnShape;
-  convert(writer: KernelWriter, term: Term, branch: number): string;
+  convert(writer: KernelWriter, term: CompiledTerm, branch: number): string;
 }
 
-const MAX_ID = 2 ** 31 - 1;
-const NO_TEXTS: TextRange = { texts: new TextConstant(''), extent: 0 };
+const MAX_VALUE_ID = 2 ** 31 - 1;
+const EMPTY_STRING_RANGE: StringIdRange = { texts: new TextConstant(''), extent: 0 };
 
 export function unionOf(branches: readonly Stream[], wanted: ReadonlySet<number>): Stream {
   return {
@@ -60,13 +60,13 @@ class UnionSource implements Source {
   columns(writer: KernelWriter, layout: string): Columns {
     const branch = Number.parseInt(layout, 10);
     const { state } = writer;
-    const common = state.slots[state.slot(this, 'columns', () => this.#commonColumns(writer))] as Map<
+    const common = state.slots[state.slot(this, 'columns', () => this.#unifyBranchColumns(writer))] as Map<
       number,
-      CommonColumn
+      UnifiedColumn
     >;
-    const own = columnsAfter(writer, this.#branches[branch]!.stream, layout.slice(layout.indexOf(':') + 1));
+    const own = emitPipelineSteps(writer, this.#branches[branch]!.stream, layout.slice(layout.indexOf(':') + 1));
     return own.map((column, c) => {
-      let term: Term | undefined;
+      let term: CompiledTerm | undefined;
       return () => {
         const target = common.get(c);
         if (target === undefined) throw new Unsupported('the column was pruned from the union');
@@ -77,13 +77,13 @@ class UnionSource implements Source {
   }
 
   /** Generates each branch's code once, and discards it, to learn the shapes of its columns. */
-  #commonColumns({ state }: KernelWriter): Map<number, CommonColumn> {
+  #unifyBranchColumns({ state }: KernelWriter): Map<number, UnifiedColumn> {
     const wanted = [...this.#wanted];
     const shapes = this.#branches.map(({ stream, layout }) => {
-      const columns = columnsAfter(new KernelWriter(state), stream, layout);
+      const columns = emitPipelineSteps(new KernelWriter(state), stream, layout);
       return wanted.map((c) => columns[c]!());
     });
-    return new Map(wanted.map((c, w) => [c, commonColumn(shapes.map((own) => own[w]!))]));
+    return new Map(wanted.map((c, w) => [c, unifyColumn(shapes.map((own) => own[w]!))]));
   }
 }
 
@@ -95,7 +95,7 @@ function isSameEncoding(one: Form, other: Form): boolean {
   return one.kind === 'id' && other.kind === 'id' ? one.values === other.values : isSameForm(one, other);
 }
 
-function commonColumn(shapes: readonly ColumnShape[]): CommonColumn {
+function unifyColumn(shapes: readonly ColumnShape[]): UnifiedColumn {
   const present = shapes.filter((shape) => !isOnlyNull(shape));
   const { form } = present[0] ?? shapes[0]!;
   const nullable = present.length < shapes.length || shapes.some((shape) => shape.nullable);
@@ -110,14 +110,14 @@ function commonColumn(shapes: readonly ColumnShape[]): CommonColumn {
       convert: (_, { code }, branch) => (isOnlyNull(shapes[branch]!) ? missing : code),
     };
   }
-  return joinedTexts(shapes, nullable) ?? concatenated(shapes, nullable);
+  return unifyStringColumn(shapes, nullable) ?? unifyByIdRanges(shapes, nullable);
 }
 
 /** Gives the strings of each branch a range of the common ids, so that later steps can still read their bytes. */
-function joinedTexts(shapes: readonly ColumnShape[], nullable: boolean): CommonColumn | undefined {
-  const ranges = shapes.flatMap((shape) => (isOnlyNull(shape) ? NO_TEXTS : (textRangeOf(shape) ?? [])));
-  if (ranges.length < shapes.length || !(sum(ranges.map(({ extent }) => extent)) < MAX_ID)) return undefined;
-  const values = new JoinedTexts(ranges);
+function unifyStringColumn(shapes: readonly ColumnShape[], nullable: boolean): UnifiedColumn | undefined {
+  const ranges = shapes.flatMap((shape) => (isOnlyNull(shape) ? EMPTY_STRING_RANGE : (stringIdRangeOf(shape) ?? [])));
+  if (ranges.length < shapes.length || !(sum(ranges.map(({ extent }) => extent)) < MAX_VALUE_ID)) return undefined;
+  const values = new CombinedStringPool(ranges);
   return {
     shape: { form: { kind: 'id', values }, nullable, least: NO_ID, greatest: values.starts.at(-1)! },
     convert: (writer, { code }, branch) => {
@@ -128,14 +128,14 @@ function joinedTexts(shapes: readonly ColumnShape[], nullable: boolean): CommonC
 }
 
 /** Gives each branch a range of the common ids. Numbers are first added to a list. */
-function concatenated(shapes: readonly ColumnShape[], nullable: boolean): CommonColumn {
+function unifyByIdRanges(shapes: readonly ColumnShape[], nullable: boolean): UnifiedColumn {
   const lists = shapes.map((shape): ValuePool => {
     if (shape.form.kind === 'id') return shape.form.values;
     return isOnlyNull(shape) ? { size: 0, at: () => null } : new ValueList();
   });
   const sizes = lists.map(({ size }) => size);
   const bounded = sizes.filter(Number.isFinite);
-  const share = Math.floor((MAX_ID - sum(bounded)) / (sizes.length - bounded.length));
+  const share = Math.floor((MAX_VALUE_ID - sum(bounded)) / (sizes.length - bounded.length));
   const extents = sizes.map((size) => (Number.isFinite(size) ? size : share));
   const starts = extents.map((_, branch) => sum(extents.slice(0, branch)));
   const values: ValuePool = {
@@ -153,18 +153,18 @@ function concatenated(shapes: readonly ColumnShape[], nullable: boolean): Common
       if (isOnlyNull(shapes[branch]!)) return `${NO_ID}`;
       let { code } = term;
       if (term.form.kind !== 'id') {
-        const [list, box] = [lists[branch] as ValueList, boxOf(term.form)];
+        const [list, box] = [lists[branch] as ValueList, valueDecoderFor(term.form)];
         writer.state.mayFallBack = true;
         code = `${writer.constant(list, 'add', () => (number: number) => list.add(box(number)))}(${code})`;
       } else if (!Number.isFinite(sizes[branch]) && !(term.greatest < share)) {
-        code = `(${code} < ${share} ? ${code} : ${writer.constant(tooMany, 'too many', () => tooMany)}())`;
+        code = `(${code} < ${share} ? ${code} : ${writer.constant(failTooManyValues, 'too many', () => failTooManyValues)}())`;
       }
       return `(${isNull(term)} ? ${NO_ID} : ${code} + ${writer.constant(values, `start ${branch}`, () => starts[branch])})`;
     },
   };
 }
 
-function tooMany(): never {
+function failTooManyValues(): never {
   throw new Unsupported('a branch of the union has too many values');
 }
 

@@ -2,20 +2,20 @@
 
 import type { Expression } from '../../../../engine/index.ts';
 import { columnOf } from '../../plan-properties.ts';
-import { numberRows, RowsSink } from '../row-writer.ts';
-import { isLazy, NO_ROWS, newScope, type Sink, type Stream } from '../stream.ts';
+import { newNumericRowBuffer, RowsSink } from '../row-writer.ts';
+import { isLazilyEvaluated, NO_ROWS, newSlotScope, type Sink, type Stream } from '../stream.ts';
 import { TermWriter } from '../term.ts';
-import { allOf, columnsIn, keptColumns } from '../wanted-columns.ts';
-import { framesOf, markChanges, type Ranges, rangesBetween, type WindowKey } from '../window/frames.ts';
+import { allColumnPositions, columnsIn, keptColumns } from '../wanted-columns.ts';
+import { framesOf, markKeyBoundaries, type PerRowRanges, rangesBetween, type WindowKey } from '../window/frames.ts';
 import { dependsOnPeers, rowArgumentsOf, usesFrame, windowColumn } from '../window/functions.ts';
 import { rangeBoundaries } from '../window/range-bounds.ts';
 import { type ComputedColumn, columnsOfRows, rowsOfColumns, storedStream } from './buffers.ts';
 import type { PipelineBuilder, StreamRequirements } from './builder.ts';
 import type { PlanOf } from './fusable.ts';
-import { filtersBelow, filtersPast } from './key-filter.ts';
+import { mapFiltersToInput, pushableFilters } from './key-filter.ts';
 
 /** The memory for each row's partition, peers and frame, and for the scratch arrays of one function. */
-const RANGE_BYTES = 40;
+const WINDOW_BYTES_PER_ROW = 40;
 
 export async function windowStream(
   builder: PipelineBuilder,
@@ -26,7 +26,8 @@ export async function windowStream(
   const { child, partitionBy, calls } = plan;
   const width = child.columns.length;
   const orderBy = plan.orderBy.map(({ expression }) => expression);
-  const hasPeers = calls.some(({ descriptor }) => dependsOnPeers(descriptor, plan.frame)) || !orderBy.every(isLazy);
+  const hasPeers =
+    calls.some(({ descriptor }) => dependsOnPeers(descriptor, plan.frame)) || !orderBy.every(isLazilyEvaluated);
   const frame = calls.some(({ descriptor }) => usesFrame(descriptor)) ? plan.frame : undefined;
   const expressions = [
     ...partitionBy,
@@ -34,20 +35,20 @@ export async function windowStream(
     ...[frame?.start, frame?.end].flatMap((bound) => (bound?.kind === 'range' ? [bound.target] : [])),
     ...calls.flatMap(({ descriptor }) => rowArgumentsOf(descriptor)),
   ];
-  const kept = new Set([...(demand.wanted ?? allOf(plan.columns))].filter((c) => c < width));
+  const kept = new Set([...(demand.wanted ?? allColumnPositions(plan.columns))].filter((c) => c < width));
   // A filter on a partition key removes whole partitions.
-  const below = filtersBelow(demand.filters ?? [], (c) =>
+  const below = mapFiltersToInput(demand.filters ?? [], (c) =>
     partitionBy.some((key) => columnOf(key) === c) ? c : undefined,
   );
   const input = {
     wanted: new Set([...kept, ...columnsIn(expressions)]),
-    filters: filtersPast(below, expressions, evaluation),
+    filters: pushableFilters(below, expressions, evaluation),
   };
   // The buffer holds the kept columns, followed by the expressions that are not among them.
   const stored = [...kept].sort((one, other) => one - other);
   const computed = expressions.filter((expression) => !kept.has(columnOf(expression) ?? -1));
-  const buffer = new RowsSink(numberRows, memory);
-  const scope = newScope();
+  const buffer = new RowsSink(newNumericRowBuffer, memory);
+  const scope = newSlotScope();
   const sink: Sink = (writer, columns) => {
     const terms = new TermWriter(writer, columns, evaluation, scope);
     const values = computed.map((expression) => terms.value(expression));
@@ -63,11 +64,11 @@ export async function windowStream(
     const at = computed.indexOf(expression);
     return columns[at < 0 ? stored.indexOf(columnOf(expression)!) : kept.size + at]!;
   };
-  memory.consume(count * (RANGE_BYTES + calls.length * Float64Array.BYTES_PER_ELEMENT));
+  memory.consume(count * (WINDOW_BYTES_PER_ROW + calls.length * Float64Array.BYTES_PER_ELEMENT));
   const changes = new Uint8Array(count);
   const keyFor = (key: Expression): WindowKey => ({ ...columnFor(key), type: key.type });
-  const rangesAfter = (keys: readonly Expression[]): Ranges => {
-    markChanges(keys.map(keyFor), changes);
+  const rangesAfter = (keys: readonly Expression[]): PerRowRanges => {
+    markKeyBoundaries(keys.map(keyFor), changes);
     return rangesBetween(changes);
   };
   const partitions = rangesAfter(partitionBy);
@@ -82,7 +83,7 @@ export async function windowStream(
     await builder.pacing.pause();
     output.push(windowColumn(descriptor, rowArgumentsOf(descriptor).map(columnFor), window));
   }
-  memory.release(count * RANGE_BYTES);
+  memory.release(count * WINDOW_BYTES_PER_ROW);
   const wanted = new Set([...kept, ...calls.map((_, n) => width + n)]);
   return storedStream(rowsOfColumns(output, count), { skipped: 0, wanted, width: plan.columns.length });
 }

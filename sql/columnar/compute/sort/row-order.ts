@@ -4,17 +4,17 @@
  */
 
 import type { MemoryTracker } from '../../../../engine/index.ts';
-import { isInOrder, type SortColumn, wordsOf } from './sort-words.ts';
+import { isInOrder, normalizedKeyReaders, type SortColumn } from './sort-words.ts';
 
 /** The memory that the sort needs for each row, beside the row itself. */
-export const ORDER_BYTES = 20;
+export const SORT_BYTES_PER_ROW = 20;
 /** Up to this many rows are sorted by insertion. */
 const INSERTION_SORT_ROWS = 40;
 /** The sort offers to yield after this many rows. */
-const SLICE_ROWS = 65_536;
+const ROWS_PER_YIELD = 65_536;
 
 /** Rows and their current words, with scratch arrays of the same size. */
-interface Items {
+interface RadixSortBuffers {
   readonly rows: Int32Array;
   readonly words: Uint32Array;
   readonly otherRows: Int32Array;
@@ -22,7 +22,7 @@ interface Items {
 }
 
 /** Returns the numbers of the first `keep` rows in sort order. The generator yields whenever the caller may pause. */
-export function* orderOf(
+export function* sortedRowNumbers(
   keys: readonly SortColumn[],
   count: number,
   keep: number,
@@ -36,9 +36,9 @@ export function* orderOf(
   for (const key of keys) {
     // The sort is stable, so a last key that the input follows already, such as the primary key, changes nothing.
     if (ties.length === 0 || (key === keys.at(-1) && isInOrder(key, count))) break;
-    for (const read of wordsOf(key, count, memory)) {
+    for (const read of normalizedKeyReaders(key, count, memory)) {
       if (ties.length === 0) break;
-      const rows = rowsIn(order, ties);
+      const rows = rowsInRanges(order, ties);
       ties = yield* sortTies(order, ties, { rows, words: read(rows), ...scratch }, keep);
     }
   }
@@ -47,14 +47,14 @@ export function* orderOf(
 
 /** Runs a sort without pauses. */
 export function orderSync(keys: readonly SortColumn[], count: number, keep: number, memory: MemoryTracker): Int32Array {
-  const steps = orderOf(keys, count, keep, memory);
+  const steps = sortedRowNumbers(keys, count, keep, memory);
   for (;;) {
     const step = steps.next();
     if (step.done === true) return step.value;
   }
 }
 
-function rowsIn(order: Int32Array, ranges: readonly number[]): Int32Array {
+function rowsInRanges(order: Int32Array, ranges: readonly number[]): Int32Array {
   let size = 0;
   for (let r = 0; r < ranges.length; r += 2) size += ranges[r + 1]! - ranges[r]!;
   const rows = new Int32Array(size);
@@ -65,26 +65,31 @@ function rowsIn(order: Int32Array, ranges: readonly number[]): Int32Array {
 }
 
 /** Sorts each range of `order` by the words, and returns the ranges that still tie and begin before `keep`. */
-function* sortTies(order: Int32Array, ties: readonly number[], items: Items, keep: number): Generator<void, number[]> {
+function* sortTies(
+  order: Int32Array,
+  ties: readonly number[],
+  items: RadixSortBuffers,
+  keep: number,
+): Generator<void, number[]> {
   const left: number[] = [];
   for (let r = 0, from = 0, yieldedAt = 0; r < ties.length; r += 2) {
     const start = ties[r]!;
     const to = from + ties[r + 1]! - start;
     if (to - from <= INSERTION_SORT_ROWS) insertionSort(items, from, to);
     else yield* radixSort(items, from, to);
-    writeBack(order, start, items, from, to, keep, left);
+    writeBackSortedRange(order, start, items, from, to, keep, left);
     from = to;
-    if (from - yieldedAt < SLICE_ROWS) continue;
+    if (from - yieldedAt < ROWS_PER_YIELD) continue;
     yieldedAt = from;
     yield;
   }
   return left;
 }
 
-function writeBack(
+function writeBackSortedRange(
   order: Int32Array,
   start: number,
-  { rows, words }: Items,
+  { rows, words }: RadixSortBuffers,
   from: number,
   to: number,
   keep: number,
@@ -99,7 +104,7 @@ function writeBack(
   }
 }
 
-function insertionSort({ rows, words }: Items, from: number, to: number): void {
+function insertionSort({ rows, words }: RadixSortBuffers, from: number, to: number): void {
   for (let i = from + 1; i < to; i++) {
     const word = words[i]!;
     const row = rows[i]!;
@@ -114,18 +119,18 @@ function insertionSort({ rows, words }: Items, from: number, to: number): void {
 }
 
 const MAX_DIGIT_BITS = 11;
-const starts = new Int32Array(1 << MAX_DIGIT_BITS);
+const radixBucketStarts = new Int32Array(1 << MAX_DIGIT_BITS);
 
 /** An LSD radix sort over the bits in which the words differ. */
-function* radixSort(items: Items, from: number, to: number): Generator<void, void> {
-  const bits = unsortedBits(items.words, from, to);
+function* radixSort(items: RadixSortBuffers, from: number, to: number): Generator<void, void> {
+  const bits = differingBitCount(items.words, from, to);
   const passes = Math.ceil(bits / Math.min(MAX_DIGIT_BITS, 32 - Math.clz32(to - from)));
   const digitBits = Math.ceil(bits / passes);
   const { rows, words, otherRows, otherWords } = items;
   const swapped = { rows: otherRows, words: otherWords, otherRows: rows, otherWords: words };
   for (let pass = 0; pass < passes; pass++) {
-    distribute(pass % 2 === 0 ? items : swapped, from, to, pass * digitBits, (1 << digitBits) - 1);
-    if (to - from > SLICE_ROWS) yield;
+    scatterIntoBuckets(pass % 2 === 0 ? items : swapped, from, to, pass * digitBits, (1 << digitBits) - 1);
+    if (to - from > ROWS_PER_YIELD) yield;
   }
   if (passes % 2 === 0) return;
   rows.set(otherRows.subarray(from, to), from);
@@ -133,7 +138,7 @@ function* radixSort(items: Items, from: number, to: number): Generator<void, voi
 }
 
 /** Returns the number of low bits in which the words differ, or 0 if they are in order. */
-function unsortedBits(words: Uint32Array, from: number, to: number): number {
+function differingBitCount(words: Uint32Array, from: number, to: number): number {
   let differing = 0;
   let isSorted = true;
   for (let i = from + 1; i < to; i++) {
@@ -143,18 +148,18 @@ function unsortedBits(words: Uint32Array, from: number, to: number): number {
   return isSorted ? 0 : 32 - Math.clz32(differing);
 }
 
-function distribute(items: Items, from: number, to: number, shift: number, mask: number): void {
+function scatterIntoBuckets(items: RadixSortBuffers, from: number, to: number, shift: number, mask: number): void {
   const { rows, words, otherRows, otherWords } = items;
-  starts.fill(0, 0, mask + 1);
-  for (let i = from; i < to; i++) starts[(words[i]! >>> shift) & mask]!++;
+  radixBucketStarts.fill(0, 0, mask + 1);
+  for (let i = from; i < to; i++) radixBucketStarts[(words[i]! >>> shift) & mask]!++;
   for (let digit = 0, at = from; digit <= mask; digit++) {
-    const size = starts[digit]!;
-    starts[digit] = at;
+    const size = radixBucketStarts[digit]!;
+    radixBucketStarts[digit] = at;
     at += size;
   }
   for (let i = from; i < to; i++) {
     const word = words[i]!;
-    const at = starts[(word >>> shift) & mask]!++;
+    const at = radixBucketStarts[(word >>> shift) & mask]!++;
     otherWords[at] = word;
     otherRows[at] = rows[i]!;
   }

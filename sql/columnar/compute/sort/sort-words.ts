@@ -17,14 +17,18 @@ export interface SortColumn extends SortKey {
 }
 
 /** Returns one word of a key for each of the given rows. Words of different calls are not comparable. */
-export type WordReader = (rows: Int32Array) => Uint32Array;
+export type SortKeyWordReader = (rows: Int32Array) => Uint32Array;
 
-const WORD = 2 ** 32;
+const UINT32_RANGE = 2 ** 32;
 
 /** Returns the readers of a key's words, the most significant first. A key with only one value has none. */
-export function wordsOf(column: SortColumn, count: number, memory: MemoryTracker): readonly WordReader[] {
-  const readers = ascendingWords(column, count, memory);
-  return column.descending ? readers.map((read) => (rows) => inverted(read(rows))) : readers;
+export function normalizedKeyReaders(
+  column: SortColumn,
+  count: number,
+  memory: MemoryTracker,
+): readonly SortKeyWordReader[] {
+  const readers = ascendingKeyReaders(column, count, memory);
+  return column.descending ? readers.map((read) => (rows) => invertBits(read(rows))) : readers;
 }
 
 /** Returns true only if the first `count` values are numbers in the key's order. */
@@ -42,18 +46,18 @@ export function isInOrder({ form, values, descending }: SortColumn, count: numbe
   return true;
 }
 
-function inverted(words: Uint32Array): Uint32Array {
+function invertBits(words: Uint32Array): Uint32Array {
   for (let i = 0; i < words.length; i++) words[i] = ~words[i]!;
   return words;
 }
 
-function ascendingWords(
+function ascendingKeyReaders(
   { form, values, type }: SortColumn,
   count: number,
   memory: MemoryTracker,
-): readonly WordReader[] {
+): readonly SortKeyWordReader[] {
   if (form.kind === 'id') {
-    if (form.values instanceof WidePool) return limbWords(form.values, values, count);
+    if (form.values instanceof WidePool) return wideNumberKeyReaders(form.values, values, count);
     return [
       (rows) => {
         const ids = new Int32Array(rows.length);
@@ -69,15 +73,15 @@ function ascendingWords(
   if (!(greatest > least) && !(hasNull && greatest === least)) return [];
   const range = greatest - least + 2;
   if (form.kind === 'real' || !Number.isSafeInteger(range)) {
-    return [(rows) => doubleWords(values, rows, true), (rows) => doubleWords(values, rows, false)];
+    return [(rows) => normalizeDoubleKeys(values, rows, true), (rows) => normalizeDoubleKeys(values, rows, false)];
   }
-  if (range <= WORD) return [(rows) => offsetWords(values, rows, least, 1)];
-  const unit = 2 ** Math.ceil(Math.log2(range / WORD) + 1e-9);
+  if (range <= UINT32_RANGE) return [(rows) => offsetWords(values, rows, least, 1)];
+  const unit = 2 ** Math.ceil(Math.log2(range / UINT32_RANGE) + 1e-9);
   // The second word overlaps the first, which does not matter among rows whose first words are equal.
   return [(rows) => offsetWords(values, rows, least, 1 / unit), (rows) => offsetWords(values, rows, least, 1)];
 }
 
-function limbWords(wide: WidePool, ids: NumberColumn, count: number): readonly WordReader[] {
+function wideNumberKeyReaders(wide: WidePool, ids: NumberColumn, count: number): readonly SortKeyWordReader[] {
   const idsOf = (rows: Int32Array): Int32Array => {
     const found = new Int32Array(rows.length);
     for (let i = 0; i < rows.length; i++) found[i] = ids[rows[i]!]!;
@@ -85,14 +89,14 @@ function limbWords(wide: WidePool, ids: NumberColumn, count: number): readonly W
   };
   const limbs = Array.from(
     { length: wide.limbCount },
-    (_, n): WordReader =>
+    (_, n): SortKeyWordReader =>
       (rows) => {
         const words = new Uint32Array(wide.limbsAt(idsOf(rows), wide.limbCount - 1 - n).buffer);
         if (n === 0 && !wide.isUnsigned) for (let i = 0; i < words.length; i++) words[i]! ^= 1 << 31;
         return words;
       },
   );
-  const presence: WordReader = (rows) => Uint32Array.from(idsOf(rows), (id) => (id < 0 ? 0 : 1));
+  const presence: SortKeyWordReader = (rows) => Uint32Array.from(idsOf(rows), (id) => (id < 0 ? 0 : 1));
   return boundsIn(ids, count).least < 0 ? [presence, ...limbs] : limbs;
 }
 
@@ -103,18 +107,18 @@ function offsetWords(values: NumberColumn, rows: Int32Array, least: number, fact
   return words;
 }
 
-const bits = new DataView(new ArrayBuffer(8));
+const scratchDoubleView = new DataView(new ArrayBuffer(8));
 
 /** Doubles sort as their bits do, once the sign bit of positive ones and all bits of negative ones are flipped. */
-function doubleWords(values: NumberColumn, rows: Int32Array, isHigh: boolean): Uint32Array {
+function normalizeDoubleKeys(values: NumberColumn, rows: Int32Array, isHigh: boolean): Uint32Array {
   const words = new Uint32Array(rows.length);
   const [offset, sign] = isHigh ? [0, 1 << 31] : [4, 0];
   for (let i = 0; i < rows.length; i++) {
     // Adding 0 turns −0 into +0.
     const value = values[rows[i]!]! + 0;
     if (Number.isNaN(value)) continue;
-    bits.setFloat64(0, value);
-    words[i] = bits.getInt32(offset) ^ (value < 0 ? -1 : sign);
+    scratchDoubleView.setFloat64(0, value);
+    words[i] = scratchDoubleView.getInt32(offset) ^ (value < 0 ? -1 : sign);
   }
   return words;
 }

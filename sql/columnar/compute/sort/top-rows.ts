@@ -5,21 +5,21 @@
 
 import type { MemoryTracker } from '../../../../engine/index.ts';
 import type { KernelWriter } from '../kernel.ts';
-import { type ColumnShape, NumberRows } from '../number-rows.ts';
-import type { Term } from '../term.ts';
+import { type ColumnShape, NumericRowBuffer } from '../number-rows.ts';
+import type { CompiledTerm } from '../term.ts';
 import { nullsFirstOrder } from './id-order.ts';
 import { orderSync } from './row-order.ts';
 import type { SortColumn, SortKey } from './sort-words.ts';
 
 /** Returns the sort keys of rows whose first columns are the keys. */
 export function sortColumnsOf(
-  { shapes, columns }: Pick<NumberRows, 'shapes'> & { readonly columns: Readonly<NumberRows['columns']> },
+  { shapes, columns }: Pick<NumericRowBuffer, 'shapes'> & { readonly columns: Readonly<NumericRowBuffer['columns']> },
   keys: readonly SortKey[],
 ): readonly SortColumn[] {
   return keys.map(({ type, descending }, k) => ({ type, descending, form: shapes[k]!.form, values: columns[k]! }));
 }
 
-export class Threshold {
+export class TopNThreshold {
   readonly keys: readonly SortKey[];
   /** The keys of the last row that is needed, with −Infinity for NaN. They are followed by 1 once there is such a row. */
   readonly numbers: Float64Array;
@@ -35,7 +35,7 @@ export class Threshold {
     return this.numbers[this.keys.length] === 1;
   }
 
-  moveTo(rows: NumberRows, row: number): void {
+  moveTo(rows: NumericRowBuffer, row: number): void {
     for (let k = 0; k < this.keys.length; k++) {
       const number = rows.columns[k]![row]!;
       this.numbers[k] = Number.isNaN(number) ? Number.NEGATIVE_INFINITY : number;
@@ -45,7 +45,7 @@ export class Threshold {
   }
 
   /** Generates the code that skips a row. On a tie, the earlier row wins. */
-  write(writer: KernelWriter, terms: readonly Term[]): void {
+  write(writer: KernelWriter, terms: readonly CompiledTerm[]): void {
     const numbers = writer.constant(this, 'numbers', () => this.numbers);
     writer.line(`if (${numbers}[${terms.length}] === 1) {`);
     for (const [k, { form, code, nullable }] of terms.entries()) {
@@ -63,29 +63,29 @@ export class Threshold {
   }
 }
 
-export class TopRows extends NumberRows {
-  readonly #threshold: Threshold;
-  readonly #keep: number;
+export class TopRows extends NumericRowBuffer {
+  readonly #threshold: TopNThreshold;
+  readonly #rowLimit: number;
 
   /** The first columns are the threshold's keys. `keep` is at least 1. */
-  constructor(shapes: readonly ColumnShape[], memory: MemoryTracker, threshold: Threshold, keep: number) {
+  constructor(shapes: readonly ColumnShape[], memory: MemoryTracker, threshold: TopNThreshold, keep: number) {
     super(shapes, memory);
     this.#threshold = threshold;
-    this.#keep = keep;
+    this.#rowLimit = keep;
   }
 
   override makeRoom(): void {
-    if (this.count < 2 * this.#keep) this.grow();
-    else this.#cut();
+    if (this.count < 2 * this.#rowLimit) this.grow();
+    else this.#sortAndTruncate();
   }
 
   /** Moves the threshold between calls of the loop, because the rows of a selective filter may never fill the buffer. */
   tighten(): void {
-    if (this.count >= (this.#threshold.isSet ? 2 : 1) * this.#keep) this.#cut();
+    if (this.count >= (this.#threshold.isSet ? 2 : 1) * this.#rowLimit) this.#sortAndTruncate();
   }
 
-  #cut(): void {
-    const order = orderSync(sortColumnsOf(this, this.#threshold.keys), this.count, this.#keep, this.memory);
+  #sortAndTruncate(): void {
+    const order = orderSync(sortColumnsOf(this, this.#threshold.keys), this.count, this.#rowLimit, this.memory);
     const kept = new Float64Array(order.length);
     for (const column of this.columns) {
       for (let i = 0; i < order.length; i++) kept[i] = column[order[i]!]!;

@@ -2,7 +2,7 @@
 
 import { type FieldType, groupKeyOf } from '../../../../engine/index.ts';
 import type { Form } from '../form.ts';
-import { bitsOf } from '../key-hash.ts';
+import { hashDoubleBits } from '../key-hash.ts';
 import type { NumberColumn } from '../number-rows.ts';
 import { TextHasher, textOrderOf } from '../text/text-order.ts';
 import { TextCursor } from '../text/text-pool.ts';
@@ -16,7 +16,7 @@ function mix(hash: number, word: number): number {
 /** Returns the hash function for the numbers of one key column. */
 export function hasherOf(form: Form, type: FieldType): (number: number) => number {
   // NaN has several bit patterns.
-  if (form.kind !== 'id') return (number) => (Number.isNaN(number) ? 0 : mix(0, bitsOf(number)));
+  if (form.kind !== 'id') return (number) => (Number.isNaN(number) ? 0 : mix(0, hashDoubleBits(number)));
   const { values } = form;
   if (values instanceof WidePool) return (id) => mix(mix(0, values.limb(id, 0)), values.limb(id, 1));
   if (type.class === 'string' || type.class === 'bytes') {

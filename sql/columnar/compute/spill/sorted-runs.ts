@@ -1,9 +1,9 @@
 /** External merge sort for rows of numbers whose first columns are the sort keys. */
 
-import { assert, type Gather, isPromise, KWayMerge, type RowOrder } from '../../../../base/index.ts';
+import { assert, type GatherRows, isPromise, KWayMerge, type RowOrder } from '../../../../base/index.ts';
 import type { MemoryTracker } from '../../../../engine/index.ts';
 import { Unsupported } from '../form.ts';
-import { type NumberColumn, NumberRows } from '../number-rows.ts';
+import { type NumberColumn, NumericRowBuffer } from '../number-rows.ts';
 import { readsManyBlocks } from '../own-values.ts';
 import { nullsFirstOrder } from '../sort/id-order.ts';
 import { orderSync } from '../sort/row-order.ts';
@@ -38,7 +38,7 @@ export class SortedRuns {
   }
 
   /** Sorts the rows and writes them as one run. */
-  add(rows: NumberRows): void {
+  add(rows: NumericRowBuffer): void {
     // The ordinary operator spills the values themselves, whereas a merge of ids would read blocks at random.
     if (rows.shapes.some(readsManyBlocks))
       throw new Unsupported('the memory quota was reached by a sort of long values');
@@ -53,11 +53,11 @@ export class SortedRuns {
   merged(): Source {
     const { shapes } = this.#runs[0]!;
     this.#memory.consume(this.#blockBytes);
-    const output = new NumberRows(shapes, this.#memory);
+    const output = new NumericRowBuffer(shapes, this.#memory);
     return sourceOfBlocks(shapes, () => this.#merge(output));
   }
 
-  *#merge(output: NumberRows): Generator<ComputedRows> {
+  *#merge(output: NumericRowBuffer): Generator<ComputedRows> {
     const sources = this.#runs.map((run) => {
       const blocks = run.blocks();
       const next = (): Block | null => {
@@ -66,7 +66,7 @@ export class SortedRuns {
       };
       return { next };
     });
-    const gather: Gather<Block> = (blocks, blockOf, rows, length) => {
+    const gather: GatherRows<Block> = (blocks, blockOf, rows, length) => {
       for (const [c, column] of output.columns.entries()) {
         for (let i = 0; i < length; i++) column[i] = blocks[blockOf[i]!]!.columns[c]![rows[i]!]!;
       }

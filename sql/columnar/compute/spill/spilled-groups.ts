@@ -14,7 +14,7 @@ import {
 } from '../../../../engine/index.ts';
 import type { PhysicalAggregate } from '../../../planning/plan/physical-plan.ts';
 import { expressionsOf, typesOf } from '../../plan-properties.ts';
-import { Groups } from '../group-step.ts';
+import { CompiledHashAggregation } from '../group-step.ts';
 import { fallbackReasonOf } from '../pipeline/attempt.ts';
 import type { PipelineBuilder } from '../pipeline/builder.ts';
 import type { PlanOf } from '../pipeline/fusable.ts';
@@ -22,11 +22,11 @@ import { aggregationOf, columnExpression } from '../pipeline/grouping.ts';
 import { ScopedMemoryTracker } from '../pipeline/held-memory.ts';
 import { BatchReader, batchesOf, decodeRows } from '../pipeline/operator-rows.ts';
 import { RowsSink } from '../row-writer.ts';
-import { newScope } from '../stream.ts';
+import { newSlotScope } from '../stream.ts';
 import { TermWriter } from '../term.ts';
 import { columnsIn } from '../wanted-columns.ts';
 import { hasherOf, partitionsOf } from './partition-hash.ts';
-import { FlushingRows, SpilledRows } from './spilled-rows.ts';
+import { AutoFlushRowBuffer, SpilledRows } from './spilled-rows.ts';
 
 const PARTITION_BITS = 6;
 /** The input is partitioned in pieces of at most this many rows. */
@@ -44,13 +44,13 @@ export async function* spilledGroups(
   // The keys and arguments are evaluated before they are spilled. Keys that distinguish the groups come first.
   const hashed = groupBy.filter((_, k) => !determined.includes(k));
   const stored = [...new Set([...hashed, ...expressionsOf(plan)!])];
-  const partitions = await partition(builder, plan, stored, new Set(hashed).size);
+  const partitions = await spillIntoPartitions(builder, plan, stored, new Set(hashed).size);
   builder.noteSpills(original, partitions.length);
   const columnFor = (expression: Expression): Expression =>
     columnExpression(expression.type, stored.indexOf(expression));
   for (const rows of partitions) {
     if (rows.count === 0) continue;
-    yield* groupsOf(builder, rows, stored, {
+    yield* aggregatePartition(builder, rows, stored, {
       ...plan,
       child: { ...plan.child, estimatedRows: rows.count },
       estimatedRows: Math.min(plan.estimatedRows / partitions.length, rows.count),
@@ -68,7 +68,7 @@ export async function* spilledGroups(
 }
 
 /** Spills the values of the expressions, partitioned by the first `keys` of them. */
-function partition(
+function spillIntoPartitions(
   builder: PipelineBuilder,
   { child, aggregates }: PhysicalAggregate,
   expressions: readonly Expression[],
@@ -81,7 +81,7 @@ function partition(
     const buffer = new RowsSink((shapes, memory) => {
       partitions = Array.from({ length: 1 << PARTITION_BITS }, () => new SpilledRows(shapes, attempt.spillFile));
       const hashers = shapes.slice(0, keys).map(({ form }, k) => hasherOf(form, expressions[k]!.type));
-      return new FlushingRows(shapes, memory, {
+      return new AutoFlushRowBuffer(shapes, memory, {
         mayGrow: ({ capacity, bytes }) => capacity < MAX_BUFFERED_ROWS && !attempt.isSpillDue(bytes),
         flush: (rows) => {
           const found = partitionsOf(rows.columns, rows.count, hashers, PARTITION_BITS);
@@ -89,7 +89,7 @@ function partition(
         },
       });
     }, inner.memory);
-    const scope = newScope();
+    const scope = newSlotScope();
     await inner.drain(await inner.stream(child, { wanted: columnsIn(expressions) }), (writer, columns) => {
       const terms = new TermWriter(writer, columns, inner.evaluation, scope);
       buffer.write(
@@ -102,7 +102,7 @@ function partition(
   });
 }
 
-async function* groupsOf(
+async function* aggregatePartition(
   builder: PipelineBuilder,
   rows: SpilledRows,
   stored: readonly Expression[],
@@ -112,7 +112,7 @@ async function* groupsOf(
   const { batchRows } = builder.run;
   const memory = new ScopedMemoryTracker(builder.memory);
   try {
-    const groups = new Groups(plan, evaluation, memory);
+    const groups = new CompiledHashAggregation(plan, evaluation, memory);
     await builder.drain({ source: rows.source, steps: [] }, groups.sink);
     yield* decodeRows(await builder.paced(groups.finish()), typesOf(plan), batchRows);
     return;

@@ -7,20 +7,20 @@
 import type { MemoryTracker } from '../../../../engine/index.ts';
 import type { PhysicalJoinType } from '../../../planning/plan/physical-plan.ts';
 import { NO_ID } from '../form.ts';
-import type { JoinBuild } from '../join-step.ts';
+import type { RightBuildHashJoin } from '../join-step.ts';
 import type { JoinTable } from '../join-table.ts';
 import type { KernelState, KernelWriter } from '../kernel.ts';
 import type { Chunk, Source } from '../source.ts';
-import { columnsAfter, type Step, type Stream, withStep } from '../stream.ts';
-import type { Columns, Term } from '../term.ts';
+import { emitPipelineSteps, type Step, type Stream, withStep } from '../stream.ts';
+import type { Columns, CompiledTerm } from '../term.ts';
 import type { SpilledRows } from './spilled-rows.ts';
 
 /** The layout of the last pass, which returns the probe rows according to their flags. */
-const LAST_PASS = 'last';
+const LAST_PASS_LAYOUT = 'last';
 
 export interface SpilledSides {
   /** Its table is refilled for each part. */
-  readonly build: JoinBuild;
+  readonly build: RightBuildHashJoin;
   readonly parts: readonly SpilledRows[];
   /** The probe side, which can be read repeatedly, and whose chunks' `base` counts its rows. */
   readonly probe: Stream;
@@ -57,19 +57,19 @@ export class SpilledJoinSource implements Source {
         }
       }
     }
-    if (this.#type !== 'inner') for (const chunk of probe.source.chunks()) yield { ...chunk, layout: LAST_PASS };
+    if (this.#type !== 'inner') for (const chunk of probe.source.chunks()) yield { ...chunk, layout: LAST_PASS_LAYOUT };
   }
 
   columns(writer: KernelWriter, layout: string): Columns {
     this.#state = writer.state;
     const { build, probe } = this.#sides;
     const type = this.#type;
-    if (type === 'inner') return columnsAfter(writer, withStep(probe, build.innerStep), '');
+    if (type === 'inner') return emitPipelineSteps(writer, withStep(probe, build.innerStep), '');
     const flag = `${writer.constant(this, 'flags', () => this.#isMatched)}[base + i]`;
-    if (layout === LAST_PASS) {
+    if (layout === LAST_PASS_LAYOUT) {
       writer.line(`if (${flag} === ${type === 'semi' ? 0 : 1}) continue;`);
-      const left = columnsAfter(writer, probe, '');
-      return type === 'left' ? [...left, ...build.rightColumns((shape) => missing(shape))] : left;
+      const left = emitPipelineSteps(writer, probe, '');
+      return type === 'left' ? [...left, ...build.rightColumns((shape) => nullPaddingTerm(shape))] : left;
     }
     if (type !== 'left') writer.line(`if (${flag} === 1) continue;`);
     const mark: Step = (_, pairs, next) => {
@@ -82,10 +82,10 @@ export class SpilledJoinSource implements Source {
         next(pairs.slice(0, width));
       }
     };
-    return columnsAfter(writer, withStep(withStep(probe, build.innerStep), mark), '');
+    return emitPipelineSteps(writer, withStep(withStep(probe, build.innerStep), mark), '');
   }
 }
 
-function missing(shape: Omit<Term, 'code'>): Term {
+function nullPaddingTerm(shape: Omit<CompiledTerm, 'code'>): CompiledTerm {
   return { ...shape, nullable: true, code: shape.form.kind === 'id' ? `(${NO_ID})` : 'NaN' };
 }

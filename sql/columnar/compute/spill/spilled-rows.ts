@@ -5,7 +5,7 @@
 
 import type { SpillBlock, SpillFile } from '../../../../base/index.ts';
 import type { MemoryTracker } from '../../../../engine/index.ts';
-import { type ColumnShape, isNarrow, type NumberColumn, NumberRows } from '../number-rows.ts';
+import { type ColumnShape, fitsInt32, type NumberColumn, NumericRowBuffer } from '../number-rows.ts';
 import type { Chunk, ComputedRows, Source } from '../source.ts';
 import { RowsSource } from '../source.ts';
 
@@ -66,7 +66,7 @@ export class SpilledRows {
   #columnsIn({ buffer }: Uint8Array, count: number): readonly NumberColumn[] {
     let offset = 0;
     return this.shapes.map((shape) => {
-      const column = isNarrow(shape) ? new Int32Array(buffer, offset, count) : new Float64Array(buffer, offset, count);
+      const column = fitsInt32(shape) ? new Int32Array(buffer, offset, count) : new Float64Array(buffer, offset, count);
       offset += columnBytes(shape, count);
       return column;
     });
@@ -74,7 +74,7 @@ export class SpilledRows {
 }
 
 function columnBytes(shape: ColumnShape, count: number): number {
-  return Float64Array.BYTES_PER_ELEMENT * (isNarrow(shape) ? Math.ceil(count / 2) : count);
+  return Float64Array.BYTES_PER_ELEMENT * (fitsInt32(shape) ? Math.ceil(count / 2) : count);
 }
 
 /** Returns a source of rows that arrive in blocks. A chunk's `base` is the number of rows before it. */
@@ -93,14 +93,14 @@ export function sourceOfBlocks(shapes: readonly ColumnShape[], blocks: () => Ite
 }
 
 /** A buffer that passes its rows on when it is full and may not grow. The caller flushes the last rows. */
-export class FlushingRows extends NumberRows {
-  readonly #flush: (rows: NumberRows) => void;
-  readonly #mayGrow: (rows: NumberRows) => boolean;
+export class AutoFlushRowBuffer extends NumericRowBuffer {
+  readonly #flush: (rows: NumericRowBuffer) => void;
+  readonly #mayGrow: (rows: NumericRowBuffer) => boolean;
 
   constructor(
     shapes: readonly ColumnShape[],
     memory: MemoryTracker,
-    { mayGrow, flush }: { mayGrow(rows: NumberRows): boolean; flush(rows: NumberRows): void },
+    { mayGrow, flush }: { mayGrow(rows: NumericRowBuffer): boolean; flush(rows: NumericRowBuffer): void },
   ) {
     super(shapes, memory);
     this.#mayGrow = mayGrow;

@@ -6,33 +6,33 @@
 import { computedScaleOf, countWarnings, type Datum, type Decimal, type Expression } from '../../../../engine/index.ts';
 import { writeLimbs } from '../../storage/limbs.ts';
 import { type NumberForm, numberFormOf, toInteger } from '../../storage/number-form.ts';
-import { boxOf, type Form, NO_ID, Unsupported, unboxTo, ValueList } from '../form.ts';
-import { Documents } from '../json/documents.ts';
-import { membersRead } from '../json/read-members.ts';
-import { FEW_KEYS, memoKeyOf } from '../memo/memo-key.ts';
-import { MISSING, ResultCache } from '../memo/result-cache.ts';
-import { builtTruth, builtValue } from '../text/built-texts.ts';
+import { type Form, NO_ID, Unsupported, ValueList, valueDecoderFor, valueEncoderFor } from '../form.ts';
+import { JsonDocumentPool } from '../json/documents.ts';
+import { accessedMemberPaths } from '../json/read-members.ts';
+import { memoKeyOf, SMALL_KEY_SPACE } from '../memo/memo-key.ts';
+import { CACHE_MISS, ResultCache } from '../memo/result-cache.ts';
+import { builtValue, textBuilderPredicateCode } from '../text/built-texts.ts';
 import { FALSE, TRUE, UNKNOWN } from '../text/entry-test.ts';
 import { TextRun } from '../text/text-pool.ts';
 import { MAX_DATE } from '../time/calendar.ts';
 import { TextClasses } from '../value-classes.ts';
-import { LIMB, limbsOfWords, type Wide } from '../wide/limb-code.ts';
-import { callCounter, type Frequency } from './interpreted-calls.ts';
+import { LIMB_BASE, limbsOfWords, type WideNumberTerm } from '../wide/limb-code.ts';
+import { callCounter, type InterpreterCallFrequency } from './interpreted-calls.ts';
 import {
+  type CompiledTerm,
   callCode,
   compiledOf,
   isNull,
-  type Term,
   type TermContext,
   temporary,
-  UNBOUND,
+  UNBOUNDED_RANGE,
   withValues,
 } from './term-code.ts';
 
 /** The most limbs that an intermediate DECIMAL, which has up to 81 digits, can need. */
 const MAX_LIMBS = 9;
 
-interface Results {
+interface ResultConversion {
   readonly purpose: string;
   /** A number keeps standing for the same value until the loop ends. */
   readonly areLasting: boolean;
@@ -42,27 +42,25 @@ interface Results {
 }
 
 /** Returns code that gives TRUE, FALSE or UNKNOWN. */
-export function boxedTruth(context: TermContext, expression: Expression): string {
+export function interpretedTruthCode(context: TermContext, expression: Expression): string {
   const convert = (value: Datum): number => (value === null ? UNKNOWN : isTrue(value) ? TRUE : FALSE);
-  return boxed(context, expression, {
+  return interpretedCallCode(context, expression, {
     purpose: 'truth',
     areLasting: true,
-    kernel: () => builtTruth(context, expression),
+    kernel: () => textBuilderPredicateCode(context, expression),
     convert: () => convert,
   });
 }
 
 /** The code throws Unsupported for a value that has no encoding in `form`, or whose magnitude is above `most`. */
-export function boxedTerm(context: TermContext, expression: Expression, form: Form, most?: number): Term {
+export function boxedTerm(context: TermContext, expression: Expression, form: Form, most?: number): CompiledTerm {
   const isPassing = form.kind === 'id' && form.values instanceof ValueList && form.values.isPassing;
   const isSure =
-    form.kind === 'id'
-      ? isPassing || hasResultTable(context, expression)
-      : form.kind === 'real' || form.kind === 'date';
+    form.kind === 'id' ? isPassing || hasMemoTable(context, expression) : form.kind === 'real' || form.kind === 'date';
   if (!isSure) context.writer.state.mayFallBack = true;
   const convert = (): ((value: Datum) => number) => {
-    if (form.kind === 'id' && form.values instanceof TextClasses) return copierTo(form.values);
-    const numberOf = unboxTo(form);
+    if (form.kind === 'id' && form.values instanceof TextClasses) return stringInternerFor(form.values);
+    const numberOf = valueEncoderFor(form);
     if (most === undefined) return numberOf;
     return (value) => {
       const number = numberOf(value);
@@ -70,23 +68,23 @@ export function boxedTerm(context: TermContext, expression: Expression, form: Fo
       return number;
     };
   };
-  const code = boxed(context, expression, {
+  const code = interpretedCallCode(context, expression, {
     purpose: `${form.kind} ${isPassing} ${most}`,
     areLasting: !isPassing,
     kernel: () => builtValue(context, expression, form),
     convert,
   });
   if (form.kind === 'date') return { code, form, nullable: true, least: 0, greatest: MAX_DATE };
-  return { code, form, nullable: true, ...(most === undefined ? UNBOUND : { least: -most, greatest: most }) };
+  return { code, form, nullable: true, ...(most === undefined ? UNBOUNDED_RANGE : { least: -most, greatest: most }) };
 }
 
-function copierTo(texts: TextClasses): (value: Datum) => number {
+function stringInternerFor(texts: TextClasses): (value: Datum) => number {
   const run = TextRun.of('');
   return (value) => (value === null ? NO_ID : texts.copyOf(run.hold(value as string)));
 }
 
 /** Returns any integer, decimal or time as limbs. */
-export function boxedWide(context: TermContext, expression: Expression): Wide {
+export function interpretedWideNumber(context: TermContext, expression: Expression): WideNumberTerm {
   const { type } = expression;
   const form: NumberForm =
     type.class === 'decimal'
@@ -95,7 +93,7 @@ export function boxedWide(context: TermContext, expression: Expression): Wide {
   const digits = type.length - type.scale + computedScaleOf(type);
   // The precision of a result is only an estimate, so one limb is spare.
   const count =
-    type.class === 'decimal' ? Math.min(MAX_LIMBS, Math.max(3, Math.ceil(digits / Math.log10(LIMB)) + 1)) : 3;
+    type.class === 'decimal' ? Math.min(MAX_LIMBS, Math.max(3, Math.ceil(digits / Math.log10(LIMB_BASE)) + 1)) : 3;
   const limbs = context.shared(expression, 'limbs', () => new Int32Array(count));
   const limit = 1n << BigInt(32 * count - 1);
   const convert = (value: Datum): number => {
@@ -107,9 +105,9 @@ export function boxedWide(context: TermContext, expression: Expression): Wide {
     if (typeof integer === 'number') return integer;
     writeLimbs(integer, count, limbs, 0, 1);
     // Only safe integers are memoized.
-    return MISSING;
+    return CACHE_MISS;
   };
-  const call = boxed(context, expression, {
+  const call = interpretedCallCode(context, expression, {
     purpose: 'wide',
     areLasting: true,
     kernel: () => builtValue(context, expression, form),
@@ -117,7 +115,7 @@ export function boxedWide(context: TermContext, expression: Expression): Wide {
   });
   const [name, isPresent] = [context.constant(expression, 'limbs', () => limbs), temporary(context.writer)];
   const words = Array.from(limbs, (_, k) => `${name}[${k}]`);
-  const top = { topLeast: -LIMB / 2, topGreatest: LIMB / 2 - 1 };
+  const top = { topLeast: -LIMB_BASE / 2, topGreatest: LIMB_BASE / 2 - 1 };
   return {
     setup: [`${isPresent} = ${callCode(context.writer, splitIntoLimbs, call, name)}`],
     limbs: limbsOfWords(words, top),
@@ -129,7 +127,7 @@ export function boxedWide(context: TermContext, expression: Expression): Wide {
 /** Returns false for NULL. The limbs of a number that is MISSING have already been written. */
 function splitIntoLimbs(number: number, limbs: Int32Array): boolean {
   if (Number.isNaN(number)) return false;
-  if (number !== MISSING) writeLimbs(number, limbs.length, limbs, 0, 1);
+  if (number !== CACHE_MISS) writeLimbs(number, limbs.length, limbs, 0, 1);
   return true;
 }
 
@@ -137,18 +135,18 @@ function splitIntoLimbs(number: number, limbs: Int32Array): boolean {
  * Completes the code of a call for ordinary values of `input`. Where `ordinary` gives NaN although the input is not NULL,
  * the row engine evaluates the whole call again, so its arguments must not have effects.
  */
-export function orRowEngine(
+export function withInterpreterFallback(
   context: TermContext,
   call: Expression,
-  input: Term,
-  shape: Omit<Term, 'code'>,
-  ordinary: (input: Term) => string,
-): Term {
+  input: CompiledTerm,
+  shape: Omit<CompiledTerm, 'code'>,
+  ordinary: (input: CompiledTerm) => string,
+): CompiledTerm {
   const { writer } = context;
-  const special = directCall(
+  const special = unmemoizedCallCode(
     context,
     call,
-    { purpose: 'special', convert: () => unboxTo(shape.form) },
+    { purpose: 'special', convert: () => valueEncoderFor(shape.form) },
     'for special values',
   );
   const code = withValues(writer, [input.code], (x) =>
@@ -162,39 +160,39 @@ export function orRowEngine(
 }
 
 /** Returns whether the results are few and small enough to keep them all. */
-export function hasResultTable(context: TermContext, expression: Expression): boolean {
-  return !isLong(expression) && memoKeyOf(context, expression)?.isDense === true;
+export function hasMemoTable(context: TermContext, expression: Expression): boolean {
+  return !isTooLongToMemoize(expression) && memoKeyOf(context, expression)?.isDense === true;
 }
 
-const MAX_MEMOIZED_LENGTH = 255;
+const MAX_MEMOIZED_RESULT_LENGTH = 255;
 
 /** Returns whether results may be too large to keep one for each value of a column. */
-function isLong({ type: { class: typeClass, length } }: Expression): boolean {
-  return ['string', 'bytes', 'json'].includes(typeClass) && !(length <= MAX_MEMOIZED_LENGTH);
+function isTooLongToMemoize({ type: { class: typeClass, length } }: Expression): boolean {
+  return ['string', 'bytes', 'json'].includes(typeClass) && !(length <= MAX_MEMOIZED_RESULT_LENGTH);
 }
 
-function boxed(context: TermContext, expression: Expression, results: Results): string {
+function interpretedCallCode(context: TermContext, expression: Expression, results: ResultConversion): string {
   const { writer } = context;
   const { purpose, areLasting } = results;
   if (!compiledOf(expression).quiet) context.effects++;
   const key = areLasting ? memoKeyOf(context, expression) : undefined;
-  const kernel = key !== undefined && key.size <= FEW_KEYS ? undefined : results.kernel?.();
+  const kernel = key !== undefined && key.size <= SMALL_KEY_SPACE ? undefined : results.kernel?.();
   const unlessComputed = (call: string, use = (result: string) => result): string =>
     kernel === undefined
       ? call
-      : withValues(writer, [kernel], (result) => `${result} === ${MISSING} ? ${call} : ${use(result)}`);
+      : withValues(writer, [kernel], (result) => `${result} === ${CACHE_MISS} ? ${call} : ${use(result)}`);
   const usual = key === undefined ? 'row by row' : 'per distinct input';
   const frequency = kernel === undefined ? usual : 'for special values';
-  if (key === undefined) return unlessComputed(directCall(context, expression, results, frequency));
+  if (key === undefined) return unlessComputed(unmemoizedCallCode(context, expression, results, frequency));
   const isFlags = key.isDense && purpose === 'truth';
   const memory = context.shared(expression, `${purpose} results`, () => {
     if (!key.isDense) return new ResultCache();
-    return isFlags ? new Uint8Array(key.size) : new Float64Array(key.size).fill(MISSING);
+    return isFlags ? new Uint8Array(key.size) : new Float64Array(key.size).fill(CACHE_MISS);
   });
   const name = writer.constant(memory, 'results', () => memory);
   const compute = context.constant(expression, purpose, () => {
     const { evaluation, count } = countWarnings(context.evaluation);
-    const evaluate = functionOf(context, expression, results, frequency, evaluation);
+    const evaluate = interpreterFunctionOf(context, expression, results, frequency, evaluation);
     return (at: number, ...numbers: number[]): number => {
       const before = count();
       const result = evaluate(...numbers);
@@ -206,39 +204,39 @@ function boxed(context: TermContext, expression: Expression, results: Results): 
     };
   });
   return withValues(writer, [key.code], (at) => {
-    const miss = unlessComputed(`${compute}(${at}, ${inputsOf(context, expression)})`, (result) =>
+    const miss = unlessComputed(`${compute}(${at}, ${callArgumentsCode(context, expression)})`, (result) =>
       key.isDense ? `(${name}[${at}] = ${result})` : `(${name}.set(${at}, ${result}), ${result})`,
     );
     if (isFlags) return `${name}[${at}] || ${miss}`;
-    const lookup = key.isDense ? `${name}[${at}] ?? ${MISSING}` : `${name}.get(${at})`;
-    return withValues(writer, [lookup], (known) => `${known} === ${MISSING} ? ${miss} : ${known}`);
+    const lookup = key.isDense ? `${name}[${at}] ?? ${CACHE_MISS}` : `${name}.get(${at})`;
+    return withValues(writer, [lookup], (known) => `${known} === ${CACHE_MISS} ? ${miss} : ${known}`);
   });
 }
 
-function directCall(
+function unmemoizedCallCode(
   context: TermContext,
   expression: Expression,
-  results: Omit<Results, 'areLasting'>,
-  frequency: Frequency,
+  results: Omit<ResultConversion, 'areLasting'>,
+  frequency: InterpreterCallFrequency,
 ): string {
   const call = context.constant(expression, `${results.purpose} direct`, () =>
-    functionOf(context, expression, results, frequency),
+    interpreterFunctionOf(context, expression, results, frequency),
   );
-  return `${call}(${inputsOf(context, expression)})`;
+  return `${call}(${callArgumentsCode(context, expression)})`;
 }
 
-/** Returns the arguments for the result of `functionOf`. */
-function inputsOf({ columns }: TermContext, expression: Expression): string {
+/** Returns the arguments for the result of `interpreterFunctionOf`. */
+function callArgumentsCode({ columns }: TermContext, expression: Expression): string {
   return compiledOf(expression)
     .columns.map((column) => columns[column]!().code)
     .join(', ');
 }
 
-function functionOf(
+function interpreterFunctionOf(
   context: TermContext,
   expression: Expression,
-  results: Pick<Results, 'convert'>,
-  frequency: Frequency,
+  results: Pick<ResultConversion, 'convert'>,
+  frequency: InterpreterCallFrequency,
   evaluation = context.evaluation,
 ): (...numbers: number[]) => number {
   const convert = results.convert();
@@ -246,8 +244,8 @@ function functionOf(
   const { columns, evaluateRow } = compiledOf(expression);
   const boxes = columns.map((column) => {
     const { form } = context.columns[column]!();
-    if (form.kind !== 'id' || !(form.values instanceof Documents)) return boxOf(form);
-    return form.values.decoderOf(membersRead(expression, column, evaluation));
+    if (form.kind !== 'id' || !(form.values instanceof JsonDocumentPool)) return valueDecoderFor(form);
+    return form.values.decoderOf(accessedMemberPaths(expression, column, evaluation));
   });
   const row: Datum[] = new Array<Datum>((columns.at(-1) ?? -1) + 1).fill(null);
   return (...numbers) => {

@@ -2,12 +2,20 @@
 
 import { type CallExpression, computedScaleOf, type Expression, type FieldType } from '../../../../engine/index.ts';
 import { type Form, NO_ID } from '../form.ts';
-import { JoinedTexts, textRangeOf } from '../text/joined-texts.ts';
+import { CombinedStringPool, stringIdRangeOf } from '../text/joined-texts.ts';
 import { inFixedZone, withDigits } from '../time/time-code.ts';
-import { padded } from './numbers.ts';
-import { branchesOf, isNull, isSameForm, NULL_TERM, type Term, type TermContext, withValues } from './term-code.ts';
+import { padToScale } from './numbers.ts';
+import {
+  branchesOf,
+  type CompiledTerm,
+  isNull,
+  isSameForm,
+  NULL_TERM,
+  type TermContext,
+  withValues,
+} from './term-code.ts';
 
-export const CHOICES: ReadonlySet<string> = new Set([
+export const CONDITIONAL_FUNCTIONS: ReadonlySet<string> = new Set([
   'if',
   'case',
   'coalesce',
@@ -16,15 +24,15 @@ export const CHOICES: ReadonlySet<string> = new Set([
   'greatest',
   'least',
 ]);
-const MAX_ID = 2 ** 30;
+const MAX_VALUE_ID = 2 ** 30;
 
-export function choice(context: TermContext, call: CallExpression): Term | undefined {
+export function compileConditional(context: TermContext, call: CallExpression): CompiledTerm | undefined {
   const { name, type } = call;
   const { conditions, results } = branchesOf(call);
   const isText = type.class === 'string' || type.class === 'bytes';
-  const own = results.map((result) => branch(context, result, type));
+  const own = results.map((result) => compileBranch(context, result, type));
   if (!own.every((term) => term !== undefined)) return undefined;
-  const terms = isText ? inOneList(context, call, own) : own;
+  const terms = isText ? toCommonValuePool(context, call, own) : own;
   const present = terms?.filter((term) => term !== NULL_TERM) ?? [];
   const form = present[0]?.form;
   if (terms === undefined || form === undefined) return undefined;
@@ -45,7 +53,7 @@ export function choice(context: TermContext, call: CallExpression): Term | undef
   }
   if (conditions.length === 0) {
     const code = codes.reduceRight((rest, first) =>
-      withValues(context.writer, [first], (x) => `${isNullIn(form, x)} ? ${rest} : ${x}`),
+      withValues(context.writer, [first], (x) => `${nullTestCode(form, x)} ? ${rest} : ${x}`),
     );
     return { ...shape, code, nullable: terms.every(({ nullable }) => nullable) };
   }
@@ -57,24 +65,28 @@ export function choice(context: TermContext, call: CallExpression): Term | undef
   return { ...shape, code };
 }
 
-function isNullIn(form: Form, code: string): string {
+function nullTestCode(form: Form, code: string): string {
   return isNull({ ...NULL_TERM, form, code });
 }
 
-function branch(context: TermContext, value: Expression, type: FieldType): Term | undefined {
+function compileBranch(context: TermContext, value: Expression, type: FieldType): CompiledTerm | undefined {
   if (value.type.class === 'null') return NULL_TERM;
   const term = value.type.class === type.class ? context.operand(value) : undefined;
   if (term !== undefined && type.name === 'datetime') return withDigits(inFixedZone(context.writer, term), type.scale);
-  return term && type.class === 'decimal' ? padded(term, computedScaleOf(type)) : term;
+  return term && type.class === 'decimal' ? padToScale(term, computedScaleOf(type)) : term;
 }
 
 /** Converts the ids of several lists of strings to those of one joined list. */
-function inOneList(context: TermContext, call: CallExpression, terms: readonly Term[]): readonly Term[] | undefined {
+function toCommonValuePool(
+  context: TermContext,
+  call: CallExpression,
+  terms: readonly CompiledTerm[],
+): readonly CompiledTerm[] | undefined {
   const present = terms.filter((term) => term !== NULL_TERM);
-  const ranges = present.flatMap((term) => textRangeOf(term) ?? []);
-  if (ranges.length < present.length || !(ranges.reduce((sum, { extent }) => sum + extent, 0) < MAX_ID))
+  const ranges = present.flatMap((term) => stringIdRangeOf(term) ?? []);
+  if (ranges.length < present.length || !(ranges.reduce((sum, { extent }) => sum + extent, 0) < MAX_VALUE_ID))
     return undefined;
-  const values = context.shared(call, 'joined', () => new JoinedTexts(ranges));
+  const values = context.shared(call, 'joined', () => new CombinedStringPool(ranges));
   let list = 0;
   return terms.map((term) => {
     if (term === NULL_TERM) return term;

@@ -4,16 +4,33 @@ import type { CallExpression, Datum, Expression } from '../../../../engine/index
 import { isExecutionConstant } from '../../../planning/plan/expressions.ts';
 import { comparableNumber, flooredInteger, type OrderedForm, toNumericOperand } from '../form.ts';
 import { FALSE, TRUE } from '../text/entry-test.ts';
-import { digitsOf, inFixedZone, withDigits } from '../time/time-code.ts';
-import { after, approximation, negated, normalized, sumOf, type Wide, wideOfInteger } from '../wide/limb-code.ts';
+import { fractionDigitsOf, inFixedZone, withDigits } from '../time/time-code.ts';
+import {
+  after,
+  doubleApproximationCode,
+  negated,
+  normalizeLimbs,
+  sumOf,
+  type WideNumberTerm,
+  wideOfInteger,
+} from '../wide/limb-code.ts';
 import { toCommonScale } from '../wide/wide-calls.ts';
-import { boxedTruth } from './boxed.ts';
-import { padded } from './numbers.ts';
-import { domainOf, INT, isNull, isSameForm, type Term, type TermContext, UNBOUND, withValues } from './term-code.ts';
-import { textTruth } from './texts.ts';
+import { interpretedTruthCode } from './boxed.ts';
+import { padToScale } from './numbers.ts';
+import {
+  type CompiledTerm,
+  domainOf,
+  INT,
+  isNull,
+  isSameForm,
+  type TermContext,
+  UNBOUNDED_RANGE,
+  withValues,
+} from './term-code.ts';
+import { stringPredicateCode } from './texts.ts';
 
 /** For each comparison, the operators that test whether it is TRUE and whether it is FALSE. */
-const OPERATORS: Readonly<Record<string, readonly [string, string]>> = {
+const COMPARISON_OPERATORS: Readonly<Record<string, readonly [string, string]>> = {
   '=': ['===', '!=='],
   '<>': ['!==', '==='],
   '<': ['<', '>='],
@@ -29,11 +46,11 @@ const TRUTH_TESTS: Readonly<Record<string, readonly [boolean, boolean]>> = {
   'is not false': [false, false],
 };
 /** A longer IN list is searched in a set. */
-const FEW_ITEMS = 16;
+const MAX_INLINED_IN_ITEMS = 16;
 
 export function isCondition({ name }: CallExpression): boolean {
   return (
-    name in OPERATORS ||
+    name in COMPARISON_OPERATORS ||
     name in TRUTH_TESTS ||
     ['and', 'or', 'not', 'is null', 'is not null', 'in', 'like', '<=>'].includes(name)
   );
@@ -46,7 +63,7 @@ export function condition(context: TermContext, expression: Expression, wanted: 
   if (term?.form.kind === 'int' && expression.type.class === 'int') {
     return wanted ? `(Math.abs(${term.code}) > 0)` : `(${term.code} === 0)`;
   }
-  return `(${boxedTruth(context, expression)} === ${wanted ? TRUE : FALSE})`;
+  return `(${interpretedTruthCode(context, expression)} === ${wanted ? TRUE : FALSE})`;
 }
 
 function nativeCondition(context: TermContext, call: CallExpression, wanted: boolean): string | undefined {
@@ -66,20 +83,20 @@ function nativeCondition(context: TermContext, call: CallExpression, wanted: boo
       `${wanted === (name === 'is null') ? '' : '!'}${withValues(context.writer, [term.code], (code) => isNull({ ...term, code }))}`
     );
   }
-  if (name === 'in') return membership(context, call, wanted);
+  if (name === 'in') return compileInList(context, call, wanted);
   const { effects } = context;
-  const text = textTruth(context, call);
+  const text = stringPredicateCode(context, call);
   if (text !== undefined && effects === context.effects) {
     const mayBeUndecided = name === 'like' || args.some((arg) => arg.kind === 'call');
-    const truth = mayBeUndecided ? `(${text} || ${boxedTruth(context, call)})` : text;
+    const truth = mayBeUndecided ? `(${text} || ${interpretedTruthCode(context, call)})` : text;
     context.effects = effects;
     return `(${truth} === ${wanted ? TRUE : FALSE})`;
   }
-  const operator = OPERATORS[name]?.[wanted ? 0 : 1];
+  const operator = COMPARISON_OPERATORS[name]?.[wanted ? 0 : 1];
   if ((operator === undefined && name !== '<=>') || (isExecutionConstant(first) && isExecutionConstant(second)))
     return undefined;
-  const terms = compared(context, first, second);
-  if (terms === undefined) return operator && wideComparison(context, first, second, operator);
+  const terms = comparableOperands(context, first, second);
+  if (terms === undefined) return operator && compileWideComparison(context, first, second, operator);
   return withValues(context.writer, [terms[0].code, terms[1].code], (x, y) => {
     if (operator === undefined) return `${wanted ? '' : '!'}(${x} === ${y} || (${x} !== ${x} && ${y} !== ${y}))`;
     // NaN (NULL) is unequal to everything, so it must be excluded explicitly.
@@ -89,10 +106,12 @@ function nativeCondition(context: TermContext, call: CallExpression, wanted: boo
 }
 
 /** Compiles a comparison to 1, 0 or NULL, and evaluates its operands only once. */
-export function comparisonValue(context: TermContext, { name, args }: CallExpression): Term | undefined {
-  const operator = OPERATORS[name]?.[0];
+export function comparisonValue(context: TermContext, { name, args }: CallExpression): CompiledTerm | undefined {
+  const operator = COMPARISON_OPERATORS[name]?.[0];
   const terms =
-    operator === undefined || args.every(isExecutionConstant) ? undefined : compared(context, args[0]!, args[1]!);
+    operator === undefined || args.every(isExecutionConstant)
+      ? undefined
+      : comparableOperands(context, args[0]!, args[1]!);
   if (terms === undefined) return undefined;
   const codes = terms.map(({ code }) => code);
   const code = withValues(
@@ -104,8 +123,13 @@ export function comparisonValue(context: TermContext, { name, args }: CallExpres
 }
 
 /** Returns both operands in a common numeric form, or undefined if there is none. */
-function compared(context: TermContext, left: Expression, right: Expression): readonly [Term, Term] | undefined {
-  if (isExecutionConstant(left)) return compared(context, right, left)?.toReversed() as [Term, Term] | undefined;
+function comparableOperands(
+  context: TermContext,
+  left: Expression,
+  right: Expression,
+): readonly [CompiledTerm, CompiledTerm] | undefined {
+  if (isExecutionConstant(left))
+    return comparableOperands(context, right, left)?.toReversed() as [CompiledTerm, CompiledTerm] | undefined;
   // A memoized function beside a constant is better memoized together with the comparison.
   const one = isExecutionConstant(right) ? context.tryTerm(left) : context.operand(left);
   if (one === undefined || one.form.kind === 'id') return undefined;
@@ -113,15 +137,15 @@ function compared(context: TermContext, left: Expression, right: Expression): re
   if (other === undefined) return undefined;
   if (isSameForm(one.form, other.form)) return [one, other];
   const [x, y] = [inFixedZone(context.writer, one), inFixedZone(context.writer, other)];
-  const [a, b] = [inFormOf(x, y), inFormOf(y, x)];
+  const [a, b] = [toFinerEncoding(x, y), toFinerEncoding(y, x)];
   return a && b && isSameForm(a.form, b.form) ? [a, b] : undefined;
 }
 
 /** Converts the term to the form of `other` if that is finer. */
-function inFormOf(term: Term, { form }: Term): Term | undefined {
+function toFinerEncoding(term: CompiledTerm, { form }: CompiledTerm): CompiledTerm | undefined {
   if (term.form.kind === 'decimal' && form.kind === 'decimal')
-    return padded(term, Math.max(term.form.scale, form.scale));
-  return form.kind === 'datetime' ? withDigits(term, Math.max(form.digits, digitsOf(term))) : term;
+    return padToScale(term, Math.max(term.form.scale, form.scale));
+  return form.kind === 'datetime' ? withDigits(term, Math.max(form.digits, fractionDigitsOf(term))) : term;
 }
 
 function comparedValue(context: TermContext, constant: Expression, form: OrderedForm): Datum {
@@ -129,16 +153,16 @@ function comparedValue(context: TermContext, constant: Expression, form: Ordered
 }
 
 /** Encodes a constant expression for comparison with numbers of `form`. */
-function comparableConstant(context: TermContext, expression: Expression, form: OrderedForm): Term | undefined {
+function comparableConstant(context: TermContext, expression: Expression, form: OrderedForm): CompiledTerm | undefined {
   const purpose = `beside ${JSON.stringify(form)}`;
   const number = context.shared(expression, purpose, () =>
     comparableNumber(form, comparedValue(context, expression, form)),
   );
   if (number === undefined) return undefined;
-  return { code: context.constant(expression, purpose, () => number), form, nullable: true, ...UNBOUND };
+  return { code: context.constant(expression, purpose, () => number), form, nullable: true, ...UNBOUNDED_RANGE };
 }
 
-function wideComparison(
+function compileWideComparison(
   context: TermContext,
   left: Expression,
   right: Expression,
@@ -149,7 +173,7 @@ function wideComparison(
   const [value, other] = isMirrored ? [right, left] : [left, right];
   const one = context.tryWide(value);
   if (one === undefined) return undefined;
-  let both: readonly [Wide, Wide] | undefined;
+  let both: readonly [WideNumberTerm, WideNumberTerm] | undefined;
   // A constant between two integers is the lower one plus a half.
   let rest = '0';
   if (isExecutionConstant(other)) {
@@ -173,7 +197,7 @@ function wideComparison(
     { ...both[1], setup: [] },
   ];
   const difference = sumOf(writer, a, negated(b));
-  const sides = [approximation(difference), rest];
+  const sides = [doubleApproximationCode(difference), rest];
   const test = after(difference, (isMirrored ? sides.toReversed() : sides).join(` ${operator} `));
   // The lowest 32 bits tell nearly all unequal values apart.
   const mayBeEqual = operator === '===' ? `(${a.limbs[0]!.code} | 0) === (${b.limbs[0]!.code} | 0) && ` : '';
@@ -184,24 +208,24 @@ function wideComparison(
 }
 
 /** Compiles IN over a list of numeric constants. */
-function membership(context: TermContext, call: CallExpression, wanted: boolean): string | undefined {
+function compileInList(context: TermContext, call: CallExpression, wanted: boolean): string | undefined {
   const [value, ...items] = call.args as [Expression, ...Expression[]];
   if (isExecutionConstant(value) || !items.every(isExecutionConstant)) return undefined;
   const { effects, writer } = context;
   const term = context.tryTerm(value);
   if (term === undefined || term.form.kind === 'id') {
     const wide = context.tryWide(value);
-    return wide && effects === context.effects ? wideMembership(context, call, wide, wanted) : undefined;
+    return wide && effects === context.effects ? compileWideInList(context, call, wide, wanted) : undefined;
   }
   const { form } = term;
   // A table with one flag for each possible value is faster than a set.
-  if (items.length > FEW_ITEMS && value.kind === 'column' && domainOf(term) !== undefined) return undefined;
+  if (items.length > MAX_INLINED_IN_ITEMS && value.kind === 'column' && domainOf(term) !== undefined) return undefined;
   const numbers = context.shared(call, 'members', () =>
     items.map((item) => comparableNumber(form, comparedValue(context, item, form)) ?? 0.5),
   );
   return withValues(writer, [term.code], (x) => {
     const isMember =
-      items.length > FEW_ITEMS
+      items.length > MAX_INLINED_IN_ITEMS
         ? `${context.constant(call, 'set', () => new Set(numbers.filter((number) => !Number.isNaN(number))))}.has(${x})`
         : `(${numbers.map((number, at) => `${x} === ${context.constant(call, `member ${at}`, () => number)}`).join(' || ')})`;
     if (wanted) return isMember;
@@ -210,14 +234,14 @@ function membership(context: TermContext, call: CallExpression, wanted: boolean)
 }
 
 /** The lowest limb rules out nearly all values that are not in the list. The engine tests the others. */
-function wideMembership(context: TermContext, call: CallExpression, value: Wide, wanted: boolean): string {
-  const wide = normalized(context.writer, value);
+function compileWideInList(context: TermContext, call: CallExpression, value: WideNumberTerm, wanted: boolean): string {
+  const wide = normalizeLimbs(context.writer, value);
   const items = context.shared(call, 'values', () => call.args.slice(1).map((item) => context.fixedValue(item)));
   const lowest = context.constant(call, 'lowest', () => {
     const floors = items.flatMap((item) => (item === null ? [] : [flooredInteger(wide.form, item).floor]));
     return new Set(floors.map((floor) => Number(BigInt.asIntN(32, floor))));
   });
-  const exact = `${boxedTruth(context, call)} === ${wanted ? TRUE : FALSE}`;
+  const exact = `${interpretedTruthCode(context, call)} === ${wanted ? TRUE : FALSE}`;
   return after(
     wide,
     `!${wide.isNull} && (${lowest}.has(${wide.limbs[0]!.code} | 0) ? ${exact} : ${!wanted && !items.includes(null)})`,

@@ -14,11 +14,12 @@ import {
 } from '../../../../engine/index.ts';
 import { isExecutionConstant } from '../../../planning/plan/expressions.ts';
 import type { Form } from '../form.ts';
-import { after, approximation, LIMB, normalized } from '../wide/limb-code.ts';
+import { after, doubleApproximationCode, LIMB_BASE, normalizeLimbs } from '../wide/limb-code.ts';
 import { MAX_DIVIDEND } from '../wide/long-division.ts';
 import { roundedWide } from '../wide/wide-rounding.ts';
-import { realCall } from './reals.ts';
+import { compileMathCall } from './reals.ts';
 import {
+  type CompiledTerm,
   callCode,
   exactTerm,
   hasAllDigits,
@@ -27,70 +28,74 @@ import {
   outOfRange,
   REAL,
   rangeOf,
-  type Term,
   type TermContext,
-  UNBOUND,
+  UNBOUNDED_RANGE,
   withValues,
 } from './term-code.ts';
 
 /** Powers of ten up to this are exact doubles. */
-const MAX_EXACT_POWER = 22;
+const MAX_EXACT_POWER_OF_TEN = 22;
 /** The remainder of a wide number is computed limb by limb, so the divisor times 2^32 must be a safe integer. */
 const MAX_WIDE_DIVISOR = 2 ** 20;
 
-export function numericCall(context: TermContext, call: CallExpression): Term | undefined {
+export function numericCall(context: TermContext, call: CallExpression): CompiledTerm | undefined {
   switch (call.name) {
     case '+':
     case '-':
     case '*':
-      return arithmetic(context, call);
+      return compileArithmetic(context, call);
     case '/':
-      return quotient(context, call);
+      return compileDivision(context, call);
     case 'div':
     case '%':
       return integerDivision(context, call) ?? wideRemainder(context, call);
     case 'abs':
     case 'unary -':
-      return signed(context, call);
+      return compileSignOperation(context, call);
     case 'round':
     case 'truncate':
     case 'floor':
     case 'ceil':
     case 'ceiling':
-      return rounding(context, call);
+      return compileRounding(context, call);
     case 'cast':
     case 'cast as':
     case 'to decimal':
-      return converted(context, call);
+      return compileNumericCast(context, call);
     default:
-      return realCall(context, call);
+      return compileMathCall(context, call);
   }
 }
 
-function decimal(scale: number): Form {
+function decimalEncoding(scale: number): Form {
   return { kind: 'decimal', scale };
 }
 
 /** Pads a decimal to a scale that is not below its own. */
-export function padded(term: Term, scale: number): Term | undefined {
+export function padToScale(term: CompiledTerm, scale: number): CompiledTerm | undefined {
   const { form } = term;
   if (form.kind !== 'decimal' || form.scale > scale) return undefined;
   if (form.scale === scale) return term;
   const factor = 10 ** (scale - form.scale);
-  if (scale - form.scale > MAX_EXACT_POWER) return undefined;
+  if (scale - form.scale > MAX_EXACT_POWER_OF_TEN) return undefined;
   return exactTerm(
     `${term.code} * ${factor}`,
-    decimal(scale),
+    decimalEncoding(scale),
     term.nullable,
     rangeOf(term).map((bound) => bound * factor),
   );
 }
 
 /** Brings a decimal to any scale. `method` is `round` for half away from zero, or the name of a function of Math. */
-function rescaled({ writer }: TermContext, term: Term, scale: number, method = 'round'): Term | undefined {
+function rescaled(
+  { writer }: TermContext,
+  term: CompiledTerm,
+  scale: number,
+  method = 'round',
+): CompiledTerm | undefined {
   const { form } = term;
   if (form.kind !== 'decimal') return undefined;
-  if (form.scale <= scale) return padded(term, scale);
+  if (form.scale <= scale) return padToScale(term, scale);
   const factor = 10 ** (form.scale - scale);
   if (magnitudeOf(term) + factor > MAX_DIVIDEND) return undefined;
   const code = withValues(writer, [term.code], (x) =>
@@ -100,31 +105,31 @@ function rescaled({ writer }: TermContext, term: Term, scale: number, method = '
   );
   const [least, greatest] = rangeOf(term);
   // Adding 0 turns −0 into 0.
-  return exactTerm(`${code} + 0`, decimal(scale), term.nullable, [
+  return exactTerm(`${code} + 0`, decimalEncoding(scale), term.nullable, [
     Math.floor(least / factor),
     Math.ceil(greatest / factor),
   ]);
 }
 
-function operandsOf(context: TermContext, { args }: CallExpression): readonly [Term, Term] | undefined {
+function operandsOf(context: TermContext, { args }: CallExpression): readonly [CompiledTerm, CompiledTerm] | undefined {
   const [left, right] = args.map((arg) => context.operand(arg));
   if (left === undefined || right === undefined || left.form.kind !== right.form.kind) return undefined;
   return left.form.kind === 'id' ? undefined : [left, right];
 }
 
-function finiteTerm({ writer }: TermContext, code: string, nullable: boolean): Term {
+function finiteTerm({ writer }: TermContext, code: string, nullable: boolean): CompiledTerm {
   const checked = withValues(writer, [code], (x) => `Math.abs(${x}) === Infinity ? ${outOfRange(writer)} : ${x}`);
-  return { code: checked, form: REAL, nullable, ...UNBOUND };
+  return { code: checked, form: REAL, nullable, ...UNBOUNDED_RANGE };
 }
 
 /** Adds the check that the result of an unsigned operation is not negative. */
-function inType({ writer }: TermContext, term: Term | undefined, type: FieldType): Term | undefined {
+function inType({ writer }: TermContext, term: CompiledTerm | undefined, type: FieldType): CompiledTerm | undefined {
   if (term === undefined || type.class !== 'int' || !type.unsigned || term.least >= 0) return term;
   const code = withValues(writer, [term.code], (x) => `${x} < 0 ? ${outOfRange(writer)} : ${x}`);
   return { ...term, code, least: 0, greatest: Math.max(0, term.greatest) };
 }
 
-function arithmetic(context: TermContext, call: CallExpression): Term | undefined {
+function compileArithmetic(context: TermContext, call: CallExpression): CompiledTerm | undefined {
   const { name, type } = call;
   const operands = operandsOf(context, call);
   if (operands?.[0].form.kind !== type.class) return undefined;
@@ -132,20 +137,21 @@ function arithmetic(context: TermContext, call: CallExpression): Term | undefine
   if (type.class === 'real') return finiteTerm(context, `${operands[0].code} ${name} ${operands[1].code}`, nullable);
   const scales = operands.map(scaleOf);
   const scale = name === '*' ? scales[0]! + scales[1]! : Math.max(...scales);
-  const [left, right] = type.class === 'int' || name === '*' ? operands : operands.map((term) => padded(term, scale));
+  const [left, right] =
+    type.class === 'int' || name === '*' ? operands : operands.map((term) => padToScale(term, scale));
   if (left === undefined || right === undefined) return undefined;
   const [[a, b], [c, d]] = [rangeOf(left), rangeOf(right)];
   const bounds = name === '+' ? [a + c, b + d] : name === '-' ? [a - d, b - c] : [a * c, a * d, b * c, b * d];
-  const form = type.class === 'int' ? INT : decimal(scale);
+  const form = type.class === 'int' ? INT : decimalEncoding(scale);
   const result = exactTerm(`${left.code} ${name} ${right.code}`, form, nullable, bounds);
   if (result === undefined || type.class === 'int') return inType(context, result, type);
-  return scale <= MAX_EXACT_POWER ? rescaled(context, result, computedScaleOf(type)) : undefined;
+  return scale <= MAX_EXACT_POWER_OF_TEN ? rescaled(context, result, computedScaleOf(type)) : undefined;
 }
 
 /** Returns code for `use`, or for NULL and a warning if the divisor is zero. */
-export function unlessZero(
+export function guardZeroDivisor(
   context: TermContext,
-  [left, right]: readonly [Term, Term],
+  [left, right]: readonly [CompiledTerm, CompiledTerm],
   use: (x: string, y: string) => string,
 ): string {
   const { evaluation, writer } = context;
@@ -163,7 +169,7 @@ export function unlessZero(
  * Describes a decimal division as the engine does it. The dividend times 10^shift is divided and truncated to `digits`
  * fraction digits, which are one more than the result has if it is rounded.
  */
-export function divisionOf(
+export function describeDecimalDivision(
   scales: readonly [dividend: number, divisor: number],
   declared: number,
   type: FieldType,
@@ -177,57 +183,66 @@ export function divisionOf(
 export function decimalDivision(
   context: TermContext,
   call: CallExpression,
-): ({ readonly operands: readonly [Term, Term] } & ReturnType<typeof divisionOf>) | undefined {
+):
+  | ({ readonly operands: readonly [CompiledTerm, CompiledTerm] } & ReturnType<typeof describeDecimalDivision>)
+  | undefined {
   const operands = call.args.every(hasAllDigits) ? operandsOf(context, call) : undefined;
   const [a, b] = operands?.map(({ form }) => form) ?? [];
   if (operands === undefined || a?.kind !== 'decimal' || b?.kind !== 'decimal') return undefined;
-  return { operands, ...divisionOf([a.scale, b.scale], call.args[0]!.type.scale, call.type) };
+  return { operands, ...describeDecimalDivision([a.scale, b.scale], call.args[0]!.type.scale, call.type) };
 }
 
-function quotient(context: TermContext, call: CallExpression): Term | undefined {
+function compileDivision(context: TermContext, call: CallExpression): CompiledTerm | undefined {
   if (call.type.class === 'real') {
     const operands = operandsOf(context, call);
     return (
       operands &&
       finiteTerm(
         context,
-        unlessZero(context, operands, (x, y) => `${x} / ${y}`),
+        guardZeroDivisor(context, operands, (x, y) => `${x} / ${y}`),
         true,
       )
     );
   }
   const division = decimalDivision(context, call);
-  if (division === undefined || division.shift < 0 || division.shift > MAX_EXACT_POWER) return undefined;
+  if (division === undefined || division.shift < 0 || division.shift > MAX_EXACT_POWER_OF_TEN) return undefined;
   const { operands, digits, shift } = division;
   const most = magnitudeOf(operands[0]) * 10 ** shift;
   if (most > MAX_DIVIDEND) return undefined;
-  const code = unlessZero(context, operands, (x, y) => `Math.trunc(${x} * ${10 ** shift} / ${y}) + 0`);
-  const term = exactTerm(code, decimal(digits), true, quotientBounds(operands, most));
+  const code = guardZeroDivisor(context, operands, (x, y) => `Math.trunc(${x} * ${10 ** shift} / ${y}) + 0`);
+  const term = exactTerm(code, decimalEncoding(digits), true, quotientBounds(operands, most));
   return term && rescaled(context, term, computedScaleOf(call.type));
 }
 
 /** `most` is the greatest magnitude of the dividend. */
-function quotientBounds([left, right]: readonly [Term, Term], most: number): readonly number[] {
+function quotientBounds([left, right]: readonly [CompiledTerm, CompiledTerm], most: number): readonly number[] {
   const size = Math.ceil(most / Math.max(1, right.least, -right.greatest) || 0);
   return [left.least >= 0 && right.least >= 0 ? 0 : -size, size];
 }
 
 /** Like `operand` for a decimal whose scale does not matter. A division by a power of ten only moves the point. */
-export function exactDecimal(context: TermContext, value: Expression): Term | undefined {
+export function exactDecimal(context: TermContext, value: Expression): CompiledTerm | undefined {
   const isQuotient = value.kind === 'call' && value.name === '/' && isExecutionConstant(value.args[1]!);
   const [dividend, divisor] = (isQuotient ? decimalDivision(context, value)?.operands : undefined) ?? [];
   if (dividend === undefined || divisor === undefined || !/^10*$/.test(`${divisor.least}`))
     return context.operand(value);
   const scale = scaleOf(dividend) - scaleOf(divisor) + `${divisor.least}`.length - 1;
-  return scale >= 0 && scale <= value.type.scale ? { ...dividend, form: decimal(scale) } : context.operand(value);
+  return scale >= 0 && scale <= value.type.scale
+    ? { ...dividend, form: decimalEncoding(scale) }
+    : context.operand(value);
 }
 
-function scaleOf({ form }: Term): number {
+function scaleOf({ form }: CompiledTerm): number {
   return form.kind === 'decimal' ? form.scale : 0;
 }
 
 /** Rounds a decimal quotient without computing all of its digits, which seldom fit into a safe integer. */
-function roundedQuotient(context: TermContext, value: Expression, scale: number, method: string): Term | undefined {
+function roundedQuotient(
+  context: TermContext,
+  value: Expression,
+  scale: number,
+  method: string,
+): CompiledTerm | undefined {
   const division = value.kind === 'call' && value.name === '/' ? decimalDivision(context, value) : undefined;
   if (division === undefined || division.digits !== value.type.computedScale || scale >= division.digits)
     return undefined;
@@ -239,48 +254,51 @@ function roundedQuotient(context: TermContext, value: Expression, scale: number,
   // The row engine truncates the quotient first. With a large divisor, that can drop all of a tiny fraction.
   if (Math.max(dividend, divisor) > MAX_DIVIDEND || (cut !== 'trunc' && divisor > 10 ** division.digits))
     return undefined;
-  const code = unlessZero(context, operands, (x, y) => `Math.${cut}(${x} * ${up} / (${y} * ${down})) + 0`);
+  const code = guardZeroDivisor(context, operands, (x, y) => `Math.${cut}(${x} * ${up} / (${y} * ${down})) + 0`);
   const nullable = operands.some((term) => term.nullable) || !(operands[1].least > 0);
-  const term = exactTerm(code, decimal(digits), nullable, quotientBounds(operands, Math.ceil(dividend / down)));
+  const term = exactTerm(code, decimalEncoding(digits), nullable, quotientBounds(operands, Math.ceil(dividend / down)));
   return term && rescaled(context, term, scale);
 }
 
 /** Returns two integers, or two decimals at one scale. */
-function alignedOperands(context: TermContext, call: CallExpression): readonly [Term, Term] | undefined {
+function alignedOperands(
+  context: TermContext,
+  call: CallExpression,
+): readonly [CompiledTerm, CompiledTerm] | undefined {
   const operands = operandsOf(context, call);
   if (operands === undefined || operands[0].form.kind === 'int') return operands;
   const scale = Math.max(...operands.map(scaleOf));
   if (call.name === '%' && scale !== computedScaleOf(call.type)) return undefined;
-  const [left, right] = operands.map((term) => padded(term, scale));
+  const [left, right] = operands.map((term) => padToScale(term, scale));
   return left && right && [left, right];
 }
 
-function integerDivision(context: TermContext, call: CallExpression): Term | undefined {
+function integerDivision(context: TermContext, call: CallExpression): CompiledTerm | undefined {
   const operands = alignedOperands(context, call);
   if (operands === undefined || magnitudeOf(operands[0]) > MAX_DIVIDEND) return undefined;
   const [left, right] = operands;
   const nullable = left.nullable || right.nullable || !(right.least > 0);
   if (call.name === 'div') {
-    const code = unlessZero(context, operands, (x, y) => `Math.trunc(${x} / ${y}) + 0`);
+    const code = guardZeroDivisor(context, operands, (x, y) => `Math.trunc(${x} / ${y}) + 0`);
     return inType(context, exactTerm(code, INT, nullable, quotientBounds(operands, magnitudeOf(left))), call.type);
   }
   const most = Math.min(magnitudeOf(left), magnitudeOf(right));
-  const code = unlessZero(context, operands, (x, y) => `${x} - Math.trunc(${x} / ${y}) * ${y}`);
+  const code = guardZeroDivisor(context, operands, (x, y) => `${x} - Math.trunc(${x} / ${y}) * ${y}`);
   return exactTerm(code, left.form, nullable, [left.least >= 0 ? 0 : -most, most]);
 }
 
 /** Compiles the remainder of a wide integer and a small constant, such as `id % 16`. */
-function wideRemainder(context: TermContext, { name, args, type }: CallExpression): Term | undefined {
+function wideRemainder(context: TermContext, { name, args, type }: CallExpression): CompiledTerm | undefined {
   if (name !== '%' || type.class !== 'int' || !isExecutionConstant(args[1]!)) return undefined;
   const [dividend, divisor] = [context.tryWide(args[0]!), context.tryTerm(args[1]!)];
   if (dividend === undefined || divisor?.form.kind !== 'int') return undefined;
   if (!(divisor.least >= 1 && divisor.greatest <= MAX_WIDE_DIVISOR)) return undefined;
   const { writer } = context;
-  const wide = normalized(writer, dividend);
+  const wide = normalizeLimbs(writer, dividend);
   const m = divisor.code;
   const floored = wide.limbs.reduceRight(
     (high, { code }) =>
-      withValues(writer, [`${high} * ${LIMB} + ${code}`], (x) => `${x} - Math.floor(${x} / ${m}) * ${m}`),
+      withValues(writer, [`${high} * ${LIMB_BASE} + ${code}`], (x) => `${x} - Math.floor(${x} / ${m}) * ${m}`),
     '0',
   );
   const rest = withValues(writer, [floored], (r) => `${r} > 0 && ${wide.limbs.at(-1)!.code} < 0 ? ${r} - ${m} : ${r}`);
@@ -289,11 +307,11 @@ function wideRemainder(context: TermContext, { name, args, type }: CallExpressio
   return exactTerm(code, INT, wide.isNull !== 'false', [wide.limbs.at(-1)!.least < 0 ? -most : 0, most]);
 }
 
-function signed(context: TermContext, { name, args, type }: CallExpression): Term | undefined {
+function compileSignOperation(context: TermContext, { name, args, type }: CallExpression): CompiledTerm | undefined {
   const term = context.operand(args[0]!);
   if (term?.form.kind !== type.class) return undefined;
   if (type.class === 'real')
-    return { ...term, code: name === 'abs' ? `Math.abs(${term.code})` : `(-${term.code})`, ...UNBOUND };
+    return { ...term, code: name === 'abs' ? `Math.abs(${term.code})` : `(-${term.code})`, ...UNBOUNDED_RANGE };
   if (name === 'abs') return exactTerm(`Math.abs(${term.code})`, term.form, term.nullable, [0, magnitudeOf(term)]);
   return exactTerm(
     `0 - ${term.code}`,
@@ -303,19 +321,24 @@ function signed(context: TermContext, { name, args, type }: CallExpression): Ter
   );
 }
 
-function rounding(context: TermContext, { name, args, type }: CallExpression): Term | undefined {
+function compileRounding(context: TermContext, { name, args, type }: CallExpression): CompiledTerm | undefined {
   const digits = args[1] === undefined ? 0 : context.quietValue(args[1]);
-  if (typeof digits !== 'number' || Math.abs(digits) > MAX_EXACT_POWER) return undefined;
+  if (typeof digits !== 'number' || Math.abs(digits) > MAX_EXACT_POWER_OF_TEN) return undefined;
   const method = { truncate: 'trunc', ceiling: 'ceil' }[name] ?? name;
   if (type.class === 'real') return roundedReal(context, args[0]!, digits, method);
   const scale = Math.min(digits, type.scale);
   const rounded = roundedExact(context, args[0]!, scale, method);
-  const result = rounded && padded(rounded, type.scale);
+  const result = rounded && padToScale(rounded, type.scale);
   return result && type.class === 'int' ? { ...result, form: INT } : result;
 }
 
 /** Rounds an integer or a decimal to a decimal of this scale, which may be negative. */
-function roundedExact(context: TermContext, value: Expression, scale: number, method: string): Term | undefined {
+function roundedExact(
+  context: TermContext,
+  value: Expression,
+  scale: number,
+  method: string,
+): CompiledTerm | undefined {
   const quotient = roundedQuotient(context, value, scale, method);
   if (quotient !== undefined) return quotient;
   const term = context.operand(value);
@@ -323,19 +346,28 @@ function roundedExact(context: TermContext, value: Expression, scale: number, me
     const wide = context.tryWide(value);
     return wide && roundedWide(context.writer, wide, scale, method);
   }
-  return rescaled(context, term.form.kind === 'int' ? { ...term, form: decimal(0) } : term, scale, method);
+  return rescaled(context, term.form.kind === 'int' ? { ...term, form: decimalEncoding(0) } : term, scale, method);
 }
 
-function roundedReal(context: TermContext, value: Expression, digits: number, method: string): Term | undefined {
+function roundedReal(
+  context: TermContext,
+  value: Expression,
+  digits: number,
+  method: string,
+): CompiledTerm | undefined {
   const term = context.operand(value);
   if (term?.form.kind !== 'real') return undefined;
-  if (method === 'floor' || method === 'ceil') return { ...term, code: `Math.${method}(${term.code})`, ...UNBOUND };
+  if (method === 'floor' || method === 'ceil')
+    return { ...term, code: `Math.${method}(${term.code})`, ...UNBOUNDED_RANGE };
   const code = callCode(context.writer, roundDouble, term.code, `${digits}`, `${method === 'trunc'}`);
   return finiteTerm(context, code, term.nullable);
 }
 
 /** Compiles casts between numeric types. An explicit cast must be known to neither warn nor clip. */
-function converted(context: TermContext, { name, args: [value], type }: CallExpression): Term | undefined {
+function compileNumericCast(
+  context: TermContext,
+  { name, args: [value], type }: CallExpression,
+): CompiledTerm | undefined {
   const from = value!.type;
   if (!['int', 'decimal', 'real'].includes(from.class) || from.name === 'bit' || type.name === 'year') return undefined;
   const isRounded =
@@ -343,26 +375,26 @@ function converted(context: TermContext, { name, args: [value], type }: CallExpr
   const term = isRounded ? roundedExact(context, value!, type.scale, 'round') : context.operand(value!);
   if (term === undefined || term.form.kind === 'id') {
     const wide = type.name === 'double' && from.class === 'int' ? context.tryWide(value!) : undefined;
-    const both = wide && normalized(context.writer, wide);
+    const both = wide && normalizeLimbs(context.writer, wide);
     // With two limbs, there is only one rounding.
     if (both === undefined || both.limbs.length > 2) return undefined;
     return {
-      code: after(both, `${both.isNull} ? NaN : ${approximation(both)} + 0`),
+      code: after(both, `${both.isNull} ? NaN : ${doubleApproximationCode(both)} + 0`),
       form: REAL,
       nullable: true,
-      ...UNBOUND,
+      ...UNBOUNDED_RANGE,
     };
   }
   const { form } = term;
   const scale = form.kind === 'decimal' ? form.scale : 0;
-  if (type.name === 'double' && scale <= MAX_EXACT_POWER) {
+  if (type.name === 'double' && scale <= MAX_EXACT_POWER_OF_TEN) {
     const code = form.kind === 'real' ? term.code : `(${term.code} / ${10 ** scale} + 0)`;
-    return { code, form: REAL, nullable: term.nullable, ...UNBOUND };
+    return { code, form: REAL, nullable: term.nullable, ...UNBOUNDED_RANGE };
   }
   if (form.kind === 'real' || (type.unsigned && !(term.least >= 0))) return undefined;
   if (type.class === 'int') return { ...term, form: INT };
   if (type.class !== 'decimal') return undefined;
-  const exact = { ...term, form: decimal(scale) };
+  const exact = { ...term, form: decimalEncoding(scale) };
   if (name !== 'cast as') return exact;
   const rounded = rescaled(context, exact, type.scale);
   return rounded !== undefined && magnitudeOf(rounded) < 10 ** type.length ? rounded : undefined;

@@ -1,18 +1,26 @@
 /** Compiles the mathematical functions of doubles. */
 
-import { type CallExpression, invalidLogarithm, nearestPower } from '../../../../engine/index.ts';
-import { callCode, outOfRange, REAL, type Term, type TermContext, UNBOUND, withValues } from './term-code.ts';
+import { type CallExpression, correctlyRoundedPower, invalidLogarithm } from '../../../../engine/index.ts';
+import {
+  type CompiledTerm,
+  callCode,
+  outOfRange,
+  REAL,
+  type TermContext,
+  UNBOUNDED_RANGE,
+  withValues,
+} from './term-code.ts';
 
 /** Each function agrees with the row engine wherever its result is finite. Its `length` is its number of arguments. */
-const FUNCTIONS: Readonly<Record<string, (x: number, y: number) => number>> = {
+const MATH_FUNCTIONS: Readonly<Record<string, (x: number, y: number) => number>> = {
   sqrt: Math.sqrt,
   exp: Math.exp,
   ln: Math.log,
   log: Math.log,
   log2: Math.log2,
   log10: Math.log10,
-  pow: nearestPower,
-  power: nearestPower,
+  pow: correctlyRoundedPower,
+  power: correctlyRoundedPower,
   sin: Math.sin,
   cos: Math.cos,
   tan: Math.tan,
@@ -25,13 +33,13 @@ const FUNCTIONS: Readonly<Record<string, (x: number, y: number) => number>> = {
 /** For these, any other result is an error. For the others, it is NaN, which stands for NULL. */
 const MAY_OVERFLOW: ReadonlySet<string> = new Set(['exp', 'pow', 'power', 'degrees']);
 
-export function realCall(context: TermContext, call: CallExpression): Term | undefined {
+export function compileMathCall(context: TermContext, call: CallExpression): CompiledTerm | undefined {
   const { writer, evaluation } = context;
   const { name, args } = call;
-  const evaluate = FUNCTIONS[name];
+  const evaluate = MATH_FUNCTIONS[name];
   if (evaluate?.length !== args.length) return undefined;
   const terms = args.map((arg) => context.operand(arg));
-  if (!terms.every((term): term is Term => term?.form.kind === 'real')) return undefined;
+  if (!terms.every((term): term is CompiledTerm => term?.form.kind === 'real')) return undefined;
   const code = withValues(
     writer,
     terms.map((term) => term.code),
@@ -48,5 +56,5 @@ export function realCall(context: TermContext, call: CallExpression): Term | und
       return `${names[0]} <= 0 ? ${warn}() : ${result}`;
     },
   );
-  return { code, form: REAL, nullable: true, ...UNBOUND };
+  return { code, form: REAL, nullable: true, ...UNBOUNDED_RANGE };
 }

@@ -11,9 +11,9 @@ import {
 } from '../../../../engine/index.ts';
 import { type Form, NO_ID, Unsupported } from '../form.ts';
 import type { KernelWriter } from '../kernel.ts';
-import type { Wide } from '../wide/limb-code.ts';
+import type { WideNumberTerm } from '../wide/limb-code.ts';
 
-export interface Term {
+export interface CompiledTerm {
   /** JavaScript for the value. It is cheap enough to repeat, typically a name or a literal. */
   readonly code: string;
   readonly form: Form;
@@ -24,7 +24,7 @@ export interface Term {
 }
 
 /** The columns of a row. Calling an entry generates its load once, at its first use. */
-export type Columns = readonly (() => Term)[];
+export type Columns = readonly (() => CompiledTerm)[];
 
 /**
  * The compiler of one set of columns, as its parts see it. Unlike the results of `TermWriter`, the code that these
@@ -44,21 +44,21 @@ export interface TermContext {
   /** Returns undefined unless the expression is constant during the statement, and neither warns nor fails. */
   quietValue(expression: Expression): Datum | undefined;
   /** Returns undefined if the expression cannot be computed as one number without the engine's function. */
-  tryTerm(expression: Expression): Term | undefined;
+  tryTerm(expression: Expression): CompiledTerm | undefined;
   /** Like `tryTerm`, but also accepts a memoized call of the engine's function whose result is sure to be small. */
-  operand(expression: Expression): Term | undefined;
+  operand(expression: Expression): CompiledTerm | undefined;
   /** Returns undefined unless the expression is an exact number that can be computed in limbs. */
-  tryWide(expression: Expression): Wide | undefined;
+  tryWide(expression: Expression): WideNumberTerm | undefined;
   /** Returns code that is true only if the expression is TRUE, or, if `wanted` is false, only if it is FALSE. */
   condition(expression: Expression, wanted: boolean): string;
 }
 
-export const EXACT = Number.MAX_SAFE_INTEGER;
-export const UNBOUND = { least: Number.NEGATIVE_INFINITY, greatest: Number.POSITIVE_INFINITY };
+export const MAX_EXACT_INTEGER = Number.MAX_SAFE_INTEGER;
+export const UNBOUNDED_RANGE = { least: Number.NEGATIVE_INFINITY, greatest: Number.POSITIVE_INFINITY };
 export const INT: Form = { kind: 'int' };
 export const REAL: Form = { kind: 'real' };
 
-export const NULL_TERM: Term = {
+export const NULL_TERM: CompiledTerm = {
   code: 'NaN',
   form: INT,
   nullable: true,
@@ -67,17 +67,17 @@ export const NULL_TERM: Term = {
 };
 
 /** A function of one column is memoized in a table if the column has fewer possible values than this. */
-const MAX_MEMOIZED = 1 << 20;
+const MAX_MEMO_TABLE_SIZE = 1 << 20;
 
-export function isNull({ code, form, nullable }: Term): string {
+export function isNull({ code, form, nullable }: CompiledTerm): string {
   if (!nullable) return 'false';
   return form.kind === 'id' ? `(${code} < 0)` : `(${code} !== ${code})`;
 }
 
 /** Returns the range of the term's possible numbers, if there are fewer than `limit`. */
 export function domainOf(
-  { form, least, greatest }: Term,
-  limit = MAX_MEMOIZED,
+  { form, least, greatest }: CompiledTerm,
+  limit = MAX_MEMO_TABLE_SIZE,
 ): { readonly first: number; readonly size: number } | undefined {
   if (form.kind === 'id') {
     const { size } = form.values;
@@ -88,19 +88,29 @@ export function domainOf(
 }
 
 /** Returns finite bounds of a term that is an integer. Every such term is a safe integer. */
-export function rangeOf({ least, greatest }: Pick<Term, 'least' | 'greatest'>): readonly [number, number] {
+export function rangeOf({ least, greatest }: Pick<CompiledTerm, 'least' | 'greatest'>): readonly [number, number] {
   if (least > greatest) return [0, 0];
-  return [least > -EXACT ? least : -EXACT, greatest < EXACT ? greatest : EXACT];
+  return [
+    least > -MAX_EXACT_INTEGER ? least : -MAX_EXACT_INTEGER,
+    greatest < MAX_EXACT_INTEGER ? greatest : MAX_EXACT_INTEGER,
+  ];
 }
 
-export function magnitudeOf(term: Pick<Term, 'least' | 'greatest'>): number {
+export function magnitudeOf(term: Pick<CompiledTerm, 'least' | 'greatest'>): number {
   return Math.max(...rangeOf(term).map(Math.abs));
 }
 
 /** Returns a term with the smallest and greatest of `bounds`, or undefined if it may be too large to be exact. */
-export function exactTerm(code: string, form: Form, nullable: boolean, bounds: readonly number[]): Term | undefined {
+export function exactTerm(
+  code: string,
+  form: Form,
+  nullable: boolean,
+  bounds: readonly number[],
+): CompiledTerm | undefined {
   const [least, greatest] = [Math.min(...bounds), Math.max(...bounds)];
-  return least >= -EXACT && greatest <= EXACT ? { code: `(${code})`, form, nullable, least, greatest } : undefined;
+  return least >= -MAX_EXACT_INTEGER && greatest <= MAX_EXACT_INTEGER
+    ? { code: `(${code})`, form, nullable, least, greatest }
+    : undefined;
 }
 
 /** Declares a variable for an intermediate result. */
@@ -111,15 +121,19 @@ export function temporary(writer: KernelWriter): string {
 }
 
 /** Returns a column that generates its load once, at its first use. */
-export function lazyColumn(writer: KernelWriter, shape: Omit<Term, 'code'>, load: () => string): () => Term {
-  let term: Term | undefined;
+export function lazyColumn(
+  writer: KernelWriter,
+  shape: Omit<CompiledTerm, 'code'>,
+  load: () => string,
+): () => CompiledTerm {
+  let term: CompiledTerm | undefined;
   return () => {
     term ??= { ...shape, code: writer.bind(load()) };
     return term;
   };
 }
 
-export function isName(code: string): boolean {
+export function isVariableName(code: string): boolean {
   return /^[\w.]+$/.test(code);
 }
 
@@ -129,7 +143,7 @@ export function withValues(
   codes: readonly string[],
   use: (...names: string[]) => string,
 ): string {
-  const names = codes.map((code) => (isName(code) ? code : temporary(writer)));
+  const names = codes.map((code) => (isVariableName(code) ? code : temporary(writer)));
   const steps = names.flatMap((name, at) => (name === codes[at] ? [] : [`${name} = ${codes[at]}`]));
   return `(${[...steps, use(...names)].join(', ')})`;
 }
@@ -140,7 +154,7 @@ export function outOfRange(writer: KernelWriter): string {
 }
 
 /** Like `tryTerm`, for code that can neither warn nor fail, and may thus run for rows that do not need it. */
-export function quietTerm(context: TermContext, expression: Expression): Term | undefined {
+export function sideEffectFreeTerm(context: TermContext, expression: Expression): CompiledTerm | undefined {
   const { writer, effects } = context;
   const term = context.tryTerm(expression);
   const mayWarn = context.effects !== effects;

@@ -3,11 +3,11 @@
 import type { CallExpression, Expression, FieldType } from '../../../../engine/index.ts';
 import { isExecutionConstant } from '../../../planning/plan/expressions.ts';
 import {
+  COMPARISON_TRUTH_TABLE,
   comparedWith,
-  type EntryCondition,
-  EntryTest,
+  type DictionaryEntryCondition,
+  DictionaryEntryFilter,
   FALSE,
-  OUTCOMES,
   onlyForAscii,
   TRUE,
   UNKNOWN,
@@ -15,12 +15,12 @@ import {
 import { textOrderOf } from '../text/text-order.ts';
 import { TextPool } from '../text/text-pool.ts';
 import { likeCondition } from '../text/text-search.ts';
-import { orRowEngine } from './boxed.ts';
-import { INT, type Term, type TermContext } from './term-code.ts';
+import { withInterpreterFallback } from './boxed.ts';
+import { type CompiledTerm, INT, type TermContext } from './term-code.ts';
 
 /** With fewer entries than this, the engine's function is called for each, and a row costs only a table lookup. */
 const FEW_ENTRIES = 1024;
-const MAX_LENGTH = 2 ** 32;
+const MAX_STRING_LENGTH = 2 ** 32;
 /** The character sets whose bytes are those that a replica stores. */
 const UTF8: ReadonlySet<string> = new Set(['utf8mb4', 'utf8mb3']);
 /** The collations of particular languages are left out. In Turkish, for example, I is not the capital of i. */
@@ -31,7 +31,7 @@ function isText({ class: typeClass }: FieldType): boolean {
 }
 
 /** Returns the term of a string whose bytes can be read. */
-function textOf(
+function stringOperandOf(
   context: TermContext,
   value: Expression,
 ): { readonly code: string; readonly texts: TextPool; readonly nullable: boolean } | undefined {
@@ -40,7 +40,7 @@ function textOf(
   return { code: term.code, texts: term.form.values, nullable: term.nullable };
 }
 
-export function textCall(context: TermContext, call: CallExpression): Term | undefined {
+export function compileStringCall(context: TermContext, call: CallExpression): CompiledTerm | undefined {
   const { name, args, type } = call;
   const [value] = args;
   if (value === undefined || !isText(value.type)) return undefined;
@@ -49,31 +49,32 @@ export function textCall(context: TermContext, call: CallExpression): Term | und
     const isSame = value.type.class === 'string' && type.class === 'string' && value.type.charset === type.charset;
     return isSame ? context.tryTerm(value) : undefined;
   }
-  if (name === 'locate' || name === 'instr') return position(context, call);
+  if (name === 'locate' || name === 'instr') return compileCharacterSearch(context, call);
   const isBytes = name === 'length' || name === 'octet_length';
   if (!isBytes && name !== 'char_length' && name !== 'character_length') return undefined;
   const inner = isBytes && value.kind === 'call' && value.name === 'cast' ? value.args[0]! : value;
   if (inner !== value && !(inner.type.class === 'string' && UTF8.has(inner.type.charset.name))) return undefined;
-  const text = textOf(context, inner);
+  const text = stringOperandOf(context, inner);
   if (text === undefined) return undefined;
   const texts = context.writer.constant(text.texts, 'texts', () => text.texts);
   const code = `${texts}.${isBytes ? 'byteLength' : 'characterLength'}(${text.code})`;
-  return { code, form: INT, nullable: text.nullable, least: 0, greatest: MAX_LENGTH };
+  return { code, form: INT, nullable: text.nullable, least: 0, greatest: MAX_STRING_LENGTH };
 }
 
 /** Compiles the search for a punctuation mark, which equals no other ASCII character. */
-function position(context: TermContext, call: CallExpression): Term | undefined {
+function compileCharacterSearch(context: TermContext, call: CallExpression): CompiledTerm | undefined {
   const [value, sought, start] = call.name === 'instr' ? call.args : [call.args[1], call.args[0], call.args[2]];
   const mark = context.quietValue(sought!);
   const { collation } = value!.type;
   if (start !== undefined || value!.kind !== 'column' || typeof mark !== 'string' || !/^[ -/:-@_|]$/.test(mark))
     return undefined;
-  const text = collation.isBinary || IGNORES_ASCII_CASE.test(collation.name) ? textOf(context, value!) : undefined;
+  const text =
+    collation.isBinary || IGNORES_ASCII_CASE.test(collation.name) ? stringOperandOf(context, value!) : undefined;
   if (text === undefined) return undefined;
   const texts = context.writer.constant(text.texts, 'texts', () => text.texts);
   const byte = context.constant(call, 'mark', () => mark.charCodeAt(0));
-  const shape = { form: INT, nullable: true, least: 0, greatest: MAX_LENGTH };
-  return orRowEngine(
+  const shape = { form: INT, nullable: true, least: 0, greatest: MAX_STRING_LENGTH };
+  return withInterpreterFallback(
     context,
     call,
     context.tryTerm(value!)!,
@@ -83,10 +84,10 @@ function position(context: TermContext, call: CallExpression): Term | undefined 
 }
 
 /** Returns code for the truth value of LIKE or a comparison. It gives UNDECIDED where the engine must evaluate it. */
-export function textTruth(context: TermContext, call: CallExpression): string | undefined {
+export function stringPredicateCode(context: TermContext, call: CallExpression): string | undefined {
   const { name, args } = call;
   const [left, right] = args;
-  const outcomes = OUTCOMES[name];
+  const outcomes = COMPARISON_TRUTH_TABLE[name];
   if (args.length !== 2 || !isText(left!.type) || (outcomes === undefined && name !== 'like')) return undefined;
   if (left!.type.class !== right!.type.class || (isExecutionConstant(left!) && isExecutionConstant(right!)))
     return undefined;
@@ -101,7 +102,7 @@ export function textTruth(context: TermContext, call: CallExpression): string | 
     return entryTruth(context, call, [left!, right!], (value) => comparedWith(value, type, outcomes));
   if (isExecutionConstant(left!))
     return entryTruth(context, call, [right!, left!], (value) => comparedWith(value, type, [greater, equal, less]));
-  const [one, other] = [textOf(context, left!), textOf(context, right!)];
+  const [one, other] = [stringOperandOf(context, left!), stringOperandOf(context, right!)];
   if (one === undefined || other === undefined) return undefined;
   const order = textOrderOf(type);
   const compare = context.constant(call, 'compare', () => (a: number, b: number) => {
@@ -124,16 +125,16 @@ function entryTruth(
   context: TermContext,
   call: CallExpression,
   [tested, fixed]: readonly [Expression, Expression],
-  conditionOf: (value: string | Uint8Array) => EntryCondition | undefined,
+  conditionOf: (value: string | Uint8Array) => DictionaryEntryCondition | undefined,
 ): string | undefined {
   const value = withoutCaseChange(tested);
-  const text = textOf(context, value);
+  const text = stringOperandOf(context, value);
   if (text === undefined || !isExecutionConstant(fixed) || (text.texts.size < FEW_ENTRIES && value.kind === 'column'))
     return undefined;
   const test = context.shared(call, 'test', () => {
     const wanted = context.tryTerm(fixed) && (context.fixedValue(fixed) as string | Uint8Array | null);
     const condition = wanted === null || wanted === undefined ? undefined : conditionOf(wanted);
-    return condition && new EntryTest(text.texts, value === tested ? condition : onlyForAscii(condition));
+    return condition && new DictionaryEntryFilter(text.texts, value === tested ? condition : onlyForAscii(condition));
   });
   return test && `${context.writer.constant(test, 'test', () => test)}.truthAt(${text.code})`;
 }

@@ -5,13 +5,13 @@
 
 import { type CallExpression, Decimal, type Expression, type FieldType, Json } from '../../../../engine/index.ts';
 import type { Form } from '../form.ts';
-import { Documents } from '../json/documents.ts';
+import { JsonDocumentPool } from '../json/documents.ts';
 import { memberPathOf } from '../json/read-members.ts';
-import { MISSING } from '../memo/result-cache.ts';
-import { EXACT, quietTerm, type TermContext, temporary, withValues } from '../terms/term-code.ts';
+import { CACHE_MISS } from '../memo/result-cache.ts';
+import { MAX_EXACT_INTEGER, sideEffectFreeTerm, type TermContext, temporary, withValues } from '../terms/term-code.ts';
 import { TextClasses } from '../value-classes.ts';
-import { comparedWith, FALSE, OUTCOMES, TRUE } from './entry-test.ts';
-import { narrowingOf } from './substrings.ts';
+import { COMPARISON_TRUTH_TABLE, comparedWith, FALSE, TRUE } from './entry-test.ts';
+import { substringStepOf } from './substrings.ts';
 import { TextBuilder } from './text-builder.ts';
 import { TextPool } from './text-pool.ts';
 import { likeCondition } from './text-search.ts';
@@ -24,16 +24,16 @@ const TRIMMED_SIDES: Readonly<Record<string, string>> = {
   rtrim: 'false, true',
 };
 
-export function isBuildable(context: TermContext, expression: Expression): boolean {
+export function canUseTextBuilder(context: TermContext, expression: Expression): boolean {
   return new TextCompiler(context, expression).append(expression) !== undefined;
 }
 
 /** Returns code for the value of an expression in `form`. Strings need a list that can look up their bytes. */
 export function builtValue(context: TermContext, expression: Expression, form: Form): string | undefined {
   if (expression.kind !== 'call') return undefined;
-  const truth = form.kind === 'int' ? builtTruth(context, expression) : undefined;
+  const truth = form.kind === 'int' ? textBuilderPredicateCode(context, expression) : undefined;
   if (truth !== undefined)
-    return withValues(context.writer, [truth], (x) => `${x} === ${MISSING} ? ${x} : +(${x} === ${TRUE})`);
+    return withValues(context.writer, [truth], (x) => `${x} === ${CACHE_MISS} ? ${x} : +(${x} === ${TRUE})`);
   const compiler = new TextCompiler(context, expression);
   if (form.kind !== 'id') return compiler.number(expression);
   const { values } = form;
@@ -45,10 +45,10 @@ export function builtValue(context: TermContext, expression: Expression, form: F
 }
 
 /** Returns code for the truth value of LIKE or a comparison with a constant. */
-export function builtTruth(context: TermContext, call: Expression): string | undefined {
+export function textBuilderPredicateCode(context: TermContext, call: Expression): string | undefined {
   if (call.kind !== 'call' || call.args.length !== 2) return undefined;
   const [value, other] = call.args as [Expression, Expression];
-  const outcomes = OUTCOMES[call.name];
+  const outcomes = COMPARISON_TRUTH_TABLE[call.name];
   if (outcomes === undefined && call.name !== 'like') return undefined;
   const [compiler, constant] = [new TextCompiler(context, call), context.quietValue(other)];
   if (typeof constant === 'string') {
@@ -60,9 +60,9 @@ export function builtTruth(context: TermContext, call: Expression): string | und
         : comparedWith(constant, value.type, outcomes),
     );
     const name = context.constant(call, 'condition', () => condition);
-    return condition && compiler.build(steps, (builder) => `${name}.test(${builder}.run, 0) || ${MISSING}`);
+    return condition && compiler.build(steps, (builder) => `${name}.test(${builder}.run, 0) || ${CACHE_MISS}`);
   }
-  const bound = comparedNumber(constant instanceof Json ? constant.root : constant, value.type);
+  const bound = encodeComparisonConstant(constant instanceof Json ? constant.root : constant, value.type);
   const number = bound === undefined || value.kind !== 'call' ? undefined : compiler.number(value);
   if (number === undefined || outcomes === undefined) return undefined;
   const [less, equal, greater] = outcomes.map((holds) => (holds ? TRUE : FALSE));
@@ -70,12 +70,12 @@ export function builtTruth(context: TermContext, call: Expression): string | und
   return withValues(
     context.writer,
     [number],
-    (x) => `${x} === ${MISSING} ? ${x} : ${x} < ${y} ? ${less} : ${x} > ${y} ? ${greater} : ${equal}`,
+    (x) => `${x} === ${CACHE_MISS} ? ${x} : ${x} < ${y} ? ${less} : ${x} > ${y} ? ${greater} : ${equal}`,
   );
 }
 
 /** Encodes a constant like the numbers of a type. Rounding a large integer does not change its order among them. */
-function comparedNumber(constant: unknown, type: FieldType): number | undefined {
+function encodeComparisonConstant(constant: unknown, type: FieldType): number | undefined {
   if (type.class !== 'decimal')
     return typeof constant === 'number' || typeof constant === 'bigint' ? Number(constant) : undefined;
   return constant instanceof Decimal && constant.scale <= type.scale
@@ -97,20 +97,21 @@ class TextCompiler {
   }
 
   build(steps: string | undefined, use: (builder: string) => string): string | undefined {
-    return steps && `(${this.#builder}.length = 0, ${steps} ? ${use(this.#builder)} : ${MISSING})`;
+    return steps && `(${this.#builder}.length = 0, ${steps} ? ${use(this.#builder)} : ${CACHE_MISS})`;
   }
 
   /** Compiles a cast of a string or a JSON member to a number, or a JSON member as a double. */
   number(call: CallExpression): string | undefined {
     const { name, args, type } = call;
-    if (type.class === 'json') return this.build(this.#member(call, false), (builder) => `${builder}.toNumber()`);
+    if (type.class === 'json')
+      return this.build(this.#compileJsonExtract(call, false), (builder) => `${builder}.toNumber()`);
     const isExact = type.name === 'bigint' || (type.class === 'decimal' && name === 'cast as');
     if ((name !== 'cast' && name !== 'cast as') || (!isExact && type.name !== 'double')) return undefined;
     const value = args[0]!;
-    const greatest = type.class === 'decimal' ? Math.min(EXACT, 10 ** type.length - 1) : EXACT;
+    const greatest = type.class === 'decimal' ? Math.min(MAX_EXACT_INTEGER, 10 ** type.length - 1) : MAX_EXACT_INTEGER;
     const limits = isExact ? `${type.scale}, ${type.unsigned ? 0 : -greatest}, ${greatest}` : '';
     return this.build(
-      value.type.class === 'json' ? this.#member(value, false) : this.append(value),
+      value.type.class === 'json' ? this.#compileJsonExtract(value, false) : this.append(value),
       (builder) => `${builder}.toNumber(${limits})`,
     );
   }
@@ -118,19 +119,19 @@ class TextCompiler {
   /** Returns a condition that appends the string to the builder. */
   append(value: Expression): string | undefined {
     if (value.type.class !== 'string' || !value.type.charset.name.startsWith('utf8')) return undefined;
-    const term = quietTerm(this.#context, value);
-    if (term?.form.kind !== 'id') return value.kind === 'call' ? this.#call(value) : undefined;
+    const term = sideEffectFreeTerm(this.#context, value);
+    if (term?.form.kind !== 'id') return value.kind === 'call' ? this.#compileCall(value) : undefined;
     const { values } = term.form;
     if (!(values instanceof TextPool)) return undefined;
     return `${this.#builder}.appendText(${this.#context.writer.constant(values, 'texts', () => values)}, ${term.code})`;
   }
 
-  #call(call: CallExpression): string | undefined {
+  #compileCall(call: CallExpression): string | undefined {
     const { name, args } = call;
     const [first] = args;
     if (first === undefined) return undefined;
-    if (name === 'cast' || name === 'cast as') return this.#converted(first, call.type);
-    if (name === 'json_unquote') return this.#member(first, true);
+    if (name === 'cast' || name === 'cast as') return this.#compileCast(first, call.type);
+    if (name === 'json_unquote') return this.#compileJsonExtract(first, true);
     // If the first argument is NULL, the row engine chooses among the others.
     if (name === 'coalesce' || name === 'ifnull') return this.append(first);
     if (name === 'concat' || name === 'concat_ws') {
@@ -143,13 +144,13 @@ class TextCompiler {
         : undefined;
     }
     const start = temporary(this.#context.writer);
-    const change = this.#change(call, start);
+    const change = this.#transformationCode(call, start);
     const text = change && this.append(first);
     return text && `(${start} = ${this.#builder}.length, ${text}) && ${this.#builder}.${change}`;
   }
 
   /** Returns the call of the builder's method that turns the function's first argument into its result. */
-  #change(call: CallExpression, start: string): string | undefined {
+  #transformationCode(call: CallExpression, start: string): string | undefined {
     const context = this.#context;
     const { name, args } = call;
     if (['lower', 'lcase', 'upper', 'ucase'].includes(name)) return `changeCase(${start}, ${name.startsWith('u')})`;
@@ -159,30 +160,30 @@ class TextCompiler {
       if (texts[0] === '' || !texts.every((text) => typeof text === 'string')) return undefined;
       return `replace(${start}, ${texts.map((text, at) => context.constant(call, `bytes ${at}`, () => Buffer.from(text))).join(', ')})`;
     }
-    const step = narrowingOf(context, call);
+    const step = substringStepOf(context, call);
     if (step !== undefined) return `narrow(${start}, ${context.constant(call, 'narrowing', () => step)})`;
     if (!['left', 'substring', 'substr', 'mid'].includes(name)) return undefined;
-    const numbers = args.slice(1).map((arg) => quietTerm(context, arg));
+    const numbers = args.slice(1).map((arg) => sideEffectFreeTerm(context, arg));
     if (!numbers.every((term) => term?.form.kind === 'int')) return undefined;
     const [position, count = 'Infinity'] = [...(name === 'left' ? ['1'] : []), ...numbers.map((term) => term!.code)];
     return `substring(${start}, ${position}, ${count})`;
   }
 
-  #converted(value: Expression, to: FieldType): string | undefined {
+  #compileCast(value: Expression, to: FieldType): string | undefined {
     const { type } = value;
     if (type.class === 'string') return type.charset === to.charset ? this.append(value) : undefined;
-    const term = quietTerm(this.#context, value);
+    const term = sideEffectFreeTerm(this.#context, value);
     if (term?.form.kind === 'date' && type.name === 'date') return `${this.#builder}.appendDate(${term.code})`;
     const isPlainInteger = type.class === 'int' && type.name.endsWith('int') && !type.zerofill;
     return isPlainInteger && term?.form.kind === 'int' ? `${this.#builder}.appendInteger(${term.code})` : undefined;
   }
 
-  #member(call: Expression, acceptsStrings: boolean): string | undefined {
+  #compileJsonExtract(call: Expression, acceptsStrings: boolean): string | undefined {
     const context = this.#context;
     if (call.kind !== 'call' || call.name !== 'json_extract' || call.args.length !== 2) return undefined;
-    const [term, path] = [quietTerm(context, call.args[0]!), memberPathOf(context.quietValue(call.args[1]!))];
+    const [term, path] = [sideEffectFreeTerm(context, call.args[0]!), memberPathOf(context.quietValue(call.args[1]!))];
     const documents = term?.form.kind === 'id' ? term.form.values : undefined;
-    if (term === undefined || path?.isWhole !== true || !(documents instanceof Documents)) return undefined;
+    if (term === undefined || path?.isWhole !== true || !(documents instanceof JsonDocumentPool)) return undefined;
     const append = context.constant(call, `appender ${acceptsStrings}`, () =>
       documents.appenderOf(path.keys, acceptsStrings),
     );

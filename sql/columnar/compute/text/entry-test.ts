@@ -8,7 +8,7 @@ import { type TextPool, TextRun } from './text-pool.ts';
 export const [UNDECIDED, TRUE, FALSE, UNKNOWN] = [0, 1, 2, 3];
 
 /** For each comparison, whether it holds if the left side is less, equal and greater. */
-export const OUTCOMES: Readonly<Record<string, readonly [boolean, boolean, boolean]>> = {
+export const COMPARISON_TRUTH_TABLE: Readonly<Record<string, readonly [boolean, boolean, boolean]>> = {
   '=': [false, true, false],
   '<>': [true, false, true],
   '<': [true, false, false],
@@ -17,48 +17,48 @@ export const OUTCOMES: Readonly<Record<string, readonly [boolean, boolean, boole
   '>=': [false, true, true],
 };
 
-export interface EntryCondition {
+export interface DictionaryEntryCondition {
   test(run: TextRun, entry: number): number;
   /** Writes the results of all entries faster than `test` would. Returns false if it cannot. */
   testAll?(run: TextRun, results: Uint8Array): boolean;
 }
 
 /** A whole dictionary is evaluated once this share of its entries was asked for in a row. */
-const BULK_TEST_RATIO = 1 / 16;
+const BULK_EVALUATION_THRESHOLD = 1 / 16;
 /** The share that suffices once a dictionary has been evaluated whole, because the next block is likely to be alike. */
-const REPEAT_BULK_TEST_RATIO = 1 / 512;
+const REPEATED_BULK_EVALUATION_THRESHOLD = 1 / 512;
 const NO_RESULTS = new Uint8Array(0);
 
-export class EntryTest {
+export class DictionaryEntryFilter {
   readonly #texts: TextPool;
-  readonly #condition: EntryCondition;
-  /** The results for the ids from `#first` on. */
+  readonly #condition: DictionaryEntryCondition;
+  /** The results for the ids from `#firstResultId` on. */
   #results = NO_RESULTS;
-  #first = 0;
-  #askedOf = -1;
+  #firstResultId = 0;
+  #lastDictionaryFirstId = -1;
   #lookupCount = 0;
   /** True if the last dictionary that was asked for has been evaluated whole. */
   #wasBulkTested = false;
 
-  constructor(texts: TextPool, condition: EntryCondition) {
+  constructor(texts: TextPool, condition: DictionaryEntryCondition) {
     this.#texts = texts;
     this.#condition = condition;
   }
 
   truthAt(id: number): number {
-    const at = id - this.#first;
+    const at = id - this.#firstResultId;
     return at >= 0 && at < this.#results.length ? this.#results[at]! : this.#evaluate(id);
   }
 
   #evaluate(id: number): number {
     if (id < 0) return UNKNOWN;
     const run = this.#texts.runOf(id);
-    if (run.first !== this.#askedOf) {
-      this.#wasBulkTested = this.#askedOf < 0 && this.#results.length > 0;
-      this.#askedOf = run.first;
+    if (run.first !== this.#lastDictionaryFirstId) {
+      this.#wasBulkTested = this.#lastDictionaryFirstId < 0 && this.#results.length > 0;
+      this.#lastDictionaryFirstId = run.first;
       this.#lookupCount = 0;
     }
-    const share = this.#wasBulkTested ? REPEAT_BULK_TEST_RATIO : BULK_TEST_RATIO;
+    const share = this.#wasBulkTested ? REPEATED_BULK_EVALUATION_THRESHOLD : BULK_EVALUATION_THRESHOLD;
     // Only a stored dictionary cannot grow during the query.
     if (++this.#lookupCount < run.count * share || run.stored === undefined) {
       return this.#condition.test(run, id - run.first);
@@ -68,14 +68,14 @@ export class EntryTest {
       for (let entry = 0; entry < run.count; entry++) results[entry] = this.#condition.test(run, entry);
     }
     this.#results = results;
-    this.#first = run.first;
-    this.#askedOf = -1;
+    this.#firstResultId = run.first;
+    this.#lastDictionaryFirstId = -1;
     return results[id - run.first]!;
   }
 }
 
 /** Restricts a condition to the entries that are ASCII, and leaves the others undecided. */
-export function onlyForAscii(condition: EntryCondition): EntryCondition {
+export function onlyForAscii(condition: DictionaryEntryCondition): DictionaryEntryCondition {
   return {
     test: (run, entry) => (isAscii(run, entry) ? condition.test(run, entry) : UNDECIDED),
     testAll: (run, results) => {
@@ -97,7 +97,7 @@ export function comparedWith(
   value: string | Uint8Array,
   type: FieldType,
   passes: readonly [less: boolean, equal: boolean, greater: boolean],
-): EntryCondition {
+): DictionaryEntryCondition {
   const order = textOrderOf(type);
   const other = TextRun.of(value);
   const [less, equal, greater] = passes.map((isPassing) => (isPassing ? TRUE : FALSE)) as [number, number, number];

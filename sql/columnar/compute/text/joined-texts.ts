@@ -9,7 +9,7 @@ import { TextPool, TextRun } from './text-pool.ts';
 export class TextConstant extends TextPool {
   readonly size = 1;
   readonly #value: string | Uint8Array;
-  #run: TextRun | undefined;
+  #chunk: TextRun | undefined;
 
   constructor(value: string | Uint8Array) {
     super();
@@ -17,8 +17,8 @@ export class TextConstant extends TextPool {
   }
 
   runOf(): TextRun {
-    this.#run ??= TextRun.of(this.#value);
-    return this.#run;
+    this.#chunk ??= TextRun.of(this.#value);
+    return this.#chunk;
   }
 
   override at(): Datum {
@@ -27,29 +27,29 @@ export class TextConstant extends TextPool {
 }
 
 /** A complete list, and the exclusive upper bound of its ids. */
-export interface TextRange {
+export interface StringIdRange {
   readonly texts: TextPool;
   readonly extent: number;
 }
 
 /** Returns undefined unless the column holds strings whose bytes can be read. */
-export function textRangeOf({ form, greatest }: ColumnShape): TextRange | undefined {
+export function stringIdRangeOf({ form, greatest }: ColumnShape): StringIdRange | undefined {
   if (form.kind !== 'id' || !(form.values instanceof TextPool)) return undefined;
   return { texts: form.values, extent: Math.min(form.values.size, greatest + 1) };
 }
 
 /** Gives each of several lists a range of its ids. */
-export class JoinedTexts extends TextPool {
+export class CombinedStringPool extends TextPool {
   readonly size: number;
   readonly hasManyBlocks: boolean;
   /** The first id of each list, and the end of the last one. */
   readonly starts: readonly number[];
   readonly #lists: readonly TextPool[];
   /** For each list, the last run that it returned, and the same run at its joined ids. */
-  readonly #own: (TextRun | undefined)[];
-  readonly #moved: (TextRun | undefined)[];
+  readonly #lastSourceChunks: (TextRun | undefined)[];
+  readonly #rebasedChunks: (TextRun | undefined)[];
 
-  constructor(ranges: readonly TextRange[]) {
+  constructor(ranges: readonly StringIdRange[]) {
     super();
     const starts = [0];
     for (const { extent } of ranges) starts.push(starts.at(-1)! + extent);
@@ -57,32 +57,32 @@ export class JoinedTexts extends TextPool {
     this.#lists = ranges.map(({ texts }) => texts);
     this.size = this.#lists.every(({ size }) => Number.isFinite(size)) ? starts.at(-1)! : Number.POSITIVE_INFINITY;
     this.hasManyBlocks = this.#lists.some((list: ValuePool) => list.hasManyBlocks === true);
-    this.#own = ranges.map(() => undefined);
-    this.#moved = ranges.map(() => undefined);
+    this.#lastSourceChunks = ranges.map(() => undefined);
+    this.#rebasedChunks = ranges.map(() => undefined);
   }
 
-  #listOf(id: number): number {
+  #poolIndexOf(id: number): number {
     let list = 0;
     while (this.starts[list + 1]! <= id) list++;
     return list;
   }
 
   runOf(id: number): TextRun {
-    const list = this.#listOf(id);
+    const list = this.#poolIndexOf(id);
     const start = this.starts[list]!;
     const run = this.#lists[list]!.runOf(id - start);
-    if (run !== this.#own[list]) {
+    if (run !== this.#lastSourceChunks[list]) {
       const moved = new TextRun(start + run.first, run.stored ?? run, run.stored !== undefined);
       // A shared dictionary may have grown since the query began.
       moved.count = Math.min(run.count, this.starts[list + 1]! - moved.first);
-      this.#own[list] = run;
-      this.#moved[list] = moved;
+      this.#lastSourceChunks[list] = run;
+      this.#rebasedChunks[list] = moved;
     }
-    return this.#moved[list]!;
+    return this.#rebasedChunks[list]!;
   }
 
   override at(id: number): Datum {
-    const list = this.#listOf(id);
+    const list = this.#poolIndexOf(id);
     return this.#lists[list]!.at(id - this.starts[list]!);
   }
 }

@@ -30,9 +30,9 @@ export function idComparator(values: ValuePool, type: FieldType): IdComparator {
 }
 
 /** The approximate memory for ranking one id, without its value. */
-const ID_BYTES = 32;
+const RANKING_BYTES_PER_ID = 32;
 /** A whole dictionary is ranked, and the result kept, if it has at most this many entries for each id to rank. */
-const ENTRIES_PER_ID = 2;
+const MAX_DICTIONARY_ROW_RATIO = 2;
 
 /** The ranks of the entries of shared dictionaries. They are kept until the dictionary grows or is dropped. */
 const dictionaryRanks = new WeakMap<TextEntries, Map<TextOrder, Int32Array>>();
@@ -41,7 +41,7 @@ const dictionaryRanks = new WeakMap<TextEntries, Map<TextOrder, Int32Array>>();
  * Returns a rank for each of the first `count` ids. Ranks sort as the values do, equal values have equal ranks, and
  * NULL has −1. Each value is read once, in the order of the blocks. The working memory is released before returning.
  */
-export function ranksOf(
+export function sortRanksOf(
   ids: Int32Array | Float64Array,
   count: number,
   values: ValuePool,
@@ -60,7 +60,7 @@ export function ranksOf(
     bytes += more;
   };
   try {
-    consume(count * ID_BYTES);
+    consume(count * RANKING_BYTES_PER_ID);
     const distinct = distinctIds(ids, count);
     const own = denseRanks(distinct.length, copiedComparator(distinct, values, type, { consume, release: () => {} }));
     let at = 0;
@@ -83,7 +83,7 @@ function ranksOfDictionary(values: ValuePool, type: FieldType, count: number): I
   if (stored === undefined) return undefined;
   const order = textOrderOf(type);
   const known = dictionaryRanks.get(stored) ?? new Map<TextOrder, Int32Array>();
-  if (!known.has(order) && stored.count <= count * ENTRIES_PER_ID) {
+  if (!known.has(order) && stored.count <= count * MAX_DICTIONARY_ROW_RATIO) {
     const ranks = denseRanks(stored.count, (one, other) => order.compare(run, one, run, other));
     dictionaryRanks.set(stored, known.set(order, ranks));
   }

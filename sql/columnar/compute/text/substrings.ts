@@ -1,7 +1,7 @@
 /** Locates the results of LEFT, RIGHT, SUBSTRING and SUBSTRING_INDEX in the UTF-8 bytes of a string, without decoding it. */
 
 import type { CallExpression, Expression } from '../../../../engine/index.ts';
-import { ByteKeys } from '../memo/byte-keys.ts';
+import { ByteStringInterner } from '../memo/byte-keys.ts';
 import type { TermContext } from '../terms/term-code.ts';
 import type { TextPool } from './text-pool.ts';
 
@@ -11,27 +11,27 @@ interface ByteRange {
 }
 
 /** Narrows the range of a function's argument to that of its result. */
-export type Narrow = (bytes: Uint8Array, range: ByteRange) => void;
+export type SubstringStep = (bytes: Uint8Array, range: ByteRange) => void;
 
 export interface Substring {
   readonly source: Expression;
   /** The functions that are applied to the source, innermost first. */
-  readonly steps: readonly Narrow[];
+  readonly steps: readonly SubstringStep[];
 }
 
 /** Splits off the outer calls that take a part of their string, and whose other arguments are constant. */
 export function substringOf(context: TermContext, expression: Expression): Substring {
   const whole = { source: expression, steps: [] };
   if (expression.kind !== 'call' || expression.args[0]?.type.class !== 'string') return whole;
-  const step = narrowingOf(context, expression);
+  const step = substringStepOf(context, expression);
   if (step === undefined) return whole;
   const { source, steps } = substringOf(context, expression.args[0]);
   return { source, steps: [...steps, step] };
 }
 
 /** Returns a function whose results are equal only for strings that have the same substring. */
-export function substringKeys(texts: TextPool, steps: readonly Narrow[]): (id: number) => number {
-  const [keys, range] = [new ByteKeys(), { start: 0, end: 0 }];
+export function substringKeys(texts: TextPool, steps: readonly SubstringStep[]): (id: number) => number {
+  const [keys, range] = [new ByteStringInterner(), { start: 0, end: 0 }];
   return (id) => {
     const { bytes, ends, first } = texts.runOf(id);
     range.start = ends[id - first]!;
@@ -42,54 +42,55 @@ export function substringKeys(texts: TextPool, steps: readonly Narrow[]): (id: n
 }
 
 /** Returns undefined unless the call takes a part of its string, and its other arguments are constant. */
-export function narrowingOf(context: TermContext, { name, args }: CallExpression): Narrow | undefined {
+export function substringStepOf(context: TermContext, { name, args }: CallExpression): SubstringStep | undefined {
   const constants = args.slice(1, 3).map((arg) => context.quietValue(arg));
   const [first, second] = constants.length === 1 ? [constants[0], Number.POSITIVE_INFINITY] : constants;
   if (typeof second !== 'number') return undefined;
-  if (name === 'substring_index' && typeof first === 'string') return delimited(Buffer.from(first), second);
+  if (name === 'substring_index' && typeof first === 'string') return substringIndexStep(Buffer.from(first), second);
   if (typeof first !== 'number') return undefined;
-  if (name === 'left') return characters(1, first);
-  if (['substring', 'substr', 'mid'].includes(name)) return characters(first, second);
+  if (name === 'left') return characterRangeStep(1, first);
+  if (['substring', 'substr', 'mid'].includes(name)) return characterRangeStep(first, second);
   if (name !== 'right') return undefined;
   return (bytes, range) => {
-    range.start = Math.max(range.start, beforeLast(bytes, range, first));
+    range.start = Math.max(range.start, startOfLastCharacters(bytes, range, first));
   };
 }
 
-function isContinuation(byte: number): boolean {
+function isUtf8Continuation(byte: number): boolean {
   return (byte & 0xc0) === 0x80;
 }
 
 /** Returns where the first `count` characters end. */
-function afterFirst(bytes: Uint8Array, { start, end }: ByteRange, count: number): number {
+function endOfFirstCharacters(bytes: Uint8Array, { start, end }: ByteRange, count: number): number {
   if (count >= end - start) return end;
   let at = start;
-  for (let seen = 0; at < end; at++) if (!isContinuation(bytes[at]!) && seen++ >= count) break;
+  for (let seen = 0; at < end; at++) if (!isUtf8Continuation(bytes[at]!) && seen++ >= count) break;
   return at;
 }
 
 /** Returns where the last `count` characters start, or −1 if there are fewer. */
-function beforeLast(bytes: Uint8Array, { start, end }: ByteRange, count: number): number {
+function startOfLastCharacters(bytes: Uint8Array, { start, end }: ByteRange, count: number): number {
   let at = end;
   for (let seen = 0; seen < count; ) {
     if (--at < start) return -1;
-    if (!isContinuation(bytes[at]!)) seen++;
+    if (!isUtf8Continuation(bytes[at]!)) seen++;
   }
   return at;
 }
 
-function characters(position: number, count: number): Narrow {
+function characterRangeStep(position: number, count: number): SubstringStep {
   return (bytes, range) => narrowToCharacters(bytes, range, position, count);
 }
 
 /** Applies SUBSTRING. */
 export function narrowToCharacters(bytes: Uint8Array, range: ByteRange, position: number, count: number): void {
-  const start = position > 0 ? afterFirst(bytes, range, position - 1) : beforeLast(bytes, range, -position);
+  const start =
+    position > 0 ? endOfFirstCharacters(bytes, range, position - 1) : startOfLastCharacters(bytes, range, -position);
   range.start = start < 0 ? range.end : start;
-  range.end = afterFirst(bytes, range, count);
+  range.end = endOfFirstCharacters(bytes, range, count);
 }
 
-function delimited(delimiter: Uint8Array, count: number): Narrow | undefined {
+function substringIndexStep(delimiter: Uint8Array, count: number): SubstringStep | undefined {
   const { length } = delimiter;
   // A search from the right finds other occurrences than the row engine if they can overlap.
   if (length === 0 || count === 0 || (count < 0 && delimiter.includes(delimiter[0]!, 1))) return undefined;

@@ -4,8 +4,8 @@
  */
 
 import { DateTime } from '../../../../engine/index.ts';
-import { MISSING } from '../memo/result-cache.ts';
-import { type Narrow, narrowToCharacters } from './substrings.ts';
+import { CACHE_MISS } from '../memo/result-cache.ts';
+import { narrowToCharacters, type SubstringStep } from './substrings.ts';
 import { type TextPool, TextRun } from './text-pool.ts';
 
 /** This is the least value of max_allowed_packet, so no result can exceed that. */
@@ -13,19 +13,23 @@ const MAX_BYTES = 1024;
 /** Every integer with at most this many digits is safe. */
 const MAX_DIGITS = 15;
 const [SPACE, MINUS, POINT, ZERO, CAPITAL_A, SMALL_A] = [0x20, 0x2d, 0x2e, 0x30, 0x41, 0x61];
-const LETTERS = 26;
-const POWERS = Array.from({ length: MAX_DIGITS + 1 }, (_, exponent) => Number(`1e${exponent}`));
+const ASCII_LETTER_COUNT = 26;
+const POWERS_OF_TEN = Array.from({ length: MAX_DIGITS + 1 }, (_, exponent) => Number(`1e${exponent}`));
 
 export class TextBuilder {
   readonly #bytes = Buffer.alloc(MAX_BYTES);
-  readonly #run = new TextRun(0, { count: 1, bytes: this.#bytes, ends: new Uint32Array(2), encoding: 'utf8' }, false);
+  readonly #resultChunk = new TextRun(
+    0,
+    { count: 1, bytes: this.#bytes, ends: new Uint32Array(2), encoding: 'utf8' },
+    false,
+  );
   readonly #range = { start: 0, end: 0 };
   length = 0;
 
   /** The string as the only entry of a run. */
   get run(): TextRun {
-    this.#run.ends[1] = this.length;
-    return this.#run;
+    this.#resultChunk.ends[1] = this.length;
+    return this.#resultChunk;
   }
 
   appendBytes(from: Uint8Array, start: number, end: number): boolean {
@@ -52,10 +56,10 @@ export class TextBuilder {
   /** Pads the digits with zeros to `width`. */
   appendInteger(integer: number, width = 1): boolean {
     let rest = Math.abs(integer);
-    if (!(rest < POWERS[MAX_DIGITS]!) || this.length + MAX_DIGITS >= MAX_BYTES) return false;
+    if (!(rest < POWERS_OF_TEN[MAX_DIGITS]!) || this.length + MAX_DIGITS >= MAX_BYTES) return false;
     if (integer < 0) this.#bytes[this.length++] = MINUS;
     let digits = width;
-    while (rest >= POWERS[digits]!) digits++;
+    while (rest >= POWERS_OF_TEN[digits]!) digits++;
     for (let at = this.length + digits - 1; at >= this.length; at--) {
       const tens = Math.floor(rest / 10);
       this.#bytes[at] = ZERO + rest - 10 * tens;
@@ -83,7 +87,7 @@ export class TextBuilder {
     for (let at = start; at < this.length; at++) {
       const byte = bytes[at]!;
       if (byte > 0x7f) return false;
-      if (byte >= first && byte < first + LETTERS) bytes[at] = byte ^ (SMALL_A - CAPITAL_A);
+      if (byte >= first && byte < first + ASCII_LETTER_COUNT) bytes[at] = byte ^ (SMALL_A - CAPITAL_A);
     }
     return true;
   }
@@ -95,7 +99,7 @@ export class TextBuilder {
     return this.appendBytes(this.#bytes, range.start, range.end);
   }
 
-  narrow(start: number, step: Narrow): boolean {
+  narrow(start: number, step: SubstringStep): boolean {
     const range = this.#removeFrom(start);
     step(this.#bytes, range);
     return this.appendBytes(this.#bytes, range.start, range.end);
@@ -141,19 +145,19 @@ export class TextBuilder {
   toNumber(scale?: number, least = 0, greatest = 0): number {
     const bytes = this.#bytes;
     const first = bytes[0] === MINUS ? 1 : 0;
-    if (this.length <= first || this.length > MAX_DIGITS) return MISSING;
+    if (this.length <= first || this.length > MAX_DIGITS) return CACHE_MISS;
     let [digits, fraction] = [0, 0];
     for (let at = first; at < this.length; at++) {
       const digit = bytes[at]! - ZERO;
       if (digit >= 0 && digit <= 9) digits = 10 * digits + digit;
       else if (bytes[at] === POINT && fraction === 0 && at > first && at < this.length - 1)
         fraction = this.length - 1 - at;
-      else return MISSING;
+      else return CACHE_MISS;
     }
-    if (first === 1 && digits === 0) return MISSING;
+    if (first === 1 && digits === 0) return CACHE_MISS;
     const signed = first === 1 ? -digits : digits;
-    if (scale === undefined) return signed / POWERS[fraction]!;
-    const coefficient = signed * (POWERS[scale - fraction] ?? Number.NaN);
-    return coefficient >= least && coefficient <= greatest ? coefficient : MISSING;
+    if (scale === undefined) return signed / POWERS_OF_TEN[fraction]!;
+    const coefficient = signed * (POWERS_OF_TEN[scale - fraction] ?? Number.NaN);
+    return coefficient >= least && coefficient <= greatest ? coefficient : CACHE_MISS;
   }
 }

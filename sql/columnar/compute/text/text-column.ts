@@ -6,15 +6,15 @@
 import type { ColumnInfo, Datum } from '../../../../engine/index.ts';
 import type { Dictionary, TextEntries } from '../../storage/dictionary.ts';
 import type { BlockView } from '../../storage/table-view.ts';
-import { BLOCK_IDS, type ColumnReader, ID_BITS, RECENT_BLOCKS, RecentBlocks } from '../column-reader.ts';
+import { CACHED_BLOCK_COUNT, type ColumnReader, ID_BITS, IDS_PER_BLOCK, RecentBlockCache } from '../column-reader.ts';
 import { NO_ID } from '../form.ts';
 import { TextPool, TextRun } from './text-pool.ts';
 
-const NO_RUN = TextRun.of('');
+const EMPTY_STRING_CHUNK = TextRun.of('');
 
 /** Returns the first id after the shared dictionary's ranges. It holds the default value, and the blocks follow. */
-function missingIdAfter(dictionary: Dictionary | undefined): number {
-  return Math.ceil((dictionary?.count ?? 0) / BLOCK_IDS) * BLOCK_IDS;
+function defaultValueId(dictionary: Dictionary | undefined): number {
+  return Math.ceil((dictionary?.count ?? 0) / IDS_PER_BLOCK) * IDS_PER_BLOCK;
 }
 
 export class TextColumn extends TextPool {
@@ -23,48 +23,49 @@ export class TextColumn extends TextPool {
   /** The id of the first block's first entry. */
   readonly firstOwn: number;
   readonly #dictionary: Dictionary | undefined;
-  readonly #missing: TextRun;
-  readonly #runs: RecentBlocks<TextRun>;
-  #shared: TextRun | undefined;
-  #lastRange = -1;
-  #last = NO_RUN;
+  readonly #defaultValueChunk: TextRun;
+  readonly #blockChunks: RecentBlockCache<TextRun>;
+  #sharedDictionaryChunk: TextRun | undefined;
+  #lastIdRange = -1;
+  #lastChunk = EMPTY_STRING_CHUNK;
 
   /** `isShared` means that all values are in the shared dictionary. */
   constructor(column: ColumnInfo, blocks: readonly BlockView[], dictionary: Dictionary | undefined, isShared: boolean) {
     super();
     this.size = isShared ? (dictionary?.count ?? 0) : Number.POSITIVE_INFINITY;
-    this.hasManyBlocks = !isShared && blocks.length > RECENT_BLOCKS;
+    this.hasManyBlocks = !isShared && blocks.length > CACHED_BLOCK_COUNT;
     this.#dictionary = dictionary;
-    this.firstOwn = missingIdAfter(dictionary) + BLOCK_IDS;
-    this.#missing = new TextRun(
-      missingIdAfter(dictionary),
+    this.firstOwn = defaultValueId(dictionary) + IDS_PER_BLOCK;
+    this.#defaultValueChunk = new TextRun(
+      defaultValueId(dictionary),
       TextRun.of((column.originDefault ?? '') as string | Uint8Array),
       false,
     );
-    this.#runs = new RecentBlocks(
-      (block) => new TextRun(this.firstOwn + block * BLOCK_IDS, blocks[block]!.part(column.id) as TextEntries, true),
+    this.#blockChunks = new RecentBlockCache(
+      (block) =>
+        new TextRun(this.firstOwn + block * IDS_PER_BLOCK, blocks[block]!.part(column.id) as TextEntries, true),
     );
   }
 
   runOf(id: number): TextRun {
-    if (id >>> ID_BITS !== this.#lastRange) {
-      this.#last = this.#find(id);
-      this.#lastRange = id >>> ID_BITS;
+    if (id >>> ID_BITS !== this.#lastIdRange) {
+      this.#lastChunk = this.#findChunk(id);
+      this.#lastIdRange = id >>> ID_BITS;
     }
-    return this.#last;
+    return this.#lastChunk;
   }
 
-  #find(id: number): TextRun {
-    if (id >= this.firstOwn) return this.#runs.get((id - this.firstOwn) >>> ID_BITS);
-    if (id === this.#missing.first) return this.#missing;
-    this.#shared ??= new TextRun(0, this.#dictionary!.entries, true);
+  #findChunk(id: number): TextRun {
+    if (id >= this.firstOwn) return this.#blockChunks.get((id - this.firstOwn) >>> ID_BITS);
+    if (id === this.#defaultValueChunk.first) return this.#defaultValueChunk;
+    this.#sharedDictionaryChunk ??= new TextRun(0, this.#dictionary!.entries, true);
     // The dictionary may have grown since the query began.
-    this.#shared.count = Math.min(this.#shared.count, this.#missing.first);
-    return this.#shared;
+    this.#sharedDictionaryChunk.count = Math.min(this.#sharedDictionaryChunk.count, this.#defaultValueChunk.first);
+    return this.#sharedDictionaryChunk;
   }
 
   override at(id: number): Datum {
-    return id < this.#missing.first ? this.#dictionary!.textAt(id) : super.at(id);
+    return id < this.#defaultValueChunk.first ? this.#dictionary!.textAt(id) : super.at(id);
   }
 }
 
@@ -76,10 +77,10 @@ export function textReader(column: ColumnInfo, blocks: readonly BlockView[]): Co
   const [dictionary, ...others] = new Set(parts.flatMap((part) => (part?.kind === 'codes' ? [part.dictionary] : [])));
   if (others.length > 0) return undefined;
   const value = parts.includes(undefined) ? (column.originDefault ?? null) : null;
-  const missing = value === null ? NO_ID : (dictionary?.codeOf(value as string) ?? missingIdAfter(dictionary));
-  const isShared = missing !== missingIdAfter(dictionary) && !parts.some((part) => part?.kind === 'texts');
+  const missing = value === null ? NO_ID : (dictionary?.codeOf(value as string) ?? defaultValueId(dictionary));
+  const isShared = missing !== defaultValueId(dictionary) && !parts.some((part) => part?.kind === 'texts');
   const values = new TextColumn(column, blocks, dictionary, isShared);
-  const greatest = isShared ? values.size : values.firstOwn + blocks.length * BLOCK_IDS;
+  const greatest = isShared ? values.size : values.firstOwn + blocks.length * IDS_PER_BLOCK;
   return {
     shape: { form: { kind: 'id', values }, nullable: true, least: NO_ID, greatest },
     inBlock: (block) => {

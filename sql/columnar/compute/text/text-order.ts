@@ -9,11 +9,11 @@ import { commonPrefix, haveSameBytes, TextRun } from './text-pool.ts';
 
 const SPACE = 0x20;
 /** In the table of weights, this marks a character that has none or several. */
-const NOT_SINGLE = -1;
-const PRIME = 0x01000193;
+const NO_SINGLE_WEIGHT = -1;
+const FNV_PRIME = 0x01000193;
 
 /** Returns the length of the UTF-8 sequence that begins with this byte. */
-export function widthOfLead(lead: number): number {
+export function utf8SequenceLength(lead: number): number {
   return lead < 0x80 ? 1 : lead < 0xe0 ? 2 : lead < 0xf0 ? 3 : 4;
 }
 
@@ -53,7 +53,7 @@ export class TextOrder {
    */
   readonly #hashes = new WeakMap<TextEntries, Int32Array>();
 
-  readonly #empty = new WeakMap<TextEntries, readonly number[]>();
+  readonly #emptyStringEntries = new WeakMap<TextEntries, readonly number[]>();
 
   constructor(type: FieldType) {
     this.isBinary = type.class !== 'string';
@@ -65,13 +65,13 @@ export class TextOrder {
 
   /** Returns the character's only weight plus 1, or NOT_SINGLE. */
   #weightOf(codePoint: number): number {
-    if (codePoint > 0xffff) return NOT_SINGLE;
-    return this.#weights[codePoint]! || this.#lookUp(codePoint);
+    if (codePoint > 0xffff) return NO_SINGLE_WEIGHT;
+    return this.#weights[codePoint]! || this.#lookUpWeight(codePoint);
   }
 
-  #lookUp(codePoint: number): number {
+  #lookUpWeight(codePoint: number): number {
     const weights = this.#weightsOf!(codePoint);
-    this.#weights[codePoint] = weights.length === 1 ? weights[0]! + 1 : NOT_SINGLE;
+    this.#weights[codePoint] = weights.length === 1 ? weights[0]! + 1 : NO_SINGLE_WEIGHT;
     return this.#weights[codePoint]!;
   }
 
@@ -91,10 +91,10 @@ export class TextOrder {
       while (a < aEnd || b < bEnd) {
         const x = a < aEnd ? this.#weightOf(codePointAt(one.bytes, a)) : pad;
         const y = b < bEnd ? this.#weightOf(codePointAt(other.bytes, b)) : pad;
-        if (x === NOT_SINGLE || y === NOT_SINGLE) break;
+        if (x === NO_SINGLE_WEIGHT || y === NO_SINGLE_WEIGHT) break;
         if (x !== y) return x - y;
-        if (a < aEnd) a += widthOfLead(one.bytes[a]!);
-        if (b < bEnd) b += widthOfLead(other.bytes[b]!);
+        if (a < aEnd) a += utf8SequenceLength(one.bytes[a]!);
+        if (b < bEnd) b += utf8SequenceLength(other.bytes[b]!);
       }
     }
     return this.#compare(entryAt(one, oneEntry), entryAt(other, otherEntry));
@@ -108,13 +108,13 @@ export class TextOrder {
 
   /** Returns the entries that equal the empty string. They are kept, because many queries exclude that string. */
   emptyEntries(run: TextRun): readonly number[] {
-    const known = run.stored && this.#empty.get(run.stored);
+    const known = run.stored && this.#emptyStringEntries.get(run.stored);
     if (known !== undefined) return known;
     const none = TextRun.of(this.isBinary ? new Uint8Array(0) : '');
     const found: number[] = [];
     const { count } = run.stored ?? run;
     for (let entry = 0; entry < count; entry++) if (this.compare(run, entry, none, 0) === 0) found.push(entry);
-    if (run.stored !== undefined) this.#empty.set(run.stored, found);
+    if (run.stored !== undefined) this.#emptyStringEntries.set(run.stored, found);
     return found;
   }
 
@@ -133,10 +133,10 @@ export class TextOrder {
   hash(run: TextRun, entry: number): number {
     let hash = 1;
     if (this.isBinary) {
-      for (let at = run.ends[entry]!; at < run.ends[entry + 1]!; at++) hash = step(hash, run.bytes[at]!);
+      for (let at = run.ends[entry]!; at < run.ends[entry + 1]!; at++) hash = fnvHashStep(hash, run.bytes[at]!);
     } else if (this.#weightsOf === undefined) {
       const key = this.#keyOf(entryAt(run, entry)) as string;
-      for (let at = 0; at < key.length; at++) hash = step(hash, key.charCodeAt(at));
+      for (let at = 0; at < key.length; at++) hash = fnvHashStep(hash, key.charCodeAt(at));
     } else hash = this.#hashWeights(run.bytes, run.ends[entry]!, run.ends[entry + 1]!);
     hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b);
     return Math.imul(hash ^ (hash >>> 13), 0xc2b2ae35) || 1;
@@ -151,41 +151,41 @@ export class TextOrder {
       const lead = bytes[at]!;
       const known = lead < 0x80 ? weights[lead]! : 0;
       if (known > 0) {
-        hash = step(hash, known);
+        hash = fnvHashStep(hash, known);
         at++;
         continue;
       }
       const codePoint = codePointAt(bytes, at);
       const weight = this.#weightOf(codePoint);
-      if (weight !== NOT_SINGLE) hash = step(hash, weight);
-      else for (const each of this.#weightsOf!(codePoint)) hash = step(hash, each + 1);
-      at += widthOfLead(lead);
+      if (weight !== NO_SINGLE_WEIGHT) hash = fnvHashStep(hash, weight);
+      else for (const each of this.#weightsOf!(codePoint)) hash = fnvHashStep(hash, each + 1);
+      at += utf8SequenceLength(lead);
     }
     return hash;
   }
 }
 
 /** One round of FNV-1a. The rotation lets the high bits of the state affect the low ones. */
-function step(hash: number, unit: number): number {
-  return Math.imul(((hash << 5) | (hash >>> 27)) ^ unit, PRIME);
+function fnvHashStep(hash: number, unit: number): number {
+  return Math.imul(((hash << 5) | (hash >>> 27)) ^ unit, FNV_PRIME);
 }
 
 /** Hashes the entries of runs, and reuses the hashes that earlier queries computed. */
 export class TextHasher {
   readonly #order: TextOrder;
-  #run: TextRun | undefined;
-  #known: Int32Array | undefined;
+  #currentChunk: TextRun | undefined;
+  #cachedHashes: Int32Array | undefined;
 
   constructor(order: TextOrder) {
     this.#order = order;
   }
 
   hash(run: TextRun, entry: number): number {
-    if (run !== this.#run) {
-      this.#run = run;
-      this.#known = this.#order.knownHashes(run);
+    if (run !== this.#currentChunk) {
+      this.#currentChunk = run;
+      this.#cachedHashes = this.#order.knownHashes(run);
     }
-    const known = this.#known;
+    const known = this.#cachedHashes;
     if (known === undefined) return this.#order.hash(run, entry);
     if (known[entry] === 0) known[entry] = this.#order.hash(run, entry);
     return known[entry]!;

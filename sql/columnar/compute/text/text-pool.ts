@@ -2,7 +2,7 @@
 
 import type { Datum, MemoryTracker } from '../../../../engine/index.ts';
 import { entryAt, type TextEntries } from '../../storage/dictionary.ts';
-import { BLOCK_IDS, ID_BITS } from '../column-reader.ts';
+import { ID_BITS, IDS_PER_BLOCK } from '../column-reader.ts';
 import type { ValuePool } from '../form.ts';
 
 /** The strings of consecutive ids. Id p is entry p − `first`. */
@@ -21,7 +21,7 @@ export class TextRun implements TextEntries {
     this.first = first;
     this.count = entries.count;
     this.bytes = entries.bytes;
-    this.words = wordsOf(entries.bytes);
+    this.words = dataViewOf(entries.bytes);
     this.ends = entries.ends;
     this.encoding = entries.encoding;
     this.stored = isStored ? entries : undefined;
@@ -46,11 +46,11 @@ export class TextRun implements TextEntries {
     const bytes = Buffer.allocUnsafeSlow(size);
     this.bytes.copy(bytes, 0, 0, used);
     this.bytes = bytes;
-    this.words = wordsOf(bytes);
+    this.words = dataViewOf(bytes);
   }
 }
 
-function wordsOf(bytes: Buffer): DataView {
+function dataViewOf(bytes: Buffer): DataView {
   return new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
 }
 
@@ -113,15 +113,15 @@ export abstract class TextPool implements ValuePool {
   }
 }
 
-const FIRST_BYTES = 1024;
-const FIRST_ENTRIES = 64;
+const INITIAL_BYTES = 1024;
+const INITIAL_ENTRIES = 64;
 /** Longer strings are copied by `Buffer.copy`, whose call costs as much as copying this many bytes in a loop. */
-const SHORT_BYTES = 256;
+const MAX_LOOP_COPY_BYTES = 256;
 
 /** A growing list of copied strings, for values that must outlive their block. */
 export class TextList extends TextPool {
   readonly size = Number.POSITIVE_INFINITY;
-  readonly #runs: TextRun[] = [];
+  readonly #chunks: TextRun[] = [];
   readonly #encoding: TextEntries['encoding'];
   protected readonly memory: MemoryTracker;
   count = 0;
@@ -133,17 +133,17 @@ export class TextList extends TextPool {
   }
 
   runOf(id: number): TextRun {
-    return this.#runs[id >>> ID_BITS]!;
+    return this.#chunks[id >>> ID_BITS]!;
   }
 
   /** Appends a copy of the entry and returns its id. Throws error 1037 if the memory quota is exceeded. */
   append(from: TextRun, entry: number): number {
     const start = from.ends[entry]!;
     const length = from.ends[entry + 1]! - start;
-    const run = this.#runs[this.count >>> ID_BITS] ?? this.#addRun();
+    const run = this.#chunks[this.count >>> ID_BITS] ?? this.#addChunk();
     const to = run.ends[run.count]!;
     if (to + length > run.bytes.length || run.count + 1 === run.ends.length) this.#grow(run, to, length);
-    if (length > SHORT_BYTES) from.bytes.copy(run.bytes, to, start, start + length);
+    if (length > MAX_LOOP_COPY_BYTES) from.bytes.copy(run.bytes, to, start, start + length);
     else {
       const [source, target] = [from.words, run.words];
       let at = 0;
@@ -155,14 +155,14 @@ export class TextList extends TextPool {
   }
 
   /** A run starts a little larger than the one before it, so that it seldom has to grow. */
-  #addRun(): TextRun {
-    const last = this.#runs.at(-1);
-    const size = last === undefined ? FIRST_BYTES : Math.ceil(last.ends[last.count]! * 1.1);
-    const entries = last === undefined ? FIRST_ENTRIES : BLOCK_IDS + 1;
+  #addChunk(): TextRun {
+    const last = this.#chunks.at(-1);
+    const size = last === undefined ? INITIAL_BYTES : Math.ceil(last.ends[last.count]! * 1.1);
+    const entries = last === undefined ? INITIAL_ENTRIES : IDS_PER_BLOCK + 1;
     this.memory.consume(size + 4 * entries);
     const arrays = { bytes: Buffer.allocUnsafeSlow(size), ends: new Uint32Array(entries) };
     const run = new TextRun(this.count, { count: 0, ...arrays, encoding: this.#encoding }, false);
-    this.#runs.push(run);
+    this.#chunks.push(run);
     return run;
   }
 
@@ -173,7 +173,7 @@ export class TextList extends TextPool {
       run.resize(size, used);
     }
     if (run.count + 1 === run.ends.length) {
-      const ends = new Uint32Array(Math.min(4 * run.ends.length, BLOCK_IDS + 1));
+      const ends = new Uint32Array(Math.min(4 * run.ends.length, IDS_PER_BLOCK + 1));
       this.memory.consume(ends.byteLength - run.ends.byteLength);
       ends.set(run.ends);
       run.ends = ends;
@@ -185,7 +185,7 @@ export class TextList extends TextPool {
 export class TextCursor {
   readonly #pool: ValuePool;
   readonly #texts: TextPool | undefined;
-  #single: TextRun | undefined;
+  #singleStringChunk: TextRun | undefined;
   /** The entry of the last id that was sought. */
   entry = 0;
 
@@ -202,7 +202,7 @@ export class TextCursor {
       return run;
     }
     const value = this.#pool.at(id) as string | Uint8Array;
-    this.#single = this.#single?.hold(value) ?? TextRun.of(value);
-    return this.#single;
+    this.#singleStringChunk = this.#singleStringChunk?.hold(value) ?? TextRun.of(value);
+    return this.#singleStringChunk;
   }
 }

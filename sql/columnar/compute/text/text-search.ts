@@ -4,50 +4,52 @@
  * finds the few that can match.
  */
 
-import { type Collation, type LikePiece, likePieces } from '../../../../engine/index.ts';
+import { type Collation, type LikeSegment, likeSegments } from '../../../../engine/index.ts';
 import type { TextEntries } from '../../storage/dictionary.ts';
-import { type EntryCondition, FALSE, TRUE, UNDECIDED } from './entry-test.ts';
-import { codePointAt, widthOfLead } from './text-order.ts';
+import { type DictionaryEntryCondition, FALSE, TRUE, UNDECIDED } from './entry-test.ts';
+import { codePointAt, utf8SequenceLength } from './text-order.ts';
 import type { TextRun } from './text-pool.ts';
 
 /** Instead of a character class, this stands for `_`. */
-const ANY = -1;
+const ANY_CHARACTER = -1;
 const [MISMATCH, NOT_KNOWN] = [-1, -2];
 /** Above this product of the lengths of string and pattern, the engine's matcher is used, whose time is bounded. */
-const MAX_STEPS = 1_000_000;
+const MAX_MATCH_STEPS = 1_000_000;
 /** Each byte of the searched literal has one bit in a mask. */
 const MAX_LITERAL_BYTES = 30;
 const ASCII = Array.from({ length: 128 }, (_, code) => code);
 
 /** Returns undefined if the pattern has a character outside the Basic Multilingual Plane. */
-export function likeCondition(pattern: string, collation: Collation): EntryCondition | undefined {
-  return /[\ud800-\udfff]/.test(pattern) ? undefined : new LikeCondition(likePieces(pattern, '\\'), collation);
+export function likeCondition(pattern: string, collation: Collation): DictionaryEntryCondition | undefined {
+  return /[\ud800-\udfff]/.test(pattern) ? undefined : new LikeCondition(likeSegments(pattern, '\\'), collation);
 }
 
-class LikeCondition implements EntryCondition {
+class LikeCondition implements DictionaryEntryCondition {
   readonly #classes: Collation['characterClasses'];
   /** The parts of the pattern between its `%` wildcards, as character classes. */
-  readonly #pieces: readonly Int32Array[];
-  readonly #length: number;
+  readonly #patternSegments: readonly Int32Array[];
+  readonly #patternLength: number;
   /** The longest literal that may be anywhere in a string. */
-  readonly #literal: string;
+  readonly #longestLiteral: string;
   /** True if every string that contains the literal matches. */
   readonly #isOnlyLiteral: boolean;
 
-  constructor(pieces: readonly LikePiece[], { characterClasses }: Collation) {
+  constructor(pieces: readonly LikeSegment[], { characterClasses }: Collation) {
     this.#classes = characterClasses;
-    this.#pieces = pieces.map((piece) =>
-      Int32Array.from(piece, (character) => (character === null ? ANY : characterClasses.of(character.charCodeAt(0)))),
+    this.#patternSegments = pieces.map((piece) =>
+      Int32Array.from(piece, (character) =>
+        character === null ? ANY_CHARACTER : characterClasses.of(character.charCodeAt(0)),
+      ),
     );
-    this.#length = pieces.flat().length;
-    this.#literal = longestLiteral(pieces.slice(1, -1));
-    this.#isOnlyLiteral = pieces.length === 3 && this.#literal.length === this.#length;
+    this.#patternLength = pieces.flat().length;
+    this.#longestLiteral = longestLiteral(pieces.slice(1, -1));
+    this.#isOnlyLiteral = pieces.length === 3 && this.#longestLiteral.length === this.#patternLength;
   }
 
   test({ bytes, ends }: TextRun, entry: number): number {
-    const pieces = this.#pieces;
+    const pieces = this.#patternSegments;
     let end = ends[entry + 1]!;
-    if ((end - ends[entry]!) * this.#length > MAX_STEPS) return UNDECIDED;
+    if ((end - ends[entry]!) * this.#patternLength > MAX_MATCH_STEPS) return UNDECIDED;
     let at = this.#matchAt(pieces[0]!, bytes, ends[entry]!, end);
     if (at < 0) return at === MISMATCH ? FALSE : UNDECIDED;
     if (pieces.length === 1) return at === end ? TRUE : FALSE;
@@ -59,7 +61,7 @@ class LikeCondition implements EntryCondition {
     }
     const suffix = this.#matchAt(last, bytes, end, ends[entry + 1]!);
     if (suffix < 0) return suffix === MISMATCH ? FALSE : UNDECIDED;
-    for (let p = 1; p < pieces.length - 1 && at >= 0; p++) at = this.#find(pieces[p]!, bytes, at, end);
+    for (let p = 1; p < pieces.length - 1 && at >= 0; p++) at = this.#findSegment(pieces[p]!, bytes, at, end);
     return at >= 0 ? TRUE : at === MISMATCH ? FALSE : UNDECIDED;
   }
 
@@ -68,19 +70,19 @@ class LikeCondition implements EntryCondition {
     let at = from;
     for (let i = 0; i < piece.length; i++) {
       if (at >= end) return MISMATCH;
-      if (piece[i] !== ANY) {
+      if (piece[i] !== ANY_CHARACTER) {
         const codePoint = codePointAt(bytes, at);
         if (codePoint > 0xffff) return NOT_KNOWN;
         if ((this.#classes.known[codePoint]! || this.#classes.of(codePoint)) !== piece[i]) return MISMATCH;
       }
-      at += widthOfLead(bytes[at]!);
+      at += utf8SequenceLength(bytes[at]!);
     }
     return at;
   }
 
   /** Like `#matchAt`, for the first occurrence at or after `from`. */
-  #find(piece: Int32Array, bytes: Buffer, from: number, end: number): number {
-    for (let at = from; at < end; at += widthOfLead(bytes[at]!)) {
+  #findSegment(piece: Int32Array, bytes: Buffer, from: number, end: number): number {
+    for (let at = from; at < end; at += utf8SequenceLength(bytes[at]!)) {
       const found = this.#matchAt(piece, bytes, at, end);
       if (found !== MISMATCH) return found;
     }
@@ -88,8 +90,8 @@ class LikeCondition implements EntryCondition {
   }
 
   testAll(run: TextRun, results: Uint8Array): boolean {
-    if (Buffer.byteLength(this.#literal) < 2) return false;
-    const { masks, length, isExact, others } = this.#spellings(alphabetOf(run.stored ?? run));
+    if (Buffer.byteLength(this.#longestLiteral) < 2) return false;
+    const { masks, length, isExact, others } = this.#literalByteMasks(alphabetOf(run.stored ?? run));
     const isDecided = isExact && this.#isOnlyLiteral;
     results.fill(FALSE);
     const total = run.ends[run.count]!;
@@ -102,17 +104,17 @@ class LikeCondition implements EntryCondition {
         at = find(isInside ? end : at + 1);
       }
     };
-    search((from) => findMasked(run.bytes, from, total, masks, length), length, isDecided);
+    search((from) => findByByteMasks(run.bytes, from, total, masks, length), length, isDecided);
     for (const other of others) search((from) => run.bytes.indexOf(other, from), other.length, false);
     return true;
   }
 
   /** Describes the ways in which the literal can be written with the characters of `alphabet`. */
-  #spellings(alphabet: readonly number[]): Spellings {
+  #literalByteMasks(alphabet: readonly number[]): LiteralByteMasks {
     const masks = new Int32Array(256);
     const others = new Set(alphabet.filter((codePoint) => codePoint > 0xffff));
     let [length, isExact] = [0, true];
-    for (const character of this.#literal) {
+    for (const character of this.#longestLiteral) {
       const wanted = this.#classes.of(character.charCodeAt(0));
       const width = Buffer.byteLength(character);
       const bytesAt = Array.from({ length: width }, () => new Set<number>());
@@ -141,7 +143,7 @@ class LikeCondition implements EntryCondition {
   }
 }
 
-interface Spellings {
+interface LiteralByteMasks {
   /** Bit i of a byte's mask is set if the byte can be at offset i of the literal. */
   readonly masks: Int32Array;
   readonly length: number;
@@ -151,7 +153,7 @@ interface Spellings {
   readonly others: readonly Buffer[];
 }
 
-function longestLiteral(pieces: readonly LikePiece[]): string {
+function longestLiteral(pieces: readonly LikeSegment[]): string {
   let longest = '';
   for (const piece of pieces) {
     let literal = '';
@@ -168,7 +170,7 @@ function longestLiteral(pieces: readonly LikePiece[]): string {
  * Returns the first offset from `from` on at which `length` bytes fit the masks, or −1. Every occurrence contains one of
  * the byte pairs that are `length` − 1 apart, so only those are examined.
  */
-function findMasked(bytes: Buffer, from: number, end: number, masks: Int32Array, length: number): number {
+function findByByteMasks(bytes: Buffer, from: number, end: number, masks: Int32Array, length: number): number {
   for (let at = from + length - 2; at + 1 < end; at += length - 1) {
     let offsets = masks[bytes[at]!]! & (masks[bytes[at + 1]!]! >>> 1);
     while (offsets !== 0) {
@@ -194,7 +196,7 @@ function alphabetOf(entries: TextEntries): readonly number[] {
   const { bytes, ends, count } = entries;
   const found = new Set(ASCII);
   const isFound = new Uint8Array(0x10000);
-  for (let at = 0, end = ends[count]!; at < end; at += widthOfLead(bytes[at]!)) {
+  for (let at = 0, end = ends[count]!; at < end; at += utf8SequenceLength(bytes[at]!)) {
     const codePoint = codePointAt(bytes, at);
     if (codePoint <= 0xffff && isFound[codePoint] === 1) continue;
     if (codePoint <= 0xffff) isFound[codePoint] = 1;

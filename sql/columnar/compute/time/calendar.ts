@@ -47,38 +47,39 @@ function cacheDate(dayNumber: number, at: number): number {
   return date;
 }
 
-const TABLE_DAYS = 1 << 17;
+const LOOKUP_TABLE_DAYS = 1 << 17;
 
 /** A conversion of days, with a table of what it adds to each day of three centuries. Loops read the table directly. */
 export class DayConversion {
   readonly convert: (day: number) => number;
-  readonly #first: number;
+  readonly #firstTableDay: number;
   /** It is indexed by the lowest bits of a day. */
-  readonly #addends = new Float64Array(TABLE_DAYS);
-  #filled: { from: number; to: number } | undefined;
+  readonly #offsetsByDay = new Float64Array(LOOKUP_TABLE_DAYS);
+  #filledDayRange: { from: number; to: number } | undefined;
 
   constructor(convert: (day: number) => number, first: number) {
     this.convert = convert;
-    this.#first = first;
+    this.#firstTableDay = first;
   }
 
   /** Returns the table with the entries for these days, or undefined if it does not cover them. */
   tableFor(least: number, greatest: number): Float64Array | undefined {
-    if (!(least >= this.#first && least <= greatest && greatest < this.#first + TABLE_DAYS)) return undefined;
-    this.#filled ??= { from: least, to: least };
-    while (this.#filled.from > least) this.#fill(--this.#filled.from);
-    while (this.#filled.to <= greatest) this.#fill(this.#filled.to++);
-    return this.#addends;
+    if (!(least >= this.#firstTableDay && least <= greatest && greatest < this.#firstTableDay + LOOKUP_TABLE_DAYS))
+      return undefined;
+    this.#filledDayRange ??= { from: least, to: least };
+    while (this.#filledDayRange.from > least) this.#fillTableEntry(--this.#filledDayRange.from);
+    while (this.#filledDayRange.to <= greatest) this.#fillTableEntry(this.#filledDayRange.to++);
+    return this.#offsetsByDay;
   }
 
-  #fill(day: number): void {
-    this.#addends[day & (TABLE_DAYS - 1)] = this.convert(day) - day;
+  #fillTableEntry(day: number): void {
+    this.#offsetsByDay[day & (LOOKUP_TABLE_DAYS - 1)] = this.convert(day) - day;
   }
 }
 
-const FIRST_TABLE_DATE = DateTime.of(1850, 1, 1).date;
-export const TO_EPOCH = new DayConversion(epochDayOf, FIRST_TABLE_DATE);
-export const TO_PACKED = new DayConversion(dateOfEpochDay, epochDayOf(FIRST_TABLE_DATE));
+const LOOKUP_TABLE_START_DATE = DateTime.of(1850, 1, 1).date;
+export const TO_EPOCH = new DayConversion(epochDayOf, LOOKUP_TABLE_START_DATE);
+export const TO_PACKED = new DayConversion(dateOfEpochDay, epochDayOf(LOOKUP_TABLE_START_DATE));
 
 /** Returns the months since the start of the year 0. */
 function monthNumberOf(date: number): number {

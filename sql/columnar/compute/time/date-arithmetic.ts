@@ -2,34 +2,42 @@
 
 import {
   type CallExpression,
-  DATE_SUM_SIGNS,
+  DATE_ADD_SIGNS,
   type Expression,
   type Interval,
   MICROS_PER_SECOND,
   simpleInterval,
 } from '../../../../engine/index.ts';
 import { unitsPerDay } from '../../storage/number-form.ts';
-import { orRowEngine } from '../terms/boxed.ts';
-import { callCode, exactTerm, INT, magnitudeOf, rangeOf, type Term, type TermContext } from '../terms/term-code.ts';
+import { withInterpreterFallback } from '../terms/boxed.ts';
+import {
+  type CompiledTerm,
+  callCode,
+  exactTerm,
+  INT,
+  magnitudeOf,
+  rangeOf,
+  type TermContext,
+} from '../terms/term-code.ts';
 import { MAX_DIVIDEND } from '../wide/long-division.ts';
 import { DAY_SECONDS, DAYS, MAX_DATE, monthsBetween, plusMonths } from './calendar.ts';
 import {
   calendarArguments,
   dateOf,
-  digitsOf,
-  divisible,
   epochDaysOf,
-  epochOf,
-  localOperand,
-  packedOf,
+  epochToPackedTime,
+  fractionDigitsOf,
+  localTimeOperand,
+  packedTimeToEpoch,
   withDigits,
+  withExactDivisionBounds,
 } from './time-code.ts';
 
-export function dateArithmeticCall(context: TermContext, call: CallExpression): Term | undefined {
-  if (call.name in DATE_SUM_SIGNS) return sum(context, call);
+export function dateArithmeticCall(context: TermContext, call: CallExpression): CompiledTerm | undefined {
+  if (call.name in DATE_ADD_SIGNS) return compileDateAdd(context, call);
   if (call.name === 'timestampdiff') return timestampDifference(context, call);
   if (call.name !== 'datediff') return undefined;
-  const [later, earlier] = call.args.map((arg) => localOperand(context, arg));
+  const [later, earlier] = call.args.map((arg) => localTimeOperand(context, arg));
   return later && earlier && difference(epochDaysOf(context.writer, later), epochDaysOf(context.writer, earlier));
 }
 
@@ -39,28 +47,28 @@ function unitOf(context: TermContext, name: Expression): Interval {
 }
 
 /** Returns the length of an interval without months, in the units of a time with these fraction digits. */
-function unitsIn({ days, micros }: Interval, digits: number): number {
+function intervalInTimeUnits({ days, micros }: Interval, digits: number): number {
   return days * DAY_SECONDS * 10 ** digits + (micros * 10 ** digits) / MICROS_PER_SECOND;
 }
 
-function difference(left: Term, right: Term): Term | undefined {
+function difference(left: CompiledTerm, right: CompiledTerm): CompiledTerm | undefined {
   return exactTerm(`${left.code} - ${right.code}`, INT, true, [
     left.least - right.greatest,
     left.greatest - right.least,
   ]);
 }
 
-function sum(context: TermContext, call: CallExpression): Term | undefined {
+function compileDateAdd(context: TermContext, call: CallExpression): CompiledTerm | undefined {
   const { name, args, type } = call;
   const { writer, effects } = context;
   if (type.class !== 'datetime') return undefined;
   const digits = type.scale;
-  const start = divisible(withDigits(localOperand(context, args[0]!), digits));
+  const start = withExactDivisionBounds(withDigits(localTimeOperand(context, args[0]!), digits));
   const amount = start && context.operand(args[1]!);
   if (start === undefined || (amount?.form.kind !== 'int' && amount?.form.kind !== 'decimal')) return undefined;
   const unit = unitOf(context, args[2]!);
   const scale = amount.form.kind === 'decimal' ? amount.form.scale : 0;
-  const factor = (DATE_SUM_SIGNS[name]! * (unit.months || unitsIn(unit, digits))) / 10 ** scale;
+  const factor = (DATE_ADD_SIGNS[name]! * (unit.months || intervalInTimeUnits(unit, digits))) / 10 ** scale;
   const step = exactTerm(
     `${amount.code} * ${factor}`,
     INT,
@@ -68,31 +76,33 @@ function sum(context: TermContext, call: CallExpression): Term | undefined {
     rangeOf(amount).map((bound) => bound * factor),
   );
   if (step === undefined || !Number.isInteger(factor) || magnitudeOf(step) > MAX_DIVIDEND / 2) return undefined;
-  const add = (term: Term): Term => {
-    const epoch = epochOf(writer, term);
+  const add = (term: CompiledTerm): CompiledTerm => {
+    const epoch = packedTimeToEpoch(writer, term);
     const reach = unit.months === 0 ? 1 : DAYS * unitsPerDay(digits);
     const least = epoch.least + Math.min(0, step.least) * reach;
     const greatest = epoch.greatest + Math.max(0, step.greatest) * reach;
-    const end = packedOf(writer, { ...epoch, code: `${epoch.code} + ${step.code}`, least, greatest }, digits);
+    const end = epochToPackedTime(writer, { ...epoch, code: `${epoch.code} + ${step.code}`, least, greatest }, digits);
     const code =
       unit.months === 0 ? end.code : callCode(writer, plusMonths, term.code, step.code, calendarArguments(digits));
     return type.name === 'date' ? dateOf({ ...end, code }) : { ...end, code };
   };
-  const result = divisible(add(start));
+  const result = withExactDivisionBounds(add(start));
   if (result === undefined || (dateOf(result).least > 0 && dateOf(result).greatest < MAX_DATE)) return result;
   if (context.effects !== effects) return undefined;
   // The row engine warns about a sum that is out of range.
   context.effects++;
-  return orRowEngine(context, call, start, result, (term) => add(term).code);
+  return withInterpreterFallback(context, call, start, result, (term) => add(term).code);
 }
 
-function timestampDifference(context: TermContext, { args }: CallExpression): Term | undefined {
+function timestampDifference(context: TermContext, { args }: CallExpression): CompiledTerm | undefined {
   const { writer } = context;
   const digits = Math.max(args[1]!.type.scale, args[2]!.type.scale);
-  const [from, to] = args.slice(1).map((arg) => divisible(withDigits(localOperand(context, arg), digits)));
+  const [from, to] = args
+    .slice(1)
+    .map((arg) => withExactDivisionBounds(withDigits(localTimeOperand(context, arg), digits)));
   if (from === undefined || to === undefined || args[0]!.kind !== 'constant') return undefined;
   const unit = unitOf(context, args[0]!);
-  const elapsed = difference(epochOf(writer, to), epochOf(writer, from));
+  const elapsed = difference(packedTimeToEpoch(writer, to), packedTimeToEpoch(writer, from));
   if (elapsed === undefined || magnitudeOf(elapsed) > MAX_DIVIDEND) return undefined;
   if (unit.months > 0) {
     const months = callCode(writer, monthsBetween, from.code, to.code, calendarArguments(digits));
@@ -100,7 +110,7 @@ function timestampDifference(context: TermContext, { args }: CallExpression): Te
     return exactTerm(`Math.trunc(${months} / ${unit.months}) + 0`, INT, true, [-most, most]);
   }
   if (unit.micros === 1) {
-    const factor = MICROS_PER_SECOND / 10 ** digitsOf(from);
+    const factor = MICROS_PER_SECOND / 10 ** fractionDigitsOf(from);
     return exactTerm(
       `${elapsed.code} * ${factor}`,
       INT,
@@ -108,7 +118,7 @@ function timestampDifference(context: TermContext, { args }: CallExpression): Te
       rangeOf(elapsed).map((bound) => bound * factor),
     );
   }
-  const divisor = unitsIn(unit, digits);
+  const divisor = intervalInTimeUnits(unit, digits);
   const bounds = rangeOf(elapsed).map((bound) => Math.trunc(bound / divisor) + 0);
   return exactTerm(`Math.trunc(${elapsed.code} / ${divisor}) + 0`, INT, true, bounds);
 }

@@ -8,16 +8,16 @@ const CACHED_DAYS = 1 << 15;
 /** Other entries of the cache are an offset plus a day, which is positive. */
 const [UNKNOWN, NEAR_TRANSITION] = [0, -1];
 
-const known = new WeakMap<TimeZone, ZoneOffsets>();
+const offsetsByZone = new WeakMap<TimeZone, ZoneOffsets>();
 
 /** The arguments of all methods are whole seconds since the epoch, or NaN. */
 export class ZoneOffsets {
   readonly #zone: TimeZone;
-  readonly #days = new Int32Array(CACHED_DAYS);
+  readonly #cachedOffsetsByDay = new Int32Array(CACHED_DAYS);
 
   static of(zone: TimeZone): ZoneOffsets {
-    const offsets = known.get(zone) ?? new ZoneOffsets(zone);
-    known.set(zone, offsets);
+    const offsets = offsetsByZone.get(zone) ?? new ZoneOffsets(zone);
+    offsetsByZone.set(zone, offsets);
     return offsets;
   }
 
@@ -49,14 +49,14 @@ export class ZoneOffsets {
   #entryAt(seconds: number): number {
     if (!(seconds >= 0 && seconds < CACHED_DAYS * DAY_SECONDS)) return NEAR_TRANSITION;
     const day = (seconds / DAY_SECONDS) | 0;
-    if (this.#days[day] === UNKNOWN) this.#cache(day);
-    return this.#days[day]!;
+    if (this.#cachedOffsetsByDay[day] === UNKNOWN) this.#cacheDayOffset(day);
+    return this.#cachedOffsetsByDay[day]!;
   }
 
   /** The neighbouring days are included, so that an entry holds for both the UTC day and the local one. */
-  #cache(day: number): void {
+  #cacheDayOffset(day: number): void {
     const offset = this.#zone.offsetSecondsAt((day - 1) * MICROS_PER_DAY);
     const isSteady = offset === this.#zone.offsetSecondsAt((day + 2) * MICROS_PER_DAY);
-    this.#days[day] = isSteady ? offset + DAY_SECONDS : NEAR_TRANSITION;
+    this.#cachedOffsetsByDay[day] = isSteady ? offset + DAY_SECONDS : NEAR_TRANSITION;
   }
 }

@@ -7,13 +7,13 @@ import { limbCountOf } from '../../storage/limbs.ts';
 import type { NumberForm } from '../../storage/number-form.ts';
 import { NO_ID } from '../form.ts';
 import type { KernelWriter } from '../kernel.ts';
-import { isName, isNull, rangeOf, type Term, temporary } from '../terms/term-code.ts';
-import { type WideList, WidePool, type WideShape } from './wide-pool.ts';
+import { type CompiledTerm, isNull, isVariableName, rangeOf, temporary } from '../terms/term-code.ts';
+import { type WideNumberLayout, type WideNumberList, WidePool } from './wide-pool.ts';
 
-export const LIMB = 2 ** 32;
+export const LIMB_BASE = 2 ** 32;
 /** Two limbs of this size can still be added exactly. */
 const MAX_LIMB = 2 ** 51;
-const HALF = 2 ** 16;
+const HALF_LIMB_BASE = 2 ** 16;
 
 export interface Limb {
   readonly code: string;
@@ -21,7 +21,7 @@ export interface Limb {
   readonly greatest: number;
 }
 
-export interface Wide {
+export interface WideNumberTerm {
   /** Expressions that must be evaluated once, in order, before the limbs and `isNull`. */
   readonly setup: readonly string[];
   /** Least significant first. Their code can be repeated, and means nothing if the value is NULL. */
@@ -32,17 +32,17 @@ export interface Wide {
 
 const ZERO: Limb = { code: '0', least: 0, greatest: 0 };
 
-export function sizeOf({ least, greatest }: Limb): number {
+export function limbMagnitude({ least, greatest }: Limb): number {
   return Math.max(-least, greatest);
 }
 
 /** Returns code that evaluates the setup of `wide` and then `code`. */
-export function after({ setup }: Wide, code: string): string {
+export function after({ setup }: WideNumberTerm, code: string): string {
   return `(${[...setup, code].join(', ')})`;
 }
 
 /** Generates the setup as statements, so that the limbs can be used in the rest of the loop. */
-export function evaluated(writer: KernelWriter, wide: Wide): Wide {
+export function emitSetupStatements(writer: KernelWriter, wide: WideNumberTerm): WideNumberTerm {
   for (const step of wide.setup) writer.line(`${step};`);
   return { ...wide, setup: [] };
 }
@@ -53,9 +53,9 @@ export function eitherNull(one: string, other: string): string {
 }
 
 /** Returns undefined unless the term is an integer or an id in a list of wide numbers. */
-export function wideOfTerm(writer: KernelWriter, term: Term): Wide | undefined {
+export function wideOfTerm(writer: KernelWriter, term: CompiledTerm): WideNumberTerm | undefined {
   const { form } = term;
-  const code = isName(term.code) ? term.code : temporary(writer);
+  const code = isVariableName(term.code) ? term.code : temporary(writer);
   const common = { setup: code === term.code ? [] : [`${code} = ${term.code}`], isNull: isNull({ ...term, code }) };
   if (form.kind === 'real' || form.kind === 'instant') return undefined;
   if (form.kind !== 'id') {
@@ -70,13 +70,17 @@ export function wideOfTerm(writer: KernelWriter, term: Term): Wide | undefined {
 /** Interprets the lowest 32 bits of each of `words` as a limb in two's complement. */
 export function limbsOfWords(words: readonly string[], top: { topLeast: number; topGreatest: number }): Limb[] {
   return words.map((word, k) => {
-    if (k < words.length - 1) return { code: `(${word} >>> 0)`, least: 0, greatest: LIMB - 1 };
+    if (k < words.length - 1) return { code: `(${word} >>> 0)`, least: 0, greatest: LIMB_BASE - 1 };
     return { code: `(${word} ${top.topLeast < 0 ? '| 0' : '>>> 0'})`, least: top.topLeast, greatest: top.topGreatest };
   });
 }
 
 /** `name` returns the code for the value of a limb, so that the loop's text need not contain it. */
-export function wideOfInteger(integer: bigint, form: NumberForm, name: (limb: number, k: number) => string): Wide {
+export function wideOfInteger(
+  integer: bigint,
+  form: NumberForm,
+  name: (limb: number, k: number) => string,
+): WideNumberTerm {
   const count = Number.isSafeInteger(Number(integer)) ? 1 : limbCountOf(integer);
   const limbs = Array.from({ length: count }, (_, k) => {
     const shifted = integer >> BigInt(32 * k);
@@ -87,11 +91,11 @@ export function wideOfInteger(integer: bigint, form: NumberForm, name: (limb: nu
 }
 
 /** Collects the assignments of one operation. */
-class Steps {
+class AssignmentList {
   readonly #writer: KernelWriter;
   readonly setup: string[];
 
-  constructor(writer: KernelWriter, ...operands: readonly Wide[]) {
+  constructor(writer: KernelWriter, ...operands: readonly WideNumberTerm[]) {
     this.#writer = writer;
     this.setup = operands.flatMap(({ setup }) => setup);
   }
@@ -130,9 +134,10 @@ class Steps {
     const carried: Limb[] = [];
     for (let k = 0, rest = ZERO; ; k++) {
       const limb = this.add(limbs[k] ?? ZERO, rest);
-      const fits = limb.least >= 0 ? limb.greatest < LIMB : limb.least >= -LIMB / 2 && limb.greatest < LIMB / 2;
+      const fits =
+        limb.least >= 0 ? limb.greatest < LIMB_BASE : limb.least >= -LIMB_BASE / 2 && limb.greatest < LIMB_BASE / 2;
       if (fits && k + 1 >= Math.max(count, limbs.length)) return [...carried, limb];
-      const [low, high] = this.split(limb, LIMB);
+      const [low, high] = this.split(limb, LIMB_BASE);
       carried.push(low);
       rest = high;
     }
@@ -140,23 +145,23 @@ class Steps {
 
   /** Propagates the carries if a limb is larger than `most`. */
   within(limbs: readonly Limb[], most: number): readonly Limb[] {
-    return limbs.some((limb) => sizeOf(limb) > most) ? this.carry(limbs) : limbs;
+    return limbs.some((limb) => limbMagnitude(limb) > most) ? this.carry(limbs) : limbs;
   }
 }
 
 /** Returns the value in two's complement with at least `count` limbs, so that equal values have equal limbs. */
-export function normalized(writer: KernelWriter, wide: Wide, count = 1): Wide {
-  const steps = new Steps(writer, wide);
+export function normalizeLimbs(writer: KernelWriter, wide: WideNumberTerm, count = 1): WideNumberTerm {
+  const steps = new AssignmentList(writer, wide);
   const limbs = steps.carry(wide.limbs, count);
   return { ...wide, setup: steps.setup, limbs };
 }
 
 /** Returns the same value with limbs that are at most `most`, which is 2^32 or more. */
-export function withSmallLimbs(writer: KernelWriter, wide: Wide, most: number): Wide {
-  return wide.limbs.some((limb) => sizeOf(limb) > most) ? normalized(writer, wide) : wide;
+export function withSmallLimbs(writer: KernelWriter, wide: WideNumberTerm, most: number): WideNumberTerm {
+  return wide.limbs.some((limb) => limbMagnitude(limb) > most) ? normalizeLimbs(writer, wide) : wide;
 }
 
-export function negated(wide: Wide): Wide {
+export function negated(wide: WideNumberTerm): WideNumberTerm {
   const limbs = wide.limbs.map(({ code, least, greatest }) => ({
     code: `(0 - ${code})`,
     least: -greatest,
@@ -166,17 +171,22 @@ export function negated(wide: Wide): Wide {
 }
 
 /** Adds the integers. The result has the form of `one`. */
-export function sumOf(writer: KernelWriter, one: Wide, other: Wide): Wide {
-  const steps = new Steps(writer, one, other);
+export function sumOf(writer: KernelWriter, one: WideNumberTerm, other: WideNumberTerm): WideNumberTerm {
+  const steps = new AssignmentList(writer, one, other);
   const [a, b] = [steps.within(one.limbs, MAX_LIMB), steps.within(other.limbs, MAX_LIMB)];
   const limbs = Array.from({ length: Math.max(a.length, b.length) }, (_, k) => steps.add(a[k] ?? ZERO, b[k] ?? ZERO));
   return { setup: steps.setup, limbs, isNull: eitherNull(one.isNull, other.isNull), form: one.form };
 }
 
 /** Multiplies the integers, by the schoolbook method with 16-bit digits if neither is small. */
-export function productOf(writer: KernelWriter, one: Wide, other: Wide, form: NumberForm): Wide {
-  const steps = new Steps(writer, one, other);
-  const result = (limbs: readonly Limb[]): Wide => ({
+export function productOf(
+  writer: KernelWriter,
+  one: WideNumberTerm,
+  other: WideNumberTerm,
+  form: NumberForm,
+): WideNumberTerm {
+  const steps = new AssignmentList(writer, one, other);
+  const result = (limbs: readonly Limb[]): WideNumberTerm => ({
     setup: steps.setup,
     limbs,
     isNull: eitherNull(one.isNull, other.isNull),
@@ -191,12 +201,12 @@ export function productOf(writer: KernelWriter, one: Wide, other: Wide, form: Nu
     [one, other],
     [other, one],
   ] as const) {
-    const most = MAX_LIMB / sizeOf(factor!);
-    if (more.length === 0 && most >= LIMB)
+    const most = MAX_LIMB / limbMagnitude(factor!);
+    if (more.length === 0 && most >= LIMB_BASE)
       return result(steps.within(large.limbs, most).map((limb) => steps.multiply(limb, factor!)));
   }
   const a = steps.carry(one.limbs);
-  const digits = steps.carry(other.limbs).flatMap((limb) => steps.split(limb, HALF));
+  const digits = steps.carry(other.limbs).flatMap((limb) => steps.split(limb, HALF_LIMB_BASE));
   // The products of even and of odd digits, by limb. The odd ones still lack a factor of 2^16.
   const sums: Limb[][] = [[], []];
   for (const [j, digit] of digits.entries()) {
@@ -206,15 +216,18 @@ export function productOf(writer: KernelWriter, one: Wide, other: Wide, form: Nu
   }
   const limbs = sums[0]!;
   for (const [k, odd] of sums[1]!.entries()) {
-    const [low, high] = steps.split(odd, HALF);
-    limbs[k] = steps.add(limbs[k]!, steps.multiply(low, { code: `${HALF}`, least: HALF, greatest: HALF }));
+    const [low, high] = steps.split(odd, HALF_LIMB_BASE);
+    limbs[k] = steps.add(
+      limbs[k]!,
+      steps.multiply(low, { code: `${HALF_LIMB_BASE}`, least: HALF_LIMB_BASE, greatest: HALF_LIMB_BASE }),
+    );
     if (high !== ZERO) limbs[k + 1] = steps.add(limbs[k + 1] ?? ZERO, high);
   }
   return result(limbs);
 }
 
 /** Returns a decimal at a scale that is not below its own. */
-export function atScale(writer: KernelWriter, wide: Wide, scale: number): Wide | undefined {
+export function atScale(writer: KernelWriter, wide: WideNumberTerm, scale: number): WideNumberTerm | undefined {
   if (wide.form.kind !== 'decimal' || wide.form.scale > scale) return undefined;
   if (wide.form.scale === scale) return wide;
   const factor = wideOfInteger(10n ** BigInt(scale - wide.form.scale), wide.form, (limb) => `${limb}`);
@@ -225,24 +238,24 @@ export function atScale(writer: KernelWriter, wide: Wide, scale: number): Wide |
  * Returns code for a double with the sign of the value, which is exact if the value is a safe integer. A partial result
  * is rounded only when it is so large that the remaining limbs cannot change its sign.
  */
-export function approximation({ limbs }: Pick<Wide, 'limbs'>): string {
-  return limbs.map(({ code }) => code).reduceRight((high, low) => `(${high} * ${LIMB} + ${low})`);
+export function doubleApproximationCode({ limbs }: Pick<WideNumberTerm, 'limbs'>): string {
+  return limbs.map(({ code }) => code).reduceRight((high, low) => `(${high} * ${LIMB_BASE} + ${low})`);
 }
 
 /** Returns approximate bounds of the value. */
-export function boundsOfWide({ limbs }: Wide): readonly [number, number] {
+export function boundsOfWide({ limbs }: WideNumberTerm): readonly [number, number] {
   const total = (bound: 'least' | 'greatest'): number =>
-    limbs.reduceRight((high, limb) => high * LIMB + limb[bound], 0);
+    limbs.reduceRight((high, limb) => high * LIMB_BASE + limb[bound], 0);
   return [total('least'), total('greatest')];
 }
 
 /** Returns the shape of a list that can hold the value, whose limbs must be normalized and at least two. */
-export function shapeOfWide({ form, limbs }: Wide): WideShape {
+export function shapeOfWide({ form, limbs }: WideNumberTerm): WideNumberLayout {
   return { form, limbCount: limbs.length, isUnsigned: limbs.at(-1)!.least >= 0 };
 }
 
 /** Returns a term that appends the value to a list of its shape. The list grows whenever the code is evaluated. */
-export function storedTerm(writer: KernelWriter, wide: Wide, list: WideList): Term {
+export function appendToListTerm(writer: KernelWriter, wide: WideNumberTerm, list: WideNumberList): CompiledTerm {
   const { limbs } = wide;
   list.topLeast = limbs.at(-1)!.least;
   list.topGreatest = limbs.at(-1)!.greatest;

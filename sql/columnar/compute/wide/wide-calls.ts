@@ -9,34 +9,34 @@ import {
 } from '../../../../engine/index.ts';
 import type { NumberForm } from '../../storage/number-form.ts';
 import type { KernelWriter } from '../kernel.ts';
-import { decimalDivision, unlessZero } from '../terms/numbers.ts';
+import { decimalDivision, guardZeroDivisor } from '../terms/numbers.ts';
 import { branchesOf, isSameForm, magnitudeOf, outOfRange, type TermContext, temporary } from '../terms/term-code.ts';
 import {
   after,
-  approximation,
   atScale,
   boundsOfWide,
-  LIMB,
+  doubleApproximationCode,
+  LIMB_BASE,
   type Limb,
   limbsOfWords,
   negated,
-  normalized,
+  normalizeLimbs,
   productOf,
   sumOf,
-  type Wide,
+  type WideNumberTerm,
 } from './limb-code.ts';
 import { LongDivision } from './long-division.ts';
 
 /** A result with more digits is left to the engine, which checks the limits of DECIMAL. */
 const MAX_MAGNITUDE = 1e64;
-const NO_LIMB: Limb = { code: '0', least: 0, greatest: 0 };
+const ZERO_LIMB: Limb = { code: '0', least: 0, greatest: 0 };
 
-export function wideCall(context: TermContext, call: CallExpression): Wide | undefined {
-  const wide = compute(context, call);
+export function compileWideNumberCall(context: TermContext, call: CallExpression): WideNumberTerm | undefined {
+  const wide = compileByFunctionName(context, call);
   return wide !== undefined && boundsOfWide(wide).every((bound) => Math.abs(bound) < MAX_MAGNITUDE) ? wide : undefined;
 }
 
-function compute(context: TermContext, call: CallExpression): Wide | undefined {
+function compileByFunctionName(context: TermContext, call: CallExpression): WideNumberTerm | undefined {
   const { name, args, type } = call;
   if (type.class !== 'int' && type.class !== 'decimal') return undefined;
   switch (name) {
@@ -44,39 +44,43 @@ function compute(context: TermContext, call: CallExpression): Wide | undefined {
     case '-':
     case '*':
     case 'unary -':
-      return inType(context.writer, arithmetic(context, call), type);
+      return fitToResultType(context.writer, compileArithmetic(context, call), type);
     case '/':
-      return quotient(context, call);
+      return compileDivision(context, call);
     case 'abs':
-      return inType(context.writer, absolute(context, args[0]!), type);
+      return fitToResultType(context.writer, compileAbs(context, args[0]!), type);
     case 'cast':
     case 'cast as':
     case 'to decimal':
-      return converted(context, call);
+      return compileCast(context, call);
     case 'if':
     case 'case':
     case 'coalesce':
     case 'ifnull':
     case 'nullif':
-      return choice(context, call);
+      return compileWideConditional(context, call);
     default:
       return undefined;
   }
 }
 
-function scaleOf({ form }: Wide): number {
+function scaleOf({ form }: WideNumberTerm): number {
   return form.kind === 'decimal' ? form.scale : 0;
 }
 
 /** Brings two numbers to one form, or returns undefined. */
-export function toCommonScale(writer: KernelWriter, one: Wide, other: Wide): readonly [Wide, Wide] | undefined {
+export function toCommonScale(
+  writer: KernelWriter,
+  one: WideNumberTerm,
+  other: WideNumberTerm,
+): readonly [WideNumberTerm, WideNumberTerm] | undefined {
   if (isSameForm(one.form, other.form)) return [one, other];
   const scale = Math.max(scaleOf(one), scaleOf(other));
   const [a, b] = [atScale(writer, one, scale), atScale(writer, other, scale)];
   return a && b && [a, b];
 }
 
-function arithmetic(context: TermContext, { name, args, type }: CallExpression): Wide | undefined {
+function compileArithmetic(context: TermContext, { name, args, type }: CallExpression): WideNumberTerm | undefined {
   const { writer } = context;
   const [left, right] = args.map((arg) => (arg.type.class === type.class ? context.tryWide(arg) : undefined));
   if (name === 'unary -') return left && negated(left);
@@ -91,35 +95,44 @@ function arithmetic(context: TermContext, { name, args, type }: CallExpression):
 }
 
 /** Gives a decimal the scale of its type, and checks that an integer fits its 64 bits. */
-function inType(writer: KernelWriter, wide: Wide | undefined, type: FieldType): Wide | undefined {
+function fitToResultType(
+  writer: KernelWriter,
+  wide: WideNumberTerm | undefined,
+  type: FieldType,
+): WideNumberTerm | undefined {
   if (wide === undefined) return undefined;
   if (type.class === 'decimal') return atScale(writer, wide, computedScaleOf(type));
-  const [least, end] = type.unsigned ? [0, LIMB] : [-LIMB / 2, LIMB / 2];
+  const [least, end] = type.unsigned ? [0, LIMB_BASE] : [-LIMB_BASE / 2, LIMB_BASE / 2];
   const [low, high] = boundsOfWide(wide);
   // The bounds are rounded, so they must be well inside the range.
-  if (low >= 0.99 * least * LIMB && high < 0.99 * end * LIMB) return wide;
-  const { setup, limbs, isNull } = normalized(writer, wide, 2);
+  if (low >= 0.99 * least * LIMB_BASE && high < 0.99 * end * LIMB_BASE) return wide;
+  const { setup, limbs, isNull } = normalizeLimbs(writer, wide, 2);
   const top = temporary(writer);
   const check = `${isNull} || (${top} >= ${least} && ${top} < ${end}) || ${outOfRange(writer)}`;
   return {
     ...wide,
-    setup: [...setup, `${top} = ${approximation({ limbs: limbs.slice(1) })}`, check],
+    setup: [...setup, `${top} = ${doubleApproximationCode({ limbs: limbs.slice(1) })}`, check],
     limbs: [limbs[0]!, { code: top, least, greatest: end - 1 }],
   };
 }
 
-function absolute(context: TermContext, arg: Expression): Wide | undefined {
+function compileAbs(context: TermContext, arg: Expression): WideNumberTerm | undefined {
   const { writer } = context;
   const wide = context.tryWide(arg);
   if (wide === undefined) return undefined;
   const sign = temporary(writer);
   const limbs = [{ code: sign, least: -1, greatest: 1 }];
-  const factor = { setup: [`${sign} = ${approximation(wide)} < 0 ? -1 : 1`], limbs, isNull: 'false', form: wide.form };
+  const factor = {
+    setup: [`${sign} = ${doubleApproximationCode(wide)} < 0 ? -1 : 1`],
+    limbs,
+    isNull: 'false',
+    form: wide.form,
+  };
   return productOf(writer, wide, factor, wide.form);
 }
 
 /** Compiles the division of two safe integers whose quotient keeps all the digits that were computed. */
-function quotient(context: TermContext, call: CallExpression): Wide | undefined {
+function compileDivision(context: TermContext, call: CallExpression): WideNumberTerm | undefined {
   const found = decimalDivision(context, call);
   if (found === undefined || found.shift < 0) return undefined;
   const { operands, digits, shift } = found;
@@ -128,13 +141,13 @@ function quotient(context: TermContext, call: CallExpression): Wide | undefined 
   const division = context.shared(call, 'division', () => new LongDivision(shift, magnitudeOf(operands[0])));
   const name = writer.constant(division, 'division', () => division);
   const outcome = temporary(writer);
-  const code = unlessZero(
+  const code = guardZeroDivisor(
     context,
     operands,
     (x, y) => `${x} === ${x} && ${y} === ${y} ? (${name}.divide(${x}, ${y}), 0) : NaN`,
   );
   const words = Array.from(division.limbs, (_, k) => `${name}.limbs[${k}]`);
-  const top = Math.ceil((magnitudeOf(operands[0]) * 10 ** shift) / LIMB ** (words.length - 1)) + 1;
+  const top = Math.ceil((magnitudeOf(operands[0]) * 10 ** shift) / LIMB_BASE ** (words.length - 1)) + 1;
   return {
     setup: [`${outcome} = ${code}`],
     limbs: limbsOfWords(words, { topLeast: -top, topGreatest: top }),
@@ -143,14 +156,14 @@ function quotient(context: TermContext, call: CallExpression): Wide | undefined 
   };
 }
 
-function converted(context: TermContext, { name, args: [value], type }: CallExpression): Wide | undefined {
+function compileCast(context: TermContext, { name, args: [value], type }: CallExpression): WideNumberTerm | undefined {
   const { class: from, name: fromName } = value!.type;
   const wide = (from === 'int' || from === 'decimal') && fromName !== 'bit' ? context.tryWide(value!) : undefined;
   if (wide === undefined) return undefined;
   if (type.class === 'int') {
     return from === 'int' && type.name !== 'year' && type.unsigned === value!.type.unsigned ? wide : undefined;
   }
-  const exact: Wide = { ...wide, form: { kind: 'decimal', scale: scaleOf(wide) } };
+  const exact: WideNumberTerm = { ...wide, form: { kind: 'decimal', scale: scaleOf(wide) } };
   if (name !== 'cast as') return exact;
   const scaled = type.unsigned ? undefined : atScale(context.writer, exact, type.scale);
   return scaled && boundsOfWide(scaled).every((bound) => Math.abs(bound) < 0.99 * 10 ** type.length)
@@ -159,12 +172,12 @@ function converted(context: TermContext, { name, args: [value], type }: CallExpr
 }
 
 /** Compiles IF, CASE and the like. Each branch is evaluated only if it is chosen, and assigns the same variables. */
-function choice(context: TermContext, call: CallExpression): Wide | undefined {
+function compileWideConditional(context: TermContext, call: CallExpression): WideNumberTerm | undefined {
   const { writer } = context;
   const { name, type } = call;
   const { conditions, results } = branchesOf(call);
   const form: NumberForm = type.class === 'int' ? { kind: 'int' } : { kind: 'decimal', scale: computedScaleOf(type) };
-  const none: Wide = { setup: [], limbs: [NO_LIMB], isNull: 'true', form };
+  const none: WideNumberTerm = { setup: [], limbs: [ZERO_LIMB], isNull: 'true', form };
   const branches = results.map((result) => {
     if (result.type.class !== type.class) return result.type.class === 'null' ? none : undefined;
     const wide = context.tryWide(result);
@@ -173,7 +186,7 @@ function choice(context: TermContext, call: CallExpression): Wide | undefined {
   if (!branches.every((branch) => branch !== undefined)) return undefined;
   if (name === 'nullif') branches.unshift(none);
   const limbs = Array.from({ length: Math.max(...branches.map((branch) => branch.limbs.length)) }, (_, k) => {
-    const all = branches.map((branch) => branch.limbs[k] ?? NO_LIMB);
+    const all = branches.map((branch) => branch.limbs[k] ?? ZERO_LIMB);
     return {
       code: temporary(writer),
       least: Math.min(...all.map(({ least }) => least)),
@@ -184,7 +197,7 @@ function choice(context: TermContext, call: CallExpression): Wide | undefined {
   const codes = branches.map((branch) =>
     after(
       branch,
-      [...limbs.map(({ code }, k) => `${code} = ${(branch.limbs[k] ?? NO_LIMB).code}`), branch.isNull].join(', '),
+      [...limbs.map(({ code }, k) => `${code} = ${(branch.limbs[k] ?? ZERO_LIMB).code}`), branch.isNull].join(', '),
     ),
   );
   const otherwise =

@@ -1,23 +1,23 @@
 /** Lists of exact numbers that may exceed 2^53, whose 32-bit limbs can be read without creating a bigint. */
 
 import type { ColumnInfo, Datum, MemoryTracker } from '../../../../engine/index.ts';
-import type { ColumnPart } from '../../storage/column.ts';
+import type { ColumnChunk } from '../../storage/column.ts';
 import { limbCountOf, readLimbs, writeLimbs } from '../../storage/limbs.ts';
 import { fromInteger, hasUnsignedLimbs, type NumberForm, numberFormOf, toInteger } from '../../storage/number-form.ts';
 import type { BlockView } from '../../storage/table-view.ts';
-import { BLOCK_IDS, type ColumnReader, ID_BITS, RECENT_BLOCKS, RecentBlocks } from '../column-reader.ts';
+import { CACHED_BLOCK_COUNT, type ColumnReader, ID_BITS, IDS_PER_BLOCK, RecentBlockCache } from '../column-reader.ts';
 import { NO_ID, type ValuePool } from '../form.ts';
 import type { KernelWriter } from '../kernel.ts';
 
 /** The limbs are in two's complement, least significant first. */
-export interface WideShape {
+export interface WideNumberLayout {
   readonly form: NumberForm;
   readonly limbCount: number;
   /** True if the last limb has no sign. */
   readonly isUnsigned: boolean;
 }
 
-export abstract class WidePool implements ValuePool, WideShape {
+export abstract class WidePool implements ValuePool, WideNumberLayout {
   readonly size = Number.POSITIVE_INFINITY;
   readonly form: NumberForm;
   readonly limbCount: number;
@@ -27,9 +27,9 @@ export abstract class WidePool implements ValuePool, WideShape {
   topGreatest: number;
   readonly #toValue: (integer: number | bigint) => Datum;
   readonly #limbs: Int32Array;
-  readonly #loaded = new WeakMap<KernelWriter, Map<string, readonly string[]>>();
+  readonly #loadedLimbVariables = new WeakMap<KernelWriter, Map<string, readonly string[]>>();
 
-  constructor({ form, limbCount, isUnsigned }: WideShape) {
+  constructor({ form, limbCount, isUnsigned }: WideNumberLayout) {
     this.form = form;
     this.limbCount = limbCount;
     this.isUnsigned = isUnsigned;
@@ -66,28 +66,28 @@ export abstract class WidePool implements ValuePool, WideShape {
 
   /** Records that the loop has the limbs of the id in the variable `id` at hand, and need not look them up. */
   setLoaded(writer: KernelWriter, id: string, limbs: readonly string[]): void {
-    this.#loaded.set(writer, (this.#loaded.get(writer) ?? new Map()).set(id, limbs));
+    this.#loadedLimbVariables.set(writer, (this.#loadedLimbVariables.get(writer) ?? new Map()).set(id, limbs));
   }
 
   /** Returns code for each limb of an id. The lowest 32 bits of each result count. */
   limbsOf(writer: KernelWriter, id: string): readonly string[] {
-    const loaded = this.#loaded.get(writer)?.get(id);
+    const loaded = this.#loadedLimbVariables.get(writer)?.get(id);
     if (loaded !== undefined) return loaded;
     const values = writer.constant(this, 'limbs', () => this);
     return Array.from({ length: this.limbCount }, (_, k) => `${values}.limb(${id}, ${k})`);
   }
 }
 
-const FIRST_VALUES = 256;
+const INITIAL_CAPACITY = 256;
 
 /** A growing list of wide numbers. */
-export class WideList extends WidePool {
+export class WideNumberList extends WidePool {
   /** The limbs of each value are adjacent. Adding a value may replace the array. */
   limbs: Int32Array = new Int32Array(0);
   count = 0;
   readonly #memory: MemoryTracker;
 
-  constructor(shape: WideShape, memory: MemoryTracker) {
+  constructor(shape: WideNumberLayout, memory: MemoryTracker) {
     super(shape);
     this.#memory = memory;
   }
@@ -106,7 +106,7 @@ export class WideList extends WidePool {
   /** Returns the id for one more value, whose limbs the caller writes. Throws error 1037 above the memory quota. */
   add(): number {
     if (this.count * this.limbCount === this.limbs.length) {
-      const length = Math.max(FIRST_VALUES * this.limbCount, 2 * this.limbs.length);
+      const length = Math.max(INITIAL_CAPACITY * this.limbCount, 2 * this.limbs.length);
       this.#memory.consume(4 * (length - this.limbs.length));
       const limbs = new Int32Array(length);
       limbs.set(this.limbs);
@@ -117,9 +117,9 @@ export class WideList extends WidePool {
 }
 
 /** A column in which some block has wide values. An id is the position of a row. */
-class WideColumn extends WidePool {
+class WideNumberColumn extends WidePool {
   readonly hasManyBlocks: boolean;
-  readonly #parts: RecentBlocks<ColumnPart | undefined>;
+  readonly #parts: RecentBlockCache<ColumnChunk | undefined>;
   /** The last block that was read and stores all limbs. */
   #lastBlock = -1;
   #lastLimbs: Int32Array = new Int32Array(0);
@@ -127,17 +127,17 @@ class WideColumn extends WidePool {
   /** The limbs of the default value, for blocks that are older than the column. */
   readonly missing: Int32Array;
 
-  constructor(shape: WideShape, column: ColumnInfo, blocks: readonly BlockView[], missing: number | bigint) {
+  constructor(shape: WideNumberLayout, column: ColumnInfo, blocks: readonly BlockView[], missing: number | bigint) {
     super(shape);
-    this.hasManyBlocks = blocks.length > RECENT_BLOCKS;
-    this.#parts = new RecentBlocks((block) => blocks[block]!.part(column.id));
+    this.hasManyBlocks = blocks.length > CACHED_BLOCK_COUNT;
+    this.#parts = new RecentBlockCache((block) => blocks[block]!.part(column.id));
     this.missing = new Int32Array(shape.limbCount);
     writeLimbs(missing, shape.limbCount, this.missing, 0, 1);
   }
 
   limb(id: number, k: number): number {
     if (id < 0) return 0;
-    const row = id & (BLOCK_IDS - 1);
+    const row = id & (IDS_PER_BLOCK - 1);
     if (id >>> ID_BITS === this.#lastBlock) return this.#lastLimbs[k * this.#lastStride + row]!;
     const part = this.#parts.get(id >>> ID_BITS);
     if (part?.kind === 'numbers') return Math.floor(part.values[row]! / 2 ** (32 * k)) | 0;
@@ -153,7 +153,7 @@ class WideColumn extends WidePool {
 }
 
 /** Returns undefined unless every block that has the column stores it as numbers or as limbs. */
-export function wideReader(column: ColumnInfo, blocks: readonly BlockView[]): ColumnReader | undefined {
+export function wideNumberReader(column: ColumnInfo, blocks: readonly BlockView[]): ColumnReader | undefined {
   const form = numberFormOf(column.type);
   const all = blocks.map((block) => block.summary(column.id));
   const parts = all.filter((part) => part?.kind === 'numbers' || part?.kind === 'wide');
@@ -164,7 +164,7 @@ export function wideReader(column: ColumnInfo, blocks: readonly BlockView[]): Co
   const isUnsigned = hasUnsignedLimbs(column.type);
   const counts = parts.map((part) => (part.kind === 'wide' ? part.limbCount : 2));
   const limbCount = form.kind === 'int' ? 2 : Math.max(limbCountOf(missing), ...counts);
-  const values = new WideColumn({ form, limbCount, isUnsigned }, column, blocks, missing);
+  const values = new WideNumberColumn({ form, limbCount, isUnsigned }, column, blocks, missing);
   // The bounds are rounded, and a NULL is stored as 0.
   const unit = 2 ** (32 * (limbCount - 1));
   const least = Math.min(0, Number(missing), ...parts.map((part) => part.least));
@@ -173,7 +173,7 @@ export function wideReader(column: ColumnInfo, blocks: readonly BlockView[]): Co
   values.topGreatest = Math.min(values.topGreatest, Math.floor(greatest / unit) + 1);
   const nullable = (parts.length < all.length && value === null) || parts.some(({ hasNulls }) => hasNulls);
   return {
-    shape: { form: { kind: 'id', values }, nullable, least: NO_ID, greatest: blocks.length * BLOCK_IDS },
+    shape: { form: { kind: 'id', values }, nullable, least: NO_ID, greatest: blocks.length * IDS_PER_BLOCK },
     inBlock: (block) => {
       const part = block.part(column.id);
       if (part?.kind !== 'numbers' && part?.kind !== 'wide') return { loading: 'missing' };

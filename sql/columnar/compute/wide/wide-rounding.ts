@@ -2,14 +2,14 @@
 
 import { canonicalInt, Decimal } from '../../../../engine/index.ts';
 import type { KernelWriter } from '../kernel.ts';
-import { callCode, exactTerm, type Term, withValues } from '../terms/term-code.ts';
-import { after, approximation, boundsOfWide, type Wide } from './limb-code.ts';
+import { type CompiledTerm, callCode, exactTerm, withValues } from '../terms/term-code.ts';
+import { after, boundsOfWide, doubleApproximationCode, type WideNumberTerm } from './limb-code.ts';
 
 /** This is far more than the relative error of a wide number as a double. */
-const TOLERANCE = 2 ** -44;
+const RELATIVE_ERROR_TOLERANCE = 2 ** -44;
 
 /** The exact methods, by the names that `Math` has for them. `round` rounds half away from zero. */
-const METHODS: Readonly<Record<string, (value: Decimal) => Decimal>> = {
+const ROUNDING_FUNCTIONS: Readonly<Record<string, (value: Decimal) => Decimal>> = {
   round: (value) => value.round(0),
   trunc: (value) => value.truncate(0),
   floor: (value) => value.floor(),
@@ -17,16 +17,25 @@ const METHODS: Readonly<Record<string, (value: Decimal) => Decimal>> = {
 };
 
 /** A double decides the result, unless it is too close to a number at which the result changes. */
-export function roundedWide(writer: KernelWriter, wide: Wide, scale: number, method: string): Term | undefined {
+export function roundedWide(
+  writer: KernelWriter,
+  wide: WideNumberTerm,
+  scale: number,
+  method: string,
+): CompiledTerm | undefined {
   if (wide.form.kind !== 'decimal' || wide.form.scale <= scale) return undefined;
   const dropped = wide.form.scale - scale;
-  const round = writer.constant(METHODS, method, () => METHODS[method]);
+  const round = writer.constant(ROUNDING_FUNCTIONS, method, () => ROUNDING_FUNCTIONS[method]);
   const exact = callCode(writer, roundLimbs, round, `${dropped}`, ...wide.limbs.map(({ code }) => code));
-  const code = withValues(writer, [`${approximation(wide)} / 1e${dropped}`], (x) => {
-    const [below, above] = [1 - TOLERANCE, 1 + TOLERANCE].map((factor) => `Math.${method}(${x} * ${factor})`);
+  const code = withValues(writer, [`${doubleApproximationCode(wide)} / 1e${dropped}`], (x) => {
+    const [below, above] = [1 - RELATIVE_ERROR_TOLERANCE, 1 + RELATIVE_ERROR_TOLERANCE].map(
+      (factor) => `Math.${method}(${x} * ${factor})`,
+    );
     return `${below} === ${above} ? ${below} + 0 : ${exact}`;
   });
-  const most = Math.ceil((Math.max(...boundsOfWide(wide).map(Math.abs)) / 10 ** dropped) * (1 + TOLERANCE));
+  const most = Math.ceil(
+    (Math.max(...boundsOfWide(wide).map(Math.abs)) / 10 ** dropped) * (1 + RELATIVE_ERROR_TOLERANCE),
+  );
   return exactTerm(after(wide, `${wide.isNull} ? NaN : ${code}`), { kind: 'decimal', scale }, wide.isNull !== 'false', [
     -most,
     most,

@@ -3,20 +3,20 @@
 import { Unsupported } from '../form.ts';
 import type { NumberColumn } from '../number-rows.ts';
 import type { ComputedColumn } from '../pipeline/buffers.ts';
-import type { Ranges } from './frames.ts';
+import type { PerRowRanges } from './frames.ts';
 
 /** A sum of doubles cannot slide, because that changes its rounding. Up to this many values are added again. */
 const MAX_REPEATED_ROWS = 64;
 
 /** Counts the values of each frame that are not NULL, or its rows if there is no column. */
-export function countsOver(column: ComputedColumn | undefined, { starts, ends }: Ranges): Int32Array {
+export function countsPerFrame(column: ComputedColumn | undefined, { starts, ends }: PerRowRanges): Int32Array {
   const counts = new Int32Array(starts.length);
   if (column === undefined || !column.shape.nullable) {
     for (let row = 0; row < counts.length; row++) counts[row] = Math.max(0, ends[row]! - starts[row]!);
     return counts;
   }
   const { values } = column;
-  const least = leastPresent(column);
+  const least = nonNullLowerBound(column);
   const before = new Int32Array(counts.length + 1);
   for (let row = 0; row < counts.length; row++) before[row + 1] = before[row]! + (values[row]! >= least ? 1 : 0);
   for (let row = 0; row < counts.length; row++) counts[row] = Math.max(0, before[ends[row]!]! - before[starts[row]!]!);
@@ -24,12 +24,12 @@ export function countsOver(column: ComputedColumn | undefined, { starts, ends }:
 }
 
 /** Returns a bound that every number reaches except NULL. */
-function leastPresent({ shape }: ComputedColumn): number {
+function nonNullLowerBound({ shape }: ComputedColumn): number {
   return shape.form.kind === 'id' ? 0 : Number.NEGATIVE_INFINITY;
 }
 
 /** Sums integers by adding the rows that enter the frame and subtracting those that leave it. */
-export function exactSums(values: NumberColumn, { starts, ends }: Ranges, counts: Int32Array): Float64Array {
+export function exactSums(values: NumberColumn, { starts, ends }: PerRowRanges, counts: Int32Array): Float64Array {
   const sums = new Float64Array(counts.length);
   let [from, to, sum, largest] = [0, 0, 0, 0];
   for (let row = 0; row < sums.length; row++) {
@@ -53,7 +53,7 @@ export function exactSums(values: NumberColumn, { starts, ends }: Ranges, counts
   return sums;
 }
 
-export function realSums(values: NumberColumn, { starts, ends }: Ranges, counts: Int32Array): Float64Array {
+export function realSums(values: NumberColumn, { starts, ends }: PerRowRanges, counts: Int32Array): Float64Array {
   const sums = new Float64Array(counts.length);
   let [from, to, sum] = [0, 0, 0];
   for (let row = 0; row < sums.length; row++) {
@@ -75,9 +75,9 @@ export function realSums(values: NumberColumn, { starts, ends }: Ranges, counts:
  * Returns the first row of each frame with the greatest value of `sign` × number, or −1. A monotonic queue holds the
  * rows that may still become that row.
  */
-export function extremeRows(column: ComputedColumn, { starts, ends }: Ranges, sign: 1 | -1): Int32Array {
+export function minMaxRowPerFrame(column: ComputedColumn, { starts, ends }: PerRowRanges, sign: 1 | -1): Int32Array {
   const { values } = column;
-  const least = leastPresent(column);
+  const least = nonNullLowerBound(column);
   const [found, queue] = [new Int32Array(starts.length), new Int32Array(starts.length)];
   let [head, tail, to] = [0, 0, 0];
   for (let row = 0; row < found.length; row++) {

@@ -19,13 +19,13 @@ export interface WindowKey extends ComputedColumn {
  * For each row, the first row of a range and the first row after it. They seldom decrease from one row to the next, but
  * an offset in months maps the last days of a long month to the same day.
  */
-export interface Ranges {
+export interface PerRowRanges {
   readonly starts: Int32Array;
   readonly ends: Int32Array;
 }
 
 /** Sets `changes[row]` to 1 where a key differs from that of the row before. */
-export function markChanges(keys: readonly WindowKey[], changes: Uint8Array): void {
+export function markKeyBoundaries(keys: readonly WindowKey[], changes: Uint8Array): void {
   for (const { shape, values, type } of keys) {
     const compare = shape.form.kind === 'id' ? nullsFirstOrder(shape.form.values, type) : undefined;
     for (let row = 1; row < changes.length; row++) {
@@ -38,7 +38,7 @@ export function markChanges(keys: readonly WindowKey[], changes: Uint8Array): vo
   }
 }
 
-export function rangesBetween(changes: Uint8Array): Ranges {
+export function rangesBetween(changes: Uint8Array): PerRowRanges {
   const count = changes.length;
   const [starts, ends] = [new Int32Array(count), new Int32Array(count)];
   for (let row = 1; row < count; row++) starts[row] = changes[row] === 1 ? row : starts[row - 1]!;
@@ -52,11 +52,11 @@ export function rangesBetween(changes: Uint8Array): Ranges {
 /** Returns each row's frame, which is empty if it does not start before its end. */
 export function framesOf(
   frame: WindowFrame | undefined,
-  partitions: Ranges,
-  peers: Ranges,
+  partitions: PerRowRanges,
+  peers: PerRowRanges,
   evaluation: EvaluationContext,
   rangeBoundary: (target: Expression, isEnd: boolean) => Int32Array,
-): Ranges {
+): PerRowRanges {
   if (frame === undefined) return { starts: partitions.starts, ends: peers.ends };
   const boundary = (bound: FrameBound, isEnd: boolean): Int32Array => {
     switch (bound.kind) {
@@ -65,12 +65,12 @@ export function framesOf(
       case 'unbounded-following':
         return partitions.ends;
       case 'current-row':
-        if (frame.unit === 'rows') return shifted(partitions, isEnd ? 1 : 0);
+        if (frame.unit === 'rows') return offsetFrameBounds(partitions, isEnd ? 1 : 0);
         return isEnd ? peers.ends : peers.starts;
       case 'rows': {
         const count = Number(compileExpression(bound.count).evaluateRow([], evaluation) ?? -1);
         if (!Number.isInteger(count) || count < 0) throw new Unsupported('the frame is invalid');
-        return shifted(partitions, bound.sign * count + (isEnd ? 1 : 0));
+        return offsetFrameBounds(partitions, bound.sign * count + (isEnd ? 1 : 0));
       }
       case 'range':
         return rangeBoundary(bound.target, isEnd);
@@ -79,7 +79,7 @@ export function framesOf(
   return { starts: boundary(frame.start, false), ends: boundary(frame.end, true) };
 }
 
-function shifted({ starts, ends }: Ranges, distance: number): Int32Array {
+function offsetFrameBounds({ starts, ends }: PerRowRanges, distance: number): Int32Array {
   const rows = new Int32Array(starts.length);
   for (let row = 0; row < rows.length; row++) rows[row] = Math.max(starts[row]!, Math.min(ends[row]!, row + distance));
   return rows;

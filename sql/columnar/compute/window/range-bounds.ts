@@ -1,9 +1,9 @@
 /** The bounds of RANGE frames with an offset, such as `INTERVAL 30 DAY PRECEDING`. */
 
-import { boxOf, comparableNumber, Unsupported } from '../form.ts';
+import { comparableNumber, Unsupported, valueDecoderFor } from '../form.ts';
 import type { NumberColumn } from '../number-rows.ts';
 import { isSameForm } from '../terms/term-code.ts';
-import type { Ranges, WindowKey } from './frames.ts';
+import type { PerRowRanges, WindowKey } from './frames.ts';
 
 export interface RangeBound {
   readonly key: WindowKey;
@@ -19,18 +19,18 @@ function comparableColumns({ key, target }: RangeBound, count: number): readonly
   if (form.kind === 'id') throw new Unsupported('the key of a RANGE frame has no numeric encoding');
   if (isSameForm(form, target.shape.form)) return [key.values, target.values];
   if (key.type.class !== target.type.class) return [doublesOf(key, count), doublesOf(target, count)];
-  const box = boxOf(target.shape.form);
+  const box = valueDecoderFor(target.shape.form);
   const numberOf = (number: number): number => comparableNumber(form, box(number)) ?? Number.NaN;
   return [key.values, Float64Array.from(target.values.subarray(0, count), numberOf)];
 }
 
 function doublesOf({ shape, values }: WindowKey, count: number): Float64Array {
-  const box = boxOf(shape.form);
+  const box = valueDecoderFor(shape.form);
   return Float64Array.from(values.subarray(0, count), (number) => Number(String(box(number))));
 }
 
 /** Returns the first row of each frame, or the first row after it. The frame of a NULL key is its peers. */
-export function rangeBoundaries(bound: RangeBound, partitions: Ranges, peers: Ranges): Int32Array {
+export function rangeBoundaries(bound: RangeBound, partitions: PerRowRanges, peers: PerRowRanges): Int32Array {
   const { descending, isEnd } = bound;
   const found = new Int32Array(partitions.starts.length);
   const [keys, targets] = comparableColumns(bound, found.length);

@@ -7,7 +7,7 @@ import { ExpectedError } from '../../../../base/index.ts';
 import { KERNEL_BYTES } from './kernel-bytes.ts';
 
 /** See kernels.wat. */
-interface Kernels {
+interface WasmDecodeKernels {
   unpack(words: number, lanes: number, width: number, base: number, to: number): void;
   accumulate(at: number, count: number): void;
   scale(at: number, count: number, factor: number, base: number): void;
@@ -23,35 +23,35 @@ interface Kernels {
 declare const WebAssembly: {
   readonly Memory: new (size: { initial: number }) => { readonly buffer: ArrayBuffer };
   readonly Module: new (bytes: Uint8Array) => object;
-  readonly Instance: new (module: object, imports: object) => { readonly exports: Kernels };
+  readonly Instance: new (module: object, imports: object) => { readonly exports: WasmDecodeKernels };
 };
 
-const PAGE_BYTES = 65_536;
-const FIRST_BYTES = 16 << 20;
+const WASM_PAGE_BYTES = 65_536;
+const INITIAL_WORKSPACE_BYTES = 16 << 20;
 /** A workspace that has grown beyond this is replaced before the next chunk. */
-const KEPT_BYTES = 128 << 20;
+const MAX_RETAINED_WORKSPACE_BYTES = 128 << 20;
 /** The kernels may touch this many bytes after an array. */
-const SLACK_BYTES = 256;
+const OVERRUN_PADDING_BYTES = 256;
 
 const [PRIME_1, PRIME_2, PRIME_3, PRIME_4, PRIME_5] = [0x9e3779b1, 0x85ebca77, 0xc2b2ae3d, 0x27d4eb2f, 0x165667b1];
-const STRIPE_BYTES = 16;
+const CHECKSUM_STRIPE_BYTES = 16;
 
-interface Workspace {
-  readonly kernels: Kernels;
+interface WasmWorkspace {
+  readonly kernels: WasmDecodeKernels;
   readonly bytes: Uint8Array;
   readonly words: Int32Array;
 }
 
 let compiled: object | undefined;
-let workspace: Workspace | undefined;
+let workspace: WasmWorkspace | undefined;
 
 /** The memory is replaced instead of grown, because a detached buffer slows down all typed arrays of the thread. */
-function newWorkspace(size: number): Workspace {
+function newWorkspace(size: number): WasmWorkspace {
   if (new Uint8Array(Uint16Array.of(1).buffer)[0] !== 1 || typeof WebAssembly === 'undefined') {
     throw new ExpectedError('columnar replicas need WebAssembly on a little-endian processor');
   }
   compiled ??= new WebAssembly.Module(Buffer.from(KERNEL_BYTES, 'base64'));
-  const memory = new WebAssembly.Memory({ initial: Math.ceil(size / PAGE_BYTES) });
+  const memory = new WebAssembly.Memory({ initial: Math.ceil(size / WASM_PAGE_BYTES) });
   const { exports } = new WebAssembly.Instance(compiled, { workspace: { memory } });
   return { kernels: exports, bytes: new Uint8Array(memory.buffer), words: new Int32Array(memory.buffer) };
 }
@@ -62,14 +62,15 @@ function rotated(word: number, bits: number): number {
 
 export class ChunkReader {
   readonly #length: number;
-  #workspace: Workspace;
+  #workspace: WasmWorkspace;
   /** The next word of the chunk, which starts at address 0. */
-  #at = 0;
-  #free = 0;
+  #nextWordIndex = 0;
+  #nextFreeAddress = 0;
 
   /** The caller fills `input` with the chunk, whose length must be a multiple of 4. */
   constructor(length: number) {
-    if (workspace === undefined || workspace.bytes.length > KEPT_BYTES) workspace = newWorkspace(FIRST_BYTES);
+    if (workspace === undefined || workspace.bytes.length > MAX_RETAINED_WORKSPACE_BYTES)
+      workspace = newWorkspace(INITIAL_WORKSPACE_BYTES);
     this.#workspace = workspace;
     this.#length = length;
     this.allocate(length);
@@ -86,17 +87,17 @@ export class ChunkReader {
   }
 
   /** Like the views that this class returns, it is valid only until the next `allocate`. */
-  get kernels(): Kernels {
+  get kernels(): WasmDecodeKernels {
     return this.#workspace.kernels;
   }
 
   /** Returns the chunk's XXH32 with seed 0. Node's CRC-32 would take longer than decoding. */
   checksum(): number {
     const length = this.#length;
-    const striped = length - (length % STRIPE_BYTES);
+    const striped = length - (length % CHECKSUM_STRIPE_BYTES);
     let hash = PRIME_5;
     if (striped > 0) {
-      const state = this.allocate(STRIPE_BYTES);
+      const state = this.allocate(CHECKSUM_STRIPE_BYTES);
       const sums = this.integersAt(state, 4);
       sums.set([PRIME_1 + PRIME_2, PRIME_2, 0, -PRIME_1]);
       this.kernels.hashStripes(0, striped, state);
@@ -112,21 +113,21 @@ export class ChunkReader {
   }
 
   next(): number {
-    return this.#workspace.words[this.#at++]!;
+    return this.#workspace.words[this.#nextWordIndex++]!;
   }
 
   /** Skips words of the chunk, and returns their address. */
   take(words: number): number {
-    this.#at += words;
-    return 4 * (this.#at - words);
+    this.#nextWordIndex += words;
+    return 4 * (this.#nextWordIndex - words);
   }
 
   /** Returns the address of memory that is not cleared. */
   allocate(size: number): number {
-    const address = this.#free;
-    this.#free += Math.ceil(size / STRIPE_BYTES) * STRIPE_BYTES + SLACK_BYTES;
-    if (this.#free > this.#workspace.bytes.length) {
-      workspace = newWorkspace(this.#free + FIRST_BYTES);
+    const address = this.#nextFreeAddress;
+    this.#nextFreeAddress += Math.ceil(size / CHECKSUM_STRIPE_BYTES) * CHECKSUM_STRIPE_BYTES + OVERRUN_PADDING_BYTES;
+    if (this.#nextFreeAddress > this.#workspace.bytes.length) {
+      workspace = newWorkspace(this.#nextFreeAddress + INITIAL_WORKSPACE_BYTES);
       workspace.bytes.set(this.bytesAt(0, address));
       this.#workspace = workspace;
     }
@@ -135,7 +136,7 @@ export class ChunkReader {
 
   /** Frees the memory at `address`, and all that was allocated after it. */
   release(address: number): void {
-    this.#free = address;
+    this.#nextFreeAddress = address;
   }
 
   bytesAt(address: number, length: number): Uint8Array {

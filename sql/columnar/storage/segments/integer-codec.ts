@@ -5,24 +5,24 @@
  * Decoding speed comes before size, so an encoding that needs a second pass is chosen only if it saves much.
  */
 
-import { lanesOf, packBits, widthOf } from './bit-packing.ts';
+import { bitWidthOf, laneCountFor, packBits } from './bit-packing.ts';
 import type { ChunkReader } from './chunk-reader.ts';
 import type { WordWriter } from './word-writer.ts';
 
 /** Every value is the same. */
-const CONSTANT = 0;
+const CONSTANT_ENCODING = 0;
 /** Frame of reference and bit packing. */
-const PACKED = 1;
+const BIT_PACKED_ENCODING = 1;
 /** The first value, and the differences between neighbors. */
-const DELTA = 2;
+const DELTA_ENCODING = 2;
 /** Run-length encoding: the values and the lengths of the runs. */
-const RUNS = 3;
+const RUN_LENGTH_ENCODING = 3;
 /** The positions of the zeros, and the values without them. A NULL is stored as 0, which may be far from the rest. */
-const ZEROS = 4;
+const ZERO_SUPPRESSED_ENCODING = 4;
 /** The least value, a common factor of the distances from it, and the quotients. */
-const SCALED = 5;
+const COMMON_FACTOR_ENCODING = 5;
 
-const MAX_DEPTH = 3;
+const MAX_CASCADE_DEPTH = 3;
 /** Shorter arrays are only packed. */
 const MIN_CASCADE_VALUES = 64;
 /** A cascade is used if its estimated size is at most this share of the packed size. */
@@ -65,23 +65,23 @@ function statisticsOf(values: Int32Array): Statistics {
     previous = value;
     previousDelta = delta;
   }
-  return { least, greatest, zeros, leastNonZero, runs, deltaWidth: widthOf(greatestDelta - leastDelta), deltaRuns };
+  return { least, greatest, zeros, leastNonZero, runs, deltaWidth: bitWidthOf(greatestDelta - leastDelta), deltaRuns };
 }
 
 /** Estimates the bits for the gaps between `count` positions among `length`. */
-function gapBits(count: number, length: number): number {
-  return count * (widthOf(length / count) + 3);
+function estimatePositionGapBits(count: number, length: number): number {
+  return count * (bitWidthOf(length / count) + 3);
 }
 
 export function encodeIntegers(writer: WordWriter, values: Int32Array, depth = 0): void {
   const statistics = statisticsOf(values);
   const { least, greatest } = statistics;
-  const width = widthOf(greatest - least);
-  const mayCascade = values.length >= MIN_CASCADE_VALUES && depth < MAX_DEPTH;
-  if (width === 0) writer.put(CONSTANT, least);
+  const width = bitWidthOf(greatest - least);
+  const mayCascade = values.length >= MIN_CASCADE_VALUES && depth < MAX_CASCADE_DEPTH;
+  if (width === 0) writer.put(CONSTANT_ENCODING, least);
   else if (!mayCascade || !encodeCascade(writer, values, statistics, depth + 1)) {
-    writer.put(PACKED, least, width);
-    packBits(values, least, width, writer.reserve(lanesOf(values.length) * width));
+    writer.put(BIT_PACKED_ENCODING, least, width);
+    packBits(values, least, width, writer.reserve(laneCountFor(values.length) * width));
   }
 }
 
@@ -89,11 +89,12 @@ export function encodeIntegers(writer: WordWriter, values: Int32Array, depth = 0
 function encodeCascade(writer: WordWriter, values: Int32Array, statistics: Statistics, depth: number): boolean {
   const { length } = values;
   const { least, greatest, zeros, leastNonZero, runs, deltaWidth, deltaRuns } = statistics;
-  const width = widthOf(greatest - least);
+  const width = bitWidthOf(greatest - least);
   const packedBits = length * width;
-  const runBits = runs * width + gapBits(runs, length);
-  const deltaBits = Math.min(length * deltaWidth, deltaRuns * deltaWidth + gapBits(deltaRuns, length));
-  const zeroBits = least === 0 ? length * widthOf(greatest - leastNonZero) + gapBits(zeros, length) : Infinity;
+  const runBits = runs * width + estimatePositionGapBits(runs, length);
+  const deltaBits = Math.min(length * deltaWidth, deltaRuns * deltaWidth + estimatePositionGapBits(deltaRuns, length));
+  const zeroBits =
+    least === 0 ? length * bitWidthOf(greatest - leastNonZero) + estimatePositionGapBits(zeros, length) : Infinity;
   const fewest = Math.min(runBits, deltaBits, zeroBits);
   // Restoring zeros touches only their positions, so a smaller saving justifies it.
   const mostBits = fewest === zeroBits ? packedBits - 2 * length : packedBits * MAX_CASCADE_SIZE_RATIO;
@@ -104,8 +105,8 @@ function encodeCascade(writer: WordWriter, values: Int32Array, statistics: Stati
     return true;
   }
   const factor = commonFactor(values, least);
-  if (widthOf((greatest - least) / factor) > width * MAX_CASCADE_SIZE_RATIO) return false;
-  writer.put(SCALED, least, factor);
+  if (bitWidthOf((greatest - least) / factor) > width * MAX_CASCADE_SIZE_RATIO) return false;
+  writer.put(COMMON_FACTOR_ENCODING, least, factor);
   const quotients = new Int32Array(length);
   for (let i = 0; i < length; i++) quotients[i] = (values[i]! - least) / factor;
   encodeIntegers(writer, quotients, depth);
@@ -130,7 +131,7 @@ function deltasOf(values: Int32Array): Int32Array {
 }
 
 function encodeDeltas(writer: WordWriter, values: Int32Array, depth: number): void {
-  writer.put(DELTA, values[0]!);
+  writer.put(DELTA_ENCODING, values[0]!);
   encodeIntegers(writer, deltasOf(values), depth);
 }
 
@@ -141,7 +142,7 @@ function encodeRuns(writer: WordWriter, values: Int32Array, count: number, depth
     if (i === 0 || values[i] !== values[i - 1]) firsts[++run] = values[i]!;
     lengths[run]!++;
   }
-  writer.put(RUNS, count);
+  writer.put(RUN_LENGTH_ENCODING, count);
   encodeIntegers(writer, firsts, depth);
   encodeIntegers(writer, lengths, depth);
 }
@@ -153,7 +154,7 @@ function encodeZeros(writer: WordWriter, values: Int32Array, depth: number): voi
     if (values[i] !== 0) previous = values[i]!;
     others[i] = previous;
   }
-  writer.put(ZEROS);
+  writer.put(ZERO_SUPPRESSED_ENCODING);
   encodeIntegers(writer, others, depth);
   encodePositions(writer, values, 0);
 }
@@ -168,7 +169,7 @@ export function encodePositions(writer: WordWriter, values: Int32Array, wanted: 
     last = i;
   }
   writer.put(count);
-  encodeIntegers(writer, gaps.subarray(0, count), MAX_DEPTH - 1);
+  encodeIntegers(writer, gaps.subarray(0, count), MAX_CASCADE_DEPTH - 1);
 }
 
 /** Returns the address and the number of the gaps that `encodePositions` wrote. */
@@ -187,32 +188,32 @@ export function decodeIntegers(reader: ChunkReader, length: number): number {
 function decodeInto(reader: ChunkReader, length: number, to: number): void {
   const encoding = reader.next();
   switch (encoding) {
-    case CONSTANT:
+    case CONSTANT_ENCODING:
       reader.integersAt(to, length).fill(reader.next());
       return;
-    case PACKED: {
-      const [base, width, lanes] = [reader.next(), reader.next(), lanesOf(length)];
+    case BIT_PACKED_ENCODING: {
+      const [base, width, lanes] = [reader.next(), reader.next(), laneCountFor(length)];
       reader.kernels.unpack(reader.take(lanes * width), lanes, width, base, to);
       return;
     }
-    case DELTA:
+    case DELTA_ENCODING:
       reader.integersAt(to, 1)[0] = reader.next();
       decodeInto(reader, length - 1, to + 4);
       reader.kernels.accumulate(to, length);
       return;
-    case RUNS: {
+    case RUN_LENGTH_ENCODING: {
       const count = reader.next();
       const [values, lengths] = [decodeIntegers(reader, count), decodeIntegers(reader, count)];
       reader.kernels.expandRuns(values, lengths, count, to);
       return;
     }
-    case ZEROS: {
+    case ZERO_SUPPRESSED_ENCODING: {
       decodeInto(reader, length, to);
       const [gaps, count] = decodeGaps(reader);
       reader.kernels.clearAt(gaps, count, to);
       return;
     }
-    case SCALED: {
+    case COMMON_FACTOR_ENCODING: {
       const [least, factor] = [reader.next(), reader.next()];
       decodeInto(reader, length, to);
       reader.kernels.scale(to, length, factor, least);

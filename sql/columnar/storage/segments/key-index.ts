@@ -25,7 +25,7 @@ export interface StoredKeys {
   readonly directory: Extent;
 }
 
-interface Directory {
+interface PageDirectory {
   readonly lastKeys: KeyList;
   /** The offset, length and checksum of each page. */
   readonly extents: Int32Array;
@@ -148,7 +148,7 @@ export class KeyIndex {
   readonly #file: SegmentFile;
   readonly #stored: StoredKeys;
   readonly #access: SegmentAccess;
-  readonly #directory = new CacheSlot<Directory>();
+  readonly #directory = new CacheSlot<PageDirectory>();
   readonly #pages: CacheSlot<Page>[] = [];
 
   constructor(file: SegmentFile, stored: StoredKeys, access: SegmentAccess) {
@@ -194,7 +194,7 @@ export class KeyIndex {
     for (const slot of [this.#directory, ...this.#pages]) if (slot !== undefined) this.#access.cache.drop(slot);
   }
 
-  #readDirectory(): Directory {
+  #readDirectory(): PageDirectory {
     const { cache } = this.#access;
     const cached = cache.get(this.#directory);
     if (cached !== undefined) return cached;
@@ -205,7 +205,7 @@ export class KeyIndex {
     return cache.offer(this.#directory, { lastKeys, extents, bloom }, lastKeys.size + bloom.byteLength);
   }
 
-  #cachedPage(directory: Directory, number: number): Page {
+  #cachedPage(directory: PageDirectory, number: number): Page {
     const { cache } = this.#access;
     this.#pages[number] ??= new CacheSlot();
     const slot = this.#pages[number];
@@ -215,7 +215,7 @@ export class KeyIndex {
     return cache.offer(slot, page, page.keys.size + page.rows.byteLength);
   }
 
-  #readPage({ extents }: Directory, number: number): Page {
+  #readPage({ extents }: PageDirectory, number: number): Page {
     const at = 3 * number;
     const extent = { offset: extents[at]!, length: extents[at + 1]!, checksum: extents[at + 2]! };
     const reader = readChunk(this.#file, extent, this.#access);

@@ -10,12 +10,12 @@ const MIN_EMITTED_MATCH = 6;
 const MAX_DISTANCE = 0xffff;
 /** The format ends with at least 5 literals, and no match starts in the last 12 bytes. */
 const LAST_LITERALS = 5;
-const LAST_UNMATCHED = 12;
+const TAIL_BYTES_WITHOUT_MATCH = 12;
 /** A length in the token with this value continues in further bytes. */
 const EXTENDED_LENGTH = 15;
 const MAX_HASH_BITS = 16;
 /** After 2^SKIP_BITS positions without a match, the compressor takes larger steps. */
-const SKIP_BITS = 6;
+const SKIP_ACCELERATION_BITS = 6;
 /** The most that incompressible input grows by, apart from its length bytes. */
 const OVERHEAD_BYTES = 16;
 
@@ -27,7 +27,7 @@ export function compress(input: Uint8Array): Uint8Array {
   const recent = new Int32Array(2 ** (32 - hashShift));
   let written = 0;
   let anchor = 0;
-  for (let at = 1; at < length - LAST_UNMATCHED; ) {
+  for (let at = 1; at < length - TAIL_BYTES_WITHOUT_MATCH; ) {
     const word = words.getInt32(at, true);
     const next = words.getUint16(at + MIN_MATCH, true);
     const slot = (Math.imul(word, 0x9e3779b1) + Math.imul(next, 0x85ebca6b)) >>> hashShift;
@@ -35,7 +35,7 @@ export function compress(input: Uint8Array): Uint8Array {
     recent[slot] = at;
     const isMatch = words.getInt32(match, true) === word && words.getUint16(match + MIN_MATCH, true) === next;
     if (!isMatch || at - match > MAX_DISTANCE) {
-      at += 1 + ((at - anchor) >>> SKIP_BITS);
+      at += 1 + ((at - anchor) >>> SKIP_ACCELERATION_BITS);
       continue;
     }
     const distance = at - match;

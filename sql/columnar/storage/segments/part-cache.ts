@@ -8,9 +8,9 @@
 
 const KILOBYTE = 1024;
 /** The maximum number of caches that share a budget. */
-export const MAX_CACHES = 257;
+export const MAX_CACHES_PER_BUDGET = 257;
 /** The approximate size of the objects around a cached value. */
-const ENTRY_BYTES = 400;
+const ENTRY_OVERHEAD_BYTES = 400;
 
 /** A memory limit, and counters that are shared between threads. It can be posted to a thread. */
 export interface CacheBudget {
@@ -22,7 +22,7 @@ export interface CacheBudget {
 }
 
 export function cacheBudget(limitBytes: number, cacheBytes = limitBytes): CacheBudget {
-  return { limitBytes, cacheBytes, kilobytes: new Int32Array(sharedMemory(8 * MAX_CACHES)) };
+  return { limitBytes, cacheBytes, kilobytes: new Int32Array(sharedMemory(8 * MAX_CACHES_PER_BUDGET)) };
 }
 
 /** Returns memory that is not copied when it is posted to a thread, where the runtime has that. */
@@ -53,18 +53,18 @@ function unlink(slot: CacheSlot<unknown>): void {
   slot.newer = slot;
 }
 
-export class PartCache {
+export class DecodedChunkCache {
   readonly budget: CacheBudget;
-  readonly #index: number;
+  readonly #indexInBudget: number;
   /** Closes the ring of cached slots, between the most and the least recently used one. */
   readonly #ring = new CacheSlot<unknown>();
-  #clock = 0;
+  #accessCounter = 0;
   #bytes = 0;
 
   /** `index` is below MAX_CACHES, and differs among the caches of a budget. The replicas' owner has 0. */
   constructor(budget: CacheBudget, index = 0) {
     this.budget = budget;
-    this.#index = index;
+    this.#indexInBudget = index;
   }
 
   get bytes(): number {
@@ -72,10 +72,10 @@ export class PartCache {
   }
 
   get<T>(slot: CacheSlot<T>): T | undefined {
-    if (slot.value !== undefined && slot.lastUse !== this.#clock) {
+    if (slot.value !== undefined && slot.lastUse !== this.#accessCounter) {
       unlink(slot);
       this.#append(slot);
-      slot.lastUse = ++this.#clock;
+      slot.lastUse = ++this.#accessCounter;
     }
     return slot.value;
   }
@@ -91,8 +91,8 @@ export class PartCache {
   offer<T>(slot: CacheSlot<T>, value: T, valueBytes: number): T {
     this.drop(slot);
     const previousUse = slot.lastUse;
-    slot.lastUse = ++this.#clock;
-    const bytes = Math.ceil(valueBytes) + ENTRY_BYTES;
+    slot.lastUse = ++this.#accessCounter;
+    const bytes = Math.ceil(valueBytes) + ENTRY_OVERHEAD_BYTES;
     const room = this.trim();
     if (bytes > room) return value;
     while (this.#bytes + bytes > room) {
@@ -103,7 +103,7 @@ export class PartCache {
     slot.value = value;
     slot.bytes = bytes;
     this.#append(slot);
-    this.#count(bytes);
+    this.#addUsedBytes(bytes);
     return value;
   }
 
@@ -111,12 +111,12 @@ export class PartCache {
     if (slot.newer === slot) return;
     unlink(slot);
     slot.value = undefined;
-    this.#count(-slot.bytes);
+    this.#addUsedBytes(-slot.bytes);
   }
 
   /** Reports the memory that this thread holds outside the cache, and evicts to make room for it. */
   setResident(bytes: number): void {
-    Atomics.store(this.budget.kilobytes, 2 * this.#index + 1, Math.ceil(bytes / KILOBYTE));
+    Atomics.store(this.budget.kilobytes, 2 * this.#indexInBudget + 1, Math.ceil(bytes / KILOBYTE));
     this.trim();
   }
 
@@ -136,9 +136,9 @@ export class PartCache {
     let resident = 0;
     let others = 0;
     let caches = 1;
-    for (let index = 0; index < MAX_CACHES; index++) {
+    for (let index = 0; index < MAX_CACHES_PER_BUDGET; index++) {
       resident += kilobytes[2 * index + 1]!;
-      if (index === this.#index || kilobytes[2 * index] === 0) continue;
+      if (index === this.#indexInBudget || kilobytes[2 * index] === 0) continue;
       others += kilobytes[2 * index]!;
       caches++;
     }
@@ -146,8 +146,8 @@ export class PartCache {
     return Math.min(cacheBytes, Math.max(0, free / caches, free - others * KILOBYTE));
   }
 
-  #count(bytes: number): void {
+  #addUsedBytes(bytes: number): void {
     this.#bytes += bytes;
-    Atomics.store(this.budget.kilobytes, 2 * this.#index, Math.ceil(this.#bytes / KILOBYTE));
+    Atomics.store(this.budget.kilobytes, 2 * this.#indexInBudget, Math.ceil(this.#bytes / KILOBYTE));
   }
 }

@@ -4,7 +4,7 @@
  */
 
 import type { Datum } from '../../../../engine/index.ts';
-import type { ColumnPart } from '../column.ts';
+import type { ColumnChunk } from '../column.ts';
 import type { Dictionary } from '../dictionary.ts';
 import { decodeArray, encodeArray, isStoredArray } from './array-codec.ts';
 import type { ChunkReader } from './chunk-reader.ts';
@@ -16,7 +16,7 @@ export interface ValueCodec {
   unpack(bytes: Uint8Array): Datum[];
 }
 
-export interface PartLayout {
+export interface ColumnChunkLayout {
   /** The fields of the part. Arrays and the dictionary are undefined here. */
   readonly fields: Readonly<Record<string, unknown>>;
   /** The names of the arrays, in the order in which they are stored. */
@@ -24,7 +24,7 @@ export interface PartLayout {
 }
 
 /** `part` must be trimmed to the rows of its block. */
-export function encodePart(writer: WordWriter, part: ColumnPart, codec: ValueCodec): PartLayout {
+export function encodeColumnChunk(writer: WordWriter, part: ColumnChunk, codec: ValueCodec): ColumnChunkLayout {
   const fields: Record<string, unknown> = { ...part };
   if (part.kind === 'values') fields['values'] = codec.pack(part.values);
   if (part.kind === 'codes') fields['dictionary'] = undefined;
@@ -38,15 +38,15 @@ export function encodePart(writer: WordWriter, part: ColumnPart, codec: ValueCod
   return { fields, arrays };
 }
 
-export function decodePart(
+export function decodeColumnChunk(
   reader: ChunkReader,
-  layout: PartLayout,
+  layout: ColumnChunkLayout,
   dictionary: Dictionary | undefined,
   codec: ValueCodec,
-): ColumnPart {
+): ColumnChunk {
   const fields = { ...layout.fields };
   for (const name of layout.arrays) fields[name] = decodeArray(reader);
   if (fields['kind'] === 'values') fields['values'] = codec.unpack(fields['values'] as Buffer);
   if (fields['kind'] === 'codes') fields['dictionary'] = dictionary;
-  return fields as unknown as ColumnPart;
+  return fields as unknown as ColumnChunk;
 }

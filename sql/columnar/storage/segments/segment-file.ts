@@ -6,7 +6,7 @@
 import type { Disk } from '../../../../base/index.ts';
 import { ColumnsUnavailable } from '../../../offload/failure.ts';
 import { ChunkReader } from './chunk-reader.ts';
-import type { PartCache } from './part-cache.ts';
+import type { DecodedChunkCache } from './part-cache.ts';
 import type { ValueCodec } from './part-codec.ts';
 import { WordWriter } from './word-writer.ts';
 
@@ -31,7 +31,7 @@ export interface SegmentFile {
 /** What a thread needs to read the segments of one replica. */
 export interface SegmentAccess {
   readonly disk: Pick<Disk, 'readRangeNow'>;
-  readonly cache: PartCache;
+  readonly cache: DecodedChunkCache;
   readonly values: ValueCodec;
   /** Called before SegmentDamaged is thrown. */
   damaged(reason: string): void;

@@ -1,25 +1,25 @@
 /** A segment: the immutable, compressed form of a block. Each column is read and decoded separately, on demand. */
 
 import { assert, type ColumnId, defined } from '../../../../base/index.ts';
-import type { ColumnPart } from '../column.ts';
+import type { ColumnChunk } from '../column.ts';
 import type { Dictionary } from '../dictionary.ts';
-import { type PartSummary, trimmedPart } from '../part-summary.ts';
-import { isWideHandle, type KeyList } from '../row-keys.ts';
-import type { BlockContents, ReadCounts } from '../table-view.ts';
+import { type ColumnChunkSummary, trimmedColumnChunk } from '../part-summary.ts';
+import { exceedsSafeInteger, type KeyList } from '../row-keys.ts';
+import type { BlockContents, ColumnReadCounts } from '../table-view.ts';
 import { decodeArray, encodeArray } from './array-codec.ts';
 import { KeyIndex, type StoredKeys, writeKeys } from './key-index.ts';
 import { CacheSlot } from './part-cache.ts';
-import { decodePart, encodePart, type PartLayout, type ValueCodec } from './part-codec.ts';
+import { type ColumnChunkLayout, decodeColumnChunk, encodeColumnChunk, type ValueCodec } from './part-codec.ts';
 import { ChunkWriter, type Extent, readChunk, type SegmentAccess, type SegmentFile } from './segment-file.ts';
 
 /** The approximate memory for the description of a segment, and of each of its columns. */
-const SEGMENT_BYTES = 1200;
-const COLUMN_BYTES = 700;
+const SEGMENT_METADATA_BYTES = 1200;
+const COLUMN_METADATA_BYTES = 700;
 
-interface StoredColumn extends Extent, PartLayout {
+interface StoredColumn extends Extent, ColumnChunkLayout {
   readonly id: ColumnId;
   /** A summary of dictionary codes lacks its dictionary here. */
-  readonly summary: PartSummary;
+  readonly summary: ColumnChunkSummary;
 }
 
 /** Everything about a segment that is known without reading its file. It is plain data. */
@@ -52,12 +52,12 @@ export class SegmentWriter {
     this.#codec = codec;
   }
 
-  addColumn(id: ColumnId, part: ColumnPart, summary: PartSummary): void {
-    const trimmed = trimmedPart(part, this.#length);
+  addColumn(id: ColumnId, part: ColumnChunk, summary: ColumnChunkSummary): void {
+    const trimmed = trimmedColumnChunk(part, this.#length);
     assert(rowCountOf(trimmed) === this.#length, 'a column has one value for each row of its segment');
-    let layout: PartLayout | undefined;
+    let layout: ColumnChunkLayout | undefined;
     const extent = this.#chunks.add((writer) => {
-      layout = encodePart(writer, trimmed, this.#codec);
+      layout = encodeColumnChunk(writer, trimmed, this.#codec);
     });
     const own = { ...summary, bytes: part.kind === 'values' ? summary.bytes : arrayBytes(trimmed) };
     const stored = own.kind === 'codes' ? { ...own, dictionary: undefined as never } : own;
@@ -78,7 +78,7 @@ export class SegmentWriter {
 }
 
 /** Encodes some columns of an open block. Its keys are included if `isLive` is given. */
-export function encodeContents(
+export function encodeOpenBlock(
   contents: BlockContents,
   columns: readonly ColumnId[],
   codec: ValueCodec,
@@ -90,21 +90,21 @@ export function encodeContents(
   return writer.finish(contents.added(), contents.lastAdded);
 }
 
-function rowCountOf(part: ColumnPart): number {
+function rowCountOf(part: ColumnChunk): number {
   if (part.kind === 'wide') return part.limbs.length / part.limbCount;
   return 'codes' in part ? part.codes.length : part.values.length;
 }
 
-function arrayBytes(part: ColumnPart): number {
+function arrayBytes(part: ColumnChunk): number {
   return Object.values(part).reduce<number>(
     (sum, field) => sum + (ArrayBuffer.isView(field) ? field.byteLength : 0),
     0,
   );
 }
 
-class ColumnSlot extends CacheSlot<ColumnPart> {
+class ColumnSlot extends CacheSlot<ColumnChunk> {
   readonly stored: StoredColumn;
-  summary: PartSummary | undefined;
+  summary: ColumnChunkSummary | undefined;
 
   constructor(stored: StoredColumn) {
     super();
@@ -139,7 +139,7 @@ export class Segment implements BlockContents {
 
   /** The approximate memory that the segment takes while nothing of it is cached. */
   get residentBytes(): number {
-    return SEGMENT_BYTES + this.#columns.size * COLUMN_BYTES;
+    return SEGMENT_METADATA_BYTES + this.#columns.size * COLUMN_METADATA_BYTES;
   }
 
   get columnIds(): readonly ColumnId[] {
@@ -152,10 +152,10 @@ export class Segment implements BlockContents {
 
   hasWideHandles(): boolean {
     const { least, greatest } = defined(this.footer.keys, 'the segment has its keys');
-    return isWideHandle(least) || isWideHandle(greatest);
+    return exceedsSafeInteger(least) || exceedsSafeInteger(greatest);
   }
 
-  summary(column: ColumnId): PartSummary | undefined {
+  summary(column: ColumnId): ColumnChunkSummary | undefined {
     const slot = this.#columns.get(column);
     if (slot === undefined) return undefined;
     const { summary } = slot.stored;
@@ -163,7 +163,7 @@ export class Segment implements BlockContents {
     return slot.summary;
   }
 
-  part(column: ColumnId, counts: ReadCounts = { hits: 0, misses: 0, bytes: 0 }): ColumnPart | undefined {
+  part(column: ColumnId, counts: ColumnReadCounts = { hits: 0, misses: 0, bytes: 0 }): ColumnChunk | undefined {
     const slot = this.#columns.get(column);
     if (slot === undefined) return undefined;
     const { cache } = this.#access;
@@ -179,19 +179,19 @@ export class Segment implements BlockContents {
   }
 
   /** Returns a column without changing the cache, for a merge. */
-  readOnce(column: ColumnId): ColumnPart | undefined {
+  readOnce(column: ColumnId): ColumnChunk | undefined {
     const slot = this.#columns.get(column);
     return slot && (slot.value ?? this.#decode(slot.stored));
   }
 
   /** Caches a column that has just been encoded, if there is room without an eviction. */
-  preload(column: ColumnId, part: ColumnPart, bytes: number): void {
+  preload(column: ColumnId, part: ColumnChunk, bytes: number): void {
     this.#access.cache.offer(this.#columns.get(column)!, part, bytes);
   }
 
-  #decode(stored: StoredColumn): ColumnPart {
+  #decode(stored: StoredColumn): ColumnChunk {
     const dictionary = stored.summary.kind === 'codes' ? this.#dictionaryOf(stored.id) : undefined;
-    const part = decodePart(readChunk(this.file, stored, this.#access), stored, dictionary, this.#access.values);
+    const part = decodeColumnChunk(readChunk(this.file, stored, this.#access), stored, dictionary, this.#access.values);
     // The checksum has been verified, so a mismatch is a bug and not damage.
     assert(rowCountOf(part) === this.length, 'a decoded column has one value for each row of its segment');
     return part;

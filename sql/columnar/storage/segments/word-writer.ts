@@ -1,9 +1,9 @@
 /** Sequential writing of 32-bit words, which is the unit of every encoding in a segment. */
 
-const FIRST_WORDS = 256;
+const INITIAL_WORD_CAPACITY = 256;
 
 export class WordWriter {
-  #words = new Int32Array(FIRST_WORDS);
+  #words = new Int32Array(INITIAL_WORD_CAPACITY);
   length = 0;
 
   /** Appends `count` zero words and returns them. They may be changed until the next call. */

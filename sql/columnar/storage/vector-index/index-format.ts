@@ -11,7 +11,7 @@ import type { ChunkWriter, Extent, SegmentFile } from '../segments/segment-file.
 /** An index of another format is built again. */
 export const VECTOR_INDEX_FORMAT = 1;
 /** The number of rows whose sign bits are interleaved. */
-export const GROUP_ROWS = 16;
+export const INTERLEAVED_GROUP_ROWS = 16;
 
 export interface IndexedColumn {
   readonly column: ColumnId;
@@ -34,7 +34,7 @@ export interface StoredVectorIndex extends IndexedColumn {
 /** The rows that are in no cluster: NULL vectors, and the two kinds of vectors without a point. */
 export type UnclusteredRows = Readonly<Record<'null' | 'undefined' | 'extreme', Int32Array>>;
 
-export interface Directory extends UnclusteredRows {
+export interface ClusterDirectory extends UnclusteredRows {
   readonly centroids: Float32Array;
   /** The length of each cluster's longest residual. */
   readonly radii: Float32Array;
@@ -43,7 +43,7 @@ export interface Directory extends UnclusteredRows {
 }
 
 /** ClusterScan reads this chunk in its stored form. */
-export interface SignChunk {
+export interface SignBitChunk {
   readonly rows: Int32Array;
   readonly squaredLengths: Float32Array;
   /** An inner product with a row's signs, times this factor, estimates the inner product with its residual. */
@@ -66,7 +66,7 @@ type ArrayType = Float32ArrayConstructor | Int32ArrayConstructor | Uint8ArrayCon
 /** The arrays of a chunk in their stored order. Each is stored as its size in bytes and its padded contents. */
 export type Layout<Chunk> = Readonly<Record<keyof Chunk, ArrayType>>;
 
-export const DIRECTORY: Layout<Directory> = {
+export const DIRECTORY_LAYOUT: Layout<ClusterDirectory> = {
   centroids: Float32Array,
   radii: Float32Array,
   extents: Int32Array,
@@ -74,14 +74,14 @@ export const DIRECTORY: Layout<Directory> = {
   undefined: Int32Array,
   extreme: Int32Array,
 };
-export const SIGN_CHUNK: Layout<SignChunk> = {
+export const SIGN_BIT_CHUNK_LAYOUT: Layout<SignBitChunk> = {
   rows: Int32Array,
   squaredLengths: Float32Array,
   factors: Float32Array,
   deviations: Float32Array,
   signs: Uint8Array,
 };
-export const CODE_CHUNK: Layout<CodeChunk> = {
+export const QUANTIZED_CHUNK_LAYOUT: Layout<CodeChunk> = {
   scales: Float32Array,
   codes: Int32Array,
   keyEnds: Int32Array,

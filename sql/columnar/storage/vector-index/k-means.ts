@@ -4,7 +4,7 @@ import type { Steps } from '../../../../base/index.ts';
 import { Centroids } from './kernels.ts';
 
 const ITERATIONS = 6;
-const POINTS_PER_STEP = 128;
+const POINTS_PER_YIELD = 128;
 
 /** Passes each point with its nearest centroid to `visit`. `pointAt` returns undefined for a position to skip. */
 export function* assignPoints(
@@ -13,9 +13,9 @@ export function* assignPoints(
   pointAt: (at: number) => Float32Array | undefined,
   visit: (point: Float32Array, cluster: number, at: number) => void,
 ): Steps<void> {
-  for (let from = 0; from < count; from += POINTS_PER_STEP) {
+  for (let from = 0; from < count; from += POINTS_PER_YIELD) {
     const loaded = new Centroids(centroids, width);
-    for (let at = from; at < Math.min(count, from + POINTS_PER_STEP); at++) {
+    for (let at = from; at < Math.min(count, from + POINTS_PER_YIELD); at++) {
       const point = pointAt(at);
       if (point !== undefined) visit(point, loaded.nearestTo(point), at);
     }

@@ -1,6 +1,6 @@
 /** Calls the loops of kernels.wat. They share one memory, so an object of this file is valid until the next one is made. */
 
-import { FLOAT_BYTES, lazyWorkspace, type Workspace } from '../../../../engine/index.ts';
+import { FLOAT_BYTES, lazyWasmWorkspace, type WasmWorkspace } from '../../../../engine/index.ts';
 import { KERNEL_BYTES } from './kernel-bytes.ts';
 
 interface Kernels {
@@ -22,22 +22,22 @@ interface Kernels {
   distanceToCode(size: number, code: number, scale: number): number;
 }
 
-const workspaceOf = lazyWorkspace<Kernels>(KERNEL_BYTES);
+const workspaceOf = lazyWasmWorkspace<Kernels>(KERNEL_BYTES);
 
 /** The kernels may write this far beyond an array. */
 const PADDING_BYTES = 64;
 
 /** Measures the distances from points to a set of centroids. */
 export class Centroids {
-  readonly #workspace: Workspace<Kernels>;
-  readonly #size: number;
+  readonly #workspace: WasmWorkspace<Kernels>;
+  readonly #vectorBytes: number;
   /** The addresses between which the distances are stored. */
   readonly #from: number;
   readonly #end: number;
 
   constructor(centroids: Float32Array, width: number) {
-    this.#size = width * FLOAT_BYTES;
-    this.#from = this.#size + centroids.byteLength;
+    this.#vectorBytes = width * FLOAT_BYTES;
+    this.#from = this.#vectorBytes + centroids.byteLength;
     this.#end = this.#from + centroids.byteLength / width;
     this.#workspace = workspaceOf(this.#end + PADDING_BYTES);
     this.#workspace.floats.set(centroids, width);
@@ -45,7 +45,7 @@ export class Centroids {
 
   #measure(point: Float32Array): void {
     this.#workspace.floats.set(point);
-    this.#workspace.kernels.distances(this.#size, this.#size, this.#from, this.#from);
+    this.#workspace.kernels.distances(this.#vectorBytes, this.#vectorBytes, this.#from, this.#from);
   }
 
   /** Returns the squared distances in a new array. */
@@ -72,8 +72,8 @@ export function positionOfLeast(distances: Float32Array): number {
  * tables, the cluster's sign chunk, a sum for each row, and the selected positions.
  */
 export class ClusterScan {
-  readonly #workspace: Workspace<Kernels>;
-  readonly #size: number;
+  readonly #workspace: WasmWorkspace<Kernels>;
+  readonly #vectorBytes: number;
   /** The distance from the query to the centroid. */
   readonly #distance: number;
   readonly #rowCount: number;
@@ -84,12 +84,12 @@ export class ClusterScan {
 
   /** `chunk` has the stored words of a SIGN_CHUNK. */
   constructor(query: Float32Array, centroid: Float32Array, distance: number, chunk: Int32Array) {
-    this.#size = query.length * FLOAT_BYTES;
+    this.#vectorBytes = query.length * FLOAT_BYTES;
     this.#distance = distance;
     this.#rowCount = chunk[0]! >> 2;
-    this.#rows = 2 * this.#size + FLOAT_BYTES;
+    this.#rows = 2 * this.#vectorBytes + FLOAT_BYTES;
     this.#stride = chunk[0]! + FLOAT_BYTES;
-    this.#sums = 2 * this.#size + chunk.length * FLOAT_BYTES;
+    this.#sums = 2 * this.#vectorBytes + chunk.length * FLOAT_BYTES;
     this.#workspace = workspaceOf(this.#sums + 2 * (this.#stride + PADDING_BYTES));
     const { floats, words } = this.#workspace;
     floats.set(query);
@@ -106,9 +106,9 @@ export class ClusterScan {
     const stride = this.#stride;
     const sums = this.#sums;
     const selected = sums + stride + PADDING_BYTES;
-    const step = kernels.subtract(this.#size);
-    const total = kernels.tabulate(this.#size, step);
-    kernels.sumSubsets(this.#size, this.#rows + 4 * stride, sums, sums);
+    const step = kernels.subtract(this.#vectorBytes);
+    const total = kernels.tabulate(this.#vectorBytes, step);
+    kernels.sumSubsets(this.#vectorBytes, this.#rows + 4 * stride, sums, sums);
     // |q − r|² = |q|² + |r|² − 2 q·r, and the product of q with the signs of r is step × (2 × sum − total).
     const end = kernels.selectNear(
       this.#rows + stride,
@@ -141,7 +141,7 @@ export class ClusterScan {
 
   distanceToCode(codes: Int32Array, position: number, scale: number): number {
     const { kernels, words } = this.#workspace;
-    const width = this.#size >> 2;
+    const width = this.#vectorBytes >> 2;
     const codeWords = width >> 2;
     // A view of the code would cost more than this loop. The width is a multiple of 16.
     for (let from = position * codeWords, to = width; to < width + codeWords; from += 4, to += 4) {
@@ -150,6 +150,6 @@ export class ClusterScan {
       words[to + 2] = codes[from + 2]!;
       words[to + 3] = codes[from + 3]!;
     }
-    return Math.sqrt(kernels.distanceToCode(this.#size, this.#size, scale));
+    return Math.sqrt(kernels.distanceToCode(this.#vectorBytes, this.#vectorBytes, scale));
   }
 }

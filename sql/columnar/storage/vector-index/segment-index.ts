@@ -4,18 +4,18 @@ import type { ChunkReader } from '../segments/chunk-reader.ts';
 import { CacheSlot } from '../segments/part-cache.ts';
 import { type Extent, readChunk, type SegmentAccess } from '../segments/segment-file.ts';
 import {
-  CODE_CHUNK,
+  type ClusterDirectory,
   type CodeChunk,
-  DIRECTORY,
-  type Directory,
+  DIRECTORY_LAYOUT,
+  QUANTIZED_CHUNK_LAYOUT,
   readArrays,
   readWords,
   type StoredVectorIndex,
 } from './index-format.ts';
 
-const SLOT_BYTES = 80;
+const CACHE_SLOT_BYTES = 80;
 /** The approximate size of the array objects of a cached chunk. */
-const VIEW_BYTES = 800;
+const CHUNK_OVERHEAD_BYTES = 800;
 
 /** Its reads throw SegmentDamaged. */
 export class SegmentIndex {
@@ -32,30 +32,33 @@ export class SegmentIndex {
   }
 
   get residentBytes(): number {
-    return this.#slots.length * SLOT_BYTES;
+    return this.#slots.length * CACHE_SLOT_BYTES;
   }
 
-  directory(): Directory {
+  directory(): ClusterDirectory {
     const number = this.#slots.length - 1;
-    return this.#cached(number) ?? this.#read(number, this.stored.directory, (reader) => readArrays(reader, DIRECTORY));
+    return (
+      this.#cached(number) ??
+      this.#read(number, this.stored.directory, (reader) => readArrays(reader, DIRECTORY_LAYOUT))
+    );
   }
 
   /** The directory, if it is cached. Reading it does not count as a use. */
-  get cachedDirectory(): Directory | undefined {
-    return this.#slots[this.#slots.length - 1]!.value as Directory | undefined;
+  get cachedDirectory(): ClusterDirectory | undefined {
+    return this.#slots[this.#slots.length - 1]!.value as ClusterDirectory | undefined;
   }
 
   /** Returns the stored words of a cluster's SIGN_CHUNK. */
-  signs(directory: Directory, cluster: number): Int32Array {
+  signs(directory: ClusterDirectory, cluster: number): Int32Array {
     const number = 2 * cluster;
     return this.#cached(number) ?? this.#read(number, extentAt(directory, number), readWords);
   }
 
-  codes(directory: Directory, cluster: number): CodeChunk {
+  codes(directory: ClusterDirectory, cluster: number): CodeChunk {
     const number = 2 * cluster + 1;
     return (
       this.#cached(number) ??
-      this.#read(number, extentAt(directory, number), (reader) => readArrays(reader, CODE_CHUNK))
+      this.#read(number, extentAt(directory, number), (reader) => readArrays(reader, QUANTIZED_CHUNK_LAYOUT))
     );
   }
 
@@ -65,7 +68,7 @@ export class SegmentIndex {
 
   #read<Chunk>(number: number, extent: Extent, decode: (reader: ChunkReader) => Chunk): Chunk {
     const chunk = decode(readChunk(this.stored.file, extent, this.#access));
-    if (!this.#isRetired) this.#access.cache.offer(this.#slots[number]!, chunk, extent.length + VIEW_BYTES);
+    if (!this.#isRetired) this.#access.cache.offer(this.#slots[number]!, chunk, extent.length + CHUNK_OVERHEAD_BYTES);
     return chunk;
   }
 
@@ -76,6 +79,6 @@ export class SegmentIndex {
   }
 }
 
-function extentAt({ extents }: Directory, chunk: number): Extent {
+function extentAt({ extents }: ClusterDirectory, chunk: number): Extent {
   return { offset: extents[3 * chunk]!, length: extents[3 * chunk + 1]!, checksum: extents[3 * chunk + 2]! };
 }

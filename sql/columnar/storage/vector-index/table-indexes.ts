@@ -15,19 +15,19 @@ import { type IndexedColumn, isSameIndex, type StoredVectorIndex, VECTOR_INDEX_F
 import { SegmentIndex } from './segment-index.ts';
 
 /** Every search reads all vectors of the open block, so it is sealed at this size or number of rows. */
-const MAX_OPEN_BYTES = 1 << 20;
-const MAX_OPEN_ROWS = 1024;
+const MAX_OPEN_BLOCK_BYTES = 1 << 20;
+const MAX_OPEN_BLOCK_ROWS = 1024;
 
 export function indexedColumn({ id, type }: ColumnInfo, metric: IndexMetric): IndexedColumn {
   return { column: id, metric, dimension: type.vector?.dimension ?? 0 };
 }
 
 /** Returns the vector of the rows that are older than the column. */
-export function originVector({ originDefault }: ColumnInfo): Uint8Array | null {
+export function originalDefaultVector({ originDefault }: ColumnInfo): Uint8Array | null {
   return (originDefault as Uint8Array | undefined) ?? null;
 }
 
-interface WantedIndex {
+interface DeclaredIndex {
   readonly id: number;
   readonly column: ColumnInfo;
   readonly indexed: IndexedColumn;
@@ -38,7 +38,7 @@ export type IndexBuild = (reserve: (bytes: number) => void) => Steps<void>;
 
 export class TableIndexes {
   readonly #storage: TableStorage;
-  #wanted: readonly WantedIndex[] = [];
+  #declaredIndexes: readonly DeclaredIndex[] = [];
   /** The segments of the replica. The lists are immutable, because views hold them. */
   readonly #segments = new Map<Segment, readonly SegmentIndex[]>();
 
@@ -47,19 +47,19 @@ export class TableIndexes {
   }
 
   define(table: TableInfo): void {
-    this.#wanted = table.indexes.filter(isVectorIndex).map(({ id, columns, metric }) => {
+    this.#declaredIndexes = table.indexes.filter(isVectorIndex).map(({ id, columns, metric }) => {
       const column = table.columns[columns[0]!.columnOffset]!;
       return { id, column, indexed: indexedColumn(column, metric) };
     });
     for (const [segment, indexes] of this.#segments) {
-      const kept = indexes.filter(({ stored }) => stored.format === VECTOR_INDEX_FORMAT && this.#isWanted(stored));
+      const kept = indexes.filter(({ stored }) => stored.format === VECTOR_INDEX_FORMAT && this.#isDeclared(stored));
       for (const index of indexes) if (!kept.includes(index)) this.#discard(index);
       this.#segments.set(segment, kept);
     }
   }
 
-  #isWanted(index: IndexedColumn): boolean {
-    return this.#wanted.some(({ indexed }) => isSameIndex(indexed, index));
+  #isDeclared(index: IndexedColumn): boolean {
+    return this.#declaredIndexes.some(({ indexed }) => isSameIndex(indexed, index));
   }
 
   #discard(index: SegmentIndex): void {
@@ -69,8 +69,8 @@ export class TableIndexes {
 
   /** Returns whether an open block with this many rows should be sealed, so that it gets an index. */
   isWorthSealing(rows: number): boolean {
-    return this.#wanted.some(
-      ({ indexed }) => rows >= Math.min(MAX_OPEN_ROWS, MAX_OPEN_BYTES / (indexed.dimension * FLOAT_BYTES)),
+    return this.#declaredIndexes.some(
+      ({ indexed }) => rows >= Math.min(MAX_OPEN_BLOCK_ROWS, MAX_OPEN_BLOCK_BYTES / (indexed.dimension * FLOAT_BYTES)),
     );
   }
 
@@ -96,30 +96,33 @@ export class TableIndexes {
     return this.#segments.get(segment) ?? [];
   }
 
-  #has(segment: Segment, { indexed }: WantedIndex): boolean {
+  #segmentHasIndex(segment: Segment, { indexed }: DeclaredIndex): boolean {
     return this.of(segment).some(({ stored }) => isSameIndex(stored, indexed));
   }
 
   /** Returns the id of each index of the table, with a test for the segments that have it. */
   coverage(): readonly { readonly id: number; covers(segment: Segment): boolean }[] {
-    return this.#wanted.map((wanted) => ({ id: wanted.id, covers: (segment) => this.#has(segment, wanted) }));
+    return this.#declaredIndexes.map((wanted) => ({
+      id: wanted.id,
+      covers: (segment) => this.#segmentHasIndex(segment, wanted),
+    }));
   }
 
   /** Returns the build of one missing index, if there is any. */
   nextBuild(): IndexBuild | undefined {
-    for (const wanted of this.#wanted) {
+    for (const wanted of this.#declaredIndexes) {
       for (const segment of this.#segments.keys())
-        if (!this.#has(segment, wanted)) return (reserve) => this.#build(segment, wanted, reserve);
+        if (!this.#segmentHasIndex(segment, wanted)) return (reserve) => this.#build(segment, wanted, reserve);
     }
     return undefined;
   }
 
   /** The build is abandoned if its segment is merged, or its index is dropped, between two steps. */
-  *#build(segment: Segment, { column, indexed }: WantedIndex, reserve: (bytes: number) => void): Steps<void> {
+  *#build(segment: Segment, { column, indexed }: DeclaredIndex, reserve: (bytes: number) => void): Steps<void> {
     const keys = segment.keys();
     reserve(buildBytesOf(indexed, keys));
-    const steps = buildIndex(indexed, vectorsOf(segment.readOnce(column.id), originVector(column)), keys);
-    while (this.#segments.has(segment) && this.#isWanted(indexed)) {
+    const steps = buildIndex(indexed, vectorsOf(segment.readOnce(column.id), originalDefaultVector(column)), keys);
+    while (this.#segments.has(segment) && this.#isDeclared(indexed)) {
       const { done, value } = steps.next();
       if (done === true) {
         this.#storage.keep(value.file);

@@ -3,20 +3,23 @@
 import type { ColumnInfo, TableInfo } from '../../../../engine/index.ts';
 import type * as ddl from '../../../../parser/index.ts';
 
-const NAME = 'my_row_id';
+const GENERATED_KEY_COLUMN_NAME = 'my_row_id';
 
 /** Like MySQL, this recognizes the key by its definition, so that a loaded dump behaves like the original. */
 export function generatedKeyOf({ columns, indexes }: TableInfo): ColumnInfo | undefined {
   const [part, ...others] = indexes.find(({ primary }) => primary)?.columns ?? [];
   const column = part && others.length === 0 ? columns[part.columnOffset] : undefined;
   const isGenerated =
-    column?.name.toLowerCase() === NAME && column.invisible && column.autoIncrement && column.type.name === 'bigint';
+    column?.name.toLowerCase() === GENERATED_KEY_COLUMN_NAME &&
+    column.invisible &&
+    column.autoIncrement &&
+    column.type.name === 'bigint';
   return isGenerated ? column : undefined;
 }
 
 /** Returns the FIRST clauses that must not displace the key. */
-function displacingPositions({ actions }: ddl.AlterTable, table: TableInfo): readonly object[] {
-  const isKey = ({ name }: ddl.Identifier): boolean => name.toLowerCase() === NAME;
+function firstClausesDisplacingKey({ actions }: ddl.AlterTable, table: TableInfo): readonly object[] {
+  const isKey = ({ name }: ddl.Identifier): boolean => name.toLowerCase() === GENERATED_KEY_COLUMN_NAME;
   const changesKey = (action: ddl.AlterTableAction): boolean =>
     action.kind === 'drop-primary-key' ||
     (action.kind === 'drop-column' && isKey(action.name)) ||
@@ -29,15 +32,16 @@ function displacingPositions({ actions }: ddl.AlterTable, table: TableInfo): rea
 }
 
 export function actionsAfterGeneratedKey(node: ddl.AlterTable, table: TableInfo): readonly ddl.AlterTableAction[] {
-  const displacing = displacingPositions(node, table);
+  const displacing = firstClausesDisplacingKey(node, table);
   return node.actions.map((action) =>
     'position' in action && action.position !== undefined && displacing.includes(action.position)
-      ? { ...action, position: { kind: 'after', column: { name: NAME, quoted: false } } }
+      ? { ...action, position: { kind: 'after', column: { name: GENERATED_KEY_COLUMN_NAME, quoted: false } } }
       : action,
   );
 }
 
 /** Spells the position out, so that the statement means the same on every server. */
-export function keepGeneratedKeyFirst(editor: ddl.DefinitionEditor, node: ddl.AlterTable, table: TableInfo): void {
-  for (const position of displacingPositions(node, table)) editor.replace(position, `AFTER ${NAME}`);
+export function keepGeneratedKeyFirst(editor: ddl.DdlTextEditor, node: ddl.AlterTable, table: TableInfo): void {
+  for (const position of firstClausesDisplacingKey(node, table))
+    editor.replace(position, `AFTER ${GENERATED_KEY_COLUMN_NAME}`);
 }

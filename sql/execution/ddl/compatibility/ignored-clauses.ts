@@ -2,7 +2,7 @@
 
 import { sqlErrors } from '../../../../engine/index.ts';
 import type * as ddl from '../../../../parser/index.ts';
-import { type CompatibilityHost, type Ignored, reportIgnored } from '../../../statement/compatibility.ts';
+import { type CompatibilityHost, type IgnoredFeature, reportIgnored } from '../../../statement/compatibility.ts';
 import type { SchemaChange } from '../../../statement/traits.ts';
 
 const NOT_ENCRYPTED = 'data is stored unencrypted';
@@ -13,7 +13,7 @@ export function reportIgnoredClauses(host: CompatibilityHost, statement: SchemaC
   for (const ignored of ignoredClauses(statement)) reportIgnored(host, ignored);
 }
 
-function ignoredClauses(statement: SchemaChange): readonly Ignored[] {
+function ignoredClauses(statement: SchemaChange): readonly IgnoredFeature[] {
   if (statement.kind === 'create-database' || statement.kind === 'alter-database') {
     const { encryption, readOnly } = statement.options;
     return [
@@ -42,7 +42,7 @@ function hasClusteredGlobalKey(statement: ddl.CreateTable | ddl.AlterTable): boo
   ].some((key) => key.clustered === true && key.global === true);
 }
 
-function ignoredOption(option: ddl.TableOption): Ignored | undefined {
+function ignoredOption(option: ddl.TableOption): IgnoredFeature | undefined {
   if (option.kind === 'engine' && option.name.toLowerCase() === 'blackhole')
     return { what: 'ENGINE=BLACKHOLE', instead: 'rows are stored, while a MySQL replica discards them' };
   if (option.kind !== 'other' || option.value === undefined) return undefined;

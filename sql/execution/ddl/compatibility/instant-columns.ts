@@ -7,25 +7,25 @@
 
 import type { TableInfo } from '../../../../engine/index.ts';
 import type * as ddl from '../../../../parser/index.ts';
-import { needsCopy } from '../stored-form.ts';
+import { needsTableCopy } from '../stored-form.ts';
 import { engineOf } from '../table-options.ts';
 
-const OPTION = 'instant_changes';
+const INSTANT_COUNT_OPTION = 'instant_changes';
 const MAX_INSTANT_CHANGES = 64;
 
 export function instantChangesOf({ options }: TableInfo): number {
-  return Number(options[OPTION] ?? 0);
+  return Number(options[INSTANT_COUNT_OPTION] ?? 0);
 }
 
 /** Returns `after` with this change counted. */
 export function withInstantChange(before: TableInfo, after: TableInfo): TableInfo {
   if (after.nextColumnId === before.nextColumnId && after.columns.length === before.columns.length) return after;
-  return { ...after, options: { ...after.options, [OPTION]: String(instantChangesOf(before) + 1) } };
+  return { ...after, options: { ...after.options, [INSTANT_COUNT_OPTION]: String(instantChangesOf(before) + 1) } };
 }
 
 /** Returns the table as it is once replicas have rebuilt it. */
 export function withoutInstantChanges(table: TableInfo): TableInfo {
-  const { [OPTION]: _, ...options } = table.options;
+  const { [INSTANT_COUNT_OPTION]: _, ...options } = table.options;
   return { ...table, options };
 }
 
@@ -34,7 +34,7 @@ export function mayBeInstant({ actions }: ddl.AlterTable, before: TableInfo, aft
   const indexed = ({ indexes }: TableInfo): string => indexes.map(({ id, columns }) => [id, columns.length]).join(';');
   return (
     actions.every(({ kind }) => kind === 'add-column' || kind === 'drop-column') &&
-    !needsCopy(before, after) &&
+    !needsTableCopy(before, after) &&
     indexed(before) === indexed(after) &&
     before.checks.length === after.checks.length &&
     engineOf(before) === 'InnoDB' &&

@@ -9,7 +9,7 @@ import { quoteIdentifier, quoteQualified, quoteStringFor } from '../../../../par
 import { columnarReplicasOf } from '../../../schema/catalog/columnar-replicas.ts';
 import { policyOf } from '../../../schema/placement/placed-table.ts';
 import type { QualifiedName } from '../ddl-context.ts';
-import { idCacheText, placementText, ttlText } from '../show-create.ts';
+import { autoIdCacheClause, placementText, ttlText } from '../show-create.ts';
 import { changesTtl } from '../ttl-options.ts';
 
 const NUMERIC_OPTIONS: ReadonlySet<string> = new Set([
@@ -32,24 +32,24 @@ export function vectorFormatText(column: string, format: VectorFormat): string {
   return column.includes('*/') ? '' : ` /*T![vector_format] , ${vectorFormatAction(column, format)} */`;
 }
 
-function policyText(name: string | undefined, partition?: string): string {
+function placementPolicyClause(name: string | undefined, partition?: string): string {
   const subject = partition === undefined ? '' : `, PARTITION ${quoteIdentifier(partition)} `;
   return ` /*T![placement] ${subject}PLACEMENT POLICY=${name === undefined ? 'DEFAULT' : quoteIdentifier(name)} */`;
 }
 
 /** Returns the clauses for the options that `showCreateTable` leaves out. */
-export function extensionsOf(table: TableInfo): string {
+export function nonMysqlOptionClauses(table: TableInfo): string {
   const replicas = columnarReplicasOf(table);
   const placed = table.partitioning?.partitions.filter((partition) => policyOf(partition) !== undefined) ?? [];
   return [
-    idCacheText(table),
+    autoIdCacheClause(table),
     placementText(policyOf(table)),
     ttlText(table),
     replicas === 0 ? '' : replicasText(replicas),
     ...table.columns.map(({ name, type }) =>
       type.vector?.format === 'binary' ? vectorFormatText(name, 'binary') : '',
     ),
-    ...placed.map((partition) => policyText(policyOf(partition), partition.name)),
+    ...placed.map((partition) => placementPolicyClause(policyOf(partition), partition.name)),
   ].join('');
 }
 
@@ -58,7 +58,7 @@ export function changedExtensions(actions: readonly ddl.AlterTableAction[], tabl
   const options = actions.flatMap((action) => (action.kind === 'options' ? action.options : []));
   return [
     ...options.map((option) => {
-      if (option.kind === 'placement-policy') return policyText(policyOf(table));
+      if (option.kind === 'placement-policy') return placementPolicyClause(policyOf(table));
       const isNumeric =
         option.kind === 'other' && NUMERIC_OPTIONS.has(option.name) && /^\d+$/.test(String(option.value));
       return isNumeric ? ` /*T! ${option.name.toUpperCase()}=${option.value} */` : '';
@@ -66,7 +66,8 @@ export function changedExtensions(actions: readonly ddl.AlterTableAction[], tabl
     actions.some(changesTtl) ? ttlText(table) || ' /*T![ttl] , REMOVE TTL */' : '',
     ...actions.map((action) => {
       if (action.kind === 'set-vector-format') return vectorFormatText(action.column.name, action.format);
-      if (action.kind === 'partition-placement') return policyText(action.policy.name, action.partition.name);
+      if (action.kind === 'partition-placement')
+        return placementPolicyClause(action.policy.name, action.partition.name);
       return action.kind === 'set-tiflash-replica' ? replicasText(action.count) : '';
     }),
   ].join('');

@@ -6,14 +6,14 @@
 import { type IndexInfo, isClusteredKey, isGlobalIndex, type TableInfo } from '../../../../engine/index.ts';
 import {
   type AlterTableAction,
-  type DefinitionEditor,
+  type DdlTextEditor,
   type Identifier,
   quoteIdentifier,
 } from '../../../../parser/index.ts';
 import { isUniqueAcrossPartitions } from '../../../schema/partition/partition-function.ts';
 import { findNamed } from '../ddl-context.ts';
 import { canBeGlobal } from '../partitions/index-scope.ts';
-import { columnLine, DEMOTED_PRIMARY_KEY, GLOBAL_INDEX_COMMENT, loggedIndexLine } from '../show-create.ts';
+import { columnLine, GLOBAL_INDEX_COMMENT, GLOBAL_PRIMARY_AS_PLAIN_KEY, indexLineForBinlog } from '../show-create.ts';
 import { isVectorRequest } from '../vector-index.ts';
 import { columnsOf } from './ignored-clauses.ts';
 
@@ -26,7 +26,7 @@ export interface IndexChanges {
 
 function dropAction(index: IndexInfo, isDemoted: boolean): string {
   if (!index.primary) return `DROP KEY ${quoteIdentifier(index.name)}`;
-  return `DROP ${isDemoted ? DEMOTED_PRIMARY_KEY : 'PRIMARY KEY'}`;
+  return `DROP ${isDemoted ? GLOBAL_PRIMARY_AS_PLAIN_KEY : 'PRIMARY KEY'}`;
 }
 
 /**
@@ -34,7 +34,7 @@ function dropAction(index: IndexInfo, isDemoted: boolean): string {
  * does nothing unless a global index is involved.
  */
 export function rewriteIndexActions(
-  editor: DefinitionEditor,
+  editor: DdlTextEditor,
   query: string,
   { before, after, named }: IndexChanges,
 ): readonly string[] {
@@ -59,7 +59,7 @@ export function rewriteIndexActions(
   }
   return [
     ...dropped.map((index) => dropAction(index, isUniqueAcrossPartitions(before, index))),
-    ...added.map((index) => `ADD ${loggedIndexLine(after, index)}`),
+    ...added.map((index) => `ADD ${indexLineForBinlog(after, index)}`),
   ];
 }
 
@@ -112,7 +112,7 @@ export function exchangedKeyActions(
   const actions = (demotes: boolean): string =>
     [
       ...keys.map((index) => dropAction(index, !demotes && isDemoted(index))),
-      ...keys.map((index) => `ADD ${loggedIndexLine(other, index, demotes && isDemoted(index))}`),
+      ...keys.map((index) => `ADD ${indexLineForBinlog(other, index, demotes && isDemoted(index))}`),
     ].join(', ');
   return { demote: actions(true), restore: actions(false) };
 }

@@ -2,12 +2,12 @@
 
 import { type SqlError, sqlErrors } from '../../../../engine/index.ts';
 import type * as ast from '../../../../parser/index.ts';
-import { DefinitionEditor, isLiteralKind, treeNodes } from '../../../../parser/index.ts';
+import { DdlTextEditor, isLiteralKind, treeNodes } from '../../../../parser/index.ts';
 import { reportUnreplicable } from '../../../statement/compatibility.ts';
 import type { EventInfo } from '../../../statement/program-info.ts';
 import type { DdlContext } from '../ddl-context.ts';
-import { localText } from '../program-text.ts';
-import { vectorFunctionRefusal } from './logged-vectors.ts';
+import { localTimeText } from '../program-text.ts';
+import { vectorFunctionError } from './logged-vectors.ts';
 
 /** A replica knows the statement's time and time zone, but no variables. */
 function isSameOnReplica(expression: ast.Expression): boolean {
@@ -19,20 +19,20 @@ function isSameOnReplica(expression: ast.Expression): boolean {
 }
 
 /** Logs the computed schedule instead of expressions that a replica cannot evaluate, and the definer of ALTER EVENT. */
-export function logEvent({ job, statement }: DdlContext, event: EventInfo, definer: string): void {
+export function logEventDefinition({ job, statement }: DdlContext, event: EventInfo, definer: string): void {
   if (job === undefined) return;
   const { sqlMode, timeZone } = statement.evaluation;
-  const editor = new DefinitionEditor(job.query, sqlMode);
+  const editor = new DdlTextEditor(job.query, sqlMode);
   const node = editor.statement as ast.CreateProgram | ast.AlterProgram;
   const { schedule } = (node.kind === 'create-program' ? node.definition : node.changes) as ast.EventDefinition;
   const fix = (expression: ast.Expression | undefined, text: string): void => {
     if (expression !== undefined && !isSameOnReplica(expression)) editor.replace(expression, `'${text}'`);
   };
-  if (schedule?.kind === 'at') fix(schedule.at, localText(event.at ?? 0, timeZone));
+  if (schedule?.kind === 'at') fix(schedule.at, localTimeText(event.at ?? 0, timeZone));
   if (schedule?.kind === 'every') {
     fix(schedule.amount, event.every?.amount.replace(/['\\]/g, ' ') ?? '');
-    fix(schedule.starts, localText(event.starts ?? 0, timeZone));
-    fix(schedule.ends, localText(event.ends ?? 0, timeZone));
+    fix(schedule.starts, localTimeText(event.starts ?? 0, timeZone));
+    fix(schedule.ends, localTimeText(event.ends ?? 0, timeZone));
   }
   editor.commentOutVectorTypes();
   editor.hideFromMysql('batch');
@@ -44,7 +44,7 @@ export function logEvent({ job, statement }: DdlContext, event: EventInfo, defin
 /** Returns the definition of a stored program with VECTOR types and BATCH clauses in the form that MySQL 8.0 accepts. */
 export function programForReplicas(text: string, mode: ast.ParserMode): string {
   if (!/vector|batch/i.test(text)) return text;
-  const editor = new DefinitionEditor(text, mode, { keepsExtensions: true });
+  const editor = new DdlTextEditor(text, mode, { keepsExtensions: true });
   editor.commentOutVectorTypes();
   editor.hideFromMysql('batch');
   return editor.isEdited ? editor.toString() : text;
@@ -59,12 +59,12 @@ export function logRoutineOrTrigger({ job, statement }: DdlContext): void {
 /** Reports a view or stored program whose body a MySQL replica would reject. */
 export function checkBodyForReplicas({ job, statement }: DdlContext): void {
   if (job === undefined) return;
-  const { statement: node, firstExtension } = new DefinitionEditor(job.query, statement.evaluation.sqlMode);
-  const refusal = firstExtension === undefined ? queryRefusal(node) : sqlErrors.syntaxOfShoalOnly(firstExtension);
+  const { statement: node, firstExtension } = new DdlTextEditor(job.query, statement.evaluation.sqlMode);
+  const refusal = firstExtension === undefined ? mysqlQueryError(node) : sqlErrors.syntaxOfShoalOnly(firstExtension);
   if (refusal !== undefined) reportUnreplicable(statement, refusal);
 }
 
-function extensionOf(node: { readonly kind?: unknown }): string | undefined {
+function nonMysqlSyntaxName(node: { readonly kind?: unknown }): string | undefined {
   if (node.kind === 'join' && (node as ast.Join).type === 'full') return 'FULL OUTER JOIN';
   if (node.kind === 'batch' && (node as ast.BatchStatement).dryRun !== undefined) return 'DRY RUN';
   if (node.kind !== 'select') return undefined;
@@ -74,9 +74,9 @@ function extensionOf(node: { readonly kind?: unknown }): string | undefined {
   return groupBy?.items.some(({ descending }) => descending) === true ? 'DESC' : undefined;
 }
 
-function queryRefusal(root: ast.Statement): SqlError | undefined {
+function mysqlQueryError(root: ast.Statement): SqlError | undefined {
   for (const node of treeNodes(root)) {
-    const extension = extensionOf(node);
+    const extension = nonMysqlSyntaxName(node);
     if (extension !== undefined) return sqlErrors.syntaxOfShoalOnly(extension);
     // MySQL finds the following only when it resolves a query, which it does not do for the body of a program.
     if (root.kind !== 'create-view') continue;
@@ -89,5 +89,5 @@ function queryRefusal(root: ast.Statement): SqlError | undefined {
       return sqlErrors.notSupportedYet('group_concat as window function');
     if (over !== undefined && distinct) return sqlErrors.notSupportedYet('<window function>(DISTINCT ..)');
   }
-  return root.kind === 'create-view' ? vectorFunctionRefusal(root) : undefined;
+  return root.kind === 'create-view' ? vectorFunctionError(root) : undefined;
 }

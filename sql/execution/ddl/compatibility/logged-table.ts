@@ -5,20 +5,20 @@
 
 import type { TableInfo } from '../../../../engine/index.ts';
 import type * as ddl from '../../../../parser/index.ts';
-import { DefinitionEditor, nodesOfKind, quoteIdentifier, quoteQualified } from '../../../../parser/index.ts';
+import { DdlTextEditor, nodesOfKind, quoteIdentifier, quoteQualified } from '../../../../parser/index.ts';
 import { bindRowExpression } from '../../../planning/binder/table-expression.ts';
 import type { JobRecorder } from '../../../schema/catalog/job-recorder.ts';
 import { valueText } from '../../../schema/partition/partition-value.ts';
 import { hasZonedDefault, tableInZone } from '../../../schema/table/zoned-default.ts';
 import { type DdlContext, evaluateConstant, findNamed, type QualifiedName } from '../ddl-context.ts';
 import { withReferencedColumns } from '../foreign-key.ts';
-import { autoRandomText, columnLine, defaultParts, foreignKeyClause, showCreateTable } from '../show-create.ts';
+import { autoRandomText, columnLine, defaultClauses, foreignKeyClause, showCreateTable } from '../show-create.ts';
 import { engineOf, isShownOption } from '../table-options.ts';
 import { needsForeignKeyChecksOff } from './foreign-key-columns.ts';
 import { keepGeneratedKeyFirst } from './generated-key.ts';
 import { columnsOf, constraintsOf, optionsOf, partitionsOf } from './ignored-clauses.ts';
 import { instantChangesOf, mayBeInstant } from './instant-columns.ts';
-import { changedExtensions, extensionStatements, extensionsOf, replicasText } from './logged-extensions.ts';
+import { changedExtensions, extensionStatements, nonMysqlOptionClauses, replicasText } from './logged-extensions.ts';
 import {
   demotedKeyColumnActions,
   exchangedKeyActions,
@@ -49,8 +49,8 @@ const UNLOGGED_COLUMN_OPTIONS: ReadonlySet<ddl.ColumnOption['kind']> = new Set([
   'references',
 ]);
 
-function editorOf({ statement }: DdlContext, job: JobRecorder): DefinitionEditor {
-  return new DefinitionEditor(job.query, statement.evaluation.sqlMode);
+function editorOf({ statement }: DdlContext, job: JobRecorder): DdlTextEditor {
+  return new DdlTextEditor(job.query, statement.evaluation.sqlMode);
 }
 
 function nameText({ database, name }: QualifiedName): string {
@@ -70,7 +70,7 @@ function isMysqlDefault({
   return parenthesised || (value.kind === 'call' ? value.name === 'now' : value.kind !== 'temporal');
 }
 
-function editOptions(editor: DefinitionEditor, node: ddl.CreateTable | ddl.AlterTable, table: TableInfo): void {
+function editOptions(editor: DdlTextEditor, node: ddl.CreateTable | ddl.AlterTable, table: TableInfo): void {
   const engine = `ENGINE=${engineOf(table)}`;
   editor.replace('obsolete-engine', engine);
   for (const option of optionsOf(node)) if (!isLoggedOption(option)) editor.omit(option);
@@ -85,17 +85,13 @@ function editOptions(editor: DefinitionEditor, node: ddl.CreateTable | ddl.Alter
       if (option.kind === 'auto-random' && column?.autoRandom !== undefined && !option.isInComment)
         editor.replace(option, autoRandomText(column.autoRandom));
       if (option.kind === 'default' && !isMysqlDefault(option))
-        editor.replace(option, column === undefined ? '' : defaultParts(column).join(' '));
+        editor.replace(option, column === undefined ? '' : defaultClauses(column).join(' '));
     }
   }
 }
 
 /** MySQL 8.0 does not take the parent's primary key for a missing list of columns. */
-function nameReferencedColumns(
-  editor: DefinitionEditor,
-  node: ddl.CreateTable | ddl.AlterTable,
-  table: TableInfo,
-): void {
+function nameReferencedColumns(editor: DdlTextEditor, node: ddl.CreateTable | ddl.AlterTable, table: TableInfo): void {
   for (const constraint of constraintsOf(node)) {
     if (constraint.kind !== 'foreign-key' || constraint.references.columns.length > 0) continue;
     const own = constraint.columns.map(({ name }) => name.toLowerCase()).join();
@@ -118,7 +114,7 @@ function sqlModeWithout({ statement }: DdlContext, unwanted: RegExp): string | u
 const CALENDAR_FUNCTIONS: ReadonlySet<string> = new Set(['to_days', 'to_seconds', 'year']);
 
 /** Replaces partition bounds that may depend on the session, such as UNIX_TIMESTAMP('…'), by their values. */
-function evaluateBounds(context: DdlContext, editor: DefinitionEditor, node: ddl.CreateTable | ddl.AlterTable): void {
+function evaluateBounds(context: DdlContext, editor: DdlTextEditor, node: ddl.CreateTable | ddl.AlterTable): void {
   const literalOf = (expression: ddl.Expression): string => {
     if (expression.kind === 'row') return `(${expression.items.map(literalOf).join(', ')})`;
     const bound = bindRowExpression(expression, '', [], context.environment);
@@ -188,7 +184,7 @@ export function logCreatedTable(context: DdlContext, database: string, table: Ta
   job.logAs({
     statements: [
       head + shown.slice(`CREATE TABLE ${quoteIdentifier(table.name)}`.length),
-      ...extensionStatements({ database, name: table.name }, table, extensionsOf(table)),
+      ...extensionStatements({ database, name: table.name }, table, nonMysqlOptionClauses(table)),
     ],
     hasRows,
     sqlMode,
@@ -265,7 +261,7 @@ export function logAlteredTable(context: DdlContext, change: AlteredTable): void
   }
   const hasRows = rows === 'numbered' || (rows !== 'none' && fillsRowsDifferently(context, before, after));
   const usesClock = rows !== 'none' && dependsOnClock(before, after);
-  const text = createdVectorIndex(node, nameText(place), after) ?? alterText(editor, job.query, change);
+  const text = createdVectorIndex(node, nameText(place), after) ?? rewrittenAlterSql(editor, job.query, change);
   const statements = [...(hasRows ? [`TRUNCATE TABLE ${nameText(place)}`] : []), text, ...following, ...extensions];
   const mayHaveZeros = rows !== 'none' && rows !== 'without-zero-dates';
   const mayRefuseZeros =
@@ -292,7 +288,7 @@ export function logAlteredTable(context: DdlContext, change: AlteredTable): void
 }
 
 /** Returns the edited statement, with its global indexes in the form that MySQL accepts. */
-function alterText(editor: DefinitionEditor, query: string, change: AlteredTable): string {
+function rewrittenAlterSql(editor: DdlTextEditor, query: string, change: AlteredTable): string {
   const actions = rewriteIndexActions(editor, query, change);
   if (actions.length > 0 && editor.statement.kind !== 'alter-table')
     return `ALTER TABLE ${nameText(change.place)} ${actions.join(', ')}`;
@@ -310,7 +306,7 @@ function withResolvedKeys({ catalog }: DdlContext, table: TableInfo): TableInfo 
 }
 
 /** Edits the actions, and returns those that must follow as separate statements. */
-function editActions(editor: DefinitionEditor, node: ddl.AlterTable, change: AlteredTable): readonly string[] {
+function editActions(editor: DdlTextEditor, node: ddl.AlterTable, change: AlteredTable): readonly string[] {
   const { before, after, target } = change;
   const following = node.actions.flatMap((action) => {
     if (action.kind === 'add-column') return editAddedColumn(editor, action.column, after);
@@ -335,15 +331,11 @@ function editActions(editor: DefinitionEditor, node: ddl.AlterTable, change: Alt
 }
 
 /** MySQL refuses to add a column with a default such as UUID() (1674), but lets an existing column have it. */
-function editAddedColumn(
-  editor: DefinitionEditor,
-  { name, options }: ddl.ColumnDefinition,
-  after: TableInfo,
-): string[] {
+function editAddedColumn(editor: DdlTextEditor, { name, options }: ddl.ColumnDefinition, after: TableInfo): string[] {
   const column = findNamed(after.columns, name.name);
   if (column === undefined || !hasUnsafeDefault(column)) return [];
   for (const option of options) if (option.kind === 'default') editor.replace(option, '');
-  return [`ALTER COLUMN ${quoteIdentifier(column.name)} SET ${defaultParts(column).join(' ')}`];
+  return [`ALTER COLUMN ${quoteIdentifier(column.name)} SET ${defaultClauses(column).join(' ')}`];
 }
 
 /** Normalizes partition management statements. `exchanged` holds the two tables of EXCHANGE PARTITION. */

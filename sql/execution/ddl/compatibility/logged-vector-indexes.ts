@@ -16,7 +16,7 @@ function vectorIndexLines(table: TableInfo): string[] {
 
 /** `node` has only the actions that took effect, and `table` is their result. */
 export function editVectorIndexes(
-  editor: ddl.DefinitionEditor,
+  editor: ddl.DdlTextEditor,
   node: ddl.CreateTable | ddl.AlterTable,
   table: TableInfo,
 ): void {

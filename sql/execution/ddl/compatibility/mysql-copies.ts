@@ -7,7 +7,7 @@
 import { type ColumnInfo, type TableInfo, timestampFromUtc, timestampToUtc } from '../../../../engine/index.ts';
 import type * as ddl from '../../../../parser/index.ts';
 import { checksForeignKeys } from '../../../schema/table/write-session.ts';
-import { hasZoneDependentRules } from '../../../schema/table/zone-dependence.ts';
+import { hasTimeZoneDependentRules } from '../../../schema/table/zone-dependence.ts';
 import { hasExpressionDefault } from '../../dml/assigned-value.ts';
 import { unverifiedChecks } from '../column-dependents.ts';
 import type { DdlContext } from '../ddl-context.ts';
@@ -93,7 +93,7 @@ export function hasTimestamps({ columns }: TableInfo): boolean {
 }
 
 /** Returns whether a source's copy may have changed values, so that the replica must copy the table in the same way. */
-export function followsMysqlCopy(
+export function mustCopyLikeMysql(
   context: DdlContext,
   { algorithm }: ddl.AlterTable,
   before: TableInfo,
@@ -101,7 +101,7 @@ export function followsMysqlCopy(
 ): boolean {
   const { replicatedStep, evaluation } = context.statement;
   if (replicatedStep?.mayBeMysqlCopy !== true || algorithm === 'instant' || algorithm === 'inplace') return false;
-  const mayChange = hasZoneDependentRules(after) || (hasTimestamps(before) && !evaluation.timeZone.isFixed);
+  const mayChange = hasTimeZoneDependentRules(after) || (hasTimestamps(before) && !evaluation.timeZone.isFixed);
   return (
     mayChange && (algorithm === 'copy' || engineOf(before) !== 'InnoDB' || mysqlCopiesRows(context, before, after))
   );

@@ -11,11 +11,11 @@ import {
   type TableInfo,
 } from '../../../../engine/index.ts';
 import { parseExpression } from '../../../../parser/index.ts';
-import { plainBytes } from '../../../schema/partition/mysql-format.ts';
-import { promotedKey } from '../../../schema/table/promoted-key.ts';
+import { inlineStorageBytes } from '../../../schema/partition/mysql-format.ts';
+import { implicitPrimaryKey } from '../../../schema/table/promoted-key.ts';
 import { isLongString } from '../index-definition.ts';
 import { engineOf, rowFormatOf } from '../table-options.ts';
-import { vectorFunctionRefusal } from './logged-vectors.ts';
+import { vectorFunctionError } from './logged-vectors.ts';
 
 const MAX_ROW_BYTES = 65_535;
 const MAX_KEYS = 64;
@@ -32,30 +32,30 @@ const OFF_PAGE_POINTER_BYTES = 20;
 const KEY_BLOCK_SIZES: ReadonlySet<string> = new Set(['1', '2', '4', '8', '16']);
 
 /** Returns the error with which MySQL refuses to create the table, if it does. */
-export function mysqlRefusal(table: TableInfo): SqlError | undefined {
+export function mysqlCreateTableError(table: TableInfo): SqlError | undefined {
   if (table.indexes.length > MAX_KEYS) return sqlErrors.tooManyKeys(MAX_KEYS);
-  const ofEngine = engineOf(table) === 'InnoDB' ? innoDbRefusal : otherEngineRefusal;
+  const ofEngine = engineOf(table) === 'InnoDB' ? innoDbLimitError : nonInnoDbLimitError;
   return (
-    expressionRefusal(table) ??
-    virtualKeyRefusal(table) ??
-    keyLengthRefusal(table) ??
-    rowSizeRefusal(table) ??
+    unsupportedExpressionError(table) ??
+    virtualColumnKeyError(table) ??
+    keyLengthError(table) ??
+    rowSizeError(table) ??
     ofEngine(table)
   );
 }
 
-function expressionRefusal({ columns, checks }: TableInfo): SqlError | undefined {
+function unsupportedExpressionError({ columns, checks }: TableInfo): SqlError | undefined {
   const expressions = columns.flatMap(
     (column) => column.generated ?? (column.default.kind === 'expression' ? column.default : []),
   );
-  return [...expressions, ...checks].map(({ text }) => vectorFunctionRefusal(parseExpression(text))).find(Boolean);
+  return [...expressions, ...checks].map(({ text }) => vectorFunctionError(parseExpression(text))).find(Boolean);
 }
 
 export function isVirtual(column: ColumnInfo | undefined): boolean {
   return column?.generated?.stored === false;
 }
 
-function virtualKeyRefusal({ indexes, columns }: TableInfo): SqlError | undefined {
+function virtualColumnKeyError({ indexes, columns }: TableInfo): SqlError | undefined {
   for (const { primary, kind, columns: parts } of indexes) {
     if (!parts.some(({ columnOffset }) => isVirtual(columns[columnOffset]))) continue;
     const refuse = sqlErrors.unsupportedActionOnGeneratedColumn;
@@ -66,7 +66,7 @@ function virtualKeyRefusal({ indexes, columns }: TableInfo): SqlError | undefine
   return undefined;
 }
 
-function keyLengthRefusal(table: TableInfo): SqlError | undefined {
+function keyLengthError(table: TableInfo): SqlError | undefined {
   const engine = engineOf(table);
   const keyLimit = engine === 'MyISAM' ? MAX_MYISAM_KEY_BYTES : MAX_INNODB_KEY_BYTES;
   const partLimit = engine === 'InnoDB' && keepsPrefixes(table) ? MAX_COMPACT_KEY_PART_BYTES : keyLimit;
@@ -79,12 +79,12 @@ function keyLengthRefusal(table: TableInfo): SqlError | undefined {
   return undefined;
 }
 
-function rowSizeRefusal({ columns }: TableInfo): SqlError | undefined {
-  const bytes = sum(columns.map((column) => valueBytes(column) + lengthBytes(column))) + nullBytes(columns);
+function rowSizeError({ columns }: TableInfo): SqlError | undefined {
+  const bytes = sum(columns.map((column) => valueBytes(column) + lengthPrefixBytes(column))) + nullBitmapBytes(columns);
   return bytes > MAX_ROW_BYTES ? sqlErrors.tooBigRowSize(MAX_ROW_BYTES) : undefined;
 }
 
-function innoDbRefusal(table: TableInfo): SqlError | undefined {
+function innoDbLimitError(table: TableInfo): SqlError | undefined {
   if (table.columns.length > MAX_INNODB_COLUMNS) return sqlErrors.tooManyFields();
   const reserved = table.columns.find(hasReservedName);
   if (reserved !== undefined) return sqlErrors.wrongColumnName(reserved.name);
@@ -105,7 +105,7 @@ function hasReservedName({ name, type }: ColumnInfo): boolean {
   return /^DB_(ROW_ID|TRX_ID|ROLL_PTR)$/i.test(name);
 }
 
-function otherEngineRefusal(table: TableInfo): SqlError | undefined {
+function nonInnoDbLimitError(table: TableInfo): SqlError | undefined {
   const { columns, indexes } = table;
   const engine = engineOf(table);
   if (indexes.some((index) => index.columns.some(({ descending }) => descending)))
@@ -140,7 +140,7 @@ function isStoredAsBlob(column: ColumnInfo): boolean {
   return column.type.class === 'json' || isLongString(column);
 }
 
-function nullBytes(columns: readonly ColumnInfo[]): number {
+function nullBitmapBytes(columns: readonly ColumnInfo[]): number {
   return Math.ceil(columns.filter(({ type }) => type.nullable).length / 8);
 }
 
@@ -150,7 +150,7 @@ function keyPartBytes({ columns }: TableInfo, { columnOffset, prefixLength }: In
 }
 
 /** Returns the size of the length prefix of a variable-length value. */
-function lengthBytes(column: ColumnInfo): number {
+function lengthPrefixBytes(column: ColumnInfo): number {
   const { name } = column.type;
   if (name === 'varchar' || name === 'varbinary') return valueBytes(column) > 255 ? 2 : 1;
   if (!isStoredAsBlob(column)) return 0;
@@ -160,7 +160,7 @@ function lengthBytes(column: ColumnInfo): number {
 
 /** The largest size of a value in the server's row buffer, which holds only a pointer to a BLOB. */
 function valueBytes(column: ColumnInfo): number {
-  return isStoredAsBlob(column) ? 8 : plainBytes(column.type);
+  return isStoredAsBlob(column) ? 8 : inlineStorageBytes(column.type);
 }
 
 /** The largest size of an InnoDB record whose long columns are all stored off-page. */
@@ -168,16 +168,16 @@ function recordBytes(table: TableInfo): number {
   const stored = table.columns.filter((column) => !isVirtual(column));
   const isRedundant = rowFormatOf(table) === 'Redundant';
   const inlineLimit = keepsPrefixes(table) ? INLINE_PREFIX_BYTES + OFF_PAGE_POINTER_BYTES : 2 * OFF_PAGE_POINTER_BYTES;
-  const hasKey = table.indexes.some(({ primary }) => primary) || promotedKey(table) !== undefined;
+  const hasKey = table.indexes.some(({ primary }) => primary) || implicitPrimaryKey(table) !== undefined;
   // The transaction id, the roll pointer and, without a key, the row id.
   const system = hasKey ? [6, 7] : [6, 7, 6];
   const values = stored.map((column) => {
     const { name, charset } = column.type;
     const bytes = isStoredAsBlob(column) ? Number.POSITIVE_INFINITY : valueBytes(column);
-    const isVariable = lengthBytes(column) > 0 || (name === 'char' && charset.maxBytes > 1 && !isRedundant);
+    const isVariable = lengthPrefixBytes(column) > 0 || (name === 'char' && charset.maxBytes > 1 && !isRedundant);
     if (!isVariable && bytes <= INLINE_PREFIX_BYTES) return bytes;
     return Math.min(bytes, inlineLimit) + (isRedundant ? 0 : 1);
   });
-  const header = isRedundant ? 6 + 2 * (stored.length + system.length) : 5 + nullBytes(stored);
+  const header = isRedundant ? 6 + 2 * (stored.length + system.length) : 5 + nullBitmapBytes(stored);
   return header + sum(system) + sum(values);
 }

@@ -2,14 +2,14 @@
 
 import type { TableInfo } from '../../../../engine/index.ts';
 import type * as ddl from '../../../../parser/index.ts';
-import { DefinitionEditor, type ParserMode, quoteIdentifier } from '../../../../parser/index.ts';
+import { DdlTextEditor, type ParserMode, quoteIdentifier } from '../../../../parser/index.ts';
 import type { CatalogDatabase } from '../../../schema/catalog/catalog-snapshot.ts';
 import type { SourceServer } from '../../../statement/source-stream.ts';
 import { engineOf } from '../table-options.ts';
 import { keepGeneratedKeyFirst } from './generated-key.ts';
 import { columnsOf, constraintsOf, optionsOf } from './ignored-clauses.ts';
 
-export interface SourceRules {
+export interface SourceServerRules {
   readonly server: SourceServer;
   /** explicit_defaults_for_timestamp. */
   readonly hasExplicitDefaults: boolean;
@@ -20,21 +20,21 @@ export interface SourceRules {
 type TableStatement = ddl.CreateTable | ddl.AlterTable;
 
 /** The first versions in which REFERENCES in a column definition creates a foreign key. */
-const INLINE_REFERENCES = { mysql: 90_000, mariadb: 100_500, shoal: 0 };
+const INLINE_REFERENCES_MIN_VERSION = { mysql: 90_000, mariadb: 100_500, shoal: 0 };
 const GENERATED_KEYS = 80_030;
 /** MySQL may replace an engine that it does not know by InnoDB. */
-const WITHOUT_FOREIGN_KEYS = /^(myisam|aria|memory|heap|merge|mrg_myisam|csv|archive|blackhole)$/i;
+const ENGINES_WITHOUT_FOREIGN_KEYS = /^(myisam|aria|memory|heap|merge|mrg_myisam|csv|archive|blackhole)$/i;
 
 /** Returns undefined if the statement needs no change. */
-export function withMysqlMeaning(text: string, mode: ParserMode, rules: SourceRules): string | undefined {
+export function rewriteForMysqlSemantics(text: string, mode: ParserMode, rules: SourceServerRules): string | undefined {
   const { server, database } = rules;
-  const editor = new DefinitionEditor(text, mode, { keepsExtensions: true });
+  const editor = new DdlTextEditor(text, mode, { keepsExtensions: true });
   const node = editor.statement as TableStatement;
   const before = node.kind === 'alter-table' ? database?.tables.get(node.table.name.name) : undefined;
   const engine = optionsOf(node).findLast((option) => option.kind === 'engine')?.name ?? (before && engineOf(before));
-  const hasForeignKeys = !WITHOUT_FOREIGN_KEYS.test(engine ?? '');
+  const hasForeignKeys = !ENGINES_WITHOUT_FOREIGN_KEYS.test(engine ?? '');
   if (!hasForeignKeys) discardForeignKeys(editor, node, before);
-  if (!hasForeignKeys || server.version < INLINE_REFERENCES[server.product]) {
+  if (!hasForeignKeys || server.version < INLINE_REFERENCES_MIN_VERSION[server.product]) {
     for (const option of columnsOf(node).flatMap(({ options }) => options))
       if (option.kind === 'references') editor.omit(option);
   }
@@ -55,7 +55,7 @@ function lowerName({ name }: { readonly name: string }): string {
 }
 
 /** Of a foreign key, such engines keep only the index, unless another index starts with its columns. */
-function discardForeignKeys(editor: DefinitionEditor, node: TableStatement, before: TableInfo | undefined): void {
+function discardForeignKeys(editor: DdlTextEditor, node: TableStatement, before: TableInfo | undefined): void {
   const actions = node.kind === 'alter-table' ? node.actions : [];
   const indexed = indexedColumns(node, before);
   for (const key of constraintsOf(node).filter((constraint) => constraint.kind === 'foreign-key')) {
@@ -101,7 +101,7 @@ function hasOption({ options }: ddl.ColumnDefinition, ...kinds: readonly ddl.Col
  * Without explicit defaults, a TIMESTAMP is NOT NULL unless it is declared NULL. The table's first one is then set to the
  * current time by inserts and updates, and the others default to zero.
  */
-function addTimestampAttributes(editor: DefinitionEditor, node: TableStatement, before: TableInfo | undefined): void {
+function addTimestampAttributes(editor: DdlTextEditor, node: TableStatement, before: TableInfo | undefined): void {
   const first = resultingColumns(node, before).find(({ isTimestamp }) => isTimestamp)?.name;
   for (const column of columnsOf(node)) {
     if (column.type.name !== 'timestamp' || hasOption(column, 'null')) continue;
@@ -115,14 +115,14 @@ function addTimestampAttributes(editor: DefinitionEditor, node: TableStatement, 
   }
 }
 
-interface PlacedColumn {
+interface ResultingColumn {
   readonly name: string;
   readonly isTimestamp: boolean;
 }
 
 /** Returns the table's columns in the order that they have after the statement. */
-function resultingColumns(node: TableStatement, before: TableInfo | undefined): readonly PlacedColumn[] {
-  const placed = (name: string, type: { readonly name: string }): PlacedColumn => ({
+function resultingColumns(node: TableStatement, before: TableInfo | undefined): readonly ResultingColumn[] {
+  const placed = (name: string, type: { readonly name: string }): ResultingColumn => ({
     name: name.toLowerCase(),
     isTimestamp: type.name === 'timestamp',
   });

@@ -9,7 +9,7 @@ import {
   sqlErrors,
   type TableInfo,
 } from '../../../../engine/index.ts';
-import { hasZoneDependentRules } from '../../../schema/table/zone-dependence.ts';
+import { hasTimeZoneDependentRules } from '../../../schema/table/zone-dependence.ts';
 import { reportUnreplicable } from '../../../statement/compatibility.ts';
 import { hasExpressionDefault } from '../../dml/assigned-value.ts';
 import { columnsOfText } from '../column-dependents.ts';
@@ -91,7 +91,7 @@ function convertsLikeMysql(from: FieldType, to: FieldType): boolean {
 /** Whether new values depend on the session's time zone or on the statement's time, which the replica then has to know. */
 export function dependsOnClock(before: TableInfo, after: TableInfo): boolean {
   return (
-    hasZoneDependentRules(after) ||
+    hasTimeZoneDependentRules(after) ||
     addedColumns(before, after).some(hasExpressionDefault) ||
     keptColumns(before, after).some(
       ([{ type: old }, { type }]) =>
@@ -133,7 +133,7 @@ export async function checkGeneratedFromZeroDates(
     ([old, { name }]) => old.type.class === 'datetime' && read.has(name.toLowerCase()),
   );
   if (dates.length === 0) return;
-  const rows = await firstDates(
+  const rows = await readDatesOfFirstRows(
     context,
     before,
     dates.map(([old]) => old),
@@ -172,13 +172,13 @@ export async function inspectRows(
   context: DdlContext,
   table: TableInfo,
 ): Promise<'none' | 'without-zero-dates' | undefined> {
-  const rows = await firstDates(context, table, table.columns);
+  const rows = await readDatesOfFirstRows(context, table, table.columns);
   if (rows.length === 0) return 'none';
   return rows.length >= MAX_INSPECTED_ROWS || rows.flat().some(isZeroDate) ? undefined : 'without-zero-dates';
 }
 
 /** Reads those of the columns that hold dates from the first rows of the table. */
-async function firstDates(
+async function readDatesOfFirstRows(
   context: DdlContext,
   table: TableInfo,
   columns: readonly ColumnInfo[],

@@ -24,20 +24,22 @@ export function isFromMysql({ statement }: DdlContext): boolean {
   return statement.replicatedStep?.isFromShoal === false;
 }
 
-function unreproducible(reason: string): SqlError {
+function unreproducibleResultError(reason: string): SqlError {
   return sqlErrors.unsupportedSourceEvent(`this statement with the same result as the source: ${reason}`);
 }
 
 /** Returns the error to raise if the table has a row. */
-export function refusalOfDefaults(before: TableInfo, after: TableInfo): SqlError | undefined {
+export function unreproducibleDefaultError(before: TableInfo, after: TableInfo): SqlError | undefined {
   const column = addedColumns(before, after).find(hasUnsafeDefault);
-  return column && unreproducible(`the default of column '${column.name}' differs on every server`);
+  return column && unreproducibleResultError(`the default of column '${column.name}' differs on every server`);
 }
 
 /** Returns the error to raise if several rows get AUTO_INCREMENT values. */
 export function refusalOfNumbering(table: TableInfo): SqlError | undefined {
   const engine = engineOf(table);
-  return engine === 'InnoDB' ? undefined : unreproducible(`${engine} numbers the rows in the order of its data file`);
+  return engine === 'InnoDB'
+    ? undefined
+    : unreproducibleResultError(`${engine} numbers the rows in the order of its data file`);
 }
 
 const isTemporal = (type: FieldType): boolean => type.class === 'datetime' || type.class === 'time';
@@ -45,7 +47,7 @@ const isNumber = (type: FieldType): boolean =>
   /^(int|decimal|real)$/.test(type.class) && !/^(bit|year)$/.test(type.name);
 
 /** Returns `assign`, with a check of each value if MySQL converts between these types in another way. */
-export function convertingAsSource(
+export function withSourceConversionCheck(
   from: FieldType,
   { name, type: to }: ColumnInfo,
   assign: ColumnAssigner,
@@ -63,7 +65,7 @@ export function convertingAsSource(
     const differs =
       alwaysDiffers || (isClamped && Number(value) >= 2 ** 63) || !isSameValue(own, byText(evaluation, value, number));
     if (value === null || !differs) return own;
-    throw unreproducible(
+    throw unreproducibleResultError(
       `column '${name}' has a value that MySQL converts differently from ${typeText(from)} to ${typeText(to)}`,
     );
   };
@@ -91,5 +93,5 @@ export function checkPartitionsMatchSource(context: DdlContext, table: TableInfo
     (each) => each?.type.class === 'string' && HASHED_DIFFERENTLY.test(each.type.collation.name),
   );
   if (column !== undefined)
-    throw unreproducible(`MySQL assigns strings in ${column.type.collation.name} to other partitions`);
+    throw unreproducibleResultError(`MySQL assigns strings in ${column.type.collation.name} to other partitions`);
 }

@@ -13,26 +13,26 @@ import {
 } from '../../../statement/compatibility.ts';
 import type { DdlContext } from '../ddl-context.ts';
 import { engineOf } from '../table-options.ts';
-import { isVirtual, mysqlRefusal } from './mysql-limits.ts';
+import { isVirtual, mysqlCreateTableError } from './mysql-limits.ts';
 
 /**
  * Returns the table to store. `before` is the table that it replaces. Temporary tables, which have no job, never reach a
  * replica.
  */
-export function checkedForReplicas(
+export function validateForMysqlReplicas(
   context: DdlContext,
   database: string,
   table: TableInfo,
   before?: TableInfo,
 ): TableInfo {
   if (context.job === undefined) return table;
-  const ofTable = mysqlRefusal(table);
+  const ofTable = mysqlCreateTableError(table);
   // A table that already exceeds a limit may still be altered, for example to bring it within the limit.
-  const isKnown = before !== undefined && mysqlRefusal(before)?.errno === ofTable?.errno;
+  const isKnown = before !== undefined && mysqlCreateTableError(before)?.errno === ofTable?.errno;
   const refusal =
     (isKnown ? undefined : ofTable) ??
-    (before && changeRefusal(context, database, before, table)) ??
-    parentRefusal(context, database, table, before);
+    (before && mysqlAlterError(context, database, before, table)) ??
+    foreignKeyParentError(context, database, table, before);
   if (refusal !== undefined) reportUnreplicable(context.statement, refusal);
   return withSupportedForeignKeys(context, table, before);
 }
@@ -45,7 +45,7 @@ function newForeignKeys(table: TableInfo, before: TableInfo | undefined): TableI
   return table.foreignKeys.filter(({ name }) => before?.foreignKeys.some((old) => old.name === name) !== true);
 }
 
-function parentRefusal(
+function foreignKeyParentError(
   { catalog }: DdlContext,
   database: string,
   table: TableInfo,
@@ -64,7 +64,7 @@ function parentRefusal(
   return undefined;
 }
 
-function changeRefusal(
+function mysqlAlterError(
   { catalog }: DdlContext,
   database: string,
   before: TableInfo,
@@ -127,16 +127,16 @@ export function checkAlgorithm({ algorithm, lock }: ddl.AlterTable, before: Tabl
   if (algorithm === 'instant' && changesType)
     refuse('ALGORITHM=INSTANT', 'ALGORITHM=COPY/INPLACE', 'Need to rebuild the table to change column type');
   else if (algorithm === 'instant' && (addsStored || isNewIndex)) refuse('ALGORITHM=INSTANT', 'ALGORITHM=COPY/INPLACE');
-  else if (algorithm === 'inplace' && changesType) refuse('ALGORITHM=INPLACE', 'ALGORITHM=COPY', TYPE_CHANGE);
+  else if (algorithm === 'inplace' && changesType) refuse('ALGORITHM=INPLACE', 'ALGORITHM=COPY', TYPE_CHANGE_MESSAGE);
   else if (algorithm === 'inplace' && addsStored) refuse('ALGORITHM=INPLACE', 'ALGORITHM=COPY');
   else if (lock !== 'none') return;
   else if (algorithm === 'copy') refuse('LOCK=NONE', 'LOCK=SHARED', 'COPY algorithm requires a lock');
-  else if (changesType) refuse('LOCK=NONE', 'LOCK=SHARED', TYPE_CHANGE);
+  else if (changesType) refuse('LOCK=NONE', 'LOCK=SHARED', TYPE_CHANGE_MESSAGE);
   else if (added.some(({ autoIncrement }) => autoIncrement))
     refuse('LOCK=NONE', 'LOCK=SHARED', 'Adding an auto-increment column requires a lock');
 }
 
-const TYPE_CHANGE = 'Cannot change column type INPLACE';
+const TYPE_CHANGE_MESSAGE = 'Cannot change column type INPLACE';
 
 function changesTypeInMysql({ type: old, generated }: ColumnInfo, { type }: ColumnInfo): boolean {
   // MySQL converts text to the binary character set in place.

@@ -8,13 +8,13 @@ import type { TableId } from '../../../../base/index.ts';
 import {
   type ColumnInfo,
   type IndexInfo,
-  identityOf,
   isGlobalIndex,
   type PartitioningInfo,
   type PartitionPart,
   partitionLeaves,
   recordRange,
   sqlErrors,
+  stableTableId,
   type TableInfo,
 } from '../../../../engine/index.ts';
 import type * as ddl from '../../../../parser/index.ts';
@@ -44,12 +44,12 @@ export async function exchangePartition(
 ): Promise<void> {
   const { partitioning } = table;
   if (partitioning === undefined) throw sqlErrors.partitionMgmtOnNonpartitioned();
-  const at = leafNamed(table, partitioning, action.partition.name);
-  checkPair(context, table, other);
+  const at = findLeafPartition(table, partitioning, action.partition.name);
+  checkTablesExchangeable(context, table, other);
   const old = (partitionLeaves(partitioning)[at] as { readonly id: TableId }).id;
   const pair = { database, table, partitioning, at, old, other };
   if (hasSameIds(table, other.table) && !table.indexes.some(isGlobalIndex)) await swapRanges(context, pair, action);
-  else await swapCopies(context, pair);
+  else await exchangeByCopying(context, pair);
   forgetAllocators(context, other.table);
   context.catalog.statistics.forget(table.id);
   context.catalog.statistics.forget(other.table.id);
@@ -71,7 +71,7 @@ function swapRanges(context: DdlContext, pair: ExchangedPair, { validation }: Ex
   const { withoutWriters = (alone) => alone() } = context;
   return withoutWriters(async () => {
     if (validation) await checkRows(context, table, at, other);
-    const counters = await mergeCounters(context, pair);
+    const counters = await mergeIdCounters(context, pair);
     await changeSchema(context, (schema) => {
       // Rows keep the values of dropped columns, so neither table may use those ids again.
       const nextColumnId = Math.max(table.nextColumnId, other.nextColumnId);
@@ -82,28 +82,28 @@ function swapRanges(context: DdlContext, pair: ExchangedPair, { validation }: Ex
         partitioning: withLeafId(partitioning, at, other.id),
       };
       schema.putTable(databaseFor(schema, context, database).info, after);
-      publishOther(context, schema, pair, { ...other, id: old, nextColumnId }, counters);
+      publishExchangedTable(context, schema, pair, { ...other, id: old, nextColumnId }, counters);
     });
   });
 }
 
-function swapCopies(context: DdlContext, pair: ExchangedPair): Promise<void> {
+function exchangeByCopying(context: DdlContext, pair: ExchangedPair): Promise<void> {
   const { catalog } = context;
   const { timeZone } = context.statement.evaluation;
   const { database, table, partitioning, at, old } = pair;
   const other = pair.other.table;
   let otherCopy = other;
-  let counters: readonly Counter[] = [];
+  let counters: readonly IdCounter[] = [];
   const copyRows = async (after: TableInfo): Promise<void> => {
     // A copy routes each row by the partition function, so it needs validation even under WITHOUT VALIDATION.
     await checkRows(context, table, at, other);
     const nextRowId = () => catalog.ids.allocate(rowIdKey(table.databaseId, table.id));
     await copyTable(catalog, other, after, (row) => [...row], timeZone, { nextRowId });
     await copyTable(catalog, table, otherCopy, (row) => [...row], timeZone, { rows: [recordRange(old)] });
-    counters = await mergeCounters(context, pair);
+    counters = await mergeIdCounters(context, pair);
   };
   const publish = (schema: SchemaEdit): void => {
-    publishOther(context, schema, pair, otherCopy, counters);
+    publishExchangedTable(context, schema, pair, otherCopy, counters);
     schema.discardTable(other);
   };
   return replacePartitions(context, {
@@ -119,17 +119,17 @@ function swapCopies(context: DdlContext, pair: ExchangedPair): Promise<void> {
   });
 }
 
-interface Counter {
+interface IdCounter {
   readonly key: typeof rowIdKey;
   readonly used: bigint;
 }
 
 /** Returns the last ids of either table, and advances the partitioned one past them, so that none is allocated again. */
-async function mergeCounters(
+async function mergeIdCounters(
   { catalog: { ids } }: DdlContext,
   { table, other }: ExchangedPair,
-): Promise<readonly Counter[]> {
-  const counters: Counter[] = [];
+): Promise<readonly IdCounter[]> {
+  const counters: IdCounter[] = [];
   for (const key of [rowIdKey, autoIncrementKey]) {
     const own = key(table.databaseId, table.id);
     const [left, right] = [await ids.peek(own), await ids.peek(key(other.table.databaseId, other.table.id))];
@@ -141,16 +141,16 @@ async function mergeCounters(
 }
 
 /** Replaces the unpartitioned table by `after`, which has another id. */
-function publishOther(
+function publishExchangedTable(
   context: DdlContext,
   schema: SchemaEdit,
   { other: { place, table: before } }: ExchangedPair,
   after: TableInfo,
-  counters: readonly Counter[],
+  counters: readonly IdCounter[],
 ): void {
   requireUnchanged(schema, before);
   const { info } = databaseFor(schema, context, place.database);
-  schema.putTable(info, { ...withoutInstantChanges(after), identity: identityOf(before) });
+  schema.putTable(info, { ...withoutInstantChanges(after), identity: stableTableId(before) });
   schema.transaction.delete(tableKey(before.databaseId, before.id));
   for (const { key, used } of counters) {
     schema.transaction.delete(key(before.databaseId, before.id));
@@ -158,7 +158,7 @@ function publishOther(
   }
 }
 
-function leafNamed({ name: table }: TableInfo, partitioning: PartitioningInfo, name: string): number {
+function findLeafPartition({ name: table }: TableInfo, partitioning: PartitioningInfo, name: string): number {
   const { partitions } = partitioning;
   const isNamed = (part: PartitionPart | undefined): boolean => part?.name.toLowerCase() === name.toLowerCase();
   const at = partitionLeaves(partitioning).findIndex(({ partition, subpartition }) =>
@@ -183,7 +183,7 @@ function withLeafId(partitioning: PartitioningInfo, at: number, id: TableId): Pa
 
 /* ---- compatibility checks ---- */
 
-function checkPair(
+function checkTablesExchangeable(
   { environment }: DdlContext,
   table: TableInfo,
   { place, table: other }: { readonly place: QualifiedName; readonly table: TableInfo },
@@ -197,11 +197,11 @@ function checkPair(
     (name) => table.options[name]?.toLowerCase() !== other.options[name]?.toLowerCase(),
   );
   if (differs !== undefined) throw sqlErrors.partitionExchangeDifferentOption(differs.toUpperCase());
-  if (shape(table) !== shape(other)) throw sqlErrors.tablesDifferentMetadata();
+  if (tableStructureText(table) !== tableStructureText(other)) throw sqlErrors.tablesDifferentMetadata();
 }
 
 /** Returns the table's columns, indexes and checks as SHOW CREATE TABLE prints them. */
-function shape(table: TableInfo): string {
+function tableStructureText(table: TableInfo): string {
   const checks = table.checks.map((check) => ({ ...check, name: '' }));
   const indexes = table.indexes.map((index) => ({ ...index, global: false }));
   const layout = { indexes, shardRowIdBits: undefined, preSplitRegions: undefined };

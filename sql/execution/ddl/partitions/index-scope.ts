@@ -4,7 +4,7 @@ import { type IndexInfo, isGlobalIndex, isOrderedIndex, sqlErrors, type TableInf
 import type { Partitioning } from '../../../../parser/index.ts';
 import { reportIgnored } from '../../../statement/compatibility.ts';
 import { type DdlContext, findNamed } from '../ddl-context.ts';
-import { handleKind } from '../table-definition.ts';
+import { rowKeyKind } from '../table-definition.ts';
 
 /**
  * Applies UPDATE INDEXES, and makes the indexes local that cannot be global. `partitioning` is undefined if the table
@@ -22,19 +22,19 @@ export function withIndexScopes(
   const indexes = table.indexes.map(({ global: wasGlobal, ...local }): IndexInfo => {
     const isWanted = findNamed(updates, local.name)?.global ?? wasGlobal === true;
     if (!isWanted || partitioning === undefined) return local;
-    const instead = whyLocal(context, local);
+    const instead = whyIndexStaysLocal(context, local);
     if (instead === undefined) return { ...local, global: true };
     reportIgnored(context.statement, { what: 'GLOBAL', instead });
     return local;
   });
-  return { ...table, indexes, ...handleKind(table.columns, indexes) };
+  return { ...table, indexes, ...rowKeyKind(table.columns, indexes) };
 }
 
 export function canBeGlobal(index: IndexInfo): boolean {
   return isOrderedIndex(index) || index.kind === 'array';
 }
 
-function whyLocal({ knowsGlobalIndexes }: DdlContext, index: IndexInfo): string | undefined {
+function whyIndexStaysLocal({ knowsGlobalIndexes }: DdlContext, index: IndexInfo): string | undefined {
   if (!canBeGlobal(index)) return `a ${index.kind} index is always local`;
   return knowsGlobalIndexes === true ? undefined : 'the index is local, because not all servers are upgraded';
 }

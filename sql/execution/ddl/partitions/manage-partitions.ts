@@ -21,7 +21,7 @@ import { replacePartitions } from './replace-partitions.ts';
 type Action = ddl.AlterTableAction;
 type ActionOf<K extends Action['kind']> = Extract<Action, { readonly kind: K }>;
 
-const KINDS = [
+const PARTITION_ACTION_KINDS = [
   'add-partition',
   'drop-partition',
   'truncate-partition',
@@ -30,10 +30,10 @@ const KINDS = [
   'maintain-partition',
 ] as const;
 
-export type PartitionAction = ActionOf<(typeof KINDS)[number]>;
+export type PartitionAction = ActionOf<(typeof PARTITION_ACTION_KINDS)[number]>;
 
 export function isPartitionAction(action: Action): action is PartitionAction {
-  return KINDS.some((kind) => kind === action.kind);
+  return PARTITION_ACTION_KINDS.some((kind) => kind === action.kind);
 }
 
 interface PartitionChangeResult {
@@ -124,7 +124,7 @@ function applyPartitionAction(
     }
     case 'drop-partition': {
       if (!isListed) throw sqlErrors.onlyOnRangeListPartition('DROP');
-      const dropped = findAll(partitions, action.partitions, 'DROP');
+      const dropped = findNamedPartitions(partitions, action.partitions, 'DROP');
       if (dropped.size === partitions.length) throw sqlErrors.dropLastPartition();
       return checked(
         partitions.filter((partition) => !dropped.has(partition)),
@@ -132,17 +132,18 @@ function applyPartitionAction(
       );
     }
     case 'truncate-partition':
-      return { partitioning: truncated(table, before, action.partitions, nextId), moved: [] };
+      return { partitioning: withPartitionsTruncated(table, before, action.partitions, nextId), moved: [] };
     case 'maintain-partition': {
-      if (action.partitions !== 'all') findAll(partitions, action.partitions, action.operation.toUpperCase());
+      if (action.partitions !== 'all')
+        findNamedPartitions(partitions, action.partitions, action.operation.toUpperCase());
       return undefined;
     }
     case 'reorganize-partition':
-      return reorganized(table, before, action, define, checked);
+      return withPartitionsReorganized(table, before, action, define, checked);
   }
 }
 
-function findAll(
+function findNamedPartitions(
   partitions: readonly PartitionInfo[],
   names: readonly ddl.Identifier[],
   verb: string,
@@ -157,7 +158,7 @@ function findAll(
 }
 
 /** Gives the named partitions or subpartitions new, empty key ranges. */
-function truncated(
+function withPartitionsTruncated(
   table: TableInfo,
   before: PartitioningInfo,
   names: ddl.PartitionNames,
@@ -184,7 +185,7 @@ function truncated(
   };
 }
 
-function reorganized(
+function withPartitionsReorganized(
   table: TableInfo,
   before: PartitioningInfo,
   { partitions: names, into }: ActionOf<'reorganize-partition'>,
@@ -199,19 +200,19 @@ function reorganized(
   }
   if (names.length > partitions.length) throw sqlErrors.reorgPartitionNotExist();
   if (!isListed && names.length !== into.length) throw sqlErrors.reorgHashOnlyOnSameNo();
-  const moved = [...findAll(partitions, names, 'REORGANIZE')];
+  const moved = [...findNamedPartitions(partitions, names, 'REORGANIZE')];
   const places = moved.map((partition) => partitions.indexOf(partition)).sort((left, right) => left - right);
   const first = places[0] as number;
   const last = places.at(-1) as number;
   if (last - first + 1 !== places.length) throw sqlErrors.consecutiveReorgPartitions();
   const made = define(into);
   const next = checked([...partitions.slice(0, first), ...made, ...partitions.slice(last + 1)], moved);
-  if (method === 'range') checkWholeRange(table, before, last, made);
+  if (method === 'range') checkRangeCoverage(table, before, last, made);
   return next;
 }
 
 /** Verifies that the reorganized partitions cover the same range. Only the table's last range may be extended. */
-function checkWholeRange(
+function checkRangeCoverage(
   table: TableInfo,
   before: PartitioningInfo,
   last: number,

@@ -8,9 +8,9 @@ import {
   deriveEvaluation,
   type FieldType,
   isGlobalIndex,
+  type PartitionDeclarationStyle,
   type PartitionInfo,
   type PartitioningInfo,
-  type PartitionListing,
   type PartitionPart,
   type PartitionRule,
   partitionLeaves,
@@ -26,14 +26,14 @@ import { binlogSettingsKey, hasEventFormat, PARTITION_FORMAT } from '../../../sc
 import { bindPartitionExpression } from '../../../schema/partition/partition-expression.ts';
 import { isUniqueAcrossPartitions, partitionFunction } from '../../../schema/partition/partition-function.ts';
 import { MAXVALUE, valueText } from '../../../schema/partition/partition-value.ts';
-import { type DdlContext, evaluateConstant, warnOf } from '../ddl-context.ts';
+import { type DdlContext, evaluateConstant, reportAsWarning } from '../ddl-context.ts';
 import { optionsWithPolicy } from '../placement-options.ts';
 import { partitionOptions } from './partition-options.ts';
 import { checkPartitionColumns, checkPartitionFunction } from './partition-rules.ts';
 
 export const MAX_PARTITIONS = 8192;
 
-type Partitioned = Pick<TableInfo, 'name' | 'columns' | 'indexes'>;
+type PartitionedTableInfo = Pick<TableInfo, 'name' | 'columns' | 'indexes'>;
 
 /** `nextId` allocates the id of a key range. Throws MySQL's errors for invalid definitions. */
 export function buildPartitioning(
@@ -71,21 +71,23 @@ export function buildPartitioning(
       : Array.from({ length: count }, (_, at) => builder.counted(`p${at}`));
   const partitioning: PartitioningInfo = {
     ...rule,
-    ...(subpartitions === undefined ? {} : { subpartitions, subpartitionListing: listingOf(given > 0, inner?.count) }),
+    ...(subpartitions === undefined
+      ? {}
+      : { subpartitions, subpartitionListing: declarationStyleOf(given > 0, inner?.count) }),
     partitions,
-    listing: listingOf(definitions.length > 0, node.count),
+    listing: declarationStyleOf(definitions.length > 0, node.count),
   };
   checkPartitioning(table, partitioning);
   return partitioning;
 }
 
-function listingOf(hasNames: boolean, count: number | undefined): PartitionListing {
+function declarationStyleOf(hasNames: boolean, count: number | undefined): PartitionDeclarationStyle {
   if (hasNames) return 'names';
   return count === undefined ? 'nothing' : 'number';
 }
 
 /** Validates a complete partitioning, whether new or altered. */
-export function checkPartitioning(table: Partitioned, partitioning: PartitioningInfo): void {
+export function checkPartitioning(table: PartitionedTableInfo, partitioning: PartitioningInfo): void {
   if (partitionLeaves(partitioning).length > MAX_PARTITIONS) throw sqlErrors.tooManyPartitions();
   checkNames(partitioning);
   checkValues(table, partitioning);
@@ -130,7 +132,7 @@ export class PartitionBuilder {
   }
 
   counted(name: string): PartitionInfo {
-    return { ...this.#part(name), values: [], subpartitions: [] };
+    return { ...this.#buildPartitionPart(name), values: [], subpartitions: [] };
   }
 
   partition(rule: PartitionRule, definition: ddl.PartitionDefinition, perPartition: number): PartitionInfo {
@@ -138,22 +140,22 @@ export class PartitionBuilder {
     const { subpartitions: given } = definition;
     const subpartitions =
       given.length > 0
-        ? given.map((part) => this.#part(part.name.name, part.options))
-        : Array.from({ length: perPartition }, (_, at) => this.#part(`${name}sp${at}`));
+        ? given.map((part) => this.#buildPartitionPart(part.name.name, part.options))
+        : Array.from({ length: perPartition }, (_, at) => this.#buildPartitionPart(`${name}sp${at}`));
     return {
-      ...this.#part(name, definition.options),
-      values: this.#values(rule, definition),
+      ...this.#buildPartitionPart(name, definition.options),
+      values: this.#partitionValues(rule, definition),
       subpartitions,
     };
   }
 
-  #part(name: string, options: readonly ddl.TableOption[] = []): PartitionPart {
+  #buildPartitionPart(name: string, options: readonly ddl.TableOption[] = []): PartitionPart {
     const { comment, options: others } = partitionOptions(name, options);
     const placed = optionsWithPolicy(this.#context, others, options);
     return { id: this.#nextId() as TableId, name, comment, options: placed };
   }
 
-  #values(rule: PartitionRule, { name: { name }, values }: ddl.PartitionDefinition): readonly string[] {
+  #partitionValues(rule: PartitionRule, { name: { name }, values }: ddl.PartitionDefinition): readonly string[] {
     const { method } = rule;
     const isRange = method === 'range';
     if (values === undefined) {
@@ -164,39 +166,39 @@ export class PartitionBuilder {
     }
     if (values.kind === 'less-than' && !isRange) throw sqlErrors.partitionWrongValues('RANGE', 'LESS THAN');
     if (values.kind === 'in' && method !== 'list') throw sqlErrors.partitionWrongValues('LIST', 'IN');
-    const types = this.#types(rule);
+    const types = this.#comparedColumns(rule);
     if (values.kind === 'less-than') {
       if (values.values.length !== types.length) {
         throw rule.expression === undefined ? sqlErrors.partitionColumnList() : sqlErrors.tooManyValues('RANGE');
       }
       return values.values.map((value, i) => {
         if (value === 'maxvalue') return MAXVALUE;
-        return this.#value(value, rule, name, types[i] as ColumnInfo | undefined, true);
+        return this.#partitionValue(value, rule, name, types[i] as ColumnInfo | undefined, true);
       });
     }
     return values.values.map((value) => {
       if (value === 'default') throw sqlErrors.notSupportedYet('DEFAULT partitions');
       if (types.length === 1 && value.kind === 'row') throw sqlErrors.rowSinglePartitionField();
-      if (types.length === 1) return this.#value(value, rule, name, types[0], false);
+      if (types.length === 1) return this.#partitionValue(value, rule, name, types[0], false);
       if (value.kind !== 'row' || value.items.length !== types.length) throw sqlErrors.partitionColumnList();
-      return `(${value.items.map((item, i) => this.#value(item, rule, name, types[i], false)).join(',')})`;
+      return `(${value.items.map((item, i) => this.#partitionValue(item, rule, name, types[i], false)).join(',')})`;
     });
   }
 
   /** Returns the columns that partition values are compared with, or one undefined item for a partition function. */
-  #types(rule: PartitionRule): readonly (ColumnInfo | undefined)[] {
+  #comparedColumns(rule: PartitionRule): readonly (ColumnInfo | undefined)[] {
     if (rule.expression !== undefined) return [undefined];
     return rule.columns.map((name) => this.#table.columns.find((column) => column.name === name));
   }
 
-  #value(
+  #partitionValue(
     node: Expression,
     rule: PartitionRule,
     partition: string,
     column: ColumnInfo | undefined,
     isBound: boolean,
   ): string {
-    const { value, type } = this.#constant(node);
+    const { value, type } = this.#evaluateConstant(node);
     if (value === null) {
       if (isBound) throw sqlErrors.nullInValuesLessThan();
       return 'NULL';
@@ -207,7 +209,7 @@ export class PartitionBuilder {
     return String(value);
   }
 
-  #constant(node: Expression): { readonly value: Datum; readonly type: FieldType } {
+  #evaluateConstant(node: Expression): { readonly value: Datum; readonly type: FieldType } {
     const { environment } = this.#context;
     try {
       const bound = bindRowExpression(node, this.#table.name, [], environment);
@@ -252,7 +254,7 @@ function checkNames({ partitions }: PartitioningInfo): void {
   }
 }
 
-function checkValues(table: Partitioned, partitioning: PartitioningInfo): void {
+function checkValues(table: PartitionedTableInfo, partitioning: PartitioningInfo): void {
   const { method, partitions } = partitioning;
   if (method === 'range') {
     const isOpen = ({ values }: PartitionInfo): boolean => values.length === 1 && values[0] === MAXVALUE;
@@ -265,7 +267,7 @@ function checkValues(table: Partitioned, partitioning: PartitioningInfo): void {
 }
 
 /** Every local unique key must include all partition columns, because uniqueness is checked per partition. */
-export function checkUniqueKeys(table: Partitioned, partitioning: PartitioningInfo): void {
+export function checkUniqueKeys(table: PartitionedTableInfo, partitioning: PartitioningInfo): void {
   const whole = { ...(table as TableInfo), partitioning };
   const failing = table.indexes.find((index) => !isGlobalIndex(index) && isUniqueAcrossPartitions(whole, index));
   if (failing !== undefined) {
@@ -284,6 +286,6 @@ export async function knownPartitioning(
   const canBeLogged = hasEventFormat(await catalog.storage.getLatest(binlogSettingsKey), PARTITION_FORMAT);
   if (canBeLogged && (await catalog.features.isActive('partitions'))) return node;
   const what = 'PARTITION BY while a server of an earlier version is in the cluster';
-  warnOf(statement, sqlErrors.notSupportedYet(what));
+  reportAsWarning(statement, sqlErrors.notSupportedYet(what));
   return undefined;
 }

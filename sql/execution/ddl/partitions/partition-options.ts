@@ -3,7 +3,7 @@
 import { type PartitionPart, sqlErrors } from '../../../../engine/index.ts';
 import type * as ddl from '../../../../parser/index.ts';
 
-const MAX_COMMENT = 1024;
+const MAX_COMMENT_LENGTH = 1024;
 const STORED_OPTIONS: ReadonlySet<string> = new Set(['max_rows', 'min_rows', 'nodegroup']);
 
 export function partitionOptions(
@@ -19,6 +19,6 @@ export function partitionOptions(
       others[option.name] = String(option.value);
     }
   }
-  if (comment.length > MAX_COMMENT) throw sqlErrors.tooLongTablePartitionComment(name, MAX_COMMENT);
+  if (comment.length > MAX_COMMENT_LENGTH) throw sqlErrors.tooLongTablePartitionComment(name, MAX_COMMENT_LENGTH);
   return { comment, options: others };
 }

@@ -15,7 +15,7 @@ import { engineOf } from '../table-options.ts';
 const MAX_COLUMNS = 16;
 
 /** The argument types for each EXTRACT unit. WEEK is missing because it depends on a system variable. */
-const UNITS: Readonly<Record<string, readonly TemporalKind[]>> = {
+const EXTRACT_ARGUMENT_TYPES: Readonly<Record<string, readonly TemporalKind[]>> = {
   year: ['date', 'datetime'],
   year_month: ['date', 'datetime'],
   quarter: ['date', 'datetime'],
@@ -43,7 +43,7 @@ export function checkPartitionFunction(node: Expression, columns: readonly Colum
   checkArguments(node, columns);
   if (nodesOfKind(node, 'column').length === 0) throw sqlErrors.wrongExprInPartitionFunc();
   if (node.kind === 'column' && type.class !== 'int') {
-    throw isLarge(type)
+    throw isLargeObjectType(type)
       ? sqlErrors.blobFieldInPartFunc()
       : sqlErrors.fieldTypeNotAllowedAsPartitionField(node.name.name);
   }
@@ -59,10 +59,11 @@ function checkArguments(node: Expression, columns: readonly ColumnInfo[]): void 
   };
   for (const { name, args } of nodesOfKind(node, 'call'))
     checkMoments(TEMPORAL_ARGUMENTS[name], name === 'yearweek' ? args.slice(0, 1) : args);
-  for (const { unit, operand } of nodesOfKind(node, 'extract')) checkMoments(UNITS[unit] ?? [], [operand]);
+  for (const { unit, operand } of nodesOfKind(node, 'extract'))
+    checkMoments(EXTRACT_ARGUMENT_TYPES[unit] ?? [], [operand]);
 }
 
-function isLarge(type: FieldType): boolean {
+function isLargeObjectType(type: FieldType): boolean {
   return /text|blob|json/.test(type.name);
 }
 
@@ -84,7 +85,7 @@ export function checkPartitionColumns(
     if (column === undefined) throw sqlErrors.fieldNotFoundPart();
     if (seen.has(column)) throw sqlErrors.sameNamePartitionField(column.name);
     seen.add(column);
-    if (column.declaredType !== undefined || isLarge(column.type)) throw sqlErrors.blobFieldInPartFunc();
+    if (column.declaredType !== undefined || isLargeObjectType(column.type)) throw sqlErrors.blobFieldInPartFunc();
     if (use === 'columns' && !COLUMN_TYPES.test(column.type.name)) {
       throw sqlErrors.fieldTypeNotAllowedAsPartitionField(column.name);
     }

@@ -10,11 +10,11 @@
 import type { KvPair, TableId } from '../../../../base/index.ts';
 import {
   type IndexInfo,
-  identityOf,
   isGlobalIndex,
   type PartitioningInfo,
   recordRange,
   sqlErrors,
+  stableTableId,
   storedIds,
   type TableInfo,
   type TimeZone,
@@ -22,12 +22,12 @@ import {
 } from '../../../../engine/index.ts';
 import type { Transaction } from '../../../../tikv-lite/index.ts';
 import { NO_JOB, type SchemaEdit, TableIsChanging } from '../../../schema/catalog/catalog.ts';
-import { explainLostJob } from '../../../schema/catalog/job-recorder.ts';
+import { rethrowMappingJobLost } from '../../../schema/catalog/job-recorder.ts';
 import { tableKey } from '../../../schema/catalog/meta-keys.ts';
 import { pagesOf } from '../../../schema/catalog/range-scans.ts';
-import { beginCopy, endCopy } from '../../../schema/catalog/unfinished-changes.ts';
+import { beginTableCopy, endTableCopy } from '../../../schema/catalog/unfinished-changes.ts';
 import { partitionFunction } from '../../../schema/partition/partition-function.ts';
-import { GlobalEntries } from '../../../schema/table/global-entries.ts';
+import { GlobalIndexEntries } from '../../../schema/table/global-entries.ts';
 import type { StoredRow } from '../../../schema/table/stored-row.ts';
 import { tableCodec } from '../../../schema/table/table-codec.ts';
 import { RangesScanner } from '../../../schema/table/table-scan.ts';
@@ -37,7 +37,7 @@ import { changeSchema, type DdlContext, databaseFor } from '../ddl-context.ts';
 import { type CopyPlan, onlineCopy } from '../online-copy.ts';
 import { requireUnchanged, SMALL_ROWS } from '../online-index.ts';
 import { OnlineJob } from '../online-job.ts';
-import { hasFewerRows } from '../scan-rows.ts';
+import { hasFewerRowsThan } from '../scan-rows.ts';
 
 export interface PartitionChange {
   readonly database: string;
@@ -47,11 +47,11 @@ export interface PartitionChange {
   /** The old partitions whose rows go to new partitions, and those whose rows leave the table. */
   readonly moved: readonly TableId[];
   readonly dropped: readonly TableId[];
-  readonly exchange?: RowExchange;
+  readonly exchange?: ExchangePartitionSteps;
 }
 
 /** The steps that EXCHANGE PARTITION adds. Both run while writers are blocked. */
-export interface RowExchange {
+export interface ExchangePartitionSteps {
   readonly other: TableInfo;
   copyRows(after: TableInfo): Promise<void>;
   publish(schema: SchemaEdit): void;
@@ -64,13 +64,13 @@ export async function replacePartitions(context: DdlContext, change: PartitionCh
   if (mayRunOnline && (job.job?.work !== undefined || !(await affectsFewRows(context, change)))) {
     const online = { ...context, job };
     const copy = await onlineCopy(online, copyPlan(context, change));
-    await new OnlineJob(online, database, table, copy.change).run(copy.work).catch(explainLostJob);
+    await new OnlineJob(online, database, table, copy.change).run(copy.work).catch(rethrowMappingJobLost);
   } else {
     await withoutWriters(async () => {
       requireUnchanged({ snapshot: catalog.snapshot() }, table);
       // The writers that this statement waited for may have added rows.
       if (mayRunOnline && !(await affectsFewRows(context, change))) throw new TableIsChanging(NO_JOB);
-      await replaceBlocking(context, change);
+      await replaceWithWritersBlocked(context, change);
     });
   }
   // The number of rows that came and went is unknown, so the row count is invalidated.
@@ -84,7 +84,7 @@ async function affectsFewRows(
 ): Promise<boolean> {
   const leaving = [...dropped, ...(exchange === undefined ? [] : [exchange.other.id])];
   const ids = table.indexes.some(isGlobalIndex) ? [...moved, ...leaving] : moved;
-  return ids.length === 0 || hasFewerRows(context, table, SMALL_ROWS, ids);
+  return ids.length === 0 || hasFewerRowsThan(context, table, SMALL_ROWS, ids);
 }
 
 function copyPlan(context: DdlContext, change: PartitionChange): CopyPlan {
@@ -94,12 +94,12 @@ function copyPlan(context: DdlContext, change: PartitionChange): CopyPlan {
     dropped,
     shadow: (nextId) => ({
       ...table,
-      ...(table.indexes.some(isGlobalIndex) && { id: nextId() as TableId, identity: identityOf(table) }),
+      ...(table.indexes.some(isGlobalIndex) && { id: nextId() as TableId, identity: stableTableId(table) }),
       partitioning: change.partitioning(nextId),
     }),
     mapping: (after, { timeZone }) => intoNewPartitions(table, after, timeZone),
     beforeSwap: async (after) => exchange?.copyRows(after),
-    replace: (schema, _current, after) => publish(context, schema, change, after),
+    replace: (schema, _current, after) => publishPartitionChange(context, schema, change, after),
   };
 }
 
@@ -114,7 +114,7 @@ function intoNewPartitions(before: TableInfo, after: TableInfo, zone: TimeZone):
   };
 }
 
-function publish(
+function publishPartitionChange(
   context: DdlContext,
   schema: SchemaEdit,
   { database, table, exchange }: PartitionChange,
@@ -128,14 +128,14 @@ function publish(
   exchange?.publish(schema);
 }
 
-async function replaceBlocking(context: DdlContext, change: PartitionChange): Promise<void> {
+async function replaceWithWritersBlocked(context: DdlContext, change: PartitionChange): Promise<void> {
   const { catalog } = context;
   const { table, moved, dropped, exchange } = change;
   const swap = async (schema: SchemaEdit, partitioning: PartitioningInfo): Promise<void> => {
     requireUnchanged(schema, table);
     const after = { ...table, partitioning };
-    if (table.indexes.some(isGlobalIndex)) await moveGlobalEntries(schema.transaction, change, after);
-    publish(context, schema, change, after);
+    if (table.indexes.some(isGlobalIndex)) await moveGlobalIndexEntries(schema.transaction, change, after);
+    publishPartitionChange(context, schema, change, after);
     for (const id of [...moved, ...dropped]) schema.discard(tableRange(id));
   };
   if (moved.length === 0 && exchange === undefined)
@@ -147,7 +147,7 @@ async function replaceBlocking(context: DdlContext, change: PartitionChange): Pr
     );
   const copyIds: number[] = [];
   const partitioning = await changeSchema(context, (schema) =>
-    change.partitioning(() => beginCopy(schema, table.id, copyIds)),
+    change.partitioning(() => beginTableCopy(schema, table.id, copyIds)),
   );
   // The global indexes are in use, so they must not change before the swap.
   const indexes = table.indexes.map((index): IndexInfo => (isGlobalIndex(index) ? { ...index, state: 'none' } : index));
@@ -161,7 +161,7 @@ async function replaceBlocking(context: DdlContext, change: PartitionChange): Pr
     await exchange?.copyRows(target);
     await changeSchema(context, async (schema) => {
       await swap(schema, partitioning);
-      endCopy(schema, ...copyIds);
+      endTableCopy(schema, ...copyIds);
       mayBeSwapped = true;
     });
   } catch (error) {
@@ -171,12 +171,12 @@ async function replaceBlocking(context: DdlContext, change: PartitionChange): Pr
 }
 
 /** Deletes the entries of the old partitions' rows, and adds those of the new ones. Throws 1062. */
-async function moveGlobalEntries(
+async function moveGlobalIndexEntries(
   transaction: Transaction,
   { table, moved, dropped }: PartitionChange,
   after: TableInfo,
 ): Promise<void> {
-  const entries = new GlobalEntries(table);
+  const entries = new GlobalIndexEntries(table);
   const codec = tableCodec(table);
   const pagesIn = (ids: readonly TableId[]) => pagesOf(new RangesScanner(transaction, ids.map(recordRange), {}));
   const decode = ({ key, value }: KvPair): StoredRow => entries.decode(codec.handleOf(key), value);

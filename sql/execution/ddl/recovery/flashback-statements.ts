@@ -1,7 +1,7 @@
 /** FLASHBACK TABLE, RECOVER TABLE and FLASHBACK DATABASE, which undo DROP and TRUNCATE. */
 
 import { defined } from '../../../../base/index.ts';
-import { type DatabaseInfo, identityOf, sqlErrors, type TableInfo, tableRanges } from '../../../../engine/index.ts';
+import { type DatabaseInfo, sqlErrors, stableTableId, type TableInfo, tableRanges } from '../../../../engine/index.ts';
 import type * as ast from '../../../../parser/index.ts';
 import { flashbackTarget } from '../../../../parser/index.ts';
 import type { SchemaEdit } from '../../../schema/catalog/catalog.ts';
@@ -16,31 +16,37 @@ import { checkDatabaseName } from '../database-statements.ts';
 import { changeSchema, type DdlContext, databaseFor, qualify } from '../ddl-context.ts';
 import { showCreateTable } from '../show-create.ts';
 import { checkTableName } from '../table-definition.ts';
-import { allocatorKeys, forgetAllocators } from '../table-statements.ts';
+import { forgetAllocators, idAllocatorKeys } from '../table-statements.ts';
 import { withDatabaseRenamed } from './moved-definitions.ts';
-import { onTable, PROGRAM_PRIVILEGES, type RecoveredTable, Recovery, withEventDisabled } from './recovery.ts';
+import {
+  onTable,
+  PROGRAM_PRIVILEGES,
+  type RecoveredTable,
+  SchemaObjectRecovery,
+  withEventDisabled,
+} from './recovery.ts';
 
 /** Runs the schema change, and then restores what is kept outside the schema. Returns the number of stored tables. */
-async function recover(
+async function runRecovery(
   context: DdlContext,
-  edit: (schema: SchemaEdit, recovery: Recovery) => Promise<void>,
+  edit: (schema: SchemaEdit, recovery: SchemaObjectRecovery) => Promise<void>,
 ): Promise<number> {
   if (!(await context.catalog.features.isActive('flashback')))
     throw sqlErrors.notSupportedYet('FLASHBACK before all gateways are upgraded');
   const { tables, warnings } = await changeSchema(context, async (schema) => {
-    const recovery = new Recovery(context, schema, await readPolicies(schema.transaction));
+    const recovery = new SchemaObjectRecovery(context, schema, await readPolicies(schema.transaction));
     await edit(schema, recovery);
     return recovery;
   });
   for (const { errno, message } of warnings) context.statement.warn({ level: 'Warning', errno, message });
   for (const { table, before, entry } of tables) {
     forgetAllocators(context, table);
-    await context.statistics?.recover(table, { ...entry, identity: identityOf(before) });
+    await context.statistics?.recover(table, { ...entry, identity: stableTableId(before) });
   }
   return tables.length;
 }
 
-async function recycled(
+async function findInRecycleBin(
   { catalog }: DdlContext,
   { transaction }: SchemaEdit,
   isWanted: (entry: RecycledObject) => boolean,
@@ -55,8 +61,8 @@ export async function flashbackTable(context: DdlContext, node: ast.FlashbackTab
   const from = qualify(context, node.table);
   const to = qualify(context, flashbackTarget(node));
   checkTableName(to.name);
-  await recover(context, async (schema, recovery) => {
-    const [entry] = await recycled(
+  await runRecovery(context, async (schema, recovery) => {
+    const [entry] = await findInRecycleBin(
       context,
       schema,
       (each) => each.database === from.database && each.table === from.name,
@@ -68,7 +74,7 @@ export async function flashbackTable(context: DdlContext, node: ast.FlashbackTab
     const before = defined(past.tableById(entry.id), 'a recycled table exists at the time of its entry');
     const occupant = schema.table(to.database, to.name);
     if (occupant !== undefined) {
-      await refill(context, schema, recovery, { database: info, occupant, before, entry });
+      await undoTruncate(context, schema, recovery, { database: info, occupant, before, entry });
       return;
     }
     const renamed = withParentsFollowed({ ...before, name: to.name }, { before, past, schema, database: to.database });
@@ -85,7 +91,7 @@ export async function flashbackTable(context: DdlContext, node: ast.FlashbackTab
     // After TRUNCATE, the triggers still belong to the emptied table.
     const triggers = entry.statement === 'TRUNCATE TABLE' ? [] : past.triggersOf(before);
     for (const trigger of triggers) {
-      const obstacle = triggerObstacle(schema, trigger, to.database);
+      const obstacle = whyTriggerUnrecoverable(schema, trigger, to.database);
       if (obstacle !== undefined) {
         recovery.warn(
           `A trigger of '${from.name}' was not recovered, because ${obstacle}. SHOW TRIGGERS under tidb_snapshot has its definition`,
@@ -101,27 +107,27 @@ export async function flashbackTable(context: DdlContext, node: ast.FlashbackTab
   });
 }
 
-function triggerObstacle(schema: SchemaEdit, trigger: ProgramInfo, database: string): string | undefined {
+function whyTriggerUnrecoverable(schema: SchemaEdit, trigger: ProgramInfo, database: string): string | undefined {
   if (trigger.database !== database) return 'triggers cannot move to another database';
   return schema.snapshot.program('trigger', database, trigger.name) && 'another trigger has its name';
 }
 
-interface Refill extends Omit<RecoveredTable, 'table'> {
+interface TruncateUndo extends Omit<RecoveredTable, 'table'> {
   readonly database: DatabaseInfo;
   /** The table that has the name now. */
   readonly occupant: TableInfo;
 }
 
 /** Undoes a TRUNCATE in place. That loses nothing only if the table is still empty and has the same definition. */
-async function refill(
+async function undoTruncate(
   context: DdlContext,
   schema: SchemaEdit,
-  recovery: Recovery,
-  { database, occupant, before, entry }: Refill,
+  recovery: SchemaObjectRecovery,
+  { database, occupant, before, entry }: TruncateUndo,
 ): Promise<void> {
   const { transaction } = schema;
   const shown = (table: TableInfo): string => showCreateTable(database.name, table, 1n);
-  const isSame = identityOf(occupant) === identityOf(before) && shown(occupant) === shown(before);
+  const isSame = stableTableId(occupant) === stableTableId(before) && shown(occupant) === shown(before);
   if (entry.statement !== 'TRUNCATE TABLE' || !isSame) throw sqlErrors.flashbackOntoTable(occupant.name);
   for (const range of tableRanges(occupant))
     if (!(await isEmptyRange(transaction, range))) throw sqlErrors.flashbackOntoTable(occupant.name);
@@ -130,14 +136,14 @@ async function refill(
   const nextId = entry.nextId !== undefined && issued > BigInt(entry.nextId) ? String(issued) : entry.nextId;
   schema.dropTable(database, occupant);
   schema.discardTable(occupant);
-  for (const key of allocatorKeys(occupant)) transaction.delete(key);
+  for (const key of idAllocatorKeys(occupant)) transaction.delete(key);
   const definition = recovery.withoutExpiry({ ...before, options: occupant.options });
   const table = await recovery.putTable(database, { table: definition, before, entry: { ...entry, nextId } });
   recovery.checkForeignKeys();
   await recovery.log({ refilled: [table] });
 }
 
-interface Move {
+interface TableMove {
   readonly before: TableInfo;
   readonly past: CatalogSnapshot;
   readonly schema: SchemaEdit;
@@ -146,13 +152,13 @@ interface Move {
 }
 
 /** Updates the foreign keys that refer to the table itself, or to a parent that has been renamed since. */
-function withParentsFollowed(table: TableInfo, { before, past, schema, database }: Move): TableInfo {
+function withParentsFollowed(table: TableInfo, { before, past, schema, database }: TableMove): TableInfo {
   const foreignKeys = table.foreignKeys.map((key) => {
     const parent = past.table(key.referencedDatabase, key.referencedTable);
     if (parent?.id === before.id) return { ...key, referencedDatabase: database, referencedTable: table.name };
     if (parent === undefined || schema.table(key.referencedDatabase, key.referencedTable) !== undefined) return key;
     for (const { info, tables } of schema.databases().values()) {
-      const renamed = [...tables.values()].find((other) => identityOf(other) === identityOf(parent));
+      const renamed = [...tables.values()].find((other) => stableTableId(other) === stableTableId(parent));
       if (renamed !== undefined) return { ...key, referencedDatabase: info.name, referencedTable: renamed.name };
     }
     return key;
@@ -169,9 +175,9 @@ export function flashbackDatabase(context: DdlContext, node: ast.FlashbackDataba
   const require = (database: string, privilege: string): void =>
     access.check([{ kind: 'database', database, privileges: [privilege] }]);
   checkDatabaseName(to);
-  return recover(context, async (schema, recovery) => {
+  return runRecovery(context, async (schema, recovery) => {
     if (schema.snapshot.hasDatabase(to)) throw sqlErrors.flashbackOntoDatabase(to);
-    const entries = await recycled(context, schema, ({ database }) => database === from);
+    const entries = await findInRecycleBin(context, schema, ({ database }) => database === from);
     const own = entries.find(({ table }) => table === undefined);
     if (own === undefined) throw sqlErrors.notInRecycleBin('dropped database', from);
     const past = await context.catalog.snapshotAt(own.ts);
@@ -195,7 +201,7 @@ export function flashbackDatabase(context: DdlContext, node: ast.FlashbackDataba
       }
     }
     recovery.checkForeignKeys();
-    const byIdentity = new Map(recovery.tables.map(({ before: old, table }) => [identityOf(old) as number, table]));
+    const byIdentity = new Map(recovery.tables.map(({ before: old, table }) => [stableTableId(old) as number, table]));
     for (const program of before.programs?.values() ?? []) {
       const table = program.trigger && byIdentity.get(program.trigger.table);
       if (program.trigger !== undefined && table === undefined) continue;

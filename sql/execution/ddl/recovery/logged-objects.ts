@@ -9,23 +9,23 @@ import {
   type DatabaseInfo,
   findTimeZone,
   generatesIds,
-  identityOf,
   SqlError,
   sqlErrors,
+  stableTableId,
   type TableInfo,
 } from '../../../../engine/index.ts';
 import { parse, quoteIdentifier } from '../../../../parser/index.ts';
 import type { PlanEnvironment } from '../../../planning/binder/bind-context.ts';
 import { settingsOf, viewDatabase } from '../../../planning/binder/bind-view.ts';
-import { readingMode } from '../../../planning/binder/parsed-program.ts';
+import { parserModeFor } from '../../../planning/binder/parsed-program.ts';
 import { prepareQuery } from '../../../planning/binder/prepare-query.ts';
 import {
   binlogSettingsKey,
-  type DefinitionNote,
+  type DdlMetadataRecord,
   hasEventFormat,
-  RECOVERY_FORMAT,
-  type RowsNote,
-  writeBinlogNote,
+  MIN_FORMAT_FOR_TABLE_RECOVERY,
+  putBinlogMetadata,
+  type RecoveredRowsRecord,
 } from '../../../schema/catalog/binlog-records.ts';
 import type { SchemaEdit } from '../../../schema/catalog/catalog.ts';
 import { CatalogSnapshot } from '../../../schema/catalog/catalog-snapshot.ts';
@@ -33,7 +33,7 @@ import { parseCounter } from '../../../schema/catalog/id-allocator.ts';
 import { autoIncrementKey } from '../../../schema/catalog/meta-keys.ts';
 import { tableInZone } from '../../../schema/table/zoned-default.ts';
 import type { ProgramInfo } from '../../../statement/program-info.ts';
-import { extensionStatements, extensionsOf } from '../compatibility/logged-extensions.ts';
+import { extensionStatements, nonMysqlOptionClauses } from '../compatibility/logged-extensions.ts';
 import { programForReplicas } from '../compatibility/logged-program.ts';
 import type { DdlContext } from '../ddl-context.ts';
 import { showCreateProgram } from '../program-text.ts';
@@ -50,13 +50,13 @@ export interface RecoveredObjects {
   readonly refilled?: readonly TableInfo[];
 }
 
-type Definition = Omit<DefinitionNote, 'kind' | 'connectionId'>;
+type Definition = Omit<DdlMetadataRecord, 'kind' | 'connectionId'>;
 
 const UTC_NAME = '+00:00';
 const UTC = defined(findTimeZone(UTC_NAME), 'UTC');
 
 /** Like the settings of a dump, these accept every definition that SHOW CREATE prints, in any order of the tables. */
-const DUMP_SETTINGS: DefinitionNote['variables'] = {
+const DUMP_SETTINGS: DdlMetadataRecord['variables'] = {
   sql_mode: 'NO_AUTO_VALUE_ON_ZERO',
   time_zone: UTC_NAME,
   character_set_client: 'utf8mb4',
@@ -78,25 +78,25 @@ export async function logRecoveredObjects(
 ): Promise<readonly SqlError[]> {
   if (changeNotes === undefined || changeNotes.transaction?.isHidden === true) return [];
   const { transaction, snapshot } = schema;
-  if (!hasEventFormat(await transaction.get(binlogSettingsKey), RECOVERY_FORMAT))
+  if (!hasEventFormat(await transaction.get(binlogSettingsKey), MIN_FORMAT_FOR_TABLE_RECOVERY))
     throw sqlErrors.notSupportedYet('recovering tables before all binlog nodes are upgraded');
   const catalog = new CatalogSnapshot(snapshot.version, snapshot.since, schema.databases(), snapshot.virtualSchemas);
   const { databases = [], tables = [], programs = [], refilled = [] } = objects;
   const connectionId = evaluation.session.connectionId();
   let order = 0;
-  const add = (note: DefinitionNote | RowsNote): void => writeBinlogNote(transaction, ++order, note);
+  const add = (note: DdlMetadataRecord | RecoveredRowsRecord): void => putBinlogMetadata(transaction, ++order, note);
   const define = (definition: Definition): void => add({ kind: 'definition', connectionId, ...definition });
   const nextId = async ({ databaseId, id, columns }: TableInfo): Promise<bigint> =>
     columns.some(generatesIds) ? parseCounter(await transaction.get(autoIncrementKey(databaseId, id))) + 1n : 1n;
 
-  if (changeNotes.transaction !== undefined) writeBinlogNote(transaction, 0, changeNotes.transaction);
+  if (changeNotes.transaction !== undefined) putBinlogMetadata(transaction, 0, changeNotes.transaction);
   for (const info of databases)
     define({ text: showCreateDatabase(info, false), database: info.name, variables: DUMP_SETTINGS });
   const stored = tables.filter(({ view }) => view === undefined);
   for (const table of stored) {
     const database = databaseOf(catalog, table);
-    const text = tableText(database, tableInZone(table, UTC), await nextId(table));
-    const extensions = extensionStatements({ database, name: table.name }, table, extensionsOf(table));
+    const text = createTableSql(database, tableInZone(table, UTC), await nextId(table));
+    const extensions = extensionStatements({ database, name: table.name }, table, nonMysqlOptionClauses(table));
     const indexesStopwords = table.indexes.some(({ hasStopwords }) => hasStopwords === true);
     const variables = indexesStopwords ? { ...DUMP_SETTINGS, innodb_ft_enable_stopword: 0 } : DUMP_SETTINGS;
     for (const each of [text, ...extensions]) define({ text: each, database, table: table.name, variables });
@@ -128,7 +128,7 @@ function databaseOf(catalog: CatalogSnapshot, table: TableInfo): string {
 }
 
 /** A column that inherits the table's collation must not name it, or the replica would show another definition. */
-function tableText(database: string, table: TableInfo, nextId: bigint): string {
+function createTableSql(database: string, table: TableInfo, nextId: bigint): string {
   const inheriting = table.columns.filter(
     ({ type, namesCollation }) => namesCollation !== true && type.collation.name === table.collation,
   );
@@ -148,7 +148,7 @@ function tableText(database: string, table: TableInfo, nextId: bigint): string {
 function programDefinition(catalog: CatalogSnapshot, program: ProgramInfo): Definition {
   const { database, trigger, event } = program;
   const tables = trigger === undefined ? [] : [...(catalog.database(database)?.tables.values() ?? [])];
-  const table = tables.find((each) => identityOf(each) === trigger?.table);
+  const table = tables.find((each) => stableTableId(each) === trigger?.table);
   const zone = event && findTimeZone(event.timeZone);
   const variables = {
     ...DUMP_SETTINGS,
@@ -157,7 +157,7 @@ function programDefinition(catalog: CatalogSnapshot, program: ProgramInfo): Defi
     character_set_client: program.characterSetClient,
     collation_connection: program.collationConnection,
   };
-  const text = programForReplicas(showCreateProgram(program, table?.name, zone ?? UTC), readingMode(program.sqlMode));
+  const text = programForReplicas(showCreateProgram(program, table?.name, zone ?? UTC), parserModeFor(program.sqlMode));
   return { text, database, variables };
 }
 

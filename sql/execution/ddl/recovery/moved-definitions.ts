@@ -19,8 +19,8 @@ export function withDatabaseRenamed(table: TableInfo, from: string, to: string):
     ...table,
     view: {
       ...view,
-      select: requalified(view.select, from, to),
-      shown: view.shown && requalified(view.shown, from, to),
+      select: replaceDatabaseQualifier(view.select, from, to),
+      shown: view.shown && replaceDatabaseQualifier(view.shown, from, to),
     },
     options: options[VIEW_DATABASE_OPTION] === from ? { ...options, [VIEW_DATABASE_OPTION]: to } : options,
   };
@@ -33,16 +33,16 @@ function qualifierOf(node: { readonly kind?: unknown }): ast.Identifier | undefi
   return undefined;
 }
 
-function requalified(select: string, from: string, to: string): string {
+function replaceDatabaseQualifier(select: string, from: string, to: string): string {
   const source = Buffer.from(select);
   const found = [...treeNodes(parse(source, {}))].filter((node) => qualifierOf(node)?.name === from);
-  const starts = new Set(found.map((node) => (node as ast.Span).start));
+  const starts = new Set(found.map((node) => (node as ast.SourceSpan).start));
   const spellings = [quoteIdentifier(from), from].map((name) => Buffer.from(name));
   let [text, copied] = ['', 0];
   for (const start of [...starts].sort((a, b) => a - b)) {
     // The span of an expression may include its parentheses.
     let at = start;
-    while (source[at] === OPENING) at++;
+    while (source[at] === OPEN_PARENTHESIS) at++;
     const written = spellings.find((name) => name.equals(source.subarray(at, at + name.length)));
     if (written === undefined) continue;
     text += source.toString('utf8', copied, at) + quoteIdentifier(to);
@@ -51,4 +51,4 @@ function requalified(select: string, from: string, to: string): string {
   return text + source.toString('utf8', copied);
 }
 
-const OPENING = '('.charCodeAt(0);
+const OPEN_PARENTHESIS = '('.charCodeAt(0);

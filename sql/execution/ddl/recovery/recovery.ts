@@ -5,14 +5,20 @@
  */
 
 import type { DatabaseId, TableId } from '../../../../base/index.ts';
-import { type DatabaseInfo, identityOf, type SqlError, sqlErrors, type TableInfo } from '../../../../engine/index.ts';
+import {
+  type DatabaseInfo,
+  type SqlError,
+  sqlErrors,
+  stableTableId,
+  type TableInfo,
+} from '../../../../engine/index.ts';
 import type { SchemaEdit } from '../../../schema/catalog/catalog.ts';
 import { encodeCounter } from '../../../schema/catalog/id-allocator.ts';
 import {
   autoIncrementKey,
   discardedRangeKey,
-  eventTimeKey,
-  openCounterKey,
+  eventLastDueKey,
+  idRecoveryMarkKey,
   recycleBinKey,
   rowIdKey,
 } from '../../../schema/catalog/meta-keys.ts';
@@ -40,7 +46,7 @@ export interface RecoveredTable {
   readonly entry: RecycledObject;
 }
 
-export class Recovery {
+export class SchemaObjectRecovery {
   /** The stored tables that have been put back. */
   readonly tables: RecoveredTable[] = [];
   /** They are reported after the commit, because a change may be repeated. */
@@ -49,16 +55,16 @@ export class Recovery {
   readonly #schema: SchemaEdit;
   readonly #policies: Policies;
   readonly #programs: ProgramInfo[] = [];
-  readonly #added: { readonly database: string; readonly table: TableInfo }[] = [];
+  readonly #addedTables: { readonly database: string; readonly table: TableInfo }[] = [];
   /** The identities of the tables that exist. */
-  readonly #identities = new Set<number>();
+  readonly #existingTableIdentities = new Set<number>();
 
   constructor(context: DdlContext, schema: SchemaEdit, policies: Policies) {
     this.#context = context;
     this.#schema = schema;
     this.#policies = policies;
     for (const { tables } of schema.databases().values())
-      for (const table of tables.values()) this.#identities.add(identityOf(table));
+      for (const table of tables.values()) this.#existingTableIdentities.add(stableTableId(table));
   }
 
   warn(message: string): void {
@@ -84,7 +90,7 @@ export class Recovery {
   addTable(database: DatabaseInfo, definition: TableInfo): TableInfo {
     const table = { ...this.#withKnownPolicies(definition), databaseId: database.id, filledFrom: undefined };
     this.#schema.putTable(database, table);
-    this.#added.push({ database: database.name, table });
+    this.#addedTables.push({ database: database.name, table });
     return table;
   }
 
@@ -116,7 +122,9 @@ export class Recovery {
 
   /** Returns the identity for a table that comes back. After TRUNCATE, its successor has the old one. */
   identityFor(table: TableInfo): TableId {
-    return this.#identities.has(identityOf(table)) ? (this.#schema.allocateId() as TableId) : identityOf(table);
+    return this.#existingTableIdentities.has(stableTableId(table))
+      ? (this.#schema.allocateId() as TableId)
+      : stableTableId(table);
   }
 
   /** Takes a table out of the recycle bin. `definition` is `before` with the names and identity that it has from now on. */
@@ -127,7 +135,7 @@ export class Recovery {
     for (const id of entry.ranges) transaction.delete(discardedRangeKey(id));
     const counter = autoIncrementKey(database.id, table.id);
     if (entry.nextId !== undefined) transaction.put(counter, encodeCounter(BigInt(entry.nextId) - 1n));
-    transaction.delete(openCounterKey(counter));
+    transaction.delete(idRecoveryMarkKey(counter));
     const past = this.#context.catalog.storage.snapshot(entry.ts);
     const lastRowId = await past.get(rowIdKey(before.databaseId, before.id));
     if (lastRowId !== undefined) transaction.put(rowIdKey(database.id, table.id), lastRowId);
@@ -183,10 +191,10 @@ export class Recovery {
   async putProgram(database: DatabaseInfo, before: ProgramInfo): Promise<void> {
     const { transaction } = this.#schema;
     const program = this.addProgram(database, before);
-    const lastDue = before.event && (await transaction.get(eventTimeKey(before.id)));
+    const lastDue = before.event && (await transaction.get(eventLastDueKey(before.id)));
     if (lastDue !== undefined) {
-      transaction.put(eventTimeKey(program.id), lastDue);
-      transaction.delete(eventTimeKey(before.id));
+      transaction.put(eventLastDueKey(program.id), lastDue);
+      transaction.delete(eventLastDueKey(before.id));
     }
   }
 
@@ -196,8 +204,8 @@ export class Recovery {
    */
   checkForeignKeys(): void {
     const schema = this.#schema;
-    const recovered = new Set<TableId | undefined>(this.#added.map(({ table }) => table.id));
-    for (const { database, table } of this.#added) {
+    const recovered = new Set<TableId | undefined>(this.#addedTables.map(({ table }) => table.id));
+    for (const { database, table } of this.#addedTables) {
       if (schema.snapshot.referencing(database, table.name).length > 0)
         checkDanglingReferences(schema, database, table);
       const outward = table.foreignKeys.filter(
@@ -227,11 +235,11 @@ export class Recovery {
 }
 
 export function onTable(program: ProgramInfo, table: TableInfo): ProgramInfo {
-  return { ...program, trigger: program.trigger && { ...program.trigger, table: identityOf(table) } };
+  return { ...program, trigger: program.trigger && { ...program.trigger, table: stableTableId(table) } };
 }
 
 /** The body of an event may name the original database, so it must not start to run in a copy. */
-export function withEventDisabled(recovery: Recovery, program: ProgramInfo): ProgramInfo {
+export function withEventDisabled(recovery: SchemaObjectRecovery, program: ProgramInfo): ProgramInfo {
   if (program.event?.status !== 'ENABLED') return program;
   recovery.warn(
     `The event '${program.name}' is disabled, because its database has another name. ALTER EVENT can enable it`,

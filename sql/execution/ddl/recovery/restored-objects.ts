@@ -5,30 +5,30 @@
  */
 
 import { defined, reportIfBug } from '../../../../base/index.ts';
-import { type DatabaseInfo, identityOf, sqlErrors, type TableInfo, tableRanges } from '../../../../engine/index.ts';
+import { type DatabaseInfo, sqlErrors, stableTableId, type TableInfo, tableRanges } from '../../../../engine/index.ts';
 import { quoteIdentifier } from '../../../../parser/index.ts';
-import { BackedUpSchema, type Selection, select } from '../../../schema/catalog/backed-up-schema.ts';
+import { BackedUpSchema, type SelectedObjects, select } from '../../../schema/catalog/backed-up-schema.ts';
 import type { SchemaEdit } from '../../../schema/catalog/catalog.ts';
 import type { CatalogSnapshot } from '../../../schema/catalog/catalog-snapshot.ts';
 import { destroyImmediately } from '../../../schema/catalog/discarded-ranges.ts';
 import { encodeCounter, parseCounter } from '../../../schema/catalog/id-allocator.ts';
 import { JobRecorder } from '../../../schema/catalog/job-recorder.ts';
-import { autoIncrementKey, openCounterKey, rowIdKey, unfinishedCopyKey } from '../../../schema/catalog/meta-keys.ts';
+import { autoIncrementKey, idRecoveryMarkKey, rowIdKey, unfinishedCopyKey } from '../../../schema/catalog/meta-keys.ts';
 import type { TableWait } from '../../../schema/catalog/metadata-locks.ts';
 import { readPolicies } from '../../../schema/catalog/policy-store.ts';
 import { checkTablesSupported } from '../../../schema/catalog/restored-schema.ts';
-import { beginCopy, endCopy } from '../../../schema/catalog/unfinished-changes.ts';
-import { withNewRanges } from '../../../schema/partition/new-ranges.ts';
+import { beginTableCopy, endTableCopy } from '../../../schema/catalog/unfinished-changes.ts';
+import { withNewPhysicalIds } from '../../../schema/partition/new-ranges.ts';
 import { lastUsedId } from '../../../schema/table/resume-ids.ts';
 import type { BackupContents, ObjectName } from '../../../statement/backups.ts';
 import type { ProgramInfo } from '../../../statement/program-info.ts';
 import { renamedConstraints } from '../constraint-names.ts';
 import { checkDatabaseName } from '../database-statements.ts';
 import { changeSchema, type DdlContext, databaseFor } from '../ddl-context.ts';
-import { settingsOf } from '../statement-job.ts';
+import { ddlSessionSettings } from '../statement-job.ts';
 import { checkTableName } from '../table-definition.ts';
 import { withDatabaseRenamed } from './moved-definitions.ts';
-import { onTable, PROGRAM_PRIVILEGES, Recovery, withEventDisabled } from './recovery.ts';
+import { onTable, PROGRAM_PRIVILEGES, SchemaObjectRecovery, withEventDisabled } from './recovery.ts';
 
 /** A database or table in the backup, and the name under which it is restored. */
 export interface RestoredItem {
@@ -38,7 +38,7 @@ export interface RestoredItem {
 
 /** An item with its definitions. `copies` has each of `selection.tables` with its new ids. */
 interface PlacedItem extends RestoredItem {
-  readonly selection: Selection;
+  readonly selection: SelectedObjects;
   readonly copies: readonly TableInfo[];
 }
 
@@ -63,7 +63,7 @@ export class ObjectRestore {
     const job = new JobRecorder({
       type: `restore ${kind}`,
       query,
-      session: settingsOf((name) => statement.variable(name).value, null, evaluation.statementMicros),
+      session: ddlSessionSettings((name) => statement.variable(name).value, null, evaluation.statementMicros),
       createMs: Math.floor(evaluation.statementMicros / 1000),
       owner: catalog.gatewayId,
       connectionId: evaluation.session.connectionId(),
@@ -107,12 +107,12 @@ export class ObjectRestore {
     const place = (nextId: () => number): readonly PlacedItem[] =>
       found.map((item) => ({
         ...item,
-        copies: item.selection.tables.map((table) => withNewRanges(table, nextId(), nextId)),
+        copies: item.selection.tables.map((table) => withNewPhysicalIds(table, nextId(), nextId)),
       }));
     // A trial finds conflicts and missing privileges before any row is copied.
     await catalog
       .change(async (schema) => {
-        await this.#putAll(
+        await this.#addAllToSchema(
           schema,
           backup,
           place(() => schema.allocateId()),
@@ -128,10 +128,10 @@ export class ObjectRestore {
       try {
         const { items, ids } = await catalog.change((schema) => {
           const ids: number[] = [];
-          return { items: place(() => beginCopy(schema, owner, ids)), ids };
+          return { items: place(() => beginTableCopy(schema, owner, ids)), ids };
         });
         const rows = await this.#copyRows(contents, items);
-        await this.#publish(backup, items, ids);
+        await this.#publishRestoredObjects(backup, items, ids);
         for (const [id, count] of rows) catalog.statistics.add(id, count);
       } catch (error) {
         // This discards the copies only if they are still unfinished, so it is safe after a commit of unknown outcome.
@@ -164,7 +164,11 @@ export class ObjectRestore {
     }
   }
 
-  async #publish(backup: BackedUpSchema, items: readonly PlacedItem[], ids: readonly number[]): Promise<void> {
+  async #publishRestoredObjects(
+    backup: BackedUpSchema,
+    items: readonly PlacedItem[],
+    ids: readonly number[],
+  ): Promise<void> {
     const { catalog, statement } = this.#context;
     const waitsFor = (stage: string | undefined): void => {
       statement.stage = stage;
@@ -177,27 +181,31 @@ export class ObjectRestore {
           throw sqlErrors.restoreFailed(
             'this gateway lost contact with the cluster, which discarded the rows: try again',
           );
-        for (const id of ids) endCopy(schema, id);
-        return this.#putAll(schema, backup, items);
+        for (const id of ids) endTableCopy(schema, id);
+        return this.#addAllToSchema(schema, backup, items);
       }),
     );
     for (const { errno, message } of warnings) statement.warn({ level: 'Warning', errno, message });
   }
 
-  async #putAll(schema: SchemaEdit, backup: BackedUpSchema, items: readonly PlacedItem[]): Promise<Recovery> {
+  async #addAllToSchema(
+    schema: SchemaEdit,
+    backup: BackedUpSchema,
+    items: readonly PlacedItem[],
+  ): Promise<SchemaObjectRecovery> {
     this.#requireFreeNames(schema.snapshot);
     await checkTablesSupported(
       this.#context.catalog,
       items.flatMap(({ copies }) => copies),
     );
-    const recovery = new Recovery(this.#context, schema, await readPolicies(schema.transaction));
+    const recovery = new SchemaObjectRecovery(this.#context, schema, await readPolicies(schema.transaction));
     const databases: DatabaseInfo[] = [];
     const tables: TableInfo[] = [];
     for (const item of items) {
       const { to, selection, copies } = item;
       let database = schema.databases().get(to.database)?.info;
       if (database === undefined) {
-        this.#require({ database: to.database }, 'CREATE');
+        this.#requirePrivilege({ database: to.database }, 'CREATE');
         database = recovery.addDatabase(selection.database, to.database);
         databases.push(database);
       }
@@ -207,8 +215,8 @@ export class ObjectRestore {
           ...recovery.recreated(copies[at] as TableInfo),
           identity: undefined,
         });
-        await putCounters(schema, backup, before, table);
-        byIdentity.set(identityOf(before), table);
+        await writeIdCounters(schema, backup, before, table);
+        byIdentity.set(stableTableId(before), table);
         tables.push(table);
       }
       for (const program of selection.programs) {
@@ -221,16 +229,16 @@ export class ObjectRestore {
     return recovery;
   }
 
-  #require({ database, table }: ObjectName, privilege: string): void {
+  #requirePrivilege({ database, table }: ObjectName, privilege: string): void {
     const privileges = [privilege];
     this.#context.statement.access.check([
       table === undefined ? { kind: 'database', database, privileges } : { kind: 'table', database, table, privileges },
     ]);
   }
 
-  #putTable(recovery: Recovery, { to }: PlacedItem, database: DatabaseInfo, copy: TableInfo): TableInfo {
+  #putTable(recovery: SchemaObjectRecovery, { to }: PlacedItem, database: DatabaseInfo, copy: TableInfo): TableInfo {
     if (copy.view !== undefined) {
-      this.#require(to, 'CREATE VIEW');
+      this.#requirePrivilege(to, 'CREATE VIEW');
       this.#context.statement.access.check([{ kind: 'definer', account: copy.view.definer }]);
     }
     if (to.table === undefined) return recovery.addTable(database, this.#withDatabasesRenamed(copy));
@@ -262,7 +270,12 @@ export class ObjectRestore {
     return renames.reduce((each, { to }, at) => withDatabaseRenamed(each, interim(at), to.database), hidden);
   }
 
-  #putProgram(schema: SchemaEdit, recovery: Recovery, { from, to }: PlacedItem, program: ProgramInfo): void {
+  #putProgram(
+    schema: SchemaEdit,
+    recovery: SchemaObjectRecovery,
+    { from, to }: PlacedItem,
+    program: ProgramInfo,
+  ): void {
     const { kind, name, body } = program;
     if (
       to.table !== undefined &&
@@ -271,9 +284,9 @@ export class ObjectRestore {
       recovery.warn(`The trigger '${name}' was not restored, because another trigger has its name`);
       return;
     }
-    this.#require(to, PROGRAM_PRIVILEGES[kind]);
+    this.#requirePrivilege(to, PROGRAM_PRIVILEGES[kind]);
     const isMoved = from.database !== to.database;
-    if (isMoved && namesDatabase(body, from.database))
+    if (isMoved && mayReferenceDatabase(body, from.database))
       recovery.warn(
         `The ${kind} '${name}' is restored unchanged, and may still refer to the database '${from.database}'`,
       );
@@ -283,13 +296,13 @@ export class ObjectRestore {
 }
 
 /** Returns whether the text may use the database as a qualifier. */
-function namesDatabase(text: string, database: string): boolean {
+function mayReferenceDatabase(text: string, database: string): boolean {
   const name = database.replace(/[^\p{L}\p{N}]/gu, '.');
   return new RegExp(`(?<![\\w$])${name}[\`"]?\\s*\\.`, 'u').test(text);
 }
 
 /** Continues the table's row ids and AUTO_INCREMENT values where the backed-up table stood. */
-async function putCounters(
+async function writeIdCounters(
   { transaction }: SchemaEdit,
   backup: BackedUpSchema,
   before: TableInfo,
@@ -298,7 +311,7 @@ async function putCounters(
   const rowId = backup.get(rowIdKey(before.databaseId, before.id));
   if (rowId !== undefined) transaction.put(rowIdKey(table.databaseId, table.id), rowId);
   const counter = autoIncrementKey(before.databaseId, before.id);
-  const [stored, mark] = [parseCounter(backup.get(counter)), backup.get(openCounterKey(counter))];
+  const [stored, mark] = [parseCounter(backup.get(counter)), backup.get(idRecoveryMarkKey(counter))];
   const used = mark === undefined ? stored : await lastUsedId(transaction, table, stored, mark);
   if (used > 0n) transaction.put(autoIncrementKey(table.databaseId, table.id), encodeCounter(used));
 }

@@ -10,22 +10,22 @@ import {
   Decimal,
   type EvaluationContext,
   type Expression,
-  evaluateQuietly,
+  evaluateIfWarningFree,
   type FieldType,
   MICROS_PER_SECOND,
   operandsOf,
 } from '../../../../engine/index.ts';
-import { isExecutionConstant, NEGATED, SWAPPED } from '../../../planning/plan/expressions.ts';
-import { argumentRange, formattedPeriod, isNumeric, numberOf } from './inverse-functions.ts';
+import { isExecutionConstant, NEGATED_OPERATORS, SWAPPED_OPERATORS } from '../../../planning/plan/expressions.ts';
+import { argumentRange, isNumeric, numberOf, rangeOfFormattedDate } from './inverse-functions.ts';
 import {
+  dateTimeToOrdinal,
   fromEpochSeconds,
-  OPEN,
-  positionOf,
+  INFINITE_BOUND,
+  ordinalToDateTime,
   shiftedByZone,
-  timeAt,
   toEpochSeconds,
   type ValueRange,
-  withinCalendar,
+  withCalendarBounds,
 } from './value-range.ts';
 
 /** Inclusive bounds of a column as it is stored, with a TIMESTAMP in UTC. An open end is undefined. */
@@ -49,21 +49,21 @@ export function impliedRanges(
   const finder = new RangeFinder(column.index, evaluation);
   const ranges = intersection(conditions.map((condition) => finder.ofCondition(condition, false)));
   return ranges?.map(({ low, high }) => ({
-    low: low === -OPEN ? undefined : boundOf(low, column.type, 0),
-    high: high === OPEN ? undefined : boundOf(high, column.type, 1),
+    low: low === -INFINITE_BOUND ? undefined : toBoundDatum(low, column.type, 0),
+    high: high === INFINITE_BOUND ? undefined : toBoundDatum(high, column.type, 1),
   }));
 }
 
 /** With a `fraction` of 1, the bound includes all values that are rounded down to the integer. */
-function boundOf(integer: number, type: FieldType, fraction: 0 | 1): Datum {
+function toBoundDatum(integer: number, type: FieldType, fraction: 0 | 1): Datum {
   if (type.class === 'int') return integer;
   if (type.class !== 'datetime')
     return type.class === 'decimal' ? Decimal.fromInt(integer + fraction) : integer + fraction;
-  const time = timeAt(integer);
+  const time = ordinalToDateTime(integer);
   return time.withMicros(time.micros + fraction * (MICROS_PER_SECOND - 1));
 }
 
-function limited(ranges: readonly ValueRange[]): readonly ValueRange[] {
+function capRangeCount(ranges: readonly ValueRange[]): readonly ValueRange[] {
   const present = ranges.filter(({ low, high }) => low <= high);
   if (present.length <= MAX_RANGES) return present;
   return [
@@ -72,14 +72,14 @@ function limited(ranges: readonly ValueRange[]): readonly ValueRange[] {
 }
 
 function union(parts: readonly Ranges[]): Ranges {
-  return parts.every((part) => part !== undefined) ? limited(parts.flat()) : undefined;
+  return parts.every((part) => part !== undefined) ? capRangeCount(parts.flat()) : undefined;
 }
 
 function intersection(parts: readonly Ranges[]): Ranges {
   const known = parts.filter((part) => part !== undefined);
   if (known.length === 0) return undefined;
   return known.reduce((ones, others) =>
-    limited(
+    capRangeCount(
       ones.flatMap((one) =>
         others.map(({ low, high }) => ({ low: Math.max(one.low, low), high: Math.min(one.high, high) })),
       ),
@@ -88,8 +88,11 @@ function intersection(parts: readonly Ranges[]): Ranges {
 }
 
 /** Opens the end of the values equal to a constant that the operator does not limit. */
-function opened({ low, high }: ValueRange, operator: string): ValueRange {
-  return { low: operator.startsWith('<') ? -OPEN : low, high: operator.startsWith('>') ? OPEN : high };
+function rangeForOperator({ low, high }: ValueRange, operator: string): ValueRange {
+  return {
+    low: operator.startsWith('<') ? -INFINITE_BOUND : low,
+    high: operator.startsWith('>') ? INFINITE_BOUND : high,
+  };
 }
 
 class RangeFinder {
@@ -103,7 +106,7 @@ class RangeFinder {
 
   ofCondition(condition: Expression, isNegated: boolean): Ranges {
     // A constant alternative switches a filter off, as in `? IS NULL OR …`.
-    const truth = this.#valueOf(condition);
+    const truth = this.#constantValueOf(condition);
     if (truth === null || truth === (isNegated ? 1 : 0)) return [];
     if (condition.kind !== 'call') return undefined;
     const { name, args } = condition;
@@ -114,51 +117,57 @@ class RangeFinder {
       return (name === 'and') === isNegated ? union(parts) : intersection(parts);
     }
     if (name === 'in' && !isNegated) return union(args.slice(1).map((item) => this.#ofComparison(left, '=', item)));
-    const operator = isNegated ? NEGATED[name] : name;
+    const operator = isNegated ? NEGATED_OPERATORS[name] : name;
     if (operator === undefined || !['=', '<', '<=', '>', '>='].includes(operator)) return undefined;
-    return this.#ofComparison(left, operator, right) ?? this.#ofComparison(right, SWAPPED[operator]!, left);
+    return this.#ofComparison(left, operator, right) ?? this.#ofComparison(right, SWAPPED_OPERATORS[operator]!, left);
   }
 
-  #valueOf(expression: Expression): Datum | undefined {
-    return isExecutionConstant(expression) ? evaluateQuietly(expression, this.#evaluation) : undefined;
+  #constantValueOf(expression: Expression): Datum | undefined {
+    return isExecutionConstant(expression) ? evaluateIfWarningFree(expression, this.#evaluation) : undefined;
   }
 
   #ofComparison(value: Expression, operator: string, other: Expression): Ranges {
-    const constant = this.#valueOf(other);
+    const constant = this.#constantValueOf(other);
     if (constant === null) return [];
     if (typeof constant === 'string')
-      return value.kind === 'call' ? this.#ofFormatted(value, operator, constant) : undefined;
+      return value.kind === 'call' ? this.#rangesOfFormattedDate(value, operator, constant) : undefined;
     const isTime = constant instanceof DateTime;
     if (isTime ? value.type.class !== 'datetime' : !isNumeric(value)) return undefined;
-    const floor = isTime ? positionOf(constant) : numberOf(constant instanceof Decimal ? constant.floor() : constant);
+    const floor = isTime
+      ? dateTimeToOrdinal(constant)
+      : numberOf(constant instanceof Decimal ? constant.floor() : constant);
     if (floor === undefined) return undefined;
     const isInteger = value.type.class === 'int';
     const low = operator === '>' && (isInteger || value.type.name === 'date') ? floor + 1 : floor;
     const high = operator === '<' && (isTime ? constant.microsecond === 0 : isInteger) ? floor - 1 : floor;
-    return this.#ofValue(value, opened({ low: Math.floor(low), high: Math.floor(high) }, operator));
+    return this.#rangesOfExpression(
+      value,
+      rangeForOperator({ low: Math.floor(low), high: Math.floor(high) }, operator),
+    );
   }
 
-  #ofFormatted({ name, args }: CallExpression, operator: string, text: string): Ranges {
-    const format = name === 'date_format' ? this.#valueOf(args[1]!) : undefined;
-    const period = typeof format === 'string' ? formattedPeriod(format, text) : undefined;
-    return period && this.#ofValue(args[0]!, opened(period, operator));
+  #rangesOfFormattedDate({ name, args }: CallExpression, operator: string, text: string): Ranges {
+    const format = name === 'date_format' ? this.#constantValueOf(args[1]!) : undefined;
+    const period = typeof format === 'string' ? rangeOfFormattedDate(format, text) : undefined;
+    return period && this.#rangesOfExpression(args[0]!, rangeForOperator(period, operator));
   }
 
   /** Follows a chain of functions down to the column. */
-  #ofValue(value: Expression, range: ValueRange): Ranges {
+  #rangesOfExpression(value: Expression, range: ValueRange): Ranges {
     const zone = this.#evaluation.timeZone;
     if (value.kind === 'column' && value.index === this.#column) {
       const { type } = value;
-      if (type.name !== 'timestamp') return limited([type.class === 'datetime' ? withinCalendar(range) : range]);
-      return limited([fromEpochSeconds(shiftedByZone(toEpochSeconds(range), zone, 'to UTC'), type)]);
+      if (type.name !== 'timestamp')
+        return capRangeCount([type.class === 'datetime' ? withCalendarBounds(range) : range]);
+      return capRangeCount([fromEpochSeconds(shiftedByZone(toEpochSeconds(range), zone, 'to UTC'), type)]);
     }
     if (value.kind !== 'call') return undefined;
     // The second argument of UNIX_TIMESTAMP is the first one before its conversion.
     const args = value.name === 'unix_timestamp' ? value.args.slice(1) : value.args;
-    const constants = args.map((arg) => this.#valueOf(arg));
+    const constants = args.map((arg) => this.#constantValueOf(arg));
     const [variable, ...more] = args.filter((_, at) => constants[at] === undefined);
     if (variable === undefined || more.length > 0) return undefined;
     const inner = argumentRange(range, { ...value, variable, constants, zone });
-    return inner && this.#ofValue(variable, inner);
+    return inner && this.#rangesOfExpression(variable, inner);
   }
 }

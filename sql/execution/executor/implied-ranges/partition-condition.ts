@@ -15,7 +15,7 @@ import type { PartitionSelector } from '../../../schema/partition/partition-func
 import { type ColumnRange, impliedRanges } from './implied-ranges.ts';
 
 /** Among this many consecutive values of `DateTime.date`, at least four are valid dates. */
-const NEARBY_DATES = 40;
+const VALID_DATE_SEARCH_LIMIT = 40;
 
 /** Returns `known` together with what the filters imply in this execution. Their column indexes are offsets in the table. */
 export function withImpliedRanges(
@@ -41,7 +41,7 @@ export function withImpliedRanges(
     };
     const isByFunction = expression?.kind === 'call' && (type.name === 'date' || type.name === 'datetime');
     const alternatives = ranges
-      .map((range) => (isByFunction ? withValidEnds(range, expression.name) : range))
+      .map((range) => (isByFunction ? withValidDateBounds(range, expression.name) : range))
       .map(({ low, high }): KeyCondition => ({ kind: 'bounds', part, low: boundOf(low), high: boundOf(high) }));
     return [{ kind: 'or', conditions: alternatives }];
   });
@@ -53,11 +53,11 @@ export function withImpliedRanges(
  * Returns valid dates for which the partitioning function has the least and the greatest of its results in the range.
  * A range may end in a date such as 2024-00-00, and TO_DAYS counts February 31 as a day in March.
  */
-function withValidEnds(range: ColumnRange, name: string): ColumnRange {
+function withValidDateBounds(range: ColumnRange, name: string): ColumnRange {
   const [low, high] = [range.low, range.high] as (DateTime | undefined)[];
   if (name === 'year') return { low: low && DateTime.of(low.year, 1, 1), high: high && DateTime.of(high.year, 12, 31) };
   const daysNear = (end: DateTime, step: 1 | -1): number[] =>
-    Array.from({ length: NEARBY_DATES }, (_, distance) => new DateTime(end.date + step * distance, 0))
+    Array.from({ length: VALID_DATE_SEARCH_LIMIT }, (_, distance) => new DateTime(end.date + step * distance, 0))
       .filter(({ date, hasZeroPart }) => !hasZeroPart && date >= (low?.date ?? date) && date <= (high?.date ?? date))
       .map(({ dayNumber }) => dayNumber);
   return {

@@ -11,18 +11,18 @@ export interface ValueRange {
   readonly high: number;
 }
 
-export const DAY = 86_400;
-export const OPEN = Number.POSITIVE_INFINITY;
-const LONGEST_MONTH = 31;
+export const SECONDS_PER_DAY = 86_400;
+export const INFINITE_BOUND = Number.POSITIVE_INFINITY;
+const MAX_DAYS_IN_MONTH = 31;
 /** Ranges are widened to avoid the edges of the calendar. */
 const [FIRST_TIME, LAST_TIME] = [DateTime.of(1000, 1, 1), DateTime.of(9000, 1, 1)];
 
-export function positionOf({ date, micros }: DateTime): number {
-  return date * DAY + Math.floor(micros / MICROS_PER_SECOND);
+export function dateTimeToOrdinal({ date, micros }: DateTime): number {
+  return date * SECONDS_PER_DAY + Math.floor(micros / MICROS_PER_SECOND);
 }
 
-export function timeAt(position: number): DateTime {
-  return new DateTime(Math.floor(position / DAY), (position % DAY) * MICROS_PER_SECOND);
+export function ordinalToDateTime(position: number): DateTime {
+  return new DateTime(Math.floor(position / SECONDS_PER_DAY), (position % SECONDS_PER_DAY) * MICROS_PER_SECOND);
 }
 
 export function epochSecondsOf(time: DateTime): number {
@@ -30,32 +30,36 @@ export function epochSecondsOf(time: DateTime): number {
 }
 
 /** Converts the ends that are not open. */
-export function mapEnds({ low, high }: ValueRange, ofLow: (low: number) => number, ofHigh = ofLow): ValueRange {
-  return { low: low === -OPEN ? low : ofLow(low), high: high === OPEN ? high : ofHigh(high) };
+export function mapBounds({ low, high }: ValueRange, ofLow: (low: number) => number, ofHigh = ofLow): ValueRange {
+  return { low: low === -INFINITE_BOUND ? low : ofLow(low), high: high === INFINITE_BOUND ? high : ofHigh(high) };
 }
 
-export function widened({ low, high }: ValueRange, margin: number): ValueRange {
+export function widenRange({ low, high }: ValueRange, margin: number): ValueRange {
   return { low: low - margin, high: high + margin };
 }
 
 /** Widens a range until each end is open or lies within the limits. */
-export function withEndsWithin({ low, high }: ValueRange, first: number, last: number): ValueRange {
-  return { low: low >= first ? Math.min(low, last) : -OPEN, high: high <= last ? Math.max(high, first) : OPEN };
+export function withBoundsWithin({ low, high }: ValueRange, first: number, last: number): ValueRange {
+  return {
+    low: low >= first ? Math.min(low, last) : -INFINITE_BOUND,
+    high: high <= last ? Math.max(high, first) : INFINITE_BOUND,
+  };
 }
 
-export function withinCalendar(times: ValueRange): ValueRange {
-  return withEndsWithin(times, positionOf(FIRST_TIME), positionOf(LAST_TIME));
+export function withCalendarBounds(times: ValueRange): ValueRange {
+  return withBoundsWithin(times, dateTimeToOrdinal(FIRST_TIME), dateTimeToOrdinal(LAST_TIME));
 }
 
 /** Returns the seconds since the epoch of the valid times in a range. */
 export function toEpochSeconds(times: ValueRange): ValueRange {
   const nearestValid = (position: number, step: 1 | -1): number => {
-    let time = timeAt(position);
-    while (time.epochDay === undefined) time = timeAt((time.date + step) * DAY + (step > 0 ? 0 : DAY - 1));
+    let time = ordinalToDateTime(position);
+    while (time.epochDay === undefined)
+      time = ordinalToDateTime((time.date + step) * SECONDS_PER_DAY + (step > 0 ? 0 : SECONDS_PER_DAY - 1));
     return epochSecondsOf(time);
   };
-  return mapEnds(
-    withinCalendar(times),
+  return mapBounds(
+    withCalendarBounds(times),
     (low) => nearestValid(low, 1),
     (high) => nearestValid(high, -1),
   );
@@ -66,13 +70,13 @@ export function fromEpochSeconds(seconds: ValueRange, type: FieldType): ValueRan
   const timeOf = (second: number): DateTime => DateTime.fromEpochMicros(Math.floor(second) * MICROS_PER_SECOND)!;
   const earliestSpelling = (time: DateTime): DateTime => {
     const day = daysInMonth(time.year, time.month - 1) + time.day;
-    if (type.name === 'timestamp' || time.month === 1 || day > LONGEST_MONTH) return time;
+    if (type.name === 'timestamp' || time.month === 1 || day > MAX_DAYS_IN_MONTH) return time;
     return DateTime.of(time.year, time.month - 1, day).withMicros(time.micros);
   };
-  return mapEnds(
-    withEndsWithin(seconds, epochSecondsOf(FIRST_TIME), epochSecondsOf(LAST_TIME)),
-    (low) => positionOf(earliestSpelling(timeOf(low))),
-    (high) => positionOf(timeOf(high)),
+  return mapBounds(
+    withBoundsWithin(seconds, epochSecondsOf(FIRST_TIME), epochSecondsOf(LAST_TIME)),
+    (low) => dateTimeToOrdinal(earliestSpelling(timeOf(low))),
+    (high) => dateTimeToOrdinal(timeOf(high)),
   );
 }
 
@@ -80,9 +84,11 @@ export function fromEpochSeconds(seconds: ValueRange, type: FieldType): ValueRan
 export function shiftedByZone(seconds: ValueRange, zone: TimeZone, direction: 'to local' | 'to UTC'): ValueRange {
   const sign = direction === 'to local' ? 1 : -1;
   const candidates = (second: number): number[] =>
-    [second - DAY, second + DAY].map((near) => second + sign * zone.offsetSecondsAt(near * MICROS_PER_SECOND));
-  return mapEnds(
-    withEndsWithin(seconds, -DAY, epochSecondsOf(LAST_TIME)),
+    [second - SECONDS_PER_DAY, second + SECONDS_PER_DAY].map(
+      (near) => second + sign * zone.offsetSecondsAt(near * MICROS_PER_SECOND),
+    );
+  return mapBounds(
+    withBoundsWithin(seconds, -SECONDS_PER_DAY, epochSecondsOf(LAST_TIME)),
     (low) => Math.min(...candidates(low)),
     (high) => Math.max(...candidates(high)),
   );

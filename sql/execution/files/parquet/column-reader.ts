@@ -49,8 +49,8 @@ class LeafReader {
   readonly #pages: AsyncGenerator<Page, void>;
   #page: Page | undefined;
   /** The positions of the next entry and the next value in the page. */
-  #entry = 0;
-  #value = 0;
+  #entryIndex = 0;
+  #valueIndex = 0;
 
   constructor(file: RandomAccessFile, chunk: ColumnMetaData, schemaPath: SchemaTree[]) {
     this.name = chunk.path_in_schema.join('.');
@@ -64,14 +64,14 @@ class LeafReader {
     const definitions: number[] = [];
     const repetitions: number[] = [];
     const values: unknown[] = [];
-    for (let rows = 0; this.#entry < (this.#page?.length ?? 0) || (await this.#nextPage()); this.#entry++) {
+    for (let rows = 0; this.#entryIndex < (this.#page?.length ?? 0) || (await this.#nextPage()); this.#entryIndex++) {
       const page = this.#page as Page;
-      const repetition = page.repetitionLevels[this.#entry] ?? 0;
+      const repetition = page.repetitionLevels[this.#entryIndex] ?? 0;
       if (repetition === 0 && rows++ === rowCount) break;
-      const definition = page.definitionLevels[this.#entry] ?? maxLevel;
+      const definition = page.definitionLevels[this.#entryIndex] ?? maxLevel;
       definitions.push(definition);
       repetitions.push(repetition);
-      if (definition === maxLevel) values.push(page.valueAt(this.#value++));
+      if (definition === maxLevel) values.push(page.valueAt(this.#valueIndex++));
     }
     if (values.includes(undefined)) throw new Error(`a page of column ${this.name} lacks some of its values`);
     if (isFlatColumn(this.#schemaPath) && values.length === definitions.length) return values;
@@ -81,8 +81,8 @@ class LeafReader {
   async #nextPage(): Promise<boolean> {
     do this.#page = (await this.#pages.next()).value ?? undefined;
     while (this.#page?.length === 0);
-    this.#entry = 0;
-    this.#value = 0;
+    this.#entryIndex = 0;
+    this.#valueIndex = 0;
     return this.#page !== undefined;
   }
 }

@@ -5,11 +5,11 @@
 
 import type { SchemaElement } from 'hyparquet';
 import { sqlErrors } from '../../../../engine/index.ts';
-import { type Conversion, type FieldOf, fieldOf, NANOSECONDS_CUT } from './read-values.ts';
+import { type ConversionContext, type FieldConverter, fieldConverter, NANOSECONDS_CUT } from './read-values.ts';
 
 const UUID_BYTES = 16;
 
-export function kindOf({
+export function parquetValueKind({
   type,
   converted_type: converted,
   logical_type: logical,
@@ -22,10 +22,14 @@ export function kindOf({
 }
 
 /** `unitNanos` is set if the column holds durations. */
-export function fieldFor(element: SchemaElement, conversion: Conversion, unitNanos: bigint | undefined): FieldOf {
+export function columnConverter(
+  element: SchemaElement,
+  conversion: ConversionContext,
+  unitNanos: bigint | undefined,
+): FieldConverter {
   const { target } = conversion;
-  const kind = kindOf(element);
-  const plain = fieldOf(element, conversion);
+  const kind = parquetValueKind(element);
+  const plain = fieldConverter(element, conversion);
   if (kind === 'uuid' && target?.class === 'bytes' && target.charset.name === 'binary' && target.length === UUID_BYTES)
     return (value) => value as Uint8Array;
   if (kind !== 'number') return plain;
@@ -35,12 +39,12 @@ export function fieldFor(element: SchemaElement, conversion: Conversion, unitNan
   return (value) => {
     const digits = plain(value);
     if (typeof digits !== 'string') return digits;
-    if (target.name === 'bit') return bitsOf(digits, element.name);
+    if (target.name === 'bit') return parseBitString(digits, element.name);
     return Number(digits) === 0 ? '0000' : digits;
   };
 }
 
-function timeText(nanos: bigint, { report }: Conversion): string {
+function timeText(nanos: bigint, { report }: ConversionContext): string {
   if (nanos % 1000n !== 0n) report(NANOSECONDS_CUT);
   const length = nanos < 0n ? -nanos : nanos;
   const seconds = length / 1_000_000_000n;
@@ -50,7 +54,7 @@ function timeText(nanos: bigint, { report }: Conversion): string {
 }
 
 /** Returns big-endian bytes, with a negative number in 64-bit two's complement. Throws 1235 for a non-integer. */
-function bitsOf(digits: string, name: string): Uint8Array {
+function parseBitString(digits: string, name: string): Uint8Array {
   const whole = /^(-?\d+)(\.0*)?$/.exec(digits)?.[1];
   if (whole === undefined)
     throw sqlErrors.notSupportedYet(`the value ${digits} of column ${name} of the Parquet file in a BIT column`);

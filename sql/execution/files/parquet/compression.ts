@@ -6,7 +6,7 @@ import { type Compressors, snappyUncompress } from 'hyparquet';
 import { MAX_PAGE_BYTES } from '../limits.ts';
 import { uncompressHadoopLz4, uncompressLz4 } from './lz4.ts';
 
-function bounded(
+function withLengthCheck(
   unpack: (input: Uint8Array, length: number) => Uint8Array,
 ): (input: Uint8Array, length: number) => Uint8Array {
   return (input, length) => {
@@ -16,16 +16,18 @@ function bounded(
 }
 
 export const compressors: Compressors = {
-  SNAPPY: bounded((input, length) => {
+  SNAPPY: withLengthCheck((input, length) => {
     const output = new Uint8Array(length);
     snappyUncompress(input, output);
     return output;
   }),
-  GZIP: bounded((input, maxOutputLength) => gunzipSync(input, { maxOutputLength: Math.max(1, maxOutputLength) })),
-  BROTLI: bounded((input, maxOutputLength) =>
+  GZIP: withLengthCheck((input, maxOutputLength) =>
+    gunzipSync(input, { maxOutputLength: Math.max(1, maxOutputLength) }),
+  ),
+  BROTLI: withLengthCheck((input, maxOutputLength) =>
     brotliDecompressSync(input, { maxOutputLength: Math.max(1, maxOutputLength) }),
   ),
-  LZ4: bounded(uncompressHadoopLz4),
-  LZ4_RAW: bounded(uncompressLz4),
-  ZSTD: bounded((input, length) => unpackZstd(input, new Uint8Array(length))),
+  LZ4: withLengthCheck(uncompressHadoopLz4),
+  LZ4_RAW: withLengthCheck(uncompressLz4),
+  ZSTD: withLengthCheck((input, length) => unpackZstd(input, new Uint8Array(length))),
 };

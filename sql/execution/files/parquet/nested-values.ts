@@ -8,14 +8,14 @@
 import type { SchemaElement, SchemaTree } from 'hyparquet';
 import { sqlErrors } from '../../../../engine/index.ts';
 import { asBytes } from '../file-format.ts';
-import { kindOf } from './column-values.ts';
-import { type Conversion, fieldOf } from './read-values.ts';
+import { parquetValueKind } from './column-values.ts';
+import { type ConversionContext, fieldConverter } from './read-values.ts';
 import { sqlTypeOf } from './sql-types.ts';
 
 /** The nesting limit of MySQL's JSON type. */
 const MAX_DEPTH = 100;
 
-type JsonOf = (value: unknown) => string;
+type JsonConverter = (value: unknown) => string;
 type Group = Readonly<Record<string, unknown>>;
 
 export function isNested({ element, children }: SchemaTree): boolean {
@@ -23,9 +23,9 @@ export function isNested({ element, children }: SchemaTree): boolean {
 }
 
 /** Throws 1235 for unsupported types. */
-export function jsonConverter(node: SchemaTree, conversion: Conversion): JsonOf {
+export function jsonConverter(node: SchemaTree, conversion: ConversionContext): JsonConverter {
   if (node.path.length > MAX_DEPTH) throw new Error(`a column is nested more than ${MAX_DEPTH} levels deep`);
-  const single = singleConverter(node, conversion);
+  const single = nonRepeatedConverter(node, conversion);
   if (node.element.repetition_type === 'REPEATED') return (values) => `[${itemsOf(values).map(single).join()}]`;
   return (value) => (value === null || value === undefined ? 'null' : single(value));
 }
@@ -35,7 +35,7 @@ function itemsOf(values: unknown): readonly unknown[] {
 }
 
 /** Returns the converter for one occurrence of a field. */
-function singleConverter({ element, children }: SchemaTree, conversion: Conversion): JsonOf {
+function nonRepeatedConverter({ element, children }: SchemaTree, conversion: ConversionContext): JsonConverter {
   const [first] = children;
   if (first === undefined) return primitiveConverter(element, conversion);
   const meaning = element.logical_type?.type ?? element.converted_type;
@@ -64,7 +64,7 @@ function singleConverter({ element, children }: SchemaTree, conversion: Conversi
   return (value) => `{${members.map(([label, json]) => `${label}:${json(value as Group)}`).join()}}`;
 }
 
-function memberConverter(member: SchemaTree, conversion: Conversion): (group: Group) => string {
+function memberConverter(member: SchemaTree, conversion: ConversionContext): (group: Group) => string {
   const json = jsonConverter(member, conversion);
   return (group) => json(group[member.element.name]);
 }
@@ -81,7 +81,7 @@ function fitsJsonNumber(decimal: string): boolean {
 }
 
 /** Bytes become a Base64 string. A number that JSON cannot hold becomes a string too. */
-function primitiveConverter(element: SchemaElement, conversion: Conversion): JsonOf {
+function primitiveConverter(element: SchemaElement, conversion: ConversionContext): JsonConverter {
   const { target, report } = conversion;
   if (element.type === 'BOOLEAN') return String;
   if (sqlTypeOf(element) === 'LONGBLOB') {
@@ -90,8 +90,8 @@ function primitiveConverter(element: SchemaElement, conversion: Conversion): Jso
       return `"${(value as Buffer).toString('base64')}"`;
     };
   }
-  const field = fieldOf(element, conversion);
-  const isNumber = kindOf(element) === 'number';
+  const field = fieldConverter(element, conversion);
+  const isNumber = parquetValueKind(element) === 'number';
   const mayRound = target?.class === 'json' && (element.logical_type?.type ?? element.converted_type) === 'DECIMAL';
   return (value) => {
     const text = field(value);

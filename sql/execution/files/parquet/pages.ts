@@ -18,7 +18,7 @@ const HEADER_BYTES = 1024;
 type Header = ReturnType<typeof parquetHeader>;
 type Decoder = Parameters<typeof convert>[1];
 /** Returns undefined for a position past the last value. */
-type ValueAt = (position: number) => unknown;
+type ValueAccessor = (position: number) => unknown;
 
 export interface Page {
   /** The number of entries, including nulls. */
@@ -28,7 +28,7 @@ export interface Page {
   /** The array is empty if every entry starts a row. */
   readonly repetitionLevels: Uint8Array;
   /** The positions count only the entries that have a value. */
-  readonly valueAt: ValueAt;
+  readonly valueAt: ValueAccessor;
 }
 
 /** `schemaPath` leads from the root of the schema to the chunk's column. */
@@ -43,7 +43,7 @@ export async function* dataPages(
   const decoder: Decoder = { pathInSchema, type, element, schemaPath, codec, parsers, compressors, utf8: false };
   const start = Number(chunk.dictionary_page_offset || chunk.data_page_offset);
   const end = Math.min(file.sizeBytes, start + Number(chunk.total_compressed_size));
-  let dictionary: ValueAt | undefined;
+  let dictionary: ValueAccessor | undefined;
   for (let at = start, remaining = Number(chunk.num_values); at < end && remaining > 0; ) {
     const [header, headerBytes] = await readHeader(file, at, end);
     const bytes = await readBody(
@@ -90,12 +90,12 @@ async function readBody(file: RandomAccessFile, header: Header, at: number, page
   return bytes;
 }
 
-function decodeDictionary(bytes: Uint8Array, header: Header, decoder: Decoder): ValueAt {
+function decodeDictionary(bytes: Uint8Array, header: Header, decoder: Decoder): ValueAccessor {
   const { data = [] } = readPage({ view: viewOf(bytes), offset: 0 }, header, decoder, undefined, undefined, 0);
   return plainValues(convert(data, decoder));
 }
 
-function decodePage(bytes: Uint8Array, header: Header, decoder: Decoder, dictionary: ValueAt | undefined): Page {
+function decodePage(bytes: Uint8Array, header: Header, decoder: Decoder, dictionary: ValueAccessor | undefined): Page {
   const { data_page_header: first, data_page_header_v2: second, uncompressed_page_size: size } = header;
   const {
     definitionLevels = [],
@@ -115,15 +115,15 @@ function decodePage(bytes: Uint8Array, header: Header, decoder: Decoder, diction
   };
 }
 
-function dictionaryValues(indexes: Uint32Array, dictionary: ValueAt | undefined): ValueAt {
+function dictionaryValues(indexes: Uint32Array, dictionary: ValueAccessor | undefined): ValueAccessor {
   return (position) => dictionary?.(indexes[position] as number);
 }
 
-function plainValues(values: DecodedArray): ValueAt {
+function plainValues(values: DecodedArray): ValueAccessor {
   return values[0] instanceof Uint8Array ? packedValues(values as Uint8Array[]) : (position) => values[position];
 }
 
-function packedValues(values: readonly Uint8Array[]): ValueAt {
+function packedValues(values: readonly Uint8Array[]): ValueAccessor {
   const count = values.length;
   const bytes = Buffer.concat(values);
   const offsets = new Uint32Array(count + 1);

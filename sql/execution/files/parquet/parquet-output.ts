@@ -9,23 +9,23 @@ import { type ParquetColumn, parquetColumn } from './write-values.ts';
 export type ParquetWriting = typeof import('hyparquet-writer');
 
 /** A row group is encoded synchronously and blocks the event loop. These limits keep that to about 50 ms. */
-const GROUP_ROWS = 16_384;
-const GROUP_VALUES = 65_536;
-const GROUP_BYTES = 4 * 1024 * 1024;
+const ROW_GROUP_MAX_ROWS = 16_384;
+const ROW_GROUP_MAX_VALUES = 65_536;
+const ROW_GROUP_MAX_BYTES = 4 * 1024 * 1024;
 /** An element of a list fills a group as much as any other value. */
-const LIST_ELEMENT_WEIGHT = GROUP_BYTES / GROUP_VALUES;
+const ASSUMED_LIST_ELEMENT_BYTES = ROW_GROUP_MAX_BYTES / ROW_GROUP_MAX_VALUES;
 
 export class ParquetOutput implements FileOutput {
   readonly #columns: readonly ParquetColumn[];
-  readonly #bytes: InstanceType<ParquetWriting['ByteWriter']>;
+  readonly #byteWriter: InstanceType<ParquetWriting['ByteWriter']>;
   readonly #writer: InstanceType<ParquetWriting['ParquetWriter']>;
-  readonly #groupRows: number;
+  readonly #maxRowsPerGroup: number;
   readonly #warn: (warning: SqlError) => void;
   /** The positions of the columns in which a date was invalid. */
-  readonly #invalidDates = new Set<number>();
+  readonly #columnsWithInvalidDates = new Set<number>();
   #values: unknown[][];
-  #rows = 0;
-  #size = 0;
+  #bufferedRowCount = 0;
+  #bufferedBytes = 0;
 
   /** Throws 1060 for duplicate column names, because Parquet readers identify columns by name. */
   constructor(
@@ -43,11 +43,14 @@ export class ParquetOutput implements FileOutput {
     }
     this.#columns = columns.map((column) => parquetColumn(column, zone));
     this.#values = columns.map(() => []);
-    this.#groupRows = Math.max(1, Math.min(GROUP_ROWS, Math.floor(GROUP_VALUES / columns.length)));
+    this.#maxRowsPerGroup = Math.max(
+      1,
+      Math.min(ROW_GROUP_MAX_ROWS, Math.floor(ROW_GROUP_MAX_VALUES / columns.length)),
+    );
     const root: SchemaElement = { name: 'root', num_children: columns.length };
-    this.#bytes = new writing.ByteWriter();
+    this.#byteWriter = new writing.ByteWriter();
     const schema = [root, ...this.#columns.flatMap(({ element, descendants = [] }) => [element, ...descendants])];
-    this.#writer = new writing.ParquetWriter({ writer: this.#bytes, schema, createdBy });
+    this.#writer = new writing.ParquetWriter({ writer: this.#byteWriter, schema, createdBy });
   }
 
   *piecesOf({ length, columns }: Batch): Generator<Uint8Array> {
@@ -55,37 +58,38 @@ export class ParquetOutput implements FileOutput {
       for (const [at, { toParquet }] of this.#columns.entries()) {
         const value: Datum = columns[at]!.values[row]!;
         const written = value === null ? null : (toParquet(value) ?? null);
-        if (written === null && value !== null) this.#invalidDates.add(at);
-        if (typeof written === 'string' || written instanceof Uint8Array) this.#size += written.length;
-        else if (Array.isArray(written)) this.#size += written.length * LIST_ELEMENT_WEIGHT;
+        if (written === null && value !== null) this.#columnsWithInvalidDates.add(at);
+        if (typeof written === 'string' || written instanceof Uint8Array) this.#bufferedBytes += written.length;
+        else if (Array.isArray(written)) this.#bufferedBytes += written.length * ASSUMED_LIST_ELEMENT_BYTES;
         this.#values[at]!.push(written);
       }
-      if (++this.#rows >= this.#groupRows || this.#size >= GROUP_BYTES) yield* this.#group();
+      if (++this.#bufferedRowCount >= this.#maxRowsPerGroup || this.#bufferedBytes >= ROW_GROUP_MAX_BYTES)
+        yield* this.#writeRowGroup();
     }
   }
 
-  *#group(): Generator<Uint8Array> {
-    if (this.#rows === 0) return;
+  *#writeRowGroup(): Generator<Uint8Array> {
+    if (this.#bufferedRowCount === 0) return;
     const columnData = this.#columns.map(({ element }, at) => ({
       name: element.name,
       data: this.#values[at] as DecodedArray,
     }));
-    void this.#writer.write({ columnData, rowGroupSize: this.#rows });
+    void this.#writer.write({ columnData, rowGroupSize: this.#bufferedRowCount });
     this.#values = this.#columns.map(() => []);
-    this.#rows = 0;
-    this.#size = 0;
+    this.#bufferedRowCount = 0;
+    this.#bufferedBytes = 0;
     yield this.#drainBytes();
   }
 
   #drainBytes(): Uint8Array {
-    const bytes = this.#bytes.getBytes().slice();
-    this.#bytes.index = 0;
+    const bytes = this.#byteWriter.getBytes().slice();
+    this.#byteWriter.index = 0;
     return bytes;
   }
 
   *end(): Generator<Uint8Array> {
-    yield* this.#group();
-    for (const at of this.#invalidDates)
+    yield* this.#writeRowGroup();
+    for (const at of this.#columnsWithInvalidDates)
       this.#warn(sqlErrors.parquetFieldChanged(this.#columns[at]!.element.name, 'invalid dates became NULL'));
     void this.#writer.finish();
     yield this.#drainBytes();

@@ -14,16 +14,16 @@ import { type FieldType, SqlError, sqlErrors, type TimeZone } from '../../../../
 import type { RowSource, SourceRow } from '../row-source.ts';
 import { durationUnits } from './arrow-durations.ts';
 import { type ColumnReader, columnReader } from './column-reader.ts';
-import { fieldFor } from './column-values.ts';
+import { columnConverter } from './column-values.ts';
 import { isNested, jsonConverter } from './nested-values.ts';
 import { isUnnamedIndex, type RangeIndex, rangeIndex } from './pandas-index.ts';
-import type { FieldOf } from './read-values.ts';
+import type { FieldConverter } from './read-values.ts';
 import { sqlTypeOf } from './sql-types.ts';
 
 /** The amounts, across all columns, that are read at a time. */
-const VALUES_AT_A_TIME = 65_536;
-const BYTES_AT_A_TIME = 8 * 1024 * 1024;
-const MAX_ROWS_AT_A_TIME = 8192;
+const VALUES_PER_BATCH = 65_536;
+const BYTES_PER_BATCH = 8 * 1024 * 1024;
+const MAX_ROWS_PER_BATCH = 8192;
 
 interface FileColumn {
   readonly name: string;
@@ -53,8 +53,8 @@ export class ParquetSource implements RowSource {
   readonly #root: SchemaTree;
   readonly #columns: readonly FileColumn[];
   /** For each column, what has been dropped or changed. */
-  readonly #changes: readonly Set<string>[];
-  #converters: readonly FieldOf[] = [];
+  readonly #lossyConversionsByColumn: readonly Set<string>[];
+  #converters: readonly FieldConverter[] = [];
 
   private constructor(name: string, file: RandomAccessFile, metadata: FileMetaData) {
     this.#name = name;
@@ -62,7 +62,7 @@ export class ParquetSource implements RowSource {
     this.#metadata = metadata;
     this.#root = parquetSchema(metadata);
     this.#columns = fileColumns(this.#root, rangeIndex(metadata));
-    this.#changes = this.#columns.map(() => new Set());
+    this.#lossyConversionsByColumn = this.#columns.map(() => new Set());
   }
 
   /** Throws 1105 if the file is not valid Parquet. */
@@ -84,7 +84,7 @@ export class ParquetSource implements RowSource {
   /** The warnings about the fields and values that have been dropped or changed so far. */
   get warnings(): readonly SqlError[] {
     return this.#columns.flatMap(({ name }, at) =>
-      [...this.#changes[at]!].map((change) => sqlErrors.parquetFieldChanged(name, change)),
+      [...this.#lossyConversionsByColumn[at]!].map((change) => sqlErrors.parquetFieldChanged(name, change)),
     );
   }
 
@@ -100,17 +100,17 @@ export class ParquetSource implements RowSource {
   convertFor(targets: readonly (FieldType | undefined)[], zone: TimeZone): Promise<void> {
     return withSqlErrors(this.#name, async () => {
       const units = targets.some((type) => type?.name === 'time') ? await durationUnits(this.#metadata) : undefined;
-      for (const changes of this.#changes.slice(targets.length))
+      for (const changes of this.#lossyConversionsByColumn.slice(targets.length))
         changes.add('it was left out, because no column receives it');
       this.#converters = this.#columns.slice(0, targets.length).map(({ name, schema }, at) => {
         const conversion = {
           zone,
           target: targets[at],
-          report: (change: string) => void this.#changes[at]!.add(change),
+          report: (change: string) => void this.#lossyConversionsByColumn[at]!.add(change),
         };
         return isNested(schema)
           ? jsonConverter(schema, conversion)
-          : fieldFor(schema.element, conversion, units?.get(name));
+          : columnConverter(schema.element, conversion, units?.get(name));
       });
     });
   }
@@ -123,14 +123,14 @@ export class ParquetSource implements RowSource {
     let firstRow = 0;
     for (const group of this.#metadata.row_groups) {
       const rowCount = Number(group.num_rows);
-      const readers = await withSqlErrors(this.#name, async () => this.#readers(group, firstRow));
-      const step = rowsAtATime(group);
+      const readers = await withSqlErrors(this.#name, async () => this.#createColumnReaders(group, firstRow));
+      const step = rowsPerBatch(group);
       for (let done = 0; done < rowCount; done += step) {
         const count = Math.min(step, rowCount - done);
         const columns: ArrayLike<unknown>[] = [];
         for (const read of readers) columns.push(await withSqlErrors(this.#name, () => read(count)));
         for (let row = 0; row < count; row++) {
-          const wait = take({ fields: this.#fields(columns, row), isTooLong: false });
+          const wait = take({ fields: this.#convertRowFields(columns, row), isTooLong: false });
           if (wait !== undefined) await wait;
         }
       }
@@ -138,7 +138,7 @@ export class ParquetSource implements RowSource {
     }
   }
 
-  #readers(group: RowGroup, firstRow: number): readonly ColumnReader[] {
+  #createColumnReaders(group: RowGroup, firstRow: number): readonly ColumnReader[] {
     const chunks = new Map<string | undefined, ColumnMetaData[]>(this.#columns.map(({ name }) => [name, []]));
     for (const { meta_data: chunk, file_path: path } of group.columns) {
       if (path) throw new Error('its columns are stored in other files');
@@ -149,11 +149,11 @@ export class ParquetSource implements RowSource {
       .map(({ name, schema, range }) =>
         range === undefined
           ? columnReader(this.#file, this.#root, schema, chunks.get(name) ?? [])
-          : rangeReader(range, firstRow),
+          : pandasRangeIndexReader(range, firstRow),
       );
   }
 
-  #fields(columns: readonly ArrayLike<unknown>[], row: number): SourceRow['fields'] {
+  #convertRowFields(columns: readonly ArrayLike<unknown>[], row: number): SourceRow['fields'] {
     try {
       return this.#converters.map((convert, at) => {
         const value = columns[at]![row];
@@ -180,16 +180,16 @@ function fileColumns(root: SchemaTree, range: RangeIndex | undefined): readonly 
   return [...stored, { name, schema, isIndex: true, range }];
 }
 
-function rangeReader({ start, step }: RangeIndex, firstRow: number): ColumnReader {
+function pandasRangeIndexReader({ start, step }: RangeIndex, firstRow: number): ColumnReader {
   let row = firstRow;
   return async (length) => Array.from({ length }, () => start + step * row++);
 }
 
-function rowsAtATime({ num_rows: rows, columns }: RowGroup): number {
+function rowsPerBatch({ num_rows: rows, columns }: RowGroup): number {
   const total = (key: 'num_values' | 'total_uncompressed_size'): number =>
     columns.reduce((sum, { meta_data: chunk }) => sum + Number(chunk?.[key] ?? 0), 0);
-  const share = Math.min(VALUES_AT_A_TIME / total('num_values'), BYTES_AT_A_TIME / total('total_uncompressed_size'));
-  return Math.max(1, Math.min(MAX_ROWS_AT_A_TIME, Math.floor(share * Number(rows))));
+  const share = Math.min(VALUES_PER_BATCH / total('num_values'), BYTES_PER_BATCH / total('total_uncompressed_size'));
+  return Math.max(1, Math.min(MAX_ROWS_PER_BATCH, Math.floor(share * Number(rows))));
 }
 
 /** The library throws errors of any class for a damaged file. */

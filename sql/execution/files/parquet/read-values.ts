@@ -18,9 +18,9 @@ import {
 } from '../../../../engine/index.ts';
 
 /** Converts a non-null value. Returns null if MySQL has no equivalent. */
-export type FieldOf = (value: unknown) => string | Uint8Array | null;
+export type FieldConverter = (value: unknown) => string | Uint8Array | null;
 
-export interface Conversion {
+export interface ConversionContext {
   /** The session's time zone. */
   readonly zone: TimeZone;
   /** The type of the column that receives the values. It is undefined for a user variable. */
@@ -38,14 +38,14 @@ const EPOCH_DAY = DateTime.of(1970, 1, 1).dayNumber;
 const DATETIME = fieldTypes.datetime(6);
 const UUID = /^(.{8})(.{4})(.{4})(.{4})(.{12})$/;
 
-function toMicros(value: unknown, unit: TimeUnit, { report }: Conversion): bigint {
+function toMicros(value: unknown, unit: TimeUnit, { report }: ConversionContext): bigint {
   const count = BigInt(value as number | bigint);
   if (unit !== 'NANOS') return unit === 'MILLIS' ? count * 1000n : count;
   if (count % 1000n !== 0n) report(NANOSECONDS_CUT);
-  return floor(count, 1000n);
+  return floorDivide(count, 1000n);
 }
 
-function floor(value: bigint, divisor: bigint): bigint {
+function floorDivide(value: bigint, divisor: bigint): bigint {
   const quotient = value / divisor;
   return value < 0n && quotient * divisor !== value ? quotient - 1n : quotient;
 }
@@ -57,7 +57,7 @@ function textOrBytes(value: unknown): string | Uint8Array {
 }
 
 /** Returns the converter for a primitive column. Throws 1235 for unsupported types. */
-export function fieldOf(element: SchemaElement, conversion: Conversion): FieldOf {
+export function fieldConverter(element: SchemaElement, conversion: ConversionContext): FieldConverter {
   const { type, converted_type: converted, logical_type: logical, scale = 0 } = element;
   const unit =
     logical?.type === 'TIMESTAMP' || logical?.type === 'TIME'
@@ -66,14 +66,15 @@ export function fieldOf(element: SchemaElement, conversion: Conversion): FieldOf
         ? 'MILLIS'
         : 'MICROS';
   if (converted === 'DECIMAL' || logical?.type === 'DECIMAL') {
-    return (value) => new Decimal(canonicalInt(unscaled(value)), scale).toString();
+    return (value) => new Decimal(canonicalInt(unscaledDecimal(value)), scale).toString();
   }
   if (converted === 'DATE') return (value) => dateTimeText(BigInt(value as number) * MICROS_PER_DAY, fieldTypes.date());
   if (logical?.type === 'TIMESTAMP' && !logical.isAdjustedToUTC)
     return (value) => dateTimeText(toMicros(value, unit, conversion), DATETIME);
-  if (logical?.type === 'TIMESTAMP' || converted?.startsWith('TIMESTAMP_') === true) return instants(unit, conversion);
+  if (logical?.type === 'TIMESTAMP' || converted?.startsWith('TIMESTAMP_') === true)
+    return timestampConverter(unit, conversion);
   // The legacy timestamp type of Spark and Impala.
-  if (type === 'INT96') return instants('NANOS', conversion);
+  if (type === 'INT96') return timestampConverter('NANOS', conversion);
   if (converted === 'TIME_MILLIS' || converted === 'TIME_MICROS' || logical?.type === 'TIME') {
     const text = textFunction(fieldTypes.time(6));
     return (value) => text(Number(toMicros(value, unit, conversion)));
@@ -88,7 +89,7 @@ export function fieldOf(element: SchemaElement, conversion: Conversion): FieldOf
       return (value) => (value === true ? '1' : '0');
     case 'INT32':
     case 'INT64':
-      return integers(element);
+      return integerConverter(element);
     case 'FLOAT':
     case 'DOUBLE':
       return (value) => floatText(value, conversion);
@@ -98,13 +99,13 @@ export function fieldOf(element: SchemaElement, conversion: Conversion): FieldOf
 }
 
 /** NaN is how pandas writes a missing value. */
-function floatText(value: unknown, { report }: Conversion): string | null {
+function floatText(value: unknown, { report }: ConversionContext): string | null {
   if (!Number.isNaN(value)) return String(value);
   report('NaN became NULL');
   return null;
 }
 
-function integers({ type, converted_type: converted, logical_type: logical }: SchemaElement): FieldOf {
+function integerConverter({ type, converted_type: converted, logical_type: logical }: SchemaElement): FieldConverter {
   const isUnsigned = converted?.startsWith('UINT_') === true || (logical?.type === 'INTEGER' && !logical.isSigned);
   if (!isUnsigned) return String;
   return type === 'INT32'
@@ -113,7 +114,7 @@ function integers({ type, converted_type: converted, logical_type: logical }: Sc
 }
 
 /** Converts timestamps that are stored in UTC. A TIMESTAMP column gets them with their offset, because a local time can be ambiguous. */
-function instants(unit: TimeUnit, conversion: Conversion): FieldOf {
+function timestampConverter(unit: TimeUnit, conversion: ConversionContext): FieldConverter {
   const { zone, target, report } = conversion;
   if (target?.name === 'timestamp')
     return (value) => `${dateTimeText(toMicros(value, unit, conversion), DATETIME)}+00:00`;
@@ -128,13 +129,13 @@ function instants(unit: TimeUnit, conversion: Conversion): FieldOf {
 
 /** A date outside MySQL's range becomes a string that no date column accepts. */
 function dateTimeText(micros: bigint, type: FieldType): string {
-  const day = floor(micros, MICROS_PER_DAY);
+  const day = floorDivide(micros, MICROS_PER_DAY);
   const date = DateTime.fromDayNumber(Number(day) + EPOCH_DAY, Number(micros - day * MICROS_PER_DAY));
   return date === undefined ? `day ${day} since 1970-01-01` : textFunction(type)(date);
 }
 
 /** Returns the unscaled value of a decimal. Bytes are big-endian two's complement. */
-function unscaled(value: unknown): bigint {
+function unscaledDecimal(value: unknown): bigint {
   if (typeof value === 'bigint' || typeof value === 'number') return BigInt(value);
   const bytes = value as Buffer;
   return bytes.length === 0 ? 0n : BigInt.asIntN(bytes.length * 8, BigInt(`0x${bytes.toString('hex')}`));

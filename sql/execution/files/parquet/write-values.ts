@@ -30,15 +30,15 @@ const MICROS_PER_DAY = 86_400_000_000n;
 const INT32_DIGITS = 9;
 const INT64_DIGITS = 18;
 
-type Form = Omit<SchemaElement, 'name' | 'repetition_type'>;
+type ParquetTypeSpec = Omit<SchemaElement, 'name' | 'repetition_type'>;
 
 export function parquetColumn({ name, type }: Pick<ResultColumn, 'name' | 'type'>, zone: TimeZone): ParquetColumn {
-  if (type.vector !== undefined) return floatList(name);
-  const [form, toParquet] = formOf(type, zone);
+  if (type.vector !== undefined) return floatListColumn(name);
+  const [form, toParquet] = typeMappingOf(type, zone);
   return { element: { name, repetition_type: 'OPTIONAL', ...form }, toParquet };
 }
 
-function floatList(name: string): ParquetColumn {
+function floatListColumn(name: string): ParquetColumn {
   return {
     element: { name, repetition_type: 'OPTIONAL', converted_type: 'LIST', num_children: 1 },
     descendants: [
@@ -49,31 +49,31 @@ function floatList(name: string): ParquetColumn {
   };
 }
 
-function formOf(type: FieldType, zone: TimeZone): readonly [Form, ParquetColumn['toParquet']] {
+function typeMappingOf(type: FieldType, zone: TimeZone): readonly [ParquetTypeSpec, ParquetColumn['toParquet']] {
   // BIT values are written as bytes, as in the other file formats.
-  if (isBitString(type)) return [{ type: 'BYTE_ARRAY' }, bitsOf(type)];
+  if (isBitString(type)) return [{ type: 'BYTE_ARRAY' }, bitConverter(type)];
   switch (type.class) {
     case 'int':
-      return integers(type);
+      return integerMapping(type);
     case 'real':
       return [{ type: type.name === 'float' ? 'FLOAT' : 'DOUBLE' }, (value) => value];
     case 'decimal':
-      return decimals(type);
+      return decimalMapping(type);
     case 'bytes':
       return [{ type: 'BYTE_ARRAY' }, (value) => value];
     case 'datetime':
-      return type.name === 'date' ? days() : timestamps(type.name === 'timestamp' ? zone : undefined);
+      return type.name === 'date' ? dateMapping() : timestampMapping(type.name === 'timestamp' ? zone : undefined);
     default:
       return [{ type: 'BYTE_ARRAY', converted_type: 'UTF8', logical_type: { type: 'STRING' } }, textFunction(type)];
   }
 }
 
-function bitsOf(type: FieldType): ParquetColumn['toParquet'] {
+function bitConverter(type: FieldType): ParquetColumn['toParquet'] {
   const text = textFunction(type);
   return (value) => Buffer.from(text(value), 'latin1');
 }
 
-function integers(type: FieldType): readonly [Form, ParquetColumn['toParquet']] {
+function integerMapping(type: FieldType): readonly [ParquetTypeSpec, ParquetColumn['toParquet']] {
   const { name, unsigned } = type;
   const isLong = name === 'bigint' || (name === 'int' && unsigned);
   if (!isLong) return [{ type: 'INT32' }, (value) => value];
@@ -83,7 +83,10 @@ function integers(type: FieldType): readonly [Form, ParquetColumn['toParquet']] 
   return [{ type: 'INT64', converted_type: 'UINT_64' }, toLong];
 }
 
-function decimals({ length: precision, scale }: FieldType): readonly [Form, ParquetColumn['toParquet']] {
+function decimalMapping({
+  length: precision,
+  scale,
+}: FieldType): readonly [ParquetTypeSpec, ParquetColumn['toParquet']] {
   const meaning = { converted_type: 'DECIMAL', precision, scale } as const;
   const logical = { logical_type: { type: 'DECIMAL', precision, scale } } as const;
   // The writer treats a bigint as the unscaled value.
@@ -94,13 +97,13 @@ function decimals({ length: precision, scale }: FieldType): readonly [Form, Parq
   return [{ type: 'FIXED_LEN_BYTE_ARRAY', type_length: Math.ceil(bits / 8), ...meaning, ...logical }, toParquet];
 }
 
-function days(): readonly [Form, ParquetColumn['toParquet']] {
-  const form: Form = { type: 'INT32', converted_type: 'DATE', logical_type: { type: 'DATE' } };
+function dateMapping(): readonly [ParquetTypeSpec, ParquetColumn['toParquet']] {
+  const form: ParquetTypeSpec = { type: 'INT32', converted_type: 'DATE', logical_type: { type: 'DATE' } };
   return [form, (value) => (value as DateTime).epochDay];
 }
 
 /** With `zone`, values are converted to UTC. Without it, they are written as local times. */
-function timestamps(zone: TimeZone | undefined): readonly [Form, ParquetColumn['toParquet']] {
+function timestampMapping(zone: TimeZone | undefined): readonly [ParquetTypeSpec, ParquetColumn['toParquet']] {
   const logical = { type: 'TIMESTAMP', isAdjustedToUTC: zone !== undefined, unit: 'MICROS' } as const;
   const toParquet = (value: Datum): bigint | undefined => {
     const { epochDay, micros } = value as DateTime;

@@ -5,12 +5,12 @@
 
 import { type Expression, type FieldType, fieldTypes, resolveCast } from '../../../../engine/index.ts';
 import {
+  bareColumnUids,
   columnOf,
+  columnRenamer,
   columnUids,
   coveredBy,
   type ExpressionMap,
-  plainUids,
-  renaming,
   sameExpression,
   uidsOf,
 } from '../../plan/expressions.ts';
@@ -18,12 +18,12 @@ import { isUnique } from '../../plan/functional-dependency.ts';
 import type { Apply, CteDefinition, CteReference, LogicalPlan, PlanColumn } from '../../plan/logical-plan.ts';
 import { keep, nullableColumns, project, select } from '../../plan/plan-builders.ts';
 import {
+  applyModeExpressions,
   ctesOf,
   expressionsOf,
-  freeUids,
+  freeColumnUids,
   hasVolatileCalls,
   isSelectProjectJoin,
-  modeExpressions,
   nodesOf,
   sourcesOf,
   withNewUids,
@@ -35,12 +35,12 @@ import { keepsWholeGroups } from '../rules/whole-groups.ts';
 /** An outer query with more tables is computed once and buffered, instead of being computed again for the domain. */
 const MAX_COPIED_TABLES = 3;
 /** Each buffer has two readers, so a walk over the physical plan doubles with each level of them. */
-const MAX_NESTED_BUFFERS = 4;
+const MAX_NESTED_BUFFER_CTES = 4;
 
 /** The target of `CAST(… AS BINARY)`, which has no length to pad to. */
-const BINARY: FieldType = { ...fieldTypes.longblob(), length: -1 };
+const BINARY_TYPE: FieldType = { ...fieldTypes.longblob(), length: -1 };
 
-export interface DomainScan {
+export interface OuterValueScan {
   readonly plan: LogicalPlan;
   /** Each outer row matches one row of `plan` under these conditions. */
   readonly conditions: readonly Expression[];
@@ -48,50 +48,50 @@ export interface DomainScan {
   readonly substitute: ExpressionMap;
 }
 
-export class Domain {
+export class OuterValueDomain {
   /** The outer rows. After `scan`, they may be read from a buffer that they share with the domain. */
   outerRows: LogicalPlan;
-  readonly #apply: Apply;
-  readonly #guards: readonly Expression[];
+  readonly #applyNode: Apply;
+  readonly #guardConditions: readonly Expression[];
   readonly #context: OptimizerContext;
-  #buffer: CteDefinition | undefined;
+  #bufferCte: CteDefinition | undefined;
 
   /** Only the outer rows that pass the `guards` run the subquery. */
   constructor(apply: Apply, guards: readonly Expression[], context: OptimizerContext) {
     this.outerRows = apply.left;
-    this.#apply = apply;
-    this.#guards = guards;
+    this.#applyNode = apply;
+    this.#guardConditions = guards;
     this.#context = context;
   }
 
   /** Returns the domain with new uids, or undefined if it cannot be computed. */
-  scan(): DomainScan | undefined {
+  scan(): OuterValueScan | undefined {
     const context = this.#context;
-    const keys = this.#keys();
+    const keys = this.#domainKeys();
     if (keys === undefined || keys.length === 0 || context.locksRows) return undefined;
-    const source = smallestSource(this.#apply.left, [...keys, ...this.#guards]);
+    const source = smallestSource(this.#applyNode.left, [...keys, ...this.#guardConditions]);
     const [original, copy] = isCheapToRepeat(source)
       ? [source, withNewUids(source, () => context.nextUid())]
-      : [this.#apply.left, this.#readBuffer()];
+      : [this.#applyNode.left, this.#readBuffer()];
     if (copy === undefined) return undefined;
-    const inCopy = renaming(original.columns.map(columnOf), copy.columns);
+    const inCopy = columnRenamer(original.columns.map(columnOf), copy.columns);
     const columns = keys.map((key) => newColumn(key, context));
-    const child = select(copy, this.#guards.map(inCopy));
+    const child = select(copy, this.#guardConditions.map(inCopy));
     const groupBy = keys.map(inCopy);
-    const isDistinct = isUnique(child, plainUids(groupBy));
+    const isDistinct = isUnique(child, bareColumnUids(groupBy));
     return {
       plan: isDistinct
         ? project(child, columns, groupBy)
         : { kind: 'aggregation', child, columns, groupBy, aggregates: [] },
       conditions: columns.map((column, i) => context.call('<=>', [columnOf(column), keys[i] as Expression])),
-      substitute: renaming(keys, columns),
+      substitute: columnRenamer(keys, columns),
     };
   }
 
   /** Returns the outer columns, and further keys that separate the equal values which the subquery can tell apart. */
-  #keys(): readonly Expression[] | undefined {
-    const { left, right, mode } = this.#apply;
-    const expressions = [...modeExpressions(mode), ...[...nodesOf(right)].flatMap(expressionsOf)];
+  #domainKeys(): readonly Expression[] | undefined {
+    const { left, right, mode } = this.#applyNode;
+    const expressions = [...applyModeExpressions(mode), ...[...nodesOf(right)].flatMap(expressionsOf)];
     const read = new Set(expressions.flatMap((expression) => [...columnUids(expression)]));
     const keys: Expression[] = [];
     for (const column of nullableColumns(left.columns)) {
@@ -103,29 +103,29 @@ export class Domain {
       // Two members can have the same text, by which they are compared.
       if (typeClass === 'enum' || typeClass === 'set') keys.push(resolveCast(key, fieldTypes.bigint()));
       if (expressions.every(keepsWholeGroups([key], uidsOf([column])))) continue;
-      keys.push(resolveCast(key, BINARY));
+      keys.push(resolveCast(key, BINARY_TYPE));
     }
     return keys;
   }
 
   #readBuffer(): LogicalPlan | undefined {
-    const { left } = this.#apply;
+    const { left } = this.#applyNode;
     const nextUid = (): number => this.#context.nextUid();
-    if (this.#buffer === undefined) {
+    if (this.#bufferCte === undefined) {
       if (!canBeBuffered(left)) return undefined;
       const plan = withNewUids(keep(left, left.columns), nextUid);
-      this.#buffer = { name: 'outer_rows', plan, estimated: plan, references: 1, isKept: true };
-      this.outerRows = referenceTo(this.#buffer, left.columns);
+      this.#bufferCte = { name: 'outer_rows', plan, estimated: plan, references: 1, isKept: true };
+      this.outerRows = cteReferenceTo(this.#bufferCte, left.columns);
     }
-    this.#buffer.references++;
-    return referenceTo(
-      this.#buffer,
+    this.#bufferCte.references++;
+    return cteReferenceTo(
+      this.#bufferCte,
       left.columns.map((column) => ({ ...column, uid: nextUid() })),
     );
   }
 }
 
-function referenceTo(definition: CteDefinition, columns: readonly PlanColumn[]): CteReference {
+function cteReferenceTo(definition: CteDefinition, columns: readonly PlanColumn[]): CteReference {
   return { kind: 'cte-reference', definition, alias: definition.name, columns };
 }
 
@@ -151,9 +151,9 @@ function isCheapToRepeat(plan: LogicalPlan): boolean {
 /** A buffer is filled once, so its rows must depend neither on an outer query nor on the iteration of a recursive CTE. */
 function canBeBuffered(plan: LogicalPlan): boolean {
   const ctes = [...ctesOf(plan)];
-  if (ctes.filter(({ isKept }) => isKept).length >= MAX_NESTED_BUFFERS || hasVolatileCalls(plan)) return false;
+  if (ctes.filter(({ isKept }) => isKept).length >= MAX_NESTED_BUFFER_CTES || hasVolatileCalls(plan)) return false;
   const iterated = new Set([...nodesOf(plan)].flatMap((node) => (node.kind === 'recursive-cte' ? [node.working] : [])));
   const isFixed = (cte: CteDefinition): boolean =>
-    cte.plan === undefined ? iterated.has(cte) : freeUids(cte.plan).size === 0;
-  return freeUids(plan).size === 0 && ctes.every(isFixed);
+    cte.plan === undefined ? iterated.has(cte) : freeColumnUids(cte.plan).size === 0;
+  return freeColumnUids(plan).size === 0 && ctes.every(isFixed);
 }

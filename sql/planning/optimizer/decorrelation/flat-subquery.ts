@@ -1,7 +1,14 @@
 /** The form of a correlated subquery from which a join can be built, and the operations on it that need no domain. */
 
 import { type Expression, fieldTypes, resolveAggregate } from '../../../../engine/index.ts';
-import { COMPARISON_OPERATORS, columnOf, connected, SWAPPED, touches, uidsOf } from '../../plan/expressions.ts';
+import {
+  COMPARISON_OPERATORS,
+  columnOf,
+  connected,
+  readsAnyColumn,
+  SWAPPED_OPERATORS,
+  uidsOf,
+} from '../../plan/expressions.ts';
 import { isSameOrder } from '../../plan/functional-dependency.ts';
 import type { AggregateCall, Limit, LogicalPlan, PlanColumn, WindowCall } from '../../plan/logical-plan.ts';
 import type { OptimizerContext } from '../optimizer-context.ts';
@@ -45,16 +52,17 @@ export function correlationOf(
   if (condition.kind !== 'call' || !COMPARISON_OPERATORS.includes(condition.name)) return undefined;
   const { name, args } = condition;
   const own = uidsOf(plan.columns);
-  const side = args.findIndex((arg) => touches(arg, own));
+  const side = args.findIndex((arg) => readsAnyColumn(arg, own));
   const [inner, outer] = [args[side], args[1 - side]];
   if (inner === undefined || outer === undefined) return undefined;
-  if (touches(inner, outerUids) || touches(outer, own) || !touches(outer, outerUids)) return undefined;
+  if (readsAnyColumn(inner, outerUids) || readsAnyColumn(outer, own) || !readsAnyColumn(outer, outerUids))
+    return undefined;
   if (!isSameOrder(inner, outer) || inner.type.class === 'json') return undefined;
-  const operator = side === 0 ? name : (SWAPPED[name] ?? name);
+  const operator = side === 0 ? name : (SWAPPED_OPERATORS[name] ?? name);
   return { inner, outer, operator, withInner: (value) => ({ ...condition, args: args.with(side, value) }) };
 }
 
-export function isKey(correlation: Correlation | undefined): boolean {
+export function isEqualityCorrelation(correlation: Correlation | undefined): boolean {
   return correlation?.operator === '=' || correlation?.operator === '<=>';
 }
 
@@ -76,7 +84,7 @@ export function nullUnless(conditions: readonly Expression[], value: Expression)
 }
 
 /** The results of the aggregates that are not NULL for an empty input. */
-const EMPTY_RESULTS: Readonly<Record<string, number | bigint>> = {
+const EMPTY_INPUT_RESULTS: Readonly<Record<string, number | bigint>> = {
   count: 0,
   bit_or: 0,
   bit_xor: 0,
@@ -87,11 +95,11 @@ const EMPTY_RESULTS: Readonly<Record<string, number | bigint>> = {
  * Returns the values of the aggregates for which a missing group does not mean NULL. Ignoring those is known as the
  * COUNT bug. Returns undefined if such a value is not known.
  */
-export function withEmptyResults(aggregates: readonly AggregateCall[]): FlatSubquery['values'] | undefined {
+export function withEmptyInputResults(aggregates: readonly AggregateCall[]): FlatSubquery['values'] | undefined {
   const values = new Map<number, Expression>();
   for (const call of aggregates) {
     const { name, type } = call.descriptor;
-    const value = EMPTY_RESULTS[name];
+    const value = EMPTY_INPUT_RESULTS[name];
     if (value === undefined && type.nullable) continue;
     if (value === undefined || type.class !== 'int') return undefined;
     const args: Expression[] = [columnOf(resultColumn(call)), { kind: 'constant', value, type }];

@@ -8,13 +8,13 @@ import { type Expression, fieldTypes, resolveWindowFunction } from '../../../../
 import { nodeCount } from '../../plan/expansion-limit.ts';
 import {
   columnOf,
+  columnRenamer,
   connected,
   integerConstant,
   isVolatile,
-  renaming,
+  readsAnyColumn,
   sameExpression,
   substituteColumns,
-  touches,
   uidsOf,
 } from '../../plan/expressions.ts';
 import { hasOneRowPerKey, isSameOrder } from '../../plan/functional-dependency.ts';
@@ -23,7 +23,7 @@ import {
   type Aggregation,
   type Apply,
   childrenOf,
-  type Expand,
+  type GroupingSetExpand,
   type Join,
   type Limit,
   type LogicalPlan,
@@ -33,35 +33,35 @@ import {
   type SetOperation,
   type WindowPlan,
 } from '../../plan/logical-plan.ts';
-import { isNullWhenNull } from '../../plan/null-rejection.ts';
+import { propagatesNullFrom } from '../../plan/null-rejection.ts';
 import { fixedSelect, join, keep, select, withColumns } from '../../plan/plan-builders.ts';
 import {
   ctesOf,
   expressionsOf,
+  mapApplyMode,
   mapChildren,
-  mapMode,
   mapOwnExpressions,
   refersTo,
   withLeft,
 } from '../../plan/plan-walk.ts';
 import { isSafeOperator, isSafePlan, isSafeToSpeculate } from '../../plan/speculation.ts';
 import { newColumn, type OptimizerContext } from '../optimizer-context.ts';
-import type { Domain, DomainScan } from './domain.ts';
+import type { OuterValueDomain, OuterValueScan } from './domain.ts';
 import {
   aggregateCall,
   type Correlation,
   correlationOf,
   type FlatSubquery,
   flatSubquery,
-  isKey,
+  isEqualityCorrelation,
   limitConditions,
   resultColumn,
-  withEmptyResults,
+  withEmptyInputResults,
 } from './flat-subquery.ts';
 
 /** Substituting computed columns into each other can grow an expression exponentially. */
-const MAX_VALUE_NODES = 1024;
-const ORDER_SENSITIVE: ReadonlySet<string> = new Set([
+const MAX_INLINED_EXPRESSION_NODES = 1024;
+const ORDER_SENSITIVE_AGGREGATES: ReadonlySet<string> = new Set([
   'group_concat',
   'json_arrayagg',
   'json_objectagg',
@@ -70,53 +70,54 @@ const ORDER_SENSITIVE: ReadonlySet<string> = new Set([
 ]);
 
 /** A subquery whose conditions read nothing of `plan` but `keys`, so that each outer row selects one partition. */
-interface Partitioned extends FlatSubquery {
+interface PartitionedSubquery extends FlatSubquery {
   readonly keys: readonly PlanColumn[];
 }
 
 /** A subquery that is joined with its domain. */
-type Bound = Partitioned & Pick<DomainScan, 'substitute'>;
+type DomainBoundSubquery = PartitionedSubquery & Pick<OuterValueScan, 'substitute'>;
 
 /** An operator, and its input, in which it finds all that it reads. */
-interface Step<Node> {
+interface PartitionedNode<Node> {
   readonly node: Node;
-  readonly input: Partitioned;
+  readonly input: PartitionedSubquery;
 }
 
 /** Every method returns undefined for a subquery that it cannot flatten. */
 export class Flattener {
-  readonly #outer: ReadonlySet<number>;
+  readonly #outerColumnUids: ReadonlySet<number>;
   readonly #context: OptimizerContext;
-  readonly #domain: Domain | undefined;
-  readonly #isGuarded: boolean;
+  readonly #domain: OuterValueDomain | undefined;
+  readonly #hasGuardConditions: boolean;
 
   /**
    * Without a `domain`, only filters, projections and joins are flattened, and their expressions may be evaluated for any
    * row, as in MySQL's semi joins. `isGuarded` means that some outer rows do not run the subquery.
    */
-  constructor(outer: ReadonlySet<number>, context: OptimizerContext, domain?: Domain, isGuarded = false) {
-    this.#outer = outer;
+  constructor(outer: ReadonlySet<number>, context: OptimizerContext, domain?: OuterValueDomain, isGuarded = false) {
+    this.#outerColumnUids = outer;
     this.#context = context;
     this.#domain = domain;
-    this.#isGuarded = isGuarded;
+    this.#hasGuardConditions = isGuarded;
   }
 
   flatten(plan: LogicalPlan): FlatSubquery | undefined {
-    if (!refersTo(plan, this.#outer)) return this.#isGuarded && !isSafePlan(plan) ? undefined : flatSubquery(plan);
+    if (!refersTo(plan, this.#outerColumnUids))
+      return this.#hasGuardConditions && !isSafePlan(plan) ? undefined : flatSubquery(plan);
     switch (plan.kind) {
       case 'data-source': {
-        const conditions = plan.conditions.filter((condition) => this.#canStay(condition));
+        const conditions = plan.conditions.filter((condition) => this.#canStayInSubquery(condition));
         const pulled = plan.conditions.filter((condition) => !conditions.includes(condition));
         return flatSubquery({ ...plan, conditions, onlyTested: undefined }, pulled);
       }
       case 'selection':
         return this.filter(this.flatten(plan.child), plan.conditions);
       case 'projection':
-        return this.#project(plan);
+        return this.#flattenProjection(plan);
       case 'sort':
         return this.flatten(plan.child);
       case 'join':
-        return plan.type === 'inner' ? this.#innerJoin(plan) : this.#oneSidedJoin(plan);
+        return plan.type === 'inner' ? this.#flattenInnerJoin(plan) : this.#flattenNonInnerJoin(plan);
       default:
         return this.#domain && this.#flattenByPartition(plan);
     }
@@ -126,9 +127,11 @@ export class Flattener {
     switch (plan.kind) {
       case 'aggregation': {
         const needsOrder = plan.aggregates.some(
-          ({ descriptor }) => ORDER_SENSITIVE.has(descriptor.name) && descriptor.orderBy.length === 0,
+          ({ descriptor }) => ORDER_SENSITIVE_AGGREGATES.has(descriptor.name) && descriptor.orderBy.length === 0,
         );
-        return needsOrder && isSorted(plan.child) ? undefined : this.#group(plan, this.flatten(plan.child));
+        return needsOrder && isSorted(plan.child)
+          ? undefined
+          : this.#flattenAggregation(plan, this.flatten(plan.child));
       }
       case 'distinct': {
         const { child, columns } = plan;
@@ -136,35 +139,38 @@ export class Flattener {
       }
       case 'window':
       case 'expand':
-        return this.#appendByPartition(plan);
+        return this.#flattenWindowOrExpand(plan);
       case 'limit':
-        return this.#limit(plan);
+        return this.#flattenLimit(plan);
       case 'max-one-row':
-        return this.#maxOneRow(plan);
+        return this.#flattenMaxOneRow(plan);
       case 'set-operation':
-        return this.#setOperation(plan);
+        return this.#flattenSetOperation(plan);
       case 'apply':
-        return this.#nestedSubquery(plan);
+        return this.#flattenNestedSubquery(plan);
       default:
         return undefined;
     }
   }
 
   /** Returns whether the expression may be evaluated before the rows are matched with the outer rows. */
-  #canStay(expression: Expression): boolean {
-    return !touches(expression, this.#outer) && (this.#domain === undefined || isSafeToSpeculate(expression));
+  #canStayInSubquery(expression: Expression): boolean {
+    return (
+      !readsAnyColumn(expression, this.#outerColumnUids) &&
+      (this.#domain === undefined || isSafeToSpeculate(expression))
+    );
   }
 
   filter(input: FlatSubquery | undefined, conditions: readonly Expression[]): FlatSubquery | undefined {
     if (input === undefined) return undefined;
     const all = conditions.map((condition) => substituteColumns(condition, input.values));
     if (input.having !== undefined) return { ...input, having: [...input.having, ...all] };
-    const staying = all.filter((condition) => this.#canStay(condition));
+    const staying = all.filter((condition) => this.#canStayInSubquery(condition));
     const pulled = all.filter((condition) => !staying.includes(condition));
     return { ...input, plan: select(input.plan, staying), conditions: [...input.conditions, ...pulled] };
   }
 
-  #project({ child, columns, expressions }: Projection): FlatSubquery | undefined {
+  #flattenProjection({ child, columns, expressions }: Projection): FlatSubquery | undefined {
     const input = this.flatten(child);
     if (input === undefined) return undefined;
     const own = uidsOf(input.plan.columns);
@@ -173,9 +179,9 @@ export class Flattener {
     for (const [i, column] of columns.entries()) {
       const value = substituteColumns(expressions[i] as Expression, input.values);
       if (sameExpression(value, columnOf(column))) continue;
-      const suitsMissingRow = input.having === undefined || isNullWhenNull(value, own);
-      if (suitsMissingRow && !own.has(column.uid) && this.#canStay(value)) computed.set(column, value);
-      else if (isVolatile(value) || nodeCount(value) > MAX_VALUE_NODES) return undefined;
+      const suitsMissingRow = input.having === undefined || propagatesNullFrom(value, own);
+      if (suitsMissingRow && !own.has(column.uid) && this.#canStayInSubquery(value)) computed.set(column, value);
+      else if (isVolatile(value) || nodeCount(value) > MAX_INLINED_EXPRESSION_NODES) return undefined;
       else values.set(column.uid, value);
     }
     return { ...input, plan: withColumns(input.plan, computed), values };
@@ -184,7 +190,7 @@ export class Flattener {
   /* ---------------------------------------------------------------- the domain */
 
   /** Joins the subquery with its domain, which settles its pending conditions and values. */
-  bind(input: FlatSubquery | undefined): Bound | undefined {
+  bind(input: FlatSubquery | undefined): DomainBoundSubquery | undefined {
     const domain = input && this.#domain?.scan();
     if (input === undefined || domain === undefined) return undefined;
     const { substitute, conditions } = domain;
@@ -200,19 +206,21 @@ export class Flattener {
   /** Returns the conditions that may fail, and that a join would push down to all rows of one of its sides. */
   fallibleFilters({ plan, conditions }: FlatSubquery): readonly Expression[] {
     const own = uidsOf(plan.columns);
-    return conditions.filter((one) => !isSafeToSpeculate(one) && !(touches(one, own) && touches(one, this.#outer)));
+    return conditions.filter(
+      (one) => !isSafeToSpeculate(one) && !(readsAnyColumn(one, own) && readsAnyColumn(one, this.#outerColumnUids)),
+    );
   }
 
   /** Partitions the subquery by the values that it equates with the outer row. It fails for any other correlation. */
-  partitionByKeys(input: FlatSubquery): Partitioned | undefined {
+  partitionByKeys(input: FlatSubquery): PartitionedSubquery | undefined {
     if (input.having !== undefined) return undefined;
     const own = uidsOf(input.plan.columns);
     const keys = new Map<PlanColumn, Expression>();
     const conditions: Expression[] = [];
     for (const condition of input.conditions) {
-      if (this.#isGuarded && !isSafeToSpeculate(condition)) return undefined;
-      const correlation = correlationOf(condition, input.plan, this.#outer);
-      if (correlation !== undefined && isKey(correlation)) {
+      if (this.#hasGuardConditions && !isSafeToSpeculate(condition)) return undefined;
+      const correlation = correlationOf(condition, input.plan, this.#outerColumnUids);
+      if (correlation !== undefined && isEqualityCorrelation(correlation)) {
         const { inner } = correlation;
         const key =
           inner.kind === 'column'
@@ -220,7 +228,7 @@ export class Flattener {
             : newColumn(inner, this.#context);
         keys.set(key, inner);
         conditions.push(correlation.withInner(columnOf(key)));
-      } else if (touches(condition, own)) return undefined;
+      } else if (readsAnyColumn(condition, own)) return undefined;
       else conditions.push(condition);
     }
     const computed = new Map([...keys].filter(([, value]) => value.kind !== 'column'));
@@ -228,10 +236,13 @@ export class Flattener {
   }
 
   /** Prepares the input of an operator that must see the rows of each outer row separately. */
-  #partition<Node extends LogicalPlan>(node: Node, flat: FlatSubquery | undefined): Step<Node> | undefined {
+  #partitionByCorrelation<Node extends LogicalPlan>(
+    node: Node,
+    flat: FlatSubquery | undefined,
+  ): PartitionedNode<Node> | undefined {
     if (flat === undefined) return undefined;
-    const pending = this.#pendingUids(flat);
-    const isIndependent = isSafeOperator(node) && !expressionsOf(node).some((one) => touches(one, pending));
+    const pending = this.#deferredColumnUids(flat);
+    const isIndependent = isSafeOperator(node) && !expressionsOf(node).some((one) => readsAnyColumn(one, pending));
     const input = isIndependent ? this.partitionByKeys(flat) : undefined;
     if (input !== undefined) return { node, input };
     const bound = this.bind(flat);
@@ -239,8 +250,8 @@ export class Flattener {
   }
 
   /** Returns the columns that are known only after the join with the outer rows. */
-  #pendingUids({ values }: FlatSubquery): ReadonlySet<number> {
-    return new Set([...this.#outer, ...values.keys()]);
+  #deferredColumnUids({ values }: FlatSubquery): ReadonlySet<number> {
+    return new Set([...this.#outerColumnUids, ...values.keys()]);
   }
 
   /* ---------------------------------------------------------------- operators over partitions */
@@ -248,11 +259,14 @@ export class Flattener {
   /** Computes aggregates over the rows of each outer row. */
   aggregate(input: FlatSubquery, aggregates: readonly AggregateCall[]): FlatSubquery | undefined {
     const columns = aggregates.map(resultColumn);
-    return this.#group({ kind: 'aggregation', child: input.plan, columns, groupBy: [], aggregates }, input);
+    return this.#flattenAggregation(
+      { kind: 'aggregation', child: input.plan, columns, groupBy: [], aggregates },
+      input,
+    );
   }
 
-  #group(aggregation: Aggregation, flat: FlatSubquery | undefined): FlatSubquery | undefined {
-    const { node, input } = this.#partition(aggregation, flat) ?? {};
+  #flattenAggregation(aggregation: Aggregation, flat: FlatSubquery | undefined): FlatSubquery | undefined {
+    const { node, input } = this.#partitionByCorrelation(aggregation, flat) ?? {};
     if (node === undefined || input === undefined) return undefined;
     const keys = input.keys.map(columnOf);
     const groups = keys.map((key) => newColumn(key, this.#context));
@@ -262,15 +276,15 @@ export class Flattener {
       columns: [...groups, ...node.columns],
       groupBy: [...keys, ...node.groupBy],
     };
-    const grouped = flatSubquery(plan, input.conditions.map(renaming(keys, groups)));
+    const grouped = flatSubquery(plan, input.conditions.map(columnRenamer(keys, groups)));
     if (node.groupBy.length > 0) return grouped;
-    const values = withEmptyResults(node.aggregates);
+    const values = withEmptyInputResults(node.aggregates);
     return values && { ...grouped, values, having: [], isSingleRow: true };
   }
 
-  #appendByPartition(plan: WindowPlan | Expand): FlatSubquery | undefined {
+  #flattenWindowOrExpand(plan: WindowPlan | GroupingSetExpand): FlatSubquery | undefined {
     if (plan.kind === 'window' && plan.orderBy.length === 0 && isSorted(plan.child)) return undefined;
-    const { node, input } = this.#partition(plan, this.flatten(plan.child)) ?? {};
+    const { node, input } = this.#partitionByCorrelation(plan, this.flatten(plan.child)) ?? {};
     if (node === undefined || input === undefined) return undefined;
     const keys = input.keys.map(columnOf);
     const keyed = node.kind === 'window' ? { ...node, partitionBy: [...keys, ...node.partitionBy] } : node;
@@ -278,14 +292,14 @@ export class Flattener {
   }
 
   /** A LIMIT becomes a top-N per key: a filter on ROW_NUMBER(). */
-  #limit(plan: Limit): FlatSubquery | undefined {
+  #flattenLimit(plan: Limit): FlatSubquery | undefined {
     const context = this.#context;
     if (keepsFirstRow(plan) && isScalarAggregate(plan.child)) return this.flatten(plan.child);
     const [child, orderBy] = plan.child.kind === 'sort' ? [plan.child.child, plan.child.items] : [plan.child, []];
     const descriptor = resolveWindowFunction('row_number', [], {}, context.resolveOptions);
     const call = { uid: context.nextUid(), descriptor };
     const columns = [...child.columns, resultColumn(call)];
-    const numbered = this.#appendByPartition({
+    const numbered = this.#flattenWindowOrExpand({
       kind: 'window',
       child,
       columns,
@@ -299,7 +313,7 @@ export class Flattener {
   }
 
   /** Counts the rows of each key. Error 1242 is raised after the join, and so only for a key that an outer row has. */
-  #maxOneRow({ child }: MaxOneRow): FlatSubquery | undefined {
+  #flattenMaxOneRow({ child }: MaxOneRow): FlatSubquery | undefined {
     const context = this.#context;
     const input = this.flatten(child);
     if (input === undefined || input.isSingleRow === true || hasOneRowPerKey(input.plan, input.conditions))
@@ -318,9 +332,9 @@ export class Flattener {
     return grouped && { ...grouped, values, having: [hasOneRow] };
   }
 
-  #setOperation(plan: SetOperation): FlatSubquery | undefined {
+  #flattenSetOperation(plan: SetOperation): FlatSubquery | undefined {
     const children: LogicalPlan[] = [];
-    let bound: Bound | undefined;
+    let bound: DomainBoundSubquery | undefined;
     for (const child of plan.children) {
       bound = this.bind(this.flatten(child));
       if (bound === undefined) return undefined;
@@ -331,25 +345,25 @@ export class Flattener {
     const added = keys.map((key) => newColumn(key, this.#context));
     return flatSubquery(
       { ...plan, children, columns: [...plan.columns, ...added] },
-      bound.conditions.map(renaming(keys, added)),
+      bound.conditions.map(columnRenamer(keys, added)),
     );
   }
 
   /* ---------------------------------------------------------------- joins */
 
   /** Flattens an input of a join, which must hold the row of an empty aggregation too. */
-  #joinInput(plan: LogicalPlan): FlatSubquery | undefined {
+  #flattenJoinInput(plan: LogicalPlan): FlatSubquery | undefined {
     const flat = this.flatten(plan);
     return flat?.having === undefined ? flat : this.bind(flat);
   }
 
-  #innerJoin(plan: Join): FlatSubquery | undefined {
-    const left = this.#joinInput(plan.left);
-    const right = left && this.#joinInput(plan.right);
+  #flattenInnerJoin(plan: Join): FlatSubquery | undefined {
+    const left = this.#flattenJoinInput(plan.left);
+    const right = left && this.#flattenJoinInput(plan.right);
     if (left === undefined || right === undefined) return undefined;
     const values = new Map([...left.values, ...right.values]);
     const all = plan.conditions.map((condition) => substituteColumns(condition, values));
-    const staying = all.filter((condition) => this.#canStay(condition));
+    const staying = all.filter((condition) => this.#canStayInSubquery(condition));
     return {
       plan: join('inner', left.plan, right.plan, [...staying, ...this.#sharedKeys(left, right)], plan.straight),
       conditions: [...left.conditions, ...right.conditions, ...all.filter((condition) => !staying.includes(condition))],
@@ -362,8 +376,8 @@ export class Flattener {
     const keysOf = ({ plan, conditions }: FlatSubquery): readonly Correlation[] =>
       conditions
         .filter(isSafeToSpeculate)
-        .flatMap((one) => correlationOf(one, plan, this.#outer) ?? [])
-        .filter(isKey);
+        .flatMap((one) => correlationOf(one, plan, this.#outerColumnUids) ?? [])
+        .filter(isEqualityCorrelation);
     const ofRight = keysOf(right);
     return keysOf(left).flatMap(({ inner, outer, operator }): Expression[] => {
       const other = ofRight.find((key) => sameExpression(key.outer, outer) && isSameOrder(key.inner, inner));
@@ -373,12 +387,12 @@ export class Flattener {
   }
 
   /** Nothing can be pulled out of the right side of an outer, semi or anti join, so its left side gets the domain. */
-  #oneSidedJoin(plan: Join): FlatSubquery | undefined {
-    const flat = this.#joinInput(plan.left);
+  #flattenNonInnerJoin(plan: Join): FlatSubquery | undefined {
+    const flat = this.#flattenJoinInput(plan.left);
     if (flat === undefined) return undefined;
     if (this.#isIndependent(plan, flat)) return { ...flat, plan: withLeft(plan, flat.plan), isSingleRow: false };
     const left = this.bind(flat);
-    const other = left && this.#joinInput(plan.right);
+    const other = left && this.#flattenJoinInput(plan.right);
     const right = other?.values.size === 0 ? other : this.bind(other);
     if (left === undefined || right === undefined) return undefined;
     if (plan.type === 'null-aware-anti' && right.conditions.length > 0) return undefined;
@@ -387,26 +401,26 @@ export class Flattener {
   }
 
   /** The nested subquery stays an Apply, but no longer reads this outer row. It is then unnested in its turn. */
-  #nestedSubquery(plan: Apply): FlatSubquery | undefined {
-    const flat = this.#joinInput(plan.left);
+  #flattenNestedSubquery(plan: Apply): FlatSubquery | undefined {
+    const flat = this.#flattenJoinInput(plan.left);
     if (flat === undefined) return undefined;
     if (this.#isIndependent(plan, flat) && isSafeOperator(plan) && isSafePlan(plan.right))
       return { ...flat, plan: withLeft(plan, flat.plan), isSingleRow: false };
-    if ([...ctesOf(plan.right)].some((cte) => cte.plan !== undefined && refersTo(cte.plan, this.#outer)))
+    if ([...ctesOf(plan.right)].some((cte) => cte.plan !== undefined && refersTo(cte.plan, this.#outerColumnUids)))
       return undefined;
     const left = this.bind(flat);
     if (left === undefined) return undefined;
     const substitute = (node: LogicalPlan): LogicalPlan =>
       mapOwnExpressions(mapChildren(node, substitute), left.substitute);
-    const nested = { ...plan, mode: mapMode(plan.mode, left.substitute), right: substitute(plan.right) };
+    const nested = { ...plan, mode: mapApplyMode(plan.mode, left.substitute), right: substitute(plan.right) };
     return flatSubquery(withLeft(nested, left.plan), left.conditions);
   }
 
   /** Returns whether the operator and its right side can run on `left` before that is joined with the outer rows. */
   #isIndependent(plan: Join | Apply, left: FlatSubquery): boolean {
-    const pending = this.#pendingUids(left);
-    if (refersTo(plan.right, pending) || (this.#isGuarded && !isSafePlan(plan.right))) return false;
-    return expressionsOf(plan).every((one) => !touches(one, pending) && this.#canStay(one));
+    const pending = this.#deferredColumnUids(left);
+    if (refersTo(plan.right, pending) || (this.#hasGuardConditions && !isSafePlan(plan.right))) return false;
+    return expressionsOf(plan).every((one) => !readsAnyColumn(one, pending) && this.#canStayInSubquery(one));
   }
 }
 

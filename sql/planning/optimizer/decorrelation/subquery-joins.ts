@@ -3,12 +3,12 @@
 import { type Expression, fieldTypes } from '../../../../engine/index.ts';
 import {
   columnOf,
+  columnRenamer,
   conjuncts,
   connected,
   integerConstant,
   isNotNull,
   isNull,
-  renaming,
   uidsOf,
 } from '../../plan/expressions.ts';
 import { hasOneRowPerKey } from '../../plan/functional-dependency.ts';
@@ -17,13 +17,13 @@ import { join, nullableColumns, withColumns } from '../../plan/plan-builders.ts'
 import { nodesOf, withNewUids } from '../../plan/plan-walk.ts';
 import { isSafePlan, isSafeToSpeculate } from '../../plan/speculation.ts';
 import type { OptimizerContext } from '../optimizer-context.ts';
-import { Domain } from './domain.ts';
+import { OuterValueDomain } from './domain.ts';
 import {
   aggregateCall,
   correlationOf,
   type FlatSubquery,
   flatSubquery,
-  isKey,
+  isEqualityCorrelation,
   nullUnless,
   resultColumn,
 } from './flat-subquery.ts';
@@ -40,7 +40,7 @@ export type ResultUse =
 
 export type AddedJoin = Pick<Join, 'type' | 'right' | 'conditions'>;
 
-export interface Unnested {
+export interface UnnestedSubquery {
   readonly outerRows: LogicalPlan;
   readonly joins: readonly AddedJoin[];
   /** The conditions that follow the joins. */
@@ -50,7 +50,7 @@ export interface Unnested {
 }
 
 /** For each comparison, the aggregates whose results satisfy it if any value does. */
-const DECIDING_AGGREGATES: Readonly<Record<string, readonly string[]>> = {
+const MIN_MAX_BY_OPERATOR: Readonly<Record<string, readonly string[]>> = {
   '<': ['min'],
   '<=': ['min'],
   '>': ['max'],
@@ -59,10 +59,10 @@ const DECIDING_AGGREGATES: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** Two runs may break ties in different ways, and the references to a CTE are counted. */
-const UNREPEATABLE: ReadonlySet<LogicalPlan['kind']> = new Set(['limit', 'window', 'cte-reference']);
+const UNREPEATABLE_PLAN_KINDS: ReadonlySet<LogicalPlan['kind']> = new Set(['limit', 'window', 'cte-reference']);
 
 /** Returns undefined if the subquery cannot become joins. */
-export function subqueryJoins(apply: Apply, use: ResultUse, context: OptimizerContext): Unnested | undefined {
+export function subqueryJoins(apply: Apply, use: ResultUse, context: OptimizerContext): UnnestedSubquery | undefined {
   const { mode } = apply;
   if (mode.kind !== 'in-place') return new JoinBuilder(apply, [], context).build(use);
   const guards = mode.guard === undefined ? [] : [mode.guard];
@@ -73,40 +73,42 @@ export function subqueryJoins(apply: Apply, use: ResultUse, context: OptimizerCo
 
 class JoinBuilder {
   readonly #apply: Apply;
-  readonly #guards: readonly Expression[];
+  readonly #guardConditions: readonly Expression[];
   readonly #context: OptimizerContext;
-  readonly #outer: ReadonlySet<number>;
-  readonly #domain: Domain;
+  readonly #outerColumnUids: ReadonlySet<number>;
+  readonly #domain: OuterValueDomain;
   readonly #flattener: Flattener;
   readonly #joins: AddedJoin[] = [];
   #filters: readonly Expression[] = [];
 
   constructor(apply: Apply, guards: readonly Expression[], context: OptimizerContext) {
     this.#apply = apply;
-    this.#guards = guards;
+    this.#guardConditions = guards;
     this.#context = context;
-    this.#outer = uidsOf(apply.left.columns);
-    this.#domain = new Domain(apply, guards, context);
-    this.#flattener = new Flattener(this.#outer, context, this.#domain, guards.length > 0);
+    this.#outerColumnUids = uidsOf(apply.left.columns);
+    this.#domain = new OuterValueDomain(apply, guards, context);
+    this.#flattener = new Flattener(this.#outerColumnUids, context, this.#domain, guards.length > 0);
   }
 
-  build(use: ResultUse): Unnested | undefined {
-    const results = this.#results(use)?.map((result) => nullUnless(this.#guards, result));
+  build(use: ResultUse): UnnestedSubquery | undefined {
+    const results = this.#resultExpressions(use)?.map((result) => nullUnless(this.#guardConditions, result));
     return results && { outerRows: this.#domain.outerRows, joins: this.#joins, filters: this.#filters, results };
   }
 
-  #results(use: ResultUse): readonly Expression[] | undefined {
+  #resultExpressions(use: ResultUse): readonly Expression[] | undefined {
     const { mode, right } = this.#apply;
     if (mode.kind === 'scalar')
-      return this.#columns({ kind: 'max-one-row', child: right, columns: right.columns }, true);
-    if (mode.kind === 'join') return this.#columns(right, mode.outer);
+      return this.#joinSubqueryColumns({ kind: 'max-one-row', child: right, columns: right.columns }, true);
+    if (mode.kind === 'join') return this.#joinSubqueryColumns(right, mode.outer);
     const result =
-      mode.kind === 'quantified' ? this.#any(mode.comparison, use) : this.#exists(stripForExists(right), [], use);
+      mode.kind === 'quantified'
+        ? this.#unnestAny(mode.comparison, use)
+        : this.#unnestExists(stripForExists(right), [], use);
     return result && [result];
   }
 
   /** Adds a join, and returns the conditions under which a joined row has a row of the subquery. */
-  #join(type: JoinType, { plan, conditions, having }: FlatSubquery): readonly Expression[] {
+  #addJoin(type: JoinType, { plan, conditions, having }: FlatSubquery): readonly Expression[] {
     if (having !== undefined || type !== 'left') {
       this.#joins.push({ type: having === undefined ? type : 'left', right: plan, conditions });
       return having ?? [];
@@ -119,16 +121,16 @@ class JoinBuilder {
   /** Joins the domain first if the conditions of a direct join could fail for rows that the subquery never sees. */
   #withSafeConditions(flat: FlatSubquery | undefined): FlatSubquery | undefined {
     if (flat === undefined || flat.having !== undefined || flat.conditions.every(isSafeToSpeculate)) return flat;
-    return this.#guards.length > 0 || this.#flattener.fallibleFilters(flat).length > 0
+    return this.#guardConditions.length > 0 || this.#flattener.fallibleFilters(flat).length > 0
       ? this.#flattener.bind(flat)
       : flat;
   }
 
   /** Joins a scalar or lateral subquery, and returns its columns. */
-  #columns(subquery: LogicalPlan, isOuter: boolean): readonly Expression[] | undefined {
+  #joinSubqueryColumns(subquery: LogicalPlan, isOuter: boolean): readonly Expression[] | undefined {
     const flat = this.#withSafeConditions(this.#flattener.flatten(subquery));
     if (flat === undefined) return undefined;
-    const hasRow = this.#join(isOuter ? 'left' : 'inner', flat);
+    const hasRow = this.#addJoin(isOuter ? 'left' : 'inner', flat);
     if (!isOuter) this.#filters = hasRow;
     return nullableColumns(subquery.columns).map((column) => {
       const value = flat.values.get(column.uid);
@@ -138,47 +140,52 @@ class JoinBuilder {
   }
 
   /** ANY is true if the comparison is true for some row. Otherwise it is NULL if the comparison is NULL for some row. */
-  #any(comparison: Expression, use: ResultUse): Expression | undefined {
+  #unnestAny(comparison: Expression, use: ResultUse): Expression | undefined {
     const { right } = this.#apply;
     const context = this.#context;
     if (!comparison.type.nullable || use === 'required' || use === 'condition')
-      return this.#exists(right, conjuncts(comparison), use);
-    if (use === 'rejected') return this.#exists(right, [context.call('is not false', [comparison])], use);
+      return this.#unnestExists(right, conjuncts(comparison), use);
+    if (use === 'rejected') return this.#unnestExists(right, [context.call('is not false', [comparison])], use);
     // The subquery runs twice, which must neither repeat warnings nor give other rows.
-    if (!isSafePlan(right) || [...nodesOf(right)].some(({ kind }) => UNREPEATABLE.has(kind))) return undefined;
+    if (!isSafePlan(right) || [...nodesOf(right)].some(({ kind }) => UNREPEATABLE_PLAN_KINDS.has(kind)))
+      return undefined;
     const copy = withNewUids(right, () => context.nextUid());
-    const sides = correlationOf(comparison, right, this.#outer);
+    const sides = correlationOf(comparison, right, this.#outerColumnUids);
     // "One side is NULL" is written as an inequality, which needs no domain.
     const unknown =
       sides === undefined || sides.operator === '<=>'
         ? isNull(comparison)
         : context.call('>=', [isNull(sides.inner), isNotNull(sides.outer)]);
-    const isTrue = this.#exists(right, conjuncts(comparison), use);
-    const isUnknown = this.#exists(copy, [renaming(right.columns.map(columnOf), copy.columns)(unknown)], use);
+    const isTrue = this.#unnestExists(right, conjuncts(comparison), use);
+    const isUnknown = this.#unnestExists(
+      copy,
+      [columnRenamer(right.columns.map(columnOf), copy.columns)(unknown)],
+      use,
+    );
     return isTrue && isUnknown && nullUnless([connected('or', [isTrue, context.call('not', [isUnknown])])], isTrue);
   }
 
   /** Returns an expression that is 1 if the subquery has a row that satisfies the conditions, and otherwise 0. */
-  #exists(subquery: LogicalPlan, conditions: readonly Expression[], use: ResultUse): Expression | undefined {
+  #unnestExists(subquery: LogicalPlan, conditions: readonly Expression[], use: ResultUse): Expression | undefined {
     const flattener = this.#flattener;
     const flat = this.#withSafeConditions(flattener.filter(flattener.flatten(subquery), conditions));
     if (flat === undefined) return undefined;
     if (flat.having === undefined && (use === 'required' || use === 'rejected')) {
-      this.#join(use === 'required' ? 'semi' : 'anti', flat);
+      this.#addJoin(use === 'required' ? 'semi' : 'anti', flat);
       return integerConstant(use === 'required' ? 1 : 0);
     }
     const isSingleRow = flat.isSingleRow === true || hasOneRowPerKey(flat.plan, flat.conditions);
-    const single = isSingleRow ? flat : (this.#summaryByKey(flat) ?? this.#matchingDomain(flat));
+    const single = isSingleRow ? flat : (this.#aggregateByJoinKey(flat) ?? this.#matchingOuterValues(flat));
     if (single === undefined) return undefined;
-    const hasRow = this.#join('left', single);
+    const hasRow = this.#addJoin('left', single);
     return hasRow.length === 0 ? integerConstant(1) : this.#context.call('is true', [connected('and', hasRow)]);
   }
 
   /** Reduces the rows of each key to their count, or to the extremes that decide the one inequality among the conditions. */
-  #summaryByKey(flat: FlatSubquery): FlatSubquery | undefined {
+  #aggregateByJoinKey(flat: FlatSubquery): FlatSubquery | undefined {
     const context = this.#context;
-    const correlations = flat.conditions.map((condition) => correlationOf(condition, flat.plan, this.#outer));
-    const at = correlations.findIndex((found) => found !== undefined && !isKey(found));
+    const correlations = flat.conditions.map((condition) => correlationOf(condition, flat.plan, this.#outerColumnUids));
+    const at = correlations.findIndex((found) => found !== undefined && !isEqualityCorrelation(found));
     const inequality = correlations[at];
     const keyed = this.#flattener.partitionByKeys(
       flatSubquery(
@@ -190,7 +197,7 @@ class JoinBuilder {
     const calls =
       inequality === undefined
         ? [aggregateCall('count', [], context)]
-        : (DECIDING_AGGREGATES[inequality.operator] ?? []).map((name) =>
+        : (MIN_MAX_BY_OPERATOR[inequality.operator] ?? []).map((name) =>
             aggregateCall(name, [inequality.inner], context),
           );
     const results = calls.map((call) => columnOf(resultColumn(call)));
@@ -202,7 +209,7 @@ class JoinBuilder {
   }
 
   /** Returns the rows of the domain for which the subquery has a row. */
-  #matchingDomain({ plan, conditions }: FlatSubquery): FlatSubquery | undefined {
+  #matchingOuterValues({ plan, conditions }: FlatSubquery): FlatSubquery | undefined {
     const domain = this.#domain.scan();
     return (
       domain && flatSubquery(join('semi', domain.plan, plan, conditions.map(domain.substitute)), domain.conditions)

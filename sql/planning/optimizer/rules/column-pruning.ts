@@ -4,30 +4,30 @@ import type { Expression } from '../../../../engine/index.ts';
 import { columnUids, uidsOf } from '../../plan/expressions.ts';
 import type { DataSource, LogicalPlan, PlanColumn, VirtualSource } from '../../plan/logical-plan.ts';
 import { joinColumns } from '../../plan/plan-builders.ts';
-import { expressionsOf, freeUids, mapChildren } from '../../plan/plan-walk.ts';
+import { expressionsOf, freeColumnUids, mapChildren } from '../../plan/plan-walk.ts';
 
 export function pruneColumns(plan: LogicalPlan): LogicalPlan {
   return prune(plan, uidsOf(plan.columns));
 }
 
-function withUids(needed: ReadonlySet<number>, expressions: readonly Expression[]): Set<number> {
+function withReferencedColumns(needed: ReadonlySet<number>, expressions: readonly Expression[]): Set<number> {
   const all = new Set(needed);
   for (const expression of expressions) columnUids(expression, all);
   return all;
 }
 
-function kept(columns: readonly PlanColumn[], needed: ReadonlySet<number>): PlanColumn[] {
+function neededColumns(columns: readonly PlanColumn[], needed: ReadonlySet<number>): PlanColumn[] {
   return columns.filter((column) => needed.has(column.uid));
 }
 
 function prune(plan: LogicalPlan, needed: ReadonlySet<number>): LogicalPlan {
   switch (plan.kind) {
     case 'data-source': {
-      const source = pruneSource(plan, withUids(needed, expressionsOf(plan)));
+      const source = pruneSource(plan, withReferencedColumns(needed, expressionsOf(plan)));
       return { ...source, onlyTested: uidsOf(source.columns.filter(({ uid }) => !needed.has(uid))) };
     }
     case 'virtual-source':
-      return pruneSource(plan, withUids(needed, expressionsOf(plan)));
+      return pruneSource(plan, withReferencedColumns(needed, expressionsOf(plan)));
     case 'values':
     case 'json-table':
     case 'stored-call':
@@ -37,27 +37,27 @@ function prune(plan: LogicalPlan, needed: ReadonlySet<number>): LogicalPlan {
     case 'selection':
     case 'sort':
     case 'limit': {
-      const child = prune(plan.child, withUids(needed, expressionsOf(plan)));
+      const child = prune(plan.child, withReferencedColumns(needed, expressionsOf(plan)));
       return { ...plan, child, columns: child.columns };
     }
     case 'projection': {
       const indexes = plan.columns.map((_, i) => i).filter((i) => needed.has(plan.columns[i]?.uid ?? -1));
       const expressions = indexes.map((i) => plan.expressions[i] as Expression);
       const columns = indexes.map((i) => plan.columns[i] as PlanColumn);
-      return { ...plan, columns, expressions, child: prune(plan.child, withUids(new Set(), expressions)) };
+      return { ...plan, columns, expressions, child: prune(plan.child, withReferencedColumns(new Set(), expressions)) };
     }
     case 'join': {
-      const below = withUids(needed, plan.conditions);
+      const below = withReferencedColumns(needed, plan.conditions);
       const left = prune(plan.left, below);
       const right = prune(plan.right, below);
       return { ...plan, left, right, columns: joinColumns(plan.type, left, right) };
     }
     case 'apply': {
       const own = plan.columns.slice(plan.left.columns.length);
-      if (plan.mode.kind !== 'join' && kept(own, needed).length === 0) return prune(plan.left, needed);
+      if (plan.mode.kind !== 'join' && neededColumns(own, needed).length === 0) return prune(plan.left, needed);
       const right = prune(plan.right, uidsOf(plan.right.columns));
-      const below = withUids(needed, expressionsOf(plan));
-      for (const uid of freeUids(right)) below.add(uid);
+      const below = withReferencedColumns(needed, expressionsOf(plan));
+      for (const uid of freeColumnUids(right)) below.add(uid);
       const left = prune(plan.left, below);
       return { ...plan, left, right, columns: [...left.columns, ...own] };
     }
@@ -67,12 +67,12 @@ function prune(plan: LogicalPlan, needed: ReadonlySet<number>): LogicalPlan {
       const uids = new Set(aggregates.map((call) => call.uid));
       const columns = [...groups, ...plan.columns.slice(plan.groupBy.length).filter((column) => uids.has(column.uid))];
       const next = { ...plan, aggregates, columns };
-      return { ...next, child: prune(plan.child, withUids(new Set(), expressionsOf(next))) };
+      return { ...next, child: prune(plan.child, withReferencedColumns(new Set(), expressionsOf(next))) };
     }
     case 'expand':
     case 'window': {
       const own = plan.columns.slice(plan.child.columns.length);
-      const child = prune(plan.child, withUids(needed, expressionsOf(plan)));
+      const child = prune(plan.child, withReferencedColumns(needed, expressionsOf(plan)));
       return { ...plan, child, columns: [...child.columns, ...own] };
     }
     case 'distinct':
@@ -87,7 +87,7 @@ function prune(plan: LogicalPlan, needed: ReadonlySet<number>): LogicalPlan {
 }
 
 function pruneSource<T extends DataSource | VirtualSource>(source: T, needed: ReadonlySet<number>): T {
-  const columns = kept(source.columns, needed);
+  const columns = neededColumns(source.columns, needed);
   const offsets = source.offsets.filter((_, i) => needed.has(source.columns[i]?.uid ?? -1));
   return { ...source, columns, offsets };
 }

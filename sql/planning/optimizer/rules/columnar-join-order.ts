@@ -31,22 +31,22 @@ const MAX_EXHAUSTIVE_INPUTS = 9;
 
 // The costs per row, in about nanoseconds.
 /** Adding a table's row to a hash table. */
-const BUILD_COST = 12;
+const HASH_BUILD_COST = 12;
 /** The same for a computed row, which is wider, and whose count is less certain. */
-const COMPUTED_BUILD_COST = 20;
+const COMPUTED_INPUT_BUILD_COST = 20;
 /** Testing a row against the keys of the build side in the scan. */
 const FILTER_COST = 1;
 const PROBE_COST = 4;
 const OUTPUT_COST = 2;
 /** Breaks ties, so that larger tables are joined later. Eager aggregation can then go below them. */
-const EARLY_BUILD = 0.05;
+const EARLY_HASH_BUILD_PENALTY = 0.05;
 /** Comparing two rows in a join without an equality. */
 const ROW_PAIR_COST = 30;
 /** An estimate that is too low does most harm in such a join, so a tree has as few of them as possible. */
 const NESTED_LOOP_COST = 1e13;
 
 /** The conditions between one set of inputs. */
-interface Edge {
+interface JoinGraphEdge {
   readonly needs: bigint;
   readonly expressions: readonly Expression[];
   readonly selectivity: number;
@@ -56,7 +56,7 @@ interface Edge {
 }
 
 /** A tree that is not taken apart again. */
-interface Part {
+interface JoinSubtree {
   readonly inputs: bigint;
   readonly plan: LogicalPlan;
   readonly type: Join['type'];
@@ -67,21 +67,27 @@ interface Part {
 export function orderColumnarJoins(inputs: readonly JoinInput[], conditions: readonly JoinCondition[]): LogicalPlan {
   const edges = edgesOf(inputs, conditions);
   let parts = inputs.map(
-    ({ plan, type }, i): Part => ({ inputs: bit(i), plan, type, rows: type === 'inner' ? estimateRows(plan) : 1 }),
+    ({ plan, type }, i): JoinSubtree => ({
+      inputs: inputBit(i),
+      plan,
+      type,
+      rows: type === 'inner' ? estimateRows(plan) : 1,
+    }),
   );
-  while (parts.length > MAX_EXHAUSTIVE_INPUTS) parts = withSmallestJoined(parts, edges);
-  return new Search(parts, edges).best().plan;
+  while (parts.length > MAX_EXHAUSTIVE_INPUTS) parts = joinSmallestPair(parts, edges);
+  return new JoinOrderSearch(parts, edges).best().plan;
 }
 
-function bit(input: number): bigint {
+function inputBit(input: number): bigint {
   return 1n << BigInt(input);
 }
 
-function edgesOf(inputs: readonly JoinInput[], conditions: readonly JoinCondition[]): readonly Edge[] {
-  const plansOf = (needs: bigint): LogicalPlan[] => inputs.flatMap(({ plan }, i) => (needs & bit(i) ? [plan] : []));
+function edgesOf(inputs: readonly JoinInput[], conditions: readonly JoinCondition[]): readonly JoinGraphEdge[] {
+  const plansOf = (needs: bigint): LogicalPlan[] =>
+    inputs.flatMap(({ plan }, i) => (needs & inputBit(i) ? [plan] : []));
   const crossed = (plans: readonly LogicalPlan[]): LogicalPlan =>
     plans.reduce((left, right) => join('inner', left, right, []));
-  const edges: Edge[] = [];
+  const edges: JoinGraphEdge[] = [];
   for (const needs of new Set(conditions.map((condition) => condition.needs))) {
     const expressions = conditions.flatMap((condition) => (condition.needs === needs ? [condition.expression] : []));
     const plans = plansOf(needs);
@@ -93,11 +99,11 @@ function edgesOf(inputs: readonly JoinInput[], conditions: readonly JoinConditio
   for (const [i, { plan, type, conditions: expressions, needs }] of inputs.entries()) {
     if (type === 'inner') continue;
     // A subquery without a correlation follows the first table, which is never a subquery.
-    const before = needs === 0n ? bit(0) : needs;
+    const before = needs === 0n ? inputBit(0) : needs;
     const joined = join(type, crossed(plansOf(before)), plan, expressions);
     const selectivity = estimateRows(joined) / Math.max(1, estimateRows(joined.left));
     const isEquality = equiKeys(joined).left.length > 0;
-    edges.push({ needs: before | bit(i), expressions, selectivity, subquery: bit(i), isEquality });
+    edges.push({ needs: before | inputBit(i), expressions, selectivity, subquery: inputBit(i), isEquality });
   }
   return edges.map((edge) => withOtherJoins(edge, edges, inputs));
 }
@@ -107,16 +113,22 @@ function sideOf(plan: LogicalPlan): JoinSide {
 }
 
 /** Estimates an edge again if another one filters one of its tables, as a join of a calendar with itself does. */
-function withOtherJoins(edge: Edge, edges: readonly Edge[], inputs: readonly JoinInput[]): Edge {
+function withOtherJoins(
+  edge: JoinGraphEdge,
+  edges: readonly JoinGraphEdge[],
+  inputs: readonly JoinInput[],
+): JoinGraphEdge {
   if (!edge.isEquality || edge.subquery !== undefined) return edge;
-  const rowsOf = ({ needs, selectivity }: Edge): number =>
+  const rowsOf = ({ needs, selectivity }: JoinGraphEdge): number =>
     inputs.reduce(
-      (rows, { plan, type }, i) => (needs & bit(i) && type === 'inner' ? rows * estimateRows(plan) : rows),
+      (rows, { plan, type }, i) => (needs & inputBit(i) && type === 'inner' ? rows * estimateRows(plan) : rows),
       selectivity,
     );
   const [left, right] = inputs.flatMap(({ plan }, i): JoinSide[] => {
-    if ((edge.needs & bit(i)) === 0n) return [];
-    const least = Math.min(...edges.filter((other) => other !== edge && (other.needs & bit(i)) !== 0n).map(rowsOf));
+    if ((edge.needs & inputBit(i)) === 0n) return [];
+    const least = Math.min(
+      ...edges.filter((other) => other !== edge && (other.needs & inputBit(i)) !== 0n).map(rowsOf),
+    );
     return [{ ...sideOf(plan), leftByOthers: least < estimateRows(plan) ? least : undefined }];
   }) as [JoinSide, JoinSide];
   if (left.leftByOthers === undefined && right.leftByOthers === undefined) return edge;
@@ -124,17 +136,17 @@ function withOtherJoins(edge: Edge, edges: readonly Edge[], inputs: readonly Joi
 }
 
 /** Returns the edges that the join of two sets of inputs is the first to cover. */
-function edgesBetween(edges: readonly Edge[], left: bigint, right: bigint): readonly Edge[] {
+function edgesBetween(edges: readonly JoinGraphEdge[], left: bigint, right: bigint): readonly JoinGraphEdge[] {
   const all = left | right;
   return edges.filter(({ needs }) => (needs & all) === needs && (needs & left) !== 0n && (needs & right) !== 0n);
 }
 
-function joinedRows(left: Part, right: Part, between: readonly Edge[]): number {
+function joinedRows(left: JoinSubtree, right: JoinSubtree, between: readonly JoinGraphEdge[]): number {
   return between.reduce((rows, { selectivity }) => rows * selectivity, Math.min(1e100, left.rows * right.rows));
 }
 
 /** The join is marked as straight, so that its sides stay as they are. */
-function joinedPart(left: Part, right: Part, edges: readonly Edge[]): Part {
+function joinSubtrees(left: JoinSubtree, right: JoinSubtree, edges: readonly JoinGraphEdge[]): JoinSubtree {
   const between = edgesBetween(edges, left.inputs, right.inputs);
   const conditions = between.flatMap(({ expressions }) => expressions);
   const plan = { ...join(right.type, left.plan, right.plan, conditions, right.type === 'inner'), isReordered: true };
@@ -142,8 +154,8 @@ function joinedPart(left: Part, right: Part, edges: readonly Edge[]): Part {
 }
 
 /** One step of greedy operator ordering (Fegaras, 1998). */
-function withSmallestJoined(parts: readonly Part[], edges: readonly Edge[]): Part[] {
-  let best: { readonly left: Part; readonly right: Part; readonly rank: number } | undefined;
+function joinSmallestPair(parts: readonly JoinSubtree[], edges: readonly JoinGraphEdge[]): JoinSubtree[] {
+  let best: { readonly left: JoinSubtree; readonly right: JoinSubtree; readonly rank: number } | undefined;
   for (const left of parts) {
     for (const right of parts) {
       if (left === right || left.type !== 'inner' || (right.type === 'inner' && right.rows > left.rows)) continue;
@@ -155,63 +167,63 @@ function withSmallestJoined(parts: readonly Part[], edges: readonly Edge[]): Par
     }
   }
   const { left, right } = best as NonNullable<typeof best>;
-  return [...parts.filter((part) => part !== left && part !== right), joinedPart(left, right, edges)];
+  return [...parts.filter((part) => part !== left && part !== right), joinSubtrees(left, right, edges)];
 }
 
 /** Finds the cheapest tree. A set of parts is a number with one bit for each. */
-class Search {
-  readonly #parts: readonly Part[];
-  readonly #edges: readonly Edge[];
+class JoinOrderSearch {
+  readonly #subtrees: readonly JoinSubtree[];
+  readonly #edges: readonly JoinGraphEdge[];
   /** For each set: its rows, the parts that an equality connects it with, and the cost of hashing its rows. */
-  readonly #rows: Float64Array;
+  readonly #rowsBySubset: Float64Array;
   readonly #neighbors: Int32Array;
   readonly #buildCosts: Float64Array;
   /** For each set, the cost and the right side of its best tree. The cost is NaN if it has no tree. */
-  readonly #costs: Float64Array;
+  readonly #costBySubset: Float64Array;
   readonly #bestRightSets: Int32Array;
   /** The set of the subqueries, and by set of one subquery, the parts that it needs. */
-  #subqueries = 0;
-  readonly #needed = new Map<number, number>();
+  #subqueryInputMask = 0;
+  readonly #requiredInputMasks = new Map<number, number>();
 
-  constructor(parts: readonly Part[], edges: readonly Edge[]) {
-    this.#parts = parts;
+  constructor(parts: readonly JoinSubtree[], edges: readonly JoinGraphEdge[]) {
+    this.#subtrees = parts;
     this.#edges = edges;
     const size = 1 << parts.length;
-    this.#rows = new Float64Array(size).fill(1);
+    this.#rowsBySubset = new Float64Array(size).fill(1);
     this.#neighbors = new Int32Array(size);
     this.#buildCosts = new Float64Array(size);
-    this.#costs = new Float64Array(size).fill(Number.NaN);
+    this.#costBySubset = new Float64Array(size).fill(Number.NaN);
     this.#bestRightSets = new Int32Array(size);
     const setOf = (inputs: bigint): number =>
       parts.reduce((set, part, i) => ((part.inputs & inputs) === 0n ? set : set | (1 << i)), 0);
-    const open = edges.map((edge) => ({ ...edge, set: setOf(edge.needs) })).filter(({ set }) => !isSingle(set));
+    const open = edges.map((edge) => ({ ...edge, set: setOf(edge.needs) })).filter(({ set }) => !isSingletonSet(set));
     for (const { subquery, set } of open) {
       if (subquery === undefined) continue;
-      this.#subqueries |= setOf(subquery);
-      this.#needed.set(setOf(subquery), set & ~setOf(subquery));
+      this.#subqueryInputMask |= setOf(subquery);
+      this.#requiredInputMasks.set(setOf(subquery), set & ~setOf(subquery));
     }
     for (let set = 1; set < size; set++) {
       const first = set & -set;
-      const part = parts[31 - Math.clz32(first)] as Part;
-      let rows = Math.min(1e100, this.#rows[set ^ first]! * part.rows);
+      const part = parts[31 - Math.clz32(first)] as JoinSubtree;
+      let rows = Math.min(1e100, this.#rowsBySubset[set ^ first]! * part.rows);
       let neighbors = this.#neighbors[set ^ first]!;
       for (const edge of open) {
         if ((edge.set & first) === 0) continue;
         if ((edge.set & set) === edge.set) rows *= edge.selectivity;
         if (edge.isEquality) neighbors |= edge.set;
       }
-      this.#rows[set] = rows;
+      this.#rowsBySubset[set] = rows;
       this.#neighbors[set] = neighbors;
       const hashed = set === first && part.type !== 'inner' ? estimateRows(part.plan) : rows;
       this.#buildCosts[set] =
-        Math.max(1, hashed) * (set === first && isPipeline(part.plan) ? BUILD_COST : COMPUTED_BUILD_COST);
+        Math.max(1, hashed) * (set === first && isPipeline(part.plan) ? HASH_BUILD_COST : COMPUTED_INPUT_BUILD_COST);
     }
   }
 
-  best(): Part {
-    const costs = this.#costs;
+  best(): JoinSubtree {
+    const costs = this.#costBySubset;
     for (let set = 1; set < costs.length; set++) {
-      if (isSingle(set)) costs[set] = 0;
+      if (isSingletonSet(set)) costs[set] = 0;
       for (let right = (set - 1) & set; right > 0; right = (right - 1) & set) {
         const left = set ^ right;
         const inputs = costs[left]! + costs[right]!;
@@ -222,37 +234,39 @@ class Search {
         this.#bestRightSets[set] = right;
       }
     }
-    return this.#tree(costs.length - 1);
+    return this.#bestJoinTree(costs.length - 1);
   }
 
   /** Returns NaN if the sets cannot be joined in this way. */
   #joinCost(left: number, right: number): number {
-    if (isSingle(left) && (left & this.#subqueries) !== 0) return Number.NaN;
-    const needed = (right & this.#subqueries) === right ? this.#needed.get(right) : undefined;
+    if (isSingletonSet(left) && (left & this.#subqueryInputMask) !== 0) return Number.NaN;
+    const needed = (right & this.#subqueryInputMask) === right ? this.#requiredInputMasks.get(right) : undefined;
     if (needed !== undefined && (needed & left) !== needed) return Number.NaN;
-    const probing = Math.max(1, this.#rows[left]!);
-    const output = Math.max(1, this.#rows[left | right]!);
+    const probing = Math.max(1, this.#rowsBySubset[left]!);
+    const output = Math.max(1, this.#rowsBySubset[left | right]!);
     const building = this.#buildCosts[right]!;
     if ((this.#neighbors[left]! & right) === 0)
-      return NESTED_LOOP_COST + building + probing * (building / BUILD_COST) * ROW_PAIR_COST;
-    const early = 1 + EARLY_BUILD * (this.#parts.length - sizeOf(left | right));
+      return NESTED_LOOP_COST + building + probing * (building / HASH_BUILD_COST) * ROW_PAIR_COST;
+    const early = 1 + EARLY_HASH_BUILD_PENALTY * (this.#subtrees.length - countSetBits(left | right));
     const cost =
       building * early + probing * FILTER_COST + Math.min(probing, output) * PROBE_COST + output * OUTPUT_COST;
     // A semi or anti join hashes its left side if that is much smaller.
-    return needed === undefined ? cost : Math.min(cost, this.#buildCosts[left]! + (building / BUILD_COST) * PROBE_COST);
+    return needed === undefined
+      ? cost
+      : Math.min(cost, this.#buildCosts[left]! + (building / HASH_BUILD_COST) * PROBE_COST);
   }
 
-  #tree(set: number): Part {
-    if (isSingle(set)) return this.#parts[31 - Math.clz32(set)] as Part;
+  #bestJoinTree(set: number): JoinSubtree {
+    if (isSingletonSet(set)) return this.#subtrees[31 - Math.clz32(set)] as JoinSubtree;
     const right = this.#bestRightSets[set]!;
-    return joinedPart(this.#tree(set ^ right), this.#tree(right), this.#edges);
+    return joinSubtrees(this.#bestJoinTree(set ^ right), this.#bestJoinTree(right), this.#edges);
   }
 }
 
-function isSingle(set: number): boolean {
+function isSingletonSet(set: number): boolean {
   return (set & (set - 1)) === 0;
 }
 
-function sizeOf(set: number): number {
-  return set === 0 ? 0 : 1 + sizeOf(set & (set - 1));
+function countSetBits(set: number): number {
+  return set === 0 ? 0 : 1 + countSetBits(set & (set - 1));
 }

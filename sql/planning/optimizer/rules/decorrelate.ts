@@ -16,7 +16,7 @@ import { pruneColumns } from './column-pruning.ts';
 export function decorrelate(plan: LogicalPlan, context: OptimizerContext): LogicalPlan {
   let readers: ReadonlyMap<number, number> | undefined;
   const hasOneReader = (mark: number): boolean => {
-    readers ??= countReaders(pruneColumns(plan));
+    readers ??= countColumnReferences(pruneColumns(plan));
     return readers.get(mark) === 1;
   };
   const removed = new Map<number, Expression>();
@@ -30,7 +30,7 @@ export function decorrelate(plan: LogicalPlan, context: OptimizerContext): Logic
 }
 
 /** Counts the expressions that read each column. */
-function countReaders(plan: LogicalPlan): ReadonlyMap<number, number> {
+function countColumnReferences(plan: LogicalPlan): ReadonlyMap<number, number> {
   const readers = new Map<number, number>();
   for (const node of nodesOf(plan)) {
     for (const expression of expressionsOf(node))
@@ -55,7 +55,7 @@ function decorrelateSelection(
     // An inner Apply that became a join no longer outputs its result column.
     const kept = withLeft(plan, convert(plan.left));
     const mark = plan.columns.at(-1)?.uid ?? -1;
-    const use = findUse(conditions, mark);
+    const use = findMarkColumnUse(conditions, mark);
     if (use === undefined || !hasOneReader(mark)) return kept;
     const joined = toJoin(kept, use.negated, context);
     if (joined === undefined) return kept;
@@ -67,7 +67,7 @@ function decorrelateSelection(
   return child === selection.child ? selection : select(child, conditions);
 }
 
-interface MarkUse {
+interface MarkColumnUse {
   readonly condition: Expression;
   readonly negated: boolean;
 }
@@ -76,7 +76,7 @@ interface MarkUse {
  * Returns the one condition that is exactly the subquery's result column `mark` or its negation. Returns undefined if
  * the column is used in any other way.
  */
-export function findUse(conditions: readonly Expression[], mark: number): MarkUse | undefined {
+export function findMarkColumnUse(conditions: readonly Expression[], mark: number): MarkColumnUse | undefined {
   const users = conditions.filter((condition) => columnUids(condition).has(mark));
   const [only] = users;
   if (users.length !== 1 || only === undefined) return undefined;
@@ -93,7 +93,7 @@ function toJoin({ mode, left, right }: Apply, negated: boolean, context: Optimiz
   if (inner === undefined) return undefined;
   if (mode.kind === 'exists') return join(negated ? 'anti' : 'semi', left, inner.plan, inner.conditions);
   const comparison = substituteColumns(mode.comparison, inner.values);
-  const type: JoinType = negated ? antiType(comparison) : 'semi';
+  const type: JoinType = negated ? antiJoinTypeFor(comparison) : 'semi';
   const isEquality = comparison.kind === 'call' && comparison.name === '=';
   if (type === 'null-aware-anti' && (!isEquality || inner.conditions.length > 0 || inner.values.size > 0))
     return undefined;
@@ -101,6 +101,6 @@ function toJoin({ mode, left, right }: Apply, negated: boolean, context: Optimiz
 }
 
 /** NOT IN over columns that cannot be NULL is a plain anti join. */
-function antiType(comparison: Expression): JoinType {
+function antiJoinTypeFor(comparison: Expression): JoinType {
   return comparison.type.nullable ? 'null-aware-anti' : 'anti';
 }

@@ -11,51 +11,53 @@ import {
   coveredBy,
   isExecutionConstant,
   isVolatile,
+  readsAnyColumn,
   substituteColumns,
-  touches,
   uidsOf,
 } from '../../plan/expressions.ts';
 import type { AggregateCall, Aggregation, LogicalPlan, PlanColumn } from '../../plan/logical-plan.ts';
-import { isNullWhenNull } from '../../plan/null-rejection.ts';
+import { propagatesNullFrom } from '../../plan/null-rejection.ts';
 import { expressionsOf, mapChildren, mapOwnExpressions } from '../../plan/plan-walk.ts';
 import { usesOnlyColumnar } from '../access-path.ts';
 import { estimateRows } from '../cardinality.ts';
 import { newColumn, type OptimizerContext } from '../optimizer-context.ts';
 
 /** With fewer rows, a second aggregation costs more to compile than it saves. */
-const MIN_ROWS = 5000;
+const MIN_INPUT_ROWS = 5000;
 /** The partial aggregation must leave at most this share of the rows that the whole one would read. */
-const MAX_SHARE = 0.25;
+const MAX_GROUPS_PER_ROW = 0.25;
 /** Aggregates that may read the other side of a join, because repeated rows do not change them. */
-const IDEMPOTENT: ReadonlySet<string> = new Set(['min', 'max']);
+const IDEMPOTENT_AGGREGATES: ReadonlySet<string> = new Set(['min', 'max']);
 const SPLITTABLE_AGGREGATES: ReadonlySet<string> = new Set(['count', 'sum', 'avg', 'min', 'max']);
 
 export function aggregateEagerly(plan: LogicalPlan, context: OptimizerContext): LogicalPlan {
   const rebuilt = mapChildren(plan, (child) => aggregateEagerly(child, context));
   if (rebuilt.kind !== 'aggregation' || rebuilt.groupBy.length === 0) return rebuilt;
   const input = rebuilt.child.kind === 'expand' ? rebuilt.child.child : rebuilt.child;
-  if (input.kind !== 'join' || !usesOnlyColumnar(input) || estimateRows(input) < MIN_ROWS) return rebuilt;
+  if (input.kind !== 'join' || !usesOnlyColumnar(input) || estimateRows(input) < MIN_INPUT_ROWS) return rebuilt;
   if (!rebuilt.aggregates.every(({ descriptor }) => isSplittable(descriptor))) return rebuilt;
   const groups = [...rebuilt.groupBy, ...(input === rebuilt.child ? [] : expressionsOf(rebuilt.child))];
   if (groups.some(isVolatile) || !groups.some(({ type }) => type.class === 'string')) return rebuilt;
   const [best] = pushdownTargets(input, groups, rebuilt.aggregates).sort((one, other) => one.groups - other.groups);
-  return best === undefined || best.groups > estimateRows(input) * MAX_SHARE ? rebuilt : split(rebuilt, best, context);
+  return best === undefined || best.groups > estimateRows(input) * MAX_GROUPS_PER_ROW
+    ? rebuilt
+    : splitAroundJoin(rebuilt, best, context);
 }
 
 /** The arguments are computed for rows that the joins drop, so they must not fail for some rows. Exact sums have no order. */
 function isSplittable({ name, distinct, args }: AggregateDescriptor): boolean {
-  return SPLITTABLE_AGGREGATES.has(name) && !distinct && args.every(isSafe);
+  return SPLITTABLE_AGGREGATES.has(name) && !distinct && args.every(cannotOverflow);
 }
 
 const MAX_PRECISION = 65;
 
 /** Arithmetic whose result fits into the widest DECIMAL cannot overflow. */
-function isSafe(expression: Expression): boolean {
+function cannotOverflow(expression: Expression): boolean {
   const { class: typeClass, length } = expression.type;
   if (expression.kind !== 'call') return typeClass === 'int' || typeClass === 'decimal';
   const { name, args } = expression;
   const isArithmetic = ['+', '-', '*', 'to decimal'].includes(name) || (name === '/' && isExecutionConstant(args[1]!));
-  return isArithmetic && typeClass === 'decimal' && length < MAX_PRECISION && args.every(isSafe);
+  return isArithmetic && typeClass === 'decimal' && length < MAX_PRECISION && args.every(cannotOverflow);
 }
 
 /** An input of the joins that can be aggregated by `keys`, which are its columns that are read above it. */
@@ -65,13 +67,13 @@ interface PushdownTarget {
   readonly groups: number;
 }
 
-function isComputedIn(own: ReadonlySet<number>, { descriptor }: AggregateCall): boolean {
+function readsOnlyColumnsOf(own: ReadonlySet<number>, { descriptor }: AggregateCall): boolean {
   return descriptor.args.every((arg) => coveredBy(arg, own));
 }
 
 /** Returns whether the aggregate skips the rows that an outer join has filled with NULL, or is not computed below it. */
-function ignoresMissingRows(own: ReadonlySet<number>, call: AggregateCall): boolean {
-  return !isComputedIn(own, call) || call.descriptor.args.some((arg) => isNullWhenNull(arg, own));
+function ignoresNullExtendedRows(own: ReadonlySet<number>, call: AggregateCall): boolean {
+  return !readsOnlyColumnsOf(own, call) || call.descriptor.args.some((arg) => propagatesNullFrom(arg, own));
 }
 
 /** `above` are the expressions above `plan`, apart from the aggregates. */
@@ -84,28 +86,31 @@ function pushdownTargets(
   const needed = [...above, ...plan.conditions];
   return [plan.left, plan.right].flatMap((input) => {
     const own = uidsOf(input.columns);
-    if (plan.type === 'left' && input === plan.right && !calls.every((call) => ignoresMissingRows(own, call)))
+    if (plan.type === 'left' && input === plan.right && !calls.every((call) => ignoresNullExtendedRows(own, call)))
       return [];
-    const others = calls.filter((call) => !isComputedIn(own, call)).map(({ descriptor }) => descriptor);
-    if (others.some(({ name, args }) => !IDEMPOTENT.has(name) || args.some((arg) => touches(arg, own)))) return [];
+    const others = calls.filter((call) => !readsOnlyColumnsOf(own, call)).map(({ descriptor }) => descriptor);
+    if (
+      others.some(({ name, args }) => !IDEMPOTENT_AGGREGATES.has(name) || args.some((arg) => readsAnyColumn(arg, own)))
+    )
+      return [];
     const read = new Set(needed.flatMap((expression) => [...columnUids(expression)]));
     const keys = input.columns.filter(({ uid }) => read.has(uid));
     const deeper = pushdownTargets(input, needed, calls);
     // Equal integers and dates are identical, so a group's key can stand for those of its rows.
     if (keys.length === 0 || keys.some(({ type }) => type.class !== 'int' && type.name !== 'date')) return deeper;
     const groups = estimateRows({ kind: 'distinct', child: input, columns: keys });
-    const isReduced = groups <= estimateRows(input) * MAX_SHARE;
+    const isReduced = groups <= estimateRows(input) * MAX_GROUPS_PER_ROW;
     return isReduced ? [{ input, keys, groups }, ...deeper] : deeper;
   });
 }
 
-function split(plan: Aggregation, { input, keys }: PushdownTarget, context: OptimizerContext): Aggregation {
+function splitAroundJoin(plan: Aggregation, { input, keys }: PushdownTarget, context: OptimizerContext): Aggregation {
   const own = uidsOf(input.columns);
   const columns = keys.map((key) => newColumn(columnOf(key), context));
   const renamed = new Map(keys.map(({ uid }, i) => [uid, columnOf(columns[i] as PlanColumn)]));
   const partials: AggregateCall[] = [];
   const aggregates = plan.aggregates.map((call): AggregateCall => {
-    const halves = isComputedIn(own, call) ? splitAggregate(call.descriptor, context.resolveOptions) : undefined;
+    const halves = readsOnlyColumnsOf(own, call) ? splitAggregate(call.descriptor, context.resolveOptions) : undefined;
     if (halves === undefined) return call;
     const results = halves.partial.map((descriptor) => {
       const column = {

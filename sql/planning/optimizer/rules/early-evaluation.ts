@@ -11,23 +11,23 @@ import {
   type Aggregation,
   type Apply,
   childrenOf,
-  type Expand,
+  type GroupingSetExpand,
   type LogicalPlan,
   type Projection,
 } from '../../plan/logical-plan.ts';
-import { isNullWhenNull } from '../../plan/null-rejection.ts';
+import { propagatesNullFrom } from '../../plan/null-rejection.ts';
 import { withColumns } from '../../plan/plan-builders.ts';
-import { freeUids, mapChildren, mapOwnExpressions, withLeft } from '../../plan/plan-walk.ts';
+import { freeColumnUids, mapChildren, mapOwnExpressions, withLeft } from '../../plan/plan-walk.ts';
 import { isSafePlan, isSafeToSpeculate } from '../../plan/speculation.ts';
 import { estimateRows } from '../cardinality.ts';
 import { newColumn, type OptimizerContext } from '../optimizer-context.ts';
-import { earlyStop } from '../subquery-cost.ts';
+import { limitEarlyStopEstimate } from '../subquery-cost.ts';
 
 const MIN_JOINED_ROWS = 1000;
 /** The join must have this many times the rows of the input. */
-const MIN_MULTIPLICATION = 3;
+const MIN_JOIN_FANOUT = 3;
 /** These cost little themselves, and their result is converted according to their arguments. */
-const TRANSPARENT: ReadonlySet<string> = new Set([
+const CHEAP_FUNCTIONS: ReadonlySet<string> = new Set([
   'cast',
   'if',
   'case',
@@ -38,14 +38,14 @@ const TRANSPARENT: ReadonlySet<string> = new Set([
   'least',
 ]);
 
-export function evaluateEarly(plan: LogicalPlan, context: OptimizerContext): LogicalPlan {
+export function evaluateBeforeJoins(plan: LogicalPlan, context: OptimizerContext): LogicalPlan {
   if (context.locksRows || !hasJoin(plan)) return plan;
-  const rebuilt = mapChildren(plan, (child) => evaluateEarly(child, context));
+  const rebuilt = mapChildren(plan, (child) => evaluateBeforeJoins(child, context));
   // A plan that stops early computes only the first joined rows.
-  if (plan.kind === 'limit' && rebuilt !== plan && earlyStop(plan) !== undefined) return plan;
-  if (rebuilt.kind === 'apply') return withEarlyJsonTable(rebuilt) ?? rebuilt;
+  if (plan.kind === 'limit' && rebuilt !== plan && limitEarlyStopEstimate(plan) !== undefined) return plan;
+  if (rebuilt.kind === 'apply') return moveJsonTableBelowJoin(rebuilt) ?? rebuilt;
   const computes = rebuilt.kind === 'aggregation' || rebuilt.kind === 'projection' || rebuilt.kind === 'expand';
-  return computes ? withEarlyExpressions(rebuilt, context) : rebuilt;
+  return computes ? moveExpressionsBelowJoin(rebuilt, context) : rebuilt;
 }
 
 function hasJoin(plan: LogicalPlan): boolean {
@@ -56,14 +56,17 @@ function isJsonTable(plan: LogicalPlan): boolean {
   return plan.kind === 'selection' || plan.kind === 'projection' ? isJsonTable(plan.child) : plan.kind === 'json-table';
 }
 
-function withEarlyJsonTable(plan: Apply): LogicalPlan | undefined {
+function moveJsonTableBelowJoin(plan: Apply): LogicalPlan | undefined {
   const { left, right, mode } = plan;
   if (mode.kind !== 'join' || !isJsonTable(right) || !isSafePlan(right)) return undefined;
-  const input = multipliedInput(left, freeUids(right), false);
-  return input && withReplaced(left, input, withLeft(plan, input));
+  const input = fannedOutJoinInput(left, freeColumnUids(right), false);
+  return input && replaceInput(left, input, withLeft(plan, input));
 }
 
-function withEarlyExpressions(plan: Aggregation | Projection | Expand, context: OptimizerContext): LogicalPlan {
+function moveExpressionsBelowJoin(
+  plan: Aggregation | Projection | GroupingSetExpand,
+  context: OptimizerContext,
+): LogicalPlan {
   let { child } = plan;
   const moved: (readonly [Expression, Expression])[] = [];
   const move = (expression: Expression): Expression | undefined => {
@@ -71,10 +74,10 @@ function withEarlyExpressions(plan: Aggregation | Projection | Expand, context: 
     const known = moved.find(([other]) => sameExpression(other, expression) && isSameOrder(other, expression));
     if (known !== undefined) return known[1];
     const read = columnUids(expression);
-    const input = multipliedInput(child, read, isNullWhenNull(expression, read));
+    const input = fannedOutJoinInput(child, read, propagatesNullFrom(expression, read));
     if (input === undefined || !isSafeToSpeculate(expression)) return undefined;
     const column = newColumn(expression, context);
-    child = withReplaced(child, input, withColumns(input, new Map([[column, expression]])));
+    child = replaceInput(child, input, withColumns(input, new Map([[column, expression]])));
     moved.push([expression, columnOf(column)]);
     return columnOf(column);
   };
@@ -83,7 +86,7 @@ function withEarlyExpressions(plan: Aggregation | Projection | Expand, context: 
 }
 
 function isExpensive(expression: Expression): boolean {
-  if (expression.kind !== 'call' || TRANSPARENT.has(expression.name)) return false;
+  if (expression.kind !== 'call' || CHEAP_FUNCTIONS.has(expression.name)) return false;
   return expression.type.class === 'string' || expression.type.class === 'json';
 }
 
@@ -91,7 +94,7 @@ function isExpensive(expression: Expression): boolean {
  * Returns the smallest input of the joins in `plan` that has the columns `read`, if it has far fewer rows than `plan`.
  * With `keepsNull`, that may be the optional side of an outer join.
  */
-function multipliedInput(plan: LogicalPlan, read: ReadonlySet<number>, keepsNull: boolean): LogicalPlan | undefined {
+function fannedOutJoinInput(plan: LogicalPlan, read: ReadonlySet<number>, keepsNull: boolean): LogicalPlan | undefined {
   if (read.size === 0 || estimateRows(plan) < MIN_JOINED_ROWS) return undefined;
   const hasAll = ({ columns }: LogicalPlan): boolean =>
     [...read].every((uid) => columns.some((column) => column.uid === uid));
@@ -103,11 +106,11 @@ function multipliedInput(plan: LogicalPlan, read: ReadonlySet<number>, keepsNull
   let best = plan;
   for (let input = inputOf(plan); input !== undefined; input = inputOf(input))
     if (estimateRows(input) <= estimateRows(best)) best = input;
-  return estimateRows(best) * MIN_MULTIPLICATION <= estimateRows(plan) ? best : undefined;
+  return estimateRows(best) * MIN_JOIN_FANOUT <= estimateRows(plan) ? best : undefined;
 }
 
-function withReplaced(plan: LogicalPlan, input: LogicalPlan, replacement: LogicalPlan): LogicalPlan {
+function replaceInput(plan: LogicalPlan, input: LogicalPlan, replacement: LogicalPlan): LogicalPlan {
   if (plan === input) return replacement;
   const isPassed = plan.kind === 'join' || plan.kind === 'selection';
-  return isPassed ? mapChildren(plan, (child) => withReplaced(child, input, replacement)) : plan;
+  return isPassed ? mapChildren(plan, (child) => replaceInput(child, input, replacement)) : plan;
 }

@@ -9,22 +9,22 @@ const COMPARISONS: ReadonlySet<string> = new Set(['=', '<>', '<', '<=', '>', '>=
 const MAX_CONDITIONS = 16;
 
 /** Returns whether two values that are equal also compare alike with all others. */
-function areAlike({ type: one }: Expression, { type: other }: Expression): boolean {
+function haveSameComparisonType({ type: one }: Expression, { type: other }: Expression): boolean {
   if (one.class !== other.class) return false;
   return one.class === 'int' || (one.class === 'string' && one.collation === other.collation);
 }
 
 function isPlainConstant(value: Expression, column: Expression): boolean {
-  return areAlike(value, column) && isExecutionConstant(value) && !readsFallibleParameter(value);
+  return haveSameComparisonType(value, column) && isExecutionConstant(value) && !readsFallibleParameter(value);
 }
 
 /** Returns the comparisons of `column` with constants among `conditions`, with `equal` in its place. */
-export function comparisonsOfEqual(
+export function transitiveComparisons(
   conditions: readonly Expression[],
   column: Expression,
   equal: Expression,
 ): Expression[] {
-  if (column.kind !== 'column' || !areAlike(column, equal)) return [];
+  if (column.kind !== 'column' || !haveSameComparisonType(column, equal)) return [];
   return conditions.flatMap((condition) => {
     if (condition.kind !== 'call' || !COMPARISONS.has(condition.name)) return [];
     const [first, ...values] = condition.args;
@@ -36,7 +36,7 @@ export function comparisonsOfEqual(
 
 /** Returns whether the table's conditions allow only values of the column that sort as equal. */
 export function hasOneValue({ conditions }: DataSource, column: Expression): boolean {
-  return comparisonsOfEqual(conditions, column, column).some(
+  return transitiveComparisons(conditions, column, column).some(
     (comparison) => comparison.kind === 'call' && comparison.name === '=',
   );
 }
@@ -48,7 +48,7 @@ export function contradictionOf({ conditions, figures }: DataSource): Expression
     const [column, value] = condition.kind === 'call' && condition.name === '=' ? condition.args : [];
     if (column?.kind !== 'column' || value === undefined || !isPlainConstant(value, column)) continue;
     const others = conditions.filter((other) => other !== condition);
-    const found = comparisonsOfEqual(others, column, value).find((implied) => figures.isFalse(implied));
+    const found = transitiveComparisons(others, column, value).find((implied) => figures.isFalse(implied));
     if (found !== undefined) return found;
   }
   return undefined;

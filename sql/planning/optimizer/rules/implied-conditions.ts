@@ -4,34 +4,34 @@
  */
 
 import type { CallExpression, Expression } from '../../../../engine/index.ts';
-import { conjuncts, isVolatile, sameExpression, touches } from '../../plan/expressions.ts';
+import { conjuncts, isVolatile, readsAnyColumn, sameExpression } from '../../plan/expressions.ts';
 
 /**
  * Returns undefined if some branch has no condition on only the columns `own`. `others` are the columns of the other
  * side.
  */
-export function impliedBy(
+export function conditionImpliedByOr(
   condition: Expression,
   own: ReadonlySet<number>,
   others: ReadonlySet<number>,
 ): Expression | undefined {
   if (condition.kind !== 'call' || condition.name !== 'or') return undefined;
   const branches = condition.args.map(
-    (branch) => impliedBy(branch, own, others) ?? partOf(branch, condition, own, others),
+    (branch) => conditionImpliedByOr(branch, own, others) ?? impliedPartOf(branch, condition, own, others),
   );
   return branches.some((branch) => branch === undefined) ? undefined : { ...condition, args: branches as Expression[] };
 }
 
-function partOf(
+function impliedPartOf(
   branch: Expression,
   like: CallExpression,
   own: ReadonlySet<number>,
   others: ReadonlySet<number>,
 ): Expression | undefined {
   const parts = conjuncts(branch).flatMap((part) => {
-    if (touches(part, own) && !touches(part, others) && !isVolatile(part)) return [part];
+    if (readsAnyColumn(part, own) && !readsAnyColumn(part, others) && !isVolatile(part)) return [part];
     // The caller has tried the branch as a whole. Trying it again would double the work for each level of nested ORs.
-    const implied = part === branch ? undefined : impliedBy(part, own, others);
+    const implied = part === branch ? undefined : conditionImpliedByOr(part, own, others);
     return implied === undefined ? [] : [implied];
   });
   if (parts.length === 0) return undefined;

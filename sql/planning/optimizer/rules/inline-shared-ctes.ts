@@ -14,9 +14,9 @@ import type { OptimizerContext } from '../optimizer-context.ts';
 import { pushDownPredicates } from './predicate-pushdown.ts';
 
 /** The most tables in all copies together. */
-const MAX_TABLES = 16;
+const MAX_INLINED_TABLES = 16;
 /** The share of the scanned rows from which a result is too large to be worth buffering. */
-const LARGE_SHARE = 0.5;
+const LARGE_RESULT_FRACTION = 0.5;
 
 export function inlineSharedCtes(plan: LogicalPlan, context: OptimizerContext): LogicalPlan {
   if (plan.kind !== 'cte-reference') return mapChildren(plan, (child) => inlineSharedCtes(child, context));
@@ -36,6 +36,6 @@ function isWorthCopying({ references, isKept }: CteDefinition, query: LogicalPla
   )
     return false;
   const tables = [...nodesOf(query)].flatMap((node) => (node.kind === 'data-source' ? [node.figures.rows] : []));
-  if (tables.length * references > MAX_TABLES) return false;
-  return estimateRows(pushDownPredicates(query)) >= LARGE_SHARE * tables.reduce((sum, rows) => sum + rows);
+  if (tables.length * references > MAX_INLINED_TABLES) return false;
+  return estimateRows(pushDownPredicates(query)) >= LARGE_RESULT_FRACTION * tables.reduce((sum, rows) => sum + rows);
 }

@@ -26,46 +26,46 @@ import { isReorderable, withFlattenedInputs } from './open-join-inputs.ts';
 const MAX_EXHAUSTIVE_INPUTS = 10;
 
 /** Avoiding the scan of a table is not worthwhile if it costs less than this share of the subquery. */
-const MIN_SCAN_COST_RATIO = 0.25;
+const MIN_SCAN_TO_SUBQUERY_RATIO = 0.25;
 
 export function reorderJoins(plan: LogicalPlan): LogicalPlan {
   if (!isReorderable(plan)) return mapChildren(plan, reorderJoins);
   const opened = withFlattenedInputs(plan);
   if (opened !== undefined) return reorderJoins(opened);
-  const group = new Group();
+  const group = new JoinGroup();
   group.take(plan);
   const joined = select(usesOnlyColumnar(plan) ? group.columnar() : group.ordered(), group.left);
   return group.hasMoreColumns ? keep(joined, plan.columns) : joined;
 }
 
 /** The best plan found for one set of inputs. */
-interface State {
+interface PartialJoinOrder {
   readonly cost: number;
   readonly make: () => LogicalPlan;
 }
 
-interface Step {
+interface JoinExtension {
   readonly all: bigint;
   readonly join: JoinStep;
   readonly isConnected: boolean;
   readonly cost: number;
 }
 
-class Group {
+class JoinGroup {
   readonly inputs: JoinInput[] = [];
   hasMoreColumns = false;
   /** The conditions that reference fewer than two inputs, and so belong to no join. */
   left: readonly Expression[] = [];
   readonly #expressions: Expression[] = [];
-  readonly #filters: Join[] = [];
+  readonly #filteringJoins: Join[] = [];
   #conditions: readonly JoinCondition[] = [];
   /** The row estimate for each set of inputs, which is independent of their order. */
-  readonly #rows = new Map<bigint, number>();
+  readonly #rowsByInputSet = new Map<bigint, number>();
   /** The per-row index lookup cost, by input and set of conditions. */
-  readonly #lookups = new Map<string, number>();
+  readonly #lookupCosts = new Map<string, number>();
 
   take(plan: Join): void {
-    this.#flatten(plan);
+    this.#flattenJoins(plan);
     const places = new Map<number, bigint>();
     const addColumns = (columns: LogicalPlan['columns'], place: number): void => {
       for (const { uid } of columns) places.set(uid, 1n << BigInt(place));
@@ -78,7 +78,7 @@ class Group {
       for (const expression of expressions) for (const uid of columnUids(expression)) needs |= places.get(uid) ?? 0n;
       return needs;
     };
-    for (const { type, right, conditions } of this.#filters) {
+    for (const { type, right, conditions } of this.#filteringJoins) {
       const input = reorderJoins(right);
       const keys = type === 'semi' ? this.#distinctOnJoinKeys(input, conditions) : undefined;
       if (keys !== undefined) {
@@ -113,7 +113,7 @@ class Group {
       );
       const distinct: LogicalPlan = { kind: 'distinct', child, columns: child.columns };
       const lookup = findLookup(join('inner', distinct, table, conditions));
-      if (lookup === undefined || readCost(table) < readCost(distinct) * MIN_SCAN_COST_RATIO) continue;
+      if (lookup === undefined || readCost(table) < readCost(distinct) * MIN_SCAN_TO_SUBQUERY_RATIO) continue;
       // Without an index into the subquery, the semi join reads all of it too.
       const isReadAnyway = !Number.isFinite(lookupCost(join('semi', table, subquery, conditions), 1));
       const reading = isReadAnyway ? estimateRows(subquery) * HASH_BUILD_COST : readCost(distinct);
@@ -122,17 +122,17 @@ class Group {
     return undefined;
   }
 
-  #flatten(plan: LogicalPlan): void {
+  #flattenJoins(plan: LogicalPlan): void {
     if (!isReorderable(plan)) {
       this.inputs.push({ plan: reorderJoins(plan), type: 'inner', conditions: [], needs: 0n });
       return;
     }
-    this.#flatten(plan.left);
+    this.#flattenJoins(plan.left);
     if (plan.type === 'inner') {
-      this.#flatten(plan.right);
+      this.#flattenJoins(plan.right);
       this.#expressions.push(...plan.conditions);
     } else {
-      this.#filters.push(plan);
+      this.#filteringJoins.push(plan);
     }
   }
 
@@ -141,40 +141,40 @@ class Group {
   }
 
   ordered(): LogicalPlan {
-    return this.inputs.length > MAX_EXHAUSTIVE_INPUTS ? this.#greedy() : this.#best();
+    return this.inputs.length > MAX_EXHAUSTIVE_INPUTS ? this.#greedyOrder() : this.#exhaustiveOrder();
   }
 
   /** Finds the cheapest order by dynamic programming over the sets of inputs. */
-  #best(): LogicalPlan {
-    const states = this.#starts();
+  #exhaustiveOrder(): LogicalPlan {
+    const states = this.#initialOrders();
     const whole = (1n << BigInt(this.inputs.length)) - 1n;
     for (let joined = 1n; joined < whole; joined++) {
       const state = states.get(joined);
       if (state === undefined) continue;
-      for (const { all, join: step, cost } of this.#steps(state.make(), joined)) {
+      for (const { all, join: step, cost } of this.#nextJoinSteps(state.make(), joined)) {
         const total = state.cost + cost;
         // The first order is always kept, so that there is a plan even if no cost is comparable.
         const known = states.get(all);
-        if (known === undefined || total < known.cost) states.set(all, stateOf(step, total));
+        if (known === undefined || total < known.cost) states.set(all, partialOrderOf(step, total));
       }
     }
-    return (states.get(whole) as State).make();
+    return (states.get(whole) as PartialJoinOrder).make();
   }
 
-  #greedy(): LogicalPlan {
-    const starts = [...this.#starts()].sort(([, one], [, other]) => one.cost - other.cost);
-    let [joined, { make }] = starts[0] as [bigint, State];
+  #greedyOrder(): LogicalPlan {
+    const starts = [...this.#initialOrders()].sort(([, one], [, other]) => one.cost - other.cost);
+    let [joined, { make }] = starts[0] as [bigint, PartialJoinOrder];
     let plan = make();
     for (let count = 1; count < this.inputs.length; count++) {
-      const next = this.#steps(plan, joined).reduce((best, step) => (step.cost < best.cost ? step : best));
+      const next = this.#nextJoinSteps(plan, joined).reduce((best, step) => (step.cost < best.cost ? step : best));
       plan = joinOf(next.join);
       joined = next.all;
     }
     return plan;
   }
 
-  #starts(): Map<bigint, State> {
-    const starts = new Map<bigint, State>();
+  #initialOrders(): Map<bigint, PartialJoinOrder> {
+    const starts = new Map<bigint, PartialJoinOrder>();
     this.inputs.forEach(({ plan, type }, i) => {
       if (type === 'inner') starts.set(1n << BigInt(i), { cost: readCost(plan), make: () => plan });
     });
@@ -182,8 +182,8 @@ class Group {
   }
 
   /** Returns the possible next joins. Cross joins are considered only if no input is connected by a condition. */
-  #steps(left: LogicalPlan, joined: bigint): readonly Step[] {
-    const steps: Step[] = [];
+  #nextJoinSteps(left: LogicalPlan, joined: bigint): readonly JoinExtension[] {
+    const steps: JoinExtension[] = [];
     for (let next = 0; next < this.inputs.length; next++) {
       const bit = 1n << BigInt(next);
       const { plan: right, type, conditions: own, needs } = this.inputs[next] as JoinInput;
@@ -195,8 +195,8 @@ class Group {
       const conditions = type === 'inner' ? between.map(({ expression }) => expression) : own;
       const step = { left, right, type, conditions };
       const key = `${next} ${between.map((condition) => this.#conditions.indexOf(condition)).join()}`;
-      const rows = memoized(this.#rows, all, () => estimateRows(joinOf(step)));
-      const perLookup = memoized(this.#lookups, key, () => lookupCost(joinOf(step), 1));
+      const rows = memoized(this.#rowsByInputSet, all, () => estimateRows(joinOf(step)));
+      const perLookup = memoized(this.#lookupCosts, key, () => lookupCost(joinOf(step), 1));
       const cost = stepCost(step, rows, perLookup);
       steps.push({ all, join: step, isConnected: conditions.length > 0, cost });
     }
@@ -205,7 +205,7 @@ class Group {
   }
 }
 
-function stateOf(step: JoinStep, cost: number): State {
+function partialOrderOf(step: JoinStep, cost: number): PartialJoinOrder {
   let plan: LogicalPlan | undefined;
   return {
     cost,

@@ -7,30 +7,30 @@ import { coveredBy, isVolatile, uidsOf } from '../../plan/expressions.ts';
 import type { Apply, Limit, LogicalPlan } from '../../plan/logical-plan.ts';
 import { sort } from '../../plan/plan-builders.ts';
 import { hasSideEffects, mapChildren } from '../../plan/plan-walk.ts';
-import { orderBelow } from '../ordered-plan.ts';
+import { orderBelowProjection } from '../ordered-plan.ts';
 
 export function delaySubqueries(plan: LogicalPlan): LogicalPlan {
   const rebuilt = mapChildren(plan, delaySubqueries);
-  return (rebuilt.kind === 'limit' ? limitedFirst(rebuilt) : undefined) ?? rebuilt;
+  return (rebuilt.kind === 'limit' ? limitBeforeSubqueries(rebuilt) : undefined) ?? rebuilt;
 }
 
-function isValue(plan: LogicalPlan): plan is Apply {
+function isValueSubquery(plan: LogicalPlan): plan is Apply {
   if (plan.kind !== 'apply' || plan.mode.kind === 'join') return false;
   return plan.mode.kind === 'in-place' ? !plan.mode.isSequential : !hasSideEffects(plan.right);
 }
 
-function limitedFirst(limit: Limit): LogicalPlan | undefined {
+function limitBeforeSubqueries(limit: Limit): LogicalPlan | undefined {
   const { child } = limit;
   const [projection, order] = child.kind === 'sort' ? [child.child, child.items] : [child, []];
-  if (projection.kind !== 'projection' || !isValue(projection.child)) return undefined;
+  if (projection.kind !== 'projection' || !isValueSubquery(projection.child)) return undefined;
   if (projection.expressions.some(isVolatile)) return undefined;
   let rows: LogicalPlan = projection.child;
-  while (isValue(rows)) rows = rows.left;
+  while (isValueSubquery(rows)) rows = rows.left;
   const known = uidsOf(rows.columns);
-  const items = orderBelow(projection, order);
+  const items = orderBelowProjection(projection, order);
   if (items === undefined || !items.every(({ expression }) => coveredBy(expression, known))) return undefined;
   const few: Limit = { ...limit, child: sort(rows, items), columns: rows.columns };
-  const over = (plan: LogicalPlan): LogicalPlan => (isValue(plan) ? { ...plan, left: over(plan.left) } : few);
+  const over = (plan: LogicalPlan): LogicalPlan => (isValueSubquery(plan) ? { ...plan, left: over(plan.left) } : few);
   // The rows are sorted again, because a subquery that becomes a join may not preserve their order.
   return sort({ ...projection, child: over(projection.child) }, order);
 }

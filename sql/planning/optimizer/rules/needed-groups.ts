@@ -5,36 +5,36 @@
 
 import type { Expression } from '../../../../engine/index.ts';
 import { columnOf, isVolatile } from '../../plan/expressions.ts';
-import type { AggregateCall, DataSource, LogicalPlan, NeededGroups } from '../../plan/logical-plan.ts';
+import type { AggregateCall, DataSource, LogicalPlan, LooseScanGroups } from '../../plan/logical-plan.ts';
 import { mapChildren } from '../../plan/plan-walk.ts';
 import { offsetOf } from '../access-path.ts';
 
-export function markNeededGroups(plan: LogicalPlan): LogicalPlan {
-  const rebuilt = mapChildren(plan, markNeededGroups);
+export function markLooseScanGroups(plan: LogicalPlan): LogicalPlan {
+  const rebuilt = mapChildren(plan, markLooseScanGroups);
   if (rebuilt.kind !== 'aggregation' && rebuilt.kind !== 'distinct') return rebuilt;
   const groups =
     rebuilt.kind === 'distinct'
-      ? neededGroups(rebuilt.child, rebuilt.columns.map(columnOf), [])
-      : neededGroups(rebuilt.child, rebuilt.groupBy, rebuilt.aggregates);
+      ? looseScanGroupsOf(rebuilt.child, rebuilt.columns.map(columnOf), [])
+      : looseScanGroupsOf(rebuilt.child, rebuilt.groupBy, rebuilt.aggregates);
   const mark = (node: LogicalPlan): LogicalPlan =>
     node.kind === 'data-source' ? { ...node, groups } : mapChildren(node, mark);
   return groups === undefined ? rebuilt : mapChildren(rebuilt, mark);
 }
 
-function neededGroups(
+function looseScanGroupsOf(
   input: LogicalPlan,
   groupBy: readonly Expression[],
   aggregates: readonly AggregateCall[],
-): NeededGroups | undefined {
+): LooseScanGroups | undefined {
   const grouped = [...groupBy];
   const extremes: { readonly name: string; readonly offset: number | undefined }[] = [];
   for (const { descriptor } of aggregates) {
     const { name, args, distinct, orderBy } = descriptor;
-    if (name === 'min' || name === 'max') extremes.push({ name, offset: tableOffset(input, args[0]) });
+    if (name === 'min' || name === 'max') extremes.push({ name, offset: tableColumnOffset(input, args[0]) });
     else if (distinct && orderBy.length === 0) grouped.push(...args);
     else return undefined;
   }
-  const offsets = grouped.flatMap((expression) => tableOffset(input, expression) ?? []);
+  const offsets = grouped.flatMap((expression) => tableColumnOffset(input, expression) ?? []);
   if (offsets.length < grouped.length || sourceBelow(input) === undefined) return undefined;
   const others = extremes.filter(({ offset }) => offset === undefined || !offsets.includes(offset));
   if (others.length === 0) return { offsets, extremes: undefined };
@@ -49,9 +49,9 @@ function sourceBelow(plan: LogicalPlan): DataSource | undefined {
 }
 
 /** Returns the offset of the table column that the expression is, if only projections lie in between. */
-function tableOffset(plan: LogicalPlan, expression: Expression | undefined): number | undefined {
+function tableColumnOffset(plan: LogicalPlan, expression: Expression | undefined): number | undefined {
   if (expression?.kind !== 'column') return undefined;
   if (plan.kind === 'data-source') return offsetOf(plan, expression.index);
   if (plan.kind !== 'projection' || plan.expressions.some(isVolatile)) return undefined;
-  return tableOffset(plan.child, plan.expressions[plan.columns.findIndex(({ uid }) => uid === expression.index)]);
+  return tableColumnOffset(plan.child, plan.expressions[plan.columns.findIndex(({ uid }) => uid === expression.index)]);
 }

@@ -6,16 +6,16 @@
  */
 
 import type { Expression } from '../../../../engine/index.ts';
-import { columnOf, isVolatile, substituteColumns, touches, uidsOf } from '../../plan/expressions.ts';
+import { columnOf, isVolatile, readsAnyColumn, substituteColumns, uidsOf } from '../../plan/expressions.ts';
 import type { Join, LogicalPlan, Projection } from '../../plan/logical-plan.ts';
 import { join, keep, project, select } from '../../plan/plan-builders.ts';
 import { hasSideEffects } from '../../plan/plan-walk.ts';
 import { estimateRows } from '../cardinality.ts';
 
 /** A smaller input is cheap to read as a whole. */
-const MIN_ROWS = 100;
+const MIN_INPUT_ROWS = 100;
 /** An input is opened if it has this many times the rows of the group. */
-const MIN_REDUCTION = 2;
+const MIN_ROW_REDUCTION_FACTOR = 2;
 
 /** Returns whether the plan is a join whose inputs may be reordered. */
 export function isReorderable(plan: LogicalPlan): plan is Join {
@@ -41,22 +41,24 @@ function containsJoin(plan: LogicalPlan): boolean {
 class JoinFlattener {
   /** The operators that go above the group, innermost first. */
   readonly moved: ((rows: LogicalPlan) => LogicalPlan)[] = [];
-  readonly #group: Join;
+  readonly #rootJoin: Join;
   /** For each moved projection, outermost first, the input columns behind its output columns. */
-  readonly #renames: ReadonlyMap<number, Expression>[] = [];
+  readonly #columnRenames: ReadonlyMap<number, Expression>[] = [];
 
   constructor(group: Join) {
-    this.#group = group;
+    this.#rootJoin = group;
   }
 
   /** `above` are the conditions of the joins above `plan` that stay in the group. */
   open(plan: LogicalPlan, above: readonly Expression[]): LogicalPlan {
-    if (isReorderable(plan)) return this.#openSides(plan, above);
-    return containsJoin(plan) && this.#isReduced(plan) && !hasSideEffects(plan) ? this.#openInput(plan, above) : plan;
+    if (isReorderable(plan)) return this.#flattenJoinSides(plan, above);
+    return containsJoin(plan) && this.#isReducedByJoin(plan) && !hasSideEffects(plan)
+      ? this.#flattenInput(plan, above)
+      : plan;
   }
 
-  #openInput(node: LogicalPlan, above: readonly Expression[]): LogicalPlan {
-    if (node.kind === 'projection') return this.#openProjection(node, above);
+  #flattenInput(node: LogicalPlan, above: readonly Expression[]): LogicalPlan {
+    if (node.kind === 'projection') return this.#flattenProjection(node, above);
     if (node.kind === 'selection') {
       if (node.isFixed === true || node.conditions.some(isVolatile)) return node;
       const child = this.open(node.child, above);
@@ -64,31 +66,35 @@ class JoinFlattener {
       this.moved.push((rows) => select(rows, node.conditions));
       return child;
     }
-    if (node.kind !== 'join' || node.conditions.some(isVolatile) || this.#reads(above, uidsOf(node.right.columns)))
+    if (
+      node.kind !== 'join' ||
+      node.conditions.some(isVolatile) ||
+      this.#readsAnyColumn(above, uidsOf(node.right.columns))
+    )
       return node;
     const left = this.open(node.left, above);
     this.moved.push((rows) => join('left', rows, node.right, node.conditions));
     return left;
   }
 
-  #isReduced(input: LogicalPlan): boolean {
+  #isReducedByJoin(input: LogicalPlan): boolean {
     const rows = estimateRows(input);
-    return rows > MIN_ROWS && rows >= MIN_REDUCTION * estimateRows(this.#group);
+    return rows > MIN_INPUT_ROWS && rows >= MIN_ROW_REDUCTION_FACTOR * estimateRows(this.#rootJoin);
   }
 
-  #openSides(plan: Join, above: readonly Expression[]): LogicalPlan {
+  #flattenJoinSides(plan: Join, above: readonly Expression[]): LogicalPlan {
     const conditions = [...above, ...plan.conditions];
     const left = this.open(plan.left, conditions);
     const right = plan.type === 'inner' ? this.open(plan.right, conditions) : plan.right;
     if (left === plan.left && right === plan.right) return plan;
-    return join(plan.type, left, right, plan.conditions.map(this.#renamed));
+    return join(plan.type, left, right, plan.conditions.map(this.#applyRenames));
   }
 
-  #openProjection(plan: Projection, above: readonly Expression[]): LogicalPlan {
+  #flattenProjection(plan: Projection, above: readonly Expression[]): LogicalPlan {
     const { columns, expressions } = plan;
     const computed = uidsOf(columns.filter((_, i) => expressions[i]?.kind !== 'column'));
-    if (expressions.some(isVolatile) || this.#reads(above, computed)) return plan;
-    this.#renames.push(new Map(columns.map(({ uid }, i) => [uid, expressions[i] as Expression])));
+    if (expressions.some(isVolatile) || this.#readsAnyColumn(above, computed)) return plan;
+    this.#columnRenames.push(new Map(columns.map(({ uid }, i) => [uid, expressions[i] as Expression])));
     const child = this.open(plan.child, above);
     const own = uidsOf(columns);
     this.moved.push((rows) => {
@@ -98,10 +104,10 @@ class JoinFlattener {
     return child;
   }
 
-  #reads(conditions: readonly Expression[], uids: ReadonlySet<number>): boolean {
-    return conditions.some((condition) => touches(this.#renamed(condition), uids));
+  #readsAnyColumn(conditions: readonly Expression[], uids: ReadonlySet<number>): boolean {
+    return conditions.some((condition) => readsAnyColumn(this.#applyRenames(condition), uids));
   }
 
-  readonly #renamed = (condition: Expression): Expression =>
-    this.#renames.reduce((renamed, byUid) => substituteColumns(renamed, byUid), condition);
+  readonly #applyRenames = (condition: Expression): Expression =>
+    this.#columnRenames.reduce((renamed, byUid) => substituteColumns(renamed, byUid), condition);
 }

@@ -10,13 +10,13 @@ import { verifyRewrite } from '../plan-verifier.ts';
 import { pruneColumns } from './column-pruning.ts';
 import { decorrelate } from './decorrelate.ts';
 import { aggregateEagerly } from './eager-aggregation.ts';
-import { evaluateEarly } from './early-evaluation.ts';
+import { evaluateBeforeJoins } from './early-evaluation.ts';
 import { inlineSharedCtes } from './inline-shared-ctes.ts';
 import { reorderJoins } from './join-reorder.ts';
 import { delaySubqueries } from './late-subqueries.ts';
-import { markNeededGroups } from './needed-groups.ts';
+import { markLooseScanGroups } from './needed-groups.ts';
 import { pushDownPredicates } from './predicate-pushdown.ts';
-import { lookUpSubqueries, lookUpTables } from './row-lookups.ts';
+import { moveSubqueriesToRowStore, moveTablesToRowStore } from './row-lookups.ts';
 import { filterSharedCtes } from './shared-cte-filters.ts';
 import { unnestSubqueries } from './unnest-subqueries.ts';
 
@@ -27,9 +27,9 @@ const RULES: Readonly<Record<OptimizerRule, (plan: LogicalPlan, context: Optimiz
   late_subqueries: delaySubqueries,
   inline_shared_ctes: inlineSharedCtes,
   unnest_scalar_subqueries: unnestSubqueries,
-  subquery_lookups: lookUpSubqueries,
-  table_lookups: lookUpTables,
-  early_evaluation: evaluateEarly,
+  subquery_lookups: moveSubqueriesToRowStore,
+  table_lookups: moveTablesToRowStore,
+  early_evaluation: evaluateBeforeJoins,
   inline_ctes: inlineCtes,
   decorrelate,
   predicate_pushdown: pushDownPredicates,
@@ -37,7 +37,7 @@ const RULES: Readonly<Record<OptimizerRule, (plan: LogicalPlan, context: Optimiz
   shared_cte_filters: filterSharedCtes,
   eager_aggregation: aggregateEagerly,
   column_pruning: pruneColumns,
-  loose_index_scan: markNeededGroups,
+  loose_index_scan: markLooseScanGroups,
 };
 
 const MAIN_RULES: readonly OptimizerRule[] = [

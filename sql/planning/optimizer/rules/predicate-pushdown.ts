@@ -11,9 +11,9 @@ import {
   connected,
   isNotNull,
   isVolatile,
+  readsAnyColumn,
   sameExpression,
   substituteColumns,
-  touches,
   uidsOf,
 } from '../../plan/expressions.ts';
 import type {
@@ -30,27 +30,27 @@ import { fixedSelect, join, select } from '../../plan/plan-builders.ts';
 import { hasSideEffects, mapChildren } from '../../plan/plan-walk.ts';
 import { usesOnlyColumnar } from '../access-path.ts';
 import { mayRejectAll } from './constant-conditions.ts';
-import { comparisonsOfEqual, contradictionOf } from './equal-values.ts';
-import { impliedBy, withoutDuplicateOrs } from './implied-conditions.ts';
-import { withoutRejectedNulls } from './outer-join-simplification.ts';
+import { contradictionOf, transitiveComparisons } from './equal-values.ts';
+import { conditionImpliedByOr, withoutDuplicateOrs } from './implied-conditions.ts';
+import { simplifyOuterJoins } from './outer-join-simplification.ts';
 import { keepsWholeGroups } from './whole-groups.ts';
 
 export function pushDownPredicates(plan: LogicalPlan): LogicalPlan {
-  return push(plan, []);
+  return pushConditions(plan, []);
 }
 
-function push(plan: LogicalPlan, conditions: readonly Expression[]): LogicalPlan {
+function pushConditions(plan: LogicalPlan, conditions: readonly Expression[]): LogicalPlan {
   const constant = conditions.filter((condition) => mayRejectAll(condition, plan));
-  if (constant.length === 0) return pushInto(plan, conditions);
+  if (constant.length === 0) return pushIntoNode(plan, conditions);
   const others = conditions.filter((condition) => !constant.includes(condition));
-  return fixedSelect(pushInto(plan, others), constant);
+  return fixedSelect(pushIntoNode(plan, others), constant);
 }
 
-function pushInto(plan: LogicalPlan, conditions: readonly Expression[]): LogicalPlan {
+function pushIntoNode(plan: LogicalPlan, conditions: readonly Expression[]): LogicalPlan {
   switch (plan.kind) {
     case 'selection':
-      if (plan.isFixed === true) return mapChildren(plan, (child) => push(child, conditions));
-      return push(plan.child, [...plan.conditions.flatMap(factorise), ...conditions]);
+      if (plan.isFixed === true) return mapChildren(plan, (child) => pushConditions(child, conditions));
+      return pushConditions(plan.child, [...plan.conditions.flatMap(factorCommonConjuncts), ...conditions]);
     case 'data-source': {
       const movable = conditions.filter((condition) => !isVolatile(condition));
       const fixed = conditions.filter(isVolatile);
@@ -70,11 +70,11 @@ function pushInto(plan: LogicalPlan, conditions: readonly Expression[]): Logical
     case 'window':
       return pushThroughWindow(plan, conditions);
     case 'sort':
-      return mapChildren(plan, (child) => push(child, conditions));
+      return mapChildren(plan, (child) => pushConditions(child, conditions));
     case 'distinct': {
-      const [movable, fixed] = split(conditions, keepsEqualRows(plan));
+      const [movable, fixed] = partitionItems(conditions, treatsEqualRowsAlike(plan));
       return select(
-        mapChildren(plan, (child) => push(child, movable)),
+        mapChildren(plan, (child) => pushConditions(child, movable)),
         fixed,
       );
     }
@@ -86,7 +86,7 @@ function pushInto(plan: LogicalPlan, conditions: readonly Expression[]): Logical
 }
 
 /** Factors out common conjuncts: (a AND b) OR (a AND c) becomes a, and b OR c. */
-export function factorise(condition: Expression): readonly Expression[] {
+export function factorCommonConjuncts(condition: Expression): readonly Expression[] {
   if (condition.kind !== 'call' || condition.name !== 'or') return conjuncts(condition);
   const branches = operandsOf('or', condition).map((branch) => conjuncts(branch));
   const [first = [], ...others] = branches;
@@ -113,26 +113,27 @@ function hasSameTypes(left: Expression, right: Expression): boolean {
   return left.args.every((arg, i) => hasSameTypes(arg, right.args[i] as Expression));
 }
 
-function split<T>(items: readonly T[], test: (item: T) => boolean): readonly [readonly T[], readonly T[]] {
+function partitionItems<T>(items: readonly T[], test: (item: T) => boolean): readonly [readonly T[], readonly T[]] {
   return [items.filter(test), items.filter((item) => !test(item))];
 }
 
 /** The maximum growth of a condition in one substitution. Pushing it below `a + a AS a` doubles its size. */
-const MAX_GAINED_NODES = 8192;
+const MAX_ADDED_EXPRESSION_NODES = 8192;
 
-function staysSmall(condition: Expression, byUid: ReadonlyMap<number, Expression>): boolean {
-  return nodeCount(substituteColumns(condition, byUid)) <= nodeCount(condition) + MAX_GAINED_NODES;
+function isSmallAfterSubstitution(condition: Expression, byUid: ReadonlyMap<number, Expression>): boolean {
+  return nodeCount(substituteColumns(condition, byUid)) <= nodeCount(condition) + MAX_ADDED_EXPRESSION_NODES;
 }
 
 function pushThroughProjection(plan: Projection, conditions: readonly Expression[]): LogicalPlan {
   const byUid = new Map(plan.columns.map((column, i) => [column.uid, plan.expressions[i] as Expression]));
   const staysHere = (value: Expression): boolean => (plan.isFixed === true ? value.kind === 'call' : isVolatile(value));
   const computed = uidsOf(plan.columns.filter((_, i) => staysHere(plan.expressions[i] as Expression)));
-  const [movable, fixed] = split(
+  const [movable, fixed] = partitionItems(
     conditions,
-    (condition) => !isVolatile(condition) && !touches(condition, computed) && staysSmall(condition, byUid),
+    (condition) =>
+      !isVolatile(condition) && !readsAnyColumn(condition, computed) && isSmallAfterSubstitution(condition, byUid),
   );
-  const child = push(
+  const child = pushConditions(
     plan.child,
     movable.map((condition) => substituteColumns(condition, byUid)),
   );
@@ -144,40 +145,40 @@ function pushThroughProjection(plan: Projection, conditions: readonly Expression
 function pushIntoJoin(plan: Join, conditions: readonly Expression[]): LogicalPlan {
   switch (plan.type) {
     case 'inner':
-      return pushIntoInner(plan, conditions);
+      return pushIntoInnerJoin(plan, conditions);
     case 'left': {
       const right = uidsOf(plan.right.columns);
       if (conditions.some((condition) => rejectsNull(condition, right))) {
-        return pushIntoInner({ ...plan, type: 'inner' }, conditions);
+        return pushIntoInnerJoin({ ...plan, type: 'inner' }, conditions);
       }
-      return pushIntoLeft(plan, conditions);
+      return pushIntoLeftJoin(plan, conditions);
     }
     default:
-      return pushIntoSemi(plan, conditions);
+      return pushIntoSemiJoin(plan, conditions);
   }
 }
 
-function pushIntoInner(plan: Join, conditions: readonly Expression[]): LogicalPlan {
+function pushIntoInnerJoin(plan: Join, conditions: readonly Expression[]): LogicalPlan {
   const left = uidsOf(plan.left.columns);
   const right = uidsOf(plan.right.columns);
   const toLeft: Expression[] = [];
   const toRight: Expression[] = [];
   const between: Expression[] = [];
   const above: Expression[] = [];
-  for (const condition of [...plan.conditions.flatMap(factorise), ...conditions]) {
-    const usesLeft = touches(condition, left);
-    const usesRight = touches(condition, right);
+  for (const condition of [...plan.conditions.flatMap(factorCommonConjuncts), ...conditions]) {
+    const usesLeft = readsAnyColumn(condition, left);
+    const usesRight = readsAnyColumn(condition, right);
     if (isVolatile(condition)) above.push(condition);
     else if (usesLeft && usesRight) {
       between.push(condition);
-      toLeft.push(...implied(condition, left, right));
-      toRight.push(...implied(condition, right, left));
+      toLeft.push(...impliedConditionsForSide(condition, left, right));
+      toRight.push(...impliedConditionsForSide(condition, right, left));
     } else if (usesRight) toRight.push(condition);
     else toLeft.push(condition);
   }
   const side = (input: LogicalPlan, own: readonly Expression[]): LogicalPlan =>
-    push(
-      withoutRejectedNulls(input, between),
+    pushConditions(
+      simplifyOuterJoins(input, between),
       own.flatMap((condition) => withoutNullKeys(condition, between)),
     );
   const ofLeft = [...toLeft, ...transitiveConditions(toRight, between, plan.left, toLeft)];
@@ -205,24 +206,28 @@ function withoutNullKeys(condition: Expression, between: readonly Expression[]):
   return kept.length === 0 ? [condition, ...keys.map(isNotNull)] : [connected('or', kept)];
 }
 
-function implied(condition: Expression, own: ReadonlySet<number>, others: ReadonlySet<number>): readonly Expression[] {
-  const found = impliedBy(condition, own, others);
+function impliedConditionsForSide(
+  condition: Expression,
+  own: ReadonlySet<number>,
+  others: ReadonlySet<number>,
+): readonly Expression[] {
+  const found = conditionImpliedByOr(condition, own, others);
   return found === undefined ? [] : [found];
 }
 
-function pushIntoLeft(plan: Join, conditions: readonly Expression[]): LogicalPlan {
+function pushIntoLeftJoin(plan: Join, conditions: readonly Expression[]): LogicalPlan {
   const left = uidsOf(plan.left.columns);
   const right = uidsOf(plan.right.columns);
-  const [toLeft, above] = split(
+  const [toLeft, above] = partitionItems(
     conditions,
-    (condition) => !isVolatile(condition) && !touches(condition, right) && touches(condition, left),
+    (condition) => !isVolatile(condition) && !readsAnyColumn(condition, right) && readsAnyColumn(condition, left),
   );
-  const [toRight, on] = split(
+  const [toRight, on] = partitionItems(
     plan.conditions.flatMap((condition) => conjuncts(condition)),
-    (condition) => !isVolatile(condition) && !touches(condition, left),
+    (condition) => !isVolatile(condition) && !readsAnyColumn(condition, left),
   );
   const ofRight = [...toRight, ...transitiveConditions(toLeft, on, plan.right, toRight)];
-  return select(join('left', push(plan.left, toLeft), push(plan.right, ofRight), on), above);
+  return select(join('left', pushConditions(plan.left, toLeft), pushConditions(plan.right, ofRight), on), above);
 }
 
 /**
@@ -240,41 +245,41 @@ function transitiveConditions(
   const carried = between.flatMap((condition) => {
     const [one, other] = condition.kind === 'call' && condition.name === '=' ? condition.args : [];
     if (one?.kind !== 'column' || other?.kind !== 'column' || own.has(one.index) === own.has(other.index)) return [];
-    return own.has(one.index) ? comparisonsOfEqual(filters, other, one) : comparisonsOfEqual(filters, one, other);
+    return own.has(one.index) ? transitiveComparisons(filters, other, one) : transitiveComparisons(filters, one, other);
   });
   if (carried.length === 0 || !usesOnlyColumnar(target) || hasSideEffects(target)) return [];
   return carried.filter((condition) => !known.some((other) => sameExpression(other, condition)));
 }
 
-function pushIntoSemi(plan: Join, conditions: readonly Expression[]): LogicalPlan {
+function pushIntoSemiJoin(plan: Join, conditions: readonly Expression[]): LogicalPlan {
   const left = uidsOf(plan.left.columns);
   const right = uidsOf(plan.right.columns);
   const [first, ...rest] = plan.conditions;
   const isNullAware = plan.type === 'null-aware-anti';
   const candidates = isNullAware ? rest : plan.conditions;
-  const [toRight, others] = split(
+  const [toRight, others] = partitionItems(
     candidates,
-    (condition) => touches(condition, right) && !touches(condition, left) && !isVolatile(condition),
+    (condition) => readsAnyColumn(condition, right) && !readsAnyColumn(condition, left) && !isVolatile(condition),
   );
-  const [toLeft, on] = split(
+  const [toLeft, on] = partitionItems(
     others,
-    (condition) => plan.type === 'semi' && !touches(condition, right) && !isVolatile(condition),
+    (condition) => plan.type === 'semi' && !readsAnyColumn(condition, right) && !isVolatile(condition),
   );
   const kept = isNullAware && first !== undefined ? [first, ...on] : on;
   const required = plan.type === 'semi' ? on : [];
-  const outer = withoutRejectedNulls(plan.left, required);
+  const outer = simplifyOuterJoins(plan.left, required);
   const narrowed = conditions.flatMap((condition) => withoutNullKeys(condition, required));
-  return join(plan.type, push(outer, [...narrowed, ...toLeft]), push(plan.right, toRight), kept);
+  return join(plan.type, pushConditions(outer, [...narrowed, ...toLeft]), pushConditions(plan.right, toRight), kept);
 }
 
 function pushIntoApply(plan: Apply, conditions: readonly Expression[]): LogicalPlan {
   const left = uidsOf(plan.left.columns);
   const own = new Set(plan.columns.slice(plan.left.columns.length).map((column) => column.uid));
-  const [toLeft, above] = split(
+  const [toLeft, above] = partitionItems(
     conditions,
-    (condition) => !isVolatile(condition) && !touches(condition, own) && touches(condition, left),
+    (condition) => !isVolatile(condition) && !readsAnyColumn(condition, own) && readsAnyColumn(condition, left),
   );
-  const pushed = mapChildren(plan, (child) => push(child, child === plan.left ? toLeft : []));
+  const pushed = mapChildren(plan, (child) => pushConditions(child, child === plan.left ? toLeft : []));
   return select(pushed, above);
 }
 
@@ -290,11 +295,11 @@ function pushThroughAggregation(plan: Aggregation, conditions: readonly Expressi
   const all = uidsOf(plan.columns);
   const isWhole = keepsWholeGroups(plan.columns.filter(({ uid }) => groups.has(uid)).map(columnOf), all);
   const isMovable = (condition: Expression): boolean =>
-    touches(condition, groups) && isWhole(condition) && staysSmall(condition, byUid);
-  const [movable, fixed] = split(conditions, isMovable);
+    readsAnyColumn(condition, groups) && isWhole(condition) && isSmallAfterSubstitution(condition, byUid);
+  const [movable, fixed] = partitionItems(conditions, isMovable);
   const aggregates = new Set([...all].filter((uid) => !groups.has(uid)));
-  const ofGroups = fixed.flatMap((condition) => implied(condition, groups, aggregates));
-  const child = push(
+  const ofGroups = fixed.flatMap((condition) => impliedConditionsForSide(condition, groups, aggregates));
+  const child = pushConditions(
     plan.child,
     [...movable, ...ofGroups.filter(isMovable)].map((condition) => substituteColumns(condition, byUid)),
   );
@@ -303,24 +308,24 @@ function pushThroughAggregation(plan: Aggregation, conditions: readonly Expressi
 
 /** Pushes down conditions on the PARTITION BY expressions, because they keep or drop whole partitions. */
 function pushThroughWindow(plan: WindowPlan, conditions: readonly Expression[]): LogicalPlan {
-  const [movable, fixed] = split(conditions, keepsWholeGroups(plan.partitionBy, uidsOf(plan.columns)));
-  return select({ ...plan, child: push(plan.child, movable) }, fixed);
+  const [movable, fixed] = partitionItems(conditions, keepsWholeGroups(plan.partitionBy, uidsOf(plan.columns)));
+  return select({ ...plan, child: pushConditions(plan.child, movable) }, fixed);
 }
 
 /** Returns the test for an operator that compares whole rows. */
-function keepsEqualRows({ columns }: LogicalPlan): (condition: Expression) => boolean {
+function treatsEqualRowsAlike({ columns }: LogicalPlan): (condition: Expression) => boolean {
   return keepsWholeGroups(columns.map(columnOf), uidsOf(columns));
 }
 
 function pushIntoBranches(plan: SetOperation, conditions: readonly Expression[]): LogicalPlan {
   const comparesRows = plan.operator !== 'union' || !plan.all;
-  const [movable, fixed] = split(
+  const [movable, fixed] = partitionItems(
     conditions,
-    comparesRows ? keepsEqualRows(plan) : (condition) => !isVolatile(condition),
+    comparesRows ? treatsEqualRowsAlike(plan) : (condition) => !isVolatile(condition),
   );
   const children = plan.children.map((child) => {
     const byUid = new Map(plan.columns.map((column, i) => [column.uid, columnOf(child.columns[i] ?? column)]));
-    return push(
+    return pushConditions(
       child,
       movable.map((condition) => substituteColumns(condition, byUid)),
     );

@@ -13,29 +13,29 @@ import { COLUMNAR_SCAN_START_COST, remoteReadCost } from '../cost-units.ts';
 import { equiKeys } from '../equi-keys.ts';
 import type { OptimizerContext } from '../optimizer-context.ts';
 import { findLookup } from '../physical-index-join.ts';
-import { costPerRun, onRowStore, remoteCostPerRun } from '../subquery-cost.ts';
+import { costPerExecution, remoteCostPerExecution, withRowStoreScans } from '../subquery-cost.ts';
 import { reorderJoins } from './join-reorder.ts';
 
 /** Lookups must be this many times cheaper, because their cost grows with an error of the estimate and a scan's does not. */
-const MIN_SAVING = 3;
+const MIN_COST_SAVING_FACTOR = 3;
 /** A join with the row store runs on one thread of one node, so its other side may have at most this many rows. */
 const MAX_JOINED_ROWS = 10_000;
 
 /** Moves the subqueries that run for each outer row. It comes before join reordering, which depends on the engine. */
-export function lookUpSubqueries(plan: LogicalPlan, context: OptimizerContext): LogicalPlan {
+export function moveSubqueriesToRowStore(plan: LogicalPlan, context: OptimizerContext): LogicalPlan {
   if (!context.mixesEngines) return plan;
   let chosen = plan;
   if (plan.kind === 'apply' && isCorrelated(plan) && usesAnyColumnar(plan.right)) {
-    const scanCost = costPerRun({ ...plan, right: reorderJoins(plan.right) });
-    if (remoteCostPerRun(plan) < scanCost) chosen = { ...plan, right: onRowStore(plan.right) };
+    const scanCost = costPerExecution({ ...plan, right: reorderJoins(plan.right) });
+    if (remoteCostPerExecution(plan) < scanCost) chosen = { ...plan, right: withRowStoreScans(plan.right) };
   }
-  return mapChildren(chosen, (child) => lookUpSubqueries(child, context));
+  return mapChildren(chosen, (child) => moveSubqueriesToRowStore(child, context));
 }
 
 /** Moves the tables that their own conditions or a join narrow to a few rows. It comes after join reordering. */
-export function lookUpTables(plan: LogicalPlan, context: OptimizerContext): LogicalPlan {
+export function moveTablesToRowStore(plan: LogicalPlan, context: OptimizerContext): LogicalPlan {
   if (!context.mixesEngines) return plan;
-  const visit = (child: LogicalPlan): LogicalPlan => lookUpTables(child, context);
+  const visit = (child: LogicalPlan): LogicalPlan => moveTablesToRowStore(child, context);
   if (plan.kind === 'data-source') {
     const source = { ...plan, isColumnar: false };
     return isCheaperThanScan(plan, remoteReadCost(readCost(source), 1)) ? source : plan;
@@ -43,7 +43,7 @@ export function lookUpTables(plan: LogicalPlan, context: OptimizerContext): Logi
   if (plan.kind !== 'join') return mapChildren(plan, visit);
   for (const { left, right } of bothJoinOrders({ ...plan, straight: plan.straight && plan.isReordered !== true })) {
     const asking = estimateRows(left);
-    const joined = join(plan.type, left, onRowStore(right), plan.conditions, plan.type === 'inner');
+    const joined = join(plan.type, left, withRowStoreScans(right), plan.conditions, plan.type === 'inner');
     const lookup = asking <= MAX_JOINED_ROWS && equiKeys(joined).left.length > 0 ? findLookup(joined) : undefined;
     if (lookup === undefined) continue;
     // Unique keys are fetched in batches, whereas each range is a request of its own.
@@ -56,5 +56,5 @@ export function lookUpTables(plan: LogicalPlan, context: OptimizerContext): Logi
 }
 
 function isCheaperThanScan(source: DataSource, cost: number): boolean {
-  return usesColumnar(source) && cost * MIN_SAVING < COLUMNAR_SCAN_START_COST + readCost(source);
+  return usesColumnar(source) && cost * MIN_COST_SAVING_FACTOR < COLUMNAR_SCAN_START_COST + readCost(source);
 }

@@ -16,7 +16,7 @@ interface FilteredReference {
 /** Sets `neededRows` of each definition whose references are all in `plan` and all have a filter directly above them. */
 export function filterSharedCtes(plan: LogicalPlan): LogicalPlan {
   const found = new Map<CteDefinition, FilteredReference[]>();
-  collect(plan, [], found);
+  collectFilteredReferences(plan, [], found);
   for (const [definition, references] of found) {
     const { plan: query, isKept } = definition;
     // A subquery that the statement uses in several places repeats its reference.
@@ -28,14 +28,15 @@ export function filterSharedCtes(plan: LogicalPlan): LogicalPlan {
   return plan;
 }
 
-function collect(
+function collectFilteredReferences(
   plan: LogicalPlan,
   conditions: readonly Expression[],
   into: Map<CteDefinition, FilteredReference[]>,
 ): void {
   if (plan.kind === 'cte-reference')
     into.set(plan.definition, [...(into.get(plan.definition) ?? []), { reference: plan, conditions }]);
-  for (const child of childrenOf(plan)) collect(child, plan.kind === 'selection' ? plan.conditions : [], into);
+  for (const child of childrenOf(plan))
+    collectFilteredReferences(child, plan.kind === 'selection' ? plan.conditions : [], into);
 }
 
 /** Returns the conditions of a reference in terms of the columns of the query, or undefined if it has none. */

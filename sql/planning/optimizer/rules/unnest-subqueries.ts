@@ -4,7 +4,7 @@
  */
 
 import type { Expression } from '../../../../engine/index.ts';
-import { columnOf, isVolatile, touches, uidsOf } from '../../plan/expressions.ts';
+import { columnOf, isVolatile, readsAnyColumn, uidsOf } from '../../plan/expressions.ts';
 import { type Apply, childrenOf, type LogicalPlan, type Projection, type SortItem } from '../../plan/logical-plan.ts';
 import { fixedSelect, join, nullableColumns, project, select, sort } from '../../plan/plan-builders.ts';
 import {
@@ -22,32 +22,32 @@ import { usesColumnar } from '../access-path.ts';
 import { estimateRows } from '../cardinality.ts';
 import { HASH_PROBE_COST } from '../cost-units.ts';
 import { isSorted } from '../decorrelation/flattener.ts';
-import { type ResultUse, subqueryJoins, type Unnested } from '../decorrelation/subquery-joins.ts';
+import { type ResultUse, subqueryJoins, type UnnestedSubquery } from '../decorrelation/subquery-joins.ts';
 import { mayUseVectorIndex } from '../nearest-search.ts';
 import type { OptimizerContext } from '../optimizer-context.ts';
-import { choosePath, isNarrowed } from '../path-choice.ts';
+import { choosePath, isRestrictedPath } from '../path-choice.ts';
 import { findLookup } from '../physical-index-join.ts';
-import { addedJoinCost, costPerRun, earlyStop, remoteCostPerRun } from '../subquery-cost.ts';
+import { addedJoinCost, costPerExecution, limitEarlyStopEstimate, remoteCostPerExecution } from '../subquery-cost.ts';
 import { pruneColumns } from './column-pruning.ts';
-import { findUse } from './decorrelate.ts';
+import { findMarkColumnUse } from './decorrelate.ts';
 import { reorderJoins } from './join-reorder.ts';
 import { pushDownPredicates } from './predicate-pushdown.ts';
 
 /** Joins could not save the time that it takes to plan them if all runs together cost less than this. */
-const MIN_REPEATED_COST = 500;
+const MIN_COST_TO_UNNEST = 500;
 /** The same for a LIMIT over index lookups, whose join cannot batch those lookups and has to sort. */
-const MIN_TOP_N_COST = 10_000;
+const MIN_TOP_N_UNNEST_COST = 10_000;
 /** A nested subquery is planned for both forms of the one around it, so the attempts are limited. */
 const MAX_ATTEMPTS = 64;
 /** An estimate of very few outer rows is often too low, and each further row would cost a scan of a replica. */
-const MIN_ASSUMED_SCANS = 20;
+const MIN_ASSUMED_SUBQUERY_RUNS = 20;
 
 /** Returns the share of a plan's rows that is read before a LIMIT above it is reached. */
-type ReadShare = () => number;
-const ALL_ROWS: ReadShare = () => 1;
+type FractionOfRowsRead = () => number;
+const ALL_ROWS: FractionOfRowsRead = () => 1;
 
 export function unnestSubqueries(plan: LogicalPlan, context: OptimizerContext): LogicalPlan {
-  if (!hasCandidate(plan)) return plan;
+  if (!hasUnnestCandidate(plan)) return plan;
   // Pruning removes the subqueries that nothing reads, which it could not do with their joins.
   const pruned = pruneColumns(plan);
   const unnester = new Unnester(pruned, context);
@@ -55,8 +55,8 @@ export function unnestSubqueries(plan: LogicalPlan, context: OptimizerContext): 
   return unnester.hasChanged ? pushDownPredicates(unnested) : plan;
 }
 
-function hasCandidate(plan: LogicalPlan): boolean {
-  return plan.kind === 'apply' || childrenOf(plan).some(hasCandidate);
+function hasUnnestCandidate(plan: LogicalPlan): boolean {
+  return plan.kind === 'apply' || childrenOf(plan).some(hasUnnestCandidate);
 }
 
 class Unnester {
@@ -71,31 +71,31 @@ class Unnester {
     this.#context = context;
   }
 
-  visit(plan: LogicalPlan, share: ReadShare): LogicalPlan {
+  visit(plan: LogicalPlan, share: FractionOfRowsRead): LogicalPlan {
     if (plan.kind === 'apply') return this.#visitApply(plan, [], share);
     if (plan.kind === 'selection' && plan.child.kind === 'apply' && plan.isFixed !== true)
       return this.#visitApply(plan.child, plan.conditions, share);
-    const below = plan.kind === 'limit' ? () => earlyStop(plan)?.share ?? 1 : share;
+    const below = plan.kind === 'limit' ? () => limitEarlyStopEstimate(plan)?.share ?? 1 : share;
     return mapChildren(plan, (child) => this.visit(child, below));
   }
 
   /** `filters` are the conditions directly above the subquery. */
-  #visitApply(original: Apply, filters: readonly Expression[], share: ReadShare): LogicalPlan {
+  #visitApply(original: Apply, filters: readonly Expression[], share: FractionOfRowsRead): LogicalPlan {
     const plan = withLeft(original, this.visit(original.left, share));
     const joined =
-      this.#attempts < MAX_ATTEMPTS && mayBecomeJoin(plan) ? this.#cheaperJoins(plan, filters, share) : undefined;
+      this.#attempts < MAX_ATTEMPTS && mayBecomeJoin(plan) ? this.#unnestIfCheaper(plan, filters, share) : undefined;
     if (joined === undefined) return select({ ...plan, right: this.visit(plan.right, ALL_ROWS) }, filters);
     this.hasChanged = true;
     return sort(joined, requiredOrder(plan) ?? []);
   }
 
-  #cheaperJoins(plan: Apply, filters: readonly Expression[], share: ReadShare): LogicalPlan | undefined {
+  #unnestIfCheaper(plan: Apply, filters: readonly Expression[], share: FractionOfRowsRead): LogicalPlan | undefined {
     const asking = Math.max(1, estimateRows(plan.left) * share());
-    const repeatedCost = this.#repeatedCost(plan, asking);
-    if (repeatedCost < MIN_REPEATED_COST || (repeatedCost < MIN_TOP_N_COST && isIndexedLimit(plan.right)))
+    const repeatedCost = this.#perRowExecutionCost(plan, asking);
+    if (repeatedCost < MIN_COST_TO_UNNEST || (repeatedCost < MIN_TOP_N_UNNEST_COST && isIndexedLimit(plan.right)))
       return undefined;
     this.#attempts++;
-    const unnested = subqueryJoins(plan, this.#useOf(plan, filters), this.#context);
+    const unnested = subqueryJoins(plan, this.#resultUseOf(plan, filters), this.#context);
     if (unnested === undefined) return undefined;
     // A statement locks what it reads, so it does not give up lookups for a scan.
     const needsLookups = this.#context.locksRows && readsByIndex(plan.right);
@@ -112,34 +112,34 @@ class Unnester {
     const result = uidsOf(plan.columns.slice(-1));
     return select(
       withResults(plan, rows, unnested),
-      filters.filter((condition) => !isFiltered || !touches(condition, result)),
+      filters.filter((condition) => !isFiltered || !readsAnyColumn(condition, result)),
     );
   }
 
   /** Returns the cost of keeping the Apply. */
-  #repeatedCost(plan: Apply, asking: number): number {
+  #perRowExecutionCost(plan: Apply, asking: number): number {
     const isColumnar = sourcesOf(plan.right).some(usesColumnar);
-    const cost = costPerRun({ ...plan, right: reorderJoins(plan.right) });
+    const cost = costPerExecution({ ...plan, right: reorderJoins(plan.right) });
     if (!isCorrelated(plan)) {
       // The row engine hashes an uncorrelated IN, but its operator would interrupt a columnar pipeline.
       return isColumnar ? 2 * cost + (asking + estimateRows(plan.right)) * HASH_PROBE_COST : 0;
     }
     if (!isColumnar) return asking * cost;
-    const scans = Math.max(asking, MIN_ASSUMED_SCANS) * cost;
-    return this.#context.mixesEngines ? Math.min(scans, asking * remoteCostPerRun(plan)) : scans;
+    const scans = Math.max(asking, MIN_ASSUMED_SUBQUERY_RUNS) * cost;
+    return this.#context.mixesEngines ? Math.min(scans, asking * remoteCostPerExecution(plan)) : scans;
   }
 
-  #useOf({ columns }: Apply, filters: readonly Expression[]): ResultUse {
+  #resultUseOf({ columns }: Apply, filters: readonly Expression[]): ResultUse {
     const mark = columns.at(-1)?.uid ?? -1;
-    const use = findUse(filters, mark);
+    const use = findMarkColumnUse(filters, mark);
     if (use !== undefined) return use.negated ? 'rejected' : 'required';
-    this.#conditionUids ??= readOnlyAsConditions(this.#root);
+    this.#conditionUids ??= columnsUsedOnlyAsConditions(this.#root);
     return this.#conditionUids.has(mark) ? 'condition' : 'value';
   }
 }
 
 function readsByIndex(plan: LogicalPlan): boolean {
-  return sourcesOf(plan).every((source) => isNarrowed(choosePath(source)));
+  return sourcesOf(plan).every((source) => isRestrictedPath(choosePath(source)));
 }
 
 function isIndexedLimit(plan: LogicalPlan): boolean {
@@ -171,7 +171,11 @@ function requiredOrder(plan: Apply): readonly SortItem[] | undefined {
 }
 
 /** Returns the joined rows with the columns of the Apply. What may fail stays above the joins. */
-function withResults({ left, columns }: Apply, joined: LogicalPlan, { filters, results }: Unnested): Projection {
+function withResults(
+  { left, columns }: Apply,
+  joined: LogicalPlan,
+  { filters, results }: UnnestedSubquery,
+): Projection {
   const rows = filters.every(isSafeToSpeculate) ? select(joined, filters) : fixedSelect(joined, filters);
   const output = [...left.columns, ...nullableColumns(columns.slice(left.columns.length))];
   return {
@@ -181,7 +185,7 @@ function withResults({ left, columns }: Apply, joined: LogicalPlan, { filters, r
 }
 
 /** Returns the columns for which every reader treats NULL like FALSE. */
-function readOnlyAsConditions(plan: LogicalPlan): ReadonlySet<number> {
+function columnsUsedOnlyAsConditions(plan: LogicalPlan): ReadonlySet<number> {
   const [tested, read] = [new Set<number>(), uidsOf(plan.columns)];
   const visit = (expression: Expression, isTested: boolean): void => {
     if (expression.kind === 'column') (isTested ? tested : read).add(expression.index);

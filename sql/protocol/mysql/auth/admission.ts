@@ -30,7 +30,7 @@ export function checkTransport({ requiresSecureTransport }: AccountSource, isSec
 }
 
 /** Throws SqlError 1045, 1862, 3118 and 3955. */
-export function admit(account: AccountCredentials | undefined, attempt: LoginAttempt): void {
+export function checkLoginAllowed(account: AccountCredentials | undefined, attempt: LoginAttempt): void {
   const denied = (): Error => sqlErrors.accessDenied(attempt.user, attempt.host, attempt.usedPassword);
   account?.tried?.(attempt.accepted);
   if (account === undefined || !attempt.accepted) throw denied();

@@ -49,23 +49,23 @@ export interface AuthenticationVerdict {
   readonly usedPassword: boolean;
 }
 
-const MORE_DATA = 0x01;
+const AUTH_MORE_DATA = 0x01;
 const FAST_AUTH_SUCCESS = 0x03;
 const PERFORM_FULL_AUTH = 0x04;
 const REQUEST_PUBLIC_KEY = 0x02;
-const KEY_REQUEST_OF_SHA256 = 0x01;
-const SWITCH_REQUEST = 0xfe;
+const SHA256_REQUEST_PUBLIC_KEY = 0x01;
+const AUTH_SWITCH_REQUEST = 0xfe;
 
-const generateKeys = promisify(generateKeyPair);
+const generateKeyPairAsync = promisify(generateKeyPair);
 
 /** Generates the RSA 2048 key, as PEM, with which clients encrypt passwords without TLS. */
-export async function makePasswordKey(): Promise<string> {
-  const { privateKey } = await generateKeys('rsa', { modulusLength: 2048 });
+export async function generateRsaPrivateKey(): Promise<string> {
+  const { privateKey } = await generateKeyPairAsync('rsa', { modulusLength: 2048 });
   return privateKey.export({ type: 'pkcs8', format: 'pem' }).toString();
 }
 
 /** A MariaDB replica names its own plugin, but sends no password until the server has asked for that plugin. */
-function awaitsSwitch(
+function expectsAuthSwitch(
   account: AccountCredentials | undefined,
   { clientPlugin, response }: AuthenticationExchange,
 ): boolean {
@@ -82,16 +82,16 @@ export function storedPasswords(account: AccountCredentials): readonly Uint8Arra
 
 export class Authenticator {
   /** By account and authentication string. */
-  readonly #digests = new LruCache<string, Buffer>(MAX_CACHED_DIGESTS);
-  readonly #makeKey: () => Promise<string>;
+  readonly #passwordDigestCache = new LruCache<string, Buffer>(MAX_CACHED_DIGESTS);
+  readonly #makePrivateKey: () => Promise<string>;
   #privateKey: Promise<KeyObject> | undefined;
 
   /**
    * If `tlsKeyPem` is an RSA key, it is also used for password encryption. Otherwise `passwordKey` is called on first
    * use.
    */
-  constructor(tlsKeyPem: string | undefined, passwordKey: () => Promise<string> = makePasswordKey) {
-    this.#makeKey = passwordKey;
+  constructor(tlsKeyPem: string | undefined, passwordKey: () => Promise<string> = generateRsaPrivateKey) {
+    this.#makePrivateKey = passwordKey;
     const tlsKey = tlsKeyPem === undefined ? undefined : createPrivateKey(tlsKeyPem);
     if (tlsKey?.asymmetricKeyType === 'rsa') this.#privateKey = Promise.resolve(tlsKey);
   }
@@ -105,10 +105,10 @@ export class Authenticator {
     let { nonce, response } = exchange;
     if (exchange.clientPlugin === undefined && plugin !== 'mysql_native_password') {
       if (response.length > 0) throw sqlErrors.notSupportedAuthMode();
-    } else if ((exchange.clientPlugin ?? plugin) !== plugin || awaitsSwitch(account, exchange)) {
+    } else if ((exchange.clientPlugin ?? plugin) !== plugin || expectsAuthSwitch(account, exchange)) {
       nonce = exchange.newNonce();
       exchange.send(
-        Buffer.concat([Buffer.from([SWITCH_REQUEST]), Buffer.from(`${plugin}\0`), nonce, Buffer.from([0])]),
+        Buffer.concat([Buffer.from([AUTH_SWITCH_REQUEST]), Buffer.from(`${plugin}\0`), nonce, Buffer.from([0])]),
       );
       response = await exchange.receive();
     }
@@ -120,7 +120,7 @@ export class Authenticator {
       return { accepted: passwords.some((stored) => checkNativePassword(stored, nonce, response)), usedPassword: true };
     }
     if (plugin === 'sha256_password') {
-      const password = await this.#readPassword(exchange, nonce, response, KEY_REQUEST_OF_SHA256);
+      const password = await this.#readPassword(exchange, nonce, response, SHA256_REQUEST_PUBLIC_KEY);
       const accepted = password !== undefined && passwords.some((stored) => checkSha256Password(stored, password));
       return { accepted, usedPassword: true };
     }
@@ -136,16 +136,16 @@ export class Authenticator {
     const passwords = account === undefined ? [] : storedPasswords(account);
     const keyOf = (stored: Uint8Array): string =>
       `${account?.user}@${account?.hostPattern}\0${Buffer.from(stored).toString('latin1')}`;
-    const known = passwords.map((stored) => this.#digests.get(keyOf(stored)));
+    const known = passwords.map((stored) => this.#passwordDigestCache.get(keyOf(stored)));
     if (known.some((twice) => twice !== undefined && checkFastResponse(twice, nonce, response))) {
-      exchange.send(Buffer.from([MORE_DATA, FAST_AUTH_SUCCESS]));
+      exchange.send(Buffer.from([AUTH_MORE_DATA, FAST_AUTH_SUCCESS]));
       return true;
     }
-    exchange.send(Buffer.from([MORE_DATA, PERFORM_FULL_AUTH]));
+    exchange.send(Buffer.from([AUTH_MORE_DATA, PERFORM_FULL_AUTH]));
     const password = await this.#readPassword(exchange, nonce, await exchange.receive(), REQUEST_PUBLIC_KEY);
     const right = password && passwords.find((stored) => checkPassword(stored, password));
     if (password === undefined || right === undefined) return false;
-    this.#digests.set(keyOf(right), doubleDigest(password));
+    this.#passwordDigestCache.set(keyOf(right), doubleDigest(password));
     return true;
   }
 
@@ -163,10 +163,10 @@ export class Authenticator {
     const asksForKey = packet.length === 1 && packet[0] === keyRequest;
     const isCleartext = exchange.tls || (exchange.isUnixSocket === true && keyRequest === REQUEST_PUBLIC_KEY);
     if (isCleartext && !asksForKey) return withoutNul(packet);
-    const key = await this.#key();
+    const key = await this.#loadPrivateKey();
     if (asksForKey) {
       const pem = createPublicKey(key).export({ type: 'spki', format: 'pem' });
-      exchange.send(Buffer.concat([Buffer.from([MORE_DATA]), Buffer.from(pem)]));
+      exchange.send(Buffer.concat([Buffer.from([AUTH_MORE_DATA]), Buffer.from(pem)]));
       packet = await exchange.receive();
     }
     try {
@@ -179,8 +179,8 @@ export class Authenticator {
     }
   }
 
-  #key(): Promise<KeyObject> {
-    this.#privateKey ??= this.#makeKey().then(createPrivateKey, (error: unknown) => {
+  #loadPrivateKey(): Promise<KeyObject> {
+    this.#privateKey ??= this.#makePrivateKey().then(createPrivateKey, (error: unknown) => {
       this.#privateKey = undefined;
       throw error;
     });

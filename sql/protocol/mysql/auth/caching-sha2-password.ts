@@ -11,7 +11,7 @@ import { timingSafeEqual } from 'node:crypto';
 import { cryptSalt, SALT_BYTES, sha256, sha256Crypt } from './sha256-crypt.ts';
 
 const DIGEST_CHARACTERS = 43;
-const ROUNDS_UNIT = 1000;
+const HASH_ROUNDS_MULTIPLIER = 1000;
 
 /** Returns SHA256(SHA256(password)), which the fast path compares against. */
 export function doubleDigest(password: Uint8Array): Buffer {
@@ -22,7 +22,7 @@ export function doubleDigest(password: Uint8Array): Buffer {
 export function hashCachingSha2Password(password: string, random: Uint8Array): string {
   if (password === '') return '';
   const salt = cryptSalt(random);
-  const digest = sha256Crypt(Buffer.from(password, 'utf8'), salt, 5 * ROUNDS_UNIT);
+  const digest = sha256Crypt(Buffer.from(password, 'utf8'), salt, 5 * HASH_ROUNDS_MULTIPLIER);
   return `$A$005$${salt.toString('latin1')}${digest}`;
 }
 
@@ -31,7 +31,7 @@ export function checkPassword(authenticationString: Uint8Array, password: Buffer
   const stored = Buffer.from(authenticationString);
   const match = /^\$A\$([0-9A-Fa-f]{3})\$/.exec(stored.toString('latin1'));
   if (match === null || stored.length !== 7 + SALT_BYTES + DIGEST_CHARACTERS) return false;
-  const rounds = Number.parseInt(match[1] as string, 16) * ROUNDS_UNIT;
+  const rounds = Number.parseInt(match[1] as string, 16) * HASH_ROUNDS_MULTIPLIER;
   const salt = stored.subarray(7, 7 + SALT_BYTES);
   const digest = Buffer.from(sha256Crypt(password, salt, rounds), 'latin1');
   return timingSafeEqual(digest, stored.subarray(7 + SALT_BYTES));

@@ -4,7 +4,7 @@ import { defined } from '../../../../base/index.ts';
 import { SqlError } from '../../../../engine/index.ts';
 import type { AccountCredentials } from '../../../schema/privilege/account-store.ts';
 import type { AccountSource } from '../session-port.ts';
-import { admit, checkTransport } from './admission.ts';
+import { checkLoginAllowed, checkTransport } from './admission.ts';
 import { storedPasswords } from './authenticator.ts';
 import { checkPassword } from './caching-sha2-password.ts';
 import { hashNativePassword } from './native-password.ts';
@@ -27,7 +27,7 @@ export function isPasswordOf(plugin: AccountCredentials['plugin'], stored: Uint8
 }
 
 /** The result of a successful password check. It lets `isStillAdmitted` avoid the expensive hash function. */
-export interface Admission extends Omit<PlainCredentials, 'password'> {
+export interface AdmittedCredentials extends Omit<PlainCredentials, 'password'> {
   readonly account: AccountCredentials;
   /** The stored hash that the password matched. */
   readonly hash: Uint8Array;
@@ -37,11 +37,11 @@ export interface Admission extends Omit<PlainCredentials, 'password'> {
 export async function checkPlainPassword(
   sessions: AccountSource,
   { user, password, host, tls = false }: PlainCredentials,
-): Promise<Admission> {
+): Promise<AdmittedCredentials> {
   checkTransport(sessions, tls);
   const account = await sessions.findAccount(user, host);
   const hash = account && storedPasswords(account).find((stored) => isPasswordOf(account.plugin, stored, password));
-  admit(account, { user, host, tls, accepted: hash !== undefined, usedPassword: password !== '' });
+  checkLoginAllowed(account, { user, host, tls, accepted: hash !== undefined, usedPassword: password !== '' });
   return {
     user,
     host,
@@ -54,7 +54,7 @@ export async function checkPlainPassword(
 /** Whether the same password would still get the client in, as the same account with the same global privileges. */
 export async function isStillAdmitted(
   sessions: AccountSource,
-  { user, host, tls = false, account: before, hash }: Admission,
+  { user, host, tls = false, account: before, hash }: AdmittedCredentials,
 ): Promise<boolean> {
   const account = await sessions.findAccount(user, host);
   if (account?.user !== before.user || account.hostPattern !== before.hostPattern) return false;
@@ -63,7 +63,10 @@ export async function isStillAdmitted(
   try {
     checkTransport(sessions, tls);
     // This is no new attempt, so it does not reset the count of failed logins.
-    admit({ ...account, tried: () => undefined }, { user, host, tls, accepted: true, usedPassword: hash.length > 0 });
+    checkLoginAllowed(
+      { ...account, tried: () => undefined },
+      { user, host, tls, accepted: true, usedPassword: hash.length > 0 },
+    );
     return true;
   } catch (error) {
     if (error instanceof SqlError) return false;

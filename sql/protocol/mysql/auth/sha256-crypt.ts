@@ -8,7 +8,7 @@ import { hash } from 'node:crypto';
 const ALPHABET = './0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz';
 
 /** Byte triples of the digest in the order in which their 24 bits are written. */
-const ORDER = [
+const DIGEST_BYTE_ORDER = [
   [0, 10, 20],
   [21, 1, 11],
   [12, 22, 2],
@@ -72,7 +72,7 @@ function encode(digest: Buffer): string {
   const put = (bits: number, characters: number): void => {
     for (let i = 0, rest = bits; i < characters; i++, rest >>= 6) text += ALPHABET[rest & 63];
   };
-  for (const [a, b, c] of ORDER) {
+  for (const [a, b, c] of DIGEST_BYTE_ORDER) {
     put(((digest[a] as number) << 16) | ((digest[b] as number) << 8) | (digest[c] as number), 4);
   }
   put(((digest[31] as number) << 8) | (digest[30] as number), 3);

@@ -19,7 +19,7 @@ import type { BoundParameter } from '../session-port.ts';
 import { WireType } from '../wire/constants.ts';
 import { MalformedPacketError, type PayloadReader } from '../wire/payload-reader.ts';
 
-const UNSIGNED = 0x80;
+const UNSIGNED_FLAG = 0x80;
 
 /** As sent: two bytes for each parameter, its code and its flags. */
 export type ParameterTypes = Uint8Array;
@@ -65,8 +65,8 @@ export function readParameters(
     }
     if (bound === undefined) throw new MalformedPacketError('a parameter value was sent without a type');
     const code = bound[2 * i]!;
-    if (long !== undefined) values.push(longValue(Buffer.concat(long), code, charset));
-    else values.push(readValue(reader, code, (bound[2 * i + 1]! & UNSIGNED) !== 0, charset));
+    if (long !== undefined) values.push(longDataParameter(Buffer.concat(long), code, charset));
+    else values.push(readValue(reader, code, (bound[2 * i + 1]! & UNSIGNED_FLAG) !== 0, charset));
   }
   return { types: bound, values };
 }
@@ -74,19 +74,19 @@ export function readParameters(
 function readValue(reader: PayloadReader, code: number, unsigned: boolean, charset: Charset): BoundParameter {
   switch (code) {
     case WireType.TINY:
-      return integer(unsigned ? reader.u8() : reader.i8(), unsigned);
+      return integerParameter(unsigned ? reader.u8() : reader.i8(), unsigned);
     case WireType.SHORT:
     case WireType.YEAR:
-      return integer(unsigned ? reader.u16() : reader.i16(), unsigned);
+      return integerParameter(unsigned ? reader.u16() : reader.i16(), unsigned);
     case WireType.LONG:
     case WireType.INT24:
-      return integer(unsigned ? reader.u32() : reader.i32(), unsigned);
+      return integerParameter(unsigned ? reader.u32() : reader.i32(), unsigned);
     case WireType.LONGLONG:
-      return integer(reader.int64(unsigned), unsigned);
+      return integerParameter(reader.int64(unsigned), unsigned);
     case WireType.FLOAT:
-      return { value: finite(reader.float()), type: DOUBLE };
+      return { value: finiteOrZero(reader.float()), type: DOUBLE };
     case WireType.DOUBLE:
-      return { value: finite(reader.double()), type: DOUBLE };
+      return { value: finiteOrZero(reader.double()), type: DOUBLE };
     case WireType.DATE:
       return { value: readDateTime(reader), type: DATE };
     case WireType.DATETIME:
@@ -98,22 +98,22 @@ function readValue(reader: PayloadReader, code: number, unsigned: boolean, chars
       return NULL_PARAMETER;
     case WireType.DECIMAL:
     case WireType.NEWDECIMAL:
-      return decimal(reader.lenencBytes());
+      return decimalParameter(reader.lenencBytes());
     default:
-      return longValue(reader.lenencBytes(), code, charset);
+      return longDataParameter(reader.lenencBytes(), code, charset);
   }
 }
 
-function integer(value: number | bigint, unsigned: boolean): BoundParameter {
+function integerParameter(value: number | bigint, unsigned: boolean): BoundParameter {
   return { value, type: unsigned ? UNSIGNED_BIGINT : BIGINT };
 }
 
 /** NaN and infinities have no SQL value; MySQL reads them as 0. */
-function finite(value: number): number {
+function finiteOrZero(value: number): number {
   return Number.isFinite(value) ? value : 0;
 }
 
-function decimal(bytes: Buffer): BoundParameter {
+function decimalParameter(bytes: Buffer): BoundParameter {
   const value = Decimal.parse(bytes.toString('latin1')) ?? Decimal.zero;
   return { value, type: fieldTypes.decimal(Math.max(value.integerDigits + value.scale, 1), value.scale) };
 }
@@ -125,7 +125,7 @@ function isBlob(code: number): boolean {
 /**
  * Decodes a string in the client's character set. It stays binary if it was sent as a BLOB or is invalid in that set.
  */
-function longValue(bytes: Buffer, code: number, charset: Charset): BoundParameter {
+function longDataParameter(bytes: Buffer, code: number, charset: Charset): BoundParameter {
   const text = isBlob(code) ? undefined : charset.decode(bytes);
   return text === undefined ? boundBytes(new Uint8Array(bytes)) : boundText(text);
 }
@@ -139,11 +139,11 @@ export function boundText(value: string): BoundParameter {
 }
 
 /** String types by length, one object per power of two: plans are cached by parameter types. */
-const textTypes: FieldType[] = [];
+const textTypeCache: FieldType[] = [];
 
 function textType(length: number): FieldType {
   const size = length === 0 ? 0 : 32 - Math.clz32(length - 1 || 1);
-  return (textTypes[size] ??= fieldTypes.varchar(2 ** size));
+  return (textTypeCache[size] ??= fieldTypes.varchar(2 ** size));
 }
 
 function readDateTime(reader: PayloadReader): Datum {

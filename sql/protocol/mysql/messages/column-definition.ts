@@ -62,10 +62,10 @@ const BLOB_BYTES: Partial<Record<TypeName, number>> = {
 };
 
 const DECIMALS_UNSPECIFIED = 31;
-const MAX_LENGTH = 0xffff_ffff;
+const MAX_COLUMN_LENGTH = 0xffff_ffff;
 /** Computed JSON is described as utf8mb4_bin, with as many 4-byte characters as fit in MAX_LENGTH. */
 const JSON_COLLATION_ID = 46;
-const JSON_CHARACTERS = 0x3fff_ffff;
+const JSON_MAX_CHARACTERS = 0x3fff_ffff;
 
 function wireTypeOf(type: FieldType): number {
   return type.geometry === undefined ? WIRE_TYPES[type.name] : WireType.GEOMETRY;
@@ -88,7 +88,8 @@ function temporalLength(base: number, scale: number): number {
 export function columnLength(type: FieldType, results: ResultCharset | undefined): number {
   const maxBytes = results?.maxBytes ?? type.charset.maxBytes;
   const blob = BLOB_BYTES[type.name];
-  if (blob !== undefined) return isCharacterString(type) ? Math.min(blob * (results?.maxBytes ?? 1), MAX_LENGTH) : blob;
+  if (blob !== undefined)
+    return isCharacterString(type) ? Math.min(blob * (results?.maxBytes ?? 1), MAX_COLUMN_LENGTH) : blob;
   const widths = INTEGER_WIDTHS[type.name];
   if (widths !== undefined) return type.length > 0 ? type.length : widths[type.unsigned ? 1 : 0];
   switch (type.name) {
@@ -117,7 +118,7 @@ export function columnLength(type: FieldType, results: ResultCharset | undefined
     case 'null':
       return 0;
     default:
-      return Math.min(Math.max(type.length, 0) * (isCharacterString(type) ? maxBytes : 1), MAX_LENGTH);
+      return Math.min(Math.max(type.length, 0) * (isCharacterString(type) ? maxBytes : 1), MAX_COLUMN_LENGTH);
   }
 }
 
@@ -138,23 +139,23 @@ function columnDecimals(type: FieldType, isStored: boolean): number {
 }
 
 /** Flags of a column of a table, view or derived table, beyond those of its keys and defaults. */
-function storedFlags(type: FieldType): number {
+function tableColumnFlags(type: FieldType): number {
   let flags = 0;
   if (type.zerofill) flags |= ColumnFlag.ZEROFILL;
   if (type.name === 'enum') flags |= ColumnFlag.ENUM;
   if (type.name === 'set') flags |= ColumnFlag.SET;
   if (WIRE_TYPES[type.name] === WireType.BLOB || type.name === 'json') flags |= ColumnFlag.BLOB;
-  if (isCharacterString(type) ? comparesBytes(type) : !isNumber(type)) flags |= ColumnFlag.BINARY;
+  if (isCharacterString(type) ? hasBinaryCollation(type) : !isNumber(type)) flags |= ColumnFlag.BINARY;
   return flags;
 }
 
 /** Returns the flags of a computed column, which depend only on its collation. Numbers have the binary collation. */
-function computedFlags(type: FieldType): number {
+function expressionColumnFlags(type: FieldType): number {
   if (type.name === 'bit') return 0;
-  return !isCharacterString(type) || comparesBytes(type) ? ColumnFlag.BINARY : 0;
+  return !isCharacterString(type) || hasBinaryCollation(type) ? ColumnFlag.BINARY : 0;
 }
 
-function comparesBytes(type: FieldType): boolean {
+function hasBinaryCollation(type: FieldType): boolean {
   return type.collation.name.endsWith('_bin');
 }
 
@@ -171,7 +172,7 @@ function writeName(out: PacketBuffer, name: string, results: ResultCharset | und
  * A literal with invalid bytes, such as an emoji on a utf8mb3 connection, is held as a binary string. Where its bytes need
  * no conversion, it is described as text, as in MySQL, so that drivers decode it.
  */
-function describedType({ type, meantAs }: ResultColumn, results: ResultCharset | undefined): FieldType {
+function reportedColumnType({ type, meantAs }: ResultColumn, results: ResultCharset | undefined): FieldType {
   if (isTextVector(type)) return { ...fieldTypes.longtext(), nullable: type.nullable };
   return meantAs !== undefined && (results === undefined || results.name === meantAs.charset.name) ? meantAs : type;
 }
@@ -182,7 +183,7 @@ export function writeColumnDefinition(
   column: ResultColumn,
   results: ResultCharset | undefined,
 ): void {
-  const type = describedType(column, results);
+  const type = reportedColumnType(column, results);
   const isStored = column.table !== '';
   const isComputedJson = type.class === 'json' && !isStored;
   writeName(out, 'def', results);
@@ -194,14 +195,14 @@ export function writeColumnDefinition(
   out.u8(0x0c);
   if (isComputedJson) {
     out.u16(results?.collationId ?? JSON_COLLATION_ID);
-    out.u32(results === undefined ? MAX_LENGTH : JSON_CHARACTERS * results.maxBytes);
+    out.u32(results === undefined ? MAX_COLUMN_LENGTH : JSON_MAX_CHARACTERS * results.maxBytes);
   } else {
     out.u16(isCharacterString(type) ? (results?.collationId ?? type.collation.id) : BINARY_COLLATION_ID);
     out.u32(columnLength(type, results));
   }
   out.u8(wireTypeOf(type));
   const flags = (type.nullable ? 0 : ColumnFlag.NOT_NULL) | (type.unsigned ? ColumnFlag.UNSIGNED : 0);
-  out.u16(column.flags | flags | (isStored ? storedFlags(type) : computedFlags(type)));
+  out.u16(column.flags | flags | (isStored ? tableColumnFlags(type) : expressionColumnFlags(type)));
   out.u8(columnDecimals(type, isStored));
   out.u16(0);
 }

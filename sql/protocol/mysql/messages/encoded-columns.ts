@@ -24,7 +24,7 @@ const cache = new WeakMap<readonly ResultColumn[], EncodedColumns>();
 export function encodedColumns(columns: readonly ResultColumn[], results: ResultCharset | undefined): EncodedColumns {
   const known = cache.get(columns);
   if (known !== undefined && known.results === results) return known;
-  const types = columns.map(shownType);
+  const types = columns.map(displayType);
   const encoders = types.map((type) => textEncoderOf(type, results));
   const encoded: EncodedColumns = {
     results,
@@ -37,7 +37,7 @@ export function encodedColumns(columns: readonly ResultColumn[], results: Result
 }
 
 /** ZEROFILL applies only to table columns. Computed values, even MIN and MAX, are plain numbers. */
-function shownType({ type, table }: ResultColumn): FieldType {
+function displayType({ type, table }: ResultColumn): FieldType {
   return type.zerofill && table === '' && type.name !== 'year' ? { ...type, zerofill: false } : type;
 }
 

@@ -4,7 +4,7 @@ import { type FieldType, fieldTypes } from '../../../../engine/index.ts';
 import type { ResultColumn } from '../../../statement/result.ts';
 
 const MAX_TEXT_CHARACTERS = 16_383;
-const TEXT = columnOf(fieldTypes.varchar(MAX_TEXT_CHARACTERS));
+const TEXT_PARAMETER_COLUMN = columnOf(fieldTypes.varchar(MAX_TEXT_CHARACTERS));
 
 function columnOf(type: FieldType): ResultColumn {
   return { database: '', table: '', originalTable: '', name: '?', originalName: '', type, flags: 0 };
@@ -16,7 +16,7 @@ const cache = new WeakMap<readonly (FieldType | undefined)[], readonly ResultCol
 export function parameterColumns(types: readonly (FieldType | undefined)[]): readonly ResultColumn[] {
   let columns = cache.get(types);
   if (columns === undefined) {
-    columns = types.map((type) => (type === undefined ? TEXT : columnOf(type)));
+    columns = types.map((type) => (type === undefined ? TEXT_PARAMETER_COLUMN : columnOf(type)));
     cache.set(types, columns);
   }
   return columns;

@@ -11,10 +11,10 @@ import { Command } from '../wire/constants.ts';
 import { PayloadReader } from '../wire/payload-reader.ts';
 
 /** BINLOG_DUMP_NON_BLOCK. The other flags have no effect in Shoal. */
-const ENDS_AT_LOG_END = 0x01;
+const DUMP_NON_BLOCK_FLAG = 0x01;
 
 /** The report-user and report-password fields, which are validated and then ignored. */
-const CREDENTIALS = [
+const REPORT_CREDENTIAL_FIELDS = [
   { limit: MAX_REPLICA_PASSWORD_BYTES * 3, problem: "Failed to register replica: too long 'report-user'" },
   { limit: MAX_REPLICA_PASSWORD_BYTES, problem: "Failed to register replica; too long 'report-password'" },
 ];
@@ -30,7 +30,7 @@ export function readRegistration(payload: Buffer): ReplicaRegistration {
   const reader = new PayloadReader(payload, 1);
   const serverId = reader.u32();
   const host = readReportField(reader, MAX_REPLICA_HOST_BYTES, "Failed to register replica: too long 'report-host'");
-  for (const { limit, problem } of CREDENTIALS) readReportField(reader, limit, problem);
+  for (const { limit, problem } of REPORT_CREDENTIAL_FIELDS) readReportField(reader, limit, problem);
   if (reader.remaining < 10) throw sqlErrors.unknownError('Wrong parameters when registering replica');
   return { serverId, host, port: reader.u16() };
 }
@@ -65,7 +65,7 @@ export function readDumpCommand(payload: Buffer): DumpCommand {
 }
 
 function isBlockingDump(flags: number, serverId: number): boolean {
-  return serverId !== 0 && (flags & ENDS_AT_LOG_END) === 0;
+  return serverId !== 0 && (flags & DUMP_NON_BLOCK_FLAG) === 0;
 }
 
 function readGtids(bytes: Buffer): GtidSet {

@@ -51,11 +51,11 @@ export function messageBytes(text: string, results: ResultCharset | undefined): 
   const charset = findCharset(results.name);
   if (charset === undefined || charset.canEncode(text)) return encode(text);
   return encode(
-    Array.from(text, (character) => (charset.canEncode(character) ? character : shown(character))).join(''),
+    Array.from(text, (character) => (charset.canEncode(character) ? character : escapeCharacter(character))).join(''),
   );
 }
 
-function shown(character: string): string {
+function escapeCharacter(character: string): string {
   const code = character.codePointAt(0) ?? 0;
   return code > 0xffff ? '?' : `\\${code.toString(16).toUpperCase().padStart(4, '0')}`;
 }

@@ -9,7 +9,7 @@
 import type { ValueOrPromise } from '../../../../base/index.ts';
 import type { Batch, Datum, SqlError, Vector } from '../../../../engine/index.ts';
 import type { OkResult, ResultColumn } from '../../../statement/result.ts';
-import { FLUSH_BYTES } from '../limits.ts';
+import { FLUSH_THRESHOLD_BYTES } from '../limits.ts';
 import type { EncodedRows, ResultWriter, RowFormat, SessionStateChange } from '../session-port.ts';
 import { Capability, Status } from '../wire/constants.ts';
 import type { PacketBuffer } from '../wire/packet-buffer.ts';
@@ -45,7 +45,7 @@ export class PacketResultWriter implements ResultWriter {
   readonly #output: ResponseOutput;
   #format: RowFormat = 'text';
   #writers: readonly ValueWriter[] = NO_WRITERS;
-  #vectors: (readonly Datum[])[] = [];
+  #columnVectors: (readonly Datum[])[] = [];
 
   constructor(output: ResponseOutput) {
     this.#output = output;
@@ -99,9 +99,9 @@ export class PacketResultWriter implements ResultWriter {
     const { packets } = batch as Partial<EncodedRows>;
     if (packets !== undefined) {
       this.#output.out.packets(packets);
-      return this.#output.out.position < FLUSH_BYTES ? undefined : this.#output.flush();
+      return this.#output.out.position < FLUSH_THRESHOLD_BYTES ? undefined : this.#output.flush();
     }
-    const vectors = this.#vectors;
+    const vectors = this.#columnVectors;
     const { columns } = batch;
     // Setting a length is a call into V8's runtime.
     if (vectors.length > columns.length) vectors.length = columns.length;
@@ -120,7 +120,7 @@ export class PacketResultWriter implements ResultWriter {
         out.abandon();
         throw error;
       }
-      if (out.position < FLUSH_BYTES) continue;
+      if (out.position < FLUSH_THRESHOLD_BYTES) continue;
       const flushed = this.#output.flush();
       if (flushed !== undefined) return flushed.then(() => this.#writeRows(vectors, row + 1, length));
     }

@@ -4,25 +4,25 @@ import { assertNever } from '../../../../base/index.ts';
 import type { SessionStateChange } from '../session-port.ts';
 import { PacketBuffer } from '../wire/packet-buffer.ts';
 
-const KIND = { variable: 0, schema: 1, state: 2 } as const;
+const SESSION_TRACK_TYPES = { variable: 0, schema: 1, state: 2 } as const;
 
 export function stateChangeBytes(changes: readonly SessionStateChange[]): Buffer {
   const entries = new PacketBuffer();
   for (const change of changes.toSorted(byKindAndName)) {
-    entries.u8(KIND[change.kind]);
-    entries.lenencBytes(dataOf(change));
+    entries.u8(SESSION_TRACK_TYPES[change.kind]);
+    entries.lenencBytes(encodeStateChange(change));
   }
   return entries.takeCopy();
 }
 
 /** Sorts changes in the order in which MySQL reports them. */
 function byKindAndName(left: SessionStateChange, right: SessionStateChange): number {
-  if (left.kind !== right.kind) return KIND[left.kind] - KIND[right.kind];
+  if (left.kind !== right.kind) return SESSION_TRACK_TYPES[left.kind] - SESSION_TRACK_TYPES[right.kind];
   const [first, second] = [left, right].map((change) => ('name' in change ? change.name : ''));
   return (first ?? '') < (second ?? '') ? -1 : 1;
 }
 
-function dataOf(change: SessionStateChange): Buffer {
+function encodeStateChange(change: SessionStateChange): Buffer {
   const data = new PacketBuffer();
   switch (change.kind) {
     case 'variable':

@@ -37,7 +37,7 @@ export function stringWriter(encoder: TextEncoder): ValueWriter {
   return (out, value) => out.lenencBytes(encoder(value as string));
 }
 
-function mappedWriter(encoder: TextEncoder, text: (value: NonNullable<Datum>) => string): ValueWriter {
+function formattedStringWriter(encoder: TextEncoder, text: (value: NonNullable<Datum>) => string): ValueWriter {
   const write = stringWriter(encoder);
   return (out, value) => write(out, text(value));
 }
@@ -76,18 +76,18 @@ export function textWriter(type: FieldType, encoder: TextEncoder): ValueWriter {
     case 'string':
       return stringWriter(encoder);
     case 'bytes':
-      if (isTextVector(type)) return mappedWriter(encoder, (value) => vectorText(value as Uint8Array));
+      if (isTextVector(type)) return formattedStringWriter(encoder, (value) => vectorText(value as Uint8Array));
       return (out, value) => out.lenencBytes(value as Uint8Array);
     case 'datetime':
       return (out, value) => out.lenencAscii(dateTimeText(value, type));
     case 'time':
       return (out, value) => out.lenencAscii(timeText(value as number, Math.max(type.scale, 0)));
     case 'enum':
-      return mappedWriter(encoder, (value) => enumText(value as number, type));
+      return formattedStringWriter(encoder, (value) => enumText(value as number, type));
     case 'set':
-      return mappedWriter(encoder, (value) => setText(value as number | bigint, type));
+      return formattedStringWriter(encoder, (value) => setText(value as number | bigint, type));
     case 'json':
-      return mappedWriter(encoder, String);
+      return formattedStringWriter(encoder, String);
     case 'null':
       return (out) => out.u8(0xfb);
     default:

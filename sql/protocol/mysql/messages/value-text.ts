@@ -6,7 +6,7 @@ import {
   type Decimal,
   doubleText,
   type FieldType,
-  fixedText,
+  fixedPointText,
   floatText,
 } from '../../../../engine/index.ts';
 
@@ -14,7 +14,7 @@ const REAL_SCALE_UNSPECIFIED = 31;
 
 export function realText(value: number, type: FieldType): string {
   let text: string;
-  if (type.scale >= 0 && type.scale < REAL_SCALE_UNSPECIFIED) text = fixedText(value, type.scale);
+  if (type.scale >= 0 && type.scale < REAL_SCALE_UNSPECIFIED) text = fixedPointText(value, type.scale);
   else text = type.name === 'float' ? floatText(value) : doubleText(value);
   return type.zerofill ? text.padStart(type.length, '0') : text;
 }

@@ -16,12 +16,13 @@ import {
 } from '../limits.ts';
 
 const pool: Buffer[] = [];
-const streamPool: Buffer[] = [];
+const streamBufferPool: Buffer[] = [];
 
 /** Returns an unused buffer to its pool. Buffers of other sizes are left to the garbage collector. */
-export function returnBuffer(buffer: Buffer): void {
+export function returnBufferToPool(buffer: Buffer): void {
   if (buffer.length === POOLED_BUFFER_BYTES && pool.length < POOLED_BUFFERS) pool.push(buffer);
-  if (buffer.length === STREAM_BUFFER_BYTES && streamPool.length < POOLED_STREAM_BUFFERS) streamPool.push(buffer);
+  if (buffer.length === STREAM_BUFFER_BYTES && streamBufferPool.length < POOLED_STREAM_BUFFERS)
+    streamBufferPool.push(buffer);
 }
 
 /** Returns the number of bytes that `lenencInt` writes. */
@@ -38,29 +39,29 @@ export class PacketBuffer {
   position = 0;
   /** Sequence id of the next frame. */
   sequence = 0;
-  #start = 0;
+  #packetStart = 0;
 
   begin(): void {
     this.ensure(4);
-    this.#start = this.position;
+    this.#packetStart = this.position;
     this.position += 4;
   }
 
   end(): void {
-    const length = this.position - this.#start - 4;
+    const length = this.position - this.#packetStart - 4;
     if (length >= MAX_FRAME_PAYLOAD) {
-      this.#endLong(length);
+      this.#endMultiFramePacket(length);
       return;
     }
-    this.#header(this.#start, length);
+    this.#writeHeader(this.#packetStart, length);
   }
 
   /** Discards everything appended since `begin`. */
   abandon(): void {
-    this.position = this.#start;
+    this.position = this.#packetStart;
   }
 
-  #header(at: number, length: number): void {
+  #writeHeader(at: number, length: number): void {
     const buffer = this.buffer;
     buffer[at] = length & 0xff;
     buffer[at + 1] = (length >> 8) & 0xff;
@@ -70,10 +71,10 @@ export class PacketBuffer {
   }
 
   /** Splits a long payload in place, starting at its end, to insert the headers of the additional frames. */
-  #endLong(length: number): void {
+  #endMultiFramePacket(length: number): void {
     const extraFrames = Math.floor(length / MAX_FRAME_PAYLOAD);
     this.ensure(extraFrames * 4);
-    const payload = this.#start + 4;
+    const payload = this.#packetStart + 4;
     for (let frame = extraFrames; frame > 0; frame--) {
       const from = payload + frame * MAX_FRAME_PAYLOAD;
       const end = Math.min(from + MAX_FRAME_PAYLOAD, payload + length);
@@ -81,7 +82,7 @@ export class PacketBuffer {
     }
     for (let frame = 0; frame <= extraFrames; frame++) {
       const size = Math.min(MAX_FRAME_PAYLOAD, length - frame * MAX_FRAME_PAYLOAD);
-      this.#header(this.#start + frame * (MAX_FRAME_PAYLOAD + 4), size);
+      this.#writeHeader(this.#packetStart + frame * (MAX_FRAME_PAYLOAD + 4), size);
     }
     this.position += extraFrames * 4;
   }
@@ -93,7 +94,7 @@ export class PacketBuffer {
 
   /** Starts with a large buffer, for a response that is known to be large. */
   ensureStream(): void {
-    if (this.buffer.length === 0) this.buffer = streamPool.pop() ?? Buffer.allocUnsafeSlow(STREAM_BUFFER_BYTES);
+    if (this.buffer.length === 0) this.buffer = streamBufferPool.pop() ?? Buffer.allocUnsafeSlow(STREAM_BUFFER_BYTES);
   }
 
   #grow(bytes: number): void {
@@ -104,7 +105,7 @@ export class PacketBuffer {
     const size = Math.max(this.buffer.length * 2, this.position + bytes, POOLED_BUFFER_BYTES * 2);
     const grown = Buffer.allocUnsafeSlow(size);
     this.buffer.copy(grown, 0, 0, this.position);
-    returnBuffer(this.buffer);
+    returnBufferToPool(this.buffer);
     this.buffer = grown;
   }
 
@@ -122,12 +123,12 @@ export class PacketBuffer {
 
   /** Returns the buffer to the pool. Call it once the socket has copied the bytes. */
   release(): void {
-    returnBuffer(this.buffer);
+    returnBufferToPool(this.buffer);
     this.detach();
   }
 
   /**
-   * True for a large buffer, which is worth pooling even if the socket holds it for a while. Call `returnBuffer`
+   * True for a large buffer, which is worth pooling even if the socket holds it for a while. Call `returnBufferToPool`
    * afterwards.
    */
   get isStream(): boolean {
@@ -255,7 +256,7 @@ export class PacketBuffer {
   lenencText(text: string): void {
     const length = text.length;
     if (length < 24) {
-      this.#lenencShortText(text, length);
+      this.#writeShortLenencString(text, length);
       return;
     }
     this.ensure(maxUtf8Bytes(text) + 9);
@@ -270,7 +271,7 @@ export class PacketBuffer {
   }
 
   /** For fewer than 24 characters, a loop over ASCII is faster than a call into the runtime. */
-  #lenencShortText(text: string, length: number): void {
+  #writeShortLenencString(text: string, length: number): void {
     this.ensure(length * 3 + 1);
     const { buffer, position } = this;
     for (let i = 0; i < length; i++) {

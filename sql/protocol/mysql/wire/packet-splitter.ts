@@ -23,19 +23,19 @@ const EMPTY = Buffer.alloc(0);
 
 export class PacketSplitter {
   maxPacketBytes: number;
-  /** Unread input: `#chunk` from `#offset`, then `#more`. */
+  /** Unread input: `#chunk` from `#offset`, then `#queuedChunks`. */
   #chunk: Buffer = EMPTY;
   #offset = 0;
-  #more: Buffer[] = [];
-  #available = 0;
+  #queuedChunks: Buffer[] = [];
+  #availableBytes = 0;
   /** Payloads of the frames of an unfinished packet. */
   #frames: Buffer[] = [];
   #packetBytes = 0;
   #packetSequence = -1;
   #nextSequence = -1;
   /** Bytes of the current frame of an oversized packet that are still to come, and whether it is the last frame. */
-  #skipping = 0;
-  #skippingLast = false;
+  #bytesToSkip = 0;
+  #isSkippingLastFrame = false;
   #tooLarge = false;
   /**
    * False under compression: the compressed frames have their own sequence ids, and MySQL does not check the inner
@@ -49,31 +49,31 @@ export class PacketSplitter {
 
   /** Unread bytes held. */
   get bufferedBytes(): number {
-    return this.#available;
+    return this.#availableBytes;
   }
 
   push(chunk: Buffer): void {
-    if (this.#available === 0) {
+    if (this.#availableBytes === 0) {
       this.#chunk = chunk;
       this.#offset = 0;
     } else {
-      this.#more.push(chunk);
+      this.#queuedChunks.push(chunk);
     }
-    this.#available += chunk.length;
+    this.#availableBytes += chunk.length;
   }
 
   /** Removes and returns all unread bytes. The bytes after a TLS request belong to the TLS handshake. */
   takeRest(): Buffer {
-    return this.#take(this.#available);
+    return this.#takeBytes(this.#availableBytes);
   }
 
   next(): SplitResult | undefined {
     for (;;) {
       if (this.#tooLarge) {
-        if (!this.#skip()) return undefined;
-        if (this.#skippingLast) return this.#reportTooLarge();
+        if (!this.#skipOversizedFrame()) return undefined;
+        if (this.#isSkippingLastFrame) return this.#reportTooLarge();
       }
-      if (this.#available < 4) return undefined;
+      if (this.#availableBytes < 4) return undefined;
       const length = this.#peek(0) | (this.#peek(1) << 8) | (this.#peek(2) << 16);
       const sequence = this.#peek(3);
       if (this.checksSequence && this.#nextSequence >= 0 && sequence !== this.#nextSequence) {
@@ -86,35 +86,35 @@ export class PacketSplitter {
         this.#beginSkip(length, sequence, total);
         continue;
       }
-      if (this.#available < 4 + length) return undefined;
-      this.#drop(4);
-      const payload = this.#take(length);
+      if (this.#availableBytes < 4 + length) return undefined;
+      this.#dropBytes(4);
+      const payload = this.#takeBytes(length);
       if (this.#nextSequence < 0 && isLast) return { kind: 'packet', payload, sequence, lastSequence: sequence };
       if (this.#nextSequence < 0) this.#packetSequence = sequence;
       this.#frames.push(payload);
       this.#packetBytes = total;
       this.#nextSequence = (sequence + 1) & 0xff;
-      if (isLast) return this.#finish();
+      if (isLast) return this.#finishPacket();
     }
   }
 
   #beginSkip(length: number, sequence: number, total: number): void {
-    this.#drop(4);
+    this.#dropBytes(4);
     if (this.#nextSequence < 0) this.#packetSequence = sequence;
     this.#nextSequence = (sequence + 1) & 0xff;
     this.#packetBytes = total;
     this.#frames = [];
     this.#tooLarge = true;
-    this.#skipping = length;
-    this.#skippingLast = length < MAX_FRAME_PAYLOAD;
+    this.#bytesToSkip = length;
+    this.#isSkippingLastFrame = length < MAX_FRAME_PAYLOAD;
   }
 
   /** Discards input of an oversized packet. Returns true at the end of the frame. */
-  #skip(): boolean {
-    const count = Math.min(this.#skipping, this.#available);
-    if (count > 0) this.#drop(count);
-    this.#skipping -= count;
-    return this.#skipping === 0;
+  #skipOversizedFrame(): boolean {
+    const count = Math.min(this.#bytesToSkip, this.#availableBytes);
+    if (count > 0) this.#dropBytes(count);
+    this.#bytesToSkip -= count;
+    return this.#bytesToSkip === 0;
   }
 
   #reportTooLarge(): SplitResult {
@@ -123,7 +123,7 @@ export class PacketSplitter {
     return { kind: 'too-large', sequence };
   }
 
-  #finish(): SplitResult {
+  #finishPacket(): SplitResult {
     const result: SplitResult = {
       kind: 'packet',
       payload: Buffer.concat(this.#frames, this.#packetBytes),
@@ -140,33 +140,33 @@ export class PacketSplitter {
     this.#packetSequence = -1;
     this.#nextSequence = -1;
     this.#tooLarge = false;
-    this.#skippingLast = false;
+    this.#isSkippingLastFrame = false;
   }
 
   #peek(index: number): number {
     const at = this.#offset + index;
     if (at < this.#chunk.length) return this.#chunk[at] as number;
     let rest = at - this.#chunk.length;
-    for (const chunk of this.#more) {
+    for (const chunk of this.#queuedChunks) {
       if (rest < chunk.length) return chunk[rest] as number;
       rest -= chunk.length;
     }
     return 0;
   }
 
-  #take(length: number): Buffer {
+  #takeBytes(length: number): Buffer {
     const end = this.#offset + length;
     if (end <= this.#chunk.length) {
       const view = this.#chunk.subarray(this.#offset, end);
       this.#offset = end;
-      this.#available -= length;
+      this.#availableBytes -= length;
       return view;
     }
     const joined = Buffer.allocUnsafe(length);
     let at = this.#chunk.copy(joined, 0, this.#offset);
     let used = 0;
     for (; at < length; used++) {
-      const chunk = this.#more[used] as Buffer;
+      const chunk = this.#queuedChunks[used] as Buffer;
       const copied = chunk.copy(joined, at, 0);
       at += copied;
       if (at === length) {
@@ -174,14 +174,14 @@ export class PacketSplitter {
         this.#offset = copied;
       }
     }
-    this.#more.splice(0, used);
-    this.#available -= length;
+    this.#queuedChunks.splice(0, used);
+    this.#availableBytes -= length;
     return joined;
   }
 
-  #drop(length: number): void {
+  #dropBytes(length: number): void {
     let left = length;
-    this.#available -= length;
+    this.#availableBytes -= length;
     for (;;) {
       const inChunk = this.#chunk.length - this.#offset;
       if (left <= inChunk) {
@@ -189,7 +189,7 @@ export class PacketSplitter {
         return;
       }
       left -= inChunk;
-      this.#chunk = this.#more.shift() ?? EMPTY;
+      this.#chunk = this.#queuedChunks.shift() ?? EMPTY;
       this.#offset = 0;
     }
   }

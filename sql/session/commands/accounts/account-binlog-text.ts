@@ -8,9 +8,9 @@ import {
   type AccountName,
   type AlterUser,
   type CreateUser,
-  DefinitionEditor,
+  DdlTextEditor,
   type GrantPrivileges,
-  type ProxyStatement,
+  type ProxyGrantStatement,
   quoteAccount,
   quoteIdentifier,
   quoteLoggedString,
@@ -25,27 +25,32 @@ import {
   ALL,
   DEFINER_PRIVILEGES,
   GLOBAL_PRIVILEGES,
+  isCompatibilityOnlyPrivilege,
   isDynamicPrivilege,
-  isForeignPrivilege,
   MYSQL_84_PRIVILEGES,
 } from '../../../schema/privilege/privilege-names.ts';
 import type { Session } from '../../state/session.ts';
 import { type AccountStatement, keyOfAccount, resolveAccount, specificationOf } from './account-names.ts';
 
-type HashOf = (given: UserSpecification) => string;
+type PasswordHashLookup = (given: UserSpecification) => string;
 
-export function accountText(session: Session, statement: AccountStatement, source: Buffer, hashOf: HashOf): string {
+export function accountText(
+  session: Session,
+  statement: AccountStatement,
+  source: Buffer,
+  hashOf: PasswordHashLookup,
+): string {
   switch (statement.kind) {
     case 'create-user':
-      return createText(session, statement, hashOf);
+      return createUserSql(session, statement, hashOf);
     case 'alter-user':
       // MySQL has no syntax for both default roles and a password. A cleartext password must never be logged, so it
       // forces the rewrite.
       if (statement.defaultRoles === undefined || statement.users.some(hasCleartextPassword))
-        return alterText(session, statement, hashOf);
+        return alterUserSql(session, statement, hashOf);
       break;
     case 'set-password':
-      return passwordText(session, statement, hashOf);
+      return setPasswordSql(session, statement, hashOf);
     case 'grant':
       return grantText(session, statement);
     case 'grant-proxy':
@@ -58,14 +63,14 @@ export function accountText(session: Session, statement: AccountStatement, sourc
   const getsComments =
     statement.kind === 'revoke' &&
     statement.privileges.some(({ name }) => revokedPrivilege(name.toUpperCase()).includes('/*'));
-  return editedText(session, getsComments ? withoutVersionedComments(text, sqlMode) : text);
+  return rewriteForReplica(session, getsComments ? withoutVersionedComments(text, sqlMode) : text);
 }
 
 /**
  * Replaces CURRENT_USER and non-MySQL privileges, because a replica has no current user and rejects unknown privileges.
  */
-function editedText(session: Session, text: string): string {
-  const editor = new DefinitionEditor(text, session.state.sqlMode);
+function rewriteForReplica(session: Session, text: string): string {
+  const editor = new DdlTextEditor(text, session.state.sqlMode);
   editor.replace('current-user', nameText(session, { kind: 'current-user' }));
   const { statement } = editor;
   for (const privilege of statement.kind === 'revoke' ? statement.privileges : []) {
@@ -78,7 +83,7 @@ function editedText(session: Session, text: string): string {
 /** A replica refuses privileges that it does not know. One of 8.4 is logged in comments, for MySQL 8.4 and for Shoal whatever it announces. */
 function loggedPrivilege(name: string): string {
   if (MYSQL_84_PRIVILEGES.has(name)) return `USAGE /*!80400 , ${name} */ /*T! , ${name} */`;
-  return isForeignPrivilege(name) ? 'USAGE' : name;
+  return isCompatibilityOnlyPrivilege(name) ? 'USAGE' : name;
 }
 
 /** Revoking SET_USER_ID revokes its successors too. MySQL 8.4 has only those, and ignores the old name in REVOKE. */
@@ -103,10 +108,10 @@ function nameText(session: Session, name: AccountName): string {
   return quoteAccount(resolveAccount(session, name), quoteLoggedString);
 }
 
-function createText(
+function createUserSql(
   session: Session,
   { users, ifNotExists, defaultRoles, options }: CreateUser,
-  hashOf: HashOf,
+  hashOf: PasswordHashLookup,
 ): string {
   const specified = users.map(
     (user) => `${nameText(session, user.account)}${credentialsText(session, user, hashOf, true)}`,
@@ -119,19 +124,24 @@ function createText(
   ].join(' ');
 }
 
-function alterText(session: Session, { users, ifExists, options }: AlterUser, hashOf: HashOf): string {
+function alterUserSql(session: Session, { users, ifExists, options }: AlterUser, hashOf: PasswordHashLookup): string {
   const specified = users.map(
     (user) => `${nameText(session, user.account)}${credentialsText(session, user, hashOf, false)}`,
   );
   return [`ALTER USER ${ifExists ? 'IF EXISTS ' : ''}${specified.join(',')}`, ...optionTexts(options)].join(' ');
 }
 
-function passwordText(session: Session, statement: SetPassword, hashOf: HashOf): string {
+function setPasswordSql(session: Session, statement: SetPassword, hashOf: PasswordHashLookup): string {
   const given = specificationOf(statement);
   return `ALTER USER ${nameText(session, given.account)}${credentialsText(session, given, hashOf, false)}`;
 }
 
-function credentialsText(session: Session, given: UserSpecification, hashOf: HashOf, isNew: boolean): string {
+function credentialsText(
+  session: Session,
+  given: UserSpecification,
+  hashOf: PasswordHashLookup,
+  isNew: boolean,
+): string {
   const { plugin, password, authenticationString, randomPassword, retainCurrent, discardOld } = given;
   const hasSecret = password !== undefined || authenticationString !== undefined || randomPassword;
   const known = session.server.accounts.named(keyOfAccount(session, given.account))?.plugin;
@@ -150,7 +160,7 @@ const PASSWORD_OPTIONS = ['PASSWORD HISTORY', 'PASSWORD REUSE', 'PASSWORD REQUIR
 function optionTexts({ require, resources, password, locked, comment, attribute }: UserOptions): readonly string[] {
   const texts = password.map((option) => option.toUpperCase());
   return [
-    ...(require === undefined ? [] : [`REQUIRE ${requireText(require)}`]),
+    ...(require === undefined ? [] : [`REQUIRE ${requireClauseSql(require)}`]),
     ...(resources.length === 0
       ? []
       : ['WITH', ...resources.map(({ name, value }) => `${name.toUpperCase()} ${value}`)]),
@@ -162,7 +172,7 @@ function optionTexts({ require, resources, password, locked, comment, attribute 
   ];
 }
 
-function requireText(require: NonNullable<UserOptions['require']>): string {
+function requireClauseSql(require: NonNullable<UserOptions['require']>): string {
   if (typeof require === 'string') return require.toUpperCase();
   const items = ['subject', 'issuer', 'cipher'].flatMap((wanted) => require.filter(({ name }) => name === wanted));
   return items.map(({ name, value }) => `${name.toUpperCase()} ${quoteLoggedString(value)}`).join(' ');
@@ -192,7 +202,7 @@ function levelText({ schema, object }: GrantLevel): string {
   return `${part(schema)}.${part(routineOf(object)?.name ?? object)}`;
 }
 
-function proxyText(session: Session, { proxied, accounts, grantOption }: ProxyStatement): string {
+function proxyText(session: Session, { proxied, accounts, grantOption }: ProxyGrantStatement): string {
   const names = accounts.map((account) => nameText(session, account)).join(',');
   return `GRANT PROXY ON ${nameText(session, proxied)} TO ${names}${grantOption ? ' WITH GRANT OPTION' : ''}`;
 }

@@ -7,7 +7,7 @@ import type {
   DropUser,
   GrantPrivileges,
   GrantRoles,
-  ProxyStatement,
+  ProxyGrantStatement,
   RenameUser,
   RevokePrivileges,
   RevokeRoles,
@@ -30,7 +30,7 @@ export type AccountStatement =
   | RevokePrivileges
   | GrantRoles
   | RevokeRoles
-  | ProxyStatement
+  | ProxyGrantStatement
   | SetPassword
   | SetRole
   | SetDefaultRole;

@@ -18,7 +18,7 @@ import { requireVariable } from '../../variables/variable-definition.ts';
 type Plugin = Account['plugin'];
 
 /** The valid hash formats for IDENTIFIED WITH … AS. */
-const HASHES: { readonly [Name in Plugin]: RegExp } = {
+const HASH_FORMAT_BY_PLUGIN: { readonly [Name in Plugin]: RegExp } = {
   caching_sha2_password: /^(\$A\$[0-9A-F]{3}\$.{63})?$/is,
   mysql_native_password: /^(\*[0-9A-F]{40})?$/i,
   sha256_password: /^(\$5\$.+)?$/s,
@@ -39,12 +39,12 @@ export function changeTimeMs({ state, env }: Session): number {
 }
 
 function pluginOf(name: string): Plugin {
-  const plugin = Object.keys(HASHES).find((known) => known === name.toLowerCase());
+  const plugin = Object.keys(HASH_FORMAT_BY_PLUGIN).find((known) => known === name.toLowerCase());
   if (plugin === undefined) throw sqlErrors.pluginIsNotLoaded(name);
   return plugin as Plugin;
 }
 
-function isAllowed({ server, identity: { user } }: Session, password: string): boolean {
+function satisfiesPasswordPolicy({ server, identity: { user } }: Session, password: string): boolean {
   return isStrongEnough(password, user, (name) => server.globals.get(requireVariable(`validate_password.${name}`)));
 }
 
@@ -54,7 +54,7 @@ export function randomPassword(session: Session): string {
   for (let made = 0; made < MAX_RANDOM_PASSWORDS; made++) {
     const bytes = [...session.env.random.bytes(length)];
     const password = bytes.map((byte) => RANDOM_CHARACTERS[byte % RANDOM_CHARACTERS.length]).join('');
-    if (isAllowed(session, password)) return password;
+    if (satisfiesPasswordPolicy(session, password)) return password;
   }
   throw sqlErrors.notValidPassword();
 }
@@ -66,7 +66,7 @@ export function authenticationBy(session: Session, account: Account, given: User
   const plugin = given.plugin === undefined ? account.plugin : pluginOf(given.plugin);
   if (given.authenticationString !== undefined) {
     const authentication = Buffer.from(given.authenticationString).toString('latin1');
-    if (!HASHES[plugin].test(authentication)) throw sqlErrors.passwordFormat();
+    if (!HASH_FORMAT_BY_PLUGIN[plugin].test(authentication)) throw sqlErrors.passwordFormat();
     return authentication;
   }
   if (given.password === undefined) return given.plugin === undefined ? undefined : '';
@@ -78,7 +78,7 @@ export function authenticationBy(session: Session, account: Account, given: User
 /** Returns a new account with its first password. Throws errors 1524, 1819 and 1827. */
 export function withFirstPassword(session: Session, account: Account, given: UserSpecification): Account {
   const authentication = authenticationBy(session, account, given) ?? '';
-  if (given.authenticationString === undefined && !isAllowed(session, given.password ?? ''))
+  if (given.authenticationString === undefined && !satisfiesPasswordPolicy(session, given.password ?? ''))
     throw sqlErrors.notValidPassword();
   const plugin = given.plugin === undefined ? account.plugin : pluginOf(given.plugin);
   return { ...account, plugin, authentication, passwordChangedMs: changeTimeMs(session) };
@@ -90,10 +90,11 @@ export async function withNextPassword(session: Session, account: Account, given
   if (authentication === undefined) return given.discardOld ? { ...account, secondAuthentication: undefined } : account;
   const plugin = given.plugin === undefined ? account.plugin : pluginOf(given.plugin);
   const isSamePlugin = plugin === account.plugin;
-  checkCurrent(session, account, given);
-  if (given.retainCurrent) checkRetained(account, isSamePlugin, authentication);
-  if (given.password !== undefined && !isAllowed(session, given.password)) throw sqlErrors.notValidPassword();
-  if (given.password !== undefined && isSamePlugin) await checkNotUsed(session, account, given.password);
+  checkCurrentPassword(session, account, given);
+  if (given.retainCurrent) checkCanRetainPassword(account, isSamePlugin, authentication);
+  if (given.password !== undefined && !satisfiesPasswordPolicy(session, given.password))
+    throw sqlErrors.notValidPassword();
+  if (given.password !== undefined && isSamePlugin) await checkPasswordNotReused(session, account, given.password);
   const second = isSamePlugin && authentication !== '' ? account.secondAuthentication : undefined;
   return {
     ...account,
@@ -113,12 +114,12 @@ export async function withNextPassword(session: Session, account: Account, given
 export function withPasswordRemembered(session: Session, account: Account): Account {
   const { authentication, formerPasswords = [], passwordChangedMs: sinceMs = 0 } = account;
   if (authentication === '') return account;
-  const kept = forbidden(session, account, [{ authentication, sinceMs }, ...formerPasswords]);
+  const kept = nonReusablePasswords(session, account, [{ authentication, sinceMs }, ...formerPasswords]);
   return { ...account, formerPasswords: kept.length === 0 ? undefined : kept };
 }
 
 /** Returns the passwords that must not be reused. `passwords` is ordered newest first. */
-function forbidden(
+function nonReusablePasswords(
   session: Session,
   { policy }: Account,
   passwords: readonly FormerPassword[],
@@ -132,8 +133,8 @@ function forbidden(
   return passwords.filter(isForbidden).slice(0, MAX_FORMER_PASSWORDS);
 }
 
-async function checkNotUsed(session: Session, account: Account, password: string): Promise<void> {
-  for (const { authentication } of forbidden(session, account, account.formerPasswords ?? [])) {
+async function checkPasswordNotReused(session: Session, account: Account, password: string): Promise<void> {
+  for (const { authentication } of nonReusablePasswords(session, account, account.formerPasswords ?? [])) {
     if (isPasswordOf(account.plugin, Buffer.from(authentication, 'latin1'), password))
       throw sqlErrors.contradictsPasswordHistory(account.user, account.host);
     await yieldNow(session.env.timers);
@@ -145,7 +146,7 @@ async function checkNotUsed(session: Session, account: Account, password: string
  * Checks the REPLACE clause. Users who change their own password may have to give the current one, unless they can
  * change any account's password.
  */
-function checkCurrent(session: Session, account: Account, { replace }: UserSpecification): void {
+function checkCurrentPassword(session: Session, account: Account, { replace }: UserSpecification): void {
   const isOwn = session.currentAccount === accountName(account.user, account.host);
   if (replace !== undefined) {
     if (!isOwn) throw sqlErrors.currentPasswordNotRequired();
@@ -159,7 +160,7 @@ function checkCurrent(session: Session, account: Account, { replace }: UserSpeci
   if (!access.tablePrivileges('mysql', 'user').has('UPDATE')) throw sqlErrors.missingCurrentPassword();
 }
 
-function checkRetained({ user, host, authentication }: Account, isSamePlugin: boolean, next: string): void {
+function checkCanRetainPassword({ user, host, authentication }: Account, isSamePlugin: boolean, next: string): void {
   if (!isSamePlugin) throw sqlErrors.passwordNotRetained(user, host, 'plugin');
   if (authentication === '') throw sqlErrors.secondPasswordEmpty(user, host);
   if (next === '') throw sqlErrors.passwordNotRetained(user, host, 'empty');
@@ -169,10 +170,11 @@ function checkRetained({ user, host, authentication }: Account, isSamePlugin: bo
  * Returns the hash that an account would have had if IF [NOT] EXISTS had not skipped it. For such an account, MySQL
  * 8.0.33 writes the password itself to its binlog in place of the hash.
  */
-export function skippedAuthentication(session: Session, account: Account, given: UserSpecification): string {
+export function hashForSkippedAccount(session: Session, account: Account, given: UserSpecification): string {
   const text = Buffer.from(given.authenticationString ?? '').toString('latin1');
   const isPassword =
-    text !== '' && !HASHES[given.plugin === undefined ? account.plugin : pluginOf(given.plugin)].test(text);
+    text !== '' &&
+    !HASH_FORMAT_BY_PLUGIN[given.plugin === undefined ? account.plugin : pluginOf(given.plugin)].test(text);
   const specified = isPassword
     ? { ...given, authenticationString: undefined, password: Buffer.from(text, 'latin1').toString() }
     : given;

@@ -31,7 +31,7 @@ import {
 } from '../../../schema/privilege/grants.ts';
 import { listedDynamicPrivileges } from '../../../schema/privilege/privilege-names.ts';
 import { grantedRoles, roleListText, withInherited } from '../../../schema/privilege/roles.ts';
-import type { Answer, Session } from '../../state/session.ts';
+import type { ResultDestination, Session } from '../../state/session.ts';
 import { roleSettings } from '../../variables/role-settings.ts';
 import type { Commands } from '../command.ts';
 import { statementTextLogger } from '../logged-statements.ts';
@@ -42,7 +42,7 @@ import { reportIgnoredAccountClauses } from './account-compatibility.ts';
 import { type AccountStatement, keyOfAccount, resolveAccount, specificationOf } from './account-names.ts';
 import {
   changeTimeMs,
-  skippedAuthentication,
+  hashForSkippedAccount,
   withFirstPassword,
   withNextPassword,
   withPasswordRemembered,
@@ -74,7 +74,7 @@ type Changes = Map<string, Account | undefined>;
 async function runAccountStatement(
   session: Session,
   statement: AccountStatement,
-  answer: Answer,
+  answer: ResultDestination,
   source: Buffer,
 ): Promise<void> {
   if (statement.kind === 'set-role') {
@@ -99,8 +99,8 @@ async function changeAccounts(
   source: Buffer,
 ): Promise<Changes> {
   await session.server.accounts.refresh();
-  if (ownPassword(session, statement) === undefined) session.login.limits?.checkPassword();
-  for (const [operation, name] of namesTakenOrFreed(statement))
+  if (ownPasswordChangeOf(session, statement) === undefined) session.login.limits?.checkPassword();
+  for (const [operation, name] of accountsCreatedOrRemoved(statement))
     checkDefinerUse(session, operation, resolveAccount(session, name));
   const changes: Changes = new Map();
   switch (statement.kind) {
@@ -150,13 +150,13 @@ async function changeAccounts(
   if (changes.size > 0) await session.server.accounts.change([...changes], writeLog);
   else if (writeLog !== undefined) await changeKeys(session.server.storage, [], writeLog);
   const own = changes.get(session.login.account);
-  const isRenewed = own?.expired === false && ownPassword(session, statement) !== undefined;
+  const isRenewed = own?.expired === false && ownPasswordChangeOf(session, statement) !== undefined;
   if (session.login.limits !== undefined && isRenewed) session.login.limits.isExpired = false;
   return changes;
 }
 
 /** Returns the accounts that the statement creates or removes, each with the name of the operation. */
-function namesTakenOrFreed(statement: AccountStatement): readonly (readonly [string, AccountName])[] {
+function accountsCreatedOrRemoved(statement: AccountStatement): readonly (readonly [string, AccountName])[] {
   const operation = statement.kind.replace('-', ' ').toUpperCase();
   const each = (names: readonly AccountName[]) => names.map((name) => [operation, name] as const);
   switch (statement.kind) {
@@ -211,7 +211,7 @@ function skippedAccounts(
 // ---- users ----------------------------------------------------------------------------------------------------------
 
 /** Returns the part of the statement that sets the password of the session's own account, if any. */
-function ownPassword(session: Session, statement: AccountStatement): UserSpecification | undefined {
+function ownPasswordChangeOf(session: Session, statement: AccountStatement): UserSpecification | undefined {
   const named = statement.kind === 'alter-user' ? statement.users : [];
   return (statement.kind === 'set-password' ? [specificationOf(statement)] : named).find(
     ({ account, password, authenticationString }) =>
@@ -226,7 +226,7 @@ function ownPassword(session: Session, statement: AccountStatement): UserSpecifi
 function authenticationOf(session: Session, given: UserSpecification, changes: Changes): string {
   const { user, host } = resolveAccount(session, given.account);
   const account = changes.get(accountName(user, host));
-  return account?.authentication ?? skippedAuthentication(session, newAccount(user, host), given);
+  return account?.authentication ?? hashForSkippedAccount(session, newAccount(user, host), given);
 }
 
 function createUsers(session: Session, statement: CreateUser, changes: Changes): void {
@@ -237,7 +237,7 @@ function createUsers(session: Session, statement: CreateUser, changes: Changes):
     const { user, host } = resolveAccount(session, given.account);
     const identified = withFirstPassword(session, newAccount(user, host), given);
     const account = withPasswordRemembered(session, withOptions(identified, statement.options, changeTimeMs(session)));
-    const defaultRoles = knownRoles(session, statement.defaultRoles, changes, sqlErrors.noSuchAuthid);
+    const defaultRoles = requireExistingRoles(session, statement.defaultRoles, changes, sqlErrors.noSuchAuthid);
     const roles = defaultRoles.map((role) => ({ role, adminOption: false }));
     changes.set(accountName(user, host), { ...account, roles, defaultRoles });
   }
@@ -267,11 +267,11 @@ function dropAccounts(
 ): void {
   const missing = skippedAccounts(session, names, conditional, operation, changes);
   for (const name of names) if (!missing.includes(name)) changes.set(keyOfAccount(session, name), undefined);
-  forgetRoles(session, changes);
+  revokeDroppedRoles(session, changes);
 }
 
 /** Revokes dropped roles from all accounts, so that a new account of the same name is not granted implicitly. */
-function forgetRoles(session: Session, changes: Changes): void {
+function revokeDroppedRoles(session: Session, changes: Changes): void {
   const gone = new Set([...changes].filter(([, account]) => account === undefined).map(([key]) => key));
   for (const { user, host } of session.server.accounts.all()) {
     const key = accountName(user, host);
@@ -328,12 +328,12 @@ function changeRoles(
   grants: boolean,
   changes: Changes,
 ): void {
-  const keys = knownRoles(session, roles, changes);
+  const keys = requireExistingRoles(session, roles, changes);
   for (const name of accounts) {
     const key = keyOfAccount(session, name);
     const account = pendingAccount(session, changes, key);
     if (account === undefined) throw sqlErrors.unknownAuthid(roleListText([key]));
-    if (grants) refuseLoop(session, key, keys);
+    if (grants) rejectRoleCycle(session, key, keys);
     const others = account.roles.filter(({ role }) => !keys.includes(role));
     const added = grants ? keys.map((role) => ({ role, adminOption })) : [];
     const defaultRoles = grants ? account.defaultRoles : account.defaultRoles.filter((role) => !keys.includes(role));
@@ -342,7 +342,7 @@ function changeRoles(
 }
 
 /** Throws 4027 if one of the roles is the grantee, or has the grantee as a role. */
-function refuseLoop({ server }: Session, grantee: string, roles: readonly string[]): void {
+function rejectRoleCycle({ server }: Session, grantee: string, roles: readonly string[]): void {
   for (const role of roles) {
     const isLoop = withInherited(server.accounts, [role]).some(({ user, host }) => accountName(user, host) === grantee);
     if (isLoop) throw sqlErrors.roleLoop(roleListText([grantee]), roleListText([role]));
@@ -350,7 +350,7 @@ function refuseLoop({ server }: Session, grantee: string, roles: readonly string
 }
 
 /** Returns user@host for each role. Throws the error from `missing` for the first one that does not exist. */
-function knownRoles(
+function requireExistingRoles(
   session: Session,
   roles: readonly AccountName[],
   changes: Changes,
@@ -406,7 +406,7 @@ function setDefaultRoles(session: Session, statement: SetDefaultRole, changes: C
 function grantPrivileges(session: Session, statement: GrantPrivileges, changes: Changes): void {
   const level = levelOf(statement.on, session.state.database);
   checkGrantable(level, statement.privileges);
-  checkObject(session, level, statement.privileges);
+  checkGrantTarget(session, level, statement.privileges);
   for (const { account: name } of statement.to) {
     const key = keyOfAccount(session, name);
     const account = pendingAccount(session, changes, key);
@@ -422,7 +422,7 @@ function grantPrivileges(session: Session, statement: GrantPrivileges, changes: 
  * Checks that the object of a GRANT exists. A missing table is allowed only if CREATE is granted. Throws errors 1054
  * and 1146.
  */
-function checkObject(session: Session, level: GrantLevel, privileges: readonly Privilege[]): void {
+function checkGrantTarget(session: Session, level: GrantLevel, privileges: readonly Privilege[]): void {
   if (level.schema === '*' || level.object === '*') return;
   const { planner } = session;
   const schema = planner.schema().stored;

@@ -15,7 +15,7 @@ import { addNote, addWarning } from '../rows.ts';
 const ALLOW_ORPHANS = ['ALLOW_NONEXISTENT_DEFINER', 'SET_USER_ID', 'SUPER'];
 
 /** How messages name the kinds of objects, in the order in which MySQL looks for them. */
-const OBJECTS: readonly (readonly [ProgramKind | 'view', string])[] = [
+const OBJECT_KINDS_WITH_DEFINER: readonly (readonly [ProgramKind | 'view', string])[] = [
   ['event', 'an event'],
   ['view', 'a view'],
   ['procedure', 'a stored routine'],
@@ -23,13 +23,13 @@ const OBJECTS: readonly (readonly [ProgramKind | 'view', string])[] = [
   ['trigger', 'a trigger'],
 ];
 
-function definedObject(schema: CatalogSnapshot, account: string): string | undefined {
+function findObjectWithDefiner(schema: CatalogSnapshot, account: string): string | undefined {
   const kinds = new Set<ProgramKind | 'view'>();
   for (const { tables, programs } of schema.databases.values()) {
     for (const { view } of tables.values()) if (view?.definer === account) kinds.add('view');
     for (const { kind, definer } of programs?.values() ?? []) if (definer === account) kinds.add(kind);
   }
-  return OBJECTS.find(([kind]) => kinds.has(kind))?.[1];
+  return OBJECT_KINDS_WITH_DEFINER.find(([kind]) => kinds.has(kind))?.[1];
 }
 
 /** Call before an account is created, renamed or dropped. Throws 4006 if it is a definer; with `ALLOW_ORPHANS` that is warning 4005. */
@@ -38,7 +38,7 @@ export function checkDefinerUse(
   operation: string,
   { user, host }: { readonly user: string; readonly host: string },
 ): void {
-  const object = definedObject(session.planner.schema(), accountName(user, host));
+  const object = findObjectWithDefiner(session.planner.schema(), accountName(user, host));
   if (object === undefined) return;
   const shown = `'${user}'@'${host}'`;
   if (!session.access.holdsGlobally(...ALLOW_ORPHANS)) throw sqlErrors.accountIsDefiner(operation, shown, object);

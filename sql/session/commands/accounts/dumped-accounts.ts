@@ -31,13 +31,13 @@ const PRIVILEGE_NAMES: Readonly<Record<string, string>> = {
   repl_slave: 'REPLICATION SLAVE',
   repl_client: 'REPLICATION CLIENT',
 };
-const LIMIT_COLUMNS = {
+const RESOURCE_LIMIT_COLUMNS = {
   MAX_QUERIES_PER_HOUR: 'max_questions',
   MAX_UPDATES_PER_HOUR: 'max_updates',
   MAX_CONNECTIONS_PER_HOUR: 'max_connections',
   MAX_USER_CONNECTIONS: 'max_user_connections',
 };
-const LISTED_PRIVILEGE = /^(\w+|(create|show) view|(alter|show create) routine)$/i;
+const PRIVILEGE_NAME_PATTERN = /^(\w+|(create|show) view|(alter|show create) routine)$/i;
 const MARIADB_SSL_TYPES = ['', 'ANY', 'X509', 'SPECIFIED'];
 const INTERNAL_ACCOUNT = /^(mysql\.(sys|session|infoschema)|mariadb\.sys)@localhost$/;
 
@@ -76,7 +76,7 @@ function grant(
   return [{ account: key, needs: [key], sql: `GRANT ${list} ON ${level} TO ${sql}${option}` }];
 }
 
-function flaggedPrivileges(row: DumpedRow): readonly string[] {
+function privilegesFromFlagColumns(row: DumpedRow): readonly string[] {
   return [...PRIVILEGE_COLUMNS, 'create_role', 'drop_role']
     .filter((name) => text(row, `${name}_priv`) === 'Y')
     .map(privilegeName);
@@ -90,7 +90,7 @@ function listedPrivileges(row: DumpedRow, column: string): readonly string[] {
   return text(row, column)
     .split(',')
     .filter((word) => word !== '' && word !== 'Delete versioning rows')
-    .map((word) => (LISTED_PRIVILEGE.test(word) ? privilegeName(word) : word.replace(/\W/g, '_')));
+    .map((word) => (PRIVILEGE_NAME_PATTERN.test(word) ? privilegeName(word) : word.replace(/\W/g, '_')));
 }
 
 function objectOf(row: DumpedRow, column: string): string {
@@ -121,7 +121,7 @@ function passwordClauses(row: DumpedRow, { Password_locking: locking }: UserAttr
   ];
 }
 
-function objectIn(json: string): object {
+function parseJsonObject(json: string): object {
   try {
     return Object(JSON.parse(json));
   } catch (error) {
@@ -130,10 +130,10 @@ function objectIn(json: string): object {
   }
 }
 
-function fromUser(row: DumpedRow): readonly DumpedStatement[] {
+function statementsFromUserRow(row: DumpedRow): readonly DumpedStatement[] {
   const { key, sql } = accountOf(row);
   if (INTERNAL_ACCOUNT.test(key)) return [];
-  const attributes: UserAttributes = objectIn(text(row, 'user_attributes'));
+  const attributes: UserAttributes = parseJsonObject(text(row, 'user_attributes'));
   if (attributes.Restrictions !== undefined || attributes.multi_factor_authentication !== undefined) {
     const loss = 'it has partial revokes or several authentication factors, which Shoal could not enforce';
     return [{ account: key, needs: [], sql: undefined, loss }];
@@ -147,7 +147,7 @@ function fromUser(row: DumpedRow): readonly DumpedStatement[] {
     hash ? `AS 0x${hash}` : '',
     tlsClause(row),
     'WITH',
-    ...Object.entries(LIMIT_COLUMNS).map(([word, column]) => `${word} ${Number(text(row, column))}`),
+    ...Object.entries(RESOURCE_LIMIT_COLUMNS).map(([word, column]) => `${word} ${Number(text(row, column))}`),
     ...passwordClauses(row, attributes),
     `ACCOUNT ${text(row, 'account_locked') === 'Y' || text(row, 'is_role') === 'Y' ? 'LOCK' : 'UNLOCK'}`,
     attributes.metadata === undefined ? '' : `ATTRIBUTE ${quoteString(JSON.stringify(attributes.metadata))}`,
@@ -156,15 +156,15 @@ function fromUser(row: DumpedRow): readonly DumpedStatement[] {
   const role = new Map([...row, ['role', row.get('default_role')]]);
   return [
     { account: key, provides: key, needs: [], sql: clauses.join(' '), loss },
-    ...grant(row, flaggedPrivileges(row), '*.*'),
+    ...grant(row, privilegesFromFlagColumns(row), '*.*'),
     ...(text(row, 'default_role') === '' ? [] : defaultRole(accountOf(row), accountOf(role, 'role', ''))),
   ];
 }
 
 /** Since 10.4, MariaDB stores an account as one JSON object. */
-function fromGlobalPriv(row: DumpedRow): readonly DumpedStatement[] {
+function statementsFromGlobalPrivRow(row: DumpedRow): readonly DumpedStatement[] {
   const json = text(row, 'priv');
-  const values = new Map(Object.entries(objectIn(json)));
+  const values = new Map(Object.entries(parseJsonObject(json)));
   // The mask can exceed the precision of a JSON number.
   const access = BigInt(/"access"\s*:\s*(\d+)/.exec(json)?.[1] ?? 0);
   for (const [bit, name] of PRIVILEGE_COLUMNS.entries())
@@ -172,12 +172,14 @@ function fromGlobalPriv(row: DumpedRow): readonly DumpedStatement[] {
   values.set('ssl_type', MARIADB_SSL_TYPES[Number(values.get('ssl_type') ?? 0)]);
   values.set('password_expired', values.get('password_last_changed') === 0);
   const bytesOf = (value: unknown): Buffer => Buffer.from(value === true ? 'Y' : String(value));
-  return fromUser(new Map([...[...values].map(([name, value]) => [name, bytesOf(value)] as const), ...row]));
+  return statementsFromUserRow(
+    new Map([...[...values].map(([name, value]) => [name, bytesOf(value)] as const), ...row]),
+  );
 }
 
-type Named = ReturnType<typeof accountOf>;
+type DumpedAccountName = ReturnType<typeof accountOf>;
 
-function grantRole(to: Named, role: Named, isAdmin: boolean): readonly DumpedStatement[] {
+function grantRole(to: DumpedAccountName, role: DumpedAccountName, isAdmin: boolean): readonly DumpedStatement[] {
   const sql = `GRANT ${role.sql} TO ${to.sql}${isAdmin ? ' WITH ADMIN OPTION' : ''}`;
   return [{ account: to.key, provides: `${to.key}\0${role.key}`, needs: [to.key, role.key], sql }];
 }
@@ -185,17 +187,17 @@ function grantRole(to: Named, role: Named, isAdmin: boolean): readonly DumpedSta
 export const DEFAULT_ROLE = 'SET DEFAULT ROLE ';
 
 /** The statement names one role. The caller must add the account's other default roles. */
-function defaultRole(to: Named, role: Named): readonly DumpedStatement[] {
+function defaultRole(to: DumpedAccountName, role: DumpedAccountName): readonly DumpedStatement[] {
   return [{ account: to.key, needs: [`${to.key}\0${role.key}`], sql: `${DEFAULT_ROLE}${role.sql} TO ${to.sql}` }];
 }
 
 /** The statements are parsed without NO_BACKSLASH_ESCAPES. */
 export const GRANT_TABLES: Readonly<Record<string, (row: DumpedRow) => readonly DumpedStatement[]>> = {
-  user: fromUser,
-  global_priv: fromGlobalPriv,
+  user: statementsFromUserRow,
+  global_priv: statementsFromGlobalPrivRow,
   global_grants: (row) =>
     grant(row, [text(row, 'priv').replace(/\W/g, '')], '*.*', text(row, 'with_grant_option') === 'Y'),
-  db: (row) => grant(row, flaggedPrivileges(row), `${quoteIdentifier(text(row, 'db'))}.*`),
+  db: (row) => grant(row, privilegesFromFlagColumns(row), `${quoteIdentifier(text(row, 'db'))}.*`),
   tables_priv: (row) => grant(row, listedPrivileges(row, 'table_priv'), objectOf(row, 'table_name')),
   columns_priv: (row) => {
     const privileges = listedPrivileges(row, 'column_priv').map(

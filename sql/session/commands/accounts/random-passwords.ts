@@ -2,7 +2,7 @@
 
 import { fieldTypes } from '../../../../engine/index.ts';
 import type { AccountName, SetRole, UserSpecification } from '../../../../parser/index.ts';
-import type { Answer, Session } from '../../state/session.ts';
+import type { ResultDestination, Session } from '../../state/session.ts';
 import { resultColumn, sendRows, textColumn } from '../rows.ts';
 import { type AccountStatement, resolveAccount, specificationOf } from './account-names.ts';
 import { randomPassword } from './account-passwords.ts';
@@ -14,7 +14,7 @@ interface GeneratedPassword {
   readonly password: string;
 }
 
-const COLUMNS = [
+const GENERATED_PASSWORD_COLUMNS = [
   textColumn('user', 32),
   textColumn('host', 255),
   textColumn('generated password', 255),
@@ -39,10 +39,10 @@ export function withRandomPasswords(
   return { complete: { ...statement, users: statement.users.map(completed) }, made };
 }
 
-export function sendPasswords(session: Session, made: readonly GeneratedPassword[], answer: Answer): void {
+export function sendPasswords(session: Session, made: readonly GeneratedPassword[], answer: ResultDestination): void {
   const rows = made.map(({ account, password }) => {
     const { user, host } = resolveAccount(session, account);
     return [user, host, password, 1];
   });
-  sendRows(session, COLUMNS, rows, answer);
+  sendRows(session, GENERATED_PASSWORD_COLUMNS, rows, answer);
 }

@@ -27,7 +27,7 @@ export interface BatchRange {
 
 const RANGES_PER_APPEND = 256;
 /** No time zone turns its clocks back further than this. */
-const MAX_REPEAT_MICROS = 3 * 3600 * 1_000_000;
+const MAX_DST_OVERLAP_MICROS = 3 * 3600 * 1_000_000;
 
 /** Receives the result of the dividing query. */
 export class BatchRanges implements ResultWriter {
@@ -35,18 +35,18 @@ export class BatchRanges implements ResultWriter {
   first: BatchRange | undefined;
   last: BatchRange | undefined;
   readonly #type: FieldType;
-  readonly #size: number;
+  readonly #rowsPerRange: number;
   readonly #zone: TimeZone;
-  readonly #stored: SpillableRowBuffer;
+  readonly #storedRanges: SpillableRowBuffer;
   readonly #pending: BatchRange[] = [];
   /** The range that is being filled. */
-  #open: { readonly low: Datum; high: Datum; rows: number } | undefined;
+  #currentRange: { readonly low: Datum; high: Datum; rows: number } | undefined;
 
   constructor(session: Session, type: FieldType, size: number) {
     this.#type = { ...type, nullable: true };
-    this.#size = size;
+    this.#rowsPerRange = size;
     this.#zone = session.state.timeZone;
-    this.#stored = session.holdRows([this.#type, this.#type]);
+    this.#storedRanges = session.holdRows([this.#type, this.#type]);
   }
 
   ok(): void {}
@@ -56,11 +56,15 @@ export class BatchRanges implements ResultWriter {
   rows({ columns, length }: Batch): ValueOrPromise<void> {
     for (let row = 0; row < length; row++) {
       const value = columns[0]?.values[row] ?? null;
-      if (this.#open !== undefined && this.#open.rows >= this.#size && this.#canDivide(this.#open.high, value))
+      if (
+        this.#currentRange !== undefined &&
+        this.#currentRange.rows >= this.#rowsPerRange &&
+        this.#canSplitBetween(this.#currentRange.high, value)
+      )
         this.#closeRange();
-      this.#open ??= { low: value, high: value, rows: 0 };
-      this.#open.high = value;
-      this.#open.rows++;
+      this.#currentRange ??= { low: value, high: value, rows: 0 };
+      this.#currentRange.high = value;
+      this.#currentRange.rows++;
     }
     return this.#pending.length < RANGES_PER_APPEND ? undefined : this.#flush();
   }
@@ -71,7 +75,7 @@ export class BatchRanges implements ResultWriter {
 
   async *read(): AsyncGenerator<BatchRange> {
     if (this.#pending.length > 0) await this.#flush();
-    const reader = this.#stored.reader();
+    const reader = this.#storedRanges.reader();
     try {
       await reader.open();
       for (let batch = await reader.next(); batch !== null; batch = await reader.next()) {
@@ -85,33 +89,33 @@ export class BatchRanges implements ResultWriter {
   }
 
   close(): ValueOrPromise<void> {
-    return this.#stored.close();
+    return this.#storedRanges.close();
   }
 
-  #canDivide(left: Datum, right: Datum): boolean {
-    if (this.#mayRepeat(left) || this.#mayRepeat(right)) return false;
+  #canSplitBetween(left: Datum, right: Datum): boolean {
+    if (this.#mayBeAmbiguousLocalTime(left) || this.#mayBeAmbiguousLocalTime(right)) return false;
     return encodeKeyDatum(left, this.#type) !== encodeKeyDatum(right, this.#type);
   }
 
   /** Around the hour that a time zone repeats, local times are not in the order of their instants, so they are no bounds. */
-  #mayRepeat(value: Datum): boolean {
+  #mayBeAmbiguousLocalTime(value: Datum): boolean {
     if (this.#type.name !== 'timestamp' || !(value instanceof DateTime) || this.#zone.isFixed) return false;
-    const utc = timestampToUtc(value, this.#zone).plus(0, MAX_REPEAT_MICROS);
-    const local = value.plus(0, MAX_REPEAT_MICROS);
+    const utc = timestampToUtc(value, this.#zone).plus(0, MAX_DST_OVERLAP_MICROS);
+    const local = value.plus(0, MAX_DST_OVERLAP_MICROS);
     if (utc === undefined || local === undefined) return false;
     return value.repeatSeconds > 0 || timestampFromUtc(utc, this.#zone).compare(local) < 0;
   }
 
   #closeRange(): void {
-    if (this.#open === undefined) return;
+    if (this.#currentRange === undefined) return;
     // Only the first and the last of all values can be such bounds, so the wider range overlaps no other.
     const widened = (value: Datum, days: number): Datum =>
-      this.#mayRepeat(value) ? ((value as DateTime).firstOccurrence().plus(days, 0) ?? value) : value;
-    this.last = this.#range(widened(this.#open.low, -1), widened(this.#open.high, 1));
+      this.#mayBeAmbiguousLocalTime(value) ? ((value as DateTime).firstOccurrence().plus(days, 0) ?? value) : value;
+    this.last = this.#range(widened(this.#currentRange.low, -1), widened(this.#currentRange.high, 1));
     this.first ??= this.last;
     this.#pending.push(this.last);
     this.count++;
-    this.#open = undefined;
+    this.#currentRange = undefined;
   }
 
   #range(low: Datum, high: Datum): BatchRange {
@@ -121,7 +125,7 @@ export class BatchRanges implements ResultWriter {
   #flush(): ValueOrPromise<void> {
     const ranges = this.#pending.splice(0);
     const bounds = [ranges.map(({ low }) => low.value), ranges.map(({ high }) => high.value)];
-    return this.#stored.append({
+    return this.#storedRanges.append({
       length: ranges.length,
       columns: bounds.map((values) => ({ kind: 'plain', type: this.#type, values })),
     });

@@ -18,7 +18,7 @@ import type { BatchTarget } from './batch-target.ts';
 export type Template = readonly (string | Buffer | TypedValue)[];
 
 /** Returns the query for the sorted values of the batch column. It shares the statement's placeholders. */
-export function dividingQuery({ selection: { from, where }, reference }: BatchTarget): QueryExpression {
+export function batchColumnValuesQuery({ selection: { from, where }, reference }: BatchTarget): QueryExpression {
   const item = { kind: 'expression', expression: reference, alias: undefined, name: reference.name.name } as const;
   const select = { ...plainSelect([item], from, reference), where };
   return { ...plainQuery(select), orderBy: [{ expression: reference, descending: false }] };
@@ -33,7 +33,7 @@ export function rangeCondition({ reference }: BatchTarget, { low, high }: BatchR
 }
 
 /** Returns a function that adds a condition to the statement. Placeholders and local variables become their values. */
-export function restrictedStatement(
+export function rangeRestrictedStatement(
   { statement, commentMarkers }: BatchStatement,
   { selection: { where, end } }: BatchTarget,
   source: Buffer,

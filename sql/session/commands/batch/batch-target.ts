@@ -67,13 +67,13 @@ export function batchTarget(
   const joined = selection.from.flatMap(baseTables).map(resolve);
   if (statement.kind === 'insert' && hasOuterAggregate(selectOf(statement), joined, resolve))
     throw sqlErrors.invalidBatch('does not support a subquery that aggregates the rows of the outer query');
-  const reference = batch.column ?? defaultColumn(joined, batch);
+  const reference = batch.column ?? defaultBatchColumn(joined, batch);
   const [owner, other] = joined.filter((each) => hasColumn(each, reference));
   if (owner === undefined) throw sqlErrors.badField(reference.name.name, 'batch clause');
   if (other !== undefined) throw sqlErrors.nonUniq(reference.name.name, 'batch clause');
   const { table } = owner;
   const column = findNamed(table.columns, reference.name.name);
-  if (column !== undefined) checkUsable(table, column);
+  if (column !== undefined) checkUsableAsBatchColumn(table, column);
 
   const targets = changedTables(statement, joined);
   const written = statement.kind === 'insert' ? [lookUp(statement.table)] : targets.map((each) => each.table);
@@ -89,7 +89,8 @@ export function batchTarget(
     sqlErrors.invalidBatch(`cannot change its batch column '${reference.name.name}' (${cause})`);
   const cause =
     column &&
-    (updateCause(statement, schema, owner, column, written) ?? cascadeCause(statement, table, column, written));
+    (whyUpdateChangesColumn(statement, schema, owner, column, written) ??
+      whyCascadeChangesColumn(statement, table, column, written));
   if (cause !== undefined) throw changedBy(cause);
   const inserted =
     statement.kind === 'insert' && written.includes(table)
@@ -110,7 +111,7 @@ function selectionOf(statement: Dml): RowSelection {
   if (nodesOfKind(statement, 'table').some(({ asOf }) => asOf !== undefined))
     throw sqlErrors.invalidBatch('does not support AS OF TIMESTAMP');
   if (statement.kind === 'insert') return selectOf(statement);
-  checkUnlimited(statement);
+  rejectWithOrderByOrLimit(statement);
   return {
     from: statement.kind === 'update' ? statement.tables : statement.from,
     where: statement.where,
@@ -118,7 +119,7 @@ function selectionOf(statement: Dml): RowSelection {
   };
 }
 
-function checkUnlimited(node: Pick<ast.QueryExpression, 'with' | 'orderBy' | 'limit'>): void {
+function rejectWithOrderByOrLimit(node: Pick<ast.QueryExpression, 'with' | 'orderBy' | 'limit'>): void {
   if (node.orderBy.length > 0 || node.limit !== undefined)
     throw sqlErrors.invalidBatch('does not support ORDER BY or LIMIT in its statement');
   if (node.with !== undefined) throw sqlErrors.invalidBatch('does not support WITH');
@@ -128,7 +129,7 @@ function selectOf({ source }: ast.Insert): ast.Select {
   const select = source.kind === 'query' ? source.query.body : undefined;
   if (source.kind !== 'query' || select?.kind !== 'select' || select.from.length === 0)
     throw sqlErrors.invalidBatch('supports INSERT and REPLACE only with a single SELECT … FROM');
-  checkUnlimited(source.query);
+  rejectWithOrderByOrLimit(source.query);
   const { distinct, groupBy, having, qualify, windows, items } = select;
   const own = [...treeNodes(items, ({ kind }) => kind !== 'query')];
   const combinesRows = own.some(({ kind }) => kind === 'aggregate' || kind === 'window-function');
@@ -158,7 +159,7 @@ function baseTables(reference: ast.TableReference): readonly ast.BaseTable[] {
   return reference.kind === 'table' ? [reference] : [];
 }
 
-function defaultColumn([only, other]: readonly JoinedTable[], span: ast.Span): ast.ColumnReference {
+function defaultBatchColumn([only, other]: readonly JoinedTable[], span: ast.SourceSpan): ast.ColumnReference {
   if (only === undefined || other !== undefined)
     throw sqlErrors.invalidBatch('needs ON column unless its statement reads a single table');
   const { indexes, columns } = only.table;
@@ -166,7 +167,7 @@ function defaultColumn([only, other]: readonly JoinedTable[], span: ast.Span): a
   return plainColumn({ name: first?.name ?? ROW_ID, quoted: true }, span);
 }
 
-function isNamed(
+function matchesTableQualifier(
   { database, alias }: JoinedTable,
   schema: ast.Identifier | undefined,
   table: ast.Identifier | undefined,
@@ -176,11 +177,13 @@ function isNamed(
 
 function hasColumn(joined: JoinedTable, { schema, table, name: { name } }: ast.ColumnReference): boolean {
   const isRowId = name.toLowerCase() === ROW_ID && !joined.table.indexes.some(isClusteredKey);
-  return isNamed(joined, schema, table) && (isRowId || findNamed(joined.table.columns, name) !== undefined);
+  return (
+    matchesTableQualifier(joined, schema, table) && (isRowId || findNamed(joined.table.columns, name) !== undefined)
+  );
 }
 
 /** Without an index, each batch would scan and lock the whole table. */
-function checkUsable({ indexes }: TableInfo, { name, type, declaredType, offset }: ColumnInfo): void {
+function checkUsableAsBatchColumn({ indexes }: TableInfo, { name, type, declaredType, offset }: ColumnInfo): void {
   if (UNORDERED_TYPES.has(type.name) || declaredType !== undefined)
     throw sqlErrors.invalidBatch(
       `cannot use '${name}' of type ${(declaredType ?? type.name).toUpperCase()} as its batch column`,
@@ -195,12 +198,12 @@ function changedTables(statement: Dml, joined: readonly JoinedTable[]): readonly
   return joined.filter((each) =>
     statement.kind === 'update'
       ? statement.assignments.some(({ column }) => hasColumn(each, column))
-      : (statement.targets?.some(({ schema, name }) => isNamed(each, schema, name)) ?? true),
+      : (statement.targets?.some(({ schema, name }) => matchesTableQualifier(each, schema, name)) ?? true),
   );
 }
 
 /** Returns the column, and the columns from which it is generated. */
-function inputsOf({ columns }: TableInfo, column: ColumnInfo): readonly ColumnInfo[] {
+function columnWithDependencies({ columns }: TableInfo, column: ColumnInfo): readonly ColumnInfo[] {
   const inputs = new Set([column]);
   for (const { generated } of inputs) {
     for (const name of generated === undefined ? [] : columnsOfText(generated.text))
@@ -210,7 +213,7 @@ function inputsOf({ columns }: TableInfo, column: ColumnInfo): readonly ColumnIn
 }
 
 /** Returns why updating a row of `owner` may change the column, or undefined if it cannot. */
-function updateCause(
+function whyUpdateChangesColumn(
   statement: Dml,
   schema: CatalogSnapshot,
   owner: JoinedTable,
@@ -223,7 +226,7 @@ function updateCause(
       ? statement.onDuplicateKeyUpdate
       : statement.assignments.filter((each) => hasColumn(owner, each.column));
   if (assignments.length === 0) return undefined;
-  const inputs = inputsOf(owner.table, column);
+  const inputs = columnWithDependencies(owner.table, column);
   const assigned = assignments.find((each) => findNamed(inputs, each.column.name.name) !== undefined);
   if (assigned !== undefined) return `the statement assigns '${assigned.column.name.name}'`;
   if (inputs.some(({ onUpdateNow }) => onUpdateNow)) return 'ON UPDATE CURRENT_TIMESTAMP sets it';
@@ -250,13 +253,13 @@ function isSetByTrigger(
   return names.some(({ name }) => findNamed(columns, name) !== undefined);
 }
 
-function cascadeCause(
+function whyCascadeChangesColumn(
   statement: Dml,
   table: TableInfo,
   column: ColumnInfo,
   written: readonly TableInfo[],
 ): string | undefined {
-  const inputs = inputsOf(table, column);
+  const inputs = columnWithDependencies(table, column);
   const deletes = statement.kind === 'delete' || (statement.kind === 'insert' && statement.replace);
   const assignments =
     statement.kind === 'delete'
@@ -296,7 +299,7 @@ function insertedValue(
     else if (
       item.table === undefined
         ? from.every((each) => each === owner.reference)
-        : isNamed(owner, item.schema, item.table)
+        : matchesTableQualifier(owner, item.schema, item.table)
     )
       values.push(...visible.map(({ name }) => plainColumn({ name, quoted: true }, insert)));
     else break;

@@ -7,19 +7,19 @@
 import { yieldNow } from '../../../../base/index.ts';
 import { fieldTypes, SqlError, sqlErrors, type TypedValue, takeCodePoints } from '../../../../engine/index.ts';
 import { type BatchStatement, printQuery } from '../../../../parser/index.ts';
-import { wholeId } from '../../../schema/catalog/id-allocator.ts';
+import { idAsBigInt } from '../../../schema/catalog/id-allocator.ts';
 import { rowIdKey } from '../../../schema/catalog/meta-keys.ts';
 import { Diagnostics } from '../../../statement/diagnostics.ts';
 import type { PreparedStatement } from '../../plan-cache/prepared-statements.ts';
 import { placeholdersOf } from '../../state/binlog-metadata.ts';
 import { CapturingWriter } from '../../state/capture.ts';
-import type { Answer, Session } from '../../state/session.ts';
+import type { ResultDestination, Session } from '../../state/session.ts';
 import { addWarning, resultColumn, sendRows, textColumn } from '../rows.ts';
 import { type BatchRange, BatchRanges } from './batch-ranges.ts';
 import {
-  dividingQuery,
+  batchColumnValuesQuery,
   rangeCondition,
-  restrictedStatement,
+  rangeRestrictedStatement,
   type Template,
   withLiterals,
   withPlaceholders,
@@ -32,17 +32,22 @@ const UNKNOWN_OUTCOME = sqlErrors.errorDuringCommit(0, '').errno;
 /** Clients show 512 characters of an error, which must also hold its cause. */
 const MAX_CONDITION_CHARACTERS = 140;
 
-export async function runBatch(session: Session, batch: BatchStatement, answer: Answer, source: Buffer): Promise<void> {
+export async function runBatch(
+  session: Session,
+  batch: BatchStatement,
+  answer: ResultDestination,
+  source: Buffer,
+): Promise<void> {
   const { statements, state, process, planner, plans } = session;
   const parameters = placeholdersOf(batch).length === 0 ? [] : statements.unbound;
   statements.unbound = [];
   const size = sizeOf(batch, parameters);
-  if (batch.dryRun === undefined) checkSession(session);
+  if (batch.dryRun === undefined) checkSessionAllowsBatch(session);
   // Planning reports wrong names and missing privileges, even if no batch will run.
   const request = plans.request(parameters.map(({ type }) => type));
   session.access.check((await plans.plan(batch.statement, source, request)).needs);
   const target = batchTarget(batch, planner.schema(), state.database);
-  const query = dividingQuery(target);
+  const query = batchColumnValuesQuery(target);
   const sendTexts = (name: string, texts: readonly string[]): void =>
     sendRows(
       session,
@@ -53,7 +58,7 @@ export async function runBatch(session: Session, batch: BatchStatement, answer: 
   if (batch.dryRun === 'query') return sendTexts('query statement', [printQuery(query)]);
 
   const ranges = new BatchRanges(session, target.column?.type ?? fieldTypes.bigint(), size);
-  const run = new BatchRun(session, target, ranges, restrictedStatement(batch, target, source, parameters));
+  const run = new BatchRun(session, target, ranges, rangeRestrictedStatement(batch, target, source, parameters));
   const { currentText } = process;
   try {
     await run.divide({ statement: query, source, parameterCount: parameters.length, plan: undefined }, parameters);
@@ -77,7 +82,7 @@ function sizeOf({ size }: BatchStatement, parameters: readonly TypedValue[]): nu
   return rows;
 }
 
-function checkSession({ transaction, gtidNext, state }: Session): void {
+function checkSessionAllowsBatch({ transaction, gtidNext, state }: Session): void {
   if (!transaction.isAutocommit)
     throw sqlErrors.invalidBatch('commits each batch, so it needs autocommit and cannot run in a transaction');
   if (gtidNext.isGiven) throw sqlErrors.invalidBatch('commits each batch, so it needs gtid_next = AUTOMATIC');
@@ -88,19 +93,19 @@ class BatchRun {
   readonly #session: Session;
   readonly #target: BatchTarget;
   readonly #ranges: BatchRanges;
-  readonly #restrict: (condition: Template) => Template;
+  readonly #statementWithCondition: (condition: Template) => Template;
   #prepared: PreparedStatement | undefined;
   #committedBatches = 0;
   #affectedRows = 0;
   /** The range that all committed batches cover together. */
-  #committed: BatchRange | undefined;
-  #running: BatchRange | undefined;
+  #committedRange: BatchRange | undefined;
+  #runningRange: BatchRange | undefined;
 
   constructor(session: Session, target: BatchTarget, ranges: BatchRanges, restrict: (condition: Template) => Template) {
     this.#session = session;
     this.#target = target;
     this.#ranges = ranges;
-    this.#restrict = restrict;
+    this.#statementWithCondition = restrict;
   }
 
   async divide(query: PreparedStatement, parameters: readonly TypedValue[]): Promise<void> {
@@ -110,7 +115,7 @@ class BatchRun {
     try {
       await statements.runPrepared(query, parameters, { writer: this.#ranges, more: false, isInternal: true });
     } catch (error) {
-      throw error instanceof SqlError && error.errno === INTERRUPTED ? this.#withProgress(error) : error;
+      throw error instanceof SqlError && error.errno === INTERRUPTED ? this.#errorWithBatchProgress(error) : error;
     }
   }
 
@@ -118,13 +123,15 @@ class BatchRun {
   examples(): readonly string[] {
     return [...new Set([this.#ranges.first, this.#ranges.last])]
       .filter((range) => range !== undefined)
-      .map((range) => withLiterals(this.#restrict(rangeCondition(this.#target, range)), this.#session.state.sqlMode));
+      .map((range) =>
+        withLiterals(this.#statementWithCondition(rangeCondition(this.#target, range)), this.#session.state.sqlMode),
+      );
   }
 
   async runAll(): Promise<void> {
     const { state, env } = this.#session;
     const warnings = new Diagnostics();
-    await this.#skipDividedIds();
+    await this.#skipAutoIdsInsideRanges();
     try {
       for await (const range of this.#ranges.read()) {
         await this.#runOne(range);
@@ -132,28 +139,28 @@ class BatchRun {
         await yieldNow(env.timers);
       }
     } catch (error) {
-      throw error instanceof SqlError ? this.#withProgress(error) : error;
+      throw error instanceof SqlError ? this.#errorWithBatchProgress(error) : error;
     } finally {
       state.diagnostics = warnings;
     }
   }
 
   /** A gateway may have reserved ids below those of existing rows. A later batch would read the rows that got them. */
-  async #skipDividedIds(): Promise<void> {
+  async #skipAutoIdsInsideRanges(): Promise<void> {
     const { table, column, generatesValues } = this.#target;
     const last = this.#ranges.last?.high.value ?? null;
     if (!generatesValues || last === null) return;
     const { ids } = this.#session.planner.catalog;
     await (column === undefined
-      ? ids.rebase(rowIdKey(table.databaseId, table.id), wholeId(last))
-      : ids.follow(table, wholeId(last)));
+      ? ids.rebase(rowIdKey(table.databaseId, table.id), idAsBigInt(last))
+      : ids.follow(table, idAsBigInt(last)));
   }
 
   async #runOne(range: BatchRange): Promise<void> {
     const { process, statements, planRunner } = this.#session;
-    this.#running = range;
+    this.#runningRange = range;
     process.progress = `batch ${this.#committedBatches + 1} of ${this.#ranges.count}`;
-    const { text, values } = withPlaceholders(this.#restrict(rangeCondition(this.#target, range)));
+    const { text, values } = withPlaceholders(this.#statementWithCondition(rangeCondition(this.#target, range)));
     if (this.#prepared?.source.equals(text) !== true) this.#prepared = statements.parsePrepared(text);
     // Each batch has its own limit on replanning, while the logs report the rows of all batches.
     const { rowsExamined, bytesExamined } = planRunner;
@@ -162,29 +169,29 @@ class BatchRun {
     planRunner.bytesExamined = bytesExamined;
     const writer = new CapturingWriter();
     await statements.runPrepared(this.#prepared, values, { writer, more: false });
-    this.#running = undefined;
+    this.#runningRange = undefined;
     this.#committedBatches++;
     this.#affectedRows += Number(writer.okResult?.affectedRows ?? 0);
-    this.#committed = { low: (this.#committed ?? range).low, high: range.high };
+    this.#committedRange = { low: (this.#committedRange ?? range).low, high: range.high };
   }
 
   /** Once a batch is committed, the cause's number is not passed on, because clients repeat a statement after a deadlock. */
-  #withProgress(cause: SqlError): SqlError {
+  #errorWithBatchProgress(cause: SqlError): SqlError {
     const { state, server, identity } = this.#session;
     const conditionOf = (range: BatchRange): string => {
       const text = withLiterals(rangeCondition(this.#target, range), state.sqlMode);
       return text.length > MAX_CONDITION_CHARACTERS ? `${takeCodePoints(text, MAX_CONDITION_CHARACTERS)}…` : text;
     };
     const committed =
-      this.#committed === undefined
+      this.#committedRange === undefined
         ? 'no batch was committed'
-        : `${this.#committedBatches} of ${this.#ranges.count} batches were committed (${conditionOf(this.#committed)}, ${this.#affectedRows} rows affected)`;
+        : `${this.#committedBatches} of ${this.#ranges.count} batches were committed (${conditionOf(this.#committedRange)}, ${this.#affectedRows} rows affected)`;
     const outcome = cause.errno === UNKNOWN_OUTCOME ? 'has an unknown outcome' : 'was rolled back';
     const progress =
-      this.#running === undefined
+      this.#runningRange === undefined
         ? committed
-        : `${committed}; batch ${this.#committedBatches + 1} (${conditionOf(this.#running)}) ${outcome}`;
-    if (this.#committed === undefined) return sqlErrors.batchStopped(progress, cause);
+        : `${committed}; batch ${this.#committedBatches + 1} (${conditionOf(this.#runningRange)}) ${outcome}`;
+    if (this.#committedRange === undefined) return sqlErrors.batchStopped(progress, cause);
     // A client whose connection was killed or lost does not get the error.
     server.logger?.warn(
       { connection: identity.connectionId, table: this.#target.table.name, errno: cause.errno, progress },

@@ -19,7 +19,7 @@ import type { BodySql, BufferedRows, CallArgument, ProgramHost } from '../../../
 import type { PlanEnvironment } from '../../../planning/binder/bind-context.ts';
 import type { ResultWriter } from '../../../protocol/mysql/session-port.ts';
 import type { Diagnostics } from '../../../statement/diagnostics.ts';
-import type { Need } from '../../../statement/required-privileges.ts';
+import type { PrivilegeRequirement } from '../../../statement/required-privileges.ts';
 import type { OkResult, ResultColumn } from '../../../statement/result.ts';
 import type { PreparedStatement } from '../../plan-cache/prepared-statements.ts';
 import { CapturingWriter } from '../../state/capture.ts';
@@ -28,11 +28,11 @@ import { StatementRun } from '../../state/statement-run.ts';
 import { recordFailure } from '../../state/transaction-errors.ts';
 import { userVariableOf } from '../../variables/typed-variable.ts';
 import { defaultAssignment, expressionAssignment } from '../set-variable.ts';
-import type { InnerRunner } from './inner-runner.ts';
-import { findProcedure, insideProgram } from './program-settings.ts';
+import type { NestedStatementRunner } from './inner-runner.ts';
+import { findProcedure, runInProgramContext } from './program-settings.ts';
 
 /** Collects the rows of a query whose result the program itself uses. */
-class LimitedWriter extends CapturingWriter {
+class RowLimitWriter extends CapturingWriter {
   readonly #maxRows: number;
 
   constructor(maxRows: number) {
@@ -98,17 +98,17 @@ export class ProcedureWriter implements ResultWriter {
 }
 
 /** Rejects result sets, which functions and triggers must not return. */
-export class RefusingWriter implements ResultWriter {
-  readonly #kind: string;
+export class ResultSetRejectingWriter implements ResultWriter {
+  readonly #programKind: string;
 
   constructor(kind: string) {
-    this.#kind = kind;
+    this.#programKind = kind;
   }
 
   ok(): void {}
 
   columns(): void {
-    throw sqlErrors.spNoRetset(this.#kind);
+    throw sqlErrors.spNoRetset(this.#programKind);
   }
 
   rows(): void {}
@@ -116,33 +116,33 @@ export class RefusingWriter implements ResultWriter {
   end(): void {}
 }
 
-export interface HostOptions {
+export interface ProgramHostOptions {
   /** Runs the program's statements if the program is nested in another statement. */
-  readonly inner: InnerRunner | undefined;
+  readonly inner: NestedStatementRunner | undefined;
   /** The enclosing statement, or that of the calling program. */
   readonly outer: StatementRun | undefined;
   readonly writer: ResultWriter;
   readonly handled: () => Condition | undefined;
 }
 
-export class BodyHost implements ProgramHost {
-  readonly options: HostOptions;
-  readonly #strict: StatementRun;
+export class StoredProgramHost implements ProgramHost {
+  readonly options: ProgramHostOptions;
+  readonly #strictEvaluation: StatementRun;
   readonly lenient: StatementRun;
   readonly conditions: StatementRun;
   readonly #session: Session;
 
-  constructor(session: Session, options: HostOptions) {
+  constructor(session: Session, options: ProgramHostOptions) {
     this.#session = session;
     this.options = options;
-    this.#strict = new StatementRun(session, [], 'update', false, 0, options.outer);
+    this.#strictEvaluation = new StatementRun(session, [], 'update', false, 0, options.outer);
     this.lenient = new StatementRun(session, [], 'select', false, 0, options.outer);
     const changesRows = options.outer !== undefined && options.outer.statementKind !== 'select';
-    this.conditions = changesRows ? this.#strict : this.lenient;
+    this.conditions = changesRows ? this.#strictEvaluation : this.lenient;
   }
 
   get evaluation(): EvaluationContext {
-    return this.#strict;
+    return this.#strictEvaluation;
   }
 
   get settings(): object {
@@ -173,27 +173,27 @@ export class BodyHost implements ProgramHost {
     return this.#session.planner.environmentOf(this.#session.plans.request([]));
   }
 
-  checkPrivileges(needs: readonly Need[]): void {
+  checkPrivileges(needs: readonly PrivilegeRequirement[]): void {
     this.#session.access.check(needs);
   }
 
   beginStatement(): void {
     this.#session.state.startDiagnostics();
     if (this.options.inner !== undefined) return;
-    this.#strict.restartClock();
+    this.#strictEvaluation.restartClock();
     this.lenient.restartClock();
   }
 
   pause(): Promise<void> | undefined {
-    this.#strict.checkInterrupted();
-    return this.#strict.yieldIfDue();
+    this.#strictEvaluation.checkInterrupted();
+    return this.#strictEvaluation.yieldIfDue();
   }
 
   run(statement: BodySql, parameters: readonly TypedValue[]): ValueOrPromise<void> {
-    return this.#runTo(statement, parameters, this.options.writer);
+    return this.#runIntoWriter(statement, parameters, this.options.writer);
   }
 
-  #runTo(statement: BodySql, parameters: readonly TypedValue[], writer: ResultWriter): ValueOrPromise<void> {
+  #runIntoWriter(statement: BodySql, parameters: readonly TypedValue[], writer: ResultWriter): ValueOrPromise<void> {
     const { inner } = this.options;
     const prepared = this.#prepared(statement);
     if (inner !== undefined) return inner.runTo(prepared, parameters, writer);
@@ -222,23 +222,23 @@ export class BodyHost implements ProgramHost {
   #prepared(statement: BodySql): PreparedStatement {
     const { temporary } = this.#session.plans;
     if (temporary === undefined) return statement as PreparedStatement;
-    let known = ownStatements.get(temporary);
-    if (known === undefined) ownStatements.set(temporary, (known = new WeakMap()));
+    let known = preparedBodyStatements.get(temporary);
+    if (known === undefined) preparedBodyStatements.set(temporary, (known = new WeakMap()));
     let own = known.get(statement);
     if (own === undefined) known.set(statement, (own = { ...statement, plan: undefined }));
     return own;
   }
 
   async query(statement: BodySql, parameters: readonly TypedValue[], maxRows: number): Promise<BufferedRows> {
-    const writer = new LimitedWriter(maxRows);
-    await this.#runTo(statement, parameters, writer);
+    const writer = new RowLimitWriter(maxRows);
+    await this.#runIntoWriter(statement, parameters, writer);
     return { columns: writer.resultColumns, rows: writer.resultRows };
   }
 
   async hold(statement: BodySql, parameters: readonly TypedValue[]): Promise<SpillableRowBuffer> {
     const writer = new CursorWriter(this.#session);
     try {
-      await this.#runTo(statement, parameters, writer);
+      await this.#runIntoWriter(statement, parameters, writer);
     } catch (error) {
       await writer.held?.close();
       throw error;
@@ -260,7 +260,8 @@ export class BodyHost implements ProgramHost {
 
   assign(assignment: SetAssignment, value: TypedValue | undefined): ValueOrPromise<void> {
     const statement: Statement = { kind: 'set', assignments: [assignment], start: 0, end: 0 };
-    if (assignment.kind !== 'system-variable') return this.run({ statement, source: NO_SOURCE, parameterCount: 0 }, []);
+    if (assignment.kind !== 'system-variable')
+      return this.run({ statement, source: EMPTY_SQL_TEXT, parameterCount: 0 }, []);
     // The program has computed the value, so the statement bypasses the dispatcher and must be authorized here.
     this.#session.statements.authorize(statement);
     const { scope, name } = assignment;
@@ -271,22 +272,22 @@ export class BodyHost implements ProgramHost {
   }
 }
 
-const NO_SOURCE = Buffer.alloc(0);
+const EMPTY_SQL_TEXT = Buffer.alloc(0);
 
-const ownStatements = new WeakMap<object, WeakMap<BodySql, PreparedStatement>>();
+const preparedBodyStatements = new WeakMap<object, WeakMap<BodySql, PreparedStatement>>();
 
 /** The arguments belong to the caller: they are evaluated and assigned outside the procedure. Throws 1046, 1305, 1370 and 1456. */
 export async function callProcedure(
   session: Session,
   procedure: TableName,
   args: readonly CallArgument[],
-  options: HostOptions,
+  options: ProgramHostOptions,
 ): Promise<void> {
   const { info, fullName } = findProcedure(session, procedure);
   const program = compiledProgram(session.env.host, info);
   const values = await argumentValues(program, fullName, args);
-  const results = await insideProgram(session, program, () =>
-    runProcedure(program, new BodyHost(session, options), values),
+  const results = await runInProgramContext(session, program, () =>
+    runProcedure(program, new StoredProgramHost(session, options), values),
   );
   for (const { index, name, value } of results) args[index]?.store?.(value, name);
 }

@@ -7,13 +7,13 @@ import type { BoundParameter } from '../../../protocol/mysql/session-port.ts';
 import { Capability } from '../../../protocol/mysql/wire/constants.ts';
 import { inVectorFormat } from '../../../statement/result.ts';
 import { placeholdersOf } from '../../state/binlog-metadata.ts';
-import type { Answer, Session } from '../../state/session.ts';
+import type { ResultDestination, Session } from '../../state/session.ts';
 import { userVariableOf } from '../../variables/typed-variable.ts';
 import { resultColumn, sendRows } from '../rows.ts';
 import { callProcedure, ProcedureWriter } from './body-host.ts';
 
 /** An OUT parameter bound to a placeholder of a prepared CALL. The client receives these as one row. */
-interface ReturnedParameter {
+interface OutParameter {
   readonly name: string;
   readonly value: TypedValue;
 }
@@ -22,10 +22,10 @@ interface ReturnedParameter {
 export async function runCall(
   session: Session,
   statement: CallStatement,
-  answer: Answer,
+  answer: ResultDestination,
   source: Buffer,
 ): Promise<void> {
-  const returned: ReturnedParameter[] = [];
+  const returned: OutParameter[] = [];
   const bound = session.statements.unbound;
   const args = statement.args.map((node) => argumentOf(session, node, { source, bound, returned }));
   await callProcedure(session, statement.procedure, args, {
@@ -37,11 +37,11 @@ export async function runCall(
   const { state } = session;
   const affectedRows = Math.max(0, state.rowCount);
   const mayTell = (session.identity.capabilities & Capability.PS_MULTI_RESULTS) !== 0;
-  if (returned.length > 0 && mayTell) answerParameters(session, returned, answer);
+  if (returned.length > 0 && mayTell) sendOutParameters(session, returned, answer);
   answer.writer.ok({ affectedRows, lastInsertId: 0, warnings: state.warningCount, info: '' }, answer.more);
 }
 
-function answerParameters(session: Session, returned: readonly ReturnedParameter[], { writer }: Answer): void {
+function sendOutParameters(session: Session, returned: readonly OutParameter[], { writer }: ResultDestination): void {
   const { state } = session;
   const columns = inVectorFormat(
     returned.map(({ name, value }) => resultColumn(name, value.type)),
@@ -59,7 +59,7 @@ interface CallText {
   readonly source: Buffer;
   /** The values of the statement's placeholders. */
   readonly bound: readonly BoundParameter[];
-  readonly returned: ReturnedParameter[];
+  readonly returned: OutParameter[];
 }
 
 function argumentOf(session: Session, node: Expression, { source, bound, returned }: CallText): CallArgument {

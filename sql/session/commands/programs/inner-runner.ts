@@ -13,7 +13,7 @@ import { CapturingWriter } from '../../state/capture.ts';
 import type { Session } from '../../state/session.ts';
 
 /** Charges the captured rows to the outer statement's memory, which is released when that statement ends. */
-class ChargedWriter extends CapturingWriter {
+class MemoryTrackingWriter extends CapturingWriter {
   readonly #memory: MemoryTracker;
 
   constructor(memory: MemoryTracker) {
@@ -27,7 +27,7 @@ class ChargedWriter extends CapturingWriter {
   }
 }
 
-export class InnerRunner implements InnerStatements {
+export class NestedStatementRunner implements InnerStatements {
   readonly #session: Session;
   readonly #memory: MemoryTracker;
 
@@ -45,7 +45,7 @@ export class InnerRunner implements InnerStatements {
   }
 
   async run(inner: InnerStatement, parameters: readonly TypedValue[]): Promise<InnerResult> {
-    const writer = new ChargedWriter(this.#memory);
+    const writer = new MemoryTrackingWriter(this.#memory);
     await this.runTo(inner as PreparedStatement, parameters, writer);
     const { resultColumns: columns, resultRows: rows, okResult } = writer;
     return { columns, rows, affectedRows: okResult?.affectedRows ?? 0 };
@@ -72,17 +72,17 @@ export class InnerRunner implements InnerStatements {
 }
 
 /** `memory` is the outer statement's memory tracker. */
-export function runInside<T>(
+export function runAsNestedStatement<T>(
   session: Session,
   memory: MemoryTracker,
-  body: (statements: InnerRunner) => ValueOrPromise<T>,
+  body: (statements: NestedStatementRunner) => ValueOrPromise<T>,
 ): ValueOrPromise<T> {
   const { state, locks } = session;
   const { diagnostics } = state;
   state.diagnostics = new Diagnostics();
   locks.innerDepth++;
   return withFinally(
-    () => body(new InnerRunner(session, memory)),
+    () => body(new NestedStatementRunner(session, memory)),
     () => {
       locks.innerDepth--;
       state.diagnostics = diagnostics;

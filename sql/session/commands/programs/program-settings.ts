@@ -10,12 +10,12 @@ import type { CompiledProgram } from '../../../execution/program/compiled-progra
 import { AccountAccess, type SessionAccess } from '../../../schema/privilege/account-access.ts';
 import { splitAccountName } from '../../../schema/privilege/account-store.ts';
 import { routinePrivilege } from '../../../schema/privilege/program-privileges.ts';
-import { databaseAt } from '../../../statement/default-database.ts';
+import { givenOrCurrentDatabase } from '../../../statement/default-database.ts';
 import type { ProgramInfo } from '../../../statement/program-info.ts';
 import type { Session } from '../../state/session.ts';
 import { roleSettings } from '../../variables/role-settings.ts';
 
-const SETTINGS = [
+const CREATION_CONTEXT_VARIABLES = [
   ['sql_mode', 'sqlMode'],
   ['character_set_client', 'characterSetClient'],
   ['collation_connection', 'collationConnection'],
@@ -30,7 +30,7 @@ export function enterProgram(session: Session, { info: program, definerPrivilege
   const { variables } = state;
   const { database } = program;
   const changed: (readonly [name: string, before: unknown])[] = [];
-  for (const [name, property] of SETTINGS) {
+  for (const [name, property] of CREATION_CONTEXT_VARIABLES) {
     const before = variables.getByName(name);
     if (before === program[property]) continue;
     changed.push([name, before]);
@@ -48,7 +48,7 @@ export function enterProgram(session: Session, { info: program, definerPrivilege
     }
     // Any change that the program made to these variables is undone too.
     let isChanged = false;
-    for (const [name, property] of SETTINGS) {
+    for (const [name, property] of CREATION_CONTEXT_VARIABLES) {
       const known = changed.find(([each]) => each === name);
       const before = known === undefined ? program[property] : known[1];
       if (variables.getByName(name) === before) continue;
@@ -74,14 +74,14 @@ function accessOf(session: Session, { kind, definer, routine }: ProgramInfo): Se
 }
 
 /** The maximum nesting depth of stored programs. */
-const MAX_DEPTH = 256;
+const MAX_CALL_DEPTH = 256;
 
 /** Throws 1046, 1305 and 1370. */
 export function findProcedure(
   session: Session,
   { schema, name }: TableName,
 ): { readonly info: ProgramInfo; readonly fullName: string } {
-  const database = databaseAt(schema, session.state.database);
+  const database = givenOrCurrentDatabase(schema, session.state.database);
   const info = session.planner.schema().program('procedure', database, name.name);
   session.access.check([routinePrivilege({ type: 'procedure', database, name: name.name }, 'EXECUTE', info)]);
   const fullName = `${database}.${name.name}`;
@@ -90,14 +90,14 @@ export function findProcedure(
 }
 
 /** Runs `body` in the program's context. Throws errors 1424, 1436 and 1456. */
-export async function insideProgram<T>(
+export async function runInProgramContext<T>(
   session: Session,
   program: CompiledProgram,
   body: () => ValueOrPromise<T>,
 ): Promise<T> {
   const { info } = program;
   const { running } = session.programs;
-  checkDepth(session, info);
+  checkRecursionDepth(session, info);
   const leave = enterProgram(session, program);
   running.push(info);
   try {
@@ -108,8 +108,8 @@ export async function insideProgram<T>(
   }
 }
 
-export function checkDepth({ programs: { running }, state }: Session, info: ProgramInfo): void {
-  if (running.length >= MAX_DEPTH) throw sqlErrors.stackOverrunNeedMore(running.length, MAX_DEPTH, 1);
+export function checkRecursionDepth({ programs: { running }, state }: Session, info: ProgramInfo): void {
+  if (running.length >= MAX_CALL_DEPTH) throw sqlErrors.stackOverrunNeedMore(running.length, MAX_CALL_DEPTH, 1);
   const depth = running.filter(({ id }) => id === info.id).length;
   if (depth === 0) return;
   if (info.kind !== 'procedure') throw sqlErrors.spNoRecursion();

@@ -4,8 +4,8 @@ import { compiledProgram, runEvent as runEventBody } from '../../../execution/pr
 import type { ProgramInfo } from '../../../statement/program-info.ts';
 import { CapturingWriter } from '../../state/capture.ts';
 import type { Session } from '../../state/session.ts';
-import { BodyHost } from './body-host.ts';
-import { insideProgram } from './program-settings.ts';
+import { StoredProgramHost } from './body-host.ts';
+import { runInProgramContext } from './program-settings.ts';
 
 /** Discards the results of the event's queries. */
 class DiscardingWriter extends CapturingWriter {
@@ -16,5 +16,5 @@ export async function runEvent(session: Session, info: ProgramInfo): Promise<voi
   const host = { inner: undefined, outer: undefined, writer: new DiscardingWriter(), handled: () => undefined };
   if (info.event !== undefined) session.state.variables.setByName('time_zone', info.event.timeZone);
   const program = compiledProgram(session.env.host, info);
-  await insideProgram(session, program, () => runEventBody(program, new BodyHost(session, host)));
+  await runInProgramContext(session, program, () => runEventBody(program, new StoredProgramHost(session, host)));
 }

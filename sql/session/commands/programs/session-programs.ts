@@ -17,9 +17,9 @@ import type { TriggeredRow } from '../../../statement/statement-context.ts';
 import type { ProgramRunner } from '../../state/runners.ts';
 import type { Session } from '../../state/session.ts';
 import type { StatementRun } from '../../state/statement-run.ts';
-import { BodyHost, RefusingWriter } from './body-host.ts';
-import { type InnerRunner, runInside } from './inner-runner.ts';
-import { checkDepth, enterProgram } from './program-settings.ts';
+import { ResultSetRejectingWriter, StoredProgramHost } from './body-host.ts';
+import { type NestedStatementRunner, runAsNestedStatement } from './inner-runner.ts';
+import { checkRecursionDepth, enterProgram } from './program-settings.ts';
 
 export class SessionPrograms implements ProgramRunner {
   readonly running: ProgramInfo[] = [];
@@ -31,8 +31,8 @@ export class SessionPrograms implements ProgramRunner {
   }
 
   /** See `StatementContext.inside`. */
-  inside<T>(memory: MemoryTracker, body: (statements: InnerRunner) => ValueOrPromise<T>): ValueOrPromise<T> {
-    return runInside(this.#session, memory, body);
+  inside<T>(memory: MemoryTracker, body: (statements: NestedStatementRunner) => ValueOrPromise<T>): ValueOrPromise<T> {
+    return runAsNestedStatement(this.#session, memory, body);
   }
 
   callFunction(run: StatementRun, info: ProgramInfo, args: readonly TypedValue[]): ValueOrPromise<Datum> {
@@ -58,21 +58,21 @@ function runProgram<T>(
   session: Session,
   outer: StatementRun,
   program: CompiledProgram,
-  body: (host: BodyHost) => ValueOrPromise<T>,
+  body: (host: StoredProgramHost) => ValueOrPromise<T>,
 ): ValueOrPromise<T> {
   const { info } = program;
-  checkDepth(session, info);
+  checkRecursionDepth(session, info);
   const leave = enterProgram(session, program);
   session.programs.running.push(info);
   const { state, functions } = session;
   const { lastInsertId, rowCount, foundRows } = state;
   const { lastInsertIdChanges } = functions;
   const leaveSavepoints = session.transaction.savepoints.enterScope();
-  const writer = new RefusingWriter(info.kind);
+  const writer = new ResultSetRejectingWriter(info.kind);
   return withFinally(
     () =>
-      runInside(session, outer, (inner) =>
-        body(new BodyHost(session, { inner, outer, writer, handled: () => undefined })),
+      runAsNestedStatement(session, outer, (inner) =>
+        body(new StoredProgramHost(session, { inner, outer, writer, handled: () => undefined })),
       ),
     () => {
       session.programs.running.pop();

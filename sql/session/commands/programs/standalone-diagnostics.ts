@@ -2,21 +2,21 @@
 
 import { chain, type ValueOrPromise } from '../../../../base/index.ts';
 import type { Statement } from '../../../../parser/index.ts';
-import { compileStandalone } from '../../../execution/program/compiled-program.ts';
-import type { Answer, Session } from '../../state/session.ts';
-import { BodyHost, RefusingWriter } from './body-host.ts';
+import { compileStandaloneStatement } from '../../../execution/program/compiled-program.ts';
+import type { ResultDestination, Session } from '../../state/session.ts';
+import { ResultSetRejectingWriter, StoredProgramHost } from './body-host.ts';
 
 export function runOutsideProgram(
   session: Session,
   statement: Statement,
-  answer: Answer,
+  answer: ResultDestination,
   source: Buffer,
 ): ValueOrPromise<void> {
-  const host = new BodyHost(session, {
+  const host = new StoredProgramHost(session, {
     inner: undefined,
     outer: undefined,
-    writer: new RefusingWriter('procedure'),
+    writer: new ResultSetRejectingWriter('procedure'),
     handled: () => undefined,
   });
-  return chain(compileStandalone(statement, source).run(host), () => session.ok(answer));
+  return chain(compileStandaloneStatement(statement, source).run(host), () => session.ok(answer));
 }

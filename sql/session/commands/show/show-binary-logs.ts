@@ -7,7 +7,7 @@ import { type Datum, fieldTypes, sqlErrors, withNullable } from '../../../../eng
 import type { ShowLimit, ShowTarget } from '../../../../parser/index.ts';
 import type { BinaryLog } from '../../../statement/binary-log.ts';
 import type { ResultColumn } from '../../../statement/result.ts';
-import type { Answer, Session } from '../../state/session.ts';
+import type { ResultDestination, Session } from '../../state/session.ts';
 import { addWarning, batchOf, resultColumn, sendRows, textColumn } from '../rows.ts';
 import { showReplicaStatus } from './show-replica-status.ts';
 
@@ -52,7 +52,11 @@ const COLUMNS = {
 } as const;
 
 /** Returns undefined for any other SHOW statement. */
-export function showBinaryLogs(session: Session, what: ShowTarget, answer: Answer): Promise<void> | undefined {
+export function showBinaryLogs(
+  session: Session,
+  what: ShowTarget,
+  answer: ResultDestination,
+): Promise<void> | undefined {
   switch (what.kind) {
     case 'master status':
       return showStatus(session, answer);
@@ -73,12 +77,16 @@ export function showBinaryLogs(session: Session, what: ShowTarget, answer: Answe
   }
 }
 
-async function showReplicas(session: Session, kind: 'replicas' | 'slave hosts', answer: Answer): Promise<void> {
+async function showReplicas(
+  session: Session,
+  kind: 'replicas' | 'slave hosts',
+  answer: ResultDestination,
+): Promise<void> {
   if (kind === 'slave hosts') addWarning(session, sqlErrors.warnDeprecatedSyntax('SHOW SLAVE HOSTS', 'SHOW REPLICAS'));
-  sendRows(session, COLUMNS[kind], await registered(session), answer);
+  sendRows(session, COLUMNS[kind], await registeredReplicaRows(session), answer);
 }
 
-async function showStatus(session: Session, answer: Answer): Promise<void> {
+async function showStatus(session: Session, answer: ResultDestination): Promise<void> {
   const status = await session.server.binlog?.status(session.transaction.mode.past?.ts);
   const rows =
     status === undefined || status.file === ''
@@ -87,7 +95,7 @@ async function showStatus(session: Session, answer: Answer): Promise<void> {
   sendRows(session, STATUS_COLUMNS, rows, answer);
 }
 
-async function showFiles(session: Session, answer: Answer): Promise<void> {
+async function showFiles(session: Session, answer: ResultDestination): Promise<void> {
   const { binlog } = session.server;
   if (binlog === undefined || (await binlog.status()).file === '') throw sqlErrors.noBinaryLogging();
   const files = await binlog.files();
@@ -99,7 +107,7 @@ async function showFiles(session: Session, answer: Answer): Promise<void> {
 async function showEvents(
   session: Session,
   { file, position, limit }: ShowTarget & { readonly kind: 'binlog events' | 'relaylog events' },
-  answer: Answer,
+  answer: ResultDestination,
 ): Promise<void> {
   const { binlog } = session.server;
   if (binlog === undefined || (await binlog.status()).file === '') {
@@ -112,7 +120,7 @@ async function showEvents(
   });
   const { writer, more } = answer;
   let hasColumns = false;
-  for await (const rows of batches(session, lines, limit)) {
+  for await (const rows of eventRowBatches(session, lines, limit)) {
     if (!hasColumns) writer.columns(EVENT_COLUMNS, more);
     hasColumns = true;
     await writer.rows(batchOf(EVENT_COLUMNS, rows));
@@ -122,7 +130,7 @@ async function showEvents(
   writer.end(session.state.warningCount, more);
 }
 
-async function* batches(
+async function* eventRowBatches(
   session: Session,
   lines: ReturnType<BinaryLog['events']>,
   { offset, count }: ShowLimit = { offset: 0, count: Number.POSITIVE_INFINITY },
@@ -142,7 +150,7 @@ async function* batches(
   if (rows.length > 0) yield rows;
 }
 
-async function registered({ server }: Session): Promise<Datum[][]> {
+async function registeredReplicaRows({ server }: Session): Promise<Datum[][]> {
   const sourceId = server.globals.number('server_id');
   const replicas = (await server.gateways?.replicas()) ?? server.replicas.registered();
   return replicas.map(({ serverId, host, port, uuid }) => [serverId, host, port, sourceId, uuid]);

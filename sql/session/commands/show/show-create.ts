@@ -13,30 +13,30 @@ import {
 } from '../../../../parser/index.ts';
 import { createUserText } from '../../../schema/privilege/account-options.ts';
 import { type Account, accountName } from '../../../schema/privilege/account-store.ts';
-import { grantTexts } from '../../../schema/privilege/grants.ts';
+import { showGrantsLines } from '../../../schema/privilege/grants.ts';
 import { listedDynamicPrivileges } from '../../../schema/privilege/privilege-names.ts';
 import { parseRoleList, roleListText, withInherited } from '../../../schema/privilege/roles.ts';
-import { databaseAt } from '../../../statement/default-database.ts';
-import type { Answer, Session } from '../../state/session.ts';
-import type { CreateText } from '../../state/statement-planner.ts';
+import { givenOrCurrentDatabase } from '../../../statement/default-database.ts';
+import type { ResultDestination, Session } from '../../state/session.ts';
+import type { ShowCreateResult } from '../../state/statement-planner.ts';
 import { keyOfAccount, resolveAccount } from '../accounts/account-names.ts';
 import { showCreatePolicy } from '../change-policies.ts';
 import { showCreateGroup } from '../resource-groups.ts';
 import { definitionColumn, sendRows, textColumn } from '../rows.ts';
 import { showEngineStatus } from './show-engine-status.ts';
-import { showFixed } from './show-fixed.ts';
+import { showWithoutQuery } from './show-fixed.ts';
 import { showProgram } from './show-programs.ts';
 
-const MAX_TEXT = 16_777_215;
+const MEDIUMTEXT_LENGTH = 16_777_215;
 
-/** Any other SHOW statement is passed on to `showFixed`. */
-export function showCreate(session: Session, what: ShowTarget, answer: Answer): ValueOrPromise<void> {
+/** Any other SHOW statement is passed on to `showWithoutQuery`. */
+export function showCreate(session: Session, what: ShowTarget, answer: ResultDestination): ValueOrPromise<void> {
   switch (what.kind) {
     case 'create table':
     case 'create view':
-      return createTable(session, what.table, what.kind, answer);
+      return runShowCreateTable(session, what.table, what.kind, answer);
     case 'create database':
-      return createDatabase(session, what.database.name, what.ifNotExists, answer);
+      return runShowCreateDatabase(session, what.database.name, what.ifNotExists, answer);
     case 'create resource group':
       return showCreateGroup(session, what.name, answer);
     case 'create placement policy':
@@ -56,9 +56,9 @@ export function showCreate(session: Session, what: ShowTarget, answer: Answer): 
       return sendRows(
         session,
         [textColumn(title, 1024)],
-        grantTexts(
+        showGrantsLines(
           withMandatoryRoles(session, account),
-          rolesShown(session, account, what),
+          rolesForShowGrants(session, account, what),
           listedDynamicPrivileges(String(session.state.variables.getByName('version'))),
         ).map((text) => [text]),
         answer,
@@ -75,9 +75,9 @@ export function showCreate(session: Session, what: ShowTarget, answer: Answer): 
     case 'engine':
       return what.about === 'status' && what.engine.toLowerCase() === 'innodb'
         ? showEngineStatus(session, answer)
-        : showFixed(session, what, answer);
+        : showWithoutQuery(session, what, answer);
     default:
-      return showFixed(session, what, answer);
+      return showWithoutQuery(session, what, answer);
   }
 }
 
@@ -92,7 +92,7 @@ function withMandatoryRoles(session: Session, account: Account): Account {
  * Returns the roles whose privileges SHOW GRANTS includes: those in USING, or else the active roles for the current
  * user. Throws error 3530.
  */
-function rolesShown(
+function rolesForShowGrants(
   session: Session,
   account: Account,
   { account: name, using }: ShowTarget & { readonly kind: 'grants' },
@@ -117,65 +117,70 @@ function requireAccount(
   return session.server.accounts.get(user, host) ?? missing(user, host);
 }
 
-function createTable(
+function runShowCreateTable(
   session: Session,
   table: TableName,
   wanted: 'create table' | 'create view',
-  answer: Answer,
+  answer: ResultDestination,
 ): ValueOrPromise<void> {
-  const database = databaseAt(table.schema, session.state.database);
+  const database = givenOrCurrentDatabase(table.schema, session.state.database);
   const text = session.planner.showCreateTable(
     database,
     table.name.name,
     session.state.database,
     session.state.timeZone,
   );
-  const send = (create: CreateText): void => {
+  const send = (create: ShowCreateResult): void => {
     if (create.kind === 'view') {
       session.access.check([{ kind: 'table', database, table: table.name.name, privileges: ['SHOW VIEW'] }]);
       sendView(session, table.name.name, create, answer);
       return;
     }
     if (wanted === 'create view') throw sqlErrors.wrongObject(database, table.name.name, 'VIEW');
-    const columns = [textColumn('Table', 64), textColumn('Create Table', MAX_TEXT)];
-    sendRows(session, columns, [[table.name.name, asQuoted(session, create.text)]], answer);
+    const columns = [textColumn('Table', 64), textColumn('Create Table', MEDIUMTEXT_LENGTH)];
+    sendRows(session, columns, [[table.name.name, requoteIdentifiers(session, create.text)]], answer);
   };
   return chain(text, send);
 }
 
 const KEYWORDS: ReadonlySet<string> = new Set([...RESERVED_WORDS, ...NONRESERVED_WORDS]);
-const QUOTED = /'(?:[^'\\]|\\[\s\S]|'')*'|`((?:[^`]|``)*)`/g;
-const PLAIN = /^(?!\d+$)[\w$\u0080-\uffff]+$/;
+const QUOTED_TOKEN = /'(?:[^'\\]|\\[\s\S]|'')*'|`((?:[^`]|``)*)`/g;
+const UNQUOTED_IDENTIFIER = /^(?!\d+$)[\w$\u0080-\uffff]+$/;
 
 /**
  * Requotes identifiers for the session: with double quotes under ANSI_QUOTES, and unquoted where possible if
  * `sql_quote_show_create` is off.
  */
-function asQuoted(session: Session, text: string): string {
+function requoteIdentifiers(session: Session, text: string): string {
   const variable = (name: string) => String(session.functions.systemVariable('session', name).value);
   const isAnsi = variable('sql_mode').includes('ANSI_QUOTES');
   const mayBeBare = variable('sql_quote_show_create') === '0';
   if (!isAnsi && !mayBeBare) return text;
-  return text.replace(QUOTED, (whole: string, quoted: string | undefined) => {
+  return text.replace(QUOTED_TOKEN, (whole: string, quoted: string | undefined) => {
     if (quoted === undefined) return whole;
     const name = unquoteName(whole);
-    if (mayBeBare && PLAIN.test(name) && !KEYWORDS.has(name.toUpperCase())) return name;
+    if (mayBeBare && UNQUOTED_IDENTIFIER.test(name) && !KEYWORDS.has(name.toUpperCase())) return name;
     return isAnsi ? quoteAnsiIdentifier(name) : whole;
   });
 }
 
-function sendView(session: Session, name: string, create: CreateText & { kind: 'view' }, answer: Answer): void {
+function sendView(
+  session: Session,
+  name: string,
+  create: ShowCreateResult & { kind: 'view' },
+  answer: ResultDestination,
+): void {
   const { text, characterSetClient, collationConnection } = create;
   const columns = [
     textColumn('View', 64),
-    definitionColumn('Create View', MAX_TEXT, text, characterSetClient),
+    definitionColumn('Create View', MEDIUMTEXT_LENGTH, text, characterSetClient),
     textColumn('character_set_client', 32),
     textColumn('collation_connection', 64),
   ];
   sendRows(session, columns, [[name, text, characterSetClient, collationConnection]], answer);
 }
 
-function createDatabase(session: Session, name: string, ifNotExists: boolean, answer: Answer): void {
+function runShowCreateDatabase(session: Session, name: string, ifNotExists: boolean, answer: ResultDestination): void {
   const text = session.planner.showCreateDatabase(name, ifNotExists);
   const columns = [textColumn('Database', 64), textColumn('Create Database', 1024)];
   sendRows(session, columns, [[name, text]], answer);

@@ -7,7 +7,7 @@ import type { Deadlock } from '../../monitoring/locks/deadlock-log.ts';
 import { lockText, type NamedTable, tablesById } from '../../monitoring/locks/lock-text.ts';
 import type { ReportedLock, TransactionReport } from '../../monitoring/locks/transaction-reports.ts';
 import { clusterTransactions } from '../../state/cluster-transactions.ts';
-import type { Answer, Session } from '../../state/session.ts';
+import type { ResultDestination, Session } from '../../state/session.ts';
 import { resultColumn, sendRows, textColumn } from '../rows.ts';
 
 type Tables = ReadonlyMap<number, NamedTable>;
@@ -16,7 +16,7 @@ const MAX_LISTED_TRANSACTIONS = 500;
 const MAX_LISTED_LOCKS = 10;
 const COLUMNS = [textColumn('Type', 10), textColumn('Name', 512), resultColumn('Status', fieldTypes.text())];
 
-export async function showEngineStatus(session: Session, answer: Answer): Promise<void> {
+export async function showEngineStatus(session: Session, answer: ResultDestination): Promise<void> {
   const { server } = session;
   const [open, others] = await Promise.all([clusterTransactions(server, false), server.gateways?.deadlocks()]);
   const deadlock = [server.deadlocks.latest, ...(others ?? [])].reduce((a, b) =>

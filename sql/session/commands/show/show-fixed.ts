@@ -6,9 +6,9 @@
 import { type Datum, fieldTypes, sqlErrors } from '../../../../engine/index.ts';
 import type { ShowLimit, ShowTarget } from '../../../../parser/index.ts';
 import { listedDynamicPrivileges } from '../../../schema/privilege/privilege-names.ts';
-import { PRIVILEGE_ROWS } from '../../../schema/privilege/privilege-rows.ts';
+import { SHOW_PRIVILEGES_ROWS } from '../../../schema/privilege/privilege-rows.ts';
 import type { ResultColumn } from '../../../statement/result.ts';
-import type { Answer, Session } from '../../state/session.ts';
+import type { ResultDestination, Session } from '../../state/session.ts';
 import { resultColumn, sendRows, textColumn } from '../rows.ts';
 
 function textColumns(...names: readonly string[]): readonly ResultColumn[] {
@@ -28,7 +28,7 @@ const WARNING_COLUMNS = [
 ];
 
 /** The statements whose result is always empty. */
-const EMPTY: ReadonlyMap<ShowTarget['kind'], readonly ResultColumn[]> = new Map<
+const EMPTY_RESULT_COLUMNS: ReadonlyMap<ShowTarget['kind'], readonly ResultColumn[]> = new Map<
   ShowTarget['kind'],
   readonly ResultColumn[]
 >([
@@ -53,11 +53,11 @@ const EMPTY: ReadonlyMap<ShowTarget['kind'], readonly ResultColumn[]> = new Map<
 
 function privilegeRows({ state }: Session): readonly (readonly string[])[] {
   const dynamic = listedDynamicPrivileges(String(state.variables.getByName('version')));
-  return [...PRIVILEGE_ROWS, ...dynamic.map((name) => [name, 'Server Admin', ''])];
+  return [...SHOW_PRIVILEGES_ROWS, ...dynamic.map((name) => [name, 'Server Admin', ''])];
 }
 
-export function showFixed(session: Session, what: ShowTarget, answer: Answer): void {
-  const empty = EMPTY.get(what.kind);
+export function showWithoutQuery(session: Session, what: ShowTarget, answer: ResultDestination): void {
+  const empty = EMPTY_RESULT_COLUMNS.get(what.kind);
   if (empty !== undefined) {
     sendRows(session, empty, [], answer);
     return;
@@ -90,7 +90,7 @@ function showWarnings(
   session: Session,
   limit: ShowLimit | undefined,
   wanted: (level: string) => boolean,
-  answer: Answer,
+  answer: ResultDestination,
 ): void {
   const from = limit?.offset ?? 0;
   const rows = session.state.warnings
@@ -100,6 +100,6 @@ function showWarnings(
   sendRows(session, WARNING_COLUMNS, rows, answer, 0);
 }
 
-function showCount(session: Session, title: string, count: number, answer: Answer): void {
+function showCount(session: Session, title: string, count: number, answer: ResultDestination): void {
   sendRows(session, [resultColumn(title, fieldTypes.bigint({ unsigned: true }))], [[count]], answer, 0);
 }

@@ -5,13 +5,13 @@
 
 import { sqlErrors, storedIds, type TableInfo } from '../../../../engine/index.ts';
 import type { ShowTarget } from '../../../../parser/index.ts';
-import { type HexRange, PdError, type PlacementState } from '../../../../pd/index.ts';
+import { type HexKeyRange, PdError, type PlacementState } from '../../../../pd/index.ts';
 import { settingsText } from '../../../schema/catalog/placement-policy.ts';
 import { newestPolicies, type Policies } from '../../../schema/catalog/policy-store.ts';
 import { hexRangeOf, policyOf } from '../../../schema/placement/placed-table.ts';
-import { databaseAt } from '../../../statement/default-database.ts';
+import { givenOrCurrentDatabase } from '../../../statement/default-database.ts';
 import { sqlErrorOfPd } from '../../cluster/pd-errors.ts';
-import type { Answer, Session } from '../../state/session.ts';
+import type { ResultDestination, Session } from '../../state/session.ts';
 import { requestFromPd } from '../placement.ts';
 import { sendShowRows } from './shown-rows.ts';
 
@@ -19,7 +19,7 @@ type PlacementTarget =
   | { readonly kind: 'placement' | 'placement labels' }
   | Extract<ShowTarget, { readonly kind: 'placement of database' | 'placement of table' }>;
 
-const KINDS: ReadonlySet<ShowTarget['kind']> = new Set([
+const SHOW_PLACEMENT_KINDS: ReadonlySet<ShowTarget['kind']> = new Set([
   'placement',
   'placement labels',
   'placement of database',
@@ -27,7 +27,7 @@ const KINDS: ReadonlySet<ShowTarget['kind']> = new Set([
 ]);
 
 export function isPlacement(what: ShowTarget): what is PlacementTarget {
-  return KINDS.has(what.kind);
+  return SHOW_PLACEMENT_KINDS.has(what.kind);
 }
 
 /** `where` is the SQL text of the WHERE clause that filters the result. */
@@ -35,12 +35,12 @@ export async function showPlacement(
   session: Session,
   what: PlacementTarget,
   where: string,
-  answer: Answer,
+  answer: ResultDestination,
 ): Promise<void> {
   if (what.kind === 'placement labels') {
     return sendShowRows(session, ['Key', 'Values'], await labelRows(session), where, answer);
   }
-  const places = new PlacedObjects(session, await newestPolicies(session.server.storage));
+  const places = new PlacementLister(session, await newestPolicies(session.server.storage));
   const rows = what.kind === 'placement' ? [...(await clusterRows(session)), ...places.policies()] : [];
   rows.push(...(await places.rows(what)));
   return sendShowRows(session, ['Target', 'Placement', 'Scheduling_State'], rows, where, answer);
@@ -74,10 +74,10 @@ async function labelRows({ server }: Session): Promise<readonly (readonly string
   return listed.sort(([a = ''], [b = '']) => (a < b ? -1 : 1));
 }
 
-interface PlacedObject {
+interface ObjectPlacement {
   readonly target: string;
   readonly policy: string;
-  readonly ranges: readonly HexRange[];
+  readonly ranges: readonly HexKeyRange[];
 }
 
 const STATES: Readonly<Record<PlacementState, string>> = {
@@ -86,7 +86,7 @@ const STATES: Readonly<Record<PlacementState, string>> = {
   pending: 'PENDING',
 };
 
-class PlacedObjects {
+class PlacementLister {
   readonly #session: Session;
   readonly #policies: Policies;
 
@@ -100,15 +100,15 @@ class PlacedObjects {
   }
 
   async rows(what: PlacementTarget): Promise<readonly (readonly string[])[]> {
-    const places = this.#places(what);
-    const states = await this.#states(places.map(({ ranges }) => ranges));
+    const places = this.#objectsForTarget(what);
+    const states = await this.#placementStates(places.map(({ ranges }) => ranges));
     return places.map(({ target, policy }, at) => {
       const settings = this.#policies.get(policy.toLowerCase())?.settings ?? {};
       return [target, settingsText(settings), states[at] ?? 'PENDING'];
     });
   }
 
-  #places(what: PlacementTarget): readonly PlacedObject[] {
+  #objectsForTarget(what: PlacementTarget): readonly ObjectPlacement[] {
     const { access, state, planner } = this.#session;
     const databases = [...planner.schema().databases].sort(([a], [b]) => (a < b ? -1 : 1));
     switch (what.kind) {
@@ -117,42 +117,42 @@ class PlacedObjects {
         const found = databases.filter(([database]) => database === name && access.seesDatabase(name));
         if (found.length === 0) throw sqlErrors.badDb(name);
         return found.flatMap(([database, { info, tables }]) =>
-          this.#ofDatabase(database, info.placement?.name, tables),
+          this.#objectsInDatabase(database, info.placement?.name, tables),
         );
       }
       case 'placement of table': {
-        const database = databaseAt(what.table.schema, state.database);
+        const database = givenOrCurrentDatabase(what.table.schema, state.database);
         const table = planner.schema().database(database)?.tables.get(what.table.name.name);
         if (table === undefined) throw sqlErrors.noSuchTable(database, what.table.name.name);
-        return this.#ofTable(database, table, what.partition?.name);
+        return this.#objectsInTable(database, table, what.partition?.name);
       }
       default:
         return [
           ...databases
             .filter(([name]) => access.seesDatabase(name))
-            .flatMap(([name, { info, tables }]) => this.#ofDatabase(name, info.placement?.name, tables)),
+            .flatMap(([name, { info, tables }]) => this.#objectsInDatabase(name, info.placement?.name, tables)),
           ...databases.flatMap(([name, { tables }]) =>
             [...tables.values()]
               .filter((table) => access.seesTable(name, table.name))
               .sort((a, b) => (a.name < b.name ? -1 : 1))
-              .flatMap((table) => this.#ofTable(name, table, undefined)),
+              .flatMap((table) => this.#objectsInTable(name, table, undefined)),
           ),
         ];
     }
   }
 
-  #ofDatabase(
+  #objectsInDatabase(
     name: string,
     policy: string | undefined,
     tables: ReadonlyMap<string, TableInfo>,
-  ): readonly PlacedObject[] {
+  ): readonly ObjectPlacement[] {
     if (policy === undefined) return [];
     const ranges = [...tables.values()].filter(({ view }) => view === undefined).flatMap(rangesOf);
     return [{ target: `DATABASE ${name}`, policy, ranges }];
   }
 
   /** Returns the table and its partitions, or only the named partition. Throws error 1735. */
-  #ofTable(database: string, table: TableInfo, partition: string | undefined): readonly PlacedObject[] {
+  #objectsInTable(database: string, table: TableInfo, partition: string | undefined): readonly ObjectPlacement[] {
     const own = policyOf(table);
     const target = `TABLE ${database}.${table.name}`;
     const { partitioning } = table;
@@ -160,7 +160,7 @@ class PlacedObjects {
       partition === undefined || name.toLowerCase() === partition.toLowerCase();
     const parts = partitioning?.partitions.filter(isWanted) ?? [];
     if (partition !== undefined && parts.length === 0) throw sqlErrors.unknownPartition(partition, table.name);
-    const places = parts.flatMap((part): readonly PlacedObject[] => {
+    const places = parts.flatMap((part): readonly ObjectPlacement[] => {
       const policy = policyOf(part) ?? own;
       if (policy === undefined || partitioning === undefined) return [];
       const only = { ...table, partitioning: { ...partitioning, partitions: [part] } };
@@ -171,7 +171,7 @@ class PlacedObjects {
   }
 
   /** Returns the least advanced scheduling state for each list of ranges. */
-  async #states(places: readonly (readonly HexRange[])[]): Promise<readonly string[]> {
+  async #placementStates(places: readonly (readonly HexKeyRange[])[]): Promise<readonly string[]> {
     if (places.length === 0) return [];
     // With a single store, nothing is scheduled.
     if (this.#session.planner.catalog.placement?.isEffective !== true) return places.map(() => 'PENDING');
@@ -185,6 +185,6 @@ class PlacedObjects {
   }
 }
 
-function rangesOf(table: TableInfo): readonly HexRange[] {
+function rangesOf(table: TableInfo): readonly HexKeyRange[] {
   return storedIds(table).map(hexRangeOf);
 }

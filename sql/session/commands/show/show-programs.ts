@@ -1,56 +1,56 @@
 /** SHOW CREATE PROCEDURE, FUNCTION, TRIGGER and EVENT. */
 
-import { DateTime, fieldTypes, findTimeZone, identityOf, sqlErrors } from '../../../../engine/index.ts';
+import { DateTime, fieldTypes, findTimeZone, sqlErrors, stableTableId } from '../../../../engine/index.ts';
 import type { TableName } from '../../../../parser/index.ts';
 import { showCreateProgram } from '../../../execution/ddl/program-text.ts';
-import { readsRoutine, seesRoutine } from '../../../schema/privilege/program-privileges.ts';
-import { databaseAt } from '../../../statement/default-database.ts';
+import { mayReadRoutineBody, seesRoutine } from '../../../schema/privilege/program-privileges.ts';
+import { givenOrCurrentDatabase } from '../../../statement/default-database.ts';
 import type { ProgramInfo, ProgramKind } from '../../../statement/program-info.ts';
-import type { Answer, Session } from '../../state/session.ts';
+import type { ResultDestination, Session } from '../../state/session.ts';
 import { definitionColumn, resultColumn, sendRows, textColumn } from '../rows.ts';
 
-const MAX_TEXT = 16_777_215;
-const MICROS = 1_000_000;
+const MEDIUMTEXT_LENGTH = 16_777_215;
+const MICROS_PER_SECOND = 1_000_000;
 
-const TITLES: Readonly<Record<ProgramKind, readonly [name: string, text: string]>> = {
+const COLUMN_TITLES: Readonly<Record<ProgramKind, readonly [name: string, text: string]>> = {
   procedure: ['Procedure', 'Create Procedure'],
   function: ['Function', 'Create Function'],
   trigger: ['Trigger', 'SQL Original Statement'],
   event: ['Event', 'Create Event'],
 };
 
-function missing(kind: ProgramKind, name: string): Error {
+function programNotFoundError(kind: ProgramKind, name: string): Error {
   if (kind === 'trigger') return sqlErrors.trgDoesNotExist();
   if (kind === 'event') return sqlErrors.eventDoesNotExist(name);
   return sqlErrors.spDoesNotExist(kind.toUpperCase(), name);
 }
 
-export function showProgram(session: Session, kind: ProgramKind, named: TableName, answer: Answer): void {
+export function showProgram(session: Session, kind: ProgramKind, named: TableName, answer: ResultDestination): void {
   const { state, planner } = session;
-  const database = databaseAt(named.schema, state.database);
+  const database = givenOrCurrentDatabase(named.schema, state.database);
   const schema = planner.schema();
   if (kind === 'trigger' && !schema.hasDatabase(database)) throw sqlErrors.badDb(database);
   const program = schema.program(kind, database, named.name.name);
   // The privileges for triggers and events were checked with the statement.
   const isRoutine = kind === 'procedure' || kind === 'function';
   if (program === undefined || (isRoutine && !seesRoutine(session.access, program)))
-    throw missing(kind, named.name.name);
+    throw programNotFoundError(kind, named.name.name);
   const table = tableOf(session, program);
   const zone = (program.event && findTimeZone(program.event.timeZone)) ?? state.timeZone;
-  const mayRead = !isRoutine || readsRoutine(session.access, program);
+  const mayRead = !isRoutine || mayReadRoutineBody(session.access, program);
   const text = mayRead ? showCreateProgram(program, table, zone) : null;
-  const [first, second] = TITLES[kind];
+  const [first, second] = COLUMN_TITLES[kind];
   const columns = [
     textColumn(first, 64),
     textColumn('sql_mode', 520),
     ...(kind === 'event' ? [textColumn('time_zone', 64)] : []),
-    definitionColumn(second, MAX_TEXT, text ?? '', program.characterSetClient),
+    definitionColumn(second, MEDIUMTEXT_LENGTH, text ?? '', program.characterSetClient),
     textColumn('character_set_client', 32),
     textColumn('collation_connection', 64),
     textColumn('Database Collation', 64),
     ...(kind === 'trigger' ? [resultColumn('Created', fieldTypes.timestamp(2))] : []),
   ];
-  const created = program.createdAt * MICROS;
+  const created = program.createdAt * MICROS_PER_SECOND;
   const row = [
     program.name,
     program.sqlMode,
@@ -60,7 +60,7 @@ export function showProgram(session: Session, kind: ProgramKind, named: TableNam
     program.collationConnection,
     program.databaseCollation,
     ...(kind === 'trigger'
-      ? [DateTime.fromEpochMicros(created + state.timeZone.offsetSecondsAt(created) * MICROS) ?? null]
+      ? [DateTime.fromEpochMicros(created + state.timeZone.offsetSecondsAt(created) * MICROS_PER_SECOND) ?? null]
       : []),
   ];
   sendRows(session, columns, [row], answer);
@@ -69,5 +69,5 @@ export function showProgram(session: Session, kind: ProgramKind, named: TableNam
 function tableOf({ planner }: Session, { database, trigger }: ProgramInfo): string | undefined {
   if (trigger === undefined) return undefined;
   const tables = [...(planner.schema().database(database)?.tables.values() ?? [])];
-  return tables.find((table) => identityOf(table) === trigger.table)?.name;
+  return tables.find((table) => stableTableId(table) === trigger.table)?.name;
 }

@@ -2,20 +2,20 @@
 
 import { quoteIdentifier } from '../../../../parser/index.ts';
 
-interface FixedQuery {
+interface ShowQueryDefinition {
   readonly firstColumn: string;
   readonly text: string;
   /** The column that names the database. */
   readonly schemaColumn: string;
 }
 
-function query(
+function defineShowQuery(
   table: string,
   schemaColumn: string,
   columns: readonly (readonly [column: string, title: string])[],
   /** The column that LIKE filters. The default is the first one. */
   named = columns[0]?.[1] ?? '',
-): FixedQuery {
+): ShowQueryDefinition {
   const list = columns.map(([column, title]) => `${column} AS ${quoteIdentifier(title)}`).join(', ');
   return {
     firstColumn: named,
@@ -38,13 +38,13 @@ const ROUTINE_COLUMNS = [
   ['DATABASE_COLLATION', 'Database Collation'],
 ] as const;
 
-function routines(type: 'PROCEDURE' | 'FUNCTION'): FixedQuery {
-  const fixed = query('ROUTINES', 'ROUTINE_SCHEMA', ROUTINE_COLUMNS, 'Name');
+function routineStatusQuery(type: 'PROCEDURE' | 'FUNCTION'): ShowQueryDefinition {
+  const fixed = defineShowQuery('ROUTINES', 'ROUTINE_SCHEMA', ROUTINE_COLUMNS, 'Name');
   return { ...fixed, text: `${fixed.text} WHERE ROUTINE_TYPE = '${type}'` };
 }
 
 export const SHOW_QUERIES = {
-  index: query('STATISTICS', 'TABLE_SCHEMA', [
+  index: defineShowQuery('STATISTICS', 'TABLE_SCHEMA', [
     ['TABLE_NAME', 'Table'],
     ['NON_UNIQUE', 'Non_unique'],
     ['INDEX_NAME', 'Key_name'],
@@ -61,7 +61,7 @@ export const SHOW_QUERIES = {
     ['IS_VISIBLE', 'Visible'],
     ['EXPRESSION', 'Expression'],
   ]),
-  'table status': query('TABLES', 'TABLE_SCHEMA', [
+  'table status': defineShowQuery('TABLES', 'TABLE_SCHEMA', [
     ['TABLE_NAME', 'Name'],
     ['ENGINE', 'Engine'],
     ['VERSION', 'Version'],
@@ -81,7 +81,7 @@ export const SHOW_QUERIES = {
     ['CREATE_OPTIONS', 'Create_options'],
     ['TABLE_COMMENT', 'Comment'],
   ]),
-  triggers: query(
+  triggers: defineShowQuery(
     'TRIGGERS',
     'TRIGGER_SCHEMA',
     [
@@ -99,7 +99,7 @@ export const SHOW_QUERIES = {
     ],
     'Table',
   ),
-  events: query(
+  events: defineShowQuery(
     'EVENTS',
     'EVENT_SCHEMA',
     [
@@ -121,13 +121,13 @@ export const SHOW_QUERIES = {
     ],
     'Name',
   ),
-  'character set': query('CHARACTER_SETS', '', [
+  'character set': defineShowQuery('CHARACTER_SETS', '', [
     ['CHARACTER_SET_NAME', 'Charset'],
     ['DESCRIPTION', 'Description'],
     ['DEFAULT_COLLATE_NAME', 'Default collation'],
     ['MAXLEN', 'Maxlen'],
   ]),
-  collation: query('COLLATIONS', '', [
+  collation: defineShowQuery('COLLATIONS', '', [
     ['COLLATION_NAME', 'Collation'],
     ['CHARACTER_SET_NAME', 'Charset'],
     ['ID', 'Id'],
@@ -136,7 +136,7 @@ export const SHOW_QUERIES = {
     ['SORTLEN', 'Sortlen'],
     ['PAD_ATTRIBUTE', 'Pad_attribute'],
   ]),
-  engines: query('ENGINES', '', [
+  engines: defineShowQuery('ENGINES', '', [
     ['ENGINE', 'Engine'],
     ['SUPPORT', 'Support'],
     ['COMMENT', 'Comment'],
@@ -144,19 +144,19 @@ export const SHOW_QUERIES = {
     ['XA', 'XA'],
     ['SAVEPOINTS', 'Savepoints'],
   ]),
-  plugins: query('PLUGINS', '', [
+  plugins: defineShowQuery('PLUGINS', '', [
     ['PLUGIN_NAME', 'Name'],
     ['PLUGIN_STATUS', 'Status'],
     ['PLUGIN_TYPE', 'Type'],
     ['PLUGIN_LIBRARY', 'Library'],
     ['PLUGIN_LICENSE', 'License'],
   ]),
-  config: query('CLUSTER_CONFIG', '', [
+  config: defineShowQuery('CLUSTER_CONFIG', '', [
     ['TYPE', 'Type'],
     ['INSTANCE', 'Instance'],
     ['`KEY`', 'Name'],
     ['VALUE', 'Value'],
   ]),
-  'procedure status': routines('PROCEDURE'),
-  'function status': routines('FUNCTION'),
+  'procedure status': routineStatusQuery('PROCEDURE'),
+  'function status': routineStatusQuery('FUNCTION'),
 } as const;

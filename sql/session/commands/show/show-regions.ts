@@ -12,36 +12,36 @@ import {
 } from '../../../../engine/index.ts';
 import { quoteIdentifier, type ShowTarget, type TableName } from '../../../../parser/index.ts';
 import type { RegionStatus } from '../../../../tikv-lite/index.ts';
-import { databaseAt } from '../../../statement/default-database.ts';
+import { givenOrCurrentDatabase } from '../../../statement/default-database.ts';
 import { regionMetrics } from '../../cluster/region-figures.ts';
 import { regionKeyText } from '../../cluster/region-keys.ts';
-import type { Answer, Session } from '../../state/session.ts';
-import { askCluster } from '../placement.ts';
+import type { ResultDestination, Session } from '../../state/session.ts';
+import { withClusterView } from '../placement.ts';
 import { resultColumn, sendRows, textColumn } from '../rows.ts';
 
 const number = (name: string) => resultColumn(name, fieldTypes.bigint());
-const KEY_LENGTH = 64;
-const PEERS_LENGTH = 100;
+const KEY_COLUMN_LENGTH = 64;
+const PEERS_COLUMN_LENGTH = 100;
 
 const COLUMNS = [
   number('REGION_ID'),
-  textColumn('START_KEY', KEY_LENGTH),
-  textColumn('END_KEY', KEY_LENGTH),
+  textColumn('START_KEY', KEY_COLUMN_LENGTH),
+  textColumn('END_KEY', KEY_COLUMN_LENGTH),
   number('LEADER_ID'),
   number('LEADER_STORE_ID'),
-  textColumn('PEERS', PEERS_LENGTH),
+  textColumn('PEERS', PEERS_COLUMN_LENGTH),
   resultColumn('SCATTERING', fieldTypes.tinyint()),
   number('WRITTEN_BYTES'),
   number('READ_BYTES'),
   number('APPROXIMATE_SIZE(MB)'),
   number('APPROXIMATE_KEYS'),
-  textColumn('SCHEDULING_CONSTRAINTS', PEERS_LENGTH),
-  textColumn('SCHEDULING_STATE', PEERS_LENGTH),
+  textColumn('SCHEDULING_CONSTRAINTS', PEERS_COLUMN_LENGTH),
+  textColumn('SCHEDULING_STATE', PEERS_COLUMN_LENGTH),
 ];
 
 /** Throws 1046, 1049, 1146. */
 export function tableOf(session: Session, { schema, name }: TableName): TableInfo {
-  const database = databaseAt(schema, session.state.database);
+  const database = givenOrCurrentDatabase(schema, session.state.database);
   return session.planner.storedTable(database, name.name);
 }
 
@@ -56,13 +56,13 @@ export async function showTableRegions(
   session: Session,
   what: ShowTarget & { readonly kind: 'table regions' },
   where: string,
-  answer: Answer,
+  answer: ResultDestination,
 ): Promise<void> {
   if (what.partitions.length > 0) throw sqlErrors.notSupportedYet('PARTITION');
   const table = tableOf(session, what.table);
   const ranges: readonly KeyRange[] =
     what.index === undefined ? tableRanges(table) : indexRanges(table, indexOf(table, what.index.name));
-  const found = await askCluster(session, (cluster) => Promise.all(ranges.map((range) => cluster.regions(range))));
+  const found = await withClusterView(session, (cluster) => Promise.all(ranges.map((range) => cluster.regions(range))));
   // Adjacent partitions may share a region.
   const regions = [...new Map(found.flat().map((region) => [region.region.regionId, region])).values()];
   const rows = regions.map(rowOf);

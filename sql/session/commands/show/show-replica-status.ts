@@ -5,24 +5,24 @@ import type { ShowTarget } from '../../../../parser/index.ts';
 import type { ChannelError } from '../../replication/channels/channel-records.ts';
 import { type ChannelStatus, channelStatuses, gtidsOf } from '../../replication/channels/channel-status.ts';
 import { ruleText } from '../../replication/channels/replication-filter.ts';
-import { withReplicatedChanges } from '../../state/replicated-changes.ts';
-import type { Answer, Session } from '../../state/session.ts';
+import { readThenCatchUp } from '../../state/replicated-changes.ts';
+import type { ResultDestination, Session } from '../../state/session.ts';
 import { resultColumn, sendRows, textColumn } from '../rows.ts';
 
-type Value = (status: ChannelStatus, executed: string) => Datum;
-type Column = readonly [name: string, kind: 'text' | 'number', value: Value];
+type ColumnValueGetter = (status: ChannelStatus, executed: string) => Datum;
+type Column = readonly [name: string, kind: 'text' | 'number', value: ColumnValueGetter];
 
 const RECEIVER_STATES = { Yes: 'Waiting for source to send event', Connecting: 'Connecting to source', No: '' };
 
-function text(name: string, value: Value = () => ''): Column {
+function text(name: string, value: ColumnValueGetter = () => ''): Column {
   return [name, 'text', value];
 }
 
-function number(name: string, value: Value): Column {
+function number(name: string, value: ColumnValueGetter): Column {
   return [name, 'number', value];
 }
 
-function rule(name: string): Column {
+function filterRuleColumn(name: string): Column {
   return text(name, ({ channel }) => ruleText(channel.filter, name.toUpperCase()));
 }
 
@@ -58,12 +58,12 @@ const COLUMNS: readonly Column[] = [
   text('Relay_Source_Log_File', ({ progress }) => progress.file),
   text('Replica_IO_Running', ({ receiver }) => receiver),
   text('Replica_SQL_Running', ({ channel }) => yesOrNo(channel.applies)),
-  rule('Replicate_Do_DB'),
-  rule('Replicate_Ignore_DB'),
-  rule('Replicate_Do_Table'),
-  rule('Replicate_Ignore_Table'),
-  rule('Replicate_Wild_Do_Table'),
-  rule('Replicate_Wild_Ignore_Table'),
+  filterRuleColumn('Replicate_Do_DB'),
+  filterRuleColumn('Replicate_Ignore_DB'),
+  filterRuleColumn('Replicate_Do_Table'),
+  filterRuleColumn('Replicate_Ignore_Table'),
+  filterRuleColumn('Replicate_Wild_Do_Table'),
+  filterRuleColumn('Replicate_Wild_Ignore_Table'),
   number('Last_Errno', ({ applierError }) => applierError?.errno ?? 0),
   text('Last_Error', ({ applierError }) => applierError?.message ?? ''),
   number('Skip_Counter', ({ progress }) => progress.skipEvents ?? 0),
@@ -100,7 +100,7 @@ const COLUMNS: readonly Column[] = [
   text('Retrieved_Gtid_Set', ({ receivedGtids }) => receivedGtids),
   text('Executed_Gtid_Set', (_, executed) => executed),
   number('Auto_Position', ({ channel }) => channel.source.SOURCE_AUTO_POSITION),
-  rule('Replicate_Rewrite_DB'),
+  filterRuleColumn('Replicate_Rewrite_DB'),
   text('Channel_Name', ({ channel }) => channel.name),
   text('Source_TLS_Version', ({ channel }) => channel.source.SOURCE_TLS_VERSION),
   text('Source_public_key_path', ({ channel }) => channel.source.SOURCE_PUBLIC_KEY_PATH),
@@ -108,7 +108,7 @@ const COLUMNS: readonly Column[] = [
   text('Network_Namespace'),
 ];
 
-function oldTitle(name: string): string {
+function legacyColumnName(name: string): string {
   return name.replace('Get_Source', 'Get_master').replace('Source', 'Master').replace('Replica_', 'Slave_');
 }
 
@@ -116,17 +116,17 @@ function oldTitle(name: string): string {
 export async function showReplicaStatus(
   session: Session,
   what: ShowTarget & { readonly kind: 'replica status' | 'slave status' },
-  answer: Answer,
+  answer: ResultDestination,
 ): Promise<void> {
   const name = what.channel?.toLowerCase();
-  const all = await withReplicatedChanges(session.server, channelStatuses(session.server));
+  const all = await readThenCatchUp(session.server, channelStatuses(session.server));
   const shown = all.filter(({ channel }) => name === undefined || channel.name === name);
   if (shown.length === 0 && name !== undefined && name !== '') throw sqlErrors.slaveChannelDoesNotExist(name);
   // The channels' own sets cover what the binlog does not have yet, so the statement need not wait for it.
   const logged = session.server.binlog?.written.executed ?? GtidSet.empty;
   const executed = all.reduce((set, { progress }) => set.union(gtidsOf(progress.gtids)), logged).toString();
   const columns = COLUMNS.map(([title, kind]) => {
-    const shownTitle = what.kind === 'slave status' ? oldTitle(title) : title;
+    const shownTitle = what.kind === 'slave status' ? legacyColumnName(title) : title;
     return kind === 'text'
       ? textColumn(shownTitle, 1024)
       : resultColumn(shownTitle, fieldTypes.bigint({ unsigned: true }));

@@ -14,7 +14,7 @@ import {
   type ShowTarget,
   type TableName,
 } from '../../../../parser/index.ts';
-import type { Answer, Session } from '../../state/session.ts';
+import type { ResultDestination, Session } from '../../state/session.ts';
 import { showBackups } from '../backup.ts';
 import { showBindings } from '../bindings.ts';
 import { showBinaryLogs } from './show-binary-logs.ts';
@@ -24,7 +24,12 @@ import { SHOW_QUERIES } from './show-queries.ts';
 import { showTableRegions } from './show-regions.ts';
 
 /** Returns the WHERE clause for the statement's filter. LIKE applies to `firstColumn`. */
-function condition(session: Session, filter: ShowFilter | undefined, firstColumn: string, source: Buffer): string {
+function showFilterCondition(
+  session: Session,
+  filter: ShowFilter | undefined,
+  firstColumn: string,
+  source: Buffer,
+): string {
   if (filter === undefined) return '';
   if (filter.kind === 'like')
     return ` WHERE ${quoteIdentifier(firstColumn)} LIKE ${quoteStringFor(session.state.sqlMode, filter.pattern)}`;
@@ -34,11 +39,11 @@ function condition(session: Session, filter: ShowFilter | undefined, firstColumn
 export function runShow(
   session: Session,
   statement: ShowStatement,
-  answer: Answer,
+  answer: ResultDestination,
   source: Buffer,
 ): ValueOrPromise<void> {
   const { what, filter } = statement;
-  const whereOn = (firstColumn: string): string => condition(session, filter, firstColumn, source);
+  const whereOn = (firstColumn: string): string => showFilterCondition(session, filter, firstColumn, source);
   if (what.kind === 'table regions') return showTableRegions(session, what, whereOn('REGION_ID'), answer);
   if (isPlacement(what)) {
     return showPlacement(session, what, whereOn(what.kind === 'placement labels' ? 'Key' : 'Target'), answer);
@@ -52,7 +57,7 @@ export function runShow(
   const where = whereOn(query.firstColumn);
   const text = where === '' ? query.text : `SELECT * FROM (${query.text}) AS shown${where}`;
   return what.kind === 'columns' || what.kind === 'index'
-    ? describe(session, what.table, text, answer)
+    ? runTableMetadataQuery(session, what.table, text, answer)
     : chain(readsBinlog(session, statement, source), () => session.statements.runCachedText(text, answer));
 }
 
@@ -78,7 +83,12 @@ function readsBinlog(
  * Runs a query about one table. A temporary table is not in information_schema, so the query then runs on the session's
  * temporary catalog.
  */
-function describe(session: Session, { schema, name }: TableName, text: string, answer: Answer): ValueOrPromise<void> {
+function runTableMetadataQuery(
+  session: Session,
+  { schema, name }: TableName,
+  text: string,
+  answer: ResultDestination,
+): ValueOrPromise<void> {
   const { temporary } = session.plans;
   const isTemporary = temporary?.has(schema?.name ?? session.state.database ?? '', name.name) === true;
   return isTemporary
@@ -110,7 +120,7 @@ function queryOf(session: Session, what: ShowTarget, filter: ShowFilter | undefi
     case 'table status':
     case 'triggers':
     case 'events':
-      return inDatabase(session, what.database?.name, what.kind);
+      return databaseObjectsQuery(session, what.database?.name, what.kind);
     case 'variables':
     case 'status': {
       const scope = what.scope === 'global' ? 'global' : 'session';
@@ -162,7 +172,7 @@ function tablesQuery(
   };
 }
 
-function inDatabase(
+function databaseObjectsQuery(
   session: Session,
   given: string | undefined,
   kind: 'table status' | 'triggers' | 'events',
@@ -202,9 +212,13 @@ function processListQuery(full: boolean): ShowQuery {
   };
 }
 
-export function runDescribe(session: Session, statement: DescribeTable, answer: Answer): ValueOrPromise<void> {
+export function runDescribe(
+  session: Session,
+  statement: DescribeTable,
+  answer: ResultDestination,
+): ValueOrPromise<void> {
   const { text } = columnsQuery(session, statement.table, false);
   const { column } = statement;
   const like = column === undefined ? '' : ` AND COLUMN_NAME LIKE ${quoteStringFor(session.state.sqlMode, column)}`;
-  return describe(session, statement.table, `${text}${like}`, answer);
+  return runTableMetadataQuery(session, statement.table, `${text}${like}`, answer);
 }

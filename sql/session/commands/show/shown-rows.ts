@@ -2,7 +2,7 @@
 
 import type { ValueOrPromise } from '../../../../base/index.ts';
 import { quoteIdentifier, quoteStringFor } from '../../../../parser/index.ts';
-import type { Answer, Session } from '../../state/session.ts';
+import type { ResultDestination, Session } from '../../state/session.ts';
 
 /** `where` is the SQL text of the WHERE clause that filters the rows, or empty. */
 export function sendShowRows(
@@ -10,7 +10,7 @@ export function sendShowRows(
   titles: readonly string[],
   rows: readonly (readonly string[])[],
   where: string,
-  answer: Answer,
+  answer: ResultDestination,
 ): ValueOrPromise<void> {
   const lines = (rows.length === 0 ? [titles.map(() => '')] : rows).map(
     (row) =>

@@ -37,16 +37,16 @@ export interface DeadlockLogOptions {
  * Another gateway can describe its waiting statement only until the victim rolls back, so asking it delays the rollback.
  * A token bucket limits how often that happens.
  */
-const MAX_INQUIRIES = 3;
-const INQUIRY_INTERVAL_MS = 5000;
-const INQUIRY_TIMEOUT_MS = 1000;
-export const DEADLOCK_LOCK_BYTES = 4096;
+const DEADLOCK_DETAILS_RPC_BURST = 3;
+const DEADLOCK_RPC_INTERVAL_MS = 5000;
+const DEADLOCK_RPC_TIMEOUT_MS = 1000;
+export const MAX_REPORTED_LOCK_BYTES = 4096;
 
 export class DeadlockLog {
   latest: Deadlock | undefined;
   readonly #options: DeadlockLogOptions;
   /** When the token bucket will be full again, on the monotonic clock. */
-  #bucketFullAtMs = Number.NEGATIVE_INFINITY;
+  #tokenBucketFullAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: DeadlockLogOptions) {
     this.#options = options;
@@ -56,23 +56,23 @@ export class DeadlockLog {
   record(victim: Ts, waitChain: readonly Ts[], key: Key | undefined): ValueOrPromise<void> {
     const { env, processes, elsewhere } = this.#options;
     const cycle = [...new Set([...waitChain.filter((id) => id !== victim), victim])].map(String);
-    const reports = transactionReports(processes.all(), env.clock, { lockBytes: DEADLOCK_LOCK_BYTES, ids: cycle });
+    const reports = transactionReports(processes.all(), env.clock, { lockBytes: MAX_REPORTED_LOCK_BYTES, ids: cycle });
     const deadlock = { atMs: env.clock.nowMicros() / 1000, cycle, victim: String(victim), key, reports };
-    const others = reports.length < cycle.length && this.#mayRequestReports() ? elsewhere(cycle) : undefined;
-    if (others === undefined) return this.#keep(deadlock);
-    const answered = within(env.timers, INQUIRY_TIMEOUT_MS, others.catch(recoverWith(() => [])));
-    return answered.then((more) => this.#keep({ ...deadlock, reports: [...reports, ...(more ?? [])] }));
+    const others = reports.length < cycle.length && this.#mayRequestDeadlockDetails() ? elsewhere(cycle) : undefined;
+    if (others === undefined) return this.#recordDeadlock(deadlock);
+    const answered = within(env.timers, DEADLOCK_RPC_TIMEOUT_MS, others.catch(recoverWith(() => [])));
+    return answered.then((more) => this.#recordDeadlock({ ...deadlock, reports: [...reports, ...(more ?? [])] }));
   }
 
-  #mayRequestReports(): boolean {
+  #mayRequestDeadlockDetails(): boolean {
     const nowMs = this.#options.env.clock.monotonicMs();
-    const fullAtMs = Math.max(this.#bucketFullAtMs, nowMs) + INQUIRY_INTERVAL_MS;
-    if (fullAtMs > nowMs + MAX_INQUIRIES * INQUIRY_INTERVAL_MS) return false;
-    this.#bucketFullAtMs = fullAtMs;
+    const fullAtMs = Math.max(this.#tokenBucketFullAtMs, nowMs) + DEADLOCK_RPC_INTERVAL_MS;
+    if (fullAtMs > nowMs + DEADLOCK_DETAILS_RPC_BURST * DEADLOCK_RPC_INTERVAL_MS) return false;
+    this.#tokenBucketFullAtMs = fullAtMs;
     return true;
   }
 
-  #keep(deadlock: Deadlock): void {
+  #recordDeadlock(deadlock: Deadlock): void {
     if (deadlock.atMs >= (this.latest?.atMs ?? 0)) this.latest = deadlock;
     const { globals, logger } = this.#options;
     if (globals.number('innodb_print_all_deadlocks') === 0) return;

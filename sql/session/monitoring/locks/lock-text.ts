@@ -51,7 +51,7 @@ export function lockText(lock: ReportedLock, tables: ReadonlyMap<number, NamedTa
   const index = isRow ? undefined : info.indexes.find(({ id }) => id === indexIdOfKey(lock.start));
   const mode = modeText(lock);
   if (!isRow && index === undefined) return { table, index: null, mode, data: null };
-  const keys = new KeyTexts(info, index);
+  const keys = new LockKeyFormatter(info, index);
   const data = lock.end === undefined ? keys.key(lock.start) : keys.range(lock.start, lock.end);
   const name = index?.name ?? (info.pkIsHandle || info.isCommonHandle ? 'PRIMARY' : 'GEN_CLUST_INDEX');
   return { table, index: name, mode, data: data.slice(0, MAX_LOCK_DATA) };
@@ -68,7 +68,7 @@ function modeText({ mode, end }: ReportedLock): string {
 }
 
 /** Formats the keys of one index, or without an index those of the rows. */
-class KeyTexts {
+class LockKeyFormatter {
   readonly #table: TableInfo;
   readonly #index: IndexInfo | undefined;
   readonly #prefix: Key;
@@ -81,20 +81,22 @@ class KeyTexts {
 
   key(key: Key): string {
     const encoded = key.slice(this.#prefix.length);
-    return this.#values(encoded)?.join(', ') ?? hexText(encoded);
+    return this.#decodeKeyValues(encoded)?.join(', ') ?? hexText(encoded);
   }
 
   range(start: Key, end: Key): string {
-    const bounds = [this.#bound(start, '>=', '>'), this.#bound(end, '<', '<=')].filter((text) => text !== undefined);
+    const bounds = [this.#formatRangeBound(start, '>=', '>'), this.#formatRangeBound(end, '<', '<=')].filter(
+      (text) => text !== undefined,
+    );
     return bounds.length === 0 ? 'all records' : bounds.join(' AND ');
   }
 
   /** A bound is a key, a prefix of keys, or the successor of either. Returns undefined for an end of the index. */
-  #bound(key: Key, atKey: string, afterKey: string): string | undefined {
+  #formatRangeBound(key: Key, atKey: string, afterKey: string): string | undefined {
     const encoded = key.slice(this.#prefix.length);
     if (!key.startsWith(this.#prefix) || encoded.length <= 1) return undefined;
     const text = (operator: string, parts: string): string | undefined => {
-      const values = this.#values(parts);
+      const values = this.#decodeKeyValues(parts);
       return values && `${operator} ${values.length === 1 ? values[0] : `(${values.join(', ')})`}`;
     };
     const [stem, last] = [encoded.slice(0, -1), encoded.charCodeAt(encoded.length - 1)];
@@ -106,7 +108,7 @@ class KeyTexts {
   }
 
   /** Returns undefined unless `encoded` consists of whole values. */
-  #values(encoded: string): string[] | undefined {
+  #decodeKeyValues(encoded: string): string[] | undefined {
     const table = this.#table;
     const primary = table.isCommonHandle ? table.indexes.find((index) => index.primary) : undefined;
     const texts: string[] = [];

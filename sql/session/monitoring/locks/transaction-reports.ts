@@ -69,7 +69,7 @@ export function transactionReports(
       isReadOnly: process.transaction.mode.isReadOnly,
       lockCount,
       writeCount,
-      locks: lockBytes === 0 ? [] : firstLocks(activity, lockBytes / open.length),
+      locks: lockBytes === 0 ? [] : locksWithinByteLimit(activity, lockBytes / open.length),
       waitsFor: waitsFor && {
         mode: waitsFor.mode,
         start: waitsFor.key,
@@ -80,7 +80,7 @@ export function transactionReports(
   });
 }
 
-function firstLocks(activity: TransactionActivity, bytes: number): ReportedLock[] {
+function locksWithinByteLimit(activity: TransactionActivity, bytes: number): ReportedLock[] {
   const locks: ReportedLock[] = [];
   let left = bytes;
   for (const lock of locksOf(activity)) {

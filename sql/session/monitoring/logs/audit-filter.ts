@@ -12,7 +12,7 @@ const DDL = /^(create|alter|drop|rename)_|^truncate$/;
 const DCL =
   /^(grant|revoke|set_global|set_password|set_role|set_default|kill|shutdown|flush|purge|reset|restore|backup|binlog)|_(user|role|resource)$/;
 
-const KINDS: Readonly<Record<string, (command: string) => boolean>> = {
+const COMMAND_CLASS_MATCHERS: Readonly<Record<string, (command: string) => boolean>> = {
   dml: (command) => DML.has(command),
   select: (command) => READS.has(command),
   ddl: (command) => DDL.test(command) && !DCL.test(command),
@@ -20,7 +20,7 @@ const KINDS: Readonly<Record<string, (command: string) => boolean>> = {
 };
 
 /** MySQL uses the name `set_option` for SET GLOBAL too. */
-function isSet(word: string, command: string): boolean {
+function isSetCommand(word: string, command: string): boolean {
   return word === 'set_option' && command === 'set_global';
 }
 
@@ -39,7 +39,7 @@ export class AuditFilter {
   readonly hasStatements: boolean;
   readonly #settings: AuditSettings;
   /** Caches the decision per command. There are a few hundred commands. */
-  readonly #commands = new Map<string, boolean>();
+  readonly #isAuditedByCommand = new Map<string, boolean>();
   readonly #includedAccounts: ReadonlySet<string>;
   readonly #excludedAccounts: ReadonlySet<string>;
 
@@ -55,13 +55,15 @@ export class AuditFilter {
   /** Returns whether a command is audited. SET GLOBAL is treated as the separate command `set_global`. */
   hasCommand(name: string, isGlobal: boolean): boolean {
     const command = name === 'set_option' && isGlobal ? 'set_global' : name;
-    const known = this.#commands.get(command);
+    const known = this.#isAuditedByCommand.get(command);
     if (known !== undefined) return known;
     const { audit_log_include_commands: includeCommands, audit_log_exclude_commands: excludeCommands } = this.#settings;
     const isNamed = (list: string): boolean =>
-      wordsOf(list).some((word) => word === command || KINDS[word]?.(command) === true || isSet(word, command));
+      wordsOf(list).some(
+        (word) => word === command || COMMAND_CLASS_MATCHERS[word]?.(command) === true || isSetCommand(word, command),
+      );
     const has = (includeCommands === '' || isNamed(includeCommands)) && !isNamed(excludeCommands);
-    this.#commands.set(command, has);
+    this.#isAuditedByCommand.set(command, has);
     return has;
   }
 

@@ -43,8 +43,8 @@ type SessionFields = Pick<AuditEvent, 'connection_id' | 'account' | 'login'>;
 export class AuditLog {
   readonly #clock: Clock;
   readonly #file: LogFile;
-  #second = '';
-  #id = 0;
+  #lastEventTimestamp = '';
+  #eventIdWithinSecond = 0;
 
   constructor(clock: Clock, file: LogFile) {
     this.#clock = clock;
@@ -99,9 +99,9 @@ export class AuditLog {
 
   #add(event: Omit<AuditEvent, 'timestamp' | 'id'>): void {
     const timestamp = new Date(this.#clock.nowMs()).toISOString().slice(0, 19).replace('T', ' ');
-    this.#id = timestamp === this.#second ? this.#id + 1 : 0;
-    this.#second = timestamp;
-    this.#file.append(`${JSON.stringify({ timestamp, id: this.#id, ...event })}\n`);
+    this.#eventIdWithinSecond = timestamp === this.#lastEventTimestamp ? this.#eventIdWithinSecond + 1 : 0;
+    this.#lastEventTimestamp = timestamp;
+    this.#file.append(`${JSON.stringify({ timestamp, id: this.#eventIdWithinSecond, ...event })}\n`);
   }
 
   /** Returns the most recent events, oldest first. */

@@ -16,13 +16,13 @@ export interface GeneralEntry extends Pick<LoggedSession, 'connectionId' | 'acco
 
 export class GeneralLog {
   readonly #clock: Clock;
-  readonly #text: LogFile;
-  readonly #records: LogFile;
+  readonly #textLogFile: LogFile;
+  readonly #tableLogFile: LogFile;
 
   constructor(clock: Clock, text: LogFile, records: LogFile) {
     this.#clock = clock;
-    this.#text = text;
-    this.#records = records;
+    this.#textLogFile = text;
+    this.#tableLogFile = records;
   }
 
   add(
@@ -32,18 +32,18 @@ export class GeneralLog {
     targets: { readonly file: boolean; readonly table: boolean },
   ): void {
     const entry: GeneralEntry = { connectionId, account, user, host, at: this.#clock.nowMicros(), command, text };
-    if (targets.table) this.#records.append(`${JSON.stringify(entry)}\n`);
+    if (targets.table) this.#tableLogFile.append(`${JSON.stringify(entry)}\n`);
     if (targets.file) {
-      this.#text.append(`${isoMicros(entry.at)}\t${String(connectionId).padStart(5)} ${command}\t${text}\n`);
+      this.#textLogFile.append(`${isoMicros(entry.at)}\t${String(connectionId).padStart(5)} ${command}\t${text}\n`);
     }
   }
 
   /** Returns the entries, oldest first. */
   entries(): Promise<GeneralEntry[]> {
-    return this.#records.records(MAX_LOG_TABLE_BYTES);
+    return this.#tableLogFile.records(MAX_LOG_TABLE_BYTES);
   }
 
   clearTable(): Promise<void> {
-    return this.#records.clear();
+    return this.#tableLogFile.clear();
   }
 }

@@ -23,9 +23,9 @@ export class LogFile {
   readonly #options: LogFileOptions;
   #file: DiskFile | undefined;
   #size = 0;
-  #unwritten: string[] = [];
+  #bufferedEntries: string[] = [];
   #unwrittenBytes = 0;
-  #writing: Promise<void> | undefined;
+  #pendingWrite: Promise<void> | undefined;
   /** The number of dropped entries. */
   lost = 0;
 
@@ -39,35 +39,35 @@ export class LogFile {
       this.lost++;
       return;
     }
-    this.#unwritten.push(entry);
+    this.#bufferedEntries.push(entry);
     this.#unwrittenBytes += entry.length;
-    this.#writing ??= this.#write();
+    this.#pendingWrite ??= this.#write();
   }
 
   /** Resolves when every appended entry has been written or dropped. */
   async settle(): Promise<void> {
-    while (this.#writing !== undefined) await this.#writing;
+    while (this.#pendingWrite !== undefined) await this.#pendingWrite;
   }
 
   async #write(): Promise<void> {
     // Entries that are appended synchronously after the first are written together with it.
     await Promise.resolve();
-    while (this.#unwritten.length > 0) {
-      const entries = this.#unwritten;
-      this.#unwritten = [];
+    while (this.#bufferedEntries.length > 0) {
+      const entries = this.#bufferedEntries;
+      this.#bufferedEntries = [];
       this.#unwrittenBytes = 0;
       try {
-        await this.#put(entries);
+        await this.#appendEntries(entries);
       } catch (error) {
         reportIfBug(error);
         this.lost += entries.length;
         await this.#close();
       }
     }
-    this.#writing = undefined;
+    this.#pendingWrite = undefined;
   }
 
-  async #put(entries: readonly string[]): Promise<void> {
+  async #appendEntries(entries: readonly string[]): Promise<void> {
     const bytes = Buffer.from(entries.join(''));
     const path = this.#options.path();
     if (this.#file !== undefined && this.#file.path !== path) await this.#close();
@@ -105,7 +105,7 @@ export class LogFile {
   async #rotate(path: string): Promise<void> {
     await this.#close();
     const former = this.#options.formerFiles();
-    const files = await this.#files(path);
+    const files = await this.#rotatedFileNumbers(path);
     for (const number of files.filter((each) => each >= former)) await this.#disk.remove(`${path}.${number}`);
     for (const number of files.filter((each) => each < former).toReversed()) {
       await this.#disk.rename(`${path}.${number}`, `${path}.${number + 1}`);
@@ -115,7 +115,7 @@ export class LogFile {
   }
 
   /** Returns the numbers of the rotated files, newest first. */
-  async #files(path: string): Promise<number[]> {
+  async #rotatedFileNumbers(path: string): Promise<number[]> {
     const slash = path.lastIndexOf('/');
     const names = await this.#disk.list(slash < 0 ? '.' : path.slice(0, slash));
     const start = `${path.slice(slash + 1)}.`;
@@ -136,7 +136,7 @@ export class LogFile {
     await this.settle();
     await this.#close();
     const path = this.#options.path();
-    for (const number of await this.#files(path).catch(recoverWith(() => [])))
+    for (const number of await this.#rotatedFileNumbers(path).catch(recoverWith(() => [])))
       await this.#disk.remove(`${path}.${number}`);
     if ((await this.#disk.readFile(path)) !== undefined) await this.#disk.remove(path);
   }
@@ -147,7 +147,7 @@ export class LogFile {
     const path = this.#options.path();
     const paths = [
       path,
-      ...(await this.#files(path).catch(recoverWith(() => []))).map((number) => `${path}.${number}`),
+      ...(await this.#rotatedFileNumbers(path).catch(recoverWith(() => []))).map((number) => `${path}.${number}`),
     ];
     const pieces: string[][] = [];
     let left = maxBytes;

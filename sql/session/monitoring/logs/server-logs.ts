@@ -18,7 +18,7 @@ import { SlowLog } from './slow-log.ts';
 import type { StatementEnd } from './statement-end.ts';
 
 /** Administrative statements, which the slow log omits unless log_slow_admin_statements is on. */
-const ADMINISTRATION: ReadonlySet<string> = new Set([
+const ADMIN_COMMANDS: ReadonlySet<string> = new Set([
   ...['alter_table', 'analyze', 'check', 'create_index', 'drop_index', 'optimize', 'repair'],
 ]);
 
@@ -42,7 +42,7 @@ export function defaultLogFiles(datadir: string | undefined): [string, string][]
 }
 
 /** The session's thresholds for the slow log. */
-export interface SlowLimits {
+export interface SlowLogThresholds {
   readonly longQueryMs: number;
   readonly minExaminedRows: number;
 }
@@ -60,7 +60,7 @@ export class ServerLogs {
   readonly #directory: string | undefined;
   readonly #files: readonly LogFile[];
   #auditFilter: AuditFilter;
-  #auditText = '';
+  #serializedAuditSettings = '';
   #targets = { file: false, table: false };
   #isSlowLogOn = false;
 
@@ -139,9 +139,9 @@ export class ServerLogs {
   #auditSettingsChanged(session: LoggedSession | undefined): void {
     const settings = this.#auditSettings();
     const text = JSON.stringify(settings);
-    if (text === this.#auditText) return;
-    const wasOn = this.#auditText !== '' && this.#isAudited();
-    this.#auditText = text;
+    if (text === this.#serializedAuditSettings) return;
+    const wasOn = this.#serializedAuditSettings !== '' && this.#isAudited();
+    this.#serializedAuditSettings = text;
     this.#auditFilter = new AuditFilter(settings);
     if (!wasOn && !this.#isAudited()) return;
     const event = !this.#isAudited() ? 'shutdown' : wasOn ? 'settings' : 'startup';
@@ -179,26 +179,26 @@ export class ServerLogs {
     this.general.add(session, command, text, this.#targets);
   }
 
-  ended(session: LoggedSession, limits: SlowLimits, statement: StatementEnd): void {
+  ended(session: LoggedSession, limits: SlowLogThresholds, statement: StatementEnd): void {
     const isSlow = statement.course.tookMs > limits.longQueryMs;
     if (isSlow) this.#status.slowQueries++;
     const isAudited =
       this.#auditFilter.hasStatements &&
       this.#auditFilter.hasCommand(statement.command, statement.isGlobal) &&
       this.#auditFilter.hasAccount(session.account);
-    const isLogged = this.#isSlowLogOn && this.#isWorthLogging(isSlow, limits, statement);
+    const isLogged = this.#isSlowLogOn && this.#qualifiesForSlowLog(isSlow, limits, statement);
     if (!isAudited && !isLogged) return;
     const described = statement.describe();
     if (isLogged) this.slow.add(session, described, this.#targets);
     if (isAudited) this.audit.ended(session, described);
   }
 
-  #isWorthLogging(isSlow: boolean, { minExaminedRows }: SlowLimits, statement: StatementEnd): boolean {
+  #qualifiesForSlowLog(isSlow: boolean, { minExaminedRows }: SlowLogThresholds, statement: StatementEnd): boolean {
     const globals = this.#globals;
     const { course } = statement;
     const isByScan = course.readsWholeTable && globals.number('log_queries_not_using_indexes') === 1;
     if ((!isSlow && !isByScan) || course.rowsExamined < minExaminedRows) return false;
-    if (ADMINISTRATION.has(statement.command) && globals.number('log_slow_admin_statements') === 0) return false;
+    if (ADMIN_COMMANDS.has(statement.command) && globals.number('log_slow_admin_statements') === 0) return false;
     return isSlow || this.slow.passes(globals.number('log_throttle_queries_not_using_indexes'));
   }
 

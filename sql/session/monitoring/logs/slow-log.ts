@@ -28,17 +28,17 @@ export interface SlowLogTargets {
 
 export class SlowLog {
   readonly #clock: Clock;
-  readonly #text: LogFile;
-  readonly #records: LogFile;
+  readonly #textLogFile: LogFile;
+  readonly #tableLogFile: LogFile;
   /** The start of the current throttling minute, and the numbers of unindexed queries suppressed and logged in it. */
-  #minuteMs = Number.NEGATIVE_INFINITY;
-  #throttled = 0;
-  #logged = 0;
+  #throttleWindowStartMs = Number.NEGATIVE_INFINITY;
+  #suppressedInWindow = 0;
+  #loggedInWindow = 0;
 
   constructor(clock: Clock, text: LogFile, records: LogFile) {
     this.#clock = clock;
-    this.#text = text;
-    this.#records = records;
+    this.#textLogFile = text;
+    this.#tableLogFile = records;
   }
 
   add(session: LoggedSession, statement: EndedStatement, targets: SlowLogTargets): void {
@@ -50,8 +50,8 @@ export class SlowLog {
       isForTable: targets.table,
       digestHash: digest === null ? '' : createHash('sha256').update(digest).digest('hex'),
     };
-    this.#records.append(`${JSON.stringify(entry, withoutBigInts)}\n`);
-    if (targets.file) this.#text.append(slowText(entry));
+    this.#tableLogFile.append(`${JSON.stringify(entry, withoutBigInts)}\n`);
+    if (targets.file) this.#textLogFile.append(formatSlowLogEntry(entry));
   }
 
   /**
@@ -61,27 +61,28 @@ export class SlowLog {
   passes(perMinute: number): boolean {
     if (perMinute === 0) return true;
     const nowMs = this.#clock.monotonicMs();
-    if (nowMs - this.#minuteMs >= MINUTE_MS) {
-      if (this.#throttled > 0) this.#text.append(throttledText(this.#clock.nowMicros(), this.#throttled));
-      this.#minuteMs = nowMs;
-      this.#logged = 0;
-      this.#throttled = 0;
+    if (nowMs - this.#throttleWindowStartMs >= MINUTE_MS) {
+      if (this.#suppressedInWindow > 0)
+        this.#textLogFile.append(formatThrottleSummary(this.#clock.nowMicros(), this.#suppressedInWindow));
+      this.#throttleWindowStartMs = nowMs;
+      this.#loggedInWindow = 0;
+      this.#suppressedInWindow = 0;
     }
-    if (this.#logged < perMinute) {
-      this.#logged++;
+    if (this.#loggedInWindow < perMinute) {
+      this.#loggedInWindow++;
       return true;
     }
-    this.#throttled++;
+    this.#suppressedInWindow++;
     return false;
   }
 
   /** Returns the entries, oldest first. */
   statements(): Promise<SlowStatement[]> {
-    return this.#records.records(MAX_LOG_TABLE_BYTES);
+    return this.#tableLogFile.records(MAX_LOG_TABLE_BYTES);
   }
 
   clearTable(): Promise<void> {
-    return this.#records.clear();
+    return this.#tableLogFile.clear();
   }
 }
 
@@ -89,7 +90,7 @@ function withoutBigInts(_name: string, value: unknown): unknown {
   return typeof value === 'bigint' ? Number(value) : value;
 }
 
-function slowText(entry: SlowStatement): string {
+function formatSlowLogEntry(entry: SlowStatement): string {
   const { at, connectionId, database, tookMs, rowsSent, rowsExamined, lastInsertId, text } = entry;
   const startedSeconds = Math.floor((at / 1000 - tookMs) / 1000);
   const insertId = Number(lastInsertId) === 0 ? '' : `last_insert_id=${lastInsertId},`;
@@ -104,7 +105,7 @@ function slowText(entry: SlowStatement): string {
   ].join('\n');
 }
 
-function throttledText(at: number, count: number): string {
+function formatThrottleSummary(at: number, count: number): string {
   return [
     `# Time: ${isoMicros(at)}`,
     '# User@Host: [] @  []  Id:     0',

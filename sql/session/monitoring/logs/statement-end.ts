@@ -12,7 +12,7 @@ const EXECUTE = `${EVENT_PREFIX}execute_sql`;
 const GLOBAL_SET = /^SET .*(GLOBAL|PERSIST)/;
 
 /** The statement that was run. */
-export interface RunStatement {
+export interface ExecutedStatement {
   readonly isPrepared: boolean;
   /** The digest text and event name, if they have been computed. */
   readonly summary: { readonly text: string | null; readonly event: string } | undefined;
@@ -23,7 +23,7 @@ export interface RunStatement {
 }
 
 /** The part of a session's state that describes its last statement. */
-interface EndedState {
+interface LastStatementState {
   readonly sqlMode: SqlMode;
   readonly foundRows: number;
   readonly rowCount: number;
@@ -38,57 +38,57 @@ export interface StatementMetrics {
 }
 
 /** Truncates SQL text to the log's limit and removes secrets from it. */
-export function loggedText(text: string, state: Pick<EndedState, 'sqlMode'>): string {
+export function loggedText(text: string, state: Pick<LastStatementState, 'sqlMode'>): string {
   return textForLogs(text.slice(0, MAX_LOGGED_CHARACTERS), state.sqlMode);
 }
 
 export class StatementEnd {
   readonly course: StatementMetrics;
-  readonly #run: RunStatement;
-  readonly #state: EndedState;
+  readonly #executedStatement: ExecutedStatement;
+  readonly #state: LastStatementState;
   #text: string | undefined;
-  #kind: { readonly text: string | null; readonly event: string } | undefined;
+  #cachedDigestAndEventName: { readonly text: string | null; readonly event: string } | undefined;
 
-  constructor(run: RunStatement, course: StatementMetrics, state: EndedState) {
-    this.#run = run;
+  constructor(run: ExecutedStatement, course: StatementMetrics, state: LastStatementState) {
+    this.#executedStatement = run;
     this.course = course;
     this.#state = state;
   }
 
   /** The command name for the audit log, such as `create_table`. */
   get command(): string {
-    return this.#described().event.slice(EVENT_PREFIX.length);
+    return this.#digestAndEventName().event.slice(EVENT_PREFIX.length);
   }
 
   /** Whether the statement is a SET GLOBAL or SET PERSIST. */
   get isGlobal(): boolean {
-    return GLOBAL_SET.test(this.#described().text ?? '');
+    return GLOBAL_SET.test(this.#digestAndEventName().text ?? '');
   }
 
   /** EXECUTE is described as the statement that it executes. */
-  #described(): { readonly text: string | null; readonly event: string } {
-    if (this.#kind !== undefined) return this.#kind;
-    const { summary, isPrepared } = this.#run;
-    let kind = summary ?? this.#kindOf(this.#run.sentText());
-    const executed = isPrepared || kind.event === EXECUTE ? this.#run.executedText() : undefined;
-    if (executed !== undefined && !isPrepared) kind = this.#kindOf(executed);
-    this.#text = executed ?? this.#run.sentText();
-    this.#kind = kind;
+  #digestAndEventName(): { readonly text: string | null; readonly event: string } {
+    if (this.#cachedDigestAndEventName !== undefined) return this.#cachedDigestAndEventName;
+    const { summary, isPrepared } = this.#executedStatement;
+    let kind = summary ?? this.#digestAndEventNameOf(this.#executedStatement.sentText());
+    const executed = isPrepared || kind.event === EXECUTE ? this.#executedStatement.executedText() : undefined;
+    if (executed !== undefined && !isPrepared) kind = this.#digestAndEventNameOf(executed);
+    this.#text = executed ?? this.#executedStatement.sentText();
+    this.#cachedDigestAndEventName = kind;
     return kind;
   }
 
-  #kindOf(text: string): { readonly text: string; readonly event: string } {
+  #digestAndEventNameOf(text: string): { readonly text: string; readonly event: string } {
     const digest = digestText(text, this.#state.sqlMode);
     return { text: digest, event: statementEvent(digest) };
   }
 
   describe(): EndedStatement {
-    const { text: digest } = this.#described();
+    const { text: digest } = this.#digestAndEventName();
     const { foundRows, rowCount, lastInsertId } = this.#state;
     const { errno } = this.course;
     return {
       ...this.course,
-      isPrepared: this.#run.isPrepared,
+      isPrepared: this.#executedStatement.isPrepared,
       text: loggedText(this.#text ?? '', this.#state),
       command: this.command,
       digest,

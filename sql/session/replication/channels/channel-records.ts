@@ -5,7 +5,7 @@
 
 import { type Key, type KeyRange, keyOf, prefixRange, type ValueOrPromise } from '../../../../base/index.ts';
 import type { Reader, Storage, Transaction } from '../../../../tikv-lite/index.ts';
-import { type JobLease, newEpoch } from '../../../schema/catalog/job-lease.ts';
+import { type JobLease, newFencingToken } from '../../../schema/catalog/job-lease.ts';
 import { decodeRecord, encodeRecord } from '../../../schema/catalog/json-records.ts';
 import { inTransaction } from '../../../schema/catalog/metadata-transaction.ts';
 import { scanAll } from '../../../schema/catalog/range-scans.ts';
@@ -68,9 +68,9 @@ export interface StoredChannel {
   readonly progress: ReplicaProgress;
 }
 
-const CHANNELS = 'mshoal:replica:channel:';
+const CHANNEL_KEY_PREFIX = 'mshoal:replica:channel:';
 /** The settings of all channels, which include the passwords for their sources. */
-export const channelRange: KeyRange = prefixRange(keyOf(CHANNELS));
+export const channelRange: KeyRange = prefixRange(keyOf(CHANNEL_KEY_PREFIX));
 /** Holds the `FilterRules` with which a new channel starts. */
 export const globalFilterKey: Key = keyOf('mshoal:replica:filter');
 
@@ -81,7 +81,7 @@ export function reportKey(channel: string): Key {
 }
 
 /** Returns the prefix of the rows of a channel's prepared XA transactions. */
-export function preparedPrefix(channel: string): Key {
+export function preparedXaKeyPrefix(channel: string): Key {
   return keyOf(`mshoal:replica:xa:${channel}\0`);
 }
 
@@ -108,7 +108,7 @@ export async function editChannel(
     transaction: Transaction,
   ) => ValueOrPromise<StoredChannel | null | undefined>,
 ): Promise<StoredChannel | null | undefined> {
-  const keys = [progressKey(name), keyOf(`${CHANNELS}${name}`)] as const;
+  const keys = [progressKey(name), keyOf(`${CHANNEL_KEY_PREFIX}${name}`)] as const;
   const change = async (transaction: Transaction): Promise<StoredChannel | null | undefined> => {
     const { values } = await transaction.lockKeys(keys, {
       forUpdateTs: transaction.startTs,
@@ -132,8 +132,8 @@ export async function editChannel(
 }
 
 /** Returns the records with a new epoch and no owner, which fences the running applier. */
-export function fenced({ channel, progress }: StoredChannel, transaction: Transaction): StoredChannel {
-  return { channel: { ...channel, owner: undefined }, progress: { ...progress, epoch: newEpoch(transaction) } };
+export function withNewFencingEpoch({ channel, progress }: StoredChannel, transaction: Transaction): StoredChannel {
+  return { channel: { ...channel, owner: undefined }, progress: { ...progress, epoch: newFencingToken(transaction) } };
 }
 
 /** Returns the channel's lease, whose epoch is stored with the position, because every replicated change writes that. */
@@ -141,6 +141,6 @@ export function leaseOf({ channel: { owner }, progress: { epoch } }: StoredChann
   return owner === undefined ? undefined : { owner, epoch };
 }
 
-export function preparedRange(channel: string): KeyRange {
-  return prefixRange(preparedPrefix(channel));
+export function preparedXaKeyRange(channel: string): KeyRange {
+  return prefixRange(preparedXaKeyPrefix(channel));
 }

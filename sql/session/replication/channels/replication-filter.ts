@@ -7,7 +7,7 @@
 import { defined } from '../../../../base/index.ts';
 import { findCollation, likeMatcher, sqlErrors } from '../../../../engine/index.ts';
 import type { ReplicationCommand, Statement, TableName } from '../../../../parser/index.ts';
-import { type StatementOrigin, selectedText } from '../selection/selected-statement.ts';
+import { filterStatementText, type StatementOrigin } from '../selection/selected-statement.ts';
 import { parseSelection, type Selection, selectsObject } from '../selection/selection.ts';
 
 /** The values of each rule, by its name in CHANGE REPLICATION FILTER. */
@@ -39,7 +39,7 @@ export function ruleText(rules: FilterRules, name: string): string {
 }
 
 export class ReplicationFilter {
-  readonly #rewrites: ReadonlyMap<string | undefined, string | undefined>;
+  readonly #databaseRewrites: ReadonlyMap<string | undefined, string | undefined>;
   readonly #doDatabases: ReadonlySet<string>;
   readonly #ignoredDatabases: ReadonlySet<string>;
   readonly #doTables: ReadonlySet<string>;
@@ -52,7 +52,7 @@ export class ReplicationFilter {
     const names = (rule: string): string[] => (rules[`REPLICATE_${rule}`] ?? []).map((value) => value.join('.'));
     const patterns = (rule: string) => names(rule).map((pattern) => likeMatcher(pattern, '\\', BINARY));
     // The first rule for a database wins.
-    this.#rewrites = new Map(
+    this.#databaseRewrites = new Map(
       (rules['REPLICATE_REWRITE_DB'] ?? []).map(([from, to]) => [from, to] as const).toReversed(),
     );
     this.#doDatabases = new Set(names('DO_DB'));
@@ -70,12 +70,12 @@ export class ReplicationFilter {
   }
 
   rewrite(database: string): string {
-    return this.#rewrites.get(database) ?? database;
+    return this.#databaseRewrites.get(database) ?? database;
   }
 
   admitsRows(database: string, table: string): boolean {
     if (this.#selection !== undefined && !selectsObject(this.#selection, { database, name: table })) return false;
-    return this.admitsDatabase(database) && this.#admitsTables([`${database}.${table}`]);
+    return this.admitsDatabase(database) && this.#passesTableRules([`${database}.${table}`]);
   }
 
   /** A statement without a default database passes. */
@@ -86,29 +86,29 @@ export class ReplicationFilter {
 
   /** Applies the table rules to a statement whose default database, or subject, is `database`. */
   admitsStatement(statement: Statement, database: string): boolean {
-    if (statement.kind.endsWith('-database')) return this.#admitsByPattern(`${database}.`);
-    if (/user|role|grant|revoke|password/.test(statement.kind)) return this.#admitsTables(['mysql.user']);
+    if (statement.kind.endsWith('-database')) return this.#passesWildcardRules(`${database}.`);
+    if (/user|role|grant|revoke|password/.test(statement.kind)) return this.#passesTableRules(['mysql.user']);
     const tables = changedTables(statement).map(({ schema, name }) => `${schema?.name ?? database}.${name.name}`);
-    return tables.length === 0 || this.#admitsTables(tables);
+    return tables.length === 0 || this.#passesTableRules(tables);
   }
 
   /** Returns the part of a statement that is inside the selection, if any. Throws error 13121. */
   selectedText(text: Buffer, origin: StatementOrigin): Buffer | undefined {
-    return this.#selection === undefined ? text : selectedText(this.#selection, text, origin);
+    return this.#selection === undefined ? text : filterStatementText(this.#selection, text, origin);
   }
 
   /** Returns whether the filter keeps CREATE DATABASE from being applied. */
   excludesDatabase(database: string): boolean {
-    return !this.admitsDatabase(database) || !this.#admitsByPattern(`${database}.`);
+    return !this.admitsDatabase(database) || !this.#passesWildcardRules(`${database}.`);
   }
 
-  #admitsByPattern(name: string): boolean {
+  #passesWildcardRules(name: string): boolean {
     if (this.#doPatterns.some((matches) => matches(name))) return true;
     return this.#doPatterns.length === 0 && !this.#ignoredPatterns.some((matches) => matches(name));
   }
 
   /** The first table that a rule names decides. */
-  #admitsTables(names: readonly string[]): boolean {
+  #passesTableRules(names: readonly string[]): boolean {
     for (const name of names) {
       if (this.#doTables.has(name)) return true;
       if (this.#ignoredTables.has(name)) return false;

@@ -34,7 +34,7 @@ export const DEFAULT_SOURCE = {
 export type SourceSettings = Readonly<typeof DEFAULT_SOURCE>;
 
 /** The options that Shoal does not store, each with the values that describe what it does anyway. */
-const FIXED: Readonly<Record<string, RegExp>> = {
+const FIXED_OPTION_VALUES: Readonly<Record<string, RegExp>> = {
   SOURCE_BIND: /^$/,
   NETWORK_NAMESPACE: /^$/,
   SOURCE_SSL_CAPATH: /^$/,
@@ -49,8 +49,8 @@ const FIXED: Readonly<Record<string, RegExp>> = {
   ASSIGN_GTIDS_TO_ANONYMOUS_TRANSACTIONS: /^(OFF|LOCAL)$/,
 };
 
-const SWITCHES = /^(SOURCE_AUTO_POSITION|SOURCE_SSL|SOURCE_SSL_VERIFY_SERVER_CERT|GET_SOURCE_PUBLIC_KEY)$/;
-const MAX_NUMBER = 2 ** 31 - 1;
+const BOOLEAN_OPTIONS = /^(SOURCE_AUTO_POSITION|SOURCE_SSL|SOURCE_SSL_VERIFY_SERVER_CERT|GET_SOURCE_PUBLIC_KEY)$/;
+const MAX_NUMERIC_OPTION = 2 ** 31 - 1;
 const MAX_PORT = 65_535;
 const MAX_TEXT_CHARACTERS = 512;
 
@@ -58,8 +58,8 @@ const MAX_TEXT_CHARACTERS = 512;
 export function withOptions(settings: SourceSettings, options: readonly ReplicationOption[]): SourceSettings {
   const changed: Record<string, ReplicationOption['value']> = { ...settings };
   for (const { name, value } of options) {
-    if (name in DEFAULT_SOURCE) changed[name] = checked(name, value);
-    else if (!name.startsWith('SOURCE_LOG_') && FIXED[name]?.test(String(value)) !== true) {
+    if (name in DEFAULT_SOURCE) changed[name] = validateOptionValue(name, value);
+    else if (!name.startsWith('SOURCE_LOG_') && FIXED_OPTION_VALUES[name]?.test(String(value)) !== true) {
       throw sqlErrors.notSupportedYet(`CHANGE REPLICATION SOURCE TO ${name}`);
     }
   }
@@ -67,8 +67,8 @@ export function withOptions(settings: SourceSettings, options: readonly Replicat
 }
 
 /** No error may quote the value, which can be a password. */
-function checked(name: string, value: ReplicationOption['value']): ReplicationOption['value'] {
-  if (SWITCHES.test(name)) return Number(value !== 0);
+function validateOptionValue(name: string, value: ReplicationOption['value']): ReplicationOption['value'] {
+  if (BOOLEAN_OPTIONS.test(name)) return Number(value !== 0);
   if (name === 'SOURCE_HEARTBEAT_PERIOD' && Number(value) > MAX_HEARTBEAT_SECONDS) {
     throw sqlErrors.heartbeatOutOfRange(MAX_HEARTBEAT_SECONDS);
   }
@@ -76,7 +76,7 @@ function checked(name: string, value: ReplicationOption['value']): ReplicationOp
   const isValid =
     typeof value === 'string'
       ? value.length <= MAX_TEXT_CHARACTERS && !/[\0\n]/.test(value) && (value !== '' || name !== 'SOURCE_HOST')
-      : typeof value !== 'number' || value <= (name === 'SOURCE_PORT' ? MAX_PORT : MAX_NUMBER);
+      : typeof value !== 'number' || value <= (name === 'SOURCE_PORT' ? MAX_PORT : MAX_NUMERIC_OPTION);
   if (!isValid) throw sqlErrors.wrongArguments(name);
   return value;
 }

@@ -7,9 +7,9 @@ import { type SqlMode, sqlErrors } from '../../../../engine/index.ts';
 import {
   type AccountName,
   type AlterTableAction,
-  ListEditor,
   type PrivilegeLevel,
   type RoleSelection,
+  SqlListEditor,
   type TableConstraint,
   type TableName,
 } from '../../../../parser/index.ts';
@@ -26,8 +26,8 @@ export interface StatementOrigin {
 }
 
 /** Returns the selected part of a UTF-8 statement: `text` itself for all of it, or undefined for none. Throws error 13121. */
-export function selectedText(selection: Selection, text: Buffer, origin: StatementOrigin): Buffer | undefined {
-  const editor = new ListEditor(text, origin.sqlMode);
+export function filterStatementText(selection: Selection, text: Buffer, origin: StatementOrigin): Buffer | undefined {
+  const editor = new SqlListEditor(text, origin.sqlMode);
   const cutter = new StatementTrimmer(selection, editor, origin);
   if (!(cutter.cutObjects() ?? cutter.cutAccounts() ?? true)) return undefined;
   return editor.isEdited ? editor.toBuffer() : text;
@@ -38,7 +38,7 @@ function inSameDatabase(owner: TableName, name: TableName): TableName {
   return { ...name, schema: name.schema ?? owner.schema };
 }
 
-function parentsOf(table: TableName, constraints: readonly TableConstraint[]): readonly TableName[] {
+function foreignKeyParents(table: TableName, constraints: readonly TableConstraint[]): readonly TableName[] {
   return constraints.flatMap((each) =>
     each.kind === 'foreign-key' ? inSameDatabase(table, each.references.table) : [],
   );
@@ -47,10 +47,10 @@ function parentsOf(table: TableName, constraints: readonly TableConstraint[]): r
 /** The `cut` methods return whether anything is left of the statement, or undefined if it is not of their kind. */
 class StatementTrimmer {
   readonly #selection: Selection;
-  readonly #editor: ListEditor;
+  readonly #editor: SqlListEditor;
   readonly #origin: StatementOrigin;
 
-  constructor(selection: Selection, editor: ListEditor, origin: StatementOrigin) {
+  constructor(selection: Selection, editor: SqlListEditor, origin: StatementOrigin) {
     this.#selection = selection;
     this.#editor = editor;
     this.#origin = origin;
@@ -66,40 +66,44 @@ class StatementTrimmer {
         return this.#mayDrop(statement.name.name);
       case 'create-table':
         return (
-          this.#has(statement.table) && this.#hasAll(statement.table, parentsOf(statement.table, statement.constraints))
+          this.#isSelected(statement.table) &&
+          this.#hasAll(statement.table, foreignKeyParents(statement.table, statement.constraints))
         );
       case 'create-table-like':
-        return this.#has(statement.table) && this.#hasAll(statement.table, [statement.like]);
+        return this.#isSelected(statement.table) && this.#hasAll(statement.table, [statement.like]);
       case 'alter-table':
         return this.#mayAlter(statement.table, statement.actions);
       case 'truncate-table':
       case 'create-index':
       case 'drop-index':
-        return this.#has(statement.table);
+        return this.#isSelected(statement.table);
       case 'drop-table':
       case 'analyze-table':
       case 'table-maintenance':
       case 'flush':
-        return statement.tables.length === 0 || this.#keep(statement.tables);
+        return statement.tables.length === 0 || this.#keepSelectedItems(statement.tables);
       case 'rename-table':
         return this.#editor.keep(statement.renames, ({ from, to }) => this.#hasAll(from, [to]));
       case 'create-view':
-        return this.#has(statement.view);
+        return this.#isSelected(statement.view);
       case 'drop-view':
-        return this.#keep(statement.views);
+        return this.#keepSelectedItems(statement.views);
       case 'sequence':
-        return this.#keep(statement.names);
+        return this.#keepSelectedItems(statement.names);
       case 'create-program': {
         const { name, definition } = statement;
-        if (definition.kind !== 'trigger') return this.#has(name);
-        return this.#has(inSameDatabase(definition.table, name)) && this.#has(inSameDatabase(name, definition.table));
+        if (definition.kind !== 'trigger') return this.#isSelected(name);
+        return (
+          this.#isSelected(inSameDatabase(definition.table, name)) &&
+          this.#isSelected(inSameDatabase(name, definition.table))
+        );
       }
       case 'alter-program': {
         const { name, changes } = statement;
         return this.#hasAll(name, 'renameTo' in changes && changes.renameTo !== undefined ? [changes.renameTo] : []);
       }
       case 'drop-program':
-        return this.#has(statement.name);
+        return this.#isSelected(statement.name);
       default:
         return undefined;
     }
@@ -110,33 +114,33 @@ class StatementTrimmer {
     const { statement } = editor;
     switch (statement.kind) {
       case 'create-user':
-        editor.keep(statement.defaultRoles, (role) => this.#has(role), { keywords: 2, text: ' ' });
-        return editor.keep(statement.users, ({ account }) => this.#has(account));
+        editor.keep(statement.defaultRoles, (role) => this.#isSelected(role), { keywords: 2, text: ' ' });
+        return editor.keep(statement.users, ({ account }) => this.#isSelected(account));
       case 'alter-user':
-        this.#cutRoles(statement.defaultRoles);
-        return editor.keep(statement.users, ({ account }) => this.#has(account));
+        this.#removeUnselectedRoles(statement.defaultRoles);
+        return editor.keep(statement.users, ({ account }) => this.#isSelected(account));
       case 'set-default-role':
-        this.#cutRoles(statement.roles);
-        return this.#keep(statement.accounts);
+        this.#removeUnselectedRoles(statement.roles);
+        return this.#keepSelectedItems(statement.accounts);
       case 'drop-user':
       case 'grant-proxy':
       case 'revoke-proxy':
-        return this.#keep(statement.accounts);
+        return this.#keepSelectedItems(statement.accounts);
       case 'rename-user':
         return editor.keep(statement.renames, ({ from, to }) => this.#hasAll(from, [to]));
       case 'create-role':
       case 'drop-role':
-        return this.#keep(statement.roles);
+        return this.#keepSelectedItems(statement.roles);
       case 'set-password':
-        return this.#has(statement.account ?? { kind: 'current-user' });
+        return this.#isSelected(statement.account ?? { kind: 'current-user' });
       case 'grant':
-        return this.#hasLevel(statement.on) && editor.keep(statement.to, ({ account }) => this.#has(account));
+        return this.#hasLevel(statement.on) && editor.keep(statement.to, ({ account }) => this.#isSelected(account));
       case 'revoke':
-        return (statement.on === undefined || this.#hasLevel(statement.on)) && this.#keep(statement.from);
+        return (statement.on === undefined || this.#hasLevel(statement.on)) && this.#keepSelectedItems(statement.from);
       case 'grant-roles':
-        return this.#keep(statement.roles) && this.#keep(statement.to);
+        return this.#keepSelectedItems(statement.roles) && this.#keepSelectedItems(statement.to);
       case 'revoke-roles':
-        return this.#keep(statement.roles) && this.#keep(statement.from);
+        return this.#keepSelectedItems(statement.roles) && this.#keepSelectedItems(statement.from);
       default:
         return undefined;
     }
@@ -147,7 +151,7 @@ class StatementTrimmer {
     return item.kind === 'account' ? `${item.user}@${item.host}` : (this.#origin.invoker ?? '');
   }
 
-  #has(item: TableName | AccountName): boolean {
+  #isSelected(item: TableName | AccountName): boolean {
     if ('kind' in item) return selectsAccount(this.#selection, this.#nameOf(item));
     return selectsObject(this.#selection, {
       database: item.schema?.name ?? this.#origin.database,
@@ -157,8 +161,8 @@ class StatementTrimmer {
 
   /** Returns whether the items are selected. Throws if only some of them are. */
   #hasAll<Item extends TableName | AccountName>(item: Item, others: readonly Item[]): boolean {
-    const isSelected = this.#has(item);
-    const other = others.find((each) => this.#has(each) !== isSelected);
+    const isSelected = this.#isSelected(item);
+    const other = others.find((each) => this.#isSelected(each) !== isSelected);
     if (other === undefined) return isSelected;
     const [inside, outside] = isSelected ? [item, other] : [other, item];
     throw sqlErrors.statementLeavesSelection(this.#nameOf(inside), this.#nameOf(outside));
@@ -168,12 +172,12 @@ class StatementTrimmer {
     return selectsPrivileges(this.#selection, schema, name);
   }
 
-  #keep(list: readonly (TableName | AccountName)[]): boolean {
-    return this.#editor.keep(list, (item) => this.#has(item));
+  #keepSelectedItems(list: readonly (TableName | AccountName)[]): boolean {
+    return this.#editor.keep(list, (item) => this.#isSelected(item));
   }
 
-  #cutRoles(roles: RoleSelection | undefined): void {
-    const has = (role: AccountName): boolean => this.#has(role);
+  #removeUnselectedRoles(roles: RoleSelection | undefined): void {
+    const has = (role: AccountName): boolean => this.#isSelected(role);
     if (roles?.kind === 'roles') this.#editor.keep(roles.roles, has, { keywords: 0, text: ' NONE ' });
     else if (roles?.kind === 'all') this.#editor.keep(roles.except, has, { keywords: 1, text: ' ' });
   }
@@ -184,7 +188,7 @@ class StatementTrimmer {
       return action.kind === 'exchange-partition' ? action.table : [];
     });
     const constraints = actions.flatMap((action) => (action.kind === 'add-constraint' ? action.constraint : []));
-    return this.#hasAll(table, moved) && this.#hasAll(table, parentsOf(table, constraints));
+    return this.#hasAll(table, moved) && this.#hasAll(table, foreignKeyParents(table, constraints));
   }
 
   #mayDrop(database: string): boolean {

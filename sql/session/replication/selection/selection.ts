@@ -64,7 +64,7 @@ export function selectsPrivileges(selection: Selection, database: string, name: 
   );
 }
 
-function isNames(value: unknown): value is readonly string[] {
+function isStringArray(value: unknown): value is readonly string[] {
   return Array.isArray(value) && value.every((name) => typeof name === 'string');
 }
 
@@ -76,7 +76,10 @@ function isSelection(value: unknown): value is Selection {
   if (!isObject(value)) return false;
   const { databases, excluded, hasAccounts, ...others } = value;
   return (
-    isNames(databases) && isNames(excluded) && typeof hasAccounts === 'boolean' && Object.keys(others).length === 0
+    isStringArray(databases) &&
+    isStringArray(excluded) &&
+    typeof hasAccounts === 'boolean' &&
+    Object.keys(others).length === 0
   );
 }
 

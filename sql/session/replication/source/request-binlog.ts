@@ -28,8 +28,8 @@ export interface BinlogRequest {
   readonly from: LogPosition | GtidSet;
 }
 
-const THROUGH_GTID = 4;
-const MARIADB_KNOWS_GTID_EVENTS = 4;
+const BINLOG_THROUGH_GTID_FLAG = 4;
+const MARIADB_CAPABILITY_GTID = 4;
 const FIRST_POSITION = 4;
 const MAX_POSITION = 2 ** 32 - 1;
 const ACCESS_DENIED: ReadonlySet<number> = new Set([1045, 1227]);
@@ -44,7 +44,7 @@ export async function requestBinlog(connection: SourceConnection, request: Binlo
     `SET @master_binlog_checksum = 'CRC32', @source_binlog_checksum = 'CRC32',
       @master_heartbeat_period = ${period}, @source_heartbeat_period = ${period},
       @slave_uuid = '${replica.uuid}', @replica_uuid = '${replica.uuid}'
-      ${isMariaDb ? `, @mariadb_slave_capability = ${MARIADB_KNOWS_GTID_EVENTS}` : ''}`,
+      ${isMariaDb ? `, @mariadb_slave_capability = ${MARIADB_CAPABILITY_GTID}` : ''}`,
   );
   await register(connection, replica);
   const out = new ByteWriter();
@@ -53,15 +53,15 @@ export async function requestBinlog(connection: SourceConnection, request: Binlo
     out.u32le(from.position).u16le(0).u32le(replica.serverId).bytes(Buffer.from(from.file));
     connection.command(Command.BINLOG_DUMP, out.toBytes());
   } else {
-    const gtids = (await readableBy(connection, from)).toBytes();
-    out.u16le(THROUGH_GTID).u32le(replica.serverId).u32le(0).u64le(BigInt(FIRST_POSITION));
+    const gtids = (await gtidsDecodableBySource(connection, from)).toBytes();
+    out.u16le(BINLOG_THROUGH_GTID_FLAG).u32le(replica.serverId).u32le(0).u64le(BigInt(FIRST_POSITION));
     connection.command(Command.BINLOG_DUMP_GTID, out.u32le(gtids.length).bytes(gtids).toBytes());
   }
   return source;
 }
 
 /** A source before MySQL 8.4 cannot decode a set with tags. A source that has no tagged GTIDs does not need them. */
-async function readableBy(connection: SourceConnection, gtids: GtidSet): Promise<GtidSet> {
+async function gtidsDecodableBySource(connection: SourceConnection, gtids: GtidSet): Promise<GtidSet> {
   if (!gtids.hasTags) return gtids;
   const [executed] = await connection.query('SELECT @@GLOBAL.gtid_executed');
   return GtidSet.parse(executed ?? '')?.hasTags === true ? gtids : gtids.withoutTags();

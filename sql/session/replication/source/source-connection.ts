@@ -36,10 +36,10 @@ export class SourceConnection {
   readonly #address: SourceAddress;
   readonly #packets: PacketSplitter;
   #socket: Connection | undefined;
-  #sequence = 0;
+  #packetSequenceId = 0;
   #isPaused = false;
   #failure: SqlError | undefined;
-  #wake: (() => void) | undefined;
+  #wakeReader: (() => void) | undefined;
 
   constructor(env: Env, address: SourceAddress) {
     this.#env = env;
@@ -50,7 +50,7 @@ export class SourceConnection {
   /** Throws error 2003. */
   async connect(): Promise<void> {
     const { host, port } = this.#address;
-    await this.#attach(this.#env.network.connect({ host, port }), (reason) =>
+    await this.#attachSocket(this.#env.network.connect({ host, port }), (reason) =>
       sqlErrors.sourceConnection(
         CLIENT_ERROR.connect,
         `Can't connect to MySQL server on '${host}:${port}' (${reason})`,
@@ -63,12 +63,12 @@ export class SourceConnection {
     // Bytes that arrived before the handshake are not authenticated.
     this.#packets.takeRest();
     const secure = this.#socket?.startTls?.(options) ?? Promise.reject(new Error('TLS is not available'));
-    await this.#attach(secure, (reason) =>
+    await this.#attachSocket(secure, (reason) =>
       sqlErrors.sourceConnection(CLIENT_ERROR.tls, `SSL connection error: ${reason}`),
     );
   }
 
-  async #attach(opening: Promise<Connection>, failure: (reason: string) => SqlError): Promise<void> {
+  async #attachSocket(opening: Promise<Connection>, failure: (reason: string) => SqlError): Promise<void> {
     const before = this.#socket;
     opening.then(
       (socket) => this.#listen(socket),
@@ -79,7 +79,7 @@ export class SourceConnection {
     );
     while (this.#socket === before) {
       if (this.#failure !== undefined) throw this.#failure;
-      if (!(await this.#wait())) this.#fail(failure('timed out'));
+      if (!(await this.#waitForData())) this.#fail(failure('timed out'));
     }
   }
 
@@ -92,10 +92,10 @@ export class SourceConnection {
     socket.onClose((error) => this.#fail(lost(error?.message ?? 'the source closed the connection')));
     socket.onData((bytes) => {
       this.#packets.push(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength));
-      if (this.#wake === undefined && this.#packets.bufferedBytes > MAX_SOCKET_BYTES) this.#setPaused(true);
-      this.#wake?.();
+      if (this.#wakeReader === undefined && this.#packets.bufferedBytes > MAX_SOCKET_BYTES) this.#setPaused(true);
+      this.#wakeReader?.();
     });
-    this.#wake?.();
+    this.#wakeReader?.();
   }
 
   #setPaused(isPaused: boolean): void {
@@ -104,19 +104,19 @@ export class SourceConnection {
   }
 
   /** Waits for bytes or a change of state. Returns false after the timeout. */
-  async #wait(): Promise<boolean> {
+  async #waitForData(): Promise<boolean> {
     const woken = new Promise<true>((resolve) => {
-      this.#wake = () => resolve(true);
+      this.#wakeReader = () => resolve(true);
     });
     const isWoken = await within(this.#env.timers, this.#address.timeoutMs, woken);
-    this.#wake = undefined;
+    this.#wakeReader = undefined;
     return isWoken === true;
   }
 
   #fail(error: SqlError): void {
     this.#failure ??= error;
     this.#socket?.close();
-    this.#wake?.();
+    this.#wakeReader?.();
   }
 
   /** Makes a pending read fail. */
@@ -132,7 +132,7 @@ export class SourceConnection {
       throw sqlErrors.replicaFatal("Got a packet bigger than 'replica_max_allowed_packet' bytes");
     if (result.kind === 'broken') throw sqlErrors.sourceConnection(CLIENT_ERROR.malformed, 'Malformed packet');
     const { payload, lastSequence } = result;
-    this.#sequence = lastSequence + 1;
+    this.#packetSequenceId = lastSequence + 1;
     if (payload[0] !== PACKET.error) return payload;
     throw sqlErrors.sourceConnection(payload.readUInt16LE(1), payload.toString('utf8', 3).replace(/^#.{5}/, ''));
   }
@@ -144,7 +144,7 @@ export class SourceConnection {
       if (packet !== undefined) return packet;
       if (this.#failure !== undefined) throw this.#failure;
       this.#setPaused(false);
-      if (!(await this.#wait())) this.#fail(lost('nothing was received within replica_net_timeout'));
+      if (!(await this.#waitForData())) this.#fail(lost('nothing was received within replica_net_timeout'));
     }
   }
 
@@ -152,13 +152,13 @@ export class SourceConnection {
   write(payload: Uint8Array): void {
     for (let at = 0; at <= payload.length; at += MAX_FRAME_BYTES) {
       const frame = payload.subarray(at, at + MAX_FRAME_BYTES);
-      const header = Buffer.of(frame.length, frame.length >> 8, frame.length >> 16, this.#sequence++);
+      const header = Buffer.of(frame.length, frame.length >> 8, frame.length >> 16, this.#packetSequenceId++);
       this.#socket?.write(Buffer.concat([header, frame]));
     }
   }
 
   command(code: number, body: Uint8Array): void {
-    this.#sequence = 0;
+    this.#packetSequenceId = 0;
     this.write(Buffer.concat([Buffer.of(code), body]));
   }
 

@@ -11,7 +11,7 @@ import { CLIENT_ERROR, PACKET, type SourceConnection } from './source-connection
 
 const NATIVE = 'mysql_native_password';
 const CACHING_SHA2 = 'caching_sha2_password';
-const SHA2 = { requestKey: 2, needsPassword: 4 } as const;
+const CACHING_SHA2_CODES = { requestKey: 2, needsPassword: 4 } as const;
 const CAPABILITIES =
   Capability.LONG_PASSWORD |
   Capability.LONG_FLAG |
@@ -22,7 +22,7 @@ const CAPABILITIES =
 const UTF8MB4_GENERAL_CI = 45;
 const NONCE_BYTES = 20;
 /** The longest exchange is a change of plugin, a request for the password, and the result. */
-const MAX_ROUNDS = 4;
+const MAX_AUTH_ROUNDS = 4;
 
 interface Challenge {
   readonly plugin: string;
@@ -55,23 +55,23 @@ export async function logIn(connection: SourceConnection, disk: Disk, settings: 
   connection.write(
     Buffer.concat([
       head,
-      terminated(settings.SOURCE_USER),
+      nullTerminated(settings.SOURCE_USER),
       Buffer.of(proof.length),
       proof,
-      terminated(challenge.plugin),
+      nullTerminated(challenge.plugin),
     ]),
   );
-  for (let round = 0; round < MAX_ROUNDS; round++) {
+  for (let round = 0; round < MAX_AUTH_ROUNDS; round++) {
     const packet = await connection.read();
     if (packet[0] === PACKET.ok) return version;
     if (packet[0] === PACKET.eof) {
       const reader = new PayloadReader(packet, 1);
       challenge = { plugin: reader.nulBytes().toString(), nonce: reader.rest().subarray(0, NONCE_BYTES) };
       connection.write(scramble(challenge, settings.SOURCE_PASSWORD));
-    } else if (challenge.plugin === CACHING_SHA2 && packet[1] === SHA2.needsPassword) {
-      const password = terminated(settings.SOURCE_PASSWORD);
+    } else if (challenge.plugin === CACHING_SHA2 && packet[1] === CACHING_SHA2_CODES.needsPassword) {
+      const password = nullTerminated(settings.SOURCE_PASSWORD);
       connection.write(
-        usesTls ? password : encrypted(password, challenge, await publicKey(connection, disk, settings)),
+        usesTls ? password : rsaEncryptPassword(password, challenge, await publicKey(connection, disk, settings)),
       );
     }
   }
@@ -91,7 +91,7 @@ function readGreeting(packet: Buffer): Challenge & { readonly version: string; r
   return { version, capabilities, nonce, plugin: reader.nulOrRestBytes().toString() };
 }
 
-function terminated(text: string): Buffer {
+function nullTerminated(text: string): Buffer {
   return Buffer.from(`${text}\0`);
 }
 
@@ -122,11 +122,11 @@ async function publicKey(connection: SourceConnection, disk: Disk, settings: Sou
       `Authentication plugin '${CACHING_SHA2}' reported error: Authentication requires secure connection. Set SOURCE_SSL = 1 or GET_SOURCE_PUBLIC_KEY = 1.`,
     );
   }
-  connection.write(Buffer.of(SHA2.requestKey));
+  connection.write(Buffer.of(CACHING_SHA2_CODES.requestKey));
   return (await connection.read()).subarray(1);
 }
 
-function encrypted(password: Buffer, { nonce }: Challenge, key: Buffer): Buffer {
+function rsaEncryptPassword(password: Buffer, { nonce }: Challenge, key: Buffer): Buffer {
   try {
     return publicEncrypt({ key, padding: constants.RSA_PKCS1_OAEP_PADDING }, xor(password, nonce));
   } catch (error) {

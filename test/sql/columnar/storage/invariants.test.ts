@@ -6,7 +6,7 @@ import { fieldTypes } from '../../../../engine/index.ts';
 import type { ColumnTable } from '../../../../sql/columnar/storage/column-table.ts';
 import { mergeBlocks, type SealedBlock } from '../../../../sql/columnar/storage/compaction.ts';
 import { Dictionary } from '../../../../sql/columnar/storage/dictionary.ts';
-import { Removals } from '../../../../sql/columnar/storage/removals.ts';
+import { DeletedRowTracker } from '../../../../sql/columnar/storage/removals.ts';
 import { Segment } from '../../../../sql/columnar/storage/segments/segment.ts';
 import { changeOf, follow, memoryStorage, replicaOf, tableOf, ts } from './small-tables.ts';
 
@@ -24,7 +24,7 @@ function replicaWithTwoRows(): ColumnTable {
 function sealedBlock(length = 2): SealedBlock {
   const { footer, file } = replicaWithTwoRows().save().blocks[0]!;
   const segment = new Segment({ footer: { ...footer, length }, file }, options.storage, options.dictionaryOf);
-  return { segment, removals: new Removals() };
+  return { segment, removals: new DeletedRowTracker() };
 }
 
 test('a row change at a timestamp that was already declared complete fails an assertion', () => {

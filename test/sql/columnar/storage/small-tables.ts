@@ -17,7 +17,7 @@ import { valuesIn } from '../../../../sql/columnar/storage/column.ts';
 import { ColumnTable } from '../../../../sql/columnar/storage/column-table.ts';
 import { BLOCK_ROWS } from '../../../../sql/columnar/storage/limits.ts';
 import type { TableStorage } from '../../../../sql/columnar/storage/saved-table.ts';
-import { cacheBudget, PartCache } from '../../../../sql/columnar/storage/segments/part-cache.ts';
+import { cacheBudget, DecodedChunkCache } from '../../../../sql/columnar/storage/segments/part-cache.ts';
 import type { TableView } from '../../../../sql/columnar/storage/table-view.ts';
 import { VALUE_CODEC } from '../../../../sql/columnar/worker/replica.ts';
 import type { CommittedChange } from '../../../../tikv-lite/index.ts';
@@ -113,7 +113,7 @@ interface Sizes {
 export function memoryStorage({ blockRows = BLOCK_ROWS, cacheBytes = 0 }: Sizes = {}): TableStorage {
   return {
     ...{ id: 1, isClosed: false, blockRows, partBytes: Number.POSITIVE_INFINITY },
-    ...{ disk: new MemoryDisk(), cache: new PartCache(cacheBudget(cacheBytes)), values: VALUE_CODEC },
+    ...{ disk: new MemoryDisk(), cache: new DecodedChunkCache(cacheBudget(cacheBytes)), values: VALUE_CODEC },
     dictionaryLimit: () => Number.POSITIVE_INFINITY,
     keep: () => undefined,
     retire: () => undefined,

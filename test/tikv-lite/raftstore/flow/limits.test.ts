@@ -2,8 +2,12 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { FlowControl, ProposalSum, pressureOf } from '../../../../tikv-lite/raftstore/flow-control.ts';
-import { MAX_RECEIVED_BYTES, MAX_STALL_MS, STALL_MS } from '../../../../tikv-lite/raftstore/limits.ts';
+import { FlowControl, ProposalLoadCounter, pressureOf } from '../../../../tikv-lite/raftstore/flow-control.ts';
+import {
+  MAX_RECEIVED_ENTRY_BYTES,
+  MAX_STALL_MS,
+  WRITE_STALL_THRESHOLD_MS,
+} from '../../../../tikv-lite/raftstore/limits.ts';
 
 const LIMIT = 1000;
 
@@ -17,12 +21,12 @@ class Host {
     return this.nowMs;
   }
 
-  region(): ProposalSum {
-    return new ProposalSum(this.flow.underWay);
+  region(): ProposalLoadCounter {
+    return new ProposalLoadCounter(this.flow.underWay);
   }
 
   /** Proposes `bytes` repeatedly until it is rejected, and returns the number of accepted proposals. */
-  fill(region: ProposalSum, bytes: number): number {
+  fill(region: ProposalLoadCounter, bytes: number): number {
     let taken = 0;
     for (; this.flow.refusal(bytes, region) === undefined; taken++) region.add(bytes);
     return taken;
@@ -64,7 +68,7 @@ test('a stalled Raft log write gradually lowers the proposal limit to zero', () 
   const host = new Host();
   host.flow.logWriteBegins();
   const room: number[] = [];
-  for (const ms of [0, STALL_MS, (STALL_MS + MAX_STALL_MS) / 2, MAX_STALL_MS]) {
+  for (const ms of [0, WRITE_STALL_THRESHOLD_MS, (WRITE_STALL_THRESHOLD_MS + MAX_STALL_MS) / 2, MAX_STALL_MS]) {
     host.nowMs = ms;
     const region = host.region();
     region.add(1);
@@ -100,7 +104,9 @@ test('a throttled proposal gets the estimated time to drain the backlog as its b
 
 test('appends from other stores are refused above a byte limit, and accepted again after the log write', () => {
   const { flow } = new Host();
-  const entries = [{ type: 'EntryNormal' as const, term: 1, index: 1, data: new Uint8Array(MAX_RECEIVED_BYTES / 4) }];
+  const entries = [
+    { type: 'EntryNormal' as const, term: 1, index: 1, data: new Uint8Array(MAX_RECEIVED_ENTRY_BYTES / 4) },
+  ];
   const append = { type: 'MsgApp' as const, entries };
   for (let i = 0; i < 4; i++) assert.equal(flow.takesEntries(append), true);
   assert.equal(flow.takesEntries(append), false);
@@ -123,7 +129,7 @@ test('small writes do not inflate the estimated time for a 64 MiB write, and a f
     log.writtenBytes += 100;
     flow.logWriteEnded();
   }
-  const region = new ProposalSum(flow.underWay);
+  const region = new ProposalLoadCounter(flow.underWay);
   region.add(64 << 20);
   assert.equal(Math.round(flow.estimatedWaitMs), 257);
   assert.equal(flow.refusal(1 << 20, region)?.kind, 'server-is-busy');

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { keyOf } from '../../../../base/index.ts';
 import { type KvEngine, MemoryEngine, openStore } from '../../../../tikv-lite/index.ts';
-import { MAX_BULK_PENDING_BYTES, STALL_MS } from '../../../../tikv-lite/raftstore/limits.ts';
+import { MAX_BULK_PENDING_BYTES, WRITE_STALL_THRESHOLD_MS } from '../../../../tikv-lite/raftstore/limits.ts';
 import { SimulatedWorld } from '../../../simulation/env/index.ts';
 import { bytes, openCluster, read, write } from '../../client/cluster.ts';
 import { put } from '../../kv/engine-conformance.ts';
@@ -38,7 +38,7 @@ test('a bulk write waits until the engine has caught up, while small writes proc
 
 test('a bulk write stops waiting for a stalled engine after a timeout', async () => {
   const { world, store, waiter } = await openBehind();
-  await world.run(STALL_MS + 1);
+  await world.run(WRITE_STALL_THRESHOLD_MS + 1);
   assert.equal(waiter.isThrough, true);
   await world.settle(store.close());
 });

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { RegionId } from '../../../../base/index.ts';
 import type { HardState } from '../../../../raft/index.ts';
-import { PendingItems } from '../../../../tikv-lite/raftstore/pending-items.ts';
+import { PendingLogItems } from '../../../../tikv-lite/raftstore/pending-items.ts';
 
 test('repeated changes to the Raft term, vote and commit index of a replica are written once per group commit', () => {
-  const pending = new PendingItems();
+  const pending = new PendingLogItems();
   const regionId = 7 as RegionId;
   let hardState: HardState | undefined = { term: 5, vote: 0, commit: 5 };
   const owner = {

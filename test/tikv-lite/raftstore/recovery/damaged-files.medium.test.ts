@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { type Key, keyOf, SeededRandom, type Ts } from '../../../../base/index.ts';
-import type { LoneStore } from '../../../../tikv-lite/index.ts';
+import type { StandaloneStore } from '../../../../tikv-lite/index.ts';
 import {
   type DirectoryImage,
   damagesOf,
@@ -28,7 +28,7 @@ class History {
   }
 
   /** Resolves when the rows are acknowledged and have reached LevelDB's WAL. */
-  async write({ node: { store }, pd }: LoneStore, rows: number): Promise<void> {
+  async write({ node: { store }, pd }: StandaloneStore, rows: number): Promise<void> {
     for (let i = 0; i < rows; i++) {
       const value = Buffer.from(this.#random.bytes(4000));
       const key = keyOf(`dk${String(this.values.length).padStart(4, '0')}`);
@@ -40,7 +40,7 @@ class History {
   }
 
   /** Leaves a store with several SSTables, a checkpoint, and later writes in two log segments. */
-  async run(): Promise<LoneStore> {
+  async run(): Promise<StandaloneStore> {
     const first = await openServerStore(this.directory);
     await this.write(first, 20);
     await first.close();

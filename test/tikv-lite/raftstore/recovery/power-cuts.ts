@@ -5,13 +5,13 @@ import { realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { type Key, keyOf, realEnv, SeededRandom } from '../../../../base/index.ts';
-import { type LoneStore, openLoneStore } from '../../../../tikv-lite/index.ts';
+import { openStandaloneStore, type StandaloneStore } from '../../../../tikv-lite/index.ts';
 import { restoreImage, scratchDirectory } from '../../../support/file-damage.ts';
 import { canTrace, TracedDisk, traceProgram } from '../../../support/traced-disk.ts';
 
-export function openServerStore(directory: string): Promise<LoneStore> {
+export function openServerStore(directory: string): Promise<StandaloneStore> {
   const pdDirectory = join(directory, 'pd');
-  return openLoneStore(realEnv, {
+  return openStandaloneStore(realEnv, {
     directory,
     pdDirectory,
     address: '127.0.0.1:0',

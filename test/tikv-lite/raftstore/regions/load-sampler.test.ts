@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Key, SeededRandom } from '../../../../base/index.ts';
-import { LOAD_KEYS } from '../../../../pd/index.ts';
-import { LoadSampler, loadKeysOf, spanningWritesOf } from '../../../../tikv-lite/raftstore/load-sampler.ts';
+import { LOAD_SAMPLE_KEY_COUNT } from '../../../../pd/index.ts';
+import { LoadSampler, loadQuantileKeys, writesSpanningSplit } from '../../../../tikv-lite/raftstore/load-sampler.ts';
 import { regionKeyOf } from '../../../../tikv-lite/raftstore/region-keys.ts';
 
 function rowKey(i: number): Key {
@@ -14,7 +14,7 @@ function rowKey(i: number): Key {
 function keysAfter(count: number, request: (sampler: LoadSampler, i: number, any: number) => void): readonly Key[] {
   const [sampler, random] = [new LoadSampler(), new SeededRandom(1)];
   for (let i = 0; i < count; i++) request(sampler, i, random.below(1000));
-  return loadKeysOf(sampler.take());
+  return loadQuantileKeys(sampler.take());
 }
 
 /** A one-phase commit of the keys. */
@@ -26,7 +26,7 @@ function commit(sampler: LoadSampler, keys: readonly string[]): void {
 test('the sampled split keys divide the load evenly for any number of requests', () => {
   for (const count of [1000, 50_000]) {
     const keys = keysAfter(count, (sampler, _, any) => sampler.noteRead(rowKey(any), 1, 100, false));
-    const median = keys[LOAD_KEYS / 2] ?? '';
+    const median = keys[LOAD_SAMPLE_KEY_COUNT / 2] ?? '';
     assert.ok(median > regionKeyOf(rowKey(400)) && median < regionKeyOf(rowKey(600)), median);
   }
 });
@@ -37,9 +37,9 @@ test('split keys sampled from raw KV reads are reported without key encoding', (
 });
 
 test('both single-row writes and large batches yield split keys', () => {
-  assert.equal(keysAfter(1000, (sampler, _, any) => commit(sampler, [rowKey(any)])).length, LOAD_KEYS);
+  assert.equal(keysAfter(1000, (sampler, _, any) => commit(sampler, [rowKey(any)])).length, LOAD_SAMPLE_KEY_COUNT);
   const batch = Array.from({ length: 500 }, (_, i) => rowKey(i));
-  assert.equal(keysAfter(200, (sampler) => commit(sampler, batch)).length, LOAD_KEYS);
+  assert.equal(keysAfter(200, (sampler) => commit(sampler, batch)).length, LOAD_SAMPLE_KEY_COUNT);
 });
 
 test('no split keys are reported for one hot key, increasing keys, or commits that would span the split', () => {
@@ -62,7 +62,7 @@ test('only writes with keys on both sides of a split key count as spanning it', 
   for (let i = 0; i < 100; i++) commit(sampler, [rowKey(1), rowKey(5)]);
   const samples = sampler.take();
   assert.deepEqual(
-    [1, 5, 6].map((i) => spanningWritesOf(samples, regionKeyOf(rowKey(i)))),
+    [1, 5, 6].map((i) => writesSpanningSplit(samples, regionKeyOf(rowKey(i)))),
     [0, 1, 0],
   );
 });

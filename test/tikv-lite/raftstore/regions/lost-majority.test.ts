@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Key, RegionId, StoreId } from '../../../../base/index.ts';
-import type { Inventory, RecoveryOrders, Region } from '../../../../pd/index.ts';
+import type { RecoveryOrders, Region, StoreReplicaInventory } from '../../../../pd/index.ts';
 import { Cluster, FIRST_REGION } from '../cluster.ts';
 
 const NOTHING: RecoveryOrders = { round: 1, lost: [], lead: [], shrink: [], remove: [], create: [] };
 
-function order(cluster: Cluster, storeId: number, orders: Partial<RecoveryOrders>): Promise<Inventory> {
+function order(cluster: Cluster, storeId: number, orders: Partial<RecoveryOrders>): Promise<StoreReplicaInventory> {
   return cluster.world.settle(cluster.node(storeId).store.recovery.carryOut({ ...NOTHING, ...orders }));
 }
 

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { Key, RegionId } from '../../../../base/index.ts';
 import { type RegionAdmin, SplitChecker, type SplitLimits } from '../../../../tikv-lite/index.ts';
 import { regionKeyOf } from '../../../../tikv-lite/raftstore/region-keys.ts';
-import { between } from '../../../../tikv-lite/raftstore/split-keys.ts';
+import { midpointKey } from '../../../../tikv-lite/raftstore/split-keys.ts';
 import { fc } from '../../../support/fast-check.ts';
 import { Cluster, FIRST_REGION } from '../cluster.ts';
 
@@ -142,7 +142,7 @@ test('between() returns a key strictly between two keys, unless they are equal o
   fc.assert(
     fc.property(key, key, (a, b) => {
       const [low, high] = a < b ? [a, b] : [b, a];
-      const middle = between(low, high);
+      const middle = midpointKey(low, high);
       if (middle !== undefined) assert.ok(low < middle && middle < high);
       else assert.ok(low === high || high.slice(0, low.length) === low || high < `${low}\x01`, `${low} ${high}`);
     }),

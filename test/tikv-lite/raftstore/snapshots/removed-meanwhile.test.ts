@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { Key } from '../../../../base/index.ts';
 import type { RegionAdmin } from '../../../../tikv-lite/index.ts';
 import { regionKeyOf } from '../../../../tikv-lite/raftstore/region-keys.ts';
-import { signalOf } from '../../../../tikv-lite/raftstore/transport.ts';
+import { newSignalMessage } from '../../../../tikv-lite/raftstore/transport.ts';
 import { Cluster, FIRST_REGION, type StoreNode } from '../cluster.ts';
 
 const DATA = { start: 'd' as Key, end: 'e' as Key };
@@ -56,7 +56,7 @@ test('a replica removed while its snapshot waits for a checkpoint does not block
   await cluster.until('the snapshot waits for a checkpoint', () => flushes.waiting.length > 0);
 
   await cluster.admin(FIRST_REGION, (one) => one.admin.changePeers([{ kind: 'remove', peer: own.peer }]));
-  away.store.receive([signalOf(leader.region, leader.peer, own.peer, 'tombstone')]);
+  away.store.receive([newSignalMessage(leader.region, leader.peer, own.peer, 'tombstone')]);
   assert.equal(away.store.region(FIRST_REGION), undefined);
   flushes.release();
   await cluster.world.run(5000);
