@@ -78,7 +78,7 @@ export {
 } from './env/outside-files.ts';
 export { pause, within } from './env/pauses.ts';
 export { PeriodicTask } from './env/periodic-task.ts';
-export type { ChildProcess, ParentLink, ProcessExit, Processes } from './env/processes.ts';
+export type { ChildProcess, ProcessExit, Processes } from './env/processes.ts';
 export { readDirectly, writeDirectly } from './env/real/direct-socket.ts';
 export { loadInstalled, programDirectory } from './env/real/installed-package.ts';
 export { realEnv } from './env/real/real-env.ts';

@@ -32,22 +32,12 @@ export {
 export { BinaryJsonCursor, decodeJson, encodeJson } from './encoding/json-binary.ts';
 export { encodeMysqlJson } from './encoding/json-mysql-binary.ts';
 export { decodeMysqlJson } from './encoding/json-mysql-reader.ts';
-export {
-  decodeKeyDatum,
-  decodeKeyPart,
-  encodeKeyDatum,
-  encodeKeyPart,
-  NULL_FLAG,
-  needsRestoredData,
-  skipKeyPart,
-} from './encoding/key-datum.ts';
+export { decodeKeyPart, encodeKeyDatum, encodeKeyPart, needsRestoredData, skipKeyPart } from './encoding/key-datum.ts';
 export { type PackedRowsToColumns, packedAppender } from './encoding/packed-appender.ts';
 export { indexAppender, type RowAppender, recordAppender } from './encoding/row-appender.ts';
 export {
   appendIntHandles,
   bytesOfPacked,
-  decodeHandle,
-  type HandleLayout,
   handleLayoutOf,
   isStoredInHandle,
   type PackedRows,
@@ -88,38 +78,30 @@ export {
 export { spatialErrors } from './errors/spatial-errors.ts';
 export { SqlError, type SqlWarning, StatementSuspended, type WarningLevel } from './errors/sql-error.ts';
 export { sqlErrors } from './errors/sql-errors.ts';
-export type { Accumulator } from './expression/aggregate/accumulator.ts';
-export { type CompiledAggregate, compileAggregate } from './expression/aggregate/compile-aggregate.ts';
+export { compileAggregate } from './expression/aggregate/compile-aggregate.ts';
 export { Concatenation, concatOrderOf } from './expression/aggregate/concatenation.ts';
 export {
   type AggregateDescriptor,
   type AggregateOptions,
-  type AggregateOrder,
-  isAggregateName,
   resolveAggregate,
   splitAggregate,
-  type TwoPhaseAggregate,
 } from './expression/aggregate/descriptor.ts';
 export { averageOf } from './expression/aggregate/sum.ts';
 export {
-  type AssignmentOptions,
   type ColumnAssigner,
   columnAssigner,
   convertForStore,
   implicitDefault,
   zeroValue,
 } from './expression/assignment/assign.ts';
-export { integerRange } from './expression/assignment/assign-number.ts';
 export type { JsonMember, OnEmptyOrErrorAction } from './expression/assignment/json-member.ts';
-export type { AssignmentTarget } from './expression/assignment/site.ts';
 export { converter } from './expression/cast/cast.ts';
 export { resolveCast, resolveCollate, resolveConvertUsing } from './expression/cast/explicit-cast.ts';
-export { castTo } from './expression/cast/implicit-cast.ts';
 export { textFunction } from './expression/cast/text-of.ts';
 export { asLocalTime, localTimeOperand, localTimeToTimestampBound } from './expression/cast/timestamp-comparison.ts';
 export { involvesVectors, isVector } from './expression/cast/vector-cast.ts';
 export { coercibilityOf } from './expression/collation-aggregation.ts';
-export { type Comparator, comparatorOf, nullsFirst, sortComparatorOf } from './expression/compare.ts';
+export { comparatorOf, sortComparatorOf } from './expression/compare.ts';
 export {
   allRows,
   type CompiledExpression,
@@ -127,18 +109,11 @@ export {
   compileExpression,
   compilePredicate,
   isPure,
-  type Selection,
 } from './expression/compile.ts';
 export { hasComputedScale, roundedToDeclaredScale } from './expression/computed-scale.ts';
 export { type CompiledConjunction, compileConjunction } from './expression/conjunction.ts';
 export type { ResolveOptions } from './expression/definition.ts';
-export {
-  type ContextOverrides,
-  countWarnings,
-  deriveEvaluation,
-  withIgnore,
-  withStrictMode,
-} from './expression/derived-evaluation.ts';
+export { countWarnings, deriveEvaluation, withIgnore, withStrictMode } from './expression/derived-evaluation.ts';
 export { divisionByZero, reportDataError, tooLongForPacket } from './expression/diagnostics.ts';
 export type {
   EvaluationContext,
@@ -167,13 +142,13 @@ export { DATE_ADD_SIGNS } from './expression/functions/date-arithmetic.ts';
 export { MAX_UNIX_SECONDS, zoneNamed } from './expression/functions/date-convert.ts';
 export { MATCH } from './expression/functions/fulltext.ts';
 export { resolveAssignment, resolveUserVariable } from './expression/functions/information.ts';
-export { type JsonValueOptions, resolveJsonValue } from './expression/functions/json-value.ts';
+export { resolveJsonValue } from './expression/functions/json-value.ts';
 export { type LikeSegment, likeMatcher, likeSegments, nameMatcher } from './expression/functions/like.ts';
 export { correctlyRoundedPower, invalidLogarithm, roundDouble } from './expression/functions/numeric.ts';
 export { isStrongEnough } from './expression/functions/password-strength.ts';
 export { limitValue } from './expression/functions/subquery-checks.ts';
 export { isMetricName, isVectorFunction } from './expression/functions/vector.ts';
-export { compositeKey, type GroupKey, groupKeyOf } from './expression/group-key.ts';
+export { type GroupKey, groupKeyOf } from './expression/group-key.ts';
 export type { CipherRequest, HostCodecs, KeyDerivation } from './expression/host-codecs.ts';
 export { insertArrayElement, mergePatch, putJson, removeJson } from './expression/json/change-json.ts';
 export { compareJson } from './expression/json/compare-json.ts';
@@ -194,14 +169,13 @@ export {
   jsonType,
   nullType,
   stringType,
-  textLength,
   timeType,
   withNullable,
   yearType,
 } from './expression/result-types.ts';
 export { type Interval, simpleInterval } from './expression/temporal/interval.ts';
 export { takeCodePoints } from './expression/text/code-points.ts';
-export { aggregateTypes, castToAggregated, castToResultColumn, withAllDigits } from './expression/type-aggregation.ts';
+export { aggregateTypes, castToResultColumn, withAllDigits } from './expression/type-aggregation.ts';
 export {
   type Frame,
   type FrameBound,
@@ -216,7 +190,7 @@ export { type FulltextTokenizer, STOPWORDS, tokenizerFor } from './fulltext/word
 export { findReferenceSystem, REFERENCE_SYSTEMS } from './geometry/reference-systems.ts';
 export { SPATIAL_INDEX_FORMAT, SpatialQueryWindow, sizeClassKeyRange, spatialKeyOf } from './geometry/spatial-key.ts';
 export { LENGTH_UNITS } from './geometry/units.ts';
-export { Apply, type ApplyKind, type ApplyOptions } from './operator/apply.ts';
+export { Apply, type ApplyOptions } from './operator/apply.ts';
 export { columnExpressions } from './operator/columns.ts';
 export { Distinct } from './operator/distinct.ts';
 export { Filter } from './operator/filter.ts';
@@ -228,12 +202,12 @@ export type { Operator } from './operator/operator.ts';
 export { OrderedMerge } from './operator/ordered-merge.ts';
 export { TimeSlicedOperator, TimeSlicer } from './operator/pace.ts';
 export { Projection } from './operator/projection.ts';
-export { drainBatches, forEachSequentially, pullNextBatch } from './operator/pull.ts';
-export { RecursiveUnion, type RecursiveUnionOptions } from './operator/recursive-union.ts';
+export { drainBatches, forEachSequentially } from './operator/pull.ts';
+export { RecursiveUnion } from './operator/recursive-union.ts';
 export { TopNCutoff } from './operator/row-bound.ts';
 export { type BufferContext, SpillableRowBuffer } from './operator/row-buffer.ts';
 export { RowByRow } from './operator/row-by-row.ts';
-export { SetOperation, type SetOperationOptions } from './operator/set-operation.ts';
+export { SetOperation } from './operator/set-operation.ts';
 export { Sort } from './operator/sort.ts';
 export { BatchSpillFile } from './operator/spill-file.ts';
 export { Spool } from './operator/spool.ts';
@@ -242,12 +216,11 @@ export { TopN } from './operator/top-n.ts';
 export { UnionAll } from './operator/union-all.ts';
 export { Values } from './operator/values.ts';
 export { makeWindow, Window, type WindowOptions } from './operator/window.ts';
-export { type CompiledWindowFunction, compileWindowFunction } from './operator/window-partition.ts';
+export { compileWindowFunction } from './operator/window-partition.ts';
 export {
   type PartitionDeclarationStyle,
   type PartitionInfo,
   type PartitioningInfo,
-  type PartitionLeaf,
   type PartitionPart,
   type PartitionRule,
   partitionLeaves,
@@ -282,21 +255,11 @@ export {
   MICROS_PER_HOUR,
   MICROS_PER_MINUTE,
   MICROS_PER_SECOND,
-  roundMicros,
   timeOfDayText,
-  truncateMicros,
 } from './types/date-time.ts';
-export {
-  type DateRules,
-  dateFollowsRules,
-  dateTimeFromNumber,
-  followsDateRules,
-  LENIENT_DATES,
-  type ParsedDateTime,
-  parseDateTime,
-} from './types/date-time-parse.ts';
+export { dateTimeFromNumber, LENIENT_DATES, parseDateTime } from './types/date-time-parse.ts';
 export { canonicalInt, type Datum } from './types/datum.ts';
-export { Decimal, MAX_DECIMAL_PRECISION, MAX_DECIMAL_SCALE, parseDecimalPrefix } from './types/decimal.ts';
+export { Decimal, MAX_DECIMAL_SCALE } from './types/decimal.ts';
 export { quotientScale } from './types/decimal-division.ts';
 export {
   computedScaleOf,
@@ -311,17 +274,7 @@ export {
   withoutComputedScale,
   withVectorFormat,
 } from './types/field-type.ts';
-export {
-  asNullable,
-  characterCount,
-  fieldTypes,
-  INTEGER_BYTES,
-  type IntegerName,
-  type NumberOptions,
-  notNull,
-  TEXT_BYTES,
-  UNSPECIFIED_SCALE,
-} from './types/field-types.ts';
+export { asNullable, characterCount, fieldTypes, INTEGER_BYTES, notNull } from './types/field-types.ts';
 export {
   automaticGtidTag,
   type Gtid,
@@ -341,22 +294,11 @@ export {
   type JsonArray,
   type JsonNode,
   type JsonObject,
-  type JsonOpaque,
   type JsonTemporal,
   jsonObject,
 } from './types/json.ts';
-export { type NumberPrefix, parseDoublePrefix, restIsSpace } from './types/number-parse.ts';
 export { doubleCastText, doubleText, fixedPointText, floatCastText, floatText } from './types/number-text.ts';
-export {
-  clampTime,
-  fractionMicros,
-  MAX_TIME_MICROS,
-  type ParsedTime,
-  parseTime,
-  timeFromNumber,
-  timeText,
-  timeToNumber,
-} from './types/time-value.ts';
+export { MAX_TIME_MICROS, parseTime, timeFromNumber, timeText } from './types/time-value.ts';
 export { findTimeZone, type TimeZone, UTC } from './types/time-zone.ts';
 export type { Batch, Vector } from './vector/batch.ts';
 export {
@@ -364,7 +306,6 @@ export {
   datumBytes,
   emptyVectors,
   gatherBatch,
-  MAX_BATCH_ROWS,
   nullRow,
   plainVector,
   RowStore,

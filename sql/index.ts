@@ -1,7 +1,7 @@
 /** The public API of the `sql` layer. */
 
 export { quoteIdentifier } from '../parser/index.ts';
-export type { ApplierFilter, LoggedStatement, StatementToApply } from './background/replica/applier-filter.ts';
+export type { ApplierFilter, LoggedStatement } from './background/replica/applier-filter.ts';
 export { ApplyFailure } from './background/replica/apply-failure.ts';
 export { applyLog, type BinlogToApply } from './background/replica/apply-log.ts';
 export type { ColumnarSettings } from './columnar/columnar-replicas.ts';
@@ -18,14 +18,7 @@ export type { QueryOffloader } from './offload/offload.ts';
 export type { PartStream } from './offload/parts.ts';
 export { openSql, type SqlLayer, type SqlOptions } from './open-sql.ts';
 export { generateRsaPrivateKey } from './protocol/mysql/auth/authenticator.ts';
-export { hashCachingSha2Password } from './protocol/mysql/auth/caching-sha2-password.ts';
-export { hashNativePassword } from './protocol/mysql/auth/native-password.ts';
-export {
-  type AdmittedCredentials,
-  checkPlainPassword,
-  isStillAdmitted,
-  type PlainCredentials,
-} from './protocol/mysql/auth/plain-password.ts';
+export { type AdmittedCredentials, checkPlainPassword, isStillAdmitted } from './protocol/mysql/auth/plain-password.ts';
 export { boundBytes, boundText } from './protocol/mysql/messages/bound-parameters.ts';
 export { MySqlServer } from './protocol/mysql/mysql-server.ts';
 export { QueryStatistics } from './protocol/mysql/query-statistics.ts';
@@ -34,11 +27,10 @@ export {
   makeCertificate,
   makeServerCertificate,
 } from './protocol/mysql/server-certificate.ts';
-export type { MySqlServerOptions, ProxyProtocolOptions, TlsCredentials } from './protocol/mysql/server-options.ts';
+export type { ProxyProtocolOptions, TlsCredentials } from './protocol/mysql/server-options.ts';
 export type {
   BoundParameter,
   ConnectionControl,
-  ConnectionIdentity,
   ResultWriter,
   SessionFactory,
   SqlSession,
@@ -72,7 +64,6 @@ export {
   encodeBinlogRecord,
   isRowImageKey,
   MARIADB_LOG,
-  type MetadataRecordPosition,
   MIN_FORMAT_FOR_CASCADES,
   MIN_FORMAT_FOR_GENERATED_KEYS,
   MIN_FORMAT_FOR_REPLICAS,
@@ -118,8 +109,6 @@ export {
 } from './schema/catalog/restored-schema.ts';
 export { gatewayRecords } from './schema/catalog/schema-records.ts';
 export { hasShoalData, hasTidbData } from './schema/catalog/tidb-data.ts';
-export type { VirtualSchema, VirtualTable } from './schema/catalog/virtual-schema.ts';
-export type { AccountCredentials } from './schema/privilege/account-store.ts';
 export { hasTimeZoneDependentRules } from './schema/table/zone-dependence.ts';
 export { type ClockHistory, type SkewedPeriod, whyTimeIsUnreliable } from './session/cluster/clock-history.ts';
 export { ClockSkew, MAX_SKEW_MS } from './session/cluster/clock-skew.ts';

@@ -56,20 +56,9 @@ export { areTikv, hasTikvStores } from './client/store-vendor.ts';
 export { tikvClusterViewOf } from './client/tikv-cluster-view.ts';
 export { overlayScanner } from './client/union-reader.ts';
 export { waitUntilStorageReady } from './client/until-served.ts';
-export { type CompiledDag, compileDag, type PairSource } from './coprocessor/compile-dag.ts';
-export type {
-  DagAggregation,
-  DagExecutor,
-  DagLimit,
-  DagProjection,
-  DagRequest,
-  DagScan,
-  DagSelection,
-  DagSortItem,
-  DagTopN,
-} from './coprocessor/dag.ts';
+export type { DagExecutor, DagLimit, DagRequest } from './coprocessor/dag.ts';
 export { type CoprocessorAbilities, isPushableAggregate } from './coprocessor/pushable.ts';
-export type { CoprocessorReply, CoprocessorRequest, DagSettings } from './coprocessor/request.ts';
+export type { DagSettings } from './coprocessor/request.ts';
 export {
   type ChangeFeed,
   ChangesCollectedError,
