@@ -51,7 +51,7 @@ export const IGNORE_SPACE_FUNCTIONS = new Set([
   'trim',
 ]);
 
-/** The subset of ADJACENT_FUNCTIONS that the AST keeps as calls with the same name. */
+/** The subset of IGNORE_SPACE_FUNCTIONS that the AST keeps as calls with the same name. */
 const SPACE_SENSITIVE_CALL_NAMES = new Set([
   'curdate',
   'curtime',

@@ -32,7 +32,7 @@ export interface TableFormat {
   readonly uniqueKey?: readonly number[];
   /** The columns that every update of a row writes. */
   readonly alwaysWritten?: readonly number[];
-  /** True if the TABLE_MAP event has the flag `MAP_FLAG.nearForeignKey`. */
+  /** True if the TABLE_MAP event has the flag `TABLE_MAP_FLAG.nearForeignKey`. */
   readonly isNearForeignKey: boolean;
 }
 

@@ -62,7 +62,7 @@ export function parseCommand(text: string): ClientCommand | undefined {
   return fits ? { name, argument } : undefined;
 }
 
-/** For `SplitOptions.commandAt`. A command ends at the delimiter or at the end of its line. */
+/** For `SplitOptions.leadingCommandLength`. A command ends at the delimiter or at the end of its line. */
 export function leadingCommandLength(rest: string, delimiter: string): number {
   const charset = CHARSET_IN_COMMENT.exec(rest);
   if (charset !== null) return charset[0].length;

@@ -42,7 +42,7 @@ export interface RecoveryRecord {
   readonly problem: string | null;
   readonly steps: readonly { readonly atMs: number; readonly text: string }[];
   readonly regionCount: number;
-  /** The first MAX_NOTED_REGIONS affected regions. */
+  /** The first MAX_RECORDED_REGIONS affected regions. */
   readonly regions: readonly LostRegion[];
 }
 

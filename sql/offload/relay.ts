@@ -41,7 +41,7 @@ export function offloadedQueryFactory(
   return relayPacked(query, output, statement, { parameters: run.parameters, rowFormat, isStrict, ...columns });
 }
 
-/** Returns the relay for a packed PortableQuery whose columns have the types `output`. */
+/** Returns the relay for a packed SerializableQuery whose columns have the types `output`. */
 export function relayPacked(
   query: Buffer,
   output: readonly FieldType[],

@@ -31,7 +31,7 @@ interface UndoRecord {
 /** The approximate overhead of a buffered write in addition to its key and value. */
 const ENTRY_OVERHEAD_BYTES = 64;
 const SMALL_SORT_MAX_KEYS = 16;
-/** The buffer is packed from this many writes on, or from LARGE_BYTES. */
+/** The buffer is packed from this many writes on, or from PACKING_THRESHOLD_BYTES. */
 const PACKING_THRESHOLD_WRITES = 4096;
 /** The number of keys expected to be new that one-phase commit accepts. They need few lookups. */
 export const MAX_ONE_PHASE_INSERTS = 49_152;

@@ -12,7 +12,7 @@ const MAX_DELAY_MS = 1.5;
 const MAX_REPLICATED_DELAY_MS = 8;
 /** A larger group would save little, and leave the event loop without work while it is replicated. */
 const TARGET_GROUP_SIZE = 4;
-/** After this many delays in a row that gathered nothing, only one of GROUPS_PER_PROBE groups waits. */
+/** After this many delays in a row that gathered nothing, only one of COMMITS_PER_DELAY_TRIAL groups waits. */
 const MAX_USELESS_DELAYS = 4;
 const COMMITS_PER_DELAY_TRIAL = 32;
 

@@ -16,7 +16,7 @@ export const MAX_CACHED_LARGE_BYTES = 3 * MAX_LARGE_ENTRY_BYTES;
  */
 export const MAX_PROPOSAL_BYTES = 100 << 20;
 export const MAX_PROPOSALS = 65_536;
-/** A log write or engine wait longer than STALL_MS lowers the proposal limit, which reaches zero at MAX_STALL_MS. */
+/** A log write or engine wait longer than WRITE_STALL_THRESHOLD_MS lowers the proposal limit, which reaches zero at MAX_STALL_MS. */
 export const WRITE_STALL_THRESHOLD_MS = 500;
 export const MAX_STALL_MS = 5000;
 /** The bounds of the backoff hint for a rejected proposal. */

@@ -112,7 +112,7 @@ function sampleOfWrite(
 }
 
 /**
- * Returns LOAD_KEYS ascending region keys, each of which stands for an equal part of the sampled load, or no keys if a
+ * Returns LOAD_SAMPLE_KEY_COUNT ascending region keys, each of which stands for an equal part of the sampled load, or no keys if a
  * split would not divide the load.
  */
 export function loadQuantileKeys(samples: readonly LoadSample[]): readonly Key[] {

@@ -72,7 +72,7 @@ export class StoreRoute {
     });
   }
 
-  /** See CallLink. */
+  /** See StoreRpcConnection. */
   tellAlive(): boolean {
     const broke = [this.direct.tellAlive(), this.#proxiedConnection?.tellAlive(), this.#hasSwitched].includes(true);
     this.#hasSwitched = false;

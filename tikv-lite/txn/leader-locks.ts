@@ -270,7 +270,7 @@ export class LeaderLocks {
   }
 
   /**
-   * Persists the current pessimistic locks, and those taken in the next HANDOVER_MS, so that they survive a leader
+   * Persists the current pessimistic locks, and those taken in the next LEADER_TRANSFER_WINDOW_MS, so that they survive a leader
    * transfer.
    */
   async persist(): Promise<void> {

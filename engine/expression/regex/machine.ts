@@ -296,7 +296,7 @@ export class BacktrackingMachine {
   }
 
   /**
-   * `tag` is GIVE_BACK, TAKE_MORE, or the program counter to resume at, in which case `a` is the position in the
+   * `tag` is FRAME_SHRINK_GREEDY_LOOP, FRAME_EXTEND_LAZY_LOOP, or the program counter to resume at, in which case `a` is the position in the
    * string.
    */
   #pushBacktrackPoint(tag: number, a: number, b: number, c: number): void {

@@ -19,7 +19,7 @@ import { isMovable, isValidMove, planMove } from './balance-region.ts';
 import { leastLoaded } from './scatter.ts';
 
 /**
- * TOLERANCE is the accepted load above the average. LEAST_GAP is the margin by which a move must improve on the
+ * TOLERANCE is the accepted load above the average. MIN_LOAD_GAP is the margin by which a move must improve on the
  * source's load.
  */
 const IMBALANCE_TOLERANCE = 0.15;

@@ -28,7 +28,7 @@ export interface ArrayVariableNames {
 export interface ColumnReader {
   readonly shape: ColumnShape;
   inBlock(block: BlockView): BlockColumn;
-  /** Returns code for the value in row `i`. The variable `base` is the block's number times BLOCK_IDS. */
+  /** Returns code for the value in row `i`. The variable `base` is the block's number times IDS_PER_BLOCK. */
   load(writer: KernelWriter, loading: string, arrays: ArrayVariableNames): string;
 }
 

@@ -35,7 +35,7 @@ export interface NumericChunk {
   /** The minimum and maximum, or Infinity and -Infinity if there are no values. */
   readonly least: number;
   readonly greatest: number;
-  /** The zone map: the minimum and maximum of each PACK_ROWS rows. Later rows may widen it. */
+  /** The zone map: the minimum and maximum of each ZONE_MAP_ROWS rows. Later rows may widen it. */
   readonly packs: Float64Array;
 }
 

@@ -27,7 +27,7 @@ export const COMPACTION_MS = 1000;
 /** A block is compacted once more than this share of its rows is visible to no reader. */
 export const MAX_DEAD_ROW_RATIO = 0.3;
 
-/** A block's removal times are dropped after KEPT_MS once they take more memory than this. */
+/** A block's removal times are dropped after HISTORY_RETENTION_MS once they take more memory than this. */
 export const FOLDED_BYTES = 16_384;
 
 /** A sealed block that is less full than this is merged with others. */

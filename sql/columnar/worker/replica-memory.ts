@@ -17,7 +17,7 @@ const SINGLE_DICTIONARY_FRACTION = 1 / 8;
 const SMALL_DICTIONARY_BYTES = 2048;
 /** Saved replicas are rebuilt if their dictionaries exceed this share, as they may after the quota was lowered. */
 const RESTORED_DICTIONARIES_SHARE = 1 / 2;
-/** Above this share, removed rows stay readable only for SHORT_HISTORY_MS. */
+/** Above this share, removed rows stay readable only for REDUCED_HISTORY_RETENTION_MS. */
 const MVCC_HISTORY_QUOTA_FRACTION = 1 / 8;
 const REDUCED_HISTORY_RETENTION_MS = 5000;
 /** Above this share of unwritten segments, acknowledgements wait for the disk. */

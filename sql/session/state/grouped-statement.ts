@@ -94,7 +94,7 @@ export class StatementInResourceGroup implements QueryLimitedProcess {
     this.#resources.end(this);
   }
 
-  // ---- LimitedProcess -------------------------------------------------------------------------------------------------
+  // ---- QueryLimitedProcess -------------------------------------------------------------------------------------------------
 
   /** The running time, excluding the wait for admission. */
   get runningMs(): number {

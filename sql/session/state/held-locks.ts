@@ -51,7 +51,7 @@ export class HeldLocks implements ExplicitSessionLocks {
     this.#session = session;
   }
 
-  // ---- OwnLocks -------------------------------------------------------------------------------------------------------
+  // ---- ExplicitSessionLocks -------------------------------------------------------------------------------------------------------
 
   get name(): string | undefined {
     return this.#tableLock?.name;

@@ -24,7 +24,7 @@ export class RegionLog {
   hardState: HardState = EMPTY_HARD_STATE;
   #truncatedIndex = 0;
   #truncatedTerm = 0;
-  /** Entries up to here are durable in the segments but no longer in memory; entries[0] has index #releasedIndex + 1. */
+  /** Entries up to here are durable in the segments but no longer in memory; entries[0] has index #lastEvictedIndex + 1. */
   #lastEvictedIndex = 0;
   #lastEvictedTerm = 0;
   #evictedTermRanges: TermRange[] = [];

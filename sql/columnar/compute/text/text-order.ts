@@ -63,7 +63,7 @@ export class TextOrder {
     this.#keyOf = groupKeyOf(type);
   }
 
-  /** Returns the character's only weight plus 1, or NOT_SINGLE. */
+  /** Returns the character's only weight plus 1, or NO_SINGLE_WEIGHT. */
   #weightOf(codePoint: number): number {
     if (codePoint > 0xffff) return NO_SINGLE_WEIGHT;
     return this.#weights[codePoint]! || this.#lookUpWeight(codePoint);

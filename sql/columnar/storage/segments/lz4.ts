@@ -14,7 +14,7 @@ const TAIL_BYTES_WITHOUT_MATCH = 12;
 /** A length in the token with this value continues in further bytes. */
 const EXTENDED_LENGTH = 15;
 const MAX_HASH_BITS = 16;
-/** After 2^SKIP_BITS positions without a match, the compressor takes larger steps. */
+/** After 2^SKIP_ACCELERATION_BITS positions without a match, the compressor takes larger steps. */
 const SKIP_ACCELERATION_BITS = 6;
 /** The most that incompressible input grows by, apart from its length bytes. */
 const OVERHEAD_BYTES = 16;

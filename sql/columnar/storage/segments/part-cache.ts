@@ -61,7 +61,7 @@ export class DecodedChunkCache {
   #accessCounter = 0;
   #bytes = 0;
 
-  /** `index` is below MAX_CACHES, and differs among the caches of a budget. The replicas' owner has 0. */
+  /** `index` is below MAX_CACHES_PER_BUDGET, and differs among the caches of a budget. The replicas' owner has 0. */
   constructor(budget: CacheBudget, index = 0) {
     this.budget = budget;
     this.#indexInBudget = index;

@@ -82,7 +82,7 @@ export class ClusterScan {
   readonly #stride: number;
   readonly #sums: number;
 
-  /** `chunk` has the stored words of a SIGN_CHUNK. */
+  /** `chunk` has the stored words of a SIGN_BIT_CHUNK_LAYOUT. */
   constructor(query: Float32Array, centroid: Float32Array, distance: number, chunk: Int32Array) {
     this.#vectorBytes = query.length * FLOAT_BYTES;
     this.#distance = distance;

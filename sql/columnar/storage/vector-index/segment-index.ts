@@ -48,7 +48,7 @@ export class SegmentIndex {
     return this.#slots[this.#slots.length - 1]!.value as ClusterDirectory | undefined;
   }
 
-  /** Returns the stored words of a cluster's SIGN_CHUNK. */
+  /** Returns the stored words of a cluster's SIGN_BIT_CHUNK_LAYOUT. */
   signs(directory: ClusterDirectory, cluster: number): Int32Array {
     const number = 2 * cluster;
     return this.#cached(number) ?? this.#read(number, extentAt(directory, number), readWords);

@@ -63,7 +63,7 @@ const BLOB_BYTES: Partial<Record<TypeName, number>> = {
 
 const DECIMALS_UNSPECIFIED = 31;
 const MAX_COLUMN_LENGTH = 0xffff_ffff;
-/** Computed JSON is described as utf8mb4_bin, with as many 4-byte characters as fit in MAX_LENGTH. */
+/** Computed JSON is described as utf8mb4_bin, with as many 4-byte characters as fit in MAX_COLUMN_LENGTH. */
 const JSON_COLLATION_ID = 46;
 const JSON_MAX_CHARACTERS = 0x3fff_ffff;
 

@@ -2,7 +2,7 @@
  * Writes the responses of a command: OK, ERR, and result sets in the text or binary protocol. There is one per
  * connection, and `begin` prepares it for the next command.
  *
- * Bytes accumulate in the connection's PacketBuffer, and are sent when they reach FLUSH_BYTES or the command completes.
+ * Bytes accumulate in the connection's PacketBuffer, and are sent when they reach FLUSH_THRESHOLD_BYTES or the command completes.
  * `rows` returns a promise when the client applies backpressure.
  */
 
