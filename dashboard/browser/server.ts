@@ -1,7 +1,7 @@
 /** Requests to the server. All URLs are relative, so that the dashboard also works under a proxy's path prefix. */
 
 import { useEffect, useState } from 'preact/hooks';
-import { type Actions, LOGIN_REQUIRED, SESSION_HEADER, TOKEN_HEADER, type Views } from '../reports/api.ts';
+import { type Actions, LOGIN_REQUIRED, SESSION_HEADER, TOKEN_HEADER, type ApiResponses } from '../reports/api.ts';
 import { Shared, useShared } from './state.ts';
 
 type Login = Actions['login'][1];
@@ -60,8 +60,8 @@ export interface Loaded<T> {
 }
 
 /** Loads a view, and loads it again at intervals while the page is visible. */
-export function useView<Name extends keyof Views>(name: Name, intervalMs: number, query = ''): Loaded<Views[Name]> {
-  const [loaded, setLoaded] = useState<Loaded<Views[Name]>>({ data: undefined, error: undefined });
+export function useView<Name extends keyof ApiResponses>(name: Name, intervalMs: number, query = ''): Loaded<ApiResponses[Name]> {
+  const [loaded, setLoaded] = useState<Loaded<ApiResponses[Name]>>({ data: undefined, error: undefined });
   const currentRevision = useShared(dataRevision);
   useEffect(() => {
     let timer: number | undefined;
@@ -73,7 +73,7 @@ export function useView<Name extends keyof Views>(name: Name, intervalMs: number
       isLoading = true;
       try {
         const response = await request(`api/${name}${query}`, { signal: AbortSignal.timeout(VIEW_TIMEOUT_MS) });
-        const data = (await response.json()) as Views[Name];
+        const data = (await response.json()) as ApiResponses[Name];
         // A server that has restarted has a new token.
         if ('token' in data) token = data.token;
         if (!isEnded) setLoaded({ data, error: undefined });

@@ -309,7 +309,7 @@ export interface SchemaObject {
 }
 
 /** The responses of `GET api/NAME`. */
-export interface Views {
+export interface ApiResponses {
   readonly status: Status;
   readonly history: History;
   readonly tables: readonly TableSize[];

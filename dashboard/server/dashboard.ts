@@ -15,7 +15,14 @@ import { z } from 'zod';
 import { type Address, DiskError, type Env, messageOf, reportIfBug } from '../../base/index.ts';
 import { SqlError } from '../../engine/index.ts';
 import type { MySqlServer, SqlLayer } from '../../sql/index.ts';
-import { type Actions, type Jobs, LOGIN_REQUIRED, SESSION_HEADER, TOKEN_HEADER, type Views } from '../reports/api.ts';
+import {
+  type Actions,
+  type ApiResponses,
+  type Jobs,
+  LOGIN_REQUIRED,
+  SESSION_HEADER,
+  TOKEN_HEADER,
+} from '../reports/api.ts';
 import { HISTORY_RETENTION_MS } from '../reports/samples.ts';
 import { kill, planOf, schemaObjects } from './account-queries.ts';
 import { ClusterMonitor } from './cluster-monitor.ts';
@@ -93,7 +100,7 @@ export class Dashboard {
   readonly #staticFiles: ReadonlyMap<string, string>;
   readonly #authenticator: VisitorAuthenticator;
   readonly #consoles: ConsoleSessions;
-  readonly #activity: TtlCachedResult<Views['activity']>;
+  readonly #activity: TtlCachedResult<ApiResponses['activity']>;
 
   private constructor(options: DashboardOptions, files: ReadonlyMap<string, string>) {
     const { env, sql, server } = options;
@@ -158,7 +165,9 @@ export class Dashboard {
     return new TtlCachedResult(this.#options.env, VIEW_TTL_MS, () => load(this.#options.sql));
   }
 
-  #viewHandlers(problem: () => Promise<string | undefined>): { readonly [Name in keyof Views]: Handler<Views[Name]> } {
+  #viewHandlers(problem: () => Promise<string | undefined>): {
+    readonly [Name in keyof ApiResponses]: Handler<ApiResponses[Name]>;
+  } {
     const { env, sql, address } = this.#options;
     const monitor = new ClusterMonitor(env, sql);
     const getter = <T>(load: (sql: SqlLayer) => Promise<T>): Handler<T> => {

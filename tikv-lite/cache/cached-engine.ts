@@ -55,11 +55,11 @@ const MISSES_PER_FILL = 13;
 const CACHE_FULL_FRACTION = 0.95;
 const MAX_DIRTY_KEYS = 256;
 /**
- * A write of this many operations enters the cache only while the cache is less than BULK_SHARE full. Reads fill it
+ * A write of this many operations enters the cache only while the cache is less than MAX_CACHE_FILL_FOR_BULK full. Reads fill it
  * with the data that is really needed.
  */
 const BULK_WRITE_THRESHOLD = 128;
-const BULK_SHARE = 1 / 4;
+const MAX_CACHE_FILL_FOR_BULK = 1 / 4;
 
 export class CachedEngine implements KvEngine, KvCache {
   readonly cache: KvCache = this;
@@ -315,7 +315,8 @@ export class CachedEngine implements KvEngine, KvCache {
 
   #applyWrites(operations: readonly WriteOperation[]): void {
     const cache = this.#cache;
-    const roomBytes = operations.length < this.#bulkWrites ? Number.POSITIVE_INFINITY : cache.quotaBytes * BULK_SHARE;
+    const roomBytes =
+      operations.length < this.#bulkWrites ? Number.POSITIVE_INFINITY : cache.quotaBytes * MAX_CACHE_FILL_FOR_BULK;
     for (let at = 0; at < operations.length; at++) {
       const operation = operations[at]!;
       if (operation.kind === 'delete') cache.delete(operation.key);
@@ -327,7 +328,7 @@ export class CachedEngine implements KvEngine, KvCache {
 
   #applySortedBatch(run: SortedBatch): void {
     const cache = this.#cache;
-    if (!cache.putRun(run, cache.sizeBytes < cache.quotaBytes * BULK_SHARE)) this.#applyWrites(run.puts());
+    if (!cache.putRun(run, cache.sizeBytes < cache.quotaBytes * MAX_CACHE_FILL_FOR_BULK)) this.#applyWrites(run.puts());
   }
 
   #invalidateOldVersions(operations: readonly WriteOperation[]): void {

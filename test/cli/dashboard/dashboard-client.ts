@@ -1,7 +1,7 @@
 /** Calls the dashboard's routes as its page does. */
 
 import assert from 'node:assert/strict';
-import { type Actions, SESSION_HEADER, TOKEN_HEADER, type Views } from '../../../dashboard/reports/api.ts';
+import { type Actions, type ApiResponses, SESSION_HEADER, TOKEN_HEADER } from '../../../dashboard/reports/api.ts';
 
 type Headers = Readonly<Record<string, string>>;
 
@@ -23,7 +23,7 @@ export class DashboardClient {
     return new DashboardClient(url, /name="token" value="(\w+)"/.exec(page)?.[1] ?? assert.fail(page), headers);
   }
 
-  async view<Name extends keyof Views>(name: Name): Promise<Views[Name]> {
+  async view<Name extends keyof ApiResponses>(name: Name): Promise<ApiResponses[Name]> {
     return bodyOf(await fetch(`${this.url}api/${name}`, { headers: this.#headers }));
   }
 

@@ -210,7 +210,7 @@ test('the global read lock blocks XA COMMIT', async () => {
   await close();
 });
 
-test('with stores of an earlier version, XA PREPARE warns that only its gateway holds the transaction', async () => {
+test('with stores of an earlier version, XA PREPARE warns that the transaction is kept only in memory', async () => {
   const { a, one, other, close } = await open();
   a.storage.keepsPrepared = false;
   await prepare(one);

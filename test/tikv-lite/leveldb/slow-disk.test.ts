@@ -79,7 +79,7 @@ for (const [name, every, tookMs] of [['an occasional stall', 20, 5] as const, ['
     }
   });
 
-test('a brief stall moves reads to threads only briefly, and a disk that stays slow blocks under 1% of the time', () => {
+test('reads are asynchronous only while the disk is slow, and block the event loop for under 1% of that time', () => {
   let [nowMs, blockedMs] = [0, 0];
   const latency = new ReadLatency({ monotonicMs: () => nowMs });
   const readSlowly = () => {

@@ -72,7 +72,7 @@ export class RangeLocks {
    * Reads of held ranges at other timestamps. Validation on TiKV compares values, so without these it would miss a change
    * that the transaction has seen and that was reverted before the commit.
    */
-  #repeatedReads: RangeRead[] = [];
+  #readsToRevalidate: RangeRead[] = [];
 
   constructor(parts: RangeLocksDependencies) {
     this.#dependencies = parts;
@@ -141,9 +141,9 @@ export class RangeLocks {
     if (hasWaited) await this.#validateSince(statementTs, ts);
     if (!isInstant) {
       for (const { range } of locks)
-        if (this.held.overlapsOtherTs(range, ts)) this.#repeatedReads.push({ range, sinceTs: ts });
+        if (this.held.overlapsOtherTs(range, ts)) this.#readsToRevalidate.push({ range, sinceTs: ts });
       for (const lock of this.held.escalated(missing)) this.held.add(lock, ts);
-      if (this.#repeatedReads.length >= MAX_REPEATED_READS) await this.#validateRepeatedReads();
+      if (this.#readsToRevalidate.length >= MAX_REPEATED_READS) await this.#validateRepeatedReads();
     }
     return hasWaited ? ts : undefined;
   }
@@ -151,7 +151,7 @@ export class RangeLocks {
   async #validateRepeatedReads(): Promise<void> {
     try {
       await this.validate(await this.freshTs());
-      this.#repeatedReads = [];
+      this.#readsToRevalidate = [];
     } catch (error) {
       // A retry of the statement would not help, because earlier statements have read these ranges too.
       const isConflict = error instanceof TransactionError && error.kind === 'write-conflict';
@@ -176,7 +176,7 @@ export class RangeLocks {
   forgetSince(ts: Ts): void {
     if (this.#dependencies.areLocked) return;
     this.held.forgetSince(ts);
-    this.#repeatedReads = this.#repeatedReads.filter(({ sinceTs }) => sinceTs < ts);
+    this.#readsToRevalidate = this.#readsToRevalidate.filter(({ sinceTs }) => sinceTs < ts);
   }
 
   /** `sinceTs` is the timestamp since which the locks before `locks` are unchanged. */
@@ -296,7 +296,7 @@ export class RangeLocks {
   }
 
   #validateSince(fromTs: Ts, ts: Ts): Promise<void> {
-    const reads = [...this.held.reads(), ...this.#repeatedReads].filter(({ sinceTs }) => sinceTs >= fromTs);
+    const reads = [...this.held.reads(), ...this.#readsToRevalidate].filter(({ sinceTs }) => sinceTs >= fromTs);
     return validateReads(this.validation, reads, ts);
   }
 

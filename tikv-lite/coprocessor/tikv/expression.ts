@@ -51,8 +51,8 @@ const DECIMAL_WORDS = 9;
 const WORD_DIGITS = 9;
 const INTEGER_AS_DECIMAL = fieldTypes.decimal(20, 0);
 
-const EQUALITIES: ReadonlySet<string> = new Set(['=', '<>', '<=>', 'in', 'like']);
-const COMPARISONS: ReadonlySet<string> = new Set([...EQUALITIES, '<', '<=', '>', '>=']);
+const UNORDERED_COMPARISONS: ReadonlySet<string> = new Set(['=', '<>', '<=>', 'in', 'like']);
+const COMPARISONS: ReadonlySet<string> = new Set([...UNORDERED_COMPARISONS, '<', '<=', '>', '>=']);
 const NEGATED_PREDICATES: Readonly<Record<string, string>> = {
   'is not null': 'is null',
   'is not true': 'is true',
@@ -204,7 +204,7 @@ export class ExpressionTranslator {
     if (name === 'like' && args.length > 2) throwUnsupported('LIKE with an escape character');
     const hasTimestamp = args.some((arg) => arg.type.name === 'timestamp' || localTimeOperand(arg) !== undefined);
     const operands = hasTimestamp ? this.#timestampOperands(args, depth) : args.map((arg) => this.value(arg, depth));
-    const collation = this.#collate(operands, type, EQUALITIES.has(name) ? 'equality' : 'order');
+    const collation = this.#collate(operands, type, UNORDERED_COMPARISONS.has(name) ? 'equality' : 'order');
     if (name === 'in' && type.class === 'int' && hasAmbiguousBits(operands))
       throwUnsupported('IN over both integer ranges');
     // TiKV takes the collation from the type of the result, and LIKE takes the character set from its operands.

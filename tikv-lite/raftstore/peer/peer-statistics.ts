@@ -9,7 +9,7 @@ import { PEER_DOWN_AFTER_MS } from '../limits.ts';
 import { LoadSampler } from '../load-sampler.ts';
 import type { RegionLog } from '../log/region-log.ts';
 import type { RegionReport, SampledFlow } from '../region-kv.ts';
-import { FlowMeter, FollowerMeter, type FollowerView } from './region-report.ts';
+import { FlowMeter, FollowerHealthTracker, type FollowerView } from './region-report.ts';
 
 export interface MeasuredReplica {
   readonly peerId: PeerId;
@@ -25,7 +25,7 @@ export interface StatisticsHost {
 export class PeerStatistics {
   readonly flow = new FlowMeter();
   readonly #load = new LoadSampler();
-  readonly #followers = new FollowerMeter();
+  readonly #followers = new FollowerHealthTracker();
   readonly #replica: MeasuredReplica;
   readonly #host: StatisticsHost;
   readonly #node: RawNode;

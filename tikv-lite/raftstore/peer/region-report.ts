@@ -121,7 +121,7 @@ export interface FollowerView extends Pick<Status, 'id' | 'progress'> {
  * Tracks which followers are down (silent) or pending (in need of a snapshot), and which have recovered since the last
  * report.
  */
-export class FollowerMeter {
+export class FollowerHealthTracker {
   readonly #heardAtMs = new Map<PeerId, number>();
   /** The peers last reported as down or pending. */
   #unhealthyPeers = new Set<PeerId>();
