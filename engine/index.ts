@@ -94,6 +94,7 @@ export {
   implicitDefault,
   zeroValue,
 } from './expression/assignment/assign.ts';
+export { notePackedFloats } from './expression/assignment/assign-vector.ts';
 export type { JsonMember, OnEmptyOrErrorAction } from './expression/assignment/json-member.ts';
 export { converter } from './expression/cast/cast.ts';
 export { resolveCast, resolveCollate, resolveConvertUsing } from './expression/cast/explicit-cast.ts';

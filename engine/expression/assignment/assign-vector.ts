@@ -8,10 +8,18 @@ import type { Assignment, AssignmentSite } from './site.ts';
 const PACKED_FLOATS_NOTE: SqlWarning = {
   level: 'Note',
   errno: 1105,
-  message: 'A VECTOR column was given packed floats; to read them back as bytes, SET shoal_vector_format = BINARY',
+  message:
+    'A VECTOR column was given packed floats; to read them back as bytes, SET shoal_vector_format = BINARY or use ALTER TABLE ... ALTER COLUMN ... SET VECTOR FORMAT BINARY',
 };
 
-function notePackedFloats(context: AssignmentSite['context'], columnFormat: VectorInfo['format']): void {
+/**
+ * The form in which each assigned vector was written. It follows the value through program variables, a trigger's NEW row
+ * and generated columns, whose types do not tell the form.
+ */
+const writtenForms = new WeakMap<Uint8Array, VectorFormat>();
+
+/** Raises a note, once per statement, if the session reads a column of this format as text. */
+export function notePackedFloats(context: AssignmentSite['context'], columnFormat: VectorInfo['format']): void {
   const { session } = context;
   if (session.isNewWarning?.(PACKED_FLOATS_NOTE) !== true) return;
   const setting = session.systemVariable('session', 'shoal_vector_format').value;
@@ -20,14 +28,21 @@ function notePackedFloats(context: AssignmentSite['context'], columnFormat: Vect
 
 /** Returns the format that a column has after it was given a value in the form `given`. */
 function formatAfter(
-  { session }: AssignmentSite['context'],
+  context: AssignmentSite['context'],
   column: VectorInfo,
   given: VectorFormat,
 ): VectorInfo['format'] {
-  const first = session.firstVectorFormats;
-  if (column.format !== 'undecided' || first === undefined) return column.format;
+  if (column.format !== 'undecided') return column.format;
+  const first = context.session.firstVectorFormats;
+  if (first === undefined) return column.format;
   if (!first.has(column)) first.set(column, given);
   return first.get(column);
+}
+
+/** Returns undefined for a value that was read from a column whose format is undecided. */
+function formOfVector({ format }: VectorInfo, vector: Uint8Array): VectorFormat | undefined {
+  if (format === 'undecided') return writtenForms.get(vector);
+  return format ?? writtenForms.get(vector) ?? 'text';
 }
 
 export function assignVector(from: FieldType, to: FieldType, notesPackedFloats: boolean): Assignment {
@@ -35,11 +50,17 @@ export function assignVector(from: FieldType, to: FieldType, notesPackedFloats: 
   return (value, { context, column, row }) => {
     try {
       const vector = convert(value);
-      if (!notesPackedFloats) return vector;
       const isPacked = from.vector === undefined && wasPackedFloatInput(value, vector);
-      const format = formatAfter(context, to.vector!, isPacked || from.vector?.format === 'binary' ? 'binary' : 'text');
-      if (isPacked) notePackedFloats(context, format);
-      return vector;
+      const inputForm = isPacked ? 'binary' : 'text';
+      const form = from.vector === undefined ? inputForm : formOfVector(from.vector, vector);
+      if (form === undefined) return vector;
+      const format = formatAfter(context, to.vector!, form);
+      if (isPacked && notesPackedFloats) notePackedFloats(context, format);
+      if (to.vector!.format === form) return vector;
+      // Other statements may share `vector`, so the form is recorded for a new view of its bytes.
+      const assigned = vector.subarray();
+      writtenForms.set(assigned, form);
+      return assigned;
     } catch (error) {
       if (!(error instanceof SqlError)) throw error;
       throw new SqlError(error.errno, error.sqlState, `${error.message} for column '${column.name}' at row ${row}`);

@@ -28,7 +28,7 @@ export interface AssignmentOptions {
   readonly isHexLiteral?: boolean;
   /** Whether NULL in a NOT NULL column is an error even without strict mode, as in a single-row INSERT … VALUES. */
   readonly refusesNull?: boolean;
-  /** Whether packed floats for a VECTOR decide its format, or raise a note if they would be read back as text. */
+  /** Whether packed floats for a VECTOR raise a note if they would be read back as text. */
   readonly notesPackedFloats?: boolean;
 }
 

@@ -15,6 +15,7 @@ import type { WrittenRow } from '../dml/written-rows.ts';
 import { type DdlContext, qualify } from './ddl-context.ts';
 import { storedType, withSourceColumnAttributes } from './query-column.ts';
 import { createAndPopulateTable, createTable, dropTables, type PopulateTableResult } from './table-statements.ts';
+import { decidingVectorFormats } from './vector-formats.ts';
 
 /** Fills the new table: `INSERT [IGNORE | REPLACE] INTO table (columns) query`, in its own transaction. */
 export type RowCopier = (
@@ -66,7 +67,14 @@ export async function createTableAsSelect(
   const table = await createTable(context, definition, complete);
   if (table === undefined) return 0;
   try {
-    return await copy({ database, info: table }, names, select);
+    const { catalog, statement } = context;
+    const target = { database, table: catalog.snapshot().table(database, table.name) ?? table };
+    return await decidingVectorFormats(
+      statement,
+      [target],
+      () => catalog,
+      () => copy({ database, info: table }, names, select),
+    );
   } catch (error) {
     await dropCreatedTable(context, node, quoteQualified(database, table.name));
     throw error;

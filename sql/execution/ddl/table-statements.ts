@@ -44,6 +44,7 @@ import { checkConstraintNames, checkDanglingReferences, checkReferences } from '
 import { withSharding } from './sharding.ts';
 import { buildTable, checkRequiredPrimaryKey, checkTableName } from './table-definition.ts';
 import { withInheritedTtl, withTtlOptions } from './ttl-options.ts';
+import { collectVectorFormats, withDecidedFormats } from './vector-formats.ts';
 
 type TableFinalizer = (table: TableInfo) => TableInfo;
 
@@ -144,7 +145,7 @@ export async function createAndPopulateTable<T>(
   });
   if (table === undefined) return undefined;
   return catalog.hiddenTables.fill(table, async (publish) => {
-    const filled = await fill(table);
+    const { result: filled, formats } = await collectVectorFormats(statement, () => fill(table));
     const isPublic = await changeSchema(context, async (schema) => {
       const { info } = databaseFor(schema, context, database);
       // The database was dropped and recreated, or the name taken, while the table was being filled.
@@ -152,7 +153,7 @@ export async function createAndPopulateTable<T>(
       if (isNameTaken(context, schema, node)) return false;
       checkDanglingReferences(schema, database, table);
       await publish(schema.transaction);
-      schema.putTable(info, table);
+      schema.putTable(info, withDecidedFormats(table, formats));
       const notes = statement.changeNotes?.statement;
       const { transaction } = schema;
       if (notes !== undefined) putBinlogMetadata(transaction, transaction.beginStatement(), notes);

@@ -5,7 +5,13 @@
  */
 
 import type { ValueOrPromise } from '../../../base/index.ts';
-import { type TableInfo, type VectorFormat, type VectorInfo, withVectorFormat } from '../../../engine/index.ts';
+import {
+  notePackedFloats,
+  type TableInfo,
+  type VectorFormat,
+  type VectorInfo,
+  withVectorFormat,
+} from '../../../engine/index.ts';
 import { quoteQualified } from '../../../parser/index.ts';
 import type { Catalog } from '../../schema/catalog/catalog.ts';
 import { JobRecorder } from '../../schema/catalog/job-recorder.ts';
@@ -26,20 +32,39 @@ export async function decidingVectorFormats<T>(
   catalogOf: (table: TableInfo) => Catalog,
   write: () => ValueOrPromise<T>,
 ): Promise<T> {
+  const { result, formats } = await collectVectorFormats(statement, write);
+  for (const target of targets) {
+    for (const { name, type } of target.table.columns) {
+      const format = type.vector && formats.get(type.vector);
+      if (format !== undefined)
+        await storeFormat(statement, catalogOf(target.table), { ...target, column: name, format });
+    }
+  }
+  return result;
+}
+
+type DecidedFormats = ReadonlyMap<VectorInfo, VectorFormat>;
+
+/** Applies the formats to the definition of a table that has not been published yet. */
+export function withDecidedFormats(table: TableInfo, formats: DecidedFormats): TableInfo {
+  const columns = table.columns.map((column) => {
+    const format = column.type.vector && formats.get(column.type.vector);
+    return format === undefined ? column : { ...column, type: withVectorFormat(column.type, format) };
+  });
+  return { ...table, columns };
+}
+
+/** Runs a write, and returns the formats that its values have decided without storing them. */
+export async function collectVectorFormats<T>(
+  statement: StatementContext,
+  write: () => ValueOrPromise<T>,
+): Promise<{ readonly result: T; readonly formats: DecidedFormats }> {
   const { session } = statement.evaluation;
   const outer = session.firstVectorFormats;
   const formats = new Map<VectorInfo, VectorFormat>();
   session.firstVectorFormats = formats;
   try {
-    const result = await write();
-    for (const target of targets) {
-      for (const { name, type } of target.table.columns) {
-        const format = type.vector && formats.get(type.vector);
-        if (format !== undefined)
-          await storeFormat(statement, catalogOf(target.table), { ...target, column: name, format });
-      }
-    }
-    return result;
+    return { result: await write(), formats };
   } finally {
     session.firstVectorFormats = outer;
   }
@@ -53,20 +78,23 @@ interface Decision extends WrittenTable {
 async function storeFormat(statement: StatementContext, catalog: Catalog, decision: Decision): Promise<void> {
   const { database, column, format } = decision;
   const job = isTemporaryTable(decision.table) ? undefined : jobOf(statement, catalog, decision);
-  const isPostponed = await catalog.change((schema) => {
+  const stored = await catalog.change((schema): VectorInfo['format'] => {
     const table = schema.table(database, decision.table.name);
     const old = table?.columns.find(({ name }) => name === column);
-    if (table === undefined || old?.type.vector?.format !== 'undecided') return false;
+    if (table === undefined || old?.type.vector?.format !== 'undecided') return old?.type.vector?.format;
     // An online schema change owns the definition, and may be waiting for this transaction.
-    if (table.job !== undefined) return true;
+    if (table.job !== undefined) return 'undecided';
     const columns = table.columns.with(old.offset, { ...old, type: withVectorFormat(old.type, format) });
     schema.putTable(schema.databases().get(database)!.info, { ...table, columns });
     // A replica returns text without being told.
     const clause = format === 'binary' ? vectorFormatText(column, format) : '';
     job?.logAs({ statements: extensionStatements({ database, name: table.name }, table, clause), sqlMode: '' });
-    return false;
+    return format;
   }, job);
-  if (!isPostponed || format === 'text') return;
+  if (format === 'text') return;
+  // Another session may have decided the format while this write ran.
+  if (stored === 'text') notePackedFloats(statement.evaluation, stored);
+  if (stored !== 'undecided') return;
   const message = `Column '${column}' returns text until it is written after the running ALTER TABLE has ended`;
   statement.warn({ level: 'Warning', errno: 1105, message });
 }

@@ -263,6 +263,8 @@ export class RowInserter {
     const { session } = run;
     const { writer } = this.#rowChanger;
     if (run.evaluateSubquery !== undefined) return;
+    // A vector format is stored before the commit, and a duplicate row must not decide it.
+    if (session.evaluation.session.firstVectorFormats !== undefined) return;
     const isOnePhase = rows * (1 + writer.codec.indexes.length) <= MAX_DEFERRED_UNIQUE_KEYS;
     const mayWait = session.statement.transaction.claimsAtCommit === true && !this.#handlesDuplicates();
     run.claimsAtCommit =

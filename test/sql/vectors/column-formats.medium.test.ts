@@ -68,6 +68,71 @@ describe('the format of a VECTOR column', () => {
     });
   }
 
+  const recreate = (definition: string): string[] => ['DROP TABLE t', `CREATE TABLE t ${definition}`];
+  for (const [name, statements] of Object.entries({
+    'the NEW row of another table': [
+      'CREATE TABLE source (e VECTOR(2))',
+      'CREATE TRIGGER copies AFTER INSERT ON source FOR EACH ROW INSERT INTO t (e) VALUES (NEW.e)',
+      'INSERT INTO source VALUES (?)',
+      'DROP TABLE source',
+    ],
+    'a parameter and a local variable': [
+      'CREATE PROCEDURE p(a VECTOR(2)) BEGIN DECLARE b VECTOR(2); SET b = a; INSERT INTO t (e) VALUES (b); END',
+      'CALL p(?)',
+      'DROP PROCEDURE p',
+    ],
+    'SET NEW in a trigger that has run before': [
+      'CREATE TRIGGER sets BEFORE INSERT ON t FOR EACH ROW IF NEW.id = 1 THEN SET NEW.e = ?; END IF',
+      "INSERT INTO t (f) VALUES ('[1]')",
+      'DELETE FROM t',
+      'INSERT INTO t (id) VALUES (1)',
+    ],
+    'a default': [...recreate('(e VECTOR(2) DEFAULT (?))'), 'INSERT INTO t VALUES ()'],
+    'a virtual column': [...recreate('(f VECTOR(2), e VECTOR(2) AS (f))'), 'INSERT INTO t (f) VALUES (?)'],
+    'a stored column': [...recreate('(f VECTOR(2), e VECTOR(2) AS (f) STORED)'), 'INSERT INTO t (f) VALUES (?)'],
+    'CREATE TABLE … SELECT': recreate('(e VECTOR(2)) SELECT ? e'),
+    'a partitioned CREATE TABLE … SELECT': recreate('(id INT, e VECTOR(2)) PARTITION BY HASH (id) SELECT 1 id, ? e'),
+    'CREATE TEMPORARY TABLE … SELECT': ['DROP TABLE t', 'CREATE TEMPORARY TABLE t (e VECTOR(2)) SELECT ? e'],
+  })) {
+    it(`is the form of a value that arrives through ${name}`, async () => {
+      for (const [literal, expected] of [
+        [HEX, PACKED],
+        [`'${TEXT}'`, TEXT],
+      ] as const) {
+        await create();
+        await writer.run(...statements.map((sql) => sql.replace('?', literal)));
+        assert.deepEqual(await writer.values('SELECT e FROM t'), [expected]);
+      }
+    });
+  }
+
+  it('is not decided by assigning a column to itself', async () => {
+    await create();
+    await writer.run(...recreate('(e LONGBLOB)'), insert, 'ALTER TABLE t MODIFY e VECTOR(2)', 'UPDATE t SET e = e');
+    assert.deepEqual(await reader.values('SELECT e FROM t'), [TEXT]);
+    await writer.run(insert);
+    assert.deepEqual(await reader.values('SELECT e FROM t'), [PACKED, PACKED]);
+  });
+
+  it('is not decided by an autocommit INSERT that fails with a duplicate key', async () => {
+    const session = new SearchedTable(await server.connect({ database: 'd' }));
+    await session.run('CREATE TABLE keyed (id INT PRIMARY KEY, e VECTOR(2))', 'INSERT INTO keyed VALUES (1, NULL)');
+    await assert.rejects(session.run(`INSERT INTO keyed VALUES (1, '${TEXT}')`), { errno: 1062 });
+    await session.run(`UPDATE keyed SET e = ${HEX}`);
+    assert.deepEqual(await reader.values('SELECT e FROM keyed'), [PACKED]);
+  });
+
+  it('is reported in a note if a text writer decides it during a write of packed floats', async () => {
+    await create();
+    await reader.run("DO GET_LOCK('finish', 0)");
+    const written = writer.run(
+      `INSERT INTO t (e, id) VALUES (${HEX}, GET_LOCK('started', 0) + GET_LOCK('finish', 60))`,
+    );
+    while ((await reader.values("SELECT 1 FROM dual WHERE IS_FREE_LOCK('started')")).length > 0);
+    await Promise.all([reader.run(`INSERT INTO t (e) VALUES ('${TEXT}')`, 'DO RELEASE_ALL_LOCKS()'), written]);
+    assert.match(JSON.stringify(await rowsOf(writer.client, 'SHOW WARNINGS')), /Note.*SET VECTOR FORMAT BINARY/);
+  });
+
   it('is kept by an ALTER TABLE that waits for the first write', async () => {
     await create();
     await writer.run('BEGIN', 'INSERT INTO t (id) VALUES (1)');
