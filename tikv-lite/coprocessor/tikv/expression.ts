@@ -323,6 +323,7 @@ function stringLeafOperands(expression: Expression): Expression[] {
 }
 
 function implicitCast(operand: Expression, from: FieldType, to: FieldType): Expression {
+  if (to.vector !== undefined) throwUnsupported('a cast to a vector');
   const isInteger = from.class === 'int' || from.class === 'enum';
   if (isInteger && to.name === 'double') return call('int as real', [operand], tikvTypeOf(to));
   if (isInteger && to.class === 'decimal') return call('int as decimal', [operand], INTEGER_AS_DECIMAL);

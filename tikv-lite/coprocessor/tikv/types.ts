@@ -70,6 +70,7 @@ export function collationNamed(name: string): Collation {
 /** Returns the collation under which TiKV compares values of the type. */
 export function tikvCollationOf(type: FieldType, use: CollationUse): Collation {
   if (type.class === 'json') throwUnsupported('a comparison of JSON values');
+  if (type.vector !== undefined && use !== 'key order') throwUnsupported('a comparison of vectors');
   if (type.class !== 'string') return binaryCollation;
   const { name, padSpace } = type.collation;
   const known = TIKV_COLLATION_NAMES[name];

@@ -55,6 +55,37 @@ export const CASES: Readonly<Record<string, Case>> = {
     await pushes(session, 'select id from paged where v > 10 order by v limit 2100', ['Selection']);
   },
 
+  async 'vectors, which do not compare like their bytes'(session) {
+    await session.query('create table points (id int primary key, a vector(1), b vector(1), note varchar(9))');
+    await session.query(`insert into points values
+      (1, '[1]', '[2]', '[1]'), (2, '[2]', '[-1]', '[3]'), (3, '[-1]', '[1]', '[-1.0]'), (4, '[0]', '[-0]', '[0]')`);
+    for (const text of [
+      "select id from points where a = '[1]'",
+      'select id from points where a = note',
+      'select id from points where a = b',
+      'select id from points where a < b',
+      'select id from points order by a limit 2',
+      'select min(a), max(a) from points',
+      'select id from points where length(cast(note as vector)) = 4',
+    ])
+      assert.equal((await session.same(text)).pushed.error, undefined, text);
+    await pushes(session, 'select a from points where id % 2 = 0 and b is not null', ['Selection']);
+  },
+
+  async 'global indexes'(session) {
+    await session.query(`create table parts (id int, code int, v int, unique key (code) global, key (v) global)
+      partition by range (id) (partition p0 values less than (20), partition p1 values less than (40),
+        partition p2 values less than maxvalue)`);
+    await fill(session, 'parts', 60, (id) => `${id}, ${100 - id}, ${id % 7}`);
+    await session.query('alter table parts truncate partition p1');
+    for (const text of [
+      'select count(*), max(code) from parts force index (code) where code > 45 and code % 2 = 0',
+      'select v, count(*) from parts partition (p2) force index (v) where v > 1 group by v',
+      'select * from parts force index (v) where v > 4 and id % 2 = 0 order by code limit 5',
+    ])
+      assert.ok((await session.same(text)).pushed.rows?.length, text);
+  },
+
   async 'long values'(session) {
     await session.query('create table wide (id int primary key, v int, body longtext, doc json, key (v))');
     await fill(session, 'wide', 6, (id) => `${id}, ${id % 3}, repeat('é', ${id === 4 ? 100_000 : 900}), '[${id}]'`);
