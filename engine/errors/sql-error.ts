@@ -39,6 +39,8 @@ export interface SqlWarning {
   readonly sqlState?: string | undefined;
   /** The other condition information items that SIGNAL has set, by lowercase name. */
   readonly items?: Readonly<Record<string, string>> | undefined;
+  /** The warning is not repeated within a statement. */
+  readonly isOncePerStatement?: true;
 }
 
 /** A shorthand for the error tables in this folder. */

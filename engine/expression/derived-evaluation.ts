@@ -106,9 +106,15 @@ class OverridingEvaluationContext implements EvaluationContext {
 
   warn(warning: SqlWarning): void {
     this.warnings++;
-    if (this.#deferWarning !== undefined) this.#deferWarning(() => this.#base.warn(warning));
+    if (this.#deferWarning !== undefined) this.#deferWarning(() => this.#reportDeferred(warning));
     else if (this.#onWarning === undefined) this.#base.warn(warning);
     else this.#onWarning(warning.errno, warning.level);
+  }
+
+  #reportDeferred(warning: SqlWarning): void {
+    // An earlier row may have reported the same warning since this one was deferred.
+    if (warning.isOncePerStatement && this.session.isNewWarning?.(warning) === false) return;
+    this.#base.warn(warning);
   }
 
   warnError(error: SqlError): void {

@@ -8,6 +8,7 @@ import type { Assignment, AssignmentSite } from './site.ts';
 const PACKED_FLOATS_NOTE: SqlWarning = {
   level: 'Note',
   errno: 1105,
+  isOncePerStatement: true,
   message:
     'A VECTOR column was given packed floats; to read them back as bytes, SET shoal_vector_format = BINARY or use ALTER TABLE ... ALTER COLUMN ... SET VECTOR FORMAT BINARY',
 };
