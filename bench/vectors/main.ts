@@ -1,5 +1,6 @@
 /**
- * `npm run bench -- vectors [--data wordnet|synthetic] [--only shoal|pgvector] [--data-dir PATH] [--seconds 3] [--json]`
+ * `npm run bench -- vectors [--data wordnet|synthetic] [--only shoal|pgvector] [--match 100%|10%|0.5%]
+ * [--data-dir PATH] [--seconds 3] [--json]`
  *
  * Compares the server CPU time of a vector index with that of pgvector's HNSW, for the build and for queries over the wire.
  * Each side uses its lowest search setting at which recall@10 reaches 0.95. `--data-dir` keeps the
@@ -17,7 +18,9 @@ import { startShoal } from './shoal.ts';
 import type { Side } from './side.ts';
 
 const SIDES = { shoal: startShoal, pgvector: startPgvector };
-const KEPT_BUCKETS = [1000, 100, 5];
+const BUCKETS_BY_PERCENT = { '100%': BUCKETS, '10%': BUCKETS / 10, '0.5%': BUCKETS / 200 };
+/** The sides alternate. Their rounds are averaged, because a median would leave out major garbage collections. */
+const ROUNDS = 5;
 const MIN_RECALL = 0.95;
 const FIRST_SETTING = 16;
 const MAX_SETTING = 1000;
@@ -77,35 +80,56 @@ async function cpuPerQuery(side: Side, queries: readonly Query[], seconds: numbe
   }
 }
 
-async function* measure(
-  name: keyof typeof SIDES,
-  data: DataSet,
-  root: string,
-  seconds: number,
-): AsyncGenerator<Measurement> {
-  const directory = join(root, `${data.name}-${name}`);
-  const buildFile = `${directory}.json`;
-  if (!existsSync(buildFile)) rmSync(directory, { recursive: true, force: true });
-  mkdirSync(directory, { recursive: true });
-  const side = await SIDES[name](directory);
+interface RunOptions {
+  readonly sides: readonly (keyof typeof SIDES)[];
+  readonly filters: readonly (keyof typeof BUCKETS_BY_PERCENT)[];
+  readonly root: string;
+  readonly seconds: number;
+}
+
+/** Loads the table and returns the CPU time of building its index. */
+async function loadAndBuild(side: Side, data: DataSet): Promise<number> {
+  await side.load(data);
+  const startMs = cpuMsOf(side);
+  await side.buildIndex();
+  return cpuMsOf(side) - startMs;
+}
+
+async function* measure(data: DataSet, { sides, filters, root, seconds }: RunOptions): AsyncGenerator<Measurement> {
+  const running = new Map<string, Side>();
   try {
-    const buildMs = await kept(buildFile, async () => {
-      await side.load(data);
-      const startMs = cpuMsOf(side);
-      await side.buildIndex();
-      return cpuMsOf(side) - startMs;
-    });
-    yield { data: data.name, side: name, step: 'build', cpuMs: buildMs };
-    for (const buckets of KEPT_BUCKETS) {
+    for (const name of sides) {
+      const directory = join(root, `${data.name}-${name}`);
+      const buildFile = `${directory}.json`;
+      if (!existsSync(buildFile)) rmSync(directory, { recursive: true, force: true });
+      mkdirSync(directory, { recursive: true });
+      const side = await SIDES[name](directory);
+      running.set(name, side);
+      yield {
+        data: data.name,
+        side: name,
+        step: 'build',
+        cpuMs: await kept(buildFile, () => loadAndBuild(side, data)),
+      };
+    }
+    for (const filter of filters) {
+      const buckets = BUCKETS_BY_PERCENT[filter];
       const queries = await kept(join(root, `${data.name}-queries-${buckets}.json`), () => queriesOf(data, buckets));
-      const reached = await applyLowestSetting(side, queries);
-      // The first run warms up the caches and the JIT compiler.
-      await cpuPerQuery(side, queries, buckets === BUCKETS ? WARM_UP_FACTOR * seconds : seconds);
-      const cpuMs = await cpuPerQuery(side, queries, seconds);
-      yield { data: data.name, side: name, step: `query, ${(100 * buckets) / BUCKETS}% match`, cpuMs, ...reached };
+      const runs = [];
+      for (const [name, side] of running) {
+        runs.push({ name, side, reached: await applyLowestSetting(side, queries), totalMs: 0 });
+        // This warms up the caches and the JIT compiler.
+        await cpuPerQuery(side, queries, filter === filters[0] ? WARM_UP_FACTOR * seconds : seconds);
+      }
+      for (let round = 0; round < ROUNDS; round++)
+        for (const run of runs) run.totalMs += await cpuPerQuery(run.side, queries, seconds);
+      for (const { name, reached, totalMs } of runs) {
+        const cpuMs = Number((totalMs / ROUNDS).toFixed(2));
+        yield { data: data.name, side: name, step: `query, ${filter} match`, cpuMs, ...reached };
+      }
     }
   } finally {
-    await side.stop();
+    for (const side of running.values()) await side.stop();
   }
 }
 
@@ -121,6 +145,7 @@ export async function runVectors(argv: readonly string[]): Promise<number> {
     options: {
       data: { type: 'string' },
       only: { type: 'string' },
+      match: { type: 'string' },
       'data-dir': { type: 'string' },
       seconds: { type: 'string', default: '3' },
       json: { type: 'boolean' },
@@ -132,10 +157,11 @@ export async function runVectors(argv: readonly string[]): Promise<number> {
   if (isTemporary) chmodSync(root, 0o755);
   const results: Measurement[] = [];
   try {
+    const filters = chosen(BUCKETS_BY_PERCENT, values.match);
+    const options = { sides: chosen(SIDES, values.only), filters, root, seconds: Number(values.seconds) };
     for (const name of chosen(DATA_SETS, values.data)) {
       const data = await openDataSet(name);
-      for (const side of chosen(SIDES, values.only))
-        for await (const result of measure(side, data, root, Number(values.seconds))) results.push(result);
+      for await (const result of measure(data, options)) results.push(result);
     }
   } finally {
     if (isTemporary) rmSync(root, { recursive: true });
