@@ -305,6 +305,7 @@ const DOUBLE_DIGITS = 15;
 
 /** Strips the implicit casts that comparisons add. Explicit casts may truncate, and have other names. */
 function withoutCasts(node: Expression): Expression {
+  if (node.type.vector !== undefined) return node;
   const [inner] = node.kind === 'call' && node.name === 'cast' ? node.args : [];
   const isSameText = node.type.class === 'bytes' || node.type.collation.charset === inner?.type.collation.charset;
   return inner !== undefined && isSameText ? withoutCasts(inner) : node;
