@@ -91,18 +91,21 @@ export async function withDdlLocks<T>(
   context: StatementContext,
   change: (withoutWriters: RunWithWritersBlocked) => Promise<T>,
 ): Promise<T> {
-  const { clock } = catalog;
-  const timeoutMs = Number(context.variable('lock_wait_timeout').value ?? 31_536_000) * 1000;
-  const deadlineMs = clock.monotonicMs() + timeoutMs;
-  const wait: LockWaitOptions = {
-    timeoutMs,
+  const wait = serverLockWaitOf(context);
+  const deadlineMs = catalog.clock.monotonicMs() + wait.timeoutMs;
+  return catalog.serverLocks.define(wait, () => withTableLocks({ statement, catalog, context, deadlineMs }, change));
+}
+
+/** Returns how the statement waits for the global read lock and the backup lock. */
+export function serverLockWaitOf(context: StatementContext): LockWaitOptions {
+  return {
+    timeoutMs: Number(context.variable('lock_wait_timeout').value ?? 31_536_000) * 1000,
     checkInterrupted: () => context.evaluation.checkInterrupted(),
     waitsFor: (stage) => {
       context.stage = stage;
     },
     own: context.ownLocks?.backupName,
   };
-  return catalog.serverLocks.define(wait, () => withTableLocks({ statement, catalog, context, deadlineMs }, change));
 }
 
 interface DdlLockOptions {

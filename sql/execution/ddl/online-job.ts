@@ -12,8 +12,7 @@ import {
   type TableInfo,
   tableRange,
 } from '../../../engine/index.ts';
-import { TransactionError } from '../../../tikv-lite/index.ts';
-import type { Catalog, SchemaEdit } from '../../schema/catalog/catalog.ts';
+import { type Catalog, NO_JOB, type SchemaEdit, TableIsChanging } from '../../schema/catalog/catalog.ts';
 import type { DdlJob, JobWork } from '../../schema/catalog/ddl-job.ts';
 import { JobLost, type JobRecorder } from '../../schema/catalog/job-recorder.ts';
 import { decodeTable, encodeTable, isSameTable } from '../../schema/catalog/meta-json.ts';
@@ -114,11 +113,7 @@ export class OnlineJob {
       const current = schema.table(this.#database, this.#originalTable.name);
       if (current === undefined) throw sqlErrors.noSuchTable(this.#database, this.#originalTable.name);
       if (job.job === undefined) {
-        if (!isSameTable(current, this.#originalTable))
-          throw new TransactionError(
-            'write-conflict',
-            'the table definition changed before the online DDL job started',
-          );
+        if (!isSameTable(current, this.#originalTable)) throw new TableIsChanging(NO_JOB);
         await this.#catalog.enterTable(schema, current.id, this.#context.statement.ownLocks?.name);
       }
       const info = schema.databases().get(this.#database)?.info;

@@ -19,6 +19,7 @@ import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
 import type { WrittenTable } from '../../schema/table/row-changer.ts';
 import type { StatementContext } from '../../statement/statement-context.ts';
 import { extensionStatements, vectorFormatAction, vectorFormatText } from './compatibility/logged-extensions.ts';
+import { serverLockWaitOf } from './ddl-locks.ts';
 import { ddlSessionSettings } from './statement-job.ts';
 
 export function hasUndecidedFormat({ table }: WrittenTable): boolean {
@@ -36,8 +37,12 @@ export async function decidingVectorFormats<T>(
   for (const target of targets) {
     for (const { name, type } of target.table.columns) {
       const format = type.vector && formats.get(type.vector);
-      if (format !== undefined)
-        await storeFormat(statement, catalogOf(target.table), { ...target, column: name, format });
+      if (format === undefined) continue;
+      const catalog = catalogOf(target.table);
+      const store = (): Promise<void> => storeFormat(statement, catalog, { ...target, column: name, format });
+      await (isTemporaryTable(target.table)
+        ? store()
+        : catalog.serverLocks.asCommit(serverLockWaitOf(statement), store));
     }
   }
   return result;

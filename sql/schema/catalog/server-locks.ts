@@ -55,6 +55,16 @@ export class ServerLocks {
     this.#runningCommitCount--;
   }
 
+  /** Runs a step that the global read lock blocks like a commit. Rejects with 1205 if it cannot start in time. */
+  async asCommit<T>(wait: LockWaitOptions, step: () => Promise<T>): Promise<T> {
+    while (!this.enterCommit()) await this.untilOpen(wait, 'Waiting for commit lock');
+    try {
+      return await step();
+    } finally {
+      this.leaveCommit();
+    }
+  }
+
   /**
    * Resolves when commits are allowed, and rejects with 1205 on timeout. `stage` is the process list state while
    * waiting.

@@ -49,12 +49,7 @@ export class TransactionCommitter {
   async asCommit<T>(step: () => Promise<T>): Promise<T> {
     const { serverLocks, heldLocks } = this.#settings;
     if (heldLocks.keepsOthersFromWriting) throw sqlErrors.cantUpdateWithReadLock();
-    while (!serverLocks.enterCommit()) await serverLocks.untilOpen(heldLocks.patience, 'Waiting for commit lock');
-    try {
-      return await step();
-    } finally {
-      serverLocks.leaveCommit();
-    }
+    return serverLocks.asCommit(heldLocks.patience, step);
   }
 
   #commit(transaction: Transaction): ValueOrPromise<unknown> {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
 import { rowsOf, startSqlServer } from '../session/sql-server.ts';
 import { SearchedTable } from './searched-table.ts';
 
@@ -155,6 +156,40 @@ describe('the format of a VECTOR column', () => {
     await Promise.all([writer.run('COMMIT'), altered]);
     await writer.run(insert);
     assert.deepEqual(await reader.values('SELECT e FROM t WHERE id IS NULL'), [PACKED, PACKED]);
+  });
+
+  it('does not fail an online ALTER TABLE that was planned before the first write', async (context) => {
+    await create();
+    await writer.run(`INSERT INTO t (id) VALUES ${Array.from({ length: 1100 }, (_, id) => `(${id})`).join()}`);
+    const { catalog } = server.sql;
+    const changes = context.mock.method(catalog, 'change').mock;
+    const untilQueued = async (count: number) => {
+      while (changes.callCount() < count) await setImmediate();
+    };
+    // Schema changes run in order, so this one holds back those of the write and of the ALTER TABLE.
+    const held = catalog.change(() => untilQueued(3));
+    const written = writer.run(insert);
+    await untilQueued(2);
+    await Promise.all([held, written, reader.run('ALTER TABLE t ADD INDEX (id)')]);
+    assert.deepEqual(await reader.values('SELECT e FROM t FORCE INDEX (id) WHERE id IS NULL'), [PACKED]);
+  });
+
+  it('is not stored while another session holds the global read lock', async () => {
+    await create();
+    await reader.run("DO GET_LOCK('resume', 0)");
+    const written = writer.run(
+      "CREATE TRIGGER pauses AFTER INSERT ON t FOR EACH ROW DO GET_LOCK('begun', 0), GET_LOCK('resume', 60)",
+      insert,
+    );
+    while ((await reader.values("SELECT 1 FROM dual WHERE IS_FREE_LOCK('begun')")).length > 0);
+    const { version } = server.sql.catalog.snapshot();
+    await reader.run('FLUSH TABLES WITH READ LOCK', 'DO RELEASE_ALL_LOCKS()');
+    const waiting = "SELECT 1 FROM information_schema.processlist WHERE state = 'Waiting for commit lock'";
+    while ((await reader.values(waiting)).length === 0);
+    const versionUnderLock = server.sql.catalog.snapshot().version;
+    await Promise.all([reader.run('UNLOCK TABLES'), written]);
+    assert.equal(versionUnderLock, version);
+    assert.deepEqual(await reader.values('SELECT e FROM t'), [PACKED]);
   });
 
   it('passes through schema changes, copies, views and unions', async () => {
