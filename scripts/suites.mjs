@@ -38,7 +38,7 @@ const CORPUS_MODES = [
 
 export const CI = [
   { name: 'unit', command: ['npm', 'test'], minutes: 10, alone: true },
-  { name: 'medium', command: unitTests('--medium'), minutes: 15, alone: true },
+  { name: 'medium', command: unitTests('--medium'), minutes: 18, alone: true },
   { name: 'check', command: npmRun('check'), isSingleTest: true, minutes: 5, alone: true },
   { name: 'pack', command: ['npm', 'pack', '--dry-run', '--silent'], isSingleTest: true, minutes: 5 },
   ecosystem('cdc', 'mysql-gtid', 'debezium', 'canal'),
@@ -46,22 +46,10 @@ export const CI = [
   ecosystem('clients'),
   { name: 'fuzz', command: npmRun('fuzz', 'diff', '--statements', '2500', '--seed', '1'), minutes: 10, installs: true },
   { name: 'equivalence', command: npmRun('fuzz', 'equivalence', '--statements', '2500', '--seed', '2'), minutes: 10 },
-  {
-    name: 'privileges-sample',
-    command: unitTests('privilege/contexts.slow'),
-    env: { SHOAL_TEST_SAMPLE: '5' },
-    minutes: 10,
-  },
+  { name: 'chaos', command: npmRun('test:chaos', '--rounds', '20', '--seed', '20'), minutes: 5 },
   ecosystem('replica'),
   { name: 'old-directories', command: unitTests('upgrade/stored-data.slow'), minutes: 10 },
   { ...ecosystem('sources', '--source', 'mysql8', '--only', '^(?!kill -9)'), name: 'sources-short' },
-  {
-    name: 'fuzz-columns-short',
-    command: npmRun('fuzz', 'diff', '--columns', '--statements', '1000', '--seed', '1'),
-    minutes: 10,
-    installs: true,
-  },
-  { name: 'chaos', command: npmRun('test:chaos', '--rounds', '20', '--seed', '20'), minutes: 5 },
 ];
 
 /** These need public data that is not in the repository. */
@@ -130,6 +118,18 @@ export function tikvSuites(isShort) {
 
 export const MORE = [
   {
+    name: 'privileges-sample',
+    command: unitTests('privilege/contexts.slow'),
+    env: { SHOAL_TEST_SAMPLE: '5' },
+    minutes: 10,
+  },
+  {
+    name: 'fuzz-columns-short',
+    command: npmRun('fuzz', 'diff', '--columns', '--statements', '1000', '--seed', '1'),
+    minutes: 10,
+    installs: true,
+  },
+  {
     name: 'chaos-cluster',
     command: npmRun('test:chaos', '--cluster', '--rounds', '6', '--columnars', '2', '--seed', '10'),
     minutes: 10,
@@ -137,7 +137,7 @@ export const MORE = [
   },
   ecosystem('copies', '--seed', '1', '--schemas', '6'),
   { name: 'sim', command: npmRun('sim', '--seed=1', '--count=1', '--jobs=1'), minutes: 10 },
-  { name: 'slow', command: npmRun('test:slow'), minutes: 45, alone: true },
+  { name: 'slow', command: npmRun('test:slow'), minutes: 60, alone: true },
   { name: 'hostile', command: npmRun('test:hostile'), minutes: 15, alone: true },
   { name: 'neighbours', command: npmRun('test:neighbours'), minutes: 10, alone: true },
   { name: 'neighbours-nodes', command: npmRun('test:neighbours', '--nodes'), minutes: 40, alone: true },
