@@ -1,7 +1,7 @@
 /** Requests to the server. All URLs are relative, so that the dashboard also works under a proxy's path prefix. */
 
 import { useEffect, useState } from 'preact/hooks';
-import { type Actions, LOGIN_REQUIRED, SESSION_HEADER, TOKEN_HEADER, type ApiResponses } from '../reports/api.ts';
+import { type Actions, type ApiResponses, LOGIN_REQUIRED, SESSION_HEADER, TOKEN_HEADER } from '../reports/api.ts';
 import { Shared, useShared } from './state.ts';
 
 type Login = Actions['login'][1];
@@ -60,7 +60,11 @@ export interface Loaded<T> {
 }
 
 /** Loads a view, and loads it again at intervals while the page is visible. */
-export function useView<Name extends keyof ApiResponses>(name: Name, intervalMs: number, query = ''): Loaded<ApiResponses[Name]> {
+export function useView<Name extends keyof ApiResponses>(
+  name: Name,
+  intervalMs: number,
+  query = '',
+): Loaded<ApiResponses[Name]> {
   const [loaded, setLoaded] = useState<Loaded<ApiResponses[Name]>>({ data: undefined, error: undefined });
   const currentRevision = useShared(dataRevision);
   useEffect(() => {
