@@ -335,7 +335,9 @@ export class BinlogNode implements BinaryLog {
     return this.#current?.served.written ?? EMPTY_STATUS;
   }
 
-  status(at?: Ts, log = ''): Promise<LogStatus> {
+  async status(at?: Ts, log = ''): Promise<LogStatus> {
+    // The main binlog applies the settings, which may have removed or restarted the side log.
+    if (mayBeSecondaryLog(log)) await this.#withMainLog((served) => served.status());
     return this.#withNamedLog(log, (served) => served.status(at));
   }
 
