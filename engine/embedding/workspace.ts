@@ -1,5 +1,6 @@
 /** A WebAssembly module with a scratch memory. It is compiled on first use, so it adds nothing to the start time. */
 
+import { reportIfBug } from '../../base/index.ts';
 import { sqlErrors } from '../errors/sql-errors.ts';
 
 declare const WebAssembly: {
@@ -17,6 +18,21 @@ export interface WasmWorkspace<Kernels> {
   readonly words: Int32Array;
 }
 
+/** The magic number and the version, which make a module without contents. */
+const EMPTY_MODULE = Uint8Array.of(0, 0x61, 0x73, 0x6d, 1, 0, 0, 0);
+let canCompile: boolean | undefined;
+
+/** Returns false if the runtime lacks WebAssembly, or if a page's Content Security Policy forbids it. */
+export function hasWebAssembly(): boolean {
+  try {
+    canCompile ??= typeof WebAssembly !== 'undefined' && Boolean(new WebAssembly.Module(EMPTY_MODULE));
+  } catch (error) {
+    reportIfBug(error);
+    canCompile = false;
+  }
+  return canCompile;
+}
+
 /**
  * Returns a function that provides a workspace of at least the given size. Its contents are valid until the next call.
  * A memory that is too small is replaced instead of grown, because a detached buffer slows down all typed arrays.
@@ -26,7 +42,7 @@ export function lazyWasmWorkspace<Kernels>(base64: string): (bytes: number) => W
   let workspace: WasmWorkspace<Kernels> | undefined;
   return (bytes) => {
     if (workspace !== undefined && workspace.bytes.length >= bytes) return workspace;
-    if (typeof WebAssembly === 'undefined') throw sqlErrors.notSupportedYet('vector distances without WebAssembly');
+    if (!hasWebAssembly()) throw sqlErrors.notSupportedYet('vector indexes without WebAssembly');
     compiled ??= new WebAssembly.Module(Buffer.from(base64, 'base64'));
     const memory = new WebAssembly.Memory({ initial: Math.ceil((2 * bytes) / WASM_PAGE_BYTES) });
     const kernels = new WebAssembly.Instance(compiled, { workspace: { memory } }).exports as Kernels;
