@@ -1,5 +1,6 @@
 /** Exact distances between vectors, in WebAssembly SIMD where it is available. */
 
+import { viewOf } from '../../base/index.ts';
 import { sqlErrors } from '../errors/sql-errors.ts';
 import { KERNEL_BYTES } from './kernel-bytes.ts';
 import { dimensionOf, FLOAT_BYTES } from './vector-value.ts';
@@ -38,11 +39,11 @@ function simdDistance(metric: Metric, left: Uint8Array, right: Uint8Array): numb
 
 /** Sums the even and the odd elements separately, as the two SIMD lanes do, so that the result is rounded alike. */
 function scalarDistance(metric: Metric, left: Uint8Array, right: Uint8Array): number {
-  const [first, second] = [left, right].map(({ buffer, byteOffset }) => new DataView(buffer, byteOffset));
+  const [first, second] = [viewOf(left), viewOf(right)];
   const sum = (term: (a: number, b: number) => number): number => {
     const lanes = [0, 0];
     for (let i = 0; i < dimensionOf(left); i++)
-      lanes[i % 2]! += term(first!.getFloat32(i * FLOAT_BYTES, true), second!.getFloat32(i * FLOAT_BYTES, true));
+      lanes[i % 2]! += term(first.getFloat32(i * FLOAT_BYTES, true), second.getFloat32(i * FLOAT_BYTES, true));
     return lanes[0]! + lanes[1]!;
   };
   if (metric === 'l1') return sum((a, b) => Math.abs(a - b));

@@ -1,5 +1,6 @@
 /** Values of the SQL type VECTOR. In memory and in rows, a value is its elements as packed little-endian float32. */
 
+import { viewOf } from '../../base/index.ts';
 import { sqlErrors } from '../errors/sql-errors.ts';
 import type { FieldType } from '../types/field-type.ts';
 import { fieldTypes } from '../types/field-types.ts';
@@ -21,10 +22,6 @@ export function dimensionOf(packed: Uint8Array): number {
 /** Returns the elements in a new array. */
 export function unpackVector(packed: Uint8Array): Float32Array {
   return new Float32Array(new Uint8Array(packed).buffer, 0, dimensionOf(packed));
-}
-
-function viewOf({ buffer, byteOffset, byteLength }: Uint8Array): DataView {
-  return new DataView(buffer, byteOffset, byteLength);
 }
 
 /** Returns a value that shares the memory of `elements`. Throws error 1105 if they are not a valid vector. */

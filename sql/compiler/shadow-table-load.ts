@@ -21,6 +21,7 @@ import type { Transaction } from '../../tikv-lite/index.ts';
 import { loadIndexes } from '../execution/ddl/index-load.ts';
 import { decidingVectorFormats } from '../execution/ddl/vector-formats.ts';
 import { type LoadBatch, LoadPlan } from '../execution/dml/load-rows.ts';
+import { lockTimeoutMs } from '../execution/executor/table-guard.ts';
 import type { PlanEnvironment } from '../planning/binder/bind-context.ts';
 import { type BoundInsert, bindLoad, type LoadOptions } from '../planning/binder/bind-insert.ts';
 import { putBinlogMetadata } from '../schema/catalog/binlog-records.ts';
@@ -63,7 +64,7 @@ export async function loadThroughShadowTable(
   if (sets.some(({ value }) => value !== undefined && callsFunction(value, ({ waits }) => waits))) return false;
   context.access.check([...environment.needs]);
   context.transaction.refuseWhenReadOnly();
-  const timeoutMs = Number(context.variable('lock_wait_timeout').value ?? 31_536_000) * 1000;
+  const timeoutMs = lockTimeoutMs(context);
   const checkInterrupted = (): void => context.evaluation.checkInterrupted();
   return catalog.withTables([table.id], { timeoutMs, checkInterrupted }, async () => {
     const isCurrent = catalog.snapshot().table(database, table.name) === table;

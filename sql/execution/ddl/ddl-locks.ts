@@ -8,6 +8,7 @@ import type { TableWait } from '../../schema/catalog/metadata-locks.ts';
 import type { LockWaitOptions } from '../../schema/catalog/server-locks.ts';
 import type { StatementContext } from '../../statement/statement-context.ts';
 import type { SchemaChange } from '../../statement/traits.ts';
+import { lockTimeoutMs } from '../executor/table-guard.ts';
 
 function tableNamesToLock(statement: SchemaChange): readonly TableName[] {
   switch (statement.kind) {
@@ -99,7 +100,7 @@ export async function withDdlLocks<T>(
 /** Returns how the statement waits for the global read lock and the backup lock. */
 export function serverLockWaitOf(context: StatementContext): LockWaitOptions {
   return {
-    timeoutMs: Number(context.variable('lock_wait_timeout').value ?? 31_536_000) * 1000,
+    timeoutMs: lockTimeoutMs(context),
     checkInterrupted: () => context.evaluation.checkInterrupted(),
     waitsFor: (stage) => {
       context.stage = stage;

@@ -16,6 +16,7 @@ import { type Catalog, NO_JOB, type SchemaEdit, TableIsChanging } from '../../sc
 import type { DdlJob, JobWork } from '../../schema/catalog/ddl-job.ts';
 import { JobLost, type JobRecorder } from '../../schema/catalog/job-recorder.ts';
 import { decodeTable, encodeTable, isSameTable } from '../../schema/catalog/meta-json.ts';
+import { lockTimeoutMs } from '../executor/table-guard.ts';
 import type { DdlContext } from './ddl-context.ts';
 import { type JobPosition, nextStep } from './job-steps.ts';
 
@@ -126,7 +127,7 @@ export class OnlineJob {
     const { statement, job } = this.#context;
     const startMs = this.#nowMs();
     this.#lastProgressReportMs = startMs;
-    const timeoutMs = Number(statement.variable('lock_wait_timeout').value ?? 31_536_000) * 1000;
+    const timeoutMs = lockTimeoutMs(statement);
     return this.#catalog.untilWritersFollow(this.#originalTable.id, () => {
       statement.evaluation.checkInterrupted();
       if (this.#nowMs() - startMs > timeoutMs) throw sqlErrors.lockWaitTimeout();
