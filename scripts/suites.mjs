@@ -189,7 +189,7 @@ export const MORE = [
     env: { SHOAL_SERVER_MYSQL_VERSION: '8.0' },
   })),
   { name: 'upgrade', command: npmRun('test:upgrade'), minutes: 10, alone: true },
-  ...['3d9c464d', 'bd8842ce', '4e67f2c5', 'd4d8ce2d', '60241362', '6807d3b8', '4a3c884'].map((commit) => ({
+  ...['6164e761', '3d9c464d', 'bd8842ce', '4e67f2c5', 'd4d8ce2d', '60241362', '6807d3b8', '4a3c884'].map((commit) => ({
     name: `upgrade-from-${commit}`,
     command: npmRun('test:upgrade', '--from', commit),
     minutes: 15,

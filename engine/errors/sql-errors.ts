@@ -726,6 +726,8 @@ export const sqlErrors = {
     ),
   cannotConvertString: (value: string, from: string, to: string) =>
     error(3854, 'HY000', `Cannot convert string '${cut(value, 64)}' from ${from} to ${to}`),
+  impossibleStringConversion: (from: string, to: string) =>
+    error(3988, 'HY000', `Conversion from collation ${from} into ${to} impossible for parameter`),
   clientInteractionTimeout: () =>
     error(
       4031,

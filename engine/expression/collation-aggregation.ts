@@ -115,6 +115,12 @@ export function aggregateCollations(
       : { collation: options.collationConnection, coercibility: 4 };
   }
   if (result.coercibility === 1 && forComparison) throw illegalCollationMixError(args, operation, options);
+  const { charset } = result.collation;
+  if (forComparison && charset !== 'binary' && !UNICODE_CHARSETS.has(charset)) {
+    const mixError = (): SqlError => illegalCollationMixError(args, operation, options);
+    for (const arg of args)
+      if (arg.type.collation.charset !== charset) options.requireEncodable?.(arg, result.collation, mixError);
+  }
   return result.coercibility >= 5 ? { collation: options.collationConnection, coercibility: 4 } : result;
 }
 

@@ -33,6 +33,8 @@ export interface ResolveOptions {
   readonly timeLocale?: string | undefined;
   /** The default database, for the message "FUNCTION db.f does not exist". */
   readonly database: string | null;
+  /** Called for a string that is compared in a character set which may lack some of its characters. */
+  requireEncodable?(operand: Expression, collation: Collation, mixError: () => Error): void;
 }
 
 export interface FunctionDefinition {

@@ -5,19 +5,19 @@ import { leadingSelect } from '../planning/binder/prepare-query.ts';
 import { mayChooseGroup } from '../session/resource-groups/resource-group.ts';
 import { isSafelyIgnoredVariable } from '../session/variables/ignored-variables.ts';
 import { type IgnoredFeature, reportIgnored } from '../statement/compatibility.ts';
-import type { ExecutablePlan } from '../statement/statement-context.ts';
+import type { PlanCheck } from '../statement/statement-context.ts';
 
 const RESOURCE_GROUP_HINT_DENIED: IgnoredFeature = {
   what: 'RESOURCE_GROUP hint',
   instead: 'it needs the RESOURCE_GROUP_ADMIN or RESOURCE_GROUP_USER privilege',
 };
 
-/** Makes each execution of `plan` report such hints of its statement. */
-export function reportIgnoredHints(statement: Statement, plan: ExecutablePlan): void {
+/** Returns the check that reports such hints of a statement, if it has any. */
+export function ignoredHintsCheck(statement: Statement): PlanCheck | undefined {
   const ignored = hintsOf(statement).flatMap((hint) => ignoredHint(hint) ?? []);
   const namesGroup = hintsOf(statement).some(({ name }) => name === 'RESOURCE_GROUP');
-  if (ignored.length === 0 && !namesGroup) return;
-  plan.reportIgnoredHints = (context) => {
+  if (ignored.length === 0 && !namesGroup) return undefined;
+  return (context) => {
     for (const each of ignored) reportIgnored(context, each);
     if (namesGroup && !mayChooseGroup(context.access)) reportIgnored(context, RESOURCE_GROUP_HINT_DENIED);
   };

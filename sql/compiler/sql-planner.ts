@@ -76,10 +76,10 @@ import type {
 import type { ReplayedRows } from '../statement/event-decoder.ts';
 import type { PrivilegeRequirement } from '../statement/required-privileges.ts';
 import type { ResultColumn } from '../statement/result.ts';
-import type { ExecutablePlan, StatementContext, StatementOutcome } from '../statement/statement-context.ts';
+import type { ExecutablePlan, PlanCheck, StatementContext, StatementOutcome } from '../statement/statement-context.ts';
 import { isSchemaChange, traitsOf } from '../statement/traits.ts';
 import { dispatchDdl } from './ddl-dispatch.ts';
-import { reportIgnoredHints } from './ignored-hints.ts';
+import { ignoredHintsCheck } from './ignored-hints.ts';
 import { fillHiddenTable, type InsertBatch, loadThroughShadowTable } from './shadow-table-load.ts';
 
 /** Makes the plan report when parameter values or new statistics call for replanning. */
@@ -270,9 +270,13 @@ export class SqlPlanner implements StatementPlanner {
   ): Steps<ExecutablePlan | undefined> {
     const values = this.statistics.valuesOf(request);
     try {
-      const plan = yield* this.#planWithValues(values, statement, source, request, catalog);
-      if (plan !== undefined) reportIgnoredHints(statement, plan);
-      if (plan !== undefined && statement.kind !== 'explain' && !isSchemaChange(statement) && catalog.hasPrograms)
+      const checks = new Map<string, PlanCheck>();
+      const plan = yield* this.#planWithValues(values, checks, statement, source, request, catalog);
+      if (plan === undefined) return undefined;
+      const hintsCheck = ignoredHintsCheck(statement);
+      if (hintsCheck !== undefined) checks.set('hints', hintsCheck);
+      if (checks.size > 0) plan.checks = [...checks.values()];
+      if (statement.kind !== 'explain' && !isSchemaChange(statement) && catalog.hasPrograms)
         plan.lockedTables = lockedTables(statement, request.currentDatabase, catalog);
       return plan;
     } finally {
@@ -282,13 +286,14 @@ export class SqlPlanner implements StatementPlanner {
 
   *#planWithValues(
     values: StatementPlanValues,
+    checks: Map<string, PlanCheck>,
     statement: Statement,
     source: Uint8Array,
     request: PlanRequest,
     catalog: CatalogSnapshot,
   ): Steps<ExecutablePlan | undefined> {
     const mayReadPast = statement.kind === 'query' || statement.kind === 'explain';
-    const environment: PlanEnvironment = { ...this.#planEnvironment(request, catalog, values), mayReadPast };
+    const environment: PlanEnvironment = { ...this.#planEnvironment(request, catalog, values), mayReadPast, checks };
     if (statement.kind !== 'explain') {
       request.needs.push(...this.needsOf(statement, request.currentDatabase, catalog));
     }

@@ -188,6 +188,9 @@ export type StatementOutcome =
   /** The session opens, drains and closes `source`, and writes its batches. */
   | { readonly kind: 'rows'; readonly columns: readonly ResultColumn[]; readonly source: Operator };
 
+/** Raises the warnings or errors that depend on the session or the parameters of one execution. */
+export type PlanCheck = (context: StatementContext) => void;
+
 /** A statement bound to a schema version; reusable for other parameter values of the same types. */
 export interface ExecutablePlan {
   /** The result columns, or none if the statement returns no rows. It is the same array for each execution. */
@@ -207,7 +210,7 @@ export interface ExecutablePlan {
   /** The required privileges. They are checked at each execution, because plans are shared. */
   readonly needs: readonly PrivilegeRequirement[];
   /** Called before each execution, in whichever process the plan then runs. */
-  reportIgnoredHints?(context: StatementContext): void;
+  checks?: readonly PlanCheck[];
   /** The value of the MAX_EXECUTION_TIME hint, or undefined to use the session's limit. */
   readonly maxExecutionTimeMs?: number | undefined;
   /** A query with a LIMIT of its own. */

@@ -69,7 +69,10 @@ test('the documented table of storage formats ends with the current release and 
   const lastColumn = [...section.matchAll(/^\| (.+?) \|.* (\S+) \|$/gm)].map(([, name, value]) => [name, value]);
   assert.deepEqual(
     Object.fromEntries(lastColumn),
-    { Format: version, ...Object.fromEntries(Object.entries(FORMATS).map(([name, format]) => [name, String(format)])) },
+    {
+      Format: version.replace(/\d+$/, 'x'),
+      ...Object.fromEntries(Object.entries(FORMATS).map(([name, format]) => [name, String(format)])),
+    },
     'raise the version in package.json, and add a column for it to the format table of docs/upgrade.md',
   );
 });

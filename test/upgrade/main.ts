@@ -4,7 +4,7 @@
  * Tests a rolling upgrade from an earlier version, by default the latest release, one process at a time. After each step,
  * gateways of both versions run DDL and DML on the same tables and must agree on the result. Meanwhile clients transfer
  * money on every gateway; they must lose none and see only retryable errors. An upgrade from 0.8.0 or later is held and
- * rolled back once before it is finished. After that, the earlier version must refuse to run.
+ * rolled back once before it is finished. After that, the earlier version must refuse to run if its feature version is lower.
  *
  * The earlier version is built from this repository's history, or taken from a built checkout in DIRECTORY.
  */
@@ -97,7 +97,7 @@ class Upgrade {
     await check('no money was lost', async () => {
       for (const url of this.#urls) assert.ok(await isBalanced(url));
     });
-    await this.#checkRefusals();
+    if (heldVersion !== NEWEST_FEATURE_VERSION) await this.#checkRefusals();
   }
 
   async #restart(member: Member, { isNew }: { readonly isNew: boolean }): Promise<void> {

@@ -32,11 +32,13 @@ import {
   requireColumnPrivilege,
   type ViewRequirement,
 } from '../../statement/required-privileges.ts';
+import type { PlanCheck } from '../../statement/statement-context.ts';
 import type { RuleSettings } from '../optimizer/optimizer-context.ts';
 import { ExpansionBudget } from '../plan/expansion-limit.ts';
 import type { LogicalPlan } from '../plan/logical-plan.ts';
 import { assignedVariables } from './ast-walk.ts';
 import type { BoundQuery, QueryBlock } from './block.ts';
+import { requireEncodable } from './comparable-strings.ts';
 import type { MergedView } from './merged-view.ts';
 import type { FromScope, Relation, ScopeColumn } from './scope.ts';
 import { containsStoredCall } from './stored-calls.ts';
@@ -86,6 +88,8 @@ export interface PlanEnvironment {
   readonly readsOnlyColumns?: boolean | undefined;
   /** The privileges that the statement requires. Binding adds those for columns and views. */
   readonly needs: PrivilegeRequirement[];
+  /** Collects the checks that precede each execution, by a key that tells them apart. */
+  readonly checks?: Map<string, PlanCheck>;
   /** Returns the statistics of a table. */
   figures(table: TableInfo): TableEstimates;
   /** Collects the hints that had an effect. */
@@ -187,6 +191,7 @@ export class BindContext {
     this.#binderCallbacks = steps;
     this.#invokerPrivileges = environment.needs;
     this.#parameterSlotCounter = environment.parameterTypes.length;
+    const { checks, parameterTypes } = environment;
     this.resolveOptions = {
       collationConnection: environment.collationConnection,
       sqlMode: environment.sqlMode,
@@ -195,6 +200,11 @@ export class BindContext {
       hasFixedTimeZone: environment.isForAllSessions !== true && sessionTimeZone(environment).isFixed,
       ...(environment.isForAllSessions !== true && environment.prepared),
       database: environment.currentDatabase,
+      // Tables and views must stay usable with the definitions that earlier versions accepted.
+      requireEncodable: (operand, collation, mixError) => {
+        if (checks !== undefined && !this.isOfTable && this.#viewDepth === 0)
+          requireEncodable(operand, collation, mixError, parameterTypes.length, checks);
+      },
     };
   }
 

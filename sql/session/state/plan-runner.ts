@@ -223,7 +223,7 @@ export class PlanRunner {
   }
 
   #execute(plan: ExecutablePlan, run: StatementRun, { writer }: ResultDestination): ValueOrPromise<StatementOutcome> {
-    plan.reportIgnoredHints?.(run);
+    if (plan.checks !== undefined) for (const check of plan.checks) check(run);
     return this.#session.server.offload?.execute(plan, run, this.#session, writer) ?? plan.execute(run);
   }
 
