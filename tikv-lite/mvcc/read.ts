@@ -200,7 +200,8 @@ function pairVisibleAt(kv: KvReader, newest: KvPair, { high, low }: ReadTs): KvP
 /** A placeholder that is recognized by identity. */
 const ABSENT_VALUE = new Uint8Array(0);
 
-function remainingRange(
+/** Returns the user keys of `range` that follow a page of `d` or `l` records, or undefined after the last page. */
+export function remainingRange(
   records: readonly KvPair[],
   range: KeyRange,
   limit: number,

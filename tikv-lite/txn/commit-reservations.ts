@@ -4,30 +4,18 @@
  * above them. If a reservation is lost or expires, the commit falls back to two phases. See `range-validation.md`.
  */
 
-import { type Key, NO_TS, type TimerHandle, type Timers, type Ts } from '../../base/index.ts';
+import { type Key, NO_TS, type TimerHandle, type Ts } from '../../base/index.ts';
 import type { PrewriteRequest } from '../mvcc/commands/prewrite.ts';
 import { type Lock, pessimisticLockOf } from '../mvcc/lock.ts';
 import { MaxTs } from '../mvcc/max-ts.ts';
 import type { MvccReader } from '../mvcc/reader.ts';
-import type { ConcurrencyManager } from './concurrency-manager.ts';
-import type { Latches, LatchTicket } from './latches.ts';
-import type { LeaderWrites } from './leader-writes.ts';
-import type { LockTable } from './lock-table.ts';
-import type { RangeLockTable } from './range-lock-table.ts';
+import type { LatchTicket } from './latches.ts';
+import type { WriteContext } from './leader-writes.ts';
 import { MAX_RESERVED_KEYS, type ReserveCommitRequest } from './region-service.ts';
 
 /** The client needs two round trips. If it dies, readers of its keys wait this long. */
 const RESERVATION_TTL_MS = 1000;
 const MAX_RESERVATIONS = 1024;
-
-interface CommitReservationsDependencies {
-  readonly locks: LockTable;
-  readonly ranges: RangeLockTable;
-  readonly latches: Latches;
-  readonly writes: LeaderWrites;
-  readonly concurrency: ConcurrencyManager;
-  readonly timers: Timers;
-}
 
 interface Reservation {
   readonly ticket: LatchTicket;
@@ -36,16 +24,16 @@ interface Reservation {
 }
 
 export class CommitReservations {
-  readonly #dependencies: CommitReservationsDependencies;
+  readonly #dependencies: WriteContext;
   readonly #reservationsByStartTs = new Map<Ts, Reservation>();
 
-  constructor(parts: CommitReservationsDependencies) {
+  constructor(parts: WriteContext) {
     this.#dependencies = parts;
   }
 
   /** See `RegionService.reserveCommit`. It never waits, because the deadlock detector does not see latches. */
   reserve({ keys, primary, startTs, lockTtlMs }: ReserveCommitRequest, epochVersion: number): Ts {
-    const { locks, ranges, latches, concurrency, timers } = this.#dependencies;
+    const { locks, rangeTable, latches, concurrency, timers } = this.#dependencies;
     const isFree = (key: Key): boolean =>
       latches.isFree(key) && locks.written(key) === undefined && (locks.get(key)?.startTs ?? startTs) === startTs;
     if (
@@ -55,7 +43,7 @@ export class CommitReservations {
     )
       return NO_TS;
     if (this.#reservationsByStartTs.has(startTs) || concurrency.committed.has(startTs)) return NO_TS;
-    if (!keys.every(isFree) || ranges.firstBlockedWrite(keys, startTs) !== undefined) return NO_TS;
+    if (!keys.every(isFree) || rangeTable.firstBlockedWrite(keys, startTs) !== undefined) return NO_TS;
     concurrency.maxTs.advance(startTs);
     const minCommitTs = (concurrency.maxTs.current + 1n) as Ts;
     const fields = { primary, startTs, minCommitTs, forUpdateTs: startTs, ttlMs: lockTtlMs };

@@ -3,17 +3,18 @@
  * row that is locked, too large, or in a region that another store leads is left out.
  */
 
-import { type Key, type KvPair, reportIfDecoderBug } from '../../base/index.ts';
+import { appendTo, type Key, type KvPair, reportIfDecoderBug } from '../../base/index.ts';
 import { type EntryLayout, handleOfEntry, partitionOfEntry, recordKey, tableIdOfKey } from '../../engine/index.ts';
-import { RegionError, type RegionKv } from '../raftstore/region-kv.ts';
-import type { KvService } from './kv-service.ts';
+import type { RegionKv } from '../raftstore/region-kv.ts';
+import type { OwnStore } from './kv-service.ts';
+import { ignoreRegionError } from './region-checks.ts';
 import type { ScanRangesReply, ScanRangesRequest } from './scan-ranges.ts';
 
 const MAX_RECORDS = 256;
 const MAX_BYTES = 512 << 10;
 
 export async function withLookedUpRows(
-  service: Pick<KvService, 'handle'>,
+  service: Pick<OwnStore, 'call'>,
   store: { regionOf(key: Key): RegionKv | undefined },
   { at, bypass, lookup }: ScanRangesRequest,
   reply: ScanRangesReply,
@@ -24,14 +25,13 @@ export async function withLookedUpRows(
     const key = recordKeyOf(lookup, entry);
     const region = key === undefined ? undefined : store.regionOf(key);
     if (key === undefined || region?.isLeader !== true) continue;
-    if (groups.get(region)?.push(key) === undefined) groups.set(region, [key]);
+    appendTo(groups, region, key);
   }
   const records: KvPair[] = [];
   let bytes = 0;
   for (const [{ regionId, epoch, peer }, keys] of groups) {
-    const read = await service
-      .handle({ regionId, epoch, peer }, 'batchGet', [keys, at, bypass])
-      .catch(ignoreRegionError);
+    const batchGet = async () => await service.call({ regionId, epoch, peer }, 'batchGet', [keys, at, bypass]);
+    const read = await batchGet().catch(ignoreRegionError);
     for (const record of read?.pairs ?? []) {
       bytes += record.key.length + record.value.length;
       if (bytes > MAX_BYTES) return { ...reply, records };
@@ -50,8 +50,4 @@ function recordKeyOf(layout: EntryLayout, { key, value }: KvPair): Key | undefin
     reportIfDecoderBug(error);
     return undefined;
   }
-}
-
-function ignoreRegionError(error: unknown): undefined {
-  if (!(error instanceof RegionError)) throw error;
 }

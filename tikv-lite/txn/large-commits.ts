@@ -13,8 +13,7 @@
  * client then uses two-phase commit, which waits or reports the error.
  */
 
-import { type Key, NO_TS, type Timers, type Ts, yieldNow } from '../../base/index.ts';
-import type { TimestampOracle } from '../../pd/index.ts';
+import { type Key, NO_TS, type Ts, yieldNow } from '../../base/index.ts';
 import type { RecordCountDelta } from '../mvcc/changes.ts';
 import { type PrewriteRequest, prewrite } from '../mvcc/commands/prewrite.ts';
 import { DATA_FAMILY, STATUS_FAMILY } from '../mvcc/keys.ts';
@@ -22,13 +21,10 @@ import type { Lock } from '../mvcc/lock.ts';
 import { tsHigh, tsLow, writeUint32 } from '../mvcc/timestamp.ts';
 import { COMMIT_TS_OFFSET, isLockStatusAt, NEWEST_STATUS_OFFSET, STATUS_COMMIT_TS_OFFSET } from '../mvcc/version.ts';
 import { encodeWrite, forEachPut } from '../raftstore/command-codec.ts';
-import type { RegionKv } from '../raftstore/region-kv.ts';
-import type { ConcurrencyManager } from './concurrency-manager.ts';
 import type { LatchTicket } from './latches.ts';
-import type { LeaderWrites } from './leader-writes.ts';
-import type { LockTable } from './lock-table.ts';
-import type { RangeLockTable } from './range-lock-table.ts';
+import type { WriteContext } from './leader-writes.ts';
 import type { LargeCommitBatch, LargeCommitRequest } from './region-service.ts';
+import { sizeOfMutations } from './write-quota.ts';
 
 /**
  * The limit on the Raft entry, in addition to the transaction's longest value. The entry is in memory three times while
@@ -39,14 +35,7 @@ const MAX_LARGE_COMMIT_BYTES = 24 << 20;
 const DATA_FAMILY_BYTE = DATA_FAMILY.charCodeAt(0);
 const STATUS_FAMILY_BYTE = STATUS_FAMILY.charCodeAt(0);
 
-export interface LargeCommitsDependencies {
-  readonly kv: RegionKv;
-  readonly locks: LockTable;
-  readonly ranges: RangeLockTable;
-  readonly writes: LeaderWrites;
-  readonly concurrency: ConcurrencyManager;
-  readonly oracle: TimestampOracle;
-  readonly timers: Timers;
+export interface LargeCommitsDependencies extends WriteContext {
   /** Throws RegionError unless the region serves, and returns whether it may choose a commit_ts. */
   readonly isSynced: () => boolean;
   /** Called in the step in which the last batch becomes visible. */
@@ -121,7 +110,7 @@ export class LargeCommits {
       if (result.kind !== 'one-pc' || result.guard === undefined || !result.changes.isNewest) return undefined;
       const { changes, guard } = result;
       entryBytes += changes.sizeBytes;
-      contentBytes += contentBytesOf(request);
+      contentBytes += sizeOfMutations(request);
       // The remaining batches are assumed to grow as much, so that little work is wasted on too large a transaction.
       if (entryBytes * Math.max(1, whole.contentBytes / Math.max(1, contentBytes)) > maxBytes) return undefined;
       batches.push(encodeBatch(batch, encodeWrite(ticket.epochVersion, changes.operations)));
@@ -134,8 +123,8 @@ export class LargeCommits {
 
   /** Returns the guard with the final commit_ts, or undefined if the transaction cannot commit now. */
   #lockWithFinalCommitTs({ request, guard }: EncodedCommit, freshTs: Ts, keys: readonly Key[]): Lock | undefined {
-    const { concurrency, ranges, isSynced } = this.#dependencies;
-    if (!isSynced() || ranges.firstBlockedWrite(keys, request.startTs) !== undefined) return undefined;
+    const { concurrency, rangeTable, isSynced } = this.#dependencies;
+    if (!isSynced() || rangeTable.firstBlockedWrite(keys, request.startTs) !== undefined) return undefined;
     let commitTs = (concurrency.maxTs.current + 1n) as Ts;
     for (const least of [freshTs, guard.minCommitTs]) if (least > commitTs) commitTs = least;
     if (request.maxCommitTs !== NO_TS && commitTs > request.maxCommitTs) return undefined;
@@ -164,12 +153,6 @@ export class LargeCommits {
       },
     });
   }
-}
-
-function contentBytesOf({ mutations }: PrewriteRequest): number {
-  let bytes = 0;
-  for (const { key, value } of mutations) bytes += key.length + (value?.length ?? 0);
-  return bytes;
 }
 
 /**

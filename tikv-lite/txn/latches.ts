@@ -10,7 +10,7 @@
  * another command requests the key.
  */
 
-import { assert, GcFriendlyMap, type Key } from '../../base/index.ts';
+import { appendTo, assert, GcFriendlyMap, type Key } from '../../base/index.ts';
 import { hasKey, isAscending } from './sorted-keys.ts';
 
 /** A ticket with at least this many sorted keys is stored as one unit. */
@@ -161,11 +161,7 @@ export class Latches {
     this.#splitIntoKeys(this.#bulkTicketWith(key));
     assert(this.#owners.has(key), 'the key is latched');
     this.#onWait?.();
-    return new Promise((resolve) => {
-      const watchers = this.#watchers.get(key);
-      if (watchers === undefined) this.#watchers.set(key, [resolve]);
-      else watchers.push(resolve);
-    });
+    return new Promise((resolve) => appendTo(this.#watchers, key, resolve));
   }
 
   #notifyWatchers(key: Key): void {

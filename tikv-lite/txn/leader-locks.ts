@@ -4,7 +4,7 @@
  * on the key. The locks are written to the Raft log only for a leader transfer.
  */
 
-import { chain, isPromise, type Key, NO_TS, type Timers, type Ts, type ValueOrPromise } from '../../base/index.ts';
+import { chain, isPromise, type Key, NO_TS, type Ts, type ValueOrPromise } from '../../base/index.ts';
 import type { KvReader } from '../kv/kv-engine.ts';
 import { Changes } from '../mvcc/changes.ts';
 import {
@@ -15,38 +15,15 @@ import {
 } from '../mvcc/commands/pessimistic-lock.ts';
 import { type PessimisticLockAllRequest, pessimisticLockAll } from '../mvcc/commands/pessimistic-lock-all.ts';
 import { isPersistedLock, type Lock, lockInfo } from '../mvcc/lock.ts';
-import type { MaxTs } from '../mvcc/max-ts.ts';
 import { type MvccReader, runCommand } from '../mvcc/reader.ts';
-import type { RegionKv } from '../raftstore/region-kv.ts';
-import type { Latches } from './latches.ts';
-import { CHUNK_KEYS, type LeaderWrites, toOkOrFailed } from './leader-writes.ts';
-import type { LockTable } from './lock-table.ts';
-import { type LockWaits, MAX_WAIT_MS } from './lock-waits.ts';
-import type { RangeLockTable } from './range-lock-table.ts';
+import type { WriteContext } from './leader-writes.ts';
+import { CHUNK_KEYS, toOkOrFailed } from './leader-writes.ts';
+import { MAX_WAIT_MS } from './lock-waits.ts';
 import { checkKey, checkKeys, tooManyWaitersError } from './region-checks.ts';
-import type { Failed, OkOrFailed, PessimisticLockReply } from './region-service.ts';
+import type { Failed, OkOrFailed, PessimisticLockReply, PessimisticRollbackRequest } from './region-service.ts';
 
 /** How long after the announcement of a leader transfer new pessimistic locks go through the log. */
 const LEADER_TRANSFER_WINDOW_MS = 3000;
-
-export interface LeaderLocksDependencies {
-  readonly kv: RegionKv;
-  readonly maxTs: MaxTs;
-  readonly locks: LockTable;
-  readonly ranges: RangeLockTable;
-  readonly latches: Latches;
-  readonly waits: LockWaits;
-  readonly writes: LeaderWrites;
-  readonly timers: Timers;
-  /** The applied state, while the lock table matches it. Throws RegionError otherwise. */
-  readonly read: () => KvReader;
-}
-
-export interface PessimisticRollbackRequest {
-  readonly keys: readonly Key[];
-  readonly startTs: Ts;
-  readonly forUpdateTs: Ts;
-}
 
 /** 'busy' means that a command holds the key's latch; the attempt is repeated when it is done. */
 type LockAttempt = PessimisticLockResult | BlockedByRangeLock | typeof BUSY | typeof MUST_PERSIST_LOCK;
@@ -63,28 +40,12 @@ const BUSY = { kind: 'busy' } as const;
 const MUST_PERSIST_LOCK = { kind: 'persist' } as const;
 
 export class LeaderLocks {
-  readonly #kv: RegionKv;
-  readonly #maxTs: MaxTs;
-  readonly #locks: LockTable;
-  readonly #ranges: RangeLockTable;
-  readonly #latches: Latches;
-  readonly #waits: LockWaits;
-  readonly #writes: LeaderWrites;
-  readonly #timers: Timers;
-  readonly #getReader: () => KvReader;
+  readonly #context: WriteContext;
   /** While this is above 0, new pessimistic locks are persisted for the next leader. */
   #pendingLeaderTransfers = 0;
 
-  constructor(parts: LeaderLocksDependencies) {
-    this.#kv = parts.kv;
-    this.#maxTs = parts.maxTs;
-    this.#locks = parts.locks;
-    this.#ranges = parts.ranges;
-    this.#latches = parts.latches;
-    this.#waits = parts.waits;
-    this.#writes = parts.writes;
-    this.#timers = parts.timers;
-    this.#getReader = parts.read;
+  constructor(context: WriteContext) {
+    this.#context = context;
   }
 
   /** Whether a leader transfer or a merge was announced. */
@@ -93,18 +54,18 @@ export class LeaderLocks {
   }
 
   lock(request: PessimisticLockRequest, waitMs: number): ValueOrPromise<PessimisticLockReply> {
-    checkKey(this.#kv, request.key);
-    if (this.#waits.keepsPlaceOf(request.startTs)) return this.#resumeLockWait(request, waitMs);
+    checkKey(this.#context.kv, request.key);
+    if (this.#context.waits.keepsPlaceOf(request.startTs)) return this.#resumeLockWait(request, waitMs);
     const result = this.#runUnlatched(request.key, (reader) => this.#tryLock(reader, request));
     if (isPromise(result) || result.kind === 'busy' || result.kind === 'persist' || result.kind === 'range-blocked')
       return this.#lockWithWait(request, waitMs, result);
-    if (result.kind === 'locked') this.#waits.holderChanged(request.key, request.startTs);
+    if (result.kind === 'locked') this.#context.waits.holderChanged(request.key, request.startTs);
     if (result.kind !== 'blocked') return toLockReply(result);
     return waitMs <= 0 ? keyIsLocked(request.key, result.lock) : this.#lockWithWait(request, waitMs, result);
   }
 
   #resumeLockWait(request: PessimisticLockRequest, waitMs: number): Promise<PessimisticLockReply> {
-    return this.#waits.resume(request.startTs, () => {
+    return this.#context.waits.resume(request.startTs, () => {
       const first = this.#runUnlatched(request.key, (reader) => this.#tryLock(reader, request));
       return this.#lockWithWait(request, waitMs, first);
     });
@@ -112,24 +73,24 @@ export class LeaderLocks {
 
   lockAll(request: PessimisticLockAllRequest): ValueOrPromise<OkOrFailed> {
     const { keys, startTs } = request;
-    const locked = this.#writes.command(
+    const locked = this.#context.writes.command(
       keys,
       (reader) =>
         this.#firstRangeLockConflict(keys, startTs) ??
-        pessimisticLockAll(reader, this.#maxTs, request, {
+        pessimisticLockAll(reader, this.#context.maxTs, request, {
           isPersisted: this.#pendingLeaderTransfers > 0,
-          areUntouched: this.#writes.newest.areOlder(keys, startTs),
+          areUntouched: this.#context.writes.newest.areOlder(keys, startTs),
         }),
       toOkOrFailed,
     );
     return chain(locked, (done) => {
-      if (done.kind === 'ok') for (const key of keys) this.#waits.holderChanged(key, startTs);
+      if (done.kind === 'ok') for (const key of keys) this.#context.waits.holderChanged(key, startTs);
       return done;
     });
   }
 
   #firstRangeLockConflict(keys: readonly Key[], startTs: Ts): Failed | undefined {
-    const conflict = this.#ranges.firstBlockedWrite(keys, startTs);
+    const conflict = this.#context.rangeTable.firstBlockedWrite(keys, startTs);
     return conflict && { kind: 'failed', error: { kind: 'range-locked', ...conflict } };
   }
 
@@ -149,7 +110,7 @@ export class LeaderLocks {
         continue;
       }
       if (this.#wasBlockerReleased(request, result)) {
-        checkKey(this.#kv, key);
+        checkKey(this.#context.kv, key);
         result = await this.#runUnlatched(key, (reader) => this.#tryLock(reader, request));
         continue;
       }
@@ -159,29 +120,29 @@ export class LeaderLocks {
         result.kind === 'busy' ? NO_TS : result.kind === 'blocked' ? result.lock.startTs : result.holderTs;
       // A later request in the queue may be the holder of the range lock itself.
       if (result.kind === 'range-blocked' && awaitedTs !== undefined && awaitedTs !== holderTs)
-        this.#waits.wakeNextOf(key, awaitedTs);
+        this.#context.waits.wakeNextOf(key, awaitedTs);
       const limitMs = waitMs > 0 ? Math.min(waitMs, MAX_WAIT_MS) : MAX_WAIT_MS;
       const range =
         result.kind === 'range-blocked'
-          ? { holders: this.#ranges.blockers(key, 'write', startTs), isExclusive: result.exists }
+          ? { holders: this.#context.rangeTable.blockers(key, 'write', startTs), isExclusive: result.exists }
           : undefined;
-      const outcome = await this.#waits.wait(key, startTs, holderTs, limitMs, {
+      const outcome = await this.#context.waits.wait(key, startTs, holderTs, limitMs, {
         range,
         keepsPlace: request.keepsPlace,
       });
       if (outcome.kind === 'gone') throw outcome.error;
-      if (outcome.kind === 'full') throw tooManyWaitersError(this.#kv);
+      if (outcome.kind === 'full') throw tooManyWaitersError(this.#context.kv);
       if (outcome.kind === 'deadlock') {
         const { waitChain } = outcome;
         return { kind: 'failed', error: { kind: 'deadlock', key, lockTs: holderTs, waitChain } };
       }
       awaitedTs = outcome.kind === 'woken' ? outcome.holderTs : undefined;
       if (awaitedTs === undefined && result.kind !== 'busy') return this.#lockFailureReply(key, result);
-      checkKey(this.#kv, key);
+      checkKey(this.#context.kv, key);
       result = await this.#runUnlatched(key, (reader) => this.#tryLock(reader, request));
     }
     if (result.kind === 'locked' && result.lock !== undefined) {
-      this.#waits.holderChanged(key, startTs);
+      this.#context.waits.holderChanged(key, startTs);
       return toLockReply(result);
     }
     return this.#wakeNextWaiter(key, awaitedTs, toLockReply(result));
@@ -200,48 +161,49 @@ export class LeaderLocks {
     { key, startTs }: PessimisticLockRequest,
     result: Extract<LockAttempt, { kind: 'blocked' | 'range-blocked' | 'busy' }>,
   ): boolean {
-    if (result.kind === 'busy') return this.#latches.isFree(key);
-    if (result.kind === 'range-blocked') return this.#ranges.blockerOfWrite(key, startTs) !== result.holderTs;
+    if (result.kind === 'busy') return this.#context.latches.isFree(key);
+    if (result.kind === 'range-blocked')
+      return this.#context.rangeTable.blockerOfWrite(key, startTs) !== result.holderTs;
     return this.#lockOn(key)?.startTs !== result.lock.startTs;
   }
 
   #lockOn(key: Key): Lock | undefined {
-    return this.#locks.get(key) ?? this.#locks.stored.get(this.#getReader(), key);
+    return this.#context.locks.get(key) ?? this.#context.locks.stored.get(this.#context.read(), key);
   }
 
   /** A woken request that does not take the lock wakes the next one. */
   #wakeNextWaiter(key: Key, awaitedTs: Ts | undefined, reply: PessimisticLockReply): PessimisticLockReply {
-    if (awaitedTs !== undefined) this.#waits.wake(key);
+    if (awaitedTs !== undefined) this.#context.waits.wake(key);
     return reply;
   }
 
   #runUnlatched<R>(key: Key, command: (reader: MvccReader) => R): ValueOrPromise<R> {
     const readNow = (): KvReader => {
-      checkKey(this.#kv, key);
-      return this.#getReader();
+      checkKey(this.#context.kv, key);
+      return this.#context.read();
     };
-    return runCommand(readNow, this.#locks, command, [key]);
+    return runCommand(readNow, this.#context.locks, command, [key]);
   }
 
   #tryLock(reader: MvccReader, request: PessimisticLockRequest): LockAttempt {
-    if (!this.#latches.isFree(request.key)) return BUSY;
-    const result = pessimisticLock(reader, this.#maxTs, request);
+    if (!this.#context.latches.isFree(request.key)) return BUSY;
+    const result = pessimisticLock(reader, this.#context.maxTs, request);
     if (result.kind === 'locked') {
-      const holderTs = result.lock && this.#ranges.blockerOfWrite(request.key, request.startTs);
+      const holderTs = result.lock && this.#context.rangeTable.blockerOfWrite(request.key, request.startTs);
       if (holderTs !== undefined) return { kind: 'range-blocked', holderTs, exists: result.exists };
       if (result.changes.locks.length > 0 && (this.#pendingLeaderTransfers > 0 || result.changes.operations.length > 0))
         return MUST_PERSIST_LOCK;
-      for (const change of result.changes.locks) this.#locks.apply(change);
+      for (const change of result.changes.locks) this.#context.locks.apply(change);
     }
     return result;
   }
 
   /** Takes a lock that outlives this leader, with the latch of its key. */
   async #lockThroughRaft(request: PessimisticLockRequest): Promise<LockAttempt> {
-    return this.#writes.command(
+    return this.#context.writes.command(
       [request.key],
       (reader) => {
-        const result = pessimisticLock(reader, this.#maxTs, request);
+        const result = pessimisticLock(reader, this.#context.maxTs, request);
         if (result.kind !== 'locked' || result.lock === undefined || result.changes.locks.length === 0) return result;
         const changes = new Changes();
         const lock = { ...result.lock, isPersisted: true };
@@ -253,18 +215,18 @@ export class LeaderLocks {
   }
 
   rollback(request: PessimisticRollbackRequest): ValueOrPromise<void> {
-    checkKeys(this.#kv, request.keys);
-    this.#getReader();
-    const changes = pessimisticRollback(this.#locks, request);
+    checkKeys(this.#context.kv, request.keys);
+    this.#context.read();
+    const changes = pessimisticRollback(this.#context.locks, request);
     if (changes.operations.length > 0) return this.#rollbackThroughRaft(request);
-    this.#writes.applyLocks(changes);
-    for (const { key } of changes.locks) this.#waits.released(key);
+    this.#context.writes.applyLocks(changes);
+    for (const { key } of changes.locks) this.#context.waits.released(key);
   }
 
   #rollbackThroughRaft(request: PessimisticRollbackRequest): ValueOrPromise<void> {
-    return this.#writes.command(
+    return this.#context.writes.command(
       request.keys,
-      () => ({ changes: pessimisticRollback(this.#locks, request) }),
+      () => ({ changes: pessimisticRollback(this.#context.locks, request) }),
       () => undefined,
     );
   }
@@ -275,13 +237,15 @@ export class LeaderLocks {
    */
   async persist(): Promise<void> {
     this.#pendingLeaderTransfers++;
-    this.#timers.after(LEADER_TRANSFER_WINDOW_MS, () => {
+    this.#context.timers.after(LEADER_TRANSFER_WINDOW_MS, () => {
       this.#pendingLeaderTransfers--;
     });
-    const keys = [...this.#locks.pessimisticEntries()].filter(([, lock]) => !isPersistedLock(lock)).map(([key]) => key);
+    const keys = [...this.#context.locks.pessimisticEntries()]
+      .filter(([, lock]) => !isPersistedLock(lock))
+      .map(([key]) => key);
     for (let at = 0; at < keys.length; at += CHUNK_KEYS) {
       const chunk = keys.slice(at, at + CHUNK_KEYS);
-      await this.#writes.command(
+      await this.#context.writes.command(
         chunk,
         (reader) => {
           const changes = new Changes();

@@ -8,14 +8,11 @@ import { rangeContains } from '../kv/key-tree.ts';
 import type { Changes } from '../mvcc/changes.ts';
 import { keysLookedAt, type PrewriteRequest, type PrewriteResult, prewrite } from '../mvcc/commands/prewrite.ts';
 import type { MvccReader } from '../mvcc/reader.ts';
-import type { RegionKv } from '../raftstore/region-kv.ts';
 import type { CommitReservations } from './commit-reservations.ts';
-import type { ConcurrencyManager } from './concurrency-manager.ts';
 import type { LatchTicket } from './latches.ts';
 import type { LeaderRangeLocks } from './leader-range-locks.ts';
-import { type LeaderWrites, MAX_PROPOSAL_BYTES } from './leader-writes.ts';
-import type { LockTable } from './lock-table.ts';
-import type { RangeLockTable } from './range-lock-table.ts';
+import type { WriteContext } from './leader-writes.ts';
+import { MAX_PROPOSAL_BYTES } from './leader-writes.ts';
 import { afterValidation, type RangeWatches } from './range-watches.ts';
 import type { RegionLifecycle } from './region-lifecycle.ts';
 import type { PrewriteReply } from './region-service.ts';
@@ -23,17 +20,11 @@ import type { PrewriteReply } from './region-service.ts';
 /** A one-phase commit of more keys reads them ahead, yielding between slices. */
 const MANY_MUTATIONS = 256;
 
-export interface LeaderPrewritesDependencies {
-  readonly kv: RegionKv;
-  readonly concurrency: ConcurrencyManager;
+export interface LeaderPrewritesDependencies extends WriteContext {
   readonly lifecycle: RegionLifecycle;
-  readonly locks: LockTable;
-  readonly rangeTable: RangeLockTable;
   readonly ranges: LeaderRangeLocks;
   readonly watches: RangeWatches;
-  readonly writes: LeaderWrites;
   readonly reservations: CommitReservations;
-  readonly hasShortcuts: boolean;
 }
 
 export class LeaderPrewrites {
@@ -68,13 +59,11 @@ export class LeaderPrewrites {
     const isLong = request.tryOnePc && request.areKeysNew !== true && request.mutations.length > MANY_MUTATIONS;
     const keys = keysOf(request);
     const step = (reader: MvccReader): PrewriteResult => {
-      const allowed = areUnchanged
-        ? afterValidation(request, areUnchanged(), this.#dependencies.concurrency.maxTs)
-        : request;
+      const allowed = areUnchanged ? afterValidation(request, areUnchanged(), this.#dependencies.maxTs) : request;
       return this.#prewriteAndPublish(reader, this.#withRetryChecks(allowed), keys);
     };
     const keysToRead = (reader: MvccReader): readonly Key[] =>
-      keysLookedAt(reader, this.#dependencies.concurrency.maxTs, this.#withRetryChecks(request));
+      keysLookedAt(reader, this.#dependencies.maxTs, this.#withRetryChecks(request));
     return this.#dependencies.writes.latched(keys, (ticket) =>
       chain(
         isLong
@@ -97,12 +86,12 @@ export class LeaderPrewrites {
     reader: MvccReader,
     request: PrewriteRequest,
     keys: readonly Key[],
-    maxTs = this.#dependencies.concurrency.maxTs,
+    maxTs = this.#dependencies.maxTs,
   ): PrewriteResult {
     let result = prewrite(reader, maxTs, request);
     if (result.kind === 'one-pc' && result.changes.sizeBytes > MAX_PROPOSAL_BYTES) {
       const asTwoPhase = { ...request, tryOnePc: false, secondaries: undefined };
-      result = prewrite(reader, this.#dependencies.concurrency.maxTs, asTwoPhase);
+      result = prewrite(reader, this.#dependencies.maxTs, asTwoPhase);
     }
     // A repeated request that finds its own locks or its own commit writes nothing, so no range lock is in its way.
     const writes = result.kind !== 'failed' && result.changes.operations.length > 0;

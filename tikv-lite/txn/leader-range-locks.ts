@@ -6,21 +6,18 @@
  * its locks at first. Once a second transaction blocks it, it takes those before the obstacle, so that it cannot starve.
  */
 
-import { chain, type Key, type KeyRange, NO_TS, type Timers, type Ts, type ValueOrPromise } from '../../base/index.ts';
+import { chain, type Key, type KeyRange, NO_TS, type Ts, type ValueOrPromise } from '../../base/index.ts';
 import { endOf, rangeContains } from '../kv/key-tree.ts';
-import type { KvReader } from '../kv/kv-engine.ts';
 import type { KeyError } from '../mvcc/key-error.ts';
 import { type Lock, lockInfo } from '../mvcc/lock.ts';
 import type { RangeLock, RangeLockMode, RangeRead } from '../mvcc/range-lock.ts';
-import { RegionError, type RegionKv } from '../raftstore/region-kv.ts';
-import type { ConcurrencyManager } from './concurrency-manager.ts';
-import type { LockTable } from './lock-table.ts';
-import { type AwaitedLock, type LockWaits, MAX_WAIT_MS } from './lock-waits.ts';
+import type { WriteContext } from './leader-writes.ts';
+import { type AwaitedLock, MAX_WAIT_MS } from './lock-waits.ts';
 import { RangeChecks } from './range-checks.ts';
 import { RangeLockLifetime } from './range-lock-lifetime.ts';
-import { type Conflict, RangeLockHolder, type RangeLockTable } from './range-lock-table.ts';
+import { type Conflict, RangeLockHolder } from './range-lock-table.ts';
 import type { RangeWatch } from './range-watches.ts';
-import { checkKeys, checkRange, tooManyWaitersError } from './region-checks.ts';
+import { checkKeys, checkRange, ignoreRegionError, tooManyWaitersError } from './region-checks.ts';
 import type {
   CheckRangesRequest,
   Failed,
@@ -29,23 +26,13 @@ import type {
   RangeLockRequest,
   ReleaseRangesRequest,
 } from './region-service.ts';
-import type { TableWriteTimes } from './table-write-times.ts';
 
 /** The most locks and intents of one transaction in a region. Shoal's client stays far below it. */
 const MAX_HELD_LOCKS = 1 << 19;
 const LOCKED_UNCHANGED_REPLY: RangeLockReply = { kind: 'locked', mayHaveChanged: false };
 const LOCKED_CHANGED_REPLY: RangeLockReply = { kind: 'locked', mayHaveChanged: true };
 
-export interface LeaderRangeLocksDependencies {
-  readonly kv: RegionKv;
-  readonly locks: LockTable;
-  readonly table: RangeLockTable;
-  readonly waits: LockWaits;
-  readonly newest: TableWriteTimes;
-  readonly concurrency: ConcurrencyManager;
-  readonly timers: Timers;
-  /** The applied state, while the lock table matches it. Throws RegionError otherwise. */
-  readonly read: () => KvReader;
+export interface LeaderRangeLocksDependencies extends WriteContext {
   /** Whether new locks must be written to the Raft log for the next leader. */
   readonly isHandingOver: () => boolean;
 }
@@ -69,8 +56,8 @@ export class LeaderRangeLocks {
   }
 
   lock(request: RangeLockRequest, waitMs: number): ValueOrPromise<RangeLockReply> {
-    const { table, waits } = this.#dependencies;
-    const holder = table.holder(request.startTs);
+    const { rangeTable, waits } = this.#dependencies;
+    const holder = rangeTable.holder(request.startTs);
     if (holder !== undefined && request.expires) this.lifetime.renew(holder);
     this.#checkRegionServesRequest(request);
     if (holder !== undefined && holder.locks.length + holder.intents.length > MAX_HELD_LOCKS)
@@ -90,7 +77,7 @@ export class LeaderRangeLocks {
   }
 
   async #lockWithWait(whole: RangeLockRequest, waitMs: number, firstAwaited?: AwaitedLock): Promise<RangeLockReply> {
-    const { kv, table, waits } = this.#dependencies;
+    const { kv, rangeTable, waits } = this.#dependencies;
     const { startTs } = whole;
     let request = whole;
     let awaited = firstAwaited;
@@ -116,7 +103,7 @@ export class LeaderRangeLocks {
       }
       const mode = lockModeAt(request, key);
       const range = {
-        holders: table.blockers(key, mode, startTs),
+        holders: rangeTable.blockers(key, mode, startTs),
         isExclusive: mode === 'exclusive' && !obstacle.isWaiter,
       };
       const outcome = await waits.wait(key, startTs, holderTs, Math.min(waitMs, MAX_WAIT_MS), {
@@ -148,7 +135,7 @@ export class LeaderRangeLocks {
     for (const { range, mode } of request.locks) {
       const end = endOf(range) < key ? range.end : key;
       if (range.start < key && !request.isInstant)
-        this.#dependencies.table.grant(this.#holderOf(request), { range: { start: range.start, end }, mode });
+        this.#dependencies.rangeTable.grant(this.#holderOf(request), { range: { start: range.start, end }, mode });
       if (endOf(range) > key)
         rest.push({ range: { start: range.start < key ? key : range.start, end: range.end }, mode });
     }
@@ -157,23 +144,23 @@ export class LeaderRangeLocks {
 
   /** Returns the first obstacle in key order, apart from the locks of large transactions. */
   #blockerOf({ locks, intents, startTs }: RangeLockRequest, queues: boolean): Blocker | undefined {
-    const { table, waits } = this.#dependencies;
+    const { rangeTable, waits } = this.#dependencies;
     for (const wanted of locks) {
       const held = this.#dependencies.locks.firstOfOthers(wanted.range, startTs);
       const granted = earlierBlocker(
         held && { ...held, holderTs: held.lock.startTs },
-        table.firstConflict(wanted, startTs),
+        rangeTable.firstConflict(wanted, startTs),
       );
       if (granted !== undefined) return granted;
       if (!queues || wanted.mode === 'gap' || waits.waiting === 0) continue;
       const waiter = waits.firstExclusive(wanted.range, startTs, (key) => !this.#holdsLock(key, startTs));
       if (waiter !== undefined) return { key: waiter.key, holderTs: waiter.startTs, isWaiter: true };
     }
-    return table.firstBlockedWrite(intents, startTs);
+    return rangeTable.firstBlockedWrite(intents, startTs);
   }
 
   #holdsLock(key: Key, startTs: Ts): boolean {
-    return this.#dependencies.table.covers(key, startTs) || this.#dependencies.locks.get(key)?.startTs === startTs;
+    return this.#dependencies.rangeTable.covers(key, startTs) || this.#dependencies.locks.get(key)?.startTs === startTs;
   }
 
   #mayHitStoredLock({ locks, startTs }: RangeLockRequest): boolean {
@@ -205,7 +192,7 @@ export class LeaderRangeLocks {
   /** Returns a separate holder that keeps other writers out of the ranges for the duration of one command. */
   #takeTemporaryGapLocks(startTs: Ts, ranges: readonly { readonly range: KeyRange }[]): RangeLockHolder {
     const guard = new RangeLockHolder(startTs);
-    for (const { range } of ranges) this.#dependencies.table.grant(guard, { range, mode: 'gap' });
+    for (const { range } of ranges) this.#dependencies.rangeTable.grant(guard, { range, mode: 'gap' });
     return guard;
   }
 
@@ -219,7 +206,7 @@ export class LeaderRangeLocks {
     if (this.#hasTransactionEnded(request))
       return failedReply({ kind: 'pessimistic-lock-rolled-back', key: locks[0]?.range.start ?? intents[0]! });
     const holder = this.#holderOf(request);
-    for (const lock of locks) this.#dependencies.table.grant(holder, lock);
+    for (const lock of locks) this.#dependencies.rangeTable.grant(holder, lock);
     for (const key of intents) holder.intents.add(key);
     const persisted = this.#dependencies.isHandingOver() ? this.lifetime.persist(holder, request) : undefined;
     return chain(persisted, reply);
@@ -231,7 +218,7 @@ export class LeaderRangeLocks {
   }
 
   #holderOf({ startTs, expires }: RangeLockRequest): RangeLockHolder {
-    const holder = this.#dependencies.table.enter(startTs);
+    const holder = this.#dependencies.rangeTable.enter(startTs);
     if (expires) this.lifetime.renew(holder);
     return holder;
   }
@@ -271,29 +258,25 @@ export class LeaderRangeLocks {
   }
 
   release({ startTs, commitTs, range, expires }: ReleaseRangesRequest): ValueOrPromise<void> {
-    const { kv, table, concurrency, read } = this.#dependencies;
+    const { kv, rangeTable, concurrency, read } = this.#dependencies;
     checkRange(kv, range);
     // A new leader has to load the locks before it can release them.
     if (expires) read();
     concurrency.maxTs.advance(commitTs);
     if (expires) concurrency.endedRangeHolders.add(startTs);
-    const holder = table.holder(startTs);
+    const holder = rangeTable.holder(startTs);
     return holder === undefined ? undefined : this.lifetime.release(holder);
   }
 
   /** Releases the locks of a transaction whose outcome is decided. Later writers commit after it. */
   decided(startTs: Ts, commitTs: Ts): void {
-    const { table, concurrency } = this.#dependencies;
-    const holder = table.holder(startTs);
+    const { rangeTable, concurrency } = this.#dependencies;
+    const holder = rangeTable.holder(startTs);
     if (holder === undefined) return;
     if (holder.locks.length > 0) concurrency.maxTs.advance(commitTs);
     if (holder.quietChecks !== undefined) concurrency.endedRangeHolders.add(startTs);
     this.lifetime.drop(holder);
   }
-}
-
-function ignoreRegionError(error: unknown): void {
-  if (!(error instanceof RegionError)) throw error;
 }
 
 function lockModeAt({ locks }: RangeLockRequest, key: Key): RangeLockMode | 'write' {

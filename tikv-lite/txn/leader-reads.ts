@@ -20,8 +20,7 @@ import {
   type ValueOrPromise,
   yieldNow,
 } from '../../base/index.ts';
-import { type CoprocessorRegion, runCoprocessor } from '../coprocessor/endpoint.ts';
-import type { CoprocessorReply, CoprocessorRequest } from '../coprocessor/request.ts';
+import type { CoprocessorRegion } from '../coprocessor/endpoint.ts';
 import type { KvReader } from '../kv/kv-engine.ts';
 import type { PackedPairs } from '../kv/packed-pairs.ts';
 import { readFlushed } from '../mvcc/commands/flush.ts';
@@ -43,26 +42,14 @@ import {
 import type { RegionKv } from '../raftstore/region-kv.ts';
 import { ASSUMED_PENDING_VALUE_BYTES, MAX_BATCH_BYTES, toBatchReadResult } from './batch-read.ts';
 import type { Latches } from './latches.ts';
-import type { LockedKey, LockTable } from './lock-table.ts';
+import type { LeaderContext } from './leader-context.ts';
+import type { LockTable } from './lock-table.ts';
 import { checkKey, checkKeys, checkRange, epochNotMatch } from './region-checks.ts';
-import type { RegionService } from './region-service.ts';
 import { readBeforeLock } from './scan-before-lock.ts';
 
-export interface LeaderReadsDependencies {
-  readonly kv: RegionKv;
-  readonly maxTs: MaxTs;
-  readonly locks: LockTable;
-  readonly latches: Latches;
-  readonly timers: Timers;
-  /** The applied state, while the lock table matches it. Throws RegionError otherwise. */
-  readonly read: () => KvReader;
-}
+type LeaderReadsDependencies = Pick<LeaderContext, 'kv' | 'maxTs' | 'locks' | 'latches' | 'timers' | 'read'>;
 
-export class LeaderReads
-  implements
-    CoprocessorRegion,
-    Pick<RegionService, 'get' | 'batchGet' | 'getLatest' | 'scan' | 'bufferBatchGet' | 'coprocessor'>
-{
+export class LeaderReads implements CoprocessorRegion {
   readonly #kv: RegionKv;
   readonly #maxTs: MaxTs;
   readonly #locks: LockTable;
@@ -211,27 +198,18 @@ export class LeaderReads
     bypass: ReadonlySet<Ts> | undefined,
   ): ValueOrPromise<ScanPage | LockedRead> {
     const stored = this.#locks.stored.firstBlocking(() => this.#getReader(), range, at.ts, bypass, reverse);
-    return chain(this.#recheckRegion(stored), (far) => this.#scanUpTo(far, range, at, limit, reverse, bypass));
-  }
-
-  /** `stored` is the first blocking lock of a large transaction. A lock in the lock table may come before it. */
-  #scanUpTo(
-    stored: LockedKey | undefined,
-    range: KeyRange,
-    at: ReadTs,
-    limit: number,
-    reverse: boolean,
-    bypass: ReadonlySet<Ts> | undefined,
-  ): ValueOrPromise<ScanPage | LockedRead> {
-    const other = this.#locks.firstBlocking(range, at.ts, bypass, reverse);
-    const found = other === undefined || (stored && stored.key < other.key !== reverse) ? stored : other;
-    if (found === undefined) return this.#recheckRegion(readPage(this.#getReader(), range, at, limit, reverse));
-    const { key, lock } = found;
-    const clearPage = this.#recheckRegion(readBeforeLock(key, this.#getReader(), range, at, limit, reverse));
-    return chain(clearPage, (page): ValueOrPromise<ScanPage | LockedRead> => {
-      if (page !== undefined) return page;
-      if (this.#latches.isFree(key)) return new LockedRead(lockInfo(key, lock));
-      return this.#latches.whenReleased(key).then(() => this.scan(range, at, limit, reverse, bypass));
+    return chain(this.#recheckRegion(stored), (far): ValueOrPromise<ScanPage | LockedRead> => {
+      // `far` is the first blocking lock of a large transaction. A lock in the lock table may come before it.
+      const other = this.#locks.firstBlocking(range, at.ts, bypass, reverse);
+      const found = other === undefined || (far && far.key < other.key !== reverse) ? far : other;
+      if (found === undefined) return this.#recheckRegion(readPage(this.#getReader(), range, at, limit, reverse));
+      const { key, lock } = found;
+      const clearPage = this.#recheckRegion(readBeforeLock(key, this.#getReader(), range, at, limit, reverse));
+      return chain(clearPage, (page): ValueOrPromise<ScanPage | LockedRead> => {
+        if (page !== undefined) return page;
+        if (this.#latches.isFree(key)) return new LockedRead(lockInfo(key, lock));
+        return this.#latches.whenReleased(key).then(() => this.scan(range, at, limit, reverse, bypass));
+      });
     });
   }
 
@@ -255,10 +233,6 @@ export class LeaderReads
   bufferBatchGet(keys: readonly Key[], startTs: Ts): readonly KvPair[] {
     checkKeys(this.#kv, keys);
     return readFlushed(this.#getReader(), keys, startTs);
-  }
-
-  coprocessor(request: CoprocessorRequest): ValueOrPromise<CoprocessorReply | LockedRead> {
-    return runCoprocessor(this, request);
   }
 
   /** Yields to the event loop. */

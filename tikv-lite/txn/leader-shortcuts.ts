@@ -7,16 +7,13 @@ import { ingestFixedWidth } from '../mvcc/commands/ingest.ts';
 import type { ReadTs } from '../mvcc/read.ts';
 import type { LargeCommits } from './large-commits.ts';
 import type { LeaderReads } from './leader-reads.ts';
-import type { LeaderWrites } from './leader-writes.ts';
-import type { LockTable } from './lock-table.ts';
+import type { WriteContext } from './leader-writes.ts';
 import type { RegionLifecycle } from './region-lifecycle.ts';
 import type { LargeCommitRequest, RecordCount, RegionFastPaths } from './region-service.ts';
 
-export interface LeaderFastPathsDependencies {
+export interface LeaderFastPathsDependencies extends WriteContext {
   readonly lifecycle: RegionLifecycle;
-  readonly locks: LockTable;
   readonly reads: LeaderReads;
-  readonly writes: LeaderWrites;
   readonly large: LargeCommits;
 }
 

@@ -9,19 +9,18 @@
  * is then notified, and decides which requests it can still serve.
  */
 
-import { assert, chain, isPromise, type Key, type Timers, type ValueOrPromise, yieldNow } from '../../base/index.ts';
+import { assert, chain, isPromise, type Key, type ValueOrPromise, yieldNow } from '../../base/index.ts';
 import type { KvReader, WriteOperation } from '../kv/kv-engine.ts';
 import type { Changes } from '../mvcc/changes.ts';
 import type { CommandResult } from '../mvcc/commands/commit.ts';
 import type { PessimisticLockResult } from '../mvcc/commands/pessimistic-lock.ts';
 import { fetchNewest } from '../mvcc/read.ts';
 import { BULK_COMMAND_KEYS, type MvccReader, type NewestRecords, runCommand } from '../mvcc/reader.ts';
-import { type EntryParts, RegionError, type RegionKv } from '../raftstore/region-kv.ts';
+import { type EntryParts, RegionError } from '../raftstore/region-kv.ts';
 import { type CommitTarget, type DeferredCommits, mayDefer } from './deferred-commits.ts';
 import { GcSchedule } from './garbage-due.ts';
-import type { Latches, LatchTicket } from './latches.ts';
-import type { LockTable } from './lock-table.ts';
-import type { LockWaits } from './lock-waits.ts';
+import type { LatchTicket } from './latches.ts';
+import type { LeaderContext } from './leader-context.ts';
 import { RecordCounts } from './record-counts.ts';
 import { checkKeys, epochNotMatch } from './region-checks.ts';
 import type { Failed, OkOrFailed } from './region-service.ts';
@@ -44,15 +43,13 @@ const OVERSIZE = { kind: 'oversize' } as const;
 /** If the outcome has changes, they are written before the command responds. */
 type CommandOutcome = { readonly changes: Changes } | Failed | PessimisticLockResult | typeof OVERSIZE;
 
-export interface LeaderWritesDependencies {
-  readonly kv: RegionKv;
-  readonly locks: LockTable;
-  readonly latches: Latches;
-  readonly waits: LockWaits;
+/** The context of the parts that use the write path. */
+export interface WriteContext extends LeaderContext {
+  readonly writes: LeaderWrites;
+}
+
+export interface LeaderWritesDependencies extends LeaderContext {
   readonly deferred: DeferredCommits | undefined;
-  readonly timers: Timers;
-  /** The applied state, while the lock table matches it. Throws RegionError otherwise. */
-  readonly read: () => KvReader;
   /** Called if the store fails with a proposal in flight. */
   readonly storeFailed: (error: RegionError) => void;
   /** Called if the outcome of a proposal is unknown, so that it may still be applied. */

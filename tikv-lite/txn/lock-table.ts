@@ -231,10 +231,8 @@ export class LockTable implements LockView {
   }
 
   clear(): void {
-    this.#writtenLocksByKey.clear();
-    this.#onePhase.clear();
-    this.stored.clear();
-    this.#pessimistic.clear();
+    this.clearPessimistic();
+    this.clearRecorded();
   }
 }
 

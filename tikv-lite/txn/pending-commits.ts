@@ -5,16 +5,11 @@
 
 import { type Key, NO_TS, type Ts } from '../../base/index.ts';
 import type { Lock } from '../mvcc/lock.ts';
-import type { ConcurrencyManager } from './concurrency-manager.ts';
-import type { Latches } from './latches.ts';
-import type { LockTable } from './lock-table.ts';
+import type { LeaderContext } from './leader-context.ts';
 import type { RegionLifecycle } from './region-lifecycle.ts';
 
-export interface PendingCommitsDependencies {
-  readonly concurrency: ConcurrencyManager;
+export interface PendingCommitsDependencies extends LeaderContext {
   readonly lifecycle: RegionLifecycle;
-  readonly locks: LockTable;
-  readonly latches: Latches;
   readonly unguarded: ReadonlyMap<Ts, Ts>;
 }
 

@@ -4,36 +4,16 @@
  * leader may have lost it. Locks therefore only make other transactions wait; the safety comes from these checks.
  */
 
-import {
-  isPromise,
-  type Key,
-  type KeyRange,
-  type Timers,
-  type Ts,
-  type ValueOrPromise,
-  yieldNow,
-} from '../../base/index.ts';
-import type { KvReader } from '../kv/kv-engine.ts';
+import { isPromise, type Key, type KeyRange, type Ts, type ValueOrPromise, yieldNow } from '../../base/index.ts';
 import { searchChanges } from '../mvcc/range-changes.ts';
 import type { RangeLock, RangeRead } from '../mvcc/range-lock.ts';
-import type { RegionKv } from '../raftstore/region-kv.ts';
-import type { LockTable } from './lock-table.ts';
+import type { WriteContext } from './leader-writes.ts';
 import { checkRange, epochNotMatch } from './region-checks.ts';
-import type { TableWriteTimes } from './table-write-times.ts';
-
-export interface RangeChecksDependencies {
-  readonly kv: RegionKv;
-  readonly locks: LockTable;
-  readonly newest: TableWriteTimes;
-  readonly timers: Timers;
-  /** The applied state, while the lock table matches it. Throws RegionError otherwise. */
-  readonly read: () => KvReader;
-}
 
 export class RangeChecks {
-  readonly #dependencies: RangeChecksDependencies;
+  readonly #dependencies: WriteContext;
 
-  constructor(parts: RangeChecksDependencies) {
+  constructor(parts: WriteContext) {
     this.#dependencies = parts;
   }
 
@@ -42,10 +22,10 @@ export class RangeChecks {
    * being searched, because reading it again is no more work.
    */
   mayHaveChanged(locks: readonly RangeLock[], readTs: Ts, ownTs: Ts, from = 0): ValueOrPromise<boolean> {
-    const { newest, read } = this.#dependencies;
+    const { writes, read } = this.#dependencies;
     for (let i = from; i < locks.length; i++) {
       const { range } = locks[i]!;
-      if (newest.isUnchangedSince(range, readTs)) continue;
+      if (writes.newest.isUnchangedSince(range, readTs)) continue;
       const found = searchChanges(read(), { range, sinceTs: readTs }, ownTs);
       if (isPromise(found))
         return found.then((late) => late !== 'unchanged' || this.mayHaveChanged(locks, readTs, ownTs, i + 1));
@@ -77,8 +57,8 @@ export class RangeChecks {
   }
 
   async #hasChanged(whole: KeyRange, sinceTs: Ts, ownTs: Ts, isBrief: boolean): Promise<boolean> {
-    const { newest, read, timers } = this.#dependencies;
-    if (newest.isUnchangedSince(whole, sinceTs)) return false;
+    const { writes, read, timers } = this.#dependencies;
+    if (writes.newest.isUnchangedSince(whole, sinceTs)) return false;
     for (let range = whole; ; await yieldNow(timers)) {
       const found = await searchChanges(read(), { range, sinceTs }, ownTs);
       if (typeof found === 'string' || isBrief) return found !== 'unchanged';

@@ -13,14 +13,11 @@ import {
   nextKey,
   reportIfBug,
   type TimerHandle,
-  type Timers,
   type Ts,
 } from '../../base/index.ts';
 import type { WriteOperation } from '../kv/kv-engine.ts';
 import { familyRange, RANGE_LOCK_FAMILY } from '../mvcc/keys.ts';
-import type { RegionKv } from '../raftstore/region-kv.ts';
-import type { ConcurrencyManager } from './concurrency-manager.ts';
-import type { LockWaits } from './lock-waits.ts';
+import type { LeaderContext } from './leader-context.ts';
 import {
   decodeLockIdleCounter,
   decodeRangeLocks,
@@ -28,7 +25,7 @@ import {
   encodeRangeLocks,
   type RangeLockRecord,
 } from './range-lock-records.ts';
-import { RangeLockHolder, type RangeLockTable } from './range-lock-table.ts';
+import { RangeLockHolder } from './range-lock-table.ts';
 
 const EXPIRY_CHECK_INTERVAL_MS = 500;
 /** Locks expire after 20 seconds without a heartbeat. Checks are counted, so that a stalled store expires nothing. */
@@ -37,20 +34,12 @@ const MAX_IDLE_CHECKS = 40;
 const ENTRIES_PER_RECORD = 256;
 const LOAD_PAGE_SIZE = 64;
 
-export interface RangeLockLifetimeDependencies {
-  readonly kv: RegionKv;
-  readonly table: RangeLockTable;
-  readonly waits: LockWaits;
-  readonly concurrency: ConcurrencyManager;
-  readonly timers: Timers;
-}
-
 export class RangeLockLifetime {
-  readonly #dependencies: RangeLockLifetimeDependencies;
+  readonly #dependencies: LeaderContext;
   #nextCheck: TimerHandle | undefined;
   #isClosed = false;
 
-  constructor(parts: RangeLockLifetimeDependencies) {
+  constructor(parts: LeaderContext) {
     this.#dependencies = parts;
   }
 
@@ -62,8 +51,8 @@ export class RangeLockLifetime {
 
   /** Releases the locks of a holder. Returns a promise if their records have to be deleted. */
   release(holder: RangeLockHolder): Promise<void> | undefined {
-    const { table, waits } = this.#dependencies;
-    table.release(holder);
+    const { rangeTable, waits } = this.#dependencies;
+    rangeTable.release(holder);
     waits.wakeWaitersOf(holder.startTs);
     return this.#deleteRecords(holder);
   }
@@ -75,7 +64,7 @@ export class RangeLockLifetime {
 
   /** Writes all locks of remote clients to the Raft log, in place of the records of earlier handovers. */
   async persistAll(): Promise<void> {
-    await Promise.all(this.#dependencies.table.holders().map((holder) => this.#rewriteRecords(holder)));
+    await Promise.all(this.#dependencies.rangeTable.holders().map((holder) => this.#rewriteRecords(holder)));
   }
 
   async #rewriteRecords(holder: RangeLockHolder): Promise<void> {
@@ -105,9 +94,9 @@ export class RangeLockLifetime {
 
   /** Takes over the locks that earlier leaders have written. */
   async load(): Promise<void> {
-    const { kv, table } = this.#dependencies;
+    const { kv, rangeTable } = this.#dependencies;
     // A merged region has a silence record from each part, and the shortest silence is the true one.
-    const silences = new Map(table.holders().map((holder) => [holder, holder.quietChecks]));
+    const silences = new Map(rangeTable.holders().map((holder) => [holder, holder.quietChecks]));
     for (let range = familyRange(RANGE_LOCK_FAMILY, kv.regionRange); ; ) {
       const page = await kv.read().scan(range, LOAD_PAGE_SIZE, false);
       for (const pair of page) {
@@ -124,22 +113,22 @@ export class RangeLockLifetime {
   }
 
   #loadRecord(pair: KvPair): RangeLockHolder {
-    const { kv, table, concurrency } = this.#dependencies;
+    const { kv, rangeTable, concurrency } = this.#dependencies;
     const { startTs, locks, intents } = decodeRangeLocks(pair);
-    const holder = table.enter(startTs);
+    const holder = rangeTable.enter(startTs);
     if (holder.records.includes(pair.key)) return holder;
     holder.records.push(pair.key);
     const stored = new RangeLockHolder(startTs);
     stored.locks = [...locks];
     for (const key of intents) stored.intents.add(key);
-    if (!concurrency.endedRangeHolders.has(startTs)) table.adopt(stored, kv.regionRange);
+    if (!concurrency.endedRangeHolders.has(startTs)) rangeTable.adopt(stored, kv.regionRange);
     return holder;
   }
 
   /** Takes over the locks in this region's range from a region of the same store, after a split or a merge. */
   inherit(holders: readonly RangeLockHolder[], range: KeyRange): void {
     for (const from of holders) {
-      const holder = this.#dependencies.table.adopt(from, range);
+      const holder = this.#dependencies.rangeTable.adopt(from, range);
       if (holder === undefined) continue;
       holder.records.push(...from.records);
       if (holder.quietChecks !== undefined) this.#scheduleExpiryCheck();
@@ -148,10 +137,10 @@ export class RangeLockLifetime {
 
   /** Keeps only the locks in the region's new, smaller range. Returns copies of the holders as they were. */
   shrink(): readonly RangeLockHolder[] {
-    const { table, kv } = this.#dependencies;
-    const copies = table.holders().map((holder) => {
+    const { rangeTable, kv } = this.#dependencies;
+    const copies = rangeTable.holders().map((holder) => {
       const copy = Object.assign(new RangeLockHolder(holder.startTs), holder, { locks: [...holder.locks] });
-      table.release(holder);
+      rangeTable.release(holder);
       return copy;
     });
     this.inherit(copies, kv.regionRange);
@@ -191,7 +180,7 @@ export class RangeLockLifetime {
 
   #checkLockExpiry(): void {
     this.#nextCheck = undefined;
-    for (const holder of this.#dependencies.table.holders()) {
+    for (const holder of this.#dependencies.rangeTable.holders()) {
       if (holder.quietChecks === undefined) continue;
       if (++holder.quietChecks > MAX_IDLE_CHECKS || this.#hasTransactionEnded(holder.startTs)) this.drop(holder);
       else this.#scheduleExpiryCheck();
@@ -200,8 +189,8 @@ export class RangeLockLifetime {
 
   /** A holder without locks is left when the records of a finished transaction were loaded. */
   #hasTransactionEnded(startTs: Ts): boolean {
-    const { table, concurrency } = this.#dependencies;
-    const holder = table.holder(startTs);
+    const { rangeTable, concurrency } = this.#dependencies;
+    const holder = rangeTable.holder(startTs);
     return (holder?.locks.length === 0 && holder.intents.length === 0) || concurrency.isAbandoned(startTs);
   }
 }

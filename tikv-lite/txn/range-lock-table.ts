@@ -106,14 +106,8 @@ export class RangeLockTable {
   blockers(key: Key, wanted: RangeLockMode | 'write', ownTs: Ts): Ts[] {
     const blocks = ({ holder, mode }: Grant): boolean =>
       isOtherTransaction(holder, ownTs) && (wanted === 'write' || areInConflict(mode, wanted));
-    return [
-      ...new Set(
-        this.#grants
-          .at(key)
-          ?.filter(blocks)
-          .map(({ holder }) => holder.startTs),
-      ),
-    ];
+    const grants = this.#grants.at(key)?.filter(blocks) ?? [];
+    return [...new Set(grants.map(({ holder }) => holder.startTs))];
   }
 
   /** Returns the first of the keys that lies in a range lock of a transaction other than `ownTs`. */

@@ -56,3 +56,7 @@ export function tooManyWaitersError(kv: RegionKv): RegionError {
 function notInRegion(kv: RegionKv): RegionError {
   return newRegionError('key-not-in-region', kv, 'the region does not hold the key', { currentRegions: [kv.region] });
 }
+
+export function ignoreRegionError(error: unknown): undefined {
+  if (!(error instanceof RegionError)) throw error;
+}

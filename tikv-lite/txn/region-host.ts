@@ -133,12 +133,13 @@ export class RegionHost implements RegionObserver {
 
   /** By start key. */
   get regions(): readonly TransactionRegion[] {
-    return this.#sorted ?? this.#sortRegions();
+    this.#sorted ??= [...this.#regions.values()].sort((a, b) => (a.range.start < b.range.start ? -1 : 1));
+    return this.#sorted;
   }
 
   /** The last region that begins at or before `key`; the caller checks whether it holds the key. */
   floor(key: Key): TransactionRegion | undefined {
-    const regions = this.#sorted ?? this.#sortRegions();
+    const { regions } = this;
     if (regions.length <= 1) return regions[0];
     return regions[partitionPoint(1, regions.length, (at) => regions[at]!.range.start <= key) - 1];
   }
@@ -225,27 +226,18 @@ export class RegionHost implements RegionObserver {
   }
 
   #open(kv: RegionKv): TransactionRegion {
-    const { timers, oracle, lockTable, shortcuts } = this.#options;
     const settled = (): void => this.#onRegionStarted(kv.regionId);
-    const { concurrency } = this;
     const region = new TransactionRegion({
-      watches: this.#watches,
+      ...this.#options,
       kv,
-      concurrency,
-      timers,
-      oracle,
-      locks: lockTable?.(),
+      concurrency: this.concurrency,
+      watches: this.#watches,
+      locks: this.#options.lockTable?.(),
       settled,
-      shortcuts,
     });
     this.#regions.set(kv.regionId, region);
     this.#sorted = undefined;
     return region;
-  }
-
-  #sortRegions(): readonly TransactionRegion[] {
-    this.#sorted = [...this.#regions.values()].sort((a, b) => (a.range.start < b.range.start ? -1 : 1));
-    return this.#sorted;
   }
 
   #closeRegion(regionId: RegionId, kind: 'not-leader' | 'region-not-found' | 'epoch-not-match', message: string): void {
@@ -253,6 +245,6 @@ export class RegionHost implements RegionObserver {
     if (region === undefined) return;
     this.#regions.delete(regionId);
     this.#sorted = undefined;
-    region.lifecycle.end(new RegionError(kind, regionId, message));
+    region.lifecycle.close(new RegionError(kind, regionId, message));
   }
 }

@@ -4,21 +4,17 @@
  * leadership ends.
  */
 
-import { isPromise, type Key, MAX_TS, type Timers, type Ts } from '../../base/index.ts';
-import type { TimestampOracle } from '../../pd/index.ts';
+import { isPromise, type Key, MAX_TS, type Ts } from '../../base/index.ts';
 import { rangeContains } from '../kv/key-tree.ts';
 import type { KvReader } from '../kv/kv-engine.ts';
 import { familyRange, LOCK_FAMILY, plainUserKey } from '../mvcc/keys.ts';
 import { decodeLock, type Lock } from '../mvcc/lock.ts';
-import { RegionError, type RegionKv } from '../raftstore/region-kv.ts';
+import { RegionError } from '../raftstore/region-kv.ts';
 import type { CommitReservations } from './commit-reservations.ts';
-import type { ConcurrencyManager } from './concurrency-manager.ts';
 import type { LeaderLocks } from './leader-locks.ts';
 import type { LeaderRangeLocks } from './leader-range-locks.ts';
-import type { LeaderWrites } from './leader-writes.ts';
-import type { LockTable } from './lock-table.ts';
-import type { LockWaits } from './lock-waits.ts';
-import type { RangeLockHolder, RangeLockTable } from './range-lock-table.ts';
+import type { WriteContext } from './leader-writes.ts';
+import type { RangeLockHolder } from './range-lock-table.ts';
 import { epochNotMatch, notServing } from './region-checks.ts';
 
 const LOCK_LOAD_PAGE_SIZE = 1024;
@@ -29,19 +25,10 @@ export interface InheritedLocks {
   readonly ranges: readonly RangeLockHolder[];
 }
 
-export interface RegionLifecycleDependencies {
-  readonly kv: RegionKv;
-  readonly concurrency: ConcurrencyManager;
-  readonly timers: Timers;
-  readonly oracle: TimestampOracle;
-  readonly locks: LockTable;
-  readonly rangeTable: RangeLockTable;
+export interface RegionLifecycleDependencies extends WriteContext {
   readonly ranges: LeaderRangeLocks;
-  readonly waits: LockWaits;
-  readonly writes: LeaderWrites;
   readonly pessimistic: LeaderLocks;
   readonly reservations: CommitReservations;
-  readonly hasShortcuts: boolean;
   readonly settled: (() => void) | undefined;
 }
 
@@ -58,7 +45,7 @@ export class RegionLifecycle {
   /** The sequence number of the latest lock table load. Earlier loads are ignored when they finish. */
   #lockLoadSequence = 0;
   /** Callbacks that wait for the region to start serving. */
-  #servingWaiters: (() => void)[] = [];
+  readonly #servingWaiters: (() => void)[] = [];
   /**
    * Set if the store failed with a proposal in flight. After a restart the log may contain a commit that no lock here
    * represents, with a commit_ts below current reads, so all further requests are rejected.
@@ -118,19 +105,13 @@ export class RegionLifecycle {
     }
   }
 
-  /** Ends all lock waits as timeouts. Commands in progress finish. */
-  close(): void {
+  /**
+   * Ends all lock waits as timeouts, and lets commands in progress finish. With `reason`, this store no longer leads the
+   * region, and all requests fail with it.
+   */
+  close(reason?: RegionError): void {
     this.#isClosed = true;
-    this.#dependencies.waits.close();
-    this.#dependencies.ranges.lifetime.close();
-    this.#dependencies.reservations.close();
-    this.#announceServing();
-  }
-
-  /** Called when this store no longer leads the region. All requests fail with `reason`. */
-  end(reason: RegionError): void {
-    this.#isClosed = true;
-    this.#stopReason = reason;
+    this.#stopReason ??= reason;
     this.#dependencies.waits.close(reason);
     this.#dependencies.ranges.lifetime.close();
     this.#dependencies.reservations.close();
@@ -251,9 +232,7 @@ export class RegionLifecycle {
   }
 
   #announceServing(): void {
-    const waiters = this.#servingWaiters;
-    this.#servingWaiters = [];
-    for (const waiter of waiters) waiter();
+    for (const waiter of this.#servingWaiters.splice(0)) waiter();
     if (!this.isStarting) this.#dependencies.settled?.();
   }
 }

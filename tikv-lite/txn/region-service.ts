@@ -52,6 +52,15 @@ export type PessimisticLockReply =
     }
   | Failed;
 
+export interface TransactionKeys {
+  readonly keys: readonly Key[];
+  readonly startTs: Ts;
+}
+
+export interface PessimisticRollbackRequest extends TransactionKeys {
+  readonly forUpdateTs: Ts;
+}
+
 /** Asks for range locks or for write intents. A request for neither is a heartbeat for those that are held. */
 export interface RangeLockRequest {
   readonly startTs: Ts;
@@ -194,22 +203,18 @@ export interface RegionService {
    */
   ingest(request: IngestRequest): ValueOrPromise<readonly Key[]>;
   commit(request: CommitRequest): ValueOrPromise<OkOrFailed>;
-  batchRollback(request: { readonly keys: readonly Key[]; readonly startTs: Ts }): ValueOrPromise<OkOrFailed>;
+  batchRollback(request: TransactionKeys): ValueOrPromise<OkOrFailed>;
   cleanup(request: { readonly key: Key; readonly startTs: Ts; readonly currentTs: Ts }): ValueOrPromise<OkOrFailed>;
   checkTxnStatus(
     request: CheckTxnStatusRequest,
   ): ValueOrPromise<{ readonly kind: 'ok'; readonly status: TxnStatus } | Failed>;
-  checkSecondaryLocks(request: { readonly keys: readonly Key[]; readonly startTs: Ts }): ValueOrPromise<SecondaryLocks>;
+  checkSecondaryLocks(request: TransactionKeys): ValueOrPromise<SecondaryLocks>;
   resolveLock(request: ResolveLockRequest): ValueOrPromise<OkOrFailed>;
   /** Waits up to `waitMs` (capped by the server's own limit) for another holder; then 'key-is-locked'. */
   pessimisticLock(request: PessimisticLockRequest, waitMs: number): ValueOrPromise<PessimisticLockReply>;
   /** All keys or none, without waiting; the error is that of the first key that cannot be locked. */
   pessimisticLockAll(request: PessimisticLockAllRequest): ValueOrPromise<OkOrFailed>;
-  pessimisticRollback(request: {
-    readonly keys: readonly Key[];
-    readonly startTs: Ts;
-    readonly forUpdateTs: Ts;
-  }): ValueOrPromise<void>;
+  pessimisticRollback(request: PessimisticRollbackRequest): ValueOrPromise<void>;
   /** Waits like `pessimisticLock`, and then fails with 'key-is-locked' or 'range-locked'. */
   lockRanges(request: RangeLockRequest, waitMs: number): ValueOrPromise<RangeLockReply>;
   checkRanges(request: CheckRangesRequest): Promise<OkOrFailed>;

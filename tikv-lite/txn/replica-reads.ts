@@ -8,12 +8,11 @@
 
 import type { Key, KeyRange, Ts, ValueOrPromise } from '../../base/index.ts';
 import type { KvReader } from '../kv/kv-engine.ts';
-import { familyRange, LOCK_FAMILY, lockKey, plainUserKey } from '../mvcc/keys.ts';
-import { decodeLock, type LockInfo, lockInfo } from '../mvcc/lock.ts';
+import { lockKey } from '../mvcc/keys.ts';
+import { decodeLock, type Lock, lockInfo } from '../mvcc/lock.ts';
 import { blocksRead, LockedRead, type ReadTs, readPage, readValue, type ScanPage } from '../mvcc/read.ts';
 import { readBeforeLock } from './scan-before-lock.ts';
-
-const LOCK_SCAN_PAGE_SIZE = 256;
+import { findLockRecord } from './stored-locks.ts';
 
 export function replicaGet(
   reader: KvReader,
@@ -38,30 +37,9 @@ export async function replicaScan(
   reverse: boolean,
   bypass: ReadonlySet<Ts> | undefined,
 ): Promise<ScanPage | LockedRead> {
-  const blocking = await firstBlockingLock(reader, range, at.ts, reverse, bypass);
+  const blocks = (key: Key, lock: Lock): boolean => blocksRead(lock, key, at.ts, bypass);
+  const blocking = await findLockRecord(() => reader, range, reverse, blocks);
   if (blocking === undefined) return readPage(reader, range, at, limit, reverse);
   const page = await readBeforeLock(blocking.key, reader, range, at, limit, reverse);
-  return page ?? new LockedRead(blocking);
-}
-
-async function firstBlockingLock(
-  reader: KvReader,
-  range: KeyRange,
-  ts: Ts,
-  reverse: boolean,
-  bypass: ReadonlySet<Ts> | undefined,
-): Promise<LockInfo | undefined> {
-  let { start, end } = familyRange(LOCK_FAMILY, range);
-  for (;;) {
-    const page = await reader.scan({ start, end }, LOCK_SCAN_PAGE_SIZE, reverse);
-    for (const { key: engineKey, value } of page) {
-      const key = plainUserKey(engineKey);
-      const lock = decodeLock(value);
-      if (blocksRead(lock, key, ts, bypass)) return lockInfo(key, lock);
-    }
-    const last = page[LOCK_SCAN_PAGE_SIZE - 1];
-    if (last === undefined) return undefined;
-    if (reverse) end = last.key;
-    else start = `${last.key}\0` as Key;
-  }
+  return page ?? new LockedRead(lockInfo(blocking.key, blocking.lock));
 }

@@ -15,6 +15,7 @@
  */
 
 import {
+  appendTo,
   type Logger,
   NO_TS,
   PeriodicTask,
@@ -107,24 +108,15 @@ export class ResolvedTsWorker {
   /** Confirms the leadership of hibernated regions between two rounds, for a caller that is waiting. */
   async prove(regionIds: readonly RegionId[]): Promise<void> {
     const freshTs = await this.#options.oracle.getTs();
-    const candidates: ResolvedTsCandidate[] = [];
-    for (const regionId of regionIds) {
-      const candidate = this.#periodicTask.isClosed
-        ? undefined
-        : this.#candidateForRegion(regionId, freshTs, undefined);
-      if (candidate !== undefined) candidates.push(candidate);
-    }
-    this.#sendLeaderChecks(candidates);
+    if (this.#periodicTask.isClosed) return;
+    this.#sendLeaderChecks(regionIds.flatMap((id) => this.#candidateForRegion(id, freshTs, undefined) ?? []));
   }
 
   #sendLeaderChecks(candidates: readonly ResolvedTsCandidate[]): void {
     const byStore = new Map<StoreId, ResolvedTsCandidate[]>();
     for (const candidate of candidates) {
       for (const { storeId } of candidate.replica.region.peers) {
-        if (storeId === this.#options.storeId) continue;
-        const group = byStore.get(storeId);
-        if (group === undefined) byStore.set(storeId, [candidate]);
-        else group.push(candidate);
+        if (storeId !== this.#options.storeId) appendTo(byStore, storeId, candidate);
       }
     }
     for (const [storeId, group] of byStore) this.#checkLeader(storeId, group);
@@ -133,12 +125,8 @@ export class ResolvedTsWorker {
   #collectCandidates(freshTs: Ts): readonly ResolvedTsCandidate[] {
     const proved = this.#confirmed;
     this.#confirmed = new Map();
-    const candidates: ResolvedTsCandidate[] = [];
-    for (const { regionId } of this.#options.host.regions) {
-      const candidate = this.#candidateForRegion(regionId, freshTs, proved.get(regionId));
-      if (candidate !== undefined) candidates.push(candidate);
-    }
-    return candidates;
+    const { regions } = this.#options.host;
+    return regions.flatMap(({ regionId }) => this.#candidateForRegion(regionId, freshTs, proved.get(regionId)) ?? []);
   }
 
   /**

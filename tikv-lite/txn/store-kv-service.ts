@@ -45,14 +45,6 @@ export class StoreKvService implements KvService, OwnStore {
   readonly #writeQuota: WriteQuota;
   readonly #safeTimestamps: SafeTimestamps;
   readonly #gcSafePoint: () => Ts;
-  /** Serves the calls that the store makes to itself. */
-  readonly #unmeteredService: Pick<KvService, 'handle'> = {
-    handle: async <M extends RegionMethod>(
-      context: RequestContext,
-      method: M,
-      args: RegionArguments<M>,
-    ): Promise<RegionReply<M>> => await this.call(context, method, args),
-  };
 
   constructor(
     store: ServedStore,
@@ -90,7 +82,7 @@ export class StoreKvService implements KvService, OwnStore {
   ): ValueOrPromise<RegionReply<M>> {
     const region = this.serving(context);
     if (region === undefined) return this.#callOnSlowPath(context, method, args);
-    return this.#run(this.#replica(context), region, method, args);
+    return this.#run(this.check(context), region, method, args);
   }
 
   serving({ regionId, peer, epoch, staleRead }: RequestContext): RegionService | undefined {
@@ -107,9 +99,11 @@ export class StoreKvService implements KvService, OwnStore {
     args: RegionArguments<M>,
   ): Promise<RegionReply<M>> {
     if (this.#isBeingElected(context.regionId)) await this.#host.untilStarted(context.regionId);
-    const kv = this.#replica(context);
-    if (context.staleRead === true || (context.replicaRead === true && !kv.isLeader))
-      return limitScanReply(method, args, (await this.#readReplica(kv, context, method, args)) as RegionReply<M>);
+    const kv = this.check(context);
+    if (context.staleRead === true || (context.replicaRead === true && !kv.isLeader)) {
+      const reply = await this.#readReplica(kv, context, method, args);
+      return (method === 'scan' ? truncateScanPage(reply as ScanPage | LockedRead, args) : reply) as RegionReply<M>;
+    }
     await this.#regainLease(kv, context);
     const started = this.#host.untilStarted(kv.regionId);
     if (started !== undefined) {
@@ -145,9 +139,7 @@ export class StoreKvService implements KvService, OwnStore {
         return chain(region.scan(...(args as RegionArguments<'scan'>)), (page) => truncateScanPage(page, args));
       case 'scanRanges': {
         const [request] = args as RegionArguments<'scanRanges'>;
-        return chain(region.scanRanges(request), (reply) =>
-          withLookedUpRows(this.#unmeteredService, this.#store, request, reply),
-        );
+        return chain(region.scanRanges(request), (reply) => withLookedUpRows(this, this.#store, request, reply));
       }
       case 'checkTxnStatus': {
         const [request] = args as RegionArguments<'checkTxnStatus'>;
@@ -175,13 +167,8 @@ export class StoreKvService implements KvService, OwnStore {
     return this.#writeQuota.run(kv.regionId, sizeOfMutations({ mutations: pairs }), () => region.ingest(request));
   }
 
-  /** Returns the replica that the context names. Throws RegionError if it is not here or the context is stale. */
-  check(context: RequestContext): RegionKv {
-    return this.#replica(context);
-  }
-
   async lead(context: RequestContext): Promise<RegionKv> {
-    const kv = this.#replica(context);
+    const kv = this.check(context);
     await this.#regainLease(kv, context);
     return kv;
   }
@@ -204,7 +191,8 @@ export class StoreKvService implements KvService, OwnStore {
     this.check(context);
   }
 
-  #replica(context: RequestContext): RegionReplica {
+  /** Returns the replica that the context names. Throws RegionError if it is not here or the context is stale. */
+  check(context: RequestContext): RegionReplica {
     const { regionId, peer, term } = context;
     if (peer.storeId !== this.#store.storeId)
       throw new RegionError('store-not-match', regionId, `this is store ${this.#store.storeId}, not ${peer.storeId}`);
@@ -275,14 +263,6 @@ export class StoreKvService implements KvService, OwnStore {
 function errorForClient(kv: RegionKv, error: unknown): unknown {
   const hasFailed = error instanceof RegionError && error.kind === 'store-failed';
   return hasFailed && kv.region.peers.length > 1 ? newRegionError('stale-command', kv, error.message) : error;
-}
-
-function limitScanReply<M extends RegionMethod>(
-  method: M,
-  args: RegionArguments<M>,
-  reply: RegionReply<M>,
-): RegionReply<M> {
-  return method === 'scan' ? (truncateScanPage(reply as ScanPage | LockedRead, args) as RegionReply<M>) : reply;
 }
 
 /** Truncates a page that is too large for one message, keeping at least one pair. */

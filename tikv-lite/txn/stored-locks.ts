@@ -23,7 +23,7 @@ import { endOf, rangeContains } from '../kv/key-tree.ts';
 import type { KvReader } from '../kv/kv-engine.ts';
 import { familyRange, LOCK_FAMILY, lockKey, plainUserKey } from '../mvcc/keys.ts';
 import { decodeLock, isOfLargeTransaction, LARGE_TRANSACTION_LOCKS, type Lock } from '../mvcc/lock.ts';
-import { blocksRead } from '../mvcc/read.ts';
+import { blocksRead, remainingRange } from '../mvcc/read.ts';
 import type { LockedKey } from './lock-table.ts';
 
 /** The page size for scans of the `l` column family. */
@@ -221,29 +221,26 @@ export class StoredLocks {
 }
 
 /** Returns the first lock record in scan order for which `matches` is true. */
-function findLockRecord(
+export function findLockRecord(
   read: () => KvReader,
   range: KeyRange,
   reverse: boolean,
   matches: (key: Key, lock: Lock) => boolean,
 ): ValueOrPromise<LockedKey | undefined> {
-  for (let rest = familyRange(LOCK_FAMILY, range); ; ) {
-    const page = read().scan(rest, SCAN_PAGE_SIZE, reverse);
+  for (let rest: KeyRange | undefined = range; rest !== undefined; ) {
+    const from: KeyRange = rest;
+    const page = read().scan(familyRange(LOCK_FAMILY, from), SCAN_PAGE_SIZE, reverse);
     if (isPromise(page)) {
-      const from = rest;
-      return page.then((late) => findLockInPage(late, matches) ?? continued(from, late));
+      return page.then((late) => {
+        const next = remainingRange(late, from, SCAN_PAGE_SIZE, reverse);
+        return findLockInPage(late, matches) ?? (next && findLockRecord(read, next, reverse, matches));
+      });
     }
     const found = findLockInPage(page, matches);
-    if (found !== undefined || page.length < SCAN_PAGE_SIZE) return found;
-    rest = remainingRange(rest, page, reverse);
+    if (found !== undefined) return found;
+    rest = remainingRange(page, from, SCAN_PAGE_SIZE, reverse);
   }
-
-  function continued(from: KeyRange, page: readonly KvPair[]): ValueOrPromise<LockedKey | undefined> {
-    if (page.length < SCAN_PAGE_SIZE) return undefined;
-    const { start, end } = remainingRange(from, page, reverse);
-    const next = { start: plainUserKey(start), end: end && plainUserKey(end) };
-    return findLockRecord(read, next, reverse, matches);
-  }
+  return undefined;
 }
 
 function findLockInPage(page: readonly KvPair[], matches: (key: Key, lock: Lock) => boolean): LockedKey | undefined {
@@ -253,9 +250,4 @@ function findLockInPage(page: readonly KvPair[], matches: (key: Key, lock: Lock)
     if (matches(userKey, lock)) return { key: userKey, lock };
   }
   return undefined;
-}
-
-function remainingRange({ start, end }: KeyRange, page: readonly KvPair[], reverse: boolean): KeyRange {
-  const { key } = page[page.length - 1]!;
-  return reverse ? { start, end: key } : { start: `${key}\0` as Key, end };
 }

@@ -22,6 +22,7 @@ import {
   type ValueOrPromise,
 } from '../../base/index.ts';
 import type { TimestampOracle } from '../../pd/index.ts';
+import { runCoprocessor } from '../coprocessor/endpoint.ts';
 import type { CoprocessorRequest } from '../coprocessor/request.ts';
 import type { KvReader } from '../kv/kv-engine.ts';
 import { checkSecondaryLocks } from '../mvcc/commands/check-secondary-locks.ts';
@@ -48,7 +49,7 @@ import type { ConcurrencyManager } from './concurrency-manager.ts';
 import { collectGarbageSlice } from './garbage.ts';
 import { LargeCommits } from './large-commits.ts';
 import { Latches } from './latches.ts';
-import { LeaderLocks, type PessimisticRollbackRequest } from './leader-locks.ts';
+import { LeaderLocks } from './leader-locks.ts';
 import { LeaderPrewrites } from './leader-prewrites.ts';
 import { LeaderRangeLocks } from './leader-range-locks.ts';
 import { LeaderReads } from './leader-reads.ts';
@@ -68,6 +69,7 @@ import type {
   GcSlice,
   OkOrFailed,
   PessimisticLockReply,
+  PessimisticRollbackRequest,
   PrewriteReply,
   RangeLockReply,
   RangeLockRequest,
@@ -75,6 +77,7 @@ import type {
   RegionService,
   ReleaseRangesRequest,
   ReserveCommitRequest,
+  TransactionKeys,
 } from './region-service.ts';
 import { type ScanRangesRequest, scanAndLock } from './scan-ranges.ts';
 
@@ -127,21 +130,14 @@ export class TransactionRegion implements RegionService {
       outcomeLost: () => lifecycle.reload(),
       allSettled: () => lifecycle.loadIfNeeded(),
     });
-    const writing = { ...shared, ranges: rangeTable, writes };
+    const writing = { ...shared, writes };
     const pessimistic = new LeaderLocks(writing);
     const isHandingOver = (): boolean => pessimistic.isHandingOver;
-    const ranges = new LeaderRangeLocks({ ...shared, table: rangeTable, newest: writes.newest, isHandingOver });
+    const ranges = new LeaderRangeLocks({ ...writing, isHandingOver });
     const reservations = new CommitReservations(writing);
-    const lifecycle: RegionLifecycle = new RegionLifecycle({
-      ...shared,
-      ranges,
-      writes,
-      pessimistic,
-      reservations,
-      settled,
-    });
+    const lifecycle: RegionLifecycle = new RegionLifecycle({ ...writing, ranges, pessimistic, reservations, settled });
     const watches = parts.watches ?? new RangeWatches(() => this);
-    const prewrites = new LeaderPrewrites({ ...shared, lifecycle, ranges, watches, writes, reservations });
+    const prewrites = new LeaderPrewrites({ ...writing, lifecycle, ranges, watches, reservations });
     const large = new LargeCommits({
       ...writing,
       isSynced: () => {
@@ -151,10 +147,10 @@ export class TransactionRegion implements RegionService {
       committed: (request, commitTs) => prewrites.committedInOnePhase(request, commitTs),
     });
     this.lifecycle = lifecycle;
-    this.pending = new PendingCommits({ concurrency, lifecycle, locks, latches, unguarded: prewrites.unguarded });
+    this.pending = new PendingCommits({ ...shared, lifecycle, unguarded: prewrites.unguarded });
     this.rangeLocks = ranges;
     this.waits = waits;
-    this.shortcuts = hasShortcuts ? new LeaderFastPaths({ lifecycle, locks, reads, writes, large }) : undefined;
+    this.shortcuts = hasShortcuts ? new LeaderFastPaths({ ...writing, lifecycle, reads, large }) : undefined;
     this.#kv = kv;
     this.#concurrency = concurrency;
     this.#locks = locks;
@@ -216,7 +212,7 @@ export class TransactionRegion implements RegionService {
   }
 
   coprocessor(request: CoprocessorRequest): ReturnType<RegionService['coprocessor']> {
-    return this.#reads.coprocessor(request);
+    return runCoprocessor(this.#reads, request);
   }
 
   // Writes.
@@ -250,7 +246,7 @@ export class TransactionRegion implements RegionService {
     });
   }
 
-  batchRollback(request: { readonly keys: readonly Key[]; readonly startTs: Ts }): ValueOrPromise<OkOrFailed> {
+  batchRollback(request: TransactionKeys): ValueOrPromise<OkOrFailed> {
     return this.#writes.inChunks(request.keys, (reader, keys) => batchRollback(reader, { ...request, keys }));
   }
 
@@ -272,10 +268,7 @@ export class TransactionRegion implements RegionService {
     );
   }
 
-  checkSecondaryLocks(request: {
-    readonly keys: readonly Key[];
-    readonly startTs: Ts;
-  }): ReturnType<RegionService['checkSecondaryLocks']> {
+  checkSecondaryLocks(request: TransactionKeys): ReturnType<RegionService['checkSecondaryLocks']> {
     return this.#writes.command(
       request.keys,
       (reader) => checkSecondaryLocks(reader, this.#concurrency.maxTs, request),
@@ -303,20 +296,13 @@ export class TransactionRegion implements RegionService {
     checkRange(this.#kv, range);
     this.lifecycle.read();
     const found = this.#locks.scan(range, limit, maxTs, { startTs, areWritten });
-    return this.#locks.stored.size === 0 ? found : this.#addStoredLocks(found, range, limit, maxTs, startTs);
-  }
-
-  async #addStoredLocks(
-    found: readonly LockInfo[],
-    range: KeyRange,
-    limit: number,
-    maxTs: Ts,
-    startTs: Ts | undefined,
-  ): Promise<readonly LockInfo[]> {
+    if (this.#locks.stored.size === 0) return found;
     const wants = (began: Ts): boolean => began <= maxTs && (startTs ?? began) === began;
-    const stored = await this.#locks.stored.scan(() => this.lifecycle.read(), range, limit, wants);
-    const all = [...found, ...stored.map(({ key, lock }) => lockInfo(key, lock))];
-    return all.sort((a, b) => (a.key < b.key ? -1 : 1)).slice(0, limit);
+    const scanned = this.#locks.stored.scan(() => this.lifecycle.read(), range, limit, wants);
+    return scanned.then((stored) => {
+      const all = [...found, ...stored.map(({ key, lock }) => lockInfo(key, lock))];
+      return all.sort((a, b) => (a.key < b.key ? -1 : 1)).slice(0, limit);
+    });
   }
 
   // Pessimistic locks.
