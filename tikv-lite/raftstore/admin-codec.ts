@@ -17,7 +17,7 @@ import {
 } from '../../base/index.ts';
 import type { PeerChange, PeerChangeKind, PeerDescriptor, Region } from '../../pd/index.ts';
 import type { Entry, EntryType } from '../../raft/index.ts';
-import { readPeer, readRegion, writePeer, writeRegion } from './region-codec.ts';
+import { readList, readPeer, readRegion, writeList, writePeer, writeRegion } from './region-codec.ts';
 import type { RegionSplit } from './region-kv.ts';
 
 interface AdminHeader {
@@ -110,7 +110,7 @@ export function encodeAdminCommand(formatVersion: number, command: AdminCommand)
 function writeBody(writer: ByteWriter, command: AdminCommand): void {
   switch (command.kind) {
     case 'split':
-      writeSplits(writer, command.splits);
+      writeList(writer, command.splits, writeSplit);
       return;
     case 'change-peers':
       writer.uvarint(command.changes.length);
@@ -127,7 +127,7 @@ function writeBody(writer: ByteWriter, command: AdminCommand): void {
       writeRegion(writer, command.source);
       writer.uvarint(command.commit);
       writer.uvarint(command.commitTerm);
-      writeEntries(writer, command.entries);
+      writeList(writer, command.entries, writeEntry);
       return;
     case 'rollback-merge':
       writer.uvarint(command.commit);
@@ -137,32 +137,24 @@ function writeBody(writer: ByteWriter, command: AdminCommand): void {
       writePeer(writer, command.proposer);
       return;
     case 'mark-diverged':
-      writer.uvarint(command.peerIds.length);
-      for (const peerId of command.peerIds) writer.uvarint(peerId);
+      writeList(writer, command.peerIds, (one, peerId) => one.uvarint(peerId));
       return;
     default:
       assertNever(command);
   }
 }
 
-function writeSplits(writer: ByteWriter, splits: readonly RegionSplit[]): void {
-  writer.uvarint(splits.length);
-  for (const { splitKey, newRegionId, newPeerIds } of splits) {
-    writer.key(splitKey);
-    writer.uvarint(newRegionId);
-    writer.uvarint(newPeerIds.length);
-    for (const peerId of newPeerIds) writer.uvarint(peerId);
-  }
+function writeSplit(writer: ByteWriter, { splitKey, newRegionId, newPeerIds }: RegionSplit): void {
+  writer.key(splitKey);
+  writer.uvarint(newRegionId);
+  writeList(writer, newPeerIds, (one, peerId) => one.uvarint(peerId));
 }
 
-function writeEntries(writer: ByteWriter, entries: readonly Entry[]): void {
-  writer.uvarint(entries.length);
-  for (const { type, term, index, data } of entries) {
-    writer.u8(entryTypes.indexOf(type));
-    writer.uvarint(term);
-    writer.uvarint(index);
-    writer.sizedBytes(data);
-  }
+function writeEntry(writer: ByteWriter, { type, term, index, data }: Entry): void {
+  writer.u8(entryTypes.indexOf(type));
+  writer.uvarint(term);
+  writer.uvarint(index);
+  writer.sizedBytes(data);
 }
 
 /**
@@ -196,12 +188,6 @@ export function readAdminCommand(code: number, epochVersion: number, reader: Byt
     default:
       return assertNever(kind);
   }
-}
-
-function readList<T>(reader: ByteReader, readOne: (reader: ByteReader) => T): T[] {
-  const list: T[] = [];
-  for (let count = reader.uvarintNumber(); count > 0; count--) list.push(readOne(reader));
-  return list;
 }
 
 function readSplit(reader: ByteReader): RegionSplit {

@@ -4,15 +4,26 @@
  */
 
 import type { Region } from '../../pd/index.ts';
-import type { KvEngine } from '../kv/kv-engine.ts';
+import type { KvEngine, KvEngineState } from '../kv/kv-engine.ts';
 import type { ProposedCommand } from './command-codec.ts';
-import { freesSpace } from './disk-space.ts';
 import type { FlowControl, ProposalLoad, ProposalRejection } from './flow-control.ts';
 import { entrySizeRejection, expectedEntryLimit, type LargeEntrySupport } from './large-entries.ts';
 import { MAX_ENTRY_BYTES, TICK_MS } from './limits.ts';
 import type { RaftLog } from './log/raft-log.ts';
 import type { RegionErrorKind } from './region-kv.ts';
 import type { StoreHealth } from './store-health.ts';
+
+/** Matches the engine keys of the catalog, which are all that DROP changes. */
+const CATALOG_KEY_PATTERN = /^[a-z]m/;
+
+/**
+ * Returns whether a command may free space, and so is accepted on a full disk if it fits into the log. An engine that
+ * rejects writes buffers small ones until it recovers, but cannot destroy ranges.
+ */
+function freesSpace(command: ProposedCommand, engine: KvEngineState): boolean {
+  if (command.kind === 'destroy-range') return engine === 'open';
+  return command.kind === 'write' && command.operations.every(({ key }) => CATALOG_KEY_PATTERN.test(key));
+}
 
 export const DAMAGED_ENGINE_MESSAGE = 'an SSTable of the engine is damaged; the log says which';
 
@@ -22,14 +33,15 @@ export interface AdmissionDependencies {
   readonly loop: { readonly failure: string | undefined; readonly spaceProblem: string | undefined };
   readonly flow: FlowControl;
   readonly health: StoreHealth;
-  readonly largeEntries: LargeEntrySupport | undefined;
   readonly isClosed: () => boolean;
 }
 
 export class ProposalAdmission {
   readonly #dependencies: AdmissionDependencies;
+  readonly #largeEntries: LargeEntrySupport | undefined;
 
-  constructor(parts: AdmissionDependencies) {
+  constructor(parts: AdmissionDependencies, largeEntries: LargeEntrySupport | undefined) {
+    this.#largeEntries = largeEntries;
     this.#dependencies = parts;
   }
 
@@ -44,7 +56,7 @@ export class ProposalAdmission {
     if (failure !== undefined) return { kind: 'store-failed', message: failure };
     if (this.#dependencies.isClosed()) return { kind: 'store-failed', message: 'the store is closing' };
     if (this.#dependencies.engine.state === 'damaged') return { kind: 'store-failed', message: DAMAGED_ENGINE_MESSAGE };
-    const tooLarge = entrySizeRejection(entryBytes, this.#ordinaryEntryLimitBytes(), this.#dependencies.largeEntries);
+    const tooLarge = entrySizeRejection(entryBytes, this.#ordinaryEntryLimitBytes(), this.#largeEntries);
     if (tooLarge !== undefined) return tooLarge;
     const full = this.#dependencies.loop.spaceProblem ?? this.#dependencies.health.fullFollowersProblem(region);
     const isHelp =
@@ -66,7 +78,7 @@ export class ProposalAdmission {
 
   /** Returns the size of the largest entry that the store may accept. */
   maxEntryBytes(): number {
-    return expectedEntryLimit(this.#ordinaryEntryLimitBytes(), this.#dependencies.largeEntries);
+    return expectedEntryLimit(this.#ordinaryEntryLimitBytes(), this.#largeEntries);
   }
 
   /** Returns the size up to which every store accepts an entry. */

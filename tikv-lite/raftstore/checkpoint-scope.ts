@@ -10,10 +10,8 @@ import type { LogItem } from './log/log-items.ts';
 import type { RaftLog } from './log/raft-log.ts';
 import type { Tombstone } from './message-routing.ts';
 import type { Peer } from './peer/peer.ts';
-import type { HostedPeer, PeerDirectory } from './peer-directory.ts';
+import type { PeerDirectory } from './peer-directory.ts';
 import { INITIAL_INDEX } from './region.ts';
-
-type CheckpointedPeer = HostedPeer & Pick<Peer, 'peerId' | 'isInstalling' | 'checkpoint' | 'log' | 'raft'>;
 
 export interface CompletedCheckpoint {
   readonly replicas: readonly RegionCheckpoint[];
@@ -23,11 +21,10 @@ export interface CompletedCheckpoint {
 
 /** Returns the current state of every replica, and the tombstones of removed ones. */
 export function captureReplicas(
-  peers: PeerDirectory<CheckpointedPeer>,
+  peers: PeerDirectory,
   tombstones: ReadonlyMap<RegionId, Tombstone>,
 ): readonly RegionCheckpoint[] {
-  const replicas: RegionCheckpoint[] = [];
-  for (const peer of peers.inKeyOrder) replicas.push(peer.checkpoint);
+  const replicas = peers.inKeyOrder.map((peer) => peer.checkpoint);
   for (const [regionId, tombstone] of tombstones) {
     if (peers.get(regionId)?.isInitialised !== true) replicas.push(tombstoneCheckpoint(tombstone));
   }
@@ -63,7 +60,7 @@ function tombstoneCheckpoint({ region, peerId, applied, mergedInto, installedVer
  */
 export function completeCheckpoint(
   captured: readonly RegionCheckpoint[],
-  peers: PeerDirectory<CheckpointedPeer>,
+  peers: PeerDirectory,
   tombstones: ReadonlyMap<RegionId, Tombstone>,
   log: RaftLog,
 ): CompletedCheckpoint {
@@ -92,7 +89,7 @@ export function completeCheckpoint(
  */
 function replicasInitializedSince(
   captured: readonly RegionCheckpoint[],
-  peers: PeerDirectory<CheckpointedPeer>,
+  peers: PeerDirectory,
   log: RaftLog,
 ): RegionCheckpoint[] {
   const known = new Set<RegionId>();
@@ -110,7 +107,7 @@ function replicasInitializedSince(
 /** Returns the new state of a replica if a snapshot has changed it since the capture. */
 function afterSnapshot(
   { region: { regionId }, peerId, index }: RegionCheckpoint,
-  peer: CheckpointedPeer | undefined,
+  peer: Peer | undefined,
   tombstones: ReadonlyMap<RegionId, Tombstone>,
   log: RaftLog,
 ): RegionCheckpoint | undefined {
@@ -121,7 +118,7 @@ function afterSnapshot(
   return noted?.state === 'applying' && noted.index > index ? noted : undefined;
 }
 
-function logTruncationItems(peer: CheckpointedPeer, index: number, log: RaftLog): LogItem[] {
+function logTruncationItems(peer: Peer, index: number, log: RaftLog): LogItem[] {
   const { regionId } = peer;
   const regionLog = log.region(regionId);
   const term = regionLog.termAt(index);

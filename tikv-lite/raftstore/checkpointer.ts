@@ -4,30 +4,19 @@
  * and the resulting log truncations in one Raft log write, and deletes the log segments that are no longer needed.
  */
 
-import { type Logger, reportIfBug, type Timers } from '../../base/index.ts';
-import type { KvEngine } from '../kv/kv-engine.ts';
+import { reportIfBug } from '../../base/index.ts';
 import { checkpointItems, type RegionCheckpoint } from './checkpoint.ts';
 import { type CompletedCheckpoint, captureReplicas, completeCheckpoint, nameOfCheckpoint } from './checkpoint-scope.ts';
 import { IdleCheckpoint } from './idle-checkpoint.ts';
 import { MAX_LOG_SEGMENTS } from './limits.ts';
 import type { LogItem } from './log/log-items.ts';
-import type { RaftLog } from './log/raft-log.ts';
-import type { Peer } from './peer/peer.ts';
 import type { PeerDestruction } from './peer-destruction.ts';
-import type { PeerDirectory } from './peer-directory.ts';
-import type { RegionObserver } from './region-kv.ts';
+import type { StoreContext } from './store-context.ts';
 import type { StoreLoop } from './store-loop.ts';
 
-export interface CheckpointerDependencies {
-  readonly timers: Timers;
-  readonly logger: Logger | undefined;
-  readonly engine: KvEngine;
-  readonly log: RaftLog;
-  readonly observers: readonly RegionObserver[];
-  readonly peers: PeerDirectory<Peer>;
-  readonly loop: StoreLoop<Peer>;
-  readonly destruction: PeerDestruction<Peer>;
-  readonly isClosed: () => boolean;
+export interface CheckpointerDependencies extends StoreContext {
+  readonly loop: StoreLoop;
+  readonly destruction: PeerDestruction;
 }
 
 export class Checkpointer {
@@ -40,7 +29,7 @@ export class Checkpointer {
   constructor(parts: CheckpointerDependencies) {
     this.#dependencies = parts;
     this.idle = new IdleCheckpoint({
-      timers: parts.timers,
+      timers: parts.env.timers,
       writtenBytes: () => parts.log.writtenBytes,
       makeCheckpoint: () => this.#runInBackground(),
     });
@@ -133,12 +122,8 @@ export class Checkpointer {
   }
 
   completeCheckpoint(captured: readonly RegionCheckpoint[]): CompletedCheckpoint {
-    return completeCheckpoint(
-      captured,
-      this.#dependencies.peers,
-      this.#dependencies.destruction.tombstones.entries,
-      this.#dependencies.log,
-    );
+    const { peers, destruction, log } = this.#dependencies;
+    return completeCheckpoint(captured, peers, destruction.tombstones.entries, log);
   }
 
   /** Resolves when everything applied before the call survives a power cut. */

@@ -8,6 +8,7 @@
 
 import {
   ByteReader,
+  ByteWriter,
   bufferOver,
   type Key,
   type KeyRange,
@@ -26,6 +27,7 @@ import {
   PREPARE_MERGE_CODE,
   readAdminCommand,
 } from './admin-codec.ts';
+import { readRange, writeRange } from './region-codec.ts';
 import type { EntryParts } from './region-kv.ts';
 
 export type RegionCommand =
@@ -137,14 +139,9 @@ export function operationsOf(write: Buffer): WriteOperation[] {
 }
 
 export function encodeDestroyRange(epochVersion: number, range: KeyRange): Buffer {
-  const end = range.end ?? ('' as Key);
-  const buffer = Buffer.allocUnsafe(
-    2 + uvarintLength(epochVersion) + lengthPrefixedSize(range.start.length) + lengthPrefixedSize(end.length),
-  );
-  buffer[0] = FORMAT_VERSION;
-  buffer[1] = KIND_DESTROY_RANGE;
-  putKey(buffer, putKey(buffer, writeUvarint(buffer, 2, epochVersion), range.start), end);
-  return buffer;
+  const writer = new ByteWriter().u8(FORMAT_VERSION).u8(KIND_DESTROY_RANGE).uvarint(epochVersion);
+  writeRange(writer, range);
+  return Buffer.from(writer.written);
 }
 
 export function encodeAdmin(command: AdminCommand): Uint8Array {
@@ -174,11 +171,8 @@ export function decodeCommand(data: Uint8Array): RegionCommand {
       const copy = (at: number, length: number): Buffer => Buffer.from(data.subarray(at, at + length));
       return { kind: 'write', epochVersion, operations: decodeOperations(reader, data, copy) };
     }
-    case KIND_DESTROY_RANGE: {
-      const start = reader.key();
-      const end = reader.key();
-      return { kind: 'destroy-range', epochVersion, range: end === '' ? { start } : { start, end } };
-    }
+    case KIND_DESTROY_RANGE:
+      return { kind: 'destroy-range', epochVersion, range: readRange(reader) };
     default: {
       const admin = readAdminCommand(kind, epochVersion, reader);
       if (admin === undefined) throw new Error(`raft entry of unknown kind ${kind}`);

@@ -3,50 +3,33 @@
  * a full disk has space again and the engine has recovered.
  */
 
-import { type Env, recoverWith } from '../../base/index.ts';
-import type { KvEngine, KvEngineState } from '../kv/kv-engine.ts';
-import type { ProposedCommand } from './command-codec.ts';
+import { recoverWith } from '../../base/index.ts';
 import { MAX_ENTRY_BYTES, MIN_FREE_DISK_BYTES, SPACE_CHECK_MS } from './limits.ts';
-import type { RaftLog } from './log/raft-log.ts';
-
-/** Matches the engine keys of the catalog, which are all that DROP changes. */
-const CATALOG_KEY_PATTERN = /^[a-z]m/;
-
-/**
- * Returns whether a command may free space, and so is accepted on a full disk if it fits into the log. An engine that
- * rejects writes buffers small ones until it recovers, but cannot destroy ranges.
- */
-export function freesSpace(command: ProposedCommand, engine: KvEngineState): boolean {
-  if (command.kind === 'destroy-range') return engine === 'open';
-  return command.kind === 'write' && command.operations.every(({ key }) => CATALOG_KEY_PATTERN.test(key));
-}
+import type { StoreContext } from './store-context.ts';
 
 export interface DiskSpaceHost {
-  readonly env: Env;
-  readonly directory: string;
-  readonly engine: KvEngine;
-  readonly log: RaftLog;
   /** Bytes accepted into raft whose log write has not ended. */
   unwrittenBytes(): number;
   /** Called when the engine accepts writes again. */
   recovered(): void;
   failed(error: unknown): void;
-  isOver(): boolean;
 }
 
 export class DiskSpace {
+  readonly #store: StoreContext;
   readonly #host: DiskSpaceHost;
   #lowSpaceMessage: string | undefined;
   #isWatching = false;
   #isChecking = false;
 
-  constructor(host: DiskSpaceHost) {
+  constructor(store: StoreContext, host: DiskSpaceHost) {
+    this.#store = store;
     this.#host = host;
   }
 
   /** The reason why writes are rejected, or undefined. */
   get problem(): string | undefined {
-    const { engine, log } = this.#host;
+    const { engine, log } = this.#store;
     const { state } = engine;
     if (state === 'refusing' || state === 'reopening') return 'the disk is full or failing: the engine refuses writes';
     if (this.#lowSpaceMessage !== undefined) return this.#lowSpaceMessage;
@@ -58,9 +41,9 @@ export class DiskSpace {
 
   /** Schedules a check of the disk, and repeats it while there is a problem. */
   watch(): void {
-    if (this.#isWatching || this.#host.isOver()) return;
+    if (this.#isWatching || this.#store.isStopped()) return;
     this.#isWatching = true;
-    this.#host.env.timers.after(SPACE_CHECK_MS, () => {
+    this.#store.env.timers.after(SPACE_CHECK_MS, () => {
       this.#isWatching = false;
       this.checkNow();
     });
@@ -80,8 +63,8 @@ export class DiskSpace {
   }
 
   async #checkFreeSpace(): Promise<void> {
-    if (this.#host.isOver()) return;
-    const { env, directory, engine, log } = this.#host;
+    if (this.#store.isStopped()) return;
+    const { env, directory, engine, log } = this.#store;
     const free = await env.disk.freeBytes(directory).catch(recoverWith(() => Number.POSITIVE_INFINITY));
     // The engine still has to store what the Raft log holds, and an SSTable is written before its WAL is freed.
     const isLow = free < MIN_FREE_DISK_BYTES + log.usedBytes;

@@ -1,33 +1,17 @@
 /** Handles the messages from other stores, as `message-routing.ts` decides for each of them. */
 
-import type { StoreId } from '../../base/index.ts';
 import { entriesSize, type Message } from '../../raft/index.ts';
 import type { ConsistencyChecker } from './consistency/consistency-checker.ts';
-import type { FlowControl } from './flow-control.ts';
 import { MAX_DEFERRED_MESSAGES } from './limits.ts';
-import type { RaftLog } from './log/raft-log.ts';
 import { replyTo, routeMessage } from './message-routing.ts';
 import type { Peer } from './peer/peer.ts';
-import type { PeerDestruction } from './peer-destruction.ts';
-import type { PeerDirectory } from './peer-directory.ts';
-import type { PeerRegistry } from './peer-registry.ts';
-import type { ReplicaClock } from './replica-clock.ts';
+import type { PeerRegistry, PeerRegistryDependencies } from './peer-registry.ts';
 import type { StaleReplicas } from './stale-replicas.ts';
-import type { StoreHealth } from './store-health.ts';
-import type { StoreLoop } from './store-loop.ts';
 import type { RegionMessage } from './transport.ts';
 
-export interface InboxDependencies {
-  readonly storeId: StoreId;
-  readonly log: RaftLog;
-  readonly peers: PeerDirectory<Peer>;
+export interface InboxDependencies extends PeerRegistryDependencies {
   readonly registry: PeerRegistry;
-  readonly loop: StoreLoop<Peer>;
-  readonly clock: ReplicaClock<Peer>;
-  readonly destruction: PeerDestruction<Peer>;
-  readonly stale: StaleReplicas<Peer>;
-  readonly flow: FlowControl;
-  readonly health: StoreHealth;
+  readonly stale: StaleReplicas;
   readonly consistency: ConsistencyChecker;
 }
 
@@ -68,12 +52,7 @@ export class Inbox {
     } else if (verdict === 'note-merged' && resident !== undefined && message.mergeTarget !== undefined) {
       this.#dependencies.stale.noteMerged(resident, message.mergeTarget);
     } else {
-      const answer = replyTo(
-        verdict,
-        message,
-        resident && { region: resident.region, applied: resident.applier.last },
-        tombstone,
-      );
+      const answer = replyTo(verdict, message, resident, tombstone);
       if (answer !== undefined) responses.push(answer);
     }
     if (resident === undefined && verdict !== 'create') {
@@ -95,7 +74,7 @@ export class Inbox {
 
   #deliver(peer: Peer, arrived: RegionMessage): void {
     const { from, message } = arrived;
-    peer.published.cache.meet(from, peer.region.peers);
+    peer.published.cacheSender(from);
     this.#dependencies.clock.heed(peer, arrived);
     if (arrived.signal === 'replica-hash') this.#dependencies.consistency.receive(arrived);
     if (message === undefined || this.#lacksSpaceFor(message) || !this.#dependencies.flow.takesEntries(message)) return;

@@ -153,18 +153,21 @@ function routeToMissingPeer(message: RegionMessage, around: RoutingContext): Rou
 }
 
 /**
- * Builds the reply to a message that is not delivered. `resident` is the local replica, and `applied` its last entry.
+ * Builds the reply to a message that is not delivered. `resident` is the local replica.
  */
 export function replyTo(
   verdict: RoutingDecision,
   { from, to }: RegionMessage,
-  resident: { readonly region: Region; readonly applied: EntryId } | undefined,
+  resident: { readonly region: Region; readonly applier: { readonly last: EntryId } } | undefined,
   tombstone: Tombstone | undefined,
 ): RegionMessage | undefined {
   const known = resident?.region ?? tombstone?.region;
   if (known === undefined) return undefined;
   if (verdict === 'answer-tombstone') {
-    return { ...newSignalMessage(known, to, from, 'tombstone'), committed: (resident ?? tombstone)?.applied };
+    return {
+      ...newSignalMessage(known, to, from, 'tombstone'),
+      committed: resident?.applier.last ?? tombstone?.applied,
+    };
   }
   if (verdict === 'answer-merged')
     return { ...newSignalMessage(known, to, from, 'merged'), mergeTarget: tombstone?.mergedInto };

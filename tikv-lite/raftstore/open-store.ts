@@ -39,15 +39,7 @@ import { CACHE_WARMUP_PAIRS, DEFAULT_CACHE_BYTES, DEFAULT_SEGMENT_BYTES, MIN_SEG
 import type { LogItem } from './log/log-items.ts';
 import type { RaftLog, RaftLogOptions } from './log/raft-log.ts';
 import { openRaftLog } from './log/replay.ts';
-import {
-  applyStateKey,
-  applyStateWrite,
-  decodeRegionState,
-  encodeApplyState,
-  INITIAL_INDEX,
-  INITIAL_TERM,
-  REGION_STATE_RANGE,
-} from './region.ts';
+import { applyStateWrite, decodeRegionState, INITIAL_INDEX, INITIAL_TERM, REGION_STATE_RANGE } from './region.ts';
 import type { RegionObserver } from './region-kv.ts';
 import { writeContents } from './snapshot/contents.ts';
 import { type SnapshotPoint, StagingArea } from './snapshot/staging.ts';
@@ -149,11 +141,7 @@ export async function openStore(env: Env, options: StoreOptions): Promise<Store>
  */
 export async function lockStoreDirectory(
   { disk, timers }: Pick<Env, 'disk' | 'timers'>,
-  options: {
-    readonly directory: string;
-    readonly segmentBytes?: number | undefined;
-    readonly openEngine?: StoreOptions['openEngine'] | undefined;
-  },
+  options: Pick<StoreOptions, 'directory' | 'segmentBytes' | 'openEngine'>,
 ): Promise<LockedDirectory> {
   const { directory, segmentBytes = DEFAULT_SEGMENT_BYTES } = options;
   await disk.makeDirectory(directory);
@@ -355,21 +343,15 @@ async function makeRegion(region: Region, storeId: StoreId, log: RaftLog, engine
   const { regionId } = region;
   const own = region.peers.find((peer) => peer.storeId === storeId);
   assert(own !== undefined, `the first region has a replica on store ${storeId}`);
-  const value = encodeApplyState({ index: INITIAL_INDEX, term: INITIAL_TERM });
-  await engine.write([{ kind: 'put', key: applyStateKey(regionId), value }], { sync: true });
+  const initial = { index: INITIAL_INDEX, term: INITIAL_TERM };
+  await engine.write([applyStateWrite(regionId, initial)], { sync: true });
   await engine.flush();
   const start: LogItem[] = [
     { kind: 'purge', regionId },
-    { kind: 'truncated', regionId, index: INITIAL_INDEX, term: INITIAL_TERM },
+    { kind: 'truncated', regionId, ...initial },
     { kind: 'hard-state', regionId, hardState: { term: INITIAL_TERM, vote: 0, commit: INITIAL_INDEX } },
   ];
-  const replica: RegionCheckpoint = {
-    state: 'normal',
-    region,
-    peerId: own.peerId,
-    index: INITIAL_INDEX,
-    term: INITIAL_TERM,
-  };
+  const replica: RegionCheckpoint = { state: 'normal', region, peerId: own.peerId, ...initial };
   await log.write([...start, ...checkpointItems([replica])]);
 }
 

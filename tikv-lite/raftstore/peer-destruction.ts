@@ -7,17 +7,14 @@
  * cleanup.
  */
 
-import { type KeyRange, type Logger, LruCache, MIN_KEY, type RegionId } from '../../base/index.ts';
-import type { Region } from '../../pd/index.ts';
+import { type KeyRange, LruCache, MIN_KEY, type RegionId } from '../../base/index.ts';
 import type { EntryId } from '../../raft/index.ts';
-import type { KvEngine } from '../kv/kv-engine.ts';
 import { clearRegionData, rangesOutsideRegions } from './clear-data.ts';
 import { MAX_TOMBSTONES, SPACE_CHECK_MS } from './limits.ts';
 import type { Tombstone } from './message-routing.ts';
 import type { Peer } from './peer/peer.ts';
 import { rangesOverlap } from './peer-directory.ts';
-
-export type DestroyedPeer = Pick<Peer, 'regionId' | 'peerId' | 'region' | 'applier' | 'installation' | 'remove'>;
+import type { StoreContext } from './store-context.ts';
 
 /** How a replica ends. */
 export interface ReplicaRemoval extends Pick<Tombstone, 'region' | 'mergedInto' | 'isReplaced'> {
@@ -27,22 +24,13 @@ export interface ReplicaRemoval extends Pick<Tombstone, 'region' | 'mergedInto' 
 }
 
 /** What peer destruction needs from the store. */
-export interface PeerDestructionHost<P extends DestroyedPeer> {
-  readonly engine: KvEngine;
-  readonly logger: Logger | undefined;
-  /** Removes the replica from the store. */
-  forget(peer: P): void;
-  regionsIn(range: KeyRange): readonly Region[];
-  /** Rejects when no checkpoint could be made. */
-  makeCheckpoint(): Promise<void>;
-  /** Resolves after a while. */
-  pause(ms: number): Promise<void>;
-  /** Returns whether the store is closed or failed, in which case cleanup stops. */
-  isOver(): boolean;
+export interface PeerDestructionHost extends StoreContext {
+  /** `forget` removes the replica from the store. */
+  readonly registry: { forget(peer: Peer): void };
 }
 
-export class PeerDestruction<P extends DestroyedPeer> {
-  readonly #host: PeerDestructionHost<P>;
+export class PeerDestruction {
+  readonly #host: PeerDestructionHost;
   /** Only the newest are kept, because every checkpoint stores all of them. */
   readonly tombstones = new LruCache<RegionId, Tombstone>(MAX_TOMBSTONES);
   /** The removed replicas whose log and data still exist. */
@@ -50,7 +38,7 @@ export class PeerDestruction<P extends DestroyedPeer> {
   /** The ranges without a replica at startup that have not been cleaned yet. */
   readonly #orphanedRanges = new Set<KeyRange>();
 
-  constructor(host: PeerDestructionHost<P>) {
+  constructor(host: PeerDestructionHost) {
     this.#host = host;
   }
 
@@ -81,7 +69,7 @@ export class PeerDestruction<P extends DestroyedPeer> {
   async #clearRanges(gaps: readonly KeyRange[]): Promise<void> {
     try {
       for (const gap of gaps) {
-        if (this.#host.isOver()) return;
+        if (this.#host.isStopped()) return;
         await this.#clearData(gap);
         this.#orphanedRanges.delete(gap);
       }
@@ -91,14 +79,14 @@ export class PeerDestruction<P extends DestroyedPeer> {
   }
 
   /** Stops the replica and schedules the cleanup of its log and data. */
-  end(peer: P, { clearsData, committed, ...rest }: ReplicaRemoval): void {
+  end(peer: Peer, { clearsData, committed, ...rest }: ReplicaRemoval): void {
     const { regionId, peerId } = peer;
     const installedVersion = peer.installation.version;
     const own = peer.applier.last;
     const { logger } = this.#host;
     const applied = committed !== undefined && committed.index > own.index ? committed : own;
     peer.remove();
-    this.#host.forget(peer);
+    this.#host.registry.forget(peer);
     this.tombstones.set(regionId, { ...rest, peerId, applied, installedVersion });
     this.#rangesBeingDestroyed.set(regionId, peer.region.range);
     logger?.info({ regionId, peerId }, 'a replica was removed');
@@ -119,10 +107,10 @@ export class PeerDestruction<P extends DestroyedPeer> {
 
   /** Makes a checkpoint; false when that failed and may be tried again. */
   #isCheckpointed(): Promise<boolean> {
-    return this.#host.makeCheckpoint().then(
+    return this.#host.checkpointer.run().then(
       () => true,
       (error: unknown) => {
-        if (this.#host.isOver()) throw error;
+        if (this.#host.isStopped()) throw error;
         return false;
       },
     );

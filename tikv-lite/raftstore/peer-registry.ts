@@ -5,28 +5,24 @@ import type { Region } from '../../pd/index.ts';
 import type { EntryId } from '../../raft/index.ts';
 import type { RegionCheckpoint } from './checkpoint.ts';
 import type { DivergedReplicas } from './consistency/diverged-replicas.ts';
-import type { RaftLog } from './log/raft-log.ts';
 import { Peer } from './peer/peer.ts';
-import type { PeerHost } from './peer/peer-host.ts';
+import type { PeerHost, PeerInitialState } from './peer/peer-host.ts';
 import type { PeerDestruction } from './peer-destruction.ts';
-import type { PeerDirectory } from './peer-directory.ts';
 import { INITIAL_INDEX, INITIAL_TERM } from './region.ts';
 import type { ReplicaClock } from './replica-clock.ts';
 import type { SnapshotReceiver } from './snapshot/receiving.ts';
 import type { SnapshotSender } from './snapshot/sending.ts';
+import type { StoreContext } from './store-context.ts';
 import type { StoreLoop } from './store-loop.ts';
 import type { RegionMessage } from './transport.ts';
 
-export interface PeerRegistryDependencies {
-  readonly host: PeerHost<Peer>;
-  readonly log: RaftLog;
-  readonly peers: PeerDirectory<Peer>;
-  readonly loop: StoreLoop<Peer>;
-  readonly clock: ReplicaClock<Peer>;
-  readonly destruction: PeerDestruction<Peer>;
+export interface PeerRegistryDependencies extends StoreContext, Pick<PeerHost<Peer>, 'changes' | 'registry'> {
+  readonly loop: StoreLoop;
+  readonly clock: ReplicaClock;
+  readonly destruction: PeerDestruction;
   readonly diverged: DivergedReplicas;
-  readonly sender: SnapshotSender<Peer>;
-  readonly receiver: SnapshotReceiver<Peer>;
+  readonly sender: SnapshotSender;
+  readonly receiver: SnapshotReceiver;
 }
 
 export class PeerRegistry {
@@ -39,11 +35,12 @@ export class PeerRegistry {
   /** Restores a replica or a tombstone from the checkpoint. */
   restore({ state, region, peerId, index, term, merge, mergedInto, installedVersion = 0 }: RegionCheckpoint): void {
     const { regionId } = region;
+    const applied = { index, term };
     if (state === 'tombstone') {
       this.#dependencies.destruction.tombstones.set(regionId, {
         region,
         peerId,
-        applied: { index, term },
+        applied,
         mergedInto,
         installedVersion,
       });
@@ -52,10 +49,7 @@ export class PeerRegistry {
     const own = region.peers.find((peer) => peer.peerId === peerId);
     assert(own !== undefined, `replica ${peerId} is a member of region ${regionId}`);
     const log = this.#dependencies.log.region(regionId);
-    const applied = { index, term };
-    this.#add(
-      new Peer(this.#dependencies.host, { own, region, log, applied, merge, installedVersion, isNewborn: false }),
-    );
+    this.#create({ own, region, log, applied, merge, installedVersion, isNewborn: false });
   }
 
   /** Creates an uninitialized replica, to which its leader will send a snapshot. */
@@ -63,15 +57,7 @@ export class PeerRegistry {
     const log = this.#dependencies.log.region(regionId);
     const region: Region = { regionId, range: { start: MIN_KEY }, epoch: { confVer: 0, version: 0 }, peers: [] };
     const applied = { index: 0, term: 0 };
-    const peer = new Peer(this.#dependencies.host, {
-      own: to,
-      region,
-      log,
-      applied,
-      isNewborn: log.hardState.term === 0,
-    });
-    this.#add(peer);
-    return peer;
+    return this.#create({ own: to, region, log, applied, isNewborn: log.hardState.term === 0 });
   }
 
   /**
@@ -81,7 +67,7 @@ export class PeerRegistry {
   createChild(region: Region): Peer | undefined {
     const { regionId } = region;
     const own = defined(
-      region.peers.find(({ storeId }) => storeId === this.#dependencies.host.storeId),
+      region.peers.find(({ storeId }) => storeId === this.#dependencies.storeId),
       'a part has a replica where its parent has one',
     );
     const tombstone = this.#dependencies.destruction.tombstones.entries.get(regionId);
@@ -109,34 +95,28 @@ export class PeerRegistry {
       ]);
     }
     const applied = { index: INITIAL_INDEX, term: INITIAL_TERM };
-    const peer = new Peer(this.#dependencies.host, {
-      own,
-      region,
-      log,
-      applied,
-      isNewborn: isNewborn && blank === undefined,
-    });
-    this.#add(peer);
-    return peer;
+    return this.#create({ own, region, log, applied, isNewborn: isNewborn && blank === undefined });
   }
 
-  #add(peer: Peer): void {
+  #create(state: PeerInitialState): Peer {
+    const peer = new Peer(this.#dependencies, state);
     this.#dependencies.diverged.restore(peer);
     this.#dependencies.peers.add(peer);
     this.#dependencies.loop.add(peer);
     this.#dependencies.clock.note(peer);
+    return peer;
   }
 
   remove(peer: Peer, region: Region, committed?: EntryId): void {
     if (peer.isRemoved) return;
     const { regionId, isInitialised } = peer;
     this.#dependencies.destruction.end(peer, { region, committed, clearsData: isInitialised });
-    if (isInitialised) for (const observer of this.#dependencies.host.observers) observer.removed?.(regionId);
+    if (isInitialised) for (const observer of this.#dependencies.observers) observer.removed?.(regionId);
   }
 
   removeMerged(peer: Peer, mergedInto: Region): void {
     this.#dependencies.destruction.end(peer, { region: peer.region, mergedInto, clearsData: true });
-    for (const observer of this.#dependencies.host.observers) observer.removed?.(peer.regionId);
+    for (const observer of this.#dependencies.observers) observer.removed?.(peer.regionId);
   }
 
   forget(peer: Peer): void {

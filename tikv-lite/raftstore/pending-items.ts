@@ -20,7 +20,7 @@ export interface HardStateOwner {
 }
 
 export class PendingLogItems {
-  #initialItems: LogItem[] = [];
+  readonly #initialItems: LogItem[] = [];
   readonly #hardStateOwners = new Set<HardStateOwner>();
 
   get isEmpty(): boolean {
@@ -37,9 +37,7 @@ export class PendingLogItems {
   }
 
   takeFoundations(): readonly LogItem[] {
-    const taken = this.#initialItems;
-    this.#initialItems = [];
-    return taken;
+    return this.#initialItems.splice(0);
   }
 
   takeHardStates(): readonly LogItem[] {

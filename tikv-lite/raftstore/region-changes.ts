@@ -3,39 +3,19 @@
  * creates and ends replicas, and notifies the observers. It also drives prepared merges to their end.
  */
 
-import { defined, type Logger, type StoreId } from '../../base/index.ts';
+import { defined } from '../../base/index.ts';
 import type { Region } from '../../pd/index.ts';
 import type { Message, Snapshot } from '../../raft/index.ts';
 import type { RegionCheckpoint } from './checkpoint.ts';
-import type { DivergedReplicas } from './consistency/diverged-replicas.ts';
-import type { Inbox } from './inbox.ts';
+import type { Inbox, InboxDependencies } from './inbox.ts';
 import { MERGE_LEADER_TRANSFER_TICKS } from './limits.ts';
 import type { LogItem } from './log/log-items.ts';
 import { isPastMergeEpoch, sameEpoch } from './merging.ts';
 import type { Peer } from './peer/peer.ts';
-import type { PeerDestruction } from './peer-destruction.ts';
-import type { PeerDirectory } from './peer-directory.ts';
-import type { PeerRegistry } from './peer-registry.ts';
 import { applyStateWrite } from './region.ts';
-import type { RegionObserver } from './region-kv.ts';
-import type { ReplicaClock } from './replica-clock.ts';
-import type { SnapshotReceiver } from './snapshot/receiving.ts';
-import type { StaleReplicas } from './stale-replicas.ts';
-import type { StoreLoop } from './store-loop.ts';
 
-export interface RegionChangesDependencies {
-  readonly storeId: StoreId;
-  readonly observers: readonly RegionObserver[];
-  readonly logger: Logger | undefined;
-  readonly peers: PeerDirectory<Peer>;
-  readonly registry: PeerRegistry;
+export interface RegionChangesDependencies extends InboxDependencies {
   readonly inbox: Inbox;
-  readonly loop: StoreLoop<Peer>;
-  readonly clock: ReplicaClock<Peer>;
-  readonly destruction: PeerDestruction<Peer>;
-  readonly stale: StaleReplicas<Peer>;
-  readonly diverged: DivergedReplicas;
-  readonly receiver: SnapshotReceiver<Peer>;
 }
 
 export class RegionChanges {

@@ -31,12 +31,12 @@ export function readPeer(reader: ByteReader): PeerDescriptor {
 }
 
 /** An unbounded end is written as the empty key, which is never a real end. */
-function writeRange(writer: ByteWriter, { start, end }: KeyRange): void {
+export function writeRange(writer: ByteWriter, { start, end }: KeyRange): void {
   writer.key(start);
   writer.key(end ?? ('' as Key));
 }
 
-function readRange(reader: ByteReader): KeyRange {
+export function readRange(reader: ByteReader): KeyRange {
   const start = reader.key();
   const end = reader.key();
   return end === '' ? { start } : { start, end };
@@ -46,15 +46,28 @@ export function writeRegion(writer: ByteWriter, region: Region): void {
   writer.uvarint(region.regionId);
   writeRange(writer, region.range);
   writeEpoch(writer, region.epoch);
-  writer.uvarint(region.peers.length);
-  for (const peer of region.peers) writePeer(writer, peer);
+  writeList(writer, region.peers, writePeer);
 }
 
 export function readRegion(reader: ByteReader): Region {
   const regionId = reader.uvarintNumber() as RegionId;
   const range = readRange(reader);
   const epoch = readEpoch(reader);
-  const peers: PeerDescriptor[] = [];
-  for (let count = reader.uvarintNumber(); count > 0; count--) peers.push(readPeer(reader));
-  return { regionId, range, epoch, peers };
+  return { regionId, range, epoch, peers: readList(reader, readPeer) };
+}
+
+/** A list is its length, followed by its elements. */
+export function writeList<T>(
+  writer: ByteWriter,
+  list: readonly T[],
+  write: (writer: ByteWriter, one: T) => void,
+): void {
+  writer.uvarint(list.length);
+  for (const one of list) write(writer, one);
+}
+
+export function readList<T>(reader: ByteReader, readOne: (reader: ByteReader) => T): T[] {
+  const list: T[] = [];
+  for (let count = reader.uvarintNumber(); count > 0; count--) list.push(readOne(reader));
+  return list;
 }

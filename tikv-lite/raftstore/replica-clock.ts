@@ -7,52 +7,36 @@ import {
   ELECTION_TICKS,
   IDLE_HEARTBEAT_MS,
   LOG_TRIM_TICKS,
+  MAX_CACHED_LARGE_BYTES,
+  MAX_CACHED_LOG_BYTES,
   STALE_PEER_CHECK_MS,
   TICK_MS,
 } from './limits.ts';
 import { trimLogs } from './log-trimming.ts';
 import type { Peer } from './peer/peer.ts';
-import type { HostedPeer, PeerDirectory } from './peer-directory.ts';
+import type { StaleReplicas } from './stale-replicas.ts';
 import { StallTolerantClock } from './stall-tolerant-clock.ts';
+import type { StoreContext } from './store-context.ts';
+import type { StoreLoop } from './store-loop.ts';
 import { newSignalMessage, type PeerSignal, type RegionMessage } from './transport.ts';
 
-export type TickedPeer = HostedPeer &
-  Pick<
-    Peer,
-    'peerId' | 'peer' | 'region' | 'leader' | 'isLeader' | 'isRemoved' | 'raft' | 'log' | 'sleep' | 'merging' | 'stir'
-  >;
-
-export interface ReplicaClockHost<P extends TickedPeer> {
-  readonly peers: PeerDirectory<P>;
-  monotonicMs(): number;
-  /** Calls `tick` every `TICK_MS` until it returns false. */
-  startClock(): void;
-  send(messages: readonly RegionMessage[]): void;
-  /**
-   * Opens connections in advance. Followers exchange no messages until their leader dies, and the election must not
-   * wait for a connection.
-   */
-  prepare(stores: Iterable<StoreId>): void;
-  /** The replica may have something to do. */
-  awaken(peer: P): void;
-  driveMerge(source: P): void;
-  /** Starts a stale peer check for a replica that hears no leader. */
-  doubt(peer: P): void;
-  /** Returns the memory that the logs of all replicas may use. */
-  logQuotaBytes(): number;
+export interface ReplicaClockHost extends StoreContext {
+  readonly loop: StoreLoop;
+  readonly stale: StaleReplicas;
+  readonly changes: { driveMerge(source: Peer): void };
 }
 
-export class ReplicaClock<P extends TickedPeer> {
-  readonly #host: ReplicaClockHost<P>;
-  readonly #tickingPeers = new Set<P>();
-  readonly #hibernation = new Hibernation<P>();
+export class ReplicaClock {
+  readonly #host: ReplicaClockHost;
+  readonly #tickingPeers = new Set<Peer>();
+  readonly #hibernation = new Hibernation<Peer>();
   #isRunning = false;
   #ticks = 0;
   #tickedAtMs = 0;
-  #stalePeerCheckCursor: Iterator<P> | undefined;
+  #stalePeerCheckCursor: Iterator<Peer> | undefined;
   readonly #stallTolerantClock: StallTolerantClock;
 
-  constructor(host: ReplicaClockHost<P>) {
+  constructor(host: ReplicaClockHost) {
     this.#host = host;
     this.#stallTolerantClock = new StallTolerantClock(() => host.monotonicMs());
   }
@@ -70,23 +54,39 @@ export class ReplicaClock<P extends TickedPeer> {
   }
 
   /** Begins to tick a replica that needs it. */
-  note(peer: P): void {
+  note(peer: Peer): void {
     if (!peer.raft.needsTicks) return;
     this.#tickingPeers.add(peer);
     if (this.#isRunning) return;
     this.#isRunning = true;
-    this.#host.startClock();
+    this.#tickLater();
   }
 
-  forget(peer: P): void {
+  /** Calls `#tick` every `TICK_MS` until it returns false. */
+  #tickLater(): void {
+    const { env, loop, stale } = this.#host;
+    env.timers.after(TICK_MS, () => {
+      if (loop.failure !== undefined) return;
+      let goesOn = true;
+      loop.guard(() => {
+        goesOn = this.#tick();
+        stale.settle();
+      });
+      if (this.#host.isClosed()) loop.schedule();
+      else loop.scheduleIfNeeded();
+      if (goesOn) this.#tickLater();
+    });
+  }
+
+  forget(peer: Peer): void {
     this.#tickingPeers.delete(peer);
     this.#hibernation.rouse(peer);
   }
 
   /** Resumes ticks for a replica that was hibernated. */
-  rouse(peer: P): void {
+  rouse(peer: Peer): void {
     if (!this.#hibernation.rouse(peer)) return;
-    this.#host.awaken(peer);
+    this.#host.loop.attend(peer);
     this.note(peer);
   }
 
@@ -104,7 +104,8 @@ export class ReplicaClock<P extends TickedPeer> {
   }
 
   /** Returns false when no replica needs ticks any more. The clock is restarted on demand. */
-  tick(): boolean {
+  #tick(): boolean {
+    const { peers, loop, transport } = this.#host;
     this.#ticks++;
     this.#tickedAtMs = this.#host.monotonicMs();
     this.#stallTolerantClock.tick();
@@ -113,20 +114,22 @@ export class ReplicaClock<P extends TickedPeer> {
       if (peer.raft.needsTicks) this.#tickPeer(peer, signals);
       else this.#tickingPeers.delete(peer);
     }
-    if (this.#ticks % LOG_TRIM_TICKS === 0) trimLogs(this.#host.peers.all(), this.#host.logQuotaBytes());
-    if (this.#ticks % CONNECTION_CHECK_TICKS === 0) this.#host.prepare(storesSharingRegions(this.#host.peers.all()));
+    if (this.#ticks % LOG_TRIM_TICKS === 0)
+      trimLogs(peers.all(), MAX_CACHED_LOG_BYTES + (loop.hasLargeEntry ? MAX_CACHED_LARGE_BYTES : 0));
+    // Followers exchange no messages until their leader dies, and the election must not wait for a connection.
+    if (this.#ticks % CONNECTION_CHECK_TICKS === 0) transport.prepare?.(storesSharingRegions(peers.all()));
     this.#checkHibernated();
     this.#checkStalePeers();
-    if (signals.length > 0) this.#host.send(signals);
+    if (signals.length > 0) transport.send(signals);
     this.#isRunning = this.#tickingPeers.size > 0 || this.#hibernation.size > 0;
     return this.#isRunning;
   }
 
-  #tickPeer(peer: P, signals: RegionMessage[]): void {
+  #tickPeer(peer: Peer, signals: RegionMessage[]): void {
     peer.raft.tick();
-    this.#host.awaken(peer);
-    if (peer.merging.state !== undefined) this.#host.driveMerge(peer);
-    if (peer.sleep.isUnled) this.#host.doubt(peer);
+    this.#host.loop.attend(peer);
+    if (peer.merging.state !== undefined) this.#host.changes.driveMerge(peer);
+    if (peer.sleep.isUnled) this.#host.stale.ask(peer);
     if (peer.sleep.asks) signalOtherPeers(peer, 'hibernate-request', signals);
     const { leader, region } = peer;
     if (peer.sleep.isForgotten && leader !== undefined)
@@ -142,7 +145,7 @@ export class ReplicaClock<P extends TickedPeer> {
     }
     for (const peer of this.#hibernation.speakers(this.#tickedAtMs - IDLE_HEARTBEAT_MS)) {
       peer.raft.ping();
-      this.#host.awaken(peer);
+      this.#host.loop.attend(peer);
     }
   }
 
@@ -158,15 +161,15 @@ export class ReplicaClock<P extends TickedPeer> {
         this.#stalePeerCheckCursor = undefined;
         return;
       }
-      if (this.#hibernation.isAsleep(peer)) this.#host.doubt(peer);
+      if (this.#hibernation.isAsleep(peer)) this.#host.stale.ask(peer);
     }
   }
 
   /** Handles the hibernation signals of other replicas. */
-  heed(peer: P, { from, signal }: RegionMessage): void {
+  heed(peer: Peer, { from, signal }: RegionMessage): void {
     if (signal === 'wake-up') peer.stir();
     else if (signal === 'hibernate-request' && peer.sleep.isPossibleUnder(from.peerId)) {
-      this.#host.send([newSignalMessage(peer.region, peer.peer, from, 'hibernate-response')]);
+      this.#host.transport.send([newSignalMessage(peer.region, peer.peer, from, 'hibernate-response')]);
       this.#tickingPeers.delete(peer);
       peer.sleep.begin();
       this.#hibernation.lullFollower(peer, from.storeId);
@@ -180,7 +183,7 @@ export class ReplicaClock<P extends TickedPeer> {
   }
 }
 
-function storesSharingRegions(peers: Iterable<TickedPeer>): ReadonlySet<StoreId> {
+function storesSharingRegions(peers: Iterable<Peer>): ReadonlySet<StoreId> {
   const stores = new Set<StoreId>();
   for (const { region, peer } of peers) {
     for (const { storeId } of region.peers) if (storeId !== peer.storeId) stores.add(storeId);
@@ -188,7 +191,7 @@ function storesSharingRegions(peers: Iterable<TickedPeer>): ReadonlySet<StoreId>
   return stores;
 }
 
-function signalOtherPeers(peer: TickedPeer, signal: PeerSignal, into: RegionMessage[]): void {
+function signalOtherPeers(peer: Peer, signal: PeerSignal, into: RegionMessage[]): void {
   for (const other of peer.region.peers) {
     if (other.peerId !== peer.peerId) into.push(newSignalMessage(peer.region, peer.peer, other, signal));
   }

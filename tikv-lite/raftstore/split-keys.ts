@@ -6,6 +6,7 @@
  */
 
 import type { Key, KeyRange, KvPair } from '../../base/index.ts';
+import { bytesOfPairs } from '../../base/index.ts';
 import type { KvEngine } from '../kv/kv-engine.ts';
 import { rawRange, userKeyOfRaw } from '../kv/raw-keys.ts';
 import { DATA_FAMILY, familyRange, plainUserKey } from '../mvcc/keys.ts';
@@ -50,15 +51,13 @@ export async function estimateKeys(engine: KvEngine, range: KeyRange, bytes: num
     sample.push(...(await engine.scan(rows.range, SAMPLED_PAIRS, true)));
   }
   if (isWhole) return sample.length;
-  let sampled = 0;
-  for (const { key, value } of sample) sampled += key.length + value.byteLength;
-  return Math.ceil(bytes / (sampled / sample.length));
+  return Math.ceil(bytes / (bytesOfPairs(sample) / sample.length));
 }
 
 /** Region keys that divide `range` into `parts` about equal parts, ascending; fewer where there are too few keys. */
 export async function findSplitKeys(engine: KvEngine, range: KeyRange, parts: number): Promise<readonly Key[]> {
   const first = await firstRow(engine, range);
-  const last = await lastRow(engine, range);
+  const last = await firstRow(engine, range, { reverse: true });
   if (first === undefined || last === undefined || first === last) return [];
   const total = await estimateBytes(engine, range);
   const found: Key[] = [];
@@ -79,25 +78,14 @@ export async function findSplitKeys(engine: KvEngine, range: KeyRange, parts: nu
   return found.filter((key) => key > start && (end === undefined || key < end));
 }
 
-/** The region key of the first row of a range. */
-async function firstRow(engine: KvEngine, range: KeyRange): Promise<Key | undefined> {
-  let first: Key | undefined;
+/** The region key of the first row of a range, in scan order. */
+async function firstRow(engine: KvEngine, range: KeyRange, { reverse = false } = {}): Promise<Key | undefined> {
+  const keys: Key[] = [];
   for (const rows of engineRowRanges(range)) {
-    const [pair] = await engine.scan(rows.range, 1, false);
-    const key = pair === undefined ? undefined : rows.regionKey(pair.key);
-    if (key !== undefined && (first === undefined || key < first)) first = key;
+    const [pair] = await engine.scan(rows.range, 1, reverse);
+    if (pair !== undefined) keys.push(rows.regionKey(pair.key));
   }
-  return first;
-}
-
-async function lastRow(engine: KvEngine, range: KeyRange): Promise<Key | undefined> {
-  let last: Key | undefined;
-  for (const rows of engineRowRanges(range)) {
-    const [pair] = await engine.scan(rows.range, 1, true);
-    const key = pair === undefined ? undefined : rows.regionKey(pair.key);
-    if (key !== undefined && (last === undefined || key > last)) last = key;
-  }
-  return last;
+  return keys.sort().at(reverse ? -1 : 0);
 }
 
 interface BisectionBounds {

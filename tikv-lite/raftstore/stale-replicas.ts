@@ -14,42 +14,21 @@
  * Epochs alone never prove that a replica is stale, because a live region may no longer cover its old range.
  */
 
-import type { KeyRange, PeerId, RegionId, StoreId } from '../../base/index.ts';
+import type { KeyRange, PeerId, RegionId } from '../../base/index.ts';
 import type { PeerDescriptor, Region, RegionEpoch } from '../../pd/index.ts';
 import { STALE_CHECK_RETRY_MS } from './limits.ts';
-import type { Tombstone } from './message-routing.ts';
+import type { Peer } from './peer/peer.ts';
+import type { PeerDestruction } from './peer-destruction.ts';
+import type { StoreContext } from './store-context.ts';
 import { newSignalMessage, type RegionMessage } from './transport.ts';
 
 /** The longest chain of merges that is followed. */
 const MAX_MERGE_CHAIN_LENGTH = 64;
 
-/** What has to be known of a replica here. */
-export interface PossiblyStalePeer {
-  readonly regionId: RegionId;
-  readonly peerId: PeerId;
-  readonly peer: PeerDescriptor;
-  readonly region: Region;
-  readonly epoch: RegionEpoch;
-  readonly isLeader: boolean;
-  /** It is stopped for a merge, in which case even a leader may be stale. */
-  readonly isMerging: boolean;
-  readonly isInitialised: boolean;
-  readonly isInstalling: boolean;
-  /** It has applied all entries known to be committed at startup, so all its split children exist. */
-  readonly isReplayed: boolean;
-  /** The non-members that it has heard from. */
-  readonly published: { readonly cache: { readonly all: readonly PeerDescriptor[] } };
-}
-
-export interface StaleReplicasHost<P extends PossiblyStalePeer> {
-  readonly storeId: StoreId;
-  resident(regionId: RegionId): P | undefined;
-  residentsIn(range: KeyRange): readonly P[];
-  tombstone(regionId: RegionId): Tombstone | undefined;
-  send(messages: readonly RegionMessage[]): void;
-  monotonicMs(): number;
-  /** Removes the replica without a log entry. */
-  remove(peer: P, mergedInto: Region): void;
+export interface StaleReplicasHost extends StoreContext {
+  readonly destruction: PeerDestruction;
+  /** `removeMerged` removes the replica without a log entry. */
+  readonly registry: { removeMerged(peer: Peer, mergedInto: Region): void };
 }
 
 interface ReportedMembers {
@@ -57,21 +36,22 @@ interface ReportedMembers {
   readonly members: readonly PeerDescriptor[];
 }
 
-export class StaleReplicas<P extends PossiblyStalePeer> {
-  readonly #host: StaleReplicasHost<P>;
+export class StaleReplicas {
+  readonly #host: StaleReplicasHost;
   /** For each merged local replica, its target region right after the merge. */
   readonly #mergedInto = new Map<RegionId, Region>();
   /** For each merge target, the peer id up to which its local replicas are gone or never existed. */
   readonly #maxRemovedPeerId = new Map<RegionId, PeerId>();
-  readonly #probedAtMs = new WeakMap<P, number>();
-  readonly #reportedMembers = new WeakMap<P, ReportedMembers>();
+  readonly #probedAtMs = new WeakMap<Peer, number>();
+  readonly #reportedMembers = new WeakMap<Peer, ReportedMembers>();
 
-  constructor(host: StaleReplicasHost<P>) {
+  constructor(host: StaleReplicasHost) {
     this.#host = host;
   }
 
   /** Asks the other members whether the replica is still one of them. The requests are rate-limited. */
-  ask(peer: P): void {
+  ask(peer: Peer): void {
+    // Even a leader may be stale if it is stopped for a merge.
     if (peer.isLeader && !peer.isMerging) return;
     const nowMs = this.#host.monotonicMs();
     if (nowMs - (this.#probedAtMs.get(peer) ?? Number.NEGATIVE_INFINITY) < STALE_CHECK_RETRY_MS) return;
@@ -81,28 +61,28 @@ export class StaleReplicas<P extends PossiblyStalePeer> {
 
   /** Starts stale peer checks for older local replicas that overlap the range of a region with this epoch. */
   checkOverlapping(range: KeyRange, regionId: RegionId, { version }: RegionEpoch): void {
-    for (const peer of this.#host.residentsIn(range)) {
+    for (const peer of this.#host.peers.overlapping(range)) {
       if (peer.regionId !== regionId && peer.epoch.version < version) this.ask(peer);
     }
   }
 
-  #probeAllMembers(peer: P): void {
+  #probeAllMembers(peer: Peer): void {
     const others = new Map<PeerId, PeerDescriptor>();
     const members = this.#reportedMembers.get(peer)?.members ?? [];
-    for (const one of [...peer.region.peers, ...peer.published.cache.all, ...members]) others.set(one.peerId, one);
+    for (const one of [...peer.region.peers, ...peer.published.cachedSenders, ...members]) others.set(one.peerId, one);
     others.delete(peer.peerId);
     const questions = [...others.values()].map((to) =>
       newSignalMessage(peer.region, peer.peer, to, 'check-stale-peer'),
     );
     const target = this.#mergedInto.get(peer.regionId);
     if (target !== undefined) questions.push(...this.#probesFor(target));
-    if (questions.length > 0) this.#host.send(questions);
+    if (questions.length > 0) this.#host.transport.send(questions);
   }
 
   /** Builds stale peer checks on behalf of a merge target's local replica, while that does not exist. */
   #probesFor(target: Region): readonly RegionMessage[] {
     const own = target.peers.find(({ storeId }) => storeId === this.#host.storeId);
-    if (own === undefined || this.#host.resident(target.regionId) !== undefined) return [];
+    if (own === undefined || this.#host.peers.get(target.regionId) !== undefined) return [];
     return target.peers.filter((one) => one !== own).map((to) => newSignalMessage(target, own, to, 'check-stale-peer'));
   }
 
@@ -117,7 +97,7 @@ export class StaleReplicas<P extends PossiblyStalePeer> {
   }
 
   /** Records a newer membership than the replica knows, and asks those members. */
-  noteMembers(peer: P, { epoch, members = [] }: RegionMessage): void {
+  noteMembers(peer: Peer, { epoch, members = [] }: RegionMessage): void {
     if (epoch.confVer <= (this.#reportedMembers.get(peer)?.confVer ?? peer.epoch.confVer)) return;
     this.#reportedMembers.set(peer, { confVer: epoch.confVer, members });
     this.#probeAllMembers(peer);
@@ -127,7 +107,7 @@ export class StaleReplicas<P extends PossiblyStalePeer> {
    * Returns whether the replica's region is known to be merged into `regionId` as of this epoch. If so, it does not
    * block creating a replica of that region: no local split will create it, and its snapshot takes over the range.
    */
-  isPartOf({ regionId: merged }: P, regionId: RegionId, { version }: RegionEpoch): boolean {
+  isPartOf({ regionId: merged }: Peer, regionId: RegionId, { version }: RegionEpoch): boolean {
     let target = this.#mergedInto.get(merged);
     for (let depth = 0; target !== undefined && depth < MAX_MERGE_CHAIN_LENGTH; depth++) {
       if (target.regionId === regionId) return version >= target.epoch.version;
@@ -136,7 +116,7 @@ export class StaleReplicas<P extends PossiblyStalePeer> {
     return false;
   }
 
-  noteMerged({ regionId }: P, mergedInto: Region): void {
+  noteMerged({ regionId }: Peer, mergedInto: Region): void {
     this.#mergedInto.set(regionId, mergedInto);
     this.settle();
   }
@@ -144,30 +124,30 @@ export class StaleReplicas<P extends PossiblyStalePeer> {
   /** Removes the replicas of merged regions that are no longer needed. */
   settle(): void {
     for (const [regionId, mergedInto] of this.#mergedInto) {
-      const peer = this.#host.resident(regionId);
+      const peer = this.#host.peers.get(regionId);
       if (peer !== undefined && !(peer.isReplayed && this.#willNeverCommitMerge(mergedInto))) continue;
       this.#mergedInto.delete(regionId);
       if (this.#mergedInto.size === 0) this.#maxRemovedPeerId.clear();
-      if (peer !== undefined) this.#host.remove(peer, mergedInto);
+      if (peer !== undefined) this.#host.registry.removeMerged(peer, mergedInto);
     }
   }
 
   /** Returns the replicas that a snapshot of `region` removes, each with its merge target. */
-  replacedBy(region: Region): ReadonlyMap<P, Region> {
-    const replaced = new Map<P, Region>();
+  replacedBy(region: Region): ReadonlyMap<Peer, Region> {
+    const replaced = new Map<Peer, Region>();
     for (const [regionId, mergedInto] of this.#mergedInto) {
-      const peer = this.#host.resident(regionId);
+      const peer = this.#host.peers.get(regionId);
       if (peer !== undefined && this.#isSupersededBySnapshot(peer, region, 0)) replaced.set(peer, mergedInto);
     }
     return replaced;
   }
 
-  #isSupersededBySnapshot(peer: P, snapshot: Region, depth: number): boolean {
+  #isSupersededBySnapshot(peer: Peer, snapshot: Region, depth: number): boolean {
     const target = this.#mergedInto.get(peer.regionId);
     if (target === undefined || peer.isInstalling || !peer.isReplayed || depth > MAX_MERGE_CHAIN_LENGTH) return false;
     if (target.regionId === snapshot.regionId) return snapshot.epoch.version >= target.epoch.version;
     if (this.#willNeverCommitMerge(target)) return true;
-    const between = this.#host.resident(target.regionId);
+    const between = this.#host.peers.get(target.regionId);
     return between !== undefined && this.#isSupersededBySnapshot(between, snapshot, depth + 1);
   }
 
@@ -175,12 +155,12 @@ export class StaleReplicas<P extends PossiblyStalePeer> {
   #willNeverCommitMerge(target: Region): boolean {
     const own = target.peers.find(({ storeId }) => storeId === this.#host.storeId);
     if (own === undefined) return false;
-    const resident = this.#host.resident(target.regionId);
+    const resident = this.#host.peers.get(target.regionId);
     if (resident !== undefined && resident.peerId >= own.peerId) {
       return resident.peerId > own.peerId || (resident.isInitialised && resident.epoch.version >= target.epoch.version);
     }
     if ((this.#maxRemovedPeerId.get(target.regionId) ?? 0) >= own.peerId) return true;
-    const tombstone = this.#host.tombstone(target.regionId);
+    const tombstone = this.#host.destruction.tombstones.entries.get(target.regionId);
     return tombstone !== undefined && tombstone.peerId >= own.peerId;
   }
 }

@@ -10,31 +10,25 @@
  * rejects everything but reads of regions that have no other replica.
  */
 
-import { type Env, type Logger, memoryShares, reportIfBug, type StoreId } from '../../base/index.ts';
+import { memoryShares, reportIfBug, type StoreId } from '../../base/index.ts';
 import type { Entry, Message, Ready, Snapshot } from '../../raft/index.ts';
-import type { KvEngine, WriteOperation } from '../kv/kv-engine.ts';
+import type { WriteOperation } from '../kv/kv-engine.ts';
 import { CommitBroadcast } from './commit-broadcast.ts';
 import { DiskSpace } from './disk-space.ts';
-import type { FlowControl } from './flow-control.ts';
 import { GradualWrites } from './gradual-writes.ts';
 import { afterGroupCommitDelay, ProposalGate } from './group-commit.ts';
 import { hasLargeEntry } from './large-entries.ts';
 import { LARGE_ENTRY_MS, MAX_ENGINE_PENDING_BYTES, MAX_ROUNDS_PER_ITERATION } from './limits.ts';
 import { type LogItem, maxLogBytesForEntry } from './log/log-items.ts';
-import type { RaftLog } from './log/raft-log.ts';
 import { ApplyBatch } from './peer/apply-batch.ts';
 import type { Peer } from './peer/peer.ts';
 import { PendingLogItems, withNewestHardStates } from './pending-items.ts';
-import type { ReceivingPeer, SnapshotReceiver } from './snapshot/receiving.ts';
-import type { SendingPeer, SnapshotSender } from './snapshot/sending.ts';
+import type { SnapshotReceiver } from './snapshot/receiving.ts';
+import type { SnapshotSender } from './snapshot/sending.ts';
+import type { StoreContext } from './store-context.ts';
 import { StoreError } from './store-error.ts';
-import type { StoreHealth } from './store-health.ts';
-import { noTransport, type RegionMessage, type StoreTransport } from './transport.ts';
+import { noTransport, type RegionMessage } from './transport.ts';
 import { WriteBackpressure } from './write-backpressure.ts';
-
-export type LoopPeer = SendingPeer &
-  ReceivingPeer &
-  Pick<Peer, 'peer' | 'region' | 'published' | 'proposals' | 'applier' | 'abandon' | 'resign'>;
 
 /** Log items that must be written in one group, with their completion callbacks. */
 export interface AtomicLogWrite {
@@ -45,33 +39,22 @@ export interface AtomicLogWrite {
 }
 
 /** What the loop needs of its store. */
-export interface LoopHost<P extends LoopPeer> {
-  readonly env: Env;
-  readonly directory: string;
-  readonly engine: KvEngine;
-  readonly log: RaftLog;
-  readonly transport: StoreTransport;
-  readonly logger: Logger | undefined;
-  readonly flow: FlowControl;
-  readonly health: StoreHealth;
-  /** Called for each Raft message to another store. */
-  sendingTo(storeId: StoreId): void;
-  sender(): SnapshotSender<P>;
-  receiver(): SnapshotReceiver<P>;
-  peers(): Iterable<P>;
-  isClosed(): boolean;
-  /** Starts to replace the peer's log by a snapshot, and appends the log record to `items`. */
-  beginInstalling(peer: P, snapshot: Snapshot, items: LogItem[]): void;
-  /**
-   * Installs a snapshot that the log has recorded. The `held` messages go to the leader once the engine has the data.
-   */
-  install(peer: P, held: readonly Message[]): void;
-  groupWritten(): void;
+export interface LoopHost extends StoreContext {
+  /** `sent` is called for each Raft message to another store. */
+  readonly clock: { sent(storeId: StoreId): void };
+  readonly sender: SnapshotSender;
+  readonly receiver: SnapshotReceiver;
+  readonly changes: {
+    /** Starts to replace the peer's log by a snapshot, and appends the log record to `items`. */
+    beginInstalling(peer: Peer, snapshot: Snapshot, items: LogItem[]): void;
+    /** Installs a snapshot that the log has recorded. The `held` messages go to the leader once the engine has the data. */
+    install(peer: Peer, held: readonly Message[]): void;
+  };
 }
 
 /** One region's part of a group that is being written. */
-interface PeerReady<P> {
-  readonly peer: P;
+interface PeerReady {
+  readonly peer: Peer;
   readonly ready: Ready;
   /** Committed entries that had to wait for the log write. */
   readonly unapplied: readonly Entry[];
@@ -79,16 +62,16 @@ interface PeerReady<P> {
 
 const NO_ENTRIES: readonly Entry[] = Object.freeze([]);
 
-export class StoreLoop<P extends LoopPeer> {
+export class StoreLoop {
   readonly room: WriteBackpressure;
   readonly gradualWrites: GradualWrites;
-  readonly #host: LoopHost<P>;
+  readonly #host: LoopHost;
   readonly #space: DiskSpace;
-  readonly #commitBroadcast: CommitBroadcast<P>;
+  readonly #commitBroadcast: CommitBroadcast<Peer>;
   readonly #groupCommitGate: ProposalGate;
-  readonly #peersToProcess = new Set<P>();
+  readonly #peersToProcess = new Set<Peer>();
   /** The peers that wait for another replica to be created during log replay. */
-  readonly #peersBlockedInReplay = new Set<P>();
+  readonly #peersBlockedInReplay = new Set<Peer>();
   readonly #pending = new PendingLogItems();
   /** The items that go at the end of the next log group. */
   #atomicLogWrites: AtomicLogWrite[] = [];
@@ -100,17 +83,17 @@ export class StoreLoop<P extends LoopPeer> {
   /** Bytes accepted into raft whose log write has not ended. */
   #unwrittenBytes = 0;
   /** Rounds whose log write is done but which cannot be applied while the engine takes no writes. */
-  #suspendedReadies: readonly PeerReady<P>[] | undefined;
+  #suspendedReadies: readonly PeerReady[] | undefined;
   readonly #runningRangeDeletions = new Set<Promise<void>>();
   #failure: string | undefined;
   #failureCause: Error | undefined;
-  #idleWaiters: (() => void)[] = [];
+  readonly #idleWaiters: (() => void)[] = [];
   /** When the time for the last large entry ends, or undefined if it has ended. */
   #largeEntryDeadlineMs: number | undefined;
   logWrites = 0;
   appliedEntries = 0;
 
-  constructor(host: LoopHost<P>) {
+  constructor(host: LoopHost) {
     this.#host = host;
     this.room = new WriteBackpressure(host.engine, host.env.timers, memoryShares(host.env.host).bufferBytes);
     this.gradualWrites = new GradualWrites(host.env.timers, (batch) => this.guard(() => this.#commit(batch)));
@@ -121,11 +104,7 @@ export class StoreLoop<P extends LoopPeer> {
       waiting: () => [...this.#peersToProcess].reduce((sum, { proposals }) => sum + proposals.waitingCount, 0),
       opened: () => this.guard(() => this.#runIteration()),
     });
-    this.#space = new DiskSpace({
-      env: host.env,
-      directory: host.directory,
-      engine: host.engine,
-      log: host.log,
+    this.#space = new DiskSpace(host, {
       unwrittenBytes: () => this.#unwrittenBytes,
       recovered: () => {
         this.#engineRejectsWrites = false;
@@ -133,7 +112,6 @@ export class StoreLoop<P extends LoopPeer> {
         this.#resume();
       },
       failed: (error) => this.#fail(String(error), error),
-      isOver: () => host.isClosed() || this.#failure !== undefined,
     });
   }
 
@@ -181,24 +159,24 @@ export class StoreLoop<P extends LoopPeer> {
   }
 
   /** Adds a replica to the loop. */
-  add(peer: P): void {
+  add(peer: Peer): void {
     this.#peersToProcess.add(peer);
   }
 
-  forget(peer: P): void {
+  forget(peer: Peer): void {
     this.#peersToProcess.delete(peer);
     this.#peersBlockedInReplay.delete(peer);
   }
 
   /** Retries applying the peer's entries in every round. */
-  block(peer: P): void {
+  block(peer: Peer): void {
     this.#peersBlockedInReplay.add(peer);
   }
 
   /**
    * Schedules the peer for the next round. Removed peers are ignored, because pending work may still try to wake them.
    */
-  wake(peer: P): void {
+  wake(peer: Peer): void {
     if (peer.isRemoved) return;
     this.#peersToProcess.add(peer);
     this.schedule();
@@ -212,7 +190,7 @@ export class StoreLoop<P extends LoopPeer> {
   }
 
   /** The replica's hard state goes into the next group. */
-  remember(peer: P): void {
+  remember(peer: Peer): void {
     this.#pending.remember(peer);
     this.schedule();
   }
@@ -227,14 +205,14 @@ export class StoreLoop<P extends LoopPeer> {
   }
 
   /** Includes the peer in the next round if it has work. */
-  attend(peer: P): void {
+  attend(peer: Peer): void {
     if (!peer.isRemoved && (peer.raft.hasReady || peer.proposals.areWaiting)) this.#peersToProcess.add(peer);
   }
 
   /** Schedules a round only if there is work, which most messages and ticks do not cause. */
   scheduleIfNeeded(): void {
     const hasItems = !this.#pending.isEmpty || this.#atomicLogWrites.length > 0;
-    if (this.#peersToProcess.size > 0 || hasItems || this.#host.sender().wantsTurn) this.schedule();
+    if (this.#peersToProcess.size > 0 || hasItems || this.#host.sender.wantsTurn) this.schedule();
   }
 
   /**
@@ -274,7 +252,7 @@ export class StoreLoop<P extends LoopPeer> {
 
   #runIteration(): void {
     let rounds = 0;
-    this.#host.sender().prepare();
+    this.#host.sender.prepare();
     const admitsProposals =
       this.#host.transport === noTransport || (this.#canProceed() && this.#groupCommitGate.admits());
     while (this.#canProceed() && this.#processReadyPeers({ admitsProposals })) {
@@ -292,7 +270,7 @@ export class StoreLoop<P extends LoopPeer> {
 
   /** One Ready of every awake region; false when there was nothing to do. */
   #processReadyPeers(options: { readonly admitsProposals: boolean }): boolean {
-    const rounds: PeerReady<P>[] = [];
+    const rounds: PeerReady[] = [];
     const items: LogItem[] = [];
     const batch = new ApplyBatch();
     const messages: RegionMessage[] = [];
@@ -300,14 +278,14 @@ export class StoreLoop<P extends LoopPeer> {
     if (this.#peersBlockedInReplay.size > 0) this.#applyBlockedPeers(batch);
     for (const peer of this.#peersToProcess) {
       if (options.admitsProposals) this.#admitProposals(peer);
-      if (this.#host.receiver().hasArrivals && !this.#host.receiver().mayApply(peer)) continue;
+      if (this.#host.receiver.hasArrivals && !this.#host.receiver.mayApply(peer)) continue;
       if (!peer.raft.hasReady) {
         if (!peer.proposals.areWaiting) this.#peersToProcess.delete(peer);
         continue;
       }
       const ready = peer.raft.ready();
-      if (ready.snapshot !== undefined) this.#host.beginInstalling(peer, ready.snapshot, items);
-      else if (this.#host.receiver().hasArrivals) this.#host.receiver().forget(peer);
+      if (ready.snapshot !== undefined) this.#host.changes.beginInstalling(peer, ready.snapshot, items);
+      else if (this.#host.receiver.hasArrivals) this.#host.receiver.forget(peer);
       mustSync ||= ready.mustSync || ready.snapshot !== undefined;
       this.#addressMessages(peer, ready.messages, messages);
       rounds.push({ peer, ready, unapplied: this.#applyDurableEntries(peer, ready, batch) });
@@ -336,7 +314,7 @@ export class StoreLoop<P extends LoopPeer> {
     return true;
   }
 
-  #admitProposals(peer: P): void {
+  #admitProposals(peer: Peer): void {
     if (!peer.proposals.areWaiting) return;
     peer.proposals.admit((entryBytes) => {
       if (this.#unwrittenBytes + maxLogBytesForEntry(entryBytes) > this.#host.log.roomBytes) return false;
@@ -365,7 +343,7 @@ export class StoreLoop<P extends LoopPeer> {
    * Applies committed entries that an earlier round has made durable, and returns those that must wait for this round's
    * write.
    */
-  #applyDurableEntries(peer: P, ready: Ready, batch: ApplyBatch): readonly Entry[] {
+  #applyDurableEntries(peer: Peer, ready: Ready, batch: ApplyBatch): readonly Entry[] {
     const last = ready.committedEntries.at(-1);
     const first = ready.entries[0];
     if (last === undefined || (first !== undefined && last.index >= first.index)) return ready.committedEntries;
@@ -413,7 +391,7 @@ export class StoreLoop<P extends LoopPeer> {
     this.#runningRangeDeletions.add(tracked);
   }
 
-  #writeRaftLog(items: readonly LogItem[], rounds: readonly PeerReady<P>[], parts: readonly AtomicLogWrite[]): void {
+  #writeRaftLog(items: readonly LogItem[], rounds: readonly PeerReady[], parts: readonly AtomicLogWrite[]): void {
     this.#isWriting = true;
     this.#host.flow.logWriteBegins();
     this.#host.health.latency.begin();
@@ -439,7 +417,7 @@ export class StoreLoop<P extends LoopPeer> {
   }
 
   /** Resolves proposals first, so that follow-up proposals in this event-loop iteration still join the next group. */
-  #onRaftLogWritten(rounds: readonly PeerReady<P>[]): void {
+  #onRaftLogWritten(rounds: readonly PeerReady[]): void {
     for (const { ready } of rounds) {
       for (const { data } of ready.entries) this.#unwrittenBytes -= maxLogBytesForEntry(data.length);
     }
@@ -449,19 +427,19 @@ export class StoreLoop<P extends LoopPeer> {
       return;
     }
     this.#finishReadies(rounds);
-    this.#host.groupWritten();
+    this.#host.checkpointer.logWritten();
     if (this.#canProceed()) this.#processReadyPeers({ admitsProposals: false });
     this.scheduleIfNeeded();
     this.#notifyIdleWaiters();
   }
 
-  #finishReadies(rounds: readonly PeerReady<P>[]): void {
+  #finishReadies(rounds: readonly PeerReady[]): void {
     const batch = new ApplyBatch();
     const messages: RegionMessage[] = [];
     for (const { peer, ready, unapplied } of rounds) {
       if (peer.isRemoved) continue;
       if (ready.snapshot === undefined) this.#addressMessages(peer, ready.messagesAfterAppend, messages);
-      else this.#host.install(peer, ready.messagesAfterAppend);
+      else this.#host.changes.install(peer, ready.messagesAfterAppend);
       peer.applier.apply(unapplied, batch);
       this.appliedEntries += unapplied.length;
       peer.raft.finish();
@@ -472,17 +450,17 @@ export class StoreLoop<P extends LoopPeer> {
     this.#commit(batch);
   }
 
-  #addressMessages(peer: P, messages: Ready['messages'], into: RegionMessage[]): void {
+  #addressMessages(peer: Peer, messages: Ready['messages'], into: RegionMessage[]): void {
     const { regionId, epoch, region } = peer;
     for (const message of messages) {
       const to = peer.published.describe(message.to);
       if (to === undefined) continue;
       const outgoing = { regionId, epoch, range: region.range, from: peer.peer, to, message };
-      if (message.type === 'MsgSnap') this.#host.sender().dispatch(peer, outgoing);
+      if (message.type === 'MsgSnap') this.#host.sender.dispatch(peer, outgoing);
       else {
         const health = this.#host.health.takeReportFor(to.storeId);
         into.push(health === undefined ? outgoing : { ...outgoing, health });
-        this.#host.sendingTo(to.storeId);
+        this.#host.clock.sent(to.storeId);
       }
     }
   }
@@ -506,7 +484,7 @@ export class StoreLoop<P extends LoopPeer> {
     const rounds = this.#suspendedReadies;
     this.#suspendedReadies = undefined;
     if (rounds !== undefined) this.guard(() => this.#finishReadies(rounds));
-    for (const peer of this.#host.peers()) this.#peersToProcess.add(peer);
+    for (const peer of this.#host.peers.all()) this.#peersToProcess.add(peer);
     this.schedule();
   }
 
@@ -527,7 +505,7 @@ export class StoreLoop<P extends LoopPeer> {
   }
 
   /** Sends a replica's messages to the stores of their recipients. */
-  send(peer: P, messages: readonly Message[]): void {
+  send(peer: Peer, messages: readonly Message[]): void {
     const addressed: RegionMessage[] = [];
     this.#addressMessages(peer, messages, addressed);
     if (addressed.length > 0) this.#host.transport.send(addressed);
@@ -554,9 +532,7 @@ export class StoreLoop<P extends LoopPeer> {
   /** Called at the end of each loop iteration. */
   #notifyIdleWaiters(): void {
     if (this.#idleWaiters.length === 0) return;
-    const waiters = this.#idleWaiters;
-    this.#idleWaiters = [];
-    for (const waiter of waiters) waiter();
+    for (const waiter of this.#idleWaiters.splice(0)) waiter();
   }
 
   #fail(message: string, error: unknown): void {
@@ -566,13 +542,13 @@ export class StoreLoop<P extends LoopPeer> {
     this.#host.logger?.fatal({ error: message }, 'the store failed');
     this.#failPendingWork(message);
     this.#host.env.timers.nextTurn(() => {
-      for (const peer of this.#host.peers()) peer.resign();
+      for (const peer of this.#host.peers.all()) peer.resign();
     });
     this.#notifyIdleWaiters();
   }
 
   #failPendingWork(message: string): void {
     for (const part of this.#atomicLogWrites.splice(0)) part.failed(new Error(message));
-    for (const peer of this.#host.peers()) peer.abandon(message);
+    for (const peer of this.#host.peers.all()) peer.abandon(message);
   }
 }

@@ -6,45 +6,20 @@
  * An instruction that times out is abandoned. PD sees that in the store's next report and sends the instruction again.
  */
 
-import type { Logger, PeerId, RegionId, StoreId } from '../../base/index.ts';
-import type { RecoveryOrders, Region, ReplicaReport, StoreReplicaInventory } from '../../pd/index.ts';
+import type { RegionId, StoreId } from '../../base/index.ts';
+import type { PeerDescriptor, RecoveryOrders, Region, ReplicaReport, StoreReplicaInventory } from '../../pd/index.ts';
 import { newMessage } from '../../raft/index.ts';
 import { confStateOf } from './membership.ts';
 import type { Peer } from './peer/peer.ts';
+import type { PeerRegistry } from './peer-registry.ts';
 import { INITIAL_INDEX, INITIAL_TERM } from './region.ts';
 import { BlockWriter, encodeSnapshotMetadata } from './snapshot/format.ts';
+import type { StoreContext } from './store-context.ts';
 import type { RegionMessage } from './transport.ts';
 
-export type RecoveredPeer = Pick<
-  Peer,
-  | 'regionId'
-  | 'peerId'
-  | 'region'
-  | 'appliedIndex'
-  | 'isInitialised'
-  | 'isInstalling'
-  | 'isServing'
-  | 'isRemoved'
-  | 'raft'
-  | 'log'
-  | 'forceLeader'
-  | 'stir'
->;
-
-export interface RecoveringStore<P extends RecoveredPeer> {
-  readonly storeId: StoreId;
-  readonly logger: Logger | undefined;
-  replicas(): Iterable<P>;
-  replica(regionId: RegionId): P | undefined;
-  /** Creates an uninitialized replica. */
-  createBlank(regionId: RegionId, own: Region['peers'][number]): P;
-  /** See `Store.receiveSnapshot`. */
-  install(header: RegionMessage, chunks: AsyncIterable<Uint8Array>): Promise<void>;
-  remove(peer: P): void;
-  wake(peer: P): void;
-  monotonicMs(): number;
-  pause(ms: number): Promise<void>;
-  isOver(): boolean;
+export interface RecoveringStore extends StoreContext {
+  readonly registry: PeerRegistry;
+  receiveSnapshot(header: RegionMessage, chunks: AsyncIterable<Uint8Array>): Promise<void>;
 }
 
 /** The timeout for elections and membership changes. PD repeats orders that take longer. */
@@ -52,10 +27,10 @@ const TIMEOUT_MS = 10_000;
 const POLL_MS = 20;
 const RETRY_MS = 200;
 
-export class StoreRecovery<P extends RecoveredPeer> {
-  readonly #store: RecoveringStore<P>;
+export class StoreRecovery {
+  readonly #store: RecoveringStore;
 
-  constructor(store: RecoveringStore<P>) {
+  constructor(store: RecoveringStore) {
     this.#store = store;
   }
 
@@ -65,14 +40,14 @@ export class StoreRecovery<P extends RecoveredPeer> {
     const leading = this.#forEachPeer(orders.lead, (peer) => this.#forceLeader(peer, lost, untilMs));
     const shrinking = this.#forEachPeer(orders.shrink, (peer) => peer.forceLeader.removeLost());
     await Promise.all([...leading, ...shrinking]);
-    await Promise.all(this.#forEachPeer(orders.remove, async (peer) => this.#store.remove(peer)));
+    await Promise.all(this.#forEachPeer(orders.remove, async (peer) => this.#store.registry.remove(peer, peer.region)));
     for (const region of orders.create) await this.#createEmptyRegion(region, untilMs);
-    return { round: orders.round, replicas: [...this.#store.replicas()].map(reportOf) };
+    return { round: orders.round, replicas: [...this.#store.peers.all()].map(reportOf) };
   }
 
-  #forEachPeer(regionIds: readonly RegionId[], act: (peer: P) => Promise<void>): readonly Promise<void>[] {
+  #forEachPeer(regionIds: readonly RegionId[], act: (peer: Peer) => Promise<void>): readonly Promise<void>[] {
     return regionIds.map(async (regionId) => {
-      const peer = this.#store.replica(regionId);
+      const peer = this.#store.peers.get(regionId);
       try {
         if (peer !== undefined) await act(peer);
       } catch (error) {
@@ -84,7 +59,7 @@ export class StoreRecovery<P extends RecoveredPeer> {
     });
   }
 
-  async #forceLeader(peer: P, lost: ReadonlySet<StoreId>, untilMs: number): Promise<void> {
+  async #forceLeader(peer: Peer, lost: ReadonlySet<StoreId>, untilMs: number): Promise<void> {
     this.#store.logger?.warn({ regionId: peer.regionId, lost: [...lost] }, 'unsafe recovery: forcing a leader');
     peer.stir();
     peer.forceLeader.leadWithout(lost);
@@ -93,7 +68,8 @@ export class StoreRecovery<P extends RecoveredPeer> {
   }
 
   async #pollUntil(isDone: () => boolean, untilMs: number): Promise<boolean> {
-    while (!isDone() && !this.#store.isOver() && this.#store.monotonicMs() < untilMs) await this.#store.pause(POLL_MS);
+    while (!isDone() && !this.#store.isStopped() && this.#store.monotonicMs() < untilMs)
+      await this.#store.pause(POLL_MS);
     return isDone();
   }
 
@@ -101,19 +77,19 @@ export class StoreRecovery<P extends RecoveredPeer> {
   async #createEmptyRegion(region: Region, untilMs: number): Promise<void> {
     const { regionId } = region;
     const own = region.peers.find(({ storeId }) => storeId === this.#store.storeId);
-    if (own === undefined || this.#store.replica(regionId) !== undefined) return;
-    const peer = this.#store.createBlank(regionId, own);
+    if (own === undefined || this.#store.peers.get(regionId) !== undefined) return;
+    const peer = this.#store.registry.createBlank({ regionId, to: own });
     for (;;) {
       try {
-        await this.#store.install(emptySnapshotMessage(region, own.peerId), emptySnapshotContents());
+        await this.#store.receiveSnapshot(emptySnapshotMessage(region, own), emptySnapshotContents());
         break;
       } catch (error) {
         this.#store.logger?.warn(
           { regionId, error: String(error) },
           'unsafe recovery: failed to create an empty region; retrying',
         );
-        if (this.#store.isOver() || this.#store.monotonicMs() >= untilMs) {
-          this.#store.remove(peer);
+        if (this.#store.isStopped() || this.#store.monotonicMs() >= untilMs) {
+          this.#store.registry.remove(peer, peer.region);
           return;
         }
         await this.#store.pause(RETRY_MS);
@@ -126,7 +102,7 @@ export class StoreRecovery<P extends RecoveredPeer> {
   }
 }
 
-function reportOf(peer: RecoveredPeer): ReplicaReport {
+function reportOf(peer: Peer): ReplicaReport {
   const { region, peerId, appliedIndex } = peer;
   const { lastEntry } = peer.log;
   return {
@@ -139,8 +115,7 @@ function reportOf(peer: RecoveredPeer): ReplicaReport {
   };
 }
 
-function emptySnapshotMessage(region: Region, own: PeerId): RegionMessage {
-  const peer = region.peers.find(({ peerId }) => peerId === own) as Region['peers'][number];
+function emptySnapshotMessage(region: Region, peer: PeerDescriptor): RegionMessage {
   const { regionId, epoch, range } = region;
   const snapshot = {
     index: INITIAL_INDEX,
@@ -148,7 +123,7 @@ function emptySnapshotMessage(region: Region, own: PeerId): RegionMessage {
     confState: confStateOf(region),
     data: encodeSnapshotMetadata(region),
   };
-  const message = newMessage('MsgSnap', own, { from: own, term: INITIAL_TERM, snapshot });
+  const message = newMessage('MsgSnap', peer.peerId, { from: peer.peerId, term: INITIAL_TERM, snapshot });
   return { regionId, epoch, range, from: peer, to: peer, message };
 }
 

@@ -1,8 +1,8 @@
 /** Detects the data directory of another database, so that a wrong path does not damage it. */
 
 import type { Disk } from '../../base/index.ts';
+import { listFileNames } from '../leveldb/recovery/stored-files.ts';
 import { StoreError } from '../raftstore/store-error.ts';
-import { listFileNames } from './replacement.ts';
 
 /** A file that each of them has. */
 const MARKER_FILES: ReadonlyMap<string, string> = new Map([

@@ -5,7 +5,8 @@
  * open moves it into place. During the move there is no `STORE` file, so a mixture of both is never opened as a store.
  */
 
-import { type Disk, DiskError } from '../../base/index.ts';
+import type { Disk } from '../../base/index.ts';
+import { listFileNames } from '../leveldb/recovery/stored-files.ts';
 import { acquireDirectoryLock } from '../raftstore/open-store.ts';
 
 const READY_DIRECTORY = 'next';
@@ -68,14 +69,4 @@ async function move(
   await disk.syncDirectory(directory);
   await disk.rename(`${place}/${STORE_IDENTITY_FILE}`, `${directory}/${STORE_IDENTITY_FILE}`);
   await disk.syncDirectory(directory);
-}
-
-/** Returns an empty list if the directory does not exist. */
-export async function listFileNames(disk: Disk, directory: string): Promise<readonly string[]> {
-  try {
-    return await disk.list(directory);
-  } catch (error) {
-    if (error instanceof DiskError && error.code === 'ENOENT') return [];
-    throw error;
-  }
 }

@@ -90,5 +90,5 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   oneStore('a lock table that overlooks locks', { lockTable: (random) => new BlindLockTable(random) }),
   replicated('three disks that skip syncs', { disk: (disk, random) => skippingDisk(disk, random, 2) }, 10),
   replicated('a raft storage that forgets term and vote', { log: forgetfulLog }),
-  replicated('reads without a lease', { read: (store) => store.reader }),
+  replicated('reads without a lease', { read: (store) => store.engine }),
 ];

@@ -201,7 +201,7 @@ export const CLUSTER_BUGS: readonly PlantedBug[] = [
   regions(
     'reads of a region without its lease',
     {},
-    { access: { read: (_, store) => store.running.store.reader }, firstSeed: 29 },
+    { access: { read: (_, store) => store.running.store.engine }, firstSeed: 29 },
   ),
   regions('a split that keeps the old range', { log: splitMissingLog }, { firstSeed: 25 }),
   regions(

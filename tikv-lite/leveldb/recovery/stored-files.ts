@@ -97,7 +97,8 @@ async function containsWrittenData(disk: ReadOnlyDisk, directory: string, names:
   return false;
 }
 
-async function listFileNames(disk: ReadOnlyDisk, directory: string): Promise<readonly string[]> {
+/** Returns an empty list if the directory does not exist. */
+export async function listFileNames(disk: ReadOnlyDisk, directory: string): Promise<readonly string[]> {
   try {
     return await disk.list(directory);
   } catch (error) {

@@ -10,9 +10,9 @@
  * index. A replica whose engine is not exactly at that index sends no hash, which never counts as a difference.
  */
 
-import { type Env, type Logger, type PeerId, type RegionId, reportIfBug, within } from '../../../base/index.ts';
+import { type PeerId, type RegionId, reportIfBug, within } from '../../../base/index.ts';
 import type { Region } from '../../../pd/index.ts';
-import type { KvEngine, KvSnapshot } from '../../kv/kv-engine.ts';
+import type { KvSnapshot } from '../../kv/kv-engine.ts';
 import type { ComputeHashCommand } from '../admin-codec.ts';
 import {
   CONSISTENCY_CHECK_TIMEOUT_MS,
@@ -24,22 +24,10 @@ import {
 import type { Peer } from '../peer/peer.ts';
 import { RegionError } from '../region-kv.ts';
 import { ByteRateLimiter } from '../snapshot/rate-limiter.ts';
+import type { StoreContext } from '../store-context.ts';
 import { newSignalMessage, type RegionMessage } from '../transport.ts';
 import { hashRegion } from './region-hash.ts';
 import { CHECK_RESULTS, type CheckResult, type Verdict, verdictOf } from './verdict.ts';
-
-export type CheckedPeer = Pick<Peer, 'peer' | 'region' | 'proposals' | 'isRemoved'>;
-
-export interface CheckerHost {
-  readonly env: Pick<Env, 'clock' | 'timers' | 'random'>;
-  readonly engine: KvEngine;
-  readonly logger: Logger | undefined;
-  /** Returns whether all stores know the commands. */
-  isSupported(): boolean;
-  peer(regionId: RegionId): CheckedPeer | undefined;
-  send(messages: readonly RegionMessage[]): void;
-  isOver(): boolean;
-}
 
 /** A check whose hashes this store is collecting. */
 class RunningCheck {
@@ -70,25 +58,26 @@ class RunningCheck {
 export class ConsistencyChecker {
   /** The number of checks that this store has led since startup, by result. */
   readonly results = new Map<CheckResult, number>(CHECK_RESULTS.map((result) => [result, 0]));
-  readonly #host: CheckerHost;
+  readonly #host: StoreContext;
   readonly #limiter: ByteRateLimiter;
   readonly #runningChecks = new Map<number, RunningCheck>();
   #runningHashes = 0;
 
-  constructor(host: CheckerHost) {
+  constructor(host: StoreContext) {
     this.#host = host;
     this.#limiter = new ByteRateLimiter(host.env.clock, host.env.timers, HASH_BYTES_PER_SECOND);
   }
 
+  /** Whether all stores know the commands. */
   get isSupported(): boolean {
-    return this.#host.isSupported();
+    return this.#host.features.has('consistency-check');
   }
 
   /** Compares the replicas of a region that this store leads, and marks those that differ. Rejects with RegionError. */
   async check(regionId: RegionId): Promise<Verdict> {
     const refuse = (kind: RegionError['kind'], message: string): RegionError =>
       new RegionError(kind, regionId, message);
-    const leader = this.#host.peer(regionId);
+    const leader = this.#host.peers.get(regionId);
     if (leader === undefined) throw refuse('region-not-found', 'the store has no replica of the region');
     if (!this.isSupported) throw refuse('invalid-change', 'replicas can be compared once the upgrade is finished');
     if (this.#runningChecks.size >= MAX_RUNNING_CHECKS) throw refuse('server-is-busy', 'too many checks are running');
@@ -132,12 +121,12 @@ export class ConsistencyChecker {
   }
 
   /** Called when `peer` applies the command. `isExact` says whether the engine has exactly the entries before it. */
-  computeHash(peer: CheckedPeer, region: Region, { checkId, proposer }: ComputeHashCommand, isExact: boolean): void {
+  computeHash(peer: Peer, region: Region, { checkId, proposer }: ComputeHashCommand, isExact: boolean): void {
     const { engine } = this.#host;
     const respond = (digest: string | undefined): void => {
       if (proposer.peerId === peer.peer.peerId) this.#runningChecks.get(checkId)?.add(proposer.peerId, digest);
-      else if (!this.#host.isOver())
-        this.#host.send([
+      else if (!this.#host.isStopped())
+        this.#host.transport.send([
           { ...newSignalMessage(region, peer.peer, proposer, 'replica-hash'), hash: { checkId, digest } },
         ]);
     };
@@ -145,8 +134,8 @@ export class ConsistencyChecker {
     else this.#hash(peer, region, engine.snapshot()).then(respond).catch(reportIfBug);
   }
 
-  async #hash(peer: CheckedPeer, region: Region, snapshot: KvSnapshot): Promise<string | undefined> {
-    const isWanted = (): boolean => !peer.isRemoved && !this.#host.isOver() && this.#host.engine.state === 'open';
+  async #hash(peer: Peer, region: Region, snapshot: KvSnapshot): Promise<string | undefined> {
+    const isWanted = (): boolean => !peer.isRemoved && !this.#host.isStopped() && this.#host.engine.state === 'open';
     this.#runningHashes++;
     try {
       return await hashRegion(snapshot, region.range, (bytes) => this.#limiter.take(bytes).then(isWanted));

@@ -6,18 +6,15 @@
  * the replica that is built in its place.
  */
 
-import type { Logger, PeerId, RegionId } from '../../../base/index.ts';
-import type { KvReader, WriteOperation } from '../../kv/kv-engine.ts';
+import type { PeerId, RegionId } from '../../../base/index.ts';
+import type { KvReader } from '../../kv/kv-engine.ts';
 import type { Peer } from '../peer/peer.ts';
 import { DIVERGED_MARKER_RANGE, divergedMarkerKey, regionIdOfKey } from '../region.ts';
-import type { StoreHealth } from '../store-health.ts';
+import type { StoreContext } from '../store-context.ts';
+import type { StoreLoop } from '../store-loop.ts';
 
-type DivergenceTrackedPeer = Pick<Peer, 'regionId' | 'peerId' | 'markDiverged'>;
-
-export interface DivergedReplicasHost {
-  readonly health: Pick<StoreHealth, 'setDiverged'>;
-  readonly logger: Logger | undefined;
-  write(operations: readonly WriteOperation[]): void;
+export interface DivergedReplicasHost extends StoreContext {
+  readonly loop: StoreLoop;
 }
 
 export async function readDivergedPeers(engine: KvReader): Promise<ReadonlyMap<RegionId, PeerId>> {
@@ -36,15 +33,17 @@ export class DivergedReplicas {
   }
 
   /** Called for every new peer object. */
-  restore(peer: DivergenceTrackedPeer): void {
+  restore(peer: Peer): void {
     if (this.#isDiverged(peer)) peer.markDiverged();
   }
 
-  mark(peer: DivergenceTrackedPeer): void {
+  mark(peer: Peer): void {
     if (this.#isDiverged(peer)) return;
     const { regionId, peerId } = peer;
     this.#peerIds.set(regionId, peerId);
-    this.#host.write([{ kind: 'put', key: divergedMarkerKey(regionId), value: Buffer.from(String(peerId)) }]);
+    this.#host.loop.writeToEngine([
+      { kind: 'put', key: divergedMarkerKey(regionId), value: Buffer.from(String(peerId)) },
+    ]);
     this.#host.logger?.error(
       { regionId, peerId },
       'a replica differs from the majority of its region; it stops serving until PD has rebuilt it',
@@ -54,11 +53,11 @@ export class DivergedReplicas {
   }
 
   /** Called when a split or a merge gives data of `source` to `heir`. */
-  inherit(source: DivergenceTrackedPeer, heir: DivergenceTrackedPeer): void {
+  inherit(source: Peer, heir: Peer): void {
     if (this.#isDiverged(source)) this.mark(heir);
   }
 
-  #isDiverged({ regionId, peerId }: DivergenceTrackedPeer): boolean {
+  #isDiverged({ regionId, peerId }: Peer): boolean {
     return this.#peerIds.get(regionId) === peerId;
   }
 

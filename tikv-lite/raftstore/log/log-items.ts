@@ -6,6 +6,7 @@
 import { assertNever, ByteReader, type ByteWriter, defined, type RegionId } from '../../../base/index.ts';
 import type { Entry, EntryType, HardState } from '../../../raft/index.ts';
 import { checkpointLength, type RegionCheckpoint, readCheckpoint, writeCheckpoint } from '../checkpoint.ts';
+import { readList, writeList } from '../region-codec.ts';
 
 export type LogItem =
   /** Consecutive entries, which replace the region's log from their first index on. */
@@ -52,15 +53,12 @@ const LAST_PART_FLAG = 2;
 export function itemLength(item: LogItem): number {
   if (item.kind !== 'entries' && item.kind !== 'checkpoint' && item.kind !== 'applying') return 48;
   let length = 24;
-  if (item.kind === 'applying') {
-    for (const replica of [item.replica, ...item.replaced]) length += checkpointLength(replica);
-    return length;
+  if (item.kind === 'entries') {
+    for (const entry of item.entries) length += entryLength(entry);
+  } else {
+    const replicas = item.kind === 'applying' ? [item.replica, ...item.replaced] : item.replicas;
+    for (const replica of replicas) length += checkpointLength(replica);
   }
-  if (item.kind === 'checkpoint') {
-    for (const replica of item.replicas) length += checkpointLength(replica);
-    return length;
-  }
-  for (const entry of item.entries) length += entryLength(entry);
   return length;
 }
 
@@ -101,14 +99,11 @@ export function writeItem(writer: ByteWriter, item: LogItem): void {
       return;
     case 'checkpoint':
       writer.u8((item.isFirst ? FIRST_PART_FLAG : 0) | (item.isLast ? LAST_PART_FLAG : 0));
-      writer.uvarint(item.replicas.length);
-      for (const replica of item.replicas) writeCheckpoint(writer, replica);
+      writeList(writer, item.replicas, writeCheckpoint);
       return;
     case 'applying':
       writeCheckpoint(writer, item.replica);
-      if (item.replaced.length === 0) return;
-      writer.uvarint(item.replaced.length);
-      for (const replica of item.replaced) writeCheckpoint(writer, replica);
+      if (item.replaced.length > 0) writeList(writer, item.replaced, writeCheckpoint);
       return;
     default:
       assertNever(item);
@@ -137,7 +132,8 @@ function readItem(reader: ByteReader): LogItem {
     return { kind: 'link', previousSegmentId: reader.uvarintNumber(), previousEnd: reader.uvarintNumber() };
   if (code === LOG_ITEM_CODES.checkpoint) return readCheckpointPart(reader);
   if (code === LOG_ITEM_CODES.applying) return { kind: 'applying', replica: readCheckpoint(reader), replaced: [] };
-  if (code === LOG_ITEM_CODES.replacing) return readApplyingSnapshotItem(reader);
+  if (code === LOG_ITEM_CODES.replacing)
+    return { kind: 'applying', replica: readCheckpoint(reader), replaced: readList(reader, readCheckpoint) };
   const regionId = reader.uvarintNumber() as RegionId;
   switch (code) {
     case LOG_ITEM_CODES.entries:
@@ -155,20 +151,11 @@ function readItem(reader: ByteReader): LogItem {
   }
 }
 
-function readApplyingSnapshotItem(reader: ByteReader): LogItem {
-  const replica = readCheckpoint(reader);
-  const replaced: RegionCheckpoint[] = [];
-  for (let count = reader.uvarintNumber(); count > 0; count--) replaced.push(readCheckpoint(reader));
-  return { kind: 'applying', replica, replaced };
-}
-
 function readCheckpointPart(reader: ByteReader): LogItem {
   const flags = reader.u8();
-  const replicas: RegionCheckpoint[] = [];
-  for (let count = reader.uvarintNumber(); count > 0; count--) replicas.push(readCheckpoint(reader));
   return {
     kind: 'checkpoint',
-    replicas,
+    replicas: readList(reader, readCheckpoint),
     isFirst: (flags & FIRST_PART_FLAG) !== 0,
     isLast: (flags & LAST_PART_FLAG) !== 0,
   };

@@ -12,12 +12,12 @@
  * hard states that it holds are first written again to the current segment (`stateItems`).
  */
 
-import { assert, ByteWriter, type Disk, DiskError, type RegionId } from '../../../base/index.ts';
+import { assert, ByteWriter, type Disk, DiskError, defined, type RegionId } from '../../../base/index.ts';
 import type { CheckpointTracker, RegionCheckpoint } from '../checkpoint.ts';
 import { entryLength, itemLength, type LogItem, writeItem } from './log-items.ts';
 import { RegionLog } from './region-log.ts';
 import type { ReplayedLog, StoredLog } from './replay.ts';
-import { createSegment, type Segment } from './segment.ts';
+import { createSegment, noteLastIndex, type Segment } from './segment.ts';
 import { RECORD_HEADER_BYTES, recordLength, sealRecord } from './segment-format.ts';
 
 export interface RaftLogOptions {
@@ -79,12 +79,7 @@ export class RaftLog {
 
   /** Returns the region's log, creating it if necessary. */
   region(regionId: RegionId): RegionLog {
-    let log = this.#regions.get(regionId);
-    if (log === undefined) {
-      log = new RegionLog();
-      this.#regions.set(regionId, log);
-    }
-    return log;
+    return getOrCreateLog(this.#regions, regionId);
   }
 
   get regionIds(): readonly RegionId[] {
@@ -128,9 +123,7 @@ export class RaftLog {
 
   /** Bytes in segments that hold records. */
   get usedBytes(): number {
-    let used = 0;
-    for (const segment of this.#segments) used += segment.writeOffset;
-    return used;
+    return this.#segments.reduce((used, { writeOffset }) => used + writeOffset, 0);
   }
 
   /** Bytes written since the log was opened. */
@@ -178,9 +171,7 @@ export class RaftLog {
   }
 
   #currentSegment(): Segment {
-    const current = this.#segments.at(-1);
-    assert(current !== undefined, 'a raft log has a current segment');
-    return current;
+    return defined(this.#segments.at(-1), 'a raft log has a current segment');
   }
 
   /**
@@ -373,7 +364,7 @@ export class RaftLog {
 
   #trackItemSegment(item: LogItem): void {
     const segment = this.#currentSegment();
-    segment.note(item);
+    noteLastIndex(segment.lastIndexes, item);
     if (item.kind === 'hard-state') this.#hardStateSegmentIds.set(item.regionId, segment.id);
     else if (item.kind === 'truncated') this.#truncationSegmentIds.set(item.regionId, segment.id);
     else if (item.kind === 'applying') this.#truncationSegmentIds.set(item.replica.region.regionId, segment.id);
@@ -385,6 +376,14 @@ export class RaftLog {
   }
 }
 
+export function getOrCreateLog(regions: Map<RegionId, RegionLog>, regionId: RegionId): RegionLog {
+  const known = regions.get(regionId);
+  if (known !== undefined) return known;
+  const log = new RegionLog();
+  regions.set(regionId, log);
+  return log;
+}
+
 /** Applies an item to the in-memory logs. */
 export function applyItem(regions: Map<RegionId, RegionLog>, item: LogItem): void {
   if (item.kind === 'link' || item.kind === 'checkpoint') return;
@@ -393,11 +392,7 @@ export function applyItem(regions: Map<RegionId, RegionLog>, item: LogItem): voi
     return;
   }
   const regionId = item.kind === 'applying' ? item.replica.region.regionId : item.regionId;
-  let log = regions.get(regionId);
-  if (log === undefined) {
-    log = new RegionLog();
-    regions.set(regionId, log);
-  }
+  const log = getOrCreateLog(regions, regionId);
   if (item.kind === 'applying') log.reset(item.replica.index, item.replica.term);
   else if (item.kind === 'entries') log.append(item.entries);
   else if (item.kind === 'hard-state') log.hardState = item.hardState;
@@ -424,9 +419,7 @@ function splitIntoRecords(items: readonly LogItem[], targetBytes: number): LogIt
     }
     close();
     let from = 0;
-    for (let i = 0; i < item.entries.length; i++) {
-      const entry = item.entries[i];
-      if (entry === undefined) break;
+    for (const [i, entry] of item.entries.entries()) {
       if (i > from && length + entryLength(entry) > targetBytes) {
         record.push({ ...item, entries: item.entries.slice(from, i) });
         close();

@@ -3,12 +3,13 @@
  * else. Reading changes nothing. The leftovers of a crash are removed only when the log is opened for writing.
  */
 
-import { type Disk, DiskError, type RegionId } from '../../../base/index.ts';
+import type { Disk, RegionId } from '../../../base/index.ts';
+import { listFileNames } from '../../leveldb/recovery/stored-files.ts';
 import { CheckpointTracker } from '../checkpoint.ts';
 import { damagedStore, StoreError } from '../store-error.ts';
 import { type LogItem, readItems } from './log-items.ts';
-import { applyItem, RaftLog, type RaftLogOptions } from './raft-log.ts';
-import { RegionLog } from './region-log.ts';
+import { applyItem, getOrCreateLog, RaftLog, type RaftLogOptions } from './raft-log.ts';
+import type { RegionLog } from './region-log.ts';
 import { createSegment, noteLastIndex, Segment } from './segment.ts';
 import {
   decodeFileHeader,
@@ -93,10 +94,7 @@ async function requireUnchanged({ file, path, writeOffset }: Segment, { endBytes
 /** Reads and verifies the log. Rejects with StoreError 'corrupt' or 'format-too-new', or with DiskError. */
 export async function readRaftLog(options: RaftLogOptions): Promise<StoredLog> {
   const { disk, directory } = options;
-  const names = await disk.list(directory).catch((error: unknown) => {
-    if (error instanceof DiskError && error.code === 'ENOENT') return [];
-    throw error;
-  });
+  const names = await listFileNames(disk, directory);
   const pathOf = (id: number): string => `${directory}/${segmentFileName(id)}`;
   const leftovers = names.filter((name) => name.endsWith('.old')).map((name) => `${directory}/${name}`);
   const ids = names.map(segmentIdOf).filter((id) => id !== undefined);
@@ -236,8 +234,7 @@ function replay(loaded: readonly LoadedSegment[], oldestPath: string): Omit<Repl
  */
 function replayItem(regions: Map<RegionId, RegionLog>, unfounded: Map<RegionId, number>, item: LogItem): void {
   if (item.kind === 'entries') {
-    const log = regions.get(item.regionId) ?? new RegionLog();
-    regions.set(item.regionId, log);
+    const log = getOrCreateLog(regions, item.regionId);
     const first = item.entries[0];
     const start = unfounded.get(item.regionId) ?? 0;
     if (first !== undefined && (first.index > log.lastIndex + 1 || first.index <= start)) {

@@ -13,10 +13,10 @@ export class Segment {
   /** Where the next record goes. */
   writeOffset = FILE_HEADER_BYTES;
   /** The last entry of each region that a record in here has or had. */
-  readonly #lastIndexes: Map<RegionId, number>;
+  readonly lastIndexes: Map<RegionId, number>;
 
   constructor(id: number, path: string, file: DiskFile, sizeBytes: number, lastIndexes = new Map<RegionId, number>()) {
-    this.#lastIndexes = lastIndexes;
+    this.lastIndexes = lastIndexes;
     this.id = id;
     this.path = path;
     this.file = file;
@@ -26,14 +26,6 @@ export class Segment {
 
   get remainingBytes(): number {
     return this.sizeBytes - this.writeOffset;
-  }
-
-  get lastIndexes(): ReadonlyMap<RegionId, number> {
-    return this.#lastIndexes;
-  }
-
-  note(item: LogItem): void {
-    noteLastIndex(this.#lastIndexes, item);
   }
 }
 

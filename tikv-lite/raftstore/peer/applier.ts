@@ -6,7 +6,7 @@
  * entries immediately, but other components see it only when its effect runs.
  */
 
-import { assert, defined, type PeerId, type RegionId } from '../../../base/index.ts';
+import { assert, defined } from '../../../base/index.ts';
 import type { Region } from '../../../pd/index.ts';
 import { asConfChangeV2, decodeConfChange, type Entry, type EntryId, type RawNode } from '../../../raft/index.ts';
 import type { WriteOperation } from '../../kv/kv-engine.ts';
@@ -23,44 +23,35 @@ import { decodeCommand, isCommitMerge, operationsOf } from '../command-codec.ts'
 import type { RegionLog } from '../log/region-log.ts';
 import { regionAfterConfChange } from '../membership.ts';
 import { type MergeState, regionAfterMerge, regionAfterPrepare, regionAfterRollback } from '../merging.ts';
-import { applyStateKey, encodeApplyState, INITIAL_INDEX, INITIAL_TERM } from '../region.ts';
+import { applyStateWrite, INITIAL_INDEX, INITIAL_TERM } from '../region.ts';
 import type { EntryParts } from '../region-kv.ts';
 import { regionsAfterSplit, splitRejectionReason } from '../region-split.ts';
 import type { ApplyBatch } from './apply-batch.ts';
 import type { LeaderLease } from './leader-lease.ts';
-import type { PeerErrors } from './peer-errors.ts';
 import type { PeerHost, PeerInitialState } from './peer-host.ts';
 import type { PeerStatistics } from './peer-statistics.ts';
+import type { PeerView } from './peer-view.ts';
 import type { Proposal } from './proposal-queue.ts';
-import type { Proposals, ProposingReplica } from './proposals.ts';
+import type { Proposals } from './proposals.ts';
 
-export interface ApplyingReplica {
-  readonly peerId: PeerId;
-  readonly regionId: RegionId;
-  readonly isServing: boolean;
-  readonly errors: PeerErrors;
+export interface ApplyingReplica extends Omit<PeerView, 'applier'> {
   readonly statistics: Pick<PeerStatistics, 'flow' | 'noteWritten'>;
   /** The target of a merge calls these on the source. */
   readonly applier: { catchUp(command: CommitMergeCommand, batch: ApplyBatch): boolean; yieldAt(commit: number): void };
 }
 
-export type ApplyHost<R> = Pick<
-  PeerHost<R>,
-  'observers' | 'gradualWrites' | 'block' | 'neighbour' | 'changes' | 'registry' | 'consistency' | 'diverged'
->;
-
 export interface ApplierDependencies {
   readonly node: RawNode;
   readonly log: RegionLog;
   readonly lease: LeaderLease;
-  readonly proposals: Pick<Proposals<ProposingReplica>, 'take' | 'mergeDecided' | 'settle'>;
+  readonly proposals: Pick<Proposals<PeerView>, 'take' | 'mergeDecided' | 'settle'>;
   /** Called when everything up to `last` is applied. */
   applied(last: Entry, batch: ApplyBatch): void;
 }
 
 export class Applier<R extends ApplyingReplica> {
   readonly #peer: R;
-  readonly #host: ApplyHost<R>;
+  readonly #host: PeerHost<R>;
   readonly #dependencies: ApplierDependencies;
   /** The last applied entry. */
   index: number;
@@ -78,7 +69,7 @@ export class Applier<R extends ApplyingReplica> {
 
   constructor(
     peer: R,
-    host: ApplyHost<R>,
+    host: PeerHost<R>,
     { region, applied, merge }: Pick<PeerInitialState, 'region' | 'applied' | 'merge'>,
     parts: ApplierDependencies,
   ) {
@@ -157,11 +148,7 @@ export class Applier<R extends ApplyingReplica> {
     if (last === undefined) return;
     this.index = last.index;
     this.term = last.term;
-    batch.operations.push({
-      kind: 'put',
-      key: applyStateKey(this.#peer.regionId),
-      value: encodeApplyState({ index: last.index, term: last.term }),
-    });
+    batch.operations.push(applyStateWrite(this.#peer.regionId, last));
     this.#dependencies.applied(last, batch);
   }
 
@@ -343,12 +330,8 @@ export class Applier<R extends ApplyingReplica> {
     }
     const parts = regionsAfterSplit(this.region, splits);
     this.region = parts.at(-1) ?? this.region;
-    for (const part of parts) {
-      if (part.regionId !== this.#peer.regionId) {
-        const start = encodeApplyState({ index: INITIAL_INDEX, term: INITIAL_TERM });
-        batch.operations.push({ kind: 'put', key: applyStateKey(part.regionId), value: start });
-      }
-    }
+    for (const { regionId } of parts.slice(0, -1))
+      batch.operations.push(applyStateWrite(regionId, { index: INITIAL_INDEX, term: INITIAL_TERM }));
     batch.effects.push(() => {
       this.#host.changes.regionSplit(this.#peer, parts);
       this.#dependencies.proposals.settle(proposal, parts);

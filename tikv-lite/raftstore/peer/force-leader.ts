@@ -8,26 +8,20 @@
  */
 
 import type { StoreId } from '../../../base/index.ts';
-import type { PeerChange, PeerDescriptor, Region } from '../../../pd/index.ts';
+import type { PeerChange, PeerDescriptor } from '../../../pd/index.ts';
 import { isJoint } from '../../../pd/index.ts';
 import type { RawNode } from '../../../raft/index.ts';
-
-export interface ForceLeaderReplica {
-  readonly peer: PeerDescriptor;
-  readonly region: Region;
-  readonly isLeader: boolean;
-  readonly admin: { changePeers(changes: readonly PeerChange[]): Promise<Region> };
-}
+import type { PeerView } from './peer-view.ts';
 
 const NO_STORES: ReadonlySet<StoreId> = new Set();
 
 export class ForceLeader {
-  readonly #replica: ForceLeaderReplica;
+  readonly #replica: PeerView;
   readonly #node: RawNode;
   #failedStores = NO_STORES;
   #lostPeerIds: ReadonlySet<number> = new Set();
 
-  constructor(replica: ForceLeaderReplica, node: RawNode) {
+  constructor(replica: PeerView, node: RawNode) {
     this.#replica = replica;
     this.#node = node;
   }

@@ -122,9 +122,7 @@ export class LeaderLease {
   /** Resolves all waiters with the result. */
   settle(isHeld: boolean): void {
     if (this.#waiters.length === 0) return;
-    const waiters = this.#waiters;
-    this.#waiters = [];
-    for (const { settle } of waiters) settle(isHeld);
+    for (const { settle } of this.#waiters.splice(0)) settle(isHeld);
   }
 
   #newRenewalContext(): Uint8Array {

@@ -7,39 +7,20 @@ import { type PeerId, reportIfBug, type StoreId } from '../../../base/index.ts';
 import type { EntryId, RawNode } from '../../../raft/index.ts';
 import { HANDOVER_MS, LEADER_EVACUATION_RETRY_MS, MAX_TRANSFEREE_SILENCE_MS } from '../limits.ts';
 import type { RegionLog } from '../log/region-log.ts';
-import type { RegionObserver, RegionReplica } from '../region-kv.ts';
-import type { StoreHealth } from '../store-health.ts';
 import { LeaderLease } from './leader-lease.ts';
-import type { PeerErrors } from './peer-errors.ts';
-import type { PeerRegion } from './peer-region.ts';
+import type { PeerHost } from './peer-host.ts';
+import type { PeerView } from './peer-view.ts';
 
-export interface LeadingReplica extends RegionReplica {
-  readonly published: PeerRegion;
-  readonly errors: PeerErrors;
-  readonly isDiverged: boolean;
-  stir(): void;
-}
-
-export interface LeadershipHost<R> {
-  readonly observers: readonly RegionObserver[];
-  readonly health: Pick<StoreHealth, 'fitterStores' | 'worseTroubleOf'>;
-  wake(replica: R): void;
-  silenceOf(storeId: StoreId): number;
-  monotonicMs(): number;
-  randomBelow(bound: number): number;
-  pause(ms: number): Promise<void>;
-}
-
-export class Leadership<R extends LeadingReplica> {
+export class Leadership<R extends PeerView> {
   readonly lease: LeaderLease;
   readonly #replica: R;
-  readonly #host: LeadershipHost<R>;
+  readonly #host: PeerHost<R>;
   readonly #node: RawNode;
   readonly #log: RegionLog;
   #isServing = false;
   #evacuatedAtMs = Number.NEGATIVE_INFINITY;
 
-  constructor(replica: R, host: LeadershipHost<R>, node: RawNode, log: RegionLog) {
+  constructor(replica: R, host: PeerHost<R>, node: RawNode, log: RegionLog) {
     this.#replica = replica;
     this.#host = host;
     this.#node = node;

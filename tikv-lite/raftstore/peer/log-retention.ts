@@ -3,20 +3,15 @@
 import type { EntryId, RawNode } from '../../../raft/index.ts';
 import type { RegionLog } from '../log/region-log.ts';
 import { trimmableLogIndex } from '../log-trimming.ts';
-import { type MergeState, preparedFrom } from '../merging.ts';
-
-export interface LogRetentionHost {
-  readonly appliedIndex: number;
-  readonly merging: { readonly state: MergeState | undefined };
-  readonly proposals: { readonly stoppingFrom: number | undefined };
-}
+import { preparedFrom } from '../merging.ts';
+import type { PeerView } from './peer-view.ts';
 
 export class LogRetention {
-  readonly #replica: LogRetentionHost;
+  readonly #replica: PeerView;
   readonly #node: RawNode;
   readonly #log: RegionLog;
 
-  constructor(replica: LogRetentionHost, node: RawNode, log: RegionLog) {
+  constructor(replica: PeerView, node: RawNode, log: RegionLog) {
     this.#replica = replica;
     this.#node = node;
     this.#log = log;
@@ -33,9 +28,9 @@ export class LogRetention {
 
   /** Drops from memory the entries that no follower needs, or all that are applied. */
   release(which: 'unneeded' | 'applied'): void {
-    const { appliedIndex, merging, proposals } = this.#replica;
+    const { appliedIndex, applier, proposals } = this.#replica;
     // Entries after this index may have to be sent with CommitMerge.
-    const mergeFrom = merging.state?.minIndex ?? proposals.stoppingFrom ?? preparedFrom(this.#log, appliedIndex);
+    const mergeFrom = applier.mergeState?.minIndex ?? proposals.stoppingFrom ?? preparedFrom(this.#log, appliedIndex);
     // During a log write Raft's applied index lags behind the peer's, and Raft may still read the entries between them.
     const limit = Math.min(this.#node.applied, mergeFrom ?? appliedIndex);
     this.#log.release(which === 'applied' ? limit : Math.min(limit, trimmableLogIndex(this.#node, this.#log)));

@@ -1,24 +1,15 @@
 /** Validates and proposes splits and membership changes. `RegionAdmin` documents them. */
 
-import type { PeerChange, PeerDescriptor, Region, RegionEpoch } from '../../../pd/index.ts';
-import type { AdminCommand } from '../admin-codec.ts';
+import type { PeerChange, Region } from '../../../pd/index.ts';
 import { validateConfChange } from '../membership.ts';
 import type { RegionSplit } from '../region-kv.ts';
 import { splitRejectionReason } from '../region-split.ts';
-import type { PeerErrors } from './peer-errors.ts';
-
-interface AdminCommandTarget {
-  readonly peer: PeerDescriptor;
-  readonly region: Region;
-  readonly epoch: RegionEpoch;
-  readonly errors: PeerErrors;
-  readonly proposals: { change(command: AdminCommand): Promise<readonly Region[]> };
-}
+import type { PeerView } from './peer-view.ts';
 
 export class PeerAdmin {
-  readonly #replica: AdminCommandTarget;
+  readonly #replica: PeerView;
 
-  constructor(replica: AdminCommandTarget) {
+  constructor(replica: PeerView) {
     this.#replica = replica;
   }
 

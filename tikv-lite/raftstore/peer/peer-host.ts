@@ -17,7 +17,7 @@ import type { StoreHealth } from '../store-health.ts';
 /** What a peer needs of the store it lives in. */
 export interface PeerHost<P> {
   readonly storeId: StoreId;
-  readonly reader: KvReader;
+  readonly engine: KvReader;
   readonly observers: readonly RegionObserver[];
   readonly flow: FlowControl;
   readonly health: StoreHealth;

@@ -1,40 +1,28 @@
 /** The proposals that one peer makes during a region merge. The rules are in `../merging.ts`, and the effects in `applier.ts`. */
 
-import { type RegionId, reportIfBug } from '../../../base/index.ts';
+import { reportIfBug } from '../../../base/index.ts';
 import type { Region } from '../../../pd/index.ts';
 import type { Entry, RawNode } from '../../../raft/index.ts';
 import type { AdminCommand } from '../admin-codec.ts';
 import type { RegionLog } from '../log/region-log.ts';
-import { type AdjacentReplica, entriesBetween, type MergeState, minMatchIndex, refuseMerge } from '../merging.ts';
-import type { PeerErrors } from './peer-errors.ts';
-
-export interface MergingReplica {
-  readonly region: Region;
-  readonly isServing: boolean;
-  readonly errors: PeerErrors;
-  readonly applier: { readonly mergeState: MergeState | undefined };
-  readonly proposals: { change(command: AdminCommand): Promise<unknown> };
-  readonly leadership: { prepareHandover(): Promise<void> };
-}
+import { entriesBetween, type MergeState, minMatchIndex, refuseMerge } from '../merging.ts';
+import type { PeerHost } from './peer-host.ts';
+import type { PeerView } from './peer-view.ts';
 
 export interface MergeSource {
   readonly region: Region;
   readonly merging: Pick<PeerMerge, 'state' | 'missingEntries'>;
 }
 
-export interface MergeHost {
-  neighbour(regionId: RegionId): AdjacentReplica | undefined;
-}
-
 export class PeerMerge {
-  readonly #replica: MergingReplica;
-  readonly #host: MergeHost;
+  readonly #replica: PeerView;
+  readonly #host: PeerHost<PeerView>;
   readonly #node: RawNode;
   readonly #log: RegionLog;
   /** A CommitMerge or RollbackMerge is waiting for its result. */
   #isProposing = false;
 
-  constructor(replica: MergingReplica, host: MergeHost, node: RawNode, log: RegionLog) {
+  constructor(replica: PeerView, host: PeerHost<PeerView>, node: RawNode, log: RegionLog) {
     this.#replica = replica;
     this.#host = host;
     this.#node = node;

@@ -4,13 +4,16 @@
  */
 
 import type { KeyRange, PeerId } from '../../../base/index.ts';
+import { LruCache } from '../../../base/index.ts';
 import type { PeerDescriptor, Region } from '../../../pd/index.ts';
 import { userRangeOf } from '../region-keys.ts';
-import { PeerCache } from './peer-cache.ts';
+
+/** Beyond this limit the oldest entry is evicted. */
+const MAX_CACHED_PEERS = 16;
 
 export class PeerRegion {
-  /** The addresses of senders that are not members. */
-  readonly cache = new PeerCache();
+  /** The peer cache: the senders that are not (or not yet) members, whose addresses are needed to reply to them. */
+  readonly #cachedSenders = new LruCache<PeerId, PeerDescriptor>(MAX_CACHED_PEERS);
   #localPeer: PeerDescriptor;
   #region: Region;
   #userRange: KeyRange;
@@ -59,7 +62,15 @@ export class PeerRegion {
 
   /** Returns the member or the cached sender with this id. */
   describe(id: number): PeerDescriptor | undefined {
-    return this.member(id) ?? this.cache.find(id as PeerId);
+    return this.member(id) ?? this.#cachedSenders.entries.get(id as PeerId);
+  }
+
+  get cachedSenders(): Iterable<PeerDescriptor> {
+    return this.#cachedSenders.entries.values();
+  }
+
+  cacheSender(sender: PeerDescriptor): void {
+    if (this.describe(sender.peerId) === undefined) this.#cachedSenders.set(sender.peerId, sender);
   }
 
   replace(region: Region): { readonly isResized: boolean; readonly hasNewMembers: boolean } {
@@ -81,6 +92,6 @@ export class PeerRegion {
     this.#localPeer = this.member(this.#localPeer.peerId) ?? this.#localPeer;
     this.#isSoleVoter = voters.length === 1 && voters[0]?.peerId === this.#localPeer.peerId;
     this.#isOnlyReplica = this.#isSoleVoter && peers.length === 1;
-    this.cache.forget(peers);
+    for (const { peerId } of peers) this.#cachedSenders.delete(peerId);
   }
 }

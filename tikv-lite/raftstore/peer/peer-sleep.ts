@@ -5,25 +5,13 @@
  */
 
 import type { PeerId } from '../../../base/index.ts';
-import type { Region } from '../../../pd/index.ts';
 import { isJoint } from '../../../pd/index.ts';
 import type { RawNode } from '../../../raft/index.ts';
 import { HEARTBEAT_TICKS, HIBERNATE_TICKS, LEADERLESS_TICKS } from '../limits.ts';
-
-/** The replica state, other than Raft's, that the decision depends on. */
-export interface HibernatingReplica {
-  readonly peerId: PeerId;
-  readonly region: Region;
-  readonly isInitialised: boolean;
-  readonly isServing: boolean;
-  readonly isMerging: boolean;
-  /** A snapshot is being applied. */
-  readonly isInstalling: boolean;
-  readonly hasUnanswered: boolean;
-}
+import type { PeerView } from './peer-view.ts';
 
 export class PeerHibernation {
-  readonly #replica: HibernatingReplica;
+  readonly #replica: PeerView;
   readonly #node: RawNode;
   /** Ticks since anything happened that a sleeping replica would have missed. */
   #idleTicks = 0;
@@ -35,7 +23,7 @@ export class PeerHibernation {
   readonly #hibernateVotes = new Set<PeerId>();
   #areOtherPeersHibernating = false;
 
-  constructor(sleeper: HibernatingReplica, node: RawNode) {
+  constructor(sleeper: PeerView, node: RawNode) {
     this.#replica = sleeper;
     this.#node = node;
   }

@@ -1,7 +1,6 @@
 /** What one peer measures for PD and for the split checker: traffic, the keys under load, and the health of its followers. */
 
-import type { Key, PeerId, StoreId } from '../../../base/index.ts';
-import type { Region } from '../../../pd/index.ts';
+import type { Key, PeerId } from '../../../base/index.ts';
 import type { RawNode } from '../../../raft/index.ts';
 import type { WriteOperation } from '../../kv/kv-engine.ts';
 import { keyCountOf } from '../../kv/sorted-batch.ts';
@@ -9,29 +8,20 @@ import { PEER_DOWN_AFTER_MS } from '../limits.ts';
 import { LoadSampler } from '../load-sampler.ts';
 import type { RegionLog } from '../log/region-log.ts';
 import type { RegionReport, SampledFlow } from '../region-kv.ts';
+import type { PeerHost } from './peer-host.ts';
+import type { PeerView } from './peer-view.ts';
 import { FlowMeter, FollowerHealthTracker, type FollowerView } from './region-report.ts';
-
-export interface MeasuredReplica {
-  readonly peerId: PeerId;
-  readonly region: Region;
-  readonly sleep: { readonly isAsleep: boolean };
-}
-
-export interface StatisticsHost {
-  monotonicMs(): number;
-  silenceOf(storeId: StoreId): number;
-}
 
 export class PeerStatistics {
   readonly flow = new FlowMeter();
   readonly #load = new LoadSampler();
   readonly #followers = new FollowerHealthTracker();
-  readonly #replica: MeasuredReplica;
-  readonly #host: StatisticsHost;
+  readonly #replica: PeerView;
+  readonly #host: PeerHost<PeerView>;
   readonly #node: RawNode;
   readonly #log: RegionLog;
 
-  constructor(replica: MeasuredReplica, host: StatisticsHost, node: RawNode, log: RegionLog) {
+  constructor(replica: PeerView, host: PeerHost<PeerView>, node: RawNode, log: RegionLog) {
     this.#replica = replica;
     this.#host = host;
     this.#node = node;

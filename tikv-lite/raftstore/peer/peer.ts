@@ -29,12 +29,13 @@ import { PeerRegion } from './peer-region.ts';
 import { PeerHibernation } from './peer-sleep.ts';
 import { PeerStatistics } from './peer-statistics.ts';
 import { PeerStorage } from './peer-storage.ts';
+import type { PeerView } from './peer-view.ts';
 import { Proposals } from './proposals.ts';
 import { RaftDriver } from './raft-driver.ts';
 import { ReadIndex, readTsForLeader } from './read-index.ts';
 import { SnapshotInstallation } from './snapshot-installation.ts';
 
-export class Peer implements RegionAdmin {
+export class Peer implements RegionAdmin, PeerView {
   readonly peerId: PeerId;
   readonly regionId: RegionId;
   readonly published: PeerRegion;
@@ -85,7 +86,7 @@ export class Peer implements RegionAdmin {
     this.#node = node;
     this.leadership = new Leadership<Peer>(this, host, node, log);
     const { lease } = this.leadership;
-    this.proposals = new Proposals<Peer>(this, host, { node, log, lease });
+    this.proposals = new Proposals<Peer>(this, host, node, log, lease);
     this.applier = new Applier<Peer>(this, host, birth, {
       node,
       log,
@@ -159,7 +160,7 @@ export class Peer implements RegionAdmin {
     if (this.isDiverged) throw this.errors.diverged();
     if (this.isMerging) throw this.errors.proposalInMergingMode();
     if (!this.isServing || !this.hasLease) throw this.errors.notLeader();
-    return this.#host.reader;
+    return this.#host.engine;
   }
 
   readIndex(readTs?: Ts): Promise<KvReader> {

@@ -57,11 +57,6 @@ export class ProposalQueue {
   }
 
   takeAll(count = Number.POSITIVE_INFINITY): readonly Proposal[] {
-    const taken: Proposal[] = [];
-    for (let one = this.first; one !== undefined && taken.length < count; one = this.first) {
-      taken.push(one);
-      this.shift();
-    }
-    return taken;
+    return Array.from({ length: Math.min(count, this.length) }, () => this.shift()!);
   }
 }

@@ -10,62 +10,30 @@
  * - After a PrepareMerge, only the matching RollbackMerge may be proposed.
  */
 
-import type { KeyRange, PeerId } from '../../../base/index.ts';
-import type { Region, RegionEpoch } from '../../../pd/index.ts';
+import type { KeyRange } from '../../../base/index.ts';
+import type { Region } from '../../../pd/index.ts';
 import type { Entry, RawNode } from '../../../raft/index.ts';
 import type { WriteOperation } from '../../kv/kv-engine.ts';
 import type { AdminCommand, ChangePeersCommand, PrepareMergeCommand } from '../admin-codec.ts';
-import type { ProposalAdmission } from '../admission.ts';
 import { encodeAdmin, encodeDestroyRange, encodeWrite, joinWrites, type ProposedCommand } from '../command-codec.ts';
-import { type FlowControl, ProposalLoadCounter } from '../flow-control.ts';
+import { ProposalLoadCounter } from '../flow-control.ts';
 import { MAX_UNCOMMITTED_BYTES } from '../limits.ts';
 import type { RegionLog } from '../log/region-log.ts';
 import { confChangeOf, hasQuorum, regionAfterConfChange } from '../membership.ts';
 import { mergeMinIndexOf } from '../merging.ts';
 import type { EntryParts, RegionError, RegionErrorKind } from '../region-kv.ts';
 import type { LeaderLease } from './leader-lease.ts';
-import type { PeerErrors } from './peer-errors.ts';
+import type { PeerHost } from './peer-host.ts';
+import type { PeerView } from './peer-view.ts';
 import { type Proposal, ProposalQueue } from './proposal-queue.ts';
-
-/** The replica whose proposals these are. */
-export interface ProposingReplica {
-  readonly peerId: PeerId;
-  readonly region: Region;
-  readonly epoch: RegionEpoch;
-  readonly published: { readonly isSoleVoter: boolean };
-  readonly isRemoved: boolean;
-  readonly isDiverged: boolean;
-  readonly isMerging: boolean;
-  /** `isBlocked` is true while committed entries wait for the source replica of a merge. */
-  readonly applier: { readonly isBlocked: boolean };
-  /** While it is active, there is no majority whose logs could be checked. */
-  readonly forceLeader: { readonly isActive: boolean };
-  /** Records activity, which wakes a hibernated replica. */
-  stir(): void;
-  readonly errors: PeerErrors;
-}
-
-/** What proposals need from the store. */
-export interface ProposalHost<R> {
-  readonly flow: FlowControl;
-  readonly admission: Pick<ProposalAdmission, 'refusal'>;
-  wake(replica: R): void;
-}
-
-/** The Raft group that receives the proposals. */
-export interface ProposalTarget {
-  readonly node: RawNode;
-  readonly log: RegionLog;
-  readonly lease: LeaderLease;
-}
 
 function isWrite({ kind }: ProposedCommand): boolean {
   return kind === 'write' || kind === 'gradual-write';
 }
 
-export class Proposals<R extends ProposingReplica> {
+export class Proposals<R extends PeerView> {
   readonly #replica: R;
-  readonly #host: ProposalHost<R>;
+  readonly #host: PeerHost<R>;
   readonly #node: RawNode;
   readonly #log: RegionLog;
   readonly #lease: LeaderLease;
@@ -79,7 +47,7 @@ export class Proposals<R extends ProposingReplica> {
   /** The resulting regions of the change whose effect is running. */
   #resultingRegions: readonly Region[] = [];
 
-  constructor(replica: R, host: ProposalHost<R>, { node, log, lease }: ProposalTarget) {
+  constructor(replica: R, host: PeerHost<R>, node: RawNode, log: RegionLog, lease: LeaderLease) {
     this.#replica = replica;
     this.#host = host;
     this.#node = node;

@@ -4,46 +4,29 @@
  * components.
  */
 
-import type { PeerId, StoreId } from '../../../base/index.ts';
+import type { PeerId } from '../../../base/index.ts';
 import type { EntryId, HardState, Message, RawNode, Ready } from '../../../raft/index.ts';
 import { isFromLeader } from '../../../raft/index.ts';
 import { ELECTION_TICKS, KEEPALIVE_MS, LEASE_MS, UNHEALTHY_ELECTION_TICKS } from '../limits.ts';
-import type { RegionObserver, RegionReplica } from '../region-kv.ts';
 import { StoreError } from '../store-error.ts';
-import type { StoreHealth } from '../store-health.ts';
 import { ElectionClock } from './election-clock.ts';
 import { LEASE_CONTEXT_TAG, type LeaderLease } from './leader-lease.ts';
-import type { PeerRegion } from './peer-region.ts';
+import type { PeerHost } from './peer-host.ts';
 import type { PeerHibernation } from './peer-sleep.ts';
 import type { PeerStatistics } from './peer-statistics.ts';
+import type { PeerView } from './peer-view.ts';
 import { carriesEntries, isHeartbeat } from './raft-messages.ts';
-import type { ReadIndex, ReadingReplica } from './read-index.ts';
+import type { ReadIndex } from './read-index.ts';
 
-export interface RaftDriverReplica extends RegionReplica {
-  readonly published: PeerRegion;
-  readonly isRemoved: boolean;
-  readonly isDiverged: boolean;
-  readonly leadership: { transferToAny(): void };
+export interface RaftDriverReplica extends PeerView {
   readonly sleep: PeerHibernation;
-  readonly forceLeader: { isLost(peerId: number): boolean };
-  readonly statistics: Pick<PeerStatistics, 'heardFrom' | 'hasRecovered'>;
-  stir(): void;
-}
-
-export interface RaftDriverHost<R> {
-  readonly observers: readonly RegionObserver[];
-  readonly health: Pick<StoreHealth, 'leaderTrouble'>;
-  wake(replica: R): void;
-  monotonicMs(): number;
-  attentiveMs(): number;
-  silenceOf(storeId: StoreId): number;
-  randomBelow(bound: number): number;
+  readonly statistics: PeerStatistics;
 }
 
 export interface RaftDriverDependencies {
   readonly node: RawNode;
   readonly lease: LeaderLease;
-  readonly readIndex: Pick<ReadIndex<ReadingReplica>, 'tick' | 'asked' | 'confirmed'>;
+  readonly readIndex: Pick<ReadIndex<PeerView>, 'tick' | 'asked' | 'confirmed'>;
   /** The peer has not existed before, so it cannot have granted a lease. */
   readonly isNewborn: boolean;
   readonly steppedDown: () => void;
@@ -51,7 +34,7 @@ export interface RaftDriverDependencies {
 
 export class RaftDriver<R extends RaftDriverReplica> {
   readonly #replica: R;
-  readonly #host: RaftDriverHost<R>;
+  readonly #host: PeerHost<R>;
   readonly #dependencies: RaftDriverDependencies;
   readonly #node: RawNode;
   readonly #elections: ElectionClock;
@@ -62,7 +45,7 @@ export class RaftDriver<R extends RaftDriverReplica> {
   /** The ticks since the leader was last heard in which this peer was not allowed to campaign. */
   #deferredTicks = 0;
 
-  constructor(replica: R, host: RaftDriverHost<R>, parts: RaftDriverDependencies) {
+  constructor(replica: R, host: PeerHost<R>, parts: RaftDriverDependencies) {
     this.#replica = replica;
     this.#host = host;
     this.#dependencies = parts;

@@ -14,7 +14,6 @@
 import { keyFromBytes, MAX_TS, NO_TS, reportIfBug, type Ts } from '../../../base/index.ts';
 import { type Message, newMessage, type RawNode } from '../../../raft/index.ts';
 import type { KvReader } from '../../kv/kv-engine.ts';
-import type { ProposalAdmission } from '../admission.ts';
 import {
   MAX_PENDING_READ_INDEXES,
   MAX_READ_INDEX_ROUNDS,
@@ -22,8 +21,9 @@ import {
   READ_RETRY_MS,
   READ_TIMEOUT_MS,
 } from '../limits.ts';
-import type { RegionError, RegionErrorKind, RegionObserver, RegionReplica } from '../region-kv.ts';
-import type { PeerErrors } from './peer-errors.ts';
+import type { RegionError, RegionErrorKind } from '../region-kv.ts';
+import type { PeerHost } from './peer-host.ts';
+import type { PeerView } from './peer-view.ts';
 
 /** The first byte of the context of a read index request. */
 export const READ_INDEX_CONTEXT_TAG = 1;
@@ -31,29 +31,6 @@ const CONTEXT_BYTES = 25;
 /** Each incarnation of a replica numbers its requests from a random multiple of this. */
 const IDS_PER_INCARNATION = 2 ** 22;
 const MAX_INCARNATIONS = 2 ** 30;
-
-/** The replica whose reads these are. */
-export interface ReadingReplica extends RegionReplica {
-  readonly isServing: boolean;
-  readonly isRemoved: boolean;
-  readonly isDiverged: boolean;
-  readonly isInitialised: boolean;
-  /** Records activity, which wakes a hibernated replica. */
-  stir(): void;
-  readonly errors: PeerErrors;
-}
-
-/** What it needs of its store. */
-export interface ReadingHost<R> {
-  readonly reader: KvReader;
-  readonly observers: readonly RegionObserver[];
-  readonly admission: Pick<ProposalAdmission, 'readRefusal'>;
-  wake(replica: R): void;
-  /** Sends a message directly, bypassing Raft's own queue. */
-  send(replica: R, message: Message): void;
-  monotonicMs(): number;
-  randomBelow(bound: number): number;
-}
 
 interface WaitingRead {
   readonly readTs: Ts;
@@ -79,10 +56,10 @@ function readTsOf(context: Uint8Array | undefined): Ts {
   return Buffer.from(context.buffer, context.byteOffset, context.byteLength).readBigUInt64BE(17) as Ts;
 }
 
-export class ReadIndex<R extends ReadingReplica> {
+export class ReadIndex<R extends PeerView> {
   readonly #replica: R;
   readonly #node: RawNode;
-  readonly #host: ReadingHost<R>;
+  readonly #host: PeerHost<R>;
   #nextRequestNumber: number | undefined;
   /** Reads whose index has not been requested yet. */
   #queued: WaitingRead[] = [];
@@ -93,7 +70,7 @@ export class ReadIndex<R extends ReadingReplica> {
   #awaitingObservers = 0;
   #waitingReadCount = 0;
 
-  constructor(replica: R, node: RawNode, host: ReadingHost<R>) {
+  constructor(replica: R, node: RawNode, host: PeerHost<R>) {
     this.#replica = replica;
     this.#node = node;
     this.#host = host;
@@ -109,7 +86,7 @@ export class ReadIndex<R extends ReadingReplica> {
     if (refusal !== undefined) throw refusal;
     if (this.#replica.isInstalling)
       throw this.#replica.errors.refuse('read-index-not-ready', 'the replica is applying a snapshot');
-    return this.#host.reader;
+    return this.#host.engine;
   }
 
   /** Resolves when this replica has applied all that was committed when it was called. Rejects with RegionError. */
@@ -117,7 +94,7 @@ export class ReadIndex<R extends ReadingReplica> {
     const refusal = this.#readRejection(this.#replica.epoch.version);
     if (refusal !== undefined) return Promise.reject(refusal);
     this.#replica.stir();
-    return this.#waitForReadIndex(readTs).then(() => this.#host.reader);
+    return this.#waitForReadIndex(readTs).then(() => this.#host.engine);
   }
 
   /** Returns the error, if any, for a read that began at this region version. */
@@ -128,8 +105,7 @@ export class ReadIndex<R extends ReadingReplica> {
     if (replica.isRemoved) return replica.errors.refuse('region-not-found', 'the replica was removed');
     if (replica.isDiverged) return replica.errors.diverged();
     if (!replica.isInitialised) return replica.errors.refuse('region-not-initialized', 'the replica has no data yet');
-    if (replica.isMerging)
-      return replica.errors.refuse('proposal-in-merging-mode', 'the region is about to become part of its neighbour');
+    if (replica.isMerging) return replica.errors.proposalInMergingMode();
     return version === replica.epoch.version ? undefined : replica.errors.epochNotMatch();
   }
 

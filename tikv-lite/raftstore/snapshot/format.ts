@@ -14,7 +14,7 @@ import { MAX_LARGE_ENTRY_BYTES } from '../limits.ts';
 import { readRegion, writeRegion } from '../region-codec.ts';
 
 export const FORMAT_VERSION = 1;
-const HEADER_BYTES = 8;
+export const BLOCK_HEADER_BYTES = 8;
 /** A block is closed once it has this much; only a single large pair makes a longer one. */
 const BLOCK_BYTES = 256 << 10;
 /** An upper bound on valid blocks. */
@@ -39,7 +39,7 @@ export class BlockWriter {
   #pairCount = 0;
 
   constructor() {
-    this.#writer.skip(HEADER_BYTES);
+    this.#writer.skip(BLOCK_HEADER_BYTES);
   }
 
   /** Returns a block when one is full. */
@@ -52,17 +52,17 @@ export class BlockWriter {
 
   /** Returns the last partial block and the end marker. */
   end(): Buffer {
-    const end = Buffer.alloc(HEADER_BYTES);
+    const end = Buffer.alloc(BLOCK_HEADER_BYTES);
     end.writeUInt32LE(this.#pairCount % 2 ** 32, 4);
-    return this.#writer.length > HEADER_BYTES ? Buffer.concat([this.#finishBlock(), end]) : end;
+    return this.#writer.length > BLOCK_HEADER_BYTES ? Buffer.concat([this.#finishBlock(), end]) : end;
   }
 
   #finishBlock(): Buffer {
     const block = Buffer.from(this.#writer.written);
-    block.writeUInt32LE(block.byteLength - HEADER_BYTES, 0);
-    block.writeUInt32LE(crc32(block.subarray(HEADER_BYTES)), 4);
+    block.writeUInt32LE(block.byteLength - BLOCK_HEADER_BYTES, 0);
+    block.writeUInt32LE(crc32(block.subarray(BLOCK_HEADER_BYTES)), 4);
     this.#writer.clear(BLOCK_BYTES * 2);
-    this.#writer.skip(HEADER_BYTES);
+    this.#writer.skip(BLOCK_HEADER_BYTES);
     return block;
   }
 }
@@ -87,11 +87,9 @@ export function readBlockHeader(bytes: Buffer, at: number): BlockHeader {
   return { kind: 'block', payloadLength, checksum: bytes.readUInt32LE(at + 4) };
 }
 
-export { HEADER_BYTES as BLOCK_HEADER_BYTES };
-
 /** Verifies snapshot contents incrementally, in chunks of any size. */
 export class ContentsVerifier {
-  readonly #header = Buffer.alloc(HEADER_BYTES);
+  readonly #header = Buffer.alloc(BLOCK_HEADER_BYTES);
   #headerBytes = 0;
   #payloadLeft = 0;
   #runningChecksum = 0;
@@ -111,10 +109,10 @@ export class ContentsVerifier {
   }
 
   #consumeHeader(bytes: Uint8Array): number {
-    const count = Math.min(HEADER_BYTES - this.#headerBytes, bytes.byteLength);
+    const count = Math.min(BLOCK_HEADER_BYTES - this.#headerBytes, bytes.byteLength);
     this.#header.set(bytes.subarray(0, count), this.#headerBytes);
     this.#headerBytes += count;
-    if (this.#headerBytes < HEADER_BYTES) return count;
+    if (this.#headerBytes < BLOCK_HEADER_BYTES) return count;
     this.#headerBytes = 0;
     const header = readBlockHeader(this.#header, 0);
     if (header.kind === 'end') this.#isComplete = true;

@@ -11,55 +11,29 @@
  * 5. The replica resumes normal work. Once the next checkpoint has recorded that, the file is deleted.
  */
 
-import {
-  type KeyRange,
-  type Logger,
-  type RegionId,
-  recoverWith,
-  reportIfBug,
-  type Timers,
-} from '../../../base/index.ts';
+import { type KeyRange, type RegionId, recoverWith, reportIfBug } from '../../../base/index.ts';
 import type { Region } from '../../../pd/index.ts';
 import type { Snapshot } from '../../../raft/index.ts';
-import type { KvEngine } from '../../kv/kv-engine.ts';
 import type { RegionCheckpoint } from '../checkpoint.ts';
+import { clearRegionData } from '../clear-data.ts';
 import { MAX_INCOMING_SNAPSHOTS } from '../limits.ts';
 import type { Peer } from '../peer/peer.ts';
+import type { PeerDestruction } from '../peer-destruction.ts';
 import { rangesOverlap } from '../peer-directory.ts';
 import { RegionError } from '../region-kv.ts';
+import type { StaleReplicas } from '../stale-replicas.ts';
+import type { StoreContext } from '../store-context.ts';
 import type { RegionMessage } from '../transport.ts';
 import { writeContents } from './contents.ts';
 import { decodeSnapshotMetadata } from './format.ts';
 import { withIdleTimeout } from './idle-timeout.ts';
 import type { SnapshotPoint, StagingArea } from './staging.ts';
 
-export type ReceivingPeer = Pick<
-  Peer,
-  'regionId' | 'peerId' | 'epoch' | 'isInitialised' | 'isInstalling' | 'isRemoved'
->;
-
-export interface ReceivingHost<P extends ReceivingPeer> {
-  readonly engine: KvEngine;
-  readonly timers: Timers;
-  readonly staging: StagingArea;
-  readonly logger: Logger | undefined;
-  checkpoint(): ReadonlyMap<RegionId, RegionCheckpoint> | undefined;
-  peer(regionId: RegionId): P | undefined;
-  replicasIn(range: KeyRange): readonly P[];
-  /** Whether a removed replica's data in the range is not gone yet. */
-  isBeingCleared(range: KeyRange): boolean;
-  /** Returns the replicas of merged regions that a snapshot of `region` removes, each with its merge target. */
-  replacedBy(region: Region): ReadonlyMap<P, Region>;
-  /** A snapshot of the region is refused because of a replica in its range. */
-  refused(region: Region): void;
-  deliver(message: RegionMessage): void;
-  makeCheckpoint(): Promise<void>;
-  clearData(range: KeyRange, except: P): Promise<void>;
-  installed(peer: P): void;
-  wake(peer: P): void;
-  pause(ms: number): Promise<void>;
-  /** A store that has failed or is closed installs nothing more. */
-  isOver(): boolean;
+export interface ReceivingHost extends StoreContext {
+  readonly destruction: PeerDestruction;
+  readonly stale: StaleReplicas;
+  readonly changes: { installed(peer: Peer): void };
+  receive(messages: readonly RegionMessage[]): void;
 }
 
 const RETRY_MS = 1000;
@@ -71,8 +45,9 @@ interface ReceivedSnapshot {
   hasBegun: boolean;
 }
 
-export class SnapshotReceiver<P extends ReceivingPeer> {
-  readonly #host: ReceivingHost<P>;
+export class SnapshotReceiver {
+  readonly #host: ReceivingHost;
+  readonly #staging: StagingArea;
   /** The regions whose snapshots are being written to staging files. */
   readonly #receivingRegions = new Set<RegionId>();
   /** The snapshots that are staged and have been passed to Raft. */
@@ -81,8 +56,9 @@ export class SnapshotReceiver<P extends ReceivingPeer> {
   readonly #regionsPreparingInstall = new Set<RegionId>();
   #installQueueTail: Promise<void> = Promise.resolve();
 
-  constructor(host: ReceivingHost<P>) {
+  constructor(host: ReceivingHost, staging: StagingArea) {
     this.#host = host;
+    this.#staging = staging;
   }
 
   /**
@@ -96,22 +72,22 @@ export class SnapshotReceiver<P extends ReceivingPeer> {
       throw snapshotRejectedError(regionId, 'too many incoming snapshots');
     this.#receivingRegions.add(regionId);
     try {
-      await this.#host.staging.receive(point, withIdleTimeout(chunks, this.#host.timers));
+      await this.#staging.receive(point, withIdleTimeout(chunks, this.#host.env.timers));
     } finally {
       this.#receivingRegions.delete(regionId);
     }
     try {
       this.#acceptSnapshotHeader(header);
     } catch (error) {
-      await this.#host.staging.discard(point);
+      await this.#staging.discard(point);
       throw error;
     }
     this.#receivedSnapshots.set(regionId, arrival);
-    this.#host.deliver(header);
+    this.#host.receive([header]);
   }
 
   /** Returns whether Raft may apply the pending snapshot of `peer` now. If not, the peer is woken later. */
-  mayApply(peer: P): boolean {
+  mayApply(peer: Peer): boolean {
     const arrival = this.#receivedSnapshots.get(peer.regionId);
     if (arrival === undefined) return true;
     const { region } = arrival;
@@ -120,7 +96,7 @@ export class SnapshotReceiver<P extends ReceivingPeer> {
     if (this.#regionsPreparingInstall.has(peer.regionId)) return false;
     this.#regionsPreparingInstall.add(peer.regionId);
     const prepared = isFree
-      ? this.#host.makeCheckpoint().catch(recoverWith(() => this.#host.pause(RETRY_MS)))
+      ? this.#host.checkpointer.run().catch(recoverWith(() => this.#host.pause(RETRY_MS)))
       : this.#host.pause(RETRY_MS);
     prepared
       .finally(() => {
@@ -133,9 +109,9 @@ export class SnapshotReceiver<P extends ReceivingPeer> {
 
   /** Returns the log record for a snapshot that Raft has accepted, and the replicas that it removes. */
   begin(
-    peer: P,
+    peer: Peer,
     { index, term }: Snapshot,
-  ): { readonly replica: RegionCheckpoint; readonly replacing: ReadonlyMap<P, Region> } {
+  ): { readonly replica: RegionCheckpoint; readonly replacing: ReadonlyMap<Peer, Region> } {
     const arrival = this.#receivedSnapshots.get(peer.regionId);
     if (arrival?.point.index !== index || arrival.point.term !== term) {
       throw new Error(`region ${peer.regionId}: raft asked to apply a snapshot that this store has not received`);
@@ -143,15 +119,15 @@ export class SnapshotReceiver<P extends ReceivingPeer> {
     arrival.hasBegun = true;
     const { region } = arrival;
     const replica = { state: 'applying' as const, region, peerId: peer.peerId, index, term };
-    return { replica, replacing: this.#host.replacedBy(region) };
+    return { replica, replacing: this.#host.stale.replacedBy(region) };
   }
 
   /** Discards a received snapshot that Raft ignored or whose replica is gone. */
-  forget(peer: P): void {
+  forget(peer: Peer): void {
     const arrival = this.#receivedSnapshots.get(peer.regionId);
     if (arrival === undefined) return;
     this.#receivedSnapshots.delete(peer.regionId);
-    if (!arrival.hasBegun) this.#host.staging.discard(arrival.point).catch(reportIfBug);
+    if (!arrival.hasBegun) this.#staging.discard(arrival.point).catch(reportIfBug);
   }
 
   get hasArrivals(): boolean {
@@ -159,24 +135,25 @@ export class SnapshotReceiver<P extends ReceivingPeer> {
   }
 
   /** Runs steps 4 and 5 once the log records 'applying'. `formerRange` is the replica's previous range. */
-  install(peer: P, formerRange: KeyRange | undefined): void {
+  install(peer: Peer, formerRange: KeyRange | undefined): void {
     const arrival = this.#receivedSnapshots.get(peer.regionId);
     if (arrival === undefined) return;
     this.#receivedSnapshots.delete(peer.regionId);
     this.#installQueueTail = this.#installQueueTail.then(() => this.#install(peer, arrival, formerRange));
   }
 
-  async #install(peer: P, { point, region }: ReceivedSnapshot, formerRange: KeyRange | undefined): Promise<void> {
-    const { engine, staging, logger } = this.#host;
-    const isWanted = (): boolean => !peer.isRemoved && !this.#host.isOver();
+  async #install(peer: Peer, { point, region }: ReceivedSnapshot, formerRange: KeyRange | undefined): Promise<void> {
+    const { engine, logger } = this.#host;
+    const othersIn = (range: KeyRange): Region[] => this.#host.regionsIn(range).filter((one) => one !== peer.region);
+    const isWanted = (): boolean => !peer.isRemoved && !this.#host.isStopped();
     while (isWanted()) {
       try {
-        if (formerRange !== undefined) await this.#host.clearData(formerRange, peer);
-        await this.#host.clearData(region.range, peer);
-        await writeContents(engine, staging, point, isWanted);
+        if (formerRange !== undefined) await clearRegionData(engine, formerRange, othersIn);
+        await clearRegionData(engine, region.range, othersIn);
+        await writeContents(engine, this.#staging, point, isWanted);
         if (!isWanted()) break;
-        this.#host.installed(peer);
-        await this.#host.makeCheckpoint();
+        this.#host.changes.installed(peer);
+        await this.#host.checkpointer.run();
         break;
       } catch (error) {
         logger?.warn({ regionId: point.regionId, error: String(error) }, 'failed to apply a snapshot');
@@ -184,21 +161,21 @@ export class SnapshotReceiver<P extends ReceivingPeer> {
         await this.#host.pause(RETRY_MS);
       }
     }
-    if (!this.#host.isOver()) await this.#discardCoveredSnapshot(point);
+    if (!this.#host.isStopped()) await this.#discardCoveredSnapshot(point);
   }
 
   /** Deletes the staging file unless a restart might still need it. */
   async #discardCoveredSnapshot(point: SnapshotPoint): Promise<void> {
-    const replica = this.#host.checkpoint()?.get(point.regionId);
+    const replica = this.#host.log.checkpoint?.get(point.regionId);
     if (replica?.state === 'applying' && replica.index === point.index) return;
-    await this.#host.staging.discard(point);
+    await this.#staging.discard(point);
   }
 
   #acceptSnapshotHeader(header: RegionMessage): ReceivedSnapshot {
     const { regionId, message, to } = header;
     const snapshot = message?.snapshot;
     const region = snapshot === undefined ? undefined : decodeSnapshotMetadata(snapshot.data);
-    const peer = this.#host.peer(regionId);
+    const peer = this.#host.peers.get(regionId);
     if (snapshot === undefined || region === undefined)
       throw snapshotRejectedError(regionId, 'the snapshot is not addressed to this store');
     if (peer === undefined || peer.peerId !== to.peerId)
@@ -214,33 +191,34 @@ export class SnapshotReceiver<P extends ReceivingPeer> {
     const { regionId, range } = region;
     const obstacle = this.#overlappingRegion(region);
     if (obstacle !== undefined) {
-      this.#host.refused(region);
+      this.#host.stale.checkOverlapping(range, regionId, region.epoch);
       throw snapshotRejectedError(regionId, `region ${obstacle} is in its range`);
     }
     for (const { region: arriving } of this.#receivedSnapshots.values()) {
       if (rangesOverlap(arriving.range, range))
         throw snapshotRejectedError(regionId, 'a snapshot is being applied in its range');
     }
-    if (this.#host.isBeingCleared(range)) throw snapshotRejectedError(regionId, 'its range is being cleared');
+    if (this.#host.destruction.isBeingCleared(range))
+      throw snapshotRejectedError(regionId, 'its range is being cleared');
   }
 
   /** Returns a region that overlaps the snapshot and would not be removed by it. */
   #overlappingRegion({ regionId, range, ...rest }: Region): RegionId | undefined {
-    const others = this.#host.replicasIn(range).filter((other) => other.regionId !== regionId);
+    const others = this.#host.peers.overlapping(range).filter((other) => other.regionId !== regionId);
     if (others.length === 0) return undefined;
-    const replaced = this.#host.replacedBy({ regionId, range, ...rest });
+    const replaced = this.#host.stale.replacedBy({ regionId, range, ...rest });
     return others.find((other) => !replaced.has(other))?.regionId;
   }
 
   /** Checks the condition of step 2 in the file header. */
-  #isCoveredByCheckpoint(peer: P, region: Region): boolean {
-    const checkpoint = this.#host.checkpoint();
+  #isCoveredByCheckpoint(peer: Peer, region: Region): boolean {
+    const checkpoint = this.#host.log.checkpoint;
     if (checkpoint === undefined) return false;
     const known = checkpoint.get(peer.regionId);
     const knownVersion = known?.state === 'normal' || known?.state === 'merging' ? known.region.epoch.version : 0;
     if (peer.isInitialised && knownVersion !== peer.epoch.version) return false;
     const replaced = new Set<RegionId>();
-    for (const [{ regionId, epoch }] of this.#host.replacedBy(region)) {
+    for (const [{ regionId, epoch }] of this.#host.stale.replacedBy(region)) {
       if (checkpoint.get(regionId)?.region.epoch.version !== epoch.version) return false;
       replaced.add(regionId);
     }

@@ -4,29 +4,22 @@
  * next iteration, when the engine matches the applied index. Raft receives the snapshot the next time it asks.
  */
 
-import { defined, type Logger, type PeerId, type RegionId, type Timers } from '../../../base/index.ts';
+import { defined, type PeerId, type RegionId } from '../../../base/index.ts';
 import type { Region } from '../../../pd/index.ts';
 import type { Snapshot } from '../../../raft/index.ts';
-import type { KvEngine, KvSnapshot } from '../../kv/kv-engine.ts';
-import { MAX_OUTGOING_SNAPSHOTS, SNAPSHOT_EXPIRY_MS, SNAPSHOT_STALL_MS } from '../limits.ts';
+import type { KvSnapshot } from '../../kv/kv-engine.ts';
+import { MAX_OUTGOING_SNAPSHOTS, SNAPSHOT_BYTES_PER_SECOND, SNAPSHOT_EXPIRY_MS, SNAPSHOT_STALL_MS } from '../limits.ts';
 import { confStateOf } from '../membership.ts';
 import type { Peer } from '../peer/peer.ts';
-import type { RegionMessage, StoreTransport } from '../transport.ts';
+import type { StoreContext } from '../store-context.ts';
+import type { RegionMessage } from '../transport.ts';
 import { snapshotChunksOf } from './contents.ts';
 import { decodeSnapshotMetadata, encodeSnapshotMetadata } from './format.ts';
-import type { ByteRateLimiter } from './rate-limiter.ts';
+import { ByteRateLimiter } from './rate-limiter.ts';
 
-export type SendingPeer = Pick<Peer, 'regionId' | 'isLeader' | 'isRemoved' | 'isMerging' | 'checkpoint' | 'raft'>;
-
-export interface SendingHost<P extends SendingPeer> {
-  readonly engine: KvEngine;
-  readonly timers: Timers;
-  readonly transport: StoreTransport;
-  readonly pacer: ByteRateLimiter;
-  readonly logger: Logger | undefined;
-  /** Returns whether the engine holds all applied entries. */
-  isSettled(): boolean;
-  wake(peer: P): void;
+export interface SendingHost extends StoreContext {
+  /** `isSettled` says whether the engine holds all applied entries. */
+  readonly loop: { readonly isSettled: boolean };
 }
 
 /** A view of the engine at one index of a region. */
@@ -35,16 +28,18 @@ interface PreparedSnapshot {
   readonly view: KvSnapshot;
 }
 
-export class SnapshotSender<P extends SendingPeer> {
-  readonly #host: SendingHost<P>;
-  readonly #requestingPeers = new Set<P>();
+export class SnapshotSender {
+  readonly #host: SendingHost;
+  readonly #limiter: ByteRateLimiter;
+  readonly #requestingPeers = new Set<Peer>();
   readonly #preparedSnapshots = new Map<RegionId, PreparedSnapshot>();
   /** Handed to raft, not yet in a message. */
-  readonly #snapshotsGivenToRaft = new Map<Snapshot, { readonly peer: P; readonly view: KvSnapshot }>();
+  readonly #snapshotsGivenToRaft = new Map<Snapshot, { readonly peer: Peer; readonly view: KvSnapshot }>();
   #activeSendCount = 0;
 
-  constructor(host: SendingHost<P>) {
+  constructor(host: SendingHost) {
     this.#host = host;
+    this.#limiter = new ByteRateLimiter(host.env.clock, host.env.timers, SNAPSHOT_BYTES_PER_SECOND);
   }
 
   /** The number of engine snapshots held. */
@@ -53,7 +48,7 @@ export class SnapshotSender<P extends SendingPeer> {
   }
 
   /** Returns the region's snapshot for Raft, or returns undefined and schedules its preparation. */
-  take(peer: P): Snapshot | undefined {
+  take(peer: Peer): Snapshot | undefined {
     const prepared = this.#preparedSnapshots.get(peer.regionId);
     if (prepared === undefined) {
       this.#requestingPeers.add(peer);
@@ -72,7 +67,7 @@ export class SnapshotSender<P extends SendingPeer> {
 
   /** Called at the start of a loop iteration. */
   prepare(): void {
-    if (this.#requestingPeers.size === 0 || !this.#host.isSettled()) return;
+    if (this.#requestingPeers.size === 0 || !this.#host.loop.isSettled) return;
     for (const peer of this.#requestingPeers) {
       if (this.count >= MAX_OUTGOING_SNAPSHOTS) return;
       this.#requestingPeers.delete(peer);
@@ -89,7 +84,7 @@ export class SnapshotSender<P extends SendingPeer> {
   }
 
   /** Sends a MsgSnap with its contents, and reports the outcome to Raft. */
-  dispatch(peer: P, header: RegionMessage): void {
+  dispatch(peer: Peer, header: RegionMessage): void {
     const snapshot = defined(header.message?.snapshot, 'a MsgSnap carries a snapshot');
     const view = this.#snapshotsGivenToRaft.get(snapshot)?.view;
     this.#snapshotsGivenToRaft.delete(snapshot);
@@ -113,7 +108,7 @@ export class SnapshotSender<P extends SendingPeer> {
   }
 
   /** Releases the unsent snapshots of a removed replica. */
-  forget(peer: P): void {
+  forget(peer: Peer): void {
     this.#requestingPeers.delete(peer);
     this.#preparedSnapshots.get(peer.regionId)?.view.release();
     this.#preparedSnapshots.delete(peer.regionId);
@@ -133,7 +128,7 @@ export class SnapshotSender<P extends SendingPeer> {
     this.#snapshotsGivenToRaft.clear();
   }
 
-  #reportSnapshotStatus(peer: P, peerId: PeerId, outcome: 'finished' | 'failed'): void {
+  #reportSnapshotStatus(peer: Peer, peerId: PeerId, outcome: 'finished' | 'failed'): void {
     this.#activeSendCount--;
     if (peer.isRemoved) return;
     peer.raft.reportSnapshot(peerId, outcome);
@@ -157,7 +152,7 @@ export class SnapshotSender<P extends SendingPeer> {
     progress: { chunks: number; isOver: boolean },
   ): AsyncGenerator<Uint8Array> {
     for await (const chunk of contents) {
-      await this.#host.pacer.take(chunk.byteLength);
+      await this.#limiter.take(chunk.byteLength);
       if (progress.isOver) throw new Error('the snapshot transfer was aborted');
       progress.chunks++;
       yield chunk;
@@ -168,7 +163,7 @@ export class SnapshotSender<P extends SendingPeer> {
   #rejectOnStall(progress: { readonly chunks: number; readonly isOver: boolean }): Promise<never> {
     return new Promise((_, reject) => {
       const watch = (seen: number): void => {
-        this.#host.timers.after(SNAPSHOT_STALL_MS, () => {
+        this.#host.env.timers.after(SNAPSHOT_STALL_MS, () => {
           if (progress.isOver) return;
           if (progress.chunks === seen) reject(new Error('timed out waiting for the snapshot receiver'));
           else watch(progress.chunks);
@@ -179,7 +174,7 @@ export class SnapshotSender<P extends SendingPeer> {
   }
 
   #expireSnapshot(regionId: RegionId, prepared: PreparedSnapshot): void {
-    this.#host.timers.after(SNAPSHOT_EXPIRY_MS, () => {
+    this.#host.env.timers.after(SNAPSHOT_EXPIRY_MS, () => {
       if (this.#preparedSnapshots.get(regionId) !== prepared) return;
       this.#preparedSnapshots.delete(regionId);
       prepared.view.release();
