@@ -8,28 +8,11 @@
 
 import type { FileFormat } from './file-format.ts';
 import type { MultibyteTest } from './multibyte-characters.ts';
+import { type FileRow, RowReader } from './row-reader.ts';
 
 /** The enclosure and the escape are each one character or empty. */
 export interface DelimitedFormat extends Omit<FileFormat, 'isOptional'> {
   readonly isWide: MultibyteTest | undefined;
-}
-
-export interface FileRow {
-  /** Null is SQL NULL. A short line has fewer fields. */
-  readonly fields: readonly (string | null)[];
-  /** The line has more fields than were requested. */
-  readonly isTooLong: boolean;
-}
-
-/** A streaming parser that splits a file into rows. */
-export interface RowReader {
-  /** The number of buffered bytes that have not been returned as rows. */
-  readonly unreadBytes: number;
-  push(piece: string): void;
-  /** Signals the end of the file. Any remaining input is the last line. */
-  end(): void;
-  /** Returns the next row, or undefined if it is incomplete or there is none. */
-  next(): FileRow | undefined;
 }
 
 /** The escape sequences. Any other escaped character stands for itself. */
@@ -48,7 +31,7 @@ interface FieldEnd {
   readonly next: number;
 }
 
-export class DelimitedReader implements RowReader {
+export class DelimitedReader extends RowReader {
   readonly #format: DelimitedFormat;
   readonly #fieldCount: number;
   readonly #canSplitDirectly: boolean;
@@ -57,19 +40,17 @@ export class DelimitedReader implements RowReader {
   /** The lookahead needed to interpret a special character. */
   readonly #lookaheadLength: number;
   #ignoredLines: number;
-  #bufferedText = '';
-  #readOffset = 0;
-  #isLastChunk = false;
   /** The amount of input required before an incomplete row is parsed again. This avoids quadratic time on long rows. */
   #minBufferedBytes = 0;
   /**
-   * The position of the next escape character. It is the text's length if there is none, and less than `#readOffset` if
+   * The position of the next escape character. It is the text's length if there is none, and less than `readOffset` if
    * unknown.
    */
   #nextEscapeOffset = -1;
 
   /** `fieldCount` is the number of fields to take from each line. */
   constructor(format: DelimitedFormat, fieldCount: number, ignoredLines: number) {
+    super();
     const { fieldTerminator, enclosure, escape: escapeCharacter, lineStart, isWide } = format;
     // If lines and fields have the same terminator, a line ends after `fieldCount` fields.
     const lineTerminator = fieldTerminator === format.lineTerminator ? '' : format.lineTerminator;
@@ -84,26 +65,17 @@ export class DelimitedReader implements RowReader {
     }
   }
 
-  get unreadBytes(): number {
-    return this.#bufferedText.length - this.#readOffset;
-  }
-
-  push(piece: string): void {
-    this.#bufferedText = this.#bufferedText.slice(this.#readOffset) + piece;
-    this.#readOffset = 0;
+  override push(piece: string): void {
+    super.push(piece);
     this.#nextEscapeOffset = -1;
   }
 
-  end(): void {
-    this.#isLastChunk = true;
-  }
-
   next(): FileRow | undefined {
-    if (!this.#isLastChunk && this.unreadBytes < this.#minBufferedBytes) return undefined;
+    if (!this.isLastChunk && this.unreadBytes < this.#minBufferedBytes) return undefined;
     for (; this.#ignoredLines > 0; this.#ignoredLines--) {
-      const end = this.#lineEnd(this.#readOffset);
+      const end = this.#lineEnd(this.readOffset);
       if (end === undefined) return this.#requestMoreInput();
-      this.#readOffset = end.next;
+      this.readOffset = end.next;
     }
     const row = (this.#canSplitDirectly ? this.#splitUnescapedLine() : undefined) ?? this.#readLine();
     if (row === undefined) return this.#requestMoreInput();
@@ -119,18 +91,18 @@ export class DelimitedReader implements RowReader {
   /** Splits a line that has no escapes. Returns undefined for any other line. */
   #splitUnescapedLine(): FileRow | undefined {
     const { escape: escapeCharacter, fieldTerminator, lineTerminator } = this.#format;
-    const text = this.#bufferedText;
-    const end = text.indexOf(lineTerminator, this.#readOffset);
+    const text = this.bufferedText;
+    const end = text.indexOf(lineTerminator, this.readOffset);
     if (end < 0) return undefined;
     if (escapeCharacter !== '') {
-      if (this.#nextEscapeOffset < this.#readOffset) {
-        const found = text.indexOf(escapeCharacter, this.#readOffset);
+      if (this.#nextEscapeOffset < this.readOffset) {
+        const found = text.indexOf(escapeCharacter, this.readOffset);
         this.#nextEscapeOffset = found < 0 ? text.length : found;
       }
       if (this.#nextEscapeOffset < end) return undefined;
     }
-    const fields = text.slice(this.#readOffset, end).split(fieldTerminator);
-    this.#readOffset = end + lineTerminator.length;
+    const fields = text.slice(this.readOffset, end).split(fieldTerminator);
+    this.readOffset = end + lineTerminator.length;
     const isTooLong = fields.length > this.#fieldCount;
     if (isTooLong) fields.length = this.#fieldCount;
     return { fields, isTooLong };
@@ -138,11 +110,11 @@ export class DelimitedReader implements RowReader {
 
   #readLine(): FileRow | undefined {
     const { lineStart, lineTerminator } = this.#format;
-    let at = this.#readOffset;
+    let at = this.readOffset;
     if (lineStart !== '') {
-      const found = this.#bufferedText.indexOf(lineStart, at);
+      const found = this.bufferedText.indexOf(lineStart, at);
       if (found < 0) {
-        this.#readOffset = Math.max(at, this.#bufferedText.length - lineStart.length + 1);
+        this.readOffset = Math.max(at, this.bufferedText.length - lineStart.length + 1);
         return undefined;
       }
       at = found + lineStart.length;
@@ -150,7 +122,7 @@ export class DelimitedReader implements RowReader {
     const fields: (string | null)[] = [];
     let isLineEnd = false;
     while (fields.length < this.#fieldCount && !isLineEnd) {
-      if (at >= this.#bufferedText.length && this.#isLastChunk) {
+      if (at >= this.bufferedText.length && this.isLastChunk) {
         if (fields.length === 0) return undefined;
         break;
       }
@@ -161,30 +133,30 @@ export class DelimitedReader implements RowReader {
     }
     const rest = isLineEnd || lineTerminator === '' ? { at, next: at } : this.#lineEnd(at);
     if (rest === undefined) return undefined;
-    this.#readOffset = rest.next;
+    this.readOffset = rest.next;
     return { fields, isTooLong: rest.at > at };
   }
 
   /** Finds the end of a line that is being skipped. Quotes are ignored there, but escapes are not. */
   #lineEnd(from: number): { readonly at: number; readonly next: number } | undefined {
     const { escape: escapeCharacter, lineTerminator } = this.#format;
-    const text = this.#bufferedText;
+    const text = this.bufferedText;
     for (let at = this.#findSpecialCharacter(from); at < text.length; at = this.#findSpecialCharacter(at)) {
       if (this.#isNearBufferEnd(at)) return undefined;
       if (text.startsWith(lineTerminator, at)) return { at, next: at + lineTerminator.length };
       at += text[at] === escapeCharacter ? 2 : 1;
     }
-    return this.#isLastChunk ? { at: text.length, next: text.length } : undefined;
+    return this.isLastChunk ? { at: text.length, next: text.length } : undefined;
   }
 
   /** Returns whether more input is needed to interpret the character at `at`. */
   #isNearBufferEnd(at: number): boolean {
-    return !this.#isLastChunk && at + this.#lookaheadLength > this.#bufferedText.length;
+    return !this.isLastChunk && at + this.#lookaheadLength > this.bufferedText.length;
   }
 
   /** Returns the position of the first special character at or after `from`. */
   #findSpecialCharacter(from: number): number {
-    const text = this.#bufferedText;
+    const text = this.bufferedText;
     const special = this.#specialByteTable;
     const { isWide } = this.#format;
     let at = from;
@@ -197,7 +169,7 @@ export class DelimitedReader implements RowReader {
   /** Appends the field at `start` to `fields`. Returns undefined if it is incomplete. */
   #readField(start: number, fields: (string | null)[]): FieldEnd | undefined {
     const { enclosure } = this.#format;
-    const text = this.#bufferedText;
+    const text = this.bufferedText;
     const isEnclosed = enclosure !== '' && text[start] === enclosure;
     let from = isEnclosed ? start + 1 : start;
     let value = '';
@@ -218,7 +190,7 @@ export class DelimitedReader implements RowReader {
       }
       at++;
     }
-    if (!this.#isLastChunk) return undefined;
+    if (!this.isLastChunk) return undefined;
     // An unclosed quote is part of the value.
     const rest = (isEnclosed ? enclosure : '') + value + text.slice(from);
     fields.push(this.#valueOf(rest, hasNullMark, false));
@@ -233,7 +205,7 @@ export class DelimitedReader implements RowReader {
   /** Decodes an escape sequence or a doubled quote. */
   #readEscapeSequence(at: number, isEnclosed: boolean): { readonly text: string; readonly next: number } | undefined {
     const { enclosure, escape: escapeCharacter, isWide } = this.#format;
-    const text = this.#bufferedText;
+    const text = this.bufferedText;
     const character = text[at];
     const following = text[at + 1];
     if (following === undefined) return undefined;
@@ -254,13 +226,13 @@ export class DelimitedReader implements RowReader {
    * Checks whether the quote at `at` closes the field. A quote that is not followed by a terminator is ordinary text.
    */
   #matchClosingQuote(at: number): FieldEnd | undefined {
-    if (this.#bufferedText[at] !== this.#format.enclosure) return undefined;
-    return at + 1 < this.#bufferedText.length ? this.#matchSeparator(at + 1) : { isLineEnd: true, next: at + 1 };
+    if (this.bufferedText[at] !== this.#format.enclosure) return undefined;
+    return at + 1 < this.bufferedText.length ? this.#matchSeparator(at + 1) : { isLineEnd: true, next: at + 1 };
   }
 
   #matchSeparator(at: number): FieldEnd | undefined {
     const { fieldTerminator, lineTerminator } = this.#format;
-    const text = this.#bufferedText;
+    const text = this.bufferedText;
     if (lineTerminator !== '' && text.startsWith(lineTerminator, at)) {
       return { isLineEnd: true, next: at + lineTerminator.length };
     }

@@ -3,49 +3,35 @@
  * width, and a line may end early. All text is a binary string.
  */
 
-import { type DelimitedFormat, ESCAPES, type FileRow, type RowReader } from './delimited-rows.ts';
+import { type DelimitedFormat, ESCAPES } from './delimited-rows.ts';
+import { type FileRow, RowReader } from './row-reader.ts';
 
-export class FixedWidthReader implements RowReader {
+export class FixedWidthReader extends RowReader {
   readonly #format: DelimitedFormat;
   readonly #widths: readonly number[];
   readonly #rowWidth: number;
   #ignoredLines: number;
-  #bufferedText = '';
-  #readOffset = 0;
-  #isLastChunk = false;
 
   /** `widths` holds the field widths in bytes. */
   constructor(format: DelimitedFormat, widths: readonly number[], ignoredLines: number) {
+    super();
     this.#format = format;
     this.#widths = widths;
     this.#rowWidth = widths.reduce((sum, width) => sum + width, 0);
     this.#ignoredLines = format.lineTerminator === '' ? 0 : ignoredLines;
   }
 
-  get unreadBytes(): number {
-    return this.#bufferedText.length - this.#readOffset;
-  }
-
-  push(piece: string): void {
-    this.#bufferedText = this.#bufferedText.slice(this.#readOffset) + piece;
-    this.#readOffset = 0;
-  }
-
-  end(): void {
-    this.#isLastChunk = true;
-  }
-
   next(): FileRow | undefined {
     for (; this.#ignoredLines > 0; this.#ignoredLines--) {
       if (this.#readLine(Number.MAX_SAFE_INTEGER) === undefined) return undefined;
     }
-    const start = this.#readOffset;
+    const start = this.readOffset;
     const line = this.#readLine(this.#rowWidth);
     if (line === undefined) return undefined;
     const rest =
       line.isWhole || this.#format.lineTerminator === '' ? '' : this.#readLine(Number.MAX_SAFE_INTEGER)?.text;
-    if (rest === undefined && !this.#isLastChunk) {
-      this.#readOffset = start;
+    if (rest === undefined && !this.isLastChunk) {
+      this.readOffset = start;
       return undefined;
     }
     return { fields: this.#splitFields(line.text), isTooLong: rest !== undefined && rest !== '' };
@@ -68,13 +54,13 @@ export class FixedWidthReader implements RowReader {
    */
   #readLine(limit: number): { readonly text: string; readonly isWhole: boolean } | undefined {
     const { escape: escapeCharacter, lineTerminator } = this.#format;
-    const text = this.#bufferedText;
+    const text = this.bufferedText;
     let line = '';
-    let at = this.#readOffset;
+    let at = this.readOffset;
     while (at < text.length && line.length < limit) {
-      if (!this.#isLastChunk && at + lineTerminator.length + 2 > text.length) return undefined;
+      if (!this.isLastChunk && at + lineTerminator.length + 2 > text.length) return undefined;
       if (lineTerminator !== '' && text.startsWith(lineTerminator, at)) {
-        this.#readOffset = at + lineTerminator.length;
+        this.readOffset = at + lineTerminator.length;
         return { text: line, isWhole: true };
       }
       const following = text[at + 1];
@@ -82,8 +68,8 @@ export class FixedWidthReader implements RowReader {
       line += isEscape ? (ESCAPES[following] ?? following) : text[at];
       at += isEscape ? 2 : 1;
     }
-    if (line.length < limit && !(this.#isLastChunk && line !== '')) return undefined;
-    this.#readOffset = at;
+    if (line.length < limit && !(this.isLastChunk && line !== '')) return undefined;
+    this.readOffset = at;
     return { text: line, isWhole: false };
   }
 }

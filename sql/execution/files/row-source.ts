@@ -1,9 +1,9 @@
 /** The interface through which LOAD DATA reads rows from any file format. */
 
 import { sqlErrors } from '../../../engine/index.ts';
-import type { RowReader } from './delimited-rows.ts';
 import type { InputFile } from './input-file.ts';
 import { MAX_FILE_ROW_BYTES } from './limits.ts';
+import type { RowReader } from './row-reader.ts';
 
 export interface SourceRow {
   /** Each field is a binary string, raw bytes, or null for SQL NULL. A short row has fewer fields. */

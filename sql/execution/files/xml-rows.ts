@@ -11,8 +11,8 @@
  */
 
 import type { Charset } from '../../../engine/index.ts';
-import type { FileRow, RowReader } from './delimited-rows.ts';
 import { sequenceLength } from './file-text.ts';
+import { type FileRow, RowReader } from './row-reader.ts';
 
 export interface XmlFormat {
   /** The element that is a row. */
@@ -46,13 +46,10 @@ function isBlank(character: string | undefined): boolean {
   return character === ' ' || character === '\n' || character === '\t' || character === '\r';
 }
 
-export class XmlReader implements RowReader {
+export class XmlReader extends RowReader {
   readonly #format: XmlFormat;
   readonly #isUtf8: boolean;
   #ignoredRows: number;
-  #bufferedText = '';
-  #readOffset = 0;
-  #isLastChunk = false;
   /** An invalid lead byte was found. MySQL treats that as the end of the file. */
   #isMalformed = false;
   /**
@@ -68,31 +65,23 @@ export class XmlReader implements RowReader {
   #isInTag = false;
 
   constructor(format: XmlFormat, ignoredRows: number) {
+    super();
     this.#format = format;
     this.#isUtf8 = format.charset.name.startsWith('utf8');
     this.#ignoredRows = ignoredRows;
   }
 
-  get unreadBytes(): number {
-    return this.#bufferedText.length - this.#readOffset;
-  }
-
-  push(piece: string): void {
-    this.#bufferedText = this.#isMalformed ? '' : this.#bufferedText.slice(this.#readOffset) + piece;
-    this.#readOffset = 0;
-  }
-
-  end(): void {
-    this.#isLastChunk = true;
+  override push(piece: string): void {
+    super.push(this.#isMalformed ? '' : piece);
   }
 
   next(): FileRow | undefined {
-    if (!this.#isLastChunk && this.unreadBytes < this.#minBufferedBytes) return undefined;
+    if (!this.isLastChunk && this.unreadBytes < this.#minBufferedBytes) return undefined;
     this.#minBufferedBytes = 0;
-    while (this.#readOffset < this.#bufferedText.length) {
+    while (this.readOffset < this.bufferedText.length) {
       const step = this.#parseNext();
       if (step === 'wait') {
-        if (this.#isLastChunk) this.#readOffset = this.#bufferedText.length;
+        if (this.isLastChunk) this.readOffset = this.bufferedText.length;
         this.#minBufferedBytes = 2 * this.unreadBytes;
         return undefined;
       }
@@ -112,12 +101,12 @@ export class XmlReader implements RowReader {
   }
 
   #parseNext(): ParseStepResult {
-    switch (this.#bufferedText[this.#readOffset]) {
+    switch (this.bufferedText[this.readOffset]) {
       case '<':
-        if (this.#isPartialMatch(COMMENT, this.#readOffset)) return 'wait';
-        return this.#bufferedText.startsWith(COMMENT, this.#readOffset)
+        if (this.#isPartialMatch(COMMENT, this.readOffset)) return 'wait';
+        return this.bufferedText.startsWith(COMMENT, this.readOffset)
           ? this.#skipComment()
-          : this.#openElement(this.#readOffset + 1);
+          : this.#openElement(this.readOffset + 1);
       case '>':
         return this.#readContent();
       case '/':
@@ -130,21 +119,21 @@ export class XmlReader implements RowReader {
       case '\n':
         return this.#readAttributeName();
       default:
-        this.#readOffset++;
+        this.readOffset++;
         return 'on';
     }
   }
 
   /** Returns whether more input is needed to know if `mark` starts at `at`. */
   #isPartialMatch(mark: string, at: number): boolean {
-    const left = this.#bufferedText.length - at;
-    return !this.#isLastChunk && left < mark.length && this.#bufferedText.startsWith(mark.slice(0, left), at);
+    const left = this.bufferedText.length - at;
+    return !this.isLastChunk && left < mark.length && this.bufferedText.startsWith(mark.slice(0, left), at);
   }
 
   #skipComment(): ParseStepResult {
-    const end = this.#bufferedText.indexOf('-->', this.#readOffset + COMMENT.length);
+    const end = this.bufferedText.indexOf('-->', this.readOffset + COMMENT.length);
     if (end < 0) return 'wait';
-    this.#readOffset = end + 2;
+    this.readOffset = end + 2;
     return 'on';
   }
 
@@ -155,81 +144,81 @@ export class XmlReader implements RowReader {
   #openElement(from: number, quote?: string): ParseStepResult {
     const end = this.#findCharacter(from, (character) => character === '>' || character === '/' || isBlank(character));
     if (end === undefined) return 'wait';
-    const name = this.#bufferedText.slice(from, end);
+    const name = this.bufferedText.slice(from, end);
     this.#tag = quote === undefined ? name : name.replaceAll(quote, '');
-    this.#isInTag = isBlank(this.#bufferedText[end]);
+    this.#isInTag = isBlank(this.bufferedText[end]);
     if (quote !== undefined) this.#elementDepth--;
-    if (this.#bufferedText[end] !== '/') {
+    if (this.bufferedText[end] !== '/') {
       this.#elementDepth++;
       this.#values = this.#values.filter(({ level }) => level <= this.#elementDepth);
     }
-    this.#readOffset = end;
+    this.readOffset = end;
     return 'on';
   }
 
   #findCharacter(from: number, isIt: (character: string) => boolean): number | undefined {
-    const text = this.#bufferedText;
+    const text = this.bufferedText;
     let at = from;
     while (at < text.length && !isIt(text[at] as string)) at++;
     return at < text.length ? at : undefined;
   }
 
   #readAttributeName(): ParseStepResult {
-    const from = this.#findCharacter(this.#readOffset, (character) => !isBlank(character));
+    const from = this.#findCharacter(this.readOffset, (character) => !isBlank(character));
     if (from === undefined) return 'wait';
     let end: number | undefined = from;
     if (this.#isInTag) {
       end = this.#findCharacter(from, (character) => character === '=' || character === '/' || character === '>');
       if (end === undefined) return 'wait';
-      this.#attribute += this.#bufferedText.slice(from, end);
+      this.#attribute += this.bufferedText.slice(from, end);
     }
-    this.#readOffset = end;
+    this.readOffset = end;
     return 'on';
   }
 
   #readAttributeValue(): ParseStepResult {
-    const quote = this.#bufferedText[this.#readOffset + 1];
+    const quote = this.bufferedText[this.readOffset + 1];
     if (quote === undefined) return 'wait';
     if (this.#tag.startsWith('field') && this.#attribute.startsWith('name')) {
-      const step = this.#openElement(this.#readOffset + 2, quote);
+      const step = this.#openElement(this.readOffset + 2, quote);
       if (step !== 'wait') this.#attribute = '';
       return step;
     }
     const isQuoted = quote === '"' || quote === "'";
-    const read = this.#readValue(this.#readOffset + (isQuoted ? 2 : 1), isQuoted ? quote : ' ');
+    const read = this.#readValue(this.readOffset + (isQuoted ? 2 : 1), isQuoted ? quote : ' ');
     if (read === undefined) return 'wait';
     this.#storeFieldValue(this.#elementDepth + 1, this.#attribute, read.value);
     this.#attribute = '';
-    this.#readOffset = isQuoted || read.isBroken ? read.end + 1 : read.end;
+    this.readOffset = isQuoted || read.isBroken ? read.end + 1 : read.end;
     return 'on';
   }
 
   /** Reads the text between two tags. Only the text before an element's first child is its value. */
   #readContent(): ParseStepResult {
-    let end = this.#findCharacter(this.#readOffset + 1, (character) => !isBlank(character));
+    let end = this.#findCharacter(this.readOffset + 1, (character) => !isBlank(character));
     if (end === undefined) return 'wait';
     let value = '';
     for (;;) {
       const read = this.#readValue(end, '<');
       if (read?.isBroken === true) {
         this.#isMalformed = true;
-        this.#readOffset = this.#bufferedText.length;
+        this.readOffset = this.bufferedText.length;
         return 'on';
       }
       if (read === undefined || this.#isPartialMatch(CDATA, read.end)) return 'wait';
       value += read.value;
       end = read.end;
-      if (!this.#bufferedText.startsWith(CDATA, end)) break;
-      const close = this.#bufferedText.indexOf(']]>', end + CDATA.length);
+      if (!this.bufferedText.startsWith(CDATA, end)) break;
+      const close = this.bufferedText.indexOf(']]>', end + CDATA.length);
       if (close < 0) return 'wait';
-      value += this.#bufferedText.slice(end + CDATA.length, close);
+      value += this.bufferedText.slice(end + CDATA.length, close);
       end = close + 3;
     }
     this.#storeFieldValue(this.#elementDepth, this.#tag, value);
     this.#tag = '';
     this.#attribute = '';
     this.#isInTag = false;
-    this.#readOffset = end;
+    this.readOffset = end;
     return 'on';
   }
 
@@ -239,14 +228,14 @@ export class XmlReader implements RowReader {
 
   /** Handles `</a>`, or the end of `<a b="1"/>`. */
   #closeElement(): ParseStepResult {
-    const found = this.#bufferedText.indexOf('>', this.#readOffset + 1);
-    if (found < 0 && !this.#isLastChunk) return 'wait';
-    const end = found < 0 ? this.#bufferedText.length : found;
-    const isEmptyElement = found === this.#readOffset + 1;
+    const found = this.bufferedText.indexOf('>', this.readOffset + 1);
+    if (found < 0 && !this.isLastChunk) return 'wait';
+    const end = found < 0 ? this.bufferedText.length : found;
+    const isEmptyElement = found === this.readOffset + 1;
     if (!isEmptyElement || this.#isInTag) this.#elementDepth--;
-    if (!isEmptyElement) this.#tag = this.#bufferedText.slice(this.#readOffset + 1, end);
+    if (!isEmptyElement) this.#tag = this.bufferedText.slice(this.readOffset + 1, end);
     this.#isInTag = false;
-    this.#readOffset = end + 1;
+    this.readOffset = end + 1;
     return this.#tag === this.#format.rowTag ? 'row' : 'on';
   }
 
@@ -258,7 +247,7 @@ export class XmlReader implements RowReader {
     from: number,
     delimiter: string,
   ): { readonly value: string; readonly end: number; readonly isBroken: boolean } | undefined {
-    const text = this.#bufferedText;
+    const text = this.bufferedText;
     let value = '';
     let start = from;
     for (let at = from; at < text.length; at++) {

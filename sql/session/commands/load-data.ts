@@ -21,12 +21,13 @@ import {
   quoteQualified,
 } from '../../../parser/index.ts';
 import { type LoadBatch, LoadTotals } from '../../execution/dml/load-rows.ts';
-import { type DelimitedFormat, DelimitedReader, type RowReader } from '../../execution/files/delimited-rows.ts';
+import { type DelimitedFormat, DelimitedReader } from '../../execution/files/delimited-rows.ts';
 import { asBytes, type FileFormat, fileFormat, hasNonAsciiSeparator } from '../../execution/files/file-format.ts';
 import { FileFieldDecoder } from '../../execution/files/file-text.ts';
 import { FixedWidthReader } from '../../execution/files/fixed-rows.ts';
 import { clientFile, InputFile, withoutEndMarker } from '../../execution/files/input-file.ts';
 import { multibyteTestFor } from '../../execution/files/multibyte-characters.ts';
+import type { RowReader } from '../../execution/files/row-reader.ts';
 import { type RowSource, type SourceRow, TextSource } from '../../execution/files/row-source.ts';
 import { requireServerFiles } from '../../execution/files/server-files.ts';
 import { XmlReader } from '../../execution/files/xml-rows.ts';

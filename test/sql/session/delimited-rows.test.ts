@@ -2,9 +2,10 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type DelimitedFormat, DelimitedReader, type FileRow } from '../../../sql/execution/files/delimited-rows.ts';
+import { type DelimitedFormat, DelimitedReader } from '../../../sql/execution/files/delimited-rows.ts';
 import { FixedWidthReader } from '../../../sql/execution/files/fixed-rows.ts';
 import { multibyteTestFor } from '../../../sql/execution/files/multibyte-characters.ts';
+import type { FileRow } from '../../../sql/execution/files/row-reader.ts';
 
 const TABS: DelimitedFormat = {
   fieldTerminator: '\t',

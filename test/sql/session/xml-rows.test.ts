@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { findCharset } from '../../../engine/index.ts';
-import type { FileRow } from '../../../sql/execution/files/delimited-rows.ts';
+import type { FileRow } from '../../../sql/execution/files/row-reader.ts';
 import { XmlReader } from '../../../sql/execution/files/xml-rows.ts';
 
 function rowsOf(document: string, pieceBytes: number): FileRow['fields'][] {

@@ -6,9 +6,9 @@ import { type Compressors, snappyUncompress } from 'hyparquet';
 import { MAX_PAGE_BYTES } from '../limits.ts';
 import { uncompressHadoopLz4, uncompressLz4 } from './lz4.ts';
 
-function withLengthCheck(
-  unpack: (input: Uint8Array, length: number) => Uint8Array,
-): (input: Uint8Array, length: number) => Uint8Array {
+type Decompressor = (input: Uint8Array, length: number) => Uint8Array;
+
+function withLengthCheck(unpack: Decompressor): Decompressor {
   return (input, length) => {
     if (length > MAX_PAGE_BYTES) throw new Error(`a page of ${length} bytes exceeds the size limit`);
     return unpack(input, length);

@@ -10,6 +10,7 @@ import {
   type SchemaTree,
 } from 'hyparquet';
 import type { RandomAccessFile } from '../../../../base/index.ts';
+import { messageOf } from '../../../../base/index.ts';
 import { type FieldType, SqlError, sqlErrors, type TimeZone } from '../../../../engine/index.ts';
 import type { RowSource, SourceRow } from '../row-source.ts';
 import { durationUnits } from './arrow-durations.ts';
@@ -194,9 +195,7 @@ function rowsPerBatch({ num_rows: rows, columns }: RowGroup): number {
 
 /** The library throws errors of any class for a damaged file. */
 function toSqlError(name: string, error: unknown): SqlError {
-  return error instanceof SqlError
-    ? error
-    : sqlErrors.notParquet(name, error instanceof Error ? error.message : String(error));
+  return error instanceof SqlError ? error : sqlErrors.notParquet(name, messageOf(error));
 }
 
 async function withSqlErrors<T>(name: string, work: () => Promise<T>): Promise<T> {

@@ -31,6 +31,7 @@ const INT32_DIGITS = 9;
 const INT64_DIGITS = 18;
 
 type ParquetTypeSpec = Omit<SchemaElement, 'name' | 'repetition_type'>;
+type TypeMapping = readonly [ParquetTypeSpec, ParquetColumn['toParquet']];
 
 export function parquetColumn({ name, type }: Pick<ResultColumn, 'name' | 'type'>, zone: TimeZone): ParquetColumn {
   if (type.vector !== undefined) return floatListColumn(name);
@@ -49,7 +50,7 @@ function floatListColumn(name: string): ParquetColumn {
   };
 }
 
-function typeMappingOf(type: FieldType, zone: TimeZone): readonly [ParquetTypeSpec, ParquetColumn['toParquet']] {
+function typeMappingOf(type: FieldType, zone: TimeZone): TypeMapping {
   // BIT values are written as bytes, as in the other file formats.
   if (isBitString(type)) return [{ type: 'BYTE_ARRAY' }, bitConverter(type)];
   switch (type.class) {
@@ -73,7 +74,7 @@ function bitConverter(type: FieldType): ParquetColumn['toParquet'] {
   return (value) => Buffer.from(text(value), 'latin1');
 }
 
-function integerMapping(type: FieldType): readonly [ParquetTypeSpec, ParquetColumn['toParquet']] {
+function integerMapping(type: FieldType): TypeMapping {
   const { name, unsigned } = type;
   const isLong = name === 'bigint' || (name === 'int' && unsigned);
   if (!isLong) return [{ type: 'INT32' }, (value) => value];
@@ -83,10 +84,7 @@ function integerMapping(type: FieldType): readonly [ParquetTypeSpec, ParquetColu
   return [{ type: 'INT64', converted_type: 'UINT_64' }, toLong];
 }
 
-function decimalMapping({
-  length: precision,
-  scale,
-}: FieldType): readonly [ParquetTypeSpec, ParquetColumn['toParquet']] {
+function decimalMapping({ length: precision, scale }: FieldType): TypeMapping {
   const meaning = { converted_type: 'DECIMAL', precision, scale } as const;
   const logical = { logical_type: { type: 'DECIMAL', precision, scale } } as const;
   // The writer treats a bigint as the unscaled value.
@@ -97,13 +95,13 @@ function decimalMapping({
   return [{ type: 'FIXED_LEN_BYTE_ARRAY', type_length: Math.ceil(bits / 8), ...meaning, ...logical }, toParquet];
 }
 
-function dateMapping(): readonly [ParquetTypeSpec, ParquetColumn['toParquet']] {
+function dateMapping(): TypeMapping {
   const form: ParquetTypeSpec = { type: 'INT32', converted_type: 'DATE', logical_type: { type: 'DATE' } };
   return [form, (value) => (value as DateTime).epochDay];
 }
 
 /** With `zone`, values are converted to UTC. Without it, they are written as local times. */
-function timestampMapping(zone: TimeZone | undefined): readonly [ParquetTypeSpec, ParquetColumn['toParquet']] {
+function timestampMapping(zone: TimeZone | undefined): TypeMapping {
   const logical = { type: 'TIMESTAMP', isAdjustedToUTC: zone !== undefined, unit: 'MICROS' } as const;
   const toParquet = (value: Datum): bigint | undefined => {
     const { epochDay, micros } = value as DateTime;
