@@ -206,7 +206,7 @@ export { Projection } from './operator/projection.ts';
 export { drainBatches, forEachSequentially } from './operator/pull.ts';
 export { RecursiveUnion } from './operator/recursive-union.ts';
 export { TopNCutoff } from './operator/row-bound.ts';
-export { type BufferContext, SpillableRowBuffer } from './operator/row-buffer.ts';
+export { type BufferContext, LazyOperator, SpillableRowBuffer } from './operator/row-buffer.ts';
 export { RowByRow } from './operator/row-by-row.ts';
 export { SetOperation } from './operator/set-operation.ts';
 export { Sort } from './operator/sort.ts';
@@ -307,6 +307,7 @@ export {
   datumBytes,
   emptyVectors,
   gatherBatch,
+  gatherValues,
   nullRow,
   plainVector,
   RowStore,

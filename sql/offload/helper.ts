@@ -92,7 +92,9 @@ class WorkerStatement {
   readonly #ipcChannel: IpcChannel;
   readonly #pendingCalls = new Map<number, PendingCall>();
   #lastCallId = 0;
-  #flowControlWindow: FlowControlWindow | undefined;
+  readonly #flowControlWindow = new FlowControlWindow((kind, count, bytes) =>
+    this.#ipcChannel.send(kind, this.#queryId, encodeUint32(count), bytes),
+  );
 
   constructor(number: number, link: IpcChannel) {
     this.#queryId = number;
@@ -125,8 +127,7 @@ class WorkerStatement {
     });
     const { run, state } = taskRun;
     const results = state.resultCharset;
-    const window = new FlowControlWindow((kind, count, bytes) => this.#sendRows(kind, count, bytes));
-    this.#flowControlWindow = window;
+    const window = this.#flowControlWindow;
     const { replicas } = options;
     const { nodes = 0, part } = task.spread ?? {};
     const plan = nodes > 0 && part === undefined && replicas ? replicas.distribute(query.plan, nodes) : query.plan;
@@ -136,8 +137,11 @@ class WorkerStatement {
       call: (call) => this.#sendReadRequest(call),
       keep: (result) => copyWarningsToSession(state, result),
     };
-    const compile = (prepared: PreparedPlan): CompiledQuery =>
-      compileOffloadedQuery({ ...query, plan: prepared }, statement, replicas, nodes > 0 ? calls : undefined);
+    const compile = (prepared: PreparedPlan): CompiledQuery => {
+      const create = (): CompiledQuery => new CompiledQuery(prepared, 'read', query.readsTables);
+      if (task.columnsAt === undefined || replicas === undefined) return create();
+      return compileWith(replicas.compilerAt(task.columnsAt, statement, nodes > 0 ? calls : undefined), create);
+    };
     try {
       const rows =
         part !== undefined && replicas !== undefined
@@ -153,10 +157,6 @@ class WorkerStatement {
     }
   }
 
-  #sendRows(kind: 'packets' | 'values', count: number, bytes: Uint8Array): void {
-    this.#ipcChannel.send(kind, this.#queryId, encodeUint32(count), bytes);
-  }
-
   #sendReadRequest(call: ProxiedReadRequest): Promise<Buffer> {
     const number = ++this.#lastCallId;
     return new Promise((resolve, reject) => {
@@ -167,7 +167,7 @@ class WorkerStatement {
 
   receive({ kind, body }: Frame): void {
     if (kind === 'more') {
-      this.#flowControlWindow?.passed(body.readUInt32LE(0));
+      this.#flowControlWindow.passed(body.readUInt32LE(0));
       return;
     }
     const number = body.readUInt32LE(0);
@@ -182,19 +182,6 @@ class WorkerStatement {
 function splitBody(body: Buffer, queries: QueryCache): { readonly query: SerializableQuery; readonly rest: Buffer } {
   const end = 4 + body.readUInt32LE(0);
   return { query: queries.get(body.subarray(4, end)), rest: body.subarray(end) };
-}
-
-function compileOffloadedQuery(
-  { plan, readsTables }: SerializableQuery,
-  statement: WorkerStatementContext,
-  replicas: WorkerColumnarReplicas | undefined,
-  nodes: NodeCalls | undefined,
-): CompiledQuery {
-  const { columnsAt } = statement.task;
-  const compile = (): CompiledQuery => new CompiledQuery(plan, 'read', readsTables);
-  return columnsAt === undefined || replicas === undefined
-    ? compile()
-    : compileWith(replicas.compilerAt(columnsAt, statement, nodes), compile);
 }
 
 export class QueryWorker {

@@ -18,16 +18,14 @@ import { offloadedQueryFactory } from './relay.ts';
 import { findNonYieldingCalls } from './unsliced-calls.ts';
 
 export class QueryOffloader implements PlanOffload {
-  readonly #offloadsAllQueries: boolean;
-  readonly #offloadsHeavyQueries: boolean;
+  readonly #settings: QueryWorkerSettings;
   readonly #tableRowCount: TableRowCountLookup;
   readonly helpers: QueryWorkerPool;
   /** The number of offloaded queries. */
   queries = 0;
 
   constructor(env: Env, settings: QueryWorkerSettings, tableRows: TableRowCountLookup) {
-    this.#offloadsAllQueries = settings.isForced;
-    this.#offloadsHeavyQueries = settings.takesHeavyQueries;
+    this.#settings = settings;
     this.#tableRowCount = tableRows;
     this.helpers = new QueryWorkerPool(env, settings, new ReadProxy(env));
   }
@@ -43,7 +41,7 @@ export class QueryOffloader implements PlanOffload {
     if (!(plan instanceof SelectPlan) || plan.isWrite || !this.helpers.isUsable) return undefined;
     const { isEndless, hasPatterns } = findNonYieldingCalls(plan.physical);
     const isAlone = isEndless || hasMetLongCall || (hasPatterns && mayRunSlowRegex(run));
-    const mustGo = isAlone || this.#offloadsAllQueries;
+    const mustGo = isAlone || this.#settings.isForced;
     if (!mustGo && !this.#isHeavy(plan, run.parameters)) {
       run.longCalls = 'move';
       return undefined;
@@ -60,7 +58,7 @@ export class QueryOffloader implements PlanOffload {
   }
 
   #isHeavy({ physical }: SelectPlan, parameters: readonly Datum[]): boolean {
-    if (!this.#offloadsHeavyQueries) return false;
+    if (!this.#settings.takesHeavyQueries) return false;
     const micros = offloadableCpuMicros(physical, parameters, this.#tableRowCount);
     return micros >= HEAVY_QUERY_MICROS && (this.helpers.warmUp() || micros >= MIN_QUERY_MICROS_TO_AWAIT_WORKER);
   }

@@ -81,14 +81,12 @@ export function rowsOf(bytes: Buffer): PackedRows {
   new Uint8Array(lengths.buffer).set(bytes.subarray(4, 4 + lengths.byteLength));
   const places = new Int32Array(4 * count);
   let at = 4 + lengths.byteLength;
-  for (const [first, field] of [
-    [0, 0],
-    [1, 2],
-  ] as const) {
+  // All keys (part 0) come before all values (part 1).
+  for (let part = 0; part < 2; part++) {
     for (let i = 0; i < count; i++) {
-      places[4 * i + field] = at;
-      at += lengths[2 * i + first] as number;
-      places[4 * i + field + 1] = at;
+      places[4 * i + 2 * part] = at;
+      at += lengths[2 * i + part] as number;
+      places[4 * i + 2 * part + 1] = at;
     }
   }
   return { bytes, places, count };

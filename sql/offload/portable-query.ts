@@ -6,6 +6,7 @@
 import { functionTraits } from '../../engine/index.ts';
 import { callsStoredPrograms, type SelectPlan } from '../execution/executor/select-plan.ts';
 import type { CteDefinition } from '../planning/plan/logical-plan.ts';
+import { memoized } from '../planning/plan/memoize.ts';
 import { type PhysicalPlan, physicalChildren, usesVectorIndex } from '../planning/plan/physical-plan.ts';
 import { NotPortable, pack } from './packing.ts';
 import type { SerializableQuery } from './task.ts';
@@ -14,18 +15,14 @@ const serializedQueryCache = new WeakMap<SelectPlan, Buffer | 'stays'>();
 
 /** Returns the serialized plan, or undefined if it can run only in the server. */
 export function cachedSerializedQuery(plan: SelectPlan): Buffer | undefined {
-  let query = serializedQueryCache.get(plan);
-  if (query === undefined) {
-    query = serializeQuery(plan) ?? 'stays';
-    serializedQueryCache.set(plan, query);
-  }
+  const query = memoized(serializedQueryCache, plan, () => serializeQuery(plan) ?? 'stays');
   return query === 'stays' ? undefined : query;
 }
 
 function serializeQuery({ physical, columns, readTables, isAnalyzed }: SelectPlan): Buffer | undefined {
   const { plan, initial, slotCount } = physical;
-  if (callsStoredPrograms(plan) || initial.some((subquery) => callsStoredPrograms(subquery.plan))) return undefined;
-  if ([physical, ...initial].some((each) => usesVectorIndex(each.plan))) return undefined;
+  const plans = [plan, ...initial.map((subquery) => subquery.plan)];
+  if (plans.some((each) => callsStoredPrograms(each) || usesVectorIndex(each))) return undefined;
   const query: SerializableQuery = {
     plan: { plan, initial, slotCount },
     columns,
@@ -33,8 +30,7 @@ function serializeQuery({ physical, columns, readTables, isAnalyzed }: SelectPla
     isAnalyzed,
   };
   const definitions = new Map<CteDefinition, CteDefinition>();
-  collectCteDefinitions(plan, definitions);
-  for (const subquery of initial) collectCteDefinitions(subquery.plan, definitions);
+  for (const each of plans) collectCteDefinitions(each, definitions);
   try {
     return pack(query, { instead: definitions, refuses: (call) => functionTraits(call).runsOn === 'gateway' });
   } catch (error) {

@@ -14,7 +14,6 @@ import {
   type Timers,
   type ValueOrPromise,
 } from '../../base/index.ts';
-import type { PackedRows } from '../../engine/index.ts';
 import { BatchTooLargeError, type DagStream, PACKED_PAIRS, type Reader, type Scanner } from '../../tikv-lite/index.ts';
 import { openDagRows } from '../execution/executor/dag-rows.ts';
 import { countExaminedPackedRows, countExaminedPairs } from '../execution/executor/examined-rows.ts';
@@ -129,7 +128,9 @@ export class QueryReadHandler {
     return chain(packed, (rows) => {
       if (rows === undefined) return chain(scanner.next(maxPairs), (pairs) => this.#encode(scan, pairs));
       countExaminedPackedRows(this.#statement, rows);
-      return encodeAndRelease(rows);
+      const bytes = encodeRows(rows);
+      rows.release?.();
+      return bytes;
     });
   }
 
@@ -156,12 +157,6 @@ export class QueryReadHandler {
     this.#streams.clear();
     for (const stream of streams) await stream.close();
   }
-}
-
-function encodeAndRelease(rows: PackedRows): Buffer {
-  const bytes = encodeRows(rows);
-  rows.release?.();
-  return bytes;
 }
 
 function pairsOf(keys: readonly Key[], found: ReadonlyMap<Key, Uint8Array>): readonly KvPair[] {

@@ -35,9 +35,7 @@ export class OffloadedQuery implements Operator, QueryInWorker {
   readonly openCalls = new Set<number>();
   #host: QueryHost;
   readonly #readHandler: QueryReadHandler;
-  readonly #statementRun: StatementRun;
-  readonly #session: RunningSession;
-  readonly #deadlineMs: number;
+  readonly #statement: OffloadedStatement;
   readonly #receivedBatches: ReceivedBatch[] = [];
   /** The size of the batch that the session is currently consuming. */
   #currentBatchBytes = 0;
@@ -55,9 +53,7 @@ export class OffloadedQuery implements Operator, QueryInWorker {
   ) {
     this.#host = host;
     this.#readHandler = reads;
-    this.#statementRun = statement.run;
-    this.#session = statement.session;
-    this.#deadlineMs = statement.deadlineMs;
+    this.#statement = statement;
     this.output = output;
     this.body = body;
   }
@@ -90,8 +86,9 @@ export class OffloadedQuery implements Operator, QueryInWorker {
 
   /** Throws if the statement was killed or has timed out. */
   checkInterrupted(): void {
-    this.#statementRun.checkInterrupted();
-    if (this.#session.env.clock.monotonicMs() >= this.#deadlineMs) throw sqlErrors.queryTimeout();
+    const { run, session, deadlineMs } = this.#statement;
+    run.checkInterrupted();
+    if (session.env.clock.monotonicMs() >= deadlineMs) throw sqlErrors.queryTimeout();
   }
 
   // ---- from the helper ------------------------------------------------------------------------------------------------
@@ -146,11 +143,11 @@ export class OffloadedQuery implements Operator, QueryInWorker {
 
   /** Applies the query's side effects to its session. */
   #applyResult(result: TaskResult): void {
-    const { state, functions } = this.#session;
+    const { state, functions } = this.#statement.session;
     copyWarningsToSession(state, result);
     for (const [name, value] of result.userVariables) functions.setUserVariable(name, value);
     if (result.lastInsertId !== undefined) functions.setLastInsertId(result.lastInsertId);
-    if (result.foundRows !== undefined) this.#statementRun.noteFoundRows(result.foundRows);
+    if (result.foundRows !== undefined) this.#statement.run.noteFoundRows(result.foundRows);
   }
 }
 

@@ -147,31 +147,15 @@ export class SnapshotSessionFunctions implements SessionFunctions {
 
   readonly statementDigestText = statementDigestText;
 
-  sleep(): number {
-    throw new Error('SLEEP is not available in a helper process');
-  }
+  readonly sleep = refuseWaitingCall;
+  readonly getLock = refuseWaitingCall;
+  readonly releaseLock = refuseWaitingCall;
+  readonly releaseAllLocks = refuseWaitingCall;
+  readonly lockHolder = refuseWaitingCall;
+  readonly waitForGtids = refuseWaitingCall;
+  readonly waitForSourcePosition = refuseWaitingCall;
+}
 
-  getLock(): number | null {
-    throw new Error('user-level locks are not available in a helper process');
-  }
-
-  waitForGtids(): number {
-    throw new Error('waiting for GTIDs is not available in a helper process');
-  }
-
-  waitForSourcePosition(): number {
-    throw new Error('waiting for GTIDs is not available in a helper process');
-  }
-
-  releaseLock(): number | null {
-    return this.getLock();
-  }
-
-  releaseAllLocks(): number {
-    return Number(this.getLock());
-  }
-
-  lockHolder(): number | null {
-    return this.getLock();
-  }
+function refuseWaitingCall(): never {
+  throw new Error('SLEEP, user-level locks and waiting for GTIDs are not available in a helper process');
 }

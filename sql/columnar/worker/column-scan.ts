@@ -12,13 +12,13 @@ import {
   type DateTime,
   type Datum,
   type FieldType,
+  gatherValues,
   type Operator,
   type TimeZone,
   timestampFromUtc,
   type Vector,
 } from '../../../engine/index.ts';
 import type { ExecutionContext, OperatorFactory } from '../../execution/executor/execution-context.ts';
-import { valuesAt } from '../../execution/executor/table-access.ts';
 import type { PhysicalScan } from '../../planning/plan/physical-plan.ts';
 import { valuesIn } from '../storage/column.ts';
 import type { BlockView, TableView } from '../storage/table-view.ts';
@@ -127,7 +127,7 @@ class ColumnScan implements Operator {
       const passing = step.select({ length: rows.length, columns: columns.map((_, at) => vector(at)) }, evaluation);
       if (passing.length === rows.length) continue;
       rows = Int32Array.from(passing, (row) => rows[row]!);
-      for (const [at, values] of read.entries()) if (values !== undefined) read[at] = valuesAt(values, passing);
+      for (const [at, values] of read.entries()) if (values !== undefined) read[at] = gatherValues(values, passing);
       if (rows.length === 0) break;
     }
     if (rows.length > 0) columns.forEach((_, at) => void readColumn(at));

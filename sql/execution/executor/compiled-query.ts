@@ -5,12 +5,12 @@
 
 import { chain, type ValueOrPromise } from '../../../base/index.ts';
 import type { FieldType, Operator } from '../../../engine/index.ts';
+import { LazyOperator } from '../../../engine/index.ts';
 import type { PreparedPlan } from '../../planning/binder/prepare-query.ts';
 import type { StatementContext } from '../../statement/statement-context.ts';
 import { compilePlan } from './compile-plan.ts';
 import {
   countTableReads,
-  type ExecutionContext,
   locksOneRow,
   type OperatorFactory,
   openExecution,
@@ -49,42 +49,10 @@ export class CompiledQuery {
     );
     return chain(opened, (context) => {
       if (this.#initialSubqueries.length === 0) return this.#createOperator(context);
-      return new InitialSubqueriesOperator(this.#initialSubqueries, this.#createOperator, context, this.#outputTypes);
+      return new LazyOperator(this.#outputTypes, async () => {
+        await evaluateInitialSubqueries(this.#initialSubqueries, context);
+        return this.#createOperator(context);
+      });
     });
-  }
-}
-
-/** Evaluates the initial subqueries when it is opened, and then delegates to the plan's operator. */
-class InitialSubqueriesOperator implements Operator {
-  readonly output: readonly FieldType[];
-  readonly #initialSubqueries: readonly CompiledInitialSubquery[];
-  readonly #createOperator: OperatorFactory;
-  readonly #context: ExecutionContext;
-  #inner: Operator | undefined;
-
-  constructor(
-    initial: readonly CompiledInitialSubquery[],
-    make: OperatorFactory,
-    context: ExecutionContext,
-    output: readonly FieldType[],
-  ) {
-    this.output = output;
-    this.#initialSubqueries = initial;
-    this.#createOperator = make;
-    this.#context = context;
-  }
-
-  async open(): Promise<void> {
-    await evaluateInitialSubqueries(this.#initialSubqueries, this.#context);
-    this.#inner = this.#createOperator(this.#context);
-    await this.#inner.open();
-  }
-
-  next(): ReturnType<Operator['next']> {
-    return this.#inner?.next() ?? null;
-  }
-
-  close(): ValueOrPromise<void> {
-    return this.#inner?.close();
   }
 }

@@ -4,14 +4,8 @@
  */
 
 import type { KeyRange } from '../../../base/index.ts';
-import { type Datum, deriveEvaluation, type EvaluationContext } from '../../../engine/index.ts';
-import {
-  type DagRequest,
-  type DagSelect,
-  type DagSettings,
-  type DagStream,
-  LocalDagStream,
-} from '../../../tikv-lite/index.ts';
+import { type Datum, deriveEvaluation } from '../../../engine/index.ts';
+import { type DagRequest, type DagSelect, type DagStream, LocalDagStream } from '../../../tikv-lite/index.ts';
 import type { StatementContext } from '../../statement/statement-context.ts';
 import type { ExecutionContext } from './execution-context.ts';
 
@@ -41,11 +35,12 @@ function buildDagRequest(
   ranges: readonly KeyRange[],
   parameters: readonly Datum[],
 ): DagSelect {
+  const { sqlMode, timeZone, statementKind, ignoreErrors, maxAllowedPacket } = evaluation;
   return {
     dag,
     ranges,
     parameters,
-    settings: settingsOf(evaluation),
+    settings: { sqlMode, timeZone, statementKind, ignoreErrors, maxAllowedPacket },
     evaluation: deriveEvaluation(evaluation, { parameters }),
     warn: (warning) => evaluation.warn(warning),
     examined: (rows, bytes) => {
@@ -53,9 +48,4 @@ function buildDagRequest(
       statement.bytesExamined += bytes;
     },
   };
-}
-
-function settingsOf(evaluation: EvaluationContext): DagSettings {
-  const { sqlMode, timeZone, statementKind, ignoreErrors, maxAllowedPacket } = evaluation;
-  return { sqlMode, timeZone, statementKind, ignoreErrors, maxAllowedPacket };
 }

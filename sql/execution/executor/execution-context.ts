@@ -26,25 +26,6 @@ export interface JoinFilter {
   readonly filter: ColumnFilter;
 }
 
-export interface ExecutionContext {
-  readonly statement: StatementContext;
-  readonly evaluation: EvaluationContext;
-  /** The statement's parameters, followed by the slots that Apply operators and initial subqueries fill. */
-  readonly parameters: Datum[];
-  /** It takes shared locks if the statement locks all that it reads. */
-  readonly reader: Reader;
-  /** Present for statements that lock rows. */
-  readonly locks: StatementLocks | undefined;
-  /** Common table expressions that several references share. */
-  readonly spools: Map<CteDefinition, Spool>;
-  /** The key ranges that each index join requests from its right side, by join number. */
-  readonly givenRanges: Map<number, readonly KeyRange[]>;
-  /** The current filters on system tables, by the join key that they come from. */
-  readonly joinFilters: Map<object, readonly JoinFilter[]>;
-  /** The previous iteration's rows, inside the step of a recursive common table expression. */
-  readonly working: Map<CteDefinition, () => Operator>;
-}
-
 /** Returns the lock context of a statement that was opened for locking. */
 export function locksOf(context: ExecutionContext): StatementLocks {
   return defined(context.locks, 'a write has a transaction');
@@ -74,11 +55,14 @@ const noReader: Reader = {
   scan: () => ({ next: () => [], close: () => undefined }),
 };
 
-class Execution implements ExecutionContext {
+export class ExecutionContext {
   readonly statement: StatementContext;
   readonly evaluation: EvaluationContext;
+  /** The statement's parameters, followed by the slots that Apply operators and initial subqueries fill. */
   readonly parameters: Datum[];
+  /** It takes shared locks if the statement locks all that it reads. */
   readonly reader: Reader;
+  /** Present for statements that lock rows. */
   readonly locks: StatementLocks | undefined;
   /** The parent context that owns the maps, if this context is derived from another. */
   readonly #parent: ExecutionContext | undefined;
@@ -102,21 +86,25 @@ class Execution implements ExecutionContext {
     this.locks = locks;
   }
 
+  /** Common table expressions that several references share. */
   get spools(): Map<CteDefinition, Spool> {
     this.#spools ??= this.#parent?.spools ?? new Map();
     return this.#spools;
   }
 
+  /** The key ranges that each index join requests from its right side, by join number. */
   get givenRanges(): Map<number, readonly KeyRange[]> {
     this.#runtimeScanRanges ??= this.#parent?.givenRanges ?? new Map();
     return this.#runtimeScanRanges;
   }
 
+  /** The current filters on system tables, by the join key that they come from. */
   get joinFilters(): Map<object, readonly JoinFilter[]> {
     this.#joinFilters ??= this.#parent?.joinFilters ?? new Map();
     return this.#joinFilters;
   }
 
+  /** The previous iteration's rows, inside the step of a recursive common table expression. */
   get working(): Map<CteDefinition, () => Operator> {
     this.#cteWorkingTables ??= this.#parent?.working ?? new Map();
     return this.#cteWorkingTables;
@@ -125,14 +113,14 @@ class Execution implements ExecutionContext {
 
 /** Returns the same execution with a different evaluation context, for a part of its plan. */
 export function withEvaluation(context: ExecutionContext, evaluation: EvaluationContext): ExecutionContext {
-  return new Execution(context.statement, evaluation, context.reader, context.locks, context);
+  return new ExecutionContext(context.statement, evaluation, context.reader, context.locks, context);
 }
 
 /** Makes an operator on `table` read the table's own snapshot, without locks, if it is a table of the past. */
 export function withTableSnapshot(table: TableInfo, factory: OperatorFactory): OperatorFactory {
   const reader = pastReaderOf(table);
   if (reader === undefined) return factory;
-  return (context) => factory(new Execution(context.statement, context.evaluation, reader, undefined, context));
+  return (context) => factory(new ExecutionContext(context.statement, context.evaluation, reader, undefined, context));
 }
 
 /**
@@ -157,12 +145,12 @@ export function openExecution(
     slotCount > statement.evaluation.parameters.length
       ? withParameterSlots(statement.evaluation, slotCount)
       : statement.evaluation;
-  if (tableReads === 0 && access === 'read') return new Execution(statement, evaluation, noReader, undefined);
+  if (tableReads === 0 && access === 'read') return new ExecutionContext(statement, evaluation, noReader, undefined);
   const { transaction: control } = statement;
   if (access === 'read' && control.locksReads !== true) {
     const reader = control.consistentReader();
-    if (isPromise(reader)) return reader.then((late) => new Execution(statement, evaluation, late, undefined));
-    return new Execution(statement, evaluation, reader, undefined);
+    if (isPromise(reader)) return reader.then((late) => new ExecutionContext(statement, evaluation, late, undefined));
+    return new ExecutionContext(statement, evaluation, reader, undefined);
   }
   return chain(access === 'read' || access === 'share' ? control.lockable() : control.writable(), (transaction) => {
     const isStale = readsByKeyLocks && control.continuesTransaction === true && hasRemoteShoalStores(transaction);
@@ -177,7 +165,7 @@ export function openExecution(
         isStale,
       });
       const reader = locks.locksReads ? new LockingReader(locks, { mode: 'shared' }) : locks.first.reader;
-      return new Execution(statement, evaluation, reader, locks);
+      return new ExecutionContext(statement, evaluation, reader, locks);
     });
   });
 }

@@ -2,7 +2,7 @@
  * Operator instrumentation for EXPLAIN ANALYZE. It counts rows, and measures time including that of child operators.
  */
 
-import { isPromise, type ValueOrPromise } from '../../../base/index.ts';
+import { chain, type ValueOrPromise } from '../../../base/index.ts';
 import type { Batch, Operator } from '../../../engine/index.ts';
 import { memoized } from '../../planning/plan/memoize.ts';
 import type { PhysicalPlan } from '../../planning/plan/physical-plan.ts';
@@ -74,15 +74,14 @@ class InstrumentedOperator extends ForwardingOperator {
     this.#statistics.loops++;
     this.#spentMs = 0;
     this.#hasRows = false;
-    return this.#measureElapsed(this.input.open());
+    const opened = this.input.open();
+    const startMs = this.#clock();
+    return chain(opened, () => this.#addElapsed(startMs));
   }
 
   override next(): ValueOrPromise<Batch | null> {
     const startMs = this.#clock();
-    const batch = this.input.next();
-    return isPromise(batch)
-      ? batch.then((late) => this.#recordBatch(late, startMs))
-      : this.#recordBatch(batch, startMs);
+    return chain(this.input.next(), (batch) => this.#recordBatch(batch, startMs));
   }
 
   #recordBatch(batch: Batch | null, startMs: number): Batch | null {
@@ -93,11 +92,6 @@ class InstrumentedOperator extends ForwardingOperator {
     }
     if (batch !== null) this.#statistics.rows += batch.length;
     return batch;
-  }
-
-  #measureElapsed(done: ValueOrPromise<void>): ValueOrPromise<void> {
-    const startMs = this.#clock();
-    return isPromise(done) ? done.then(() => this.#addElapsed(startMs)) : this.#addElapsed(startMs);
   }
 
   #addElapsed(startMs: number): void {

@@ -80,7 +80,8 @@ function compileTableKey(
       return value === null ? undefined : ((prefix + encodeIntHandle(value as number | bigint)) as Key);
     };
   }
-  const collect = (context: EvaluationContext): Datum[] | undefined => {
+  const indexCodec = index === undefined || isClusteredKey(index) ? undefined : codec.indexCodec(index);
+  return (context) => {
     const row: Datum[] = [];
     for (let i = 0; i < values.length; i++) {
       const value = valueAt(i, context);
@@ -88,19 +89,7 @@ function compileTableKey(
       tell(i, value);
       row.push(value);
     }
-    return row;
-  };
-  if (index === undefined || isClusteredKey(index)) {
-    return (context) => {
-      const row = collect(context);
-      return row === undefined
-        ? undefined
-        : ((codec.recordPrefix + encodeHandleValues(table, row, context.timeZone)) as Key);
-    };
-  }
-  const indexCodec = codec.indexCodec(index);
-  return (context) => {
-    const row = collect(context);
-    return row === undefined ? undefined : indexCodec.encodePrefix(row, context.timeZone);
+    if (indexCodec !== undefined) return indexCodec.encodePrefix(row, context.timeZone);
+    return (codec.recordPrefix + encodeHandleValues(table, row, context.timeZone)) as Key;
   };
 }

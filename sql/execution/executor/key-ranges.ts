@@ -3,7 +3,7 @@
  * than the conditions allow (prefix indexes, rounded values), so the plan keeps those conditions as filters.
  */
 
-import { defined, type Key, type KeyRange, prefixNextKey } from '../../../base/index.ts';
+import { defined, type Key, type KeyRange, prefixNextKey, prefixRange } from '../../../base/index.ts';
 import {
   type Datum,
   type EvaluationContext,
@@ -214,7 +214,7 @@ function compileKeyRanges(
         return keyTreeToRanges(only, tree, points.length, keepsKeys, unsignedPart);
       return prefixes.flatMap((start) => keyTreeToRanges(start, tree, points.length, keepsKeys, unsignedPart));
     }
-    if (low === undefined && high === undefined) return prefixes.map(rangeOfPrefix);
+    if (low === undefined && high === undefined) return (prefixes as Key[]).map(prefixRange);
     const position = points.length;
     const part = space.parts[position] as KeyPartLayout['parts'][number];
     const limits = encodeKeyBounds(low, high, part, context, (value) => encode(position, value, context.timeZone));
@@ -230,10 +230,6 @@ function prefixCrossProduct(prefixes: readonly string[], parts: readonly string[
   const all: string[] = [];
   for (const prefix of prefixes) for (const part of parts) all.push(prefix + part);
   return all;
-}
-
-function rangeOfPrefix(prefix: string): KeyRange {
-  return { start: prefix as Key, end: prefixNextKey(prefix as Key) };
 }
 
 function rangeEndKey(prefix: string, end: string | undefined): Key | undefined {
@@ -253,7 +249,7 @@ function keyTreeToRanges(
   unsignedPart?: number,
 ): KeyRange[] {
   if (tree?.intervals.length === 0) return [];
-  if (tree?.part !== part) return [rangeOfPrefix(prefix)];
+  if (tree?.part !== part) return [prefixRange(prefix as Key)];
   if (part === unsignedPart) return unsignedRanges(prefix + handleInIndexKey('', false), tree);
   const ranges: KeyRange[] = [];
   let before: string | undefined;
@@ -284,7 +280,7 @@ const INT64_MAX = 2n ** 63n - 1n;
 function compileIntRanges(table: TableInfo, ranges: KeyRanges): KeyRangeBuilder {
   const codec = tableCodec(table);
   const prefix = codec.recordPrefix;
-  const whole = [rangeOfPrefix(prefix)];
+  const whole = [prefixRange(prefix)];
   if (codec.handleOffset < 0 && !isRestricted(ranges)) return () => whole;
   const type = table.columns[codec.handleOffset]?.type ?? fieldTypes.bigint();
   const key = (value: bigint): Key => (prefix + encodeIntHandle(value)) as Key;
@@ -317,7 +313,7 @@ function compileIntRanges(table: TableInfo, ranges: KeyRanges): KeyRangeBuilder 
     return (context) => {
       if (only !== undefined && second === undefined && only.type.class === 'int') {
         const datum = only.value(NO_ROW, context);
-        if (typeof datum === 'number' && datum >= 0) return [rangeOfPrefix(prefix + encodeIntHandle(datum))];
+        if (typeof datum === 'number' && datum >= 0) return [prefixRange((prefix + encodeIntHandle(datum)) as Key)];
       }
       const found = new Set<bigint>();
       for (const { value, type: from } of values) {

@@ -5,18 +5,13 @@
  * index. So the index decides only which rows are read, and never what they contain or how many are returned.
  */
 
-import { type Key, type KeyRange, nextKey, type ValueOrPromise } from '../../../base/index.ts';
-import {
-  type Batch,
-  compileExpression,
-  compilePredicate,
-  type FieldType,
-  type Operator,
-} from '../../../engine/index.ts';
+import { type Key, type KeyRange, nextKey } from '../../../base/index.ts';
+import { type Batch, compileExpression, compilePredicate, type Operator } from '../../../engine/index.ts';
 import type { NearestSearch, PhysicalTopN } from '../../planning/plan/physical-plan.ts';
 import { MAX_VECTOR_CANDIDATES } from '../../statement/limits.ts';
 import type { ExecutionContext, OperatorFactory } from './execution-context.ts';
 import { ForwardingOperator } from './forwarding-operator.ts';
+import { batchesOf, GeneratorOperator } from './generator-operator.ts';
 import { compileRanges } from './key-ranges.ts';
 
 /** A search ends when its best rows stop changing, which says little about fewer rows than this. */
@@ -38,7 +33,7 @@ type CandidateSearch = (context: ExecutionContext, count: number) => Promise<boo
 export function compileNearest(plan: PhysicalTopN, nearest: NearestSearch, parts: NearestParts): OperatorFactory {
   const output = plan.columns.map(({ type }) => type);
   const propose = compileCandidateSearch(nearest);
-  return (context) => new NearestOperator(output, parts, propose, context);
+  return (context) => new GeneratorOperator(output, () => nearestRows(parts, propose, context));
 }
 
 function compileCandidateSearch({ query, search, radiusSlot, bounds }: NearestSearch): CandidateSearch {
@@ -88,43 +83,20 @@ class CountingOperator extends ForwardingOperator {
   }
 }
 
-class NearestOperator implements Operator {
-  readonly output: readonly FieldType[];
-  readonly #searchInputs: NearestParts;
-  readonly #searchCandidates: CandidateSearch;
-  readonly #context: ExecutionContext;
-  #topN: Operator | undefined;
-
-  constructor(output: readonly FieldType[], parts: NearestParts, propose: CandidateSearch, context: ExecutionContext) {
-    this.output = output;
-    this.#searchInputs = parts;
-    this.#searchCandidates = propose;
-    this.#context = context;
-  }
-
-  open(): void {}
-
-  next(): ValueOrPromise<Batch | null> {
-    return this.#topN === undefined ? this.#search() : this.#topN.next();
-  }
-
-  async #search(): Promise<Batch | null> {
-    const context = this.#context;
-    const needed = this.#searchInputs.neededRows(context);
-    for (let count = Math.max(needed, MIN_CANDIDATES); ; count *= CANDIDATE_GROWTH_FACTOR) {
-      const hasMore = await this.#searchCandidates(context, count);
-      const input = new CountingOperator(this.#searchInputs.input(context));
-      this.#topN = this.#searchInputs.topN(input, context);
-      await this.#topN.open();
-      const first = await this.#topN.next();
-      if (!hasMore || input.rows >= needed) return first;
-      await this.close();
+async function* nearestRows(
+  parts: NearestParts,
+  propose: CandidateSearch,
+  context: ExecutionContext,
+): AsyncGenerator<Batch, void> {
+  const needed = parts.neededRows(context);
+  for (let count = Math.max(needed, MIN_CANDIDATES); ; count *= CANDIDATE_GROWTH_FACTOR) {
+    const hasMore = await propose(context, count);
+    const input = new CountingOperator(parts.input(context));
+    // A top-N has read all of its input when it returns its first batch.
+    for await (const batch of batchesOf(parts.topN(input, context))) {
+      if (hasMore && input.rows < needed) break;
+      yield batch;
     }
-  }
-
-  close(): ValueOrPromise<void> {
-    const topN = this.#topN;
-    this.#topN = undefined;
-    return topN?.close();
+    if (!hasMore || input.rows >= needed) return;
   }
 }

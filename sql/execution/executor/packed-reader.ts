@@ -7,18 +7,18 @@
 import {
   type Batch,
   type CompiledConjunction,
-  type Datum,
   type EvaluationContext,
   emptyVectors,
-  type FieldType,
+  gatherValues,
   type PackedRows,
   type PackedRowsToColumns,
   packedAppender,
+  plainVector,
   type TopNCutoff,
   type Vector,
 } from '../../../engine/index.ts';
 import type { PhysicalScan } from '../../planning/plan/physical-plan.ts';
-import { batchOf, valuesAt } from './table-access.ts';
+import { batchOf } from './table-access.ts';
 
 /** The rows that pass, both decoded and in packed form. */
 export interface FilteredRows {
@@ -59,15 +59,11 @@ export function packedReader(
       rows = rowsAt(rows, passing);
       if (rows.count === 0) return { batch: batchOf(emptyVectors(types.length), types, 0), rows };
       for (const [at, { type, values }] of columns.entries()) {
-        if (values.length > 0) columns[at] = plainVector(type, valuesAt(values, passing));
+        if (values.length > 0) columns[at] = plainVector(type, gatherValues(values, passing));
       }
     }
     return { batch: { length: rows.count, columns }, rows };
   };
-}
-
-function plainVector(type: FieldType, values: Datum[]): Vector {
-  return { kind: 'plain', type, values };
 }
 
 /**
@@ -81,27 +77,16 @@ function decodeFilterSteps(
 ): readonly DecodeFilterStep[] {
   const all = offsets.map((_, column) => column);
   const left = new Set(all);
-  const reading = (columns: readonly number[], select: DecodeFilterStep['select']): DecodeFilterStep => {
+  const reading = (needed: readonly number[], select?: DecodeFilterStep['select']): DecodeFilterStep => {
+    const columns = needed.filter((column) => left.has(column));
     for (const column of columns) left.delete(column);
     const wanted = columns.map((column) => offsets[column]!);
     return { columns, append: packedAppender(table, index, wanted), select };
   };
   if (index !== undefined) return [reading(all, conditions?.select)];
-  const steps = (conditions?.steps ?? []).map(({ columns, select }) =>
-    reading(
-      columns.filter((column) => left.has(column)),
-      select,
-    ),
-  );
-  if (boundedColumn !== undefined)
-    steps.push({
-      ...reading(
-        [boundedColumn].filter((column) => left.has(column)),
-        undefined,
-      ),
-      isBounded: true,
-    });
-  return left.size === 0 ? steps : [...steps, reading([...left], undefined)];
+  const steps = (conditions?.steps ?? []).map(({ columns, select }) => reading(columns, select));
+  if (boundedColumn !== undefined) steps.push({ ...reading([boundedColumn]), isBounded: true });
+  return left.size === 0 ? steps : [...steps, reading(all)];
 }
 
 /** Keeps only the wanted rows. It compacts in place, because the others are no longer needed. */

@@ -13,7 +13,6 @@ import {
   type EvaluationContext,
   encodeKeyDatum,
   type FieldType,
-  type PartitioningInfo,
   partitionLeaves,
   SqlError,
   type TableInfo,
@@ -59,7 +58,8 @@ export function compilePartitions(table: TableInfo, access: PartitionAccess): Pa
     };
   };
   const outer = choiceOf(partitions, partitioning.partitions.length, access.condition);
-  const inner = subpartitions && choiceOf(subpartitions, subpartitionCount(partitioning), access.subcondition);
+  const perPartition = partitioning.partitions[0]?.subpartitions.length ?? 0;
+  const inner = subpartitions && choiceOf(subpartitions, perPartition, access.subcondition);
   if (outer === undefined && inner === undefined) return () => named;
   return (context) => {
     const chosen = outer?.(context);
@@ -69,10 +69,6 @@ export function compilePartitions(table: TableInfo, access: PartitionAccess): Pa
       return (chosen?.has(partition) ?? true) && (within?.has(subpartition) ?? true);
     });
   };
-}
-
-function subpartitionCount({ partitions }: PartitioningInfo): number {
-  return partitions[0]?.subpartitions.length ?? 0;
 }
 
 function compileChoice(

@@ -11,6 +11,7 @@ import {
   type Expression,
   type FieldType,
   isClusteredKey,
+  plainVector,
   type RowDecoder,
 } from '../../../engine/index.ts';
 import type { PreparedQuery } from '../../planning/binder/prepare-query.ts';
@@ -23,14 +24,9 @@ import type { ExecutablePlan, StatementContext, StatementOutcome } from '../../s
 import { compileKey, type PointKeyBuilder } from './key-function.ts';
 import { OneBatch } from './one-batch.ts';
 
-interface PointSelectMatch {
-  readonly get: PhysicalPointGet;
-  /** Table column offsets of the result. */
-  readonly offsets: readonly number[];
-}
-
-/** Returns the shape of a plan that consists only of one read by record key. */
-function matchPointSelect({ plan, initial }: PreparedQuery): PointSelectMatch | undefined {
+/** Returns undefined unless the query consists only of one read by record key. */
+export function pointSelect(prepared: PreparedQuery): PointSelectPlan | undefined {
+  const { plan, initial } = prepared;
   const get = plan.kind === 'project' ? plan.child : plan;
   if (initial.length > 0 || get.kind !== 'point-get' || get.lock !== undefined || get.conditions.length > 0) {
     return undefined;
@@ -38,13 +34,7 @@ function matchPointSelect({ plan, initial }: PreparedQuery): PointSelectMatch | 
   if (get.index !== undefined && !isClusteredKey(get.index)) return undefined;
   const offsetOf = (value: Expression): number => (value.kind === 'column' ? (get.offsets[value.index] ?? -1) : -1);
   const offsets = plan.kind === 'project' ? plan.expressions.map(offsetOf) : get.offsets;
-  return offsets.includes(-1) ? undefined : { get, offsets };
-}
-
-/** Returns undefined if the query is more than a point read. */
-export function pointSelect(prepared: PreparedQuery): PointSelectPlan | undefined {
-  const shape = matchPointSelect(prepared);
-  return shape === undefined ? undefined : new PointSelectPlan(prepared, shape);
+  return offsets.includes(-1) ? undefined : new PointSelectPlan(prepared, get, offsets);
 }
 
 export class PointSelectPlan implements ExecutablePlan {
@@ -61,7 +51,8 @@ export class PointSelectPlan implements ExecutablePlan {
   readonly #decoder: RowDecoder;
   readonly #types: readonly FieldType[];
 
-  constructor(prepared: PreparedQuery, { get, offsets }: PointSelectMatch) {
+  /** `offsets` are the table column offsets of the result. */
+  constructor(prepared: PreparedQuery, get: PhysicalPointGet, offsets: readonly number[]) {
     const codec = tableCodec(get.table);
     this.physical = prepared;
     this.needs = prepared.context.environment.needs;
@@ -93,11 +84,7 @@ export class PointSelectPlan implements ExecutablePlan {
     statement.rowsExamined++;
     statement.bytesExamined += value.length;
     const row = this.#decoder.decode(key.slice(this.#prefixLength), value, statement.evaluation.timeZone);
-    const columns = row.map((datum: Datum, i) => ({
-      kind: 'plain' as const,
-      type: this.#types[i] as FieldType,
-      values: [datum],
-    }));
+    const columns = row.map((datum: Datum, i) => plainVector(this.#types[i] as FieldType, [datum]));
     return this.#buildOutcome({ length: 1, columns });
   }
 

@@ -5,15 +5,16 @@
  */
 
 import { type Key, type KeyRange, prefixNextKey } from '../../../base/index.ts';
-import { type Batch, type FieldType, type Operator, skipKeyPart, sliceBatch } from '../../../engine/index.ts';
+import { type Batch, skipKeyPart, sliceBatch } from '../../../engine/index.ts';
 import { hasUnsignedSuffix, type KeyPart, rangeKeyParts } from '../../planning/optimizer/access-path.ts';
 import type { PhysicalScan, SkipScanSpec } from '../../planning/plan/physical-plan.ts';
 import { firstPair } from '../../schema/catalog/range-scans.ts';
 import { countExaminedPairs } from './examined-rows.ts';
 import type { ExecutionContext, OperatorFactory } from './execution-context.ts';
+import { GeneratorOperator } from './generator-operator.ts';
 import { MERGED_RANGES_SCAN_ID } from './index-merge-operator.ts';
 import { DESCENDING_NULL, MIN_NOT_NULL, within } from './key-limits.ts';
-import { compileRanges, compileSkipScanRanges, type KeyRangeBuilder, keyPrefix } from './key-ranges.ts';
+import { compileRanges, compileSkipScanRanges, keyPrefix } from './key-ranges.ts';
 
 /** Skipping ends after this multiple of the estimated number of groups, but not before `MIN_PREFIX_BUDGET`. */
 const PREFIX_BUDGET_FACTOR = 4;
@@ -24,11 +25,8 @@ interface CompiledSkipScan {
   readonly parts: readonly KeyPart[];
   /** The offset of the first part in a key. */
   readonly firstPart: number;
-  readonly ranges: KeyRangeBuilder;
-  readonly groupRanges: ReturnType<typeof compileSkipScanRanges>;
   readonly forward: OperatorFactory;
   readonly backward: OperatorFactory;
-  readonly output: readonly FieldType[];
 }
 
 export function compileSkipScan(
@@ -51,13 +49,16 @@ export function compileSkipScan(
     skipping,
     parts: rangeKeyParts(plan.table, plan.index),
     firstPart: keyPrefix(plan.table, plan.index).length,
-    ranges: compileRanges(plan),
-    groupRanges: compileSkipScanRanges(plan, skipping),
     forward: compile(scan),
     backward: compile({ ...scan, reverse: true }),
-    output: plan.columns.map(({ type }) => type),
   };
-  return (context) => new SkipScanOperator(compiled, context);
+  const ranges = compileRanges(plan);
+  const groupRanges = compileSkipScanRanges(plan, skipping);
+  const output = plan.columns.map(({ type }) => type);
+  return (context) =>
+    new GeneratorOperator(output, () =>
+      new SkipScan(compiled, context).read(ranges(context.evaluation), groupRanges(context.evaluation)),
+    );
 }
 
 /** One scan, of which all matching rows are needed, or only the first or the last. */
@@ -66,35 +67,16 @@ interface RangeRead {
   readonly rows: 'all' | 'first' | 'last';
 }
 
-class SkipScanOperator implements Operator {
-  readonly output: readonly FieldType[];
+class SkipScan {
   readonly #compiled: CompiledSkipScan;
   readonly #context: ExecutionContext;
-  #batches: AsyncGenerator<Batch, void> | undefined;
 
   constructor(compiled: CompiledSkipScan, context: ExecutionContext) {
-    this.output = compiled.output;
     this.#compiled = compiled;
     this.#context = context;
   }
 
-  open(): void {
-    const { evaluation } = this.#context;
-    this.#batches = this.#skipScan(this.#compiled.ranges(evaluation), this.#compiled.groupRanges(evaluation));
-  }
-
-  async next(): Promise<Batch | null> {
-    return (await this.#batches?.next())?.value ?? null;
-  }
-
-  async close(): Promise<void> {
-    await this.#batches?.return();
-  }
-
-  async *#skipScan(
-    ranges: readonly KeyRange[],
-    rangesOf: (group: Key) => readonly KeyRange[],
-  ): AsyncGenerator<Batch, void> {
+  async *read(ranges: readonly KeyRange[], rangesOf: (group: Key) => readonly KeyRange[]): AsyncGenerator<Batch, void> {
     const { evaluation } = this.#context;
     let groupsLeft = Math.max(
       MIN_PREFIX_BUDGET,

@@ -4,16 +4,13 @@
  * for ranking, and passes the keys of the candidate rows to the plan's table scan.
  */
 
-import { type Key, type KeyRange, nextKey, type ValueOrPromise } from '../../../base/index.ts';
+import { type Key, type KeyRange, nextKey } from '../../../base/index.ts';
 import {
-  type Batch,
   checkMemoryFor,
   compileExpression,
-  type Datum,
   type FieldType,
   type FulltextTokenizer,
   type Handle,
-  type Operator,
   parseSearch,
   prefixStatisticsKey,
   recordRange,
@@ -23,9 +20,11 @@ import {
 } from '../../../engine/index.ts';
 import { KeyListScanner, type Reader } from '../../../tikv-lite/index.ts';
 import type { PhysicalTextSearch } from '../../planning/plan/physical-plan.ts';
+import { pagesOf } from '../../schema/catalog/range-scans.ts';
 import { tableCodec } from '../../schema/table/table-codec.ts';
 import { type FulltextIndex, tokenizerOfIndex } from '../../schema/table/word-index.ts';
 import type { ExecutionContext, OperatorFactory } from './execution-context.ts';
+import { GeneratorOperator } from './generator-operator.ts';
 import { batchOf } from './table-access.ts';
 
 /** The estimated memory of the parsed search string, per character. */
@@ -48,30 +47,24 @@ interface Posting {
 export function compileTextSearch(plan: PhysicalTextSearch): OperatorFactory {
   const against = compileExpression(plan.against);
   const output = plan.columns.map(({ type }) => type);
-  return (context) => new TextSearchOperator(output, plan, context, () => against.evaluateRow([], context.evaluation));
+  return (context) =>
+    new GeneratorOperator(output, async function* () {
+      const text = String(against.evaluateRow([], context.evaluation) ?? '');
+      yield batchOf([[JSON.stringify(await new TextSearch(plan, context).run(text))]], output, 1);
+    });
 }
 
-class TextSearchOperator implements Operator {
-  readonly output: readonly FieldType[];
+class TextSearch {
   readonly #plan: PhysicalTextSearch;
   readonly #context: ExecutionContext;
   readonly #reader: Reader;
-  readonly #evaluateSearchString: () => Datum | undefined;
   readonly #tokenizer: FulltextTokenizer;
   readonly #index: FulltextIndex | undefined;
   readonly #postings = new Map<string, Posting>();
-  #isDone = false;
 
-  constructor(
-    output: readonly FieldType[],
-    plan: PhysicalTextSearch,
-    context: ExecutionContext,
-    against: () => Datum | undefined,
-  ) {
-    this.output = output;
+  constructor(plan: PhysicalTextSearch, context: ExecutionContext) {
     this.#plan = plan;
     this.#context = context;
-    this.#evaluateSearchString = against;
     // Shared locks on the words would make two writers of the rows that they find deadlock.
     const isWrite = context.evaluation.statementKind !== 'select';
     this.#reader = (isWrite ? context.locks?.first.reader : undefined) ?? context.reader;
@@ -79,14 +72,7 @@ class TextSearchOperator implements Operator {
     this.#index = tableCodec(plan.table).texts.find(({ index }) => index.id === plan.index.id);
   }
 
-  open(): void {
-    this.#isDone = false;
-  }
-
-  async next(): Promise<Batch | null> {
-    if (this.#isDone) return null;
-    this.#isDone = true;
-    const text = String(this.#evaluateSearchString() ?? '');
+  async run(text: string): Promise<SearchStatistics> {
     checkMemoryFor(this.#context.evaluation.memory, MEMORY_PER_QUERY_CHARACTER * text.length);
     const { mode, table, index } = this.#plan;
     let nodes = parseSearch(text, mode === 'boolean', this.#tokenizer);
@@ -101,16 +87,9 @@ class TextSearchOperator implements Operator {
     for (const name of searchTermsIn(nodes)) counts[name] = (counts[name] ?? 0) + (this.#postings.get(name)?.rows ?? 0);
     const { collation } = (table.columns[index.columns[0]?.columnOffset ?? 0] as { readonly type: FieldType }).type;
     const { parser, hasStopwords } = this.#tokenizer;
-    const figures: SearchStatistics = {
-      collation: collation.name,
-      parser,
-      hasStopwords,
-      nodes,
-      documents: await this.#tableRowCount(),
-      counts,
-    };
+    const documents = await this.#tableRowCount();
     this.#context.givenRanges.set(this.#plan.number, this.#rangesOf(handles));
-    return batchOf([[JSON.stringify(figures)]], this.output, 1);
+    return { collation: collation.name, parser, hasStopwords, nodes, documents, counts };
   }
 
   /** Loads the posting lists of the query's words. */
@@ -133,7 +112,11 @@ class TextSearchOperator implements Operator {
   }
 
   async #scanTableForTerms(names: ReadonlySet<string>): Promise<void> {
-    await this.#eachRow((handle, row) => {
+    const codec = tableCodec(this.#plan.table);
+    const decode = this.#decoder();
+    await this.#forEachKeyValue(recordRange(this.#plan.table.id), (key, value) => {
+      const handle = codec.handleOf(key);
+      const row = decode(handle, value);
       for (const name of names) {
         const posting = this.#postings.get(name) as Posting;
         const prefix = wildcardPrefixOf(name);
@@ -143,15 +126,6 @@ class TextSearchOperator implements Operator {
         posting.rows += having;
         if (having > 0) addToPosting(posting, handle);
       }
-    });
-  }
-
-  async #eachRow(visit: (handle: Handle, row: TokenizedRow) => void): Promise<void> {
-    const codec = tableCodec(this.#plan.table);
-    const decode = this.#decoder();
-    await this.#forEachKeyValue(recordRange(this.#plan.table.id), (key, value) => {
-      const handle = codec.handleOf(key);
-      visit(handle, decode(handle, value));
     });
   }
 
@@ -170,17 +144,10 @@ class TextSearchOperator implements Operator {
     reader = this.#reader,
   ): Promise<void> {
     const { evaluation } = this.#context;
-    const scanner = reader.scan(range, { limit: SCAN_PAGE_ENTRIES });
-    try {
-      for (;;) {
-        const page = await scanner.next(SCAN_PAGE_ENTRIES);
-        if (page.length === 0) return;
-        for (const { key, value } of page) if (visit(key, value) === false) return;
-        evaluation.checkInterrupted();
-        await evaluation.yieldIfDue?.();
-      }
-    } finally {
-      scanner.close();
+    for await (const page of pagesOf(reader.scan(range, { limit: SCAN_PAGE_ENTRIES }), SCAN_PAGE_ENTRIES)) {
+      for (const { key, value } of page) if (visit(key, value) === false) return;
+      evaluation.checkInterrupted();
+      await evaluation.yieldIfDue?.();
     }
   }
 
@@ -221,11 +188,6 @@ class TextSearchOperator implements Operator {
     if (handles.size >= MAX_CANDIDATES) return [recordRange(table.id)];
     const keys = [...handles].sort().map((handle) => (recordPrefix + handle) as Key);
     return keys.map((start) => ({ start, end: nextKey(start) }));
-  }
-
-  close(): ValueOrPromise<void> {
-    this.#isDone = true;
-    this.#postings.clear();
   }
 }
 

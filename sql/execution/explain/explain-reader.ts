@@ -4,56 +4,45 @@
  */
 
 import { printExpression } from '../../../engine/index.ts';
-import type { DagExecutor, DagRequest } from '../../../tikv-lite/index.ts';
+import type { DagExecutor } from '../../../tikv-lite/index.ts';
 import { isRestricted } from '../../planning/plan/key-ranges.ts';
 import type { PhysicalReader } from '../../planning/plan/physical-plan.ts';
 import { listText, rangeText, sortText } from '../../planning/plan/range-text.ts';
 
-export interface PushedDownOperator {
+/** One line of TiDB's EXPLAIN format, with the lines below it. */
+export interface BriefNode {
   readonly name: string;
-  readonly task: 'root' | 'cop[tikv]';
+  readonly task: 'root' | 'cop[tikv]' | 'mpp[tiflash]';
   readonly rows: number;
   readonly object: string;
   readonly info: string;
-}
-
-/** A reader's root line and its list of pushed-down operators, or two lists for an index lookup. */
-export interface ReaderExplainRows {
-  readonly root: PushedDownOperator;
-  /** In each list, an operator is the child of the one before it. */
-  readonly branches: readonly (readonly PushedDownOperator[])[];
+  readonly children?: readonly BriefNode[];
 }
 
 /** `object` names the table and its index, as on other lines. `table` names only the table. */
-export function readerExplainRows(plan: PhysicalReader, object: string, table: string): ReaderExplainRows {
+export function readerNode(plan: PhysicalReader, object: string, table: string): BriefNode {
   const { scan, dag, lookup, estimatedRows } = plan;
   const kind = scan.index === undefined ? 'Table' : 'Index';
   const name = lookup === undefined ? `${kind}Reader` : 'IndexLookUp';
-  const root: PushedDownOperator = { name, task: 'root', rows: estimatedRows, object: '', info: '' };
-  const scanStep: PushedDownOperator = {
+  const root: BriefNode = { name, task: 'root', rows: estimatedRows, object: '', info: '' };
+  const scanStep: BriefNode = {
     name: `${kind}${isRestricted(scan.ranges) ? 'RangeScan' : 'FullScan'}`,
     task: 'cop[tikv]',
     rows: scan.estimatedRows,
     object,
     info: rangeInfo(plan),
   };
-  const steps = ({ executors }: DagRequest): PushedDownOperator[] =>
-    executors.toReversed().map((executor) => ({
-      name: EXECUTOR_NAMES[executor.kind],
-      task: 'cop[tikv]',
-      rows: estimatedRows,
-      object: '',
-      info: operatorInfoOf(executor),
-    }));
-  if (lookup === undefined) return { root, branches: [[...steps(dag), scanStep]] };
-  const rowScan: PushedDownOperator = { ...scanStep, name: 'TableRowIDScan', object: table, info: 'keep order:false' };
-  return {
-    root,
-    branches: [
-      [...steps(lookup.dag), scanStep],
-      [...steps(dag), rowScan],
-    ],
-  };
+  const above = (child: BriefNode, executor: DagExecutor): BriefNode => ({
+    name: EXECUTOR_NAMES[executor.kind],
+    task: 'cop[tikv]',
+    rows: estimatedRows,
+    object: '',
+    info: operatorInfoOf(executor),
+    children: [child],
+  });
+  if (lookup === undefined) return { ...root, children: [dag.executors.reduce(above, scanStep)] };
+  const rowScan: BriefNode = { ...scanStep, name: 'TableRowIDScan', object: table, info: 'keep order:false' };
+  return { ...root, children: [lookup.dag.executors.reduce(above, scanStep), dag.executors.reduce(above, rowScan)] };
 }
 
 const EXECUTOR_NAMES: Readonly<Record<DagExecutor['kind'], string>> = {

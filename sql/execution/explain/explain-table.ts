@@ -2,12 +2,10 @@
 
 import {
   type ColumnInfo,
-  decimalBinarySize,
   type EvaluationContext,
   type Expression,
   type FieldType,
   fieldTypes,
-  INTEGER_BYTES,
   type IndexInfo,
   isClusteredKey,
   partitionLeaves,
@@ -23,6 +21,7 @@ import {
   type PhysicalScan,
   physicalChildren,
 } from '../../planning/plan/physical-plan.ts';
+import { inlineStorageBytes } from '../../schema/partition/mysql-format.ts';
 import { compilePartitions } from '../executor/partition-pruning.ts';
 import { columnSource } from './column-names.ts';
 import { mergedIndexNames } from './index-merge-text.ts';
@@ -106,12 +105,8 @@ function rowsOf(plan: PhysicalPlan, above: ParentContext): readonly TableRow[] {
     case 'cte-scan': {
       const name = plan.plan === undefined ? plan.alias : `<derived${above.id + 1}>`;
       const own = buildExplainRow(above, { table: name, type: 'ALL', rows: plan.estimatedRows, filtered: 100 });
-      return [
-        own,
-        ...(plan.plan === undefined
-          ? []
-          : rowsOf(plan.plan, { ...above, id: above.id + 1, type: 'DERIVED', extra: [] })),
-      ];
+      if (plan.plan === undefined) return [own];
+      return [own, ...rowsOf(plan.plan, { ...above, id: above.id + 1, type: 'DERIVED', extra: [] })];
     }
     case 'hash-join':
       return [
@@ -204,10 +199,8 @@ function partitionsRead({ table, partitions }: Access, evaluation: EvaluationCon
   const { partitioning } = table;
   if (partitioning === undefined || partitions === undefined) return null;
   const leaves = partitionLeaves(partitioning);
-  const names = compilePartitions(
-    table,
-    partitions,
-  )(evaluation).map((at) => {
+  const prune = compilePartitions(table, partitions);
+  const names = prune(evaluation).map((at) => {
     const { partition, subpartition } = leaves[at] as (typeof leaves)[number];
     const { name, subpartitions } = partitioning.partitions[partition] as (typeof partitioning.partitions)[number];
     const inner = subpartitions[subpartition];
@@ -294,43 +287,12 @@ function keyLength(table: TableInfo, index: IndexInfo, parts: number): number {
   return bytes;
 }
 
-const VARIABLE_LENGTH_TYPES: ReadonlySet<string> = new Set([
-  'varchar',
-  'varbinary',
-  'text',
-  'blob',
-  'tinytext',
-  'tinyblob',
-  'mediumtext',
-  'mediumblob',
-  'longtext',
-  'longblob',
-]);
-
 /** Returns a value's key length as in InnoDB. A string counts its maximum bytes, plus two if its length varies. */
 function valueBytes(type: FieldType, prefixLength: number): number {
-  const { name, length, scale } = type;
-  const fraction = Math.ceil(Math.max(0, scale) / 2);
-  switch (type.class) {
-    case 'string':
-    case 'bytes': {
-      const units = prefixLength > 0 ? prefixLength : length;
-      return units * type.charset.maxBytes + (VARIABLE_LENGTH_TYPES.has(name) ? 2 : 0);
-    }
-    case 'decimal':
-      return decimalBinarySize(length, scale);
-    case 'real':
-      return name === 'float' ? 4 : 8;
-    case 'datetime':
-      return name === 'date' ? 3 : (name === 'timestamp' ? 4 : 5) + fraction;
-    case 'time':
-      return 3 + fraction;
-    case 'enum':
-      return type.elements.length > 255 ? 2 : 1;
-    case 'set':
-      return Math.max(1, Math.ceil(type.elements.length / 8));
-    default:
-      if (name === 'year') return 1;
-      return name === 'bit' ? Math.ceil(length / 8) : (INTEGER_BYTES[name as keyof typeof INTEGER_BYTES] ?? 8);
+  if (type.class === 'string' || type.class === 'bytes') {
+    const units = prefixLength > 0 ? prefixLength : type.length;
+    return units * type.charset.maxBytes + (type.name === 'char' || type.name === 'binary' ? 0 : 2);
   }
+  if (type.class === 'set') return Math.max(1, Math.ceil(type.elements.length / 8));
+  return type.class === 'json' || type.class === 'null' ? 8 : inlineStorageBytes(type);
 }

@@ -104,9 +104,12 @@ function explainNodeOf(plan: PhysicalPlan): ExplainNode {
       return step(`Filter: ${conditionText(plan.conditions, [plan.child])}`);
     case 'project':
       return explainNodeOf(plan.child);
-    case 'hash-join':
+    case 'hash-join': {
+      const buildSide = { text: 'Hash', children: [explainNodeOf(plan.right)] };
+      return { text: joinText(plan), plan, children: [explainNodeOf(plan.left), buildSide] };
+    }
     case 'loop-join':
-      return { text: joinText(plan), plan, children: [explainNodeOf(plan.left), joinBuildSideNode(plan)] };
+      return step(joinText(plan));
     case 'index-join':
       return step(JOIN_LABELS[plan.type][1]);
     case 'apply':
@@ -117,11 +120,7 @@ function explainNodeOf(plan: PhysicalPlan): ExplainNode {
         ({ descriptor }) => `${descriptor.name}(${expressionListText(descriptor.args, [plan.child]) || '0'})`,
       );
       const text = plan.groupBy.length === 0 ? 'Aggregate' : 'Group aggregate';
-      return step(
-        calls.length === 0
-          ? `${text}: ${expressionListText(plan.groupBy, [plan.child])}`
-          : `${text}: ${calls.join(', ')}`,
-      );
+      return step(`${text}: ${calls.length === 0 ? expressionListText(plan.groupBy, [plan.child]) : calls.join(', ')}`);
     }
     case 'expand':
       return step('Repeat rows for ROLLUP');
@@ -181,25 +180,14 @@ const JOIN_LABELS = {
 
 function joinText(plan: PhysicalHashJoin | PhysicalLoopJoin): string {
   const [hash, loop] = JOIN_LABELS[plan.type];
-  const extra =
-    plan.conditions.length === 0
-      ? ''
-      : `, extra conditions: ${conditionText(plan.conditions, [plan.left, plan.right])}`;
-  if (plan.kind === 'loop-join')
-    return plan.conditions.length === 0
-      ? loop
-      : `${loop} on ${conditionText(plan.conditions, [plan.left, plan.right])}`;
+  const conditions = plan.conditions.length === 0 ? undefined : conditionText(plan.conditions, [plan.left, plan.right]);
+  if (plan.kind === 'loop-join') return conditions === undefined ? loop : `${loop} on ${conditions}`;
+  const extra = conditions === undefined ? '' : `, extra conditions: ${conditions}`;
   const keys = plan.leftKeys.map(
     (key, i) =>
       `(${expressionListText([key], [plan.left])} = ${expressionListText([plan.rightKeys[i] as Expression], [plan.right])})`,
   );
   return `${hash} ${keys.join(', ')}${extra}`;
-}
-
-/** Returns the step for the build side of a join. */
-function joinBuildSideNode(plan: PhysicalHashJoin | PhysicalLoopJoin): ExplainNode {
-  const right = explainNodeOf(plan.right);
-  return plan.kind === 'loop-join' ? right : { text: 'Hash', children: [right] };
 }
 
 function conditionText(conditions: readonly Expression[], inputs: Inputs): string {

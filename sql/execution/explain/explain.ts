@@ -10,14 +10,13 @@ import type { PreparedQuery } from '../../planning/binder/prepare-query.ts';
 import { isRestricted } from '../../planning/plan/key-ranges.ts';
 import { type PhysicalPlan, type PhysicalReader, physicalChildren } from '../../planning/plan/physical-plan.ts';
 import { listText, rangeText, sortText } from '../../planning/plan/range-text.ts';
-import type { ResultColumn } from '../../statement/result.ts';
 import type { ExecutablePlan, StatementContext, StatementOutcome } from '../../statement/statement-context.ts';
 import { okOutcome } from '../dml/write-outcome.ts';
 import { PointSelectPlan } from '../executor/point-select.ts';
 import { SelectPlan } from '../executor/select-plan.ts';
 import { analyzeQuery } from './analyzed-query.ts';
 import { explainJson } from './explain-json.ts';
-import { type PushedDownOperator, readerExplainRows } from './explain-reader.ts';
+import { type BriefNode, readerNode } from './explain-reader.ts';
 import { EXPLAIN_COLUMN_TYPES, explainRowForInsert, explainTable, TABLE_COLUMNS } from './explain-table.ts';
 import { explainTree } from './explain-tree.ts';
 import { mergedIndexNames } from './index-merge-text.ts';
@@ -62,7 +61,7 @@ export function explainPlan(
         EXPLAIN_COLUMN_TYPES,
       );
     default:
-      return planReturningRows(target, BRIEF_FORMAT_COLUMNS, () => plans.flatMap((plan) => describe(plan, '', '')));
+      return planReturningRows(target, BRIEF_FORMAT_COLUMNS, () => plans.flatMap((plan) => briefRows(briefNode(plan))));
   }
 }
 
@@ -131,17 +130,9 @@ function planReturningRows(
   rows: (statement: StatementContext) => ValueOrPromise<Rows>,
   types: Readonly<Record<string, FieldType>> = {},
 ): ExecutablePlan {
-  const columns = names.map(
-    (name): ResultColumn => ({
-      database: '',
-      table: '',
-      originalTable: '',
-      name,
-      originalName: '',
-      type: types[name] ?? fieldTypes.longtext(),
-      flags: 0,
-    }),
-  );
+  const noOrigin = { database: '', table: '', originalTable: '', originalName: '', flags: 0 };
+  const columns = names.map((name) => ({ ...noOrigin, name, type: types[name] ?? fieldTypes.longtext() }));
+  const output = columns.map(({ type }) => type);
   return {
     columns,
     cacheable: false,
@@ -151,14 +142,7 @@ function planReturningRows(
     execute: (statement) =>
       chain(
         rows(statement),
-        (found): StatementOutcome => ({
-          kind: 'rows',
-          columns,
-          source: new Values(
-            columns.map(({ type }) => type),
-            found,
-          ),
-        }),
+        (found): StatementOutcome => ({ kind: 'rows', columns, source: new Values(output, found) }),
       ),
   };
 }
@@ -174,48 +158,26 @@ function explainIntoVariable(target: ExecutablePlan, variable: string, text: () 
   };
 }
 
-type BriefFormatRow = readonly string[];
-
-function describe(plan: PhysicalPlan, first: string, rest: string): BriefFormatRow[] {
-  if (plan.kind === 'reader') return describeReader(plan, first, rest);
-  const task = plan.kind === 'scan' && plan.isColumnar === true ? 'mpp[tiflash]' : 'root';
-  const cells = [
-    first + operatorNameOf(plan),
-    plan.estimatedRows.toFixed(2),
-    task,
-    accessObjectOf(plan),
-    operatorInfoOf(plan),
-  ];
-  const children = physicalChildren(plan);
-  const below = children.flatMap((child, i) => {
-    const isLast = i === children.length - 1;
-    return describe(child, `${rest}${isLast ? '└─' : '├─'}`, `${rest}${isLast ? '  ' : '│ '}`);
-  });
-  return [cells, ...below];
+function briefNode(plan: PhysicalPlan): BriefNode {
+  if (plan.kind === 'reader')
+    return readerNode(plan, accessObjectOf(plan.scan), accessObjectOf({ ...plan.scan, index: undefined }));
+  return {
+    name: operatorNameOf(plan),
+    task: plan.kind === 'scan' && plan.isColumnar === true ? 'mpp[tiflash]' : 'root',
+    rows: plan.estimatedRows,
+    object: accessObjectOf(plan),
+    info: operatorInfoOf(plan),
+    children: physicalChildren(plan).map(briefNode),
+  };
 }
 
-function describeReader(plan: PhysicalReader, first: string, rest: string): BriefFormatRow[] {
-  const { root, branches } = readerExplainRows(
-    plan,
-    accessObjectOf(plan.scan),
-    accessObjectOf({ ...plan.scan, index: undefined }),
-  );
-  const line = (branch: string, { name, rows, task, object, info }: PushedDownOperator): BriefFormatRow => [
-    branch + name,
-    rows.toFixed(2),
-    task,
-    object,
-    info,
-  ];
-  const below = branches.flatMap((steps, b) => {
-    const isLast = b === branches.length - 1;
-    return steps.map((step, i) => {
-      const start =
-        i === 0 ? `${rest}${isLast ? '└─' : '├─'}` : `${rest}${isLast ? '  ' : '│ '}${'  '.repeat(i - 1)}└─`;
-      return line(start, step);
-    });
+/** `first` precedes the node's own name, and `rest` the names below it. */
+function briefRows({ name, rows, task, object, info, children = [] }: BriefNode, first = '', rest = ''): Rows {
+  const below = children.flatMap((child, i) => {
+    const isLast = i === children.length - 1;
+    return briefRows(child, `${rest}${isLast ? '└─' : '├─'}`, `${rest}${isLast ? '  ' : '│ '}`);
   });
-  return [line(first, root), ...below];
+  return [[first + name, rows.toFixed(2), task, object, info], ...below];
 }
 
 const OPERATOR_NAMES: Readonly<Record<Exclude<PhysicalPlan['kind'], 'reader'>, string>> = {

@@ -14,6 +14,7 @@ import {
   type PhysicalScan,
   physicalChildren,
 } from '../../planning/plan/physical-plan.ts';
+import { pagesOf } from '../../schema/catalog/range-scans.ts';
 import type { StatementContext } from '../../statement/statement-context.ts';
 import { compileRanges } from '../executor/key-ranges.ts';
 
@@ -50,19 +51,13 @@ function isCountable(scan: PhysicalScan, { parameters }: EvaluationContext): boo
 async function countKeys(reader: Reader, ranges: readonly KeyRange[], evaluation: EvaluationContext): Promise<number> {
   let count = 0;
   for (const range of ranges) {
-    const scanner = reader.scan(range, { reverse: false, limit: PAGE_KEYS });
-    try {
-      while (count < MAX_COUNTED_KEYS) {
-        evaluation.checkInterrupted();
-        await evaluation.yieldIfDue?.();
-        const { length } = await scanner.next(PAGE_KEYS);
-        if (length === 0) break;
-        count += length;
-      }
-    } finally {
-      scanner.close();
+    for await (const page of pagesOf(reader.scan(range, { reverse: false, limit: PAGE_KEYS }), PAGE_KEYS)) {
+      count += page.length;
+      if (count >= MAX_COUNTED_KEYS) return count;
+      await evaluation.yieldIfDue?.();
     }
-    if (count >= MAX_COUNTED_KEYS) break;
+    evaluation.checkInterrupted();
+    await evaluation.yieldIfDue?.();
   }
   return count;
 }
