@@ -47,8 +47,7 @@ export async function copyIntoTable(
   const { database, info, isHidden = false, tell } = table;
   const stored = isHidden ? catalog.snapshot().withTable(database, info) : catalog.snapshot();
   const environment: PlanEnvironment = { ...origin.environment, catalog: origin.view?.over(stored) ?? stored };
-  const insert = buildInsertAst(table, columns, select, origin.view?.targetName);
-  const plan = runToCompletion(InsertPlan.of(runToCompletion(bindInsert(insert, environment)), catalog));
+  const plan = planInsert(buildInsertAst(table, columns, select, origin.view?.targetName), environment, catalog);
   // The binlog logs a hidden table's rows when the table is published, so their intermediate versions must be recorded
   // until then.
   const notes = isHidden ? { changeNotes: tell && {} } : origin.context;
@@ -77,15 +76,14 @@ export async function copyWithStatement(
   select: CreateTableSelect,
   name: string,
 ): Promise<number> {
-  const plan = runToCompletion(
-    InsertPlan.of(
-      runToCompletion(bindInsert(buildInsertAst(table, columns, select, name), origin.environment)),
-      catalog,
-    ),
-  );
+  const plan = planInsert(buildInsertAst(table, columns, select, name), origin.environment, catalog);
   origin.context.transaction.acceptSchema();
   const outcome = await plan.execute(origin.context);
   return outcome.kind === 'ok' ? outcome.result.affectedRows : 0;
+}
+
+function planInsert(insert: ast.Insert, environment: PlanEnvironment, catalog: Catalog): InsertPlan {
+  return runToCompletion(InsertPlan.of(runToCompletion(bindInsert(insert, environment)), catalog));
 }
 
 function buildInsertAst(

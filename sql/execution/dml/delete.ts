@@ -39,24 +39,19 @@ export class DeletePlan {
   readonly #removesWhileReading: boolean;
 
   constructor(bound: BoundWrite, catalogOf: CatalogLookup) {
-    this.readsWholeTable = readsWholeTable(bound.plan.plan);
+    const { plan, slotCount } = bound.plan;
+    this.readsWholeTable = readsWholeTable(plan);
     const { environment } = bound.context;
     const changers = new RowChangers(environment.catalog, catalogOf, rowBinder(environment));
     this.#boundDelete = bound;
     this.#catalogOf = catalogOf;
-    this.#createSourceOperator = compilePlan(bound.plan.plan);
+    this.#createSourceOperator = compilePlan(plan);
     const initial = compileInitial(bound.plan.initial);
     this.#targets = bound.targets.map((target) => new TargetRows(target, bound.targets, changers));
     // See `openExecution`.
     const readsByKeyLocks = locksOneRow(bound.plan) && this.#targets.every(({ changer }) => changer.needsOnlyRow());
-    this.#openExecution = writeOpener(
-      bound.plan.slotCount,
-      initial,
-      countTableReads(bound.plan),
-      bound.plan.plan,
-      readsByKeyLocks,
-    );
-    this.#removesWhileReading = bound.targets.length === 1 && mayChangeWhileRead(bound.plan.plan, NO_COLUMNS);
+    this.#openExecution = writeOpener(slotCount, initial, countTableReads(bound.plan), plan, readsByKeyLocks);
+    this.#removesWhileReading = bound.targets.length === 1 && mayChangeWhileRead(plan, NO_COLUMNS);
   }
 
   execute(statement: StatementContext): ValueOrPromise<StatementOutcome> {

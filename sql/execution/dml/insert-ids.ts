@@ -5,18 +5,18 @@
  */
 
 import { chain, isPromise, type Key, type ValueOrPromise } from '../../../base/index.ts';
-import { type ColumnInfo, type Datum, type FieldType, SqlError, sqlErrors } from '../../../engine/index.ts';
+import {
+  type ColumnInfo,
+  type Datum,
+  type FieldType,
+  INTEGER_BYTES,
+  SqlError,
+  sqlErrors,
+} from '../../../engine/index.ts';
 import { type AutoIncrementIdSource, type IdSeries, idAsBigInt } from '../../schema/catalog/id-allocator.ts';
 import type { AutoIncrementSettings, StatementContext } from '../../statement/statement-context.ts';
 
 const MAX_UNSIGNED = 2n ** 64n - 1n;
-const INTEGER_BITS: Readonly<Record<string, bigint>> = {
-  tinyint: 8n,
-  smallint: 16n,
-  mediumint: 24n,
-  int: 32n,
-  bigint: 64n,
-};
 /** The number of bits up to which floating-point types represent every integer. */
 const FLOAT_MANTISSA_BITS: Readonly<Record<string, bigint>> = { float: 24n, double: 53n };
 
@@ -221,14 +221,9 @@ export class InsertIds {
 
   /** Sets LAST_INSERT_ID() at the end of the statement, and returns the insert id for the OK packet. */
   finish(): ValueOrPromise<number | bigint> {
-    return chain(
-      chain(this.#discardReservedIds(), () => this.#flushAllocator()),
-      () => this.#reportedInsertId(),
-    );
-  }
-
-  #flushAllocator(): ValueOrPromise<void> {
-    return this.#autoIncrementSource?.allocator.flush?.(this.#autoIncrementSource.key);
+    const source = this.#autoIncrementSource;
+    const flushed = chain(this.#discardReservedIds(), () => source?.allocator.flush?.(source.key));
+    return chain(flushed, () => this.#reportedInsertId());
   }
 
   #reportedInsertId(): number | bigint {
@@ -247,10 +242,9 @@ export class InsertIds {
 
 /** Returns the series of all ids that a column of this type can hold. */
 export function fullIdSeries(type: FieldType): IdSeries {
-  const bits = INTEGER_BITS[type.name];
-  const max =
-    bits === undefined ? 2n ** (FLOAT_MANTISSA_BITS[type.name] ?? 53n) : 2n ** (type.unsigned ? bits : bits - 1n) - 1n;
-  return { increment: 1n, offset: 1n, max };
+  const bytes: number | undefined = INTEGER_BYTES[type.name as keyof typeof INTEGER_BYTES];
+  if (bytes === undefined) return { increment: 1n, offset: 1n, max: 2n ** (FLOAT_MANTISSA_BITS[type.name] ?? 53n) };
+  return { increment: 1n, offset: 1n, max: 2n ** BigInt(8 * bytes - (type.unsigned ? 0 : 1)) - 1n };
 }
 
 function idSeriesForSettings({ increment, offset }: AutoIncrementSettings, every: IdSeries): IdSeries {

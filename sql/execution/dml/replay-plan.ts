@@ -50,6 +50,8 @@ export interface ReplaySettings {
   readonly onEvent?: ((index: number, transaction: Transaction) => void) | undefined;
 }
 
+type TargetedEvents = readonly (readonly [ReplayedRows, WrittenTable])[];
+
 interface MappedRowImages extends BeforeAfterImages {
   /** Their columns are offsets in the table. */
   readonly patches: readonly JsonPatch[] | undefined;
@@ -59,17 +61,12 @@ interface MappedRowImages extends BeforeAfterImages {
 const LOCK_BATCH_ROWS = 128;
 
 export class ReplayPlan {
-  readonly #events: readonly (readonly [ReplayedRows, WrittenTable])[];
+  readonly #events: TargetedEvents;
   readonly #rowChangers: RowChangers;
   readonly #catalog: Catalog;
   readonly #settings: ReplaySettings;
 
-  constructor(
-    events: readonly (readonly [ReplayedRows, WrittenTable])[],
-    changers: RowChangers,
-    catalog: Catalog,
-    settings: ReplaySettings,
-  ) {
+  constructor(events: TargetedEvents, changers: RowChangers, catalog: Catalog, settings: ReplaySettings) {
     this.#events = events;
     this.#rowChangers = changers;
     this.#catalog = catalog;
@@ -159,7 +156,8 @@ class EventApplier {
   async apply(event: ReplayedRows, rows: readonly MappedRowImages[]): Promise<void> {
     const { kind } = event;
     if (kind === 'insert') return this.#insert(rows.map(({ after }) => after as RowImage));
-    const finder = await this.#createRowFinder(rows);
+    const wanted = rows.map(({ before }) => before as RowImage);
+    const finder = await findRows(this.#session, this.#rowChanger.writer, wanted);
     const stored = sourceStoredGeneratedOffsets(event, this.#rowChanger);
     await this.#rowChanger.rowsAreLocked(this.#session);
     for (const row of rows) {
@@ -168,14 +166,6 @@ class EventApplier {
       if (pause !== undefined) await pause;
     }
     if (kind === 'delete') this.#session.countRows(this.#catalog.statistics, this.#rowChanger.table, -rows.length);
-  }
-
-  #createRowFinder(rows: readonly MappedRowImages[]): Promise<RowFinder> {
-    return findRows(
-      this.#session,
-      this.#rowChanger.writer,
-      rows.map(({ before }) => before as RowImage),
-    );
   }
 
   /** The cascade of an earlier row may have changed this row after the event's rows were searched for. */
@@ -317,10 +307,14 @@ function mapRowsToTable(
   const isConverted = converters.some((convert) => convert !== undefined);
   const place = (image: ReplayedRow['before'], number: number): RowImage | undefined => {
     if (image === null) return undefined;
-    const fitting = isConverted
-      ? image.map((value, i) => convertSourceValue(converters[i], evaluation, value, number))
-      : image;
-    return imageInTableOrder(fitting, shared, table);
+    if (!isConverted) return imageInTableOrder(image, shared, table);
+    const converted = image.map((value, i) => {
+      const convert = converters[i];
+      return convert === undefined || value === undefined || value === null
+        ? value
+        : convert(evaluation, value, number);
+    });
+    return imageInTableOrder(converted, shared, table);
   };
   return event.rows(columns).map(({ before, after, patches }, i) => ({
     before: place(before, i + 1),
@@ -330,15 +324,6 @@ function mapRowsToTable(
       return own === undefined ? [] : [{ column: own.offset, apply }];
     }),
   }));
-}
-
-function convertSourceValue(
-  convert: ValueConverter | undefined,
-  evaluation: EvaluationContext,
-  value: Datum | undefined,
-  number: number,
-): Datum | undefined {
-  return convert === undefined || value === undefined || value === null ? value : convert(evaluation, value, number);
 }
 
 function isConversionAllowed(match: ColumnMatch, conversions: ReadonlySet<string>): boolean {

@@ -50,10 +50,8 @@ export class FlashbackToTimestampPlan {
   async execute(statement: StatementContext): Promise<StatementOutcome> {
     const context = await openExecution(statement, 0, 'write', 1);
     const { evaluation } = context;
-    const [writing, checking] = [0, 1].map(() => new WriteSession(statement, evaluation, locksOf(context))) as [
-      WriteSession,
-      WriteSession,
-    ];
+    const writing = new WriteSession(statement, evaluation, locksOf(context));
+    const checking = new WriteSession(statement, evaluation, locksOf(context));
     writing.skipForeignKeys();
     const shared = { writing, checking, pastReader: this.#historicalReader, catalog: this.#catalog };
     const tables = this.#targets.map((target) => new TableFlashback(target, this.#rowChangers.of(target), shared));

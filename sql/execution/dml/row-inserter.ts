@@ -104,11 +104,13 @@ export class InsertRun {
   }
 }
 
-/** A row whose values are complete, except for the ids that are generated. */
+/** A row under construction. Its ids are generated last. */
 interface DraftRow {
   readonly values: Datum[];
   /** The value that the statement gave to the AUTO_INCREMENT column. */
-  readonly givenId: Datum | undefined;
+  givenId: Datum | undefined;
+  /** The row number, for messages. */
+  readonly number: number;
 }
 
 /** A row that was built before its keys were locked. */
@@ -354,13 +356,14 @@ export class RowInserter {
       if (items.some(({ isVolatile }) => isVolatile === true)) return undefined;
       const number = records + 1 + at - from;
       const values = this.#rowChanger.rules.initial.slice();
-      const given = this.#assignGivenValues(quiet, values, items, feed.input(at, quiet.evaluation) ?? values, number);
+      const draft: DraftRow = { values, givenId: undefined, number };
+      this.#assignGivenValues(quiet, draft, items, feed.input(at, quiet.evaluation) ?? values);
       for (const { offset, value } of this.#omittedWithDefaultExpression)
         values[offset] = value(values, quiet.evaluation, number);
-      this.#applyRowRules(quiet, values, number);
-      const id = this.#idOffset < 0 ? null : ids.predict(given, generated + 1);
+      this.#applyRowRules(quiet, draft);
+      const id = this.#idOffset < 0 ? null : ids.predict(draft.givenId, generated + 1);
       if (id === undefined) return undefined;
-      const guessed = id === given ? -1 : this.#idOffset;
+      const guessed = id === draft.givenId ? -1 : this.#idOffset;
       if (guessed >= 0) {
         values[guessed] = id;
         generated++;
@@ -450,28 +453,18 @@ export class RowInserter {
     items: readonly AssignedValue[],
     input: readonly Datum[] | undefined,
   ): ValueOrPromise<DraftRow | undefined> {
-    const number = ++run.records;
     const values = this.#rowChanger.rules.initial.slice();
+    const draft: DraftRow = { values, givenId: undefined, number: ++run.records };
     if (run.evaluateSubquery !== undefined) {
-      const filled = this.#assignValuesWithSubqueries(run, values, items, input ?? values, number);
-      return filled.then((given) => this.#addDefaults(run, session, values, given, number));
+      const filled = this.#assignValuesWithSubqueries(run, draft, items, input ?? values);
+      return filled.then(() => this.#addDefaults(run, session, draft));
     }
-    return this.#addDefaults(
-      run,
-      session,
-      values,
-      this.#assignGivenValues(session, values, items, input ?? values, number),
-      number,
-    );
+    this.#assignGivenValues(session, draft, items, input ?? values);
+    return this.#addDefaults(run, session, draft);
   }
 
-  #addDefaults(
-    run: InsertRun,
-    session: HasEvaluationContext,
-    values: Datum[],
-    given: Datum | undefined,
-    number: number,
-  ): ValueOrPromise<DraftRow | undefined> {
+  #addDefaults(run: InsertRun, session: HasEvaluationContext, draft: DraftRow): ValueOrPromise<DraftRow | undefined> {
+    const { values, number } = draft;
     // A missing required column is reported only once per statement.
     const isTriggered = this.#rowChanger.triggers.hasBefore('INSERT');
     if (isTriggered) for (const { offset } of this.#omittedWithoutDefault) values[offset] = null;
@@ -480,17 +473,12 @@ export class RowInserter {
         values[offset] = value(values, session.evaluation, 1);
     for (const { offset, value } of this.#omittedWithDefaultExpression)
       values[offset] = value(values, session.evaluation, number);
-    if (isTriggered) return this.#makeRowWithTriggers(run, values, given, number);
-    return this.#finishRow(run, session, values, given, number);
+    return isTriggered ? this.#makeRowWithTriggers(run, draft) : this.#finishRow(run, session, draft);
   }
 
   /** Runs the BEFORE INSERT triggers. They see 0 for an id that has not been generated yet. */
-  #makeRowWithTriggers(
-    run: InsertRun,
-    values: Datum[],
-    given: Datum | undefined,
-    number: number,
-  ): ValueOrPromise<DraftRow | undefined> {
+  #makeRowWithTriggers(run: InsertRun, draft: DraftRow): ValueOrPromise<DraftRow | undefined> {
+    const { values, number } = draft;
     const { session } = run;
     const at = this.#idOffset;
     const before = at < 0 ? null : (values[at] as Datum);
@@ -502,34 +490,27 @@ export class RowInserter {
         if (values[offset] === null) values[offset] = value(values, session.evaluation, number);
       }
       checkNulls(this.#boundInsert.table, values);
-      const id = at < 0 ? undefined : values[at];
-      if (at < 0 || id === (before ?? 0)) {
-        if (at >= 0) values[at] = before;
-        return this.#finishRow(run, session, values, given, number);
+      if (at >= 0) {
+        if (values[at] === (before ?? 0)) values[at] = before;
+        else draft.givenId = values[at];
       }
-      return this.#finishRow(run, session, values, id, number);
+      return this.#finishRow(run, session, draft);
     });
   }
 
-  #finishRow(
-    run: InsertRun,
-    session: HasEvaluationContext,
-    values: Datum[],
-    given: Datum | undefined,
-    number: number,
-  ): ValueOrPromise<DraftRow | undefined> {
+  #finishRow(run: InsertRun, session: HasEvaluationContext, draft: DraftRow): DraftRow | undefined {
     // Checks come first: a row that fails them takes no AUTO_INCREMENT value.
     try {
-      this.#applyRowRules(session, values, number);
+      this.#applyRowRules(session, draft);
     } catch (error) {
       if (!(error instanceof RowSkipped)) throw error;
       run.omitted++;
       return undefined;
     }
-    return { values, givenId: given };
+    return draft;
   }
 
-  #applyRowRules(session: HasEvaluationContext, values: Datum[], number: number): void {
+  #applyRowRules(session: HasEvaluationContext, { values, number }: DraftRow): void {
     if (this.#isColumnSupplied === undefined) this.#rowChanger.complete(session, values, number);
     else computeAndCheckCopiedRow(this.#rowChanger.rules, values, this.#isColumnSupplied, session.evaluation, number);
   }
@@ -539,72 +520,54 @@ export class RowInserter {
     return isPromise(settled) ? settled.then(() => this.#encodeRow(run, values)) : this.#encodeRow(run, values);
   }
 
-  /** Assigns the given values. Returns the value given to the AUTO_INCREMENT column. */
   #assignGivenValues(
     session: HasEvaluationContext,
-    values: Datum[],
+    draft: DraftRow,
     items: readonly AssignedValue[],
     input: readonly Datum[],
-    number: number,
-  ): Datum | undefined {
+  ): void {
     const { offsets } = this.#boundInsert;
-    let given: Datum | undefined;
-    for (let i = 0; i < items.length; i++) {
-      const offset = offsets[i] as number;
-      const value = this.#assignColumn(session, values, offset, items[i] as AssignedValue, input, number);
-      if (offset === this.#idOffset) given = value;
-    }
-    for (const set of this.#setAssignments) {
-      const value = this.#assignColumn(session, values, set.offset, set, values, number);
-      if (set.offset === this.#idOffset) given = value;
-    }
-    return given;
+    for (let i = 0; i < items.length; i++)
+      this.#assignColumn(session, draft, offsets[i] as number, items[i] as AssignedValue, input);
+    for (const set of this.#setAssignments) this.#assignColumn(session, draft, set.offset, set, draft.values);
   }
 
   /** Like `#assignGivenValues`, for a statement in which some values are queries of their own. */
   async #assignValuesWithSubqueries(
     { session, evaluateSubquery }: InsertRun,
-    values: Datum[],
+    draft: DraftRow,
     items: readonly AssignedValue[],
     input: readonly Datum[],
-    number: number,
-  ): Promise<Datum | undefined> {
-    let given: Datum | undefined;
-    const assign = (offset: number, item: AssignedValue, row: readonly Datum[]): void => {
-      const value = this.#assignColumn(session, values, offset, item, row, number);
-      if (offset === this.#idOffset) given = value;
-    };
-    const { offsets } = this.#boundInsert;
-    await assignInOrder(items, input, evaluateSubquery, (item, i) => assign(offsets[i] as number, item, input));
-    await assignInOrder(this.#setAssignments, values, evaluateSubquery, (set) => assign(set.offset, set, values));
-    return given;
+  ): Promise<void> {
+    await assignInOrder(items, input, evaluateSubquery, (item, i) =>
+      this.#assignColumn(session, draft, this.#boundInsert.offsets[i] as number, item, input),
+    );
+    await assignInOrder(this.#setAssignments, draft.values, evaluateSubquery, (set) =>
+      this.#assignColumn(session, draft, set.offset, set, draft.values),
+    );
   }
 
   #assignColumn(
     { evaluation }: HasEvaluationContext,
-    values: Datum[],
+    draft: DraftRow,
     offset: number,
     item: AssignedValue,
     input: readonly Datum[],
-    number: number,
-  ): Datum {
+  ): void {
     const { rules } = this.#rowChanger;
+    const { values, number } = draft;
+    const value = item.value?.(input, evaluation);
     if (item.value === undefined) {
       values[offset] = (rules.defaults[offset] as RowValue)(values, evaluation, number);
-      return values[offset];
-    }
-    const value = item.value(input, evaluation);
-    if (value === null && (offset === this.#idOffset || this.#rowChanger.triggers.hasBefore('INSERT'))) {
+    } else if (value === null && (offset === this.#idOffset || this.#rowChanger.triggers.hasBefore('INSERT'))) {
       values[offset] = null;
-      return null;
-    }
-    if (value === undefined) {
+    } else if (value === undefined) {
       reportDataError(evaluation, sqlErrors.warnTooFewRecords(number));
       values[offset] = (rules.missing[offset] as RowValue)(values, evaluation, number);
     } else {
       values[offset] = item.assign(evaluation, value, number);
     }
-    return values[offset];
+    if (offset === this.#idOffset) draft.givenId = values[offset];
   }
 
   #encodeRow(run: InsertRun, values: Datum[]): ValueOrPromise<NewRow | undefined> {

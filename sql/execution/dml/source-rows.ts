@@ -94,15 +94,7 @@ export function withBufferedRows<T>(
       throw error;
     });
   }
-  return isPromise(done) ? closeBufferAfter(held, done) : chain(held.close(), () => done);
-}
-
-async function closeBufferAfter<T>(held: SpillableRowBuffer, done: Promise<T>): Promise<T> {
-  try {
-    return await done;
-  } finally {
-    await held.close();
-  }
+  return isPromise(done) ? done.finally(() => held.close()) : chain(held.close(), () => done);
 }
 
 /** Returns all rows of an operator, and charges their memory to the statement. */

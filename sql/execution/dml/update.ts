@@ -64,11 +64,12 @@ export class UpdatePlan {
   readonly #updatesWhileReading: boolean;
 
   constructor(bound: BoundUpdate, catalogOf: CatalogLookup) {
-    this.readsWholeTable = readsWholeTable(bound.plan.plan);
+    const { plan, slotCount } = bound.plan;
+    this.readsWholeTable = readsWholeTable(plan);
     const { environment } = bound.context;
     const changers = new RowChangers(environment.catalog, catalogOf, rowBinder(environment));
     this.#boundUpdate = bound;
-    this.#createSourceOperator = compilePlan(bound.plan.plan);
+    this.#createSourceOperator = compilePlan(plan);
     const initial = compileInitial(bound.plan.initial);
     this.#rowSubqueries = new RowSubqueries(initial);
     this.#targets = bound.targets.map((target, i) => {
@@ -83,16 +84,10 @@ export class UpdatePlan {
     this.#hasIndependentRows = this.#targets.every((each) => each.rows.changer.needsOnlyRow(changedColumns(each)));
     // See `openExecution`.
     const readsByKeyLocks = this.#hasIndependentRows && locksOneRow(bound.plan);
-    this.#openExecution = writeOpener(
-      bound.plan.slotCount,
-      initial,
-      countTableReads(bound.plan),
-      bound.plan.plan,
-      readsByKeyLocks,
-    );
+    this.#openExecution = writeOpener(slotCount, initial, countTableReads(bound.plan), plan, readsByKeyLocks);
     const [target] = this.#targets;
     this.#updatesWhileReading =
-      this.#targets.length === 1 && target !== undefined && mayChangeWhileRead(bound.plan.plan, changedColumns(target));
+      this.#targets.length === 1 && target !== undefined && mayChangeWhileRead(plan, changedColumns(target));
   }
 
   execute(statement: StatementContext): ValueOrPromise<StatementOutcome> {
