@@ -89,7 +89,7 @@ export class EventScheduler {
       if (event === undefined || this.#runningEvents.has(id) || this.#runningEvents.size >= MAX_RUNNING_EVENTS)
         continue;
       const zone = findTimeZone(event.timeZone) ?? this.#server.systemTimeZone;
-      const due = dueAt(event, undefined, now, zone);
+      const due = dueAt(event, now, zone);
       // After downtime, missed one-time events still run, but missed occurrences of recurring events are skipped.
       const isMissed = event.every !== undefined && (due ?? 0) < this.#startedAtSeconds - POLL_MS / 1000;
       const claim = due === undefined ? 'passed' : await this.#acquireLease(id, due, { isMissed });

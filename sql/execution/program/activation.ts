@@ -80,20 +80,12 @@ export class ProgramCallFrame {
     try {
       const done = this.#runFrom(0);
       if (!isPromise(done)) return this.#closeCursors();
-      return this.#finish(done);
+      return done.finally(() => this.#closeCursors());
     } catch (error) {
       if (this.cursors.length === 0) throw error;
       return chain(this.#closeCursors(), () => {
         throw error;
       });
-    }
-  }
-
-  async #finish(done: Promise<void>): Promise<void> {
-    try {
-      await done;
-    } finally {
-      await this.#closeCursors();
     }
   }
 

@@ -1,12 +1,12 @@
 /** Compiles the AST of a stored program body into steps. It throws the errors that MySQL raises at CREATE time. */
 
 import { chain, type ValueOrPromise } from '../../../base/index.ts';
-import { type ColumnAssigner, type FieldType, fieldTypes, sqlErrors } from '../../../engine/index.ts';
+import { type ColumnAssigner, type FieldType, fieldTypes, sqlErrors, type TypedValue } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
 import { plainColumn } from '../../../parser/index.ts';
 import type { Code, Instruction, InstructionKind, ProgramCallFrame } from './activation.ts';
 import { variableAssigner } from './assigner.ts';
-import { BodyCondition, BodyExpression, type BoundExpression } from './body-expression.ts';
+import { BodyCondition, BodyExpression } from './body-expression.ts';
 import { compileSql } from './body-sql.ts';
 import type { HandledCondition, Handler, HandlerScope } from './conditions.ts';
 import { Cursor } from './cursor.ts';
@@ -227,7 +227,7 @@ export class BodyCompiler {
       // A hidden variable, whose name cannot occur in the source.
       const name = ` case ${this.#variables.length}`;
       const value = this.declare(name, fieldTypes.null(), true);
-      const expression = new BodyExpression(operand, this.source, this.names);
+      const expression = this.expression(operand);
       const after = this.nextStep;
       const keep = (run: ProgramCallFrame): ValueOrPromise<number> =>
         chain(expression.evaluate(run), (found) => {
@@ -294,7 +294,7 @@ export class BodyCompiler {
     const { returns } = this.context;
     if (returns === undefined) throw sqlErrors.spBadReturn();
     this.hasReturn = true;
-    const expression = new BodyExpression(value, this.source, this.names, true);
+    const expression = this.expression(value, true);
     const assign = variableAssigner(returns);
     const step: Instruction = (run) =>
       chain(expression.evaluate(run), ({ type, value: given }) => {
@@ -308,7 +308,7 @@ export class BodyCompiler {
 
   #declareVariables({ names, type, value }: ast.Declaration & { readonly kind: 'variables' }): void {
     // The DEFAULT expression is compiled first, so that it cannot see the variables being declared.
-    const expression = value === undefined ? undefined : new BodyExpression(value, this.source, this.names, true);
+    const expression = value === undefined ? undefined : this.expression(value, true);
     for (const { name } of names) {
       const variable = this.declare(name, this.context.typeOf(name, type));
       this.setVariable(variable, expression);
@@ -327,8 +327,6 @@ export class BodyCompiler {
       this.emit(clear, 'silent');
       return;
     }
-    let known: BoundExpression | undefined;
-    let assign: ColumnAssigner | undefined;
     const assignerOf = variableAssigner(variable);
     const step: Instruction = (run) => {
       const bound = expression.bound(run);
@@ -339,11 +337,7 @@ export class BodyCompiler {
           return after;
         });
       }
-      if (bound !== known || assign === undefined) {
-        known = bound;
-        assign = assignerOf(bound.type);
-      }
-      run.values[slot] = assign(evaluation, expression.valueOf(bound, run), 1);
+      run.values[slot] = assignerOf(bound.type)(evaluation, expression.valueOf(bound, run), 1);
       return after;
     };
     this.emit(step, 'expression');
@@ -430,7 +424,7 @@ export class BodyCompiler {
   }
 
   #compileFetch(slot: number, targets: readonly ast.Identifier[], after: number): void {
-    const variables = targets.map((target) => this.targetVariable(target));
+    const variables = targets.map((target) => this.#targetVariable(target));
     const assigners = variables.map(variableAssigner);
     const fetch: Instruction = (run) => {
       const cursor = openCursor(run, slot);
@@ -447,8 +441,23 @@ export class BodyCompiler {
     this.emit(fetch, 'expression');
   }
 
+  /** `isStrict` applies strict conversion, for a value that is assigned to a variable. */
+  expression(node: ast.Expression, isStrict = false): BodyExpression {
+    return new BodyExpression(node, this.source, this.names, isStrict);
+  }
+
+  /** Returns the function that assigns to a user variable, or to the program variable of that name. Throws 1327. */
+  setterOf(target: ast.UserVariable | ast.Identifier): (run: ProgramCallFrame, value: TypedValue) => void {
+    if ('kind' in target) return (run, value) => run.host.setUserVariable(target.name, value);
+    const variable = this.#targetVariable(target);
+    const assign = variableAssigner(variable);
+    return (run, { type, value }) => {
+      run.values[variable.slot] = assign(type)(run.host.evaluation, value, 1);
+    };
+  }
+
   /** Throws 1327. */
-  targetVariable({ name }: ast.Identifier): Variable {
+  #targetVariable({ name }: ast.Identifier): Variable {
     const variable = this.#names.variable(name);
     if (variable === undefined) throw sqlErrors.spUndeclaredVar(name);
     return variable;
@@ -465,5 +474,5 @@ function openCursor(run: ProgramCallFrame, slot: number): Cursor {
 function isSameCondition(left: HandledCondition, right: HandledCondition): boolean {
   if (left.kind === 'errno' && right.kind === 'errno') return left.errno === right.errno;
   if (left.kind === 'sqlstate' && right.kind === 'sqlstate') return left.sqlState === right.sqlState;
-  return left.kind === right.kind && left.kind !== 'errno' && left.kind !== 'sqlstate';
+  return left.kind === right.kind;
 }

@@ -4,17 +4,16 @@
  */
 
 import { chain, type ValueOrPromise } from '../../../base/index.ts';
-import { type ColumnAssigner, type FieldType, sqlErrors, type TypedValue } from '../../../engine/index.ts';
+import { type FieldType, sqlErrors, type TypedValue } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
 import { plainColumn } from '../../../parser/index.ts';
 import type { Instruction, ProgramCallFrame } from './activation.ts';
 import { variableAssigner } from './assigner.ts';
 import type { BodyCompiler } from './body-compiler.ts';
-import { BodyExpression } from './body-expression.ts';
 import { checkLimitClauseVariables, checkStatementAllowed } from './body-rules.ts';
 import { compileDiagnostics, compileSignal } from './diagnostics-statements.ts';
 import type { BodySql, CallArgument } from './program-host.ts';
-import { type Variable, variableOf, withPlaceholders } from './variable-names.ts';
+import { variableOf, withPlaceholders } from './variable-names.ts';
 
 export function compileSql(compiler: BodyCompiler, statement: ast.Statement): void {
   checkStatementAllowed(compiler.context.type, statement);
@@ -43,15 +42,6 @@ export function compileSql(compiler: BodyCompiler, statement: ast.Statement): vo
     default:
       compileOrdinaryStatement(compiler, statement);
   }
-}
-
-function expressionOf(compiler: BodyCompiler, node: ast.Expression): BodyExpression {
-  return new BodyExpression(node, compiler.source, compiler.names);
-}
-
-/** Returns an expression with strict conversion, for a value that is assigned to a variable. */
-function strictExpressionOf(compiler: BodyCompiler, node: ast.Expression): BodyExpression {
-  return new BodyExpression(node, compiler.source, compiler.names, true);
 }
 
 /** SHOW WARNINGS and SHOW ERRORS report on the previous statement, so they must not clear the diagnostics. */
@@ -101,7 +91,7 @@ function compileVariableAssignment(
   const variable = scope === undefined ? compiler.names.scope.variable(name) : undefined;
   if (variable !== undefined) {
     if (value === 'default') throw sqlErrors.parseError('DEFAULT', 1);
-    compiler.setVariable(variable, strictExpressionOf(compiler, bareWordAsIdentifier(compiler, value)));
+    compiler.setVariable(variable, compiler.expression(bareWordAsIdentifier(compiler, value), true));
     return;
   }
   compiler.context.checkVariable?.(name);
@@ -133,12 +123,11 @@ function compileTriggerRowAssignment(
   { row, column, value }: ast.SetAssignment & { readonly kind: 'row-variable' },
 ): void {
   const { rows } = compiler.context;
-  const word = row.name.toUpperCase() === 'OLD' ? 'OLD' : 'NEW';
   if (rows === undefined) throw sqlErrors.unknownSystemVariable(column.name);
-  if (word === 'OLD') throw sqlErrors.trgCantChangeRow('OLD', '');
+  if (row.name.toUpperCase() === 'OLD') throw sqlErrors.trgCantChangeRow('OLD', '');
   const variable = rows.assigned(column);
   if (rows.time === 'AFTER') throw sqlErrors.trgCantChangeRow('NEW', 'after ');
-  compiler.setVariable(variable, strictExpressionOf(compiler, value));
+  compiler.setVariable(variable, compiler.expression(value, true));
 }
 
 function emitEvaluation(
@@ -146,7 +135,7 @@ function emitEvaluation(
   node: ast.Expression,
   take: (run: ProgramCallFrame, value: TypedValue) => ValueOrPromise<void>,
 ): void {
-  const expression = expressionOf(compiler, node);
+  const expression = compiler.expression(node);
   const after = compiler.nextStep;
   const step: Instruction = (run) => chain(expression.evaluate(run), (value) => chain(take(run, value), () => after));
   compiler.emit(step, 'expression');
@@ -154,33 +143,21 @@ function emitEvaluation(
 
 /* ------------------------------------------------------------------ SELECT … INTO */
 
-interface IntoTarget {
-  readonly variable: Variable | undefined;
-  readonly assign: ((from: FieldType) => ColumnAssigner) | undefined;
-  readonly userVariable: string;
-}
-
 function compileSelectInto(
   compiler: BodyCompiler,
   query: ast.QueryExpression,
   into: readonly (ast.UserVariable | ast.LocalVariable)[],
 ): void {
-  const targets = into.map((target): IntoTarget => {
-    if (target.kind === 'user-variable') {
-      return { variable: undefined, assign: undefined, userVariable: target.name };
-    }
-    const variable = compiler.targetVariable(target.name);
-    return { variable, assign: variableAssigner(variable), userVariable: '' };
-  });
+  const setters = into.map((target) => compiler.setterOf(target.kind === 'user-variable' ? target : target.name));
   const { tree, variables } = withPlaceholders({ ...query, into: undefined }, compiler.names);
-  const isStrict = targets.some(({ variable }) => variable !== undefined);
+  const isStrict = into.some(({ kind }) => kind !== 'user-variable');
   const { source } = compiler;
   const statement: BodySql = { statement: tree, source, parameterCount: variables.length, isStrict };
   const after = compiler.nextStep;
   const step: Instruction = async (run) => {
     const { host } = run;
     const { columns, rows } = await host.query(statement, run.valuesOf(variables), 1);
-    if (columns.length !== targets.length) throw sqlErrors.wrongNumberOfColumnsInSelect();
+    if (columns.length !== setters.length) throw sqlErrors.wrongNumberOfColumnsInSelect();
     const [row] = rows;
     host.rowCount = rows.length;
     if (row === undefined) {
@@ -188,12 +165,7 @@ function compileSelectInto(
       host.warn({ level: 'Warning', errno, sqlState, message });
       return after;
     }
-    targets.forEach(({ variable, assign, userVariable }, i) => {
-      const type = columns[i]?.type as FieldType;
-      const value = row[i] ?? null;
-      if (variable === undefined || assign === undefined) host.setUserVariable(userVariable, { value, type });
-      else run.values[variable.slot] = assign(type)(host.evaluation, value, 1);
-    });
+    for (const [i, set] of setters.entries()) set(run, { value: row[i] ?? null, type: columns[i]?.type as FieldType });
     return after;
   };
   compiler.emit(step, 'statement');
@@ -203,7 +175,7 @@ function compileSelectInto(
 
 function compileCall(compiler: BodyCompiler, { procedure, args }: ast.CallStatement): void {
   const given = args.map((node) => {
-    const expression = expressionOf(compiler, node);
+    const expression = compiler.expression(node);
     const variable = node.kind === 'column' ? variableOf(compiler.names, node) : undefined;
     const mayStore = variable !== undefined && compiler.mayAssign(variable);
     const assign = variable === undefined ? undefined : variableAssigner(variable);

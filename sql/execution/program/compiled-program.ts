@@ -176,17 +176,13 @@ export function runEvent({ code }: CompiledProgram, host: ProgramHost): ValueOrP
   return new ProgramCallFrame(code, host).run();
 }
 
-/** Compiles a single statement that normally appears in programs, such as SIGNAL, as a body of its own. */
-export function compileStandaloneStatement(
-  statement: Statement,
-  source: Buffer,
-): { readonly run: (host: ProgramHost) => ValueOrPromise<void> } {
+/** Runs a single statement that normally appears in programs, such as SIGNAL, as a body of its own. */
+export function runStandaloneStatement(statement: Statement, source: Buffer, host: ProgramHost): ValueOrPromise<void> {
   const typeOf = (): never => {
     throw new Error('a statement outside a stored program cannot declare variables');
   };
   const compiler = new BodyCompiler({ type: 'procedure', source, typeOf });
   const { start, end } = statement;
   compiler.compile({ kind: 'sql', statement, start, end });
-  const code = compiler.finish();
-  return { run: (host) => new ProgramCallFrame(code, host).run() };
+  return new ProgramCallFrame(compiler.finish(), host).run();
 }

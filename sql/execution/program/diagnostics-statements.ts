@@ -5,9 +5,7 @@ import { Decimal, fieldTypes, type SqlWarning, sqlErrors, type TypedValue } from
 import type * as ast from '../../../parser/index.ts';
 import type { Diagnostics } from '../../statement/diagnostics.ts';
 import type { Instruction, ProgramCallFrame } from './activation.ts';
-import { variableAssigner } from './assigner.ts';
 import type { BodyCompiler } from './body-compiler.ts';
-import { BodyExpression } from './body-expression.ts';
 import {
   type Condition,
   conditionOf,
@@ -31,10 +29,7 @@ function defaultSignalCondition(sqlState: string): Omit<Condition, 'level' | 'sq
 /** Throws 1407, 1641 and 1646. */
 export function compileSignal(compiler: BodyCompiler, node: ast.SignalStatement): void {
   const sqlState = signalSqlState(compiler, node);
-  const items = node.items.map(({ name, value }) => ({
-    name,
-    value: new BodyExpression(value, compiler.source, compiler.names),
-  }));
+  const items = node.items.map(({ name, value }) => ({ name, value: compiler.expression(value) }));
   items.forEach(({ name }, i) => {
     if (items.slice(0, i).some((other) => other.name === name)) throw sqlErrors.dupSignalSet(name.toUpperCase());
   });
@@ -132,19 +127,8 @@ function sqlStateOrigin(sqlState: string, isClass: boolean): string {
 }
 
 export function compileDiagnostics(compiler: BodyCompiler, node: ast.GetDiagnostics): void {
-  const number =
-    node.condition === undefined ? undefined : new BodyExpression(node.condition, compiler.source, compiler.names);
-  const items = node.items.map(({ target, name }) => {
-    if ('kind' in target) {
-      return { name, take: (run: ProgramCallFrame, value: TypedValue) => run.host.setUserVariable(target.name, value) };
-    }
-    const variable = compiler.targetVariable(target);
-    const assign = variableAssigner(variable);
-    const take = (run: ProgramCallFrame, { type, value }: TypedValue): void => {
-      run.values[variable.slot] = assign(type)(run.host.evaluation, value, 1);
-    };
-    return { name, take };
-  });
+  const number = node.condition && compiler.expression(node.condition);
+  const items = node.items.map(({ target, name }) => ({ name, take: compiler.setterOf(target) }));
   const after = compiler.nextStep;
   const step: Instruction = (run) => {
     const active = run.handlers.at(-1);

@@ -1,6 +1,7 @@
 /** Computes when a scheduled event is due. Times are Unix seconds, and months follow the event's time zone. */
 
 import type { TimeZone } from '../../../engine/index.ts';
+import { MICROS_PER_SECOND } from '../../../engine/index.ts';
 import type { EventInfo } from '../../statement/program-info.ts';
 
 const SECONDS_PER_UNIT: Readonly<Record<string, number>> = {
@@ -11,7 +12,6 @@ const SECONDS_PER_UNIT: Readonly<Record<string, number>> = {
   SECOND: 1,
 };
 const MONTHS_PER_UNIT: Readonly<Record<string, number>> = { YEAR: 12, QUARTER: 3, MONTH: 1 };
-const MICROS_PER_SECOND = 1_000_000;
 
 interface Interval {
   readonly months: number;
@@ -52,11 +52,11 @@ function addMonthsInZone(start: number, months: number, zone: TimeZone): number 
   return Math.floor(zone.toUtcMicros((Date.UTC(local.getUTCFullYear(), month, day) + time) * 1000) / MICROS_PER_SECOND);
 }
 
-/** Returns the latest due time up to `now` if it is after `last`, and otherwise undefined. */
-export function dueAt(event: EventInfo, last: number | undefined, now: number, zone: TimeZone): number | undefined {
+/** Returns the latest due time up to `now`, if there is one. */
+export function dueAt(event: EventInfo, now: number, zone: TimeZone): number | undefined {
   const { at, every, starts = 0, ends } = event;
   if (event.status !== 'ENABLED') return undefined;
-  if (every === undefined) return at !== undefined && at <= now && last === undefined ? at : undefined;
+  if (every === undefined) return at !== undefined && at <= now ? at : undefined;
   if (starts > now) return undefined;
   const until = ends === undefined ? now : Math.min(now, ends);
   const { months, seconds } = intervalOf(every);
@@ -67,7 +67,7 @@ export function dueAt(event: EventInfo, last: number | undefined, now: number, z
     while (addMonthsInZone(starts, (steps + 1) * months, zone) <= until) steps++;
     due = addMonthsInZone(starts, steps * months, zone);
   } else if (seconds > 0) due = starts + Math.floor((until - starts) / seconds) * seconds;
-  return due <= until && (last === undefined || due > last) ? due : undefined;
+  return due <= until ? due : undefined;
 }
 
 /** Returns whether the event will never be due again. */

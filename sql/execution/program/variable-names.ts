@@ -5,6 +5,7 @@
 
 import { type FieldType, fieldTypes, sqlErrors, type TableInfo } from '../../../engine/index.ts';
 import type { ColumnReference, Expression, Identifier, ParameterMarker } from '../../../parser/index.ts';
+import { plainColumn } from '../../../parser/index.ts';
 import type { TriggerInfo } from '../../statement/program-info.ts';
 import { type PrivilegeRequirement, requireColumnPrivilege } from '../../statement/required-privileges.ts';
 import type { HandledCondition } from './conditions.ts';
@@ -51,30 +52,21 @@ export class NameScope {
   }
 
   variable(name: string): Variable | undefined {
-    const key = name.toLowerCase();
-    for (let scope: NameScope | undefined = this; scope !== undefined; scope = scope.outer) {
-      const found = scope.variables.get(key);
-      if (found !== undefined) return found;
-    }
-    return undefined;
+    return this.variables.get(name.toLowerCase()) ?? this.outer?.variable(name);
   }
 
   /** Throws 1319. */
   condition(name: string): HandledCondition {
-    for (let scope: NameScope | undefined = this; scope !== undefined; scope = scope.outer) {
-      const found = scope.conditions.get(name.toLowerCase());
-      if (found !== undefined) return found;
-    }
-    throw sqlErrors.spCondMismatch(name);
+    const found = this.conditions.get(name.toLowerCase()) ?? this.outer?.condition(name);
+    if (found === undefined) throw sqlErrors.spCondMismatch(name);
+    return found;
   }
 
   /** Throws 1324. */
   cursor(name: string): number {
-    for (let scope: NameScope | undefined = this; scope !== undefined; scope = scope.outer) {
-      const found = scope.cursors.get(name.toLowerCase());
-      if (found !== undefined) return found;
-    }
-    throw sqlErrors.spCursorMismatch(name);
+    const found = this.cursors.get(name.toLowerCase()) ?? this.outer?.cursor(name);
+    if (found === undefined) throw sqlErrors.spCursorMismatch(name);
+    return found;
   }
 }
 
@@ -93,7 +85,7 @@ export class TriggerRows {
   readonly #table: TableInfo;
   readonly #event: TriggerInfo['event'];
   /** The column privileges required since the last call of `takeNeeds`. */
-  #requiredPrivileges: PrivilegeRequirement[] = [];
+  readonly #requiredPrivileges: PrivilegeRequirement[] = [];
   /** Allocates a program variable. */
   keep: (variable: Pick<Variable, 'name' | 'type'>) => Variable = () => {
     throw new Error('NEW or OLD was used before the trigger compiler was set up');
@@ -137,9 +129,7 @@ export class TriggerRows {
 
   /** Returns and resets the privileges required by the step that is being compiled. */
   takeNeeds(): readonly PrivilegeRequirement[] {
-    const needs = this.#requiredPrivileges;
-    this.#requiredPrivileges = [];
-    return needs;
+    return this.#requiredPrivileges.splice(0);
   }
 
   column(word: 'NEW' | 'OLD', { name }: Identifier): TriggerRowVariable {
@@ -237,10 +227,9 @@ export function slotName({ name, slot }: Variable): string {
 /** Replaces variables with columns of the row of variable values on which the expression is evaluated. */
 export function withSlots(tree: Expression, names: Names): WithParameters<Expression> {
   const variables: Variable[] = [];
-  const marked = replaceVariables(tree, names, (variable, { start, end }): ColumnReference => {
+  const marked = replaceVariables(tree, names, (variable, at): ColumnReference => {
     if (!variables.includes(variable)) variables.push(variable);
-    const name = { name: slotName(variable), quoted: true };
-    return { kind: 'column', schema: undefined, table: undefined, name, start, end };
+    return plainColumn({ name: slotName(variable), quoted: true }, at);
   });
   return { tree: marked, variables };
 }

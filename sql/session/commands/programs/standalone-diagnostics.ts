@@ -2,7 +2,7 @@
 
 import { chain, type ValueOrPromise } from '../../../../base/index.ts';
 import type { Statement } from '../../../../parser/index.ts';
-import { compileStandaloneStatement } from '../../../execution/program/compiled-program.ts';
+import { runStandaloneStatement } from '../../../execution/program/compiled-program.ts';
 import type { ResultDestination, Session } from '../../state/session.ts';
 import { ResultSetRejectingWriter, StoredProgramHost } from './body-host.ts';
 
@@ -18,5 +18,5 @@ export function runOutsideProgram(
     writer: new ResultSetRejectingWriter('procedure'),
     handled: () => undefined,
   });
-  return chain(compileStandaloneStatement(statement, source).run(host), () => session.ok(answer));
+  return chain(runStandaloneStatement(statement, source, host), () => session.ok(answer));
 }
