@@ -22,7 +22,7 @@ import {
 } from '../../parser/index.ts';
 import type { ColumnarRouter } from '../columnar/columnar-router.ts';
 import { chooseEngine, declaresColumnar, mayGainFromReplicas, requireColumnarPlan } from '../columnar/engine-choice.ts';
-import { showCreateView, showDatabaseWithPolicy, showTableWithPolicy } from '../execution/ddl/show-create.ts';
+import { showCreateTable, showCreateView, showDatabaseWithPolicy } from '../execution/ddl/show-create.ts';
 import { decidingVectorFormats, hasUndecidedFormat } from '../execution/ddl/vector-formats.ts';
 import { isViewValid } from '../execution/ddl/view-references.ts';
 import { queryTextForExplain } from '../execution/ddl/view-text.ts';
@@ -535,7 +535,7 @@ export class SqlPlanner implements StatementPlanner {
       const isShown = database.toLowerCase() === 'performance_schema';
       const kept = isShown ? this.schema().virtualTable(database, name) : undefined;
       if (kept !== undefined)
-        return { kind: 'table', text: showTableWithPolicy(database, { ...kept.info, id: 1 as TableId }, 1n) };
+        return { kind: 'table', text: showCreateTable(database, { ...kept.info, id: 1 as TableId }, 1n, 'shoal') };
       if (!this.hasDatabase(database)) throw sqlErrors.badDb(database);
       throw sqlErrors.noSuchTable(database, name);
     }
@@ -547,10 +547,10 @@ export class SqlPlanner implements StatementPlanner {
       return { kind: 'view', text, characterSetClient, collationConnection };
     }
     if (!table.columns.some(generatesIds)) {
-      return { kind: 'table', text: showTableWithPolicy(database, tableInZone(table, zone), 1n) };
+      return { kind: 'table', text: showCreateTable(database, tableInZone(table, zone), 1n, 'shoal') };
     }
     const nextId = this.#catalogOf(table).ids.peek(autoIncrementKey(table.databaseId, table.id));
-    return { kind: 'table', text: showTableWithPolicy(database, tableInZone(table, zone), await nextId) };
+    return { kind: 'table', text: showCreateTable(database, tableInZone(table, zone), await nextId, 'shoal') };
   }
 
   /** Throws 1049. */

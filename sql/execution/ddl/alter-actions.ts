@@ -24,18 +24,13 @@ import { type BuiltColumn, buildColumn, checkName, defaultValue, forbidsLiteralD
 import { checkNoDependents, columnsOfText } from './column-dependents.ts';
 import { ConstraintNames, sortedByName } from './constraint-names.ts';
 import { charsetCollation, columnCollation, type DdlContext } from './ddl-context.ts';
-import {
-  buildForeignKey,
-  type ForeignKeyRequest,
-  foreignKeyRequest,
-  impliedIndex,
-  withoutRedundantIndexes,
-} from './foreign-key.ts';
-import { expressionColumn, refreshHiddenColumnType } from './functional-index.ts';
-import { buildIndex, checkKeyColumn, type IndexedTable, type IndexRequest } from './index-definition.ts';
+import { DeclaredKeys } from './declared-keys.ts';
+import { buildForeignKey, withoutRedundantIndexes } from './foreign-key.ts';
+import { refreshHiddenColumnType } from './functional-index.ts';
+import { buildIndex, checkKeyColumn, type IndexRequest } from './index-definition.ts';
 import { optionsWithPolicy, partitionWithPolicy } from './placement-options.ts';
 import { sameStoredFormat } from './stored-form.ts';
-import { asKeyColumn, buildCheck, type CheckConstraintSpec, columnChecks, columnIndexes } from './table-definition.ts';
+import { asKeyColumn, buildCheck } from './table-definition.ts';
 import type { DraftIndex, TableDraft } from './table-draft.ts';
 import { readOptions } from './table-options.ts';
 
@@ -76,6 +71,7 @@ export function applyActions(
   );
   changeIndexes(draft, actions);
   for (const action of actions) setCheckEnforcement(draft, action);
+  draft.assignOffsets();
   addKeys(context, database, draft, actions, built);
 }
 
@@ -136,7 +132,7 @@ function addColumn(context: DdlContext, draft: TableDraft, action: ActionOf<'add
     throw sqlErrors.dupFieldName(name);
   }
   const place = { id: draft.nextColumnId++, offset: draft.columns.length };
-  const built = buildColumn(context, action.column, { collation: tableCollation(draft) }, place);
+  const built = buildColumn(context, action.column, tableCollation(draft), place);
   draft.insert(built.column, action.position);
   return built;
 }
@@ -172,8 +168,7 @@ function changeColumn(context: DdlContext, draft: TableDraft, action: ddl.AlterT
       if (column.generated !== undefined) throw sqlErrors.wrongUsage('DEFAULT', 'generated column');
       if (action.value.kind === 'null' && !action.parenthesised && forbidsLiteralDefault(column.type))
         throw sqlErrors.blobCantHaveDefault(column.name);
-      const value = defaultValue(context, column.name, column.type, action.value, action.parenthesised);
-      draft.replace({ ...column, default: value });
+      draft.replace({ ...column, default: defaultValue(context, column.name, column.type, action) });
       return undefined;
     }
     case 'drop-default':
@@ -211,7 +206,7 @@ function redefineColumn(
   if (action.ifExists && draft.findOriginal(from) === undefined) return recordSkippedAction(draft, action);
   const old = draft.original(from);
   const place = { id: old.id, offset: old.offset };
-  const built = buildColumn(context, action.column, { collation: tableCollation(draft) }, place);
+  const built = buildColumn(context, action.column, tableCollation(draft), place);
   const inPrimary = draft.indexes.some(
     ({ info, parts }) => info.primary && parts.some((part) => part.columnId === old.id),
   );
@@ -370,36 +365,22 @@ function addKeys(
   actions: readonly ddl.AlterTableAction[],
   built: ReadonlyMap<ddl.AlterTableAction, BuiltColumn>,
 ): void {
-  const indexes: IndexRequest[] = [];
-  const foreignKeys: ForeignKeyRequest[] = [];
-  const checks: CheckConstraintSpec[] = [];
+  const keys = new DeclaredKeys();
   for (const action of actions) {
     const column = built.get(action);
-    if (column !== undefined) {
-      foreignKeys.push(...column.references);
-      indexes.push(...columnIndexes(column));
-      checks.push(...columnChecks(column));
-    }
+    if (column !== undefined) keys.addColumn(column);
     if (action.kind !== 'add-constraint') continue;
     const { constraint } = action;
-    if (constraint.kind === 'check') checks.push({ definition: constraint, column: undefined, isAdded: true });
-    else if (constraint.kind === 'foreign-key') {
-      const request = foreignKeyRequest(constraint);
-      foreignKeys.push(request);
-      indexes.push(impliedIndex(request));
-    } else {
-      const name = constraint.name?.name;
-      const isThere = constraint.ifNotExists && name !== undefined && draft.findIndex(name) !== undefined;
-      if (isThere) recordSkippedAction(draft, action);
-      else indexes.push({ ...constraint, name });
-    }
+    const optional = constraint.kind === 'index' && constraint.ifNotExists ? constraint.name : undefined;
+    if (optional !== undefined && draft.findIndex(optional.name) !== undefined) recordSkippedAction(draft, action);
+    else keys.addConstraint(constraint, { isAdded: true });
   }
   const { name } = draft.table;
   const checkNames = ConstraintNames.forChecks(name, draft.before.checks);
   const keyNames = ConstraintNames.forForeignKeys(name, draft.before.foreignKeys);
-  for (const check of checks) draft.checks.push(buildCheck(context, check, draft.numbered(), name, checkNames));
-  for (const key of foreignKeys) draft.foreignKeys.push(buildForeignKey(key, database, keyNames));
-  for (const request of withoutRedundantIndexes(indexes)) addIndex(context, draft, request);
+  for (const check of keys.checks) draft.checks.push(buildCheck(context, check, draft.columns, name, checkNames));
+  for (const key of keys.foreignKeys) draft.foreignKeys.push(buildForeignKey(key, database, keyNames));
+  for (const request of withoutRedundantIndexes(keys.indexes)) addIndex(context, draft, request);
   draft.dropRedundantIndexes();
 }
 
@@ -411,16 +392,7 @@ function addIndex(context: DdlContext, draft: TableDraft, request: IndexRequest)
   // The implicit index of another foreign key is reused for the new one, including its entries.
   if (serving !== undefined) draft.indexes = draft.indexes.filter((index) => index !== serving);
   const existing = draft.indexes.map(({ info }) => info);
-  const table: IndexedTable = {
-    columns: () => draft.numbered(),
-    addExpression: (expression, index, position) => {
-      const place = { index, position, id: draft.nextColumnId++, offset: draft.columns.length };
-      const column = expressionColumn(context, expression, draft.numbered(), place);
-      draft.insert(column, undefined);
-      return column;
-    },
-  };
-  draft.addIndex(buildIndex(request, table, existing, serving?.info.id ?? draft.nextIndexId, context));
+  draft.addIndex(buildIndex(request, draft, existing, serving?.info.id ?? draft.nextIndexId, context));
 }
 
 /** The columns of a primary key become NOT NULL. */

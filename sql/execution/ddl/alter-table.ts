@@ -8,7 +8,6 @@ import {
   type ColumnInfo,
   DateTime,
   type Datum,
-  type EvaluationContext,
   type IndexInfo,
   implicitDefault,
   lacksSpatialEntries,
@@ -24,7 +23,7 @@ import { encodeCounter } from '../../schema/catalog/id-allocator.ts';
 import { rethrowMappingJobLost } from '../../schema/catalog/job-recorder.ts';
 import { rejectMergeTable } from '../../schema/catalog/merged-tables.ts';
 import { isSameTable } from '../../schema/catalog/meta-json.ts';
-import { autoIncrementKey, rowIdKey, tableKey } from '../../schema/catalog/meta-keys.ts';
+import { autoIncrementKey, rowIdKey } from '../../schema/catalog/meta-keys.ts';
 import { beginTableCopy, endTableCopy } from '../../schema/catalog/unfinished-changes.ts';
 import { implicitPrimaryKey } from '../../schema/table/promoted-key.ts';
 import { type RowValue, tableRules } from '../../schema/table/table-rules.ts';
@@ -40,7 +39,7 @@ import { isCopyInMysql, mustCopyLikeMysql, withMysqlDefaults } from './compatibi
 import { checkGeneratedFromZeroDates, inspectRows, zeroDateError } from './compatibility/row-differences.ts';
 import { checkPartitionsMatchSource, isFromMysql } from './compatibility/source-values.ts';
 import { addedColumns, checkAlgorithm, validateForMysqlReplicas } from './compatibility/table-checks.ts';
-import { changeSchema, type DdlContext, databaseFor, qualify } from './ddl-context.ts';
+import { changeSchema, type DdlContext, qualify, type TableChange } from './ddl-context.ts';
 import { checkExistingRows } from './existing-rows.ts';
 import { warnOfDuplicateIndexes, withSpatialEntries } from './index-definition.ts';
 import { onlineChange } from './online-change.ts';
@@ -50,7 +49,7 @@ import { errorOf, OnlineJob, tableBeforeJob } from './online-job.ts';
 import { checkPartitionedChange, checkPartitionedReplica, withPartitioning } from './partitions/alter-partitioning.ts';
 import { exchangePartition } from './partitions/exchange-partition.ts';
 import { isPartitionAction, managePartitions } from './partitions/manage-partitions.ts';
-import { checkForeignKeyIndexesKept, checkReferences, updateReferencing } from './reference-check.ts';
+import { checkForeignKeyIndexesKept, replaceTable } from './reference-check.ts';
 import { asInsertEvaluation, rowMapping } from './row-mapping.ts';
 import { clusteredOrder, type OrderColumn, requestedOrder, sortedKeys } from './row-order.ts';
 import { hasFewerRowsThan } from './scan-rows.ts';
@@ -69,7 +68,8 @@ import { checkExpiryPrivilege, withAlteredTtl } from './ttl-options.ts';
 import { checkVectorIndexes } from './vector-index.ts';
 
 export async function alterTable(context: DdlContext, node: ddl.AlterTable): Promise<number> {
-  const { database, name } = qualify(context, node.table);
+  const place = qualify(context, node.table);
+  const { database, name } = place;
   const current = currentTable(context, database, name);
   const resumed = resumedJob(context, current, node);
   const { withoutWriters = (change) => change() } = context;
@@ -91,16 +91,17 @@ export async function alterTable(context: DdlContext, node: ddl.AlterTable): Pro
   const actions = isReplicated ? node.actions : actionsAfterGeneratedKey(node, before);
   applyActions({ ...context, hasSpatialEntries }, database, draft, actions);
   const expiring = withAlteredTtl(context, before, draft.finish(context), node.actions);
-  if (resumed === undefined) checkExpiryPrivilege(context, database, before, expiring);
+  if (resumed === undefined) checkExpiryPrivilege(context, { database, before, after: expiring });
   const partitioned = await withPartitioning(context, expiring, node.actions);
   const sharded = await withAlteredSharding(context, before, partitioned, node.actions);
   const defaulted = isFromMysql(context) ? withMysqlDefaults(context, before, sharded) : sharded;
   const drafted = withInstantChange(before, withDefaultsForExistingRows(context, before, defaulted));
-  await validateAlteredTable(context, node, before, drafted);
+  const proposed = { database, before, after: drafted };
+  await validateAlteredTable(context, node, proposed);
   if (resumed === undefined && !isReplicated) {
     checkAlgorithm(node, before, drafted);
-    checkRenamedForeignKeyColumns(context, database, before, drafted);
-    await checkGeneratedFromZeroDates(context, before, drafted);
+    checkRenamedForeignKeyColumns(context, proposed);
+    await checkGeneratedFromZeroDates(context, proposed);
   }
   const checked = validateForMysqlReplicas(context, database, drafted, before);
   const enablesKeys = node.actions.length === 1 && node.actions[0]?.kind === 'enable-keys';
@@ -109,39 +110,27 @@ export async function alterTable(context: DdlContext, node: ddl.AlterTable): Pro
   const named = rename && qualify(context, rename.to);
   const target = named?.name === name && named.database === database ? undefined : named;
   if (target !== undefined) checkNewName(context, before, target);
-  const place = { database, name };
+  const change = { database, before, after };
   const skipped = new Set(node.actions.flatMap((action, i) => (draft.skipped.has(action) ? [i] : [])));
-  const applying = { ...context, copiesAsMysql: mustCopyLikeMysql(context, node, before, after) };
+  const applying = { ...context, copiesAsMysql: mustCopyLikeMysql(context, node, change) };
   const log: BinlogStatementUpdater = (rows) =>
-    logAlteredTable(applying, {
-      place,
-      target: target ?? place,
-      before,
-      after,
-      skipped,
-      named: draft.namedIndexes,
-      rows,
-    });
+    logAlteredTable(applying, { ...change, target: target ?? place, skipped, named: draft.namedIndexes, rows });
   log();
   if (resumed?.logged !== undefined) context.job?.logAs(resumed.logged);
-  const order = resumed === undefined ? requestedOrder(context, node, before, after) : undefined;
-  const rows = await applyTableChange(applying, database, before, after, log, order).catch(rethrowMappingJobLost);
+  const order = resumed === undefined ? requestedOrder(context, node, change) : undefined;
+  const rows = await applyTableChange(applying, change, log, order).catch(rethrowMappingJobLost);
   warnOfDuplicateIndexes(context, database, after, before.indexes);
   if (context.catalog.ids.isOrdered(before) !== context.catalog.ids.isOrdered(after)) forgetAllocators(context, before);
   const options = node.actions.flatMap((action) => (action.kind === 'options' ? action.options : []));
   if (options.some(({ kind }) => kind === 'auto-increment')) {
     await restartAutoIncrement(context, currentTable(context, database, name));
   }
-  if (target !== undefined) await renameTables(context, [{ from: { database, name }, to: target }]);
+  if (target !== undefined) await renameTables(context, [{ from: place, to: target }]);
   return rows;
 }
 
-async function validateAlteredTable(
-  context: DdlContext,
-  node: ddl.AlterTable,
-  before: TableInfo,
-  after: TableInfo,
-): Promise<void> {
+async function validateAlteredTable(context: DdlContext, node: ddl.AlterTable, change: TableChange): Promise<void> {
+  const { before, after } = change;
   if (after.columns.length === 0) throw sqlErrors.cantRemoveAllFields();
   checkColumns(after.columns);
   checkAutoIncrement(after);
@@ -209,32 +198,30 @@ function resumedJob(
 /** Applies the change online where that is worthwhile, and otherwise while writers are blocked. */
 async function applyTableChange(
   context: DdlContext,
-  database: string,
-  before: TableInfo,
-  after: TableInfo,
+  change: TableChange,
   log: BinlogStatementUpdater,
   order: readonly OrderColumn[] | undefined,
 ): Promise<number> {
-  const replace = (schema: SchemaEdit, from: TableInfo, to: TableInfo): void =>
-    replaceTable(context, schema, database, from, to);
+  const { database, before, after } = change;
+  const { job, withoutWriters = (alone) => alone() } = context;
   const mustCopy = order !== undefined || context.copiesAsMysql === true;
-  const online = mustCopy ? undefined : await onlineChange(context, { before, after, replace });
-  if (online !== undefined) {
-    const { job, change, work } = online;
-    const rows = await new OnlineJob({ ...context, job }, database, before, change).run(work);
-    return change.kind === 'copy' && isCopyInMysql(before, after) ? rows : 0;
+  const online = mustCopy ? undefined : await onlineChange(context, change);
+  if (job !== undefined && online !== undefined) {
+    const rows = await new OnlineJob({ ...context, job }, database, before, online).run();
+    return online.work.kind === 'copy' && isCopyInMysql(before, after) ? rows : 0;
   }
-  if (!mustCopy && (await mayDropOnline(context, before, after)))
-    return dropIndexes(context, { before, after, replace });
-  const { withoutWriters = (change) => change() } = context;
+  if (!mustCopy && (await mayDropOnline(context, change))) {
+    await dropIndexes(context, change);
+    return 0;
+  }
   return withoutWriters(async () => {
     // Another gateway may have dropped an index without taking the lock.
     await context.catalog.reload();
     const current = currentTable(context, database, before.name);
     if (!isSameTable(current, before)) throw new TableIsChanging(NO_JOB);
     if ((context.job?.logged?.statements.length ?? 0) > 0) log(await inspectRows(context, before));
-    if (mustCopy || needsTableCopy(before, after)) return alterByCopy(context, database, before, after, log, order);
-    return alterInPlace(context, database, before, after);
+    if (mustCopy || needsTableCopy(before, after)) return alterByCopy(context, change, log, order);
+    return alterInPlace(context, change);
   });
 }
 
@@ -274,44 +261,24 @@ function currentTable(context: DdlContext, database: string, name: string): Tabl
   return table;
 }
 
-/** Replaces the table definition. Fails if the table was dropped or replaced. */
-function replaceTable(
-  context: DdlContext,
-  schema: SchemaEdit,
-  database: string,
-  before: TableInfo,
-  after: TableInfo,
-): void {
-  const { info } = databaseFor(schema, context, database);
-  const current = schema.table(database, before.name);
-  if (current === undefined || current.id !== before.id) throw sqlErrors.noSuchTable(database, before.name);
-  updateReferencing(schema, database, before, after);
-  schema.putTable(info, checkReferences(context, schema, database, after, before));
-  if (before.id !== after.id) schema.transaction.delete(tableKey(before.databaseId, before.id));
-}
-
 /* ------------------------------------------------------------------ in place */
 
-async function alterInPlace(
-  context: DdlContext,
-  database: string,
-  before: TableInfo,
-  after: TableInfo,
-): Promise<number> {
+async function alterInPlace(context: DdlContext, change: TableChange): Promise<number> {
+  const { before, after } = change;
   const added = addedIndexes(before, after);
   const dropped = addedIndexes(after, before);
-  const rows = await checkExistingRows(context, database, before, after);
+  const rows = await checkExistingRows(context, change);
   const discard = (schema: SchemaEdit): void => {
     for (const index of dropped) schema.discardIndex(before, index);
   };
   if (added.length === 0) {
     await changeSchema(context, (schema) => {
       requireUnchanged(schema, before);
-      replaceTable(context, schema, database, before, after);
+      replaceTable(context, schema, change);
       discard(schema);
     });
   } else {
-    await addIndexes(context, database, before, after, added);
+    await addIndexes(context, change, added);
     if (dropped.length > 0) await context.catalog.change(discard);
   }
   return rows;
@@ -321,18 +288,13 @@ async function alterInPlace(
  * Adds indexes. They are write-only during the backfill and then become public. A failure, such as a duplicate, rolls
  * them back.
  */
-async function addIndexes(
-  context: DdlContext,
-  database: string,
-  before: TableInfo,
-  after: TableInfo,
-  added: readonly IndexInfo[],
-): Promise<void> {
+async function addIndexes(context: DdlContext, change: TableChange, added: readonly IndexInfo[]): Promise<void> {
+  const { database, before, after } = change;
   // A small table is indexed in the same transaction as the schema change.
   if (await hasFewerRowsThan(context, before, SMALL_ROWS)) {
     return changeSchema(context, async (schema) => {
       requireUnchanged(schema, before);
-      replaceTable(context, schema, database, before, after);
+      replaceTable(context, schema, change);
       await backfillInOneTransaction(schema.transaction, after, added, context.statement.evaluation.timeZone);
     });
   }
@@ -344,19 +306,20 @@ async function addIndexes(
   context.job?.reach({ state: 'running', schemaState: 'write-only' });
   await changeSchema(context, (schema) => {
     requireUnchanged(schema, before);
-    replaceTable(context, schema, database, before, writeOnly);
+    replaceTable(context, schema, { database, before, after: writeOnly });
   });
   const zone = context.statement.evaluation.timeZone;
   const stored = added.filter((index) => !lacksSpatialEntries(index));
   try {
     await backfillIndexes(context.catalog.storage, writeOnly, stored, zone);
     context.job?.reach({ state: 'synced', schemaState: 'public' });
-    await changeSchema(context, (schema) => replaceTable(context, schema, database, writeOnly, after));
+    await changeSchema(context, (schema) => replaceTable(context, schema, { database, before: writeOnly, after }));
   } catch (error) {
     context.job?.reach({ state: 'rollback done', schemaState: 'none', error: errorOf(error) });
     await changeSchema(context, (schema) => {
       // The index ids are not reused, because their entries are deleted later.
-      replaceTable(context, schema, database, writeOnly, { ...before, nextIndexId: after.nextIndexId });
+      const restored = { ...before, nextIndexId: after.nextIndexId };
+      replaceTable(context, schema, { database, before: writeOnly, after: restored });
       for (const index of added) schema.discardIndex(before, index);
     });
     throw error;
@@ -367,9 +330,7 @@ async function addIndexes(
 
 async function alterByCopy(
   context: DdlContext,
-  database: string,
-  before: TableInfo,
-  draft: TableInfo,
+  { database, before, after: draft }: TableChange,
   log: BinlogStatementUpdater,
   order: readonly OrderColumn[] | undefined,
 ): Promise<number> {
@@ -393,10 +354,10 @@ async function alterByCopy(
     if (mapping.numbering.hasGenerated) log('numbered');
 
     // The mapping has evaluated the checks, so only new foreign keys remain.
-    await checkExistingRows(context, database, { ...after, foreignKeys: before.foreignKeys }, after);
+    await checkExistingRows(context, { database, before: { ...after, foreignKeys: before.foreignKeys }, after });
     await changeSchema(context, async (schema) => {
       requireUnchanged(schema, before);
-      replaceTable(context, schema, database, before, after);
+      replaceTable(context, schema, { database, before, after });
       endTableCopy(schema, ...copyIds);
       mayBeSwapped = true;
       const handedOut = (await context.catalog.ids.peek(autoIncrementKey(before.databaseId, before.id))) - 1n;
@@ -431,22 +392,17 @@ async function bumpRowIds(context: DdlContext, before: TableInfo, after: TableIn
 function withDefaultsForExistingRows(context: DdlContext, before: TableInfo, after: TableInfo): TableInfo {
   const old = new Set(before.columns.map((column) => column.id));
   if (after.columns.every((column) => old.has(column.id))) return after;
-  const evaluation = asInsertEvaluation(context.statement.evaluation);
   const columns = after.columns.map((column): ColumnInfo => {
     if (old.has(column.id) || column.generated !== undefined || hasExpressionDefault(column)) return column;
-    return { ...column, originDefault: defaultForExistingRows(context, after, column, evaluation) ?? undefined };
+    return { ...column, originDefault: defaultForExistingRows(context, after, column) ?? undefined };
   });
   return { ...after, columns };
 }
 
-function defaultForExistingRows(
-  context: DdlContext,
-  table: TableInfo,
-  column: ColumnInfo,
-  evaluation: EvaluationContext,
-): Datum {
+function defaultForExistingRows(context: DdlContext, table: TableInfo, column: ColumnInfo): Datum {
   if (column.default.kind === 'none') return column.type.nullable ? null : implicitDefault(column.type);
   const rule = tableRules(table, rowBinder(context.environment)).defaults[column.offset] as RowValue;
+  const evaluation = asInsertEvaluation(context.statement.evaluation);
   const value = rule([], evaluation, 1);
   return column.type.name === 'timestamp' && value instanceof DateTime
     ? timestampToUtc(value, evaluation.timeZone)

@@ -2,6 +2,7 @@
 
 import type { ColumnId } from '../../../base/index.ts';
 import {
+  type Collation,
   type ColumnDefault,
   type ColumnInfo,
   convertForStore,
@@ -19,7 +20,7 @@ import {
 } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
 import type * as ddl from '../../../parser/index.ts';
-import { type CharsetDefaults, columnType, isStoredAsBytes } from '../../planning/binder/column-type.ts';
+import { columnType, isStoredAsBytes } from '../../planning/binder/column-type.ts';
 import { expressionText } from '../../planning/binder/expression-text.ts';
 import { bindRowExpression } from '../../planning/binder/table-expression.ts';
 import { isLegacyVectorType } from './compatibility/logged-vectors.ts';
@@ -28,21 +29,17 @@ import type { ForeignKeyRequest } from './foreign-key.ts';
 
 export interface BuiltColumn {
   readonly column: ColumnInfo;
-  /** Keys and constraints that the column's options declare. */
   /** The options of the keys that the column's definition declares. */
   readonly primaryKey: Partial<ddl.IndexOptions> | undefined;
   readonly unique: Partial<ddl.IndexOptions> | undefined;
-  readonly checks: readonly Extract<ddl.ColumnOption, { kind: 'check' }>[];
+  readonly checks: readonly OptionOf<'check'>[];
   readonly references: readonly ForeignKeyRequest[];
 }
 
-function optionOf<K extends ddl.ColumnOption['kind']>(
-  definition: ddl.ColumnDefinition,
-  kind: K,
-): Extract<ddl.ColumnOption, { kind: K }> | undefined {
-  return definition.options.findLast((option) => option.kind === kind) as
-    | Extract<ddl.ColumnOption, { kind: K }>
-    | undefined;
+type OptionOf<K> = Extract<ddl.ColumnOption, { kind: K }>;
+
+function optionOf<K extends ddl.ColumnOption['kind']>(column: ddl.ColumnDefinition, kind: K): OptionOf<K> | undefined {
+  return column.options.findLast((option): option is OptionOf<K> => option.kind === kind);
 }
 
 export interface ColumnBuildContext {
@@ -58,7 +55,7 @@ const MAX_COMMENT_LENGTH = 1024;
 export function buildColumn(
   context: DdlContext,
   definition: ddl.ColumnDefinition,
-  defaults: CharsetDefaults,
+  collation: Collation,
   place: ColumnBuildContext,
 ): BuiltColumn {
   const name = definition.name.name;
@@ -69,7 +66,7 @@ export function buildColumn(
   const random = optionOf(definition, 'auto-random');
   const generated = optionOf(definition, 'generated');
   const { statement } = context;
-  const note = ({ errno, message }: SqlError): void => statement.warn({ level: 'Note', errno, message });
+  const note = (error: SqlError): void => reportAsWarning(statement, error, 'Note');
   const tolerate = statement.evaluation.sqlMode.strict ? undefined : note;
   const declared: ast.DataType = isLegacyVectorType(context, definition.type)
     ? { ...definition.type, name: 'longblob' }
@@ -79,7 +76,7 @@ export function buildColumn(
   const given = columnType(
     name,
     withCollation(context, declared),
-    { ...defaults, byLanguage: context.byLanguage },
+    { collation, byLanguage: context.byLanguage },
     tolerate,
   );
   const plain = nullability(definition, given, primaryKey !== undefined || autoIncrement);
@@ -94,12 +91,14 @@ export function buildColumn(
     throw sqlErrors.invalidOnUpdate(name);
   }
   const comment = commentOf(context, definition);
+  const initial = optionOf(definition, 'default');
+  if (initial !== undefined && autoIncrement) throw sqlErrors.invalidDefault(name);
   const column: ColumnInfo = {
     id: place.id as ColumnId,
     name,
     offset: place.offset,
     type,
-    default: generated === undefined ? columnDefault(context, definition, type, autoIncrement) : { kind: 'none' },
+    default: initial === undefined ? { kind: 'none' } : defaultValue(context, name, type, initial),
     originDefault: undefined,
     autoIncrement,
     // `sharding.ts` validates it once the whole table is known.
@@ -159,18 +158,17 @@ function withSrid(definition: ddl.ColumnDefinition, type: FieldType): FieldType 
   return { ...type, geometry: { ...type.geometry, srid: option.srid } };
 }
 
-const NOT_GENERATED = {
+const NOT_GENERATED: Readonly<Partial<Record<ddl.ColumnOption['kind'], string>>> = {
   default: 'DEFAULT',
   'on-update-now': 'ON UPDATE',
   'auto-increment': 'AUTO_INCREMENT',
   'serial-default': 'AUTO_INCREMENT',
-} as const;
+};
 
 function checkGeneratedOptions(definition: ddl.ColumnDefinition): void {
   for (const { kind } of definition.options) {
-    if (kind in NOT_GENERATED) {
-      throw sqlErrors.wrongUsage(NOT_GENERATED[kind as keyof typeof NOT_GENERATED], 'generated column');
-    }
+    const clause = NOT_GENERATED[kind];
+    if (clause !== undefined) throw sqlErrors.wrongUsage(clause, 'generated column');
   }
 }
 
@@ -189,27 +187,11 @@ function nullability(definition: ddl.ColumnDefinition, type: FieldType, implied:
   return { ...type, nullable: true };
 }
 
-function columnDefault(
-  context: DdlContext,
-  definition: ddl.ColumnDefinition,
-  type: FieldType,
-  autoIncrement: boolean,
-): ColumnDefault {
-  const option = optionOf(definition, 'default');
-  if (option === undefined) return { kind: 'none' };
-  const name = definition.name.name;
-  if (autoIncrement) throw sqlErrors.invalidDefault(name);
-  return defaultValue(context, name, type, option.value, option.parenthesised);
-}
+export type DefaultClause = Pick<OptionOf<'default'>, 'value' | 'parenthesised'>;
 
 /** Throws 1067 for a value that the column cannot hold. */
-export function defaultValue(
-  context: DdlContext,
-  name: string,
-  type: FieldType,
-  value: ast.Expression,
-  parenthesised: boolean,
-): ColumnDefault {
+export function defaultValue(context: DdlContext, name: string, type: FieldType, clause: DefaultClause): ColumnDefault {
+  const { value, parenthesised } = clause;
   if (value.kind === 'call' && value.name === 'now' && !parenthesised)
     return currentTimestampDefault(name, type, value);
   // MySQL accepts only constants without parentheses. A call such as CURRENT_DATE is stored as an expression, so that

@@ -1,6 +1,6 @@
 /** Generates names for unnamed constraints: table_ibfk_1 for foreign keys and table_chk_1 for checks. */
 
-import type { CheckInfo, ForeignKeyInfo } from '../../../engine/index.ts';
+import type { CheckInfo, ForeignKeyInfo, TableInfo } from '../../../engine/index.ts';
 
 const FOREIGN_KEY_NAME_INFIX = '_ibfk_';
 const CHECK_NAME_INFIX = '_chk_';
@@ -34,19 +34,17 @@ function numberAfter(prefix: string, name: string): number | undefined {
   return /^[1-9]\d*$/.test(digits) ? Number(digits) : undefined;
 }
 
-/** Renames the constraints whose names were generated from the table's old name. */
-export function renamedConstraints(
-  constraints: { readonly foreignKeys: readonly ForeignKeyInfo[]; readonly checks: readonly CheckInfo[] },
-  from: string,
-  to: string,
-): { readonly foreignKeys: readonly ForeignKeyInfo[]; readonly checks: readonly CheckInfo[] } {
+/** Renames a table, and the constraints whose names were generated from its old name. */
+export function renamedTable(table: TableInfo, to: string): TableInfo {
   const renamed = (name: string, infix: string): string => {
-    const number = numberAfter(from + infix, name);
+    const number = numberAfter(table.name + infix, name);
     return number === undefined ? name : `${to}${infix}${number}`;
   };
   return {
-    foreignKeys: constraints.foreignKeys.map((key) => ({ ...key, name: renamed(key.name, FOREIGN_KEY_NAME_INFIX) })),
-    checks: constraints.checks.map((check) => ({ ...check, name: renamed(check.name, CHECK_NAME_INFIX) })),
+    ...table,
+    name: to,
+    foreignKeys: table.foreignKeys.map((key) => ({ ...key, name: renamed(key.name, FOREIGN_KEY_NAME_INFIX) })),
+    checks: table.checks.map((check) => ({ ...check, name: renamed(check.name, CHECK_NAME_INFIX) })),
   };
 }
 

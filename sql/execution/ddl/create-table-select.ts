@@ -56,13 +56,13 @@ export async function createTableAsSelect(
     const tell = (written: readonly WrittenRow[]): void => {
       rows = written;
     };
-    const fill = async (info: TableInfo): Promise<PopulateTableResult<number>> => {
+    const fill = async (info: TableInfo): Promise<PopulateTableResult> => {
       // The rows of a partitioned table are read back from storage instead.
       const onWritten = logsRows && info.partitioning === undefined ? tell : undefined;
-      const answer = await copy({ database, info, isHidden: true, tell: onWritten }, names, select);
-      return { answer, rows };
+      const affectedRows = await copy({ database, info, isHidden: true, tell: onWritten }, names, select);
+      return { affectedRows, rows };
     };
-    return (await createAndPopulateTable(context, definition, complete, fill)) ?? 0;
+    return createAndPopulateTable(context, definition, complete, fill);
   }
   const table = await createTable(context, definition, complete);
   if (table === undefined) return 0;
@@ -90,10 +90,10 @@ export async function createLoadedTable(
   if (!(await canPublishWithRows(context, node)))
     throw sqlErrors.notSupportedYet('create_table with foreign keys, partitions or a binlog in an old event format');
   const { database } = qualify(context, node.table);
-  const fill = async (table: TableInfo): Promise<PopulateTableResult<void>> => ({
-    answer: await loadRows(database, table),
-    rows: [],
-  });
+  const fill = async (table: TableInfo): Promise<PopulateTableResult> => {
+    await loadRows(database, table);
+    return { affectedRows: 0, rows: [] };
+  };
   await createAndPopulateTable(context, node, (table) => table, fill);
 }
 

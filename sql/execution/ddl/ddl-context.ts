@@ -82,6 +82,13 @@ export function changeSchema<T>(
   return catalog.change(edit, job);
 }
 
+/** A table's definitions before and after an ALTER TABLE. */
+export interface TableChange {
+  readonly database: string;
+  readonly before: TableInfo;
+  readonly after: TableInfo;
+}
+
 export interface QualifiedName {
   readonly database: string;
   readonly name: string;

@@ -5,6 +5,7 @@ import {
   type Datum,
   type Expression,
   fieldTypes,
+  MICROS_PER_SECOND,
   resolveCast,
   sqlErrors,
   textFunction,
@@ -14,7 +15,6 @@ import { bindRowExpression } from '../../planning/binder/table-expression.ts';
 import type { EventInfo } from '../../statement/program-info.ts';
 import { type DdlContext, evaluateConstant, reportAsWarning } from './ddl-context.ts';
 
-const MICROS_PER_SECOND = 1_000_000;
 /** The exclusive upper bound for event times: 3001-01-19. */
 const UNIX_SECONDS_LIMIT = 32_536_771_200;
 

@@ -17,7 +17,8 @@ import { tableRules } from '../../schema/table/table-rules.ts';
 import { isEmptyRange } from '../../schema/table/table-scan.ts';
 import { checksForeignKeys } from '../../schema/table/write-session.ts';
 import { unverifiedChecks } from './column-dependents.ts';
-import type { DdlContext } from './ddl-context.ts';
+import { newForeignKeys } from './compatibility/table-checks.ts';
+import type { DdlContext, TableChange } from './ddl-context.ts';
 import { findIndex } from './reference-check.ts';
 import { scanRows } from './scan-rows.ts';
 
@@ -26,16 +27,16 @@ const MAX_CACHED_PARENT_KEYS = 10_000;
 
 /**
  * Validates the constraints that `before` did not have, and returns the number of rows read. Throws 3819 for a row that
- * violates a CHECK and 1452 for one without a parent. The caller must block writers, and `table` must describe the rows
+ * violates a CHECK and 1452 for one without a parent. The caller must block writers, and `after` must describe the rows
  * as stored.
  */
-export async function checkExistingRows(
-  context: DdlContext,
-  database: string,
-  before: TableInfo,
-  table: TableInfo,
-): Promise<number> {
-  const tests = [...newCheckValidators(context, before, table), ...newReferences(context, database, before, table)];
+export async function checkExistingRows(context: DdlContext, change: TableChange): Promise<number> {
+  const { database, before, after: table } = change;
+  const keys = checksForeignKeys(context.statement) ? newForeignKeys(table, before) : [];
+  const tests = [
+    ...newCheckValidators(context, before, table),
+    ...keys.map((key) => referenceTest(context, database, table, key)),
+  ];
   if (tests.length === 0) return 0;
   let count = 0;
   await scanRows(context, table, table.columns, async (rows, reader) => {
@@ -57,13 +58,6 @@ function newCheckValidators(context: DdlContext, before: TableInfo, table: Table
       if (!holds(row, evaluation)) throw sqlErrors.checkConstraintViolated(name);
       return undefined;
     });
-}
-
-function newReferences(context: DdlContext, database: string, before: TableInfo, table: TableInfo): RowTest[] {
-  if (!checksForeignKeys(context.statement)) return [];
-  return table.foreignKeys
-    .filter(({ name }) => before.foreignKeys.every((old) => old.name !== name))
-    .map((key) => referenceTest(context, database, table, key));
 }
 
 function referenceTest(context: DdlContext, database: string, table: TableInfo, key: ForeignKeyInfo): RowTest {

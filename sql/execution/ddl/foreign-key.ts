@@ -15,17 +15,6 @@ export interface ForeignKeyRequest {
   readonly reference: ddl.ForeignKeyReference;
 }
 
-export function foreignKeyRequest(
-  constraint: Extract<ddl.TableConstraint, { kind: 'foreign-key' }>,
-): ForeignKeyRequest {
-  return {
-    name: constraint.name?.name,
-    indexName: constraint.indexName?.name,
-    columns: constraint.columns.map((column) => column.name),
-    reference: constraint.references,
-  };
-}
-
 export function buildForeignKey(
   { name, columns, reference }: ForeignKeyRequest,
   database: string,

@@ -1,7 +1,8 @@
 /** Prints the FROM clause of a view in its canonical stored form, and lists the columns of each table in it. */
 
-import type { Identifier, Join, JsonTableColumn, TableReference } from '../../../parser/index.ts';
+import type { Join, JsonTableColumn, TableReference } from '../../../parser/index.ts';
 import { plainQuery, plainSelect, printQuery, quoteIdentifier } from '../../../parser/index.ts';
+import { findNamed } from './ddl-context.ts';
 
 /** A column that a query may reference, with its qualified name. */
 export interface NamedColumn {
@@ -32,27 +33,26 @@ export interface TableNames {
   readonly columns: readonly string[];
 }
 
+export interface PrintedQuery {
+  readonly text: string;
+  readonly columns: readonly string[];
+}
+
 /** The callbacks that printing a FROM clause needs. */
 export interface FromContext {
   /** Returns the visible columns of a table, view or CTE, and the database of a table or view. */
   table(schema: string | undefined, name: string): TableNames;
   /** Prints a derived table. `left` holds the preceding tables, for LATERAL. */
-  derived(
-    reference: Extract<TableReference, { kind: 'derived-table' }>,
-    left: FromText | undefined,
-  ): {
-    readonly text: string;
-    readonly columns: readonly string[];
-  };
+  derived(reference: Extract<TableReference, { kind: 'derived-table' }>, left: FromText | undefined): PrintedQuery;
   condition(expression: NonNullable<Join['on']>, from: FromText): string;
 }
 
+/** `prefix` qualifies the columns. */
 function relationText(
-  prefix: string,
+  { text, columns: names }: PrintedQuery,
   alias: string,
-  database: string | undefined,
-  names: readonly string[],
-  text: string,
+  prefix = quoteIdentifier(alias),
+  database?: string,
 ): FromText {
   const columns = names.map((name) => ({ name, text: `${prefix}.${quoteIdentifier(name)}` }));
   return { text, relations: [{ alias, database, columns }], star: columns, merged: new Map() };
@@ -89,20 +89,15 @@ function referenceText(context: FromContext, reference: TableReference, left: Fr
       });
       const parts = partitions.map(({ name }) => quoteIdentifier(name)).join(',');
       const read = parts === '' ? named : `${named} PARTITION (${parts})`;
-      const shown = alias === undefined ? read : `${read} ${quoteIdentifier(alias.name)}`;
-      const prefix = alias === undefined ? named : quoteIdentifier(alias.name);
-      const owner = alias === undefined ? database : undefined;
-      return relationText(prefix, alias?.name ?? table.name.name, owner, columns, shown + hints.join(''));
+      const text = (alias === undefined ? read : `${read} ${quoteIdentifier(alias.name)}`) + hints.join('');
+      if (alias !== undefined) return relationText({ text, columns }, alias.name);
+      return relationText({ text, columns }, table.name.name, named, database);
     }
-    case 'derived-table': {
-      const { text, columns } = context.derived(reference, left);
-      const alias = reference.alias.name;
-      return relationText(quoteIdentifier(alias), alias, undefined, columns, text);
-    }
+    case 'derived-table':
+      return relationText(context.derived(reference, left), reference.alias.name);
     case 'json-table': {
-      const alias = reference.alias.name;
       const columns = reference.columns.flatMap(jsonColumns);
-      return relationText(quoteIdentifier(alias), alias, undefined, columns, printReferenceUnchanged(reference));
+      return relationText({ text: printReferenceUnchanged(reference), columns }, reference.alias.name);
     }
     case 'join':
       return joinText(context, reference, left);
@@ -142,28 +137,19 @@ function joinText(context: FromContext, join: Join, outerLeft: FromText | undefi
   const on = join.on === undefined ? commonColumnJoinCondition(common) : context.condition(join.on, both);
   const text = `(${left.text} ${word} ${right.text}${on === '' ? '' : ` on(${on})`})`;
   if (common.length === 0) return { ...both, text };
-  const isCommon = ({ name }: NamedColumn): boolean =>
-    common.some(([column]) => column.name.toLowerCase() === name.toLowerCase());
   const kept = common.map(([one, other]) =>
     join.type === 'full' ? { name: one.name, text: `coalesce(${one.text},${other.text})` } : one,
   );
   const merged = new Map([...both.merged, ...kept.map((column) => [column.name.toLowerCase(), column] as const)]);
-  const star = [
-    ...kept,
-    ...left.star.filter((column) => !isCommon(column)),
-    ...right.star.filter((column) => !isCommon(column)),
-  ];
+  const star = [...kept, ...[...left.star, ...right.star].filter(({ name }) => findNamed(kept, name) === undefined)];
   return { ...both, text, merged, star };
 }
 
 /** Returns the column pairs that USING or NATURAL compares. The first of each pair stays visible. */
 function commonColumns(join: Join, left: FromText, right: FromText): readonly (readonly [NamedColumn, NamedColumn])[] {
-  const find = (from: FromText, name: string): NamedColumn | undefined =>
-    from.star.find((column) => column.name.toLowerCase() === name.toLowerCase());
-  const isWanted = (name: string): boolean =>
-    join.natural || join.using.some((using: Identifier) => using.name.toLowerCase() === name.toLowerCase());
   return left.star.flatMap((column) => {
-    const twin = isWanted(column.name) ? find(right, column.name) : undefined;
+    const isWanted = join.natural || findNamed(join.using, column.name) !== undefined;
+    const twin = isWanted ? findNamed(right.star, column.name) : undefined;
     return twin === undefined ? [] : [[column, twin] as const];
   });
 }

@@ -12,7 +12,7 @@ import {
 import { type CastType, type Expression, parseExpression } from '../../../parser/index.ts';
 import { expressionText } from '../../planning/binder/expression-text.ts';
 import { bindRowExpression } from '../../planning/binder/table-expression.ts';
-import { columnCollation, type DdlContext } from './ddl-context.ts';
+import { columnCollation, type DdlContext, findNamed } from './ddl-context.ts';
 import { checkExpression } from './expression-rules.ts';
 
 /** The default name of an index whose first part is an expression. */
@@ -25,35 +25,40 @@ const JSON_ARRAY_TYPE: FieldType = { ...fieldTypes.json(), nullable: true };
 const JSON_COLLATION = defined(findCollation('utf8mb4_0900_bin'), 'collation utf8mb4_0900_bin is missing');
 const ELEMENT_TYPES: ReadonlySet<string> = new Set('signed unsigned decimal date datetime time char binary'.split(' '));
 
-export interface ExpressionKeyPartContext {
-  readonly index: string;
-  /** The position among the index's key parts. */
-  readonly position: number;
-  readonly id: number;
-  readonly offset: number;
+/** The table that an index is built for. Its hidden columns are appended to `columns`. */
+export interface IndexedTable {
+  readonly columns: ColumnInfo[];
+  nextColumnId: number;
 }
 
-/** Builds the hidden column. Throws MySQL's errors for invalid functional indexes (3753 to 3762, 3800). */
-export function expressionColumn(
+/**
+ * Adds the hidden column for the key part at `position` of an index, and returns its offset. Throws MySQL's errors for
+ * invalid functional indexes (3753 to 3762, 3800).
+ */
+export function addExpressionColumn(
   context: DdlContext,
+  table: IndexedTable,
   expression: Expression,
-  columns: readonly ColumnInfo[],
-  { index, position, id, offset }: ExpressionKeyPartContext,
-): ColumnInfo {
+  index: string,
+  position: number,
+): number {
+  const { columns } = table;
+  const offset = columns.length;
   if (expression.kind === 'column') throw sqlErrors.functionalIndexOnField();
   const named = columns.filter((column) => column.isIndexExpression !== true);
   checkExpression({ kind: 'functional index', name: index }, expression, named);
   const isArray = expression.kind === 'cast' && expression.type.array === true;
   if (isArray) checkArrayElementType(context, expression.type);
   const type = expressionType(context, expression, named);
-  return {
-    ...plainColumn(offset, unusedColumnName(`_V$_${index}_${position}`, columns), isArray ? JSON_ARRAY_TYPE : type),
+  columns.push({
+    ...plainColumn(offset, unusedName(`_V$_${index}_${position}`, columns), isArray ? JSON_ARRAY_TYPE : type),
     ...(isArray && { elementType: type.class === 'string' ? { ...type, collation: JSON_COLLATION } : type }),
-    id: id as ColumnId,
+    id: table.nextColumnId++ as ColumnId,
     generated: { text: expressionText(expression, named), stored: false },
     invisible: true,
     isIndexExpression: true,
-  };
+  });
+  return offset;
 }
 
 /** Throws 1235. */
@@ -67,11 +72,11 @@ function checkArrayElementType({ knowsArrays }: DdlContext, { name, length, char
     throw sqlErrors.notSupportedYet('multi-valued indexes while an older gateway is in the cluster');
 }
 
-function unusedColumnName(name: string, columns: readonly ColumnInfo[]): string {
-  const isTaken = (wanted: string): boolean =>
-    columns.some((column) => column.name.toLowerCase() === wanted.toLowerCase());
-  if (!isTaken(name)) return name;
-  for (let number = 2; ; number++) if (!isTaken(`${name}_${number}`)) return `${name}_${number}`;
+/** Returns the name, with a numeric suffix if it is taken. */
+export function unusedName(name: string, taken: readonly { readonly name: string }[]): string {
+  let unused = name;
+  for (let number = 2; findNamed(taken, unused) !== undefined; number++) unused = `${name}_${number}`;
+  return unused;
 }
 
 /** Recomputes the hidden column's type after other columns have changed. Returns the same object if it is unchanged. */

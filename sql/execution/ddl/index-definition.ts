@@ -12,9 +12,8 @@ import {
   type TableInfo,
 } from '../../../engine/index.ts';
 import type * as ddl from '../../../parser/index.ts';
-import type { Expression } from '../../../parser/index.ts';
-import { type DdlContext, reportAsWarning } from './ddl-context.ts';
-import { FUNCTIONAL_INDEX } from './functional-index.ts';
+import { type DdlContext, findNamed, reportAsWarning } from './ddl-context.ts';
+import { addExpressionColumn, FUNCTIONAL_INDEX, type IndexedTable, unusedName } from './functional-index.ts';
 import { buildVectorIndex, isVectorRequest } from './vector-index.ts';
 
 const MAX_KEY_BYTES = 3072;
@@ -30,13 +29,6 @@ export interface IndexRequest {
   readonly implied?: boolean;
 }
 
-/** The table that the index is built for. */
-export interface IndexedTable {
-  columns(): readonly ColumnInfo[];
-  /** Adds the column for an expression at `position` of the index. */
-  addExpression(expression: Expression, index: string, position: number): ColumnInfo;
-}
-
 export function buildIndex(
   request: IndexRequest,
   table: IndexedTable,
@@ -44,8 +36,9 @@ export function buildIndex(
   id: number,
   context: DdlContext,
 ): IndexInfo {
+  const { columns } = table;
   if (isVectorRequest(request))
-    return buildVectorIndex(context, request, table.columns(), { id, name: indexName(request, existing) });
+    return buildVectorIndex(context, request, columns, { id, name: indexName(request, existing) });
   const { indexesStopwords = false, hasSpatialEntries = false } = context;
   const maxParts = request.type === 'spatial' ? 1 : MAX_KEY_PARTS;
   if (request.parts.length > maxParts) throw sqlErrors.tooManyKeyParts(maxParts);
@@ -56,15 +49,18 @@ export function buildIndex(
   const name = request.type === 'primary' ? 'PRIMARY' : indexName(request, existing);
   const seen = new Set<number>();
   const parts = request.parts.map((part, position) => {
-    const built =
-      part.kind === 'expression'
-        ? buildExpressionKeyPart(part, request.type, table, name, position)
-        : buildKeyPart(part, table.columns(), request.type);
-    if (seen.has(built.columnOffset)) throw sqlErrors.dupFieldName(partName(part));
+    if (part.kind === 'expression') {
+      if (request.type === 'primary') throw sqlErrors.functionalIndexPrimaryKey();
+      if (request.type === 'fulltext') throw sqlErrors.fulltextFunctionalIndex();
+      if (request.type === 'spatial') throw sqlErrors.spatialFunctionalIndex();
+      const columnOffset = addExpressionColumn(context, table, part.expression, name, position);
+      return { columnOffset, prefixLength: -1, descending: part.descending };
+    }
+    const built = buildKeyPart(part, columns, request.type);
+    if (seen.has(built.columnOffset)) throw sqlErrors.dupFieldName(part.name.name);
     seen.add(built.columnOffset);
     return built;
   });
-  const columns = table.columns();
   const isOfGeometries = parts.every(({ columnOffset }) => columns[columnOffset]?.type.geometry !== undefined);
   if (request.options?.using === 'rtree' && !isOfGeometries) throw sqlErrors.spatialMustHaveGeometry();
   const arrays = parts.filter(({ columnOffset }) => columns[columnOffset]?.elementType !== undefined);
@@ -72,7 +68,11 @@ export function buildIndex(
   if (arrays.length > 0 && parts.some(({ descending }) => descending))
     throw sqlErrors.wrongUsage('multi-valued index', 'explicit index order');
   if (!isText) checkLength(parts, columns);
-  if (request.type === 'primary') checkPrimaryKey(parts, columns, existing, request);
+  if (request.type === 'primary') {
+    if (existing.some((index) => index.primary)) throw sqlErrors.multiplePriKey();
+    if (parts.some(({ columnOffset }) => columns[columnOffset]?.type.nullable)) throw sqlErrors.primaryCantHaveNull();
+    if (request.options?.visible === false) throw sqlErrors.pkIndexCantBeInvisible();
+  }
   return {
     id: id as IndexId,
     name,
@@ -112,30 +112,12 @@ function fulltextParserOf({ type, options }: IndexRequest): IndexInfo['parser'] 
   return 'ngram';
 }
 
-function partName(part: ddl.KeyPart): string {
-  return part.kind === 'column' ? part.name.name : '';
-}
-
-function buildExpressionKeyPart(
-  part: Extract<ddl.KeyPart, { kind: 'expression' }>,
-  type: IndexRequest['type'],
-  table: IndexedTable,
-  index: string,
-  position: number,
-): IndexColumn {
-  if (type === 'primary') throw sqlErrors.functionalIndexPrimaryKey();
-  if (type === 'fulltext') throw sqlErrors.fulltextFunctionalIndex();
-  if (type === 'spatial') throw sqlErrors.spatialFunctionalIndex();
-  const { offset } = table.addExpression(part.expression, index, position);
-  return { columnOffset: offset, prefixLength: -1, descending: part.descending };
-}
-
 function buildKeyPart(
   part: Extract<ddl.KeyPart, { kind: 'column' }>,
   columns: readonly ColumnInfo[],
   indexType: IndexRequest['type'],
 ): IndexColumn {
-  const column = columns.find((candidate) => candidate.name.toLowerCase() === part.name.name.toLowerCase());
+  const column = findNamed(columns, part.name.name);
   if (column === undefined || column.isIndexExpression === true) throw sqlErrors.keyColumnDoesNotExist(part.name.name);
   if (part.length === 0) throw sqlErrors.keyPart0(column.name);
   const { type } = column;
@@ -188,34 +170,17 @@ function checkLength(parts: readonly IndexColumn[], columns: readonly ColumnInfo
   if (total > MAX_KEY_BYTES) throw sqlErrors.tooLongKey(MAX_KEY_BYTES);
 }
 
-function checkPrimaryKey(
-  parts: readonly IndexColumn[],
-  columns: readonly ColumnInfo[],
-  existing: readonly IndexInfo[],
-  request: IndexRequest,
-): void {
-  if (existing.some((index) => index.primary)) throw sqlErrors.multiplePriKey();
-  for (const part of parts) {
-    const column = columns.find((candidate) => candidate.offset === part.columnOffset);
-    if (column?.type.nullable === true) throw sqlErrors.primaryCantHaveNull();
-  }
-  if (request.options?.visible === false) throw sqlErrors.pkIndexCantBeInvisible();
-}
-
 /** Returns the given name, or else the first column's name, with a numeric suffix if that is taken. */
 function indexName(request: IndexRequest, existing: readonly IndexInfo[]): string {
-  const taken = (name: string): boolean => existing.some((index) => index.name.toLowerCase() === name.toLowerCase());
   if (request.name !== undefined) {
     if (request.name.length > MAX_NAME_LENGTH) throw sqlErrors.tooLongIdent(request.name);
     if (/^$|^primary$| $/i.test(request.name)) throw sqlErrors.wrongNameForIndex(request.name);
-    if (taken(request.name)) throw sqlErrors.dupKeyName(request.name);
+    if (findNamed(existing, request.name) !== undefined) throw sqlErrors.dupKeyName(request.name);
     return request.name;
   }
   const [first] = request.parts;
-  const base =
-    first?.kind === 'column' ? partName(first) : isVectorRequest(request) ? 'vector_index' : FUNCTIONAL_INDEX;
-  if (!taken(base) && base.toLowerCase() !== 'primary') return base;
-  for (let number = 2; ; number++) if (!taken(`${base}_${number}`)) return `${base}_${number}`;
+  if (first?.kind === 'column') return unusedName(first.name.name, [...existing, { name: 'PRIMARY' }]);
+  return unusedName(isVectorRequest(request) ? 'vector_index' : FUNCTIONAL_INDEX, existing);
 }
 
 /** Raises warning 1831 for each new index (one not in `old`) that duplicates an earlier one. */

@@ -5,29 +5,20 @@
 
 import { lacksSpatialEntries } from '../../../engine/index.ts';
 import type { JobWork } from '../../schema/catalog/ddl-job.ts';
-import type { JobRecorder } from '../../schema/catalog/job-recorder.ts';
 import { RowNumbering } from './auto-increment.ts';
-import type { DdlContext } from './ddl-context.ts';
+import { newForeignKeys } from './compatibility/table-checks.ts';
+import type { DdlContext, TableChange } from './ddl-context.ts';
 import { onlineCopy, tableCopyPlan } from './online-copy.ts';
-import { addedIndexes, addIndexChange, changesIndexesOnly, type IndexChange, SMALL_ROWS } from './online-index.ts';
-import { newJobWork, type OnlineChange } from './online-job.ts';
+import { addedIndexes, addIndexChange, changesIndexesOnly, SMALL_ROWS } from './online-index.ts';
+import type { OnlineChange } from './online-job.ts';
 import { hasFewerRowsThan } from './scan-rows.ts';
 import { needsTableCopy } from './stored-form.ts';
-
-export interface PreparedOnlineChange {
-  readonly job: JobRecorder;
-  readonly change: OnlineChange;
-  readonly work: JobWork;
-}
 
 /**
  * Returns undefined if the change must block writers instead: it touches no rows, the table is small, or it needs all
  * rows at once.
  */
-export async function onlineChange(
-  context: DdlContext,
-  change: IndexChange,
-): Promise<PreparedOnlineChange | undefined> {
+export async function onlineChange(context: DdlContext, change: TableChange): Promise<OnlineChange | undefined> {
   const { catalog, job } = context;
   const { before, after } = change;
   const isPartitioned = before.partitioning !== undefined || after.partitioning !== undefined;
@@ -40,12 +31,10 @@ export async function onlineChange(
     (!(await hasFewerRowsThan(context, before, SMALL_ROWS)) &&
       (await catalog.features.isActive(kind === 'index' ? 'online-indexes' : 'online-copies')));
   if (!isWorthIt) return undefined;
-  if (kind === 'index')
-    return { job, change: addIndexChange({ ...context, job }, change), work: newJobWork(kind, before) };
-  return { job, ...(await onlineCopy({ ...context, job }, tableCopyPlan(context, change))) };
+  return kind === 'index' ? addIndexChange(context, change) : onlineCopy(context, tableCopyPlan(context, change));
 }
 
-function kindOf(context: DdlContext, { before, after }: IndexChange): JobWork['kind'] | undefined {
+function kindOf(context: DdlContext, { before, after }: TableChange): JobWork['kind'] | undefined {
   const addsIndexes = addedIndexes(before, after).length > 0;
   if (changesIndexesOnly(before, after)) {
     // Other gateways keep reading a dropped index until they load the new schema, so it cannot be dropped in the same
@@ -55,7 +44,7 @@ function kindOf(context: DdlContext, { before, after }: IndexChange): JobWork['k
   }
   if (!needsTableCopy(before, after) && !addsIndexes) return undefined;
   // Validating a new foreign key and assigning AUTO_INCREMENT values need all rows at once.
-  const isReferring = after.foreignKeys.some(({ name }) => before.foreignKeys.every((old) => old.name !== name));
+  const isReferring = newForeignKeys(after, before).length > 0;
   const { column } = new RowNumbering(context, before, after);
   return isReferring || column !== undefined ? undefined : 'copy';
 }

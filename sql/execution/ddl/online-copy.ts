@@ -1,31 +1,19 @@
 /** Online ALTER TABLE by copying to a shadow table while writes continue. */
 
 import { defined, type TableId } from '../../../base/index.ts';
-import {
-  decodeIntHandle,
-  deriveEvaluation,
-  type EvaluationContext,
-  rangeIds,
-  recordRanges,
-  stableTableId,
-  type TableInfo,
-  tableRange,
-} from '../../../engine/index.ts';
+import { rangeIds, stableTableId, type TableInfo, tableRange } from '../../../engine/index.ts';
 import { hasExtendedSchema } from '../../schema/catalog/backed-up-schema.ts';
 import type { Catalog, SchemaEdit } from '../../schema/catalog/catalog.ts';
 import type { JobWork } from '../../schema/catalog/ddl-job.ts';
 import { encodeCounter } from '../../schema/catalog/id-allocator.ts';
 import { autoIncrementKey, rowIdKey } from '../../schema/catalog/meta-keys.ts';
-import { firstPair } from '../../schema/catalog/range-scans.ts';
 import { withNewPhysicalIds } from '../../schema/partition/new-ranges.ts';
-import { tableCodec } from '../../schema/table/table-codec.ts';
-import type { RowMapping } from './backfill.ts';
-import type { DdlContext } from './ddl-context.ts';
-import type { IndexChange } from './online-index.ts';
-import { newJobWork, type OnlineChange, type OnlineContext } from './online-job.ts';
-import { asInsertEvaluation, rowMapping } from './row-mapping.ts';
+import type { DdlContext, TableChange } from './ddl-context.ts';
+import { newJobWork, type OnlineChange } from './online-job.ts';
+import { replaceTable } from './reference-check.ts';
+import { rowMapping } from './row-mapping.ts';
 import { preservesRowKeys } from './stored-form.ts';
-import { TableCopier } from './table-copier.ts';
+import { type CopiedRows, TableCopier } from './table-copier.ts';
 import { forgetAllocators } from './table-statements.ts';
 
 /** Catch-up ends, and writers are blocked for the swap, when a round finds at most this many change log entries. */
@@ -33,23 +21,23 @@ const CATCH_UP_THRESHOLD = 64;
 const MAX_CATCH_UP_ROUNDS = 50;
 
 /** Describes a copy of a whole table, or of some of its partitions. */
-export interface CopyPlan extends Pick<IndexChange, 'before' | 'replace'> {
+export interface CopyPlan extends CopiedRows {
+  readonly before: TableInfo;
+  /** Replaces the current definition with `after`, and updates the objects that depend on it. */
+  replace(schema: SchemaEdit, current: TableInfo, after: TableInfo): void;
   /**
    * Returns the new definition, and takes the ids of its new key ranges from `nextId`, always in the same order. The
    * rows of a partition that keeps its id are not copied.
    */
   shadow(nextId: () => number): TableInfo;
-  mapping(after: TableInfo, evaluation: EvaluationContext): RowMapping;
-  /** The partitions whose rows are left out. */
-  readonly dropped?: readonly TableId[];
   /** Runs when the copy is complete and writers are blocked. */
   beforeSwap?(after: TableInfo): Promise<void>;
 }
 
-export function tableCopyPlan(context: DdlContext, { before, after: draft, replace }: IndexChange): CopyPlan {
+export function tableCopyPlan(context: DdlContext, { database, before, after: draft }: TableChange): CopyPlan {
   return {
     before,
-    replace,
+    replace: (schema, current, after) => replaceTable(context, schema, { database, before: current, after }),
     shadow: (nextId) => shadowTable(before, draft, nextId),
     mapping: (after, evaluation) => rowMapping(context, before, after, evaluation).map,
   };
@@ -62,16 +50,6 @@ export function shadowTable(before: TableInfo, draft: TableInfo, nextId: () => n
     identity: stableTableId(before),
     columns: draft.columns.map((column) => ({ ...column, originDefault: undefined })),
   };
-}
-
-/** Prepares a new copy, or the one that the statement's job has already begun. */
-export async function onlineCopy(
-  context: OnlineContext,
-  plan: CopyPlan,
-): Promise<{ readonly change: OnlineChange; readonly work: JobWork }> {
-  const underWay = context.job.job?.work;
-  const work = underWay ?? (await allocateCopyRanges(context.catalog, plan));
-  return { change: onlineCopySteps(context, plan, work, underWay !== undefined), work };
 }
 
 /** Allocates the key ranges for a new copy. */
@@ -97,8 +75,11 @@ function allocateCopyRanges(catalog: Catalog, { before, shadow }: CopyPlan): Pro
   });
 }
 
-function onlineCopySteps(context: OnlineContext, plan: CopyPlan, work: JobWork, isResumed: boolean): OnlineChange {
+/** Prepares a new copy, or the one that the statement's job has already begun. */
+export async function onlineCopy(context: DdlContext, plan: CopyPlan): Promise<OnlineChange> {
   const { catalog } = context;
+  const underWay = context.job?.job?.work;
+  const work = underWay ?? (await allocateCopyRanges(catalog, plan));
   const { before, replace } = plan;
   const { copyId, partitionIds = [], notesId, handlesId } = work;
   if (copyId === undefined || notesId === undefined) throw new Error('table copy job has no key ranges');
@@ -108,17 +89,14 @@ function onlineCopySteps(context: OnlineContext, plan: CopyPlan, work: JobWork, 
   const hasNewId = after.id !== before.id;
   let copier: TableCopier | undefined;
   return {
-    kind: 'copy',
+    work,
     during: () => noted,
-    fill: async ({ position }, report) => {
-      const filling = await openCopier(context, plan, noted, after, {
-        handlesId,
-        position: isResumed ? (position ?? null) : undefined,
-      });
-      copier = filling;
-      await filling.copy((reached, rowCount) => report({ rowCount, work: { ...work, position: reached } }));
-      for (let round = 0; round < MAX_CATCH_UP_ROUNDS && (await filling.catchUp()) > CATCH_UP_THRESHOLD; ) round++;
-      return filling.rows;
+    fill: async (report) => {
+      copier = new TableCopier(context, plan, { from: noted, to: after, notesId, handlesId });
+      if (underWay !== undefined) await copier.resumeAt(underWay.position);
+      await copier.copy((position, rowCount) => report({ rowCount, work: { ...work, position } }));
+      for (let round = 0; round < MAX_CATCH_UP_ROUNDS && (await copier.catchUp()) > CATCH_UP_THRESHOLD; ) round++;
+      return copier.rows;
     },
     publish: async (change) => {
       const { withoutWriters = (alone) => alone() } = context;
@@ -143,7 +121,7 @@ function onlineCopySteps(context: OnlineContext, plan: CopyPlan, work: JobWork, 
 async function carryOverIdCounters(
   { ids }: Catalog,
   { transaction }: SchemaEdit,
-  { before, after }: Pick<IndexChange, 'before' | 'after'>,
+  { before, after }: Pick<TableChange, 'before' | 'after'>,
   lastCopiedRowId: bigint,
 ): Promise<void> {
   const last = async (key: typeof rowIdKey): Promise<bigint> =>
@@ -153,50 +131,4 @@ async function carryOverIdCounters(
   const used = rowId > lastCopiedRowId ? rowId : lastCopiedRowId;
   if (numbered > 0n) transaction.put(autoIncrementKey(after.databaseId, after.id), encodeCounter(numbered));
   if (used > 0n) transaction.put(rowIdKey(after.databaseId, after.id), encodeCounter(used));
-}
-
-async function openCopier(
-  context: OnlineContext,
-  { mapping, dropped = [] }: CopyPlan,
-  from: TableInfo,
-  to: TableInfo,
-  { handlesId, position }: { readonly handlesId: TableId | undefined; readonly position: string | null | undefined },
-): Promise<TableCopier> {
-  const evaluation = asInsertEvaluation(context.statement.evaluation);
-  const map = mapping(to, evaluation);
-  // A row that is copied again has already raised its warnings.
-  const silent = mapping(to, deriveEvaluation(evaluation, { hear: () => undefined }));
-  const { storage, ids } = context.catalog;
-  return new TableCopier(
-    {
-      storage,
-      ids,
-      from,
-      to,
-      dropped,
-      handlesId,
-      // Row ids that are kept may have shard bits, and their counter is carried over.
-      firstRowId: position === undefined || tableCodec(from).hasRowId ? 0n : await lastRowId(context.catalog, to),
-      zone: evaluation.timeZone,
-      map: (row, number) => (number === undefined ? silent(row, 1) : map(row, number)),
-      yieldPoint: () => {
-        evaluation.checkInterrupted();
-        return evaluation.yieldIfDue?.();
-      },
-    },
-    position,
-  );
-}
-
-/** Returns the largest hidden row id in a partially filled copy. */
-async function lastRowId({ storage }: Catalog, table: TableInfo): Promise<bigint> {
-  if (table.pkIsHandle || table.isCommonHandle) return 0n;
-  const snapshot = storage.snapshot(await storage.currentTs());
-  let largest = 0n;
-  for (const range of recordRanges(table)) {
-    const last = await firstPair(snapshot, range, true);
-    const rowId = last === undefined ? 0n : BigInt(decodeIntHandle(tableCodec(table).handleOf(last.key)));
-    if (rowId > largest) largest = rowId;
-  }
-  return largest;
 }

@@ -12,11 +12,12 @@ import {
 } from '../../../engine/index.ts';
 import { TransactionError } from '../../../tikv-lite/index.ts';
 import { NO_JOB, type SchemaEdit, TableIsChanging } from '../../schema/catalog/catalog.ts';
-import type { JobWork } from '../../schema/catalog/ddl-job.ts';
 import { encodeTable, isSameTable } from '../../schema/catalog/meta-json.ts';
-import { changeSchema, type DdlContext } from './ddl-context.ts';
+import { changeSchema, type DdlContext, type TableChange } from './ddl-context.ts';
 import { loadIndexes } from './index-load.ts';
-import type { OnlineChange, OnlineContext } from './online-job.ts';
+import type { OnlineChange } from './online-job.ts';
+import { newJobWork } from './online-job.ts';
+import { replaceTable } from './reference-check.ts';
 import { needsTableCopy } from './stored-form.ts';
 import { completeUniqueIndex, mayLackIndexEntries } from './unique-index-check.ts';
 
@@ -36,14 +37,8 @@ export function addedIndexes(before: TableInfo, after: TableInfo): readonly Inde
   return after.indexes.filter((index) => !isVectorIndex(index) && before.indexes.every(({ id }) => id !== index.id));
 }
 
-export interface IndexChange {
-  readonly before: TableInfo;
-  readonly after: TableInfo;
-  /** Replaces the current definition with `after`, and updates the objects that depend on it. */
-  readonly replace: (schema: SchemaEdit, current: TableInfo, after: TableInfo) => void;
-}
-
-export function addIndexChange(context: OnlineContext, { before, after, replace }: IndexChange): OnlineChange {
+export function addIndexChange(context: DdlContext, { database, before, after }: TableChange): OnlineChange {
+  const work = context.job?.job?.work ?? newJobWork('index', before);
   const added = addedIndexes(before, after);
   const during = (state: SchemaState): TableInfo => ({
     ...before,
@@ -52,9 +47,9 @@ export function addIndexChange(context: OnlineContext, { before, after, replace 
   });
   const { evaluation } = context.statement;
   return {
-    kind: 'index',
+    work,
     during,
-    fill: async (work: JobWork, report) => {
+    fill: async (report) => {
       const { position } = work;
       let hasPosition = position !== undefined;
       const reached = (rowCount: number, key?: Key): Promise<void> | undefined => {
@@ -77,7 +72,7 @@ export function addIndexChange(context: OnlineContext, { before, after, replace 
     },
     publish: (change) =>
       change((schema) => {
-        replace(schema, during('write-only'), after);
+        replaceTable(context, schema, { database, before: during('write-only'), after });
         for (const index of addedIndexes(after, before)) schema.discardIndex(before, index);
       }),
   };
@@ -90,11 +85,7 @@ export const SMALL_ROWS = 1000;
  * Returns whether the change only drops indexes and need not wait for writers. An index is no longer read by the time
  * it is no longer maintained.
  */
-export async function mayDropOnline(
-  { catalog, job }: DdlContext,
-  before: TableInfo,
-  after: TableInfo,
-): Promise<boolean> {
+export async function mayDropOnline({ catalog, job }: DdlContext, { before, after }: TableChange): Promise<boolean> {
   if (job === undefined || !changesIndexesOnly(before, after) || addedIndexes(before, after).length > 0) return false;
   return catalog.features.isActive('online-indexes');
 }
@@ -103,13 +94,10 @@ export async function mayDropOnline(
  * Drops indexes. With several gateways, a first schema change makes them write-only, and from then on they count as
  * dropped. If the second change, which removes them, fails, `UnfinishedChanges` completes it.
  */
-export async function dropIndexes(context: DdlContext, change: IndexChange): Promise<number> {
+export async function dropIndexes(context: DdlContext, change: TableChange): Promise<void> {
   const { catalog, statement } = context;
-  if (!catalog.isShared) {
-    await removeIndexesFromSchema(context, change);
-    return 0;
-  }
-  const { before, after, replace } = change;
+  if (!catalog.isShared) return removeIndexesFromSchema(context, change);
+  const { database, before, after } = change;
   const ids = new Set(addedIndexes(after, before).map(({ id }) => id));
   const indexes = before.indexes.map((index) =>
     ids.has(index.id) ? { ...index, state: 'write-only' as const } : index,
@@ -117,7 +105,7 @@ export async function dropIndexes(context: DdlContext, change: IndexChange): Pro
   await changeSchema(context, async (schema) => {
     await catalog.enterTable(schema, before.id, statement.ownLocks?.name);
     requireUnchanged(schema, before);
-    replace(schema, before, { ...before, indexes });
+    replaceTable(context, schema, { database, before, after: { ...before, indexes } });
   });
   try {
     await removeIndexesFromSchema(context, change);
@@ -125,17 +113,16 @@ export async function dropIndexes(context: DdlContext, change: IndexChange): Pro
     const isLeft = error instanceof TransactionError || error instanceof TableIsChanging;
     if (!isLeft || changedIndexes(change).size > 0) throw error;
   }
-  return 0;
 }
 
 /** Returns the indexes whose name or visibility the statement changes. */
-function changedIndexes({ before, after }: IndexChange): ReadonlyMap<number, IndexInfo> {
+function changedIndexes({ before, after }: TableChange): ReadonlyMap<number, IndexInfo> {
   const isNew = (index: IndexInfo): boolean => !before.indexes.some((old) => isDeepStrictEqual(old, index));
   return new Map(after.indexes.filter(isNew).map((index) => [index.id, index]));
 }
 
-async function removeIndexesFromSchema(context: DdlContext, change: IndexChange): Promise<void> {
-  const { before, after, replace } = change;
+async function removeIndexesFromSchema(context: DdlContext, change: TableChange): Promise<void> {
+  const { database, before, after } = change;
   const dropped = addedIndexes(after, before);
   const ids = new Set(dropped.map(({ id }) => id));
   const changed = changedIndexes(change);
@@ -144,8 +131,8 @@ async function removeIndexesFromSchema(context: DdlContext, change: IndexChange)
     // Another gateway may have changed the table since the indexes became write-only.
     const current = schema.snapshot.tableById(before.id);
     if (current === undefined) return;
-    const left = current.indexes.filter(({ id }) => !ids.has(id));
-    replace(schema, current, { ...current, indexes: left.map((index) => changed.get(index.id) ?? index) });
+    const indexes = current.indexes.filter(({ id }) => !ids.has(id)).map((index) => changed.get(index.id) ?? index);
+    replaceTable(context, schema, { database, before: current, after: { ...current, indexes } });
     for (const index of dropped) schema.discardIndex(before, index);
   });
 }

@@ -18,21 +18,19 @@ import { JobLost, type JobRecorder } from '../../schema/catalog/job-recorder.ts'
 import { decodeTable, encodeTable, isSameTable } from '../../schema/catalog/meta-json.ts';
 import { lockTimeoutMs } from '../executor/table-guard.ts';
 import type { DdlContext } from './ddl-context.ts';
-import { type JobPosition, nextStep } from './job-steps.ts';
+import { statesBeforeBackfill } from './job-steps.ts';
 
 /** How often a running job persists its progress and checks for cancellation. */
 const PROGRESS_REPORT_INTERVAL_MS = 500;
 
 /** The steps that differ between the kinds of online change. */
 export interface OnlineChange {
-  readonly kind: JobPosition['kind'];
+  /** The work as it was last recorded, or that of a new job. */
+  readonly work: JobWork;
   /** Returns the table definition for `state`, without the job id. */
   during(state: SchemaState): TableInfo;
   /** Backfills the data and returns the number of rows processed. It calls `report` periodically. */
-  fill(
-    work: JobWork,
-    report: (progress: { readonly rowCount: number; readonly work: JobWork }) => Promise<void>,
-  ): Promise<number>;
+  fill(report: (progress: { readonly rowCount: number; readonly work: JobWork }) => Promise<void>): Promise<number>;
   /** Commits the final schema change through `change`, which also finishes the job. */
   publish(change: (edit: (schema: SchemaEdit) => void | Promise<void>) => Promise<void>): Promise<void>;
 }
@@ -59,35 +57,23 @@ export class OnlineJob {
   }
 
   /** Returns the number of rows processed. */
-  async run(work: JobWork): Promise<number> {
+  async run(): Promise<number> {
     const { job } = this.#context;
-    let position: JobPosition = {
-      kind: this.#change.kind,
-      state: job.job === undefined ? 'none' : enteredState(job.job),
-      isFilled: false,
-      isGivenUp: false,
-    };
-    let rows = job.job?.rowCount ?? 0;
-    job.reach({ state: 'running', work: job.job?.work ?? work });
+    const { work } = this.#change;
+    const reached = job.job?.schemaState ?? 'none';
+    // Without a saved position, the backfill restarts from the beginning.
+    const earlierRows = work.position === undefined ? 0 : (job.job?.rowCount ?? 0);
+    job.reach({ state: 'running', work });
     // The previous owner may have crashed after a step but before older writers had finished.
-    if (position.state !== 'none') await this.#waitForSchemaSync();
+    if (reached !== 'none') await this.#waitForSchemaSync();
     try {
-      for (;;) {
-        const step = nextStep(position);
-        if (step.kind === 'enter') {
-          await this.#enterSchemaState(step.state);
-          position = { ...position, state: step.state };
-        } else if (step.kind === 'fill') {
-          rows = await this.#backfill(job.job?.work ?? work, rows);
-          position = { ...position, isFilled: true };
-        } else if (step.kind === 'publish') {
-          await this.#change.publish((edit) => {
-            job.reach({ state: 'synced', schemaState: 'public', rowCount: rows });
-            return this.#catalog.change(edit, job);
-          });
-          return rows;
-        } else throw new Error(`online DDL job has no next step in state ${position.state}`);
-      }
+      for (const state of statesBeforeBackfill(work.kind, reached)) await this.#enterSchemaState(state);
+      const rowCount = await this.#backfill(earlierRows);
+      await this.#change.publish((edit) => {
+        job.reach({ state: 'synced', schemaState: 'public', rowCount });
+        return this.#catalog.change(edit, job);
+      });
+      return rowCount;
     } catch (error) {
       if (!(error instanceof JobLost) && !this.#catalog.isClosing) await this.#rollBack(error);
       throw error;
@@ -124,41 +110,35 @@ export class OnlineJob {
   }
 
   #waitForSchemaSync(): Promise<void> {
-    const { statement, job } = this.#context;
+    const { statement } = this.#context;
     const startMs = this.#nowMs();
     this.#lastProgressReportMs = startMs;
     const timeoutMs = lockTimeoutMs(statement);
     return this.#catalog.untilWritersFollow(this.#originalTable.id, () => {
       statement.evaluation.checkInterrupted();
       if (this.#nowMs() - startMs > timeoutMs) throw sqlErrors.lockWaitTimeout();
-      if (this.#nowMs() - this.#lastProgressReportMs < PROGRESS_REPORT_INTERVAL_MS) return;
-      this.#lastProgressReportMs = this.#nowMs();
-      return job.report(this.#catalog.storage, {});
+      return this.#reportIfDue({});
     });
   }
 
-  async #backfill(work: JobWork, reported: number): Promise<number> {
-    const { job } = this.#context;
-    // Without a saved position, the backfill restarts from the beginning.
-    const before = work.position === undefined ? 0 : reported;
-    await job.report(this.#catalog.storage, { schemaState: 'write-reorganization' });
+  async #backfill(earlierRows: number): Promise<number> {
+    await this.#context.job.report(this.#catalog.storage, { schemaState: 'write-reorganization' });
     this.#lastProgressReportMs = this.#nowMs();
-    const rows = await this.#change.fill(work, async (progress) => {
-      if (this.#nowMs() - this.#lastProgressReportMs < PROGRESS_REPORT_INTERVAL_MS) return;
-      this.#lastProgressReportMs = this.#nowMs();
-      await job.report(this.#catalog.storage, { ...progress, rowCount: before + progress.rowCount });
-    });
-    return before + rows;
+    const rows = await this.#change.fill(async ({ work, rowCount }) =>
+      this.#reportIfDue({ work, rowCount: earlierRows + rowCount }),
+    );
+    return earlierRows + rows;
+  }
+
+  #reportIfDue(progress: Partial<Pick<DdlJob, 'work' | 'rowCount'>>): Promise<void> | undefined {
+    if (this.#nowMs() - this.#lastProgressReportMs < PROGRESS_REPORT_INTERVAL_MS) return undefined;
+    this.#lastProgressReportMs = this.#nowMs();
+    return this.#context.job.report(this.#catalog.storage, progress);
   }
 
   #nowMs(): number {
     return this.#catalog.clock.monotonicMs();
   }
-}
-
-/** The backfill reports 'write-reorganization', which writers treat as 'write-only'. */
-function enteredState({ schemaState }: DdlJob): SchemaState {
-  return schemaState === 'write-reorganization' ? 'write-only' : schemaState;
 }
 
 export function tableBeforeJob(job: DdlJob): TableInfo {

@@ -4,7 +4,7 @@ import { type DatabaseInfo, type PartitioningInfo, sqlErrors, type TableInfo } f
 import type * as ddl from '../../../parser/index.ts';
 import { newestPolicies, policyNamed } from '../../schema/catalog/policy-store.ts';
 import { withPolicy } from '../../schema/placement/placed-table.ts';
-import { type DdlContext, reportAsWarning } from './ddl-context.ts';
+import { type DdlContext, findNamed, reportAsWarning } from './ddl-context.ts';
 
 /** The policy that a statement sets. Undefined removes the current policy. */
 export interface ChosenPolicy {
@@ -86,13 +86,12 @@ export function partitionWithPolicy(
   { partition: { name }, policy }: Extract<ddl.AlterTableAction, { readonly kind: 'partition-placement' }>,
 ): PartitioningInfo {
   if (partitioning === undefined) throw sqlErrors.partitionMgmtOnNonpartitioned();
-  const isNamed = (partition: { readonly name: string }): boolean =>
-    partition.name.toLowerCase() === name.toLowerCase();
-  if (!partitioning.partitions.some(isNamed)) throw sqlErrors.unknownPartition(name, table);
+  const named = findNamed(partitioning.partitions, name);
+  if (named === undefined) throw sqlErrors.unknownPartition(name, table);
   const chosen = chosenPolicy(context, policy);
   if (chosen === undefined) return partitioning;
   const partitions = partitioning.partitions.map((partition) =>
-    isNamed(partition) ? { ...partition, options: withPolicy(partition.options, chosen.policy?.name) } : partition,
+    partition === named ? { ...partition, options: withPolicy(partition.options, chosen.policy?.name) } : partition,
   );
   return { ...partitioning, partitions };
 }

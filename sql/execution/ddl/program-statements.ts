@@ -1,6 +1,13 @@
 /** CREATE, ALTER and DROP of procedures, functions, triggers and events. */
 
-import { sqlErrors, stableTableId, type TableInfo } from '../../../engine/index.ts';
+import {
+  type DatabaseInfo,
+  MICROS_PER_SECOND,
+  type SqlError,
+  sqlErrors,
+  stableTableId,
+  type TableInfo,
+} from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
 import { declaredType } from '../../planning/binder/bind-stored-call.ts';
 import type { SchemaEdit } from '../../schema/catalog/catalog.ts';
@@ -14,11 +21,18 @@ import {
 } from '../../statement/program-info.ts';
 import { compileDefinition } from '../program/compiled-program.ts';
 import { checkBodyForReplicas, logEventDefinition, logRoutineOrTrigger } from './compatibility/logged-program.ts';
-import { changeSchema, type DdlContext, databaseFor, qualify, reportAsWarning, throwOrAddNote } from './ddl-context.ts';
+import {
+  changeSchema,
+  type DdlContext,
+  databaseFor,
+  nowSeconds,
+  qualify,
+  reportAsWarning,
+  throwOrAddNote,
+} from './ddl-context.ts';
 import { eventInfo } from './event-schedule.ts';
 import { returnTypeText } from './program-text.ts';
 
-const MICROS_PER_SECOND = 1_000_000;
 const MAX_NAME_LENGTH = 64;
 const MAX_USER_LENGTH = 32;
 const MAX_HOST_LENGTH = 255;
@@ -38,17 +52,13 @@ function find(schema: SchemaEdit, database: string, kind: ProgramKind, name: str
   return schema.programs(database).find((program) => programKey(program.kind, program.name) === key);
 }
 
-function notFoundError(
-  kind: ProgramKind,
-  database: string,
-  name: string,
-): ReturnType<typeof sqlErrors.trgDoesNotExist> {
+function notFoundError(kind: ProgramKind, database: string, name: string): SqlError {
   if (kind === 'trigger') return sqlErrors.trgDoesNotExist();
   if (kind === 'event') return sqlErrors.eventDoesNotExist(name);
   return sqlErrors.spDoesNotExist(kind.toUpperCase(), `${database}.${name}`);
 }
 
-function alreadyExistsError(kind: ProgramKind, name: string): ReturnType<typeof sqlErrors.trgDoesNotExist> {
+function alreadyExistsError(kind: ProgramKind, name: string): SqlError {
   if (kind === 'trigger') return sqlErrors.trgAlreadyExists();
   if (kind === 'event') return sqlErrors.eventAlreadyExists(name);
   return sqlErrors.spAlreadyExists(kind.toUpperCase(), name);
@@ -69,13 +79,7 @@ export async function createProgram(context: DdlContext, node: ast.CreateProgram
   const { catalog } = context.environment;
   const { info } = databaseFor({ snapshot: catalog }, context, database);
   const variable = (each: string): string => String(statement.variable(each).value ?? '');
-  const common = {
-    kind,
-    name,
-    databaseId: info.id,
-    database,
-    databaseCollation: info.collation,
-  };
+  const common = { kind, name, databaseId: info.id, database, databaseCollation: info.collation };
   const table = definition.kind === 'trigger' ? tableOf(context, definition, database) : undefined;
   const trigger = definition.kind === 'trigger' ? triggerInfo(definition, table) : undefined;
   compileDefinition(node, Buffer.from(context.source), { ...common, trigger }, table, (each) => {
@@ -189,7 +193,7 @@ function triggerInfo({ time, event }: ast.TriggerDefinition, table: TableInfo | 
 /** Inserts a new trigger into the firing order for its timing and event, and renumbers the others. Throws 3011. */
 function orderTriggers(
   schema: SchemaEdit,
-  database: Parameters<SchemaEdit['putProgram']>[0],
+  database: DatabaseInfo,
   made: ProgramInfo,
   order: ast.TriggerDefinition['order'],
 ): void {
@@ -229,7 +233,6 @@ export async function alterProgram(context: DdlContext, node: ast.AlterProgram):
   const { database, name } = qualify(context, node.name);
   const { changes, type: kind } = node;
   checkBodyForReplicas(context);
-  const alteredAt = Math.floor(context.statement.evaluation.statementMicros / MICROS_PER_SECOND);
   await changeSchema(context, (schema) => {
     const { info } = databaseFor(schema, context, database);
     const program = find(schema, database, kind, name);
@@ -242,7 +245,7 @@ export async function alterProgram(context: DdlContext, node: ast.AlterProgram):
     if (routine === undefined) return;
     schema.putProgram(info, {
       ...program,
-      alteredAt,
+      alteredAt: nowSeconds(context),
       comment: changes.comment ?? program.comment,
       routine: {
         ...routine,
@@ -256,7 +259,7 @@ export async function alterProgram(context: DdlContext, node: ast.AlterProgram):
 function alterEvent(
   context: DdlContext,
   schema: SchemaEdit,
-  database: Parameters<SchemaEdit['putProgram']>[0],
+  database: DatabaseInfo,
   program: ProgramInfo,
   node: ast.AlterProgram,
   changes: ast.EventDefinition,
@@ -271,7 +274,7 @@ function alterEvent(
     body: changes.bodyText ?? program.body,
     comment: changes.comment ?? program.comment,
     sqlMode: changes.bodyText === undefined ? program.sqlMode : String(statement.variable('sql_mode').value ?? ''),
-    alteredAt: Math.floor(statement.evaluation.statementMicros / MICROS_PER_SECOND),
+    alteredAt: nowSeconds(context),
   };
   if (event !== undefined) logEventDefinition(context, event, altered.definer);
   if (changes.renameTo === undefined) {

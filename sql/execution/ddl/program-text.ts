@@ -1,6 +1,6 @@
 /** Formats stored programs for SHOW CREATE and for the binlog. */
 
-import { DateTime, type FieldType, type TimeZone } from '../../../engine/index.ts';
+import { DateTime, type FieldType, MICROS_PER_SECOND, type TimeZone } from '../../../engine/index.ts';
 import {
   type CreateProgram,
   quoteAccount,
@@ -10,8 +10,6 @@ import {
 } from '../../../parser/index.ts';
 import type { EventInfo, ProgramInfo, RoutineInfo } from '../../statement/program-info.ts';
 import { typeText } from './show-create.ts';
-
-const MICROS_PER_SECOND = 1_000_000;
 
 /** Returns the identifier quoting for the program's sql_mode, under which the text will be parsed. */
 function quotingOf({ sqlMode }: ProgramInfo): typeof quoteIdentifier {

@@ -5,10 +5,13 @@ import {
   type ForeignKeyInfo,
   type IndexInfo,
   isOrderedIndex,
+  type ReferentialAction,
   sqlErrors,
   type TableInfo,
 } from '../../../engine/index.ts';
 import type { SchemaEdit } from '../../schema/catalog/catalog.ts';
+import { allTables } from '../../schema/catalog/catalog-snapshot.ts';
+import { tableKey } from '../../schema/catalog/meta-keys.ts';
 import { ttlOf } from '../../schema/catalog/table-ttl.ts';
 import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
 import { inlineStorageBytes } from '../../schema/partition/mysql-format.ts';
@@ -16,7 +19,7 @@ import { namedOffsets } from '../../schema/table/foreign-keys.ts';
 import { checksForeignKeys } from '../../schema/table/write-session.ts';
 import { columnsOfText } from './column-dependents.ts';
 import { sortedByName } from './constraint-names.ts';
-import { type DdlContext, findNamed } from './ddl-context.ts';
+import { type DdlContext, databaseFor, findNamed, type TableChange } from './ddl-context.ts';
 import { withReferencedColumns } from './foreign-key.ts';
 
 /**
@@ -49,12 +52,7 @@ export function checkReferences(
 }
 
 /** Names of foreign keys (1826) and of checks (3822) must be unique within a database. */
-export function checkConstraintNames(
-  schema: SchemaEdit,
-  database: string,
-  table: TableInfo,
-  before: TableInfo | undefined,
-): void {
+export function checkConstraintNames(schema: SchemaEdit, database: string, table: TableInfo, before?: TableInfo): void {
   const others = [...(schema.databases().get(database)?.tables.values() ?? [])].filter(
     ({ name }) => name !== table.name && name !== before?.name,
   );
@@ -71,11 +69,7 @@ export function checkConstraintNames(
   });
 }
 
-const CHILD_MODIFYING_ACTIONS: ReadonlySet<ForeignKeyInfo['onDelete']> = new Set([
-  'CASCADE',
-  'SET NULL',
-  'SET DEFAULT',
-]);
+const CHILD_MODIFYING_ACTIONS: ReadonlySet<ReferentialAction> = new Set(['CASCADE', 'SET NULL', 'SET DEFAULT']);
 
 /** Verifies that the child columns can accept what the referential actions write. */
 function checkChildColumns(table: TableInfo, key: ForeignKeyInfo): void {
@@ -186,7 +180,7 @@ export function checkForeignKeyIndexesKept(before: TableInfo, after: TableInfo):
  * Updates and revalidates the foreign keys of other tables that reference an altered table. Throws 1829 if a referenced
  * column is dropped, and 1553 if the last suitable index is.
  */
-export function updateReferencing(schema: SchemaEdit, database: string, before: TableInfo, after: TableInfo): void {
+function updateReferencing(schema: SchemaEdit, { database, before, after }: TableChange): void {
   for (const { database: childDatabase, table: child } of schema.snapshot.referencing(database, before.name)) {
     const current = child.id === before.id ? undefined : schema.table(childDatabase, child.name);
     const info = schema.snapshot.database(childDatabase)?.info;
@@ -220,12 +214,20 @@ function withNewNames(key: ForeignKeyInfo, before: TableInfo, after: TableInfo, 
 
 /** Verifies that a new table is compatible with existing foreign keys that already reference its name. */
 export function checkDanglingReferences(schema: SchemaEdit, database: string, table: TableInfo): void {
-  for (const { tables } of schema.databases().values()) {
-    for (const child of tables.values()) {
-      for (const key of child.foreignKeys) {
-        if (key.referencedDatabase === database && key.referencedTable === table.name)
-          checkKeyAgainstParent(child, key, table);
-      }
+  for (const child of allTables(schema.databases())) {
+    for (const key of child.foreignKeys) {
+      if (key.referencedDatabase === database && key.referencedTable === table.name)
+        checkKeyAgainstParent(child, key, table);
     }
   }
+}
+
+/** Replaces the table definition, and updates the tables that reference it. Fails if it was dropped or replaced. */
+export function replaceTable(context: DdlContext, schema: SchemaEdit, change: TableChange): void {
+  const { database, before, after } = change;
+  const { info } = databaseFor(schema, context, database);
+  if (schema.table(database, before.name)?.id !== before.id) throw sqlErrors.noSuchTable(database, before.name);
+  updateReferencing(schema, change);
+  schema.putTable(info, checkReferences(context, schema, database, after, before));
+  if (before.id !== after.id) schema.transaction.delete(tableKey(before.databaseId, before.id));
 }

@@ -77,8 +77,9 @@ export function rowMapping(
       if (source !== undefined && kept.has(i)) values[i] = row[source.offset] ?? null;
       else if (column.generated !== undefined) values[i] = null;
       else if (column === numbering.column) values[i] = numbering.valueOf(source && (row[source.offset] ?? null));
-      else if (source === undefined)
-        values[i] = newColumnValue(column, rules.defaults[i] as RowValue, values, evaluation, number);
+      else if (source === undefined && column.default.kind === 'none')
+        values[i] = column.type.nullable ? null : implicitDefault(column.type);
+      else if (source === undefined) values[i] = (rules.defaults[i] as RowValue)(values, evaluation, number);
       else {
         const value = row[source.offset] ?? null;
         const isMissing = value === null && !column.type.nullable;
@@ -156,10 +157,8 @@ function convertingAssigner(from: FieldType, column: ColumnInfo): ColumnAssigner
     (to.name === 'bit' && from.class !== 'int' && from.class !== 'decimal') ||
     (to.name === 'year' && from.class === 'real')
   ) {
-    const [toInteger, assign] = [
-      converter({ kind: 'column', index: 0, type: from, name: column.name }, BIGINT_TYPE),
-      columnAssigner(BIGINT_TYPE, column),
-    ];
+    const toInteger = converter({ kind: 'column', index: 0, type: from, name: column.name }, BIGINT_TYPE);
+    const assign = columnAssigner(BIGINT_TYPE, column);
     return (evaluation, value, number) =>
       assign(evaluation, value === null ? null : toInteger(evaluation, value), number);
   }
@@ -193,15 +192,4 @@ function nullReplacement(
   if (evaluation.sqlMode.strict) throw isCopy ? truncated : sqlErrors.invalidUseOfNull();
   evaluation.warnError(truncated);
   return type.class === 'enum' ? 0 : implicitDefault(type);
-}
-
-function newColumnValue(
-  column: ColumnInfo,
-  value: RowValue,
-  row: readonly Datum[],
-  evaluation: EvaluationContext,
-  number: number,
-): Datum {
-  if (column.default.kind === 'none') return column.type.nullable ? null : implicitDefault(column.type);
-  return value(row, evaluation, number);
 }

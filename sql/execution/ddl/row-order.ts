@@ -1,26 +1,27 @@
 /** The order in which ALTER TABLE copies rows. It matters for ORDER BY, and for numbering an AUTO_INCREMENT column. */
 
-import type { Key } from '../../../base/index.ts';
+import type { Key, KeyRange } from '../../../base/index.ts';
 import {
   type Batch,
   type ColumnInfo,
   compileExpression,
   type EvaluationContext,
-  type FieldType,
   fieldTypes,
   isClusteredKey,
-  type Operator,
   RowStore,
   recordRanges,
   Sort,
   type TableInfo,
 } from '../../../engine/index.ts';
 import type * as ddl from '../../../parser/index.ts';
-import type { Reader, Scanner } from '../../../tikv-lite/index.ts';
+import type { Reader } from '../../../tikv-lite/index.ts';
+import { pagesOf } from '../../schema/catalog/range-scans.ts';
 import { implicitPrimaryKey } from '../../schema/table/promoted-key.ts';
 import { tableCodec } from '../../schema/table/table-codec.ts';
 import { warnOfIgnored } from '../../statement/compatibility.ts';
+import { batchesOf, GeneratorOperator } from '../executor/generator-operator.ts';
 import type { DdlContext } from './ddl-context.ts';
+import { findNamed, type TableChange } from './ddl-context.ts';
 
 const PAGE_ROWS = 512;
 
@@ -34,8 +35,7 @@ export interface OrderColumn {
 export function requestedOrder(
   { statement }: DdlContext,
   node: ddl.AlterTable,
-  before: TableInfo,
-  after: TableInfo,
+  { before, after }: TableChange,
 ): readonly OrderColumn[] | undefined {
   const action = node.actions.findLast((one) => one.kind === 'order-by');
   if (action === undefined) return undefined;
@@ -47,8 +47,7 @@ export function requestedOrder(
     return undefined;
   }
   return action.items.flatMap(({ expression, descending }) => {
-    const name = expression.kind === 'column' ? expression.name.name.toLowerCase() : undefined;
-    const id = after.columns.find((column) => column.name.toLowerCase() === name)?.id;
+    const id = expression.kind === 'column' ? findNamed(after.columns, expression.name.name)?.id : undefined;
     const column = before.columns.find((old) => old.id === id);
     return column === undefined ? [] : [{ column, descending }];
   });
@@ -77,51 +76,22 @@ export async function* sortedKeys(
     expression: compileExpression({ kind: 'column', index: i + 1, type, name }),
     descending,
   }));
-  const columns = order.map(({ column }) => column);
-  for (const range of recordRanges(table)) {
-    const sort = new Sort(new KeyAndColumnsScan(reader.scan(range, {}), table, columns, evaluation), items, evaluation);
-    try {
-      await sort.open();
-      for (let batch = await sort.next(); batch !== null; batch = await sort.next()) {
-        yield (batch.columns[0]?.values ?? []).map((key) => Buffer.from(key as Uint8Array).toString('latin1') as Key);
+  const types = [fieldTypes.blob(), ...order.map(({ column }) => column.type)];
+  const codec = tableCodec(table);
+  /** Yields each record's key, followed by its sort columns. */
+  async function* scan(range: KeyRange): AsyncGenerator<Batch, void> {
+    for await (const page of pagesOf(reader.scan(range, {}), PAGE_ROWS)) {
+      const rows = new RowStore(types);
+      for (const { key, value } of page) {
+        const row = codec.rowDecoder().decode(codec.handleOf(key), value, evaluation.timeZone);
+        rows.appendRow([Buffer.from(key, 'latin1'), ...order.map(({ column }) => row[column.offset] ?? null)]);
       }
-    } finally {
-      await sort.close();
+      yield rows.view();
     }
   }
-}
-
-/** Returns each record's key, followed by some of its columns. */
-class KeyAndColumnsScan implements Operator {
-  readonly output: readonly FieldType[];
-  readonly #scanner: Scanner;
-  readonly #table: TableInfo;
-  readonly #offsets: readonly number[];
-  readonly #evaluation: EvaluationContext;
-
-  constructor(scanner: Scanner, table: TableInfo, columns: readonly ColumnInfo[], evaluation: EvaluationContext) {
-    this.output = [fieldTypes.blob(), ...columns.map(({ type }) => type)];
-    this.#scanner = scanner;
-    this.#table = table;
-    this.#offsets = columns.map(({ offset }) => offset);
-    this.#evaluation = evaluation;
-  }
-
-  open(): void {}
-
-  async next(): Promise<Batch | null> {
-    const page = await this.#scanner.next(PAGE_ROWS);
-    if (page.length === 0) return null;
-    const codec = tableCodec(this.#table);
-    const rows = new RowStore(this.output);
-    for (const { key, value } of page) {
-      const row = codec.rowDecoder().decode(codec.handleOf(key), value, this.#evaluation.timeZone);
-      rows.appendRow([Buffer.from(key, 'latin1'), ...this.#offsets.map((offset) => row[offset] ?? null)]);
+  for (const range of recordRanges(table)) {
+    for await (const batch of batchesOf(new Sort(new GeneratorOperator(types, () => scan(range)), items, evaluation))) {
+      yield (batch.columns[0]?.values ?? []).map((key) => Buffer.from(key as Uint8Array).toString('latin1') as Key);
     }
-    return rows.view();
-  }
-
-  close(): void {
-    this.#scanner.close();
   }
 }

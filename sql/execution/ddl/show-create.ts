@@ -69,30 +69,21 @@ export function ttlText(table: TableInfo): string {
   return options.map((option) => ` /*T![ttl] ${option} */`).join('');
 }
 
-/** Like `showCreateTable`, but includes AUTO_ID_CACHE, the TTL and the placement policies of the table and its partitions. */
-export function showTableWithPolicy(database: string, table: TableInfo, nextId: bigint): string {
-  return createTableSql(database, table, nextId, 'shoal');
-}
+/** 'mysql', the default, is for the binlog, whose statements MySQL 8.0 must be able to run. */
+type Dialect = 'shoal' | 'mysql';
 
 /**
  * Returns a definition that MySQL accepts. `nextId` is the AUTO_INCREMENT or AUTO_RANDOM_BASE value to show. It is
- * omitted if it is 1.
+ * omitted if it is 1. The dialect 'shoal' adds AUTO_ID_CACHE, the TTL and the placement policies.
  */
-export function showCreateTable(database: string, table: TableInfo, nextId: bigint): string {
-  return createTableSql(database, table, nextId, 'mysql');
-}
-
-/** 'mysql' is for the binlog, whose statements MySQL 8.0 must be able to run. */
-type Dialect = 'shoal' | 'mysql';
-
-function createTableSql(database: string, table: TableInfo, nextId: bigint, dialect: Dialect): string {
+export function showCreateTable(database: string, table: TableInfo, nextId: bigint, dialect?: Dialect): string {
   const placement = dialect === 'shoal' ? placementText : () => '';
   const extensions = dialect === 'shoal' ? autoIdCacheClause(table) + ttlText(table) : '';
   const lines = [
     ...table.columns.filter(isShown).map((column) => columnLine(table, column, dialect)),
     ...table.indexes
       .filter(({ state }) => state === 'public')
-      .map((index) => (dialect === 'mysql' ? indexLineForBinlog(table, index) : indexLine(table, index, dialect))),
+      .map((index) => (dialect === 'shoal' ? indexLine(table, index, dialect) : indexLineForBinlog(table, index))),
     ...sortedByName(table.foreignKeys).map((key) => foreignKeyLine(database, key)),
     ...sortedByName(table.checks).map(
       (check) =>
@@ -153,13 +144,12 @@ export function typeText(type: FieldType): string {
   const sign = `${type.unsigned && !type.zerofill ? ' unsigned' : ''}${type.zerofill ? ' unsigned zerofill' : ''}`;
   switch (type.name) {
     case 'tinyint':
-      if (type.length === 1 && !type.unsigned) return 'tinyint(1)';
-      return `tinyint${displayWidthText(type)}${sign}`;
     case 'smallint':
     case 'mediumint':
     case 'int':
     case 'bigint':
-      return `${type.name}${displayWidthText(type)}${sign}`;
+      if (type.name === 'tinyint' && type.length === 1 && !type.unsigned) return 'tinyint(1)';
+      return `${type.name}${type.zerofill ? `(${type.length})` : ''}${sign}`;
     case 'decimal':
       return `decimal(${type.length},${type.scale})${sign}`;
     case 'float':
@@ -181,10 +171,6 @@ export function typeText(type: FieldType): string {
     default:
       return type.name;
   }
-}
-
-function displayWidthText(type: FieldType): string {
-  return type.zerofill ? `(${type.length})` : '';
 }
 
 export function columnLine(table: TableInfo, column: ColumnInfo, dialect: Dialect = 'mysql'): string {
@@ -223,24 +209,13 @@ function collationClauses(table: TableInfo, { type, namesCollation }: ColumnInfo
   return shown;
 }
 
-const TYPES_WITHOUT_DEFAULT: ReadonlySet<string> = new Set([
-  'tinytext',
-  'text',
-  'mediumtext',
-  'longtext',
-  'tinyblob',
-  'blob',
-  'mediumblob',
-  'longblob',
-]);
-
 export function defaultClauses(column: ColumnInfo): string[] {
   const { default: given, type } = column;
   if (column.generated !== undefined || column.autoIncrement) return [];
   if (given.kind === 'expression') return [`DEFAULT ${given.text}`];
   if (given.kind === 'none' && given.dropped === true) return [];
   const isNull = type.nullable && (given.kind === 'none' || given.value === null);
-  if (isNull) return TYPES_WITHOUT_DEFAULT.has(declaredName(type)) ? [] : ['DEFAULT NULL'];
+  if (isNull) return /(text|blob)$/.test(declaredName(type)) ? [] : ['DEFAULT NULL'];
   if (given.kind === 'none' || given.value === null) return [];
   if (type.name === 'bit') return [`DEFAULT b'${BigInt(given.value as number | bigint).toString(2)}'`];
   if (type.class === 'bytes') return [`DEFAULT ${bytesText(given.value as Uint8Array)}`];
@@ -304,14 +279,8 @@ export function indexLine(table: TableInfo, index: IndexInfo, dialect: Dialect =
     return `KEY ${name} (${columns[0]}(1)) /*T![vector] DISTANCE=${DISTANCE_NAMES[index.metric]} */${options}`;
   }
   if (index.primary) return `PRIMARY KEY ${list}${options}`;
-  const kind = index.unique
-    ? 'UNIQUE KEY'
-    : index.kind === 'fulltext'
-      ? 'FULLTEXT KEY'
-      : index.kind === 'spatial'
-        ? 'SPATIAL KEY'
-        : 'KEY';
-  return `${kind} ${quoteIdentifier(index.name)} ${list}${options}`;
+  const kind = index.kind === 'fulltext' || index.kind === 'spatial' ? `${index.kind.toUpperCase()} KEY` : 'KEY';
+  return `${index.unique ? 'UNIQUE KEY' : kind} ${quoteIdentifier(index.name)} ${list}${options}`;
 }
 
 function foreignKeyLine(database: string, key: ForeignKeyInfo): string {

@@ -1,6 +1,6 @@
 /** Decides whether an ALTER TABLE changes only metadata or must rewrite every row. */
 
-import type { ColumnInfo, FieldType, TableInfo } from '../../../engine/index.ts';
+import type { ColumnInfo, FieldType, IndexColumn, TableInfo } from '../../../engine/index.ts';
 import { partitionFunction } from '../../schema/partition/partition-function.ts';
 import { hasExpressionDefault } from '../dml/assigned-value.ts';
 
@@ -24,7 +24,7 @@ export function sameStoredFormat(old: FieldType, next: FieldType): boolean {
     case 'set':
       return old.elements.every((element, i) => next.elements[i] === element);
     default:
-      return old.name === next.name && old.length === next.length && old.scale === next.scale;
+      return false;
   }
 }
 
@@ -82,24 +82,11 @@ export function preservesRowKeys(before: TableInfo, after: TableInfo): boolean {
   if (before.partitioning !== undefined || after.partitioning !== undefined) return false;
   if (before.pkIsHandle !== after.pkIsHandle || before.isCommonHandle !== after.isCommonHandle) return false;
   if (!before.pkIsHandle && !before.isCommonHandle) return true;
-  const [old, next] = [primaryColumns(before), primaryColumns(after)];
-  return (
-    old.length === next.length &&
-    old.every(({ column, prefixLength }, i) => {
-      const other = next[i];
-      return (
-        column.id === other?.column.id &&
-        prefixLength === other.prefixLength &&
-        sameStoredFormat(column.type, other.column.type)
-      );
-    })
-  );
-}
-
-function primaryColumns(table: TableInfo): readonly { readonly column: ColumnInfo; readonly prefixLength: number }[] {
-  const primary = table.indexes.find((index) => index.primary);
-  return (primary?.columns ?? []).flatMap(({ columnOffset, prefixLength }) => {
-    const column = table.columns[columnOffset];
-    return column === undefined ? [] : [{ column, prefixLength }];
+  const [old = [], next = []] = [before, after].map(({ indexes }) => indexes.find(({ primary }) => primary)?.columns);
+  if (old.length !== next.length) return false;
+  return old.every(({ columnOffset, prefixLength }, i) => {
+    const other = next[i] as IndexColumn;
+    const [from, to] = [before.columns[columnOffset] as ColumnInfo, after.columns[other.columnOffset] as ColumnInfo];
+    return from.id === to.id && prefixLength === other.prefixLength && sameStoredFormat(from.type, to.type);
   });
 }

@@ -18,34 +18,39 @@ import {
   type KvPair,
   keyFromBytes,
   keyToBytes,
+  MIN_KEY,
   nextKey,
   type TableId,
   type Ts,
-  type YieldPoint,
 } from '../../../base/index.ts';
 import {
   type Datum,
+  decodeIntHandle,
+  deriveEvaluation,
+  type EvaluationContext,
   type Handle,
   handleOfRecordKey,
   isGlobalIndex,
   recordKey,
   recordRange,
+  recordRanges,
   SqlError,
   sqlErrors,
   storedIds,
   type TableInfo,
-  type TimeZone,
   tableIdOfKey,
 } from '../../../engine/index.ts';
-import type { Snapshot, Storage, Transaction } from '../../../tikv-lite/index.ts';
-import type { IdAllocator } from '../../schema/catalog/id-allocator.ts';
-import { firstPage, pagesOf } from '../../schema/catalog/range-scans.ts';
+import type { Snapshot, Transaction } from '../../../tikv-lite/index.ts';
+import type { Catalog } from '../../schema/catalog/catalog.ts';
+import { firstPage, firstPair, pagesOf } from '../../schema/catalog/range-scans.ts';
 import { GlobalIndexEntries } from '../../schema/table/global-entries.ts';
 import type { StoredRow } from '../../schema/table/stored-row.ts';
 import { rowHandleFromLogKey, type TableCodec, tableCodec } from '../../schema/table/table-codec.ts';
 import { recordRangesFrom } from '../../schema/table/table-scan.ts';
 import { TableWriter } from '../../schema/table/table-writer.ts';
-import { preservedRowHandle } from './backfill.ts';
+import { preservedRowHandle, type RowMapping } from './backfill.ts';
+import type { DdlContext } from './ddl-context.ts';
+import { asInsertEvaluation } from './row-mapping.ts';
 
 const PAGE_ROWS = 512;
 const PAGE_BYTES = 8 << 20;
@@ -55,75 +60,80 @@ const MAX_OPEN_TRANSACTIONS = 3;
 const PAGES_PER_CHECKPOINT = 16;
 const DUPLICATE_ENTRY_ERRNO = sqlErrors.dupEntry('', '').errno;
 
+export interface CopiedRows {
+  mapping(after: TableInfo, evaluation: EvaluationContext): RowMapping;
+  /** The partitions whose rows are left out. */
+  readonly dropped?: readonly TableId[];
+}
+
 export interface CopyOptions {
-  readonly storage: Storage;
-  readonly ids: IdAllocator;
-  /** The source table as writers see it, with `notesId` set. */
+  /** The source table as writers see it. */
   readonly from: TableInfo;
   readonly to: TableInfo;
-  /** The partitions whose rows are left out. */
-  readonly dropped: readonly TableId[];
+  /** The id of the change log. */
+  readonly notesId: TableId;
   /** The id of the map from old to new row handles. Undefined if the handles do not change. */
   readonly handlesId: TableId | undefined;
-  /** The hidden row id after which new ones are assigned. */
-  readonly firstRowId: bigint;
-  readonly zone: TimeZone;
-  /**
-   * Converts a row. `number` is the row number on the first copy, when warnings are raised, and undefined on later
-   * ones.
-   */
-  map(row: readonly Datum[], number: number | undefined): Datum[];
-  readonly yieldPoint: YieldPoint;
 }
 
 export class TableCopier {
+  readonly #catalog: Catalog;
+  readonly #evaluation: EvaluationContext;
   readonly #options: CopyOptions;
+  /** Converts a row. `number` is the row number on the first copy, and undefined on later ones. */
+  readonly #mapRow: (row: readonly Datum[], number: number | undefined) => Datum[];
   readonly #source: TableCodec;
   readonly #target: TableWriter;
   readonly #globalIndexEntries: GlobalIndexEntries;
   /** The key ranges of the source that are read, and those in which the copy has its rows. */
   readonly #sourcePhysicalTableIds: ReadonlySet<TableId>;
   readonly #targetPhysicalTableIds: ReadonlySet<TableId>;
-  readonly #changeLogId: TableId;
   /** The commits in flight. */
   readonly #pendingCommits = new Map<Transaction, Promise<void>>();
   #failure: { readonly error: unknown } | undefined;
   /** Rows below this key have been copied. Undefined means all rows. */
-  #nextKeyToCopy: Key | undefined;
-  #copiedRowCount = 0;
-  #lastRowId: bigint;
+  #nextKeyToCopy: Key | undefined = MIN_KEY;
+  rows = 0;
+  /** The hidden row id after which new ones are assigned. */
+  lastRowId = 0n;
   /** If true, an earlier copier may have copied rows beyond its last reported position. */
-  readonly #isResumed: boolean;
+  #isResumed = false;
 
-  /**
-   * `position` is the last one that an earlier copier reported, null if it reported none, and undefined if there was no
-   * earlier copier.
-   */
-  constructor(options: CopyOptions, position: string | null | undefined) {
+  constructor({ catalog, statement }: DdlContext, { mapping, dropped = [] }: CopiedRows, options: CopyOptions) {
     const { from, to } = options;
-    if (from.notesId === undefined) throw new Error(`table ${from.name} has no change log for the copy`);
+    this.#catalog = catalog;
+    this.#evaluation = asInsertEvaluation(statement.evaluation);
+    const map = mapping(to, this.#evaluation);
+    // A row that is copied again has already raised its warnings.
+    const silent = mapping(to, deriveEvaluation(this.#evaluation, { hear: () => undefined }));
+    this.#mapRow = (row, number) => (number === undefined ? silent(row, 1) : map(row, number));
     this.#options = options;
     this.#source = tableCodec(from);
     this.#target = new TableWriter(to);
     this.#globalIndexEntries = new GlobalIndexEntries(to);
     this.#targetPhysicalTableIds = new Set(storedIds(to));
-    const skipped = new Set([
-      ...options.dropped,
-      ...(to.indexes.some(isGlobalIndex) ? [] : this.#targetPhysicalTableIds),
-    ]);
+    const skipped = new Set([...dropped, ...(to.indexes.some(isGlobalIndex) ? [] : this.#targetPhysicalTableIds)]);
     this.#sourcePhysicalTableIds = new Set(storedIds(from).filter((id) => !skipped.has(id)));
-    this.#changeLogId = from.notesId;
-    this.#lastRowId = options.firstRowId;
-    this.#isResumed = position !== undefined;
-    this.#nextKeyToCopy = keyFromBytes(Buffer.from(position ?? '', 'hex'));
   }
 
-  get rows(): number {
-    return this.#copiedRowCount;
+  /** Continues the work of an earlier copier from the last position that it reported, if any. */
+  async resumeAt(position = ''): Promise<void> {
+    this.#isResumed = true;
+    this.#nextKeyToCopy = keyFromBytes(Buffer.from(position, 'hex'));
+    const { codec, table } = this.#target;
+    // Row ids that are kept may have shard bits, and their counter is carried over.
+    if (this.#source.hasRowId || !codec.hasRowId) return;
+    const snapshot = this.#catalog.storage.snapshot(await this.#catalog.storage.currentTs());
+    for (const range of recordRanges(table)) {
+      const last = await firstPair(snapshot, range, true);
+      const rowId = last === undefined ? 0n : BigInt(decodeIntHandle(codec.handleOf(last.key)));
+      if (rowId > this.lastRowId) this.lastRowId = rowId;
+    }
   }
 
-  get lastRowId(): bigint {
-    return this.#lastRowId;
+  #yieldIfDue(): Promise<void> | undefined {
+    this.#evaluation.checkInterrupted();
+    return this.#evaluation.yieldIfDue?.();
   }
 
   /**
@@ -136,10 +146,10 @@ export class TableCopier {
       for (const { start, end } of recordRangesFrom([...this.#sourcePhysicalTableIds], this.#nextKeyToCopy)) {
         this.#nextKeyToCopy = start;
         while (await this.#copyPage({ start: this.#nextKeyToCopy, end })) {
-          await this.#options.yieldPoint();
+          await this.#yieldIfDue();
           if (++pages % PAGES_PER_CHECKPOINT !== 0) continue;
           await this.#awaitCommits();
-          await reached(keyToBytes(this.#nextKeyToCopy).toString('hex'), this.#copiedRowCount);
+          await reached(keyToBytes(this.#nextKeyToCopy).toString('hex'), this.rows);
         }
       }
       this.#nextKeyToCopy = undefined;
@@ -153,8 +163,8 @@ export class TableCopier {
   async #copyPage(range: KeyRange): Promise<boolean> {
     // Collected before the timestamp is taken, because a commit in between would not be visible at it.
     const behind = [...this.#pendingCommits.keys()];
-    const ts = await this.#options.storage.currentTs();
-    const scanner = this.#options.storage.snapshot(ts).scan(range, { limit: PAGE_ROWS });
+    const ts = await this.#catalog.storage.currentTs();
+    const scanner = this.#catalog.storage.snapshot(ts).scan(range, { limit: PAGE_ROWS });
     const page = limitPageBytes(await firstPage(scanner, PAGE_ROWS));
     const last = page.at(-1);
     if (last === undefined) return false;
@@ -164,7 +174,7 @@ export class TableCopier {
       await this.#awaitCommits();
       await this.catchUp(page.map(({ key }) => this.#source.handleOf(key)));
     }
-    this.#copiedRowCount += page.length;
+    this.rows += page.length;
     return true;
   }
 
@@ -173,13 +183,13 @@ export class TableCopier {
    * changed since it was copied.
    */
   async #appendPage(ts: Ts, behind: readonly Transaction[], page: readonly KvPair[]): Promise<boolean> {
-    const transaction = this.#options.storage.begin(ts, {
+    const transaction = this.#catalog.storage.begin(ts, {
       mode: 'optimistic',
       maxMemoryBytes: TRANSACTION_BYTES,
       behind,
     });
     try {
-      await this.#writeRows(transaction, page, this.#copiedRowCount + 1);
+      await this.#writeRows(transaction, page, this.rows + 1);
     } catch (error) {
       await transaction.rollback();
       if (error instanceof SqlError && error.errno === DUPLICATE_ENTRY_ERRNO) return false;
@@ -220,19 +230,16 @@ export class TableCopier {
     return partitioning === undefined ? id : (tableIdOfKey(this.#source.recordKey(handle)) as TableId);
   }
 
-  async #writeRow(
-    transaction: Transaction,
-    handle: Handle,
-    value: Uint8Array,
-    number: number | undefined,
-  ): Promise<void> {
-    const { ids, from, map, zone, handlesId } = this.#options;
-    const values = map(this.#source.rowDecoder().decode(handle, value, zone), number);
+  async #writeRow(transaction: Transaction, handle: Handle, value: Uint8Array, number?: number): Promise<void> {
+    const { from, handlesId } = this.#options;
+    const { ids } = this.#catalog;
+    const zone = this.#evaluation.timeZone;
+    const values = this.#mapRow(this.#source.rowDecoder().decode(handle, value, zone), number);
     const keepsRowId = this.#source.hasRowId && this.#target.codec.hasRowId;
-    if (!keepsRowId && this.#target.codec.hasRowId) this.#lastRowId++;
+    if (!keepsRowId && this.#target.codec.hasRowId) this.lastRowId++;
     const copied = keepsRowId
       ? await preservedRowHandle({ ids, from, to: this.#target.codec, zone }, transaction, { handle, values })
-      : this.#target.codec.handle(values, this.#lastRowId, zone);
+      : this.#target.codec.handle(values, this.lastRowId, zone);
     await this.#target.copy(transaction, { handle: copied, values }, zone);
     if (handlesId !== undefined) transaction.put(recordKey(handlesId, handle), Buffer.from(copied, 'latin1'));
   }
@@ -247,7 +254,7 @@ export class TableCopier {
    * Throws 1062 for duplicates.
    */
   async catchUp(more: readonly Handle[] = []): Promise<number> {
-    const snapshot = this.#options.storage.snapshot(await this.#options.storage.currentTs());
+    const snapshot = this.#catalog.storage.snapshot(await this.#catalog.storage.currentTs());
     for (let i = 0; i < more.length; i += PAGE_ROWS) await this.#deleteCopiedRows(more.slice(i, i + PAGE_ROWS));
     for await (const { handles } of this.#readChangeLog(snapshot)) await this.#deleteCopiedRows(handles);
     let notes = 0;
@@ -270,12 +277,12 @@ export class TableCopier {
   async *#readChangeLog(
     snapshot: Snapshot,
   ): AsyncGenerator<{ readonly handles: readonly Handle[]; readonly keys: readonly Key[] }> {
-    const scanner = snapshot.scan(recordRange(this.#changeLogId), {});
+    const scanner = snapshot.scan(recordRange(this.#options.notesId), {});
     let last: Handle | undefined;
     for await (const page of pagesOf(scanner, PAGE_ROWS)) {
       const handles: Handle[] = [];
       for (const { key } of page) {
-        const handle = rowHandleFromLogKey(this.#changeLogId, key);
+        const handle = rowHandleFromLogKey(this.#options.notesId, key);
         const isBelow = this.#nextKeyToCopy === undefined || this.#source.recordKey(handle) < this.#nextKeyToCopy;
         const isCopied =
           (isBelow || this.#isResumed) && this.#sourcePhysicalTableIds.has(this.#physicalTableIdOf(handle));
@@ -283,12 +290,13 @@ export class TableCopier {
         last = handle;
       }
       yield { handles, keys: page.map(({ key }) => key) };
-      await this.#options.yieldPoint();
+      await this.#yieldIfDue();
     }
   }
 
   async #deleteCopiedRows(handles: readonly Handle[]): Promise<void> {
-    const { handlesId, zone } = this.#options;
+    const { handlesId } = this.#options;
+    const zone = this.#evaluation.timeZone;
     const { codec } = this.#target;
     await this.#runInTransaction(async (transaction) => {
       const copied = handlesId === undefined ? [...handles] : [];
@@ -325,7 +333,7 @@ export class TableCopier {
   }
 
   async #runInTransaction(edit: (transaction: Transaction) => Promise<void>): Promise<void> {
-    const { storage } = this.#options;
+    const { storage } = this.#catalog;
     const ts = await storage.currentTs();
     const transaction = storage.begin(ts, { mode: 'optimistic', maxMemoryBytes: TRANSACTION_BYTES });
     try {

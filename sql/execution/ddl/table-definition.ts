@@ -8,7 +8,6 @@ import {
   type CheckInfo,
   type Collation,
   type ColumnInfo,
-  type ForeignKeyInfo,
   type IndexInfo,
   isClusteredKey,
   sqlErrors,
@@ -19,13 +18,14 @@ import { parseExpression } from '../../../parser/index.ts';
 import { expressionText } from '../../planning/binder/expression-text.ts';
 import { bindRowExpression, bindRowExpressionSql } from '../../planning/binder/table-expression.ts';
 import { hasPrefix, implicitPrimaryKey, type TableWithIndexes } from '../../schema/table/promoted-key.ts';
-import { type BuiltColumn, buildColumn, checkName } from './column-definition.ts';
+import { buildColumn, checkName } from './column-definition.ts';
 import { ConstraintNames } from './constraint-names.ts';
-import { type DdlContext, nowSeconds } from './ddl-context.ts';
+import { type DdlContext, findNamed, nowSeconds } from './ddl-context.ts';
+import { type CheckConstraintSpec, DeclaredKeys } from './declared-keys.ts';
 import { checkExpression } from './expression-rules.ts';
-import { buildForeignKey, foreignKeyRequest, impliedIndex, withoutRedundantIndexes } from './foreign-key.ts';
-import { expressionColumn, isNullableInMysql } from './functional-index.ts';
-import { buildIndex, type IndexedTable, type IndexRequest } from './index-definition.ts';
+import { buildForeignKey, withoutRedundantIndexes } from './foreign-key.ts';
+import { isNullableInMysql } from './functional-index.ts';
+import { buildIndex } from './index-definition.ts';
 import { readOptions } from './table-options.ts';
 
 export interface NewTableIdentity {
@@ -40,23 +40,25 @@ export interface NewTableIdentity {
 const MAX_COLUMNS = 4096;
 const MAX_INDEXES = 64;
 
-export function buildTable(
-  context: DdlContext,
-  definition: Pick<ddl.CreateTable, 'columns' | 'constraints' | 'options'>,
-  place: NewTableIdentity,
-): TableInfo {
+export function buildTable(context: DdlContext, definition: ddl.CreateTable, place: NewTableIdentity): TableInfo {
   checkTableName(place.name);
   const options = readOptions(context, definition.options, place.collation, place.name);
   const built = definition.columns.map((column, offset) =>
-    buildColumn(context, column, { collation: options.collation }, { id: offset + 1, offset }),
+    buildColumn(context, column, options.collation, { id: offset + 1, offset }),
   );
-  const primaryParts = primaryColumns(definition, built);
+  const keys = new DeclaredKeys();
+  for (const column of built) keys.addColumn(column);
+  for (const constraint of definition.constraints) keys.addConstraint(constraint, { isAdded: false });
+  const primaryParts = keys.indexes.flatMap(({ type, parts }) => (type === 'primary' ? parts : []));
+  const primaryNames = primaryParts.flatMap((part) => (part.kind === 'column' ? part.name : []));
   const columns: ColumnInfo[] = built.map(({ column }) =>
-    primaryParts.has(column.name.toLowerCase()) ? withNotNull(column, definition) : column,
+    findNamed(primaryNames, column.name) === undefined ? column : withNotNull(column, definition),
   );
   checkColumns(columns);
   const wereNullable = new Set(built.flatMap(({ column }) => (column.type.nullable ? [column.id] : [])));
-  const indexes = sortIndexes(context, buildIndexes(context, definition, built, columns), columns, wereNullable);
+  const indexes = sortIndexes(context, buildIndexes(context, keys, columns), columns, wereNullable);
+  const keyNames = ConstraintNames.forForeignKeys(place.name, []);
+  const checkNames = ConstraintNames.forChecks(place.name, []);
   const table: TableInfo = {
     id: place.id as TableId,
     databaseId: place.databaseId,
@@ -66,8 +68,10 @@ export function buildTable(
     comment: options.comment,
     columns,
     indexes,
-    foreignKeys: buildForeignKeys(definition, built, place),
-    checks: buildChecks(context, definition, built, columns, place.name),
+    foreignKeys: keys.foreignKeys.map((request) => buildForeignKey(request, place.database, keyNames)),
+    checks: keys.checks
+      .toSorted((left, right) => left.definition.expression.start - right.definition.expression.start)
+      .map((request) => buildCheck(context, request, columns, place.name, checkNames)),
     ...rowKeyKind(columns, indexes),
     autoIncrementStart: options.autoIncrement,
     nextColumnId: columns.length + 1,
@@ -109,19 +113,6 @@ export function asKeyColumn(column: ColumnInfo): ColumnInfo {
   return { ...column, type: { ...column.type, nullable: false }, ...(hasNullDefault && { default: { kind: 'none' } }) };
 }
 
-function primaryColumns(
-  definition: Pick<ddl.CreateTable, 'constraints'>,
-  built: readonly BuiltColumn[],
-): ReadonlySet<string> {
-  const names = new Set<string>();
-  for (const { column, primaryKey } of built) if (primaryKey) names.add(column.name.toLowerCase());
-  for (const constraint of definition.constraints) {
-    if (constraint.kind !== 'index' || constraint.type !== 'primary') continue;
-    for (const part of constraint.parts) if (part.kind === 'column') names.add(part.name.name.toLowerCase());
-  }
-  return names;
-}
-
 export function checkColumns(columns: readonly ColumnInfo[]): void {
   if (columns.length === 0) throw sqlErrors.tableMustHaveColumns();
   if (columns.every((column) => column.invisible)) throw sqlErrors.tableWithoutVisibleColumn();
@@ -141,41 +132,13 @@ export function checkColumnNames(names: readonly string[]): void {
 /* ------------------------------------------------------------------ indexes */
 
 /** Builds the indexes. The hidden columns of functional indexes are appended to `columns`. */
-function buildIndexes(
-  context: DdlContext,
-  definition: Pick<ddl.CreateTable, 'constraints'>,
-  built: readonly BuiltColumn[],
-  columns: ColumnInfo[],
-): IndexInfo[] {
-  const requests = built.flatMap(columnIndexes);
-  for (const constraint of definition.constraints) {
-    if (constraint.kind === 'index') requests.push({ ...constraint, name: constraint.name?.name });
-    else if (constraint.kind === 'foreign-key') requests.push(impliedIndex(foreignKeyRequest(constraint)));
-  }
-  const needed = withoutRedundantIndexes(requests);
+function buildIndexes(context: DdlContext, keys: DeclaredKeys, columns: ColumnInfo[]): IndexInfo[] {
+  const needed = withoutRedundantIndexes(keys.indexes);
   if (needed.length > MAX_INDEXES) throw sqlErrors.tooManyKeys(MAX_INDEXES);
-  const table: IndexedTable = {
-    columns: () => columns,
-    addExpression: (expression, index, position) => {
-      const place = { index, position, id: columns.length + 1, offset: columns.length };
-      const column = expressionColumn(context, expression, columns, place);
-      columns.push(column);
-      return column;
-    },
-  };
+  const table = { columns, nextColumnId: columns.length + 1 };
   const indexes: IndexInfo[] = [];
   for (const request of needed) indexes.push(buildIndex(request, table, indexes, indexes.length + 1, context));
   return indexes;
-}
-
-/** Returns the indexes that a column's options declare or imply. */
-export function columnIndexes({ column, primaryKey, unique, references }: BuiltColumn): IndexRequest[] {
-  const name = { name: column.name, quoted: false };
-  const parts = [{ kind: 'column', name, length: undefined, descending: false } as const];
-  const requests: IndexRequest[] = [];
-  if (primaryKey) requests.push({ type: 'primary', name: undefined, parts, options: primaryKey });
-  if (unique) requests.push({ type: 'unique', name: undefined, parts, options: unique });
-  return [...requests, ...references.map(impliedIndex)];
 }
 
 /**
@@ -236,37 +199,6 @@ export function checkAutoIncrement(table: TableWithIndexes): void {
 
 /* ------------------------------------------------------------------ constraints */
 
-function buildChecks(
-  context: DdlContext,
-  definition: Pick<ddl.CreateTable, 'constraints'>,
-  built: readonly BuiltColumn[],
-  columns: readonly ColumnInfo[],
-  table: string,
-): CheckInfo[] {
-  const requests: CheckConstraintSpec[] = [
-    ...built.flatMap(columnChecks),
-    ...definition.constraints
-      .filter((constraint) => constraint.kind === 'check')
-      .map((definition) => ({ definition, column: undefined })),
-  ];
-  const names = ConstraintNames.forChecks(table, []);
-  return requests
-    .toSorted((left, right) => left.definition.expression.start - right.definition.expression.start)
-    .map((request) => buildCheck(context, request, columns, table, names));
-}
-
-export interface CheckConstraintSpec {
-  readonly definition: Extract<ddl.TableConstraint, { kind: 'check' }>;
-  /** For a column constraint, its column. The check may reference no other. */
-  readonly column: ColumnInfo | undefined;
-  /** True if it is added by ALTER TABLE. */
-  readonly isAdded?: boolean;
-}
-
-export function columnChecks({ column, checks }: BuiltColumn): readonly CheckConstraintSpec[] {
-  return checks.map((definition) => ({ definition, column }));
-}
-
 export function buildCheck(
   context: DdlContext,
   { definition, column, isAdded }: CheckConstraintSpec,
@@ -279,19 +211,6 @@ export function buildCheck(
   checkExpression({ kind: 'check', name, column, isAdded }, expression, columns);
   bindRowExpression(expression, table, columns, context.environment);
   return { name, text: expressionText(expression, columns), enforced };
-}
-
-function buildForeignKeys(
-  definition: Pick<ddl.CreateTable, 'constraints'>,
-  built: readonly BuiltColumn[],
-  place: NewTableIdentity,
-): ForeignKeyInfo[] {
-  const requests = built.flatMap(({ references }) => references);
-  for (const constraint of definition.constraints) {
-    if (constraint.kind === 'foreign-key') requests.push(foreignKeyRequest(constraint));
-  }
-  const names = ConstraintNames.forForeignKeys(place.name, []);
-  return requests.map((request) => buildForeignKey(request, place.database, names));
 }
 
 /**

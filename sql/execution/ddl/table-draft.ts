@@ -8,6 +8,7 @@ import {
   type CheckInfo,
   type ColumnInfo,
   type ForeignKeyInfo,
+  type IndexColumn,
   type IndexInfo,
   isOrderedIndex,
   sqlErrors,
@@ -19,10 +20,8 @@ import { matchesImplicitPart } from './foreign-key.ts';
 import { type IndexRequest, isLongString } from './index-definition.ts';
 import { rowKeyKind, sortIndexes } from './table-definition.ts';
 
-interface DraftKeyPart {
+interface DraftKeyPart extends Omit<IndexColumn, 'columnOffset'> {
   readonly columnId: number;
-  readonly prefixLength: number;
-  readonly descending: boolean;
 }
 
 export interface DraftIndex {
@@ -84,9 +83,9 @@ export class TableDraft {
     return this.indexes.find(({ info }) => info.name.toLowerCase() === name.toLowerCase());
   }
 
-  /** Returns the columns with their current offsets, to which index parts and expressions are bound. */
-  numbered(): ColumnInfo[] {
-    return this.columns.map((column, offset) => (column.offset === offset ? column : { ...column, offset }));
+  /** Gives the columns their final offsets, to which new index parts and expressions are bound. None may move afterwards. */
+  assignOffsets(): void {
+    this.columns = this.columns.map((column, offset) => (column.offset === offset ? column : { ...column, offset }));
   }
 
   /** Throws 1054 if the AFTER column does not exist. */
@@ -167,24 +166,18 @@ export class TableDraft {
 
   addIndex(info: IndexInfo): void {
     if (info.implied !== true) this.namedIndexes.add(info.id);
-    this.indexes.push({ info, parts: keyPartsByColumnId(info, this.numbered()) });
+    this.indexes.push({ info, parts: keyPartsByColumnId(info, this.columns) });
     this.nextIndexId = Math.max(this.nextIndexId, info.id + 1);
   }
 
   /** Returns the new table definition, with final ids and offsets. */
   finish(context: DdlContext): TableInfo {
-    const columns = this.numbered();
+    const { columns } = this;
     const offsets = new Map(columns.map((column) => [column.id as number, column.offset]));
-    const indexes = this.indexes.map(
-      ({ info, parts }): IndexInfo => ({
-        ...info,
-        columns: parts.map(({ columnId, prefixLength, descending }) => ({
-          columnOffset: offsets.get(columnId) ?? -1,
-          prefixLength,
-          descending,
-        })),
-      }),
-    );
+    const indexes = this.indexes.map(({ info, parts }) => ({
+      ...info,
+      columns: parts.map(({ columnId, ...part }) => ({ columnOffset: offsets.get(columnId) ?? -1, ...part })),
+    }));
     return {
       ...this.table,
       columns,
@@ -213,11 +206,7 @@ function indexStartsWithColumns({ info, parts }: DraftIndex, columnIds: readonly
 }
 
 function keyPartsByColumnId(info: IndexInfo, columns: readonly ColumnInfo[]): DraftKeyPart[] {
-  return info.columns.map(({ columnOffset, prefixLength, descending }) => ({
-    columnId: columns.find((column) => column.offset === columnOffset)?.id ?? -1,
-    prefixLength,
-    descending,
-  }));
+  return info.columns.map(({ columnOffset, ...part }) => ({ columnId: columns[columnOffset]?.id ?? -1, ...part }));
 }
 
 /** Removes the prefix length if the column is no longer a string, or if the prefix covers all of it. */

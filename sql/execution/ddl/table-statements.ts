@@ -22,7 +22,7 @@ import { checksForeignKeys } from '../../schema/table/write-session.ts';
 import type { WrittenRow } from '../dml/written-rows.ts';
 import { logCreatedTable } from './compatibility/logged-table.ts';
 import { validateForMysqlReplicas } from './compatibility/table-checks.ts';
-import { ConstraintNames, renamedConstraints } from './constraint-names.ts';
+import { ConstraintNames, renamedTable } from './constraint-names.ts';
 import {
   changeSchema,
   type DdlContext,
@@ -118,22 +118,22 @@ function initAutoIncrement({ transaction }: SchemaEdit, table: TableInfo): void 
   transaction.put(autoIncrementKey(table.databaseId, table.id), encodeCounter(BigInt(table.autoIncrementStart - 1)));
 }
 
-export interface PopulateTableResult<T> {
-  readonly answer: T;
+export interface PopulateTableResult {
+  readonly affectedRows: number;
   /** The rows for the binlog. If this is empty, the binlog reads them from the table. */
   readonly rows: readonly WrittenRow[];
 }
 
 /**
- * Creates a table atomically with its rows, which `fill` writes before the table is published. Returns the result of
- * `fill`, or undefined if the table exists and IF NOT EXISTS was given.
+ * Creates a table atomically with its rows, which `fill` writes before the table is published. Returns their number,
+ * or 0 if the table exists and IF NOT EXISTS was given.
  */
-export async function createAndPopulateTable<T>(
+export async function createAndPopulateTable(
   context: DdlContext,
   node: ddl.CreateTable,
   complete: TableFinalizer,
-  fill: (table: TableInfo) => Promise<PopulateTableResult<T>>,
-): Promise<T | undefined> {
+  fill: (table: TableInfo) => Promise<PopulateTableResult>,
+): Promise<number> {
   const { catalog, statement } = context;
   const { database } = qualify(context, node.table);
   const table = await catalog.change((schema) => {
@@ -143,7 +143,7 @@ export async function createAndPopulateTable<T>(
     initAutoIncrement(schema, made);
     return { ...made, filledFrom: NO_TABLE_ID };
   });
-  if (table === undefined) return undefined;
+  if (table === undefined) return 0;
   return catalog.hiddenTables.fill(table, async (publish) => {
     const { result: filled, formats } = await collectVectorFormats(statement, () => fill(table));
     const isPublic = await changeSchema(context, async (schema) => {
@@ -162,7 +162,7 @@ export async function createAndPopulateTable<T>(
       return true;
     });
     if (isPublic) warnOfDuplicateIndexes(context, database, table);
-    return isPublic ? filled.answer : undefined;
+    return isPublic ? filled.affectedRows : 0;
   });
 }
 
@@ -298,8 +298,7 @@ export async function renameTables(
         throw sqlErrors.trgInWrongSchema();
       }
       schema.dropTable(source.info, table);
-      const constraints = renamedConstraints(table, from.name, to.name);
-      const renamed = { ...table, ...constraints, name: to.name, databaseId: target.info.id };
+      const renamed = { ...renamedTable(table, to.name), databaseId: target.info.id };
       checkConstraintNames(schema, to.database, renamed, table);
       checkDanglingReferences(schema, to.database, renamed);
       schema.putTable(target.info, renamed);

@@ -7,7 +7,7 @@ import { bindRowExpression } from '../../planning/binder/table-expression.ts';
 import { isActive, isFractional, type TableTtl, ttlColumn, ttlOf, withTtl } from '../../schema/catalog/table-ttl.ts';
 import { isTemporaryTable } from '../../schema/catalog/temporary-ids.ts';
 import { reportIgnored } from '../../statement/compatibility.ts';
-import { type DdlContext, evaluateConstant, reportAsWarning } from './ddl-context.ts';
+import { type DdlContext, evaluateConstant, findNamed, reportAsWarning, type TableChange } from './ddl-context.ts';
 
 const DEFAULTS = { isEnabled: true, jobInterval: '24h', jobIntervalMs: 86_400_000 };
 const MIN_JOB_INTERVAL_MS = 1000;
@@ -71,12 +71,7 @@ export function withAlteredTtl(
 }
 
 /** Expiry jobs delete with the server's privileges, so an ALTER TABLE that decides which rows expire needs DELETE. */
-export function checkExpiryPrivilege(
-  { statement }: DdlContext,
-  database: string,
-  before: TableInfo,
-  after: TableInfo,
-): void {
+export function checkExpiryPrivilege({ statement }: DdlContext, { database, before, after }: TableChange): void {
   const rule = expiryRule(after);
   if (rule !== undefined && rule !== expiryRule(before))
     statement.access.check([{ kind: 'table', database, table: before.name, privileges: ['DELETE'] }]);
@@ -119,7 +114,7 @@ function expiryOf(
   if (node.kind !== 'date-arithmetic' || node.operator !== '+' || node.operand.kind !== 'column')
     throw sqlErrors.notSupportedYet('a TTL other than column + INTERVAL n unit');
   const { name } = node.operand.name;
-  const column = table.columns.find((each) => each.name.toLowerCase() === name.toLowerCase());
+  const column = findNamed(table.columns, name);
   if (column === undefined) throw sqlErrors.badField(name, 'TTL config');
   const amount = bindRowExpression(node.amount, '', [], context.environment);
   const value = evaluateConstant(context, amount);

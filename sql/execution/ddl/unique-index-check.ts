@@ -5,6 +5,7 @@
 
 import { type IndexInfo, indexRanges, isGlobalIndex, type TableInfo } from '../../../engine/index.ts';
 import type { Scanner, Snapshot } from '../../../tikv-lite/index.ts';
+import { hasPrefix } from '../../schema/table/promoted-key.ts';
 import { eachPage, RangesScanner, scanRecords } from '../../schema/table/table-scan.ts';
 import { TableWriter } from '../../schema/table/table-writer.ts';
 import { type IndexLoad, writeIndexEntryForRow } from './index-load.ts';
@@ -17,8 +18,7 @@ export function mayLackIndexEntries(
   index: IndexInfo,
   { hasSeveralWindows }: { readonly hasSeveralWindows: boolean },
 ): boolean {
-  const hasPrefix = index.columns.some(({ prefixLength }) => prefixLength >= 0);
-  return index.unique && (hasSeveralWindows || hasPrefix || isGlobalIndex(index));
+  return index.unique && (hasSeveralWindows || hasPrefix(index) || isGlobalIndex(index));
 }
 
 /** Adds the missing entries, or throws 1062. Writers cannot add duplicates, so each round leaves fewer of them. */

@@ -5,6 +5,7 @@
 
 import { type ColumnInfo, plainColumn, SqlError, type TableInfo } from '../../../engine/index.ts';
 import { parse } from '../../../parser/index.ts';
+import type { PlanEnvironment } from '../../planning/binder/bind-context.ts';
 import { settingsOf } from '../../planning/binder/bind-view.ts';
 import type { OutputColumn } from '../../planning/binder/block.ts';
 import { prepareQuery } from '../../planning/binder/prepare-query.ts';
@@ -31,7 +32,7 @@ export async function refreshViews(context: DdlContext, changed: readonly Qualif
     for (const view of tables.values()) {
       if (view.view === undefined || !readsTable(view, database, changed, (...place) => catalog.table(...place)))
         continue;
-      const columns = currentViewColumns(context, catalog, database, view);
+      const columns = currentViewColumns({ ...context.environment, catalog }, database, view);
       if (columns !== undefined) refreshed.set(view.id, columns);
     }
   }
@@ -46,24 +47,18 @@ export async function refreshViews(context: DdlContext, changed: readonly Qualif
   });
 }
 
-function currentViewColumns(
-  context: DdlContext,
-  catalog: CatalogSnapshot,
+/** Returns undefined if the view refers to a missing table, column or function. */
+export function currentViewColumns(
+  outer: PlanEnvironment,
   database: string,
   table: TableInfo,
 ): readonly ColumnInfo[] | undefined {
   const statement = parse(table.view?.select ?? '', {});
   if (statement.kind !== 'query') return undefined;
-  const environment = {
-    ...context.environment,
-    ...settingsOf(table, database),
-    catalog,
-    needs: [],
-    parameterTypes: [],
-  };
+  const environment = { ...outer, ...settingsOf(table, database), needs: [], parameterTypes: [] };
   try {
     const names = table.columns.map(({ name }) => name);
-    return viewColumns(catalog, prepareQuery(statement, environment).output, names);
+    return viewColumns(outer.catalog, prepareQuery(statement, environment).output, names);
   } catch (error) {
     if (error instanceof SqlError) return undefined;
     throw error;

@@ -3,6 +3,7 @@
 import type { TableInfo } from '../../../engine/index.ts';
 import { nodesOfKind, parse, type QueryExpression, treeNodes } from '../../../parser/index.ts';
 import { viewDatabase } from '../../planning/binder/bind-view.ts';
+import { memoized } from '../../planning/plan/memoize.ts';
 import type { QualifiedName } from './ddl-context.ts';
 
 /** The maximum nesting depth of views. A deeper view counts as invalid. */
@@ -19,12 +20,7 @@ interface ViewReferences {
 const viewReferencesCache = new WeakMap<TableInfo, ViewReferences>();
 
 function referencesIn(view: TableInfo): ViewReferences {
-  let references = viewReferencesCache.get(view);
-  if (references === undefined) {
-    references = collectReferences(view.view?.select ?? '');
-    viewReferencesCache.set(view, references);
-  }
-  return references;
+  return memoized(viewReferencesCache, view, () => collectReferences(view.view?.select ?? ''));
 }
 
 /** Returns the distinct tables and views that the view references. */

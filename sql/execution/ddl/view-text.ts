@@ -20,7 +20,7 @@ import {
 import { containsNode } from '../../planning/binder/ast-walk.ts';
 import type { PlanEnvironment } from '../../planning/binder/bind-context.ts';
 import { ExpressionText } from '../../planning/binder/expression-text.ts';
-import { type FromText, type NamedColumn, printFromClause } from './from-text.ts';
+import { type FromText, type NamedColumn, type PrintedQuery, printFromClause } from './from-text.ts';
 
 export interface ViewTables {
   readonly currentDatabase: string;
@@ -38,11 +38,6 @@ interface Scope {
   readonly ctes: ReadonlyMap<string, readonly string[]>;
   /** Select items by lower-case alias, for the clauses that may reference them. */
   readonly items: ReadonlyMap<string, string>;
-}
-
-interface PrintedQuery {
-  readonly text: string;
-  readonly columns: readonly string[];
 }
 
 const NO_SELECT_ITEMS: ReadonlyMap<string, string> = new Map();
@@ -111,17 +106,8 @@ class ViewPrinter {
       case 'select':
         return this.#printSelect(body, scope, named, orderBy);
       case 'table-query': {
-        const { table, start, end } = body;
-        const reference = {
-          kind: 'table',
-          table,
-          alias: undefined,
-          partitions: [],
-          indexHints: [],
-          start,
-          end,
-        } as const;
-        const from = this.#printFrom([{ ...reference, asOf: undefined, sample: undefined }], scope);
+        const noClauses = { alias: undefined, partitions: [], indexHints: [], asOf: undefined, sample: undefined };
+        const from = this.#printFrom([{ ...body, ...noClauses, kind: 'table' }], scope);
         const star = from?.star ?? [];
         const items = star.map((column) => selectItemText(column.text, column.name, named)).join(',');
         const columns = star.map(({ name }) => name);
@@ -144,22 +130,16 @@ class ViewPrinter {
         const { operator, left: first } = body;
         // Set operations are left-associative, except that INTERSECT binds tighter.
         const isChain = first.kind === 'set-operation' && (operator !== 'intersect' || first.operator === 'intersect');
-        const left = isChain
-          ? this.#printQueryBody(first, scope, named, [])
-          : this.#printSetOperand(first, scope, named);
-        const isGroup = isSameUnion(body.right, body);
-        const right = isGroup
-          ? this.#printQueryBody(body.right, scope, named, [])
-          : this.#printSetOperand(body.right, scope, named);
+        const operand = (side: QueryBody, isFlat: boolean): PrintedQuery => {
+          const printed = this.#printQueryBody(side, scope, named, []);
+          return side.kind === 'set-operation' && !isFlat ? { ...printed, text: `(${printed.text})` } : printed;
+        };
+        const left = operand(first, isChain);
+        const right = operand(body.right, isSameUnion(body.right, body));
         const text = `${left.text} ${body.operator}${body.all ? ' all' : ''} ${right.text}`;
         return { text: `${text}${this.#printOrderBy(orderBy, scope, left.columns)}`, columns: left.columns };
       }
     }
-  }
-
-  #printSetOperand(body: QueryBody, scope: Scope, named: boolean): PrintedQuery {
-    const printed = this.#printQueryBody(body, scope, named, []);
-    return body.kind === 'set-operation' ? { ...printed, text: `(${printed.text})` } : printed;
   }
 
   #printSelect(select: Select, scope: Scope, named: boolean, orderBy: readonly OrderItem[]): PrintedQuery {

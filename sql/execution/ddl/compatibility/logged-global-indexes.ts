@@ -11,15 +11,13 @@ import {
   quoteIdentifier,
 } from '../../../../parser/index.ts';
 import { isUniqueAcrossPartitions } from '../../../schema/partition/partition-function.ts';
-import { findNamed } from '../ddl-context.ts';
+import { findNamed, type TableChange } from '../ddl-context.ts';
 import { canBeGlobal } from '../partitions/index-scope.ts';
 import { columnLine, GLOBAL_INDEX_COMMENT, GLOBAL_PRIMARY_AS_PLAIN_KEY, indexLineForBinlog } from '../show-create.ts';
 import { isVectorRequest } from '../vector-index.ts';
 import { columnsOf } from './ignored-clauses.ts';
 
-export interface IndexChanges {
-  readonly before: TableInfo;
-  readonly after: TableInfo;
+export interface IndexChanges extends TableChange {
   /** The ids of the indexes that the statement explicitly adds or drops. */
   readonly named: ReadonlySet<number>;
 }

@@ -10,6 +10,7 @@ import { bindRowExpression } from '../../../planning/binder/table-expression.ts'
 import type { JobRecorder } from '../../../schema/catalog/job-recorder.ts';
 import { valueText } from '../../../schema/partition/partition-value.ts';
 import { hasZonedDefault, tableInZone } from '../../../schema/table/zoned-default.ts';
+import type { DefaultClause } from '../column-definition.ts';
 import { type DdlContext, evaluateConstant, findNamed, type QualifiedName } from '../ddl-context.ts';
 import { withReferencedColumns } from '../foreign-key.ts';
 import { autoRandomText, columnLine, defaultClauses, foreignKeyClause, showCreateTable } from '../show-create.ts';
@@ -63,10 +64,7 @@ function isLoggedOption(option: ddl.TableOption): boolean {
 }
 
 /** Without parentheses, MySQL takes only plain literals and CURRENT_TIMESTAMP as defaults. */
-function isMysqlDefault({
-  value,
-  parenthesised,
-}: Pick<Extract<ddl.ColumnOption, { kind: 'default' }>, 'value' | 'parenthesised'>): boolean {
+function isMysqlDefault({ value, parenthesised }: DefaultClause): boolean {
   return parenthesised || (value.kind === 'call' ? value.name === 'now' : value.kind !== 'temporal');
 }
 
@@ -206,7 +204,6 @@ function fitsOneTransaction(table: TableInfo): boolean {
 }
 
 export interface AlteredTable extends IndexChanges {
-  readonly place: QualifiedName;
   /** The table's name after the statement. */
   readonly target: QualifiedName;
   /** The positions of the actions that did nothing because of IF EXISTS or IF NOT EXISTS. */
@@ -219,7 +216,8 @@ export interface AlteredTable extends IndexChanges {
 export function logAlteredTable(context: DdlContext, change: AlteredTable): void {
   const { job } = context;
   if (job === undefined) return;
-  const { place, before, skipped, rows } = change;
+  const { database, before, skipped, rows } = change;
+  const name = quoteQualified(database, before.name);
   const after = withResolvedKeys(context, change.after);
   const editor = editorOf(context, job);
   const node = editor.statement;
@@ -238,7 +236,7 @@ export function logAlteredTable(context: DdlContext, change: AlteredTable): void
   if (actions.length === 0 ? skipped.size > 0 : actions.every(isCovered)) {
     job.logAs({
       statements: extensions,
-      sqlMode: checksOldDates(context, before, after, false) ? sqlModeWithout(context, ZERO_DATE_MODES) : undefined,
+      sqlMode: checksOldDates(context, change, false) ? sqlModeWithout(context, ZERO_DATE_MODES) : undefined,
     });
     return;
   }
@@ -261,17 +259,16 @@ export function logAlteredTable(context: DdlContext, change: AlteredTable): void
   }
   const hasRows = rows === 'numbered' || (rows !== 'none' && fillsRowsDifferently(context, before, after));
   const usesClock = rows !== 'none' && dependsOnClock(before, after);
-  const text = createdVectorIndex(node, nameText(place), after) ?? rewrittenAlterSql(editor, job.query, change);
-  const statements = [...(hasRows ? [`TRUNCATE TABLE ${nameText(place)}`] : []), text, ...following, ...extensions];
+  const text = createdVectorIndex(node, name, after) ?? rewrittenAlterSql(editor, job.query, change);
+  const statements = [...(hasRows ? [`TRUNCATE TABLE ${name}`] : []), text, ...following, ...extensions];
   const mayHaveZeros = rows !== 'none' && rows !== 'without-zero-dates';
-  const mayRefuseZeros =
-    context.statement.evaluation.sqlMode.strict && checksOldDates(context, before, after, mayHaveZeros);
+  const mayRefuseZeros = context.statement.evaluation.sqlMode.strict && checksOldDates(context, change, mayHaveZeros);
   const sqlMode = mayRefuseZeros ? sqlModeWithout(context, ZERO_DATE_MODES) : undefined;
   const { copiesAsMysql } = context;
   const prefersUtc =
     (rows !== 'none' && hasTimestamps(before) && mysqlCopiesRows(context, before, after)) ||
     withMysqlDefaults(context, before, after) !== after;
-  const skipsForeignKeys = needsForeignKeyChecksOff(context, place.database, before, after);
+  const skipsForeignKeys = needsForeignKeyChecksOff(context, { database, before, after });
   const isAsWritten =
     following.length === 0 &&
     !editor.isEdited &&
@@ -291,7 +288,7 @@ export function logAlteredTable(context: DdlContext, change: AlteredTable): void
 function rewrittenAlterSql(editor: DdlTextEditor, query: string, change: AlteredTable): string {
   const actions = rewriteIndexActions(editor, query, change);
   if (actions.length > 0 && editor.statement.kind !== 'alter-table')
-    return `ALTER TABLE ${nameText(change.place)} ${actions.join(', ')}`;
+    return `ALTER TABLE ${quoteQualified(change.database, change.before.name)} ${actions.join(', ')}`;
   editor.prependActions(actions);
   return editor.isEdited ? editor.toString() : query;
 }

@@ -10,15 +10,15 @@ import { checksForeignKeys } from '../../../schema/table/write-session.ts';
 import { hasTimeZoneDependentRules } from '../../../schema/table/zone-dependence.ts';
 import { hasExpressionDefault } from '../../dml/assigned-value.ts';
 import { unverifiedChecks } from '../column-dependents.ts';
-import type { DdlContext } from '../ddl-context.ts';
+import type { DdlContext, TableChange } from '../ddl-context.ts';
 import { sameStoredFormat } from '../stored-form.ts';
 import { engineOf } from '../table-options.ts';
 import { isVirtual } from './mysql-limits.ts';
-import { addedColumns, keptColumns } from './table-checks.ts';
+import { addedColumns, type KeptColumn, keptColumns } from './table-checks.ts';
 
 /** Returns whether the new columns or partitions make MySQL copy the table. ALTER TABLE then reports a row count. */
 export function isCopyInMysql(before: TableInfo, after: TableInfo): boolean {
-  const changesType = ([old, column]: readonly [ColumnInfo, ColumnInfo]): boolean =>
+  const changesType = ([old, column]: KeptColumn): boolean =>
     old.type.name !== column.type.name ||
     !sameStoredFormat(old.type, column.type) ||
     (column.autoIncrement && !old.autoIncrement);
@@ -57,7 +57,7 @@ function copiesForVirtualColumn(before: TableInfo, after: TableInfo): boolean {
 export function mysqlCopiesRows(context: DdlContext, before: TableInfo, after: TableInfo): boolean {
   const hasKey = ({ indexes }: TableInfo): boolean => indexes.some(({ primary }) => primary);
   const hasLongLength = ({ type }: ColumnInfo): boolean => type.length * type.charset.maxBytes > 255;
-  const isRewritten = ([old, column]: readonly [ColumnInfo, ColumnInfo]): boolean =>
+  const isRewritten = ([old, column]: KeptColumn): boolean =>
     old.generated?.text !== column.generated?.text ||
     (old.type.nullable && !column.type.nullable && !context.statement.evaluation.sqlMode.strict) ||
     (old.type.name.startsWith('var')
@@ -93,12 +93,8 @@ export function hasTimestamps({ columns }: TableInfo): boolean {
 }
 
 /** Returns whether a source's copy may have changed values, so that the replica must copy the table in the same way. */
-export function mustCopyLikeMysql(
-  context: DdlContext,
-  { algorithm }: ddl.AlterTable,
-  before: TableInfo,
-  after: TableInfo,
-): boolean {
+export function mustCopyLikeMysql(context: DdlContext, { algorithm }: ddl.AlterTable, change: TableChange): boolean {
+  const { before, after } = change;
   const { replicatedStep, evaluation } = context.statement;
   if (replicatedStep?.mayBeMysqlCopy !== true || algorithm === 'instant' || algorithm === 'inplace') return false;
   const mayChange = hasTimeZoneDependentRules(after) || (hasTimestamps(before) && !evaluation.timeZone.isFixed);

@@ -13,11 +13,11 @@ import { hasTimeZoneDependentRules } from '../../../schema/table/zone-dependence
 import { reportUnreplicable } from '../../../statement/compatibility.ts';
 import { hasExpressionDefault } from '../../dml/assigned-value.ts';
 import { columnsOfText } from '../column-dependents.ts';
-import type { DdlContext } from '../ddl-context.ts';
+import type { DdlContext, TableChange } from '../ddl-context.ts';
 import { scanRows } from '../scan-rows.ts';
 import { sameStoredFormat } from '../stored-form.ts';
 import { mysqlMayCopy } from './mysql-copies.ts';
-import { addedColumns, keptColumns } from './table-checks.ts';
+import { addedColumns, type KeptColumn, keptColumns } from './table-checks.ts';
 
 /** Functions whose results are random or depend on the server. */
 const UNSAFE_CALL = /\b(uuid|uuid_short|rand|random_bytes|sysdate|user|current_user|session_user|system_user)\(/i;
@@ -38,7 +38,7 @@ export function fillsRowsDifferently({ statement }: DdlContext, before: TableInf
     isQuotient(column) ||
     (column.type.vector !== undefined && hasExpressionDefault(column)) ||
     (column.declaredType !== undefined && !column.type.nullable);
-  const isChangedDifferently = ([old, column]: readonly [ColumnInfo, ColumnInfo]): boolean => {
+  const isChangedDifferently = ([old, column]: KeptColumn): boolean => {
     // A replica computes generated columns itself, whatever row events say.
     if (column.generated !== undefined) return false;
     const replacesNull = old.type.nullable && !column.type.nullable;
@@ -49,38 +49,25 @@ export function fillsRowsDifferently({ statement }: DdlContext, before: TableInf
   return addedColumns(before, after).some(isAddedDifferently) || keptColumns(before, after).some(isChangedDifferently);
 }
 
-type TypeFamily = 'exact' | 'real' | 'text' | 'bytes' | 'member' | 'date' | 'time' | 'json' | 'other';
+type TypeFamily = 'exact' | 'real' | 'string' | 'bytes' | 'member' | 'datetime' | 'time' | 'json' | 'other';
 
 function familyOf(type: FieldType): TypeFamily {
   if (type.name === 'bit' || type.name === 'year' || (type.geometry ?? type.vector) !== undefined) return 'other';
-  switch (type.class) {
-    case 'int':
-    case 'decimal':
-      return 'exact';
-    case 'string':
-      return 'text';
-    case 'enum':
-    case 'set':
-      return 'member';
-    case 'datetime':
-      return 'date';
-    case 'null':
-      return 'other';
-    default:
-      return type.class;
-  }
+  if (type.class === 'int' || type.class === 'decimal') return 'exact';
+  if (type.class === 'enum' || type.class === 'set') return 'member';
+  return type.class === 'null' ? 'other' : type.class;
 }
 
 /** The conversions that are known to agree with MySQL's. The `replica` suite checks them with random tables. */
 const MYSQL_EQUIVALENT_CONVERSIONS: Readonly<Record<TypeFamily, readonly TypeFamily[]>> = {
-  exact: ['exact', 'real', 'text'],
+  exact: ['exact', 'real', 'string'],
   real: ['real', 'exact'],
-  text: ['text', 'bytes', 'member', 'json', 'exact'],
-  bytes: ['bytes', 'text'],
-  member: ['member', 'text'],
-  date: ['date', 'text'],
-  time: ['time', 'text'],
-  json: ['text'],
+  string: ['string', 'bytes', 'member', 'json', 'exact'],
+  bytes: ['bytes', 'string'],
+  member: ['member', 'string'],
+  datetime: ['datetime', 'string'],
+  time: ['time', 'string'],
+  json: ['string'],
   other: [],
 };
 
@@ -105,12 +92,7 @@ export function dependsOnClock(before: TableInfo, after: TableInfo): boolean {
  * Whether MySQL may refuse the change for zero dates that were there before and that Shoal leaves alone. MySQL checks every
  * default in each ALTER TABLE, and every value when it copies the table.
  */
-export function checksOldDates(
-  context: DdlContext,
-  before: TableInfo,
-  after: TableInfo,
-  mayHaveZeros: boolean,
-): boolean {
+export function checksOldDates(context: DdlContext, { before, after }: TableChange, mayHaveZeros: boolean): boolean {
   const dates = keptColumns(before, after).filter(([, { type }]) => type.class === 'datetime');
   const hasZeroDefault = dates.some(([, { default: given }]) => given.kind === 'value' && isZeroDate(given.value));
   return hasZeroDefault || (mayHaveZeros && dates.length > 0 && mysqlMayCopy(context, before, after));
@@ -120,11 +102,7 @@ export function checksOldDates(
  * A replica can copy zero dates only in a lenient sql_mode, in which it may generate other values from them. Reports such a
  * change with the error that MySQL raises for it.
  */
-export async function checkGeneratedFromZeroDates(
-  context: DdlContext,
-  before: TableInfo,
-  after: TableInfo,
-): Promise<void> {
+export async function checkGeneratedFromZeroDates(context: DdlContext, { before, after }: TableChange): Promise<void> {
   const { statement, job } = context;
   const { strict, noZeroDate } = statement.evaluation.sqlMode;
   if (job === undefined || !strict || !noZeroDate || !mysqlMayCopy(context, before, after)) return;

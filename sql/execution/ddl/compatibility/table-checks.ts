@@ -11,7 +11,7 @@ import {
   warnOfIgnored,
   warnOfUnreplicable,
 } from '../../../statement/compatibility.ts';
-import type { DdlContext } from '../ddl-context.ts';
+import type { DdlContext, TableChange } from '../ddl-context.ts';
 import { engineOf } from '../table-options.ts';
 import { isVirtual, mysqlCreateTableError } from './mysql-limits.ts';
 
@@ -31,7 +31,7 @@ export function validateForMysqlReplicas(
   const isKnown = before !== undefined && mysqlCreateTableError(before)?.errno === ofTable?.errno;
   const refusal =
     (isKnown ? undefined : ofTable) ??
-    (before && mysqlAlterError(context, database, before, table)) ??
+    (before && mysqlAlterError(context, { database, before, after: table })) ??
     foreignKeyParentError(context, database, table, before);
   if (refusal !== undefined) reportUnreplicable(context.statement, refusal);
   return withSupportedForeignKeys(context, table, before);
@@ -41,7 +41,7 @@ function isInnoDb(table: TableInfo): boolean {
   return engineOf(table) === 'InnoDB';
 }
 
-function newForeignKeys(table: TableInfo, before: TableInfo | undefined): TableInfo['foreignKeys'] {
+export function newForeignKeys(table: TableInfo, before: TableInfo | undefined): TableInfo['foreignKeys'] {
   return table.foreignKeys.filter(({ name }) => before?.foreignKeys.some((old) => old.name === name) !== true);
 }
 
@@ -64,12 +64,7 @@ function foreignKeyParentError(
   return undefined;
 }
 
-function mysqlAlterError(
-  { catalog }: DdlContext,
-  database: string,
-  before: TableInfo,
-  after: TableInfo,
-): SqlError | undefined {
+function mysqlAlterError({ catalog }: DdlContext, { database, before, after }: TableChange): SqlError | undefined {
   if (keptColumns(before, after).some(([old, column]) => isVirtual(old) !== isVirtual(column)))
     return sqlErrors.unsupportedActionOnGeneratedColumn('Changing the STORED status');
   if (!isInnoDb(before) || isInnoDb(after)) return undefined;
@@ -96,8 +91,10 @@ function withSupportedForeignKeys({ statement }: DdlContext, table: TableInfo, b
   return { ...table, foreignKeys: table.foreignKeys.filter((key) => !added.includes(key)) };
 }
 
-/** Returns the old and new definition of each column that both tables have. */
-export function keptColumns(before: TableInfo, after: TableInfo): readonly (readonly [ColumnInfo, ColumnInfo])[] {
+/** The old and new definition of a column that both tables have. */
+export type KeptColumn = readonly [ColumnInfo, ColumnInfo];
+
+export function keptColumns(before: TableInfo, after: TableInfo): readonly KeptColumn[] {
   const old = new Map(before.columns.map((column) => [column.id, column]));
   return after.columns.flatMap((column) => {
     const found = old.get(column.id);
@@ -114,26 +111,24 @@ export function addedColumns(before: TableInfo, after: TableInfo): readonly Colu
  * certainly fail in MySQL.
  */
 export function checkAlgorithm({ algorithm, lock }: ddl.AlterTable, before: TableInfo, after: TableInfo): void {
-  const refuse = (what: string, alternative: string, reason?: string): never => {
-    throw reason === undefined
-      ? sqlErrors.alterOperationNotSupported(what, alternative)
-      : sqlErrors.alterOperationNotSupportedReason(what, reason, alternative);
-  };
+  const { alterOperationNotSupported: refusal, alterOperationNotSupportedReason: explained } = sqlErrors;
   const added = addedColumns(before, after);
   const changesType = keptColumns(before, after).some(([old, column]) => changesTypeInMysql(old, column));
   const addsStored = added.some(({ generated }) => generated?.stored === true);
   const addsIndex = after.indexes.some(({ name }) => before.indexes.every((old) => old.name !== name));
   const isNewIndex = addsIndex && after.indexes.length > before.indexes.length;
   if (algorithm === 'instant' && changesType)
-    refuse('ALGORITHM=INSTANT', 'ALGORITHM=COPY/INPLACE', 'Need to rebuild the table to change column type');
-  else if (algorithm === 'instant' && (addsStored || isNewIndex)) refuse('ALGORITHM=INSTANT', 'ALGORITHM=COPY/INPLACE');
-  else if (algorithm === 'inplace' && changesType) refuse('ALGORITHM=INPLACE', 'ALGORITHM=COPY', TYPE_CHANGE_MESSAGE);
-  else if (algorithm === 'inplace' && addsStored) refuse('ALGORITHM=INPLACE', 'ALGORITHM=COPY');
-  else if (lock !== 'none') return;
-  else if (algorithm === 'copy') refuse('LOCK=NONE', 'LOCK=SHARED', 'COPY algorithm requires a lock');
-  else if (changesType) refuse('LOCK=NONE', 'LOCK=SHARED', TYPE_CHANGE_MESSAGE);
-  else if (added.some(({ autoIncrement }) => autoIncrement))
-    refuse('LOCK=NONE', 'LOCK=SHARED', 'Adding an auto-increment column requires a lock');
+    throw explained('ALGORITHM=INSTANT', 'Need to rebuild the table to change column type', 'ALGORITHM=COPY/INPLACE');
+  if (algorithm === 'instant' && (addsStored || isNewIndex))
+    throw refusal('ALGORITHM=INSTANT', 'ALGORITHM=COPY/INPLACE');
+  if (algorithm === 'inplace' && changesType)
+    throw explained('ALGORITHM=INPLACE', TYPE_CHANGE_MESSAGE, 'ALGORITHM=COPY');
+  if (algorithm === 'inplace' && addsStored) throw refusal('ALGORITHM=INPLACE', 'ALGORITHM=COPY');
+  if (lock !== 'none') return;
+  if (algorithm === 'copy') throw explained('LOCK=NONE', 'COPY algorithm requires a lock', 'LOCK=SHARED');
+  if (changesType) throw explained('LOCK=NONE', TYPE_CHANGE_MESSAGE, 'LOCK=SHARED');
+  if (added.some(({ autoIncrement }) => autoIncrement))
+    throw explained('LOCK=NONE', 'Adding an auto-increment column requires a lock', 'LOCK=SHARED');
 }
 
 const TYPE_CHANGE_MESSAGE = 'Cannot change column type INPLACE';

@@ -15,6 +15,7 @@ import type * as ddl from '../../../../parser/index.ts';
 import { emptyPartitions } from '../../../schema/partition/new-ranges.ts';
 import { boundKey, partitionFunction } from '../../../schema/partition/partition-function.ts';
 import type { DdlContext } from '../ddl-context.ts';
+import { findNamed } from '../ddl-context.ts';
 import { checkPartitioning, MAX_PARTITIONS, PartitionBuilder } from './partition-definition.ts';
 import { replacePartitions } from './replace-partitions.ts';
 
@@ -150,7 +151,7 @@ function findNamedPartitions(
 ): ReadonlySet<PartitionInfo> {
   const found = new Set<PartitionInfo>();
   for (const { name } of names) {
-    const partition = partitions.find((candidate) => candidate.name.toLowerCase() === name.toLowerCase());
+    const partition = findNamed(partitions, name);
     if (partition === undefined || found.has(partition)) throw sqlErrors.dropPartitionNonExistent(verb);
     found.add(partition);
   }
@@ -207,21 +208,12 @@ function withPartitionsReorganized(
   if (last - first + 1 !== places.length) throw sqlErrors.consecutiveReorgPartitions();
   const made = define(into);
   const next = checked([...partitions.slice(0, first), ...made, ...partitions.slice(last + 1)], moved);
-  if (method === 'range') checkRangeCoverage(table, before, last, made);
+  if (method === 'range') {
+    // The new partitions must cover the same range. Only the table's last range may be extended.
+    const { types, bounds } = partitionFunction(table).partitions;
+    const end = boundKey(made.at(-1)?.values ?? [], types);
+    const old = bounds[last] as string;
+    if (last === partitions.length - 1 ? end < old : end !== old) throw sqlErrors.reorgOutsideRange();
+  }
   return next;
-}
-
-/** Verifies that the reorganized partitions cover the same range. Only the table's last range may be extended. */
-function checkRangeCoverage(
-  table: TableInfo,
-  before: PartitioningInfo,
-  last: number,
-  made: readonly PartitionInfo[],
-): void {
-  const { types, bounds } = partitionFunction({ ...table, partitioning: before }).partitions;
-  const end = boundKey(made.at(-1)?.values ?? [], types);
-  const old = bounds[last] as string;
-  if (last === before.partitions.length - 1) {
-    if (end < old) throw sqlErrors.reorgOutsideRange();
-  } else if (end !== old) throw sqlErrors.reorgOutsideRange();
 }

@@ -33,8 +33,6 @@ import { checkPartitionColumns, checkPartitionFunction } from './partition-rules
 
 export const MAX_PARTITIONS = 8192;
 
-type PartitionedTableInfo = Pick<TableInfo, 'name' | 'columns' | 'indexes'>;
-
 /** `nextId` allocates the id of a key range. Throws MySQL's errors for invalid definitions. */
 export function buildPartitioning(
   context: DdlContext,
@@ -87,7 +85,7 @@ function declarationStyleOf(hasNames: boolean, count: number | undefined): Parti
 }
 
 /** Validates a complete partitioning, whether new or altered. */
-export function checkPartitioning(table: PartitionedTableInfo, partitioning: PartitioningInfo): void {
+export function checkPartitioning(table: TableInfo, partitioning: PartitioningInfo): void {
   if (partitionLeaves(partitioning).length > MAX_PARTITIONS) throw sqlErrors.tooManyPartitions();
   checkNames(partitioning);
   checkValues(table, partitioning);
@@ -173,15 +171,15 @@ export class PartitionBuilder {
       }
       return values.values.map((value, i) => {
         if (value === 'maxvalue') return MAXVALUE;
-        return this.#partitionValue(value, rule, name, types[i] as ColumnInfo | undefined, true);
+        return this.#partitionValue(value, rule, name, types[i]);
       });
     }
     return values.values.map((value) => {
       if (value === 'default') throw sqlErrors.notSupportedYet('DEFAULT partitions');
       if (types.length === 1 && value.kind === 'row') throw sqlErrors.rowSinglePartitionField();
-      if (types.length === 1) return this.#partitionValue(value, rule, name, types[0], false);
+      if (types.length === 1) return this.#partitionValue(value, rule, name, types[0]);
       if (value.kind !== 'row' || value.items.length !== types.length) throw sqlErrors.partitionColumnList();
-      return `(${value.items.map((item, i) => this.#partitionValue(item, rule, name, types[i], false)).join(',')})`;
+      return `(${value.items.map((item, i) => this.#partitionValue(item, rule, name, types[i])).join(',')})`;
     });
   }
 
@@ -191,16 +189,10 @@ export class PartitionBuilder {
     return rule.columns.map((name) => this.#table.columns.find((column) => column.name === name));
   }
 
-  #partitionValue(
-    node: Expression,
-    rule: PartitionRule,
-    partition: string,
-    column: ColumnInfo | undefined,
-    isBound: boolean,
-  ): string {
+  #partitionValue(node: Expression, rule: PartitionRule, partition: string, column: ColumnInfo | undefined): string {
     const { value, type } = this.#evaluateConstant(node);
     if (value === null) {
-      if (isBound) throw sqlErrors.nullInValuesLessThan();
+      if (rule.method === 'range') throw sqlErrors.nullInValuesLessThan();
       return 'NULL';
     }
     if (column !== undefined) return valueText(this.#columnValue(value, type, column), column.type);
@@ -254,21 +246,21 @@ function checkNames({ partitions }: PartitioningInfo): void {
   }
 }
 
-function checkValues(table: PartitionedTableInfo, partitioning: PartitioningInfo): void {
+function checkValues(table: TableInfo, partitioning: PartitioningInfo): void {
   const { method, partitions } = partitioning;
   if (method === 'range') {
     const isOpen = ({ values }: PartitionInfo): boolean => values.length === 1 && values[0] === MAXVALUE;
     if (partitions.slice(0, -1).some(isOpen)) throw sqlErrors.partitionMaxvalue();
   }
-  const { bounds, listed } = partitionFunction({ ...(table as TableInfo), partitioning }).partitions;
+  const { bounds, listed } = partitionFunction({ ...table, partitioning }).partitions;
   if (bounds.some((bound, at) => at > 0 && bound <= (bounds[at - 1] as string))) throw sqlErrors.rangeNotIncreasing();
   const count = partitions.reduce((sum, { values }) => sum + values.length, 0);
   if (method === 'list' && listed.size < count) throw sqlErrors.multipleDefConstInListPart();
 }
 
 /** Every local unique key must include all partition columns, because uniqueness is checked per partition. */
-export function checkUniqueKeys(table: PartitionedTableInfo, partitioning: PartitioningInfo): void {
-  const whole = { ...(table as TableInfo), partitioning };
+export function checkUniqueKeys(table: TableInfo, partitioning: PartitioningInfo): void {
+  const whole = { ...table, partitioning };
   const failing = table.indexes.find((index) => !isGlobalIndex(index) && isUniqueAcrossPartitions(whole, index));
   if (failing !== undefined) {
     throw sqlErrors.uniqueKeyNeedAllFieldsInPf(failing.primary ? 'PRIMARY KEY' : 'UNIQUE INDEX');

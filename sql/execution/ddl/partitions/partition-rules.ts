@@ -14,28 +14,12 @@ import { engineOf } from '../table-options.ts';
 
 const MAX_COLUMNS = 16;
 
-/** The argument types for each EXTRACT unit. WEEK is missing because it depends on a system variable. */
-const EXTRACT_ARGUMENT_TYPES: Readonly<Record<string, readonly TemporalKind[]>> = {
-  year: ['date', 'datetime'],
-  year_month: ['date', 'datetime'],
-  quarter: ['date', 'datetime'],
-  month: ['date', 'datetime'],
-  day: ['date', 'datetime'],
-  day_hour: ['datetime'],
-  day_minute: ['datetime'],
-  day_second: ['datetime'],
-  day_microsecond: ['datetime'],
-  hour: ['time', 'datetime'],
-  hour_minute: ['time', 'datetime'],
-  hour_second: ['time', 'datetime'],
-  hour_microsecond: ['time', 'datetime'],
-  minute: ['time', 'datetime'],
-  minute_second: ['time', 'datetime'],
-  minute_microsecond: ['time', 'datetime'],
-  second: ['time', 'datetime'],
-  second_microsecond: ['time', 'datetime'],
-  microsecond: ['time', 'datetime'],
-};
+/** Returns the argument types for an EXTRACT unit. WEEK has none because it depends on a system variable. */
+function extractArgumentTypes(unit: string): readonly TemporalKind[] {
+  if (/^(hour|minute|second|microsecond)/.test(unit)) return ['time', 'datetime'];
+  if (unit.startsWith('day_')) return ['datetime'];
+  return unit === 'week' ? [] : ['date', 'datetime'];
+}
 
 /** Throws 1054, 1486, 1491, 1502, 1564 and 1659. */
 export function checkPartitionFunction(node: Expression, columns: readonly ColumnInfo[]): void {
@@ -59,8 +43,7 @@ function checkArguments(node: Expression, columns: readonly ColumnInfo[]): void 
   };
   for (const { name, args } of nodesOfKind(node, 'call'))
     checkMoments(TEMPORAL_ARGUMENTS[name], name === 'yearweek' ? args.slice(0, 1) : args);
-  for (const { unit, operand } of nodesOfKind(node, 'extract'))
-    checkMoments(EXTRACT_ARGUMENT_TYPES[unit] ?? [], [operand]);
+  for (const { unit, operand } of nodesOfKind(node, 'extract')) checkMoments(extractArgumentTypes(unit), [operand]);
 }
 
 function isLargeObjectType(type: FieldType): boolean {

@@ -62,9 +62,8 @@ export async function replacePartitions(context: DdlContext, change: PartitionCh
   const { database, table, dropped, exchange } = change;
   const mayRunOnline = job !== undefined && context.knowsGlobalIndexes === true;
   if (mayRunOnline && (job.job?.work !== undefined || !(await affectsFewRows(context, change)))) {
-    const online = { ...context, job };
-    const copy = await onlineCopy(online, copyPlan(context, change));
-    await new OnlineJob(online, database, table, copy.change).run(copy.work).catch(rethrowMappingJobLost);
+    const copy = await onlineCopy(context, copyPlan(context, change));
+    await new OnlineJob({ ...context, job }, database, table, copy).run().catch(rethrowMappingJobLost);
   } else {
     await withoutWriters(async () => {
       requireUnchanged({ snapshot: catalog.snapshot() }, table);

@@ -11,7 +11,7 @@ import { readPolicies } from '../../../schema/catalog/policy-store.ts';
 import { listRecycled, oldestRecoverable, type RecycledObject } from '../../../schema/catalog/recycle-bin.ts';
 import { isEmptyRange } from '../../../schema/table/table-scan.ts';
 import type { ProgramInfo } from '../../../statement/program-info.ts';
-import { renamedConstraints } from '../constraint-names.ts';
+import { renamedTable } from '../constraint-names.ts';
 import { checkDatabaseName } from '../database-statements.ts';
 import { changeSchema, type DdlContext, databaseFor, qualify } from '../ddl-context.ts';
 import { showCreateTable } from '../show-create.ts';
@@ -77,11 +77,8 @@ export async function flashbackTable(context: DdlContext, node: ast.FlashbackTab
       await undoTruncate(context, schema, recovery, { database: info, occupant, before, entry });
       return;
     }
-    const renamed = withParentsFollowed({ ...before, name: to.name }, { before, past, schema, database: to.database });
-    const named = recovery.withFreeConstraintNames(to.database, {
-      ...renamed,
-      ...renamedConstraints(renamed, from.name, to.name),
-    });
+    const renamed = withParentsFollowed(renamedTable(before, to.name), to.database, past, schema);
+    const named = recovery.withFreeConstraintNames(to.database, renamed);
     const table = await recovery.putTable(info, {
       table: { ...recovery.recreated(named), identity: recovery.identityFor(before) },
       before,
@@ -143,21 +140,13 @@ async function undoTruncate(
   await recovery.log({ refilled: [table] });
 }
 
-interface TableMove {
-  readonly before: TableInfo;
-  readonly past: CatalogSnapshot;
-  readonly schema: SchemaEdit;
-  /** The table's new database. */
-  readonly database: string;
-}
-
 /** Updates the foreign keys that refer to the table itself, or to a parent that has been renamed since. */
-function withParentsFollowed(table: TableInfo, { before, past, schema, database }: TableMove): TableInfo {
+function withParentsFollowed(table: TableInfo, database: string, past: CatalogSnapshot, now: SchemaEdit): TableInfo {
   const foreignKeys = table.foreignKeys.map((key) => {
     const parent = past.table(key.referencedDatabase, key.referencedTable);
-    if (parent?.id === before.id) return { ...key, referencedDatabase: database, referencedTable: table.name };
-    if (parent === undefined || schema.table(key.referencedDatabase, key.referencedTable) !== undefined) return key;
-    for (const { info, tables } of schema.databases().values()) {
+    if (parent?.id === table.id) return { ...key, referencedDatabase: database, referencedTable: table.name };
+    if (parent === undefined || now.table(key.referencedDatabase, key.referencedTable) !== undefined) return key;
+    for (const { info, tables } of now.databases().values()) {
       const renamed = [...tables.values()].find((other) => stableTableId(other) === stableTableId(parent));
       if (renamed !== undefined) return { ...key, referencedDatabase: info.name, referencedTable: renamed.name };
     }

@@ -9,16 +9,14 @@ import {
   type DatabaseInfo,
   findTimeZone,
   generatesIds,
-  SqlError,
+  type SqlError,
   sqlErrors,
   stableTableId,
   type TableInfo,
 } from '../../../../engine/index.ts';
-import { parse, quoteIdentifier } from '../../../../parser/index.ts';
-import type { PlanEnvironment } from '../../../planning/binder/bind-context.ts';
-import { settingsOf, viewDatabase } from '../../../planning/binder/bind-view.ts';
+import { quoteIdentifier } from '../../../../parser/index.ts';
+import { viewDatabase } from '../../../planning/binder/bind-view.ts';
 import { parserModeFor } from '../../../planning/binder/parsed-program.ts';
-import { prepareQuery } from '../../../planning/binder/prepare-query.ts';
 import {
   binlogSettingsKey,
   type DdlMetadataRecord,
@@ -37,7 +35,8 @@ import { extensionStatements, nonMysqlOptionClauses } from '../compatibility/log
 import { programForReplicas } from '../compatibility/logged-program.ts';
 import type { DdlContext } from '../ddl-context.ts';
 import { showCreateProgram } from '../program-text.ts';
-import { columnLine, showCreateDatabase, showCreateTable, showCreateView, ttlText, typeText } from '../show-create.ts';
+import { showCreateDatabase, showCreateTable, showCreateView, ttlText, typeText } from '../show-create.ts';
+import { currentViewColumns } from '../view-columns.ts';
 import { tablesOf } from '../view-references.ts';
 
 /** The objects as they are in the edited schema. */
@@ -116,7 +115,8 @@ export async function logRecoveredObjects(
     define(programDefinition(catalog, program));
   const warnings: SqlError[] = [];
   for (const view of inDependencyOrder(catalog, tables)) {
-    const isValid = canBeCreated(view, { ...environment, catalog });
+    // MySQL refuses to create a view that refers to a missing table, column or function.
+    const isValid = currentViewColumns({ ...environment, catalog }, databaseOf(catalog, view), view) !== undefined;
     if (!isValid) warnings.push(sqlErrors.viewLoggedAsPlaceholder(databaseOf(catalog, view), view.name));
     define(viewDefinition(catalog, view, isValid));
   }
@@ -129,19 +129,12 @@ function databaseOf(catalog: CatalogSnapshot, table: TableInfo): string {
 
 /** A column that inherits the table's collation must not name it, or the replica would show another definition. */
 function createTableSql(database: string, table: TableInfo, nextId: bigint): string {
-  const inheriting = table.columns.filter(
-    ({ type, namesCollation }) => namesCollation !== true && type.collation.name === table.collation,
-  );
-  const lines = new Map(
-    inheriting.map((column) => {
-      const line = columnLine(table, column);
-      const head = `${quoteIdentifier(column.name)} ${typeText(column.type)}`;
-      const named = `${head} COLLATE ${table.collation}`;
-      return [line, line.startsWith(named) ? head + line.slice(named.length) : line];
-    }),
-  );
   let text = showCreateTable(database, table, nextId);
-  for (const [shown, logged] of lines) text = text.replace(`\n  ${shown}`, () => `\n  ${logged}`);
+  for (const { name, type, namesCollation } of table.columns) {
+    if (namesCollation === true || type.collation.name !== table.collation) continue;
+    const head = `\n  ${quoteIdentifier(name)} ${typeText(type)}`;
+    text = text.replace(`${head} COLLATE ${table.collation}`, () => head);
+  }
   return text;
 }
 
@@ -179,19 +172,6 @@ function inDependencyOrder(catalog: CatalogSnapshot, tables: readonly TableInfo[
     }
   }
   return ordered;
-}
-
-/** MySQL refuses to create a view that refers to a missing table, column or function. */
-function canBeCreated(view: TableInfo, environment: PlanEnvironment): boolean {
-  const settings = settingsOf(view, databaseOf(environment.catalog, view));
-  try {
-    const query = parse(view.view?.select ?? '', {});
-    if (query.kind === 'query') prepareQuery(query, { ...environment, ...settings, needs: [] });
-    return query.kind === 'query';
-  } catch (error) {
-    if (!(error instanceof SqlError)) throw error;
-    return false;
-  }
 }
 
 /** An invalid view is logged as a placeholder with its columns, so that later statements about it apply. */

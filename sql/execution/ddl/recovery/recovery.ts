@@ -13,6 +13,7 @@ import {
   type TableInfo,
 } from '../../../../engine/index.ts';
 import type { SchemaEdit } from '../../../schema/catalog/catalog.ts';
+import { allTables } from '../../../schema/catalog/catalog-snapshot.ts';
 import { encodeCounter } from '../../../schema/catalog/id-allocator.ts';
 import {
   autoIncrementKey,
@@ -29,6 +30,7 @@ import { policiesOf, policyOf, withPolicy } from '../../../schema/placement/plac
 import type { ProgramInfo, ProgramKind } from '../../../statement/program-info.ts';
 import { ConstraintNames } from '../constraint-names.ts';
 import type { DdlContext } from '../ddl-context.ts';
+import { findNamed } from '../ddl-context.ts';
 import { checkDanglingReferences, checkReferences } from '../reference-check.ts';
 import { logRecoveredObjects, type RecoveredObjects } from './logged-objects.ts';
 
@@ -57,14 +59,13 @@ export class SchemaObjectRecovery {
   readonly #programs: ProgramInfo[] = [];
   readonly #addedTables: { readonly database: string; readonly table: TableInfo }[] = [];
   /** The identities of the tables that exist. */
-  readonly #existingTableIdentities = new Set<number>();
+  readonly #existingTableIdentities: ReadonlySet<number>;
 
   constructor(context: DdlContext, schema: SchemaEdit, policies: Policies) {
     this.#context = context;
     this.#schema = schema;
     this.#policies = policies;
-    for (const { tables } of schema.databases().values())
-      for (const table of tables.values()) this.#existingTableIdentities.add(stableTableId(table));
+    this.#existingTableIdentities = new Set(allTables(schema.databases()).map(stableTableId));
   }
 
   warn(message: string): void {
@@ -103,20 +104,18 @@ export class SchemaObjectRecovery {
       names: ConstraintNames,
     ): T[] =>
       own.map((constraint) => {
-        if (taken.every(({ name }) => name.toLowerCase() !== constraint.name.toLowerCase())) return constraint;
+        if (findNamed(taken, constraint.name) === undefined) return constraint;
         const name = names.next();
         this.warn(`The constraint '${constraint.name}' is recovered as '${name}', because another table has that name`);
         return { ...constraint, name };
       });
     const [keys, checks] = [others.flatMap((other) => other.foreignKeys), others.flatMap((other) => other.checks)];
+    const keyNames = ConstraintNames.forForeignKeys(table.name, [...table.foreignKeys, ...keys]);
+    const checkNames = ConstraintNames.forChecks(table.name, [...table.checks, ...checks]);
     return {
       ...table,
-      foreignKeys: free(
-        table.foreignKeys,
-        keys,
-        ConstraintNames.forForeignKeys(table.name, [...table.foreignKeys, ...keys]),
-      ),
-      checks: free(table.checks, checks, ConstraintNames.forChecks(table.name, [...table.checks, ...checks])),
+      foreignKeys: free(table.foreignKeys, keys, keyNames),
+      checks: free(table.checks, checks, checkNames),
     };
   }
 

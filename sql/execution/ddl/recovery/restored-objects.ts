@@ -14,7 +14,6 @@ import { destroyImmediately } from '../../../schema/catalog/discarded-ranges.ts'
 import { encodeCounter, parseCounter } from '../../../schema/catalog/id-allocator.ts';
 import { JobRecorder } from '../../../schema/catalog/job-recorder.ts';
 import { autoIncrementKey, idRecoveryMarkKey, rowIdKey, unfinishedCopyKey } from '../../../schema/catalog/meta-keys.ts';
-import type { TableWait } from '../../../schema/catalog/metadata-locks.ts';
 import { readPolicies } from '../../../schema/catalog/policy-store.ts';
 import { checkTablesSupported } from '../../../schema/catalog/restored-schema.ts';
 import { beginTableCopy, endTableCopy } from '../../../schema/catalog/unfinished-changes.ts';
@@ -22,9 +21,10 @@ import { withNewPhysicalIds } from '../../../schema/partition/new-ranges.ts';
 import { lastUsedId } from '../../../schema/table/resume-ids.ts';
 import type { BackupContents, ObjectName } from '../../../statement/backups.ts';
 import type { ProgramInfo } from '../../../statement/program-info.ts';
-import { renamedConstraints } from '../constraint-names.ts';
+import { renamedTable } from '../constraint-names.ts';
 import { checkDatabaseName } from '../database-statements.ts';
-import { changeSchema, type DdlContext, databaseFor } from '../ddl-context.ts';
+import { changeSchema, type DdlContext, databaseFor, reportAsWarning } from '../ddl-context.ts';
+import { serverLockWaitOf } from '../ddl-locks.ts';
 import { ddlSessionSettings } from '../statement-job.ts';
 import { checkTableName } from '../table-definition.ts';
 import { withDatabaseRenamed } from './moved-definitions.ts';
@@ -124,7 +124,8 @@ export class ObjectRestore {
       });
     // The copies belong to an id without a table. The lock on it shows that their process is alive.
     const owner = await catalog.change((schema) => schema.reserveId());
-    await catalog.withTables([owner], this.#wait, async () => {
+    const { timeoutMs, checkInterrupted } = serverLockWaitOf(this.#context.statement);
+    await catalog.withTables([owner], { timeoutMs, checkInterrupted }, async () => {
       try {
         const { items, ids } = await catalog.change((schema) => {
           const ids: number[] = [];
@@ -140,12 +141,6 @@ export class ObjectRestore {
         throw error;
       }
     });
-  }
-
-  get #wait(): TableWait & { checkInterrupted(): void } {
-    const { statement } = this.#context;
-    const timeoutMs = Number(statement.variable('lock_wait_timeout').value) * 1000;
-    return { timeoutMs, checkInterrupted: () => statement.evaluation.checkInterrupted() };
   }
 
   async #copyRows(contents: BackupContents, items: readonly PlacedItem[]): Promise<ReadonlyMap<number, number>> {
@@ -170,11 +165,7 @@ export class ObjectRestore {
     ids: readonly number[],
   ): Promise<void> {
     const { catalog, statement } = this.#context;
-    const waitsFor = (stage: string | undefined): void => {
-      statement.stage = stage;
-    };
-    const wait = { ...this.#wait, waitsFor, own: statement.ownLocks?.backupName };
-    const { warnings } = await catalog.serverLocks.define(wait, () =>
+    const { warnings } = await catalog.serverLocks.define(serverLockWaitOf(statement), () =>
       changeSchema(this.#context, async (schema) => {
         const registered = await schema.transaction.batchGet(ids.map(unfinishedCopyKey));
         if (registered.size < ids.length)
@@ -185,7 +176,7 @@ export class ObjectRestore {
         return this.#addAllToSchema(schema, backup, items);
       }),
     );
-    for (const { errno, message } of warnings) statement.warn({ level: 'Warning', errno, message });
+    for (const warning of warnings) reportAsWarning(statement, warning);
   }
 
   async #addAllToSchema(
@@ -247,19 +238,12 @@ export class ObjectRestore {
       const parent = this.#items.find(
         ({ from }) => from.database === referencedDatabase && from.table === referencedTable,
       );
-      return parent === undefined
-        ? key
-        : {
-            ...key,
-            referencedDatabase: parent.to.database,
-            referencedTable: defined(parent.to.table, 'a table item has a table'),
-          };
+      if (parent === undefined) return key;
+      const table = defined(parent.to.table, 'a table item has a table');
+      return { ...key, referencedDatabase: parent.to.database, referencedTable: table };
     });
-    const constraints = renamedConstraints({ ...copy, foreignKeys }, copy.name, to.table);
-    return recovery.addTable(
-      database,
-      recovery.withFreeConstraintNames(database.name, { ...copy, ...constraints, name: to.table }),
-    );
+    const renamed = renamedTable({ ...copy, foreignKeys }, to.table);
+    return recovery.addTable(database, recovery.withFreeConstraintNames(database.name, renamed));
   }
 
   /** It renames in two steps, because one database's new name may be another's old name. */
