@@ -143,6 +143,7 @@ const METADATA_KEY_PREFIX = 'mshoal:binlog:notes:';
 /** The key range of the metadata records of all transactions. */
 export const binlogMetadataRange: KeyRange = prefixRange(keyOf(METADATA_KEY_PREFIX));
 const TS_BYTES = 8;
+const KEY_TAG_OFFSET = METADATA_KEY_PREFIX.length + 2 * TS_BYTES;
 /** The key tag of row images. Other records use the first letter of their kind. */
 const ROW_IMAGE_KEY_TAG = 'i';
 
@@ -267,19 +268,15 @@ export function statementLogger(
 ): TransactionWriter | undefined {
   const about = notes?.transaction;
   const isLogged = notes !== undefined && about?.isHidden !== true;
-  if (step !== undefined) {
-    return async (transaction) => {
-      await beginReplicatedStep(transaction, step);
-      await finishStep(transaction, step);
-      if (!isLogged) return;
-      putBinlogMetadata(transaction, 0, { kind: 'transaction', ...about, serverId: step.serverId });
-      putBinlogMetadata(transaction, 1, text);
-    };
-  }
-  if (!isLogged) return undefined;
-  return (transaction) => {
-    if (about !== undefined) putBinlogMetadata(transaction, 0, about);
+  const log = (transaction: Transaction, metadata = about): void => {
+    if (metadata !== undefined) putBinlogMetadata(transaction, 0, metadata);
     putBinlogMetadata(transaction, 1, text);
+  };
+  if (step === undefined) return isLogged ? (transaction) => log(transaction) : undefined;
+  return async (transaction) => {
+    await beginReplicatedStep(transaction, step);
+    await finishStep(transaction, step);
+    if (isLogged) log(transaction, { kind: 'transaction', ...about, serverId: step.serverId });
   };
 }
 
@@ -296,16 +293,13 @@ export function movedNoteKey(key: Key, startTs: Ts): Key {
 /** Decodes the transaction and order from a record's key. Returns undefined for any other key. */
 export function placeOfBinlogNote(key: Key): MetadataRecordPosition | undefined {
   if (!key.startsWith(METADATA_KEY_PREFIX)) return undefined;
-  const numbers = Buffer.from(
-    key.slice(METADATA_KEY_PREFIX.length, METADATA_KEY_PREFIX.length + 2 * TS_BYTES),
-    'latin1',
-  );
+  const numbers = Buffer.from(key.slice(METADATA_KEY_PREFIX.length, KEY_TAG_OFFSET), 'latin1');
   return { startTs: numbers.readBigUInt64BE(0) as Ts, order: Number(numbers.readBigUInt64BE(TS_BYTES)) };
 }
 
 /** Returns whether the record with this key is a row image. */
 export function isRowImageKey(noteKey: Key): boolean {
-  return noteKey[METADATA_KEY_PREFIX.length + 2 * TS_BYTES] === ROW_IMAGE_KEY_TAG;
+  return noteKey[KEY_TAG_OFFSET] === ROW_IMAGE_KEY_TAG;
 }
 
 /**

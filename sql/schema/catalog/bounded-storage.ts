@@ -91,8 +91,7 @@ export class SchemaLeaseStorage implements Storage {
   /** Returns only while the lease is valid. The caller must check whether the schema changed meanwhile. */
   getLatest(key: Key, checkInterrupted?: () => void): ValueOrPromise<Uint8Array | undefined> {
     const value = this.#storage.getLatest(key, checkInterrupted);
-    if (this.#lease.isRunning())
-      return isPromise(value) ? value.then((late) => this.#valueAfterLeaseCheck(late)) : value;
+    if (this.#lease.isRunning() && !isPromise(value)) return value;
     return Promise.resolve(value).then((late) => this.#valueAfterLeaseCheck(late));
   }
 

@@ -5,6 +5,7 @@
  */
 
 import type { Ts } from '../../../base/index.ts';
+import { appendTo } from '../../../base/index.ts';
 import {
   type DatabaseInfo,
   type ForeignKeyInfo,
@@ -114,10 +115,7 @@ export class CatalogSnapshot {
     const byTable = new Map<number, ProgramInfo[]>();
     for (const { programs } of this.databases.values()) {
       for (const program of programs?.values() ?? []) {
-        if (program.trigger === undefined) continue;
-        const known = byTable.get(program.trigger.table);
-        if (known === undefined) byTable.set(program.trigger.table, [program]);
-        else known.push(program);
+        if (program.trigger !== undefined) appendTo(byTable, program.trigger.table, program);
       }
     }
     for (const triggers of byTable.values()) {
@@ -168,9 +166,7 @@ export class CatalogSnapshot {
       for (const table of database.tables.values()) {
         for (const foreignKey of table.foreignKeys) {
           const target = `${foreignKey.referencedDatabase}\0${foreignKey.referencedTable}`;
-          const list = byTarget.get(target) ?? [];
-          list.push({ database: database.info.name, table, foreignKey });
-          byTarget.set(target, list);
+          appendTo(byTarget, target, { database: database.info.name, table, foreignKey });
         }
       }
     }

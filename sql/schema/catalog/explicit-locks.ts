@@ -58,9 +58,7 @@ export function requestLocalLocks({ metadataLocks, serverLocks }: LocalLocks, lo
     ...(server === undefined ? [] : [serverLocks.claim(server, name)]),
   ];
   return {
-    get isGranted() {
-      return claims.every((claim) => claim.isGranted);
-    },
+    isGranted: () => claims.every((claim) => claim.isGranted()),
     release: () => {
       for (const claim of claims) claim.release();
     },
@@ -111,7 +109,8 @@ export class ExplicitLockManager {
     wait: LockWaitOptions,
     lost: () => void,
   ): Promise<SessionLock> {
-    const { others } = this.#options;
+    const { others, clock, timers, untilXaEnds } = this.#options;
+    const { read = [], write = [] } = request;
     const name = `${others?.gatewayId ?? ''}:${++this.#lockNameCounter}`;
     const lock: LockRecord = { name, ...request };
     const claim = requestLocalLocks(this.#options, lock);
@@ -120,36 +119,27 @@ export class ExplicitLockManager {
       claim.release();
       await others?.withdraw(name);
     };
-    const tables = new Set([...(request.read ?? []), ...(request.write ?? [])]);
+    const tables = new Set([...read, ...write]);
+    const conflicts = ({ id, mode }: HeldTableLock): boolean =>
+      write.includes(id) || (mode === 'write' && read.includes(id));
+    const keepWaiting = (): void => {
+      wait.checkInterrupted();
+      if (clock.monotonicMs() >= untilMs) throw sqlErrors.lockWaitTimeout();
+    };
     const kept: SessionLock = { name, tables, outdatedGateways: (await others?.outdatedGateways()) ?? [], release };
     this.#heldLocks.set(kept, lost);
     try {
       await others?.announce(lock);
-      await this.#untilGranted(claim, untilMs, wait);
+      for (let pollMs = FIRST_POLL_MS; !claim.isGranted(); pollMs = Math.min(2 * pollMs, MAX_POLL_MS)) {
+        keepWaiting();
+        await pause(timers, pollMs);
+      }
       await others?.untilAcknowledged(name, untilMs, () => wait.checkInterrupted());
-      if (tables.size > 0) await this.#untilXaEnds(request, untilMs, wait);
+      if (tables.size > 0) await untilXaEnds(conflicts, keepWaiting);
       return kept;
     } catch (error) {
       await release();
       throw error;
-    }
-  }
-
-  #untilXaEnds({ read = [], write = [] }: LockRequest, untilMs: number, wait: LockWaitOptions): Promise<void> {
-    const conflicts = ({ id, mode }: HeldTableLock): boolean =>
-      write.includes(id) || (mode === 'write' && read.includes(id));
-    return this.#options.untilXaEnds(conflicts, () => {
-      wait.checkInterrupted();
-      if (this.#options.clock.monotonicMs() >= untilMs) throw sqlErrors.lockWaitTimeout();
-    });
-  }
-
-  async #untilGranted(claim: ExclusiveLockRequest, untilMs: number, wait: LockWaitOptions): Promise<void> {
-    const { clock, timers } = this.#options;
-    for (let pollMs = FIRST_POLL_MS; !claim.isGranted; pollMs = Math.min(2 * pollMs, MAX_POLL_MS)) {
-      wait.checkInterrupted();
-      if (clock.monotonicMs() >= untilMs) throw sqlErrors.lockWaitTimeout();
-      await pause(timers, pollMs);
     }
   }
 }

@@ -14,7 +14,7 @@
 
 import { chain, type Key, reportIfBug, type ValueOrPromise } from '../../../base/index.ts';
 import type { Datum, TableInfo } from '../../../engine/index.ts';
-import type { Storage, Transaction } from '../../../tikv-lite/index.ts';
+import type { Storage } from '../../../tikv-lite/index.ts';
 import { autoIncrementKey, idRecoveryMarkKey } from './meta-keys.ts';
 import { inTransaction } from './metadata-transaction.ts';
 import type { IdInterval, PeerIdRanges } from './peer-ranges.ts';
@@ -270,7 +270,7 @@ export class IdAllocator implements AutoIncrementIdSource {
 
   async #advanceRecoveryMark(key: Key, range: ReservedIdRange): Promise<void> {
     const openFrom = ++range.marks > MAX_RECOVERY_MARK_MOVES ? undefined : range.next;
-    await this.#updateCounter(key, { ...range, openFrom }, (stored) => stored);
+    await this.#updateCounter(key, { openFrom }, (stored) => stored);
     range.openFrom = openFrom;
   }
 
@@ -301,9 +301,7 @@ export class IdAllocator implements AutoIncrementIdSource {
     for (const [key, range] of this.#ranges) {
       if (range.next > range.last && range.openFrom === undefined) continue;
       const used = range.next > range.last ? range.last : range.next - 1n;
-      await this.#updateCounter(key, { ...range, openFrom: undefined }, (stored) =>
-        stored === range.last ? used : stored,
-      );
+      await this.#updateCounter(key, NO_RECOVERY_MARK, (stored) => (stored === range.last ? used : stored));
     }
     this.#ranges.clear();
   }
@@ -361,20 +359,13 @@ export class IdAllocator implements AutoIncrementIdSource {
       const stored = parseCounter(await transaction.get(key));
       const last = update(stored);
       if (last !== stored) transaction.put(key, encodeCounter(last));
-      if (this.#isOnlyGateway) await writeRecoveryMark(transaction, idRecoveryMarkKey(key), range.openFrom, last);
+      if (!this.#isOnlyGateway) return last;
+      const markKey = idRecoveryMarkKey(key);
+      if (range.openFrom !== undefined) transaction.put(markKey, Buffer.from(`${range.openFrom} ${last}`, 'latin1'));
+      else if ((await transaction.get(markKey)) !== undefined) transaction.delete(markKey);
       return last;
     });
   }
-}
-
-async function writeRecoveryMark(
-  transaction: Transaction,
-  key: Key,
-  openFrom: bigint | undefined,
-  last: bigint,
-): Promise<void> {
-  if (openFrom !== undefined) transaction.put(key, Buffer.from(`${openFrom} ${last}`, 'latin1'));
-  else if ((await transaction.get(key)) !== undefined) transaction.delete(key);
 }
 
 export function parseRecoveryMark(value: Uint8Array): CounterRecoveryMark {

@@ -123,8 +123,7 @@ export class JobRecorder {
       work: hasEnded({ state }) ? undefined : work,
     };
     this.#uncommittedJob = job;
-    await advanceReplicaPosition(transaction, job, known);
-    putJob(transaction, job, known);
+    await storeJob(transaction, job, known);
     return id;
   }
 
@@ -137,12 +136,11 @@ export class JobRecorder {
     this.reach(progress);
     const known = this.#job;
     if (known === undefined) return;
-    const next: DdlJob = { ...known, ...this.#progress, ...progress };
+    const next: DdlJob = { ...known, ...this.#progress };
     const job = hasEnded(next) ? { ...next, work: undefined } : next;
     await inTransaction(storage, async (transaction) => {
       await checkOwner(transaction, known, job.state);
-      await advanceReplicaPosition(transaction, job, known);
-      putJob(transaction, job, known);
+      await storeJob(transaction, job, known);
     });
     this.#job = job;
   }
@@ -160,14 +158,10 @@ export function rethrowMappingJobLost(error: unknown): never {
 }
 
 /** A replicated job starts only while its applier owns the channel, and moves the channel's position as it succeeds. */
-async function advanceReplicaPosition(
-  transaction: Transaction,
-  job: DdlJob,
-  before: DdlJob | undefined,
-): Promise<void> {
-  if (job.replicated === undefined) return;
-  if (before === undefined) await beginReplicatedStep(transaction, job.replicated);
-  if (job.state === 'synced') await finishStep(transaction, job.replicated);
+async function storeJob(transaction: Transaction, job: DdlJob, before: DdlJob | undefined): Promise<void> {
+  if (job.replicated !== undefined && before === undefined) await beginReplicatedStep(transaction, job.replicated);
+  if (job.replicated !== undefined && job.state === 'synced') await finishStep(transaction, job.replicated);
+  putJob(transaction, job, before);
 }
 
 async function checkOwner(transaction: Transaction, job: DdlJob, next: JobState): Promise<void> {

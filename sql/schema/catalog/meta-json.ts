@@ -36,7 +36,7 @@ interface DatabaseJson {
   readonly charset: string;
   readonly collate: string;
   readonly state: number;
-  readonly policy_ref_info?: { readonly id: number; readonly name: NameJson };
+  readonly policy_ref_info?: { readonly id: number; readonly name: NameJson } | undefined;
 }
 
 interface ColumnJson {
@@ -158,9 +158,7 @@ export function encodeDatabase(info: DatabaseInfo): Buffer {
     charset: info.charset,
     collate: info.collation,
     state: SCHEMA_STATES_BY_CODE.indexOf('public'),
-    ...(info.placement === undefined
-      ? {}
-      : { policy_ref_info: { id: info.placement.id, name: nameJson(info.placement.name) } }),
+    policy_ref_info: info.placement && { id: info.placement.id, name: nameJson(info.placement.name) },
   };
   return encodeRecord(json);
 }

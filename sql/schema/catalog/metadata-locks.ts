@@ -61,7 +61,7 @@ export interface TableWait {
 
 /** A request for an exclusive lock. The caller polls `isGranted`. */
 export interface ExclusiveLockRequest {
-  readonly isGranted: boolean;
+  isGranted(): boolean;
   /** Releases the lock or leaves the queue. Must be called only once. */
   release(): void;
 }
@@ -220,7 +220,11 @@ export class MetadataLocks {
       }
       return await change();
     } finally {
-      for (const tableId of taken) this.#unlockExclusive(tableId);
+      for (const tableId of taken) {
+        const lock = this.#lockOf(tableId);
+        lock.exclusive = false;
+        this.#wakeNextWaiters(tableId, lock);
+      }
     }
   }
 
@@ -299,9 +303,7 @@ export class MetadataLocks {
     };
     attempt();
     return {
-      get isGranted() {
-        return giveBack !== undefined;
-      },
+      isGranted: () => giveBack !== undefined,
       release: () => {
         if (giveBack === undefined) lock.waiting.splice(lock.waiting.indexOf(attempt), 1);
         else giveBack();
@@ -348,12 +350,6 @@ export class MetadataLocks {
     } finally {
       this.#transactionWaits.delete(wait);
     }
-  }
-
-  #unlockExclusive(tableId: number): void {
-    const lock = this.#lockOf(tableId);
-    lock.exclusive = false;
-    this.#wakeNextWaiters(tableId, lock);
   }
 
   #lockOf(tableId: number): TableLock {

@@ -1,6 +1,8 @@
 /** Placement policies, with TiDB's option names and TiDB's KV encoding. */
 
 import { PLACEMENT_STRING_OPTIONS, type PlacementOption, REPLICA_COUNT_OPTIONS } from '../../../parser/index.ts';
+import { decodeRecord, encodeRecord } from './json-records.ts';
+import { type NameJson, nameJson } from './partition-json.ts';
 
 export type PlacementSettings = {
   readonly [Name in (typeof PLACEMENT_STRING_OPTIONS)[number]]?: string | undefined;
@@ -23,24 +25,17 @@ export function encodePolicy({ id, name, settings }: PlacementPolicy): Buffer {
     ...PLACEMENT_STRING_OPTIONS.map((key) => [key.toLowerCase(), settings[key] ?? '']),
     ...REPLICA_COUNT_OPTIONS.map((key) => [key.toLowerCase(), settings[key] ?? 0]),
   ];
-  const json = {
-    ...Object.fromEntries(fields),
-    id,
-    name: { O: name, L: name.toLowerCase() },
-    state: PUBLIC_SCHEMA_STATE,
-  };
-  return Buffer.concat([FORMAT_VERSION_BYTE, Buffer.from(JSON.stringify(json))]);
+  const json = { ...Object.fromEntries(fields), id, name: nameJson(name), state: PUBLIC_SCHEMA_STATE };
+  return Buffer.concat([FORMAT_VERSION_BYTE, encodeRecord(json)]);
 }
 
 export function decodePolicy(value: Uint8Array): PlacementPolicy {
-  const json = JSON.parse(Buffer.from(value).toString('utf8', FORMAT_VERSION_BYTE.length)) as Readonly<
-    Record<string, unknown>
-  >;
+  const json = decodeRecord<Readonly<Record<string, unknown>>>(value.subarray(FORMAT_VERSION_BYTE.length));
   const fields = [...PLACEMENT_STRING_OPTIONS, ...REPLICA_COUNT_OPTIONS].flatMap((key) => {
     const field = json[key.toLowerCase()];
     return field === undefined || field === '' || field === 0 ? [] : [[key, field]];
   });
-  const { O: name } = json['name'] as { readonly O: string };
+  const { O: name } = json['name'] as NameJson;
   return { id: Number(json['id']), name, settings: Object.fromEntries(fields) as PlacementSettings };
 }
 

@@ -44,10 +44,5 @@ export async function firstPair(
   range: KeyRange,
   reverse = false,
 ): Promise<KvPair | undefined> {
-  const scanner = reader.scan(range, { reverse, limit: 1 });
-  try {
-    return (await scanner.next(1))[0];
-  } finally {
-    scanner.close();
-  }
+  return (await firstPage(reader.scan(range, { reverse, limit: 1 }), 1))[0];
 }

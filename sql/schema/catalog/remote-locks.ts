@@ -16,25 +16,23 @@ export class RemoteLocks {
         if (!this.#lockRequests.has(lock.name)) this.#lockRequests.set(lock.name, requestLocalLocks(local, lock));
       }
     }
-    for (const name of [...this.#lockRequests.keys()]) if (!listed.has(name)) this.#release(name);
+    this.releaseAll(listed);
   }
 
   /** Returns the names of the locks that have been granted on this gateway. */
   granted(): readonly string[] {
-    return [...this.#lockRequests].filter(([, claim]) => claim.isGranted).map(([name]) => name);
+    return [...this.#lockRequests].filter(([, claim]) => claim.isGranted()).map(([name]) => name);
   }
 
-  releaseAll(): void {
-    for (const name of [...this.#lockRequests.keys()]) this.#release(name);
+  releaseAll(except: ReadonlySet<string> = new Set()): void {
+    for (const [name, request] of this.#lockRequests) {
+      if (except.has(name)) continue;
+      this.#lockRequests.delete(name);
+      request.release();
+    }
   }
 
   get size(): number {
     return this.#lockRequests.size;
-  }
-
-  #release(name: string): void {
-    const claim = this.#lockRequests.get(name);
-    this.#lockRequests.delete(name);
-    claim?.release();
   }
 }

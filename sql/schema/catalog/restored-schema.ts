@@ -188,8 +188,7 @@ async function putAll(schema: SchemaEdit, pairs: readonly KvPair[], keepsSpatial
 
 /** Deletes a range. Without this, the new cluster's own root account would be added to the restored accounts. */
 async function clearRange(transaction: Transaction, range: KeyRange): Promise<void> {
-  const scanner = transaction.scan(range, {});
-  for await (const page of pagesOf(scanner)) for (const { key } of page) transaction.delete(key);
+  for await (const page of pagesOf(transaction.scan(range, {}))) for (const { key } of page) transaction.delete(key);
 }
 
 /** Restores the user-configurable binlog settings, and keeps the identity of this cluster's own log. */

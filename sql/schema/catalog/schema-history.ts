@@ -123,12 +123,12 @@ export async function forgetOldVersions(transaction: Transaction, newest: number
   const last = newest - KEPT_VERSIONS;
   if (last < 1) return;
   let oldest = Number(parseCounter(await transaction.get(oldestVersionKey))) || 1;
-  const neededSince = await oldestHistoryPin(transaction);
+  const pins = (await scanAll(transaction, schemaHistoryPins)).map(({ value }) => parseCounter(value));
   for (let i = 0; i < PURGE_BATCH_VERSIONS && oldest <= last; i++, oldest++) {
     // The schema at a time is found by undoing all later versions, so the first version after that time must be
     // retained.
     const time = parseCounter(await transaction.get(schemaTimeKey(oldest)));
-    if (neededSince !== undefined && time > neededSince) break;
+    if (pins.some((since) => time > since)) break;
     const { jobId, parts = 0 } = (await readRecord<SchemaDiff>(transaction, schemaDiffKey(oldest))) ?? {};
     for (let part = 0; part < parts; part++) transaction.delete(schemaDiffPartKey(oldest, part));
     if (jobId !== undefined) transaction.delete(endedJobKey(jobId));
@@ -136,15 +136,6 @@ export async function forgetOldVersions(transaction: Transaction, newest: number
     transaction.delete(schemaTimeKey(oldest));
   }
   transaction.put(oldestVersionKey, encodeCounter(BigInt(oldest)));
-}
-
-async function oldestHistoryPin(reader: Reader): Promise<bigint | undefined> {
-  let oldest: bigint | undefined;
-  for (const { value } of await scanAll(reader, schemaHistoryPins)) {
-    const since = parseCounter(value);
-    if (oldest === undefined || since < oldest) oldest = since;
-  }
-  return oldest;
 }
 
 export class SchemaHistory {

@@ -5,7 +5,7 @@
  * - One per pending RPC between gateways.
  */
 
-import { type Key, type KeyRange, keyOf, keyToBytes, prefixRange, type Ts } from '../../../base/index.ts';
+import { type Key, type KeyRange, keyOf, prefixRange, type Ts } from '../../../base/index.ts';
 import type { Reader } from '../../../tikv-lite/index.ts';
 import { REQUEST_PREFIX, type RpcRequest } from './gateway-rpc.ts';
 import { parseCounter } from './id-allocator.ts';
@@ -93,9 +93,7 @@ export function encodeGateway({ featureVersion: ways, ...record }: GatewayRecord
 }
 
 export function decodeGateway(value: Uint8Array): GatewayRecord {
-  const { ways = 0, ...record } = JSON.parse(Buffer.from(value).toString()) as GatewayRecord & {
-    readonly ways?: number;
-  };
+  const { ways = 0, ...record } = decodeRecord<GatewayRecord & { readonly ways?: number }>(value);
   return {
     ...record,
     featureVersion: ways,
@@ -117,9 +115,8 @@ export async function readSchemaRecords(reader: Reader): Promise<SchemaRecords> 
     ]);
     for (let page = first; page.length > 0; page = await scanner.next(SCAN_PAGE_SIZE)) {
       for (const { key, value } of page) {
-        const name = keyToBytes(key).toString('latin1');
-        if (name.startsWith(REQUEST_PREFIX)) questions.push(decodeRecord(value));
-        else if (name.startsWith(GATEWAY_PREFIX)) {
+        if (key.startsWith(REQUEST_PREFIX)) questions.push(decodeRecord(value));
+        else if (key.startsWith(GATEWAY_PREFIX)) {
           const record = decodeGateway(value);
           gateways.set(record.gatewayId, record);
         } else claims.push(decodeRecord<DdlLockRecord>(value));

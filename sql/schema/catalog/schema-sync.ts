@@ -103,6 +103,7 @@ interface SchemaSyncHost extends LocalLocks {
 
 /** The local lock that is held for another gateway's claim. */
 interface RemoteDdlLock {
+  readonly claimId: string;
   readonly tableId: number;
   readonly lock: ExclusiveLockRequest;
 }
@@ -171,7 +172,10 @@ export class SchemaSync implements ClusterWideLocks {
     if (hasClients && capabilitiesOf(storage).leasesAccounts) this.#accountsVersion = '';
     this.gatewayId = Buffer.from(env.random.bytes(8)).toString('hex');
     this.rpc = new GatewayRpc(env, storage, this.gatewayId);
-    this.#registration = this.#createInvalidRegistration();
+    // Nothing may commit before `start` has registered the gateway.
+    this.#registration = new GatewayRegistration(NO_TS, (of, commitTs) => this.#extendLeaseForCommit(of, commitTs));
+    this.#registration.isLost = true;
+    this.#registration.outcome = locksLostError();
     // If the cluster is unreachable, the lease expires and commits beyond it wait.
     this.#pollTask = noticeTriggeredTask({
       timers: env.timers,
@@ -265,12 +269,8 @@ export class SchemaSync implements ClusterWideLocks {
       this.#storage.getLatest(lastDdlLockKey),
     ]);
     const lastClaim = claimValue && Buffer.from(claimValue).toString();
-    if (
-      Number(parseCounter(version)) === this.#requireHost().snapshot().version &&
-      lastClaim === this.#lastDdlLockId &&
-      !this.#isRecordStale()
-    )
-      return;
+    const isSameSchema = Number(parseCounter(version)) === this.#requireHost().snapshot().version;
+    if (isSameSchema && lastClaim === this.#lastDdlLockId && !this.#isRecordStale()) return;
     this.#lastDdlLockId = lastClaim;
     await this.#poll();
   }
@@ -412,13 +412,6 @@ export class SchemaSync implements ClusterWideLocks {
 
   // ---- the lease ------------------------------------------------------------------------------------------------------
 
-  #createInvalidRegistration(): GatewayRegistration {
-    const registration = new GatewayRegistration(NO_TS, (of, commitTs) => this.#extendLeaseForCommit(of, commitTs));
-    registration.isLost = true;
-    registration.outcome = locksLostError();
-    return registration;
-  }
-
   async #extendLeaseForCommit(registration: GatewayRegistration, commitTs: Ts): Promise<void> {
     const deadlineMs = this.#env.clock.monotonicMs() + RENEWAL_WAIT_MS;
     while (!registration.allows(commitTs)) {
@@ -554,7 +547,7 @@ export class SchemaSync implements ClusterWideLocks {
       const key = `${claimId}/${tableId}`;
       claimed.add(key);
       if (gatewayId !== this.gatewayId && !this.#remoteDdlLocks.has(key))
-        this.#remoteDdlLocks.set(key, { tableId, lock: host.metadataLocks.claimExclusive(tableId, own) });
+        this.#remoteDdlLocks.set(key, { claimId, tableId, lock: host.metadataLocks.claimExclusive(tableId, own) });
     }
     for (const key of [...this.#remoteDdlLocks.keys()]) if (!claimed.has(key)) this.#releaseRemoteDdlLock(key);
     this.#otherGatewayLocks.follow(
@@ -578,14 +571,10 @@ export class SchemaSync implements ClusterWideLocks {
   }
 
   #acknowledgedLockIds(): string[] {
-    const waiting = new Set<string>();
-    const all = new Set<string>();
-    for (const [key, { lock }] of this.#remoteDdlLocks) {
-      const claimId = key.slice(0, key.lastIndexOf('/'));
-      all.add(claimId);
-      if (!lock.isGranted) waiting.add(claimId);
-    }
-    return [...[...all].filter((claimId) => !waiting.has(claimId)), ...this.#otherGatewayLocks.granted()].sort();
+    const claims = [...this.#remoteDdlLocks.values()];
+    const granted = new Set(claims.map(({ claimId }) => claimId));
+    for (const { claimId, lock } of claims) if (!lock.isGranted()) granted.delete(claimId);
+    return [...granted, ...this.#otherGatewayLocks.granted()].sort();
   }
 
   #isRecordStale(): boolean {

@@ -101,12 +101,8 @@ export class ServerLocks {
     const locks = this.#locks[mode];
     locks.add(holder);
     this.#wakeWaiters();
-    const isGranted = (): boolean =>
-      this.#runningDdlCount === 0 && (mode === 'backup' || this.#runningCommitCount === 0);
     return {
-      get isGranted() {
-        return isGranted();
-      },
+      isGranted: () => this.#runningDdlCount === 0 && (mode === 'backup' || this.#runningCommitCount === 0),
       release: () => {
         locks.delete(holder);
         this.#wakeWaiters();

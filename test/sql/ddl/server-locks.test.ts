@@ -14,10 +14,10 @@ test('the global read lock waits for running commits, and blocks new ones', asyn
   const locks = new ServerLocks(realEnv);
   assert.ok(locks.enterCommit());
   const claim = locks.claim('read', 'a');
-  assert.equal(claim.isGranted, false);
+  assert.equal(claim.isGranted(), false);
   assert.equal(locks.enterCommit(), false);
   locks.leaveCommit();
-  assert.equal(claim.isGranted, true);
+  assert.equal(claim.isGranted(), true);
   const opened = locks.untilOpen(patient);
   claim.release();
   await opened;
@@ -33,7 +33,7 @@ test('a global read lock that waits for DDL allows commits, but blocks new DDL',
   });
   const changed = locks.define(patient, () => running);
   const claim = locks.claim('read', 'a');
-  assert.equal(claim.isGranted, false);
+  assert.equal(claim.isGranted(), false);
   assert.ok(locks.enterCommit());
   locks.leaveCommit();
   let hasBegun = false;
@@ -42,7 +42,7 @@ test('a global read lock that waits for DDL allows commits, but blocks new DDL',
   });
   finish();
   await changed;
-  assert.equal(claim.isGranted, true);
+  assert.equal(claim.isGranted(), true);
   assert.equal(hasBegun, false);
   claim.release();
   await next;
